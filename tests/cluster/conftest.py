@@ -21,7 +21,7 @@ from stack.providers import PROVIDERS, external_provider
 PATCHED_DLM = {'patched': ('dlm',)}
 # The stock GFS2 uses freed memory in some scenarios, which KASAN would report.
 PATCHED_DLM_AND_GFS2 = {'patched': ('dlm', 'gfs2')}
-# Its DLM has all patches anyway.
+# The DLM that is built for vcs_dlm already includes all patches.
 KERNEL_DLM = {'kernel_dlm': True, 'patched': ()}
 
 # Other kernels and machines that a test can be repeated on.
@@ -45,7 +45,7 @@ VARIANTS = {
     'unpatched': {'patched': ()},
     'sid-unpatched': {'patched': (), 'mode': 'qemu', 'kernel': 'sid'},
 }
-# By whether a test is portable.
+# The variants of the release tier, keyed by the "portable" argument of the test's lab marker.
 RELEASE_VARIANTS = {
     True: ('qemu', 'smp-debug', 'sid', 'patched-dlm', 'mixed-dlm', 'smp-debug-patched-dlm',
            'kernel-dlm', 'smp-debug-kernel-dlm'),
@@ -58,7 +58,10 @@ BLOCKED_GLOCKS = "grep -s -B3 ' H: .* f:[^ ]*W' /sys/kernel/debug/gfs2/*/glocks"
 
 @dataclasses.dataclass(frozen=True)
 class Configuration:
-    """One way to run a test. tier is set if it differs from the test's own."""
+    """One combination of provider and variant for a test.
+
+    tier is set only if this configuration runs in another tier than the test itself.
+    """
 
     needs: Needs
     provider: str
@@ -146,7 +149,8 @@ def configurations(node):
                 released.append(changed)
             yield name, Configuration(changed, provider, variant, tier)
     if tiers:
-        raise ValueError(f'{node.nodeid}: unknown configurations in the "also" marker: {list(tiers)}')
+        raise ValueError(f'{node.nodeid}: unknown configurations in the "also" marker: '
+                         f'{list(tiers)}')
 
 
 def pytest_generate_tests(metafunc):
@@ -158,7 +162,7 @@ def pytest_generate_tests(metafunc):
         if configuration.tier in ('check', 'slow', 'release'):
             marks.append(getattr(pytest.mark, configuration.tier))
         if configuration.needs.mode != 'virtual':
-            # One worker runs all of these, so that they do not starve each other.
+            # Run all real-time tests on one xdist worker, so that they do not compete for CPU time.
             marks.append(pytest.mark.xdist_group('realtime'))
         parameters.append(pytest.param(configuration, id=name, marks=marks))
     metafunc.parametrize('variant', parameters)

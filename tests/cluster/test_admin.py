@@ -136,7 +136,7 @@ def test_join_and_leave_are_monitored_and_traced(lab):
     assert host.run('vcsctl cluster leave --all') == 'this node is not in any cluster'
     assert host.run('ls /sys/cluster') == 'providers'
     host.run('rmmod vcs_template')
-    lab.poll(lambda: not host.run('ls /sys/cluster/providers'), 20, 'the provider to go')
+    lab.poll(lambda: not host.run('ls /sys/cluster/providers'), 20, 'the provider to unregister')
     host.run('killall vcsctl; rmmod vcs && ! [ -e /sys/cluster ]')
 
 
@@ -197,7 +197,7 @@ def test_cluster_names_are_private_to_a_network_namespace(lab):
     assert node.sysfs('state') == 'member'
 
 
-# One corosync serves a whole host.
+# Only cman can run a node in each network namespace; a host has only one corosync.
 @pytest.mark.lab(hosts=1, providers=['cman'])
 @pytest.mark.slow
 def test_sixteen_nodes_in_network_namespaces(lab):
@@ -216,7 +216,8 @@ def test_sixteen_nodes_in_network_namespaces(lab):
     nodes.wait_members('many', nodes.nodeids[:-2])
 
     host.run('ip -all netns del')
-    lab.poll(lambda: host.try_run('rmmod vcs_cman')[0] == 0, 60, 'the last namespace to go')
+    lab.poll(lambda: host.try_run('rmmod vcs_cman')[0] == 0, 60,
+             'the last namespace to release vcs_cman')
     host.run('rmmod vcs')
 
 
@@ -224,7 +225,7 @@ def test_sixteen_nodes_in_network_namespaces(lab):
 def test_monitor_resynchronises_after_lost_events_and_a_module_reload(lab):
     node = join_alpha(lab)
     host = node.host
-    # Leave room for the events of one or two joins.
+    # Shrink the monitor's receive buffer, so that it holds the events of only one or two joins.
     host.put('/proc/sys/net/core/rmem_max', '24576')
     monitor = node.start_monitor()
     host.run('vcsctl cluster join beta -p template -o nodeid=8')
@@ -245,7 +246,7 @@ def test_monitor_resynchronises_after_lost_events_and_a_module_reload(lab):
     since = lab.cursor()
     host.run('vcsctl cluster leave beta')
     node.wait_event('state', since, state='left')
-    # The lost entries of the cluster log were fetched, each of them once.
+    # The monitor must have fetched each cluster log entry that it missed, exactly once.
     seen = [event['log_seq'] for event in node.find_events('log', cluster='beta')]
     assert seen == list(range(seen[0], seen[0] + len(seen)))
 
@@ -265,7 +266,7 @@ def test_invalid_packets_are_dropped_and_counted_by_reason(lab):
     port, count = 5440, 200
     cluster = Cluster(lab)
     cluster.form()
-    # The coordinator also handles join requests.
+    # Send the packets to the coordinator, because it also processes join requests.
     node = cluster[1]
 
     def counters():
@@ -274,7 +275,8 @@ def test_invalid_packets_are_dropped_and_counted_by_reason(lab):
 
     since, before = lab.cursor(), counters()
     reasons = node.host.run(f'exec badpackets {port} {count} /etc/vcs/key').split()
-    # No packet can make the kernel run out of memory, and duplicates need a second link.
+    # badpackets must trigger every drop reason except two: no packet can make the kernel run out of
+    # memory, and duplicates need a second link.
     assert {f'dropped_{reason}' for reason in [*reasons, 'memory', 'duplicate']} == \
         {key for key in before if key.startswith('dropped_')}
     for reason, kinds in collections.Counter(reasons).items():
@@ -283,7 +285,7 @@ def test_invalid_packets_are_dropped_and_counted_by_reason(lab):
                  what=f'{key} to rise by {kinds * count}')
     assert len(node.find_kernel('vcs', since)) <= 32, 'the messages are not rate-limited'
 
-    # The packets came from another address; heartbeats must still go to the peers.
+    # The invalid packets had another source address. Heartbeats must still go to the peers.
     goal = counters()['sent'] + 2 * 3 * before['dead_after']
     lab.poll(lambda: counters()['sent'] > goal, what='more heartbeats')
     for node in cluster:
@@ -360,7 +362,7 @@ def test_new_message_format_is_used_only_after_all_nodes_are_upgraded(lab):
         cluster.wait_commits()
 
     def formats_sent(node):
-        """Return the formats of its agreed messages since the last call."""
+        """Return the formats of the agreed messages that the node sent since the last call."""
         trace = node.host.run(f'cat {TRACING}/trace; echo >{TRACING}/trace')
         return {re.search(r'format=(\S+)', line)[1] for line in trace.splitlines()
                 if ' from=0 ' in line}
@@ -389,7 +391,7 @@ def test_suspend_and_restore_are_refused_only_while_mounted(lab):
     # With pm_test, a suspend that is not refused resumes by itself.
     suspend = ('echo 1 >/sys/module/suspend/parameters/pm_test_delay; '
                'echo freezer >/sys/power/pm_test; echo freeze >/sys/power/state')
-    # Opening it for writing is the first step of restoring a hibernation image.
+    # Opening /dev/snapshot for writing is the first step of restoring a hibernation image.
     restore = 'test -c /dev/snapshot && : >/dev/snapshot'
     cluster, host = Cluster(lab), lab.hosts[2]
     cluster.mkfs()

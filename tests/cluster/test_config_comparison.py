@@ -21,7 +21,7 @@ def fence_conf_with_password(password, plugs=(1, 2, 3)):
 
 
 def assert_comparison(hosts, *beginnings):
-    """On each host, the comparison prints exactly one line for each of the beginnings."""
+    """On each host, the comparison must print one line for each prefix in beginnings."""
     for host, job in [(host, host.start('exec vcsctl check lab')) for host in hosts]:
         job.wait(60)
         report = job.text()

@@ -55,7 +55,7 @@ def test_one_file_and_one_key_form_a_cluster(lab):
     for nodeid in lab.nodeids:
         lab.wait_for('lab: member, quorate', nodeid, 'unit', timeout=60)
 
-    # "up" can be repeated, but not with other settings.
+    # "vcsctl cluster up" can be repeated, but not with different settings.
     assert 'lab: member' in third.run('vcsctl cluster up lab')
     assert must_fail(f'{add_setting_command("stall_timeout = 20000")} && vcsctl cluster up lab',
                      'already joined with settings that differ') == 1
@@ -63,7 +63,7 @@ def test_one_file_and_one_key_form_a_cluster(lab):
     recreate = f'rm {CONF} {KEY}; {configuration.create_command(lab)}'
     assert must_fail(recreate, 'would create a second cluster') == 1
 
-    # The unit's process ends with the membership, whatever has ended that.
+    # The unit's process exits when the node stops being a member, whatever the reason.
     assert third.run('vcsctl cluster down lab') == 'lab: left'
     assert units[3].wait() == 0
     assert must_fail(recreate, 'is in a running cluster that lists this host') == 1
@@ -71,7 +71,7 @@ def test_one_file_and_one_key_form_a_cluster(lab):
         third.run(command)
         status, output = third.try_run('exec vcsctl cluster up lab')
         assert status and message in output, command
-        # With this status, systemd does not retry.
+        # Rejected settings must give exit status 2, after which systemd does not restart the unit.
         assert status == 2 or command not in REJECTED_SETTINGS, command
         assert third.run('exec vcsctl cluster down lab') == 'lab: this node is not in the cluster'
         configuration.install(third, files)
@@ -81,7 +81,7 @@ def test_one_file_and_one_key_form_a_cluster(lab):
     configuration.wait_members(first, [1, 2])
     assert 'node3 (offline): left cleanly' in first.run('vcsctl status lab')
 
-    # After an eviction it fails.
+    # After an eviction, the unit's process exits with an error.
     restart_third_unit()
     since = lab.cursor()
     lab.network.partition([1, 2], [3])
@@ -160,12 +160,14 @@ def test_different_nodelists_do_not_form_two_clusters(lab):
     status, output = join(1, [1], '--wait 10')
     assert status and 'is not in the local nodelist' in output
     nodes.wait_status(1, 'no cluster yet; node ')
-    # Nor once they fall silent, since they may still be writing.
+    # Node 1 must not form a cluster after they become unreachable either, since they may still be
+    # writing.
     nodes.host.run('ip link set v1 down')
     nodes.wait_status(1, "has this cluster's key but a different nodelist")
     assert not nodes.members(1, 'alpha')
 
-    # If they never were, it forms one. When the two meet, the smaller one ends.
+    # If node 1 has not reached the others since it began to join, it forms its own cluster. When
+    # the two clusters come into contact, the smaller one shuts down.
     leave(1)
     join(1, [1])
     nodes.wait_members('alpha', [1])
@@ -173,7 +175,7 @@ def test_different_nodelists_do_not_form_two_clusters(lab):
     lab.poll(lambda: nodes.members(1, 'alpha') != [1], 60, 'the smaller cluster to end')
     assert nodes.members(2, 'alpha') == [2, 3]
 
-    # If node 1 was there first, the others do not form a cluster that would fence it.
+    # If node 1 forms its cluster first, the others must not form a cluster that would fence it.
     leave(1, 2, 3)
     join(1, [1])
     nodes.wait_members('alpha', [1])
@@ -186,7 +188,7 @@ def test_different_nodelists_do_not_form_two_clusters(lab):
     join(1, nodes.nodeids)
     nodes.wait_members('alpha', [1, 2, 3])
 
-    # The same key under another cluster name.
+    # A join with the same key but another cluster name is refused.
     leave(1)
     nodes.wait_members('alpha', [2, 3])
     status, output = join(1, [1], '--wait 10', 'beta')

@@ -12,7 +12,8 @@ from stack.providers import CmanNode, external_provider
 
 pytestmark = pytest.mark.slow
 
-# The value of the module parameter in the patch: (the scenario that fails, its message).
+# Maps each value of the "fault" module parameter in broken-provider.patch to the scenario that must
+# fail and to a pattern for its error message.
 FAULTS = {
     'duplicate': (conformance.messages_have_one_order, 'delivered a message twice'),
     'drop': (conformance.messages_have_one_order, 'lost or reordered|in a different order'),
@@ -74,7 +75,7 @@ def test_broken_provider_fails(lab, fault):
     lab.provider = BrokenNode
     expect_failure(lab, *FAULTS[fault])
     if fault == 'swap':
-        # After a divergence, no node may keep its state.
+        # The nodes have diverged, so every node must report the order violation.
         for nodeid in lab.nodeids:
             lab.wait_for(conformance.ORDER_VIOLATION, nodeid, 'kernel', timeout=5)
     elif fault == 'duplicate':

@@ -46,7 +46,7 @@ def kill_corosync(node):
 
 
 def replace_daemon(node):
-    """The successor of a killed daemon continues in the same view."""
+    """Kill and restart vcs-corosyncd; the node must stay in the same view."""
     since, generation = node.lab.cursor(), node.sysfs('generation')
     node.kill_daemon()
     node.start_daemon()
@@ -69,7 +69,7 @@ def exchange_messages(cluster):
 
 
 def recover_and_rejoin(cluster, nodeid, since):
-    """With a working power switch, another node fences it and replays its journal."""
+    """Repair the power switch, wait until the node is fenced and recovered, and rejoin it."""
     survivors = others(cluster, nodeid)
     cluster.lab.power.set_mode('normal')
     assert cluster.wait_recovered(nodeid, since, 120) in survivors
@@ -83,7 +83,7 @@ def recover_and_rejoin(cluster, nodeid, since):
 
 
 def fake_systemctl():
-    """Return a script that starts services as their units in packaging/ say."""
+    """Return a systemctl substitute that starts services from the unit files in packaging/."""
     script = '#!/bin/sh\n[ "$1 $2" = "enable --now" ] || exit 1\nshift 2\n'
     script += 'for unit; do case $unit in\n'
     for path in sorted((support.TOP / 'packaging/systemd').iterdir()):
@@ -176,7 +176,7 @@ def test_reloaded_nodelist_adds_and_removes_a_node(lab):
     three, four = [1, 2, 3], [1, 2, 3, 4]
 
     def reload(nodeids, nodelist):
-        """Each corosync in the ring reads its own file."""
+        """Write the nodelist to corosync.conf on these nodes, then reload corosync everywhere."""
         for node in cluster.select(nodeids):
             node.nodelist = nodelist
             node.write_conf()
@@ -266,7 +266,8 @@ def check_failed_reload_is_ignored(lab, cluster):
             lab.wait_for(message, nodeid, 'corosyncd', since)
 
     original = cluster[1].corosync_conf()
-    # The invalid token fails the reload, but corosync has already dropped a node.
+    # The invalid token timeout makes the reload fail, but only after corosync has removed node 2
+    # from its nodelist.
     cluster[1].nodelist = [1, 3]
     reload(re.sub(r'token: \d+', 'token: 1', cluster[1].corosync_conf()), 'last reload failed')
     reload(original, 'nodelist version 0 matches corosync')
@@ -304,7 +305,7 @@ def check_removed_node_is_evicted(lab, cluster):
 
 
 def check_restart_within_one_ring_change(lab, cluster):
-    """The node either continues, or is evicted and can rejoin."""
+    """Restart corosync at once. The node must either continue, or be evicted and then rejoin."""
     wait_quorate(cluster)
     node = cluster[2]
 
@@ -370,7 +371,7 @@ def test_node_without_corosync_or_daemon_is_fenced(lab):
     cluster[2].wait_event('quorum', since, quorate=False)
     recover_and_rejoin(cluster, 2, since)
 
-    # The leader's daemon stays away for longer than the grace period.
+    # The leader's vcs-corosyncd stays down for longer than the grace period.
     since = lab.cursor()
     cluster[1].kill_daemon()
     first = grace_left()
@@ -383,7 +384,7 @@ def test_node_without_corosync_or_daemon_is_fenced(lab):
 
 @pytest.mark.lab(hosts=2)
 def test_of_two_nodes_the_one_without_corosync_is_fenced(lab):
-    """It is node 1, which would win the fence race after a partition."""
+    """corosync is killed on node 1, which would win the fence race after a partition."""
     cluster = Cluster(lab, two_node=True).start()
     since = lab.cursor()
     cluster[1].corosync.kill()
@@ -394,7 +395,10 @@ def test_of_two_nodes_the_one_without_corosync_is_fenced(lab):
 
 
 def remove_unfenced(cluster, nodeid, fault):
-    """Have the others remove a node and fail to fence it. Returns a cursor."""
+    """Inject a fault; wait until the others have removed the node and failed to fence it.
+
+    Returns an event cursor from before the fault.
+    """
     lab = cluster.lab
     since = lab.cursor()
     lab.power.set_mode('failing', target=nodeid)
@@ -497,7 +501,7 @@ def test_corosync_shutdown_is_vetoed_and_a_reboot_leaves_first(lab):
     node.host.wait_exit()
     assert not lab.events.find('off 3', source='power')
 
-    # With a mounted filesystem it cannot leave, and is fenced.
+    # With a mounted filesystem, the rebooting node cannot leave cleanly, so it is fenced.
     cluster.rejoin(3, mount=False)
     cluster.mount()
     assert cluster.wait_recovered(3, reboot(), 120) in (1, 2)
@@ -507,7 +511,7 @@ def test_corosync_shutdown_is_vetoed_and_a_reboot_leaves_first(lab):
 
 @pytest.mark.slow
 def test_nobody_is_fenced_when_a_total_partition_heals_in_stages(lab):
-    """As after a switch restart. With wait_for_all, two nodes wait for the third."""
+    """Simulate a network switch restart. With wait_for_all, two nodes wait for the third."""
     cluster = Cluster(lab).start()
     start = lab.cursor()
     lab.network.partition([1], [2], [3])

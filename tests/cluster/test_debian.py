@@ -21,7 +21,7 @@ EXPORTER_DIRECTORY = '/var/lib/prometheus/node-exporter'
 PREBUILT_MODULES = '/opt/built/next'
 NESTED_QEMU_TIMEOUT = 600
 
-# A node caches the locks of its own file, so only the shared one shows a DLM stall.
+# A node caches the locks of its own file, so only writes to the shared file reveal a DLM stall.
 WRITTEN_FILES = {'own file': '/srv/of{}', 'shared file': '-s /srv/shared'}
 WRITE_PAUSE_MS = 250
 STALL_GOAL_SECONDS = 1
@@ -53,7 +53,7 @@ def succeeds(host, command, timeout=60):
     return host.try_run(command, timeout)[0] == 0
 
 
-def check(host):
+def run_vcsctl_check(host):
     """Return the output of "vcsctl check". It may fail, because the hosts have no time server."""
     return enter(host, 'vcsctl check || true')
 
@@ -68,7 +68,7 @@ def append(lab, nodeids, path='/srv/written'):
         lab.hosts[nodeid].run(f'echo {nodeid} >>{path} && sync {path}', 120)
 
 
-def stop(*jobs):
+def kill_jobs(*jobs):
     for job in jobs:
         job.kill()
         job.wait()
@@ -101,7 +101,7 @@ def check_fence_tests(lab):
     debian.wait_started(lab, 3)
     target.run('mountpoint /srv')
     assert not lab.events.find('member-failed', source='kernel', since=since)
-    assert 'last tested on' in check(first)
+    assert 'last tested on' in run_vcsctl_check(first)
 
 
 def check_drain_and_return(host):
@@ -128,7 +128,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     first.run(f'mkdir -p {EXPORTER_DIRECTORY} && systemctl start vcs-metrics.timer')
     lab.poll(lambda: succeeds(first, f'grep alpha {EXPORTER_DIRECTORY}/vcs.prom'), 120, 'metrics')
     first.run(f'systemctl stop vcs-metrics.timer && rm -r {EXPORTER_DIRECTORY}')
-    assert 'to and from every member' in check(first)
+    assert 'to and from every member' in run_vcsctl_check(first)
 
     load_rules, list_rules = guide('admin/security.rst', 'The DLM port')
     assert 'reject' in enter(first, 'nft flush ruleset', *load_rules, *list_rules)
@@ -185,7 +185,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     enter(first, rename.replace('alpha', 'another'))
     assert not succeeds(first, 'mount /srv', 120)
     enter(first, rename)
-    # While udev has the disk open, closing it does not write it back.
+    # While udev has the disk open, closing the device does not flush the new name to the disk.
     first.run('sync')
     lab.run_on_all('mount /srv', [1, 2], 120)
     append(lab, [1, 2])
@@ -239,7 +239,8 @@ def create_first_guest(lab):
                                                 'Opening the firewall for guests')
     debian.load_firewall(lab, for_cluster + for_guests, forward)
 
-    # An emulated CPU offers KVM, but does not implement it well. virt-install then emulates.
+    # An emulated CPU offers KVM, but does not implement it well. Without /dev/kvm, virt-install
+    # falls back to software emulation.
     lab.run_on_all('rm -f /dev/kvm')
     enter_on_all(lab, install + enable, timeout=NESTED_QEMU_TIMEOUT)
     for host in lab.hosts.values():
@@ -288,7 +289,8 @@ def test_two_node_tutorial(lab):
     assert 'node2 now has a fence delay' in run_fence_test(first, test_second, second)
     run_fence_test(second, test_first, first)
 
-    # The lab cuts the power instead of crashing the kernel, which it would report as an error.
+    # The manual crashes the kernel here. The lab would report that as an error, so cut the power
+    # instead.
     _, (write,), (show_log,) = guide('installation/two-nodes.rst', 'Testing a node failure')
     second.run('sync')
     second.kill()
@@ -339,7 +341,7 @@ def recreate_nodelist(lab, nodeids):
     enter(first, *create)
     enter_on_all(lab, join, nodeids)
     append(lab, nodeids)
-    assert SAME_CONFIGURATION in check(first)
+    assert SAME_CONFIGURATION in run_vcsctl_check(first)
 
 
 @pytest.mark.lab(hosts=4)
@@ -384,7 +386,7 @@ def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
         enter(first, change_key)
     keys = set(lab.run_on_all('cat /etc/vcs/alpha.key', founders).values())
     assert len(keys) == 1 and old_key not in keys
-    assert SAME_CONFIGURATION in check(first)
+    assert SAME_CONFIGURATION in run_vcsctl_check(first)
 
     (set_address,), leave, rejoin = guide('admin/nodes.rst', "Changing a node's address")
     with writes_continue(lab, 'vcsctl node set, and node 3 moves'):
@@ -396,7 +398,7 @@ def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
     assert '10.77.0.33 ' in enter(first, 'vcsctl node list')
     assert third.run('cat /srv/fourth') == '4'
 
-    stop(*writers)
+    kill_jobs(*writers)
     recreate_nodelist(lab, founders)
     assert not lab.events.find('^off', source='power')
     assert not lab.events.find('member-failed', source='kernel')
@@ -404,7 +406,7 @@ def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
 
 @pytest.mark.lab(upgrades=True, any_dlm=False)
 def test_one_node_upgrades_its_packages_and_kernel(lab):
-    """The other nodes write all the time, and this one whenever it can."""
+    """Node 3 is upgraded. Nodes 1 and 2 write throughout, and node 3 while it is mounted."""
     def start_writer(nodeid):
         return lab.hosts[nodeid].spawn(f'exec /usr/local/bin/lines /srv/of{nodeid} line 500',
                                        'writer')
@@ -429,15 +431,15 @@ def test_one_node_upgrades_its_packages_and_kernel(lab):
     assert 'vcs-dkms: building modules for' in enter(host, *upgrade, timeout=1200)
     wait_writes(1, 2, 3)
     assert host.run('cat /sys/module/vcs/version') == old_version
-    output = check(host)
+    output = run_vcsctl_check(host)
     assert f'version {old_version} is loaded, but' in output
     assert re.findall(r'the running (\S+) .* not the installed build', output) == ['vcsctl']
 
-    # It leaves the cluster to load the new modules.
-    stop(writer)
+    # The node leaves the cluster to load the new modules.
+    kill_jobs(writer)
     enter(host, *reload_modules)
     assert host.run('cat /sys/module/vcs/version') != old_version
-    output = check(host)
+    output = run_vcsctl_check(host)
     assert re.search(r'^OK +module ', output, re.M) and 'not the installed build' not in output
     writer = start_writer(3)
     wait_writes(1, 2, 3)
@@ -449,13 +451,13 @@ def test_one_node_upgrades_its_packages_and_kernel(lab):
     assert install_headers in enter(host, f'apt-get install linux-image-{release}', timeout=1200)
     assert 'the build failed' in enter(host, install_headers, timeout=1200)
     assert re.search(f'^FAIL .* not installed for kernel {re.escape(release)}: the build failed',
-                     check(host), re.M)
+                     run_vcsctl_check(host), re.M)
     rebuild, _ = guide('admin/maintenance.rst', 'Rebuilding the modules manually')
     assert f'vcs-dkms: no modules for {release}' in enter(host, *rebuild, timeout=1200)
     wait_writes(1, 2, 3)
 
-    # With that kernel, the node stays out of the cluster until they are built.
-    stop(writer)
+    # After it boots that kernel, the node stays out of the cluster until the modules are built.
+    kill_jobs(writer)
     debian.reboot(host, kernel.DebianKernel(f'debian-{release}', None, release))
     wait_writes(1, 2)
     assert 'the build failed' in enter(host, '! vcsctl status')
@@ -463,7 +465,7 @@ def test_one_node_upgrades_its_packages_and_kernel(lab):
     commands, = guide('admin/maintenance.rst', 'Building missing modules after a reboot')
     enter(host, *commands, timeout=1200)
     wait_filesystem_active(host)
-    assert re.search(r'^OK +module ', check(host), re.M)
+    assert re.search(r'^OK +module ', run_vcsctl_check(host), re.M)
     assert not enter(host, *rebuild, timeout=1200)
     assert enter(host, 'uname -r') == release
     start_writer(3)
@@ -568,10 +570,11 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     # On GFS2 and on OCFS2.
     files = '/srv/file', '/mnt/file'
     debian.prepare(lab)
-    # As after another cluster stack, udev sees the DLM before the packages come.
+    # Simulate a host that ran another cluster stack: the dlm module is loaded before the VCS
+    # packages install their udev rules.
     first.run('modprobe dlm && udevadm settle && ! [ -e /dev/misc/dlm-control ]', 120)
     debian.create_cluster(lab)
-    # The guide has a second disk; here it is a volume on the first.
+    # The manual uses a second disk; here it is a logical volume on the first disk.
     lab.run_on_all('ln -s /dev/pool/more /dev/san/more')
 
     install, create_group, activate = guide('admin/lvm.rst', 'Creating a shared volume group')
@@ -603,8 +606,8 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
 
     check_volume_grows(lab)
 
-    # Node 2 shuts down while a program has a file open. Its leave ends quorum,
-    # so it first gives node 1 two minutes to unmount.
+    # Node 2 shuts down while a program has a file open. The cluster loses quorum when node 2
+    # leaves, so node 2 first gives node 1 two minutes to unmount.
     since = lab.cursor()
     second.run('umount /mnt', 120)
     second.run('systemd-run -p RequiresMountsFor=/srv sh -c "exec sleep 3600 </srv/file"')

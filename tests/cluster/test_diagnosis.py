@@ -22,7 +22,8 @@ agent = /usr/sbin/fence_lab
 [node 2]
 level = san board
 '''
-# A fence test that died of one of these signals would leave a node powered off.
+# This agent sends signals to "vcsctl fence test". The command must survive them, or it would leave
+# a node powered off.
 SIGNALLING_AGENT = '''\
 #!/bin/sh
 input=$(cat)
@@ -68,7 +69,7 @@ def form_cluster(lab):
 def check_dlm_port(lab):
     first = lab.hosts[1]
     first.run('exec modprobe dlm')
-    # This works although nothing listens on the port.
+    # The port check passes even though nothing listens on the port.
     assert_check_reports(first, 'OK    GFS2      TCP port 21064 .* to and from every member')
     lab.network.block_port(21064, (1, 2))
     assert_check_reports(
@@ -98,7 +99,8 @@ def run_fence_tests(lab, files):
         'WARN  state     member, quorate, but one more node failure loses quorum')
     third.wait_up()
 
-    # A device that cannot be tried does not hide the others. Quorum now needs node 2.
+    # An unusable fence device must not prevent the test of the other device, which is refused for a
+    # different reason: quorum now needs node 2.
     first.put(FENCE_CONF, STORAGE_AND_POWER, 0o600)
     for device, error in ('', 'requires 1 to'), ('-d board', 'not be quorate'), \
                          ('-d other', 'no fence device named other'):
@@ -147,7 +149,7 @@ def test_check_and_fence_test_name_each_fault(lab):
     lab.power.set_mode('failing')
     first.run('exec vcsctl fence node lab 10.77.0.3 --yes')
     third.kill()
-    # Its silence has not been noticed yet.
+    # The cluster has not yet detected that node 3 is down.
     assert_check_reports(first, '.*  node3     fence device: ok, the node is OFF')
     wait_output(first, 'check lab', 'vcsctl fence confirm lab node3')
     first.put(FENCE_CONF, fence_conf(1, 3, 9), 0o600)
@@ -171,7 +173,7 @@ def test_check_and_fence_test_name_each_fault(lab):
 @pytest.mark.lab(hosts=2, **gfs2.NEEDS | {'software': [
     *gfs2.NEEDS['software'], initramfs.project_programs('vcs-guestd')]})
 def test_fence_test_drains_a_node_that_runs_guestd(lab):
-    """The daemon keeps its node from leaving even without libvirt and guests."""
+    """vcs-guestd prevents its node from leaving, even without libvirt and guests."""
     first, second = lab.hosts.values()
     cluster = Cluster(lab)
     files = configuration.create(lab) | {FENCE_CONF: fence_conf(1, 2)}
@@ -192,7 +194,8 @@ def test_fence_test_drains_a_node_that_runs_guestd(lab):
     second.start(configuration.SSHD)
 
     first.spawn('exec vcsctl fence test lab node2 --yes', 'fence-test')
-    outcome = lab.wait_for('could not be made to leave|the fence test passed', 1, 'fence-test', timeout=300)
+    outcome = lab.wait_for('could not be made to leave|the fence test passed', 1, 'fence-test',
+                           timeout=300)
     assert 'passed' in outcome.text
     assert not lab.events.find('member-failed', source='kernel')
     first.run(f'touch {gfs2.MOUNT_POINT}/file && sync')

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Nodes with and without the DLM's fix for direct I/O (safety.rst, D5).
 
-A test program holds the claim in place of vcs-guestd; test_guests.py has the real one.
+A test program joins the "direct-io" group in place of vcs-guestd, and so claims that guests use
+direct I/O. test_guests.py tests the claim with vcs-guestd itself.
 """
 
 import signal
@@ -82,7 +83,10 @@ def stall_mount_in_disk_check(filesystem):
 
 @pytest.mark.lab(providers=['cman'], portable=False)
 def test_waiting_mount_notices_a_claim_that_its_stalled_daemon_missed(lab):
-    """The core drops the stalled daemon from the health group, so a claim does not see node 3."""
+    """The claim is made while vcs-dlmd on node 3 is stalled.
+
+    The core has removed that daemon from the health group, so the claim overlooks node 3.
+    """
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
     since = lab.cursor()

@@ -25,12 +25,13 @@ VOTES = {1: 2}
 SECOND_FAILURE_PROBABILITY = 0.4
 # After the fence, the recovery of the DLM and the replay of the journal take about this long.
 RECOVERY_SECONDS = 0.03
-# In real time, their duration is unknown. Three survivors log at least this many of their steps.
+# In real time, the duration of a recovery is unknown, so count its kernel messages instead. Three
+# survivors log at least RECOVERY_MESSAGES of them.
 RECOVERY_MESSAGE, RECOVERY_MESSAGES = r'^(dlm: gfs|gfs2): ', 36
 REALTIME_PATIENCE = 5
 
 COMMON_FILES, OWN_FILES = 6, 2
-# The load lasts longer than the latest failure is delayed.
+# The range of the delay before the first failure. The load phase outlasts the longest delay.
 FAILURE_DELAY_SECONDS = 0.1, 0.5
 READ_LOOPS, READ_PAUSE_MS, WRITE_PAUSE_MS = 2, 25, 150
 
@@ -53,7 +54,7 @@ class Round:
         nodeids = self.lab.nodeids
         self.survivors = [nodeid for nodeid in nodeids if nodeid not in self.victims]
         self.rewriter = self.rng.choice(self.survivors)
-        # The generations of the data.
+        # Generation numbers, which identify the data that each phase writes.
         self.created = previous.final + 1 if previous else 1
         self.overwritten, self.final = self.created + 1, self.created + 2
         prefix = f'{gfs2.MOUNT_POINT}/{self.created}'
@@ -67,7 +68,7 @@ class Round:
         return fio.Job(rw, self.rng.sample(paths, len(paths)), generation, direct, **options)
 
     def verification(self, *expected):
-        """Return steps that read each (paths, generation) in both ways, in random order."""
+        """Return steps that read each (paths, generation) buffered and direct, in random order."""
         return [[self.job('read', paths, generation, direct) for paths, generation in expected]
                 for direct in self.rng.sample((False, True), 2)]
 
@@ -108,7 +109,7 @@ class Round:
             self.filesystem.cluster.wait_fenced(victim, since)
 
     def run(self, processes):
-        """processes has the Fio of each node; those of the victims are removed."""
+        """Run all phases. processes maps node IDs to Fio objects; the victims are removed."""
         print(self.lab.events.add(0, 'lab', f'generation {self.created}: victims {self.victims}'))
         for phase in self.PHASES:
             self.lab.note(f'phase: {phase}')
@@ -123,7 +124,11 @@ class Round:
 
 
 def phases_until_failure(nodeid, rounds):
-    """A node that does not fail finally expects a generation that was never written."""
+    """Yield the fio steps of a node for each phase, until the round in which the node fails.
+
+    If the node never fails, the last step expects a generation that was never written, to prove
+    that fio detects wrong data.
+    """
     for this_round in rounds:
         yield from this_round.phases(nodeid)
         if nodeid in this_round.victims:

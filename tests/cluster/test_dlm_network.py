@@ -45,7 +45,7 @@ def pass_outgoing(host):
 
 
 def dlm_connections(host):
-    """Return (local port, remote port) for each."""
+    """Return (local port, remote port) for each TCP connection of the DLM."""
     ports = ([int(end.split(':')[1], 16) for end in line.split()[1:3]]
              for line in host.read('/proc/net/tcp').splitlines()[1:])
     return [(local, remote) for local, remote in ports if remote and DLM_PORT in (local, remote)]
@@ -68,7 +68,7 @@ def test_blocked_port_refuses_a_mount_or_evicts_the_node(lab):
     filesystem.mount(3)
     filesystem.write_on_all()
 
-    # A stateful firewall forgets the open connections, which costs no node.
+    # A stateful firewall loses the state of the open connections. No node may be fenced for that.
     since = lab.cursor()
     connections = dlm_connections(host)
     assert connections
@@ -80,7 +80,7 @@ def test_blocked_port_refuses_a_mount_or_evicts_the_node(lab):
     assert not lab.events.find('^off', source='power', since=since)
     pass_outgoing(host)
 
-    # Nothing passes from the DLM of node 3 to the others.
+    # All DLM traffic from node 3 to the other nodes is dropped.
     since = lab.cursor()
     lab.network.block_port(DLM_PORT, (3, 1), (3, 2))
     successor = filesystem.start_successor(1, 'shared')
@@ -129,9 +129,12 @@ def test_firewall_that_prevents_retransmissions_evicts_the_node(lab):
 
 @pytest.mark.lab(software=nft.SOFTWARE)
 def test_users_guests_and_non_members_cannot_reach_the_port(lab):
-    """The DLM would mistake the first two for their node; non-members would fill its queue."""
+    """The DLM would mistake a connection from a user or guest for one from the node itself.
+
+    Connections from non-members would fill the DLM's queue.
+    """
     connect = f'nc -w 5 10.77.0.1:{DLM_PORT} -e true'
-    # The second time is a reload.
+    # Load the rules twice, to test that they can be reloaded.
     for _ in range(2):
         nft.load_dlm_rules(lab)
     filesystem, host = gfs2.Gfs2(Cluster(lab)).start(1), lab.hosts[3]
@@ -154,7 +157,7 @@ def test_users_guests_and_non_members_cannot_reach_the_port(lab):
 
 
 @pytest.mark.slow
-# The provider has no part in this.
+# This test does not depend on the provider.
 @pytest.mark.lab(providers=['cman'])
 @pytest.mark.parametrize('peer', ['running', 'reloading'])
 def test_node_mounts_again_after_its_dlm_shutdown_was_lost(lab, peer):
@@ -164,7 +167,8 @@ def test_node_mounts_again_after_its_dlm_shutdown_was_lost(lab, peer):
     filesystem.write_on_all()
     lab.hosts[3].allow(r'INFO: task umount:\d+ blocked for more than')
 
-    # The stopped daemon holds the unmount between its last lock and the shutdown.
+    # Stop vcs-dlmd, so that the unmount pauses after releasing its last lock and before the DLM
+    # closes its connections.
     since = lab.cursor()
     cluster[3].dlmd.kill(signal.SIGSTOP)
     unmount = filesystem.start_unmount(3)
@@ -188,7 +192,7 @@ def test_node_mounts_again_after_its_dlm_shutdown_was_lost(lab, peer):
 # Without a route, the DLM of Linux 6.1 spins, which would stop virtual time.
 @pytest.mark.lab(mode='realtime')
 def test_dlm_reconnects_after_an_outage_without_routes(lab):
-    """If TCP times out meanwhile, the DLM of Linux 6.1 would never reconnect."""
+    """If TCP timed out during the outage, the DLM of Linux 6.1 would never reconnect."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
     # Time out after seconds, not after a quarter of an hour.

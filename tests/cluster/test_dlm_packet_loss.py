@@ -6,12 +6,13 @@ import pytest
 from stack import gfs2
 from stack.cluster import Cluster
 
-# These tests assert times. Under such loss corosync changes the membership itself.
+# These tests check timing. They use only cman, because corosync changes the membership by itself
+# under such packet loss.
 pytestmark = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False)
 
 LOSS = 0.25
 REPORT_SECONDS = 5
-# The default of callback_timeout=, and the time for the fence and the recovery.
+# The default of callback_timeout=, and the stall limit, which adds time for fence and recovery.
 CALLBACK_TIMEOUT, STALL_SECONDS = 30, 35
 
 
@@ -49,11 +50,11 @@ def check_eviction(filesystem, victim, mounted, expected=None, **directions):
 
 
 def test_node_with_a_lossy_link_is_reported_and_evicted(lab):
-    """Node 1 would win a tie, and would normally carry out the eviction."""
+    """Node 1 has the lossy link. It would win a tie, and would normally carry out the eviction."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
     check_eviction(filesystem, 1, [1, 2, 3])
 
-    # It cannot stall the others again until its link is repaired.
+    # Until its link is repaired, node 1 must be unable to mount and stall the others again.
     lab.network.heal()
     filesystem.rejoin(1, mount=False)
     since = lab.cursor()
@@ -81,7 +82,7 @@ def test_member_without_a_filesystem_shows_which_link_is_lossy(lab):
 @pytest.mark.release
 @pytest.mark.lab(hosts=2)
 def test_higher_node_id_is_evicted_from_a_two_node_cluster(lab):
-    """Nothing shows which of the two links is lossy."""
+    """With two nodes, there is no way to determine which node has the lossy link."""
     check_eviction(gfs2.Gfs2(Cluster(lab, two_node=True)).start(), 1, [1, 2], expected=2)
 
 

@@ -21,7 +21,7 @@ def test_reload_during_writes_mounts_and_failures(lab):
     filesystem.start_own_writers(1)
     gfs2.reload_dlmd(cluster[1])
     filesystem.wait_writes('own1')
-    # The new program has read its predecessor's state and closed it.
+    # The new vcs-dlmd must have closed the memfd through which its predecessor passed its state.
     assert 'memfd' not in lab.hosts[1].run('ls -l /proc/$(pidof vcs-dlmd)/fd')
     filesystem.write_on_all([1, 2])
 
@@ -51,7 +51,7 @@ def test_reload_during_writes_mounts_and_failures(lab):
 
 
 def test_node_reboots_if_the_daemon_is_killed(lab):
-    """Only the daemon knew the node's locks."""
+    """The node must reboot, because only the killed vcs-dlmd had the state of its locks."""
     cluster, host = Cluster(lab), lab.hosts[3]
     # The daemon keeps nothing in /run, which may be full or get emptied.
     host.run('mount -t tmpfs -o size=64k tmpfs /run && ! dd if=/dev/zero of=/run/full')
@@ -79,7 +79,7 @@ def test_node_reboots_if_the_daemon_is_killed(lab):
 @pytest.mark.slow
 @pytest.mark.lab(hosts=5)
 def test_node_reboots_if_the_daemon_stalls(lab):
-    """It blocks all POSIX locks and, after a failure, the whole filesystem."""
+    """A stalled vcs-dlmd blocks all POSIX locks and, after a node failure, the whole filesystem."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(journals=5)
     counter = lab.hosts[2].spawn(f'exec counter {gfs2.MOUNT_POINT}/count', 'counter')
@@ -131,7 +131,7 @@ def test_systemd_restarts_the_daemon_while_mounted(lab):
         control_unit('restart')
         assert unit_state() == 'active'
         filesystem.write_on_all()
-    # This needs systemd to know the main process.
+    # A reload works only if systemd knows the PID of the new main process.
     control_unit('reload')
     filesystem.write_on_all()
 

@@ -52,7 +52,7 @@ def test_tie_breaker_can_be_turned_off(lab):
 
 @pytest.mark.slow
 def test_override_does_not_power_off_the_half_with_the_tie_breaker(lab):
-    """Nodes 3 and 4 hold no state, so the other half has not fenced them."""
+    """Nodes 3 and 4 are in no group, so nodes 1 and 2 have not fenced them."""
     cluster = configuration.start_cluster(lab)
     since = lab.cursor()
     lab.network.partition([1, 2], [3, 4])

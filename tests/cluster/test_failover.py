@@ -218,7 +218,7 @@ def test_adopted_slots_are_released_by_an_unmount_during_recovery(lab):
     lab.hosts[3].kill()
     cluster[2].wait_event('listener', since, waiting_for='fence:3')
 
-    # All have stopped. Keep node 2 from completing its start.
+    # All listeners have stopped. Hold the writes of node 2, so that it cannot complete its start.
     lab.disk.hold(2, *slot_range(lab, 2))
     lab.power.set_mode('normal')
     assert cluster.wait_recovered(3, since) == 1
@@ -260,11 +260,11 @@ def test_recovering_node_withdraws_on_a_disk_error_and_is_not_fenced(lab):
     cluster.finish()
 
 
-# corosync is a process, which the hog would starve.
+# Only cman can pass: corosync runs in user space, where the CPU hog would starve it.
 @pytest.mark.lab(mode='realtime', providers=['cman'])
 @pytest.mark.slow
 def test_starved_node_stays_a_member_until_the_stall_timeout(lab):
-    """A real-time CPU hog leaves a node nothing but interrupts."""
+    """A real-time CPU hog starves everything on a node except interrupt handlers."""
     stall, tolerated = 12, 8
     cluster = Cluster(lab, options=f'stall_timeout={stall * 1000}').start()
 

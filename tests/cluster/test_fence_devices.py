@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""S10: a fence device that reports "off" while its node runs proves nothing."""
+"""A fence device that reports "off" while its node is running is distrusted (safety.rst, S10)."""
 
 import pytest
 
@@ -34,7 +34,7 @@ case $input in action=off*) exit 1 ;; esac
 
 
 def start_with_plug_of_spare(lab, spare_is_off):
-    """Nodes 1 and 2 have the plug of a host outside the cluster for node 3."""
+    """Start a cluster whose fence.conf wrongly gives node 3 the plug of the spare host."""
     if spare_is_off:
         lab.hosts[SPARE].kill()
     cluster = Cluster(lab, [1, 2, 3])
@@ -54,7 +54,7 @@ def stop_fenced(node):
 
 
 def spawn_fenced(node):
-    """Keep its fence.conf. A new daemon queries all devices at once."""
+    """Start vcs-fenced without rewriting fence.conf. It queries all devices on startup."""
     since = node.lab.cursor()
     node.fenced = node.host.spawn('exec vcs-fenced -f', 'fenced')
     node.lab.wait_for('listening for fence requests', node.nodeid, 'fenced', since)
@@ -71,7 +71,8 @@ def assert_fence_is_refused(cluster):
     for nodeid in 1, 2:
         assert_refuses(lab, nodeid, since)
     assert cluster[1].waiting_for() == cluster[2].waiting_for() == 'fence:3'
-    # The second node to announce the device waits to be admitted to the group.
+    # The second node to announce the distrusted device is waiting to join the "distrust:" group.
+    # "vcsctl status" must still report the fence as the cause.
     for node in cluster.select([1, 2]):
         assert node.query('status')['waiting_for'] == 'fence:3'
     assert not cluster.replays(since)
@@ -84,8 +85,8 @@ def test_device_that_is_off_when_its_node_joins_is_no_proof(lab):
     for nodeid in 1, 2:
         lab.wait_for(DISTRUSTED, nodeid, 'fenced', since=0)
 
-    # The finding outlives the daemon and a change of other options, and holds
-    # when the other host is on again.
+    # The device stays distrusted after a restart of vcs-fenced, a change of unrelated options, and
+    # a boot of the spare host.
     lab.hosts[1].run(f'echo "option.power_timeout = 40" >>{configuration.FENCE_CONF}')
     stop_fenced(cluster[1])
     spawn_fenced(cluster[1])
@@ -97,7 +98,7 @@ def test_device_that_is_off_when_its_node_joins_is_no_proof(lab):
     assert status and DISTRUSTED in output
     assert DISTRUSTED in lab.hosts[1].run('vcsctl log lab')
 
-    # A corrected file is another device.
+    # With the correct plug in fence.conf, the device counts as a new one and is trusted.
     since = lab.cursor()
     lab.hosts[2].put(configuration.FENCE_CONF, configuration.fence_conf(1, 2, 3), 0o600)
     cluster.wait_recovered(3, since)
@@ -152,7 +153,8 @@ def test_passed_fence_test_clears_the_distrust_on_every_host(lab):
     first.host.put('/tmp/agent', AGENT_THAT_REPORTS_NODE_3_OFF, 0o755)
     report_off_once()
 
-    # Node 2 misses the test, and then announces its finding again.
+    # vcs-fenced on node 2 is down during the fence test, so it still distrusts the device when it
+    # restarts.
     stop_fenced(second)
     cluster.unmount()
     cluster.leave(3)
@@ -168,7 +170,7 @@ def test_passed_fence_test_clears_the_distrust_on_every_host(lab):
                              for node in (first, second)), what='the announcements to end')
     assert not lab.events.find(DISTRUSTED, source='fenced', since=since)
 
-    # The clearance does not cover a new finding.
+    # After the passed fence test, another wrong "off" must make the device distrusted again.
     report_off_once()
 
 
@@ -231,7 +233,10 @@ def test_node_that_loses_power_is_recovered_although_its_device_is_off(lab):
 
 
 def start_and_lose_spare(lab):
-    """Nodes 1 and 2 have seen the wrong device on, and their next query is a minute away."""
+    """Start with the spare host's plug for node 3, then power off the spare host.
+
+    Nodes 1 and 2 have seen the device report "on", and will not query it again for a minute.
+    """
     cluster = start_with_plug_of_spare(lab, spare_is_off=False)
     for nodeid in 1, 2:
         lab.wait_for(f'status {SPARE} replied ok on', nodeid, 'power status')
@@ -242,17 +247,17 @@ def start_and_lose_spare(lab):
 @pytest.mark.lab(hosts=4, portable=False)
 @pytest.mark.parametrize('observer', [2, pytest.param(1, marks=pytest.mark.slow)])
 def test_distrust_of_one_host_counts_for_the_cluster(lab, observer):
-    """Node 1 fences first, and node 2 when it has failed."""
+    """Only the observer sees the wrong "off". Node 1 tries to fence first, then node 2."""
     cluster = start_and_lose_spare(lab)
     since = lab.cursor()
     stop_fenced(cluster[observer])
-    # An error of the query that confirms the finding does not refute it.
+    # If the query that should confirm the wrong "off" fails, the device must still be distrusted.
     lab.hosts[observer].put('/tmp/agent', AGENT_THAT_FAILS_AFTER_MONITOR, 0o755)
     lab.hosts[observer].run('cp /usr/sbin/fence_lab /tmp && '
                             'mount --bind /tmp/agent /usr/sbin/fence_lab')
     spawn_fenced(cluster[observer])
     lab.wait_for(DISTRUSTED, observer, 'fenced', since)
-    lab.sleep(5)  # the announcement is over
+    lab.sleep(5)  # until the observer has left the "distrust:" group
     assert_fence_is_refused(cluster)
     assert not lab.events.find(f'status {SPARE}', 3 - observer, 'power status', since)
 
@@ -263,7 +268,7 @@ def test_distrust_reaches_a_daemon_that_starts_while_the_fence_is_pending(lab):
     cluster = start_and_lose_spare(lab)
     for node in cluster.select([1, 2]):
         stop_fenced(node)
-    # Node 2 cannot store its finding.
+    # Node 2 cannot record on disk that the device is distrusted.
     lab.hosts[2].run('for d in /run/vcs /var/lib/vcs; do '
                      'mkdir -p $d && mount -t tmpfs -o ro none $d || exit; done')
     spawn_fenced(cluster[2])
@@ -275,7 +280,7 @@ def test_distrust_reaches_a_daemon_that_starts_while_the_fence_is_pending(lab):
     since = lab.cursor()
     spawn_fenced(cluster[1])
     assert_refuses(lab, 1, since)
-    # The finding outlives the daemon that made it.
+    # Node 1 keeps distrusting the device after vcs-fenced on node 2 has exited.
     stop_fenced(cluster[2])
     assert_refuses(lab, 1, lab.cursor())
 

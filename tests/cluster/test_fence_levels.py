@@ -55,7 +55,7 @@ def test_second_level_may_take_longer_than_fence_timeout(lab):
     assert len(attempts) == 1 and 'no route to the board' in attempts[0]
     cluster.wait_commits(1, 2)
 
-    # The device test notices that the plug of a running node is reported off.
+    # "vcs-fenced -t" must notice that the device reports "off" for a running node.
     first.put('/run/fence.conf', '[node 2]\nagent = /usr/sbin/fence_lab\nplug = 3\n', 0o600)
     status, output = first.try_run('exec vcs-fenced -t -c /run/fence.conf')
     assert status == 1 and 'but the node is reachable' in output

@@ -102,7 +102,8 @@ def test_fence_scsi_stops_the_writes_of_a_running_node(lab):
     cluster.wait_members([1, 2, 3])
     cluster[1].wait_event('quorum', 0, quorate=True)
     assert 'unfence:agent' in cluster[1].vcsctl('status')[1]
-    # A node can write while it is registered. Only a join that waits registers it.
+    # A node can write only while its key is registered. A join with --no-wait does not register the
+    # key, but a join that waits does.
     assert 'NO registered' in lab.hosts[1].run('sg_persist -k /dev/sda')
     for node in cluster:
         node.host.run(f'vcsctl cluster join lab {node.join_arguments()}', 120)
@@ -122,7 +123,7 @@ def test_fence_scsi_stops_the_writes_of_a_running_node(lab):
     filesystem.write_on_all([1, 2])
     filesystem.verify(2)
 
-    # It learns that it was evicted, and reboots.
+    # Node 3 learns that it was evicted, and reboots.
     lab.hosts[3].expect_exit()
     lab.network.heal()
     lab.hosts[3].wait_exit()

@@ -13,7 +13,7 @@ OTHER_AGENT = f'''#!/bin/sh
 echo "the other agent runs" >/dev/kmsg
 exec {AGENT}
 '''
-# It fails once. When it is retried, it hangs before it reaches the power switch.
+# This agent fails once. On the retry, it hangs before it contacts the power switch.
 HANGING_AGENT = '''#!/bin/sh
 input=$(cat)
 case $input in action=status*) exit 1 ;; esac
@@ -81,13 +81,15 @@ def test_exactly_one_of_two_partitioned_nodes_survives(lab):
             wait_fence_error(lab, 3 - nodeid, since, nodeid)
         return since
 
-    # A switch restarts, and the fence devices are behind it. Nobody is fenced later.
+    # A network switch restarts, which also cuts off the fence devices. No node may be fenced after
+    # the network has recovered.
     since = partition_with_failing_fences()
     healed = lab.cursor()
     lab.network.heal()
     for nodeid in 1, 2:
         lab.wait_for('no longer needs to be fenced', nodeid, 'fenced', healed, timeout=60)
-        # A last request of the killed agent arrives before this one.
+        # Query the power switch, so that any last request from the killed agent is processed before
+        # the switch works again.
         lab.hosts[nodeid].run(f"printf 'action=status\\nplug={3 - nodeid}\\n' | fence_lab")
     lab.power.set_mode('normal')
     cluster.wait_commits()
@@ -157,7 +159,7 @@ def test_fence_is_taken_over_when_the_fencing_node_fails(lab):
 
 
 def test_fence_daemon_uses_its_current_configuration(lab):
-    """Node 1 has a syntax error in it, so node 2 fences, with its new agent."""
+    """fence.conf on node 1 gets a syntax error, so node 2 fences, with its new agent."""
     cluster = Cluster(lab).start()
     conf = lab.hosts[1].read(FENCE_CONF) + '\n'
     assert AGENT in conf
@@ -196,7 +198,7 @@ def test_hung_agent_does_not_fence_a_node_that_was_confirmed_and_is_back(lab):
     cluster.wait_replay(3, since)
     cluster.rejoin(3)
 
-    # An agent that has survived would now use the power switch.
+    # Let the agents continue. An agent that was not killed would now power off node 3.
     for node in cluster.select([1, 2]):
         node.host.put('/run/continue', '')
         lab.poll(lambda node=node: not running_agents(node), what='the agents to exit')
@@ -214,8 +216,8 @@ def test_lost_majority_requires_fencing_a_node_that_left_earlier(lab):
     cluster.wait_members([1, 2])
     cluster.wait_commits(1, 2)
 
-    # One of two members is left. Node 1 cannot prove that its previous
-    # incarnation has ended, so it is fenced and has to boot once more.
+    # Only one of the two members remains. Node 1 cannot prove that its previous incarnation has
+    # ended, so it is fenced and has to boot once more.
     since = lab.cursor()
     lab.power.set_mode('failing', target=3)
     lab.hosts[1].kill()
@@ -291,7 +293,7 @@ def test_earlier_confirmation_does_not_replace_the_fence(lab):
     clone.run('exec modprobe -a vcs vcs_cman')
     minority.try_run('ip neigh flush all')
     clone.run(f'exec vcsctl cluster join lab --wait 30 {cluster[2].join_arguments()}')
-    assert original.state == 'off', 'node 2 has a mount, and was not fenced'
+    assert original.state == 'off', 'node 2 was not fenced although it had minigfs mounted'
 
 
 @pytest.mark.lab(hosts=5)
@@ -329,7 +331,8 @@ def test_lost_majority_requires_fencing_every_incarnation(lab):
     cluster.wait_fenced(stalled, second)
     lab.power.set_mode('failing', target=stalled)
 
-    # All old incarnations have ended. Those that they may have admitted are next.
+    # All old incarnations have ended. The nodes are now fenced a second time, to end any new
+    # incarnations that the old ones may have admitted.
     cluster.wait_fenced(isolated, second)
     assert lab.hosts[isolated].state == 'off'
     wait_fence_error(lab, stalled, second)

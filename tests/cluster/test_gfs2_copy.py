@@ -47,7 +47,7 @@ def test_copy_is_refused(lab):
     original.unmount()
     original.fsck()
 
-    # The first mount decides which disk counts, and a reload does not forget that.
+    # The first mount determines which disk is the valid one, also across a reload of vcs-dlmd.
     copy.mount(3)
     since = lab.cursor()
     gfs2.reload_dlmd(cluster[3])
@@ -65,7 +65,7 @@ def test_shared_disk_is_not_refused_if_members_cannot_write(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
 
-    # The only member has a hung disk: the mount waits and says why, and no node is fenced.
+    # The only member has a hung disk. The mount waits and reports the cause, and no node is fenced.
     since = lab.cursor()
     lab.disk.hold(1)
     mount = filesystem.start_mount(2)

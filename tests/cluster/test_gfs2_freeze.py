@@ -8,7 +8,7 @@ import pytest
 from stack import gfs2
 from stack.cluster import Cluster
 
-# These tests assert times, and hit moments that last a millisecond.
+# These tests check timing, and must hit race windows of about a millisecond.
 pytestmark = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False)
 
 BLOCK_BYTES = 4096
@@ -39,7 +39,10 @@ def powered_off(lab):
 
 
 def fail_node_3(filesystem, survivors=(1, 2)):
-    """Leave its journal dirty. The others can open the mount point without a new lock."""
+    """Kill node 3 while its journal is dirty.
+
+    The survivors first cache the lock of the mount point, so that they can still open it.
+    """
     filesystem.leave_entry_in_journal(3)
     filesystem.lab.run_on_all(f'ls {gfs2.MOUNT_POINT}', survivors)
     filesystem.lab.hosts[3].kill()
@@ -47,7 +50,7 @@ def fail_node_3(filesystem, survivors=(1, 2)):
 
 @pytest.fixture
 def freeze_does_not_spin(lab):
-    """With its only CPU spinning, a host would stop the virtual clock."""
+    """Skip the test if fsfreeze would spin: a host's only CPU spinning stops virtual time."""
     if gfs2.spins_in_freeze_after_recovery(lab.hosts[1]):
         pytest.skip('this kernel spins when a freeze overlaps a recovery; see kernel-bugs.rst')
 
@@ -128,7 +131,8 @@ def freeze_during_replay(filesystem):
     fail_node_3(filesystem)
     replayer = wait_replayer(lab, since)
     lab.hosts[replayer].start(FREEZE)
-    # The first node runs "vcsctl check", during which the replayer may be fenced.
+    # wait_fault_reported() runs "vcsctl check" on the first node in the list. Put the other
+    # survivor first, because the replayer may be fenced during the check.
     gfs2.wait_fault_reported(cluster.select([3 - replayer, replayer]), f'deadlock:{replayer}',
                              lab.now() + REPORT_SECONDS)
     return replayer, 3 - replayer
@@ -207,7 +211,10 @@ def test_replay_on_a_hung_disk_is_reported_and_evicts_nobody(lab):
 @pytest.mark.slow
 @pytest.mark.lab(hosts=5)
 def test_replay_by_the_daemon_on_a_hung_disk_evicts_nobody(lab):
-    """The second failure makes the daemons replay, so they cannot stop for the third."""
+    """After the second node failure, vcs-dlmd replays the journals itself and hangs on the disk.
+
+    It therefore cannot stop the lockspace for the third failure.
+    """
     filesystem = gfs2.Gfs2(create_cluster(lab, votes={1: 4, 2: 4}))
     filesystem.start(1, 2, 3, journals=5)
     # These two cannot replay the journal.
@@ -233,7 +240,11 @@ def test_replay_by_the_daemon_on_a_hung_disk_evicts_nobody(lab):
 
 
 def statfs_offset(filesystem):
-    """Only GFS2's replay writes this inode, so holding it lets the daemons finish their own."""
+    """Return the disk offset of the statfs inode.
+
+    Only a replay by GFS2 writes this inode, so holding writes to it blocks GFS2 but lets vcs-dlmd
+    finish its own replay.
+    """
     return BLOCK_BYTES * int(filesystem.lab.hosts[1].run(
         f'set -e; mkdir /tmp/meta; mount -t gfs2meta {filesystem.mount_point} /tmp/meta; '
         'stat -c %i /tmp/meta/statfs; umount /tmp/meta'))
@@ -275,7 +286,10 @@ def test_second_failure_waits_for_the_replay_that_gfs2_has_begun(lab):
 @pytest.mark.lab(hosts=4)
 @pytest.mark.usefixtures('freeze_does_not_spin')
 def test_freeze_during_the_slow_replay_of_another_filesystem_evicts_nobody(lab):
-    """The frozen filesystem waits for that replay with an idle disk, as it would in a deadlock."""
+    """A freeze that waits for the replay of another filesystem looks like a deadlock.
+
+    In both cases, the disk of the frozen filesystem is idle.
+    """
     cluster = start_cluster(lab, votes={2: 5})
     frozen, slow = gfs2.make_two_filesystems(cluster)
     frozen.mount(*lab.nodeids)
@@ -334,9 +348,10 @@ def test_io_on_another_filesystem_does_not_hide_a_deadlock(lab):
 @pytest.mark.lab(hosts=4)
 @pytest.mark.parametrize('peer_can_replay', [True, False])
 def test_node_that_has_resumed_ends_the_wait_of_a_daemon_that_cannot_replay(lab, peer_can_replay):
-    """Only the replayer's daemon regards the first failure as unfinished when the second occurs.
+    """At the second failure, only the replayer's vcs-dlmd considers the first one unrecovered.
 
-    Any other daemon would get a message before the stop, and then notice that GFS2 has resumed.
+    The daemons on the other nodes receive a message before the stop() callback, and then notice
+    that GFS2 has resumed.
     """
     cluster = Cluster(lab, votes={1: 2, 2: 2, 4: 2})
     filesystem = gfs2.Gfs2(cluster).start(journals=4)

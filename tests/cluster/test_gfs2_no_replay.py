@@ -56,7 +56,7 @@ def test_survivors_wait_for_a_journal_whose_id_the_dlm_has_lost(lab):
     filesystem.mkfs(4)
     lose_journal_id(filesystem)
 
-    # Even a sole survivor must wait, and the need to replay outlives a reload.
+    # Even a sole survivor must wait, and vcs-dlmd must remember the pending replay across a reload.
     lab.hosts[2].expect_exit()
     lab.hosts[1].run('vcsctl fence node 2 --yes')
     gfs2.reload_dlmd(cluster[1])
@@ -70,7 +70,7 @@ def test_survivors_wait_for_a_journal_whose_id_the_dlm_has_lost(lab):
 @pytest.mark.lab(software=[*gfs2.NEEDS['software'],
                            initramfs.packaged_programs('dlm', 'dlm_tool')])
 def test_other_lockspaces_of_the_failed_node_continue(lab):
-    """The waiting lockspace holds the DLM address of node 3, also after its reboot."""
+    """The blocked lockspace keeps node 3's DLM address configured, even after node 3 reboots."""
     cluster = start_cluster(lab)
     filesystem, other = gfs2.make_two_filesystems(cluster)
     other.mount(1, 2, 3)
@@ -96,7 +96,7 @@ def test_other_lockspaces_of_the_failed_node_continue(lab):
     gfs2.reload_dlmd(cluster[3])
     gfs2.wait_fault_reported([cluster[3]], 'no-replay:1', lab.now() + REPORT_SECONDS)
     other.write_on_all([1, 2])
-    assert not lab.events.find('tcp:3', since=since), 'the connection to node 3 is not broken'
+    assert not lab.events.find('tcp:3', since=since), 'a TCP fault was wrongly reported for node 3'
 
     # The mount keeps waiting while the only remaining member has no daemon.
     lab.hosts[2].expect_exit()
@@ -218,7 +218,8 @@ def test_node_mounts_again_after_its_unmount_has_timed_out(lab, reload):
     for host in lab.hosts.values():
         host.allow('blocked for more than')
     unmount = unmount_during_replay(filesystem, other)
-    # A DLM that receives the beginning of the handshake resets the node by itself.
+    # Drop the shutdown handshake of node 2. A DLM that received its first message would reset the
+    # sequence numbers for node 2 by itself.
     lab.network.block_port(gfs2.DLM_PORT, (2, 1), (2, 3))
     unmount.result(2 * DLM_SHUTDOWN_SECONDS + 30)
     lab.network.heal()
@@ -252,9 +253,10 @@ def test_delayed_unmount_and_mounts_name_their_cause(lab):
     gfs2.wait_fault_reported([cluster[4]], 'no-replay:1', lab.now() + REPORT_SECONDS)
     other.write_on_all([1, 3])
 
-    assert not lab.events.find('daemon:2', since=since), 'the daemon on node 2 has not exited'
+    assert not lab.events.find('daemon:2', since=since), 'vcs-dlmd on node 2 was reported as down'
 
-    # All three end with the wait, long before the DLM would give up.
+    # The unmount and both mounts must complete once the journal is replayed, long before the DLM's
+    # shutdown timeout.
     delayed = unmount, mount_of_other, mount
     assert all(job.running for job in delayed)
     filesystem.restore_device(1)

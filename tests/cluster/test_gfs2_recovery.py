@@ -33,7 +33,7 @@ def test_recovery_waits_for_the_fence_and_reports_why(lab):
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.start_own_writers(3)
 
-    # While the fence fails, no node recovers or writes what node 3 had locked.
+    # As long as the fence fails, no node may start recovery or write to a file that node 3 locked.
     since = lab.cursor()
     lab.power.set_mode('failing', target=3)
     lab.hosts[3].kill()
@@ -49,7 +49,7 @@ def test_recovery_waits_for_the_fence_and_reports_why(lab):
     filesystem.write_on_all([1, 2])
     filesystem.verify(2)
 
-    # Node 3 mounts again. Node 2 holds up the recovery for that, and fails.
+    # Node 3 mounts again. Node 2 stalls the recovery that this mount triggers, and then fails.
     filesystem.rejoin(3, mount=False)
     gfs2.stall_recovery(cluster[2])
     mount = filesystem.start_mount(3)
@@ -102,7 +102,7 @@ def test_failure_during_dlm_recovery_costs_no_other_node(lab):
     filesystem.write_on_all([1, 2, 4, 5])
     filesystem.verify(2)
 
-    # Its vote is needed for quorum.
+    # The vote of node 3 is needed for quorum.
     cluster.rejoin(3, mount=False)
     fail_during_recovery(4, lab.hosts[5].kill)
     filesystem.write_on_all([1, 2])
@@ -114,7 +114,7 @@ def test_failure_during_dlm_recovery_costs_no_other_node(lab):
 
 @pytest.mark.slow
 def test_mount_completes_when_another_node_fails(lab):
-    """First a third node can replay the journal; then only the mounting one can."""
+    """In the first round, node 2 can replay the journal; in the second, only the mounting node."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     for others in [2], []:
@@ -168,7 +168,10 @@ def test_read_only_survivor_reports_that_it_cannot_replay(lab):
 @pytest.mark.slow
 @pytest.mark.lab(any_manager=False)
 def test_replay_that_waits_for_its_lock_does_not_delay_a_second_recovery(lab):
-    """vcs-dlmd must tell from the kernel's stack that this replay needs the DLM to be started."""
+    """vcs-dlmd must restart the DLM, not wait for a replay that is blocked on a DLM lock.
+
+    It recognizes such a replay from the kernel stacks.
+    """
     cluster = Cluster(lab, votes={1: 3}, agent_timeout=2)
     filesystem = gfs2.Gfs2(cluster).start(3)
     # Read-only mounts leave the journal of node 3 dirty.
@@ -197,7 +200,7 @@ def test_replay_that_waits_for_its_lock_does_not_delay_a_second_recovery(lab):
 # With vcs_dlm, GFS2 gets slot -1 and rejects it; see test_kernel_dlm.py.
 @pytest.mark.lab(any_manager=False)
 def test_no_replay_for_a_node_that_never_had_a_journal(lab):
-    """GFS2 would be asked to recover slot 0. Only QEMU has kprobes to see that."""
+    """GFS2 must not be asked to recover slot 0. Checking this needs kprobes, and thus QEMU."""
     cluster = Cluster(lab, wait_for_all=False, options='reboot_fences=1')
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     traced = [1, 2] if lab.mode == 'qemu' else []
@@ -219,7 +222,7 @@ def test_no_replay_for_a_node_that_never_had_a_journal(lab):
     filesystem.finish()
 
 
-# It tests the replay by vcs-dlmd. test_kernel_dlm.py has the same failure for vcs_dlm.
+# This tests the replay by vcs-dlmd. test_kernel_dlm.py has the same scenario for vcs_dlm.
 @pytest.mark.lab(any_manager=False)
 def test_journal_is_replayed_although_the_dlm_forgot_its_slot(lab):
     """Node 1 fails while the others are asking it for its slot."""

@@ -45,8 +45,8 @@ def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
     listeners = cluster[3].vcsctl('listener list')[1]
     assert 'dlm:good' in listeners and 'dlm:bad' not in listeners
 
-    # Now by disk errors, on two nodes at once. GFS2 is not notified of this
-    # second withdrawal from "bad".
+    # Now disk errors cause withdrawals on two nodes at once. GFS2 is not notified of this second
+    # withdrawal from the filesystem "bad".
     for filesystem in bad, good:
         start_writer(filesystem, 2)
     since = lab.cursor()
@@ -81,7 +81,7 @@ def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
 
 @pytest.mark.slow
 def test_node_reboots_if_its_withdrawal_hangs(lab):
-    """Until then it keeps its locks."""
+    """The node keeps its locks until it reboots."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
     host = lab.hosts[3]

@@ -13,7 +13,7 @@ from stack.gfs2 import MOUNT_POINT
 
 pytestmark = pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
 
-# Short enough for a blocked DLM connection to cost no node.
+# A DLM connection that is blocked for at most this long must not get a node fenced.
 SHORT_BLOCK_SECONDS = 5
 FULL_RUN_PROBABILITY = 0.25
 FILL_RUN = '''
@@ -141,7 +141,8 @@ class Round:
         names = {nodeid: f'{self.seed}.shared{nodeid}' for nodeid in (self.victim, self.other)}
         for nodeid, name in names.items():
             self.filesystem.start_writer(nodeid, name, 'shared', pause_ms=200)
-        # The DLM may use the connection late, and the fence follows 30 s later.
+        # The DLM may not use the connection for a while, and the fence follows only 30 s after the
+        # first use. Count only the writes after that.
         settled = self.lab.now() + 60
 
         def both_write():
@@ -212,7 +213,7 @@ FIO = ('fio --name=check --bs=4k --size=1m --rw=write --verify=crc32c --fsync=32
 PROGRAMS = {
     'fio': f'{FIO}$NODEID',
     'dbench': f'dbench -t 2 -c /usr/share/dbench/client.txt -D {MOUNT_POINT}/$NODEID 1',
-    # By default, it allocates as much memory as the build machine has L3 cache.
+    # By default, stress-ng allocates as much memory as the build machine has L3 cache.
     'stress-ng': f'stress-ng --temp-path {MOUNT_POINT}/$NODEID --verify --timeout 2 --dir 1 '
                  '--hdd 1 --hdd-bytes 1m --link 1 --rename 1 --seek 1 --seek-size 1m '
                  '--cache-level 1',
@@ -248,7 +249,7 @@ def wait_passes(lab, jobs, count):
 
 
 @pytest.mark.release
-# dbench and stress-ng compute until a deadline.
+# dbench and stress-ng keep the CPU busy until a deadline, so this test cannot use virtual time.
 @pytest.mark.lab(mode='realtime', software=[add_programs])
 def test_standard_programs_survive_a_node_failure(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start()

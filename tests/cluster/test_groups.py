@@ -18,7 +18,7 @@ with_address = pytest.mark.lab(software=[initramfs.project_programs('address')])
 
 
 def wait_blocked(node, reason):
-    """Wait until a listener on the node waits for this, such as "stop:3"."""
+    """Wait until a listener on the node reports this wait cause, such as "stop:3"."""
     node.lab.poll(lambda: reason in node.vcsctl('listener list')[1],
                   what=f'node {node.nodeid} to wait for {reason}')
 
@@ -28,8 +28,11 @@ def wait_joined(members, nodeid, since):
         member.wait_recovery(rf'joined [\d,]*{nodeid}\b', since)
 
 
-def restart(members, nodeid, previous):
-    """Kill a client; its successor finds these members, and is stopped first."""
+def restart_client(members, nodeid, previous):
+    """Kill and restart a client.
+
+    The new client must be given the member list in previous, and then get a stop() callback.
+    """
     node = members[nodeid].node
     members[nodeid].kill()
     assert ' client' in node.vcsctl('listener list')[1]
@@ -41,18 +44,18 @@ def restart(members, nodeid, previous):
 
 def restart_while_running(lab, members):
     since = lab.cursor()
-    restart(members, 1, '1,2,3')
+    restart_client(members, 1, '1,2,3')
     wait_joined(members, 1, since)
 
 
 def restart_while_stopping(lab, members):
-    """The recovery waits for the node's membership, not for one process."""
+    """A recovery that waits for a killed client continues with the restarted client."""
     members[2].command('hand')
     since = lab.cursor()
     members[1].command('withdraw')
     members[2].wait_for('^stop', since)
     wait_blocked(members[3].node, 'stop:2')
-    restart(members, 2, '1,2,3')
+    restart_client(members, 2, '1,2,3')
     members[3].wait_for('start .* joined 2 left - failed 1', since)
     members[1].wait_for('^ended 0', since)
     members[1].command('leave')
@@ -68,7 +71,7 @@ def restart_while_starting(lab, members):
     members[3].command('stopped')
     members[3].wait_for('start .* left 2', since)
     since = lab.cursor()
-    restart(members, 3, '1,3')
+    restart_client(members, 3, '1,3')
     members[1].wait_for('start .* joined 3 left 2', since)
     members[2] = Member(members[2].node)
     wait_joined(members, 2, since)
@@ -154,7 +157,7 @@ def received(member, since):
 
 
 def test_messages_have_one_order_across_recoveries(lab):
-    """A joining member also learns the state to which the next message applies."""
+    """A joining member also receives the message count, so it numbers later messages correctly."""
     count = 200
     cluster = Cluster(lab)
     cluster.form()
@@ -229,7 +232,7 @@ def begin_recovery(cluster, manual):
 
 
 def test_member_that_blocks_a_recovery_is_fenced(lab):
-    """First it is partitioned away; then its callback times out."""
+    """The blocking member is first cut off by a partition; in a second round, it times out."""
     cluster = Cluster(lab, options='callback_timeout=6,timeout_policy=fence').start()
     members, _ = begin_recovery(cluster, manual=3)
     wait_blocked(cluster[1], 'stop:3')
@@ -242,7 +245,7 @@ def test_member_that_blocks_a_recovery_is_fenced(lab):
     lab.network.heal()
     members[1].command('leave')
 
-    # With the short limit, node 3 would evict itself.
+    # With the short callback_timeout, node 3 would evict itself.
     cluster.options = 'callback_timeout=600'
     cluster.rejoin(3)
     members, since = begin_recovery(cluster, manual=3)
@@ -273,7 +276,7 @@ def test_failed_node_in_no_group_is_not_fenced(lab):
 
 
 def test_recovery_restarts_only_after_a_failed_member_is_fenced(lab):
-    """The member fails before it has stopped, after that, and while it starts."""
+    """The member fails before it acknowledges stop(), after it has done so, and during start()."""
     def kill_node_3(survivor, since):
         lab.hosts[3].kill()
         fence = cluster.wait_fenced(3, since)
@@ -328,13 +331,14 @@ def test_exclusive_service_moves_after_release_or_fence(lab):
     assert [event.nodeid for event in lab.events.find('begins', source='job')] == [1]
     assert address_holders(lab) == [1]
 
-    # No process of the command survives vcsctl.
+    # When vcsctl is killed, all processes of its command must be killed too.
     since = lab.cursor()
     jobs[1].kill()
     lab.wait_for('begins', 2, 'job', since)
     assert not lab.hosts[1].try_run('pidof sleep')[1]
 
-    # The address survives its program, so it must not move.
+    # The IP address stays configured when its program is killed, so it must not move to another
+    # node.
     addresses[1].kill()
     cluster[1].wait_kernel('listener address:.*: client exited', since)
     lab.sleep(1)
@@ -427,7 +431,7 @@ def wait_template_slots(cluster, since):
     assert sorted(int(slot) for _, _, slot in first) == list(range(len(first)))
 
 
-# corosync replaces the view as soon as it is partitioned.
+# Only cman keeps its view during a partition; corosync installs a new one at once.
 @pytest.mark.lab(providers=['cman'])
 def test_kernel_consumer_waits_for_its_cluster_and_follows_quorum(lab):
     def lose_quorum():

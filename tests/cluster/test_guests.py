@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """vcs-guestd with the real libvirt and QEMU.
 
-The hosts are expensive to start, so each test runs several cases on the same
-ones. A case removes its guests, to free the CPUs for the next.
+The hosts are slow to start, so each test runs several cases on the same hosts. A case removes its
+guests, to free the CPUs for the next case.
 """
 
 import os
@@ -43,12 +43,15 @@ def wait_failover(hosts, name, failed):
         entry = hosts.guests(1)[name]
         return (entry['host'] != failed and (entry['has_error'] or entry['state'] == 'running') and
                 entry)
-    return hosts.lab.poll(settled_entry, libvirt.TIMEOUT, f'{name} to fail over',
+    return hosts.lab.poll(settled_entry, libvirt.TIMEOUT, f'guest "{name}" to fail over',
                           max_interval=0.1)['message']
 
 
 def check_output(hosts, nodeid):
-    """The nodes joined without a configuration file, so other checks fail."""
+    """Return the lines of "vcsctl check" about guests.
+
+    The other checks fail, because the nodes joined without a configuration file.
+    """
     hosts.lab.hosts[nodeid].put('/etc/vcs/lab.conf',
                                 f'[node {nodeid}]\naddress = 10.77.0.{nodeid}\n')
     return hosts.run(nodeid, 'vcsctl check lab | grep guests')
@@ -60,7 +63,7 @@ def set_cache_none(hosts, nodeid, name):
 
 
 def guest_restarts_on_its_preferred_host(lab, hosts):
-    """It migrates first, which changes how QEMU writes to its disk."""
+    """The guest migrates first, which changes how QEMU writes to its disk."""
     hosts.add(1, 'web', options='--prefer 2')
     hosts.migrate('web', 1, 3)
     hosts.wait_count('web', [3], count=4)
@@ -68,7 +71,8 @@ def guest_restarts_on_its_preferred_host(lab, hosts):
     hosts.wait_count('web', [2])
     assert hosts.wait_state('web', 'running')['placement_reason'] == 'node 3 failed; preferred'
     hosts.join(3)
-    lab.poll(lambda: 'web' not in hosts.run(3, 'virsh list --all'), 60, 'node 3 to undefine web')
+    lab.poll(lambda: 'web' not in hosts.run(3, 'virsh list --all'), 60,
+             'node 3 to undefine guest "web"')
     hosts.remove('web')
 
 
@@ -81,9 +85,9 @@ def guest_destroyed_after_a_failover_stays_stopped(lab, hosts):
         until vcsctl guest list | grep 'brief *running *running *node 1 '; do usleep 50000; done
         virsh destroy brief''')
     lab.poll(lambda: hosts.guests(1)['brief']['state'] == 'stopped' or
-             hosts.guests(1)['brief']['has_error'], libvirt.TIMEOUT, 'the exit of brief')
+             hosts.guests(1)['brief']['has_error'], libvirt.TIMEOUT, 'guest "brief" to stop')
     entry = hosts.guests(1)['brief']
-    assert entry['target_state'] == 'stopped', f'brief is started again: {entry}'
+    assert entry['target_state'] == 'stopped', f'guest "brief" would be restarted: {entry}'
     assert entry['placement_reason'] == 'defined on node 1; preferred'
 
 
@@ -113,9 +117,9 @@ def guest_destroyed_while_starting_stays_stopped(lab, hosts):
          kill -CONT $pid) &
         virsh destroy early''')
     lab.poll(lambda: hosts.guests(1)['early']['state'] != 'starting', libvirt.TIMEOUT,
-             'the end of the start')
+             'guest "early" to leave the state "starting"')
     entry = hosts.guests(1)['early']
-    assert entry['target_state'] == 'stopped', f'early is started again: {entry}'
+    assert entry['target_state'] == 'stopped', f'guest "early" would be restarted: {entry}'
     assert not hosts.wait_state('early', 'stopped')['has_error']
     lab.note(hosts.run(1, 'virsh domstate --reason early'))
 
@@ -137,7 +141,9 @@ def hosts_are_named(lab, hosts):
 
 
 def failover_keeps_a_snapshot_overlay(lab, hosts):
-    """Backup programs create one. Without it, the guest would repeat its counts.
+    """The guest gets a snapshot overlay, such as backup programs create.
+
+    If the overlay were lost, the guest's counter would go back.
 
     The definition from before the snapshot is applied again, and another disk is hot-plugged.
     """
@@ -194,7 +200,8 @@ def unrecorded_switch_to_local_images_blocks_the_restart(lab, hosts):
     lab.hosts[3].kill()
     hosts.wait_count('same', [1, 2])
     for name in 'snap', 'pivot':
-        assert 'did not save' in wait_failover(hosts, name, 3), f'{name} uses its old image'
+        assert 'did not save' in wait_failover(hosts, name, 3), \
+            f'guest "{name}" was restarted from its old image'
         hosts.run(1, f'vcsctl guest remove {name}')
     hosts.join(3)
     hosts.remove('same')
@@ -219,7 +226,8 @@ def paused_guest_fails_over(lab, hosts):
     lab.hosts[3].kill()
     assert not wait_failover(hosts, 'moved', 3), 'guest "moved" did not fail over'
     hosts.wait_count('moved', [1, 2], run=2)
-    assert 'did not save' in wait_failover(hosts, 'resumed', 3), '"resumed" used its old image'
+    assert 'did not save' in wait_failover(hosts, 'resumed', 3), \
+        'guest "resumed" was restarted from its old image'
 
 
 def unfinished_block_job_blocks_the_restart(lab, hosts):
@@ -265,7 +273,7 @@ def virsh_commands_are_followed(lab, hosts):
     hosts.wait_count('db', [3])
     assert hosts.wait_state('db', 'running')['host'] == 3
     hosts.run(3, 'virsh destroy db; virsh undefine db')
-    lab.poll(lambda: 'db' not in hosts.guests(1), 60, 'db to be removed')
+    lab.poll(lambda: 'db' not in hosts.guests(1), 60, 'guest "db" to be removed')
 
 
 def crashed_guest_is_restarted_three_times(_, hosts):
@@ -467,7 +475,7 @@ def assert_opened_with_o_direct(hosts, nodeid, name):
 
 
 def direct_io_guest_migrates_and_fails_over(lab, hosts):
-    """Its host returns with the stock DLM, and tries to mount before the guest has restarted."""
+    """The guest's host reboots with the stock DLM, and tries to mount before the guest restarts."""
     hosts.define(1, 'fast')
     set_cache_none(hosts, 1, 'fast')
     hosts.run(1, 'vcsctl guest add fast')
@@ -527,7 +535,8 @@ def direct_io_is_refused_beside_a_stock_dlm(lab, hosts):
     hosts.wait_output(3, 'vcsctl status', 'UNSAFE and in use')
     # After a crash, the guest waits until node 3 has unmounted.
     crash(hosts, host, 'fast')
-    lab.poll(lambda: hosts.guests(1)['fast']['state'] == 'waiting', libvirt.TIMEOUT, 'fast to wait')
+    lab.poll(lambda: hosts.guests(1)['fast']['state'] == 'waiting', libvirt.TIMEOUT,
+             'guest "fast" to enter the state "waiting"')
     hosts.wait_output(3, 'vcsctl status', 'direct I/O   unsafe;')
     hosts.filesystems.unmount(3)
     hosts.wait_count('fast', run=run + 1)
@@ -551,7 +560,8 @@ def unsafe_hot_plug_pauses_the_guest(lab, hosts):
     hosts.run(1, 'virsh resume plug')
     wait_paused(hosts, 'plug')
 
-    # The next daemon must know that it was not an administrator who paused the guest.
+    # The restarted vcs-guestd must know that its predecessor, not an administrator, paused the
+    # guest.
     hosts.restart_guestd(1, signal='KILL')
     hosts.filesystems.unmount(3)
     hosts.wait_count('plug', [1], run=run, count=2)
@@ -561,7 +571,7 @@ def unsafe_hot_plug_pauses_the_guest(lab, hosts):
 
 
 def safe_hot_plug_takes_the_claim(lab, hosts):
-    """It happens while vcs-guestd is down, and a shareable disk uses direct I/O by default."""
+    """A shareable disk, which uses direct I/O by default, is attached while vcs-guestd is down."""
     hosts.run(1, 'virsh destroy plug')
     hosts.wait_output(3, 'vcsctl status', 'direct I/O   safe\n')
     hosts.run(1, 'virsh start plug')
@@ -591,7 +601,7 @@ def test_direct_io(lab, tally):
 
 
 class MappedFilesystem(filesystems.Filesystems):
-    """It is on a device-mapper device, which can fail like a multipath device without paths."""
+    """GFS2 on a device-mapper device, which can fail like a multipath device without paths."""
 
     def __init__(self, *arguments):
         super().__init__(*arguments)
@@ -625,10 +635,11 @@ def check_storage_failure(lab, hosts, fault):
         # Here the withdrawal of Linux 6.1 may hang, and the host then reboots.
         hosts.filesystems.expect_failure(3)
         hosts.filesystems.lose_paths(3)
-    # Such a reboot also restarts the guest, so the host must have given it up before.
+    # A reboot of the host would also cause a failover, so check that the host stops the guest while
+    # it is still up.
     lab.poll(lambda: (entry := hosts.guests(1)['web'])['host'] != 3 or entry['state'] != 'running',
-             libvirt.TIMEOUT, 'node 3 to give up web')
-    assert lab.hosts[3].state == 'up', 'web was listed as running until its host rebooted'
+             libvirt.TIMEOUT, 'guest "web" to stop running on node 3')
+    assert lab.hosts[3].state == 'up', 'guest "web" was listed as running until its host rebooted'
     hosts.wait_count('web', [1, 2], run=2)
     assert hosts.wait_state('web', 'running', '^$')['host'] != 3
     if fault == 'withdrawal':
@@ -677,7 +688,10 @@ def test_uefi_variables_and_tpm_state_follow_the_guest(lab):
 
 
 class Faults:
-    """Each fault takes a guest and its host. wanted tells which guests should run."""
+    """Each fault method takes a guest's name and its host's node ID.
+
+    wanted maps each guest's name to whether the guest should be running.
+    """
 
     def __init__(self, lab):
         self.lab, self.hosts = lab, Hypervisors(lab)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""What is special about vcs_dlm. The variant kernel-dlm repeats the general GFS2 tests with it."""
+"""Tests specific to vcs_dlm. The variant kernel-dlm also runs the general GFS2 tests with it."""
 
 import os
 import re
@@ -39,7 +39,7 @@ def spawn_until(host, command, text):
     return job
 
 
-def end(*jobs):
+def kill_jobs(*jobs):
     for job in jobs:
         job.kill()
         job.wait()
@@ -111,14 +111,15 @@ def test_filesystem_is_never_shared_with_vcs_dlmd(lab):
     assert_mount_fails(filesystem, 3, 'gfs: cannot mount')
     filesystem.write_on_all([1, 2])
 
-    # One node cannot have both either.
+    # A single node cannot use both vcs_dlm and vcs-dlmd either.
     status, output = lab.hosts[1].try_run(f'exec vcs-dlmd -f {cluster.name}')
     assert status and 'rmmod vcs_dlm' in output
     assert lab.hosts[1].try_run('mkdir /sys/kernel/config/dlm/cluster')[0]
     assert lab.hosts[3].try_run(f'insmod {patched.VCS_DLM}')[0]
     cluster[3].wait_kernel('already has a cluster manager: stop vcs-dlmd')
 
-    # Neither a daemon's DLM nor a user can pose as a member.
+    # Connections from unprivileged ports are refused, so neither a DLM that a daemon manages nor a
+    # user can impersonate a member.
     lab.hosts[2].try_run(f'echo | nc {lab.hosts[1].address} {gfs2.DLM_PORT}')
     cluster[1].wait_kernel('connect from unprivileged port')
     filesystem.write_on_all([1, 2])
@@ -146,7 +147,8 @@ def test_copy_of_the_disk_is_refused(lab):
     lab.hosts[3].run(f'dd if={original.device} of=/tmp/copy bs=1M iflag=direct && '
                      f'losetup {copy.device} /tmp/copy')
     assert_mount_fails(copy, 3, message)
-    assert int(lab.hosts[3].read('/sys/block/loop0/stat').split()[4]) == 0, 'it wrote to the copy'
+    assert int(lab.hosts[3].read('/sys/block/loop0/stat').split()[4]) == 0, \
+        'the refused mount wrote to the copy'
     original.mount(3)
     original.write_on_all()
     original.unmount()
@@ -169,14 +171,14 @@ def test_waiting_mount_is_reported_and_can_be_killed(lab):
         mount.kill()
         return mount
 
-    # It waits for the DLM of another node.
+    # The mount waits for the DLM of another node.
     resume = gfs2.stall_recovery(cluster[3])
     mount = kill_waiting_mount('start')
     assert mount.wait(10)
     resume()
     filesystem.write_on_all([1, 2])
 
-    # It waits for a fence.
+    # The mount waits for a fence.
     lab.power.set_mode('failing', target=2)
     lab.hosts[2].kill()
     gfs2.wait_reported(cluster[1], 'status', 'fence:2')
@@ -198,7 +200,8 @@ def test_waiting_unmount_is_reported(lab):
     unmount = filesystem.start_unmount(1)
     gfs2.wait_reported(cluster[1], 'status', 'waiting for +unmount:1')
 
-    # A normal unmount has the same cause, so "vcsctl check" fails only on its second sample.
+    # A normal unmount briefly reports the same wait cause, so "vcsctl check" must fail only after
+    # it has sampled the state a second time.
     lab.hosts[1].put('/tmp/lab.conf', f'[cluster]\n[node 1]\naddress = {lab.hosts[1].address}\n')
     since = lab.cursor()
     lab.hosts[1].spawn('vcsctl check /tmp/lab.conf', 'check')
@@ -254,7 +257,10 @@ def test_journal_is_replayed_only_after_a_power_fence(lab):
 
 @pytest.mark.release
 def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
-    """Node 1 fails at the first barrier, when node 3 has no slot and node 2 has forgotten them."""
+    """Node 1 fails at the first barrier of a DLM recovery.
+
+    At that point, node 3 has no slot yet, and node 2 has discarded the old slot assignments.
+    """
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(3, 1, 2)
     # Node 3 frees the first journal. Otherwise it would take over and replay that of node 1.
@@ -296,7 +302,7 @@ def test_spectator_in_the_first_slot_resumes_after_a_failure(lab):
     filesystem.start_mount(1, 'spectator').result(120)
     filesystem.leave_entry_in_journal(3)
 
-    # The spectator looks before the replay has ended.
+    # Delay the replay on node 2, so that the spectator finds the journal still dirty.
     since = lab.cursor()
     lab.disk.hold(2)
     lab.hosts[3].kill()
@@ -308,7 +314,7 @@ def test_spectator_in_the_first_slot_resumes_after_a_failure(lab):
 
 @pytest.mark.slow
 def test_mounting_node_replays_before_it_uses_a_lock(lab):
-    """It is the only survivor, and the journal is dirty (safety.rst, S8)."""
+    """The mounting node is the only survivor, and the journal is dirty (safety.rst, S8)."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
     filesystem.leave_entry_in_journal(1)
@@ -344,7 +350,10 @@ def test_mounting_spectator_lets_a_writer_mount_and_replay(lab):
 
 @pytest.mark.release
 def test_node_unmounts_after_replaying_a_journal_that_it_added(lab):
-    """The journal's inode refers to a resource group. Only KASAN sees if that is freed first."""
+    """The journal's inode refers to a resource group, which the unmount must not free first.
+
+    Only KASAN detects this use after free.
+    """
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, journals=1)
     lab.hosts[1].run(f'gfs2_jadd -j 1 -J 32 {MOUNT_POINT}', 120)
@@ -358,7 +367,7 @@ def test_node_unmounts_after_replaying_a_journal_that_it_added(lab):
 @pytest.mark.release
 @pytest.mark.lab(providers=['cman'], portable=False)
 def test_unmounting_node_does_not_take_an_added_journal_for_a_missing_one(lab):
-    """The other nodes would take its report of success for a replay."""
+    """If the node reported success, the other nodes would assume that it replayed the journal."""
     cluster, host = Cluster(lab), lab.hosts[1]
     host.use_kernel_patch('gfs2', 'emptied-journal-list')
     filesystem = gfs2.Gfs2(cluster).start(1, journals=1)
@@ -401,7 +410,8 @@ def test_lock_that_is_granted_during_the_thaw_does_not_stay_frozen(lab):
 def test_recovery_does_not_wait_for_a_journal_that_is_being_added(lab):
     """The last step of gfs2_jadd, a rename, locks the journal index and then a resource group.
 
-    gfs2_jadd needs the resource group if the index grows, and this test to replace a file.
+    gfs2_jadd needs the resource group only if the index grows. This test forces the same locking by
+    renaming over an existing file.
     """
     cluster = Cluster(lab, agent_timeout=2)
     filesystem = gfs2.Gfs2(cluster).start(1, journals=1)
@@ -436,7 +446,7 @@ def test_recovery_does_not_wait_for_a_journal_that_is_being_added(lab):
 @pytest.mark.release
 @pytest.mark.also(release=['cman-trixie-kernel-dlm'])
 def test_recovery_does_not_wait_for_a_connection_to_the_failed_node(lab):
-    """Linux 6.1 never waits. Later kernels would, until TCP gives up."""
+    """Linux 6.1 never waits for the pending connect(). Later kernels would, until TCP times out."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     gfs2.stall_recovery(cluster[3])
@@ -457,7 +467,7 @@ def test_posix_locks(lab):
     first, second, third = lab.hosts.values()
     first.run(f'exec plocks compare {MOUNT_POINT}/random /tmp/random 500')
 
-    # A new member learns more locks than fit into the messages that can be in flight.
+    # A new member must receive all locks, even if they exceed what the messages in flight can hold.
     holders = [spawn_until(first, f'plocks hold {MOUNT_POINT}/many 200', 'holds 200'),
                spawn_until(third, f'plocks hold {FILE} 1', 'holds 1')]
     filesystem.mount(2)
@@ -465,16 +475,17 @@ def test_posix_locks(lab):
     assert first.run(f'exec plocks count {MOUNT_POINT}/many 201') == f'200 {pid}'
     assert second.run(f'exec plocks count {MOUNT_POINT}/many 201') == f'200 -{pid}'
 
-    # An interrupted waiter gets nothing later. The others keep waiting through a recovery.
+    # An interrupted waiter must not be granted the lock later. Other waiters keep waiting through a
+    # recovery.
     interrupted = spawn_until(first, f'plocks alarm {FILE}', 'Interrupted system call')
     waiter = start_waiter(second)
     kill_and_wait_fenced(cluster, 3)
     lab.wait_until(lambda: 'locked' in waiter.text(), what="the failed node's lock")
 
-    end(waiter, holders[0])
+    kill_jobs(waiter, holders[0])
     lab.poll(lambda: second.run(f'exec plocks count {MOUNT_POINT}/many 200') == '0 0',
              what='the release of the locks of a closed file')
-    end(spawn_until(second, f'plocks hold {FILE} 1', 'holds 1'), interrupted)
+    kill_jobs(spawn_until(second, f'plocks hold {FILE} 1', 'holds 1'), interrupted)
     filesystem.finish(1, 2)
 
 
@@ -494,7 +505,8 @@ def test_posix_locks_are_the_same_everywhere_after_an_aborted_recovery(lab):
     resume, since = gfs2.stall_recovery(cluster[3]), lab.cursor()
     mount = filesystem.start_mount(3)
     cluster[3].wait_kernel('add member 3', since)
-    # Not "journals": GFS2 does not have the lockspace yet (kernel-dlm.rst, K2).
+    # The wait cause must not be "journals": GFS2 does not have the lockspace yet (kernel-dlm.rst,
+    # K2).
     gfs2.wait_reported(cluster[3], 'listener list', f'dlm:gfs .*{gfs2.stalled_cause(cluster[3])}')
     released.kill()
     kill_and_wait_fenced(cluster, 2)
@@ -506,7 +518,7 @@ def test_posix_locks_are_the_same_everywhere_after_an_aborted_recovery(lab):
         assert count_locks(host, f'{MOUNT_POINT}/kept', 201) == 200
         assert count_locks(host, f'{MOUNT_POINT}/lost', 1) == 0
         assert count_locks(host, FILE, 1) == 0
-    end(kept)
+    kill_jobs(kept)
     filesystem.finish(1, 3)
 
 
@@ -527,16 +539,17 @@ def test_killed_waiters_leave_at_once_and_their_owners_keep_other_locks(lab):
     holder = spawn_until(first, f'plocks hold {FILE} 1', 'holds 1')
     waiter = start_waiter(second)
 
-    # The request to cancel cannot be delivered without quorum. execve() kills the waiting thread.
+    # execve() kills the waiting thread. The thread must exit at once, although its cancel request
+    # cannot be delivered without quorum.
     lab.network.partition([1], [2], [3])
     waiter.kill(signal.SIGUSR2)
     lab.wait_until(lambda: 'replaced' in waiter.text(), 0.5, 'the waiting thread to exit')
     lab.network.heal()
-    end(holder)
-    end(spawn_until(third, f'holder posix {FILE}', 'locked'))
+    kill_jobs(holder)
+    kill_jobs(spawn_until(third, f'holder posix {FILE}', 'locked'))
     assert third.try_run(f'exec holder second {FILE}')[0], 'the owner has lost its other lock'
 
-    end(waiter)
+    kill_jobs(waiter)
     lab.poll(lambda: not third.try_run(f'exec holder second {FILE}')[0], what='the unlock')
     filesystem.finish()
 
@@ -546,12 +559,12 @@ def test_killed_waiters_leave_at_once_and_their_owners_keep_other_locks(lab):
 def test_number_of_posix_locks_is_limited_for_each_node(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
     first, second = lab.hosts.values()
-    # Many files are faster than one.
+    # Spread the locks over many files, which is faster than taking them all on one.
     holders = [spawn_until(first, f'plocks hold {FILE}{number} 1000', 'holds')
                for number in range(17)]
     assert holders[-1].text() == 'holds 384: No locks available'
-    end(spawn_until(second, f'plocks hold {FILE} 10', 'holds 10'), *holders)
-    end(spawn_until(first, f'plocks hold {FILE}0 10', 'holds 10'))
+    kill_jobs(spawn_until(second, f'plocks hold {FILE} 10', 'holds 10'), *holders)
+    kill_jobs(spawn_until(first, f'plocks hold {FILE}0 10', 'holds 10'))
     filesystem.finish()
 
 

@@ -17,7 +17,7 @@ with_vcs_dlmd = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'])
 # For the bugs that vcs-dlmd works around.
 with_dlm_controld = pytest.mark.lab(
     **gfs2.NEEDS | {'software': (*gfs2.NEEDS['software'], *CorosyncNode.SOFTWARE)}, providers=[])
-# For the uses of freed memory in GFS2.
+# For the use-after-free bugs in GFS2.
 with_kasan = pytest.mark.lab(kernel='uml-debug', patched=('gfs2',), portable=False,
                              any_manager=True)
 # Device-mapper and LIO are modules only in Debian's kernels.
@@ -103,7 +103,11 @@ def wait_conversions_queued(host, count):
 
 
 def prepare_truncation(host, names):
-    """Open the files. Returns the job, and a function that makes it queue for exclusive locks."""
+    """Start a job that opens the files.
+
+    Returns the job, and a function that makes it truncate the files and waits until its conversions
+    to EX are queued.
+    """
     def start():
         host.run('echo >/tmp/go')
         wait_conversions_queued(host, len(names))
@@ -154,7 +158,7 @@ def test_deadlock_of_the_stock_dlm_is_reported_until_the_master_is_fenced(lab):
     since = lab.cursor()
     jobs = fail_master_of_queued_conversions(lab, [f'f{i}' for i in range(12)])
     lab.wait_for('pending deadlock', 1, 'kernel', since)
-    # The first reload comes before the daemon has read the message, and the second one after that.
+    # Reload vcs-dlmd once before it has read the kernel's deadlock message, and once afterwards.
     for _ in range(2):
         gfs2.reload_dlmd(cluster[1])
         gfs2.wait_fault_reported(cluster.select([1, 2, 3]), 'dlm-deadlock:1', lab.now() + 5)
@@ -355,7 +359,8 @@ def outdate_copy_of_control_lock(cluster, journals=4, mkfs_options=''):
     Node 2 is the master of the control lock. Node 3 has the only copy of the lock's value that the
     DLM would restore, and that copy does not list the journal of node 4.
     """
-    # vcs-dlmd derives from the name which node replays without a delay. It must not be node 3.
+    # The filesystem's name determines which node vcs-dlmd lets replay without a delay. With this
+    # name, that is not node 3.
     lab, filesystem = cluster.lab, gfs2.Gfs2(cluster, 'fs')
     filesystem.mkfs(journals, mkfs_options)
     # The first node to mount is the master. Read-only mounts record a journal, but leave it dirty.
@@ -373,7 +378,8 @@ def outdate_copy_of_control_lock(cluster, journals=4, mkfs_options=''):
     cluster[3].wait_kernel(r'dlm_recover_locks \d+ in', since)
     lab.network.block_port(gfs2.DLM_PORT, (3, 2))
 
-    # Node 1 soon retries only once a second.
+    # Wait until node 1 has backed off to one replay attempt per second, then stop between two
+    # attempts.
     cluster[1].wait_kernel('recover jid 3 result busy', since)
     lab.sleep(1)
     cluster[1].wait_kernel('recover jid 3 result busy', lab.cursor())
@@ -383,7 +389,10 @@ def outdate_copy_of_control_lock(cluster, journals=4, mkfs_options=''):
 
 
 def evict_master_of_control_lock(cluster, port):
-    """Node 1's next attempt is due before the fence, so it is the first to continue afterwards."""
+    """Evict node 2, and delay its fence by a second.
+
+    Node 1's next replay attempt becomes due meanwhile, so node 1 acts first after the recovery.
+    """
     lab = cluster.lab
     lab.hosts[2].expect_exit()
     lab.power.set_mode('failing', target=2)
@@ -425,7 +434,7 @@ def test_journal_is_replayed_although_the_master_of_the_control_lock_unmounts(la
     gfs2.start_dlmd(cluster)
     filesystem = outdate_copy_of_control_lock(cluster)
 
-    # Node 1's next attempt is due during the recovery, so it is the first to continue afterwards.
+    # Node 1's next replay attempt becomes due during the recovery, so node 1 acts first afterwards.
     resume = gfs2.stall_recovery(cluster[3])
     unmount = filesystem.start_unmount(2)
     lab.sleep(1)
@@ -561,7 +570,7 @@ def start_preemption(storage, device='/dev/sda'):
 
 
 def check_preemption_waits_for_write(storage, device='/dev/sda'):
-    """The victim has a held write."""
+    """The preemption must not complete while the target holds a write of the victim."""
     preemption = start_preemption(storage, device)
     storage.lab.sleep(2)
     overtaken = not preemption.running
@@ -626,7 +635,8 @@ def test_lio_does_not_abort_the_commands_of_the_preemptor(lab):
     storage = connect_two_initiators(lab, holder_key=VICTIM_KEY)
     write = start_held_write(storage, FENCER_KEY)
     preemption = start_preemption(storage)
-    lab.wait_until(lambda: not preemption.running, 15, 'the preemption to pass its own write')
+    lab.wait_until(lambda: not preemption.running, 15,
+                   "the preemption to complete while the preemptor's write is held")
     preemption.result()
     lab.disk.release(storage.target.nodeid)
     write.result()
@@ -638,7 +648,7 @@ def test_lio_survives_the_preemption_of_a_waiting_preemptor(lab):
     new_key, path = VICTIM_KEY + 1, PATH_OF_KEY[VICTIM_KEY]
     start_held_write(storage, VICTIM_KEY)
     first = start_preemption(storage)
-    # The next command only reports the loss of the registration.
+    # The next command on this path only reports the lost registration (a unit attention).
     host.try_run(f'exec sg_persist --in --read-keys {path}')
     host.run(f'exec sg_persist --out --register --param-sark={new_key} {path}')
     second = host.start(f'exec preempt {path} {new_key} {FENCER_KEY}')

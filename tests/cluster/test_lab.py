@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The lab itself: its faults take effect, and it notices what it must."""
+"""Tests of the lab itself: injected faults take effect, and kernel errors are detected."""
 
 import contextlib
 import signal

@@ -38,7 +38,7 @@ def test_clean_leave_needs_an_unmount_and_no_fence(lab):
     assert not lab.events.find('off 3', source='power', since=since)
     assert cluster[1].query('fence list') == []
 
-    # Without a reboot: the first incarnation has left nothing behind.
+    # Rejoin without a reboot, to check that the first incarnation has left no state behind.
     cluster.join(3)
     cluster.mount(3)
     cluster.wait_commits(3, count=10)
@@ -75,7 +75,7 @@ def reboot(host):
     assert found and b'RT throttling' not in shutdown
 
 
-# With corosync, a reboot is a matter of stopping its daemons in order.
+# With corosync, a clean leave at reboot depends only on the order in which its daemons are stopped.
 @pytest.mark.lab(providers=['cman'])
 def test_reboot_is_a_clean_leave_unless_mounted(lab):
     cluster = Cluster(lab)

@@ -99,8 +99,8 @@ def test_replayed_packets_get_no_healthy_node_removed(lab):
     nodes.join('alpha', 'profile=real,wait_for_all=1,fence=manual')
     nodes.wait_members('alpha', [1, 2, 3])
 
-    # Each packet of node 1 reaches node 3 from the attacker's address first. If node 3
-    # replied to that address, node 1 would stop hearing it.
+    # Each packet of node 1 reaches node 3 from the attacker's address first. If node 3 replied to
+    # that address, node 1 would stop receiving its heartbeats.
     host.run('tc qdisc add dev v3 root netem delay 30ms')
     recorder = start_recorder('pass v2 5440 10.78.0.1 10.79.0.3 10.79.0.99')
     wait_packets(1, count=40)
@@ -110,8 +110,9 @@ def test_replayed_packets_get_no_healthy_node_removed(lab):
     assert not logged_nodes(1, 'suspect')
     assert nodes.members(1, 'alpha') == [1, 2, 3]
 
-    # Node 1 misses five heartbeats of node 2, too few to suspect it, and later its last
-    # five. A heartbeat is one packet to each peer.
+    # Record heartbeats of node 2 that node 1 misses: first five, too few for node 1 to suspect node
+    # 2, and later the last five before node 2 fails. Five heartbeats are ten packets, one to each
+    # peer.
     recorder = start_recorder('record v2 5440 /tmp/packets')
     for command in ('ip link set v1 nomaster', 'ip link set v1 master br0',
                     'ip link set v1 nomaster'):

@@ -22,7 +22,7 @@ ROUNDS = int(os.environ.get('ROUNDS') or 20)
 @pytest.mark.lab(**recovery_timeline.needs(3, 10, JOURNAL), **CMAN_ONLY)
 @pytest.mark.lab(any_manager=True)
 def test_ten_filesystems_recover_within_the_time_limit(lab):
-    """Detecting the failure takes one second of it."""
+    """The time limit includes one second for detecting the failure."""
     result = recovery_timeline.measure(lab, 10, JOURNAL)
     assert result['all survivors'] <= 1.6, '\n'.join(recovery_timeline.timeline(result))
 
@@ -147,7 +147,7 @@ def test_soak(lab, batch):
     kill_random_nodes(lab, 20)
 
 
-# What follows the failure of a node: (the fault of a second node, how many daemons are reloaded).
+# Faults that follow a node failure: (fault of a second node, number of vcs-dlmd reloads).
 SECOND_FAULTS = [('early kill', 0), ('hung disk', 1), ('kill', 2), (None, 4), ('kill', 0),
                  (None, 1)]
 

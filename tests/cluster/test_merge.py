@@ -46,7 +46,7 @@ def test_view_that_only_the_leader_installed_is_installed_by_the_rest(lab):
         assert event.time > cut.time >= installed.time, 'the partition came too late'
         assert joined_here == joined
         assert node.sysfs('uuid') == uuid
-    # Node 4 may have given up and be joining anew, which does not matter here.
+    # Node 4 may have abandoned its join and started another one, which does not matter here.
     lab.hosts[4].kill()
     assert cluster.wait_recovered(1, since) in (2, 3)
     cluster.wait_members([2, 3])
@@ -70,7 +70,7 @@ def test_evicted_leader_rejoins_unfenced_after_it_has_unmounted(lab):
     lab.network.heal()
     cluster.wait_evicted_unfenced(1, since)
 
-    # A node that has unmounted has nothing left to write, which replaces the fence.
+    # A node that has unmounted can no longer write, so it does not need to be fenced.
     node.unmount()
     lab.disk.mark('unmounted 1')
     node.wait_event('state', since, state='left')
@@ -106,7 +106,7 @@ def test_unacknowledged_leave_completes_with_a_warning(lab):
 
 @pytest.mark.slow
 def test_simultaneous_leaves_are_all_acknowledged(lab):
-    """As when a whole site is shut down."""
+    """All nodes leave at the same time, as when a whole site is shut down."""
     cluster = Cluster(lab)
     cluster.prepare()
     for _ in range(5):

@@ -66,7 +66,10 @@ class Nodes(Namespaces):
         return job.text()
 
     def remove_silent(self, nodeid, names):
-        """Quorum may be lost a moment before the silent nodes are suspected."""
+        """Remove unresponsive nodes, retrying until the command succeeds.
+
+        Quorum may be lost shortly before those nodes are suspected.
+        """
         self.lab.poll(lambda: self.spawn(nodeid, 'node remove',
                                          f'{names} --powered-off --yes').wait() == 0,
                       what=f'node {nodeid} to remove {names}')
@@ -83,7 +86,7 @@ class Nodes(Namespaces):
 
     @contextlib.contextmanager
     def unplugged(self, *nodeids):
-        """vcsctl does not accept a node as off while it replies to ping."""
+        """Take these nodes' links down: vcsctl refuses --powered-off if they reply to ping."""
         self.run('; '.join(f'ip link set v{nodeid} down' for nodeid in nodeids))
         yield
         self.run('; '.join(f'ip link set v{nodeid} up' for nodeid in nodeids))
@@ -171,12 +174,15 @@ def change_plug_and_address(nodes):
 
 
 def return_from_backup(nodes):
-    """The current nodelist no longer carries the new plug of node 2."""
+    """Node 3 is restored from a backup that lacks the new plug of node 2.
+
+    The current nodelist no longer includes that change, so fence.conf must be copied by hand.
+    """
     nodes.stop(3)
     nodes.restore_backup(3)
     nodes.run('cp /tmp/1/alpha.key /tmp/3')
     nodes.command(3, 'cluster up', error='omits the node with ID 4')
-    # A backup of the whole host lacks that record as well.
+    # Restoring a backup of the whole host would also lose the bootstrap record of the nodes.
     nodes.run('rm /var/lib/vcs/alpha.bootstrapped')
     since = nodes.lab.cursor()
     nodes.start(3)
@@ -278,7 +284,7 @@ def grow_to_two_nodes(nodes, nodeid):
 
 
 def remove_absent_one_of_two(nodes):
-    """One of two nodes has quorum, but no majority."""
+    """The remaining node of a two-node cluster has quorum, but no majority."""
     nodes.stop(2)
     nodes.command(1, 'node remove', 'two --yes', error='both nodes of alpha are needed')
     nodes.command(1, 'node remove', 'two --powered-off --yes', error='10.78.0.2 replies to ping')
@@ -325,7 +331,7 @@ def test_cluster_grows_to_five_nodes_and_shrinks_to_one(lab):
 
 
 def replay_removal_notices(nodes):
-    """An attacker who replays notices cannot exhaust the replies of node 2."""
+    """Replayed removal notices must not use up a limit on the replies of node 2."""
     lab, since = nodes.lab, nodes.lab.cursor()
     recorder = nodes.host.spawn('exec recorder record v2 5440 /tmp/notice', 'notices')
     lab.wait_for('from 10.78.0.11$', 1, 'notices', since, count=2)
@@ -339,11 +345,14 @@ def replay_removal_notices(nodes):
 
 
 def test_removed_nodes_with_old_files_are_notified_of_their_removal(lab):
-    """Nodes 2 and 3 are a majority by their files, which lack the only member's address."""
+    """According to their outdated files, the removed nodes 2 and 3 are a majority.
+
+    Those files lack the new address of node 1, the only member.
+    """
     def start_from_backup():
         for nodeid in 2, 3:
             nodes.restore_backup(nodeid)
-        # The nodes share one host, whose record has the new address of node 1.
+        # The nodes share one host, whose bootstrap record has the new address of node 1.
         nodes.host.run('rm -f /var/lib/vcs/alpha.bootstrapped')
         nodes.start(2, 3)
         for nodeid in 2, 3:
@@ -372,7 +381,8 @@ def test_removed_nodes_with_old_files_are_notified_of_their_removal(lab):
         nodes.command(2, 'node remove', 'one --powered-off --yes', error='this node was removed')
     nodes.stop(2, 3)
 
-    # While node 1 is unreachable they do form a cluster, which ends when it is back.
+    # While node 1 is unreachable, nodes 2 and 3 do form a cluster. It shuts down when node 1 is
+    # reachable again.
     nodes.run('ip link set v1 down')
     nodes.start(2, 3)
     nodes.wait_quorate(2, 3)
@@ -381,7 +391,8 @@ def test_removed_nodes_with_old_files_are_notified_of_their_removal(lab):
         assert nodes.units[nodeid].wait() != 0
     nodes.wait_quorate(1)
 
-    # So does a cluster with a forced nodelist, whose version is above that of the notice.
+    # A cluster with a forced nodelist also shuts down, although its nodelist version is higher than
+    # that in the removal notice.
     with nodes.unplugged(1, 3):
         nodes.start(2)
         nodes.wait_status(2, 'joining')

@@ -21,7 +21,7 @@ def assert_no_node_failed(cluster, since):
 @pytest.mark.lab(**gfs2.NEEDS, providers=['cman', 'userbridge'], portable=False)
 @pytest.mark.lab(any_manager=True)
 def test_node_that_fails_during_a_short_outage_is_recovered_promptly(lab):
-    """A power strip fails with node 3 and a switch; the bonds of the others need 2 s."""
+    """A power strip that feeds node 3 and a switch fails; the others' bonds fail over in 2 s."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.start_own_writers(3)
@@ -68,7 +68,7 @@ def test_gfs2_survives_a_switch_that_returns_port_by_port(lab):
 
     filesystem.write_on_all()
     assert_no_node_failed(cluster, since)
-    # With a connection that is still stalled, the DLM would wait for three minutes.
+    # If a DLM connection were still stalled, the unmount would take three minutes and time out.
     filesystem.unmount(timeout=100)
     cluster.leave()
 
@@ -86,7 +86,7 @@ def test_virtual_profile_tolerates_pauses_by_the_hypervisor(lab):
         lab.hosts[nodeid].resume()
         lab.sleep(1.5)
 
-    # One is paused for a snapshot.
+    # One machine is paused for a snapshot.
     lab.hosts[3].pause()
     lab.sleep(2)
     lab.hosts[3].resume()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Commands that override quorum or fencing use the evidence that they have."""
+"""Overrides of quorum or fencing are refused if there is evidence that a node is running."""
 
 import signal
 
@@ -25,7 +25,7 @@ def fail_fence(lab, nodeid, fault):
 
 
 def join_spare_group(host):
-    """A node that is in a group cannot leave, and is fenced when it fails."""
+    """Make the node join a group, so that it cannot leave and is fenced when it fails."""
     since = host.lab.cursor()
     host.spawn('exec vcsctl run --group spare lab -- sleep 1000', 'spare')
     host.lab.wait_for('running on this node', host.nodeid, 'spare', since)
@@ -46,7 +46,10 @@ def read_disk_heartbeats(lab):
 
 
 def prevent_disk_heartbeats(host):
-    """Put other data in their place, so that a test reaches the checks that follow them."""
+    """Write other data to the disk heartbeat block, which disables disk heartbeats.
+
+    A test can then reach the checks that come after the disk heartbeat check.
+    """
     host.run('echo boot loader | dd of=/dev/shared bs=1k seek=56 conv=fsync')
 
 
@@ -76,7 +79,7 @@ def test_isolated_node_cannot_remove_a_running_majority(lab):
     cluster, filesystem = start_isolated_node(lab)
     isolated = cluster[1]
 
-    # The majority is not powered off, whether it is idle or writes.
+    # The override must not power off the majority, whether those nodes are idle or writing.
     for nodeid in 2, 3:
         lab.power.set_mode('unexpected', nodeid)
     isolated.vcsctl_must_fail(REMOVE_OTHERS, 'is not quorate and the missing nodes may have')
@@ -84,7 +87,7 @@ def test_isolated_node_cannot_remove_a_running_majority(lab):
     isolated.vcsctl_must_fail(REMOVE_OTHERS, 'is writing to GFS2 filesystem lab:gfs')
     isolated.vcsctl_must_fail('status', 'NOT quorate')
 
-    # A single node cannot have a quorum, so it is fenced.
+    # Once node 3 is off, node 2 cannot have quorum on its own, so the override may fence it.
     filesystem.stop_writers(2)
     lab.power.set_mode('failing')
     lab.hosts[3].kill()
@@ -127,7 +130,7 @@ def test_shortened_nodelist_forms_no_cluster_beside_idle_nodes(lab):
         output = first.vcsctl_must_fail('cluster up lab --no-wait', 'refused: ')
         return '[node 2] in /etc/vcs/fence.conf is powered on' in output
 
-    # GFS2 may still flush its journal, which is refused for another reason.
+    # While GFS2 is still flushing its journal, the command is refused for a different reason.
     lab.poll(refused_although_idle, what='the journals to become idle')
 
     # A single node may start with unclean journals if the other hosts are off.
@@ -272,13 +275,14 @@ def test_confirm_is_refused_while_an_idle_peer_has_gfs2_mounted(lab):
     first, confirm = cluster[1], 'fence confirm lab 2 --yes'
     evidence = '2 is still running: it has GFS2 filesystem lab:gfs mounted'
     lab.sleep(5)
-    assert not any(read_disk_heartbeats(lab)), 'a healthy cluster writes disk heartbeats'
+    assert not any(read_disk_heartbeats(lab)), 'disk heartbeats were written in a healthy cluster'
 
     fail_fence(lab, 2, lambda: lab.network.partition([1], [2]))
     configuration.make_fence_device_unreachable(first.host)
     first.vcsctl_must_fail(confirm, evidence)
 
-    # The heartbeats continue after a reload, which a hung disk only postpones.
+    # The disk heartbeats continue after a reload of vcs-dlmd. A hung disk only postpones the
+    # reload.
     lab.disk.hold(2)
     lab.poll(lambda: lab.disk.held_writes(2), what='a heartbeat in flight')
     since = lab.cursor()
@@ -372,7 +376,7 @@ def test_peer_that_waits_for_the_fence_does_not_hide_a_writer(lab):
 @pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, portable=False)
 def test_mount_that_waits_for_the_fence_does_not_hide_a_writer(lab):
-    """Node 3 has journal 0, which is also what sysfs shows before a mount has one."""
+    """Node 3 uses journal 0, and sysfs also shows jid 0 for a mount that has no journal yet."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(3)
     filesystem.start_writer(3, 'absent', pause_ms=500)
@@ -574,7 +578,7 @@ def test_host_keeps_its_node_id_if_the_nodelist_lacks_its_name(lab, nodes):
     old, new = (' (b)', ' (c)') if '=' in nodes else ('', '')
     assert status and f'was [node 2]{old}, but now has the address of [node 3]{new}' in output
 
-    # A host that is removed and added again gets a new number.
+    # A host that is removed and added again gets a new node ID.
     host.run("sed -i 's/node 2/node 4/' /etc/vcs/lab.conf && vcsctl cluster up lab --no-wait")
 
     # A read-only disk does not keep a host out of the cluster.
@@ -585,7 +589,7 @@ def test_host_keeps_its_node_id_if_the_nodelist_lacks_its_name(lab, nodes):
 @pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, portable=False)
 def test_writer_that_never_syncs_is_detected(lab):
-    """GFS2 commits for it every 30 seconds."""
+    """GFS2 commits the writer's changes to the journal only every 30 seconds."""
     cluster, filesystem = start_isolated_node(lab)
     configuration.make_fence_device_unreachable(lab.hosts[1])
     filesystem.start_writer(2, 'first', count=1).result()
@@ -604,7 +608,7 @@ def test_peer_without_a_mount_does_not_hide_a_writer(lab):
     cluster[1].vcsctl_must_fail('fence confirm lab 3 --yes',
                                 'is writing to GFS2 filesystem lab:gfs')
 
-    # Nor does a nodelist that omits the other nodes override the quorum.
+    # A nodelist that omits the other nodes must not override the quorum either.
     cluster[2].dlmd.kill()
     cluster[2].dlmd.wait()
     lab.hosts[2].run('vcsctl cluster leave lab')

@@ -15,7 +15,7 @@ FILE = f'{gfs2.MOUNT_POINT}/held'
 
 
 def find_lock(node, kind, **process):
-    """Return a lock that such a process holds or waits for, or None."""
+    """Return a lock whose holder or waiter has the fields in process, or None."""
     return next((lock for lock in json.loads(node.host.run('exec vcsctl lock list -j'))
                  if lock['lock'] == kind and any(process.items() <= entry.items()
                                                  for entry in lock['waiters'] + lock['holders'])),
@@ -48,7 +48,7 @@ def enqueue(node, kind):
     return waiter
 
 
-def end(*jobs):
+def kill_jobs(*jobs):
     for job in jobs:
         job.kill()
         job.wait()
@@ -62,10 +62,10 @@ def check_posix_waiters(lab, cluster):
 
     closer.kill(signal.SIGUSR1)
     wait_output(lab, closer, 'closed')
-    end(killed, holder)
+    kill_jobs(killed, holder)
     wait_output(lab, closer, 'locked')
-    end(closer)
-    end(acquire(cluster[3], 'posix'))
+    kill_jobs(closer)
+    kill_jobs(acquire(cluster[3], 'posix'))
 
 
 def check_killed_thread(lab, cluster):
@@ -78,10 +78,10 @@ def check_killed_thread(lab, cluster):
     waiter.kill(signal.SIGUSR2)
     wait_output(lab, waiter, 'replaced')
     lab.poll(lambda: not find_lock(cluster[3], 'posix', nodeid=2), 30, 'the wait to end')
-    end(holder)
-    end(acquire(cluster[3], 'posix'))
+    kill_jobs(holder)
+    kill_jobs(acquire(cluster[3], 'posix'))
     assert not second_byte_is_free()
-    end(waiter)
+    kill_jobs(waiter)
     lab.poll(second_byte_is_free, 30, 'the second byte to be unlocked')
 
 
@@ -89,7 +89,7 @@ def check_flock(cluster):
     holder = acquire(cluster[1], 'flock')
     waiter = enqueue(cluster[2], 'flock')
     assert wait_listed(cluster[1], 'flock', nodeid=1, command='holder')['path'] == FILE
-    end(holder, waiter)
+    kill_jobs(holder, waiter)
 
 
 def check_inode_lock(lab, filesystem):
@@ -137,5 +137,5 @@ def test_posix_lock_stays_exclusive_through_reloads_and_a_failure(lab):
 
     values = [event.text for event in lab.events.find(r'^\d+$', source='counter')]
     assert len(set(values)) == len(values), 'two nodes held the lock at once'
-    end(*counters[:2])
+    kill_jobs(*counters[:2])
     filesystem.finish(1, 2)

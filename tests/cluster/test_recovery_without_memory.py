@@ -110,7 +110,10 @@ def test_recovery_resends_a_lock_for_which_an_unpatched_master_had_no_memory(lab
 @pytest.mark.lab(patched_on=(1, 3), any_manager=False)
 @pytest.mark.parametrize('message, request_name', [(RCOM_LOOKUP, 'lookup'), (RCOM_LOCK, 'lock')])
 def test_unpatched_node_waits_if_a_patched_one_had_no_memory_to_reply(lab, message, request_name):
-    """Node 2 would misread an error. It does not resend either, so only a fence ends its wait."""
+    """The unpatched node 2 would misinterpret an error reply, so node 1 sends no reply.
+
+    Node 2 does not resend its request, so it waits until node 1 is fenced.
+    """
     install_module(lab, 'dlm', 'recovery-without-memory')
     cluster = Cluster(lab, votes={2: 3})
     filesystem = gfs2.Gfs2(cluster).start(3, 1, 2)
@@ -185,7 +188,8 @@ def test_recovery_that_waits_for_memory_is_reported_and_can_be_aborted(lab):
     cluster[1].wait_kernel('listener dlm:gfs has been starting for more than', since, 300)
     for node in cluster:
         gfs2.wait_reported(node, 'status', r'waiting for +start\b')
-    assert len(cluster[1].find_kernel('fault in', since)) < 20 * (lab.now() - began), 'it spins'
+    assert len(cluster[1].find_kernel('fault in', since)) < 20 * (lab.now() - began), \
+        'the DLM retries the allocation in a busy loop'
 
     lab.hosts[3].kill()
     cluster[1].wait_kernel('remove member 3', since)

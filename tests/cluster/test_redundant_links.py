@@ -40,7 +40,7 @@ def longest_stall(filesystem, start_time):
                for nodeid in filesystem.cluster.nodeids)
 
 
-def survive(filesystem, fault, nodeid, link):
+def measure_stall(filesystem, fault, nodeid, link):
     """Inject a fault, repair it, and return the longest time between two writes of a node."""
     lab = filesystem.lab
     lab.note(f'{fault.__name__} on link {link} of node {nodeid}')
@@ -69,7 +69,7 @@ def run_faults(filesystem, faults):
     lab, stalls = filesystem.lab, []
     for index, fault in enumerate(faults):
         link = index % 2
-        stalls.append((survive(filesystem, fault, lab.rng.choice(lab.nodeids), link),
+        stalls.append((measure_stall(filesystem, fault, lab.rng.choice(lab.nodeids), link),
                        fault.__name__))
         wait_repaired(lab, link)
     for name in sorted({name for _, name in stalls}):
@@ -86,9 +86,9 @@ def run_faults(filesystem, faults):
 def test_dlm_fails_over_with_strict_rp_filter(lab):
     lab.run_on_all('echo 1 >/proc/sys/net/ipv4/conf/all/rp_filter', lab.nodeids)
     filesystem = start(lab)
-    # Corosync loses its token before it notices the failure, and needs time to repeat it.
+    # Corosync loses its token before it notices the link failure, and needs time to retransmit it.
     limit = STALL_LIMIT if lab.provider.PROVIDER == 'cman' else 2
-    assert survive(filesystem, link_faults.silent, 2, 0) <= limit
+    assert measure_stall(filesystem, link_faults.silent, 2, 0) <= limit
     wait_repaired(lab, 0)
     # Only node 1 returns to link 0, so the two directions use different links.
     gfs2.reload_dlmd(filesystem.cluster[1])
@@ -118,7 +118,7 @@ def test_flapping_link_moves_the_dlm_once_and_it_returns(lab):
     filesystem = start(lab)
     since = lab.cursor()
     for _ in range(4):
-        survive(filesystem, link_faults.flapping, 3, 0)
+        measure_stall(filesystem, link_faults.flapping, 3, 0)
     lab.wait_for('traffic to node 3 has moved from link 1 to link 0', 1, 'dlmd', since, 70)
     assert len(lab.events.find('traffic to node 3', 1, 'dlmd', since)) == 2
     assert len(lab.events.find('link 0 from node 3 is', 1, 'kernel', since)) == 2
@@ -180,7 +180,7 @@ def test_links_are_reported_added_and_removed_online(lab):
     lab.sleep(FAULT_SECONDS)
     assert longest_stall(filesystem, start_time) <= STALL_LIMIT
     # The DLM's IPv4 packets now use an IPv6 gateway.
-    assert survive(filesystem, link_faults.whole_switch, None, 0) <= STALL_LIMIT
+    assert measure_stall(filesystem, link_faults.whole_switch, None, 0) <= STALL_LIMIT
 
 
 @pytest.mark.slow
@@ -190,7 +190,7 @@ def test_member_with_a_new_address_still_fails_over(lab):
     lab.hosts[1].run('exec vcsctl node set node2 address=10.77.0.42')
     # vcs-dlmd reads the nodelist every two seconds.
     lab.sleep(3)
-    assert survive(filesystem, link_faults.silent, 2, 0) <= STALL_LIMIT
+    assert measure_stall(filesystem, link_faults.silent, 2, 0) <= STALL_LIMIT
 
 
 @pytest.mark.slow

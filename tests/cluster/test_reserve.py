@@ -33,7 +33,8 @@ def fence_behind_held_write(lab, cluster, seconds):
     lab.sleep(seconds)
     assert san.logged(f'holds {IQN}:3', start)
     assert san.logged('preempts .*', start)
-    assert not cluster.decided(1, 'fence-complete 3', start), 'the fence overtook a write'
+    assert not cluster.decided(1, 'fence-complete 3', start), \
+        'the fence completed before the held write'
     san.hold(0)
     lab.sleep(0.1)
     assert san.writes(3, start + seconds), 'the held write did not reach the disk'
@@ -42,9 +43,9 @@ def fence_behind_held_write(lab, cluster, seconds):
 
 @one_disk
 def test_fence_waits_for_a_write_in_the_target(lab):
-    """R2"""
+    """R2: the fence completes only after a write that the target has accepted is finished."""
     cluster = ReserveCluster(lab).start()
-    # As after maintenance of the SAN, these are new sessions for the target.
+    # Log in again, as after SAN maintenance, so that the target sees new sessions.
     for path in PATHS:
         cluster.san.log_out(3, path)
         cluster.san.log_in([3], path)
@@ -79,7 +80,7 @@ def test_preemption_without_a_reply_is_not_a_fence(lab):
 
 @pytest.mark.lab(hosts=3)
 def test_exactly_one_of_two_nodes_survives_a_partition(lab):
-    """R4"""
+    """R4: if two nodes fence each other, at most one succeeds."""
     cluster = ReserveCluster(lab).start(options='two_node = 1')
     cluster.write()
     # The second time, the node with the shorter fence delay has lost its disks, but
@@ -226,7 +227,7 @@ def test_outage_of_either_network_reboots_no_node(lab):
 
 @one_disk
 def test_node_without_a_watchdog_is_never_declared_off(lab):
-    """R6"""
+    """R6: without a watchdog, a node can only be storage-fenced."""
     cluster = ReserveCluster(lab).start(watchdog=False)
     cluster.wait_unfence([3], '^degraded.*without a watchdog')
     cluster.write()
@@ -249,7 +250,7 @@ def test_node_without_a_watchdog_is_never_declared_off(lab):
 
 @pytest.mark.lab(dlm=False, disk_size=DISK_MIB)
 def test_watchdog_is_not_fed_without_the_lease(lab):
-    """R6: the kernel reboots itself, so watch the time that softdog has left."""
+    """R6: the kernel would reboot before softdog fires, so check softdog's remaining time."""
     cluster = ReserveCluster(lab)
     cluster.connect()
     cluster.up()
@@ -267,7 +268,7 @@ def test_watchdog_is_not_fed_without_the_lease(lab):
 @pytest.mark.slow
 @pytest.mark.lab(dlm=False, disk_size=DISK_MIB)
 def test_watchdog_daemon_may_restart_but_not_stay_away(lab):
-    """R6"""
+    """R6: the watchdog resets the node unless vcs-watchdogd is restarted in time."""
     cluster, host = ReserveCluster(lab), lab.hosts[3]
     cluster.connect()
     cluster.up()
@@ -283,7 +284,7 @@ def test_watchdog_daemon_may_restart_but_not_stay_away(lab):
     reserve.stop(successor)
     host.wait_exit(RESET)
 
-    # A successor stops the watchdog of a node that has left in the meantime.
+    # A restarted vcs-watchdogd disarms the watchdog if the node has left in the meantime.
     reserve.stop(cluster.watchdogd[2])
     cluster.down(2)
     reserve.start_watchdogd(lab.hosts[2])
@@ -350,7 +351,7 @@ def test_exclusive_service_moves_only_when_its_node_is_off(lab):
 
 @one_disk
 def test_fence_without_quorum_waits_for_the_lease(lab):
-    """Two nodes fail and one returns. The other must be off before a view without it."""
+    """Two nodes fail and one returns. The other must be off before a view can exclude it."""
     cluster = ReserveCluster(lab).start()
     start = lab.now()
     for nodeid in 2, 3:
@@ -363,7 +364,7 @@ def test_fence_without_quorum_waits_for_the_lease(lab):
 
 @pytest.mark.lab(hosts=6, disk_size=DISK_MIB)
 def test_lease_is_timed_after_the_fencing_node_fails(lab):
-    """R6"""
+    """R6: node 2 declares node 3 off after node 1, which preempted its key, has failed."""
     cluster = ReserveCluster(lab).start()
     cluster.mount()
     start = cluster.isolate(3)

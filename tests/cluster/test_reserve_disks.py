@@ -23,7 +23,7 @@ def start_services(cluster, *nodeids):
         node.host.spawn('exec vcsctl cluster up --foreground lab', 'vcs')
 
 
-def start_with(lab, disks, filesystems=1):
+def start_with_disks(lab, disks, filesystems=1):
     cluster = ReserveCluster(lab, filesystems)
     cluster.connect()
     cluster.configure(cluster.nodeids, disks=disks)
@@ -32,7 +32,7 @@ def start_with(lab, disks, filesystems=1):
     return cluster
 
 
-def listed(host):
+def listed_disks(host):
     disks = json.loads(host.run('exec vcsctl disk list --json'))
     return [(disk['wwid'], disk['disk_state']) for disk in disks]
 
@@ -49,8 +49,8 @@ def test_quorum_is_not_forced(lab):
 
 
 def test_added_disk_is_mounted_and_fenced(lab):
-    """R1, R3"""
-    cluster, host = start_with(lab, [1], filesystems=2), lab.hosts[1]
+    """R1, R3: a disk can be mounted only after it is added, and fences then include it."""
+    cluster, host = start_with_disks(lab, [1], filesystems=2), lab.hosts[1]
     cluster.start_dlmd()
     host.run(f'! mount -t gfs2 {DISK_2} /mnt')
     lab.wait_for(f'run "vcsctl disk add lab {cluster.san.wwid(2)}"', 1, 'dlmd')
@@ -67,12 +67,12 @@ def test_added_disk_is_mounted_and_fenced(lab):
 @pytest.mark.slow
 @pytest.mark.lab(dlm=False)
 def test_node_that_missed_a_change_is_not_unfenced_with_its_old_list(lab):
-    """R3"""
-    cluster, host = start_with(lab, [1]), lab.hosts[3]
+    """R3: a node that was offline during a change must register with the current disk list."""
+    cluster, host = start_with_disks(lab, [1]), lab.hosts[3]
     cluster.down(3)
     assert 'is offline' in lab.hosts[1].run(f'exec vcsctl disk add {DISK_2}', 40)
     start_services(cluster, 3)
-    # The key has the length of the list with which the node began to register.
+    # The key encodes the length of the disk list with which the node began to register.
     cluster.wait_unfence([3], '^complete: key 0x....000382.* on 2 disks')
 
     cluster.down(3)
@@ -87,13 +87,13 @@ def test_node_that_missed_a_change_is_not_unfenced_with_its_old_list(lab):
 @pytest.mark.slow
 @pytest.mark.lab(dlm=False)
 def test_change_that_a_member_cannot_follow_is_undone(lab):
-    """R3"""
-    cluster, host = start_with(lab, [1, 2]), lab.hosts[1]
+    """R3: a change of the disk list is rolled back unless every member can apply it."""
+    cluster, host = start_with_disks(lab, [1, 2]), lab.hosts[1]
     first, second = ((cluster.san.wwid(disk), 'active') for disk in (1, 2))
     lab.hosts[2].run(f"dmsetup create volume --noudevsync --table '0 8 linear {DISK_2} 0'")
     assert 'is in use on this node' in lab.hosts[2].run(f'! vcsctl disk remove {DISK_2} 2>&1')
     assert '2 still uses' in host.run(f'! vcsctl disk remove {DISK_2} 2>&1', 70)
-    assert listed(lab.hosts[3]) == [first, second]
+    assert listed_disks(lab.hosts[3]) == [first, second]
     assert len(cluster.san.keys(2)) == 6
 
     lab.hosts[2].run('exec dmsetup remove --noudevsync volume')
@@ -105,14 +105,14 @@ def test_change_that_a_member_cannot_follow_is_undone(lab):
     reserve.stop(cluster.pathd[3])
     assert '3 has not registered its key' in host.run(f'! vcsctl disk add {DISK_2} 2>&1', 70)
     assert 'waiting for vcs-pathd' in lab.hosts[3].run('exec vcsctl log')
-    assert listed(lab.hosts[3]) == [first]
+    assert listed_disks(lab.hosts[3]) == [first]
     lab.poll(lambda: not cluster.san.keys(2), 5)
 
 
 @pytest.mark.release
 @pytest.mark.lab(dlm=False)
 def test_disk_that_is_gone_can_be_removed(lab):
-    cluster = start_with(lab, [1, 2])
+    cluster = start_with_disks(lab, [1, 2])
     for path in PATHS:
         cluster.san.set_mapped(path, False)
     cluster.wait_unfence(cluster.nodeids, '^no-storage')
@@ -146,7 +146,7 @@ def test_mounted_disk_is_not_removed(lab):
 @pytest.mark.release
 @pytest.mark.lab(dlm=False)
 def test_node_with_a_shorter_list_is_refused(lab):
-    """R3"""
+    """R3: a node does not register if the keys on the disk encode another number of disks."""
     cluster = ReserveCluster(lab)
     cluster.connect()
     cluster.configure([1, 2], 'wait_for_all = 0')

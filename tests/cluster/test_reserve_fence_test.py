@@ -16,7 +16,7 @@ PASSED = 'the fence test passed and was recorded'
 
 
 def replace_watchdog(cluster, nodeid, factor):
-    """The new one takes factor times as long as its timeout. Call this before the node joins."""
+    """Simulate a watchdog that fires after factor times its timeout. Call this before the join."""
     reserve.stop(cluster.watchdogd[nodeid])
     cluster.lab.hosts[nodeid].spawn(
         f'WATCHDOG_FACTOR={factor} LD_PRELOAD={reserve.PRELOAD} exec vcs-watchdogd -f', 'watchdogd')
@@ -67,7 +67,7 @@ def is_recorded(lab, nodeid):
 
 @pytest.mark.slow
 def test_watchdog_passes_unless_it_counts_twice(lab):
-    """R6"""
+    """R6: the fence test fails if the watchdog takes twice its timeout to reset the node."""
     cluster, host = ReserveCluster(lab), lab.hosts[3]
     cluster.connect()
     join_with_ssh(cluster)
@@ -101,7 +101,7 @@ def test_verdict_of_the_node_overrides_the_measurement(lab):
 
 @pytest.mark.release
 def test_node_with_a_dead_watchdog_reboots_and_rejoins_without_it(lab):
-    """R6"""
+    """R6: a watchdog that has failed a fence test is not used after the next join."""
     cluster, host = ReserveCluster(lab), lab.hosts[3]
     cluster.connect()
     replace_watchdog(cluster, 3, factor=100)

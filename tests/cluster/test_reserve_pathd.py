@@ -47,7 +47,7 @@ def wait_stopped(cluster, nodeid, since):
 
 
 def join_until(cluster, nodeid, step, skip=0):
-    """All nodes join. One is stopped before a step, and the others write."""
+    """Join all nodes. vcs-pathd on this node stops before a step, while the others write."""
     since = replace_pathd(cluster, nodeid, step, skip)
     cluster.up()
     wait_stopped(cluster, nodeid, since)
@@ -66,7 +66,10 @@ def isolate_and_fence(cluster, nodeid, *paths):
 
 @pytest.mark.release
 def test_pathd_may_be_killed_at_each_step(lab):
-    """R1: on the second disk. The node is then fenced like any other."""
+    """R1: vcs-pathd is killed at each step for the second disk.
+
+    After that, the node can still be fenced normally.
+    """
     cluster = ReserveCluster(lab, filesystems=2).start()
     cluster.write(1, 2)
     for step in STEPS:
@@ -110,7 +113,7 @@ def test_node_that_is_fenced_while_pathd_stalls_cannot_write(lab, step):
 @pytest.mark.release
 @pytest.mark.lab(hosts=3, disk_size=DISK_MIB)
 def test_late_register_does_not_let_the_loser_fence_the_winner(lab):
-    """R4, R5"""
+    """R4, R5: node 2 sends a delayed REGISTER after it has lost the fence race."""
     cluster = ReserveCluster(lab)
     cluster.connect()
     cluster.configure(cluster.nodeids, 'two_node = 1')
@@ -138,7 +141,7 @@ def test_late_register_does_not_let_the_loser_fence_the_winner(lab):
 @pytest.mark.release
 @pytest.mark.lab(hosts=3, disk_size=DISK_MIB)
 def test_node_that_registers_again_after_a_pre_quorum_fence_is_fenced_again(lab):
-    """R5: the preempt of a joining node ends after the link has returned, so the view stays."""
+    """R5: the preempt of a joining node completes after the link is back, so the view stays."""
     cluster = ReserveCluster(lab)
     cluster.connect()
     cluster.configure(cluster.nodeids, 'two_node = 1')
@@ -226,7 +229,10 @@ def test_node_that_is_paused_while_it_unfences_stays_fenced(lab):
 @one_disk
 @pytest.mark.lab(dlm=False)
 def test_abandoned_unfencing_keeps_the_reservation(lab):
-    """Node 3 is storage-fenced and runs. The others rejoin, and leave while they unfence."""
+    """Node 3 is storage-fenced but still running.
+
+    The other nodes rejoin, and leave again before their unfencing has finished.
+    """
     cluster = ReserveCluster(lab)
     cluster.connect(watchdog=False)
     cluster.configure(cluster.nodeids, 'wait_for_all = 0')
@@ -257,7 +263,7 @@ def test_abandoned_unfencing_keeps_the_reservation(lab):
 
 @pytest.mark.release
 def test_node_that_dies_half_unfenced_blocks_no_other_node(lab):
-    """R1: it has a key only on the first disk, but is in no group, so it needs no fence."""
+    """R1: node 3 has a key only on the first disk, but is in no group, so it needs no fence."""
     cluster = ReserveCluster(lab, filesystems=2)
     cluster.connect()
     join_until(cluster, 3, 'register', skip=1)
@@ -332,7 +338,7 @@ class DaemonKiller:
 
 class DaemonSoak(soak.IscsiSoak):
     def rejoin(self, nodeid):
-        """The daemon stops at a random step, and stays there until it is killed."""
+        """Leave and rejoin. vcs-pathd may stop at a random step until DaemonKiller kills it."""
         cluster = self.cluster
         cluster.stop_writers(nodeid)
         self.observer.forget(nodeid)

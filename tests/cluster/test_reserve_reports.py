@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""What happened to users of fence_scsi, multipath, open-iscsi and SBD, replayed with vcs_reserve.
+"""Incidents reported for fence_scsi, multipath, open-iscsi and SBD, replayed with vcs_reserve.
 
 Each test names the public report that its course of events comes from. R1 to R7 are the rules
 in Documentation/internals/reserve.rst. Times are in seconds.
@@ -20,7 +20,7 @@ two_disks = pytest.mark.lab(disk_size=2 * DISK_MIB)
 without_dlm = pytest.mark.lab(dlm=False)
 
 ALUA_ACTIVE, ALUA_TRANSITIONING = 0, 15
-# vcs-pathd and multipathd have looked at each path again by then.
+# Within this many seconds, vcs-pathd and multipathd have checked each path again.
 PATH_CHECKS = 25
 
 
@@ -163,7 +163,7 @@ def test_node_that_leaves_with_a_failed_path_blocks_no_other_node(lab):
 
 @without_dlm
 def test_probes_cause_no_udev_events(lab):
-    """An idle node checks its key for more than a minute, and changes no block device by that.
+    """An idle node probes its key for more than a minute, which must cause no uevent.
 
     The check of fence_scsi made udev read the partitions again, so that mounts failed.
 

@@ -88,7 +88,7 @@ def test_unsafe_settings_are_refused_until_they_are_corrected(lab):
 @pytest.mark.slow
 @without_dlm
 def test_cloned_initiator_name_does_not_take_a_key(lab):
-    """Node 2 is away from the SAN, because the target allows one session for each name."""
+    """Node 2 is cut off from the SAN, since the target allows one session per initiator name."""
     cluster = ReserveCluster(lab)
     cluster.connect(1, 2)
     cluster.configure([1, 2], 'wait_for_all = 0')
@@ -160,7 +160,7 @@ with_nvmet = pytest.mark.lab(**nvmet.NEEDS)
 @without_dlm
 def test_nvme_lease_is_renewed_over_either_path(lab):
     cluster = nvmet.join(lab)
-    # A node starts on either path, so let them lose different ones.
+    # A node may initially use either path, so disconnect different paths on different nodes.
     for nodeid in cluster.nodeids:
         lab.network.disconnect(nodeid, san.CLUSTER_NETWORK, san.PATHS[nodeid % 2])
     lab.sleep(20)

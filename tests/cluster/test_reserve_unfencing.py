@@ -47,7 +47,7 @@ def join_with_a_silent_path(lab):
 
 @pytest.mark.release
 def test_disk_with_a_foreign_key_is_refused(lab):
-    """R7, R1"""
+    """R7, R1: the node neither registers beside a foreign key nor joins a group."""
     register = ('sg_persist -n -o -I -S {:x} '
                 '/dev/$(ls /sys/class/scsi_disk/*:1/device/block | grep ^sd | head -n 1)')
     cluster = ReserveCluster(lab).start()
@@ -74,7 +74,7 @@ def test_disk_with_a_foreign_key_is_refused(lab):
 
 @pytest.mark.lab(dlm=False)
 def test_node_without_quorum_registers_no_key(lab):
-    """R5"""
+    """R5: a node without quorum may already have been fenced, so it must not register."""
     cluster = ReserveCluster(lab)
     cluster.connect(1, 2)
     cluster.connect(3, paths=())
@@ -114,7 +114,7 @@ def test_disk_list_survives_a_nodelist_change_and_keys_persist(lab):
 
 @one_disk
 def test_lease_applies_as_soon_as_a_key_is_registered(lab):
-    """R6: the node is not unfenced yet."""
+    """R6: the lease applies although the node's unfencing is still pending."""
     start = join_with_a_silent_path(lab).isolate(3, *PATHS)
     assert lab.hosts[3].wait_exit(10) - start <= reserve.RESET
 
@@ -215,7 +215,10 @@ def test_path_that_loses_its_key_is_registered_again(lab):
 @pytest.mark.slow
 @pytest.mark.lab(dlm=False)
 def test_path_in_use_is_not_registered(lab):
-    """R5: without vcs-pathd, the path stays in multipath. The node says so, and is not ready."""
+    """R5: without vcs-pathd, a path that has lost its key stays in multipath.
+
+    The node reports this, and its unfencing becomes pending again.
+    """
     cluster, host = ReserveCluster(lab), lab.hosts[3]
     cluster.connect()
     cluster.up()
@@ -308,7 +311,7 @@ def test_key_registered_after_the_fence_is_not_used(lab):
 
 
 def test_no_late_register_where_paths_share_a_registration(lab):
-    """With one portal group, a REGISTER on the new path would also open the old one."""
+    """With one portal group, a REGISTER on the new path would also re-enable the old path."""
     cluster, host = join_with_one_path(lab, target='lio-one-group'), lab.hosts[3]
     cluster.wait_unfence([1, 2], '^complete.*through 4 paths$')
     cluster.write()

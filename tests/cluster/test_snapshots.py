@@ -55,7 +55,7 @@ def test_fenced_member_reboots_when_it_is_restored(lab):
 @pytest.mark.slow
 @pytest.mark.lab(mode='qemu', vmgenid=True)
 def test_evicted_node_with_a_mount_reboots_when_it_is_restored(lab):
-    """It is no longer a member, but it could still write from its caches."""
+    """The evicted node is no longer a member, but it could still write from its caches."""
     cluster = Cluster(lab).start()
     host, snapshot = lab.hosts[3], lab.directory / 'snapshot.img'
     since = lab.cursor()
@@ -94,7 +94,8 @@ def test_memory_clone_from_before_the_join_does_not_replace_a_fence(lab):
 
     clone.boot(snapshot)
     clone.wait_up()
-    # Otherwise it may draw the same incarnation as the original, and be refused for that.
+    # Reseed the clone's random number generator. Otherwise the clone might pick the same
+    # incarnation as the original, and be refused for that reason.
     clone.agent.submit('seed', 32, lab.rng.randbytes(32)).result()
     clone.run(f'ip link set eth0 down && ip link set eth0 address {clone.mac} up')
     clone.put('/etc/vcs/key', cluster.key, 0o600)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""No stall is silent, whatever the fault.
+"""Every stall must have a reported cause, whatever the fault.
 
 Whenever a writer has stalled for five seconds, "vcsctl status" on its node
 names a cause, and "vcsctl check" there fails. Add each new kind of fault here.
@@ -16,7 +16,7 @@ from stack.cluster import Cluster
 
 STALL_SECONDS = 5
 WRITE_PAUSE_MS = 250
-# How often the nodes with a stalled writer are asked again.
+# The interval at which vcsctl is run again on a node with a stalled writer.
 REPEAT_SECONDS = 2
 FAULTS = []
 
@@ -25,10 +25,10 @@ def fault(causes, tier='slow', providers=('cman', 'userbridge'), seconds=8, stal
           prepare=None, **cluster_arguments):
     """Register a function that injects a fault.
 
-    causes   a pattern for all that "vcsctl status" may say it waits for; the
+    causes   a pattern for all wait causes that "vcsctl status" may report; the
              first alternative must occur
     seconds  how long the writers are observed afterwards
-    stalls   False if the writers may as well continue, or fail with an error
+    stalls   False if the writers need not stall: they may continue, or fail with an error
     prepare  called with the lab before the cluster forms
     """
     def register(inject):
@@ -86,7 +86,7 @@ class Site:
         return (job.running and self.lab.hosts[nodeid].state == 'up' and
                 self.lab.now() - self.last_write[source] >= STALL_SECONDS + WRITE_PAUSE_MS / 1000)
 
-    def _ask(self, source):
+    def _start_queries(self, source):
         nodeid = self.writers[source][0]
         if self.lab.now() < self.asked.get(nodeid, 0) + REPEAT_SECONDS:
             return
@@ -96,8 +96,8 @@ class Site:
                 self.queries.append((command, nodeid, source, self.last_write[source],
                                      self.lab.hosts[nodeid].start(f'exec vcsctl {command} lab')))
 
-    def _judge(self, command, nodeid, source, last_write, job):
-        # The answer counts if the same stall has lasted until now.
+    def _check_query_result(self, command, nodeid, source, last_write, job):
+        # Check the command's output only if the stall that triggered it still persists.
         if not self._is_stalled(source) or self.last_write[source] != last_write:
             return
         stall = f'the {source} has stalled for {self.lab.now() - last_write:.1f} s'
@@ -111,17 +111,17 @@ class Site:
         self.causes.add(gfs2.causes_with_ids(cause[1]))
 
     def observe(self, seconds):
-        """Apply the rule for so long, and until the last command has returned."""
+        """Check each stall for this many seconds, then wait for the remaining vcsctl commands."""
         end = self.lab.now() + seconds
         while self.lab.now() < end or self.queries:
             assert self.lab.now() < end + 30, f'vcsctl hangs: {self.queries}'
             if self.lab.now() < end:
                 for source in filter(self._is_stalled, self.writers):
-                    self._ask(source)
+                    self._start_queries(source)
             self.lab.sleep(0.1)
             for query in [query for query in self.queries if not query[-1].running]:
                 self.queries.remove(query)
-                self._judge(*query)
+                self._check_query_result(*query)
 
     def fail_node(self, nodeid=3, power_switch='normal'):
         self.lab.power.set_mode(power_switch)
@@ -310,12 +310,13 @@ def test_every_stall_has_a_reported_cause(lab, inject):
     if inject.prepare:
         inject.prepare(lab)
     site = Site(lab, **inject.cluster_arguments)
-    # Otherwise the rule would hold trivially.
+    # A healthy cluster must report no cause, or the checks below would pass trivially.
     assert re.search('waiting for +nothing', lab.hosts[1].run('exec vcsctl status lab'))
     lab.hosts[1].run('exec vcsctl check lab')
 
     inject(site)
-    # The other writers may happen to have all the locks that they need.
+    # The existing writers may already hold all locks that they need, so start one that needs a lock
+    # of node 3.
     site.start_writer(1, 'own3')
     site.observe(inject.seconds)
     print(f'reported causes: {sorted(site.causes)}')

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""What "vcsctl status", "node list" and "log" show, in good times and in an outage."""
+"""The output of "vcsctl status", "node list" and "log" in a healthy cluster and in an outage."""
 
 import json
 import re
@@ -11,7 +11,7 @@ from stack import configuration, gfs2
 from stack.cluster import Cluster
 from stack.debian import guide
 
-# So long that the age of a wait has two digits.
+# Long enough for the reported age of a wait to reach two digits of seconds.
 OLD_WAIT_SECONDS = 10
 
 
@@ -71,7 +71,8 @@ def test_status_from_a_failure_to_the_loss_of_quorum(lab):
     assert re.search(r'^ 3  node3 ', show(first, 'fence list'), re.M)
     assert 'node1, node2, node3 (failed)' in show(first, 'listener list')
 
-    # The error of the fence agent remains visible without quorum, but nobody is fencing.
+    # Without quorum, the status still shows the fence agent's error, but must not claim that a node
+    # is fencing.
     lab.sleep(OLD_WAIT_SECONDS)
     lab.network.block_port(5440)
     gfs2.wait_reported(first, 'status', 'waiting for +quorum')
@@ -187,7 +188,7 @@ def test_run_and_drain_name_the_other_node(lab):
     Cluster(lab).form()
     configuration.name_nodes(lab)
     first, second = lab.hosts.values()
-    # This command holds the lock of a drain, which is the group "drain".
+    # Simulate a drain in progress: drains exclude each other through the group "drain".
     first.spawn('exec vcsctl run --group drain -- sleep 1000', 'run')
     lab.wait_for('running on this node', 1, 'run')
     assert 'node1 is running "vcsctl node drain"' in second.try_run('exec vcsctl node drain')[1]
@@ -203,7 +204,7 @@ BARE_ID = re.compile(r'(?<!\[)\bnodes? \d+\b(?! online)|(: |from |members |lab )
 
 
 def assert_no_bare_ids(node, *refused):
-    """The commands that show the state, and those that are refused, name every node."""
+    """The output of the status commands and the refused commands must use node names, not IDs."""
     for arguments in ('status -v lab', 'log lab', 'check lab', 'node list lab', 'fence list lab',
                       'listener list lab', *refused):
         status, output = node.vcsctl(arguments, 120)

@@ -8,7 +8,7 @@ from stack.cluster import Cluster
 
 pytestmark = pytest.mark.lab(hosts=2)
 
-# Perl exits with 2 if a module is missing; so does an agent to report the status "off".
+# Perl exits with 2 if a module is missing, and a fence agent uses 2 to report the status "off".
 BROKEN_AGENT = '''\
 #!/bin/sh
 echo "cannot find my module" >&2
@@ -175,7 +175,8 @@ def test_fence_test_shortens_the_fence_delay(lab):
     fence_test.result(90)
     lab.wait_for(r'node2 now has a fence delay of \d s', 1, 'fence-test')
 
-    # There is no quorum until the first heartbeat of a new member. A change waits for it.
+    # There is no quorum until a new member's first heartbeat arrives. A nodelist change, here a key
+    # rotation, must wait for quorum instead of failing.
     second.run('exec vcsctl cluster down lab')
     unit.wait()
     configuration.wait_members(first, [1])

@@ -148,7 +148,7 @@ def load_bridge(lab):
 
 
 def unload_bridge(lab):
-    """The cluster must end whatever became of its daemon, and leak no memory."""
+    """Leave and unload, whatever the state of the daemon, and check for memory leaks."""
     host = lab.hosts[1]
     host.try_run('vcsctl cluster leave alpha')
     lab.poll(lambda: host.try_run('[ -e /sys/cluster/alpha ]')[0], what='the cluster to end')
@@ -194,7 +194,7 @@ def test_cluster_has_one_owner_and_is_isolated_from_other_namespaces(lab):
 
     host = load_bridge(lab)
     host.run('ip netns add other && vcsctl cluster join alpha --no-wait -p userbridge -o grace=60')
-    # Eight daemons claim it at the same moment.
+    # Eight daemons try to claim the cluster at the same moment.
     daemons = [host.start('until [ -e /tmp/now ]; do usleep 1000; done; exec lone alpha 1')
                for _ in range(8)]
     host.put('/tmp/now', '')

@@ -79,7 +79,7 @@ def test_either_the_witness_or_a_storage_node_may_fail(lab):
 
 
 def test_witness_that_mounts_is_never_assumed_to_be_off(lab):
-    """The declaration is wrong, so the cluster must wait, and say why."""
+    """A node that mounts is not really a witness, so recovery must wait and report why."""
     cluster, filesystem = start_with_witness(lab)
     filesystem.unmount(2)
     gfs2.start_dlmd(cluster, WITNESS)
@@ -141,7 +141,8 @@ def test_witness_and_a_storage_node_fail_together(lab):
     configuration.wait_output(lab.hosts[1], 'status', 'power it off, then confirm')
 
     lab.hosts[WITNESS].kill()
-    # One confirmation ends the incarnation that was a member, and one all later ones.
+    # Two confirmations are needed: one for the incarnation that was a member, and one for all later
+    # incarnations.
     for reason in 'to remove the node', 'for the remaining members':
         configuration.wait_output(lab.hosts[1], 'fence list -j', reason)
         lab.poll(lambda: not cluster[1].vcsctl('fence confirm lab node3 --yes', 120)[0],
