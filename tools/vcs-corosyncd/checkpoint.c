@@ -56,7 +56,10 @@ bool node_store_checkpoint(struct node *node, u64 position)
 		node_drop_claim(node, "checkpoint too large");
 		return false;
 	}
-	/* Callers send nothing after a failed store, so peers never see state that was lost. */
+	/*
+	 * Callers send no packet if the store fails, so the peers never see protocol state that a
+	 * restarted daemon would not have.
+	 */
 	return node_check_result(node, vcs_bridge_store(node->bridge, node->checkpoint,
 							w.len + len), "STORE") &&
 	       node->phase == NODE_ACTIVE;

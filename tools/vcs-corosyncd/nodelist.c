@@ -150,7 +150,8 @@ static bool may_adopt_nodelist(struct node *node, u32 nodeid, const struct cman_
 
 /*
  * Adopt the nodelist in @msg, on a node that has no stored nodelist. The protocol is reinitialized
- * only if the two nodelists have different origins; otherwise it switches nodelists by itself.
+ * only if the two nodelists have different origins; otherwise the protocol switches to the new
+ * nodelist by itself.
  */
 static void adopt_nodelist(struct node *node, u32 nodeid, const struct cman_msg *msg)
 {
@@ -184,9 +185,10 @@ static void send_nodelist(struct node *node)
 }
 
 /*
- * Handle a packet from a new node whose nodelist differs, and send it our nodelist if possible.
- * Returns false if the packet must be dropped. Ignoring a sender that is not in our nodelist is
- * safe: the sender cannot form a cluster while it receives our heartbeats (safety.rst, P9).
+ * Handle a packet from a new node whose nodelist differs, and send that node the local nodelist if
+ * possible. Returns false if the packet must be dropped. Ignoring a sender that is not in our
+ * nodelist is safe: the sender cannot form a cluster while it receives our heartbeats (safety.rst,
+ * P9).
  */
 static bool handle_new_node_mismatch(struct node *node, u32 nodeid)
 {

@@ -30,7 +30,8 @@ bool comms_reset_node(uint32_t nodeid, uint64_t incarnation,
 		      bool (*is_listed)(uint64_t incarnation));
 /*
  * Reset every node that has no DLM connection to this node, unless @is_listed returns true for it.
- * Call only before the DLM shuts down: a peer that is merely cut off keeps its sequence numbers.
+ * Call this only just before the local DLM shuts down. At any other time the reset is unsafe,
+ * because a peer that has merely lost its connection still uses the old DLM sequence numbers.
  */
 void comms_reset_disconnected(bool (*is_listed)(uint64_t incarnation));
 

@@ -7,8 +7,8 @@
  * request until its own check is over. The kernel creates one lockspace at a time, so each node has
  * at most one request.
  *
- * A marker is written by a thread of its own. If the health thread waited for a hung disk, the core
- * would regard the daemon as stalled.
+ * Each disk marker is written by a separate thread. If the health thread waited for a hung disk,
+ * the core would regard the daemon as stalled.
  *
  * Locking: lock protects all state. It is never held during disk I/O.
  */
@@ -108,16 +108,21 @@ static struct request requests[GROUP_NODES_MAX];
 static uint32_t nr_requests;		/* delivered since the recovery; equal on all members */
 
 static unsigned int nr_writes;		/* threads that are writing a marker */
-static uint64_t writes_progress_ms;	/* when the first of them began, or the latest one ended */
+/* when the first of the pending writes began, or the latest write ended */
+static uint64_t writes_progress_ms;
 
-/* The check of a local disk. Only the thread of @disk uses @before and the two times. */
+/*
+ * The check of a local disk. Only the thread of @disk's lockspace uses @before, @request_at_ms and
+ * @log_at_ms.
+ */
 static struct {
 	const struct lockspace_disk *disk;	/* NULL if no check is in progress */
 	enum check_state state;
 	struct check_msg request;
 	struct answers answers;
-	uint32_t absent_nodeid;			/* a member without a daemon to answer, or 0 */
-	struct disk_marker before;		/* as read just before the request */
+	/* a lockspace member that cannot answer because its daemon is missing, or 0 */
+	uint32_t absent_nodeid;
+	struct disk_marker before;		/* the marker before the request was sent */
 	uint64_t request_at_ms, log_at_ms;
 } check;
 
@@ -191,7 +196,10 @@ static void *marker_write_thread(void *arg)
 	return NULL;
 }
 
-/* For lack of memory, this may leave the state of @request unchanged. */
+/*
+ * Start a thread that writes the marker. If that fails for lack of memory, @request keeps its
+ * state, and disk_check_send_pending() tries again.
+ */
 static void request_start_write_locked(struct request *request, dev_t device)
 {
 	struct write_job *job = malloc(sizeof(*job));
@@ -324,7 +332,10 @@ static void note_possible_writer(const struct group_member *member, void *arg)
 	const char *ls_name = dlm_group_lockspace(member->group);
 	struct member_query *query = arg;
 
-	/* Nodes with vcs_dlm never answer. Their level makes the core reject our join instead. */
+	/*
+	 * Skip the nodes that use the vcs_dlm module, because they never answer. They register at a
+	 * different listener level, so the core will reject the local join anyway.
+	 */
 	if (member->level != VCS_LEVEL_LOCK)
 		return;
 	if (ls_name && !strcmp(ls_name, query->ls_name) && member->nodeid != query->local_nodeid &&
@@ -356,9 +367,10 @@ static int report_read_error(const struct lockspace_disk *disk)
 }
 
 /*
- * Return true if @marker answers the local request or a later one, whose marker may have replaced
- * that answer. The marker for an earlier request proves nothing: it can arrive after its writer has
- * unmounted, when other nodes have already mounted another disk.
+ * Return true if @marker was written for the local request or for a later request. (A later
+ * request's marker may have overwritten the marker for the local request.) A marker for an earlier
+ * request proves nothing: that write can reach the disk after the writing node has unmounted, when
+ * the other nodes have already mounted a different disk.
  */
 static bool marker_is_current(const struct disk_marker *marker)
 {
@@ -401,8 +413,9 @@ static void admit_disk_locked(struct lockspace_disk *disk)
 
 /*
  * End the local request with @result, which is -EAGAIN to repeat the request. Returns the result of
- * disk_check_poll(). A success is void if a recovery has intervened, because a node may have joined
- * the health group, received MSG_NOT_MOUNTED, and mounted another disk.
+ * disk_check_poll(). If a recovery has started since the request, a successful check must be
+ * repeated, because a node may meanwhile have joined the health group, received MSG_NOT_MOUNTED,
+ * and mounted another disk.
  */
 static int check_finish(struct lockspace_disk *disk, int result)
 {

@@ -4,11 +4,12 @@
  *
  * Neither the identifier nor the content of a disk can show this: one disk may have a different
  * serial number on each node, and a copy of an idle filesystem equals the original. Only a new
- * write can. So a node that wants to mount reads the disk marker, asks the nodes that have mounted
- * to replace the marker, and reads it again.
+ * write proves that a disk is shared. So a node that wants to mount reads the disk marker, asks the
+ * nodes that have the filesystem mounted to write a new marker, and verifies that the marker on its
+ * own disk has changed.
  *
- * The messages travel in the health group, before the node joins the lockspace's group. A refused
- * mount therefore never stops the lockspace on the other nodes.
+ * The messages are exchanged in the health group, before the node joins the lockspace's group. A
+ * refused mount therefore never stops the lockspace on the other nodes.
  */
 #ifndef DLMD_DISK_CHECK_H
 #define DLMD_DISK_CHECK_H

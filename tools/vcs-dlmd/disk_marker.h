@@ -2,7 +2,8 @@
 /*
  * A record that a node writes to the disk of a GFS2 filesystem, so that another node can tell
  * whether it sees the same disk. The marker is in the 4 KiB before the superblock, which mkfs.gfs2
- * fills with zeros and GFS2 never uses. The functions block for as long as the disk does.
+ * fills with zeros and GFS2 never uses. The functions below do synchronous I/O, so they block
+ * indefinitely if the disk hangs.
  */
 #ifndef DLMD_DISK_MARKER_H
 #define DLMD_DISK_MARKER_H
@@ -16,10 +17,11 @@ struct disk_marker {
 	/* The request that this marker answers; see struct request in disk_check.c. */
 	uint64_t recovery_seq;
 	uint32_t position;
-	uint32_t random;	/* a cluster that has formed again repeats the other two values */
+	/* Makes the marker unique: @recovery_seq and @position repeat if the cluster re-forms. */
+	uint32_t random;
 };
 
-/* Read whatever is in the place of the marker, bypassing the page cache. */
+/* Read the marker's location, bypassing the page cache. The contents are not validated. */
 bool disk_marker_read(dev_t device, struct disk_marker *marker);
 /* Write a marker that differs from all earlier ones. Returns NULL or an error message. */
 const char *disk_marker_write(dev_t device, uint64_t recovery_seq, uint32_t position);

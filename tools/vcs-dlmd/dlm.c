@@ -275,7 +275,10 @@ enum dlm_progress dlm_ls_progress(const char *ls_name)
 
 void dlm_ls_event_done(const char *ls_name, int err)
 {
-	/* A refused lockspace lingers. Give it an ID, so that no daemon takes it for a new one. */
+	/*
+	 * A refused lockspace stays in sysfs for a while. Give it a nonzero ID, so that
+	 * dlm_ls_is_new() does not mistake it for a new lockspace.
+	 */
 	if (err)
 		ls_write_attr(ls_name, "id", 1);
 	ls_write_attr(ls_name, "event_done", err);

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Detects the DLM's fix for direct I/O, and refuses mounts without it while guests rely on it. */
+/*
+ * Detects whether the loaded DLM has the fix for direct I/O. If it does not, mounts are refused
+ * while guests use direct I/O.
+ */
 #include <string.h>
 #include "lib/direct_io.h"
 #include "dlm_fix.h"

@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The DLM's fix for direct I/O: whether this node has it, and what follows; see lib/direct_io.h. */
+/* Checks for the DLM's direct I/O fix before a mount; see lib/direct_io.h. */
 #ifndef DLMD_DLM_FIX_H
 #define DLMD_DLM_FIX_H
 
 #include <stdbool.h>
 
-/* Return true if the loaded DLM has the fix. It cannot be unloaded while the daemon runs. */
+/*
+ * Return true if the loaded DLM has the fix. The dlm module cannot be unloaded while the daemon
+ * runs.
+ */
 bool dlm_fix_is_loaded(void);
 /*
- * Check that no guest relies on the fix, which this node lacks. The result stays valid only if the
- * node's join of the lockspace's group has been agreed. Returns 0, a transient error, or the error
- * for the mount, which it logs.
+ * On a node that lacks the fix, check that no guest in the cluster needs direct I/O. The result
+ * stays valid only if the cluster has already agreed on this node's join of the lockspace's group.
+ * Returns 0, a transient error, or the error with which the mount must fail, which is logged.
  */
 int dlm_fix_check_not_needed(const char *cluster, const char *ls_name);
 

@@ -19,7 +19,8 @@ struct view {
 	uint32_t quorum, expected_votes, tie_breaker;
 	uint32_t timeout_ms;
 	uint64_t suspects, lossy;
-	struct witnesses *witnesses;	/* if not NULL, receives the members not in @nodes */
+	/* If not NULL, receives the addresses of the cluster members that are not in @nodes. */
+	struct reference_nodes *ref_nodes;
 };
 
 static const char *cluster;
@@ -58,8 +59,8 @@ static void parse_node_reply(const struct vcs_message *message, void *arg)
 		;
 	if (i < view->nr)
 		view->members |= BIT(i);
-	else if (view->witnesses && view->witnesses->nr < REACH_MAX)
-		view->witnesses->nodes[view->witnesses->nr++].addr =
+	else if (view->ref_nodes && view->ref_nodes->nr < REACH_MAX)
+		view->ref_nodes->nodes[view->ref_nodes->nr++].addr =
 			vcs_message_address(message, VCS_A_ADDRESS);
 	if (i < view->nr && (view->victims & BIT(i)))
 		return;
@@ -109,11 +110,12 @@ uint64_t evict_find_cluster_members(const struct link *nodes, size_t nr)
 	return query_nodes(&view) ? view.members : 0;
 }
 
-void evict_find_witnesses(const struct link *nodes, size_t nr, struct witnesses *witnesses)
+void evict_find_reference_nodes(const struct link *nodes, size_t nr,
+				struct reference_nodes *ref_nodes)
 {
-	struct view view = { .nodes = nodes, .nr = nr, .witnesses = witnesses };
+	struct view view = { .nodes = nodes, .nr = nr, .ref_nodes = ref_nodes };
 
-	witnesses->nr = 0;
+	ref_nodes->nr = 0;
 	query_nodes(&view);
 }
 
@@ -179,7 +181,10 @@ void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const 
 
 	if (!query_cluster(&view))
 		return;
-	/* Evict for expired links only if quorum would survive evicting for all broken links. */
+	/*
+	 * Evict nodes for the expired links only if the cluster would stay quorate even after the
+	 * evictions for all broken links, including those that have not expired yet.
+	 */
 	victims = choose_victims(&view, broken, broken) ? choose_victims(&view, broken, expired) :
 							  0;
 	if (!all_nodes_are_members(&view))

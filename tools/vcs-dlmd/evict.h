@@ -21,8 +21,9 @@ void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const 
 		       const uint64_t *expired, uint64_t suspects, uint64_t lossy);
 /* Evict @nodes[@index], which is deadlocked. If @nr is 1, exit instead, which reboots this node. */
 void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t index);
-/* Fill @witnesses with the addresses of the cluster members that are not in @nodes. */
-void evict_find_witnesses(const struct link *nodes, size_t nr, struct witnesses *witnesses);
+/* Fill @ref_nodes with the addresses of the cluster members that are not in @nodes. */
+void evict_find_reference_nodes(const struct link *nodes, size_t nr,
+				struct reference_nodes *ref_nodes);
 /* Return the subset of @nodes that are cluster members, or 0 if the query fails. */
 uint64_t evict_find_cluster_members(const struct link *nodes, size_t nr);
 

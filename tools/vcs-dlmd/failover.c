@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The DLM knows one address for each node, that of link 0. If that link fails, this thread routes
- * the DLM's TCP packets over another link. They keep their addresses, so no connection is lost.
+ * the DLM's TCP packets over another link. The packets keep their link 0 addresses, so no TCP
+ * connection is lost.
  *
  * The thread pings every node on every link, which needs no help from the provider or from the
- * peer's daemon. It keeps nothing across a handover: the routes stay in the kernel, and the next
- * daemon corrects those of each peer after its first reply.
+ * peer's daemon. No state is saved in a handover: the routes stay in the kernel, and the next
+ * daemon corrects each peer's route as soon as that peer has replied to a ping.
  *
  * Locking: @lock protects all variables, so that failover_stop() can run in the main thread.
  */
@@ -29,8 +30,13 @@
 #include "thread.h"
 
 #define REFRESH_MS	2000	/* interval for reading the links and renewing the routes */
-#define LOG_INTERVAL_MS	10000	/* for each peer, in case all of its links lose packets */
-#define TCP_TEST_ROUNDS	10	/* after a move, so that the peer has moved too */
+/*
+ * Minimum interval between log messages for one peer. If all links to a peer lose packets, its
+ * traffic moves often.
+ */
+#define LOG_INTERVAL_MS	10000
+/* Rounds to wait after a link switch before testing TCP, so that the peer has switched too. */
+#define TCP_TEST_ROUNDS	10
 #define TCP_TEST_MS	100
 /* Pings to a node that is down occupy the socket's buffer until ARP gives up. */
 #define SOCKET_BUFFER	(8 << 20)
@@ -39,7 +45,8 @@
 struct ping {
 	uint8_t type, code;
 	uint16_t checksum;
-	uint32_t peer;		/* index in @peers, in place of the identifier and the sequence */
+	/* index in @peers; occupies the ICMP identifier and sequence fields */
+	uint32_t peer;
 	uint64_t round;
 };
 
@@ -48,7 +55,8 @@ struct peer {
 	struct failover_choice choice;
 	unsigned int replied;		/* bitmap of links, for the current round */
 	unsigned int unroutable;	/* bitmap of links through which the kernel cannot route */
-	unsigned int rounds_on_link;	/* rounds since the last move that had an alternative */
+	/* rounds since the last link switch in which another link was usable too */
+	unsigned int rounds_on_link;
 	bool is_applied;		/* the route for @choice was set since the last refresh */
 	uint64_t logged_ms;
 };
@@ -60,7 +68,8 @@ static struct cluster_links config;
 static struct node_links local;		/* zero unless some peer shares several links */
 static struct peer peers[VCS_NODELIST_MAX_NODES];	/* indexed like config.nodes */
 static int sockets[VCS_LINKS_MAX] = { -1, -1, -1, -1 };
-static uint64_t round_id;		/* differs from those of an earlier daemon */
+/* current probe round; never repeats an ID that an earlier daemon has used */
+static uint64_t round_id;
 
 /* Probing */
 
@@ -123,7 +132,9 @@ static void pings_receive(unsigned int link)
 	struct ping ping;
 	ssize_t len;
 
-	/* Limit the work, so that a flood cannot keep the thread from the other links. */
+	/*
+	 * Limit the number of packets, so that a flood on this link cannot starve the other links.
+	 */
 	for (int budget = 1024; budget; budget--) {
 		len = recv(sockets[link], packet, sizeof(packet), 0);
 		if (len < 0)
@@ -170,8 +181,9 @@ static int peer_apply_choice(const struct peer *peer)
 }
 
 /*
- * A firewall may let the pings of a link through, but not packets with the addresses of link 0. One
- * lost ping must then not keep the traffic away from a link that works.
+ * Test that the chosen link carries TCP, and switch to another link if it does not. A firewall may
+ * pass the pings on a link, but drop packets that have the addresses of link 0. Without this test,
+ * one lost ping could move the traffic from a working link to such a link, and leave it there.
  */
 static void peer_test_tcp(struct peer *peer)
 {
@@ -229,7 +241,10 @@ static void round_end(void)
 
 /* Configuration */
 
-/* Returns the links that @node shares with @self, or none unless there are link 0 and another. */
+/*
+ * Returns the links that @node shares with @self. The result is empty unless the two nodes share
+ * link 0 and at least one other link.
+ */
 static struct node_links shared_links(const struct node_links *self, const struct node_links *node)
 {
 	struct node_links shared = { 0 };
@@ -255,7 +270,10 @@ static void peer_set_links(struct peer *peer, const struct node_links *links)
 	peer->unroutable = 0;
 	if (!memcmp(&peer->links, links, sizeof(*links)))
 		return;
-	/* If the peer keeps its identity, keep its route too until the next round has ended. */
+	/*
+	 * Remove the old route only if the peer's link 0 address has changed. Otherwise, the end of
+	 * the next round updates the route.
+	 */
 	if (old->family && !link_addr_equal(old, &links->addr[0]))
 		failover_route_clear(old);
 	*peer = (struct peer){ .links = *links };
@@ -277,7 +295,7 @@ static void local_set_link(unsigned int link, const struct link_addr *addr)
 		failover_address_hold(addr);
 	if (local.addr[0].family == AF_INET)
 		failover_relax_rp_filter(addr);
-	/* This fails while the host lacks the address. */
+	/* Opening the socket fails while no interface has the address; the next refresh retries. */
 	if (sockets[link] < 0)
 		sockets[link] = ping_socket_open(addr);
 }

@@ -175,8 +175,9 @@ void failover_drop_queued(const struct link_addr *local, const struct link_addr 
 }
 
 /*
- * The administrator may have put the same address on the loopback interface, and that one must not
- * be deleted. A deletion matches the label for IPv4, but only the prefix length for IPv6.
+ * The administrator may have put the same address on the loopback interface, and the
+ * administrator's copy must not be deleted. The daemon therefore identifies its own copy by a label
+ * for IPv4. IPv6 addresses have no label, so it uses the prefix length 127 instead.
  */
 static int change_loopback_address(int type, int flags, const struct link_addr *addr)
 {
@@ -213,7 +214,7 @@ void failover_address_release(const struct link_addr *addr)
 
 /*
  * Each node chooses the link on which it sends, so the two directions of a connection may use
- * different links. A strict reverse path filter would drop both of them.
+ * different links. A strict reverse path filter would then drop the packets in both directions.
  */
 void failover_relax_rp_filter(const struct link_addr *addr)
 {

@@ -23,13 +23,15 @@
 #include "sysfs.h"
 
 /*
- * A disk is hung if it has requests pending but completes none for this long (two samples). A third
- * sample would come too late if the hang begins while a writer already waits for a recovery.
+ * A disk is hung if it has requests pending but completes none for this long (two samples). Waiting
+ * for a third sample would report the hang too late if a writing process is already blocked by a
+ * recovery when the hang begins.
  */
 #define HUNG_MS		1000
 /*
- * Keep reporting the disk until the next node to get a lock can have detected the same fault. That
- * takes the rest of a sampling interval here, two samples on that node, and a margin.
+ * How long to keep reporting a hung disk. The node that next acquires a lock may run into the same
+ * fault, and this node's report must last until that node has detected it. That takes the rest of a
+ * sampling interval on this node, two samples on the other node, and a margin.
  */
 #define HOLD_MS		3500
 /* Enough for the core's limit of 128 groups, each with a filesystem on a disk with 15 paths. */
@@ -90,7 +92,10 @@ static bool multipath_has_no_path(const struct disk_state *disk)
 	char state, uuid[sizeof(MAP_UUID_PREFIX)];
 	int err, fd;
 
-	/* Ask no other target, because some wait for their disk to report their status. */
+	/*
+	 * Query only multipath devices, because some other device mapper targets block on disk I/O
+	 * when they report their status.
+	 */
 	file_read_line(uuid, sizeof(uuid), "/sys/dev/block/%u:%u/dm/uuid", disk->major,
 		       disk->minor);
 	fd = strcmp(uuid, MAP_UUID_PREFIX) ? -1 : open("/dev/mapper/control", O_RDONLY | O_CLOEXEC);
@@ -170,7 +175,10 @@ static void sample_disk(struct disk_state *disk, const char *gfs2)
 	hung |= io_is_hung(&disk->io[LOG_FLUSH],
 			   counters.reads_completed + counters.writes_completed,
 			   gfs2 && gfs2_log_is_locked(gfs2), now);
-	/* Nothing reveals a queued read or data write, so assume that there is one. */
+	/*
+	 * Reads and data writes that are queued for lack of a usable path appear in no counter. So
+	 * treat a blocked or missing path as a hang, even if no request is known to be waiting.
+	 */
 	if (hung || scsi_path_is_blocked(disk) || multipath_has_no_path(disk) ||
 	    nvme_has_no_path(disk))
 		report_disk_until_ms = now + HOLD_MS;
@@ -179,8 +187,9 @@ static void sample_disk(struct disk_state *disk, const char *gfs2)
 }
 
 /*
- * Sample the device @number and all below it. One silent path stalls a filesystem although its
- * multipath device still completes requests on the other paths. @gfs2 is NULL for a lower device.
+ * Sample the device @number and all devices below it. One unresponsive path stalls a filesystem
+ * although its multipath device still completes requests on the other paths. @gfs2 is NULL for a
+ * lower device.
  */
 static void sample_device_stack(const char *number, const char *gfs2)
 {

@@ -29,7 +29,10 @@ struct disk_activity {
 bool disk_get_activity(dev_t device, struct disk_activity *activity);
 /* Return true during a log flush, replay or transaction. @dir is the filesystem's sysfs path. */
 bool gfs2_log_is_locked(const char *dir);
-/* The same for all GFS2 filesystems on this node, as a bitmap that is indexed by a name's hash. */
+/*
+ * Call gfs2_log_is_locked() for all GFS2 filesystems on this node. Returns the results as a bitmap
+ * that is indexed by a hash of the filesystem's name.
+ */
 uint64_t gfs2_get_locked_logs(void);
 /* Acknowledge a withdrawal, so that GFS2 does not wait for a helper to isolate the disk. */
 void gfs2_ack_withdraw(const char *cluster, const char *ls_name);

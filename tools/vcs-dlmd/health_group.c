@@ -93,9 +93,13 @@ static uint64_t last_report_ms;
 static struct vcs_recovery_id recovery;	/* the latest recovery */
 static uint64_t unreported;		/* members that have not reported in this recovery */
 static uint64_t finished_ms;		/* when the recovery finished */
-static uint64_t resets_pending;		/* local_report has the value that was last sent */
+/* current value; local_report.resets_pending is the value that was last sent */
+static uint64_t resets_pending;
 
-/* A node whose DLM has the fix for direct I/O is in this group while it is in the health group. */
+/*
+ * If the local DLM has the fix for direct I/O, this node joins and leaves fix_group together with
+ * the health group.
+ */
 static bool has_dlm_fix;
 static struct marker_group fix_group = {
 	.name = DLM_FIX_GROUP,
@@ -241,7 +245,10 @@ static void examine_new_nodes(void)
 	for (i = 0; i < nr_links; i++) {
 		broken[i] = reports[i].broken;
 		new_nodes |= reports[i].admitted ? 0 : BIT(i);
-		/* In a recovery, only a daemon that lacks this field leaves it empty. */
+		/*
+		 * Current daemons always set resets_pending in a recovery, so 0 identifies an older
+		 * version that lacks the field.
+		 */
 		older_daemons |= reports[i].resets_pending ? 0 : BIT(i);
 	}
 	rejected = partition_choose_victims(broken, broken, nr_links, new_nodes, 0);
@@ -257,7 +264,10 @@ static void examine_new_nodes(void)
 	local_report = reports[local];
 	resets_pending = local_report.resets_pending;
 	reset_new_nodes();
-	/* An older daemon does not wait, so a later reset would hit a connection in use. */
+	/*
+	 * An older daemon starts its DLM without waiting for the resets. Do not retry a reset for
+	 * such a node, because the connection may be in use by then.
+	 */
 	resets_pending &= ~older_daemons;
 }
 
@@ -472,7 +482,7 @@ static uint64_t local_token_claims(void)
  */
 static void probe_peers_in_recovery(void)
 {
-	struct witnesses none = { .nr = 0 };
+	struct reference_nodes none = { .nr = 0 };
 
 	if (health_group_join_status()) {
 		links_probe(links, nr_links, local, &none, true);
@@ -488,7 +498,7 @@ static void advance_recovery(void)
 	struct health_report own = {
 		.recovery_seq = recovery.seq,
 		.claims = local_token_claims(),
-		.stall = local_report.stall,	/* a recovery does not end it */
+		.stall = local_report.stall,	/* a recovery does not end a stall */
 		.resets_pending = ~BIT(local),	/* any peer may turn out to be new */
 	};
 	bool leaving;
@@ -552,9 +562,10 @@ static bool admission_is_pending(void)
 }
 
 /*
- * Admit this node if all other DLMs have reset their connection to it. A node whose daemon is
- * reloading has a running DLM too. Its return causes another recovery, in which it does the reset.
- * Returns false if the caller must retry, because no message will announce the change.
+ * Admit this node if all other DLMs have reset their connection to it. Also wait for any node whose
+ * daemon is reloading: that node is missing from the health group, but its DLM is running. When its
+ * daemon rejoins, another recovery starts, and the daemon does the reset then. Returns false if the
+ * caller must retry, because no message will announce the change.
  */
 static bool try_admission(void)
 {
@@ -660,16 +671,16 @@ static bool any_link_is_broken(void)
 static bool check_links(struct health_report *own)
 {
 	bool was_broken = false, loss_delays_dlm = false;
-	struct witnesses witnesses;
+	struct reference_nodes ref_nodes;
 	uint32_t timeout_ms;
 	uint64_t members;
 	size_t i;
 
 	for (i = 0; i < nr_links; i++)
 		was_broken |= !!links[i].fault;
-	evict_find_witnesses(links, nr_links, &witnesses);
+	evict_find_reference_nodes(links, nr_links, &ref_nodes);
 	/* Use the slower, thorough probe if a link is already broken: an eviction may follow. */
-	links_probe(links, nr_links, local, &witnesses, was_broken);
+	links_probe(links, nr_links, local, &ref_nodes, was_broken);
 	/* Process group events first: a peer that did not reply may have left or failed. */
 	dispatch_group();
 	if (phase != PHASE_RUNNING)
@@ -693,7 +704,7 @@ static bool check_links(struct health_report *own)
 	}
 	if (any_link_is_broken()) {
 		own->lossy = links_find_lossy(links, nr_links, local);
-		own->suspects = links_find_suspects(links, nr_links, local, &witnesses);
+		own->suspects = links_find_suspects(links, nr_links, local, &ref_nodes);
 	}
 	return true;
 }

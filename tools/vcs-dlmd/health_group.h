@@ -15,9 +15,9 @@
 #include "stall.h"
 
 /*
- * Start the health thread. @listed returns true if an incarnation is in a local lockspace, and
- * @in_group if it is in the group of one. @stall returns the current stall cause on this node.
- * Returns false after logging an error.
+ * Start the health thread. @listed returns true if an incarnation is a member of a local lockspace.
+ * @in_group returns true if an incarnation is in the group of a local lockspace. @stall returns the
+ * current stall cause on this node. Returns false after logging an error.
  */
 bool health_group_init(const char *cluster, bool (*listed)(uint64_t incarnation),
 		       bool (*in_group)(uint64_t incarnation), enum stall (*stall)(void));

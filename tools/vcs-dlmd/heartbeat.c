@@ -25,10 +25,17 @@
 #include "thread.h"
 
 #define UPDATE_MS	500		/* minimum interval between reads of the cluster's state */
-#define START_DELAY_MS	2000		/* leave the disk to the journal replay at first */
-/* The interval is random, between this and twice this, so that two nodes do not keep colliding. */
+/* initial delay, so that the writes do not compete with a journal replay */
+#define START_DELAY_MS	2000
+/*
+ * The interval between writes is random, from INTERVAL_MS to 2 * INTERVAL_MS, so that the writes of
+ * two nodes do not keep colliding.
+ */
 #define INTERVAL_MS	400
-/* The kernel logs each failed write, and all writes fail after a storage fence. */
+/*
+ * Interval after a failed write. It is long to avoid flooding the kernel log: the kernel logs each
+ * failed write, and all writes fail after a storage fence.
+ */
 #define RETRY_MS	10000
 /* Each filesystem needs its own cluster group, so this equals the core's limit on groups. */
 #define DISKS_MAX	128
@@ -44,7 +51,10 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t stop_requested = PTHREAD_COND_INITIALIZER;
 static struct heartbeat_disk disks[DISKS_MAX];
 static bool is_needed;
-/* Only the main thread sets these two, first before it starts a thread. They need no lock. */
+/*
+ * These two variables need no lock. Only the main thread writes them, and it initializes them
+ * before it starts any heartbeat thread.
+ */
 static const char *cluster;
 static _Atomic uint32_t local_nodeid;
 
@@ -145,7 +155,7 @@ static void heartbeat_start_thread_locked(struct heartbeat_disk *entry)
 	entry->has_thread = !thread_start(heartbeat_thread, entry, DISK_THREAD_STACK);
 }
 
-static unsigned long read_cluster_number(const char *attribute)
+static unsigned long read_cluster_attr(const char *attribute)
 {
 	char text[16];
 
@@ -156,13 +166,13 @@ static unsigned long read_cluster_number(const char *attribute)
 /* A missing node counts even after it has been fenced, because it may boot without a network. */
 static bool cluster_may_be_partitioned(void)
 {
-	return !read_cluster_number("quorate") ||
-	       read_cluster_number("votes") < read_cluster_number("expected_votes");
+	return !read_cluster_attr("quorate") ||
+	       read_cluster_attr("votes") < read_cluster_attr("expected_votes");
 }
 
 void heartbeat_update(const char *name)
 {
-	/* The initial 0 makes the heartbeats resume without the delay after a handover. */
+	/* start_at_ms is initially 0, so heartbeats resume without a delay after a handover. */
 	static uint64_t next_update_ms, start_at_ms;
 	uint64_t now = now_ms();
 
@@ -171,7 +181,7 @@ void heartbeat_update(const char *name)
 	next_update_ms = now + UPDATE_MS;
 	cluster = cluster ?: name;
 	/* Keep the last known ID, because a node that has left may still have GFS2 mounted. */
-	local_nodeid = read_cluster_number("local_node") ?: local_nodeid;
+	local_nodeid = read_cluster_attr("local_node") ?: local_nodeid;
 	if (!cluster_may_be_partitioned())
 		start_at_ms = now + START_DELAY_MS;
 

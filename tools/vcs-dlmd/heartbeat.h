@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Disk heartbeats show a manual override on the other side of a partition that this node is still
- * running, even if its filesystems are idle (safety.rst, "Manual overrides"). They are written only
- * while the node is inquorate or another node is missing. These functions never wait for a disk.
+ * Disk heartbeats prove that this node is still running, even if its filesystems are idle. On the
+ * other side of a partition, vcsctl looks for them before it accepts a manual override such as
+ * "vcsctl fence confirm" (safety.rst, "Manual overrides"). The heartbeats are written only while
+ * the node is inquorate or another node is missing. These functions never wait for a disk.
  */
 #ifndef DLMD_HEARTBEAT_H
 #define DLMD_HEARTBEAT_H
 
-/* Add or remove the GFS2 filesystem of a lockspace. It need not have been added to be removed. */
+/* Add or remove the GFS2 filesystem of a lockspace. Removing an unknown one is harmless. */
 void heartbeat_add_disk(const char *ls_name);
 void heartbeat_remove_disk(const char *ls_name);
 /* Start or stop the heartbeats, as the cluster's state requires. Call this about once a second. */

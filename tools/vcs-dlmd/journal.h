@@ -94,8 +94,9 @@ enum replay_result {
  * safe because the requester keeps its DLM stopped until it has all results. If all members have
  * failed, those that keep their DLM stopped retry periodically, and announce a success.
  *
- * A result also states whether the sender's GFS2 has resumed since the last failure that it was
- * told of. If so, the control lock lists no journal, and GFS2 has nothing to forget.
+ * Each result also states whether the sender's GFS2 has resumed locking since the last node failure
+ * that the DLM reported to it. If so, GFS2's control lock lists no journal that awaits a replay, so
+ * no such record can be lost.
  */
 struct orphans {
 	const char *cluster;
@@ -134,9 +135,12 @@ bool orphans_query_jids(struct orphans *orphans);
 bool orphans_replay_is_due(const struct orphans *orphans);
 /* Replay every journal that no member has reported as its own, and record the result. */
 void orphans_replay(struct orphans *orphans);
-/* Return true if the local replay has failed, until all members have tried and one succeeded. */
+/*
+ * Return true if the local replay has failed and this node still depends on a peer's replay: either
+ * some members have not reported their result yet, or no member has succeeded.
+ */
 bool orphans_need_peer_replay(const struct orphans *orphans);
-/* Return true if all members have tried, and the GFS2 of one of them had resumed. */
+/* Return true if all members have sent their result, and any result has @has_resumed set. */
 bool orphans_any_has_resumed(const struct orphans *orphans);
 /* Ask all members to replay. Keep the DLM stopped while orphans_results_are_pending(). */
 void orphans_request_peer_replay(struct orphans *orphans);

@@ -43,7 +43,7 @@ bool link_has_severe_loss(const struct link *link)
 	return link->loss >= LOSS_SEVERE;
 }
 
-void links_probe(struct link *links, size_t nr, size_t local, struct witnesses *witnesses,
+void links_probe(struct link *links, size_t nr, size_t local, struct reference_nodes *ref_nodes,
 		 bool thorough)
 {
 	struct reach_node nodes[REACH_MAX], *node = nodes;
@@ -53,12 +53,12 @@ void links_probe(struct link *links, size_t nr, size_t local, struct witnesses *
 	for (i = 0; i < nr; i++)
 		if (i != local)
 			node++->addr = links[i].addr;
-	if (witnesses->nr > REACH_MAX - nr)
-		witnesses->nr = REACH_MAX - nr;
-	memcpy(node, witnesses->nodes, witnesses->nr * sizeof(*node));
-	reach_measure_loss(&links[local].addr, nodes, nr - 1 + witnesses->nr,
+	if (ref_nodes->nr > REACH_MAX - nr)
+		ref_nodes->nr = REACH_MAX - nr;
+	memcpy(node, ref_nodes->nodes, ref_nodes->nr * sizeof(*node));
+	reach_measure_loss(&links[local].addr, nodes, nr - 1 + ref_nodes->nr,
 			   thorough ? LATE_THOROUGH_MS : LATE_MS);
-	memcpy(witnesses->nodes, node, witnesses->nr * sizeof(*node));
+	memcpy(ref_nodes->nodes, node, ref_nodes->nr * sizeof(*node));
 
 	for (i = 0, node = nodes; i < nr; i++) {
 		if (i == local)
@@ -268,7 +268,7 @@ uint64_t links_find_lossy(const struct link *links, size_t nr, size_t local)
  * all are faulty, suspect the local node. A peer whose DLM does not read is always suspected.
  */
 uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
-			     const struct witnesses *witnesses)
+			     const struct reference_nodes *ref_nodes)
 {
 	uint64_t faulty = 0, not_reading = 0;
 	unsigned int good = 0, bad = 0;
@@ -286,10 +286,10 @@ uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
 			good++;
 		}
 	}
-	for (i = 0; i < witnesses->nr; i++) {
-		if (witnesses->nodes[i].loss >= LOSS_SIGNIFICANT)
+	for (i = 0; i < ref_nodes->nr; i++) {
+		if (ref_nodes->nodes[i].loss >= LOSS_SIGNIFICANT)
 			bad++;
-		else if (witnesses->nodes[i].loss != REACH_LOSS_UNKNOWN)
+		else if (ref_nodes->nodes[i].loss != REACH_LOSS_UNKNOWN)
 			good++;
 	}
 	if (good)

@@ -86,8 +86,11 @@ struct link {
 	bool token_used;		/* a connection reset was tried for the current fault */
 };
 
-/* Cluster members that do not run the DLM. Probing them shows which end of a link loses packets. */
-struct witnesses {
+/*
+ * Reference nodes are cluster members that are in no lockspace, and so do not run the DLM. The
+ * packet loss to these nodes shows which end of a lossy link is at fault.
+ */
+struct reference_nodes {
 	struct reach_node nodes[REACH_MAX];
 	size_t nr;
 };
@@ -95,10 +98,10 @@ struct witnesses {
 /* Test TCP connectivity to the peers in @targets. Takes two seconds if a peer does not respond. */
 void links_test_connect(struct link *links, size_t nr, size_t local, uint64_t targets);
 /*
- * Measure the packet loss to all peers and witnesses. Then test TCP connectivity to each peer that
- * has no severe loss. With @thorough, wait long enough that late replies do not count as lost.
+ * Measure the packet loss to all peers and reference nodes. Then test TCP connectivity to each peer
+ * that has no severe loss. With @thorough, wait long enough that late replies do not count as lost.
  */
-void links_probe(struct link *links, size_t nr, size_t local, struct witnesses *witnesses,
+void links_probe(struct link *links, size_t nr, size_t local, struct reference_nodes *ref_nodes,
 		 bool thorough);
 /* Return true if the link loses so many packets that TCP spends most of its time in timeouts. */
 bool link_has_severe_loss(const struct link *link);
@@ -117,7 +120,7 @@ uint64_t link_fault_duration_ms(const struct link *link);
 uint64_t links_find_lossy(const struct link *links, size_t nr, size_t local);
 /* Return the nodes (possibly this one) that the last probe suggests are causing the faults. */
 uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
-			     const struct witnesses *witnesses);
+			     const struct reference_nodes *ref_nodes);
 /* Make the DLM reconnect on each link whose reset token this node holds. May take a second. */
 void links_reconnect(struct link *links, size_t nr, size_t local);
 

@@ -16,7 +16,10 @@
 void lock_deadlock_init(void);
 /* Ignore everything that has been logged so far. Call this while the node has no locks. */
 void lock_deadlock_reset(void);
-/* Return true if the DLM has logged a deadlock since the last reset. It does not log the end. */
+/*
+ * Return true if the DLM has logged a deadlock since the last reset. The DLM logs nothing when a
+ * deadlock ends, so the result stays true until the next reset.
+ */
 bool lock_deadlock_was_logged(void);
 void lock_deadlock_save_or_restore(struct handover *h);
 

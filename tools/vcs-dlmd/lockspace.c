@@ -70,7 +70,8 @@ bool lockspaces_have_group_member(uint64_t incarnation)
  * to it. A node whose mount was refused has replied, but may have stopped its DLM without that
  * handshake. Linux 6.1 would try to reconnect to it for three minutes, in a busy loop.
  *
- * The kernel creates no lockspace while it waits for this one to be left.
+ * No new mount can race with the reset: the kernel creates no lockspace while it waits for the
+ * daemon to complete the leave of @ls.
  */
 static void ls_reset_stopped_peers(const struct lockspace *ls)
 {
@@ -304,7 +305,10 @@ enum stall lockspaces_get_stall(void)
 	for (const struct lockspace *ls = lockspaces; ls; ls = ls->next) {
 		enum stall stall = ls->stall;
 
-		/* A retry keeps STALL_NO_REPLAY, because each change interrupts the report. */
+		/*
+		 * Keep reporting STALL_NO_REPLAY while a failed replay is retried, because each
+		 * change of the stall cause would interrupt the report.
+		 */
 		if (ls->in_replay && stall != STALL_NO_REPLAY)
 			stall = STALL_REPLAY;
 		if (stall > worst)

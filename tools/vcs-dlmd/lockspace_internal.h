@@ -95,7 +95,8 @@ struct lockspace {
 	bool replay_pending;		/* GFS2 was told of a failure, and has not resumed since */
 	/*
 	 * GFS2 has seen all journals replayed since the last failure. Unlike !@replay_pending, this
-	 * is false for a mount that is incomplete or has withdrawn, which proves nothing.
+	 * is false for a mount that is incomplete or has withdrawn, because such a mount cannot
+	 * show that the journals were replayed.
 	 */
 	bool has_resumed;
 	bool may_forget_journal;	/* in this recovery; see ls_check_control_lock() */

@@ -106,7 +106,10 @@ static int ls_check_disk(struct lockspace *ls)
 	return ret;
 }
 
-/* Verify that this DLM endangers no guest (safety.rst, D5). Returns 0, or the mount's error. */
+/*
+ * If the local DLM lacks the direct I/O fix, verify that no guest needs that fix (safety.rst, D5).
+ * Returns 0, or the error with which the mount must fail.
+ */
 static int ls_check_dlm_fix(struct lockspace *ls)
 {
 	int ret;
@@ -149,7 +152,10 @@ int ls_join_group(struct lockspace *ls)
 			return -EIO;
 		}
 	}
-	/* ls_admit() checks again, but a refusal here does not interrupt the other members. */
+	/*
+	 * ls_admit() repeats the check for the DLM fix after the join. Check here too, because a
+	 * mount that is refused before the join does not interrupt the other members.
+	 */
 	ret = ls->has_joined ? 0 : ls_check_dlm_fix(ls);
 	if (!ret)
 		ret = ls_check_disk(ls);
@@ -170,8 +176,9 @@ int ls_join_group(struct lockspace *ls)
 }
 
 /*
- * Before the first start of the DLM, look for a direct I/O claim. The join has been agreed by then,
- * so any later claim sees this node. Returns 0, or the error with which the mount must fail.
+ * Before the first start of the DLM, look for a direct I/O claim. By then, all nodes have agreed on
+ * the join, so a vcs-guestd that makes a claim later finds this node in the lockspace's group.
+ * Returns 0, or the error with which the mount must fail.
  */
 static int ls_admit(struct lockspace *ls)
 {
@@ -253,9 +260,10 @@ static int ms_until(uint64_t at_ms)
 }
 
 /*
- * Return the longest poll timeout while other nodes are waiting for this node. It grows with the
- * age of the recovery: the daemon outranks the kernel threads that it waits for, so on a slow host
- * many lockspaces that poll at a fixed rate can starve those threads.
+ * Return the longest poll timeout while other nodes are waiting for this node. The limit grows with
+ * the duration of the recovery. The daemon has a higher scheduling priority than the kernel threads
+ * that it waits for, so on a slow host, many lockspaces that poll at a fixed rate can starve those
+ * threads.
  */
 static int ls_urgent_poll_limit_ms(const struct lockspace *ls)
 {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Compares the kernel's nodelist with the nodes that this host has recorded. A join through the
- * module parameter join= involves no program that could refuse it, but every mount passes through
- * this daemon. For the same reason, the daemon also writes the record.
+ * Compares the kernel's nodelist with the nodes that this host has recorded. This daemon performs
+ * the check because every mount passes through it, whereas a node can join the cluster without any
+ * user-space program, through the module parameter join=. For the same reason, the daemon also
+ * updates the record.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -78,7 +79,10 @@ static int query_nodelist(const char *cluster, struct kernel_nodelist *nodelist)
 	return err;
 }
 
-/* A provider that has no nodelist in the kernel, such as vcs-corosyncd, stores its own. */
+/*
+ * The check is skipped if the provider has no nodelist in the kernel. Such a provider, for example
+ * vcs-corosyncd, stores the nodelist itself.
+ */
 int nodelist_check(const char *cluster, const char *ls_name)
 {
 	struct kernel_nodelist nodelist = { 0 };

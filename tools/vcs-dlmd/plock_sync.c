@@ -637,7 +637,10 @@ static void add_to_snapshot(const struct dlm_plock_info *info, void *arg)
 	ps->snapshot[ps->snapshot_pos++].nodeid = ps->local;
 }
 
-/* An aborted recovery leaves a partial table, so keep the last complete one in that case. */
+/*
+ * Save the lock table in @ps->previous, so that the locks of failed nodes can still be listed.
+ * After an aborted recovery, @ps->all is incomplete, so keep the table that was saved earlier.
+ */
 static void keep_failed_locks_locked(struct plock_sync *ps, const struct vcs_change *change)
 {
 	if (ps->is_complete) {

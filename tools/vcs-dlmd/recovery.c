@@ -27,8 +27,9 @@ static void ls_set_state(struct lockspace *ls, enum ls_state state)
 
 /*
  * Return true if the DLM must stay stopped until some member's daemon has replayed the journals.
- * GFS2 forgets a journal only by using another survivor's outdated copy of the control lock. So a
- * sole survivor need not wait, unless GFS2 will not replay the journal in any case.
+ * GFS2 can lose the record of a pending replay only if it uses another survivor's outdated copy of
+ * the control lock. So a sole survivor need not wait, except in the cases in which GFS2 would never
+ * replay the journal.
  */
 static bool ls_waits_for_peer_replay(const struct lockspace *ls)
 {
@@ -146,8 +147,9 @@ static void ls_start_dlm(struct lockspace *ls)
 
 /*
  * A replay can wait for the disk indefinitely, and the thread must not acknowledge a stop
- * meanwhile. The core would take it for a stalled client, and reboot every survivor. So the thread
- * lends @listener and @wait_reported to the main thread, which calls lockspaces_report_replays().
+ * meanwhile. The core would then regard the daemon as stalled, and reboot every survivor. To
+ * prevent that, the main thread takes over @ls->listener and @ls->wait_reported while @in_replay is
+ * set, and reports the wait to the core in lockspaces_report_replays().
  */
 static void ls_set_in_replay(struct lockspace *ls, bool in_replay)
 {
@@ -339,7 +341,8 @@ static void on_message(struct vcs_listener *listener, uint32_t nodeid, const voi
 
 /*
  * Report that this node cannot join the lockspace's group, which is fatal if the lockspace is in
- * use. vcs_dlm registers the same name at another level, so that the core keeps the two apart.
+ * use. The vcs_dlm module registers the same group name at a different listener level, so the core
+ * never lets vcs_dlm and vcs-dlmd share a lockspace. @level_differs indicates that case.
  */
 void ls_report_rejection(const struct lockspace *ls, bool level_differs, const char *reason)
 {
@@ -438,8 +441,10 @@ static void ls_sample_replay(struct lockspace *ls, const struct disk_activity *d
 	};
 
 	/*
-	 * A search of /proc would slow down an ordinary recovery. After the recovery, only other
-	 * filesystems can be replaying, and a spinning freeze may keep them from finishing.
+	 * Search /proc for a replay only if a freeze is involved, because the search would slow
+	 * down an ordinary recovery. Also skip the search once GFS2 is unblocked: any replay then
+	 * belongs to another filesystem, and a freeze that spins in the kernel may keep that replay
+	 * from finishing.
 	 */
 	if ((sample.freezing || ls->monitor.freeze_seen) && !ls_gfs2_is_unblocked(ls)) {
 		sample.replaying = replay_is_in_progress(&ls->replay_worker);

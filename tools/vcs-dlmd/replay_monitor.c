@@ -44,8 +44,9 @@ static int read_task_file(char *text, size_t size, pid_t pid, const char *file)
 }
 
 /*
- * While a worker runs a work item, its name ends in "+WORKQUEUE". Any process can choose such a
- * name, but not one that is as long as a worker's. @name ends in a newline.
+ * While a worker runs a work item, its name ends in "+WORKQUEUE". A user process could imitate that
+ * suffix, so also require a name that is longer than a user process can have. @name ends in a
+ * newline.
  */
 static bool is_recovery_worker(const char *name)
 {

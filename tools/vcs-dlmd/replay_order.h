@@ -3,9 +3,10 @@
  * The order in which the survivors of a failure try to replay a journal. This file does no I/O.
  *
  * GFS2 on every survivor tries to lock the journal as soon as the DLM reports the end of its
- * recovery, and the first to succeed replays it. The lowest node ID coordinates the DLM's barriers
- * and leaves the last one first, so it would replay the journals of all filesystems. The survivors
- * therefore delay the DLM's report, except for one that depends on the filesystem.
+ * recovery, and the first to succeed replays it. The node with the lowest ID coordinates the DLM's
+ * recovery barriers and is the first to pass the final barrier, so that node would replay the
+ * journals of all filesystems. To spread the work, all survivors except one delay the DLM's report.
+ * The lockspace ID selects the survivor that does not delay it.
  *
  * The order affects only speed. Every survivor still tries, and the journal's lock decides.
  */
@@ -14,7 +15,7 @@
 
 #include <libvcs.h>
 
-/* Longer than the members of a lockspace usually take to notice that the last barrier is open. */
+/* Must exceed the time that the members usually take to notice the end of the final barrier. */
 #define REPLAY_STEP_MS	50
 
 /*

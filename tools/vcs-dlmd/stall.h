@@ -40,7 +40,10 @@ struct stall_sample {
 	uint64_t locked_logs;	/* see gfs2_get_locked_logs() */
 };
 
-/* Disk activity during one journal recovery. If a freeze overlaps it, until that completes too. */
+/*
+ * Tracks the disk activity during one journal recovery. If a freeze overlaps the recovery, tracking
+ * continues until the freeze is complete.
+ */
 struct stall_monitor {
 	enum stall stall;
 	bool freeze_seen;	/* a freeze was seen; stays set, as freezes thaw between retries */
@@ -52,7 +55,7 @@ struct stall_monitor {
 	uint64_t unlocked_once, unlocked_twice;
 };
 
-/* GFS2 has reported the result of a replay attempt: it has @replayed or skipped a journal. */
+/* Record a GFS2 recovery uevent. @replayed is false if GFS2 has skipped the journal. */
 void stall_note_uevent(struct stall_monitor *monitor, bool replayed);
 void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample *sample);
 /* Return true if GFS2's once-a-second uevent is late during a freeze. Sample faster then. */

@@ -13,12 +13,15 @@
 /* Start a detached thread. Returns 0 or a positive error number, like pthread_create(). */
 int thread_start(void *(*run)(void *arg), void *arg, size_t stack_size);
 
-/* A disk thread calls these around its I/O, with no lock held. The first waits during a pause. */
+/*
+ * A disk thread calls these around its I/O, with no lock held. disk_io_begin() blocks while disk
+ * I/O is paused for a handover.
+ */
 void disk_io_begin(void);
 void disk_io_end(void);
 /*
- * Prevent the I/O of disk threads until disk_io_resume(). Returns false if any is in progress:
- * exec() would wait for it, and a hung disk would then hang the whole daemon.
+ * Prevent the I/O of disk threads until disk_io_resume(). Returns false if I/O is in progress,
+ * because exec() would wait for that I/O, and a hung disk would then hang the whole daemon.
  */
 bool disk_io_try_pause(void);
 void disk_io_resume(void);

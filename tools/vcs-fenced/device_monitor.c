@@ -197,7 +197,10 @@ static void start_packet_listener(struct watch *timer)
 	loop_start_timer(monitor.fenced->loop, timer, PACKET_LISTEN_MS, packet_listener_timed_out);
 }
 
-/* The agent's "monitor" action has ended. If it also exits 2, the earlier "off" meant nothing. */
+/*
+ * Handles the result of the agent's "monitor" action. Exit code 2 means "off" only for "status". If
+ * "monitor" exits with 2 too, the agent uses that code for errors, so ignore the earlier "off".
+ */
 static void monitor_action_done(void *arg, const struct agent_result *result)
 {
 	(void)arg;

@@ -93,8 +93,9 @@ struct target *fenced_load_target(const struct fenced *f, const char *cluster, u
 /* Announces the distrusted fence devices of node @nodeid to the cluster. */
 void distrust_announce(struct fenced *f, const char *cluster, uint32_t nodeid);
 /*
- * Also announces the devices of nodes that are not members, such as a node whose fence test has
- * failed. A test on another host can clear only a record that this host has announced.
+ * Announces all stored distrust records, including those of nodes that are not members, such as a
+ * node whose fence test has failed. This is needed because a fence test on another host can clear a
+ * record only if this host has announced it.
  */
 void distrust_announce_stored(struct fenced *f);
 /* Imports distrust records from other nodes, and announces the records of nodes being fenced. */

@@ -2,8 +2,9 @@
 /*
  * The claim on direct I/O, which keeps nodes without the DLM fix from mounting (safety.rst, D5).
  *
- * The claim is this node's membership in DIRECT_IO_GROUP. Every daemon holds it for the guests of
- * all hosts, so that it outlasts the failure of a guest's host.
+ * The claim is this node's membership in DIRECT_IO_GROUP. Every daemon holds the claim while any
+ * guest in the cluster needs direct I/O, so that the claim survives the failure of that guest's
+ * host.
  */
 #include <errno.h>
 #include <string.h>
@@ -15,7 +16,10 @@
 #include "guestd.h"
 #include "virt.h"
 
-/* The member is not clean, so the core keeps the claim while the daemon restarts. */
+/*
+ * The listener does not set start_clean, so the core keeps this node in the group, and thereby
+ * keeps the claim, while the daemon restarts.
+ */
 static struct marker_group claim = {
 	.name = DIRECT_IO_GROUP,
 	.options = {
@@ -48,7 +52,10 @@ bool claim_is_possible(const char *cluster, char *error)
 	if (err)
 		return set_error(error, "cannot determine whether direct I/O is safe: %s",
 				 strerror(-err));
-	/* A node in the health group may have found no claim, and be about to join a lockspace. */
+	/*
+	 * Check the nodes in the health group too: such a node may already have looked for a claim,
+	 * found none, and be about to join a lockspace.
+	 */
 	nodeid = direct_io_next_unfixed(&state, IN_HEALTH_GROUP | IN_LOCKSPACE, 0);
 	return !nodeid ||
 	       set_error(error,
@@ -69,8 +76,10 @@ int claim_fd(void)
 }
 
 /*
- * A claim that cannot be granted is kept only for a guest that is already running. Otherwise, a
- * waiting guest would keep all but the first node of a cluster without the fix from mounting.
+ * Joins the group, and grants the claim once this node is a member and all DLM nodes have the fix.
+ * If a node lacks the fix, the claim is held only with @keep, which means that a guest may already
+ * be using direct I/O. Holding the claim for a guest that is merely waiting to start would block
+ * all further mounts in a cluster without the fix.
  */
 static void claim_acquire(struct node *node, const char *cluster, bool keep)
 {

@@ -202,7 +202,7 @@ static void apply_exited(struct guest *guest, enum domain_state exit_state, uint
 
 	if (exit_state == DOMAIN_SHUT_DOWN && old_state != GUEST_STOPPING) {
 		guest->want_running = false;
-		/* Forget the last move, whose reason would be taken for that of the shutdown. */
+		/* Clear the reason for the last move, or it would seem to explain the shutdown. */
 		guest->reason = MOVE_DISCOVERED;
 		guest->from = guest->host;
 	}

@@ -65,7 +65,10 @@ struct guest {
 	uint32_t host, peer;		/* node IDs, or 0; @peer is the migration target */
 	uint32_t state;
 	uint32_t last_host;		/* last host on which the guest was defined, or 0 */
-	/* 0, or the disks_fingerprint() that a failed JOB_SAVE could not write to the guest file */
+	/*
+	 * If the last JOB_SAVE has failed, the disks_fingerprint() of the definition that is
+	 * missing from the guest file. Otherwise 0.
+	 */
 	uint32_t unsaved;
 	uint32_t reason, from;
 	uint32_t prefer;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The POSIX locks that show which images a guest was using when its host failed. QEMU takes them,
- * and so does this daemon while a guest is paused. vcs-dlmd reports those of a failed host.
+ * The POSIX locks that show which images a guest was using when its host failed. QEMU locks the
+ * images of a running guest, and this daemon adds its own locks while a guest is paused. After a
+ * host failure, vcs-dlmd reports the locks that the failed host held.
  */
 #include <fcntl.h>
 #include <stdint.h>
@@ -13,7 +14,8 @@
 
 /* Different versions of QEMU rely on these offsets to exclude each other. */
 #define QEMU_WRITE_BYTE		101	/* QEMU may write to the image */
-#define QEMU_DENY_WRITE_BYTE	201	/* no other process may; also locked in a backing file */
+/* No other process may write to the image. QEMU locks this byte in backing files too. */
+#define QEMU_DENY_WRITE_BYTE	201
 /* Neither QEMU nor libvirt uses this offset. */
 #define PAUSE_BYTE		1000
 
@@ -31,7 +33,10 @@ static int lock_pause_byte(xmlNode *disk)
 	int fd = path ? open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK) : -1;
 
 	free(path);
-	/* Unlike a process's lock, this one survives when another thread closes the image. */
+	/*
+	 * Use an OFD lock, because a traditional POSIX lock would be released as soon as another
+	 * thread closes a descriptor for the same image.
+	 */
 	if (fd < 0 || !fcntl(fd, F_OFD_SETLK, &lock))
 		return fd;
 	close(fd);
@@ -111,8 +116,10 @@ enum image_lock image_lock_at_failure(const char *path, uint32_t host)
 	if (!locks.is_complete)
 		return IMAGE_LOCK_UNKNOWN;
 	/*
-	 * A pause lock is released only after the guest has resumed. If QEMU was using the image as
-	 * a backing file, the guest had already resumed on an overlay.
+	 * Without QEMU's write lock, the image was current only if the guest was paused. The daemon
+	 * releases a pause lock only after the guest has resumed, so that lock may be outdated. If
+	 * QEMU also held QEMU_DENY_WRITE_BYTE, the image was a backing file: the guest had already
+	 * resumed on an overlay.
 	 */
 	return locks.pause && !locks.deny_write ? IMAGE_LOCKED : IMAGE_UNLOCKED;
 }

@@ -93,7 +93,10 @@ static bool has_lost_disks(struct worker *w, const char *xml)
 	       disks_are_lost(&w->shared, xml);
 }
 
-/* libvirt's reason is of no use here: it stays "user" if a paused guest is migrated or dumped. */
+/*
+ * Returns true if the domain is paused for any reason. libvirt's reason code is ignored, because it
+ * remains VIR_DOMAIN_PAUSED_USER when a paused guest is migrated or dumped.
+ */
 static bool domain_is_paused(virDomainPtr domain)
 {
 	int state;
@@ -228,7 +231,10 @@ static bool update_persistent_disks(struct worker *w, const struct definitions *
 	return define_with_live_images(w, xml->persistent, xml->live);
 }
 
-/* Returns a value for guest.unsaved that does not match @xml, although the disks are the same. */
+/*
+ * Returns a value for guest.unsaved that differs from the fingerprint of @xml. This marks the guest
+ * file as stale even though it lists the same disks as @xml.
+ */
 static uint32_t mismatching_fingerprint(const char *xml)
 {
 	return ~disks_fingerprint(xml) ?: 1;
@@ -435,7 +441,10 @@ static const char *choose_definition(const struct guest *guest, const struct gue
 	return running && xml_has_current_disks(guest, header, own) ? own : NULL;
 }
 
-/* Returns true if the guest's last host switched it to another image, and failed before a save. */
+/*
+ * Returns true if the guest's last host switched the guest to another image, and then failed before
+ * it could update the guest file.
+ */
 static bool last_host_replaced_images(struct worker *w, const char *file,
 				      const struct guest *header)
 {
@@ -514,8 +523,9 @@ static bool job_start(struct worker *w)
 }
 
 /*
- * The mark tells this pause from that of an administrator, which must not be undone. It is kept in
- * libvirt so that it outlasts the daemon, but not the QEMU process.
+ * Sets or clears the mark that distinguishes a pause by the daemon from a pause by an
+ * administrator, which the daemon must not undo. The mark is stored in libvirt's live metadata, so
+ * it survives a restart of the daemon but disappears with the QEMU process.
  */
 static bool set_pause_mark(struct worker *w, bool marked)
 {
@@ -529,7 +539,10 @@ static bool job_pause(struct worker *w)
 {
 	bool marked = set_pause_mark(w, true);
 
-	/* Pause even without the mark: a manual resume is better than stale data. */
+	/*
+	 * Pause the guest even if the mark could not be set. An administrator must then resume it
+	 * manually, which is better than letting it read stale data.
+	 */
 	return virDomainSuspend(w->domain) ? set_virt_error(w->error) : marked;
 }
 
@@ -724,7 +737,10 @@ void job_run(struct job_context *ctx)
 		store_mark_removed(&w.shared, job->guest.name, job->error);
 	else
 		run_libvirt_job(&w);
-	/* A query is the first job after every change of the domain. */
+	/*
+	 * Release the pause locks if the guest was removed or is no longer paused. Checking after
+	 * JOB_QUERY is sufficient, because that is the first job after every change of the domain.
+	 */
 	if (job->kind == JOB_ERASE || (job->kind == JOB_QUERY && !domain_is_paused(w.domain)))
 		pause_locks_release(job->slot);
 	if (w.domain)

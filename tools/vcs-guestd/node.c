@@ -443,8 +443,9 @@ void node_rescan_now(struct node *node)
 
 /*
  * If "virsh destroy" interrupts a start, the start fails, and libvirt usually gives the shutoff
- * reason "failed" and no "stopped" event. Only QEMU's report of the SIGTERM distinguishes this from
- * a real failure, after which libvirt closes the monitor before it kills QEMU.
+ * reason "failed" and no "stopped" event. The only difference from a real failure is that QEMU
+ * reports the SIGTERM. After a real failure there is no such report, because libvirt closes the
+ * QEMU monitor before it kills QEMU.
  */
 static void detect_cancelled_start(const struct guest *guest, struct local_status *status)
 {

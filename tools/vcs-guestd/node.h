@@ -9,7 +9,10 @@
 
 #include "reconcile.h"
 
-/* Direct I/O looks unsafe for a moment during a reload of vcs-dlmd, or a mount that is refused. */
+/*
+ * How long direct I/O must be unsafe before a start is refused or a guest is paused. Direct I/O
+ * appears unsafe briefly while vcs-dlmd reloads, or while a node's mount is being refused.
+ */
 #define DIRECT_IO_WAIT_MS	3000
 
 #define JOBS_MAX	16	/* limit on concurrent jobs, below libvirtd's 20 worker threads */
@@ -128,7 +131,10 @@ bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t l
 void node_job_done(struct node *node, const struct job *job);
 /* Records that domain @name, or every domain if @name is NULL, has changed in libvirt. */
 void node_domain_changed(struct node *node, const char *name);
-/* Like node_domain_changed(), for a QEMU that was @terminated by a signal, or else has started. */
+/*
+ * Like node_domain_changed(), but also records whether QEMU was terminated by a signal (@terminated
+ * is true) or has just started (false).
+ */
 void node_set_terminated(struct node *node, const char *name, bool terminated);
 void node_set_libvirt_error(struct node *node, const char *error);
 /* Triggers a scan for guest files, and ends the startup wait for other hosts. */
@@ -142,7 +148,10 @@ void node_drain(struct node *node, bool forced);
  */
 const char *node_drain_waits_for(const struct node *node);
 
-/* Returns the most urgent need among the guests of all hosts and the local start requests. */
+/*
+ * Returns the most urgent need for direct I/O, considering the guests of all hosts and the local
+ * start requests.
+ */
 enum direct_io_need node_direct_io_need(const struct node *node);
 /* Returns false while the guest list may lack a guest that runs here, as after a restart. */
 bool node_knows_running_guests(const struct node *node);

@@ -184,7 +184,10 @@ static struct step reconcile_local_guest(const struct guest_list *list, const st
 	return reconcile_running_guest(list, guest, status, self);
 }
 
-/* Only the authoritative definition clears the flag, and only while no other QEMU can exist. */
+/*
+ * guest.direct_io may be cleared only if this host has the authoritative definition, and no other
+ * QEMU process can exist for the guest. In all other cases, the flag can only be set.
+ */
 bool guest_uses_direct_io(const struct guest *guest, const struct local_status *status)
 {
 	if (guest->state < GUEST_STOPPED || guest->peer || status->info.state == DOMAIN_ABSENT ||

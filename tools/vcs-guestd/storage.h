@@ -109,8 +109,9 @@ bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 /*
  * Detection of stale disks. QEMU switches a disk to another image before libvirt or this daemon can
  * record the change, so any stored definition may be stale after a failure. The mtimes reveal this:
- * the image that a guest last wrote to is newer than its backing files and overlays. So do the
- * POSIX locks of a failed host, wherever the new image is: QEMU has unlocked the previous image.
+ * the image that a guest last wrote to is newer than its backing files and overlays. The POSIX
+ * locks of a failed host also reveal a switch, regardless of where the new image is stored, because
+ * QEMU unlocks the previous image.
  */
 
 enum image_lock { IMAGE_LOCK_UNKNOWN, IMAGE_LOCKED, IMAGE_UNLOCKED };
@@ -119,9 +120,9 @@ enum image_lock { IMAGE_LOCK_UNKNOWN, IMAGE_LOCKED, IMAGE_UNLOCKED };
 enum image_lock image_lock_at_failure(const char *path, uint32_t host);
 /*
  * QEMU also unlocks all images when it has written the guest's memory to another host or to a file,
- * and locks them only when the guest resumes. To tell that from a switch of images, the daemon
- * holds a pause lock on each writable image of a paused guest. @slot is the guest's index in the
- * guest list. Errors are ignored: at worst, a failover is refused.
+ * and locks them again only when the guest resumes. To distinguish that case from a switch to
+ * another image, the daemon holds a pause lock on each writable image of a paused guest. @slot is
+ * the guest's index in the guest list. Errors are ignored: at worst, a failover is refused.
  */
 void pause_locks_acquire(uint32_t slot, const char *live);
 void pause_locks_release(uint32_t slot);
@@ -145,7 +146,8 @@ bool images_check_boot(const struct shared_mounts *shared, const char *name, con
 		       char *error);
 /*
  * Returns true if the failed @host was no longer writing to an image that its guest file @xml marks
- * as open. Ignores the disks that other checks reject, because their errors name the new image.
+ * as open. Ignores the disks that other checks reject, because the error messages of those checks
+ * can name the new image.
  */
 bool images_were_replaced(const struct shared_mounts *shared, const char *name, const char *xml,
 			  uint32_t host);

@@ -34,7 +34,10 @@ static void format_uri_address(char *text, uint32_t nodeid)
 	}
 }
 
-/* Fall back to link 0, because a drain must not fail for the sake of a dedicated link. */
+/*
+ * Chooses the target's address for the migration data stream. Falls back to link 0 if the
+ * configured link is missing or down, so that a drain does not fail for that reason.
+ */
 static void choose_data_address(struct job_context *ctx)
 {
 	const struct node_links *self = NULL, *target = NULL;

@@ -4,8 +4,9 @@
  * the disks, and keeps paths without a reservation key out of multipath.
  *
  * Each pass compares sysfs with the kernel's state, so no event needs to be remembered. The lease
- * does not depend on this daemon. Fencing does only if all paths to a disk have been held: the disk
- * counts as lost until the daemon has returned one of them.
+ * does not depend on this daemon. Fencing depends on it only if all paths to a disk are held, that
+ * is, removed from multipath: the disk then counts as lost until the daemon has restored one of
+ * those paths.
  */
 #include <err.h>
 #include <errno.h>
@@ -78,8 +79,10 @@ static bool disk_is_unfenced(const struct vcs_reserve_disk *disk)
 }
 
 /*
- * Like add_path(). A path that belongs to no unfenced disk needs no key, so it is usable. The
- * kernel must know it nevertheless, because a pass that has not seen it may be unfencing the disk.
+ * Adds @path to each disk that has its WWID, and returns the path's state like add_path(). A path
+ * that belongs to no unfenced disk needs no key, so it is usable. The path is added to vcs_reserve
+ * nevertheless, because the daemon may be unfencing the disk right now, in a pass that began before
+ * the path appeared.
  */
 static int path_add_and_get_state(const struct path *path, uint32_t flags)
 {
@@ -101,7 +104,10 @@ static bool path_is_not_usable(const struct path *path)
 	return path_add_and_get_state(path, 0) != VCS_RESERVE_PATH_USABLE;
 }
 
-/* Returns NULL, or a problem with a path that the kernel does not know about. */
+/*
+ * Adds all @paths of @disk to vcs_reserve, and removes the unusable paths from multipath. Returns
+ * NULL, or a description of a problem with a path that vcs_reserve could not add.
+ */
 static const char *update_paths(const struct vcs_reserve_disk *disk, const struct path_list *paths)
 {
 	const char *problem = NULL;
@@ -115,7 +121,7 @@ static const char *update_paths(const struct vcs_reserve_disk *disk, const struc
 			problem = "NVMe reservations require Linux 6.5 or later";
 		else if (state == VCS_RESERVE_PATH_UNUSABLE)
 			multipath_hold(path);
-		/* The kernel cannot open an offline path, so it cannot give it the key. */
+		/* vcs_reserve cannot open an offline path, so it cannot register the key there. */
 		else if (state < 0 && state != -ENOENT && !multipath_hold(path))
 			problem = "multipathd did not release an offline path; is it running?";
 	}
@@ -128,7 +134,10 @@ static void report_problem(const struct vcs_reserve_problem *problem)
 		log_text(LOG_ERR, "cannot report to vcs_reserve: %m");
 }
 
-/* Report @refusal, which is only a warning for an unfenced disk, or else any other warning. */
+/*
+ * Report a warning for an unfenced disk. @refusal is a problem that would have prevented the
+ * unfencing. If it is NULL, report the result of setup_find_warning() instead.
+ */
 static void report_warning(const struct vcs_reserve_disk *disk, const struct path_list *paths,
 			   const char *refusal)
 {
@@ -205,7 +214,10 @@ static int run_pass(void)
 	return wait_ms;
 }
 
-/* udev tells multipathd about a new path only after this function has returned. */
+/*
+ * Wait until a new path has the key, and mark the path as held if it does not get the key in time.
+ * udev notifies multipathd of the path only after this function has returned.
+ */
 static void handle_udev_event(const char *number)
 {
 	uint64_t deadline = now_ms() + UDEV_WAIT_MS;
@@ -249,7 +261,10 @@ int main(int argc, char **argv)
 		return c == 'h' ? 0 : EXIT_USAGE;
 	}
 	device = reserve_device_open();
-	/* The late REGISTER of a second daemon could undo a fence. vcs-watchdogd uses flock(). */
+	/*
+	 * Allow only one daemon, because a delayed REGISTER from a second daemon could undo a
+	 * fence. Use an OFD lock, because vcs-watchdogd already uses flock() on this device.
+	 */
 	if (!udev_device && fcntl(device, F_OFD_SETLK, &lock))
 		errx(1, "another vcs-pathd is running");
 	daemon_init("vcs-pathd", foreground || udev_device);

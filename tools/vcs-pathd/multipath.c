@@ -3,8 +3,9 @@
  * Commands to multipathd. They only keep I/O from failing: safety does not depend on them, because
  * vcs_reserve registers a path only while it has claimed that path (reserve.rst, R5).
  *
- * Each path that was removed has an empty file in HELD_DIR. So a restarted daemon still restores
- * it, and a path that an administrator has removed is left alone.
+ * A path that this daemon has removed from multipath is called "held", and has an empty file in
+ * HELD_DIR. These files let a restarted daemon restore those paths, without also restoring a path
+ * that an administrator has removed.
  */
 #include <fcntl.h>
 #include <glob.h>
@@ -25,7 +26,7 @@
 
 /*
  * Run "multipathd ARGUMENTS", and find the last line of its reply that starts with @prefix after
- * any indentation. Returns true, and the word that follows in @rest, if there is one.
+ * any indentation. If there is such a line, copy the word after @prefix to @rest and return true.
  */
 __attribute__((format(printf, 3, 4)))
 static bool multipathd_query(const char *prefix, char rest[LINE_SIZE], const char *format, ...)
@@ -65,17 +66,23 @@ const char *multipath_check_settings(const char *map)
 	/* An array stall would otherwise fail I/O, and GFS2 would withdraw on all nodes. */
 	if (strcmp(value, "on"))
 		return "set \"no_path_retry queue\" in /etc/multipath.conf";
-	/* multipathd would register that key on each returning path, even after a fence. */
+	/*
+	 * With a reservation_key, multipathd would register that key on each path that comes back,
+	 * even after this node has been fenced.
+	 */
 	if (!multipathd_query("", value, "getprkey map %s", map) || !strcmp(value, "fail") ||
 	    !strcmp(value, "timeout"))
 		return "multipathd does not answer \"getprkey\"; see journalctl -u multipathd";
 	if (strcmp(value, "none"))
 		return "remove \"reservation_key\" from /etc/multipath.conf";
-	/* This would end the queueing while all paths are held. Later sections take precedence. */
+	/*
+	 * flush_on_last_del would disable queueing when all paths are held. The last occurrence in
+	 * the output counts, because later sections take precedence.
+	 */
 	if (multipathd_query("flush_on_last_del \"", value, "show config local") &&
 	    (!strcmp(value, "yes") || !strcmp(value, "always")))
 		return "set \"flush_on_last_del no\" in /etc/multipath.conf";
-	/* Otherwise a restart of multipathd fails the writes that are waiting for a path. */
+	/* Without this setting, a restart of multipathd fails all queued writes. */
 	if (multipathd_query("queue_without_daemon \"", value, "show config local") &&
 	    !strcmp(value, "no"))
 		return "set \"queue_without_daemon yes\" in /etc/multipath.conf";

@@ -10,7 +10,7 @@ const char *multipath_check_settings(const char *map);
 /* Record that multipathd may be missing @path, so that multipath_restore_paths() adds it. */
 void multipath_mark_held(const struct path *path);
 bool multipath_is_held(const struct path *path);
-/* Like multipath_mark_held(), and remove the path. Returns false if it is still in use. */
+/* Mark @path as held and remove it from multipath. Returns false if it is still in a map. */
 bool multipath_hold(const struct path *path);
 /* Give each marked path back to multipathd, unless @must_stay returns true for it. */
 void multipath_restore_paths(bool (*must_stay)(const struct path *path));

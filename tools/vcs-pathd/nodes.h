@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The nodes of a cluster whose keys may, or must, be on its disks. */
+/* The nodes of a cluster, for validating the reservation keys that are found on its disks. */
 #ifndef PATHD_NODES_H
 #define PATHD_NODES_H
 
@@ -7,12 +7,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The most members of a view, and entries of a nodelist, together. */
+/* Maximum number of view members and nodelist entries combined. */
 #define NODES_MAX	2048
 
 /*
- * All members, and all entries of the nodelist, so a node may appear twice. Removed nodes count,
- * because a node that leaves cannot unregister its key from a path that has failed.
+ * All members, and all entries of the nodelist, so a node may appear twice. Removed nodes are
+ * included because their keys may remain on a disk: a node that leaves cannot unregister its key
+ * from a path that has failed.
  */
 struct node_set {
 	bool has_nodelist;	/* with corosync, the kernel knows only the members */

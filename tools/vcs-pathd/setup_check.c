@@ -19,7 +19,10 @@
 
 #define UDEV_RULES	"61-vcs-reserve.rules"
 
-/* More than the disks of one cluster, whose IDs are mostly consecutive. */
+/*
+ * Size of the cache that is indexed by disk ID. It exceeds the number of disks in one cluster, and
+ * their IDs are mostly consecutive, so collisions are rare.
+ */
 #define CACHE_SIZE	128
 
 #define PROBLEM_IOPOLICY \
@@ -42,7 +45,10 @@ static int path_query_persistence(const struct path *path)
 	return ret;
 }
 
-/* A command on a silent path blocks the daemon, so each disk is asked only once for each join. */
+/*
+ * Returns the result of can_persist() for the disk @id. A command on an unresponsive path blocks
+ * the daemon, so the disk's answer is cached until this node joins the cluster again.
+ */
 static int disk_persistence(uint64_t id, const struct path_list *paths)
 {
 	static struct {
@@ -61,7 +67,7 @@ static int disk_persistence(uint64_t id, const struct path_list *paths)
 	return entry->persistence;
 }
 
-/* udev uses the first file of that name, so an empty one disables the rules. */
+/* udev uses the first rules file that it finds with this name, so an empty file masks the rules. */
 static bool udev_rules_are_enabled(void)
 {
 	static const char *const roots[] = { "/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib" };
@@ -143,7 +149,11 @@ const char *setup_find_warning(const struct vcs_reserve_disk *disk, const struct
 
 	if (!disk_persistence(disk->id, paths))
 		return "a power loss erases its keys (no APTPL), which reboots all nodes";
-	/* A SCSI path sends no probe while it waits for a preempt, and no majority is left. */
+	/*
+	 * With two nodes and one SCSI path, nothing renews the lease during a fence: no probe is
+	 * sent on the path while a PREEMPT is outstanding, and the surviving node alone is not a
+	 * majority.
+	 */
 	file_read_line(votes, sizeof(votes), "/sys/cluster/%s/expected_votes", disk->cluster);
 	if (!strcmp(votes, "2") && disk->key & VCS_RESERVE_KEY_LEASE && paths->nr == 1 &&
 	    !paths->paths->is_nvme)

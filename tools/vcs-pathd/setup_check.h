@@ -8,7 +8,7 @@
 /* Returns why @disk must not be unfenced, or NULL. The text is valid until the next call. */
 const char *setup_find_refusal(const struct vcs_reserve_disk *disk, const struct path_list *paths,
 			       bool trust_lio);
-/* Returns a weakness of a disk that is not refused, or NULL. */
+/* Returns a warning about a setup problem that does not prevent unfencing, or NULL. */
 const char *setup_find_warning(const struct vcs_reserve_disk *disk, const struct path_list *paths);
 
 #endif

@@ -21,7 +21,7 @@ struct key_list {
  *
  * Commands fail with -EBADE on a reservation conflict, with -EOPNOTSUPP if the disk does not
  * implement them, with -E2BIG if it has too many keys to list, with -ENOSPC if it has no room for
- * another, and with -EIO if their outcome is unknown.
+ * another key, and with -EIO if their outcome is unknown.
  */
 struct transport {
 	int (*open)(const char *name);

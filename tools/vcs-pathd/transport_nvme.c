@@ -15,7 +15,8 @@
 
 #define ADMIN_IDENTIFY		0x06
 #define IDENTIFY_LEN		4096
-#define RESCAP_BYTE		31	/* 0 without reservations; bit 0: they can persist */
+/* RESCAP: 0 if reservations are unsupported; bit 0: they persist through a power loss */
+#define RESCAP_BYTE		31
 
 #define RESERVATION_REGISTER	0x0d
 #define RESERVATION_REPORT	0x0e

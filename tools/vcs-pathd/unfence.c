@@ -5,8 +5,9 @@
  * are rules in Documentation/internals/reserve.rst.
  *
  * The daemon may stall or be killed at any step, and a late REGISTER must not undo a fence. A fence
- * succeeds only by removing the key. If the disk has the key, the REGISTER is therefore conditional
- * on it. Otherwise, a majority first confirms that no fence has removed it. R5 has the details, and
+ * succeeds only by removing the key. If the key is already on the disk, the daemon therefore sends
+ * a REGISTER that fails unless the key is still registered. If the key is not on the disk, a
+ * majority of the nodes must first confirm that no fence has removed it. R5 has the details, and
  * lists the remaining cases.
  */
 #include <errno.h>
@@ -38,15 +39,16 @@ struct attempt {
 	const struct vcs_reserve_disk *disk;
 	const struct path *path;
 	const struct transport *transport;
-	int fd;			/* of @path; keeps another disk from getting its device number */
+	/* Descriptor of @path. While it is open, no other disk can get the path's device number. */
+	int fd;
 	struct key_list list;	/* the last result of READ KEYS */
 	struct node_set nodes;
 	bool key_is_new;	/* this attempt has added the key, and replaced none */
-	enum unfence_result result;	/* of the paths that have been tried */
+	enum unfence_result result;	/* overall result for the paths tried so far */
 	char *problem;
 };
 
-/* The steps below return false after they have called this function. */
+/* Record why the attempt has failed. Always returns false, for "return attempt_fail(...)". */
 __attribute__((format(printf, 2, 3)))
 static bool attempt_fail(struct attempt *attempt, const char *format, ...)
 {
@@ -120,7 +122,7 @@ static bool check_key(struct attempt *attempt, uint64_t key)
 		return attempt_fail(attempt,
 				    "node ID %u of another cluster named %s has registered key %#llx",
 				    nodeid, disk->cluster, (unsigned long long)key);
-	/* A node with the shorter list would fence the other on too few disks (R3). */
+	/* The node that lists fewer disks would not fence its peer on all disks (R3). */
 	if (!(disk->flags & VCS_RESERVE_DISK_LIST_AGREED) && diff & VCS_RESERVE_KEY_DISKS)
 		return attempt_fail(attempt,
 				    "{node %u} lists %u disks, but this node lists %u; all nodes need the same disk lines",
@@ -128,7 +130,10 @@ static bool check_key(struct attempt *attempt, uint64_t key)
 	return true;
 }
 
-/* Query the nodes after the keys, so that a node that has just joined is known. */
+/*
+ * Check all keys in @attempt->list. The nodes are queried after the keys have been read, so that
+ * the key of a node that has just joined is recognized.
+ */
 static bool check_keys(struct attempt *attempt)
 {
 	int err = node_set_read(&attempt->nodes, attempt->disk->cluster);
@@ -198,8 +203,9 @@ static bool notify_module(struct attempt *attempt, int device, unsigned long com
 }
 
 /*
- * If the path is registered already, replace only a key of this host. Any other key belongs to a
- * host that was cloned with the same initiator name, and that would lose its access (R7).
+ * If the path is registered already, replace only a key of this host. Any other key on this path
+ * belongs to a cloned host that has the same initiator name. Replacing that key would cut off the
+ * other host's access (R7).
  */
 static bool register_key(struct attempt *attempt)
 {
@@ -243,7 +249,10 @@ static bool check_path_has_key(struct attempt *attempt)
 			    "an interrupted attempt left the key on another path; restore that path, or leave the cluster and join again");
 }
 
-/* Preempt a key that no node can have. A disk that implements that reports a conflict (R2). */
+/*
+ * Test for PREEMPT AND ABORT by preempting a key that no node can have. A disk that implements the
+ * command reports a reservation conflict (R2).
+ */
 static bool check_preempt_supported(struct attempt *attempt)
 {
 	uint64_t key = attempt->disk->key;
@@ -267,7 +276,7 @@ static uint64_t find_stale_key(const struct attempt *attempt)
 	return 0;
 }
 
-/* The other paths of earlier incarnations are still registered. */
+/* Preempt the keys that earlier incarnations of this node have left on the other paths. */
 static bool preempt_stale_keys(struct attempt *attempt)
 {
 	size_t attempts = attempt->list.nr;
@@ -299,7 +308,10 @@ static bool take_reservation(struct attempt *attempt)
 	if (!read_keys(attempt) || !check_keys(attempt) || !check_preempt_supported(attempt) ||
 	    !reserve_disk(attempt))
 		return false;
-	/* Check the access again: a stock LIO revokes it along with an earlier session's key. */
+	/*
+	 * Repeat RESERVE after preempting stale keys, to verify that this path still has access. An
+	 * unpatched LIO target revokes the access when it removes the key of an earlier session.
+	 */
 	return !find_stale_key(attempt) || (preempt_stale_keys(attempt) && reserve_disk(attempt));
 }
 
@@ -318,13 +330,16 @@ static void unfence_through_path(struct attempt *attempt, int device, bool is_fi
 		attempt->result = UNFENCE_DONE;
 		return;
 	}
-	/* Keep a key that replaced an earlier one: without a key, the reservation would end. */
+	/*
+	 * Unregister the key only if this attempt has added it. Keep a key that has replaced an
+	 * earlier key, because removing the disk's last key would release the reservation.
+	 */
 	if (attempt->key_is_new)
 		attempt->transport->register_key(attempt->fd, attempt->disk->key, 0);
 	attempt->result = UNFENCE_FAILED;
 }
 
-static bool check_identity(struct attempt *attempt)
+static bool check_path_identity(struct attempt *attempt)
 {
 	const struct transport *transport = attempt->transport;
 	const struct path *path = attempt->path;
@@ -344,7 +359,7 @@ static bool attempt_use_path(struct attempt *attempt, const struct path *path)
 	attempt->fd = attempt->transport->open(path->name);
 	if (attempt->fd < 0)
 		return false;
-	if (check_identity(attempt) && read_keys(attempt))
+	if (check_path_identity(attempt) && read_keys(attempt))
 		return true;
 	close(attempt->fd);
 	return false;

@@ -13,8 +13,9 @@ enum unfence_result {
 
 /*
  * Register the key and reserve @disk, through the first of its @paths that works. @device is
- * /dev/vcs_reserve, to which the paths must have been added. @is_first_disk says that the node has
- * unfenced no other disk of this cluster. Unless the disk is unfenced, @problem gets the reason.
+ * /dev/vcs_reserve, to which the paths must have been added. @is_first_disk is true if the node has
+ * unfenced no other disk of this cluster. If the result is not UNFENCE_DONE, @problem receives the
+ * reason.
  */
 enum unfence_result disk_unfence(int device, const struct vcs_reserve_disk *disk,
 				 const struct path_list *paths, bool is_first_disk,

@@ -24,7 +24,11 @@
 
 #define PING_MS	250
 #define IDLE_MS	60000
-/* The record must be on disk if vcsctl, which probes every 250 ms, reports a failure. */
+/*
+ * In a fence test, when to record that the watchdog is too slow. This is shortly before the limit,
+ * so that the record is on disk whenever vcsctl, which probes the node every 250 ms, reports that
+ * the test has failed.
+ */
 #define DISTRUST_MS	(WATCHDOG_LIMIT_MS - 400)
 
 enum { EXIT_USAGE = 2 };
@@ -50,7 +54,7 @@ static const char *ensure_watchdog(void)
 	return watchdog < 0 ? problem : "";
 }
 
-static void answer_request(int device)
+static void answer_watchdog_request(int device)
 {
 	struct vcs_reserve_watchdog answer = { 0 };
 
@@ -85,9 +89,10 @@ static void sleep_ms(unsigned int ms)
 }
 
 /*
- * Let the watchdog expire. The kernel keeps renewing the lease, so nothing else resets the node. If
- * the node outlives the limit, it must not promise a lease again (R6). Its current key does, so the
- * test always ends with a reset.
+ * Run a fence test: stop pinging, and let the watchdog expire. The kernel keeps renewing the lease,
+ * so nothing else resets the node. If the node is still running at the time limit, it must join
+ * without a watchdog from then on (R6). Its current key still has VCS_RESERVE_KEY_LEASE set, so the
+ * daemon reboots the node if the watchdog never does.
  */
 static void test_watchdog(void)
 {
@@ -114,7 +119,7 @@ static void serve_lease(int device, int signals)
 			if (testing)
 				test_watchdog();
 		} else if (lease == VCS_RESERVE_LEASE_REQUESTED) {
-			answer_request(device);
+			answer_watchdog_request(device);
 		} else if (lease == VCS_RESERVE_LEASE_NONE) {
 			if (watchdog_is_running())
 				ensure_watchdog();

@@ -20,7 +20,10 @@
 #include "watchdog.h"
 
 #define WATCHDOGS_MAX	4
-/* This driver does not use the watchdog core. It has only /dev/watchdog, and reports no options. */
+/*
+ * ipmi_watchdog does not use the watchdog core. It provides only /dev/watchdog, and reports no
+ * WDIOF_* options.
+ */
 #define IPMI_PARAMETERS	"/sys/module/ipmi_watchdog/parameters"
 
 bool watchdog_is_running(void)
@@ -112,7 +115,10 @@ int watchdog_start(const char **problem)
 		snprintf(settings, sizeof(settings), "/sys/class/watchdog/watchdog%d", i);
 		fd = try_device(path, settings, problem);
 	}
-	/* If watchdog0 exists, /dev/watchdog is that device, and ipmi_watchdog has none. */
+	/*
+	 * Fall back to ipmi_watchdog, unless watchdog0 exists. In that case, /dev/watchdog refers
+	 * to watchdog0, and ipmi_watchdog has no device node.
+	 */
 	if (fd >= 0 ||
 	    file_read_line(number, sizeof(number), "/sys/class/watchdog/watchdog0/dev") ||
 	    !file_read_line(action, sizeof(action), IPMI_PARAMETERS "/action"))

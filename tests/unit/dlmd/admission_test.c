@@ -57,8 +57,8 @@ void __wrap_links_test_connect(struct link *all, size_t nr, size_t own, uint64_t
 	all[PEER].reach = REACH_ALL;
 }
 
-void __wrap_links_probe(struct link *all, size_t nr, size_t own, struct witnesses *witnesses,
-			bool thorough)
+void __wrap_links_probe(struct link *all, size_t nr, size_t own,
+			struct reference_nodes *ref_nodes, bool thorough)
 {
 	all[PEER].reach = REACH_ALL;
 }

@@ -359,7 +359,7 @@ static void test_peer_does_not_read(void **state)
 	struct link links[] = {
 		{ .addr = address(LOCAL, 0) }, { .addr = address(PEER, 0), .reach = REACH_ALL },
 	};
-	static const struct witnesses none;
+	static const struct reference_nodes none;
 	static const char data[4096];
 	struct tcp_conn conn;
 	int fd;
