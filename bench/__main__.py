@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Run benchmarks, write their results to build/bench/PART.json, and print them.
 
-They assert nothing about time. Run them on an otherwise idle machine.
+No benchmark fails because it is slow. Run them on an otherwise idle machine.
 """
 
 import argparse
@@ -25,7 +25,7 @@ def parse_arguments():
                         help=f'default: {" ".join(comparison.PARTS)}')
     parser.add_argument('--rounds', type=int, help='repetitions; the default depends on the part')
     parser.add_argument('--nodes', type=int, nargs='+', help='for scale, patched and native')
-    parser.add_argument('--filesystems', type=int, nargs='+', help='likewise')
+    parser.add_argument('--filesystems', type=int, nargs='+', help='for scale, patched and native')
     parser.add_argument('--journal', type=int, default=recommended_journal(), metavar='MIB',
                         help='journal size; default: as in the tutorial')
     parser.add_argument('--append', action='store_true',

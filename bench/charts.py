@@ -28,7 +28,8 @@ def draw(title, groups):
 def draw_steps(title, steps):
     """Draw (label, first, last) for each step.
 
-    A pale bar shows the wait since the previous step, and a dark one the step.
+    A pale bar shows the wait since the previous step. A dark bar spans the step, from its first to
+    its last occurrence.
     """
     scale = (WIDTH - LEFT - 2 * RIGHT) / max(last for _, _, last in steps)
     parts, y, before = [_text(14, 24, title, 'font-weight="bold"')], TOP, 0

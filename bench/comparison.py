@@ -41,7 +41,7 @@ class Vcs(CmanNode):
         return {'default': 1000, 'virtual': 3000}[detection]
 
     def start_monitor(self):
-        """No program follows the events of corosync either."""
+        """Start no event monitor, for fairness: the corosync stack runs none either."""
 
     def views(self, since):
         return [(event.time, list(map(int, event.match[1].split(','))))
@@ -57,19 +57,22 @@ class Corosync(CorosyncNode):
 
     @staticmethod
     def timeout_ms(detection, nodes):
-        """By default each node after the second adds to the token timeout."""
+        """By default, corosync adds 650 ms to the token timeout for each node after the second."""
         return {'test': 1000, 'default': 3000 + 650 * (nodes - 2)}[detection]
 
 
 class RealtimeCorosync(Corosync):
-    """With no client on the only CPU, it can have its default real-time priority."""
+    """corosync with its default real-time priority.
+
+    This works on a single-CPU host only because no corosync client needs the CPU here.
+    """
 
     def corosync_conf(self):
         return super().corosync_conf().replace('sched_rr: no', 'sched_rr: yes')
 
 
 class Stack(typing.NamedTuple):
-    """detection is as in Cluster; dlm is "stock" or "patched"."""
+    """A stack to measure. detection is passed to Cluster; dlm is "stock" or "patched"."""
 
     node_class: type
     detection: str
@@ -77,7 +80,7 @@ class Stack(typing.NamedTuple):
 
 
 def time_of_view(cluster, members, since):
-    """Return when the last of these members learned of a view with exactly them."""
+    """Return the time by which all these nodes had seen a view with exactly these members."""
     def latest():
         times = [next((time for time, view in node.views(since) if view == list(members)), None)
                  for node in cluster.select(members)]
@@ -101,7 +104,7 @@ def copy_disk(source, target):
 
 
 def make_filesystems(cluster, count, journal, image=None):
-    """The first call with an image saves the new filesystems there; later calls copy them.
+    """Create the filesystems and save them in image, or restore them if image already exists.
 
     mkfs.gfs2 puts each journal head at a random position, and the time that GFS2
     needs to find it would hide smaller differences between the stacks.
@@ -120,7 +123,7 @@ def make_filesystems(cluster, count, journal, image=None):
 
 
 def mount_in_turn(mounts):
-    """Each node mounts a filesystem after the previous node, so it always gets the same journal."""
+    """Mount each filesystem in node order, so that a node gets the same journal in every run."""
     for step in range(1, len(mounts.numbers) + len(mounts.cluster.nodeids)):
         jobs = [node.host.start(f'mkdir -p /mnt/{number} && exec mount -t gfs2 -o noatime '
                                 f'{mounts.device}{number} /mnt/{number}')
@@ -131,10 +134,10 @@ def mount_in_turn(mounts):
 
 
 def measure_failure(cluster, count, journal, image):
-    """A node fails while it writes to each filesystem.
+    """Measure the recovery from the failure of a node that is writing to each filesystem.
 
-    With one filesystem it leaves and rejoins first. That happens before any
-    mount, so it would take just as long with more.
+    If count is 1, first measure how long that node takes to leave and to rejoin. Nothing is mounted
+    at that point, so these times do not depend on the number of filesystems.
     """
     lab = cluster.lab
     result = {'form': form(cluster)}
@@ -296,7 +299,8 @@ def measure_stack(stack, needs, function, *arguments):
 def alternate(function, stacks, rounds, cases=((),), nodes=3, count=None):
     """Return a Part.measure that calls function(cluster, *case) for each stack in turn.
 
-    With a count of filesystems, the arguments of make_filesystems() precede the case.
+    If count is given, call function(cluster, count, journal, image, *case) instead. The extra
+    arguments are for make_filesystems().
     """
     def measure(options):
         needs = Needs(hosts=nodes, mode='qemu', memory=512, dlm=True, software=SOFTWARE,
@@ -316,7 +320,7 @@ def alternate(function, stacks, rounds, cases=((),), nodes=3, count=None):
 MEMBERSHIP_COLUMNS = {'form': 'formation', 'leave': 'leave', 'join': 'rejoin'}
 FAILURE_COLUMNS = {'view': 'view', 'fence': 'fence', 'locks': 'locks', 'replay': 'replay',
                    'write': 'first', 'write on all': 'last', 'search': 'search'}
-# Each stack, and the one to whose times it is compared.
+# RATIOS pairs each stack with the baseline by whose times its own times are divided.
 EQUAL_BASELINE, DEFAULT_BASELINE = 'corosync, 1000 ms, stock', 'corosync, 3650 ms, stock'
 RATIOS = (('vcs, 1000 ms, stock', EQUAL_BASELINE),
           ('vcs, 1000 ms, patched', EQUAL_BASELINE),
@@ -437,7 +441,7 @@ PARTS = dict((
               'One of three nodes fails, with ten GFS2 filesystems (slowest filesystem shown)',
               alternate(measure_failure, BOTH_DLMS, rounds=3, count=10),
               failure_tables, draw_chart),
-    # corosync's stack had not recovered all of them after three minutes.
+    # VCS only: the corosync stack had not recovered all fifty filesystems after three minutes.
     make_part('fifty', 'One of three nodes fails, with fifty GFS2 filesystems (VCS only)',
               alternate(measure_failure, EQUAL_TIMEOUTS[:1], rounds=1, count=50), failure_tables),
     make_part('use', 'Normal use of one GFS2 filesystem, without a failure',

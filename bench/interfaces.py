@@ -64,7 +64,10 @@ def measure_view_changes(host):
 
 
 def messages_per_second(lab, command):
-    """The command prints its start and end in nanoseconds; the slowest node counts."""
+    """Return the message rate that the slowest node has seen.
+
+    command must print its start time and its end time, in nanoseconds.
+    """
     spans = [map(int, text.split()) for text in lab.run_on_all(command, timeout=240).values()]
     return NODES * (MESSAGES - 1) / max(end - start for start, end in spans) * 1e9
 
@@ -101,7 +104,7 @@ def measure_groups(options):
     with booted_lab(CmanNode) as lab:
         cluster = Cluster(lab)
         cluster.form()
-        # The monitors would take longer than a recovery does.
+        # Stop "vcsctl monitor": reporting the events would take longer than the recovery itself.
         lab.run_on_all('killall vcsctl')
         for name, groups, nodeid, path in (
                 ('one recovery of a group', 1, 1, '/sys/kernel/debug/bench_recoveries'),

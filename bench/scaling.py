@@ -18,7 +18,8 @@ JOURNAL_SIZES = 8, 16, 32, 64, 128
 JOURNAL_DISK_SIZE = 2400
 SMALL_FILES = ('mkdir -p /mnt/1/$NODEID; cd /mnt/1/$NODEID; '
                'head -c {}k /dev/zero | split -a 4 -b 4k; sync')
-# These run while one node has it mounted: lock traffic would hide the journal's effect.
+# These workloads run with the filesystem mounted on only one node, because lock traffic would hide
+# the effect of the journal size.
 SINGLE_NODE_WORKLOADS = {
     'create 20,000 small files': SMALL_FILES.format(4 * 20000),
     'remove them': 'rm -r /mnt/1/$NODEID; sync',
@@ -70,7 +71,10 @@ def add_gnu_split(archive):
 
 
 def measure_journal(lab, journal, room):
-    """In virtual time only waits count, such as those for space in the journal."""
+    """Time each workload with one journal size.
+
+    Computation takes no virtual time, so this measures only waits, such as for journal space.
+    """
     def duration(command, *nodeids):
         start = lab.now()
         lab.run_on_all(f'set -e; {command}', nodeids, 600)

@@ -90,7 +90,7 @@ def pytest_runtest_makereport(item):
                     for name in ('provider', 'provider_source', 'provider_options')
                     if (value := item.config.getoption(name))]
         if rounds := os.environ.get('ROUNDS'):
-            # It determines which batches of a soak test exist.
+            # ROUNDS determines which batches of a soak test exist.
             command.insert(0, f'ROUNDS={rounds}')
         report.sections.append(('to repeat this test', shlex.join(command)))
 
@@ -134,7 +134,7 @@ def tally(request):
 class Totals:
     """Counts distinct tests and prints the last lines of the run."""
 
-    # A test that ran more than once has its most significant outcome.
+    # If a test ran more than once, the outcome that comes last in this tuple counts.
     SIGNIFICANCE = ('skipped', 'passed', 'failed')
 
     def __init__(self, config):

@@ -41,7 +41,7 @@ static void bench_cluster_changed(struct vcs_listener *listener, bool quorate)
 	wake_up_interruptible(&changed);
 }
 
-/* viewbench learns of the end of the cluster from the bridge. */
+/* Nothing to do: the bridge notifies viewbench when the node leaves the cluster. */
 static void bench_ended(struct vcs_listener *listener, int error)
 {
 }

@@ -167,7 +167,10 @@ static int find_tracepoint(struct notifier_block *nb, unsigned long action,
 	return NOTIFY_DONE;
 }
 
-/* Called for every loaded module. This module's dependency keeps vcs.ko loaded. */
+/*
+ * The notifier is called for every loaded module. The tracepoint that it finds stays valid, because
+ * this module depends on vcs.ko.
+ */
 static struct notifier_block finder = {
 	.notifier_call = find_tracepoint,
 };
@@ -191,7 +194,10 @@ static const struct vcs_listener_ops observer_ops = {
 	.ended = bench_ended,
 };
 
-/* The core exports no lookup of a cluster, but a listener holds a reference to its cluster. */
+/*
+ * The core exports no function that looks up a cluster. Register an observer only to obtain a
+ * reference to the cluster.
+ */
 static struct vcs_listener observer = {
 	.net = &init_net,
 	.name = KBUILD_MODNAME,

@@ -134,7 +134,10 @@ static void on_leave(struct vcs_bridge *b, uint64_t seq, enum vcs_ub_how how,
 	errx(1, "the cluster was left before the benchmark finished");
 }
 
-/* A view without a new member needs no agreed message. */
+/*
+ * Handles requests until a view exists and, if the second node has just joined, until the agreed
+ * message that ends its state transfer has been delivered.
+ */
 static void serve_until_synced(void)
 {
 	struct pollfd poller = { .events = POLLIN };

@@ -19,8 +19,8 @@ BOOKKEEPING = re.compile(
     r'(var/(cache|log|lib/(apt|dkms/mok.*|dpkg|systemd))|etc/(ld.so.cache|apt)|'
     r'usr/(lib/modules/[^/]*/modules\..*|share/(info|mime))|root)(/|$)')
 
-# Runs in new namespaces, which last until its standard input is closed. In a
-# chroot, / is no mount point and its mounts are already private.
+# This script runs in new namespaces, which last until its standard input is closed. The first
+# command may fail in a chroot, where / is not a mount point and the mounts are already private.
 MOUNT_OVERLAY = '''
     mount --make-rprivate / 2>/dev/null || true
     mount -t tmpfs -o size=4g,mode=755 tmpfs "$1"
@@ -58,7 +58,7 @@ class Overlay:
         (self.root / name).write_text(text)
 
     def new_files(self):
-        # Character devices are the overlay's marks for removed files.
+        # Skip character devices, which overlayfs uses as whiteouts for removed files.
         names = support.run('find', '!', '-type', 'd', '!', '-type', 'c', '-printf', '%P\n',
                             cwd=self.root.with_name('upper'))
         return {name for name in names.splitlines() if not BOOKKEEPING.match(name)}

@@ -38,8 +38,8 @@ while read -r command; do
 done
 '''
 
-# The module indexes and the stock dlm.ko are included, so modprobe chooses as it does on a node.
-# xz brings the library that modinfo loads to read a compressed module.
+# Include the module indexes and the stock dlm.ko, so that modprobe chooses a module as it would on
+# a real node. xz is included for its library, which modinfo loads to read a compressed module.
 CREATE_BOOT_DISK = '''
     mkdir -p /tmp/boot/initramfs /tmp/boot/disk/EFI/BOOT /tmp/boot/disk/EFI/debian
     cd /tmp/boot
@@ -73,7 +73,7 @@ class Console:
         self._unread = ''
 
     def expect(self, pattern):
-        """Return the match, whose first group is the text before the pattern."""
+        """Wait for a pattern and return the match. Group 1 is the text before the pattern."""
         output = self._machine.stdout
         while not (match := re.match(f'(.*?){pattern}', self._unread, re.S)):
             ready = select.select([output], [], [], SILENCE_SECONDS)[0]
@@ -99,7 +99,7 @@ class Console:
         return output.strip()
 
     def enroll_key(self):
-        """Follow installation/secure-boot.rst, but without the limit of ten seconds."""
+        """Enroll the key as in installation/secure-boot.rst, without the ten-second MOK timeout."""
         self.run('mokutil --timeout -1; '
                  '(echo secret; echo secret) | mokutil --import /var/lib/dkms/mok.pub')
         self.type('reboot -f\n')

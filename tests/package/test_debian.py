@@ -39,7 +39,7 @@ def test_lintian():
 
 
 def check_kernel_without_headers(machine):
-    """The running kernel has neither modules nor headers in the copy."""
+    """vcsctl suggests installing the headers if the running kernel has no modules or headers."""
     running = os.uname().release
     machine.run(f'mkdir -p /lib/modules/{running}/kernel; {HEADER_HOOKS} {running}')
     assert f'apt-get install linux-headers-{running}' in machine.run('! vcsctl status')
@@ -47,7 +47,7 @@ def check_kernel_without_headers(machine):
 
 
 def check_secure_boot_advice(machine):
-    """modinfo finds the module, but modprobe fails because of its signature."""
+    """vcsctl explains how to enroll the key if modprobe rejects the module's signature."""
     machine.write('tmp/kmod', '#!/bin/sh\necho "Key was rejected by service"\n'
                   '[ "$0" != /sbin/modprobe ]\n')
     machine.run('chmod 755 /tmp/kmod; mount --bind /tmp/kmod /usr/bin/kmod')
@@ -69,7 +69,10 @@ def check_report_has_no_secrets(machine):
 
 
 def check_failed_module_build_is_not_fatal(machine, release):
-    """The sources do not compile, and a power failure has left a module empty."""
+    """A failed module build is reported, but fails neither the hook nor dpkg-reconfigure.
+
+    To force a failing build, break the sources and truncate vcs.ko, as a power failure might.
+    """
     machine.run("echo '$(error broken)' >>$(echo /usr/src/vcs-[0-9]*/Kbuild); "
                 f': >$(modinfo -k {release} -n vcs)')
     assert 'the build failed' in machine.run(f'{HEADER_HOOKS} {release}')
@@ -83,7 +86,7 @@ def test_install_upgrade_and_purge(machine):
     add_repository(machine)
     # DKMS 3.2 runs depmod only for a kernel that is already indexed.
     machine.run(f'depmod {release}')
-    # The dependencies stay after the purge.
+    # Install the dependencies before recording the file list, because the purge keeps them.
     machine.run(f'{APT} install corosync dkms nftables')
     before = machine.new_files()
 
@@ -95,7 +98,7 @@ def test_install_upgrade_and_purge(machine):
         check_kernel_without_headers(machine)
     check_secure_boot_advice(machine)
     check_report_has_no_secrets(machine)
-    # An upgrade of vcs-dkms would only compile the modules again.
+    # Skip vcs-dkms, whose upgrade would only compile the modules again.
     machine.run(f'{APT} install --reinstall vcs-tools vcs-dlmd vcs-guestd vcs-corosyncd libvcs6')
     check_failed_module_build_is_not_fatal(machine, release)
 
@@ -131,7 +134,10 @@ def check_out_of_tree_builds(machine, release):
     pytest.param(None, id='own'),
     *(pytest.param(suite, marks=pytest.mark.release) for suite in ('bookworm', 'trixie'))])
 def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
-    """One other module fails to build, and one depends on ours as building.rst describes."""
+    """A new kernel gets the VCS modules although an unrelated DKMS module fails to build.
+
+    A third DKMS module depends on VCS, as building.rst describes, and must be built as well.
+    """
     release = stock_release()
     modules = f'/lib/modules/{release}'
     add_repository(machine)
@@ -146,7 +152,7 @@ def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
         'dkms.conf': 'PACKAGE_NAME=broken\nPACKAGE_VERSION=1.0\nAUTOINSTALL=yes\n'
                      'BUILT_MODULE_NAME[0]=broken\nDEST_MODULE_LOCATION[0]=/updates/dkms\n'})
 
-    # The kernel is unpacked, but its installation ends before any hook has run.
+    # Simulate a kernel installation that was interrupted after unpacking, before any hook ran.
     machine.run(f'mv /tmp/modules {modules}; mkdir -p {modules}/kernel; depmod {release}')
     report = check_findings(machine, 'module', release)
     assert 'VCS is not built for Linux' in machine.run(f'! {prepare_own_module(machine, release)}')
@@ -160,7 +166,7 @@ def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
 
     check_out_of_tree_builds(machine, release)
 
-    # The hook of the kernel image also comes first, and reports a failure.
+    # The VCS hook for a kernel image also runs before the DKMS hook, and reports a failed build.
     machine.run("echo '$(error broken)' >>$(echo /usr/src/vcs-[0-9]*/Kbuild); "
                 f': >$(modinfo -k {release} -n vcs)')
     assert 'the build failed' in machine.run(f'! {IMAGE_HOOKS} {release}')

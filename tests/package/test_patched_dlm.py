@@ -62,7 +62,10 @@ class Kernel:
         return f'/tmp/{name}_{version}.deb'
 
     def small_image(self, version, release=None):
-        """Its only module is a dlm.ko whose description is the version."""
+        """Build a stub kernel image package.
+
+        Its only module is a dlm.ko that has the package's version as its description.
+        """
         release = release or self.release
         directory = f'lib/modules/{release}/kernel/fs/dlm'
         self.machine.write('tmp/dlm.c', '__attribute__((section(".modinfo"))) '
@@ -73,7 +76,7 @@ class Kernel:
             f'printf "#!/bin/sh\\ndepmod {release}\\n" >DEBIAN/postinst; chmod 755 DEBIAN/postinst')
 
     def small_source(self, version):
-        """It has only the DLM, from the build machine's kernel source."""
+        """Build a stub kernel source package with only the DLM of the build machine's source."""
         tarball = f'tmp/{self.source}.tar.xz'
         support.run('tar', '-cJf', self.machine.root / tarball, f'--transform=s,^,{self.source}/,',
                     '-C', support.run(support.SCRIPTS / 'kernel-source'),
@@ -105,7 +108,7 @@ def symbol_versions(kernel, option, module):
 
 
 def check_gfs2_can_use_the_module(kernel):
-    """The kernel's own gfs2.ko finds the symbols with the checksums that it was built with."""
+    """The patched DLM exports the symbol versions that the stock gfs2.ko was built against."""
     needed = symbol_versions(kernel, '--show-modversions', 'gfs2')
     assert 'dlm_lock' in needed
     assert needed.items() <= symbol_versions(kernel, '--show-exports', 'dlm').items()
@@ -142,7 +145,7 @@ def check_secure_boot(machine, release, directory):
 
 @pytest.mark.release
 def test_debian_kernel_gets_a_module_that_loads_with_secure_boot(machine, tmp_path):
-    """The real image and source, with an initramfs that loads the DLM."""
+    """Uses Debian's real kernel image and source, and an initramfs that loads the DLM."""
     kernel = Kernel(machine)
     machine.run(f'{INSTALL} {kernel.image} vcs-dlm-dkms')
     kernel.assert_stock(f'apt-get install {kernel.source}={kernel.version}')
@@ -185,7 +188,8 @@ def test_module_follows_the_versions_of_the_kernel_packages(machine, dkms_suite)
     assert BUILDING not in machine.run(f'{INSTALL} {newer_source}')
     kernel.assert_patched()
 
-    # The release stays the same. DKMS must not bring back the stock module of the old version.
+    # The newer image has the same kernel release. DKMS must not restore the stock module that it
+    # saved from the old image.
     machine.run(f'{INSTALL} {newer_image}')
     kernel.assert_stock('the kernel headers do not have')
     assert kernel.modinfo('description') == newer
@@ -216,8 +220,8 @@ def test_failures_leave_the_stock_module(machine):
     assert not machine.run('dpkg --audit')
     assert check_findings(machine, 'module', kernel.release) == ''
 
-    # The source of an installed kernel outlives its package. Another module's failure, which
-    # aborts the installation of the headers, does not prevent the build.
+    # The build works even after the source package of an installed kernel has been purged. It also
+    # works if another DKMS module fails and thereby aborts the installation of the headers.
     machine.run(f'{APT} purge {kernel.source}; rm /usr/src/vcs-dlm-*/patches/linux/*/9999-*')
     add_dkms_module(machine, 'broken', {
         'Kbuild': '$(error broken)\n',

@@ -16,13 +16,16 @@ pytestmark = pytest.mark.slow
 
 INCLUDES = 'include/uapi include tools tools/libvcs cman_plugin/proto'.split()
 SIMULATOR_INCLUDES = '. tests/model/sim tests/model/sim/kernel include vcs cman_plugin/proto'.split()
-# What Kbuild turns off with W=1.
+# Warnings that Kbuild disables even with W=1.
 KERNEL_EXEMPTIONS = ['-Wno-unused-parameter', '-Wno-missing-field-initializers']
 LIBRARIES = 'libnl-3.0 libnl-genl-3.0 jansson inih libsystemd mount cmocka libxml-2.0'.split()
 
 
 def build_with_checks(tree, *command):
-    """With -Werror, a file that has a warning is compiled again by the next run."""
+    """Build with W=1 and sparse, and fail on any warning.
+
+    -Werror leaves no object for a file with a warning, so the next run reports the warning again.
+    """
     log = diagnostics(tree, [*command, '-k', 'W=1', 'C=2', 'CF=-D__CHECK_ENDIAN__',
                              'KCFLAGS=-Werror'])
     # Debian may have updated gcc since it built the kernel.
@@ -32,7 +35,7 @@ def build_with_checks(tree, *command):
 
 
 def test_vcs_dlm_with_gcc_and_sparse():
-    """It needs the patched headers. The DLM and GFS2 are not compiled, so it is not linked."""
+    """vcs_dlm needs the patched headers. It is compiled, but not linked against the DLM."""
     kdir = support.run(support.SCRIPTS / 'kernel-headers', '-d')
     build_with_checks(TOP, 'scripts/kernel-dlm-build', '-s', kernel_source(), 'style', kdir,
                       'vcs_dlm/')
@@ -72,7 +75,7 @@ def model_flags():
 
 
 def test_userspace_with_clang(tree=TOP):
-    """Includes the core of cman, which also runs in user space."""
+    """This also covers cman's protocol code, which the simulator compiles for user space."""
     default = ['-D_GNU_SOURCE=', *(f'-I{path}' for path in INCLUDES),
                *support.run('pkg-config', '--cflags', *LIBRARIES).split()]
     special = model_flags()
@@ -81,7 +84,7 @@ def test_userspace_with_clang(tree=TOP):
             flags += KERNEL_EXEMPTIONS
     for name in tracked(tree, 'tests/model/sim/*.c', 'bench/protocol/*.c'):
         special[name] = [*(f'-I{path}' for path in SIMULATOR_INCLUDES), '-D_GNU_SOURCE']
-    # As tests/unit/Makefile compiles them.
+    # Use the same flags as tests/unit/Makefile.
     for name in tracked(tree, 'tests/unit/*.c'):
         special[name] = ['-Itests/unit', '-Wno-unused-parameter', *default]
     expect_none(diagnostics(tree, *(
@@ -115,7 +118,10 @@ def test_modules_and_tools_for_arm64():
 
 
 def test_tools_need_no_function_of_glibc_2_36():
-    """Debian has no release with glibc 2.35, so compare the imports with the replacements."""
+    """libc_compat.c replaces exactly those imported functions that need glibc 2.36 or later.
+
+    No Debian release has glibc 2.35, so the tools cannot simply be built against that version.
+    """
     support.make('tools')
     tools = support.BUILD / 'tools'
     symbols = support.run('nm', '-D', '--undefined-only', tools / 'lib/libvcs.so',
@@ -123,5 +129,5 @@ def test_tools_need_no_function_of_glibc_2_36():
     new = set(re.findall(r'(\w+)@GLIBC_2\.(?:3[6-9]|[4-9]\d)$', symbols, re.MULTILINE))
     replaced = re.findall(r'^\w+ (\w+)\(', (TOP / 'tools/lib/libc_compat.c').read_text(),
                           re.MULTILINE)
-    # Newer headers redirect some old functions to these.
+    # Ignore the __isoc23_ symbols, to which newer headers redirect some old functions.
     assert {name for name in new if not name.startswith('__isoc23_')} == set(replaced)

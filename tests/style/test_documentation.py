@@ -74,7 +74,7 @@ def test_documentation_paths_exist(tree=TOP):
 
 
 def test_mentioned_pages_exist(tree=TOP):
-    """Comments name a page without some or all of its directories."""
+    """A reference to a page may omit some or all of the leading directories."""
     pages = [f'/{name}' for name in tracked(tree, '*.rst')]
     expect_none(f'{place}: there is no page {match[0]}' for place, match in
                 grep(tree, r'(?<![\w*%$)}.-])\w[\w./-]*\.rst\b', *FOREIGN_REFERENCES)

@@ -53,7 +53,7 @@ def test_generated_code_is_current(tree=TOP):
 def test_generated_client_compiles(tmp_path, tree=TOP):
     """The kernel's generator makes a C client that compiles against our header."""
     source = generator_source()
-    # The generator looks for the schemas and for MAINTAINERS above a specification.
+    # The generator looks for its schemas and MAINTAINERS in a specification's parent directories.
     (tmp_path / 'MAINTAINERS').touch()
     shutil.copytree(source / 'Documentation/netlink', tmp_path / 'Documentation/netlink')
     for name in tracked(tree, SPECS):

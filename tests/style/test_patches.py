@@ -20,7 +20,7 @@ RFC_FILES = ('include/linux/dlm.h', 'Documentation/filesystems/index.rst')
 
 
 def patches_in(series):
-    """Number 0 is the cover letter."""
+    """Return the patches of a series in order, without the cover letter (number 0000)."""
     return sorted(path for path in series.glob('*.patch') if not path.name.startswith('0000-'))
 
 
@@ -67,7 +67,7 @@ def test_patches_apply_to_the_source_of_their_suite(name, tmp_path):
 @pytest.mark.release
 @pytest.mark.parametrize('suite', ['trixie', 'sid'])
 def test_rfc_series_and_vcs_dlm_compile_for_another_debian_kernel(suite):
-    """The cluster tests compile them for the installed kernel."""
+    """The installed kernel is not listed, because the cluster tests already build for it."""
     source, kdir = run_or_skip('suite-source', suite), run_or_skip('newer-modules', suite)
     support.run(support.SCRIPTS / 'kernel-dlm-build', '-s', source,
                 '-v', support.BUILD / f'debian-{suite}/Module.symvers', f'debian-{suite}', kdir,
@@ -75,9 +75,11 @@ def test_rfc_series_and_vcs_dlm_compile_for_another_debian_kernel(suite):
 
 
 def test_patches_pass_checkpatch(tmp_path):
-    """The submitter adds the sign-off. Debian's source has no commit history.
+    """Run checkpatch without the checks that do not apply here.
 
-    The RFC series adds files, for which the kernel's MAINTAINERS needs no new entry yet.
+    The submitter adds the sign-off later. Commit IDs cannot be verified, because Debian's source
+    has no git history. The new files of the RFC series need no entry in the kernel's MAINTAINERS
+    yet.
     """
     checkpatch = kernel_source() / 'scripts/checkpatch.pl'
     expect_none(diagnostics(tmp_path, *(

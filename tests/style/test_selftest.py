@@ -21,7 +21,10 @@ def module(code):
 
 @pytest.fixture
 def plant(tmp_path):
-    """Return a function that writes files to a copy in which git tracks only these."""
+    """Return a function that writes files into a copy of the project and returns that copy.
+
+    In the copy, git tracks only those files, so the checks examine nothing else.
+    """
     tree = shutil.copytree(support.TOP, tmp_path / 'tree', symlinks=True,
                            ignore=shutil.ignore_patterns('.git', 'build'))
     support.run('git', 'init', cwd=tree)

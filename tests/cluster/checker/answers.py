@@ -19,7 +19,10 @@ ZEROES = zlib.crc32(bytes(SECTOR))
 
 
 class Answers:
-    """reads is the number of reads; faults describes the wrong ones."""
+    """Compares each read in a disk log with the last write to the same sectors.
+
+    reads is the number of reads. faults describes each read that returned wrong data.
+    """
 
     def __init__(self, records):
         self.reads = 0
@@ -46,7 +49,7 @@ class Answers:
 
     def _compare(self, record):
         for sector, checksum in zip(record.sectors, checksums(record)):
-            # The first read defines a sector that was never written.
+            # If the log has no write to a sector, its first read sets the expected contents.
             last, seq, host = self._last.setdefault(
                 sector, (checksum, record.seq, record.guest))
             if checksum != last:

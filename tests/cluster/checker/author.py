@@ -15,7 +15,10 @@ def owner(node, incarnation=1):
 
 
 class Author:
-    """Tracks the disk, so that each method adds valid records by default."""
+    """Builds a disk log.
+
+    It tracks the state of the disk, so that each method adds valid records by default.
+    """
 
     def __init__(self):
         self.records = []
@@ -107,7 +110,10 @@ class Author:
         return max(counts)
 
     def apply(self, writer, index, number=None):
-        """Write pending transactions to the table: the oldest number, or all."""
+        """Write a journal's pending transactions to the slot table, oldest first.
+
+        number limits how many are written.
+        """
         entries = self.pending[index]
         for record in entries[:number]:
             self.put(writer.nodeid, SLOT, record.slot, lay.Slot(

@@ -18,8 +18,11 @@ from .history import RULES, History
 
 
 class Verdict:
-    """committed counts transactions by node, and leftovers those that are only
-    in a journal. recovered lists (failed node, recovering node).
+    """The result of checking a history.
+
+    committed is the number of committed transactions of each node. leftovers is the number of
+    transactions that are in a journal but not yet in the slot table. recovered lists pairs of
+    (failed node, recovering node).
     """
 
     def __init__(self, history, leftovers):
@@ -91,7 +94,7 @@ def replay(records):
 def leftovers(history):
     """Return how many committed transactions are only in a journal.
 
-    Those that can no longer reach the table are reported as lost.
+    If such a transaction can no longer be applied to the slot table, report it as lost.
     """
     count = 0
     for (slot, number), entry in history.transactions.items():
@@ -118,7 +121,10 @@ def compare(history, disk):
 
 
 def judge(history, disk=None):
-    """Return the Verdict on a history, and on the image if it is not in use."""
+    """Return the Verdict on a history.
+
+    If disk is given, also compare that image with the log. The image must not be in use.
+    """
     if history.layout is None:
         history.bad('format', 'the log has no mark "formatted"')
         return Verdict(history, 0)

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """The history of one minigfs disk, and the rules that it violates.
 
-Only the disk server's log is trusted: who wrote which bytes in which order, and
-the marks of the power switch and the test. A host has the ID of its node, so the
-writer that a block names is compared with the connection that delivered it.
+Only the disk server's log is trusted. It records which host wrote which bytes in which order, and
+contains the marks that the power switch and the test have added. A host's number is its node ID, so
+the checker can verify that a block was sent by the node that the block names as its writer.
 
 An incarnation is *settled* once the log proves that it has ended: its host was
 fenced ("off N by M") or has rebooted ("boot N"), or the test has seen it stop
@@ -42,7 +42,7 @@ class Transaction:
 
 
 class HostState:
-    """boot counts its boots; off and released refer to the current one."""
+    """The state of one host. boot counts its boots; off and released refer to the latest boot."""
 
     def __init__(self):
         self.boot = 0
@@ -51,7 +51,7 @@ class HostState:
 
 
 class Seen:
-    """When an incarnation first wrote, or was first given slots."""
+    """The boot and the log position at which an incarnation first wrote or was given slots."""
 
     def __init__(self, boot, seq):
         self.boot = boot
@@ -132,7 +132,7 @@ class History:
                         bytes(data[at:at + BLOCK]), fua)
 
     def flush(self, host):
-        """Make earlier writes durable. A driver without FUA emulates it with this."""
+        """Make the host's earlier writes durable. A driver without FUA sends a flush instead."""
         for entry in self.volatile.pop(host, ()):
             entry.durable = True
 
@@ -258,7 +258,7 @@ class History:
             self.bad('journal', f'node {host} writes {name}')
         self._check_writer(host, new.owner, name)
         if new.state == DIRTY and old.state != DIRTY:
-            # The mark of an earlier unmount does not settle this mount.
+            # A new mount begins. An earlier "unmounted" mark must not count as its end.
             self.owners[new.owner] = Seen(self.hosts[host].boot, self.seq)
         if old.state == DIRTY and old.owner != new.owner:
             self.bad('lost', f'{_owner_name(new.owner)} takes {name} over before '

@@ -41,7 +41,7 @@ def accept(author):
 
 
 def reject(author, rule, text=''):
-    """text identifies one check, where a rule has several that could apply."""
+    """Assert that the log violates a rule. text must occur in the message of the violation."""
     verdict = judge(author)
     assert any(violation.rule == rule and text in violation.text
                for violation in verdict.violations), verdict.report()

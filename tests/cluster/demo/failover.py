@@ -44,7 +44,7 @@ class FailoverDemo:
         raise NotImplementedError
 
     def wait_recovery(self, since):
-        """Wait until the survivors write again, and add to steps."""
+        """Wait until the survivors write again, and append the recovery steps to self.steps."""
         raise NotImplementedError
 
     def verify(self, keep):
@@ -59,7 +59,8 @@ class FailoverDemo:
               'Times are seconds since the start.')
         self.narrator.headline('three hosts boot')
         lab.boot()
-        # As on Debian; a line on the serial console takes milliseconds.
+        # Use Debian's console log level, because each line on the serial console takes
+        # milliseconds.
         lab.run_on_all('echo 4 >/proc/sys/kernel/printk')
         self.narrator.headline('the cluster forms')
         configuration.name_nodes(lab)
@@ -188,7 +189,7 @@ class Gfs2Demo(FailoverDemo):
 
 
 class KernelDlmDemo(Gfs2Demo):
-    """The same with vcs_dlm in place of vcs-dlmd."""
+    """The GFS2 demo with vcs_dlm in place of vcs-dlmd."""
 
     NEEDS = {**gfs2.NEEDS, 'kernel_dlm': True}
 

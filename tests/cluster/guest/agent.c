@@ -73,7 +73,10 @@ static size_t input_start, input_end;
 
 #define for_each_job(job) for ((job) = jobs; (job) < jobs + MAX_JOBS; (job)++)
 
-/* During a shutdown the port accepts nothing: do not spin and delay it. */
+/*
+ * While the host shuts down, the port accepts no data. Sleep between retries, because spinning at
+ * real-time priority would delay the shutdown.
+ */
 static bool write_all(int fd, const char *data, size_t len)
 {
 	ssize_t done;
@@ -108,7 +111,7 @@ static void send_chunk(const char *type, unsigned long id, ssize_t len)
 	write_all(port, chunk, len);
 }
 
-/* Blocks: the lab always sends what it has announced. */
+/* Blocks until input arrives. That is safe, because the lab always completes a message. */
 static char read_byte(void)
 {
 	static unsigned long unacknowledged;
@@ -131,7 +134,7 @@ static char read_byte(void)
 	return input[input_start++];
 }
 
-/* The result is terminated, and valid until the next call. */
+/* The result is NUL-terminated, and valid until the next call. */
 static char *read_body(size_t len)
 {
 	static char *body;
@@ -217,7 +220,10 @@ static bool get_files(unsigned long id, const char *pattern)
 	return !len;
 }
 
-/* Hosts restored from one snapshot would draw the same numbers for a minute. */
+/*
+ * Without a reseed, hosts that are restored from the same snapshot would generate identical random
+ * numbers for a minute.
+ */
 static bool reseed_random(const char *data, size_t len)
 {
 	struct rand_pool_info *pool = (void *)chunk;

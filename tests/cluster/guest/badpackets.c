@@ -39,7 +39,7 @@ static int out = -1;
 static int count;
 static u64 sealed;	/* encrypted packets sent */
 
-static int is_packet(const u8 *ip, size_t len, int port, struct capture *c)
+static int parse_packet(const u8 *ip, size_t len, int port, struct capture *c)
 {
 	const struct iphdr *iph = (const void *)ip;
 	const struct udphdr *udp = (const void *)(ip + iph->ihl * 4);
@@ -69,11 +69,11 @@ static void capture_packet(struct capture *c, int port)
 		len = recv(in, buf, sizeof(buf), 0);
 		if (len < 0)
 			err(1, "recv");
-	} while (!is_packet(buf, len, port, c));
+	} while (!parse_packet(buf, len, port, c));
 	close(in);
 }
 
-static void send_kind(const char *counter, const struct capture *c, size_t len)
+static void send_copies(const char *counter, const struct capture *c, size_t len)
 {
 	int i;
 
@@ -93,7 +93,7 @@ static void send_header(const char *counter, const struct capture *c,
 			const struct cman_outer *outer)
 {
 	cman_outer_encode(outer, copy_packet(c));
-	send_kind(counter, c, c->len);
+	send_copies(counter, c, c->len);
 }
 
 static void send_all(const struct capture *c)
@@ -101,17 +101,17 @@ static void send_all(const struct capture *c)
 	struct cman_outer outer;
 
 	copy_packet(c);
-	send_kind("replay", c, c->len);
-	send_kind("short", c, 1);
-	send_kind("short", c, CMAN_OUTER_LEN + CMAN_TAG_LEN);
-	send_kind("long", c, CMAN_PACKET_MAX + 1);
-	send_kind("long", c, sizeof(buf));
+	send_copies("replay", c, c->len);
+	send_copies("short", c, 1);
+	send_copies("short", c, CMAN_OUTER_LEN + CMAN_TAG_LEN);
+	send_copies("long", c, CMAN_PACKET_MAX + 1);
+	send_copies("long", c, sizeof(buf));
 	copy_packet(c)[0] ^= 1;
-	send_kind("magic", c, c->len);
+	send_copies("magic", c, c->len);
 	copy_packet(c)[4] ^= 0x80;
-	send_kind("version", c, c->len);
+	send_copies("version", c, c->len);
 	copy_packet(c)[6] ^= 1;
-	send_kind("range", c, c->len);
+	send_copies("range", c, c->len);
 
 	outer = c->outer;
 	outer.cluster ^= 1;
@@ -130,12 +130,12 @@ static void send_all(const struct capture *c)
 	outer.incarnation ^= 1;
 	send_header("auth", c, &outer);
 	copy_packet(c)[c->len - 1] ^= 1;
-	send_kind("auth", c, c->len);
+	send_copies("auth", c, c->len);
 	copy_packet(c)[CMAN_OUTER_LEN] ^= 1;
-	send_kind("auth", c, c->len);
+	send_copies("auth", c, c->len);
 	copy_packet(c);
-	send_kind("auth", c, c->len - 1);
-	send_kind("auth", c, c->len + 1);
+	send_copies("auth", c, c->len - 1);
+	send_copies("auth", c, c->len + 1);
 }
 
 static u32 now_ms(void)
@@ -249,7 +249,8 @@ static void send_all_sealed(const struct capture *c)
 	send_message("state", c, &form, 0);
 
 	/*
-	 * A valid HELLO makes the joiner known. Its JOIN then mismatches, since all options are 0.
+	 * Announce the joining node with a valid HELLO. Its JOIN is then dropped because its
+	 * options, which are all 0, differ from the cluster's.
 	 */
 	send_sealed(c, cman_msg_encode(&hello, buf + CMAN_OUTER_LEN,
 				       CMAN_MSG_MAX));

@@ -25,7 +25,7 @@ static double now(void)
 	return t.tv_sec + t.tv_nsec / 1e9;
 }
 
-static void no_throttling(void)
+static void disable_rt_throttling(void)
 {
 	FILE *f = fopen("/proc/sys/kernel/sched_rt_runtime_us", "r+");
 	long limit;
@@ -40,7 +40,7 @@ static void no_throttling(void)
 }
 
 /* Since 6.12, the fair server reserves CPU time for normal tasks. */
-static void no_fair_server(int cpu)
+static void disable_fair_server(int cpu)
 {
 	char path[64];
 	FILE *f;
@@ -52,7 +52,10 @@ static void no_fair_server(int cpu)
 		err(1, "%s", path);
 }
 
-/* Wait until all are on their CPUs, or one hog would keep the rest from starting. */
+/*
+ * Spin on @cpu. Switch to SCHED_FIFO only after the parent has forked all children and closed @go.
+ * Otherwise the first child could starve the parent before the others have started.
+ */
 static void hog(int cpu, double until, int go)
 {
 	const struct sched_param fifo = { .sched_priority = 99 };
@@ -79,9 +82,9 @@ int main(int argc, char **argv)
 	if (seconds <= 0)
 		errx(2, "usage: hog [-t] SECONDS");
 	if (!throttled) {
-		no_throttling();
+		disable_rt_throttling();
 		for (cpu = 0; cpu < cpus; cpu++)
-			no_fair_server(cpu);
+			disable_fair_server(cpu);
 	}
 	if (pipe(go))
 		err(1, "pipe");

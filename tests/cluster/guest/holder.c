@@ -8,7 +8,7 @@
  * On SIGUSR2 it calls execve(), which kills the waiting thread but keeps the
  * locks, and prints "replaced".
  *
- * second: fail if another process has locked the second byte.
+ * second: try to lock the file's second byte; fail if another process has locked it.
  */
 #include <err.h>
 #include <errno.h>

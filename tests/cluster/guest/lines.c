@@ -5,10 +5,10 @@
  * Append "NAME N" to a file every MS milliseconds, counting from 1, and print
  * "synced N" after each fsync(). Without COUNT it runs forever.
  *
- * -s: other nodes append to the same file. GFS2 looks up the file's size before
- * it locks the inode, so take a lock first. A failed node may have left half a
- * line, so start a new one.
- * -p: the same, with a POSIX lock in place of flock().
+ * -s: other nodes append to the same file. Call flock() before each write, because
+ * GFS2 reads the file's size before it locks the inode. Begin each write with a
+ * newline, because a failed node may have left an incomplete line.
+ * -p: like -s, with a POSIX lock in place of flock().
  */
 #include <err.h>
 #include <fcntl.h>

@@ -36,7 +36,7 @@ static struct flock range(short type, off_t start, off_t len)
 	};
 }
 
-/* Return the errno, or the negative type of the lock that a query has found. */
+/* Return 0 or an errno. A successful query returns the negated type of the lock that it found. */
 static int request(int fd, int cmd, struct flock lock)
 {
 	if (fcntl(fd, cmd, &lock))
@@ -56,7 +56,10 @@ static void compare(char **paths, long count)
 		int owner = rand() % OWNERS, action = rand() % 20;
 		int cmd = owner ? F_OFD_SETLK : F_SETLK;
 
-		/* All locks on one byte have the same type, so any of them is the same answer. */
+		/*
+		 * Query a single byte. All locks on one byte have the same type, so the result does
+		 * not depend on which of them the kernel reports.
+		 */
 		if (action > 10) {
 			cmd = owner ? F_OFD_GETLK : F_GETLK;
 			lock = range(types[rand() % 2], lock.l_start, 1);

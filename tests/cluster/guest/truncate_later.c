@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * truncate_later FILE...: open the files and print "opened". After a line on standard input,
- * truncate them all concurrently. Unlike open(), ftruncate() needs no shared lock on GFS2 before
- * it asks for the exclusive one.
+ * truncate_later FILE...: open the files and print "opened". After reading a line from standard
+ * input, truncate all files concurrently. The files are opened in advance because on GFS2, open()
+ * takes a shared lock first, whereas ftruncate() requests the exclusive lock directly.
  */
 #include <err.h>
 #include <fcntl.h>

@@ -52,7 +52,7 @@ static void *write_lines(void *arg)
 		printf("synced %ld %d\n", filesystem, number);
 		usleep(pause_ms * 1000);
 	}
-	/* Ending a thread costs more than a line, and would distort measurements. */
+	/* Keep the thread alive: its exit costs more than a write, and would distort timings. */
 	pause();
 	return NULL;
 }

@@ -16,14 +16,15 @@ CLOCK_PRECISION = 0.0004
 SO_SNDBUFFORCE = 32
 HEADER = re.compile(rb'(ready|out|exit|kmsg|request) (\d+) (\d+) (\d+)\n')
 
-# A host that is restored from a snapshot still runs the jobs of an earlier connection.
+# Job numbers are unique across connections, because a host that is restored from a snapshot still
+# runs the jobs of an earlier connection.
 _job_numbers = itertools.count(1)
 
 
 def channel():
     """Return connected sockets: one for the lab, and one for the host."""
     pair = socket.socketpair()
-    # In virtual time, each side is stopped while the other one writes.
+    # Use large buffers: in virtual time, the reader does not run while the other side writes.
     for end in pair:
         try:
             end.setsockopt(socket.SOL_SOCKET, SO_SNDBUFFORCE, 16 << 20)
@@ -50,11 +51,11 @@ class Job:
         return self.status is None and self._agent.connected
 
     def text(self):
-        """Return its standard output and standard error so far."""
+        """Return the command's standard output and standard error so far."""
         return self.output.decode(errors='replace').rstrip('\n')
 
     def wait(self, timeout=60):
-        """Return its exit status."""
+        """Wait for the command to exit, and return its exit status."""
         name = self._agent.name
         self._agent.loop.wait_until(
             lambda: not self.running, timeout,
@@ -64,19 +65,22 @@ class Job:
         return self.status
 
     def result(self, timeout=60):
-        """Return its output; it must succeed."""
+        """Wait for the command and return its output. Raises CheckFailed if the command fails."""
         if self.wait(timeout):
             raise CheckFailed(f'{self._agent.name}: exit status {self.status}: '
                               f'{self.command}\n{self.text()[-4000:]}')
         return self.text()
 
     def kill(self, number=signal.SIGKILL):
-        """Signal its process group, without waiting."""
+        """Send a signal to the command's process group, without waiting."""
         self._agent.send(f'kill {self.number} {int(number)}\n')
 
 
 class Agent:
-    """host receives kernel_message(), output_line(), request() and wake()."""
+    """The connection to one host's agent.
+
+    It calls the host's methods kernel_message(), output_line(), request() and wake().
+    """
 
     def __init__(self, host, loop, sock):
         self.name = host.name
@@ -132,7 +136,7 @@ class Agent:
         return self.submit('run', len(body), body, command, source)
 
     def calibrate_clock(self, timeout=60):
-        """Measure the offset of the host's clock, to half a round trip."""
+        """Measure the offset of the host's clock. The error is at most half a round-trip time."""
         if self.loop.virtual_clock:
             return
         error = float('inf')
@@ -194,7 +198,11 @@ class Agent:
             self.send(f'reply {number} {len(text.encode())}\n', text.encode())
 
     def _kernel_record(self, read_ns, record):
-        """The log has its own clock; a record is never read before it is written."""
+        """Pass a /dev/kmsg record to the host object, with its timestamp converted to lab time.
+
+        The kernel log has its own clock. The smallest difference seen so far between the time of
+        reading and a record's timestamp serves as that clock's offset from CLOCK_MONOTONIC.
+        """
         prefix, _, text = record.partition(';')
         written_ns = int(prefix.split(',')[2]) * 1000
         if self._log_delay_ns is None or read_ns - written_ns < self._log_delay_ns:

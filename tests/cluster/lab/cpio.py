@@ -13,7 +13,10 @@ MERGED_DIRECTORIES = ('bin', 'sbin', 'lib', 'lib64')
 
 
 class Archive:
-    """Adding a path again replaces it. /bin, /sbin and /lib are in /usr."""
+    """An archive in memory.
+
+    Adding a path again replaces the earlier entry. /bin, /sbin and /lib are links into /usr.
+    """
 
     def __init__(self):
         self._entries = {}
@@ -55,7 +58,7 @@ class Archive:
     def add_program(self, source, path=None, root=''):
         """Add a program, by default in /usr/sbin, with its shared libraries.
 
-        root is the result of initramfs.package_root(), if it is from there.
+        For a program from an unpacked package, root is the result of initramfs.package_root().
         """
         self.copy(path or f'usr/sbin/{os.path.basename(source)}', source)
         for library in _libraries(str(source), str(root)):

@@ -43,7 +43,7 @@ class UnloggedDisk:
 
 
 class Disk(UnloggedDisk):
-    """path holds the contents and log_path the history."""
+    """The disk behind the logging server. path is the image file; log_path is the request log."""
 
     def __init__(self, lab, size):
         super().__init__(lab, size)
@@ -79,9 +79,9 @@ class Disk(UnloggedDisk):
     def hold(self, nodeid, offset=0, length=0):
         """Delay a host's writes, or those to a range, until release().
 
-        They wait in the server as in a slow storage network, and take effect
-        even if the host dies meanwhile. User-mode Linux sends only the first;
-        in real time, all its other I/O waits behind that one.
+        The writes wait in the server, as they would in a slow storage network, and take effect even
+        if the host dies meanwhile. User-mode Linux sends only the first delayed write to the
+        server. In real time, that write also blocks all other I/O of the host.
         """
         self.hold_path(nodeid).write_bytes(struct.pack('=QQ', offset, length))
         self._command('hold', nodeid, *([offset, length] if length else []))
@@ -108,7 +108,7 @@ class Disk(UnloggedDisk):
         return self._lab.directory / f'node{nodeid}.hold'
 
     def connect(self, nodeid):
-        """Return a connection to the server that is past the NBD handshake."""
+        """Return a connection to the server on which the NBD handshake is complete."""
         name = f'node{nodeid}'.encode()
         sock = socket.socket(socket.AF_UNIX)
         sock.connect(str(self.socket_path))

@@ -67,7 +67,7 @@ class EventLog:
         return found[count - 1]
 
     def tail(self, nodeid, lines=6, sources=8):
-        """Return the last lines of each recent source, so none is drowned out."""
+        """Return the last lines of each recently active source, so that no source hides another."""
         by_source = {}
         for event in reversed(self.find('', nodeid)):
             by_source.setdefault(event.source, []).append(event)

@@ -11,22 +11,22 @@ from . import agent, patched, process, splat
 from .errors import CheckFailed, LabError
 
 BOOT_TIMEOUT = 240
-# A paused host finds a few old frames when it resumes, not all of them.
+# How many frames the switch queues for a paused host. It drops any further frames.
 PAUSED_FRAMES = 64
 ALL_FRAMES = 1 << 20
 
 
 class Host:
-    """state is off, booting, up, paused or dying.
+    """One host. Its state is off, booting, up, paused or dying.
 
-    A dying host has been killed, but one of its writes may still reach the
-    disk. exit_time is when it last became off. patched names the modules that
-    it has with patches/linux; a change takes effect at its next boot.
+    A dying host has been killed, but one of its writes may still reach the disk. exit_time is the
+    time at which its state last changed to off. patched lists the kernel modules that are rebuilt
+    with patches/linux for this host; a change of the list takes effect at the next boot.
     """
 
     # Device names in the host.
     LOCAL_DISK = TERMINAL = None
-    # How many bytes may be on their way to the agent.
+    # Flow control: the maximum number of unacknowledged bytes sent to the agent.
     AGENT_WINDOW = 1 << 62
 
     def __init__(self, lab, nodeid):
@@ -89,7 +89,7 @@ class Host:
         self._log('killed')
 
     def expect_exit(self, ignore_after=None):
-        """Let it panic or reboot; either leaves it off.
+        """Allow the host to panic or reboot without failing the test. Either leaves it off.
 
         After a kernel message that matches ignore_after, all warnings are
         accepted until the next boot.
@@ -98,15 +98,16 @@ class Host:
         self._exit_expected = True
 
     def wait_exit(self, timeout=60):
-        """Wait until it is off, and return when that happened."""
+        """Wait until the host is off, and return the time at which it went down."""
         self.lab.wait_until(lambda: self.state == 'off', timeout, f'{self.name} to go down')
         return self.exit_time
 
     def pause(self, clock_runs=False, keep_frames=False):
-        """Stop it until resume(), as a hypervisor does.
+        """Pause the host until resume(), as a hypervisor does.
 
-        With clock_runs it is a stall instead: its clock jumps ahead when it
-        resumes. keep_frames queues all frames for it, not only the first few.
+        With clock_runs, simulate a stall instead: the host's clock jumps ahead when it resumes.
+        With keep_frames, the switch queues all frames for the host, not only the first
+        PAUSED_FRAMES.
         """
         self._require_state('up')
         self._log('pause')
@@ -170,7 +171,7 @@ class Host:
         self.agent.submit('put', f'{mode:o} {len(data)} {path}', data).result()
 
     def unload(self, module):
-        """Unload a consumer, which is in use while one of its callbacks runs."""
+        """Unload a consumer module. Retry, because rmmod fails while a callback is running."""
         self.run(f'until rmmod {module}; do '
                  f'[ -d /sys/module/{module} ] || exit 1; sleep 0.1; done')
 
@@ -180,7 +181,10 @@ class Host:
             self.put(f'/lib/modules/{self.kernel.release}/updates/{name}', data)
 
     def use_kernel_patch(self, name, patch):
-        """Add a patch from tests/cluster/patches/linux to a module that is not loaded yet."""
+        """Replace a kernel module with one built with a patch from tests/cluster/patches/linux.
+
+        The module must not be loaded yet.
+        """
         if self.lab.needs.kernel_dlm:
             module = patched.kernel_dlm_modules(self.kernel, patch)[f'{name}.ko']
         else:
@@ -202,13 +206,14 @@ class Host:
         self._explanations[pattern] = explanation
 
     def console_tail(self, lines=40):
-        # In virtual time, nothing reads the console of a host that never sleeps.
+        # Read pending output first: in virtual time, the event loop does not get to read the
+        # console of a host that never sleeps.
         if self._process and not self._process.stdout.closed:
             self._copy_console()
         return '\n'.join(self.console.read_text(errors='replace').splitlines()[-lines:])
 
     def check_console(self):
-        """The last messages of a host may not have reached the agent."""
+        """Check the console for kernel warnings, which the agent may not have forwarded yet."""
         text = self.console.read_bytes()
         new, self._console_checked = text[self._console_checked:], len(text)
         for line in new.decode(errors='replace').splitlines():
@@ -245,7 +250,7 @@ class Host:
         self.lab.network.wake(self.nodeid)
 
     def exited(self):
-        """Its process has ended without having been killed."""
+        """Called when the host's process has exited without having been killed by the lab."""
         if not self._process:
             return
         self._process.wait()
@@ -333,13 +338,16 @@ class Host:
         if not self.lab.needs.debian:
             self.put(path, module)
             return
-        # The file survives a reboot, after which systemd may be loading it right now.
+        # Replace the file atomically: it survives a reboot, so systemd may be loading it right now.
         self.put(f'{path}.new', module)
         self.run(f'sync {path}.new && mv {path}.new {path} && sync', BOOT_TIMEOUT)
 
     @staticmethod
     def _unless_down(connection, function):
-        """A host may be fenced, or restart itself, at any moment."""
+        """Call function(), and ignore its failure if the host has gone down.
+
+        A host may be fenced, or reboot itself, at any moment.
+        """
         try:
             function()
         except CheckFailed:

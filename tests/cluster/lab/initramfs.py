@@ -22,7 +22,8 @@ from .cpio import Archive
 PAGE_SIZE = 4096
 UNUSED_SECONDS = 24 * 3600
 
-# busybox's ip knows neither namespaces nor veth, and its shell would prefer it.
+# Programs from the build machine. The ip applet of busybox supports neither namespaces nor veth.
+# dash is needed because the busybox shell would run that applet instead of the real ip.
 PROGRAMS = ('dash', 'ip', 'tc', 'bridge', 'chrt', 'taskset')
 
 FILES = {
@@ -76,7 +77,8 @@ def build(kernel, software):
     for add_software in software:
         add_software(archive)
     data = archive.to_bytes()
-    # QEMU loads it below the ACPI tables, which a partial page would overwrite.
+    # Pad to a whole page. QEMU loads the initramfs directly below the ACPI tables, and a partial
+    # last page would overwrite them.
     data += bytes(-len(data) % PAGE_SIZE)
     path = process.BUILD / f'initramfs-{hashlib.sha1(data).hexdigest()[:16]}.cpio'
     with support.locked(process.BUILD / 'initramfs.lock'):
@@ -88,7 +90,7 @@ def build(kernel, software):
 
 
 def remove_unused(pattern):
-    """Remove large files of earlier runs; a lab next to this may use recent ones."""
+    """Remove large files of earlier runs. Keep recent ones, which a concurrent lab may be using."""
     for path in process.BUILD.glob(pattern):
         if path.stat().st_mtime < time.time() - UNUSED_SECONDS:
             path.unlink()

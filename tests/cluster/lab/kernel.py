@@ -60,7 +60,7 @@ class Kernel:
             self.tree / 'include/generated/utsrelease.h').read_text().split('"')[1]
 
     def module_directory(self):
-        """Return what becomes /lib/modules/RELEASE in a host."""
+        """Return the directory that is installed as /lib/modules/RELEASE on a host."""
         raise NotImplementedError
 
     def source(self):
@@ -84,7 +84,7 @@ class Kernel:
 
     @functools.cache
     def external_modules(self, source):
-        """Like project_modules(), for a directory with a Kbuild. It is not modified."""
+        """Like project_modules(), for the Kbuild directory source. Builds in a temporary copy."""
         symbols = self.symbol_versions()
         uml = 'CONFIG_UML=y' in (self.tree / '.config').read_text().splitlines()
         with tempfile.TemporaryDirectory() as temp:
@@ -122,7 +122,7 @@ class SelfBuiltKernel(Kernel):
         return (self.tree / 'source').resolve()
 
     def _install_modules(self, directory):
-        """Copy the stripped modules. The lists make modprobe succeed for what is built in."""
+        """Copy the stripped modules, and the lists from which modprobe learns what is built in."""
         for name in (self.tree / 'modules.order').read_text().split():
             # The list names NAME.ko before Linux 6.2, and NAME.o since then.
             module = pathlib.Path(name).with_suffix('.ko')
@@ -132,12 +132,15 @@ class SelfBuiltKernel(Kernel):
             shutil.copy(self.tree / name, directory)
 
     def debian_image(self, upgrades):
-        """It boots from the stock kernel's disk and brings its own modules."""
+        """Reuse the stock kernel's image. guest/init copies this kernel's modules into it."""
         return get('stock').debian_image(upgrades)
 
 
 class DebianKernel(Kernel):
-    """Without a tree it has none of the project's modules; give the release."""
+    """A kernel from a Debian package.
+
+    If tree is None, release is required, and the project's modules are not built.
+    """
 
     def __init__(self, flavour, tree, release=None, suite=None):
         super().__init__(flavour, tree, release)
@@ -156,7 +159,10 @@ class DebianKernel(Kernel):
         return self._directory / 'modules'
 
     def source(self):
-        """Debian updates the packages with the source and with the headers separately."""
+        """Return the source whose version matches the headers.
+
+        The versions can differ, because Debian updates the two packages separately.
+        """
         if not self._suite:
             version = support.run('dpkg-query', '-W', '-f', '${Version}',
                                   f'linux-headers-{self.release}')

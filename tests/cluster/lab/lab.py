@@ -27,7 +27,8 @@ from .uml import UmlHost
 FIRST_POLL_SECONDS, MAX_POLL_SECONDS = 0.02, 1
 DEBUG_MEMORY_FACTOR = 3
 DEBUG_PATIENCE = 3
-# At full speed, ticks and heartbeats leave an emulated debug kernel no time for the DLM.
+# The factor by which the clocks of an emulated debug kernel are slowed down. At full speed, timer
+# ticks and heartbeats would leave no CPU time for the DLM.
 DEBUG_SLOWDOWN = 10
 
 
@@ -41,18 +42,18 @@ class Needs:
     links       network cards of each host, 1 or 2; each link has its own switch
     memory      MiB for each host
     disk_size   MiB of the shared disk
-    disk_log    False trades the disk's log and faults for speed; not in QEMU
+    disk_log    False is faster, but disables the disk's log and faults; ignored in QEMU
     software    functions that add files to the initramfs, a cpio.Archive
     persistent  /etc and /var/lib are on a local disk and survive a reboot
-    kmemleak    enable it, if the kernel has it; it makes hosts slow
-    dlm         the hosts use the DLM, so conftest.py repeats the test on the patched one
+    kmemleak    enable kmemleak, if the kernel has it; this makes hosts slow
+    dlm         the hosts use the DLM, so conftest.py repeats the test with the patched DLM
     patched     modules of the kernel to rebuild with patches/linux, such as ("dlm",)
     patched_on  the hosts that have those modules; by default all
     kernel_dlm  vcs_dlm takes the place of vcs-dlmd; the DLM and GFS2 have the RFC series
     cpus        for each host; QEMU only
     vmgenid     a host notices when it is restored from a snapshot; QEMU only
     debian      hosts boot an installed Debian (scripts/guest-disk); QEMU only
-    upgrades    that Debian also offers a newer version of the project's packages
+    upgrades    the Debian image also offers a newer version of the project's packages
     """
 
     hosts: int = 3
@@ -76,9 +77,9 @@ class Needs:
 
 
 class Lab:
-    """Has hosts (by node ID), network, disk, power, events and a seeded rng.
+    """A running lab, with the attributes hosts (by node ID), network, disk, power, events and rng.
 
-    provider is the class of stack.node.Node that clusters here are built from.
+    provider is the subclass of stack.node.Node that a Cluster in this lab uses by default.
     """
 
     def __init__(self, needs, seed=0, provider=None):
@@ -97,7 +98,7 @@ class Lab:
             self.software += (patched.kernel_dlm(self.kernel),)
         self.memory = needs.memory * (DEBUG_MEMORY_FACTOR if self.kernel.debug else 1)
         self.kernel_arguments = ['quiet', 'loglevel=5', 'panic=-1', 'printk.devkmsg=on',
-                                 # As in Debian's kernels; vcs-dlmd replays journals.
+                                 # As in Debian's kernels. vcs-dlmd needs this to replay journals.
                                  'bdev_allow_write_mounted=1',
                                  'log_buf_len=4M', *([] if needs.kmemleak else ['kmemleak=off'])]
         # Compile before this process is bound to one CPU or gains priority.
@@ -141,7 +142,7 @@ class Lab:
     # Hosts
 
     def boot(self, *nodeids):
-        """Boot these hosts, or all, unless they run; wait until they are up."""
+        """Boot these hosts (default: all) if they are off, and wait until they are up."""
         hosts = [self.hosts[nodeid] for nodeid in nodeids or self.nodeids]
         for host in hosts:
             if host.state == 'off':
@@ -155,8 +156,8 @@ class Lab:
     def run_on_all(self, command, nodeids=None, timeout=60):
         """Run a command concurrently on these hosts, or on all that are up.
 
-        It must succeed, and finds the host's number in $NODEID. Returns the
-        outputs by node ID.
+        The command must succeed. $NODEID is set to the host's number. Returns the outputs by node
+        ID.
         """
         if nodeids is None:
             nodeids = [host.nodeid for host in self.running_hosts()]
@@ -177,7 +178,7 @@ class Lab:
         return realtime_ns / 1e9 - time.time() + self.now()
 
     def sleep(self, seconds):
-        """Let time pass: for the length of a fault, or to see that nothing happens."""
+        """Let time pass. Use this only to hold a fault or to verify that nothing happens."""
         self.loop.sleep(seconds)
 
     def note(self, text):
@@ -193,11 +194,11 @@ class Lab:
                                 since, timeout, count)
 
     def wait_until(self, condition, timeout=30, what='a condition'):
-        """Return the first true result of a cheap condition that runs no command."""
+        """Wait until condition() is true and return its result. It must not run host commands."""
         return self.loop.wait_until(condition, timeout, what)
 
     def poll(self, condition, timeout=30, what='a condition', max_interval=MAX_POLL_SECONDS):
-        """Like wait_until(), for a condition that asks a host."""
+        """Like wait_until(), for a condition that queries a host."""
         timeout *= self.loop.patience
         deadline, interval = self.now() + timeout, FIRST_POLL_SECONDS
         while not (result := condition()):

@@ -29,9 +29,9 @@ class Task(greenlet.greenlet):
 
 
 class Loop:
-    """patience multiplies all timeouts, for slow kernels.
+    """The event loop. patience multiplies all timeouts, for slow kernels.
 
-    Without a virtual clock, one second of the lab takes slowdown real seconds.
+    Without a virtual clock, slowdown is the number of real seconds per second of lab time.
     """
 
     def __init__(self, patience=1, slowdown=1):
@@ -71,7 +71,7 @@ class Loop:
             raise CheckFailed('\n'.join(failures))
 
     def spawn(self, function):
-        """Run function() in the background. The test gets its exceptions."""
+        """Run function() in the background. Its exceptions propagate to the test."""
         task = Task(function, self._root)
         self._tasks.append(task)
         self.notify()
@@ -89,8 +89,8 @@ class Loop:
     def wait_until(self, condition, timeout, what):
         """Return the first true result of condition(), or raise TimedOut.
 
-        The condition is evaluated whenever anything has happened. what names
-        it in the error; it may be a function that returns the name.
+        The condition is evaluated again after every event. what describes the condition in the
+        error message; it is a string, or a function that returns one.
         """
         timeout *= self.patience
         result = self._wait(condition, self.now() + timeout)

@@ -19,8 +19,11 @@ NAMES = ('', 'open', 'close', 'write', 'zero', 'trim', 'flush', 'read', 'mark',
 
 
 class Record:
-    """seq, type, time (seconds, host's CLOCK_MONOTONIC), guest (0: harness),
-    conn, offset, length, flags, data (bytes; text of a mark)."""
+    """One record of the log.
+
+    time is in seconds of the build machine's CLOCK_MONOTONIC. guest is the host's number, or 0 for
+    the lab itself. data is the payload, as bytes. record.h describes the other fields.
+    """
 
     __slots__ = ('seq', 'type', 'time', 'guest', 'conn', 'offset', 'length',
                  'flags', 'data')
@@ -37,12 +40,12 @@ class Record:
 
     @property
     def sectors(self):
-        """Of a request."""
+        """The range of sectors that a request covers."""
         return range(self.offset // SECTOR, (self.offset + self.length) // SECTOR)
 
     @property
     def text(self):
-        """Of a mark."""
+        """The text of a mark; empty for other records."""
         return self.data.decode(errors='replace') if self.type == MARK else ''
 
     def __str__(self):
@@ -54,12 +57,14 @@ class Record:
 
 
 class BadLog(Exception):
-    """The file is not what the disk server writes."""
+    """The file is not a valid log of the disk server."""
 
 
 def read(path, start=0):
-    """Yield the records from byte start on; the last may still be growing,
-    then it is left for another time."""
+    """Yield the records from the byte offset start onward.
+
+    An incomplete last record is omitted, because the server may still be writing it.
+    """
     expected = None
     with open(path, 'rb') as log:
         log.seek(start)

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """The network between the hosts, and its faults (programs/switch.c).
 
-Host N has the address 10.77.0.N. With Needs.links=2, it also has 10.88.0.N on a
-second network card and a second switch. All that one call asks for takes
-effect at the same moment.
+Host N has the address 10.77.0.N. With Needs.links=2, it also has 10.88.0.N on a second network card
+and a second switch. set_loss(), partition() and block_port() apply all their changes atomically.
 """
 
 import itertools
@@ -20,7 +19,7 @@ CLUSTER_SUBNET = 77
 
 
 class Network:
-    """In virtual time this is also the loop's clock."""
+    """Controls the switch process. In virtual time, this object is also the event loop's clock."""
 
     def __init__(self, lab):
         self._lab = lab
@@ -62,9 +61,9 @@ class Network:
                                 for sender, receiver in pairs or self._pairs()))
 
     def disconnect(self, nodeid, *subnets):
-        """Cut a host off from exactly these networks, until it is powered off.
+        """Disconnect a host from these networks, and reconnect it to all others.
 
-        A network 10.X.0.0 is named by X, from 77 to 84.
+        The network 10.X.0.0 is specified as X, from 77 to 84. Powering the host off ends the fault.
         """
         self._lab.note(f'disconnect node{nodeid} from {subnets or "nothing"}')
         self.command('subnets', nodeid,
@@ -88,7 +87,7 @@ class Network:
     # For the lab itself
 
     def port(self, nodeid, link):
-        """Return the number of a switch port, which is also the end of its MAC address."""
+        """Return the number of a switch port, which is also the last byte of its MAC address."""
         return nodeid + link * len(self._lab.nodeids)
 
     def connect(self, nodeid, kind):

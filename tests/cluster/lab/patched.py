@@ -16,7 +16,7 @@ PATCHES = support.TOP / 'patches/linux'
 TEST_PATCHES = support.TOP / 'tests/cluster/patches/linux'
 DLM_BUILD = support.SCRIPTS / 'dlm-build'
 DLM_TRACE_HEADER = 'include/trace/events/dlm.h'
-# In a host. modprobe does not know it.
+# The path of vcs_dlm on a host. It is outside /lib/modules, so load it with insmod.
 VCS_DLM = '/usr/lib/vcs_dlm.ko'
 
 # Module: its directory in the kernel's source, and the subject prefix of its patches.
@@ -45,7 +45,7 @@ def apply(patch, tree):
 
 
 def installed_path(kernel, name):
-    """Return the path in a host of the module that the patched one replaces."""
+    """Return the path, on a host, of the stock module that the patched module replaces."""
     directory = kernel.module_directory()
     for path in directory.rglob(f'{name}.ko'):
         return f'/lib/modules/{kernel.release}/{path.relative_to(directory)}'
@@ -73,7 +73,7 @@ def build(kernel, name, with_fixes=True, test_patch=None):
             work = cache / name
             shutil.rmtree(work, ignore_errors=True)
             if name == 'dlm' and with_fixes and not test_patch:
-                # Exactly as it is built for users.
+                # Use the same script as the package vcs-dlm-dkms.
                 support.run(DLM_BUILD, kernel.tree, source, work)
                 built = work / 'dlm.ko'
             else:

@@ -59,7 +59,8 @@ class PowerSwitch:
             return self._switch(host, action, mark)
         if host.state != 'off':
             return 'ok on'
-        # The requester may proceed on this reply, unless its "off" never ends.
+        # The requester may take this reply as proof of a fence, so add the mark to the disk's log.
+        # Omit the mark in the mode "hanging", in which the "off" action never completes.
         if self._mode(host) != 'hanging':
             host.kill(mark)
         return 'ok off'

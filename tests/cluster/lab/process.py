@@ -20,7 +20,7 @@ SOURCE = support.TOP / 'tests/cluster'
 BUILD = support.BUILD / 'cluster'
 TOOLS = support.BUILD / 'tools'
 
-# In real time, a compiler running next to a host must not starve it.
+# The nice value of hosts that run in real time, so that a concurrent compiler cannot starve them.
 REALTIME_NICE = -10
 
 
@@ -40,7 +40,7 @@ def which(program):
 
 
 def start(*args, **options):
-    """Start a process in a group of its own, which ^C does not reach."""
+    """Start a process in its own process group, so that it does not receive the SIGINT of ^C."""
     options.setdefault('stdin', subprocess.DEVNULL)
     return subprocess.Popen([str(arg) for arg in args], process_group=0, **options)
 
@@ -53,7 +53,7 @@ def kill(process):
 
 
 def cpu_seconds(process):
-    """Return the CPU time that the group of a process has used."""
+    """Return the CPU time used by all processes in the process group of this process."""
     ticks = 0
     for path in pathlib.Path('/proc').glob('[0-9]*/stat'):
         with contextlib.suppress(OSError):
@@ -79,8 +79,8 @@ def realtime_priority():
 def single_cpu():
     """Keep this process and its new children on one CPU.
 
-    In virtual time they mostly take turns, and waking another CPU is slow.
-    Each pytest worker gets a different one.
+    In virtual time, these processes rarely run concurrently, and waking a process on another CPU is
+    slow. Each pytest worker gets a different CPU.
     """
     cpus = sorted(os.sched_getaffinity(0))
     worker = os.environ.get('PYTEST_XDIST_WORKER')

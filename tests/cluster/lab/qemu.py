@@ -25,7 +25,7 @@ TEMPLATE_ATTEMPTS = 5
 
 KERNEL_ARGUMENTS = (
     'console=ttyS0 reboot=t mitigations=off random.trust_cpu=on audit=0 net.ifnames=0',
-    # QEMU translates code again for each new address.
+    # Disable address randomization: QEMU translates code again for each new address.
     'nokaslr norandmaps',
     # Before commit 0d0eff39ceb3, a shutdown can spin in virtnet_poll_cleantx().
     'virtio_net.napi_tx=0',
@@ -36,7 +36,10 @@ KERNEL_ARGUMENTS = (
 
 @functools.cache
 def has_kvm():
-    """Without hardware support, KVM (for example PVM) runs Debian's kernel slower than TCG."""
+    """Return whether KVM is available with hardware virtualization.
+
+    Software-only KVM, such as PVM, runs Debian's kernel more slowly than TCG does.
+    """
     cpu_flags = pathlib.Path('/proc/cpuinfo').read_text().split()
     return os.access('/dev/kvm', os.R_OK | os.W_OK) and not {'vmx', 'svm'}.isdisjoint(cpu_flags)
 
@@ -45,8 +48,8 @@ def has_kvm():
 def accelerator(slowdown=1):
     """Return (QEMU's arguments, the kernel's arguments).
 
-    The kernel derives all its clocks from the TSC, so overstating that
-    frequency slows them down.
+    Under emulation, slowdown multiplies the TSC frequency that is reported to the kernel. The
+    kernel derives all its clocks from the TSC, so they run slower by that factor.
     """
     if has_kvm():
         return ['-accel', 'kvm', '-cpu', 'host'], []
@@ -57,9 +60,10 @@ def accelerator(slowdown=1):
 
 
 def _tsc_khz():
-    """An emulated kernel that calibrates the TSC on a busy machine gets it wrong.
+    """Return the TSC frequency, which an emulated kernel cannot calibrate on a busy machine.
 
-    The value is kept, because every different one would need its own template.
+    The value is cached until the build machine reboots. It is part of the kernel's command line, so
+    each new measurement would need a new template.
     """
     boot_id = pathlib.Path('/proc/sys/kernel/random/boot_id').read_text().strip()
     path = process.BUILD / f'tsckhz-{boot_id}'
@@ -70,7 +74,7 @@ def _tsc_khz():
 
 
 class QemuHost(Host):
-    """Assign to kernel to boot another one next time."""
+    """A host in QEMU. Set its attribute kernel to use a different kernel at the next boot."""
 
     LOCAL_DISK = '/dev/vdb'
     TERMINAL = '/dev/hvc0'
@@ -103,7 +107,10 @@ class QemuHost(Host):
         self._template = path
 
     def _create_template(self, path):
-        """On a busy machine a kernel may boot without any working timer."""
+        """Boot a host and save it as a template.
+
+        On a busy machine, a kernel may come up without a working timer. Boot again if that happens.
+        """
         backend = self._disk_backend
         self._disk_backend = f'driver=null-co,read-zeroes=on,size={self.lab.disk.size}'
         for _ in range(TEMPLATE_ATTEMPTS):
@@ -150,7 +157,7 @@ class QemuHost(Host):
             path, driver = self._local_disk_path(), 'raw'
         else:
             return []
-        # The build machine's page cache survives the power failure of a host.
+        # Flushes are unnecessary: the build machine's page cache survives a host's power failure.
         return ['-blockdev', f'driver={driver},node-name=local,cache.no-flush=on,'
                              f'file.driver=file,file.filename={path}',
                 '-device', 'virtio-blk-pci,drive=local']
@@ -171,7 +178,7 @@ class QemuHost(Host):
                 '-blockdev', f'{self._disk_backend},node-name=shared',
                 '-device', 'virtio-blk-pci,drive=shared,share-rw=on,werror=report,rerror=report',
                 *self._local_disk_arguments(),
-                # A template is saved while it is stopped, but its copies must run.
+                # A template is saved while stopped. Omit the run state, so that copies run.
                 *(['-incoming', f'exec:cat {shlex.quote(str(state))}'] if state else
                   ['-global', 'migration.store-global-state=off'])]
         return self._start_process(args, [*wires, monitor_end], [agent_fd, terminal_fd])
@@ -181,7 +188,7 @@ class QemuHost(Host):
         if snapshot:
             self.lab.poll(lambda: self._monitor.command('query-status')['status'] != 'inmigrate',
                           BOOT_TIMEOUT, f'{self.name} to load its snapshot')
-            # It may restart at once, so this is the last command.
+            # The restored host may reboot immediately, so send no QMP command after this one.
             self._monitor.command('cont')
         connection.submit('now').wait(BOOT_TIMEOUT)
         if not snapshot:

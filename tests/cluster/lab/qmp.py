@@ -39,7 +39,7 @@ class Monitor:
         self.command('migrate-set-parameters', **{'max-bandwidth': 1 << 40})
         self.command('migrate-set-capabilities',
                      capabilities=[{'capability': 'events', 'state': True}])
-        # Emulation can miss what a running machine writes during a migration.
+        # Stop first: under emulation, a live migration can miss writes to the machine's memory.
         self.command('stop')
         self.command('migrate', uri=f'exec:cat >{target}.part && mv {target}.part {target}')
         status = None

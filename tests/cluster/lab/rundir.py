@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """The directory of a running lab, which holds its sockets, disks and logs.
 
-It is locked while the lab runs, so that the remains of a killed run can be
-told from a lab that runs next to this one.
+The directory is locked while the lab runs. The lock distinguishes the directory of a concurrent lab
+from one that a killed run has left behind.
 """
 
 import contextlib

@@ -7,7 +7,7 @@ import socket
 import sys
 import time
 
-# busybox's shell can edit lines, but would run its own ip.
+# The busybox shell has line editing, but needs an alias to run the real ip instead of its applet.
 SHELL = '''echo 'alias ip=/usr/sbin/ip; PS1="\\h# "' >/run/profile
 cd /root
 while :; do ENV=/run/profile setsid -c {shell} -i <>{device} >&0 2>&1; done'''

@@ -8,12 +8,12 @@ import tempfile
 from . import initramfs, process
 from .host import BOOT_TIMEOUT, Host
 
-# The serial port takes one system call for each byte.
+# Larger files are copied through hostfs, because the serial port needs a system call per byte.
 MAX_SERIAL_PUT = 4096
 
 
 class UmlHost(Host):
-    """The lab's directory is mounted on /host."""
+    """A host in User-mode Linux. It has the lab's directory mounted on /host."""
 
     LOCAL_DISK = '/dev/ubdb'
     TERMINAL = '/dev/ttyS1'
@@ -41,7 +41,8 @@ class UmlHost(Host):
         if disk and lab.mode == 'virtual':
             environment['LAB_HOLD'] = str(lab.disk.hold_path(self.nodeid))
 
-        # Each system call switches processes, which is faster on one CPU.
+        # Pin the host to one CPU: each of its system calls switches between processes of the build
+        # machine, which is faster on a single CPU.
         cpus = sorted(os.sched_getaffinity(0))
         # setarch: a randomised heap could end up inside the host's memory.
         # exec -a: to reboot, the kernel executes argv[0]; it must exit instead.
@@ -63,7 +64,7 @@ class UmlHost(Host):
                                    env={'PATH': os.defpath, **environment})
 
     def _wait_for_agent(self, snapshot):
-        """The serial port would echo anything sent before the agent opens it."""
+        """Send nothing until the agent is ready, because the serial port would echo it back."""
         connection = self.agent
         self.lab.wait_until(lambda: connection.ready or not connection.connected,
                             BOOT_TIMEOUT, f'the agent of {self.name}')

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Preloaded into corosync in virtual time, where it would be very expensive without this. */
+/* Preloaded into corosync to reduce its use of CPU time and memory in virtual time. */
 #include <sys/mman.h>
 #include <time.h>
 
 /*
- * libqb rounds its poll timeout down to milliseconds and adds the clock's resolution. With
- * a finer one it spins until the timer expires, and spinning hardly advances virtual time.
+ * Report a clock resolution of 1 ms. libqb rounds its poll timeout down to milliseconds and adds
+ * the resolution. With a finer resolution, libqb spins until the timer expires, and spinning hardly
+ * advances virtual time.
  */
 int clock_getres(clockid_t clock, struct timespec *resolution)
 {
@@ -14,7 +15,10 @@ int clock_getres(clockid_t clock, struct timespec *resolution)
 	return 0;
 }
 
-/* Hosts have neither swap nor programs on a disk: do not populate 150 MiB for nothing. */
+/*
+ * Skip mlockall(), which would populate 150 MiB. It is unnecessary, because hosts have no swap and
+ * run all programs from the initramfs.
+ */
 int mlockall(int flags)
 {
 	(void)flags;

@@ -20,18 +20,18 @@
  *   subnets N MASK          drop N's packets of 10.(77+i).0.0 for each bit i
  *   count FROM>TO           -> ok PASSED DROPPED
  *   seed NUMBER             seed the generator that decides on loss
- *   pause N FRAMES          N is paused: queue at most so many frames for it
+ *   pause N FRAMES          N is paused: queue at most FRAMES frames for it
  *   resume N CLOCK_RAN      N continues; with CLOCK_RAN its clock jumps ahead
  *   plug N, unplug N        N was started, N was killed
  *   run UNTIL_NS WAKE_MASK  -> ok NOW_NS EXITED
  *
- * Virtual time advances only during "run", so the time that the test itself
- * takes does not count. WAKE_MASK names hosts that have input waiting. "run"
- * returns early when WAKE_FD is readable or the host EXITED has ended.
+ * Virtual time advances only during "run", so the time that the test itself takes does not count.
+ * WAKE_MASK has a bit for each host that has input waiting. "run" returns early if WAKE_FD is
+ * readable or if a host has exited. EXITED is that host's number, or 0.
  *
- * Time advances in steps, and idle steps are skipped. All hosts with work to do
- * in a step run through it concurrently. Their frames arrive in the next step,
- * so no host can affect another within one.
+ * Time advances in steps, and idle steps are skipped. All hosts that have work to do in a step run
+ * concurrently. Their frames arrive in the next step, so no host can affect another host within a
+ * step.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -393,7 +393,7 @@ static void run_until(uint64_t until_ns, uint64_t wake_mask)
 	for_each_port(port)
 		port->input_waiting |= wake_mask >> (port - ports) & 1;
 	while (!(exited = finish_step()) && now_ns < until_ns && !poll(&wake, 1, 0)) {
-		/* Many hosts on a busy machine are slow, but only a stopped clock is an error. */
+		/* Restart the timeout at each step: a run may be slow, but it must not stall. */
 		alarm(TIMEOUT_SECONDS);
 		start_step(until_ns);
 	}

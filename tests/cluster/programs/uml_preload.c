@@ -28,7 +28,10 @@ static int server = -1, wire, wire2;
 static const char *hold_path;
 static struct stat disk;
 
-/* The one write that waits in the server; its cookie differs from all others. */
+/*
+ * The state of the single write that the server may be holding. Its NBD handle is 1; all other
+ * requests use 0.
+ */
 static enum { HELD_NONE, HELD_SENT, HELD_DONE, HELD_FAILED } held_state;
 static off64_t held_offset;
 
@@ -117,9 +120,9 @@ static bool is_held(uint64_t offset, size_t len)
 }
 
 /*
- * Blocking would stop virtual time, so a held write fails with EAGAIN and ubd
- * retries it. The first one is sent all the same: like a write that is in a
- * storage network, it reaches the disk even if the host dies meanwhile.
+ * Blocking would stop virtual time, so a held write fails with EAGAIN and ubd retries it. The first
+ * held write is nevertheless sent to the server. Like a write that is in flight in a storage
+ * network, it then reaches the disk even if the host dies meanwhile.
  */
 static ssize_t write_disk(const void *data, size_t len, off64_t offset)
 {
@@ -160,7 +163,10 @@ int fdatasync(int fd)
 	return is_logged_disk(fd) ? run_request(NBD_CMD_FLUSH, NULL, 0, 0) : 0;
 }
 
-/* The network driver closes it on "ifdown" and expects to reuse it on "ifup". */
+/*
+ * Keep the connections to the switch open. The network driver closes its descriptor on "ifdown",
+ * but expects to reuse it on "ifup".
+ */
 int close(int fd)
 {
 	return fd == wire || fd == wire2 ? 0 : syscall(SYS_close, fd);

@@ -18,11 +18,11 @@ CLOCK_SKEW = 0.05
 class Cluster:
     """cluster[N] is node N. The hosts must be up.
 
-    detection      how soon a silent node fails: "test" (fast), "default", "slow"
-                   (a node can reboot meanwhile) or "virtual" (cman's profile)
+    detection      the failure timeout: "test" (short), "default", "slow" (long enough
+                   for a node to reboot) or "virtual" (cman's profile for virtual machines)
     options        further join options, such as "on_eviction=reboot"
-    join_wait      seconds that a majority waits for the rest before it forms
-    node_class     in place of the lab's provider
+    join_wait      seconds that a majority waits for the other nodes before forming a cluster
+    node_class     the subclass of Node to use instead of lab.provider
     """
 
     SLOTS = 32
@@ -156,7 +156,11 @@ class Cluster:
                                  None, 'kernel', since, timeout)
 
     def wait_recovered(self, nodeid, since, timeout=60):
-        """Wait for fence, replay and adoption, in this order. Returns who replayed."""
+        """Wait until a node is fenced, its journal is replayed and its slots are adopted.
+
+        Fails if the replay precedes the fence. Returns the ID of the node that replayed the
+        journal.
+        """
         fence = self.wait_fenced(nodeid, since, timeout)
         replay, recoverer, _ = self.wait_replay(nodeid, since, timeout)
         if replay.time < fence.time - (0 if self.lab.mode == 'virtual' else CLOCK_SKEW):
@@ -166,7 +170,10 @@ class Cluster:
         return recoverer
 
     def wait_evicted_unfenced(self, nodeid, since, timeout=120):
-        """Wait for its eviction: it stops writing, but the rest still need its fence."""
+        """Wait until a node is evicted.
+
+        Then verify that it has stopped writing, and that the survivors still wait for its fence.
+        """
         node = self[nodeid]
         self.lab.poll(lambda: node.minigfs_state('phase') == 'evicted', timeout,
                       f'the eviction of node {nodeid}')
@@ -193,7 +200,7 @@ class Cluster:
             node.unmount()
 
     def leave(self, *nodeids):
-        """Leave one after the other, so that each can notify the rest."""
+        """Make the nodes leave one at a time, so that each can notify the remaining members."""
         for node in self.select(nodeids):
             since = self.lab.cursor()
             status, output = node.leave()
@@ -202,7 +209,7 @@ class Cluster:
             node.wait_event('state', since, state='left')
 
     def verdict(self, at_rest=False):
-        """Run the checker on the disk's log and, at rest, on its contents."""
+        """Run the checker on the disk's log. If at_rest is true, also check the disk's contents."""
         return check.check(self.lab.disk.log_path, self.lab.disk.path if at_rest else None)
 
     def finish(self, *nodeids):

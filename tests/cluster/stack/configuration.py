@@ -7,7 +7,8 @@ from .cluster import Cluster
 
 CONF, KEY, FENCE_CONF = '/etc/vcs/lab.conf', '/etc/vcs/lab.key', '/etc/vcs/fence.conf'
 
-# The hosts have no ssh. The stand-in for the client returns only the exit status.
+# The hosts have no ssh. This substitute runs the remote command through nc, and returns its exit
+# status but not its output.
 SSH = '''#!/bin/sh
 shift $(($# - 2))
 exit $(echo "($2) </dev/null >/dev/null; echo \\$?; exit" | nc $1 22 || echo 255)
@@ -31,7 +32,7 @@ def create(lab, nodeids=None, setting=None):
 
 
 def name_nodes(lab):
-    """Have vcsctl show the host names in a cluster that is joined without these files."""
+    """Write a minimal lab.conf, so that vcsctl shows node names after a "cluster join"."""
     text = '[cluster]\n' + ''.join(
         f'[node {host.nodeid}]\nname = {host.name}\naddress = {host.address}\n'
         for host in lab.hosts.values())
@@ -55,7 +56,10 @@ def fence_conf(*plugs):
 
 
 def make_fence_device_unreachable(host):
-    """This affects vcsctl at once, but a running vcs-fenced only when it reloads."""
+    """Configure a fence agent that always fails.
+
+    vcsctl uses the new agent at once; a running vcs-fenced uses it only after a reload.
+    """
     host.put(FENCE_CONF, '[default]\nagent = /bin/false\n', 0o600)
 
 

@@ -19,18 +19,20 @@ from .groups import Member, form_group
 from .node import event_matcher
 
 FLOOD = 100
-# In virtual time, waiting is cheap. A provider must notice a failure within this time.
+# A provider must detect a failure within this many seconds. The limit is generous, because waiting
+# is cheap in virtual time.
 PATIENCE = 30
 # A majority must form a cluster without an absent node within this time.
 FORMATION_SECONDS = 4 * PATIENCE
 LEAVE_SECONDS = 2
-# What vcsctl and the core may add to the duration of the provider's leave().
+# The seconds that vcsctl and the core may add to the duration of the provider's leave().
 LEAVE_OVERHEAD = 0.5
 
 VIEW_FIELDS = 'uuid', 'generation', 'expected_votes', 'quorum'
 MEMBER_FIELDS = 'nodeid', 'incarnation', 'joined_generation', 'votes'
 
-# test_broken_provider_fails notices if one of these messages is reworded.
+# Patterns for messages of the core. If a message is reworded, test_broken_provider_fails detects
+# that its pattern no longer matches.
 ORDER_VIOLATION = r'evicted.*: provider \S+ (delivered|lost) '
 REJECTED_UPCALL = r'vcs: \S+: refused: .* \(-\d+\)'
 NO_QUORUM_REASON = 'no reason given by the provider'
@@ -67,7 +69,7 @@ def wait_member(node, since, timeout):
 
 
 class CheckedCluster(Cluster):
-    """A cluster whose joins and leaves fail with the requirement that the provider broke."""
+    """A cluster whose error messages name the requirement that the provider has violated."""
 
     def join(self, *nodeids, timeout=2 * PATIENCE):
         since = self.lab.cursor()
@@ -96,7 +98,7 @@ class CheckedCluster(Cluster):
             with must(requirement):
                 super().leave(node.nodeid)
             seconds = self.lab.now() - started
-            # In real time, the load of the build machine would count as well.
+            # Check this only in virtual time. Real time depends on the build machine's load.
             require(self.lab.mode != 'virtual' or seconds <= LEAVE_SECONDS + LEAVE_OVERHEAD,
                     f'{requirement}, but node {node.nodeid} took {seconds:.1f} s')
 
@@ -110,7 +112,7 @@ class CheckedCluster(Cluster):
 
 
 def watch_core(lab):
-    """Fail as soon as the core objects to the provider."""
+    """Fail the test as soon as the core logs a message order violation or a rejected upcall."""
     for host in lab.hosts.values():
         host.forbid(ORDER_VIOLATION)
         host.forbid(REJECTED_UPCALL)
@@ -141,7 +143,7 @@ def wait_agreement(cluster, nodeids):
 
 
 def left_cleanly(observer, nodeid, since):
-    """Wait until the observer reports the departure of a node."""
+    """Wait until the observer reports a node's departure; return whether it was a clean leave."""
     def find_departure():
         return (observer.find_events('node-left', since, nodeid=nodeid) or
                 observer.find_events('node-failed', since, nodeid=nodeid))
@@ -188,13 +190,19 @@ def finish_flood(members, since):
 
 
 def messages_before_recovery(member, since):
-    """Later messages do not count: the core submits undelivered ones again in the new view."""
+    """Return the messages that a member received before its next start() callback.
+
+    Later messages prove nothing, because the core resubmits undelivered messages in the new view.
+    """
     return list(itertools.takewhile(lambda line: line.startswith('message'),
                                     member.find('^(message|start) ', since)))
 
 
 def require_second_incarnation_fails(node):
-    """Join once more from another network namespace, while the node has a listener."""
+    """Verify that a second join with the same node ID fails while the node has a listener.
+
+    The second join comes from another network namespace on the same host.
+    """
     node.host.run('ip netns add second && ip -n second link set lo up && '
                   f'exec ip -n second address add {node.host.address}/24 dev lo')
     _, output = node.host.try_run(f'exec ip netns exec second {node.join_command()} --wait 5')
@@ -275,8 +283,9 @@ def any_node_may_fail_while_messages_are_sent(lab):
         failed = members.pop(victim)
         with must('deliver every message to every member'):
             failed.wait_for('^message', since)
-        # The victim gets time to deliver messages that it cannot pass on. It is not fenced before
-        # the next view, because that would waive the guarantee for those messages.
+        # Drop the victim's outgoing packets, so that it may deliver messages that the other nodes
+        # have not received. Make fencing fail until the next view: the provider need not deliver
+        # those messages on the other nodes if the victim is fenced before that view.
         lab.power.set_mode('failing')
         lab.network.set_loss({(victim, receiver): 1 for receiver in members})
         lab.sleep(0.2)

@@ -25,10 +25,10 @@ class CorosyncNode(UserbridgeNode):
     SOFTWARE = (COROSYNC, initramfs.packaged_programs('dlm', 'dlm_controld'))
 
     def prepare(self):
-        """corosync does not start before the join."""
+        """Do nothing: starting corosync is the join, so join() does that."""
 
     def corosync_conf(self):
-        """With the short token, detect failures as fast as vcs_cman does."""
+        """Disable token_coefficient with the 1000 ms token, to match the timeout of vcs_cman."""
         return super().corosync_conf().replace('token: 1000\n',
                                                'token: 1000\n    token_coefficient: 0\n')
 
@@ -41,7 +41,7 @@ class CorosyncNode(UserbridgeNode):
         return result
 
     def views(self, since=0):
-        """Return (time, members) for each membership that it has logged."""
+        """Return (time, members) for each membership that corosync has logged."""
         return [(event.time, list(map(int, event.match[1].split())))
                 for event in self.lab.events.find(r'\[QUORUM\] Members\[\d+\]:((?: \d+)+)',
                                                   self.nodeid, 'corosync', since)]

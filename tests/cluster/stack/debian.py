@@ -38,7 +38,7 @@ table inet filter {{
 
 
 def wait_started(lab, *nodeids):
-    """Wait for systemd on these hosts, or on all. Some unit of Debian may have failed."""
+    """Wait until systemd has finished booting these hosts (default: all). Tolerate failed units."""
     lab.run_on_all('systemctl is-system-running --wait || systemctl --failed',
                    nodeids or lab.nodeids, timeout=300)
 
@@ -93,7 +93,7 @@ def enter_on_all(lab, commands, nodeids=None, timeout=600):
 
 
 def create_cluster(lab, nodeids=None, page=THREE_NODES):
-    """Follow a tutorial. Returns its remaining commands: mkfs, and those to mount."""
+    """Follow a tutorial until the cluster runs. Returns its mkfs command and its mount commands."""
     steps = tutorial(page)
     enter_on_all(lab, steps.install)
     enter(lab.hosts[1], *steps.configure)
@@ -129,7 +129,7 @@ def tutorial(page):
 
 
 def load_firewall(lab, input_rules, forward_rules=()):
-    """Drop all traffic that these nftables rules do not accept, also after a reboot."""
+    """Install a persistent firewall that drops all traffic that these rules do not accept."""
     for host in lab.running_hosts():
         host.put('/etc/nftables.conf', FIREWALL.format(input_rules='; '.join(input_rules),
                                                        forward_rules='; '.join(forward_rules)))

@@ -18,8 +18,8 @@ from . import debian, gfs2
 # Space for files.
 ROOM = 64
 
-# GFS2 withdraws when the disk rejects it, and User-mode Linux warns about a
-# reboot from an interrupt.
+# Kernel messages that show that a node was fenced. Warnings after them are expected: GFS2 withdraws
+# when the disk rejects its writes, and User-mode Linux warns about a reboot from interrupt context.
 FENCED = 'reservation conflict|critical nexus error|softdog: Initiating'
 
 
@@ -29,7 +29,7 @@ def recommended_journal():
 
 
 def size_for(nodes=3, journal=8, room=ROOM):
-    """mkfs.gfs2 gives the journals at most half of a device."""
+    """Return the size of one partition. mkfs.gfs2 limits the journals to half of the device."""
     return room + 2 * nodes * journal
 
 
@@ -45,7 +45,10 @@ def disk_device(lab):
 
 
 class Filesystems:
-    """numbers are those of the filesystems; device, followed by one, is its device."""
+    """A set of filesystems.
+
+    numbers lists their numbers. The device of filesystem N is device with N appended.
+    """
 
     def __init__(self, cluster, count, journal=8, room=ROOM):
         self.cluster = cluster
@@ -78,10 +81,10 @@ class Filesystems:
     # Setting up
 
     def mkfs(self, unused=0):
-        """Create them from the build machine, which is faster. Returns self.
+        """Create the filesystems on the build machine, which is faster. Returns self.
 
-        Each is created separately, because the head of a new journal is at a
-        random position. unused is left free at the end of each partition.
+        Run mkfs.gfs2 for each filesystem instead of copying one image, so that each journal head
+        has its own random position. unused is the space to leave free at the end of each partition.
         """
         mkfs = initramfs.package_root('gfs2') / 'usr/sbin/mkfs.gfs2'
         for number in self.numbers:
@@ -127,7 +130,10 @@ class Filesystems:
     # Writers; see guest/writers.c
 
     def prepare_writers(self, nodeids, first, lines, pause_ms=0, shared=False):
-        """Start writers that wait for go(). first is a shell word; it may use $NODEID."""
+        """Start writers that wait for go().
+
+        first is the number of the first line. The shell expands it, so it may contain $NODEID.
+        """
         since = self.lab.cursor()
         self._shared |= shared
         for nodeid in nodeids:
@@ -161,7 +167,7 @@ class Filesystems:
     def wait_lines(self, nodeids, since=None, line=None, timeout=180):
         """Wait for a synced line from each node on each filesystem, by default from now.
 
-        line is the number that it must have. Returns {(node ID, filesystem): time}.
+        If line is given, wait for the line with that number. Returns {(node ID, filesystem): time}.
         """
         since = self.lab.cursor() if since is None else since
         missing = {(nodeid, number) for nodeid in nodeids for number in self.numbers}
@@ -182,7 +188,10 @@ class Filesystems:
         return times
 
     def wait_lines_after(self, nodeids, time):
-        """Return when all of these nodes had synced a line everywhere after a time."""
+        """Wait until each of these nodes has synced a line on each filesystem after this time.
+
+        Returns the time at which the last of those lines was synced.
+        """
         since = next((index for index, event in enumerate(self.lab.events.events)
                       if event.time > time), None)
         return max(self.wait_lines(nodeids, since).values())

@@ -36,7 +36,8 @@ exit_what=all
 verify_fatal=1
 verify_state_save=0
 '''
-# fio redirects the output of the last command. A semicolon would begin a comment.
+# A job that blocks until release(). The final "true" is needed because fio redirects the output of
+# the last command. The commands are joined with "&&" because a semicolon would begin a comment.
 GATE = '''\
 [gate]
 stonewall
@@ -92,7 +93,7 @@ class Fio:
         self._job = host.spawn(START.format(preload=preload), 'fio')
 
     def wait(self):
-        """Wait until it has started, or has completed the phase that was released last."""
+        """Wait until fio has started, or has completed the most recently released phase."""
         def at_gate():
             return self._job.output.count(b'waiting\n') > self._released
 

@@ -22,7 +22,8 @@ LOAD_MODULES = '''
 modprobe -a configfs dlm gfs2
 [ -d /sys/kernel/config/dlm ] || mount -t configfs config /sys/kernel/config
 '''
-# Delays the new daemon of a reload, but not its trial run.
+# Wrap vcs-dlmd in a script that delays the start of the new daemon during a reload. The dry run
+# that precedes the handover has no --state option, and is not delayed.
 DELAY_DAEMON_START = r'''
 program=$(readlink -f $(which vcs-dlmd))
 mv $program $program.real
@@ -44,12 +45,13 @@ KERNEL_BUGS = {
         'GFS2 of Linux 7.2 withdrew while another node was requesting a lock',
 }
 
-# fsck.gfs2 on a wrong count of free blocks. A node that replays a journal adds
-# the dead node's count to the statfs file without locking it, and later
-# overwrites what others have added meanwhile.
+# The output of fsck.gfs2 for a wrong count of free blocks. A node that replays a journal adds the
+# failed node's count to the statfs file without locking the file, and later overwrites what other
+# nodes have added meanwhile.
 WRONG_STATFS = re.compile(r'The statfs file is wrong:\n(?:.*\n){,12}?'
                           r'The statfs file was not fixed\.\n?')
-# fsck.gfs2 on an inode that its node had allocated but not written when it died.
+# The output of fsck.gfs2 for an inode that a node had allocated, but not yet written, when it
+# failed.
 UNWRITTEN_INODE = re.compile(r'''^(?:Found invalid inode at block .*
 |Block .* was 'inode', should be free\.
 The bitmap inconsistency was ignored\.
@@ -67,7 +69,7 @@ def load_modules(host):
 
 
 def check_loaded_dlm(host):
-    """Only the patched DLM has a version."""
+    """Verify that the host runs the intended DLM. Only the patched DLM has a module version."""
     job = host.agent.submit('get', '/sys/module/dlm/version')
     if (job.wait() == 0) != ('dlm' in host.patched):
         raise CheckFailed(f'{host.name} has loaded the wrong DLM: {job.text()}')
@@ -105,7 +107,7 @@ def reload_dlmd(node):
 
 
 def start_slow_reload(node):
-    """Reload vcs-dlmd, and return when the node is without a daemon for five seconds."""
+    """Reload vcs-dlmd with a five-second gap between the daemons. Returns when the gap begins."""
     since = node.lab.cursor()
     node.host.run(DELAY_DAEMON_START)
     node.dlmd.kill(signal.SIGHUP)
@@ -115,7 +117,8 @@ def start_slow_reload(node):
 def stall_recovery(node):
     """Keep a node from completing its part of the next recovery. Returns a function to undo that.
 
-    The daemon does not stop its lockspace. vcs_dlm cannot be stalled, so its DLM is cut off.
+    vcs-dlmd gets SIGSTOP, so that it does not stop its lockspace. vcs_dlm has no process to signal,
+    so the node's DLM traffic is blocked instead.
     """
     lab = node.lab
     if not lab.needs.kernel_dlm:
@@ -132,7 +135,7 @@ def stalled_cause(node):
 
 
 def causes_with_ids(output):
-    """Return the output of vcsctl with "tcp:2" for "tcp:node2", whether or not nodes have names."""
+    """Replace node names with IDs in the wait causes that vcsctl prints: "tcp:node2" -> "tcp:2"."""
     return re.sub(r'(?<=[a-z]):node(\d)', r':\1', output)
 
 
@@ -143,7 +146,10 @@ def wait_reported(node, command, text, timeout=60):
 
 
 def wait_fault_reported(nodes, fault, deadline):
-    """By this time "vcsctl status" on each node names the fault; "vcsctl check" fails on it."""
+    """Verify that "vcsctl status" on each node names the fault by the deadline.
+
+    Also verify that "vcsctl check" on the first node fails because of the fault.
+    """
     lab = nodes[0].lab
     for node in nodes:
         lab.poll(lambda node=node: f'waiting for  {fault},' in
@@ -161,14 +167,14 @@ def wait_fault_reported(nodes, fault, deadline):
 
 
 def crashes_after_withdrawal(host):
-    """GFS2 of Linux 6.12 passes the lockspace that it has released to dlm_lock()."""
+    """On Linux 6.12, GFS2 calls dlm_lock() on a lockspace that the withdrawal has released."""
     return host.kernel.release.startswith('6.12.')
 
 
 def spins_in_freeze_after_recovery(host):
     """On Linux 6.12, a freeze misreads a journal that the same node is recovering.
 
-    It then queues its lock request twice, and loops forever while printing the queue.
+    GFS2 then queues the lock request twice, and loops forever while printing the queue.
     """
     return host.kernel.release.startswith('6.12.')
 
@@ -309,14 +315,21 @@ class Gfs2:
         self.start_writer(nodeid, f'last{nodeid}', f'of{nodeid}/last', count=1).result()
 
     def write_on_all(self, nodeids=None):
-        """Write to one file from each node: only this shows a broken recovery."""
+        """Write to the same file from each node.
+
+        This moves a lock between the nodes, and so exposes a broken recovery that writes to
+        separate files would not.
+        """
         for nodeid in nodeids or self.cluster.nodeids:
             self.start_writer(nodeid, f'probe{len(self.writers)}', 'shared', count=3).result()
 
     # Verification
 
     def _withdrawals(self):
-        """Return (node ID, start, end): meanwhile GFS2 acknowledges lost writes."""
+        """Return (node ID, start, end) for each period from a withdrawal to the node's next boot.
+
+        During such a period, fsync() can succeed although GFS2 has discarded the write.
+        """
         boots = self.lab.events.find('^boot$', source='lab')
         return [(event.nodeid, event.time,
                  min((boot.time for boot in boots

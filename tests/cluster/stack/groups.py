@@ -26,7 +26,7 @@ class Member:
         return self.node.lab.wait_for(pattern, self.node.nodeid, self._source, since, timeout)
 
     def find(self, pattern='', since=0):
-        """Return the lines of its output that match."""
+        """Return the program's output lines that match the pattern."""
         return [event.text for event in self.node.lab.events.find(
             pattern, self.node.nodeid, self._source, since)]
 

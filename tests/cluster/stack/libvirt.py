@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Three hosts with Debian's libvirt and QEMU, and with vcs-guestd, in real time.
 
-Their guests run guest/libvirt/counter.S. Its output is the evidence for where
-a guest ran, and that it never ran twice. libvirt runs without systemd, AppArmor
-and control groups.
+The guests run guest/libvirt/counter.S, whose output shows on which host a guest ran and whether two
+instances of it ever ran at once. libvirt runs without systemd, AppArmor and control groups.
 """
 
 import collections
@@ -82,7 +81,7 @@ def migrate_command(name, target, options=''):
 
 
 class Hypervisors:
-    """Starts the cluster. counts has the output of each guest, by name."""
+    """A running cluster of libvirt hosts. counts maps each guest's name to its output lines."""
 
     def __init__(self, lab, storage=filesystems.Filesystems):
         self.lab = lab
@@ -145,7 +144,7 @@ class Hypervisors:
         return {entry['guest']: entry for entry in self.status(nodeid)['guests']}
 
     def define(self, nodeid, name, mib=16, directory=SHARED):
-        """The definition is also /host/NAME.xml on all hosts."""
+        """Create a guest's disk and define the guest. All hosts see its XML as /host/NAME.xml."""
         disk = f'{directory}/{name}.img'
         (self.lab.directory / f'{name}.xml').write_text(
             DOMAIN.format(name=name, mib=mib, disk=disk))
@@ -192,7 +191,10 @@ class Hypervisors:
         return self.lab.poll(agreed_entry, TIMEOUT, f'{name} to be {state} ({note})')
 
     def wait_count(self, name, nodeids=None, run=None, count=1):
-        """Return the next (or count-th) line of a guest on these hosts, or from this boot."""
+        """Wait for a guest's next (or count-th) output line and return it.
+
+        nodeids accepts only lines from these hosts, and run only lines from this boot of the guest.
+        """
         def matching():
             self._read_counts()
             return [line for line in self.counts[name][since:] if run in (None, line.run) and
@@ -215,14 +217,14 @@ class Hypervisors:
                     Count(*(int(field, 16) for field in line.split()), self.lab.now()))
 
     def verify(self):
-        """No guest ran twice or lost a write. Returns the number of their writes."""
+        """Verify that no guest ran on two hosts at once or lost a write; return the write count."""
         self._read_counts()
         for name, counts in self.counts.items():
             counts = sorted(counts, key=lambda line: line.count)
             for before, line in zip(counts, counts[1:]):
                 assert not line.twice and line.count > before.count and line.run >= before.run, \
                     f'{name} ran twice or lost a write: {before}, then {line}'
-        # QEMU's image lock is only the second line of defence.
+        # A conflict on QEMU's image lock means that only that lock prevented a second instance.
         conflicts = self.lab.events.find('"write" lock', source='libvirtd')
         assert not conflicts, conflicts[0]
         return sum(map(len, self.counts.values()))

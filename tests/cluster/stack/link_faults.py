@@ -8,8 +8,9 @@ link number, and repairs the link at the end of the block.
 import contextlib
 import itertools
 
-# As on a hypervisor, each address is on a bridge. The bridge loses its carrier
-# when its only port is down, which the emulated network cards cannot.
+# Put each address on a bridge, as on a hypervisor. This also lets a test simulate a loss of
+# carrier: the emulated network cards cannot lose theirs, but a bridge does when its only port is
+# down.
 ADD_BRIDGE = """
 set -e
 ip address flush dev eth{link}
@@ -73,7 +74,7 @@ def carrier_loss(lab, nodeid, link):
 
 @contextlib.contextmanager
 def ifdown(lab, nodeid, link):
-    """As Debian's ifdown does, this also removes the address."""
+    """Take the interface down and remove its address, as Debian's ifdown does."""
     host = lab.hosts[nodeid]
     host.run(f'ip address flush dev br{link} && ip link set br{link} down')
     yield

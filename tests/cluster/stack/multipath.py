@@ -43,7 +43,8 @@ multipaths {{
 '''
 ALIAS = '    multipath {{\n        wwid {}\n        alias disk{}\n    }}\n'
 QUEUE = 'no_path_retry queue'
-# Announce only the paths, and one at a time, so that one worker of udev handles them all.
+# Trigger uevents only for the SCSI paths, and one at a time, so that a single udev worker handles
+# them all.
 START_UDEV = '''set -e
     systemd-udevd --daemon
     for path in /sys/block/sd*; do
@@ -52,12 +53,12 @@ START_UDEV = '''set -e
         echo add >$path/uevent
         until [ -e /run/udev/data/b$number ]; do usleep 20000; done
     done'''
-# No test looks for a filesystem by its label or UUID.
+# Skip blkid, because no test looks for a filesystem by its label or UUID.
 NO_BLKID_RULE = 'ENV{UDEV_DISABLE_PERSISTENT_STORAGE_BLKID_FLAG}="1"\n'
 
 
 def _find(root, name):
-    """Debian 13 has moved everything to /usr."""
+    """Find a file in root or in root/usr, to which Debian 13 has moved everything."""
     return next(path for path in (root / name, root / 'usr' / name) if path.exists())
 
 
@@ -68,7 +69,7 @@ def add_software(archive):
     archive.add_link('usr/sbin/udevadm', 'systemd-udevd')
     for name in 'udev/scsi_id', 'multipath/libchecktur.so', 'multipath/libprioconst.so':
         archive.add_program(_find(root, f'lib/{name}'), f'usr/lib/{name}', root)
-    # glibc loads it when multipathd cancels a thread.
+    # glibc loads libgcc_s at run time when multipathd cancels a thread.
     archive.copy('usr/lib/x86_64-linux-gnu/libgcc_s.so.1',
                  '/usr/lib/x86_64-linux-gnu/libgcc_s.so.1')
     for name in DEBIAN_RULES:
@@ -92,7 +93,7 @@ def configure(san, nodeid, settings=QUEUE):
 
 
 def start(san, nodeids):
-    """Start the daemons, as at a boot: after the hosts have logged in."""
+    """Start udev and multipathd. As in a real boot, the iSCSI login must come first."""
     wwids = ''.join(f'/{multipath_wwid(san, disk)}/\n' for disk in san.disks)
     for nodeid in nodeids:
         configure(san, nodeid)
@@ -104,7 +105,7 @@ def start(san, nodeids):
 
 
 def wait_added(san, nodeids, count):
-    """Wait until multipathd has added so many paths on each node. This starts no process."""
+    """Wait until multipathd has added count paths on each node. This starts no process."""
     def added(host):
         job = host.agent.submit('get', '/sys/block/sd*/holders/*/dev')
         return 0 if job.wait() else len(job.text().split())
@@ -119,7 +120,7 @@ def active_paths(host):
 
 
 def wait_paths(san, nodeids, count):
-    """Wait until the multipath devices of each node use so many paths in total."""
+    """Wait until the multipath devices of each node use count paths in total."""
     for host in map(san.lab.hosts.get, nodeids):
         san.lab.poll(lambda host=host: len(active_paths(host)) == count, 120,
                      f'{count} active paths on {host.name}', max_interval=5)

@@ -21,7 +21,7 @@ def load_dlm_rules(lab):
 
 
 def add_firewall(host, hook, *rules):
-    """Load rules for a hook such as "input"; they take effect at the same moment."""
+    """Load rules for a hook such as "input"; they take effect atomically."""
     host.put('/tmp/firewall.nft', '\n'.join([
         'table inet firewall {', f'chain rules {{ type filter hook {hook} priority filter;',
         *rules, '}', '}', '']))

@@ -62,7 +62,7 @@ class Node:
         raise NotImplementedError
 
     def stop_provider(self):
-        """Stop whatever would outlive the modules."""
+        """Stop the provider's daemons, if it has any."""
 
     def wait_reachable(self, peer, since):
         """Wait until this node's messages can reach a peer."""
@@ -128,7 +128,7 @@ class Node:
         return self.host.read(f'/sys/cluster/{self.cluster.name}/{name}').strip()
 
     def wait_event(self, name, since, timeout=30, **fields):
-        """Return the first monitor event with these fields; match has all of them."""
+        """Wait for a monitor event with these fields. The result's match holds all its fields."""
         return self.lab.events.wait(event_matcher(name, fields), f'the event {name} {fields}',
                                     self.nodeid, 'monitor', since, timeout)
 
@@ -169,13 +169,13 @@ class Node:
         self.wait_kernel(f'node {self.nodeid} writes slots {first} to', timeout=timeout)
 
     def wait_commits(self, count, timeout=60):
-        """Wait until it has committed this many more transactions."""
+        """Wait until the node has committed count more transactions."""
         goal = self.counter('committed') + count
         self.lab.poll(lambda: self.counter('committed') >= goal, timeout,
                       f'{count} commits on {self.host.name}')
 
     def wait_unapplied(self, count, timeout=60):
-        """Wait until its death would leave this many transactions to replay."""
+        """Wait until the node's journal holds at least count transactions that are not applied."""
         self.host.run(f'cd {MINIGFS_STATE}; '
                       'until read -r committed <committed; read -r applied <applied; '
                       f'[ $((committed - applied)) -ge {count} ]; do usleep 5000; done', timeout)

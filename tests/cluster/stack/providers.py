@@ -73,8 +73,9 @@ class CmanNode(Node):
 class UserbridgeNode(Node):
     """vcs-corosyncd decides membership, on a real corosync.
 
-    corosync and daemon are the running jobs. quorum (lines) and nodelist (node
-    IDs) are the sections of corosync.conf; write_conf() applies changes.
+    The attributes corosync and daemon are the jobs of corosync and vcs-corosyncd. quorum (a list of
+    lines) and nodelist (a list of node IDs) hold those sections of corosync.conf. Call write_conf()
+    after changing them.
     """
 
     PROVIDER = 'userbridge'

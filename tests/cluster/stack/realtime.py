@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Real-time load on a node whose daemons run under systemd; for a test and a benchmark."""
 
-# Options of guest/hog.c, in the order of use: the second disables throttling permanently.
+# Options for guest/hog.c. Keep this order, because the second load disables real-time throttling
+# until the next boot.
 LOADS = {'default throttling': '-t', 'no throttling': ''}
 OUTCOMES = 'stays', 'daemon killed', 'evicted'
-# By then systemd has acted on a watchdog that has expired.
+# The time that systemd needs to kill a daemon whose service watchdog has expired.
 SETTLE_SECONDS = 2
 DAEMONS = 'vcs-fenced vcs-dlmd vcs-guestd vcs-corosyncd'
 WRITE_PAUSE_MS = 250
-# An installed Debian has the lab's programs there.
+# On an installed Debian, the lab's programs are in /usr/local/bin.
 WITH_PATH = 'PATH=$PATH:/usr/local/bin; exec'
 
 
@@ -18,7 +19,10 @@ def apply_load(lab, victim, peer, path, load, seconds):
     Their POSIX locks keep the victim's vcs-dlmd busy. Returns one of OUTCOMES.
     """
     def daemons():
-        """Ignore their children: vcs-fenced forks to query a fence device at any time."""
+        """Return the daemons' PIDs.
+
+        Omit their children, because vcs-fenced may fork at any time to query a fence device.
+        """
         output = victim.try_run(f'for pid in $(pidof {DAEMONS}); do '
                                 'cut -d" " -f1,4 /proc/$pid/stat 2>/dev/null; done')[1]
         parents = dict(line.split() for line in output.splitlines() if line)

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Measure the recovery from one node failure, step by step.
 
-The last node writes to one file for each other node on each filesystem, and is
-killed. At that moment each survivor starts to write a line to its files.
+On each filesystem, the last node writes to one file per survivor, and is then killed. At that
+moment, each survivor starts to write a line to its own file on each filesystem.
 
 The survivors do not share a file: GFS2 lets a node keep a lock for up to 0.2 s,
 so fifteen nodes would need three seconds even without a failure.
@@ -16,8 +16,8 @@ from .cluster import Cluster
 
 DLM_RECOVERED = r'dlm: (\w+): dlm_recover \d+ generation \d+ done'
 JOURNAL_REPLAYED = r'fsid=\w+:(\w+)\.\d+: jid=\d+: Journal replayed'
-# The step, what it waits for, and its code in the cluster log or its kernel
-# message. The pattern's group is the filesystem.
+# Each entry has the name of a step, what the step waits for, and a pattern that matches its cluster
+# log code or its kernel message. The pattern's group captures the filesystem's name.
 STEPS = (
     ('suspected', 'missed heartbeats', r'^suspect()$'),
     ('new view', 'agreement of all survivors', r'^view()$'),
@@ -54,7 +54,11 @@ def _step_times(survivors, since, failure):
 
 
 def head_lookups(survivors, since):
-    """Return how long any survivor searched for a journal head, and how often one did."""
+    """Return statistics of the survivors' journal head lookups.
+
+    "search" is the time during which at least one lookup was running. "searched by one" is the
+    largest number of lookups on one node.
+    """
     spans = [[(event.time - int(event.match[1]) / 1000, event.time)
               for event in node.find_kernel(HEAD_LOOKUP, since)] for node in survivors]
     seconds = counted = 0

@@ -17,11 +17,11 @@ from .filesystems import Filesystems
 
 # Seconds.
 WATCHDOG = 7
-# A host that hangs has been reset by then.
+# The watchdog resets a hung host within this time.
 RESET = 8.5
 OFF_AFTER_FENCE = 10
 WRITES_AFTER_VIEW = 1
-# iSCSI has abandoned a silent path by then.
+# iSCSI fails an unresponsive path within this time.
 PATH_TIMEOUT = 16
 
 PRELOAD = '/usr/lib/lab/hardware_watchdog.so'
@@ -40,7 +40,11 @@ NEEDS = {**san.needs(disks=2), 'providers': ['cman'], 'portable': False, 'dlm': 
 
 
 def start_watchdogd(host, watchdog=True):
-    """Without the preload, or without the driver, the daemon finds no suitable watchdog."""
+    """Start vcs-watchdogd.
+
+    If watchdog is false, omit the driver (QEMU) or the preload library (User-mode Linux), so that
+    the daemon finds no suitable watchdog.
+    """
     prefix = ''
     if watchdog:
         in_qemu = host.lab.mode == 'qemu'
@@ -85,9 +89,10 @@ def off_entry(nodeid):
 
 
 class ReserveCluster(Filesystems):
-    """The first disks have a filesystem each, which leaves their last MiB free.
+    """A cluster on a SAN, with one filesystem on each of the first disks.
 
-    pathd and watchdogd have the daemons' jobs, by node ID.
+    The filesystems leave the last MiB of each disk free, for scribble(). pathd and watchdogd map
+    node IDs to the jobs of those daemons.
     """
 
     def __init__(self, lab, filesystems=1, target='lio'):
@@ -175,7 +180,10 @@ class ReserveCluster(Filesystems):
         return self.lab.now()
 
     def decided(self, nodeid, pattern, start):
-        """Return when a node first logged "CODE NODEID TEXT", or None."""
+        """Return the time of the first matching entry in a node's cluster log, or None.
+
+        pattern is matched against "CODE NODEID TEXT". Entries before start are ignored.
+        """
         for entry in self.cluster[nodeid].query('log'):
             time = self.lab.time_of(entry['time_ns'])
             if time >= start and re.match(
@@ -191,9 +199,10 @@ class ReserveCluster(Filesystems):
         raise CheckFailed(f'node {nodeid} has not logged "{pattern}" within 30 s')
 
     def check_fenced(self, victim, start):
-        """It was declared storage-fenced after the last preemption, and wrote nothing later.
+        """Verify that the victim was declared storage-fenced only after its last preemption.
 
-        Returns when it was declared storage-fenced.
+        Also verify that none of its writes reached a disk after that preemption. Returns the time
+        at which the victim was declared storage-fenced.
         """
         preemptions = self.san.preemptions(victim, start)
         assert len(preemptions) == len(self.san.disks), f'preempted at {preemptions}'
@@ -206,9 +215,9 @@ class ReserveCluster(Filesystems):
         return fenced
 
     def check_off(self, survivor, victim, start):
-        """Like check_fenced(), and it is declared off when its lease has expired.
+        """Like check_fenced(); also verify that the victim is declared off when its lease expires.
 
-        Returns both times.
+        Returns the times at which the victim was declared storage-fenced and off.
         """
         off = self.wait_decided(survivor, off_entry(victim), start)
         fenced = self.check_fenced(victim, start)

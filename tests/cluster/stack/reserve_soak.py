@@ -18,20 +18,23 @@ from .san import CLUSTER_NETWORK, DISK_MIB, PATHS
 
 BATCH = 20
 NODEIDS = 1, 2, 3
-# Five seconds, and the pause of a writer between two lines.
+# A writer counts as stalled after five seconds plus its normal pause between two lines.
 STALL = 5.5
-# iSCSI keeps a session whose target is silent for less than this.
+# An iSCSI session survives if the target is unresponsive for less than this time.
 SESSION_TIMEOUT = 9
-# After a longer outage, iscsid may have to wait out a login (15) and pause before the next (3).
-# multipathd then finds the path at its next check (5).
+# The time until a path works again after a longer outage. iscsid may have to wait for a login to
+# time out (15 s) and then pause before it retries (3 s). multipathd detects the path at its next
+# check (5 s).
 PATH_RETURN = 23
 
 
 @dataclasses.dataclass(frozen=True)
 class Round:
-    """fault affects the storage for so many seconds; a path fault hits one path of nodeid.
+    """The plan for one round: a storage fault, a node failure, or both.
 
-    failure hits victim, delay seconds after the fault has begun. delay may be negative.
+    fault is the storage fault, and seconds is its duration. A path fault affects one path of the
+    node nodeid. failure is applied to the node victim, delay seconds after the storage fault
+    begins. delay may be negative.
     """
 
     fault: typing.Callable = None
@@ -94,7 +97,10 @@ def portal_lost(soak, plan):
 
 
 def lun_unmapped(soak, plan):
-    """LIO fails a write that is in flight at that instant; see "Limits" in reservations.rst."""
+    """Unmap a LUN on one portal, with the writers of the healthy nodes paused.
+
+    LIO would fail a write that is in flight at that instant; see "Limits" in reservations.rst.
+    """
     healthy = [nodeid for nodeid in NODEIDS if nodeid != plan.victim]
     soak.cluster.signal_writers(signal.SIGSTOP, *healthy)
     soak.lab.sleep(0.1)
@@ -134,7 +140,7 @@ def port_inaccessible(soak, plan):
 
 
 def array_stalls(soak, _):
-    """The target's clock must run, because its log has the times of the writes."""
+    """Pause the target. Its clock keeps running, so that the times in its log stay valid."""
     soak.target.pause(clock_runs=True, keep_frames=True)
     yield
     soak.target.resume()
@@ -151,16 +157,18 @@ PORT_FAULTS = *SCSI_PORT_FAULTS, port_disabled, port_inaccessible
 ARRAY_FAULTS = array_stalls, array_unreachable
 STORAGE_FAULTS = {
     'lio': SCSI_PATH_FAULTS + SCSI_PORT_FAULTS + ARRAY_FAULTS,
-    # Both portals are one port. Unmapping a LUN there would erase all keys.
+    # Both portals form one target port, so unmapping a LUN would erase all keys.
     'lio-one-group': (*SCSI_PATH_FAULTS, portal_lost, *ARRAY_FAULTS),
     'nvmet': (path_silent, controller_reset, portal_lost, port_disabled, port_inaccessible,
               *ARRAY_FAULTS),
 }
-# Below and above the freshness of a lease, its length, the timeouts of iSCSI, and the
-# time after which a node without disks is fenced.
+# Ranges of fault durations. They lie on both sides of each threshold: the age up to which a lease
+# is fresh, the length of a lease, the iSCSI timeouts, and the time after which a node that has lost
+# its disks is fenced.
 DURATIONS = (0.1, 1.5), (1.5, 7), (7, 18), (18, 35)
 DURATION_WEIGHTS = 4, 4, 3, 1
-# A key that vanishes between two probes fails a write; see "Limits" in reservations.rst.
+# The minimum time for which a LUN stays unmapped. If a path loses its key and returns between two
+# probes, a write fails; see "Limits" in reservations.rst.
 MIN_UNMAPPED = 1.5
 
 
@@ -197,8 +205,12 @@ FAILURES = partition, total_disconnection, disk_loss, hang, long_pause
 
 
 def plan_batch(rng, faults):
-    """Return BATCH rounds with each kind of fault and failure. Most need no reboot."""
-    # One node fails on its own, and the others during a storage fault.
+    """Return BATCH rounds that cover each kind of storage fault and node failure.
+
+    Most rounds have no node failure, and so need no reboot.
+    """
+    # One round has a node failure without a storage fault. The other node failures are each
+    # combined with a storage fault.
     faults = [*faults, *rng.choices(faults, k=BATCH - 1 - len(faults))]
     rng.shuffle(faults)
     failures = rng.sample(FAILURES, len(FAILURES))
@@ -209,7 +221,8 @@ def plan_batch(rng, faults):
                      rng.choice(NODEIDS),
                      PATHS[1] if fault in (port_standby, port_unavailable) else rng.choice(PATHS))
         if failures:
-            # A fence follows a second after the failure. Aim it at either end of the fault.
+            # The fence comes a second after the failure. Time the failure so that the fence falls
+            # near the start of the storage fault, near its end, or within it.
             delay = rng.choice((0, seconds, rng.uniform(0, seconds))) - rng.uniform(0, 2)
             plan = dataclasses.replace(plan, failure=failures.pop(), delay=delay if fault else 0,
                                        victim=rng.choice((plan.nodeid, *NODEIDS)))
@@ -218,9 +231,10 @@ def plan_batch(rng, faults):
 
 
 class StallObserver:
-    """Applies the rule of test_stalls.py in the background.
+    """Checks in the background that "vcsctl status" names a cause for each stalled writer.
 
-    causes counts the answers. unexplained describes each stall that had no cause.
+    This is the rule of test_stalls.py. causes counts how often each cause was reported. unexplained
+    describes each stall for which no cause was reported.
     """
 
     def __init__(self, lab):
@@ -234,7 +248,7 @@ class StallObserver:
             lab.loop.spawn(lambda nodeid=nodeid: self._observe(nodeid))
 
     def forget(self, nodeid):
-        """The node's writers have ended, or cannot run."""
+        """Stop tracking a node's writers, because they have exited or cannot run."""
         self._last_lines[nodeid].clear()
 
     def _note_event(self, event):
@@ -276,7 +290,7 @@ class StallObserver:
 class Soak:
     """Three nodes that write to a cluster's filesystems. The lab fails the test if one reboots.
 
-    A subclass has _scribble_until(), _check_failure() and _restore_paths() for its target.
+    A subclass implements _scribble_until(), _check_failure() and _restore_paths() for its target.
     """
 
     def __init__(self, lab, cluster, target):
@@ -290,7 +304,10 @@ class Soak:
         self._write(*NODEIDS)
 
     def _write(self, *nodeids):
-        """The writers compete for the directory. A shared file would double their cost."""
+        """Mount the filesystems and start writers.
+
+        The writers already contend for the directory's lock. A shared file would double their cost.
+        """
         self.cluster.mount(*nodeids)
         self.cluster.start_writers(*nodeids, lines=10000, shared=False)
 
@@ -308,7 +325,7 @@ class Soak:
         self.disconnect(nodeid)
 
     def run(self, nodeid, command):
-        """Run a command, but do not rely on a node that is about to fail."""
+        """Run a command on a node. On the victim, which may fail at any time, only start it."""
         host = self.lab.hosts[nodeid]
         if nodeid != self.victim:
             host.run(command)
@@ -336,7 +353,7 @@ class Soak:
         lab.note(str(plan))
         print(f'{start:.1f} s: {plan}')
         self.victim = plan.victim
-        # Vary the phase against the probes and the writers.
+        # Randomize the start of the fault relative to the periodic probes and writes.
         begin = start + lab.rng.uniform(0.1, 1.1) - min(plan.delay, 0)
         lab.loop.parallel([lambda: self._inject_fault(plan, begin),
                            lambda: self._inject_failure(plan, begin)])
@@ -362,14 +379,14 @@ class Soak:
         for nodeid in NODEIDS:
             self.observer.forget(nodeid)
         self.cluster.verify(next(nodeid for nodeid in NODEIDS if nodeid != self.victim))
-        # Unlike the other failures, this one leaves the cluster fit for further rounds.
+        # An unexplained stall does not disturb later rounds, so it is reported only at the end.
         stalls = self.observer.unexplained
-        assert not stalls, f'{len(stalls)} answers name no cause; the first at {stalls[0]}'
+        assert not stalls, f'no wait cause in {len(stalls)} status reports; first at {stalls[0]}'
 
     def play_all(self, plans):
         for plan in plans:
             self.play(plan)
-            # A reboot costs as much as several rounds.
+            # Do not reboot the victim of the last round: a reboot costs as much as several rounds.
             if not (plan.failure and plan is plans[-1]):
                 self.restore()
         self.finish()
@@ -397,7 +414,10 @@ class IscsiSoak(Soak):
         self.lab.sleep(0.1)
 
     def _check_failure(self, plan, start, begin):
-        """R6. The round has started at start, and its storage fault at begin."""
+        """Check the fence, the lease expiry (rule R6) and the time until the survivors write.
+
+        start is the time at which the round began, and begin the time of its storage fault.
+        """
         cluster, victim = self.cluster, plan.victim
         survivors = [nodeid for nodeid in NODEIDS if nodeid != victim]
         fenced, off = cluster.check_off(survivors[0], victim, start)
@@ -462,7 +482,7 @@ class NvmeSoak(Soak):
                 if (record.type, record.offset) == (nbdlog.WRITE, self.LAST_BLOCK)]
 
     def play(self, plan):
-        """A program starts slowly in QEMU, so the victim begins to write before the round."""
+        """Start the victim's raw writes before the round, because programs start slowly in QEMU."""
         self._since = self.lab.cursor()
         self._new_records()
         if plan.failure:

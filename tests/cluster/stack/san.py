@@ -22,7 +22,7 @@ INITIATOR = initramfs.packaged_programs('iscsi', 'iscsid', 'iscsiadm', 'dmsetup'
 TGT = initramfs.packaged_programs('tgt', 'tgtd', 'tgtadm')
 
 ADD_ADDRESSES = 'for net in 78 79; do ip address add 10.$net.0.$NODEID/24 dev eth0; done'
-# With emulate_tas, an abort would wait for the failed host to acknowledge it.
+# Set up LIO. Disable emulate_tas, or an abort would wait for the failed host to acknowledge it.
 SERVE_LIO = '''set -e
     modprobe -a configfs target_core_iblock iscsi_target_mod
     mount -t configfs config /sys/kernel/config
@@ -76,8 +76,8 @@ ENTER_SESSION = '''set -e
     cd -P ${{file%/*}}/device/..'''
 ALUA_GROUP = f'{FIRST_DISK}/alua/separate'
 ALUA_STATES = {'active': 0, 'standby': 2, 'unavailable': 3}
-# The portal group of each path. LIO keeps one write permission for all sessions
-# of a host in a group. targetcli puts all portals into one group by default.
+# The portal group of each path. LIO shares one write permission among all sessions that a host has
+# in a portal group. By default, targetcli puts all portals into one group.
 PORTAL_GROUPS = {
     'lio': {78: 78, 79: 79},
     'lio-one-group': {78: 78, 79: 78},
@@ -86,13 +86,16 @@ PORTAL_GROUPS = {
 
 
 def needs(nodes=3, disks=1):
-    """Return fields of lab.Needs for so many hosts besides the target."""
+    """Return fields of lab.Needs for this number of nodes, plus one host for the target."""
     return {'hosts': nodes + 1, 'disk_size': disks * DISK_MIB, 'disk_log': False,
             'software': (INITIATOR,)}
 
 
 class San:
-    """target is the serving host, nodeids are the others, and disks the disks' numbers.
+    """An iSCSI target and its initiators.
+
+    target is the host that serves the disks, nodeids lists the other hosts, and disks lists the
+    disk numbers.
 
     kind is a key of PORTAL_GROUPS. "tgt" needs TGT in the lab's software.
     """
@@ -111,7 +114,10 @@ class San:
         lab.run_on_all(f'{ADD_ADDRESSES}\n{script}', [target], 120)
 
     def _lio_directories(self):
-        """One mkdir creates them all, because each process costs the build machine 25 ms."""
+        """Yield the configfs directories that LIO needs.
+
+        A single mkdir creates them all, because each process costs the build machine 25 ms.
+        """
         yield from (f'core/iblock_0/disk{disk}' for disk in self.disks)
         for path, number in PORTAL_GROUPS[self.kind].items():
             group = f'iscsi/{IQN}:disks/tpgt_{number}'
@@ -162,13 +168,13 @@ class San:
     # The target
 
     def hold(self, nodeid):
-        """Delay this node's writes in the target, until another node or 0 is given."""
+        """Delay this node's writes in the target, until hold() is called for another node or 0."""
         self.target.put('/sys/module/target_core_iblock/parameters/hold', f'{IQN}:{nodeid}', 0o200)
 
     def separate_alua_group(self):
         """Give the second portal its own ALUA state for the first disk. Call before connect().
 
-        Later, the hosts would rescan the path, and might find its capacity to be 0.
+        If called after connect(), the hosts would rescan the path and might read a capacity of 0.
         """
         self.target.run(f'''set -e; mkdir {ALUA_GROUP}; echo 1 >{ALUA_GROUP}/tg_pt_gp_id
             echo separate >{CONFIGFS}/iscsi/{IQN}:disks/tpgt_{PATHS[1]}/lun/lun_0/alua_tg_pt_gp''')
@@ -180,7 +186,8 @@ class San:
     def set_mapped(self, path, mapped):
         """Map or unmap the second disk on one portal. LIO forgets the keys of unmapped paths.
 
-        In place of an unmapped LUN 0, LIO would present a write-protected disk.
+        The first disk cannot be used for this: if LUN 0 is unmapped, LIO presents a write-protected
+        disk in its place.
         """
         action = 'ln -s $PWD/lun/lun_1' if mapped else 'rm'
         self.target.run(f'''set -e; cd {CONFIGFS}/iscsi/{IQN}:disks/tpgt_{path}
@@ -192,7 +199,8 @@ class San:
         return [int(key, 16) for key in re.findall(r'Key: 0x(\w+)', text)]
 
     def logged(self, pattern, start):
-        """Return the times, from start on, at which the target logged this."""
+        """Return the times, from start onward, of the target's log messages that match a pattern.
+        """
         events = self.lab.events.find(rf'^lab (\d+): {pattern}$', self.target.nodeid, 'kernel')
         return [time for event in events
                 if (time := self.lab.time_of(int(event.match[1]))) >= start]

@@ -7,7 +7,7 @@ import support
 from lab import initramfs
 
 HOME = 'usr/lib/systemd'
-# vcs-dlmd must see the kernel's threads, which are not in the namespace.
+# Give vcs-dlmd the host's /proc: it must see kernel threads, which are outside the PID namespace.
 SHARE_PROC = r'''set -e
     mkdir -p /host-proc /etc/systemd/system/vcs-dlmd@.service.d
     mount --bind /proc /host-proc

@@ -96,14 +96,20 @@ kernel_args="console=ttyS0 quiet" \\
             path.read_text(errors='replace'))]
 
     def next_report(self):
-        """Return the next line with its counters. It must not return to an earlier host."""
+        """Wait for the next line in which the guest prints its counters, and return that line.
+
+        This reads the hosts' logs in order, so the guest must not move back to an earlier host.
+        """
         line = self.lab.poll(lambda: self._reports()[self._lines_read:], BOOT_TIMEOUT,
                              f'{self.name} to print its counters')[0]
         self._lines_read += 1
         return line
 
     def increment(self, nodeid):
-        """QEMU reads from its terminal only while somebody has that open."""
+        """Make the guest increment its counters, and return its report.
+
+        Keep the pty open until then, because QEMU reads from a pty only while it is open.
+        """
         job = self.lab.hosts[nodeid].start(
             f'exec 3<>$(virsh -q ttyconsole {self.name}) && echo >&3 && exec cat <&3')
         report = self.next_report()

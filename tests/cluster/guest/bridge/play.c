@@ -56,7 +56,7 @@ static int do_await(struct actor *actor, const struct step *step)
 	    step_number(step, "gen", request->generation) != request->generation ||
 	    step_number(step, "cookie", request->fence_cookie) !=
 	    request->fence_cookie)
-		return step_fail(step, "the request has other values");
+		return step_fail(step, "the request has unexpected values");
 	return 0;
 }
 
@@ -164,7 +164,7 @@ static bool read_sysfs(const char *file, char *value, size_t len)
 	return true;
 }
 
-/* A missing file has the value "gone". */
+/* Waits until a sysfs file contains @wanted. A missing file is treated as containing "gone". */
 static int await_sysfs(const struct step *step, const char *file, const char *wanted)
 {
 	char value[64] = "";

@@ -8,7 +8,10 @@
 #include <unistd.h>
 #include "snapshot.h"
 
-/* Avoids a shell, because there are hundreds of calls and starting a process is slow in a host. */
+/*
+ * Runs vcsctl without a shell, because there are hundreds of calls and each additional process is
+ * slow to start on a lab host.
+ */
 static FILE *start_vcsctl(char *const argv[], pid_t *child)
 {
 	int fds[2];

@@ -18,7 +18,7 @@ void snapshot_take(struct snapshot *snap, struct actor *actor, const char *clust
  * but must not have lost entries.
  */
 bool snapshot_equal(const struct snapshot *before, const struct snapshot *after);
-/* The same, but ignores the bridge's state, such as its owner. */
+/* Like snapshot_equal(), but ignores the bridge's state, such as its owner. */
 bool snapshot_cluster_equal(const struct snapshot *before, const struct snapshot *after);
 
 #endif

@@ -4,12 +4,15 @@
  *
  *	[+MS] [NAME:] VERB [ARGUMENT]... [=> ERRNO ["PART OF THE MESSAGE"]]
  *
- * The step is delayed by MS milliseconds. NAME is the acting daemon, by default
- * "one"; each has its own socket, opened on first use. Without "=>" the step must
- * succeed. With it, the step must fail with an error message ("-": without one)
- * and leave the visible state unchanged; "~>" omits that last check, for states
- * that change by themselves. "#" begins a comment. The verbs are described in
- * verbs.c, malformed.c and play.c.
+ * The step is delayed by MS milliseconds. NAME is the daemon that acts, and defaults to "one". Each
+ * daemon has its own socket, which is opened on first use.
+ *
+ * Without "=>", the step must succeed. With "=>", the step must fail with ERRNO and an error
+ * message, and must leave the visible state unchanged. The message "-" means that the kernel must
+ * send no error message. "~>" is like "=>" but does not compare the state; use it while the state
+ * is changing for other reasons.
+ *
+ * "#" begins a comment. The verbs are described in verbs.c, malformed.c and play.c.
  */
 #ifndef VCS_SCRIPTED_TIMELINE_H
 #define VCS_SCRIPTED_TIMELINE_H

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Timeline verbs that call libvcs. Omitted arguments default to what a correct daemon would send,
- * so a step names only the value that it falsifies.
+ * so a step needs to specify only the value that is meant to be wrong.
  *
  *	claim [deadline=MS]		resume|quorate [gen=N] [no] [uuid=TEXT]
  *	view gen=N members=M[,M]... [departed=D[,D]...] [fenced=N] [votes=N]

@@ -94,7 +94,10 @@ flush:	mov	$IDE_COMMAND, %dx
 	jnz	halt
 	ret
 
-/* An entry of the directory has 64 bytes: the key at 4, big-endian, and the name at 8. */
+/*
+ * Read HOST from fw_cfg. An entry of the fw_cfg file directory has 64 bytes, with the big-endian
+ * key at offset 4 and the name at offset 8.
+ */
 host:	mov	$FW_FILES, %ax
 	mov	$4, %cx
 	call	select

@@ -9,7 +9,8 @@
  *	fence NODEID INCARNATION
  *	send TEXT, flood N, largest, withdraw, leave, quit
  *
- * The members number all messages; a joining member receives the count during the recovery.
+ * All members count the messages that the group has delivered. A joining member receives the
+ * current count during the recovery.
  */
 #include <arpa/inet.h>
 #include <err.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Preloaded into vcs-pathd. With STOP_BEFORE=STEP in the environment, the daemon stops itself once,
- * before that step of unfencing. STOP_SKIP=N lets the step pass N times first.
+ * Preloaded into vcs-pathd. With STOP_BEFORE=STEP in the environment, the daemon raises SIGSTOP
+ * once, before that step of unfencing. STOP_SKIP=N ignores the first N occurrences of the step.
  */
 #include <linux/ioctl.h>
 #include <scsi/scsi.h>

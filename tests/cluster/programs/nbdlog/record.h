@@ -47,8 +47,8 @@ struct nbdlog_record {
 	uint32_t magic;
 	uint16_t type;
 	uint16_t flags;
-	uint64_t seq;		/* 1, 2, 3, … without a gap */
-	uint64_t time;		/* ns, CLOCK_MONOTONIC of the host */
+	uint64_t seq;		/* 1, 2, 3, ... without a gap */
+	uint64_t time;		/* ns, CLOCK_MONOTONIC of the build machine */
 	uint32_t guest;		/* 0: the harness */
 	uint32_t conn;		/* number of the connection, 0: none */
 	uint64_t offset;

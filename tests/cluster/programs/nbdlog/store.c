@@ -168,7 +168,7 @@ void store_close(uint32_t guest, uint32_t conn)
 	pthread_mutex_unlock(&lock);
 }
 
-/* Flushes are never delayed: their writes may already be on the disk. */
+/* Flushes are never delayed, because the writes that they cover may already be on the disk. */
 static bool is_held(const struct guest *guest, const struct request *req)
 {
 	if (!guest->held || req->type == NBDLOG_READ ||
@@ -230,7 +230,7 @@ uint64_t store_mark(const char *text)
 	return seq;
 }
 
-/* Waits until @guest can no longer write, and logs the mark before any other record. */
+/* Waits until @guest has no connection left, and logs the mark without dropping the lock. */
 uint64_t store_mark_drained(uint32_t guest, const char *text)
 {
 	uint64_t seq;
@@ -265,7 +265,10 @@ uint32_t store_connections(uint32_t guest)
 	return conns;
 }
 
-/* Requests release the lock only while they are delayed, so only those are counted. */
+/*
+ * Returns the number of delayed writes. Every request increments the counter, but only a delayed
+ * request drops the lock before it decrements the counter again.
+ */
 uint32_t store_waiting(uint32_t guest)
 {
 	uint32_t waiting;
