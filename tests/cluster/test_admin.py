@@ -53,13 +53,6 @@ def join_alpha(lab):
     return Cluster(lab, name='alpha', node_class=Node)[1]
 
 
-def unload_modules(node):
-    node.host.run('exec killall vcs-fenced vcsctl')
-    node.fenced.wait()
-    node.stop_provider()
-    node.host.run(f'rmmod {node.MODULE} && rmmod vcs')
-
-
 @single_host
 def test_invalid_netlink_requests_get_an_errno_and_a_message(lab):
     lab.hosts[1].run('modprobe vcs && nltest && rmmod vcs', timeout=120)
@@ -338,7 +331,7 @@ def test_modules_unload_only_after_leaving_and_leave_nothing_behind(lab):
 
     cluster.finish()
     for node in cluster:
-        unload_modules(node)
+        node.unload_modules()
         assert not node.host.run(
             'ls -d /sys/cluster /sys/module/vcs* /sys/module/minigfs '
             f'{TRACING}/events/vcs 2>/dev/null; '
@@ -353,7 +346,7 @@ def test_new_message_format_is_used_only_after_all_nodes_are_upgraded(lab):
     def upgrade(node):
         node.unmount()
         cluster.leave(node.nodeid)
-        unload_modules(node)
+        node.unload_modules()
         node.host.use_patched_modules('tests/cluster/patches/next-message-format.patch')
         node.prepare()
         node.host.put(f'{TRACING}/events/vcs/vcs_msg/enable', '1')

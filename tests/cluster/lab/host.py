@@ -175,10 +175,14 @@ class Host:
         self.run(f'until rmmod {module}; do '
                  f'[ -d /sys/module/{module} ] || exit 1; sleep 0.1; done')
 
+    def install_modules(self, modules):
+        """Replace the project's modules with {file name: contents}, until the next boot."""
+        for name, data in modules.items():
+            self.put(f'/lib/modules/{self.kernel.release}/updates/{name}', data)
+
     def use_patched_modules(self, patch):
         """Load modules that are built with a patch, until the next boot."""
-        for name, data in self.kernel.project_modules(patch).items():
-            self.put(f'/lib/modules/{self.kernel.release}/updates/{name}', data)
+        self.install_modules(self.kernel.project_modules(patch))
 
     def use_kernel_patch(self, name, patch):
         """Replace a kernel module with one built with a patch from tests/cluster/patches/linux.

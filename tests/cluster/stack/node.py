@@ -58,6 +58,13 @@ class Node:
     def load_modules(self):
         self.host.run(f'exec modprobe -a vcs {self.MODULE}')
 
+    def unload_modules(self):
+        """Undo prepare(), after the node has left the cluster."""
+        self.host.run('exec killall vcs-fenced vcsctl')
+        self.fenced.wait()
+        self.stop_provider()
+        self.host.run(f'rmmod {self.MODULE} && rmmod vcs')
+
     def start_provider(self):
         raise NotImplementedError
 

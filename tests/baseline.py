@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: GPL-2.0-only
+"""The source tree that this one must be compatible with; see compatibility.rst."""
+
+import functools
+import pathlib
+import tempfile
+
+import pytest
+
+import support
+
+# The commit of the latest release. Before the first release, the latest incompatible change.
+COMMIT = '7098a4f699bc6875e9d64e5feabe70c7416f4f4f'
+
+
+@functools.cache
+def tree():
+    """Return a copy of the baseline's sources, with its libvcs and tools built."""
+    path = support.BUILD / f'baseline-{COMMIT[:12]}'
+    with support.locked(support.BUILD / 'locks/baseline'):
+        if not path.exists():
+            _extract(path)
+    support.make(path / 'tools')
+    return path
+
+
+def _extract(path):
+    with tempfile.TemporaryDirectory(dir=support.BUILD) as temp:
+        archive, sources = pathlib.Path(temp, 'sources.tar'), pathlib.Path(temp, 'sources')
+        try:
+            support.run('git', 'archive', '--prefix=sources/', '-o', archive, COMMIT)
+        except support.CommandFailed as error:
+            pytest.fail(f'cannot read the baseline commit {COMMIT}; run this test in a git clone '
+                        f'with the full history\n{error.output}', pytrace=False)
+        support.run('tar', '-xf', archive, cwd=temp)
+        sources.rename(path)
