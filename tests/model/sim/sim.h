@@ -257,7 +257,6 @@ struct sim {
 	/* Fault injection. */
 	bool healed;
 	u64 heal_at;
-	u64 judge_from;
 	u32 fence_fail;		/* failure rate, per mille */
 	u32 fence_min;		/* minimum duration of a fence, in ms */
 	u32 fence_ms;		/* maximum additional duration */
