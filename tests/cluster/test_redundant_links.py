@@ -100,6 +100,20 @@ def test_dlm_fails_over_with_strict_rp_filter(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.lab(hosts=2, providers=['userbridge'])
+def test_check_recommends_the_active_link_mode_of_corosync(lab):
+    cluster = Cluster(lab)
+    cluster.form()
+    node, advice = cluster[1], 'set "link_mode: active"'
+    node.host.put(f'/etc/vcs/{cluster.name}.conf', '[cluster]\nprovider = userbridge\n')
+    assert advice in node.vcsctl('check')[1]
+    for change in 's/^totem {/&\\n link_mode: active/', '/ring1_addr/d':
+        node.write_conf()
+        node.host.run(f"exec sed -i '{change}' /etc/corosync/corosync.conf")
+        assert advice not in node.vcsctl('check')[1]
+
+
+@pytest.mark.slow
 def test_each_fault_of_one_link_is_survived(lab):
     run_faults(start(lab), [fault for fault in link_faults.FAULTS for _ in range(2)])
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Reads the nodelist in corosync.conf. Corosync requires each opening brace, closing brace and
- * "key: value" pair to be on a line of its own, and a "node" section contains no other sections.
+ * Reads corosync.conf. Corosync requires each opening brace, closing brace and "key: value" pair to
+ * be on a line of its own, and a "node" section contains no other sections.
  */
 #include <stdbool.h>
 #include <stdlib.h>
@@ -35,4 +35,21 @@ void corosync_conf_walk_nodes(FILE *file, void (*fn)(void *arg, const struct cor
 		}
 	}
 	free(line);
+}
+
+bool corosync_conf_has_standby_links(FILE *file)
+{
+	char *line = NULL, value[16], ring[2];
+	unsigned int rings = 0;
+	bool active = false;
+	size_t size;
+
+	while (getline(&line, &size, file) > 0) {
+		if (sscanf(line, " ring%1[0-7]_addr : %15s", ring, value) == 2)
+			rings |= 1U << (*ring - '0');
+		else if (sscanf(line, " link_mode : %15s", value) == 1)
+			active = !strcmp(value, "active");
+	}
+	free(line);
+	return __builtin_popcount(rings) > 1 && !active;
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* vcsctl check: whether the failure of one link, or of one port of a bond, is survivable. */
+#include <string.h>
+#include "lib/corosync_conf.h"
 #include "vcsctl/interface.h"
 #include "vcsctl/probe.h"
 #include "vcsctl/status/status.h"
@@ -128,11 +130,27 @@ static void check_links_from_node(struct check *check, const json_t *node)
 		check_report(check, CHECK_OK, name, "%u links are up", nr_up);
 }
 
+/* Corosync returns to a faulty link as soon as it answers a few pings, and then loses its token. */
+static void check_corosync_link_mode(struct check *check)
+{
+	FILE *file = fopen(COROSYNC_CONF_PATH, "re");
+
+	if (!file)
+		return;
+	if (corosync_conf_has_standby_links(file))
+		check_report(check, CHECK_WARN, "links",
+			     "corosync uses one link at a time, so packet loss on that link can evict a healthy node; set \"link_mode: active\" in the section totem of %s",
+			     COROSYNC_CONF_PATH);
+	fclose(file);
+}
+
 void check_links(struct check *check)
 {
 	const json_t *node;
 	size_t i;
 
+	if (check->cluster && !strcmp(vcs_json_str(check->cluster, "provider"), "userbridge"))
+		check_corosync_link_mode(check);
 	if (!check->self || check->conf->nr_nodes < 2)
 		return;
 	if (count_links(check->self) == 1)
