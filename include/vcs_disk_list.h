@@ -21,7 +21,7 @@ struct vcs_disk {
 	enum vcs_disk_state state;
 };
 
-/* Return what follows the name in an entry, or NULL if @state is not a state. */
+/* Return the suffix that denotes @state in a list entry, or NULL if @state is invalid. */
 static inline const char *vcs_disk_state_suffix(unsigned int state)
 {
 	static const char *const suffixes[] = {
@@ -35,7 +35,7 @@ static inline const char *vcs_disk_state_suffix(unsigned int state)
 	return state <= VCS_DISK_STATE_UNREGISTERING ? suffixes[state] : NULL;
 }
 
-/* Return true if fences cover a disk in this state. */
+/* Return true if a fence must remove the target's key from a disk in this state. */
 static inline bool vcs_disk_state_is_covered(enum vcs_disk_state state)
 {
 	return state != VCS_DISK_STATE_REGISTERING && state != VCS_DISK_STATE_UNREGISTERING;
@@ -63,7 +63,7 @@ static inline bool vcs_disk_list_next(const char **list, struct vcs_disk *disk)
 	return true;
 }
 
-/* @list may be NULL. */
+/* Iterate over the entries of @list, parsing each into @disk. @list may be NULL. */
 #define vcs_for_each_disk(disk, list) \
 	for (const char *__next = (list); vcs_disk_list_next(&__next, (disk));)
 
@@ -76,7 +76,10 @@ static inline bool vcs_disk_list_find(const char *list, const char *name, struct
 	return false;
 }
 
-/* A list has at most VCS_DISKS_MAX valid entries, names no disk twice, and has an active disk. */
+/*
+ * Return true if @list has at most VCS_DISKS_MAX entries, all of them are valid, no disk appears
+ * twice, and at least one disk is active.
+ */
 static inline bool vcs_disk_list_is_valid(const char *list)
 {
 	struct vcs_disk disk, other;

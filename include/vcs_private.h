@@ -65,16 +65,17 @@ struct vcs_nodelist_blob {
 
 /**
  * struct vcs_nodelist_ops - online changes of the nodelist
- * @get: Fill in the zeroed @nodelist. The provider must call vcs_log() whenever it changes.
- * @set: Propose @nodelist as the next nodelist. Its config_version is the version to be replaced.
- *       The proposal expires after a short time. With @force, the administrator asserts that all
- *       nodes that do not remain in @nodelist are powered off. Return 0, -ESTALE (config_version is
- *       not current), -EBUSY (retry later), -EINVAL (not a valid successor), -E2BIG, -EAFNOSUPPORT
- *       (bad address), -ERANGE (failure timeout too short), -ENOKEY (no key to change), -ENOTCONN
- *       (no quorum), -EPROTONOSUPPORT (a member cannot store @nodelist), -EHOSTDOWN (a node that
- *       lost its votes by force must rejoin first) or -ENOLINK (too few nodes of @nodelist are
- *       present). With @force also -EISCONN (a majority is present), -EADDRINUSE (a node that
- *       should be off is reachable) or -EIDRM (this node was removed).
+ * @get: Fill in the zeroed @nodelist. The provider must call vcs_log() whenever the nodelist
+ *       changes.
+ * @set: Propose @nodelist as the next nodelist. @nodelist->config_version is the version to be
+ *       replaced. The proposal expires after a short time. With @force, the administrator asserts
+ *       that all nodes that do not remain in @nodelist are powered off. Return 0, -ESTALE
+ *       (config_version is not current), -EBUSY (retry later), -EINVAL (not a valid successor),
+ *       -E2BIG, -EAFNOSUPPORT (bad address), -ERANGE (failure timeout too short), -ENOKEY (no key
+ *       to change), -ENOTCONN (no quorum), -EPROTONOSUPPORT (a member cannot store @nodelist),
+ *       -EHOSTDOWN (a node that lost its votes by force must rejoin first) or -ENOLINK (too few
+ *       nodes of @nodelist are present). With @force also -EISCONN (a majority is present),
+ *       -EADDRINUSE (a node that should be off is reachable) or -EIDRM (this node was removed).
  * @stored: Record that nodelist @config_version is on the local disk. Return 0 or -ESTALE.
  *
  * All three are required. They are called in process context between join() and leave(), with a

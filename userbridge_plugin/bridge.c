@@ -366,7 +366,7 @@ static struct ub_bridge *bridge_new(struct vcs_cluster *cluster)
 	return bridge;
 }
 
-/* Set the local node ID to 0 (unknown), because only the daemon knows the real ID. */
+/* Set the local node ID to 0 (unknown), because the daemon supplies it only with the first view. */
 static int bridge_set_local_nodeid_unknown(struct vcs_cluster *cluster)
 {
 	int err = vcs_set_local_node(cluster, 0);

@@ -48,7 +48,8 @@ struct ub_bridge {
 	struct ub_state state;
 	struct sock *sk;		/* the daemon's socket (reference held), or NULL */
 	u32 portid;
-	const char *lost_reason;	/* why the daemon was lost; NULL once the core is told */
+	/* why the daemon was lost; NULL once reported to the core */
+	const char *lost_reason;
 	bool resend_needed;		/* a send failed with -ENOMEM; @tick must retry it */
 	u32 saved_state_len;
 	u8 *saved_state;		/* data from the daemon's last STORE command */

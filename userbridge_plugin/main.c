@@ -25,7 +25,7 @@ static int bridge_join(struct vcs_cluster *cluster,
 		return -EINVAL;
 	}
 	vcs_report_waiting(cluster,
-			   "waiting for the daemon's first view; check that it runs, and read its log");
+			   "waiting for the daemon's first view; check that the daemon is running, and read its log");
 	return ub_bridge_start(cluster, args->options);
 }
 

@@ -56,7 +56,8 @@ struct vcs_member {
  * @generation: increases by one with each view under the same @uuid
  * @expected_votes: total votes of all configured nodes
  * @quorum: votes required for quorum
- * @tie_breaker: ID of the node with which exactly half of @expected_votes is also a quorum, or 0
+ * @tie_breaker: ID of the node that decides an even split, or 0 if there is none. Members that
+ *               include this node are quorate with exactly half of @expected_votes.
  * @local_nodeid: ID of the local node, which is always in @members
  * @nr_members: number of entries in @members
  * @members: sorted by node ID, without duplicates; except for addresses, the same on every node
@@ -103,7 +104,7 @@ struct vcs_recovery_id {
  * @joined: the member is new since the last finished recovery, and has no group state yet
  * @withdrawn: the member has departed with vcs_listener_withdraw(); its node may still be running
  * @hostname: the node's host name without the domain, for log messages; empty if the local node has
- *            not learned it yet
+ *            not received the name yet
  * @addr: the node's cluster address, as in &struct vcs_member; AF_UNSPEC for a departed member
  */
 struct vcs_group_member {
@@ -122,14 +123,15 @@ struct vcs_group_member {
  * @id: identifies this recovery to vcs_listener_done() and vcs_listener_send()
  * @uuid: cluster UUID. Together with @id, it can tag packets that the consumer sends by itself.
  * @first: no recovery has finished since the group was created. The previous users of the shared
- *         resource are unknown, so recover everything, as after a power failure of all nodes. Only
- *         @members can still write to the resource. (A group is destroyed with its last member, and
- *         the next listener with that name creates it again.)
+ *         resource are unknown, so recover everything, as after a power failure of all nodes. No
+ *         node outside @members can still write to the resource. (A group is destroyed with its
+ *         last member, and the next listener with that name creates it again.)
  * @members: the group's members, sorted by node ID
  * @local: the local node's entry in @members
  * @left: members that unregistered cleanly and left nothing to recover
- * @failed: members whose state needs recovery; they can no longer access that state. A node that
- *          has withdrawn and registered again is in both @failed and @members, with two slots.
+ * @failed: members whose state needs recovery; these members can no longer access that state. A
+ *          node that has withdrawn and registered again is in both @failed and @members, with two
+ *          slots.
  * @nr_members: number of entries in @members
  * @nr_left: number of entries in @left
  * @nr_failed: number of entries in @failed
@@ -208,8 +210,9 @@ struct vcs_listener_ops {
  *                    is sufficient; must match on all members. By default, power fencing is
  *                    required.
  * @self_fence: reboot this node if it is evicted. For consumers such as GFS2 that cannot stop
- *              writeback from their caches. Rejected if the cluster was joined with
- *              on_eviction=stop, without permission to reboot, or by a module parameter.
+ *              writeback from their caches. The listener is rejected if the cluster was joined with
+ *              on_eviction=stop, by a process that may not reboot the host, or through a module
+ *              parameter.
  * @owner: the module that contains @ops
  * @ops: callbacks
  * @state: private to the core; must be NULL before the first registration
@@ -238,12 +241,14 @@ struct vcs_listener {
  *
  * A new listener is considered stopped. It gets either start() or, if it is rejected, ended(). The
  * first start() waits for quorum, for any recovery that is in progress, and for the pending fences
- * of the group's members; in a new group, for all pending fences. Callbacks may run before this
- * function returns. @listener may be registered again after an error or after unregistration.
+ * of the group's failed members. In a new group, it waits for all pending fences of the cluster.
+ * Callbacks may run before this function returns. @listener may be registered again after an error
+ * or after unregistration.
  *
  * Reasons for rejection: the name is in use on this node (-EEXIST), the level or storage_fence_ok
  * differs (-EINVAL), too many groups or members (-ENOSPC), self_fence is not allowed (-EPERM,
- * -EACCES), an observer-only provider (-EOPNOTSUPP), or a newer incarnation (-ESHUTDOWN).
+ * -EACCES), the provider supports only observers (-EOPNOTSUPP), or a newer incarnation of this node
+ * has joined on this host (-ESHUTDOWN).
  *
  * Context: Process context. May sleep. Allowed in a callback.
  * Return: 0 on success, -EINVAL if a field of @listener is invalid, -EBUSY if @listener is already
@@ -262,8 +267,10 @@ int __must_check vcs_register_listener(struct vcs_listener *listener);
  * @listener may be freed. It waits for a running callback, unless that callback is the caller.
  *
  * Context: Process context. May sleep. Do not hold a lock that a callback takes, and do not call
- * from another listener's callback. Only the listener's callbacks may use @listener concurrently.
- * So if a callback unregisters, no other thread may use @listener, except in the module's exit.
+ * from another listener's callback. While this function runs, only the listener's own callbacks may
+ * use @listener. If a callback can unregister the listener, no other thread may therefore use
+ * @listener. The module's exit function is an exception, because no callback runs while the module
+ * is being unloaded.
  */
 void vcs_unregister_listener(struct vcs_listener *listener);
 
@@ -284,10 +291,11 @@ int vcs_listener_stopped(struct vcs_listener *listener);
  *
  * Call this once all I/O of the recovery has completed, whether or not the recovery succeeded.
  *
- * After an error, the other members continue without this one. A listener that has never reported
- * success holds nothing yet, so it just withdraws. Any other listener may still be using what it
- * holds, so **this node is evicted and fenced**. A consumer that can end all its I/O avoids that by
- * calling vcs_listener_withdraw() instead.
+ * After an error, the other members continue without this member. If the listener has never
+ * completed a start successfully, it holds no shared resources yet, and the core withdraws it from
+ * the group. Otherwise the consumer may still be using shared resources, so **this node is evicted
+ * and fenced**. A consumer that can end all its I/O avoids the eviction by calling
+ * vcs_listener_withdraw() instead.
  *
  * Context: Process context. May sleep. Allowed in a callback.
  * Return: 0 on success, or -ESTALE if that start has already completed or was aborted by a stop().
@@ -306,9 +314,10 @@ int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, 
  * Messages from one member with the same @id are delivered in the order they were sent.
  *
  * With VCS_NO_RECOVERY, the message is delivered outside of a recovery, and between the same two
- * recoveries on all members. It can be lost only if the sender departs, even if the sender has
- * received it. Otherwise the message is delivered during recovery @id, after start() and before
- * finish(); if that recovery is aborted, it may reach only some members.
+ * recoveries on all members. The message can be lost only if the sender departs; local delivery
+ * does not prove that the other members have received it. With a recovery ID, the message is
+ * delivered during recovery @id, after start() and before finish(); if that recovery is aborted, it
+ * may reach only some members.
  *
  * No message from a member is delivered after the start() that reports its departure.
  *
@@ -334,10 +343,11 @@ int __must_check vcs_listener_send(struct vcs_listener *listener, struct vcs_rec
  * recover as if this node had failed, but the node is not fenced and stays in the cluster.
  *
  * No further stop(), start(), finish() or message() begins. ended() is called once the other
- * members have recovered this listener's state. If there are none, the next listener that creates
- * the group must recover the state. The listener may be unregistered before or after ended(). Do
- * not wait for ended() in a module's exit function: a module that is being unloaded gets no
- * callbacks. Neither does a listener that withdraws while it still waits for its cluster.
+ * members have recovered this listener's state. If the group has no other members, the next
+ * listener that creates the group must recover the state. The listener may be unregistered before
+ * or after ended(). Do not wait for ended() in a module's exit function: a module that is being
+ * unloaded gets no callbacks. ended() is also not called if the listener withdraws while it is
+ * still waiting for this node to join the cluster.
  *
  * Withdraw only if no write from this node can still reach the storage. A write that has failed may
  * still be in flight; in that case, call vcs_fence_node() for the local node instead.
@@ -386,7 +396,7 @@ int vcs_fence_node(struct vcs_listener *listener, u32 nodeid, u64 incarnation, c
  * vcs_is_quorate() - test whether the cluster is quorate, as far as this node knows
  * @listener: a registered listener
  *
- * The result is advisory and may be stale immediately. Only start() tells that I/O is safe.
+ * The result is advisory and may be stale immediately. Only start() indicates that I/O is safe.
  *
  * Context: Any context. Takes no lock.
  * Return: The quorum state that the provider last reported; false while this node is not a member

@@ -46,7 +46,7 @@ struct vcs_fence_request {
  *         '+'. An entry is a name. Unless the disk is active, an at sign and the lower-case name of
  *         an &enum vcs_disk_state follow. Valid only during unfence() and update_disks().
  * @disks_are_agreed: @disks comes from the nodelist, so it is the same on all nodes. Otherwise it
- *                    was written by hand on each node.
+ *                    comes from the join option disks=, which is configured by hand on each node.
  * @detection_ms: how long the provider takes to detect a node failure, or 0 if that is unknown.
  *                vcs_fence_renew_lease() may have no effect for this long after a failure.
  * @may_reboot: the cluster was joined with permission to reboot this node on eviction
@@ -99,8 +99,8 @@ enum vcs_unfence_end {
  *               progress. Must return within two seconds. Runs on a WQ_MEM_RECLAIM workqueue with
  *               no core lock held.
  * @resolves_race: if two nodes fence each other with this method, at most one succeeds, and the
- *                 loser can no longer fence with it. With two_node, the winner therefore need not
- *                 wait until the loser is powered off.
+ *                 loser can no longer fence the winner with this method. In a two-node cluster, the
+ *                 winner therefore need not wait until the loser is powered off.
  * @handles_delay: the method applies the request's delay_ms; otherwise the core delays @begin
  * @registration: private to the core
  *
@@ -180,8 +180,9 @@ void vcs_unfence_report(struct vcs_unfence *unfence, enum vcs_unfence_state stat
  * @unfence: as passed to unfence(); valid until unfence_end()
  *
  * While the cluster is quorate, each call sends an agreed message, whose delivery is the
- * confirmation. The function does not wait for it: call it again until the result is recent enough.
- * A confirmation is also a renewal of the lease; see vcs_fence_renew_lease().
+ * confirmation. This function does not wait for the delivery, so call it repeatedly until the
+ * returned time is recent enough. A confirmation is also a renewal of the lease; see
+ * vcs_fence_renew_lease().
  *
  * Context: Process context. May sleep.
  * Return: The time at which the last confirmed message was sent (CLOCK_BOOTTIME, in ms), or 0 if

@@ -23,7 +23,8 @@ struct vcs_cluster;
  *                     applies only to these two, because a kernel that was restored from a memory
  *                     snapshot does not know about incarnations after the snapshot.
  * @machine_id: identifies the host; all zeroes if unknown
- * @drained: all earlier member incarnations on this host have unregistered their stateful listeners
+ * @drained: nonzero if no earlier member incarnation of this node on this host still has a stateful
+ *           listener, so none of them can do I/O
  * @reserved: must be zero
  */
 struct vcs_join_info {

@@ -84,13 +84,15 @@ struct vcs_departed {
  *              in the first view that a node publishes
  * @expected_votes: total votes of all configured nodes
  * @quorum: votes required for quorum
- * @tie_breaker: ID of the node with which exactly half of @expected_votes is also a quorum, or 0.
- *               That node need not be a member.
+ * @tie_breaker: ID of the node that decides an even split, or 0 if there is none. Members that
+ *               include this node are quorate with exactly half of @expected_votes. The node need
+ *               not be in @members.
  * @members: sorted by node ID; must include the local incarnation
- * @departed: every member of the previous view whose incarnation is not in this view, even if its
- *            node ID is, with the agreed reason. When the cluster forms, @departed lists every
- *            absent configured node, with incarnation 0. The reason is then VCS_LEAVE_ABSENT, or
- *            VCS_LEAVE_POWERED_OFF if the node needs no fence.
+ * @departed: every member of the previous view whose incarnation is not in this view, with the
+ *            agreed reason. This includes a member whose node has rejoined with a new incarnation.
+ *            When the cluster forms, @departed lists every absent configured node, with incarnation
+ *            0. The reason is then VCS_LEAVE_ABSENT, or VCS_LEAVE_POWERED_OFF if the node needs no
+ *            fence.
  * @fenced: IDs of the non-members that vcs_provider_fence() fenced before this view was decided, in
  *          ascending order. No departed incarnation of these nodes can do I/O. The list must be
  *          identical on every node.
@@ -228,9 +230,10 @@ int vcs_set_local_node(struct vcs_cluster *cluster, u32 nodeid);
  * @cluster: the provider's cluster
  * @ms: time from the failure of a node until the other members suspect it, in milliseconds
  *
- * Call this from join(), before the first upcall. Without it, a fence method cannot rely on
- * vcs_fence_renew_lease(), so vcs_reserve does not use a watchdog. Call it again if the time
- * changes. The new value is shown to administrators, but fence methods keep the first one.
+ * Call this from join(), before the first upcall. If the detection time is unknown, a fence method
+ * cannot rely on vcs_fence_renew_lease(), so vcs_reserve does not use a watchdog. Call this
+ * function again if the time changes. The new value is shown to administrators, but fence methods
+ * keep the value that was set when unfencing began.
  *
  * Context: Any context.
  */
@@ -281,8 +284,9 @@ int vcs_publish_view(struct vcs_cluster *cluster,
  * vcs_set_quorate() is called for this generation. A view that is not a valid successor of the
  * previous view is rejected. If allocation fails, a preallocated spare view is used.
  *
- * The core may submit messages for the new view before this function returns. Discard undelivered
- * messages, if at all, before the call and not after it.
+ * The core may submit messages for the new view before this function returns. A provider that
+ * discards undelivered messages at a view change must therefore do so before this call, not after
+ * it.
  *
  * Context: Process context. May sleep.
  * Return:
@@ -422,9 +426,10 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced);
  * @suspect: the new state
  * @reason: human-readable explanation, or NULL
  *
- * The mark is shown to administrators, and survives a view change. Clearing it cancels a pending
- * vcs_provider_fence() that was requested while the member was suspect. A fence is not cancelled if
- * it was requested within 30 seconds of an earlier cancellation for the same member.
+ * The mark is shown to administrators, and survives a view change. Clearing the mark cancels a
+ * pending vcs_provider_fence() that was requested while the member was suspect. So that a flapping
+ * link cannot postpone fencing forever, a fence is not cancelled if it was requested within 30
+ * seconds of an earlier cancellation for the same member.
  *
  * Context: Process context. May sleep.
  */

@@ -108,7 +108,10 @@ static void minigfs_start(struct vcs_listener *listener, const struct vcs_change
 	}
 	spectator = fs->phase == MINIGFS_SPECTATOR;
 	spin_unlock(&fs->lock);
-	/* If this mount has failed or is unmounting, the recovery waits until it has left. */
+	/*
+	 * A spectator has nothing to recover. A mount that has failed or is unmounting does not
+	 * complete the start; the recovery continues once its listener has left the group.
+	 */
 	if (spectator)
 		vcs_listener_done(listener, change->id, 0);
 }

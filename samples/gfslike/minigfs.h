@@ -33,7 +33,7 @@ enum minigfs_phase {
 	/* The mount never returns to normal operation from the phases below. */
 	MINIGFS_SPECTATOR,	/* this node has no journal */
 	MINIGFS_FAILED,		/* withdrawn after an I/O error or corruption */
-	MINIGFS_EVICTED,	/* or rejected by the group */
+	MINIGFS_EVICTED,	/* the node was evicted, or the listener was rejected */
 	MINIGFS_UNMOUNTED,
 };
 

@@ -59,9 +59,9 @@ static void template_ended(struct vcs_listener *listener, int error)
 	pr_warn("ended with error %d\n", error);
 	vcs_unregister_listener(listener);
 
-	/* After an eviction, wait for this node to rejoin. */
+	/* After an eviction, register again; the listener waits until this node has rejoined. */
 	if (error == -ECONNABORTED && vcs_register_listener(listener))
-		pr_err("cannot register again\n");
+		pr_err("cannot register the listener again after the eviction\n");
 }
 
 static const struct vcs_listener_ops template_ops = {
@@ -93,7 +93,7 @@ module_init(template_init);
 
 static void __exit template_exit(void)
 {
-	/* End all I/O first: the other members will recover nothing. */
+	/* End all I/O first, because the other members do not recover after a clean leave. */
 	vcs_unregister_listener(&template_listener);
 }
 module_exit(template_exit);

@@ -243,7 +243,10 @@ static void log_late_fence_result(struct genl_info *info, u32 owner, const char 
 			  nodeid, incarnation, msg);
 }
 
-/* Handles a FENCE_DONE without RESULT, which reports a failed attempt: logs its TEXT. */
+/*
+ * Handles a FENCE_DONE without RESULT, with which the daemon reports an intermediate failure. Logs
+ * its TEXT, and leaves the request in progress.
+ */
 static int log_fence_progress(struct genl_info *info, u32 owner)
 {
 	struct nlattr **attrs = info->attrs;

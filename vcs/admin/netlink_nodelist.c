@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * GET_NODELIST, SET_NODELIST and NODELIST_STORED. The provider owns the nodelist. The core only
- * adds a check for pending fences, which the provider does not know about.
+ * adds a check for pending fences, because the provider has no access to the fence list.
  *
  * Locking: the provider is called under cluster.lock, which excludes its leave().
  */
@@ -33,7 +33,7 @@ static const struct {
 	  "invalid nodelist change; check the addresses, and keep at least one node with a vote" },
 	{ -E2BIG, "the nodelist is too large; start the nodes that are down and try again" },
 	{ -EAFNOSUPPORT,
-	  "ADDRESS: must be unicast, and on link 0 of the same family as the other nodes" },
+	  "ADDRESS: must be unicast; on link 0, it must also be of the same family as the other nodes" },
 	{ -ERANGE, "FAILURE_TIMEOUT_MS: must be at least three heartbeat intervals" },
 	{ -ENOKEY, "CLUSTER: has no key, because it was joined with auth=none" },
 	{ -EPROTONOSUPPORT,

@@ -292,7 +292,7 @@ static const struct {
 struct disk_attr {
 	struct kobj_attribute attr;
 	u32 index;
-	char number[12];		/* @index as the name of the file */
+	char number[12];		/* file name: @index in decimal */
 	struct vcs_cluster *cluster;
 };
 
@@ -434,7 +434,7 @@ static void cluster_dirs_add(struct vcs_cluster *cluster)
 	}
 }
 
-/* Returns false if the disk list has no more than @index active disks. */
+/* Copies the @index-th active disk, counting from 0, to @disk. Returns false if there is none. */
 static bool get_active_disk(struct vcs_cluster *cluster, u32 index, struct vcs_disk *disk)
 {
 	bool found = false;
@@ -460,9 +460,12 @@ static ssize_t disk_attr_show(struct kobject *kobj, struct kobj_attribute *attr,
 }
 
 /*
- * Creates or removes files in disks/. User space takes an empty directory to mean that no disk
- * needs to be listed (reserve.rst, R1). So an error at the join fails the join, and the first file
- * is never removed: a disk list always has an active disk. The next sync retries a later error.
+ * Creates or removes files in disks/, so that there is one file per active disk. User space takes
+ * an empty directory to mean that the cluster has no disk list, and then allows filesystems on
+ * disks that no reservation protects (reserve.rst, R1). The directory must therefore never be empty
+ * if there is a disk list: an error during the join fails the join, and file 0 is never removed,
+ * because a list always has an active disk. After an error at any later time, the next sync
+ * retries.
  */
 static int disks_dir_sync(struct vcs_cluster *cluster, struct vcs_sysfs *sysfs)
 {

@@ -40,8 +40,9 @@
 #include "view.h"
 
 /*
- * GFP flags for allocations under cluster.lock, which must not wait for memory reclaim. Reclaim may
- * wait for a filesystem that needs a new view, and installing a view takes cluster.lock.
+ * GFP flags for allocations under cluster.lock, which must fail rather than keep retrying memory
+ * reclaim. Reclaim may wait for a filesystem that needs a new view, and installing a view takes
+ * cluster.lock.
  */
 #define VCS_GFP_LOCKED	(GFP_KERNEL | __GFP_NORETRY | __GFP_NOWARN)
 #define VCS_NOMEM_RETRY_MS 20	/* delay before retrying a failed allocation */
@@ -73,7 +74,7 @@ struct vcs_cluster {
 	u32 nr_subsys;
 	bool may_load;			/* provider and fence method modules may be autoloaded */
 	bool may_reboot;		/* the requester of the join may reboot the host */
-	bool joined_by_module;		/* with vcs_join_cluster(), and not through netlink */
+	bool joined_by_module;		/* joined with vcs_join_cluster(), not through netlink */
 
 	struct kref ref;
 	struct rcu_head rcu;

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Human-readable names and descriptions of UAPI enum values, and the plain form of texts. */
+/*
+ * Human-readable names and descriptions of UAPI enum values, and removal of the braces from node
+ * references such as "{node 2}".
+ */
 #include <linux/kernel.h>
 #include <linux/string.h>
 #include <vcs_names.h>

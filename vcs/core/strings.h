@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Names of UAPI enum values, and the plain form of texts. The _str functions return "unknown" for
- * an invalid value.
+ * Names of UAPI enum values, and removal of the braces from node references in messages. The _str
+ * functions return "unknown" for an invalid value.
  */
 #ifndef _VCS_STRINGS_H
 #define _VCS_STRINGS_H

@@ -33,7 +33,9 @@
 #define WARN_INTERVAL_MS	30000
 /* Delay the warning that no member can fence, as FENCE_CAPABLE messages may still be in flight. */
 #define NO_ACTOR_WARN_DELAY_MS	2000
-/* Announce an extension of a fence attempt only if the extension is longer than this. */
+/*
+ * A fence attempt is announced again if it will overrun its announced duration by more than this.
+ */
 #define EXTEND_MIN_MS	1500
 
 #define for_each_op(op, fencing)					\
@@ -89,9 +91,9 @@ static bool actor_may_fence_locked(struct vcs_cluster *cluster)
 }
 
 /*
- * Return true if the fence attempt should continue. It continues while the quorum state of a new
- * view is unknown. It is cancelled if quorum is lost, because the quorate partition may fence and
- * readmit the target in the meantime.
+ * Return true if the fence attempt should continue. The attempt continues while the provider has
+ * yet to report quorum for a new view. It is cancelled if quorum is lost, because the quorate
+ * partition may fence and readmit the target in the meantime.
  */
 static bool fence_op_is_needed_locked(struct vcs_fence_job *job)
 {
@@ -376,7 +378,7 @@ static u64 actor_scan_locked(struct vcs_fencing *fencing, bool capable)
 		fencing->may_act_since_ms = 0;
 	else if (!fencing->may_act_since_ms)
 		fencing->may_act_since_ms = vcs_fence_now_ms();
-	/* Cancel obsolete operations without waiting for the state transfer; it may never end. */
+	/* Cancel obsolete operations now, because the state transfer may never complete. */
 	for_each_op(op, fencing)
 		if (op->state == VCS_FENCE_OP_RUNNING &&
 		    !fence_op_is_needed_locked(&op->job))

@@ -72,7 +72,10 @@ static void fence_entry_notify_locked(struct vcs_cluster *cluster,
 		vcs_log(cluster, VCS_LOG_FENCE_CLAIM, entry->nodeid,
 			entry->incarnation, "fence attempt started by {node %u}",
 			entry->actor);
-	/* If this node was fenced but still runs, evict it: the others are recovering its state. */
+	/*
+	 * If this node was fenced but is still running, it must evict itself, because the other
+	 * members are recovering its state.
+	 */
 	if (entry->state == VCS_FENCE_FENCED &&
 	    entry->nodeid == cluster->local_nodeid &&
 	    entry->incarnation == cluster->incarnation)
@@ -152,9 +155,10 @@ static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 node
 }
 
 /*
- * Record the pre-quorum fence of @nodeid in the fence list. Only this node knows whether it was a
- * storage fence, but that cannot make the members' lists differ: a pre-quorum storage fence is
- * accepted only in a two-node cluster, where this node is the only remaining member.
+ * Record the pre-quorum fence of @nodeid in the fence list. Whether it was only a storage fence is
+ * recorded on this node alone, but the members' lists cannot differ as a result: a pre-quorum
+ * storage fence is accepted only in a two-node cluster, where this node is the only remaining
+ * member.
  */
 static void fence_apply_prequorum_locked(struct vcs_fencing *fencing, u32 nodeid)
 {
@@ -344,7 +348,10 @@ static int sync_send_entry_locked(struct vcs_cluster *cluster, u64 generation,
 	return vcs_outbox_send_locked(cluster, &msg);
 }
 
-/* Send the fence list. SYNC_CAPABLE goes first, or it could change a received entry's actor. */
+/*
+ * Send the fence list to the new members. The SYNC_CAPABLE messages go first, because applying one
+ * after the entries could assign a different actor to an entry on the receiver.
+ */
 static int fence_sync_send_locked(struct vcs_cluster *cluster, u64 generation, u32 *cursor)
 {
 	const struct vcs_fence_list *list = &cluster->fences->list;
@@ -501,8 +508,8 @@ static bool quorum_is_lost_locked(struct vcs_cluster *cluster)
 
 /*
  * Without quorum, another member's fence attempt does not count as active, because its actor has
- * stopped and no message can end the attempt. Counting it could block the join of the very nodes
- * whose votes are needed for quorum.
+ * stopped and no message can end the attempt. Treating the attempt as active could block the join
+ * of the nodes whose votes are needed for quorum.
  */
 bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid)
 {

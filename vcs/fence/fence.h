@@ -53,7 +53,7 @@ struct vcs_fence_info {
 	u32 actor;		/* node ID of the actor; 0 if no member can fence */
 	u32 attempts;		/* number of fence method calls made by this node */
 	enum vcs_fence_state state;
-	bool prequorum;		/* the provider has requested the fence, which needs no quorum */
+	bool prequorum;		/* this is a pre-quorum fence, requested by the provider */
 	char method[VCS_NAME_MAX + 1];
 	char reason[VCS_REASON_MAX + 1];
 };

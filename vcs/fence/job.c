@@ -213,8 +213,9 @@ static bool job_begin_method(struct vcs_fence_job *job)
 	int err;
 
 	/*
-	 * Do not load the method's module here; that was done at join time. The disk that holds the
-	 * module may be blocked until this fence ends, and stopping the job must not wait for it.
+	 * Do not load the method's module here; that was done at join time. The filesystem that
+	 * holds the module may be blocked until this fence ends, and vcs_fence_job_stop() must not
+	 * have to wait for the load.
 	 */
 	method = vcs_fence_method_get(job->method_name, false);
 	if (!method) {

@@ -95,7 +95,10 @@ struct vcs_fence_entry *vcs_fence_list_add(struct vcs_fence_list *list,
 					   u32 nodeid, u64 incarnation,
 					   u64 order, const char *reason);
 void vcs_fence_list_set_capable(struct vcs_fence_list *list, u32 nodeid, bool capable);
-/* Record that actor @from began or extended @attempt. Returns false if either is out of date. */
+/*
+ * Record that actor @from began or extended @attempt. Returns false if @from is not the entry's
+ * actor or @attempt is not its current attempt.
+ */
 bool vcs_fence_list_claim(struct vcs_fence_list *list, u32 nodeid,
 			  u64 incarnation, u32 attempt, u32 from, u32 time_ms);
 /* Record that @attempt failed and select the next actor. Returns false if @attempt is stale. */

@@ -92,8 +92,8 @@ static bool prequorum_is_needed_locked(struct vcs_fence_job *job)
 
 /*
  * Return true if the job may start another fence method; quorum is not required. In a fence race, a
- * node with an unresponsive disk may try only the first method: it may already have lost the race
- * on that disk, and a second method could then power off the winner.
+ * node with an unresponsive disk may try only the first method: the node may already have lost the
+ * race on that disk, and a second method could then power off the winner.
  */
 static bool prequorum_may_begin_locked(struct vcs_fence_job *job)
 {
@@ -230,7 +230,10 @@ void vcs_prequorum_info_locked(struct vcs_prequorum *pq, struct vcs_fence_info *
 		info->request = job->request.id;
 		info->left_ms = vcs_fence_job_left_ms(job);
 	}
-	/* A confirmation takes effect only with the provider's next request, so show it. */
+	/*
+	 * A saved manual confirmation takes effect only with the provider's next request. Until
+	 * then, show it as the method, so that the administrator sees that it was accepted.
+	 */
 	strscpy(info->method, pq->confirmed_ms ? CONFIRMED : pq->fenced_by ?: job->method_name,
 		sizeof(info->method));
 	strscpy(info->reason, prequorum_reason(pq), sizeof(info->reason));

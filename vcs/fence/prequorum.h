@@ -31,9 +31,9 @@ u32 vcs_prequorum_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
 void vcs_prequorum_mark_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
 				     u64 incarnation);
 /*
- * Cancel all pre-quorum fences of @nodeid, and forget their results. Call this when a majority has
- * confirmed to the node that it is not fenced. It may then register its key again or renew its
- * lease, which undoes whatever a fence has achieved so far (reserve.rst, R5).
+ * Cancel all pre-quorum fences of @nodeid, and forget their results. Call this when a FENCE_ALIVE
+ * message from that node is delivered. The delivery permits the node to register its key again or
+ * to renew its lease, which undoes any fence performed so far (reserve.rst, R5).
  */
 void vcs_prequorum_invalidate_locked(struct vcs_fencing *fencing, u32 nodeid);
 

@@ -84,6 +84,10 @@ static bool request_is_done_or_obsolete(struct vcs_fencing *fencing,
 		 incarnation_has_failed(fencing->cluster, req->nodeid, req->incarnation));
 }
 
+/*
+ * Send @req unless it has already been sent in the current view. The result and method fields are
+ * encoded only for FENCE_RESULT, which is queued here only when a lease has expired.
+ */
 static void request_send_locked(struct vcs_fencing *fencing, struct vcs_queued_request *req)
 {
 	struct vcs_msg msg = {

@@ -3,15 +3,15 @@
  * Unfencing and lease renewal.
  *
  * Some fence methods need the target to be prepared in advance; for example, persistent
- * reservations need the node's key on the disk. Unfencing is this preparation. It runs only after
- * the node has become a member, because it also restores a fenced node's access to storage. The
- * node joins no group until it is unfenced (reserve.rst, R1).
+ * reservations need the node's key on the disk. Unfencing is this preparation. Unfencing runs only
+ * after the node has become a member, because it also restores a fenced node's access to storage.
+ * The node joins no group until it is unfenced (reserve.rst, R1).
  *
- * The disk list names the disks on which this happens. The join options give the initial list, and
- * user space supplies the list that belongs to each later nodelist.
+ * The disk list names the disks on which the node is unfenced. The join options give the initial
+ * list, and user space supplies the list that belongs to each later nodelist.
  *
- * Locking: cluster.lock. Methods are called without the lock. They are called from the actor work,
- * and from the leave path after that work has been cancelled.
+ * Locking: cluster.lock. Methods are called without the lock. The calls come from the actor work
+ * and, once that work has been cancelled, from the leave path.
  */
 #include <linux/export.h>
 #include <linux/ktime.h>
@@ -26,7 +26,10 @@
 #include "request.h"
 #include "unfence.h"
 
-/* Fence a member whose disk is unresponsive for this long. A storage array fails over in less. */
+/*
+ * Fence a member whose disk has been unresponsive for this long. The limit is longer than a
+ * controller failover of a storage array.
+ */
 #define DISKS_LOST_MS	30000
 
 static u64 boottime_ms(void)
@@ -72,7 +75,11 @@ void vcs_disk_list_set_locked(struct vcs_cluster *cluster, u64 config_version, c
 	kfree(disks);
 }
 
-/* With a list from before this node was offline, a fence could miss a disk (reserve.rst, R3). */
+/*
+ * Return true if the disk list in effect does not belong to the current nodelist. Disks may have
+ * been added while this node was offline, and a fence that used the old list would leave the
+ * target's key on those disks (reserve.rst, R3).
+ */
 static bool disk_list_is_outdated(struct vcs_cluster *cluster)
 {
 	struct vcs_nodelist *nodelist = kvzalloc(sizeof(*nodelist), GFP_KERNEL | __GFP_NOFAIL);
@@ -88,7 +95,7 @@ static bool disk_list_is_outdated(struct vcs_cluster *cluster)
 	return outdated;
 }
 
-/* Returns true if there was a new list. */
+/* Put the latest disk list from user space into effect. Returns false if none was waiting. */
 static bool disk_list_apply_next(struct vcs_cluster *cluster)
 {
 	struct vcs_unfencing *unfencing = &cluster->fences->unfencing;
@@ -111,7 +118,7 @@ static bool disk_list_apply_next(struct vcs_cluster *cluster)
 }
 
 #define TEXT_OUTDATED \
-	"waiting for the current disk list; see systemctl status vcs@CLUSTER, which must be running"
+	"waiting for the current disk list; check that the systemd unit vcs@CLUSTER is running"
 
 static void unfence_start_method(struct vcs_cluster *cluster, u32 index)
 {
@@ -267,7 +274,11 @@ void vcs_unfence_report(struct vcs_unfence *shared, enum vcs_unfence_state state
 }
 EXPORT_SYMBOL_GPL(vcs_unfence_report);
 
-/* The caller repeats the request periodically, so a message that cannot be queued is dropped. */
+/*
+ * Send FENCE_ALIVE, whose delivery proves that the cluster had not yet agreed to fence this node.
+ * The send time travels in the order field. Errors are ignored, because the fence method repeats
+ * the request periodically.
+ */
 static void send_alive_locked(struct vcs_cluster *cluster, u64 silent_ms)
 {
 	const struct vcs_msg msg = {
@@ -315,8 +326,9 @@ u64 vcs_fence_renew_lease(struct vcs_unfence *shared, u64 silent_ms)
 EXPORT_SYMBOL_GPL(vcs_fence_renew_lease);
 
 /*
- * Fence a member that has lost access to a disk, because it keeps its locks and would block the
- * other members forever. Request the fence only if this node's own disks have been responding.
+ * Fence a member that has lost access to a disk, because that member keeps its locks and would
+ * block the other members forever. Request the fence only if this node's own disks have been
+ * responding for DISKS_LOST_MS, so that an outage of the whole array fences no node.
  */
 static void fence_if_disk_lost_locked(struct vcs_cluster *cluster, u32 nodeid,
 				      const struct vcs_msg *msg)

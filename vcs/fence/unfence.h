@@ -19,7 +19,8 @@ struct vcs_unfence_method {
 /* Unfencing and lease state of a cluster. Protected by cluster.lock. */
 struct vcs_unfencing {
 	struct vcs_unfence_method methods[VCS_FENCE_METHODS_MAX];
-	char *disks;		/* replaces options.disks unless NULL; set by the actor work */
+	/* current disk list, set by the actor work; if NULL, options.disks applies */
+	char *disks;
 	char *next_disks;	/* the list that the actor work has yet to apply, or NULL */
 	u64 disks_version;	/* the config_version to which the newest list belongs */
 	bool agent_unfenced;
@@ -40,8 +41,8 @@ struct vcs_fence_method_info {
 /* Return the disk list that is in effect, or NULL. */
 const char *vcs_disk_list_locked(const struct vcs_cluster *cluster);
 /*
- * Record the disk list of nodelist @config_version, which is empty if the list of the join options
- * still applies. Takes ownership of @disks.
+ * Record @disks as the disk list of nodelist @config_version. An empty string means that the list
+ * from the join options still applies. Takes ownership of @disks.
  */
 void vcs_disk_list_set_locked(struct vcs_cluster *cluster, u64 config_version, char *disks);
 /*
@@ -51,7 +52,11 @@ void vcs_disk_list_set_locked(struct vcs_cluster *cluster, u64 config_version, c
 void vcs_unfence_start(struct vcs_cluster *cluster);
 /* Call each method's unfence_end(). Call after the provider's leave(), with no lock held. */
 void vcs_unfence_stop(struct vcs_cluster *cluster);
-/* Return the first method that has yet to unfence this node, "agent" for unfence_agent, or NULL. */
+/*
+ * Return the name of the first method that has yet to unfence this node. If there is none, return
+ * "agent" while unfencing by a fence agent (join option unfence_agent) is pending, and otherwise
+ * NULL.
+ */
 const char *vcs_unfence_find_pending_locked(struct vcs_cluster *cluster);
 /* Describe the method at @index, which must be less than options.nr_methods. */
 void vcs_fence_method_info_locked(struct vcs_cluster *cluster, u32 index,
@@ -60,6 +65,11 @@ void vcs_fence_method_info_locked(struct vcs_cluster *cluster, u32 index,
 bool vcs_needs_agent_unfence_locked(const struct vcs_cluster *cluster);
 /* Handle VCS_CMD_UNFENCE_DONE. Returns -ESTALE if @incarnation is not the local member's. */
 int vcs_agent_unfence_done_locked(struct vcs_cluster *cluster, u64 incarnation);
+/*
+ * Handle a FENCE_ALIVE message, unless its sender is in the fence list. This node's own message
+ * renews its lease. Another member's message may report a lost disk, for which that member is
+ * fenced.
+ */
 void vcs_fence_receive_alive_locked(struct vcs_cluster *cluster, u32 from,
 				    const struct vcs_msg *msg);
 

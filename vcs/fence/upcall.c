@@ -25,7 +25,10 @@
 #include "job.h"
 #include "upcall.h"
 
-/* Number of preallocated upcalls. A fence cannot wait for memory, as reclaim may wait for it. */
+/*
+ * Number of preallocated upcalls. A fence must not wait for memory, because reclaim may be blocked
+ * until the fence has completed.
+ */
 #define UPCALL_POOL_SIZE	8
 #define CANCELLED_MAX	16
 

@@ -47,8 +47,9 @@ static void listener_withdraw_locked(struct vcs_listener_state *st, int error)
 }
 
 /*
- * The other members may recover a withdrawn listener's state without a fence. That is safe only if
- * the consumer holds nothing that it could still be using (safety.rst, G8).
+ * Handle a failed start: withdraw the listener if it has never completed a start, and otherwise
+ * evict this node. The other members recover a withdrawn listener's state without a fence, which is
+ * safe only if the consumer holds no shared resources that may still be in use (safety.rst, G8).
  */
 static void listener_fail_start_locked(struct vcs_listener_state *st, int error)
 {
@@ -56,7 +57,7 @@ static void listener_fail_start_locked(struct vcs_listener_state *st, int error)
 		st->name, error);
 	if (st->has_completed_start)
 		st->cluster->self_evict_reason = "a listener failed to recover";
-	else /* ended() must not mistake the error for an eviction */
+	else /* ended() needs a negative errno, and -ECONNABORTED would signal an eviction */
 		listener_withdraw_locked(st, error > 0 || error == -ECONNABORTED ? -EIO : error);
 }
 
@@ -69,7 +70,10 @@ int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, 
 	if (!cluster)
 		return err;
 	mutex_lock(&cluster->lock);
-	/* Even if the start was aborted: the consumer may ignore -ESTALE and resume its work. */
+	/*
+	 * Set the flag even if the start was aborted, because the consumer may ignore -ESTALE and
+	 * resume its work.
+	 */
 	if (!error)
 		st->has_completed_start = true;
 	if (st->phase == VCS_PHASE_STARTING && st->call != VCS_CALL_START &&

@@ -169,9 +169,11 @@ struct vcs_listener_info *vcs_listeners_list_waiting(const struct net *net, u32 
 }
 
 /*
- * A nodelist that was shortened by hand can form a second cluster. Only a program can notice that,
- * because the host's record of the nodes is a file: vcsctl checks it before a join, and vcs-dlmd
- * before a mount. A filesystem must therefore not run if neither step involves a program.
+ * Attach a kernel listener, but reject a self_fence listener (a filesystem) if the cluster was
+ * joined through a module parameter. A nodelist from which nodes were deleted by hand can form a
+ * second cluster on the same storage. Only user space can detect that, by comparing the nodelist
+ * with the host's record of the nodes in /var/lib/vcs: vcsctl does so before a join, and vcs-dlmd
+ * before a mount. A kernel listener in a cluster that a module has joined would bypass both checks.
  */
 static int attach_kernel_listener_locked(struct vcs_listener_state *st, struct vcs_cluster *cluster)
 {
@@ -227,7 +229,7 @@ int vcs_register_listener(struct vcs_listener *listener)
 	list_add_tail(&st->node, &waiting_listeners);
 	mutex_unlock(&waiting_lock);
 
-	/* If this node becomes a member only later, the cluster's recovery work finds the entry. */
+	/* If this node is not a member yet, the recovery work attaches the listener later. */
 	cluster = vcs_cluster_get(net, st->cluster_name);
 	if (cluster) {
 		/* Reclaim under cluster.lock could block on a filesystem that awaits recovery. */
@@ -236,7 +238,7 @@ int vcs_register_listener(struct vcs_listener *listener)
 		memalloc_noio_restore(noio);
 		vcs_cluster_put(cluster);
 	}
-	/* A misspelled cluster name causes no error. */
+	/* Log the wait, because a misspelled cluster name would otherwise go unnoticed. */
 	if (!READ_ONCE(st->cluster))
 		pr_info("listener %s is waiting for this node to join cluster %s\n", st->name,
 			st->cluster_name);

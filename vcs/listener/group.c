@@ -314,7 +314,7 @@ bool vcs_groups_need_power_off(const struct vcs_groups *groups, u32 nodeid, u64 
 	vcs_groups_for_each(group, groups) {
 		if (group->storage_fence_ok)
 			continue;
-		/* A new group does not know its former members, so assume this node was one. */
+		/* A new group has no record of earlier members; assume that the node was one. */
 		if (!group->finished_seq)
 			return true;
 		vcs_group_for_each(slot, group)
@@ -425,7 +425,7 @@ void vcs_group_set_read_count(const struct vcs_group *group, struct vcs_slot *sl
 
 /*
  * True if @group must wait for a fence, because a failed member may still do I/O (safety.rst, S2).
- * A new group does not know its former members, so its first recovery waits for all pending fences.
+ * A new group has no record of earlier members, so its first recovery waits for all pending fences.
  */
 static bool group_waits_for_fence(const struct vcs_group *group,
 				  struct vcs_fence_list *fences, u32 *nodeid)

@@ -186,7 +186,10 @@ static void apply_join_locked(struct vcs_cluster *cluster,
 		err = vcs_groups_join(cluster->groups, name, wire->level,
 				      wire->storage_fence_ok, from->nodeid,
 				      from->incarnation, listener);
-	/* After any other error, the join is repeated or has already taken effect. */
+	/*
+	 * Reject a local listener only after -EINVAL or -ENOSPC. After any other error, its join
+	 * request has already taken effect or will be sent again.
+	 */
 	if ((err != -EINVAL && err != -ENOSPC) || from->nodeid != cluster->local_nodeid)
 		return;
 	st = vcs_listener_find_locked(cluster, listener);
@@ -618,6 +621,10 @@ static void member_send_pending_msgs_locked(struct vcs_listener_state *st, u64 g
 	maybe_add_step_to_batch_locked(st, group, slot, steps);
 }
 
+/*
+ * Send the pending messages of all local listeners. Join requests are held back until this node is
+ * unfenced, so that the other members can fence it once it is in a group (reserve.rst, R1).
+ */
 static void listeners_send_pending_msgs_locked(struct vcs_cluster *cluster, u64 generation)
 {
 	struct vcs_listeners *listeners = cluster->listeners;
@@ -634,7 +641,7 @@ static void listeners_send_pending_msgs_locked(struct vcs_cluster *cluster, u64 
 			member_send_pending_msgs_locked(st, generation, group, slot, &steps);
 		else if (listeners->joins_generation != generation &&
 			 may_request_join_locked(cluster, group) &&
-			 !vcs_unfence_find_pending_locked(cluster)) /* reserve.rst, R1 */
+			 !vcs_unfence_find_pending_locked(cluster))
 			batch_add_join(&joins, st->name, st->level, st->storage_fence_ok,
 				       st->number);
 	}

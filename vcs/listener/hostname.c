@@ -2,7 +2,7 @@
 /*
  * A table of the host names that the group members have reported.
  *
- * Locking: the caller's; the table is protected by cluster.lock.
+ * Locking: the caller holds cluster.lock, which protects the table.
  */
 #include <linux/kernel.h>
 #include <linux/string.h>

@@ -90,7 +90,7 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
 		strscpy(wait_cond, "join", size);
 	else if (cluster->state != VCS_CLUSTER_MEMBER)
 		strscpy(wait_cond, "provider", size);
-	else if (!vcs_sync_is_done_locked(cluster)) /* see rule G4 in safety.rst */
+	else if (!vcs_sync_is_done_locked(cluster)) /* needs the fence list (safety.rst, G4) */
 		strscpy(wait_cond, "sync", size);
 	else if (!vcs_view_is_quorate_locked(cluster))
 		strscpy(wait_cond, "quorum", size);
@@ -212,8 +212,8 @@ static void listener_report_timeout_locked(struct vcs_listener_state *st)
 }
 
 /*
- * True if the timed-out listener @st is to blame for blocking its group. After start() has
- * returned, the listener may be waiting for another node.
+ * True if the timed-out listener @st is to blame for blocking its group. A starting listener whose
+ * start() has returned is not to blame, because it may be waiting for another node.
  */
 static bool listener_blocks_group(const struct vcs_listener_state *st)
 {
@@ -598,7 +598,11 @@ void vcs_listeners_advance_locked(struct vcs_cluster *cluster)
 	struct vcs_listener_state *st;
 
 	lockdep_assert_held(&cluster->lock);
-	/* Once an eviction is due, report no listener as done or gone (safety.rst, G6). */
+	/*
+	 * Once this node is leaving or about to be evicted, send no more progress reports or group
+	 * leaves. After an eviction, the other members must treat the node as failed and recover
+	 * its state (safety.rst, G6).
+	 */
 	if (cluster->leaving || cluster->self_evict_reason)
 		return;
 	vcs_listeners_for_each(st, cluster) {

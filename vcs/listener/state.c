@@ -125,8 +125,8 @@ struct vcs_slot *vcs_find_local_slot_locked(struct vcs_cluster *cluster,
 }
 
 /*
- * True if status should show what the consumer waits for. If the core blocks the listener, status
- * shows the reason for that instead.
+ * True if status output should show the string from vcs_listener_set_waiting_for(). If the core
+ * itself is blocking the listener, the core's wait condition is shown instead.
  */
 static bool should_show_consumer_wait(const struct vcs_listener_state *st)
 {

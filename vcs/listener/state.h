@@ -40,8 +40,8 @@ struct vcs_group_message {
 struct vcs_listener_state {
 	struct kref ref;
 	/*
-	 * Holds a reference. NULL while the listener waits for its cluster, and then constant. Code
-	 * that can run before it is set uses vcs_listener_cluster().
+	 * Holds a reference. NULL while the listener is waiting for this node to join, and constant
+	 * afterwards. Code that can run before this field is set must use vcs_listener_cluster().
 	 */
 	struct vcs_cluster *cluster;
 	/* Constant after registration: */

@@ -64,7 +64,7 @@ struct vcs_user {
 	bool withdrawn;			/* after withdrawal, no recovery callback follows */
 	bool ended;
 	int error;			/* from ended() */
-	bool notify_changes;		/* the client wants cluster_changed callbacks */
+	bool notify_changes;		/* the client has enabled cluster_changed callbacks */
 	bool quorate;			/* from cluster_changed() */
 	unsigned long pending;		/* unacknowledged callbacks: BIT(enum vcs_listener_cb) */
 	enum vcs_listener_cb unacked;	/* callback fetched but not yet acknowledged */
@@ -226,7 +226,7 @@ static void user_queue_cluster_changed_locked(struct vcs_user *user)
 {
 	if (!user->notify_changes)
 		return;
-	/* The acknowledgment of an earlier change must not clear this one. */
+	/* The client's acknowledgment of an earlier change must not clear the new callback. */
 	if (user->unacked == VCS_LISTENER_CB_CLUSTER_CHANGED)
 		user->unacked = VCS_LISTENER_CB_NONE;
 	user_queue_callback_locked(user, VCS_LISTENER_CB_CLUSTER_CHANGED);
@@ -335,7 +335,10 @@ static void user_handle_client_timeout(struct vcs_user *user)
 	mutex_unlock(&cluster->lock);
 }
 
-/* A client that does not fetch a cluster_changed callback blocks no other member. */
+/*
+ * True if the client timeout is running: no client is attached, or a callback is pending. A pending
+ * cluster_changed callback does not count, because it delays no other member.
+ */
 static bool user_is_waiting_for_client_locked(const struct vcs_user *user)
 {
 	return !user->ended && (user->pending & ~BIT(VCS_LISTENER_CB_CLUSTER_CHANGED) || !user->sk);
@@ -353,7 +356,7 @@ static void user_watchdog_work(struct work_struct *work)
 	user->idle_ticks = waiting ? user->idle_ticks + 1 : 0;
 	timed_out = user->idle_ticks > WATCHDOG_TICKS;
 	if (waiting && !timed_out) {
-		/* The client's last request may have failed for lack of memory. */
+		/* Notify again, in case the client's last fetch failed for lack of memory. */
 		user_renotify_locked(user);
 		user_start_watchdog_locked(user);
 	}
@@ -524,7 +527,10 @@ static int user_listener_register(struct vcs_cluster *cluster, const char *name,
 		user_put(user);
 		return err;
 	}
-	/* A rejected listener can outlive its cluster, which otherwise pins the module. */
+	/*
+	 * Pin the module. An active cluster also pins it, but a rejected listener can outlive its
+	 * cluster.
+	 */
 	__module_get(THIS_MODULE);
 	mutex_lock(&users_lock);
 	list_add_tail(&user->node, &users);

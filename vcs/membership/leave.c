@@ -156,7 +156,10 @@ void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 	cluster->leaving = true;
 	complete(&cluster->leave_ready);
 	cluster->upcalls_closed = true;
-	/* If other members must recover this node's state, leave as failed (safety.rst, G6). */
+	/*
+	 * If the other members must recover this node's state, leave so that they see a failure and
+	 * fence this node (safety.rst, G6).
+	 */
 	if (stateful || cluster->self_evict_reason ||
 	    vcs_groups_have_pending_withdrawal_locked(cluster))
 		how = VCS_LEAVE_HOW_FAIL;

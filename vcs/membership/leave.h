@@ -12,7 +12,10 @@ void vcs_ended_list_del_locked(struct vcs_net *vn, struct vcs_cluster *cluster);
 struct vcs_cluster *vcs_cluster_get_active_or_ended(struct net *net, const char *name);
 void vcs_ended_list_clear(struct vcs_net *vn);
 
-/* Makes vcs_reboot_wait() wait until @cluster has ended. Returns false if it already does. */
+/*
+ * Makes vcs_reboot_wait() wait until @cluster has ended. Returns false if @cluster was already
+ * added.
+ */
 bool vcs_reboot_wait_add(struct vcs_cluster *cluster);
 /* Undoes vcs_reboot_wait_add(). Called when @cluster has ended, or when its leave was refused. */
 void vcs_reboot_wait_del(struct vcs_cluster *cluster);

@@ -55,8 +55,9 @@ static void leave_for_reboot(struct vcs_cluster *cluster, void *arg)
 }
 
 /*
- * Before a reboot, cleanly leave each cluster that has no stateful listeners. Do not leave the
- * rest: a stateful listener may do I/O until the host stops, so peers must treat this as a failure.
+ * Before a reboot, cleanly leave each cluster that has no stateful listeners. Stay in the other
+ * clusters: a stateful listener may do I/O until the host stops, so the other members must treat
+ * the reboot as a failure.
  */
 static int reboot_notify(struct notifier_block *nb, unsigned long action, void *data)
 {

@@ -39,7 +39,7 @@ enum vcs_msg_type {
 	VCS_MSG_SYNC_GROUP,		/* state transfer: a group */
 	VCS_MSG_SYNC_SLOTS,		/* state transfer: some of a group's slots */
 	VCS_MSG_SYNC_END,		/* state transfer: end marker */
-	VCS_MSG_FENCE_ALIVE,		/* a node has the majority confirm that it is not fenced */
+	VCS_MSG_FENCE_ALIVE,		/* delivery confirms that the sender is not being fenced */
 	VCS_MSG_FENCE_LEASE,		/* remaining lease time of a storage-fenced node */
 	VCS_MSG_DIVERGED,		/* two members have delivered different messages */
 	VCS_MSG_NR_TYPES
@@ -73,6 +73,7 @@ struct vcs_msg {
 	u32 time_ms;
 	u64 incarnation;
 	u64 actor_incarnation;
+	/* fence list sort key, group message number, or the send time of a FENCE_ALIVE in ms */
 	u64 order;
 	u64 generation;			/* SYNC messages: the view that the transfer is for */
 	u32 index;			/* index in vcs_groups.groups */
@@ -84,7 +85,7 @@ struct vcs_msg {
 	u64 messages;
 	u32 held;
 	char name[VCS_LISTENER_NAME_MAX + 1];
-	char hostname[VCS_NAME_MAX + 1];	/* of the sender */
+	char hostname[VCS_NAME_MAX + 1];	/* the sender's host name */
 	char method[VCS_NAME_MAX + 1];
 	char reason[VCS_REASON_MAX + 1];
 	struct vcs_bytes bytes;		/* opaque payload, parsed by the message's handler */

@@ -49,12 +49,13 @@ struct vcs_outbox {
 	u32 nr;
 	struct vcs_order order;
 	/*
-	 * How the provider has broken its contract, or "". Once it is set, the replicated state is
-	 * unreliable (safety.rst, G7): this node applies no messages, and sends only a DIVERGED.
+	 * Describes the provider's violation of the delivery guarantees, or "" if there was none.
+	 * After a violation, the replicated state is unreliable (safety.rst, G7), so this node
+	 * applies no more messages and sends nothing but VCS_MSG_DIVERGED.
 	 */
 	char violation[VCS_REASON_MAX + 1];
 	bool diverged;			/* the violation must be reported to all members */
-	bool divergence_reported;	/* in the current view */
+	bool divergence_reported;	/* DIVERGED has been queued in the current view */
 	/* newest wire format that each member supports; 0 if unknown */
 	u8 max_format[VCS_MEMBERS_MAX];
 	/* a message could not be queued; tell the senders to retry once the queue has drained */
@@ -212,9 +213,10 @@ static void outbox_destroy(struct vcs_cluster *cluster)
 }
 
 /*
- * If two members disagree, neither can know which of them is right. If only this node stopped, a
- * member with the wrong state could later transfer that state to the nodes that rejoin. The report
- * evicts every member that receives it, including this one.
+ * Send VCS_MSG_DIVERGED, which evicts every member that receives it, including this node. If two
+ * members have delivered different messages, there is no way to determine which has the correct
+ * state. If only this node stopped, a member with the wrong state could later transfer that state
+ * to the nodes that rejoin.
  */
 static void report_divergence_locked(struct vcs_cluster *cluster)
 {
@@ -514,7 +516,10 @@ static void handle_violation_locked(struct vcs_outbox *outbox, enum vcs_order_ve
 		evict_for_violation_locked(outbox);
 		return;
 	}
-	/* The report is accepted whatever its stamp, so it need not wait for other messages. */
+	/*
+	 * Receivers accept VCS_MSG_DIVERGED even after a gap in the sequence numbers, so drop the
+	 * queued messages instead of making the report wait behind them.
+	 */
 	outbox_purge_locked(outbox);
 	outbox->diverged = true;
 	report_divergence_locked(outbox->cluster);
@@ -556,11 +561,14 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 		evict_for_violation_locked(outbox);
 		return 0;
 	}
-	/* A stale message may have a format that only the members of its own view could decode. */
+	/*
+	 * Ignore a message from an earlier view before checking for a decoding error: it may use a
+	 * format that only the members of that view support.
+	 */
 	if (*outbox->violation || verdict == VCS_ORDER_STALE)
 		return 0;
 	if (err) {
-		/* Count it, or the sender's next message would look like a gap. */
+		/* Count the malformed message, or the sender's next one would look like a gap. */
 		if (verdict == VCS_ORDER_NEXT)
 			vcs_order_advance(&outbox->order, sender, &stamp, data, body_len);
 		return reject_malformed_msg(cluster, from, len);

@@ -8,7 +8,7 @@
 
 struct vcs_msg;
 
-/* The largest encoded message, without its stamp. */
+/* Maximum length of an encoded message, excluding the struct vcs_order_stamp appended to it. */
 #define VCS_MSG_BODY_MAX	(VCS_MSG_MAX - sizeof(struct vcs_order_stamp))
 
 int vcs_outbox_setup(struct vcs_cluster *cluster);
@@ -17,7 +17,7 @@ void vcs_outbox_shutdown(struct vcs_cluster *cluster);
 /*
  * Queue a message. Returns 0, -EOPNOTSUPP if the provider lacks agreed messages, -ENOTCONN if there
  * is no view yet or the provider is gone or faulty, or -ENOMEM or -EAGAIN on a temporary failure.
- * After the latter, vcs_subsys_notify_locked() is called when a retry may succeed.
+ * After a temporary failure, vcs_subsys_notify_locked() is called when a retry may succeed.
  */
 int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg);
 /* Discard all queued messages. Call before the fencing and state transfer code sees a new view. */
@@ -69,8 +69,9 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 			    const struct vcs_msg *msg);
 
 /*
- * True if this node has the replicated state, even if other members do not have it yet. This and
- * the next function return false once the provider has violated the agreed order.
+ * True if this node has the replicated state, even if other members do not have it yet. This
+ * function and vcs_sync_is_done_locked() return false once the provider has violated the agreed
+ * order.
  */
 bool vcs_sync_has_state_locked(struct vcs_cluster *cluster);
 /*

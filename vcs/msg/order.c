@@ -6,15 +6,15 @@
  * repeated or reordered on one member can lead to two writers. The core therefore does not trust
  * the provider, and appends a stamp to each message:
  *
- * - The sender's sequence number reveals a duplicate at once, and a lost or overtaken message with
- *   the next message of that sender.
- * - The digest of the messages that the sender had delivered reveals that two members have seen the
- *   messages of different senders in a different order. Detection needs a later message from one
- *   of the two. A recovery needs a message from every member of the group before it starts, and
- *   another before it finishes.
- * - The history, a digest of all earlier views, reveals that members delivered different messages
- *   before a view change, such as the last messages of a failed node. A new member adopts the
- *   history from the first message that has one.
+ * - The sender's sequence number. It reveals a duplicate immediately. It reveals a lost or
+ *   reordered message when the next message from that sender is delivered.
+ * - A digest of the messages that the sender had delivered. It reveals that two members have
+ *   delivered the messages of different senders in a different order, as soon as one of the two
+ *   members sends another message. Every member of a group sends a message before a recovery
+ *   starts, and another before it finishes.
+ * - The history, a digest of the messages of all earlier views. It reveals that members delivered
+ *   different messages before a view change, such as the last messages of a failed node. A new
+ *   member adopts the history from the first stamp in which it is nonzero.
  *
  * Digests are cumulative. If a message has waited so long that the digest for its position has been
  * overwritten, the comparison is skipped, and a later message still reveals the difference.

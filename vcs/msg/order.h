@@ -10,19 +10,22 @@
 
 /* The trailer of every agreed message. It is the same in all wire formats. */
 struct vcs_order_stamp {
-	__le32 generation;	/* of the view in which the message was sent */
+	__le32 generation;	/* generation of the view in which the message was sent */
 	__le32 seq;		/* number of messages that the sender had sent in that view */
 	__le32 position;	/* number of messages that the sender had delivered in that view */
-	__le32 digest;		/* of those delivered messages */
+	__le32 digest;		/* digest of the messages counted in @position */
 	__le32 history;		/* digest of all messages of all earlier views; 0 if unknown */
 } __packed;
 
-/* Except for @history, all fields refer to the current view. Zeroed before the first view. */
+/*
+ * This node's record of the messages sent and delivered. Except for @history, all fields refer to
+ * the current view. The structure is zeroed before the first view.
+ */
 struct vcs_order {
 	u32 generation;
 	u32 sent;
 	u32 position;
-	u32 history;				/* as in the stamp */
+	u32 history;				/* see struct vcs_order_stamp */
 	u32 digests[VCS_ORDER_DIGESTS];		/* indexed by position, modulo the array size */
 	u32 delivered[VCS_MEMBERS_MAX];		/* per sender, indexed like view->members */
 };
@@ -41,13 +44,16 @@ enum vcs_order_verdict {
 void vcs_order_new_view(struct vcs_order *order, const struct vcs_view *view);
 /* Return the stamp for the next message, which the caller must then send. */
 struct vcs_order_stamp vcs_order_next_stamp(struct vcs_order *order);
-/* @sender is an index into view->members. */
+/*
+ * Check that a message with @stamp is the next one expected from @sender, which is an index into
+ * view->members.
+ */
 enum vcs_order_verdict vcs_order_check(const struct vcs_order *order, u32 sender,
 				       const struct vcs_order_stamp *stamp);
 /* Record the delivery of a message for which the verdict was VCS_ORDER_NEXT. */
 void vcs_order_advance(struct vcs_order *order, u32 sender, const struct vcs_order_stamp *stamp,
 		       const void *body, size_t len);
-/* Return what the provider did wrong, or NULL if @verdict is not a violation. */
+/* Return a description of the violation, or NULL if @verdict is not a violation. */
 const char *vcs_order_violation_text(enum vcs_order_verdict verdict);
 
 #endif /* _VCS_MSG_ORDER_H */

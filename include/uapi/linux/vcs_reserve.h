@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only WITH Linux-syscall-note */
 /*
- * The ioctls of /dev/vcs_reserve, through which vcs-watchdogd and vcs-pathd serve the fence method
+ * The ioctls of /dev/vcs_reserve, which vcs-watchdogd and vcs-pathd use to support the fence method
  * "reserve". Opening the device requires CAP_SYS_ADMIN. As with /proc/self/mounts, poll() reports
- * POLLPRI once after a change: of a request for a watchdog, the set of disks, or a path's state.
+ * POLLPRI once after each change. The reported changes are a request for a watchdog, a change of
+ * the set of disks, and a change of a path's state.
  */
 #ifndef _UAPI_LINUX_VCS_RESERVE_H
 #define _UAPI_LINUX_VCS_RESERVE_H
@@ -10,17 +11,21 @@
 #include <linux/ioctl.h>
 #include <linux/types.h>
 
-/* The timeout that the watchdog must have, in seconds. The other nodes rely on it. */
+/*
+ * The required watchdog timeout, in seconds. The other nodes rely on this value to calculate when a
+ * fenced node has been reset.
+ */
 #define VCS_RESERVE_WATCHDOG_S	7
 
 /*
- * The longest failure detection time of a node that has a watchdog. If a node fails while the disks
- * are stalled, nothing renews the leases of the others until they have installed a new view.
+ * The longest failure detection time that is supported together with a watchdog. If a node fails
+ * while the disks are stalled, the surviving nodes cannot renew their leases until they have
+ * installed a new view. Slower detection could let their watchdogs expire.
  */
 #define VCS_RESERVE_DETECTION_MAX_MS	4000
 
 /*
- * The fields of a reservation key. A key has all that another node needs to fence its owner:
+ * The fields of a reservation key. The key holds all that another node needs to fence its owner:
  *
  *	0x 9d2e 0003 82 5a1 7c4
  *	   |    |    |  |   low bits of the incarnation
@@ -36,7 +41,7 @@
 #define VCS_RESERVE_KEY_MACHINE		0x0000000000fff000ULL
 #define VCS_RESERVE_KEY_INCARNATION	0x0000000000000fffULL
 
-/* The most registrations of one disk. A response to READ KEYS then fits into one page. */
+/* Maximum number of registered keys per disk, so that a READ KEYS response fits in one page. */
 #define VCS_RESERVE_KEYS_MAX	511
 
 /* Sizes of strings, including the terminating NUL. */
@@ -47,8 +52,8 @@
 /**
  * enum vcs_reserve_lease - what to do with the watchdog; the result of VCS_RESERVE_GET_LEASE
  * @VCS_RESERVE_LEASE_NONE: no cluster relies on the watchdog, so it may be stopped
- * @VCS_RESERVE_LEASE_REQUESTED: a cluster waits for VCS_RESERVE_SET_WATCHDOG; no lease is stale,
- *                               so the watchdog may be started
+ * @VCS_RESERVE_LEASE_REQUESTED: a cluster is waiting for VCS_RESERVE_SET_WATCHDOG, and no cluster
+ *                               has a stale lease, so the watchdog may be started
  * @VCS_RESERVE_LEASE_FRESH: ping the watchdog now
  * @VCS_RESERVE_LEASE_STALE: this node may have been fenced; do not open, ping or close the watchdog
  */
@@ -61,8 +66,9 @@ enum vcs_reserve_lease {
 
 /**
  * struct vcs_reserve_watchdog - argument of VCS_RESERVE_SET_WATCHDOG
- * @problem: why this node has no watchdog. An empty string is the promise that a watchdog is
- *           running, and that it will be handled as VCS_RESERVE_GET_LEASE says.
+ * @problem: why this node has no watchdog. With an empty string, the caller guarantees that a
+ *           watchdog is running, and that the caller will ping or stop it only as
+ *           VCS_RESERVE_GET_LEASE directs.
  */
 struct vcs_reserve_watchdog {
 	char problem[VCS_RESERVE_TEXT_SIZE];
@@ -70,15 +76,16 @@ struct vcs_reserve_watchdog {
 
 /* VCS_RESERVE_END_UNFENCE has succeeded. From then on, only the kernel may register the key. */
 #define VCS_RESERVE_DISK_UNFENCED	0x1
-/* Each path to the disk has the key or is out of use. */
+/* Each path to the disk either has this node's key registered or is not used for I/O. */
 #define VCS_RESERVE_DISK_REGISTERED	0x2
 /* The disk list comes from the nodelist, so it is the same on all nodes. */
 #define VCS_RESERVE_DISK_LIST_AGREED	0x4
 
 /**
  * struct vcs_reserve_disk - argument of VCS_RESERVE_GET_DISK
- * @id: Identifies one disk of one join. On input, the previous result, or 0 to get the first disk.
- *      The ioctl fails with ENOENT after the last disk.
+ * @id: Identifies the disk until this node leaves the cluster. To iterate over the disks, pass 0
+ *      first, and then the ID that the previous call returned. The ioctl fails with ENOENT after
+ *      the last disk.
  * @key: output; the reservation key of this node
  * @state: output; an &enum vcs_disk_state
  * @flags: output; a mask of the VCS_RESERVE_DISK flags
@@ -101,7 +108,7 @@ struct vcs_reserve_disk {
 /**
  * enum vcs_reserve_path_state - whether I/O may use a path; the result of VCS_RESERVE_ADD_PATH
  * @VCS_RESERVE_PATH_PENDING: not known yet
- * @VCS_RESERVE_PATH_USABLE: the path has this node's key
+ * @VCS_RESERVE_PATH_USABLE: this node's key is registered on the path
  * @VCS_RESERVE_PATH_UNUSABLE: remove the path from its multipath device until it becomes usable
  */
 enum vcs_reserve_path_state {
@@ -110,11 +117,11 @@ enum vcs_reserve_path_state {
 	VCS_RESERVE_PATH_UNUSABLE,
 };
 
-/* Check now whether a usable path still has its key. */
+/* Check immediately whether this node's key is still registered on a usable path. */
 #define VCS_RESERVE_PATH_PROBE	0x1
 /*
- * User space is not withholding the path from multipath. A path that was removed from multipath
- * counts as unavailable until this flag is passed.
+ * User space has not taken the path out of its multipath device, or has put it back. A path that
+ * was taken out is reported as unavailable until this flag is passed.
  */
 #define VCS_RESERVE_PATH_IN_SERVICE	0x2
 
@@ -123,19 +130,24 @@ enum vcs_reserve_path_state {
  * @disk_id: from VCS_RESERVE_GET_DISK; the ioctl fails with ENOENT if the disk is gone
  * @major: major device number of a whole SCSI disk or NVMe namespace; ENOTBLK for other devices
  * @minor: its minor device number
- * @flags: a mask of VCS_RESERVE_PATH_PROBE and VCS_RESERVE_PATH_IN_SERVICE; only for adding
- * @age_ms: time since the caller's last disk command completed, rounded down; 0 for adding
+ * @flags: a mask of VCS_RESERVE_PATH_PROBE and VCS_RESERVE_PATH_IN_SERVICE; must be 0 for the
+ *         UNFENCE ioctls
+ * @age_ms: time since the caller's last disk command completed, rounded down; must be 0 for
+ *          VCS_RESERVE_ADD_PATH
  *
- * Adding a path again only returns its state. The kernel forgets a path whose device is deleted.
+ * VCS_RESERVE_ADD_PATH for a known path applies @flags and returns the state of the path. The
+ * kernel drops a path when its device is deleted.
  *
  * A single process unfences a disk. It adds all paths, reads the keys through one of them, and
- * calls VCS_RESERVE_BEGIN_UNFENCE. Only if that succeeds may it register the key, on that path
- * alone, and reserve the disk. It then calls VCS_RESERVE_END_UNFENCE.
+ * calls VCS_RESERVE_BEGIN_UNFENCE. Only if that ioctl succeeds may the process register the key, on
+ * that path alone, and reserve the disk. The process then calls VCS_RESERVE_END_UNFENCE.
  *
- * Both ioctls ask a majority to confirm that this node is not fenced. They fail with EAGAIN until a
- * request from the last @age_ms has been confirmed. They fail with ENOLINK without quorum, with
- * ENOENT if the path is gone, and with EALREADY if the disk is unfenced. The first also fails with
- * EBUSY while a removed path still has commands.
+ * Both UNFENCE ioctls request confirmation from a majority that this node is not being fenced. They
+ * fail with EAGAIN until the majority has confirmed a request that was sent within the last
+ * @age_ms, that is, after the caller's last disk command. They fail with ENOLINK without quorum,
+ * with ENOENT if the path is gone, and with EALREADY if the disk is already unfenced.
+ * VCS_RESERVE_BEGIN_UNFENCE also fails with EBUSY while a removed path still has commands in
+ * flight.
  */
 struct vcs_reserve_path {
 	__aligned_u64 disk_id;
