@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The record of a cluster's nodes: a line with the boot ID, and a line "ID ADDRESS" per node. */
+/*
+ * Reads and writes the bootstrap record; bootstrap_record.h explains its purpose. The file has one
+ * line with the boot ID, followed by one line "ID ADDRESS" for each node.
+ */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -38,9 +41,10 @@ void bootstrap_nodes_add(struct bootstrap_nodes *list, uint32_t nodeid, const ch
 }
 
 /*
- * An absent node is fenced by its ID. If that ID had moved to another address, the former host
- * could keep running unfenced. A node that is listed without an address is matched by its ID alone.
- * If an ID is listed twice, the first entry counts.
+ * Returns true if @list has @node with the same ID and address. The address matters because an
+ * absent node is fenced by its ID: if that ID had moved to another address, the former host could
+ * keep running unfenced. A node that is listed without an address is matched by its ID alone. If an
+ * ID is listed twice, the first entry counts.
  */
 static bool list_has_node(const struct bootstrap_nodes *list, const struct bootstrap_node *node)
 {

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * /var/lib/vcs/NAME.bootstrapped records the boot ID and the nodes at the time when all nodes of a
- * cluster were first members. The record exposes a nodelist that was shortened or renumbered by
- * hand: a former member would not be fenced, so two clusters could use the same disks. Votes are
- * not recorded, because a listed node that is absent is fenced whatever its votes.
+ * cluster were first members. The record is used to detect a nodelist that was shortened or
+ * renumbered by hand. With such a nodelist, a former member would not be fenced, so two clusters
+ * could use the same disks. Votes are not recorded, because a listed node that is absent is fenced
+ * whatever its votes.
  */
 #ifndef LIB_BOOTSTRAP_RECORD_H
 #define LIB_BOOTSTRAP_RECORD_H
@@ -38,7 +39,10 @@ enum bootstrap_result {
 /* Append a node, unless @list is full. The kernel rejects a longer nodelist. */
 void bootstrap_nodes_add(struct bootstrap_nodes *list, uint32_t nodeid, const char *address);
 
-/* Record @list, unless the record has all its nodes. On failure, returns false and sets errno. */
+/*
+ * Write @list as the new record, unless the existing record already has every node of @list. On
+ * failure, returns false and sets errno.
+ */
 bool bootstrap_record_update(const char *cluster, const struct bootstrap_nodes *list);
 /* Returns true if all nodes of @list were recorded before this host last booted. */
 bool bootstrap_record_predates_boot(const char *cluster, const struct bootstrap_nodes *list);

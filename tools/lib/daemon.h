@@ -12,7 +12,7 @@ void daemon_init(const char *name, bool foreground);
 /*
  * Lock the daemon's memory, keep its allocations from waiting for cluster I/O, exempt it from the
  * OOM killer and set nice -20. Failures are logged. New threads and child processes inherit the
- * nice value, so they must set their own before running another program.
+ * nice value, so they must set their own priority before running another program.
  */
 void daemon_protect(void);
 

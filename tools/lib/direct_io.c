@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Derives from the members of the groups which nodes lack the DLM's fix for direct I/O. */
+/* Finds the nodes whose DLM lacks the fix for direct I/O, by examining the group memberships. */
 #include <errno.h>
 #include <stdio.h>
 #include "direct_io.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Whether direct I/O on GFS2 is safe, which requires a fix in the DLM of every node that has a
- * lockspace. The answer follows from the members of the groups (safety.rst, D5):
+ * lockspace. The daemons determine this from the membership of these groups (safety.rst, D5):
  *
  * - vcs-dlmd joins DLM_FIX_GROUP if its DLM has the fix. Any other node counts as lacking it.
  * - vcs-guestd joins DIRECT_IO_GROUP, and then verifies that no user of the DLM lacks the fix.

@@ -2,12 +2,14 @@
 /*
  * The on-disk format of the disk heartbeats, which vcs-dlmd writes and vcsctl watches.
  *
- * They have a block of their own in the space before the superblock, which mkfs.gfs2 fills with
- * zeros and GFS2 never uses. In the block of the disk marker, they could undo or imitate a new
- * marker.
+ * The heartbeats have a block of their own in the space before the superblock, which mkfs.gfs2
+ * fills with zeros and GFS2 never uses. They cannot share the adjacent block, which holds the disk
+ * marker, because rewriting that block for a heartbeat could overwrite a new marker, or be mistaken
+ * for one.
  *
  * A disk may have sectors of 4 KiB, so a node reads the whole block, changes its own slot, and
- * writes the block back. Two simultaneous writers can lose one heartbeat, but not the next.
+ * writes the block back. If two nodes do this at the same time, one heartbeat can be lost. That is
+ * harmless, because the next heartbeat replaces it.
  */
 #ifndef LIB_DISK_HEARTBEAT_H
 #define LIB_DISK_HEARTBEAT_H

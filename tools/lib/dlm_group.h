@@ -18,7 +18,10 @@ static inline const char *dlm_group_lockspace(const char *group)
 	return strncmp(group, DLM_GROUP_PREFIX, len) ? NULL : group + len;
 }
 
-/* True if the experimental module vcs_dlm joins the groups of the lockspaces, and not vcs-dlmd. */
+/*
+ * Returns true if the experimental module vcs_dlm is loaded. That module then joins the groups of
+ * the lockspaces in place of vcs-dlmd.
+ */
 static inline bool vcs_dlm_is_loaded(void)
 {
 	return !access("/sys/module/vcs_dlm", F_OK);

@@ -13,11 +13,12 @@ static const struct sockaddr_un dlmd_socket_address = { AF_UNIX, "/run/vcs-dlmd.
 #define DLMD_REPLY_TIMEOUT_MS	2000
 
 /*
- * A POSIX lock that a node held when it failed: device, node ID, inode number, first and last byte.
- * It is listed from the recovery for that failure until the next recovery of the filesystem.
+ * Format of a reply line for a POSIX lock that a node held when it failed: device, node ID, inode
+ * number, first and last byte. The lock is listed from the recovery that handles the failure until
+ * the filesystem's next recovery.
  */
 #define DLMD_FAILED_LOCK	"failed-lock %ju %u %llu %llu %llu"
-/* Follows the complete list of these locks for a device and a node ID. */
+/* Format of the line that ends the list of failed locks for one device and node ID. */
 #define DLMD_FAILED_END		"failed-end %ju %u"
 
 /* Connects to vcs-dlmd. Returns a stream of its reply, with a timeout for each read, or NULL. */

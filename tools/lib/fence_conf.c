@@ -141,8 +141,8 @@ uint64_t device_address_digest(const struct device *device)
 }
 
 /*
- * Returns true if both devices control the same host. Devices without a plug or address never
- * match, because their plug defaults to the node ID.
+ * Returns true if both devices control the same host. Devices that have no plug, address or key
+ * never match, because each of them gets its own node's ID as the default plug.
  */
 static bool devices_control_same_host(const struct device *a, const struct device *b)
 {
@@ -420,7 +420,10 @@ static bool add_unnamed_device(struct target *target, const struct section *sect
 	return device_apply_defaults_and_check(device, section, config, target->nodeid, error);
 }
 
-/* With fence levels, agent, plug and options must belong to a named device. Fails otherwise. */
+/*
+ * If fence levels are used, each agent, plug and option must belong to a named device. Fails if
+ * @section has such a setting without a device name.
+ */
 static bool check_no_unnamed_device(const struct section *section, struct build_error *error)
 {
 	const struct device *own = &section->own;

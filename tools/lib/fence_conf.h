@@ -98,8 +98,9 @@ bool config_serves(const struct config *config, const char *cluster);
 const struct section *config_find_section(const struct config *config,
 					  const char *cluster, uint32_t nodeid);
 /*
- * Returns true if the node is declared to be a witness. That only excuses its lack of a fence
- * device. It never completes a fence, so a wrong declaration cannot cause two writers.
+ * Returns true if the node is declared to be a witness. The declaration only means that a missing
+ * fence device is not an error. It never causes a fence to count as successful, so a wrong
+ * declaration cannot lead to a split brain.
  */
 bool config_is_witness(const struct config *config, const char *cluster, uint32_t nodeid);
 /* Returns NULL if the node has no fence device. Free the result with target_free(). */

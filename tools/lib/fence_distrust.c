@@ -8,7 +8,8 @@
  * and the device, so changing the agent, address or plug in fence.conf invalidates the record.
  *
  * A passed fence test creates a clearance: an empty file that cancels the record of one
- * incarnation. The test ends that incarnation, so the clearance never matches a later record.
+ * incarnation. The test powers the node off, which ends that incarnation, so the clearance never
+ * matches a later record.
  */
 #include <err.h>
 #include <glob.h>
@@ -141,7 +142,7 @@ void distrust_add(const char *cluster, uint32_t nodeid, const struct device *dev
 		return;
 	unsaved = malloc(sizeof(*unsaved));
 	if (!unsaved)
-		err(1, "distrusted device");
+		err(1, "cannot record a distrusted fence device");
 	record_path(unsaved->path, record_dirs[0], cluster, nodeid, device);
 	snprintf(unsaved->incarnation, sizeof(unsaved->incarnation), "%s", incarnation);
 	unsaved->next = unsaved_records;

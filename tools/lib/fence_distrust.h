@@ -10,7 +10,11 @@
 
 #define DISTRUST_INCARNATION_SIZE	32
 
-/* A running fence test holds a lockf() lock on this file. Its distrust records are provisional. */
+/*
+ * A running fence test holds a lockf() lock on this file. While the lock is held, the distrust
+ * records that the test has created are provisional: the test deletes them if the device proves
+ * correct.
+ */
 #define FENCE_TEST_LOCK	"/run/vcs-fence-test.lock"
 
 /* vcs-fenced announces a distrusted device by briefly joining a group with this name prefix. */
@@ -30,7 +34,7 @@ void distrust_add(const char *cluster, uint32_t nodeid, const struct device *dev
 		  const char *incarnation);
 void distrust_remove(const char *cluster, uint32_t nodeid, const struct device *device);
 /*
- * Deletes the distrust record for @incarnation after a passed fence test. Also creates a marker
+ * Deletes the distrust record for @incarnation after a passed fence test. Also creates a clearance
  * file, so that the record is not imported again from another host that still has it.
  */
 void distrust_clear(const char *cluster, uint32_t nodeid, const struct device *device,

@@ -91,8 +91,9 @@ static const char *walk_block(struct dir_walk *walk, const uint8_t *data, uint32
 
 /*
  * Walks a hashed directory, whose inode holds a table of leaf blocks. GFS2 moves the table out of
- * the inode, and later chains leaves, only if the names in one slot overflow a leaf. The names of
- * LAYOUT_JOURNALS_MAX journals do not, even with the smallest block size.
+ * the inode, and later chains leaves, only if the names in one slot overflow a leaf. This code
+ * handles neither case, because the names of LAYOUT_JOURNALS_MAX journals cause no such overflow,
+ * even with the smallest block size.
  */
 static const char *walk_leaves(struct dir_walk *walk, const struct gfs2_dinode *inode)
 {

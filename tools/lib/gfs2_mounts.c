@@ -46,7 +46,10 @@ bool gfs2_mounts_find(bool (*fn)(const struct gfs2_mount *mount, void *arg), voi
 	return found;
 }
 
-/* Resolve a tag such as UUID= by udev's links. libmount would probe the disks, and could hang. */
+/*
+ * Resolve a tag such as UUID= through udev's symlinks in /dev/disk. Resolving it with libmount
+ * would probe the disks, which could hang.
+ */
 static dev_t fstab_entry_device(struct libmnt_fs *fs)
 {
 	const char *path = mnt_fs_get_srcpath(fs), *tag, *value;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The members of all groups of a cluster, as the local core knows them. */
+/* The members of all groups of a cluster, as reported by the local vcs module. */
 #ifndef LIB_GROUP_MEMBERS_H
 #define LIB_GROUP_MEMBERS_H
 

@@ -15,8 +15,9 @@
 #define GUESTD_GROUP	"guests"
 
 /*
- * The daemon does not know the names of the nodes. A text in a reply refers to a node with this
- * placeholder, as the kernel does. vcsctl replaces it with the name, and log_text() with "node N".
+ * vcs-guestd has only node IDs, not node names. Like the kernel, it therefore refers to a node in a
+ * message with this placeholder. vcsctl replaces the placeholder with the node's name, and
+ * log_text() replaces it with "node N".
  */
 #define GUESTD_NODE	"{node %u}"
 

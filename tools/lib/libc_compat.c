@@ -35,7 +35,7 @@ uint32_t arc4random(void)
 {
 	uint32_t value;
 
-	/* Like the function of glibc, this one has no way to report an error. */
+	/* Abort on failure, as glibc does, because arc4random() cannot return an error. */
 	if (getentropy(&value, sizeof(value)))
 		abort();
 	return value;

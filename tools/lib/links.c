@@ -91,7 +91,9 @@ static struct node_links *cluster_links_add(struct cluster_links *links)
 	return memset(&links->nodes[links->nr++], 0, sizeof(*links->nodes));
 }
 
-/* A tombstone keeps an empty entry, so that the other nodes keep their indexes. */
+/*
+ * A removed node (a tombstone) gets an empty entry, so that the other nodes' indexes stay the same.
+ */
 static void parse_node(const struct vcs_message *message, void *arg)
 {
 	struct node_links *node = cluster_links_add(arg);
@@ -123,7 +125,10 @@ static bool has_several_rings(const struct corosync_node *section)
 	return false;
 }
 
-/* If a name cannot be resolved, perhaps because a link is down, it keeps its previous address. */
+/*
+ * Add a node from corosync.conf. If a host name cannot be resolved, perhaps because the network is
+ * down, the link keeps the address that it had before.
+ */
 static void add_corosync_node(void *arg, const struct corosync_node *section)
 {
 	const struct addrinfo hints = { .ai_socktype = SOCK_DGRAM };
@@ -210,7 +215,10 @@ bool cluster_links_update(struct cluster_links *links, struct vcs_client *client
 	ret = vcs_client_call(client, parse_nodelist, links);
 	if (ret == -EOPNOTSUPP ? !update_from_corosync(links, client, cluster) : ret)
 		return false;
-	/* A member keeps its address, for example in the DLM, even if the nodelist changes. */
+	/*
+	 * Take each member's link 0 address from the view. A member keeps using the address with
+	 * which it joined, for example in the DLM, even if the nodelist has a new address.
+	 */
 	vcs_client_begin(client, VCS_CMD_GET_NODE);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
 	vcs_client_dump(client, parse_member, links);

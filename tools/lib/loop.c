@@ -85,7 +85,10 @@ void loop_start_timer(struct loop *loop, struct watch *timer, uint64_t ms,
 {
 	watch_stop(timer);
 	timer->ready = ready;
-	/* A relative time would count from the loop's last wakeup, and so shorten a fence delay. */
+	/*
+	 * Use an absolute time. sd-event would count a relative time from the loop's last wakeup,
+	 * so the timer could expire early and shorten a fence delay.
+	 */
 	exit_on_error(sd_event_add_time(loop->event, &timer->source, CLOCK_MONOTONIC,
 					(now_ms() + ms) * 1000, ACCURACY_US, on_timer_expired,
 					timer));

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A marker group is a group without messages or state. A node joins it to publish one fact: the
- * core replicates the members of all groups to all nodes, in one agreed order.
+ * A marker group is a group without messages or state. A node joins it to publish one fact about
+ * itself. This works because the core replicates the membership of every group to all nodes, in one
+ * agreed order.
  */
 #ifndef LIB_MARKER_GROUP_H
 #define LIB_MARKER_GROUP_H
@@ -18,8 +19,9 @@ struct marker_group {
 };
 
 /*
- * Starts joining, unless that has been done. Returns 0 or a negative errno. After a rejection, it
- * retries periodically, and returns the rejection's error until an attempt has succeeded.
+ * Starts joining the group, unless this node is already joining or has joined. Returns 0 or a
+ * negative errno. After a rejection, repeated calls retry the join at intervals, and return the
+ * rejection's error until an attempt has succeeded.
  */
 int marker_group_join(struct marker_group *marker, const char *cluster);
 /* Returns false if the caller must retry. Succeeds if this node has not joined. */

@@ -77,7 +77,10 @@ void node_name_read(const char *dir, const char *cluster, uint32_t nodeid,
 	};
 
 	*name = '\0';
-	/* With cman, corosync.conf is left over from a migration, and its IDs may differ. */
+	/*
+	 * Give up if the cluster is ambiguous. Also ignore corosync.conf if cman is loaded: the
+	 * file is then left over from a migration, and its node IDs may differ.
+	 */
 	if (nr_files > 1 || (!nr_files && !access("/sys/module/vcs_cman", F_OK)))
 		return;
 	search.ini.file = fopen(nr_files ? path : COROSYNC_CONF_PATH, "re");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Opening the device of vcs_reserve, and waiting for it. */
+/* Opens /dev/vcs_reserve, and waits for the module to signal a state change. */
 #include <err.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What vcs-watchdogd and vcs-pathd share: the device of vcs_reserve, and waiting for it. */
+/* Opening and polling /dev/vcs_reserve, for vcs-watchdogd and vcs-pathd. */
 #ifndef LIB_RESERVE_DEVICE_H
 #define LIB_RESERVE_DEVICE_H
 
@@ -11,8 +11,8 @@
 /* Opens /dev/vcs_reserve. Exits on failure. */
 int reserve_device_open(void);
 /*
- * Wait at most @ms for a change in the module. Returns false if a signal was read from the signalfd
- * @signals, which may be -1.
+ * Wait at most @ms for vcs_reserve to signal a state change on @device. Returns false if a signal
+ * was read from the signalfd @signals, which may be -1.
  */
 bool reserve_device_wait(int device, int signals, int ms);
 

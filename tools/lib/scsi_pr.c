@@ -13,7 +13,7 @@
 #include "scsi_pr.h"
 
 #define PR_IN_MS		5000
-/* A preempt waits for the commands that it aborts. */
+/* The timeout is long, because PREEMPT AND ABORT waits for the commands that it aborts. */
 #define PR_OUT_MS		30000
 #define CDB_LEN			10
 #define VPD_DEVICE_ID		0x83
@@ -33,7 +33,10 @@ static int sense_to_errno(const uint8_t *sense)
 {
 	uint8_t asc = sense[(sense[0] & 0x7f) >= SENSE_DESCRIPTOR ? 2 : 12];
 
-	/* An unmapped LUN is a fault of one path, and says nothing about the disk. */
+	/*
+	 * Report an unmapped LUN as -EIO: it is a fault of one path, and does not show that the
+	 * disk lacks support for the command.
+	 */
 	if (sense_key(sense) != ILLEGAL_REQUEST || asc == ASC_LU_NOT_SUPPORTED)
 		return -EIO;
 	return asc == ASC_NO_RESOURCES ? -ENOSPC : -EOPNOTSUPP;

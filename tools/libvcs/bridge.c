@@ -158,7 +158,10 @@ static int bridge_dispatch_batch(struct vcs_bridge *bridge)
 		return vcsi_fail(&bridge->socket, EOVERFLOW,
 				 "request queue overflow; claim the cluster again");
 	}
-	/* A receive buffer overrun stops the kernel's requests until we send it a message. */
+	/*
+	 * After a receive buffer overrun, the kernel sends no more requests until it receives a
+	 * message from the daemon, so send a ping.
+	 */
 	if (bridge->socket.overrun)
 		return vcs_bridge_ping(bridge);
 	if (ret && ret != -EAGAIN)

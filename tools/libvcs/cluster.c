@@ -33,7 +33,10 @@ static int cluster_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 
 	if (ret != -ENOENT && ret != -ESHUTDOWN)
 		return ret;
-	/* Either the target of a fence is not a member, or the local node is not. */
+	/*
+	 * If the kernel rejected the NODEID attribute, the target of a fence is not a member
+	 * (ESTALE). Otherwise, the local node is not a member (ENOTCONN).
+	 */
 	s->error.err = strcmp(s->error.attr, "NODEID") ? ENOTCONN : ESTALE;
 	return -s->error.err;
 }
@@ -99,7 +102,7 @@ static struct vcs_view *view_alloc(const struct cluster_status *status)
 }
 
 /*
- * The dump does not tell which view it describes, so check afterwards that @view is still the
+ * The dump does not include the generation of its view, so check afterwards that @view is still the
  * current one. Returns -EAGAIN if it is not.
  */
 static int view_fetch_members(struct vcs_listener *listener, struct vcs_view *view)
@@ -180,7 +183,10 @@ int vcs_fence_node(struct vcs_listener *listener, uint32_t nodeid, uint64_t inca
 
 	if (!reason)
 		reason = "no reason given";
-	/* Netlink rejects long text and control characters, which must not prevent a fence. */
+	/*
+	 * Truncate and sanitize the reason. The kernel would reject the whole fence request if the
+	 * text were too long or had control characters.
+	 */
 	for (size_t i = 0; i < VCS_REASON_MAX && reason[i]; i++)
 		text[i] = (unsigned char)reason[i] < ' ' || reason[i] == 0x7f ? ' ' : reason[i];
 	vcsi_put_u32(s, VCS_A_NODEID, nodeid);

@@ -1277,7 +1277,7 @@ int vcs_fence_node(struct vcs_listener *listener, uint32_t nodeid, uint64_t inca
  * vcs_is_quorate() - test whether the cluster is quorate, as far as this node knows
  * @listener: listener handle
  *
- * The result is advisory and may be stale immediately. Only start() tells that I/O is safe.
+ * The result is advisory and may be stale immediately. Only start() shows that I/O is safe.
  *
  * Context: Allowed in a callback.
  * Return: the quorum state that the provider last reported; false while this node is not a member,

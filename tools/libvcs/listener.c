@@ -275,8 +275,9 @@ static void listener_begin_op(struct vcs_listener *listener, enum vcs_listener_o
 }
 
 /*
- * A callback may ignore the result, as in the kernel. A lost completion would block the whole
- * group, so record a failure for vcs_listener_dispatch().
+ * Report that a stop or start is complete. As in the kernel's API, a callback may ignore the result
+ * of this call. A lost completion would block the whole group, so record a failure, and let
+ * vcs_listener_dispatch() retry the call.
  */
 static int listener_send_completion(struct vcs_listener *listener, struct completion completion)
 {
@@ -447,7 +448,10 @@ int vcs_listener_dispatch(struct vcs_listener *listener)
 		return listener_copy_notify_error(listener, ret);
 	listener->dispatching = true;
 	do {
-		/* Retry first: the kernel repeats its notification only until the next fetch. */
+		/*
+		 * Retry a failed completion before fetching. The kernel repeats its notification
+		 * only until the next fetch, so after a fetch, nothing would trigger another retry.
+		 */
 		ret = listener_retry_completion(listener);
 		if (!ret)
 			ret = listener_fetch_callback(listener);

@@ -151,7 +151,7 @@ static void request_process(struct node *node, struct request *req)
 
 	if (node->now_ms - req->start_ms >= REQUEST_TIMEOUT_MS)
 		request_fail(node, req, "the request timed out after %d s: see \"vcsctl %s\"",
-			     REQUEST_TIMEOUT_MS / 1000, req->tag ? "listeners" : "guest");
+			     REQUEST_TIMEOUT_MS / 1000, req->tag ? "listener list" : "guest list");
 	else if (req->tag)
 		return;
 	else if (!guest)

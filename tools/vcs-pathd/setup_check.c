@@ -117,7 +117,7 @@ const char *setup_find_refusal(const struct vcs_reserve_disk *disk, const struct
 
 	if (has_watchdog && disk->detection_ms > VCS_RESERVE_DETECTION_MAX_MS) {
 		snprintf(text, sizeof(text),
-			 "failure detection takes %u ms, but the lease allows %u; reduce heartbeat or dead_threshold",
+			 "failure detection takes %u ms, but the watchdog lease allows at most %u ms; reduce heartbeat or dead_threshold in NAME.conf",
 			 disk->detection_ms, VCS_RESERVE_DETECTION_MAX_MS);
 		return text;
 	}

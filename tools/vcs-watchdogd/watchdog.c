@@ -77,7 +77,7 @@ static int try_device(const char *path, const char *settings, const char **probl
 		return -1;
 	file_read_line(nowayout, sizeof(nowayout), "%s/nowayout", settings);
 	if (*nowayout == '1' || *nowayout == 'Y') {
-		*problem = "the driver's nowayout option would reset the host when it leaves";
+		*problem = "the driver option nowayout would reset the host after a clean leave";
 		return -1;
 	}
 	fd = open(path, O_WRONLY | O_CLOEXEC);
@@ -106,7 +106,7 @@ int watchdog_start(const char **problem)
 	int fd = -1;
 
 	if (!access(WATCHDOG_TOO_SLOW_FILE, F_OK)) {
-		*problem = "it failed a fence test; see vcs-watchdogd(8)";
+		*problem = "the watchdog failed a fence test; see vcs-watchdogd(8)";
 		return -1;
 	}
 	*problem = "no device found; load this host's watchdog driver";

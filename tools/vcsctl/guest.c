@@ -15,7 +15,10 @@
 
 #define GUEST_TIMEOUT_MS	30000
 
-/* Returns the text of an error reply, with node names. Only the guest list names the cluster. */
+/*
+ * Returns the text of an error reply, with node names. Looking up the names requires the cluster
+ * name, which only the reply to a "list" request contains.
+ */
 static const char *guest_error_text(struct vcsctl *ctl, json_t *response)
 {
 	json_t *guest_list = guestd_request("list", "", 0);

@@ -59,7 +59,10 @@ bool interfaces_overlap(const char *a, const char *b, char common[IF_NAMESIZE])
 	return false;
 }
 
-/* Returns false if @name is not a bond. A symbolic value is followed by its number. */
+/*
+ * Read a bonding setting from sysfs. Returns false if @name is not a bond. A symbolic value is
+ * followed by its number, as in "802.3ad 4".
+ */
 static bool bond_read(char value[32], const char *name, const char *setting)
 {
 	return file_read_line(value, 32, NET_DIR "/%s/bonding/%s", name, setting);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What the network interface of a link is made of: bonds, VLANs, bridges and their devices. */
+/*
+ * Examines the devices that underlie a link's network interface, such as bonds, VLANs and bridges.
+ */
 #ifndef VCSCTL_INTERFACE_H
 #define VCSCTL_INTERFACE_H
 
@@ -9,7 +11,10 @@
 
 #define BOND_ADVICE_MAX	512
 
-/* Returns true if the interfaces @a and @b are, or depend on, one interface: @common. */
+/*
+ * Returns true if the interfaces @a and @b are the same or share an underlying interface, and
+ * stores the name of that interface in @common.
+ */
 bool interfaces_overlap(const char *a, const char *b, char common[IF_NAMESIZE]);
 
 /*

@@ -131,7 +131,10 @@ static void directory_add_corosync_node(void *dir, const struct corosync_node *s
 		known_node_set_name(node, section->name);
 }
 
-/* With another provider, corosync.conf is left over from a migration, and its IDs may differ. */
+/*
+ * Use corosync.conf only with the userbridge provider. Otherwise, the file is left over from a
+ * migration, and its IDs may differ.
+ */
 static void directory_add_corosync_conf(struct vcsctl *ctl, struct node_directory *dir)
 {
 	FILE *file = fopen(COROSYNC_CONF_PATH, "re");
@@ -223,8 +226,9 @@ void node_set_json_names(struct vcsctl *ctl, const char *cluster, json_t *array,
 }
 
 /*
- * Print the labels for the list of IDs at @ids, and return the text that follows the reference. The
- * last ID of a truncated text may lack digits, and would then be that of another node.
+ * Print the labels for the list of IDs at @ids, and return the text that follows the reference. If
+ * the text was truncated, print "..." instead of its last ID, which may have lost digits and would
+ * then identify the wrong node.
  */
 static const char *print_referenced_nodes(struct vcsctl *ctl, const char *cluster, const char *ids,
 					  FILE *out)

@@ -4,8 +4,9 @@
  *
  * @cluster is a cluster name or the path of its configuration file. The first call for a cluster
  * reads that file and the kernel's nodelist, either of which may be missing, and caches the result
- * in @ctl. It sends a netlink request, so it must not occur while another request is being built,
- * and it overwrites vcs_client_error(). The returned strings are printable, and owned by @ctl.
+ * in @ctl. That call sends a netlink request, so it must not be made while another request is being
+ * built, and it overwrites vcs_client_error(). The returned strings are printable, and owned by
+ * @ctl.
  */
 #ifndef VCSCTL_NODE_NAME_H
 #define VCSCTL_NODE_NAME_H
@@ -30,7 +31,10 @@ void node_set_json_names(struct vcsctl *ctl, const char *cluster, json_t *array,
  */
 void node_expand_references(struct vcsctl *ctl, const char *cluster, json_t *object,
 			    const char *key);
-/* Likewise for all texts in a message from the kernel. @cluster may be NULL if @message has one. */
+/*
+ * Apply node_expand_references() to all texts in a message from the kernel. @cluster may be NULL if
+ * @message contains the cluster name.
+ */
 void node_expand_message(struct vcsctl *ctl, const char *cluster, json_t *message);
 /* Clear the name cache, so that new nodes are found. This frees all strings returned so far. */
 void node_names_forget(struct vcsctl *ctl);

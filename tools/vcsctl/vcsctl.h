@@ -109,8 +109,8 @@ json_t *vcsctl_dump_ended(struct vcsctl *ctl);
 /* Returns the status of @cluster, even if this node has left it, or NULL with @e filled in. */
 json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_error *e);
 /*
- * These two leave the node references in the kernel's texts unexpanded. @ended selects the clusters
- * that this node has left.
+ * Like vcsctl_try_dump() and vcsctl_get_cluster(), but do not replace node references such as
+ * "{node 2}" with node names. @ended selects the clusters that this node has left.
  */
 json_t *vcsctl_dump_raw(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster, bool ended,
 			struct vcs_error *e);

@@ -454,7 +454,7 @@ static void blank_node_logs_wait_cause(void **state)
 	for (n = 0; n < 3; n++)
 		power_on(n);
 	world_beats(ENOUGH);
-	assert_logged(2, "leave until they have formed");
+	assert_logged(2, "differs from corosync.conf: run vcsctl cluster leave");
 }
 
 static void cold_start_excludes_other_grace(void **state)

@@ -53,7 +53,10 @@ static void digest_add_conf(struct digest_builder *builder, const struct conf *c
 	vcs_for_each_disk(&disk, conf->disks)
 		digest_add(builder, CONFIG_ITEM_OPTIONS, "disk=%s%s", disk.name,
 			   vcs_disk_state_suffix(disk.state));
-	/* "vcsctl disk add" and "vcsctl disk remove" wait until no member has this term. */
+	/*
+	 * Make the digest differ while this node has not applied the disk list. "vcsctl disk add"
+	 * and "vcsctl disk remove" wait until the digests of all members match.
+	 */
 	builder->digest->disks_are_applied = disk_list_is_applied(conf);
 	if (!builder->digest->disks_are_applied)
 		digest_add(builder, CONFIG_ITEM_OPTIONS, "disks are not applied");
@@ -171,7 +174,10 @@ static void mark_comparable_nodes(const struct config_digest *digests, size_t nr
 		for (i = 0; i < nr; i++)
 			result->matches[i] = DIGEST_SAME;
 	for (i = 0; i < nr; i++) {
-		/* Skip a missing nodelist digest: CONFIG_ITEM_OPTIONS reports a bad NAME.conf. */
+		/*
+		 * Skip a missing nodelist digest, because a missing or invalid NAME.conf is already
+		 * reported for CONFIG_ITEM_OPTIONS.
+		 */
 		if (result->matches[i] != DIGEST_SAME ||
 		    (!digests[i].items[item] &&
 		     (item == CONFIG_ITEM_NODELIST || item == CONFIG_ITEM_VERSION)))

@@ -146,7 +146,10 @@ static void find_group_of_witness(const struct group_member *member, void *arg)
 		snprintf(use->group, sizeof(use->group), "%s", member->group);
 }
 
-/* The core fences a failed node only if it was in a group, which a witness must therefore avoid. */
+/*
+ * A witness cannot be fenced, so it must not be in any group: the core requires a fence for every
+ * failed node that was in a group.
+ */
 static void check_witness(struct check *check, uint32_t nodeid)
 {
 	const char *label = check_node_label(check, nodeid);

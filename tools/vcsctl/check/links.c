@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcsctl check: whether the failure of one link, or of one port of a bond, is survivable. */
+/* vcsctl check: whether the cluster survives the failure of one link, or of one port of a bond. */
 #include <string.h>
 #include "lib/corosync_conf.h"
 #include "vcsctl/interface.h"
@@ -35,7 +35,11 @@ static void check_bond(struct check *check)
 		check_report(check, CHECK_WARN, "links", "%s", advice);
 }
 
-/* vcs-dlmd routes the DLM's packets to the peer's address on another link, as to a gateway. */
+/*
+ * To fail over, vcs-dlmd adds a route for the DLM's packets whose gateway is the peer's address on
+ * another link. That address must therefore be in the local subnet, and an IPv6 route cannot have
+ * an IPv4 gateway.
+ */
 static void check_dlm_can_fail_over(struct check *check, unsigned int link,
 				    const struct link_interface *interface)
 {
@@ -96,7 +100,10 @@ static bool link_replies_to_ping(const json_t *link)
 	return icmp_find_reachable(&target, 1);
 }
 
-/* A node whose links are all in an unknown state is down, which other checks report. */
+/*
+ * Report the state of the links from @node. Report nothing if all states are unknown: the node is
+ * then down, which other checks report.
+ */
 static void check_links_from_node(struct check *check, const json_t *node)
 {
 	const char *name = check_node_label(check, vcs_json_int(node, "nodeid"));

@@ -144,7 +144,11 @@ static void check_clock_offset(struct check *check, const char *name, int32_t of
 		     offset_ms < 0 ? "behind" : "ahead of");
 }
 
-/* A node that has sent packets may be running behind a firewall that drops ping. */
+/*
+ * Suggest starting without the silent node, but only while a two-node cluster is forming. Do not
+ * suggest it for a node that has sent cluster packets, because that node may be running behind a
+ * firewall that drops ping.
+ */
 static const char *silent_node_advice(const struct check *check, const struct peer_link *link)
 {
 	if (check->conf->nr_nodes != 2 || !cluster_in_state(check->cluster, "joining") ||

@@ -34,7 +34,7 @@ static void check_loaded_module(struct check *check, const char *installed, cons
 			     installed, load_error);
 	else if (loaded && !strcmp(loaded, installed) && module_build_differs("dlm"))
 		check_report(check, CHECK_WARN, "DLM",
-			     "the loaded module is another build of %s than the installed one; run \"vcsctl node drain\" and reboot",
+			     "the loaded and the installed module are different builds of %s; run \"vcsctl node drain\" and reboot",
 			     installed);
 	else if (!loaded || !strcmp(loaded, installed))
 		check_report(check, CHECK_OK, "DLM", "patched module %s is %s", installed,
@@ -55,7 +55,10 @@ void check_patched_dlm(struct check *check)
 	if (!dlm_package_is_installed() || glob(MODULES_DIR "*/kernel/fs/dlm", 0, NULL, &kernels))
 		return;
 	uname(&running);
-	/* If the kernel rejects the patched module, modprobe does not try the stock one. */
+	/*
+	 * Test that the patched module loads. If the kernel rejects it, modprobe does not fall back
+	 * to the stock module, so this node would have no DLM.
+	 */
 	if (!dlm_loaded_version() && !geteuid() && *dlm_installed_version(running.release))
 		load_error = module_try_load("dlm");
 	for (size_t i = 0; i < kernels.gl_pathc; i++) {

@@ -30,7 +30,7 @@ static void check_report_not_joined(struct check *check, const json_t *cluster)
 			     name);
 }
 
-/* Whether two nodes agree on everything that could make one refuse the other. */
+/* Returns true if two nodes have the same options, nodelist and key, which a join requires. */
 static bool digests_allow_join(const struct config_digest *a, const struct config_digest *b)
 {
 	return a->items[CONFIG_ITEM_OPTIONS] == b->items[CONFIG_ITEM_OPTIONS] &&

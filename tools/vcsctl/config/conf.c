@@ -275,7 +275,10 @@ static int validate_node(struct ini_file *file, const struct conf *conf, size_t 
 	return 0;
 }
 
-/* userbridge refuses a key. For an out-of-tree provider, the key file is optional. */
+/*
+ * The userbridge provider does not accept a key. For an out-of-tree provider, the key file is
+ * optional.
+ */
 static bool provider_uses_key(const struct conf *conf)
 {
 	struct stat st;

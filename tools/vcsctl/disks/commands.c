@@ -9,7 +9,8 @@
  *	add:	unlisted --> registering --> activating --> active
  *	remove:	active --> removing --> unregistering --> unlisted
  *
- * The first step of a reversal needs no wait, because no member has reached the next state yet.
+ * When an unfinished addition or removal is reversed, the first step back does not wait for the
+ * members, because none of them can have advanced beyond the current state.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -23,7 +24,7 @@
 #include "vcsctl/nodelist/nodelist.h"
 #include "local.h"
 
-/* Room in the join options for those that "vcsctl cluster up" adds to the ones in NAME.conf. */
+/* Space to reserve for the join options that "vcsctl cluster up" adds to those from NAME.conf. */
 #define ADDED_OPTIONS_LEN	256
 
 struct disk_change {
@@ -57,12 +58,15 @@ static int wait_for_member(struct change *change, uint32_t nodeid, const char *w
 			 node, wwid);
 	else
 		snprintf(reason, size,
-			 "%s has another configuration, or has not applied its disk lines; see \"vcsctl check\" and \"vcsctl disk list\"",
+			 "%s has different [cluster] options, or has not applied its disk list yet; see \"vcsctl check\" and \"vcsctl disk list\"",
 			 node);
 	return CHANGE_RETRY;
 }
 
-/* A node that has failed may not have applied the list, and may be running until it is fenced. */
+/*
+ * Wait for all pending fences. A failed node may not have applied the disk list, and it may keep
+ * running until it is fenced.
+ */
 static int check_no_fence_is_pending(struct change *change)
 {
 	json_t *fences = vcsctl_pending_fences(change->ctl, change->conf.cluster, 0);
@@ -95,7 +99,10 @@ static int check_all_members_applied(struct change *change, const char *wwid)
 		    change_is_member(change, exchange.peers[i].nodeid))
 			exchange.peers[nr++] = exchange.peers[i];
 	exchange.nr = nr;
-	/* A member that fails after this test is among the peers, and must still reply. */
+	/*
+	 * Check for fences only after listing the peers. A member that fails after this check is
+	 * then still in the list, so its missing reply causes a retry.
+	 */
 	if (check_no_fence_is_pending(change))
 		return CHANGE_RETRY;
 	err = digest_exchange_query(&exchange);
@@ -152,7 +159,10 @@ static int check_list_limits(const struct conf *conf, const struct disk_change *
 	return VCSCTL_OK;
 }
 
-/* NAME.conf has the list of the current nodelist once this node has stored that nodelist. */
+/*
+ * Reload NAME.conf. First wait until this node has stored the current nodelist, because only then
+ * does the file have the current disk list.
+ */
 static int reload_conf(struct change *change)
 {
 	if (change->nodelist.stored_version < (int64_t)change->nodelist.config_version) {
@@ -187,7 +197,10 @@ static int disk_edit_nodelist(struct change *change, struct nodelist *nodelist, 
 	else
 		ret = check_list_limits(conf, disk, state) ?:
 		      check_all_members_applied(change, disk->wwid);
-	/* If all members have been restarted with other lines than the recorded, adopt those. */
+	/*
+	 * Record the next state. Also update the record if it does not match NAME.conf, which means
+	 * that all members were restarted with manually edited "disk =" lines.
+	 */
 	if (!ret && (next != state || !matches))
 		disk_record_set(nodelist->user_data, conf, disk->wwid, next);
 	return ret;
@@ -230,7 +243,7 @@ static json_t *paths_to_json(const char *wwid)
 	return names;
 }
 
-/* Report the mistakes that this node can see, before the other nodes are involved. */
+/* Fail early if the disk is missing or in use on this node, before changing the nodelist. */
 static int check_local_disk(const struct conf *conf, const struct disk_change *disk)
 {
 	int state = conf_disk_state(conf, disk->wwid);

@@ -63,7 +63,10 @@ static bool path_is_mounted(const struct path *path)
 	return mounted;
 }
 
-/* A claim on a path says nothing, because vcs_reserve claims each path that has no key. */
+/*
+ * Look for holders and mounts. An exclusive open (O_EXCL) cannot show whether a path is in use,
+ * because vcs_reserve itself claims each path that has no registered key.
+ */
 static bool path_is_in_use(const struct path *path)
 {
 	char pattern[64 + PATH_NAME_SIZE];
@@ -76,7 +79,10 @@ static bool path_is_in_use(const struct path *path)
 	return has_holder || path_is_mounted(path);
 }
 
-/* A multipath device can outlive all of its paths. Its UUID ends with the number in the WWID. */
+/*
+ * Find a disk's multipath device, which can exist even after all of its paths are gone. The
+ * device's UUID ends with the part of the WWID that follows the last dot.
+ */
 static bool find_map_by_uuid(const char *wwid, char map[PATH_NAME_SIZE])
 {
 	const char *number = strrchr(wwid, '.') + 1;

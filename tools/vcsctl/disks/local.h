@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* How far this node has applied the disk list. */
+/* Checks whether a disk is in use, and whether this node has applied the disk list. */
 #ifndef VCSCTL_DISKS_LOCAL_H
 #define VCSCTL_DISKS_LOCAL_H
 
@@ -9,8 +9,8 @@
 bool disk_is_in_use(const char *wwid);
 /*
  * Returns true if this node is ready for the next change of the list in @conf: the kernel has that
- * list, each disk that is being added has the key, and no disk that is being removed is in use.
- * Also returns true if the node has not joined with reservations.
+ * list, this node's key is registered on each disk that is being added, and no disk that is being
+ * removed is in use. Also returns true if the node has not joined with reservations.
  */
 bool disk_list_is_applied(const struct conf *conf);
 

@@ -362,7 +362,10 @@ static int restore_power_or_print_hint(struct fence_test *test, const struct dev
 	return VCSCTL_OK;
 }
 
-/* Trust @device again after a passed test; vcs-fenced tells the other nodes (safety.rst, S10). */
+/*
+ * Trust @device again after a passed test. vcs-fenced propagates this to the other nodes
+ * (safety.rst, S10).
+ */
 static void clear_distrust(const struct fence_test *test, const struct device *device)
 {
 	const char *known = distrust_lookup(test->cluster, test->node->nodeid, device);
@@ -377,8 +380,9 @@ static void clear_distrust(const struct fence_test *test, const struct device *d
 }
 
 /*
- * A power device that controls the wrong host must not be used again (safety.rst, S10). It may
- * power off this host, so record the distrust beforehand, and withdraw it if the device is correct.
+ * A power device that controls the wrong host must not be used again (safety.rst, S10). Such a
+ * device may power off this very host, so create the distrust record before the test, and delete it
+ * if the device proves correct.
  */
 static void distrust_until_verified(struct fence_test *test)
 {
@@ -405,7 +409,10 @@ static void withdraw_distrust(const struct fence_test *test)
 /* @agents_ret is the result of running the agents. Returns the result of the test. */
 static int judge_power_devices(struct fence_test *test, int agents_ret)
 {
-	/* An agent that fails, for example to log in, counts only if another host went down. */
+	/*
+	 * If an agent has failed, for example because it could not log in, the device stays
+	 * distrusted only if another host went down.
+	 */
 	int ret = agents_ret ? test_measure_liveness(test, STOPPED_RESPONDING) :
 			       verify_power_fence(test);
 
@@ -501,8 +508,8 @@ static int target_leave(const struct fence_test *test)
 	size_t fences;
 
 	/*
-	 * A running vcs-guestd keeps its node from leaving until it is drained. The drain moves no
-	 * guest, because the unmount would have failed.
+	 * If vcs-guestd is running, the node can leave only after a drain. The drain has no guests
+	 * to migrate, because a running guest would have made the unmount fail.
 	 */
 	snprintf(command, sizeof(command),
 		 "%s && if [ -S %s ]; then vcsctl node drain %s; else vcsctl cluster down %s; fi",

@@ -244,8 +244,8 @@ static bool local_journal_is_live(const char *lock_table)
 /*
  * Returns the ID of the journal that the local mount writes to, or -1. Reading "jid" alone is not
  * enough: it shows 0 for a mount that is still waiting for its ID, and a withdrawn mount keeps
- * showing an ID that may now belong to another node. Neither has a live journal, nor has a
- * spectator.
+ * showing an ID that may now belong to another node. So first check that the journal is live, which
+ * it is not in these two cases, or for a spectator mount.
  */
 static int local_journal_id(const char *lock_table)
 {
@@ -274,7 +274,7 @@ static uint32_t find_foreign_heartbeat(struct disk *disk, const struct heartbeat
 	return 0;
 }
 
-/* A failed read of @layout's disk does not return; see disk_read_or_exit(). */
+/* Reads need no error checks here, because a failed read exits; see disk_read_or_exit(). */
 static void watch_journals(struct layout *layout, const char *lock_table,
 			   const struct journal_watch *watch, struct journal_activity *activity)
 {
@@ -454,8 +454,8 @@ static int examine_devices(struct device_scan *scan, const struct journal_watch 
 }
 
 /*
- * Report an entry of /etc/fstab on whose device no GFS2 superblock was read. That the device exists
- * is not enough: it may have no medium, or its name may now belong to another disk.
+ * Report an entry of /etc/fstab on whose device no GFS2 superblock was read. It is not enough that
+ * the device exists, because it may have no medium, or its name may now belong to another disk.
  */
 static bool report_if_not_examined(const char *source, dev_t device, void *arg)
 {

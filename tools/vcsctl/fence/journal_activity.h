@@ -56,7 +56,7 @@ struct journal_activity {
 	/* Lock table of a filesystem in which an unknown node is writing to journal @journal. */
 	char active[GFS2_LOCKNAME_LEN];
 	unsigned int journal;
-	/* If not 0, no journal is active, but this node writes disk heartbeats to @active. */
+	/* A node that writes disk heartbeats to @active, although no journal is active; or 0. */
 	uint32_t heartbeat_node;
 	/* A live peer whose journal ID is unknown, and which may own @journal; 0 if none. */
 	uint32_t possible_owner;

@@ -33,7 +33,10 @@
 
 #define RUNNING_NODE_REMEDY \
 	"Repair the network, or power off the missing nodes. Do not repeat this command until the nodes are off: a hung node can pass the checks and resume writing later"
-/* A shared logical volume cannot be activated normally while the DLM waits for the override. */
+/*
+ * The remedy bypasses LVM's locking, because the DLM is blocked until the override is done, so a
+ * shared logical volume cannot be activated normally.
+ */
 #define UNAVAILABLE_DISK_REMEDY \
 	"Run this command on a node that has the disk, or attach the disk. For a shared logical volume, run \"lvchange -ay --lockopt skipvg,skiplv VG/LV\""
 
@@ -448,7 +451,10 @@ static int check_no_unknown_writer(const struct override *override,
 			   activity->active, activity->journal, remedy);
 }
 
-/* OCFS2 and clustered MD name a lockspace by a UUID, which is longer than mkfs.gfs2 allows. */
+/*
+ * The longest filesystem name that mkfs.gfs2 accepts. A lockspace with a longer name is not GFS2:
+ * OCFS2 and clustered MD use a UUID as the name.
+ */
 #define GFS2_NAME_MAX	30
 
 /*
@@ -547,7 +553,10 @@ static int check_journals(const struct override *override, unsigned int seconds,
 	return VCSCTL_OK;
 }
 
-/* The lockspaces of vcs_dlm have the level "fs". A node that has not joined knows no groups. */
+/*
+ * Returns true if any node uses vcs_dlm, whose lockspace groups have the level "fs". Also check for
+ * the local module, because the list of groups is empty until this node has joined.
+ */
 static bool cluster_uses_vcs_dlm(const struct cluster_snapshot *snapshot)
 {
 	const json_t *member;
@@ -576,7 +585,8 @@ static int check_journals_until_commit(const struct override *override)
 
 /*
  * A lockspace without a local disk may belong to another DLM application, whose disk could never be
- * attached. It is therefore a reason to refuse only if no fence device has verified the node.
+ * attached. Such a lockspace therefore causes a refusal only if the fence devices have not
+ * confirmed that the nodes are off.
  */
 static int check_filesystems_and_fence(struct override *override)
 {
@@ -651,12 +661,12 @@ static uint32_t find_powered_on_node(struct override *override, uint32_t self)
 }
 
 /*
- * Refuse on an unclean journal only if another node is also powered on. Neither is evidence alone:
- * this node may have crashed, and fence.conf may list nodes that were never added. Skip this test
- * if NAME.nodelist exists, because nodes cannot be deleted from that file by hand.
+ * Refuse on an unclean journal only if another node is also powered on. Neither fact is sufficient
+ * by itself: this node may have crashed, and fence.conf may list nodes that were never added. Skip
+ * this test if NAME.nodelist exists, because nodes cannot be deleted from that file by hand.
  *
- * A journal that cannot be read counts as unclean. It is no reason to refuse by itself, because a
- * shared logical volume is never active before the join.
+ * A journal that cannot be read counts as unclean. An unreadable journal alone does not cause a
+ * refusal, because a shared logical volume is never active before the join.
  */
 int override_verify_single_node(struct vcsctl *ctl, const char *cluster, uint32_t self)
 {

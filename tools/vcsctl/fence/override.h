@@ -7,8 +7,9 @@
 
 /*
  * Look for evidence that any of @nodeids is still running, and then try to power them off. This
- * takes about five seconds, plus the time that the fence devices need, plus 35 seconds if they fail
- * and a GFS2 journal is unclean. @cluster is a cluster name or the path of its configuration file.
+ * takes about five seconds, plus the time that the fence devices need, plus 35 seconds if the
+ * devices do not confirm the power-off and this host has a GFS2 filesystem of the cluster. @cluster
+ * is a cluster name or the path of its configuration file.
  *
  * Returns VCSCTL_OK if there is no such evidence. Otherwise the reason has been printed, and the
  * override must not proceed.

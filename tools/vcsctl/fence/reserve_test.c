@@ -2,9 +2,10 @@
 /*
  * vcsctl fence test for reservations: time the target's watchdog, and verify the resulting fence.
  *
- * A real fence shows nothing about the watchdog, because a running kernel reboots first. The test
- * therefore makes vcs-watchdogd stop pinging while the target is still a healthy member, and lets
- * the cluster fence the target after the reset. A target without a watchdog is fenced on request.
+ * An ordinary fence does not test the watchdog, because the fenced node's kernel reboots it before
+ * the watchdog expires. The test therefore makes vcs-watchdogd stop pinging while the target is
+ * still a healthy member, and lets the cluster fence the target after the reset. A target without a
+ * watchdog is fenced on request.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,13 +19,19 @@
 #include "reserve_test.h"
 #include "test_common.h"
 
-/* An earlier reset may have another cause. It would also hit nodes that still hold their lease. */
+/*
+ * A reset before this time fails the test. Either the watchdog did not cause the reset, or it
+ * expires so early that it could also reset a node that still holds its lease.
+ */
 #define RESET_MIN_MS		((VCS_RESERVE_WATCHDOG_S - 2) * 1000)
 #define RESET_TIMEOUT_S		60	/* exceeds WATCHDOG_DEAD_MS by the time for a reboot */
 #define FENCE_TIMEOUT_S		60
 #define SSH_RETRY_S		5
 #define FENCE_POLL_US		100000
-/* A node that has lost its key by mistake has rebooted and left the view after this time. */
+/*
+ * If the fence has wrongly removed another node's key, that node reboots and drops out of the view
+ * within this time.
+ */
 #define SETTLE_S		6
 /* Takes the place of a device's digest in the record of a passed test. */
 #define RESERVE_DIGEST		0
@@ -65,7 +72,10 @@ static bool same_incarnation(const json_t *a, const json_t *b)
 	       !strcmp(vcs_json_str(a, "incarnation"), vcs_json_str(b, "incarnation"));
 }
 
-/* Returns true unless the node is known to be down. A reply takes 250 ms, and no reply 1 s. */
+/*
+ * Returns true if the target replies to ping, or if the ping cannot be sent. The call takes 250 ms
+ * if the target replies, and 1 s if it does not.
+ */
 static bool target_responds(const struct reserve_test *test)
 {
 	return icmp_find_reachable(test->node, 1);
@@ -171,7 +181,10 @@ static int watchdog_judge(const struct reserve_test *test)
 	return VCSCTL_OK;
 }
 
-/* Returns the target's entry in the fence list once it has reached the stage asked for, or NULL. */
+/*
+ * Wait until the target is fenced or, with @storage_suffices, at least storage-fenced. Returns its
+ * entry in the fence list, or NULL on timeout.
+ */
 static json_t *target_wait_fenced(const struct reserve_test *test, bool storage_suffices)
 {
 	uint64_t end = now_ms() + FENCE_TIMEOUT_S * 1000;
@@ -194,8 +207,9 @@ static json_t *target_wait_fenced(const struct reserve_test *test, bool storage_
 }
 
 /*
- * The fence list does not always name the method. An expired lease follows only a preempt, and only
- * reservations can storage-fence a node before its removal from a two-node cluster.
+ * The fence list does not always show "reserve" as the method. "lease" also implies reservations,
+ * because a lease expires only after a preempt. So does a storage fence with "before-removal",
+ * because only reservations can storage-fence a node before its removal from a two-node cluster.
  */
 static bool fence_used_reservations(const json_t *fence)
 {
@@ -206,7 +220,10 @@ static bool fence_used_reservations(const json_t *fence)
 		!strcmp(vcs_json_str(fence, "fence_state"), "storage-fenced"));
 }
 
-/* The method succeeds only after it has seen the key disappear from all disks (R2, R3). */
+/*
+ * A successful fence proves the preempt, because the reserve method reports success only after it
+ * has verified that the key is gone from all disks (reserve.rst, R2 and R3).
+ */
 static int verify_preempt(const struct reserve_test *test)
 {
 	json_t *fence = target_wait_fenced(test, true);
@@ -274,7 +291,10 @@ static int target_wait_for_boot(const struct reserve_test *test)
 			   test->label, RETURN_TIMEOUT_S / 60);
 }
 
-/* The node's own verdict counts, because a lost ping can make a slow watchdog look fast. */
+/*
+ * Check that vcs-watchdogd on the target has not marked the watchdog as too slow. The measurement
+ * from this node is not sufficient, because a lost ping can make a slow watchdog look fast.
+ */
 static int verify_watchdog_is_trusted(const struct reserve_test *test)
 {
 	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
@@ -297,7 +317,7 @@ static int test_with_watchdog(struct reserve_test *test)
 
 	if (ret)
 		return ret;
-	/* The node is down even if its watchdog has failed, so the fence matters in either case. */
+	/* Verify the fence even if the watchdog has failed the test, because the node is down. */
 	watchdog_ret = watchdog_judge(test);
 	ret = verify_preempt(test) ?: verify_lease_expiry(test) ?: verify_other_members(test) ?:
 	      watchdog_ret ?: target_wait_for_boot(test) ?: verify_watchdog_is_trusted(test) ?:

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * What the tests of fence devices and of reservations share: running commands on another node,
- * preparing the target, and recording a passed test.
+ * Helpers that the tests of fence devices and of reservations share: running commands on another
+ * node, preparing the target, and recording a passed test.
  */
 #include <errno.h>
 #include <fcntl.h>

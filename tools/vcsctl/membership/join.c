@@ -506,7 +506,7 @@ int join_check_omitted_nodes(const char *cluster, const char *source,
 			   source, omitted.nodeid, omitted.address, cluster);
 }
 
-/* Refuse a nodelist that would form a second cluster beside nodes that it does not list. */
+/* Refuse a nodelist that omits nodes that may be running, since it could cause a split brain. */
 static int join_verify_nodelist(struct vcsctl *ctl, const struct join_request *join)
 {
 	struct bootstrap_nodes peers = join_peers_nodes(join);

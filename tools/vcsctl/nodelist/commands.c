@@ -531,7 +531,11 @@ struct set_args {
 	json_t *fence;
 };
 
-/* A cluster of outdated nodes would fence through the previous device (safety.rst, T5). */
+/*
+ * Refuse to change a fence device while a node is outdated, that is, has missed a forced quorum. If
+ * the outdated nodes formed their own cluster, they would still use the previous device, which may
+ * control another host by then (safety.rst, T5).
+ */
 static int check_no_node_is_outdated(struct change *change, const struct nodelist *nodelist)
 {
 	const struct nodelist_entry *node;
@@ -556,7 +560,10 @@ static int node_set_edit_nodelist(struct change *change, struct nodelist *nodeli
 	if (args->has_votes)
 		node->votes = args->votes;
 	if (args->has_fence) {
-		/* The device of a missing node may have to be replaced before it can return. */
+		/*
+		 * Allow the change for a node that is itself outdated, because its fence device may
+		 * have to be replaced before the node can rejoin.
+		 */
 		if (!node->outdated && check_no_node_is_outdated(change, nodelist))
 			return VCSCTL_ERROR;
 		change_attach_fence_sections(change, nodelist, node->nodeid, args->fence);

@@ -16,7 +16,10 @@ int conf_disk_state(const struct conf *conf, const char *name)
 	return vcs_disk_list_find(conf->disks, name, &disk) ? (int)disk.state : DISK_UNLISTED;
 }
 
-/* The digest of a list is the exclusive or of these, so the order of the lines does not matter. */
+/*
+ * Returns the digest of one "disk =" line. The digest of a list is the XOR of the digests of its
+ * lines, so their order does not matter.
+ */
 static json_int_t entry_digest(const char *name, int state)
 {
 	unsigned char byte = state;

@@ -20,12 +20,12 @@
 int conf_disk_state(const struct conf *conf, const char *name);
 /* Record that the disk @name gets @state, and that the rest of the list is as in @conf. */
 void disk_record_set(json_t *user_data, const struct conf *conf, const char *name, int state);
-/* Copy what must survive the pruning of @user_data to @pruned. */
+/* Copy "disk_digest", which must survive the pruning of @user_data, to @pruned. */
 void disk_record_keep(json_t *pruned, const json_t *user_data);
 /* Apply the recorded changes to @text, the contents of NAME.conf. */
 void disk_record_apply(const json_t *user_data, char **text);
 bool disk_record_exists(const json_t *user_data);
-/* Returns false if the record exists, and @conf has another list. */
+/* Returns true if the disk list in @conf has the recorded digest, or if there is no record. */
 bool disk_record_matches(const json_t *user_data, const struct conf *conf);
 
 #endif

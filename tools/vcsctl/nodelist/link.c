@@ -13,7 +13,10 @@ struct link_add_args {
 	} nodes[VCS_NODELIST_MAX_NODES];
 };
 
-/* Returns how many named nodes already have their address on @link, or -1 if one has another. */
+/*
+ * Returns the number of nodes in @args that already have their requested address on @link, or -1 if
+ * any of them has a different address on that link.
+ */
 static int link_count_matches(struct nodelist *nodelist, const struct link_add_args *args,
 			      unsigned int link)
 {
@@ -31,7 +34,10 @@ static int link_count_matches(struct nodelist *nodelist, const struct link_add_a
 	return matches;
 }
 
-/* Choose the lowest link that the nodes lack, or the one that an interrupted command has added. */
+/*
+ * Add the addresses to the lowest link number that the nodes do not use. If an interrupted run of
+ * this command has already added them to a link, use that link again.
+ */
 static int link_add_edit(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	struct link_add_args *args = arg;
@@ -207,7 +213,11 @@ static int cluster_set_edit(struct change *change, struct nodelist *nodelist, vo
 	return VCSCTL_OK;
 }
 
-/* The timeout of every profile is short enough, but other timing options may not be. */
+/*
+ * Returns true if the failure timeout may be too long for the reservation lease. A @timeout_ms of 0
+ * selects the timing in NAME.conf. Every profile is fast enough, but explicit heartbeat and
+ * dead_threshold options may not be.
+ */
 static bool timeout_may_outlast_lease(const struct conf *conf, uint32_t timeout_ms)
 {
 	for (size_t i = 0; i < conf->nr_options && !timeout_ms; i++)

@@ -228,8 +228,9 @@ static bool arg_is_cluster(const char *arg)
 }
 
 /*
- * A join through the module parameter join= is not compared with the bootstrap record. Do that now,
- * because after a change, a hand-edited address can no longer be told from an agreed one.
+ * Check the initial nodelist against the bootstrap record, because a join through the module
+ * parameter join= skips that check. After the first nodelist change it would be too late: a
+ * hand-edited address could then not be distinguished from one that the cluster has agreed on.
  */
 static int change_check_initial_nodelist(const struct change *change)
 {

@@ -28,7 +28,7 @@ struct nodelist_entry {
 	struct node_links links;	/* link 0 is as the kernel reported it */
 	uint16_t port;
 	bool has_stored;
-	bool outdated;			/* see safety.rst, T5 */
+	bool outdated;			/* was missing when quorum was forced */
 };
 
 struct nodelist {

@@ -42,7 +42,10 @@ static bool sends_heartbeats(const struct nodelist_entry *node)
 	return false;
 }
 
-/* A silent node may be writing even if it has no vote, so all of them must be verified. */
+/*
+ * Fail unless the command names every node that sends no heartbeats. Even a node without a vote may
+ * be writing to the shared storage, so each such node must be verified to be off.
+ */
 static int check_all_silent_nodes_are_named(struct change *change,
 					    const struct missing_nodes *missing)
 {
@@ -98,7 +101,7 @@ static int force_edit(struct change *change, struct nodelist *nodelist, void *mi
 	return VCSCTL_OK;
 }
 
-/* Errors are ignored: the fence may have completed, and "vcsctl status" reports it otherwise. */
+/* Errors are ignored: either the fence has completed, or "vcsctl status" shows it as pending. */
 static void confirm_fence(struct change *change, uint32_t nodeid, const json_t *incarnation)
 {
 	vcsctl_begin(change->ctl, VCS_CMD_FENCE_CONFIRM);
@@ -132,7 +135,10 @@ static bool has_continued(struct change *change, const struct missing_nodes *mis
 	return vcsctl_is_quorate(change->ctl, change->conf.cluster);
 }
 
-/* Wait until the cluster has continued, and spare it the fences of the nodes that are off. */
+/*
+ * Wait until the cluster has continued without the missing nodes. Then confirm their fences, so
+ * that recovery does not wait for fencing of nodes that are already off.
+ */
 static int confirm_missing_nodes(struct change *change, const struct missing_nodes *missing)
 {
 	uint64_t deadline_ms = now_ms() + CHANGE_TIMEOUT_S * 1000;
@@ -187,7 +193,10 @@ static int force_quorum(struct change *change, struct missing_nodes *missing, bo
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "one node of %s can continue once the other is fenced; see \"vcsctl fence confirm -h\"",
 				   cluster);
-	/* A lease is safe only if any two majorities intersect (safety.rst, R6). */
+	/*
+	 * Reservation leases are safe only if any two majorities have a node in common, which a
+	 * forced quorum does not guarantee (reserve.rst, R6).
+	 */
 	if (change->conf.disks)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "%s fences with reservations, so the missing nodes could not safely rejoin; see \"vcsctl node remove -h\"",

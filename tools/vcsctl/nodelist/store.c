@@ -210,7 +210,10 @@ static int conf_reload_from_text(struct conf *conf, char *text)
 	return ret;
 }
 
-/* Leave the lines alone if the changes do not lead to the cluster's list: they were replaced. */
+/*
+ * Apply the recorded disk changes to the "disk =" lines in @text. If the result does not have the
+ * recorded digest, the local lines have been replaced by hand, so leave @text unchanged.
+ */
 static void edit_disk_lines(char **text, struct conf *conf, const struct nodelist *nodelist)
 {
 	char *edited;
@@ -289,7 +292,10 @@ int store_files(struct conf *conf, struct nodelist *nodelist)
 		       store_conf(conf, nodelist);
 }
 
-/* Without this attribute, a node that joins is not unfenced, and a member keeps its old list. */
+/*
+ * Pass the disk list to the kernel, but only if it matches the nodelist. Until the kernel gets this
+ * attribute, it does not unfence a joining node, and a member keeps its old list.
+ */
 static void store_put_disk_list_attr(struct vcsctl *ctl, const struct conf *conf,
 				     const struct nodelist *nodelist)
 {
@@ -322,7 +328,10 @@ static enum store_result store_and_acknowledge(struct vcsctl *ctl, struct conf *
 	vcsctl_put(ctl, VCS_A_CLUSTER, conf->cluster);
 	vcs_client_put_u64(ctl->client, VCS_A_CONFIG_VERSION, nodelist->config_version);
 	store_put_disk_list_attr(ctl, conf, nodelist);
-	/* With these errors, the nodelist has changed again or this node has left. */
+	/*
+	 * Ignore the errors that mean that the nodelist has changed again, or that this node has
+	 * left.
+	 */
 	err = vcs_client_call(ctl->client, NULL, NULL);
 	if (!err || err == -ESTALE || err == -ENOTCONN || err == -ENOENT)
 		return STORE_DONE;

@@ -74,7 +74,10 @@ void cluster_add_direct_io(struct vcsctl *ctl, json_t *cluster)
 	struct vcs_error e;
 	size_t i;
 
-	/* The DLM that vcs_dlm needs has the fix, but only vcs-dlmd announces that. */
+	/*
+	 * Report nothing with vcs_dlm. The DLM that it requires always has the fix, but only
+	 * vcs-dlmd joins DLM_FIX_GROUP, so the nodes would wrongly appear to lack the fix.
+	 */
 	if (!cluster_in_state(cluster, "member") || vcs_dlm_is_loaded())
 		return;
 	groups = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, vcs_json_str(cluster, "cluster"), &e);

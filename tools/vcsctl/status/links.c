@@ -55,7 +55,10 @@ static int link_list_main(struct vcsctl *ctl, int argc, char **argv)
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	name = vcsctl_cluster_arg(ctl, argc, argv, 0);
-	/* nodes_collect() would silently fall back to sources that know no links. */
+	/*
+	 * Check that the nodelist is readable, because nodes_collect() would silently fall back to
+	 * sources that have no link states.
+	 */
 	err = nodelist_get(ctl, name, &nodelist);
 	nodelist_free(&nodelist);
 	if (err == -EOPNOTSUPP)

@@ -117,7 +117,10 @@ static bool kernel_has_cluster(struct vcsctl *ctl, const char *name)
 	return exists;
 }
 
-/* Listeners that wait for their clusters are always listed, because they may have a wrong name. */
+/*
+ * Listeners whose cluster does not exist yet are listed whichever cluster is selected, because they
+ * may have been configured with the wrong cluster name.
+ */
 static int listener_list_main(struct vcsctl *ctl, int argc, char **argv)
 {
 	json_t *listeners, *waiting;

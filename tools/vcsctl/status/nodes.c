@@ -117,7 +117,7 @@ static bool log_entry_is_departure(const json_t *entry)
 	return log_entry_is(entry, "member-failed") || log_entry_is(entry, "member-left");
 }
 
-/* Without a nodelist, as with corosync, only the log knows about former members. */
+/* Without a nodelist, as with corosync, former members can be found only in the log. */
 static void nodes_add_from_log(const json_t *log, json_t *nodes)
 {
 	const json_t *entry;
@@ -137,8 +137,8 @@ static bool log_entry_starts_join(const json_t *entry)
 
 /*
  * Return the last log entry that says why @nodeid is not a member, or NULL. A refusal from an
- * earlier join is ignored, because the configuration may have been corrected since. So is anything
- * that precedes the admission of the node.
+ * earlier join is ignored, because the configuration may have been corrected since. Entries from
+ * before the node last joined are ignored too.
  */
 static const json_t *log_find_absence_reason(const json_t *log, uint32_t nodeid)
 {
@@ -167,7 +167,11 @@ void refusal_format(const char *cause, int64_t time_ns, char *text, size_t len)
 		 age_text(age_s > 1 ? age_s * 1000 : 1000, age, sizeof(age)), cause);
 }
 
-/* The log alone cannot tell, since a pre-quorum fence completes before @failure is logged. */
+/*
+ * Returns true if the incarnation in the log entry @failure has been fenced. Use the fence list,
+ * because the log has no later "fence-complete" entry for a pre-quorum fence, which completes
+ * before the failure is logged.
+ */
 static bool incarnation_is_fenced(const json_t *fences, const json_t *failure)
 {
 	const json_t *fence;

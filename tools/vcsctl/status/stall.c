@@ -148,8 +148,9 @@ static bool has_withdrawn_filesystem(const char *cluster)
 }
 
 /*
- * Returns true if the kernel still has a lockspace that was started, and whose members have been
- * removed. vcs-dlmd has left all groups by then, so it cannot report this wait itself.
+ * Returns true if the DLM is still releasing a lockspace: the lockspace has an ID in sysfs, but its
+ * members have been removed from configfs. vcs-dlmd has left all groups by then, so it cannot
+ * report this wait itself.
  */
 static bool dlmd_has_left_lockspace(const char *cluster)
 {
@@ -194,8 +195,8 @@ static bool dlm_is_releasing_lockspace(struct vcsctl *ctl, const char *cluster)
 	if (!vcs_dlm_is_loaded())
 		return dlmd_has_left_lockspace(cluster);
 	/*
-	 * The observer of vcs_dlm stays until the DLM has released the last lockspace. A first
-	 * mount also passes through this state briefly.
+	 * vcs_dlm keeps its observer listener registered until the DLM has released the last
+	 * lockspace. A first mount also passes through this state briefly.
 	 */
 	return !cluster_has_lockspace(ctl, cluster) &&
 	       cluster_has_listener(ctl, cluster, "vcs_dlm");

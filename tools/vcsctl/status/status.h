@@ -47,7 +47,10 @@ static inline bool node_is_online(const json_t *node)
 	return !strcmp(vcs_json_str(node, "node_state"), "member");
 }
 
-/* Whether there is evidence that @node runs. No message may suggest declaring such a node off. */
+/*
+ * Whether there is evidence that @node is running. Messages must never advise the administrator to
+ * confirm the fence of such a node.
+ */
 static inline bool node_is_running(const json_t *node)
 {
 	return node_is_online(node) || vcs_json_true(node, "responds_to_ping");
@@ -99,7 +102,10 @@ bool fence_daemon_is_running(void);
 /* Whether vcs-dlmd is not running, although @cluster is joined and /etc/fstab lists GFS2. */
 bool dlmd_is_missing(const json_t *cluster);
 
-/* Word a logged refusal as history, because the log does not show whether @cause still holds. */
+/*
+ * Describe a logged refusal of a join in the past tense, with its age, because the log does not
+ * show whether @cause still applies.
+ */
 void refusal_format(const char *cause, int64_t time_ns, char *text, size_t len);
 
 /* @reason says why @node is absent, and @code is its cluster log code. Both are NULL if unknown. */

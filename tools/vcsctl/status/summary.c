@@ -104,7 +104,7 @@ static bool lacks_votes_for_quorum(const json_t *c)
 	       vcs_json_int(c, "present_votes") < vcs_json_int(c, "quorum");
 }
 
-/* Every other end of a membership has an error code. */
+/* A requested leave is the only way in which a membership ends without an error code. */
 static bool left_on_request(const json_t *cluster)
 {
 	return (cluster_in_state(cluster, "leaving") || cluster_in_state(cluster, "left")) &&
@@ -667,7 +667,10 @@ static void advise_on_quorum(const struct summary *s, char *text)
 {
 	const char *provider = vcs_json_str(s->cluster, "provider");
 
-	/* In a partition of two nodes, each of them advises powering off the other. */
+	/*
+	 * If two nodes are partitioned, each of them advises powering off the other, so also
+	 * suggest repairing the network.
+	 */
 	if (!lacks_votes_for_quorum(s->cluster) && advise_on_pending_fence(s, false, text)) {
 		text_append(text, "; if only the network has failed, repair the network instead");
 		return;
