@@ -190,7 +190,10 @@ int cman_engine_set_nodelist(struct cman_engine *engine, const struct vcs_nodeli
 	return result;
 }
 
-/* Record that nodelist @config_version is on disk. Returns -ESTALE if it was not to be stored. */
+/*
+ * Record that nodelist @config_version is on disk. Returns -ESTALE if that version is newer than
+ * the one that user space was requested to store, or if the engine has stopped.
+ */
 int cman_engine_nodelist_stored(struct cman_engine *engine, u64 config_version)
 {
 	struct cman_event event = {
@@ -430,7 +433,10 @@ static enum cman_mismatch classify_mismatch(const struct cman_engine *engine,
 	}
 	if (packet->outer.nodeid != engine->config.nodeid)
 		return CMAN_MISMATCH_UNKNOWN_NODE;
-	/* We received our own packet. Report it only if its source and destination are the same. */
+	/*
+	 * The packet came from this host. Report a mismatch only if its source and destination
+	 * addresses are the same.
+	 */
 	return memcmp(packet->from, packet->to, sizeof(*packet->from)) ?
 	       CMAN_MISMATCH_NONE : CMAN_MISMATCH_SELF;
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Redundant links. Link N of one node talks to link N of another. send.c transmits every packet on
- * every link, and the replay window drops the copies that arrive later. The state machine therefore
- * knows nothing about links, and there is no failover.
+ * Redundant links. Link N of one node is connected to link N of every other node. send.c transmits
+ * every packet on every link, and the receiver's replay window drops all copies but the first.
+ * Links are therefore invisible to the state machine, and no failover is needed.
  *
- * Link 0 is the node's address in the view, and may change while the node is a member (peer.c). The
- * other links always use their addresses in the nodelist.
+ * The address of link 0 is the node's address in the view, and may change while the node is a
+ * member (peer.c). Links 1 to 3 always use their addresses in the nodelist.
  */
 #include "addr.h"
 #include "links.h"
@@ -33,7 +33,10 @@ void cman_links_apply_nodelist_locked(struct cman_engine *engine, u32 index)
 	}
 }
 
-/* Record an authenticated packet. Any source that is not another link's counts as link 0. */
+/*
+ * Record that an authenticated packet arrived from @from. A source address that is not in the
+ * nodelist counts as link 0, the only link whose address can change.
+ */
 void cman_links_note_rx_locked(struct cman_remote *remote, const union cman_addr *from)
 {
 	u32 i = cman_remote_find_link(remote, from);
@@ -53,7 +56,10 @@ static bool remote_has_delivered(const struct cman_remote *remote)
 	return false;
 }
 
-/* End the current round of every link, and call @log for each fault or recovery. */
+/*
+ * End the current round (see proto/link_health.h) of every link, and call @log for each link that
+ * has become faulty or has recovered.
+ */
 void cman_links_tick_locked(struct cman_engine *engine,
 			    void (*log)(struct cman_engine *engine,
 					const struct cman_action *entry))

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The redundant links to each node: their addresses and their health. All need engine->lock. */
+/*
+ * The addresses and health of the redundant links to each node. All functions require engine->lock.
+ */
 #ifndef _CMAN_LINKS_H
 #define _CMAN_LINKS_H
 

@@ -81,7 +81,7 @@ static const char *engine_fill_config(struct cman_config *config, const struct c
 	    !cman_nodelist_blob_decode(&config->nodes, opts->blob, opts->blob_len))
 		return "the stored nodelist is corrupt; copy /etc/vcs from another node";
 	if (cman_nodelist_has_duplicate_addr(&config->nodes))
-		return "two links have the same address; give each link of each node its own";
+		return "two links have the same address; use a unique address for each link";
 	return cman_config_check(config);
 }
 
@@ -410,7 +410,10 @@ static int join_start_engine(struct vcs_cluster *cluster,
 	if (IS_ERR(engine))
 		return join_fail(cluster, PTR_ERR(engine), "%s",
 				 reason ?: "out of memory");
-	/* Otherwise the cluster would form, but its nodelist could never be changed. */
+	/*
+	 * Reject an initial nodelist that is too large to fit into a view. The cluster would form,
+	 * but its nodelist could never be changed.
+	 */
 	if (!engine->config.nodes.version &&
 	    !cman_reconfig_nodelist_fits(engine->sm, &engine->config.nodes)) {
 		cman_engine_free(engine);

@@ -28,7 +28,10 @@ static_assert(CMAN_NODES_MAX == VCS_NODELIST_MAX_NODES);
 static_assert((int)CMAN_NODE_REMOVED == VCS_NODELIST_REMOVED);
 static_assert((int)CMAN_NODE_TOMBSTONE == VCS_NODELIST_TOMBSTONE);
 
-/* Reassign @remote to node @nodeid. An index changes owner only before this node has joined. */
+/*
+ * Reassign @remote to node @nodeid. An index that is in use is reassigned only before this node has
+ * joined.
+ */
 static void remote_reset(struct cman_remote *remote, u32 nodeid)
 {
 	u32 i;
@@ -59,7 +62,10 @@ void cman_engine_apply_nodelist_locked(struct cman_engine *engine)
 		if (remote->nodeid != nodes->node[i].nodeid)
 			remote_reset(remote, nodes->node[i].nodeid);
 		cman_addr_from_wire(&conf_addr, &nodes->node[i].addr[0]);
-		/* A member keeps its old local address, because its peers still use it. */
+		/*
+		 * Do not change the local node's own address while it is a member, because its
+		 * peers still send to the old address.
+		 */
 		if (!cman_addr_equal(&conf_addr, &remote->links[0].addr) &&
 		    (i != sm->self || sm->role != CMAN_ROLE_MEMBER))
 			cman_remote_set_addr_locked(engine, remote, &conf_addr);

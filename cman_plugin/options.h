@@ -14,7 +14,7 @@
  *	heartbeat=MS		heartbeat interval; overrides the profile
  *	dead_threshold=COUNT	missed heartbeats until a node is suspect; overrides the profile
  *	two_node=0|1		one node is quorate, but must fence the other before removing it
- *	tie_breaker=0|1		half of the votes is quorate if it includes the lowest voting ID
+ *	tie_breaker=0|1		in an even split, the half with the lowest voting ID is quorate
  *	wait_for_all=0|1	form a cluster only with all nodes; implied by two_node
  *	join_wait=SECONDS	how long a majority waits for other nodes before forming a cluster
  *	fence_delay=MS		how long the node with the higher ID waits in a two_node fence race

@@ -170,8 +170,10 @@ const union cman_addr *cman_member_addr_locked(struct cman_engine *engine,
 }
 
 /*
- * Reply to a probe, unless the probe names another incarnation or another destination address. A
- * peer whose nodelist lacks one of our links probes that address, and must not take it for link 0.
+ * Reply to a probe, unless the probe names another incarnation or another destination address.
+ *
+ * Also ignore a probe that names our address on one of the links 1 to 3. It comes from a peer whose
+ * nodelist lacks that link, and a reply would make the peer use the address for link 0.
  */
 static enum cman_drop probe_recv(struct cman_engine *engine,
 				 const struct cman_packet *packet,
@@ -218,7 +220,10 @@ static enum cman_drop probe_recv_reply(struct cman_engine *engine,
 				   &packet->outer, now_ms);
 	verified = &remote->verified[i];
 	cman_addr_from_wire(&addr, &ctl->addr);
-	/* A probe that was sent on several links says nothing about the address of link 0. */
+	/*
+	 * A probe to the nodelist addresses is sent on all links. Unless the reply came from the
+	 * nodelist address of link 0, that address may still be dead, so keep the verified address.
+	 */
 	if (had_addr && !addr.sa.sa_family && cman_remote_nr_links(remote) > 1 &&
 	    cman_remote_find_link(remote, packet->from))
 		return CMAN_DROP_NONE;

@@ -12,7 +12,10 @@
 
 #define TX_QUEUE_MAX	1024	/* limit in packets; half is reserved for heartbeats */
 
-/* The recipients of a packet, by their destination on link 0: the configured or a verified one. */
+/*
+ * The recipients of a packet, grouped by the destination address to use on link 0: the address in
+ * the nodelist, or an address that a probe has verified.
+ */
 struct cman_targets {
 	cman_set conf_addr;
 	cman_set verified[CMAN_SENDERS];
@@ -246,7 +249,10 @@ static struct cman_targets resolve_targets_locked(const struct cman_engine *engi
 		const struct cman_remote *remote = &engine->remotes[node];
 		u64 verified_mask = 0, live_mask = 0;
 
-		/* Never send to our own node ID. A host that duplicates that ID is only probed. */
+		/*
+		 * Never send to our own node ID. If another host uses that ID, it is sent only
+		 * probes.
+		 */
 		if (remote->nodeid == engine->config.nodeid)
 			continue;
 		for (i = 0; i < CMAN_SENDERS; i++) {

@@ -38,7 +38,10 @@
 #define TIMER_SLOW_NS		(100 * NSEC_PER_MSEC)
 #define TIMER_FAST_NS		NSEC_PER_MSEC
 #define TIMER_FAST_DURATION_NS	(250 * NSEC_PER_MSEC)
-/* Assume threaded interrupts once the tasklet has run this often outside the interrupted task. */
+/*
+ * Assume that interrupts are threaded once the tasklet has run this many times in a task other than
+ * the one that the timer interrupted.
+ */
 #define TIMER_DEFERRED_MAX	4
 
 struct cman_cpu_timer {

@@ -7,7 +7,8 @@
  * and invalidated by the routing code, so interfaces and addresses may change at any time. Packets
  * are sent from the local node's nodelist address as long as that address is configured on this
  * host, because other nodes and services such as the DLM know the node only by that address. Links
- * 1 to 3 never use another source, because the receiver would take it for a new address of link 0.
+ * 1 to 3 send only from their nodelist addresses, because the receiver would treat any other source
+ * as a new address of link 0.
  *
  * Received skbs may be shared, cloned or nonlinear, and their contents are untrusted. Each is
  * copied once into a per-CPU buffer, and only the copy is parsed.
@@ -196,7 +197,10 @@ int cman_transport_open(struct cman_transport *transport, struct net *net,
 	skb_queue_head_init(&transport->pool);
 	cman_transport_refill(transport);
 
-	/* A family that link 0 does not use is optional; a link may be added in it later. */
+	/*
+	 * Open a socket for both address families, because a link of either family may be added
+	 * later. A failure is fatal only for a family that link 0 uses.
+	 */
 	err = open_socket(transport, AF_INET, &transport->sock4);
 	if (err && (uses_address_family(opts, AF_INET) || !uses_address_family(opts, AF_INET6)))
 		return err;
@@ -366,7 +370,7 @@ int cman_transport_send(struct cman_transport *transport,
 	int err = -EAFNOSUPPORT;
 
 	skb->priority = TC_PRIO_CONTROL;
-	/* If the peer was heard from since the last send, confirm its ARP or ND entry. */
+	/* If a packet has arrived on this path since the last send, confirm its ARP or ND entry. */
 	skb_set_dst_pending_confirm(skb, READ_ONCE(path->rx_seen));
 	WRITE_ONCE(path->rx_seen, false);
 	if (v6 && transport->sock6)

@@ -17,7 +17,7 @@ struct cman_path {
 	union cman_addr addr;		/* sa_family is 0 if the address is unknown */
 	struct dst_cache cache;
 	u8 link;			/* selects the source address */
-	bool rx_seen;			/* the peer was heard since our last send; lockless */
+	bool rx_seen;			/* a packet arrived since the last send; lockless */
 };
 
 struct cman_transport {
@@ -28,7 +28,8 @@ struct cman_transport {
 	union cman_addr bind;
 	union cman_addr conf_addr[VCS_LINKS_MAX];	/* our addresses; under engine->send_lock */
 	struct sk_buff_head pool;	/* emergency buffers for when memory is low */
-	u32 nr_paths;			/* links to all nodes, which sizes @pool; read locklessly */
+	/* total number of links of all nodes; determines the size of @pool; read locklessly */
+	u32 nr_paths;
 	/*
 	 * Called in softirq context. @to is the local address that the packet was sent to. @data is
 	 * a writable per-CPU buffer that is valid until the callback returns.

@@ -104,7 +104,10 @@ static void deliver_msg(struct cman_engine *engine)
 	err = vcs_deliver_msg(engine->cluster, &engine->uuid,
 			      action->agreed.generation, action->agreed.from,
 			      engine->payload.data, action->agreed.len);
-	/* Only log the error. If other nodes have accepted the message, the core notices (G7). */
+	/*
+	 * Logging the error is enough. If other nodes have applied the message, the core detects
+	 * the inconsistency itself (safety.rst, G7).
+	 */
 	if (err && err != -ESHUTDOWN)
 		vcs_log(engine->cluster, VCS_LOG_PROVIDER, action->agreed.from, 0,
 			"the core rejected an agreed message (error %d); ignoring the message",

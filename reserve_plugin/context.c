@@ -27,7 +27,7 @@ static_assert(sizeof_field(struct reserve_disk, name) > VCS_DISK_NAME_MAX);
 #define REFUSAL_NO_REBOOT \
 	"vcs_reserve must be allowed to reboot this node; join as root, without on_eviction=stop"
 
-static const char *find_refusal(const struct vcs_unfence *unfence)
+static const char *unfence_refusal_reason(const struct vcs_unfence *unfence)
 {
 	if (!unfence->disks)
 		return REFUSAL_NO_DISKS;
@@ -74,7 +74,10 @@ static void ctx_update_disks_locked(struct reserve_ctx *ctx)
 	struct vcs_disk listed;
 
 	ctx->disks_are_agreed = ctx->unfence->disks_are_agreed;
-	/* The disk that renewed the lease may be removed, so restart a lease that is unused. */
+	/*
+	 * The update may remove the disk that started the lease. A node that is not unfenced yet
+	 * has joined no group, so its lease can safely end here and begin again with the new disks.
+	 */
 	if (!ctx->unfenced)
 		ctx->disk_renewed_ms = 0;
 	reserve_for_each_disk(disk, ctx)
@@ -114,7 +117,10 @@ static u32 fold_hash(const void *data, size_t len)
 	return hash ^ hash >> 16;
 }
 
-/* The flag for the lease is added when vcs-watchdogd has answered. */
+/*
+ * Build the local reservation key. VCS_RESERVE_KEY_LEASE is added later, if vcs-watchdogd reports a
+ * working watchdog.
+ */
 static u64 make_key(const struct vcs_unfence *unfence)
 {
 	const char *name = vcs_cluster_name(unfence->cluster);
@@ -135,7 +141,7 @@ static u64 make_key(const struct vcs_unfence *unfence)
 
 void reserve_unfence(struct vcs_unfence *unfence)
 {
-	const char *refusal = find_refusal(unfence);
+	const char *refusal = unfence_refusal_reason(unfence);
 	struct reserve_ctx *ctx, *previous, *next;
 
 	ctx = refusal ? NULL : kvzalloc(sizeof(*ctx), GFP_KERNEL);
@@ -149,7 +155,11 @@ void reserve_unfence(struct vcs_unfence *unfence)
 	strscpy(ctx->cluster, vcs_cluster_name(unfence->cluster), sizeof(ctx->cluster));
 	ctx->unfence = unfence;
 	ctx->key = make_key(unfence);
-	/* A lease that may be too short for the provider would reboot healthy nodes. */
+	/*
+	 * Without the provider's failure detection time, there is no way to check that the lease is
+	 * long enough, and a lease that is too short would reboot healthy nodes. In that case,
+	 * finalize the key now, without the lease flag.
+	 */
 	ctx->key_is_final = !unfence->detection_ms;
 	strscpy(ctx->no_watchdog, "the provider does not report its failure detection time",
 		sizeof(ctx->no_watchdog));

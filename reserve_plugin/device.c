@@ -22,7 +22,10 @@ union ioctl_arg {
 	struct vcs_reserve_problem problem;
 };
 
-/* The texts appear in the cluster log and in sysfs. */
+/*
+ * Accept only NUL-terminated printable ASCII, because the text appears in the cluster log and in
+ * sysfs.
+ */
 static bool text_is_valid(const char *text)
 {
 	for (u32 i = 0; i < VCS_RESERVE_TEXT_SIZE; i++)
@@ -31,7 +34,10 @@ static bool text_is_valid(const char *text)
 	return false;
 }
 
-/* Return the disk with the lowest ID of at least @id. A disk is hidden until its key is known. */
+/*
+ * Return the disk with the lowest ID that is at least @id, or NULL. Disks are hidden from user
+ * space until the local reservation key is final.
+ */
 static struct reserve_disk *disk_find_from_locked(u64 id)
 {
 	struct reserve_disk *disk, *lowest = NULL;
@@ -149,7 +155,11 @@ static int path_ioctl_relock(unsigned int command, const struct vcs_reserve_path
 	unfence = disk->ctx->unfence;
 	if (!unfence || !vcs_cluster_is_quorate(unfence->cluster))
 		return -ENOLINK;
-	/* The keys that vcs-pathd has read, or has registered, may follow a fence (R5). */
+	/*
+	 * This node may have been fenced before vcs-pathd read the keys or registered the local
+	 * key. Proceed only once a majority has confirmed this node's membership after that disk
+	 * command (reserve.rst, R5).
+	 */
 	if (vcs_fence_confirm_membership(unfence) + arg->age_ms <= reserve_now_ms())
 		return -EAGAIN;
 	return command == VCS_RESERVE_BEGIN_UNFENCE ? reserve_begin_unfence_locked(path) :

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The character device through which user space serves the module. */
+/* /dev/vcs_reserve, the interface for vcs-pathd and vcs-watchdogd. */
 #ifndef RESERVE_DEVICE_H
 #define RESERVE_DEVICE_H
 

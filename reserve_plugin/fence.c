@@ -13,9 +13,15 @@
 
 /* Fail the request if the disks do not respond in this time, so that another node can try. */
 #define READ_KEYS_TIMEOUT_MS	2000
-/* Cap on the fence delay, which keeps two nodes that fence each other from both losing the race. */
+/*
+ * Upper limit of the fence delay. The delay only has to give one of two nodes that fence each other
+ * a head start, so that they do not both lose the race.
+ */
 #define FENCE_DELAY_MAX_MS	300
-/* Interval for retrying failed commands. Longer sleeps could also end up to 12.5% late. */
+/*
+ * Interval for retrying failed commands, and the longest that the work item sleeps. The timer wheel
+ * can fire up to 12.5% late, which would noticeably delay a fence after a long sleep.
+ */
 #define POLL_MAX_MS		100
 
 static struct reserve_ctx *ctx_find_locked(const struct vcs_cluster *cluster)
@@ -66,7 +72,10 @@ int reserve_fence_step_relock(struct reserve_worker *worker)
 		key = err ? 0 : reserve_preempt_find_key(worker->keys->keys, worker->keys->nr,
 							 ctx->key, fence->nodeid,
 							 fence->incarnation);
-		/* The key is outdated if the request has ended, or another worker has preempted. */
+		/*
+		 * The lock was dropped during READ KEYS. Discard the result if the request has
+		 * ended or another worker has sent a preempt in the meantime.
+		 */
 		if (!err && fence_has_request(fence, request) &&
 		    nr_preempts == fence->preempt.disks[disk].nr_preempts &&
 		    reserve_preempt_record_key(&fence->preempt, disk, key)) {
@@ -195,7 +204,10 @@ static struct reserve_fence *fence_get_slot_locked(struct reserve_ctx *ctx,
 	return oldest;
 }
 
-/* Start an attempt on the disks that are covered now. All nodes begin with the same one (R4). */
+/*
+ * Start a fence attempt on the disks that fences currently cover. The disk with the lowest name is
+ * preempted first, so that two nodes that fence each other race on the same disk (reserve.rst, R4).
+ */
 static void fence_select_disks_locked(const struct reserve_ctx *ctx, struct reserve_preempt *op)
 {
 	const struct reserve_disk *disk, *first = NULL;

@@ -5,7 +5,7 @@
 
 #include "reserve.h"
 
-/* Completes the requests; requeues itself while one is pending. */
+/* Completes fence requests. It requeues itself while any request is pending. */
 extern struct delayed_work reserve_fence_work;
 
 /* Callbacks of struct vcs_fence_method. */

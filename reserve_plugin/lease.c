@@ -12,7 +12,10 @@
 /* A disk counts as unresponsive if a probe has been pending for this long. */
 #define PROBE_TIMEOUT_MS	(TICK_MS / 2)
 
-/* To limit the load, probe one active disk per call. If lease renewal is late, probe them all. */
+/*
+ * To limit the load on the array, probe only one active disk per call, or all of them if the lease
+ * renewal is overdue. Disks that are not active or have an unanswered probe are always probed.
+ */
 static void lease_probe_disks_locked(struct reserve_ctx *ctx)
 {
 	bool all = reserve_now_ms() - ctx->disk_renewed_ms > TICK_MS + PROBE_TIMEOUT_MS;
@@ -64,14 +67,17 @@ enum vcs_reserve_lease reserve_lease_state_locked(void)
 	return needed ? VCS_RESERVE_LEASE_FRESH : VCS_RESERVE_LEASE_NONE;
 }
 
-static void ctx_tend_paths_locked(struct reserve_ctx *ctx)
+static void ctx_check_paths_locked(struct reserve_ctx *ctx)
 {
 	struct reserve_path *path, *next;
 	struct reserve_disk *disk;
 
 	reserve_for_each_disk(disk, ctx) {
 		list_for_each_entry_safe(path, next, &disk->paths, node) {
-			/* A path may return without its key. Notice that before multipath does. */
+			/*
+			 * A failed path may have lost its registration by the time it recovers.
+			 * Keep probing it, to detect that before multipath uses the path again.
+			 */
 			path->probe_needed |= path->probe_failed;
 			if (!disk_live(path->handle.bdev->bd_disk))
 				reserve_path_remove_locked(path);
@@ -93,7 +99,7 @@ static void lease_tick(struct work_struct *work)
 			reserve_reboot(ctx,
 				       "lease expired: no disk responds and no majority is reachable",
 				       "");
-		ctx_tend_paths_locked(ctx);
+		ctx_check_paths_locked(ctx);
 		lease_probe_disks_locked(ctx);
 		reserve_update_unfence_state_locked(ctx);
 	}

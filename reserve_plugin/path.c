@@ -125,7 +125,10 @@ int reserve_read_keys_relock(struct reserve_worker *worker)
 		reserve_disk_probe_locked(disk);
 		return -ENOKEY;
 	}
-	/* On a disk that this node does not cover, the loser of a fence race may have preempted. */
+	/*
+	 * No usable path shows the key, so it was preempted. Reboot only if fences cover this disk.
+	 * On any other disk, the key may have been removed by a node that then lost the fence race.
+	 */
 	if (reserve_disk_is_covered(disk))
 		reserve_reboot(disk->ctx, "this node was fenced: its key was removed from ",
 			       disk->name);

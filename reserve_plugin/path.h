@@ -22,7 +22,7 @@
 #define reserve_command_relock(path, op, ...) \
 	reserve_call_unlocked((path)->transport->op((path)->handle.bdev, ##__VA_ARGS__))
 
-/* The number of changes that user space must react to, and the queue on which it waits for them. */
+/* A counter of the state changes that user space must react to, and the wait queue for poll(). */
 extern unsigned long reserve_changes;
 extern wait_queue_head_t reserve_change_wait;
 
@@ -34,7 +34,7 @@ u64 reserve_view_generation_locked(const struct reserve_ctx *ctx);
 const struct reserve_disk *reserve_find_unresponsive_disk_locked(const struct reserve_ctx *ctx,
 								 u64 ms);
 
-/* Have a worker of this path, or of each path to this disk, look for its next step. */
+/* Queue an idle worker of @path, or of every path to @disk, to run any pending step. */
 void reserve_path_wake_locked(struct reserve_path *path);
 void reserve_disk_wake_locked(struct reserve_disk *disk);
 /* Have every usable path to this disk check that its key is still registered. */

@@ -46,9 +46,16 @@ struct reserve_preempt {
 	} disks[VCS_DISKS_MAX];
 };
 
-/* Return the key of another node, RESERVE_KEY_MULTIPLE, or 0. Incarnation 0 matches any key. */
+/*
+ * Search @keys for the key of node @nodeid, in the cluster of the local key @own. Return that key,
+ * RESERVE_KEY_MULTIPLE if the node has several different keys, or 0 if it has no key for
+ * @incarnation. Incarnation 0 matches any key.
+ */
 u64 reserve_preempt_find_key(const u64 *keys, u32 nr, u64 own, u32 nodeid, u64 incarnation);
-/* Call for each disk to start an attempt. It is read again, but an earlier preempt still counts. */
+/*
+ * Call for each disk at the start of a fence attempt. The disk's keys will be read again, but a
+ * successful preempt from an earlier attempt still counts.
+ */
 void reserve_preempt_restart(struct reserve_preempt *op, u32 disk, bool covered);
 /* Return the victim's key if it was found on all covered disks, otherwise 0. */
 u64 reserve_preempt_victim_key(const struct reserve_preempt *op);

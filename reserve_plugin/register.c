@@ -11,8 +11,9 @@
  * The claim is released when the key has been verified: after the path is known to be registered, a
  * usable path probes the disk. A preempt removes a key from all paths atomically. So if the usable
  * path is still registered, no fence has happened yet, and a later fence will remove both keys. If
- * no usable path responds, a lease renewal by the majority gives the same guarantee, but only in
- * the view of the REGISTER: a fenced node can become quorate by powering off the other nodes.
+ * no usable path responds, a lease renewal by the majority gives the same guarantee, provided that
+ * the view has not changed since the REGISTER. A later view proves nothing, because a fenced node
+ * can become quorate by powering off the other nodes.
  *
  * A claim ends with its device, but the registration does not. If the device is deleted before the
  * key has been verified, the node therefore reboots.
@@ -20,7 +21,10 @@
 #include "path.h"
 #include "register.h"
 
-/* Back-off for an unsuitable path. Each attempt loads the array and the kernel log. */
+/*
+ * Retry interval for a path that must not be registered. It is long because each attempt puts load
+ * on the array and adds messages to the kernel log.
+ */
 #define RETRY_REFUSED_MS	5000
 /* A path whose key is still unverified after this time is reported as unusable. */
 #define VERIFY_NS		NSEC_PER_SEC
@@ -37,7 +41,10 @@ static void path_set_register_sent_locked(struct reserve_path *path, bool sent)
 
 int reserve_begin_unfence_locked(struct reserve_path *path)
 {
-	/* If the disk has just been removed and added again, its old paths may still unregister. */
+	/*
+	 * If the disk was just removed and added again, its old paths may still be about to
+	 * unregister the key, which would undo the new registration.
+	 */
 	if (path->disk->ctx->unfenced && atomic_read(&path->disk->ctx->nr_removed_paths))
 		return -EBUSY;
 	path_set_register_sent_locked(path, true);
@@ -73,7 +80,10 @@ static int path_set_unusable(struct reserve_path *path, const char *problem)
 	return -EAGAIN;
 }
 
-/* Take the path out of use if possible. An offline path cannot be opened, but is not in use. */
+/*
+ * Try to claim the path, so that multipath cannot use it. Only -EBUSY means that the path is in
+ * use: an offline path cannot be opened either, but carries no I/O.
+ */
 static void path_try_claim_relock(struct reserve_path *path)
 {
 	struct reserve_handle claim = path->claim;
@@ -98,10 +108,13 @@ static int register_path_relock(struct reserve_worker *worker)
 		return path_set_unusable(path, "it does not respond");
 	if (!ctx->unfence || !path->disk->id)
 		return path_set_unusable(path, "this node is no longer a member");
-	/* If the view changed during READ KEYS, a fence may have followed that command. Retry. */
+	/* If the view changed during READ KEYS, this node may have been fenced since. Retry. */
 	if (generation != reserve_view_generation_locked(ctx))
 		return -EAGAIN;
-	/* A late REGISTER does no harm on a disk to which this node does not write yet. */
+	/*
+	 * The next two checks keep a delayed REGISTER from undoing a fence. They are needed only
+	 * once this node may write to the disk.
+	 */
 	if (reserve_disk_may_be_written(path->disk) && reserve_path_shares_port_locked(path)) {
 		path->retry_at_ms = reserve_now_ms() + RETRY_REFUSED_MS;
 		return path_set_unusable(path,
@@ -127,7 +140,10 @@ static int register_and_verify_relock(struct reserve_worker *worker)
 
 	path_try_claim_relock(path);
 	if (!path->key_seen_ns) {
-		/* The key does not identify the disk, because it is the same on all disks. */
+		/*
+		 * Check that the path still leads to the right disk. Finding the local key would
+		 * not prove that, because the key is the same on all disks.
+		 */
 		err = !path->transport->test_identity ? 0 :
 		      reserve_command_relock(path, test_identity, path->disk->name, worker->keys);
 		if (err)
@@ -165,7 +181,10 @@ int reserve_register_step_relock(struct reserve_worker *worker)
 {
 	struct reserve_path *path = worker->path;
 
-	/* A delayed preempt of another worker must not succeed through an unverified key. */
+	/*
+	 * Register only while the path's other workers are idle. A preempt that one of them still
+	 * has in flight could otherwise succeed because of the new, unverified registration.
+	 */
 	if (hweight_long(path->active_workers) > 1 || !path->disk->unfenced)
 		return -ENODATA;
 	return register_and_verify_relock(worker);
@@ -177,7 +196,11 @@ static bool path_relies_on_claim(const struct reserve_path *path, const struct d
 	       path->register_sent && reserve_disk_may_be_written(path->disk);
 }
 
-/* If the device were discovered again, multipath could use it before this module has claimed it. */
+/*
+ * Reboot if a path is deleted while its key is unverified. The deletion ends the claim but not the
+ * registration, so if the device were discovered again, multipath could use it before this module
+ * has claimed it.
+ */
 static void scsi_device_deleted(RESERVE_CLASS_INTERFACE_ARGS)
 {
 	static const char reason[] = "a path with an unverified key was deleted from ";

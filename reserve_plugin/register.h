@@ -5,10 +5,13 @@
 
 #include "reserve.h"
 
-/* Learns of the deletion of a SCSI device before it can be discovered again. */
+/* Notifies this module when a SCSI device is deleted, before the device can be rediscovered. */
 extern struct class_interface reserve_scsi_interface;
 
-/* VCS_RESERVE_BEGIN_UNFENCE and VCS_RESERVE_END_UNFENCE, for a disk that is not unfenced. */
+/*
+ * Handle the ioctls VCS_RESERVE_BEGIN_UNFENCE and VCS_RESERVE_END_UNFENCE. The path's disk must not
+ * be unfenced yet.
+ */
 int reserve_begin_unfence_locked(struct reserve_path *path);
 int reserve_end_unfence_locked(struct reserve_path *path);
 /* Run the next step for a path that is not usable. Returns 0, -ENODATA if idle, or an error. */

@@ -44,7 +44,7 @@ struct reserve_path {
 	int target_port;
 	/* USABLE only if the path was registered before any fence of this node (reserve.rst, R5) */
 	enum vcs_reserve_path_state state;
-	const char *problem;		/* why multipath does not have the path, or NULL */
+	const char *problem;		/* why multipath is not using the path, or NULL */
 	bool out_of_use;		/* at the last check, no other user had claimed the path */
 	bool register_sent;		/* an unverified REGISTER took or may take effect */
 	bool probe_needed;		/* a probe must be sent to renew the lease */
@@ -64,8 +64,10 @@ struct reserve_disk {
 	bool unfenced;			/* vcs-pathd has registered the key and reserved the disk */
 	bool unregister;		/* removing a path also removes its key */
 	u32 nr_register_sent;		/* paths with register_sent, including deleted ones */
-	u64 register_generation;	/* the view whose majority may verify their keys */
-	u64 probe_pending_ms;		/* since when no active path has answered a probe, or 0 */
+	/* generation of the only view in which a majority can verify a pending REGISTER */
+	u64 register_generation;
+	/* start of the current wait for an active path to answer a probe, or 0 */
+	u64 probe_pending_ms;
 	u64 confirmed_ns;		/* send time of the last successful probe */
 };
 
@@ -91,7 +93,7 @@ struct reserve_ctx {
 	struct vcs_unfence *unfence;	/* NULL once this node is no longer a member */
 	char cluster[VCS_NAME_MAX + 1];
 	u64 key;			/* local reservation key; constant once @key_is_final */
-	bool key_is_final;		/* it is known whether this node has a watchdog */
+	bool key_is_final;		/* the lease flag in @key has been decided */
 	char no_watchdog[VCS_RESERVE_TEXT_SIZE];	/* why the key has no lease flag */
 	u64 created_ms;
 	bool unfenced;			/* reported to the core, so this node may be writing */
@@ -99,14 +101,18 @@ struct reserve_ctx {
 	u32 probe_index;		/* round-robin position in @disks */
 	u64 quorum_renewed_ms;		/* time of the last lease renewal by the majority */
 	struct reserve_fence fences[RESERVE_FENCES_MAX];
-	atomic_t nr_removed_paths;	/* not yet freed; they still refer to their disks */
+	/* paths that are removed but not yet freed; they still refer to entries in @disks */
+	atomic_t nr_removed_paths;
 	bool disks_are_agreed;		/* see struct vcs_unfence */
-	struct reserve_disk disks[VCS_DISKS_MAX];	/* a disk keeps its index */
+	struct reserve_disk disks[VCS_DISKS_MAX];	/* a disk's index never changes */
 };
 
 extern struct mutex reserve_lock;
 extern struct list_head reserve_contexts;	/* oldest first */
-/* Disk commands run on the first queue, so that they cannot delay the timers on the second. */
+/*
+ * Disk commands run on reserve_wq. The lease and fence timers run on reserve_timer_wq, so that
+ * blocked commands cannot delay them.
+ */
 extern struct workqueue_struct *reserve_wq, *reserve_timer_wq;
 
 /* Return the first entry at or after @disk that holds a disk, or NULL. */
@@ -135,7 +141,10 @@ static inline bool reserve_disk_is_active(const struct reserve_disk *disk)
 	return disk->id && disk->state == VCS_DISK_STATE_ACTIVE;
 }
 
-/* Fences cover the disk, so this node needs its key there (reserve.rst, R3). */
+/*
+ * Return true if a fence must preempt its victim's key on @disk. Every node therefore has to be
+ * registered on such a disk (reserve.rst, R3).
+ */
 static inline bool reserve_disk_is_covered(const struct reserve_disk *disk)
 {
 	return disk->id && vcs_disk_state_is_covered(disk->state);

@@ -13,8 +13,9 @@
 #define path_name(path)	((path)->handle.bdev->bd_disk->disk_name)
 
 /*
- * Return true if I/O can use the path without a key, and would fail; or if an unverified REGISTER
- * could later give a fenced node its access back (reserve.rst, R5).
+ * Return true if @path keeps the node from being unfenced. That is the case if multipath could send
+ * I/O down the path although it is not registered, so that the I/O would fail. It is also the case
+ * if an unverified REGISTER could later restore the access of a fenced node (reserve.rst, R5).
  */
 static bool path_prevents_unfence_locked(const struct reserve_path *path)
 {

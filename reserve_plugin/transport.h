@@ -29,8 +29,8 @@ static inline bool reserve_keys_contain(const struct reserve_keys *keys, u64 key
 /**
  * struct reserve_transport - operations on the block device of one path
  * @nr_workers: how many commands may be outstanding on one path; at most BITS_PER_LONG
- * @target_port: Identify the target port; paths to the same port may share a registration. NULL if
- *               all paths of a host share it.
+ * @target_port: identify the target port; paths to the same port may share a registration. NULL if
+ *               the transport registers hosts rather than paths.
  * @read_keys: READ KEYS into @keys, which is from kmalloc(); -E2BIG if there are too many
  * @register_key: REGISTER; replace the key @old with @new, one of which is 0
  * @test_identity: optional; fail unless the path still leads to the WWID @id. Overwrites @keys.
@@ -52,7 +52,7 @@ struct reserve_transport {
 	int (*preempt)(struct block_device *bdev, u64 key, u64 victim);
 };
 
-/* Each returns its transport if that can drive @bdev, otherwise NULL. */
+/* Return the SCSI or NVMe transport if it supports @bdev, otherwise NULL. */
 const struct reserve_transport *reserve_scsi_transport(struct block_device *bdev);
 const struct reserve_transport *reserve_nvme_transport(struct block_device *bdev);
 

@@ -16,7 +16,10 @@
 #ifdef VCS_HAVE_PR_READ_KEYS
 
 #define PR_TYPE		PR_WRITE_EXCLUSIVE_ALL_REGS
-/* The driver allocates 64 bytes for each key, plus a header. This many fit into one page. */
+/*
+ * Number of keys to request at first. The NVMe driver allocates 64 bytes per key plus a header, so
+ * this is the most that fits into one page.
+ */
 #define USUAL_KEYS_MAX	63
 
 static const struct pr_ops *pr_ops_of(struct block_device *bdev)
@@ -54,20 +57,29 @@ static int nvme_path_read_keys(struct block_device *bdev, struct reserve_keys *k
 
 static int nvme_path_register(struct block_device *bdev, u64 old, u64 new)
 {
-	/* pr_register() cannot unregister: it would set the key to 0, and the host could write. */
+	/*
+	 * Unregister by preempting our own key. pr_register() would only change the key to 0, which
+	 * leaves the host registered and able to write.
+	 */
 	if (!new)
 		return pr_errno(pr_ops_of(bdev)->pr_preempt(bdev, old, old, PR_TYPE, false));
 	return pr_errno(pr_ops_of(bdev)->pr_register(bdev, old, new, 0));
 }
 
-/* This must be a single command, or with round-robin it would always meet a failed controller. */
+/*
+ * Use a single command. With the round-robin policy, a sequence of commands would always include
+ * one that is sent to a failed controller.
+ */
 static int nvme_path_test_key(struct block_device *bdev, u64 key, struct reserve_keys *keys)
 {
 	return nvme_path_read_keys(bdev, keys) ?:
 	       reserve_keys_contain(keys, key) ? 0 : RESERVE_CONFLICT;
 }
 
-/* No probe restores a released reservation, and without one the victim could still write. */
+/*
+ * Take the reservation first: if it has been released, removing the victim's key would not stop the
+ * victim's writes. Unlike with SCSI, probes do not restore the reservation.
+ */
 static int nvme_path_preempt(struct block_device *bdev, u64 key, u64 victim)
 {
 	int err = pr_errno(pr_ops_of(bdev)->pr_reserve(bdev, key, PR_TYPE, 0));

@@ -100,7 +100,10 @@ static int scsi_path_read_keys(struct block_device *bdev, struct reserve_keys *k
 	return 0;
 }
 
-/* Make the registration persist through a power loss. vcs-pathd reports a disk that cannot. */
+/*
+ * Request that the registration persist through a power loss (APTPL). If the disk does not support
+ * that, register without APTPL; vcs-pathd warns about such a disk.
+ */
 static int scsi_path_register(struct block_device *bdev, u64 old, u64 new)
 {
 	int err = pr_out(bdev, REGISTER, 0, old, new, APTPL);
@@ -108,7 +111,10 @@ static int scsi_path_register(struct block_device *bdev, u64 old, u64 new)
 	return err == -EOPNOTSUPP ? pr_out(bdev, REGISTER, 0, old, new, 0) : err;
 }
 
-/* The WWID in sysfs is from the last scan, and the array may have reassigned the LUN since. */
+/*
+ * Check with INQUIRY that the path still leads to the disk @id. The WWID in sysfs dates from the
+ * last scan, and the array may have reassigned the LUN since.
+ */
 static int scsi_path_test_identity(struct block_device *bdev, const char *id,
 				   struct reserve_keys *buffer)
 {
@@ -130,7 +136,10 @@ static int scsi_path_test_identity(struct block_device *bdev, const char *id,
 	return err ?: RESERVE_UNMAPPED;
 }
 
-/* READ KEYS does not show which path has a key, but only a registered path can reserve. */
+/*
+ * Test the registration with RESERVE, which succeeds only on a registered path. READ KEYS would not
+ * show which path a key belongs to.
+ */
 static int scsi_path_test_key(struct block_device *bdev, u64 key, struct reserve_keys *keys)
 {
 	return pr_out(bdev, RESERVE_ACTION, WRITE_EXCLUSIVE_ALL, key, 0, 0);
@@ -144,7 +153,10 @@ static int scsi_path_test_ready(struct block_device *bdev)
 	return scsi_path_execute(bdev, cdb, false, NULL, 0, NULL);
 }
 
-/* Without a reservation the victim could still write, and the next probe may be seconds away. */
+/*
+ * Send RESERVE first: if the reservation has been released, removing the victim's key would not
+ * stop the victim's writes. A probe also restores the reservation, but may be seconds away.
+ */
 static int scsi_path_preempt(struct block_device *bdev, u64 key, u64 victim)
 {
 	return scsi_path_test_key(bdev, key, NULL) ?:

@@ -34,12 +34,15 @@ void reserve_ctx_put(struct reserve_ctx *ctx)
 	kref_put(&ctx->ref, ctx_free);
 }
 
-/* Only an active disk is certain to be covered by the fences of all other nodes. */
+/*
+ * Renew the lease after a successful probe of @disk. Only an active disk counts, because a disk in
+ * any other state might not be covered by another node's fence.
+ */
 static void renew_lease_locked(const struct reserve_disk *disk, u64 sent_ms)
 {
 	struct reserve_ctx *ctx = disk->ctx;
 
-	/* A lease that began with a slow reply would expire before it could be renewed. */
+	/* Do not start the lease with a slow probe, or it would expire before its first renewal. */
 	if (!ctx->disk_renewed_ms && reserve_now_ms() - sent_ms > RESERVE_FRESH_MS)
 		return;
 	if (reserve_disk_is_active(disk))
@@ -59,10 +62,16 @@ static void probe_relock(struct reserve_worker *worker)
 	path->probe_needed = false;
 	err = reserve_command_relock(path, test_key, disk->ctx->key, worker->keys);
 	path->probe_failed = err;
-	/* If another worker has seen the key missing, it may have been registered again since. */
+	/*
+	 * Ignore the result if another worker has meanwhile found the key missing. The probe may
+	 * then have succeeded only because the key was registered again.
+	 */
 	if (!reserve_path_is_usable(path))
 		return;
-	/* Either the node was fenced, or only this path has lost its key. register.c finds out. */
+	/*
+	 * Either this node was fenced, or only this path has lost its registration. register.c
+	 * determines which.
+	 */
 	if (err == RESERVE_CONFLICT || err == RESERVE_UNMAPPED || err == -EOPNOTSUPP) {
 		reserve_path_set_state_locked(path, VCS_RESERVE_PATH_PENDING);
 		return;
@@ -83,7 +92,7 @@ static void probe_relock(struct reserve_worker *worker)
 		return;
 	was_lost = reserve_find_unresponsive_disk_locked(disk->ctx, RESERVE_FRESH_MS);
 	disk->probe_pending_ms = 0;
-	/* A fence may be waiting for the disk, so do not leave the report to the next tick. */
+	/* Report at once that the disk responds again, because a fence may be waiting for it. */
 	if (was_lost)
 		reserve_update_unfence_state_locked(disk->ctx);
 }
@@ -95,7 +104,7 @@ static bool run_one_step_relock(struct reserve_worker *worker)
 	bool probes = reserve_path_is_usable(path) && path->probe_needed;
 	int err;
 
-	/* Alternate with the other steps, so that on a slow disk neither starves the other. */
+	/* Alternate between probes and other steps, so that neither starves on a slow disk. */
 	if (probes && !list_empty(&path->node))
 		probe_relock(worker);
 	if (list_empty(&path->node))

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Each lockspace is a listener, and each recovery of its group is a recovery of the DLM.
+ * Each DLM lockspace registers a VCS listener, and each recovery of the listener's group drives a
+ * recovery of the DLM.
  *
- * stop() stops the lockspace. start() gives the DLM the members' addresses, and sends the POSIX
- * locks that new members need, followed by LS_MSG_READY. Once all members are ready, the DLM is
- * started. The start is done when the DLM has recovered.
+ * The stop() callback stops the lockspace. The start() callback passes the members' addresses to
+ * the DLM, and sends the POSIX locks that new members need, followed by LS_MSG_READY. Once all
+ * members have sent LS_MSG_READY, the DLM is started. When the DLM has recovered, the start is
+ * reported to the core as done.
  *
- * A failed start reboots an established member, so each step is repeated if it lacks memory.
+ * An established member that fails a start is rebooted, so steps that fail with -ENOMEM are
+ * retried.
  *
- * Locking: lockspaces_lock, then lockspace.lock, then plocks.lock. dlm_manager_stop() is called
- * with the first two held and waits for lockspace_recovered(), which must therefore take neither.
+ * Lock order: lockspaces_lock, lockspace.lock, plocks.lock. dlm_manager_stop() is called with the
+ * first two held and waits for lockspace_recovered(), which must therefore take neither.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
@@ -24,21 +27,25 @@
 #include "nodes.h"
 #include "plock.h"
 
-/* The same name as with vcs-dlmd, but another level, so that the core rejects a mix (K1). */
+/*
+ * vcs-dlmd uses the same group names, but a different level. The core therefore refuses to mix the
+ * two in one lockspace, where their POSIX locks would not exclude each other
+ * (internals/kernel-dlm.rst, K1).
+ */
 #define GROUP_PREFIX		"dlm:"
 #define GROUP_LEVEL		VCS_LEVEL_FS
 
 /* How long a leave waits for the other members to stop querying the local DLM. */
 #define LEAVE_TIMEOUT		(2 * HZ)
-/* A normal withdrawal of GFS2 can take 15 seconds. */
+/* A GFS2 withdrawal counts as hung after this time. A normal one can take 15 seconds. */
 #define WITHDRAW_TIMEOUT	(60 * HZ)
 
 /* A recovery passes through these states in order. A stop returns to the first. */
 enum lockspace_state {
 	LS_STOPPED,
-	LS_SENDING,		/* the snapshot and LS_MSG_READY */
-	LS_WAIT_READY,		/* for the LS_MSG_READY of all members */
-	LS_RECOVERING,		/* the DLM is started */
+	LS_SENDING,		/* sending the POSIX lock snapshot and LS_MSG_READY */
+	LS_WAIT_READY,		/* waiting for LS_MSG_READY from all members */
+	LS_RECOVERING,		/* the DLM has been started and is recovering */
 	LS_RUNNING,
 };
 
@@ -55,7 +62,7 @@ struct lockspace {
 	struct mutex lock;			/* protects all fields below */
 	enum lockspace_state state;
 	bool join_reported;			/* also read without the lock */
-	bool may_be_queried;			/* by the DLM of a member that is recovering */
+	bool may_be_queried;			/* a recovering member's DLM may query ours */
 	bool withdrawing;
 	bool leaving;
 
@@ -63,7 +70,7 @@ struct lockspace {
 	struct dlm_manager_change change;
 	struct dlm_manager_member members[VCS_GROUP_MEMBERS_MAX];
 	struct dlm_manager_member left[VCS_GROUP_MEMBERS_MAX];
-	u64 incarnations[VCS_GROUP_MEMBERS_MAX];	/* of @members */
+	u64 incarnations[VCS_GROUP_MEMBERS_MAX];	/* indexed like @members */
 	u64 local_incarnation;
 	unsigned int nr_ready;
 };
@@ -112,8 +119,9 @@ static bool members_are_in_view_locked(const struct lockspace *ls, const struct 
 }
 
 /*
- * The lockspaces share the connection to a node, so all that contain it must be stopped before it
- * is removed. The core is about to stop them anyway, but waiting for that would delay this caller.
+ * Remove the nodes that are not in @view from the DLM. All lockspaces share one connection per
+ * node, so every lockspace that contains a departed node must be stopped first. The core is about
+ * to stop those lockspaces anyway, but waiting for it would delay the caller.
  */
 static void remove_departed_nodes_locked(const struct vcs_view *view)
 {
@@ -132,10 +140,16 @@ void lockspaces_remove_departed_nodes(const struct vcs_listener *listener)
 {
 	const struct vcs_view *view;
 
-	/* Get the view under the lock, or it could be older than a node that was just added. */
+	/*
+	 * Get the view under the lock. An older view could lack a node that has just been added,
+	 * and that node would be removed.
+	 */
 	mutex_lock(&lockspaces_lock);
 	view = listener ? vcs_view_get(listener) : NULL;
-	/* A removal would block while the last unmount waits for another node that has failed. */
+	/*
+	 * After the last unmount, the DLM may be waiting for a failed node to close its connection.
+	 * Removing a node would block behind that wait, so only abandon the departed nodes.
+	 */
 	if (list_empty(&lockspaces))
 		nodes_abandon_departed(view);
 	else
@@ -153,8 +167,9 @@ static void lockspace_fail_start_locked(struct lockspace *ls, int error)
 }
 
 /*
- * If members are incompatible, only the new ones fail their starts, which aborts the recovery. An
- * established member that failed its start would be rebooted.
+ * Fail the start only if this node is still joining the lockspace. When members are incompatible,
+ * the failure of the new members is enough to abort the recovery. An established member that failed
+ * its start would be rebooted.
  */
 static void lockspace_fail_join_locked(struct lockspace *ls, int error)
 {
@@ -174,7 +189,10 @@ static int lockspace_send_locked(struct lockspace *ls, enum ls_message_type type
 	return err;
 }
 
-/* After -EAGAIN, this is called again when one of the local node's messages is delivered. */
+/*
+ * Send the POSIX lock snapshot and LS_MSG_READY. If sending fails with -EAGAIN, this function is
+ * called again when one of the local node's messages is delivered.
+ */
 static void lockspace_send_state_locked(struct lockspace *ls)
 {
 	if (ls->state != LS_SENDING || ls->leaving)
@@ -201,7 +219,10 @@ static void lockspace_save_change_locked(struct lockspace *ls, const struct vcs_
 		.members = ls->members,
 		.nr_members = change->nr_members,
 		.left = ls->left,
-		/* The DLM treats the rest as failed, which only costs a look at their journals. */
+		/*
+		 * The DLM treats members that do not fit as failed. That is harmless: their
+		 * journals are merely checked.
+		 */
 		.nr_left = min_t(u32, change->nr_left, ARRAY_SIZE(ls->left)),
 	};
 	for (i = 0; i < ls->change.nr_members; i++) {
@@ -214,7 +235,10 @@ static void lockspace_save_change_locked(struct lockspace *ls, const struct vcs_
 	ls->nr_ready = 0;
 }
 
-/* The new member may not notice the problem, because it can know this node by another address. */
+/*
+ * Notify the new members that the local DLM cannot use the address of one of them. That member may
+ * not detect the problem itself, because it may have a different address for this node.
+ */
 static void lockspace_refuse_new_members_locked(struct lockspace *ls)
 {
 	int err = lockspace_send_locked(ls, LS_MSG_REFUSE);
@@ -307,15 +331,19 @@ void lockspace_recovered(void *data, u64 cookie, int error)
 
 	if (error)
 		pr_err("%s: recovery failed with error %d\n", ls->name, error);
-	/* A new member has incompatible settings. It sees the same error, and withdraws. */
+	/*
+	 * On an established member, -EPROTO means that a new member has incompatible settings. Do
+	 * not fail the start: the new member gets the same error and withdraws.
+	 */
 	if (error == -EPROTO && READ_ONCE(ls->join_reported))
 		return;
 	vcs_listener_done(&ls->listener, recovery_id(cookie), error);
 }
 
 /*
- * A successful join is reported only here. A listener that has not completed a start can fail
- * without being fenced, so the user of the lockspace must not hold a lock before then (K2).
+ * A successful join is reported to the DLM only here, once the recovery has finished. A listener
+ * that fails its first start is removed without being fenced, so the filesystem must not hold any
+ * lock before this point (internals/kernel-dlm.rst, K2).
  */
 static void lockspace_on_finish(struct vcs_listener *listener)
 {
@@ -361,7 +389,10 @@ static void log_failed_join(const struct lockspace *ls, int error)
 		pr_err("%s: cannot join: error %d; see \"vcsctl log\"\n", ls->name, error);
 }
 
-/* If the node was evicted, the core reboots it, because GFS2 cannot stop writing. */
+/*
+ * The listener has ended. An eviction needs no special handling here: GFS2 cannot be made to stop
+ * writing, so the listener has self_fence set and the core reboots the node.
+ */
 static void lockspace_on_ended(struct vcs_listener *listener, int error)
 {
 	struct lockspace *ls = to_lockspace(listener);
@@ -385,9 +416,13 @@ static const struct vcs_listener_ops lockspace_listener_ops = {
 	.ended = lockspace_on_ended,
 };
 
-/* The user of the lockspace */
+/* Operations on behalf of the lockspace's user, normally GFS2 */
 
-/* A hung withdrawal keeps its locks. During a recovery it cannot proceed, so finish() rearms. */
+/*
+ * Have this node fenced if a GFS2 withdrawal hangs, because the filesystem would hold its locks
+ * forever. A withdrawal cannot make progress during a recovery, so the timeout is ignored then, and
+ * lockspace_on_finish() restarts it.
+ */
 static void lockspace_withdraw_timed_out(struct work_struct *work)
 {
 	struct lockspace *ls = container_of(to_delayed_work(work), struct lockspace,
@@ -442,11 +477,13 @@ void lockspace_leave(void *data, bool failed)
 	plocks_shutdown(&ls->plocks);
 
 	/*
-	 * In Linux 6.1, a status query aborts the shutdown of the DLM's connections, which then
-	 * takes three minutes. So do not leave in the middle of the DLM's recovery.
+	 * In Linux 6.1, a status query from a recovering member aborts the shutdown of the DLM's
+	 * connections, and the shutdown then takes three minutes. So wait for the DLM's recovery to
+	 * end before leaving.
 	 *
-	 * This delays no recovery: the callbacks keep running, and the next start() or finish()
-	 * ends the wait. The caller's mutex only keeps other lockspaces from joining and leaving.
+	 * The wait does not delay the recovery: the listener's callbacks keep running, and the next
+	 * start() or finish() ends the wait. The mutex that the caller holds only keeps other
+	 * lockspaces from joining and leaving.
 	 */
 	wait_event_timeout(ls->queries_ended, !READ_ONCE(ls->may_be_queried), LEAVE_TIMEOUT);
 
@@ -478,7 +515,11 @@ static int lockspace_register(struct lockspace *ls, const char *cluster)
 	int err;
 
 	snprintf(group, sizeof(group), GROUP_PREFIX "%s", ls->name);
-	/* storage_fence_ok stays unset, because the disk may not be a reserved one (K3). */
+	/*
+	 * Leave storage_fence_ok unset, so that a failed member must be powered off. Storage
+	 * fencing covers only the configured disks, and the filesystem may be on another disk
+	 * (internals/kernel-dlm.rst, K3).
+	 */
 	ls->listener = (struct vcs_listener) {
 		.net = &init_net,
 		.cluster = cluster,
@@ -495,7 +536,7 @@ static int lockspace_register(struct lockspace *ls, const char *cluster)
 	if (err)
 		return err;
 
-	/* Without a view, the listener would wait for this node to join the cluster again. */
+	/* Fail if there is no view, or the mount would hang until this node rejoins the cluster. */
 	view = vcs_view_get(&ls->listener);
 	vcs_view_put(view);
 	if (view)

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcs_dlm: the cluster manager of the kernel's DLM, as a consumer of VCS.
+ * vcs_dlm: a cluster manager for the kernel's DLM, implemented as a VCS consumer.
  *
- * The first lockspace names the cluster. For as long as the DLM is in use, an observer follows the
- * view. The lockspaces' own listeners would not suffice: the DLM shuts down its connections after
- * the last of them has left, and must not wait for a node that fails meanwhile.
+ * The first lockspace determines which cluster is used. For as long as the DLM is in use, an
+ * observer tracks that cluster's view. The listeners of the lockspaces are not enough for this: the
+ * DLM shuts down its connections after the last lockspace has left, and must not wait for a node
+ * that fails during the shutdown.
  *
  * Locking: the DLM serializes the operations open, close and join.
  */
@@ -73,7 +74,7 @@ static int get_local_node(struct dlm_manager_node *local)
 static void vcs_dlm_close(void)
 {
 	vcs_unregister_listener(&observer);
-	/* No callback can run now. */
+	/* No callback can run any more, so nodes.c may be called without lockspaces_lock. */
 	nodes_remove_departed(NULL);
 }
 

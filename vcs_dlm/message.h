@@ -12,13 +12,13 @@
 enum ls_message_type {
 	/* During a recovery: */
 	LS_MSG_SNAPSHOT = 1,	/* one or more of the sender's POSIX locks, for new members */
-	LS_MSG_READY,		/* no lock; the sender's DLM knows all members' addresses */
-	LS_MSG_REFUSE,		/* no lock; the sender's DLM cannot use a new member's address */
+	LS_MSG_READY,		/* no payload; the sender's DLM has all members' addresses */
+	LS_MSG_REFUSE,		/* no payload; the sender's DLM cannot use a new member's address */
 	/* Between recoveries, with one lock each: */
 	LS_MSG_LOCK,
 	LS_MSG_LOCK_WAIT,
 	LS_MSG_UNLOCK,
-	LS_MSG_CANCEL,		/* the LS_MSG_LOCK_WAIT with the same ID */
+	LS_MSG_CANCEL,		/* cancels the LS_MSG_LOCK_WAIT with the same ID */
 	LS_MSG_GET,
 };
 
@@ -57,7 +57,10 @@ void ls_message_set_lock(struct ls_message *message, unsigned int index, const s
 
 /* Returns the type and sets @nr_locks, or returns -EPROTO. @data need not be aligned. */
 int ls_message_parse(const void *data, size_t len, bool in_recovery, unsigned int *nr_locks);
-/* Decode a lock of a message that node @nodeid has sent, and that has been parsed. */
+/*
+ * Decode lock @index of a message from node @nodeid. The message must have passed
+ * ls_message_parse().
+ */
 void ls_message_get_lock(const void *data, unsigned int index, u32 nodeid, struct plock *lock);
 
 #endif

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The addresses of the other nodes in the DLM.
+ * Registration of the other nodes' addresses with the DLM.
  *
- * A node is added when it first shares a lockspace with this one, so the DLM accepts no connection
- * from any other. It stays after it has left the lockspace, because it still has to shut down its
- * connection. It is removed when its incarnation leaves the cluster, so that the next incarnation
- * begins with a new connection and new sequence numbers.
+ * A node is added when it first shares a lockspace with the local node, so the DLM accepts
+ * connections only from such nodes. The node stays registered after it has left the lockspace,
+ * because it still has to shut down its connection. It is removed when its incarnation leaves the
+ * cluster, so that the next incarnation begins with a new connection and new sequence numbers.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
@@ -31,7 +31,9 @@ static int node_add_address(const struct vcs_group_member *member)
 	int err;
 
 	while ((err = dlm_manager_add_node(&address)) == -ENOMEM || err == -EEXIST) {
-		/* In Linux 6.12, an attempt that lacked memory can leave the address behind. */
+		/*
+		 * In Linux 6.12, a call that fails with -ENOMEM can leave the address registered.
+		 */
 		if (err == -EEXIST)
 			dlm_manager_remove_node(address.nodeid);
 		memalloc_retry_wait(GFP_NOIO);

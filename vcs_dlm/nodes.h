@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The other nodes whose addresses the DLM knows. The caller serializes all calls. */
+/* Registration of the other nodes' addresses with the DLM. The caller serializes all calls. */
 #ifndef VCS_DLM_NODES_H
 #define VCS_DLM_NODES_H
 
@@ -14,8 +14,9 @@ static inline bool view_has_incarnation(const struct vcs_view *view, u32 nodeid,
 }
 
 /*
- * Does nothing if the node is known. An earlier incarnation must have been removed. Returns
- * -EAFNOSUPPORT if the DLM cannot use the node's address. Waits for memory if necessary.
+ * Register the address of @member with the DLM, unless the node is already registered. Any earlier
+ * incarnation of the node must have been removed. Returns -EAFNOSUPPORT if the DLM cannot use the
+ * address. Waits for memory if necessary.
  */
 int nodes_add(const struct vcs_group_member *member);
 /* Keep the DLM from waiting for the nodes that are not in @view. This does not block. */

@@ -2,16 +2,17 @@
 /*
  * POSIX locks over group messages.
  *
- * Each request is sent to the group, and all members apply it to their tables in the agreed order.
- * At a stop, all members drop the waiters, and each resends its own after the recovery. A new
- * member builds its table from the snapshots that the other members send of their own locks.
+ * Each request is sent to the group, and all members apply it to their lock tables in the agreed
+ * order. When the group stops for a recovery, all members drop the waiting requests from their
+ * tables, and each member resends its own requests after the recovery. A new member builds its
+ * table from snapshots, in which each of the other members sends the locks that it holds.
  *
  * The local node's locks are also recorded in the VFS, which needs them to unlock a file when it is
- * closed. An unlock changes the VFS before it is sent, and a lock when it is granted. The VFS thus
- * never has a lock that the table lacks, and cannot find a conflict.
+ * closed. An unlock is applied to the VFS before it is sent, and a lock only when it is granted.
+ * The VFS thus never has a lock that the table lacks, so it never finds a conflict of its own.
  *
- * Locking: plocks.lock, which is taken before the locks of the core and the VFS. Recovery needs it,
- * so memory that is allocated under it must not be reclaimed from a filesystem.
+ * Locking: plocks.lock is taken before the locks of the core and the VFS. Recovery needs
+ * plocks.lock, so allocations under it must not recurse into filesystem reclaim.
  */
 #include <linux/completion.h>
 #include <linux/fs.h>
@@ -21,7 +22,10 @@
 #include "compat.h"
 #include "plock.h"
 
-/* The locks of one node in one lockspace. Every member stores them, in about 100 bytes each. */
+/*
+ * Limit on the locks that one node may hold in one lockspace. Every member stores a copy of each
+ * lock, which takes about 100 bytes.
+ */
 #define PLOCKS_PER_NODE_MAX	16384
 
 enum request_state {
@@ -31,7 +35,10 @@ enum request_state {
 	REQUEST_DONE,
 };
 
-/* The task that waits for a request frees it. If there is none, @fl is NULL. */
+/*
+ * A request of the local node. The task that waits for the request frees it. If no task is waiting,
+ * @fl is NULL and the request is freed on completion.
+ */
 struct plock_request {
 	struct list_head node;
 	enum ls_message_type type;
@@ -44,7 +51,10 @@ struct plock_request {
 	int result;
 };
 
-/* Set @range to @type in the VFS, for the owner of @fl. Returns -ENOENT if nothing was unlocked. */
+/*
+ * Lock or unlock @range in the VFS, according to @type, for the owner of @fl. Returns -ENOENT if an
+ * unlock found no lock.
+ */
 static int vfs_set_range(struct file *file, const struct file_lock *fl, const struct plock *range,
 			 unsigned char type)
 {
@@ -92,7 +102,10 @@ static int send_message_locked(struct plocks *plocks, struct vcs_recovery_id id,
 	return err;
 }
 
-/* After -EAGAIN, this is called again when one of the local node's messages is delivered. */
+/*
+ * Send the unsent requests. If sending fails with -EAGAIN, this function is called again when one
+ * of the local node's messages is delivered.
+ */
 static void send_requests_locked(struct plocks *plocks)
 {
 	struct plock_request *request;
@@ -110,7 +123,10 @@ static void send_requests_locked(struct plocks *plocks)
 	}
 }
 
-/* A request may be part of a close() or of a signal's handling, so this cannot fail. */
+/*
+ * Queue and send a request. This must not fail, because close() and the cancellation after a signal
+ * cannot handle an error.
+ */
 static struct plock_request *request_submit_locked(struct plocks *plocks, enum ls_message_type type,
 						   const struct plock *lock)
 {
@@ -125,7 +141,10 @@ static struct plock_request *request_submit_locked(struct plocks *plocks, enum l
 	return request;
 }
 
-/* Several requests can have one ID: a lock request, and those that undo it. They are in order. */
+/*
+ * Return the oldest local request in @state that has the ID of @lock, or NULL. IDs are not unique:
+ * a lock request shares its ID with the cancel and unlock requests that undo it.
+ */
 static struct plock_request *request_find_locked(struct plocks *plocks, const struct plock *lock,
 						 enum request_state state)
 {
@@ -152,7 +171,10 @@ static void plock_granted_locked(struct plock_table *table, const struct plock *
 	if (request->fl) {
 		WARN_ON_ONCE(vfs_set_range(request->file, request->fl, lock,
 					   lock->exclusive ? F_WRLCK : F_RDLCK));
-		/* The VFS has seen these unlocks already, but they take effect after the grant. */
+		/*
+		 * The owner's pending unlocks were applied to the VFS when they were submitted, but
+		 * in the agreed order they follow this grant. Apply them again.
+		 */
 		list_for_each_entry(later, &plocks->requests, node)
 			if (later->type == LS_MSG_UNLOCK &&
 			    plock_same_file_and_owner(&later->lock, lock))
@@ -169,7 +191,7 @@ static void report_conflict(struct file_lock *fl, const struct plock *conflict, 
 	}
 	FL_FIELD(fl, type) = conflict->exclusive ? F_WRLCK : F_RDLCK;
 	FL_FIELD(fl, flags) = FL_POSIX;
-	/* The VFS reports a negative PID as it is, instead of looking it up. */
+	/* Negate the PID of a remote process, so that the VFS reports it without a local lookup. */
 	FL_FIELD(fl, pid) = conflict->nodeid == local_nodeid ? conflict->pid : -abs(conflict->pid);
 	fl->fl_start = conflict->start;
 	fl->fl_end = conflict->end;
@@ -319,9 +341,10 @@ static bool request_can_be_undone_locked(struct plocks *plocks, const struct plo
 }
 
 /*
- * Let a killed task leave before its request has been delivered, which can take as long as a fence.
- * The owner may outlive the task, so it must neither gain nor lose a lock. Returns true if the task
- * no longer owns the request.
+ * Detach a killed task from its request, so that the task can exit without waiting for the
+ * delivery, which can take as long as a fence. The lock owner may outlive the task, so the owner
+ * must neither gain nor lose a lock as a result. Returns true if the task no longer owns the
+ * request.
  */
 static bool request_detach_locked(struct plocks *plocks, struct plock_request *request)
 {
@@ -364,13 +387,19 @@ static int request_wait(struct plocks *plocks, struct plock_request *request)
 	return result;
 }
 
-/* A request adds at most two locks: itself, and a part of a lock that it splits. */
+/*
+ * Return true if this node has reached its limit of locks. Each pending request counts twice: it
+ * can add its own lock, and can split an existing lock in two.
+ */
 static bool plocks_are_exhausted_locked(const struct plocks *plocks)
 {
 	return plocks->table.nr_local + 2 * plocks->nr_requests >= PLOCKS_PER_NODE_MAX;
 }
 
-/* Unlock in the VFS. Returns 1 if the other members must be told, otherwise 0 or an error. */
+/*
+ * Unlock @range in the VFS. Returns 1 if the unlock must also be sent to the group, 0 if not, or a
+ * negative errno.
+ */
 static int prepare_unlock_locked(struct plocks *plocks, const struct plock *range,
 				 struct file *file, struct file_lock *fl)
 {
@@ -423,7 +452,10 @@ int plocks_fcntl(struct plocks *plocks, u64 number, struct file *file, int cmd,
 
 	lock.id = ++plocks->last_id;
 	request = request_submit_locked(plocks, type, &lock);
-	/* A task that is exiting cannot be killed, so a close must not wait. */
+	/*
+	 * Do not wait for the unlock of a close(): the task may be exiting, and could then not be
+	 * killed while it waits.
+	 */
 	if (FL_FIELD(fl, flags) & FL_CLOSE) {
 		mutex_unlock(&plocks->lock);
 		return 0;

@@ -16,10 +16,10 @@ struct plocks {
 	struct vcs_listener *listener;
 	struct mutex lock;		/* protects all fields below */
 	struct plock_table table;
-	struct list_head requests;	/* of the local node, in order of submission */
+	struct list_head requests;	/* local requests, in order of submission */
 	unsigned int nr_requests;
 	u64 last_id;
-	bool running;			/* from finish() to stop() */
+	bool running;			/* true between recoveries */
 	bool shut_down;			/* local requests fail */
 	bool needs_snapshots;		/* this node is new in the current recovery */
 	const struct plock *snapshot;	/* the next lock in @table to send, or NULL */
@@ -27,7 +27,10 @@ struct plocks {
 };
 
 void plocks_init(struct plocks *plocks, struct vcs_listener *listener, u32 local_nodeid);
-/* Fail all requests, now and later. The listener is afterwards used only from its callbacks. */
+/*
+ * Fail all pending and future requests. After this call, messages are sent only from within the
+ * listener's callbacks.
+ */
 void plocks_shutdown(struct plocks *plocks);
 void plocks_destroy(struct plocks *plocks);
 
@@ -38,7 +41,10 @@ int plocks_fcntl(struct plocks *plocks, u64 number, struct file *file, int cmd,
 /* For the listener's callbacks: */
 void plocks_stop(struct plocks *plocks);
 void plocks_start(struct plocks *plocks, const struct vcs_change *change);
-/* Returns 0 once the whole snapshot is sent, or an error of vcs_listener_send(), not -ENOMEM. */
+/*
+ * Returns 0 once the whole snapshot is sent, or an error from vcs_listener_send(). Retries
+ * internally on -ENOMEM.
+ */
 int plocks_send_snapshot(struct plocks *plocks, struct vcs_recovery_id id);
 void plocks_finish(struct plocks *plocks);
 /* Validate and apply a message. Returns its type, or -EPROTO. */

@@ -2,8 +2,9 @@
 /*
  * The rules for POSIX locks: conflicts, splitting and merging of ranges, and the order of waiters.
  *
- * Each member applies the same operations to its own table, and must reach the same result. No
- * operation may therefore fail on a single node. plock.c limits the size of the table instead.
+ * Each member applies the same operations to its own table, and all must reach the same result. An
+ * operation must therefore never fail on just one node, so allocations use __GFP_NOFAIL. plock.c
+ * limits the size of the table.
  */
 #include <linux/errno.h>
 #include <linux/minmax.h>

@@ -11,7 +11,7 @@
 /* A lock or a request, for the bytes @start to @end, inclusive. Both are at most S64_MAX. */
 struct plock {
 	u64 number;		/* identifies the file */
-	u64 owner;		/* unique only together with @nodeid (K4) */
+	u64 owner;		/* the VFS lock owner; unique only together with @nodeid */
 	u64 start;
 	u64 end;
 	u64 id;			/* identifies a request on its node */
@@ -45,16 +45,22 @@ const struct plock *plock_table_find_conflict(struct plock_table *table,
 					      const struct plock *request);
 /* Return a lock that the owner of @range holds in that range, or NULL. */
 const struct plock *plock_table_find_owned(struct plock_table *table, const struct plock *range);
-/* Return the local node's lock after @prev, its first if @prev is NULL, or NULL after the last. */
+/*
+ * Iterate over the local node's locks: return the lock after @prev, or the first lock if @prev is
+ * NULL. Returns NULL after the last lock.
+ */
 const struct plock *plock_table_next_local(struct plock_table *table, const struct plock *prev);
 
-/* Returns 0 if granted. On a conflict, returns -EINPROGRESS if it may @wait, otherwise -EAGAIN. */
+/*
+ * Returns 0 if the lock is granted. On a conflict, returns -EAGAIN or, if @wait is set, queues the
+ * request and returns -EINPROGRESS.
+ */
 int plock_table_lock(struct plock_table *table, const struct plock *request, bool wait);
 void plock_table_unlock(struct plock_table *table, const struct plock *range);
 /* Remove the waiter with the file, node and ID of @request. Returns false if there is none. */
 bool plock_table_cancel(struct plock_table *table, const struct plock *request);
 
-/* These are for a recovery, and grant nothing. */
+/* These functions are used during a recovery. They do not grant any waiting request. */
 void plock_table_remove_waiters(struct plock_table *table);
 void plock_table_remove_node(struct plock_table *table, u32 nodeid);
 void plock_table_insert(struct plock_table *table, const struct plock *lock);

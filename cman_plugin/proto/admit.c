@@ -135,8 +135,8 @@ const struct cman_former_member *cman_find_former_member(const struct cman_sm *s
 }
 
 /*
- * If the joiner was never a member, it has no recorded incarnation to check. The result is then
- * true if the joiner reports that no stateful listener remains on its host.
+ * A joiner that was never a member has no recorded incarnation to check. For such a joiner, return
+ * true if it reports that no stateful listener remains on its host.
  */
 bool cman_joiner_asserts_no_io(const struct cman_sm *sm, u32 index)
 {
@@ -332,7 +332,7 @@ static void admit_accept_response(struct cman_sm *sm, u32 index,
 
 	if (!joiner->answered) {
 		cman_log(sm, CMAN_LOG_JOIN_READY, index, 0, 0);
-		/* This incarnation is new, so it does not count as continuously present. */
+		/* The incarnation is new, so have the caller remove it from recover.base. */
 		sm->admit.unbound = cman_bit(index);
 	}
 	joiner->bound = true;

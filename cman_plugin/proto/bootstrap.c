@@ -128,8 +128,10 @@ static bool has_joint_nodelist_conflict(const struct cman_sm *sm)
 }
 
 /*
- * Outdated nodes may have a majority under their old nodelist. If each side formed a cluster
- * without the other, they would fence each other in turn for ever.
+ * Return true if a cluster may form only with all nodes present. Besides the two options, this
+ * applies after quorum was forced: the nodes that were missing then (outdated nodes) may still have
+ * a majority under their old nodelist. If each side formed a cluster without the other, the two
+ * clusters would keep fencing each other (safety.rst, T5).
  */
 static bool must_wait_for_all(const struct cman_sm *sm)
 {
@@ -646,7 +648,7 @@ static enum cman_drop bootstrap_recv_reply(struct cman_sm *sm,
 
 	if (msg->type == CMAN_MSG_FORM_NACK) {
 		form->ballot_nr = max_t(u32, form->ballot_nr, msg->ballot >> 32);
-		/* Back off only if the NACK has a higher ballot than ours; if not, it is stale. */
+		/* A NACK whose ballot is not higher than ours is stale, so ignore it. */
 		if (form->phase != CMAN_IDLE && bootstrap_ballot_cmp(ballot, &own) > 0)
 			bootstrap_back_off(sm);
 		return CMAN_DROP_NONE;

@@ -212,8 +212,9 @@ static const u8 *decode_value(struct cman_reader *r, u32 *len)
 }
 
 /*
- * Read the value that was accepted under @ballot. Return false if it is malformed. It need not fit
- * a nodelist that was forced later; like any value, it is checked against that when it is decided.
+ * Read the value that was accepted under @ballot. Return false if it is malformed. The value is not
+ * validated against the nodelist here, because a different nodelist may have been forced since the
+ * value was accepted. That check is made when the value is decided.
  */
 static bool restore_accepted_value(struct cman_sm *sm, struct cman_reader *r, u64 generation,
 				   u64 ballot, u8 *value, u32 *len)
@@ -340,7 +341,10 @@ static enum cman_drop restore_member_state(struct cman_sm *sm, struct cman_reade
 	    acceptor->ballot > acceptor->promised)
 		return CMAN_DROP_RANGE;
 	sm->consensus.ended = cman_set_from_u64(cman_get_u64(r)) & sm->members & ~cman_self(sm);
-	/* Start above the promised ballot, because our proposal under that ballot was not saved. */
+	/*
+	 * Never reuse the promised ballot: the checkpoint does not record what this node may have
+	 * proposed under it.
+	 */
 	sm->paxos.leader.ballot_nr = acceptor->promised >> 32;
 	sm->agreed.next_seq = cman_member_entry(sm, sm->self)->msg_seq + 1;
 	sm->quorate.last_ms = sm->now;

@@ -91,9 +91,10 @@ size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
 
 /*
  * Return true if this node and node @index together are a majority, so that the batch @value may be
- * delivered without waiting for a DECIDE. One of the two is the proposer, which has already
- * accepted the batch, so the batch is decided as soon as the other accepts it. This does not apply
- * once an acceptor was fenced or restarted, because only the proposer can then evaluate the quorum.
+ * delivered without waiting for a DECIDE. One of the two nodes is the proposer, which has already
+ * accepted the batch, so the batch is decided as soon as the second node accepts it. Early delivery
+ * is disabled once an acceptor was fenced or restarted, because only the proposer can then evaluate
+ * the quorum.
  */
 static bool pair_allows_early_delivery(const struct cman_sm *sm, u32 index, const u8 *value)
 {
@@ -333,8 +334,9 @@ bool cman_consensus_implies_decision(const struct cman_sm *sm,
 }
 
 /*
- * A node that accepts a value for a slot must have learned all earlier slots. A late ACCEPTED, for
- * a slot that is already decided, also counts, or the slowest node would never appear to progress.
+ * A node that accepts a value for a slot must have learned all earlier slots. An ACCEPTED that
+ * arrives after its slot was decided also counts as proof. The slowest member's replies always
+ * arrive that late, so it would otherwise never appear to make progress.
  */
 bool cman_msg_proves_sender_progress(const struct cman_sm *sm,
 				     const struct cman_from *from,

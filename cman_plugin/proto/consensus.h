@@ -31,7 +31,10 @@ bool cman_consensus_implies_decision(const struct cman_sm *sm,
 bool cman_msg_proves_sender_progress(const struct cman_sm *sm,
 				     const struct cman_from *from,
 				     const struct cman_msg *msg);
-/* True if our accepting @msg gave its value a majority. Call after cman_consensus_recv(). */
+/*
+ * True if the value in @msg has a majority now that this node has accepted it. Call after
+ * cman_consensus_recv().
+ */
 bool cman_consensus_can_deliver_early(const struct cman_sm *sm,
 				      const struct cman_from *from,
 				      const struct cman_msg *msg);

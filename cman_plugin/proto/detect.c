@@ -97,7 +97,10 @@ static cman_set candidate_eviction_set(const cman_set *links, cman_set nodes, u3
 	return evicted;
 }
 
-/* Fallback if over EXACT_MAX evictions are needed: evict the node with most broken links first. */
+/*
+ * Fallback for when more than EXACT_MAX evictions are needed: repeatedly evict the node that has
+ * the most broken links.
+ */
 static cman_set choose_evictions_greedy(const struct cman_nodelist *nodelist, const cman_set *links,
 					cman_set nodes)
 {
@@ -177,7 +180,10 @@ static void update_peer_from_hello(struct cman_sm *sm, u32 index, struct cman_tr
 	track->stored = msg->stored;
 	track->nodelist_format = msg->nodelist_format;
 	mismatch = cman_options_compare(&sm->options, &msg->options);
-	/* The peer has another version of our nodelist, with the same indexes. That is no error. */
+	/*
+	 * A different version of our own nodelist is normal during a nodelist change, so do not log
+	 * it. Node indexes are the same in all versions, so the peer's bitmaps remain valid.
+	 */
 	if (mismatch == CMAN_OPT_NODELIST && cman_has_same_origin(sm, track)) {
 		track->mismatch = mismatch;
 		return;

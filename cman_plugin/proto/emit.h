@@ -11,7 +11,10 @@ static inline u64 cman_pack_timing(const struct cman_track *track)
 	return (u64)track->heartbeat_ms << 32 | track->dead_threshold;
 }
 
-/* Append an action to the output. Return NULL if the output is full or the caller is busy. */
+/*
+ * Append an action to the output. Return NULL if the output is full, or if event.busy is set and
+ * @type is neither LOG nor SEND.
+ */
 struct cman_action *cman_emit(struct cman_sm *sm, enum cman_action_type type);
 void cman_log(struct cman_sm *sm, enum cman_log_code code, u32 index, u64 a, u64 b);
 /* Initialize @msg. If this node is a member, also set the cluster UUID, generation and slot. */

@@ -137,8 +137,8 @@ static const struct cman_entry *find_own_entry(const struct cman_sm *sm,
 
 /*
  * Accept the view that admits this node only if it carries the nonce of the last challenge that we
- * responded to, because that challenger relies on our joining no other view (safety.rst, P5). Also
- * reject the view if its nodelist is older than ours (safety.rst, T2).
+ * responded to. That response was a promise to the challenging coordinator not to join through any
+ * other (safety.rst, P5). Also reject the view if its nodelist is older than ours (safety.rst, T2).
  */
 enum cman_drop cman_join_check_admitting_view(struct cman_sm *sm, const struct cman_msg *msg)
 {

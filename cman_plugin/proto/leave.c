@@ -78,7 +78,10 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 		sm->leave.mutually_fenced = true;
 		return CMAN_DROP_NONE;
 	}
-	/* Only an older generation is stale: a pre-quorum fence evicts before the view changes. */
+	/*
+	 * Accept EVICTED with our own generation too, because the target of a pre-quorum fence is
+	 * evicted before the view changes.
+	 */
 	if (msg->generation < sm->state.generation)
 		return CMAN_DROP_STALE;
 	if (sm->leave.requested && msg->code == VCS_LEAVE_CLEAN)
@@ -98,7 +101,10 @@ static bool other_cluster_has_precedence(const struct cman_sm *sm, const struct 
 
 	if (quorate != sm->quorate.is_quorate)
 		return quorate;
-	/* An older software release reports no votes and never yields, so it wins if quorate. */
+	/*
+	 * A node with an older release reports no votes and never leaves because of a conflict. If
+	 * both clusters are quorate, this node must therefore be the one to leave.
+	 */
 	if (quorate && !msg->votes)
 		return true;
 	if (msg->votes != sm->quorate.votes)
@@ -110,8 +116,8 @@ static bool other_cluster_has_precedence(const struct cman_sm *sm, const struct 
  * Leave if @msg comes from another cluster that has our key and takes precedence (safety.rst, P10).
  * Two quorate clusters can exist if their nodelists differ, or if a node was wrongly confirmed as
  * powered off. Two inquorate clusters can exist if nodes rebooted during bootstrap. The conflict
- * must last for two failure detection times, because a node that was paused reports an outdated
- * quorum state for up to one.
+ * must last for two failure detection times, because a node that was paused may report an outdated
+ * quorum state for one failure detection time.
  */
 void cman_leave_on_cluster_conflict(struct cman_sm *sm, const struct cman_msg *msg)
 {

@@ -3,7 +3,10 @@
 #include "link_health.h"
 
 #define DOWN_MASK	0x7	/* a link is down after three consecutive missed rounds */
-/* A single miss is normal: the copies of one heartbeat can arrive in different rounds. */
+/*
+ * A link is unstable if it has missed this many of the last 64 rounds. A single miss is normal,
+ * because the copies of one heartbeat can arrive in different rounds.
+ */
 #define UNSTABLE_MISSES	4
 
 static bool is_faulty(enum vcs_link_state state)
@@ -17,7 +20,10 @@ static enum vcs_link_state next_state(const struct cman_link_health *health)
 		return VCS_LINK_DOWN;
 	if (health->state == VCS_LINK_UNKNOWN && health->missed & 1)
 		return VCS_LINK_UNKNOWN;
-	/* A faulty link needs 64 good rounds, so that fast flapping counts as a single fault. */
+	/*
+	 * A faulty link is up again only after 64 good rounds, so that a flapping link is reported
+	 * as a single fault.
+	 */
 	if (is_faulty(health->state))
 		return health->missed ? VCS_LINK_UNSTABLE : VCS_LINK_UP;
 	return hweight64(health->missed) >= UNSTABLE_MISSES ? VCS_LINK_UNSTABLE : VCS_LINK_UP;

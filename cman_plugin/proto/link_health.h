@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The health of one link from a peer. It is advice for the administrator: every packet is sent on
- * every link, whatever its state.
+ * The health of one link from a peer. The state is only reported to the administrator: every packet
+ * is sent on every link, whatever the link's state.
  *
- * A link is judged only against the peer's other links. A round is a heartbeat interval in which at
- * least one of them has delivered a packet, so a peer that fails or pauses changes nothing here.
+ * Health is measured in rounds. A round is a heartbeat interval in which at least one of the peer's
+ * links has delivered a packet. A peer that fails or pauses completes no rounds, so its links are
+ * not reported as faulty.
  */
 #ifndef _CMAN_PROTO_LINK_HEALTH_H
 #define _CMAN_PROTO_LINK_HEALTH_H

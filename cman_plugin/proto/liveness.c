@@ -77,12 +77,18 @@ bool cman_prev_incarnation_is_silent(const struct cman_sm *sm, u32 index)
 	return true;
 }
 
-/* An unknown node seen in a cluster is reported even once silent, as it may still be doing I/O. */
+/*
+ * An unknown node that was a member of some cluster is reported even after it has gone silent,
+ * because it may still be doing I/O.
+ */
 u32 cman_find_unknown_node_seen_locally(const struct cman_sm *sm)
 {
 	const struct cman_unknown_nodes *unknown = &sm->detect.unknown;
 
-	/* A removed node reports itself as unknown, so that its old nodelist cannot bootstrap. */
+	/*
+	 * If this node has been removed, report it as unknown. This keeps it, and any peer that
+	 * still has the old nodelist, from forming a cluster.
+	 */
 	if (cman_has_removal_notice(sm) && !cman_is_removed(sm))
 		return sm->config.nodeid;
 	if (unknown->nr_members)

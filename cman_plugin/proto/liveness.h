@@ -63,7 +63,10 @@ cman_set cman_live_nodes(const struct cman_sm *sm);
 bool cman_prev_incarnation_is_alive(const struct cman_sm *sm, u32 index);
 /* Return the ID of an unknown node seen here, which blocks bootstrap (safety.rst, P9), or 0. */
 u32 cman_find_unknown_node_seen_locally(const struct cman_sm *sm);
-/* Likewise return an unknown node's ID, but also use the reports of other bootstrapping nodes. */
+/*
+ * Like cman_find_unknown_node_seen_locally(), but also consider the unknown nodes that other
+ * bootstrapping nodes report.
+ */
 u32 cman_find_any_unknown_node(const struct cman_sm *sm);
 /* True if all older incarnations of node @index have stopped sending (safety.rst, S5). */
 bool cman_prev_incarnation_is_silent(const struct cman_sm *sm, u32 index);

@@ -105,7 +105,10 @@ bool cman_view_fits_nodelist(const struct cman_state *view, const struct cman_no
 	cman_set allowed = cman_configured_nodes(nodes) & ~view->fenced;
 	u32 i;
 
-	/* A nodelist forced after the view was proposed may have made a fenced node a tombstone. */
+	/*
+	 * Allow tombstones in view->fenced: a nodelist that was forced after the view was proposed
+	 * may have deleted a fenced node.
+	 */
 	if (view->fenced & ~cman_set_below(nodes->nr))
 		return false;
 	for (i = 0; i < view->nr_members; i++) {

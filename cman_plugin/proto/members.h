@@ -94,7 +94,10 @@ u64 cman_member_incarnation(const struct cman_sm *sm, u32 nodeid);
 enum cman_drop cman_value_decode(struct cman_sm *sm, u64 generation, const u8 *value, size_t len);
 /* Like cman_value_decode(), but also validate a view against the current nodelist. */
 enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation, const u8 *value, size_t len);
-/* True if @nodes lists every node that @view names, and no member is fenced or a tombstone. */
+/*
+ * True if @nodes lists every node that @view names, and no member of @view is fenced or is a
+ * tombstone.
+ */
 bool cman_view_fits_nodelist(const struct cman_state *view, const struct cman_nodelist *nodes);
 /* Install @nodes, which must contain this node, as the current nodelist. */
 void cman_members_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *nodes);

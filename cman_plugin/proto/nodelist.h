@@ -50,8 +50,13 @@ struct cman_node {
 	u32 old_votes;		/* in a joint nodelist, the votes before the change; otherwise 0 */
 	u8 state;
 	u8 old_state;		/* in a joint nodelist, the state before the change; otherwise 0 */
-	bool outdated;		/* may still use a nodelist from before a forced quorum (T5) */
-	struct cman_endpoint addr[VCS_LINKS_MAX];	/* one port for all; 0 for an unused link */
+	/*
+	 * The node was missing when quorum was forced, and may still use the earlier nodelist
+	 * (safety.rst, T5).
+	 */
+	bool outdated;
+	/* indexed by link; all links use the same port, and an unused link has port 0 */
+	struct cman_endpoint addr[VCS_LINKS_MAX];
 	struct cman_removal_notice notice;	/* set on deletion; kept if the node is re-added */
 };
 
@@ -99,13 +104,13 @@ const char *cman_two_node_check(const struct cman_nodelist *nodes);
 bool cman_nodelist_has_duplicate_addr(const struct cman_nodelist *nodes);
 /* Return a digest of @nodes and @seed. For version 0, the kernel module computes its own. */
 u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed);
-/* Encode or decode a nodelist whose version is not 0. Decoding returns false on invalid input. */
 
 /* The version of the encoding that added links, the failure timeout and outdated nodes. */
 #define CMAN_NODELIST_FORMAT_LINKS	1
 
 /* Return the oldest version of the encoding that can express @nodes. */
 u32 cman_nodelist_format(const struct cman_nodelist *nodes);
+/* Encode or decode a nodelist whose version is not 0. Decoding returns false on invalid input. */
 void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nodes);
 bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes);
 

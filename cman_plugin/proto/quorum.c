@@ -59,8 +59,9 @@ bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered)
 
 /*
  * Once this node has accepted a proposal that lists acceptors as ended (fenced or restarted), it
- * must not learn what they decided. So reject their messages, and also those of non-members, which
- * they may have admitted, unless the non-member's message carries the value that we accepted.
+ * must not learn any value that those acceptors decided. So reject messages from the ended
+ * acceptors. Also reject messages from non-members, which the ended acceptors may have admitted,
+ * unless the message carries the value that this node accepted.
  */
 bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *from,
 			     const struct cman_msg *msg)

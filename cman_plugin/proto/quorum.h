@@ -37,7 +37,10 @@ bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *f
 
 /* Emit CMAN_ACT_QUORATE if the quorum state has changed. Quorum is advisory; it is not a lease. */
 void cman_update_quorum_state(struct cman_sm *sm);
-/* Make joiners need a new admission query. Call after reporting a quorum change to the core. */
+/*
+ * Invalidate the core's permissions to admit joiners, so that the core is queried again. Call after
+ * reporting a quorum change to the core.
+ */
 void cman_invalidate_join_permissions(struct cman_sm *sm);
 void cman_quorum_after_pause(struct cman_sm *sm, u32 late_ms);
 /* Return true if this node is quorate now, regardless of what was last reported. */

@@ -18,7 +18,10 @@
 #include "liveness.h"
 #include "reconfig.h"
 
-/* A forced nodelist skips this many versions, so that it is newer than any powered-off node's. */
+/*
+ * A forced nodelist skips this many versions, so that it is newer than any nodelist that a
+ * powered-off node may have stored.
+ */
 #define FORCED_VERSION_STEP	0x10000
 
 cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version)
@@ -49,7 +52,7 @@ static bool members_can_decode_nodelist(const struct cman_sm *sm, cman_set membe
 	return true;
 }
 
-/* Return true if all members can decode and store @nodes, which older releases may not. */
+/* Return true if all members can decode and store @nodes. Older releases may be unable to. */
 static bool all_members_can_store_nodelist(const struct cman_sm *sm,
 					   const struct cman_nodelist *nodes)
 {
@@ -170,7 +173,10 @@ static int reconfig_start(struct cman_sm *sm, struct cman_nodelist *next)
 	if (cman_is_joint(own) || !nodelist_is_stored_by_majority(sm) ||
 	    coordinator == CMAN_NO_INDEX)
 		return -EBUSY;
-	/* A cluster of outdated nodes would not fence the new node (safety.rst, T5). */
+	/*
+	 * Add no node while any node is outdated. If the outdated nodes formed a cluster with their
+	 * old nodelist, they would not fence the added node (safety.rst, T5).
+	 */
 	if (cman_outdated_nodes(next) && added_nodes(sm, next))
 		return -EHOSTDOWN;
 	nodelist_make_joint(next, own);
@@ -200,7 +206,10 @@ static cman_set nodes_that_stay(const struct cman_sm *sm, const struct cman_node
 	cman_set eligible = cman_eligible_nodes(next), staying = eligible & added_nodes(sm, next);
 	u32 i;
 
-	/* The administrator who removes nodes has verified only that those are off. */
+	/*
+	 * If @next removes nodes, the administrator has confirmed only the removed nodes as powered
+	 * off, so all other nodes stay.
+	 */
 	cman_for_each(i, sm->all & ~eligible)
 		if (sm->config.nodes.node[i].state == CMAN_NODE_ACTIVE)
 			return eligible;
@@ -222,7 +231,10 @@ static int reconfig_prepare_forced(struct cman_sm *sm, struct cman_nodelist *nex
 	u64 version = sm->config.nodes.version;
 	u32 i;
 
-	/* Refuse to force if a normal change is possible: quorum and a true majority. */
+	/*
+	 * Refuse to force while a normal change is possible, that is, while the cluster is quorate
+	 * and its members hold a majority of the votes.
+	 */
 	if (sm->quorate.is_quorate && cman_is_majority(sm, sm->members))
 		return -EISCONN;
 	if (cman_has_removal_notice(sm))
@@ -244,7 +256,10 @@ static int reconfig_prepare_forced(struct cman_sm *sm, struct cman_nodelist *nex
 	}
 	cman_for_each(i, cman_eligible_nodes(next) & ~staying)
 		next->node[i].outdated = true;
-	/* Outdated nodes may not have stored an unfinished addition either (safety.rst, T5). */
+	/*
+	 * As in reconfig_start(), add no node while any node is outdated. This includes completing
+	 * an interrupted addition, which the outdated nodes may not have stored (safety.rst, T5).
+	 */
 	if (cman_outdated_nodes(next) && (cman_eligible_nodes(next) & ~sm->eligible))
 		return -EHOSTDOWN;
 	if (!members_can_decode_nodelist(sm, sm->members & staying, next))
@@ -319,7 +334,10 @@ void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_m
 	/* Do not disclose a new key to a removed node. */
 	if (own->nr_keys > 1 && !(sm->eligible & cman_bit(index)))
 		return;
-	/* Members receive normal nodelist changes in views; only a forced one must be sent. */
+	/*
+	 * Members receive normal nodelist changes in views. Only a forced nodelist has to be sent
+	 * to them separately.
+	 */
 	if (sm->role == CMAN_ROLE_MEMBER && msg->role == CMAN_ROLE_MEMBER && !own->forced)
 		return;
 	if (reply_ratelimit_ok(sm, index))
@@ -402,7 +420,9 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
 
 bool cman_nodelist_is_outdated(const struct cman_sm *sm)
 {
-	/* If any members are unreachable, check only those, since quorum depends on them. */
+	/*
+	 * Quorum depends on the unreachable members, so check only those nodes, if there are any.
+	 */
 	cman_set silent = sm->members & sm->detect.unreachable;
 	u32 i;
 

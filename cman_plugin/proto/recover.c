@@ -189,7 +189,7 @@ static cman_set blocked_joiners_needed_for_quorum(const struct cman_sm *sm, cman
  *  1. acceptors that are absent;
  *  2. acceptors that have restarted, but whose old incarnation may still do I/O;
  *  3. blocked joiners whose votes are needed;
- *  4. all absent nodes. This step is repeated if the base is lost.
+ *  4. all absent nodes. This step is repeated if recover.base loses its majority.
  *
  * Steps 2 and 3 fence nodes that are running.
  */

@@ -14,7 +14,10 @@ void cman_recover_note_alive(struct cman_sm *sm, u32 index);
 void cman_recover_remove_from_base(struct cman_sm *sm, cman_set set);
 void cman_recover_after_pause(struct cman_sm *sm, u32 late_ms);
 void cman_recover_view_changed(struct cman_sm *sm);
-/* Record that @members can never vote again: the administrator says they are powered off. */
+/*
+ * Record that @members can never vote again, because the administrator has declared them powered
+ * off.
+ */
 void cman_recover_mark_ended(struct cman_sm *sm, cman_set members);
 
 #endif /* _CMAN_PROTO_RECOVER_H */

@@ -56,7 +56,10 @@ enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
 					   const struct cman_outer *outer, bool time_sensitive,
 					   u64 now_ms, u32 late_ms);
 
-/* Return true if a dropped packet may be a copy from another link, rather than an old recording. */
+/*
+ * Return true if a rejected packet is recent enough to be a duplicate that arrived on another link,
+ * as opposed to a replay by an attacker.
+ */
 bool cman_replay_is_recent(struct cman_replay *replay, const struct cman_outer *outer, u64 now_ms,
 			   u32 late_ms);
 

@@ -137,7 +137,10 @@ struct cman_recover {
 	u64 lost_since_ms;	/* when the majority was lost; 0 while there is a majority */
 	cman_set ended;		/* unreachable members that were fenced or have restarted */
 	u64 ended_ms;		/* when a node was last added to @ended */
-	cman_set base;		/* nodes that stayed present while @fenced_all were being fenced */
+	/*
+	 * Nodes that have been continuously present since the fences in @fenced_all were requested.
+	 */
+	cman_set base;
 	cman_set fenced;	/* nodes whose last known incarnation has been fenced */
 	cman_set fenced_all;	/* nodes whose previous incarnations are all fenced */
 	struct cman_prequorum_fence fences[CMAN_NODES_MAX];
@@ -172,14 +175,14 @@ struct cman_agreed {
 };
 
 struct cman_leave {
-	bool requested;		/* this node wants to leave */
+	bool requested;		/* this node has requested to leave */
 	cman_set leavers;	/* members that requested to leave */
 	bool lingering;		/* this node has left, but still resends the view that omits it */
 	u64 until_ms;		/* when @lingering ends */
 	bool mutually_fenced;	/* with two_node, the nodes have fenced each other */
 	u64 stronger_rx_ms;	/* last HELLO from a conflicting cluster that outranks ours */
 	u64 stronger_since_ms;
-	u32 evicted_by;		/* ID of the node that told us of our eviction */
+	u32 evicted_by;		/* ID of the node that reported our eviction */
 };
 
 /* The quorum state as last reported to the core. */
@@ -236,7 +239,8 @@ struct cman_bootstrap {
 struct cman_reconfig {
 	u64 stored;		/* version of the nodelist on disk, plus 1; 0 if unknown */
 	u64 removed_in;		/* highest nodelist version in any removal notice received */
-	cman_set answered;	/* tombstoned nodes sent our nodelist since @answered_ms */
+	/* tombstoned nodes to which we have sent our nodelist since @answered_ms */
+	cman_set answered;
 	u64 answered_ms;	/* start of the rate limit interval for @answered */
 	struct cman_nodelist requested;	/* on the coordinator: the pending joint nodelist */
 	u64 until_ms;		/* when @requested expires */

@@ -77,7 +77,10 @@ void cman_node_set_text(const struct cman_config *config, cman_set set, char *te
 void cman_node_set_reference(const struct cman_config *config, cman_set set, char *text,
 			     size_t len)
 {
-	/* Longer than any text, so that a truncated list never gets its closing brace. */
+	/*
+	 * At least as large as any caller's buffer. If the list of IDs is truncated, the closing
+	 * brace is then cut off too, so that a partial list is not taken for a complete reference.
+	 */
 	char ids[192];
 
 	cman_node_set_text(config, set, ids, sizeof(ids));

@@ -259,8 +259,8 @@ enum cman_log_code {
 	CMAN_LOG_FORCE_IGNORED,		/* a: version of the forced nodelist */
 	CMAN_LOG_OUTDATED,
 	CMAN_LOG_LINK_UP,		/* nodeid: the peer, a: link number */
-	CMAN_LOG_LINK_UNSTABLE,		/* likewise */
-	CMAN_LOG_LINK_DOWN,		/* likewise */
+	CMAN_LOG_LINK_UNSTABLE,		/* nodeid: the peer, a: link number */
+	CMAN_LOG_LINK_DOWN,		/* nodeid: the peer, a: link number */
 };
 
 enum cman_action_type {
@@ -418,8 +418,9 @@ enum cman_drop {
  *	(the node is alive).
  *	RECONFIG, where 0 only means that the change has started: -ESTALE (wrong version), -EINVAL,
  *	-ENOTCONN (no quorum), -EPROTONOSUPPORT (a member cannot store nodelists), -E2BIG, -EBUSY
- *	(retry later) or -ENOLINK (too few nodes present). With force also -EISCONN (a majority is
- *	present), -EADDRINUSE (an excluded node is alive) or -EIDRM (this node was removed).
+ *	(retry later), -ENOLINK (too few nodes present) or -EHOSTDOWN (no node can be added while
+ *	another is outdated). With force also -EISCONN (a majority is present), -EADDRINUSE (an
+ *	excluded node is alive) or -EIDRM (this node was removed).
  * @list: the actions, in order
  * @nr_views: entries used in @views
  * @used: bytes used in @arena

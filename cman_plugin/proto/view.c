@@ -35,7 +35,10 @@ static cman_set admitted_joiners(const struct cman_sm *sm)
 	return ready;
 }
 
-/* True if the core has admitted a joiner. Any decision would revoke that (safety.rst, P6). */
+/*
+ * True if the core has permitted a joiner to join. No batch may be proposed meanwhile, because any
+ * decision invalidates that permission (safety.rst, P6).
+ */
 static bool has_admitted_joiner(const struct cman_sm *sm)
 {
 	u32 i;
@@ -223,7 +226,10 @@ bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman
 	cman_set join = joiners_to_add(sm), remove = choose_removals(sm, failed, join);
 	cman_set kept = sm->members & ~remove;
 
-	/* Defer a nodelist change while membership is unstable, or it could stall messages. */
+	/*
+	 * Defer a nodelist change while the membership is changing or a member is unreachable. The
+	 * change could otherwise block agreed messages until that member has caught up.
+	 */
 	if (remove || join || (sm->members & sm->detect.unreachable))
 		nodelist = NULL;
 	*pending = remove || join || nodelist || has_admitted_joiner(sm);
