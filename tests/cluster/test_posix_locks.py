@@ -112,6 +112,9 @@ def test_holders_and_waiters_are_tracked_and_listed(lab):
     check_flock(cluster)
     check_inode_lock(lab, filesystem)
     assert 'No process is waiting' in lab.hosts[1].run('exec vcsctl lock list')
+    cluster[1].dlmd.kill(signal.SIGSTOP)
+    assert 'vcs-dlmd does not respond' in lab.hosts[1].run('exec vcsctl lock list')
+    cluster[1].dlmd.kill(signal.SIGCONT)
     filesystem.finish()
 
 

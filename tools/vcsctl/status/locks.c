@@ -336,22 +336,19 @@ static void posix_parse_line(json_t *all, const char *line)
 
 static void locks_collect_posix(const struct locks *locks)
 {
-	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	FILE *reply = dlmd_socket_open();
 	char line[256];
-	FILE *file;
 
-	if (connect(fd, (const struct sockaddr *)&dlmd_socket_address,
-		    sizeof(dlmd_socket_address))) {
+	if (!reply) {
 		fprintf(stderr, "vcsctl: cannot list POSIX locks: %s: %m\n",
 			dlmd_socket_address.sun_path);
-		close(fd);
 		return;
 	}
-	file = fdopen(fd, "r");
-	while (file && fgets(line, sizeof(line), file))
+	while (fgets(line, sizeof(line), reply))
 		posix_parse_line(locks->all, line);
-	if (file)
-		fclose(file);
+	if (ferror(reply))
+		fputs("vcsctl: cannot list POSIX locks: vcs-dlmd does not respond\n", stderr);
+	fclose(reply);
 }
 
 /*
