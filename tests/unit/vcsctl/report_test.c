@@ -27,7 +27,8 @@ static void harmless_lines_are_shown(void **state)
 		"[node 1]\nname = node1.example.org\naddress = 2001:db8::1\nport = 5440\n"
 		"[daemon]\nclusters = alpha beta\nparallel = 3\n[default]\nlevel = bmc pdu-1\n"
 		"[device bmc]\nagent = /usr/sbin/fence_ipmilan\naction = reboot\ntype=power\n"
-		"[node alpha/3]\nbmc.timeout = 20\npdu-1.plug = 7,8\nretry_delay=1\n";
+		"[node alpha/3]\nbmc.timeout = 20\npdu-1.plug = 7,8\nretry_delay=1\n"
+		"witness = 1\ndisk = naa.6001405f3c1a7\ndisk = nvme-eui.0025385b@removing\n";
 	char *report = redact_text(text, strlen(text));
 
 	(void)state;
@@ -44,7 +45,7 @@ static void other_lines_are_redacted(void **state)
 		"agent = /usr/sbin/fence_ipmilan -p SeCrEt", "plug=admin:SeCrEt@x",
 		"timeout = SeCrEt", "timeout = 5 # SeCrEt", "# option.password = SeCrEt",
 		"[SeCrEt]", "[node 1] SeCrEt", "SeCrEt", "key = SeCrEt", "address = SeCrEt",
-		"fence = SeCrEt", "action = SeCrEt", "name = x SeCrEt",
+		"fence = SeCrEt", "action = SeCrEt", "name = x SeCrEt", "disk = SeCrEt",
 		"0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef",
 	};
 	char *report;

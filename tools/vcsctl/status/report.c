@@ -34,10 +34,11 @@ static const char *const safe_patterns[] = {
 	"(votes|port|heartbeat|dead_threshold|stall_timeout|two_node|wait_for_all) *= *" NUMBER,
 	"(join_wait|reboot_fences|fence_delay|fence_timeout|callback_timeout|grace) *= *" NUMBER,
 	"tie_breaker *= *" NUMBER,
+	"disk *= *(naa|eui|nvme-eui|nvme-uuid)\\.[0-9a-fA-F-]+(@[a-z]+)?",
 	"(profile|auth|on_eviction|timeout_policy|fence) *= *[a-z+]+",
 	/* keys from vcs-fence.conf(5) */
 	"(clusters|level) *= *" NAME "([ ,]+" NAME ")*",
-	"(parallel|retries|retry_delay) *= *" NUMBER,
+	"(parallel|retries|retry_delay|witness) *= *" NUMBER,
 	DEVICE_PREFIX "(timeout|verify) *= *" NUMBER,
 	DEVICE_PREFIX "agent *= *(/" NAME ")+",
 	DEVICE_PREFIX "action *= *(off|reboot)",
