@@ -86,8 +86,8 @@ static int report_listen_error(struct genl_info *info, int err)
 		return vcs_nl_error(info->extack, listener, err,
 				    "LISTENER: name already in use by a kernel listener on this node");
 	case -EINVAL:
-		return vcs_nl_error(info->extack, info->attrs[VCS_A_LEVEL] ?: listener,
-				    err, "LEVEL, STORAGE_FENCE_OK: must match the existing group");
+		return vcs_nl_error(info->extack, info->attrs[VCS_A_LEVEL] ?: listener, err,
+				    "LEVEL, STORAGE_FENCE_OK, SELF_FENCE: must match the existing listener or group");
 	case -EPERM:
 		return vcs_nl_error(info->extack, info->attrs[VCS_A_SELF_FENCE],
 				    err,
