@@ -97,6 +97,17 @@ static int write_empty_slots(const struct layout *layout)
 	return ret;
 }
 
+/* The old superblock must not stay valid if formatting is interrupted. */
+static int erase_super(const struct layout *layout)
+{
+	static const union minigfs_block zeroes;
+
+	if (pwrite(layout->fd, &zeroes, MINIGFS_BLOCK, 0) == MINIGFS_BLOCK && !fsync(layout->fd))
+		return 0;
+	warn("%s: cannot erase the superblock", layout->device);
+	return -1;
+}
+
 /* Write the superblock. Call this last, so that a partly formatted disk cannot be mounted. */
 static int write_super(const struct layout *layout)
 {
@@ -208,8 +219,8 @@ int main(int argc, char **argv)
 	layout.fd = open(layout.device, O_WRONLY | O_EXCL | O_CLOEXEC);
 	if (layout.fd < 0)
 		err(1, "%s", layout.device);
-	if (write_journals_and_ranges(&layout) || write_empty_records(&layout) ||
-	    write_empty_slots(&layout) || write_super(&layout))
+	if (erase_super(&layout) || write_journals_and_ranges(&layout) ||
+	    write_empty_records(&layout) || write_empty_slots(&layout) || write_super(&layout))
 		return 1;
 	if (fsync(layout.fd) || close(layout.fd))
 		err(1, "%s", layout.device);
