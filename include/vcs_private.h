@@ -14,7 +14,8 @@
  * @two_node: either of two nodes may continue alone after fencing the other
  * @fence_delay_ms: with @two_node, the fence delay that lets the node with the lower ID win a fence
  *                  race; 0 means the delay from the join options
- * @failure_timeout_ms: how long a node may be silent; 0 means the timing from the join options
+ * @failure_timeout_ms: how long a node's heartbeats may be absent; 0 means the timing from the join
+ *                      options
  * @nr_keys: 2 while both the old and a new key are accepted, otherwise 1
  * @nr_nodes: number of entries in @nodes
  * @user_data_len: length of @user_data
@@ -76,7 +77,8 @@ struct vcs_nodelist_blob {
  *       -EHOSTDOWN (a node that lost its votes by force must rejoin first) or -ENOLINK (too few
  *       nodes of @nodelist are present). With @force also -EISCONN (a majority is present),
  *       -EADDRINUSE (a node that should be off is reachable) or -EIDRM (this node was removed).
- * @stored: Record that nodelist @config_version is on the local disk. Return 0 or -ESTALE.
+ * @stored: Record that user space has saved nodelist @config_version on the local disk. Return 0 or
+ *          -ESTALE.
  *
  * All three are required. They are called in process context between join() and leave(), with a
  * core lock held, and must not make upcalls.

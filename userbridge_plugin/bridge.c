@@ -253,7 +253,7 @@ void ub_bridge_check_timeouts(struct ub_bridge *bridge)
 	events = ub_check_deadlines(&bridge->state, ub_now_ms());
 	if (events & UB_STALLED) {
 		bridge_handle_daemon_loss_locked(bridge, "the daemon timed out");
-		/* If the stall was noticed late, the grace period may also be over. */
+		/* If the daemon's timeout was noticed late, the grace period may be over too. */
 		events |= ub_check_deadlines(&bridge->state, ub_now_ms());
 	}
 	lost = bridge->lost_reason;
@@ -396,7 +396,7 @@ int ub_bridge_start(struct vcs_cluster *cluster, const char *options)
 		return err;
 	}
 	ub_state_init(&bridge->state, grace_ms);
-	ub_request_queue(&bridge->state, VCS_UB_CMD_JOIN, 0);
+	ub_queue_request(&bridge->state, VCS_UB_CMD_JOIN, 0);
 	vcs_set_provider_data(cluster, bridge);
 	mutex_lock(&bridges_lock);
 	list_add_tail(&bridge->node, &bridges);
@@ -441,7 +441,7 @@ void ub_bridge_stop(struct ub_bridge *bridge, enum vcs_leave_how how)
 	mutex_lock(&bridge->cmd_lock);
 	mutex_lock(&bridge->lock);
 	bridge->dead = true;
-	ub_bridge_disconnect_locked(bridge, "left");
+	ub_bridge_disconnect_locked(bridge, "disconnected the daemon: this node has left");
 	mutex_unlock(&bridge->lock);
 	mutex_unlock(&bridge->cmd_lock);
 	cancel_delayed_work_sync(&bridge->tick);

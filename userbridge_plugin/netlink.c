@@ -208,8 +208,9 @@ static int fill_join_info_attrs(struct sk_buff *skb, struct ub_bridge *bridge)
 }
 
 /*
- * Return the buffer size for the CLAIM reply. Keep it small, because a daemon often restarts while
- * memory is low. saved_state_len cannot change here, because STORE also runs under cmd_lock.
+ * Return the buffer size for the CLAIM reply. Keep the buffer small, because a daemon often
+ * restarts while memory is low. saved_state_len cannot change here, because STORE also runs under
+ * cmd_lock.
  */
 static size_t ub_claim_reply_size(const struct ub_bridge *bridge, const struct vcs_view *view)
 {
@@ -410,7 +411,8 @@ put_view:
 
 /*
  * If the sender of a CLAIM already owns the cluster, end its previous claim and suspend the
- * cluster. The daemon is resynchronizing, so nothing that began under the old claim may continue.
+ * cluster. The daemon is resynchronizing, so the old cookie must become invalid, and pending
+ * requests must be sent again.
  */
 static void drop_previous_claim(struct ub_bridge *bridge, struct sk_buff *skb)
 {

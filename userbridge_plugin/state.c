@@ -203,7 +203,7 @@ static void drop_requests_of_type(struct ub_state *state, enum vcs_ub_cmd cmd)
 		request->seq = 0;
 }
 
-int ub_request_queue(struct ub_state *state, enum vcs_ub_cmd cmd, u32 value)
+int ub_queue_request(struct ub_state *state, enum vcs_ub_cmd cmd, u32 value)
 {
 	struct ub_request *request;
 
@@ -221,7 +221,7 @@ void ub_queue_leave(struct ub_state *state, u32 how)
 	drop_requests_of_type(state, VCS_UB_CMD_JOIN);
 	drop_requests_of_type(state, VCS_UB_CMD_SUBMIT);
 	state->leaving = true;
-	ub_request_queue(state, VCS_UB_CMD_LEAVE, how);
+	ub_queue_request(state, VCS_UB_CMD_LEAVE, how);
 }
 
 bool ub_leave_is_pending(const struct ub_state *state)

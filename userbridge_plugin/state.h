@@ -56,7 +56,7 @@ struct ub_state {
 	u64 proposed;		/* generation of the view being published, or 0 */
 
 	u64 last_seq;
-	bool submit_blocked;	/* the SUBMIT slots ran out, and the core is waiting to resume */
+	bool submit_blocked;	/* the core is waiting for free SUBMIT slots */
 	bool leaving;		/* LEAVE was queued; most commands are rejected */
 	struct ub_request requests[UB_REQUESTS_MAX];
 };
@@ -85,12 +85,15 @@ unsigned int ub_check_deadlines(struct ub_state *state, u64 now);
 u64 ub_next_deadline(const struct ub_state *state);
 u64 ub_grace_left_ms(const struct ub_state *state, u64 now);
 
-int ub_request_queue(struct ub_state *state, enum vcs_ub_cmd cmd, u32 value);
+int ub_queue_request(struct ub_state *state, enum vcs_ub_cmd cmd, u32 value);
 /* Discard pending JOIN and SUBMIT requests and queue a LEAVE. @how is an enum vcs_ub_how. */
 void ub_queue_leave(struct ub_state *state, u32 how);
 bool ub_leave_is_pending(const struct ub_state *state);
 int ub_queue_submit(struct ub_state *state, const void *data, size_t len);
-/* Clear @submit_blocked once at least half the SUBMIT slots are free. Returns true if it did. */
+/*
+ * Clear @submit_blocked once at least half the SUBMIT slots are free. Returns true if this call
+ * cleared the flag; the caller must then call vcs_submit_ready().
+ */
 bool ub_try_unblock_submit(struct ub_state *state);
 int ub_reserve_fenced_request(struct ub_state *state, u32 nodeid, u64 incarnation,
 			      u64 fence_cookie, struct ub_error *error);

@@ -160,17 +160,18 @@ struct vcs_change {
  * struct vcs_listener_ops - listener callbacks
  * @stop: Required. Stop issuing new work that depends on the membership, then call
  *        vcs_listener_stopped(), from this callback or later. Stopping must not depend on another
- *        listener, another node, a lock grant or a fence. If a start is in progress, it is aborted.
+ *        listener, another node, a lock grant or a fence. If the listener has not yet completed its
+ *        last start(), that start is aborted.
  * @start: Required. All members have stopped, and the failed ones are fenced. Recover from @change,
  *         then call vcs_listener_done(), from this callback or later.
  * @finish: Optional. All members have completed the recovery of the last start().
  * @message: Optional. Member @nodeid, possibly the local node, sent @data with vcs_listener_send().
  *           All members receive the same messages in the same order. @data is valid until the
  *           callback returns.
- * @cluster_changed: Optional. The view has changed, or this node has lost or regained quorum. It is
- *                   first called before any start(). Changes in quick succession may be merged.
- *                   While @quorate is false, the other nodes may be about to fence this node, so do
- *                   not acknowledge work to clients.
+ * @cluster_changed: Optional. The view has changed, or this node has lost or regained quorum. The
+ *                   first call of this callback precedes the first start(). Changes in quick
+ *                   succession may be merged. While @quorate is false, the other nodes may be about
+ *                   to fence this node, so do not acknowledge work to clients.
  * @ended: Required. The last callback: the listener is no longer in its group, and must unregister.
  *         If @error is -ECONNABORTED, this node is out of the cluster and the other members recover
  *         without it: write nothing more, and discard cached state. After a withdrawal, the other
@@ -202,17 +203,18 @@ struct vcs_listener_ops {
  * @cluster: name of the cluster
  * @name: group name, shown to administrators and unique on this node; up to VCS_LISTENER_NAME_MAX
  *        characters from ``[A-Za-z0-9._:-]``
- * @level: recovery order; must match on all members. After a failure, a group starts only after the
- *         lower-level groups that lost the same node have recovered. A VCS_LEVEL_OBSERVER listener
- *         belongs to no group, and neither waits for nor delays a recovery. All other listeners are
- *         stateful: they hold state that the surviving members must recover.
+ * @level: recovery order; must match on all members. After a node failure, a group gets its start()
+ *         only after the lower-level groups that lost the same node have recovered. A
+ *         VCS_LEVEL_OBSERVER listener belongs to no group, and neither waits for nor delays a
+ *         recovery. All other listeners are stateful: they hold state that the surviving members
+ *         must recover.
  * @storage_fence_ok: the members share nothing but storage, so storage fencing of a failed member
  *                    is sufficient; must match on all members. By default, power fencing is
  *                    required.
  * @self_fence: reboot this node if it is evicted. For consumers such as GFS2 that cannot stop
- *              writeback from their caches. The listener is rejected if the cluster was joined with
- *              on_eviction=stop, by a process that may not reboot the host, or through a module
- *              parameter.
+ *              writeback from their caches. With this flag, the listener is rejected if the cluster
+ *              was joined with on_eviction=stop, by a process that may not reboot the host, or
+ *              through a module parameter.
  * @owner: the module that contains @ops
  * @ops: callbacks
  * @state: private to the core; must be NULL before the first registration
@@ -241,9 +243,9 @@ struct vcs_listener {
  *
  * A new listener is considered stopped. It gets either start() or, if it is rejected, ended(). The
  * first start() waits for quorum, for any recovery that is in progress, and for the pending fences
- * of the group's failed members. In a new group, it waits for all pending fences of the cluster.
- * Callbacks may run before this function returns. @listener may be registered again after an error
- * or after unregistration.
+ * of the group's failed members. In a new group, the first start() waits for all pending fences of
+ * the cluster. Callbacks may run before this function returns. @listener may be registered again
+ * after an error or after unregistration.
  *
  * Reasons for rejection: the name is in use on this node (-EEXIST), the level or storage_fence_ok
  * differs (-EINVAL), too many groups or members (-ENOSPC), self_fence is not allowed (-EPERM,
@@ -364,7 +366,7 @@ void vcs_listener_withdraw(struct vcs_listener *listener);
  *         clears it
  *
  * "vcsctl status" and "vcsctl listener list" show @cause, unless the group itself is waiting, for
- * example for a fence. Set it for any wait that can last more than a few seconds.
+ * example for a fence. Call this function for any wait that can last more than a few seconds.
  *
  * Context: Process context. May sleep. Allowed in a callback.
  */

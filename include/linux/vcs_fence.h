@@ -19,8 +19,9 @@
  * @id: request ID, unique since vcs.ko was loaded
  * @timeout_ms: time after which the core records VCS_FENCE_UNKNOWN; begin() may shorten it
  * @need_power_off: storage fencing is not sufficient; the target must be powered off
- * @delay_ms: how long to wait before fencing, so that the target wins a fence race with this node.
- *            Do not wait if the target is already off. Always 0 for methods without handles_delay.
+ * @delay_ms: how long the method must wait before fencing, so that the target wins a fence race
+ *            with this node. Do not wait if the target is already off. Always 0 for methods without
+ *            handles_delay.
  * @lease_ms: time from a VCS_FENCE_STORAGE result until the target is certain to be powered off, or
  *            0 if the target may keep running. The method sets this field before it reports the
  *            result. Every member runs its own timer for the lease.
@@ -86,9 +87,10 @@ enum vcs_unfence_end {
  *         vcs_fence_done() exactly once, unless @cancel is called first. On failure, return -ESRCH
  *         (no agent), -EOPNOTSUPP (cannot fence this target) or -ENOMEM; the result is then
  *         VCS_FENCE_UNKNOWN. No core lock is held.
- * @cancel: Required. Abandon the request. The method must not hold or access it after returning.
- * @ready: Optional; the default is true. Return whether an attempt from this node could succeed
- *         now. A node with no ready method leaves fencing to the other nodes.
+ * @cancel: Required. Abort the attempt. After returning, the method must not hold or access the
+ *          request.
+ * @ready: Optional; the default is true. Return whether a fence attempt from this node could
+ *         succeed now. A node with no ready method leaves fencing to the other nodes.
  * @unfence: Optional. Called when this node has become a quorate member. Start the setup that lets
  *           the other nodes fence this node, and return immediately. The node joins no group until
  *           the method reports success with vcs_unfence_report(). The cluster pins the method until

@@ -308,9 +308,9 @@ int vcs_try_publish_view(struct vcs_cluster *cluster,
  * @quorate: the quorum state
  * @reason: human-readable explanation, or NULL
  *
- * Call this after publishing each view, and whenever the quorum state changes. Listeners start only
- * once quorum is reported for the current view. Loss of quorum does not stop running listeners,
- * because fencing protects the storage.
+ * Call this after publishing each view, and whenever the quorum state changes. Listeners get their
+ * start() only once quorum is reported for the current view. Loss of quorum does not stop running
+ * listeners, because fencing protects the storage.
  *
  * Context: Process context. May sleep.
  * Return:
@@ -454,7 +454,8 @@ void vcs_report_waiting(struct vcs_cluster *cluster, const char *reason);
  * @error: negative errno
  * @reason: human-readable explanation, or NULL
  *
- * The core then calls the leave op from another context, unless the join op returns an error.
+ * After this call, the core calls the leave op from another context, unless the join op returns an
+ * error.
  *
  * Context: Process context. May sleep.
  */
@@ -507,7 +508,7 @@ void vcs_provider_lost(struct vcs_cluster *cluster, u64 grace_ms,
  * vcs_provider_recovered() - resume a suspended cluster
  * @cluster: the provider's cluster
  *
- * Listeners are not notified if nothing has changed.
+ * The suspension itself does not trigger a recovery of any group.
  *
  * Context: Process context. May sleep.
  */

@@ -7,7 +7,7 @@
 #include <linux/crc32.h>
 #include "minigfs.h"
 
-/* Interval between warnings about a hung request. */
+/* Interval between warnings about a hung I/O request. */
 #define MINIGFS_DRAIN_WARN_MS	10000
 
 static u32 minigfs_crc(union minigfs_block *block)
@@ -64,8 +64,8 @@ static int minigfs_submit_io_wait(struct minigfs *fs, u64 block, blk_opf_t opf)
 
 /*
  * Wait for the I/O request in flight. The wait is uninterruptible and has no timeout, because a
- * hung disk may still execute the request. This cannot deadlock: only an unmount can be waiting for
- * our caller, ended(), and the request completes independently of both.
+ * hung disk may still execute the request. The wait cannot deadlock: the caller is ended(), for
+ * which only an unmount can be waiting, and the request needs neither of them in order to complete.
  */
 void minigfs_io_drain(struct minigfs *fs)
 {

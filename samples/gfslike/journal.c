@@ -59,10 +59,10 @@ static bool minigfs_should_abort(const struct minigfs *fs)
 	       READ_ONCE(fs->phase) >= MINIGFS_FAILED;
 }
 
-static int minigfs_journal_write(struct minigfs *fs, u32 index, union minigfs_block *header)
+static int minigfs_write_journal_header(struct minigfs *fs, u32 index, union minigfs_block *header)
 {
 	le64_add_cpu(&header->journal.version, 1);
-	return minigfs_write(fs, minigfs_journal_at(fs, index),
+	return minigfs_write(fs, minigfs_journal_lba(fs, index),
 			     MINIGFS_JOURNAL, index, header,
 			     REQ_PREFLUSH | REQ_FUA);
 }
@@ -74,7 +74,7 @@ static int minigfs_journal_set_state(struct minigfs *fs, enum minigfs_journal_st
 	header->journal.state = cpu_to_le32(state);
 	header->journal.tail = cpu_to_le64(fs->head);
 	minigfs_owner_set(&header->journal.owner, &fs->self);
-	return minigfs_journal_write(fs, fs->jid, header);
+	return minigfs_write_journal_header(fs, fs->jid, header);
 }
 
 static int minigfs_slot_write(struct minigfs *fs, u32 journal, const struct minigfs_pending *entry)
@@ -86,7 +86,7 @@ static int minigfs_slot_write(struct minigfs *fs, u32 journal, const struct mini
 	block.slot.value = cpu_to_le64(entry->value);
 	block.slot.seq = cpu_to_le64(entry->seq);
 	block.slot.journal = cpu_to_le32(journal);
-	return minigfs_write(fs, minigfs_slot_at(fs, entry->slot),
+	return minigfs_write(fs, minigfs_slot_lba(fs, entry->slot),
 			     MINIGFS_SLOT, entry->slot, &block, 0);
 }
 
@@ -96,10 +96,10 @@ int minigfs_read_metadata(struct minigfs *fs)
 	u32 i;
 
 	for (i = 0; i < fs->nr_journals && !err; i++) {
-		err = minigfs_read(fs, minigfs_journal_at(fs, i),
+		err = minigfs_read(fs, minigfs_journal_lba(fs, i),
 				   MINIGFS_JOURNAL, i, &fs->journals[i]);
 		if (!err)
-			err = minigfs_read(fs, minigfs_range_at(fs, i),
+			err = minigfs_read(fs, minigfs_range_lba(fs, i),
 					   MINIGFS_RANGE, i, &fs->ranges[i]);
 	}
 	return err;
@@ -129,7 +129,7 @@ static int minigfs_apply_record(struct minigfs *fs, u32 index, const struct mini
 	u64 count;
 	int err;
 
-	err = minigfs_read(fs, minigfs_slot_at(fs, entry.slot), MINIGFS_SLOT, entry.slot, &block);
+	err = minigfs_read(fs, minigfs_slot_lba(fs, entry.slot), MINIGFS_SLOT, entry.slot, &block);
 	if (err)
 		return err;
 	count = le64_to_cpu(block.slot.count);
@@ -155,7 +155,7 @@ static int minigfs_replay_journal(struct minigfs *fs, u32 index, u64 *head, u32 
 	*count = 0;
 	*applied = 0;
 	for (*head = tail; *head < tail + fs->journal_blocks; ++*head) {
-		ret = minigfs_read(fs, minigfs_record_at(fs, index, *head + 1),
+		ret = minigfs_read(fs, minigfs_record_lba(fs, index, *head + 1),
 				   MINIGFS_RECORD, index, &block);
 		if (ret && ret != -EUCLEAN)
 			return ret;
@@ -256,7 +256,7 @@ int minigfs_commit_transaction(struct minigfs *fs)
 	block.record.new_count = cpu_to_le64(entry->count);
 	block.record.value = cpu_to_le64(entry->value);
 	block.record.slot = cpu_to_le32(entry->slot);
-	err = minigfs_write(fs, minigfs_record_at(fs, fs->jid, entry->seq),
+	err = minigfs_write(fs, minigfs_record_lba(fs, fs->jid, entry->seq),
 			    MINIGFS_RECORD, fs->jid, &block, REQ_FUA);
 	if (err)
 		return err;
@@ -274,14 +274,14 @@ static int minigfs_load_range(struct minigfs *fs, u32 index)
 	int err;
 
 	for (slot = index * fs->range_slots; slot < (index + 1) * fs->range_slots; slot++) {
-		err = minigfs_read(fs, minigfs_slot_at(fs, slot), MINIGFS_SLOT, slot, &block);
+		err = minigfs_read(fs, minigfs_slot_lba(fs, slot), MINIGFS_SLOT, slot, &block);
 		if (err)
 			return err;
 		fs->slot_cache[slot].count = le64_to_cpu(block.slot.count);
 		fs->slot_cache[slot].value = le64_to_cpu(block.slot.value);
 	}
 	set_bit(index, fs->loaded_ranges);
-	/* Write to this range next, because no node could update its slots until now. */
+	/* Write to this range next: its slots got no updates while no node had it loaded. */
 	fs->next_slot = index * fs->range_slots;
 	return 0;
 }
@@ -300,11 +300,14 @@ static int minigfs_range_set_owner(struct minigfs *fs, u32 index,
 	minigfs_owner_set(&block->range.writer, &fs->self);
 	le64_add_cpu(&block->range.version, 1);
 	clear_bit(index, fs->loaded_ranges);
-	return minigfs_write(fs, minigfs_range_at(fs, index), MINIGFS_RANGE,
+	return minigfs_write(fs, minigfs_range_lba(fs, index), MINIGFS_RANGE,
 			     index, block, REQ_PREFLUSH | REQ_FUA);
 }
 
-/* Load the slot ranges that this node owns. First claim its home range if that is free. */
+/*
+ * Load the slot ranges that this node owns. If this node's home range is free, claim that range
+ * first.
+ */
 int minigfs_load_ranges(struct minigfs *fs)
 {
 	union minigfs_block *block;
@@ -315,7 +318,7 @@ int minigfs_load_ranges(struct minigfs *fs)
 		block = &fs->ranges[i];
 		if (test_bit(i, fs->loaded_ranges))
 			continue;
-		err = minigfs_read(fs, minigfs_range_at(fs, i), MINIGFS_RANGE, i, block);
+		err = minigfs_read(fs, minigfs_range_lba(fs, i), MINIGFS_RANGE, i, block);
 		if (!err && i == fs->jid && !block->range.owner.nodeid)
 			err = minigfs_range_set_owner(fs, i, &fs->self);
 		if (err || !minigfs_owner_is_self(fs, &block->range.owner))
@@ -367,7 +370,7 @@ static int minigfs_recover_journal(struct minigfs *fs, u32 index)
 	minigfs_owner_set(&header->journal.recoverer, &fs->self);
 	atomic64_add(count, &fs->stats.replayed);
 	atomic64_inc(&fs->stats.recovered);
-	return minigfs_journal_write(fs, index, header);
+	return minigfs_write_journal_header(fs, index, header);
 }
 
 /* Give a departed owner's range to its home node if that has rejoined, or else to this node. */

@@ -14,7 +14,7 @@
 #include <linux/sched/mm.h>
 #include "minigfs.h"
 
-/* Interval at which a mount without slots checks whether it has been assigned any. */
+/* Interval at which a mount that owns no slot range checks whether it has been assigned one. */
 #define MINIGFS_POLL_MS		100
 
 void minigfs_set_phase_locked(struct minigfs *fs, enum minigfs_phase phase)
@@ -34,7 +34,10 @@ static int minigfs_node_to_jid(const struct minigfs *fs, u32 nodeid)
 	return -1;
 }
 
-/* Choose the node that replays journals: the first member with a journal, preferably not new. */
+/*
+ * Choose the node that replays journals: the first member that has a journal. Prefer a member that
+ * has not just joined the group.
+ */
 static u32 minigfs_choose_recoverer(const struct minigfs *fs, const struct vcs_change *change)
 {
 	u32 i, nodeid, first = 0;
@@ -184,7 +187,10 @@ static bool minigfs_is_disk_error(int err)
 	return err && err != -EINTR && err != -ESHUTDOWN;
 }
 
-/* Set the next phase from the step's result, @err. Returns true if a stop() awaits completion. */
+/*
+ * Set the next phase from the step's result, @err. Returns true if the caller must complete a
+ * stop() that arrived during the step.
+ */
 static bool minigfs_step_end(struct minigfs *fs, enum minigfs_phase old_phase,
 			     bool closing, int err)
 {
@@ -213,7 +219,10 @@ static bool minigfs_step_end(struct minigfs *fs, enum minigfs_phase old_phase,
 	return stopped;
 }
 
-/* Commit one transaction. While this node lacks its home range, first poll for assigned ranges. */
+/*
+ * Commit one transaction. If this node has not loaded its home range yet, first check the disk for
+ * ranges that have been assigned to this node.
+ */
 static int minigfs_run_workload(struct minigfs *fs, unsigned int *delay_ms)
 {
 	int err;

@@ -5,7 +5,8 @@
  * - begin() starts an attempt and returns. Report the result exactly once with vcs_fence_done(),
  *   from any context, even from within begin().
  * - VCS_FENCE_SUCCESS guarantees that the target can no longer do I/O; other nodes will then write
- *   to its data. If in doubt, report VCS_FENCE_FAILED or VCS_FENCE_UNKNOWN.
+ *   to the storage that the target was using. If in doubt, report VCS_FENCE_FAILED or
+ *   VCS_FENCE_UNKNOWN.
  * - cancel() aborts an attempt that has no result yet. After it returns, the method must not
  *   access the request.
  *

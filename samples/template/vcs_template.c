@@ -132,7 +132,7 @@ static struct vcs_provider template_provider = {
 
 static int __init template_init(void)
 {
-	/* Register last: join() can be called as soon as the provider is registered. */
+	/* Register the provider last in module init, because join() can then be called at once. */
 	return vcs_register_provider(&template_provider);
 }
 module_init(template_init);

@@ -19,7 +19,7 @@ static int state_init(struct kunit *test)
 	state = test_alloc(test, sizeof(*state));
 	ub_state_init(state, GRACE);
 	memset(&error, 0, sizeof(error));
-	return ub_request_queue(state, VCS_UB_CMD_JOIN, 0);
+	return ub_queue_request(state, VCS_UB_CMD_JOIN, 0);
 }
 
 static int claim_as(u64 owner, u64 now)
@@ -283,8 +283,8 @@ static void request_complete_test(struct kunit *test)
 	ub_queue_submit(state, "x", 1);
 	send_all(&seq);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), -EINVAL);
-	ub_request_queue(state, VCS_UB_CMD_LEAVE, VCS_UB_HOW_CLEAN);
-	KUNIT_EXPECT_EQ(test, ub_request_queue(state, VCS_UB_CMD_LEAVE, 0), -EALREADY);
+	ub_queue_request(state, VCS_UB_CMD_LEAVE, VCS_UB_HOW_CLEAN);
+	KUNIT_EXPECT_EQ(test, ub_queue_request(state, VCS_UB_CMD_LEAVE, 0), -EALREADY);
 	send_all(&seq);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), 0);
 	KUNIT_EXPECT_EQ(test, cmd, VCS_UB_CMD_LEAVE);

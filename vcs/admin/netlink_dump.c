@@ -2,12 +2,13 @@
 /*
  * The GET commands. A dump takes a snapshot (listing rows or cluster references) when it starts, so
  * it is consistent and never needs a restart. Only the log is read incrementally, up to the entry
- * that was newest at the start; an entry overwritten meanwhile leaves a gap in LOG_SEQ.
+ * that was newest at the start; an entry that is overwritten during the dump leaves a gap in
+ * LOG_SEQ.
  *
  * In Linux 6.1 the start callback cannot return an extack message, so errors are saved in the dump
  * context and reported by the first dumpit call.
  *
- * Locking: the callbacks take locks only briefly. No lock is held between calls.
+ * Locking: the dump callbacks take locks only briefly. No lock is held between two dumpit calls.
  */
 #include <linux/mm.h>
 #include <linux/slab.h>

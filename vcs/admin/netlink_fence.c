@@ -5,10 +5,11 @@
  *
  * The daemon that accepted a request is identified by its socket, not by its netlink port ID. The
  * port ID is freed before the NETLINK_URELEASE notifier runs, so a restarted daemon may already be
- * using the same port ID. A struct acceptor therefore holds a reference to each socket that accepts
- * a request, and gives it an owner ID. The socket counts as closed once SOCK_DEAD is set.
+ * using the same port ID. A struct fence_daemon therefore holds a reference to each socket that
+ * accepts a request, and gives it an owner ID. The socket counts as closed once SOCK_DEAD is set.
  *
- * Locking: acceptors_lock protects the acceptors list, and is not held across vcs_fence_upcall_*().
+ * Locking: fence_daemons_lock protects the list of daemons, and is not held across
+ * vcs_fence_upcall_*().
  */
 #include <linux/list.h>
 #include <linux/mutex.h>
@@ -20,24 +21,24 @@
 #include "fence/upcall.h"
 #include "netlink.h"
 
-struct acceptor {
+struct fence_daemon {
 	struct list_head node;
 	struct sock *sk;	/* the fence daemon's socket; a reference is held */
 	u32 owner;		/* nonzero ID that identifies @sk to the "upcall" fence method */
 };
 
-static DEFINE_MUTEX(acceptors_lock);
-static LIST_HEAD(acceptors);
+static DEFINE_MUTEX(fence_daemons_lock);
+static LIST_HEAD(fence_daemons);
 static u32 last_owner;
 
 static u32 owner_id_find_locked(const struct sock *sk)
 {
-	struct acceptor *a;
+	struct fence_daemon *daemon;
 
-	lockdep_assert_held(&acceptors_lock);
-	list_for_each_entry(a, &acceptors, node)
-		if (a->sk == sk)
-			return a->owner;
+	lockdep_assert_held(&fence_daemons_lock);
+	list_for_each_entry(daemon, &fence_daemons, node)
+		if (daemon->sk == sk)
+			return daemon->owner;
 	return 0;
 }
 
@@ -45,19 +46,19 @@ static u32 owner_id_find(const struct sock *sk)
 {
 	u32 owner;
 
-	mutex_lock(&acceptors_lock);
+	mutex_lock(&fence_daemons_lock);
 	owner = owner_id_find_locked(sk);
-	mutex_unlock(&acceptors_lock);
+	mutex_unlock(&fence_daemons_lock);
 	return owner;
 }
 
 static bool owner_id_is_in_use_locked(u32 owner)
 {
-	struct acceptor *a;
+	struct fence_daemon *daemon;
 
-	lockdep_assert_held(&acceptors_lock);
-	list_for_each_entry(a, &acceptors, node)
-		if (a->owner == owner)
+	lockdep_assert_held(&fence_daemons_lock);
+	list_for_each_entry(daemon, &fence_daemons, node)
+		if (daemon->owner == owner)
 			return true;
 	return !owner;
 }
@@ -65,12 +66,12 @@ static bool owner_id_is_in_use_locked(u32 owner)
 /* Returns the owner ID of @sk, which is assigned on the first call. Returns 0 if out of memory. */
 static u32 owner_id_get_or_assign(struct sock *sk)
 {
-	struct acceptor *new = kzalloc(sizeof(*new), GFP_KERNEL);
+	struct fence_daemon *new = kzalloc(sizeof(*new), GFP_KERNEL);
 	u32 owner;
 
 	if (!new)
 		return 0;
-	mutex_lock(&acceptors_lock);
+	mutex_lock(&fence_daemons_lock);
 	owner = owner_id_find_locked(sk);
 	if (!owner) {
 		do {
@@ -79,10 +80,10 @@ static u32 owner_id_get_or_assign(struct sock *sk)
 		sock_hold(sk);
 		new->sk = sk;
 		new->owner = owner;
-		list_add(&new->node, &acceptors);
+		list_add(&new->node, &fence_daemons);
 		new = NULL;
 	}
-	mutex_unlock(&acceptors_lock);
+	mutex_unlock(&fence_daemons_lock);
 	kfree(new);
 	return owner;
 }
@@ -247,7 +248,7 @@ static void log_late_fence_result(struct genl_info *info, u32 owner, const char 
  * Handles a FENCE_DONE without RESULT, with which the daemon reports an intermediate failure. Logs
  * its TEXT, and leaves the request in progress.
  */
-static int log_fence_progress(struct genl_info *info, u32 owner)
+static int log_intermediate_failure(struct genl_info *info, u32 owner)
 {
 	struct nlattr **attrs = info->attrs;
 	u64 incarnation;
@@ -286,7 +287,7 @@ int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info)
 	if (!owner)
 		return report_fence_done_error(info, -EPERM);
 	if (!attrs[VCS_A_RESULT])
-		return log_fence_progress(info, owner);
+		return log_intermediate_failure(info, owner);
 	if (attrs[VCS_A_TEXT])
 		text = nla_data(attrs[VCS_A_TEXT]);
 	err = vcs_fence_upcall_done(genl_info_net(info),
@@ -299,41 +300,41 @@ int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info)
 	return err ? report_fence_done_error(info, err) : 0;
 }
 
-/* Finds an acceptor in @net whose socket is closed, unlinks it and returns it. NULL if none. */
-static struct acceptor *acceptor_unlink_dead(struct net *net)
+/* Unlinks and returns a fence daemon in @net whose socket is closed, or NULL if there is none. */
+static struct fence_daemon *fence_daemon_unlink_closed(struct net *net)
 {
-	struct acceptor *a;
+	struct fence_daemon *daemon;
 
-	mutex_lock(&acceptors_lock);
-	list_for_each_entry(a, &acceptors, node) {
-		if (net_eq(sock_net(a->sk), net) &&
-		    sock_flag(a->sk, SOCK_DEAD)) {
-			list_del(&a->node);
-			mutex_unlock(&acceptors_lock);
-			return a;
+	mutex_lock(&fence_daemons_lock);
+	list_for_each_entry(daemon, &fence_daemons, node) {
+		if (net_eq(sock_net(daemon->sk), net) &&
+		    sock_flag(daemon->sk, SOCK_DEAD)) {
+			list_del(&daemon->node);
+			mutex_unlock(&fence_daemons_lock);
+			return daemon;
 		}
 	}
-	mutex_unlock(&acceptors_lock);
+	mutex_unlock(&fence_daemons_lock);
 	return NULL;
 }
 
-static void acceptor_free(struct acceptor *a)
+static void fence_daemon_free(struct fence_daemon *daemon)
 {
-	sock_put(a->sk);
-	kfree(a);
+	sock_put(daemon->sk);
+	kfree(daemon);
 }
 
 static int fence_netlink_notify(struct notifier_block *nb, unsigned long event,
 				void *data)
 {
 	const struct netlink_notify *notify = data;
-	struct acceptor *a;
+	struct fence_daemon *daemon;
 
 	if (event != NETLINK_URELEASE || notify->protocol != NETLINK_GENERIC)
 		return NOTIFY_DONE;
-	while ((a = acceptor_unlink_dead(notify->net))) {
-		vcs_fence_upcall_unclaim_all(notify->net, a->owner);
-		acceptor_free(a);
+	while ((daemon = fence_daemon_unlink_closed(notify->net))) {
+		vcs_fence_upcall_unclaim_all(notify->net, daemon->owner);
+		fence_daemon_free(daemon);
 	}
 	vcs_fence_upcall_fail_unclaimed(notify->net);
 	return NOTIFY_DONE;
@@ -351,11 +352,11 @@ int vcs_nl_fence_init(void)
 /* Needs no lock: the netlink family is already unregistered, so no FENCE_ACCEPT can be running. */
 void vcs_nl_fence_exit(void)
 {
-	struct acceptor *a, *next;
+	struct fence_daemon *daemon, *next;
 
 	netlink_unregister_notifier(&netlink_notifier);
-	list_for_each_entry_safe(a, next, &acceptors, node) {
-		list_del(&a->node);
-		acceptor_free(a);
+	list_for_each_entry_safe(daemon, next, &fence_daemons, node) {
+		list_del(&daemon->node);
+		fence_daemon_free(daemon);
 	}
 }

@@ -17,7 +17,7 @@
 #include "netlink.h"
 #include "vcs_address.h"
 
-#define DEFAULT_CLIENT_TIMEOUT_MS	10000	/* time allowed for a client to restart */
+#define DEFAULT_CLIENT_TIMEOUT_MS	10000	/* time for a client to respond or restart */
 /* Reply size that fits a start callback with the maximum number of members and departed nodes. */
 #define REPLY_MAX	(32 * 1024)
 

@@ -71,7 +71,7 @@ static int parse_link(const struct nlattr *nest, struct vcs_nodelist_entry *node
 
 	if (!number || !address)
 		return vcs_nl_error(extack, nest, -EINVAL, "LINK: needs LINK_NUMBER and ADDRESS");
-	/* The policy of the enclosing attribute has checked the lengths and the range. */
+	/* The netlink policy has checked the attribute lengths and the range of LINK_NUMBER. */
 	addr = &node->addr[array_index_nospec(nla_get_u32(number), VCS_LINKS_MAX)];
 	if (addr->ss_family)
 		return vcs_nl_error(extack, number, -EINVAL,
@@ -350,7 +350,7 @@ static char *copy_disk_list(struct genl_info *info)
 				    "DISKS: has an invalid or duplicate entry, or no active disk"));
 }
 
-static int nodelist_stored(struct genl_info *info, char **disks)
+static int nodelist_record_stored(struct genl_info *info, char **disks)
 {
 	u64 version = nla_get_u64(info->attrs[VCS_A_CONFIG_VERSION]);
 	struct vcs_cluster *cluster = cluster_get_and_lock(info);
@@ -378,7 +378,7 @@ int vcs_nl_nodelist_stored_doit(struct sk_buff *skb, struct genl_info *info)
 	disks = copy_disk_list(info);
 	if (IS_ERR(disks))
 		return PTR_ERR(disks);
-	err = nodelist_stored(info, &disks);
+	err = nodelist_record_stored(info, &disks);
 	kfree(disks);
 	return err;
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Notification of user space. One work item per cluster sends netlink events and uevents, prints
- * the cluster log and updates sysfs, so that the code that makes decisions never waits for any of
- * these.
+ * the cluster log and updates sysfs, so that the membership, fencing and recovery code never waits
+ * for a notification.
  *
  * Netlink events are best effort. An event that cannot be sent leaves a gap in the sequence
  * numbers, which makes subscribers dump the state again. Uevents and sysfs reflect the state at the
@@ -67,7 +67,7 @@ static void log_entry_print(const struct vcs_cluster *cluster, const struct vcs_
 	if (entry->count > 1)
 		scnprintf(repeats, sizeof(repeats), " (%u times)", entry->count);
 	strscpy(text, entry->text, sizeof(text));
-	vcs_text_strip_references(text);
+	vcs_text_strip_node_braces(text);
 	if (log_code_is_warning(entry->code))
 		pr_warn("%s: %s%s: %s%s\n", cluster->name,
 			vcs_log_code_str(entry->code), node, text, repeats);
@@ -275,7 +275,7 @@ static void send_new_log_entries(struct vcs_cluster *cluster)
 	struct vcs_log_entry entry;
 
 	while (vcs_log_read(cluster, *sent + 1, &entry)) {
-		/* If entries were overwritten, skip an event number to signal the loss. */
+		/* If log entries were overwritten, skip an event number to signal the loss. */
 		if (entry.seq != *sent + 1 && events_have_subscribers(cluster))
 			skip_event_seq(vcs_net(read_pnet(&cluster->net)), 1);
 		send_log_entry(cluster, &entry);

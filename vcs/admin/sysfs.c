@@ -70,7 +70,7 @@ static ssize_t column_emit(const struct vcs_column *column, const void *row, cha
 		return sysfs_emit(buf, "%016llx\n", *(const u64 *)value);
 	case VCS_FORMAT_TEXT:
 		sysfs_emit(buf, "%s\n", (const char *)value);
-		return vcs_text_strip_references(buf);
+		return vcs_text_strip_node_braces(buf);
 	case VCS_FORMAT_ADDRESS:
 		if (((const struct sockaddr_storage *)value)->ss_family)
 			return sysfs_emit(buf, "%pISc\n", value);
@@ -334,7 +334,7 @@ static const struct vcs_view *view_or_empty_locked(struct vcs_cluster *cluster)
 static ssize_t quorum_reason_show(struct vcs_cluster *cluster, char *buf)
 {
 	sysfs_emit(buf, "%s\n", vcs_quorum_reason_locked(cluster));
-	return vcs_text_strip_references(buf);
+	return vcs_text_strip_node_braces(buf);
 }
 
 CLUSTER_ATTR(quorum_reason);
@@ -464,8 +464,8 @@ static ssize_t disk_attr_show(struct kobject *kobj, struct kobj_attribute *attr,
  * an empty directory to mean that the cluster has no disk list, and then allows filesystems on
  * disks that no reservation protects (reserve.rst, R1). The directory must therefore never be empty
  * if there is a disk list: an error during the join fails the join, and file 0 is never removed,
- * because a list always has an active disk. After an error at any later time, the next sync
- * retries.
+ * because a list always has an active disk. If creating a file fails after the join, the next
+ * vcs_sysfs_sync() retries.
  */
 static int disks_dir_sync(struct vcs_cluster *cluster, struct vcs_sysfs *sysfs)
 {

@@ -27,7 +27,7 @@ struct vcs_admin_ops {
 	void (*provider_leaving)(struct vcs_cluster *cluster);
 	/* Called when a provider is registered or unregistered. Any context. */
 	void (*providers_changed)(void);
-	/* Tell the fence daemons about a new or cancelled request. Called with no lock held. */
+	/* Notify the fence daemons of a new or cancelled fence request. No lock is held. */
 	void (*fence_ready)(struct net *net, const char *cluster, u64 request,
 			    u32 nodeid);
 	void (*fence_cancelled)(struct net *net, const char *cluster,
@@ -35,7 +35,7 @@ struct vcs_admin_ops {
 	bool (*fence_has_daemon)(struct net *net);	/* callable in any context */
 	/*
 	 * Notifies the client with netlink port ID @port that a callback is pending. Returns 0,
-	 * -ENOMEM, or another error if the client has disconnected.
+	 * -ENOMEM, -EAGAIN if the client's socket is full, or -ECONNREFUSED if it is closed.
 	 */
 	int (*listener_ready)(struct net *net, u32 port, const char *cluster,
 			      const char *listener);

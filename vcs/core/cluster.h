@@ -137,7 +137,7 @@ struct vcs_cluster {
 	struct completion leave_ready;	/* completed when a deferred leave can proceed */
 	enum vcs_leave_how leave_how;
 	const char *self_evict_reason;	/* why this node must evict itself, or NULL */
-	bool leave_deferred;		/* a clean leave is waiting for unsent state to be sent */
+	bool leave_deferred;		/* a clean leave waits until peers have our state */
 	bool leaving;			/* set during teardown to reject new listeners */
 	bool upcalls_closed;		/* set during teardown to reject provider upcalls */
 	atomic_t reboot_waiting;	/* the reboot notifier is waiting for this cluster to end */

@@ -13,7 +13,7 @@
 #include "workqueue.h"
 #include "trace.h"
 
-/* Delay notification so that, after a failure, listeners and fencing get the CPU first. */
+/* Delay user-space notification, so that listeners and fencing run first after a node failure. */
 #define NOTIFY_DELAY_MS	25
 #define EVENT_RING_SIZE	512
 

@@ -39,7 +39,10 @@ void vcs_incarnation_tracking_reset(void)
 	} while (!id);
 	spin_lock(&incarnations_lock);
 	load_id = id;
-	/* After a VM restore or clone, the old history is not valid here (safety.rst, S6). */
+	/*
+	 * After a VM restore or clone, the recorded incarnations may still be running in the
+	 * original VM, so they must not be reported as ended (safety.rst, S6).
+	 */
 	memset(history, 0, sizeof(history));
 	spin_unlock(&incarnations_lock);
 }

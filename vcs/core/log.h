@@ -20,7 +20,10 @@ struct vcs_log_entry {
 	char text[VCS_TEXT_MAX + 1];
 };
 
-/* Log categories. Each category has its own ring, so a flood affects no other category. */
+/*
+ * Log categories. Each category has its own ring, so that a flood of entries in one category cannot
+ * overwrite the entries of another.
+ */
 enum vcs_log_category {
 	VCS_LOG_CAT_MEMBERSHIP,	/* membership changes and fence decisions */
 	VCS_LOG_CAT_FENCING,	/* fence attempts */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Storage for the cluster log. Entries are numbered consecutively from 1, so a reader can detect
- * what it has missed. The log is tied to the cluster name, so the reason for an eviction is still
- * available after the node has rejoined.
+ * which entries it has missed. The log is tied to the cluster name, so the reason for an eviction
+ * is still available after the node has rejoined.
  *
  * Each category keeps its newest VCS_LOG_ENTRIES entries, so that repeated fence attempts or
  * rejections cannot overwrite the reason why a node was fenced.

@@ -30,7 +30,7 @@ struct vcs_options {
 	u32 callback_timeout_ms;
 	enum vcs_timeout_policy timeout_policy;
 	u8 machine_id[VCS_MACHINE_ID_LEN];
-	/* wait until user space reports that the fence agents have unfenced this node */
+	/* join no group until user space reports that the fence agents have unfenced this node */
 	bool unfence_agent;
 	/* the initial disk list, or NULL; points into the *@rest of vcs_options_parse() */
 	const char *disks;

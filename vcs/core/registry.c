@@ -3,8 +3,8 @@
  * The registry of providers and fence methods.
  *
  * A lookup pins the owner module and increments a user count. Unregistration removes the name and
- * then waits for the count to drop to zero. The wait is needed for built-in code and tests, which
- * have no module to pin.
+ * then waits for the count to drop to zero. The user count is needed for built-in code and tests,
+ * which have no module to pin.
  *
  * Locking: registry_lock, a leaf lock, protects both lists and all user counts. It is not held
  * while a module is loading.

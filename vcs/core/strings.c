@@ -112,7 +112,7 @@ const char *vcs_log_code_str(enum vcs_log_code code)
 	return ENUM_NAME(names, code);
 }
 
-size_t vcs_text_strip_references(char *text)
+size_t vcs_text_strip_node_braces(char *text)
 {
 	bool in_reference = false;
 	const char *from;

@@ -23,6 +23,6 @@ const char *vcs_fence_result_text(enum vcs_fence_result result);
 const char *vcs_log_code_str(enum vcs_log_code code);
 
 /* Turn each node reference in @text, such as "{node 2}", into "node 2". Returns the new length. */
-size_t vcs_text_strip_references(char *text);
+size_t vcs_text_strip_node_braces(char *text);
 
 #endif /* _VCS_STRINGS_H */

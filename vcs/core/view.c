@@ -18,7 +18,7 @@ struct vcs_view *vcs_view_alloc(u32 nr_members)
 {
 	struct vcs_view *view;
 
-	/* Fail rather than block the provider in reclaim; the caller can use the spare view. */
+	/* Fail rather than block the provider in memory reclaim; the spare view is the fallback. */
 	view = kvzalloc(struct_size(view, members, nr_members),
 			GFP_KERNEL | __GFP_NORETRY | __GFP_NOWARN);
 	if (view)
@@ -143,7 +143,7 @@ static int view_reject(const char **reason, const char *text, int err)
 }
 
 /* Checks the generation, quorum and members of @update, without reference to the previous view. */
-static int check_members(const struct vcs_view_update *update, const char **reason)
+static int check_view_fields(const struct vcs_view_update *update, const char **reason)
 {
 	const struct vcs_member *m;
 	u32 i, last = 0;
@@ -352,7 +352,7 @@ int vcs_view_check(const struct vcs_view *old,
 {
 	int err;
 
-	err = check_members(update, reason);
+	err = check_view_fields(update, reason);
 	if (!err)
 		err = check_uuid_and_generation(old, update, reason);
 	if (!err)

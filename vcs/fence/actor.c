@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The local node as a fence actor. The node advertises whether it can fence. When the fence list
- * selects this node as the actor for an entry, the node sends FENCE_BEGIN, runs the fence methods
- * and sends FENCE_RESULT.
+ * The local node as a fence actor. The node advertises whether it can fence other nodes. When the
+ * fence list selects this node as the actor for an entry, the node sends FENCE_BEGIN, runs the
+ * fence methods and sends FENCE_RESULT.
  *
  * One work item runs after every state change and at every deadline. The work compares the fence
  * list with the local fence operations and advances each operation, so progress never depends on a
@@ -26,9 +26,12 @@
 /* Range of the retry delay after all members that can fence have tried and failed. */
 #define BACKOFF_MIN_MS	1000
 #define BACKOFF_MAX_MS	10000
-/* Extra time for an actor to start or finish its attempt before the attempt times out. */
+/* Extra time for an actor to start or finish its fence attempt before the attempt times out. */
 #define ACTOR_GRACE_MS	3000
-/* A member that is not the next actor waits this much longer before it sends FENCE_TIMEOUT. */
+/*
+ * The member that would be the next actor is the first to report a timed-out attempt. All other
+ * members wait this much longer before they send FENCE_TIMEOUT.
+ */
 #define BYSTANDER_GRACE_MS	1000
 #define WARN_INTERVAL_MS	30000
 /* Delay the warning that no member can fence, as FENCE_CAPABLE messages may still be in flight. */
@@ -118,7 +121,7 @@ static void fence_op_done_locked(struct vcs_fence_job *job)
 				    op->nodeid, op->incarnation);
 	if (entry)
 		entry->local.attempts += job->attempts;
-	/* Without quorum, do not report a failure; the attempt restarts when quorum returns. */
+	/* Without quorum, do not report a failed attempt; it is repeated when quorum returns. */
 	if (job->result != VCS_FENCE_SUCCESS && !actor_may_fence_locked(job->cluster))
 		op->state = VCS_FENCE_OP_FREE;
 	else
@@ -154,7 +157,7 @@ static void fence_op_send_locked(struct vcs_fencing *fencing,
 				 struct vcs_fence_op *op,
 				 enum vcs_msg_type type)
 {
-	u64 generation = vcs_fence_generation_locked(fencing->cluster);
+	u64 generation = vcs_view_generation_locked(fencing->cluster);
 	struct vcs_msg msg = {
 		.type = type,
 		.nodeid = op->nodeid,
@@ -213,7 +216,7 @@ static void fence_op_advance_locked(struct vcs_fencing *fencing, struct vcs_fenc
 			fence_op_announce_extension_locked(fencing, op, entry);
 		return;
 	case VCS_FENCE_OP_REPORTING:
-		/* Report a success even if the attempt has timed out in the meantime. */
+		/* Report a successful fence even if the attempt has timed out in the meantime. */
 		if (op->result == VCS_FENCE_SUCCESS)
 			entry = vcs_fence_list_find(&fencing->list,
 						    op->nodeid,
@@ -226,7 +229,10 @@ static void fence_op_advance_locked(struct vcs_fencing *fencing, struct vcs_fenc
 	}
 }
 
-/* Return the retry delay, which doubles after each round in which every actor has failed. */
+/*
+ * Return the delay before the next fence attempt. The delay doubles after each round in which every
+ * member that can fence has tried and failed.
+ */
 static u64 attempt_backoff_ms(const struct vcs_fence_list *list,
 			      const struct vcs_fence_entry *entry)
 {
@@ -262,12 +268,12 @@ static u64 fence_op_start_locked(struct vcs_fencing *fencing, struct vcs_fence_e
 	return POLL_MS;
 }
 
-/* Return the time at which another member's attempt times out. */
+/* Return the time at which another member's fence attempt times out. */
 static u64 attempt_deadline_ms(struct vcs_fencing *fencing,
 			       const struct vcs_fence_entry *entry)
 {
 	const struct vcs_member *next = vcs_fence_list_next_actor(&fencing->list, entry);
-	/* Time without quorum does not count, because the actor could not act. */
+	/* Time without quorum does not count towards the timeout: no actor can fence then. */
 	u64 deadline = max(entry->local.since_ms, fencing->may_act_since_ms) +
 		       ACTOR_GRACE_MS;
 
@@ -285,7 +291,7 @@ static u64 attempt_deadline_ms(struct vcs_fencing *fencing,
 static u64 attempt_check_timeout_locked(struct vcs_fencing *fencing,
 					struct vcs_fence_entry *entry)
 {
-	u64 generation = vcs_fence_generation_locked(fencing->cluster);
+	u64 generation = vcs_view_generation_locked(fencing->cluster);
 	struct vcs_msg msg = {
 		.type = VCS_MSG_FENCE_TIMEOUT,
 		.nodeid = entry->nodeid,
@@ -323,7 +329,9 @@ static void warn_no_actor(struct vcs_fencing *fencing, struct vcs_fence_entry *e
 						  "vcs-fenced is not running on any member: start it");
 }
 
-/* Process one pending entry. Returns the delay until the next scan, in ms. */
+/*
+ * Advance the fence of one pending fence list entry. Returns the delay until the next scan, in ms.
+ */
 static u64 actor_scan_entry_locked(struct vcs_fencing *fencing,
 				   struct vcs_fence_entry *entry)
 {
@@ -343,7 +351,7 @@ static void actor_advertise_capability_locked(struct vcs_fencing *fencing, bool 
 {
 	struct vcs_cluster *cluster = fencing->cluster;
 	const struct vcs_fence_list *list = &fencing->list;
-	u64 generation = vcs_fence_generation_locked(cluster);
+	u64 generation = vcs_view_generation_locked(cluster);
 	struct vcs_msg msg = {
 		.type = VCS_MSG_FENCE_CAPABLE,
 		.capable = capable,
@@ -351,7 +359,10 @@ static void actor_advertise_capability_locked(struct vcs_fencing *fencing, bool 
 	const struct vcs_member *self;
 	bool advertised;
 
-	/* A FENCE_CAPABLE sent in an earlier view may be lost, so rely on the list instead. */
+	/*
+	 * A FENCE_CAPABLE that was sent in an earlier view may be lost. Unless one was sent in this
+	 * view, take the advertised value from the fence list.
+	 */
 	self = vcs_view_member(list->view, cluster->local_nodeid);
 	advertised = fencing->capable_generation == generation ? fencing->capable_sent :
 		test_bit(self - list->view->members, list->capable);
@@ -378,7 +389,10 @@ static u64 actor_scan_locked(struct vcs_fencing *fencing, bool capable)
 		fencing->may_act_since_ms = 0;
 	else if (!fencing->may_act_since_ms)
 		fencing->may_act_since_ms = vcs_fence_now_ms();
-	/* Cancel obsolete operations now, because the state transfer may never complete. */
+	/*
+	 * Cancel obsolete fence operations before waiting for the state transfer to new members,
+	 * because that transfer may never complete.
+	 */
 	for_each_op(op, fencing)
 		if (op->state == VCS_FENCE_OP_RUNNING &&
 		    !fence_op_is_needed_locked(&op->job))

@@ -106,7 +106,7 @@ static void fence_list_mark_incomplete_locked(struct vcs_cluster *cluster, const
 		reason);
 }
 
-bool vcs_fence_list_is_unreliable_locked(struct vcs_cluster *cluster)
+bool vcs_fence_list_is_incomplete_locked(struct vcs_cluster *cluster)
 {
 	return cluster->fences->list.overflow;
 }
@@ -213,8 +213,9 @@ static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
 		return;
 	}
 	/*
-	 * Add an entry only if the target is still a member or has failed. A failed target can lack
-	 * an entry, because none is added for a node that was in no group when it failed.
+	 * Add a fence list entry only if the target is still a member or has failed. A failed
+	 * target can lack an entry, because none is added for a node that was in no group when it
+	 * failed.
 	 */
 	m = vcs_view_member(view, msg->nodeid);
 	if (m ? m->incarnation != msg->incarnation : !msg->failed)
@@ -269,8 +270,8 @@ static void receive_fence_confirm_locked(struct vcs_cluster *cluster, u32 from,
 			"fence confirmed by an administrator on {node %u}", from);
 }
 
-static int fence_deliver_locked(struct vcs_cluster *cluster, u32 from,
-				const struct vcs_msg *msg)
+static int fence_handle_msg_locked(struct vcs_cluster *cluster, u32 from,
+				   const struct vcs_msg *msg)
 {
 	struct vcs_fence_list *list = &cluster->fences->list;
 
@@ -306,7 +307,10 @@ static int fence_deliver_locked(struct vcs_cluster *cluster, u32 from,
 	default:
 		return 0;
 	}
-	/* Notify even if the list is unchanged, so that the sender rechecks its queued requests. */
+	/*
+	 * Notify the subsystems even if the fence list is unchanged, so that the message's sender
+	 * rechecks its queued fence requests.
+	 */
 	fence_notify_changes_locked(cluster);
 	return 0;
 }
@@ -349,7 +353,7 @@ static int sync_send_entry_locked(struct vcs_cluster *cluster, u64 generation,
 }
 
 /*
- * Send the fence list to the new members. The SYNC_CAPABLE messages go first, because applying one
+ * Send the fence list to the new members. The SYNC_CAPABLE messages go first, because applying them
  * after the entries could assign a different actor to an entry on the receiver.
  */
 static int fence_sync_send_locked(struct vcs_cluster *cluster, u64 generation, u32 *cursor)
@@ -408,11 +412,11 @@ static const struct vcs_msg_handler fence_msg_handler = {
 		 BIT_ULL(VCS_MSG_FENCE_ALIVE) |
 		 BIT_ULL(VCS_MSG_FENCE_LEASE) |
 		 BIT_ULL(VCS_MSG_SYNC_CAPABLE) | BIT_ULL(VCS_MSG_SYNC_FENCE),
-	.deliver_locked = fence_deliver_locked,
+	.deliver_locked = fence_handle_msg_locked,
 	.sync_send_locked = fence_sync_send_locked,
 	.sync_apply_locked = fence_sync_apply_locked,
-	.set_lost_locked = fence_list_mark_incomplete_locked,
-	.is_lost_locked = vcs_fence_list_is_unreliable_locked,
+	.set_incomplete_locked = fence_list_mark_incomplete_locked,
+	.is_incomplete_locked = vcs_fence_list_is_incomplete_locked,
 };
 
 int vcs_fence_setup(struct vcs_cluster *cluster)
@@ -484,8 +488,9 @@ static bool local_fence_is_active_locked(struct vcs_fencing *fencing, u32 nodeid
 }
 
 /*
- * A join waits only until the local node has received the fence list. Waiting for all members to
- * receive it could deadlock, because delivering SYNC_END may require the joining node's vote.
+ * Another node's join is delayed only until the local node has received the fence list. Waiting for
+ * all members to receive the list could deadlock, because delivering SYNC_END may require the
+ * joining node's vote.
  */
 bool vcs_fence_blocks_join_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
@@ -503,7 +508,7 @@ bool vcs_fence_blocks_join_locked(struct vcs_cluster *cluster, u32 nodeid)
 static bool quorum_is_lost_locked(struct vcs_cluster *cluster)
 {
 	return !cluster->quorate && cluster->quorate_generation ==
-				    vcs_fence_generation_locked(cluster);
+				    vcs_view_generation_locked(cluster);
 }
 
 /*

@@ -30,8 +30,10 @@ void vcs_fence_new_view_locked(struct vcs_cluster *cluster,
 struct vcs_fence_list *vcs_cluster_fence_list_locked(struct vcs_cluster *cluster);
 /* Make a storage-fenced entry pending again, to have its node powered off as well. */
 void vcs_fence_require_power_off_locked(struct vcs_cluster *cluster, struct vcs_fence_entry *entry);
-/* True if the fence list is incomplete. No group can then start until a new cluster forms. */
-bool vcs_fence_list_is_unreliable_locked(struct vcs_cluster *cluster);
+/*
+ * True if the fence list is incomplete. No listener then gets a start() until a new cluster forms.
+ */
+bool vcs_fence_list_is_incomplete_locked(struct vcs_cluster *cluster);
 /*
  * True if a join of @nodeid must wait because a fence of that node is pending, or because the local
  * node has not received the fence list yet.

@@ -125,7 +125,7 @@ static void job_end_method_call(struct vcs_fence_job *job, const char *reason)
 	vcs_fence_method_put(method);
 }
 
-/* Return the time until the method times out, or 0 if it has timed out or replied. */
+/* Return the time until the fence method times out, or 0 if it has timed out or replied. */
 static unsigned long job_method_jiffies_left(struct vcs_fence_job *job)
 {
 	long left = 0;
@@ -206,7 +206,10 @@ static bool job_apply_fence_delay(struct vcs_fence_job *job,
 	return job->postponed;
 }
 
-/* Returns true if the method was started or postponed, and false if it failed immediately. */
+/*
+ * Call begin() of the selected fence method. Returns true if the method was started or postponed,
+ * and false if it failed immediately.
+ */
 static bool job_begin_method(struct vcs_fence_job *job)
 {
 	struct vcs_fence_method *method;
@@ -366,7 +369,7 @@ void vcs_fence_extend_deadline(struct vcs_fence_request *request, u32 timeout_ms
 	unsigned long deadline = jiffies + msecs_to_jiffies(timeout_ms);
 	unsigned long flags;
 
-	/* No need to requeue: the work runs at the old deadline and requeues itself. */
+	/* The job's work need not be requeued: it runs at the old deadline and requeues itself. */
 	spin_lock_irqsave(&job->lock, flags);
 	if (time_after(deadline, job->deadline))
 		job->deadline = deadline;

@@ -54,8 +54,9 @@ bool vcs_fence_list_node_is_claimed(const struct vcs_fence_list *list, u32 nodei
 }
 
 /*
- * If @incarnation has no entry, it never needed a fence or its entry has been dropped. Its position
- * among the node's other entries is then unknown, so all of them must be complete.
+ * If @incarnation has no fence list entry, it never needed a fence or its entry has been dropped.
+ * Its position among the node's other entries is then unknown, so it counts as fenced only if all
+ * of those entries are complete.
  */
 bool vcs_fence_list_node_is_fenced(struct vcs_fence_list *list, u32 nodeid,
 				   u64 incarnation, bool storage_ok)

@@ -42,7 +42,7 @@ struct vcs_fence_entry {
 	u32 attempt;		/* sequence number of the current attempt */
 	u32 failures;		/* number of attempts that failed or timed out */
 	u32 time_ms;		/* maximum duration of the attempt, set by the actor */
-	enum vcs_fence_state state;	/* CLAIMED once the actor has started */
+	enum vcs_fence_state state;	/* CLAIMED once the actor has begun its attempt */
 	bool storage_fenced;	/* the target has lost storage access but may be running */
 	bool changed;		/* modified since the last notification about this entry */
 	char reason[VCS_REASON_MAX + 1];

@@ -3,9 +3,9 @@
  * The fence method "manual".
  *
  * The manual method comes last in a cluster's method list. It logs instructions for the
- * administrator and times out quickly, so that the other methods and members are retried. It never
- * succeeds by itself: VCS_CMD_FENCE_CONFIRM completes the fence, whether or not the method is
- * running.
+ * administrator and times out quickly, so that the fence is retried with the other methods and on
+ * the other members. It never succeeds by itself: VCS_CMD_FENCE_CONFIRM completes the fence,
+ * whether or not the method is running.
  */
 #include <linux/module.h>
 

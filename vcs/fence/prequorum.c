@@ -6,18 +6,18 @@
  * too few members remain to agree on a view, the provider needs the unreachable members fenced. A
  * request for incarnation 0 covers all incarnations of the node that started before the request.
  *
- * These fences are local, with no actor selection and no agreed messages. The methods run once, and
- * the provider receives the result and may retry. A request is valid only in the view in which it
- * was made. A power-off is remembered for that view, so that a member is not powered off twice. The
- * next view reports the fence to all members.
+ * These fences are local, with no actor selection and no agreed messages. Each fence method runs at
+ * most once. The provider receives the result and may repeat its request. A request is valid only
+ * in the view in which it was made. A power-off is remembered for that view, so that a member is
+ * not powered off twice. The next view reports the fence to all members.
  *
  * A storage-fenced node could still vote, so the target must be powered off. The exception is a
- * two-node cluster, where the target can continue only by fencing this node. There, storage fencing
- * is sufficient if the method guarantees that only one node wins the fence race.
+ * two-node cluster, where the target can regain quorum only by fencing this node. There, storage
+ * fencing is sufficient if the method guarantees that only one node wins the fence race.
  *
- * If a suspect member becomes reachable again before the agent has acted, the fence is cancelled.
- * If the link fails again soon afterwards, the next fence is not cancelled, so that a flapping link
- * cannot postpone fencing forever.
+ * If a suspect member becomes reachable again before the fence agent has powered it off, the fence
+ * is cancelled. If the link fails again soon afterwards, the next fence is not cancelled, so that a
+ * flapping link cannot postpone fencing forever.
  *
  * Locking: cluster.lock. The provider is called without the lock.
  */
@@ -78,7 +78,7 @@ static bool target_is_reachable_again(const struct vcs_prequorum *pq)
 static bool prequorum_view_is_current(const struct vcs_prequorum *pq)
 {
 	return pq->generation ==
-	       vcs_fence_generation_locked(pq->job.cluster);
+	       vcs_view_generation_locked(pq->job.cluster);
 }
 
 static bool prequorum_is_needed_locked(struct vcs_fence_job *job)
@@ -117,7 +117,10 @@ static void prequorum_done_locked(struct vcs_fence_job *job)
 		strscpy(job->text, pq->fenced_by, sizeof(job->text));
 	}
 	pq->fenced_by = NULL;
-	/* Discard the result if the view has changed: a new incarnation may be a member now. */
+	/*
+	 * Discard the fence result if the view has changed: a new incarnation of the target may be
+	 * a member now.
+	 */
 	pq->reply = prequorum_view_is_current(pq) ? job->result :
 						    VCS_FENCE_UNKNOWN;
 	if (pq->reply == VCS_FENCE_SUCCESS && !strcmp(job->method_name, CONFIRMED))
@@ -368,7 +371,7 @@ static int prequorum_start_locked(struct vcs_cluster *cluster, u32 nodeid, u64 i
 	pq->confirmed_ms = 0;
 	pq->reply_pending = true;
 	pq->cookie = cookie;
-	pq->generation = vcs_fence_generation_locked(cluster);
+	pq->generation = vcs_view_generation_locked(cluster);
 	pq->requested_ms = vcs_fence_now_ms();
 	pq->reply = VCS_FENCE_UNKNOWN;
 	pq->cancel_if_alive = incarnation && node_is_suspect(cluster, nodeid) &&

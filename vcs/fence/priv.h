@@ -82,7 +82,7 @@ struct vcs_fencing {
 	bool stopped;
 };
 
-static inline u64 vcs_fence_generation_locked(struct vcs_cluster *cluster)
+static inline u64 vcs_view_generation_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_view *view = vcs_view_locked(cluster);
 

@@ -99,7 +99,7 @@ static void request_send_locked(struct vcs_fencing *fencing, struct vcs_queued_r
 		.failed = incarnation_has_failed(fencing->cluster, req->nodeid,
 						 req->incarnation),
 	};
-	u64 generation = vcs_fence_generation_locked(fencing->cluster);
+	u64 generation = vcs_view_generation_locked(fencing->cluster);
 
 	if (req->sent_generation == generation)
 		return;
@@ -149,7 +149,7 @@ static bool fence_request_is_queued_locked(struct vcs_fencing *fencing, u32 node
 	return req && !request_is_done_or_obsolete(fencing, req);
 }
 
-static int check_cluster_usable_locked(struct vcs_cluster *cluster)
+static int check_can_request_fence_locked(struct vcs_cluster *cluster)
 {
 	if (cluster->upcalls_closed || cluster->fences->stopped ||
 	    cluster->state == VCS_CLUSTER_LEAVING ||
@@ -170,7 +170,7 @@ int vcs_fence_request_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarn
 	int err;
 
 	lockdep_assert_held(&cluster->lock);
-	err = check_cluster_usable_locked(cluster);
+	err = check_can_request_fence_locked(cluster);
 	if (err)
 		return err;
 	if (!nodeid || nodeid == cluster->local_nodeid)
@@ -200,7 +200,7 @@ int vcs_fence_request_for_member_locked(struct vcs_cluster *cluster, u32 nodeid,
 	return vcs_fence_request_locked(cluster, nodeid, m->incarnation, reason);
 }
 
-/* Members with a pending or requested fence do not count towards quorum. */
+/* The votes of other members with a pending or requested fence are not counted either. */
 bool vcs_is_quorate_without_node_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);

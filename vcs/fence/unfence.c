@@ -177,7 +177,10 @@ static enum vcs_unfence_end unfence_end_mode_locked(struct vcs_cluster *cluster)
 
 	if (cluster->leave_how != VCS_LEAVE_HOW_CLEAN)
 		return VCS_UNFENCE_END_FAILED;
-	/* Stay registered with the storage if no other member acknowledged the leave. */
+	/*
+	 * If no other member acknowledged the leave, keep this node's registration on the storage:
+	 * the other members need the registration in order to fence this node.
+	 */
 	if (cluster->error)
 		return VCS_UNFENCE_END_KEEP;
 	for (i = 0; i < list->nr; i++)
@@ -276,10 +279,10 @@ EXPORT_SYMBOL_GPL(vcs_unfence_report);
 
 /*
  * Send FENCE_ALIVE, whose delivery proves that the cluster had not yet agreed to fence this node.
- * The send time travels in the order field. Errors are ignored, because the fence method repeats
- * the request periodically.
+ * The send time travels in the order field. Errors are ignored, because the fence method
+ * periodically causes another FENCE_ALIVE to be sent.
  */
-static void send_alive_locked(struct vcs_cluster *cluster, u64 silent_ms)
+static void send_fence_alive_locked(struct vcs_cluster *cluster, u64 silent_ms)
 {
 	const struct vcs_msg msg = {
 		.type = VCS_MSG_FENCE_ALIVE,
@@ -298,7 +301,7 @@ u64 vcs_fence_confirm_membership(struct vcs_unfence *shared)
 	u64 confirmed_ms;
 
 	mutex_lock(&cluster->lock);
-	send_alive_locked(cluster, 0);
+	send_fence_alive_locked(cluster, 0);
 	confirmed_ms = cluster->fences->unfencing.lease_renewed_ms;
 	mutex_unlock(&cluster->lock);
 	return confirmed_ms;
@@ -315,7 +318,7 @@ u64 vcs_fence_renew_lease(struct vcs_unfence *shared, u64 silent_ms)
 	unfencing->disk_unresponsive = silent_ms;
 	if (silent_ms) {
 		unfencing->disks_ok_since_ms = 0;
-		send_alive_locked(cluster, silent_ms);
+		send_fence_alive_locked(cluster, silent_ms);
 	} else if (!unfencing->disks_ok_since_ms) {
 		unfencing->disks_ok_since_ms = boottime_ms();
 	}

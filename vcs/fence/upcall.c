@@ -11,8 +11,9 @@
  * that has since been fenced and may have rejoined. The daemon can still report one late result,
  * which is only logged.
  *
- * Locking: upcalls_lock protects the list and its entries. It is held while a request is completed,
- * to exclude cancellation. Notifications use copied data and are sent without the lock.
+ * Locking: upcalls_lock protects the list of upcalls and its entries. It is held while a request is
+ * completed, to exclude cancellation. Notifications to the daemons use copied data and are sent
+ * without the lock.
  */
 #include <linux/jiffies.h>
 #include <linux/mempool.h>
@@ -128,7 +129,7 @@ static int upcall_begin(struct vcs_fence_request *request)
 	spin_unlock_bh(&upcalls_lock);
 	/* request->cluster stays valid until the request completes or is cancelled. */
 	vcs_notify_fence_ready(net, vcs_cluster_name(request->cluster), id, nodeid);
-	/* Check again, because the last daemon may have exited before the request was queued. */
+	/* Check for a daemon again: the last one may have exited before the request was queued. */
 	if (!vcs_has_fence_daemon(net))
 		upcall_fail_if_unclaimed(net, vcs_cluster_name(request->cluster), id);
 	return 0;

@@ -71,8 +71,8 @@ int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, 
 		return err;
 	mutex_lock(&cluster->lock);
 	/*
-	 * Set the flag even if the start was aborted, because the consumer may ignore -ESTALE and
-	 * resume its work.
+	 * Set has_completed_start even if the start was aborted, because the consumer may ignore
+	 * -ESTALE and resume its work.
 	 */
 	if (!error)
 		st->has_completed_start = true;

@@ -4,7 +4,8 @@
  *
  * A new listener is on the waiting list until this node is a member of its cluster. It is then
  * attached to that cluster object for the rest of its life, or rejected. A waiting listener is
- * therefore not ended by a join that fails or is cancelled, and does not delay the cleanup.
+ * therefore not ended by a join that fails or is cancelled, and does not delay the teardown of that
+ * cluster object.
  *
  * An attached listener, other than an observer, counts as doing I/O until it has unregistered.
  *
@@ -219,7 +220,10 @@ int vcs_register_listener(struct vcs_listener *listener)
 	err = listener_create_state(listener);
 	if (err)
 		return err;
-	/* Once the listener is on the list, one of its callbacks may unregister and free it. */
+	/*
+	 * Once the listener is on the waiting list, one of its callbacks may unregister and free
+	 * it, so take references for the rest of this function.
+	 */
 	st = listener->state;
 	kref_get(&st->ref);
 	net = get_net(st->net);
@@ -238,7 +242,7 @@ int vcs_register_listener(struct vcs_listener *listener)
 		memalloc_noio_restore(noio);
 		vcs_cluster_put(cluster);
 	}
-	/* Log the wait, because a misspelled cluster name would otherwise go unnoticed. */
+	/* Log that the listener is waiting, or a misspelled cluster name would go unnoticed. */
 	if (!READ_ONCE(st->cluster))
 		pr_info("listener %s is waiting for this node to join cluster %s\n", st->name,
 			st->cluster_name);

@@ -9,14 +9,17 @@
 bool vcs_listeners_are_waiting(void);
 /* Return the *@nr waiting listeners in @net, to be freed with kfree(), or NULL if out of memory. */
 struct vcs_listener_info *vcs_listeners_list_waiting(const struct net *net, u32 *nr);
-/* If this node is a member of @cluster, attach the listeners that wait for it. Hold no lock. */
+/*
+ * If this node is a member of @cluster, attach the listeners that wait for it. Call with no lock
+ * held.
+ */
 void vcs_listeners_attach_waiting(struct vcs_cluster *cluster);
 /* Take @st off the waiting list. Returns false if it was already attached or rejected. */
 bool vcs_listener_cancel_waiting(struct vcs_listener_state *st);
 /*
  * Like vcs_register_listener(), but attach @listener to @cluster at once, even while this node is
- * still joining. A rejection that is already certain is returned instead of being passed to
- * ended(). Returns -ESHUTDOWN if this node is leaving.
+ * still joining. If the listener can be rejected at once, the error is returned instead of being
+ * passed to ended(). Returns -ESHUTDOWN if this node is leaving.
  */
 int vcs_listener_register_with(struct vcs_cluster *cluster, struct vcs_listener *listener);
 

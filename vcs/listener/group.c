@@ -36,8 +36,9 @@ const struct vcs_slot *vcs_group_find_lagging_member(const struct vcs_group *gro
 }
 
 /*
- * Begin a recovery. Every member must report again that it has stopped, because it may have started
- * since its last report. A newly admitted member has never started, so it counts as stopped.
+ * Begin a recovery. Every member must report again that it has stopped, because it may have
+ * received a start() since its last report. A newly admitted member has never received a start(),
+ * so it counts as stopped.
  */
 static void group_begin_recovery(struct vcs_groups *groups, struct vcs_group *group)
 {
@@ -314,7 +315,10 @@ bool vcs_groups_need_power_off(const struct vcs_groups *groups, u32 nodeid, u64 
 	vcs_groups_for_each(group, groups) {
 		if (group->storage_fence_ok)
 			continue;
-		/* A new group has no record of earlier members; assume that the node was one. */
+		/*
+		 * A new group has no record of earlier members, so assume that the node was a
+		 * member.
+		 */
 		if (!group->finished_seq)
 			return true;
 		vcs_group_for_each(slot, group)
@@ -374,7 +378,7 @@ void vcs_groups_new_view(struct vcs_groups *groups, u64 generation,
 	struct vcs_slot *slot;
 	bool restart;
 
-	groups->last_seq = max(groups->last_seq, vcs_first_recovery_seq(generation));
+	groups->last_seq = max(groups->last_seq, vcs_recovery_seq_base(generation));
 	vcs_groups_for_each(group, groups) {
 		restart = false;
 		vcs_group_for_each(slot, group)

@@ -23,7 +23,7 @@
 /* Twice the member limit, because departed members keep their slots until a recovery finishes. */
 #define VCS_GROUP_SLOTS		(2 * VCS_GROUP_MEMBERS_MAX)
 #endif
-/* Flow control: no member may send while any member has this many unread messages. */
+/* Flow control: no member may send group messages while any member has this many unread. */
 #define VCS_GROUP_UNREAD_MAX	64
 
 enum vcs_slot_state {
@@ -83,7 +83,7 @@ struct vcs_groups {
 };
 
 /* Return the base value from which recoveries are numbered in the view with @generation. */
-static inline u64 vcs_first_recovery_seq(u64 generation)
+static inline u64 vcs_recovery_seq_base(u64 generation)
 {
 	return generation << 32;
 }
@@ -132,7 +132,10 @@ int vcs_groups_leave(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
 /* Record that a member has reached @step. Returns -ESTALE unless recovery @seq is in progress. */
 int vcs_groups_record_progress(struct vcs_groups *groups, u64 seq, u32 nodeid,
 			       u64 incarnation, enum vcs_slot_step step);
-/* Begin a recovery in which @slot counts as a new member, after its client has been replaced. */
+/*
+ * Begin a recovery in which @slot counts as a new member, after the user-space client of its
+ * listener has been replaced.
+ */
 void vcs_group_resync_member(struct vcs_groups *groups, struct vcs_group *group,
 			     struct vcs_slot *slot);
 /*
@@ -170,7 +173,7 @@ enum vcs_wait_cond {
 };
 
 /*
- * Return the condition that prevents the members of @group from starting. Sets *@nodeid to the node
+ * Return the condition that delays the start() of the members of @group. Sets *@nodeid to the node
  * that @group waits for (0 if unknown), or *@lower to the name of the lower-level group.
  */
 enum vcs_wait_cond vcs_group_wait_cond(const struct vcs_groups *groups,

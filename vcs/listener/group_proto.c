@@ -252,7 +252,8 @@ static void receive_progress_reports_locked(struct vcs_cluster *cluster,
 
 /*
  * Handle the delivery of a local listener's GROUP_RESYNC. Drop the group messages that precede it,
- * because the new client gets the current state from the other members in the following recovery.
+ * because the listener's new user-space client gets the current state from the other members in the
+ * following recovery.
  */
 static void complete_resync_locked(struct vcs_cluster *cluster, u32 listener)
 {
@@ -585,11 +586,14 @@ static void maybe_add_step_to_batch_locked(struct vcs_listener_state *st,
 							    slot);
 
 	if (step != VCS_STEP_NONE &&
-	    (step != VCS_STEP_DONE || !vcs_messages_are_in_flight_locked(st)))
+	    (step != VCS_STEP_DONE || !vcs_recovery_msg_in_flight_locked(st)))
 		batch_add_recovery_step(steps, group->recovery_seq, step);
 }
 
-/* Send GROUP_READ after every VCS_GROUP_UNREAD_MAX / 2 messages, so senders rarely block. */
+/*
+ * Send GROUP_READ whenever the listener has read another VCS_GROUP_UNREAD_MAX / 2 group messages,
+ * so that flow control rarely blocks the senders.
+ */
 static void report_read_count_locked(struct vcs_listener_state *st, u64 generation,
 				     const struct vcs_group *group,
 				     const struct vcs_slot *slot)

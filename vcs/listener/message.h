@@ -15,7 +15,7 @@ void vcs_messages_submit_locked(struct vcs_listener_state *st,
  * listener must not report VCS_STEP_DONE in that case, because a view change could drop the message
  * but not the report.
  */
-bool vcs_messages_are_in_flight_locked(const struct vcs_listener_state *st);
+bool vcs_recovery_msg_in_flight_locked(const struct vcs_listener_state *st);
 /* Return the next message that @st may receive in its current phase, or NULL. */
 struct vcs_group_message *vcs_inbox_peek_locked(const struct vcs_listener_state *st);
 /* Return the number of group messages that the listener has read. */
@@ -38,8 +38,9 @@ void vcs_inbox_purge_for_resync_locked(struct vcs_listener_state *st,
 void vcs_messages_drop_stale_locked(struct vcs_listener_state *st,
 				    const struct vcs_group *group);
 /*
- * From message(): keep the message valid after the callback has returned, for a user-space client.
- * Until it is released, further messages and any finish() or stop() that follow it are held back.
+ * Call from message() to keep the message valid after the callback has returned, so that a
+ * user-space client can fetch it. Until the message is released, further messages and any finish()
+ * or stop() that follow it are held back.
  */
 void vcs_listener_hold_message(struct vcs_listener *listener);
 /* Free the held message, if there is one. */

@@ -61,7 +61,8 @@ static void format_finish_wait_cond(const struct vcs_group *group, char *wait_co
 
 /*
  * Return true if an external condition prevents the listener from starting or finishing, and store
- * the first such condition in @wait_cond. It is re-evaluated after vcs_subsys_notify_locked().
+ * the first such condition in @wait_cond. The conditions are re-evaluated after
+ * vcs_subsys_notify_locked().
  *
  *	join		this node is not a member yet
  *	provider	the provider is disconnected, or this node is leaving
@@ -112,7 +113,8 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
  * itself if a local listener times out, or requests a fence of a member that fails to stop.
  *
  * The timeout work holds a cluster reference while queued, and requeues itself as long as any
- * listener can time out. It is never queued after the cluster has ended, so cancellation is final.
+ * listener can time out. It is never queued after the cluster has ended, so
+ * vcs_listeners_shutdown() needs to cancel it only once.
  */
 
 /* True if the core waits for the consumer to complete a stop or a start, or to unregister. */
@@ -220,7 +222,10 @@ static bool listener_blocks_group(const struct vcs_listener_state *st)
 	return st->in_callback || st->phase != VCS_PHASE_STARTING;
 }
 
-/* Handle expired timeouts. Returns the delay until the next scan in ms, or 0 if none is needed. */
+/*
+ * Handle the listeners that have timed out. Returns the delay until the next check in ms, or 0 if
+ * no further check is needed.
+ */
 static s64 listeners_check_timeouts_locked(struct vcs_cluster *cluster, bool *blocks_group)
 {
 	struct vcs_listener_state *st;

@@ -145,7 +145,7 @@ static const char *listener_wait_cond(const struct vcs_listener_state *st)
  * Return the ID of the node whose unread messages have blocked the outbox of @st for at least
  * BLOCKED_MS, or 0. Sets *@since to the time at which the oldest message in the outbox was queued.
  */
-static u32 outbox_find_slow_reader_locked(const struct vcs_listener_state *st, ktime_t *since)
+static u32 find_blocking_reader_locked(const struct vcs_listener_state *st, ktime_t *since)
 {
 	const struct vcs_slot *reader;
 	struct vcs_group *group;
@@ -177,7 +177,7 @@ void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 	strscpy(info->waiting_for, listener_wait_cond(st), sizeof(info->waiting_for));
 	if (*info->waiting_for || st->phase != VCS_PHASE_RUNNING)
 		return;
-	reader = outbox_find_slow_reader_locked(st, &since);
+	reader = find_blocking_reader_locked(st, &since);
 	if (reader) {
 		snprintf(info->waiting_for, sizeof(info->waiting_for), "read:%u", reader);
 		info->since_ms = ktime_ms_delta(ktime_get(), since);

@@ -161,7 +161,7 @@ void vcs_listener_end_locked(struct vcs_listener_state *st, int error);
 void vcs_listener_reject_locked(struct vcs_listener_state *st, int error);
 void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 				   struct vcs_listener_info *info);
-/* Send a netlink event that reports the listener's phase and what the listener is waiting for. */
+/* Post a netlink event that reports the listener's phase and what the listener is waiting for. */
 void vcs_listener_post_event_locked(struct vcs_listener_state *st);
 
 #endif /* _VCS_LISTENER_STATE_H */

@@ -3,8 +3,9 @@
  * User-space listeners. Each is a kernel listener that queues callbacks for a client; see user.h.
  *
  * Lock order, outermost first: user->client_lock serializes the client's operations and is held
- * across calls to the listener API; users_lock protects the list; user->lock protects the pending
- * callbacks and is the only one of these locks that the listener callbacks take.
+ * across calls to the listener API; users_lock protects the list of user-space listeners;
+ * user->lock protects the pending callbacks and is the only one of these locks that the listener
+ * callbacks take.
  *
  * The list, each queued work item and each caller hold a reference to struct vcs_user.
  */
@@ -114,7 +115,7 @@ static void user_notify_work(struct work_struct *work)
 		user->notified = !err;
 	}
 	/*
-	 * Retry if the socket is full. A closed socket is handled by
+	 * Retry the notification if the client's socket is full. A closed socket is handled by
 	 * vcs_users_detach_closed_clients().
 	 */
 	if (err && err != -ECONNREFUSED)
@@ -207,7 +208,7 @@ static void user_message_cb(struct vcs_listener *listener, u32 nodeid,
 	struct vcs_user *user = to_user(listener);
 	bool deliver;
 
-	/* Hold the message first, because the client may acknowledge it at once. */
+	/* Hold the message before queuing it, because the client may acknowledge it at once. */
 	vcs_listener_hold_message(listener);
 	mutex_lock(&user->lock);
 	deliver = user->sk && user->client_state != CLIENT_NEW && !user->withdrawn;
@@ -356,7 +357,10 @@ static void user_watchdog_work(struct work_struct *work)
 	user->idle_ticks = waiting ? user->idle_ticks + 1 : 0;
 	timed_out = user->idle_ticks > WATCHDOG_TICKS;
 	if (waiting && !timed_out) {
-		/* Notify again, in case the client's last fetch failed for lack of memory. */
+		/*
+		 * Notify the client again, in case it failed to fetch the callback for lack of
+		 * memory.
+		 */
 		user_renotify_locked(user);
 		user_start_watchdog_locked(user);
 	}
@@ -528,8 +532,8 @@ static int user_listener_register(struct vcs_cluster *cluster, const char *name,
 		return err;
 	}
 	/*
-	 * Pin the module. An active cluster also pins it, but a rejected listener can outlive its
-	 * cluster.
+	 * Pin vcs.ko. An active cluster also pins the module, but a rejected listener can outlive
+	 * its cluster.
 	 */
 	__module_get(THIS_MODULE);
 	mutex_lock(&users_lock);
@@ -866,7 +870,10 @@ u32 vcs_users_release_orphans(struct vcs_cluster *cluster)
 	while ((user = user_find_get(match_no_client_locked, cluster))) {
 		mutex_lock(&user->client_lock);
 		if (user_has_no_client(user)) {
-			/* The client's I/O may continue, so require a fence (safety.rst, S5). */
+			/*
+			 * The exited client's I/O may continue, so the other members must fence
+			 * this incarnation (safety.rst, S5).
+			 */
 			vcs_incarnation_mark_io_in_flight(cluster);
 			user_listener_unregister(user);
 			nr++;

@@ -23,7 +23,7 @@ struct vcs_user_options {
 	bool storage_fence_ok;		/* see struct vcs_listener */
 	bool self_fence;		/* see struct vcs_listener */
 	bool notify_changes;		/* the client has enabled cluster_changed callbacks */
-	/* once started, the client has state that needs recovery if it exits */
+	/* after its first start callback, the client has state that needs recovery if it exits */
 	bool dirty;
 	u32 timeout_ms;			/* time allowed for the client to respond or be replaced */
 };

@@ -83,7 +83,8 @@ static int provider_join(struct vcs_cluster *cluster, const struct vcs_join_args
 	if (err <= 0)
 		return err;
 	vcs_log(cluster, VCS_LOG_REFUSED, 0, 0,
-		"join: provider returned invalid value %d (%d)", err, -EPROTO);
+		"join: the provider's join() returned invalid value %d; failing with error %d",
+		err, -EPROTO);
 	return -EPROTO;
 }
 
@@ -130,7 +131,7 @@ static void join_work(struct work_struct *work)
 	if (join_try_enter_joining_state(cluster, provider)) {
 		provider = NULL;
 		err = provider_join(cluster, &args);
-		/* The provider's leave() cannot race with this; it runs after join_end(). */
+		/* The provider's leave() runs after join_end(), so it cannot race with us. */
 		if (!err)
 			vcs_admin_ops()->provider_joined(cluster);
 		join_end(cluster, err);
@@ -327,7 +328,10 @@ int vcs_cluster_join(struct net *net, const struct vcs_join_request *request,
 		return -ENOMEM;
 	err = cluster_configure(cluster, request, bad_opt, bad_opt_len);
 	if (!err) {
-		/* No reclaim I/O under vn->lock: it may wait for a fence that needs the lock. */
+		/*
+		 * Allow no reclaim I/O under vn->lock: such I/O may wait for a fence, and
+		 * completing the fence needs the lock.
+		 */
 		noio = memalloc_noio_save();
 		mutex_lock(&vn->lock);
 		err = cluster_register_locked(vn, cluster);

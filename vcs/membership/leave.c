@@ -322,7 +322,7 @@ void vcs_evict_after_vmfork_locked(struct vcs_cluster *cluster)
 				 policy);
 }
 
-static void shut_down_and_leave_provider(struct vcs_cluster *cluster)
+static void teardown_subsystems_and_provider(struct vcs_cluster *cluster)
 {
 	struct vcs_provider *provider;
 	bool joined;
@@ -446,7 +446,7 @@ static void teardown_run(struct vcs_cluster *cluster)
 	mutex_unlock(&cluster->lock);
 	/* @vn stays valid, because namespace exit waits until vn->leaving drops to 0. */
 	if (vn) {
-		shut_down_and_leave_provider(cluster);
+		teardown_subsystems_and_provider(cluster);
 		cluster_unregister(vn, cluster, false);
 		/* @vn may be freed after the decrement; wake_up_var() does not dereference it. */
 		if (atomic_dec_and_test(&vn->leaving))

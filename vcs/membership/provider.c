@@ -107,9 +107,9 @@ static void record_departed_locked(struct vcs_cluster *cluster,
 				update->departed[i];
 }
 
-static bool update_readmits_departed_locked(struct vcs_cluster *cluster,
-					    const struct vcs_view *old,
-					    const struct vcs_view_update *update)
+static bool view_readmits_departed_locked(struct vcs_cluster *cluster,
+					  const struct vcs_view *old,
+					  const struct vcs_view_update *update)
 {
 	u32 i, j, nr = min_t(u32, cluster->nr_departed, VCS_DEPARTED_MAX);
 	const struct vcs_member *m;
@@ -130,7 +130,7 @@ static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new
 			       const struct vcs_view_update *update)
 {
 	struct vcs_view *old = vcs_view_locked(cluster);
-	DECLARE_BITMAP(holders, VCS_MEMBERS_MAX) = { 0 };
+	DECLARE_BITMAP(stateful, VCS_MEMBERS_MAX) = { 0 };
 
 	remap_suspects_locked(cluster, old, new);
 	record_departed_locked(cluster, update);
@@ -142,8 +142,8 @@ static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new
 
 	vcs_outbox_new_view_locked(cluster);
 	vcs_listeners_cancel_starts_locked(cluster);
-	vcs_find_stateful_departed_locked(cluster, update, holders);
-	vcs_fence_new_view_locked(cluster, new, update, holders);
+	vcs_find_stateful_departed_locked(cluster, update, stateful);
+	vcs_fence_new_view_locked(cluster, new, update, stateful);
 	vcs_groups_new_view_locked(cluster, update);
 	vcs_sync_new_view_locked(cluster, new);
 
@@ -172,7 +172,7 @@ static int view_validate_locked(struct vcs_cluster *cluster,
 		return -EINVAL;
 	}
 	err = vcs_view_check(old, update, cluster->incarnation, reason);
-	if (!err && update_readmits_departed_locked(cluster, old, update)) {
+	if (!err && view_readmits_departed_locked(cluster, old, update)) {
 		*reason = "departed incarnation cannot rejoin";
 		err = -EPROTO;
 	}
@@ -216,7 +216,7 @@ int vcs_try_publish_view(struct vcs_cluster *cluster,
 	if (err == -ENOMEM)
 		*reason = "out of memory; publish the same view again";
 	vcs_view_put(fresh);
-	/* Preallocate the next view. If this fails, the next update may wait for memory. */
+	/* Preallocate the next view. If this fails, the next view change may wait for memory. */
 	vcs_view_prealloc_spare(cluster, nr);
 	memalloc_noio_restore(noio);
 	return err;

@@ -58,7 +58,7 @@ struct vcs_outbox {
 	bool divergence_reported;	/* DIVERGED has been queued in the current view */
 	/* newest wire format that each member supports; 0 if unknown */
 	u8 max_format[VCS_MEMBERS_MAX];
-	/* a message could not be queued; tell the senders to retry once the queue has drained */
+	/* a message could not be queued; notify the subsystems once the queue has drained */
 	bool needs_wakeup;
 };
 
@@ -215,8 +215,8 @@ static void outbox_destroy(struct vcs_cluster *cluster)
 /*
  * Send VCS_MSG_DIVERGED, which evicts every member that receives it, including this node. If two
  * members have delivered different messages, there is no way to determine which has the correct
- * state. If only this node stopped, a member with the wrong state could later transfer that state
- * to the nodes that rejoin.
+ * state. If only this node were evicted, a member with the wrong state could later transfer that
+ * state to the nodes that rejoin.
  */
 static void report_divergence_locked(struct vcs_cluster *cluster)
 {
@@ -347,8 +347,8 @@ static bool sync_state_is_incomplete_locked(struct vcs_cluster *cluster)
 	const struct vcs_msg_handler *const *handler;
 
 	for_each_handler(handler, cluster->sync)
-		if ((*handler)->is_lost_locked &&
-		    (*handler)->is_lost_locked(cluster))
+		if ((*handler)->is_incomplete_locked &&
+		    (*handler)->is_incomplete_locked(cluster))
 			return true;
 	return false;
 }
@@ -441,14 +441,14 @@ void vcs_sync_new_view_locked(struct vcs_cluster *cluster, const struct vcs_view
 
 static void sync_handle_end_marker_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg)
 {
+	const char *reason = "list overflow on another member";
 	const struct vcs_sync *sync = cluster->sync;
 	const struct vcs_msg_handler *const *handler;
 
 	if (msg->flags & VCS_SYNC_INCOMPLETE) {
 		for_each_handler(handler, sync)
-			if ((*handler)->set_lost_locked)
-				(*handler)->set_lost_locked(cluster,
-							    "list overflow on another member");
+			if ((*handler)->set_incomplete_locked)
+				(*handler)->set_incomplete_locked(cluster, reason);
 	} else {
 		vcs_log(cluster, VCS_LOG_SYNC, sync->rule.sender, 0,
 			"state transfer for generation %llu from {node %u} is complete",

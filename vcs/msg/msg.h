@@ -20,7 +20,10 @@ void vcs_outbox_shutdown(struct vcs_cluster *cluster);
  * After a temporary failure, vcs_subsys_notify_locked() is called when a retry may succeed.
  */
 int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg);
-/* Discard all queued messages. Call before the fencing and state transfer code sees a new view. */
+/*
+ * Discard all messages in the outbox. Call before the fencing and state transfer code sees a new
+ * view.
+ */
 void vcs_outbox_new_view_locked(struct vcs_cluster *cluster);
 void vcs_outbox_kick(struct vcs_cluster *cluster);	/* resume submitting queued messages */
 
@@ -47,8 +50,8 @@ struct vcs_msg_handler {
 	/* Apply a state transfer (SYNC) message. Called only on a member that lacks the state. */
 	void (*sync_apply_locked)(struct vcs_cluster *cluster, const struct vcs_msg *msg);
 	/* Record that the replicated state is incomplete. */
-	void (*set_lost_locked)(struct vcs_cluster *cluster, const char *reason);
-	bool (*is_lost_locked)(struct vcs_cluster *cluster);
+	void (*set_incomplete_locked)(struct vcs_cluster *cluster, const char *reason);
+	bool (*is_incomplete_locked)(struct vcs_cluster *cluster);
 };
 
 /*

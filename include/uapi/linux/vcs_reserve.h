@@ -117,7 +117,7 @@ enum vcs_reserve_path_state {
 	VCS_RESERVE_PATH_UNUSABLE,
 };
 
-/* Check immediately whether this node's key is still registered on a usable path. */
+/* If the path is usable, check immediately whether this node's key is still registered on it. */
 #define VCS_RESERVE_PATH_PROBE	0x1
 /*
  * User space has not taken the path out of its multipath device, or has put it back. A path that

@@ -233,8 +233,8 @@ static const struct test malformed[] = {
 };
 
 /* Sent from a socket that has not accepted any request. */
-static const struct test not_acceptor =
-	DO(FENCE_DONE, "not the acceptor", EPERM, "COOKIE: does not match",
+static const struct test not_accepting_daemon =
+	DO(FENCE_DONE, "from another socket", EPERM, "COOKIE: does not match",
 	   OK_CLUSTER, OK_REQUEST, OK_COOKIE, OK_RESULT);
 
 static const struct test mutating[] = {
@@ -554,7 +554,7 @@ int main(void)
 	test_key_is_not_echoed();
 	test_policy_dump();
 	reopen();
-	send_test(&not_acceptor);
+	send_test(&not_accepting_daemon);
 	subscribe("fence requests as root", VCS_GENL_GROUP_FENCE, 0);
 	run_in_child("nobody", as_nobody);
 	run_in_child("root of a user namespace", as_root_of_userns);
