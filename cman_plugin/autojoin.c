@@ -126,7 +126,7 @@ static int autojoin_join_cluster(const char *name, const char *options)
 	int err = vcs_join_cluster(&init_net, name, "cman", options, NULL);
 
 	if (err)
-		pr_err("cannot join %s: error %d%s\n", name, err,
+		pr_err("cannot join the cluster %s: error %d%s\n", name, err,
 		       err == -EEXIST || err == -EALREADY ?
 		       ", already joined" :
 		       err == -EINVAL ? ", invalid cluster name" : "");

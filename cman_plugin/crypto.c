@@ -3,7 +3,7 @@
  * Packet encryption and authentication, key rotation, and loading of the cluster key from a file.
  *
  * Packets are sealed with XChaCha20-Poly1305, using the outer header as associated data. Sealing
- * and opening work with BHs enabled or disabled, and operate on a private copy of the key.
+ * and unsealing work with BHs enabled or disabled, and operate on a private copy of the key.
  *
  * Reusing a nonce would allow forgeries. A random nonce is long enough not to repeat, but two
  * machines that are resumed from the same snapshot generate the same random numbers. The nonce is
@@ -120,9 +120,9 @@ void cman_seal(const struct cman_key *key, struct cman_outer *outer,
 	cman_seal_with_seed(key, outer, packet, len);
 }
 
-enum cman_drop cman_open(const struct cman_key *key,
-			 const struct cman_outer *outer, u8 *packet,
-			 size_t packet_len, size_t *len)
+enum cman_drop cman_unseal(const struct cman_key *key,
+			   const struct cman_outer *outer, u8 *packet,
+			   size_t packet_len, size_t *len)
 {
 	u8 *message = packet + CMAN_OUTER_LEN;
 
@@ -189,18 +189,18 @@ static unsigned int copy_keys(struct cman_keys *keys, struct cman_key *copy)
 	return nr;
 }
 
-enum cman_drop cman_keys_open(struct cman_keys *keys, const struct cman_outer *outer, u8 *packet,
-			      size_t packet_len, size_t *len, bool *next)
+enum cman_drop cman_keys_unseal(struct cman_keys *keys, const struct cman_outer *outer, u8 *packet,
+				size_t packet_len, size_t *len, bool *next)
 {
 	struct cman_key key[ARRAY_SIZE(keys->key)];
 	unsigned int nr = copy_keys(keys, key);
 	enum cman_drop drop;
 
 	/* Try each key in turn. A failed decryption leaves the packet unmodified. */
-	drop = cman_open(&key[0], outer, packet, packet_len, len);
+	drop = cman_unseal(&key[0], outer, packet, packet_len, len);
 	*next = drop && nr > 1;
 	if (*next)
-		drop = cman_open(&key[1], outer, packet, packet_len, len);
+		drop = cman_unseal(&key[1], outer, packet, packet_len, len);
 	memzero_explicit(key, sizeof(key));
 	return drop;
 }
@@ -243,7 +243,10 @@ static void firmware_wipe(const struct firmware *file)
 	}
 }
 
-/* Loads take key_lock, because concurrent requests share one buffer, which each load wipes. */
+/*
+ * Key loads are serialized by key_lock, because the firmware loader gives concurrent requests for
+ * one file the same buffer, and each load wipes that buffer.
+ */
 int cman_key_load(const char *cluster, struct cman_key *key, const char **reason)
 {
 	char name[sizeof("vcs/.key") + VCS_NAME_MAX];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Cluster keys and packet encryption. A packet consists of the outer header, the message and the
- * authentication tag. Packets are encrypted (sealed) and decrypted (opened) in place.
+ * authentication tag. Packets are encrypted (sealed) and decrypted (unsealed) in place.
  */
 #ifndef _CMAN_CRYPTO_H
 #define _CMAN_CRYPTO_H
@@ -41,11 +41,11 @@ void cman_seal(const struct cman_key *key, struct cman_outer *outer,
 	       u8 *packet, size_t len);
 
 /* Authenticate and decrypt @packet. The message is then the *@len bytes after the header. */
-enum cman_drop cman_open(const struct cman_key *key,
-			 const struct cman_outer *outer, u8 *packet,
-			 size_t packet_len, size_t *len);
+enum cman_drop cman_unseal(const struct cman_key *key,
+			   const struct cman_outer *outer, u8 *packet,
+			   size_t packet_len, size_t *len);
 
-/* Compute the MAC for the removal notice of @nodeid. @cluster is the result of cman_identity(). */
+/* Compute the MAC for the removal notice of @nodeid. @cluster is from cman_cluster_identity(). */
 u64 cman_notice_mac(const struct cman_key *key, u64 cluster, u32 nodeid, u64 config_version);
 
 /*
@@ -54,8 +54,9 @@ u64 cman_notice_mac(const struct cman_key *key, u64 cluster, u32 nodeid, u64 con
  * 1. The new key is added. Both keys are accepted, and the old key is used for sending.
  * 2. The old key is removed. Only the new key is accepted.
  *
- * A node that has not applied step 2 yet must still be understood by the nodes that have. It
- * therefore switches to the new key as soon as it receives a packet sealed with the new key.
+ * The nodes that have applied step 2 must be able to decrypt the packets of a node that has not.
+ * Such a node therefore starts sending with the new key as soon as it receives a packet sealed with
+ * the new key.
  *
  * All functions are called with BHs disabled. Writers also hold engine->lock.
  */
@@ -74,8 +75,8 @@ void cman_keys_update(struct cman_keys *keys, const struct cman_nodelist *nodes,
 void cman_keys_switch_tx_key(struct cman_keys *keys);
 /* Encrypt or decrypt with the current keys. *@next is set if decryption tried the new key. */
 void cman_keys_seal(struct cman_keys *keys, struct cman_outer *outer, u8 *packet, size_t len);
-enum cman_drop cman_keys_open(struct cman_keys *keys, const struct cman_outer *outer, u8 *packet,
-			      size_t packet_len, size_t *len, bool *next);
+enum cman_drop cman_keys_unseal(struct cman_keys *keys, const struct cman_outer *outer, u8 *packet,
+				size_t packet_len, size_t *len, bool *next);
 /* Return true if the removal notice is for @nodeid and is authenticated by a current key. */
 bool cman_keys_verify_notice(struct cman_keys *keys, u64 cluster, u32 nodeid,
 			     const struct cman_removal_notice *notice);

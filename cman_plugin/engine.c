@@ -145,7 +145,7 @@ void cman_engine_fence_result(struct cman_engine *engine, u64 cookie, bool succe
 	engine_handle_event(engine, &event, NULL);
 }
 
-/* Tell the state machine whether the core allows the join that query @cookie asked about. */
+/* Pass the core's reply to the admission query @cookie to the state machine. */
 void cman_engine_admit_result(struct cman_engine *engine, u64 cookie, bool allowed)
 {
 	struct cman_event event = {
@@ -384,7 +384,8 @@ static enum cman_drop receive_removal_notice(struct cman_engine *engine,
 	bool had_notice;
 
 	/* Ignore a forged notice, or a notice for another node that used to have this address. */
-	if (!cman_keys_verify_notice(&engine->keys, cman_identity(engine), config->nodeid, notice))
+	if (!cman_keys_verify_notice(&engine->keys, cman_cluster_identity(engine), config->nodeid,
+				     notice))
 		return CMAN_DROP_STALE;
 	spin_lock(&engine->lock);
 	had_notice = cman_has_removal_notice(engine->sm);
@@ -423,7 +424,10 @@ static enum cman_mismatch classify_mismatch(const struct cman_engine *engine,
 		    /* This lockless read is safe, because it only selects a log message. */
 		    !(data_race(engine->sm->all) & cman_bit(packet->index)))
 			return CMAN_MISMATCH_REMOVED;
-		/* Ignore a wrong key just after a key rotation, as the sender may lag. */
+		/*
+		 * Ignore a wrong key just after a key rotation, because the sender may not have
+		 * switched to the new key yet.
+		 */
 		return cman_now_ms() < READ_ONCE(engine->keys.quiet_until_ms) ?
 		       CMAN_MISMATCH_NONE : CMAN_MISMATCH_KEY;
 	case CMAN_DROP_NONE:
@@ -434,8 +438,8 @@ static enum cman_mismatch classify_mismatch(const struct cman_engine *engine,
 	if (packet->outer.nodeid != engine->config.nodeid)
 		return CMAN_MISMATCH_UNKNOWN_NODE;
 	/*
-	 * The packet came from this host. Report a mismatch only if its source and destination
-	 * addresses are the same.
+	 * The packet is our own. If its source and destination addresses are the same, the nodelist
+	 * gives an address of this host to another node. Otherwise, report no mismatch.
 	 */
 	return memcmp(packet->from, packet->to, sizeof(*packet->from)) ?
 	       CMAN_MISMATCH_NONE : CMAN_MISMATCH_SELF;
@@ -477,8 +481,8 @@ void cman_engine_receive(struct cman_transport *transport,
 	if (!drop)
 		packet.index = remote_index_by_nodeid(engine, packet.outer.nodeid);
 	if (!drop || packet.foreign)
-		auth_drop = cman_keys_open(&engine->keys, &packet.outer, data, len, &packet.len,
-					   &packet.next_key);
+		auth_drop = cman_keys_unseal(&engine->keys, &packet.outer, data, len, &packet.len,
+					     &packet.next_key);
 	packet.authentic = !auth_drop;
 	drop = drop ?: auth_drop;
 	if (is_from_other_node(engine, &packet) && packet.index != CMAN_NO_INDEX) {

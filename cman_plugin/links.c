@@ -46,7 +46,7 @@ void cman_links_note_rx_locked(struct cman_remote *remote, const union cman_addr
 		WRITE_ONCE(remote->links[i].path.rx_seen, true);
 }
 
-static bool remote_has_delivered(const struct cman_remote *remote)
+static bool remote_has_rx_since_tick(const struct cman_remote *remote)
 {
 	u32 i;
 
@@ -57,8 +57,8 @@ static bool remote_has_delivered(const struct cman_remote *remote)
 }
 
 /*
- * End the current round (see proto/link_health.h) of every link, and call @log for each link that
- * has become faulty or has recovered.
+ * Update the health of every link with the packets received since the last tick (one round; see
+ * proto/link_health.h), and call @log for each link that has become faulty or has recovered.
  */
 void cman_links_tick_locked(struct cman_engine *engine,
 			    void (*log)(struct cman_engine *engine,
@@ -76,7 +76,7 @@ void cman_links_tick_locked(struct cman_engine *engine,
 	cman_for_each(index, engine->sm->all & ~cman_self(engine->sm)) {
 		struct cman_remote *remote = &engine->remotes[index];
 
-		if (!remote_has_delivered(remote))
+		if (!remote_has_rx_since_tick(remote))
 			continue;
 		remote->delivered_ms = engine->sm->now;
 		for (i = 0; i < VCS_LINKS_MAX; i++) {

@@ -190,7 +190,8 @@ free_engine:
 
 /*
  * Open the sockets and start the protocol. Events are accepted only after the last step that can
- * fail, so a failed start causes no upcalls. The engine must be stopped even if this fails.
+ * fail, so a failed start causes no upcalls. The caller must call cman_engine_stop() even if this
+ * function fails.
  */
 static int cman_engine_start(struct cman_engine *engine, const struct cman_join_opts *opts)
 {
@@ -227,7 +228,10 @@ static void cman_engine_stop(struct cman_engine *engine)
 	cancel_work_sync(&engine->upcalls);
 	cancel_work_sync(&engine->maintenance);
 
-	/* Disable sending first, so that reception cannot cause a send on a closed socket. */
+	/*
+	 * Disable sending before closing the sockets, so that a received packet cannot trigger a
+	 * reply on a closed socket.
+	 */
 	spin_lock_bh(&engine->send_lock);
 	engine->may_send = false;
 	spin_unlock_bh(&engine->send_lock);
@@ -261,7 +265,7 @@ static void show_node_set(struct cman_engine *engine, struct seq_file *seq,
 	char text[256];
 
 	spin_lock_bh(&engine->lock);
-	cman_node_set_text(&engine->sm->config, set, text, sizeof(text));
+	cman_format_node_ids(&engine->sm->config, set, text, sizeof(text));
 	spin_unlock_bh(&engine->lock);
 	seq_printf(seq, "%s: %s\n", name, text);
 }

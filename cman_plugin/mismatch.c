@@ -60,7 +60,10 @@ static u32 nodeid_by_addr(const struct cman_engine *engine, const union cman_add
 	u32 i = CMAN_NODES_MAX;
 
 	while (i--)
-		/* Search newest first, because a new node may reuse a removed node's address. */
+		/*
+		 * Search the newest nodelist entries first, because a new node may reuse a removed
+		 * node's address.
+		 */
 		if (data_race(cman_remote_find_link(&engine->remotes[i], addr)) < VCS_LINKS_MAX)
 			return READ_ONCE(engine->remotes[i].nodeid);
 	return 0;
@@ -200,8 +203,8 @@ void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 	u32 limit = peer ? CMAN_MISMATCHES_MAX : CMAN_MISMATCHES_MAX / 2;
 
 	/*
-	 * Report REMOVED only if the address matches the node ID. A forged ID must not lead an
-	 * administrator to delete the files of a live node.
+	 * Report CMAN_MISMATCH_REMOVED only if the source address belongs to the node ID in the
+	 * header. A forged ID must not lead an administrator to delete the files of a live node.
 	 */
 	if (type == CMAN_MISMATCH_REMOVED && peer != packet->outer.nodeid)
 		type = CMAN_MISMATCH_KEY;

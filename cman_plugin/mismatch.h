@@ -27,7 +27,8 @@ enum cman_mismatch {
 
 /*
  * Size of the mismatch list. To keep forged packets from flooding the log, nothing is logged while
- * the list is full. Half of the list is reserved for addresses in the nodelist.
+ * the list is full. Half of the list is reserved for packets whose source address is in the
+ * nodelist.
  */
 #define CMAN_MISMATCHES_MAX	16
 #define CMAN_MISMATCH_EXPIRE_MS	3600000

@@ -215,8 +215,9 @@ static int proposal_set_nodes(struct cman_engine *engine, const struct vcs_nodel
 }
 
 /*
- * Put @nr keys into the proposed nodelist. The keys are derived from the current nodelist; if that
- * changes later, the state machine rejects the proposal as stale.
+ * Put @nr cluster keys into the proposed nodelist: going from one key to two adds a random new key,
+ * and going from two to one drops the old key. If the current nodelist changes after its keys were
+ * copied, the state machine rejects the proposal as stale.
  */
 static int proposal_set_keys_locked(struct cman_engine *engine, u32 nr)
 {
@@ -253,8 +254,9 @@ static void proposal_set_removal_notices_locked(struct cman_engine *engine)
 		if (node->state != CMAN_NODE_TOMBSTONE || old->state == CMAN_NODE_TOMBSTONE)
 			continue;
 		node->notice.version = proposed->version;
-		node->notice.proof = cman_notice_mac(&engine->keys.key[0], cman_identity(engine),
-						     node->nodeid, proposed->version);
+		node->notice.proof = cman_notice_mac(&engine->keys.key[0],
+						     cman_cluster_identity(engine), node->nodeid,
+						     proposed->version);
 	}
 }
 

@@ -128,8 +128,10 @@ static int parse_address(const char **text, union cman_addr *addr)
 	return cman_addr_is_unicast(addr) ? 0 : -EINVAL;
 }
 
-/* The port is at the same offset for IPv4 and IPv6. */
-static void set_port(struct cman_peer_option *peer, u32 port)
+/*
+ * Set the port of all links. sin_port and sin6_port have the same offset, so this covers IPv6 too.
+ */
+static void peer_set_port(struct cman_peer_option *peer, u32 port)
 {
 	u32 link;
 
@@ -178,7 +180,7 @@ static int parse_peer(struct cman_parser *p, const char *text)
 		if (parse_u32_until(&rest, "*", 1, U16_MAX, &port))
 			goto bad;
 	}
-	set_port(peer, port);
+	peer_set_port(peer, port);
 	if (*rest == '*') {
 		rest++;
 		if (parse_u32_until(&rest, "", 0, CMAN_VOTES_MAX, &peer->votes))
@@ -208,7 +210,7 @@ static int parse_peers(struct cman_parser *p, char *value)
 }
 
 /* Copy the binary nodelist in @args, which a join may provide instead of peers=. */
-static int copy_nodelist(struct cman_parser *p, const struct vcs_join_args *args)
+static int copy_peers_from_nodelist(struct cman_parser *p, const struct vcs_join_args *args)
 {
 	const struct vcs_nodelist_entry *node;
 	struct cman_peer_option *peer;
@@ -218,8 +220,8 @@ static int copy_nodelist(struct cman_parser *p, const struct vcs_join_args *args
 		return parse_error(p,
 				   "\"peers=\": conflicts with the nodelist; specify only one of them");
 	if (args->nr_nodes > CMAN_NODES_MAX)
-		return parse_error(p, "%u nodes: at most %u are supported", args->nr_nodes,
-				   CMAN_NODES_MAX);
+		return parse_error(p, "the nodelist has %u nodes; at most %u are supported",
+				   args->nr_nodes, CMAN_NODES_MAX);
 	for (i = 0; i < args->nr_nodes; i++) {
 		node = &args->nodes[i];
 		peer = &p->opts->peers[i];
@@ -344,7 +346,9 @@ static int check_duplicate_peers(struct cman_parser *p)
 	return 0;
 }
 
-/* With bind= there is only one socket, so reject further links and other address families. */
+/*
+ * With bind= there is only one socket, so reject links 1 to 3, and peers of another address family.
+ */
 static int check_bind(struct cman_parser *p)
 {
 	const struct cman_join_opts *opts = p->opts;
@@ -417,7 +421,7 @@ static int validate_and_complete_options(struct cman_parser *p)
 				   "\"peers=\" is missing: list the other nodes as ID@ADDRESS+..., or use a configuration file with vcsctl cluster up");
 	for (i = 0; i < opts->nr_peers; i++) {
 		if (!opts->peers[i].addr[0].in.sin_port)
-			set_port(&opts->peers[i], opts->port);
+			peer_set_port(&opts->peers[i], opts->port);
 	}
 	err = check_duplicate_peers(p);
 	if (!err)
@@ -473,7 +477,7 @@ int cman_join_opts_parse(struct cman_join_opts *opts, const struct vcs_join_args
 			err = parse_option(&parser, opt);
 	}
 	if (!err)
-		err = copy_nodelist(&parser, args);
+		err = copy_peers_from_nodelist(&parser, args);
 	if (!err)
 		err = validate_and_complete_options(&parser);
 	kfree(copy);

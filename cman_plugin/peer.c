@@ -8,11 +8,12 @@
  *
  * A probe includes its destination address. A node that receives the probe on a different address
  * does not reply. Otherwise, an attacker who forwards the probe would attract all traffic for that
- * node. Probes to the nodelist address omit the address, which is trusted and may be subject to
- * NAT. No state is kept for an outstanding probe, since the reply echoes the probe and its MAC.
+ * node. A probe to a nodelist address does not include its destination, because that address is
+ * trusted and NAT may rewrite it. No state is kept for an outstanding probe, since the reply echoes
+ * the probe and its MAC.
  *
  * If a packet comes from a nodelist address, the probe or reply that it causes is sent on all
- * links. The link on which the packet arrived may work in that direction only.
+ * links. The reason is that the link on which the packet arrived may work in one direction only.
  *
  * All functions are called with engine->lock held.
  */
@@ -222,7 +223,8 @@ static enum cman_drop probe_recv_reply(struct cman_engine *engine,
 	cman_addr_from_wire(&addr, &ctl->addr);
 	/*
 	 * A probe to the nodelist addresses is sent on all links. Unless the reply came from the
-	 * nodelist address of link 0, that address may still be dead, so keep the verified address.
+	 * nodelist address of link 0, that address may still be unreachable, so keep sending to the
+	 * previously verified address.
 	 */
 	if (had_addr && !addr.sa.sa_family && cman_remote_nr_links(remote) > 1 &&
 	    cman_remote_find_link(remote, packet->from))

@@ -148,7 +148,10 @@ static void send_packet(struct cman_engine *engine, struct sk_buff *skb)
 static void update_link_path(struct cman_link *link, u32 number)
 {
 	link->path.link = number;
-	/* Reset the route of an unchanged address too, as its source address may have changed. */
+	/*
+	 * Reset the cached route even if the destination is unchanged, because our source address
+	 * may have changed.
+	 */
 	if (link->addr.sa.sa_family)
 		cman_path_set(&link->path, &link->addr, GFP_ATOMIC);
 	else
@@ -331,8 +334,9 @@ void cman_tx_hello_reply_locked(struct cman_engine *engine,
 }
 
 /*
- * Resend the last heartbeat to @nodes, which have dropped it. Each heartbeat is resent to a node at
- * most once, because the resent heartbeat may trigger another probe.
+ * Resend the last heartbeat to @nodes, which dropped it because they had not probed this node yet.
+ * Each heartbeat is resent to a node at most once, because the resent heartbeat may trigger another
+ * probe.
  */
 void cman_tx_resend_hello_locked(struct cman_engine *engine, cman_set nodes)
 {
@@ -383,8 +387,8 @@ void cman_tx_ctl_to_node_locked(struct cman_engine *engine, u32 index, const str
 
 /*
  * Send removal notices to the last known addresses of removed nodes (safety.rst, T3). The notices
- * never stop, because a host may return from repair much later. The interval is short enough for a
- * starting node to receive several notices before it would form a cluster.
+ * are repeated indefinitely, because a host may return from repair much later. The interval is
+ * short enough for a starting node to receive several notices before it would form a cluster.
  */
 void cman_tx_removal_notices_locked(struct cman_engine *engine)
 {

@@ -41,7 +41,7 @@ const char *cman_timer_degraded_reason(void);
 void cman_progress_touch(void);		/* record that processes are still running */
 void cman_progress_stop(void);
 
-/* Return the time since the scheduling check (a work item) last ran, and queue it again. */
+/* Return the time since the work item that checks process scheduling last ran, and requeue it. */
 u32 cman_progress_age_ms(void);
 
 /* Workqueue for unordered background work that must make progress when memory is low. */

@@ -58,8 +58,8 @@ void cman_transport_exit(void)
 	free_percpu(cman_rx_buffers);
 }
 
-static void read_addresses(const struct sk_buff *skb, const struct sock *sk,
-			   union cman_addr *from, union cman_addr *to)
+static void read_udp_addresses(const struct sk_buff *skb, const struct sock *sk,
+			       union cman_addr *from, union cman_addr *to)
 {
 	memset(from, 0, sizeof(*from));
 	memset(to, 0, sizeof(*to));
@@ -108,7 +108,7 @@ static int cman_encap_rcv(struct sock *sk, struct sk_buff *skb)
 		transport->receive_bad(transport, drop);
 		goto out;
 	}
-	read_addresses(skb, sk, &from, &to);
+	read_udp_addresses(skb, sk, &from, &to);
 	transport->receive(transport, &from, &to, buffer, len);
 out:
 	consume_skb(skb);

@@ -30,15 +30,15 @@ static bool dequeue_action(struct cman_engine *engine)
 
 /*
  * Stop the engine because the core and the state machine are inconsistent. The other nodes will see
- * the heartbeats stop and treat this node as failed. If this node is a member, report it as
- * inquorate and suspended. If it is still joining, fail the join.
+ * the heartbeats stop and treat this node as failed. If this node is a member, report to the core
+ * that quorum and the provider are lost. If this node is still joining, fail the join.
  */
 static void engine_halt(struct cman_engine *engine, const char *reason, int err)
 {
 	spin_lock_bh(&engine->lock);
 	engine->running = false;
 	spin_unlock_bh(&engine->lock);
-	vcs_log(engine->cluster, VCS_LOG_PROVIDER, 0, 0, "%s (%d)", reason, err);
+	vcs_log(engine->cluster, VCS_LOG_PROVIDER, 0, 0, "%s (error %d)", reason, err);
 	if (engine->generation) {
 		vcs_set_quorate(engine->cluster, &engine->uuid,
 				engine->generation, false, reason);
@@ -180,8 +180,8 @@ static bool format_mismatch(struct cman_engine *engine, char *text, size_t len)
 		return false;
 	spin_lock_bh(&engine->lock);
 	if (!unknown_nodeid)
-		cman_node_set_reference(&engine->sm->config, action->wait.missing, missing,
-					sizeof(missing));
+		cman_format_node_refs(&engine->sm->config, action->wait.missing, missing,
+				      sizeof(missing));
 	spin_unlock_bh(&engine->lock);
 	scnprintf(text, len, "%s%s; %s", unknown_nodeid ? "" : "missing: ", missing,
 		  mismatch);

@@ -48,7 +48,10 @@ static void disk_remove_locked(struct reserve_disk *disk, bool unregister)
 		reserve_path_remove_locked(path);
 }
 
-/* Find the disk @name, or add it. Returns NULL if removed disks still occupy all other entries. */
+/*
+ * Find the disk @name, or add it. Returns NULL if ctx->disks has no free entry. The entry of a
+ * removed disk is free only once all removed paths have been freed.
+ */
 static struct reserve_disk *ctx_get_disk_locked(struct reserve_ctx *ctx, const char *name)
 {
 	static u64 last_id;	/* protected by reserve_lock */
@@ -75,8 +78,9 @@ static void ctx_update_disks_locked(struct reserve_ctx *ctx)
 
 	ctx->disks_are_agreed = ctx->unfence->disks_are_agreed;
 	/*
-	 * The update may remove the disk that started the lease. A node that is not unfenced yet
-	 * has joined no group, so its lease can safely end here and begin again with the new disks.
+	 * The new disk list may lack the disk whose probe started the lease. A node that is not
+	 * unfenced yet has joined no group, so its lease can safely end here and begin again with
+	 * the new disks.
 	 */
 	if (!ctx->unfenced)
 		ctx->disk_renewed_ms = 0;
@@ -88,7 +92,7 @@ static void ctx_update_disks_locked(struct reserve_ctx *ctx)
 		if (disk)
 			disk->state = listed.state;
 	}
-	reserve_notify_locked();
+	reserve_notify_userspace_locked();
 }
 
 void reserve_update_disks(struct vcs_unfence *unfence)
@@ -100,14 +104,14 @@ void reserve_update_disks(struct vcs_unfence *unfence)
 }
 
 /* Unlink the context and remove its disks. The caller must drop the list's reference. */
-static void ctx_kill_locked(struct reserve_ctx *ctx, bool unregister)
+static void ctx_unlink_locked(struct reserve_ctx *ctx, bool unregister)
 {
 	struct reserve_disk *disk;
 
 	list_del(&ctx->node);
 	reserve_for_each_disk(disk, ctx)
 		disk_remove_locked(disk, unregister);
-	reserve_notify_locked();
+	reserve_notify_userspace_locked();
 }
 
 static u32 fold_hash(const void *data, size_t len)
@@ -170,7 +174,7 @@ void reserve_unfence(struct vcs_unfence *unfence)
 	list_for_each_entry_safe(previous, next, &reserve_contexts, node) {
 		if (strcmp(previous->cluster, ctx->cluster))
 			continue;
-		ctx_kill_locked(previous, false);
+		ctx_unlink_locked(previous, false);
 		reserve_ctx_put(previous);
 	}
 	list_add_tail(&ctx->node, &reserve_contexts);
@@ -191,14 +195,17 @@ void reserve_unfence_end(struct vcs_unfence *unfence, enum vcs_unfence_end how)
 	/* A node that was never unfenced has not joined any group, so it needs no lease. */
 	keep_lease = how == VCS_UNFENCE_END_FAILED && ctx->unfenced;
 	if (!keep_lease)
-		ctx_kill_locked(ctx, how == VCS_UNFENCE_END_LEFT);
+		ctx_unlink_locked(ctx, how == VCS_UNFENCE_END_LEFT);
 	mutex_unlock(&reserve_lock);
 	if (keep_lease) {
 		vcs_log(unfence->cluster, VCS_LOG_LEAVE, 0, 0,
 			"the other nodes may still fence this node until it rejoins; if they do, this node will reboot");
 		return;
 	}
-	/* Do not wait long for the keys to be removed: a dead path can take minutes. */
+	/*
+	 * Do not wait long for the paths to unregister the local key: on a dead path, the command
+	 * can take minutes.
+	 */
 	wait_var_event_timeout(&ctx->nr_removed_paths, !atomic_read(&ctx->nr_removed_paths),
 			       msecs_to_jiffies(TEARDOWN_TIMEOUT_MS));
 	reserve_ctx_put(ctx);

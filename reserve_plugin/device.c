@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * /dev/vcs_reserve; see <uapi/linux/vcs_reserve.h>. It has ioctls rather than netlink commands
- * because the lease must be readable on a node that is out of memory.
+ * /dev/vcs_reserve; see <uapi/linux/vcs_reserve.h>. The device uses ioctls rather than netlink
+ * commands because vcs-watchdogd must be able to read the lease state on a node that is out of
+ * memory.
  */
 #include <linux/fs.h>
 #include <linux/module.h>
@@ -38,7 +39,7 @@ static bool text_is_valid(const char *text)
  * Return the disk with the lowest ID that is at least @id, or NULL. Disks are hidden from user
  * space until the local reservation key is final.
  */
-static struct reserve_disk *disk_find_from_locked(u64 id)
+static struct reserve_disk *disk_find_min_id_locked(u64 id)
 {
 	struct reserve_disk *disk, *lowest = NULL;
 	struct reserve_ctx *ctx;
@@ -53,7 +54,7 @@ static struct reserve_disk *disk_find_from_locked(u64 id)
 
 static struct reserve_disk *disk_find_locked(u64 id)
 {
-	struct reserve_disk *disk = disk_find_from_locked(id);
+	struct reserve_disk *disk = disk_find_min_id_locked(id);
 
 	return disk && disk->id == id ? disk : NULL;
 }
@@ -70,14 +71,14 @@ static int set_watchdog_locked(const struct vcs_reserve_watchdog *arg)
 		ctx->key |= *arg->problem ? 0 : VCS_RESERVE_KEY_LEASE;
 		ctx->key_is_final = true;
 		strscpy(ctx->no_watchdog, arg->problem, sizeof(ctx->no_watchdog));
-		reserve_notify_locked();
+		reserve_notify_userspace_locked();
 	}
 	return 0;
 }
 
 static int get_disk_locked(struct vcs_reserve_disk *arg)
 {
-	const struct reserve_disk *disk = arg->id + 1 ? disk_find_from_locked(arg->id + 1) : NULL;
+	const struct reserve_disk *disk = arg->id + 1 ? disk_find_min_id_locked(arg->id + 1) : NULL;
 
 	if (!disk)
 		return -ENOENT;
@@ -166,7 +167,7 @@ static int path_ioctl_relock(unsigned int command, const struct vcs_reserve_path
 						      reserve_end_unfence_locked(path);
 }
 
-static int set_problem_locked(const struct vcs_reserve_problem *arg)
+static int set_disk_problem_locked(const struct vcs_reserve_problem *arg)
 {
 	struct reserve_disk *disk = disk_find_locked(arg->disk_id);
 
@@ -192,7 +193,7 @@ static int dispatch_ioctl_relock(unsigned int command, union ioctl_arg *arg)
 	case VCS_RESERVE_END_UNFENCE:
 		return path_ioctl_relock(command, &arg->path);
 	case VCS_RESERVE_SET_PROBLEM:
-		return set_problem_locked(&arg->problem);
+		return set_disk_problem_locked(&arg->problem);
 	default:
 		return -ENOTTY;
 	}
@@ -217,7 +218,7 @@ static long reserve_ioctl(struct file *file, unsigned int command, unsigned long
 	return ret;
 }
 
-/* file->private_data is the value of reserve_changes that the file has last reported. */
+/* file->private_data holds the value that reserve_changes had when this file was last polled. */
 static __poll_t reserve_poll(struct file *file, poll_table *table)
 {
 	bool changed;

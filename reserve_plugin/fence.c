@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Fencing of other nodes. Each fence request from the core drives a preempt state machine (see
- * preempt.h), on which the workers of all paths operate concurrently. A path reads the keys before
- * it preempts, so the preempt is sent on a path that has just responded.
+ * preempt.h), on which the workers of all paths operate concurrently. A worker sends READ KEYS on
+ * its path before it preempts, so the preempt is sent on a path that has just responded.
  *
  * A single work item completes the requests once the preempt has succeeded or failed. If a request
  * needs the victim to be powered off, the work item first waits for the victim's lease to expire.
@@ -11,7 +11,10 @@
 #include "lease.h"
 #include "path.h"
 
-/* Fail the request if the disks do not respond in this time, so that another node can try. */
+/*
+ * Fail a fence request if the disks do not respond in this time, so that another node can try to
+ * fence the victim.
+ */
 #define READ_KEYS_TIMEOUT_MS	2000
 /*
  * Upper limit of the fence delay. The delay only has to give one of two nodes that fence each other
@@ -19,8 +22,8 @@
  */
 #define FENCE_DELAY_MAX_MS	300
 /*
- * Interval for retrying failed commands, and the longest that the work item sleeps. The timer wheel
- * can fire up to 12.5% late, which would noticeably delay a fence after a long sleep.
+ * Interval for retrying failed commands, and the longest that reserve_fence_work sleeps. The timer
+ * wheel can fire up to 12.5% late, which would noticeably delay a fence after a long sleep.
  */
 #define POLL_MAX_MS		100
 
@@ -83,7 +86,10 @@ int reserve_fence_step_relock(struct reserve_worker *worker)
 
 			err = reserve_command_relock(path, preempt, ctx->key, key);
 			reserve_preempt_cmd_done(&fence->preempt, disk, !err);
-			/* A retry cannot succeed, so let the next fence method try at once. */
+			/*
+			 * The disk does not support the command, so a retry cannot succeed. Fail
+			 * now, so that the core tries the next fence method.
+			 */
 			if (err == -EOPNOTSUPP && fence_has_request(fence, request))
 				fence_complete(fence, VCS_FENCE_FAILED,
 					       "%s does not support PREEMPT AND ABORT",
@@ -179,16 +185,19 @@ static void fence_poll_workfn(struct work_struct *work)
 DECLARE_DELAYED_WORK(reserve_fence_work, fence_poll_workfn);
 
 /*
- * Return the slot that is already used for this incarnation, or else reinitialize the slot that has
- * been idle longest. Returns NULL if no slot is available.
+ * Return the entry of ctx->fences that is already used for the victim's incarnation, or else
+ * reinitialize the entry that has been idle longest. Returns NULL if no entry is available.
  */
-static struct reserve_fence *fence_get_slot_locked(struct reserve_ctx *ctx,
-						   const struct vcs_fence_request *request)
+static struct reserve_fence *fence_get_entry_locked(struct reserve_ctx *ctx,
+						    const struct vcs_fence_request *request)
 {
 	struct reserve_fence *fence, *oldest = NULL;
 
 	reserve_for_each_fence(fence, ctx) {
-		/* Do not reuse a slot for incarnation 0 ("any"), as the node may have rejoined. */
+		/*
+		 * Do not reuse earlier results for incarnation 0 ("any"), because the victim may
+		 * have rejoined and registered again.
+		 */
 		if (request->incarnation && fence->incarnation == request->incarnation &&
 		    fence->nodeid == request->nodeid)
 			return fence->request ? NULL : fence;
@@ -205,8 +214,9 @@ static struct reserve_fence *fence_get_slot_locked(struct reserve_ctx *ctx,
 }
 
 /*
- * Start a fence attempt on the disks that fences currently cover. The disk with the lowest name is
- * preempted first, so that two nodes that fence each other race on the same disk (reserve.rst, R4).
+ * Select the disks on which this fence attempt must preempt the victim's key. The disk with the
+ * lowest name is preempted first, so that two nodes that fence each other race on the same disk
+ * (reserve.rst, R4).
  */
 static void fence_select_disks_locked(const struct reserve_ctx *ctx, struct reserve_preempt *op)
 {
@@ -230,7 +240,7 @@ int reserve_fence_begin(struct vcs_fence_request *request)
 	mutex_lock(&reserve_lock);
 	ctx = ctx_find_locked(request->cluster);
 	if (ctx && ctx->unfenced)
-		fence = fence_get_slot_locked(ctx, request);
+		fence = fence_get_entry_locked(ctx, request);
 	if (fence) {
 		fence->request = request;
 		fence->start_ms = reserve_now_ms() +

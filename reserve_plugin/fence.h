@@ -13,7 +13,10 @@ int reserve_fence_begin(struct vcs_fence_request *request);
 void reserve_fence_cancel(struct vcs_fence_request *request);
 bool reserve_fence_ready(struct vcs_cluster *cluster);
 
-/* Run the next fence step on a usable path. Returns 0, -ENODATA if idle, or another errno. */
+/*
+ * Send the next commands of a pending fence request on the worker's path, which must be usable.
+ * Returns 0, -ENODATA if there is nothing to send, or another errno.
+ */
 int reserve_fence_step_relock(struct reserve_worker *worker);
 
 #endif

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Renewal and enforcement of the lease. The timeline is described in lease.h. The periodic work
- * also drops deleted paths, and wakes the paths that have a step to retry.
+ * also drops deleted paths, and wakes the workers of paths that have a registration or probe to
+ * retry.
  */
 #include "lease.h"
 #include "path.h"
@@ -13,8 +14,9 @@
 #define PROBE_TIMEOUT_MS	(TICK_MS / 2)
 
 /*
- * To limit the load on the array, probe only one active disk per call, or all of them if the lease
- * renewal is overdue. Disks that are not active or have an unanswered probe are always probed.
+ * To limit the load on the array, probe only one active disk per call, or all active disks if the
+ * lease renewal is overdue. Disks that are not active or have an unanswered probe are always
+ * probed.
  */
 static void lease_probe_disks_locked(struct reserve_ctx *ctx)
 {
@@ -41,7 +43,7 @@ static void lease_renew_by_quorum_locked(struct reserve_ctx *ctx)
 	ctx->quorum_renewed_ms = vcs_fence_renew_lease(ctx->unfence, silent_ms);
 }
 
-/* Return the time since the last renewal, or 0 if no other node relies on the lease. */
+/* Return the time since the lease was last renewed, or 0 if no other node relies on the lease. */
 static u64 lease_age_ms(const struct reserve_ctx *ctx)
 {
 	if (!(ctx->key & VCS_RESERVE_KEY_LEASE) || !ctx->disk_renewed_ms)
@@ -49,7 +51,7 @@ static u64 lease_age_ms(const struct reserve_ctx *ctx)
 	return reserve_now_ms() - max(ctx->disk_renewed_ms, ctx->quorum_renewed_ms);
 }
 
-/* All clusters share the watchdog, so the most restrictive state wins. */
+/* All clusters share one watchdog, so report the most restrictive lease state of any cluster. */
 enum vcs_reserve_lease reserve_lease_state_locked(void)
 {
 	bool requested = false, needed = false;
@@ -76,7 +78,8 @@ static void ctx_check_paths_locked(struct reserve_ctx *ctx)
 		list_for_each_entry_safe(path, next, &disk->paths, node) {
 			/*
 			 * A failed path may have lost its registration by the time it recovers.
-			 * Keep probing it, to detect that before multipath uses the path again.
+			 * Keep probing the path, to detect the loss before multipath uses the path
+			 * again.
 			 */
 			path->probe_needed |= path->probe_failed;
 			if (!disk_live(path->handle.bdev->bd_disk))

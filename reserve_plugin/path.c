@@ -15,7 +15,7 @@ struct workqueue_struct *reserve_wq, *reserve_timer_wq;
 unsigned long reserve_changes;	/* protected by reserve_lock */
 DECLARE_WAIT_QUEUE_HEAD(reserve_change_wait);
 
-void reserve_notify_locked(void)
+void reserve_notify_userspace_locked(void)
 {
 	lockdep_assert_held(&reserve_lock);
 	reserve_changes++;
@@ -87,7 +87,7 @@ void reserve_disk_probe_locked(struct reserve_disk *disk)
 void reserve_path_set_state_locked(struct reserve_path *path, enum vcs_reserve_path_state state)
 {
 	if (path->state != state)
-		reserve_notify_locked();
+		reserve_notify_userspace_locked();
 	path->state = state;
 }
 
@@ -118,7 +118,10 @@ int reserve_read_keys_relock(struct reserve_worker *worker)
 
 	if (err || reserve_keys_contain(worker->keys, disk->ctx->key))
 		return err;
-	/* The key is missing, but the LUN may have been remapped. Check the other paths first. */
+	/*
+	 * The local key is missing, but this path may lead to another disk if its LUN was remapped.
+	 * Check the other paths before concluding that this node was fenced.
+	 */
 	if (reserve_path_is_usable(worker->path))
 		reserve_path_set_state_locked(worker->path, VCS_RESERVE_PATH_PENDING);
 	if (reserve_disk_has_usable_path_locked(disk)) {
@@ -126,8 +129,9 @@ int reserve_read_keys_relock(struct reserve_worker *worker)
 		return -ENOKEY;
 	}
 	/*
-	 * No usable path shows the key, so it was preempted. Reboot only if fences cover this disk.
-	 * On any other disk, the key may have been removed by a node that then lost the fence race.
+	 * No usable path shows the key, so it was preempted. Reboot only if this is a disk on which
+	 * every fence must preempt its victim. On any other disk, the key may have been removed by
+	 * a node that then lost the fence race.
 	 */
 	if (reserve_disk_is_covered(disk))
 		reserve_reboot(disk->ctx, "this node was fenced: its key was removed from ",

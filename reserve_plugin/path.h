@@ -26,18 +26,21 @@
 extern unsigned long reserve_changes;
 extern wait_queue_head_t reserve_change_wait;
 
-void reserve_notify_locked(void);
+void reserve_notify_userspace_locked(void);
 void reserve_reboot(const struct reserve_ctx *ctx, const char *reason, const char *disk);
 /* Return the generation of the current view, or 0 if this node is no longer a member. */
 u64 reserve_view_generation_locked(const struct reserve_ctx *ctx);
-/* Return the disk that has been unresponsive longest, if for at least @ms; otherwise NULL. */
+/*
+ * Return the disk whose probe has been unanswered longest, or NULL if no probe has been unanswered
+ * for at least @ms.
+ */
 const struct reserve_disk *reserve_find_unresponsive_disk_locked(const struct reserve_ctx *ctx,
 								 u64 ms);
 
 /* Queue an idle worker of @path, or of every path to @disk, to run any pending step. */
 void reserve_path_wake_locked(struct reserve_path *path);
 void reserve_disk_wake_locked(struct reserve_disk *disk);
-/* Have every usable path to this disk check that its key is still registered. */
+/* Probe @disk: check on every usable path that the local key is still registered. */
 void reserve_disk_probe_locked(struct reserve_disk *disk);
 void reserve_path_set_state_locked(struct reserve_path *path, enum vcs_reserve_path_state state);
 bool reserve_disk_has_usable_path_locked(const struct reserve_disk *disk);

@@ -4,9 +4,10 @@
  * keys, registers the local key, and takes the reservation. This file registers all other paths.
  *
  * Any initiator may register, so a node that has just been fenced could regain access through a
- * late REGISTER on another path (reserve.rst, R5). Once the node may write to the disk, such a path
- * is therefore claimed first. The claim succeeds only if multipath is not using the path, and keeps
- * multipath from adding it. During the join, paths are registered even without a claim.
+ * late REGISTER on another path (reserve.rst, R5). Once the node may write to the disk, a path is
+ * therefore claimed (opened exclusively) before it is registered. The claim succeeds only if
+ * multipath is not using the path, and keeps multipath from adding it. During the join, paths are
+ * registered even without a claim.
  *
  * The claim is released when the key has been verified: after the path is known to be registered, a
  * usable path probes the disk. A preempt removes a key from all paths atomically. So if the usable
@@ -22,8 +23,9 @@
 #include "register.h"
 
 /*
- * Retry interval for a path that must not be registered. It is long because each attempt puts load
- * on the array and adds messages to the kernel log.
+ * Retry interval for a path that must not be registered, because it shares its target port with
+ * another path. The interval is long because each attempt puts load on the array and adds messages
+ * to the kernel log.
  */
 #define RETRY_REFUSED_MS	5000
 /* A path whose key is still unverified after this time is reported as unusable. */
@@ -62,7 +64,10 @@ int reserve_end_unfence_locked(struct reserve_path *path)
 	return 0;
 }
 
-/* Return true if no fence preceded the registration that was observed at key_seen_ns. */
+/*
+ * Return true if it is proven that this node had not been fenced when @path was found to be
+ * registered, at path->key_seen_ns.
+ */
 static bool key_is_verified_locked(const struct reserve_path *path)
 {
 	const struct reserve_disk *disk = path->disk;
@@ -125,7 +130,7 @@ static int register_path_relock(struct reserve_worker *worker)
 	was_sent = path->register_sent;
 	path_set_register_sent_locked(path, true);
 	err = reserve_command_relock(path, register_key, 0, ctx->key);
-	/* Only these errors prove that the command has had no effect. */
+	/* Only these errors prove that the REGISTER has had no effect. */
 	if (err == RESERVE_CONFLICT || err == RESERVE_UNMAPPED || err == -EOPNOTSUPP)
 		path_set_register_sent_locked(path, was_sent);
 	err = err ?: reserve_command_relock(path, test_key, ctx->key, worker->keys);
@@ -150,7 +155,10 @@ static int register_and_verify_relock(struct reserve_worker *worker)
 			return path_set_unusable(path, err == RESERVE_UNMAPPED ?
 						 "its LUN is unmapped or leads to another disk" :
 						 "it does not respond");
-		/* Any error means "not registered": LIO does not always report a conflict. */
+		/*
+		 * Treat any error as "not registered": the Linux SCSI target (LIO) does not always
+		 * report a reservation conflict.
+		 */
 		err = reserve_command_relock(path, test_key, path->disk->ctx->key, worker->keys);
 		err = err ? register_path_relock(worker) : 0;
 		if (err)
@@ -182,15 +190,15 @@ int reserve_register_step_relock(struct reserve_worker *worker)
 	struct reserve_path *path = worker->path;
 
 	/*
-	 * Register only while the path's other workers are idle. A preempt that one of them still
-	 * has in flight could otherwise succeed because of the new, unverified registration.
+	 * Register the key only while the path's other workers are idle. A preempt that one of them
+	 * still has in flight could otherwise succeed because of the new, unverified registration.
 	 */
 	if (hweight_long(path->active_workers) > 1 || !path->disk->unfenced)
 		return -ENODATA;
 	return register_and_verify_relock(worker);
 }
 
-static bool path_relies_on_claim(const struct reserve_path *path, const struct device *sdev)
+static bool path_is_unverified_on_sdev(const struct reserve_path *path, const struct device *sdev)
 {
 	return disk_to_dev(path->handle.bdev->bd_disk)->parent == sdev &&
 	       path->register_sent && reserve_disk_may_be_written(path->disk);
@@ -212,7 +220,7 @@ static void scsi_device_deleted(RESERVE_CLASS_INTERFACE_ARGS)
 	list_for_each_entry(ctx, &reserve_contexts, node)
 		reserve_for_each_disk(disk, ctx)
 			list_for_each_entry(path, &disk->paths, node)
-				if (path_relies_on_claim(path, dev->parent))
+				if (path_is_unverified_on_sdev(path, dev->parent))
 					reserve_reboot(ctx, reason, disk->name);
 	mutex_unlock(&reserve_lock);
 }

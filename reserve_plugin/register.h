@@ -14,7 +14,10 @@ extern struct class_interface reserve_scsi_interface;
  */
 int reserve_begin_unfence_locked(struct reserve_path *path);
 int reserve_end_unfence_locked(struct reserve_path *path);
-/* Run the next step for a path that is not usable. Returns 0, -ENODATA if idle, or an error. */
+/*
+ * Register and verify the local key on a path that is not usable yet. Returns 0 once the path is
+ * usable, -ENODATA if there is nothing to do now, or another errno.
+ */
 int reserve_register_step_relock(struct reserve_worker *worker);
 
 #endif

@@ -46,11 +46,13 @@ struct reserve_path {
 	enum vcs_reserve_path_state state;
 	const char *problem;		/* why multipath is not using the path, or NULL */
 	bool out_of_use;		/* at the last check, no other user had claimed the path */
-	bool register_sent;		/* an unverified REGISTER took or may take effect */
+	/* a REGISTER was sent, may have taken effect, and is not verified yet */
+	bool register_sent;
 	bool probe_needed;		/* a probe must be sent to renew the lease */
 	bool probe_failed;		/* the last probe got no answer */
-	u64 key_seen_ns;		/* when key verification started; 0 if it has not */
-	u64 retry_at_ms;		/* end of the back-off after a failed step */
+	/* when the path was found registered; 0 unless its key awaits verification */
+	u64 key_seen_ns;
+	u64 retry_at_ms;		/* when a failed registration or preempt may be retried */
 	struct reserve_worker workers[];
 };
 
@@ -60,24 +62,28 @@ struct reserve_disk {
 	u64 id;				/* for user space; unique, or 0 once the disk is removed */
 	enum vcs_disk_state state;
 	char name[VCS_RESERVE_WWID_SIZE];
-	char problem[VCS_RESERVE_TEXT_SIZE];	/* refusal or warning from vcs-pathd */
+	/* why vcs-pathd refuses to unfence the disk, or a warning from vcs-pathd */
+	char problem[VCS_RESERVE_TEXT_SIZE];
 	bool unfenced;			/* vcs-pathd has registered the key and reserved the disk */
-	bool unregister;		/* removing a path also removes its key */
+	bool unregister;		/* unregister the local key when a path is removed */
 	u32 nr_register_sent;		/* paths with register_sent, including deleted ones */
-	/* generation of the only view in which a majority can verify a pending REGISTER */
+	/*
+	 * A lease renewal by the majority verifies a pending REGISTER only while the view has this
+	 * generation; see register.c.
+	 */
 	u64 register_generation;
-	/* start of the current wait for an active path to answer a probe, or 0 */
+	/* since when a probe has been unanswered on all paths that carry I/O, or 0 */
 	u64 probe_pending_ms;
 	u64 confirmed_ns;		/* send time of the last successful probe */
 };
 
 /*
- * The state of fencing one other node. The slot is kept after the request ends, to remember which
+ * The state of fencing one other node. The entry is kept after the request ends, to remember which
  * preempts have succeeded: a preempt cannot be repeated once the key has been removed.
  */
 struct reserve_fence {
 	struct vcs_fence_request *request;	/* NULL if no request is pending */
-	u32 nodeid;			/* 0 if the slot is unused */
+	u32 nodeid;			/* 0 if the entry is unused */
 	/* number of workers with a command in flight for this fence */
 	u32 users;
 	u64 incarnation;
@@ -96,9 +102,11 @@ struct reserve_ctx {
 	bool key_is_final;		/* the lease flag in @key has been decided */
 	char no_watchdog[VCS_RESERVE_TEXT_SIZE];	/* why the key has no lease flag */
 	u64 created_ms;
-	bool unfenced;			/* reported to the core, so this node may be writing */
-	u64 disk_renewed_ms;		/* last renewal by a disk; 0 until the lease begins */
-	u32 probe_index;		/* round-robin position in @disks */
+	/* the core was told that this node is unfenced, so the node may be writing to the disks */
+	bool unfenced;
+	/* time of the last lease renewal by a disk probe; 0 until the lease begins */
+	u64 disk_renewed_ms;
+	u32 probe_index;		/* the active disk that was probed last */
 	u64 quorum_renewed_ms;		/* time of the last lease renewal by the majority */
 	struct reserve_fence fences[RESERVE_FENCES_MAX];
 	/* paths that are removed but not yet freed; they still refer to entries in @disks */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Decides when the node counts as unfenced, and tells the core what is missing or degraded. The
- * texts appear in "vcsctl status" and "vcsctl check".
+ * Decides when the node counts as unfenced, and reports to the core what prevents unfencing, or why
+ * fencing is degraded. The texts appear in "vcsctl status" and "vcsctl check".
  */
 #include "lease.h"
 #include "path.h"
@@ -27,7 +27,7 @@ static bool path_prevents_unfence_locked(const struct reserve_path *path)
 }
 
 /* Return true, and fill in @text, if @disk keeps the node from being unfenced. */
-static bool disk_is_pending_locked(const struct reserve_disk *disk, char *text, size_t size)
+static bool disk_prevents_unfence_locked(const struct reserve_disk *disk, char *text, size_t size)
 {
 	const struct reserve_path *path;
 
@@ -58,14 +58,14 @@ bool reserve_disk_is_registered_locked(const struct reserve_disk *disk)
 	return reserve_disk_has_usable_path_locked(disk);
 }
 
-static bool ctx_is_pending_locked(const struct reserve_ctx *ctx, char *text, size_t size)
+static bool ctx_awaits_unfence_locked(const struct reserve_ctx *ctx, char *text, size_t size)
 {
 	const struct reserve_disk *disk;
 
 	if (!ctx->key_is_final)
 		return scnprintf(text, size, "waiting for vcs-watchdogd; start it");
 	reserve_for_each_disk(disk, ctx)
-		if (reserve_disk_is_covered(disk) && disk_is_pending_locked(disk, text, size))
+		if (reserve_disk_is_covered(disk) && disk_prevents_unfence_locked(disk, text, size))
 			return true;
 	return !ctx->unfenced && reserve_now_ms() - ctx->disk_renewed_ms > RESERVE_FRESH_MS &&
 	       scnprintf(text, size, "waiting for an active disk to confirm the key");
@@ -87,7 +87,7 @@ static enum vcs_unfence_state ctx_format_problem_locked(const struct reserve_ctx
 		return VCS_UNFENCE_NO_STORAGE;
 	}
 	reserve_for_each_disk(disk, ctx) {
-		if (disk_is_pending_locked(disk, reason, sizeof(reason))) {
+		if (disk_prevents_unfence_locked(disk, reason, sizeof(reason))) {
 			scnprintf(text, size, "; but %s", reason);
 			return VCS_UNFENCE_DEGRADED;
 		}
@@ -138,7 +138,7 @@ void reserve_update_unfence_state_locked(struct reserve_ctx *ctx)
 
 	if (!ctx->unfence)
 		return;
-	if (!ctx_is_pending_locked(ctx, text, sizeof(text))) {
+	if (!ctx_awaits_unfence_locked(ctx, text, sizeof(text))) {
 		ctx->unfenced = true;
 		ctx_report_unfenced_locked(ctx);
 	} else if (reserve_now_ms() - ctx->created_ms > REPORT_DELAY_MS) {

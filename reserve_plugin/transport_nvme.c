@@ -17,8 +17,8 @@
 
 #define PR_TYPE		PR_WRITE_EXCLUSIVE_ALL_REGS
 /*
- * Number of keys to request at first. The NVMe driver allocates 64 bytes per key plus a header, so
- * this is the most that fits into one page.
+ * Number of keys to request in the first attempt to read the keys. The NVMe driver allocates 64
+ * bytes per key plus a header, so this is the most that fits into one page.
  */
 #define USUAL_KEYS_MAX	63
 
@@ -67,8 +67,8 @@ static int nvme_path_register(struct block_device *bdev, u64 old, u64 new)
 }
 
 /*
- * Use a single command. With the round-robin policy, a sequence of commands would always include
- * one that is sent to a failed controller.
+ * Test the registration with a single command. With the round-robin policy, a sequence of commands
+ * would always include one that is sent to a failed controller.
  */
 static int nvme_path_test_key(struct block_device *bdev, u64 key, struct reserve_keys *keys)
 {

@@ -145,7 +145,10 @@ static int scsi_path_test_key(struct block_device *bdev, u64 key, struct reserve
 	return pr_out(bdev, RESERVE_ACTION, WRITE_EXCLUSIVE_ALL, key, 0, 0);
 }
 
-/* A path in the ALUA state "standby" accepts reservation commands, but is not ready. */
+/*
+ * A path in the ALUA state "standby" accepts reservation commands but no reads or writes, so check
+ * the path with TEST UNIT READY.
+ */
 static int scsi_path_test_ready(struct block_device *bdev)
 {
 	static const u8 cdb[6] = { TEST_UNIT_READY };

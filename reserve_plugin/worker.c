@@ -2,9 +2,9 @@
 /*
  * The lifetime of paths, and their workers.
  *
- * A worker performs one step after another until it is idle. It registers the local key
+ * A worker sends commands on its path until it has nothing left to do. It registers the local key
  * (register.c), probes the disk to renew the lease, and preempts the keys of other nodes (fence.c).
- * A step that has failed is repeated when lease.c or fence.c next wakes the path.
+ * A step that has failed is retried when lease.c or fence.c next wakes the path.
  *
  * Memory reclaim on a surviving node may be waiting for the fence to complete. Buffers are
  * therefore allocated together with the path, and the block layer may use the emergency reserves.
@@ -35,14 +35,17 @@ void reserve_ctx_put(struct reserve_ctx *ctx)
 }
 
 /*
- * Renew the lease after a successful probe of @disk. Only an active disk counts, because a disk in
- * any other state might not be covered by another node's fence.
+ * Renew the lease after a successful probe of @disk. Only an active disk counts, because a node
+ * that fences this node might not preempt the key on a disk in any other state.
  */
 static void renew_lease_locked(const struct reserve_disk *disk, u64 sent_ms)
 {
 	struct reserve_ctx *ctx = disk->ctx;
 
-	/* Do not start the lease with a slow probe, or it would expire before its first renewal. */
+	/*
+	 * Do not start the lease with a slow probe, or the lease would expire before its first
+	 * renewal.
+	 */
 	if (!ctx->disk_renewed_ms && reserve_now_ms() - sent_ms > RESERVE_FRESH_MS)
 		return;
 	if (reserve_disk_is_active(disk))
@@ -69,14 +72,17 @@ static void probe_relock(struct reserve_worker *worker)
 	if (!reserve_path_is_usable(path))
 		return;
 	/*
-	 * Either this node was fenced, or only this path has lost its registration. register.c
-	 * determines which.
+	 * The path is not registered: either this node was fenced, or only this path has lost its
+	 * registration. register.c determines which.
 	 */
 	if (err == RESERVE_CONFLICT || err == RESERVE_UNMAPPED || err == -EOPNOTSUPP) {
 		reserve_path_set_state_locked(path, VCS_RESERVE_PATH_PENDING);
 		return;
 	}
-	/* On other errors, check the keys: an unreserved disk may not report a conflict. */
+	/*
+	 * On other errors, read the keys to see whether this node was fenced: a disk without a
+	 * reservation may not report a conflict.
+	 */
 	if (err) {
 		reserve_read_keys_relock(worker);
 		return;
@@ -97,14 +103,17 @@ static void probe_relock(struct reserve_worker *worker)
 		reserve_update_unfence_state_locked(disk->ctx);
 }
 
-/* Returns false if there was nothing to do. */
+/* Run the path's next probe, registration or preempt. Returns false if there was nothing to do. */
 static bool run_one_step_relock(struct reserve_worker *worker)
 {
 	struct reserve_path *path = worker->path;
 	bool probes = reserve_path_is_usable(path) && path->probe_needed;
 	int err;
 
-	/* Alternate between probes and other steps, so that neither starves on a slow disk. */
+	/*
+	 * Alternate between probes and registrations or preempts, so that neither starves on a slow
+	 * disk.
+	 */
 	if (probes && !list_empty(&path->node))
 		probe_relock(worker);
 	if (list_empty(&path->node))

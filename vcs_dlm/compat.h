@@ -8,7 +8,7 @@
 #include <linux/filelock.h>
 #endif
 
-/* Since 6.9 most of its fields are in an embedded struct file_lock_core. */
+/* Since 6.9 most fields of struct file_lock are in an embedded struct file_lock_core. */
 #ifdef VCS_HAVE_FILE_LOCK_CORE
 #define FL_FIELD(fl, name)	((fl)->c.flc_##name)
 #else

@@ -8,11 +8,12 @@
  * members have sent LS_MSG_READY, the DLM is started. When the DLM has recovered, the start is
  * reported to the core as done.
  *
- * An established member that fails a start is rebooted, so steps that fail with -ENOMEM are
- * retried.
+ * A node that is already a member of the lockspace is rebooted if it reports a failed start(), so
+ * steps that fail with -ENOMEM are retried.
  *
- * Lock order: lockspaces_lock, lockspace.lock, plocks.lock. dlm_manager_stop() is called with the
- * first two held and waits for lockspace_recovered(), which must therefore take neither.
+ * Lock order: lockspaces_lock, lockspace.lock, plocks.lock. dlm_manager_stop() is called with
+ * lockspaces_lock and lockspace.lock held, and waits for lockspace_recovered(), which must
+ * therefore take neither lock.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
@@ -28,19 +29,22 @@
 #include "plock.h"
 
 /*
- * vcs-dlmd uses the same group names, but a different level. The core therefore refuses to mix the
- * two in one lockspace, where their POSIX locks would not exclude each other
+ * vcs-dlmd uses the same group names, but a different listener level. The core therefore refuses to
+ * mix vcs-dlmd and vcs_dlm in one lockspace, where their POSIX locks would not exclude each other
  * (internals/kernel-dlm.rst, K1).
  */
 #define GROUP_PREFIX		"dlm:"
 #define GROUP_LEVEL		VCS_LEVEL_FS
 
-/* How long a leave waits for the other members to stop querying the local DLM. */
+/*
+ * How long lockspace_leave() waits for recovering members to stop sending status queries to the
+ * local DLM.
+ */
 #define LEAVE_TIMEOUT		(2 * HZ)
 /* A GFS2 withdrawal counts as hung after this time. A normal one can take 15 seconds. */
 #define WITHDRAW_TIMEOUT	(60 * HZ)
 
-/* A recovery passes through these states in order. A stop returns to the first. */
+/* A recovery passes through these states in order. The stop() callback returns to LS_STOPPED. */
 enum lockspace_state {
 	LS_STOPPED,
 	LS_SENDING,		/* sending the POSIX lock snapshot and LS_MSG_READY */
@@ -102,7 +106,7 @@ static void lockspace_report_join_locked(struct lockspace *ls, int error)
 	WRITE_ONCE(ls->join_reported, true);
 }
 
-static void lockspace_end_queries_locked(struct lockspace *ls)
+static void lockspace_clear_may_be_queried_locked(struct lockspace *ls)
 {
 	WRITE_ONCE(ls->may_be_queried, false);
 	wake_up(&ls->queries_ended);
@@ -121,7 +125,7 @@ static bool members_are_in_view_locked(const struct lockspace *ls, const struct 
 /*
  * Remove the nodes that are not in @view from the DLM. All lockspaces share one connection per
  * node, so every lockspace that contains a departed node must be stopped first. The core is about
- * to stop those lockspaces anyway, but waiting for it would delay the caller.
+ * to stop those lockspaces anyway, but waiting for their stop() callbacks would delay the caller.
  */
 static void remove_departed_nodes_locked(const struct vcs_view *view)
 {
@@ -148,7 +152,8 @@ void lockspaces_remove_departed_nodes(const struct vcs_listener *listener)
 	view = listener ? vcs_view_get(listener) : NULL;
 	/*
 	 * After the last unmount, the DLM may be waiting for a failed node to close its connection.
-	 * Removing a node would block behind that wait, so only abandon the departed nodes.
+	 * Removing a node would block behind that wait, so only make the DLM stop waiting for the
+	 * departed nodes.
 	 */
 	if (list_empty(&lockspaces))
 		nodes_abandon_departed(view);
@@ -167,9 +172,9 @@ static void lockspace_fail_start_locked(struct lockspace *ls, int error)
 }
 
 /*
- * Fail the start only if this node is still joining the lockspace. When members are incompatible,
- * the failure of the new members is enough to abort the recovery. An established member that failed
- * its start would be rebooted.
+ * Report a failed start() only if this node is still joining the lockspace. When members are
+ * incompatible, the failure of the new members is enough to abort the recovery. An established
+ * member that failed its start would be rebooted.
  */
 static void lockspace_fail_join_locked(struct lockspace *ls, int error)
 {
@@ -193,7 +198,7 @@ static int lockspace_send_locked(struct lockspace *ls, enum ls_message_type type
  * Send the POSIX lock snapshot and LS_MSG_READY. If sending fails with -EAGAIN, this function is
  * called again when one of the local node's messages is delivered.
  */
-static void lockspace_send_state_locked(struct lockspace *ls)
+static void lockspace_send_plocks_and_ready_locked(struct lockspace *ls)
 {
 	if (ls->state != LS_SENDING || ls->leaving)
 		return;
@@ -220,8 +225,8 @@ static void lockspace_save_change_locked(struct lockspace *ls, const struct vcs_
 		.nr_members = change->nr_members,
 		.left = ls->left,
 		/*
-		 * The DLM treats members that do not fit as failed. That is harmless: their
-		 * journals are merely checked.
+		 * Members that left cleanly but do not fit into ls->left are treated by the DLM as
+		 * failed. That is harmless: their journals are merely checked.
 		 */
 		.nr_left = min_t(u32, change->nr_left, ARRAY_SIZE(ls->left)),
 	};
@@ -263,7 +268,7 @@ static void lockspace_begin_recovery_locked(struct lockspace *ls, const struct v
 		return;
 	plocks_start(&ls->plocks, change);
 	ls->state = LS_SENDING;
-	lockspace_send_state_locked(ls);
+	lockspace_send_plocks_and_ready_locked(ls);
 }
 
 static void lockspace_on_start(struct vcs_listener *listener, const struct vcs_change *change)
@@ -276,9 +281,12 @@ static void lockspace_on_start(struct vcs_listener *listener, const struct vcs_c
 	remove_departed_nodes_locked(view);
 
 	mutex_lock(&ls->lock);
-	lockspace_end_queries_locked(ls);
+	lockspace_clear_may_be_queried_locked(ls);
 	lockspace_save_change_locked(ls, change);
-	/* If a member has departed meanwhile, the next callback is stop(). */
+	/*
+	 * If a member has left the cluster meanwhile, skip this recovery: the core is about to call
+	 * stop().
+	 */
 	if (!ls->leaving && members_are_in_view_locked(ls, view))
 		lockspace_begin_recovery_locked(ls, change);
 	mutex_unlock(&ls->lock);
@@ -287,7 +295,7 @@ static void lockspace_on_start(struct vcs_listener *listener, const struct vcs_c
 	mutex_unlock(&lockspaces_lock);
 }
 
-static void lockspace_count_ready_locked(struct lockspace *ls)
+static void lockspace_recv_ready_locked(struct lockspace *ls)
 {
 	int err;
 
@@ -318,10 +326,10 @@ static void lockspace_on_message(struct vcs_listener *listener, u32 nodeid, cons
 	} else if (type == LS_MSG_REFUSE) {
 		lockspace_fail_join_locked(ls, -EAFNOSUPPORT);
 	} else if (type == LS_MSG_READY) {
-		lockspace_count_ready_locked(ls);
+		lockspace_recv_ready_locked(ls);
 	}
 	if (nodeid == ls->local_nodeid)
-		lockspace_send_state_locked(ls);
+		lockspace_send_plocks_and_ready_locked(ls);
 	mutex_unlock(&ls->lock);
 }
 
@@ -353,7 +361,7 @@ static void lockspace_on_finish(struct vcs_listener *listener)
 	mutex_lock(&ls->lock);
 	if (ls->state == LS_RECOVERING)
 		ls->state = LS_RUNNING;
-	lockspace_end_queries_locked(ls);
+	lockspace_clear_may_be_queried_locked(ls);
 	lockspace_report_join_locked(ls, 0);
 	if (ls->withdrawing && !ls->leaving)
 		mod_delayed_work(system_long_wq, &ls->withdraw_timeout, WITHDRAW_TIMEOUT);
@@ -374,24 +382,25 @@ static void lockspace_on_stop(struct vcs_listener *listener)
 static void log_failed_join(const struct lockspace *ls, int error)
 {
 	if (error == -EINVAL)
-		pr_err("%s: cannot join: other nodes use vcs-dlmd for it; unmount it on those nodes, or use vcs-dlmd on this one\n",
+		pr_err("%s: cannot join the lockspace: other nodes use vcs-dlmd for it; unmount it on those nodes, or use vcs-dlmd on this one\n",
 		       ls->name);
 	else if (error == -EAFNOSUPPORT)
-		pr_err("%s: cannot join: the members' addresses are not all IPv4 or all IPv6; correct the nodelist\n",
+		pr_err("%s: cannot join the lockspace: the members' addresses are not all IPv4 or all IPv6; correct the nodelist\n",
 		       ls->name);
 	else if (error == -EPERM)
-		pr_err("%s: cannot join: this node must be able to reboot itself; join the cluster without on_eviction=stop\n",
+		pr_err("%s: cannot join the lockspace: this node must be able to reboot itself; join the cluster without on_eviction=stop\n",
 		       ls->name);
 	else if (error == -EACCES)
-		pr_err("%s: cannot join: the nodelist in the module parameter join= is unchecked; leave the cluster, and join it with vcsctl\n",
+		pr_err("%s: cannot join the lockspace: the nodelist in the module parameter join= is unchecked; leave the cluster, and join it with vcsctl\n",
 		       ls->name);
 	else
-		pr_err("%s: cannot join: error %d; see \"vcsctl log\"\n", ls->name, error);
+		pr_err("%s: cannot join the lockspace: error %d; see \"vcsctl log\"\n", ls->name,
+		       error);
 }
 
 /*
- * The listener has ended. An eviction needs no special handling here: GFS2 cannot be made to stop
- * writing, so the listener has self_fence set and the core reboots the node.
+ * Handle the end of the listener. An eviction needs no special handling here: GFS2 cannot be made
+ * to stop writing, so the listener has self_fence set and the core reboots the node.
  */
 static void lockspace_on_ended(struct vcs_listener *listener, int error)
 {
@@ -400,7 +409,7 @@ static void lockspace_on_ended(struct vcs_listener *listener, int error)
 	plocks_shutdown(&ls->plocks);
 	mutex_lock(&ls->lock);
 	lockspace_stop_locked(ls);
-	lockspace_end_queries_locked(ls);
+	lockspace_clear_may_be_queried_locked(ls);
 	if (!ls->join_reported && !ls->leaving)
 		log_failed_join(ls, error);
 	/* mount(8) would report -EINVAL as a bad superblock. */
@@ -482,8 +491,8 @@ void lockspace_leave(void *data, bool failed)
 	 * end before leaving.
 	 *
 	 * The wait does not delay the recovery: the listener's callbacks keep running, and the next
-	 * start() or finish() ends the wait. The mutex that the caller holds only keeps other
-	 * lockspaces from joining and leaving.
+	 * start() or finish() ends the wait. The mutex that the DLM holds during this call only
+	 * keeps other lockspaces from joining and leaving.
 	 */
 	wait_event_timeout(ls->queries_ended, !READ_ONCE(ls->may_be_queried), LEAVE_TIMEOUT);
 
@@ -536,7 +545,10 @@ static int lockspace_register(struct lockspace *ls, const char *cluster)
 	if (err)
 		return err;
 
-	/* Fail if there is no view, or the mount would hang until this node rejoins the cluster. */
+	/*
+	 * Without a view, this node is not a cluster member. Fail the mount, which would otherwise
+	 * hang until this node rejoins.
+	 */
 	view = vcs_view_get(&ls->listener);
 	vcs_view_put(view);
 	if (view)

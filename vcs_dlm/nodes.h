@@ -19,9 +19,15 @@ static inline bool view_has_incarnation(const struct vcs_view *view, u32 nodeid,
  * address. Waits for memory if necessary.
  */
 int nodes_add(const struct vcs_group_member *member);
-/* Keep the DLM from waiting for the nodes that are not in @view. This does not block. */
+/*
+ * Keep the DLM from waiting for the nodes that are not in @view to close their connections. This
+ * does not block.
+ */
 void nodes_abandon_departed(const struct vcs_view *view);
-/* Remove the nodes that are not in @view. The lockspaces that contain them must be stopped. */
+/*
+ * Remove the nodes that are not in @view from the DLM. The lockspaces that contain them must be
+ * stopped.
+ */
 void nodes_remove_departed(const struct vcs_view *view);
 
 #endif

@@ -9,7 +9,8 @@
  *
  * The local node's locks are also recorded in the VFS, which needs them to unlock a file when it is
  * closed. An unlock is applied to the VFS before it is sent, and a lock only when it is granted.
- * The VFS thus never has a lock that the table lacks, so it never finds a conflict of its own.
+ * The VFS thus never has a lock that the table lacks, so it never refuses a lock that the table has
+ * granted.
  *
  * Locking: plocks.lock is taken before the locks of the core and the VFS. Recovery needs
  * plocks.lock, so allocations under it must not recurse into filesystem reclaim.
@@ -55,8 +56,8 @@ struct plock_request {
  * Lock or unlock @range in the VFS, according to @type, for the owner of @fl. Returns -ENOENT if an
  * unlock found no lock.
  */
-static int vfs_set_range(struct file *file, const struct file_lock *fl, const struct plock *range,
-			 unsigned char type)
+static int set_vfs_lock(struct file *file, const struct file_lock *fl, const struct plock *range,
+			unsigned char type)
 {
 	unsigned int nofs = memalloc_nofs_save();
 	struct file_lock copy;
@@ -70,7 +71,10 @@ static int vfs_set_range(struct file *file, const struct file_lock *fl, const st
 	FL_FIELD(&copy, type) = type;
 	copy.fl_start = range->start;
 	copy.fl_end = range->end;
-	/* Both errors mean a lack of memory. Giving up could leave a lock held forever. */
+	/*
+	 * Both errors mean a lack of memory. Retry, because giving up could leave a lock held
+	 * forever.
+	 */
 	while ((err = posix_lock_file(file, &copy, NULL)) == -ENOMEM || err == -ENOLCK)
 		memalloc_retry_wait(GFP_NOFS);
 	memalloc_nofs_restore(nofs);
@@ -158,7 +162,7 @@ static struct plock_request *request_find_locked(struct plocks *plocks, const st
 	return NULL;
 }
 
-/* Delivery */
+/* Delivery of group messages */
 
 static void plock_granted_locked(struct plock_table *table, const struct plock *lock)
 {
@@ -169,21 +173,21 @@ static void plock_granted_locked(struct plock_table *table, const struct plock *
 	if (!request)
 		return;
 	if (request->fl) {
-		WARN_ON_ONCE(vfs_set_range(request->file, request->fl, lock,
-					   lock->exclusive ? F_WRLCK : F_RDLCK));
+		WARN_ON_ONCE(set_vfs_lock(request->file, request->fl, lock,
+					  lock->exclusive ? F_WRLCK : F_RDLCK));
 		/*
 		 * The owner's pending unlocks were applied to the VFS when they were submitted, but
-		 * in the agreed order they follow this grant. Apply them again.
+		 * in the agreed order they follow this grant. Apply them to the VFS again.
 		 */
 		list_for_each_entry(later, &plocks->requests, node)
 			if (later->type == LS_MSG_UNLOCK &&
 			    plock_same_file_and_owner(&later->lock, lock))
-				vfs_set_range(request->file, request->fl, &later->lock, F_UNLCK);
+				set_vfs_lock(request->file, request->fl, &later->lock, F_UNLCK);
 	}
 	request_complete_locked(plocks, request, 0);
 }
 
-static void report_conflict(struct file_lock *fl, const struct plock *conflict, u32 local_nodeid)
+static void fill_getlk_result(struct file_lock *fl, const struct plock *conflict, u32 local_nodeid)
 {
 	if (!conflict) {
 		FL_FIELD(fl, type) = F_UNLCK;
@@ -212,8 +216,8 @@ static void apply_request_locked(struct plocks *plocks, enum ls_message_type typ
 	}
 	if (request) {
 		if (type == LS_MSG_GET && request->fl)
-			report_conflict(request->fl, plock_table_find_conflict(table, lock),
-					table->local_nodeid);
+			fill_getlk_result(request->fl, plock_table_find_conflict(table, lock),
+					  table->local_nodeid);
 		request_complete_locked(plocks, request, 0);
 	}
 	if (type == LS_MSG_UNLOCK) {
@@ -328,7 +332,10 @@ static void request_cancel_locked(struct plocks *plocks, struct plock_request *r
 	}
 }
 
-/* True if unlocking the range of @request undoes its grant, and nothing else. */
+/*
+ * True if unlocking the range of @request would release only the lock that @request acquires, and
+ * no other lock of the same owner.
+ */
 static bool request_can_be_undone_locked(struct plocks *plocks, const struct plock_request *request)
 {
 	const struct plock_request *other;
@@ -341,9 +348,9 @@ static bool request_can_be_undone_locked(struct plocks *plocks, const struct plo
 }
 
 /*
- * Detach a killed task from its request, so that the task can exit without waiting for the
- * delivery, which can take as long as a fence. The lock owner may outlive the task, so the owner
- * must neither gain nor lose a lock as a result. Returns true if the task no longer owns the
+ * Detach a killed task from its request, so that the task can exit without waiting for the request
+ * to be delivered, which can take as long as a fence. The lock owner may outlive the task, so the
+ * owner must neither gain nor lose a lock as a result. Returns true if the task no longer owns the
  * request.
  */
 static bool request_detach_locked(struct plocks *plocks, struct plock_request *request)
@@ -410,7 +417,7 @@ static int prepare_unlock_locked(struct plocks *plocks, const struct plock *rang
 	if (lock->start < range->start && lock->end > range->end &&
 	    plocks_are_exhausted_locked(plocks))
 		return -ENOLCK;
-	return !vfs_set_range(file, fl, range, F_UNLCK) && !plocks->shut_down;
+	return !set_vfs_lock(file, fl, range, F_UNLCK) && !plocks->shut_down;
 }
 
 static enum ls_message_type request_type(int cmd, const struct file_lock *fl)
@@ -453,8 +460,8 @@ int plocks_fcntl(struct plocks *plocks, u64 number, struct file *file, int cmd,
 	lock.id = ++plocks->last_id;
 	request = request_submit_locked(plocks, type, &lock);
 	/*
-	 * Do not wait for the unlock of a close(): the task may be exiting, and could then not be
-	 * killed while it waits.
+	 * If close() caused this unlock, do not wait for its delivery: the task may be exiting, and
+	 * could then not be killed while it waits.
 	 */
 	if (FL_FIELD(fl, flags) & FL_CLOSE) {
 		mutex_unlock(&plocks->lock);

@@ -21,7 +21,8 @@ struct plocks {
 	u64 last_id;
 	bool running;			/* true between recoveries */
 	bool shut_down;			/* local requests fail */
-	bool needs_snapshots;		/* this node is new in the current recovery */
+	/* this node is joining, and builds @table from the other members' snapshots */
+	bool needs_snapshots;
 	const struct plock *snapshot;	/* the next lock in @table to send, or NULL */
 	struct ls_message message;	/* buffer for sending */
 };
@@ -42,12 +43,12 @@ int plocks_fcntl(struct plocks *plocks, u64 number, struct file *file, int cmd,
 void plocks_stop(struct plocks *plocks);
 void plocks_start(struct plocks *plocks, const struct vcs_change *change);
 /*
- * Returns 0 once the whole snapshot is sent, or an error from vcs_listener_send(). Retries
- * internally on -ENOMEM.
+ * Send the local node's locks to the new members. Returns 0 once all locks are sent, or an error
+ * from vcs_listener_send(). Retries internally on -ENOMEM.
  */
 int plocks_send_snapshot(struct plocks *plocks, struct vcs_recovery_id id);
 void plocks_finish(struct plocks *plocks);
-/* Validate and apply a message. Returns its type, or -EPROTO. */
+/* Validate a group message, and apply its locks to the table. Returns its type, or -EPROTO. */
 int plocks_receive(struct plocks *plocks, u32 nodeid, const void *data, size_t len);
 
 #endif

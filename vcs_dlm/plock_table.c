@@ -163,7 +163,10 @@ static struct plock_entry *find_grantable_waiter(struct plock_table *table,
 	return NULL;
 }
 
-/* A grant can downgrade a lock and so unblock an earlier waiter: always search from the start. */
+/*
+ * A grant can downgrade a lock and so unblock an earlier waiter. Therefore search the waiters from
+ * the start after each grant.
+ */
 static void grant_waiters(struct plock_table *table, const struct plock *file)
 {
 	struct plock_entry *waiter;

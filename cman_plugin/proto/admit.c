@@ -105,8 +105,9 @@ static bool join_info_lists_prev_incarnation(const struct vcs_join_info *join_in
 
 /*
  * Return true if @incarnation, a previous incarnation of joiner @index, can no longer do I/O. This
- * is the case if the joiner runs on the same kernel instance and has nothing mounted. With
- * reboot_fences, it is also the case if the joiner is the same host and has rebooted.
+ * is the case if the joiner runs on the same kernel instance as @incarnation, and no stateful
+ * listener, such as a mounted filesystem, remains there. With reboot_fences, it is also the case if
+ * the joiner is the same host and has rebooted.
  */
 static bool prev_incarnation_cannot_do_io(const struct cman_sm *sm, u32 index, u64 incarnation,
 					  u64 load_id, const u8 *machine_id)
@@ -135,8 +136,9 @@ const struct cman_former_member *cman_find_former_member(const struct cman_sm *s
 }
 
 /*
- * A joiner that was never a member has no recorded incarnation to check. For such a joiner, return
- * true if it reports that no stateful listener remains on its host.
+ * A joiner that was never a member has no recorded incarnation to check. Such a joiner counts as
+ * asserting "no I/O" if it reports that no stateful listener remains on its host
+ * (join_info.drained).
  */
 bool cman_joiner_asserts_no_io(const struct cman_sm *sm, u32 index)
 {
@@ -332,7 +334,10 @@ static void admit_accept_response(struct cman_sm *sm, u32 index,
 
 	if (!joiner->answered) {
 		cman_log(sm, CMAN_LOG_JOIN_READY, index, 0, 0);
-		/* The incarnation is new, so have the caller remove it from recover.base. */
+		/*
+		 * A new incarnation has not been continuously present, so have the caller remove
+		 * the node from recover.base.
+		 */
 		sm->admit.unbound = cman_bit(index);
 	}
 	joiner->bound = true;
@@ -469,14 +474,17 @@ static bool admit_may_query_core(struct cman_sm *sm, u32 index)
 	if (!in_view && !cman_joiner_asserts_no_io(sm, index))
 		return true;
 	if (!joiner->duplicate_logged && !cman_prev_incarnation_is_silent(sm, index) &&
-	    sm->now - joiner->since_ms >= 2 * cman_hold_ms(sm)) {
+	    sm->now - joiner->since_ms >= 2 * cman_heartbeat_timeout_ms(sm)) {
 		joiner->duplicate_logged = true;
 		cman_log(sm, CMAN_LOG_JOIN_DUPLICATE, index, 0, 0);
 	}
 	return false;
 }
 
-/* Request the core's permission to admit the joiner. The core refuses while a fence is pending. */
+/*
+ * Request the core's permission to admit the joiner. The core refuses while a fence against the
+ * joiner is pending.
+ */
 static void admit_query_core(struct cman_sm *sm, u32 index)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];

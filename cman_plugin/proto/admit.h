@@ -23,7 +23,11 @@ const struct cman_former_member *cman_find_former_member(const struct cman_sm *s
 bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index);
 /* True if the joiner asserts that its previous incarnations can no longer do I/O. */
 bool cman_joiner_asserts_no_io(const struct cman_sm *sm, u32 index);
-/* True if the joiner's previous incarnations count as fenced (safety.rst, S5). */
+/*
+ * True if the joiner's previous incarnations count as fenced: either a pre-quorum fence has
+ * succeeded, or the joiner asserts that they can do no I/O and their heartbeats have stopped
+ * (safety.rst, S5).
+ */
 bool cman_joiner_prev_is_fenced(const struct cman_sm *sm, u32 index);
 
 /*

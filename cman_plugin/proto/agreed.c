@@ -37,7 +37,10 @@ static u32 agreed_build_local_batch(struct cman_sm *sm, u8 *buf)
 	return n ? (u32)len : 0;
 }
 
-/* Send the pending local messages to the coordinator. The coordinator queues its own directly. */
+/*
+ * Send the pending local messages to the coordinator. If this node is the coordinator, queue them
+ * for the next batch directly.
+ */
 static void agreed_send_pending(struct cman_sm *sm)
 {
 	u32 coordinator = cman_coordinator(sm);
@@ -163,7 +166,10 @@ static void agreed_release_delivered(struct cman_sm *sm, u64 seq)
 		own->first_submit = (own->first_submit + 1) % CMAN_SUBMIT_MAX;
 		own->nr_submits--;
 	}
-	/* After a daemon restart, next_seq may lag behind @seq. Advance it to avoid reuse. */
+	/*
+	 * After a daemon restart, next_seq may lag behind @seq. Advance it so that no sequence
+	 * number is used twice.
+	 */
 	own->next_seq = max_t(u64, own->next_seq, seq + 1);
 }
 

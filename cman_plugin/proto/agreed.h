@@ -5,7 +5,10 @@
 
 #include "state.h"
 
-/* Queue a local message for delivery. Return 0, -EAGAIN (queue full), -ENOTCONN or -EMSGSIZE. */
+/*
+ * Queue a local message for delivery to all members. Return 0, -EAGAIN (queue full), -ENOTCONN or
+ * -EMSGSIZE.
+ */
 int cman_agreed_submit(struct cman_sm *sm, const u8 *data, size_t len);
 void cman_agreed_tick(struct cman_sm *sm);
 /* On the coordinator, queue the messages in a SUBMIT packet from member @index. */

@@ -49,7 +49,8 @@ static bool bootstrap_accept(struct cman_sm *sm, const struct cman_form_ballot *
 
 /*
  * Return true if node @index is looking for a cluster and can receive our heartbeats. A peer that
- * cannot receive is excluded, because the other nodes might wait in vain for it to propose a view.
+ * cannot receive them is excluded, because the other nodes might wait in vain for that peer to
+ * propose a view.
  */
 static bool node_is_discovering(const struct cman_sm *sm, u32 index)
 {
@@ -128,10 +129,10 @@ static bool has_joint_nodelist_conflict(const struct cman_sm *sm)
 }
 
 /*
- * Return true if a cluster may form only with all nodes present. Besides the two options, this
- * applies after quorum was forced: the nodes that were missing then (outdated nodes) may still have
- * a majority under their old nodelist. If each side formed a cluster without the other, the two
- * clusters would keep fencing each other (safety.rst, T5).
+ * Return true if a cluster may form only with all nodes present. This applies with wait_for_all or
+ * two_node, and also after quorum was forced: the nodes that were missing then (outdated nodes) may
+ * still have a majority under their old nodelist. If each side formed a cluster without the other,
+ * the two clusters would keep fencing each other (safety.rst, T5).
  */
 static bool must_wait_for_all(const struct cman_sm *sm)
 {
@@ -159,7 +160,9 @@ static u64 join_wait_deadline(const struct cman_sm *sm)
 	return sm->bootstrap.majority_ms + sm->config.join_wait_ms;
 }
 
-/* Return true if the join_wait timeout limits how long bootstrap waits for @reason. */
+/*
+ * Return true if a wait for @reason ends when join_wait expires, instead of lasting indefinitely.
+ */
 static bool wait_has_timeout(const struct cman_sm *sm, enum cman_form_wait reason)
 {
 	return reason == CMAN_FORM_LATE || reason == CMAN_FORM_SINGLE_NODE ||
@@ -169,7 +172,8 @@ static bool wait_has_timeout(const struct cman_sm *sm, enum cman_form_wait reaso
 /*
  * Return true if the nodes in @set may form a cluster now. Absent nodes will be fenced, so a
  * majority first waits up to join_wait for nodes that boot late. No cluster may form while a node
- * outside our nodelist is seen, because the first view could not have it fenced (safety.rst, P9).
+ * outside our nodelist is seen, because the first view could not list that node for fencing
+ * (safety.rst, P9).
  */
 static bool bootstrap_may_form(const struct cman_sm *sm, cman_set set)
 {
@@ -288,7 +292,7 @@ static void bootstrap_build_view(struct cman_sm *sm)
 }
 
 /* True if this incarnation is a member of the proposed first view in sm->next. */
-static bool is_in_first_view(const struct cman_sm *sm)
+static bool self_is_in_first_view(const struct cman_sm *sm)
 {
 	u32 i;
 
@@ -336,7 +340,7 @@ static void bootstrap_propose(struct cman_sm *sm)
 		bootstrap_build_view(sm);
 	form->peer_is_off = form->powered_off;
 	form->answered = 0;
-	if (is_in_first_view(sm)) {
+	if (self_is_in_first_view(sm)) {
 		if (!bootstrap_accept(sm, &ballot, form->proposal, form->proposal_len))
 			return;
 		form->answered = cman_self(sm);
@@ -378,7 +382,7 @@ bool cman_bootstrap_advance(struct cman_sm *sm, struct cman_msg *decision)
 		bootstrap_propose(sm);
 	if (form->phase != CMAN_LEADING)
 		return false;
-	/* With two_node, one vote is enough if the peer is powered off. */
+	/* With two_node, one vote is enough to decide the view if the peer is powered off. */
 	if (!(form->peer_is_off ? cman_has_votes_to_operate(sm, form->answered) :
 				  cman_is_majority(sm, form->answered)))
 		return false;
@@ -477,7 +481,10 @@ static bool bootstrap_may_propose(const struct cman_sm *sm, cman_set found)
 	u32 rank = 0;
 	u32 i;
 
-	/* Do not defer to other nodes: only this node has the manual power-off confirmation. */
+	/*
+	 * Propose without waiting for lower-indexed nodes: only this node has the administrator's
+	 * confirmation that the missing nodes are powered off.
+	 */
 	if (sm->bootstrap.powered_off)
 		return true;
 	cman_for_each(i, found & cman_set_below(sm->self))
@@ -532,7 +539,7 @@ void cman_bootstrap_tick(struct cman_sm *sm)
 	if (sm->role != CMAN_ROLE_DISCOVERING)
 		return;
 	found = first_view_candidates(sm);
-	/* Do not run the join_wait timer while an unknown node is present. */
+	/* An unknown node prevents bootstrap, so do not run the join_wait timer meanwhile. */
 	enough = cman_is_majority(sm, found) && !cman_find_any_unknown_node(sm);
 	update_condition_timestamp(&form->majority_ms, enough, sm->now);
 	update_condition_timestamp(&form->all_ms, all_nodes_are_present(sm, found), sm->now);
@@ -597,7 +604,7 @@ static enum cman_drop bootstrap_recv_request(struct cman_sm *sm, const struct cm
 		drop = cman_value_check(sm, 0, msg->value, msg->value_len);
 		if (drop || msg->value[0] != CMAN_VALUE_VIEW)
 			return drop ? drop : CMAN_DROP_RANGE;
-		if (!is_in_first_view(sm) || !cman_next_view_has_our_nodelist(sm))
+		if (!self_is_in_first_view(sm) || !cman_next_view_has_our_nodelist(sm))
 			return CMAN_DROP_STATE;
 		ok = bootstrap_accept(sm, ballot, msg->value, (u32)msg->value_len);
 	}

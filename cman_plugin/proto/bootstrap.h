@@ -7,7 +7,10 @@
 
 void cman_bootstrap_tick(struct cman_sm *sm);
 void cman_bootstrap_after_pause(struct cman_sm *sm, u32 late_ms);
-/* Advance the bootstrap. Once the first view is decided, fill in @decision and return true. */
+/*
+ * Advance this node's proposal for the first view. Once that view is decided, fill in @decision and
+ * return true.
+ */
 bool cman_bootstrap_advance(struct cman_sm *sm, struct cman_msg *decision);
 enum cman_drop cman_bootstrap_recv(struct cman_sm *sm,
 				   const struct cman_from *from,

@@ -214,7 +214,7 @@ static const u8 *decode_value(struct cman_reader *r, u32 *len)
 /*
  * Read the value that was accepted under @ballot. Return false if it is malformed. The value is not
  * validated against the nodelist here, because a different nodelist may have been forced since the
- * value was accepted. That check is made when the value is decided.
+ * value was accepted. The value is validated when it is decided.
  */
 static bool restore_accepted_value(struct cman_sm *sm, struct cman_reader *r, u64 generation,
 				   u64 ballot, u8 *value, u32 *len)

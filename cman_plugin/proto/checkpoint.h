@@ -17,7 +17,7 @@
 /* Maximum checkpoint size: two views of 64 nodes with their nodelists, batches and counters. */
 #define CMAN_CHECKPOINT_MAX	(2 * (5163 + 1878) + CMAN_RING_BYTES + 128)
 
-/* A summary of the state at the last checkpoint, used to detect changes. */
+/* A summary of the state at the last checkpoint, used to decide whether a new one is needed. */
 struct cman_checkpoint_mark {
 	enum cman_role role;
 	u64 slot;
@@ -57,8 +57,9 @@ enum cman_drop cman_checkpoint_restore(struct cman_sm *sm, const u8 *buf, size_t
 				       u64 now_ms, u64 random);
 
 /*
- * Return the last decided Paxos value, or NULL, so that the caller can act on it if the previous
- * process exited before doing so. If the value is a view, cman_checkpoint_get_view() decodes it.
+ * Return the last decided Paxos value, or NULL, so that the caller can deliver or publish it if the
+ * previous daemon process exited before doing so. If the value is a view,
+ * cman_checkpoint_get_view() decodes it.
  */
 const u8 *cman_checkpoint_last_decision(const struct cman_sm *sm, u32 *len);
 void cman_checkpoint_get_view(const struct cman_sm *sm, struct cman_view *view);

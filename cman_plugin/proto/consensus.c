@@ -149,7 +149,7 @@ void cman_consensus_send_deferred_decide(struct cman_sm *sm)
 	sm->consensus.unnotified = 0;
 }
 
-/* Retransmit to the acceptors that have not replied. */
+/* Retransmit the current PREPARE or ACCEPT to the acceptors that have not replied. */
 void cman_consensus_tick(struct cman_sm *sm)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
@@ -334,9 +334,9 @@ bool cman_consensus_implies_decision(const struct cman_sm *sm,
 }
 
 /*
- * A node that accepts a value for a slot must have learned all earlier slots. An ACCEPTED that
- * arrives after its slot was decided also counts as proof. The slowest member's replies always
- * arrive that late, so it would otherwise never appear to make progress.
+ * A node that accepts a value for a slot must have learned all earlier slots. An ACCEPTED therefore
+ * proves the sender's progress even if it arrives after its slot was decided. The slowest member's
+ * replies always arrive that late, so that member would otherwise never appear to make progress.
  */
 bool cman_msg_proves_sender_progress(const struct cman_sm *sm,
 				     const struct cman_from *from,

@@ -9,13 +9,19 @@
 void cman_consensus_try_lead(struct cman_sm *sm);
 /* True if this node is the leader and has no proposal in progress. */
 bool cman_consensus_can_propose(const struct cman_sm *sm);
-/* Return the maximum size of the next batch. The limit lets lagging members catch up. */
+/*
+ * Return the maximum size of the next batch. The size is limited so that the decisions that lagging
+ * members still need stay in paxos.ring.
+ */
 size_t cman_consensus_max_batch_len(const struct cman_sm *sm);
 /* Propose paxos.leader.value for the next slot. */
 void cman_consensus_propose(struct cman_sm *sm);
 /* If a quorum has accepted our value, send DECIDE and return true. The caller applies the value. */
 bool cman_consensus_try_decide(struct cman_sm *sm);
-/* Send the deferred DECIDE, unless the ACCEPT of a new proposal has announced the decision. */
+/*
+ * Send the last decision to the members that were sent no DECIDE because of early delivery. Do
+ * nothing if the ACCEPT of a new proposal has already announced that decision.
+ */
 void cman_consensus_send_deferred_decide(struct cman_sm *sm);
 void cman_consensus_tick(struct cman_sm *sm);
 
@@ -32,8 +38,8 @@ bool cman_msg_proves_sender_progress(const struct cman_sm *sm,
 				     const struct cman_from *from,
 				     const struct cman_msg *msg);
 /*
- * True if the value in @msg has a majority now that this node has accepted it. Call after
- * cman_consensus_recv().
+ * True if this node may deliver the batch in the ACCEPT @msg without waiting for a DECIDE, because
+ * the proposer and this node together are a majority. Call after cman_consensus_recv().
  */
 bool cman_consensus_can_deliver_early(const struct cman_sm *sm,
 				      const struct cman_from *from,
@@ -44,8 +50,8 @@ void cman_consensus_view_changed(struct cman_sm *sm);
 void cman_consensus_mark_ended(struct cman_sm *sm, cman_set members);
 
 /*
- * Compare a peer's HELLO with the local state, and request decisions or send EVICTED as needed.
- * Return true if, with two_node, both nodes have fenced each other.
+ * Compare a peer's HELLO with the local state, and request missed decisions or send EVICTED as
+ * needed. Return true if, with two_node, both nodes have fenced each other.
  */
 bool cman_consensus_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 			       const struct cman_msg *msg);

@@ -7,7 +7,7 @@
  *
  * The incarnation in the view is tracked separately from any other incarnation of the same node, so
  * that the heartbeats of a rebooted node never keep the old member alive. Every node monitors every
- * other node; to scale further, change cman_monitored_nodes() and
+ * other node; to support larger clusters, change cman_monitored_nodes() and
  * cman_member_learned_slot().
  */
 #include "detect.h"
@@ -160,7 +160,7 @@ static void update_peer_from_hello(struct cman_sm *sm, u32 index, struct cman_tr
 		track->since_ms = sm->now;
 	}
 	track->last_rx_ms = sm->now;
-	track->deadline_ms = sm->now + cman_hold_ms(sm);
+	track->deadline_ms = sm->now + cman_heartbeat_timeout_ms(sm);
 	track->uuid = msg->uuid;
 	track->generation = msg->generation;
 	if (cman_uuid_equal(&msg->uuid, &sm->state.uuid))
@@ -181,8 +181,9 @@ static void update_peer_from_hello(struct cman_sm *sm, u32 index, struct cman_tr
 	track->nodelist_format = msg->nodelist_format;
 	mismatch = cman_options_compare(&sm->options, &msg->options);
 	/*
-	 * A different version of our own nodelist is normal during a nodelist change, so do not log
-	 * it. Node indexes are the same in all versions, so the peer's bitmaps remain valid.
+	 * During a nodelist change, it is normal for a peer to have another version of our
+	 * nodelist, so do not log the mismatch. Node indexes are the same in all versions, so the
+	 * peer's bitmaps remain valid.
 	 */
 	if (mismatch == CMAN_OPT_NODELIST && cman_has_same_origin(sm, track)) {
 		track->mismatch = mismatch;
@@ -330,7 +331,7 @@ void cman_detect_view_changed(struct cman_sm *sm)
 			member->slot = sm->view_slot - 1;
 		}
 		member->deadline_ms = max_t(u64, member->deadline_ms,
-					    sm->now + cman_hold_ms(sm));
+					    sm->now + cman_heartbeat_timeout_ms(sm));
 		peer->failed_since_ms = 0;
 	}
 	sm->detect.missed &= sm->members;
@@ -357,7 +358,8 @@ void cman_detect_mark_lost(struct cman_sm *sm, cman_set nodes)
 /*
  * This node was paused for @late_ms, so extend all heartbeat deadlines by that time. Also restart
  * the removal timers, so that new heartbeats can arrive before a member is removed. In a series of
- * pauses, restart them only once, or an overloaded node could never remove dead members.
+ * pauses, restart the removal timers only once, or an overloaded node could never remove dead
+ * members.
  */
 void cman_detect_after_pause(struct cman_sm *sm, u32 late_ms)
 {
@@ -462,7 +464,10 @@ static bool majority_is_reachable(const struct cman_sm *sm)
 	return cman_is_majority(sm, reachable);
 }
 
-/* Return true if quorum was regained, or a missing member returned, within the last @ms. */
+/*
+ * Return true if quorum was regained, or a missing member returned, within the last @ms or the
+ * failure detection time, whichever is longer.
+ */
 static bool quorum_regained_within(const struct cman_sm *sm, u64 ms)
 {
 	return sm->detect.regained_ms &&
@@ -588,7 +593,10 @@ static void update_failed_members(struct cman_sm *sm)
 	collect_reachability_reports(sm, &evidence);
 	silent = cman_find_dead_members(&evidence);
 	detect->dead = silent | (sm->members & ended);
-	/* Links to a member in its grace period do not count as broken. */
+	/*
+	 * A member in its grace period may still return, so its broken links must not cause
+	 * evictions.
+	 */
 	detect->evict = cman_choose_evictions(&sm->config.nodes, &evidence,
 					      detect->dead | members_reported_in_grace(sm));
 	failed = detect->dead | detect->evict;

@@ -19,7 +19,10 @@ struct cman_evidence {
 
 /* Return the members that more than half of the other reporting members cannot reach. */
 cman_set cman_find_dead_members(const struct cman_evidence *evidence);
-/* Return a small set to evict, in addition to @dead, so that no broken link remains. */
+/*
+ * Return a small set of members to evict, in addition to @dead, so that all remaining members can
+ * reach each other.
+ */
 cman_set cman_choose_evictions(const struct cman_nodelist *nodelist,
 			       const struct cman_evidence *evidence, cman_set dead);
 
@@ -27,7 +30,10 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 			    const struct cman_msg *msg);
 /* Record a HELLO from a node that has the cluster key but is not in our nodelist. */
 void cman_detect_record_unknown(struct cman_sm *sm, u32 nodeid, enum cman_role role);
-/* Handle a HELLO from a node that was deleted from the nodelist but still uses an older one. */
+/*
+ * Handle a HELLO from a node that was deleted from the nodelist but still runs with an older
+ * nodelist.
+ */
 void cman_detect_recv_tombstoned_hello(struct cman_sm *sm, u32 nodeid, enum cman_role role);
 /*
  * Record that @nodeid, which was deleted from the nodelist, is powered off. Return -EADDRINUSE if

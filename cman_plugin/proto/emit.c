@@ -57,7 +57,10 @@ void cman_send(struct cman_sm *sm, cman_set dst, const struct cman_msg *msg)
 	/* Only NODELIST and EVICTED may be sent to a tombstoned node (safety.rst, T3). */
 	if (msg->type != CMAN_MSG_NODELIST && msg->type != CMAN_MSG_EVICTED)
 		dst &= sm->all & ~cman_self(sm);
-	/* Emit a HELLO even if @dst is empty, because the caller may send it to unknown nodes. */
+	/*
+	 * Emit a HELLO even if @dst is empty, because the caller keeps the last HELLO to reply to
+	 * nodes that are not in the nodelist.
+	 */
 	if (!dst && msg->type != CMAN_MSG_HELLO)
 		return;
 	len = cman_msg_encode(msg, out->arena + out->used, CMAN_ARENA_SIZE - out->used);

@@ -12,8 +12,8 @@ static inline u64 cman_pack_timing(const struct cman_track *track)
 }
 
 /*
- * Append an action to the output. Return NULL if the output is full, or if event.busy is set and
- * @type is neither LOG nor SEND.
+ * Append an action to the output. Return NULL if the output is full, or if the caller's action
+ * queue is full (event.busy) and @type is neither LOG nor SEND.
  */
 struct cman_action *cman_emit(struct cman_sm *sm, enum cman_action_type type);
 void cman_log(struct cman_sm *sm, enum cman_log_code code, u32 index, u64 a, u64 b);
@@ -23,7 +23,10 @@ void cman_send(struct cman_sm *sm, cman_set dst, const struct cman_msg *msg);
 
 /* Emit CMAN_ACT_LEFT or CMAN_ACT_EVICTED, and stop the state machine permanently. */
 void cman_terminate(struct cman_sm *sm, enum cman_action_type type, enum vcs_leave_reason reason);
-/* Emit CMAN_ACT_JOIN_REFUSED and stop permanently. @index is the node that refused. */
+/*
+ * Emit CMAN_ACT_JOIN_REFUSED and stop the state machine permanently. @index is the node that
+ * refused our join.
+ */
 void cman_terminate_refused(struct cman_sm *sm, enum cman_option option, u32 index);
 
 /* Request from node @index the decisions that this node has not learned yet. Rate limited. */

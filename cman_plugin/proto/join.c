@@ -46,7 +46,7 @@ static void join_send_request(struct cman_sm *sm, cman_set dst)
  */
 static bool join_has_timed_out(const struct cman_sm *sm)
 {
-	return !sm->join.bound && sm->now - sm->join.since_ms >= 3 * cman_hold_ms(sm);
+	return !sm->join.bound && sm->now - sm->join.since_ms >= 3 * cman_heartbeat_timeout_ms(sm);
 }
 
 static void join_restart_discovery(struct cman_sm *sm)
@@ -81,9 +81,9 @@ void cman_join_tick(struct cman_sm *sm)
 }
 
 /*
- * Respond to a challenge, but only if it echoes the response count of our latest JOIN. This ensures
- * that we never respond to an outdated challenge, and that the challenger knows how many responses
- * we have sent.
+ * Respond to a challenge, but only if it echoes the count of answered challenges (nr_responses)
+ * from our latest JOIN. This ensures that we never respond to an outdated challenge, and that the
+ * challenger knows how many responses we have sent.
  */
 static enum cman_drop join_recv_challenge(struct cman_sm *sm,
 					  const struct cman_from *from,
@@ -138,7 +138,8 @@ static const struct cman_entry *find_own_entry(const struct cman_sm *sm,
 /*
  * Accept the view that admits this node only if it carries the nonce of the last challenge that we
  * responded to. That response was a promise to the challenging coordinator not to join through any
- * other (safety.rst, P5). Also reject the view if its nodelist is older than ours (safety.rst, T2).
+ * other coordinator (safety.rst, P5). Also reject the view if its nodelist is older than ours
+ * (safety.rst, T2).
  */
 enum cman_drop cman_join_check_admitting_view(struct cman_sm *sm, const struct cman_msg *msg)
 {

@@ -102,8 +102,9 @@ static bool other_cluster_has_precedence(const struct cman_sm *sm, const struct 
 	if (quorate != sm->quorate.is_quorate)
 		return quorate;
 	/*
-	 * A node with an older release reports no votes and never leaves because of a conflict. If
-	 * both clusters are quorate, this node must therefore be the one to leave.
+	 * A node that runs an older release reports no votes in its HELLO, and never leaves its
+	 * cluster because of a conflict. If both clusters are quorate, this node must therefore be
+	 * the one to leave.
 	 */
 	if (quorate && !msg->votes)
 		return true;
@@ -128,10 +129,10 @@ void cman_leave_on_cluster_conflict(struct cman_sm *sm, const struct cman_msg *m
 	    cman_uuid_equal(&msg->uuid, &sm->state.uuid) ||
 	    !other_cluster_has_precedence(sm, msg))
 		return;
-	if (sm->now - leave->stronger_rx_ms >= cman_hold_ms(sm))
+	if (sm->now - leave->stronger_rx_ms >= cman_heartbeat_timeout_ms(sm))
 		leave->stronger_since_ms = sm->now;
 	leave->stronger_rx_ms = sm->now;
-	if (sm->now - leave->stronger_since_ms < 2 * cman_hold_ms(sm))
+	if (sm->now - leave->stronger_since_ms < 2 * cman_heartbeat_timeout_ms(sm))
 		return;
 	cman_log(sm, CMAN_LOG_SELF_EVICT, sm->self, 0, 0);
 	cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);

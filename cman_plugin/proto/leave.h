@@ -15,7 +15,10 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 void cman_leave_on_cluster_conflict(struct cman_sm *sm, const struct cman_msg *msg);
 /* Handle a decided view that no longer contains this node. */
 void cman_leave_handle_removal(struct cman_sm *sm);
-/* Resend the new view after a clean leave until all members have it. Called on each tick. */
+/*
+ * Resend the new view after a clean leave until all remaining members have learned that view.
+ * Called on each tick.
+ */
 void cman_leave_resend_final_view(struct cman_sm *sm);
 void cman_leave_view_changed(struct cman_sm *sm);
 

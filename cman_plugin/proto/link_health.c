@@ -4,17 +4,18 @@
 
 #define DOWN_MASK	0x7	/* a link is down after three consecutive missed rounds */
 /*
- * A link is unstable if it has missed this many of the last 64 rounds. A single miss is normal,
- * because the copies of one heartbeat can arrive in different rounds.
+ * A link is unstable if no packet arrived on it in this many of the last 64 rounds (heartbeat
+ * intervals; see link_health.h). A single miss is normal, because the copies of one heartbeat can
+ * arrive in different rounds.
  */
 #define UNSTABLE_MISSES	4
 
-static bool is_faulty(enum vcs_link_state state)
+static bool link_state_is_faulty(enum vcs_link_state state)
 {
 	return state == VCS_LINK_UNSTABLE || state == VCS_LINK_DOWN;
 }
 
-static enum vcs_link_state next_state(const struct cman_link_health *health)
+static enum vcs_link_state link_next_state(const struct cman_link_health *health)
 {
 	if ((health->missed & DOWN_MASK) == DOWN_MASK)
 		return VCS_LINK_DOWN;
@@ -24,16 +25,16 @@ static enum vcs_link_state next_state(const struct cman_link_health *health)
 	 * A faulty link is up again only after 64 good rounds, so that a flapping link is reported
 	 * as a single fault.
 	 */
-	if (is_faulty(health->state))
+	if (link_state_is_faulty(health->state))
 		return health->missed ? VCS_LINK_UNSTABLE : VCS_LINK_UP;
 	return hweight64(health->missed) >= UNSTABLE_MISSES ? VCS_LINK_UNSTABLE : VCS_LINK_UP;
 }
 
 bool cman_link_health_update(struct cman_link_health *health, bool delivered)
 {
-	bool was_faulty = is_faulty(health->state);
+	bool was_faulty = link_state_is_faulty(health->state);
 
 	health->missed = health->missed << 1 | (delivered ? 0 : 1);
-	health->state = next_state(health);
-	return is_faulty(health->state) != was_faulty;
+	health->state = link_next_state(health);
+	return link_state_is_faulty(health->state) != was_faulty;
 }

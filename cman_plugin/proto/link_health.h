@@ -3,8 +3,8 @@
  * The health of one link from a peer. The state is only reported to the administrator: every packet
  * is sent on every link, whatever the link's state.
  *
- * Health is measured in rounds. A round is a heartbeat interval in which at least one of the peer's
- * links has delivered a packet. A peer that fails or pauses completes no rounds, so its links are
+ * Health is measured in rounds. A round is a heartbeat interval in which a packet from the peer has
+ * arrived on at least one link. A peer that fails or pauses completes no rounds, so its links are
  * not reported as faulty.
  */
 #ifndef _CMAN_PROTO_LINK_HEALTH_H
@@ -14,11 +14,14 @@
 
 /* Zero-initialized for a new link. */
 struct cman_link_health {
-	u64 missed;		/* bit n is set if the link delivered nothing n rounds ago */
+	u64 missed;		/* bit n is set if no packet arrived on the link n rounds ago */
 	enum vcs_link_state state;
 };
 
-/* Record a round. Returns true if the link has become faulty, or has recovered from a fault. */
+/*
+ * Record whether a packet arrived on the link in the round that has just ended. Returns true if the
+ * link has become faulty, or has recovered from a fault.
+ */
 bool cman_link_health_update(struct cman_link_health *health, bool delivered);
 
 #endif /* _CMAN_PROTO_LINK_HEALTH_H */

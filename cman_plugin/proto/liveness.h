@@ -11,7 +11,10 @@ static inline u64 cman_detection_ms(const struct cman_sm *sm)
 	return cman_config_detection_ms(&sm->config);
 }
 
-/* Return config.formation_wait_ms, adjusted for a failure timeout in the nodelist. */
+/*
+ * Return config.formation_wait_ms, adjusted in case the nodelist overrides the failure detection
+ * time of the join options.
+ */
 static inline u64 cman_formation_wait_ms(const struct cman_sm *sm)
 {
 	const struct cman_config *config = &sm->config;
@@ -21,14 +24,15 @@ static inline u64 cman_formation_wait_ms(const struct cman_sm *sm)
 }
 
 /* Return the heartbeat timeout: the failure detection time, or config.hold_ms if longer. */
-static inline u64 cman_hold_ms(const struct cman_sm *sm)
+static inline u64 cman_heartbeat_timeout_ms(const struct cman_sm *sm)
 {
 	return max_t(u64, sm->config.hold_ms, cman_detection_ms(sm));
 }
 
+/* True if the packet received at @last_rx_ms is younger than the heartbeat timeout. */
 static inline bool cman_is_recent(const struct cman_sm *sm, u64 last_rx_ms)
 {
-	return last_rx_ms && sm->now - last_rx_ms < cman_hold_ms(sm);
+	return last_rx_ms && sm->now - last_rx_ms < cman_heartbeat_timeout_ms(sm);
 }
 
 /* Return the timestamp @since_ms moved forward by @late_ms, the length of a local pause. */
@@ -61,14 +65,19 @@ bool cman_is_in_same_view(const struct cman_sm *sm, const struct cman_track *tra
 cman_set cman_live_nodes(const struct cman_sm *sm);
 /* True if this node still receives heartbeats from an older incarnation of node @index. */
 bool cman_prev_incarnation_is_alive(const struct cman_sm *sm, u32 index);
-/* Return the ID of an unknown node seen here, which blocks bootstrap (safety.rst, P9), or 0. */
+/*
+ * Return the ID of an unknown node (see struct cman_unknown_nodes) whose HELLO this node has
+ * received, or 0. No cluster may form while such a node exists (safety.rst, P9).
+ */
 u32 cman_find_unknown_node_seen_locally(const struct cman_sm *sm);
 /*
  * Like cman_find_unknown_node_seen_locally(), but also consider the unknown nodes that other
  * bootstrapping nodes report.
  */
 u32 cman_find_any_unknown_node(const struct cman_sm *sm);
-/* True if all older incarnations of node @index have stopped sending (safety.rst, S5). */
+/*
+ * True if all older incarnations of node @index have stopped sending heartbeats (safety.rst, S5).
+ */
 bool cman_prev_incarnation_is_silent(const struct cman_sm *sm, u32 index);
 /* Return the highest Paxos slot that all reachable members have learned. */
 u64 cman_min_learned_slot(const struct cman_sm *sm);

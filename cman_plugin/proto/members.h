@@ -50,7 +50,7 @@ static inline bool cman_is_majority(const struct cman_sm *sm, cman_set set)
 	return cman_has_majority(&sm->config.nodes, set, sm->config.tie_breaker);
 }
 
-/* True if @set has enough votes to operate: a majority, or one vote with two_node. */
+/* True if @set has enough votes to run the cluster: a majority, or one vote with two_node. */
 static inline bool cman_config_may_operate(const struct cman_config *config, cman_set set)
 {
 	if (config->two_node)
@@ -63,13 +63,18 @@ static inline bool cman_has_votes_to_operate(const struct cman_sm *sm, cman_set 
 	return cman_config_may_operate(&sm->config, set);
 }
 
-/* Return the number of votes that is enough to operate, whichever nodes hold them. */
+/*
+ * Return the quorum: the number of votes that is enough to run the cluster without a tie-breaker.
+ */
 static inline u32 cman_votes_needed(const struct cman_sm *sm)
 {
 	return sm->config.two_node ? 1 : cman_votes(&sm->config.nodes, sm->all) / 2 + 1;
 }
 
-/* Return the members known to be fenced or restarted, locally or from an accepted proposal. */
+/*
+ * Return the members that were fenced or have restarted, according to this node's own recovery or
+ * to a proposal that this node has accepted.
+ */
 static inline cman_set cman_ended_acceptors(const struct cman_sm *sm)
 {
 	return sm->recover.ended | sm->consensus.ended;

@@ -48,7 +48,10 @@ static const char *check_node(const struct cman_nodelist *nodes, u32 i)
 	       check_votes(node->old_votes, node->old_state);
 }
 
-/* Return NULL if @nodes allows two_node, or an error message. Ignore a joint list's old votes. */
+/*
+ * Return NULL if @nodes allows two_node, or an error message. The old votes of a joint nodelist are
+ * ignored.
+ */
 const char *cman_two_node_check(const struct cman_nodelist *nodes)
 {
 	u32 nr = 0, ones = 0, i;
@@ -161,7 +164,10 @@ u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed)
 				      ((u64)nodes->failure_timeout_ms << 32));
 }
 
-/* Encode links 1 to 3. IPv4 addresses take four bytes, so that large clusters fit into a view. */
+/*
+ * Encode the addresses of links 1 to 3. IPv4 addresses take four bytes, so that the nodelist of a
+ * large cluster fits into a view.
+ */
 static void links_encode(struct cman_writer *w, const struct cman_node *node)
 {
 	u32 link, skip;
@@ -395,8 +401,8 @@ u32 cman_tie_breaker(const struct cman_nodelist *nodes)
 	return node ? nodes->node[cman_set_first(node)].nodeid : 0;
 }
 
-static bool outvotes_rest(const struct cman_nodelist *nodes, cman_set set, bool tie_breaker,
-			  bool old)
+static bool has_vote_majority(const struct cman_nodelist *nodes, cman_set set, bool tie_breaker,
+			      bool old)
 {
 	u32 inside = 0, outside = 0, i;
 
@@ -413,7 +419,7 @@ static bool outvotes_rest(const struct cman_nodelist *nodes, cman_set set, bool 
 
 bool cman_has_majority(const struct cman_nodelist *nodes, cman_set set, bool tie_breaker)
 {
-	if (cman_is_joint(nodes) && !outvotes_rest(nodes, set, tie_breaker, true))
+	if (cman_is_joint(nodes) && !has_vote_majority(nodes, set, tie_breaker, true))
 		return false;
-	return outvotes_rest(nodes, set, tie_breaker, false);
+	return has_vote_majority(nodes, set, tie_breaker, false);
 }

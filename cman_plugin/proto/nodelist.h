@@ -73,7 +73,7 @@ struct cman_node {
  * @nr: number of entries in @node, including tombstones
  * @node: the entries, sorted by node ID in version 0; nodes added later are appended
  * @keys: cluster keys; opaque to the protocol
- * @user_data: opaque data for user space, which drops it once all nodes have stored it
+ * @user_data: opaque data for user space, which clears it once all nodes have stored the data
  */
 struct cman_nodelist {
 	u64 version;
@@ -102,7 +102,10 @@ const char *cman_nodelist_check(const struct cman_nodelist *nodes);
 const char *cman_two_node_check(const struct cman_nodelist *nodes);
 /* Return true if two links of nodes that are not tombstones have the same address and port. */
 bool cman_nodelist_has_duplicate_addr(const struct cman_nodelist *nodes);
-/* Return a digest of @nodes and @seed. For version 0, the kernel module computes its own. */
+/*
+ * Return a digest of @nodes and @seed. For nodelist version 0, the kernel module uses
+ * initial_nodelist_digest() instead.
+ */
 u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed);
 
 /* The version of the encoding that added links, the failure timeout and outdated nodes. */

@@ -24,7 +24,10 @@ bool cman_paxos_accept(struct cman_paxos *paxos, u64 ballot, const u8 *value, u3
 	return true;
 }
 
-/* The values need not be compared, because only one value is proposed per ballot and slot. */
+/*
+ * The accepted and the decided value need not be compared, because only one value is proposed per
+ * ballot and slot.
+ */
 bool cman_paxos_implies_decision(const struct cman_paxos *paxos, u64 ballot, u64 slot)
 {
 	return slot == paxos->slot + 1 && ballot == paxos->acceptor.ballot;

@@ -14,8 +14,8 @@
  *
  *  - Every acceptor that did not reply has ended, that is, it was fenced or has restarted.
  *  - No node that the ended acceptors may have admitted is still a member. Every node that did not
- *    reply has either proved since then that it is not a member, or had all its incarnations
- *    fenced. This includes later incarnations of the ended acceptors.
+ *    reply has either proved, after those acceptors ended, that it is not a member, or had all its
+ *    incarnations fenced. This includes later incarnations of the ended acceptors.
  *  - The nodes that are present hold a majority of the votes, so no other partition can decide.
  *    These nodes have been present since before those fences were requested. Otherwise, another
  *    partition could have admitted a node after that node was fenced.

@@ -35,7 +35,10 @@ bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered);
 bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *from,
 			     const struct cman_msg *msg);
 
-/* Emit CMAN_ACT_QUORATE if the quorum state has changed. Quorum is advisory; it is not a lease. */
+/*
+ * Emit CMAN_ACT_QUORATE if the quorum state has changed. The reported state is advisory and may be
+ * out of date, so it cannot serve as a lease.
+ */
 void cman_update_quorum_state(struct cman_sm *sm);
 /*
  * Invalidate the core's permissions to admit joiners, so that the core is queried again. Call after

@@ -142,7 +142,10 @@ static void reconfig_record_request(struct cman_sm *sm, const struct cman_nodeli
 	sm->reconfig.until_ms = sm->now + cman_detection_ms(sm);
 }
 
-/* A node stays outdated until it has stored the current nodelist, or is removed. */
+/*
+ * Carry the outdated flags over to @next. A node that was missing when quorum was forced stays
+ * outdated until it has stored the current nodelist, or is removed.
+ */
 static void inherit_outdated_nodes(const struct cman_sm *sm, struct cman_nodelist *next)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
@@ -200,15 +203,15 @@ static bool discovery_time_has_elapsed(const struct cman_sm *sm)
 }
 
 /* Return the nodes that the forced nodelist @next does not declare powered off. */
-static cman_set nodes_that_stay(const struct cman_sm *sm, const struct cman_nodelist *next,
-				cman_set live)
+static cman_set nodes_not_declared_off(const struct cman_sm *sm, const struct cman_nodelist *next,
+				       cman_set live)
 {
 	cman_set eligible = cman_eligible_nodes(next), staying = eligible & added_nodes(sm, next);
 	u32 i;
 
 	/*
 	 * If @next removes nodes, the administrator has confirmed only the removed nodes as powered
-	 * off, so all other nodes stay.
+	 * off, so return all other nodes.
 	 */
 	cman_for_each(i, sm->all & ~eligible)
 		if (sm->config.nodes.node[i].state == CMAN_NODE_ACTIVE)
@@ -222,18 +225,18 @@ static cman_set nodes_that_stay(const struct cman_sm *sm, const struct cman_node
 
 /*
  * Prepare @next as a forced nodelist, which either removes nodes or takes their votes away. The
- * administrator asserts that those nodes are powered off. Every node that stays must be alive, and
- * must not know a later decision or nodelist than this node, so that no known decision is lost.
+ * administrator asserts that those nodes are powered off. Every other node must be alive, and must
+ * not have a later decision or nodelist than this node, so that no decision is lost.
  */
 static int reconfig_prepare_forced(struct cman_sm *sm, struct cman_nodelist *next)
 {
-	cman_set live = cman_live_nodes(sm), staying = nodes_that_stay(sm, next, live);
+	cman_set live = cman_live_nodes(sm), staying = nodes_not_declared_off(sm, next, live);
 	u64 version = sm->config.nodes.version;
 	u32 i;
 
 	/*
-	 * Refuse to force while a normal change is possible, that is, while the cluster is quorate
-	 * and its members hold a majority of the votes.
+	 * Refuse to force the nodelist while a normal change is possible, that is, while the
+	 * cluster is quorate and its members hold a majority of the votes.
 	 */
 	if (sm->quorate.is_quorate && cman_is_majority(sm, sm->members))
 		return -EISCONN;
@@ -258,7 +261,8 @@ static int reconfig_prepare_forced(struct cman_sm *sm, struct cman_nodelist *nex
 		next->node[i].outdated = true;
 	/*
 	 * As in reconfig_start(), add no node while any node is outdated. This includes completing
-	 * an interrupted addition, which the outdated nodes may not have stored (safety.rst, T5).
+	 * an interrupted change that adds a node, because the outdated nodes may not have stored
+	 * that change (safety.rst, T5).
 	 */
 	if (cman_outdated_nodes(next) && (cman_eligible_nodes(next) & ~sm->eligible))
 		return -EHOSTDOWN;
@@ -308,8 +312,8 @@ const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
 }
 
 /*
- * Return true if node @index may be sent a reply now. Only tombstoned nodes are rate limited,
- * because an attacker can trigger their HELLOs at any rate.
+ * Return true if our nodelist may be sent to node @index now, in reply to its HELLO. Only
+ * tombstoned nodes are rate limited, because an attacker can trigger their HELLOs at any rate.
  */
 static bool reply_ratelimit_ok(struct cman_sm *sm, u32 index)
 {
@@ -331,7 +335,10 @@ void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_m
 
 	if (msg->origin != cman_origin(sm) || msg->version >= own->version)
 		return;
-	/* Do not disclose a new key to a removed node. */
+	/*
+	 * During a key rotation, the nodelist contains the new cluster key. Do not disclose that
+	 * key to a removed node.
+	 */
 	if (own->nr_keys > 1 && !(sm->eligible & cman_bit(index)))
 		return;
 	/*
@@ -344,8 +351,8 @@ void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_m
 		reconfig_send_nodelist(sm, index, CMAN_MSG_NODELIST, own);
 }
 
-static bool joint_nodelist_follows(const struct cman_nodelist *joint,
-				   const struct cman_nodelist *own)
+static bool joint_nodelist_is_successor(const struct cman_nodelist *joint,
+					const struct cman_nodelist *own)
 {
 	u32 i;
 
@@ -389,7 +396,7 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 		return CMAN_DROP_STATE;
 	} else if (is_valid_next_nodelist(sm, next) && next->forced) {
 		*adopt = next;
-	} else if (is_valid_next_nodelist(sm, next) && joint_nodelist_follows(next, own)) {
+	} else if (is_valid_next_nodelist(sm, next) && joint_nodelist_is_successor(next, own)) {
 		reconfig_record_request(sm, next);
 	} else {
 		return CMAN_DROP_STATE;
@@ -418,15 +425,16 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
 	return &reconfig->requested;
 }
 
-bool cman_nodelist_is_outdated(const struct cman_sm *sm)
+bool cman_nodelist_mismatch_blocks_quorum(const struct cman_sm *sm)
 {
 	/*
-	 * Quorum depends on the unreachable members, so check only those nodes, if there are any.
+	 * If any members are unreachable, they are the nodes needed for quorum, so check only their
+	 * nodelists. Otherwise, check the nodelists of all peers.
 	 */
 	cman_set silent = sm->members & sm->detect.unreachable;
 	u32 i;
 
-	if (sm->now - sm->quorate.last_ms < 2 * cman_hold_ms(sm))
+	if (sm->now - sm->quorate.last_ms < 2 * cman_heartbeat_timeout_ms(sm))
 		return false;
 	cman_for_each(i, silent ?: cman_monitored_nodes(sm)) {
 		const struct cman_track *other = &sm->detect.peers[i].other;

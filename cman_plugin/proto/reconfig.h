@@ -5,7 +5,10 @@
 
 #include "state.h"
 
-/* Start a nodelist change and set sm->out->result. Returns the nodelist if forced, else NULL. */
+/*
+ * Start a nodelist change and set sm->out->result. Returns the new nodelist if the change was
+ * forced and succeeded, otherwise NULL.
+ */
 const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
 						  const struct cman_nodelist *requested,
 						  bool force);
@@ -19,7 +22,7 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm);
 /* Return the members that have stored nodelist @version or a later one. */
 cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version);
 /* True if this member lacks quorum and a node needed for quorum now has a different nodelist. */
-bool cman_nodelist_is_outdated(const struct cman_sm *sm);
+bool cman_nodelist_mismatch_blocks_quorum(const struct cman_sm *sm);
 
 /* Return true if @nodes, once encoded, fits both in a worst-case view and in the on-disk format. */
 bool cman_reconfig_nodelist_fits(struct cman_sm *sm, const struct cman_nodelist *nodes);

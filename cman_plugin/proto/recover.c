@@ -16,7 +16,10 @@ static bool member_is_replaced_by_restart(struct cman_sm *sm, u32 index)
 	       cman_joiner_prev_is_fenced(sm, index);
 }
 
-/* Forget which nodes are fully fenced, since they may have rebooted into another partition. */
+/*
+ * Forget which nodes had all their incarnations fenced, since those nodes may have rebooted and
+ * joined another partition.
+ */
 static void invalidate_fenced_all(struct cman_sm *sm)
 {
 	u32 i;
@@ -73,7 +76,10 @@ static void update_base_majority(struct cman_sm *sm, cman_set silent)
 	recover->base &= present;
 	if (!cman_has_votes_to_operate(sm, recover->base))
 		invalidate_fenced_all(sm);
-	/* Let recover.base grow only if no pending or completed fence depends on its members. */
+	/*
+	 * Add nodes to recover.base only if no fence of all incarnations is pending or complete.
+	 * Such a fence relies on the nodes that were present when it was requested.
+	 */
 	if (!any_fence_covers_all_incarnations(sm))
 		recover->base = present;
 	if (!cman_has_votes_to_operate(sm, recover->base))
@@ -145,8 +151,9 @@ static void request_prequorum_fence(struct cman_sm *sm, u32 index, u64 incarnati
 }
 
 /*
- * Return true if pre-quorum fencing may start. With two_node, it starts immediately because of the
- * fence race. Other clusters first give rebooting nodes time to return without being fenced.
+ * Return true if pre-quorum fencing may start. With two_node, it starts immediately, because the
+ * peer may be racing to fence this node. Other clusters first give rebooting nodes time to return
+ * without being fenced.
  */
 static bool may_start_fencing(const struct cman_sm *sm)
 {
@@ -211,7 +218,10 @@ static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 		fence_all_incarnations(sm, blocked);
 		return;
 	}
-	/* An unreachable member may have admitted absent nodes, so fence those after a delay. */
+	/*
+	 * An unreachable member may have admitted any of the absent nodes, so fence all absent
+	 * nodes after a delay.
+	 */
 	if (silent && !sm->config.two_node &&
 	    sm->now - sm->recover.ended_ms >= 2 * cman_detection_ms(sm))
 		fence_all_incarnations(sm, sm->all & ~present & ~sm->recover.fenced_all);
@@ -226,7 +236,10 @@ cman_set cman_recover_tick(struct cman_sm *sm)
 	if (cman_coordinator(sm) != sm->self ||
 	    (sm->config.two_node && !silent) ||
 	    cman_is_majority(sm, sm->members & ~silent)) {
-		/* This node has no recovery to run, so discard any earlier attempt. */
+		/*
+		 * This node is not the coordinator, or there is no lost majority to recover from.
+		 * Discard the state of any earlier recovery.
+		 */
 		if (recover->lost_since_ms && !sm->config.two_node)
 			reset_prequorum_fences(sm);
 		recover->lost_since_ms = 0;
@@ -264,7 +277,10 @@ cman_set cman_recover_fence_result(struct cman_sm *sm, u64 cookie, bool success)
 		sm->recover.fenced |= cman_bit(i);
 		if (!fence->covers_all)
 			continue;
-		/* Challenge all nodes, to prove that a majority stayed with us during the fence. */
+		/*
+		 * Send all joiners a new challenge. Their responses prove that a majority did not
+		 * switch to another coordinator during the fence.
+		 */
 		rechallenge = sm->all;
 		sm->recover.fenced_all |= cman_bit(i);
 	}
@@ -293,8 +309,8 @@ void cman_recover_after_pause(struct cman_sm *sm, u32 late_ms)
 
 /*
  * A member that still sends messages no longer counts as fenced. The administrator may have
- * confirmed the fence by mistake, or a storage-fenced node may be about to register its key again.
- * The exception is a member that is already marked as ended.
+ * confirmed the fence by mistake, or a storage-fenced node may be about to register its reservation
+ * key again. The exception is a member that is already marked as ended.
  */
 void cman_recover_note_alive(struct cman_sm *sm, u32 index)
 {

@@ -103,8 +103,8 @@ static void sm_request_nodelist_store(struct cman_sm *sm)
 }
 
 /*
- * Adopt a nodelist that did not arrive in a view. Return the nodes that it excludes from
- * membership; if the nodelist is forced, they are taken to be powered off. The nodelist is stored
+ * Adopt a nodelist that did not arrive in a view. Return the nodes that the nodelist excludes from
+ * membership; if it is forced, those nodes are taken to be powered off. The nodelist is stored
  * immediately only if it is forced or removes this node (safety.rst, T3). Any other nodelist is
  * stored with this node's first view, so that only decided nodelists reach the disk.
  */
@@ -173,7 +173,7 @@ static void sm_apply_decision(struct cman_sm *sm, const struct cman_decision *de
 		cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
 }
 
-static void sm_decide(struct cman_sm *sm, const u8 *value, size_t len)
+static void sm_learn_value(struct cman_sm *sm, const u8 *value, size_t len)
 {
 	sm_apply_decision(sm, cman_paxos_decide(&sm->paxos, sm->state.generation, value,
 						(u32)len));
@@ -225,8 +225,9 @@ static enum cman_drop sm_recv_from_unknown(struct cman_sm *sm, u32 nodeid,
 }
 
 /*
- * Handle a message from a node that was deleted from the nodelist. Such nodes are never fenced, so
- * treat the sender as an unknown node unless it can adopt our nodelist (safety.rst, P9).
+ * Handle a message from a node that was deleted from the nodelist. Deleted nodes are never fenced,
+ * so unless the sender can adopt our nodelist, record it as an unknown node, which prevents
+ * bootstrap (safety.rst, P9).
  */
 static enum cman_drop sm_recv_from_tombstone(struct cman_sm *sm, const struct cman_from *from,
 					     const struct cman_msg *msg)
@@ -271,12 +272,12 @@ static enum cman_drop sm_recv_paxos(struct cman_sm *sm,
 	enum cman_drop drop;
 
 	if (cman_consensus_implies_decision(sm, from, msg))
-		sm_decide(sm, acceptor->value, acceptor->len);
+		sm_learn_value(sm, acceptor->value, acceptor->len);
 	if (cman_msg_proves_sender_progress(sm, from, msg))
 		cman_detect_set_learned_slot(sm, from->index, msg->slot - 1);
 	drop = cman_consensus_recv(sm, from, msg);
 	if (!drop && cman_consensus_can_deliver_early(sm, from, msg))
-		sm_decide(sm, msg->value, msg->value_len);
+		sm_learn_value(sm, msg->value, msg->value_len);
 	return drop;
 }
 
@@ -290,7 +291,7 @@ static enum cman_drop sm_recv_decide(struct cman_sm *sm,
 		return sm->busy ? CMAN_DROP_STATE : sm_become_member(sm, msg);
 	drop = cman_consensus_check_decision(sm, from, msg);
 	if (!drop)
-		sm_decide(sm, msg->value, msg->value_len);
+		sm_learn_value(sm, msg->value, msg->value_len);
 	return drop;
 }
 
@@ -395,7 +396,10 @@ static void sm_compensate_pause(struct cman_sm *sm, u32 late_ms)
 	cman_bootstrap_after_pause(sm, late_ms);
 }
 
-/* Update the time since a process last ran, not counting time for which the host was paused. */
+/*
+ * Update sm->progress_age_ms, the time since the host last scheduled a process. Time for which the
+ * whole host was paused does not count.
+ */
 static void sm_update_stall_time(struct cman_sm *sm, u32 age_ms, u32 late_ms)
 {
 	if (age_ms < sm->last_progress_age_ms)
@@ -422,7 +426,7 @@ static void sm_handle_tick(struct cman_sm *sm, const struct cman_event *event)
 		cman_consensus_tick(sm);
 		cman_agreed_tick(sm);
 		cman_leave_tick(sm);
-		if (cman_nodelist_is_outdated(sm)) {
+		if (cman_nodelist_mismatch_blocks_quorum(sm)) {
 			cman_log(sm, CMAN_LOG_OUTDATED, sm->self, 0, 0);
 			cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
 		}

@@ -57,7 +57,8 @@ struct cman_peer {
 	u64 failed_since_ms;	/* when the member was declared dead or chosen for eviction */
 	bool failure_logged;
 	bool suspect;		/* our last report to the core marked this member as suspect */
-	bool unreported;	/* set on checkpoint restore, to report @suspect again */
+	/* set on checkpoint restore, to report @suspect to the core again */
+	bool unreported;
 };
 
 /*
@@ -67,9 +68,10 @@ struct cman_peer {
 struct cman_unknown_nodes {
 	u32 members[CMAN_NODES_MAX];	/* IDs of unknown nodes that claim to be members */
 	u32 nr_members;
-	u32 discovering;		/* last unknown node seen that is in no cluster, or 0 */
+	u32 discovering;		/* ID of the last unknown non-member seen, or 0 */
 	u64 discovering_ms;
-	u64 unlisted_ms;		/* time of the last HELLO from an unlisted node */
+	/* time of the last HELLO from a node that is not in our nodelist */
+	u64 unlisted_ms;
 };
 
 /* Reachability of the peers, and the conclusions drawn from the reports of all members. */
@@ -82,7 +84,8 @@ struct cman_detect {
 	cman_set dead;		/* members that most other members cannot reach */
 	cman_set evict;		/* members to evict because of broken links */
 	u64 starved_ms;		/* when the local heartbeat timer last ran late */
-	u64 regained_ms;	/* when quorum, or a member in @missed, last came back */
+	/* when quorum was last regained, or a member in @missed last returned */
+	u64 regained_ms;
 	u64 outage_start_ms;	/* start of the latest loss of quorum */
 	u32 grace_ms;		/* time after @regained_ms for @missed members to return */
 	cman_set missed;	/* members that have not returned since quorum was lost */
@@ -121,7 +124,8 @@ struct cman_joiner {
 
 struct cman_admit {
 	struct cman_joiner joiners[CMAN_NODES_MAX];
-	cman_set unbound;	/* the JOIN's sender, if another coordinator may have admitted it */
+	/* sender of the current JOIN, if another coordinator may have admitted that node */
+	cman_set unbound;
 };
 
 /* A fence requested without quorum. It must succeed before a view may omit the target node. */
@@ -149,7 +153,8 @@ struct cman_recover {
 struct cman_consensus {
 	u64 not_before_ms;	/* end of the backoff after losing to a higher ballot */
 	u64 started_ms;		/* when the current ballot or proposal started */
-	cman_set ended;		/* members listed as ended in proposals that we accepted */
+	/* members listed as fenced or restarted in proposals that we accepted */
+	cman_set ended;
 	cman_set unnotified;	/* members yet to be sent a DECIDE during the current event */
 };
 
@@ -180,7 +185,8 @@ struct cman_leave {
 	bool lingering;		/* this node has left, but still resends the view that omits it */
 	u64 until_ms;		/* when @lingering ends */
 	bool mutually_fenced;	/* with two_node, the nodes have fenced each other */
-	u64 stronger_rx_ms;	/* last HELLO from a conflicting cluster that outranks ours */
+	/* time of the last HELLO from a conflicting cluster that takes precedence */
+	u64 stronger_rx_ms;
 	u64 stronger_since_ms;
 	u32 evicted_by;		/* ID of the node that reported our eviction */
 };
@@ -224,7 +230,7 @@ struct cman_bootstrap {
 	u64 not_before_ms;
 	u64 started_ms;
 	u32 ballot_nr;
-	bool peer_is_off;	/* the proposal was made while a node was confirmed off */
+	bool peer_is_off;	/* @proposal was made while a node was confirmed as powered off */
 	u32 proposal_len;
 	u8 proposal[CMAN_VALUE_MAX];
 	struct vcs_join_info join_info[CMAN_NODES_MAX];
@@ -267,7 +273,8 @@ struct cman_sm {
 
 	enum cman_role role;
 	u32 last_progress_age_ms;	/* progress_age_ms of the last CMAN_EV_TICK */
-	u32 paused_ms;			/* host pause time since a process last ran */
+	/* how long the host has been paused since a process last ran */
+	u32 paused_ms;
 	u64 progress_age_ms;		/* time since processes last ran, minus @paused_ms */
 	u64 cookie;			/* last ID issued for a fence request or join query */
 	u64 learn_request_ms;		/* when this node last asked for missed decisions */

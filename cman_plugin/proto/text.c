@@ -62,7 +62,7 @@ const char *cman_drop_reason_text(enum cman_drop drop)
 	return drop < CMAN_DROP_COUNT && names[drop] ? names[drop] : "?";
 }
 
-void cman_node_set_text(const struct cman_config *config, cman_set set, char *text, size_t len)
+void cman_format_node_ids(const struct cman_config *config, cman_set set, char *text, size_t len)
 {
 	size_t used = 0;
 	u32 i;
@@ -74,8 +74,8 @@ void cman_node_set_text(const struct cman_config *config, cman_set set, char *te
 		scnprintf(text, len, "none");
 }
 
-void cman_node_set_reference(const struct cman_config *config, cman_set set, char *text,
-			     size_t len)
+void cman_format_node_refs(const struct cman_config *config, cman_set set, char *text,
+			   size_t len)
 {
 	/*
 	 * At least as large as any caller's buffer. If the list of IDs is truncated, the closing
@@ -83,7 +83,7 @@ void cman_node_set_reference(const struct cman_config *config, cman_set set, cha
 	 */
 	char ids[192];
 
-	cman_node_set_text(config, set, ids, sizeof(ids));
+	cman_format_node_ids(config, set, ids, sizeof(ids));
 	if (set & cman_configured_nodes(&config->nodes))
 		scnprintf(text, len, "{node %s}", ids);
 	else
@@ -101,7 +101,7 @@ void cman_quorum_text(const struct cman_config *config,
 		scnprintf(text, len, "enough votes are present");
 		break;
 	case CMAN_Q_VOTES:
-		cman_node_set_reference(config, action->quorate.silent, silent, sizeof(silent));
+		cman_format_node_refs(config, action->quorate.silent, silent, sizeof(silent));
 		scnprintf(text, len, "%u of %u required votes are present%s%s", have, need,
 			  action->quorate.silent ? "; unreachable: " : "",
 			  action->quorate.silent ? silent : "");
@@ -123,7 +123,7 @@ void cman_wait_status_text(const struct cman_config *config,
 	u32 left = (wait->left_ms + 999) / 1000;
 	char set[128];
 
-	cman_node_set_reference(config, wait->missing, set, sizeof(set));
+	cman_format_node_refs(config, wait->missing, set, sizeof(set));
 	switch (wait->reason) {
 	case CMAN_FORM_VOTES:
 		scnprintf(text, len,
@@ -209,7 +209,10 @@ static const char *option_text(enum cman_option option)
 	}
 }
 
-/* Format a peer's packed @timing as join options. Return false for a non-timing @option. */
+/*
+ * Format a peer's @timing (see cman_pack_timing()) as join options. Return false if the timing is
+ * unknown, or if @option is not a timing option.
+ */
 static bool timing_text(enum cman_option option, u64 timing, char *text, size_t len)
 {
 	u32 heartbeat_ms = timing >> 32, dead = (u32)timing, i;
@@ -275,7 +278,7 @@ static void quorum_lost_text(const struct cman_config *config, cman_set silent,
 			  "the remaining members have no majority; decisions now require the agreement of every remaining member");
 		return;
 	}
-	cman_node_set_reference(config, silent, set, sizeof(set));
+	cman_format_node_refs(config, silent, set, sizeof(set));
 	scnprintf(text, len,
 		  "majority lost; waiting until these unreachable members are fenced or return: %s",
 		  set);
@@ -369,8 +372,8 @@ static void log_placeholder_text(const struct cman_config *config,
 			  (u32)b);
 		break;
 	default:
-		cman_node_set_reference(config, cman_set_from_u64(placeholder == 'A' ? a : b), text,
-					len);
+		cman_format_node_refs(config, cman_set_from_u64(placeholder == 'A' ? a : b), text,
+				      len);
 	}
 }
 

@@ -20,12 +20,12 @@ int cman_refusal_text(const struct cman_action *action, char *text, size_t len);
 void cman_log_text(const struct cman_config *config,
 		   const struct cman_action *action, char *text, size_t len);
 /* Format @set as a list of node IDs such as "1,3,4", or as "none". */
-void cman_node_set_text(const struct cman_config *config, cman_set set, char *text, size_t len);
-/* Like cman_node_set_text(), as a reference such as "{node 1,3,4}" for vcsctl to resolve. */
-void cman_node_set_reference(const struct cman_config *config, cman_set set, char *text,
-			     size_t len);
+void cman_format_node_ids(const struct cman_config *config, cman_set set, char *text, size_t len);
+/* Format @set as a reference such as "{node 1,3,4}", which vcsctl replaces with node names. */
+void cman_format_node_refs(const struct cman_config *config, cman_set set, char *text,
+			   size_t len);
 
-/* Number of distinct log entries that are tracked for repeats: two per node. */
+/* Number of distinct log entries whose repetitions are counted: two per node. */
 #define CMAN_REPEATS_MAX	(2 * CMAN_NODES_MAX)
 /* A log entry that has not recurred for this long counts as new. */
 #define CMAN_REPEAT_FORGET_MS	60000

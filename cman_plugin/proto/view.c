@@ -17,7 +17,8 @@ static u32 departure_reason(const struct cman_sm *sm, u32 index)
 
 /*
  * Return the joiners that have the core's permission to join and have sent a JOIN since it was
- * granted. The JOIN proves that the joiner was not powered off by a fence that it was waiting for.
+ * granted. That JOIN proves that the joiner is still running, and was not powered off by the fence
+ * that delayed its admission.
  */
 static cman_set admitted_joiners(const struct cman_sm *sm)
 {
@@ -67,7 +68,8 @@ static cman_set members_replaced_by_restart(const struct cman_sm *sm)
 
 /*
  * Return the failed members that have restarted and whose old incarnation may soon count as fenced.
- * Removing them now would fence a running node, so they get one more failure detection time.
+ * Removing them now would fence a running node, so their removal is delayed by one failure
+ * detection time.
  */
 static cman_set restarted_failed_members(const struct cman_sm *sm)
 {
@@ -102,7 +104,9 @@ static cman_set removal_candidates(const struct cman_sm *sm, cman_set failed)
 		     members_replaced_by_restart(sm);
 
 	remove &= sm->members;
-	/* A view cannot be empty, so if all members are leaving, this node stays until last. */
+	/*
+	 * A view cannot be empty, so if all members are leaving, keep this node as the last member.
+	 */
 	if (!(sm->members & ~remove))
 		remove &= ~cman_self(sm);
 	return remove;
@@ -177,7 +181,10 @@ static void build_next_view(struct cman_sm *sm, cman_set kept, cman_set join,
 	sm->next.nr_members = 0;
 	sm->next.nr_departed = 0;
 	sm->next.nr_former = 0;
-	/* Include deleted nodes, so that none can reuse an incarnation (safety.rst, P5). */
+	/*
+	 * Include deleted nodes, so that they stay listed as former members and their last
+	 * incarnations cannot rejoin (safety.rst, P5).
+	 */
 	cman_for_each_by_nodeid(i, nodes, cman_set_below(sm->config.nodes.nr)) {
 		cman_set bit = cman_bit(i);
 		bool departs = sm->members & ~kept & bit;
@@ -193,7 +200,10 @@ static void build_next_view(struct cman_sm *sm, cman_set kept, cman_set join,
 	}
 }
 
-/* Return true if a view that drops @remove and adds @join can be decided and has enough votes. */
+/*
+ * Return true if a view that drops @remove and adds @join can be decided, and its members have
+ * enough votes for quorum.
+ */
 static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_set join)
 {
 	cman_set forced = remove & ~sm->leave.leavers;

@@ -111,7 +111,7 @@ void cman_options_from_config(struct cman_options *options, const struct cman_co
 	options->stall_ms = config->stall_ms;
 	options->formation_wait_ms = config->formation_wait_ms;
 	options->flags = (config->two_node ? CMAN_OPTF_TWO_NODE : 0) |
-			 /* Sent only for older releases, which require it to match on all nodes. */
+			 /* wait_for_all is sent only because older releases require it to match. */
 			 (config->wait_for_all ? CMAN_OPTF_WAIT_FOR_ALL : 0) |
 			 (config->reboot_fences ? CMAN_OPTF_REBOOT_FENCES : 0);
 }

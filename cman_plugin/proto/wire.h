@@ -45,7 +45,10 @@ struct cman_outer {
 	u8 nonce[CMAN_NONCE_LEN];
 };
 
-/* Marks a reply to a misconfigured or unknown node. To avoid loops, it is never answered. */
+/*
+ * Marks a reply to a misconfigured or unknown node. Such a reply is never answered, so that two
+ * nodes cannot exchange replies endlessly.
+ */
 #define CMAN_OUTER_MISMATCH	(1U << 0)
 
 /* Write the header (CMAN_OUTER_LEN bytes) to @buf. The version is always CMAN_VERSION. */
@@ -208,9 +211,10 @@ enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len);
 
 /*
  * A removal notice is a complete, unencrypted packet. It has its own magic number, so that a host
- * that has since taken over the address does not mistake it for cluster traffic.
+ * that has since taken over the removed node's address does not mistake it for cluster traffic.
  */
-#define CMAN_REMOVAL_NOTICE_LEN		320	/* padded, so that the HELLO reply is smaller */
+/* padded to be larger than the HELLO sent in reply, to prevent traffic amplification */
+#define CMAN_REMOVAL_NOTICE_LEN		320
 #define CMAN_REMOVAL_NOTICE_MAGIC	0x656e6f67U	/* ASCII "gone" */
 
 /*

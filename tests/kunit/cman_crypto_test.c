@@ -34,7 +34,7 @@ static enum cman_drop open_packet(const struct cman_key *key, u8 *packet,
 {
 	enum cman_drop drop = cman_outer_decode(outer, sent.cluster, packet, packet_len);
 
-	return drop ?: cman_open(key, outer, packet, packet_len, len);
+	return drop ?: cman_unseal(key, outer, packet, packet_len, len);
 }
 
 static void round_trip_test(struct kunit *test)
@@ -252,7 +252,7 @@ static bool can_decrypt(struct cman_keys *from, struct cman_keys *to)
 
 	local_bh_disable();
 	cman_keys_seal(from, &outer, packet, MESSAGE_LEN);
-	drop = cman_keys_open(to, &outer, packet, PACKET_LEN, &len, &next);
+	drop = cman_keys_unseal(to, &outer, packet, PACKET_LEN, &len, &next);
 	if (!drop && next)
 		cman_keys_switch_tx_key(to);
 	local_bh_enable();

@@ -32,7 +32,7 @@ void node_peers_lost(struct node *node, cman_set nodes)
 
 	if (node->phase != NODE_ACTIVE || !nodes)
 		return;
-	cman_node_set_text(&node->sm.config, nodes, text, sizeof(text));
+	cman_format_node_ids(&node->sm.config, nodes, text, sizeof(text));
 	node_log(node, "nodes unreachable through corosync: %s", text);
 	node_step(node, &event);
 }

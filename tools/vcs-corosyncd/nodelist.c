@@ -280,7 +280,7 @@ static bool log_if_change_waits_for(struct node *node, cman_set nodes, const cha
 
 	if (!nodes)
 		return false;
-	cman_node_set_text(&node->sm.config, nodes, set, sizeof(set));
+	cman_format_node_ids(&node->sm.config, nodes, set, sizeof(set));
 	node_log_status(node, "nodelist change is waiting for node %s %s", set, what);
 	return true;
 }
