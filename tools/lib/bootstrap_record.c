@@ -132,7 +132,10 @@ bool bootstrap_record_update(const char *cluster, const struct bootstrap_nodes *
 	dir = open(BOOTSTRAP_RECORD_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (dir < 0)
 		return false;
-	/* vcsctl and the threads of vcs-dlmd may write at once, and use the same temporary file. */
+	/*
+	 * vcsctl and the threads of vcs-dlmd may write the record concurrently, through the same
+	 * temporary file, so lock the directory.
+	 */
 	written = !flock(dir, LOCK_EX) && record_write(cluster, list);
 	close(dir);
 	return written;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * /var/lib/vcs/NAME.bootstrapped records the boot ID and the nodes at the time when all nodes of a
- * cluster were first members. The record is used to detect a nodelist that was shortened or
- * renumbered by hand. With such a nodelist, a former member would not be fenced, so two clusters
+ * cluster were first members together. The record is used to detect a nodelist that was shortened
+ * or renumbered by hand. With such a nodelist, a former member would not be fenced, so two clusters
  * could use the same disks. Votes are not recorded, because a listed node that is absent is fenced
  * whatever its votes.
  */

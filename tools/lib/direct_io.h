@@ -37,13 +37,16 @@ struct direct_io_state {
 	} nodes[2 * VCS_GROUP_MEMBERS_MAX];
 };
 
-/* @version is that of the module, or "" if it has none. */
+/* Whether dlm.ko of @version has the fix for direct I/O. @version is "" for the stock module. */
 bool dlm_fix_is_in_version(const char *version);
 /* Records that node @nodeid is in @group, and has neither left it nor failed. */
 void direct_io_add_member(struct direct_io_state *state, const char *group, uint32_t nodeid);
-/* Fills in @state from the core. Returns 0 or a negative errno. */
+/* Fills in @state with the group memberships that vcs.ko reports. Returns 0 or a negative errno. */
 int direct_io_query(const char *cluster, struct direct_io_state *state);
-/* Returns the lowest ID above @after of a node that is in one of @groups without the fix, or 0. */
+/*
+ * Returns the lowest ID above @after of a node that is in one of @groups and whose DLM lacks the
+ * fix for direct I/O, or 0.
+ */
 uint32_t direct_io_next_unfixed(const struct direct_io_state *state, unsigned int groups,
 				uint32_t after);
 

@@ -18,7 +18,7 @@ static const struct sockaddr_un dlmd_socket_address = { AF_UNIX, "/run/vcs-dlmd.
  * the filesystem's next recovery.
  */
 #define DLMD_FAILED_LOCK	"failed-lock %ju %u %llu %llu %llu"
-/* Format of the line that ends the list of failed locks for one device and node ID. */
+/* Format of the line that ends the DLMD_FAILED_LOCK lines for one device and node ID. */
 #define DLMD_FAILED_END		"failed-end %ju %u"
 
 /* Connects to vcs-dlmd. Returns a stream of its reply, with a timeout for each read, or NULL. */

@@ -52,7 +52,10 @@ static bool write_parameter(FILE *file, const char *name, const char *value)
 	return fprintf(file, "%s=%s\n", name, value) > 0;
 }
 
-/* Fails on any write error, because an agent with incomplete input could fence the wrong node. */
+/*
+ * Writes the agent's parameters to @file. Fails on any write error, because an agent with
+ * incomplete input could fence the wrong node.
+ */
 static bool write_parameters(FILE *file, const struct device *device, const char *action)
 {
 	bool ok;
@@ -133,7 +136,7 @@ static void on_output_readable(struct watch *watch)
 
 static void agent_report_result(struct agent *agent, struct agent_result *result)
 {
-	/* Exit code 2 is not a failure: it means that the node is powered off. */
+	/* Exit code 2 is not a failure: "status" uses it to report that the node is off. */
 	if (!agent->background)
 		last_failed = result->end != AGENT_EXITED || (result->code && result->code != 2);
 	agent_output_sanitize(&agent->output, agent->device);

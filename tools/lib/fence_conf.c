@@ -118,7 +118,7 @@ uint64_t device_digest(const struct device *device)
 	uint64_t hash = hash_string(hash_string(FNV64_BASIS, device->agent), device->plug);
 	const struct option_pair *option = device->options;
 
-	/* Hash the type too: a test passed with type=storage proves nothing for type=power. */
+	/* Hash the type too: a fence test with type=storage proves nothing for type=power. */
 	if (device->storage)
 		hash = hash_string(hash, "storage");
 	for (; option < device->options + device->nr_options; option++)
@@ -375,7 +375,7 @@ static bool device_apply_defaults_and_check(struct device *device, const struct 
 				  "%s does not power off the node: set type = storage",
 				  agent_basename(device));
 	inherit_common_settings(device, &builtin);
-	/* Skip this check for node ID 0, which stands for the [default] section. */
+	/* Node ID 0 stands for the [default] section, which never has a plug. */
 	if (nodeid && plug_seems_forgotten(device, section, config))
 		return build_fail(error, device->line,
 				  "[node %u] has no %s%splug, but other nodes do: set it, or the wrong machine may be powered off",

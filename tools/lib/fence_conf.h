@@ -61,7 +61,7 @@ struct config {
 	bool readable_by_others;	/* the file is group- or world-readable */
 	bool cycle_ignored;		/* the file sets method=cycle, which is ignored */
 	int parallel;			/* maximum number of concurrent fences */
-	size_t nr_clusters;		/* number of clusters to fence for; 0 means all */
+	size_t nr_clusters;		/* entries in clusters=; 0 means all clusters */
 	char **clusters;
 	struct section defaults;
 	size_t nr_nodes;

@@ -79,7 +79,7 @@ static int set_number(struct parser *p, int *to, const char *key,
 
 	if (*to != CONFIG_UNSET)
 		return ini_file_duplicate_key(&p->file, key);
-	if (ini_file_number(&p->file, key, value, min, max, &number))
+	if (ini_file_parse_u32(&p->file, key, value, min, max, &number))
 		return -1;
 	*to = number;
 	return 0;
@@ -197,7 +197,7 @@ static struct device *find_device(struct device *devices, size_t nr, const char 
 }
 
 /* Parses NAME.key in [node N], which overrides a device setting for that node. */
-static int parse_device_override(struct parser *p, const char *key, const char *value)
+static int parse_per_node_device_key(struct parser *p, const char *key, const char *value)
 {
 	struct section *section = p->section;
 	size_t len = strchr(key, '.') - key;
@@ -244,7 +244,7 @@ static int parse_node_or_default_key(struct parser *p, const char *key, const ch
 	if (!strcmp(key, "level"))
 		return add_level(p, value);
 	if (strchr(key, '.') && strncmp(key, "option.", 7) && strncmp(key, "secret.", 7))
-		return parse_device_override(p, key, value);
+		return parse_per_node_device_key(p, key, value);
 	return parse_device_key(p, &section->own, key, value, !section->nodeid);
 }
 

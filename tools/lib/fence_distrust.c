@@ -9,7 +9,7 @@
  *
  * A passed fence test creates a clearance: an empty file that cancels the record of one
  * incarnation. The test powers the node off, which ends that incarnation, so the clearance never
- * matches a later record.
+ * cancels a later distrust record.
  */
 #include <err.h>
 #include <glob.h>

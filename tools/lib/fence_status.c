@@ -156,8 +156,8 @@ static void query_recheck_timer_expired(struct watch *timer)
 /*
  * Handles the agent's second run, which follows if "status" exits with a nonzero code. If "status"
  * failed, the second run shows whether the agent works at all. If "status" exited with 2 ("off"),
- * the second run is "monitor". Interpreters also exit with 2 if they cannot read the script, so a
- * second exit code 2 means that the agent is broken.
+ * the second run is "monitor". An interpreter such as Python also exits with 2 if it cannot read
+ * the agent's script, so a second exit code 2 means that the agent is broken.
  */
 static void followup_run_done(void *arg, const struct agent_result *result)
 {

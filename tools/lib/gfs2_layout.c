@@ -65,7 +65,7 @@ struct dir_walk {
 static const char corrupt_index_text[] = "the journal index is corrupt";
 
 /* Walks the directory entries that fill the block @data from @offset to its end. */
-static const char *walk_block(struct dir_walk *walk, const uint8_t *data, uint32_t offset)
+static const char *walk_dirent_block(struct dir_walk *walk, const uint8_t *data, uint32_t offset)
 {
 	uint32_t size = walk->layout->block_size, len, name_len;
 	const struct gfs2_dirent *entry;
@@ -91,9 +91,9 @@ static const char *walk_block(struct dir_walk *walk, const uint8_t *data, uint32
 
 /*
  * Walks a hashed directory, whose inode holds a table of leaf blocks. GFS2 moves the table out of
- * the inode, and later chains leaves, only if the names in one slot overflow a leaf. This code
- * handles neither case, because the names of LAYOUT_JOURNALS_MAX journals cause no such overflow,
- * even with the smallest block size.
+ * the inode, and later chains leaf blocks, only if the names in one hash slot overflow a leaf. This
+ * code handles neither case, because the names of LAYOUT_JOURNALS_MAX journals cause no such
+ * overflow, even with the smallest block size.
  */
 static const char *walk_leaves(struct dir_walk *walk, const struct gfs2_dinode *inode)
 {
@@ -105,12 +105,12 @@ static const char *walk_leaves(struct dir_walk *walk, const struct gfs2_dinode *
 	if (size != walk->layout->block_size / 2)
 		return corrupt_index_text;
 	for (size_t i = 0; i < size / sizeof(*table) && !error; i++) {
-		/* The slots that share a leaf are adjacent. */
+		/* Visit each leaf once. The hash slots that share a leaf are adjacent. */
 		if (i && table[i] == table[i - 1])
 			continue;
 		if (!read_metadata_block(walk->layout, be64toh(table[i]), leaf, GFS2_METATYPE_LF))
 			return "cannot read the journal index";
-		error = walk_block(walk, leaf, sizeof(struct gfs2_leaf));
+		error = walk_dirent_block(walk, leaf, sizeof(struct gfs2_leaf));
 	}
 	/* If GFS2 has written only part of a leaf split, some entries are unreachable. */
 	if (!error && walk->nr_entries < be32toh(inode->di_entries))
@@ -134,7 +134,7 @@ static const char *walk_dir_entries(struct layout *layout, uint64_t at,
 		return "too many journals";
 	if (be32toh(inode->di_flags) & GFS2_DIF_EXHASH)
 		return walk_leaves(&walk, inode);
-	return walk_block(&walk, data, sizeof(*inode));
+	return walk_dirent_block(&walk, data, sizeof(*inode));
 }
 
 static const char *match_jindex_entry(const struct gfs2_dirent *entry, const char *name,
@@ -183,7 +183,7 @@ const char *layout_read(struct layout *layout, struct disk *disk)
 		return error;
 	for (i = 0; i < layout->nr_journals; i++)
 		if (!layout->journals[i])
-			return "a journal is missing";
+			return "a journal is missing from the journal index";
 	return layout->nr_journals ? NULL : "the filesystem has no journals";
 }
 

@@ -43,8 +43,8 @@ int ini_file_duplicate_key(struct ini_file *ini, const char *key)
 	return ini_file_fail(ini, "duplicate key \"%.60s\" in [%s]: remove one", key, ini->section);
 }
 
-int ini_file_number(struct ini_file *ini, const char *key, const char *value,
-		    uint32_t min, uint32_t max, uint32_t *number)
+int ini_file_parse_u32(struct ini_file *ini, const char *key, const char *value,
+		       uint32_t min, uint32_t max, uint32_t *number)
 {
 	if (text_number(value, min, max, number))
 		return 0;

@@ -37,8 +37,8 @@ const char *ini_file_safe_name(const char *text);
 int ini_file_unknown_section(struct ini_file *ini, const char *title);
 int ini_file_duplicate_key(struct ini_file *ini, const char *key);
 /* Parses a number from @min to @max. Returns 0, or records an error and returns -1. */
-int ini_file_number(struct ini_file *ini, const char *key, const char *value,
-		    uint32_t min, uint32_t max, uint32_t *number);
+int ini_file_parse_u32(struct ini_file *ini, const char *key, const char *value,
+		       uint32_t min, uint32_t max, uint32_t *number);
 /* Returns N if @title is that of a [node N] section with a valid node ID, or else 0. */
 uint32_t ini_file_section_nodeid(const char *title);
 

@@ -92,7 +92,8 @@ static struct node_links *cluster_links_add(struct cluster_links *links)
 }
 
 /*
- * A removed node (a tombstone) gets an empty entry, so that the other nodes' indexes stay the same.
+ * A removed node (a tombstone) gets an empty entry, so that the other nodes keep their positions in
+ * cluster_links.nodes.
  */
 static void parse_node(const struct vcs_message *message, void *arg)
 {
@@ -195,7 +196,7 @@ static bool update_from_corosync(struct cluster_links *links, struct vcs_client 
 	return true;
 }
 
-static void parse_member(const struct vcs_message *message, void *arg)
+static void parse_member_address(const struct vcs_message *message, void *arg)
 {
 	struct sockaddr_storage addr = vcs_message_address(message, VCS_A_ADDRESS);
 	struct cluster_links *links = arg;
@@ -221,7 +222,7 @@ bool cluster_links_update(struct cluster_links *links, struct vcs_client *client
 	 */
 	vcs_client_begin(client, VCS_CMD_GET_NODE);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
-	vcs_client_dump(client, parse_member, links);
+	vcs_client_dump(client, parse_member_address, links);
 	return true;
 }
 
@@ -253,7 +254,7 @@ bool link_interface_find(struct link_interface *interface, const struct link_add
 	return entry;
 }
 
-bool link_interface_reaches(const struct link_interface *interface, const struct link_addr *peer)
+bool link_subnet_contains(const struct link_interface *interface, const struct link_addr *peer)
 {
 	for (size_t i = 0; i < sizeof(peer->addr); i++)
 		if ((interface->addr.addr.s6_addr[i] ^ peer->addr.s6_addr[i]) &

@@ -48,10 +48,10 @@ void node_links_parse(struct node_links *links, const struct vcs_message *node);
 bool node_links_share(const struct node_links *a, const struct node_links *b, unsigned int link);
 
 /*
- * Update @links, which is zeroed before the first call, from the provider's nodelist or from
- * corosync.conf. Host names are resolved only when that file has changed. Link 0 of a member is its
- * address in the view. Requires root. Returns false, and changes nothing, if this node has not
- * joined or the links are unknown.
+ * Update @links, which the caller must zero before the first call, from the provider's nodelist or
+ * from corosync.conf. Host names are resolved only when that file has changed. Link 0 of a member
+ * is its address in the view. Requires root. Returns false, and changes nothing, if this node has
+ * not joined or the links are unknown.
  */
 bool cluster_links_update(struct cluster_links *links, struct vcs_client *client,
 			  const char *cluster);
@@ -67,6 +67,6 @@ struct link_interface {
 /* Returns false if no interface has @addr. The loopback interface does not count. */
 bool link_interface_find(struct link_interface *interface, const struct link_addr *addr);
 /* Returns true if @peer is in the subnet of @interface, so that no router is in between. */
-bool link_interface_reaches(const struct link_interface *interface, const struct link_addr *peer);
+bool link_subnet_contains(const struct link_interface *interface, const struct link_addr *peer);
 
 #endif

@@ -4,7 +4,7 @@
 #include "clock.h"
 #include "marker_group.h"
 
-/* Each rejection is written to the cluster log, so do not retry at once. */
+/* Delay before retrying a rejected join, because each rejection is written to the cluster log. */
 #define REJECTED_RETRY_MS	5000
 
 static void marker_on_stop(struct vcs_listener *listener, void *arg)

@@ -24,7 +24,7 @@ struct marker_group {
  * rejection's error until an attempt has succeeded.
  */
 int marker_group_join(struct marker_group *marker, const char *cluster);
-/* Returns false if the caller must retry. Succeeds if this node has not joined. */
+/* Leaves the group, if this node has joined it. Returns false if the caller must retry. */
 bool marker_group_leave(struct marker_group *marker);
 /* Returns the descriptor to poll for marker_group_dispatch(), or -1. */
 int marker_group_fd(const struct marker_group *marker);

@@ -143,7 +143,10 @@ static _Noreturn void supervise_command(pid_t command, pid_t parent_pid,
 		killed |= sig == SUBREAPER_SIGKILL || sig == SIGTERM;
 	}
 	kill(-command, SIGKILL);
-	/* Kill leftover descendants, or one could later power off a node that has rejoined. */
+	/*
+	 * Kill leftover descendants, or a fence agent's helper process could later power off a node
+	 * that has rejoined.
+	 */
 	if (killed)
 		kill_descendants();
 	waitpid(command, NULL, 0);

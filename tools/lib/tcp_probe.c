@@ -220,7 +220,7 @@ static void receive_packets(struct prober *prober)
 
 /* Socket setup */
 
-static int reserve_port(struct prober *prober, int size)
+static int bind_source_port(struct prober *prober, int size)
 {
 	struct sockaddr_storage addr = *prober->from;
 	socklen_t len = sizeof(addr);
@@ -289,9 +289,9 @@ static int prober_open(struct prober *prober)
 	int err = open_raw_socket(prober);
 
 	if (!err)
-		err = reserve_port(prober, SMALL);
+		err = bind_source_port(prober, SMALL);
 	if (!err)
-		err = reserve_port(prober, FULL);
+		err = bind_source_port(prober, FULL);
 	return err ? err :
 		     attach_port_filter(prober, ntohs(prober->ports[SMALL]),
 					ntohs(prober->ports[FULL]), 1);
@@ -325,7 +325,10 @@ static bool all_node_probes_are_done(const struct prober *prober)
 	return i == prober->nr;
 }
 
-/* Collects replies for up to @ms. Reads once more at the deadline, in case this task ran late. */
+/*
+ * Collects replies for up to @ms. Reads the socket once more at the deadline, in case this process
+ * was scheduled late.
+ */
 static void await_syn_replies(struct prober *prober, unsigned int ms)
 {
 	struct pollfd fd = { .fd = prober->raw_fd, .events = POLLIN };
@@ -359,7 +362,10 @@ int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
 		/* A raw IPv6 socket interprets a nonzero port as a protocol number. */
 		*sockaddr_port_ptr(&nodes[i].addr) = 0;
 	}
-	/* Count down @ms by the poll timeouts, not the clock, so CPU load cannot use it up. */
+	/*
+	 * Count down @ms by the poll timeouts rather than by the clock, so that scheduling delays
+	 * do not reduce the number of probes.
+	 */
 	while (!err && ms && !all_node_probes_are_done(&prober)) {
 		for (i = 0; i < prober.nr; i++)
 			if (!node_probe_is_done(&prober, i))
@@ -433,7 +439,7 @@ static void await_loss_replies(struct prober *prober, uint64_t probes, bool incl
 
 /*
  * Returns the percentage of probes lost. Losses before the first reply or after the last reply do
- * not count, because they indicate a pause or an outage.
+ * not count, because they indicate that the peer was paused or the link was down.
  */
 static int loss_percent(uint64_t replies)
 {

@@ -58,7 +58,7 @@ static bool request_parse(struct vcsi_request *request, struct nlattr **attrs)
 	}
 }
 
-/* Queue a kernel request. Drop requests that carry the ownership cookie of a previous claim. */
+/* Queue a kernel request. Drop requests that carry the cookie of an earlier vcs_bridge_claim(). */
 static void bridge_queue_request(const struct nlmsghdr *nlh, void *arg)
 {
 	struct nlattr *attrs[VCS_UB_A_MAX + 1];

@@ -68,7 +68,10 @@ bool vcs_is_quorate(struct vcs_listener *listener)
 	return !cluster_call(s, cluster_parse_status, &status) && status.quorate;
 }
 
-/* The dump lists the members of the view, including suspect ones, in the order of their IDs. */
+/*
+ * A VCS_CMD_GET_NODE dump lists the members of the view, including suspect ones, in the order of
+ * their IDs.
+ */
 static void view_parse_member(const struct nlmsghdr *nlh, void *arg)
 {
 	struct nlattr *attrs[VCS_A_MAX + 1];
@@ -102,8 +105,8 @@ static struct vcs_view *view_alloc(const struct cluster_status *status)
 }
 
 /*
- * The dump does not include the generation of its view, so check afterwards that @view is still the
- * current one. Returns -EAGAIN if it is not.
+ * Fill in the members of @view from a VCS_CMD_GET_NODE dump. The dump does not include a
+ * generation, so check afterwards that @view is still current. Returns -EAGAIN if it is not.
  */
 static int view_fetch_members(struct vcs_listener *listener, struct vcs_view *view)
 {

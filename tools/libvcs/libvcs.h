@@ -212,7 +212,7 @@ struct vcs_bridge_fenced {
  * @silent_ms: time since the owning daemon last sent a message
  * @grace_left_ms: while suspended, time until quorum is lost
  * @owner: netlink port ID of the owning daemon; 0 if none
- * @deadline_ms: the owner's longest permitted silence
+ * @deadline_ms: keepalive timeout of the owning daemon
  * @grace_ms: time for which a suspended cluster keeps quorum
  * @pending: number of unanswered requests
  * @suspended: the cluster is suspended
@@ -897,8 +897,8 @@ int vcs_client_fence_done(struct vcs_client *client,
  *   VCS_GENL_GROUP_EVENTS with a struct vcs_client before the first attempt. After -ENOENT, try
  *   again whenever vcs_client_dispatch() reports VCS_EVENT_CLUSTER_STATE or lost events.
  * - A rejection that this node can detect by itself is returned at once, not through ended().
- * - A listener outlives its client, which has a timeout; see vcs_register_listener(),
- *   vcs_listener_set_dirty() and vcs_listener_last_change().
+ * - A listener outlives its client, and the client is subject to a timeout; see
+ *   vcs_register_listener(), vcs_listener_set_dirty() and vcs_listener_last_change().
  * - There are no observers: subscribe to events with a struct vcs_client instead.
  * - struct vcs_change has no uuid: read it from the view, where it is a plain array. struct
  *   vcs_member has no flags.

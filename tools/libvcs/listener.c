@@ -135,7 +135,10 @@ static void listener_parse_callback(const struct nlmsghdr *nlh, void *arg)
 	if (listener->callback == VCS_LISTENER_CB_START)
 		listener_parse_change(listener, nlh, attrs);
 	listener->quorate = attrs[VCS_A_QUORATE] && nla_get_u8(attrs[VCS_A_QUORATE]);
-	/* If the kernel gives no reason, assume an eviction, which is the safe choice. */
+	/*
+	 * If the kernel does not say why the listener ended, assume an eviction, which is the safe
+	 * choice.
+	 */
 	listener->ended_error = attrs[VCS_A_ERROR] ? (int32_t)vcsi_get_u32(attrs[VCS_A_ERROR]) :
 						     -ECONNABORTED;
 	listener->from = vcsi_get_u32(attrs[VCS_A_NODEID]);
@@ -407,7 +410,10 @@ static void listener_run_callback(struct vcs_listener *listener)
 	}
 }
 
-/* -ESTALE means that the earlier attempt took effect, or that the completion is not needed. */
+/*
+ * Repeat a failed vcs_listener_stopped() or vcs_listener_done(). -ESTALE counts as success: either
+ * the earlier attempt took effect, or the kernel no longer waits for the call.
+ */
 static int listener_retry_completion(struct vcs_listener *listener)
 {
 	int ret;

@@ -460,7 +460,10 @@ static int socket_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 
 static int socket_set_family_missing(struct vcsi_socket *s)
 {
-	/* Clear the ID. vcsi_call() must not send to ID 0, because the kernel would just ACK it. */
+	/*
+	 * Clear the family ID. vcsi_call() never sends to family 0, because the kernel would
+	 * acknowledge such a message without processing it.
+	 */
 	s->family = 0;
 	return vcsi_fail(s, ENOPROTOOPT, "%s", s->names->missing_text);
 }

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include "node_name.h"
 
-/* Returns @messages, which may be NULL. */
+/* Replace the node references in @messages with names. Returns @messages, which may be NULL. */
 static json_t *expand_node_names(struct vcsctl *ctl, const char *cluster, json_t *messages)
 {
 	json_t *message;
@@ -20,7 +20,7 @@ json_t *vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
 	return expand_node_names(ctl, cluster, vcsctl_dump_raw(ctl, cmd, cluster, false, e));
 }
 
-json_t *vcsctl_dump_ended(struct vcsctl *ctl)
+json_t *vcsctl_dump_left_clusters(struct vcsctl *ctl)
 {
 	struct vcs_error e;
 	json_t *array = vcsctl_dump_raw(ctl, VCS_CMD_GET_CLUSTER, NULL, true, &e);

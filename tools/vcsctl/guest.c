@@ -473,7 +473,7 @@ static int find_unmigratable_guests(struct vcsctl *ctl, json_t *immobile)
 	return ret;
 }
 
-/* Start the drain. If a dry run finds guests that cannot migrate, prompt before starting. */
+/* Start the drain. If a dry run finds guests that cannot migrate, prompt first. */
 static int drain_begin(struct vcsctl *ctl, json_t **guest_list)
 {
 	json_t *immobile = json_object(), *reason;
@@ -585,7 +585,10 @@ static int check_next_kernel_has_modules(bool forced)
 						vcsctl_fail(VCSCTL_ERROR, "drain cancelled");
 }
 
-/* The lock serializes drains, because two concurrent drains could together lose quorum. */
+/*
+ * The cluster-wide lock serializes drains, because two concurrent drains could together lose
+ * quorum.
+ */
 static int drain_lock_and_check_quorum(struct vcsctl *ctl, const char *cluster,
 				       struct cluster_lock *lock)
 {

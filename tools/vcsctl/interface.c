@@ -23,7 +23,7 @@ struct stack {
 	char names[STACK_MAX][IF_NAMESIZE];
 };
 
-static void stack_read(struct stack *stack, const char *top)
+static void interface_stack_read(struct stack *stack, const char *top)
 {
 	char pattern[sizeof(NET_DIR) + IF_NAMESIZE + 16];
 	glob_t lower;
@@ -46,8 +46,8 @@ bool interfaces_overlap(const char *a, const char *b, char common[IF_NAMESIZE])
 {
 	struct stack first, second;
 
-	stack_read(&first, a);
-	stack_read(&second, b);
+	interface_stack_read(&first, a);
+	interface_stack_read(&second, b);
 	for (size_t i = 0; i < first.nr; i++) {
 		for (size_t j = 0; j < second.nr; j++) {
 			if (strcmp(first.names[i], second.names[j]))
@@ -68,7 +68,7 @@ static bool bond_read(char value[32], const char *name, const char *setting)
 	return file_read_line(value, 32, NET_DIR "/%s/bonding/%s", name, setting);
 }
 
-static uint32_t bond_number(const char *name, const char *setting)
+static uint32_t bond_read_u32(const char *name, const char *setting)
 {
 	char value[32];
 
@@ -79,8 +79,8 @@ static uint32_t bond_number(const char *name, const char *setting)
 /* Returns the longest failover time of the bond @name, and the setting that would shorten it. */
 static uint32_t bond_failover_ms(const char *name, const char *mode, const char **remedy)
 {
-	uint32_t arp_interval = bond_number(name, "arp_interval");
-	uint32_t miimon = bond_number(name, "miimon");
+	uint32_t arp_interval = bond_read_u32(name, "arp_interval");
+	uint32_t miimon = bond_read_u32(name, "miimon");
 	char rate[32];
 
 	if (!strncmp(mode, "802.3ad", strlen("802.3ad"))) {
@@ -94,10 +94,10 @@ static uint32_t bond_failover_ms(const char *name, const char *mode, const char 
 	}
 	if (arp_interval) {
 		*remedy = "set arp_interval=100 on the bond";
-		return ((bond_number(name, "arp_missed_max") ?: 2) + 1) * arp_interval;
+		return ((bond_read_u32(name, "arp_missed_max") ?: 2) + 1) * arp_interval;
 	}
 	*remedy = "set miimon=100 and downdelay=0 on the bond";
-	return miimon ? miimon + bond_number(name, "downdelay") : UINT32_MAX;
+	return miimon ? miimon + bond_read_u32(name, "downdelay") : UINT32_MAX;
 }
 
 bool bond_is_too_slow(const char *interface, uint32_t timeout_ms, char advice[BOND_ADVICE_MAX])
@@ -107,7 +107,7 @@ bool bond_is_too_slow(const char *interface, uint32_t timeout_ms, char advice[BO
 	struct stack stack;
 	uint32_t ms;
 
-	stack_read(&stack, interface);
+	interface_stack_read(&stack, interface);
 	for (size_t i = 0; i < stack.nr; i++) {
 		if (!bond_read(mode, stack.names[i], "mode"))
 			continue;

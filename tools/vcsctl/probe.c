@@ -40,7 +40,7 @@ struct tagged_ping {
 	char payload[TAGGED_PING_PAYLOAD_MAX];
 };
 
-#define RAW_FLUSH_MAX 1000	/* drain limit; more packets than a socket can queue */
+#define RAW_FLUSH_MAX 1000	/* packets to discard; more than a socket can queue */
 
 /*
  * Open a raw socket with a packet filter, or return -1. A packet matches if the 32-bit word at
@@ -514,7 +514,10 @@ static void *dlm_responder_thread(void *cluster)
 	return NULL;
 }
 
-/* Errors are ignored, because "vcsctl check" on other nodes reports the missing response. */
+/*
+ * A failure to start the thread is ignored, because "vcsctl check" on other nodes then reports that
+ * the port was not tested in both directions.
+ */
 void dlm_probe_start_responder(const char *cluster)
 {
 	static char name[VCS_NAME_MAX + 1];

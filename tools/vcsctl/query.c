@@ -27,7 +27,7 @@ static const char *default_cluster(struct vcsctl *ctl, bool or_ended)
 
 	if (!nr && or_ended) {
 		json_decref(clusters);
-		clusters = vcsctl_dump_ended(ctl);
+		clusters = vcsctl_dump_left_clusters(ctl);
 		nr = json_array_size(clusters);
 	}
 	if (nr == 1)

@@ -81,7 +81,10 @@ int vcsctl_connect(struct vcsctl *ctl, struct vcs_error *e);
 void vcsctl_begin(struct vcsctl *ctl, enum vcs_cmd cmd);
 /* Add an attribute to the request, and remember its value for error messages. */
 void vcsctl_put(struct vcsctl *ctl, enum vcs_attr attr, const char *text);
-/* @label is from node_label(), which must be called before vcsctl_begin(). */
+/*
+ * Add a node ID to the request, and remember @label for error messages. @label is from
+ * node_label(), which must be called before vcsctl_begin().
+ */
 void vcsctl_put_node(struct vcsctl *ctl, uint32_t nodeid, const char *label);
 /* Record @text as the value to show when a kernel error names @attr. @text is not copied. */
 void vcsctl_remember_attr(enum vcs_attr attr, const char *text);
@@ -105,7 +108,7 @@ json_t *vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
 			const char *cluster, struct vcs_error *e);
 json_t *vcsctl_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster);
 /* Dump the clusters that this node has left, but whose status the kernel still keeps. */
-json_t *vcsctl_dump_ended(struct vcsctl *ctl);
+json_t *vcsctl_dump_left_clusters(struct vcsctl *ctl);
 /* Returns the status of @cluster, even if this node has left it, or NULL with @e filled in. */
 json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_error *e);
 /*

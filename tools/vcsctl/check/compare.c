@@ -62,7 +62,7 @@ static void report_difference(struct check *check, const struct compared_nodes *
 			     path, item_descriptions[item], others, source, name, name, next);
 }
 
-/* Report each node on which @item differs. Returns true if there is none. */
+/* Report each node on which @item differs. Returns true if no node differs. */
 static bool compare_config_item(struct check *check, const struct compared_nodes *nodes,
 				enum config_item item)
 {

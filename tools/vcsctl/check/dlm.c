@@ -81,7 +81,7 @@ void check_dlm(struct check *check)
 		check_report(check, CHECK_FAIL, "GFS2", DLMD_MISSING_TEXT "; " DLMD_MISSING_REMEDY,
 			     check->conf->cluster);
 	check_dlmd_unit(check);
-	/* Skip the test unless the DLM is loaded or built in. */
+	/* Skip the port test unless the DLM is loaded or built in. */
 	if (access("/sys/kernel/dlm", F_OK))
 		return;
 	if (!dlm_probe_init(&probe, check->ctl->client, check->conf->cluster))

@@ -221,7 +221,10 @@ static void *digest_responder_thread(void *responder)
 	return NULL;
 }
 
-/* Errors are ignored, because "vcsctl check" on other nodes reports the missing reply. */
+/*
+ * A failure to start the thread is ignored, because "vcsctl check" on other nodes then reports that
+ * this node does not reply.
+ */
 void digest_start_responder(const struct conf *conf, uint32_t local)
 {
 	static struct responder responder;

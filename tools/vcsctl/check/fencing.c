@@ -98,9 +98,9 @@ static void check_fence_cluster_scope(struct check *check, const struct config *
 }
 
 /* Returns the verdict for a fence device: WARN if it works but has never passed a fence test. */
-static enum check_status fence_device_status(struct check *check,
-					     const struct device_status *result, char *advice,
-					     size_t len)
+static enum check_status fence_device_verdict(struct check *check,
+					      const struct device_status *result, char *advice,
+					      size_t len)
 {
 	uint32_t nodeid = result->target->nodeid;
 	time_t when = fence_test_last_passed(check->conf->cluster, nodeid, result->device);
@@ -127,7 +127,7 @@ static void check_report_fence_device(void *arg, const struct device_status *res
 	const char *name = result->device->name;
 	struct check *check = arg;
 	char advice[400];
-	enum check_status status = fence_device_status(check, result, advice, sizeof(advice));
+	enum check_status status = fence_device_verdict(check, result, advice, sizeof(advice));
 
 	check_report(check, status, check_node_label(check, result->target->nodeid),
 		     "fence device%s%s: %s%s", name ? " " : "", name ?: "", result->text, advice);
@@ -164,7 +164,7 @@ static void check_witness(struct check *check, uint32_t nodeid)
 			     CONFIG_MSG_WITNESS, check->conf->fence_path);
 	else if (check->conf->nr_nodes == 2 && conf_node(check->conf, nodeid)->votes)
 		check_report(check, CHECK_FAIL, label,
-			     "is a witness for only one other node, which therefore depends on it; run \"vcsctl node set %s votes=0\", or add a node",
+			     "is a witness for only one other node, which therefore loses quorum if the witness fails; run \"vcsctl node set %s votes=0\", or add a node",
 			     check_node_arg(check, nodeid));
 	else if (*use.group)
 		check_report(check, CHECK_FAIL, label,

@@ -6,7 +6,7 @@
 #include "vcsctl/node_name.h"
 #include "check.h"
 
-/* A nodelist change rewrites NAME.conf and NAME.key within this time after the nodelist file. */
+/* A nodelist change rewrites NAME.conf and NAME.key within this time after NAME.nodelist. */
 #define STORE_SLACK_S 10
 
 /*

@@ -24,7 +24,7 @@ static bool cluster_has_redundant_links(const struct conf *conf)
 	return false;
 }
 
-static void check_bond(struct check *check)
+static void check_bond_failover_time(struct check *check)
 {
 	uint32_t timeout_ms = vcs_json_int(check->cluster, "failure_timeout_ms");
 	struct link_interface interface;
@@ -55,7 +55,7 @@ static void check_dlm_can_fail_over(struct check *check, unsigned int link,
 	}
 	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++)
 		if (node->links[link].family &&
-		    !link_interface_reaches(interface, &node->links[link]))
+		    !link_subnet_contains(interface, &node->links[link]))
 			check_append_node_name(check, routed, node->nodeid);
 	if (*routed)
 		check_report(check, CHECK_WARN, "links",
@@ -137,7 +137,10 @@ static void check_links_from_node(struct check *check, const json_t *node)
 		check_report(check, CHECK_OK, name, "%u links are up", nr_up);
 }
 
-/* Corosync returns to a faulty link as soon as it answers a few pings, and then loses its token. */
+/*
+ * Warn about corosync's passive link mode. In that mode, corosync switches back to a lossy link as
+ * soon as a few pings get through, and then loses the totem token.
+ */
 static void check_corosync_link_mode(struct check *check)
 {
 	FILE *file = fopen(COROSYNC_CONF_PATH, "re");
@@ -161,7 +164,7 @@ void check_links(struct check *check)
 	if (!check->self || check->conf->nr_nodes < 2)
 		return;
 	if (count_links(check->self) == 1)
-		check_bond(check);
+		check_bond_failover_time(check);
 	if (!cluster_has_redundant_links(check->conf))
 		return;
 	check_local_interfaces(check);

@@ -39,7 +39,7 @@ static int node_heartbeat_port(const struct conf *conf, const struct conf_node *
 	return strcmp(conf->provider, "cman") ? 0 : node->port ?: conf_port(conf);
 }
 
-static void link_probe_mtu_and_port(struct peer_link *link, const struct conf_node *node)
+static void peer_probe_mtu_and_port(struct peer_link *link, const struct conf_node *node)
 {
 	in_port_t port = htons(link->port ?: 9);
 	struct sockaddr_in6 in6 = { .sin6_family = AF_INET6, .sin6_port = port,
@@ -61,7 +61,7 @@ static void link_probe_mtu_and_port(struct peer_link *link, const struct conf_no
 		link->udp_sent = write(link->udp, "", 1) == 1;
 }
 
-static void link_set_absence_reason(void *arg, const struct conf_node *node,
+static void peer_set_absence_reason(void *arg, const struct conf_node *node,
 				    const char *code, const char *reason)
 {
 	struct network_check *net = arg;
@@ -75,7 +75,7 @@ static void link_set_absence_reason(void *arg, const struct conf_node *node,
 }
 
 /* Returns true if the node's heartbeat port is closed, or a firewall rejected the packet. */
-static bool link_port_is_closed(const struct peer_link *link)
+static bool peer_port_is_closed(const struct peer_link *link)
 {
 	char byte;
 
@@ -100,10 +100,10 @@ static bool node_is_being_removed(struct check *check, uint32_t nodeid)
 static void check_report_absent_node(struct check *check, const struct peer_link *link,
 				     const char *name, const char *address)
 {
-	bool port_is_closed = link_port_is_closed(link);
+	bool port_is_closed = peer_port_is_closed(link);
 	char start[100] = "", port[100] = "";
 
-	/* A closed port shows that the node has stopped since it was refused. */
+	/* If the heartbeat port is closed, the node has stopped since its join was refused. */
 	if (!link->refused || port_is_closed)
 		snprintf(start, sizeof(start), "; run \"systemctl start vcs@%s\" on that node",
 			 check->conf->cluster);
@@ -145,9 +145,9 @@ static void check_clock_offset(struct check *check, const char *name, int32_t of
 }
 
 /*
- * Suggest starting without the silent node, but only while a two-node cluster is forming. Do not
- * suggest it for a node that has sent cluster packets, because that node may be running behind a
- * firewall that drops ping.
+ * Suggest continuing without a node that does not respond to ping, but only while a
+ * two-node cluster is forming. Do not suggest it for a node that has sent cluster packets, because
+ * that node may be running behind a firewall that drops ping.
  */
 static const char *silent_node_advice(const struct check *check, const struct peer_link *link)
 {
@@ -157,7 +157,7 @@ static const char *silent_node_advice(const struct check *check, const struct pe
 	return "; to start without a node that is powered off, see \"vcsctl fence confirm -h\"";
 }
 
-static void check_node_link(const struct network_check *net, size_t i)
+static void check_peer_path(const struct network_check *net, size_t i)
 {
 	struct check *check = net->check;
 	const struct conf_node *node = &check->conf->nodes[i];
@@ -199,7 +199,7 @@ static int network_probe(struct network_check *net)
 		if (&conf->nodes[i] == net->check->self)
 			continue;
 		net->links[i].port = node_heartbeat_port(conf, &conf->nodes[i]);
-		link_probe_mtu_and_port(&net->links[i], &conf->nodes[i]);
+		peer_probe_mtu_and_port(&net->links[i], &conf->nodes[i]);
 		net->small[i].size = net->links[i].mtu ? SMALL_PING_BYTES : 0;
 	}
 	err = icmp_probe_nodes(conf, net->small);
@@ -227,14 +227,14 @@ void check_network(struct check *check)
 		check_report(check, CHECK_WARN, "network", "not tested: %s%s",
 			     strerror(-err), err == -EPERM ? "; run as root" : "");
 	if (check->cluster && !err)
-		nodes_walk_absent(check->ctl, check->cluster, conf, link_set_absence_reason,
+		nodes_walk_absent(check->ctl, check->cluster, conf, peer_set_absence_reason,
 				  &net)
 			;
 	for (i = 0; i < conf->nr_nodes; i++) {
 		if (&conf->nodes[i] == check->self)
 			continue;
 		if (!err)
-			check_node_link(&net, i);
+			check_peer_path(&net, i);
 		close(net.links[i].udp);
 		free(net.links[i].absence_reason);
 	}

@@ -12,7 +12,10 @@
 
 #define MODULES_DIR	"/lib/modules/"
 
-/* The result is FAIL if the node has the fix for direct I/O now, and a reboot could lose it. */
+/*
+ * Report that kernel @release lacks the patched DLM. The result is FAIL if the loaded DLM has the
+ * fix for direct I/O, and a reboot could lose that fix.
+ */
 static void report_missing_module(struct check *check, const char *release, const char *running)
 {
 	const char *loaded = dlm_loaded_version();

@@ -42,7 +42,7 @@ static bool digests_allow_join(const struct config_digest *a, const struct confi
  * If a missing node runs the cluster service with the same configuration, its cluster packets are
  * probably blocked. If there is any such node, report @reason with that advice, and return true.
  */
-static bool check_report_running_nodes(struct check *check, const char *reason)
+static bool check_report_firewalled_nodes(struct check *check, const char *reason)
 {
 	char running[NODE_NAMES_SIZE] = "";
 	struct digest_exchange exchange;
@@ -88,7 +88,7 @@ static void check_membership(struct check *check, const json_t *cluster, const j
 	int nr = vcs_json_int(cluster, "nr_members");
 	int votes = vcs_json_int(cluster, "total_votes");
 
-	if (cluster_in_state(cluster, "joining") && check_report_running_nodes(check, reason))
+	if (cluster_in_state(cluster, "joining") && check_report_firewalled_nodes(check, reason))
 		return;
 	if (cluster_in_state(cluster, "evicted"))
 		check_report(check, CHECK_FAIL, "state",
@@ -204,7 +204,10 @@ static bool check_stalled_listeners(struct check *check)
 	json_array_foreach(listeners, i, listener) {
 		cause = vcs_json_str(listener, "waiting_for");
 		age_ms = vcs_json_int(listener, "since_ms");
-		/* Report a fault regardless of its age, since vcs-dlmd filters out brief ones. */
+		/*
+		 * Report a fault such as "tcp:2" however recent it is, because vcs-dlmd has already
+		 * filtered out brief faults.
+		 */
 		if (!*cause || cause_has_specific_check(cause) ||
 		    (age_ms < LISTENER_STALL_MS && !stall_cause_is_fault(cause)))
 			continue;
@@ -217,7 +220,7 @@ static bool check_stalled_listeners(struct check *check)
 	return reported;
 }
 
-static json_t *get_cluster_with_cause(struct check *check)
+static json_t *get_status_with_wait_cause(struct check *check)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(check->ctl, check->conf->cluster, &e);
@@ -228,7 +231,8 @@ static json_t *get_cluster_with_cause(struct check *check)
 
 /*
  * Report a stall of this node. Sample the state twice, to ignore the brief waits of a join, a mount
- * or an unmount. Testing the age of the wait cause would not work, since it may change in a stall.
+ * or an unmount. Testing the age of the wait cause would not work, since the cause may change
+ * during a stall.
  */
 static void check_stall(struct check *check)
 {
@@ -238,12 +242,12 @@ static void check_stall(struct check *check)
 
 	if (!cluster_in_state(check->cluster, "member") || cause_has_specific_check(cause))
 		return;
-	cluster = get_cluster_with_cause(check);
+	cluster = get_status_with_wait_cause(check);
 	cause = vcs_json_str(cluster, "waiting_for");
 	if (*cause && !stall_cause_is_fault(cause)) {
 		json_decref(cluster);
 		sleep(RESAMPLE_SECONDS);
-		cluster = get_cluster_with_cause(check);
+		cluster = get_status_with_wait_cause(check);
 		cause = vcs_json_str(cluster, "waiting_for");
 	}
 	if (*cause)

@@ -113,11 +113,11 @@ static int parse_node_entry(struct ini_file *file, struct conf_node *node,
 		return parse_node_address(file, node, link, key, value);
 	if (!strcmp(key, "votes"))
 		return node->votes != UINT32_MAX ? ini_file_duplicate_key(file, key) :
-			ini_file_number(file, key, value, 0, 1000, &node->votes);
+			ini_file_parse_u32(file, key, value, 0, 1000, &node->votes);
 	if (!strcmp(key, "port")) {
 		if (node->port)
 			return ini_file_duplicate_key(file, key);
-		if (ini_file_number(file, key, value, 1, UINT16_MAX, &port))
+		if (ini_file_parse_u32(file, key, value, 1, UINT16_MAX, &port))
 			return -1;
 		node->port = port;
 		return 0;

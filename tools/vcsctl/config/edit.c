@@ -203,8 +203,8 @@ static uint32_t find_unfenceable_node(const struct conf *conf, const struct conf
 
 /*
  * Returns true if @nodeid needs its own section in fence.conf. If the file has no node sections,
- * the plug number defaults to the node ID. That default is unsafe for a node that is added after a
- * removal, because the node IDs then have a gap.
+ * the plug number defaults to the node ID. That default is unsafe for a node that is added after
+ * another node was removed, because the node IDs then have a gap.
  */
 static bool node_needs_section(const struct conf *conf, const struct config *config,
 			       uint32_t nodeid)

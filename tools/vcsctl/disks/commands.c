@@ -37,7 +37,8 @@ static const char *disk_state_name(enum vcs_disk_state state)
 	return state == VCS_DISK_STATE_ACTIVE ? "active" : vcs_disk_state_suffix(state) + 1;
 }
 
-static int wait_for_member(struct change *change, uint32_t nodeid, const char *wwid, bool replied)
+static int set_member_wait_reason(struct change *change, uint32_t nodeid, const char *wwid,
+				  bool replied)
 {
 	const char *node = change_node_name(change, nodeid);
 	int state = conf_disk_state(&change->conf, wwid);
@@ -81,7 +82,7 @@ static int check_no_fence_is_pending(struct change *change)
 	return CHANGE_RETRY;
 }
 
-/* Returns 0 if all members have applied the list that this node has, otherwise CHANGE_RETRY. */
+/* Returns 0 if all members have applied this node's disk list, otherwise CHANGE_RETRY. */
 static int check_all_members_applied(struct change *change, const char *wwid)
 {
 	static struct digest_exchange exchange;
@@ -92,7 +93,7 @@ static int check_all_members_applied(struct change *change, const char *wwid)
 
 	config_digest_compute(&own, &change->conf, true);
 	if (!own.disks_are_applied)
-		return wait_for_member(change, change->nodelist.self, wwid, true);
+		return set_member_wait_reason(change, change->nodelist.self, wwid, true);
 	digest_exchange_init(&exchange, change->ctl->client, &change->conf, change->nodelist.self);
 	for (size_t i = 0; i < exchange.nr; i++)
 		if (exchange.peers[i].nodeid != exchange.local &&
@@ -111,7 +112,7 @@ static int check_all_members_applied(struct change *change, const char *wwid)
 	for (peer = exchange.peers; peer < exchange.peers + exchange.nr; peer++)
 		if (!peer->replied ||
 		    peer->digest.items[CONFIG_ITEM_OPTIONS] != own.items[CONFIG_ITEM_OPTIONS])
-			return wait_for_member(change, peer->nodeid, wwid, peer->replied);
+			return set_member_wait_reason(change, peer->nodeid, wwid, peer->replied);
 	return VCSCTL_OK;
 }
 
@@ -121,7 +122,7 @@ static bool change_is_unfinished(int state, bool add)
 		     state == VCS_DISK_STATE_REMOVING || state == VCS_DISK_STATE_UNREGISTERING;
 }
 
-static int next_state(int state, bool add)
+static int disk_next_state(int state, bool add)
 {
 	switch (state) {
 	case VCS_DISK_STATE_REGISTERING:
@@ -136,7 +137,9 @@ static int next_state(int state, bool add)
 	}
 }
 
-/* Fail if adding @disk would overflow the list, or if removing it would leave no active disk. */
+/*
+ * Fail if adding @disk would overflow the disk list, or if removing it would leave no active disk.
+ */
 static int check_list_limits(const struct conf *conf, const struct disk_change *disk, int state)
 {
 	size_t len = ADDED_OPTIONS_LEN + strlen(conf->disks) + strlen(disk->wwid);
@@ -190,7 +193,7 @@ static int disk_edit_nodelist(struct change *change, struct nodelist *nodelist, 
 	if (ret)
 		return ret;
 	state = conf_disk_state(conf, disk->wwid);
-	next = next_state(state, disk->add);
+	next = disk_next_state(state, disk->add);
 	matches = disk_record_matches(change->nodelist.user_data, conf);
 	if (matches && change_is_unfinished(state, !disk->add))
 		ret = VCSCTL_OK;
@@ -198,8 +201,9 @@ static int disk_edit_nodelist(struct change *change, struct nodelist *nodelist, 
 		ret = check_list_limits(conf, disk, state) ?:
 		      check_all_members_applied(change, disk->wwid);
 	/*
-	 * Record the next state. Also update the record if it does not match NAME.conf, which means
-	 * that all members were restarted with manually edited "disk =" lines.
+	 * Record the disk's next state in the nodelist. Also do so if the recorded digest does not
+	 * match NAME.conf, which means that all members were restarted with manually edited
+	 * "disk =" lines.
 	 */
 	if (!ret && (next != state || !matches))
 		disk_record_set(nodelist->user_data, conf, disk->wwid, next);

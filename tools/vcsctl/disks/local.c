@@ -17,7 +17,7 @@
 #include "lib/reserve_device.h"
 #include "local.h"
 
-static bool device_is_claimed(const char *name)
+static bool device_is_held_exclusively(const char *name)
 {
 	char node[8 + PATH_NAME_SIZE];
 	int fd;
@@ -110,11 +110,13 @@ bool disk_is_in_use(const char *wwid)
 	const struct path *path;
 	bool in_use = false;
 
-	if ((find_map_by_uuid(wwid, map) && device_is_claimed(map)) || !path_list_read(&all))
+	if ((find_map_by_uuid(wwid, map) && device_is_held_exclusively(map)) ||
+	    !path_list_read(&all))
 		return true;
 	paths = path_list_select(&all, wwid);
 	for_each_path(path, &paths)
-		in_use |= path_find_map(path, map) ? device_is_claimed(map) : path_is_in_use(path);
+		in_use |= path_find_map(path, map) ? device_is_held_exclusively(map) :
+						     path_is_in_use(path);
 	free(all.paths);
 	return in_use;
 }

@@ -8,9 +8,9 @@
 /* Returns true if the disk is mounted, or is part of a logical volume that is active. */
 bool disk_is_in_use(const char *wwid);
 /*
- * Returns true if this node is ready for the next change of the list in @conf: the kernel has that
- * list, this node's key is registered on each disk that is being added, and no disk that is being
- * removed is in use. Also returns true if the node has not joined with reservations.
+ * Returns true if this node is ready for the next change of the disk list in @conf: the kernel has
+ * that list, this node's key is registered on each disk that is being added, and no disk that is
+ * being removed is in use. Also returns true if the node has not joined with reservations.
  */
 bool disk_list_is_applied(const struct conf *conf);
 

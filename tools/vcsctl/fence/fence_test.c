@@ -156,7 +156,10 @@ time_t fence_test_last_passed(const char *cluster, uint32_t nodeid, const struct
 #define FENCE_CONF		CONF_DIR "/fence.conf"
 #define STOPPED_RESPONDING	"stopped responding to ping"
 #define POWER_OFF_TIMEOUT_S	20	/* time allowed for the target to go down */
-/* Check write access repeatedly, because multipath may fail over to a path that still works. */
+/*
+ * After a storage fence, check write access repeatedly, because multipath may fail over to a path
+ * that still works.
+ */
 #define WRITE_ATTEMPTS		3
 #define FENCE_DELAY_MAX_S 60	/* the kernel's limit on the fence delay */
 
@@ -279,7 +282,7 @@ static int fence_delay_edit_nodelist(struct change *change, struct nodelist *nod
 	return VCSCTL_OK;
 }
 
-/* Wait for the target to rejoin, as a nodelist change needs both nodes; then set the delay. */
+/* Set the fence delay, once the target has rejoined: a nodelist change needs both nodes. */
 static int fence_delay_commit(struct change *change, uint32_t nodeid, uint32_t ms)
 {
 	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
@@ -335,7 +338,7 @@ static int fence_delay_update(const struct fence_test *test)
 	return ret;
 }
 
-static int wait_for_target_return(const struct fence_test *test)
+static int wait_for_target_restored(const struct fence_test *test)
 {
 	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
 	const char *goal = test->device->storage ? "regain write access to its disks" :
@@ -394,7 +397,7 @@ static void distrust_until_verified(struct fence_test *test)
 			distrust_add(test->cluster, test->node->nodeid, device, test->record_id);
 }
 
-static void withdraw_distrust(const struct fence_test *test)
+static void remove_provisional_distrust(const struct fence_test *test)
 {
 	const struct device *device;
 	const char *known;
@@ -406,8 +409,11 @@ static void withdraw_distrust(const struct fence_test *test)
 	}
 }
 
-/* @agents_ret is the result of running the agents. Returns the result of the test. */
-static int judge_power_devices(struct fence_test *test, int agents_ret)
+/*
+ * Check which hosts lost power, and remove the provisional distrust records if the check passes.
+ * @agents_ret is the result of running the agents. Returns the result of the test.
+ */
+static int verify_power_devices(struct fence_test *test, int agents_ret)
 {
 	/*
 	 * If an agent has failed, for example because it could not log in, the device stays
@@ -417,7 +423,7 @@ static int judge_power_devices(struct fence_test *test, int agents_ret)
 			       verify_power_fence(test);
 
 	if (!ret)
-		withdraw_distrust(test);
+		remove_provisional_distrust(test);
 	return ret ?: agents_ret;
 }
 
@@ -455,12 +461,12 @@ static int test_fence_and_restore(struct fence_test *test)
 	if (test->device->storage)
 		ret = ret ?: verify_storage_fence(test);
 	else
-		ret = judge_power_devices(test, ret);
+		ret = verify_power_devices(test, ret);
 	for_each_tested_device(device, test)
 		if (device <= last)
 			restore_ret = restore_power_or_print_hint(test, device) ?: restore_ret;
 	set_termination_handler(SIG_DFL);
-	ret = ret ?: restore_ret ?: wait_for_target_return(test);
+	ret = ret ?: restore_ret ?: wait_for_target_restored(test);
 	if (ret)
 		return ret;
 	for_each_tested_device(device, test) {
@@ -500,7 +506,7 @@ static int choose_device(struct fence_test *test, const char *name)
 }
 
 /* Make the target leave cleanly, so that it loses no data and the cluster does not fence it. */
-static int target_leave(const struct fence_test *test)
+static int target_make_leave(const struct fence_test *test)
 {
 	uint32_t nodeid = test->node->nodeid;
 	char command[384];
@@ -531,7 +537,7 @@ static int target_leave(const struct fence_test *test)
 				    test->label) : VCSCTL_OK;
 }
 
-/* Show the address too, because it is all that identifies a management controller. */
+/* Show the device's IP address too, because a BMC has no plug that would identify the host. */
 static void print_device(const struct device *device)
 {
 	const char *address = device_get_option(device, "ip");
@@ -585,9 +591,9 @@ static int target_prepare_for_fence(struct fence_test *test)
 
 	if (test->device->storage)
 		return target_unmount(test->ctl, test->cluster, test->node);
-	/* Recheck quorum after the leave, which may have had to wait for the administrator. */
+	/* Recheck quorum after the target has left, because that can take a long time. */
 	return check_quorum_without_target(test->ctl, test->cluster, nodeid) ?:
-	       target_leave(test) ?:
+	       target_make_leave(test) ?:
 	       check_quorum_without_target(test->ctl, test->cluster, nodeid) ?:
 	       test_measure_baseline(test);
 }

@@ -153,7 +153,7 @@ struct device_report {
 	struct journal_activity activity;
 };
 
-/* The block devices of this host, and what the children have reported about each of them. */
+/* The block devices of this host, and what the child processes have reported about each of them. */
 struct device_scan {
 	glob_t sysfs;
 	struct device_state {
@@ -401,7 +401,7 @@ static bool may_hold_filesystem(const char *sysfs)
 	       !sysfs_has_file(sysfs, "holders/*") && !sysfs_has_file(sysfs, "../holders/*");
 }
 
-/* Read the children's reports into @scan. Stop once a writer is found. */
+/* Read the reports of the child processes into @scan. Stop once a writer is found. */
 static void collect_reports(int fd, struct device_scan *scan, const struct journal_watch *watch)
 {
 	struct pollfd reports = { .fd = fd, .events = POLLIN };

@@ -74,7 +74,7 @@ static int refuse_node_is_running(const struct override *override, const struct 
 }
 
 /* Load the cluster state and the node addresses. The kernel's nodelist overrides NAME.conf. */
-static int load_nodes(struct override *override, const uint32_t *nodeids)
+static int load_cluster_state(struct override *override, const uint32_t *nodeids)
 {
 	struct vcsctl *ctl = override->ctl;
 	struct conf *conf = &override->conf;
@@ -461,8 +461,8 @@ static int check_no_unknown_writer(const struct override *override,
  * Returns the lockspace of @member if it may be a GFS2 filesystem whose disk is not in @found. A
  * lockspace that this node uses without having such a disk belongs to another DLM application.
  */
-static const char *unseen_filesystem(const struct cluster_snapshot *snapshot, const json_t *member,
-				     const json_t *found)
+static const char *lockspace_without_disk(const struct cluster_snapshot *snapshot,
+					  const json_t *member, const json_t *found)
 {
 	int64_t local = vcs_json_int(snapshot->cluster, "local_node");
 	const char *name = group_lockspace(member);
@@ -489,7 +489,7 @@ static int check_mounts_of_missing_nodes(const struct override *override, const 
 	size_t i;
 
 	json_array_foreach(snapshot->groups, i, member) {
-		name = unseen_filesystem(snapshot, member, found);
+		name = lockspace_without_disk(snapshot, member, found);
 		nodeid = vcs_json_int(member, "nodeid");
 		if (name && !snapshot_has_live_peer(snapshot, nodeid) &&
 		    strcmp(vcs_json_str(member, "group_phase"), "left"))
@@ -510,7 +510,7 @@ static void report_unchecked_filesystems(const struct override *override, json_t
 	size_t i;
 
 	json_array_foreach(override->snapshot.groups, i, member) {
-		name = unseen_filesystem(&override->snapshot, member, found);
+		name = lockspace_without_disk(&override->snapshot, member, found);
 		if (name)
 			json_object_set_new(found, name, json_null());
 	}
@@ -527,7 +527,8 @@ static void report_unchecked_filesystems(const struct override *override, json_t
 							"its journals were not found on the disk");
 }
 
-static int check_journals(const struct override *override, unsigned int seconds, json_t *found)
+static int check_no_journal_activity(const struct override *override, unsigned int seconds,
+				     json_t *found)
 {
 	const struct journal_watch watch = {
 		.cluster = override->conf.cluster,
@@ -569,10 +570,11 @@ static bool cluster_uses_vcs_dlm(const struct cluster_snapshot *snapshot)
 }
 
 /*
- * Watch clean journals too. A journal stays clean until its first commit, which an overwrite with
- * fdatasync() does not force.
+ * Watch the journals for a whole GFS2 commit interval, even if they are all clean. A writer's
+ * journal stays clean until its first commit, and overwriting a file with fdatasync() does not
+ * force a commit.
  */
-static int check_journals_until_commit(const struct override *override)
+static int check_journals_long_watch(const struct override *override)
 {
 	if (cluster_uses_vcs_dlm(&override->snapshot))
 		fprintf(stderr,
@@ -580,7 +582,7 @@ static int check_journals_until_commit(const struct override *override)
 	fprintf(stderr,
 		"no fence device reports \"off\": watching the GFS2 journals for %d s for writes ...\n",
 		JOURNAL_WATCH_LONG_S);
-	return check_journals(override, JOURNAL_WATCH_LONG_S, NULL);
+	return check_no_journal_activity(override, JOURNAL_WATCH_LONG_S, NULL);
 }
 
 /*
@@ -591,7 +593,8 @@ static int check_journals_until_commit(const struct override *override)
 static int check_filesystems_and_fence(struct override *override)
 {
 	json_t *found = json_object();
-	int ret = check_journals(override, JOURNAL_WATCH_SHORT_S, found) ?: fence_nodes(override);
+	int ret = check_no_journal_activity(override, JOURNAL_WATCH_SHORT_S, found) ?:
+		  fence_nodes(override);
 	bool sees_gfs2 = json_object_size(found);
 
 	if (!ret && override->unverified)
@@ -599,7 +602,7 @@ static int check_filesystems_and_fence(struct override *override)
 	if (!ret)
 		report_unchecked_filesystems(override, found);
 	if (!ret && override->unverified && sees_gfs2)
-		ret = check_journals_until_commit(override);
+		ret = check_journals_long_watch(override);
 	json_decref(found);
 	return ret;
 }
@@ -620,7 +623,7 @@ int override_verify_off(struct vcsctl *ctl, const char *cluster, const uint32_t 
 	int ret;
 
 	conf_locate(&override.conf, cluster);
-	ret = load_nodes(&override, nodeids) ?: check_not_live_members(&override) ?:
+	ret = load_cluster_state(&override, nodeids) ?: check_not_live_members(&override) ?:
 	      check_inactive_and_fence(&override);
 	while (nr--) {
 		if (ret && override.recorded[nr])
@@ -661,9 +664,10 @@ static uint32_t find_powered_on_node(struct override *override, uint32_t self)
 }
 
 /*
- * Refuse on an unclean journal only if another node is also powered on. Neither fact is sufficient
- * by itself: this node may have crashed, and fence.conf may list nodes that were never added. Skip
- * this test if NAME.nodelist exists, because nodes cannot be deleted from that file by hand.
+ * Refuse the join because of an unclean journal only if another node is also powered on. Neither
+ * fact is sufficient by itself: this node may have crashed, and fence.conf may list nodes that were
+ * never added. Skip this test if NAME.nodelist exists, because nodes cannot be deleted from that
+ * file by hand.
  *
  * A journal that cannot be read counts as unclean. An unreadable journal alone does not cause a
  * refusal, because a shared logical volume is never active before the join.

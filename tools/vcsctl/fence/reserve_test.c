@@ -3,9 +3,9 @@
  * vcsctl fence test for reservations: time the target's watchdog, and verify the resulting fence.
  *
  * An ordinary fence does not test the watchdog, because the fenced node's kernel reboots it before
- * the watchdog expires. The test therefore makes vcs-watchdogd stop pinging while the target is
- * still a healthy member, and lets the cluster fence the target after the reset. A target without a
- * watchdog is fenced on request.
+ * the watchdog expires. The test therefore makes vcs-watchdogd stop pinging the watchdog while the
+ * target is still a healthy member, and lets the cluster fence the target after the reset. A target
+ * without a watchdog is fenced on request.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -76,7 +76,7 @@ static bool same_incarnation(const json_t *a, const json_t *b)
  * Returns true if the target replies to ping, or if the ping cannot be sent. The call takes 250 ms
  * if the target replies, and 1 s if it does not.
  */
-static bool target_responds(const struct reserve_test *test)
+static bool target_responds_to_ping(const struct reserve_test *test)
 {
 	return icmp_find_reachable(test->node, 1);
 }
@@ -91,7 +91,10 @@ static int reserve_test_prompt(const struct reserve_test *test)
 				   "tested");
 }
 
-/* Record the state before the test. Fails if the target could not be fenced, or not be observed. */
+/*
+ * Record the members, and whether the target has a watchdog. Fails if the target has no reservation
+ * key to preempt, or if it cannot be reached by ssh and ping.
+ */
 static int target_inspect(struct reserve_test *test)
 {
 	enum { HAS_WATCHDOG, NO_WATCHDOG, NO_KEY };
@@ -125,7 +128,7 @@ static int target_inspect(struct reserve_test *test)
 }
 
 /* Let the target's watchdog expire, and set @test->reset_ms. */
-static int watchdog_measure(struct reserve_test *test)
+static int watchdog_measure_reset_time(struct reserve_test *test)
 {
 	char script[256];
 	uint64_t begin;
@@ -141,7 +144,7 @@ static int watchdog_measure(struct reserve_test *test)
 				   test->label);
 	for (begin = now_ms(); test->reset_ms < RESET_TIMEOUT_S * 1000;
 	     test->reset_ms = now_ms() - begin)
-		if (!target_responds(test))
+		if (!target_responds_to_ping(test))
 			return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
 			   "FAILED: %s is still running after %d s: neither its watchdog nor vcs-watchdogd has reset it; see \"journalctl -u vcs-watchdogd\" on that node, and reboot it",
@@ -152,21 +155,24 @@ static int watchdog_fail_too_slow(const struct reserve_test *test)
 {
 	char finding[400];
 
-	/* The measurement begins slightly after the last ping, when ssh has exited. */
+	/*
+	 * Allow 1 s, because the measurement begins when ssh has exited, slightly after the last
+	 * ping of the watchdog.
+	 */
 	if (test->reset_ms > WATCHDOG_DEAD_MS - 1000)
 		snprintf(finding, sizeof(finding),
 			 "the watchdog did not reset %s within %d s, so vcs-watchdogd rebooted it",
 			 test->label, WATCHDOG_DEAD_MS / 1000);
 	else
 		snprintf(finding, sizeof(finding),
-			 "the watchdog reset %s after %.1f s, but the other nodes rely on %d s",
+			 "the watchdog reset %s after %.1f s, but the other nodes rely on a reset within %d s",
 			 test->label, test->reset_ms / 1000.0, WATCHDOG_LIMIT_MS / 1000);
 	return vcsctl_fail(VCSCTL_ERROR,
 			   "FAILED: %s. The node will rejoin without a watchdog, so it can only be storage-fenced. Correct the watchdog's driver options or firmware settings, or use another watchdog. Then delete %s on that node, restart vcs@%s there, and repeat the test",
 			   finding, WATCHDOG_TOO_SLOW_FILE, test->cluster);
 }
 
-static int watchdog_judge(const struct reserve_test *test)
+static int watchdog_check_reset_time(const struct reserve_test *test)
 {
 	double seconds = test->reset_ms / 1000.0;
 
@@ -221,8 +227,8 @@ static bool fence_used_reservations(const json_t *fence)
 }
 
 /*
- * A successful fence proves the preempt, because the reserve method reports success only after it
- * has verified that the key is gone from all disks (reserve.rst, R2 and R3).
+ * A successful fence proves that the target's key was preempted, because the reserve method reports
+ * success only after it has verified that the key is gone from all disks (reserve.rst, R2 and R3).
  */
 static int verify_preempt(const struct reserve_test *test)
 {
@@ -284,7 +290,7 @@ static int target_wait_for_boot(const struct reserve_test *test)
 
 	printf("waiting for %s to respond to ping again\n", test->label);
 	for (; now_ms() < end; sleep(2))
-		if (target_responds(test))
+		if (target_responds_to_ping(test))
 			return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_TIMEOUT,
 			   "%s did not respond to ping again within %d minutes; power it on",
@@ -293,7 +299,7 @@ static int target_wait_for_boot(const struct reserve_test *test)
 
 /*
  * Check that vcs-watchdogd on the target has not marked the watchdog as too slow. The measurement
- * from this node is not sufficient, because a lost ping can make a slow watchdog look fast.
+ * from this node is not sufficient, because a lost ICMP reply can make a slow watchdog look fast.
  */
 static int verify_watchdog_is_trusted(const struct reserve_test *test)
 {
@@ -313,12 +319,12 @@ static int verify_watchdog_is_trusted(const struct reserve_test *test)
 
 static int test_with_watchdog(struct reserve_test *test)
 {
-	int watchdog_ret, ret = watchdog_measure(test);
+	int watchdog_ret, ret = watchdog_measure_reset_time(test);
 
 	if (ret)
 		return ret;
 	/* Verify the fence even if the watchdog has failed the test, because the node is down. */
-	watchdog_ret = watchdog_judge(test);
+	watchdog_ret = watchdog_check_reset_time(test);
 	ret = verify_preempt(test) ?: verify_lease_expiry(test) ?: verify_other_members(test) ?:
 	      watchdog_ret ?: target_wait_for_boot(test) ?: verify_watchdog_is_trusted(test) ?:
 	      pass_record_add(test->cluster, test->node->nodeid, RESERVE_DIGEST);

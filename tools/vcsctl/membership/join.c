@@ -94,7 +94,7 @@ static bool any_node_has_storage_device(const struct join_request *join)
 	return found;
 }
 
-static void unfence_prepare(const struct vcsctl *ctl, struct join_request *join)
+static void join_add_fence_options(const struct vcsctl *ctl, struct join_request *join)
 {
 	if (join_has_option(join, "disks") && !join_has_option(join, "fence"))
 		join_add_options(ctl, join, "fence=reserve+upcall+manual");
@@ -470,7 +470,7 @@ struct bootstrap_nodes join_conf_nodes(const struct conf *conf)
 }
 
 /* Returns the nodes of the option peers=. The kernel validates its syntax. */
-static struct bootstrap_nodes join_peers_nodes(const struct join_request *join)
+static struct bootstrap_nodes join_parse_peers_option(const struct join_request *join)
 {
 	const char *peer = strstr(join->options, "peers=");
 	struct bootstrap_nodes list = { 0 };
@@ -509,7 +509,7 @@ int join_check_omitted_nodes(const char *cluster, const char *source,
 /* Refuse a nodelist that omits nodes that may be running, since it could cause a split brain. */
 static int join_verify_nodelist(struct vcsctl *ctl, const struct join_request *join)
 {
-	struct bootstrap_nodes peers = join_peers_nodes(join);
+	struct bootstrap_nodes peers = join_parse_peers_option(join);
 	const char *self = strstr(join->options, "nodeid=");
 	const struct conf *conf = join->conf;
 	size_t nr_peers = peers.nr;
@@ -538,7 +538,7 @@ int join_run(struct vcsctl *ctl, struct join_request *join)
 		join->on_log = join_print_refusal;
 	join_add_machine_id(ctl, join);
 	join_choose_profile(ctl, join);
-	unfence_prepare(ctl, join);
+	join_add_fence_options(ctl, join);
 	if (join->wait)
 		vcsctl_subscribe(ctl);
 	do

@@ -16,7 +16,7 @@ static int leave_check_complete(const json_t *update, const void *arg)
 	(void)arg;
 	if (strcmp(vcs_json_str(update, "state"), "left"))
 		return -1;
-	/* The node has left, but the other members did not acknowledge it. */
+	/* This node has left, but the other members did not acknowledge the leave. */
 	if (vcs_json_int(update, "error") == -ETIMEDOUT)
 		fprintf(stderr, "vcsctl: %s\n", vcs_json_str(update, "reason"));
 	return VCSCTL_OK;
@@ -92,7 +92,10 @@ static int leave_prompt_quorum_loss(const char *name, int64_t remaining, int64_t
 	return VCSCTL_OK;
 }
 
-/* Warn and prompt if leaving would cost the cluster its quorum. Failed queries are ignored. */
+/*
+ * Warn and prompt if leaving would cost the cluster its quorum. If the cluster status is
+ * unavailable, allow the leave.
+ */
 static int leave_check_quorum(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;

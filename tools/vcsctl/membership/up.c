@@ -41,7 +41,10 @@ static void bootstrap_record_if_complete(const struct conf *conf, const json_t *
 			conf->cluster);
 }
 
-/* A stored nodelist, as after "vcsctl node remove", overrides @conf and needs no check. */
+/*
+ * Fail if @conf omits a former member. Skip this check if NAME.nodelist exists, as it does after
+ * "vcsctl node remove", because that file overrides @conf.
+ */
 static int bootstrap_check_omitted_nodes(const struct conf *conf)
 {
 	struct bootstrap_nodes list = join_conf_nodes(conf);

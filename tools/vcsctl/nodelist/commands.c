@@ -244,7 +244,7 @@ struct remove_args {
 	/* For each of @nodeids, whether to confirm its fence once the removal has been forced. */
 	bool to_confirm[VCS_NODELIST_MAX_NODES];
 	bool powered_off;
-	bool may_be_outdated;	/* a node may not know that it has lost its vote */
+	bool may_be_outdated;	/* a node may have missed the loss of its vote */
 };
 
 static int remove_edit_revoke_votes(struct change *change, struct nodelist *nodelist, void *arg)
@@ -466,8 +466,9 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
 }
 
 /*
- * Returns true if this command may confirm the fence of @nodeid after forcing its removal. That is
- * not allowed if an earlier, completed nodelist change already marked the node as removed.
+ * Returns true if this command may confirm the fence of @nodeid after forcing its removal.
+ * Confirming is not allowed if an earlier, completed nodelist change already marked the node as
+ * removed.
  */
 static bool remove_can_confirm_fence(struct nodelist *nodelist, uint32_t nodeid)
 {
@@ -694,7 +695,7 @@ const struct vcsctl_cmd cmd_node_set = {
 
 /* vcsctl key rotate: both the old and the new key are accepted until every node has the new one. */
 
-static int key_edit_add_new(struct change *change, struct nodelist *nodelist, void *unused)
+static int nodelist_edit_add_key(struct change *change, struct nodelist *nodelist, void *unused)
 {
 	const struct nodelist_entry *node;
 
@@ -710,7 +711,7 @@ static int key_edit_add_new(struct change *change, struct nodelist *nodelist, vo
 	return VCSCTL_OK;
 }
 
-static int key_edit_drop_old(struct change *change, struct nodelist *nodelist, void *arg)
+static int nodelist_edit_drop_key(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	const bool *force = arg;
 	const struct nodelist_entry *node;
@@ -752,9 +753,9 @@ static int key_rotate_main(struct vcsctl *ctl, int argc, char **argv)
 	 * Complete any unfinished key rotation, then start a new one. Completing it is not enough,
 	 * because a node that was removed in the meantime may know that rotation's key.
 	 */
-	ret = change_apply(&change, key_edit_drop_old, &force)	    ?:
-		      change_apply(&change, key_edit_add_new, NULL) ?:
-		      change_apply(&change, key_edit_drop_old, &force);
+	ret = change_apply(&change, nodelist_edit_drop_key, &force) ?:
+	      change_apply(&change, nodelist_edit_add_key, NULL) ?:
+	      change_apply(&change, nodelist_edit_drop_key, &force);
 	if (!ret)
 		change_printf(&change, "%s has a new key, and no longer accepts the old one.\n",
 			      change.conf.cluster);

@@ -50,7 +50,7 @@ void disk_record_set(json_t *user_data, const struct conf *conf, const char *nam
 	json_object_set_new(user_data, KEY_DIGEST, json_integer(digest));
 }
 
-void disk_record_keep(json_t *pruned, const json_t *user_data)
+void disk_record_copy_digest(json_t *pruned, const json_t *user_data)
 {
 	if (disk_record_exists(user_data))
 		json_object_set(pruned, KEY_DIGEST, json_object_get(user_data, KEY_DIGEST));

@@ -21,7 +21,7 @@ int conf_disk_state(const struct conf *conf, const char *name);
 /* Record that the disk @name gets @state, and that the rest of the list is as in @conf. */
 void disk_record_set(json_t *user_data, const struct conf *conf, const char *name, int state);
 /* Copy "disk_digest", which must survive the pruning of @user_data, to @pruned. */
-void disk_record_keep(json_t *pruned, const json_t *user_data);
+void disk_record_copy_digest(json_t *pruned, const json_t *user_data);
 /* Apply the recorded changes to @text, the contents of NAME.conf. */
 void disk_record_apply(const json_t *user_data, char **text);
 bool disk_record_exists(const json_t *user_data);

@@ -38,7 +38,7 @@ static int link_count_matches(struct nodelist *nodelist, const struct link_add_a
  * Add the addresses to the lowest link number that the nodes do not use. If an interrupted run of
  * this command has already added them to a link, use that link again.
  */
-static int link_add_edit(struct change *change, struct nodelist *nodelist, void *arg)
+static int link_add_edit_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	struct link_add_args *args = arg;
 	struct nodelist_entry *node;
@@ -117,7 +117,7 @@ static int link_add_main(struct vcsctl *ctl, int argc, char **argv)
 		vcsctl_usage(ctl, usage);
 	while (optind < argc)
 		link_add_parse_node(&change, &args, argv[optind++]);
-	ret = change_apply(&change, link_add_edit, &args);
+	ret = change_apply(&change, link_add_edit_nodelist, &args);
 	if (!ret)
 		link_add_print_result(&change, args.link);
 	return change_close(&change, ret);
@@ -146,7 +146,7 @@ static bool link_is_last_working(const struct nodelist_entry *node, unsigned int
 	return state == VCS_LINK_UP || state == VCS_LINK_UNSTABLE;
 }
 
-static int link_remove_edit(struct change *change, struct nodelist *nodelist, void *arg)
+static int link_remove_edit_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	const unsigned int *link = arg;
 	struct nodelist_entry *node;
@@ -171,7 +171,7 @@ static int link_remove_main(struct vcsctl *ctl, int argc, char **argv)
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	if (optind == argc || argc - optind > 2)
-		vcsctl_usage(ctl, "specify the number of one link; see \"vcsctl link list\"");
+		vcsctl_usage(ctl, "specify exactly one link to remove, by its link number; see \"vcsctl link list\"");
 	link = vcsctl_parse_number(ctl, "link number", argv[argc - 1], 0, VCS_LINKS_MAX - 1);
 	if (!link)
 		vcsctl_usage(ctl,
@@ -187,7 +187,7 @@ static int link_remove_main(struct vcsctl *ctl, int argc, char **argv)
 		ret = vcsctl_fail(VCSCTL_UNKNOWN, "%s has no link %u; see \"vcsctl link list\"",
 				  change.conf.cluster, link);
 	else
-		ret = change_apply(&change, link_remove_edit, &link);
+		ret = change_apply(&change, link_remove_edit_nodelist, &link);
 	if (!ret) {
 		change_printf(&change, "Removed link %u from %s.\n", link, change.conf.cluster);
 		change_print_offline_nodes(&change, 0);
@@ -206,7 +206,8 @@ const struct vcsctl_cmd cmd_link_remove = {
 	.run = link_remove_main,
 };
 
-static int cluster_set_edit(struct change *change, struct nodelist *nodelist, void *timeout_ms)
+static int cluster_set_edit_nodelist(struct change *change, struct nodelist *nodelist,
+				     void *timeout_ms)
 {
 	(void)change;
 	nodelist->failure_timeout_ms = *(uint32_t *)timeout_ms;
@@ -250,10 +251,10 @@ static int cluster_set_main(struct vcsctl *ctl, int argc, char **argv)
 				  CONF_DIR);
 	else if (change.conf.disks && timeout_may_outlast_lease(&change.conf, timeout_ms))
 		ret = vcsctl_fail(VCSCTL_USAGE,
-				  "%s fences with reservations, whose lease limits the timeout; specify at most %d ms",
+				  "%s fences with reservations, whose lease limits the failure timeout; specify at most %d ms",
 				  change.conf.cluster, VCS_RESERVE_DETECTION_MAX_MS);
 	else
-		ret = change_apply(&change, cluster_set_edit, &timeout_ms);
+		ret = change_apply(&change, cluster_set_edit_nodelist, &timeout_ms);
 	if (!ret && timeout_ms)
 		change_printf(&change,
 			      "A node of %s now counts as failed after %u ms of silence.\n",

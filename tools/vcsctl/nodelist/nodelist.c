@@ -196,7 +196,7 @@ json_t *nodelist_make_pruned_user_data(const struct nodelist *nodelist)
 			last = at;
 	}
 	pruned = last ? json_pack("{sI}", "dropped", last) : json_object();
-	disk_record_keep(pruned, nodelist->user_data);
+	disk_record_copy_digest(pruned, nodelist->user_data);
 	return pruned;
 }
 
@@ -229,8 +229,9 @@ static bool arg_is_cluster(const char *arg)
 
 /*
  * Check the initial nodelist against the bootstrap record, because a join through the module
- * parameter join= skips that check. After the first nodelist change it would be too late: a
- * hand-edited address could then not be distinguished from one that the cluster has agreed on.
+ * parameter join= skips that check. After the first nodelist change, it would be too late for the
+ * check: a hand-edited address could then not be distinguished from one that the cluster has agreed
+ * on.
  */
 static int change_check_initial_nodelist(const struct change *change)
 {

@@ -11,8 +11,8 @@
  * the sections. A node applies them only if its stored version is lower than "at".
  *
  * Once every node has stored the user data, it is pruned to { "dropped": N }, where N is the
- * highest "at" that was pruned. A node that joins with a version below N was restored from a
- * backup, and cannot catch up.
+ * highest "at" that was pruned. A node that joins with a stored version below N was restored from a
+ * backup, and has missed fence.conf updates that are no longer available.
  */
 #ifndef VCSCTL_NODELIST_H
 #define VCSCTL_NODELIST_H
@@ -64,7 +64,10 @@ json_t *nodelist_user_data_get(const struct nodelist *nodelist, uint32_t nodeid,
 /* Set a node's user data under @key. Steals the reference to @value. */
 void nodelist_user_data_set(struct nodelist *nodelist, uint32_t nodeid, const char *key,
 			    json_t *value);
-/* Returns a new user data object that holds at most the "dropped" key; see the top of this file. */
+/*
+ * Returns a new user data object that holds at most the keys "dropped" (see the top of this file)
+ * and "disk_digest" (see disk_record.h).
+ */
 json_t *nodelist_make_pruned_user_data(const struct nodelist *nodelist);
 /* Returns true if a fence.conf update was pruned from the user data before this node stored it. */
 bool nodelist_has_missed_update(const struct nodelist *nodelist);

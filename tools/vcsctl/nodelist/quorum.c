@@ -80,7 +80,7 @@ static int force_prompt(struct change *change, const struct missing_nodes *missi
 	return change_prompt_others_are_off();
 }
 
-static int force_edit(struct change *change, struct nodelist *nodelist, void *missing)
+static int force_edit_nodelist(struct change *change, struct nodelist *nodelist, void *missing)
 {
 	struct nodelist_entry *node, *lowest = nodelist_find(nodelist, change->nodelist.self);
 	uint32_t votes = 0;
@@ -93,15 +93,19 @@ static int force_edit(struct change *change, struct nodelist *nodelist, void *mi
 		votes += node->votes;
 	}
 	/*
-	 * The remaining nodes may have lost their own votes in an earlier override. If the command
-	 * runs on several of them at once, all must give the vote to the same node.
+	 * The remaining nodes may have lost their own votes in an earlier "vcsctl quorum force".
+	 * Then give one vote to the node with the lowest ID. If the command runs on several nodes
+	 * at once, they all choose the same node this way.
 	 */
 	if (!votes)
 		lowest->votes = 1;
 	return VCSCTL_OK;
 }
 
-/* Errors are ignored: either the fence has completed, or "vcsctl status" shows it as pending. */
+/*
+ * Confirm the fence of @nodeid. Errors are ignored: either the fence has completed, or
+ * "vcsctl status" shows it as pending.
+ */
 static void confirm_fence(struct change *change, uint32_t nodeid, const json_t *incarnation)
 {
 	vcsctl_begin(change->ctl, VCS_CMD_FENCE_CONFIRM);
@@ -123,7 +127,7 @@ static bool view_has_incarnation(struct change *change, const json_t *entry)
 	return found;
 }
 
-static bool has_continued(struct change *change, const struct missing_nodes *missing)
+static bool is_quorate_without_missing(struct change *change, const struct missing_nodes *missing)
 {
 	const json_t *entry;
 	size_t i;
@@ -136,10 +140,10 @@ static bool has_continued(struct change *change, const struct missing_nodes *mis
 }
 
 /*
- * Wait until the cluster has continued without the missing nodes. Then confirm their fences, so
- * that recovery does not wait for fencing of nodes that are already off.
+ * Wait until the cluster is quorate and the missing nodes are out of the view. Then confirm their
+ * fences, so that recovery does not wait for fencing of nodes that are already off.
  */
-static int confirm_missing_nodes(struct change *change, const struct missing_nodes *missing)
+static int confirm_missing_node_fences(struct change *change, const struct missing_nodes *missing)
 {
 	uint64_t deadline_ms = now_ms() + CHANGE_TIMEOUT_S * 1000;
 	const json_t *entry;
@@ -148,10 +152,10 @@ static int confirm_missing_nodes(struct change *change, const struct missing_nod
 	/* Without a view, a confirmation lets the cluster form without the node. */
 	for (i = 0; i < missing->nr && !json_array_size(missing->incarnations); i++)
 		confirm_fence(change, missing->nodeids[i], NULL);
-	while (!has_continued(change, missing)) {
+	while (!is_quorate_without_missing(change, missing)) {
 		if (now_ms() > deadline_ms)
 			return vcsctl_fail(VCSCTL_TIMEOUT,
-					   "the missing nodes have lost their votes, but %s has not continued yet; see \"vcsctl status\"",
+					   "the missing nodes have lost their votes, but %s has not formed a quorate membership without them yet; see \"vcsctl status\"",
 					   change->conf.cluster);
 		poll(NULL, 0, POLL_MS);
 	}
@@ -191,7 +195,7 @@ static int force_quorum(struct change *change, struct missing_nodes *missing, bo
 				   cluster);
 	if (change->nodelist.two_node)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "one node of %s can continue once the other is fenced; see \"vcsctl fence confirm -h\"",
+				   "%s is a two-node cluster, so quorum cannot be forced: one node can continue once the other is fenced; see \"vcsctl fence confirm -h\"",
 				   cluster);
 	/*
 	 * Reservation leases are safe only if any two majorities have a node in common, which a
@@ -212,7 +216,8 @@ static int force_quorum(struct change *change, struct missing_nodes *missing, bo
 	json_decref(fences);
 	change->force = true;
 	ret = override_verify_off(change->ctl, change->conf.path, missing->nodeids, missing->nr) ?:
-	      change_apply(change, force_edit, missing) ?: confirm_missing_nodes(change, missing);
+	      change_apply(change, force_edit_nodelist, missing) ?:
+	      confirm_missing_node_fences(change, missing);
 	if (!ret)
 		force_print_next_steps(change, missing);
 	json_decref(missing->incarnations);

@@ -65,8 +65,8 @@ static bool file_has_contents(const char *path, const void *data, size_t len)
 	return same;
 }
 
-/* Write and sync a file. Skip the write if nothing changed, so that a full disk is no error. */
-static int file_update(const char *path, const void *data, size_t len)
+/* Write and sync a file. Skip the write if nothing changed, so that a full disk causes no error. */
+static int file_write_if_changed(const char *path, const void *data, size_t len)
 {
 	if (file_has_contents(path, data, len) ? file_sync_with_dir(path) :
 						 file_replace(path, data, len))
@@ -120,7 +120,7 @@ static int store_fence_sections(const struct conf *conf, const struct nodelist *
 {
 	int64_t version = nodelist->stored_version > 0 ? nodelist->stored_version : 0;
 
-	/* Without a cluster key, ignore updates: a forged one could run any agent as root. */
+	/* Without a cluster key, ignore updates: a forged update could run any agent as root. */
 	while (!conf->no_key && (version = next_fence_update_version(nodelist, version)))
 		if (store_fence_sections_of_version(conf, nodelist, version))
 			return -1;
@@ -135,7 +135,7 @@ static int store_key(const struct conf *conf, const struct nodelist *nodelist)
 	for (i = 0; i < VCS_KEY_LEN; i++)
 		sprintf(text + 2 * i, "%02x", nodelist->key[i]);
 	strcat(text, "\n");
-	ret = file_update(conf->key_path, text, strlen(text));
+	ret = file_write_if_changed(conf->key_path, text, strlen(text));
 	explicit_bzero(text, sizeof(text));
 	return ret;
 }
@@ -245,7 +245,7 @@ static int store_conf(struct conf *conf, struct nodelist *nodelist)
 			     text) < 0)
 			exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
 		ret = conf_reload_from_text(conf, full_text) ?:
-			      file_update(conf->path, full_text, strlen(full_text));
+			      file_write_if_changed(conf->path, full_text, strlen(full_text));
 	}
 	free(full_text);
 	free(text);
@@ -280,7 +280,7 @@ int store_files(struct conf *conf, struct nodelist *nodelist)
 {
 	if (local_files_are_stale(conf, nodelist) || store_fence_sections(conf, nodelist))
 		return -1;
-	if (file_update(conf->nodelist_path, nodelist->blob, nodelist->blob_len) ||
+	if (file_write_if_changed(conf->nodelist_path, nodelist->blob, nodelist->blob_len) ||
 	    (nodelist->has_key && store_key(conf, nodelist)))
 		return -1;
 	/*

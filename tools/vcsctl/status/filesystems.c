@@ -90,7 +90,10 @@ void cluster_add_direct_io(struct vcsctl *ctl, json_t *cluster)
 		has_lockspace |= state.nodes[i].groups & IN_LOCKSPACE;
 	if (!has_lockspace || state.overflow)
 		return;
-	/* A node that is only trying to mount does not count, because it may yet be refused. */
+	/*
+	 * List the nodes that lack the fix. A node that has not joined a lockspace yet does not
+	 * count, because its mount may still be refused.
+	 */
 	unfixed = json_array();
 	while ((nodeid = direct_io_next_unfixed(&state, IN_LOCKSPACE, nodeid)))
 		json_array_append_new(unfixed, json_integer(nodeid));
@@ -155,7 +158,7 @@ const char *rejoin_remedy(const char *cluster, char text[STALL_TEXT_MAX])
 	return text;
 }
 
-/* Returns false if in doubt, as when the caller is not allowed to connect. */
+/* Returns false if in doubt, as when the caller may not connect to the socket of vcs-dlmd. */
 static bool dlmd_is_stopped(void)
 {
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);

@@ -25,7 +25,7 @@
  *   inode, path, start, end  the file and byte range, if any
  *   seconds                  longest wait so far
  *   waiters, holders         arrays of {"nodeid", "name", "pid", "command"}
- *   master, master_name      the DLM master node, which knows the holder
+ *   master, master_name      the DLM master node, which tracks all holders
  */
 
 struct locks {
@@ -198,7 +198,7 @@ static void locks_collect_glocks(struct locks *locks)
 enum { DLM_STATUS_GRANTED = 2 };	/* any other lock status means waiting */
 
 /* Find the entry in @locks for a line like "rsb 00000000a4c87603 0 0 0 0 0 0 24 str RESOURCE". */
-static json_t *dlm_find_lock(const struct locks *locks, const char *lockspace, char *line)
+static json_t *find_lock_for_rsb(const struct locks *locks, const char *lockspace, char *line)
 {
 	const char *resource = strstr(line, " str ");
 	json_t *lock;
@@ -255,7 +255,7 @@ static void dlm_parse_lockspace(const struct locks *locks, const char *lockspace
 
 	while (fgets(line, sizeof(line), file)) {
 		if (!strncmp(line, "rsb ", 4)) {
-			lock = dlm_find_lock(locks, lockspace, line);
+			lock = find_lock_for_rsb(locks, lockspace, line);
 			if (sscanf(line, "rsb %*s %d", &master) != 1)
 				lock = NULL;
 			if (lock && master > 0)

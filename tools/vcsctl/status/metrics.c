@@ -160,9 +160,12 @@ static void print_metadata(FILE *out, const char *name, const char *help)
 	fprintf(out, "# TYPE %s gauge\n# HELP %s %s\n", name, name, help);
 }
 
-/* Errors are ignored, because this node may have left in the meantime. */
-static json_t *collect_objects(struct vcsctl *ctl, const struct metric *metric,
-			       const json_t *cluster)
+/*
+ * Returns the objects that @metric describes, or NULL if the dump fails. A failure is not reported,
+ * because this node may just have left the cluster.
+ */
+static json_t *metric_collect_objects(struct vcsctl *ctl, const struct metric *metric,
+				      const json_t *cluster)
 {
 	json_t *nodes, *links;
 	struct vcs_error e;
@@ -190,7 +193,7 @@ static void print_metric(FILE *out, struct vcsctl *ctl,
 		}
 		if (!*vcs_json_str(cluster, "state"))
 			continue;
-		objects = collect_objects(ctl, metric, cluster);
+		objects = metric_collect_objects(ctl, metric, cluster);
 		json_array_foreach(objects, k, object)
 			print_sample(out, metric, cluster, object);
 		json_decref(objects);

@@ -109,7 +109,7 @@ static void print_event(const struct monitor *m, json_t *event)
 	putchar('\n');
 }
 
-static bool monitor_wants_cluster(const struct monitor *m, const char *cluster)
+static bool monitor_covers_cluster(const struct monitor *m, const char *cluster)
 {
 	return !m->cluster || !strcmp(m->cluster, cluster);
 }
@@ -150,7 +150,7 @@ static void monitor_on_event(const struct vcs_message *message, void *arg)
 	if (m->seq && seq != m->seq + 1)
 		m->resync_reason = RESYNC_LOST;
 	m->seq = seq;
-	if (monitor_wants_cluster(m, vcs_json_str(event, "cluster")) &&
+	if (monitor_covers_cluster(m, vcs_json_str(event, "cluster")) &&
 	    monitor_accept_event(m, event))
 		print_event(m, event);
 	json_decref(event);
@@ -195,7 +195,7 @@ static void monitor_replay_logs(struct monitor *m, const json_t *clusters)
 	if (!m->ctl->json)
 		puts("-- events were lost; replaying the cluster log:");
 	json_object_foreach(names, name, last)
-		if (monitor_wants_cluster(m, name))
+		if (monitor_covers_cluster(m, name))
 			monitor_replay_log(m, name);
 	json_decref(names);
 }
@@ -230,7 +230,7 @@ static void monitor_print_snapshot(const struct monitor *m, const json_t *cluste
 	size_t i;
 
 	json_array_foreach(clusters, i, c) {
-		if (monitor_wants_cluster(m, vcs_json_str(c, "cluster")))
+		if (monitor_covers_cluster(m, vcs_json_str(c, "cluster")))
 			json_array_append(shown, c);
 	}
 	if (m->ctl->json)

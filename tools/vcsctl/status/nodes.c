@@ -128,7 +128,10 @@ static void nodes_add_from_log(const json_t *log, json_t *nodes)
 			nodes_find_or_add(nodes, vcs_json_int(entry, "nodeid"));
 }
 
-/* Unfencing also logs "join" entries, but without an incarnation. */
+/*
+ * Whether @entry marks the start of a join by this node. Unfencing also logs "join" entries, but
+ * without an incarnation.
+ */
 static bool log_entry_starts_join(const json_t *entry)
 {
 	return log_entry_is(entry, "join") &&
@@ -245,7 +248,7 @@ json_t *nodes_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *l
 	bool in_view;
 	size_t i;
 
-	/* Check for a current view, because the kernel still reports the last one after a leave. */
+	/* Skip the members after a leave, when the kernel still reports its last view. */
 	if (cluster_has_view(cluster))
 		nodes = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, name, &e);
 	nodes = nodes ?: json_array();

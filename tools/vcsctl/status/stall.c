@@ -152,7 +152,7 @@ static bool has_withdrawn_filesystem(const char *cluster)
  * members have been removed from configfs. vcs-dlmd has left all groups by then, so it cannot
  * report this wait itself.
  */
-static bool dlmd_has_left_lockspace(const char *cluster)
+static bool dlm_has_memberless_lockspace(const char *cluster)
 {
 	char text[VCS_NAME_MAX + 2], members[128];
 	bool releasing = false;
@@ -193,7 +193,7 @@ bool cluster_has_lockspace(struct vcsctl *ctl, const char *cluster)
 static bool dlm_is_releasing_lockspace(struct vcsctl *ctl, const char *cluster)
 {
 	if (!vcs_dlm_is_loaded())
-		return dlmd_has_left_lockspace(cluster);
+		return dlm_has_memberless_lockspace(cluster);
 	/*
 	 * vcs_dlm keeps its observer listener registered until the DLM has released the last
 	 * lockspace. A first mount also passes through this state briefly.

@@ -131,8 +131,11 @@ static void summary_collect_guests(struct summary *s, const json_t *listeners)
 	}
 }
 
-/* Whether the cluster is held up by a missing node, which the administrator might declare off. */
-static bool summary_waits_for_node(const struct summary *s)
+/*
+ * Whether the cluster is held up by a missing node, which the administrator might declare powered
+ * off.
+ */
+static bool cluster_waits_for_node(const struct summary *s)
 {
 	const json_t *fence;
 	size_t i;
@@ -171,7 +174,7 @@ static void status_show(struct vcsctl *ctl, json_t *cluster, bool verbose)
 		s.fence_daemon = fence_daemon_state();
 		s.dlmd_missing = dlmd_is_missing(cluster);
 		summary_collect_guests(&s, listeners);
-		if (summary_waits_for_node(&s))
+		if (cluster_waits_for_node(&s))
 			nodes_ping_missing(s.nodes);
 		summary_print(&s);
 	}
@@ -256,7 +259,7 @@ static int status_show_all(struct vcsctl *ctl, bool verbose)
 		return vcsctl_fail_error(&e);
 	}
 	ret = json_array_size(clusters) ? VCSCTL_OK : VCSCTL_UNKNOWN;
-	ended = vcsctl_dump_ended(ctl);
+	ended = vcsctl_dump_left_clusters(ctl);
 	json_array_extend(clusters, ended);
 	json_decref(ended);
 	json_array_foreach(clusters, i, cluster) {

@@ -548,7 +548,7 @@ static bool advise_rejoin(const struct summary *s, char *text)
 	return true;
 }
 
-static bool advise_on_cause(const struct summary *s, const char *cause, char *text)
+static bool advise_on_wait_cause(const struct summary *s, const char *cause, char *text)
 {
 	const json_t *node = NULL;
 	unsigned int nodeid;
@@ -573,7 +573,7 @@ static bool advise_on_pending_fence(const struct summary *s, bool only_prequorum
 		snprintf(cause, sizeof(cause), "fence:%" PRId64, vcs_json_int(fence, "nodeid"));
 		if (fence_is_pending(fence) && !fence_is_confirmed(fence) &&
 		    (!only_prequorum || vcs_json_true(fence, "prequorum")))
-			return advise_on_cause(s, cause, text);
+			return advise_on_wait_cause(s, cause, text);
 	}
 	return false;
 }
@@ -596,8 +596,8 @@ static bool advise_on_confirmed_fences(const struct summary *s, char *text)
 	return nr;
 }
 
-/* Returns the IDs of the nodes that were pinged, with the result @responded. */
-static json_t *pinged_nodes(const struct summary *s, bool responded)
+/* Returns the IDs of the pinged nodes whose "responds_to_ping" equals @responded. */
+static json_t *nodes_by_ping_result(const struct summary *s, bool responded)
 {
 	json_t *ids = json_array(), *node;
 	size_t i;
@@ -610,7 +610,7 @@ static json_t *pinged_nodes(const struct summary *s, bool responded)
 
 static bool advise_on_running_nodes(const struct summary *s, char *text)
 {
-	json_t *ids = pinged_nodes(s, true);
+	json_t *ids = nodes_by_ping_result(s, true);
 	size_t nr = json_array_size(ids);
 
 	append_node_names(s, text, ids);
@@ -623,10 +623,10 @@ static bool advise_on_running_nodes(const struct summary *s, char *text)
 }
 
 /*
- * Whether the cluster could form once the nodes in @silent are declared off. A node that was
- * refused has sent packets, so it may be running behind a firewall that drops ping.
+ * Whether the cluster could form once the nodes in @silent are declared powered off. A node whose
+ * join was refused has sent packets, so it may be running behind a firewall that drops ping.
  */
-static bool may_start_without(const struct summary *s, const json_t *silent)
+static bool cluster_can_form_without(const struct summary *s, const json_t *silent)
 {
 	int64_t margin = 0;
 	const json_t *node, *id;
@@ -645,14 +645,14 @@ static bool may_start_without(const struct summary *s, const json_t *silent)
 
 static bool advise_on_silent_nodes(const struct summary *s, char *text)
 {
-	json_t *ids = pinged_nodes(s, false);
+	json_t *ids = nodes_by_ping_result(s, false);
 	size_t nr = json_array_size(ids);
 
 	append_node_names(s, text, ids);
 	if (nr)
 		text_append(text, " %s not respond to ping; boot %s, or run \"vcsctl check\"",
 			    nr == 1 ? "does" : "do", nr == 1 ? "it" : "them");
-	if (nr && may_start_without(s, ids))
+	if (nr && cluster_can_form_without(s, ids))
 		text_append(text,
 			    "; to start without a node that is powered off, see \"vcsctl fence confirm -h\"");
 	json_decref(ids);
@@ -736,7 +736,7 @@ static void advise_next_step(const struct summary *s, char *text)
 		return;
 	if (is_inquorate_member(c))
 		advise_on_quorum(s, text);
-	if (*text || advise_on_cause(s, cause, text) || !cluster_in_state(c, "member"))
+	if (*text || advise_on_wait_cause(s, cause, text) || !cluster_in_state(c, "member"))
 		return;
 	if (!advise_on_pending_fence(s, false, text) && !advise_start_fence_daemon(s, text) &&
 	    !advise_start_dlmd(s, text))
