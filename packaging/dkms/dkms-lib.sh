@@ -75,7 +75,8 @@ install_modules()
 		sync -f "/lib/modules/$1"
 		return 0
 	fi
-	# Save the log: DKMS shares one between all kernels and deletes it after a successful build.
+	# Save the build log: DKMS uses one log for all kernels, and deletes it after a successful
+	# build.
 	mkdir -p "$logs"
 	{ echo "$output"; cat "/var/lib/dkms/$name/$version/build/make.log"; } >"$logs/$1" 2>/dev/null
 	record_failure "$1" "the build failed; see $logs/$1. Install a newer $name-dkms, or boot another kernel"

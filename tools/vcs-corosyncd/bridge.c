@@ -28,7 +28,10 @@ void node_drop_claim(struct node *node, const char *what)
 	node->phase = NODE_UNCLAIMED;
 }
 
-/* Return true if @ret proves that the cluster is gone; otherwise the daemon must stay in CPG. */
+/*
+ * Return true if @ret, the result of a bridge call, proves that the cluster no longer exists in the
+ * kernel. After any other error, the daemon must stay in the CPG group.
+ */
 static bool cluster_is_gone(const struct node *node, int ret)
 {
 	return ret == -ENOPROTOOPT ||
@@ -170,7 +173,10 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 {
 	struct vcs_bridge_msg *msg;
 
-	/* Do not deliver: a kernel that is leaving the cluster has dropped its submit requests. */
+	/*
+	 * Do not deliver the message: a kernel that is leaving the cluster has dropped its submit
+	 * requests.
+	 */
 	if (node->closing) {
 		node->position++;
 		return;
@@ -335,7 +341,10 @@ static void handle_leave_complete(struct node *node)
 		node_check_result(node, vcs_bridge_result(node->bridge, node->leave_seq), "RESULT");
 }
 
-/* Report a suspect node to the kernel. Errors are ignored, except -EPERM (the claim is lost). */
+/*
+ * Report a suspect node to the kernel. Errors are ignored, except -EPERM, which means that the
+ * daemon has lost its claim on the user bridge.
+ */
 static void report_suspect(struct node *node, const struct cman_action *action)
 {
 	int ret = vcs_bridge_suspect(node->bridge, action->suspect.nodeid,

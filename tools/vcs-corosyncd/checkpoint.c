@@ -229,7 +229,7 @@ void node_claim_bridge(struct node *node)
 			node_log(node, "cannot claim the cluster: %s",
 				 vcs_bridge_error(node->bridge)->text);
 		node->error_logged = ret != -ENOENT;
-		/* Stop reclaiming if the cluster or the bridge module is gone. */
+		/* Stop reclaiming the bridge if the cluster or the bridge module is gone. */
 		node->reclaiming &= ret != -ENOENT && ret != -ENOPROTOOPT;
 		return;
 	}

@@ -143,7 +143,10 @@ bool corosync_read_conf(struct corosync *corosync, struct corosync_conf *conf)
 	conf->ring_ms = corosync_ring_formation_ms(cmap);
 	conf_get_number(cmap, "config.reload_status", &status);
 	conf->reload_failed = status != CS_OK;
-	/* Fail if corosync has exited during the reads, because @conf may then be incomplete. */
+	/*
+	 * Fail if corosync has exited while the keys were being read, because @conf may then be
+	 * incomplete.
+	 */
 	return conf_has_prefix(cmap, "runtime.config.");
 }
 
@@ -519,7 +522,7 @@ static void join_or_leave_cpg_group(struct corosync *corosync)
 /* Report all peers as lost if corosync no longer delivers this node's own messages back. */
 static void check_loopback(struct corosync *corosync)
 {
-	/* Skip a single-node cluster, which sends no messages. */
+	/* Skip the check in a single-node cluster, which sends no messages. */
 	if (cman_set_weight(corosync->node->sm.all) == 1)
 		return;
 	if (!corosync->joined || !node_is_active(corosync->node) ||

@@ -42,7 +42,7 @@ struct loopback {
 	u32 limit;		/* value of @missed_ticks that indicates a stall */
 };
 
-/* Reset @lb. Call after joining the group, with no message in flight. */
+/* Reset @lb. Call after joining the CPG group, with no message in flight. */
 void loopback_init(struct loopback *lb, u32 limit);
 /* Treat all messages sent so far, by any node, as stale. */
 void loopback_set_barrier(struct loopback *lb);

@@ -133,7 +133,7 @@ static void prefault_heap(void)
 	mallopt(M_MMAP_MAX, 0);
 	heap = malloc(HEAP_PREFAULT);
 	if (!heap)
-		err(1, "memory");
+		err(1, "cannot preallocate the heap");
 	memset(heap, 1, HEAP_PREFAULT);
 	free(heap);
 }
@@ -147,7 +147,7 @@ static int open_timer(void)
 	int fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
 
 	if (fd < 0 || timerfd_settime(fd, 0, &spec, NULL))
-		err(1, "timerfd");
+		err(1, "cannot create the heartbeat timer");
 	return fd;
 }
 

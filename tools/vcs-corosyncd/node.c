@@ -79,7 +79,7 @@ void node_dispatch(struct node *node)
 	int ret = vcs_bridge_dispatch(node->bridge);
 
 	if (ret && node->phase != NODE_UNCLAIMED)
-		node_drop_claim(node, "requests");
+		node_drop_claim(node, "cannot read the kernel's requests");
 }
 
 /* Start the protocol once the kernel has requested a join and corosync responds. */
@@ -113,7 +113,10 @@ void node_tick(struct node *node, u32 late_ms)
 
 	if (node->phase == NODE_UNCLAIMED) {
 		node_claim_bridge(node);
-		/* Read the resent submit requests now, to match them to undelivered messages. */
+		/*
+		 * After a claim, the kernel resends its pending submit requests. Read them now, so
+		 * that they can be matched to the undelivered messages.
+		 */
 		if (node->phase == NODE_ACTIVE)
 			node_dispatch(node);
 	} else if (!node_check_result(node, vcs_bridge_ping(node->bridge), "PING")) {

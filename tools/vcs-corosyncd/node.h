@@ -65,7 +65,8 @@ struct node_submit {
 struct nodelist_save {
 	bool in_progress;
 	u64 digest;		/* digest of the nodelist in the latest write */
-	bool done;		/* written since the last bridge claim or corosync reload */
+	/* the file was written since the last bridge claim or corosync reload */
+	bool done;
 	u64 retry_ms;
 	int err;		/* result of the last write */
 };

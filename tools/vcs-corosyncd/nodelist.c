@@ -68,7 +68,10 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 	if (cman_node_index(&config->nodes, config->nodeid) == CMAN_NO_INDEX)
 		return fail_join_bad_file(node, -EINVAL, "the local node ID is not listed");
 	node_init_sm(node, config);
-	/* Record only that a file exists, not its version: the last write may not be durable. */
+	/*
+	 * Record only that a nodelist file exists, not its version: the last write may not be
+	 * durable.
+	 */
 	node->sm.reconfig.stored = 1;
 	node_log(node, "starting with nodelist version %llu from %s", config->nodes.version,
 		 node->env.file);
@@ -162,7 +165,10 @@ static void adopt_nodelist(struct node *node, u32 nodeid, const struct cman_msg 
 	    !may_adopt_nodelist(node, nodeid, &config.nodes))
 		return;
 	if (config.nodes.origin != cman_origin(&node->sm)) {
-		/* A node that answered a join challenge must keep its state (safety.rst, P5). */
+		/*
+		 * A node that has answered a join challenge must not reinitialize its protocol
+		 * state (safety.rst, P5).
+		 */
 		if (node->sm.join.nr_responses)
 			return;
 		node_init_sm(node, &config);

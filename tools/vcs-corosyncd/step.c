@@ -66,7 +66,10 @@ static int run_protocol_step(struct node *node, struct cman_event *event)
 	return node->actions.result;
 }
 
-/* Resume a suspended cluster once it is quorate, its view is stale, or the wait has timed out. */
+/*
+ * Resume a suspended cluster once it is quorate, its view is stale, or the wait for quorum has
+ * timed out.
+ */
 static void resume_if_ready(struct node *node)
 {
 	if (!node->suspended)
@@ -115,7 +118,10 @@ static void submit_msgs(struct node *node)
 		submit = node_submit_at(node, node->nr_given);
 		event.submit.data = submit->data;
 		event.submit.len = submit->len;
-		/* Increment first, because node_step() may deliver the message and decrement. */
+		/*
+		 * Increment nr_given first, because node_step() may deliver the message, which
+		 * decrements nr_given.
+		 */
 		node->nr_given++;
 		if (node_step(node, &event)) {
 			node->nr_given--;
@@ -135,7 +141,7 @@ int node_flush(struct node *node)
 	wait_ms = node_batch_wait_ms(node);
 	if (wait_ms)
 		return wait_ms;
-	/* Repeat after each decision, because the protocol may then accept more messages. */
+	/* Submit again after each decision, because the protocol may then accept more messages. */
 	do {
 		slot = node->sm.paxos.slot;
 		submit_msgs(node);

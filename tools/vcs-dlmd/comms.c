@@ -100,7 +100,9 @@ static bool get_view(struct view *view)
 		view->state = VCS_CLUSTER_LEFT;
 		return true;
 	}
-	/* After a leave, do not read the members: the core would return its last view. */
+	/*
+	 * After this node has left, do not read the members: the core would return its last view.
+	 */
 	if (!ret && view->state == VCS_CLUSTER_LEFT)
 		return true;
 	if (!ret)

@@ -29,9 +29,10 @@ bool comms_addr_is_stale(uint32_t nodeid, uint64_t incarnation);
 bool comms_reset_node(uint32_t nodeid, uint64_t incarnation,
 		      bool (*is_listed)(uint64_t incarnation));
 /*
- * Reset every node that has no DLM connection to this node, unless @is_listed returns true for it.
- * Call this only just before the local DLM shuts down. At any other time the reset is unsafe,
- * because a peer that has merely lost its connection still uses the old DLM sequence numbers.
+ * Delete and re-add the address of every node that has no DLM connection to this node, unless
+ * @is_listed returns true for that node. This resets the DLM's state for the node. Call this only
+ * just before the local DLM shuts down. At any other time the reset is unsafe, because a peer that
+ * has merely lost its connection still uses the old DLM sequence numbers.
  */
 void comms_reset_disconnected(bool (*is_listed)(uint64_t incarnation));
 

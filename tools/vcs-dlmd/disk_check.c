@@ -35,7 +35,7 @@
 #define WRITE_HUNG_MS	1500		/* a disk is hung if no write completes for this long */
 #define SLOW_MS		5000		/* log a check that takes this long */
 
-/* The answers are in ascending order of significance. */
+/* A request, and the answers to it. Of several answers, the one with the highest value counts. */
 enum msg_type {
 	MSG_REQUEST,
 	MSG_NOT_MOUNTED,
@@ -126,7 +126,7 @@ static struct {
 	uint64_t request_at_ms, log_at_ms;
 } check;
 
-/* Rules */
+/* Evaluation of the answers */
 
 static void answers_add(struct answers *answers, size_t member, uint32_t nodeid, enum msg_type type)
 {
@@ -147,7 +147,10 @@ static bool node_cannot_write(const struct answers *answers, uint32_t nodeid)
 	return false;
 }
 
-/* One write suffices, so a node with a hung disk delays a mount only if no other node can write. */
+/*
+ * One node that writes the marker suffices, so a node with a hung disk delays a mount only if no
+ * other node can write the marker.
+ */
 static enum verdict answers_get_verdict(const struct answers *answers)
 {
 	if (answers->best == MSG_WRITTEN)
@@ -327,7 +330,7 @@ struct member_query {
 	uint32_t found_nodeid;
 };
 
-static void note_possible_writer(const struct group_member *member, void *arg)
+static void note_possible_marker_writer(const struct group_member *member, void *arg)
 {
 	const char *ls_name = dlm_group_lockspace(member->group);
 	struct member_query *query = arg;
@@ -345,14 +348,14 @@ static void note_possible_writer(const struct group_member *member, void *arg)
 
 /*
  * Return true if every other node that the core lists in the lockspace's group has answered that it
- * cannot write. A node can be in that group without having answered, because its daemon has exited
- * or is in a handover. Such a node is recorded for disk_check_get_absent_node().
+ * cannot write the marker. A node can be in that group without having answered, because its daemon
+ * has exited or is in a handover. Such a node is recorded for disk_check_get_absent_node().
  */
-static bool lockspace_has_no_writer(const char *ls_name, const struct answers *answers,
-				    uint32_t local_nodeid)
+static bool no_peer_can_write_marker(const char *ls_name, const struct answers *answers,
+				     uint32_t local_nodeid)
 {
 	struct member_query query = { ls_name, answers, local_nodeid, 0 };
-	int err = group_members_walk(cluster, note_possible_writer, &query);
+	int err = group_members_walk(cluster, note_possible_marker_writer, &query);
 
 	pthread_mutex_lock(&lock);
 	check.absent_nodeid = query.found_nodeid;
@@ -457,8 +460,8 @@ static int check_send_request(struct lockspace_disk *disk)
 }
 
 /* Act on the answers to the local request. Returns the result of disk_check_poll(). */
-static int check_evaluate(struct lockspace_disk *disk, const struct answers *answers,
-			  uint32_t local_nodeid)
+static int check_evaluate_answers(struct lockspace_disk *disk, const struct answers *answers,
+				  uint32_t local_nodeid)
 {
 	enum verdict verdict = answers_get_verdict(answers);
 
@@ -466,7 +469,7 @@ static int check_evaluate(struct lockspace_disk *disk, const struct answers *ans
 		return -EAGAIN;
 	if (verdict == VERDICT_COMPARE)
 		return check_finish(disk, compare_marker(disk, answers->nodeid));
-	if (!lockspace_has_no_writer(disk->ls_name, answers, local_nodeid)) {
+	if (!no_peer_can_write_marker(disk->ls_name, answers, local_nodeid)) {
 		check.request_at_ms = now_ms() + REPEAT_MS;
 		return check_finish(disk, -EAGAIN);
 	}
@@ -508,7 +511,7 @@ int disk_check_poll(struct lockspace_disk *disk)
 			       disk->ls_name, "run \"vcsctl status\" to see why");
 	}
 	return state == CHECK_IDLE ? check_send_request(disk) :
-				     check_evaluate(disk, &answers, local_nodeid);
+				     check_evaluate_answers(disk, &answers, local_nodeid);
 }
 
 void disk_check_admit(struct lockspace_disk *disk)
@@ -527,7 +530,7 @@ void disk_check_remove(struct lockspace_disk *disk)
 		pos = &(*pos)->next;
 	if (*pos)
 		*pos = disk->next;
-	/* An eviction ends the mount in the middle of its check. */
+	/* An eviction can end the mount while the check of its disk is still in progress. */
 	if (check.disk == disk) {
 		check.disk = NULL;
 		check.state = CHECK_IDLE;

@@ -32,7 +32,8 @@ void disk_check_init(const char *cluster, void (*wake)(void));
 
 /*
  * Begin or continue the check of @disk; this may block on the disk. Returns -EAGAIN until there is
- * a result. Then returns 0 after admitting @disk, or logs and returns the error for the mount.
+ * a result. Then returns 0 after admitting @disk, or logs and returns the error with which the
+ * mount must fail.
  */
 int disk_check_poll(struct lockspace_disk *disk);
 /* Admit @disk without a check, because the previous daemon has admitted it. */

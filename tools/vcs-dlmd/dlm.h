@@ -30,7 +30,10 @@ bool dlm_ls_is_new(const char *ls_name);
 /* Return the cluster-wide ID of the lockspace, as used in DLM messages and POSIX lock requests. */
 uint32_t dlm_ls_global_id(const char *ls_name);
 
-/* Stop the lockspace; waits for running requests. If this fails, the DLM may still grant locks. */
+/*
+ * Stop the lockspace, and wait for the lock requests that are in progress. If this fails, the DLM
+ * may still grant locks.
+ */
 bool dlm_ls_stop(const char *ls_name);
 /* Delay the DLM's report to the filesystem that a recovery is done, if the DLM supports that. */
 void dlm_ls_set_done_delay(const char *ls_name, unsigned int ms);

@@ -6,8 +6,8 @@
 #include <stdbool.h>
 
 /*
- * Return true if the loaded DLM has the fix. The dlm module cannot be unloaded while the daemon
- * runs.
+ * Return true if the loaded DLM has the fix for direct I/O. The result never changes, because the
+ * dlm module cannot be unloaded while the daemon runs.
  */
 bool dlm_fix_is_loaded(void);
 /*

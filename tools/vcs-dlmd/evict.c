@@ -182,8 +182,9 @@ void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const 
 	if (!query_cluster(&view))
 		return;
 	/*
-	 * Evict nodes for the expired links only if the cluster would stay quorate even after the
-	 * evictions for all broken links, including those that have not expired yet.
+	 * A link has expired when it has been broken long enough for an eviction. Evict nodes for
+	 * the expired links only if the cluster would stay quorate even after the evictions for all
+	 * broken links, including those that have not expired yet.
 	 */
 	victims = choose_victims(&view, broken, broken) ? choose_victims(&view, broken, expired) :
 							  0;

@@ -11,7 +11,7 @@
  * Locking: @lock protects all variables, so that failover_stop() can run in the main thread.
  */
 #include <errno.h>
-/* This must precede linux/icmp.h, which would define the same flags. */
+/* This header must precede linux/icmp.h, which would define the same interface flags. */
 #include <net/if.h>
 #include <linux/icmp.h>
 #include <netinet/icmp6.h>
@@ -149,7 +149,7 @@ static void pings_receive(unsigned int link)
 	}
 }
 
-static void round_begin(void)
+static void ping_round_begin(void)
 {
 	round_id++;
 	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++) {
@@ -162,7 +162,7 @@ static void round_begin(void)
 
 /* Routing */
 
-static bool peer_may_log(struct peer *peer)
+static bool peer_log_ratelimit(struct peer *peer)
 {
 	if (peer->logged_ms && now_ms() - peer->logged_ms < LOG_INTERVAL_MS)
 		return false;
@@ -220,17 +220,17 @@ static void peer_end_round(struct peer *peer)
 		failover_drop_queued(&local.addr[old], &peer->links.addr[old]);
 	if (ret)
 		peer->unroutable |= 1U << peer->choice.link;
-	if (ret && peer_may_log(peer))
+	if (ret && peer_log_ratelimit(peer))
 		log_text(LOG_ERR,
 			 "cannot route the DLM's traffic to node %u over link %u: %s; see \"vcsctl check\"",
 			 peer->links.nodeid, peer->choice.link, strerror(-ret));
-	else if (!ret && peer->choice.link != old && peer_may_log(peer))
+	else if (!ret && peer->choice.link != old && peer_log_ratelimit(peer))
 		log_text(LOG_NOTICE,
 			 "the DLM's traffic to node %u has moved from link %u to link %u",
 			 peer->links.nodeid, old, peer->choice.link);
 }
 
-static void round_end(void)
+static void ping_round_end(void)
 {
 	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
 		if (sockets[link] >= 0)
@@ -334,12 +334,12 @@ static void *failover_main(void *unused)
 	(void)unused;
 	for (;;) {
 		pthread_mutex_lock(&lock);
-		round_end();
+		ping_round_end();
 		if (now_ms() >= refresh_at_ms) {
 			refresh_config();
 			refresh_at_ms = now_ms() + REFRESH_MS;
 		}
-		round_begin();
+		ping_round_begin();
 		sleep_ms = local.addr[0].family ? FAILOVER_ROUND_MS : REFRESH_MS;
 		pthread_mutex_unlock(&lock);
 		poll(NULL, 0, sleep_ms);

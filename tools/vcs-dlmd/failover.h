@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-/* Start the thread. Returns false after logging an error. */
+/* Start the failover thread. Returns false after logging an error. */
 bool failover_start(const char *cluster);
 /* Undo all changes to the network configuration, and stop making any. Call this before exiting. */
 void failover_stop(void);

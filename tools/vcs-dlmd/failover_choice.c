@@ -17,7 +17,10 @@ void failover_choice_update(struct failover_choice *choice, unsigned int replied
 {
 	unsigned int best;
 
-	/* If no link works, the peer is down or paused. That says nothing about the links. */
+	/*
+	 * If no link works, the peer is down or paused, so do not count the lost probes against any
+	 * link.
+	 */
 	if (!replied)
 		return;
 	best = best_link(choice, replied);

@@ -23,7 +23,10 @@ struct failover_choice {
 	uint16_t penalty[VCS_LINKS_MAX];
 };
 
-/* Record a round. @replied is a bitmap of the links on which the peer has replied. */
+/*
+ * Record a round of probes, and switch links if necessary. @replied is a bitmap of the links on
+ * which the peer has replied.
+ */
 void failover_choice_update(struct failover_choice *choice, unsigned int replied);
 /* Move to one of the links in @others, because the chosen link replies but does not carry TCP. */
 void failover_choice_reject(struct failover_choice *choice, unsigned int others);

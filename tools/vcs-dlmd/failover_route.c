@@ -34,7 +34,7 @@
 #define RP_FILTER_DIR		"/proc/sys/net/ipv4/conf"
 #define RP_FILTER_STRICT	'1'
 
-static struct nl_msg *request_new(int type, int flags, void *header, size_t len)
+static struct nl_msg *rtnl_msg_new(int type, int flags, void *header, size_t len)
 {
 	struct nl_msg *msg = nlmsg_alloc_simple(type, NLM_F_REQUEST | NLM_F_ACK | flags);
 
@@ -49,7 +49,7 @@ static struct nl_msg *request_new(int type, int flags, void *header, size_t len)
  * Send and free @msg. Returns 0, a negative errno, or the state of a requested neighbour. libnl's
  * own functions would reduce the kernel's errno to a few codes.
  */
-static int request_send(struct nl_msg *msg)
+static int rtnl_msg_send(struct nl_msg *msg)
 {
 	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE), ret;
 	struct nlmsghdr *request = nlmsg_hdr(msg);
@@ -104,7 +104,7 @@ static int change_route(int type, int flags, const struct link_addr *peer,
 		.rtm_protocol = RTPROT_STATIC,
 		.rtm_type = RTN_UNICAST,
 	};
-	struct nl_msg *msg = request_new(type, flags, &route, sizeof(route));
+	struct nl_msg *msg = rtnl_msg_new(type, flags, &route, sizeof(route));
 
 	if (!msg)
 		return -ENOMEM;
@@ -112,7 +112,7 @@ static int change_route(int type, int flags, const struct link_addr *peer,
 	put_addr(msg, RTA_DST, peer);
 	if (via)
 		put_gateway(msg, peer->family, via);
-	return request_send(msg);
+	return rtnl_msg_send(msg);
 }
 
 static int change_rule(int type, int flags, const struct link_addr *peer)
@@ -122,7 +122,7 @@ static int change_rule(int type, int flags, const struct link_addr *peer)
 		.dst_len = 8 * link_addr_len(peer),
 		.action = FR_ACT_TO_TBL,
 	};
-	struct nl_msg *msg = request_new(type, flags, &rule, sizeof(rule));
+	struct nl_msg *msg = rtnl_msg_new(type, flags, &rule, sizeof(rule));
 
 	if (!msg)
 		return -ENOMEM;
@@ -130,7 +130,7 @@ static int change_rule(int type, int flags, const struct link_addr *peer)
 	nla_put_u32(msg, FRA_TABLE, TABLE);
 	nla_put_u8(msg, FRA_IP_PROTO, IPPROTO_TCP);
 	put_addr(msg, FRA_DST, peer);
-	return request_send(msg);
+	return rtnl_msg_send(msg);
 }
 
 int failover_route_set(const struct link_addr *peer, const struct link_addr *via)
@@ -153,12 +153,12 @@ static int request_neighbour(int type, const char *interface, const struct link_
 		.ndm_family = addr->family,
 		.ndm_ifindex = if_nametoindex(interface),
 	};
-	struct nl_msg *msg = request_new(type, 0, &neighbour, sizeof(neighbour));
+	struct nl_msg *msg = rtnl_msg_new(type, 0, &neighbour, sizeof(neighbour));
 
 	if (!msg)
 		return -ENOMEM;
 	put_addr(msg, NDA_DST, addr);
-	return request_send(msg);
+	return rtnl_msg_send(msg);
 }
 
 /*
@@ -187,7 +187,7 @@ static int change_loopback_address(int type, int flags, const struct link_addr *
 		.ifa_scope = RT_SCOPE_HOST,
 		.ifa_index = LOOPBACK_INDEX,
 	};
-	struct nl_msg *msg = request_new(type, flags, &address, sizeof(address));
+	struct nl_msg *msg = rtnl_msg_new(type, flags, &address, sizeof(address));
 
 	if (!msg)
 		return -ENOMEM;
@@ -196,7 +196,7 @@ static int change_loopback_address(int type, int flags, const struct link_addr *
 		nla_put_string(msg, IFA_LABEL, "lo:vcs");
 	else
 		nla_put_u32(msg, IFA_FLAGS, IFA_F_NOPREFIXROUTE);
-	return request_send(msg);
+	return rtnl_msg_send(msg);
 }
 
 void failover_address_hold(const struct link_addr *addr)

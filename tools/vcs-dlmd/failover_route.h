@@ -11,7 +11,10 @@
 /* Send TCP packets for the address @peer to @via instead. Returns 0 or a negative errno. */
 int failover_route_set(const struct link_addr *peer, const struct link_addr *via);
 void failover_route_clear(const struct link_addr *peer);
-/* Discard the packets that wait for the resolution of @peer on the link of the address @local. */
+/*
+ * Discard the packets that wait for ARP or neighbour discovery to resolve @peer, on the interface
+ * that has the address @local.
+ */
 void failover_drop_queued(const struct link_addr *local, const struct link_addr *peer);
 
 /*

@@ -31,8 +31,8 @@ bool gfs2_exists(const char *cluster, const char *ls_name)
 
 /*
  * Read an attribute; the result is empty if the lockspace has no GFS2 filesystem. Other nodes
- * depend on the value, so a failed read is retried indefinitely. If the failure persists, the core
- * treats the daemon as stalled.
+ * depend on the attribute's value, so a failed read is retried indefinitely. If the failure
+ * persists, the core treats the daemon as stalled.
  */
 static void gfs2_read_attr(char *text, size_t size, const char *cluster, const char *ls_name,
 			   const char *file)
@@ -229,7 +229,9 @@ bool gfs2_start_replay(const char *cluster, const char *ls_name, uint32_t jid)
 {
 	char dir[PATH_LEN];
 
-	/* Refuse on a spectator mount, which maps every journal ID to the first journal. */
+	/*
+	 * Refuse the replay on a spectator mount, which maps every journal ID to the first journal.
+	 */
 	if (!gfs2_is_ready(cluster, ls_name) || gfs2_is_spectator(cluster, ls_name))
 		return false;
 	snprintf(dir, sizeof(dir), GFS2 "/lock_module", cluster, ls_name);

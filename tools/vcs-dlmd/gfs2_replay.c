@@ -299,7 +299,7 @@ static const char *scan_descriptor(struct replay_ctx *ctx, const struct scan_ops
 	}
 }
 
-static uint32_t log_distance(const struct replay_ctx *ctx, uint32_t from, uint32_t to)
+static uint32_t journal_distance(const struct replay_ctx *ctx, uint32_t from, uint32_t to)
 {
 	return to >= from ? to - from : to + ctx->journal.blocks - from;
 }
@@ -322,7 +322,7 @@ static const char *scan_log(struct replay_ctx *ctx, const struct scan_ops *ops)
 		memcpy(ctx->descriptor, data, ctx->layout.block_size);
 		length = be32toh(descriptor->ld_length);
 		if (!layout_block_has_type(descriptor, GFS2_METATYPE_LD) || !length ||
-		    length > log_distance(ctx, blk, ctx->head.at))
+		    length > journal_distance(ctx, blk, ctx->head.at))
 			return "corrupt log descriptor";
 		error = scan_descriptor(ctx, ops, blk);
 		if (error)
@@ -427,7 +427,7 @@ static const char *replay_journal(struct replay_ctx *ctx, unsigned int jid)
 		return error;
 	if (head->tail >= ctx->journal.blocks || head->tail == next_block(ctx, head->at))
 		return "corrupt log head";
-	if (!alloc_block_table(ctx, log_distance(ctx, head->tail, head->at) + 1))
+	if (!alloc_block_table(ctx, journal_distance(ctx, head->tail, head->at) + 1))
 		return "out of memory";
 	error = scan_log(ctx, &validate_pass);
 	if (!error)

@@ -24,7 +24,7 @@ static char exe_path[PATH_MAX];
 void handover_init(void)
 {
 	if (readlink("/proc/self/exe", exe_path, sizeof(exe_path) - 1) < 0)
-		log_text(LOG_ERR, "/proc/self/exe: %m");
+		log_text(LOG_ERR, "cannot read the link /proc/self/exe: %m");
 }
 
 static bool write_or_read_bytes(const struct handover *h, void *data, size_t len)

@@ -49,7 +49,8 @@
 #define LEAVE_POLL_MS		5
 #define SHUTDOWN_WARN_CHECKS	10
 #define ABSENT_MS		2000	/* report a peer's daemon as missing after this long */
-#define BRIEF_STALL_MS		2000	/* report a freeze, replay or admission after this long */
+/* Report a freeze, replay or admission that lasts this long. */
+#define BRIEF_STALL_MS		2000
 
 /* The message that members exchange. In the node bitmaps, bit N stands for links[N]. */
 struct health_report {
@@ -195,7 +196,10 @@ static void on_start(struct vcs_listener *l, const struct vcs_change *change, vo
 	nr_links = change->nr_members;
 	for (i = 0; i < nr_links; i++) {
 		link_init(&links[i], &change->members[i], old);
-		/* The old daemon may have just reset this link, so mark the token as used. */
+		/*
+		 * The previous daemon may have just reset this link's connections, so mark the
+		 * link's reset token as used.
+		 */
 		if (after_handover)
 			links[i].token = (struct reset_token){ TOKEN_USED, now_ms() };
 		if (change->members[i].nodeid == change->local->nodeid)
@@ -228,7 +232,7 @@ static void log_admission_failure(void)
 }
 
 /* Reset the DLM connection of each new node, unless a local lockspace still prevents that. */
-static void reset_new_nodes(void)
+static void reset_new_node_conns(void)
 {
 	for (size_t i = 0; i < nr_links; i++)
 		if ((resets_pending & BIT(i)) &&
@@ -236,8 +240,11 @@ static void reset_new_nodes(void)
 			resets_pending &= ~BIT(i);
 }
 
-/* All members have reported. Reject the new nodes that have a broken link, and begin the resets. */
-static void examine_new_nodes(void)
+/*
+ * Called when all members have sent their report. Reject the new nodes that have a broken link, and
+ * begin to reset the DLM connections to the new nodes.
+ */
+static void reject_or_reset_new_nodes(void)
 {
 	uint64_t broken[GROUP_NODES_MAX], new_nodes = 0, older_daemons = 0, rejected;
 	size_t i;
@@ -263,7 +270,7 @@ static void examine_new_nodes(void)
 	}
 	local_report = reports[local];
 	resets_pending = local_report.resets_pending;
-	reset_new_nodes();
+	reset_new_node_conns();
 	/*
 	 * An older daemon starts its DLM without waiting for the resets. Do not retry a reset for
 	 * such a node, because the connection may be in use by then.
@@ -355,7 +362,7 @@ static void on_message(struct vcs_listener *l, uint32_t nodeid, const void *data
 	unreported &= ~BIT(i);
 	if (unreported)
 		return;
-	examine_new_nodes();
+	reject_or_reset_new_nodes();
 	phase = PHASE_SEND_DONE;
 }
 
@@ -366,8 +373,9 @@ static void fail_waiting_mounts(int error, const char *reason)
 }
 
 /*
- * Stop monitoring. An evicted node keeps running unless it is in a lockspace, so its waiting mounts
- * must fail. After a rejection, a node that already has lockspaces keeps trying to join.
+ * This node is no longer in the health group, so stop monitoring. An evicted node keeps running
+ * unless it is in a lockspace, so its waiting mounts must fail. After a rejection, a node that
+ * already has lockspaces keeps trying to join.
  */
 static void on_ended(struct vcs_listener *l, int error, void *arg)
 {
@@ -417,7 +425,10 @@ static void join_group(bool admitted)
 	struct vcs_error e;
 	int ret;
 
-	/* A node that is not admitted has not started a lockspace yet. */
+	/*
+	 * A node that is not admitted has not started a lockspace yet, so any DLM deadlock in its
+	 * kernel log is from an earlier mount.
+	 */
 	if (!admitted)
 		lock_deadlock_reset();
 	set_is_member(true);
@@ -456,7 +467,7 @@ static void dispatch_group(void)
 		leave_group();
 }
 
-/* Returns false if the caller must retry later. */
+/* Send @own to the health group. Returns false if the caller must retry later. */
 static bool send_report(const struct health_report *own, struct vcs_recovery_id id)
 {
 	if (is_transient_error(vcs_listener_send(listener, id, own, sizeof(*own))))
@@ -515,7 +526,10 @@ static void advance_recovery(void)
 	own.admitted = !join_status;
 	leaving = rejoin_needed;
 	pthread_mutex_unlock(&lock);
-	/* Do not report while leaving, or peers would reset connections that the DLM is closing. */
+	/*
+	 * Send no report while this node is leaving the group, or peers would reset connections
+	 * that the DLM is closing.
+	 */
 	if (phase == PHASE_SEND_REPORT && !leaving && send_report(&own, recovery))
 		phase = PHASE_WAIT_REPORTS;
 	if (phase == PHASE_SEND_DONE &&
@@ -523,12 +537,15 @@ static void advance_recovery(void)
 		phase = PHASE_WAIT_FINISH;
 }
 
-/* Retry the pending resets, and report the progress. Returns false if the caller must retry. */
-static bool continue_resets(void)
+/*
+ * Retry the pending resets of DLM connections to new nodes, and report the progress to the group.
+ * Returns false if the caller must retry.
+ */
+static bool continue_conn_resets(void)
 {
 	struct health_report own = local_report;
 
-	reset_new_nodes();
+	reset_new_node_conns();
 	own.resets_pending = resets_pending;
 	if (resets_pending != local_report.resets_pending && !send_report(&own, VCS_NO_RECOVERY))
 		return false;
@@ -716,7 +733,10 @@ static void check_filesystems(struct health_report *own)
 	enum stall stall = local_stall(), health = fs_health_sample(cluster);
 	uint64_t now = now_ms();
 
-	/* Read the kernel log even during another stall, before the record is overwritten. */
+	/*
+	 * Read the kernel log even during another kind of stall, so that the DLM's deadlock message
+	 * is seen before it is overwritten.
+	 */
 	if (lock_deadlock_was_logged() && health == STALL_NONE)
 		health = STALL_DLM_DEADLOCK;
 	/* The disk's statistics do not show a write that multipath has queued. */
@@ -761,7 +781,7 @@ static void run_health_check(void)
 	report_stall_cause();
 	/*
 	 * Send a report if the local state has changed. Also repeat a report that calls for an
-	 * eviction, because the previous one may have been ignored to preserve quorum.
+	 * eviction, because the previous report may have been ignored to preserve quorum.
 	 */
 	if (memcmp(&own, &reports[local], sizeof(own)) || own.stall_expired ||
 	    (own.expired && now_ms() - last_report_ms >= evict_get_timeout_ms()))
@@ -777,7 +797,7 @@ static bool dlm_is_shutting_down(void)
 /*
  * Warn if the DLM is slow to close its connections. The daemon cannot help, because the DLM neither
  * accepts connections nor removes nodes during shutdown. If the shutdown times out, the peers reset
- * their state for this node at its next mount, in reset_new_nodes().
+ * their state for this node at its next mount, in reset_new_node_conns().
  */
 static void warn_if_dlm_shutdown_is_slow(void)
 {
@@ -816,13 +836,13 @@ static void wait_for_events(int timeout_ms)
 
 	poll(fds, 3, timeout_ms);
 	if (fds[0].revents && read(wake_fd, &count, sizeof(count)) < 0)
-		log_text(LOG_ERR, "eventfd: %m");
+		log_text(LOG_ERR, "cannot read the health thread's eventfd: %m");
 }
 
 /* Do the work between two recoveries. Returns false if some of it must be retried soon. */
 static bool run_between_recoveries(void)
 {
-	bool is_done = continue_resets();
+	bool is_done = continue_conn_resets();
 
 	is_done &= try_admission();
 	if (now_ms() >= next_check_ms) {
@@ -864,7 +884,7 @@ static void wake_thread(void)
 	static const uint64_t once = 1;
 
 	if (write(wake_fd, &once, sizeof(once)) < 0)
-		log_text(LOG_ERR, "eventfd: %m");
+		log_text(LOG_ERR, "cannot write to the health thread's eventfd: %m");
 }
 
 void health_group_get(bool admitted)

@@ -68,7 +68,10 @@ static bool heartbeat_disk_is_mounted(const struct heartbeat_disk *entry)
 	return is_mounted;
 }
 
-/* Returns NULL or an error message. No flush is needed, as all nodes read the disk's cache. */
+/*
+ * Write one disk heartbeat. Returns NULL or an error message. No flush is needed, because the reads
+ * of all nodes go through the disk's cache.
+ */
 static const char *heartbeat_write(const struct heartbeat_disk *entry, struct disk *disk,
 				   uint64_t random)
 {
@@ -86,7 +89,7 @@ static const char *heartbeat_write(const struct heartbeat_disk *entry, struct di
 }
 
 /* Sleep for @ms. Returns false, possibly sooner, if the thread of @entry must end. */
-static bool heartbeat_wait(const struct heartbeat_disk *entry, unsigned int ms)
+static bool heartbeat_sleep(const struct heartbeat_disk *entry, unsigned int ms)
 {
 	uint64_t end_ms = now_ms() + ms;
 	const struct timespec end = { end_ms / 1000, end_ms % 1000 * 1000000 };
@@ -139,7 +142,7 @@ static void *heartbeat_thread(void *arg)
 				 "%s: cannot write the disk heartbeat: %s; \"vcsctl fence confirm\" on other nodes may not detect that this node is running",
 				 entry->ls_name, error);
 		error_logged |= !!error;
-	} while (heartbeat_wait(entry, error ? RETRY_MS : INTERVAL_MS + random % INTERVAL_MS));
+	} while (heartbeat_sleep(entry, error ? RETRY_MS : INTERVAL_MS + random % INTERVAL_MS));
 	if (is_open)
 		disk_close(&disk);
 	disk_io_end();
@@ -149,7 +152,7 @@ static void *heartbeat_thread(void *arg)
 	return NULL;
 }
 
-/* If this fails for lack of memory, the next heartbeat_update() tries again. */
+/* If the thread cannot be started for lack of memory, the next heartbeat_update() tries again. */
 static void heartbeat_start_thread_locked(struct heartbeat_disk *entry)
 {
 	entry->has_thread = !thread_start(heartbeat_thread, entry, DISK_THREAD_STACK);
@@ -163,7 +166,10 @@ static unsigned long read_cluster_attr(const char *attribute)
 	return strtoul(text, NULL, 10);
 }
 
-/* A missing node counts even after it has been fenced, because it may boot without a network. */
+/*
+ * A missing node counts as a possible partition even after it has been fenced, because it may boot
+ * again without a network.
+ */
 static bool cluster_may_be_partitioned(void)
 {
 	return !read_cluster_attr("quorate") ||

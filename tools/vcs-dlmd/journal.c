@@ -161,7 +161,7 @@ struct orphans_msg {
 	int64_t jid;		/* the sender's journal ID, or negative if it has none */
 	union {
 		uint64_t ready;		/* MSG_JID_IN_USE: the sender's GFS2 can replay journals */
-		uint64_t has_resumed;	/* in a result; see struct orphans */
+		uint64_t has_resumed;	/* in a replay result; see struct orphans */
 	};
 };
 
@@ -249,7 +249,7 @@ void orphans_replay(struct orphans *orphans)
 	if (error && (orphans->result != REPLAY_FAILED || error != orphans->error))
 		log_text(LOG_WARNING, "%s: cannot replay the journals on this node: %s",
 			 orphans->ls_name, error);
-	/* The other members need to know if a retry has succeeded. */
+	/* If a retry of the replay has succeeded, send the result to the other members again. */
 	if (!error)
 		orphans->result_sent = false;
 	orphans->error = error;
@@ -352,7 +352,10 @@ bool orphans_send_pending(struct orphans *orphans)
 	msg.jid = gfs2_get_jid(orphans->cluster, orphans->ls_name);
 	if (msg.jid == JID_UNKNOWN)
 		fatal_error(orphans->ls_name, "cannot determine the local journal ID");
-	/* Exit if GFS2 is replaying, or the DLM could release a failed node's locks too early. */
+	/*
+	 * Exit if GFS2 is replaying the journal of a withdrawn node. Otherwise, the DLM could
+	 * release a failed node's locks too early.
+	 */
 	if (gfs2_in_remote_withdraw(orphans->cluster, orphans->ls_name))
 		fatal_error(orphans->ls_name, concurrent_replay_text);
 	msg.ready = gfs2_is_ready(orphans->cluster, orphans->ls_name);

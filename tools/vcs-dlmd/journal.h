@@ -113,10 +113,10 @@ struct orphans {
 	size_t nr_unreported;	/* members that have not yet sent their journal ID */
 	uint64_t used;		/* bitmap of the reported journal IDs */
 	bool ready;		/* some member has reported that its GFS2 can replay journals */
-	enum replay_result result;	/* of the local daemon's replay */
+	enum replay_result result;	/* result of the local daemon's replay */
 	const char *error;	/* a string constant; valid if @result is REPLAY_FAILED */
 	uint64_t retry_at_ms;	/* valid if @result is REPLAY_FAILED */
-	bool has_resumed;	/* the local GFS2 had resumed when this recovery began */
+	bool has_resumed;	/* the local GFS2 had resumed locking when this recovery began */
 	bool results_requested;	/* some member needs the results of all members */
 	bool result_sent;
 	size_t nr_missing_results;
@@ -142,11 +142,20 @@ void orphans_replay(struct orphans *orphans);
 bool orphans_need_peer_replay(const struct orphans *orphans);
 /* Return true if all members have sent their result, and any result has @has_resumed set. */
 bool orphans_any_has_resumed(const struct orphans *orphans);
-/* Ask all members to replay. Keep the DLM stopped while orphans_results_are_pending(). */
+/*
+ * Ask all members to replay the orphaned journals. Keep the DLM stopped while
+ * orphans_results_are_pending().
+ */
 void orphans_request_peer_replay(struct orphans *orphans);
-/* Return true if the members have been asked to replay, and some have not answered yet. */
+/*
+ * Return true if the members have been asked to replay the journals, and some have not answered
+ * yet.
+ */
 bool orphans_results_are_pending(const struct orphans *orphans);
-/* Return true if all members have tried, and it is time to repeat the failed local replay. */
+/*
+ * Return true if all members have tried to replay the journals, and it is time to repeat the failed
+ * local replay.
+ */
 bool orphans_retry_is_due(const struct orphans *orphans);
 /* Handle a group message. @replaying is the set of journals that GFS2 may be replaying locally. */
 void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *data, size_t len);

@@ -151,7 +151,10 @@ static const char *link_diagnose_stall(struct link *link, int nr_conns)
 	for (j = 0; j < nr_conns; j++) {
 		if (!conns[j].stalled || !ip_address_equal(&conns[j].peer, &link->addr))
 			continue;
-		/* If only large packets are lost, do not reset: TCP will shrink its segments. */
+		/*
+		 * If only large packets are lost, do not reset the connection: TCP will shrink its
+		 * segments.
+		 */
 		if (link->reach == REACH_SMALL)
 			return link_probe_error(link);
 		link->zero_window = conns[j].zero_window;
@@ -325,7 +328,10 @@ void links_reconnect(struct link *links, size_t nr, size_t local)
 		if (!token_use(&link->token, now_ms()))
 			continue;
 		link->token_used = true;
-		/* Check again, because a reset by the peer may have repaired the link. */
+		/*
+		 * Check the connections again, because a reset by the peer may have repaired the
+		 * link.
+		 */
 		nr_conns = dump_conns(links[local].addr.ss_family);
 		if (link_is_stuck(link, nr_conns) && !link_reset_conns(link, nr_conns) &&
 		    link_conn_is_missing(link))

@@ -115,7 +115,10 @@ static void *ls_thread(void *arg)
 	for (pos = &lockspaces; *pos != ls; pos = &(*pos)->next)
 		;
 	*pos = ls->next;
-	/* If a new mount has reused the name, join now: lockspace_join() ignored its uevent. */
+	/*
+	 * If a new mount has reused the name, join its group now: lockspace_join() ignored its
+	 * uevent.
+	 */
 	if (vanished && dlm_ls_is_new(ls->name))
 		ls_join_locked(ls->name);
 	pthread_mutex_unlock(&lockspaces_lock);
@@ -410,7 +413,7 @@ static void ls_load(struct handover *h)
 		disk_check_admit(&ls->disk);
 	if (ls->disk.admitted && ls->disk.device)
 		heartbeat_add_disk(ls->name);
-	/* peers' DLMs will query ours in the next recovery */
+	/* The peers' DLMs will send status queries to the local DLM in the next recovery. */
 	ls->queried_until_ms = UINT64_MAX;
 	ls->next = lockspaces;
 	lockspaces = ls;

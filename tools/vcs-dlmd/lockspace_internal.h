@@ -92,14 +92,19 @@ struct lockspace {
 	struct stall_monitor monitor;
 	struct saved_change saved;
 
-	bool replay_pending;		/* GFS2 was told of a failure, and has not resumed since */
+	/* GFS2 has not resumed locking since it was told of a failure */
+	bool replay_pending;
 	/*
 	 * GFS2 has seen all journals replayed since the last failure. Unlike !@replay_pending, this
 	 * is false for a mount that is incomplete or has withdrawn, because such a mount cannot
 	 * show that the journals were replayed.
 	 */
 	bool has_resumed;
-	bool may_forget_journal;	/* in this recovery; see ls_check_control_lock() */
+	/*
+	 * GFS2 may lose track of a journal that needs a replay in this recovery; see
+	 * ls_check_control_lock()
+	 */
+	bool may_forget_journal;
 	bool will_miss_failure;		/* the DLM will not report a failed member to GFS2 */
 	enum unblock_state unblock;
 	bool wait_reported;		/* "journals" is published as the group's wait cause */
@@ -127,7 +132,10 @@ static inline bool ls_recovery_is_finished(const struct lockspace *ls)
 
 /* Join the lockspace's group. Returns 0, or the error with which the mount must fail. */
 int ls_join_group(struct lockspace *ls);
-/* Serve the lockspace until it is left. Returns 0, or the error with which the mount must fail. */
+/*
+ * Run the lockspace's event loop until this node leaves the lockspace. Returns 0, or the error with
+ * which the mount must fail.
+ */
 int ls_run(struct lockspace *ls);
 
 /* recovery.c */
@@ -137,7 +145,10 @@ extern const struct vcs_listener_ops ls_ops;
 /* Stop the DLM, and abandon the current recovery. */
 void ls_stop(struct lockspace *ls);
 void ls_report_rejection(const struct lockspace *ls, bool level_differs, const char *reason);
-/* Perform every step that is due. Returns false if a message must be sent again later. */
+/*
+ * Perform every step of the recovery that is due. Returns false if a message must be sent again
+ * later.
+ */
 bool ls_advance_recovery(struct lockspace *ls, bool leaving);
 
 #endif

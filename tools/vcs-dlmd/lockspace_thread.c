@@ -153,8 +153,9 @@ int ls_join_group(struct lockspace *ls)
 		}
 	}
 	/*
-	 * ls_admit() repeats the check for the DLM fix after the join. Check here too, because a
-	 * mount that is refused before the join does not interrupt the other members.
+	 * ls_recheck_dlm_fix() repeats the check for the DLM's direct I/O fix after the join. Check
+	 * here too, because a mount that is refused before the join does not interrupt the other
+	 * members.
 	 */
 	ret = ls->has_joined ? 0 : ls_check_dlm_fix(ls);
 	if (!ret)
@@ -176,11 +177,12 @@ int ls_join_group(struct lockspace *ls)
 }
 
 /*
- * Before the first start of the DLM, look for a direct I/O claim. By then, all nodes have agreed on
- * the join, so a vcs-guestd that makes a claim later finds this node in the lockspace's group.
- * Returns 0, or the error with which the mount must fail.
+ * Before the first start of the DLM, check again that no vcs-guestd has claimed direct I/O, if the
+ * local DLM lacks the fix for it. By then, all nodes have agreed on the join, so a vcs-guestd that
+ * makes a claim later finds this node in the lockspace's group. Returns 0, or the error with which
+ * the mount must fail.
  */
-static int ls_admit(struct lockspace *ls)
+static int ls_recheck_dlm_fix(struct lockspace *ls)
 {
 	return ls->state == LS_PREPARING && !ls->member_list.nr_members ? ls_check_dlm_fix(ls) : 0;
 }
@@ -260,10 +262,10 @@ static int ms_until(uint64_t at_ms)
 }
 
 /*
- * Return the longest poll timeout while other nodes are waiting for this node. The limit grows with
- * the duration of the recovery. The daemon has a higher scheduling priority than the kernel threads
- * that it waits for, so on a slow host, many lockspaces that poll at a fixed rate can starve those
- * threads.
+ * Return the upper limit of the poll timeout while other nodes are waiting for this node. The limit
+ * grows with the duration of the recovery. The daemon has a higher scheduling priority than the
+ * kernel threads that it waits for, so on a slow host, many lockspaces that poll at a fixed rate
+ * can starve those threads.
  */
 static int ls_urgent_poll_limit_ms(const struct lockspace *ls)
 {
@@ -316,7 +318,7 @@ int ls_run(struct lockspace *ls)
 		ret = vcs_listener_dispatch(ls->listener);
 		if (ret && !is_transient_error(ret))
 			fatal_error(ls->name, vcs_listener_error(ls->listener)->text);
-		refusal = ls->rejection ?: ls_admit(ls);
+		refusal = ls->rejection ?: ls_recheck_dlm_fix(ls);
 		if (refusal)
 			break;
 		all_sent = ls_advance_recovery(ls, leaving);

@@ -177,7 +177,7 @@ static void save_or_restore_state(struct handover *h)
 }
 
 /* Save the state and exec the installed binary. All other threads must be paused. */
-static void hand_over_paused(void)
+static void save_state_and_exec(void)
 {
 	const int fds[] = { kernel.monitor, kernel.uevents, kernel.plocks };
 	struct handover h;
@@ -195,7 +195,7 @@ static void try_handover(void)
 	comms_pause();
 	if (lockspaces_try_pause()) {
 		if (disk_io_try_pause()) {
-			hand_over_paused();
+			save_state_and_exec();
 			disk_io_resume();
 		}
 		lockspaces_resume();
@@ -246,7 +246,10 @@ static void main_loop(int signals)
 	}
 }
 
-/* Take the single-instance lock. Returns the PID of its holder, or -1 after logging an error. */
+/*
+ * Take the lock on /dev/dlm_plock that keeps a second daemon from running. Returns the PID of the
+ * lock's holder, or -1 after logging an error.
+ */
 static pid_t take_instance_lock(bool handed_over)
 {
 	struct flock fl = { .l_type = F_WRLCK };
@@ -293,7 +296,7 @@ static bool setup_dlm(void)
 	kernel.uevents = uevent_open();
 	kernel.monitor = open("/dev/dlm-monitor", O_RDONLY | O_CLOEXEC);
 	if (kernel.monitor < 0)
-		log_text(LOG_ERR, "/dev/dlm-monitor: %m");
+		log_text(LOG_ERR, "cannot open /dev/dlm-monitor: %m");
 	return kernel.monitor >= 0 && kernel.uevents >= 0;
 }
 

@@ -19,7 +19,7 @@ struct kernel_nodelist {
 	uint64_t config_version;
 	uint32_t nr_members;
 	struct bootstrap_nodes current;		/* all nodes except tombstones */
-	struct bootstrap_nodes to_check;	/* what the record is compared with */
+	struct bootstrap_nodes to_check;	/* the nodes to compare with this host's record */
 };
 
 /*

@@ -24,8 +24,9 @@ static uint64_t peers_with_bad_link(const uint64_t *links, size_t nr, size_t nod
 }
 
 /*
- * Score @node for eviction: 0 if it has no expired link, otherwise the number of its broken links.
- * A bonus is added if an expired link leads to a peer that is not in @candidates.
+ * Score @node for eviction: 0 if none of its links has been broken long enough for an eviction
+ * (@expired), otherwise the number of its broken links. A bonus is added if an expired link leads
+ * to a peer that is not in @candidates.
  */
 static int victim_score(const uint64_t *broken, const uint64_t *expired, size_t nr, size_t node,
 			uint64_t candidates, uint64_t victims)

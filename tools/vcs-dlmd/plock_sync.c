@@ -93,7 +93,10 @@ static struct plock_op *op_queue_add(struct op_queue *queue, const struct dlm_pl
 		return NULL;
 	op->info = *info;
 	clock_gettime(CLOCK_MONOTONIC, &op->start_time);
-	/* After a wraparound, skip IDs that long-waiting operations still use. */
+	/*
+	 * After the operation IDs have wrapped around, skip IDs that long-waiting operations still
+	 * use.
+	 */
 	do {
 		op->info.rv = (unsigned int)queue->last_id + 1;
 		queue->last_id = op->info.rv;
@@ -309,7 +312,7 @@ static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
 	}
 	/* Do not reply to a cancelled request, because the kernel completes it itself. */
 	if (!info.flags && rv != -ECANCELED && write(device, &info, sizeof(info)) < 0)
-		log_text(LOG_ERR, "/dev/dlm_plock: %m");
+		log_text(LOG_ERR, "cannot write to /dev/dlm_plock: %m");
 }
 
 /*
@@ -485,7 +488,10 @@ static bool owner_has_plocks_locked(const struct plock_sync *ps, const struct dl
 	return true;
 }
 
-/* Return true, and consume one expected close, if @close stems from an earlier killed waiter. */
+/*
+ * Return true if @close is one of the close requests that the kernel sends for the threads of a
+ * process that was killed in F_SETLKW. If so, expect one such request fewer.
+ */
 static bool consume_kill_record_locked(struct plock_sync *ps, const struct dlm_plock_info *close)
 {
 	struct kill_record *record;
@@ -549,7 +555,7 @@ bool plock_sync_read_device(struct plock_sync *(*find)(uint32_t id))
 		} else if (!info.flags) {
 			info.rv = -ENOLCK;
 			if (write(device, &info, sizeof(info)) < 0)
-				log_text(LOG_ERR, "/dev/dlm_plock: %m");
+				log_text(LOG_ERR, "cannot write to /dev/dlm_plock: %m");
 		}
 	}
 	pthread_mutex_unlock(&plock_mutex);
@@ -641,7 +647,7 @@ static void add_to_snapshot(const struct dlm_plock_info *info, void *arg)
  * Save the lock table in @ps->previous, so that the locks of failed nodes can still be listed.
  * After an aborted recovery, @ps->all is incomplete, so keep the table that was saved earlier.
  */
-static void keep_failed_locks_locked(struct plock_sync *ps, const struct vcs_change *change)
+static void save_previous_table_locked(struct plock_sync *ps, const struct vcs_change *change)
 {
 	if (ps->is_complete) {
 		plock_table_clear(&ps->previous);
@@ -662,7 +668,7 @@ void plock_sync_start_recovery(struct plock_sync *ps, const struct vcs_change *c
 	ps->snapshot_pos = 0;
 	pthread_mutex_lock(&plock_mutex);
 	ps->local = change->local->nodeid;
-	keep_failed_locks_locked(ps, change);
+	save_previous_table_locked(ps, change);
 	plock_table_clear(&ps->all);
 	ps->snapshot_len = ps->own.nr_held;
 	ps->snapshot = calloc(ps->snapshot_len + 1, sizeof(*ps->snapshot));

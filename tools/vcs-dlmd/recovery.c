@@ -12,8 +12,10 @@
 #include "replay_monitor.h"
 #include "replay_order.h"
 
-#define STATUS_QUERY_MS	2500		/* peers' DLMs may query ours this long after a recovery */
-#define ADDR_WAIT_MS	2000		/* see ls_prepare_failed_members() */
+/* How long after a recovery the peers' DLMs may still send status queries to the local DLM. */
+#define STATUS_QUERY_MS	2500
+/* How long to wait for the removal of a failed node's address; see ls_prepare_failed_members(). */
+#define ADDR_WAIT_MS	2000
 #define THAW_MS		1000		/* delay before gfs2_thaw_glocks() */
 #define CHECK_MS	5000		/* interval between checks for a withdrawal */
 #define WITHDRAW_MS	60000		/* limit for a withdrawal; a normal one can take 15 s */
@@ -140,7 +142,10 @@ static void ls_start_dlm(struct lockspace *ls)
 	pthread_mutex_unlock(&lockspaces_lock);
 	if (!fits || !dlm_ls_start(ls->name, &before, change))
 		fatal_error(ls->name, "cannot start the DLM");
-	/* On the first start, complete the kernel's join now, so a later daemon cannot redo it. */
+	/*
+	 * On the first start of the DLM, complete the kernel's request to join the lockspace now,
+	 * so that a later daemon cannot complete it a second time.
+	 */
 	if (!before.nr)
 		dlm_ls_event_done(ls->name, 0);
 }
@@ -177,7 +182,10 @@ static bool ls_replay_orphans(struct lockspace *ls)
 		return true;
 	if (!orphans_query_jids(&ls->orphans))
 		return false;
-	/* If this mount is blocked and no member's GFS2 can replay, replay and unblock it here. */
+	/*
+	 * If this mount is blocked and no member's GFS2 can replay the journals, the daemon must
+	 * replay them and then unblock the mount.
+	 */
 	if (ls->unblock == UNBLOCK_UNDECIDED)
 		ls->unblock = ls->orphans.ready ? UNBLOCK_NONE : UNBLOCK_NEEDED;
 	if (is_due || ls->unblock == UNBLOCK_NEEDED)
@@ -202,7 +210,10 @@ static void ls_try_start_dlm(struct lockspace *ls)
 		return;
 	}
 	ls->orphans.need = REPLAY_NOT_NEEDED;
-	/* Check after the daemon's replay: a replay that GFS2 begins later finds nothing to do. */
+	/*
+	 * Wait for a replay that the local GFS2 has in progress. Checking once the daemon's own
+	 * replay is over suffices, because a replay that GFS2 begins later finds a clean journal.
+	 */
 	if (ls->may_forget_journal && replay_is_in_progress(&ls->replay_worker))
 		return;
 	ls->may_forget_journal = false;
@@ -229,8 +240,8 @@ static void ls_forget_departed(struct lockspace *ls)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-static void save_members(struct vcs_group_member *to, const struct vcs_group_member **from,
-			 size_t nr)
+static void copy_member_array(struct vcs_group_member *to, const struct vcs_group_member **from,
+			      size_t nr)
 {
 	memcpy(to, *from, nr * sizeof(*to));
 	*from = to;
@@ -261,17 +272,20 @@ static void on_start(struct vcs_listener *listener, const struct vcs_change *cha
 	ls->queried_until_ms = change->nr_members > 1 ? UINT64_MAX : 0;
 	ls->has_joined = true;
 	saved->change = *change;
-	save_members(saved->members, &saved->change.members, change->nr_members);
+	copy_member_array(saved->members, &saved->change.members, change->nr_members);
 	saved->change.local = &saved->members[change->local - change->members];
-	save_members(saved->left, &saved->change.left, change->nr_left);
-	save_members(saved->failed, &saved->change.failed, change->nr_failed);
+	copy_member_array(saved->left, &saved->change.left, change->nr_left);
+	copy_member_array(saved->failed, &saved->change.failed, change->nr_failed);
 	orphans_start_recovery(&ls->orphans, change);
 	ls->orphans.has_resumed = ls->has_resumed;
 	for (m = saved->failed; m < saved->failed + change->nr_failed; m++) {
 		if (!member_list_jid_is_lost(&ls->member_list, m->incarnation))
 			continue;
 		ls->orphans.need = REPLAY_REQUIRED;
-		/* Skip release_recover for this member: the DLM has lost its journal ID. */
+		/*
+		 * Do not ask the DLM to recover this member's journal (release_recover), because
+		 * the DLM has lost the member's journal ID.
+		 */
 		m->withdrawn = false;
 	}
 	ls_check_control_lock(ls, change);

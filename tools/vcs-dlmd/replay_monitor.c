@@ -21,7 +21,7 @@
 
 enum worker_state {
 	WORKER_NO_REPLAY,
-	WORKER_REPLAYS,			/* or its state is unknown */
+	WORKER_REPLAYS,			/* also used if the thread's state is unknown */
 	WORKER_WAITS_FOR_LOCK,		/* for sd_freeze_mutex or sd_log_flush_lock */
 };
 
@@ -52,7 +52,7 @@ static bool is_recovery_worker(const char *name)
 {
 	const char *workqueue = strrchr(name, '+');
 
-	/* Linux 6.1 has the first name, and 6.12 the second. */
+	/* The workqueue is named gfs_recovery in Linux 6.1, and gfs2_recovery in 6.12. */
 	return workqueue && strlen(name) - 1 > PROCESS_NAME_MAX &&
 	       (!strcmp(workqueue, "+gfs_recovery\n") || !strcmp(workqueue, "+gfs2_recovery\n"));
 }
@@ -99,7 +99,7 @@ bool replay_monitor_is_usable(void)
 {
 	char stack[STACK_SIZE];
 
-	/* Try more than once, because kthreadd may be running. */
+	/* Try more than once, because kthreadd's stack can be empty while it is running. */
 	for (int i = 0; i < USABLE_TRIES; i++) {
 		if (!read_task_file(stack, sizeof(stack), KTHREADD_PID, "stack") &&
 		    strstr(stack, " kthreadd+"))

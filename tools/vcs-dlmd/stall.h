@@ -58,7 +58,10 @@ struct stall_monitor {
 /* Record a GFS2 recovery uevent. @replayed is false if GFS2 has skipped the journal. */
 void stall_note_uevent(struct stall_monitor *monitor, bool replayed);
 void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample *sample);
-/* Return true if GFS2's once-a-second uevent is late during a freeze. Sample faster then. */
+/*
+ * Return true if GFS2's once-a-second uevent is late during a freeze. The caller must then sample
+ * the disk's activity more often.
+ */
 bool stall_is_suspected(const struct stall_monitor *monitor, uint64_t now_ms);
 
 #endif

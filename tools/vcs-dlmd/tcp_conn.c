@@ -102,7 +102,7 @@ static struct progress track_progress(const struct inet_diag_msg *info,
 	return progress;
 }
 
-static int add_conn(struct nl_msg *message, void *arg)
+static int parse_conn_reply(struct nl_msg *message, void *arg)
 {
 	struct nlmsghdr *header = nlmsg_hdr(message);
 	const struct inet_diag_msg *info = nlmsg_data(header);
@@ -122,7 +122,10 @@ static int add_conn(struct nl_msg *message, void *arg)
 	conn.stalled = progress.waiting_since_ms && now - progress.waiting_since_ms >= STALL_MS;
 	conn.retransmitting = progress.retransmitted_ms &&
 			      now - progress.retransmitted_ms < RECENT_MS;
-	/* Allow one unanswered window probe, which may still be in flight. */
+	/*
+	 * The peer still counts as responding with one unanswered window probe, which may still be
+	 * in flight.
+	 */
 	conn.zero_window = established && !tcp.tcpi_snd_wnd && tcp.tcpi_probes <= 1;
 	conn.sndbuf_full = sndbuf_is_full(header);
 	conn_set_peer_addr(&conn, info);
@@ -171,7 +174,7 @@ int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max)
 	struct conn_list list = { .conns = conns,
 				  .max = max < TCP_CONNS_MAX ? max : TCP_CONNS_MAX };
 	int ret = sock_diag_request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &request, code,
-				    sizeof(code), add_conn, &list);
+				    sizeof(code), parse_conn_reply, &list);
 
 	if (ret < 0)
 		return ret;

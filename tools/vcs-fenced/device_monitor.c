@@ -118,7 +118,7 @@ static void read_members(void)
 	glob("/sys/cluster/*/nodes/*", 0, NULL, &paths);
 	members = calloc(paths.gl_pathc + 1, sizeof(*members));
 	if (!members)
-		err(1, "device monitor");
+		err(1, "cannot allocate the device monitor's member list");
 	for (i = 0; i < paths.gl_pathc; i++)
 		nr += read_member(paths.gl_pathv[i], &members[nr]);
 	globfree(&paths);
@@ -141,7 +141,7 @@ static void log_device_message(int priority, const char *text)
 		 monitor.device->plug, text);
 }
 
-static void second_status_done(void *arg, const struct agent_result *result)
+static void confirming_status_done(void *arg, const struct agent_result *result)
 {
 	(void)arg;
 	monitor.agent = NULL;
@@ -169,7 +169,7 @@ static void on_packet_from_member(struct watch *watch)
 	distrust_add(monitor.member.cluster, monitor.member.nodeid, monitor.device,
 		     monitor.member.incarnation);
 	stop_packet_listener();
-	query_device("status", second_status_done);
+	query_device("status", confirming_status_done);
 }
 
 static void packet_listener_timed_out(struct watch *watch)
@@ -222,7 +222,7 @@ static bool device_needs_status_query(const struct member *member, const struct 
 	return !device->storage && !distrust_lookup(member->cluster, member->nodeid, device);
 }
 
-static void first_status_done(void *arg, const struct agent_result *result)
+static void initial_status_done(void *arg, const struct agent_result *result)
 {
 	(void)arg;
 	monitor.agent = NULL;
@@ -239,7 +239,7 @@ static void check_next_device(void)
 	monitor.device = monitor.device ? monitor.device + 1 : monitor.target->devices;
 	for (; monitor.device < end; monitor.device++) {
 		if (device_needs_status_query(&monitor.member, monitor.device)) {
-			query_device("status", first_status_done);
+			query_device("status", initial_status_done);
 			return;
 		}
 	}
@@ -247,7 +247,7 @@ static void check_next_device(void)
 	monitor.target = NULL;
 }
 
-/* Forgets an administrator's declaration that @member is off, unless @member is suspect. */
+/* Forgets an administrator's declaration that @member is powered off, unless @member is suspect. */
 static void clear_declared_off_if_alive(const struct member *member)
 {
 	char state[16];
@@ -289,7 +289,10 @@ static void on_tick(struct watch *tick)
 
 	loop_start_timer(monitor.fenced->loop, tick, TICK_MS, on_tick);
 	distrust_share_poll(monitor.fenced);
-	/* Do not query during another check or a fence: some devices accept only one session. */
+	/*
+	 * Do not query a fence device during another check or a fence: some devices accept only one
+	 * session.
+	 */
 	if (monitor.target || monitor.fenced->nr_fence_ops)
 		return;
 	generations = sum_view_generations();

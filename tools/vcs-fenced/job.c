@@ -166,7 +166,8 @@ static void attempt_begin_with_delay(struct watch *timer);
 
 /*
  * Finishes a cancelled job without restoring power. If another node is fencing the same target, an
- * "on" from here could prevent both power supplies from being off at once (safety.rst, S3).
+ * "on" action from this node could prevent both power supplies from being off at once (safety.rst,
+ * S3).
  */
 static void job_finish_cancelled(struct job *job, enum vcs_fence_result result)
 {
@@ -198,7 +199,10 @@ static void job_retry_or_finish(struct job *job, enum vcs_fence_result result)
 	}
 }
 
-/* Moves *@at past storage fence levels if a power-off is required. False if no level is left. */
+/*
+ * Moves *@at past storage fence levels if a power-off is required. Returns false if no level is
+ * left.
+ */
 static bool skip_storage_levels(struct job *job, size_t *at)
 {
 	while (*at < job->target->nr_devices && job->req.need_power_off &&
@@ -399,7 +403,7 @@ static void attempt_run(struct watch *timer)
 }
 
 /* The target is not known to be off, so wait for the rest of the fence delay. */
-static void fence_delay_wait(struct job *job)
+static void fence_delay_start_timer(struct job *job)
 {
 	uint64_t elapsed = now_ms() - job->start_ms, delay = job->req.delay_ms;
 
@@ -418,7 +422,7 @@ static void fence_delay_query_done(void *arg, const struct agent_result *run_res
 	if (job->cancelled) {
 		job_finish(job, VCS_FENCE_UNKNOWN);
 	} else if (result != VCS_FENCE_SUCCESS || current_device_is_distrusted(job)) {
-		fence_delay_wait(job);
+		fence_delay_start_timer(job);
 	} else {
 		if (!job->reported_off)
 			job->text[0] = '\0';
@@ -470,7 +474,7 @@ struct job *job_start(struct loop *loop, const struct vcs_fence_request *req,
 	struct job *job = calloc(1, sizeof(*job));
 
 	if (!job)
-		err(1, "job");
+		err(1, "cannot allocate a fence job");
 	job->loop = loop;
 	job->req = *req;
 	job->target = target;

@@ -331,8 +331,9 @@ static const char *load_config_for_cluster(struct fenced *f, const char *cluster
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, cluster);
 	err = vcs_client_call(f->client, summarize_nodelist, &nodelist);
 	/*
-	 * An outdated plug number could power off the wrong host. Check before loading, because
-	 * vcsctl writes fence.conf first, and then reports it as stored.
+	 * An outdated plug number could power off the wrong host. Check for an outdated fence.conf
+	 * before loading the file, because vcsctl writes the file first, and then reports the
+	 * nodelist as stored.
 	 */
 	if (is_transient_error(err) || nodelist.has_unstored_fence_conf)
 		return "fence.conf may be outdated: the nodelist is not stored; see vcsctl check";
@@ -436,7 +437,8 @@ static void fence_op_start(struct fenced *f, const struct vcs_fence_request *req
 		fence_op_free_if_done(op);
 		return;
 	}
-	distrust_exchange(f, req->cluster);	/* learn of distrusted devices before fencing */
+	/* Import the other nodes' records of distrusted devices before fencing. */
+	distrust_exchange(f, req->cluster);
 	op->job = job_start(f->loop, req, target, &job_ops, op);
 }
 

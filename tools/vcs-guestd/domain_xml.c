@@ -99,8 +99,8 @@ static const char *source_shared_mount_point(const struct shared_mounts *shared,
 	return root;
 }
 
-static bool check_sources(const struct shared_mounts *shared, xmlDoc *doc, const char **root,
-			  char *error)
+static bool check_disk_sources(const struct shared_mounts *shared, xmlDoc *doc, const char **root,
+			       char *error)
 {
 	bool all_shared = true;
 	xmlNode *source;
@@ -137,7 +137,7 @@ bool disks_check(const struct shared_mounts *shared, const char *xml, const char
 		 char *error)
 {
 	xmlDoc *doc = xml_parse(xml);
-	bool safe = check_sources(shared, doc, root, error) && check_devices(doc, error);
+	bool safe = check_disk_sources(shared, doc, root, error) && check_devices(doc, error);
 
 	xmlFreeDoc(doc);
 	return safe;

@@ -120,7 +120,10 @@ static void poll_firmware(struct firmware_file *file, uint64_t now)
 	post_event(EVENT_LIVE_CHANGE, guest);
 }
 
-/* Polling is needed because inotify fires for each UEFI byte and misses swtpm's mmap writes. */
+/*
+ * Polls the firmware files for changes. inotify is unsuitable: it fires for each byte that is
+ * written to the UEFI variables, and misses swtpm's writes through mmap.
+ */
 static void poll_firmware_files(int timer, void *arg)
 {
 	uint64_t now = now_ms();

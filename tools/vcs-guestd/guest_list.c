@@ -77,7 +77,10 @@ bool node_may_claim_guest(const struct guest *guest, uint32_t nodeid)
 {
 	if (guest->peer == nodeid || guest->host == nodeid)
 		return true;
-	/* Do not migrate a guest in a drain shutdown: its new host would leave it shut down. */
+	/*
+	 * Do not migrate a guest that a drain is shutting down: its new host would leave it shut
+	 * down.
+	 */
 	return !guest->peer && guest->state != GUEST_STOPPING;
 }
 
@@ -122,7 +125,10 @@ static bool apply_guest_discovered(struct guest_list *list, const struct guest_m
 	struct guest *guest = list->guests;
 	const struct host *host;
 
-	/* Ignore a scan from before the latest guest removal: it could re-add that guest. */
+	/*
+	 * Ignore a guest file that was found by a scan from before the latest removal of a guest.
+	 * The scan could otherwise add the removed guest again.
+	 */
 	if (msg->number != list->removals || guest_lookup(list, msg->guest.name))
 		return false;
 	while (guest < list->guests + list->nr_guests && *guest->name)
@@ -196,7 +202,7 @@ static bool apply_claim(struct guest *guest, uint32_t nodeid, uint64_t bit, uint
 	return true;
 }
 
-static void apply_exited(struct guest *guest, enum domain_state exit_state, uint64_t time)
+static void apply_qemu_exit(struct guest *guest, enum domain_state exit_state, uint64_t time)
 {
 	enum guest_state old_state = guest->state;
 
@@ -212,7 +218,10 @@ static void apply_exited(struct guest *guest, enum domain_state exit_state, uint
 	}
 	if (exit_state == DOMAIN_CRASHED && old_state != GUEST_STOPPING)
 		guest->crashes = time - guest->since < HEALTHY_S ? guest->crashes + 1 : 1;
-	/* The guest migrated, but no member claimed it, so its new host is outside the cluster. */
+	/*
+	 * The guest migrated, but no member sent GMSG_CLAIM for it, so its new host is outside the
+	 * cluster. Do not restart the guest.
+	 */
 	if (exit_state == DOMAIN_MIGRATED && old_state != GUEST_MIGRATING)
 		guest->want_running = false;
 	/* Outside a migration, a missing domain means that the administrator undefined it. */
@@ -256,7 +265,7 @@ static void apply_host_report(struct guest_list *list, struct guest *guest,
 		guest_set_state(guest, host, GUEST_STOPPING, msg->time);
 		break;
 	case GMSG_EXITED:
-		apply_exited(guest, msg->number, msg->time);
+		apply_qemu_exit(guest, msg->number, msg->time);
 		break;
 	case GMSG_FAILED:
 		guest->failed_on |= host_bit(list, host);
@@ -322,11 +331,17 @@ void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_
 		return;
 	for_each_guest(guest, list) {
 		guest_drop_host_claim(guest, nodeid, host_bit(list, nodeid));
-		/* Retry all hosts: the departed host may have caused the earlier start failures. */
+		/*
+		 * Let all hosts try to start the guest again: the departed host may have caused the
+		 * earlier start failures.
+		 */
 		guest->failed_on = 0;
 		if (guest->host != nodeid)
 			continue;
-		/* In the other states, QEMU may have closed its images to migrate or to exit. */
+		/*
+		 * Only a guest in state GUEST_RUNNING is known to have had its images locked. In
+		 * the other states, QEMU may have closed its images to migrate or to exit.
+		 */
 		guest->interrupted |= reason == MOVE_HOST_FAILED && guest->state == GUEST_RUNNING;
 		guest_pass_to_migration_peer(guest, reason, time);
 	}
@@ -346,8 +361,8 @@ void guest_list_add_host(struct guest_list *list, uint32_t nodeid)
 
 /* Scheduling. Stopped guests also get a host, so that they can be edited and started there. */
 
-static void reserve_memory(const struct guest_list *list, int64_t *free_mib, uint32_t nodeid,
-			   uint32_t mib)
+static void deduct_free_mib(const struct guest_list *list, int64_t *free_mib, uint32_t nodeid,
+			    uint32_t mib)
 {
 	const struct host *host = host_lookup(list, nodeid);
 
@@ -364,9 +379,9 @@ void hosts_get_free_mib(const struct guest_list *list, int64_t *free_mib)
 		free_mib[i] = list->hosts[i].capacity_mib;
 	for_each_guest(guest, list) {
 		if (guest->reserved)
-			reserve_memory(list, free_mib, guest->host, guest->memory_mib);
+			deduct_free_mib(list, free_mib, guest->host, guest->memory_mib);
 		if (guest->peer)
-			reserve_memory(list, free_mib, guest->peer, guest->memory_mib);
+			deduct_free_mib(list, free_mib, guest->peer, guest->memory_mib);
 	}
 }
 
@@ -449,7 +464,7 @@ static void schedule_runnable_guest(struct guest_list *list, int64_t *free_mib, 
 		return;
 	guest_assign(list, guest, host, time);
 	guest->reserved = true;
-	reserve_memory(list, free_mib, host, guest->memory_mib);
+	deduct_free_mib(list, free_mib, host, guest->memory_mib);
 }
 
 static void assign_host_to_idle_guest(struct guest_list *list, int64_t *free_mib,

@@ -169,7 +169,7 @@ uint64_t host_bit(const struct guest_list *list, uint32_t nodeid);
 
 bool guest_should_run(const struct guest *guest);
 
-/* In ascending order of urgency. */
+/* Whether guests need direct I/O (O_DIRECT), in ascending order of urgency. */
 enum direct_io_need {
 	DIRECT_IO_UNUSED,
 	DIRECT_IO_WANTED,	/* a guest needs direct I/O to start */

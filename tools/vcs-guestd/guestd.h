@@ -69,9 +69,12 @@ bool claim_take_over(const char *cluster);
 void claim_update(struct node *node, const char *cluster);
 /* Returns a descriptor that is readable when claim_update() must be called, or -1. */
 int claim_fd(void);
-/* Returns true if every node that uses the DLM has the fix. This can change at any time. */
+/*
+ * Returns true if every node that uses the DLM has the DLM's fix for direct I/O. This can change at
+ * any time.
+ */
 bool claim_is_possible(const char *cluster, char *error);
-/* Returns false if the caller must retry. */
+/* Gives up the claim on direct I/O. Returns false if the caller must retry. */
 bool claim_release(void);
 
 /* server.c: the control socket. A client is identified by its file descriptor. */

@@ -12,7 +12,10 @@
 #include "lib/dlmd_socket.h"
 #include "domain_xml.h"
 
-/* Different versions of QEMU rely on these offsets to exclude each other. */
+/*
+ * The bytes of an image that QEMU locks. The offsets are stable, because different versions of QEMU
+ * rely on them to exclude each other.
+ */
 #define QEMU_WRITE_BYTE		101	/* QEMU may write to the image */
 /* No other process may write to the image. QEMU locks this byte in backing files too. */
 #define QEMU_DENY_WRITE_BYTE	201
@@ -25,7 +28,7 @@ static struct pause_locks {
 	int *fds;
 } pause_locks[GUESTS_MAX];
 
-/* Returns a descriptor that holds the lock, or -1. */
+/* Locks PAUSE_BYTE in the image of @disk. Returns a descriptor that holds the lock, or -1. */
 static int lock_pause_byte(xmlNode *disk)
 {
 	struct flock lock = { .l_type = F_RDLCK, .l_start = PAUSE_BYTE, .l_len = 1 };

@@ -19,7 +19,10 @@
 #define QCOW2_NAME_MAX	1023
 #define DOMAIN_END	"</domain>"
 #define CHAIN_MAX	200	/* maximum length of a backing chain, as in libvirt */
-/* disks_check_block_jobs() rejects a disk with a <mirror>. */
+/*
+ * XPath for the disks that QEMU had open. It omits disks with a <mirror>, because
+ * disks_check_block_jobs() already rejects those.
+ */
 #define OPEN_DISKS	WRITABLE_DISKS "[@" OPEN_MARK " and not(mirror)]"
 
 struct qcow2_header {
@@ -403,7 +406,10 @@ bool images_were_replaced(const struct shared_mounts *shared, const char *name, 
 	return replaced;
 }
 
-/* See images_mark_current(). Errors are ignored: at worst, a later start is refused. */
+/*
+ * Implements images_mark_current() for one disk. Errors are ignored: at worst, a later start of the
+ * guest is refused.
+ */
 static void update_image_mtime(xmlNode *disk, const struct timespec *time, bool changed)
 {
 	const struct timespec times[] = { { .tv_nsec = UTIME_OMIT }, *time };

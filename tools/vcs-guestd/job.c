@@ -85,7 +85,7 @@ static uint32_t domain_memory_mib(virDomainPtr domain)
 	return howmany(virDomainGetMaxMemory(domain), 1024);
 }
 
-static bool has_lost_disks(struct worker *w, const char *xml)
+static bool disks_are_on_failed_fs(struct worker *w, const char *xml)
 {
 	char ignored[TEXT_SIZE];
 
@@ -133,7 +133,7 @@ static bool job_query(struct worker *w)
 		.direct_io = disks_use_direct_io(xml),
 		.paused = state == VIR_DOMAIN_PAUSED,
 		.has_pause_mark = has_pause_mark(xml),
-		.disks_lost = has_lost_disks(w, xml),
+		.disks_lost = disks_are_on_failed_fs(w, xml),
 	};
 	free(xml);
 	return true;
@@ -207,7 +207,7 @@ static bool check_definitions(struct worker *w, const struct definitions *xml, c
 	       firmware_check(&w->shared, next, w->error);
 }
 
-/* Refuses to add a guest that needs direct I/O while that is unsafe. */
+/* Refuses to add a guest that needs direct I/O while direct I/O is unsafe in this cluster. */
 static bool check_direct_io(struct worker *w, const struct definitions *xml)
 {
 	const char *error = w->ctx->direct_io_error;
@@ -714,10 +714,13 @@ static void job_scan(struct worker *w)
 
 	scan->nr_members = count_members(w->ctx->cluster);
 	scan->storage_failed = !shared_mounts_probe(&w->shared, w->error);
-	/* Do not scan if a filesystem has failed, because access to it may hang. */
+	/* Do not scan for guest files if a filesystem has failed, because access to it may hang. */
 	if (!scan->storage_failed)
 		store_scan(&w->shared, scan, w->error);
-	/* If libvirt does not reply, assume that a guest is running. */
+	/*
+	 * If libvirt does not reply, assume that a guest is running here, so that a drain does not
+	 * end too early.
+	 */
 	if (!run_libvirt_job(w))
 		scan->has_unknown_qemu = true;
 }

@@ -221,7 +221,10 @@ static void handle_events(int fd)
 	}
 }
 
-/* Leaves the group and returns true if the drain is complete. Otherwise, tells systemd why not. */
+/*
+ * If the drain is complete, leaves the vcs-guestd group and returns true. Otherwise, reports to
+ * systemd what the drain is waiting for.
+ */
 static bool try_finish_drain(void)
 {
 	static char last_status[NAME_SIZE + 64];
@@ -314,8 +317,8 @@ int main(int argc, char **argv)
 		case 'l':
 			if (text_number(optarg, 0, VCS_LINKS_MAX - 1, &job_template.link))
 				break;
-			fprintf(stderr, "vcs-guestd: the link must be 0 to %d\n",
-				VCS_LINKS_MAX - 1);
+			fprintf(stderr, "vcs-guestd: invalid link \"%s\": expected 0 to %d\n",
+				optarg, VCS_LINKS_MAX - 1);
 			return EXIT_USAGE;
 		case 's':
 			job_template.scheme = optarg;

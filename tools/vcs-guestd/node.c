@@ -10,7 +10,11 @@
 #define TICK_MS		250
 #define BLOCKED_MS	20
 #define RECHECK_MS	15000
-#define STARTUP_WAIT_MS	30000	/* wait for more hosts, so that guests are spread out */
+/*
+ * How long a new daemon waits for more hosts before it adds guests to the guest list, so that the
+ * guests are spread over all hosts.
+ */
+#define STARTUP_WAIT_MS	30000
 #define HANDOVER_MS	30000	/* how long a drain waits for a guest's new host to define it */
 #define TRANSITION_MS	1000
 /* How long a drain waits for a migration before it starts another migration in parallel. */
@@ -222,7 +226,10 @@ static void sync_local_guest(struct node *node, struct local_guest *local,
 	}
 	if (old->want_running != guest->want_running || old->prefer != guest->prefer)
 		status->done &= ~JOB_BIT(JOB_SAVE);
-	/* guest.failed_on now prevents retries on this host, so clear the local failure bits. */
+	/*
+	 * guest.failed_on now keeps this host from defining or starting the guest again, so clear
+	 * the local failure bits.
+	 */
 	if (guest->failed_on & bit)
 		status->failed &= ~(JOB_BIT(JOB_START) | JOB_BIT(JOB_DEFINE));
 	if (old->host != guest->host)
@@ -346,7 +353,10 @@ static void scan_start_if_needed(struct node *node)
 
 	if (node->scan_running || node->now_ms < node->next_scan_ms || !node_queue_job(node, &job))
 		return;
-	/* Retry failed guests only on periodic scans; retrying on every scan would busy-loop. */
+	/*
+	 * Resending the host status lets this host retry the guests that failed to start here. Do
+	 * that only on periodic scans; retrying on every scan would busy-loop.
+	 */
 	if (node->next_scan_ms && has_guests_to_retry(node))
 		node->resend_status = true;
 	node->scan_running = true;
@@ -355,7 +365,10 @@ static void scan_start_if_needed(struct node *node)
 	node->scan_removals = node->list.removals;
 }
 
-/* Sends this host's status if it has changed. Returns true if the guest list already has it. */
+/*
+ * Sends this host's status if it has changed. Returns true if the guest list already has the
+ * current status.
+ */
 static bool publish_host_status(struct node *node)
 {
 	const struct host *host = host_lookup(&node->list, node->self.nodeid);
@@ -471,7 +484,7 @@ static void handle_query_result(struct node *node, struct local_guest *local,
 		local->status.failed &= ~JOB_BIT(JOB_START);
 		*local->status.error = '\0';
 	}
-	/* Poll, because libvirt sends no event when a start fails. */
+	/* Query the domain again soon, because libvirt sends no event when a start fails. */
 	if (info->state == DOMAIN_TRANSITION)
 		local->recheck_ms = node->now_ms + TRANSITION_MS;
 }
@@ -496,7 +509,10 @@ void node_job_done(struct node *node, const struct job *job)
 	if (job->kind == JOB_SAVE)
 		status->unsaved = job->guest.unsaved;
 	if (*job->error) {
-		/* Delay the retry, unless this was a JOB_SAVE and the domain has changed since. */
+		/*
+		 * Delay the retry of the failed job, unless it was a JOB_SAVE and the domain has
+		 * changed since the job began.
+		 */
 		if (job->kind != JOB_SAVE || status->done & JOB_BIT(JOB_SAVE))
 			status->failed |= JOB_BIT(job->kind);
 		status->done &= ~JOB_BIT(job->kind);
@@ -664,7 +680,10 @@ static bool guest_delays_drain(const struct node *node, const struct guest *gues
 		return true;
 	if (guest->host == node->self.nodeid)
 		return guest->state != GUEST_STOPPED;
-	/* Wait until the stale local definition is removed, so that nobody can use it. */
+	/*
+	 * The guest has moved to another host. Delay the drain until its stale definition is
+	 * removed from the local libvirt, so that nobody can use that definition.
+	 */
 	return guest->host && local->status.info.state != DOMAIN_ABSENT && !local->status.failed &&
 	       node->now_ms - local->seq_ms < HANDOVER_MS;
 }
@@ -676,10 +695,17 @@ const char *node_drain_waits_for(const struct node *node)
 	for_each_guest(guest, &node->list)
 		if (guest_delays_drain(node, guest))
 			return guest->name;
-	/* Wait, because an unknown QEMU may be a managed guest whose guest file is unreadable. */
+	/*
+	 * The drain must wait for a running domain for which no guest file was found. That domain
+	 * may be a managed guest whose guest file could not be read.
+	 */
 	if (!node->knows_all_guests && node->scan.has_unknown_qemu)
 		return "";
-	/* Wait until the scan results are in the guest list: a new guest may be running here. */
+	/*
+	 * The drain must also wait until a scan for guest files has finished, and every guest that
+	 * the scan found is in the guest list. Such a guest may be running on this host, but the
+	 * loop above would miss it.
+	 */
 	if (!node->has_scanned || node->scan_running || !node->next_scan_ms ||
 	    node->scan.nr_files || node->tag != node->delivered_tag || node->send_blocked)
 		return "";

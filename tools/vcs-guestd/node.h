@@ -98,7 +98,8 @@ struct node {
 	struct recovery recovery;
 
 	char libvirt[TEXT_SIZE];	/* why libvirt is unusable, or empty */
-	char direct_io_error[TEXT_SIZE];	/* why a needed claim is not granted, or empty */
+	/* why the claim on direct I/O is needed but not granted, or empty */
+	char direct_io_error[TEXT_SIZE];
 	uint64_t direct_io_error_ms;	/* when @direct_io_error was first set, or 0 */
 	char scan_error[TEXT_SIZE];	/* why the last scan failed, or empty */
 	struct host_scan scan;		/* last scan result; .files are yet to be broadcast */

@@ -25,14 +25,14 @@ static bool job_has_failed(const struct local_status *status, enum job_kind job)
 	return status->failed & JOB_BIT(job);
 }
 
-static bool job_is_pending(const struct local_status *status, enum job_kind job)
+static bool job_is_due(const struct local_status *status, enum job_kind job)
 {
 	return !job_is_done(status, job) && !job_has_failed(status, job);
 }
 
-static struct step job_step_if_pending(const struct local_status *status, enum job_kind job)
+static struct step job_step_if_due(const struct local_status *status, enum job_kind job)
 {
-	return (struct step){ .job = job_is_pending(status, job) ? job : JOB_NONE };
+	return (struct step){ .job = job_is_due(status, job) ? job : JOB_NONE };
 }
 
 static struct step reconcile_remote_guest(const struct guest *guest,
@@ -40,8 +40,9 @@ static struct step reconcile_remote_guest(const struct guest *guest,
 					  bool unchecked)
 {
 	/*
-	 * Claim a guest that runs here. Treat DOMAIN_TRANSITION as running only while @unchecked,
-	 * because a start that the hook rejects also passes through that state.
+	 * The guest is not assigned to this host. If it runs here nevertheless, report that with
+	 * GMSG_CLAIM. Treat DOMAIN_TRANSITION as running only while @unchecked, because a start
+	 * that the hook rejects also passes through that state.
 	 */
 	if (status->info.state == DOMAIN_RUNNING || (has_qemu_process(status) && unchecked))
 		return node_may_claim_guest(guest, nodeid) ? SEND(GMSG_CLAIM) : NO_STEP;
@@ -50,13 +51,13 @@ static struct step reconcile_remote_guest(const struct guest *guest,
 	/* Another host has defined the guest. Undefine our copy, so that nobody edits it. */
 	if (!has_qemu_process(status) && status->info.state != DOMAIN_ABSENT &&
 	    guest->state >= GUEST_STOPPED && !guest->removed)
-		return job_step_if_pending(status, JOB_UNDEFINE);
+		return job_step_if_due(status, JOB_UNDEFINE);
 	return NO_STEP;
 }
 
 /*
- * Returns true if a migration has been without its peer for STRANDED_MS. The peer may have written
- * to the disks, so the local QEMU must not resume.
+ * Returns true if the other host of a migration has been gone for STRANDED_MS. That host may have
+ * written to the disks, so the local QEMU must not resume.
  */
 static bool migration_is_orphaned(const struct guest *guest, const struct local_status *status)
 {
@@ -64,14 +65,14 @@ static bool migration_is_orphaned(const struct guest *guest, const struct local_
 	       !guest->peer && status->age_ms >= STRANDED_MS;
 }
 
-static struct step reconcile_undefined_guest(const struct guest *guest,
+static struct step reconcile_guest_to_define(const struct guest *guest,
 					     const struct local_status *status)
 {
 	bool defined = job_is_done(status, JOB_DEFINE);
 
 	if (status->info.state == DOMAIN_TRANSITION)
 		return migration_is_orphaned(guest, status) ?
-			       job_step_if_pending(status, JOB_DESTROY) :
+			       job_step_if_due(status, JOB_DESTROY) :
 			       NO_STEP;
 	/*
 	 * libvirt's shutoff reason may be stale, so report it only if we just defined the domain.
@@ -83,7 +84,7 @@ static struct step reconcile_undefined_guest(const struct guest *guest,
 		return SEND(has_qemu_process(status) ? GMSG_RUNNING : GMSG_DEFINED);
 	if (job_has_failed(status, JOB_DEFINE) && !has_qemu_process(status))
 		return SEND(GMSG_FAILED);
-	return job_step_if_pending(status, JOB_DEFINE);
+	return job_step_if_due(status, JOB_DEFINE);
 }
 
 static struct step reconcile_stopped_guest(const struct guest *guest,
@@ -98,8 +99,8 @@ static struct step reconcile_stopped_guest(const struct guest *guest,
 		return SEND(GMSG_FAILED);
 	if (guest->reserved && guest_may_start(guest, self->nodeid) && !self->draining &&
 	    (!guest->direct_io || self->direct_io_granted))
-		return job_step_if_pending(status, JOB_START);
-	return job_step_if_pending(status, JOB_SAVE);
+		return job_step_if_due(status, JOB_START);
+	return job_step_if_due(status, JOB_SAVE);
 }
 
 static uint32_t pick_drain_target(const struct guest_list *list, const struct guest *guest,
@@ -122,12 +123,12 @@ static struct step reconcile_drain(const struct guest_list *list, const struct g
 	uint32_t target;
 
 	if (guest->state == GUEST_STOPPING && status->age_ms >= SHUT_DOWN_MS)
-		return self->draining ? job_step_if_pending(status, JOB_DESTROY) :
+		return self->draining ? job_step_if_due(status, JOB_DESTROY) :
 					SEND(GMSG_RUNNING);
 	if (!self->draining)
 		return NO_STEP;
 	if (guest->state == GUEST_STOPPING)
-		return job_step_if_pending(status, JOB_SHUT_DOWN);
+		return job_step_if_due(status, JOB_SHUT_DOWN);
 	if (self->migrating || drain_is_blocked(list, guest, status, self))
 		return NO_STEP;
 	target = pick_drain_target(list, guest, status);
@@ -138,7 +139,7 @@ static struct step reconcile_drain(const struct guest_list *list, const struct g
 static bool needs_final_save(const struct guest *guest, const struct local_status *status)
 {
 	return (status->info.state == DOMAIN_SHUT_DOWN || status->info.state == DOMAIN_CRASHED) &&
-	       !guest->peer && !status->info.disks_lost && job_is_pending(status, JOB_SAVE);
+	       !guest->peer && !status->info.disks_lost && job_is_due(status, JOB_SAVE);
 }
 
 static struct step reconcile_running_guest(const struct guest_list *list, const struct guest *guest,
@@ -150,23 +151,23 @@ static struct step reconcile_running_guest(const struct guest_list *list, const 
 	if (state == DOMAIN_CRASHED && job_has_failed(status, JOB_START) && !guest->peer)
 		return SEND(GMSG_FAILED);
 	if (!has_qemu_process(status))
-		return needs_final_save(guest, status) ? job_step_if_pending(status, JOB_SAVE) :
+		return needs_final_save(guest, status) ? job_step_if_due(status, JOB_SAVE) :
 							 SEND_EXITED(state);
 	if (state == DOMAIN_TRANSITION && guest->state == GUEST_STOPPING)
-		return job_step_if_pending(status, JOB_DESTROY);
+		return job_step_if_due(status, JOB_DESTROY);
 	if (state == DOMAIN_TRANSITION)
 		return migration_is_orphaned(guest, status) ? SEND(GMSG_STOPPING) : NO_STEP;
 	/* The guest has finished starting, or has survived a failed migration. */
 	if (guest->starting || !guest->want_running ||
 	    (guest->state == GUEST_MIGRATING && !guest->peer))
 		return SEND(GMSG_RUNNING);
-	if (job_is_pending(status, JOB_SAVE))
-		return job_step_if_pending(status, JOB_SAVE);
+	if (job_is_due(status, JOB_SAVE))
+		return job_step_if_due(status, JOB_SAVE);
 	if (guest->peer)
 		return NO_STEP;
 	/* Without its disks, the guest can neither shut down nor migrate. */
 	if (status->info.disks_lost)
-		return guest->state == GUEST_STOPPING ? job_step_if_pending(status, JOB_DESTROY) :
+		return guest->state == GUEST_STOPPING ? job_step_if_due(status, JOB_DESTROY) :
 							SEND(GMSG_STOPPING);
 	return reconcile_drain(list, guest, status, self);
 }
@@ -176,9 +177,9 @@ static struct step reconcile_local_guest(const struct guest_list *list, const st
 {
 	if (guest->removed)
 		return job_is_done(status, JOB_ERASE) ? SEND(GMSG_ERASED) :
-							job_step_if_pending(status, JOB_ERASE);
+							job_step_if_due(status, JOB_ERASE);
 	if (guest->state < GUEST_STOPPED)
-		return reconcile_undefined_guest(guest, status);
+		return reconcile_guest_to_define(guest, status);
 	if (guest->state == GUEST_STOPPED)
 		return reconcile_stopped_guest(guest, status, self);
 	return reconcile_running_guest(list, guest, status, self);
@@ -245,7 +246,10 @@ struct step reconcile_guest(const struct guest_list *list, const struct guest *g
 	if (guest_uses_direct_io(guest, status) != guest->direct_io ||
 	    guest_is_paused_for_direct_io(status) != guest->paused)
 		return SEND(GMSG_UPDATE);
-	/* Ignore status->done, because an administrator may resume the guest at any time. */
+	/*
+	 * Run the pause or resume job even if status->done shows that it has run before, because an
+	 * administrator may resume the guest at any time.
+	 */
 	job = pick_direct_io_job(guest, &status->info, self);
 	if (job && !job_has_failed(status, job))
 		return (struct step){ .job = job };

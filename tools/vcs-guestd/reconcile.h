@@ -34,7 +34,7 @@ struct domain_info {
 	uint32_t memory_mib;
 	bool direct_io;		/* a disk uses O_DIRECT */
 	bool paused;		/* for any reason */
-	bool has_pause_mark;	/* JOB_PAUSE has marked the domain, and JOB_RESUME is due */
+	bool has_pause_mark;	/* the metadata shows that JOB_PAUSE paused the domain */
 	bool disks_lost;	/* a disk is on a filesystem that has failed here */
 };
 
@@ -58,7 +58,7 @@ struct self {
 	bool forced;		/* the drain may shut down any guest that cannot migrate */
 	bool migrating;		/* the drain is waiting for a migration to finish */
 	bool direct_io_granted;	/* guests may start with direct I/O; see claim.c */
-	bool direct_io_denied;	/* the claim has been refused for DIRECT_IO_WAIT_MS */
+	bool direct_io_denied;	/* direct I/O has been refused for DIRECT_IO_WAIT_MS */
 };
 
 /* A job to run or a message to send. @job and @msg are both 0 if there is nothing to do. */

@@ -27,7 +27,10 @@ void shared_mounts_free(struct shared_mounts *shared);
 /* Returns the mount point of the shared filesystem that contains @path, or NULL. */
 const char *shared_root_of(const struct shared_mounts *shared, const char *path);
 
-/* Reads a block from each filesystem's device. May block. Returns false if any has failed. */
+/*
+ * Reads a block from each filesystem's device. May block. Returns false if any filesystem has
+ * failed.
+ */
 bool shared_mounts_probe(struct shared_mounts *shared, char *error);
 /* Returns true if @path is on a failed filesystem. Call shared_mounts_probe() first. */
 bool shared_path_is_lost(const struct shared_mounts *shared, const char *path);

@@ -43,7 +43,7 @@ int store_find(const struct shared_mounts *shared, const char *name, char *path)
 	return found ?: io_error;
 }
 
-static bool reject_duplicate_file(int found, const char *path, char *error)
+static bool guest_file_is_duplicate(int found, const char *path, char *error)
 {
 	return found > 1 &&
 	       !set_error(error, "%s exists on %d filesystems: delete the wrong copies", path,
@@ -191,7 +191,7 @@ char *store_read(const struct shared_mounts *shared, const char *name, struct gu
 			  ": check that its filesystem is mounted", name);
 		return NULL;
 	}
-	if (reject_duplicate_file(found, path, error))
+	if (guest_file_is_duplicate(found, path, error))
 		return NULL;
 	text = read_trusted_file(path);
 	if (!text)
@@ -279,7 +279,7 @@ bool store_get_directory(const struct shared_mounts *shared, const char *root, c
 
 	if (found && is_new)
 		return set_error(error, "the guest is already listed in %s", directory);
-	if (reject_duplicate_file(found, directory, error))
+	if (guest_file_is_duplicate(found, directory, error))
 		return false;
 	if (found)
 		*strrchr(directory, '/') = '\0';

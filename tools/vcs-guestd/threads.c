@@ -16,7 +16,7 @@ static int event_pipe[2];
 int threads_open_event_pipe(void)
 {
 	if (pipe2(event_pipe, O_CLOEXEC) || fcntl(event_pipe[0], F_SETFL, O_NONBLOCK))
-		err(1, "pipe");
+		err(1, "cannot create the event pipe");
 	return event_pipe[0];
 }
 
@@ -37,5 +37,5 @@ bool threads_spawn(void *(*run)(void *arg), void *arg)
 void threads_post_event(const struct event *event)
 {
 	if (write(event_pipe[1], event, sizeof(*event)) < 0)
-		err(1, "pipe");
+		err(1, "cannot write to the event pipe");
 }

@@ -33,7 +33,7 @@
 #define RUNNING_MS	5000
 /* Interval for checking the settings of unfenced disks again. */
 #define RECHECK_MS	60000
-/* How long udev waits for the key to be registered on a new path. */
+/* How long udev waits for the reservation key to be registered on a new path. */
 #define UDEV_WAIT_MS	3000
 #define UDEV_RETRY_MS	250
 
@@ -55,7 +55,9 @@ static bool trust_lio;
 
 #define for_each_disk(disk) for ((disk)->id = 0; !ioctl(device, VCS_RESERVE_GET_DISK, disk);)
 
-/* Returns an enum vcs_reserve_path_state, or a negative errno. */
+/*
+ * Adds @path to @disk in vcs_reserve. Returns an enum vcs_reserve_path_state, or a negative errno.
+ */
 static int add_path(const struct vcs_reserve_disk *disk, const struct path *path, uint32_t flags)
 {
 	struct vcs_reserve_path arg = {
@@ -131,7 +133,7 @@ static const char *update_paths(const struct vcs_reserve_disk *disk, const struc
 static void report_problem(const struct vcs_reserve_problem *problem)
 {
 	if (ioctl(device, VCS_RESERVE_SET_PROBLEM, problem) && errno != ENOENT)
-		log_text(LOG_ERR, "cannot report to vcs_reserve: %m");
+		log_text(LOG_ERR, "cannot report a disk's setup status to vcs_reserve: %m");
 }
 
 /*
@@ -181,8 +183,8 @@ static enum unfence_result try_to_unfence(const struct vcs_reserve_disk *disk,
 	return result;
 }
 
-/* Returns the time until the next pass. */
-static int run_pass(void)
+/* Checks and updates all disks and their paths once. Returns the time in ms until the next pass. */
+static int check_all_disks(void)
 {
 	static uint64_t recheck_ms;
 	bool recheck = now_ms() >= recheck_ms;
@@ -215,8 +217,9 @@ static int run_pass(void)
 }
 
 /*
- * Wait until a new path has the key, and mark the path as held if it does not get the key in time.
- * udev notifies multipathd of the path only after this function has returned.
+ * Wait until vcs_reserve has registered the reservation key on a new path. If that takes too long,
+ * mark the path as held, that is, as removed from multipath. udev notifies multipathd of the path
+ * only after this function has returned.
  */
 static void handle_udev_event(const char *number)
 {
@@ -275,7 +278,7 @@ int main(int argc, char **argv)
 	daemon_protect();
 	signals = daemon_open_signalfd(false);
 	sd_notify(0, "READY=1");
-	while (reserve_device_wait(device, signals, run_pass()))
+	while (reserve_device_wait(device, signals, check_all_disks()))
 		;
 	return 0;
 }

@@ -99,7 +99,9 @@ void multipath_mark_held(const struct path *path)
 	snprintf(file, sizeof(file), HELD_DIR "/%s", path->name);
 	fd = open(file, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
 	if (fd < 0)
-		log_text(LOG_ERR, "%s: %m; multipath may not get this path back", file);
+		log_text(LOG_ERR,
+			 "cannot create %s: %m; the path may not be added to multipath again",
+			 file);
 	else
 		close(fd);
 }
@@ -121,7 +123,8 @@ bool multipath_hold(const struct path *path)
 	if (multipathd_query(prefix, rest, "show paths raw format %%d:")) {
 		multipath_mark_held(path);
 		if (multipathd_query("ok", rest, "del path %s", path->name))
-			log_text(LOG_WARNING, "%s: removed from multipath until it has the key",
+			log_text(LOG_WARNING,
+				 "%s: removed from multipath until the path has a reservation key",
 				 path->name);
 	}
 	if (!path_find_map(path, map))
@@ -131,7 +134,10 @@ bool multipath_hold(const struct path *path)
 	return false;
 }
 
-/* Also succeeds if multipath is not meant to manage the path. */
+/*
+ * Asks multipathd to add @path. Also succeeds if multipathd is not installed, or has blacklisted
+ * the path.
+ */
 static bool add_to_multipath(const struct path *path)
 {
 	char reply[LINE_SIZE] = "";
@@ -158,7 +164,7 @@ void multipath_restore_paths(bool (*must_stay)(const struct path *path))
 					 path.name);
 				continue;
 			}
-			log_text(LOG_INFO, "%s: in service again", path.name);
+			log_text(LOG_INFO, "%s: the path is in service again", path.name);
 		}
 		unlink(files.gl_pathv[i]);
 	}

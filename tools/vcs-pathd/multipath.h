@@ -12,7 +12,9 @@ void multipath_mark_held(const struct path *path);
 bool multipath_is_held(const struct path *path);
 /* Mark @path as held and remove it from multipath. Returns false if it is still in a map. */
 bool multipath_hold(const struct path *path);
-/* Give each marked path back to multipathd, unless @must_stay returns true for it. */
+/*
+ * Give each path that is marked as held back to multipathd, unless @must_stay returns true for it.
+ */
 void multipath_restore_paths(bool (*must_stay)(const struct path *path));
 
 #endif

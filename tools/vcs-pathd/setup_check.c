@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The checks of a disk that need no reservation key. unfence.c has the others: PREEMPT AND ABORT,
- * the keys of other clusters, and duplicate initiator names.
+ * The checks of a disk that need no reservation key. unfence.c has the remaining checks: for
+ * support of PREEMPT AND ABORT, for keys of other clusters, and for duplicate initiator names.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -32,7 +32,10 @@
 #define PROBLEM_VOLATILE \
 	"a power loss erases its reservation (no APTPL), and this node has no watchdog, so it could write after a fence"
 
-/* Returns the result of can_persist() in struct transport. */
+/*
+ * Returns 1 if the keys on the disk behind @path survive a power loss, 0 if they do not, or a
+ * negative errno.
+ */
 static int path_query_persistence(const struct path *path)
 {
 	const struct transport *transport = path_transport(path);
@@ -46,10 +49,10 @@ static int path_query_persistence(const struct path *path)
 }
 
 /*
- * Returns the result of can_persist() for the disk @id. A command on an unresponsive path blocks
- * the daemon, so the disk's answer is cached until this node joins the cluster again.
+ * Like path_query_persistence(), for the disk @id. A command on an unresponsive path blocks the
+ * daemon, so the disk's answer is cached until this node joins the cluster again.
  */
-static int disk_persistence(uint64_t id, const struct path_list *paths)
+static int disk_keys_persist(uint64_t id, const struct path_list *paths)
 {
 	static struct {
 		uint64_t id;
@@ -96,7 +99,10 @@ static const char *check_multipathing(const struct path_list *paths)
 	char map[PATH_NAME_SIZE], policy[32];
 	const struct path *path;
 
-	/* Only native NVMe multipathing has this file. See the NVMe transport of vcs_reserve. */
+	/*
+	 * Only native NVMe multipathing has an iopolicy. With a policy other than round-robin, one
+	 * failed path could stop the renewal of the lease; see the NVMe transport of vcs_reserve.
+	 */
 	if (file_read_line(policy, sizeof(policy), "/sys/block/%s/device/iopolicy",
 			   paths->paths->name) && strcmp(policy, "round-robin"))
 		return PROBLEM_IOPOLICY;
@@ -128,7 +134,7 @@ const char *setup_find_refusal(const struct vcs_reserve_disk *disk, const struct
 	problem = check_multipathing(paths);
 	if (problem)
 		return problem;
-	switch (disk_persistence(disk->id, paths)) {
+	switch (disk_keys_persist(disk->id, paths)) {
 	case -EBADE:
 		return "the disk has a SCSI-2 reservation of another host; release it there";
 	case -EOPNOTSUPP:
@@ -147,7 +153,7 @@ const char *setup_find_warning(const struct vcs_reserve_disk *disk, const struct
 {
 	char votes[16];
 
-	if (!disk_persistence(disk->id, paths))
+	if (!disk_keys_persist(disk->id, paths))
 		return "a power loss erases its keys (no APTPL), which reboots all nodes";
 	/*
 	 * With two nodes and one SCSI path, nothing renews the lease during a fence: no probe is

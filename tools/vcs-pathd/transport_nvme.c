@@ -38,7 +38,7 @@
 #define STATUS_HOST_ID_FORMAT	0x18
 #define STATUS_CONFLICT		0x83
 
-/* The reservation status. Its header and its entries have the same size. */
+/* The reply to Reservation Report. Its header and its entries have the same size. */
 #define REPORT_COUNT_OFFSET	5
 #define REPORT_TYPE_OFFSET	4
 #define ENTRY_LEN		24
@@ -86,7 +86,7 @@ static int nvme_can_persist(int fd)
 }
 
 /* Read the keys and the @type of the reservation, which is 0 if there is none. */
-static int nvme_report(int fd, struct key_list *list, uint8_t *type)
+static int nvme_resv_report(int fd, struct key_list *list, uint8_t *type)
 {
 	uint8_t reply[(VCS_RESERVE_KEYS_MAX + 1) * EXTENDED_ENTRY_LEN] = { 0 };
 	struct nvme_passthru_cmd command = {
@@ -124,10 +124,10 @@ static int nvme_read_keys(int fd, struct key_list *list)
 {
 	uint8_t type;
 
-	return nvme_report(fd, list, &type);
+	return nvme_resv_report(fd, list, &type);
 }
 
-static int nvme_send_keys(int fd, uint8_t opcode, uint32_t cdw10, uint64_t key, uint64_t other)
+static int nvme_resv_cmd(int fd, uint8_t opcode, uint32_t cdw10, uint64_t key, uint64_t other)
 {
 	uint64_t data[] = { htole64(key), htole64(other) };
 	struct nvme_passthru_cmd command = {
@@ -140,16 +140,15 @@ static int nvme_send_keys(int fd, uint8_t opcode, uint32_t cdw10, uint64_t key, 
 static int nvme_register_key(int fd, uint64_t old, uint64_t new)
 {
 	uint32_t action = !new ? ACTION_UNREGISTER : old ? ACTION_REPLACE : ACTION_REGISTER;
-	int err = nvme_send_keys(fd, RESERVATION_REGISTER, action | PERSIST, old, new);
+	int err = nvme_resv_cmd(fd, RESERVATION_REGISTER, action | PERSIST, old, new);
 
-	return err == -EOPNOTSUPP ? nvme_send_keys(fd, RESERVATION_REGISTER, action, old, new) :
-				    err;
+	return err == -EOPNOTSUPP ? nvme_resv_cmd(fd, RESERVATION_REGISTER, action, old, new) : err;
 }
 
 static int nvme_acquire(int fd, uint32_t action, uint64_t key, uint64_t victim)
 {
-	return nvme_send_keys(fd, RESERVATION_ACQUIRE, action | WRITE_EXCLUSIVE_ALL << TYPE_SHIFT,
-			      key, victim);
+	return nvme_resv_cmd(fd, RESERVATION_ACQUIRE, action | WRITE_EXCLUSIVE_ALL << TYPE_SHIFT,
+			     key, victim);
 }
 
 /* Some controllers report a conflict if another host has already taken the reservation. */
@@ -161,7 +160,7 @@ static int nvme_reserve(int fd, uint64_t key)
 
 	if (err != -EBADE)
 		return err;
-	err = nvme_report(fd, &list, &type);
+	err = nvme_resv_report(fd, &list, &type);
 	for (size_t i = 0; !err && i < list.nr; i++)
 		if (list.keys[i] == key && type == WRITE_EXCLUSIVE_ALL)
 			return 0;

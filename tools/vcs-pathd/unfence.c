@@ -29,7 +29,7 @@
 #define key_nodeid(key)		KEY_FIELD(key, VCS_RESERVE_KEY_NODEID)
 #define key_nr_disks(key)	KEY_FIELD(key, VCS_RESERVE_KEY_DISKS)
 
-/* The fields that stay the same when a node joins again. */
+/* The fields of a reservation key that stay the same when a node joins the cluster again. */
 #define KEY_OWNER	(VCS_RESERVE_KEY_CLUSTER | VCS_RESERVE_KEY_NODEID | VCS_RESERVE_KEY_MACHINE)
 
 /* The pause between checks for the majority's confirmation doubles up to this limit. */
@@ -104,7 +104,7 @@ static const struct node *find_node(const struct node_set *set, uint32_t nodeid)
 }
 
 /* Fail if @key belongs to another cluster or to a duplicate of this node (R7). */
-static bool check_key(struct attempt *attempt, uint64_t key)
+static bool check_key_owner(struct attempt *attempt, uint64_t key)
 {
 	const struct vcs_reserve_disk *disk = attempt->disk;
 	uint32_t nodeid = key_nodeid(key);
@@ -141,7 +141,7 @@ static bool check_keys(struct attempt *attempt)
 	if (err)
 		return attempt_fail(attempt, "cannot list the nodes: %s; retrying", strerror(-err));
 	for (size_t i = 0; i < attempt->list.nr; i++)
-		if (!check_key(attempt, attempt->list.keys[i]))
+		if (!check_key_owner(attempt, attempt->list.keys[i]))
 			return false;
 	return true;
 }
@@ -154,8 +154,11 @@ static bool node_has_key(const struct attempt *attempt, uint32_t nodeid)
 	return false;
 }
 
-/* Fail if a member that joined earlier has no key, because reserving would block its writes. */
-static bool check_older_members(struct attempt *attempt)
+/*
+ * Fail if a member that joined before this node has no key on the disk, because taking the
+ * reservation would block that member's writes.
+ */
+static bool check_older_member_keys(struct attempt *attempt)
 {
 	const struct node_set *set = &attempt->nodes;
 	const struct node *node, *self = find_node(set, key_nodeid(attempt->disk->key));
@@ -169,8 +172,11 @@ static bool check_older_members(struct attempt *attempt)
 	return true;
 }
 
-/* Call VCS_RESERVE_BEGIN_UNFENCE or VCS_RESERVE_END_UNFENCE, and wait for the majority. */
-static bool notify_module(struct attempt *attempt, int device, unsigned long command)
+/*
+ * Call VCS_RESERVE_BEGIN_UNFENCE or VCS_RESERVE_END_UNFENCE, and wait until a majority of the nodes
+ * has confirmed that this node is not fenced.
+ */
+static bool confirm_unfence(struct attempt *attempt, int device, unsigned long command)
 {
 	/* Round up, so that the age of the disk's last reply is never overstated. */
 	uint64_t replied_ms = now_ms() + 1;
@@ -223,7 +229,10 @@ static bool register_key(struct attempt *attempt)
 	return command_succeeded(attempt, err);
 }
 
-/* Return true if a fence could succeed now. Fences ignore a disk that is being added (R3). */
+/*
+ * Return true if this node's key is already on the disk, so that another node could fence this node
+ * now. Fences ignore a disk that is still being added to the cluster (R3).
+ */
 static bool own_key_can_be_preempted(const struct attempt *attempt)
 {
 	if (attempt->disk->state == VCS_DISK_STATE_REGISTERING)
@@ -234,7 +243,10 @@ static bool own_key_can_be_preempted(const struct attempt *attempt)
 	return false;
 }
 
-/* Continue an earlier attempt, but only on the path that still has its key (R5). */
+/*
+ * Check that this node's key is registered on this path. An interrupted attempt to unfence may
+ * continue only on the path on which it registered the key (R5).
+ */
 static bool check_path_has_key(struct attempt *attempt)
 {
 	uint64_t key = attempt->disk->key;
@@ -319,14 +331,14 @@ static void unfence_through_path(struct attempt *attempt, int device, bool is_fi
 {
 	bool has_key;
 
-	if (!check_keys(attempt) || (is_first_disk && !check_older_members(attempt)) ||
-	    !notify_module(attempt, device, VCS_RESERVE_BEGIN_UNFENCE))
+	if (!check_keys(attempt) || (is_first_disk && !check_older_member_keys(attempt)) ||
+	    !confirm_unfence(attempt, device, VCS_RESERVE_BEGIN_UNFENCE))
 		return;
 	attempt->key_is_new = false;
 	has_key = own_key_can_be_preempted(attempt) ? check_path_has_key(attempt) :
 						      register_key(attempt);
 	if (has_key && take_reservation(attempt) &&
-	    notify_module(attempt, device, VCS_RESERVE_END_UNFENCE)) {
+	    confirm_unfence(attempt, device, VCS_RESERVE_END_UNFENCE)) {
 		attempt->result = UNFENCE_DONE;
 		return;
 	}
@@ -352,7 +364,7 @@ static bool check_path_identity(struct attempt *attempt)
 }
 
 /* Open @path and read the keys through it. */
-static bool attempt_use_path(struct attempt *attempt, const struct path *path)
+static bool attempt_open_path(struct attempt *attempt, const struct path *path)
 {
 	attempt->path = path;
 	attempt->transport = path_transport(path);
@@ -375,7 +387,7 @@ enum unfence_result disk_unfence(int device, const struct vcs_reserve_disk *disk
 	attempt_fail(&attempt, "the disk does not respond");
 	/* Try all paths, because one may report the keys but reject the other commands. */
 	for_each_path(path, paths) {
-		if (!attempt_use_path(&attempt, path))
+		if (!attempt_open_path(&attempt, path))
 			continue;
 		unfence_through_path(&attempt, device, is_first_disk);
 		close(attempt.fd);

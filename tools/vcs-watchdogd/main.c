@@ -25,9 +25,9 @@
 #define PING_MS	250
 #define IDLE_MS	60000
 /*
- * In a fence test, when to record that the watchdog is too slow. This is shortly before the limit,
- * so that the record is on disk whenever vcsctl, which probes the node every 250 ms, reports that
- * the test has failed.
+ * In a fence test, when to record that the watchdog is too slow. This is shortly before
+ * WATCHDOG_LIMIT_MS, so that the record is on disk whenever vcsctl, which probes the node every 250
+ * ms, reports that the test has failed.
  */
 #define DISTRUST_MS	(WATCHDOG_LIMIT_MS - 400)
 
@@ -65,7 +65,10 @@ static void answer_watchdog_request(int device)
 		log_text(LOG_ERR, "cannot report the watchdog to vcs_reserve: %m");
 }
 
-/* The other nodes rely on a reset, so this node must not keep running without a watchdog. */
+/*
+ * The other nodes rely on the watchdog to reset this node when its lease expires, so this node must
+ * not keep running without a watchdog.
+ */
 static void ping_or_reboot(void)
 {
 	if (!*ensure_watchdog() && !ioctl(watchdog, WDIOC_KEEPALIVE, 0))

@@ -66,8 +66,11 @@ static const char *watchdog_configure(int fd, bool is_ipmi)
 	return NULL;
 }
 
-/* Try the device @path, whose driver has the attribute "nowayout" in the directory @settings. */
-static int try_device(const char *path, const char *settings, const char **problem)
+/*
+ * Open and configure the watchdog device @path. Returns its descriptor, or -1. The driver has the
+ * attribute "nowayout" in the directory @settings.
+ */
+static int watchdog_try_open(const char *path, const char *settings, const char **problem)
 {
 	char nowayout[8], running[32] = "";
 	int fd;
@@ -90,7 +93,7 @@ static int try_device(const char *path, const char *settings, const char **probl
 	}
 	mkdir(RUN_DIR, 0755);
 	if (symlink(path, WATCHDOG_RUNNING_LINK) && errno != EEXIST)
-		log_text(LOG_WARNING, WATCHDOG_RUNNING_LINK ": %m");
+		log_text(LOG_WARNING, "cannot create " WATCHDOG_RUNNING_LINK ": %m");
 	*problem = watchdog_configure(fd, !strcmp(settings, IPMI_PARAMETERS));
 	if (*problem) {
 		watchdog_stop(fd);
@@ -113,7 +116,7 @@ int watchdog_start(const char **problem)
 	for (int i = 0; fd < 0 && i < WATCHDOGS_MAX; i++) {
 		snprintf(path, sizeof(path), "/dev/watchdog%d", i);
 		snprintf(settings, sizeof(settings), "/sys/class/watchdog/watchdog%d", i);
-		fd = try_device(path, settings, problem);
+		fd = watchdog_try_open(path, settings, problem);
 	}
 	/*
 	 * Fall back to ipmi_watchdog, unless watchdog0 exists. In that case, /dev/watchdog refers
@@ -124,7 +127,7 @@ int watchdog_start(const char **problem)
 	    !file_read_line(action, sizeof(action), IPMI_PARAMETERS "/action"))
 		return fd;
 	if (strcmp(action, "none"))
-		return try_device("/dev/watchdog", IPMI_PARAMETERS, problem);
+		return watchdog_try_open("/dev/watchdog", IPMI_PARAMETERS, problem);
 	*problem = "ipmi_watchdog has action=none; set action=reset";
 	return -1;
 }

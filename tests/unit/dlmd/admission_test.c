@@ -190,14 +190,14 @@ static void test_query_is_repeated_or_fails_the_mount(void **state)
 static void test_reset_is_postponed_then_done_and_reported_once(void **state)
 {
 	postpone_reset();
-	assert_false(continue_resets());
+	assert_false(continue_conn_resets());
 	assert_true(sent.resets_pending & BIT(PEER));
 
 	peer_is_listed = false;
 	send_error = -ENOMEM;
-	assert_false(continue_resets());
+	assert_false(continue_conn_resets());
 	send_error = 0;
-	assert_true(continue_resets());
+	assert_true(continue_conn_resets());
 	assert_int_equal(sent.recovery_seq, recovery.seq);
 	assert_int_equal(sent.resets_pending, 0);
 	assert_int_equal(nr_resets, 1);
@@ -242,7 +242,7 @@ static void test_pending_reset_ends_with_the_next_recovery(void **state)
 	postpone_reset();
 	peer_is_listed = false;
 	recover((struct health_report){ .admitted = true }, sizeof(sent));
-	assert_true(continue_resets());
+	assert_true(continue_conn_resets());
 	assert_int_equal(nr_resets, 0);
 }
 
@@ -252,7 +252,7 @@ static void test_reset_is_not_postponed_for_an_older_daemon(void **state)
 	peer_is_listed = true;
 	recover((struct health_report){ 0 }, offsetof(struct health_report, resets_pending));
 	peer_is_listed = false;
-	assert_true(continue_resets());
+	assert_true(continue_conn_resets());
 	assert_int_equal(nr_resets, 0);
 }
 

@@ -618,15 +618,15 @@ static void test_first_start_notices_a_new_claim(void **state)
 	struct lockspace ls = { .state = LS_WAIT_START };
 
 	dlm_fix_error = -EPERM;
-	assert_int_equal(ls_admit(&ls), 0);
+	assert_int_equal(ls_recheck_dlm_fix(&ls), 0);
 	ls.state = LS_PREPARING;
-	assert_int_equal(ls_admit(&ls), -EPERM);
+	assert_int_equal(ls_recheck_dlm_fix(&ls), -EPERM);
 	/*
 	 * Once the DLM has started, any new claim sees this node and is withdrawn, so it is
 	 * ignored.
 	 */
 	ls.member_list.nr_members = 1;
-	assert_int_equal(ls_admit(&ls), 0);
+	assert_int_equal(ls_recheck_dlm_fix(&ls), 0);
 	dlm_fix_error = 0;
 }
 
