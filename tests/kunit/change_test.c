@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The membership change passed to start(), and the group state behind it. */
+/* The membership change passed to a listener's start(), and the group state it is computed from. */
 #include <linux/mm.h>
 #include <linux/slab.h>
 
@@ -99,7 +99,7 @@ static void full_hostname_table_drops_oldest_test(struct kunit *test)
 
 /*
  * User-space clients on two nodes cannot use up the groups that kernel listeners need, even though
- * each node stays within its own limit.
+ * each node stays within its own limit on the number of groups.
  */
 static void groups_reserved_for_kernel_test(struct kunit *test)
 {
@@ -116,7 +116,10 @@ static void groups_reserved_for_kernel_test(struct kunit *test)
 	kvfree(groups);
 }
 
-/* S1: a step is accepted only from the right incarnation, in order, for the current recovery. */
+/*
+ * S1: a member's report of a recovery step is accepted only from the right incarnation, in order,
+ * and for the current recovery.
+ */
 static void stale_steps_rejected_test(struct kunit *test)
 {
 	struct vcs_groups *all = kvzalloc(sizeof(*all), GFP_KERNEL);

@@ -145,7 +145,10 @@ static void waits_for_all_links_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, seen->nr_members, 3);
 }
 
-/* A node that misses the first view but joins before it is fenced is treated like a founder. */
+/*
+ * A node that misses the first view but joins before it is fenced needs no fence, like the nodes of
+ * the first view.
+ */
 static void late_node_needs_no_fence_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -207,7 +210,7 @@ static void confirm_off_adds_no_votes_test(struct kunit *test)
 		confirm_powered_off(w, 4, n);
 	sm_ticks(w, 30);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[4], CMAN_ACT_VIEW, 0));
-	/* Two of these nodes start after all, and become founders. */
+	/* Nodes 2 and 3 start although they were confirmed off, and are in the first view. */
 	sm_start(w, 1, 2);
 	sm_start(w, 2, 3);
 	sm_ticks(w, 30);
@@ -457,7 +460,7 @@ static void promise_needs_heartbeat_test(struct kunit *test)
 	sm_flush(w);
 }
 
-/* Three nodes that have exchanged heartbeats and not yet begun to form. */
+/* Three nodes that have exchanged heartbeats and not yet begun to form a cluster. */
 static struct sm_world *discovering_world(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -599,7 +602,10 @@ static void acceptor_checks_first_view_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, send_request(w, 1, 1, view), CMAN_DROP_STATE);
 }
 
-/* An acceptor refuses formation if it knows of an obstacle that the proposer has not seen. */
+/*
+ * An acceptor refuses formation if a check fails on the acceptor, even though the proposer has
+ * passed its own checks.
+ */
 static void acceptor_checks_proposer_test(struct kunit *test)
 {
 	struct cman_msg hello = { .type = CMAN_MSG_HELLO, .role = CMAN_ROLE_MEMBER };

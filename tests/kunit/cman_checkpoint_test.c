@@ -180,7 +180,7 @@ static void formation_state_test(struct kunit *test)
 }
 
 /* A change to any one of these fields requires a new checkpoint. */
-static void write_triggers_test(struct kunit *test)
+static void field_change_needs_checkpoint_test(struct kunit *test)
 {
 	struct cman_sm *sm = sm_world_formed(test, 3, false)->nodes[1].sm;
 	struct cman_checkpoint_mark mark;
@@ -207,7 +207,7 @@ static void invalid_checkpoint_test(struct kunit *test)
 	for (len = 0; len < saved.len; len++)
 		KUNIT_EXPECT_NE_MSG(test, CMAN_DROP_NONE,
 				    restore_checkpoint(w, 0, incarnation, saved.bytes, len),
-				    "%zu of %zu bytes", len, saved.len);
+				    "truncated to %zu of %zu bytes", len, saved.len);
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_LONG,
 			restore_checkpoint(w, 0, incarnation, saved.bytes, saved.len + 1));
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_RANGE,
@@ -222,7 +222,7 @@ static struct kunit_case cman_checkpoint_cases[] = {
 	KUNIT_CASE(acceptor_state_test),
 	KUNIT_CASE(forced_nodelist_test),
 	KUNIT_CASE(formation_state_test),
-	KUNIT_CASE(write_triggers_test),
+	KUNIT_CASE(field_change_needs_checkpoint_test),
 	KUNIT_CASE(invalid_checkpoint_test),
 	{}
 };

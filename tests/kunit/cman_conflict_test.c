@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Conflicts between two clusters with different UUIDs or diverging histories: which one ends. A
+ * Conflicts between two clusters with different UUIDs or diverging histories: which cluster ends. A
  * single HELLO may be a replay, and never ends a cluster.
  */
 #include "sm_world.h"
@@ -380,7 +380,10 @@ static void foreign_ballot_test(struct kunit *test)
 	w->nodes[2].incarnation--;
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_NONE);
 	sm_flush(w);
-	/* P7: a member that an accepted proposal lists as ended is ignored too. */
+	/*
+	 * P7: a member that an accepted proposal lists as ended (fenced or restarted) is ignored
+	 * too.
+	 */
 	w->nodes[1].sm->consensus.ended = BIT_ULL(2);
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_STALE);
 }

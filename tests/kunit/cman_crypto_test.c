@@ -100,7 +100,7 @@ static void truncated_test(struct kunit *test)
 		memcpy(truncated, packet, PACKET_LEN);
 		KUNIT_EXPECT_NE_MSG(test, CMAN_DROP_NONE,
 				    open_packet(&key_a, truncated, i, &outer, &len),
-				    "%zu of %zu bytes", i, PACKET_LEN);
+				    "truncated to %zu of %zu bytes", i, PACKET_LEN);
 	}
 }
 
@@ -150,7 +150,7 @@ static void nonce_of(const struct cman_outer *outer, const char *message, u8 *no
 }
 
 /* Even with the same random seed, packets that differ in any way get different nonces. */
-static void repeated_random_test(struct kunit *test)
+static void same_random_seed_test(struct kunit *test)
 {
 	u8 nonce[CMAN_NONCE_LEN], other[CMAN_NONCE_LEN];
 	char message[] = MESSAGE;
@@ -314,7 +314,7 @@ static struct kunit_case cman_crypto_cases[] = {
 	KUNIT_CASE(truncated_test),
 	KUNIT_CASE(wrong_key_test),
 	KUNIT_CASE(fresh_nonce_test),
-	KUNIT_CASE(repeated_random_test),
+	KUNIT_CASE(same_random_seed_test),
 	KUNIT_CASE(foreign_header_test),
 	KUNIT_CASE(next_key_test),
 	KUNIT_CASE(removal_notice_test),

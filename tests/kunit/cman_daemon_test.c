@@ -52,7 +52,7 @@ static void hold_extends_timeout_test(struct kunit *test)
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_SUSPECT, 0));
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
-	/* They wait only until hold_ms has expired. */
+	/* The peers wait only until hold_ms has expired. */
 	sm_ticks(w, 15);
 	KUNIT_ASSERT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
@@ -156,7 +156,7 @@ static void single_decision_test(struct kunit *test)
 	u32 i;
 
 	start_as_daemons(w);
-	/* A single node could otherwise make several decisions in one event. */
+	/* Without single_decision, a lone node could make several decisions in one event. */
 	for (i = 0; i < CMAN_SUBMIT_MAX; i++) {
 		slot = sm_status_of(&w->nodes[0]).slot;
 		sm_submit(w, 0, 'a' + i, 0);
@@ -195,7 +195,7 @@ static void early_delivery_test(struct kunit *test)
 		KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_DELIVER, 0));
 		KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_DELIVER, 1));
 	}
-	/* P7: once an acceptor has ended, only the proposer can decide. */
+	/* P7: once an acceptor was fenced or has restarted, only the proposer can decide. */
 	w->nodes[1].sm->consensus.ended = BIT_ULL(2);
 	w->drop_type = CMAN_MSG_ACCEPTED;
 	sm_submit(w, 0, 'y', 0);
@@ -208,7 +208,7 @@ static void early_delivery_needs_majority_test(struct kunit *test)
 	struct sm_world *w = undecided_proposal(test, 5);
 	u32 n;
 
-	/* Each acceptor knows of only two of the five votes. */
+	/* Each acceptor can count only two of the five votes: its own and the proposer's. */
 	for (n = 1; n < 5; n++)
 		KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_DELIVER, 0));
 	w->drop_type = 0;

@@ -80,7 +80,7 @@ static void pause_is_not_a_failure_test(struct kunit *test)
 	w->nodes[0].late_ms = 900;
 	w->nodes[1].late_ms = 900;
 	w->nodes[2].late_ms = 1800;
-	/* Its processes were paused too, which does not count as a stall. */
+	/* The processes on node 3 were paused too, which does not count as a stall. */
 	w->nodes[2].progress_age_ms = 1800;
 	sm_ticks(w, 1);
 	w->nodes[0].late_ms = 0;
@@ -142,8 +142,8 @@ static u32 count_delivered(const struct sm_node *node)
 /*
  * Resolving two broken links would take two evictions, which would leave no majority, so no node is
  * evicted. All four nodes must keep delivering messages for more slots than the decision ring
- * holds. For that, the coordinator learns from the other members how far the unreachable node has
- * got.
+ * holds. This works because the other members report to the coordinator which slot the unreachable
+ * node has reached.
  */
 static void eviction_must_keep_quorum_test(struct kunit *test)
 {
@@ -265,7 +265,9 @@ static void late_return_after_outage_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 2);
 }
 
-/* When links recover one by one, the last link also gets the full timeout. */
+/*
+ * When links recover one by one, the last link also gets the full timeout before a node is evicted.
+ */
 static void links_recover_one_by_one_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
@@ -318,9 +320,11 @@ static void expect_grace(struct kunit *test, struct sm_world *w, u32 ticks)
 	sm_ticks(w, ticks - 3);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[0], CMAN_LOG_GRACE_PERIOD));
-	KUNIT_EXPECT_EQ_MSG(test, sm_status_of(&w->nodes[0]).members, 7, "%u ticks", ticks);
+	KUNIT_EXPECT_EQ_MSG(test, sm_status_of(&w->nodes[0]).members, 7,
+			    "expected a grace period of %u ticks", ticks);
 	sm_ticks(w, 13);
-	KUNIT_EXPECT_EQ_MSG(test, sm_status_of(&w->nodes[0]).members, 3, "%u ticks", ticks);
+	KUNIT_EXPECT_EQ_MSG(test, sm_status_of(&w->nodes[0]).members, 3,
+			    "expected a grace period of %u ticks", ticks);
 }
 
 /* The grace period grows with the outage. The first 10 ticks pass undetected and do not count. */
@@ -328,7 +332,7 @@ static void grace_grows_with_outage_test(struct kunit *test)
 {
 	expect_grace(test, after_outage(test, 20), 30);
 	expect_grace(test, after_outage(test, 50), 80);
-	/* The limit is join_wait plus three seconds. */
+	/* The longest grace period is join_wait plus three seconds. */
 	expect_grace(test, after_outage(test, 300), 130);
 }
 

@@ -254,7 +254,7 @@ static void replayed_join_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
 
-/* A joiner never returns to an earlier challenge. */
+/* A joining node ignores a challenge that is older than the last one it has answered. */
 static void old_challenge_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
@@ -388,7 +388,7 @@ static void no_io_conditions_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, cman_joiner_asserts_no_io(sm, 2));
 }
 
-/* S5: an incarnation is silent only if no member receives its heartbeats. */
+/* S5: an incarnation counts as silent only if no member receives its heartbeats. */
 static void alive_on_another_member_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);

@@ -4,7 +4,7 @@
 #include "../../cman_plugin/proto/nodelist.h"
 #include "suite.h"
 
-/* Returns how many of the @rounds would be logged. */
+/* Record @rounds heartbeat rounds. Returns how many link faults and recoveries would be logged. */
 static u32 run_rounds(struct cman_link_health *health, bool delivered, u32 rounds)
 {
 	u32 logged = 0;

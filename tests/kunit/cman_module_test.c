@@ -34,7 +34,7 @@ static void await_state(struct kunit *test, struct vcs_cluster *cluster,
 			return;
 		usleep_range(900, 1100);
 	}
-	KUNIT_FAIL(test, "state %d instead of %d: %s", cluster->state, state,
+	KUNIT_FAIL(test, "cluster state is %d, expected %d: %s", cluster->state, state,
 		   cluster->state_reason);
 }
 
@@ -60,8 +60,8 @@ static void leave_cluster(struct kunit *test, struct vcs_cluster *cluster)
 	vcs_cluster_put(cluster);
 }
 
-static void expect_failed(struct kunit *test, const char *name,
-			  const char *options, int err, const char *reason)
+static void expect_join_error(struct kunit *test, const char *name,
+			      const char *options, int err, const char *reason)
 {
 	struct vcs_cluster *cluster = join_cluster(test, name, options);
 
@@ -121,8 +121,8 @@ static void port_in_use_test(struct kunit *test)
 
 	KUNIT_ASSERT_NOT_NULL(test, cluster);
 	await_state(test, cluster, VCS_CLUSTER_MEMBER);
-	expect_failed(test, "two", OPTIONS, -EADDRINUSE,
-		      "UDP port 45441 is in use; choose another with port=");
+	expect_join_error(test, "two", OPTIONS, -EADDRINUSE,
+			  "UDP port 45441 is in use; choose another with port=");
 	leave_cluster(test, cluster);
 }
 
@@ -162,19 +162,19 @@ static void forged_packet_test(struct kunit *test)
 }
 
 /* The error must point to bind=, not to port=. */
-static void foreign_address_test(struct kunit *test)
+static void nonlocal_bind_address_test(struct kunit *test)
 {
-	expect_failed(test, "one", OPTIONS ",bind=192.0.2.77", -EADDRNOTAVAIL, "bind=");
+	expect_join_error(test, "one", OPTIONS ",bind=192.0.2.77", -EADDRNOTAVAIL, "bind=");
 }
 
 static void unknown_option_test(struct kunit *test)
 {
-	expect_failed(test, "one", OPTIONS ",color=red", -EINVAL, "color=red");
+	expect_join_error(test, "one", OPTIONS ",color=red", -EINVAL, "color=red");
 }
 
 static void missing_key_test(struct kunit *test)
 {
-	expect_failed(test, "one", "nodeid=1,port=45441,peers=1@127.0.0.1", -ENOKEY, "no key");
+	expect_join_error(test, "one", "nodeid=1,port=45441,peers=1@127.0.0.1", -ENOKEY, "no key");
 }
 
 #define EXPECT_EVENTUALLY(test, condition) do {				\
@@ -311,10 +311,10 @@ static void key_rotation_test(struct kunit *test)
 
 	start_pair(test, node, key_a);
 	ops = pair[0]->provider->nodelist_ops;
-	/* Defaults that S5 and T2 depend on. */
+	/* S5, T2: by default, a reboot is not a fence, and no nodelist counts as stored. */
 	KUNIT_EXPECT_FALSE(test, node[0]->sm->config.reboot_fences);
 	KUNIT_EXPECT_EQ(test, node[0]->sm->reconfig.stored, 0);
-	/* T2: a version that does not exist yet cannot have been stored. */
+	/* T2: a nodelist version that does not exist yet cannot have been stored. */
 	KUNIT_EXPECT_EQ(test, ops->stored(pair[0], 1), -ESTALE);
 	EXPECT_EVENTUALLY(test, store_nodelists(node, 0));
 	for (nr_keys = 2; nr_keys; nr_keys--) {
@@ -363,7 +363,7 @@ static struct kunit_case cman_module_cases[] = {
 	KUNIT_CASE(namespace_exit_test),
 	KUNIT_CASE(port_in_use_test),
 	KUNIT_CASE(forged_packet_test),
-	KUNIT_CASE(foreign_address_test),
+	KUNIT_CASE(nonlocal_bind_address_test),
 	KUNIT_CASE(unknown_option_test),
 	KUNIT_CASE(missing_key_test),
 	KUNIT_CASE(wrong_key_is_ignored_test),

@@ -69,7 +69,8 @@ static void majorities_intersect_test(struct kunit *test)
 				continue;
 			if (cman_has_majority(old, 15 & ~set, true) ||
 			    cman_has_majority(new, 15 & ~set, true)) {
-				KUNIT_FAIL(test, "change %u, set %#llx", change, set);
+				KUNIT_FAIL(test, "vote change %u: majority %#llx is not unique",
+					   change, set);
 				return;
 			}
 		}
@@ -185,7 +186,7 @@ static void base_needs_majority_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, cman_may_decide(config, &count));
 	count.base = 0x06;
 	KUNIT_EXPECT_FALSE(test, cman_may_decide(config, &count));
-	/* An absent node does not count towards the base. */
+	/* A node that is not present now does not count towards the base. */
 	count.base = 0x0d;
 	KUNIT_EXPECT_FALSE(test, cman_may_decide(config, &count));
 	/* If all acceptors have replied, no base is required. */

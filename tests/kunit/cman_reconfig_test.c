@@ -3,7 +3,7 @@
 #include "sm_world.h"
 #include "suite.h"
 
-/* Enough ticks for a change or for discovery to complete. */
+/* Enough ticks for a nodelist change or for discovery to complete. */
 #define WAIT 30
 
 /* Like sm_ticks(), but each node also stores its nodelist immediately. */
@@ -68,7 +68,7 @@ static int set_state(struct sm_world *w, u32 n, u64 set, enum cman_node_state st
 	return set_nodelist(w, n, edit_nodelist(w, n, set, state), force);
 }
 
-static void commit_state(struct sm_world *w, u64 set, enum cman_node_state state)
+static void commit_node_state(struct sm_world *w, u64 set, enum cman_node_state state)
 {
 	u64 before = version_of(w, 0);
 
@@ -113,21 +113,21 @@ static void invalid_change_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, version_of(w, 1), 0);
 }
 
-/* Two administrators edit the same version. The second change must not undo the first. */
+/* Two administrators edit the same nodelist version. The second change must not undo the first. */
 static void concurrent_change_test(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 4);
 	struct cman_nodelist *second = edit_nodelist(w, 1, BIT(2), CMAN_NODE_REMOVED);
 
-	commit_state(w, BIT(3), CMAN_NODE_REMOVED);
+	commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
 	KUNIT_EXPECT_EQ(test, set_nodelist(w, 1, second, false), -ESTALE);
 	run_ticks(w, WAIT);
 	KUNIT_EXPECT_EQ(test, version_of(w, 1), 2);
 }
 
 /*
- * A node whose caller does not store nodelists must not adopt a new one. Such a caller has sized
- * its arrays for the nodelist that the node joined with.
+ * If the caller of the state machine does not store nodelists, the node must not adopt a new
+ * nodelist. Such a caller has sized its arrays for the nodelist that the node joined with.
  */
 static void caller_without_storage_test(struct kunit *test)
 {
@@ -149,7 +149,7 @@ static void force_confirms_named_nodes_test(struct kunit *test)
 	struct sm_world *w = formed_world(test, 4);
 	const struct cman_state *state = &w->nodes[0].sm->state;
 
-	commit_state(w, BIT(3), CMAN_NODE_REMOVED);
+	commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
 	partition_nodes(w, BIT(0));
 	reboot_node(w, 0);
 	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), -EBUSY);
@@ -179,7 +179,7 @@ static void force_with_two_node_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, sm->quorate.is_quorate);
 	run_ticks(w, 2);
 	KUNIT_EXPECT_EQ(test, sm->state.nodes.version, version_of(w, 0));
-	commit_state(w, BIT(1), CMAN_NODE_TOMBSTONE);
+	commit_node_state(w, BIT(1), CMAN_NODE_TOMBSTONE);
 }
 
 static void quorate_cluster_ignores_force_test(struct kunit *test)
@@ -274,8 +274,8 @@ static void formation_after_forced_quorum_waits_for_all_test(struct kunit *test)
 {
 	struct sm_world *w = force_quorum(test);
 
-	/* An unrelated change does not end the wait. */
-	commit_state(w, BIT(0), CMAN_NODE_ACTIVE);
+	/* An unrelated nodelist change does not end the wait for all nodes. */
+	commit_node_state(w, BIT(0), CMAN_NODE_ACTIVE);
 	reboot_node(w, 0);
 	run_ticks(w, 3 * WAIT);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_DISCOVERING);
@@ -346,7 +346,7 @@ static void silent_unknown_node_test(struct kunit *test)
 	msg.options = w->nodes[2].sm->options;
 	sm_inject(w, 3, 2, &msg);
 	run_ticks(w, WAIT);
-	commit_state(w, BIT(2), CMAN_NODE_ACTIVE);
+	commit_node_state(w, BIT(2), CMAN_NODE_ACTIVE);
 	reboot_node(w, 0);
 	reboot_node(w, 1);
 	partition_nodes(w, 0);
@@ -431,7 +431,7 @@ static struct sm_world *force_after_accepted_view(struct kunit *test, bool as_me
 
 	w->nodes[3].off = true;
 	run_ticks(w, WAIT);
-	commit_state(w, BIT(3), CMAN_NODE_REMOVED);
+	commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
 	partition_nodes(w, BIT(1));
 	sm->next = sm->state;
 	sm->next.generation++;
@@ -560,8 +560,8 @@ static void tombstoned_node_is_notified_test(struct kunit *test)
 
 	partition_nodes(w, BIT(3));
 	run_ticks(w, WAIT);
-	commit_state(w, BIT(3), CMAN_NODE_REMOVED);
-	commit_state(w, BIT(3), CMAN_NODE_TOMBSTONE);
+	commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
+	commit_node_state(w, BIT(3), CMAN_NODE_TOMBSTONE);
 	partition_nodes(w, 0);
 	run_ticks(w, 3);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[3], CMAN_ACT_EVICTED, 0));
@@ -579,8 +579,8 @@ static void tombstone_reply_rate_limit_test(struct kunit *test)
 
 	w->nodes[3].off = true;
 	run_ticks(w, WAIT);
-	commit_state(w, BIT(3), CMAN_NODE_REMOVED);
-	commit_state(w, BIT(3), CMAN_NODE_TOMBSTONE);
+	commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
+	commit_node_state(w, BIT(3), CMAN_NODE_TOMBSTONE);
 	hello.options.nodelist_digest = w->config.nodelist_digest;
 	for (i = 0; i < 10; i++)
 		sm_inject(w, 3, 0, &hello);
@@ -614,7 +614,7 @@ static void tombstoned_nodes_in_cluster_test(struct kunit *test)
 	reboot_node(w, 1);
 	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->bootstrap.reported.unknown_nodeid, 3);
-	/* A newer nodelist does not end the wait. */
+	/* Restarting node 2 with a newer nodelist does not end the wait for node 3. */
 	w->config.nodes = w->nodes[0].sm->config.nodes;
 	w->config.nodes.version = 6;
 	sm_start(w, 1, 0);
@@ -648,8 +648,8 @@ static void notice_ends_member_test(struct kunit *test)
 	struct sm_world *w = formed_world(test, 3);
 	struct cman_nodelist *nodes;
 
-	commit_state(w, BIT(3), CMAN_NODE_ACTIVE);
-	commit_state(w, BIT(3), CMAN_NODE_REMOVED);
+	commit_node_state(w, BIT(3), CMAN_NODE_ACTIVE);
+	commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
 	nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
 	nodes->node[2].notice = old;
 	KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
@@ -722,7 +722,10 @@ static void expect_fits(struct kunit *test, u32 tombstones)
 			.state = nodes->nr < CMAN_NODES_MAX - tombstones ? CMAN_NODE_ACTIVE :
 									   CMAN_NODE_TOMBSTONE,
 		};
-	/* Find the size limit on node 2, which only forwards the request to the coordinator. */
+	/*
+	 * Find the largest accepted size of the user data on node 2, which only forwards the
+	 * request to the coordinator.
+	 */
 	nodes->user_data_len = VCS_USER_DATA_MAX;
 	while (set_nodelist(w, 1, nodes, false) == -E2BIG)
 		KUNIT_ASSERT_GT(test, nodes->user_data_len--, 256);
@@ -758,7 +761,7 @@ static void removed_node_gets_no_key_test(struct kunit *test)
 
 		w->nodes[3].off = true;
 		run_ticks(w, WAIT);
-		commit_state(w, BIT(3), CMAN_NODE_REMOVED);
+		commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
 		nodes = edit_nodelist(w, 0, BIT(3), state);
 		nodes->nr_keys = 2;
 		memset(nodes->keys, 1, sizeof(nodes->keys));
@@ -778,7 +781,7 @@ static void removed_node_gets_no_key_test(struct kunit *test)
  * T2: a change waits until a majority has stored the joint nodelist, and the next change waits
  * likewise for the final nodelist. Unlike run_ticks(), sm_ticks() stores nothing.
  */
-static void change_waits_for_disks_test(struct kunit *test)
+static void change_waits_until_stored_test(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 3);
 
@@ -799,7 +802,7 @@ static void tombstone_needs_removal_test(struct kunit *test)
 	w->nodes[4].off = true;
 	run_ticks(w, WAIT);
 	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(4), CMAN_NODE_TOMBSTONE, false), -EINVAL);
-	commit_state(w, BIT(3), CMAN_NODE_REMOVED);
+	commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
 	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_TOMBSTONE, false), -EINVAL);
 }
 
@@ -874,7 +877,7 @@ static struct kunit_case cman_reconfig_cases[] = {
 	KUNIT_CASE(notice_stops_forming_test),
 	KUNIT_CASE(largest_nodelist_test),
 	KUNIT_CASE(removed_node_gets_no_key_test),
-	KUNIT_CASE(change_waits_for_disks_test),
+	KUNIT_CASE(change_waits_until_stored_test),
 	KUNIT_CASE(tombstone_needs_removal_test),
 	KUNIT_CASE(two_node_waits_for_commit_test),
 	KUNIT_CASE(unrelated_nodelist_test),

@@ -112,7 +112,7 @@ static void two_node_both_fenced_test(struct kunit *test)
 	}
 }
 
-/* A busy node defers its eviction, but does not forget it. */
+/* A busy node (its action queue is full) reports its own eviction once the queue has room. */
 static void two_node_both_fenced_busy_test(struct kunit *test)
 {
 	struct sm_world *w = mutually_fenced_world(test);
@@ -145,7 +145,7 @@ static void majority_restarts_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 }
 
-/* Deliver to node 5 a delayed decision of acceptors that have ended. */
+/* Deliver to node 5 a delayed decision of acceptors that have since restarted. */
 static void inject_late_decision(struct sm_world *w, const struct cman_decision *decided,
 				 u64 incarnation)
 {
@@ -381,7 +381,10 @@ static void base_lost_test(struct kunit *test)
 	w->nodes[1].off = true;
 	w->nodes[4].off = true;
 	sm_ticks(w, 30);
-	/* Both fence results arrive after node 3 has lost its base, so they do not count. */
+	/*
+	 * Both fence results arrive after the continuously present nodes (the base) have ceased to
+	 * be a majority, so the results do not count.
+	 */
 	fence_all(w, 2);
 	KUNIT_EXPECT_EQ(test, node->sm->recover.fenced_all, 0);
 	node->nr_seen = 0;
@@ -438,7 +441,7 @@ static void expect_base_lost(struct sm_world *w)
  * The base is lost if one of its nodes responds to another coordinator, because that coordinator
  * may have admitted other nodes.
  */
-static void base_bound_elsewhere_test(struct kunit *test)
+static void base_answers_other_coordinator_test(struct kunit *test)
 {
 	struct sm_world *w = world_with_base(test);
 
@@ -639,7 +642,10 @@ static void majority_returns_after_fence_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, view->fenced & BIT_ULL(3));
 }
 
-/* An acceptor that has ended may still write: the view must not list it as fenced. */
+/*
+ * An acceptor that no longer votes (it has "ended") may still write, so the view must not list it
+ * as fenced.
+ */
 static void ended_is_not_fenced_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_formed(test, 3, false);
@@ -662,7 +668,7 @@ static struct kunit_case cman_recover_cases[] = {
 	KUNIT_CASE(blocked_joiner_is_fenced_test),
 	KUNIT_CASE(nonmember_fenced_too_early_test),
 	KUNIT_CASE(base_lost_test),
-	KUNIT_CASE(base_bound_elsewhere_test),
+	KUNIT_CASE(base_answers_other_coordinator_test),
 	KUNIT_CASE(base_stopped_joining_test),
 	KUNIT_CASE(base_responds_late_test),
 	KUNIT_CASE(base_fenced_test),

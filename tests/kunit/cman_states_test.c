@@ -200,7 +200,7 @@ static const struct {
 	ROW(FORM_ACCEPT, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
 	ROW(FORM_ACCEPTED, ALL(STALE), ALL(STATE), ALL(STATE), ALL(STATE)),
 	ROW(FORM_NACK, ALL(NONE), ALL(STATE), ALL(STATE), ALL(STATE)),
-	/* These are dropped because the test never reports a stored nodelist. */
+	/* These two message types are dropped because the test never reports a stored nodelist. */
 	ROW(NODELIST, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
 	ROW(RECONFIG, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
 };
@@ -220,11 +220,11 @@ static void packets_test(struct kunit *test)
 			fill_msg(s, packets[i].type);
 			receive_msg(s, 1);
 			KUNIT_EXPECT_EQ_MSG(test, packets[i].in[state].drop,
-					    s->actions.drop, "message %u in state %s",
+					    s->actions.drop, "message type %u in state %s",
 					    packets[i].type,
 					    state_names[state]);
 			KUNIT_EXPECT_EQ_MSG(test, next == UNCHANGED ? state : next,
-					    state_of(s), "message %u in state %s",
+					    state_of(s), "message type %u in state %s",
 					    packets[i].type,
 					    state_names[state]);
 		}
@@ -271,7 +271,7 @@ static void events_test(struct kunit *test)
  * Even in the largest cluster, a node that lingers after its leave needs only one action to send
  * the view to all members.
  */
-static void lingers_among_many_test(struct kunit *test)
+static void linger_in_largest_cluster_test(struct kunit *test)
 {
 	struct test_node *s = test_node_create(test, CMAN_NODES_MAX);
 	struct cman_event tick = { .type = CMAN_EV_TICK };
@@ -289,7 +289,7 @@ static void lingers_among_many_test(struct kunit *test)
 static struct kunit_case cman_states_cases[] = {
 	KUNIT_CASE(packets_test),
 	KUNIT_CASE(events_test),
-	KUNIT_CASE(lingers_among_many_test),
+	KUNIT_CASE(linger_in_largest_cluster_test),
 	{}
 };
 

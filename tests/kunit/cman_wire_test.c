@@ -19,7 +19,7 @@ static bool varint_is_rejected(const u8 *buf, size_t len, u64 max)
 	return !cman_get_varint(&r, max) && r.error && r.out_of_range;
 }
 
-/* The values lie on both sides of the length boundaries. */
+/* The values lie on both sides of the points at which a varint grows by one byte. */
 static void varint_test(struct kunit *test)
 {
 	static const struct {
@@ -183,7 +183,7 @@ static void truncated_test(struct kunit *test)
 			KUNIT_EXPECT_EQ_MSG(test,
 					    cman_msg_decode(&out, buf, cut),
 					    CMAN_DROP_SHORT,
-					    "type %u truncated to %zu", type, cut);
+					    "type %u truncated to %zu bytes", type, cut);
 		KUNIT_EXPECT_EQ(test, cman_msg_decode(&out, buf, len + 1),
 				type == CMAN_MSG_HELLO ? CMAN_DROP_NONE :
 							 CMAN_DROP_LONG);
@@ -302,14 +302,14 @@ static void bad_ballot_test(struct kunit *test)
 			msg.ballot = bad[i];
 			KUNIT_EXPECT_EQ_MSG(test, encode_decode(&msg),
 					    has_ballot(type) ? CMAN_DROP_RANGE :
-					    CMAN_DROP_NONE, "type %u, %llx",
+					    CMAN_DROP_NONE, "type %u, ballot %#llx",
 					    type, bad[i]);
 			if (!may_have_no_value(type))
 				continue;
 			fill_msg(&msg, type);
 			msg.accepted = bad[i];
 			KUNIT_EXPECT_EQ_MSG(test, encode_decode(&msg), CMAN_DROP_RANGE,
-					    "type %u, %llx", type, bad[i]);
+					    "type %u, accepted ballot %#llx", type, bad[i]);
 		}
 		fill_msg(&msg, type);
 		msg.ballot = 0x7fffffff00000001ULL;

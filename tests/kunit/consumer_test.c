@@ -143,7 +143,10 @@ static void failed_first_start_never_looks_like_eviction_test(struct kunit *test
 	spy_expect(test, a, "start 1.1* +1;" SPY_ENDED(EIO));
 }
 
-/* G8: the listener may still be using what it holds, so the others must fence this node. */
+/*
+ * G8: a listener whose start fails after an earlier successful one may still be using shared
+ * resources, so the other members must fence this node.
+ */
 static void failed_later_start_evicts_test(struct kunit *test)
 {
 	form_group(test, NULL);
@@ -156,8 +159,8 @@ static void failed_later_start_evicts_test(struct kunit *test)
 }
 
 /*
- * A failed start evicts the node even if the only earlier success was rejected as stale. The
- * consumer need not check the result of vcs_listener_done(), so it may have resumed its work.
+ * A failed start evicts the node even if the only earlier successful start was rejected as stale.
+ * The consumer need not check the result of vcs_listener_done(), so it may have resumed its work.
  */
 static void failed_start_after_stale_success_evicts_test(struct kunit *test)
 {
@@ -240,7 +243,7 @@ static void set_waiting_for_is_shown_test(struct kunit *test)
  * A rejected listener is still registered, but must not time out, delay a leave, or have ended()
  * called a second time.
  */
-static void expect_nothing_left_behind(struct kunit *test)
+static void expect_rejected_listener_inert(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, -ENOTCONN, vcs_listener_send(&a->listener, VCS_NO_RECOVERY, "x", 1));
 	msleep(2 * TIMEOUT_MS);
@@ -268,7 +271,7 @@ static void rejection_by_full_group_ends_listener_test(struct kunit *test)
 	spy_expect(test, a, SPY_ENDED(ENOSPC));
 	fake_expect_log(test, cluster, VCS_LOG_LISTENER,
 			"listener a rejected: there are too many groups, or its group is full");
-	expect_nothing_left_behind(test);
+	expect_rejected_listener_inert(test);
 }
 
 /* Another node creates the group while the local request to join is in flight. */
@@ -282,7 +285,7 @@ static void rejection_for_different_level_ends_listener_test(struct kunit *test)
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	fake_release_msgs();
 	spy_expect(test, a, SPY_ENDED(EINVAL));
-	expect_nothing_left_behind(test);
+	expect_rejected_listener_inert(test);
 }
 
 static void rejection_for_duplicate_name_ends_listener_test(struct kunit *test)
@@ -294,7 +297,7 @@ static void rejection_for_duplicate_name_ends_listener_test(struct kunit *test)
 	spy_expect(test, a, SPY_ENDED(EEXIST));
 	spy_expect(test, b, "start 1.1* +1;finish 1.1;");
 	vcs_unregister_listener(&b->listener);
-	expect_nothing_left_behind(test);
+	expect_rejected_listener_inert(test);
 }
 
 static void rejection_of_self_fence_ends_listener_test(struct kunit *test)
@@ -314,7 +317,7 @@ static void rejection_of_self_fence_ends_listener_test(struct kunit *test)
 	cluster->may_reboot = false;
 	register_spy(test, a);
 	spy_expect(test, a, SPY_ENDED(EPERM));
-	expect_nothing_left_behind(test);
+	expect_rejected_listener_inert(test);
 }
 
 static void rejection_by_observers_only_provider_ends_listener_test(struct kunit *test)
@@ -327,7 +330,7 @@ static void rejection_by_observers_only_provider_ends_listener_test(struct kunit
 	register_spy(test, b);
 	spy_expect(test, b, "view 1;");
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP, vcs_fence_node(&b->listener, 2, 1, NULL));
-	expect_nothing_left_behind(test);
+	expect_rejected_listener_inert(test);
 	spy_expect(test, b, "evicted;");
 }
 
@@ -408,7 +411,10 @@ static void quorum_changes_reach_user_space_client_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0,
 			vcs_user_listen(cluster, "a", &options, sock->sk, 1, &cookie, last_start));
 	expect_client_quorum(test, cookie, &call, true);
-	/* The client acknowledges the first report only after the second one has been queued. */
+	/*
+	 * The client acknowledges the first quorum report only after the second one has been
+	 * queued.
+	 */
 	register_spy(test, b);
 	spy_expect(test, b, "view 1;");
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
@@ -619,8 +625,8 @@ static void withdrawal_ends_exactly_once_test(struct kunit *test)
 }
 
 /*
- * A listener sends no join request while its predecessor is still leaving the group. The group
- * would ignore the request, and the core would repeat it forever.
+ * A listener sends no join request while an earlier listener of the same name is still leaving the
+ * group. The group would ignore the request, and the core would repeat it forever.
  */
 static void no_join_request_while_predecessor_leaves_test(struct kunit *test)
 {
@@ -718,7 +724,10 @@ static void joiner_moves_down_to_freed_slot_test(struct kunit *test)
 	expect_start(test, "start 2.5 +4;", "1:0 3:2 4:1");
 }
 
-/* G9: with no member left, a joiner is admitted before any departure has been recovered. */
+/*
+ * G9: if the group has no member left, a joiner is admitted before the departed members have been
+ * recovered. The joiner must not get one of their slots.
+ */
 static void slot_is_not_reused_before_recovery_finishes_test(struct kunit *test)
 {
 	vacate_middle_slot(test);

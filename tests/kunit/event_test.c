@@ -158,7 +158,7 @@ static void fence_events_test(struct kunit *test)
 	vcs_unregister_fence_method(&fake_method);
 }
 
-static int await_any(void)
+static int await_multicast(void)
 {
 	int ms, cmd = -EAGAIN;
 
@@ -182,7 +182,7 @@ static struct vcs_fence_ticket accept_fence(struct kunit *test)
 {
 	struct vcs_fence_ticket ticket = {};
 
-	KUNIT_ASSERT_EQ(test, await_any(), VCS_CMD_FENCE_READY);
+	KUNIT_ASSERT_EQ(test, await_multicast(), VCS_CMD_FENCE_READY);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_CLUSTER), FAKE_CLUSTER);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_NODEID), 2);
 	ticket.id = get_u64(VCS_A_REQUEST);
@@ -205,15 +205,18 @@ static void fence_group_test(struct kunit *test)
 	fake_step_fail(test, 2);
 	ticket = accept_fence(test);
 	KUNIT_EXPECT_FALSE(test, ticket.need_power_off);
-	/* The end of the cluster cancels the request. */
+	/* The end of the cluster cancels the fence request. */
 	fake_end(test, cluster);
-	KUNIT_ASSERT_EQ(test, await_any(), VCS_CMD_FENCE_CANCELLED);
+	KUNIT_ASSERT_EQ(test, await_multicast(), VCS_CMD_FENCE_CANCELLED);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_CLUSTER), FAKE_CLUSTER);
 	KUNIT_EXPECT_EQ(test, get_u64(VCS_A_REQUEST), ticket.id);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_NODEID), 2);
 }
 
-/* S4: the daemon learns that a storage fence is not enough, and how long it must wait. */
+/*
+ * S4: the reply to FENCE_ACCEPT states that a power fence is required, and gives the remaining
+ * fence delay.
+ */
 static void provider_fence_test(struct kunit *test)
 {
 	struct vcs_fence_ticket ticket;
@@ -305,8 +308,8 @@ static void log_overrun_leaves_gap_test(struct kunit *test)
 		vcs_log(cluster, VCS_LOG_REFUSED, 0, 0, "%d", i);
 	mutex_unlock(&cluster->lock);
 	fake_await_events(cluster);
-	KUNIT_ASSERT_EQ(test, await_any(), VCS_CMD_EVENT);
-	KUNIT_ASSERT_EQ(test, await_any(), VCS_CMD_EVENT);
+	KUNIT_ASSERT_EQ(test, await_multicast(), VCS_CMD_EVENT);
+	KUNIT_ASSERT_EQ(test, await_multicast(), VCS_CMD_EVENT);
 	KUNIT_EXPECT_EQ(test, get_u64(VCS_A_EVENT_SEQ), last_seq + 3);
 	fake_end(test, cluster);
 }

@@ -360,7 +360,7 @@ void fake_await_state(struct kunit *test, struct vcs_cluster *cluster,
 		      enum vcs_cluster_state state)
 {
 	if (!reaches_state(cluster, state))
-		KUNIT_FAIL(test, "state %d instead of %d", cluster->state, state);
+		KUNIT_FAIL(test, "cluster state is %d, expected %d", cluster->state, state);
 }
 
 void fake_await_drained(struct kunit *test, struct vcs_cluster *cluster)

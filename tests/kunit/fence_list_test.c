@@ -215,7 +215,10 @@ static void transitions_test(struct kunit *test)
 			expect_transition(test, &transitions[i], from);
 }
 
-/* Attempts rotate among the capable members. A newly capable member does not take over. */
+/*
+ * The role of actor rotates among the members that can fence. A member that becomes able to fence
+ * does not take over the current attempt.
+ */
 static void actor_rotation_test(struct kunit *test)
 {
 	struct vcs_fence_list *list = make_list(test, 4);
@@ -246,7 +249,8 @@ static void actor_rotation_test(struct kunit *test)
 				   vcs_fence_list_fail_attempt(list, TARGET, INCARNATION, i + 1));
 	}
 	/*
-	 * An actor that becomes incapable ends its attempt, but this does not count as a failure.
+	 * If the actor loses its ability to fence, the next attempt begins, but the abandoned
+	 * attempt does not count as a failure.
 	 */
 	vcs_fence_list_set_capable(list, entry->actor, false);
 	KUNIT_EXPECT_EQ(test, entry->attempt, i + 2);
@@ -255,7 +259,10 @@ static void actor_rotation_test(struct kunit *test)
 	KUNIT_EXPECT_PTR_EQ(test, vcs_fence_list_next_actor(list, entry), NULL);
 }
 
-/* The target is never the actor. Without an actor, the first member to become capable is chosen. */
+/*
+ * The target is never the actor. If an entry has no actor, the first member that becomes able to
+ * fence is chosen.
+ */
 static void no_capable_member_test(struct kunit *test)
 {
 	struct vcs_fence_list *list = make_list(test, 4);
@@ -269,7 +276,7 @@ static void no_capable_member_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, vcs_fence_list_claim(list, ACTOR, ACTOR_INCARNATION, 1, ACTOR, 5));
 	vcs_fence_list_set_capable(list, 4, true);
 	KUNIT_EXPECT_EQ(test, entry->actor, 4);
-	/* A non-member is ignored. */
+	/* A non-member does not become the actor, even if it can fence. */
 	vcs_fence_list_set_capable(list, 9, true);
 	KUNIT_EXPECT_EQ(test, entry->actor, 4);
 }
@@ -298,7 +305,7 @@ static void complete_covers_earlier_only_test(struct kunit *test)
 									  TARGET,
 									  incarnation,
 									  false),
-					    "incarnation %llu after success for %llu",
+					    "incarnation %llu after fencing incarnation %llu",
 					    incarnation, fenced);
 		KUNIT_EXPECT_FALSE(test, vcs_fence_list_node_is_fenced(list, 7, 9, false));
 	}
@@ -321,7 +328,7 @@ static void earlier_incarnation_pending_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, vcs_fence_list_node_is_fenced(list, TARGET, 99, false));
 }
 
-/* A request is ordered after the departures of the same generation. */
+/* A fence request is ordered after the departures of the same generation. */
 static void request_order_test(struct kunit *test)
 {
 	struct vcs_fence_list *list = make_list(test, 8);
@@ -384,7 +391,7 @@ static void trim_keeps_pending_test(struct kunit *test)
 		KUNIT_EXPECT_LT(test, list->entries[i].order, list->entries[i + 1].order);
 }
 
-/* An imported entry replaces the existing one, except for its local data. */
+/* An imported entry replaces the existing one, except for the node-local fields in entry->local. */
 static void import_test(struct kunit *test)
 {
 	struct vcs_fence_list *list = make_list(test, 4);

@@ -23,7 +23,7 @@ static int unregister_thread(void *data)
 	return 0;
 }
 
-/* Start an attempt against node 2, then unregister the method from another thread. */
+/* Start a fence attempt against node 2, then unregister the method from another thread. */
 static int init(struct kunit *test)
 {
 	int err = fake_provider_register();

@@ -18,7 +18,7 @@ static int fence_member(struct world *world, u64 cookie)
 }
 
 /* The provider of node 1 requests a fence of all earlier incarnations of node 3. */
-static int fence_earlier(struct world *world, u64 cookie)
+static int fence_old_incarnations(struct world *world, u64 cookie)
 {
 	return vcs_provider_fence(&world_node(world, 1)->cluster, 3, 0, cookie, 0);
 }
@@ -56,9 +56,9 @@ static void success_reused_for_member_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 6));
 	expect_result(world, 2, 6, true);
 	KUNIT_EXPECT_EQ(test, world_attempts(world), 1);
-	KUNIT_EXPECT_EQ(test, 0, fence_earlier(world, 7));
+	KUNIT_EXPECT_EQ(test, 0, fence_old_incarnations(world, 7));
 	expect_result(world, 3, 7, true);
-	KUNIT_EXPECT_EQ(test, 0, fence_earlier(world, 8));
+	KUNIT_EXPECT_EQ(test, 0, fence_old_incarnations(world, 8));
 	expect_result(world, 4, 8, true);
 	KUNIT_EXPECT_EQ(test, world_attempts(world), 3);
 }
@@ -110,7 +110,7 @@ static void storage_fence_test(struct kunit *test)
 	} table[] = {
 		{ N1 | N2 | N4, 1, fence_member, true, false },
 		{ N1 | N2, 2, fence_member, true, false },
-		{ N1 | N2, 1, fence_earlier, true, false },
+		{ N1 | N2, 1, fence_old_incarnations, true, false },
 		{ N1 | N2, 1, fence_member, false, false },
 		{ N1 | N2, 1, fence_member, true, true },
 	};
@@ -130,10 +130,10 @@ static void storage_fence_test(struct kunit *test)
 		world_agent_done(node, VCS_FENCE_STORAGE);
 		expect_result(world, i + 1, i, table[i].success);
 	}
-	/* Until the node is removed, a new incarnation must not join. */
+	/* Until the node is removed from the view, a new incarnation must not join. */
 	KUNIT_EXPECT_TRUE(test,
 			  join_blocked(world, 1, 2, true) && join_blocked(world, 1, 2, false));
-	/* R6: the removed node is off only when its lease has expired. */
+	/* R6: the removed node counts as powered off only when its lease has expired. */
 	world->fenced = 2;
 	world_view(world, N1, VCS_LEAVE_FAILED);
 	msleep(1000);
@@ -227,7 +227,7 @@ static void invalid_arguments_test(struct kunit *test)
 	struct world *world = test->priv;
 	struct vcs_cluster *cluster = &world_node(world, 1)->cluster;
 
-	KUNIT_EXPECT_EQ(test, -ENOENT, fence_earlier(world, 1));
+	KUNIT_EXPECT_EQ(test, -ENOENT, fence_old_incarnations(world, 1));
 	KUNIT_EXPECT_EQ(test, 1, world_count_log(cluster, "fence: no view has been published yet"));
 	form_view(world, N1 | N2);
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_provider_fence(cluster, 0, 0, 1, 0));
@@ -266,7 +266,7 @@ static void retry_from_callback_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, node->attempts, 4);
 }
 
-/* Run more fences, one after another, than there are slots. */
+/* Run more fences, one after another, than there are slots for pre-quorum fences. */
 static void slot_reuse_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -331,14 +331,15 @@ static void new_view_fails_fence_test(struct kunit *test)
 
 	form_view(world, N1 | N2);
 	hang_agent(node);
-	KUNIT_EXPECT_EQ(test, 0, fence_earlier(world, 1));
+	KUNIT_EXPECT_EQ(test, 0, fence_old_incarnations(world, 1));
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	form_view(world, N1 | N2 | N3);
 	expect_result(world, 1, 1, false);
 	KUNIT_EXPECT_EQ(test, node->cancelled, 1);
 
 	/*
-	 * The same holds if the agent succeeded but the view changed before the result was handled.
+	 * The fence also fails if the agent succeeded but the view changed before the result was
+	 * handled.
 	 */
 	mutex_lock(&node->cluster.lock);
 	vcs_prequorum_for_each(pq, node->cluster.fences) {
@@ -396,7 +397,7 @@ static void confirm_completes_request_test(struct kunit *test)
 	expect_result(world, 4, 4, false);
 }
 
-/* S3: a confirmation applies to one node, one request and one view. */
+/* S3: a manual confirmation applies to one node, one request and one view. */
 static void confirm_scope_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -412,7 +413,7 @@ static void confirm_scope_test(struct kunit *test)
 		}
 		if (i == 4)
 			form_view(world, N1 | N2);
-		KUNIT_EXPECT_EQ(test, 0, fence_earlier(world, i));
+		KUNIT_EXPECT_EQ(test, 0, fence_old_incarnations(world, i));
 		expect_result(world, i, i, i == 2);
 	}
 }
@@ -459,13 +460,13 @@ static void repeated_fence_listed_test(struct kunit *test)
 	struct world_node *node = world_node(world, 1);
 	struct vcs_fence_info info = {};
 
-	world_absent(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
+	world_first_view(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
 	EXPECT_UNTIL(world, world_fence_complete(world, 3, 0));
 	KUNIT_EXPECT_EQ(test, 1, count_listed(node, 3, 0, &info));
 	KUNIT_EXPECT_EQ(test, info.state, VCS_FENCE_FENCED);
 	world_quorate(world, false);
 	hang_agent(node);
-	KUNIT_EXPECT_EQ(test, 0, fence_earlier(world, 1));
+	KUNIT_EXPECT_EQ(test, 0, fence_old_incarnations(world, 1));
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	KUNIT_EXPECT_EQ(test, 1, count_listed(node, 3, 0, &info));
 	KUNIT_EXPECT_EQ(test, info.state, VCS_FENCE_CLAIMED);

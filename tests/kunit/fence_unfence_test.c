@@ -194,7 +194,7 @@ static void absent_node_needs_fence_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* R6: a renewal counts from the time of the request, however late the reply arrives. */
+/* R6: a lease renewal counts from the time of the request, however late the reply arrives. */
 static void renewal_counts_from_request_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = unfenced_member(test);

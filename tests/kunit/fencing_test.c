@@ -73,7 +73,8 @@ static void only_success_completes_test(struct kunit *test)
 		fail_node(world, target);
 		/* Wait for several attempts by more than one node. */
 		EXPECT_UNTIL(world, world_attempts(world) >= attempts + 3);
-		KUNIT_EXPECT_TRUE_MSG(test, fence_pending(world, target), "agent %d", agents[i]);
+		KUNIT_EXPECT_TRUE_MSG(test, fence_pending(world, target), "agent behavior %d",
+				      agents[i]);
 		set_all_agents(world, AGENT_SUCCESS);
 		EXPECT_UNTIL(world, fence_complete(world, target));
 		world_expect_same(world);
@@ -98,7 +99,7 @@ static void no_agent_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world_attempts(world), 0);
 }
 
-/* A member without an agent is skipped. */
+/* A member without a fence agent is not chosen as the actor. */
 static void agent_elsewhere_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -154,7 +155,10 @@ static void actor_timeout_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 1, world_count_log(&node->cluster, "(reported by {node 2})"));
 }
 
-/* An actor that loses its daemon is replaced, and does not take over when the daemon returns. */
+/*
+ * An actor whose fence daemon exits is replaced, and does not take the fence back when the daemon
+ * returns.
+ */
 static void incapable_actor_replaced_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -177,8 +181,11 @@ static void incapable_actor_replaced_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world_attempts(world), 2);
 }
 
-/* The daemon returns before the message that announces its loss has been delivered. */
-static void capable_again_test(struct kunit *test)
+/*
+ * A node's fence daemon exits, and is back before the message that the node cannot fence has been
+ * delivered.
+ */
+static void daemon_returns_quickly_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
@@ -227,7 +234,7 @@ static void no_transfer_test(struct kunit *test)
 	EXPECT_UNTIL(world, world_synced(world));
 }
 
-/* The view changes twice while the result is in flight. */
+/* The view changes twice while the fence result is in flight. */
 static void lost_result_resent_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -272,7 +279,9 @@ static void new_member_gets_list_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world_attempts(world), 1);
 }
 
-/* All members ignore a result that precedes SYNC_END, because a new member cannot apply it. */
+/*
+ * All members ignore a fence result that precedes SYNC_END, because a new member cannot apply it.
+ */
 static void result_before_sync_end_test(struct kunit *test)
 {
 	struct vcs_msg result = {
@@ -309,7 +318,10 @@ static void result_before_sync_end_test(struct kunit *test)
 	world_expect_same(world);
 }
 
-/* The sender fails during the state transfer, which restarts in the next view. */
+/*
+ * The member that sends the state fails during the transfer. The transfer restarts in the next
+ * view.
+ */
 static void sync_sender_fails_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -422,7 +434,9 @@ static void overflow_transfer_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, join_blocked(world, 2, 5, false));
 }
 
-/* A node that is still running evicts itself when it learns that it has been fenced. */
+/*
+ * A node that is still running evicts itself when it receives the report that it has been fenced.
+ */
 static void fenced_node_self_evicts_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -460,7 +474,10 @@ static void any_attempt_blocks_join_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, join_blocked(world, 5, 4, true));
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->cancelled, 0);
 
-	/* Without quorum the attempt is cancelled, although no message can report that. */
+	/*
+	 * Without quorum the attempt is cancelled, although no agreed message can report the
+	 * cancellation.
+	 */
 	world_quorate(world, false);
 	EXPECT_UNTIL(world, world_node(world, 2)->cancelled == 1);
 	KUNIT_EXPECT_FALSE(test, join_blocked(world, 1, 4, true));
@@ -577,7 +594,7 @@ static void absent_fence_excludes_later_test(struct kunit *test)
 
 	set_all_agents(world, AGENT_NONE);
 	hang_agent(world_node(world, 1));
-	world_absent(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
+	world_first_view(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
 	first = world_node(world, 1)->attempt;
 	/* The provider admits the node despite the pending fence, and the node then fails. */
@@ -591,7 +608,7 @@ static void absent_fence_excludes_later_test(struct kunit *test)
 	world_expect_same(world);
 }
 
-/* A new member learns of earlier results only through the state transfer. */
+/* A new member receives the results of earlier fences only through the state transfer. */
 static void earlier_results_transferred_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -624,10 +641,10 @@ static void absent_at_formation_test(struct kunit *test)
 
 	set_all_agents(world, AGENT_NONE);
 	hang_agent(world_node(world, 1));
-	world_absent(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
+	world_first_view(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
 	KUNIT_EXPECT_TRUE(test, world_fence_pending(world, 3, 0));
-	/* The entry covers every earlier incarnation of the node. */
+	/* The fence entry covers every earlier incarnation of the node. */
 	KUNIT_EXPECT_TRUE(test, world_fence_pending(world, 3, 99));
 	world_agent_done(world_node(world, 1), VCS_FENCE_SUCCESS);
 	EXPECT_UNTIL(world, world_fence_complete(world, 3, 0));
@@ -639,7 +656,7 @@ static void powered_off_at_formation_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	world_absent(world, N1 | N2, N3, VCS_LEAVE_POWERED_OFF);
+	world_first_view(world, N1 | N2, N3, VCS_LEAVE_POWERED_OFF);
 	EXPECT_UNTIL(world, world_synced(world));
 	KUNIT_EXPECT_TRUE(test, world_fence_complete(world, 3, 0));
 	KUNIT_EXPECT_EQ(test, world_attempts(world), 0);
@@ -716,7 +733,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(dead_actor_test),
 	KUNIT_CASE(actor_timeout_test),
 	KUNIT_CASE(incapable_actor_replaced_test),
-	KUNIT_CASE(capable_again_test),
+	KUNIT_CASE(daemon_returns_quickly_test),
 	KUNIT_CASE(fenced_in_view_test),
 	KUNIT_CASE(no_transfer_test),
 	KUNIT_CASE(lost_result_resent_test),

@@ -387,7 +387,7 @@ void world_view(struct world *world, u32 members, enum vcs_leave_reason reason)
 	next_view(world, members, departed, nr);
 }
 
-void world_absent(struct world *world, u32 members, u32 absent, enum vcs_leave_reason reason)
+void world_first_view(struct world *world, u32 members, u32 absent, enum vcs_leave_reason reason)
 {
 	struct vcs_departed departed[WORLD_NODES] = {};
 	u32 nodeid, nr = 0;

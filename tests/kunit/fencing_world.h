@@ -78,14 +78,16 @@ struct world_node *world_node(struct world *world, u32 nodeid);
 
 /* Install a view of @members, a mask of BIT(nodeid). The other nodes depart with @reason. */
 void world_view(struct world *world, u32 members, enum vcs_leave_reason reason);
-void world_absent(struct world *world, u32 members, u32 absent, enum vcs_leave_reason reason);
+/* Install a first view of @members, which lists the nodes in @absent as departed with @reason. */
+void world_first_view(struct world *world, u32 members, u32 absent, enum vcs_leave_reason reason);
+
 void world_quorate(struct world *world, bool quorate);
 void world_deliver(struct world *world);
 void world_crash(struct world *world, u32 nodeid);
 void world_agent_done(struct world_node *node, enum vcs_fence_result result);
 
 bool world_synced(struct world *world);
-/* True if every member knows which members can fence. */
+/* True if the fence list of every member shows correctly which members can fence. */
 bool world_capable_synced(struct world *world);
 bool world_fence_complete(struct world *world, u32 nodeid, u64 incarnation);
 bool world_fence_pending(struct world *world, u32 nodeid, u64 incarnation);

@@ -88,7 +88,7 @@ static void eviction_ends_wait_test(struct kunit *test)
 	vcs_cluster_put(cluster);
 }
 
-/* The remaining members received the state in an earlier view. */
+/* The remaining members received the state transfer in an earlier view. */
 static void no_wait_without_joiner_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = add_unsynced_node(test);

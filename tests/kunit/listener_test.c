@@ -157,7 +157,7 @@ static void unregister_waits_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* The module is pinned only while a callback runs. */
+/* The listener's module is pinned only while a callback runs. */
 static void callback_pins_module_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);
@@ -412,14 +412,14 @@ static void eviction_policy_test(struct kunit *test)
 		cluster = stateful_member(test, policies[i].options);
 		vcs_report_evicted(cluster, VCS_LEAVE_FAILED, NULL);
 		mock_self_fence(test, false);
-		KUNIT_EXPECT_EQ_MSG(test, self_fences, policies[i].self_fences, "%u", i);
+		KUNIT_EXPECT_EQ_MSG(test, self_fences, policies[i].self_fences, "policies[%u]", i);
 		if (self_fences)
 			KUNIT_EXPECT_EQ(test, last_policy, policies[i].policy);
 		finish_eviction(test, cluster);
 	}
 }
 
-/* A self_fence listener reboots an evicted node. */
+/* An evicted node reboots if one of its listeners has self_fence set. */
 static void self_fence_listener_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
@@ -537,7 +537,7 @@ static struct vcs_cluster *block_recovery(struct kunit *test)
 	return cluster;
 }
 
-/* The time that the other members have to stop restarts with each recovery. */
+/* The timeout for the other members' stop() restarts with each recovery. */
 static void timeout_restarts_per_recovery_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = block_recovery(test);

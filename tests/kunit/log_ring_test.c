@@ -63,11 +63,11 @@ static void read_by_seq_test(struct kunit *test)
 		add_entries(cluster, c->added);
 		found = vcs_log_read(cluster, c->seq, &entry);
 		KUNIT_EXPECT_EQ_MSG(test, found, !!c->found,
-				    "%u added, read from %llu", c->added, c->seq);
+				    "%u entries added, read from seq %llu", c->added, c->seq);
 		if (!found || !c->found)
 			continue;
 		KUNIT_EXPECT_EQ_MSG(test, entry.seq, c->found,
-				    "%u added, read from %llu", c->added, c->seq);
+				    "%u entries added, read from seq %llu", c->added, c->seq);
 		KUNIT_EXPECT_EQ(test, entry.nodeid, (u32)c->found);
 	}
 }
@@ -144,7 +144,10 @@ static void repeat_count_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 2, add_and_count(test, fence, "no route", 21));
 	KUNIT_EXPECT_EQ(test, 3, add_and_count(test, fence, "no route", 30));
 	KUNIT_EXPECT_EQ(test, 1, add_and_count(test, VCS_LOG_REFUSED, "no route", 30));
-	/* The count restarts after a pause, and after the clock was set back. */
+	/*
+	 * The repeat count restarts after a long gap between entries, and after the clock was set
+	 * back.
+	 */
 	KUNIT_EXPECT_EQ(test, 1, add_and_count(test, fence, "no route", 40));
 	KUNIT_EXPECT_EQ(test, 1, add_and_count(test, fence, "no route", 1));
 	/* Membership changes are never treated as repetitions. */

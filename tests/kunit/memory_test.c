@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Allocation failures. The preallocated reserve covers one view change; the next view change waits
+ * Allocation failures. The preallocated memory covers one view change; the next view change waits
  * for memory or is refused. A lost event must be detectable. Requires CONFIG_FAILSLAB.
  */
 #include <linux/completion.h>
@@ -53,7 +53,7 @@ static void publish_waits_for_memory_test(struct kunit *test)
 	fake_add(2);
 	current->make_it_fail = 1;
 	KUNIT_EXPECT_NULL(test, kmalloc(32, GFP_KERNEL));
-	/* This view must use the reserve, because all allocations in this task fail. */
+	/* This view must use the preallocated memory, because all allocations in this task fail. */
 	err = fake_publish();
 	current->make_it_fail = 0;
 	KUNIT_EXPECT_EQ(test, err, 0);

@@ -84,7 +84,9 @@ static void recovery_messages_test(struct kunit *test)
 	spy_expect(test, a, "1:more;");
 	a->hold_messages = false;
 	vcs_listener_release_message(&a->listener);
-	/* Node 2 joins immediately, so "later" is held until that next recovery has finished. */
+	/*
+	 * Node 2 joins immediately, so the message "later" is held until recovery 2.4 has finished.
+	 */
 	spy_expect(test, a, "1:most;finish 2.3;stop;start 2.4 +2;");
 	fake_peer_send(2, "a", false, "held");
 	fake_peer_send(2, "a", true, "mine");
@@ -204,7 +206,7 @@ static void expect_eviction(struct kunit *test, const char *reason)
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason, reason);
 }
 
-/* Deliver a message of node 2 with this stamp. A @capable above 1 makes it malformed. */
+/* Deliver a message of node 2 with this order stamp. A @capable above 1 makes it malformed. */
 static int deliver_stamped(struct vcs_order_stamp stamp, u8 capable)
 {
 	u8 data[4 + sizeof(stamp)] = {
@@ -213,7 +215,7 @@ static int deliver_stamped(struct vcs_order_stamp stamp, u8 capable)
 
 	if (!stamp.generation)
 		stamp.generation = cpu_to_le32(fake.generation);
-	if (!stamp.digest) /* too old to be compared */
+	if (!stamp.digest) /* make the stamp too old for a digest comparison */
 		stamp.position = cpu_to_le32(-VCS_ORDER_DIGESTS);
 	memcpy(data + 4, &stamp, sizeof(stamp));
 	return vcs_deliver_msg(cluster, &fake.uuid, fake.generation, 2, data, sizeof(data));
@@ -332,7 +334,7 @@ static void resync_test(struct kunit *test)
 	spy_expect(test, a, "finish 3.2;2:held;3:held, too;");
 }
 
-/* A member that does not read throttles the senders, so memory use is bounded. */
+/* A member that does not read its messages throttles the senders, so memory use is bounded. */
 static void slow_reader_test(struct kunit *test)
 {
 	const struct vcs_group *group = &cluster->groups->groups[0];

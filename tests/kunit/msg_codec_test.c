@@ -142,7 +142,7 @@ static void wrong_length_test(struct kunit *test)
 			KUNIT_ASSERT_NOT_NULL(test, exact);
 			KUNIT_EXPECT_EQ_MSG(test, -EPROTO,
 					    vcs_msg_decode(&decoded, exact, short_len),
-					    "type %u truncated to %d",
+					    "type %u truncated to %d bytes",
 					    msgs[i].type, short_len);
 			KUNIT_EXPECT_EQ(test, -EMSGSIZE,
 					vcs_msg_encode(&msgs[i],

@@ -115,7 +115,7 @@ static void exit_cancels_fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_LEFT);
 	/* A cancelled attempt does not count as a success. */
 	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
-	/* The method has no users left, so this does not block. */
+	/* The fence method has no users left, so this does not block. */
 	vcs_unregister_fence_method(&fake_method);
 	vcs_cluster_put(cluster);
 }

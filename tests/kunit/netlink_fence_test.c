@@ -203,7 +203,7 @@ static void done_without_accept_test(struct kunit *test)
 	kfree_skb(call->skb);
 }
 
-/* A socket keeps its owner ID across accepts, and can then report the result. */
+/* A socket keeps its owner ID across FENCE_ACCEPT commands, so it can report the result. */
 static void owner_is_stable_test(struct kunit *test)
 {
 	struct call *call = call_new(test);

@@ -13,7 +13,7 @@
 static struct {
 	u32 stateful;
 	bool synced;
-	const char *listener_wait;	/* wait of the second listener; NULL: no listeners */
+	const char *listener_wait;	/* second listener's wait condition; NULL: no listeners */
 	u64 grace_left;
 } core;
 
@@ -236,7 +236,7 @@ static void expect_emsgsize(struct kunit *test,
 		skb_trim(skb, 0);
 		skb_put(skb, used);
 		KUNIT_EXPECT_EQ_MSG(test, -EMSGSIZE, fill(entry),
-				    "%d bytes instead of %d", size - used,
+				    "%d bytes free, %d needed", size - used,
 				    need);
 	}
 }

@@ -32,14 +32,14 @@ static int send_leave(bool force)
 	return nl_call(&nl, NULL, NULL);
 }
 
-static int node_cmd(int cmd, u32 nodeid)
+static int send_node_cmd(int cmd, u32 nodeid)
 {
 	nl_begin(&nl, cmd, 0, FAKE_CLUSTER);
 	nla_put_u32(nl.out, VCS_A_NODEID, nodeid);
 	return nl_call(&nl, NULL, NULL);
 }
 
-static int incarnation_cmd(int cmd, u32 nodeid, u64 incarnation)
+static int send_incarnation_cmd(int cmd, u32 nodeid, u64 incarnation)
 {
 	nl_begin(&nl, cmd, 0, FAKE_CLUSTER);
 	nla_put_u32(nl.out, VCS_A_NODEID, nodeid);
@@ -100,7 +100,7 @@ static void leave_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, send_leave(true));
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, send_leave(true));
 	expect_extack(test, "CLUSTER: leave already in progress");
-	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, node_cmd(VCS_CMD_FENCE, 1));
+	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, send_node_cmd(VCS_CMD_FENCE, 1));
 	expect_extack(test, "CLUSTER: this node is leaving; run the command on another member");
 	complete(&fake.unblock);
 	fake_end(test, cluster);
@@ -151,8 +151,8 @@ static void too_many_fence_requests_test(struct kunit *test)
 	fake.hold_msgs = true;
 	KUNIT_ASSERT_EQ(test, 0, vcs_publish_view(cluster, &update, NULL));
 	for (i = 1; i < NR_NODES - 1; i++)
-		KUNIT_EXPECT_EQ(test, 0, node_cmd(VCS_CMD_FENCE, 1 + i));
-	KUNIT_EXPECT_EQ(test, -EAGAIN, node_cmd(VCS_CMD_FENCE, NR_NODES));
+		KUNIT_EXPECT_EQ(test, 0, send_node_cmd(VCS_CMD_FENCE, 1 + i));
+	KUNIT_EXPECT_EQ(test, -EAGAIN, send_node_cmd(VCS_CMD_FENCE, NR_NODES));
 	expect_extack(test, "NODEID: too many fence requests in progress");
 	fake_end(test, cluster);
 }
@@ -161,20 +161,20 @@ static void fence_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_joining(test, "fence=manual");
 
-	KUNIT_EXPECT_EQ(test, -ENOTCONN, node_cmd(VCS_CMD_FENCE, 2));
+	KUNIT_EXPECT_EQ(test, -ENOTCONN, send_node_cmd(VCS_CMD_FENCE, 2));
 	expect_extack(test, "CLUSTER: this node is not a member");
 	fake_add(1);
 	fake_add(2);
 	fake_step(test);
-	KUNIT_EXPECT_EQ(test, -ENOENT, node_cmd(VCS_CMD_FENCE, 3));
+	KUNIT_EXPECT_EQ(test, -ENOENT, send_node_cmd(VCS_CMD_FENCE, 3));
 	expect_extack(test, "NODEID: no such member");
-	KUNIT_EXPECT_EQ(test, -EINVAL, node_cmd(VCS_CMD_FENCE, 1));
+	KUNIT_EXPECT_EQ(test, -EINVAL, send_node_cmd(VCS_CMD_FENCE, 1));
 	expect_extack(test, "NODEID: cannot fence the local node");
-	KUNIT_EXPECT_EQ(test, -ENOENT, node_cmd(VCS_CMD_FENCE_CONFIRM, 2));
+	KUNIT_EXPECT_EQ(test, -ENOENT, send_node_cmd(VCS_CMD_FENCE_CONFIRM, 2));
 	expect_extack(test, "NODEID: no fence is pending for that node");
 	fake_step_fail(test, 2);
 	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
-	KUNIT_EXPECT_EQ(test, 0, node_cmd(VCS_CMD_FENCE_CONFIRM, 2));
+	KUNIT_EXPECT_EQ(test, 0, send_node_cmd(VCS_CMD_FENCE_CONFIRM, 2));
 	fake_await_fenced(test, cluster, 2, 1);
 	fake_end(test, cluster);
 }
@@ -188,20 +188,20 @@ static void fence_by_incarnation_test(struct kunit *test)
 	fake_add(2);
 	fake_add(3);
 	fake_step(test);
-	KUNIT_EXPECT_EQ(test, -ENOENT, incarnation_cmd(VCS_CMD_FENCE, 4, 1));
+	KUNIT_EXPECT_EQ(test, -ENOENT, send_incarnation_cmd(VCS_CMD_FENCE, 4, 1));
 	expect_extack(test, "NODEID: no such member");
-	KUNIT_EXPECT_EQ(test, -ESTALE, incarnation_cmd(VCS_CMD_FENCE, 3, 9));
+	KUNIT_EXPECT_EQ(test, -ESTALE, send_incarnation_cmd(VCS_CMD_FENCE, 3, 9));
 	expect_extack(test, "INCARNATION: the current member has a different incarnation");
-	KUNIT_EXPECT_EQ(test, 0, incarnation_cmd(VCS_CMD_FENCE, 3, 2));
+	KUNIT_EXPECT_EQ(test, 0, send_incarnation_cmd(VCS_CMD_FENCE, 3, 2));
 	KUNIT_EXPECT_EQ(test, -ENOENT,
-			incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, 1));
+			send_incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, 1));
 	expect_extack(test, "NODEID: no fence is pending for that node");
 	fake_step_fail(test, 2);
 	KUNIT_EXPECT_EQ(test, -ESTALE,
-			incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, 2));
+			send_incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, 2));
 	expect_extack(test, "INCARNATION: the pending fence is for a different incarnation");
 	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
-	KUNIT_EXPECT_EQ(test, 0, incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, 1));
+	KUNIT_EXPECT_EQ(test, 0, send_incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, 1));
 	fake_await_fenced(test, cluster, 2, 1);
 	fake_end(test, cluster);
 }
@@ -213,7 +213,10 @@ static bool provider_fence_succeeds(struct kunit *test, u64 incarnation)
 	return READ_ONCE(fake.fence_result) == VCS_FENCE_SUCCESS;
 }
 
-/* S3: a confirmation is dropped when the node tries to join or becomes reachable again. */
+/*
+ * S3: a manual fence confirmation is dropped when the node tries to join or becomes reachable
+ * again.
+ */
 static void stale_confirmation_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, "fence=missing");
@@ -222,7 +225,8 @@ static void stale_confirmation_test(struct kunit *test)
 	vcs_report_suspect(cluster, 2, true, "silent");
 	for (u64 incarnation = 0; incarnation <= 1; incarnation++) {
 		KUNIT_EXPECT_FALSE(test, provider_fence_succeeds(test, incarnation));
-		KUNIT_EXPECT_EQ(test, 0, incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, incarnation));
+		KUNIT_EXPECT_EQ(test, 0,
+				send_incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, incarnation));
 		if (incarnation)
 			vcs_report_suspect(cluster, 2, false, "heard");
 		else
@@ -301,7 +305,7 @@ static void expect_capability(struct kunit *test, int cap, int cmd, int expected
 		if (!opener)
 			revert_creds(old);
 		put_cred(cred);
-		KUNIT_EXPECT_EQ_MSG(test, err, expected, "command %d, capability %d, %s",
+		KUNIT_EXPECT_EQ_MSG(test, err, expected, "command %d, capability %d dropped by %s",
 				    cmd, cap, opener ? "opener" : "sender");
 	}
 	nl_close(&nl);

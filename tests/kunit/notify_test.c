@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Uevents and the work that sends them. Changes are coalesced, and after the cluster has ended the
- * work sends nothing and holds no reference.
+ * Uevents and the work item that sends them. Changes are coalesced, and after the cluster has ended
+ * the work item sends nothing and holds no reference.
  */
 #include <linux/delay.h>
 #include <linux/net.h>
@@ -89,7 +89,7 @@ static void uevents_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* The work reads the current state when it runs, so the last change is never lost. */
+/* The work item reads the current state when it runs, so the last change is never lost. */
 static void coalesce_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_member(test, NULL);

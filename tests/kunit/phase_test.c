@@ -218,7 +218,7 @@ static void blocked_start_test(struct kunit *test)
 	spy_expect(test, a, "stop;start 2.3 +1 -2;finish 2.3;");
 }
 
-/* After a node failure, the lower level finishes its recovery first. */
+/* After a node failure, the group at the lower level finishes its recovery first. */
 static void levels_test(struct kunit *test)
 {
 	struct vcs_fence_request *request;
@@ -289,7 +289,7 @@ static void start_waits_for_fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, request->nodeid, 2);
 	spy_expect(test, a, "stop;");
 	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
-	/* Any result other than success keeps the listener blocked. */
+	/* Any fence result other than success keeps the listener blocked. */
 	KUNIT_EXPECT_EQ(test, -EAGAIN, vcs_may_join(env->cluster, 2, true));
 	vcs_fence_done(request, VCS_FENCE_FAILED, "no");
 	spy_expect(test, a, "");
@@ -559,17 +559,17 @@ static void suspend_blocks_start_test(struct kunit *test)
 static struct completion *stop_go;
 
 /* Report "stopped" and then block, so the next start() is granted but cannot be called. */
-static void early_stop(struct vcs_listener *listener)
+static void blocking_stop(struct vcs_listener *listener)
 {
 	vcs_listener_stopped(listener);
 	wait_for_completion(stop_go);
 }
 
-static void begin_early_stop(struct kunit *test, struct completion *go)
+static void begin_blocking_stop(struct kunit *test, struct completion *go)
 {
 	struct spy *a = running_spy(test);
 
-	a->ops.stop = early_stop;
+	a->ops.stop = blocking_stop;
 	stop_go = go;
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	fake_peer_step(2, "a", VCS_STEP_STOPPED);
@@ -637,7 +637,7 @@ static void expect_start_revoked(struct kunit *test, struct completion *go, cons
 
 static void suspend_revokes_start_test(struct kunit *test)
 {
-	begin_early_stop(test, &fake.unblock);
+	begin_blocking_stop(test, &fake.unblock);
 	vcs_provider_lost(env->cluster, 0, "test");
 	expect_start_revoked(test, &fake.unblock, "provider");
 	vcs_provider_recovered(env->cluster);
@@ -646,14 +646,14 @@ static void suspend_revokes_start_test(struct kunit *test)
 
 static void quorum_loss_revokes_start_test(struct kunit *test)
 {
-	begin_early_stop(test, &fake.unblock);
+	begin_blocking_stop(test, &fake.unblock);
 	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
 	expect_start_revoked(test, &fake.unblock, "quorum");
 }
 
 static void new_view_revokes_start_test(struct kunit *test)
 {
-	begin_early_stop(test, &fake.unblock);
+	begin_blocking_stop(test, &fake.unblock);
 	KUNIT_EXPECT_EQ(test, 0, fake_publish());
 	expect_start_revoked(test, &fake.unblock, "quorum");
 }
@@ -662,7 +662,7 @@ static void leave_revokes_start_test(struct kunit *test)
 {
 	struct spy *a = &env->a;
 
-	begin_early_stop(test, &fake.unblock);
+	begin_blocking_stop(test, &fake.unblock);
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(env->cluster, true));
 	complete_all(&fake.unblock);
 	spy_expect(test, a, "evicted;");

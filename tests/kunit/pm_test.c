@@ -112,7 +112,9 @@ static void vm_restore_self_fences_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, self_fence.how, cases[i].how);
 		spy_expect(test, spy, "evicted;");
 		unregister_and_end(test, cluster);
-		/* A clean leave would be attributed to the original, which may still be running. */
+		/*
+		 * A clean leave would be attributed to the original VM, which may still be running.
+		 */
 		KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_FAIL);
 	}
 }
@@ -132,7 +134,10 @@ static void vm_restore_after_eviction_test(struct kunit *test)
 	unregister_and_end(test, cluster);
 }
 
-/* A node reports its earlier incarnations on this kernel. A restored copy must not. */
+/*
+ * A node's join information lists its earlier incarnations on this kernel. A restored VM must not
+ * list the incarnations from before the restore.
+ */
 static void vm_restore_forgets_incarnations_test(struct kunit *test)
 {
 	struct vcs_join_info info;

@@ -61,7 +61,7 @@ static void invalid_provider_test(struct kunit *test)
 	for (i = 0; i < ARRAY_SIZE(names); i++) {
 		provider.name = names[i];
 		KUNIT_EXPECT_EQ_MSG(test, -EINVAL,
-				    vcs_register_provider(&provider), "%u", i);
+				    vcs_register_provider(&provider), "names[%u]", i);
 	}
 	provider.name = "kunit-a";
 	provider.features = 1U << 9;
@@ -80,7 +80,7 @@ static void invalid_provider_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_provider(&provider));
 }
 
-static int count_fn(const struct vcs_provider *p, u32 in_use, void *data)
+static int record_users(const struct vcs_provider *p, u32 in_use, void *data)
 {
 	if (p == &provider)
 		*(u32 *)data = in_use + 1;
@@ -92,7 +92,7 @@ static u32 listed_users(void)
 {
 	u32 users = 0;
 
-	vcs_provider_for_each(count_fn, &users);
+	vcs_provider_for_each(record_users, &users);
 	return users;
 }
 

@@ -61,7 +61,7 @@ static void preempt_order_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_needs_read(op, 1));
 	preempt_disk(test, op, 2, key);
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
-	/* A successful abort remains valid in the next attempt. */
+	/* A successful PREEMPT AND ABORT remains valid in the next attempt. */
 	reserve_preempt_restart(op, 1, true);
 	reserve_preempt_restart(op, 2, true);
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 1, key));

@@ -162,7 +162,7 @@ static void r2_fence_waits_for_the_abort(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, world.a.keys[PEER] || world.b.keys[PEER]);
 	KUNIT_EXPECT_GE(test, world.result_ms, world.b.aborted_ms);
 	KUNIT_EXPECT_GE(test, world.request.lease_ms, OFF_MS);
-	/* A repeated request checks the disks again. */
+	/* A repeated fence request checks the disks again. */
 	set_peer_key(make_key(2, INCARNATION, 2));
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_STORAGE);
 	KUNIT_EXPECT_FALSE(test, world.a.keys[PEER] || world.b.keys[PEER]);
@@ -281,7 +281,7 @@ static void r3_key_must_be_found_on_all_disks(struct kunit *test)
  * The peer joined before a disk was removed online, so the disk count in its key is outdated. The
  * fence must succeed nevertheless.
  */
-static void r3_length_in_the_key_does_not_affect_a_fence(struct kunit *test)
+static void r3_disk_count_in_the_key_does_not_affect_a_fence(struct kunit *test)
 {
 	union ioctl_arg arg = { .disk.id = 0 };
 
@@ -404,7 +404,7 @@ static void r5_first_key_needs_the_majority(struct kunit *test)
 	struct vcs_reserve_disk disk = join_without_unfencing(test);
 
 	for (u32 i = 0; i < ARRAY_SIZE(steps); i++) {
-		/* This confirmation is one millisecond too old. */
+		/* This confirmation of membership is one millisecond too old. */
 		vcs_fence_confirm_membership(NULL);
 		run_for(1);
 		world.isolated = true;
@@ -414,7 +414,7 @@ static void r5_first_key_needs_the_majority(struct kunit *test)
 	}
 }
 
-static void r5_new_path_waits_for_an_old_one(struct kunit *test)
+static void r5_new_path_stays_claimed_until_an_old_path_replies(struct kunit *test)
 {
 	join_cluster();
 	path_a.broken = true;
@@ -470,8 +470,8 @@ static void r5_earlier_renewal_releases_no_path(struct kunit *test)
 }
 
 /*
- * A majority in a later view does not release the claim on a new path. The node may have been
- * fenced, and then have become quorate by powering off the other nodes.
+ * A confirmation of membership in a later view does not release the claim on a new path. The node
+ * may have been fenced, and then have become quorate by powering off the other nodes.
  */
 static void r5_majority_of_a_later_view_releases_no_path(struct kunit *test)
 {
@@ -566,8 +566,8 @@ static void r5_no_late_register_on_a_port_that_has_another_path(struct kunit *te
 	leave_cluster(VCS_UNFENCE_END_LEFT);
 
 	/*
-	 * During a join, such a path is registered. The node counts as unfenced only once that
-	 * REGISTER is known to have completed.
+	 * During a join, a path that shares its port with another path is registered. The node
+	 * counts as unfenced only once that REGISTER is known to have completed.
 	 */
 	new_path.reply_ms = 10;
 	new_path.loses_replies = BIT(REGISTER) | BIT(RESERVE_ACTION);
@@ -603,7 +603,7 @@ static void path_that_kept_its_key_needs_no_majority(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, reserve_fence_ready(NULL));
 }
 
-static void path_that_leads_to_another_disk_is_no_fence(struct kunit *test)
+static void missing_key_on_another_disk_causes_no_reboot(struct kunit *test)
 {
 	static struct fake_disk other;
 
@@ -683,7 +683,7 @@ static void standby_path_renews_the_lease_but_the_disk_is_lost(struct kunit *tes
 	KUNIT_EXPECT_EQ(test, world.state, VCS_UNFENCE_NO_STORAGE);
 }
 
-static void r6_node_without_watchdog_is_never_off(struct kunit *test)
+static void r6_node_without_watchdog_never_counts_as_off(struct kunit *test)
 {
 	set_peer_key(make_key(2, INCARNATION, 2) & ~VCS_RESERVE_KEY_LEASE);
 	join_cluster();
@@ -871,8 +871,9 @@ static void r5_path_of_a_disk_in_removal_needs_a_claim(struct kunit *test)
 }
 
 /*
- * A majority releases the claim only if the view has not changed since the first REGISTER. The key
- * list that allows a repeated REGISTER may show only the result of the first.
+ * The majority's confirmation of membership releases the claim on a new path only if the view has
+ * not changed since the first REGISTER. The key list that allows a repeated REGISTER may contain
+ * the key only because of that first REGISTER.
  */
 static void r5_repeated_register_keeps_the_view_of_the_first(struct kunit *test)
 {
@@ -889,8 +890,8 @@ static void r5_repeated_register_keeps_the_view_of_the_first(struct kunit *test)
 }
 
 /*
- * A node is not unfenced before its lease has begun. Its key would promise a watchdog, but nothing
- * would stop the node after a fence.
+ * A node is not unfenced before its lease has begun. Its key would indicate that it has a watchdog,
+ * but nothing would stop the node after a fence.
  */
 static void r6_node_is_not_unfenced_before_its_lease_begins(struct kunit *test)
 {
@@ -922,7 +923,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(r2_next_request_reads_the_keys_again),
 	KUNIT_CASE(r3_running_preempt_keeps_its_slot),
 	KUNIT_CASE(r3_key_must_be_found_on_all_disks),
-	KUNIT_CASE(r3_length_in_the_key_does_not_affect_a_fence),
+	KUNIT_CASE(r3_disk_count_in_the_key_does_not_affect_a_fence),
 	KUNIT_CASE(r3_fence_covers_a_new_disk_once_it_is_activating),
 	KUNIT_CASE(r3_fence_covers_a_disk_until_it_is_removed),
 	KUNIT_CASE(disk_that_is_added_again_keeps_its_new_key),
@@ -932,7 +933,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(r4_loser_reboots_without_reporting_success),
 	KUNIT_CASE(r5_no_key_without_quorum),
 	KUNIT_CASE(r5_first_key_needs_the_majority),
-	KUNIT_CASE(r5_new_path_waits_for_an_old_one),
+	KUNIT_CASE(r5_new_path_stays_claimed_until_an_old_path_replies),
 	KUNIT_CASE(r5_path_is_not_registered_during_another_command),
 	KUNIT_CASE(r5_new_path_waits_for_the_majority),
 	KUNIT_CASE(r5_earlier_renewal_releases_no_path),
@@ -945,13 +946,13 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(r5_lost_key_is_registered_only_on_a_claimed_path),
 	KUNIT_CASE(r5_no_late_register_on_a_port_that_has_another_path),
 	KUNIT_CASE(path_that_kept_its_key_needs_no_majority),
-	KUNIT_CASE(path_that_leads_to_another_disk_is_no_fence),
+	KUNIT_CASE(missing_key_on_another_disk_causes_no_reboot),
 	KUNIT_CASE(r3_path_to_another_disk_of_the_cluster_is_not_used),
 	KUNIT_CASE(r2_fence_restores_a_released_reservation),
 	KUNIT_CASE(slow_probes_do_not_starve_a_fence),
 	KUNIT_CASE(return_of_a_disk_is_reported_at_once),
 	KUNIT_CASE(standby_path_renews_the_lease_but_the_disk_is_lost),
-	KUNIT_CASE(r6_node_without_watchdog_is_never_off),
+	KUNIT_CASE(r6_node_without_watchdog_never_counts_as_off),
 	KUNIT_CASE(r6_each_request_waits_out_the_lease),
 	KUNIT_CASE(r6_lease_needs_a_disk_or_the_majority),
 	KUNIT_CASE(r6_disk_in_transition_does_not_renew_the_lease),

@@ -55,7 +55,7 @@ struct fake_disk {
 	bool cannot_abort;	/* rejects PREEMPT AND ABORT as an illegal request */
 	bool truncates;		/* omits the last key from the data of READ KEYS */
 	u32 abort_ms;		/* how long PREEMPT AND ABORT takes */
-	u64 aborted_ms;		/* when it last completed */
+	u64 aborted_ms;		/* when PREEMPT AND ABORT last completed */
 	void (*before_register)(struct fake_disk *disk);
 };
 

@@ -53,7 +53,7 @@ static void expect_attr_in(struct kunit *test, const char *root, const char *nam
 			return;
 		usleep_range(900, 1100);
 	}
-	KUNIT_FAIL(test, "%s/%s: \"%s\" instead of \"%s\"", root, name, text,
+	KUNIT_FAIL(test, "%s/%s is \"%s\", expected \"%s\"", root, name, text,
 		   value);
 }
 

@@ -322,7 +322,7 @@ static void net_exit_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), -ENOENT);
 }
 
-/* The cluster pins the module, but the daemon does not. */
+/* The cluster pins the userbridge module, but the daemon does not. */
 static void module_refcount_test(struct kunit *test)
 {
 	struct module *owner;

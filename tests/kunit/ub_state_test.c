@@ -83,7 +83,7 @@ static void grace_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, ub_drop_owner(state, 500));
 	KUNIT_EXPECT_EQ(test, ub_grace_left_ms(state, 500), GRACE);
 	KUNIT_EXPECT_EQ(test, ub_next_deadline(state), 500 + GRACE);
-	/* A daemon that claims and exits without resuming does not extend the grace period. */
+	/* A daemon that sends CLAIM and exits without RESUME does not extend the grace period. */
 	claim_as(OTHER, 5000);
 	KUNIT_EXPECT_EQ(test, ub_check_operational(state, &error), -EAGAIN);
 	KUNIT_EXPECT_FALSE(test, ub_drop_owner(state, 5500));
@@ -248,7 +248,7 @@ static void fence_requests_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, ub_reserve_fenced_request(state, 3, 0x3a, i, &error), 0);
 	KUNIT_EXPECT_EQ(test, ub_reserve_fenced_request(state, 3, 0x3a, 99, &error), -EAGAIN);
 	KUNIT_EXPECT_EQ(test, ub_reserve_fenced_request(state, 3, 0x3a, 1, &error), -EALREADY);
-	/* Nothing is sent before the result is known, and only the first result counts. */
+	/* Nothing is sent before the fence has a result, and only its first result counts. */
 	KUNIT_EXPECT_EQ(test, send_all(NULL), 0);
 	KUNIT_EXPECT_FALSE(test, ub_fence_set_result(state, 99, VCS_FENCE_SUCCESS));
 	KUNIT_EXPECT_TRUE(test, ub_fence_set_result(state, 5, VCS_FENCE_SUCCESS));

@@ -268,7 +268,10 @@ static void idle_client_no_timeout_test(struct kunit *test)
 	expect_trace(test, client, "2:hello;");
 }
 
-/* A clean client that stalls is unregistered, and the node is not evicted. */
+/*
+ * A stalled client that is clean (has no state to recover) is unregistered, and the node is not
+ * evicted.
+ */
 static void stalled_clean_client_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_dirty(client->cookie, false));
@@ -278,7 +281,10 @@ static void stalled_clean_client_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_user_set_dirty(client->cookie, true));
 }
 
-/* If a dirty client exits and no other client takes over its state, the node is evicted. */
+/*
+ * If a client with state to recover (a dirty client) exits and no other client takes over, the node
+ * is evicted.
+ */
 static void dirty_client_exit_evicts_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_dirty(client->cookie, false));
@@ -362,7 +368,10 @@ static void takeover_during_finish_test(struct kunit *test)
 	expect_trace(test, other, "finish;");
 }
 
-/* Callbacks stay in order however late they are fetched. An unfetched stop cannot complete. */
+/*
+ * Callbacks stay in order however late they are fetched. A client cannot complete a stop that it
+ * has not fetched.
+ */
 static void late_fetch_test(struct kunit *test)
 {
 	fake_peer_send(2, "a", false, "before");
@@ -389,7 +398,10 @@ static void withdraw_test(struct kunit *test)
 	expect_trace(test, client, "ended 0;");
 }
 
-/* A client whose first start fails holds nothing. It withdraws, and its exit evicts no node. */
+/*
+ * A client whose first start fails has no state to recover. It withdraws, and its exit evicts no
+ * node.
+ */
 static void failed_first_start_test(struct kunit *test)
 {
 	fake_peer_leave(2, "a");

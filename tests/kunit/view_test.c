@@ -162,22 +162,22 @@ static void unknown_family(struct draft *d)
 	d->members[1].addr.ss_family = AF_UNIX;
 }
 
-static void joined_later(struct draft *d)
+static void joined_in_future(struct draft *d)
 {
 	d->members[1].joined_generation = 9;
 }
 
-static void joined_earlier(struct draft *d)
+static void new_member_joined_earlier(struct draft *d)
 {
 	d->members[1].joined_generation = 7;
 }
 
-static void joined_never(struct draft *d)
+static void joined_generation_zero(struct draft *d)
 {
 	d->members[1].joined_generation = 0;
 }
 
-static void joined_changed(struct draft *d)
+static void joined_generation_changed(struct draft *d)
 {
 	d->members[0].joined_generation = 6;
 }
@@ -205,7 +205,7 @@ static void without_local(struct draft *d)
 	d->members[0].joined_generation = 8;
 }
 
-static void local_moved(struct draft *d)
+static void local_nodeid_changed(struct draft *d)
 {
 	d->members[0].incarnation = 101;
 	d->members[1].incarnation = LOCAL;
@@ -274,15 +274,15 @@ static const struct {
 	{ incarnation_twice, -EINVAL },
 	{ unknown_flag, -EINVAL },
 	{ unknown_family, -EINVAL },
-	{ joined_later, -EINVAL },
-	{ joined_earlier, -EPROTO },
-	{ joined_never, -EINVAL },
-	{ joined_changed, -EPROTO },
+	{ joined_in_future, -EINVAL },
+	{ new_member_joined_earlier, -EPROTO },
+	{ joined_generation_zero, -EINVAL },
+	{ joined_generation_changed, -EPROTO },
 	{ same_generation, -EINVAL },
 	{ generation_skipped, -EPROTO },
 	{ other_uuid, -EPROTO },
 	{ without_local, -EPROTO },
-	{ local_moved, -EPROTO },
+	{ local_nodeid_changed, -EPROTO },
 	{ nodeid_changed, -EPROTO },
 	{ departure_not_listed, -EPROTO },
 	{ departed_still_member, -EPROTO },

@@ -46,7 +46,8 @@ void kunit_fail(struct kunit *test, bool fatal, const char *file, int line,
 									\
 		if (!(_left op _right))					\
 			kunit_fail(test, end, __FILE__, __LINE__,	\
-				   "%s %s %s, but %lld and %lld", #a, #op, #b, \
+				   "expected %s %s %s, got %lld and %lld", \
+				   #a, #op, #b,				\
 				   (long long)_left, (long long)_right); \
 	} while (0)
 #define COMPARE_STR(test, op, a, b) do {				\
@@ -54,8 +55,8 @@ void kunit_fail(struct kunit *test, bool fatal, const char *file, int line,
 									\
 		if (!(strcmp(_left, _right) op 0))			\
 			kunit_fail(test, false, __FILE__, __LINE__,	\
-				   "%s and %s, but\n\t\"%s\"\n\t\"%s\"", \
-				   #a, #b, _left, _right);		\
+				   "expected %s %s %s, got\n\t\"%s\"\n\t\"%s\"", \
+				   #a, #op, #b, _left, _right);		\
 	} while (0)
 
 #define KUNIT_EXPECT_EQ(test, a, b)	COMPARE(test, false, a, ==, b)
