@@ -9,7 +9,7 @@ import pytest
 def runs(*rows):
     """Parametrise a test with rows of (tier, build variant, number of seeds).
 
-    Each row starts where the one before ends, so no seed runs twice.
+    The seeds of each row follow those of the previous row, so no seed runs twice.
     """
     params, offset = [], 0
     for tier, build, count in rows:

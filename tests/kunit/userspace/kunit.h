@@ -115,7 +115,7 @@ void kunit_fail(struct kunit *test, bool fatal, const char *file, int line,
 /* Kernel functions that only the suites use, not the core */
 
 #define kthread_run(fn, arg, name)					\
-	task_begin(name, (void (*)(void *))(fn), arg)
+	task_spawn_kernel(name, (void (*)(void *))(fn), arg)
 #define prepare_creds()							\
 	((struct cred *)kmemdup(creds, sizeof(*creds), GFP_KERNEL))
 #define override_creds(new)	({ typeof(creds) _old = creds; creds = (new); _old; })

@@ -29,7 +29,7 @@ struct cluster_config {
 	uint64_t (*network_ns)(void);	/* of a message or a view, for each hop */
 	uint64_t (*detection_ns)(void);	/* from a join or failure to the next view */
 	uint64_t (*fence_ns)(void);	/* of a fence attempt */
-	uint64_t (*eviction_ns)(void);	/* until an isolated node learns of its removal */
+	uint64_t (*eviction_ns)(void);	/* from removal to eviction of an isolated node */
 	/* Rate of storage fences, per mille, if the core does not require a power-off. */
 	uint32_t storage_fences;
 	/* Optional. Called when the node has left the cluster, unless the core reboots it. */

@@ -38,7 +38,7 @@ struct vcs_listener {
 	struct vcs_listener_ops ops;
 	void *arg;
 	bool dispatching, left;
-	int rejection;			/* if set, the core does not know this listener */
+	int rejection;			/* if set, the error for ended(); never registered */
 	struct group_state state;
 
 	/* The callback that was fetched last. */
@@ -77,7 +77,7 @@ static void reap_sockets(void *unused)
 static void release_socket(struct file *file)
 {
 	container_of(file, struct vcs_listener, file)->sock.dead = true;
-	task_begin("close socket", reap_sockets, NULL);
+	task_spawn_kernel("close socket", reap_sockets, NULL);
 }
 
 void libvcs_close_sockets(const struct cluster_node *node)
@@ -154,7 +154,7 @@ int vcs_register_listener(struct vcs_listener **handle, const char *cluster, con
 	listener->ops = *ops;
 	listener->arg = arg;
 	listener->state.handle = listener;
-	listener->fd = process_open(&listener->file);
+	listener->fd = process_install_fd(&listener->file);
 	if (libvcs_rejection.prefix && str_has_prefix(name, libvcs_rejection.prefix)) {
 		listener->rejection = libvcs_rejection.error;
 		file_notify(&listener->file);
@@ -163,7 +163,7 @@ int vcs_register_listener(struct vcs_listener **handle, const char *cluster, con
 		err = listener_call(listener, register_listener(listener, options));
 	}
 	if (err == -EBUSY)
-		model_fail("node %u joins %s twice", listener->process->node->nodeid, name);
+		model_fail("node %u joins group %s twice", listener->process->node->nodeid, name);
 	if (err)
 		vcs_listener_close(listener);
 	*handle = err ? NULL : listener;
@@ -215,7 +215,7 @@ static void copy_change(struct vcs_listener *listener, const struct core_change 
 	copy_members(listener->failed, change->failed, change->nr_failed);
 }
 
-static int copy_call(const struct vcs_user_call *call, void *arg)
+static int copy_callback(const struct vcs_user_call *call, void *arg)
 {
 	struct vcs_listener *listener = arg;
 
@@ -237,8 +237,9 @@ static void invoke_callback(struct vcs_listener *listener)
 		listener->state.running = false;
 		ops->stop(listener, listener->arg);
 	} else if (call->call == VCS_LISTENER_CB_START) {
-		model_log("node %u: %s starts recovery %lx with %zu members", change->local->nodeid,
-			  listener->name, change->id.seq, change->nr_members);
+		model_log("node %u: listener %s starts recovery %lx with %zu members",
+			  change->local->nodeid, listener->name, change->id.seq,
+			  change->nr_members);
 		listener->state.recovery_seq = change->id.seq;
 		ops->start(listener, change, listener->arg);
 	} else if (call->call == VCS_LISTENER_CB_FINISH) {
@@ -279,7 +280,7 @@ int vcs_listener_dispatch(struct vcs_listener *listener)
 		}
 		err = listener_call(listener,
 				    vcs_user_next_callback(listener->cookie, listener->call.number,
-							   copy_call, listener));
+							   copy_callback, listener));
 		if (err)
 			model_fail("node %u: the core dropped the stalled listener %s",
 				   listener->process->node->nodeid, listener->name);
@@ -368,7 +369,7 @@ const struct vcs_error *vcs_client_error(const struct vcs_client *client)
 int vcs_client_subscribe(struct vcs_client *client, const char *group)
 {
 	event_files[process_current()->node->nodeid - 1] = &client->events;
-	client->fd = process_open(&client->events);
+	client->fd = process_install_fd(&client->events);
 	return 0;
 }
 
@@ -419,7 +420,7 @@ static int list_group_members(struct vcs_client *client, struct vcs_cluster *clu
 	nr = vcs_groups_list_members_locked(cluster, infos, REPLIES_MAX);
 	mutex_unlock(&cluster->lock);
 	if (nr > REPLIES_MAX)
-		model_fail("the groups have %u members", nr);
+		model_fail("the groups have %u members; increase REPLIES_MAX", nr);
 	for (i = 0; i < nr; i++) {
 		client->replies[i] = (struct vcs_message){ .attrs = {
 			[VCS_A_NODEID] = infos[i].nodeid,

@@ -57,7 +57,7 @@ static void *load_image(void)
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", copy);
 	image = dlopen(path, RTLD_NOW | RTLD_LOCAL);
 	if (!image)
-		model_fail("%s", dlerror());
+		model_fail("cannot load the daemon: %s", dlerror());
 	return image;
 }
 
@@ -130,7 +130,7 @@ void process_signal(struct process *process, int signo)
 
 /* Descriptors */
 
-int process_open(struct file *file)
+int process_install_fd(struct file *file)
 {
 	struct process *process = process_current();
 	int i = 0;
@@ -258,7 +258,7 @@ time_t __wrap_time(time_t *unused)
 
 int daemon_open_signalfd(bool hangup)
 {
-	return process_open(&process_current()->signals);
+	return process_install_fd(&process_current()->signals);
 }
 
 void log_text(int priority, const char *fmt, ...)

@@ -35,7 +35,7 @@ struct process {
 	uint64_t exec_ns;		/* delay before main(); set it right after the start */
 	bool exited;
 	int status;
-	bool may_fail;			/* a fault justifies exit status 1 */
+	bool may_fail;			/* exit status 1 is expected after a fault */
 	char last_log[256];
 };
 
@@ -47,7 +47,7 @@ void process_signal(struct process *process, int signo);
 /* Closes the files of @process. Does not return if the caller is one of its tasks. */
 void process_exit(struct process *process, int status);
 /* Returns a new descriptor of the current process for @file. */
-int process_open(struct file *file);
+int process_install_fd(struct file *file);
 int __wrap_close(int fd);
 ssize_t __wrap_read(int fd, void *data, size_t len);
 

@@ -31,6 +31,7 @@ struct queue {
 	void (*handle)(struct cluster_node *node, const struct packet *packet);
 };
 
+/* The provider's state for each node. */
 static struct port {
 	struct net net;
 	struct mutex upcalls;		/* serializes upcalls with ->leave() */
@@ -90,7 +91,7 @@ static void packet_enqueue(struct queue *queue, const struct packet *header, con
 	packet->incarnation = queue->node->incarnation;
 	memcpy(packet->data, data, header->len);
 	list_add_tail(&packet->list, &queue->packets);
-	task_release(queue);
+	task_tsan_release(queue);
 	task_wake(queue);
 }
 
@@ -102,7 +103,7 @@ static void run_queue(void *arg)
 
 	for (;;) {
 		wait_event(*queue, !list_empty(&queue->packets));
-		task_acquire(queue);
+		task_tsan_acquire(queue);
 		packet = list_first_entry(&queue->packets, struct packet, list);
 		sleep_until(packet->deliver_at);
 		list_del(&packet->list);
@@ -145,8 +146,8 @@ static void packet_deliver(struct cluster_node *node, const struct packet *packe
 		vcs_submit_ready(port->cluster);
 	}
 	if (err && err != -ESHUTDOWN)
-		model_fail("node %u: the core rejected an upcall: %d %s", node->nodeid, err,
-			   reason);
+		model_fail("node %u: the core rejected an upcall with error %d: %s", node->nodeid,
+			   err, reason);
 }
 
 static int provider_submit(struct vcs_cluster *cluster, const void *data, size_t len)
@@ -337,7 +338,7 @@ void cluster_power_on(struct cluster_node *node)
 	err = vcs_join_cluster(node->net, CLUSTER, "model", config->join_options, NULL);
 	task_leave_kernel();
 	if (err)
-		model_fail("node %u cannot join: %d", node->nodeid, err);
+		model_fail("node %u cannot join the cluster: error %d", node->nodeid, err);
 }
 
 /* The nodes share one core, so the state of a dead node must be torn down explicitly. */
@@ -362,7 +363,7 @@ void cluster_power_off(struct cluster_node *node, const char *reason)
 	node->on = false;
 	node_disconnect(node);
 	config->powered_off(node);
-	task_begin("power off", discard_core_state, node);
+	task_spawn_kernel("power off", discard_core_state, node);
 	task_group_kill(&node->tasks);
 }
 
@@ -453,7 +454,7 @@ static void start_queue(struct queue *queue, struct cluster_node *node,
 			void (*handle)(struct cluster_node *node, const struct packet *packet))
 {
 	*queue = (struct queue){ LIST_HEAD_INIT(queue->packets), node, handle };
-	task_begin("provider queue", run_queue, queue);
+	task_spawn_kernel("provider queue", run_queue, queue);
 }
 
 void cluster_start(const struct cluster_config *cluster_config, uint64_t seed)
@@ -484,5 +485,5 @@ void cluster_start(const struct cluster_config *cluster_config, uint64_t seed)
 		start_queue(&port->inbox, node, packet_deliver);
 		start_queue(&port->outbox, node, packet_broadcast);
 	}
-	task_begin("membership", run_membership, NULL);
+	task_spawn_kernel("membership", run_membership, NULL);
 }

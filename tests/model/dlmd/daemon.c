@@ -20,7 +20,7 @@ struct node *current_node(void)
 	return &nodes[process_current()->node->nodeid - 1];
 }
 
-/* The new daemon exits with an error if the kernel has lockspaces that it does not know. */
+/* The new daemon may fail: it exits if it finds lockspaces that its predecessor left behind. */
 static void restart_daemon(void *arg)
 {
 	struct node *node = arg;
@@ -77,7 +77,7 @@ void __wrap_handover_exec(struct handover *h, const char *cluster, const int *fd
 	fflush(h->file);
 	candidate = start_with_state("--try", h);
 	if (!task_await(has_exited, candidate, TRY_NS) || candidate->status || h->failed)
-		model_fail("node %u: a new vcs-dlmd cannot read the state", node->nodeid);
+		model_fail("node %u: a new vcs-dlmd cannot read the handover state", node->nodeid);
 	if (!node->exec_ns && random_chance(200)) {
 		node_log(node, "exec() fails, and the old vcs-dlmd continues");
 		fclose(h->file);
@@ -97,8 +97,8 @@ void __wrap_handover_exec(struct handover *h, const char *cluster, const int *fd
 }
 
 /*
- * S9: once the daemon clears its wait cause, it may announce that all journals are replayed. So
- * check that GFS2 is no longer blocked at that point.
+ * S9: once the daemon no longer reports that its listener waits for something, it may announce that
+ * all journals are replayed. So check that GFS2 is no longer blocked at that point.
  */
 int __wrap_libvcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what)
 {
@@ -112,7 +112,7 @@ int __wrap_libvcs_listener_set_waiting_for(struct vcs_listener *listener, const 
 
 		if (!*what && state.handle == listener && state.running &&
 		    fs->state == MOUNTED && fs->blocked)
-			model_fail("node %u: GFS2 waits for journals of %s, but vcs-dlmd does not",
+			model_fail("node %u: vcs-dlmd reports no wait for %s, but GFS2 is blocked",
 				   node->nodeid, ls_names[fs->number]);
 	}
 	return vcs_listener_set_waiting_for(listener, what);
@@ -134,7 +134,7 @@ static int open_file(struct file template)
 
 	*file = template;
 	file->data = current_node();
-	return process_open(file);
+	return process_install_fd(file);
 }
 
 static void release_monitor(struct file *file)
@@ -164,7 +164,7 @@ int __wrap_socket(int domain, int type, int protocol)
 	if (domain != AF_NETLINK)
 		return -1;
 	current_node()->uevents = xcalloc(1, sizeof(struct file));
-	return process_open(current_node()->uevents);
+	return process_install_fd(current_node()->uevents);
 }
 
 void uevent(struct node *node, const char *fmt, ...)

@@ -61,6 +61,7 @@ static bool has_session(const struct node *from, const struct node *to)
 
 /* Recovery */
 
+/* Returns the lockspace of the same name on the node with index @i. */
 static struct lockspace *peer(const struct lockspace *ls, unsigned int i)
 {
 	return &nodes[i].dlm.lockspaces[ls->number];
@@ -185,7 +186,7 @@ static void copy_slots(struct lockspace *ls, const struct lockspace *from)
 			ls->members[i].slot = from->members[i].slot;
 }
 
-static bool learn_slots(struct lockspace *ls, uint64_t seq)
+static bool recover_slots(struct lockspace *ls, uint64_t seq)
 {
 	struct dlm_member *m;
 
@@ -244,8 +245,8 @@ static void update_members(struct lockspace *ls, const struct config_node *confi
 			};
 }
 
-/* A new member learns the locks of all others. */
-static void learn_locks(struct lockspace *ls)
+/* A new member copies the lock state of all other members. */
+static void copy_member_locks(struct lockspace *ls)
 {
 	unsigned int i;
 
@@ -262,10 +263,10 @@ static bool run_recovery(struct lockspace *ls, uint64_t seq, const struct config
 	for (i = 0; i < NODES; i++)
 		if (ls->members[i].present && !query_status(ls, seq, i, &status))
 			return false;
-	if (!learn_slots(ls, seq) || !recovery_barrier(ls, seq, AT_DIRECTORY))
+	if (!recover_slots(ls, seq) || !recovery_barrier(ls, seq, AT_DIRECTORY))
 		return false;
 	if (!ls->recovered)
-		learn_locks(ls);
+		copy_member_locks(ls);
 	return recovery_barrier(ls, seq, AT_LOCKS) && recovery_barrier(ls, seq, AT_END) &&
 	       ls->seq == seq;
 }
@@ -334,14 +335,17 @@ void dlm_stop(struct lockspace *ls)
 		gfs2_recover_prep(ls);
 }
 
-/* S1, S2: no node that may still hold a lock runs the DLM of another recovery. */
+/*
+ * S1, S2: when a node starts its lockspace, no node that may still hold a lock may have the
+ * lockspace running in a different recovery.
+ */
 static void check_start(const struct lockspace *ls)
 {
 	const struct gfs2 *fs = &ls->node->gfs2[ls->number];
 	const struct lockspace *other;
 	unsigned int i;
 
-	/* S9 */
+	/* S9: GFS2 must block its locks until the journals have been replayed. */
 	if (fs->joined && !fs->first && fs->state < WITHDRAWING && !fs->blocked)
 		model_fail("node %u starts the DLM of %s, but GFS2 has not blocked its locks",
 			   ls->node->nodeid, ls_names[ls->number]);
@@ -354,7 +358,7 @@ static void check_start(const struct lockspace *ls)
 	}
 }
 
-/* As in the kernel, errors are not reported. */
+/* Handles a write of 1 to "control". As in the kernel, the writer gets no error if this fails. */
 void dlm_start(struct lockspace *ls)
 {
 	struct config_space *config = &ls->node->dlm.config[ls->number];
@@ -371,7 +375,7 @@ void dlm_start(struct lockspace *ls)
 	check_start(ls);
 }
 
-static void stop_all(void *arg)
+static void stop_all_lockspaces(void *arg)
 {
 	struct node *node = arg;
 	struct lockspace *ls;
@@ -384,7 +388,7 @@ static void stop_all(void *arg)
 void dlm_close_monitor(struct node *node)
 {
 	node->dlm.has_monitor = false;
-	task_spawn(&node->host->tasks, stop_all, node);
+	task_spawn(&node->host->tasks, stop_all_lockspaces, node);
 }
 
 /* Lockspaces */
@@ -395,7 +399,7 @@ static bool is_idle(const void *arg)
 }
 
 /* Lockspaces are created and released one at a time. */
-static void serialize_lockspaces(struct dlm *dlm)
+static void acquire_lockspace_mutex(struct dlm *dlm)
 {
 	while (dlm->busy)
 		task_await(is_idle, dlm, FOREVER);
@@ -414,8 +418,8 @@ static bool has_event_done(const void *arg)
 void dlm_event_done(struct lockspace *ls, int result)
 {
 	/*
-	 * A second reply after a refusal is a bug: had it come slightly later, it would have
-	 * reached the lockspace of the next mount.
+	 * A second write after the daemon has refused the lockspace is a bug: had the write come
+	 * slightly later, it would have reached the lockspace of the next mount.
 	 */
 	if (ls->event_result < 0)
 		model_fail("node %u writes event_done again after refusing lockspace %s",
@@ -483,7 +487,7 @@ int dlm_new_lockspace(struct lockspace *ls)
 {
 	int err;
 
-	serialize_lockspaces(&ls->node->dlm);
+	acquire_lockspace_mutex(&ls->node->dlm);
 	err = create_lockspace(ls);
 	ls->node->dlm.busy = false;
 	return err;
@@ -518,7 +522,7 @@ static void close_connections(struct lockspace *ls)
 	struct node *other;
 
 	if (!ls->node->dlm.loses_handshake && random_chance(100))
-		port_forget(ls->node);
+		port_stall_all(ls->node);
 	task_await(can_close_connections, ls, CLOSE_NS);
 	for_each_node(other) {
 		if (ls->node->dlm.sessions[node_index(other)] &&
@@ -530,7 +534,7 @@ static void close_connections(struct lockspace *ls)
 
 void dlm_release_lockspace(struct lockspace *ls)
 {
-	serialize_lockspaces(&ls->node->dlm);
+	acquire_lockspace_mutex(&ls->node->dlm);
 	if (ls->node->dlm.has_monitor)
 		uevent_and_wait(ls, "offline");
 	ls->has_left = true;
@@ -547,7 +551,7 @@ static bool modes_conflict(enum lock_mode a, enum lock_mode b)
 	return a && b && (a == MODE_EXCLUSIVE || b == MODE_EXCLUSIVE);
 }
 
-/* Returns NULL if the master is recovering or unreachable. */
+/* Returns the lockspace of the master of @lock, or NULL if it is recovering or unreachable. */
 static struct lockspace *lock_master(struct lockspace *ls, unsigned int lock)
 {
 	struct lockspace *master;
@@ -582,7 +586,7 @@ static int check_request(struct lockspace *ls, unsigned int lock, enum lock_mode
 	return 0;
 }
 
-/* Checks for a conflict with the locks that nodes really hold, not those the master knows of. */
+/* Checks for a conflict with the locks that nodes really hold, ignoring the master's records. */
 static void check_owners(const struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 {
 	const struct lockspace *other;
@@ -621,7 +625,7 @@ static bool is_granted(const void *arg)
 	return !check_request(req->ls, req->lock, req->mode);
 }
 
-static bool is_decided(const void *arg)
+static bool master_is_available(const void *arg)
 {
 	const struct lock_request *req = arg;
 
@@ -634,7 +638,7 @@ bool dlm_try_lock(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 	int ret;
 
 	while ((ret = check_request(ls, lock, mode)) == -EBUSY)
-		task_await(is_decided, &req, FOREVER);
+		task_await(master_is_available, &req, FOREVER);
 	if (!ret)
 		set_mode(ls, lock, mode);
 	return !ret;
@@ -652,7 +656,7 @@ void dlm_lock(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 }
 
 /* Returns true if another node waits for this lock and it can be released now. */
-bool dlm_is_wanted(struct lockspace *ls, unsigned int lock)
+bool dlm_lock_has_waiter(struct lockspace *ls, unsigned int lock)
 {
 	unsigned int i;
 

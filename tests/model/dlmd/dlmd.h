@@ -49,7 +49,7 @@ struct config_space {
 struct dlm_member {
 	bool present;
 	uint32_t comm_seq;
-	int slot;		/* journal number plus one; -1: forgotten */
+	int slot;		/* journal number plus one; -1: reset by a recovery */
 	uint64_t instance;	/* instance of the member's lockspace */
 };
 
@@ -89,14 +89,14 @@ struct lockspace {
 struct dlm {
 	struct comm comms[NODES];
 	uint32_t sessions[NODES];	/* ID of the session with each node; 0: none */
-	bool addresses[NODES];		/* was configured; the DLM never forgets one */
+	bool addresses[NODES];		/* a node's address was set; the DLM never drops it */
 	uint32_t last_seq;
 	struct config_space config[LOCKSPACES];
 	struct lockspace lockspaces[LOCKSPACES];
 	bool busy;		/* a lockspace is being created or released */
 	bool has_monitor;
 	bool patched;		/* its lockspaces have "recover_done_delay_ms" */
-	bool loses_handshake;	/* its peers do not learn of its shutdown */
+	bool loses_handshake;	/* its shutdown handshake does not reach its peers */
 	uint64_t stop_ns;	/* additional duration of each stop of a lockspace */
 };
 
@@ -111,8 +111,8 @@ struct gfs2 {
 	int error;
 	bool on_copy;		/* the node mounts a copy of the disk; see marker.c */
 	int journal;		/* -1: not known yet */
-	unsigned int journals;	/* number of journals when it read their list */
-	bool checked;		/* it has checked its own journal */
+	unsigned int journals;	/* number of journals at mount time */
+	bool checked;		/* the mount has replayed its own journal */
 	bool acknowledged;	/* the daemon has confirmed the withdrawal */
 	bool refuses_replay_requests;
 	bool daemon_cannot_write;
@@ -122,12 +122,12 @@ struct gfs2 {
 	bool joined;				/* it takes part in journal recovery */
 	bool first;				/* as the first mounter, it replays all journals */
 	bool blocked;				/* GFS2 must not use its locks */
-	bool frozen;				/* a lock stayed frozen in the last thaw */
+	bool frozen;				/* a glock stayed frozen in the last thaw */
 	bool freezing;		/* it reports a freeze, so that its daemon replays journals */
 	bool unblocked;				/* the daemon unblocked it, and has not reblocked */
 	bool work_pending, work_running;	/* state of the control task */
-	uint32_t failed[JOURNALS];	/* the generation of each failure */
-	bool replaying[JOURNALS];	/* in progress */
+	uint32_t failed[JOURNALS];	/* DLM generation in which each owner failed */
+	bool replaying[JOURNALS];	/* a replay is in progress */
 	unsigned int nr_reading;	/* replays that have locked their journal */
 	bool replayed[JOURNALS];
 
@@ -141,7 +141,7 @@ struct node {
 	struct cluster_node *host;
 	struct process *daemon;		/* NULL: none is running */
 	uint64_t exec_ns;		/* if not 0, each handover succeeds and takes this long */
-	char fault[32];			/* the wait cause of its health group */
+	char fault[32];			/* what its listener in group "dlm" waits for */
 	struct file *uevents;
 	struct dlm dlm;
 	struct gfs2 gfs2[LOCKSPACES];
@@ -178,7 +178,7 @@ int dlm_new_lockspace(struct lockspace *ls);
 void dlm_release_lockspace(struct lockspace *ls);
 bool dlm_try_lock(struct lockspace *ls, unsigned int lock, enum lock_mode mode);
 void dlm_lock(struct lockspace *ls, unsigned int lock, enum lock_mode mode);
-bool dlm_is_wanted(struct lockspace *ls, unsigned int lock);
+bool dlm_lock_has_waiter(struct lockspace *ls, unsigned int lock);
 
 /* gfs2.c */
 extern bool delay_next_replay;	/* delay the next replay of the first filesystem by 30 s */
@@ -192,10 +192,10 @@ void gfs2_unmount(struct gfs2 *fs);
 void gfs2_withdraw(struct gfs2 *fs);
 void gfs2_replay(struct gfs2 *fs, unsigned int journal);
 /* Gives the first filesystem two journals; a mount adds one if needed. */
-void gfs2_make_small(void);
-unsigned int gfs2_journals(const struct gfs2 *fs);
+void gfs2_limit_to_two_journals(void);
+unsigned int gfs2_nr_journals(const struct gfs2 *fs);
 /* Called when the daemon writes to "lock_module/block". */
-void gfs2_block(struct gfs2 *fs, bool blocked);
+void gfs2_set_blocked(struct gfs2 *fs, bool blocked);
 /* Simulates the daemon's replay of all journals that are not in the bitmap @used. */
 void gfs2_replay_others(struct gfs2 *fs, uint64_t used);
 void gfs2_recover_prep(struct lockspace *ls);
@@ -216,7 +216,7 @@ void marker_check_result(const struct gfs2 *fs);
 bool port_is_usable(const struct node *a, const struct node *b);
 bool port_is_stalled(const struct node *a, const struct node *b);
 void port_close(struct node *a, struct node *b);
-void port_forget(const struct node *node);
+void port_stall_all(const struct node *node);
 void ports_open(void);
 
 /* locks.c */
@@ -226,6 +226,6 @@ ssize_t locks_read(struct file *device, void *info);
 void locks_write(struct file *device, const void *data);
 void locks_start(struct node *node, unsigned int ls_index, struct task_group *tasks);
 void locks_stop(struct node *node, unsigned int ls_index, bool closes);
-void locks_forget(struct node *node);
+void locks_discard(struct node *node);
 
 #endif /* _MODEL_DLMD_H */

@@ -46,18 +46,18 @@ static void send_uevent(const struct gfs2 *fs, const char *action, unsigned int 
 
 /* Journals */
 
-void gfs2_make_small(void)
+void gfs2_limit_to_two_journals(void)
 {
 	disks[0].nr_journals = 2;
 }
 
-unsigned int gfs2_journals(const struct gfs2 *fs)
+unsigned int gfs2_nr_journals(const struct gfs2 *fs)
 {
 	return disk_of(fs)->nr_journals ?: JOURNALS;
 }
 
 /* Applies @journal to the blocks. A slow disk sometimes delays this by up to @slow_ns. */
-static void copy_journal(struct gfs2 *fs, unsigned int journal, uint64_t slow_ns)
+static void apply_journal_entries(struct gfs2 *fs, unsigned int journal, uint64_t slow_ns)
 {
 	struct disk *disk = disk_of(fs);
 	uint32_t read[BLOCKS];
@@ -74,12 +74,12 @@ static void copy_journal(struct gfs2 *fs, unsigned int journal, uint64_t slow_ns
 		if (!read[i])
 			continue;
 		if (read[i] < disk->blocks[i])
-			model_fail("%s: node %u replays journal %u, after others have written",
+			model_fail("%s: node %u replays journal %u over newer data",
 				   ls_names[fs->number], fs->node->nodeid, journal);
 		disk->blocks[i] = read[i];
 		disk->journals[journal][i] = 0;
-		node_log(fs->node, "%s: journal %u has %u for block %u", ls_names[fs->number],
-			 journal, disk->blocks[i], i);
+		node_log(fs->node, "%s: replay of journal %u writes value %u to block %u",
+			 ls_names[fs->number], journal, disk->blocks[i], i);
 	}
 }
 
@@ -101,7 +101,7 @@ static void replay_journal(struct gfs2 *fs, unsigned int journal)
 	}
 	task_delay();
 	fs->nr_reading++;
-	copy_journal(fs, journal, 10 * SECOND);
+	apply_journal_entries(fs, journal, 10 * SECOND);
 	task_delay();
 	fs->nr_reading--;
 	dlm_lock(ls, LOCK_JOURNAL + journal, MODE_NONE);
@@ -134,7 +134,7 @@ void gfs2_replay_others(struct gfs2 *fs, uint64_t used)
 		if (used >> i & 1)
 			continue;
 		check_journal_unused(fs, i);
-		copy_journal(fs, i, SECOND);
+		apply_journal_entries(fs, i, SECOND);
 	}
 }
 
@@ -149,7 +149,7 @@ static void thaw_glocks(struct gfs2 *fs)
 }
 
 /* S9: the daemon must not unblock GFS2 while a journal that needs replay is still dirty. */
-void gfs2_block(struct gfs2 *fs, bool blocked)
+void gfs2_set_blocked(struct gfs2 *fs, bool blocked)
 {
 	const struct disk *disk = disk_of(fs);
 	const struct lockspace *ls = ls_of(fs);
@@ -254,7 +254,7 @@ void gfs2_recover_done(struct lockspace *ls)
 
 /* Journal recovery */
 
-static void note_replayed(struct gfs2 *fs, struct disk *disk)
+static void clear_replayed_journals(struct gfs2 *fs, struct disk *disk)
 {
 	unsigned int i;
 
@@ -266,7 +266,7 @@ static void note_replayed(struct gfs2 *fs, struct disk *disk)
 }
 
 /* In each generation, the first node to get here records the failed journals for all nodes. */
-static void note_failed(struct gfs2 *fs, struct disk *disk)
+static void record_failed_journals(struct gfs2 *fs, struct disk *disk)
 {
 	unsigned int i;
 
@@ -280,7 +280,7 @@ static void note_failed(struct gfs2 *fs, struct disk *disk)
 	disk->generation = fs->start_gen;
 }
 
-static bool is_checked(const void *arg)
+static bool own_journal_is_checked(const void *arg)
 {
 	return ((const struct gfs2 *)arg)->checked;
 }
@@ -300,15 +300,15 @@ static void recover_journals(struct gfs2 *fs)
 	changed = stop_gen != fs->stop_gen || start_gen != fs->start_gen;
 	if (!changed && disk->generation <= start_gen) {
 		disk->control_master = disk->control_master ?: fs->node;
-		note_replayed(fs, disk);
-		note_failed(fs, disk);
+		clear_replayed_journals(fs, disk);
+		record_failed_journals(fs, disk);
 	}
 	to_replay = disk->to_replay;
 	dlm_lock(ls_of(fs), LOCK_CONTROL, MODE_NONE);
 	if (changed)
 		return;
 	if (to_replay)
-		task_await(is_checked, fs, FOREVER);
+		task_await(own_journal_is_checked, fs, FOREVER);
 	for (i = 0; i < JOURNALS; i++)
 		if (to_replay & 1u << i)
 			gfs2_replay(fs, i);
@@ -384,12 +384,12 @@ static void write_files(void *arg)
 	}
 }
 
-static bool is_wanted(const void *arg)
+static bool block_lock_has_waiter(const void *arg)
 {
 	unsigned int i;
 
 	for (i = 0; i < BLOCKS; i++)
-		if (dlm_is_wanted((struct lockspace *)arg, LOCK_BLOCK + i))
+		if (dlm_lock_has_waiter((struct lockspace *)arg, LOCK_BLOCK + i))
 			return true;
 	return false;
 }
@@ -401,9 +401,9 @@ static void demote_locks(void *arg)
 	unsigned int i;
 
 	for (;;) {
-		task_await(is_wanted, ls, FOREVER);
+		task_await(block_lock_has_waiter, ls, FOREVER);
 		for (i = 0; i < BLOCKS; i++) {
-			if (!dlm_is_wanted(ls, LOCK_BLOCK + i))
+			if (!dlm_lock_has_waiter(ls, LOCK_BLOCK + i))
 				continue;
 			write_back(fs, i);
 			dlm_lock(ls, LOCK_BLOCK + i, MODE_NONE);
@@ -413,7 +413,7 @@ static void demote_locks(void *arg)
 
 /* Mounting */
 
-/* Returns true for the first mounter. */
+/* Takes LOCK_MOUNTED, like control_mount() of GFS2. Returns true for the first mounter. */
 static bool join_mounters(struct gfs2 *fs)
 {
 	struct lockspace *ls = ls_of(fs);
@@ -451,13 +451,13 @@ static void replay_all(struct gfs2 *fs)
 	unsigned int i;
 
 	for (i = 0; i < JOURNALS; i++) {
-		copy_journal(fs, i, 10 * SECOND);
+		apply_journal_entries(fs, i, 10 * SECOND);
 		task_delay();
 	}
 	while (!dlm_has_started(fs))
 		task_await(dlm_has_started, fs, FOREVER);
 	fs->first = false;
-	/* A node that has failed meanwhile had not mounted the filesystem yet. */
+	/* A node that failed meanwhile had not mounted yet, so its journal needs no replay. */
 	memset(fs->failed, 0, sizeof(fs->failed));
 	memset(fs->replayed, 0, sizeof(fs->replayed));
 	disk->control_master = fs->node;
@@ -485,21 +485,21 @@ static void mount_thread(void *arg)
 	memset(fs->replayed, 0, sizeof(fs->replayed));
 	fs->joined = true;
 	/*
-	 * Check again: two simultaneous mounts can both pass the first check before either of them
-	 * has joined.
+	 * Check the disk marker again: two simultaneous mounts can both pass the first check before
+	 * either of them has set fs->joined.
 	 */
 	marker_check_result(fs);
 	/* GFS2 needs ordinary locks to look up its journal, so wait until they are usable. */
 	task_sleep(random_below(SECOND));
 	task_await(may_use_locks, fs, FOREVER);
-	if (fs->journal >= (int)gfs2_journals(fs))
+	if (fs->journal >= (int)gfs2_nr_journals(fs))
 		disk_of(fs)->nr_journals = fs->journal + 1;
-	fs->journals = gfs2_journals(fs);
+	fs->journals = gfs2_nr_journals(fs);
 	dlm_lock(ls, LOCK_JOURNAL + fs->journal, MODE_EXCLUSIVE);
 	if (fs->first)
 		replay_all(fs);
 	else
-		copy_journal(fs, fs->journal, 10 * SECOND);
+		apply_journal_entries(fs, fs->journal, 10 * SECOND);
 	fs->checked = true;
 	fs->state = MOUNTED;
 	node_log(fs->node, "%s is mounted, with journal %d", ls_names[fs->number], fs->journal);
@@ -525,7 +525,7 @@ static void release_lockspace(struct gfs2 *fs, enum mount_state new_state)
 	ls->is_unused = true;
 	dlm_release_lockspace(ls);
 	fs->state = new_state;
-	node_log(fs->node, "%s is released", ls_names[fs->number]);
+	node_log(fs->node, "lockspace %s is released", ls_names[fs->number]);
 }
 
 /* An unmount waits for journal recovery. */
@@ -536,7 +536,7 @@ static bool recovery_is_idle(const void *arg)
 	return !fs->blocked && !fs->work_running;
 }
 
-static void end_io(struct gfs2 *fs)
+static void stop_fs_tasks(struct gfs2 *fs)
 {
 	while (!recovery_is_idle(fs))
 		task_await(recovery_is_idle, fs, FOREVER);
@@ -548,7 +548,7 @@ static void unmount_thread(void *arg)
 	struct gfs2 *fs = arg;
 	unsigned int i;
 
-	end_io(fs);
+	stop_fs_tasks(fs);
 	for (i = 0; i < BLOCKS; i++)
 		write_back(fs, i);
 	release_lockspace(fs, NOT_MOUNTED);
@@ -572,7 +572,7 @@ static void withdraw_thread(void *arg)
 {
 	struct gfs2 *fs = arg;
 
-	end_io(fs);
+	stop_fs_tasks(fs);
 	dlm_lock(ls_of(fs), LOCK_JOURNAL + fs->journal, MODE_NONE);
 	send_uevent(fs, "offline", fs->journal, "");
 	task_await(is_acknowledged, fs, FOREVER);

@@ -272,7 +272,7 @@ void locks_stop(struct node *node, unsigned int ls_index, bool closes)
 }
 
 /* Discards the locks and pending requests of a node that was powered off. */
-void locks_forget(struct node *node)
+void locks_discard(struct node *node)
 {
 	unsigned int ls_index;
 

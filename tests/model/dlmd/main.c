@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The schedule of the vcs-dlmd model: random mounts, unmounts and faults, and
- * then the check that every node can use every filesystem again.
+ * The main program of the vcs-dlmd model. It performs random mounts and unmounts, injects faults,
+ * and then checks that every node can use every filesystem again.
  */
 #include <errno.h>
 #include <signal.h>
@@ -30,7 +30,7 @@ static void boot_node(struct node *node)
 		node->gfs2[i] = (struct gfs2){ .node = node, .number = i };
 		node->dlm.lockspaces[i] = (struct lockspace){ .node = node, .number = i };
 	}
-	locks_forget(node);
+	locks_discard(node);
 	cluster_power_on(host);
 	daemon_start(node);
 }
@@ -145,7 +145,7 @@ static void inject_fault(struct node *node, struct gfs2 *fs)
 }
 
 /* Kills the only node that could replay a journal, while another node is still mounting. */
-static void kill_last_mounter(const struct gfs2 *fs)
+static void power_off_last_mounted_node(const struct gfs2 *fs)
 {
 	struct node *node, *ready = NULL;
 
@@ -169,7 +169,7 @@ static void random_action(struct node *node, uint32_t faults, uint32_t copies)
 	if (random_chance(faults)) {
 		inject_fault(node, fs);
 	} else if (faults && fs->state == MOUNTING && fs->joined && !fs->first) {
-		kill_last_mounter(fs);
+		power_off_last_mounted_node(fs);
 	} else if (node->daemon && random_chance(200)) {
 		node_log(node, "vcs-dlmd gets SIGHUP");
 		process_signal(node->daemon, SIGHUP);
@@ -241,7 +241,7 @@ static bool is_mounted(struct gfs2 *fs)
 	return !node->host->isolated && node->dlm.has_monitor && fs->state == MOUNTED;
 }
 
-static bool is_used(struct gfs2 *fs)
+static bool made_progress(struct gfs2 *fs)
 {
 	unsigned int i;
 
@@ -256,9 +256,9 @@ static bool is_unmounted(struct gfs2 *fs)
 	return fs->state == NOT_MOUNTED;
 }
 
-static bool is_used_or_unmounted(struct gfs2 *fs)
+static bool made_progress_or_unmounted(struct gfs2 *fs)
 {
-	return fs->state == NOT_MOUNTED || is_used(fs);
+	return fs->state == NOT_MOUNTED || made_progress(fs);
 }
 
 static void expect_progress(fs_test_fn test)
@@ -288,7 +288,7 @@ static void close_port_permanently(void)
 	else
 		for_each_node(other)
 			port_close(node, other);
-	expect_progress(is_used_or_unmounted);
+	expect_progress(made_progress_or_unmounted);
 	for_each_node(other)
 		nr_evicted += other->host->incarnation != incarnations[other - nodes];
 	if (nr_evicted > 1)
@@ -314,7 +314,7 @@ static void unmount_copies(void)
 	}
 }
 
-static void check_recovery(void)
+static void check_liveness(void)
 {
 	struct gfs2 *fs;
 	unsigned int i;
@@ -330,9 +330,9 @@ static void check_recovery(void)
 	}
 	unmount_copies();
 	wait_until(is_mounted, "mounted");
-	expect_progress(is_used);
+	expect_progress(made_progress);
 	close_port_permanently();
-	expect_progress(is_used);
+	expect_progress(made_progress);
 	faults_over = true;
 	for (i = 0; i < NODES * LOCKSPACES; i++) {
 		gfs2_unmount(nth_fs(i));
@@ -356,7 +356,7 @@ static void run_seed(uint64_t seed)
 	libvcs_failure_rate = random_chance(500) ? random_below(10) : 0;
 	replay_failure_rate = random_below(3) * 450;
 	if (random_chance(250))
-		gfs2_make_small();
+		gfs2_limit_to_two_journals();
 	for_each_node(node)
 		node->host = &cluster_nodes[node - nodes];
 	for_each_node(node)
@@ -368,12 +368,12 @@ static void run_seed(uint64_t seed)
 			ports_open();
 	}
 	locks_pause_ns = 2 * SECOND;
-	check_recovery();
+	check_liveness();
 }
 
 /* Scripted cases */
 
-static bool is_settled(struct gfs2 *fs)
+static bool is_not_mounting(struct gfs2 *fs)
 {
 	return fs->state != MOUNTING;
 }
@@ -397,7 +397,10 @@ static void boot_cluster(uint64_t seed)
 	wait_until(daemon_is_ready, "served by a daemon");
 }
 
-/* The mount must fail with the group's error, and must work once the cause is gone. */
+/*
+ * The core rejects the listeners whose name begins with @group. The mount must fail with @error,
+ * and must succeed once the core accepts them again.
+ */
 static void check_rejected_mount(uint64_t seed, const char *group, int error)
 {
 	struct gfs2 *fs = nth_fs(0);
@@ -408,9 +411,9 @@ static void check_rejected_mount(uint64_t seed, const char *group, int error)
 
 	libvcs_rejection = (struct libvcs_rejection){ group, error };
 	gfs2_mount(fs, false);
-	wait_until(is_settled, "mounted or refused");
+	wait_until(is_not_mounting, "mounted or refused");
 	if (fs->state != NOT_MOUNTED || fs->node->dlm.lockspaces[0].event_result != error)
-		model_fail("the mount has not failed with error %d", error);
+		model_fail("the mount should have failed with error %d", error);
 
 	libvcs_rejection.prefix = NULL;
 	wait_until(is_mounted, "mounted");
@@ -429,8 +432,8 @@ static void a_full_health_group_fails_the_mount(uint64_t seed)
 }
 
 /*
- * An idle daemon fetches its callbacks only when it is notified. If that request is lost, the core
- * must repeat the notification, or the mount would hang.
+ * An idle daemon fetches its callbacks only when it is notified. If its request to fetch them is
+ * lost, the core must repeat the notification, or the mount would hang.
  */
 static void the_core_repeats_a_notification(uint64_t seed)
 {
@@ -439,7 +442,7 @@ static void the_core_repeats_a_notification(uint64_t seed)
 	boot_cluster(seed);
 	libvcs_nr_lost_requests = 3;
 	gfs2_mount(fs, false);
-	wait_until(is_settled, "mounted or refused");
+	wait_until(is_not_mounting, "mounted or refused");
 	if (fs->state != MOUNTED)
 		model_fail("the mount has failed");
 }
@@ -459,18 +462,18 @@ static void a_failed_request_to_withdraw_is_repeated(uint64_t seed)
 	struct gfs2 *fs;
 
 	boot_cluster(seed);
-	gfs2_make_small();
+	gfs2_limit_to_two_journals();
 	for (unsigned int i = 0; i < 3; i++) {
 		fs = nth_fs(i * LOCKSPACES);
 		gfs2_mount(fs, false);
-		wait_until(is_settled, "mounted or refused");
+		wait_until(is_not_mounting, "mounted or refused");
 		fs->refuses_replay_requests = true;
 	}
 	libvcs_nr_failing_withdrawals = 2;
 	gfs2_withdraw(fs);
 	wait_until(is_not_withdrawing, "done with their withdrawals");
 	if (fs->state != WITHDRAWN || libvcs_nr_failing_withdrawals)
-		model_fail("the daemon has not left as a failed member");
+		model_fail("vcs-dlmd has not left its group as a failed member");
 }
 
 static bool has_dirty_journal(const void *arg)
@@ -512,11 +515,11 @@ static void fail_control_master_during_replay(bool reload)
 			process_signal(node->daemon, SIGHUP);
 	cluster_power_off(master->host, "power failure");
 	wait_until(is_mounted, "mounted");
-	expect_progress(is_used);
+	expect_progress(made_progress);
 	for_each_node(node)
 		if (node != first && node != master &&
 		    node->host->incarnation != incarnations[node - nodes])
-			model_fail("node %u has rebooted", node->nodeid);
+			model_fail("node %u rebooted although it had no fault", node->nodeid);
 }
 
 static void a_journal_outlives_the_master_of_the_control_lock(uint64_t seed)
@@ -544,7 +547,7 @@ static void a_journal_that_no_daemon_can_replay_is_awaited(uint64_t seed)
 	delay_next_replay = true;
 	cluster_power_off(first->host, "power failure");
 	task_await(is_replay_running, NULL, TIMEOUT_NS);
-	/* Let the DLM finish its recovery, so that it knows the master's journal. */
+	/* Let the DLM finish its recovery, which restores the master's journal number. */
 	task_sleep(5 * SECOND);
 	for_each_node(node)
 		node->gfs2[0].daemon_cannot_write = node != first && node != master;
@@ -555,7 +558,7 @@ static void a_journal_that_no_daemon_can_replay_is_awaited(uint64_t seed)
 		model_fail("GFS2 resumed although a journal could not be replayed");
 	repaired->gfs2[0].daemon_cannot_write = false;
 	wait_until(is_mounted, "mounted");
-	expect_progress(is_used);
+	expect_progress(made_progress);
 }
 
 static bool is_not_unmounting(struct gfs2 *fs)
@@ -579,14 +582,15 @@ static bool reports_fault(const void *node)
 
 static void expect_delayed_mount(struct node *node, const char *fault)
 {
-	/* Forget the wait cause from before the unmount: its listener no longer exists. */
+	/* Clear the wait cause from before the unmount: its listener no longer exists. */
 	*node->fault = '\0';
 	gfs2_mount(node->gfs2, false);
 	task_await(reports_fault, node, TIMEOUT_NS);
 	if (strcmp(node->fault, fault))
-		model_fail("node %u reports \"%s\", not %s", node->nodeid, node->fault, fault);
+		model_fail("node %u waits for \"%s\", expected \"%s\"", node->nodeid, node->fault,
+			   fault);
 	wait_until(is_mounted, "mounted");
-	expect_progress(is_used);
+	expect_progress(made_progress);
 }
 
 static bool is_in_slow_exec(const void *node)
@@ -598,7 +602,7 @@ static void a_mount_waits_for_the_reset_by_a_reloading_daemon(uint64_t seed)
 {
 	boot_cluster(seed);
 	wait_until(is_mounted, "mounted");
-	expect_progress(is_used);
+	expect_progress(made_progress);
 	unmount_without_handshake(&nodes[0]);
 	task_sleep(5 * SECOND);
 	nodes[1].exec_ns = 8 * SECOND;
@@ -611,7 +615,7 @@ static void a_mount_waits_for_the_recovery_from_the_unmount(uint64_t seed)
 {
 	boot_cluster(seed);
 	wait_until(is_mounted, "mounted");
-	expect_progress(is_used);
+	expect_progress(made_progress);
 	nodes[1].dlm.stop_ns = 8 * SECOND;
 	unmount_without_handshake(&nodes[0]);
 	/* Give node 2 time to begin its slow stop before stop_ns is reset. */

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Each filesystem has one copy, which a node may mount by mistake. Only the marker of the copy is
- * simulated; its blocks and journals are those of the original. Replaces disk_marker.c.
+ * Each filesystem has one copy, such as a snapshot, which a node may mount by mistake. vcs-dlmd
+ * tells the two apart by a marker that it writes to the disk. Only that marker is simulated for the
+ * copy; its blocks and journals are those of the original. Replaces disk_marker.c.
  */
 #include <errno.h>
 #include <sys/sysmacros.h>

@@ -58,7 +58,7 @@ void port_close(struct node *a, struct node *b)
 }
 
 /* Stalls all connections of @node, as if a firewall had lost its connection tracking state. */
-void port_forget(const struct node *node)
+void port_stall_all(const struct node *node)
 {
 	const struct node *other;
 
@@ -77,7 +77,7 @@ void ports_open(void)
 }
 
 /* Returns true if @node can connect to @other, whose DLM listens while it has a lockspace. */
-static bool is_listening(const struct node *node, const struct node *other)
+static bool can_connect_to(const struct node *node, const struct node *other)
 {
 	unsigned int i;
 
@@ -119,7 +119,7 @@ int reach_probe(const struct sockaddr_storage *from, struct reach_node *to,
 		task_delay();
 		for (i = 0, nr_reached = 0; i < nr; i++) {
 			to[i].reach = node_at(&to[i].addr) == node ||
-				      is_listening(node, node_at(&to[i].addr)) ?
+				      can_connect_to(node, node_at(&to[i].addr)) ?
 				      REACH_ALL : REACH_NONE;
 			nr_reached += to[i].reach == REACH_ALL;
 		}
@@ -144,7 +144,7 @@ bool ip_address_equal(const struct sockaddr_storage *a, const struct sockaddr_st
 	return node_at(a) == node_at(b);
 }
 
-static bool have_connection(const struct node *a, const struct node *b)
+static bool share_lockspace(const struct node *a, const struct node *b)
 {
 	unsigned int i;
 
@@ -169,7 +169,7 @@ int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max)
 		struct sockaddr_in *in = (struct sockaddr_in *)&conns[nr].peer;
 
 		if (nr == max || path_between(node, other)->is_missing ||
-		    !have_connection(node, other))
+		    !share_lockspace(node, other))
 			continue;
 		conns[nr] = (struct tcp_conn){
 			.peer.ss_family = family,
@@ -220,6 +220,6 @@ void tcp_trigger_reconnect(const struct sockaddr_storage *from,
 {
 	task_sleep(SECOND);
 	for (; nr; nr--, peers++)
-		if (is_listening(node_at(from), node_at(peers)))
+		if (can_connect_to(node_at(from), node_at(peers)))
 			path_between(node_at(from), node_at(peers))->is_missing = false;
 }

@@ -30,7 +30,7 @@ const char *layout_read(struct layout *layout, struct disk *disk)
 {
 	task_delay();
 	layout->unreadable = random_chance(libvcs_failure_rate);
-	layout->nr_journals = gfs2_journals(&current_node()->gfs2[disk->fd]);
+	layout->nr_journals = gfs2_nr_journals(&current_node()->gfs2[disk->fd]);
 	return layout->unreadable ? "the superblock cannot be read" : NULL;
 }
 

@@ -109,11 +109,12 @@ static bool write_gfs2(struct gfs2 *fs, const char *file, const char *text)
 	if (!strcmp(file, "lock_module/withdraw"))
 		fs->acknowledged = true;
 	else if (!strcmp(file, "lock_module/block"))
-		gfs2_block(fs, *text != '0');
+		gfs2_set_blocked(fs, *text != '0');
 	else if (strtoul(text, NULL, 10) < JOURNALS)
 		gfs2_replay(fs, atoi(text));
 	else
-		model_fail("node %u is asked to replay journal %s", fs->node->nodeid, text);
+		model_fail("node %u is asked to replay the nonexistent journal %s",
+			   fs->node->nodeid, text);
 	return true;
 }
 
@@ -291,7 +292,7 @@ bool sysfs_walk_dirs(const char *path, void (*fn)(const char *name, void *arg), 
 	return true;
 }
 
-/* The result is only displayed, so the model need not produce it. */
+/* vcs-dlmd only displays this result, so the model need not compute it. */
 enum stall fs_health_sample(const char *cluster)
 {
 	return STALL_NONE;
@@ -326,7 +327,10 @@ int dlm_fix_check_not_needed(const char *cluster, const char *ls_name)
 	return 0;
 }
 
-/* These replace heartbeat.c: only manual overrides read the heartbeats, and the model has none. */
+/*
+ * These replace heartbeat.c. The disk heartbeats are read only when an administrator overrides
+ * fencing or quorum, which never happens in the model.
+ */
 void heartbeat_add_disk(const char *ls_name)
 {
 }

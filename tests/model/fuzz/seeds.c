@@ -21,7 +21,7 @@ static void save_seed(const char *name, int type, u8 target, bool framed, const 
 	FILE *file;
 
 	if (framed && len > 255)
-		errx(1, "%s-%d does not fit into a frame", name, type);
+		errx(1, "seed-%s-%d is longer than a frame (255 bytes)", name, type);
 	snprintf(path, sizeof(path), "seed-%s-%d", name, type);
 	file = fopen(path, "w");
 	if (!file || !fwrite(head, framed ? sizeof(head) : 1, 1, file) ||
@@ -37,7 +37,7 @@ static size_t encode_batch(u8 *buf, size_t max)
 	size_t len = cman_batch_start(buf);
 
 	if (!cman_batch_add(buf, &len, max, &agreed))
-		errx(1, "no space for a message");
+		errx(1, "the buffer is too small for a batch of one message");
 	return len;
 }
 

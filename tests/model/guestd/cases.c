@@ -13,13 +13,13 @@ static void fail_host(struct sim_host *m)
 	world_run(TICK_MS);
 }
 
-/* Three hosts, and one guest that runs on node 1. */
-static struct vm *running_guest(uint64_t seed)
+/* Boots three hosts, and returns a guest that runs on node 1. */
+static struct vm *setup_running_guest(uint64_t seed)
 {
 	struct vm *vm;
 
 	world_boot(seed, 3, 10);
-	vm = world_add(NODE(1), 1, 0);
+	vm = world_add_guest(NODE(1), 1, 0);
 	world_run(5000);
 	return vm;
 }
@@ -41,7 +41,7 @@ static void fifty_guests_start_in_five_seconds(uint64_t seed)
 
 	world_boot(seed, 3, 1000);
 	for (i = 0; i < 50; i++)
-		world_add(NODE(3), 1, 0);
+		world_add_guest(NODE(3), 1, 0);
 	world_run(5000);
 	fenced_ms = world.now_ms;
 	fail_host(NODE(3));
@@ -56,10 +56,10 @@ static void placement_follows_memory_and_preference(uint64_t seed)
 	struct vm *small, *preferring, *large;
 
 	world_boot(seed, 3, 10);
-	world_add(NODE(1), 6, 0);
-	small = world_add(NODE(3), 2, 0);
-	preferring = world_add(NODE(3), 3, 1);
-	large = world_add(NODE(3), 11, 2);
+	world_add_guest(NODE(1), 6, 0);
+	small = world_add_guest(NODE(3), 2, 0);
+	preferring = world_add_guest(NODE(3), 3, 1);
+	large = world_add_guest(NODE(3), 11, 2);
 	world_run(5000);
 	fail_host(NODE(3));
 	world_run(5000);
@@ -83,7 +83,7 @@ static void crashes_are_counted(uint64_t seed)
 	int i;
 
 	world_boot(seed, 3, 10);
-	vm = world_add(NODE(1), 1, 0);
+	vm = world_add_guest(NODE(1), 1, 0);
 	world_run(5000);
 	for (i = 0; i < 2 * RESTARTS_MAX; i++)
 		crash_guest(vm, 1000 * HEALTHY_S + 5000);
@@ -103,7 +103,7 @@ static void each_host_attempts_a_start_once(uint64_t seed)
 	struct vm *vm;
 
 	world_boot(seed, 4, 10);
-	vm = world_add(NODE(1), 1, 0);
+	vm = world_add_guest(NODE(1), 1, 0);
 	vm->cannot_start = ~0;
 	world_run(5000);
 	fail_host(NODE(1));
@@ -121,8 +121,8 @@ static void rolling_reboots_restart_no_guest(uint64_t seed)
 
 	world_boot(seed, 3, 10);
 	for_each_sim_host(m) {
-		world_add(m, 3, 0);
-		world_add(m, 3, 0);
+		world_add_guest(m, 3, 0);
+		world_add_guest(m, 3, 0);
 	}
 	for_each_sim_host(m) {
 		world_run(30000);
@@ -139,8 +139,8 @@ static void a_drain_leaves_no_definition(uint64_t seed)
 	struct vm *running, *stopped;
 
 	world_boot(seed, 3, 10);
-	running = world_add(NODE(1), 1, 0);
-	stopped = world_add(NODE(1), 1, 0);
+	running = world_add_guest(NODE(1), 1, 0);
+	stopped = world_add_guest(NODE(1), 1, 0);
 	world_run(5000);
 	virt_exit(NODE(1), stopped, DOMAIN_SHUT_DOWN);
 	world_run(1000);
@@ -156,7 +156,7 @@ static void a_power_outage_moves_no_guest(uint64_t seed)
 
 	world_boot(seed, 3, 10);
 	for_each_sim_host(m)
-		world_add(m, m->nodeid, 0);
+		world_add_guest(m, m->nodeid, 0);
 	world_run(5000);
 	for_each_sim_host(m)
 		power_failure(m);
@@ -174,7 +174,7 @@ static void a_power_outage_moves_no_guest(uint64_t seed)
 static void a_removed_guest_is_left_alone(uint64_t seed)
 {
 	struct guest_msg late = { .magic = GMSG_MAGIC, .kind = GMSG_DISCOVERED };
-	struct vm *vm = running_guest(seed);
+	struct vm *vm = setup_running_guest(seed);
 
 	daemon_request(NODE(2), VMS + 1, GMSG_REMOVE, vm, 0);
 	world_run(1000);
@@ -182,14 +182,14 @@ static void a_removed_guest_is_left_alone(uint64_t seed)
 	expect(!NODE(3)->ops.send_msg(NODE(3)->node, 0, &late));
 	world_run(1000);
 	expect(!entry_of(vm) && !vm->has_file && runs_on(vm) == NODE(1));
-	/* The restarted daemon must receive the removal count. */
+	/* The restarted daemon must receive guest_list.removals, or the lists would differ. */
 	daemon_kill(NODE(3), 100);
 	world_run(1000);
 }
 
 static void a_guest_may_leave_the_cluster(uint64_t seed)
 {
-	struct vm *vm = running_guest(seed);
+	struct vm *vm = setup_running_guest(seed);
 
 	virt_exit(NODE(1), vm, DOMAIN_MIGRATED);
 	vm->expected = EXPECT_DOWN;
@@ -197,13 +197,16 @@ static void a_guest_may_leave_the_cluster(uint64_t seed)
 	check_final_state();
 }
 
-/* The guest runs on node 1, its preferred host. Its file has version 1 of the definition. */
-static struct vm *stale_guest(uint64_t seed)
+/*
+ * Returns a guest that runs on node 1, its preferred host. The guest has version 2 of its
+ * definition, but its file still has version 1, because the filesystem is full.
+ */
+static struct vm *setup_stale_guest(uint64_t seed)
 {
 	struct vm *vm;
 
 	world_boot(seed, 3, 10);
-	vm = world_add(NODE(1), 1, 1);
+	vm = world_add_guest(NODE(1), 1, 1);
 	world_run(5000);
 	vm->is_full = true;
 	/* This save fails, and must not delay the next save. */
@@ -217,7 +220,7 @@ static struct vm *stale_guest(uint64_t seed)
 
 static void a_failed_migration_leaves_the_file_stale(uint64_t seed)
 {
-	struct vm *vm = stale_guest(seed);
+	struct vm *vm = setup_stale_guest(seed);
 
 	virt_migrate(NODE(1), NODE(2), vm, true);
 	world_run(500);
@@ -228,7 +231,7 @@ static void a_failed_migration_leaves_the_file_stale(uint64_t seed)
 
 static void a_stale_file_waits_for_its_host(uint64_t seed)
 {
-	struct vm *vm = stale_guest(seed);
+	struct vm *vm = setup_stale_guest(seed);
 
 	fail_host(NODE(1));
 	vm->is_full = false;
@@ -244,7 +247,7 @@ static void a_stale_file_waits_for_its_host(uint64_t seed)
 
 static void a_drain_loses_no_unsaved_definition(uint64_t seed)
 {
-	struct vm *vm = stale_guest(seed);
+	struct vm *vm = setup_stale_guest(seed);
 
 	virt_exit(NODE(1), vm, DOMAIN_SHUT_DOWN);
 	world_run(1000);
@@ -255,7 +258,7 @@ static void a_drain_loses_no_unsaved_definition(uint64_t seed)
 
 static void a_new_daemon_saves_an_unsaved_definition(uint64_t seed)
 {
-	struct vm *vm = stale_guest(seed);
+	struct vm *vm = setup_stale_guest(seed);
 
 	virt_exit(NODE(1), vm, DOMAIN_SHUT_DOWN);
 	world_run(1000);
@@ -279,7 +282,7 @@ static bool has_just_saved(const struct sim_host *m)
 
 static void a_change_during_a_save_is_noticed(uint64_t seed)
 {
-	struct vm *vm = stale_guest(seed);
+	struct vm *vm = setup_stale_guest(seed);
 	struct worker *worker;
 
 	daemon_post(NODE(1), EVENT_LIFECYCLE, vm->name);
@@ -304,7 +307,7 @@ static void the_old_definition_waits_for_the_new_one(uint64_t seed)
 	expect(reconcile_guest(&list, &guest, &status, &self).job == JOB_UNDEFINE);
 }
 
-/* Random runs reach these states in only a few seeds of a hundred. */
+/* This case builds the states directly, because only a few random seeds in 100 reach them. */
 static void a_failed_migration_keeps_want_running(uint64_t seed)
 {
 	static struct guest_list list = {
@@ -319,7 +322,8 @@ static void a_failed_migration_keeps_want_running(uint64_t seed)
 	struct guest *guest = list.guests;
 
 	/*
-	 * The target is gone: the guest is restarted, whether its source is paused or has exited.
+	 * The target host has failed: the guest must be restarted, whether its QEMU on the source
+	 * host is paused or has exited.
 	 */
 	*guest = (struct guest){ .name = "vm0",
 				 .host = 1,
@@ -329,7 +333,8 @@ static void a_failed_migration_keeps_want_running(uint64_t seed)
 	expect(guest_list_apply(&list, 1, &exited) && guest->want_running);
 
 	/*
-	 * The source is gone: the target keeps the guest, regardless of how its last QEMU exited.
+	 * The source host has failed: the guest stays assigned to the target host, regardless of
+	 * how its last QEMU there exited.
 	 */
 	guest->state = GUEST_INCOMING;
 	guest->memory_mib = 1;
@@ -388,7 +393,7 @@ static void a_guest_does_not_start_during_its_migration(uint64_t seed)
 static void only_its_host_reports_on_a_guest(uint64_t seed)
 {
 	struct guest_msg msg = { .magic = GMSG_MAGIC, .number = DOMAIN_SHUT_DOWN };
-	struct vm *vm = running_guest(seed);
+	struct vm *vm = setup_running_guest(seed);
 
 	msg.guest = *entry_of(vm);
 	for (msg.kind = GMSG_START; msg.kind < GMSG_KINDS; msg.kind++)
@@ -404,7 +409,7 @@ static void only_its_host_reports_on_a_guest(uint64_t seed)
 
 static void an_abandoned_migration_permits_no_start(uint64_t seed)
 {
-	struct vm *vm = running_guest(seed);
+	struct vm *vm = setup_running_guest(seed);
 
 	expect(node_expect_migration(NODE(2)->node, vm->name) == REPLY_OK);
 	world_run(11000);
@@ -423,7 +428,7 @@ static void a_drain_repeats_the_shutdown_request(uint64_t seed)
 	struct vm *vm;
 
 	world_boot(seed, 3, 10);
-	vm = world_add(NODE(1), 11, 0);
+	vm = world_add_guest(NODE(1), 11, 0);
 	vm->ignores_button = true;
 	world_run(5000);
 	process_signal(NODE(1)->daemon, SIGTERM);
@@ -442,7 +447,7 @@ static void a_migration_does_not_cancel_the_shutdown_of_a_drain(uint64_t seed)
 	struct vm *vm;
 
 	world_boot(seed, 3, 10);
-	vm = world_add(NODE(1), 11, 0);
+	vm = world_add_guest(NODE(1), 11, 0);
 	world_run(5000);
 	process_signal(NODE(1)->daemon, SIGTERM);
 	world_run(2000);
@@ -482,7 +487,7 @@ static void invalid_messages_change_nothing(uint64_t seed)
 
 static void a_storage_fence_is_not_enough(uint64_t seed)
 {
-	struct vm *vm = running_guest(seed);
+	struct vm *vm = setup_running_guest(seed);
 
 	cluster_config.storage_fences = 1000;
 	world.fence_ms = 20000;
@@ -496,7 +501,7 @@ static void a_storage_fence_is_not_enough(uint64_t seed)
 
 static void an_evicted_host_reboots(uint64_t seed)
 {
-	running_guest(seed);
+	setup_running_guest(seed);
 	world.fence_ms = 50000;
 	world.eviction_ms = 1000;
 	isolate(NODE(1));
@@ -527,7 +532,7 @@ static void a_rejected_daemon_exits_without_a_reboot(uint64_t seed)
 
 static void a_host_without_a_daemon_reboots_after_30_seconds(uint64_t seed)
 {
-	struct vm *vm = running_guest(seed);
+	struct vm *vm = setup_running_guest(seed);
 
 	world.fence_ms = 50000;
 	daemon_kill(NODE(1), 0);
@@ -542,7 +547,7 @@ static void a_host_without_a_daemon_reboots_after_30_seconds(uint64_t seed)
 
 static void a_restart_of_the_daemon_leaves_guests_alone(uint64_t seed)
 {
-	struct vm *vm = running_guest(seed);
+	struct vm *vm = setup_running_guest(seed);
 
 	process_signal(NODE(1)->daemon, SIGINT);
 	world_run(60000);
@@ -551,7 +556,7 @@ static void a_restart_of_the_daemon_leaves_guests_alone(uint64_t seed)
 
 static void an_unreadable_message_restarts_the_daemons(uint64_t seed)
 {
-	struct vm *vm = running_guest(seed);
+	struct vm *vm = setup_running_guest(seed);
 
 	expect(!NODE(2)->ops.send_msg(NODE(2)->node, 0,
 				      &(struct guest_msg){ .magic = GMSG_MAGIC + 1 }));
@@ -563,7 +568,7 @@ static void an_unreadable_message_restarts_the_daemons(uint64_t seed)
 
 static void a_guest_leaves_failed_storage_once(uint64_t seed)
 {
-	struct vm *vm = running_guest(seed);
+	struct vm *vm = setup_running_guest(seed);
 
 	vm->ignores_button = true;
 	NODE(1)->storage_failed = true;
@@ -577,7 +582,7 @@ static void a_guest_leaves_failed_storage_once(uint64_t seed)
 
 static void a_drain_waits_for_a_guest_whose_file_is_unreadable(uint64_t seed)
 {
-	struct vm *vm = running_guest(seed);
+	struct vm *vm = setup_running_guest(seed);
 	struct sim_host *m;
 
 	for_each_sim_host(m) {
@@ -598,8 +603,8 @@ static void a_drain_shuts_down_only_with_permission(uint64_t seed)
 	struct vm *allowed, *other;
 
 	world_boot(seed, 3, 10);
-	allowed = world_add(NODE(1), 11, 0);
-	other = world_add(NODE(1), 1, 0);
+	allowed = world_add_guest(NODE(1), 11, 0);
+	other = world_add_guest(NODE(1), 1, 0);
 	other->cannot_start = ~0;
 	world_run(5000);
 	node_drain(NODE(1)->node, false);
@@ -622,7 +627,7 @@ static void a_drain_shuts_down_only_with_permission(uint64_t seed)
  */
 static void a_drain_saves_a_guest_after_its_shutdown(uint64_t seed)
 {
-	struct vm *vm = running_guest(seed);
+	struct vm *vm = setup_running_guest(seed);
 	unsigned int saves = 0;
 
 	vm->cannot_start = ~0;
@@ -639,7 +644,7 @@ static void a_drain_saves_a_guest_after_its_shutdown(uint64_t seed)
 /* A migration may take many minutes, during which the guest can write to its TPM. */
 static void a_guest_is_saved_while_a_drain_migrates_it(uint64_t seed)
 {
-	struct vm *vm = running_guest(seed);
+	struct vm *vm = setup_running_guest(seed);
 	struct domain *source = domain_of(NODE(1), vm);
 	unsigned int saves;
 
@@ -659,7 +664,7 @@ static void a_guest_is_saved_while_a_drain_migrates_it(uint64_t seed)
 
 static void an_unseen_snapshot_waits_for_its_host(uint64_t seed)
 {
-	struct vm *vm = running_guest(seed);
+	struct vm *vm = setup_running_guest(seed);
 
 	daemon_kill(NODE(1), 0);
 	virt_edit(NODE(1), vm);
@@ -679,7 +684,7 @@ static void an_unseen_snapshot_waits_for_its_host(uint64_t seed)
  */
 static void a_failure_during_the_handover_is_not_a_snapshot(uint64_t seed)
 {
-	struct vm *vm = running_guest(seed);
+	struct vm *vm = setup_running_guest(seed);
 
 	virt_migrate(NODE(1), NODE(2), vm, true);
 	while (domain_of(NODE(1), vm)->qemu != QEMU_HAS_SENT)
@@ -691,12 +696,12 @@ static void a_failure_during_the_handover_is_not_a_snapshot(uint64_t seed)
 }
 
 /*
- * Until QEMU runs, libvirt reports "virsh destroy" as a failed start. So the guest must be listed
- * as starting until then.
+ * Until QEMU runs, libvirt reports "virsh destroy" as a failed start. So the guest list must mark
+ * the guest as starting until QEMU runs.
  */
 static void a_guest_is_listed_as_running_only_once_it_runs(uint64_t seed)
 {
-	struct vm *vm = running_guest(seed);
+	struct vm *vm = setup_running_guest(seed);
 
 	fail_host(NODE(1));
 	while (entry_of(vm)->host == 1 || entry_of(vm)->state != GUEST_RUNNING)

@@ -30,7 +30,7 @@ struct sim_host *host_of(const struct node *node)
 	return m;
 }
 
-void daemon_forget(struct sim_host *m)
+void daemon_clear_state(struct sim_host *m)
 {
 	struct vm *vm;
 
@@ -46,7 +46,7 @@ static void daemon_exited(struct process *process)
 	struct sim_host *m = &world.hosts[process->node->nodeid - 1];
 
 	model_log("node %u: vcs-guestd exited with status %d", m->nodeid, process->status);
-	daemon_forget(m);
+	daemon_clear_state(m);
 	if (process->status == 1 && !process->may_fail)
 		model_fail("node %u: vcs-guestd had a fatal error: %s", m->nodeid,
 			   process->last_log);
@@ -114,7 +114,7 @@ static int count_and_send_msg(struct node *node, uint64_t seq, const struct gues
 void log_guest_change(struct node *node, const struct guest *before, const struct guest *guest)
 {
 	if (guest->seq != before->seq || guest->want_running != before->want_running)
-		model_log("node %u: %s: state %u host %u peer %u want_running %u reserved %u",
+		model_log("node %u: guest %s: state %u host %u peer %u want_running %u reserved %u",
 			  node->self.nodeid, guest->name, guest->state, guest->host, guest->peer,
 			  guest->want_running, guest->reserved);
 }
@@ -242,12 +242,12 @@ bool __wrap_node_receive(struct node *node, uint32_t nodeid, const void *data, s
 
 int threads_open_event_pipe(void)
 {
-	return process_open(current_host()->event_pipe);
+	return process_install_fd(current_host()->event_pipe);
 }
 
 int server_open(void)
 {
-	return process_open(xcalloc(1, sizeof(struct file)));
+	return process_install_fd(xcalloc(1, sizeof(struct file)));
 }
 
 bool events_start(void)

@@ -48,7 +48,7 @@ struct sim_host {
 	struct cluster_node *base;
 	uint32_t nodeid;
 	uint32_t capacity_mib;
-	uint64_t boot_ms, daemon_ms, libvirt_ms;	/* when each starts; 0: not pending */
+	uint64_t boot_ms, daemon_ms, libvirt_ms;	/* start times; 0: no start pending */
 	bool storage_failed;		/* the shared filesystem is unusable */
 	bool may_reboot;		/* a fault justifies self-fencing */
 
@@ -60,7 +60,7 @@ struct sim_host {
 	struct worker workers[JOBS_MAX];
 	struct domain domains[VMS];
 	uint64_t event_ms[VMS];
-	int locked[VMS];		/* version that each QEMU had open at power-off, or 0 */
+	int locked[VMS];		/* definition version that ran at power-off, or 0 */
 
 	bool is_member;			/* a daemon has joined the group since boot */
 	bool is_new;			/* its daemon has not finished a recovery yet */
@@ -106,7 +106,7 @@ extern struct cluster_config cluster_config;
 /* world.c */
 void world_boot(uint64_t seed, unsigned int nr_hosts, uint32_t capacity_mib);
 /* Adds a guest that runs on @m. */
-struct vm *world_add(struct sim_host *m, uint32_t memory_mib, uint32_t prefer);
+struct vm *world_add_guest(struct sim_host *m, uint32_t memory_mib, uint32_t prefer);
 void world_run(uint64_t ms);
 void power_failure(struct sim_host *m);
 void isolate(struct sim_host *m);
@@ -129,7 +129,7 @@ uint64_t random_due_ms(void);
 void daemon_start(struct sim_host *m);
 /* Kills the daemon, and restarts it after @ms. If @ms is 0, it is not restarted. */
 void daemon_kill(struct sim_host *m, uint64_t ms);
-void daemon_forget(struct sim_host *m);
+void daemon_clear_state(struct sim_host *m);
 void daemon_post(struct sim_host *m, int kind, const char *text);
 void daemon_wake(struct sim_host *m);
 /* Submits a request from the hook or, if @id is above VMS, from an administrator. */
@@ -145,12 +145,12 @@ void virt_start(struct sim_host *m, struct vm *vm, bool is_manual);
 void virt_migrate(struct sim_host *from, struct sim_host *to, struct vm *vm, bool persistent);
 void virt_exit(struct sim_host *m, struct vm *vm, enum domain_state end);
 void virt_edit(struct sim_host *m, struct vm *vm);
-void virt_restart(struct sim_host *m, uint64_t ms);
+void virt_restart_libvirtd(struct sim_host *m, uint64_t ms);
 void virt_tick(struct sim_host *m);
 
 /* jobs.c */
 void jobs_tick(struct sim_host *m);
-void file_write(struct vm *vm, const struct guest *guest, int version);
+void write_guest_file(struct vm *vm, const struct guest *guest, int version);
 
 /* main.c */
 void check_final_state(void);

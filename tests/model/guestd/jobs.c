@@ -18,7 +18,7 @@ bool workers_queue_job(const struct job_context *ctx)
 	return true;
 }
 
-void file_write(struct vm *vm, const struct guest *guest, int version)
+void write_guest_file(struct vm *vm, const struct guest *guest, int version)
 {
 	vm->has_file = true;
 	vm->header = *guest;
@@ -68,7 +68,10 @@ static bool disks_were_replaced(const struct guest *guest, const struct vm *vm)
 	       world.hosts[guest->last_host - 1].locked[vm - world.vms] != vm->version;
 }
 
-/* The version represents the fingerprint of the disks. */
+/*
+ * Simulates JOB_DEFINE. The version number of a definition stands for the fingerprint of its disks,
+ * which the real job compares to detect a stale guest file.
+ */
 static void load_definition(struct job *job, struct domain *d, const struct vm *vm)
 {
 	int unsaved = job->guest.unsaved;
@@ -105,7 +108,7 @@ static void execute_job(struct sim_host *m, struct job *job, struct vm *vm)
 		if (vm->is_full || m->storage_failed)
 			strcpy(job->error, "no space left");
 		else if (d->version)
-			file_write(vm, &job->guest, d->version);
+			write_guest_file(vm, &job->guest, d->version);
 		break;
 	case JOB_ERASE:
 		vm->has_file = false;
@@ -128,7 +131,8 @@ static void execute_job(struct sim_host *m, struct job *job, struct vm *vm)
 			virt_exit(m, vm, DOMAIN_SHUT_DOWN);
 	}
 	if (job->kind != JOB_QUERY)
-		model_log("%u: job %u of %s", m->nodeid, job->kind, vm->name);
+		model_log("host %u: ran a job of kind %u for guest %s", m->nodeid, job->kind,
+			  vm->name);
 }
 
 static bool is_in_progress(const struct domain *d, enum job_kind kind)
@@ -147,7 +151,7 @@ static void advance_job(struct sim_host *m, struct worker *worker)
 	if (worker->phase == WORKER_QUEUED) {
 		if (job->kind == JOB_SCAN)
 			run_scan(m, job);
-		/* The hook holds the domain's lock. */
+		/* libvirt locks the domain while its hook runs, so the job must wait. */
 		else if (d->qemu == QEMU_IN_HOOK && !m->libvirt_ms)
 			return;
 		if (m->libvirt_ms)

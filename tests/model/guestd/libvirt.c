@@ -21,7 +21,8 @@ void virt_exit(struct sim_host *m, struct vm *vm, enum domain_state end)
 {
 	struct domain *d = domain_of(m, vm);
 
-	model_log("%u: the QEMU of %s exits: %u", m->nodeid, vm->name, end);
+	model_log("host %u: the QEMU of guest %s exits with domain state %u", m->nodeid, vm->name,
+		  end);
 	/* libvirt sends no event for a failed start. */
 	if (d->qemu > QEMU_BOOTING)
 		queue_event(m, vm);
@@ -47,8 +48,8 @@ void virt_start(struct sim_host *m, struct vm *vm, bool is_manual)
 	d->has_failed = true;
 	if (d->qemu || !d->version)
 		return;
-	model_log("%u: %s starts %s", m->nodeid, is_manual ? "an administrator" : "the daemon",
-		  vm->name);
+	model_log("host %u: %s starts guest %s", m->nodeid,
+		  is_manual ? "an administrator" : "the daemon", vm->name);
 	begin_start(m, vm, NULL);
 	d->is_manual = is_manual;
 }
@@ -67,7 +68,7 @@ void virt_migrate(struct sim_host *from, struct sim_host *to, struct vm *vm, boo
 	    !is_reachable(from) || !is_reachable(to) || !to->node ||
 	    node_expect_migration(to->node, vm->name) != REPLY_OK)
 		return;
-	model_log("%u: migrates %s to %u", from->nodeid, vm->name, to->nodeid);
+	model_log("host %u: migrates guest %s to host %u", from->nodeid, vm->name, to->nodeid);
 	d->has_failed = false;
 	d->peer = to;
 	begin_start(to, vm, from);
@@ -76,17 +77,17 @@ void virt_migrate(struct sim_host *from, struct sim_host *to, struct vm *vm, boo
 
 void virt_edit(struct sim_host *m, struct vm *vm)
 {
-	model_log("%u: an administrator edits %s", m->nodeid, vm->name);
+	model_log("host %u: an administrator edits guest %s", m->nodeid, vm->name);
 	domain_of(m, vm)->version++;
 	queue_event(m, vm);
 }
 
 /* A restart of libvirtd loses the exit reasons of QEMUs, and kills those that are starting. */
-void virt_restart(struct sim_host *m, uint64_t ms)
+void virt_restart_libvirtd(struct sim_host *m, uint64_t ms)
 {
 	struct vm *vm;
 
-	model_log("%u: libvirtd restarts", m->nodeid);
+	model_log("host %u: libvirtd restarts", m->nodeid);
 	forget_recent_commands();
 	m->libvirt_ms = world.now_ms + ms;
 	for_each_vm(vm) {
@@ -127,7 +128,7 @@ void server_reply(struct node *node, int id, enum reply_code code, const char *t
 	d->hook_pending = false;
 	d->due_ms = world.now_ms + 200;
 	if (code == REPLY_ERROR) {
-		model_log("%u: the hook refuses: %s", m->nodeid, text);
+		model_log("host %u: the libvirt hook refuses to start QEMU: %s", m->nodeid, text);
 		virt_exit(m, vm, DOMAIN_CRASHED);
 	} else if (code == REPLY_OK || !vm->has_file) {
 		d->qemu = d->peer ? QEMU_RECEIVING : QEMU_BOOTING;
@@ -135,7 +136,7 @@ void server_reply(struct node *node, int id, enum reply_code code, const char *t
 	}
 }
 
-/* The target of a migration cannot run before it has all memory. */
+/* The target of a migration cannot run before it has received all of the guest's memory. */
 static bool may_run(const struct domain *d)
 {
 	return d->qemu == QEMU_RECEIVING ? d->has_all_memory : d->qemu > QEMU_IN_HOOK;
@@ -151,7 +152,7 @@ static void set_running(struct sim_host *m, struct vm *vm, bool boots)
 				   (boots && may_run(domain_of(other, vm)))))
 			model_fail("%s runs on node %u, but also has a QEMU on node %u", vm->name,
 				   m->nodeid, other->nodeid);
-	model_log("%u: %s runs", m->nodeid, vm->name);
+	model_log("host %u: guest %s is running", m->nodeid, vm->name);
 	d->qemu = QEMU_RUNNING;
 	queue_event(m, vm);
 }
@@ -177,7 +178,10 @@ static void finish_boot(struct sim_host *m, struct vm *vm)
 	}
 }
 
-/* The source pauses, the target runs, and the source exits. A fault may follow any step. */
+/*
+ * Advances an incoming migration by one step: the source QEMU pauses, the target QEMU runs, and the
+ * source QEMU exits. A fault may follow any step.
+ */
 static void migrate_in(struct sim_host *m, struct vm *vm)
 {
 	struct domain *d = domain_of(m, vm), *source = domain_of(d->peer, vm);
@@ -191,7 +195,7 @@ static void migrate_in(struct sim_host *m, struct vm *vm)
 		d->due_ms = world.now_ms + 10000;
 	} else if (source->peer != m || !is_reachable(m) || !is_reachable(d->peer) ||
 		   vm->cannot_start >> m->nodeid & 1 || (world.is_hostile && !random_below(8))) {
-		/* libvirt may report this as "destroyed". */
+		/* libvirt may report the failed migration as "destroyed". */
 		virt_exit(m, vm, random_below(2) ? DOMAIN_CRASHED : DOMAIN_SHUT_DOWN);
 	} else if (source->qemu == QEMU_RUNNING) {
 		source->qemu = QEMU_HAS_SENT;
@@ -213,7 +217,7 @@ static void migrate_out(struct sim_host *m, struct vm *vm)
 	struct domain *d = domain_of(m, vm);
 
 	if (d->peer && domain_of(d->peer, vm)->peer != m) {
-		model_log("%u: the migration of %s has failed", m->nodeid, vm->name);
+		model_log("host %u: the migration of guest %s has failed", m->nodeid, vm->name);
 		d->peer = NULL;
 		d->has_failed = true;
 		/* If the virsh that drove the migration is gone too, the guest stays paused. */

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The schedule of the vcs-guestd model: random faults and commands, and then
- * the check that every guest is in the state that its owner left it in.
+ * The main program of the vcs-guestd model. It injects random faults and commands, and then checks
+ * that every guest is in the state that its owner left it in.
  */
 #include "guestd.h"
 
 #define EVENTS	60
 
-/* More than half of the hosts must stay up. */
-static bool may_fail(const struct sim_host *victim)
+/* Returns true if @victim is a member, and more than half of the hosts stay up without it. */
+static bool can_lose_host(const struct sim_host *victim)
 {
 	const struct sim_host *m;
 	unsigned int healthy = 0;
@@ -20,13 +20,13 @@ static bool may_fail(const struct sim_host *victim)
 
 static void inject_power_loss(struct sim_host *m, struct vm *vm)
 {
-	if (may_fail(m))
+	if (can_lose_host(m))
 		power_failure(m);
 }
 
 static void inject_isolation(struct sim_host *m, struct vm *vm)
 {
-	if (may_fail(m))
+	if (can_lose_host(m))
 		isolate(m);
 }
 
@@ -41,7 +41,7 @@ static void inject_storage_loss(struct sim_host *m, struct vm *vm)
 			return;
 	if (!m->node)
 		return;
-	model_log("%u: its storage fails", m->nodeid);
+	model_log("host %u: the shared filesystem fails", m->nodeid);
 	m->storage_failed = true;
 }
 
@@ -49,7 +49,7 @@ static void inject_daemon_kill(struct sim_host *m, struct vm *vm)
 {
 	if (!m->node)
 		return;
-	model_log("%u: the daemon is killed", m->nodeid);
+	model_log("host %u: vcs-guestd is killed", m->nodeid);
 	daemon_kill(m, 10 + random_below(random_below(2) ? 100 : 9000));
 }
 
@@ -69,14 +69,14 @@ static void inject_outage(struct sim_host *m, struct vm *vm)
 static void inject_libvirt_restart(struct sim_host *m, struct vm *vm)
 {
 	if (m->base->on)
-		virt_restart(m, 100 + random_below(5000));
+		virt_restart_libvirtd(m, 100 + random_below(5000));
 }
 
 static void inject_drain(struct sim_host *m, struct vm *vm)
 {
 	if (!m->node)
 		return;
-	model_log("%u: a drain begins", m->nodeid);
+	model_log("host %u: a drain begins", m->nodeid);
 	process_signal(m->daemon, SIGTERM);
 }
 
@@ -89,7 +89,7 @@ static void inject_start(struct sim_host *m, struct vm *vm)
 		m = &world.hosts[guest->host - 1];
 	if (m->base->on && !m->libvirt_ms && !domain_of(m, vm)->qemu)
 		virt_start(m, vm, true);
-	/* A failed start makes libvirt forget the preceding shutdown. */
+	/* If this start fails, libvirt no longer reports the guest's preceding shutdown. */
 	if (domain_of(m, vm)->qemu == QEMU_IN_HOOK && !vm->is_known)
 		vm->expected = EXPECT_ANY;
 }
@@ -113,7 +113,7 @@ static void inject_shutdown(struct sim_host *m, struct vm *vm)
 	m = runs_on(vm);
 	if (!m)
 		return;
-	model_log("%u: an administrator shuts %s down", m->nodeid, vm->name);
+	model_log("host %u: an administrator shuts down guest %s", m->nodeid, vm->name);
 	vm->expected = would_be_noticed(m, vm) ? EXPECT_DOWN : EXPECT_ANY;
 	vm->is_known = false;
 	virt_exit(m, vm, DOMAIN_SHUT_DOWN);
@@ -234,8 +234,8 @@ static void run_seed(uint64_t seed)
 	world_boot(seed, 3 + random_below(SIM_HOSTS - 2), random_below(3) ? 100 : 6);
 	for (i = 0; i < nr_vms; i++) {
 		m = &world.hosts[i % world.nr_hosts];
-		vm = world_add(m, 1 + random_below(3),
-			       random_below(3) ? 0 : 1 + random_below(world.nr_hosts));
+		vm = world_add_guest(m, 1 + random_below(3),
+				     random_below(3) ? 0 : 1 + random_below(world.nr_hosts));
 		vm->ignores_button = !random_below(6);
 		vm->cannot_start = random_below(6) ? 0 : 2 << random_below(world.nr_hosts);
 	}
@@ -248,7 +248,7 @@ static void run_seed(uint64_t seed)
 			      &world.vms[random_below(2) * random_below(nr_vms)]);
 		world_run(random_below(pauses_ms[random_below(3)]));
 	}
-	model_log("the faults are over");
+	model_log("fault injection stops");
 	for_each_sim_host(m)
 		m->storage_failed = false;
 	world.lag_ms = 0;

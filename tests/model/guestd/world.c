@@ -38,7 +38,7 @@ const struct guest *entry_of(const struct vm *vm)
 	return NULL;
 }
 
-static bool is_known(const struct vm *vm)
+static bool expected_state_is_recorded(const struct vm *vm)
 {
 	bool runs = vm->expected == EXPECT_RUNNING;
 	const struct guest *guest;
@@ -72,7 +72,7 @@ static void powered_off(struct cluster_node *base)
 	if (!m->may_reboot)
 		model_fail("node %u was rebooted or fenced without a fault", m->nodeid);
 	forget_recent_commands();
-	daemon_forget(m);
+	daemon_clear_state(m);
 	m->daemon_ms = 0;
 	m->is_member = false;
 	m->storage_failed = false;
@@ -155,7 +155,10 @@ static void host_tick(struct sim_host *m)
 {
 	if (!m->base->on && !m->base->member && m->boot_ms && world.now_ms >= m->boot_ms) {
 		m->boot_ms = 0;
-		/* G4: until its first recovery, the host may reboot if all other members fail. */
+		/*
+		 * G4: if all other members fail before this host has received the list of pending
+		 * fences, the host may reboot.
+		 */
 		m->may_reboot = true;
 		m->daemon_ms = m->daemon_ms ?: world.now_ms + 1 + random_below(2000);
 		cluster_power_on(m->base);
@@ -181,7 +184,7 @@ void world_run(uint64_t ms)
 			host_tick(m);
 		for_each_vm(vm)
 			if (!vm->is_known && vm->expected != EXPECT_ANY)
-				vm->is_known = is_known(vm);
+				vm->is_known = expected_state_is_recorded(vm);
 	}
 }
 
@@ -200,7 +203,7 @@ void world_boot(uint64_t seed, unsigned int nr_hosts, uint32_t capacity_mib)
 	world_run(10000);
 }
 
-struct vm *world_add(struct sim_host *m, uint32_t memory_mib, uint32_t prefer)
+struct vm *world_add_guest(struct sim_host *m, uint32_t memory_mib, uint32_t prefer)
 {
 	struct vm *vm = &world.vms[world.nr_vms];
 	struct guest header = {
@@ -211,7 +214,7 @@ struct vm *world_add(struct sim_host *m, uint32_t memory_mib, uint32_t prefer)
 	sprintf(vm->name, "vm%u", world.nr_vms++);
 	strcpy(header.name, vm->name);
 	*domain_of(m, vm) = (struct domain){ .version = 1, .qemu = QEMU_RUNNING };
-	file_write(vm, &header, 1);
+	write_guest_file(vm, &header, 1);
 	node_rescan_now(m->node);
 	daemon_wake(m);
 	return vm;

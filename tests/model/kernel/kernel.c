@@ -140,7 +140,7 @@ void get_random_bytes(void *to, size_t size)
 		*p++ = task_random() >> 32;
 }
 
-/* FNV is enough: no secret depends on the hash here. */
+/* This is FNV-1a, not SipHash: the models do not need a cryptographic hash. */
 u64 siphash(const void *data, size_t size, const siphash_key_t *key)
 {
 	u64 hash = key->key[0] ^ key->key[1];
@@ -163,13 +163,13 @@ void mutex_lock(struct mutex *mutex)
 	while (READ_ONCE(mutex->owner))
 		task_wait(mutex, 0);
 	WRITE_ONCE(mutex->owner, task_current());
-	task_acquire(mutex);
+	task_tsan_acquire(mutex);
 }
 
 void mutex_unlock(struct mutex *mutex)
 {
 	BUG_ON(!mutex_held_by_current(mutex));
-	task_release(mutex);
+	task_tsan_release(mutex);
 	WRITE_ONCE(mutex->owner, NULL);
 	task_wake(mutex);
 	task_preempt();
@@ -181,12 +181,12 @@ static int readers;
 void rcu_read_lock(void)
 {
 	__atomic_add_fetch(&readers, 1, __ATOMIC_RELAXED);
-	task_acquire(&readers);
+	task_tsan_acquire(&readers);
 }
 
 void rcu_read_unlock(void)
 {
-	task_release(&readers);
+	task_tsan_release(&readers);
 	if (!__atomic_sub_fetch(&readers, 1, __ATOMIC_RELAXED))
 		task_wake(&readers);
 	task_preempt();
@@ -194,10 +194,10 @@ void rcu_read_unlock(void)
 
 void synchronize_rcu(void)
 {
-	task_release(&readers);
+	task_tsan_release(&readers);
 	while (READ_ONCE(readers))
 		task_wait(&readers, 0);
-	task_acquire(&readers);
+	task_tsan_acquire(&readers);
 }
 
 static void free_later(void *p)
@@ -209,12 +209,12 @@ static void free_later(void *p)
 void free_after_rcu(void *p)
 {
 	if (p)
-		task_begin("rcu", free_later, p);
+		task_spawn_kernel("rcu", free_later, p);
 }
 
 void complete(struct completion *completion)
 {
-	task_release(completion);
+	task_tsan_release(completion);
 	__atomic_add_fetch(&completion->done, 1, __ATOMIC_RELAXED);
 	task_wake(completion);
 	task_preempt();
@@ -222,7 +222,7 @@ void complete(struct completion *completion)
 
 void complete_all(struct completion *completion)
 {
-	task_release(completion);
+	task_tsan_release(completion);
 	WRITE_ONCE(completion->done, INT_MAX);
 	task_wake(completion);
 	task_preempt();
@@ -241,6 +241,6 @@ unsigned long wait_for_completion_timeout(struct completion *completion,
 	}
 	if (completion->done != INT_MAX)
 		__atomic_sub_fetch(&completion->done, 1, __ATOMIC_RELAXED);
-	task_acquire(completion);
+	task_tsan_acquire(completion);
 	return timeout == LONG_MAX || end == jiffies ? 1 : end - jiffies;
 }

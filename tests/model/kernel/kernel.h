@@ -22,7 +22,7 @@
 
 #include "task.h"
 
-/* The C library has functions of these names. */
+/* Rename these identifiers in kernel code, because they clash with the C library's functions. */
 #define accept			kernel_accept
 #define exit			kernel_exit
 #define listen			kernel_listen

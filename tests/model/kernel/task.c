@@ -14,7 +14,10 @@
 
 #include "task.h"
 
-/* A program is linked with one of the two sanitizers. */
+/*
+ * These symbols are weak, because a program has at most one of AddressSanitizer and
+ * ThreadSanitizer.
+ */
 #pragma weak __asan_unpoison_memory_region
 #pragma weak __sanitizer_start_switch_fiber
 #pragma weak __sanitizer_finish_switch_fiber
@@ -114,13 +117,13 @@ void **task_data(void)
 	return &current->data;
 }
 
-void task_release(const void *object)
+void task_tsan_release(const void *object)
 {
 	if (__tsan_release)
 		__tsan_release((void *)object);
 }
 
-void task_acquire(const void *object)
+void task_tsan_acquire(const void *object)
 {
 	if (__tsan_acquire)
 		__tsan_acquire((void *)object);
@@ -136,7 +139,7 @@ static void free_task(struct task *task)
 	if (task->fiber) {
 		/* Do not reuse the stack: ThreadSanitizer would report false races on it. */
 		__tsan_destroy_fiber(task->fiber);
-		task_acquire(task);
+		task_tsan_acquire(task);
 		munmap(task->stack, STACK_SIZE);
 	} else {
 		free_stacks[nr_free_stacks++] = task->stack;
@@ -156,7 +159,7 @@ static void finish_switch(void)
 
 static void task_entry(void);
 
-/* Unlike swapcontext(), the builtins make no system call. */
+/* Use __builtin_longjmp() where possible: unlike swapcontext(), it makes no system call. */
 static __attribute__((noinline)) void resume_current(void)
 {
 	static ucontext_t entry;
@@ -351,7 +354,7 @@ static void retire_task(struct task *task)
 static void task_entry(void)
 {
 	finish_switch();
-	task_acquire(current);
+	task_tsan_acquire(current);
 	current->run(current->arg);
 	retire_task(current);
 	schedule();
@@ -373,11 +376,11 @@ static struct task *create_task(const char *name, void (*run)(void *arg), void *
 		task->fiber = __tsan_create_fiber(0);
 	tasks[nr_tasks++] = task;
 	make_runnable(task);
-	task_release(task);
+	task_tsan_release(task);
 	return task;
 }
 
-void task_begin(const char *name, void (*run)(void *arg), void *arg)
+void task_spawn_kernel(const char *name, void (*run)(void *arg), void *arg)
 {
 	create_task(name, run, arg)->is_kernel = true;
 }

@@ -24,7 +24,7 @@ struct task_group {
 };
 
 /* Starts a kernel task, which is never killed. It ends when @run returns. */
-void task_begin(const char *name, void (*run)(void *arg), void *arg);
+void task_spawn_kernel(const char *name, void (*run)(void *arg), void *arg);
 /* Starts a user task. The main task is also a user task. @group may be NULL. */
 void task_spawn(struct task_group *group, void (*run)(void *arg), void *arg);
 /*
@@ -72,7 +72,7 @@ uint64_t random_below(uint64_t limit);
 bool random_chance(uint32_t per_mille);
 
 /* Tell ThreadSanitizer that a release happens before a later acquire. */
-void task_release(const void *object);
-void task_acquire(const void *object);
+void task_tsan_release(const void *object);
+void task_tsan_acquire(const void *object);
 
 #endif /* _MODEL_TASK_H */

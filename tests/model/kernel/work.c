@@ -43,7 +43,7 @@ static struct work_struct *dequeue_ready_work(void)
 }
 
 /* Returns the time until the next delay expires, or 0 if there is none. */
-static u64 time_left(void)
+static u64 ns_until_next_expiry(void)
 {
 	const struct work_struct *work;
 
@@ -59,17 +59,17 @@ static void run_worker(void *unused)
 
 	for (nr_idle++;;) {
 		while (!(self.work = dequeue_ready_work()))
-			task_wait(&queue, time_left());
+			task_wait(&queue, ns_until_next_expiry());
 		/* Wake another idle worker, which now has to watch the queue and its timers. */
 		task_wake_one(&queue);
 		list_add(&self.node, &workers);
 		if (!--nr_idle)
-			task_begin("worker", run_worker, unused);
-		task_acquire(self.work);
+			task_spawn_kernel("worker", run_worker, unused);
+		task_tsan_acquire(self.work);
 		*task_data() = self.work;
 		self.work->func(self.work);
 		*task_data() = NULL;
-		task_release(self.work);
+		task_tsan_release(self.work);
 		nr_idle++;
 		list_del(&self.node);
 		task_wake(self.work);
@@ -106,9 +106,9 @@ bool work_queue(struct work_struct *work, unsigned long delay, bool modify)
 	bool was_pending;
 
 	if (!started)
-		task_begin("worker", run_worker, NULL);
+		task_spawn_kernel("worker", run_worker, NULL);
 	started = true;
-	task_release(work);
+	task_tsan_release(work);
 	was_pending = modify && dequeue_work(work);
 	if (!work->pending)
 		enqueue_work(work, delay);
@@ -126,7 +126,7 @@ bool work_cancel(struct work_struct *work, bool sync)
 		task_wait(work, 0);
 		was_pending |= dequeue_work(work);
 	}
-	task_acquire(work);
+	task_tsan_acquire(work);
 	return was_pending;
 }
 
@@ -139,7 +139,7 @@ bool flush_work(struct work_struct *work)
 		task_wait(work, 0);
 		waited = true;
 	}
-	task_acquire(work);
+	task_tsan_acquire(work);
 	return waited;
 }
 

@@ -13,7 +13,7 @@
 
 /* The state of one registration. */
 struct session {
-	bool is_final;			/* registered after the faults; injects none */
+	bool is_final;			/* registered after fault injection stopped */
 	bool unregisters_itself;	/* only its callbacks use the listener */
 	bool was_early;			/* it registered before the cluster existed */
 	bool knows_cluster;		/* cluster_changed() has been called */
@@ -33,7 +33,7 @@ struct session {
 
 struct consumer {
 	struct cluster_node *node;
-	bool is_primary;		/* it keeps registering after the faults */
+	bool is_primary;		/* keeps registering after fault injection stops */
 	struct session session;
 };
 
@@ -66,7 +66,7 @@ static struct consumer *callback_enter(struct vcs_listener *listener, const char
 {
 	struct consumer *c = to_registration(listener)->consumer;
 
-	model_log("node %u: consumer %td: %s", c->node->nodeid, c - consumers, name);
+	model_log("node %u: consumer %td: callback %s()", c->node->nodeid, c - consumers, name);
 	if (c->session.ended || (is_recovery && c->session.withdrawn))
 		model_fail("node %u: %s() was called after the listener had %s", c->node->nodeid,
 			   name, c->session.ended ? "ended" : "withdrawn");
@@ -106,7 +106,7 @@ static void check_others_have_stopped(const struct consumer *c)
 		if (other->session.running && !other->session.leaving &&
 		    other->session.seq != c->session.seq &&
 		    is_live_member(other->node, other->session.incarnation))
-			model_fail("node %u starts recovery %llx while node %u is in %llx",
+			model_fail("node %u starts recovery %llx while node %u is in recovery %llx",
 				   c->node->nodeid, c->session.seq, other->node->nodeid,
 				   other->session.seq);
 }
@@ -139,8 +139,8 @@ static void consumer_start(struct vcs_listener *listener, const struct vcs_chang
 		model_fail("node %u: start() preceded cluster_changed()", c->node->nodeid);
 	if (change->local->nodeid != c->node->nodeid ||
 	    strcmp(change->local->hostname, MODEL_HOSTNAME))
-		model_fail("node %u: the local member is node %u, \"%s\"", c->node->nodeid,
-			   change->local->nodeid, change->local->hostname);
+		model_fail("node %u: start() has a wrong local member: node %u, hostname \"%s\"",
+			   c->node->nodeid, change->local->nodeid, change->local->hostname);
 	model_cover("start after an early registration", s->was_early && !s->has_started);
 	s->has_started = true;
 	s->running = true;
@@ -190,7 +190,8 @@ static void consumer_ended(struct vcs_listener *listener, int error)
 	struct consumer *c = callback_enter(listener, "ended", false);
 
 	if (!is_valid_end(&c->session, error))
-		model_fail("node %u: unexpected ended(%d)", c->node->nodeid, error);
+		model_fail("node %u: ended() was called with unexpected error %d", c->node->nodeid,
+			   error);
 	model_cover("rejected name", error == -EEXIST);
 	model_cover("rejected level", error == -EINVAL);
 	model_cover("completed withdrawal", !error);
@@ -278,11 +279,11 @@ void consumers_start(void)
 	for_each_consumer(c) {
 		c->node = &cluster_nodes[(c - consumers) % NODES];
 		c->is_primary = c < consumers + NODES;
-		task_begin("consumer", run_consumer, c);
+		task_spawn_kernel("consumer", run_consumer, c);
 	}
 }
 
-bool consumers_are_complete(void)
+bool consumers_recovered(void)
 {
 	const struct consumer *c;
 

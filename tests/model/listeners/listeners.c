@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * A model of the listeners (vcs/listener) on three nodes that join and leave. This file has the
- * schedule and the user-space clients, and consumers.c has the kernel consumers. Each node runs one
+ * main loop and the user-space clients; consumers.c has the kernel consumers. Each node runs one
  * client for each group. Clients die, stall, leave and return; those of the group "rogue" also make
  * invalid calls. Unlike the daemon models, this one calls the core from concurrent tasks.
  */
@@ -60,14 +60,14 @@ static void check_start(const struct client *c)
 	}
 }
 
-static int receive_call(const struct vcs_user_call *call, void *arg)
+static int receive_callback(const struct vcs_user_call *call, void *arg)
 {
 	struct client *c = arg;
 	u32 message;
 
 	if (c->took_over && call->call != VCS_LISTENER_CB_NONE) {
 		if (call->call != VCS_LISTENER_CB_STOP && call->call != VCS_LISTENER_CB_ENDED)
-			model_fail("node %u: takeover of \"%s\" did not begin with a stop",
+			model_fail("node %u: new client of \"%s\" did not get stop() first",
 				   c->node->nodeid, groups[c->group]);
 		c->took_over = false;
 	}
@@ -134,9 +134,9 @@ static void make_invalid_call(struct client *c)
 }
 
 /* Returns false when the session is over. */
-static bool serve_one_call(struct client *c)
+static bool serve_one_callback(struct client *c)
 {
-	if (vcs_user_next_callback(c->cookie, c->number, receive_call, c) ||
+	if (vcs_user_next_callback(c->cookie, c->number, receive_callback, c) ||
 	    (faults_over && c->withdrawn))
 		return false;
 	sleep_up_to(c->call == VCS_LISTENER_CB_NONE ? 200 : 5);
@@ -187,7 +187,7 @@ static void run_session(struct client *c, struct vcs_cluster *cluster)
 	c->stop_pending = false;
 	if (!vcs_user_listen(cluster, groups[c->group], &options, c->sock, 1, &c->cookie, &prev)) {
 		c->took_over = prev.recovery_seq;
-		while (serve_one_call(c)) {
+		while (serve_one_callback(c)) {
 			if (faults_over || !one_in(100))
 				continue;
 			if (one_in(2))
@@ -231,12 +231,12 @@ static void start_clients(void)
 
 			c->node = node;
 			c->group = group;
-			task_begin("client", run_client, c);
+			task_spawn_kernel("client", run_client, c);
 		}
 }
 
 /* Returns true if each group has finished the same recovery on all nodes. */
-static bool groups_are_complete(void)
+static bool groups_recovered(void)
 {
 	const struct client *c;
 	u32 n, group;
@@ -279,7 +279,10 @@ static void check_message_order(void)
 	}
 }
 
-/* An evicted node joins again once its clients have exited. */
+/*
+ * Acts as the administrator of a node: joins the cluster, sometimes leaves it, and cleans up after
+ * an eviction so that the node can join again.
+ */
 static void run_administrator(void *arg)
 {
 	struct cluster_node *node = arg;
@@ -327,12 +330,12 @@ static void run_seed(uint64_t seed)
 	cluster_start(&config, seed);
 	model_require("power fence");
 	for_each_node(node)
-		task_begin("administrator", run_administrator, node);
+		task_spawn_kernel("administrator", run_administrator, node);
 	start_clients();
 	consumers_start();
 	msleep(FAULTS_MS);
 	faults_over = true;
-	while (!groups_are_complete() || !consumers_are_complete() || !all_are_members()) {
+	while (!groups_recovered() || !consumers_recovered() || !all_are_members()) {
 		if (task_now() > (FAULTS_MS + RECOVERY_MS) * MS)
 			model_fail("the groups have not recovered from the faults");
 		msleep(100);

@@ -34,7 +34,7 @@ extern bool faults_over;
 /* consumers.c */
 void consumers_start(void);
 /* Returns true if a consumer on each node has finished the same recovery. */
-bool consumers_are_complete(void);
+bool consumers_recovered(void);
 
 /* slots.c */
 /* Call these when a consumer gets @change, and just before it reports that it has recovered. */

@@ -25,7 +25,7 @@ static struct history *find_history(const struct vcs_uuid *uuid)
 
 	while (history->seq && memcmp(&history->uuid, uuid, sizeof(*uuid)))
 		if (++history == histories + HISTORIES)
-			model_fail("the cluster has formed too often");
+			model_fail("too many cluster UUIDs; increase HISTORIES");
 	history->uuid = *uuid;
 	return history;
 }
@@ -72,7 +72,8 @@ static void check_old_owner(const struct history *history, u32 slot,
 		return;
 	for (i = 0; i < SLOTS; i++)
 		if (is_same_member(&old->member, &owners[i].member))
-			model_fail("node %u moved from slot %u to %u", old->member.nodeid, slot, i);
+			model_fail("node %u moved from slot %u to slot %u", old->member.nodeid,
+				   slot, i);
 	if (change->first)
 		return;
 	if (!old->has_departed || history->nr_not_done)
@@ -97,7 +98,7 @@ void slots_check_start(const struct vcs_change *change)
 	add_owners(owners, change->left, change->nr_left, true);
 	add_owners(owners, change->failed, change->nr_failed, true);
 	check_new_members(change, owners);
-	/* A node that has not learned of its removal may still start an old recovery. */
+	/* A node that is unaware of its removal may still start an old recovery. */
 	if (change->id.seq < history->seq)
 		return;
 	for (i = 0; i < SLOTS; i++)

@@ -59,8 +59,8 @@ void sim_adversary_setup(struct sim *sim)
 
 static void partition_nodes(struct sim *sim, u64 a, u64 b)
 {
-	sim_cut(sim, a, b);
-	sim_cut(sim, b, a);
+	sim_cut_links(sim, a, b);
+	sim_cut_links(sim, b, a);
 }
 
 static u64 unreachable_from(const struct sim *sim, u32 node)
@@ -101,6 +101,7 @@ static void schedule_repartition(struct sim *sim, u32 from, u64 joined)
 	event->b = joined | unreachable_from(sim, from);
 }
 
+/* Reboot the machines outside @stay, and cut the machines in @joined off from all others. */
 void sim_repartition(struct sim *sim, u64 joined, u64 stay)
 {
 	u32 i;
@@ -126,9 +127,9 @@ static void isolate_node(struct sim *sim, u32 from)
 		others &= sim_random(sim);
 	if (sim_chance(sim, 500))
 		sim_restore_links(sim);
-	sim_cut(sim, BIT_ULL(from), others);
+	sim_cut_links(sim, BIT_ULL(from), others);
 	if (sim_chance(sim, 700))
-		sim_cut(sim, others, BIT_ULL(from));
+		sim_cut_links(sim, others, BIT_ULL(from));
 }
 
 /* Returns false if @msg does not match the planned attack. */

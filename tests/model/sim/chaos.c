@@ -125,7 +125,7 @@ void sim_setup(struct sim *sim)
 	sim_post(sim, SIM_HEAL, sim->heal_at);
 }
 
-void sim_cut(struct sim *sim, u64 from, u64 to)
+void sim_cut_links(struct sim *sim, u64 from, u64 to)
 {
 	u32 a, b;
 
@@ -145,8 +145,8 @@ static void partition_randomly(struct sim *sim)
 {
 	u64 side = sim_random(sim);
 
-	sim_cut(sim, side, ~side);
-	sim_cut(sim, ~side, side);
+	sim_cut_links(sim, side, ~side);
+	sim_cut_links(sim, ~side, side);
 }
 
 static void crash_node(struct sim *sim, u32 node)
@@ -220,15 +220,15 @@ void sim_chaos(struct sim *sim)
 		partition_randomly(sim);
 		break;
 	case 7:
-		sim_cut(sim, BIT_ULL(node), BIT_ULL(other));
+		sim_cut_links(sim, BIT_ULL(node), BIT_ULL(other));
 		if (sim_chance(sim, 500))
-			sim_cut(sim, BIT_ULL(other), BIT_ULL(node));
+			sim_cut_links(sim, BIT_ULL(other), BIT_ULL(node));
 		break;
 	case 8:
 		if (sim_chance(sim, 500))
-			sim_cut(sim, ~0ULL, BIT_ULL(node));
+			sim_cut_links(sim, ~0ULL, BIT_ULL(node));
 		else
-			sim_cut(sim, BIT_ULL(node), ~0ULL);
+			sim_cut_links(sim, BIT_ULL(node), ~0ULL);
 		break;
 	case 9:
 	case 10:
@@ -239,7 +239,7 @@ void sim_chaos(struct sim *sim)
 		break;
 	case 11:
 		if (sim->use_replay)
-			sim_replay_past(sim);
+			sim_replay_captured(sim);
 		break;
 	default:
 		if (inc)
@@ -318,10 +318,10 @@ static void dump_core(struct sim *sim, const struct sim_inc *inc)
 	sim_trace(sim, inc, "    synced %d writing %d", core->synced, core->writing);
 	for (i = 0; i < core->nr_fences; i++)
 		if (!core->fences[i].fenced)
-			sim_trace(sim, inc, "    pending fence of %u %04x, by this node %d",
+			sim_trace(sim, inc,
+				  "    pending fence: node %u, incarnation %04x, by this node %d",
 				  core->fences[i].nodeid,
-				  (unsigned int)core->fences[i].incarnation &
-					0xffff,
+				  (unsigned int)core->fences[i].incarnation & 0xffff,
 				  core->fences[i].by_this_node);
 }
 
@@ -337,9 +337,8 @@ static void dump_state(struct sim *sim)
 		struct cman_status status;
 
 		if (!inc) {
-			sim_trace(sim, NULL, "node %u is not running, power %d",
-				  sim->config.nodes.node[i].nodeid,
-				  sim->machines[i].powered);
+			sim_trace(sim, NULL, "node %u is not running, powered %d",
+				  sim->config.nodes.node[i].nodeid, sim->machines[i].powered);
 			continue;
 		}
 		leader = &inc->sm->paxos.leader;

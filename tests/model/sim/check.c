@@ -2,8 +2,10 @@
 /*
  * The safety checks, which run after each event that could violate them. None of these may happen:
  *
- *  - a write reaches the disk after a later view without the writer has started;
- *  - a generation has two versions, unless all incarnations that saw the first have ended;
+ *  - a write reaches the disk after the members of a later view, which excludes the writer,
+ *    have started to write;
+ *  - two different views have one generation, unless all incarnations that saw the first
+ *    view have ended;
  *  - the messages of a generation have two orders, with the same exception;
  *  - members that move together from one view to the next have delivered different messages;
  *  - a departed incarnation becomes a member again;
@@ -11,7 +13,7 @@
  *  - a first view lacks a node despite wait_for_all;
  *  - with two_node, a node is removed before a successful fence;
  *  - a node counts as fenced while its previous incarnation still writes;
- *  - a node starts while an excluded node is still writing;
+ *  - a node starts to write while a node outside its view is still writing;
  *  - a minority is quorate.
  */
 #include <stdarg.h>
@@ -103,7 +105,7 @@ u32 sim_node(const struct sim *sim, u32 nodeid)
 	return n;
 }
 
-/* Returns the newest version of a generation. */
+/* Returns the view that was recorded last for @generation of cluster @uuid, or NULL. */
 static struct sim_view *find_view(struct sim *sim, u32 uuid, u64 generation)
 {
 	struct sim_view *view;
@@ -128,14 +130,15 @@ static void check_prev_fenced(struct sim *sim, const struct sim_inc *inc, u32 uu
 
 		if (old->node == inc->node && old->inflight && !old->fenced &&
 		    !old->dropped && old->uuid == uuid)
-			model_fail("incarnation %u counts as fenced, but %u still has I/O",
-				   inc->id, old->id);
+			model_fail("incarnation %u counts as fenced, but still has I/O in flight",
+				   old->id);
 	}
 }
 
 /*
- * An incarnation that was admitted but missed its first view has no history. It may form another
- * cluster and stay there, but it must not return to this one.
+ * An incarnation that was admitted but missed its first view has never acted as a member. It may
+ * therefore form another cluster after its removal, but it must not return to the cluster that
+ * removed it.
  */
 static void check_member(struct sim *sim, const struct sim_view *now,
 			 const struct vcs_member *member)
@@ -144,7 +147,7 @@ static void check_member(struct sim *sim, const struct sim_view *now,
 
 	if (!inc)
 		model_fail("the view contains an unknown incarnation");
-	/* A storage-fenced node continues with its own history, but cannot write. */
+	/* A storage-fenced node may go on publishing its own views, but cannot write. */
 	if (sim->storage_fence && inc->fenced)
 		return;
 	if (inc->departed && (inc->departed->uuid == now->uuid ||
@@ -188,7 +191,7 @@ static void check_new_view(struct sim *sim, const struct sim_view *now,
 	    !sim->reconfig && (two_node || sim->config.wait_for_all))
 		model_fail("the cluster formed with only %u of %u nodes", now->nr_members, sim->n);
 	if (!clean && view->nr_departed && !two_node && !sim->reconfig && !now->is_majority)
-		model_fail("generation %llu without a majority",
+		model_fail("generation %llu was decided without a majority",
 			   (unsigned long long)now->generation);
 }
 
@@ -267,8 +270,8 @@ static void discard_view(struct sim *sim, const struct sim_view *view)
 	model_cover("generation reused after its members died", 1);
 }
 
-/* Returns true if every incarnation that published @view has ended. */
-static bool is_forgotten(const struct sim *sim, const struct sim_view *view)
+/* Returns true if every incarnation that published @view has ended or has been fenced. */
+static bool publishers_have_ended(const struct sim *sim, const struct sim_view *view)
 {
 	u32 i;
 
@@ -278,7 +281,10 @@ static bool is_forgotten(const struct sim *sim, const struct sim_view *view)
 	return true;
 }
 
-/* A fenced incarnation may keep running, and publish a version that was since discarded. */
+/*
+ * A fenced incarnation may keep running, and publish a view that discard_view() has discarded.
+ * Returns the record of that view, or @newest if there is none.
+ */
 static struct sim_view *find_old_version(struct sim_view *newest, const struct cman_view *view)
 {
 	struct sim_view *old;
@@ -320,7 +326,7 @@ static void check_view_sequence(struct sim_inc *inc, u32 uuid, const struct cman
 	if (!inc->core->joined)
 		return;
 	if (inc->uuid != uuid || view->generation != inc->core->view.generation + 1)
-		model_fail("incarnation %u: generation %llu after %llu", inc->id,
+		model_fail("incarnation %u received generation %llu after generation %llu", inc->id,
 			   (unsigned long long)view->generation,
 			   (unsigned long long)inc->core->view.generation);
 }
@@ -333,12 +339,12 @@ void sim_check_view(struct sim *sim, struct sim_inc *inc, const struct cman_view
 	sim_trace(sim, inc, "view %u.%llu with %u members", uuid,
 		  (unsigned long long)view->generation, view->nr_members);
 	for (i = 0; i < view->nr_members; i++)
-		sim_trace(sim, inc, "    member %u %04x%s",
+		sim_trace(sim, inc, "    member node %u, incarnation %04x%s",
 			  view->members[i].nodeid,
 			  (unsigned int)view->members[i].incarnation & 0xffff,
 			  view->members[i].flags ? " prev_fenced" : "");
 	for (i = 0; i < view->nr_departed; i++)
-		sim_trace(sim, inc, "    departed %u %04x reason %u",
+		sim_trace(sim, inc, "    departed node %u, incarnation %04x, reason %u",
 			  view->departed[i].nodeid,
 			  (unsigned int)view->departed[i].incarnation & 0xffff,
 			  view->departed[i].reason);
@@ -348,7 +354,7 @@ void sim_check_view(struct sim *sim, struct sim_inc *inc, const struct cman_view
 	if (inc->fenced)
 		now = find_old_version(now, view);
 	if (now && now->digest != view_digest(view)) {
-		if (!is_forgotten(sim, now))
+		if (!publishers_have_ended(sim, now))
 			model_fail("incarnation %u: conflicting view %u.%llu", inc->id,
 				   uuid, (unsigned long long)view->generation);
 		discard_view(sim, now);
@@ -388,9 +394,8 @@ void sim_check_msg(struct sim *sim, struct sim_inc *inc, u64 digest)
 	if (n < view->nr_log && view->log[n] == digest)
 		return;
 	if (n < view->nr_log && delivered_by_live_node(sim, view, inc, n))
-		model_fail("incarnation %u delivered conflicting message %u in %u.%llu",
-			   inc->id, n, view->uuid,
-			   (unsigned long long)view->generation);
+		model_fail("incarnation %u delivered conflicting message %u in view %u.%llu",
+			   inc->id, n, view->uuid, (unsigned long long)view->generation);
 	if (n == view->max_log) {
 		view->max_log = n ? 2 * n : 64;
 		view->log = realloc(view->log, view->max_log * sizeof(*view->log));
@@ -401,7 +406,10 @@ void sim_check_msg(struct sim *sim, struct sim_inc *inc, u64 digest)
 	view->nr_log = n + 1;
 }
 
-/* Returns true if @inc must no longer write for @generation once @view has started. */
+/*
+ * Returns true if the writes that @inc issued in @generation must no longer reach the disk once the
+ * members of @view have started to write.
+ */
 static bool is_excluded(const struct sim *sim, const struct sim_view *view,
 			const struct sim_inc *inc, u64 generation)
 {
@@ -421,7 +429,8 @@ static bool in_other_cluster(const struct sim_view *view, const struct sim_inc *
 	       !view_contains(view, inc->node, inc->incarnation);
 }
 
-void sim_check_start(struct sim *sim, struct sim_inc *inc)
+/* Called when the "fs" listener of @inc starts, which allows @inc to write. */
+void sim_check_fs_start(struct sim *sim, struct sim_inc *inc)
 {
 	const struct sim_view *view = inc->core->info;
 	u32 i;
@@ -439,7 +448,7 @@ void sim_check_start(struct sim *sim, struct sim_inc *inc)
 	inc->core->info->started = true;
 	inc->core->info->started_at = sim->now;
 	inc->core->info->started_incs = sim->nr_incs;
-	sim_trace(sim, inc, "starts to write in %u.%llu", inc->uuid,
+	sim_trace(sim, inc, "starts to write in view %u.%llu", inc->uuid,
 		  (unsigned long long)inc->core->view.generation);
 }
 
@@ -454,19 +463,19 @@ static bool has_node(const struct sim_view *view, u32 node)
 }
 
 /*
- * Returns true if @view cannot exclude a write by @inc that was issued at @begun. That requires
- * that all members of the view have ended, and that either @inc began after the view had started or
- * the write was issued after those members had ended.
+ * Returns true if a write that @inc issued at time @begun cannot conflict with the writers of
+ * @view. That requires that all members of the view have ended, and that either @inc was created
+ * after they had last started to write, or the write was issued after they had ended.
  *
  * This case arises when a removed node keeps running and all other nodes restart. The removed node
- * may then readmit them, reusing generations that only their old incarnations knew.
+ * may then readmit them, reusing generations that only their old incarnations had seen.
  */
-static bool began_after(const struct sim *sim, const struct sim_view *view,
-			const struct sim_inc *inc, u64 begun)
+static bool write_postdates_view(const struct sim *sim, const struct sim_view *view,
+				 const struct sim_inc *inc, u64 begun)
 {
 	u32 i;
 
-	if (!is_forgotten(sim, view))
+	if (!publishers_have_ended(sim, view))
 		return false;
 	for (i = 0; i < view->nr_publishers && inc->id < view->started_incs; i++)
 		if (sim->incs[view->publishers[i]]->ended_at >= begun)
@@ -474,22 +483,26 @@ static bool began_after(const struct sim *sim, const struct sim_view *view,
 	return true;
 }
 
-/* Fail if other nodes have started on the assumption that this write could no longer happen. */
+/*
+ * Called when a write reaches the disk. @inc issued the write at time @begun, in the view of
+ * @generation. Fail if the members of a view that excludes @inc have already started to write,
+ * because they rely on @inc having been fenced.
+ */
 void sim_check_write(struct sim *sim, struct sim_inc *inc, u64 generation, u64 begun)
 {
 	const struct sim_view *view;
 
 	for (view = sim->views; view; view = view->next) {
-		/* A view of an older cluster started while the write was in flight. */
+		/* A member of an older cluster started to write after this write was issued. */
 		bool older = view->uuid < inc->uuid &&
 			     view->started_at > begun &&
 			     !has_node(view, inc->node);
 
-		if (!view->started || began_after(sim, view, inc, begun) ||
+		if (!view->started || write_postdates_view(sim, view, inc, begun) ||
 		    (!older && !is_excluded(sim, view, inc, generation)))
 			continue;
-		model_fail("%u of node %u wrote in %u.%llu after others started in %u.%llu",
-			   inc->id, sim->config.nodes.node[inc->node].nodeid, inc->uuid,
+		model_fail("node %u wrote in view %u.%llu after others started in view %u.%llu",
+			   sim->config.nodes.node[inc->node].nodeid, inc->uuid,
 			   (unsigned long long)generation, view->uuid,
 			   (unsigned long long)view->generation);
 	}

@@ -16,7 +16,7 @@ static struct sim_fence *find_fence(struct sim_core *core, u32 nodeid, u64 incar
 	return NULL;
 }
 
-static void need_fence(struct sim_core *core, u32 nodeid, u64 incarnation)
+static void add_fence_entry(struct sim_core *core, u32 nodeid, u64 incarnation)
 {
 	struct sim_fence *fence = find_fence(core, nodeid, incarnation);
 
@@ -38,13 +38,13 @@ static void mark_fenced(struct sim_core *core, u32 nodeid, u64 incarnation)
 {
 	struct sim_fence *fence;
 
-	need_fence(core, nodeid, incarnation);
+	add_fence_entry(core, nodeid, incarnation);
 	fence = find_fence(core, nodeid, incarnation);
 	if (fence)
 		fence->fenced = true;
 }
 
-bool sim_core_post(struct sim_inc *inc, const u8 *data, size_t len)
+bool sim_core_queue_msg(struct sim_inc *inc, const u8 *data, size_t len)
 {
 	struct sim_core *core = inc->core;
 
@@ -61,7 +61,7 @@ static void post_fenced(struct sim_inc *inc, u32 nodeid, u64 incarnation)
 
 	put_unaligned_le32(nodeid, data + 1);
 	put_unaligned_le64(incarnation, data + 5);
-	sim_core_post(inc, data, sizeof(data));
+	sim_core_queue_msg(inc, data, sizeof(data));
 }
 
 /* The oldest member sends the group state and the pending fences. */
@@ -85,7 +85,7 @@ static void post_sync(struct sim_inc *inc)
 		cman_put_u64(&w, fence->incarnation);
 	}
 	if (!w.error)
-		sim_core_post(inc, data, w.len);
+		sim_core_queue_msg(inc, data, w.len);
 }
 
 static bool is_oldest(const struct sim_inc *inc)
@@ -112,7 +112,7 @@ static void mark_node_fenced(struct sim_core *core, u32 nodeid)
 void sim_core_view(struct sim *sim, struct sim_inc *inc, const struct cman_view *view)
 {
 	struct sim_core *core = inc->core;
-	u64 holders = sim_groups_holders(core, view);
+	u64 holders = sim_departed_in_groups(core, view);
 	u32 i;
 
 	sim_check_view(sim, inc, view);
@@ -120,7 +120,7 @@ void sim_core_view(struct sim *sim, struct sim_inc *inc, const struct cman_view 
 	core->view = *view;
 	sim_groups_view(inc, view);
 	core->quorum_lost = false;
-	/* A founder has the complete state. */
+	/* The members of the first view need no state transfer. */
 	if (view->generation == 1)
 		core->has_state = true;
 	core->synced = false;
@@ -133,7 +133,7 @@ void sim_core_view(struct sim *sim, struct sim_inc *inc, const struct cman_view 
 
 		if (departed->reason != VCS_LEAVE_CLEAN &&
 		    departed->reason != VCS_LEAVE_POWERED_OFF && holders & BIT_ULL(i))
-			need_fence(core, departed->nodeid, departed->incarnation);
+			add_fence_entry(core, departed->nodeid, departed->incarnation);
 	}
 	for (i = 0; i < view->nr_fenced; i++)
 		mark_node_fenced(core, view->fenced[i]);
@@ -169,7 +169,7 @@ void sim_core_quorate(struct sim *sim, struct sim_inc *inc, bool quorate)
 	sim_groups_drive(sim, inc);
 }
 
-static bool is_listed(const struct sim_fence *fence, struct cman_reader r)
+static bool transfer_lists_fence(const struct sim_fence *fence, struct cman_reader r)
 {
 	while (r.len) {
 		u32 nodeid = cman_get_u32(&r);
@@ -181,13 +181,17 @@ static bool is_listed(const struct sim_fence *fence, struct cman_reader r)
 	return false;
 }
 
-/* G4: all members that knew the pending fences have failed. The cluster must form again. */
+/*
+ * G4: all members that had the list of pending fences have failed, so no listener may start. Leave,
+ * so that the cluster forms again.
+ */
 static void leave_without_state(struct sim *sim, struct sim_inc *inc)
 {
 	struct sim_event *event;
 
 	if (inc->core->has_state)
-		model_fail("incarnation %u has state that the oldest member lacks", inc->id);
+		model_fail("incarnation %u has the fence list, but the oldest member does not",
+			   inc->id);
 	model_cover("fence state lost", 1);
 	event = sim_post(sim, SIM_LEAVE, sim->now);
 	event->inc = inc->id;
@@ -210,13 +214,13 @@ static void on_sync(struct sim *sim, struct sim_inc *inc, const u8 *data, size_t
 	sim_groups_unpack(inc, &r);
 	/* On the first transfer, a fence that is not listed completed before this node joined. */
 	for (i = 0; i < known && !core->ever_synced; i++)
-		if (!core->fences[i].by_this_node && !is_listed(&core->fences[i], r))
+		if (!core->fences[i].by_this_node && !transfer_lists_fence(&core->fences[i], r))
 			core->fences[i].fenced = true;
 	while (r.len) {
 		u32 nodeid = cman_get_u32(&r);
 		u64 incarnation = cman_get_u64(&r);
 
-		need_fence(core, nodeid, incarnation);
+		add_fence_entry(core, nodeid, incarnation);
 	}
 	core->synced = true;
 	core->ever_synced = true;
@@ -229,8 +233,8 @@ static void on_app(struct sim *sim, struct sim_inc *inc, u32 from, const u8 *dat
 	u64 n = get_unaligned_le64(data + 1);
 
 	if (*last && n != *last + 1)
-		model_fail("incarnation %u: message %llu of node %u after %llu", inc->id,
-			   (unsigned long long)n, from, (unsigned long long)*last);
+		model_fail("incarnation %u received message %llu of node %u after message %llu",
+			   inc->id, (unsigned long long)n, from, (unsigned long long)*last);
 	*last = n;
 }
 
@@ -284,8 +288,8 @@ void sim_core_submit(struct sim *sim, struct sim_inc *inc)
 }
 
 /*
- * Like vcs_may_join(), but without the claims of other members. The modeled actor makes no claim,
- * so a node knows only of its own fence agents.
+ * Like vcs_may_join(), but considers only the fence agents that run on this node. In the real core,
+ * a fence actor also announces its attempt to the other members; the model omits that.
  */
 bool sim_core_may_join(struct sim *sim, struct sim_inc *inc, u32 nodeid, bool prev_fenced)
 {
@@ -325,7 +329,7 @@ void sim_core_fenced(struct sim_inc *inc, u32 nodeid)
 	}
 }
 
-/* The actor is the first member other than the target. */
+/* The fence actor is the first member other than @target. */
 static bool is_actor(const struct sim_inc *inc, u32 target)
 {
 	const struct vcs_member *member = inc->core->view.members;

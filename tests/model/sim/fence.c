@@ -13,7 +13,8 @@ void sim_agent_start(struct sim *sim, struct sim_inc *inc, u32 nodeid,
 
 	if (sim->fault_free)
 		model_fail("node %u is fenced in a fault-free run", nodeid);
-	sim_trace(sim, inc, "fences node %u %04x", nodeid, (unsigned int)incarnation & 0xffff);
+	sim_trace(sim, inc, "fences node %u, incarnation %04x", nodeid,
+		  (unsigned int)incarnation & 0xffff);
 	inc->core->agents[node]++;
 	/* The fence delay applies only if the target has power. */
 	if (!sim->machines[node].powered)
@@ -70,9 +71,8 @@ void sim_agent_done(struct sim *sim, const struct sim_event *event)
 	inc->core->agents[event->node]--;
 	success = !sim_chance(sim, sim->fence_fail) &&
 		  !(sim->unfenceable & BIT_ULL(event->node));
-	sim_trace(sim, inc, "fence of node %u %04x: %s", nodeid,
-		  (unsigned int)event->incarnation & 0xffff,
-		  success ? "off" : "unknown");
+	sim_trace(sim, inc, "fence of node %u, incarnation %04x: %s", nodeid,
+		  (unsigned int)event->incarnation & 0xffff, success ? "succeeded" : "failed");
 	if (success)
 		fence_machine(sim, event->node);
 	inc->core->agent_busy = false;

@@ -3,7 +3,8 @@
  * The two listeners of every incarnation, "lock" and "fs". The recovery rules are the core's real
  * code; only the callbacks are simulated. A node writes while its "fs" listener runs.
  *
- * S1 and S2 are checked whenever a listener starts and whenever a write reaches the disk.
+ * Whenever a listener starts or a write reaches the disk, this file checks that no other node is
+ * still active in a different recovery (rules S1 and S2 of safety.rst).
  */
 #include "cman_plugin/proto/cursor.h"
 #include "vcs/listener/group.h"
@@ -84,9 +85,9 @@ static void check_start(struct sim *sim, const struct sim_inc *inc, u32 g)
 			continue;
 		peer = &other->core->listeners[g];
 		if (is_registered(other, g) && is_active(peer) && peer->recovery_seq != seq)
-			model_fail("%u starts %s in recovery %llu.%u while %u is in %llu.%u",
-				   inc->id, listeners[g].name, seq >> 32, (u32)seq,
-				   other->id, peer->recovery_seq >> 32, (u32)peer->recovery_seq);
+			model_fail("incarnation %u starts %s in recovery %llx, node %u is in %llx",
+				   inc->id, listeners[g].name, seq,
+				   sim->config.nodes.node[i].nodeid, peer->recovery_seq);
 	}
 }
 
@@ -101,8 +102,8 @@ void sim_groups_check_write(struct sim *sim, const struct sim_inc *inc, u64 seq)
 		    other->core->joined && other->uuid == inc->uuid &&
 		    is_active(&other->core->listeners[SIM_FS]) &&
 		    other->core->listeners[SIM_FS].recovery_seq > seq)
-			model_fail("%u wrote in recovery %llu.%u while %u is in a later one",
-				   inc->id, seq >> 32, (u32)seq, other->id);
+			model_fail("incarnation %u wrote in recovery %llx, which node %u has left",
+				   inc->id, seq, sim->config.nodes.node[i].nodeid);
 	}
 }
 
@@ -111,7 +112,7 @@ static bool post_group_op(struct sim_inc *inc, enum group_op op, u32 g, u64 seq,
 	u8 data[12] = { SIM_MSG_GROUP, (u8)op, (u8)g, (u8)step };
 
 	put_unaligned_le64(seq, data + 4);
-	return sim_core_post(inc, data, sizeof(data));
+	return sim_core_queue_msg(inc, data, sizeof(data));
 }
 
 /* As in the core, send each request once per view, until the group state reflects it. */
@@ -153,7 +154,7 @@ static void listener_start(struct sim *sim, struct sim_inc *inc, u32 g, u64 seq)
 		return;
 	inc->core->writing = true;
 	inc->core->write_generation = inc->core->view.generation;
-	sim_check_start(sim, inc);
+	sim_check_fs_start(sim, inc);
 }
 
 /* A callback returns when its simulated duration has passed and no I/O is in flight. */
@@ -214,7 +215,7 @@ void sim_groups_drive(struct sim *sim, struct sim_inc *inc)
 	inc->core->writing = may_write(inc);
 }
 
-u64 sim_groups_holders(const struct sim_core *core, const struct cman_view *view)
+u64 sim_departed_in_groups(const struct sim_core *core, const struct cman_view *view)
 {
 	u64 holders = 0;
 	u32 i;
@@ -315,7 +316,10 @@ static void unpack_group(struct vcs_group *group, u32 listener, struct cman_read
 	}
 }
 
-/* A member that already has the state only verifies that it is identical. */
+/*
+ * Read the group state from a state transfer. A member that already has the group state only
+ * verifies that the transferred copy is identical.
+ */
 void sim_groups_unpack(struct sim_inc *inc, struct cman_reader *r)
 {
 	struct vcs_groups *groups = &inc->core->groups;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * P9: one machine has a nodelist that contains only itself. Either it leaves a common cluster and
- * returns with that nodelist, or it forms its own cluster before the other machines boot. The side
- * that starts second sees the first, and must not form another cluster. Finally an administrator
- * corrects the nodelist.
+ * A scenario for rule P9: one machine, the lone node, has a nodelist that contains only itself.
+ * Either it leaves the common cluster and returns with that nodelist, or it forms its own cluster
+ * before the other machines boot. The side that starts second receives heartbeats from the first
+ * side, and must not form another cluster. Finally an administrator corrects the nodelist.
  */
 #include "sim.h"
 

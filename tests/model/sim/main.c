@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include "sim.h"
 
-#define STEPS_MAX 1000000	/* a healthy seed takes some tens of thousands */
+#define STEPS_MAX 1000000	/* a normal seed needs some tens of thousands of events */
 
 /* The same kernel rejoins once its previous incarnations have no writes in flight. */
 void sim_rejoin(struct sim *sim, u32 node)
@@ -161,7 +161,8 @@ static void run_seed(uint64_t seed)
 		sim->now = event.at;
 		dispatch_event(sim, &event);
 		if (sim->steps > STEPS_MAX)
-			model_fail("more than %u events", STEPS_MAX);
+			model_fail("probable livelock: the seed needs more than %u events",
+				   STEPS_MAX);
 		free(event.data);
 		if (event.type == SIM_CHECK_PROGRESS)
 			done = sim_check_progress(sim);

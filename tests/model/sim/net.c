@@ -150,7 +150,7 @@ void sim_receive(struct sim *sim, const struct sim_event *event)
 }
 
 /* Replay a few captured packets, some of them to a different destination. */
-void sim_replay_past(struct sim *sim)
+void sim_replay_captured(struct sim *sim)
 {
 	u32 max = sim->nr_past < SIM_PAST ? sim->nr_past : SIM_PAST, i;
 	struct sim_packet packet;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The protocol's caller on each node. It passes in events and performs the resulting actions.
- * Ordered actions go through a queue with a random delay.
+ * Drives the cman state machine of each node, as the module does: passes events to it and performs
+ * the actions that it returns. Actions whose order matters go through a queue with a random delay.
  */
 #include <stdlib.h>
 #include "cman_plugin/proto/invariants.h"
@@ -77,7 +77,7 @@ void sim_inc_start(struct sim *sim, u32 node)
 	inc->nodelist = config.nodes;
 	inc->join_info = info;
 	inc->last_tick = sim->now;
-	sim_trace(sim, inc, "starts, load %04x", (unsigned int)inc->load_id & 0xffff);
+	sim_trace(sim, inc, "starts, load_id %04x", (unsigned int)inc->load_id & 0xffff);
 	sim_post(sim, SIM_TICK, sim->now + sim_below(sim, 100))->inc =
 		inc->id;
 	sim_post(sim, SIM_WRITE, sim->now + 1)->inc = inc->id;
@@ -171,7 +171,7 @@ void sim_boot(struct sim *sim, u32 node)
 	sim_inc_start(sim, node);
 }
 
-static void cover_log(struct sim *sim, const struct cman_action *action)
+static void count_log_coverage(struct sim *sim, const struct cman_action *action)
 {
 	switch (action->log.code) {
 	case CMAN_LOG_RECOVERED:
@@ -284,8 +284,8 @@ void sim_feed(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
 			}
 			break;
 		case CMAN_ACT_LOG:
-			cover_log(sim, action);
-			sim_trace(sim, inc, "log %u node %u a %llx b %llx",
+			count_log_coverage(sim, action);
+			sim_trace(sim, inc, "log code %u, node %u, arguments %llx %llx",
 				  action->log.code, action->log.nodeid,
 				  (unsigned long long)action->log.a,
 				  (unsigned long long)action->log.b);
@@ -390,7 +390,7 @@ static void perform_action(struct sim *sim, struct sim_inc *inc, struct sim_work
 		end_and_rejoin(sim, inc, 200 + sim_below(sim, 5000));
 		break;
 	case CMAN_ACT_JOIN_REFUSED:
-		sim_trace(sim, inc, "is refused, option %u", action->refused.option);
+		sim_trace(sim, inc, "join is refused because of option %u", action->refused.option);
 		if (action->refused.option < CMAN_OPT_NODEID_IN_USE)
 			model_fail("a join is refused although the options match");
 		end_and_rejoin(sim, inc, 50 + sim_below(sim, 500));

@@ -23,7 +23,7 @@ struct sim_ballot {
 	u64 acceptors;		/* this and @accepted are sets of machines */
 	u64 accepted;
 	struct cman_nodelist nodelist;	/* defines the votes */
-	u64 ended;		/* the proposer knows that these acceptors have ended */
+	u64 ended;		/* acceptors that the ACCEPT lists as ended */
 	struct sim_ballot *next;
 };
 
@@ -38,18 +38,19 @@ static u64 digest_bytes(const u8 *data, size_t len)
 	return d;
 }
 
-static struct sim_ballot **slot_of(struct sim *sim, u64 slot)
+static struct sim_ballot **ballot_bucket(struct sim *sim, u64 slot)
 {
 	return &sim->ballots[slot % SIM_BALLOTS];
 }
 
-/* Returns true if enough acceptors have accepted @ballot without relying on P7. */
+/* Returns true if a majority of the votes, or every acceptor, has accepted @ballot. */
 static bool is_chosen(const struct sim *sim, const struct sim_ballot *ballot)
 {
 	return sim_is_majority(sim, &ballot->nodelist, ballot->accepted) ||
 	       !(ballot->acceptors & ~ballot->accepted);
 }
 
+/* Like is_chosen(), but also true if all acceptors that have not ended have accepted (P7). */
 static bool is_decided(const struct sim *sim, const struct sim_ballot *ballot)
 {
 	return is_chosen(sim, ballot) ||
@@ -57,13 +58,14 @@ static bool is_decided(const struct sim *sim, const struct sim_ballot *ballot)
 }
 
 /* An ACCEPT may claim that its ballot has decided an earlier slot. Verify that claim. */
-static void check_claim(struct sim *sim, const struct sim_inc *inc, const struct cman_msg *msg)
+static void check_implied_decision(struct sim *sim, const struct sim_inc *inc,
+				   const struct cman_msg *msg)
 {
 	const struct sim_ballot *ballot;
 
 	if (!msg->decided)
 		return;
-	for (ballot = *slot_of(sim, msg->decided); ballot; ballot = ballot->next)
+	for (ballot = *ballot_bucket(sim, msg->decided); ballot; ballot = ballot->next)
 		if (ballot->view == inc->view && ballot->slot == msg->decided &&
 		    ballot->ballot == msg->ballot && is_decided(sim, ballot))
 			return;
@@ -82,7 +84,7 @@ static void check_later_ballot(struct sim *sim, const struct sim_ballot *first,
 		   (unsigned long long)first->slot);
 }
 
-/* P3: the remaining members have learned all slots before @slot. */
+/* P3: the members that stay in the view have received the decisions of all slots before @slot. */
 static void check_caught_up(struct sim *sim, const struct cman_state *next, u64 slot)
 {
 	u32 i;
@@ -100,7 +102,7 @@ static void check_caught_up(struct sim *sim, const struct cman_state *next, u64 
 	}
 }
 
-/* P6: the core was queried about each joiner after the last view or message. */
+/* P6: the core was asked to admit each joiner after the last view or message was delivered. */
 static void check_admissions(struct sim *sim, const struct sim_inc *inc,
 			     const struct cman_state *next)
 {
@@ -120,7 +122,7 @@ static void on_accept(struct sim *sim, struct sim_inc *inc, const struct cman_ms
 {
 	u64 value = digest_bytes(msg->value, msg->value_len);
 	struct sim_ballot *ballot, *other;
-	struct sim_ballot **slot = slot_of(sim, msg->slot);
+	struct sim_ballot **slot = ballot_bucket(sim, msg->slot);
 	static struct cman_state next;
 	bool known = false;
 
@@ -158,18 +160,21 @@ static void on_accepted(struct sim *sim, const struct sim_inc *inc, const struct
 {
 	struct sim_ballot *ballot, *other;
 
-	for (ballot = *slot_of(sim, msg->slot); ballot; ballot = ballot->next)
+	for (ballot = *ballot_bucket(sim, msg->slot); ballot; ballot = ballot->next)
 		if (ballot->view == inc->view && ballot->slot == msg->slot &&
 		    ballot->ballot == msg->ballot)
 			break;
 	if (!ballot || ballot->accepted & BIT_ULL(inc->node))
 		return;
 	ballot->accepted |= BIT_ULL(inc->node);
-	for (other = *slot_of(sim, msg->slot); other; other = other->next)
+	for (other = *ballot_bucket(sim, msg->slot); other; other = other->next)
 		check_later_ballot(sim, ballot, other);
 }
 
-/* The first view of a cluster is exempt, because bootstrap.c decides it. */
+/*
+ * Check that enough acceptors have accepted the announced value. The first view of a cluster is
+ * exempt, because bootstrap.c decides it.
+ */
 static void on_decide(struct sim *sim, struct sim_inc *inc, const struct cman_msg *msg)
 {
 	u64 value = digest_bytes(msg->value, msg->value_len);
@@ -181,7 +186,7 @@ static void on_decide(struct sim *sim, struct sim_inc *inc, const struct cman_ms
 	/* A single acceptor sends no ACCEPT. */
 	if (inc->acceptors == BIT_ULL(inc->node))
 		on_accept(sim, inc, msg);
-	for (ballot = *slot_of(sim, msg->slot); ballot; ballot = ballot->next)
+	for (ballot = *ballot_bucket(sim, msg->slot); ballot; ballot = ballot->next)
 		if (ballot->slot == msg->slot && ballot->value == value && is_decided(sim, ballot))
 			return;
 	model_fail("incarnation %u announces a decision with too few acceptors", inc->id);
@@ -234,7 +239,7 @@ static void on_send(struct sim *sim, struct sim_inc *inc, const struct cman_acti
 		on_decide(sim, inc, &msg);
 	} else {
 		on_accept(sim, inc, &msg);
-		check_claim(sim, inc, &msg);
+		check_implied_decision(sim, inc, &msg);
 	}
 }
 

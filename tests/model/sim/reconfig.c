@@ -25,6 +25,7 @@ static u32 nodeid_of(const struct sim *sim, u32 machine)
 	return sim->config.nodes.node[machine].nodeid;
 }
 
+/* Converts a bitmap of indexes into @list to a bitmap of machine indexes. */
 u64 sim_machines(const struct sim *sim, const struct cman_nodelist *list, u64 indexes)
 {
 	u64 machines = 0;
@@ -135,7 +136,7 @@ bool sim_recv_removal_notice(struct sim *sim, struct sim_inc *inc, const struct 
 	return true;
 }
 
-static void note_newest(struct sim *sim, const struct sim_inc *inc)
+static void record_newest_nodelist(struct sim *sim, const struct sim_inc *inc)
 {
 	const struct cman_nodelist *list = &inc->nodelist;
 	u32 i;
@@ -180,7 +181,7 @@ void sim_nodelist_store(struct sim *sim, struct sim_inc *inc)
 		end_forcing(sim);
 	sim->machines[inc->node].disk = inc->nodelist;
 	sim_check_disks(sim);
-	note_newest(sim, inc);
+	record_newest_nodelist(sim, inc);
 	if (is_removed(&inc->nodelist, nodeid_of(sim, inc->node))) {
 		model_cover("removal learned late", !inc->view);
 		if (inc->view && !inc->leaving)
@@ -217,14 +218,14 @@ static void add_node(struct cman_nodelist *list, u32 nodeid, u32 votes)
 	};
 }
 
-/* As in the module, the core must know that the node has left and needs no fence. */
+/* As in the module, a node gets a tombstone only if it has left and needs no fence. */
 static bool may_tombstone(struct sim *sim, struct sim_inc *inc, u32 nodeid)
 {
 	return !inc->nr_work && inc->core->synced &&
 	       sim_core_may_join(sim, inc, nodeid, false);
 }
 
-static void edit_randomly(struct sim *sim, struct sim_inc *inc, struct cman_nodelist *list)
+static void edit_nodelist_randomly(struct sim *sim, struct sim_inc *inc, struct cman_nodelist *list)
 {
 	u32 nodeid = nodeid_of(sim, sim_below(sim, sim->n)), i = cman_node_index(list, nodeid);
 	struct cman_node *node = &list->node[i % CMAN_NODES_MAX];
@@ -251,7 +252,10 @@ static void edit_randomly(struct sim *sim, struct sim_inc *inc, struct cman_node
 	}
 }
 
-/* Add a link to all nodes, or remove it. Every packet uses all links, so no route changes. */
+/*
+ * Add a link to all nodes, or remove it from them. The simulated network ignores links, so this
+ * does not affect which packets arrive.
+ */
 static void toggle_link(struct sim *sim, struct cman_nodelist *list)
 {
 	u32 link = 1 + sim_below(sim, VCS_LINKS_MAX - 1), i;
@@ -268,12 +272,12 @@ static void toggle_link(struct sim *sim, struct cman_nodelist *list)
 	model_cover("link change", 1);
 }
 
-static void change_randomly(struct sim *sim, struct sim_inc *inc)
+static void request_random_change(struct sim *sim, struct sim_inc *inc)
 {
 	struct cman_nodelist list = inc->sm->config.nodes;
 
 	do {
-		edit_randomly(sim, inc, &list);
+		edit_nodelist_randomly(sim, inc, &list);
 	} while (sim_chance(sim, 400));
 	if (sim->links && sim_chance(sim, 300))
 		toggle_link(sim, &list);
@@ -331,7 +335,10 @@ static void lose_majority(struct sim *sim)
 	sim->must_wipe = false;
 }
 
-/* Returns false if the nodelist of @inc lacks a machine in @stay, or if forcing is refused. */
+/*
+ * Force a nodelist in which only the machines in @stay are active. Returns false if the nodelist of
+ * @inc lacks one of these machines, or if @inc refuses the request.
+ */
 static bool force_nodelist(struct sim *sim, struct sim_inc *inc, u64 stay)
 {
 	struct cman_nodelist list = inc->sm->config.nodes;
@@ -377,7 +384,10 @@ static bool may_force_quorum(const struct sim *sim, const struct sim_inc *inc)
 	       !(in_service(sim) & ~sim_machines(sim, list, inc->sm->eligible));
 }
 
-/* The administrator has verified that no other machine runs and that their I/O has drained. */
+/*
+ * Force quorum or a nodelist, so that the surviving machines can continue. The administrator has
+ * verified that the other machines are off and that their I/O has drained.
+ */
 static void force_survivors(struct sim *sim, struct sim_inc *inc)
 {
 	u64 version = inc->sm->config.nodes.version;
@@ -406,7 +416,7 @@ static void break_tie(struct sim *sim, struct sim_inc *inc)
  * Returns true if the only active node waits for a fence of its own previous incarnation. A node
  * cannot fence itself, so an administrator must reboot it.
  */
-static bool waits_for_itself(const struct sim *sim, const struct sim_inc *inc)
+static bool needs_fence_of_itself(const struct sim *sim, const struct sim_inc *inc)
 {
 	const struct sim_core *core = inc->core;
 	u32 i;
@@ -417,7 +427,10 @@ static bool waits_for_itself(const struct sim *sim, const struct sim_inc *inc)
 	return false;
 }
 
-/* Resolve the states that persist without an administrator. */
+/*
+ * Resolve the two states that only an administrator can end: a tie while the cluster forms, and a
+ * node that would have to fence itself.
+ */
 static void intervene_manually(struct sim *sim, struct sim_inc *inc)
 {
 	u32 node = inc->node;
@@ -425,14 +438,14 @@ static void intervene_manually(struct sim *sim, struct sim_inc *inc)
 	if (inc->sm->role == CMAN_ROLE_DISCOVERING &&
 	    inc->sm->bootstrap.reported.reason == CMAN_FORM_TIE) {
 		break_tie(sim, inc);
-	} else if (waits_for_itself(sim, inc)) {
+	} else if (needs_fence_of_itself(sim, inc)) {
 		model_cover("last node rebooted manually", 1);
 		sim_crash(sim, node);
 		sim_boot(sim, node);
 	}
 }
 
-/* Forcing must be refused on a node that has not finished discovery. */
+/* A node that has not finished discovery must refuse a forced nodelist. */
 static void force_too_early(struct sim *sim, struct sim_inc *inc)
 {
 	struct cman_nodelist list = inc->sm->config.nodes;
@@ -447,8 +460,8 @@ static void force_too_early(struct sim *sim, struct sim_inc *inc)
 }
 
 /*
- * Bring back the lost machines. Those that were not wiped learn the nodelist from the survivors,
- * which must therefore be running; see protocol.rst on forcing.
+ * Boot the lost machines. A machine whose disk was not wiped receives the current nodelist from the
+ * survivors, so wait until all survivors run. See protocol.rst on forcing a nodelist.
  */
 static void repair_machines(struct sim *sim)
 {
@@ -553,6 +566,6 @@ void sim_reconfig_admin(struct sim *sim)
 	} else if (sim_chance(sim, 1)) {
 		lose_majority(sim);
 	} else {
-		change_randomly(sim, inc);
+		request_random_change(sim, inc);
 	}
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Checks of T1 to T4 against the disks and the views, independent of the protocol's vote counting.
+ * Checks the rules for nodelist changes (T1 to T4 in safety.rst) against the stored nodelists and
+ * the views. The checks count the votes themselves, and do not use the protocol's code for that.
  */
 #include "sim.h"
 
@@ -24,14 +25,17 @@ static bool has_majority(const struct sim *sim, const struct cman_nodelist *list
 	return 2 * votes > all;
 }
 
-/* T1: paxos_check.c verifies each decision with this function. */
+/*
+ * Returns true if @machines have a majority of the votes in @list. A joint nodelist, which has an
+ * odd version, requires a majority of both the old and the new votes (T1).
+ */
 bool sim_is_majority(const struct sim *sim, const struct cman_nodelist *list, u64 machines)
 {
 	return has_majority(sim, list, machines, false) &&
 	       (list->version % 2 == 0 || has_majority(sim, list, machines, true));
 }
 
-/* Called after each write of a nodelist. */
+/* Updates sim->majority_stored. Called after each write of a nodelist to a disk. */
 void sim_check_disks(struct sim *sim)
 {
 	u32 i, k;
@@ -56,13 +60,13 @@ void sim_check_nodelist(struct sim *sim, const struct sim_inc *inc,
 	u32 i;
 
 	if (!list->forced && list->version > sim->majority_stored)
-		model_fail("T2: version %llu was created before its predecessor was stored",
+		model_fail("T2: nodelist version %llu exists before its predecessor is stored",
 			   (unsigned long long)list->version);
 	if (list->version < sim->machines[inc->node].disk.version)
 		model_fail("T2: incarnation %u stores an older nodelist", inc->id);
 	for (i = 0; inc->view && i < inc->nodelist.nr; i++)
 		if (list->node[i].nodeid != inc->nodelist.node[i].nodeid)
-			model_fail("T4: index %u is reassigned to a different node", i);
+			model_fail("T4: nodelist index %u is reassigned to a different node", i);
 }
 
 static bool is_listed(const struct cman_view *view, u32 nodeid)

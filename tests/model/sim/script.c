@@ -5,18 +5,20 @@
  * In the first, pre-quorum fences become stale, because another partition readmits the fenced
  * nodes:
  *
- *  - Node 3 sees new incarnations of 2 and 5, fences 1 and 4, and is isolated before it decides.
+ *  - Node 3 sees new incarnations of 2 and 5, fences 1 and 4, and is isolated before it
+ *    decides a view.
  *  - The other four form a new cluster without node 3, which they fail to fence.
  *  - In that cluster 2 reboots and 5 fails. Node 1 fences 5, but still cannot fence 3.
- *  - Nodes 2 and 5 return and reach only node 3, which must not decide on its old fences.
+ *  - Nodes 2 and 5 return and reach only node 3, which must not rely on its old fences to
+ *    decide a view.
  *  - Once they write, node 2 reboots and reaches 1 and 4, and fencing node 3 works again.
  *    Node 1 must not rely on its old fence of node 5.
  *
- * In the second, a non-member knows of a view that all other nodes have forgotten:
+ * In the second, a non-member has seen a view that the other nodes lost when they rebooted:
  *
  *  - Node 5 fails and is removed. Then node 4 is isolated, and the others readmit node 5.
- *  - Nodes 1 to 3 reboot and reach 4, but not 5. Node 4 must not decide with them while the
- *    state of node 5 is unknown.
+ *  - Nodes 1 to 3 reboot and reach 4, but not 5. Node 4 must not decide a view with them while
+ *    the state of node 5 is unknown.
  */
 #include "sim.h"
 #include "cman_plugin/proto/state.h"

@@ -76,7 +76,7 @@ struct sim_heap {
 	u64 order;
 };
 
-/* A published view. Two versions of one generation are a fork. */
+/* A published view. Two views with the same UUID and generation are a fork. */
 struct sim_view {
 	u32 uuid;		/* index into sim->uuids */
 	u64 generation;
@@ -86,10 +86,10 @@ struct sim_view {
 	u64 digest;
 	bool is_majority;	/* according to the nodelist at that time */
 	bool started;		/* a member started writing in this view */
-	u64 started_at;		/* time of the latest start */
+	u64 started_at;		/* when a member last started to write */
 	u32 started_incs;	/* sim->nr_incs at that time */
-	bool has_prev_digest;	/* a member has arrived from the previous view */
-	u64 msg_digest;		/* of that member's messages in the previous view */
+	bool has_prev_digest;	/* @msg_digest is valid */
+	u64 msg_digest;		/* of the messages delivered in the previous view */
 	u64 *log;		/* running digest after each delivered message */
 	u32 nr_log;
 	u32 max_log;
@@ -125,7 +125,7 @@ struct sim_core {
 	bool quorate;
 	bool synced;
 	bool ever_synced;
-	bool has_state;		/* knows all pending fences */
+	bool has_state;		/* has the complete list of pending fences */
 	bool quorum_lost;	/* loss of quorum was reported in this view */
 	u32 agents[SIM_NODES];	/* running local fence agents, by target */
 	struct vcs_groups groups;
@@ -228,7 +228,7 @@ struct sim {
 	bool even_splits;	/* --even-splits: the nodes use the tie-breaker */
 	struct cman_nodelist newest;	/* the newest nodelist on any disk */
 	u64 majority_stored;	/* latest version on a majority of the disks, plus 1 */
-	u64 disaster_ms;	/* time of the loss of the majority, or of the last forcing */
+	u64 disaster_ms;	/* when the majority was lost, or a nodelist last forced */
 	u64 forced;		/* version of a forced nodelist that is not yet stored */
 	bool must_wipe;		/* lost machines have a newer nodelist than was forced */
 	struct cman_config config;
@@ -267,7 +267,7 @@ struct sim {
 	u32 chaos_ms;
 	bool adversary;
 	u32 attack;		/* the adversary's next attack */
-	u64 attack_at;		/* its earliest time */
+	u64 attack_at;		/* earliest time of that attack */
 	bool fault_free;	/* nothing fails, so no node may be fenced */
 	u64 lone_node;		/* bit of the machine with its own nodelist */
 	bool scripted;
@@ -294,7 +294,7 @@ void sim_heap_free(struct sim *sim);
 /* net.c */
 void sim_transmit(struct sim *sim, struct sim_inc *from, u64 dst, const u8 *data, size_t len);
 void sim_receive(struct sim *sim, const struct sim_event *event);
-void sim_replay_past(struct sim *sim);
+void sim_replay_captured(struct sim *sim);
 
 /* node.c */
 void sim_boot(struct sim *sim, u32 node);
@@ -321,14 +321,17 @@ void sim_core_deliver(struct sim *sim, struct sim_inc *inc, u32 from,
 void sim_core_submit(struct sim *sim, struct sim_inc *inc);
 bool sim_core_may_join(struct sim *sim, struct sim_inc *inc, u32 nodeid, bool prev_fenced);
 void sim_core_poll(struct sim *sim, struct sim_inc *inc);
-bool sim_core_post(struct sim_inc *inc, const u8 *data, size_t len);
+bool sim_core_queue_msg(struct sim_inc *inc, const u8 *data, size_t len);
 void sim_core_fenced(struct sim_inc *inc, u32 nodeid);
 
 /* group.c */
 struct cman_writer;
 struct cman_reader;
-/* Returns the departed members that were in a group, as indexes into view->departed. */
-u64 sim_groups_holders(const struct sim_core *core, const struct cman_view *view);
+/*
+ * Returns the departed members that may have been in a group, as a bitmap of indexes into
+ * view->departed.
+ */
+u64 sim_departed_in_groups(const struct sim_core *core, const struct cman_view *view);
 void sim_groups_view(struct sim_inc *inc, const struct cman_view *view);
 void sim_groups_deliver(struct sim_inc *inc, u32 from, const u8 *data);
 void sim_groups_drive(struct sim *sim, struct sim_inc *inc);
@@ -348,7 +351,7 @@ __attribute__((format(printf, 3, 4)))
 void sim_trace(struct sim *sim, const struct sim_inc *inc, const char *fmt, ...);
 void sim_check_view(struct sim *sim, struct sim_inc *inc, const struct cman_view *view);
 void sim_check_msg(struct sim *sim, struct sim_inc *inc, u64 digest);
-void sim_check_start(struct sim *sim, struct sim_inc *inc);
+void sim_check_fs_start(struct sim *sim, struct sim_inc *inc);
 void sim_check_quorate(struct sim *sim, const struct sim_inc *inc);
 void sim_check_write(struct sim *sim, struct sim_inc *inc, u64 generation, u64 begun);
 u32 sim_uuid_index(struct sim *sim, const struct vcs_uuid *uuid);
@@ -361,7 +364,7 @@ void sim_check_action(struct sim *sim, struct sim_inc *inc, const struct cman_ac
 void sim_setup(struct sim *sim);
 void sim_chaos(struct sim *sim);
 void sim_heal(struct sim *sim);
-void sim_cut(struct sim *sim, u64 from, u64 to);
+void sim_cut_links(struct sim *sim, u64 from, u64 to);
 void sim_restore_links(struct sim *sim);
 bool sim_check_progress(struct sim *sim);
 

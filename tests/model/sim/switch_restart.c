@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The network switch restarts and brings its ports up one after the other, each within the grace
- * period. No node may be fenced or evicted as a result.
+ * The network switch restarts and brings its ports up one after the other. Each port comes up
+ * within the grace period for which the nodes delay fencing a missing node, so no node may be
+ * fenced or evicted.
  */
 #include "sim.h"
 
@@ -46,8 +47,8 @@ void sim_switch_setup(struct sim *sim)
 static void enable_ports(struct sim *sim, u64 ports)
 {
 	sim_restore_links(sim);
-	sim_cut(sim, ~ports, ~0ULL);
-	sim_cut(sim, ~0ULL, ~ports);
+	sim_cut_links(sim, ~ports, ~0ULL);
+	sim_cut_links(sim, ~0ULL, ~ports);
 }
 
 /* The current grace period, minus one second for lost or late heartbeats. */
