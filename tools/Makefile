@@ -111,7 +111,7 @@ $(out)/include/libvcs.h: $(here)/libvcs/libvcs.h
 	@mkdir -p $(@D)
 	@cp $< $@
 
-# cman_plugin/proto includes the header by its in-kernel path.
+# cman_plugin/proto includes linux/vcs.h by its in-kernel path, uapi/linux/vcs.h.
 $(out)/include/uapi/linux/vcs.h:
 	@mkdir -p $(@D)
 	@echo '#include <linux/vcs.h>' >$@

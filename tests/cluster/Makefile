@@ -39,7 +39,7 @@ $(out)/slow_clock.so: guest/preload/slow_clock.c
 $(out)/slow_clock.so: FLAGS := -fPIC -shared
 
 $(simple:%=$(out)/guest/%): $(out)/guest/%: guest/%.c
-# It uses the project's packet decoder and an independent cipher library.
+# badpackets uses the project's packet decoder and an independent cipher library.
 $(out)/guest/badpackets: $(cman)/wire.c $(wildcard $(cman)/*.h)
 $(out)/guest/badpackets: FLAGS := -I$(cman) -I$(top)/include -lsodium
 

@@ -37,7 +37,8 @@ shim := $(call objects,tests/model/kernel/*.c tests/model/driver.c)
 all: listeners dlmd guestd kunit
 
 flags = $(kernel_flags) $(options)
-# Build the shim without sanitizers. It reports task switches and synchronization to them itself.
+# Build the shim without instrumentation. It reports task switches and synchronization to the
+# sanitizers explicitly.
 $(shim): flags = $(kernel_flags) -O2
 $(out)/tests/model/driver.o $(out)/tests/model/kernel/task.o: flags = -Wextra -O2
 $(out)/tests/kunit/%.o: flags += -DIS_TEST -Wno-unused-variable

@@ -78,7 +78,7 @@ class Console:
         while not (match := re.match(f'(.*?){pattern}', self._unread, re.S)):
             ready = select.select([output], [], [], SILENCE_SECONDS)[0]
             data = ready and os.read(output.fileno(), 1 << 16)
-            assert data, f'waiting for /{pattern}/ after:\n{self._unread}'
+            assert data, f'the console did not print /{pattern}/ after:\n{self._unread}'
             self._unread += data.decode('ascii', 'ignore')
             self._unread = TERMINAL_CONTROL.sub('', self._unread)
         print(match[0])

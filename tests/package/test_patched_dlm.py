@@ -61,7 +61,7 @@ class Kernel:
                          f'dpkg-deb -Znone --build . /tmp/{name}_{version}.deb')
         return f'/tmp/{name}_{version}.deb'
 
-    def small_image(self, version, release=None):
+    def stub_image(self, version, release=None):
         """Build a stub kernel image package.
 
         Its only module is a dlm.ko that has the package's version as its description.
@@ -75,7 +75,7 @@ class Kernel:
             f'mkdir -p {directory}; gcc -c -o {directory}/dlm.ko /tmp/dlm.c; '
             f'printf "#!/bin/sh\\ndepmod {release}\\n" >DEBIAN/postinst; chmod 755 DEBIAN/postinst')
 
-    def small_source(self, version):
+    def stub_source(self, version):
         """Build a stub kernel source package with only the DLM of the build machine's source."""
         tarball = f'tmp/{self.source}.tar.xz'
         support.run('tar', '-cJf', self.machine.root / tarball, f'--transform=s,^,{self.source}/,',
@@ -122,7 +122,7 @@ def check_secure_boot(machine, release, directory):
             assert node.run('mokutil --sb-state') == 'SecureBoot enabled'
             assert '[integrity]' in node.run('cat /sys/kernel/security/lockdown')
 
-        # modprobe does not fall back to the stock DLM, although the kernel accepts that one.
+        # modprobe does not fall back to the stock DLM, although the kernel would accept it.
         assert_locked_down()
         for module in 'vcs', 'dlm', 'gfs2':
             assert 'Key was rejected by service' in node.run(f'! /sbin/modprobe {module}')
@@ -137,7 +137,7 @@ def check_secure_boot(machine, release, directory):
         assert_locked_down()
         node.run('/sbin/modprobe -a vcs gfs2; grep -w gfs2 /proc/filesystems')
         assert node.run('cat /sys/module/dlm/version; ls /sys/module/dlm/holders') == 'vcs2\ngfs2'
-        # "O" is a module from outside the kernel's tree. An unverified one would have "E" too.
+        # The taint flag "O" marks an out-of-tree module. An unsigned module would also have "E".
         assert node.run('cat /sys/module/dlm/taint /sys/module/gfs2/taint') == 'O'
         assert re.search('^OK +DLM +patched module vcs2 is loaded',
                          node.run('vcsctl check || true'), re.M)
@@ -173,8 +173,8 @@ def test_debian_kernel_gets_a_module_that_loads_with_secure_boot(machine, tmp_pa
 def test_module_follows_the_versions_of_the_kernel_packages(machine, dkms_suite):
     kernel = Kernel(machine, dkms_suite)
     version, newer = kernel.version, f'{kernel.version}+1'
-    image, source = kernel.small_image(version), kernel.small_source(version)
-    newer_image, newer_source = kernel.small_image(newer), kernel.small_source(newer)
+    image, source = kernel.stub_image(version), kernel.stub_source(version)
+    newer_image, newer_source = kernel.stub_image(newer), kernel.stub_source(newer)
     machine.run(f'{INSTALL} {newer_image} {newer_source}')
     before = machine.new_files()
 
@@ -203,13 +203,13 @@ def test_module_follows_the_versions_of_the_kernel_packages(machine, dkms_suite)
 def test_failures_leave_the_stock_module(machine):
     kernel = Kernel(machine)
     build = '/usr/lib/vcs/dlm-dkms-build'
-    source = kernel.small_source(kernel.version)
-    machine.run(f'{INSTALL} {source} vcs-dlm-dkms {kernel.small_image("6.5.1-1", "6.5.0-1-amd64")}')
+    source = kernel.stub_source(kernel.version)
+    machine.run(f'{INSTALL} {source} vcs-dlm-dkms {kernel.stub_image("6.5.1-1", "6.5.0-1-amd64")}')
     assert 'no patches for Linux 6.5' in check_findings(machine, 'DLM', '6.5.0-1-amd64')
     machine.run(f'{APT} purge linux-image-6.5.0-1-amd64; rm -rf /lib/modules/6.5.0-1-amd64')
 
     machine.run(f'echo >>/usr/src/{kernel.source}.tar.xz')
-    machine.run(f'{INSTALL} {kernel.small_image(kernel.version)}')
+    machine.run(f'{INSTALL} {kernel.stub_image(kernel.version)}')
     kernel.assert_stock('cannot unpack')
 
     machine.run('for series in /usr/src/vcs-dlm-*/patches/linux/*; do '

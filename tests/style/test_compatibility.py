@@ -13,7 +13,7 @@ from support import TOP
 pytestmark = pytest.mark.release
 
 UAPI = 'include/uapi/linux/*.h'
-# The enumerators that count the others, such as VCS_A_MAX, end without a comma and may grow.
+# Sentinels such as VCS_A_MAX may grow. They have no trailing comma, so this pattern skips them.
 ENUMERATOR = re.compile(r'^\t(VCS_\w+)(?: = \d+)?,', re.M)
 # The number of an ioctl includes the size of its argument.
 IOCTL = re.compile(r'^#define (VCS_\w+)\s+_IO', re.M)

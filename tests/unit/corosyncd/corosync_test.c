@@ -106,7 +106,10 @@ static void messages_for_other_nodes_are_dropped(void **state)
 	assert_false(is_processed(2, 0x1, WORLD_GRACE_MS + 1));
 }
 
-/* Messages that were queued before the claim could make a dead node look alive. */
+/*
+ * Messages that corosync queued before the daemon claimed the cluster could make a dead node look
+ * alive.
+ */
 static void messages_from_before_a_claim_are_dropped(void **state)
 {
 	corosync_on_claim(&connection);

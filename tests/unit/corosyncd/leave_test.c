@@ -28,7 +28,9 @@ static void leave_survives_view_change(void **state)
 
 	for (own = 0; own < 2; own++) {
 		world_form(3, false);
-		/* This message is agreed after the kernel has dropped its request. */
+		/*
+		 * Node 2's own message is agreed after its kernel has dropped the SUBMIT request.
+		 */
 		if (own)
 			world_queue(1, 'a');
 		kernel(1)->leaving = true;
@@ -41,7 +43,9 @@ static void leave_survives_view_change(void **state)
 		world_submit(0, 'b');
 		world_drain();
 		assert_int_equal(kernel(0)->nr_msgs, own + 1);
-		/* A new claim would abort the kernel's wait for the result. */
+		/*
+		 * Claiming the cluster again would abort the kernel's wait for the result of LEAVE.
+		 */
 		assert_int_equal(kernel(1)->nr_resumes, 0);
 		world_leave(1, VCS_UB_HOW_CLEAN);
 		world_beats(5);

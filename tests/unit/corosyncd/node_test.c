@@ -111,7 +111,7 @@ static void single_node_delivers_messages(void **state)
  * To batch messages, the coordinator delays its own while it expects messages from other nodes. If
  * none arrive, it does not delay the next decision.
  */
-static void coordinator_gathers_messages(void **state)
+static void coordinator_delays_own_messages_for_batching(void **state)
 {
 	u32 n, before, sent;
 
@@ -131,7 +131,10 @@ static void coordinator_gathers_messages(void **state)
 	assert_same_msgs(6);
 	assert_int_equal(kernel(2)->nr_deliveries, before + 1);
 
-	/* No other node submits: the coordinator waits once, and then stops waiting. */
+	/*
+	 * No other node submits a message, so the coordinator delays its own message once, but not
+	 * the next time.
+	 */
 	sent = world.nr_sent;
 	world_submit(0, 'g');
 	assert_int_equal(world.nr_sent, sent);
@@ -202,7 +205,7 @@ static void node_fails_after_grace_period(void **state)
 	assert_int_equal(kernel(0)->view.nr_members, 2);
 	assert_int_equal(kernel(0)->departed[0].nodeid, 3);
 	assert_int_equal(kernel(0)->departed[0].reason, VCS_LEAVE_FAILED);
-	/* The next daemon learns of the eviction and reports it immediately. */
+	/* The restarted daemon receives the eviction and immediately reports it to its kernel. */
 	world.nodes[2] = node;
 	world_start(2);
 	world_beats(5);
@@ -337,7 +340,7 @@ static void crash_at_view_loses_no_view(void **state)
 	world_beats(5);
 	assert_int_equal(kernel(0)->view.generation, 2);
 	assert_int_equal(kernel(1)->view.generation, 1);
-	/* The new daemon reports the view that its predecessor had learned. */
+	/* The new daemon reports the view that was decided before its predecessor died. */
 	world_start(1);
 	world_beats(30);
 	assert_int_equal(kernel(1)->view.generation, 2);
@@ -360,7 +363,10 @@ static void crash_at_first_view_is_survived(void **state)
 	assert_true(kernel(1)->quorate);
 }
 
-/* A slow daemon loses its claim and starts over before it has made a promise. */
+/*
+ * A slow daemon loses its claim on the cluster, and claims it again, before it has made a Paxos
+ * promise.
+ */
 static void lost_claim_does_not_prevent_forming(void **state)
 {
 	u32 beats, n;
@@ -700,7 +706,7 @@ static void invalid_two_node_is_refused(void **state)
  * A node must not fence its peer while its own corosync hangs or has only just recovered, because
  * the peer may be healthy.
  */
-static void unsure_node_does_not_fence(void **state)
+static void node_with_stalled_corosync_does_not_fence(void **state)
 {
 	world_form(2, true);
 	world.blocked[0] = BIT_ULL(0);
@@ -758,7 +764,10 @@ static void clone_does_not_count_as_fenced(void **state)
 	}
 }
 
-/* The JOIN request is for an earlier incarnation than the one that the daemon has claimed. */
+/*
+ * The JOIN request is for an earlier incarnation than the one for which the daemon has claimed the
+ * cluster.
+ */
 static void stale_join_is_ignored(void **state)
 {
 	world_make(3, false);
@@ -786,7 +795,10 @@ static void new_daemon_keeps_the_options(void **state)
 	}
 }
 
-/* After a new claim, the node reaches no member, or its corosync is not quorate. */
+/*
+ * After the daemon has claimed the cluster again, the node must remain inquorate if it can reach no
+ * member or if its corosync is not quorate.
+ */
 static void resume_does_not_imply_quorum(void **state)
 {
 	for (u32 isolated = 0; isolated < 2; isolated++) {
@@ -811,7 +823,7 @@ int main(void)
 		cmocka_unit_test(submits_share_one_packet),
 		cmocka_unit_test(deliveries_are_batched),
 		cmocka_unit_test(single_node_delivers_messages),
-		cmocka_unit_test(coordinator_gathers_messages),
+		cmocka_unit_test(coordinator_delays_own_messages_for_batching),
 		cmocka_unit_test(daemon_restart_is_transparent),
 		cmocka_unit_test(restart_of_all_daemons_is_transparent),
 		cmocka_unit_test(node_fails_after_grace_period),
@@ -832,7 +844,7 @@ int main(void)
 		cmocka_unit_test(two_node_view_waits_for_the_fence),
 		cmocka_unit_test(quorum_follows_corosync),
 		cmocka_unit_test(node_with_broken_corosync_is_fenced),
-		cmocka_unit_test(unsure_node_does_not_fence),
+		cmocka_unit_test(node_with_stalled_corosync_does_not_fence),
 		cmocka_unit_test(refused_fence_is_no_success),
 		cmocka_unit_test(clone_does_not_count_as_fenced),
 		cmocka_unit_test(stale_join_is_ignored),

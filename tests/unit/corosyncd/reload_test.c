@@ -16,7 +16,7 @@ static struct world_host *host(u32 n)
 	return &world.hosts[n];
 }
 
-static u64 version_of(u32 n)
+static u64 active_version(u32 n)
 {
 	return world.nodes[n]->sm.config.nodes.version;
 }
@@ -108,7 +108,10 @@ static void node_is_added_and_removed(void **state)
 	assert_int_equal(world.nodes[0]->sm.all, 0x7);
 	assert_int_equal(stored_version(0), 6);
 
-	/* The removed node learns of its removal, does no harm, and can be added again. */
+	/*
+	 * The removed node detects its removal, does not disturb the cluster, and can be added
+	 * again.
+	 */
 	power_on(3);
 	world_beats(ENOUGH);
 	assert_quorate(0x7, 3);
@@ -136,7 +139,7 @@ static void change_waits_for_all_members(void **state)
 	assert_quorate(0xf, 4);
 	reload(0x1, 0x7);
 	world_beats(5 * ENOUGH);
-	assert_int_equal(version_of(0), 2);
+	assert_int_equal(active_version(0), 2);
 }
 
 /* A member that reverts its corosync.conf no longer supports the change. */
@@ -149,7 +152,7 @@ static void reverted_change_is_not_made(void **state)
 	world_beats(ENOUGH);
 	reload(0x3, 0xf);
 	world_beats(ENOUGH);
-	assert_int_equal(version_of(0), 0);
+	assert_int_equal(active_version(0), 0);
 }
 
 static void unknown_node_is_refused(void **state)
@@ -219,7 +222,7 @@ static void joint_configuration_is_not_two_node(void **state)
 	host(1)->disk_err = -EINPROGRESS;
 	leave_and_power_off(2);
 	world_beats(ENOUGH);
-	assert_int_equal(version_of(0), 3);
+	assert_int_equal(active_version(0), 3);
 	assert_int_equal(kernel(0)->view.quorum, 2);
 }
 
@@ -230,11 +233,14 @@ static void two_node_must_match(void **state)
 	host(0)->two_node = true;
 	reload(0x3, 0x3);
 	world_beats(ENOUGH);
-	assert_int_equal(version_of(0), 0);
+	assert_int_equal(active_version(0), 0);
 	assert_logged(0, "waiting for node 2 to load the same corosync.conf");
 }
 
-/* The vote of the new node is needed for the change. */
+/*
+ * The nodelist change completes only once the new node has joined, because it needs that node's
+ * vote.
+ */
 static void single_node_grows_to_two(void **state)
 {
 	world_form(1, false);
@@ -259,7 +265,7 @@ static void change_waits_until_stored(void **state)
 	host(1)->disk_err = -ENOSPC;
 	host(2)->disk_err = -EINPROGRESS;
 	world_beats(ENOUGH);
-	assert_int_equal(version_of(0), 1);
+	assert_int_equal(active_version(0), 1);
 	assert_logged(0, "waiting for node 2,3 to store the nodelist");
 	assert_logged(1, "the file: No space left");
 	world_submit(0, 'a');
@@ -285,7 +291,7 @@ static void late_write_is_repeated(void **state)
 	world_beats(3);
 	host(2)->disk_err = -EINPROGRESS;
 	world_beats(ENOUGH);
-	assert_int_equal(version_of(2), 2);
+	assert_int_equal(active_version(2), 2);
 	host(2)->disk_err = 0;
 	world_beats(1);
 	assert_int_equal(stored_version(2), 1);
@@ -337,7 +343,7 @@ static void stored_nodelist_overrides_corosync(void **state)
  * A node without a nodelist file must not help to form a cluster with a nodelist that omits node 5,
  * which its corosync.conf lists. That nodelist may be outdated.
  */
-static void blank_node_rejects_old_nodelist(void **state)
+static void node_without_file_rejects_old_nodelist(void **state)
 {
 	u32 n;
 
@@ -367,7 +373,7 @@ static void node_keeps_nodelist_after_responding(void **state)
 	node_dispatch(world.nodes[3]);
 	world.nodes[3]->sm.join.nr_responses = 1;
 	world_beats(ENOUGH);
-	assert_int_equal(version_of(3), 0);
+	assert_int_equal(active_version(3), 0);
 }
 
 /* Drops all packets between the nodes in the set @side and the other nodes. */
@@ -383,7 +389,7 @@ static void partition_nodes(u64 side)
  * A node without a nodelist file must not adopt the outdated nodelist of a member that was isolated
  * before nodes 4 and 5 were added.
  */
-static void blank_node_ignores_stale_member(void **state)
+static void node_without_file_ignores_stale_member(void **state)
 {
 	u32 n;
 
@@ -407,7 +413,7 @@ static void blank_node_ignores_stale_member(void **state)
 	world.nodes[1]->sync.quorate = cman_bit(0);
 	partition_nodes(0x3);
 	world_beats(ENOUGH);
-	assert_int_not_equal(version_of(1), version_of(0));
+	assert_int_not_equal(active_version(1), active_version(0));
 }
 
 /*
@@ -443,7 +449,7 @@ static void sole_survivor_logs_wait_cause(void **state)
 	assert_logged(0, "waiting for the second node");
 }
 
-static void blank_node_logs_wait_cause(void **state)
+static void node_without_file_logs_wait_cause(void **state)
 {
 	u32 n;
 
@@ -480,7 +486,7 @@ static void change_while_all_are_off_is_applied(void **state)
 		power_on(n);
 	world_beats(2 * ENOUGH);
 	assert_quorate(0xf, 4);
-	assert_int_equal(version_of(3), 2);
+	assert_int_equal(active_version(3), 2);
 }
 
 /* T2: the file is removed between a leave and a join, while the daemon keeps running. */
@@ -626,12 +632,12 @@ int main(void)
 		cmocka_unit_test(late_write_is_repeated),
 		cmocka_unit_test(offline_node_catches_up),
 		cmocka_unit_test(stored_nodelist_overrides_corosync),
-		cmocka_unit_test(blank_node_rejects_old_nodelist),
+		cmocka_unit_test(node_without_file_rejects_old_nodelist),
 		cmocka_unit_test(node_keeps_nodelist_after_responding),
-		cmocka_unit_test(blank_node_ignores_stale_member),
+		cmocka_unit_test(node_without_file_ignores_stale_member),
 		cmocka_unit_test(full_disk_and_failure_keep_quorum),
 		cmocka_unit_test(sole_survivor_logs_wait_cause),
-		cmocka_unit_test(blank_node_logs_wait_cause),
+		cmocka_unit_test(node_without_file_logs_wait_cause),
 		cmocka_unit_test(cold_start_excludes_other_grace),
 		cmocka_unit_test(change_while_all_are_off_is_applied),
 		cmocka_unit_test(removed_file_is_stored_again),

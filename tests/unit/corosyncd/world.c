@@ -407,7 +407,7 @@ static void env_log(void *arg, const char *text)
 		used = 0;
 	scnprintf(host->log + used, sizeof(host->log) - used, "%s\n", text);
 	if (getenv("VERBOSE"))
-		fprintf(stderr, "%llu node %u: %s\n", world.now, kernel->nodeid, text);
+		fprintf(stderr, "time %llu, node %u: %s\n", world.now, kernel->nodeid, text);
 }
 
 static void env_claimed(void *arg)

@@ -46,11 +46,11 @@ struct vcs_bridge {
 	struct world_request requests[WORLD_REQUESTS];
 	u32 nr_requests;
 	bool block_join;	/* MAY_JOIN fails: a fence is pending */
-	bool must_resend;	/* set by a claim */
+	bool must_resend;	/* a new claim needs the pending requests again */
 	bool leaving;		/* accepts no further view or message */
 
 	/* Recorded for the tests to check. */
-	u8 msgs[WORLD_MSGS];		/* first byte of each, across all views */
+	u8 msgs[WORLD_MSGS];		/* first byte of each message, across all views */
 	u32 nr_msgs;
 	u32 nr_deliveries;	/* batches of one or more messages */
 	u32 nr_views;

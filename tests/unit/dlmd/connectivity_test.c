@@ -304,7 +304,10 @@ static void test_reconnect_trigger_sends_reset(void **state)
 	close(fd);
 }
 
-/* Returns a connection whose data is not acknowledged until rule 5 is deleted. */
+/*
+ * Returns a connection whose data is not acknowledged until the peer's routing rule with preference
+ * 5 is deleted.
+ */
 static int connect_unacked(void)
 {
 	int fd;
@@ -397,7 +400,7 @@ static void test_loss_is_measured(void **state)
 
 	run_in(peer_ns, "ip rule add pref 5 ipproto tcp dport 980-995 blackhole");
 	assert_int_equal(measure_loss(LOCAL, PEER), 25);
-	/* An outage that begins during the measurement is not loss. */
+	/* An outage that begins during the measurement does not count as packet loss. */
 	run_in(peer_ns, "ip rule add pref 5 ipproto tcp dport 996-1023 blackhole");
 	assert_int_equal(measure_loss(LOCAL, PEER), 0);
 	run_in(peer_ns, "ip rule add pref 5 ipproto tcp dport 960-979 blackhole");

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* D4: when a mount is admitted or refused. The test plays the other two members of the group. */
+/*
+ * D4: tests the check that admits a mount only if the node's disk is the one that the members use,
+ * and not a copy. The test plays the other two members of the group.
+ */
 #include "vcs-dlmd/disk_check.c"
 #include "test.h"
 
@@ -29,7 +32,10 @@ static void put_marker(uint64_t seq, uint32_t position)
 
 const char *disk_marker_write(dev_t device, uint64_t seq, uint32_t position)
 {
-	/* A reload must be blocked during this write, because exec() would wait for a hung disk. */
+	/*
+	 * A reload of vcs-dlmd must be blocked during this write, because exec() would wait for a
+	 * hung disk.
+	 */
 	assert_false(disk_io_try_pause());
 	put_marker(seq, position);
 	return NULL;
@@ -267,7 +273,10 @@ static void test_answer_from_before_a_recovery_is_ignored(void **state)
 	assert_int_equal(disk_check_poll(&disk), -EAGAIN);
 }
 
-/* A check can end before all members have answered. */
+/*
+ * A disk check can end before all members have answered, so an answer may arrive during the next
+ * check.
+ */
 static void test_answer_to_an_earlier_request_is_ignored(void **state)
 {
 	struct check_msg stale;

@@ -77,7 +77,8 @@ static void test_every_disk_must_be_listed(void **state)
 		assert_int_equal(system(text), 0);
 		reserved = c->reserved;
 		if (disks_are_listed("c", c->device, text) != c->allowed)
-			fail_msg("disks \"%s\", minor %d", c->disks, (int)c->device);
+			fail_msg("wrong result for device minor %d with the disk list \"%s\"",
+				 (int)c->device, c->disks);
 	}
 	/* An unreadable disk list refuses the mount; it must not be treated as an empty list. */
 	reserved = false;

@@ -17,7 +17,7 @@ static uint64_t lossy;
 
 void fatal_error(const char *ls_name, const char *reason)
 {
-	fail_msg("%s", reason);
+	fail_msg("unexpected fatal error: %s", reason);
 	abort();
 }
 

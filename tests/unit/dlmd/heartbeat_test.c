@@ -42,7 +42,9 @@ bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
 	return true;
 }
 
-/* The thread calls this first in each round, whether or not it then writes a heartbeat. */
+/*
+ * The heartbeat thread calls this first in each round, whether or not it then writes a heartbeat.
+ */
 bool __wrap_gfs2_is_spectator(const char *cluster, const char *ls_name)
 {
 	sem_post(&round_started);
@@ -113,7 +115,10 @@ static void write_one_heartbeat(void)
 	sem_post(&read_may_finish);
 	sem_wait(&read_started);
 	sem_wait(&read_started);
-	/* A reload must be blocked during this read, because exec() would wait for a hung disk. */
+	/*
+	 * A reload of vcs-dlmd must be blocked during this read, because exec() would wait for a
+	 * hung disk.
+	 */
 	assert_false(disk_io_try_pause());
 	heartbeat_remove_disk("data");
 	sem_post(&read_may_finish);

@@ -21,8 +21,8 @@
 #define IN_BLOCK	((SIZE - sizeof(struct gfs2_meta_header)) / 8)
 #define MASTER		20
 #define INDEX		21
-#define INODES		22		/* of the journals */
-#define LEAVES		26		/* of a hashed journal index */
+#define INODES		22		/* first block of the journals' inodes */
+#define LEAVES		26		/* first leaf block of a hashed journal index */
 #define POINTERS	30
 #define LOGS		100
 #define FILES		(LOGS + JOURNALS * LENGTH)
@@ -288,7 +288,7 @@ static void write_back(struct log *log)
 	log->tail = log->at;
 }
 
-static unsigned int used_of(const struct log *log)
+static unsigned int log_blocks_used(const struct log *log)
 {
 	return (log->at + LENGTH - log->tail) % LENGTH;
 }
@@ -389,7 +389,7 @@ static void write_and_crash(struct log *log)
 
 	log->tail = log->at;
 	for (i = random() % 30; i; i--) {
-		if (used_of(log) > LENGTH / 2 || !(random() % 8))
+		if (log_blocks_used(log) > LENGTH / 2 || !(random() % 8))
 			write_back(log);
 		write_transaction(log);
 	}
@@ -530,7 +530,7 @@ static void test_damage_is_detected_before_any_write(void **state)
 	memcpy(before, disk_data, sizeof(before));
 	for (pass = 0; pass < 2000; pass++) {
 		for (i = 0; i < ARRAY_SIZE(at); i++) {
-			at[i] = log_of[0].tail + random() % (used_of(&log_of[0]) + 1);
+			at[i] = log_of[0].tail + random() % (log_blocks_used(&log_of[0]) + 1);
 			at[i] = random() % 4 ? disk_block(0, at[i] % LENGTH) :
 					       where[random() % ARRAY_SIZE(where)];
 			disk_data[at[i]][random() % (random() % 2 ? 80 : SIZE)] = random();

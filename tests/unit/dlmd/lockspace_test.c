@@ -201,7 +201,10 @@ static void load_state(void (*transfer)(struct handover *h), int fd)
 
 #define FIELD(name) { #name, offsetof(struct lockspace, name), sizeof(lockspaces->name) }
 
-/* D1 */
+/*
+ * D1: the lockspace state exists only in memory, so the handover to a new daemon must keep all of
+ * it.
+ */
 static void test_handover_preserves_each_field(void **state)
 {
 	static const struct {
@@ -227,11 +230,11 @@ static void test_handover_preserves_each_field(void **state)
 		assert_ptr_not_equal(lockspaces, old);
 		if (memcmp((char *)lockspaces + field->offset, (char *)old + field->offset,
 			   field->size))
-			fail_msg("the handover loses %s", field->name);
+			fail_msg("the handover did not preserve the field %s", field->name);
 	}
 }
 
-/* D1 */
+/* D1: LS_WAIT_JOURNALS is the only one of these states that the new daemon resumes. */
 static void test_handover_preserves_the_wait_for_journals(void **state)
 {
 	for (enum ls_state old = LS_WAIT_START; old <= LS_RUNNING; old++) {
@@ -622,15 +625,18 @@ static void test_first_start_notices_a_new_claim(void **state)
 	ls.state = LS_PREPARING;
 	assert_int_equal(ls_recheck_dlm_fix(&ls), -EPERM);
 	/*
-	 * Once the DLM has started, any new claim sees this node and is withdrawn, so it is
-	 * ignored.
+	 * Once the DLM has started, a host that claims direct I/O sees this node and withdraws its
+	 * claim, so new claims are ignored.
 	 */
 	ls.member_list.nr_members = 1;
 	assert_int_equal(ls_recheck_dlm_fix(&ls), 0);
 	dlm_fix_error = 0;
 }
 
-/* R1, D2, D4, D5 */
+/*
+ * A mount may join its group only if reservations fence its disks (R1), its disk is readable and
+ * not a copy (D2, D4), and the DLM has the fix for direct I/O if a guest needs it (D5).
+ */
 static void test_mount_preconditions(void **state)
 {
 	struct lockspace *ls = ls_alloc();
@@ -682,7 +688,7 @@ static void test_level_mismatch_names_the_kernel_consumer(void **state)
  * S8: only an ended() callback without an error, which completes the withdrawal, means that the
  * other nodes have replayed the journal.
  */
-static void test_each_end_of_the_listener(void **state)
+static void test_ended_callback_with_each_error(void **state)
 {
 	struct lockspace ls = { .withdraw = WITHDRAW_STARTED };
 
@@ -736,7 +742,7 @@ int main(void)
 		cmocka_unit_test(test_first_start_notices_a_new_claim),
 		cmocka_unit_test(test_mount_preconditions),
 		cmocka_unit_test(test_level_mismatch_names_the_kernel_consumer),
-		cmocka_unit_test(test_each_end_of_the_listener),
+		cmocka_unit_test(test_ended_callback_with_each_error),
 		cmocka_unit_test(test_file_errors_are_reported),
 	};
 

@@ -397,7 +397,7 @@ static void test_slow_replay_is_awaited(void **state)
 }
 
 /* Returns true if a recovery with @nr_members reports more members than journals. */
-static bool reports_excess(size_t nr_members)
+static bool reports_excess_members(size_t nr_members)
 {
 	const struct vcs_change change = { .id.seq = 1, .nr_members = nr_members };
 
@@ -409,19 +409,19 @@ static bool reports_excess(size_t nr_members)
 }
 
 /*
- * The excess is still reported after the number of members has dropped, because the member with the
- * highest slot may be among those that remain.
+ * More members than journals are still reported after the number of members has dropped, because
+ * the member with the highest slot may be among those that remain.
  */
 static void test_more_members_than_journals(void **state)
 {
-	assert_false(reports_excess(MEMBERS + 1));
+	assert_false(reports_excess_members(MEMBERS + 1));
 	disk_fails = true;
 	assert_false(orphans_read_journal_count(&orphans));
 	disk_fails = false;
 	assert_true(orphans_read_journal_count(&orphans));
-	assert_false(reports_excess(MEMBERS));
-	assert_true(reports_excess(MEMBERS + 1));
-	assert_true(reports_excess(MEMBERS));
+	assert_false(reports_excess_members(MEMBERS));
+	assert_true(reports_excess_members(MEMBERS + 1));
+	assert_true(reports_excess_members(MEMBERS));
 }
 
 static void test_journals_cannot_be_counted(void **state)

@@ -24,7 +24,7 @@ static void test_full_connectivity_evicts_none(void **state)
 	assert_int_equal(partition_choose_victims(broken, broken, 5, ALL, 0), 0);
 }
 
-/* It does not matter which end reports the link. */
+/* It does not matter which of the two nodes reports the broken link. */
 static void test_highest_index_is_evicted(void **state)
 {
 	broken[1] = BIT(3);
@@ -34,7 +34,7 @@ static void test_highest_index_is_evicted(void **state)
 	assert_int_equal(partition_choose_victims(broken, broken, 5, ALL, 0), BIT(3));
 }
 
-/* The port of the first node is blocked, so the other nodes continue without it. */
+/* The DLM port of the first node is blocked, so the other nodes continue without that node. */
 static void test_fewest_nodes_are_evicted(void **state)
 {
 	size_t i;
@@ -44,7 +44,9 @@ static void test_fewest_nodes_are_evicted(void **state)
 	assert_int_equal(partition_choose_victims(broken, broken, 5, ALL, 0), BIT(0));
 }
 
-/* Links that broke later, and have not expired yet, still count. */
+/*
+ * Links that broke later, and whose timeout has not expired yet, also affect which node is evicted.
+ */
 static void test_unexpired_links_count(void **state)
 {
 	uint64_t expired[GROUP_NODES_MAX] = { [1] = BIT(0) };

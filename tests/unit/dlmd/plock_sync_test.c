@@ -462,7 +462,7 @@ static void deliver_next(struct node *node)
 		plock_sync_receive(&node->sync, message->data, message->len);
 }
 
-static bool is_quiet(void)
+static bool all_messages_delivered(void)
 {
 	size_t i;
 
@@ -559,7 +559,7 @@ static void drain_group(void)
 	do {
 		for (i = 0; i < NODES; i++)
 			run_daemon(&nodes[i]);
-	} while (!is_quiet());
+	} while (!all_messages_delivered());
 	nr_messages = 0;
 	for (i = 0; i < NODES; i++)
 		nodes[i].delivered = 0;
@@ -584,7 +584,7 @@ static void reap_processes(bool all)
 }
 
 /* Every waiter must be blocked by a conflicting lock. */
-static void check_waits(void)
+static void assert_waiters_are_blocked(void)
 {
 	size_t i, j;
 
@@ -613,7 +613,7 @@ static void end_world(void)
 	drain_group();
 	reap_processes(false);
 	drained = true;
-	check_waits();
+	assert_waiters_are_blocked();
 	drained = false;
 	reap_processes(true);
 	for (i = 0; i < NODES; i++) {
@@ -734,7 +734,10 @@ static void setlk_races_with_kill(size_t threads)
 	assert_int_equal(nodes[1].sync.all.nr_held, 1);
 }
 
-/* The other process gets its lock before the kernel reports the second killed thread. */
+/*
+ * The second process of a shared open file gets its lock before the kernel reports the second
+ * killed thread.
+ */
 static void setlk_precedes_kill_report(bool reloaded)
 {
 	struct process *owner = nodes[0].processes;
@@ -887,7 +890,7 @@ static void kill_before_read_keeps_locks(void **state)
 }
 
 /* Returns the result of a request for a file that the model does not track. */
-static int result_of(struct process *process, int optype, uint64_t start, uint64_t end)
+static int run_request(struct process *process, int optype, uint64_t start, uint64_t end)
 {
 	struct dlm_plock_info info = {
 		.optype = optype, .number = 1, .pid = process->pid,
@@ -899,7 +902,7 @@ static int result_of(struct process *process, int optype, uint64_t start, uint64
 	return process->threads[0].result;
 }
 
-/* A user's requests above the limit are refused locally. */
+/* Lock requests that exceed a user's limit on the number of locks are refused locally. */
 static void user_limit_is_enforced(void **state)
 {
 	struct process *one = &nodes[0].processes[0], *other = one + 1;
@@ -908,28 +911,31 @@ static void user_limit_is_enforced(void **state)
 
 	per_user = UINT_MAX;
 	start_world(0);
-	while (!result_of(one, DLM_PLOCK_OP_LOCK, byte, byte))
+	while (!run_request(one, DLM_PLOCK_OP_LOCK, byte, byte))
 		byte += 2;
 	assert_in_range(byte, 10000, 1000000);
-	assert_int_equal(result_of(one, DLM_PLOCK_OP_LOCK, byte, byte), -ENOLCK);
-	assert_int_equal(result_of(other, DLM_PLOCK_OP_LOCK, byte, byte), -ENOLCK);
+	assert_int_equal(run_request(one, DLM_PLOCK_OP_LOCK, byte, byte), -ENOLCK);
+	assert_int_equal(run_request(other, DLM_PLOCK_OP_LOCK, byte, byte), -ENOLCK);
 	assert_int_equal(nodes[1].sync.all.nr_held, byte / 2);
-	assert_int_equal(result_of(one, DLM_PLOCK_OP_UNLOCK, 0, 0), 0);
-	assert_int_equal(result_of(one, DLM_PLOCK_OP_LOCK, 0, INT64_MAX), 0);
+	assert_int_equal(run_request(one, DLM_PLOCK_OP_UNLOCK, 0, 0), 0);
+	assert_int_equal(run_request(one, DLM_PLOCK_OP_LOCK, 0, INT64_MAX), 0);
 	assert_int_equal(nodes[1].sync.all.nr_held, 1);
 
 	/* An unlock cannot fail, but may split a lock. Only the user above the limit is killed. */
 	per_user = 1;
-	assert_int_equal(result_of(other, DLM_PLOCK_OP_LOCK, 0, 9), 0);
+	assert_int_equal(run_request(other, DLM_PLOCK_OP_LOCK, 0, 9), 0);
 	for (byte = 1; sync->own.nr_held <= 20000; byte += 2)
-		assert_int_equal(result_of(one, DLM_PLOCK_OP_UNLOCK, byte, byte), 0);
-	assert_int_equal(result_of(other, DLM_PLOCK_OP_UNLOCK, 5, 5), 0);
+		assert_int_equal(run_request(one, DLM_PLOCK_OP_UNLOCK, byte, byte), 0);
+	assert_int_equal(run_request(other, DLM_PLOCK_OP_UNLOCK, 5, 5), 0);
 	assert_int_equal(killed, 0);
-	assert_int_equal(result_of(one, DLM_PLOCK_OP_UNLOCK, byte, byte), 0);
+	assert_int_equal(run_request(one, DLM_PLOCK_OP_UNLOCK, byte, byte), 0);
 	assert_int_equal(killed, one->pid);
 }
 
-/* Users have separate limits, even after a handover, within a limit for the whole node. */
+/*
+ * Each user has a separate limit on locks, even after a handover, within the limit for the whole
+ * node.
+ */
 static void users_have_separate_limits(void **state)
 {
 	struct process *process = nodes[0].processes;
@@ -939,18 +945,18 @@ static void users_have_separate_limits(void **state)
 	per_user = 1;
 	start_world(0);
 	for (user = 1; user <= 3; user++, process++) {
-		while (!result_of(process, DLM_PLOCK_OP_LOCK, byte, byte))
+		while (!run_request(process, DLM_PLOCK_OP_LOCK, byte, byte))
 			byte += 2;
 		assert_int_equal(nodes[0].sync.own.nr_held, user * 10000);
 	}
 	process = nodes[0].processes;
 	process->pid = ++last_pid;
-	assert_int_equal(result_of(process, DLM_PLOCK_OP_LOCK, byte, byte), -ENOLCK);
-	assert_int_equal(result_of(process + 1, DLM_PLOCK_OP_UNLOCK, 0, byte), 0);
+	assert_int_equal(run_request(process, DLM_PLOCK_OP_LOCK, byte, byte), -ENOLCK);
+	assert_int_equal(run_request(process + 1, DLM_PLOCK_OP_UNLOCK, 0, byte), 0);
 	replace_daemon(&nodes[0]);
 	assert_int_equal(nodes[1].sync.all.nr_held, 20000);
-	assert_int_equal(result_of(process + 2, DLM_PLOCK_OP_LOCK, byte, byte), -ENOLCK);
-	assert_int_equal(result_of(process, DLM_PLOCK_OP_LOCK, byte, byte), 0);
+	assert_int_equal(run_request(process + 2, DLM_PLOCK_OP_LOCK, byte, byte), -ENOLCK);
+	assert_int_equal(run_request(process, DLM_PLOCK_OP_LOCK, byte, byte), 0);
 }
 
 /* The limit for the whole node applies across users, because one person may control many UIDs. */
@@ -965,15 +971,15 @@ static void node_limit_covers_many_users(void **state)
 	start_world(0);
 	for (process->pid = first; process->pid < first + 5; process->pid++) {
 		byte = process->pid * 100000ULL;
-		assert_int_equal(result_of(process, DLM_PLOCK_OP_LOCK, byte, byte + 99999), 0);
+		assert_int_equal(run_request(process, DLM_PLOCK_OP_LOCK, byte, byte + 99999), 0);
 	}
 	for (process->pid = first; process->pid < first + 4; process->pid++)
 		for (byte = 1; byte < 38000 && !killed; byte += 2)
-			result_of(process, DLM_PLOCK_OP_UNLOCK, process->pid * 100000ULL + byte,
-				  process->pid * 100000ULL + byte);
+			run_request(process, DLM_PLOCK_OP_UNLOCK, process->pid * 100000ULL + byte,
+				    process->pid * 100000ULL + byte);
 	assert_int_equal(killed, first + 3);
 	byte = process->pid * 100000ULL + 1;
-	result_of(process, DLM_PLOCK_OP_UNLOCK, byte, byte);
+	run_request(process, DLM_PLOCK_OP_UNLOCK, byte, byte);
 	assert_int_equal(killed, first + 3);
 }
 

@@ -48,7 +48,7 @@ static void on_complete(const struct dlm_plock_info *info, int rv,
 						 0 : 1 + info->ex;
 }
 
-static bool is_free(const struct dlm_plock_info *request)
+static bool is_grantable(const struct dlm_plock_info *request)
 {
 	uint64_t byte, owner;
 
@@ -105,11 +105,11 @@ static void grants_match_the_model(void **state)
 
 		if (!(random() % 4))
 			make_blocking(&request);
-		free = is_free(&request);
+		free = is_grantable(&request);
 		completions = 0;
 		assert_true(plock_table_apply(&plocks, &request));
 		for (j = 0; j < WAITING; j++)
-			assert_false(waiting[j].optype && is_free(&waiting[j]));
+			assert_false(waiting[j].optype && is_grantable(&waiting[j]));
 		if (completions != 1)
 			continue;
 		if (request.optype == DLM_PLOCK_OP_LOCK)
@@ -123,8 +123,8 @@ static void grants_match_the_model(void **state)
 	assert_null(plocks.files);
 }
 
-static void on_one_of_many(const struct dlm_plock_info *info, int rv,
-			   const struct dlm_plock_info *other, void *arg)
+static void on_complete_expect_success(const struct dlm_plock_info *info, int rv,
+				       const struct dlm_plock_info *other, void *arg)
 {
 	assert_int_equal(rv, 0);
 }
@@ -147,7 +147,7 @@ static void apply_many(struct plock_table *plocks, int optype, bool one_owner, b
 /* With a linear search for each request, this would take minutes. */
 static void table_scales_to_many_locks(void **state)
 {
-	struct plock_table plocks = { .complete = on_one_of_many };
+	struct plock_table plocks = { .complete = on_complete_expect_success };
 	clock_t start = clock();
 	int i;
 

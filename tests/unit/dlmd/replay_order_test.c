@@ -8,8 +8,8 @@
 #define FILESYSTEMS	50
 
 /* Return the delay of the survivor at @index. The node IDs have gaps. */
-static unsigned int delay_of(size_t index, size_t nr_members, size_t nr_failed, uint32_t ls_id,
-			     bool can_replay)
+static unsigned int survivor_delay(size_t index, size_t nr_members, size_t nr_failed,
+				   uint32_t ls_id, bool can_replay)
 {
 	static struct vcs_group_member members[VCS_GROUP_MEMBERS_MAX];
 	struct vcs_change change = {
@@ -31,7 +31,7 @@ static void test_exactly_one_survivor_does_not_wait(void **state)
 			unsigned int first = 0;
 
 			for (size_t i = 0; i < nr; i++)
-				first += !delay_of(i, nr, 1, *id, true);
+				first += !survivor_delay(i, nr, 1, *id, true);
 			assert_int_equal(first, 1);
 		}
 	}
@@ -51,7 +51,7 @@ static void test_filesystems_are_spread_over_the_survivors(void **state)
 
 			for (unsigned int fs = 1; fs <= FILESYSTEMS; fs++) {
 				snprintf(name, sizeof(name), "fs%u", fs);
-				share += !delay_of(i, nr, 1, dlm_ls_global_id(name), true);
+				share += !survivor_delay(i, nr, 1, dlm_ls_global_id(name), true);
 			}
 			assert_in_range(share, 0, 3 * FILESYSTEMS / nr);
 		}
@@ -62,15 +62,15 @@ static void test_mount_that_cannot_replay_tries_last(void **state)
 {
 	for (size_t reader = 0; reader < 3; reader++)
 		for (size_t writer = 0; writer < 3; writer++)
-			assert_true(delay_of(reader, 3, 1, 1, false) >=
-				    delay_of(writer, 3, 1, 1, true) + REPLAY_STEP_MS);
+			assert_true(survivor_delay(reader, 3, 1, 1, false) >=
+				    survivor_delay(writer, 3, 1, 1, true) + REPLAY_STEP_MS);
 }
 
 static void test_mounts_and_unmounts_are_not_delayed(void **state)
 {
 	for (size_t i = 0; i < 3; i++) {
-		assert_int_equal(delay_of(i, 3, 0, 1, true), 0);
-		assert_int_equal(delay_of(i, 3, 0, 1, false), 0);
+		assert_int_equal(survivor_delay(i, 3, 0, 1, true), 0);
+		assert_int_equal(survivor_delay(i, 3, 0, 1, false), 0);
 	}
 }
 

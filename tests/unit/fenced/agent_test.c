@@ -115,7 +115,7 @@ static void crash_has_unknown_result(void **state)
 	assert_int_equal(result_of_action(&r), VCS_FENCE_UNKNOWN);
 }
 
-static void garbage_is_bounded(void **state)
+static void garbage_output_is_truncated(void **state)
 {
 	struct agent_result r = run_agent("head -c 3000000 /dev/urandom; exit 1",
 					  10000);
@@ -457,7 +457,7 @@ static struct outcome fence_with_conf(const char *file, const char *script)
 	config = config_parse(conf, "f", error);
 	fclose(conf);
 	if (!config)
-		fail_msg("%s", error);
+		fail_msg("cannot load fence.conf: %s", error);
 	target = config_target(config, "c", 3);
 	config_free(config);
 	request.timeout_ms = job_timeout_ms(target);
@@ -647,7 +647,7 @@ static void both_are_off_before_one_is_on(void **state)
 }
 
 /* fence_scsi with "on" would register the dead node's reservation key on this node. */
-static void storage_is_not_turned_on(void **state)
+static void storage_device_gets_no_on_action(void **state)
 {
 	char file[512], trace[256];
 
@@ -888,7 +888,8 @@ static void result_of_each_configuration(void **state)
 		need_power_off = c->need_power_off;
 		fence_delay_ms = c->fence_delay_ms;
 		if (fence_with_conf(file, script).result != c->result)
-			fail_msg("%s with %s", c->node, c->exits);
+			fail_msg("wrong fence result for settings \"%s\" and agent script \"%s\"",
+				 c->node, c->exits);
 	}
 	fence_delay_ms = 0;
 }
@@ -927,7 +928,7 @@ int main(void)
 		cmocka_unit_test(input_is_key_value),
 		cmocka_unit_test(exit_code_and_output_are_reported),
 		cmocka_unit_test(crash_has_unknown_result),
-		cmocka_unit_test(garbage_is_bounded),
+		cmocka_unit_test(garbage_output_is_truncated),
 		cmocka_unit_test(endless_output_is_killed),
 		cmocka_unit_test(hang_is_terminated),
 		cmocka_unit_test(agent_ignoring_sigterm_is_killed),
@@ -954,7 +955,7 @@ int main(void)
 		cmocka_unit_test(distrusted_device_fails_its_level),
 		cmocka_unit_test(distrust_during_the_action_fails_it),
 		cmocka_unit_test(both_are_off_before_one_is_on),
-		cmocka_unit_test(storage_is_not_turned_on),
+		cmocka_unit_test(storage_device_gets_no_on_action),
 		cmocka_unit_test(fence_delay_precedes_each_attempt),
 		cmocka_unit_test(partial_level_fails),
 		cmocka_unit_test(abort_does_not_block),

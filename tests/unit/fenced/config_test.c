@@ -26,7 +26,7 @@ static struct config *parse_valid(const char *text)
 	struct config *config = parse_text(text, error);
 
 	if (!config)
-		fail_msg("refused: %s", error);
+		fail_msg("a valid fence.conf was refused: %s", error);
 	return config;
 }
 
@@ -267,7 +267,7 @@ static void errors_name_line_and_cause(void **state)
 
 	for (i = 0; i < ARRAY_SIZE(invalid_files); i++) {
 		if (parse_text(invalid_files[i].text, error))
-			fail_msg("accepted: %s", invalid_files[i].text);
+			fail_msg("an invalid fence.conf was accepted: %s", invalid_files[i].text);
 		if (!strstr(error, invalid_files[i].error))
 			fail_msg("%s: got \"%s\", expected \"%s\"", invalid_files[i].text,
 				 error, invalid_files[i].error);
@@ -320,7 +320,7 @@ static void errors_reveal_no_secret(void **state)
 	for (i = 0; i < ARRAY_SIZE(texts); i++) {
 		assert_null(parse_text(texts[i], error));
 		if (strstr(error, "hunter2"))
-			fail_msg("%s", error);
+			fail_msg("the error message reveals a secret: %s", error);
 	}
 }
 

@@ -188,7 +188,7 @@ static void on_sent(void)
 /* syslog() could block, so the daemon must not call it. */
 void __wrap_syslog(int priority, const char *fmt, ...)
 {
-	fail_msg("syslog(%d, \"%s\")", priority, fmt);
+	fail_msg("the daemon called syslog() with priority %d and format \"%s\"", priority, fmt);
 }
 
 static void write_file(const char *name, mode_t mode, const char *text)
@@ -312,7 +312,7 @@ static void stale_fence_conf_is_not_used(void **state)
 	stored_version = 2;
 }
 
-/* The file changes without a reload. */
+/* fence.conf changes, but the daemon is not told to reload it. */
 static void fence_conf_is_reread_per_request(void **state)
 {
 	static const char *const files[] = {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Tests when node 1 holds the claim on direct I/O, and when it is granted (safety.rst, D5). The
- * groups are simulated: a join takes effect only when the test calls agree_on_join().
+ * groups are simulated: a join takes effect only when the test calls complete_group_join().
  */
 #include <errno.h>
 #include <string.h>
@@ -53,7 +53,7 @@ static bool holds_claim(void)
 	return claim_fd() >= 0;
 }
 
-static void agree_on_join(void)
+static void complete_group_join(void)
 {
 	assert_true(holds_claim());
 	assert_false(node.self.direct_io_granted);
@@ -70,14 +70,14 @@ static void assert_denied(const char *reason)
 static void claim_is_granted_only_after_the_join(void **state)
 {
 	assert_true(holds_claim());
-	agree_on_join();
+	complete_group_join();
 	assert_true(holds_claim());
 	assert_true(node.self.direct_io_granted);
 }
 
 static void mount_that_came_first_wins(void **state)
 {
-	agree_on_join();
+	complete_group_join();
 	direct_io_add_member(&groups, DLM_HEALTH_GROUP, 3);
 	claim_update(&node, "alpha");
 	assert_denied("{node 3} lacks the DLM fix: install vcs-dlm-dkms");
@@ -89,7 +89,7 @@ static void mount_that_came_first_wins(void **state)
 
 static void later_mount_does_not_disturb_a_granted_claim(void **state)
 {
-	agree_on_join();
+	complete_group_join();
 	assert_true(holds_claim());
 	direct_io_add_member(&groups, DLM_HEALTH_GROUP, 3);
 	assert_true(holds_claim());
@@ -103,7 +103,7 @@ static void later_mount_does_not_disturb_a_granted_claim(void **state)
  */
 static void unknown_is_unsafe(void **state)
 {
-	agree_on_join();
+	complete_group_join();
 	query_error = -ENOMEM;
 	claim_update(&node, "alpha");
 	assert_denied("cannot determine");
@@ -122,7 +122,7 @@ static void hot_plugged_disk_is_reported_and_blocks_further_mounts(void **state)
 	assert_int_equal(reconcile_guest(&node.list, web, &status, &node.self).msg, GMSG_UPDATE);
 	web->direct_io = guest_uses_direct_io(web, &status);
 	direct_io_add_member(&groups, DLM_GROUP_PREFIX "gfs", 3);
-	agree_on_join();
+	complete_group_join();
 	assert_true(holds_claim());
 	assert_denied("{node 3}");
 }
@@ -153,7 +153,7 @@ static void safe_hot_plug_takes_the_claim_without_a_pause(void **state)
 	assert_int_equal(next_job((struct domain_info){ 0 }), JOB_NONE);
 	assert_false(holds_claim());
 	assert_int_equal(next_job(direct), JOB_NONE);
-	agree_on_join();
+	complete_group_join();
 	assert_int_equal(next_job(direct), JOB_NONE);
 	assert_true(node.self.direct_io_granted);
 }
@@ -176,7 +176,7 @@ static void guest_is_paused_while_direct_io_is_unsafe(void **state)
 	assert_int_equal(next_job(resumed), JOB_PAUSE);
 	direct_io_add_member(&groups, DLM_FIX_GROUP, 3);
 	assert_int_equal(next_job(paused), JOB_NONE);
-	agree_on_join();
+	complete_group_join();
 	assert_int_equal(next_job(paused), JOB_RESUME);
 }
 
@@ -191,7 +191,7 @@ static void guest_resumes_once_the_disk_is_detached(void **state)
 static void guest_stays_paused_for_an_administrator_or_a_migration(void **state)
 {
 	web->state = GUEST_RUNNING;
-	agree_on_join();
+	complete_group_join();
 	assert_int_equal(next_job((struct domain_info){ .direct_io = true, .paused = true }),
 			 JOB_NONE);
 	web->state = GUEST_MIGRATING;
@@ -205,10 +205,10 @@ static void claim_outlasts_the_host_but_not_the_guest(void **state)
 		.name = "web", .host = 2, .state = GUEST_RUNNING, .want_running = true,
 		.direct_io = true,
 	};
-	agree_on_join();
+	complete_group_join();
 	guest_list_remove_host(&node.list, 2, MOVE_HOST_FAILED, 0);
 	assert_true(holds_claim());
-	/* The next host has not defined the guest yet. */
+	/* The guest is assigned to node 1, which has not defined it in libvirt yet. */
 	web->host = 1;
 	web->state = GUEST_ASSIGNED;
 	assert_true(guest_uses_direct_io(web, &(struct local_status){ 0 }));

@@ -252,7 +252,10 @@ static void a_start_without_agreement_is_refused(void **state)
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 }
 
-/* Node 2 and the previous daemon have messages in flight, and the guest moves to node 2. */
+/*
+ * While the start request is in flight, messages from node 2 and from the previous daemon arrive,
+ * and the guest moves to node 2.
+ */
 static void overtake_request(void)
 {
 	struct guest_msg other = sent;

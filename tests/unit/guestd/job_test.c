@@ -239,7 +239,10 @@ static void only_stale_disks_are_refused(void **state)
 		guest.host = 1;
 		fail_to_save(others[i]);
 		guest.host = 2;
-		/* Even if this host happens to have the same disks, the rest may be stale. */
+		/*
+		 * Even if this host happens to have the same disks, the rest of its definition may
+		 * be stale.
+		 */
 		assert_non_null(strstr(run_job(JOB_DEFINE)->error, "Stale disks"));
 	}
 	failing_sync = S_IFDIR;
@@ -327,7 +330,10 @@ static void a_running_guest_keeps_its_new_disk(void **state)
 	assert_false(virDomainCreate(domain));
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("more"));
-	/* The guest migrated away, gained that disk and migrated back, all without a save. */
+	/*
+	 * The guest migrated away, gained the disk "more" and migrated back, all without a save of
+	 * its definition.
+	 */
 	fail_to_save(BASE MORE);
 	guest.last_host = 2;
 	define_domain(BASE);
@@ -358,7 +364,7 @@ static void the_last_host_keeps_its_unsaved_definition(void **state)
 	guest.host = 2;
 	guest.last_host = 2;
 	fail_to_save(BASE MORE);
-	/* This change is not in the guest list either. */
+	/* The guest list has no record of this second change to the definition. */
 	define_domain(OVERLAY);
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("overlay"));
@@ -725,7 +731,7 @@ static void an_unfinished_block_job_blocks_the_failover(void **state)
  * Node 1 saves the guest while QEMU has @disks open, and then fails while it holds a POSIX lock on
  * bytes 100 to @end of @image. QEMU locks byte 101 only if it may write to the image.
  */
-static void fail_with_lock(const char *disks, const char *image, unsigned long long end)
+static void fail_host_with_lock(const char *disks, const char *image, unsigned long long end)
 {
 	struct stat status;
 
@@ -755,14 +761,14 @@ static void an_unlocked_image_blocks_the_failover(void **state)
 {
 	save_guest();
 	/* After a snapshot, QEMU only reads the image. */
-	fail_with_lock(BASE, "base", 100);
+	fail_host_with_lock(BASE, "base", 100);
 	assert_true(failover_is_refused());
 	/* After a block copy, QEMU has closed the original image. */
-	fail_with_lock(BASE, "more", 101);
+	fail_host_with_lock(BASE, "more", 101);
 	assert_true(failover_is_refused());
-	fail_with_lock(BASE MORE, "base", 101);
+	fail_host_with_lock(BASE MORE, "base", 101);
 	assert_true(failover_is_refused());
-	fail_with_lock(BASE MORE, "more", 101);
+	fail_host_with_lock(BASE MORE, "more", 101);
 	assert_true(failover_is_refused());
 	/*
 	 * The failover is still refused after the failed node's locks and the guest list have been
@@ -780,11 +786,11 @@ static void an_unlocked_image_blocks_the_failover(void **state)
  * Node 1 fails, and the only recorded lock is unrelated: it has the image's inode number, but
  * belongs to node @nodeid and device @dev.
  */
-static void fail_with_unrelated_lock(dev_t dev, unsigned int nodeid)
+static void fail_host_with_unrelated_lock(dev_t dev, unsigned int nodeid)
 {
 	struct stat status;
 
-	fail_with_lock(BASE, "base", 101);
+	fail_host_with_lock(BASE, "base", 101);
 	assert_false(stat("base", &status));
 	snprintf(dlmd_reply, sizeof(dlmd_reply), DLMD_FAILED_LOCK "\n" DLMD_FAILED_END "\n",
 		 (uintmax_t)dev, nodeid, (unsigned long long)status.st_ino, 100ULL, 101ULL,
@@ -797,9 +803,9 @@ static void an_unrelated_lock_does_not_allow_the_failover(void **state)
 
 	save_guest();
 	assert_false(stat(".", &status));
-	fail_with_unrelated_lock(status.st_dev, 3);
+	fail_host_with_unrelated_lock(status.st_dev, 3);
 	assert_true(failover_is_refused());
-	fail_with_unrelated_lock(status.st_dev + 1, 1);
+	fail_host_with_unrelated_lock(status.st_dev + 1, 1);
 	assert_true(failover_is_refused());
 }
 
@@ -808,20 +814,20 @@ static void locks_cause_no_false_alarm(void **state)
 	save_guest();
 	/* The second disk is attached only at the next start. */
 	define_domain(BASE MORE);
-	fail_with_lock(BASE, "base", 101);
+	fail_host_with_lock(BASE, "base", 101);
 	assert_false(failover_is_refused());
 	/* The guest had not started yet. */
-	fail_with_lock(NULL, "base", 100);
+	fail_host_with_lock(NULL, "base", 100);
 	assert_false(failover_is_refused());
 	/* The guest was migrating when its host failed. */
-	fail_with_lock(BASE, "base", 100);
+	fail_host_with_lock(BASE, "base", 100);
 	guest.interrupted = false;
 	assert_false(failover_is_refused());
 	/* The list of locks is incomplete. */
-	fail_with_lock(BASE, "base", 100);
+	fail_host_with_lock(BASE, "base", 100);
 	dlmd_reply[strlen(dlmd_reply) - 1] = '\0';
 	assert_false(failover_is_refused());
-	fail_with_lock(BASE, "base", 100);
+	fail_host_with_lock(BASE, "base", 100);
 	local_locks = true;
 	assert_false(failover_is_refused());
 }
@@ -858,7 +864,7 @@ static void images_are_locked_only_during_a_pause(void **state)
 	run_job(JOB_QUERY);
 	run_job(JOB_SAVE);
 	assert_false(locked_byte("base"));
-	/* The state is unknown. */
+	/* The image is also unlocked if the domain's state is unknown. */
 	save_paused_guest(BASE);
 	domain_status.state = -1;
 	run_job(JOB_QUERY);
@@ -869,7 +875,7 @@ static void images_are_locked_only_during_a_pause(void **state)
 }
 
 /* Adds a lock on one byte of the image "base" to the locks of the failed node 1. */
-static void add_failed_lock(unsigned long long byte)
+static void add_lock_of_failed_node(unsigned long long byte)
 {
 	char rest[sizeof(dlmd_reply)];
 	struct stat status;
@@ -885,20 +891,20 @@ static void a_paused_guest_fails_over_unless_it_has_an_overlay(void **state)
 {
 	save_guest();
 	domain_status.state = VIR_DOMAIN_PAUSED;
-	fail_with_lock(BASE, "base", 100);
-	add_failed_lock(locked_byte("base"));
+	fail_host_with_lock(BASE, "base", 100);
+	add_lock_of_failed_node(locked_byte("base"));
 	assert_false(failover_is_refused());
 	/* The guest has resumed after a snapshot, and the daemon has not noticed yet. */
-	add_failed_lock(201);
+	add_lock_of_failed_node(201);
 	assert_true(failover_is_refused());
 }
 
 static void an_unlocked_image_does_not_hide_the_new_image(void **state)
 {
 	save_guest();
-	fail_with_lock(QCOW2("base", MIRROR), "more", 101);
+	fail_host_with_lock(QCOW2("base", MIRROR), "more", 101);
 	assert_non_null(strstr(run_job(JOB_DEFINE)->error, "switched the guest to"));
-	fail_with_lock(BASE, "base", 100);
+	fail_host_with_lock(BASE, "base", 100);
 	write_image("overlay", "base", time(NULL) + 60);
 	assert_false(failover_is_refused());
 	assert_non_null(strstr(run_job(JOB_START)->error, "overlay is a newer overlay"));
@@ -942,7 +948,7 @@ static void uefi_variables_fail_over(void **state)
 
 	write_file(nvram, "second");
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
-	/* The file on its last host may be newer than the copy. */
+	/* On the guest's last host, the local NVRAM file may be newer than the saved copy. */
 	write_file(nvram, "third");
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(file_has(nvram, "third"));
@@ -964,7 +970,7 @@ static void tpm_state_fails_over(void **state)
 	live_disks = devices;
 	write_file(path, "first");
 	save_guest();
-	/* The file on its last host may be newer than the copy. */
+	/* On the guest's last host, the local TPM state may be newer than the saved copy. */
 	write_file(path, "second");
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(file_has(path, "second"));
@@ -1014,7 +1020,7 @@ static void unsaved_firmware_state_blocks_the_failover(void **state)
 	failing_sync = 0;
 	guest.host = 2;
 	assert_non_null(strstr(run_job(JOB_DEFINE)->error, "firmware state"));
-	/* Also after all daemons have restarted. */
+	/* The failover is still refused after all daemons have restarted. */
 	guest.unsaved = 0;
 	assert_non_null(strstr(run_job(JOB_DEFINE)->error, "firmware state"));
 	guest.host = 1;
@@ -1081,7 +1087,7 @@ static void the_dry_run_detects_an_unmigratable_guest(void **state)
 }
 
 /* Creates a second managed guest with @disks, by saving "web" and renaming its guest file. */
-static void list_other_guest(const char *disks)
+static void add_other_guest(const char *disks)
 {
 	define_domain(disks);
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
@@ -1102,7 +1108,7 @@ static void two_guests_do_not_write_to_one_image(void **state)
 	save_guest();
 	close(creat("base", 0600));
 	assert_false(symlink("base", "link"));
-	list_other_guest(BASE MARKED("more", "<shareable/>"));
+	add_other_guest(BASE MARKED("more", "<shareable/>"));
 	assert_true(is_refused_as_shared(BASE));
 	assert_true(is_refused_as_shared(DISK("link", "vda")));
 	assert_true(is_refused_as_shared(QCOW2("overlay", ON_BASE)));
@@ -1110,7 +1116,7 @@ static void two_guests_do_not_write_to_one_image(void **state)
 	assert_true(is_refused_as_shared(OVERLAY MARKED("base", "<shareable/>")));
 	assert_false(is_refused_as_shared(OVERLAY MARKED("more", "<shareable/>")));
 
-	list_other_guest(OVERLAY MARKED("base", "<readonly/>"));
+	add_other_guest(OVERLAY MARKED("base", "<readonly/>"));
 	assert_true(is_refused_as_shared(BASE));
 	assert_false(is_refused_as_shared(DISK("more", "vda") MARKED("base", "<readonly/>")));
 }

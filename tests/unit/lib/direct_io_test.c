@@ -26,7 +26,7 @@ static void reply_with_members(void)
 	fake_push_done();
 }
 
-static void assert_members_count(bool expected)
+static void assert_members_are_counted(bool expected)
 {
 	struct direct_io_state state;
 
@@ -41,13 +41,13 @@ static void assert_members_count(bool expected)
 static void members_count_while_their_group_recovers(void **state)
 {
 	for (phase = VCS_GROUP_JOINING; phase <= VCS_GROUP_RUNNING; phase++)
-		assert_members_count(true);
+		assert_members_are_counted(true);
 }
 
 static void departed_members_do_not_count(void **state)
 {
 	for (phase = VCS_GROUP_LEFT; phase <= VCS_GROUP_WITHDRAWN; phase++)
-		assert_members_count(false);
+		assert_members_are_counted(false);
 }
 
 int main(void)

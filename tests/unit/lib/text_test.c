@@ -63,7 +63,7 @@ static void numbers_are_parsed_strictly(void **state)
 	assert_int_equal(number, 7);
 	for (i = 0; i < ARRAY_SIZE(invalid); i++)
 		if (text_number(invalid[i], 1, UINT32_MAX, &number))
-			fail_msg("\"%s\" was accepted as %u", invalid[i], number);
+			fail_msg("invalid number \"%s\" was parsed as %u", invalid[i], number);
 }
 
 /* Netlink command and attribute names are replaced with their vcsctl equivalents. */

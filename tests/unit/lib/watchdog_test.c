@@ -53,7 +53,7 @@ static void stalled_systemd_does_not_block_the_daemon(void **state)
 	assert_int_equal(receive_keepalives(), 1);
 }
 
-static void messages_continue_after_run_is_emptied(void **state)
+static void messages_continue_after_socket_is_unlinked(void **state)
 {
 	advance_and_notify(INTERVAL_MS);
 	assert_int_equal(unlink(address.sun_path), 0);
@@ -77,7 +77,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(messages_are_rate_limited),
 		cmocka_unit_test(stalled_systemd_does_not_block_the_daemon),
-		cmocka_unit_test(messages_continue_after_run_is_emptied),
+		cmocka_unit_test(messages_continue_after_socket_is_unlinked),
 	};
 
 	return cmocka_run_group_tests(tests, setup, NULL);

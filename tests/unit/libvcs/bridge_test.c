@@ -191,7 +191,7 @@ static void open_requires_ops_name_and_module(void **state)
 	partial.submit = NULL;
 	assert_int_equal(vcs_bridge_open(&bridge, "alpha", &partial, NULL, &e), -EINVAL);
 	assert_null(bridge);
-	/* A client that was built before this callback existed. */
+	/* A client that was built before the submit callback existed. */
 	partial = ops;
 	partial.size = offsetof(struct vcs_bridge_ops, submit);
 	assert_int_equal(vcs_bridge_open(&bridge, "alpha", &partial, NULL, NULL), -EINVAL);

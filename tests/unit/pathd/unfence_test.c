@@ -188,7 +188,7 @@ static int array_execute(int slot, struct sg_io_hdr *io)
 	return 0;
 }
 
-/* Another node preempts the key of this one, whichever incarnation it belongs to. */
+/* Another node preempts the local node's key, whichever incarnation that key belongs to. */
 static void fence_local_node(void)
 {
 	array.keys[SDA] = 0;

@@ -51,7 +51,7 @@ static void check_probes_other_nodes(void **state)
 	remove_conf();
 }
 
-static void check_rates_unfencing_by_its_state(void **state)
+static void check_severity_follows_unfence_state(void **state)
 {
 	static const char *const lines[] = {
 		[VCS_UNFENCE_PENDING] = "FAIL  fencing   reserve: not unfenced: any text",
@@ -139,7 +139,8 @@ static void check_reports_cluster_state(void **state)
 	vcsctl(&cmd_check, conf_path, "");
 	assert_output("alpha.conf was modified after this node joined");
 	/*
-	 * The mtime is ignored if the clock is too far behind now, or was at the time of the join.
+	 * The mtime of alpha.conf is ignored if the system clock is far behind now, or was far
+	 * behind at the time of the join.
 	 */
 	assert_false(reported_as_modified(time(NULL) + 3600));
 	world.joined_s = 1000;
@@ -172,7 +173,10 @@ static void check_reports_cluster_state(void **state)
 	remove_conf();
 }
 
-/* The old vcs-dlmd keeps running, which the state of the unit does not show. */
+/*
+ * While the restart is pending, the old vcs-dlmd keeps running, but systemd shows the unit only as
+ * "activating".
+ */
 static void check_detects_pending_dlmd_restart(void **state)
 {
 	char systemctl[64], *path = strdup(getenv("PATH"));
@@ -203,7 +207,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(check_reports_cluster_state, world_setup),
 		cmocka_unit_test_setup(check_probes_other_nodes, world_setup),
-		cmocka_unit_test_setup(check_rates_unfencing_by_its_state, world_setup),
+		cmocka_unit_test_setup(check_severity_follows_unfence_state, world_setup),
 		cmocka_unit_test_setup(check_detects_running_fenced_node, world_setup),
 		cmocka_unit_test_setup(check_detects_pending_dlmd_restart, world_setup),
 		cmocka_unit_test_setup(storage_fence_does_not_block_recovery, world_setup),

@@ -143,7 +143,8 @@ static void host_is_matched_to_node(void **state)
 		*error = '\0';
 		node = conf_match_host(&conf, &host, error, sizeof(error));
 		if ((node ? node->nodeid : 0) != hosts[i].nodeid)
-			fail_msg("host %zu matched node %u: %s", i, node ? node->nodeid : 0, error);
+			fail_msg("hosts[%zu] matched node ID %u, expected node ID %u: %s",
+				 i, node ? node->nodeid : 0, hosts[i].nodeid, error);
 		if (!node)
 			assert_non_null(strstr(error, "1 = 192.0.2.1 a, 2 ="));
 	}

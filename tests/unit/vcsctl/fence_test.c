@@ -152,7 +152,9 @@ static void fence_spares_another_incarnation(void **state)
 	assert_output("has rejoined in the meantime");
 }
 
-/* The node rejoins after vcsctl's last check, so the kernel refuses. */
+/*
+ * The node rejoins after vcsctl has last checked its incarnation, so the kernel refuses the fence.
+ */
 static void fence_of_another_incarnation_is_refused(void **state)
 {
 	const char *error =

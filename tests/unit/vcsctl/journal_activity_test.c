@@ -28,7 +28,9 @@ enum behaviour { EMPTY, NO_MEDIUM, OPEN_FAILS, READ_FAILS, ONLY_SUPERBLOCK, DAMA
 static char directory[64];
 /* Bitmaps of the journals on the INTACT disk. */
 static unsigned int unclean, written;
-/* Seconds that the watch has slept, and the interval between the commits of a writer. */
+/*
+ * Seconds that the code under test has slept, and the interval between a writer's journal commits.
+ */
 static unsigned int now, commit_interval;
 /* Bitmap of the nodes that write disk heartbeats. The others wrote their last one long ago. */
 static unsigned int beating;

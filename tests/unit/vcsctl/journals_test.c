@@ -234,7 +234,7 @@ static void restore_fd(int fd, int old)
 }
 
 /* @calls: the expected arguments of gfs2_jadd, one line per invocation */
-static void check_ensure(unsigned int nr, int expected, const char *calls)
+static void assert_journals_ensure(unsigned int nr, int expected, const char *calls)
 {
 	int out = redirect_fd(STDOUT_FILENO, "out"), err = redirect_fd(STDERR_FILENO, "err"), code;
 
@@ -272,9 +272,9 @@ static int setup(void **state)
 static void other_clusters_are_ignored(void **state)
 {
 	(void)state;
-	check_ensure(4, VCSCTL_OK, "");
+	assert_journals_ensure(4, VCSCTL_OK, "");
 	make_gfs2("alpha2:a", 1, 2, "rw");
-	check_ensure(4, VCSCTL_OK, "");
+	assert_journals_ensure(4, VCSCTL_OK, "");
 	assert_string_equal(errors, "");
 }
 
@@ -285,10 +285,10 @@ static void missing_journals_are_added_once(void **state)
 	add_mountinfo(1, "alpha:a/.", "rw");
 	make_gfs2("alpha:b", 2, 5, "rw");
 	make_gfs2("alpha:c", 3, 3, "rw,acl");
-	check_ensure(4, VCSCTL_OK, "-j 2 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
+	assert_journals_ensure(4, VCSCTL_OK, "-j 2 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
 	assert_stderr("alpha:a: growing from 2 to 4 journals, 64 MiB per new journal\nalpha:c: ");
 	assert_stderr("per new journal\n" ADVICE);
-	check_ensure(4, VCSCTL_OK, "");
+	assert_journals_ensure(4, VCSCTL_OK, "");
 	assert_string_equal(errors, "");
 }
 
@@ -297,11 +297,11 @@ static void size_follows_existing_journals(void **state)
 	(void)state;
 	make_gfs2("alpha:a", 1, 1, "rw");
 	make_disk(8 * MB);
-	check_ensure(2, VCSCTL_OK, "-j 1 -J 32 alpha:a\n");
+	assert_journals_ensure(2, VCSCTL_OK, "-j 1 -J 32 alpha:a\n");
 	make_disk(40 * MB + SIZE);
-	check_ensure(3, VCSCTL_OK, "-j 1 -J 41 alpha:a\n");
+	assert_journals_ensure(3, VCSCTL_OK, "-j 1 -J 41 alpha:a\n");
 	make_disk(0);
-	check_ensure(4, VCSCTL_ERROR, "");
+	assert_journals_ensure(4, VCSCTL_ERROR, "");
 	assert_stderr("the journal size cannot be read");
 }
 
@@ -310,11 +310,11 @@ static void hidden_and_escaped_mount_points(void **state)
 	(void)state;
 	make_gfs2("alpha:a", 1, 3, "rw");
 	run_shell("cp -r alpha:a \"it's \\\\040\"; echo 9 >alpha:a/minor");
-	check_ensure(4, VCSCTL_ERROR, "");
+	assert_journals_ensure(4, VCSCTL_ERROR, "");
 	assert_stderr("covers its mount point");
 	add_mountinfo(1, "it's\\040\\134040", "rw");
 	run_shell("cd it*; : >full4");
-	check_ensure(5, VCSCTL_ERROR, "-j 2 -J 64 it's \\040\n");
+	assert_journals_ensure(5, VCSCTL_ERROR, "-j 2 -J 64 it's \\040\n");
 	assert_stderr("\"gfs2_jadd -j 1 -J 64 'it'\\''s \\040'\"");
 	assert_stderr(ADVICE);
 }
@@ -323,8 +323,8 @@ static void read_only_mount_is_not_extended(void **state)
 {
 	(void)state;
 	make_gfs2("alpha:a", 1, 3, "ro,spectator");
-	check_ensure(3, VCSCTL_OK, "");
-	check_ensure(4, VCSCTL_ERROR, "");
+	assert_journals_ensure(3, VCSCTL_OK, "");
+	assert_journals_ensure(4, VCSCTL_ERROR, "");
 	assert_stderr("On a node with a writable mount, run \"gfs2_jadd -j 1 -J 64 'alpha:a'\"");
 	assert_null(strstr(errors, ADVICE));
 }
@@ -336,7 +336,7 @@ static void failure_does_not_skip_other_filesystems(void **state)
 	make_gfs2("alpha:b", 2, 3, "rw");
 	make_gfs2("alpha:c", 3, 3, "rw");
 	run_shell(": >alpha:a/full3; rm -r alpha:b/jindex");
-	check_ensure(4, VCSCTL_ERROR, "-j 1 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
+	assert_journals_ensure(4, VCSCTL_ERROR, "-j 1 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
 	assert_stderr("alpha:a: cannot add journals: gfs2_jadd failed. The filesystem has 3 ");
 	assert_stderr("alpha:b: cannot count the journals: No such file");
 }
@@ -347,7 +347,7 @@ static void missing_gfs2_jadd_is_reported(void **state)
 	make_gfs2("alpha:a", 1, 3, "rw");
 	unlink("gfs2_jadd");
 	setenv("PATH", ".", 1);
-	check_ensure(4, VCSCTL_ERROR, "");
+	assert_journals_ensure(4, VCSCTL_ERROR, "");
 	setenv("PATH", "/usr/bin:/bin", 1);
 	assert_stderr("Install gfs2-utils");
 }

@@ -342,7 +342,7 @@ static void old_log_entries_are_not_printed(void **state)
 	free(text);
 }
 
-/* The cluster state is still printed. */
+/* The module is unloaded during the dump of the cluster log. The cluster state is still printed. */
 static void unload_during_log_dump_is_survived(void **state)
 {
 	static const int steps[] = {

@@ -120,7 +120,7 @@ struct agent_result __wrap_agent_run(const struct device *device, const char *ac
 	return result;
 }
 
-/* Node 3 has two power supplies. */
+/* Runs an override for node 3, which has two power supplies with the plugs @left and @right. */
 static void verify_node(const char *left, const char *right, const char *distrusted)
 {
 	FILE *file = fopen("fence.conf", "we");

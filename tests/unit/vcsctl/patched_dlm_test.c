@@ -130,7 +130,7 @@ static void check_fails_if_the_kernel_rejects_the_module(void **state)
 	assert_finding("FAIL patched module vcs2 does not load");
 	assert_finding(": CAUSE\n");
 
-	/* Only root can try to load it. */
+	/* Only root can try to load the DLM module. */
 	user = 1000;
 	run_check(true, NULL, "");
 	assert_string_equal(findings, "OK patched module vcs2 is installed\n");

@@ -55,7 +55,7 @@ static void other_lines_are_redacted(void **state)
 	for (i = 0; i < ARRAY_SIZE(lines); i++) {
 		report = redact_text(lines[i], strlen(lines[i]));
 		if (strcmp(report, "***\n"))
-			fail_msg("%s: shown as %s", lines[i], report);
+			fail_msg("line \"%s\" was not redacted: got \"%s\"", lines[i], report);
 		free(report);
 	}
 	/* A binary key. */

@@ -315,7 +315,7 @@ static void disk_changes_apply_only_to_the_list_of_the_cluster(void **state)
 	disk_record_set(nodelist.user_data, &conf, "naa.1", DISK_UNLISTED);
 	json_object_set_new(json_object_get(nodelist.user_data, "disk_changes"), "a.b\n[node 9]",
 			    json_integer(VCS_DISK_STATE_ACTIVE));
-	/* This node has missed both changes. */
+	/* This node has missed both changes to the disk list. */
 	store_with_disk_lines(old_lines);
 	assert_string_equal(conf.disks, "naa.10+naa.2@activating");
 

@@ -11,7 +11,7 @@
 /* The cluster "alpha", seen from node 1. */
 struct world {
 	uint64_t member[4];	/* incarnation by nodeid; 0: none */
-	uint64_t pending[4];	/* likewise, for pending fences */
+	uint64_t pending[4];	/* incarnation with a pending fence, by nodeid; 0: none */
 	bool quorate;
 	bool joining;		/* no view is ever installed */
 	bool evicted;
@@ -20,7 +20,7 @@ struct world {
 	const char *other_clusters[3];	/* further clusters in the same state */
 	const char *busy_cluster;	/* leaving this cluster fails with -EBUSY */
 	int fence_err, join_err;
-	const char *err_text;	/* extack text of these errors */
+	const char *err_text;	/* extack text for @fence_err and @join_err */
 	const char *listener;	/* NULL: minigfs */
 	bool fence_succeeded;
 	bool storage_fenced;	/* the fences in @pending are storage fences that succeeded */
