@@ -69,7 +69,7 @@ def test_cluster_up_passes_the_nodelist_and_an_optional_key(lab):
     configure('template')
     host.run('modprobe vcs && exec vcsctl cluster up lab')
     assert node.members() == [7]
-    # The kernel compares the key of a repeated request with that of the first.
+    # The kernel compares the key of a repeated join request with the key of the first join.
     host.put(configuration.KEY, bytes(range(32)), 0o600)
     node.vcsctl_must_fail('cluster up lab', 'already joined with settings that differ')
     host.run('vcsctl cluster leave lab && vcsctl cluster up lab && vcsctl cluster leave lab')

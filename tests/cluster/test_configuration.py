@@ -160,8 +160,8 @@ def test_different_nodelists_do_not_form_two_clusters(lab):
     status, output = join(1, [1], '--wait 10')
     assert status and 'is not in the local nodelist' in output
     nodes.wait_status(1, 'no cluster yet; node ')
-    # Node 1 must not form a cluster after they become unreachable either, since they may still be
-    # writing.
+    # Node 1 must not form a cluster after the other nodes become unreachable either, since they may
+    # still be writing.
     nodes.host.run('ip link set v1 down')
     nodes.wait_status(1, "has this cluster's key but a different nodelist")
     assert not nodes.members(1, 'alpha')

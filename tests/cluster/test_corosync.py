@@ -135,7 +135,7 @@ def test_join_is_refused_if_corosync_could_lower_quorum(lab):
     node = Cluster(lab, wait_for_all=False)[1]
     node.prepare()
     join = 'cluster join lab --wait 30 -p userbridge -o grace=10'
-    # These options are set in corosync.conf.
+    # two_node and the node ID come from corosync.conf, so join options cannot change them.
     node.vcsctl_must_fail(f'{join},two_node=1', 'unknown option "two_node=1"')
     node.vcsctl_must_fail(f'{join},nodeid=2', "corosync's node ID 1")
     for option, reason in (
@@ -220,7 +220,7 @@ def test_reloaded_nodelist_adds_and_removes_a_node(lab):
     wait_nodelist(6, votes=3)
     assert not lab.events.find('off', source='power')
 
-    # Two of three are a quorum again.
+    # Two of the three nodes are a quorum again.
     since = lab.cursor()
     lab.hosts[3].kill()
     cluster.wait_recovered(3, since)

@@ -145,7 +145,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     append(lab, [1, 2])
     assert not lab.events.find('^off', source='power')
 
-    # After a power failure, the first node waits for the others but allows logins.
+    # After a power failure, the first node to boot waits for the others but allows logins.
     cut_power(lab)
     lab.boot(1)
     lab.poll(lambda: succeeds(first, 'systemctl is-active getty.target'), 120, 'logins on node 1')
@@ -567,7 +567,7 @@ def check_activation_without_lock(host):
 @pytest.mark.lab(disk_size=12 << 10)
 def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     first, second, third = lab.hosts.values()
-    # On GFS2 and on OCFS2.
+    # One file on GFS2 and one on OCFS2.
     files = '/srv/file', '/mnt/file'
     debian.prepare(lab)
     # Simulate a host that ran another cluster stack: the dlm module is loaded before the VCS

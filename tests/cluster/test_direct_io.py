@@ -83,7 +83,7 @@ def stall_mount_in_disk_check(filesystem):
 
 @pytest.mark.lab(providers=['cman'], portable=False)
 def test_waiting_mount_notices_a_claim_that_its_stalled_daemon_missed(lab):
-    """The claim is made while vcs-dlmd on node 3 is stalled.
+    """The direct I/O claim is made while vcs-dlmd on node 3 is stalled.
 
     The core has removed that daemon from the health group, so the claim overlooks node 3.
     """
@@ -107,7 +107,7 @@ def test_waiting_mount_notices_a_claim_that_its_stalled_daemon_missed(lab):
 
 @pytest.mark.lab(providers=['cman'], portable=False)
 def test_mount_notices_a_claim_that_is_made_during_its_join(lab):
-    """Node 1 delays the join of node 3, which has already passed the first check."""
+    """Node 1 delays the join of node 3, whose mount has already found no direct I/O claim."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
     since = lab.cursor()

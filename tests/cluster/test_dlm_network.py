@@ -195,7 +195,7 @@ def test_dlm_reconnects_after_an_outage_without_routes(lab):
     """If TCP timed out during the outage, the DLM of Linux 6.1 would never reconnect."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
-    # Time out after seconds, not after a quarter of an hour.
+    # Make TCP connections time out after seconds, not after a quarter of an hour.
     lab.run_on_all('echo 4 >/proc/sys/net/ipv4/tcp_retries2')
     for nodeid in cluster.nodeids:
         filesystem.start_writer(nodeid, f'writer{nodeid}', 'shared')

@@ -125,7 +125,8 @@ def test_systemd_restarts_the_daemon_while_mounted(lab):
     filesystem.mount(1)
     filesystem.start_own_writers(1)
 
-    # The daemon is found without its socket file, also after a handover.
+    # A restart must find the running daemon although its socket file is gone, also after a
+    # handover.
     for _ in range(2):
         host.run('nsenter --target "$(pidof systemd)" --mount rm -f /run/vcs-dlmd.socket')
         control_unit('restart')

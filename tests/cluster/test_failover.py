@@ -157,7 +157,7 @@ def test_each_journal_is_replayed_once_after_a_total_power_failure(lab):
     assert sorted(nodeid for nodeid, _ in verdict.recovered) == [1, 2, 3], verdict.report()
 
 
-# The fault point is in vcs_cman. vcs-corosyncd has a unit test for this.
+# The fault is injected in vcs_cman. A unit test covers the same scenario for vcs-corosyncd.
 @pytest.mark.lab(providers=['cman'])
 @pytest.mark.slow
 def test_accepted_value_survives_the_coordinator(lab):

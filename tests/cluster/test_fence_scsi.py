@@ -123,7 +123,7 @@ def test_fence_scsi_stops_the_writes_of_a_running_node(lab):
     filesystem.write_on_all([1, 2])
     filesystem.verify(2)
 
-    # Node 3 learns that it was evicted, and reboots.
+    # Node 3 is notified of its eviction, and reboots.
     lab.hosts[3].expect_exit()
     lab.network.heal()
     lab.hosts[3].wait_exit()

@@ -95,7 +95,7 @@ def test_exactly_one_of_two_partitioned_nodes_survives(lab):
     cluster.wait_commits()
     assert not lab.events.find(r'off \d replied ok', source='power', since=since)
 
-    # As long as neither can fence, both wait.
+    # As long as neither node can fence the other, neither installs a new view or replays a journal.
     since = partition_with_failing_fences()
     assert cluster[1].members() == cluster[2].members() == [1, 2]
     assert not cluster.replays(since)
@@ -225,7 +225,8 @@ def test_lost_majority_requires_fencing_a_node_that_left_earlier(lab):
     cluster.wait_fenced(1, since)
     boot_and_request_join(cluster[1])
 
-    # The lost incarnation of node 1 might have admitted node 3.
+    # Node 3 must be fenced too: the lost incarnation of node 1 might have admitted it to the
+    # cluster again.
     wait_fence_error(lab, 3, since, requester=2)
     assert cluster[2].members() == [1, 2]
     assert cluster[2].sysfs('quorate') == '0'

@@ -26,7 +26,7 @@ def expect_refusal(filesystem, nodeid, members, options=None):
     lab.wait_for(rf'gfs: cannot mount: /dev/\w+ is not the disk that node {members} has mounted',
                  nodeid, 'kernel', since)
     lab.wait_for('Wrong medium type', nodeid, 'mount', since)
-    # The members have not even noticed the attempt.
+    # The refused mount must not have started a DLM recovery on the members.
     assert not lab.events.find('dlm: gfs: dlm_recover', source='kernel', since=since)
 
 

@@ -217,7 +217,7 @@ def test_replay_by_the_daemon_on_a_hung_disk_evicts_nobody(lab):
     """
     filesystem = gfs2.Gfs2(create_cluster(lab, votes={1: 4, 2: 4}))
     filesystem.start(1, 2, 3, journals=5)
-    # These two cannot replay the journal.
+    # Nodes 4 and 5 mount read-only, so they cannot replay the journal.
     for nodeid in 4, 5:
         filesystem.start_mount(nodeid, 'ro').result(120)
     since = lab.cursor()
@@ -329,7 +329,7 @@ def test_io_on_another_filesystem_does_not_hide_a_deadlock(lab):
     replayer = wait_replayer(lab, since)
     survivor = 3 - replayer
     lab.hosts[replayer].start(FREEZE)
-    # GFS2 does not use the first block.
+    # Keep a write pending on the busy filesystem, in its first block, which GFS2 does not use.
     lab.disk.hold(replayer, lab.disk.size // 2, BLOCK_BYTES)
     lab.hosts[replayer].start(f'exec dd if=/dev/zero of={busy.device} bs=4k count=1 oflag=direct')
     lab.poll(lambda: lab.disk.held_writes(replayer), what='a write to the second disk')

@@ -185,7 +185,7 @@ def test_replay_that_waits_for_its_lock_does_not_delay_a_second_recovery(lab):
     lab.power.set_mode('failing', target=2)
     lab.hosts[2].kill()
     wait_cause_reported(cluster[1], 'fenc')
-    # This fails if GFS2 is already retrying.
+    # Request the replay of journal 0. The request fails if GFS2 is already retrying that replay.
     lab.hosts[1].try_run('echo 0 >/sys/fs/gfs2/lab:gfs/lock_module/recover')
     lab.poll(lambda: not lab.hosts[1].try_run('grep -qs gfs2_recover_func /proc/*/stack')[0],
              what='GFS2 to wait for the lock of the journal')

@@ -166,9 +166,8 @@ class Round:
 
 SIMPLE_FAULTS = (Round.power_failure, Round.isolation, Round.killed_daemon, Round.daemon_reload,
                  Round.remount, Round.reload_during_failure)
-# Some timings and sequences of these may hit the DLM's known bugs (see
-# kernel-bugs.rst) or the grace period after an outage. Only the release
-# tier draws them at random.
+# Some timings and sequences of these faults may hit the DLM's known bugs (see kernel-bugs.rst) or
+# the grace period after an outage. Only the release tier draws them at random.
 COMPLEX_FAULTS = (Round.failure_during_unmount, Round.failure_during_mount,
                   Round.briefly_blocked_connection, Round.blocked_connection,
                   Round.network_outage)

@@ -100,7 +100,7 @@ def guest_destroyed_while_starting_stays_stopped(lab, hosts):
                        'LIBVIRT_LOG_OUTPUTS=2:file:/run/monitor.log exec libvirtd --listen',
                        'libvirtd')
     hosts.wait_output(1, 'virsh domstate early', 'running')
-    hosts.wait_open(1)
+    hosts.wait_accepting_guests(1)
     hosts.run(1, '''
         pidfile=/run/libvirt/qemu/early.pid
         old=$(cat $pidfile)
@@ -125,7 +125,7 @@ def guest_destroyed_while_starting_stays_stopped(lab, hosts):
 
 
 def hosts_are_named(lab, hosts):
-    """Only node 1 knows the names, so wait_state() would find that the hosts disagree."""
+    """Only node 1 has the node names, so wait_state() would find that the hosts disagree."""
     lab.hosts[1].put(configuration.CONF, ''.join(
         f'[node {n}]\nname = node{n}\naddress = 10.77.0.{n}\n' for n in (1, 2, 3)), 0o600)
     hosts.add(1, 'named', options='--prefer node2')
@@ -174,7 +174,7 @@ def unrecorded_snapshot_blocks_the_restart(lab, hosts):
     lab.hosts[3].kill()
     hosts.wait_state('late', 'waiting', 'late.overlay is a newer overlay')
     assert 'FAIL  guests    late: ' in check_output(hosts, 1)
-    # Each host tries to start it once.
+    # Wait until each host has tried once to start the guest.
     lab.sleep(3)
     host = hosts.guests(1)['late']['host']
     hosts.must_fail(host, 'virsh start late', 'late.overlay is a newer overlay')
@@ -231,7 +231,7 @@ def paused_guest_fails_over(lab, hosts):
 
 
 def unfinished_block_job_blocks_the_restart(lab, hosts):
-    """QEMU may switch to the copy at any time."""
+    """During a block copy, QEMU may switch the guest to the new image at any time."""
     hosts.add(3, 'copied')
     hosts.run(3, f'virsh blockcopy copied hda {SHARED}/first --transient-job --pivot')
     hosts.wait_output(1, f'grep -c mirror {SHARED}/vcs-guests/copied.xml', '0')
@@ -316,7 +316,7 @@ def unsafe_definitions_are_refused(lab, hosts):
     hosts.migrate('twice', 1, 2)
     crash(hosts, 2, 'twice')
     hosts.wait_state('twice', 'waiting', '/run/more is not on a GFS2')
-    # Each host tries to start it once.
+    # Wait until each host has tried once to start the guest.
     lab.sleep(3)
     hosts.run(hosts.guests(1)['twice']['host'], 'virsh detach-disk --config twice hdb')
     hosts.wait_state('twice', 'running', '^$')
@@ -334,7 +334,7 @@ def host_without_the_hook_accepts_no_guests(_, hosts):
     assert 'node 3 cannot host guests' in check_output(hosts, 1)
     hosts.run(3, 'mv /run/hooks /etc/libvirt')
     restart_libvirtd()
-    hosts.wait_open(3)
+    hosts.wait_accepting_guests(3)
 
 
 def daemon_may_restart_but_not_stay_down(lab, hosts):
@@ -396,7 +396,11 @@ def answer_drain(hosts, nodeid, *answers):
 
 
 def drain_asks_before_it_shuts_a_guest_down(lab, hosts):
-    """The dry run finds the snapshot. Only a real migration finds the missing file."""
+    """Two guests cannot migrate, and the drain notices that at different stages.
+
+    Its dry run finds the snapshot of "snap". Only the real migration of "mobile" finds that the
+    targets lack /run/host.
+    """
     for name in 'mobile', 'snap':
         hosts.add(1, name)
     hosts.run(1, 'virsh snapshot-create-as snap --disk-only')

@@ -224,7 +224,8 @@ def test_journal_of_a_withdrawn_member_is_recovered(lab):
     filesystem.leave_entry_in_journal(3)
     since = lab.cursor()
     lab.hosts[3].run('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw', 120)
-    # GFS2 also requests a replay by itself, but that does not block the locks.
+    # GFS2 also requests a replay by itself, but that request does not block the locks of the
+    # withdrawn node.
     filesystem.cluster[1].wait_kernel(r'recover generation \d+ jid 1', since)
     assert filesystem.verify(1) == 1
     filesystem.unmount(1)

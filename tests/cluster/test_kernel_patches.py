@@ -131,7 +131,8 @@ def fail_master_of_queued_conversions(lab, names):
     for host in holder, first:
         read_letters(host, names)
 
-    # The conversions PR to EX and NL to EX wait for the holder, which is not asked to release.
+    # The conversions PR to EX and NL to EX wait for the holder, which gets no request to release
+    # its lock.
     lab.network.block_port(gfs2.DLM_PORT, (master.nodeid, holder.nodeid))
     for _, start in truncations.values():
         start()
@@ -363,13 +364,15 @@ def outdate_copy_of_control_lock(cluster, journals=4, mkfs_options=''):
     # name, that is not node 3.
     lab, filesystem = cluster.lab, gfs2.Gfs2(cluster, 'fs')
     filesystem.mkfs(journals, mkfs_options)
-    # The first node to mount is the master. Read-only mounts record a journal, but leave it dirty.
+    # The first node to mount is the master of the control lock. Read-only mounts record a journal,
+    # but leave it dirty.
     for nodeid in 2, 1:
         filesystem.start_mount(nodeid, 'ro').result(120)
     filesystem.mount(3, 4)
     filesystem.leave_entry_in_journal(4)
 
-    # The patched DLM would finish before the lab can react. vcs-dlmd sets a delay of its own.
+    # Delay the end of the recovery, which the patched DLM would reach before the lab can react.
+    # vcs-dlmd sets a delay of its own.
     lab.hosts[3].try_run(f'echo 50 >/sys/kernel/dlm/{filesystem.name}/recover_done_delay_ms')
 
     # For the rest of the DLM's recovery, node 3 needs only node 1. Its next request is lost.

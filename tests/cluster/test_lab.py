@@ -168,7 +168,7 @@ def test_held_write_reaches_the_disk_before_the_fence_completes(lab):
     assert last_seq(lab, lambda record: record.data.startswith(b'late')) < \
         last_seq(lab, lambda record: record.text == 'off 3 by 1')
 
-    # That reply was for the agent that timed out, and must not reach the next one.
+    # The reply "ok" was for the fence agent that timed out, and must not reach the next agent.
     lab.power.set_mode('failing', target=3)
     assert fence(one, 'off', 3)[0] == 1
 

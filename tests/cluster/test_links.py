@@ -121,7 +121,7 @@ def test_replayed_packets_get_no_healthy_node_removed(lab):
     host.run('ip -n n2 link set eth0 down; ip link set v1 master br0')
     recorder.kill()
     recorder.wait()
-    # Node 2 is dead, but the replay would make it appear alive to node 1 alone.
+    # Node 2 is dead, but its replayed packets would make it appear alive to node 1 alone.
     host.run('exec recorder play /tmp/packets 5440 10.78.0.2 10.78.0.1 10.78.0.99 100')
     nodes.wait_members('alpha', [1, 3])
     for nodeid in 1, 3:

@@ -30,7 +30,7 @@ def test_ten_filesystems_recover_within_the_time_limit(lab):
 @pytest.mark.slow
 @pytest.mark.lab(**filesystems.needs(5), patched=('dlm',), **CMAN_ONLY)
 def test_survivors_share_the_replay(lab):
-    """Node 1 is preferred for filesystems 4 and 5, but cannot write to the latter."""
+    """Node 1 is the preferred replayer for filesystems 4 and 5, but has 5 mounted read-only."""
     mounts = Filesystems(Cluster(lab), 5).mkfs()
     mounts.join()
     mounts.mount()

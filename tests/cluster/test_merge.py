@@ -21,13 +21,13 @@ def test_view_that_only_the_leader_installed_is_installed_by_the_rest(lab):
     cluster.form()
     lab.hosts[4].kill()
     cluster.wait_members([1, 2, 3])
-    # It was in no group, so it needs no fence.
+    # Node 4 was in no group, so it needs no fence.
     assert not lab.events.find('off 4', source='power')
     cluster.mount(1, 2, 3)
     since = lab.cursor()
     lab.boot(4)
     cluster.prepare(4)
-    # Corosync would be slow to admit it once the leader's frames are delayed.
+    # Corosync would be slow to admit node 4 once the leader's frames are delayed.
     cluster[4].wait_reachable(1, since)
     uuid = leader.sysfs('uuid')
     generation = int(leader.sysfs('generation')) + 1
@@ -95,7 +95,7 @@ def test_unacknowledged_leave_completes_with_a_warning(lab):
     assert 'no member acknowledged the leave' in left.match['reason']
     cluster[1].wait_event('node-failed', since, nodeid=3)
     cluster.wait_members([1, 2])
-    # It was in no group, so it needs no fence.
+    # Node 3 was in no group, so it needs no fence.
     assert not lab.events.find('off 3', source='power', since=since)
 
     since = lab.cursor()

@@ -86,7 +86,7 @@ class Nodes(Namespaces):
 
     @contextlib.contextmanager
     def unplugged(self, *nodeids):
-        """Take these nodes' links down: vcsctl refuses --powered-off if they reply to ping."""
+        """Take these nodes' links down: --powered-off is refused if they reply to ping."""
         self.run('; '.join(f'ip link set v{nodeid} down' for nodeid in nodeids))
         yield
         self.run('; '.join(f'ip link set v{nodeid} up' for nodeid in nodeids))
@@ -217,7 +217,7 @@ def remove_two_nodes(nodes):
         assert nodes.vcsctl(1, 'fence confirm alpha 10.78.0.44 --yes')[0] == 0
     nodes.command(2, 'node remove', '4')
 
-    # A node that was off learns of its removal when it returns.
+    # A node that was off is notified of its removal when it returns.
     nodes.start(4, 5)
     for nodeid in 4, 5:
         nodes.wait_status(nodeid, 'this node was removed from the cluster and cannot join')

@@ -91,7 +91,7 @@ def test_virtual_profile_tolerates_pauses_by_the_hypervisor(lab):
     lab.sleep(2)
     lab.hosts[3].resume()
 
-    # Detection and a fence would take less than this.
+    # Wait longer than it would take to detect a failure and fence the node.
     lab.sleep(8)
     assert_no_node_failed(cluster, since)
     cluster.wait_commits()
@@ -110,7 +110,7 @@ def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
             nodes.vcsctl(nodeid, 'cluster leave lab')
 
     def assert_waits_for_third():
-        # Longer than join_wait.
+        # Wait longer than join_wait.
         lab.sleep(5)
         nodes.wait_status(1, 'all nodes are required, missing: node 3')
 

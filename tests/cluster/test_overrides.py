@@ -122,7 +122,8 @@ def test_shortened_nodelist_forms_no_cluster_beside_idle_nodes(lab):
     first.host.run(f"sed -i '/node 2/,$d' {configuration.CONF}")
     first.vcsctl_must_fail('cluster up lab --no-wait', 'omits the node with ID 2 (10.77.0.2)')
 
-    # Without the record, the fence devices and the journals are the evidence.
+    # Without the bootstrap record, only the fence devices and the journals show that the other
+    # nodes are running.
     first.host.run(f'rm {state}')
     first.host.put(configuration.FENCE_CONF, configuration.fence_conf(1, 2, 3), 0o600)
 
@@ -197,7 +198,7 @@ def test_shortened_corosync_conf_forms_no_cluster(lab):
     since = lab.cursor()
     first.join()
     lab.wait_for('starting with nodelist version 0', 1, 'corosyncd', since)
-    # Longer than join_wait.
+    # Wait longer than join_wait.
     lab.sleep(70)
     assert not first.find_events('state', since, state='member')
 
@@ -327,7 +328,7 @@ def test_fenced_node_cannot_confirm_the_idle_peer_that_fenced_it(lab):
     configuration.wait_output(lab.hosts[2], 'status lab', 'nodes are required')
     cluster[2].vcsctl_must_fail('fence confirm lab 1 --yes', 'writes heartbeats to its disk')
 
-    # The heartbeats end when no node is missing.
+    # The disk heartbeats end when no node is missing.
     lab.network.heal()
     cluster.wait_members([1, 2])
     lab.poll(lambda: not has_disk_open(lab.hosts[1]), what='vcs-dlmd to close the disk')

@@ -33,7 +33,7 @@ def fence_behind_held_write(lab, cluster, seconds):
     lab.sleep(seconds)
     assert san.logged(f'holds {IQN}:3', start)
     assert san.logged('preempts .*', start)
-    assert not cluster.decided(1, 'fence-complete 3', start), \
+    assert not cluster.log_time(1, 'fence-complete 3', start), \
         'the fence completed before the held write'
     san.hold(0)
     lab.sleep(0.1)
@@ -70,9 +70,9 @@ def test_preemption_without_a_reply_is_not_a_fence(lab):
 
     lab.loop.spawn(interrupt_preemption)
     start = fence_behind_held_write(lab, cluster, 2 * PATH_TIMEOUT)
-    cluster.wait_decided(1, 'fence-result 3 .*cannot be proven to have ended', start)
+    cluster.wait_logged(1, 'fence-result 3 .*cannot be proven to have ended', start)
     lab.sleep(10)
-    assert not cluster.decided(1, 'fence-complete 3', start)
+    assert not cluster.log_time(1, 'fence-complete 3', start)
     cluster.wait_all_paths(1, 2)
     lab.hosts[1].run('vcsctl fence confirm lab 3 --yes')
     cluster.wait_lines([1, 2])
@@ -90,9 +90,9 @@ def test_exactly_one_of_two_nodes_survives_a_partition(lab):
         cluster.scribble(loser)
         start = cluster.isolate(loser, *paths)
         exited = lab.hosts[loser].wait_exit(10)
-        off = cluster.wait_decided(winner, off_entry(loser), start)
+        off = cluster.wait_logged(winner, off_entry(loser), start)
         fenced = cluster.check_fenced(loser, start)
-        requested = cluster.decided(winner, 'provider .*(fenced|pre-quorum fence)', start)
+        requested = cluster.log_time(winner, 'provider .*(fenced|pre-quorum fence)', start)
         assert cluster.wait_lines_after([winner], fenced) - requested <= reserve.WRITES_AFTER_VIEW
         assert exited < off <= fenced + reserve.OFF_AFTER_FENCE
         cluster.join(loser, options='two_node = 1')
@@ -134,8 +134,8 @@ def test_nodes_that_restart_fence_the_missing_one(lab):
     cluster.join(1, 2, options='wait_for_all = 0')
     cluster.write(1, 2)
     cluster.check_fenced(3, start)
-    cluster.wait_decided(1, off_entry(3), start)
-    assert len(cluster.san.keys()) == 4, 'old keys are left'
+    cluster.wait_logged(1, off_entry(3), start)
+    assert len(cluster.san.keys()) == 4, 'keys of earlier incarnations are still registered'
 
 
 def start_with_corosync(lab):
@@ -150,9 +150,9 @@ def start_with_corosync(lab):
 @pytest.mark.release
 @pytest.mark.lab(providers=['userbridge'], dlm=False)
 def test_key_of_an_absent_node_does_not_block_a_join_with_corosync(lab):
-    """R7. Without a nodelist in the kernel, that key looks like one of another cluster."""
+    """R7: without a nodelist, the key of the absent node 3 could be mistaken for a foreign key."""
     cluster = start_with_corosync(lab)
-    # It is in no group, so it is not fenced.
+    # Node 3 is in no group, so it is not fenced.
     lab.hosts[3].kill()
     cluster.cluster.wait_members([1, 2])
     cluster.cluster.leave(2)
@@ -169,7 +169,7 @@ def test_node_is_fenced_with_corosync(lab):
     cluster.write(1, 3)
     cluster.scribble(3)
     start = cluster.isolate(3)
-    cluster.wait_decided(1, fenced_entry(3), start)
+    cluster.wait_logged(1, fenced_entry(3), start)
     cluster.check_fenced(3, start)
     cluster.wait_lines([1])
     cluster.verify(1)
@@ -180,12 +180,13 @@ def fence_on_fifty_disks(lab):
     cluster = ReserveCluster(lab).start()
     cluster.mount()
     start = cluster.isolate(3)
-    after_view = (cluster.wait_decided(1, fenced_entry(3), 0) -
-                  cluster.decided(1, 'member-failed 3', 0))
+    after_view = (cluster.wait_logged(1, fenced_entry(3), 0) -
+                  cluster.log_time(1, 'member-failed 3', 0))
     preemptions = cluster.san.preemptions(3, 0)
     assert len(preemptions) == 50
     in_target = max(preemptions) - min(cluster.san.logged('preempts .*', start))
-    print(f'{in_target * 1000:.1f} ms in the target, {after_view * 1000:.1f} ms from view to fence')
+    print(f'the preemptions took {in_target * 1000:.1f} ms in the target; '
+          f'the fence completed {after_view * 1000:.1f} ms after the new view')
     return cluster, after_view
 
 
@@ -222,7 +223,7 @@ def test_outage_of_either_network_reboots_no_node(lab):
         cluster.wait_all_paths()
         lab.sleep(40)
         cluster.wait_lines(cluster.nodeids)
-    assert not cluster.decided(1, 'fence-request', start)
+    assert not cluster.log_time(1, 'fence-request', start)
 
 
 @one_disk
@@ -232,13 +233,13 @@ def test_node_without_a_watchdog_is_never_declared_off(lab):
     cluster.wait_unfence([3], '^degraded.*without a watchdog')
     cluster.write()
     start = cluster.isolate(3, *PATHS)
-    cluster.wait_decided(1, 'fence-result 3 .*the node has no watchdog', start)
+    cluster.wait_logged(1, 'fence-result 3 .*the node has no watchdog', start)
     cluster.wait_lines([1, 2])
     lab.sleep(30)
-    assert not cluster.decided(1, off_entry(3), start)
+    assert not cluster.log_time(1, off_entry(3), start)
     assert lab.hosts[3].state == 'up'
 
-    # It is still running, so the others keep the reservation when they leave.
+    # Node 3 is still running, so the others keep the reservation when they leave.
     lab.run_on_all('killall writers; until umount -a -t gfs2; do usleep 100000; done', [1, 2])
     cluster.down(1, 2)
     cluster.scribble(3)
@@ -358,7 +359,7 @@ def test_fence_without_quorum_waits_for_the_lease(lab):
         lab.hosts[nodeid].kill()
     cluster.connect(2)
     lab.hosts[2].start('vcsctl cluster up lab')
-    off = cluster.wait_decided(1, 'fence-result 3 node ?1 power-fenced the node', start)
+    off = cluster.wait_logged(1, 'fence-result 3 node ?1 power-fenced the node', start)
     assert off - max(cluster.san.preemptions(3, start)) > RESET
 
 
@@ -368,7 +369,7 @@ def test_lease_is_timed_after_the_fencing_node_fails(lab):
     cluster = ReserveCluster(lab).start()
     cluster.mount()
     start = cluster.isolate(3)
-    cluster.wait_decided(2, 'fence-result 3 node ?1 .*preempted', start)
+    cluster.wait_logged(2, 'fence-result 3 node ?1 .*preempted', start)
     lab.hosts[1].kill()
     cluster.check_off(2, 3, start)
 

@@ -41,7 +41,7 @@ def listed_disks(host):
 @pytest.mark.lab(dlm=False)
 def test_quorum_is_not_forced(lab):
     """R6: a lease is safe only if any two majorities intersect."""
-    start_with(lab, [1])
+    start_with_disks(lab, [1])
     for nodeid in 2, 3:
         lab.hosts[nodeid].kill()
     configuration.wait_output(lab.hosts[1], 'quorum force lab 2 3 --yes',
@@ -121,7 +121,7 @@ def test_disk_that_is_gone_can_be_removed(lab):
     start = lab.now()
     cluster.expect_failure(3)
     lab.hosts[1].start('exec vcsctl fence node lab 3 --yes')
-    cluster.wait_decided(1, 'fence-result 3 .*preempted on all disks;', start)
+    cluster.wait_logged(1, 'fence-result 3 .*preempted on all disks;', start)
     assert len(cluster.san.preemptions(3, start)) == 1
 
 

@@ -60,7 +60,7 @@ def assert_fails(job, pattern):
     assert PASSED not in job.text()
 
 
-def is_recorded(lab, nodeid):
+def has_passed_fence_test(lab, nodeid):
     report = lab.hosts[1].try_run('exec vcsctl check lab', 120)[1]
     return re.search(rf'^(OK|WARN) +node ?{nodeid} +reservations: ', report, re.M)[1] == 'OK'
 
@@ -71,9 +71,9 @@ def test_watchdog_passes_unless_it_counts_twice(lab):
     cluster, host = ReserveCluster(lab), lab.hosts[3]
     cluster.connect()
     join_with_ssh(cluster)
-    assert not is_recorded(lab, 3)
+    assert not has_passed_fence_test(lab, 3)
     pass_fence_test(cluster, 3)
-    assert is_recorded(lab, 3)
+    assert has_passed_fence_test(lab, 3)
 
     cluster.connect(3)
     replace_watchdog(cluster, 3, factor=2)
@@ -83,7 +83,7 @@ def test_watchdog_passes_unless_it_counts_twice(lab):
     lab.wait_for('the watchdog is too slow', 3, 'watchdogd')
     host.run(f'test -e {TOO_SLOW}')
     assert_fails(job, rf'the watchdog reset .* after {2 * WATCHDOG}\.\d s.* delete {TOO_SLOW}')
-    assert not is_recorded(lab, 3)
+    assert not has_passed_fence_test(lab, 3)
 
 
 @pytest.mark.release

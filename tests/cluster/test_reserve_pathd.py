@@ -99,7 +99,7 @@ def test_node_that_is_fenced_while_pathd_stalls_cannot_write(lab, step):
     join_until(cluster, 3, 'end')
     wait_stopped(cluster, 3, replace_pathd(cluster, 3, step))
     start = isolate_and_fence(cluster, 3)
-    off = cluster.wait_decided(1, off_entry(3), start)
+    off = cluster.wait_logged(1, off_entry(3), start)
     assert not cluster.keys_of(3)
     cluster.scribble(3)
     cluster.pathd[3].kill(signal.SIGCONT)
@@ -123,7 +123,7 @@ def test_late_register_does_not_let_the_loser_fence_the_winner(lab):
     cluster.wait_unfence([1], '^complete')
     wait_stopped(cluster, 2, replace_pathd(cluster, 2, 'register'))
     start = cluster.isolate(2)
-    fenced = cluster.wait_decided(1, 'fence-result 2 .*storage-fenced', start)
+    fenced = cluster.wait_logged(1, 'fence-result 2 .*storage-fenced', start)
     lab.sleep(reserve.OFF_AFTER_FENCE)
     cluster.start_dlmd(1)
     cluster.write(1)
@@ -152,7 +152,7 @@ def test_node_that_registers_again_after_a_pre_quorum_fence_is_fenced_again(lab)
     cluster.start_dlmd(1)
     cluster.mount(1)
     cluster.start_writers(1, lines=2000, pause_ms=100, shared=False)
-    # This write only makes the preempt slow.
+    # A held write of node 2 delays the completion of the preempt; it has no other purpose.
     cluster.san.hold(2)
     lab.hosts[2].start('exec dd if=/dev/zero of=/dev/sda bs=4k count=1 oflag=direct '
                        f'seek={DISK_MIB * 256 - 1}')
@@ -174,7 +174,7 @@ def test_node_that_registers_again_after_a_pre_quorum_fence_is_fenced_again(lab)
     cluster.wait_lines([2])
 
     start = cluster.isolate(2)
-    fenced = cluster.wait_decided(1, 'fence-result 2 .*-fenced', start)
+    fenced = cluster.wait_logged(1, 'fence-result 2 .*-fenced', start)
     assert cluster.san.preemptions(2, start), 'the earlier fence was reused'
     cluster.wait_lines([1])
     cluster.verify(1)
@@ -188,7 +188,7 @@ def test_node_is_not_fenced_while_a_path_has_its_earlier_key(lab):
     cluster = ReserveCluster(lab).start()
     cluster.write(1, 2)
     cluster.scribble(3)
-    # The leave is not acknowledged, so the key stays.
+    # The leave is not acknowledged, so the key of node 3 stays registered.
     lab.network.disconnect(3, CLUSTER_NETWORK)
     lab.hosts[3].run('killall vcs-dlmd; vcsctl cluster down lab', 120)
     cluster.wait_lines([1, 2])
@@ -198,8 +198,8 @@ def test_node_is_not_fenced_while_a_path_has_its_earlier_key(lab):
     wait_stopped(cluster, 3, since)
     assert len(set(cluster.keys_of(3))) == 2
     start = isolate_and_fence(cluster, 3)
-    cluster.wait_decided(1, '.* 3 .*(two different keys|storage-fenced)', start)
-    assert not cluster.decided(1, fenced_entry(3), start)
+    cluster.wait_logged(1, '.* 3 .*(two different keys|storage-fenced)', start)
+    assert not cluster.log_time(1, fenced_entry(3), start)
     cluster.wait_lines([1, 2])
     cluster.verify(1)
 
@@ -217,7 +217,7 @@ def test_node_that_is_paused_while_it_unfences_stays_fenced(lab):
     cluster.wait_unfence([1], '^degraded')
     start = cluster.isolate(2)
     host.pause()
-    fenced = cluster.wait_decided(1, 'fence-result 2 .*storage-fenced', start)
+    fenced = cluster.wait_logged(1, 'fence-result 2 .*storage-fenced', start)
     cluster.expect_failure(1)
     host.resume()
     cluster.pathd[2].kill(signal.SIGCONT)
@@ -238,11 +238,11 @@ def test_abandoned_unfencing_keeps_the_reservation(lab):
     cluster.configure(cluster.nodeids, 'wait_for_all = 0')
     cluster.up()
     cluster.wait_unfence(cluster.nodeids, '^degraded.*through 2 paths')
-    # Like a host without multipath, it writes as soon as a path is back.
+    # Like a host without multipath, node 3 writes as soon as a path is back.
     lab.hosts[3].start('exec scribble /dev/sda /dev/sdb')
     lab.sleep(0.1)
     start = isolate_and_fence(cluster, 3, *PATHS)
-    fenced = cluster.wait_decided(1, 'fence-result 3 .*the node has no watchdog', start)
+    fenced = cluster.wait_logged(1, 'fence-result 3 .*the node has no watchdog', start)
     cluster.down(1, 2)
     assert len(cluster.san.keys()) == 4
     cursors = {nodeid: replace_pathd(cluster, nodeid, 'end') for nodeid in (1, 2)}
@@ -291,10 +291,10 @@ def test_disk_add_waits_for_a_node_that_registers_after_its_fence(lab):
     since = replace_pathd(cluster, 3, 'register')
     job = host.start('exec vcsctl disk add /dev/mapper/disk2 2>&1')
     wait_stopped(cluster, 3, since)
-    # Node 3 cannot see that it is fenced.
+    # Take the paths to the first disk offline, so that node 3 cannot detect its fence.
     lab.hosts[3].run('for path in sda sdc; do echo offline >/sys/block/$path/device/state; done')
     start = cluster.isolate(3)
-    fenced = cluster.wait_decided(1, fenced_entry(3), start)
+    fenced = cluster.wait_logged(1, fenced_entry(3), start)
     cluster.pathd[3].kill(signal.SIGCONT)
     lab.sleep(1)
     status = job.wait(120)

@@ -112,7 +112,7 @@ def test_fence_race_does_not_split_the_disks(lab):
     cluster.san.target.resume()
     lab.wait_until(lambda: 'off' in (lab.hosts[1].state, lab.hosts[2].state), RESET, 'a reboot')
     winner, loser = (1, 2) if lab.hosts[1].state == 'up' else (2, 1)
-    cluster.wait_decided(winner, off_entry(loser), start)
+    cluster.wait_logged(winner, off_entry(loser), start)
     for disk in cluster.san.disks:
         assert len(cluster.keys_of(winner, disk)) == 2 and not cluster.keys_of(loser, disk)
 
@@ -131,11 +131,12 @@ def test_fence_holds_on_a_disk_whose_reservation_was_released(lab):
     start = cluster.isolate(3)
     lab.hosts[2].run(f'''set -e; for disk in /dev/sd[a-d]; do
         sg_persist -n -o -L -T 7 -K {cluster.keys_of(2)[0]:x} $disk; done''')
-    assert not cluster.san.preemptions(3, start), 'the release came too late'
-    fenced = cluster.wait_decided(1, fenced_entry(3), start)
+    assert not cluster.san.preemptions(3, start), 'node 3 was preempted before the release'
+    fenced = cluster.wait_logged(1, fenced_entry(3), start)
     lab.hosts[3].wait_exit(RESET)
     late = cluster.san.writes(3, fenced)
-    assert not late, f'{len(late)} writes, until {max(late) - fenced:.2f} s after the fence'
+    assert not late, (f'{len(late)} writes of node 3 reached a disk after its fence, '
+                      f'the last one {max(late) - fenced:.2f} s after it')
 
 
 @without_dlm
@@ -230,7 +231,7 @@ def test_all_ports_are_in_transition_during_a_failover(lab):
     cluster.san.target.run(f'echo {ALUA_ACTIVE} >{state}')
     cluster.wait_unfence(cluster.nodeids, '^complete.*through 2 paths$')
     cluster.wait_lines(cluster.nodeids)
-    assert not cluster.decided(1, 'fence-request', start)
+    assert not cluster.log_time(1, 'fence-request', start)
 
 
 @two_nodes
@@ -247,7 +248,7 @@ def test_survivor_of_two_nodes_outlasts_a_restart_of_the_portals(lab):
     cluster.write()
     start = lab.now()
     lab.hosts[2].kill()
-    cluster.wait_decided(1, off_entry(2), start)
+    cluster.wait_logged(1, off_entry(2), start)
     cluster.wait_lines([1])
     cluster.san.target.run(enable.format(0))
     cluster.wait_unfence([1], '^no-storage')

@@ -260,7 +260,7 @@ def test_fenced_node_cannot_write_on_a_new_path(lab):
     cluster, host = join_with_one_path(lab), lab.hosts[3]
     cluster.mount()
     start = cluster.isolate(3, PATHS[0])
-    cluster.wait_decided(1, fenced_entry(3), start)
+    cluster.wait_logged(1, fenced_entry(3), start)
     host.start('exec scribble /dev/sdc /dev/sdd')
     host.start(cluster.san.login_command(PATHS[1]))
     host.wait_exit(reserve.RESET)
@@ -295,7 +295,8 @@ def test_key_registered_after_the_fence_is_not_used(lab):
     lab.sleep(PATH_TIMEOUT)
     assert cluster.san.keys().count(key) == 2, 'the new path has not registered'
     host.try_run('multipathd add path sdc')
-    # The old path returns. It has no key, so it cannot verify the new one.
+    # The old path returns. It has no key, so it cannot be used to verify the registration of the
+    # new path.
     lab.network.disconnect(3, CLUSTER_NETWORK)
     cluster.wait_unfence([3], '^pending.*path sd[ab] is in use without a key', 60)
     lab.sleep(5)

@@ -133,7 +133,7 @@ def test_status_and_log_while_a_node_leaves_and_rejoins(lab):
     assert node_states(third) == {'node1': 'unknown', 'node2': 'unknown', 'node3': 'offline'}
     print(*(event.text for event in lab.events.find('', 1, 'readable')), sep='\n')
 
-    # A follower that falls behind prints each entry exactly once.
+    # Even if it falls behind, "vcsctl log -f" prints each entry exactly once.
     follower.kill(signal.SIGSTOP)
     cluster.join(3)
     cluster.wait_members([1, 2, 3])
@@ -171,7 +171,7 @@ def test_only_a_silent_node_may_be_declared_off(lab):
     lab.hosts[2].kill()
     assert_status(first, '"vcsctl fence confirm node2"', expected_status=6)
 
-    # A confirmation between two attempts takes effect only when the next one begins.
+    # A confirmation between two fence attempts takes effect only when the next one begins.
     first.fenced.kill()
     first.host.run(f'rm {configuration.FENCE_CONF}')
     lab.poll(lambda: first.query('fence list')[0]['fence_state'] == 'claimed', max_interval=0.2,

@@ -55,7 +55,7 @@ def test_unit_state_follows_the_membership(lab):
     lab.wait_for('member-failed, node 2', 1, 'kernel', since)
     lab.network.heal()
     wait_unit(second, 'activating', 'this node is no longer a member')
-    # This fails if node 2 has already reported that it had nothing in use.
+    # The confirmation fails if node 2 has already reported that it had nothing in use.
     first.try_run('exec vcsctl fence confirm lab 2 --yes')
     assert wait_unit(second, 'active', 'member, quorate')['NRestarts'] != '0'
 
@@ -73,7 +73,7 @@ def move_daemons_to_systemd(node):
     if node.PROVIDER == 'userbridge':
         node.kill_daemon()
         units += ' vcs-corosyncd'
-    # The lab has joined the cluster.
+    # The lab has already joined this node to the cluster, so vcs@lab must not start.
     host.run('exec systemctl mask vcs@lab')
     host.run(gfs2.LOAD_MODULES)
     systemd.boot(host)
@@ -99,6 +99,6 @@ def test_node_and_its_daemons_survive_real_time_load(lab):
                                    f'{gfs2.MOUNT_POINT}/shared', load, seconds)
 
     assert apply_load('default throttling', 20) == 'stays'
-    # Without throttling corosync is starved too.
+    # Test the unthrottled load only with cman, because it would starve corosync.
     if victim.PROVIDER == 'cman':
         assert apply_load('no throttling', 11) == 'stays'

@@ -168,7 +168,7 @@ def test_fence_test_shortens_the_fence_delay(lab):
     lab.wait_for('waiting for node2 to rejoin', 1, 'fence-test', timeout=300)
     second.wait_up()
     install(second)
-    # A node is a member before its peers learn that its unit can store the nodelist.
+    # A node is a member before its peers are notified that its unit can store the nodelist.
     second.run('exec vcsctl cluster up lab', 90)
     lab.wait_for('^waiting up to .* cannot save this nodelist', 1, 'fence-test')
     unit = configuration.start_unit(second)

@@ -11,7 +11,7 @@ from stack.cluster import Cluster
 from stack.node import Node
 
 TIMELINES = process.SOURCE / 'guest/bridge/timelines'
-# These have tests of their own.
+# These timelines have tests of their own.
 SPECIAL_TIMELINES = ('other_netns', 'suspend', 'unprivileged', 'wrong')
 SLOW_TIMELINES = ('floods', 'malformed_messages', 'same_port')
 IN_NAMESPACE = 'ip netns exec other '

@@ -100,7 +100,7 @@ def test_witness_that_mounts_is_never_assumed_to_be_off(lab):
 
 def test_cluster_starts_without_the_witness_after_a_confirmation(lab):
     cluster, filesystem = start_with_witness(lab)
-    # Until a host has recorded that all nodes were members, its next start waits for all.
+    # Until a host has recorded that all nodes were members, its next join waits for all nodes.
     lab.run_on_all(f'until grep -qF {lab.hosts[WITNESS].address} /var/lib/vcs/lab.bootstrapped; '
                    'do sleep 5; done', timeout=120)
     for host in lab.hosts.values():
@@ -114,7 +114,7 @@ def test_cluster_starts_without_the_witness_after_a_confirmation(lab):
 
 
 def test_witness_is_confirmed_off_after_a_second_failure(lab):
-    """The missing witness might know a decision that the survivor has missed (safety.rst, P7)."""
+    """The missing witness might hold a decision that the survivor has missed (safety.rst, P7)."""
     cluster, filesystem = start_with_witness(lab)
     lab.hosts[WITNESS].kill()
     cluster.wait_members(STORAGE_NODES)
@@ -163,7 +163,7 @@ def test_witness_does_not_fence_the_last_storage_node(lab):
     since = lab.cursor()
     lab.network.partition([1], [WITNESS])
     cluster[1].wait_event('quorum', since, quorate=False)
-    # Longer than the fence delay.
+    # Wait longer than the fence delay.
     lab.sleep(15)
     assert not fence_attempts(lab, 1)
     lab.network.heal()

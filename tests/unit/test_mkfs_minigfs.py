@@ -3,6 +3,8 @@
 
 import pytest
 
+import support
+
 pytestmark = pytest.mark.quick
 
 
@@ -10,6 +12,7 @@ def test_interrupted_format_leaves_no_superblock(shell, tmp_path):
     def has_superblock():
         return any((tmp_path / 'disk').read_bytes()[:512])
 
+    support.make('samples/gfslike')
     shell('touch disk; mkfs.minigfs disk')
     assert has_superblock()
     # Writes beyond the file size limit fail, even within the existing file.

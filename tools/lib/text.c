@@ -54,7 +54,7 @@ bool text_number(const char *text, uint32_t min, uint32_t max, uint32_t *number)
 	return true;
 }
 
-void text_strip_references(char *text)
+void text_strip_node_braces(char *text)
 {
 	bool in_reference = false;
 	const char *from;

@@ -117,7 +117,7 @@ def compare(history, disk):
     for block in range(history.layout.end):
         disk.seek(block * lay.BLOCK)
         if disk.read(lay.BLOCK) != history.disk[block]:
-            history.bad('format', f'block {block} differs from the log')
+            history.bad('format', f'block {block} of the image differs from the log')
 
 
 def judge(history, disk=None):

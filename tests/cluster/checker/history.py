@@ -119,13 +119,13 @@ class History:
         """Process a write request; host 0 is the lab itself."""
         self.seq = seq
         self.writes += 1
-        self._check_not_fenced(host, f'writes at {offset}')
+        self._check_not_fenced(host, f'writes at offset {offset}')
         if self.layout is None:
             self._store(offset, data)
             return
         if offset % BLOCK or len(data) % BLOCK:
             self.bad('format', f'node {host} writes {len(data)} bytes at '
-                     f'{offset}: not whole blocks')
+                     f'offset {offset}: not whole blocks')
             return
         for at in range(0, len(data), BLOCK):
             self._block(host, (offset + at) // BLOCK,
@@ -139,9 +139,9 @@ class History:
     def wipe(self, seq, host, offset, length):
         """A range was zeroed or discarded."""
         self.seq = seq
-        self._check_not_fenced(host, f'zeroes {length} bytes at {offset}')
+        self._check_not_fenced(host, f'zeroes {length} bytes at offset {offset}')
         if self.layout is not None and host:
-            self.bad('format', f'node {host} zeroes {length} bytes at {offset}')
+            self.bad('format', f'node {host} zeroes {length} bytes at offset {offset}')
         first, last = offset // BLOCK, (offset + length) // BLOCK
         for block in [block for block in self.disk if first <= block < last]:
             del self.disk[block]
@@ -160,11 +160,11 @@ class History:
         off = self.hosts[host].off
         if off is not None:
             self.bad('fenced', f'node {host} {action}, but it was reported '
-                     f'fenced by record {off}')
+                     f'fenced in log record {off}')
 
     def _store(self, offset, data):
         if offset % BLOCK or len(data) % BLOCK:
-            self.bad('format', f'{len(data)} bytes written at {offset}')
+            self.bad('format', f'{len(data)} bytes written at offset {offset}: not whole blocks')
             return
         for at in range(0, len(data), BLOCK):
             self.disk[(offset + at) // BLOCK] = bytes(data[at:at + BLOCK])
@@ -173,7 +173,7 @@ class History:
         """Return whether the log so far proves that this incarnation has ended."""
         seen = self.owners.get(owner)
         if seen is None:
-            return True  # It has never owned anything.
+            return True  # The incarnation has never written a block or owned a slot.
         host = self.hosts[owner.nodeid]
         return (host.boot > seen.boot or host.off is not None or
                 host.released > seen.seq)
@@ -236,9 +236,9 @@ class History:
             self.bad('format', f'node {host} renames {name}')
         if new.version != old.version + 1:
             self.bad('owner', f'node {host} writes {name} over version '
-                     f'{old.version} with {new.version}')
+                     f'{old.version} with version {new.version}')
         if new.tail < old.tail:
-            self.bad('lost', f'{name} goes back from {old.tail} to {new.tail}')
+            self.bad('lost', f'the tail in {name} goes back from record {old.tail} to {new.tail}')
         if new.state == RECOVERED:
             self._recovered(host, index, old, new)
         else:
@@ -246,8 +246,8 @@ class History:
         for entry in self.by_journal[index]:
             if old.tail < entry.seq <= new.tail and \
                     self.count(entry.slot) < entry.count:
-                self.bad('lost', f'{name} claims that {entry.seq} is in the '
-                         f'table, but slot {entry.slot} is at '
+                self.bad('lost', f'{name} claims that record {entry.seq} is in the '
+                         f'slot table, but slot {entry.slot} has count '
                          f'{self.count(entry.slot)}, not {entry.count}')
         # Transactions that are in the table need no further checks.
         self.by_journal[index] = [entry for entry in self.by_journal[index]
@@ -264,8 +264,8 @@ class History:
             self.bad('lost', f'{_owner_name(new.owner)} takes {name} over before '
                      f'{_owner_name(old.owner)} was recovered')
         if new.state == CLEAN and self._last(index, new.tail) != new.tail:
-            self.bad('lost', f'{name} is marked clean at {new.tail}, but it '
-                     f'continues to {self._last(index, new.tail)}')
+            self.bad('lost', f'{name} is marked clean at record {new.tail}, but the journal '
+                     f'continues to record {self._last(index, new.tail)}')
 
     def _recovered(self, host, index, old, new):
         self._check_writer(host, new.recoverer, 'a recovered journal header')
@@ -278,7 +278,7 @@ class History:
         last = self._last(index, new.tail)
         if last != new.tail:
             self.bad('lost', f'node {host} recovers the journal of node '
-                     f'{old.nodeid} up to {new.tail}, but it continues to {last}')
+                     f'{old.nodeid} up to record {new.tail}, but it continues to record {last}')
         self.recovered.append((old.nodeid, new.recoverer.nodeid))
 
     def _last(self, index, tail):
@@ -292,7 +292,7 @@ class History:
         self._check_writer(host, new.writer, f'the owner of {name}')
         if new.version != old.version + 1:
             self.bad('owner', f'node {host} writes the owner of {name} over '
-                     f'version {old.version} with {new.version}')
+                     f'version {old.version} with version {new.version}')
         if old.owner == NOBODY:
             if (host, new.owner.nodeid) != (home, home):
                 self.bad('owner', f'node {host} takes {name}, which are free')
@@ -308,7 +308,7 @@ class History:
         for slot in self._slots(index):
             if self.count(slot) != self.committed[slot]:
                 self.bad('lost', f'{_owner_name(old.owner)} gives slot {slot} away '
-                         f'at {self.count(slot)}, but has committed '
+                         f'at count {self.count(slot)}, but has committed count '
                          f'{self.committed[slot]}')
         if new.owner != NOBODY:
             # The new owner may write from now on.
@@ -339,23 +339,23 @@ class History:
         if self.mounted(index) is None or \
                 header.owner != new.owner:
             self.bad('journal', f'{_owner_name(new.owner)} writes {name} without '
-                     'having it mounted')
+                     'having that journal mounted')
         entries = self.by_journal[index]
         if entries and not entries[-1].durable and \
                 entries[-1].owner == new.owner:
             self.bad('journal', f'{name} follows an unflushed record')
         if new.seq % self.layout.blocks != position or \
                 new.seq != self._last(index, header.tail) + 1:
-            self.bad('journal', f'{name} follows '
+            self.bad('journal', f'{name} is out of sequence or misplaced: it follows record '
                      f'{self._last(index, header.tail)}')
         if old.seq > header.tail:
-            self.bad('lost', f'{name} overwrites {old.seq}, which is not in '
-                     'the table')
+            self.bad('lost', f'{name} overwrites record {old.seq}, which is not in '
+                     'the slot table')
         self._committed(host, Transaction(index, new, fua), new, name)
 
     def _committed(self, host, entry, new, name):
         if new.slot >= self.layout.journals * self.layout.slots:
-            self.bad('format', f'{name} is for slot {new.slot}')
+            self.bad('format', f'{name} is for slot {new.slot}, which does not exist')
             return
         owner = self.blocks[lay.RANGE, new.slot // self.layout.slots, 0].owner
         if owner != new.owner:
@@ -363,9 +363,9 @@ class History:
                      f'which belongs to {_owner_name(owner)}')
         if (new.old, new.new) != (self.committed[new.slot],
                                   self.committed[new.slot] + 1):
-            self.bad('owner', f'{name} takes slot {new.slot} from {new.old} '
-                     f'to {new.new}, but {self.committed[new.slot]} were '
-                     'committed to it')
+            self.bad('owner', f'{name} takes slot {new.slot} from count {new.old} '
+                     f'to {new.new}, but the last committed count is '
+                     f'{self.committed[new.slot]}')
         self.transactions[new.slot, new.new] = entry
         self.by_journal[entry.journal].append(entry)
         if not entry.durable:
@@ -376,22 +376,22 @@ class History:
         self._check_writer(host, new.writer, f'slot {index}')
         entry = self.transactions.get((index, new.count))
         if new.count <= old.count:
-            self.bad('twice', f'node {host} writes slot {index} at '
-                     f'{new.count} again: it is at {old.count}')
+            self.bad('twice', f'node {host} writes slot {index} with count '
+                     f'{new.count} although it already has count {old.count}')
             return
         if entry is None or (entry.journal, entry.seq, entry.value) != (
                 new.journal, new.seq, new.value):
-            self.bad('journal', f'node {host} writes slot {index} at '
+            self.bad('journal', f'node {host} writes slot {index} with count '
                      f'{new.count}, which matches no committed transaction')
             return
         if new.count != old.count + 1:
-            self.bad('lost', f'node {host} writes slot {index} at '
-                     f'{new.count} when it is at {old.count}')
+            self.bad('lost', f'node {host} writes slot {index} with count '
+                     f'{new.count} although it only has count {old.count}')
         if entry.owner == new.writer:
             self.applied += 1
             if not entry.durable:
-                self.bad('journal', f'node {host} writes slot {index} at '
-                         f'{new.count} before that was committed durably')
+                self.bad('journal', f'node {host} writes slot {index} with count '
+                         f'{new.count} before the transaction was committed durably')
             return
         self.replayed += 1
         if not self.settled(entry.owner):

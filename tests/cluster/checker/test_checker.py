@@ -236,7 +236,7 @@ class TestLostRule:
         author.mark('off 3 by 1')
         author.apply(ONE, 2, 5)
         author.header(1, 2, state=RECOVERED, recoverer=ONE, tail=5)
-        reject(author, 'lost', 'but it continues to 6')
+        reject(author, 'lost', 'but it continues to record 6')
         reject(author, 'lost', 'neither in slot')
 
     def test_recovery_replays_nothing(self, author):
@@ -247,7 +247,7 @@ class TestLostRule:
     def test_tail_before_table(self, author):
         author.apply(ONE, 0, 2)
         author.header(1, 0, tail=6)
-        reject(author, 'lost', 'claims that 6 is in the table')
+        reject(author, 'lost', 'claims that record 6 is in the slot table')
 
     def test_tail_goes_back(self, author):
         author.writeback(ONE)

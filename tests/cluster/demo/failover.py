@@ -67,7 +67,7 @@ class FailoverDemo:
         self.cluster.form()
         if self.same_on_all('ls /sys/cluster/providers') != provider or \
                 self.cluster[1].sysfs('provider') != provider:
-            raise CheckFailed(f'{provider} is not the only provider')
+            raise CheckFailed(f'{provider} is not the only membership provider loaded')
         self.narrator.report('all', f'the only membership provider loaded: {provider}')
         self.start_writing()
         self._show('vcsctl status')
@@ -82,7 +82,7 @@ class FailoverDemo:
     def same_on_all(self, command):
         outputs = set(self.lab.run_on_all(command).values())
         if len(outputs) != 1:
-            raise CheckFailed(f'the nodes differ in "{command}": {outputs}')
+            raise CheckFailed(f'the output of "{command}" differs between nodes: {outputs}')
         return outputs.pop()
 
     def _kill_victim(self):
@@ -204,7 +204,7 @@ class KernelDlmDemo(Gfs2Demo):
     def _check_no_daemon(self):
         command = 'pidof vcs-dlmd dlm_controld; cat /sys/module/vcs_dlm/initstate'
         if self.same_on_all(command) != 'live':
-            raise CheckFailed('a daemon manages the DLM')
+            raise CheckFailed('vcs-dlmd or dlm_controld is running, or vcs_dlm is not loaded')
         self.narrator.report('all', 'vcs_dlm.ko manages the DLM; no vcs-dlmd is running')
 
 
@@ -226,7 +226,7 @@ class MinigfsDemo(FailoverDemo):
     def wait_recovery(self, since):
         replay, recoverer, transactions = self.cluster.wait_replay(VICTIM, since)
         if not transactions:
-            raise CheckFailed('the failed node left nothing to replay')
+            raise CheckFailed('the failed node left no transaction to replay')
         self.steps += [('journal replayed', replay.time),
                        ('slots adopted', self.cluster.wait_adoption(VICTIM, since).time)]
         self.cluster.wait_commits(*SURVIVORS, count=50)

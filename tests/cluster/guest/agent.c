@@ -15,7 +15,7 @@
  *                  seed ID LEN           reseed the random number generator
  *                  kill ID SIGNAL        signal the process group of a script
  *                  now ID                exits at once, to sample the clock
- *                  reply FD LEN          to a request
+ *                  reply FD LEN          the reply to a "request" message
  *   agent -> lab   ready BYTES NS 0      at the start, and to acknowledge input
  *                  out ID NS LEN         standard output and standard error
  *                  exit ID NS STATUS     128 + signal, if killed
@@ -56,13 +56,13 @@
 /* A slot is in use until the script has exited and its pipe is closed. */
 struct job {
 	unsigned long id;
-	pid_t pid;		/* 0 after the exit */
+	pid_t pid;		/* 0 once the script has exited */
 	int pipe;		/* 0 after the end of the output */
 };
 
 enum { POLL_PORT, POLL_KMSG, POLL_CHILDREN, POLL_REQUESTS, POLL_JOBS };
 
-/* In /dev, because /run and the network differ between namespaces. */
+/* The socket for "agent -r". It is in /dev because /run and the network differ by namespace. */
 static const struct sockaddr_un request_address = { AF_UNIX, "/dev/lab" };
 
 static struct job jobs[MAX_JOBS];
@@ -74,8 +74,8 @@ static size_t input_start, input_end;
 #define for_each_job(job) for ((job) = jobs; (job) < jobs + MAX_JOBS; (job)++)
 
 /*
- * While the host shuts down, the port accepts no data. Sleep between retries, because spinning at
- * real-time priority would delay the shutdown.
+ * While the host shuts down, the serial port accepts no data. Sleep between retries, because
+ * spinning at real-time priority would delay the shutdown.
  */
 static bool write_all(int fd, const char *data, size_t len)
 {
@@ -142,7 +142,7 @@ static char *read_body(size_t len)
 
 	body = realloc(body, len + 1);
 	if (!body)
-		err(1, "message of %zu bytes", len);
+		err(1, "cannot allocate %zu bytes for a message", len);
 	for (i = 0; i < len; i++)
 		body[i] = read_byte();
 	body[len] = '\0';

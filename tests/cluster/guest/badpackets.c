@@ -2,7 +2,7 @@
 /*
  * badpackets PORT COUNT KEY: capture an incoming vcs_cman packet, and derive from
  * it COUNT packets of each kind that this node must drop. Prints the name of the
- * counter for each kind.
+ * drop counter for each kind.
  *
  * Packets whose message is invalid are encrypted with the cluster key in the file
  * KEY. They claim to come from another incarnation of the sender, so that they do
@@ -89,14 +89,14 @@ static u8 *copy_packet(const struct capture *c)
 	return memcpy(buf, c->data, c->len);
 }
 
-static void send_header(const char *counter, const struct capture *c,
-			const struct cman_outer *outer)
+static void send_with_header(const char *counter, const struct capture *c,
+			     const struct cman_outer *outer)
 {
 	cman_outer_encode(outer, copy_packet(c));
 	send_copies(counter, c, c->len);
 }
 
-static void send_all(const struct capture *c)
+static void send_all_altered(const struct capture *c)
 {
 	struct cman_outer outer;
 
@@ -115,20 +115,20 @@ static void send_all(const struct capture *c)
 
 	outer = c->outer;
 	outer.cluster ^= 1;
-	send_header("cluster", c, &outer);
+	send_with_header("cluster", c, &outer);
 	outer = c->outer;
 	outer.seq = 0;
-	send_header("range", c, &outer);
+	send_with_header("range", c, &outer);
 	outer = c->outer;
 	outer.nodeid = 0xfffffff0;
-	send_header("sender", c, &outer);
+	send_with_header("sender", c, &outer);
 
 	outer = c->outer;
 	outer.seq += 1000;
-	send_header("auth", c, &outer);
+	send_with_header("auth", c, &outer);
 	outer = c->outer;
 	outer.incarnation ^= 1;
-	send_header("auth", c, &outer);
+	send_with_header("auth", c, &outer);
 	copy_packet(c)[c->len - 1] ^= 1;
 	send_copies("auth", c, c->len);
 	copy_packet(c)[CMAN_OUTER_LEN] ^= 1;
@@ -278,7 +278,7 @@ int main(int argc, char **argv)
 	if (out < 0)
 		err(1, "socket");
 	capture_packet(&c, atoi(argv[1]));
-	send_all(&c);
+	send_all_altered(&c);
 	send_all_sealed(&c);
 	return 0;
 }

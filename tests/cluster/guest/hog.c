@@ -30,7 +30,7 @@ static void disable_rt_throttling(void)
 	FILE *f = fopen("/proc/sys/kernel/sched_rt_runtime_us", "r+");
 	long limit;
 
-	/* Since 6.12, writing -1 again fails. */
+	/* Since Linux 6.12, writing -1 fails if the limit is already -1. */
 	if (f && fscanf(f, "%ld", &limit) == 1 && limit == -1) {
 		fclose(f);
 		return;
@@ -66,7 +66,7 @@ static void hog(int cpu, double until, int go)
 	CPU_SET(cpu, &set);
 	if (sched_setaffinity(0, sizeof(set), &set) ||
 	    read(go, &byte, 1) < 0 || sched_setscheduler(0, SCHED_FIFO, &fifo))
-		err(1, "cannot take processor %d", cpu);
+		err(1, "cannot run with SCHED_FIFO on CPU %d", cpu);
 	while (now() < until)
 		;
 	_exit(0);

@@ -50,7 +50,7 @@ int main(int argc, char **argv)
 		len = snprintf(line, sizeof(line), "%s%s %ld\n", shared ? "\n" : "", argv[2], i);
 		if ((shared && lock_file(fd, posix, true)) || write(fd, line, len) != len ||
 		    (shared && lock_file(fd, posix, false)) || fsync(fd))
-			err(1, "%s: line %ld", argv[1], i);
+			err(1, "%s: cannot write line %ld", argv[1], i);
 		printf("synced %ld\n", i);
 		nanosleep(&pause, NULL);
 	}

@@ -26,7 +26,7 @@ int main(int argc, char **argv)
 	part.length = atoll(argv[3]) << 20;
 	for (part.pno = 1; part.pno <= count; part.pno++) {
 		if (ioctl(fd, BLKPG, &arg))
-			err(1, "%s: partition %d", argv[1], part.pno);
+			err(1, "%s: cannot add partition %d", argv[1], part.pno);
 		part.start += part.length;
 	}
 	return 0;

@@ -16,7 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Owner 0 is the process, and the others are open file descriptions. */
+/* Lock owner 0 is the process, and the others are open file descriptions. */
 #define OWNERS	3
 #define BYTES	12
 
@@ -29,7 +29,7 @@ static int open_file(const char *path)
 	return fd;
 }
 
-static struct flock range(short type, off_t start, off_t len)
+static struct flock make_flock(short type, off_t start, off_t len)
 {
 	return (struct flock) {
 		.l_type = type, .l_whence = SEEK_SET, .l_start = start, .l_len = len,
@@ -37,14 +37,14 @@ static struct flock range(short type, off_t start, off_t len)
 }
 
 /* Return 0 or an errno. A successful query returns the negated type of the lock that it found. */
-static int request(int fd, int cmd, struct flock lock)
+static int lock_request(int fd, int cmd, struct flock lock)
 {
 	if (fcntl(fd, cmd, &lock))
 		return errno;
 	return cmd == F_GETLK || cmd == F_OFD_GETLK ? -lock.l_type : 0;
 }
 
-static void compare(char **paths, long count)
+static void compare_files(char **paths, long count)
 {
 	static const short types[] = { F_RDLCK, F_WRLCK, F_UNLCK };
 	int fds[2][OWNERS], results[2];
@@ -52,7 +52,7 @@ static void compare(char **paths, long count)
 	for (int i = 0; i < 2 * OWNERS; i++)
 		fds[i % 2][i / 2] = open_file(paths[i % 2]);
 	for (long i = 0; i < count; i++) {
-		struct flock lock = range(types[rand() % 3], rand() % BYTES, rand() % BYTES);
+		struct flock lock = make_flock(types[rand() % 3], rand() % BYTES, rand() % BYTES);
 		int owner = rand() % OWNERS, action = rand() % 20;
 		int cmd = owner ? F_OFD_SETLK : F_SETLK;
 
@@ -62,27 +62,28 @@ static void compare(char **paths, long count)
 		 */
 		if (action > 10) {
 			cmd = owner ? F_OFD_GETLK : F_GETLK;
-			lock = range(types[rand() % 2], lock.l_start, 1);
+			lock = make_flock(types[rand() % 2], lock.l_start, 1);
 		}
 		for (int file = 0; file < 2; file++) {
 			if (!action) {
 				close(fds[file][owner]);
 				fds[file][owner] = open_file(paths[file]);
 			}
-			results[file] = request(fds[file][owner], cmd, lock);
+			results[file] = lock_request(fds[file][owner], cmd, lock);
 		}
 		if (results[0] != results[1])
-			errx(1, "request %ld: %d instead of %d", i, results[0], results[1]);
+			errx(1, "request %ld: result %d on %s, but result %d on %s",
+			     i, results[0], paths[0], results[1], paths[1]);
 	}
 }
 
-static void hold(int fd, long count)
+static void hold_locks(int fd, long count)
 {
 	int error = 0;
 	long i;
 
 	for (i = 0; i < count && !error; i++)
-		error = request(fd, F_SETLK, range(F_WRLCK, 2 * i, 1));
+		error = lock_request(fd, F_SETLK, make_flock(F_WRLCK, 2 * i, 1));
 	printf("holds %ld: %s\n", i - !!error, strerror(error));
 }
 
@@ -92,7 +93,7 @@ static void count_locked(int fd, long count)
 	pid_t pid = 0;
 
 	for (long i = 0; i < count; i++) {
-		struct flock lock = range(F_RDLCK, 2 * i, 1);
+		struct flock lock = make_flock(F_RDLCK, 2 * i, 1);
 
 		if (fcntl(fd, F_GETLK, &lock))
 			err(1, "F_GETLK");
@@ -115,14 +116,14 @@ static void wait_for_alarm(int fd)
 
 	sigaction(SIGALRM, &action, NULL);
 	alarm(1);
-	printf("waited: %s\n", strerror(request(fd, F_SETLKW, range(F_WRLCK, 0, 1))));
+	printf("waited: %s\n", strerror(lock_request(fd, F_SETLKW, make_flock(F_WRLCK, 0, 1))));
 }
 
 int main(int argc, char **argv)
 {
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	if (argc == 5 && !strcmp(argv[1], "compare")) {
-		compare(argv + 2, atol(argv[4]));
+		compare_files(argv + 2, atol(argv[4]));
 		return 0;
 	}
 	if (argc == 4 && !strcmp(argv[1], "count")) {
@@ -130,7 +131,7 @@ int main(int argc, char **argv)
 		return 0;
 	}
 	if (argc == 4 && !strcmp(argv[1], "hold"))
-		hold(open_file(argv[2]), atol(argv[3]));
+		hold_locks(open_file(argv[2]), atol(argv[3]));
 	else if (argc == 3 && !strcmp(argv[1], "alarm"))
 		wait_for_alarm(open_file(argv[2]));
 	else

@@ -25,6 +25,6 @@ int main(int argc, char **argv)
 	if (ret < 0)
 		err(1, "%s", argv[1]);
 	if (ret)
-		errx(1, "%s: status %#x", argv[1], ret);
+		errx(1, "%s: the preempt failed with status %#x", argv[1], ret);
 	return 0;
 }

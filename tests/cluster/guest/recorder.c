@@ -29,7 +29,7 @@ struct packet {
 	unsigned char data[1500];
 };
 
-static int tap(const char *name)
+static int open_packet_socket(const char *name)
 {
 	struct sockaddr_ll any = {
 		.sll_family = AF_PACKET,
@@ -79,7 +79,7 @@ static struct sockaddr_in to_address(const char *text, int port)
 	};
 
 	if (!inet_aton(text, &addr.sin_addr))
-		errx(2, "%s is not an address", text);
+		errx(2, "invalid IPv4 address \"%s\"", text);
 	return addr;
 }
 
@@ -92,13 +92,13 @@ static int connect_via(const char *via, const char *to, int port)
 	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
 	if (bind(fd, (struct sockaddr *)&here, sizeof(here)) ||
 	    connect(fd, (struct sockaddr *)&there, sizeof(there)))
-		err(1, "%s to %s", via, to);
+		err(1, "cannot connect from %s to %s", via, to);
 	return fd;
 }
 
 static void record(char **args)
 {
-	int fd = tap(args[0]), port = atoi(args[1]);
+	int fd = open_packet_socket(args[0]), port = atoi(args[1]);
 	FILE *file = fopen(args[2], "w");
 	struct packet packet;
 
@@ -132,10 +132,11 @@ static void play(char **args)
 	printf("%d\n", sent);
 }
 
-static void pass(char **args)
+static void relay_packets(char **args)
 {
 	struct sockaddr_in from = to_address(args[2], 0);
-	int out = connect_via(args[4], args[3], atoi(args[1])), in = tap(args[0]);
+	int out = connect_via(args[4], args[3], atoi(args[1]));
+	int in = open_packet_socket(args[0]);
 	struct packet packet;
 
 	for (;;) {
@@ -152,7 +153,7 @@ int main(int argc, char **argv)
 	else if (argc == 8 && !strcmp(argv[1], "play"))
 		play(argv + 2);
 	else if (argc == 7 && !strcmp(argv[1], "pass"))
-		pass(argv + 2);
+		relay_packets(argv + 2);
 	else
 		errx(2, "usage: recorder record|play|pass ...");
 	return 0;

@@ -84,7 +84,7 @@ class Host:
             raise CheckFailed(f'{self.name} went down while it was booting')
 
     def kill(self, mark=None):
-        """Cut the power. On return, none of its writes can reach the disk."""
+        """Cut the power. On return, no write of this host can reach the disk."""
         self._power_off(mark or f'kill {self.nodeid}')
         self._log('killed')
 
@@ -270,7 +270,7 @@ class Host:
     # The machine
 
     def _start_machine(self, agent_fd, terminal_fd, snapshot):
-        """Return the process, started with _start_process()."""
+        """Start the machine; return its process, created with _start_process()."""
         raise NotImplementedError
 
     def _wait_for_agent(self, snapshot):

@@ -30,7 +30,7 @@ def _script(name, *args, **options):
 
 @functools.cache
 def get(name):
-    """Return a kernel; raises support.CommandFailed if the mirror lacks it."""
+    """Return a kernel; raises support.CommandFailed if the Debian mirror lacks it."""
     if (support.TOP / f'tests/kernels/{name}.kernel').exists():
         return SelfBuiltKernel(name, _script('kernel-build', name, stderr=None))
     if name == 'stock':
@@ -122,7 +122,7 @@ class SelfBuiltKernel(Kernel):
         return (self.tree / 'source').resolve()
 
     def _install_modules(self, directory):
-        """Copy the stripped modules, and the lists from which modprobe learns what is built in."""
+        """Copy the stripped modules, and the lists of built-in modules that modprobe needs."""
         for name in (self.tree / 'modules.order').read_text().split():
             # The list names NAME.ko before Linux 6.2, and NAME.o since then.
             module = pathlib.Path(name).with_suffix('.ko')

@@ -84,7 +84,7 @@ class Lab:
 
     def __init__(self, needs, seed=0, provider=None):
         if needs.mode != 'qemu' and (needs.cpus > 1 or needs.vmgenid or needs.debian):
-            raise LabError(f'this needs mode="qemu": {needs}')
+            raise LabError(f'cpus > 1, vmgenid and debian require mode="qemu": {needs}')
         self.needs = needs
         self.mode = needs.mode
         self.nodeids = list(range(1, needs.hosts + 1))
@@ -98,7 +98,7 @@ class Lab:
             self.software += (patched.kernel_dlm(self.kernel),)
         self.memory = needs.memory * (DEBUG_MEMORY_FACTOR if self.kernel.debug else 1)
         self.kernel_arguments = ['quiet', 'loglevel=5', 'panic=-1', 'printk.devkmsg=on',
-                                 # As in Debian's kernels. vcs-dlmd needs this to replay journals.
+                                 # As in Debian's kernels. Journal replay by vcs-dlmd requires it.
                                  'bdev_allow_write_mounted=1',
                                  'log_buf_len=4M', *([] if needs.kmemleak else ['kmemleak=off'])]
         # Compile before this process is bound to one CPU or gains priority.
@@ -115,7 +115,7 @@ class Lab:
             return stack.enter_context(contextlib.closing(resource))
 
         needs, virtual = self.needs, self.mode == 'virtual'
-        stack.enter_context(process.single_cpu() if virtual else process.realtime_priority())
+        stack.enter_context(process.single_cpu() if virtual else process.raised_priority())
         self.directory = stack.enter_context(rundir.create())
         overloaded = self.mode == 'qemu' and self.kernel.debug and needs.dlm and not has_kvm()
         self.loop = closing(Loop(DEBUG_PATIENCE if self.kernel.debug and not virtual else 1,

@@ -74,7 +74,7 @@ def read(path, start=0):
                 return
             fields = HEADER.unpack(head)
             if fields[0] != MAGIC or not 0 < fields[1] < len(NAMES):
-                raise BadLog(f'{path}: no record at byte '
+                raise BadLog(f'{path}: invalid record header at byte '
                              f'{log.tell() - HEADER.size}')
             data = log.read(fields[9])
             if len(data) < fields[9]:

@@ -110,7 +110,8 @@ def _compile(kernel, name, source, patches, work):
     """Return the path of the module."""
     directory = MODULES[name][0]
     shutil.copytree(source / directory, work / directory)
-    # dlm-build explains why the compiler needs a copy of this header.
+    # The DLM's trace header includes fs/dlm/dlm_internal.h by a relative path. Copy the trace
+    # header too, so that it includes the patched file.
     (work / DLM_TRACE_HEADER).parent.mkdir(parents=True)
     shutil.copyfile(source / DLM_TRACE_HEADER, work / DLM_TRACE_HEADER)
     for patch in patches:

@@ -64,8 +64,8 @@ def cpu_seconds(process):
 
 
 @contextlib.contextmanager
-def realtime_priority():
-    """Raise the priority of this process and its new children, if permitted."""
+def raised_priority():
+    """Lower the nice value of this process and its new children, if permitted."""
     before = os.getpriority(os.PRIO_PROCESS, 0)
     with contextlib.suppress(PermissionError):
         os.setpriority(os.PRIO_PROCESS, 0, REALTIME_NICE)

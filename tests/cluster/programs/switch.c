@@ -181,22 +181,22 @@ static void deliver_frames(struct port *to)
 	}
 }
 
-static bool has_type(const uint8_t *frame, size_t len, uint16_t type)
+static bool has_ethertype(const uint8_t *frame, size_t len, uint16_t type)
 {
 	return len >= ETH_HLEN + sizeof(struct iphdr) && (frame[12] << 8 | frame[13]) == type;
 }
 
-static bool uses_port(const uint8_t *frame, size_t len, uint16_t port)
+static bool uses_tcp_udp_port(const uint8_t *frame, size_t len, uint16_t port)
 {
 	const uint8_t *ip = frame + ETH_HLEN;
 	uint16_t wanted = htons(port);
 	uint8_t protocol;
 	size_t header;
 
-	if (has_type(frame, len, ETHERTYPE_IP)) {
+	if (has_ethertype(frame, len, ETHERTYPE_IP)) {
 		protocol = ip[9];
 		header = (ip[0] & 15) * 4;
-	} else if (has_type(frame, len, ETHERTYPE_IPV6)) {
+	} else if (has_ethertype(frame, len, ETHERTYPE_IPV6)) {
 		protocol = ip[6];
 		header = 40;
 	} else {
@@ -212,7 +212,7 @@ static bool in_subnets(const uint8_t *frame, size_t len, unsigned int mask)
 {
 	unsigned int subnet;
 
-	if (!has_type(frame, len, ETHERTYPE_IP))
+	if (!has_ethertype(frame, len, ETHERTYPE_IP))
 		return false;
 	subnet = frame[ETH_HLEN + offsetof(struct iphdr, saddr) + 1] - FIRST_SUBNET;
 	return subnet < 8 && mask & 1 << subnet;
@@ -234,7 +234,7 @@ static void forward_frame(struct port *from, const uint8_t *frame, size_t len)
 			continue;
 		path = &paths[from - ports][to - ports];
 		if ((path->loss_ppm && drand48() * PPM < path->loss_ppm) ||
-		    (path->blocked_port && uses_port(frame, len, path->blocked_port)) ||
+		    (path->blocked_port && uses_tcp_udp_port(frame, len, path->blocked_port)) ||
 		    in_subnets(frame, len, from->lost_subnets | to->lost_subnets) ||
 		    !enqueue_frame(to, frame, len))
 			path->dropped++;
@@ -252,7 +252,7 @@ static void forward_stream(struct port *from)
 		memcpy(&len, from->input + used, LENGTH_BYTES);
 		len = ntohl(len);
 		if (len > MAX_FRAME)
-			errx(1, "host %td sent a frame of %u bytes", from - ports, len);
+			errx(1, "host %td sent an oversized frame of %u bytes", from - ports, len);
 		if (from->received - used < LENGTH_BYTES + len)
 			break;
 		forward_frame(from, from->input + used + LENGTH_BYTES, len);
@@ -316,7 +316,7 @@ static void receive_host_frames(struct port *host)
 		close_socket(&second->wire);
 }
 
-/* Wait until no host runs. Returns 0, or the number of a host that has exited. */
+/* Wait until all hosts are idle. Returns 0, or the number of a host that has exited. */
 static unsigned int finish_step(void)
 {
 	struct port *port, *running[MAX_PORTS];
@@ -449,7 +449,7 @@ static bool is_port(unsigned int number)
 	return number >= 1 && number <= nr_ports;
 }
 
-static bool set_paths(const char *list, bool loss)
+static bool set_path_faults(const char *list, bool loss)
 {
 	unsigned int from, to, value;
 	int used;
@@ -481,7 +481,7 @@ static void run_command(const char *line)
 	if (sscanf(line, "seed %" SCNu64, &number) == 1)
 		srand48(number);
 	else if (!strncmp(line, "loss ", 5) || !strncmp(line, "block ", 6))
-		ok = set_paths(strchr(line, ' '), line[0] == 'l');
+		ok = set_path_faults(strchr(line, ' '), line[0] == 'l');
 	else
 		ok = sscanf(line, "%15s %u %u", name, &from, &value) >= 2 &&
 		     run_host_command(name, from, value);
@@ -521,7 +521,7 @@ static int listen_on(const char *dir, const char *name, const struct port *port,
 
 static void report_timeout(int number)
 {
-	static const char reply[] = "error a host does not start, or never sleeps\n";
+	static const char reply[] = "error timed out: a host did not start, or is in a busy loop\n";
 
 	(void)number;
 	_exit(write(STDOUT_FILENO, reply, sizeof(reply) - 1) < 0 ? 2 : 1);

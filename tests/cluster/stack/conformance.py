@@ -98,7 +98,8 @@ class CheckedCluster(Cluster):
             with must(requirement):
                 super().leave(node.nodeid)
             seconds = self.lab.now() - started
-            # Check this only in virtual time. Real time depends on the build machine's load.
+            # Check the duration of the leave only in virtual time. Real time depends on the build
+            # machine's load.
             require(self.lab.mode != 'virtual' or seconds <= LEAVE_SECONDS + LEAVE_OVERHEAD,
                     f'{requirement}, but node {node.nodeid} took {seconds:.1f} s')
 

@@ -15,7 +15,7 @@ from lab.errors import CheckFailed
 
 from . import debian, gfs2
 
-# Space for files.
+# The space for files in each filesystem, in MiB.
 ROOM = 64
 
 # Kernel messages that show that a node was fenced. Warnings after them are expected: GFS2 withdraws

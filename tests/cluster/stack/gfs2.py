@@ -100,7 +100,7 @@ def start_daemon(cluster, *nodeids):
 
 
 def reload_dlmd(node):
-    """Have vcs-dlmd hand over to the installed program."""
+    """Have vcs-dlmd hand over to a new process of the installed vcs-dlmd binary."""
     since = node.lab.cursor()
     node.dlmd.kill(signal.SIGHUP)
     node.lab.wait_for('filesystems can be mounted', node.nodeid, 'dlmd', since)

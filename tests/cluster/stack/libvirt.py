@@ -53,7 +53,7 @@ Count = collections.namedtuple('Count', 'host run count ticks twice time')
 def add_libvirt(archive):
     root = initramfs.package_root('libvirt')
     initramfs.packaged_programs('libvirt', 'libvirtd', 'virsh')(archive)
-    # libvirt 11 has no separate module for files.
+    # libvirt 11 has no separate libvirt_storage_file_fs.so.
     for name in 'libvirt_driver_qemu.so', 'libvirt_storage_file_fs.so', 'libvirt_iohelper':
         for path in root.rglob(name):
             archive.add_program(path, path.relative_to(root), root)
@@ -104,7 +104,7 @@ class Hypervisors:
             ln -s /host/serial$NODEID /run/serial''', nodeids)
         self.start_libvirtd(*nodeids)
         self.start_guestd(*nodeids)
-        self.wait_open(*nodeids)
+        self.wait_accepting_guests(*nodeids)
 
     def reboot(self, nodeid):
         self.lab.hosts[nodeid].kill()
@@ -170,12 +170,12 @@ class Hypervisors:
 
     # Waiting
 
-    def wait_open(self, *nodeids):
-        def are_open():
+    def wait_accepting_guests(self, *nodeids):
+        def accept_guests():
             hosts = self.status(nodeids[0])['hosts']
             return set(nodeids) <= {host['nodeid'] for host in hosts
                                     if not host['unavailable_reason']}
-        self.lab.poll(are_open, TIMEOUT, f'nodes {nodeids} to accept guests')
+        self.lab.poll(accept_guests, TIMEOUT, f'nodes {nodeids} to accept guests')
 
     def wait_output(self, nodeid, command, text):
         self.lab.poll(lambda: text in self.lab.hosts[nodeid].try_run(command)[1], TIMEOUT,

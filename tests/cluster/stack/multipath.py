@@ -97,7 +97,8 @@ def start(san, nodeids):
     wwids = ''.join(f'/{multipath_wwid(san, disk)}/\n' for disk in san.disks)
     for nodeid in nodeids:
         configure(san, nodeid)
-        # Otherwise multipathd would have udev examine each path a second time.
+        # List the WWIDs in advance. Otherwise multipathd would have udev examine each path a second
+        # time.
         san.lab.hosts[nodeid].put('/etc/multipath/wwids', wwids)
     san.lab.run_on_all(START_UDEV, nodeids, 300)
     for nodeid in nodeids:

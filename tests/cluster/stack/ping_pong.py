@@ -35,7 +35,7 @@ def run(cluster, read_write):
         wait(lambda: all(values[-1:] == [nodes] for values in reported(INCREMENT)),
              f'to report a data increment of {nodes}')
     increments = reported(INCREMENT)
-    # The second that is in progress may have begun before all nodes took part.
+    # Skip the next rate as well: its one-second interval may have begun before all nodes took part.
     skipped = max(map(len, reported(RATE))) + 1
     wait(lambda: min(map(len, reported(RATE))) >= skipped + SAMPLES,
          'to report its rate')

@@ -11,7 +11,7 @@ from lab.errors import LabError
 
 from .node import Node
 
-# Hosts have one CPU; Documentation/admin/corosync.rst explains sched_rr.
+# Disable sched_rr: the hosts have one CPU, on which corosync would starve its own receive threads.
 COROSYNC_CONF = '''\
 system {{
     sched_rr: no

@@ -15,7 +15,7 @@ from . import gfs2, multipath, san
 from .cluster import Cluster
 from .filesystems import Filesystems
 
-# Seconds.
+# The watchdog timeout, in seconds.
 WATCHDOG = 7
 # The watchdog resets a hung host within this time.
 RESET = 8.5
@@ -179,7 +179,7 @@ class ReserveCluster(Filesystems):
         self.lab.network.disconnect(nodeid, san.CLUSTER_NETWORK, *paths)
         return self.lab.now()
 
-    def decided(self, nodeid, pattern, start):
+    def log_time(self, nodeid, pattern, start):
         """Return the time of the first matching entry in a node's cluster log, or None.
 
         pattern is matched against "CODE NODEID TEXT". Entries before start are ignored.
@@ -191,9 +191,9 @@ class ReserveCluster(Filesystems):
                 return time
         return None
 
-    def wait_decided(self, nodeid, pattern, start):
+    def wait_logged(self, nodeid, pattern, start):
         for _ in range(30):
-            if time := self.decided(nodeid, pattern, start):
+            if time := self.log_time(nodeid, pattern, start):
                 return time
             self.lab.sleep(1)
         raise CheckFailed(f'node {nodeid} has not logged "{pattern}" within 30 s')
@@ -205,11 +205,13 @@ class ReserveCluster(Filesystems):
         at which the victim was declared storage-fenced.
         """
         preemptions = self.san.preemptions(victim, start)
-        assert len(preemptions) == len(self.san.disks), f'preempted at {preemptions}'
+        assert len(preemptions) == len(self.san.disks), \
+            f'expected one preemption per disk, found them at the times {preemptions}'
         survivor = next(node.nodeid for node in self.cluster
                         if node.nodeid != victim and node.host.state == 'up')
-        fenced = self.decided(survivor, fenced_entry(victim), start)
-        assert fenced and fenced >= max(preemptions), f'fenced {fenced}, preempted {preemptions}'
+        fenced = self.log_time(survivor, fenced_entry(victim), start)
+        assert fenced and fenced >= max(preemptions), \
+            f'declared fenced at time {fenced}, but preempted at the times {preemptions}'
         late = self.san.writes(victim, max(preemptions))
         assert not late, f'{len(late)} writes of node {victim} reached a disk after its fence'
         return fenced
@@ -219,7 +221,8 @@ class ReserveCluster(Filesystems):
 
         Returns the times at which the victim was declared storage-fenced and off.
         """
-        off = self.wait_decided(survivor, off_entry(victim), start)
+        off = self.wait_logged(survivor, off_entry(victim), start)
         fenced = self.check_fenced(victim, start)
-        assert RESET < off - fenced <= OFF_AFTER_FENCE, f'off {off - fenced:.2f} s after the fence'
+        assert RESET < off - fenced <= OFF_AFTER_FENCE, \
+            f'node {victim} was declared off {off - fenced:.2f} s after its storage fence'
         return fenced, off

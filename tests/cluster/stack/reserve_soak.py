@@ -423,10 +423,10 @@ class IscsiSoak(Soak):
         fenced, off = cluster.check_off(survivors[0], victim, start)
         assert self.san.writes(victim, start - 1), 'the target logged no write of the victim'
         assert self.lab.hosts[victim].exit_time < off or plan.failure is long_pause
-        view = cluster.decided(survivors[0], f'member-failed {victim}', start)
+        view = cluster.log_time(survivors[0], f'member-failed {victim}', start)
         written = cluster.wait_lines_after(survivors, max(view, fenced))
-        print(f'    after the view: fenced {fenced - view:.2f} s, writing {written - view:.2f} s, '
-              f'off {off - view:.2f} s')
+        print(f'    time since the new view: victim fenced {fenced - view:.2f} s, '
+              f'survivors writing {written - view:.2f} s, victim declared off {off - view:.2f} s')
         blocked = begin < view + WRITES_AFTER_VIEW and plan.blocked_seconds()
         unblocked = max(view, begin + blocked) if blocked else view
         assert written - unblocked <= WRITES_AFTER_VIEW

@@ -16,7 +16,7 @@ from . import libvirt
 
 # Seconds. QEMU emulates the CPU, inside User-mode Linux.
 BOOT_TIMEOUT = 1200
-# In the order of their dependencies. Some kernels have some of them built in.
+# The guest's kernel modules, in dependency order. Some kernels have some of them built in.
 MODULES = ('virtio_ring', 'virtio', 'virtio_pci_legacy_dev', 'virtio_pci_modern_dev',
            'virtio_pci', 'virtio_blk', 'efivarfs')
 FILES = ('/usr/share/qemu/firmware/60-edk2-x86_64.json', '/usr/share/OVMF/OVMF_CODE_4M.fd',

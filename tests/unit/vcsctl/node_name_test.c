@@ -88,7 +88,7 @@ static void references_become_names_or_plain_ids(void **state)
 		node_expand_message(&ctl, "alpha", message);
 		assert_string_equal(vcs_json_str(message, "text"), cases[i].expanded);
 		json_decref(message);
-		text_strip_references(strcpy(stripped, cases[i].text));
+		text_strip_node_braces(strcpy(stripped, cases[i].text));
 		assert_string_equal(stripped, cases[i].stripped);
 	}
 }

@@ -26,7 +26,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include "../../../../tools/libvcs/bridge.h"
-#include "actor.h"
+#include "sim_daemon.h"
 
 #define MANY_BYTES	(16 << 20)	/* buffer size for "many" */
 
@@ -35,43 +35,43 @@ static struct nlmsghdr *tx_header(struct vcsi_socket *s)
 	return nlmsg_hdr(s->tx);
 }
 
-static void put_member(struct actor *actor, uint32_t nodeid)
+static void put_member(struct sim_daemon *sim, uint32_t nodeid)
 {
-	struct vcsi_socket *s = &actor->bridge->socket;
+	struct vcsi_socket *s = &sim->bridge->socket;
 	struct nlattr *nest = vcsi_nest(s, VCS_UB_A_MEMBER);
 
 	vcsi_put_u32(s, VCS_UB_NODE_A_NODEID, nodeid);
 	vcsi_put_u64(s, VCS_UB_NODE_A_INCARNATION,
-		     nodeid == 1 ? actor->incarnation : 0x100000 + nodeid);
-	vcsi_put_u64(s, VCS_UB_NODE_A_JOINED_GENERATION, nodeid == 1 ? 1 : actor->generation + 1);
+		     nodeid == 1 ? sim->incarnation : 0x100000 + nodeid);
+	vcsi_put_u64(s, VCS_UB_NODE_A_JOINED_GENERATION, nodeid == 1 ? 1 : sim->generation + 1);
 	vcsi_put_u32(s, VCS_UB_NODE_A_VOTES, 1);
 	vcsi_nest_end(s, nest);
 }
 
 /* Starts a valid VIEW, without any members. */
-static void view_begin(struct actor *actor, bool generation)
+static void view_begin(struct sim_daemon *sim, bool generation)
 {
-	struct vcsi_socket *s = &actor->bridge->socket;
+	struct vcsi_socket *s = &sim->bridge->socket;
 
-	vcsi_bridge_begin(actor->bridge, VCS_UB_CMD_VIEW);
-	vcsi_put(s, VCS_UB_A_UUID, actor->uuid, VCS_UUID_LEN);
+	vcsi_bridge_begin(sim->bridge, VCS_UB_CMD_VIEW);
+	vcsi_put(s, VCS_UB_A_UUID, sim->uuid, VCS_UUID_LEN);
 	if (generation)
-		vcsi_put_u64(s, VCS_UB_A_GENERATION, actor->generation + 1);
+		vcsi_put_u64(s, VCS_UB_A_GENERATION, sim->generation + 1);
 	vcsi_put_u32(s, VCS_UB_A_EXPECTED_VOTES, 3);
 	vcsi_put_u32(s, VCS_UB_A_QUORUM, 1);
 }
 
 /* Builds a VIEW whose MEMBER, node 1, is malformed as @step specifies. */
-static void bad_member(struct actor *actor, const struct step *step)
+static void build_bad_member(struct sim_daemon *sim, const struct step *step)
 {
-	struct vcsi_socket *s = &actor->bridge->socket;
+	struct vcsi_socket *s = &sim->bridge->socket;
 	struct nlattr *nest;
 	uint16_t two = 1;
 
-	view_begin(actor, true);
+	view_begin(sim, true);
 	nest = vcsi_nest(s, VCS_UB_A_MEMBER);
 	if (step_arg(step, "deep"))
-		put_member(actor, 1);
+		put_member(sim, 1);
 	else if (step_arg(step, "short_number"))
 		vcsi_put(s, VCS_UB_NODE_A_NODEID, &two, sizeof(two));
 	else if (step_arg(step, "empty_member"))
@@ -81,7 +81,7 @@ static void bad_member(struct actor *actor, const struct step *step)
 	if (step_arg(step, "unknown_nested"))
 		vcsi_put_u32(s, 99, 1);
 	if (step_arg(step, "both") || step_arg(step, "plain")) {
-		vcsi_put_u64(s, VCS_UB_NODE_A_INCARNATION, actor->incarnation);
+		vcsi_put_u64(s, VCS_UB_NODE_A_INCARNATION, sim->incarnation);
 		vcsi_put_u64(s, VCS_UB_NODE_A_JOINED_GENERATION, 1);
 		vcsi_put_u32(s, VCS_UB_NODE_A_VOTES, 1);
 	}
@@ -95,9 +95,9 @@ static void bad_member(struct actor *actor, const struct step *step)
 }
 
 /* Uses a larger message buffer than the library's. */
-static int send_many_members(struct actor *actor, const struct step *step)
+static int send_many_members(struct sim_daemon *sim, const struct step *step)
 {
-	struct vcsi_socket *s = &actor->bridge->socket;
+	struct vcsi_socket *s = &sim->bridge->socket;
 	uint32_t i, nr = step_number(step, "many", 0);
 	int size = MANY_BYTES, ret;
 	struct nl_msg *own = s->tx;
@@ -105,21 +105,21 @@ static int send_many_members(struct actor *actor, const struct step *step)
 	s->tx = nlmsg_alloc_size(MANY_BYTES);
 	if (!s->tx || setsockopt(s->fd, SOL_SOCKET, SO_SNDBUFFORCE, &size, sizeof(size)))
 		err(2, "no buffer space for %u members", nr);
-	view_begin(actor, true);
+	view_begin(sim, true);
 	for (i = 1; i <= nr; i++)
-		put_member(actor, i);
+		put_member(sim, i);
 	if (s->tx_overflow)
 		errx(2, "no buffer space for %u members", nr);
-	ret = vcsi_bridge_call(actor->bridge, NULL, NULL);
+	ret = vcsi_bridge_call(sim->bridge, NULL, NULL);
 	nlmsg_free(s->tx);
 	s->tx = own;
 	return ret;
 }
 
-static void bad_ping(struct actor *actor, const struct step *step)
+static void build_bad_ping(struct sim_daemon *sim, const struct step *step)
 {
-	struct vcsi_socket *s = &actor->bridge->socket;
-	struct vcs_bridge *bridge = actor->bridge;
+	struct vcsi_socket *s = &sim->bridge->socket;
+	struct vcs_bridge *bridge = sim->bridge;
 
 	vcsi_begin(s, VCS_UB_CMD_PING);
 	if (step_arg(step, "unterminated"))
@@ -143,7 +143,7 @@ static bool step_has_any(const struct step *step, const char *const *args)
 	return false;
 }
 
-int verb_malformed(struct actor *actor, const struct step *step)
+int verb_malformed(struct sim_daemon *sim, const struct step *step)
 {
 	static const char *const ping_kinds[] = {
 		"cookie", "no_cookie", "no_cluster", "unterminated", "extra",
@@ -153,21 +153,21 @@ int verb_malformed(struct actor *actor, const struct step *step)
 		"plain", "deep", "unknown_nested", "empty_member", "both", "short_number",
 		"long_member", NULL
 	};
-	struct vcs_bridge *bridge = actor->bridge;
+	struct vcs_bridge *bridge = sim->bridge;
 
 	if (step_arg(step, "many"))
-		return send_many_members(actor, step);
+		return send_many_members(sim, step);
 	if (step_has_any(step, ping_kinds)) {
-		bad_ping(actor, step);
+		build_bad_ping(sim, step);
 	} else if (step_has_any(step, member_kinds)) {
-		bad_member(actor, step);
+		build_bad_member(sim, step);
 	} else if (step_arg(step, "request")) {
 		vcsi_bridge_begin(bridge, VCS_UB_CMD_LEAVE);
 	} else if (step_arg(step, "command")) {
 		vcsi_bridge_begin(bridge, VCS_UB_CMD_MAX + 1);
 	} else if (step_arg(step, "missing") || step_arg(step, "truncate")) {
-		view_begin(actor, step_arg(step, "truncate"));
-		put_member(actor, 1);
+		view_begin(sim, step_arg(step, "truncate"));
+		put_member(sim, 1);
 		tx_header(&bridge->socket)->nlmsg_len -=
 			step_number(step, "truncate", 0);
 	} else {

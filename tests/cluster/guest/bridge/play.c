@@ -44,13 +44,13 @@ static int step_fail(const struct step *step, const char *what)
 	return -1;
 }
 
-static int do_await(struct actor *actor, const struct step *step)
+static int do_await(struct sim_daemon *sim, const struct step *step)
 {
-	int cmd = find_request(step->args[0]);
-	const struct kernel_request *request = &actor->request[cmd];
+	int cmd = parse_request_name(step->args[0]);
+	const struct kernel_request *request = &sim->request[cmd];
 
-	if (!actor_await(actor, cmd, TIMEOUT_MS))
-		return step_fail(step, "timed out");
+	if (!sim_daemon_await(sim, cmd, TIMEOUT_MS))
+		return step_fail(step, "timed out waiting for the kernel's request");
 	if (step_number(step, "how", request->value) != request->value ||
 	    step_number(step, "is", request->value) != request->value ||
 	    step_number(step, "gen", request->generation) != request->generation ||
@@ -60,37 +60,37 @@ static int do_await(struct actor *actor, const struct step *step)
 	return 0;
 }
 
-static int do_no_request(struct actor *actor, const struct step *step)
+static int do_no_request(struct sim_daemon *sim, const struct step *step)
 {
-	return actor_await(actor, find_request(step->args[0]), 0) ?
+	return sim_daemon_await(sim, parse_request_name(step->args[0]), 0) ?
 	       step_fail(step, "unexpected request") : 0;
 }
 
-static int do_deliver_all(struct actor *actor, const struct step *step)
+static int do_deliver_all(struct sim_daemon *sim, const struct step *step)
 {
 	const struct step plain = { .line = step->line };
 	struct vcs_bridge_info info;
 	int ret = 0;
 
 	do {
-		while (!ret && actor_await(actor, VCS_UB_CMD_SUBMIT, POLL_MS))
-			ret = verb_find("deliver")(actor, &plain);
+		while (!ret && sim_daemon_await(sim, VCS_UB_CMD_SUBMIT, POLL_MS))
+			ret = verb_find("deliver")(sim, &plain);
 		if (!ret)
-			ret = vcs_bridge_info(actor->bridge, &info);
+			ret = vcs_bridge_info(sim->bridge, &info);
 	} while (!ret && info.pending);
-	return ret ? step_fail(step, vcs_bridge_error(actor->bridge)->text) : 0;
+	return ret ? step_fail(step, vcs_bridge_error(sim->bridge)->text) : 0;
 }
 
-static int do_info(struct actor *actor, const struct step *step)
+static int do_info(struct sim_daemon *sim, const struct step *step)
 {
 	const char *owner = step_arg(step, "owner");
 	struct vcs_bridge_info info;
 
-	if (vcs_bridge_info(actor->bridge, &info))
-		return step_fail(step, vcs_bridge_error(actor->bridge)->text);
+	if (vcs_bridge_info(sim->bridge, &info))
+		return step_fail(step, vcs_bridge_error(sim->bridge)->text);
 	if (owner && info.owner != (strcmp(owner, "nobody") ?
-				    actor_find(owner, cluster)->port : 0))
-		return step_fail(step, "wrong owner");
+				    sim_daemon_get(owner, cluster)->port : 0))
+		return step_fail(step, "the cluster has the wrong owner");
 	if ((step_arg(step, "suspended") && !info.suspended) ||
 	    (step_arg(step, "active") && info.suspended))
 		return step_fail(step, "wrong suspension state");
@@ -103,29 +103,29 @@ static int do_info(struct actor *actor, const struct step *step)
 	return 0;
 }
 
-static int do_close(struct actor *actor, const struct step *step)
+static int do_close(struct sim_daemon *sim, const struct step *step)
 {
 	(void)step;
-	actor->dead_port = actor->port;
-	actor_close(actor);
+	sim->dead_port = sim->port;
+	sim_daemon_close(sim);
 	return 0;
 }
 
 /* libnl picks one of about a thousand port IDs at random. */
-static int do_same_port(struct actor *actor, const struct step *step)
+static int do_same_port(struct sim_daemon *sim, const struct step *step)
 {
 	int attempts;
 
 	for (attempts = 0; attempts < 10000; attempts++) {
-		if (actor->port == actor->dead_port)
+		if (sim->port == sim->dead_port)
 			return 0;
-		actor_close(actor);
-		actor_find(actor->name, cluster);
+		sim_daemon_close(sim);
+		sim_daemon_get(sim->name, cluster);
 	}
 	return step_fail(step, "the port ID was not reused");
 }
 
-static int do_join(struct actor *actor, const struct step *step)
+static int do_join(struct sim_daemon *sim, const struct step *step)
 {
 	struct vcs_bridge_info info;
 	char command[256];
@@ -137,10 +137,10 @@ static int do_join(struct actor *actor, const struct step *step)
 	if (system(command))
 		return step_fail(step, command);
 	for (ms = 0; ms < TIMEOUT_MS && ret == -ENOENT; ms += POLL_MS) {
-		ret = vcs_bridge_info(actor->bridge, &info);
+		ret = vcs_bridge_info(sim->bridge, &info);
 		usleep(POLL_MS * 1000);
 	}
-	return ret ? step_fail(step, vcs_bridge_error(actor->bridge)->text) : 0;
+	return ret ? step_fail(step, vcs_bridge_error(sim->bridge)->text) : 0;
 }
 
 /* Reads a sysfs file of the cluster. Returns false if the file does not exist. */
@@ -180,21 +180,21 @@ static int await_sysfs(const struct step *step, const char *file, const char *wa
 	return step_fail(step, value);
 }
 
-static int do_state(struct actor *actor, const struct step *step)
+static int do_state(struct sim_daemon *sim, const struct step *step)
 {
-	(void)actor;
+	(void)sim;
 	return await_sysfs(step, "state", step->args[0]);
 }
 
-static int do_quorum(struct actor *actor, const struct step *step)
+static int do_quorum(struct sim_daemon *sim, const struct step *step)
 {
-	(void)actor;
+	(void)sim;
 	return await_sysfs(step, "quorate", step->args[0]);
 }
 
-static int do_shows(struct actor *actor, const struct step *step)
+static int do_shows(struct sim_daemon *sim, const struct step *step)
 {
-	(void)actor;
+	(void)sim;
 	return await_sysfs(step, step->args[0], step->args[1]);
 }
 
@@ -212,15 +212,15 @@ static const char *get_command(const struct step *step)
 	return command;
 }
 
-static int do_sh(struct actor *actor, const struct step *step)
+static int do_sh(struct sim_daemon *sim, const struct step *step)
 {
 	const char *command = get_command(step);
 
-	(void)actor;
+	(void)sim;
 	return system(command) ? step_fail(step, command) : 0;
 }
 
-static int do_serving(struct actor *actor, const struct step *step)
+static int do_serving(struct sim_daemon *sim, const struct step *step)
 {
 	const struct step plain = { .line = step->line };
 	const char *command = get_command(step);
@@ -232,24 +232,24 @@ static int do_serving(struct actor *actor, const struct step *step)
 		_exit(127);
 	}
 	while (child > 0 && !waitpid(child, &status, WNOHANG))
-		if (actor_await(actor, VCS_UB_CMD_SUBMIT, POLL_MS) &&
-		    verb_find("deliver")(actor, &plain))
-			return step_fail(step, vcs_bridge_error(actor->bridge)->text);
+		if (sim_daemon_await(sim, VCS_UB_CMD_SUBMIT, POLL_MS) &&
+		    verb_find("deliver")(sim, &plain))
+			return step_fail(step, vcs_bridge_error(sim->bridge)->text);
 	return child < 0 || status ? step_fail(step, command) : 0;
 }
 
-static int do_snapshot(struct actor *actor, const struct step *step)
+static int do_snapshot(struct sim_daemon *sim, const struct step *step)
 {
 	(void)step;
-	snapshot_take(&saved, actor, cluster);
+	snapshot_take(&saved, sim, cluster);
 	return 0;
 }
 
-static int do_unchanged(struct actor *actor, const struct step *step)
+static int do_unchanged(struct sim_daemon *sim, const struct step *step)
 {
 	static struct snapshot now;
 
-	snapshot_take(&now, actor, cluster);
+	snapshot_take(&now, sim, cluster);
 	return snapshot_cluster_equal(&saved, &now) ? 0 :
 	       step_fail(step, "the state differs from the snapshot");
 }
@@ -271,33 +271,34 @@ static const char *check_reply(const struct step *step, int ret, const struct vc
 	       !strstr(e->text, step->message) ? text : NULL;
 }
 
-static int do_send(struct actor *actor, const struct step *step, verb_fn fn, unsigned int times)
+static int do_send(struct sim_daemon *sim, const struct step *step, verb_fn fn,
+		   unsigned int times)
 {
-	static const struct actor *after_actor;
+	static const struct sim_daemon *after_sim;
 	static struct snapshot before, after;
 	static int after_line;
 	const char *wrong = NULL;
 	bool compare = step->err && !step->changes;
 
 	/* Snapshots are slow, so two consecutive refused steps share the snapshot between them. */
-	if (actor == after_actor && step->line == after_line + 1 && !step->wait_ms)
+	if (sim == after_sim && step->line == after_line + 1 && !step->wait_ms)
 		before = after;
 	else if (compare)
-		snapshot_take(&before, actor, cluster);
+		snapshot_take(&before, sim, cluster);
 	for (; times && !wrong; times--)
-		wrong = check_reply(step, fn(actor, step), vcs_bridge_error(actor->bridge));
+		wrong = check_reply(step, fn(sim, step), vcs_bridge_error(sim->bridge));
 	if (wrong)
 		return step_fail(step, wrong);
 	if (!compare)
 		return 0;
-	snapshot_take(&after, actor, cluster);
-	after_actor = actor;
+	snapshot_take(&after, sim, cluster);
+	after_sim = sim;
 	after_line = step->line;
 	return snapshot_equal(&before, &after) ? 0 :
 	       step_fail(step, "the refused request has changed the state");
 }
 
-static int do_flood(struct actor *actor, struct step *step)
+static int do_flood(struct sim_daemon *sim, struct step *step)
 {
 	unsigned int times;
 	int i;
@@ -309,7 +310,7 @@ static int do_flood(struct actor *actor, struct step *step)
 	for (i = 0; step->args[i + 2]; i++)
 		step->args[i] = step->args[i + 2];
 	step->args[i] = NULL;
-	return do_send(actor, step, verb_find(step->verb), times);
+	return do_send(sim, step, verb_find(step->verb), times);
 }
 
 static int play_step(struct step *step)
@@ -327,18 +328,18 @@ static int play_step(struct step *step)
 		{ "serving", do_serving },
 	};
 	verb_fn fn = verb_find(step->verb);
-	struct actor *actor;
+	struct sim_daemon *sim;
 	size_t i;
 
 	usleep(step->wait_ms * 1000);
-	actor = actor_find(step->actor, cluster);
+	sim = sim_daemon_get(step->daemon_name, cluster);
 	if (fn)
-		return do_send(actor, step, fn, 1);
+		return do_send(sim, step, fn, 1);
 	if (!strcmp(step->verb, "flood"))
-		return do_flood(actor, step);
+		return do_flood(sim, step);
 	for (i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
 		if (!strcmp(verbs[i].name, step->verb))
-			return verbs[i].act(actor, step);
+			return verbs[i].act(sim, step);
 	errx(2, "line %d: unknown verb \"%s\"", step->line, step->verb);
 }
 

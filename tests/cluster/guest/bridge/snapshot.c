@@ -58,7 +58,7 @@ static void append_output(char *const argv[], const char *omit, char *text, size
 		errx(2, "vcsctl %s did not exit normally", argv[1]);
 }
 
-void snapshot_take(struct snapshot *snap, struct actor *actor, const char *cluster)
+void snapshot_take(struct snapshot *snap, struct sim_daemon *sim, const char *cluster)
 {
 	char *name = (char *)cluster;
 	char *const log[] = { "vcsctl", "log", name, NULL };
@@ -72,7 +72,7 @@ void snapshot_take(struct snapshot *snap, struct actor *actor, const char *clust
 	struct vcs_bridge_info info = { 0 };
 	size_t i;
 
-	vcs_bridge_info(actor->bridge, &info);
+	vcs_bridge_info(sim->bridge, &info);
 	snprintf(snap->bridge, sizeof(snap->bridge), "%u %u %u %d %u %llu %llu\n",
 		 info.owner, info.deadline_ms, info.grace_ms, info.suspended,
 		 info.pending, (unsigned long long)info.generation,

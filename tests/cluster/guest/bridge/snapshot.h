@@ -3,7 +3,7 @@
 #ifndef VCS_SCRIPTED_SNAPSHOT_H
 #define VCS_SCRIPTED_SNAPSHOT_H
 
-#include "actor.h"
+#include "sim_daemon.h"
 
 struct snapshot {
 	char bridge[128];	/* the reply to GET */
@@ -11,7 +11,7 @@ struct snapshot {
 	char log[65536];	/* the cluster log, without refused requests */
 };
 
-void snapshot_take(struct snapshot *snap, struct actor *actor, const char *cluster);
+void snapshot_take(struct snapshot *snap, struct sim_daemon *sim, const char *cluster);
 
 /*
  * Compares two snapshots, and prints both if they differ. The log may have grown in the meantime,

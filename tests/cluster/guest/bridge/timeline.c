@@ -51,25 +51,25 @@ static void parse_expected(struct step *step)
 	if (!*end)
 		return;
 	if (*end != '"' || end[strlen(end) - 1] != '"' || strlen(end) < 2)
-		errx(2, "line %d: the message must be in quotes", step->line);
+		errx(2, "line %d: the expected error message must be in quotes", step->line);
 	end[strlen(end) - 1] = '\0';
 	step->message = end + 1;
 }
 
-/* Parses the delay, the actor and the verb. Returns false if the line has no verb. */
+/* Parses the delay, the daemon name and the verb. Returns false if the line has no verb. */
 static bool parse_verb(struct step *step, char **save)
 {
 	char *str = strtok_r(step->text, " \t", save);
 
 	step->wait_ms = 0;
-	step->actor = "one";
+	step->daemon_name = "one";
 	if (str && *str == '+') {
 		step->wait_ms = strtoul(str + 1, NULL, 10);
 		str = strtok_r(NULL, " \t", save);
 	}
 	if (str && str[strlen(str) - 1] == ':') {
 		str[strlen(str) - 1] = '\0';
-		step->actor = str;
+		step->daemon_name = str;
 		str = strtok_r(NULL, " \t", save);
 	}
 	step->verb = str;

@@ -26,10 +26,10 @@
 struct step {
 	int line;
 	unsigned int wait_ms;
-	const char *actor;
+	const char *daemon_name;
 	const char *verb;
 	const char *args[STEP_ARGS_MAX];	/* KEY=VALUE or KEY; ends with NULL */
-	int err;				/* positive; 0: must succeed */
+	int err;				/* positive; 0: the step must succeed */
 	const char *message;			/* expected in the error; "" matches any */
 	bool changes;				/* the state may change despite the error */
 	char text[1024];			/* storage for the strings above */

@@ -18,16 +18,16 @@
 #include <err.h>
 #include <stdlib.h>
 #include <string.h>
-#include "actor.h"
+#include "sim_daemon.h"
 
 static struct vcs_bridge_member members[VCS_BRIDGE_NODES_MAX];
 static struct vcs_bridge_departed departed[VCS_BRIDGE_NODES_MAX];
 
-static void get_uuid(uint8_t *uuid, const struct actor *actor, const struct step *step)
+static void get_uuid(uint8_t *uuid, const struct sim_daemon *sim, const struct step *step)
 {
 	const char *str = step_arg(step, "uuid");
 
-	memcpy(uuid, actor->uuid, VCS_UUID_LEN);
+	memcpy(uuid, sim->uuid, VCS_UUID_LEN);
 	if (!str && !*uuid)
 		str = "scripted";
 	if (!str)
@@ -36,74 +36,77 @@ static void get_uuid(uint8_t *uuid, const struct actor *actor, const struct step
 	memcpy(uuid, str, strnlen(str, VCS_UUID_LEN));
 }
 
-static int verb_claim(struct actor *actor, const struct step *step)
+static int verb_claim(struct sim_daemon *sim, const struct step *step)
 {
-	/* Malformed messages do not reset the deadline, and may take minutes on a slow host. */
+	/*
+	 * Default to the longest deadline: malformed messages do not reset it, and a series of them
+	 * may take minutes on a slow host.
+	 */
 	uint32_t deadline_ms = step_number(step, "deadline", VCS_USERBRIDGE_DEADLINE_MAX_MS);
 	struct vcs_bridge_snapshot snapshot;
 	int ret;
 
-	ret = vcs_bridge_claim(actor->bridge, deadline_ms, &snapshot);
+	ret = vcs_bridge_claim(sim->bridge, deadline_ms, &snapshot);
 	if (ret)
 		return ret;
-	actor->incarnation = snapshot.incarnation;
-	actor->generation = snapshot.view.generation;
-	actor->position = snapshot.position;
-	memcpy(actor->uuid, snapshot.view.uuid, VCS_UUID_LEN);
+	sim->incarnation = snapshot.incarnation;
+	sim->generation = snapshot.view.generation;
+	sim->position = snapshot.position;
+	memcpy(sim->uuid, snapshot.view.uuid, VCS_UUID_LEN);
 	return 0;
 }
 
-static int send_quorum_state(struct actor *actor, const struct step *step,
+static int send_quorum_state(struct sim_daemon *sim, const struct step *step,
 			     typeof(vcs_bridge_resume) *fn)
 {
 	uint8_t uuid[VCS_UUID_LEN];
 
-	get_uuid(uuid, actor, step);
-	return fn(actor->bridge, uuid,
-		  step_number(step, "gen", actor->generation),
+	get_uuid(uuid, sim, step);
+	return fn(sim->bridge, uuid,
+		  step_number(step, "gen", sim->generation),
 		  !step_arg(step, "no"), "scripted reason");
 }
 
-static int verb_resume(struct actor *actor, const struct step *step)
+static int verb_resume(struct sim_daemon *sim, const struct step *step)
 {
-	return send_quorum_state(actor, step, vcs_bridge_resume);
+	return send_quorum_state(sim, step, vcs_bridge_resume);
 }
 
-static int verb_quorate(struct actor *actor, const struct step *step)
+static int verb_quorate(struct sim_daemon *sim, const struct step *step)
 {
-	return send_quorum_state(actor, step, vcs_bridge_set_quorate);
+	return send_quorum_state(sim, step, vcs_bridge_set_quorate);
 }
 
 /* Parses NODEID:INCARNATION:NUMBER, and returns the rest of @str. */
-static const char *get_node(const struct actor *actor, const struct step *step,
-			    const char *str, uint32_t *nodeid,
-			    uint64_t *incarnation, uint64_t *number)
+static const char *parse_node(const struct sim_daemon *sim, const struct step *step,
+			      const char *str, uint32_t *nodeid,
+			      uint64_t *incarnation, uint64_t *number)
 {
 	char *end;
 
 	*nodeid = strtoul(str, &end, 0);
 	if (*end != ':')
-		errx(2, "line %d: invalid node: %s", step->line, str);
+		errx(2, "line %d: invalid node ID in \"%s\"", step->line, str);
 	if (end[1] == '@') {
-		*incarnation = actor->incarnation;
+		*incarnation = sim->incarnation;
 		end += 2;
 	} else {
 		*incarnation = strtoull(end + 1, &end, 0);
 	}
 	if (*end != ':')
-		errx(2, "line %d: invalid incarnation: %s", step->line, str);
+		errx(2, "line %d: invalid incarnation in \"%s\"", step->line, str);
 	*number = strtoull(end + 1, &end, 0);
 	return end;
 }
 
-static size_t get_members(const struct actor *actor, const struct step *step)
+static size_t parse_members(const struct sim_daemon *sim, const struct step *step)
 {
 	const char *str = step_arg(step, "members");
 	struct vcs_bridge_member *m = members;
 
 	while (str && *str) {
-		str = get_node(actor, step, str, &m->nodeid, &m->incarnation,
-			       &m->joined_generation);
+		str = parse_node(sim, step, str, &m->nodeid, &m->incarnation,
+				 &m->joined_generation);
 		m->votes = 1;
 		m->prev_fenced = !strncmp(str, ":s", 2);
 		str += m->prev_fenced ? 2 : 0;
@@ -113,14 +116,14 @@ static size_t get_members(const struct actor *actor, const struct step *step)
 	return m - members;
 }
 
-static size_t get_departed(const struct actor *actor, const struct step *step)
+static size_t parse_departed(const struct sim_daemon *sim, const struct step *step)
 {
 	const char *str = step_arg(step, "departed");
 	struct vcs_bridge_departed *d = departed;
 	uint64_t reason;
 
 	while (str && *str) {
-		str = get_node(actor, step, str, &d->nodeid, &d->incarnation, &reason);
+		str = parse_node(sim, step, str, &d->nodeid, &d->incarnation, &reason);
 		d->reason = reason;
 		str += *str == ',';
 		d++;
@@ -128,39 +131,39 @@ static size_t get_departed(const struct actor *actor, const struct step *step)
 	return d - departed;
 }
 
-static int verb_view(struct actor *actor, const struct step *step)
+static int verb_view(struct sim_daemon *sim, const struct step *step)
 {
 	uint32_t fenced = step_number(step, "fenced", 0);
 	struct vcs_bridge_view view = {
-		.generation = step_number(step, "gen", actor->generation + 1),
+		.generation = step_number(step, "gen", sim->generation + 1),
 		.expected_votes = step_number(step, "votes", 3),
 		.quorum = step_number(step, "quorum", 1),
 		.members = members,
-		.nr_members = get_members(actor, step),
+		.nr_members = parse_members(sim, step),
 		.departed = departed,
-		.nr_departed = get_departed(actor, step),
+		.nr_departed = parse_departed(sim, step),
 		.fenced = &fenced,
 		.nr_fenced = !!fenced,
 	};
 	int ret;
 
-	get_uuid(view.uuid, actor, step);
-	ret = vcs_bridge_publish_view(actor->bridge, &view);
+	get_uuid(view.uuid, sim, step);
+	ret = vcs_bridge_publish_view(sim->bridge, &view);
 	if (ret)
 		return ret;
-	actor->generation = view.generation;
-	actor->position = 0;
-	memcpy(actor->uuid, view.uuid, VCS_UUID_LEN);
+	sim->generation = view.generation;
+	sim->position = 0;
+	memcpy(sim->uuid, view.uuid, VCS_UUID_LEN);
 	return 0;
 }
 
-static int verb_deliver(struct actor *actor, const struct step *step)
+static int verb_deliver(struct sim_daemon *sim, const struct step *step)
 {
-	struct kernel_request *request = &actor->request[VCS_UB_CMD_SUBMIT];
+	struct kernel_request *request = &sim->request[VCS_UB_CMD_SUBMIT];
 	const char *data = step_arg(step, "data");
 	struct vcs_bridge_msg msg = {
-		.generation = step_number(step, "gen", actor->generation),
-		.position = step_number(step, "at", actor->position + 1),
+		.generation = step_number(step, "gen", sim->generation),
+		.position = step_number(step, "at", sim->position + 1),
 		.from = step_number(step, "from", 1),
 		.seq = step_number(step, "seq", request->seq),
 		.data = data ? (const void *)data : request->data,
@@ -168,66 +171,66 @@ static int verb_deliver(struct actor *actor, const struct step *step)
 	};
 	int ret;
 
-	get_uuid(msg.uuid, actor, step);
-	ret = vcs_bridge_deliver(actor->bridge, &msg);
+	get_uuid(msg.uuid, sim, step);
+	ret = vcs_bridge_deliver(sim->bridge, &msg);
 	if (!ret)
-		actor->position = msg.position;
+		sim->position = msg.position;
 	return ret;
 }
 
-static int verb_result(struct actor *actor, const struct step *step)
+static int verb_result(struct sim_daemon *sim, const struct step *step)
 {
 	const char *of = step_arg(step, "of");
-	int cmd = of ? find_request(of) : VCS_UB_CMD_LEAVE;
+	int cmd = of ? parse_request_name(of) : VCS_UB_CMD_LEAVE;
 
-	return vcs_bridge_result(actor->bridge,
+	return vcs_bridge_result(sim->bridge,
 				 step_number(step, "seq",
-					     actor->request[cmd].seq));
+					     sim->request[cmd].seq));
 }
 
-static int verb_fence(struct actor *actor, const struct step *step)
+static int verb_fence(struct sim_daemon *sim, const struct step *step)
 {
-	return vcs_bridge_fence(actor->bridge, step_number(step, "node", 0),
+	return vcs_bridge_fence(sim->bridge, step_number(step, "node", 0),
 				step_number(step, "inc", 0),
 				step_number(step, "cookie", 0), 0);
 }
 
-static int verb_may_join(struct actor *actor, const struct step *step)
+static int verb_may_join(struct sim_daemon *sim, const struct step *step)
 {
-	return vcs_bridge_may_join(actor->bridge, step_number(step, "node", 0),
+	return vcs_bridge_may_join(sim->bridge, step_number(step, "node", 0),
 				   step_arg(step, "prev_fenced"));
 }
 
-static int verb_join_failed(struct actor *actor, const struct step *step)
+static int verb_join_failed(struct sim_daemon *sim, const struct step *step)
 {
-	return vcs_bridge_join_failed(actor->bridge,
+	return vcs_bridge_join_failed(sim->bridge,
 				      (int)step_number(step, "error", 0),
 				      "scripted reason");
 }
 
-static int verb_evicted(struct actor *actor, const struct step *step)
+static int verb_evicted(struct sim_daemon *sim, const struct step *step)
 {
 	(void)step;
-	return vcs_bridge_evicted(actor->bridge, VCS_LEAVE_REMOVED, NULL);
+	return vcs_bridge_evicted(sim->bridge, VCS_LEAVE_REMOVED, NULL);
 }
 
-static int verb_suspect(struct actor *actor, const struct step *step)
+static int verb_suspect(struct sim_daemon *sim, const struct step *step)
 {
-	return vcs_bridge_suspect(actor->bridge, step_number(step, "node", 0),
+	return vcs_bridge_suspect(sim->bridge, step_number(step, "node", 0),
 				  !step_arg(step, "no"), "scripted reason");
 }
 
-static int verb_store(struct actor *actor, const struct step *step)
+static int verb_store(struct sim_daemon *sim, const struct step *step)
 {
 	const char *state = step_arg(step, "state");
 
-	return vcs_bridge_store(actor->bridge, state, strlen(state));
+	return vcs_bridge_store(sim->bridge, state, strlen(state));
 }
 
-static int verb_ping(struct actor *actor, const struct step *step)
+static int verb_ping(struct sim_daemon *sim, const struct step *step)
 {
 	(void)step;
-	return vcs_bridge_ping(actor->bridge);
+	return vcs_bridge_ping(sim->bridge);
 }
 
 verb_fn verb_find(const char *verb)

@@ -44,8 +44,8 @@ static void check_ret(const char *what, int ret, int wanted, const struct vcs_er
 {
 	check(what, ret == wanted);
 	if (ret != wanted)
-		printf("     %d (%s), not %d: \"%s\" \"%s\"\n", ret,
-		       strerror(-ret), wanted, e->attr, e->text);
+		printf("     returned %d (%s), expected %d; attribute \"%s\", message \"%s\"\n",
+		       ret, strerror(-ret), wanted, e->attr, e->text);
 }
 
 static void on_join(struct vcs_bridge *bridge, uint64_t seq,
@@ -95,7 +95,7 @@ static struct vcs_bridge *open_bridge(void)
 
 	if (!vcs_bridge_open(&bridge, "alpha", &ops, NULL, &e))
 		return bridge;
-	printf("FAIL cannot open: %s\n", e.text);
+	printf("FAIL cannot open the bridge: %s\n", e.text);
 	exit(1);
 }
 
@@ -131,7 +131,7 @@ static void test_module_watch(void)
 	check("no module yet", !vcs_watch_present(watch));
 	fd.fd = vcs_watch_fd(watch);
 	check("no notification yet", !poll(&fd, 1, 0));
-	/* This loads the module. */
+	/* Opening a bridge loads vcs_userbridge. */
 	bridge = open_bridge();
 	check("a notification arrives", poll(&fd, 1, TIMEOUT_MS) == 1);
 	check("the load is reported", vcs_watch_dispatch(watch) == 1);
@@ -192,7 +192,7 @@ static void test_no_page_fault(struct vcs_bridge *bridge)
 		refused += vcs_bridge_dispatch(bridge) != 0;
 	}
 	getrusage(RUSAGE_SELF, &after);
-	check("all pings", !refused);
+	check("all pings succeed", !refused);
 	check("messages were submitted", submits);
 	check("no page fault",
 	      before.ru_minflt == after.ru_minflt &&
@@ -206,7 +206,7 @@ static void test_takeover(struct vcs_bridge *old)
 	struct vcs_bridge_snapshot b;
 	struct vcs_bridge_info info;
 
-	check_ret("state", vcs_bridge_store(old, "kept", 4), 0, vcs_bridge_error(old));
+	check_ret("store state", vcs_bridge_store(old, "kept", 4), 0, vcs_bridge_error(old));
 	check_ret("claim while owned", vcs_bridge_claim(bridge, 3000, NULL), -EBUSY, e);
 	vcs_bridge_close(old);
 	check_ret("claim by the successor", vcs_bridge_claim(bridge, 3000, &b), 0, e);
@@ -295,7 +295,7 @@ int main(void)
 	check_ret("claim", vcs_bridge_claim(bridge, 10000, NULL), 0, vcs_bridge_error(bridge));
 	wait_for(bridge, &joined);
 	test_views(bridge);
-	/* This submits an agreed message. */
+	/* A fence request makes the kernel submit an agreed message. */
 	run_command("vcsctl fence node alpha 2 --yes");
 	test_no_page_fault(bridge);
 	test_takeover(bridge);

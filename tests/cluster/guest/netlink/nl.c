@@ -73,7 +73,7 @@ int vcsnl_subscribe(struct vcsnl *nl, const char *group, struct vcsnl_error *e)
 	int ret;
 
 	if (id < 0)
-		return vcsnl_fail(e, ENOENT, "the kernel has no group \"%s\"", group);
+		return vcsnl_fail(e, ENOENT, "the kernel has no multicast group \"%s\"", group);
 	ret = nl_socket_add_membership(nl->sock, id);
 	if (ret == -NLE_PERM || ret == -NLE_NOACCESS)
 		return vcsnl_fail(e, EPERM, "group \"%s\" needs CAP_SYS_ADMIN", group);
@@ -265,7 +265,7 @@ int vcsnl_call(struct vcsnl *nl, struct nl_msg *msg, vcsnl_fn fn, void *arg, str
 	while (ret >= 0 && !call.done)
 		ret = nl_recvmsgs(nl->sock, cb);
 	nl_cb_put(cb);
-	/* A request may carry a key, so wipe it before freeing it. */
+	/* A request may carry the cluster key, so wipe it before freeing it. */
 	explicit_bzero(nlmsg_data(nlmsg_hdr(msg)), nlmsg_datalen(nlmsg_hdr(msg)));
 	nlmsg_free(msg);
 

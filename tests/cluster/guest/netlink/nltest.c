@@ -232,7 +232,7 @@ static const struct test malformed[] = {
 	{ "unknown command", 200, 0, EOPNOTSUPP, "", { OK_CLUSTER } },
 };
 
-/* Sent from a socket that has not accepted any request. */
+/* Sent from a socket that has not accepted any fence request. */
 static const struct test not_accepting_daemon =
 	DO(FENCE_DONE, "from another socket", EPERM, "COOKIE: does not match",
 	   OK_CLUSTER, OK_REQUEST, OK_COOKIE, OK_RESULT);
@@ -285,7 +285,7 @@ static void reopen(void)
 		vcsnl_close(&nl);
 	if (!vcsnl_open(&nl, &e))
 		return;
-	printf("FAIL cannot open: %s\n", e.text);
+	printf("FAIL cannot open the netlink socket: %s\n", e.text);
 	exit(1);
 }
 
@@ -411,7 +411,7 @@ static void test_key_is_not_echoed(void)
 
 	msg = join_with_secret();
 	vcsnl_put_data(msg, VCS_A_KEY, SECRET, VCS_KEY_LEN - 1);
-	expect_no_secret("key: once more, short", msg);
+	expect_no_secret("key: twice, the second too short", msg);
 
 	msg = join_with_secret();
 	nlmsg_append(msg, SECRET, 3, 0);

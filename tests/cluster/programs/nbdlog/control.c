@@ -92,7 +92,7 @@ static void run_command(FILE *out, char *line)
 	number = strsep(&rest, " ");
 	guest = number ? strtoul(number, NULL, 10) : 0;
 	if (!guest || guest >= STORE_GUESTS)
-		fprintf(out, "error %s: a guest's number is missing\n", command);
+		fprintf(out, "error %s: missing or invalid guest number\n", command);
 	else if (!guest_command(out, command, guest, rest ? rest : ""))
 		fprintf(out, "error %s: unknown command\n", command);
 }

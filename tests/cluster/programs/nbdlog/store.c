@@ -22,7 +22,7 @@ struct guest {
 	uint32_t conns;
 	uint32_t waiting;	/* writes that are held */
 	bool held;		/* writes are delayed, as in a switch's queue */
-	uint64_t held_from;	/* only this range, if its length is not 0 */
+	uint64_t held_from;	/* the range to hold; all if held_length is 0 */
 	uint64_t held_length;
 	bool blocked;		/* writes fail */
 };

@@ -6,13 +6,13 @@
 #include <string.h>
 #include <time.h>
 #include "../../../../tools/libvcs/bridge.h"
-#include "actor.h"
+#include "sim_daemon.h"
 
-#define ACTORS_MAX	8
+#define DAEMONS_MAX	8
 
-static struct actor actors[ACTORS_MAX];
+static struct sim_daemon daemons[DAEMONS_MAX];
 
-int find_request(const char *name)
+int parse_request_name(const char *name)
 {
 	static const char *const names[] = {
 		[VCS_UB_CMD_JOIN] = "join", [VCS_UB_CMD_LEAVE] = "leave",
@@ -26,41 +26,41 @@ int find_request(const char *name)
 	errx(2, "unknown request \"%s\"", name ? name : "");
 }
 
-static struct kernel_request *request_enqueue(struct actor *actor, int cmd, uint64_t seq)
+static struct kernel_request *request_enqueue(struct sim_daemon *sim, int cmd, uint64_t seq)
 {
-	struct kernel_request *request = &actor->inbox[actor->nr].request;
+	struct kernel_request *request = &sim->inbox[sim->nr].request;
 
-	if (actor->nr == REQUESTS_MAX)
-		errx(2, "%s: too many pending requests", actor->name);
-	actor->inbox[actor->nr++].cmd = cmd;
+	if (sim->nr == REQUESTS_MAX)
+		errx(2, "%s: too many pending requests", sim->name);
+	sim->inbox[sim->nr++].cmd = cmd;
 	request->seq = seq;
 	return request;
 }
 
 /* Dequeues the oldest request of type @cmd. */
-static bool request_dequeue(struct actor *actor, int cmd)
+static bool request_dequeue(struct sim_daemon *sim, int cmd)
 {
 	unsigned int i;
 
-	for (i = 0; i < actor->nr && actor->inbox[i].cmd != cmd; i++)
+	for (i = 0; i < sim->nr && sim->inbox[i].cmd != cmd; i++)
 		;
-	if (i == actor->nr)
+	if (i == sim->nr)
 		return false;
-	actor->request[cmd] = actor->inbox[i].request;
-	actor->nr--;
-	memmove(&actor->inbox[i], &actor->inbox[i + 1], (actor->nr - i) * sizeof(*actor->inbox));
+	sim->request[cmd] = sim->inbox[i].request;
+	sim->nr--;
+	memmove(&sim->inbox[i], &sim->inbox[i + 1], (sim->nr - i) * sizeof(*sim->inbox));
 	return true;
 }
 
 static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 		    uint64_t incarnation, const char *options, void *arg)
 {
-	struct actor *actor = arg;
+	struct sim_daemon *sim = arg;
 
 	(void)bridge;
 	(void)options;
 	request_enqueue(arg, VCS_UB_CMD_JOIN, seq);
-	actor->incarnation = incarnation;
+	sim->incarnation = incarnation;
 }
 
 static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how how, void *arg)
@@ -91,7 +91,7 @@ static void on_fenced(struct vcs_bridge *bridge, uint64_t seq,
 	request->value = fenced->result;
 }
 
-static void open_bridge(struct actor *actor, const char *cluster)
+static void open_bridge(struct sim_daemon *sim, const char *cluster)
 {
 	static const struct vcs_bridge_ops ops = {
 		.size = sizeof(ops), .join = on_join, .leave = on_leave,
@@ -99,33 +99,33 @@ static void open_bridge(struct actor *actor, const char *cluster)
 	};
 	struct vcs_error e;
 
-	if (vcs_bridge_open(&actor->bridge, cluster, &ops, actor, &e))
-		errx(2, "%s: %s", actor->name, e.text);
-	actor->port = nl_socket_get_local_port(actor->bridge->socket.nl);
+	if (vcs_bridge_open(&sim->bridge, cluster, &ops, sim, &e))
+		errx(2, "%s: %s", sim->name, e.text);
+	sim->port = nl_socket_get_local_port(sim->bridge->socket.nl);
 }
 
-struct actor *actor_find(const char *name, const char *cluster)
+struct sim_daemon *sim_daemon_get(const char *name, const char *cluster)
 {
-	struct actor *actor = actors;
+	struct sim_daemon *sim = daemons;
 
-	while (actor < actors + ACTORS_MAX && actor->name &&
-	       strcmp(actor->name, name))
-		actor++;
-	if (actor == actors + ACTORS_MAX)
+	while (sim < daemons + DAEMONS_MAX && sim->name &&
+	       strcmp(sim->name, name))
+		sim++;
+	if (sim == daemons + DAEMONS_MAX)
 		errx(2, "too many daemons");
-	if (!actor->name)
-		actor->name = strdup(name);
-	if (!actor->bridge)
-		open_bridge(actor, cluster);
-	return actor;
+	if (!sim->name)
+		sim->name = strdup(name);
+	if (!sim->bridge)
+		open_bridge(sim, cluster);
+	return sim;
 }
 
-void actor_close(struct actor *actor)
+void sim_daemon_close(struct sim_daemon *sim)
 {
-	vcs_bridge_close(actor->bridge);
-	actor->bridge = NULL;
-	memset(actor->request, 0, sizeof(actor->request));
-	actor->nr = 0;
+	vcs_bridge_close(sim->bridge);
+	sim->bridge = NULL;
+	memset(sim->request, 0, sizeof(sim->request));
+	sim->nr = 0;
 }
 
 static int64_t now_ms(void)
@@ -136,17 +136,17 @@ static int64_t now_ms(void)
 	return now.tv_sec * 1000LL + now.tv_nsec / 1000000;
 }
 
-bool actor_await(struct actor *actor, int cmd, int ms)
+bool sim_daemon_await(struct sim_daemon *sim, int cmd, int ms)
 {
 	struct pollfd poller = {
-		.fd = vcs_bridge_fd(actor->bridge), .events = POLLIN,
+		.fd = vcs_bridge_fd(sim->bridge), .events = POLLIN,
 	};
 	int64_t end = now_ms() + ms, left = ms;
 	bool found;
 
-	while (!(found = request_dequeue(actor, cmd)) && left >= 0) {
+	while (!(found = request_dequeue(sim, cmd)) && left >= 0) {
 		if (poll(&poller, 1, left) > 0)
-			vcs_bridge_dispatch(actor->bridge);
+			vcs_bridge_dispatch(sim->bridge);
 		left = end - now_ms();
 	}
 	return found;
