@@ -9,12 +9,13 @@
  * multipath is not using the path, and keeps multipath from adding it. During the join, paths are
  * registered even without a claim.
  *
- * The claim is released when the key has been verified: after the path is known to be registered, a
- * usable path probes the disk. A preempt removes a key from all paths atomically. So if the usable
- * path is still registered, no fence has happened yet, and a later fence will remove both keys. If
- * no usable path responds, a lease renewal by the majority gives the same guarantee, provided that
- * the view has not changed since the REGISTER. A later view proves nothing, because a fenced node
- * can become quorate by powering off the other nodes.
+ * The claim is held until the key is verified, that is, until the new registration is known to
+ * precede any fence of this node. Once the new path is registered, the module probes the disk
+ * through another path that is already usable. A preempt removes a key from all paths atomically.
+ * So if that other path is still registered, no fence has happened yet, and a later fence will
+ * remove both registrations. If no usable path responds, a lease renewal by the majority gives the
+ * same guarantee, provided that the view has not changed since the REGISTER. A later view proves
+ * nothing, because a fenced node can become quorate by powering off the other nodes.
  *
  * A claim ends with its device, but the registration does not. If the device is deleted before the
  * key has been verified, the node therefore reboots.

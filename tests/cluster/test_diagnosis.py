@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""What "vcsctl check" and "vcsctl fence test" find out about a cluster."""
+"""The faults that "vcsctl check" and "vcsctl fence test" detect in a cluster."""
 
 import re
 

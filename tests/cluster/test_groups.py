@@ -417,13 +417,13 @@ def wait_template(cluster, message, since):
 
 def wait_template_slots(cluster, since):
     """Wait for a recovery of all nodes. They must agree on the slots, and know all names."""
-    def finished_slots(node):
+    def recovered_slots(node):
         lines = [event.text for event in node.find_kernel('consumer_template: ', since)]
         last_start = '\n'.join(lines).rpartition('stopped')[2]
         slots = re.findall(r'node (\d+) \((.*)\) has slot (\d+)', last_start)
         return 'running' in last_start and len(slots) == len(cluster.nodeids) and slots
 
-    first, *others = (cluster.lab.wait_until(lambda node=node: finished_slots(node), 60,
+    first, *others = (cluster.lab.wait_until(lambda node=node: recovered_slots(node), 60,
                                              f'node {node.nodeid} to run with all members')
                       for node in cluster)
     assert all(slots == first for slots in others), (first, others)

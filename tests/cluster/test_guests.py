@@ -388,7 +388,7 @@ def add_script(archive):
     archive.add_program(process.which('script'))
 
 
-def answer_drain(hosts, nodeid, *answers):
+def run_drain_with_answers(hosts, nodeid, *answers):
     """Return the status and output of "vcsctl node drain" on a terminal."""
     return hosts.lab.hosts[nodeid].try_run(
         f'printf "%s\\n" {" ".join(answers)} | script -qec "vcsctl node drain" /dev/null',
@@ -405,11 +405,11 @@ def drain_asks_before_it_shuts_a_guest_down(lab, hosts):
         hosts.add(1, name)
     hosts.run(1, 'virsh snapshot-create-as snap --disk-only')
     hosts.must_fail(1, 'vcsctl node drain', r'^snap: cannot migrate .*1 snapshots\n.*--force')
-    assert answer_drain(hosts, 1, 'no')[0]
+    assert run_drain_with_answers(hosts, 1, 'no')[0]
     assert not hosts.status(1)['draining']
 
     lab.run_on_all('mv /run/host /run/hidden', [2, 3])
-    status, output = answer_drain(hosts, 1, 'yes', 'no')
+    status, output = run_drain_with_answers(hosts, 1, 'yes', 'no')
     assert status and 'mobile: cannot migrate to node' in output, output
     assert hosts.wait_count('mobile', [1]).run == 1
     lab.run_on_all('mv /run/hidden /run/host', [2, 3])

@@ -683,7 +683,7 @@ def test_lio_passes_the_reservation_on_when_its_holder_is_unmapped(lab):
     def register(key, path):
         host.run(f'exec sg_persist --out --register --param-sark={key} {path}')
 
-    # These are the second disk's paths, and the first of them is through PATHS[0].
+    # /dev/sdb and /dev/sdd are the second disk's paths. /dev/sdb goes through PATHS[0].
     register(VICTIM_KEY, '/dev/sdb')
     host.run(f'exec sg_persist --out --reserve --param-rk={VICTIM_KEY} --prout-type=7 /dev/sdb')
     storage.log_out(1, san.PATHS[0])

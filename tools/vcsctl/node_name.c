@@ -45,7 +45,7 @@ static void *exit_if_out_of_memory(void *memory)
 	return memory;
 }
 
-static struct known_node *directory_find_or_add(struct node_directory *dir, uint32_t nodeid)
+static struct known_node *known_node_get_or_add(struct node_directory *dir, uint32_t nodeid)
 {
 	struct known_node **link = &dir->nodes, *node;
 
@@ -77,7 +77,7 @@ static void directory_add_conf(struct node_directory *dir, const struct conf *co
 	struct known_node *node;
 
 	for (from = conf->nodes; from < conf->nodes + conf->nr_nodes; from++) {
-		node = directory_find_or_add(dir, from->nodeid);
+		node = known_node_get_or_add(dir, from->nodeid);
 		known_node_set_name(node, from->name);
 		conf_format_address(from->family, &from->addr, node->address,
 				    sizeof(node->address));
@@ -109,7 +109,7 @@ static void directory_add_nodelist(struct node_directory *dir, const struct node
 	struct known_node *node;
 
 	nodelist_for_each(from, nodelist) {
-		node = directory_find_or_add(dir, from->nodeid);
+		node = known_node_get_or_add(dir, from->nodeid);
 		node->is_tombstone = from->state == VCS_NODELIST_TOMBSTONE;
 		known_node_set_name(node,
 				    json_string_value(nodelist_user_data_get(nodelist, from->nodeid,
@@ -118,14 +118,14 @@ static void directory_add_nodelist(struct node_directory *dir, const struct node
 				    sizeof(node->address));
 	}
 	for (size_t i = 0; i < conf->nr_nodes; i++)
-		directory_find_or_add(dir, conf->nodes[i].nodeid)->conflicting_id =
+		known_node_get_or_add(dir, conf->nodes[i].nodeid)->conflicting_id =
 			find_conflicting_id(nodelist, &conf->nodes[i]);
 }
 
 static void directory_add_corosync_node(void *dir, const struct corosync_node *section)
 {
 	struct known_node *node =
-		*section->name ? directory_find_or_add(dir, section->nodeid) : NULL;
+		*section->name ? known_node_get_or_add(dir, section->nodeid) : NULL;
 
 	if (node && !*node->name)
 		known_node_set_name(node, section->name);
@@ -190,19 +190,19 @@ static struct node_directory *directory_get(struct vcsctl *ctl, const char *clus
 
 const char *node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
-	const char *name = directory_find_or_add(directory_get(ctl, cluster), nodeid)->name;
+	const char *name = known_node_get_or_add(directory_get(ctl, cluster), nodeid)->name;
 
 	return *name ? name : NULL;
 }
 
 const char *node_label(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
-	return directory_find_or_add(directory_get(ctl, cluster), nodeid)->label;
+	return known_node_get_or_add(directory_get(ctl, cluster), nodeid)->label;
 }
 
 const char *node_label_with_id(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
-	return directory_find_or_add(directory_get(ctl, cluster), nodeid)->label_with_id;
+	return known_node_get_or_add(directory_get(ctl, cluster), nodeid)->label_with_id;
 }
 
 void node_set_json_name(struct vcsctl *ctl, const char *cluster, json_t *object,
@@ -392,7 +392,7 @@ int node_resolve(struct vcsctl *ctl, const char *cluster, const char *text, uint
 int node_prompt_confirm(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *verb,
 			const char *done)
 {
-	const struct known_node *node = directory_find_or_add(directory_get(ctl, cluster), nodeid);
+	const struct known_node *node = known_node_get_or_add(directory_get(ctl, cluster), nodeid);
 	char line[NAME_SIZE + 2], prompt[64], id[16];
 	const char *input;
 

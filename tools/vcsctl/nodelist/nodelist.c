@@ -496,7 +496,7 @@ static int change_submit(struct change *change, struct nodelist *next)
 		if (!change->force)
 			return vcsctl_fail_error(e);
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "a node was being added when quorum was lost, and the missing nodes might not fence it; start the missing nodes, or remove them with \"vcsctl node remove --powered-off\"");
+				   "cannot force quorum while a node is being added, because the missing nodes could form a cluster without fencing the new node; start the missing nodes, or remove them with \"vcsctl node remove --powered-off\"");
 	case ENOLINK:
 		if (change->force)
 			return vcsctl_fail(VCSCTL_ERROR,
