@@ -17,8 +17,8 @@
  */
 #define READ_KEYS_TIMEOUT_MS	2000
 /*
- * Upper limit of the fence delay. The delay only has to give one of two nodes that fence each other
- * a head start, so that they do not both lose the race.
+ * Upper limit of the fence delay. If two nodes fence each other, the delay only has to let one of
+ * them go first, so that they do not both lose the race.
  */
 #define FENCE_DELAY_MAX_MS	300
 /*

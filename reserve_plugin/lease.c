@@ -15,8 +15,7 @@
 
 /*
  * To limit the load on the array, probe only one active disk per call, or all active disks if the
- * lease renewal is overdue. Disks that are not active or have an unanswered probe are always
- * probed.
+ * lease renewal is late. Disks that are not active or have an unanswered probe are always probed.
  */
 static void lease_probe_disks_locked(struct reserve_ctx *ctx)
 {

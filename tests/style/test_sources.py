@@ -43,7 +43,7 @@ RETIRED_TERMS = {
     'head start': 'fence delay',
     'for people': 'human-readable',
     'table of nodes|node table': 'nodelist',
-    'decision log': 'cluster log',
+    r'decision logs?\b': 'cluster log',
     'fence-first': 'pre-quorum fencing',
     'VCS_WORD_': 'VCS_LISTENER_OP_',
 }

@@ -257,7 +257,7 @@ bool events_start(void)
 
 int hook_run(const char *name, const char *operation)
 {
-	model_fail("unexpected call of hook_run(): libvirt.c simulates the hook");
+	model_fail("unexpected call of %s(): libvirt.c simulates the hook", __func__);
 }
 
 /* These replace claim.c, because no guest of the model uses direct I/O. */

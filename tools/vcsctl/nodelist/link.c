@@ -171,7 +171,7 @@ static int link_remove_main(struct vcsctl *ctl, int argc, char **argv)
 
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	if (optind == argc || argc - optind > 2)
-		vcsctl_usage(ctl, "specify exactly one link to remove, by its link number; see \"vcsctl link list\"");
+		vcsctl_usage(ctl, "specify one link number to remove; see \"vcsctl link list\"");
 	link = vcsctl_parse_number(ctl, "link number", argv[argc - 1], 0, VCS_LINKS_MAX - 1);
 	if (!link)
 		vcsctl_usage(ctl,
