@@ -107,7 +107,7 @@ def add_fourth_node(nodes):
     nodes.add_plug(1, 4, plug=3)
     nodes.command(1, 'node add', 'four=10.78.0.4', error='[node 3] (three) has the same fence')
     nodes.run("sed -i '$s/3/4/' /tmp/1/fence.conf")
-    nodes.command(1, 'node add', 'four=2001:db8::4', error='of the same family as the other nodes')
+    nodes.command(1, 'node add', 'four=2001:db8::4', error='in the same family as the other nodes')
     # Two of four votes are a quorum, because node 1 is the tie-breaker.
     nodes.stop(3)
     assert 'is now 3 of 4 votes' in nodes.command(1, 'node add', 'four=10.78.0.4')
