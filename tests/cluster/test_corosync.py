@@ -394,6 +394,17 @@ def test_of_two_nodes_the_one_without_corosync_is_fenced(lab):
     cluster.finish()
 
 
+@pytest.mark.lab(hosts=2)
+def test_witness_does_not_fence_the_only_other_node(lab):
+    """Node 1 would win the fence race. vcs-fenced cannot read corosync's two_node setting."""
+    Cluster(lab, two_node=True).start()
+    lab.run_on_all("printf '[node 1]\\nwitness = 1\\n' >>/etc/vcs/fence.conf")
+    since = lab.cursor()
+    lab.network.partition([1], [2])
+    result = lab.wait_for('node 2: (success|failed): (.*)', 1, 'fenced', since, timeout=60)
+    assert 'a witness does not fence' in result.match[2], 'the witness fenced the storage node'
+
+
 def remove_unfenced(cluster, nodeid, fault):
     """Inject a fault; wait until the others have removed the node and failed to fence it.
 

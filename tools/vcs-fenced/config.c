@@ -3,8 +3,10 @@
  * Loads fence.conf. The file is reread for every fence request, so that the daemon uses the version
  * that "vcsctl check" has validated. A cached version could power off the wrong machine.
  */
+#include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
+#include "lib/file.h"
 #include "lib/log.h"
 #include "fenced.h"
 
@@ -66,4 +68,17 @@ struct target *fenced_load_target(const struct fenced *f, const char *cluster, u
 		target = config_target(config, cluster, nodeid);
 	config_free(config);
 	return target;
+}
+
+uint32_t cluster_attr_read_u32(const char *cluster, const char *attr)
+{
+	char text[16];
+
+	file_read_line(text, sizeof(text), "/sys/cluster/%s/%s", cluster, attr);
+	return strtoul(text, NULL, 10);
+}
+
+bool local_node_is_witness(const struct fenced *f, const char *cluster)
+{
+	return config_is_witness(f->config, cluster, cluster_attr_read_u32(cluster, "local_node"));
 }

@@ -23,7 +23,6 @@
 #include <syslog.h>
 #include <unistd.h>
 #include "lib/clock.h"
-#include "lib/file.h"
 #include "lib/log.h"
 #include "lib/fence_distrust.h"
 #include "fenced.h"
@@ -165,14 +164,6 @@ static void end_expired_announcements(uint64_t expired_by_ms)
 	}
 }
 
-static uint32_t local_nodeid(const char *cluster)
-{
-	char local[16];
-
-	file_read_line(local, sizeof(local), "/sys/cluster/%s/local_node", cluster);
-	return strtoul(local, NULL, 10);
-}
-
 static void announce_distrust_record(struct fenced *f, const char *cluster, uint32_t nodeid,
 				     const struct device *device, const char *incarnation,
 				     bool cleared)
@@ -180,7 +171,7 @@ static void announce_distrust_record(struct fenced *f, const char *cluster, uint
 	char name[VCS_LISTENER_NAME_MAX + 1];
 
 	/* A witness that failed while it was in the group would have to be fenced. */
-	if (config_is_witness(f->config, cluster, local_nodeid(cluster)))
+	if (local_node_is_witness(f, cluster))
 		return;
 	snprintf(name, sizeof(name), DISTRUST_GROUP_PREFIX "%u:%016" PRIx64 ":%s%s", nodeid,
 		 device_address_digest(device), incarnation, cleared ? CLEARED_SUFFIX : "");
@@ -236,7 +227,7 @@ void distrust_announce_stored(struct fenced *f)
 /* Returns true if @nodeid is this node, which never fences itself or distrusts its own devices. */
 static bool is_local_node(const char *cluster, uint32_t nodeid)
 {
-	return local_nodeid(cluster) == nodeid;
+	return cluster_attr_read_u32(cluster, "local_node") == nodeid;
 }
 
 static void import_distrust_record(const struct exchange *exchange, uint32_t sender,

@@ -89,6 +89,10 @@ void fenced_reload(struct fenced *f);
 void fenced_warn_config(const struct fenced *f);
 /* Rereads fence.conf. Returns the node's fence configuration, which the caller frees, or NULL. */
 struct target *fenced_load_target(const struct fenced *f, const char *cluster, uint32_t nodeid);
+/* Returns the number in /sys/cluster/@cluster/@attr, or 0 if the file cannot be read. */
+uint32_t cluster_attr_read_u32(const char *cluster, const char *attr);
+/* Returns true if @f->config declares this node to be a witness of @cluster. */
+bool local_node_is_witness(const struct fenced *f, const char *cluster);
 
 /* Announces the distrusted fence devices of node @nodeid to the cluster. */
 void distrust_announce(struct fenced *f, const char *cluster, uint32_t nodeid);

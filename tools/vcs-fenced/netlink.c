@@ -306,41 +306,36 @@ static bool nodelist_has_unstored_fence_conf(const struct vcs_message *message)
 	return outdated;
 }
 
-struct nodelist_summary {
-	uint32_t local_nodeid;
-	bool two_node;
-	bool has_unstored_fence_conf;
-};
-
-static void summarize_nodelist(const struct vcs_message *message, void *arg)
+static void check_for_unstored_fence_conf(const struct vcs_message *message, void *arg)
 {
-	struct nodelist_summary *summary = arg;
+	bool *unstored = arg;
 
-	summary->local_nodeid = vcs_message_u32(message, VCS_A_LOCAL_NODE);
-	summary->two_node = vcs_message_bool(message, VCS_A_TWO_NODE);
-	summary->has_unstored_fence_conf = nodelist_has_unstored_fence_conf(message);
+	*unstored = nodelist_has_unstored_fence_conf(message);
 }
 
 /* Reloads fence.conf. Returns NULL, or the reason why this node must not fence in @cluster. */
 static const char *load_config_for_cluster(struct fenced *f, const char *cluster)
 {
-	struct nodelist_summary nodelist = { 0 };
+	bool unstored = false;
 	int err;
 
 	vcs_client_begin(f->client, VCS_CMD_GET_NODELIST);
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, cluster);
-	err = vcs_client_call(f->client, summarize_nodelist, &nodelist);
+	err = vcs_client_call(f->client, check_for_unstored_fence_conf, &unstored);
 	/*
 	 * An outdated plug number could power off the wrong host. Check for an outdated fence.conf
 	 * before loading the file, because vcsctl writes the file first, and then reports the
 	 * nodelist as stored.
 	 */
-	if (is_transient_error(err) || nodelist.has_unstored_fence_conf)
+	if (is_transient_error(err) || unstored)
 		return "fence.conf may be outdated: the nodelist is not stored; see vcsctl check";
 	if (!fenced_load_config(f))
 		return "fence.conf is invalid: see vcs-fenced -t";
-	/* A witness cannot be fenced, so it would win every fence race against the storage node. */
-	if (nodelist.two_node && config_is_witness(f->config, cluster, nodelist.local_nodeid))
+	/*
+	 * With two_node, one vote is enough for quorum, and the nodes race to fence each other. A
+	 * witness cannot be fenced, so it would win every race against the storage node.
+	 */
+	if (cluster_attr_read_u32(cluster, "quorum") == 1 && local_node_is_witness(f, cluster))
 		return "a witness does not fence the only other node: see vcsctl check";
 	return NULL;
 }
