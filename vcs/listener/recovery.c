@@ -237,13 +237,13 @@ static s64 listeners_check_timeouts_locked(struct vcs_cluster *cluster, bool *bl
 		left = timeout_remaining_ms(st);
 		if (left <= 0 && !listener_owes_completion(st)) {
 			fence_unstopped_member_locked(st);
-			next = TIMEOUT_RECHECK_MS;
+			left = TIMEOUT_RECHECK_MS;
 		} else if (left <= 0) {
 			listener_report_timeout_locked(st);
 			*blocks_group |= listener_blocks_group(st);
-		} else if (!next || left < next) {
-			next = left;
+			continue;
 		}
+		next = min_not_zero(next, left);
 	}
 	return next;
 }
