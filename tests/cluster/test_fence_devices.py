@@ -232,6 +232,11 @@ def test_node_that_loses_power_is_recovered_although_its_device_is_off(lab):
     cluster.finish(1, 2)
 
 
+def announces_distrust(host):
+    """Return True if the host is announcing that it distrusts a fence device of node 3."""
+    return 'distrust:3:' in host.run('vcsctl listener list lab')
+
+
 def start_and_lose_spare(lab):
     """Start with the spare host's plug for node 3, then power off the spare host.
 
@@ -257,7 +262,8 @@ def test_distrust_of_one_host_counts_for_the_cluster(lab, observer):
                             'mount --bind /tmp/agent /usr/sbin/fence_lab')
     spawn_fenced(cluster[observer])
     lab.wait_for(DISTRUSTED, observer, 'fenced', since)
-    lab.sleep(5)  # until the observer has left the "distrust:" group
+    cluster[observer].wait_kernel('listener distrust:3:.* registered', since)
+    lab.poll(lambda: not announces_distrust(lab.hosts[observer]), what='the announcement to end')
     assert_fence_is_refused(cluster)
     assert not lab.events.find(f'status {SPARE}', 3 - observer, 'power status', since)
 
@@ -293,7 +299,6 @@ def test_host_that_announces_a_distrusted_device_leaves_cleanly(lab):
     cluster.unmount()
     stop_fenced(cluster[1])
     spawn_fenced(cluster[1])
-    lab.poll(lambda: 'distrust:3:' in lab.hosts[1].run('vcsctl listener list lab'),
-             what='an announcement')
+    lab.poll(lambda: announces_distrust(lab.hosts[1]), what='an announcement')
     lab.power.set_mode('unexpected')
     cluster.leave()
