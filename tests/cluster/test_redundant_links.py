@@ -180,7 +180,7 @@ def test_links_are_reported_added_and_removed_online(lab):
             cluster[1].vcsctl('check')[1]
         assert 'vcs_link_up{cluster="lab",nodeid="2",link_number="0"} 0' in \
             first.run('exec vcsctl metrics')
-        cluster[1].vcsctl_must_fail('link remove 1', 'no link to node2 other than link 1 is up')
+        cluster[1].vcsctl_must_fail('link remove 1', 'link 1 is the only working link to node2')
     lab.poll(lambda: set(link_states(cluster[1]).values()) == {'up'}, what='the links to be up')
 
     start_time = lab.now()

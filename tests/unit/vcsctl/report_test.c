@@ -28,7 +28,8 @@ static void harmless_lines_are_shown(void **state)
 		"[daemon]\nclusters = alpha beta\nparallel = 3\n[default]\nlevel = bmc pdu-1\n"
 		"[device bmc]\nagent = /usr/sbin/fence_ipmilan\naction = reboot\ntype=power\n"
 		"[node alpha/3]\nbmc.timeout = 20\npdu-1.plug = 7,8\nretry_delay=1\n"
-		"witness = 1\ndisk = naa.6001405f3c1a7\ndisk = nvme-eui.0025385b@removing\n";
+		"witness = 1\ndisk = naa.6001405f3c1a7\ndisk = nvme-eui.0025385b@removing\n"
+		"disk = t10.LIO-ORG disk0\n";
 	char *report = redact_text(text, strlen(text));
 
 	(void)state;

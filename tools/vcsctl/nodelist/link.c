@@ -154,8 +154,8 @@ static int link_remove_edit_nodelist(struct change *change, struct nodelist *nod
 	nodelist_for_each(node, nodelist) {
 		if (link_is_last_working(node, *link))
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "refused: no link to %s other than link %u is up, so a node would be fenced; see \"vcsctl link list\"",
-					   change_node_name(change, node->nodeid), *link);
+					   "refused: link %u is the only working link to %s, so removing it would cause a fence; see \"vcsctl link list\"",
+					   *link, change_node_name(change, node->nodeid));
 		node->links.addr[*link] = (struct link_addr){ 0 };
 	}
 	return VCSCTL_OK;

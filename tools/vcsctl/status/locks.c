@@ -344,7 +344,8 @@ static void locks_collect_posix(const struct locks *locks)
 			dlmd_socket_address.sun_path);
 		return;
 	}
-	while (fgets(line, sizeof(line), reply))
+	/* A timeout can truncate the last line. */
+	while (fgets(line, sizeof(line), reply) && strchr(line, '\n'))
 		posix_parse_line(locks->all, line);
 	if (ferror(reply))
 		fputs("vcsctl: cannot list POSIX locks: vcs-dlmd does not respond\n", stderr);

@@ -35,6 +35,7 @@ static const char *const safe_patterns[] = {
 	"(join_wait|reboot_fences|fence_delay|fence_timeout|callback_timeout|grace) *= *" NUMBER,
 	"tie_breaker *= *" NUMBER,
 	"disk *= *(naa|eui|nvme-eui|nvme-uuid)\\.[0-9a-fA-F-]+(@[a-z]+)?",
+	"disk *= *t10\\.[A-Za-z0-9_. -]+(@[a-z]+)?",
 	"(profile|auth|on_eviction|timeout_policy|fence) *= *[a-z+]+",
 	/* keys from vcs-fence.conf(5) */
 	"(clusters|level) *= *" NAME "([ ,]+" NAME ")*",
