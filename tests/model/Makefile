@@ -82,8 +82,8 @@ $(out)/listeners $(out)/dlmd $(out)/guestd: $(cluster)
 # A daemon is a shared object whose undefined symbols come from its model.
 wrapped := poll read write close clock_gettime time _exit
 
-dlmd_replaced := disk_marker dlm_fix failover failover_route fs_health gfs2_replay heartbeat kmsg \
-	lock_deadlock nodelist_check port_filter procfs replay_monitor sysfs tcp_conn
+dlmd_replaced := disk_marker dlm_fix failover failover_ping failover_route fs_health gfs2_replay \
+	heartbeat kmsg lock_deadlock nodelist_check port_filter procfs replay_monitor sysfs tcp_conn
 $(out)/dlmd.so: $(filter-out $(dlmd_replaced:%=\%/%.o), \
 	$(call objects,tools/vcs-dlmd/*.c \
 		$(patsubst %,tools/lib/%.c,file group_members marker_group reserved_disks scsi_pr)))

@@ -11,21 +11,17 @@
  * Locking: @lock protects all variables, so that failover_stop() can run in the main thread.
  */
 #include <errno.h>
-/* This header must precede linux/icmp.h, which would define the same interface flags. */
-#include <net/if.h>
-#include <linux/icmp.h>
-#include <netinet/icmp6.h>
 #include <poll.h>
 #include <pthread.h>
 #include <string.h>
 #include <syslog.h>
-#include <unistd.h>
 #include "lib/clock.h"
 #include "lib/log.h"
 #include "lib/tcp_probe.h"
 #include "dlm.h"
 #include "failover.h"
 #include "failover_choice.h"
+#include "failover_ping.h"
 #include "failover_route.h"
 #include "thread.h"
 
@@ -38,17 +34,6 @@
 /* Rounds to wait after a link switch before testing TCP, so that the peer has switched too. */
 #define TCP_TEST_ROUNDS	10
 #define TCP_TEST_MS	100
-/* Pings to a node that is down occupy the socket's buffer until ARP gives up. */
-#define SOCKET_BUFFER	(8 << 20)
-
-/* An ICMP or ICMPv6 echo message. */
-struct ping {
-	uint8_t type, code;
-	uint16_t checksum;
-	/* index in @peers; occupies the ICMP identifier and sequence fields */
-	uint32_t peer;
-	uint64_t round;
-};
 
 struct peer {
 	struct node_links links;	/* only the links that the local node shares */
@@ -67,87 +52,12 @@ static struct vcs_client *client;
 static struct cluster_links config;
 static struct node_links local;		/* zero unless some peer shares several links */
 static struct peer peers[VCS_NODELIST_MAX_NODES];	/* indexed like config.nodes */
-static int sockets[VCS_LINKS_MAX] = { -1, -1, -1, -1 };
-/* current probe round; never repeats an ID that an earlier daemon has used */
-static uint64_t round_id;
+static struct ping_socket sockets[VCS_LINKS_MAX];
+static uint32_t round_id;		/* the current round of pings */
+
+_Static_assert(VCS_NODELIST_MAX_NODES <= 64, "ping_receive() returns one bit for each peer");
 
 /* Probing */
-
-/* Returns a socket that sends from @addr and receives echo replies, or -1. */
-static int ping_socket_open(const struct link_addr *addr)
-{
-	struct sockaddr_storage from = link_addr_to_socket(addr);
-	struct icmp_filter filter4 = { ~(1U << ICMP_ECHOREPLY) };
-	bool is_ipv4 = addr->family == AF_INET;
-	struct icmp6_filter filter6;
-	int size = SOCKET_BUFFER;
-	int fd = socket(addr->family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK,
-			is_ipv4 ? IPPROTO_ICMP : IPPROTO_ICMPV6);
-
-	if (fd < 0)
-		return -1;
-	ICMP6_FILTER_SETBLOCKALL(&filter6);
-	ICMP6_FILTER_SETPASS(ICMP6_ECHO_REPLY, &filter6);
-	if (is_ipv4)
-		setsockopt(fd, SOL_RAW, ICMP_FILTER, &filter4, sizeof(filter4));
-	else
-		setsockopt(fd, IPPROTO_ICMPV6, ICMP6_FILTER, &filter6, sizeof(filter6));
-	setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &size, sizeof(size));
-	if (!bind(fd, (struct sockaddr *)&from, sizeof(from)))
-		return fd;
-	close(fd);
-	return -1;
-}
-
-static uint16_t ping_checksum(const struct ping *ping)
-{
-	uint16_t words[sizeof(*ping) / 2];
-	uint32_t sum = 0;
-
-	memcpy(words, ping, sizeof(words));
-	for (size_t i = 0; i < sizeof(*ping) / 2; i++)
-		sum += words[i];
-	sum = (sum & 0xffff) + (sum >> 16);
-	return ~(sum + (sum >> 16));
-}
-
-/* Errors are ignored, because a ping that cannot be sent counts as lost. */
-static void ping_send(size_t peer, unsigned int link)
-{
-	const struct link_addr *addr = &peers[peer].links.addr[link];
-	struct sockaddr_storage to = link_addr_to_socket(addr);
-	struct ping ping = { .type = ICMP6_ECHO_REQUEST, .peer = peer, .round = round_id };
-
-	/* For IPv6, the kernel computes the checksum. */
-	if (addr->family == AF_INET) {
-		ping.type = ICMP_ECHO;
-		ping.checksum = ping_checksum(&ping);
-	}
-	sendto(sockets[link], &ping, sizeof(ping), 0, (struct sockaddr *)&to, sizeof(to));
-}
-
-static void pings_receive(unsigned int link)
-{
-	uint8_t packet[128];
-	struct ping ping;
-	ssize_t len;
-
-	/*
-	 * Limit the number of packets, so that a flood on this link cannot starve the other links.
-	 */
-	for (int budget = 1024; budget; budget--) {
-		len = recv(sockets[link], packet, sizeof(packet), 0);
-		if (len < 0)
-			return;
-		if ((size_t)len < sizeof(ping))
-			continue;
-		/* An IPv4 packet begins with its IP header. */
-		memcpy(&ping, packet + len - sizeof(ping), sizeof(ping));
-		if (ping.round == round_id && ping.peer < VCS_NODELIST_MAX_NODES &&
-		    peers[ping.peer].links.addr[link].family)
-			peers[ping.peer].replied |= 1U << link;
-	}
-}
 
 static void ping_round_begin(void)
 {
@@ -155,9 +65,18 @@ static void ping_round_begin(void)
 	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++) {
 		peers[i].replied = 0;
 		for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
-			if (peers[i].links.addr[link].family && sockets[link] >= 0)
-				ping_send(i, link);
+			if (peers[i].links.addr[link].family)
+				ping_send(&sockets[link], &peers[i].links.addr[link], i, round_id);
 	}
+}
+
+static void record_replies(unsigned int link)
+{
+	uint64_t replied = ping_receive(&sockets[link], round_id);
+
+	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++)
+		if ((replied >> i & 1) && peers[i].links.addr[link].family)
+			peers[i].replied |= 1U << link;
 }
 
 /* Routing */
@@ -233,8 +152,7 @@ static void peer_end_round(struct peer *peer)
 static void ping_round_end(void)
 {
 	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
-		if (sockets[link] >= 0)
-			pings_receive(link);
+		record_replies(link);
 	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++)
 		peer_end_round(&peers[i]);
 }
@@ -282,9 +200,7 @@ static void peer_set_links(struct peer *peer, const struct node_links *links)
 static void local_set_link(unsigned int link, const struct link_addr *addr)
 {
 	if (!link_addr_equal(addr, &local.addr[link])) {
-		if (sockets[link] >= 0)
-			close(sockets[link]);
-		sockets[link] = -1;
+		ping_socket_close(&sockets[link]);
 		if (!link && local.addr[0].family)
 			failover_address_release(&local.addr[0]);
 		local.addr[link] = *addr;
@@ -296,8 +212,8 @@ static void local_set_link(unsigned int link, const struct link_addr *addr)
 	if (local.addr[0].family == AF_INET)
 		failover_relax_rp_filter(addr);
 	/* Opening the socket fails while no interface has the address; the next refresh retries. */
-	if (sockets[link] < 0)
-		sockets[link] = ping_socket_open(addr);
+	if (!sockets[link].is_open)
+		ping_socket_open(&sockets[link], addr);
 }
 
 static void apply_config(void)
@@ -357,7 +273,6 @@ bool failover_start(const char *name)
 		log_text(LOG_ERR, "%s", e.text);
 		return false;
 	}
-	round_id = now_ms() << 20;
 	err = thread_start(failover_main, NULL, GROUP_THREAD_STACK);
 	if (err)
 		log_text(LOG_ERR, "cannot start a thread: %s", strerror(err));
