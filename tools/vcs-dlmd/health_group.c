@@ -772,7 +772,7 @@ static void run_health_check(void)
 		links[i].is_needed = is_listed(links[i].incarnation);
 		links[i].addr_is_stale = comms_addr_is_stale(links[i].nodeid, links[i].incarnation);
 	}
-	if (((links_find_stalled(links, nr_links, local) & ~BIT(local)) || any_link_is_broken()) &&
+	if (((links_find_stalled(links, nr_links) & ~BIT(local)) || any_link_is_broken()) &&
 	    !check_links(&own))
 		return;
 	check_filesystems(&own);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Detection, diagnosis and repair of broken links between the DLMs of two nodes. */
 #include <errno.h>
+#include <netlink/errno.h>
 #include <string.h>
 #include <syslog.h>
 #include "lib/clock.h"
@@ -84,14 +85,19 @@ const char *link_probe_error(const struct link *link)
 	       "full-size packets are lost: check that the MTU is the same everywhere";
 }
 
-static int dump_conns(sa_family_t family)
+static int dump_conns(const struct link *links, size_t nr_links)
 {
+	struct sockaddr_storage peers[REACH_MAX];
 	static bool failed;
-	int nr = tcp_conns_dump(family, conns, TCP_CONNS_MAX);
+	int nr;
 
+	for (size_t i = 0; i < nr_links; i++)
+		peers[i] = links[i].addr;
+	nr = tcp_conns_dump(peers, nr_links, conns, TCP_CONNS_MAX);
 	if (nr < 0 && !failed)
-		log_text(LOG_WARNING,
-			 "cannot monitor the DLM's connections: load the tcp_diag module");
+		log_text(LOG_WARNING, "cannot monitor the DLM's connections: %s",
+			 nr == -NLE_RANGE ? "there are too many; see \"ss -tn\"" :
+					    "load the tcp_diag module");
 	failed = nr < 0;
 	return nr;
 }
@@ -120,9 +126,9 @@ static bool link_is_retransmitting(const struct link *link, int nr_conns)
 	return false;
 }
 
-uint64_t links_find_stalled(struct link *links, size_t nr, size_t local)
+uint64_t links_find_stalled(struct link *links, size_t nr)
 {
-	int nr_conns = dump_conns(links[local].addr.ss_family);
+	int nr_conns = dump_conns(links, nr);
 	uint64_t stalled = 0;
 	size_t i;
 
@@ -224,7 +230,7 @@ static bool link_note_missing_conn(struct link *link)
 
 void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_dlm)
 {
-	int nr_conns = dump_conns(links[local].addr.ss_family);
+	int nr_conns = dump_conns(links, nr);
 	struct link *link;
 	const char *reason;
 
@@ -332,7 +338,7 @@ void links_reconnect(struct link *links, size_t nr, size_t local)
 		 * Check the connections again, because a reset by the peer may have repaired the
 		 * link.
 		 */
-		nr_conns = dump_conns(links[local].addr.ss_family);
+		nr_conns = dump_conns(links, nr);
 		if (link_is_stuck(link, nr_conns) && !link_reset_conns(link, nr_conns) &&
 		    link_conn_is_missing(link))
 			peers[nr_peers++] = link->addr;

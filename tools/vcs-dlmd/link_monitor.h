@@ -108,7 +108,7 @@ bool link_has_severe_loss(const struct link *link);
 /* Describe why the last probe of the link failed. */
 const char *link_probe_error(const struct link *link);
 /* Return the peers to which a DLM connection is stalled, retransmitting or missing. */
-uint64_t links_find_stalled(struct link *links, size_t nr, size_t local);
+uint64_t links_find_stalled(struct link *links, size_t nr);
 /*
  * Log and record the result of the last probe. Request the reset token for a reachable peer whose
  * connection is stalled or missing. @loss_delays_dlm is true if any node reports delayed_by_loss.

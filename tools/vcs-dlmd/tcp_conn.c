@@ -51,8 +51,11 @@ struct progress {
 };
 
 struct conn_list {
+	const struct sockaddr_storage *peers;
+	size_t nr_peers;
 	struct tcp_conn *conns;
 	size_t nr, max;
+	bool is_truncated;
 	struct progress progress[TCP_CONNS_MAX];
 };
 
@@ -102,6 +105,14 @@ static struct progress track_progress(const struct inet_diag_msg *info,
 	return progress;
 }
 
+static bool conn_list_has_peer(const struct conn_list *list, const struct sockaddr_storage *addr)
+{
+	for (size_t i = 0; i < list->nr_peers; i++)
+		if (ip_address_equal(addr, &list->peers[i]))
+			return true;
+	return false;
+}
+
 static int parse_conn_reply(struct nl_msg *message, void *arg)
 {
 	struct nlmsghdr *header = nlmsg_hdr(message);
@@ -113,8 +124,14 @@ static int parse_conn_reply(struct nl_msg *message, void *arg)
 	struct conn_list *list = arg;
 	uint64_t now = now_ms();
 
-	if (list->nr == list->max)
+	/* Any host can open connections from the DLM's port, for example to sshd. */
+	conn_set_peer_addr(&conn, info);
+	if (!conn_list_has_peer(list, &conn.peer))
 		return NL_OK;
+	if (list->nr == list->max) {
+		list->is_truncated = true;
+		return NL_OK;
+	}
 	nla_memcpy(&tcp, nlmsg_find_attr(header, sizeof(*info), INET_DIAG_INFO), sizeof(tcp));
 	progress = track_progress(info, &tcp, now);
 	conn.used_for_tx = established && (info->id.idiag_dport == htons(REACH_PORT) ||
@@ -128,7 +145,6 @@ static int parse_conn_reply(struct nl_msg *message, void *arg)
 	 */
 	conn.zero_window = established && !tcp.tcpi_snd_wnd && tcp.tcpi_probes <= 1;
 	conn.sndbuf_full = sndbuf_is_full(header);
-	conn_set_peer_addr(&conn, info);
 	list->progress[list->nr] = progress;
 	list->conns[list->nr++] = conn;
 	return NL_OK;
@@ -157,7 +173,8 @@ static int sock_diag_request(int type, int flags, const struct inet_diag_req_v2 
 	return ret;
 }
 
-int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max)
+int tcp_conns_dump(const struct sockaddr_storage *peers, size_t nr_peers, struct tcp_conn *conns,
+		   size_t max)
 {
 	/* Match REACH_PORT as source or destination. Each op is { code, yes jump, no jump }. */
 	static const struct inet_diag_bc_op code[] = {
@@ -166,18 +183,21 @@ int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max)
 		{ INET_DIAG_BC_D_EQ, 8, 12 }, { .no = REACH_PORT },
 	};
 	const struct inet_diag_req_v2 request = {
-		.sdiag_family = family,
+		.sdiag_family = peers->ss_family,
 		.sdiag_protocol = IPPROTO_TCP,
 		.idiag_ext = 1 << (INET_DIAG_SKMEMINFO - 1) | 1 << (INET_DIAG_INFO - 1),
 		.idiag_states = 1 << ESTABLISHED | 1 << SYN_SENT,
 	};
-	struct conn_list list = { .conns = conns,
+	struct conn_list list = { .peers = peers, .nr_peers = nr_peers, .conns = conns,
 				  .max = max < TCP_CONNS_MAX ? max : TCP_CONNS_MAX };
 	int ret = sock_diag_request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &request, code,
 				    sizeof(code), parse_conn_reply, &list);
 
 	if (ret < 0)
 		return ret;
+	/* The caller would take the omitted connections for broken ones. */
+	if (list.is_truncated)
+		return -NLE_RANGE;
 	previous = list;
 	return list.nr;
 }

@@ -31,10 +31,12 @@ struct tcp_conn {
 };
 
 /*
- * Fill @conns with the DLM's connections and return their number, or a negative libnl error.
+ * Fill @conns with the DLM's connections to @peers, which are at least one address, all of the same
+ * family. Returns their number, -NLE_RANGE if there are more than @max, or another libnl error.
  * Progress is measured between calls, so call it regularly, and from one thread only.
  */
-int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max);
+int tcp_conns_dump(const struct sockaddr_storage *peers, size_t nr_peers, struct tcp_conn *conns,
+		   size_t max);
 /* Reset @conn, which makes the DLM reconnect and retransmit. Returns 0 or a libnl error. */
 int tcp_conn_reset(const struct tcp_conn *conn);
 /* Abort every pending connection attempt to the DLM port of @peer. Any thread may call this. */

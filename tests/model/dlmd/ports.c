@@ -159,7 +159,8 @@ static bool is_stalled_at(const struct tcp_path *path, const struct node *node)
 	return path->stalled && !(path->reset_lost && path->reset_by == node);
 }
 
-int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max)
+int tcp_conns_dump(const struct sockaddr_storage *peers, size_t nr_peers, struct tcp_conn *conns,
+		   size_t max)
 {
 	struct node *node = current_node(), *other;
 	size_t nr = 0;
@@ -172,7 +173,7 @@ int tcp_conns_dump(sa_family_t family, struct tcp_conn *conns, size_t max)
 		    !share_lockspace(node, other))
 			continue;
 		conns[nr] = (struct tcp_conn){
-			.peer.ss_family = family,
+			.peer.ss_family = AF_INET,
 			.used_for_tx = true,
 			.stalled = is_stalled_at(path_between(node, other), node),
 		};

@@ -4,6 +4,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <netlink/errno.h>
+#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
@@ -14,6 +16,7 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+#include "vcs-dlmd/failover_ping.h"
 #include "vcs-dlmd/port_filter.h"
 #include "vcs-dlmd/tcp_conn.h"
 #include "vcs-dlmd/link_monitor.h"
@@ -23,6 +26,7 @@
 #define PROBE_MS	600
 #define LOCAL	"10.9.0.1"
 #define PEER	"10.9.0.2"
+#define ABSENT	"10.9.0.3"	/* a member that does not respond */
 #define LOCAL6	"fd09::1"
 #define PEER6	"fd09::2"
 
@@ -202,9 +206,16 @@ static int connect_to_peer(void)
 	return fd;
 }
 
+static int dump_conns(struct tcp_conn *conns, size_t max)
+{
+	struct sockaddr_storage peers[] = { address(PEER, 0), address(ABSENT, 0) };
+
+	return tcp_conns_dump(peers, 2, conns, max);
+}
+
 static int is_stalled(struct tcp_conn *conn)
 {
-	return tcp_conns_dump(AF_INET, conn, 1) && conn->stalled;
+	return dump_conns(conn, 1) && conn->stalled;
 }
 
 static int await_stall(struct tcp_conn *conn)
@@ -247,7 +258,7 @@ static void test_local_drop_is_a_stall(void **state)
 
 	listen_on_peer(PEER);
 	fd = connect_to_peer();
-	assert_int_equal(tcp_conns_dump(AF_INET, &conn, 1), 1);
+	assert_int_equal(dump_conns(&conn, 1), 1);
 	assert_true(conn.used_for_tx);
 	run_in(local_ns,
 	       "ip rule add pref 5 ipproto tcp dport 21064 blackhole && ip route flush cache");
@@ -256,6 +267,72 @@ static void test_local_drop_is_a_stall(void **state)
 	run_in(local_ns, "ip rule del pref 5");
 	assert_int_equal(tcp_conn_reset(&conn), 0);
 	close(fd);
+}
+
+/* If a connection to a member were omitted, the link monitor would take it for broken. */
+static void test_other_connections_do_not_displace_the_dlm(void **state)
+{
+	struct sockaddr_storage stranger = address(LOCAL, REACH_PORT);
+	int listener = socket(AF_INET, SOCK_STREAM, 0), other = socket(AF_INET, SOCK_STREAM, 0);
+	struct linger reset = { .l_onoff = 1 };
+	struct tcp_conn conn;
+	int fds[2];
+
+	run_in(local_ns, "ip link set lo up");
+	assert_int_equal(bind(listener, (struct sockaddr *)&stranger, sizeof(stranger)), 0);
+	assert_int_equal(listen(listener, 1), 0);
+	assert_int_equal(connect(other, (struct sockaddr *)&stranger, sizeof(stranger)), 0);
+	listen_on_peer(PEER);
+	fds[0] = connect_to_peer();
+	assert_int_equal(dump_conns(&conn, 1), 1);
+	fds[1] = connect_to_peer();
+	assert_int_equal(dump_conns(&conn, 1), -NLE_RANGE);
+	for (int i = 0; i < 2; i++) {
+		setsockopt(fds[i], SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+		close(fds[i]);
+	}
+	setsockopt(other, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+	close(other);
+	close(listener);
+	run_in(local_ns, "ip link set lo down");
+}
+
+static void await_readable(int fd)
+{
+	assert_int_equal(poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, 20000), 1);
+}
+
+/* The replies to a second socket's pings stand for those that an attacker sends. */
+static void assert_unrelated_replies_are_ignored(const char *local_text, const char *peer_text)
+{
+	struct ping_socket sock, attacker;
+	struct link_addr local, peer;
+
+	assert_true(link_addr_parse(&local, local_text) && link_addr_parse(&peer, peer_text));
+	ping_socket_open(&sock, &local);
+	ping_socket_open(&attacker, &local);
+	assert_true(sock.is_open && attacker.is_open);
+	/* Enough replies to fill a receive buffer */
+	for (int i = 0; i < 2000; i++) {
+		ping_send(&attacker, &peer, 1, 7);
+		await_readable(attacker.fd);
+		assert_true(ping_receive(&attacker, 7));
+	}
+	ping_send(&sock, &peer, 2, 7);
+	await_readable(sock.fd);
+	assert_int_equal(ping_receive(&sock, 7), 1 << 2);
+	/* A late reply does not count for the next round. */
+	ping_send(&sock, &peer, 2, 7);
+	await_readable(sock.fd);
+	assert_int_equal(ping_receive(&sock, 8), 0);
+	ping_socket_close(&sock);
+	ping_socket_close(&attacker);
+}
+
+static void test_unrelated_ping_replies_are_ignored(void **state)
+{
+	assert_unrelated_replies_are_ignored(LOCAL, PEER);
+	assert_unrelated_replies_are_ignored(LOCAL6, PEER6);
 }
 
 static void assert_only_connects_to_peer_are_aborted(const char *local, const char *peer)
@@ -270,9 +347,9 @@ static void assert_only_connects_to_peer_are_aborted(const char *local, const ch
 	run_in(peer_ns, "for v in 4 6; do ip -$v rule add pref 5 ipproto tcp blackhole; done");
 	assert_int_equal(connect(fd, (struct sockaddr *)&to, sizeof(to)), -1);
 	tcp_abort_connects(&other);
-	assert_int_equal(tcp_conns_dump(to.ss_family, conns, 3), 2);
+	assert_int_equal(tcp_conns_dump(&to, 1, conns, 3), 2);
 	tcp_abort_connects(&to);
-	assert_int_equal(tcp_conns_dump(to.ss_family, conns, 3), 1);
+	assert_int_equal(tcp_conns_dump(&to, 1, conns, 3), 1);
 	assert_true(conns[0].used_for_tx);
 	run_in(peer_ns, "ip -4 rule del pref 5 && ip -6 rule del pref 5");
 	assert_int_equal(tcp_conn_reset(conns), 0);
@@ -348,7 +425,7 @@ static void test_full_connection_is_not_reset(void **state)
 	/* In this state, a newer DLM would not notice a reset, so the connection must be kept. */
 	update_and_reconnect(links);
 	assert_non_null(links[1].fault);
-	assert_int_equal(tcp_conns_dump(AF_INET, &conn, 1), 1);
+	assert_int_equal(dump_conns(&conn, 1), 1);
 	assert_int_equal(tcp_conn_reset(&conn), 0);
 	close(fd);
 }
@@ -376,7 +453,7 @@ static void test_peer_does_not_read(void **state)
 	update_and_reconnect(links);
 	assert_non_null(links[1].fault);
 	assert_int_equal(links_find_suspects(links, 2, 0, &none), 1 << 1);
-	assert_int_equal(tcp_conns_dump(AF_INET, &conn, 1), 1);
+	assert_int_equal(dump_conns(&conn, 1), 1);
 	assert_int_equal(tcp_conn_reset(&conn), 0);
 	close(fd);
 }
@@ -410,12 +487,12 @@ static void test_loss_is_measured(void **state)
 
 static void test_hung_connect_is_a_stall(void **state)
 {
-	struct sockaddr_storage to = address("10.9.0.3", REACH_PORT);
-	struct sockaddr_storage addr = address("10.9.0.3", 0);
+	struct sockaddr_storage to = address(ABSENT, REACH_PORT);
+	struct sockaddr_storage addr = address(ABSENT, 0);
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
 	struct tcp_conn conn;
 
-	run_in(local_ns, "ip neigh replace 10.9.0.3 lladdr 02:00:00:00:00:03 dev va");
+	run_in(local_ns, "ip neigh replace " ABSENT " lladdr 02:00:00:00:00:03 dev va");
 	assert_int_equal(connect(fd, (struct sockaddr *)&to, sizeof(to)), -1);
 	assert_in_range(await_stall(&conn), 5, 30);
 	assert_memory_equal(&conn.peer, &addr, sizeof(addr));
@@ -435,9 +512,9 @@ static void test_connection_is_missing(void **state)
 	fd = connect_to_peer();
 	accepted = accept(dlm, NULL, NULL);
 	assert_int_equal(setns(peer_ns, CLONE_NEWNET), 0);
-	assert_int_equal(links_find_stalled(links, 2, 0), 1 << 1);
+	assert_int_equal(links_find_stalled(links, 2), 1 << 1);
 	assert_int_equal(send(accepted, "", 1, 0), 1);
-	assert_int_equal(links_find_stalled(links, 2, 0), 0);
+	assert_int_equal(links_find_stalled(links, 2), 0);
 	close(fd);
 	close(accepted);
 
@@ -492,7 +569,7 @@ static void test_token_wait_does_not_time_out(void **state)
 	update_and_reconnect(links);
 	run_in(peer_ns, "ip rule del pref 5");
 	assert_int_equal(links[1].since_ms, links[1].last_ms);
-	assert_int_equal(tcp_conns_dump(AF_INET, &conn, 1), 0);
+	assert_int_equal(dump_conns(&conn, 1), 0);
 	close(fd);
 }
 
@@ -650,6 +727,9 @@ int main(void)
 		cmocka_unit_test(test_missing_local_address_fails),
 		cmocka_unit_test_teardown(test_stalled_connection_is_reset, stop_listening),
 		cmocka_unit_test_teardown(test_local_drop_is_a_stall, stop_listening),
+		cmocka_unit_test_teardown(test_other_connections_do_not_displace_the_dlm,
+					  stop_listening),
+		cmocka_unit_test(test_unrelated_ping_replies_are_ignored),
 		cmocka_unit_test_teardown(test_only_connects_to_the_departed_peer_are_aborted,
 					  stop_listening),
 		cmocka_unit_test_teardown(test_ipv6_connects_are_aborted, stop_listening),
