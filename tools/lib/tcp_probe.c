@@ -208,8 +208,12 @@ static void receive_packets(struct prober *prober)
 	size_t skip = 0;
 	ssize_t len;
 
-	while ((len = recvfrom(prober->raw_fd, &packet, sizeof(packet),
-			       MSG_DONTWAIT, (struct sockaddr *)&from, &from_len)) > 0) {
+	/* Limit the number of packets, so that a flood cannot keep the probe from timing out. */
+	for (int budget = 4096; budget; budget--) {
+		len = recvfrom(prober->raw_fd, &packet, sizeof(packet), MSG_DONTWAIT,
+			       (struct sockaddr *)&from, &from_len);
+		if (len <= 0)
+			break;
 		if (from.ss_family == AF_INET)
 			skip = packet.ip.ihl * 4;
 		if ((size_t)len > skip)
