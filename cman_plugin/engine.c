@@ -310,7 +310,9 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 		    !cman_replay_is_recent(&remote->replay, &packet->outer, cman_now_ms(),
 					   cman_max_delay_ms(engine)))
 			return CMAN_DROP_REPLAY;
-		cman_links_note_rx_locked(remote, packet->from);
+		/* Any host can resend a packet, which must not hide the failure of link 0. */
+		if (cman_remote_source_is_known_locked(engine, packet))
+			cman_links_note_rx_locked(remote, packet->from);
 		cman_remote_note_rx_locked(engine, packet);
 		return CMAN_DROP_DUPLICATE;
 	}

@@ -114,6 +114,17 @@ static struct cman_verified_addr *find_verified_addr(struct cman_remote *remote,
 	return NULL;
 }
 
+/* Return true if @packet came from a nodelist address or from the sender's verified address. */
+bool cman_remote_source_is_known_locked(struct cman_engine *engine,
+					const struct cman_packet *packet)
+{
+	struct cman_remote *remote = &engine->remotes[packet->index];
+	struct cman_verified_addr *verified = find_verified_addr(remote, packet->outer.incarnation);
+
+	return is_from_nodelist_addr(engine, packet) ||
+	       (verified && cman_addr_equal(packet->from, &verified->addr));
+}
+
 /* Record the arrival of an accepted @packet, and probe its source address if it is unverified. */
 void cman_remote_note_rx_locked(struct cman_engine *engine,
 				const struct cman_packet *packet)

@@ -210,6 +210,22 @@ static void reply_over_extra_link_keeps_address_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, cman_addr_equal(&remote->verified[0].addr, &old));
 }
 
+static void known_source_test(struct kunit *test)
+{
+	struct cman_engine *engine = test->priv;
+	union cman_addr from = ipv4_addr(PEER_IP);
+	struct cman_packet packet = { .from = &from, .outer.incarnation = 5 };
+
+	KUNIT_EXPECT_TRUE(test, cman_remote_source_is_known_locked(engine, &packet));
+	from = ipv4_addr(OTHER_IP);
+	KUNIT_EXPECT_FALSE(test, cman_remote_source_is_known_locked(engine, &packet));
+	engine->remotes[0].replay.senders[0].incarnation = 5;
+	engine->remotes[0].verified[0].addr = from;
+	KUNIT_EXPECT_TRUE(test, cman_remote_source_is_known_locked(engine, &packet));
+	packet.outer.incarnation = 6;
+	KUNIT_EXPECT_FALSE(test, cman_remote_source_is_known_locked(engine, &packet));
+}
+
 /* Only a timely reply to this node's own probe proves that a peer is alive. */
 static void replayed_reply_test(struct kunit *test)
 {
@@ -237,6 +253,7 @@ static struct kunit_case cman_peer_cases[] = {
 	KUNIT_CASE(probe_of_extra_link_test),
 	KUNIT_CASE(probes_use_all_links_test),
 	KUNIT_CASE(reply_over_extra_link_keeps_address_test),
+	KUNIT_CASE(known_source_test),
 	KUNIT_CASE(replayed_reply_test),
 	{ }
 };
