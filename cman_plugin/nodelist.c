@@ -171,13 +171,17 @@ static bool link0_has_family(const struct cman_engine *engine, sa_family_t famil
 	return false;
 }
 
-/* Return true if @addrs has a port, and this node can send to all of its links. */
-static bool addrs_are_usable(const struct cman_engine *engine, const union cman_addr *addrs)
+/*
+ * Return true if @addrs has a port, and this node can send on its links. For a remote node, only
+ * link 0 matters: it may have other links that this node does not share.
+ */
+static bool addrs_are_usable(const struct cman_engine *engine, const union cman_addr *addrs,
+			     bool is_local)
 {
 	const struct cman_transport *transport = &engine->transport;
 	u32 link;
 
-	for (link = 0; link < VCS_LINKS_MAX; link++) {
+	for (link = 0; link < (is_local ? VCS_LINKS_MAX : 1); link++) {
 		sa_family_t family = addrs[link].sa.sa_family;
 
 		if (!family)
@@ -206,7 +210,8 @@ static int proposal_set_nodes(struct cman_engine *engine, const struct vcs_nodel
 		/* A tombstone keeps only link 0, to which its removal notices are sent. */
 		if (node->state == CMAN_NODE_TOMBSTONE)
 			cman_addr_to_wire(&node->addr[0], &addrs[0]);
-		else if (is_unicast && addrs_are_usable(engine, addrs))
+		else if (is_unicast &&
+			 addrs_are_usable(engine, addrs, node->nodeid == engine->config.nodeid))
 			cman_addrs_to_wire(node, addrs);
 		else
 			return -EAFNOSUPPORT;
