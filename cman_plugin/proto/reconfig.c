@@ -389,6 +389,14 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 	if (sm->role != CMAN_ROLE_MEMBER) {
 		if (msg->type != CMAN_MSG_NODELIST)
 			return CMAN_DROP_STATE;
+		/*
+		 * The node that forced quorum may not know a node that this node knows. That node
+		 * may be writing, and would never be fenced (safety.rst, T5).
+		 */
+		if (cman_outdated_nodes(next) && !cman_preserves_indexes(next, own)) {
+			cman_log(sm, CMAN_LOG_FORCE_INCOMPLETE, sm->self, next->version, 0);
+			return CMAN_DROP_STATE;
+		}
 		*adopt = next;
 	} else if (next->forced && sm->quorate.is_quorate) {
 		/* Forcing is only for a cluster without quorum, so ignore this forced nodelist. */

@@ -110,15 +110,20 @@ static void sm_request_nodelist_store(struct cman_sm *sm)
  */
 static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
-	cman_set off;
+	cman_set off, ended;
 
 	if (!nodes)
 		return 0;
 	off = sm->eligible & ~cman_eligible_nodes(nodes);
 	sm_set_nodelist(sm, nodes);
-	/* Ignore any decisions still in flight from the excluded members (safety.rst, P7). */
-	cman_recover_mark_ended(sm, off & sm->members & ~cman_self(sm));
-	cman_consensus_mark_ended(sm, off & sm->members & ~cman_self(sm));
+	/*
+	 * Ignore any decisions still in flight from the members that were excluded, or that were
+	 * missing when quorum was forced (safety.rst, P7).
+	 */
+	ended = off | (cman_outdated_nodes(nodes) & ~cman_live_nodes(sm));
+	ended &= sm->members & ~cman_self(sm);
+	cman_recover_mark_ended(sm, ended);
+	cman_consensus_mark_ended(sm, ended);
 	if (nodes->forced || cman_is_removed(sm))
 		sm_request_nodelist_store(sm);
 	if (cman_is_removed(sm) && sm->role == CMAN_ROLE_MEMBER)

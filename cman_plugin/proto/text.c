@@ -345,6 +345,8 @@ static const char * const log_lines[] = {
 		"$n may not join yet: its nodelist (version $a) differs from the cluster's",
 	[CMAN_LOG_FORCE_IGNORED] =
 		"ignoring forced nodelist version $a because this cluster is quorate; power off the node where it was forced",
+	[CMAN_LOG_FORCE_INCOMPLETE] =
+		"ignoring forced nodelist version $a because it lacks a node; see \"Disaster recovery\" in the manual",
 	[CMAN_LOG_OUTDATED] =
 		"no quorum, and the restarted nodes have a newer nodelist; leaving the cluster",
 	[CMAN_LOG_LINK_UP] = "link $a from $n is up again",

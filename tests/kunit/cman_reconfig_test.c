@@ -847,7 +847,70 @@ static void unrelated_nodelist_test(struct kunit *test)
 	sm_flush(w);
 }
 
+/* Like late_decision_test(), but the missing nodes only lose their votes. */
+static void late_decision_after_forced_quorum_test(struct kunit *test)
+{
+	struct cman_agreed_msg agreed = { .nodeid = 3, .seq = 1, .data = (u8 *)"x", .len = 1 };
+	struct sm_world *w = formed_world(test, 5);
+	struct cman_sm *sm = w->nodes[1].sm;
+	u8 value[32];
+	struct cman_msg msg = {
+		.type = CMAN_MSG_DECIDE, .uuid = sm->state.uuid, .generation = 1,
+		.slot = sm->paxos.slot + 1, .value = value, .value_len = cman_batch_start(value),
+	};
+	u32 i;
+
+	cman_batch_add(value, &msg.value_len, sizeof(value), &agreed);
+	for (i = 2; i < 5; i++)
+		w->nodes[i].off = true;
+	run_ticks(w, 2 * WAIT);
+	KUNIT_ASSERT_EQ(test, set_votes(w, BIT(2) | BIT(3) | BIT(4), 0, true), 0);
+	/* Node 1 decides a view for the same slot, but node 2 does not learn of that yet. */
+	w->drop_type = CMAN_MSG_DECIDE;
+	for (i = 0; i < 3 * WAIT && w->nodes[0].sm->paxos.slot < msg.slot; i++)
+		run_ticks(w, 1);
+	KUNIT_ASSERT_EQ(test, w->nodes[0].sm->paxos.slot, msg.slot);
+	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_STALE);
+	w->drop_type = 0;
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, BIT(0) | BIT(1));
+}
+
+/*
+ * T5: while node 1 is down, the outdated nodes form a cluster and add node 4. With node 1's forced
+ * nodelist, they would form the next cluster without fencing node 4.
+ */
+static void forced_nodelist_forgets_no_node_test(struct kunit *test)
+{
+	struct sm_world *w = force_quorum(test);
+	struct cman_nodelist *nodes;
+	u32 i;
+
+	w->nodes[0].off = true;
+	reboot_node(w, 1);
+	reboot_node(w, 2);
+	run_ticks(w, 3 * WAIT);
+	nodes = edit_nodelist(w, 1, BIT(3), CMAN_NODE_ACTIVE);
+	nodes->node[3].votes = 0;
+	KUNIT_ASSERT_EQ(test, set_nodelist(w, 1, nodes, false), 0);
+	run_ticks(w, WAIT);
+	w->config.nodes = w->nodes[1].sm->config.nodes;
+	sm_start(w, 3, 0);
+	run_ticks(w, WAIT);
+	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[3]).members, BIT(1) | BIT(2) | BIT(3));
+
+	partition_nodes(w, BIT(3));
+	for (i = 0; i < 3; i++)
+		reboot_node(w, i);
+	run_ticks(w, 3 * WAIT);
+	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[0]).quorate);
+	KUNIT_EXPECT_EQ(test, w->nodes[1].sm->config.nodes.nr, 4);
+	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[1], CMAN_LOG_FORCE_INCOMPLETE));
+}
+
 static struct kunit_case cman_reconfig_cases[] = {
+	KUNIT_CASE(late_decision_after_forced_quorum_test),
+	KUNIT_CASE(forced_nodelist_forgets_no_node_test),
 	KUNIT_CASE(invalid_change_test),
 	KUNIT_CASE(concurrent_change_test),
 	KUNIT_CASE(caller_without_storage_test),
