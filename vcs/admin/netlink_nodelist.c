@@ -33,7 +33,7 @@ static const struct {
 	  "invalid nodelist change; check the addresses, and keep at least one node with a vote" },
 	{ -E2BIG, "the nodelist is too large; start the nodes that are down and try again" },
 	{ -EAFNOSUPPORT,
-	  "ADDRESS: must be unicast; on link 0, it must also be in the same family as the other nodes" },
+	  "ADDRESS: must be unicast and, on link 0, in the same family as the other nodes" },
 	{ -ERANGE, "FAILURE_TIMEOUT_MS: must be at least three heartbeat intervals" },
 	{ -ENOKEY, "CLUSTER: has no key, because it was joined with auth=none" },
 	{ -EPROTONOSUPPORT,

@@ -272,16 +272,16 @@ static void test_local_drop_is_a_stall(void **state)
 /* If a connection to a member were omitted, the link monitor would take it for broken. */
 static void test_other_connections_do_not_displace_the_dlm(void **state)
 {
-	struct sockaddr_storage stranger = address(LOCAL, REACH_PORT);
+	struct sockaddr_storage non_member = address(LOCAL, REACH_PORT);
 	int listener = socket(AF_INET, SOCK_STREAM, 0), other = socket(AF_INET, SOCK_STREAM, 0);
 	struct linger reset = { .l_onoff = 1 };
 	struct tcp_conn conn;
 	int fds[2];
 
 	run_in(local_ns, "ip link set lo up");
-	assert_int_equal(bind(listener, (struct sockaddr *)&stranger, sizeof(stranger)), 0);
+	assert_int_equal(bind(listener, (struct sockaddr *)&non_member, sizeof(non_member)), 0);
 	assert_int_equal(listen(listener, 1), 0);
-	assert_int_equal(connect(other, (struct sockaddr *)&stranger, sizeof(stranger)), 0);
+	assert_int_equal(connect(other, (struct sockaddr *)&non_member, sizeof(non_member)), 0);
 	listen_on_peer(PEER);
 	fds[0] = connect_to_peer();
 	assert_int_equal(dump_conns(&conn, 1), 1);
