@@ -16,6 +16,7 @@
 #define TWICE		(RECORD + 8)
 #define FIELDS		5
 
+#define CR0_WP		0x10000
 #define SERIAL		0x3f8
 #define FW_SELECT	0x510
 #define FW_DATA		0x511
@@ -56,7 +57,15 @@ tick:	call	host
 	call	flush
 	call	print
 	mov	$4, %cx
-1:	sti
+	/*
+	 * Without KVM, a live migration by QEMU 7.2 misses writes to pages that are already in the
+	 * TLB, so the guest could resume with a stale stack or RECORD. Toggling CR0.WP empties the
+	 * TLB. This must be the last step before the wait, or a stack access would refill it.
+	 */
+1:	mov	%cr0, %eax
+	xor	$CR0_WP, %eax
+	mov	%eax, %cr0
+	sti
 	hlt
 	loop	1b
 	mov	$PM_STATUS, %dx
