@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Detection, diagnosis and repair of broken links between the DLMs of two nodes. */
 #include <errno.h>
-#include <netlink/errno.h>
 #include <string.h>
 #include <syslog.h>
 #include "lib/clock.h"
@@ -96,8 +95,8 @@ static int dump_conns(const struct link *links, size_t nr_links)
 	nr = tcp_conns_dump(peers, nr_links, conns, TCP_CONNS_MAX);
 	if (nr < 0 && !failed)
 		log_text(LOG_WARNING, "cannot monitor the DLM's connections: %s",
-			 nr == -NLE_RANGE ? "there are too many; see \"ss -tn\"" :
-					    "load the tcp_diag module");
+			 nr == -E2BIG ? "there are too many; see \"ss -tn\"" :
+					"load the tcp_diag module");
 	failed = nr < 0;
 	return nr;
 }

@@ -194,10 +194,10 @@ int tcp_conns_dump(const struct sockaddr_storage *peers, size_t nr_peers, struct
 				    sizeof(code), parse_conn_reply, &list);
 
 	if (ret < 0)
-		return ret;
+		return -EIO;
 	/* The caller would take the omitted connections for broken ones. */
 	if (list.is_truncated)
-		return -NLE_RANGE;
+		return -E2BIG;
 	previous = list;
 	return list.nr;
 }

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
-#include <netlink/errno.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -286,7 +285,7 @@ static void test_other_connections_do_not_displace_the_dlm(void **state)
 	fds[0] = connect_to_peer();
 	assert_int_equal(dump_conns(&conn, 1), 1);
 	fds[1] = connect_to_peer();
-	assert_int_equal(dump_conns(&conn, 1), -NLE_RANGE);
+	assert_int_equal(dump_conns(&conn, 1), -E2BIG);
 	for (int i = 0; i < 2; i++) {
 		setsockopt(fds[i], SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
 		close(fds[i]);
