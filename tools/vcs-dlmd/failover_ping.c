@@ -6,11 +6,9 @@
  * filter drops the replies without that cookie before they are queued.
  */
 #include <arpa/inet.h>
-/* This header must precede linux/icmp.h, which would define the same interface flags. */
-#include <net/if.h>
 #include <linux/filter.h>
-#include <linux/icmp.h>
 #include <netinet/icmp6.h>
+#include <netinet/ip_icmp.h>
 #include <stddef.h>
 #include <string.h>
 #include <sys/random.h>
