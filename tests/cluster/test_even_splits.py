@@ -51,9 +51,13 @@ def test_tie_breaker_can_be_turned_off(lab):
 
 
 @pytest.mark.slow
-def test_override_does_not_power_off_the_half_with_the_tie_breaker(lab):
-    """Nodes 3 and 4 are in no group, so nodes 1 and 2 have not fenced them."""
-    cluster = configuration.start_cluster(lab)
+@pytest.mark.parametrize('setting', [1, 0])
+def test_override_does_not_power_off_the_half_with_the_tie_breaker(lab, setting):
+    """Nodes 3 and 4 are in no group, so nodes 1 and 2 have not fenced them.
+
+    The tie_breaker setting of node 3 says nothing about the other half.
+    """
+    cluster = configuration.start_cluster(lab, local_settings={3: f'tie_breaker = {setting}'})
     since = lab.cursor()
     lab.network.partition([1, 2], [3, 4])
     cluster.wait_members([1, 2])

@@ -52,6 +52,8 @@ struct override {
 	struct target *targets[VCS_NODELIST_MAX_NODES];
 	size_t nr_nodes;
 	struct cluster_snapshot snapshot;
+	/* The node that could give quorum to exactly half of the votes; 0 if there is none. */
+	uint32_t tie_breaker;
 	bool several_clusters;
 	/* The local fence.conf may be outdated, because the latest nodelist is not stored yet. */
 	bool fence_conf_outdated;
@@ -71,6 +73,23 @@ static int refuse_node_is_running(const struct override *override, const struct 
 {
 	return vcsctl_fail(VCSCTL_ERROR, "refused: %s is still running: %s. %s",
 			   override_node_label(override, node->nodeid), evidence, remedy);
+}
+
+/*
+ * Derive the tie-breaker from @nodelist. The cluster state names none if this node has
+ * tie_breaker=0, but the missing nodes need not have the same setting.
+ */
+static uint32_t find_tie_breaker(const struct nodelist *nodelist)
+{
+	const struct nodelist_entry *node;
+	uint32_t lowest = UINT32_MAX, votes = 0;
+
+	nodelist_for_each(node, nodelist) {
+		votes += node->votes;
+		if (node->votes)
+			lowest = MIN(lowest, node->nodeid);
+	}
+	return votes > 2 ? lowest : 0;
 }
 
 /* Load the cluster state and the node addresses. The kernel's nodelist overrides NAME.conf. */
@@ -97,6 +116,8 @@ static int load_cluster_state(struct override *override, const uint32_t *nodeids
 	override->snapshot.groups = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, conf->cluster, &e);
 	override->snapshot.journal_ids = journal_ids_query();
 	nodelist_get(ctl, conf->cluster, &nodelist);
+	override->tie_breaker = vcs_json_int(override->snapshot.cluster, "tie_breaker") ?:
+				find_tie_breaker(&nodelist);
 	override->fence_conf_outdated = json_object_size(nodelist.user_data) &&
 					nodelist.stored_version < (int64_t)nodelist.config_version;
 	for (i = 0; i < override->nr_nodes; i++) {
@@ -186,7 +207,7 @@ static int check_no_quorate_partition(const struct override *override)
 {
 	int64_t votes = vcs_json_int(override->snapshot.cluster, "expected_votes");
 	/* The tie-breaker's ID, as long as it could be among the running missing nodes. */
-	uint32_t tie_breaker = vcs_json_int(override->snapshot.cluster, "tie_breaker");
+	uint32_t tie_breaker = override->tie_breaker;
 	const struct conf_node *powered = NULL;
 	enum power_state state;
 	const json_t *member;
