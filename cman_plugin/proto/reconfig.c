@@ -366,6 +366,24 @@ static bool joint_nodelist_is_successor(const struct cman_nodelist *joint,
 }
 
 /*
+ * Return true if our nodelist has added a node that @next does not have. A node that is added again
+ * keeps its removal notice, so a tombstone in @next without a later notice predates the addition.
+ */
+static bool nodelist_misses_added_node(const struct cman_sm *sm, const struct cman_nodelist *next)
+{
+	const struct cman_nodelist *own = &sm->config.nodes;
+	u32 i;
+
+	if (!cman_preserves_indexes(next, own))
+		return true;
+	cman_for_each(i, sm->all & ~cman_configured_nodes(next))
+		if (own->node[i].state != CMAN_NODE_TOMBSTONE &&
+		    next->node[i].notice.version <= own->node[i].notice.version)
+			return true;
+	return false;
+}
+
+/*
  * A member also treats a joint nodelist from a non-member as a change request. The sender may have
  * stored that nodelist just before a power failure, and the cluster may then have formed without
  * the sender. A stored version is never rolled back, so the cluster completes the change.
@@ -393,7 +411,7 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 		 * The node that forced quorum may not know a node that this node knows. That node
 		 * may be writing, and would never be fenced (safety.rst, T5).
 		 */
-		if (cman_outdated_nodes(next) && !cman_preserves_indexes(next, own)) {
+		if (cman_outdated_nodes(next) && nodelist_misses_added_node(sm, next)) {
 			cman_log(sm, CMAN_LOG_FORCE_INCOMPLETE, sm->self, next->version, 0);
 			return CMAN_DROP_STATE;
 		}

@@ -208,10 +208,10 @@ static int set_votes(struct sm_world *w, u64 set, u32 votes, bool force)
 	return set_nodelist(w, 0, nodes, force);
 }
 
-/* Nodes 2 and 3 have failed, and node 1 has forced quorum by setting their votes to 0. */
-static struct sm_world *force_quorum(struct kunit *test)
+/* Nodes 2 and 3 fail, and node 1 forces quorum by setting their votes to 0. */
+static void force_quorum_in(struct sm_world *w)
 {
-	struct sm_world *w = formed_world(test, 3);
+	struct kunit *test = w->test;
 
 	w->nodes[1].off = true;
 	w->nodes[2].off = true;
@@ -222,6 +222,13 @@ static struct sm_world *force_quorum(struct kunit *test)
 	KUNIT_ASSERT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 	/* No grace period applies, although the outage was long. */
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, BIT(0));
+}
+
+static struct sm_world *force_quorum(struct kunit *test)
+{
+	struct sm_world *w = formed_world(test, 3);
+
+	force_quorum_in(w);
 	return w;
 }
 
@@ -880,9 +887,9 @@ static void late_decision_after_forced_quorum_test(struct kunit *test)
  * T5: while node 1 is down, the outdated nodes form a cluster and add node 4. With node 1's forced
  * nodelist, they would form the next cluster without fencing node 4.
  */
-static void forced_nodelist_forgets_no_node_test(struct kunit *test)
+static void expect_added_node_is_not_forgotten(struct sm_world *w)
 {
-	struct sm_world *w = force_quorum(test);
+	struct kunit *test = w->test;
 	struct cman_nodelist *nodes;
 	u32 i;
 
@@ -892,6 +899,7 @@ static void forced_nodelist_forgets_no_node_test(struct kunit *test)
 	run_ticks(w, 3 * WAIT);
 	nodes = edit_nodelist(w, 1, BIT(3), CMAN_NODE_ACTIVE);
 	nodes->node[3].votes = 0;
+	nodes->node[3].notice = w->nodes[1].sm->config.nodes.node[3].notice;
 	KUNIT_ASSERT_EQ(test, set_nodelist(w, 1, nodes, false), 0);
 	run_ticks(w, WAIT);
 	w->config.nodes = w->nodes[1].sm->config.nodes;
@@ -904,13 +912,77 @@ static void forced_nodelist_forgets_no_node_test(struct kunit *test)
 		reboot_node(w, i);
 	run_ticks(w, 3 * WAIT);
 	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[0]).quorate);
-	KUNIT_EXPECT_EQ(test, w->nodes[1].sm->config.nodes.nr, 4);
+	KUNIT_EXPECT_TRUE(test, w->nodes[1].sm->all & BIT(3));
 	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[1], CMAN_LOG_FORCE_INCOMPLETE));
+}
+
+static void forced_nodelist_forgets_no_node_test(struct kunit *test)
+{
+	expect_added_node_is_not_forgotten(force_quorum(test));
+}
+
+/* Remove node @n, which is off, and give it a tombstone with a removal notice. */
+static void delete_node(struct sm_world *w, u32 n)
+{
+	struct cman_nodelist *nodes;
+
+	commit_node_state(w, BIT(n), CMAN_NODE_REMOVED);
+	nodes = edit_nodelist(w, 0, BIT(n), CMAN_NODE_TOMBSTONE);
+	nodes->node[n].notice.version = nodes->version;
+	KUNIT_ASSERT_EQ(w->test, set_nodelist(w, 0, nodes, false), 0);
+	run_ticks(w, WAIT);
+	KUNIT_ASSERT_FALSE(w->test, w->nodes[0].sm->all & BIT(n));
+}
+
+/* The added node takes the place of its own tombstone, which the forced nodelist still has. */
+static void forced_nodelist_forgets_no_readded_node_test(struct kunit *test)
+{
+	struct sm_world *w = formed_world(test, 4);
+
+	w->nodes[3].off = true;
+	run_ticks(w, WAIT);
+	delete_node(w, 3);
+	force_quorum_in(w);
+	expect_added_node_is_not_forgotten(w);
+}
+
+/* A node that was deleted after quorum was forced does not keep the other outdated nodes out. */
+static void outdated_node_rejoins_after_a_deletion_test(struct kunit *test)
+{
+	struct sm_world *w = force_quorum(test);
+
+	delete_node(w, 2);
+	reboot_node(w, 1);
+	run_ticks(w, 3 * WAIT);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, BIT(0) | BIT(1));
+}
+
+/* Node 2 has stored only the joint nodelist of a deletion, which is not an addition. */
+static void outdated_node_rejoins_from_a_half_done_deletion_test(struct kunit *test)
+{
+	struct sm_world *w = formed_world(test, 4);
+	u32 i;
+
+	w->nodes[3].off = true;
+	run_ticks(w, WAIT);
+	delete_node(w, 3);
+	force_quorum_in(w);
+	w->config.nodes = w->nodes[1].sm->config.nodes;
+	w->config.nodes.version--;
+	for (i = 0; i < 3; i++)
+		w->config.nodes.node[i].old_votes = 1;
+	w->config.nodes.node[3].old_state = CMAN_NODE_REMOVED;
+	sm_start(w, 1, 0);
+	run_ticks(w, 3 * WAIT);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, BIT(0) | BIT(1));
 }
 
 static struct kunit_case cman_reconfig_cases[] = {
 	KUNIT_CASE(late_decision_after_forced_quorum_test),
 	KUNIT_CASE(forced_nodelist_forgets_no_node_test),
+	KUNIT_CASE(forced_nodelist_forgets_no_readded_node_test),
+	KUNIT_CASE(outdated_node_rejoins_after_a_deletion_test),
+	KUNIT_CASE(outdated_node_rejoins_from_a_half_done_deletion_test),
 	KUNIT_CASE(invalid_change_test),
 	KUNIT_CASE(concurrent_change_test),
 	KUNIT_CASE(caller_without_storage_test),
