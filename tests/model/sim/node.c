@@ -285,6 +285,8 @@ void sim_feed(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
 			break;
 		case CMAN_ACT_LOG:
 			count_log_coverage(sim, action);
+			if (action->log.code == CMAN_LOG_FORCE_INCOMPLETE)
+				inc->refused = action->log.a;
 			sim_trace(sim, inc, "log code %u, node %u, arguments %llx %llx",
 				  action->log.code, action->log.nodeid,
 				  (unsigned long long)action->log.a,

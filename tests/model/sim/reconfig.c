@@ -62,6 +62,7 @@ void sim_reconfig_setup(struct sim *sim)
 	config->two_node = false;
 	config->wait_for_all = false;
 	sim->storage_fence = !is_fault_free(sim) && sim->seed % 5 == 3;
+	sim->forced_from = ~0ULL;
 	sim->heal_at = 60000;
 	sim->chaos_ms = 1000 + sim_below(sim, 12000);
 	sim_post(sim, SIM_ADMIN, 3000);
@@ -369,18 +370,19 @@ static bool force_quorum(struct sim *sim, struct sim_inc *inc, u64 stay)
 	if (request_change(sim, inc, &list, true))
 		return false;
 	model_cover("forced quorum", 1);
+	sim->forced_from = min_t(u64, sim->forced_from, list.version);
 	return true;
 }
 
 /*
  * Returns true if forcing quorum is sufficient. Unlike forcing a nodelist, it cannot reactivate a
- * removed node, and it does not wipe machines that have a newer nodelist.
+ * removed node.
  */
 static bool may_force_quorum(const struct sim *sim, const struct sim_inc *inc)
 {
 	const struct cman_nodelist *list = &inc->sm->config.nodes;
 
-	return sim->even_splits && list->version == sim->newest.version && !cman_is_joint(list) &&
+	return sim->even_splits && !cman_is_joint(list) &&
 	       !(in_service(sim) & ~sim_machines(sim, list, inc->sm->eligible));
 }
 
@@ -391,14 +393,14 @@ static bool may_force_quorum(const struct sim *sim, const struct sim_inc *inc)
 static void force_survivors(struct sim *sim, struct sim_inc *inc)
 {
 	u64 version = inc->sm->config.nodes.version;
+	bool removes = !may_force_quorum(sim, inc);
 
-	if (may_force_quorum(sim, inc) ? !force_quorum(sim, inc, in_service(sim)) :
-					 !force_nodelist(sim, inc, in_service(sim)))
+	if (!(removes ? force_nodelist : force_quorum)(sim, inc, in_service(sim)))
 		return;
 	model_cover("forced nodelist", 1);
 	model_cover("outdated nodelist forced", version < sim->newest.version);
 	model_cover("joint nodelist forced", version % 2);
-	sim->must_wipe |= version < sim->newest.version;
+	sim->must_wipe |= removes && version < sim->newest.version;
 	sim->disaster_ms = sim->now;
 	if (!sim->forced || inc->nodelist.version < sim->forced)
 		sim->forced = inc->nodelist.version;
@@ -428,8 +430,44 @@ static bool needs_fence_of_itself(const struct sim *sim, const struct sim_inc *i
 }
 
 /*
- * Resolve the two states that only an administrator can end: a tie while the cluster forms, and a
- * node that would have to fence itself.
+ * @inc refuses the nodelist with which quorum was forced. As the manual says, stop the machines
+ * that have adopted that nodelist, and give them the nodelist of @inc.
+ */
+static void undo_forced_quorum(struct sim *sim, struct sim_inc *inc)
+{
+	const struct cman_nodelist *list = &inc->sm->config.nodes;
+	u64 adopters = 0;
+	u32 i;
+
+	if (list->version <= sim->forced_from)
+		model_fail("T5: incarnation %u refuses a successor of its nodelist", inc->id);
+	model_cover("forced quorum undone", 1);
+	sim->newest = *list;
+	for (i = 0; i < sim->n; i++) {
+		struct cman_nodelist *disk = &sim->machines[i].disk;
+		struct sim_inc *other = sim_inc_of(sim, i);
+
+		if ((other ? other->sm->config.nodes.version : disk->version) >= inc->refused) {
+			adopters |= BIT_ULL(i);
+			sim_crash(sim, i);
+			*disk = *list;
+			if (cman_node_index(list, nodeid_of(sim, i)) == CMAN_NO_INDEX)
+				memset(disk, 0, sizeof(*disk));
+		} else if (disk->version > sim->newest.version) {
+			sim->newest = *disk;
+		}
+	}
+	for (i = 0; i < sim->nr_incs; i++)
+		sim->incs[i]->refused = 0;
+	sim->majority_stored = sim->newest.version;
+	sim_check_disks(sim);
+	cman_for_each(i, adopters)
+		sim_boot(sim, i);
+}
+
+/*
+ * Resolve the states that only an administrator can end: a tie while the cluster forms, a node that
+ * would have to fence itself, and a forced quorum that has overlooked a node.
  */
 static void intervene_manually(struct sim *sim, struct sim_inc *inc)
 {
@@ -442,6 +480,8 @@ static void intervene_manually(struct sim *sim, struct sim_inc *inc)
 		model_cover("last node rebooted manually", 1);
 		sim_crash(sim, node);
 		sim_boot(sim, node);
+	} else if (inc->refused > inc->sm->config.nodes.version) {
+		undo_forced_quorum(sim, inc);
 	}
 }
 

@@ -186,6 +186,7 @@ struct sim_inc {
 	u32 nr_work;
 
 	struct cman_nodelist nodelist;	/* the latest nodelist to be stored */
+	u64 refused;		/* version of a forced nodelist that lacks a node; 0 if none */
 	bool is_majority;	/* the view being published has a majority */
 
 	/* Derived by paxos_check.c from the node's actions. */
@@ -230,6 +231,7 @@ struct sim {
 	u64 majority_stored;	/* latest version on a majority of the disks, plus 1 */
 	u64 disaster_ms;	/* when the majority was lost, or a nodelist last forced */
 	u64 forced;		/* version of a forced nodelist that is not yet stored */
+	u64 forced_from;	/* the oldest nodelist version with which quorum was forced */
 	bool must_wipe;		/* lost machines have a newer nodelist than was forced */
 	struct cman_config config;
 	struct sim_heap heap;
