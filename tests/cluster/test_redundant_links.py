@@ -198,6 +198,14 @@ def test_links_are_reported_added_and_removed_online(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.lab(dlm=False)
+def test_node_add_reports_a_missing_link(lab):
+    configuration.start_cluster(lab)
+    assert 'node4 has no address on link 1' in \
+        lab.hosts[1].run('exec vcsctl node add lab node4=10.77.0.4', 120)
+
+
+@pytest.mark.slow
 def test_member_with_a_new_address_still_fails_over(lab):
     """The DLM keeps the old address until the node rejoins."""
     filesystem = mount_and_write(configuration.start_cluster(lab))

@@ -154,6 +154,20 @@ def test_witness_and_a_storage_node_fail_together(lab):
     cluster.wait_members(lab.nodeids)
 
 
+def test_witness_refuses_overrides(lab):
+    """The restarted witness sees neither the storage nodes, nor their disk, nor their power."""
+    cluster, filesystem = start_with_witness(lab)
+    lab.hosts[WITNESS].kill()
+    lab.network.partition(STORAGE_NODES, [WITNESS])
+    lab.power.set_mode('failing')
+    restart(cluster, WITNESS)
+    configuration.wait_output(lab.hosts[WITNESS], 'status', 'joining')
+    for command in ('quorum force lab node1 node2', 'node remove lab node1 node2 --powered-off',
+                    'fence confirm lab node1'):
+        cluster[WITNESS].vcsctl_must_fail(f'{command} --yes', 'this node is a witness')
+    filesystem.write_on_all(STORAGE_NODES)
+
+
 def test_witness_does_not_fence_the_last_storage_node(lab):
     cluster, filesystem = start_with_witness(lab)
     filesystem.unmount(2)

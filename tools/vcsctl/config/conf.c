@@ -14,6 +14,7 @@
 #include <unistd.h>
 #include "../../../include/vcs_disk_list.h"
 #include "lib/fence_agent.h"
+#include "lib/fence_conf.h"
 #include "lib/text.h"
 #include "vcsctl/vcsctl.h"
 #include "conf.h"
@@ -400,6 +401,16 @@ bool conf_has_other_clusters(const struct conf *conf)
 		nr += !!strcmp(files.gl_pathv[i], conf->fence_path);
 	globfree(&files);
 	return nr > 1;
+}
+
+bool conf_is_witness(const struct conf *conf, uint32_t nodeid)
+{
+	char error[CONFIG_ERROR_MAX];
+	struct config *config = config_load(conf->fence_path, error);
+	bool is_witness = config && config_is_witness(config, conf->cluster, nodeid);
+
+	config_free(config);
+	return is_witness;
 }
 
 uint16_t conf_port(const struct conf *conf)

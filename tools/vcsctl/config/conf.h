@@ -67,6 +67,8 @@ int conf_parse(struct conf *conf, FILE *file, char *error, size_t len);
 void conf_free(struct conf *conf);
 /* Returns true if the directory of @conf contains more than one cluster configuration. */
 bool conf_has_other_clusters(const struct conf *conf);
+/* Returns true if the local fence.conf declares the node to be a witness. */
+bool conf_is_witness(const struct conf *conf, uint32_t nodeid);
 /* Returns the cluster's default UDP port, for nodes whose section has no "port" key. */
 uint16_t conf_port(const struct conf *conf);
 /* Returns NULL if @nodeid is not configured. */

@@ -6,7 +6,8 @@
  * if the node is still running. The checks cannot be skipped, and run in this order:
  *
  * 1. Refuse the override if the network or the shared disks show that the node is running, or if
- *    this host cannot read one of its disks, or lacks the disk of a GFS2 entry in /etc/fstab.
+ *    this host cannot read one of its disks, lacks the disk of a GFS2 entry in /etc/fstab, or is a
+ *    witness, which has no disks.
  * 2. Try the node's fence devices. Step 1 keeps a mistyped name from powering off a healthy host.
  * 3. If the devices fail, refuse if a missing node has mounted a disk that this host lacks. Then
  *    watch the journals long enough to detect a writer that never syncs.
@@ -628,6 +629,16 @@ static int check_filesystems_and_fence(struct override *override)
 	return ret;
 }
 
+static int check_not_on_witness(const struct override *override)
+{
+	uint32_t local = vcs_json_int(override->snapshot.cluster, "local_node");
+
+	if (!conf_is_witness(&override->conf, local))
+		return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "refused: this node is a witness, so it cannot check whether other nodes are writing to the shared disks. Run this command on a storage node");
+}
+
 static int check_inactive_and_fence(struct override *override)
 {
 	record_declared_off(override);
@@ -644,8 +655,8 @@ int override_verify_off(struct vcsctl *ctl, const char *cluster, const uint32_t 
 	int ret;
 
 	conf_locate(&override.conf, cluster);
-	ret = load_cluster_state(&override, nodeids) ?: check_not_live_members(&override) ?:
-	      check_inactive_and_fence(&override);
+	ret = load_cluster_state(&override, nodeids) ?: check_not_on_witness(&override) ?:
+	      check_not_live_members(&override) ?: check_inactive_and_fence(&override);
 	while (nr--) {
 		if (ret && override.recorded[nr])
 			declared_off_remove(override.conf.cluster, nodeids[nr]);

@@ -72,7 +72,7 @@ static unsigned int count_other_storage_nodes(const struct change *change, uint3
 
 	nodelist_for_each(node, &change->nodelist)
 		nr += node->state != VCS_NODELIST_TOMBSTONE && node->nodeid != nodeid &&
-		      !change_is_witness(change, node->nodeid);
+		      !conf_is_witness(&change->conf, node->nodeid);
 	return nr;
 }
 
@@ -139,6 +139,7 @@ static void node_add_print_next_steps(struct change *change, const struct add_ar
 	const char *cluster = change->conf.cluster;
 	const char *host = *args->host.name ? args->host.name : args->host.address;
 	uint32_t votes = nodelist_total_votes(&change->nodelist);
+	const struct nodelist_entry *node = nodelist_find(&change->nodelist, args->nodeid);
 	bool has_fence_conf = !access(change->conf.fence_path, F_OK);
 	bool bracket = strchr(host, ':');
 
@@ -147,6 +148,11 @@ static void node_add_print_next_steps(struct change *change, const struct add_ar
 	if (args->is_witness)
 		change_printf(change, "%s is a witness: it votes, but must not use the storage.\n",
 			      host);
+	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++)
+		if (nodelist_uses_link(&change->nodelist, link) && !node->links.addr[link].family)
+			change_printf(change,
+				      "%s has no address on link %u. Add one with \"vcsctl link add\".\n",
+				      host, link);
 	change_print_offline_nodes(change, args->nodeid);
 	if (args->fence && change->conf.no_key)
 		change_printf(change,
@@ -162,7 +168,7 @@ static void node_add_print_next_steps(struct change *change, const struct add_ar
 		      has_fence_conf ? " " : "", bracket ? "[" : "", host, bracket ? "]" : "", host,
 		      cluster, args->is_witness ? "" : " vcs-dlmd@",
 		      args->is_witness ? "" : cluster);
-	if (!nodelist_find(&change->nodelist, args->nodeid)->votes)
+	if (!node->votes)
 		change_printf(change,
 			      "After it has joined, give it a vote:\n  vcsctl node set %s %s votes=1\n",
 			      cluster, host);
@@ -181,7 +187,7 @@ static int add_node(struct change *change, struct add_args *args)
 	 * node would be inquorate until the new node joins.
 	 */
 	args->votes = nodelist_total_votes(&change->nodelist) > 1;
-	args->is_witness = change_is_witness(change, args->nodeid);
+	args->is_witness = conf_is_witness(&change->conf, args->nodeid);
 	ret = ret ?: change_apply(change, node_add_edit_nodelist, args);
 	if (!ret && !args->is_witness)
 		ret = journals_ensure(change->conf.cluster,
@@ -615,7 +621,7 @@ static void node_set_print_fence_devices(struct change *change, uint32_t nodeid)
 	struct target *target = config ? config_target(config, change->conf.cluster, nodeid) : NULL;
 	size_t i, j;
 
-	if (change_is_witness(change, nodeid))
+	if (conf_is_witness(&change->conf, nodeid))
 		change_printf(change, "%s is now a witness, and has no fence device.\n",
 			      change_node_name(change, nodeid));
 	else

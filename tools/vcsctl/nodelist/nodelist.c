@@ -8,7 +8,6 @@
 #include <string.h>
 #include <unistd.h>
 #include "lib/clock.h"
-#include "lib/fence_conf.h"
 #include "lib/text.h"
 #include "vcsctl/config/edit.h"
 #include "vcsctl/membership/join.h"
@@ -390,23 +389,13 @@ void change_printf(const struct change *change, const char *fmt, ...)
 	va_end(ap);
 }
 
-bool change_is_witness(const struct change *change, uint32_t nodeid)
-{
-	char error[CONFIG_ERROR_MAX];
-	struct config *config = config_load(change->conf.fence_path, error);
-	bool is_witness = config && config_is_witness(config, change->conf.cluster, nodeid);
-
-	config_free(config);
-	return is_witness;
-}
-
 static bool nodelist_has_witness(const struct change *change, const struct nodelist *nodelist)
 {
 	const struct nodelist_entry *node;
 
 	nodelist_for_each(node, nodelist)
 		if (node->state != VCS_NODELIST_TOMBSTONE &&
-		    change_is_witness(change, node->nodeid))
+		    conf_is_witness(&change->conf, node->nodeid))
 			return true;
 	return false;
 }
@@ -490,7 +479,7 @@ static int change_submit(struct change *change, struct nodelist *next)
 		if (now_ms() - change->start_ms < CHANGE_QUORUM_WAIT_MS)
 			return CHANGE_RETRY;
 		return vcsctl_fail(VCSCTL_INQUORATE,
-				   "%s is not quorate, so the nodelist cannot be changed; start more nodes. If half or more of the nodes are permanently lost, see \"vcsctl node remove -h\"",
+				   "%s is not quorate, so the nodelist cannot be changed; start more nodes. If the missing nodes are powered off, see \"vcsctl quorum force -h\". If they are permanently lost, see \"vcsctl node remove -h\"",
 				   change->conf.cluster);
 	case EHOSTDOWN:
 		if (!change->force)

@@ -110,8 +110,6 @@ uint32_t change_find_node(struct change *change, const char *name);
 /* Returns the node's name for messages; see node_label(). */
 const char *change_node_name(const struct change *change, uint32_t nodeid);
 bool change_is_member(struct change *change, uint32_t nodeid);
-/* Returns true if the local fence.conf declares the node to be a witness. */
-bool change_is_witness(const struct change *change, uint32_t nodeid);
 /* Like fence_sections_export(), but fails if the local fence.conf may be outdated. */
 int change_get_fence_sections(const struct change *change, uint32_t nodeid, json_t **sections);
 /* Attach a node's fence.conf sections to @nodelist for distribution; see config/edit.h. */

@@ -172,7 +172,7 @@ static void force_print_next_steps(const struct change *change, const struct mis
 	change_printf(change,
 		      "%s is quorate again. The missing nodes can rejoin, but have no votes.\n"
 		      "Start them only when they can reach this node, or they may fence it.\n"
-		      "When each one is a member again, give it its votes back:\n", cluster);
+		      "When they are members again, give them their votes back:\n", cluster);
 	for (size_t i = 0; i < missing->nr; i++) {
 		const char *name = node_name(change->ctl, change->conf.path, missing->nodeids[i]);
 		char id[16];
