@@ -53,6 +53,8 @@ struct override {
 	struct target *targets[VCS_NODELIST_MAX_NODES];
 	size_t nr_nodes;
 	struct cluster_snapshot snapshot;
+	/* The ID of this node. Until it has joined, only the nodelist has that ID. */
+	uint32_t self;
 	/* The node that could give quorum to exactly half of the votes; 0 if there is none. */
 	uint32_t tie_breaker;
 	bool several_clusters;
@@ -117,6 +119,7 @@ static int load_cluster_state(struct override *override, const uint32_t *nodeids
 	override->snapshot.groups = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, conf->cluster, &e);
 	override->snapshot.journal_ids = journal_ids_query();
 	nodelist_get(ctl, conf->cluster, &nodelist);
+	override->self = vcs_json_int(override->snapshot.cluster, "local_node") ?: nodelist.self;
 	override->tie_breaker = vcs_json_int(override->snapshot.cluster, "tie_breaker") ?:
 				find_tie_breaker(&nodelist);
 	override->fence_conf_outdated = json_object_size(nodelist.user_data) &&
@@ -154,7 +157,7 @@ static int check_not_live_members(const struct override *override)
 	const struct conf_node *node;
 
 	for (node = override->nodes; node < override->nodes + override->nr_nodes; node++) {
-		if (node->nodeid == vcs_json_int(override->snapshot.cluster, "local_node"))
+		if (node->nodeid == override->self)
 			return refuse_node_is_running(override, node, "it is the local host",
 						      "Specify only nodes that are powered off; see \"vcsctl status\"");
 		if (snapshot_has_live_peer(&override->snapshot, node->nodeid))
@@ -631,9 +634,7 @@ static int check_filesystems_and_fence(struct override *override)
 
 static int check_not_on_witness(const struct override *override)
 {
-	uint32_t local = vcs_json_int(override->snapshot.cluster, "local_node");
-
-	if (!conf_is_witness(&override->conf, local))
+	if (!conf_is_witness(&override->conf, override->self))
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
 			   "refused: this node is a witness, so it cannot check whether other nodes are writing to the shared disks. Run this command on a storage node");
