@@ -16,6 +16,7 @@ pytestmark = [pytest.mark.release, pytest.mark.lab(**gfs2.NEEDS, links=2, portab
               pytest.mark.parametrize('fault', link_faults.FAULTS, ids=lambda f: f.__name__)]
 
 FAULT_SECONDS = 30
+KNET_SETTLE_SECONDS = 10
 
 
 class ActiveLinksNode(UserbridgeNode):
@@ -35,10 +36,13 @@ def mount_and_write(cluster):
 
 
 def wait_knet_links(lab):
-    """Corosync uses a link only after several of its pings have been answered."""
+    """Wait until corosync uses all links, and would notice a failure in its normal time."""
     for host in lab.hosts.values():
         lab.poll(lambda: 'disconnected' not in host.run('exec corosync-cfgtool -s'), 60,
                  f'all knet links of {host.name} to connect')
+    # At first, knet takes longer than the token timeout to declare a link down. No event marks
+    # the end of that period.
+    lab.sleep(KNET_SETTLE_SECONDS)
 
 
 def measure(filesystem, fault, stack):
