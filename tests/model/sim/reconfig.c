@@ -429,6 +429,13 @@ static bool needs_fence_of_itself(const struct sim *sim, const struct sim_inc *i
 	return false;
 }
 
+/* A node heeds a removal notice until it restarts, even if a forced nodelist reactivates it. */
+static bool has_obsolete_removal_notice(const struct sim *sim, const struct sim_inc *inc)
+{
+	return inc->sm->bootstrap.reported.reason == CMAN_FORM_REMOVED && sim->newest.forced &&
+	       (sim_eligible_machines(sim) & BIT_ULL(inc->node));
+}
+
 /*
  * @inc refuses the nodelist with which quorum was forced. As the manual says, stop the machines
  * that have adopted that nodelist, and give them the nodelist of @inc.
@@ -467,7 +474,8 @@ static void undo_forced_quorum(struct sim *sim, struct sim_inc *inc)
 
 /*
  * Resolve the states that only an administrator can end: a tie while the cluster forms, a node that
- * would have to fence itself, and a forced quorum that has overlooked a node.
+ * would have to fence itself or was removed by the lost majority, and a forced quorum that has
+ * overlooked a node.
  */
 static void intervene_manually(struct sim *sim, struct sim_inc *inc)
 {
@@ -478,6 +486,10 @@ static void intervene_manually(struct sim *sim, struct sim_inc *inc)
 		break_tie(sim, inc);
 	} else if (needs_fence_of_itself(sim, inc)) {
 		model_cover("last node rebooted manually", 1);
+		sim_crash(sim, node);
+		sim_boot(sim, node);
+	} else if (has_obsolete_removal_notice(sim, inc)) {
+		model_cover("removed node rebooted manually", 1);
 		sim_crash(sim, node);
 		sim_boot(sim, node);
 	} else if (inc->refused > inc->sm->config.nodes.version) {

@@ -20,7 +20,7 @@ REGRESSION_SEEDS = {
     'plain': [4370, 107802, 114874, 323578, 901722580, 901723219, 12320006563],
     'reconfig': [5, 6028629, 6029554],  # and 500, which is in the fixed range
     'daemon-reconfig': [1747339501],
-    'even-splits-reconfig': [20270110448],
+    'even-splits-reconfig': [20270110448, 20270234483],
 }
 
 # For each workload, the number of seeds that run in about one CPU second.
