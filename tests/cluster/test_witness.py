@@ -155,7 +155,7 @@ def test_witness_and_a_storage_node_fail_together(lab):
 
 
 def test_witness_refuses_overrides(lab):
-    """The restarted witness sees neither the storage nodes, nor their disk, nor their power."""
+    """A real witness has no disk to check. This one has, so the test checks the message."""
     cluster, filesystem = start_with_witness(lab)
     lab.hosts[WITNESS].kill()
     lab.network.partition(STORAGE_NODES, [WITNESS])
