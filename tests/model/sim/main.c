@@ -196,6 +196,8 @@ static void require_coverage(const struct sim *sim)
 		model_require("quorate with half of the votes");
 	if (sim->links)
 		model_require("link change");
+	if (sim->timeouts)
+		model_require("failure timeout change");
 	if (sim->reconfig && sim->even_splits)
 		model_require("forced quorum");
 	if (sim->reconfig) {
@@ -242,6 +244,8 @@ int main(int argc, char **argv)
 		{ "reconfig", "change the nodelist during the run", &simulation.reconfig, NULL },
 		{ "even-splits", "use the tie-breaker", &simulation.even_splits, NULL },
 		{ "links", "with --reconfig, also change links", &simulation.links, NULL },
+		{ "timeouts", "with --reconfig, also change the failure timeout",
+		  &simulation.timeouts, NULL },
 		{ "nodes", "use this number of nodes", NULL, &simulation.force_nodes },
 		{ }
 	};

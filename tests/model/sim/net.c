@@ -92,7 +92,7 @@ static bool passes_replay_check(const struct sim *sim, struct sim_inc *inc,
 {
 	struct cman_replay *replay = &inc->replay[event->from];
 	u32 nodeid = sim->config.nodes.node[event->from].nodeid;
-	u32 late_ms = sim->config.heartbeat_ms * sim->config.dead_threshold / 2;
+	u32 late_ms = cman_config_detection_ms(&inc->sm->config) / 2;
 	bool time_sensitive = cman_msg_is_time_sensitive(event->data[0]);
 	struct cman_outer outer = {
 		.incarnation = event->incarnation,

@@ -144,6 +144,8 @@ static void record_newest_nodelist(struct sim *sim, const struct sim_inc *inc)
 
 	if (list->version <= sim->newest.version)
 		return;
+	model_cover("failure timeout change",
+		    list->failure_timeout_ms != sim->newest.failure_timeout_ms);
 	sim->newest = *list;
 	model_cover("nodelist change", list->version % 2 == 0);
 	sim_trace(sim, inc, "nodelist version %llu%s", (unsigned long long)list->version,
@@ -273,6 +275,14 @@ static void toggle_link(struct sim *sim, struct cman_nodelist *list)
 	model_cover("link change", 1);
 }
 
+/* Returns 0, which selects the timing of the join options, or 3 to 40 heartbeat intervals. */
+static u32 random_failure_timeout_ms(struct sim *sim)
+{
+	u32 heartbeats = CMAN_DEAD_THRESHOLD_MIN + sim_below(sim, 38);
+
+	return sim_chance(sim, 200) ? 0 : heartbeats * sim->config.heartbeat_ms;
+}
+
 static void request_random_change(struct sim *sim, struct sim_inc *inc)
 {
 	struct cman_nodelist list = inc->sm->config.nodes;
@@ -282,6 +292,8 @@ static void request_random_change(struct sim *sim, struct sim_inc *inc)
 	} while (sim_chance(sim, 400));
 	if (sim->links && sim_chance(sim, 300))
 		toggle_link(sim, &list);
+	if (sim->timeouts && sim_chance(sim, 300))
+		list.failure_timeout_ms = random_failure_timeout_ms(sim);
 	/* Sometimes submit an invalid change that reorders the nodes. */
 	if (list.nr > 1 && sim_chance(sim, 20)) {
 		struct cman_node node = list.node[0];

@@ -226,6 +226,7 @@ struct sim {
 	bool daemon;		/* --daemon */
 	bool reconfig;		/* --reconfig; @config.nodes then lists all machines */
 	bool links;		/* --links: nodelist changes add and remove links */
+	bool timeouts;		/* --timeouts: nodelist changes set the failure timeout */
 	bool even_splits;	/* --even-splits: the nodes use the tie-breaker */
 	struct cman_nodelist newest;	/* the newest nodelist on any disk */
 	u64 majority_stored;	/* latest version on a majority of the disks, plus 1 */

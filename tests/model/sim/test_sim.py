@@ -7,13 +7,14 @@ import support
 
 OPTIONS = {'plain': [], 'daemon': ['--daemon'], 'reconfig': ['--reconfig'],
            'daemon-reconfig': ['--daemon', '--reconfig'], 'even-splits': ['--even-splits'],
-           'even-splits-reconfig': ['--even-splits', '--reconfig', '--links']}
+           'even-splits-reconfig': ['--even-splits', '--reconfig', '--links'],
+           'timeouts': ['--even-splits', '--reconfig', '--links', '--timeouts']}
 
 # First seed and count. Each range reaches all required coverage, and together
 # they detect the planted bugs of tests/mutants that name them.
 FIXED_SEEDS = {'plain': (1, 250), 'daemon': (868, 100), 'reconfig': (421, 80),
                'daemon-reconfig': (1, 30), 'even-splits': (1, 250),
-               'even-splits-reconfig': (421, 80)}
+               'even-splits-reconfig': (421, 80), 'timeouts': (421, 80)}
 
 # Seeds that once exposed a real bug, or that are needed to detect a mutant.
 REGRESSION_SEEDS = {
@@ -25,7 +26,7 @@ REGRESSION_SEEDS = {
 
 # For each workload, the number of seeds that run in about one CPU second.
 SEEDS_PER_SECOND = {'plain': 32, 'daemon': 26, 'reconfig': 14, 'daemon-reconfig': 16,
-                    'even-splits': 32, 'even-splits-reconfig': 14}
+                    'even-splits': 32, 'even-splits-reconfig': 14, 'timeouts': 14}
 
 
 @pytest.fixture
