@@ -146,6 +146,21 @@ static void running_node_is_never_declared_off(void **state)
 	}
 }
 
+#define PINGED(nodeid, responds) \
+	"{'nodeid': " #nodeid ", 'votes': 1, 'responds_to_ping': " #responds "}"
+
+static void joining_half_is_advised_to_force_quorum(void **state)
+{
+	summary.nodes = parse("[" PINGED(1, false) "," PINGED(2, false) "," PINGED(3, true) ","
+			      "{'nodeid': 4, 'votes': 1, 'local': true}]");
+	print_summary(JOINING);
+	assert_shown("quorum force");
+	json_object_set_new(json_array_get(summary.nodes, 1), "responds_to_ping", json_true());
+	print_summary(JOINING);
+	assert_shown("fence confirm");
+	assert_null(strstr(output, "quorum force"));
+}
+
 static void cluster_packets_also_show_that_a_node_runs(void **state)
 {
 	set_peer("'node_state': 'member'");
@@ -343,6 +358,7 @@ int main(void)
 		cmocka_unit_test_teardown(two_node_cluster_is_advised_to_complete_the_fence, reset),
 		cmocka_unit_test_teardown(confirmed_fence_needs_no_second_confirmation, reset),
 		cmocka_unit_test_teardown(running_node_is_never_declared_off, reset),
+		cmocka_unit_test_teardown(joining_half_is_advised_to_force_quorum, reset),
 		cmocka_unit_test_teardown(cluster_packets_also_show_that_a_node_runs, reset),
 		cmocka_unit_test_teardown(fence_error_outlasts_the_quorum, reset),
 		cmocka_unit_test_teardown(reservations_alone_need_no_fence_daemon, reset),

@@ -623,10 +623,11 @@ static bool advise_on_running_nodes(const struct summary *s, char *text)
 }
 
 /*
- * Whether the cluster could form once the nodes in @silent are declared powered off. A node whose
- * join was refused has sent packets, so it may be running behind a firewall that drops ping.
+ * Returns the override that would let the cluster form once the nodes in @silent are powered off,
+ * or NULL if one of them seems to be running. A node whose join was refused has sent packets, so it
+ * may be behind a firewall that drops ping.
  */
-static bool cluster_can_form_without(const struct summary *s, const json_t *silent)
+static const char *override_to_form_without(const struct summary *s, const json_t *silent)
 {
 	int64_t margin = 0;
 	const json_t *node, *id;
@@ -637,24 +638,26 @@ static bool cluster_can_form_without(const struct summary *s, const json_t *sile
 	json_array_foreach(silent, i, id) {
 		node = nodes_find(s->nodes, json_integer_value(id));
 		if (*vcs_json_str(node, "reason"))
-			return false;
+			return NULL;
 		margin -= 2 * vcs_json_int(node, "votes");
 	}
-	return margin > 0 || json_array_size(s->nodes) == 2;
+	return margin > 0 || json_array_size(s->nodes) == 2 ? "fence confirm" : "quorum force";
 }
 
 static bool advise_on_silent_nodes(const struct summary *s, char *text)
 {
 	json_t *ids = nodes_by_ping_result(s, false);
+	const char *override = override_to_form_without(s, ids);
 	size_t nr = json_array_size(ids);
 
 	append_node_names(s, text, ids);
 	if (nr)
 		text_append(text, " %s not respond to ping; boot %s, or run \"vcsctl check\"",
 			    nr == 1 ? "does" : "do", nr == 1 ? "it" : "them");
-	if (nr && cluster_can_form_without(s, ids))
+	if (nr && override)
 		text_append(text,
-			    "; to start without a node that is powered off, see \"vcsctl fence confirm -h\"");
+			    "; to start without a node that is powered off, see \"vcsctl %s -h\"",
+			    override);
 	json_decref(ids);
 	return nr;
 }
