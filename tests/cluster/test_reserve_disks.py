@@ -48,6 +48,16 @@ def test_quorum_is_not_forced(lab):
                               'fences with reservations, so the missing nodes')
 
 
+@pytest.mark.slow
+@pytest.mark.lab(dlm=False)
+def test_failure_timeout_cannot_outlast_the_lease(lab):
+    """The survivors of a failure must install a new view before their leases expire."""
+    node = start_with_disks(lab, [1]).cluster[1]
+    node.vcsctl_must_fail('cluster set failure_timeout=4001', 'specify at most 4000 ms')
+    node.host.run('exec vcsctl cluster set failure_timeout=4000')
+    assert node.query('status')['failure_timeout_ms'] == 4000
+
+
 def test_added_disk_is_mounted_and_fenced(lab):
     """R1, R3: a disk can be mounted only after it is added, and fences then include it."""
     cluster, host = start_with_disks(lab, [1], filesystems=2), lab.hosts[1]

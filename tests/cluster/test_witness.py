@@ -11,6 +11,9 @@ pytestmark = [pytest.mark.slow, pytest.mark.lab(**gfs2.NEEDS, persistent=True, p
 
 STORAGE_NODES = 1, 2
 WITNESS = 3
+AGENT_THAT_REPORTS_OFF = '''#!/bin/sh
+! grep -q ^action=status || exit 2
+'''
 
 
 def start_with_witness(lab):
@@ -76,6 +79,26 @@ def test_either_the_witness_or_a_storage_node_may_fail(lab):
     filesystem.write_on_all([2])
     filesystem.verify(2)
     assert not fence_attempts(lab, 2) and not fence_attempts(lab, WITNESS)
+
+
+def test_witness_that_distrusts_a_fence_device_needs_no_fence(lab):
+    """Other nodes announce such a device in a group, whose members are fenced if they fail."""
+    cluster, filesystem = start_with_witness(lab)
+    witness = cluster[WITNESS]
+    witness.fenced.kill()
+    witness.fenced.wait()
+    witness.host.put('/tmp/agent', AGENT_THAT_REPORTS_OFF, 0o755)
+    witness.host.run('mount --bind /tmp/agent /usr/sbin/fence_lab')
+    witness.host.spawn('exec vcs-fenced -f', 'fenced')
+    lab.wait_for('reported "off" while the node was running', WITNESS, 'fenced')
+    assert 'distrust:' not in witness.host.run('vcsctl listener list lab'), \
+        'the witness has joined a group'
+
+    witness.host.kill()
+    cluster.wait_members(STORAGE_NODES)
+    # A new group would wait for any pending fence.
+    filesystem.unmount(*STORAGE_NODES)
+    filesystem.mount(*STORAGE_NODES)
 
 
 def test_witness_that_mounts_is_never_assumed_to_be_off(lab):
