@@ -16,7 +16,7 @@
  *                  race; 0 means the delay from the join options
  * @failure_timeout_ms: how long a node's heartbeats may be absent; 0 means the timing from the join
  *                      options
- * @nr_keys: 2 while both the old and a new key are accepted, otherwise 1
+ * @nr_keys: 2 while both the old and the new key are accepted, otherwise 1
  * @nr_nodes: number of entries in @nodes
  * @user_data_len: length of @user_data
  * @nodes: current and former nodes; an entry never changes its index. has_stored is true if the
@@ -28,7 +28,7 @@
  * @local.stored: 1 + the config_version of the nodelist on disk; 0 if this node stores no nodelist
  * @local.has_key: the key has changed since the join, and @local.key holds the new key
  * @local.key: the cluster key; secret
- * @local.blob_len: length of @local.blob; 0 if this nodelist is not to be stored
+ * @local.blob_len: length of @local.blob; 0 if user space should not store this nodelist
  * @local.blob: the serialized nodelist, to be passed to a later join; secret
  */
 struct vcs_nodelist {

@@ -4,8 +4,8 @@
  * daemon. Locking is described in bridge.h.
  *
  * The netlink release notifier only records that the daemon is lost, because it runs in the exit
- * path of a process. The next CLAIM or the tick work, whichever runs first, notifies the core. The
- * tick work is a delayed work item that runs at the next deadline. Its workqueue has
+ * path of a process. The next command or the tick work, whichever runs first, reports the loss to
+ * the core. The tick work is a delayed work item that runs at the next deadline. Its workqueue has
  * WQ_MEM_RECLAIM, because reclaim may be waiting for a filesystem that is blocked until the cluster
  * resumes.
  */
@@ -91,7 +91,7 @@ void ub_schedule_tick_locked(struct ub_bridge *bridge)
 		next = min(next, now + RESEND_MS);
 	/*
 	 * Keep the current timer if it expires no later than @next, since the tick work then
-	 * reschedules itself. But do rearm a timer that has expired, which can happen because
+	 * reschedules itself. But rearm a timer that is overdue. A timer can be overdue because
 	 * jiffies do not advance during system suspend.
 	 */
 	if (next == U64_MAX || (bridge->next_tick_ms > now && next >= bridge->next_tick_ms))
@@ -171,9 +171,10 @@ static int send_request(struct ub_bridge *bridge, const struct ub_request *reque
  * Send pending requests to the daemon without blocking. If the socket's buffer is full, sending
  * resumes after the daemon's next command. If memory is short, the tick work retries.
  *
- * Nothing is sent to a closed socket, because another process may reuse its netlink port ID. Before
- * SOCK_DEAD is set, a request can still reach the wrong process. That is harmless: the cookie is
- * valid only on the daemon's socket, and the request is sent again to the next daemon.
+ * Nothing is sent to a closed socket, because another process may reuse its netlink port ID. Until
+ * SOCK_DEAD is set on the closing socket, a request can still reach the wrong process. That is
+ * harmless: the cookie is valid only on the daemon's socket, and the request is sent again to the
+ * next daemon.
  */
 void ub_send_requests_locked(struct ub_bridge *bridge)
 {
@@ -410,7 +411,7 @@ static void bridge_request_leave(struct ub_bridge *bridge, enum vcs_leave_how ho
 {
 	bool wait, acked;
 
-	/* Wait for any running CLAIM, which briefly clears bridge->sk, by taking cmd_lock. */
+	/* Take cmd_lock to wait for any running CLAIM, which may briefly clear bridge->sk. */
 	mutex_lock(&bridge->cmd_lock);
 	mutex_lock(&bridge->lock);
 	ub_queue_leave(&bridge->state, how == VCS_LEAVE_HOW_CLEAN ?

@@ -27,8 +27,8 @@
 struct sock;
 
 /*
- * Allocations under cmd_lock or bridge.lock must not wait for memory, because that would delay the
- * reporting of a lost daemon or an expired grace period, which needs the same locks.
+ * Allocations under cmd_lock or bridge.lock must not wait for memory, because the same locks are
+ * needed to report a lost daemon or an expired grace period.
  */
 #define UB_GFP	(GFP_NOIO | __GFP_NORETRY | __GFP_NOWARN)
 
@@ -48,7 +48,7 @@ struct ub_bridge {
 	struct ub_state state;
 	struct sock *sk;		/* the daemon's socket (reference held), or NULL */
 	u32 portid;
-	/* why the daemon was lost; NULL once reported to the core */
+	/* why the daemon was lost; NULL once the loss has been reported to the core */
 	const char *lost_reason;
 	bool resend_needed;		/* a send failed with -ENOMEM; @tick must retry it */
 	u32 saved_state_len;

@@ -134,7 +134,7 @@ static struct ub_bridge *ub_find_bridge(struct genl_info *info)
 	return bridge;
 }
 
-/* The socket's address is the owner ID. It is unique while the bridge holds a reference to @sk. */
+/* The owner ID is the pointer @sk, which is unique while the bridge holds a reference to @sk. */
 static u64 ub_owner_id(const struct sock *sk)
 {
 	return (unsigned long)sk;
@@ -422,7 +422,7 @@ static void drop_previous_claim(struct ub_bridge *bridge, struct sk_buff *skb)
 	mutex_unlock(&bridge->lock);
 }
 
-/* Return the bridge that a command names, with a reference and cmd_lock held, or an ERR_PTR(). */
+/* Look up the command's bridge, take a reference and lock cmd_lock. May return an ERR_PTR(). */
 static struct ub_bridge *bridge_get_and_lock(struct genl_info *info)
 {
 	struct ub_bridge *bridge = ub_find_bridge(info);

@@ -43,7 +43,7 @@ struct ub_state {
 	u64 last_rx_ms;
 	u32 deadline_ms;
 
-	/* The cluster is suspended from the loss of an owner until a new owner sends RESUME. */
+	/* When the owner is lost, the cluster is suspended until a new owner sends RESUME. */
 	bool suspended;
 	bool grace_expired;
 	u64 suspended_ms;
@@ -68,6 +68,7 @@ struct ub_state {
 void ub_state_init(struct ub_state *state, u32 grace_ms);
 int ub_claim(struct ub_state *state, u64 owner, u64 cookie, u32 deadline_ms,
 	     u64 now, struct ub_error *error);
+/* Check that a command comes from the owner. If it does, reset the owner's deadline. */
 int ub_check_owner(struct ub_state *state, u64 owner, u64 cookie, u64 now,
 		   struct ub_error *error);
 int ub_check_operational(const struct ub_state *state, struct ub_error *error);
@@ -77,6 +78,7 @@ int ub_check_resume(const struct ub_state *state,
 		    const struct vcs_uuid *uuid, u64 generation,
 		    struct ub_error *error);
 void ub_set_resumed(struct ub_state *state);
+/* Return a flag for each expired deadline. UB_GRACE_OVER is returned once per suspension. */
 unsigned int ub_check_deadlines(struct ub_state *state, u64 now);
 /*
  * Return the time at which ub_check_deadlines() must next be called, or U64_MAX if there is no
@@ -107,7 +109,7 @@ struct ub_request *ub_request_find(const struct ub_state *state, u64 seq);
 struct ub_request *ub_next_unsent_request(struct ub_state *state);
 u32 ub_nr_pending_requests(const struct ub_state *state);
 
-/* Call these around publishing a view to the core. In between, no requests go to the daemon. */
+/* Call these before and after publishing a view. In between, no request is sent to the daemon. */
 void ub_view_publish_begin(struct ub_state *state, u64 generation);
 void ub_view_publish_end(struct ub_state *state, const struct vcs_uuid *uuid,
 			 bool accepted);

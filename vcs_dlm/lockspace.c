@@ -5,8 +5,8 @@
  *
  * The stop() callback stops the lockspace. The start() callback passes the members' addresses to
  * the DLM, and sends the POSIX locks that new members need, followed by LS_MSG_READY. Once all
- * members have sent LS_MSG_READY, the DLM is started. When the DLM has recovered, the start is
- * reported to the core as done.
+ * members have sent LS_MSG_READY, the DLM is started. When the DLM has recovered, the listener
+ * calls vcs_listener_done().
  *
  * A node that is already a member of the lockspace is rebooted if it reports a failed start(), so
  * steps that fail with -ENOMEM are retried.
@@ -41,7 +41,7 @@
  * local DLM.
  */
 #define LEAVE_TIMEOUT		(2 * HZ)
-/* A GFS2 withdrawal counts as hung after this time. A normal one can take 15 seconds. */
+/* A GFS2 withdrawal counts as hung after this time. A normal withdrawal can take 15 seconds. */
 #define WITHDRAW_TIMEOUT	(60 * HZ)
 
 /* A recovery passes through these states in order. The stop() callback returns to LS_STOPPED. */
@@ -66,7 +66,7 @@ struct lockspace {
 	struct mutex lock;			/* protects all fields below */
 	enum lockspace_state state;
 	bool join_reported;			/* also read without the lock */
-	bool may_be_queried;			/* a recovering member's DLM may query ours */
+	bool may_be_queried;			/* another member may query the local DLM */
 	bool withdrawing;
 	bool leaving;
 
@@ -173,8 +173,8 @@ static void lockspace_fail_start_locked(struct lockspace *ls, int error)
 
 /*
  * Report a failed start() only if this node is still joining the lockspace. When members are
- * incompatible, the failure of the new members is enough to abort the recovery. An established
- * member that failed its start would be rebooted.
+ * incompatible, it is enough that the new members fail their start, which aborts the recovery. An
+ * established member that failed its start would be rebooted.
  */
 static void lockspace_fail_join_locked(struct lockspace *ls, int error)
 {
@@ -241,7 +241,7 @@ static void lockspace_save_change_locked(struct lockspace *ls, const struct vcs_
 }
 
 /*
- * Notify the new members that the local DLM cannot use the address of one of them. That member may
+ * Notify the new members that the local DLM cannot use a new member's address. That member may
  * not detect the problem itself, because it may have a different address for this node.
  */
 static void lockspace_refuse_new_members_locked(struct lockspace *ls)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The lockspaces. Most functions implement the struct dlm_manager_ops operation of that name. */
+/* The lockspaces. Most of these functions implement operations of struct dlm_manager_ops. */
 #ifndef VCS_DLM_LOCKSPACE_H
 #define VCS_DLM_LOCKSPACE_H
 
@@ -14,7 +14,10 @@ void lockspace_recovered(void *data, u64 cookie, int error);
 int lockspace_plock(void *data, u64 number, struct file *file, int cmd, struct file_lock *fl);
 void lockspace_user_state(void *data, enum dlm_user_state state);
 
-/* Disconnect from the nodes that are not in the view of @listener, or from all if it is NULL. */
+/*
+ * Disconnect from the nodes that are not in the view of @listener, or from all nodes if @listener
+ * is NULL.
+ */
 void lockspaces_remove_departed_nodes(const struct vcs_listener *listener);
 
 #endif

@@ -20,13 +20,13 @@ static inline bool view_has_incarnation(const struct vcs_view *view, u32 nodeid,
  */
 int nodes_add(const struct vcs_group_member *member);
 /*
- * Keep the DLM from waiting for the nodes that are not in @view to close their connections. This
- * does not block.
+ * For each node that is not in @view, stop the DLM from waiting until that node closes its
+ * connection. This function does not block.
  */
 void nodes_abandon_departed(const struct vcs_view *view);
 /*
- * Remove the nodes that are not in @view from the DLM. The lockspaces that contain them must be
- * stopped.
+ * Remove the nodes that are not in @view from the DLM. The lockspaces that contain those nodes must
+ * already be stopped.
  */
 void nodes_remove_departed(const struct vcs_view *view);
 

@@ -8,9 +8,9 @@
  * table from snapshots, in which each of the other members sends the locks that it holds.
  *
  * The local node's locks are also recorded in the VFS, which needs them to unlock a file when it is
- * closed. An unlock is applied to the VFS before it is sent, and a lock only when it is granted.
- * The VFS thus never has a lock that the table lacks, so it never refuses a lock that the table has
- * granted.
+ * closed. An unlock is applied to the VFS before it is sent to the group, whereas a lock is applied
+ * only once it is granted. The VFS thus never has a lock that the table lacks, and never refuses a
+ * lock that the table has granted.
  *
  * Locking: plocks.lock is taken before the locks of the core and the VFS. Recovery needs
  * plocks.lock, so allocations under it must not recurse into filesystem reclaim.
@@ -72,8 +72,8 @@ static int set_vfs_lock(struct file *file, const struct file_lock *fl, const str
 	copy.fl_start = range->start;
 	copy.fl_end = range->end;
 	/*
-	 * Both errors mean a lack of memory. Retry, because giving up could leave a lock held
-	 * forever.
+	 * -ENOMEM and -ENOLCK both mean a lack of memory. Retry, because giving up could leave a
+	 * lock held forever.
 	 */
 	while ((err = posix_lock_file(file, &copy, NULL)) == -ENOMEM || err == -ENOLCK)
 		memalloc_retry_wait(GFP_NOFS);
@@ -461,7 +461,7 @@ int plocks_fcntl(struct plocks *plocks, u64 number, struct file *file, int cmd,
 	request = request_submit_locked(plocks, type, &lock);
 	/*
 	 * If close() caused this unlock, do not wait for its delivery: the task may be exiting, and
-	 * could then not be killed while it waits.
+	 * an exiting task cannot be killed while it waits.
 	 */
 	if (FL_FIELD(fl, flags) & FL_CLOSE) {
 		mutex_unlock(&plocks->lock);

@@ -8,7 +8,7 @@
 
 #define PLOCK_BUCKETS	251
 
-/* A lock or a request, for the bytes @start to @end, inclusive. Both are at most S64_MAX. */
+/* A lock or a request for the bytes @start to @end, inclusive. Neither offset exceeds S64_MAX. */
 struct plock {
 	u64 number;		/* identifies the file */
 	u64 owner;		/* the VFS lock owner; unique only together with @nodeid */

@@ -179,8 +179,8 @@ struct vcs_change {
  *         passed to vcs_listener_done(). Otherwise the listener was rejected and has never started;
  *         the cluster log has the reason, and @error is suitable for returning to user space.
  *
- * An observer has only @cluster_changed and @ended. It ends with -ECONNABORTED whenever this node
- * leaves the cluster.
+ * An observer has only @cluster_changed and @ended. Its @ended is called with -ECONNABORTED
+ * whenever this node leaves the cluster.
  *
  * Callbacks run in process context on a WQ_MEM_RECLAIM workqueue, in a memalloc_noio scope, with no
  * core lock held and with the owner module pinned. The callbacks of one listener never run
@@ -213,8 +213,8 @@ struct vcs_listener_ops {
  *                    required.
  * @self_fence: reboot this node if it is evicted. For consumers such as GFS2 that cannot stop
  *              writeback from their caches. With this flag, the listener is rejected if the cluster
- *              was joined with on_eviction=stop, by a process that may not reboot the host, or
- *              through a module parameter.
+ *              was joined with on_eviction=stop, was joined by a process that may not reboot the
+ *              host, or was joined through a module parameter.
  * @owner: the module that contains @ops
  * @ops: callbacks
  * @state: private to the core; must be NULL before the first registration
@@ -248,9 +248,9 @@ struct vcs_listener {
  * after an error or after unregistration.
  *
  * Reasons for rejection: the name is in use on this node (-EEXIST), the level or storage_fence_ok
- * differs (-EINVAL), too many groups or members (-ENOSPC), self_fence is not allowed (-EPERM,
- * -EACCES), the provider supports only observers (-EOPNOTSUPP), or a newer incarnation of this node
- * has joined on this host (-ESHUTDOWN).
+ * differs from the group's (-EINVAL), too many groups or members (-ENOSPC), self_fence is not
+ * allowed (-EPERM, -EACCES), the provider supports only observers (-EOPNOTSUPP), or a newer
+ * incarnation of this node has joined on this host (-ESHUTDOWN).
  *
  * Context: Process context. May sleep. Allowed in a callback.
  * Return: 0 on success, -EINVAL if a field of @listener is invalid, -EBUSY if @listener is already
@@ -270,9 +270,9 @@ int __must_check vcs_register_listener(struct vcs_listener *listener);
  *
  * Context: Process context. May sleep. Do not hold a lock that a callback takes, and do not call
  * from another listener's callback. While this function runs, only the listener's own callbacks may
- * use @listener. If a callback can unregister the listener, no other thread may therefore use
- * @listener. The module's exit function is an exception, because no callback runs while the module
- * is being unloaded.
+ * use @listener. Therefore, if a callback can unregister the listener, no other thread may use
+ * @listener at all. The module's exit function is an exception, because no callback runs while the
+ * module is being unloaded.
  */
 void vcs_unregister_listener(struct vcs_listener *listener);
 
@@ -338,7 +338,7 @@ int __must_check vcs_listener_send(struct vcs_listener *listener, struct vcs_rec
 				   const void *data, size_t len);
 
 /**
- * vcs_listener_withdraw() - leave the group and let the other members recover our state
+ * vcs_listener_withdraw() - leave the group and let the other members recover its state
  * @listener: a registered listener, not an observer
  *
  * For a consumer that cannot continue, or must unregister with work unfinished. The other members
@@ -354,8 +354,8 @@ int __must_check vcs_listener_send(struct vcs_listener *listener, struct vcs_rec
  * Withdraw only if no write from this node can still reach the storage. A write that has failed may
  * still be in flight; in that case, call vcs_fence_node() for the local node instead.
  *
- * Context: Process context. May sleep. Allowed in a callback; otherwise it waits for any running
- * callback, so do not hold a lock that a callback takes.
+ * Context: Process context. May sleep. Allowed in a callback. When called from elsewhere, this
+ * function waits for any running callback, so do not hold a lock that a callback takes.
  */
 void vcs_listener_withdraw(struct vcs_listener *listener);
 

@@ -44,8 +44,9 @@ struct vcs_fence_request {
  * struct vcs_unfence - the unfencing of the local node by one fence method
  * @cluster: the cluster that this node has joined
  * @disks: The disk list, or NULL if the join option disks= was not given. Entries are separated by
- *         '+'. An entry is a name. Unless the disk is active, an at sign and the lower-case name of
- *         an &enum vcs_disk_state follow. Valid only during unfence() and update_disks().
+ *         '+'. Each entry is the name of a disk. Unless the disk is active, the name is followed by
+ *         an at sign and the lower-case name of an &enum vcs_disk_state. Valid only during
+ *         unfence() and update_disks().
  * @disks_are_agreed: @disks comes from the nodelist, so it is the same on all nodes. Otherwise it
  *                    comes from the join option disks=, which is configured by hand on each node.
  * @detection_ms: how long the provider takes to detect a node failure, or 0 if that is unknown.
@@ -140,8 +141,8 @@ int vcs_register_fence_method(struct vcs_fence_method *method);
  * vcs_unregister_fence_method() - unregister a fence method
  * @method: a registered method
  *
- * Waits for the method's attempts in progress. An attempt pins the method's module, so this
- * function never waits when called from module exit.
+ * Waits until the method's running attempts have ended. An attempt pins the method's module, so
+ * this function never waits when called from module exit.
  *
  * Context: Process context. May sleep. Do not call from an op of @method.
  */
@@ -167,7 +168,8 @@ void vcs_fence_done(struct vcs_fence_request *request,
  * vcs_unfence_report() - report whether the other nodes can fence this node with a method
  * @unfence: as passed to unfence(); valid until unfence_end()
  * @state: any state but VCS_UNFENCE_NONE. The node may join groups unless the state is
- *         VCS_UNFENCE_PENDING; a return to that state does not remove the node from any group.
+ *         VCS_UNFENCE_PENDING; reporting VCS_UNFENCE_PENDING again later does not remove the node
+ *         from any group.
  * @text: human-readable status: what was unfenced, or what is missing and how to fix it; may be ""
  *
  * Call this whenever the state or text changes. Identical consecutive reports are logged once.
@@ -183,7 +185,7 @@ void vcs_unfence_report(struct vcs_unfence *unfence, enum vcs_unfence_state stat
  *
  * While the cluster is quorate, each call sends an agreed message, whose delivery is the
  * confirmation. This function does not wait for the delivery, so call it repeatedly until the
- * returned time is recent enough. A confirmation is also a renewal of the lease; see
+ * returned time is recent enough. A confirmation also renews this node's lease; see
  * vcs_fence_renew_lease().
  *
  * Context: Process context. May sleep.

@@ -125,8 +125,9 @@ enum vcs_leave_how {
  *        contains the local node, or failure with vcs_join_failed(). Return 0, -EINVAL (bad option;
  *        describe it with vcs_join_failed() first), -ENOMEM, -EADDRINUSE or a socket error; a
  *        positive value is treated as -EPROTO. Upcalls are allowed before this op returns, but not
- *        after it has failed. An error ends the cluster. If a view was already published and
- *        stateful listeners are registered, the error counts as an eviction. No core lock is held.
+ *        after it has failed. If this op returns an error, the cluster ends. If a view was already
+ *        published and stateful listeners are registered, the error counts as an eviction. No core
+ *        lock is held.
  * @leave: Required. Wait for running upcalls to return, and free what @join allocated; no upcall
  *         may follow. Must return within two seconds. If a clean leave is not acknowledged by then,
  *         call vcs_leave_unacked(). Called exactly once per successful @join, with no core lock
@@ -213,11 +214,11 @@ void vcs_unregister_provider(struct vcs_provider *provider);
 /**
  * vcs_set_local_node() - set the node ID with which this node will join
  * @cluster: the cluster being joined
- * @nodeid: node ID; 0 if it is not known yet and this host runs only one node
+ * @nodeid: node ID; 0 if the ID is not known yet, provided that this host runs only one node
  *
  * Call this from join() before contacting any other node. After this call, no earlier incarnation
- * of the node on the running kernel has a stateful listener, or can register one. That says nothing
- * about an incarnation on another kernel, so it does not replace fencing.
+ * of the node on the running kernel has a stateful listener, or can register one. This guarantee
+ * does not cover an incarnation on another kernel, so it does not replace fencing.
  *
  * Context: Process context.
  * Return: 0 on success, or -EBUSY if an earlier incarnation in another network namespace still has
@@ -337,7 +338,7 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
  *
  * A message that was submitted in an earlier view may be delivered or discarded; the core ignores
  * it. If a message reveals a duplicate, a gap or a reordering, the core evicts this node. If the
- * members have delivered different sequences, it evicts all of them.
+ * members have delivered different sequences, the core evicts all members.
  *
  * Context: Process context. May sleep.
  * Return:
@@ -427,9 +428,9 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced);
  * @reason: human-readable explanation, or NULL
  *
  * The mark is shown to administrators, and survives a view change. Clearing the mark cancels a
- * pending vcs_provider_fence() that was requested while the member was suspect. So that a flapping
- * link cannot postpone fencing forever, a fence is not cancelled if it was requested within 30
- * seconds of an earlier cancellation for the same member.
+ * pending vcs_provider_fence() that was requested while the member was suspect. A fence is not
+ * cancelled if it was requested within 30 seconds of an earlier cancellation for the same member,
+ * so that a flapping link cannot postpone fencing forever.
  *
  * Context: Process context. May sleep.
  */

@@ -97,7 +97,10 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how ho
 	exit_on_error(bridge, vcs_bridge_result(bridge, seq));
 }
 
-/* Claim the cluster. Resume a previous daemon's view: with one node, it cannot be outdated. */
+/*
+ * Claim the cluster. Resume any previous daemon's view, which cannot be outdated in a one-node
+ * cluster.
+ */
 static void claim_and_resume_cluster(struct vcs_bridge *bridge)
 {
 	struct vcs_bridge_snapshot snapshot;

@@ -8,13 +8,14 @@
  *
  * After start(), each member writes back its own committed transactions. The recoverer also replays
  * every dirty journal whose owner has departed, and marks it as recovered. It assigns each orphaned
- * range to the range's home node if that is a member again, or else to itself.
+ * range to the range's home node if that node is a member again, or else to itself.
  *
  * After finish(), each member opens its journal if it has not done so yet, and returns adopted
  * ranges whose home node has rejoined.
  *
- * Replay is idempotent: each record holds its slot's old and new count, which shows whether it was
- * already applied. If the recoverer fails midway, the next one simply replays the journal again.
+ * Replay is idempotent: each record holds its slot's old and new count, which shows whether the
+ * record was already applied. If the recoverer fails midway, the next recoverer simply replays the
+ * journal again.
  */
 #include <linux/random.h>
 #include "minigfs.h"
@@ -373,7 +374,7 @@ static int minigfs_recover_journal(struct minigfs *fs, u32 index)
 	return minigfs_write_journal_header(fs, index, header);
 }
 
-/* Give a departed owner's range to its home node if that has rejoined, or else to this node. */
+/* Give a departed owner's range to its home node if that node has rejoined, else to this node. */
 static int minigfs_reassign_range(struct minigfs *fs, u32 index)
 {
 	const struct minigfs_identity *home = minigfs_find_member(fs, fs->nodeids[index]);
@@ -426,7 +427,7 @@ int minigfs_recover(struct minigfs *fs)
 	return err || !fs->is_recoverer ? err : minigfs_recover_departed_nodes(fs);
 }
 
-/* Give each range that this node has adopted back to its home node, if that has rejoined. */
+/* Return each range that this node has adopted to its home node, if that node has rejoined. */
 static int minigfs_return_adopted_ranges(struct minigfs *fs)
 {
 	const struct minigfs_identity *home;

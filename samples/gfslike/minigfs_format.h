@@ -16,10 +16,10 @@
  *
  * mkfs assigns journal i and range i to one node, their home node. The permitted writers are:
  *
- *	journal i	the incarnation that has mounted it; after that departs, the recoverer;
+ *	journal i	the incarnation that has mounted it; the recoverer if that one departs;
  *			while it is clean or recovered, the next incarnation of the home node
  *	records of i	the incarnation that has mounted journal i
- *	range i		its owner; after that departs, the recoverer; while free, the home node
+ *	range i		its owner; the recoverer if the owner departs; the home node if free
  *	slots of i	the owner of range i, after committing the change; and the recoverer
  *
  * The recoverer is a member that all members choose identically. It recovers only between start()

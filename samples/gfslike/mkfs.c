@@ -97,7 +97,7 @@ static int write_empty_slots(const struct layout *layout)
 	return ret;
 }
 
-/* The old superblock must not stay valid if formatting is interrupted. */
+/* Erase the old superblock, so that it does not stay valid if formatting is interrupted. */
 static int erase_super(const struct layout *layout)
 {
 	static const union minigfs_block zeroes;

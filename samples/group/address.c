@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * A floating IP address. Run "address CLUSTER ADDRESS/LENGTH DEVICE" on each node. The oldest
- * member of the group holds the address. When it leaves or is fenced, the next oldest takes over.
+ * member of the group holds the address. When that member leaves or is fenced, the next oldest
+ * takes over.
  *
  * Killing this program leaves the address configured. The node therefore leaves the cluster and is
  * fenced unless a new instance joins the group within 10 s; use a service manager to restart it.

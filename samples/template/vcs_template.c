@@ -19,7 +19,8 @@
  * - The cluster pointer is valid from join() until leave() returns. The core holds a reference on
  *   the module while the cluster exists.
  *
- * No locking is needed: cancel_work_sync() orders the work item and leave().
+ * No locking is needed: join() initializes struct template before it queues the work item, and
+ * leave() waits for the work item with cancel_work_sync() before it frees the structure.
  */
 #include <linux/module.h>
 #include <linux/random.h>
@@ -132,7 +133,7 @@ static struct vcs_provider template_provider = {
 
 static int __init template_init(void)
 {
-	/* Register the provider last in module init, because join() can then be called at once. */
+	/* Register the provider last, because the core may call join() immediately. */
 	return vcs_register_provider(&template_provider);
 }
 module_init(template_init);

@@ -39,7 +39,7 @@ struct vcs_column {
 
 struct vcs_listing {
 	size_t row_size;
-	/* Copies up to @capacity rows to @rows. Returns how many rows exist, which may be more. */
+	/* Copies up to @capacity rows to @rows. Returns the total number of rows that exist. */
 	u32 (*copy)(struct vcs_cluster *cluster, void *rows, u32 capacity);
 	/* Writes the name of the row's sysfs directory, at most VCS_ROW_NAME_SIZE bytes. */
 	void (*name)(const void *row, char *name);

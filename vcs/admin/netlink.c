@@ -9,7 +9,7 @@
  * JOIN loads the provider module from a work item. Loading it in the handler could deadlock: the
  * module may register a netlink family, and that registration waits for all running handlers.
  *
- * Locking: none here. Handlers run in parallel.
+ * Locking: handlers run in parallel. The fence commands take cluster.lock.
  */
 #include <linux/capability.h>
 #include <linux/mm.h>
@@ -129,8 +129,8 @@ static int join_parse_and_submit(struct sk_buff *skb, struct genl_info *info)
 /*
  * Handles JOIN, and then wipes the request so that the cluster key is neither left in freed memory
  * nor echoed in an error reply. The request is parsed here, not by genetlink, so that a malformed
- * request is wiped too. This does not cover requests that genetlink rejects before calling the
- * handler (missing capability, dump flag).
+ * request is wiped too. A request is not wiped if genetlink rejects it before calling the handler,
+ * because a capability is missing or NLM_F_DUMP is set.
  */
 int vcs_nl_join_doit(struct sk_buff *skb, struct genl_info *info)
 {

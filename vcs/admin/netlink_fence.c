@@ -6,7 +6,8 @@
  * The daemon that accepted a request is identified by its socket, not by its netlink port ID. The
  * port ID is freed before the NETLINK_URELEASE notifier runs, so a restarted daemon may already be
  * using the same port ID. A struct fence_daemon therefore holds a reference to each socket that
- * accepts a request, and gives it an owner ID. The socket counts as closed once SOCK_DEAD is set.
+ * accepts a request, and gives the socket an owner ID. The socket counts as closed once SOCK_DEAD
+ * is set.
  *
  * Locking: fence_daemons_lock protects the list of daemons, and is not held across
  * vcs_fence_upcall_*().
@@ -349,7 +350,10 @@ int vcs_nl_fence_init(void)
 	return netlink_register_notifier(&netlink_notifier);
 }
 
-/* Needs no lock: the netlink family is already unregistered, so no FENCE_ACCEPT can be running. */
+/*
+ * The list is freed without the lock: the netlink family is already unregistered, so no command can
+ * be running, and the notifier is unregistered first.
+ */
 void vcs_nl_fence_exit(void)
 {
 	struct fence_daemon *daemon, *next;

@@ -3,7 +3,9 @@
  * GET_NODELIST, SET_NODELIST and NODELIST_STORED. The provider owns the nodelist. The core only
  * adds a check for pending fences, because the provider has no access to the fence list.
  *
- * Locking: the provider is called under cluster.lock, which excludes its leave().
+ * Locking: the provider is called under cluster.lock, and only while upcalls_closed is false.
+ * Teardown sets that flag under the same lock before it calls leave(), so these calls cannot race
+ * with leave().
  */
 #include <linux/mm.h>
 #include <linux/nospec.h>

@@ -8,8 +8,8 @@
  * numbers, which makes subscribers dump the state again. Uevents and sysfs reflect the state at the
  * time the work runs, so several changes may be coalesced.
  *
- * The cluster log is copied to the kernel log so that journald preserves it across a reboot without
- * a daemon of our own, and so that a console or netconsole captures why a node rebooted itself.
+ * The cluster log is copied to the kernel log so that journald preserves it across a reboot and VCS
+ * needs no logging daemon, and so that a console or netconsole captures why a node rebooted itself.
  * Printing is rate-limited per category, and backs off exponentially for repeated messages. Entries
  * that are not printed are still in the cluster log.
  *
@@ -234,6 +234,7 @@ static void event_put_payload(struct event *event, const struct vcs_queued_event
 	}
 }
 
+/* Sends the queued netlink events. Returns a bitmap of the event kinds that have occurred. */
 static unsigned long send_queued_events(struct vcs_cluster *cluster)
 {
 	struct vcs_queued_event ev;

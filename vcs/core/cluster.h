@@ -14,9 +14,9 @@
  *
  * Lifetime: a cluster is reference counted. It is on its namespace's list and has a kobject from
  * its creation until it reaches VCS_CLUSTER_LEFT; afterwards it is on the list of ended clusters,
- * for queries only. It holds no reference to its namespace, because namespace exit ends all
- * clusters first. An evicted cluster stays registered, and its name stays in use, until its
- * stateful listeners have unregistered. Every listener keeps the namespace alive.
+ * where only queries find it. A cluster holds no reference to its namespace, because an exiting
+ * namespace first ends all its clusters. An evicted cluster stays registered, and its name stays in
+ * use, until its stateful listeners have unregistered. Every listener keeps the namespace alive.
  */
 #ifndef _VCS_CLUSTER_H
 #define _VCS_CLUSTER_H
@@ -115,7 +115,7 @@ struct vcs_cluster {
 	struct vcs_provider *provider;	/* holds a module reference; NULL while loading */
 	/* provider's private data; constant from join() to leave() */
 	void *provider_data;
-	u32 detection_ms;		/* from the provider, or 0; accessed locklessly */
+	u32 detection_ms;		/* failure detection time, or 0; accessed locklessly */
 	bool joining;			/* ops->join() is running */
 	bool provider_joined;		/* ops->join() succeeded; leave() must be called */
 
@@ -137,7 +137,7 @@ struct vcs_cluster {
 	struct completion leave_ready;	/* completed when a deferred leave can proceed */
 	enum vcs_leave_how leave_how;
 	const char *self_evict_reason;	/* why this node must evict itself, or NULL */
-	bool leave_deferred;		/* a clean leave waits until peers have our state */
+	bool leave_deferred;		/* a clean leave waits until pending state is sent */
 	bool leaving;			/* set during teardown to reject new listeners */
 	bool upcalls_closed;		/* set during teardown to reject provider upcalls */
 	atomic_t reboot_waiting;	/* the reboot notifier is waiting for this cluster to end */

@@ -2,13 +2,14 @@
 /*
  * Tracking of the node incarnations on this host.
  *
- * A joining node asserts that its earlier incarnations do no I/O and will start none. The other
- * members then do not fence those incarnations. However, an earlier incarnation may still be
- * running on this host, because a deleted network namespace lives on while a filesystem is mounted
- * in it. A new namespace can meanwhile take over the node's address and use the same storage.
+ * A joining node asserts that its earlier incarnations are not doing I/O and will not start any.
+ * The other members then do not fence those incarnations. However, an earlier incarnation may still
+ * be running on this host, because a deleted network namespace lives on while a filesystem is
+ * mounted in it. A new namespace can meanwhile take over the node's address and use the same
+ * storage.
  *
- * Locking: incarnations_lock, a leaf spinlock, protects load_id, the history and the list of
- * incarnations of all network namespaces.
+ * Locking: incarnations_lock, a leaf spinlock, protects load_id, the history, the list of
+ * incarnations of all network namespaces, and each struct vcs_incarnation on that list.
  */
 #include <linux/random.h>
 #include <linux/spinlock.h>
@@ -19,7 +20,10 @@ static DEFINE_SPINLOCK(incarnations_lock);
 static LIST_HEAD(incarnations);
 static u64 load_id;	/* random ID of this vcs.ko instance; never 0 */
 
-/* Maximum number of nodes in the incarnation history. If it is full, the oldest entry is reused. */
+/*
+ * Maximum number of nodes in the incarnation history. When the history is full, the oldest entry is
+ * reused.
+ */
 #define HISTORY_MAX	128
 
 static struct node_history {

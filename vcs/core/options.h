@@ -19,8 +19,8 @@ enum vcs_on_eviction {
 /* What happens when a listener callback times out. The timeout is always reported. */
 enum vcs_timeout_policy {
 	VCS_TIMEOUT_POLICY_REPORT,
-	VCS_TIMEOUT_POLICY_EVICT,	/* this node evicts itself if its listener delays others */
-	/* also fence members that exceed callback_timeout, if quorate */
+	VCS_TIMEOUT_POLICY_EVICT,	/* self-evict if a local listener blocks its group */
+	/* like EVICT; if quorate, also fence members that do not stop within callback_timeout */
 	VCS_TIMEOUT_POLICY_FENCE,
 };
 

@@ -29,7 +29,7 @@
 /* Extra time for an actor to start or finish its fence attempt before the attempt times out. */
 #define ACTOR_GRACE_MS	3000
 /*
- * The member that would be the next actor is the first to report a timed-out attempt. All other
+ * The member that would become the next actor reports a timed-out attempt first. All other
  * members wait this much longer before they send FENCE_TIMEOUT.
  */
 #define BYSTANDER_GRACE_MS	1000
@@ -94,9 +94,9 @@ static bool actor_may_fence_locked(struct vcs_cluster *cluster)
 }
 
 /*
- * Return true if the fence attempt should continue. The attempt continues while the provider has
- * yet to report quorum for a new view. It is cancelled if quorum is lost, because the quorate
- * partition may fence and readmit the target in the meantime.
+ * Return true if the fence attempt should continue. The attempt continues after a view change, even
+ * before the provider has reported quorum for the new view. The attempt is cancelled if quorum is
+ * lost, because the quorate partition may fence and readmit the target in the meantime.
  */
 static bool fence_op_is_needed_locked(struct vcs_fence_job *job)
 {
@@ -360,8 +360,8 @@ static void actor_advertise_capability_locked(struct vcs_fencing *fencing, bool 
 	bool advertised;
 
 	/*
-	 * A FENCE_CAPABLE that was sent in an earlier view may be lost. Unless one was sent in this
-	 * view, take the advertised value from the fence list.
+	 * A FENCE_CAPABLE that was sent in an earlier view may be lost. Unless a FENCE_CAPABLE was
+	 * sent in this view, take the advertised value from the fence list.
 	 */
 	self = vcs_view_member(list->view, cluster->local_nodeid);
 	advertised = fencing->capable_generation == generation ? fencing->capable_sent :
@@ -390,8 +390,8 @@ static u64 actor_scan_locked(struct vcs_fencing *fencing, bool capable)
 	else if (!fencing->may_act_since_ms)
 		fencing->may_act_since_ms = vcs_fence_now_ms();
 	/*
-	 * Cancel obsolete fence operations before waiting for the state transfer to new members,
-	 * because that transfer may never complete.
+	 * Cancel obsolete fence operations even while the state transfer to new members is in
+	 * progress, because that transfer may never complete.
 	 */
 	for_each_op(op, fencing)
 		if (op->state == VCS_FENCE_OP_RUNNING &&

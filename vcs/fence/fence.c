@@ -155,8 +155,8 @@ static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 node
 }
 
 /*
- * Record the pre-quorum fence of @nodeid in the fence list. Whether it was only a storage fence is
- * recorded on this node alone, but the members' lists cannot differ as a result: a pre-quorum
+ * Record the pre-quorum fence of @nodeid in the fence list. Only this node knows whether the fence
+ * was just a storage fence, but that cannot make the members' lists differ: a pre-quorum
  * storage fence is accepted only in a two-node cluster, where this node is the only remaining
  * member.
  */
@@ -214,8 +214,8 @@ static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
 	}
 	/*
 	 * Add a fence list entry only if the target is still a member or has failed. A failed
-	 * target can lack an entry, because none is added for a node that was in no group when it
-	 * failed.
+	 * target may have no entry yet, because a view change adds no entry for a node that was in
+	 * no group.
 	 */
 	m = vcs_view_member(view, msg->nodeid);
 	if (m ? m->incarnation != msg->incarnation : !msg->failed)
@@ -488,8 +488,8 @@ static bool local_fence_is_active_locked(struct vcs_fencing *fencing, u32 nodeid
 }
 
 /*
- * Another node's join is delayed only until the local node has received the fence list. Waiting for
- * all members to receive the list could deadlock, because delivering SYNC_END may require the
+ * A join has to wait for the local node to receive the fence list, but not for the other members to
+ * receive it. Waiting for all members could deadlock, because delivering SYNC_END may require the
  * joining node's vote.
  */
 bool vcs_fence_blocks_join_locked(struct vcs_cluster *cluster, u32 nodeid)
@@ -512,9 +512,9 @@ static bool quorum_is_lost_locked(struct vcs_cluster *cluster)
 }
 
 /*
- * Without quorum, another member's fence attempt does not count as active, because its actor has
- * stopped and no message can end the attempt. Treating the attempt as active could block the join
- * of the nodes whose votes are needed for quorum.
+ * Without quorum, another member's fence attempt does not count as active, because the actor stops
+ * fencing when it loses quorum, but cannot report that in an agreed message. Treating the attempt
+ * as active could keep out the nodes whose votes are needed for quorum.
  */
 bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
@@ -563,7 +563,7 @@ int vcs_fence_info_locked(struct vcs_cluster *cluster, u32 index,
 
 /*
  * If an incarnation has both a list entry and a pending pre-quorum fence, describe the pre-quorum
- * fence, so that a newly started fence daemon can find its request.
+ * fence, so that a newly started fence daemon can find that fence's request ID.
  */
 int vcs_fence_info_with_prequorum_locked(struct vcs_cluster *cluster, u32 index,
 					 struct vcs_fence_info *info)

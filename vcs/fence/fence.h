@@ -28,10 +28,11 @@ void vcs_fence_new_view_locked(struct vcs_cluster *cluster,
 			       const unsigned long *stateful);
 
 struct vcs_fence_list *vcs_cluster_fence_list_locked(struct vcs_cluster *cluster);
-/* Make a storage-fenced entry pending again, to have its node powered off as well. */
+/* Make a storage-fenced entry pending again, so that its node is also powered off. */
 void vcs_fence_require_power_off_locked(struct vcs_cluster *cluster, struct vcs_fence_entry *entry);
 /*
- * True if the fence list is incomplete. No listener then gets a start() until a new cluster forms.
+ * True if the fence list is incomplete. In that case, no listener gets a start() until a new
+ * cluster forms.
  */
 bool vcs_fence_list_is_incomplete_locked(struct vcs_cluster *cluster);
 /*
@@ -48,7 +49,7 @@ bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid);
 struct vcs_fence_info {
 	u64 incarnation;
 	u64 request;		/* request ID if a local fence method is running, else 0 */
-	/* time since the fence completed, or else since it became pending */
+	/* time since the fence completed or, if it is incomplete, since it became pending */
 	u64 since_ms;
 	u32 left_ms;		/* time until the running local method times out, or 0 */
 	u32 nodeid;

@@ -138,8 +138,8 @@ static unsigned long job_method_jiffies_left(struct vcs_fence_job *job)
 }
 
 /*
- * End the current method call if it has replied, timed out or become obsolete. Returns true if no
- * call is in progress afterwards.
+ * End the current method call if the method has replied or timed out, or if the fence is no longer
+ * needed. Returns true if no call is in progress afterwards.
  */
 static bool job_try_end_method_call(struct vcs_fence_job *job)
 {
@@ -190,8 +190,9 @@ static bool job_select_method_locked(struct vcs_fence_job *job)
 }
 
 /*
- * Wait out the fence delay, which gives the other node priority in a fence race. Returns true if
- * the method call was postponed, and false if no delay remains or the method applies it itself.
+ * Postpone the method call until the end of the fence delay, which gives the other node priority in
+ * a fence race. Returns true if the method call was postponed, and false if no delay remains or the
+ * method handles the delay.
  */
 static bool job_apply_fence_delay(struct vcs_fence_job *job,
 				  const struct vcs_fence_method *method)

@@ -55,8 +55,8 @@ bool vcs_fence_list_node_is_claimed(const struct vcs_fence_list *list, u32 nodei
 
 /*
  * If @incarnation has no fence list entry, it never needed a fence or its entry has been dropped.
- * Its position among the node's other entries is then unknown, so it counts as fenced only if all
- * of those entries are complete.
+ * Its order relative to the node's other incarnations is then unknown, so @incarnation counts as
+ * fenced only if all of the node's entries are complete.
  */
 bool vcs_fence_list_node_is_fenced(struct vcs_fence_list *list, u32 nodeid,
 				   u64 incarnation, bool storage_ok)

@@ -104,7 +104,7 @@ bool vcs_fence_list_claim(struct vcs_fence_list *list, u32 nodeid,
 /* Record that @attempt failed and select the next actor. Returns false if @attempt is stale. */
 bool vcs_fence_list_fail_attempt(struct vcs_fence_list *list, u32 nodeid,
 				 u64 incarnation, u32 attempt);
-/* Return the member that would follow the current actor, or NULL if no other member can fence. */
+/* Return the member that would become the next actor, or NULL if no other member can fence. */
 const struct vcs_member *
 vcs_fence_list_next_actor(const struct vcs_fence_list *list,
 			  const struct vcs_fence_entry *entry);
@@ -116,11 +116,11 @@ u32 vcs_fence_list_mark_fenced(struct vcs_fence_list *list, u32 nodeid,
 			       u64 incarnation, const char *method);
 /*
  * Mark the entries of @incarnation and of earlier incarnations as storage-fenced. If @incarnation
- * already is storage-fenced, count @attempt as failed instead. Returns false if nothing changed.
+ * is already storage-fenced, count @attempt as failed instead. Returns false if nothing changed.
  */
 bool vcs_fence_list_set_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
 				       u64 incarnation, u32 attempt, const char *method);
-/* Make a storage-fenced entry pending again, to have its node powered off as well. */
+/* Make a storage-fenced entry pending again, so that its node is also powered off. */
 void vcs_fence_list_reopen_entry(struct vcs_fence_list *list, struct vcs_fence_entry *entry);
 /* Mark all entries of @nodeid as fenced. If @except is nonzero, skip that incarnation. */
 void vcs_fence_list_mark_node_fenced(struct vcs_fence_list *list, u32 nodeid,

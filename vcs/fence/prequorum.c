@@ -8,8 +8,8 @@
  *
  * These fences are local, with no actor selection and no agreed messages. Each fence method runs at
  * most once. The provider receives the result and may repeat its request. A request is valid only
- * in the view in which it was made. A power-off is remembered for that view, so that a member is
- * not powered off twice. The next view reports the fence to all members.
+ * in the view in which it was made. A successful power fence is remembered for that view, so that a
+ * member is not powered off twice. The next view reports the fence to all members.
  *
  * A storage-fenced node could still vote, so the target must be powered off. The exception is a
  * two-node cluster, where the target can regain quorum only by fencing this node. There, storage
@@ -53,7 +53,10 @@ static bool target_is_member(const struct vcs_prequorum *pq)
 	return m && m->incarnation == pq->incarnation;
 }
 
-/* True if the target may be fencing this node too: there are two members, each quorate alone. */
+/*
+ * True if the target may also be fencing this node, because the view has two members and either one
+ * is quorate alone.
+ */
 static bool fence_race_is_possible(struct vcs_cluster *cluster, u64 incarnation)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
@@ -263,8 +266,8 @@ static void schedule_expiry_locked(struct vcs_fencing *fencing, u64 ms)
 }
 
 /*
- * Expire the pre-quorum fences that the provider has not requested again. Also discard the manual
- * confirmations that no request has used in time.
+ * Expire the pre-quorum fences that the provider has not requested again. Also discard the saved
+ * manual confirmations that have expired unused.
  */
 static void prequorum_expiry_work(struct work_struct *work)
 {
@@ -346,8 +349,9 @@ static const char *prequorum_prior_fence_method(const struct vcs_prequorum *pq)
 	if (expiry_left_ms(pq->confirmed_ms))
 		return CONFIRMED;
 	/*
-	 * Reuse an earlier power-off in this view, or a rebooted node would be powered off again.
-	 * A storage fence is repeated, because the node may have registered its key again.
+	 * Reuse the result of an earlier power fence in this view; otherwise a rebooted node would
+	 * be powered off again. A storage fence is always repeated, because the node may have
+	 * registered its key again.
 	 */
 	if (pq->incarnation && prequorum_view_is_current(pq) &&
 	    pq->reply == VCS_FENCE_SUCCESS && !pq->storage_only)

@@ -19,8 +19,9 @@ bool vcs_prequorum_is_running(struct vcs_fencing *fencing, u32 nodeid);
 const struct vcs_prequorum *vcs_prequorum_find_storage_fenced(struct vcs_fencing *fencing,
 							      u32 nodeid);
 /*
- * Manually confirm the pending pre-quorum fences of @nodeid; a non-NULL @incarnation selects only
- * one. Returns the number of fences confirmed. Sets *@pending if @nodeid has any pending fence.
+ * Manually confirm the pending pre-quorum fences of @nodeid; if @incarnation is not NULL, confirm
+ * only the fence of that incarnation. Returns the number of fences confirmed. Sets *@pending if
+ * @nodeid has any pending fence.
  */
 u32 vcs_prequorum_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
 				 const u64 *incarnation, bool *pending);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Per-cluster fencing state, private to this directory and protected by cluster.lock. Everything is
- * allocated with the cluster, because memory reclaim may have to wait for a fence.
+ * Per-cluster fencing state, private to this directory and protected by cluster.lock. All of it is
+ * allocated together with the cluster, because memory reclaim may have to wait for a fence.
  */
 #ifndef _VCS_FENCE_PRIV_H
 #define _VCS_FENCE_PRIV_H

@@ -200,7 +200,7 @@ int vcs_fence_request_for_member_locked(struct vcs_cluster *cluster, u32 nodeid,
 	return vcs_fence_request_locked(cluster, nodeid, m->incarnation, reason);
 }
 
-/* The votes of other members with a pending or requested fence are not counted either. */
+/* Besides the votes of @nodeid, exclude those of members with a pending or requested fence. */
 bool vcs_is_quorate_without_node_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);

@@ -14,8 +14,8 @@ void vcs_fence_send_requests_locked(struct vcs_fencing *fencing);
 u64 vcs_fence_check_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry);
 
 /*
- * Request the fence of another node. Returns 0, -ENOENT if the incarnation is neither a member nor
- * waiting to be fenced, -EINVAL for the local node, -EAGAIN if too many requests are queued,
+ * Request that another node be fenced. Returns 0, -ENOENT if the incarnation is neither a member
+ * nor waiting to be fenced, -EINVAL for the local node, -EAGAIN if too many requests are queued,
  * -ENOTCONN or -ESHUTDOWN if this node is not a member yet or is leaving, or -EOPNOTSUPP if the
  * provider lacks agreed messages.
  */
@@ -31,9 +31,10 @@ int vcs_fence_request_for_member_locked(struct vcs_cluster *cluster, u32 nodeid,
 bool vcs_is_quorate_without_node_locked(struct vcs_cluster *cluster, u32 nodeid);
 /*
  * Apply an administrator's confirmation that @nodeid can no longer do I/O. This completes the
- * node's pending fences or, if @incarnation is not NULL, its fences up to that incarnation. Later
- * failures are not covered. If the local node is still joining, tell the provider instead that
- * @nodeid is powered off; that confirmation remains valid until the cluster has formed.
+ * node's pending fences or, if @incarnation is not NULL, its fences up to that incarnation. The
+ * confirmation does not apply to later failures of the node. If the local node is still joining,
+ * tell the provider instead that @nodeid is powered off; that confirmation remains valid until the
+ * cluster has formed.
  *
  * Returns 0, -ENOENT if no fence is pending for the node, -ESTALE if a fence is pending only for
  * another incarnation, -EAGAIN if too many requests are queued, or -ENOTCONN if the local node has

@@ -95,7 +95,7 @@ static bool disk_list_is_outdated(struct vcs_cluster *cluster)
 	return outdated;
 }
 
-/* Put the latest disk list from user space into effect. Returns false if none was waiting. */
+/* Put the latest disk list from user space into effect. Returns false if there is no new list. */
 static bool disk_list_apply_next(struct vcs_cluster *cluster)
 {
 	struct vcs_unfencing *unfencing = &cluster->fences->unfencing;
@@ -279,8 +279,8 @@ EXPORT_SYMBOL_GPL(vcs_unfence_report);
 
 /*
  * Send FENCE_ALIVE, whose delivery proves that the cluster had not yet agreed to fence this node.
- * The send time travels in the order field. Errors are ignored, because the fence method
- * periodically causes another FENCE_ALIVE to be sent.
+ * The order field holds the send time. Errors are ignored, because the fence method retries
+ * periodically.
  */
 static void send_fence_alive_locked(struct vcs_cluster *cluster, u64 silent_ms)
 {

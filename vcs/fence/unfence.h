@@ -63,11 +63,11 @@ void vcs_fence_method_info_locked(struct vcs_cluster *cluster, u32 index,
 				  struct vcs_fence_method_info *info);
 /* True until user space reports with VCS_CMD_UNFENCE_DONE that an agent has unfenced this node. */
 bool vcs_needs_agent_unfence_locked(const struct vcs_cluster *cluster);
-/* Handle VCS_CMD_UNFENCE_DONE. Returns -ESTALE if @incarnation is not the local member's. */
+/* Handle VCS_CMD_UNFENCE_DONE. Returns -ESTALE unless this node is a member as @incarnation. */
 int vcs_agent_unfence_done_locked(struct vcs_cluster *cluster, u64 incarnation);
 /*
- * Handle a FENCE_ALIVE message, unless its sender is in the fence list. This node's own message
- * renews its lease. Another member's message may report a lost disk, for which that member is
+ * Handle a FENCE_ALIVE message, unless its sender is in the fence list. A message from this node
+ * renews the local lease. If another member reports that it has lost a disk, that member may be
  * fenced.
  */
 void vcs_fence_receive_alive_locked(struct vcs_cluster *cluster, u32 from,

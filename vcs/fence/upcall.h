@@ -41,7 +41,7 @@ int vcs_fence_upcall_done(struct net *net, const char *cluster, u64 id,
 /* Look up the target of a claimed request. Fails in the same way as vcs_fence_upcall_done(). */
 int vcs_fence_upcall_get_target(struct net *net, const char *cluster, u64 id,
 				u64 cookie, u32 owner, u32 *nodeid, u64 *incarnation);
-/* Look up and forget a cancelled request of @owner. Returns false if it is not found. */
+/* Find and delete the record of a cancelled request of @owner. Returns false if there is none. */
 bool vcs_fence_upcall_take_cancelled(struct net *net, u64 id, u64 cookie, u32 owner,
 				     u32 *nodeid, u64 *incarnation);
 /* Offer the requests claimed by the closed socket @owner to the other daemons. */

@@ -2,8 +2,8 @@
 /*
  * Registration and unregistration of listeners.
  *
- * A new listener is on the waiting list until this node is a member of its cluster. It is then
- * attached to that cluster object for the rest of its life, or rejected. A waiting listener is
+ * A new listener is on the waiting list until this node is a member of its cluster. The listener is
+ * then either rejected or attached permanently to that cluster object. A waiting listener is
  * therefore not ended by a join that fails or is cancelled, and does not delay the teardown of that
  * cluster object.
  *
@@ -152,7 +152,7 @@ struct vcs_listener_info *vcs_listeners_list_waiting(const struct net *net, u32 
 	mutex_lock(&waiting_lock);
 	list_for_each_entry(st, &waiting_listeners, node)
 		capacity++;
-	/* The recovery work takes waiting_lock, so reclaim must not wait for a filesystem. */
+	/* Use GFP_NOIO: reclaim may wait for the recovery work, which takes waiting_lock. */
 	infos = kcalloc(capacity, sizeof(*infos), GFP_NOIO);
 	list_for_each_entry(st, &waiting_listeners, node) {
 		if (!infos || !net_eq(st->net, net))
@@ -171,10 +171,11 @@ struct vcs_listener_info *vcs_listeners_list_waiting(const struct net *net, u32 
 
 /*
  * Attach a kernel listener, but reject a self_fence listener (a filesystem) if the cluster was
- * joined through a module parameter. A nodelist from which nodes were deleted by hand can form a
- * second cluster on the same storage. Only user space can detect that, by comparing the nodelist
- * with the host's record of the nodes in /var/lib/vcs: vcsctl does so before a join, and vcs-dlmd
- * before a mount. A kernel listener in a cluster that a module has joined would bypass both checks.
+ * joined through a module parameter. If nodes were deleted from the nodelist by hand, the remaining
+ * nodes can form a second cluster on the same storage. Only user space can detect that, by
+ * comparing the nodelist with the host's record of the nodes in /var/lib/vcs: vcsctl does so before
+ * a join, and vcs-dlmd before a mount. A kernel listener in a cluster that a module has joined
+ * would bypass both checks.
  */
 static int attach_kernel_listener_locked(struct vcs_listener_state *st, struct vcs_cluster *cluster)
 {
@@ -242,7 +243,7 @@ int vcs_register_listener(struct vcs_listener *listener)
 		memalloc_noio_restore(noio);
 		vcs_cluster_put(cluster);
 	}
-	/* Log that the listener is waiting, or a misspelled cluster name would go unnoticed. */
+	/* Log that the listener is waiting, so that a misspelled cluster name is noticed. */
 	if (!READ_ONCE(st->cluster))
 		pr_info("listener %s is waiting for this node to join cluster %s\n", st->name,
 			st->cluster_name);

@@ -5,13 +5,13 @@
 
 #include "state.h"
 
-/* True if any listener waits for a cluster. Takes no lock. */
+/* True if any listener is waiting for this node to join a cluster. Takes no lock. */
 bool vcs_listeners_are_waiting(void);
 /* Return the *@nr waiting listeners in @net, to be freed with kfree(), or NULL if out of memory. */
 struct vcs_listener_info *vcs_listeners_list_waiting(const struct net *net, u32 *nr);
 /*
- * If this node is a member of @cluster, attach the listeners that wait for it. Call with no lock
- * held.
+ * If this node is a member of @cluster, attach the listeners that are waiting for that cluster.
+ * Call with no lock held.
  */
 void vcs_listeners_attach_waiting(struct vcs_cluster *cluster);
 /* Take @st off the waiting list. Returns false if it was already attached or rejected. */

@@ -82,7 +82,7 @@ static struct vcs_slot *group_first_free_slot(struct vcs_group *group)
 	return NULL;
 }
 
-/* Give a joining listener a lower slot number, if one has become free while it was waiting. */
+/* Move a joining listener to a lower slot if one became free while the listener was waiting. */
 static void group_move_to_lowest_slot(struct vcs_group *group, struct vcs_slot *slot)
 {
 	struct vcs_slot *lowest = group_first_free_slot(group);
@@ -116,7 +116,7 @@ static bool group_admit_joiners(struct vcs_group *group)
  * Advance a group's recovery after a slot has changed. If @restart is set, abort the current
  * recovery and begin a new one. If no member remains, admit the joining listeners, which then
  * recover the state of the departed members. If no listener is joining either, destroy the group.
- * Destroying it is safe because a new group of the same name waits for all pending fences.
+ * Destroying the group is safe because a new group of the same name waits for all pending fences.
  */
 static void group_advance(struct vcs_groups *groups, struct vcs_group *group, bool restart)
 {

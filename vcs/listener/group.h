@@ -23,7 +23,7 @@
 /* Twice the member limit, because departed members keep their slots until a recovery finishes. */
 #define VCS_GROUP_SLOTS		(2 * VCS_GROUP_MEMBERS_MAX)
 #endif
-/* Flow control: no member may send group messages while any member has this many unread. */
+/* Flow control: no member may send while any member has this many unread group messages. */
 #define VCS_GROUP_UNREAD_MAX	64
 
 enum vcs_slot_state {

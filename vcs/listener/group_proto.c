@@ -479,7 +479,7 @@ int vcs_groups_setup(struct vcs_cluster *cluster)
 
 /*
  * A batch of join, leave or progress reports. Reports are batched because a node may have many
- * listeners, one per filesystem. They accumulate while the previous batch is in flight. Reports
+ * listeners, one per filesystem. Reports accumulate while the previous batch is in flight. Reports
  * that do not fit go in a later batch.
  */
 struct group_batch {
@@ -565,8 +565,9 @@ static noinline int batch_send_locked(struct vcs_cluster *cluster, enum vcs_msg_
 }
 
 /*
- * False if a join request would be ignored, and so be repeated without end: this node has a pending
- * fence, or an earlier local listener with the same name has not left @group yet.
+ * Return false if a join request would be ignored, and would therefore be resent endlessly. This is
+ * the case if this node has a pending fence, or if an earlier local listener with the same name has
+ * not left @group yet.
  */
 static bool may_request_join_locked(struct vcs_cluster *cluster, struct vcs_group *group)
 {
@@ -627,7 +628,7 @@ static void member_send_pending_msgs_locked(struct vcs_listener_state *st, u64 g
 
 /*
  * Send the pending messages of all local listeners. Join requests are held back until this node is
- * unfenced, so that the other members can fence it once it is in a group (reserve.rst, R1).
+ * unfenced, so that the other members can fence this node once it is in a group (reserve.rst, R1).
  */
 static void listeners_send_pending_msgs_locked(struct vcs_cluster *cluster, u64 generation)
 {

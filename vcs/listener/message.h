@@ -39,8 +39,8 @@ void vcs_messages_drop_stale_locked(struct vcs_listener_state *st,
 				    const struct vcs_group *group);
 /*
  * Call from message() to keep the message valid after the callback has returned, so that a
- * user-space client can fetch it. Until the message is released, further messages and any finish()
- * or stop() that follow it are held back.
+ * user-space client can fetch it. Until the message is released, further messages and any
+ * subsequent finish() or stop() are held back.
  */
 void vcs_listener_hold_message(struct vcs_listener *listener);
 /* Free the held message, if there is one. */

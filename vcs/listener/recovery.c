@@ -169,8 +169,8 @@ static void fence_unstopped_member_locked(struct vcs_listener_state *st)
 
 /*
  * Return the time until @st times out. If @st is waiting for other members, the timeout runs from
- * the start of the current recovery. It restarts when quorum is regained, because members cannot
- * report progress without quorum.
+ * the start of the current recovery. The timeout restarts when quorum is regained, because members
+ * cannot report progress without quorum.
  */
 static s64 timeout_remaining_ms(const struct vcs_listener_state *st)
 {
@@ -342,7 +342,7 @@ void vcs_listener_evict_locked(struct vcs_listener_state *st)
 	vcs_listener_end_locked(st, -ECONNABORTED);
 }
 
-/* Log the end of the recovery for each failed node, to show how long the group was blocked. */
+/* For each failed node, log that recovery has ended, to show how long the group was blocked. */
 static void log_recovered_nodes_locked(const struct vcs_listener_state *st)
 {
 	const struct vcs_change *change = &st->change->change;
@@ -439,7 +439,7 @@ bool vcs_listener_has_withdrawn(struct vcs_listener *listener)
 	return withdrawn;
 }
 
-/* Invoke a callback, dropping cluster.lock meanwhile. */
+/* Invoke a callback. Drops cluster.lock while the callback runs. */
 static void listener_invoke_callback_locked(struct vcs_listener_state *st, enum vcs_call call)
 {
 	const struct vcs_group_message *message = st->reading;

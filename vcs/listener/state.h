@@ -26,7 +26,7 @@ enum vcs_call {
 /* A group message in a listener's outbox or inbox. */
 struct vcs_group_message {
 	struct list_head node;
-	u64 recovery_seq;		/* the message's recovery, or 0 if sent outside one */
+	u64 recovery_seq;		/* recovery in which the message was sent, or 0 */
 	u64 order;			/* outbox: per-listener sequence number */
 	u64 sent_generation;		/* outbox: view in which it was last submitted, or 0 */
 	u64 after_seq;			/* inbox: defer delivery until this recovery finishes */
@@ -73,7 +73,7 @@ struct vcs_listener_state {
 	bool has_completed_start;	/* the consumer may hold shared resources */
 	bool ended;			/* ended() has been queued or called */
 	int error;			/* the argument of ended() */
-	/* The view and quorum state of the last cluster_changed(): */
+	/* The generation and quorum state that the last cluster_changed() reported: */
 	u64 notified_generation;
 	bool notified_quorate;
 	bool needs_resync;		/* client replaced; GROUP_RESYNC not delivered yet */
@@ -133,7 +133,7 @@ static inline bool vcs_listener_is_inactive(const struct vcs_listener_state *st)
 	       st->phase == VCS_PHASE_WITHDRAWN;
 }
 
-/* Return the cluster of @listener, or NULL if it is not registered or waits for its cluster. */
+/* Return the cluster of @listener, or NULL if the listener is not attached to a cluster. */
 static inline struct vcs_cluster *vcs_listener_cluster(const struct vcs_listener *listener)
 {
 	/* Pairs with the release in listener_set_cluster_locked(). */

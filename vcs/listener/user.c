@@ -62,7 +62,7 @@ struct vcs_user {
 	/* the client was notified and has not fetched a callback since */
 	bool notified;
 	enum client_state client_state;
-	bool withdrawn;			/* after withdrawal, no recovery callback follows */
+	bool withdrawn;			/* no further recovery callbacks are queued */
 	bool ended;
 	int error;			/* from ended() */
 	bool notify_changes;		/* the client has enabled cluster_changed callbacks */
@@ -189,8 +189,7 @@ static void user_start_cb(struct vcs_listener *listener, const struct vcs_change
 
 /*
  * Queue finish() only for a client that took part in the recovery. A client that has just taken
- * over did not take part, and would receive this finish() out of order, after its stop() or
- * start().
+ * over the listener would receive this finish() out of order, after its first stop() or start().
  */
 static void user_finish_cb(struct vcs_listener *listener)
 {

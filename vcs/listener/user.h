@@ -60,7 +60,8 @@ int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 /*
  * Acknowledge callback number @received and pass the next callback to @fill, which runs under a
  * mutex. If @received shows that the client missed the previous callback, repeat that callback.
- * This and the following functions return -ESTALE if @cookie does not belong to a current client.
+ * This function and the following ones return -ESTALE if @cookie does not belong to a current
+ * client.
  */
 int vcs_user_next_callback(u64 cookie, u64 received,
 			   int (*fill)(const struct vcs_user_call *call, void *arg),

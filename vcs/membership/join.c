@@ -131,7 +131,7 @@ static void join_work(struct work_struct *work)
 	if (join_try_enter_joining_state(cluster, provider)) {
 		provider = NULL;
 		err = provider_join(cluster, &args);
-		/* The provider's leave() runs after join_end(), so it cannot race with us. */
+		/* This cannot race with the provider's leave(), which runs after join_end(). */
 		if (!err)
 			vcs_admin_ops()->provider_joined(cluster);
 		join_end(cluster, err);

@@ -10,13 +10,14 @@
  * fail, and the cluster name stays in use until those listeners have unregistered.
  *
  * A clean leave is deferred by up to LEAVE_SYNC_MS while the other members lack state that only
- * this node has: the state to be sent to a new member, or the announcement that a listener has
+ * this node has: the state to be sent to a new member, or the GROUP_LEAVE of a listener that has
  * withdrawn. Meanwhile this node remains a member, but accepts neither new listeners nor joining
  * nodes.
  *
  * An ended cluster is kept with its log, so that an administrator can investigate an eviction. It
  * is dropped when a cluster of that name is joined again, when newer ended clusters fill the list,
- * or when its namespace exits. Only queries find it, and it does not pin the module.
+ * or when its namespace exits. An ended cluster is visible only to queries, and does not pin the
+ * module.
  *
  * Locking: cluster.lock protects the flags and the state. vcs_net.lock, taken first, protects the
  * lists, which hold a reference to each cluster. The provider is called with neither lock held.

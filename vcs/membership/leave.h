@@ -30,9 +30,10 @@ void vcs_leave_setup(struct vcs_cluster *cluster);
 int vcs_cluster_leave(struct vcs_cluster *cluster, bool force);
 
 /*
- * Begins teardown: rejects further upcalls and new listeners, and queues leave_work to finish. If
- * there are stateful listeners, they are evicted and the other members see this node fail,
- * regardless of @how. Otherwise the state becomes LEAVING. Does nothing if teardown has begun.
+ * Begins teardown: rejects further upcalls and new listeners, and queues leave_work, which
+ * completes the teardown. If there are stateful listeners, they are evicted and the other members
+ * see this node fail, regardless of @how. Otherwise the state becomes LEAVING. Does nothing if
+ * teardown has begun.
  */
 void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 				 enum vcs_leave_how how, int error,

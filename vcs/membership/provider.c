@@ -5,8 +5,8 @@
  *
  * Locking: every upcall takes cluster.lock, so the upcalls of a cluster are serialized, and none is
  * accepted once teardown has begun (upcalls_closed). A view is committed in a single critical
- * section. It becomes visible first to lockless readers, then to the subsystems, and last to user
- * space. Nothing can fail after the commit.
+ * section. The view becomes visible first to lockless readers, then to the subsystems, and finally
+ * to user space. Nothing can fail after the commit.
  */
 #include <linux/delay.h>
 #include <linux/sched/mm.h>

@@ -568,7 +568,10 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 	if (*outbox->violation || verdict == VCS_ORDER_STALE)
 		return 0;
 	if (err) {
-		/* Count the malformed message, or the sender's next one would look like a gap. */
+		/*
+		 * Count the malformed message, so that the sender's next message does not appear to
+		 * follow a gap in the sequence numbers.
+		 */
 		if (verdict == VCS_ORDER_NEXT)
 			vcs_order_advance(&outbox->order, sender, &stamp, data, body_len);
 		return reject_malformed_msg(cluster, from, len);

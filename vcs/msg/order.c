@@ -3,8 +3,8 @@
  * Verification of the order in which a provider delivers agreed messages (safety.rst, G7).
  *
  * The fence list and the groups are replicated state machines, so one message that is lost,
- * repeated or reordered on one member can lead to two writers. The core therefore does not trust
- * the provider, and appends a stamp to each message:
+ * repeated or reordered on one member can let two nodes write to the same data. The core therefore
+ * does not trust the provider, and appends a stamp to each message:
  *
  * - The sender's sequence number. It reveals a duplicate immediately. It reveals a lost or
  *   reordered message when the next message from that sender is delivered.
@@ -14,7 +14,7 @@
  *   starts, and another before it finishes.
  * - The history, a digest of the messages of all earlier views. It reveals that members delivered
  *   different messages before a view change, such as the last messages of a failed node. A new
- *   member adopts the history from the first stamp in which it is nonzero.
+ *   member adopts the first nonzero history that it receives in a stamp.
  *
  * Digests are cumulative. If a message has waited so long that the digest for its position has been
  * overwritten, the comparison is skipped, and a later message still reveals the difference.

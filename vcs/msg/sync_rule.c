@@ -11,10 +11,10 @@
  * messages before each view. Any SYNC_END that one member received was also received by all older
  * members, so if any member has the state, the oldest member has it.
  *
- * If the oldest member lacks the state, all nodes that had the state failed before sending it. The
- * required fences are then unknown, and the SYNC_END is flagged as incomplete. No member has
- * started a listener yet (safety.rst, G4), so all members leave and form a new cluster. The new
- * cluster fences every node that is absent from its first view.
+ * If the oldest member lacks the state, every node that had the state failed before it could send
+ * the state. The required fences are then unknown, and the SYNC_END is flagged as incomplete. No
+ * member has started a listener yet (safety.rst, G4), so all members leave and form a new cluster.
+ * The new cluster fences every node that is absent from its first view.
  *
  * No locking or allocation.
  */

@@ -200,7 +200,7 @@ definitions:
         doc: stop() was called and has not completed.
       -
         name: blocked
-        doc: Stopped; the waiting-for attribute says why.
+        doc: Stopped, and waiting for the cause given in waiting-for.
       -
         name: starting
         doc: start() was called and has not completed.
@@ -328,7 +328,9 @@ definitions:
         doc: Fences still cover the disk, but no new filesystem may use it.
       -
         name: unregistering
-        doc: Fences ignore the disk; the nodes keep their keys until all know.
+        doc: |
+          Fences ignore the disk. Each node keeps its key registered until every
+          member has seen this state.
   -
     type: enum
     name: listener-cb
@@ -590,8 +592,8 @@ attribute-sets:
         type: s32
         doc: |
           Why the cluster ended, as a negative errno, or 0. ENOENT means that
-          the provider does not exist. Also why a listener ended, or why its
-          start failed.
+          the provider does not exist. For a listener, the error with which it
+          ended or its start failed.
       -
         name: waiting-for
         type: string
@@ -660,7 +662,7 @@ attribute-sets:
         doc: |
           Human-readable; programs must not interpret it. It refers to nodes as
           "{node 2}" or "{node 2,3}", which a program may replace with their
-          names. So do reason and quorum-reason.
+          names. The attributes reason and quorum-reason use the same notation.
         checks:
           max-len: text-max
       -
@@ -775,7 +777,7 @@ attribute-sets:
       -
         name: nr-keys
         type: u32
-        doc: 2 while both the old and a new key are accepted, otherwise 1.
+        doc: 2 while both the old and the new key are accepted, otherwise 1.
         checks:
           min: 1
           max: 2
@@ -848,8 +850,9 @@ attribute-sets:
         name: override-quorum
         type: flag
         doc: |
-          Change the nodelist without a majority. The sender asserts that there
-          is none, and that all nodes are powered off except those that remain.
+          Change the nodelist without a majority. The sender asserts that no
+          majority exists, and that every node that does not remain in the
+          nodelist is powered off.
       -
         name: total-votes
         type: u32
@@ -865,7 +868,7 @@ attribute-sets:
       -
         name: slot
         type: u32
-        doc: The small number of a group member, unique in its group.
+        doc: A small number that identifies a member within its group.
       -
         name: hostname
         type: string
@@ -884,8 +887,9 @@ attribute-sets:
         name: tie-breaker
         type: u32
         doc: |
-          The ID of the node with which exactly half of expected-votes is also a
-          quorum. Absent if there is no such node.
+          The ID of the node that decides an even split: members that include
+          this node are quorate with exactly half of expected-votes. Absent if
+          there is no such node.
       -
         name: link
         type: nest
@@ -981,7 +985,8 @@ operations:
         Start joining a cluster. Optional: options, key, node (one per node; its
         port and votes, default 1, are optional) and nodelist-blob. The blob is
         the last one that get-nodelist returned, and overrides the nodes. An
-        empty blob means that the nodes are stored, as config-version 0.
+        empty blob means that the given nodes are the stored nodelist, with
+        config-version 0.
 
         The command returns immediately, because the provider may have to be
         loaded. The outcome is a cluster-state event: member, or left with error
@@ -993,8 +998,8 @@ operations:
         provider, options, key and nodes; EINVAL, an invalid option; EBUSY,
         stateful listeners of an earlier incarnation are still registered.
 
-        The handler validates the request itself, so that it can wipe the key
-        from a malformed request too.
+        The handler, not genetlink, validates the request, so that the key is
+        wiped even from a malformed request.
       attribute-set: vcs
       flags: [admin-perm]
       dont-validate: [strict]
@@ -1185,8 +1190,8 @@ operations:
       name: fence-confirm
       doc: |
         Confirm manually that a node can no longer do I/O. This completes all
-        its pending fences or, with the optional incarnation, only those of that
-        and earlier incarnations.
+        its pending fences or, with the optional incarnation, only the fences of
+        that incarnation and earlier ones.
 
         Errors: ENOENT, no fence of the node is pending; ESTALE, the pending
         fence is for a different incarnation; ENOTCONN, this node is not a
@@ -1335,11 +1340,12 @@ operations:
         10000), storage-fence-ok, dirty (default 1), self-fence and
         notify-changes.
 
-        The listener outlives the socket. Another client must take it over, with
-        the same request, within client-timeout-ms; otherwise this node leaves
-        the cluster as failed. The same applies if the client is unresponsive
-        for that long while a callback is pending. A listener that was never
-        started, or is not dirty, is simply unregistered instead.
+        The listener outlives the socket. If the socket is closed, another
+        client must take over the listener by sending the same request within
+        client-timeout-ms; otherwise this node leaves the cluster as failed. The
+        same applies if the client is unresponsive for that long while a
+        callback is pending. A listener that was never started, or is not dirty,
+        is simply unregistered instead.
 
         The reply has the cookie, which identifies the client on any socket, and
         the recovery-seq and members of the last start that the previous client
@@ -1495,8 +1501,8 @@ operations:
 
         disks is the disk list that belongs to this version, or an empty string
         if the list has never been changed online. A node that joined with the
-        option disks= is not unfenced until it has the list of the current
-        version. Version 0 needs none.
+        option disks= is not unfenced until it has the disk list of the current
+        version. Version 0 needs no disk list.
 
         Errors: ESTALE, that version was not waiting to be stored; EINVAL, the
         disk list is invalid.

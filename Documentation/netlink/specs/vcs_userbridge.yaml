@@ -11,26 +11,28 @@ doc: |
   Membership of kernel clusters, decided by a daemon in user space.
 
   A cluster that was joined with the provider "userbridge" waits for a daemon to
-  claim it. That daemon owns it until its socket is closed, or until it has been
-  silent for longer than its deadline. The owner is the socket itself, not its
-  port ID. Every request from the owner carries the cluster and the cookie of
-  its claim, and acts in the network namespace of the socket. All commands but
-  get need CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace. A
-  rejected request changes nothing; its extended ack names the attribute and the
-  remedy. Request attributes are required unless described as optional.
+  claim it. That daemon owns the cluster until its socket is closed, or until
+  the daemon has been silent for longer than its deadline. The owner is the
+  socket itself, not its port ID. Every request from the owner carries the
+  cluster and the cookie of its claim, and acts in the network namespace of the
+  socket. All commands except get need CAP_SYS_ADMIN and CAP_NET_ADMIN in the
+  initial user namespace. A rejected request changes nothing; its extended ack
+  names the attribute and the remedy. Request attributes are required unless
+  described as optional.
 
   Errors of any command: EINVAL, an attribute is missing, malformed or not valid
   for the command; ERANGE, a number or a length is out of range; ENOENT, no such
   cluster; EPERM, a capability is missing, or the sender is not the owner and
-  must claim again. View, quorate, deliver, fence, may-join and suspect fail
-  with EAGAIN while the cluster is suspended: resume first. These commands and
-  resume fail with ESHUTDOWN while the node is leaving.
+  must claim again. The commands view, quorate, deliver, fence, may-join and
+  suspect fail with EAGAIN while the cluster is suspended; send resume first.
+  These commands and resume fail with ESHUTDOWN while the node is leaving.
 
   The kernel's requests (join, leave, submit, fenced) carry a seq that increases
-  for the life of the cluster, across owners. The seq of fenced is allocated
-  when fence is accepted, so it may arrive out of order. An outstanding request
-  is sent once to each new owner, with its original seq. No request is lost by
-  ENOBUFS on the socket: send ping to receive the rest.
+  for the life of the cluster, across owners. The seq of a fenced request is
+  allocated when the fence command is accepted, so that request may arrive out
+  of order. An outstanding request is sent once to each new owner, with its
+  original seq. ENOBUFS on the socket does not lose any request: send ping to
+  receive the remaining ones.
 uapi-header: linux/vcs_userbridge.h
 
 definitions:
@@ -351,9 +353,10 @@ operations:
       name: view
       doc: |
         Install a decided view, which is validated and accepted as a whole.
-        Members are sorted by nodeid. Departed is optional, and so is fenced:
-        the sorted non-members for which fence succeeded before this view was
-        decided. Completes join, and cancels the submit requests of earlier
+        Members are sorted by nodeid. The attributes departed and fenced are
+        optional; fenced lists, in ascending order, the non-members for which
+        the fence command succeeded before this view was decided. This command
+        completes the join request, and cancels the submit requests of earlier
         generations.
 
         Errors: ESTALE, an old generation; EPROTO, not a valid successor of the
@@ -419,7 +422,8 @@ operations:
     -
       name: result
       doc: |
-        Acknowledge leave (the other nodes have been notified) or fenced.
+        Acknowledge a fenced request, or a leave request once the other nodes
+        have been notified.
 
         Errors: ENOENT, the request was never sent to this owner; ESTALE, it has
         completed or was cancelled; EINVAL, a different command completes it.
@@ -434,11 +438,12 @@ operations:
     -
       name: fence
       doc: |
-        Fence a member before its removal is decided or, with incarnation 0,
-        every earlier incarnation of a node, member or not. Fence-cookie is any
-        number that is not in use. The optional delay-ms lets the other node win
-        a fence race. The result is reported once, by fenced. A view that relies
-        on the fence lists the node in fenced.
+        Fence a member before its removal is decided. With incarnation 0, fence
+        every earlier incarnation of the node, whether or not the node is a
+        member. Fence-cookie is any number that is not in use. The optional
+        delay-ms lets the other node win a fence race. The result is reported
+        once, in a fenced request. A view that relies on the fence must list the
+        node in the attribute fenced.
 
         Errors: EALREADY, the fence-cookie is in use; ENOENT, no member has this
         incarnation, or there is no view yet; EINVAL, the local node; EAGAIN,
@@ -475,8 +480,8 @@ operations:
     -
       name: join-failed
       doc: |
-        Complete join with an error; leave follows. Ignored while the node is
-        leaving.
+        Complete the join request with an error; a leave request follows.
+        Ignored while the node is leaving.
 
         Errors: EINVAL, a view was already accepted.
       attribute-set: bridge
@@ -492,7 +497,8 @@ operations:
       name: evicted
       doc: |
         Report that the other nodes have evicted this node. Consumers discard
-        their state, and leave follows. Ignored while the node is leaving.
+        their state, and a leave request follows. Ignored while the node is
+        leaving.
       attribute-set: bridge
       flags: [admin-perm]
       do:
@@ -582,7 +588,8 @@ operations:
       name: leave
       doc: |
         Leave the cluster. Reply with result; the kernel waits at most two
-        seconds for it, and not at all if how is fail.
+        seconds for the reply, and does not wait if the attribute how is set to
+        fail.
       attribute-set: bridge
       event:
         attributes:
@@ -608,8 +615,8 @@ operations:
     -
       name: fenced
       doc: |
-        The result of fence; only VCS_FENCE_SUCCESS is a success. Reply with
-        result.
+        The result of a fence command; only VCS_FENCE_SUCCESS is a success.
+        Reply with result.
       attribute-set: bridge
       event:
         attributes:

@@ -110,7 +110,7 @@ enum vcs_level {
 /**
  * enum vcs_phase - The recovery phase of a local listener.
  * @VCS_PHASE_STOPPING: stop() was called and has not completed.
- * @VCS_PHASE_BLOCKED: Stopped; the waiting-for attribute says why.
+ * @VCS_PHASE_BLOCKED: Stopped, and waiting for the cause given in waiting-for.
  * @VCS_PHASE_STARTING: start() was called and has not completed.
  * @VCS_PHASE_DONE: start() has completed; waiting for the other members.
  * @VCS_PHASE_RUNNING: No recovery is in progress.
@@ -210,8 +210,8 @@ enum vcs_unfence_state {
  *   it yet.
  * @VCS_DISK_STATE_REMOVING: Fences still cover the disk, but no new filesystem
  *   may use it.
- * @VCS_DISK_STATE_UNREGISTERING: Fences ignore the disk; the nodes keep their
- *   keys until all know.
+ * @VCS_DISK_STATE_UNREGISTERING: Fences ignore the disk. Each node keeps its
+ *   key registered until every member has seen this state.
  */
 enum vcs_disk_state {
 	VCS_DISK_STATE_ACTIVE,

@@ -25,12 +25,13 @@
 #define VCS_RESERVE_DETECTION_MAX_MS	4000
 
 /*
- * The fields of a reservation key. The key holds all that another node needs to fence its owner:
+ * The fields of a reservation key. They hold everything that another node needs to fence the key's
+ * owner:
  *
  *	0x 9d2e 0003 82 5a1 7c4
  *	   |    |    |  |   low bits of the incarnation
  *	   |    |    |  hash of the machine ID
- *	   |    |    0x80: a watchdog enforces the lease; other bits: disks listed at the join
+ *	   |    |    0x80: a watchdog enforces the lease; other bits: number of disks at join
  *	   |    node ID
  *	   hash of the cluster name, never 0
  */
@@ -121,7 +122,7 @@ enum vcs_reserve_path_state {
 #define VCS_RESERVE_PATH_PROBE	0x1
 /*
  * User space has not taken the path out of its multipath device, or has put it back. A path that
- * was taken out is reported as unavailable until this flag is passed.
+ * was taken out is reported as unavailable until user space passes this flag.
  */
 #define VCS_RESERVE_PATH_IN_SERVICE	0x2
 
