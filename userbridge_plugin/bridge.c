@@ -244,7 +244,7 @@ static void bridge_report_grace_expired(struct ub_bridge *bridge)
 			"no daemon resumed within the grace period");
 }
 
-void ub_bridge_check_timeouts(struct ub_bridge *bridge)
+void ub_bridge_handle_timeouts(struct ub_bridge *bridge)
 {
 	unsigned int events;
 	const char *lost;
@@ -273,7 +273,7 @@ static void bridge_tick_work(struct work_struct *work)
 
 	mutex_lock(&bridge->cmd_lock);
 	if (!bridge->dead) {
-		ub_bridge_check_timeouts(bridge);
+		ub_bridge_handle_timeouts(bridge);
 		mutex_lock(&bridge->lock);
 		bridge->next_tick_ms = U64_MAX;
 		ub_send_requests_locked(bridge);
@@ -283,7 +283,7 @@ static void bridge_tick_work(struct work_struct *work)
 	mutex_unlock(&bridge->cmd_lock);
 }
 
-void ub_bridges_check_sockets(struct net *net)
+void ub_bridges_handle_closed_sockets(struct net *net)
 {
 	struct ub_bridge *bridge;
 

@@ -95,7 +95,7 @@ static int bridge_netlink_notify(struct notifier_block *nb, unsigned long event,
 	const struct netlink_notify *notify = data;
 
 	if (event == NETLINK_URELEASE && notify->protocol == NETLINK_GENERIC)
-		ub_bridges_check_sockets(notify->net);
+		ub_bridges_handle_closed_sockets(notify->net);
 	return NOTIFY_DONE;
 }
 

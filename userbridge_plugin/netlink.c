@@ -91,14 +91,14 @@ static int ub_require_attr(struct genl_info *info, enum vcs_ub_attr attr)
 			   "a required attribute is missing");
 }
 
-static int ub_extack_from_state(struct genl_info *info, int err, const struct ub_error *error)
+static int ub_report_state_error(struct genl_info *info, int err, const struct ub_error *error)
 {
 	return error->text ? ub_nl_error(info, error->attr, err,
 					 error->text) : err;
 }
 
 /* Set the extended ack for an error from the core. If @err is -ESTALE, the ack points at @attr. */
-static int ub_extack_from_core(struct genl_info *info, enum vcs_ub_attr attr, int err)
+static int ub_report_core_error(struct genl_info *info, enum vcs_ub_attr attr, int err)
 {
 	switch (err) {
 	case -ESTALE:
@@ -356,7 +356,7 @@ static int claim_bridge_locked(struct ub_bridge *bridge, struct sk_buff *skb,
 		       ub_attr_u32(info, VCS_UB_A_DEADLINE_MS), ub_now_ms(),
 		       &error);
 	if (err)
-		return ub_extack_from_state(info, err, &error);
+		return ub_report_state_error(info, err, &error);
 	sock_hold(sk);
 	bridge->sk = sk;
 	bridge->portid = info->snd_portid;
@@ -462,7 +462,7 @@ int vcs_userbridge_nl_claim_doit(struct sk_buff *skb, struct genl_info *info)
 	if (IS_ERR(bridge))
 		return PTR_ERR(bridge);
 	drop_previous_claim(bridge, skb);
-	ub_bridge_check_timeouts(bridge);
+	ub_bridge_handle_timeouts(bridge);
 	err = claim_and_reply(bridge, skb, info);
 	ub_command_finish(bridge);
 	bridge_unlock_and_put(bridge);
@@ -636,14 +636,14 @@ static int ub_cmd_resume(struct ub_bridge *bridge, struct genl_info *info)
 			      ub_attr_u64(info, VCS_UB_A_GENERATION), &error);
 	mutex_unlock(&bridge->lock);
 	if (err)
-		return ub_extack_from_state(info, err, &error);
+		return ub_report_state_error(info, err, &error);
 	/* Update quorum before resuming, or the core would resume with the old daemon's value. */
 	err = vcs_set_quorate(bridge->cluster, ub_attr_uuid(info),
 			      ub_attr_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
 			      ub_attr_reason(info));
 	if (err)
-		return ub_extack_from_core(info, VCS_UB_A_GENERATION, err);
+		return ub_report_core_error(info, VCS_UB_A_GENERATION, err);
 	/*
 	 * Mark the bridge as resumed before notifying the core, so that losing the daemon between
 	 * the two steps suspends the cluster again.
@@ -699,7 +699,7 @@ static int ub_cmd_quorate(struct ub_bridge *bridge, struct genl_info *info)
 			      ub_attr_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
 			      ub_attr_reason(info));
-	return err ? ub_extack_from_core(info, VCS_UB_A_GENERATION, err) : 0;
+	return err ? ub_report_core_error(info, VCS_UB_A_GENERATION, err) : 0;
 }
 
 static int ub_cmd_join_failed(struct ub_bridge *bridge, struct genl_info *info)
@@ -773,7 +773,7 @@ static int check_deliver_cmd(struct ub_bridge *bridge, struct genl_info *info,
 		err = ub_check_own_msg(state, *seq, nla_data(data), nla_len(data),
 				       &error);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_extack_from_state(info, err, &error) : 0;
+	return err ? ub_report_state_error(info, err, &error) : 0;
 }
 
 static int ub_cmd_deliver(struct ub_bridge *bridge, struct genl_info *info)
@@ -794,9 +794,9 @@ static int ub_cmd_deliver(struct ub_bridge *bridge, struct genl_info *info)
 			      nla_len(data));
 	/* Count an unparsable message (-EPROTO) as delivered, since all nodes ignore it. */
 	if (err && err != -EPROTO)
-		return ub_extack_from_core(info, VCS_UB_A_GENERATION, err);
+		return ub_report_core_error(info, VCS_UB_A_GENERATION, err);
 	mutex_lock(&bridge->lock);
-	ub_msg_delivered(&bridge->state, seq);
+	ub_record_delivery(&bridge->state, seq);
 	mutex_unlock(&bridge->lock);
 	return 0;
 }
@@ -813,10 +813,10 @@ static int ub_cmd_ack_request(struct ub_bridge *bridge, struct genl_info *info)
 	if (!err && cmd == VCS_UB_CMD_LEAVE)
 		complete_all(&bridge->leave_done);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_extack_from_state(info, err, &error) : 0;
+	return err ? ub_report_state_error(info, err, &error) : 0;
 }
 
-static int ub_extack_from_fence(struct genl_info *info, int err)
+static int ub_report_fence_error(struct genl_info *info, int err)
 {
 	switch (err) {
 	case -EINVAL:
@@ -829,7 +829,7 @@ static int ub_extack_from_fence(struct genl_info *info, int err)
 		return ub_nl_error(info, VCS_UB_A_FENCE_COOKIE, err,
 				   "FENCE_COOKIE: too many fences in progress; retry later");
 	default:
-		return ub_extack_from_core(info, VCS_UB_A_CLUSTER, err);
+		return ub_report_core_error(info, VCS_UB_A_CLUSTER, err);
 	}
 }
 
@@ -848,7 +848,7 @@ static int ub_cmd_fence(struct ub_bridge *bridge, struct genl_info *info)
 					&error);
 	mutex_unlock(&bridge->lock);
 	if (err)
-		return ub_extack_from_state(info, err, &error);
+		return ub_report_state_error(info, err, &error);
 	err = vcs_provider_fence(bridge->cluster, nodeid, incarnation, cookie,
 				 delay ? nla_get_u32(delay) : 0);
 	if (!err)
@@ -856,7 +856,7 @@ static int ub_cmd_fence(struct ub_bridge *bridge, struct genl_info *info)
 	mutex_lock(&bridge->lock);
 	ub_cancel_fenced_request(&bridge->state, cookie);
 	mutex_unlock(&bridge->lock);
-	return ub_extack_from_fence(info, err);
+	return ub_report_fence_error(info, err);
 }
 
 static int ub_cmd_may_join(struct ub_bridge *bridge, struct genl_info *info)
@@ -866,7 +866,7 @@ static int ub_cmd_may_join(struct ub_bridge *bridge, struct genl_info *info)
 	err = vcs_may_join(bridge->cluster, ub_attr_u32(info, VCS_UB_A_NODEID),
 			   nla_get_flag(info->attrs[VCS_UB_A_PREV_FENCED]));
 	if (err != -EAGAIN)
-		return err ? ub_extack_from_core(info, VCS_UB_A_CLUSTER, err) : 0;
+		return err ? ub_report_core_error(info, VCS_UB_A_CLUSTER, err) : 0;
 	return ub_nl_error(info, VCS_UB_A_NODEID, -EBUSY,
 			   "NODEID: the joining node has a pending fence; delay its join and retry");
 }
@@ -900,7 +900,7 @@ static int check_owner(struct ub_bridge *bridge, struct sk_buff *skb,
 	if (!err && !before_resume)
 		err = ub_check_operational(&bridge->state, &error);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_extack_from_state(info, err, &error) : 0;
+	return err ? ub_report_state_error(info, err, &error) : 0;
 }
 
 /*
@@ -920,7 +920,7 @@ static int owner_cmd_doit(struct sk_buff *skb, struct genl_info *info, u64 requi
 	bridge = bridge_get_and_lock(info);
 	if (IS_ERR(bridge))
 		return PTR_ERR(bridge);
-	ub_bridge_check_timeouts(bridge);
+	ub_bridge_handle_timeouts(bridge);
 	err = check_owner(bridge, skb, info, before_resume);
 	if (!err) {
 		err = run(bridge, info);

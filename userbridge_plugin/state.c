@@ -433,7 +433,7 @@ int ub_check_own_msg(const struct ub_state *state, u64 seq, const void *data,
 	return 0;
 }
 
-void ub_msg_delivered(struct ub_state *state, u64 seq)
+void ub_record_delivery(struct ub_state *state, u64 seq)
 {
 	struct ub_request *request = seq ? ub_request_find(state, seq) : NULL;
 

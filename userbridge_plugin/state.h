@@ -119,6 +119,6 @@ int ub_check_deliver(const struct ub_state *state, u64 generation, u64 position,
 int ub_check_own_msg(const struct ub_state *state, u64 seq, const void *data,
 		     u32 len, struct ub_error *error);
 /* Count a delivered message and free its SUBMIT request @seq (0 for another node's message). */
-void ub_msg_delivered(struct ub_state *state, u64 seq);
+void ub_record_delivery(struct ub_state *state, u64 seq);
 
 #endif /* _VCS_UB_STATE_H */

@@ -12,7 +12,7 @@
  * steps that fail with -ENOMEM are retried.
  *
  * Lock order: lockspaces_lock, lockspace.lock, plocks.lock. dlm_manager_stop() is called with
- * lockspaces_lock and lockspace.lock held, and waits for lockspace_recovered(), which must
+ * lockspaces_lock and lockspace.lock held, and waits for lockspace_on_recovered(), which must
  * therefore take neither lock.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
@@ -168,7 +168,7 @@ void lockspaces_remove_departed_nodes(const struct vcs_listener *listener)
 static void lockspace_fail_start_locked(struct lockspace *ls, int error)
 {
 	lockspace_stop_locked(ls);
-	lockspace_recovered(ls, ls->change.cookie, error);
+	lockspace_on_recovered(ls, ls->change.cookie, error);
 }
 
 /*
@@ -176,7 +176,7 @@ static void lockspace_fail_start_locked(struct lockspace *ls, int error)
  * incompatible, it is enough that the new members fail their start, which aborts the recovery. An
  * established member that failed its start would be rebooted.
  */
-static void lockspace_fail_join_locked(struct lockspace *ls, int error)
+static void lockspace_fail_if_joining_locked(struct lockspace *ls, int error)
 {
 	if (!ls->join_reported)
 		lockspace_fail_start_locked(ls, error);
@@ -322,9 +322,9 @@ static void lockspace_on_message(struct vcs_listener *listener, u32 nodeid, cons
 	if (type < 0) {
 		pr_err_ratelimited("%s: invalid message from node %u: run the same version of vcs_dlm on all nodes\n",
 				   ls->name, nodeid);
-		lockspace_fail_join_locked(ls, type);
+		lockspace_fail_if_joining_locked(ls, type);
 	} else if (type == LS_MSG_REFUSE) {
-		lockspace_fail_join_locked(ls, -EAFNOSUPPORT);
+		lockspace_fail_if_joining_locked(ls, -EAFNOSUPPORT);
 	} else if (type == LS_MSG_READY) {
 		lockspace_recv_ready_locked(ls);
 	}
@@ -333,7 +333,7 @@ static void lockspace_on_message(struct vcs_listener *listener, u32 nodeid, cons
 	mutex_unlock(&ls->lock);
 }
 
-void lockspace_recovered(void *data, u64 cookie, int error)
+void lockspace_on_recovered(void *data, u64 cookie, int error)
 {
 	struct lockspace *ls = data;
 
@@ -432,7 +432,7 @@ static const struct vcs_listener_ops lockspace_listener_ops = {
  * forever. A withdrawal cannot make progress during a recovery, so the timeout is ignored then, and
  * lockspace_on_finish() restarts it.
  */
-static void lockspace_withdraw_timed_out(struct work_struct *work)
+static void lockspace_withdraw_timeout_work(struct work_struct *work)
 {
 	struct lockspace *ls = container_of(to_delayed_work(work), struct lockspace,
 					    withdraw_timeout);
@@ -446,7 +446,7 @@ static void lockspace_withdraw_timed_out(struct work_struct *work)
 	mutex_unlock(&ls->lock);
 }
 
-void lockspace_user_state(void *data, enum dlm_user_state state)
+void lockspace_set_user_state(void *data, enum dlm_user_state state)
 {
 	struct lockspace *ls = data;
 	char cause[VCS_NAME_MAX + 1] = "";
@@ -468,7 +468,7 @@ void lockspace_user_state(void *data, enum dlm_user_state state)
 	mutex_unlock(&ls->lock);
 }
 
-int lockspace_plock(void *data, u64 number, struct file *file, int cmd, struct file_lock *fl)
+int lockspace_handle_plock(void *data, u64 number, struct file *file, int cmd, struct file_lock *fl)
 {
 	struct lockspace *ls = data;
 
@@ -569,7 +569,7 @@ int lockspace_join(dlm_lockspace_t *dlm, const char *name, const char *cluster, 
 	ls->local_nodeid = local_nodeid;
 	strscpy(ls->name, name, sizeof(ls->name));
 	plocks_init(&ls->plocks, &ls->listener, local_nodeid);
-	INIT_DELAYED_WORK(&ls->withdraw_timeout, lockspace_withdraw_timed_out);
+	INIT_DELAYED_WORK(&ls->withdraw_timeout, lockspace_withdraw_timeout_work);
 	init_waitqueue_head(&ls->queries_ended);
 	mutex_init(&ls->lock);
 	*data = ls;

@@ -10,9 +10,10 @@ int lockspace_join(dlm_lockspace_t *dlm, const char *name, const char *cluster, 
 		   void **data);
 void lockspace_leave(void *data, bool failed);
 void lockspace_release(void *data);
-void lockspace_recovered(void *data, u64 cookie, int error);
-int lockspace_plock(void *data, u64 number, struct file *file, int cmd, struct file_lock *fl);
-void lockspace_user_state(void *data, enum dlm_user_state state);
+void lockspace_on_recovered(void *data, u64 cookie, int error);
+int lockspace_handle_plock(void *data, u64 number, struct file *file, int cmd,
+			   struct file_lock *fl);
+void lockspace_set_user_state(void *data, enum dlm_user_state state);
 
 /*
  * Disconnect from the nodes that are not in the view of @listener, or from all nodes if @listener

@@ -107,9 +107,9 @@ static const struct dlm_manager_ops vcs_dlm_ops = {
 	.join = vcs_dlm_join,
 	.leave = lockspace_leave,
 	.release = lockspace_release,
-	.recovered = lockspace_recovered,
-	.plock = lockspace_plock,
-	.user_state = lockspace_user_state,
+	.recovered = lockspace_on_recovered,
+	.plock = lockspace_handle_plock,
+	.user_state = lockspace_set_user_state,
 };
 
 static int __init vcs_dlm_init(void)

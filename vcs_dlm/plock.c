@@ -164,7 +164,7 @@ static struct plock_request *request_find_locked(struct plocks *plocks, const st
 
 /* Delivery of group messages */
 
-static void plock_granted_locked(struct plock_table *table, const struct plock *lock)
+static void complete_granted_request_locked(struct plock_table *table, const struct plock *lock)
 {
 	struct plocks *plocks = container_of(table, struct plocks, table);
 	struct plock_request *request = request_find_locked(plocks, lock, REQUEST_WAITING);
@@ -477,7 +477,7 @@ void plocks_init(struct plocks *plocks, struct vcs_listener *listener, u32 local
 {
 	plocks->listener = listener;
 	mutex_init(&plocks->lock);
-	plock_table_init(&plocks->table, local_nodeid, plock_granted_locked);
+	plock_table_init(&plocks->table, local_nodeid, complete_granted_request_locked);
 	INIT_LIST_HEAD(&plocks->requests);
 }
 

@@ -61,7 +61,7 @@ static void on_stop(struct vcs_listener *listener, void *arg)
 	vcs_listener_stopped(listener);
 }
 
-static void set_owner(struct vcs_listener *listener, bool is_owner)
+static void acquire_or_release_address(struct vcs_listener *listener, bool is_owner)
 {
 	/* Keep this member marked dirty for as long as the address may be configured. */
 	if (is_owner)
@@ -88,7 +88,7 @@ static void on_start(struct vcs_listener *listener, const struct vcs_change *cha
 			oldest = &change->members[i];
 	is_owner = oldest == change->local;
 	if (is_owner != was_owner)
-		set_owner(listener, is_owner);
+		acquire_or_release_address(listener, is_owner);
 	was_owner = is_owner;
 	vcs_listener_done(listener, change->id, 0);
 }

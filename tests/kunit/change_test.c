@@ -70,7 +70,7 @@ static void change_from_group_test(struct kunit *test)
 	group->slots[5] = (struct vcs_slot) { 1, 4, .state = VCS_SLOT_LEFT };
 	group->slots[6] = (struct vcs_slot) { 2, 2,
 						.state = VCS_SLOT_WITHDRAWN };
-	vcs_change_from_group(buf, group, view, hostnames);
+	vcs_change_fill_from_group(buf, group, view, hostnames);
 	expect_change(test, &buf->change, "+3.3 -4.1 !2.1 !2.2 ");
 	KUNIT_EXPECT_FALSE(test, buf->change.failed[0].withdrawn);
 	KUNIT_EXPECT_TRUE(test, buf->change.failed[1].withdrawn);
@@ -79,7 +79,7 @@ static void change_from_group_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, buf->change.id.seq, 9);
 	KUNIT_EXPECT_FALSE(test, buf->change.first);
 	group->finished_seq = 0;
-	vcs_change_from_group(buf, group, view, hostnames);
+	vcs_change_fill_from_group(buf, group, view, hostnames);
 	KUNIT_EXPECT_TRUE(test, buf->change.first);
 }
 

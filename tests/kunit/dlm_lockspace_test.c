@@ -169,7 +169,7 @@ static void deliver_ready_of_all_members(void)
 
 static void end_dlm_recovery(int error)
 {
-	lockspace_recovered(world->ls, world->change.id.seq, error);
+	lockspace_on_recovered(world->ls, world->change.id.seq, error);
 }
 
 /* Returns a message with one lock, on file 0. */

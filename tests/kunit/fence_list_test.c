@@ -49,7 +49,7 @@ static void set_members(struct kunit *test, struct vcs_fence_list *list)
 		{ .nodeid = 4, .incarnation = 0x4a },
 	};
 
-	vcs_fence_list_new_view(list, make_view(test, GENERATION, members, ARRAY_SIZE(members)));
+	vcs_fence_list_apply_view(list, make_view(test, GENERATION, members, ARRAY_SIZE(members)));
 	vcs_fence_list_set_capable(list, ACTOR, true);
 	vcs_fence_list_set_capable(list, 2, true);
 }
@@ -121,7 +121,8 @@ static void apply_view_event(struct kunit *test, struct vcs_fence_list *list, en
 
 	if (event == VIEW_WITH_RESTARTED_ACTOR)
 		members[0].incarnation++;
-	vcs_fence_list_new_view(list, make_view(test, GENERATION + 1, members + first, 2 - first));
+	vcs_fence_list_apply_view(list,
+				  make_view(test, GENERATION + 1, members + first, 2 - first));
 }
 
 static void apply_event(struct kunit *test, struct vcs_fence_list *list, enum event event)

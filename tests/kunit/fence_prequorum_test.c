@@ -443,7 +443,7 @@ static u32 count_listed(struct world_node *node, u32 nodeid, u64 incarnation,
 	u32 i, nr = 0;
 
 	mutex_lock(&node->cluster.lock);
-	for (i = 0; !vcs_fence_info_with_prequorum_locked(&node->cluster, i, &info); i++) {
+	for (i = 0; !vcs_fence_get_info_with_prequorum_locked(&node->cluster, i, &info); i++) {
 		if (info.nodeid != nodeid || info.incarnation != incarnation)
 			continue;
 		*to = info;

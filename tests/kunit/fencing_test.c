@@ -528,7 +528,7 @@ static void extend_timeout_test(struct kunit *test)
 	msleep(700);
 	KUNIT_EXPECT_EQ(test, node->cancelled, 0);
 	mutex_lock(&node->cluster.lock);
-	KUNIT_EXPECT_EQ(test, 0, vcs_fence_info_locked(&node->cluster, 0, &info));
+	KUNIT_EXPECT_EQ(test, 0, vcs_fence_get_info_locked(&node->cluster, 0, &info));
 	mutex_unlock(&node->cluster.lock);
 	KUNIT_EXPECT_GT(test, info.left_ms, 50000);
 	KUNIT_EXPECT_LT(test, info.left_ms, 60000);

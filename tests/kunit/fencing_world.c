@@ -340,10 +340,10 @@ static void publish_view(struct world_node *node, struct vcs_view *view,
 	cluster->local_nodeid = node->nodeid;
 	node->view = view;
 	rcu_assign_pointer(cluster->view, view);
-	vcs_outbox_new_view_locked(cluster);
+	vcs_outbox_apply_view_locked(cluster);
 	bitmap_fill(stateful, VCS_MEMBERS_MAX);
-	vcs_fence_new_view_locked(cluster, view, update, stateful);
-	vcs_sync_new_view_locked(cluster, view);
+	vcs_fence_apply_view_locked(cluster, view, update, stateful);
+	vcs_sync_apply_view_locked(cluster, view);
 	mutex_unlock(&cluster->lock);
 }
 

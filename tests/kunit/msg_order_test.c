@@ -21,7 +21,7 @@ static void install_view(u32 generation)
 
 	view->generation = generation;
 	for (i = 0; i < NR_NODES; i++)
-		vcs_order_new_view(&nodes[i], view);
+		vcs_order_apply_view(&nodes[i], view);
 }
 
 static int test_init(struct kunit *test)
@@ -120,7 +120,7 @@ static void other_view_test(struct kunit *test)
 	struct message old = send_from(A);
 
 	for (view->generation++; view->generation <= GENERATION + 2; view->generation++) {
-		vcs_order_new_view(&nodes[A], view);
+		vcs_order_apply_view(&nodes[A], view);
 		KUNIT_EXPECT_EQ(test, deliver(A, old), VCS_ORDER_STALE);
 		KUNIT_EXPECT_EQ(test, deliver(B, send_from(A)), VCS_ORDER_EARLY);
 	}

@@ -57,7 +57,7 @@ static void sender_selection_test(struct kunit *test)
 			rule = (struct vcs_sync_rule) {
 				.done = true, .have_state = have_state,
 			};
-			vcs_sync_rule_new_view(&rule, view);
+			vcs_sync_rule_apply_view(&rule, view);
 			KUNIT_EXPECT_EQ_MSG(test, rule.sender, c->sender, "%s", c->name);
 			KUNIT_EXPECT_EQ_MSG(test, rule.have_state,
 					    have_state || c->formation, "%s",
@@ -175,7 +175,7 @@ static void transfer_delays_leave_test(struct kunit *test)
 		rule = (struct vcs_sync_rule) {
 			.have_state = c->have_state, .synced_generation = c->synced_generation,
 		};
-		vcs_sync_rule_new_view(&rule, view);
+		vcs_sync_rule_apply_view(&rule, view);
 		KUNIT_EXPECT_EQ_MSG(test, rule.done, rule.have_state && !c->delays_leave,
 				    "%s", c->name);
 		rule.done = c->done;

@@ -163,7 +163,7 @@ static void queue_is_bounded_test(struct kunit *test)
 	for (i = 0; i < UB_SUBMITS_MAX / 2; i++) {
 		KUNIT_EXPECT_FALSE(test, ub_try_unblock_submit(state));
 		KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq, "x", 1, &error), 0);
-		ub_msg_delivered(state, seq++);
+		ub_record_delivery(state, seq++);
 	}
 	KUNIT_EXPECT_TRUE(test, ub_try_unblock_submit(state));
 	KUNIT_EXPECT_FALSE(test, ub_try_unblock_submit(state));
@@ -186,7 +186,7 @@ static void own_msgs_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq - 1, "ax", 2, &error), -EPROTO);
 	KUNIT_EXPECT_EQ(test, error.attr, VCS_UB_A_DATA);
 	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq - 1, "ab", 2, &error), 0);
-	ub_msg_delivered(state, seq - 1);
+	ub_record_delivery(state, seq - 1);
 	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq - 1, "ab", 2, &error), -ESTALE);
 	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq, "cd", 2, &error), 0);
 }
@@ -201,7 +201,7 @@ static void positions_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 5, 0, &error), -EALREADY);
 	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 5, 2, &error), -EPROTO);
 	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 5, 1, &error), 0);
-	ub_msg_delivered(state, 0);
+	ub_record_delivery(state, 0);
 	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 5, 1, &error), -EALREADY);
 	publish_view(6, true);
 	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 6, 1, &error), 0);

@@ -72,7 +72,7 @@ static u32 copy_providers(struct vcs_cluster *unused, void *rows, u32 capacity)
 	return copy.nr;
 }
 
-static void provider_row_name(const void *row, char *name)
+static void format_provider_row_name(const void *row, char *name)
 {
 	const struct vcs_provider_info *info = row;
 
@@ -90,7 +90,7 @@ static const struct vcs_column provider_columns[] = {
 const struct vcs_listing vcs_provider_listing = {
 	.row_size = sizeof(struct vcs_provider_info),
 	.copy = copy_providers,
-	.name = provider_row_name,
+	.name = format_provider_row_name,
 	.columns = provider_columns,
 };
 EXPORT_SYMBOL_IF_KUNIT(vcs_provider_listing);
@@ -119,7 +119,7 @@ static u32 copy_nodes(struct vcs_cluster *cluster, void *rows, u32 capacity)
 }
 
 /* A node's sysfs directory is named by node ID alone, so that a rejoin does not change its path. */
-static void node_row_name(const void *row, char *name)
+static void format_node_row_name(const void *row, char *name)
 {
 	const struct node_info *info = row;
 
@@ -140,7 +140,7 @@ static const struct vcs_column node_columns[] = {
 const struct vcs_listing vcs_node_listing = {
 	.row_size = sizeof(struct node_info),
 	.copy = copy_nodes,
-	.name = node_row_name,
+	.name = format_node_row_name,
 	.columns = node_columns,
 };
 
@@ -157,7 +157,7 @@ static u32 copy_listeners(struct vcs_cluster *cluster, void *rows, u32 capacity)
 	return i;
 }
 
-static void listener_row_name(const void *row, char *name)
+static void format_listener_row_name(const void *row, char *name)
 {
 	const struct vcs_listener_info *info = row;
 
@@ -177,7 +177,7 @@ static const struct vcs_column listener_columns[] = {
 const struct vcs_listing vcs_listener_listing = {
 	.row_size = sizeof(struct vcs_listener_info),
 	.copy = copy_listeners,
-	.name = listener_row_name,
+	.name = format_listener_row_name,
 	.columns = listener_columns,
 };
 EXPORT_SYMBOL_IF_KUNIT(vcs_listener_listing);
@@ -214,14 +214,14 @@ static u32 copy_fences(struct vcs_cluster *cluster, void *rows, u32 capacity)
 	u32 i;
 
 	mutex_lock(&cluster->lock);
-	for (i = 0; !vcs_fence_info_with_prequorum_locked(cluster, i, &info); i++)
+	for (i = 0; !vcs_fence_get_info_with_prequorum_locked(cluster, i, &info); i++)
 		if (i < capacity)
 			to[i] = info;
 	mutex_unlock(&cluster->lock);
 	return i;
 }
 
-static void fence_row_name(const void *row, char *name)
+static void format_fence_row_name(const void *row, char *name)
 {
 	const struct vcs_fence_info *info = row;
 
@@ -246,7 +246,7 @@ static const struct vcs_column fence_columns[] = {
 const struct vcs_listing vcs_fence_listing = {
 	.row_size = sizeof(struct vcs_fence_info),
 	.copy = copy_fences,
-	.name = fence_row_name,
+	.name = format_fence_row_name,
 	.columns = fence_columns,
 };
 EXPORT_SYMBOL_IF_KUNIT(vcs_fence_listing);
@@ -258,12 +258,12 @@ static u32 copy_fence_methods(struct vcs_cluster *cluster, void *rows, u32 capac
 
 	mutex_lock(&cluster->lock);
 	for (i = 0; i < min(nr, capacity); i++)
-		vcs_fence_method_info_locked(cluster, i, &to[i]);
+		vcs_fence_method_get_info_locked(cluster, i, &to[i]);
 	mutex_unlock(&cluster->lock);
 	return nr;
 }
 
-static void fence_method_row_name(const void *row, char *name)
+static void format_fence_method_row_name(const void *row, char *name)
 {
 	const struct vcs_fence_method_info *info = row;
 
@@ -283,6 +283,6 @@ static const struct vcs_column fence_method_columns[] = {
 const struct vcs_listing vcs_fence_method_listing = {
 	.row_size = sizeof(struct vcs_fence_method_info),
 	.copy = copy_fence_methods,
-	.name = fence_method_row_name,
+	.name = format_fence_method_row_name,
 	.columns = fence_method_columns,
 };

@@ -320,7 +320,7 @@ int vcs_nl_unfence_done_doit(struct sk_buff *skb, struct genl_info *info)
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	mutex_lock(&cluster->lock);
-	err = vcs_agent_unfence_done_locked(cluster, nla_get_u64(attrs[VCS_A_INCARNATION]));
+	err = vcs_record_agent_unfence_locked(cluster, nla_get_u64(attrs[VCS_A_INCARNATION]));
 	mutex_unlock(&cluster->lock);
 	vcs_cluster_put(cluster);
 	if (err)

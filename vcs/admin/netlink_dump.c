@@ -100,7 +100,7 @@ static int dump_report_saved_error(struct netlink_callback *cb)
  * Ends a dump's start(). Returns 0 if the snapshot was @allocated. Otherwise returns -ENOMEM and
  * frees the dump context, because netlink does not call done() after a failed start().
  */
-static int dump_check_allocation(struct netlink_callback *cb, bool allocated)
+static int dump_free_if_alloc_failed(struct netlink_callback *cb, bool allocated)
 {
 	if (allocated)
 		return 0;
@@ -176,7 +176,7 @@ int vcs_nl_listing_dump_start(struct netlink_callback *cb)
 		dump->rows = vcs_listeners_list_waiting(sock_net(cb->skb->sk), &dump->nr);
 	else
 		dump->rows = vcs_listing_snapshot(dump->listing, dump->cluster, &dump->nr);
-	return dump_check_allocation(cb, dump->rows);
+	return dump_free_if_alloc_failed(cb, dump->rows);
 }
 
 static int put_column(struct sk_buff *skb, const struct vcs_column *column, const void *row)
@@ -299,7 +299,7 @@ int vcs_nl_cluster_dump_start(struct netlink_callback *cb)
 	capacity = count_clusters(vn, list);
 	dump->clusters = kvcalloc(capacity + 1, sizeof(*dump->clusters), GFP_KERNEL);
 	if (!dump->clusters)
-		return dump_check_allocation(cb, false);
+		return dump_free_if_alloc_failed(cb, false);
 
 	mutex_lock(&vn->lock);
 	list_for_each_entry(cluster, list, node)

@@ -220,7 +220,7 @@ static bool put_nodelist(struct sk_buff *skb, const struct vcs_nodelist *nodelis
 	return true;
 }
 
-static int nodelist_reply(struct genl_info *info, const struct vcs_nodelist *nodelist)
+static int nodelist_send_reply(struct genl_info *info, const struct vcs_nodelist *nodelist)
 {
 	struct sk_buff *skb = genlmsg_new(REPLY_SIZE, GFP_KERNEL);
 	void *hdr;
@@ -244,10 +244,10 @@ static int nodelist_get_and_reply(struct genl_info *info, struct vcs_nodelist *n
 		return PTR_ERR(cluster);
 	cluster->provider->nodelist_ops->get(cluster, nodelist);
 	cluster_unlock_and_put(cluster);
-	return nodelist_reply(info, nodelist);
+	return nodelist_send_reply(info, nodelist);
 }
 
-static int nodelist_from_attrs(struct genl_info *info, struct vcs_nodelist *nodelist)
+static int nodelist_parse_attrs(struct genl_info *info, struct vcs_nodelist *nodelist)
 {
 	struct nlattr **attrs = info->attrs;
 	int ret;
@@ -293,7 +293,7 @@ static int nodelist_set(struct genl_info *info, struct vcs_nodelist *nodelist)
 	struct vcs_cluster *cluster;
 	int err;
 
-	err = nodelist_from_attrs(info, nodelist);
+	err = nodelist_parse_attrs(info, nodelist);
 	if (err)
 		return err;
 	cluster = cluster_get_and_lock(info);

@@ -234,7 +234,7 @@ static void providers_dirs_sync(struct work_struct *work)
 
 static DECLARE_WORK(providers_work, providers_dirs_sync);
 
-void vcs_sysfs_providers_changed(void)
+void vcs_sysfs_schedule_providers_sync(void)
 {
 	schedule_work(&providers_work);
 }
@@ -260,7 +260,7 @@ int vcs_sysfs_net_add(struct net *net)
 	mutex_lock(&nets_lock);
 	list_add_tail(&sn->node, &nets);
 	mutex_unlock(&nets_lock);
-	vcs_sysfs_providers_changed();
+	vcs_sysfs_schedule_providers_sync();
 	return 0;
 }
 

@@ -18,6 +18,6 @@ void vcs_sysfs_sync(struct vcs_cluster *cluster);
 int vcs_sysfs_net_add(struct net *net);
 void vcs_sysfs_net_del(struct net *net);
 /* Schedules an update of providers/ in all namespaces. Any context. */
-void vcs_sysfs_providers_changed(void);
+void vcs_sysfs_schedule_providers_sync(void);
 
 #endif /* _VCS_SYSFS_H */

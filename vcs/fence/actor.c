@@ -244,7 +244,7 @@ static u64 attempt_backoff_ms(const struct vcs_fence_list *list,
 	return min(BACKOFF_MIN_MS << min(cycles - 1, 4U), BACKOFF_MAX_MS);
 }
 
-static u64 fence_op_start_locked(struct vcs_fencing *fencing, struct vcs_fence_entry *entry)
+static u64 fence_op_start_if_due_locked(struct vcs_fencing *fencing, struct vcs_fence_entry *entry)
 {
 	u64 deadline = entry->local.since_ms + attempt_backoff_ms(&fencing->list, entry);
 	struct vcs_fence_op *op;
@@ -288,8 +288,8 @@ static u64 attempt_deadline_ms(struct vcs_fencing *fencing,
  * Send FENCE_TIMEOUT if another member's attempt has timed out and this node is able to fence.
  * Returns the delay until the next check, in ms.
  */
-static u64 attempt_check_timeout_locked(struct vcs_fencing *fencing,
-					struct vcs_fence_entry *entry)
+static u64 attempt_report_if_timed_out_locked(struct vcs_fencing *fencing,
+					      struct vcs_fence_entry *entry)
 {
 	u64 generation = vcs_view_generation_locked(fencing->cluster);
 	struct vcs_msg msg = {
@@ -340,10 +340,10 @@ static u64 actor_scan_entry_locked(struct vcs_fencing *fencing,
 		return POLL_MS;
 	}
 	if (!is_local_actor(fencing->cluster, entry))
-		return attempt_check_timeout_locked(fencing, entry);
+		return attempt_report_if_timed_out_locked(fencing, entry);
 	if (vcs_fence_op_find(fencing, entry->nodeid, entry->incarnation))
 		return POLL_MS;
-	return fence_op_start_locked(fencing, entry);
+	return fence_op_start_if_due_locked(fencing, entry);
 }
 
 /* Advertise whether this node can fence, so that an actor can be chosen when a node fails. */
@@ -401,7 +401,8 @@ static u64 actor_scan_locked(struct vcs_fencing *fencing, bool capable)
 		return 0;
 	actor_advertise_capability_locked(fencing, capable);
 	for (i = 0; i < list->nr; i++)
-		next = min_not_zero(next, vcs_fence_check_lease_locked(fencing, &list->entries[i]));
+		next = min_not_zero(next,
+				    vcs_fence_handle_lease_locked(fencing, &list->entries[i]));
 	vcs_fence_send_requests_locked(fencing);
 	for_each_op(op, fencing)
 		fence_op_advance_locked(fencing, op);

@@ -173,17 +173,17 @@ static void fence_apply_prequorum_locked(struct vcs_fencing *fencing, u32 nodeid
 	fence_start_lease_timer_locked(fencing, nodeid, fenced->incarnation, fenced->lease_ms);
 }
 
-void vcs_fence_new_view_locked(struct vcs_cluster *cluster,
-			       const struct vcs_view *new,
-			       const struct vcs_view_update *update,
-			       const unsigned long *stateful)
+void vcs_fence_apply_view_locked(struct vcs_cluster *cluster,
+				 const struct vcs_view *new,
+				 const struct vcs_view_update *update,
+				 const unsigned long *stateful)
 {
 	struct vcs_fence_list *list = &cluster->fences->list;
 	const struct vcs_member *m;
 	u32 i;
 
 	lockdep_assert_held(&cluster->lock);
-	vcs_fence_list_new_view(list, new);
+	vcs_fence_list_apply_view(list, new);
 	if (!vcs_has_agreed_msgs(cluster)) {
 		vcs_subsys_notify_locked(cluster);
 		return;
@@ -480,7 +480,7 @@ void vcs_fence_require_power_off_locked(struct vcs_cluster *cluster, struct vcs_
 	fence_notify_changes_locked(cluster);
 }
 
-static bool local_fence_is_active_locked(struct vcs_fencing *fencing, u32 nodeid)
+static bool local_fence_blocks_join_locked(struct vcs_fencing *fencing, u32 nodeid)
 {
 	return vcs_fence_op_is_running(fencing, nodeid) ||
 	       vcs_prequorum_is_running(fencing, nodeid) ||
@@ -501,7 +501,7 @@ bool vcs_fence_blocks_join_locked(struct vcs_cluster *cluster, u32 nodeid)
 		return true;
 	return fencing->list.overflow ||
 	       vcs_fence_list_last_pending(&fencing->list, nodeid) ||
-	       local_fence_is_active_locked(fencing, nodeid);
+	       local_fence_blocks_join_locked(fencing, nodeid);
 }
 
 /* True if the provider has reported that the current view is not quorate. */
@@ -521,7 +521,7 @@ bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid)
 	struct vcs_fencing *fencing = cluster->fences;
 
 	lockdep_assert_held(&cluster->lock);
-	if (local_fence_is_active_locked(fencing, nodeid))
+	if (local_fence_blocks_join_locked(fencing, nodeid))
 		return true;
 	if (!vcs_view_locked(cluster) || quorum_is_lost_locked(cluster))
 		return false;
@@ -529,8 +529,8 @@ bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid)
 	       vcs_fence_list_node_is_claimed(&fencing->list, nodeid);
 }
 
-int vcs_fence_info_locked(struct vcs_cluster *cluster, u32 index,
-			  struct vcs_fence_info *info)
+int vcs_fence_get_info_locked(struct vcs_cluster *cluster, u32 index,
+			      struct vcs_fence_info *info)
 {
 	struct vcs_fencing *fencing = cluster->fences;
 	const struct vcs_fence_entry *entry = fencing->list.entries + index;
@@ -565,16 +565,16 @@ int vcs_fence_info_locked(struct vcs_cluster *cluster, u32 index,
  * If an incarnation has both a list entry and a pending pre-quorum fence, describe the pre-quorum
  * fence, so that a newly started fence daemon can find that fence's request ID.
  */
-int vcs_fence_info_with_prequorum_locked(struct vcs_cluster *cluster, u32 index,
-					 struct vcs_fence_info *info)
+int vcs_fence_get_info_with_prequorum_locked(struct vcs_cluster *cluster, u32 index,
+					     struct vcs_fence_info *info)
 {
 	struct vcs_fencing *fencing = cluster->fences;
 	struct vcs_prequorum *pq;
 
-	if (!vcs_fence_info_locked(cluster, index, info)) {
+	if (!vcs_fence_get_info_locked(cluster, index, info)) {
 		pq = vcs_prequorum_find_locked(fencing, info->nodeid, info->incarnation);
 		if (pq && !info->request)
-			vcs_prequorum_info_locked(pq, info);
+			vcs_prequorum_get_info_locked(pq, info);
 		return 0;
 	}
 	index -= fencing->list.nr;
@@ -585,7 +585,7 @@ int vcs_fence_info_with_prequorum_locked(struct vcs_cluster *cluster, u32 index,
 					pq->incarnation) ||
 		    index--)
 			continue;
-		vcs_prequorum_info_locked(pq, info);
+		vcs_prequorum_get_info_locked(pq, info);
 		return 0;
 	}
 	return -ENOENT;

@@ -22,10 +22,10 @@ void vcs_fence_shutdown(struct vcs_cluster *cluster);
  * marked complete. Call this before listeners see the view, because an incarnation that is not in
  * the list is assumed to need no fence. Does not allocate memory.
  */
-void vcs_fence_new_view_locked(struct vcs_cluster *cluster,
-			       const struct vcs_view *new,
-			       const struct vcs_view_update *update,
-			       const unsigned long *stateful);
+void vcs_fence_apply_view_locked(struct vcs_cluster *cluster,
+				 const struct vcs_view *new,
+				 const struct vcs_view_update *update,
+				 const unsigned long *stateful);
 
 struct vcs_fence_list *vcs_cluster_fence_list_locked(struct vcs_cluster *cluster);
 /* Make a storage-fenced entry pending again, so that its node is also powered off. */
@@ -62,10 +62,10 @@ struct vcs_fence_info {
 };
 
 /* Describe the fence list entry at @index. Returns -ENOENT past the end of the list. */
-int vcs_fence_info_locked(struct vcs_cluster *cluster, u32 index,
-			  struct vcs_fence_info *info);
-/* Like vcs_fence_info_locked(), but indices past the list select pending pre-quorum fences. */
-int vcs_fence_info_with_prequorum_locked(struct vcs_cluster *cluster, u32 index,
-					 struct vcs_fence_info *info);
+int vcs_fence_get_info_locked(struct vcs_cluster *cluster, u32 index,
+			      struct vcs_fence_info *info);
+/* Like vcs_fence_get_info_locked(), but indices past the list select pending pre-quorum fences. */
+int vcs_fence_get_info_with_prequorum_locked(struct vcs_cluster *cluster, u32 index,
+					     struct vcs_fence_info *info);
 
 #endif /* _VCS_FENCE_H */

@@ -194,8 +194,8 @@ static bool job_select_method_locked(struct vcs_fence_job *job)
  * a fence race. Returns true if the method call was postponed, and false if no delay remains or the
  * method handles the delay.
  */
-static bool job_apply_fence_delay(struct vcs_fence_job *job,
-				  const struct vcs_fence_method *method)
+static bool job_postpone_for_fence_delay(struct vcs_fence_job *job,
+					 const struct vcs_fence_method *method)
 {
 	u64 now = vcs_fence_now_ms();
 	u32 delay = job->not_before_ms > now ? job->not_before_ms - now : 0;
@@ -226,7 +226,7 @@ static bool job_begin_method(struct vcs_fence_job *job)
 		job_record_result(job, VCS_FENCE_UNKNOWN, "unknown fence method");
 		return false;
 	}
-	if (job_apply_fence_delay(job, method)) {
+	if (job_postpone_for_fence_delay(job, method)) {
 		vcs_fence_method_put(method);
 		return true;
 	}

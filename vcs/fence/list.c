@@ -148,7 +148,7 @@ static void remap_capable_bitmap(struct vcs_fence_list *list, const struct vcs_v
 	bitmap_copy(list->capable, capable, VCS_MEMBERS_MAX);
 }
 
-void vcs_fence_list_new_view(struct vcs_fence_list *list, const struct vcs_view *view)
+void vcs_fence_list_apply_view(struct vcs_fence_list *list, const struct vcs_view *view)
 {
 	struct vcs_fence_entry *entry;
 

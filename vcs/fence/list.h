@@ -89,7 +89,7 @@ bool vcs_fence_list_node_is_fenced(struct vcs_fence_list *list, u32 nodeid,
 				   u64 incarnation, bool storage_ok);
 
 /* Apply a new view. Selects a new actor for each pending entry whose actor has departed. */
-void vcs_fence_list_new_view(struct vcs_fence_list *list, const struct vcs_view *view);
+void vcs_fence_list_apply_view(struct vcs_fence_list *list, const struct vcs_view *view);
 /* Add a pending entry unless it already exists. Returns the entry, or NULL on overflow. */
 struct vcs_fence_entry *vcs_fence_list_add(struct vcs_fence_list *list,
 					   u32 nodeid, u64 incarnation,

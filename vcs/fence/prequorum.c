@@ -220,7 +220,7 @@ static const char *prequorum_reason(const struct vcs_prequorum *pq)
 				 "required for the remaining members to continue";
 }
 
-void vcs_prequorum_info_locked(struct vcs_prequorum *pq, struct vcs_fence_info *info)
+void vcs_prequorum_get_info_locked(struct vcs_prequorum *pq, struct vcs_fence_info *info)
 {
 	struct vcs_fence_job *job = &pq->job;
 
@@ -318,8 +318,8 @@ void vcs_prequorum_recheck_locked(struct vcs_fencing *fencing)
  * Return the pre-quorum fence slot for @incarnation. If there is none, recycle the least recently
  * used idle slot. Returns NULL if all slots are busy.
  */
-static struct vcs_prequorum *prequorum_get_slot(struct vcs_fencing *fencing, u32 nodeid,
-						u64 incarnation)
+static struct vcs_prequorum *prequorum_find_or_recycle_slot(struct vcs_fencing *fencing, u32 nodeid,
+							    u64 incarnation)
 {
 	struct vcs_prequorum *pq, *oldest = NULL;
 
@@ -363,7 +363,7 @@ static int prequorum_start_locked(struct vcs_cluster *cluster, u32 nodeid, u64 i
 				  u64 cookie, u32 delay_ms)
 {
 	struct vcs_fencing *fencing = cluster->fences;
-	struct vcs_prequorum *pq = prequorum_get_slot(fencing, nodeid, incarnation);
+	struct vcs_prequorum *pq = prequorum_find_or_recycle_slot(fencing, nodeid, incarnation);
 
 	if (!pq)
 		return -EAGAIN;

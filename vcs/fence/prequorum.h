@@ -42,6 +42,6 @@ void vcs_prequorum_invalidate_locked(struct vcs_fencing *fencing, u32 nodeid);
 struct vcs_prequorum *
 vcs_prequorum_find_locked(struct vcs_fencing *fencing, u32 nodeid,
 			  u64 incarnation);
-void vcs_prequorum_info_locked(struct vcs_prequorum *pq, struct vcs_fence_info *info);
+void vcs_prequorum_get_info_locked(struct vcs_prequorum *pq, struct vcs_fence_info *info);
 
 #endif /* _VCS_FENCE_PREQUORUM_H */

@@ -109,8 +109,8 @@ static void request_send_locked(struct vcs_fencing *fencing, struct vcs_queued_r
 }
 
 /* Log a message if @req is a manual confirmation that had no effect. */
-static void log_unused_confirmation_locked(struct vcs_fencing *fencing,
-					   const struct vcs_queued_request *req)
+static void log_if_confirmation_unused_locked(struct vcs_fencing *fencing,
+					      const struct vcs_queued_request *req)
 {
 	struct vcs_fence_entry *entry;
 
@@ -132,7 +132,7 @@ void vcs_fence_send_requests_locked(struct vcs_fencing *fencing)
 		if (!req->used)
 			continue;
 		if (request_is_done_or_obsolete(fencing, req)) {
-			log_unused_confirmation_locked(fencing, req);
+			log_if_confirmation_unused_locked(fencing, req);
 			req->used = false;
 		} else {
 			request_send_locked(fencing, req);
@@ -220,7 +220,7 @@ bool vcs_is_quorate_without_node_locked(struct vcs_cluster *cluster, u32 nodeid)
 	return votes >= view->quorum || (has_tie_breaker && 2ULL * votes == view->expected_votes);
 }
 
-u64 vcs_fence_check_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry)
+u64 vcs_fence_handle_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry)
 {
 	u64 now = vcs_fence_now_ms();
 

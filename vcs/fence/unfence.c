@@ -237,8 +237,8 @@ const char *vcs_unfence_find_pending_locked(struct vcs_cluster *cluster)
 	return vcs_needs_agent_unfence_locked(cluster) ? "agent" : NULL;
 }
 
-void vcs_fence_method_info_locked(struct vcs_cluster *cluster, u32 index,
-				  struct vcs_fence_method_info *info)
+void vcs_fence_method_get_info_locked(struct vcs_cluster *cluster, u32 index,
+				      struct vcs_fence_method_info *info)
 {
 	const struct vcs_unfence_method *um = &cluster->fences->unfencing.methods[index];
 	const char *name = cluster->options.methods[index];
@@ -253,7 +253,7 @@ void vcs_fence_method_info_locked(struct vcs_cluster *cluster, u32 index,
 	vcs_fence_method_put(method);
 }
 
-int vcs_agent_unfence_done_locked(struct vcs_cluster *cluster, u64 incarnation)
+int vcs_record_agent_unfence_locked(struct vcs_cluster *cluster, u64 incarnation)
 {
 	lockdep_assert_held(&cluster->lock);
 	if (incarnation != cluster->incarnation || !vcs_view_locked(cluster) || cluster->leaving)

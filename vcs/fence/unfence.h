@@ -59,12 +59,12 @@ void vcs_unfence_stop(struct vcs_cluster *cluster);
  */
 const char *vcs_unfence_find_pending_locked(struct vcs_cluster *cluster);
 /* Describe the method at @index, which must be less than options.nr_methods. */
-void vcs_fence_method_info_locked(struct vcs_cluster *cluster, u32 index,
-				  struct vcs_fence_method_info *info);
+void vcs_fence_method_get_info_locked(struct vcs_cluster *cluster, u32 index,
+				      struct vcs_fence_method_info *info);
 /* True until user space reports with VCS_CMD_UNFENCE_DONE that an agent has unfenced this node. */
 bool vcs_needs_agent_unfence_locked(const struct vcs_cluster *cluster);
 /* Handle VCS_CMD_UNFENCE_DONE. Returns -ESTALE unless this node is a member as @incarnation. */
-int vcs_agent_unfence_done_locked(struct vcs_cluster *cluster, u64 incarnation);
+int vcs_record_agent_unfence_locked(struct vcs_cluster *cluster, u64 incarnation);
 /*
  * Handle a FENCE_ALIVE message, unless its sender is in the fence list. A message from this node
  * renews the local lease. If another member reports that it has lost a disk, that member may be

@@ -4,8 +4,9 @@
 
 #include "change.h"
 
-static void member_from_slot(struct vcs_group_member *member, const struct vcs_group *group,
-			     const struct vcs_slot *slot, const struct vcs_hostnames *hostnames)
+static void member_fill_from_slot(struct vcs_group_member *member, const struct vcs_group *group,
+				  const struct vcs_slot *slot,
+				  const struct vcs_hostnames *hostnames)
 {
 	*member = (struct vcs_group_member) {
 		.incarnation = slot->incarnation,
@@ -31,8 +32,8 @@ static const struct vcs_slot *find_member_slot(const struct vcs_group *group,
 	return NULL;
 }
 
-void vcs_change_from_group(struct vcs_change_buf *buf, const struct vcs_group *group,
-			   const struct vcs_view *view, const struct vcs_hostnames *hostnames)
+void vcs_change_fill_from_group(struct vcs_change_buf *buf, const struct vcs_group *group,
+				const struct vcs_view *view, const struct vcs_hostnames *hostnames)
 {
 	struct vcs_group_member *next = buf->entries;
 	struct vcs_change *change = &buf->change;
@@ -51,7 +52,7 @@ void vcs_change_from_group(struct vcs_change_buf *buf, const struct vcs_group *g
 			continue;
 		if (m->nodeid == view->local_nodeid)
 			change->local = next;
-		member_from_slot(next, group, slot, hostnames);
+		member_fill_from_slot(next, group, slot, hostnames);
 		next++->addr = m->addr;
 	}
 	change->nr_members = next - change->members;
@@ -59,12 +60,12 @@ void vcs_change_from_group(struct vcs_change_buf *buf, const struct vcs_group *g
 	change->left = next;
 	vcs_group_for_each(slot, group)
 		if (slot->state == VCS_SLOT_LEFT)
-			member_from_slot(next++, group, slot, hostnames);
+			member_fill_from_slot(next++, group, slot, hostnames);
 	change->nr_left = next - change->left;
 
 	change->failed = next;
 	vcs_group_for_each(slot, group)
 		if (slot->state == VCS_SLOT_FAILED || slot->state == VCS_SLOT_WITHDRAWN)
-			member_from_slot(next++, group, slot, hostnames);
+			member_fill_from_slot(next++, group, slot, hostnames);
 	change->nr_failed = next - change->failed;
 }

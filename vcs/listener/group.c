@@ -243,7 +243,7 @@ int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
 }
 
 /* Mark a member as departed and return true, or free a joining listener's slot and return false. */
-static bool slot_mark_departed(struct vcs_slot *slot, enum vcs_slot_state how)
+static bool slot_depart_or_free(struct vcs_slot *slot, enum vcs_slot_state how)
 {
 	bool was_member = slot->state == VCS_SLOT_MEMBER;
 
@@ -264,7 +264,7 @@ int vcs_groups_leave(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
 		slot = vcs_group_find_slot(group, nodeid, incarnation);
 		if (!slot || slot->listener != listener)
 			continue;
-		group_advance(groups, group, slot_mark_departed(slot, how));
+		group_advance(groups, group, slot_depart_or_free(slot, how));
 		return 0;
 	}
 	return -ENOENT;
@@ -341,7 +341,7 @@ void vcs_groups_remove_fenced(struct vcs_groups *groups, u32 nodeid, u64 incarna
 			continue;
 		slot = vcs_group_find_slot(group, nodeid, incarnation);
 		if (slot)
-			group_advance(groups, group, slot_mark_departed(slot, VCS_SLOT_FAILED));
+			group_advance(groups, group, slot_depart_or_free(slot, VCS_SLOT_FAILED));
 	}
 }
 
@@ -370,9 +370,9 @@ static bool slot_is_in_view(const struct vcs_member *members, u32 nr_members,
 	return false;
 }
 
-void vcs_groups_new_view(struct vcs_groups *groups, u64 generation,
-			 const struct vcs_member *members, u32 nr_members,
-			 const struct vcs_departed *departed, u32 nr_departed)
+void vcs_groups_apply_view(struct vcs_groups *groups, u64 generation,
+			   const struct vcs_member *members, u32 nr_members,
+			   const struct vcs_departed *departed, u32 nr_departed)
 {
 	struct vcs_group *group;
 	struct vcs_slot *slot;
@@ -384,9 +384,9 @@ void vcs_groups_new_view(struct vcs_groups *groups, u64 generation,
 		vcs_group_for_each(slot, group)
 			if (slot_is_member_or_joining(slot) &&
 			    !slot_is_in_view(members, nr_members, slot))
-				restart |= slot_mark_departed(slot,
-							      slot_departure_state(slot, departed,
-										   nr_departed));
+				restart |= slot_depart_or_free(slot,
+							       slot_departure_state(slot, departed,
+										    nr_departed));
 		group_advance(groups, group, restart);
 	}
 }

@@ -148,9 +148,9 @@ void vcs_groups_remove_fenced(struct vcs_groups *groups, u32 nodeid, u64 incarna
 bool vcs_groups_need_power_off(const struct vcs_groups *groups, u32 nodeid,
 			       u64 incarnation);
 /* Apply a new view, removing the nodes that are no longer in @members from all groups. */
-void vcs_groups_new_view(struct vcs_groups *groups, u64 generation,
-			 const struct vcs_member *members, u32 nr_members,
-			 const struct vcs_departed *departed, u32 nr_departed);
+void vcs_groups_apply_view(struct vcs_groups *groups, u64 generation,
+			   const struct vcs_member *members, u32 nr_members,
+			   const struct vcs_departed *departed, u32 nr_departed);
 
 /*
  * Group messages. A "recovery message" is sent as part of recovery @seq. An "ordinary message" has

@@ -115,15 +115,15 @@ static void groups_apply_fences_locked(struct vcs_cluster *cluster)
  * If a view change aborted the state transfer to this node, discard the partially received group
  * state, because the next transfer starts from scratch.
  */
-void vcs_groups_new_view_locked(struct vcs_cluster *cluster,
-				const struct vcs_view_update *update)
+void vcs_groups_apply_view_locked(struct vcs_cluster *cluster,
+				  const struct vcs_view_update *update)
 {
 	lockdep_assert_held(&cluster->lock);
 	if (!vcs_sync_has_state_locked(cluster))
 		memset(cluster->groups, 0, sizeof(*cluster->groups));
-	vcs_groups_new_view(cluster->groups, update->generation, update->members,
-			    update->nr_members, update->departed,
-			    update->nr_departed);
+	vcs_groups_apply_view(cluster->groups, update->generation, update->members,
+			      update->nr_members, update->departed,
+			      update->nr_departed);
 	groups_apply_fences_locked(cluster);
 }
 
@@ -595,9 +595,9 @@ static void maybe_add_step_to_batch_locked(struct vcs_listener_state *st,
  * Send GROUP_READ whenever the listener has read another VCS_GROUP_UNREAD_MAX / 2 group messages,
  * so that flow control rarely blocks the senders.
  */
-static void report_read_count_locked(struct vcs_listener_state *st, u64 generation,
-				     const struct vcs_group *group,
-				     const struct vcs_slot *slot)
+static void maybe_report_read_count_locked(struct vcs_listener_state *st, u64 generation,
+					   const struct vcs_group *group,
+					   const struct vcs_slot *slot)
 {
 	u64 read = vcs_messages_nr_read_locked(st, group);
 	u64 known = slot->read;
@@ -622,7 +622,7 @@ static void member_send_pending_msgs_locked(struct vcs_listener_state *st, u64 g
 	if (slot->state != VCS_SLOT_MEMBER)
 		return;
 	vcs_messages_submit_locked(st, group);
-	report_read_count_locked(st, generation, group, slot);
+	maybe_report_read_count_locked(st, generation, group, slot);
 	maybe_add_step_to_batch_locked(st, group, slot, steps);
 }
 

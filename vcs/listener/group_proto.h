@@ -12,14 +12,14 @@ int vcs_groups_setup(struct vcs_cluster *cluster);
 /*
  * Find the nodes in update->departed that may have held shared state, and set their bits in
  * @stateful. These are the group members and the nodes that were absent when the cluster formed.
- * Call before vcs_groups_new_view_locked().
+ * Call before vcs_groups_apply_view_locked().
  */
 void vcs_find_stateful_departed_locked(struct vcs_cluster *cluster,
 				       const struct vcs_view_update *update,
 				       unsigned long *stateful);
-/* Apply a new view. Call before vcs_sync_new_view_locked(). */
-void vcs_groups_new_view_locked(struct vcs_cluster *cluster,
-				const struct vcs_view_update *update);
+/* Apply a new view. Call before vcs_sync_apply_view_locked(). */
+void vcs_groups_apply_view_locked(struct vcs_cluster *cluster,
+				  const struct vcs_view_update *update);
 /* True if a local listener has withdrawn, but its GROUP_LEAVE has not been delivered yet. */
 bool vcs_groups_have_pending_withdrawal_locked(struct vcs_cluster *cluster);
 

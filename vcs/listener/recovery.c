@@ -226,7 +226,7 @@ static bool listener_blocks_group(const struct vcs_listener_state *st)
  * Handle the listeners that have timed out. Returns the delay until the next check in ms, or 0 if
  * no further check is needed.
  */
-static s64 listeners_check_timeouts_locked(struct vcs_cluster *cluster, bool *blocks_group)
+static s64 listeners_handle_timeouts_locked(struct vcs_cluster *cluster, bool *blocks_group)
 {
 	struct vcs_listener_state *st;
 	s64 left, next = 0;
@@ -259,7 +259,7 @@ void vcs_listeners_timeout_work(struct work_struct *work)
 
 	mutex_lock(&cluster->lock);
 	if (cluster->state != VCS_CLUSTER_LEFT)
-		next = listeners_check_timeouts_locked(cluster, &blocks_group);
+		next = listeners_handle_timeouts_locked(cluster, &blocks_group);
 	if (blocks_group && cluster->options.timeout_policy != VCS_TIMEOUT_POLICY_REPORT) {
 		cluster->self_evict_reason = "a listener callback timed out";
 		vcs_subsys_notify_locked(cluster);
@@ -531,8 +531,8 @@ static void listener_queue_start_locked(struct vcs_listener_state *st)
 	const struct vcs_group *group;
 
 	group = vcs_groups_find(vcs_cluster_groups_locked(cluster), st->name);
-	vcs_change_from_group(st->change, group, vcs_view_locked(cluster),
-			      &cluster->listeners->hostnames);
+	vcs_change_fill_from_group(st->change, group, vcs_view_locked(cluster),
+				   &cluster->listeners->hostnames);
 	st->recovery_seq = group->recovery_seq;
 	vcs_messages_drop_stale_locked(st, group);
 	vcs_listener_set_phase_locked(st, VCS_PHASE_STARTING);

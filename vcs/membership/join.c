@@ -183,8 +183,8 @@ static struct vcs_cluster *cluster_alloc(struct net *net, const char *name,
 	return cluster;
 }
 
-static int check_eviction_policy(struct vcs_cluster *cluster, bool cap_sys_boot, char *bad_opt,
-				 size_t bad_opt_len)
+static int init_may_reboot_and_check_policy(struct vcs_cluster *cluster, bool cap_sys_boot,
+					    char *bad_opt, size_t bad_opt_len)
 {
 	enum vcs_on_eviction policy = cluster->options.on_eviction;
 
@@ -242,7 +242,8 @@ static int cluster_configure(struct vcs_cluster *cluster,
 				&cluster->join_options, bad_opt, bad_opt_len);
 	if (err)
 		return err;
-	err = check_eviction_policy(cluster, request->cap_sys_boot, bad_opt, bad_opt_len);
+	err = init_may_reboot_and_check_policy(cluster, request->cap_sys_boot,
+					       bad_opt, bad_opt_len);
 	if (err)
 		return err;
 	if (request->key) {

@@ -140,12 +140,12 @@ static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new
 	announce_joined_members_locked(cluster, old, new);
 	vcs_event_post_view(cluster, new);
 
-	vcs_outbox_new_view_locked(cluster);
+	vcs_outbox_apply_view_locked(cluster);
 	vcs_listeners_cancel_starts_locked(cluster);
 	vcs_find_stateful_departed_locked(cluster, update, stateful);
-	vcs_fence_new_view_locked(cluster, new, update, stateful);
-	vcs_groups_new_view_locked(cluster, update);
-	vcs_sync_new_view_locked(cluster, new);
+	vcs_fence_apply_view_locked(cluster, new, update, stateful);
+	vcs_groups_apply_view_locked(cluster, update);
+	vcs_sync_apply_view_locked(cluster, new);
 
 	if (cluster->state == VCS_CLUSTER_JOINING) {
 		vcs_incarnation_mark_joined(cluster);

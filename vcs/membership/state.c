@@ -126,8 +126,8 @@ u64 vcs_grace_remaining_ms_locked(const struct vcs_cluster *cluster)
 	return cluster->grace_ends_ms - now;
 }
 
-static void provider_lost_locked(struct vcs_cluster *cluster, u64 grace_ms,
-				 const char *reason)
+static void handle_provider_lost_locked(struct vcs_cluster *cluster, u64 grace_ms,
+					const char *reason)
 {
 	if (cluster->upcalls_closed)
 		return;
@@ -146,12 +146,12 @@ static void provider_lost_locked(struct vcs_cluster *cluster, u64 grace_ms,
 void vcs_provider_lost(struct vcs_cluster *cluster, u64 grace_ms, const char *reason)
 {
 	mutex_lock(&cluster->lock);
-	provider_lost_locked(cluster, grace_ms, reason);
+	handle_provider_lost_locked(cluster, grace_ms, reason);
 	mutex_unlock(&cluster->lock);
 }
 EXPORT_SYMBOL_GPL(vcs_provider_lost);
 
-static void provider_recovered_locked(struct vcs_cluster *cluster)
+static void handle_provider_recovered_locked(struct vcs_cluster *cluster)
 {
 	if (cluster->upcalls_closed)
 		return;
@@ -167,7 +167,7 @@ static void provider_recovered_locked(struct vcs_cluster *cluster)
 void vcs_provider_recovered(struct vcs_cluster *cluster)
 {
 	mutex_lock(&cluster->lock);
-	provider_recovered_locked(cluster);
+	handle_provider_recovered_locked(cluster);
 	mutex_unlock(&cluster->lock);
 }
 EXPORT_SYMBOL_GPL(vcs_provider_recovered);

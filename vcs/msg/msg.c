@@ -328,10 +328,10 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 	return 0;
 }
 
-void vcs_outbox_new_view_locked(struct vcs_cluster *cluster)
+void vcs_outbox_apply_view_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
-	vcs_order_new_view(&cluster->outbox->order, vcs_view_locked(cluster));
+	vcs_order_apply_view(&cluster->outbox->order, vcs_view_locked(cluster));
 	cluster->outbox->divergence_reported = false;
 	memset(cluster->outbox->max_format, 0, sizeof(cluster->outbox->max_format));
 	outbox_purge_locked(cluster->outbox);
@@ -382,7 +382,7 @@ static void sync_send_state_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_sync *sync = cluster->sync;
 
-	/* Send nothing until vcs_sync_new_view_locked() has been called for the current view. */
+	/* Send nothing until vcs_sync_apply_view_locked() has been called for the current view. */
 	if (!sync->sending ||
 	    sync->rule.generation != vcs_view_locked(cluster)->generation)
 		return;
@@ -424,12 +424,12 @@ void vcs_msg_register_handler(struct vcs_cluster *cluster,
 		sync->handlers[sync->nr_handlers++] = handler;
 }
 
-void vcs_sync_new_view_locked(struct vcs_cluster *cluster, const struct vcs_view *new)
+void vcs_sync_apply_view_locked(struct vcs_cluster *cluster, const struct vcs_view *new)
 {
 	struct vcs_sync *sync = cluster->sync;
 
 	lockdep_assert_held(&cluster->lock);
-	vcs_sync_rule_new_view(&sync->rule, new);
+	vcs_sync_rule_apply_view(&sync->rule, new);
 	if (!vcs_has_agreed_msgs(cluster))
 		sync->rule.done = true;
 	sync->next_handler = 0;
@@ -595,7 +595,7 @@ bool vcs_sync_is_done_locked(struct vcs_cluster *cluster)
 	const struct vcs_sync_rule *rule = &cluster->sync->rule;
 
 	lockdep_assert_held(&cluster->lock);
-	/* Until vcs_sync_new_view_locked() runs, rule->done still refers to the previous view. */
+	/* Until vcs_sync_apply_view_locked() runs, rule->done still refers to the previous view. */
 	return view && rule->done && rule->generation == view->generation &&
 	       !*cluster->outbox->violation;
 }

@@ -24,7 +24,7 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
  * Discard all messages in the outbox. Call before the fencing and state transfer code sees a new
  * view.
  */
-void vcs_outbox_new_view_locked(struct vcs_cluster *cluster);
+void vcs_outbox_apply_view_locked(struct vcs_cluster *cluster);
 void vcs_outbox_kick(struct vcs_cluster *cluster);	/* resume submitting queued messages */
 
 /*
@@ -63,10 +63,10 @@ void vcs_msg_register_handler(struct vcs_cluster *cluster,
 
 int vcs_sync_setup(struct vcs_cluster *cluster);
 /*
- * Start a state transfer if view @new needs one. Call after vcs_outbox_new_view_locked(), and after
- * the handlers have processed the view.
+ * Start a state transfer if view @new needs one. Call after vcs_outbox_apply_view_locked(), and
+ * after the handlers have processed the view.
  */
-void vcs_sync_new_view_locked(struct vcs_cluster *cluster, const struct vcs_view *new);
+void vcs_sync_apply_view_locked(struct vcs_cluster *cluster, const struct vcs_view *new);
 /* Pass a decoded message to its handler unless it must be ignored. Returns 0 or -ENOMEM. */
 int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 			    const struct vcs_msg *msg);

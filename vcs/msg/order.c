@@ -49,7 +49,7 @@ static bool view_forms_the_cluster(const struct vcs_view *view)
 	return true;
 }
 
-void vcs_order_new_view(struct vcs_order *order, const struct vcs_view *view)
+void vcs_order_apply_view(struct vcs_order *order, const struct vcs_view *view)
 {
 	u32 history = order->history;
 

@@ -41,7 +41,7 @@ enum vcs_order_verdict {
 	VCS_ORDER_HISTORY_DIVERGED,
 };
 
-void vcs_order_new_view(struct vcs_order *order, const struct vcs_view *view);
+void vcs_order_apply_view(struct vcs_order *order, const struct vcs_view *view);
 /* Return the stamp for the next message, which the caller must then send. */
 struct vcs_order_stamp vcs_order_next_stamp(struct vcs_order *order);
 /*

@@ -38,7 +38,7 @@ static bool view_has_unsynced_member(const struct vcs_sync_rule *rule,
 	return false;
 }
 
-void vcs_sync_rule_new_view(struct vcs_sync_rule *rule, const struct vcs_view *view)
+void vcs_sync_rule_apply_view(struct vcs_sync_rule *rule, const struct vcs_view *view)
 {
 	const struct vcs_member *m, *oldest = view->members;
 

@@ -23,7 +23,7 @@ enum vcs_sync_verdict {
 	VCS_SYNC_STATE_LOST,	/* no remaining member has the state */
 };
 
-void vcs_sync_rule_new_view(struct vcs_sync_rule *rule, const struct vcs_view *view);
+void vcs_sync_rule_apply_view(struct vcs_sync_rule *rule, const struct vcs_view *view);
 enum vcs_sync_verdict vcs_sync_rule_receive(struct vcs_sync_rule *rule, u32 from,
 					    const struct vcs_msg *msg);
 bool vcs_sync_rule_delays_leave(const struct vcs_sync_rule *rule,

@@ -235,8 +235,8 @@ void sim_groups_view(struct sim_inc *inc, const struct cman_view *view)
 
 	if (!core->has_state)
 		memset(&core->groups, 0, sizeof(core->groups));
-	vcs_groups_new_view(&core->groups, view->generation, view->members,
-			    view->nr_members, view->departed, view->nr_departed);
+	vcs_groups_apply_view(&core->groups, view->generation, view->members,
+			      view->nr_members, view->departed, view->nr_departed);
 	if (core->writing)
 		core->write_generation = view->generation;
 }
