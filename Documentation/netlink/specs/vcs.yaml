@@ -1477,7 +1477,7 @@ operations:
         Success only means that the change is being attempted: check with
         get-nodelist, and retry.
 
-        Errors: those of set_nodelist in struct vcs_provider_ops; EAGAIN, a node
+        Errors: those of set() in struct vcs_nodelist_ops; EAGAIN, a node
         would become a tombstone while its fence is pending.
       attribute-set: vcs
       flags: [admin-perm]
