@@ -19,7 +19,7 @@
 
 #define COUNTERS_MAX	128
 #define OPTIONS_MAX	32
-#define CPU_SECONDS_MAX	120	/* for one seed; ends a livelock */
+#define CPU_SECONDS_MAX	120	/* CPU time limit per seed, to end a livelock */
 #define EXIT_USAGE	2
 
 struct counter {

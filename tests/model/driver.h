@@ -18,7 +18,7 @@ struct model_option {
 	uint32_t *number;
 };
 
-/* A scripted scenario, run by --cases. It receives the seed of --from. */
+/* A scripted scenario, run by --cases. Its seed is the value of --from. */
 struct model_case {
 	const char *name;
 	void (*run)(uint64_t seed);

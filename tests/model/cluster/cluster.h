@@ -26,11 +26,11 @@ struct cluster_node {
 struct cluster_config {
 	const char *join_options;	/* must include fence=model */
 	/* Each call returns a new random duration. */
-	uint64_t (*network_ns)(void);	/* of a message or a view, for each hop */
+	uint64_t (*network_ns)(void);	/* delay of a message or a view, per hop */
 	uint64_t (*detection_ns)(void);	/* from a join or failure to the next view */
-	uint64_t (*fence_ns)(void);	/* of a fence attempt */
+	uint64_t (*fence_ns)(void);	/* duration of a fence attempt */
 	uint64_t (*eviction_ns)(void);	/* from removal to eviction of an isolated node */
-	/* Rate of storage fences, per mille, if the core does not require a power-off. */
+	/* Probability, per mille, that a fence is a storage fence if the core allows one. */
 	uint32_t storage_fences;
 	/* Optional. Called when the node has left the cluster, unless the core reboots it. */
 	void (*left)(struct cluster_node *node);

@@ -38,7 +38,7 @@ struct vcs_listener {
 	struct vcs_listener_ops ops;
 	void *arg;
 	bool dispatching, left;
-	int rejection;			/* if set, the error for ended(); never registered */
+	int rejection;			/* if set, skip registration and pass this to ended() */
 	struct group_state state;
 
 	/* The callback that was fetched last. */
@@ -273,7 +273,7 @@ int vcs_listener_dispatch(struct vcs_listener *listener)
 	listener->dispatching = true;
 	do {
 		if (random_chance(libvcs_failure_rate)) {
-			/* Like the kernel after it fails to send a reply, notify again. */
+			/* Notify again, as the kernel does when it fails to send a reply. */
 			listener_call(listener, (vcs_user_renotify(listener->cookie), 0));
 			err = -ENOBUFS;
 			break;

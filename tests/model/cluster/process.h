@@ -60,7 +60,7 @@ void *xcalloc(size_t nr, size_t size);
 
 /* Rate, per mille, at which libvcs calls fail as if memory were exhausted. */
 extern uint32_t libvcs_failure_rate;
-/* Number of notifications after which the callback request fails before reaching the core. */
+/* Number of upcoming requests for a notified callback that fail before they reach the core. */
 extern uint32_t libvcs_nr_lost_requests;
 /* Number of upcoming vcs_listener_withdraw() calls that fail with -ENOBUFS. */
 extern uint32_t libvcs_nr_failing_withdrawals;
@@ -76,7 +76,7 @@ extern struct libvcs_rejection {
 
 struct group_state {
 	const struct vcs_listener *handle;
-	uint64_t recovery_seq;		/* of the last start callback */
+	uint64_t recovery_seq;		/* recovery number in the last start callback */
 	bool running;			/* between a finish and the next stop */
 };
 

@@ -18,7 +18,7 @@ struct packet {
 	struct list_head list;
 	enum { PACKET_VIEW, PACKET_MSG, PACKET_SUBMIT_READY } type;
 	u64 deliver_at;
-	u64 incarnation;		/* of the queue's node when the packet was queued */
+	u64 incarnation;		/* the queue owner's incarnation at enqueue time */
 	struct vcs_view_update view;	/* a message uses only uuid and generation */
 	u32 sender;
 	size_t len;
@@ -35,7 +35,7 @@ struct queue {
 static struct port {
 	struct net net;
 	struct mutex upcalls;		/* serializes upcalls with ->leave() */
-	struct vcs_cluster *cluster;	/* from ->join() to ->leave() */
+	struct vcs_cluster *cluster;	/* set from ->join() until ->leave() */
 	struct queue inbox, outbox;
 	struct vcs_view_update view;	/* the last view delivered to this node */
 	u64 joined_generation;

@@ -30,7 +30,7 @@ static void restart_daemon(void *arg)
 	node->daemon->may_fail = true;
 }
 
-static void daemon_exited(struct process *process)
+static void handle_daemon_exit(struct process *process)
 {
 	struct node *node = &nodes[process->node->nodeid - 1];
 
@@ -50,7 +50,7 @@ static void daemon_exited(struct process *process)
 void daemon_start(struct node *node)
 {
 	node->daemon = process_start(node->host, (char *[]){ "vcs-dlmd", "-f", CLUSTER, NULL },
-				     daemon_exited);
+				     handle_daemon_exit);
 }
 
 /* Handover */
@@ -86,7 +86,7 @@ void __wrap_handover_exec(struct handover *h, const char *cluster, const int *fd
 	node_log(node, "a new vcs-dlmd takes over");
 	model_cover("handover", 1);
 	node->daemon = start_with_state("--state", h);
-	node->daemon->on_exit = daemon_exited;
+	node->daemon->on_exit = handle_daemon_exit;
 	node->daemon->exec_ns = node->exec_ns ?: random_chance(300) ? random_below(SECOND) : 0;
 	for (; nr_fds; nr_fds--, fds++) {
 		node->daemon->files[*fds - FIRST_FD] = old->files[*fds - FIRST_FD];
@@ -97,7 +97,7 @@ void __wrap_handover_exec(struct handover *h, const char *cluster, const int *fd
 }
 
 /*
- * S9: once the daemon no longer reports that its listener waits for something, it may announce that
+ * S9: once the daemon has cleared the wait cause of its listener, it may announce that
  * all journals are replayed. So check that GFS2 is no longer blocked at that point.
  */
 int __wrap_libvcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what)
@@ -167,7 +167,7 @@ int __wrap_socket(int domain, int type, int protocol)
 	return process_install_fd(current_node()->uevents);
 }
 
-void uevent(struct node *node, const char *fmt, ...)
+void post_uevent(struct node *node, const char *fmt, ...)
 {
 	char text[128] = "";
 	va_list args;

@@ -41,10 +41,11 @@ static bool can_reach(const struct node *from, const struct node *to)
 }
 
 /*
- * Returns true if the two DLMs can exchange lock messages. Unlike status queries, lock messages
- * have sequence numbers. If only one DLM resets its numbers, the two ignore each other's messages.
+ * Returns true if the two DLMs can exchange lock messages, after opening a session if neither has
+ * one. Unlike status queries, lock messages have sequence numbers. If only one DLM resets its
+ * numbers, the two ignore each other's messages.
  */
-static bool has_session(const struct node *from, const struct node *to)
+static bool try_establish_session(const struct node *from, const struct node *to)
 {
 	uint32_t *local = &nodes[node_index(from)].dlm.sessions[node_index(to)];
 	uint32_t *remote = &nodes[node_index(to)].dlm.sessions[node_index(from)];
@@ -413,9 +414,9 @@ static bool has_event_done(const void *arg)
 
 /*
  * Handles a write to "event_done". An unsolicited write would end the wait for the next uevent
- * prematurely; uevent_and_wait() checks for that.
+ * prematurely; post_uevent_and_wait() checks for that.
  */
-void dlm_event_done(struct lockspace *ls, int result)
+void dlm_write_event_done(struct lockspace *ls, int result)
 {
 	/*
 	 * A second write after the daemon has refused the lockspace is a bug: had the write come
@@ -428,13 +429,13 @@ void dlm_event_done(struct lockspace *ls, int result)
 	ls->event_done = true;
 }
 
-static int uevent_and_wait(struct lockspace *ls, const char *action)
+static int post_uevent_and_wait(struct lockspace *ls, const char *action)
 {
 	if (ls->event_done)
 		model_fail("node %u got an unsolicited event_done for %s", ls->node->nodeid,
 			   ls_names[ls->number]);
-	uevent(ls->node, "ACTION=%s%cSUBSYSTEM=dlm%cLOCKSPACE=%s", action, 0, 0,
-	       ls_names[ls->number]);
+	post_uevent(ls->node, "ACTION=%s%cSUBSYSTEM=dlm%cLOCKSPACE=%s", action, 0, 0,
+		    ls_names[ls->number]);
 	task_await(has_event_done, ls, FOREVER);
 	ls->event_done = false;
 	return ls->event_result;
@@ -467,7 +468,7 @@ static int create_lockspace(struct lockspace *ls)
 		.exists = true, .instance = ++last_instance,
 	};
 	task_spawn(&ls->tasks, recovery_thread, ls);
-	err = uevent_and_wait(ls, "online");
+	err = post_uevent_and_wait(ls, "online");
 	if (err < 0) {
 		/*
 		 * A refused lockspace stays in sysfs briefly, where it looks like one that awaits a
@@ -536,7 +537,7 @@ void dlm_release_lockspace(struct lockspace *ls)
 {
 	acquire_lockspace_mutex(&ls->node->dlm);
 	if (ls->node->dlm.has_monitor)
-		uevent_and_wait(ls, "offline");
+		post_uevent_and_wait(ls, "offline");
 	ls->has_left = true;
 	if (is_last_lockspace(ls))
 		close_connections(ls);
@@ -566,13 +567,13 @@ static struct lockspace *lock_master(struct lockspace *ls, unsigned int lock)
 	master = peer(ls, i);
 	return ls->running && master->exists && master->running &&
 			       master->members[node_index(ls->node)].present &&
-			       (master == ls || has_session(ls->node, master->node)) ?
+			       (master == ls || try_establish_session(ls->node, master->node)) ?
 		       master :
 		       NULL;
 }
 
 /* Returns 0, -EAGAIN on a conflict, or -EBUSY if the master is unavailable. */
-static int check_request(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
+static int lock_request_status(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 {
 	const struct lockspace *master = lock_master(ls, lock);
 	unsigned int i, own = node_index(ls->node);
@@ -618,18 +619,18 @@ struct lock_request {
 	enum lock_mode mode;
 };
 
-static bool is_granted(const void *arg)
+static bool is_grantable(const void *arg)
 {
 	const struct lock_request *req = arg;
 
-	return !check_request(req->ls, req->lock, req->mode);
+	return !lock_request_status(req->ls, req->lock, req->mode);
 }
 
 static bool master_is_available(const void *arg)
 {
 	const struct lock_request *req = arg;
 
-	return check_request(req->ls, req->lock, req->mode) != -EBUSY;
+	return lock_request_status(req->ls, req->lock, req->mode) != -EBUSY;
 }
 
 bool dlm_try_lock(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
@@ -637,7 +638,7 @@ bool dlm_try_lock(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 	const struct lock_request req = { ls, lock, mode };
 	int ret;
 
-	while ((ret = check_request(ls, lock, mode)) == -EBUSY)
+	while ((ret = lock_request_status(ls, lock, mode)) == -EBUSY)
 		task_await(master_is_available, &req, FOREVER);
 	if (!ret)
 		set_mode(ls, lock, mode);
@@ -649,8 +650,8 @@ void dlm_lock(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 	const struct lock_request req = { ls, lock, mode };
 
 	ls->wanted[lock] = mode;
-	while (check_request(ls, lock, mode))
-		task_await(is_granted, &req, FOREVER);
+	while (lock_request_status(ls, lock, mode))
+		task_await(is_grantable, &req, FOREVER);
 	ls->wanted[lock] = MODE_NONE;
 	set_mode(ls, lock, mode);
 }
@@ -665,7 +666,7 @@ bool dlm_lock_has_waiter(struct lockspace *ls, unsigned int lock)
 	for (i = 0; i < NODES; i++)
 		if (peer(ls, i) != ls && peer(ls, i)->exists && peer(ls, i)->wanted[lock] &&
 		    peer(ls, i)->running && peer(ls, i)->members[node_index(ls->node)].present &&
-		    has_session(&nodes[i], ls->node))
+		    try_establish_session(&nodes[i], ls->node))
 			return true;
 	return false;
 }

@@ -13,7 +13,7 @@
 #define NODES		4
 #define LOCKSPACES	2
 #define JOURNALS	(NODES + 1)
-#define BLOCKS		3	/* of a filesystem, each with a lock */
+#define BLOCKS		3	/* blocks per filesystem; each has its own lock */
 
 enum lock_mode { MODE_NONE, MODE_SHARED, MODE_EXCLUSIVE };
 
@@ -117,13 +117,13 @@ struct gfs2 {
 	bool refuses_replay_requests;
 	bool daemon_cannot_write;
 
-	/* DLM generations: of the mount, the last start and the last stop. */
+	/* The DLM generation at mount time, at the last start and at the last stop. */
 	uint32_t mount_gen, start_gen, stop_gen;
 	bool joined;				/* it takes part in journal recovery */
 	bool first;				/* as the first mounter, it replays all journals */
 	bool blocked;				/* GFS2 must not use its locks */
 	bool frozen;				/* a glock stayed frozen in the last thaw */
-	bool freezing;		/* it reports a freeze, so that its daemon replays journals */
+	bool freezing;		/* sysfs shows a freeze, so the daemon replays journals */
 	bool unblocked;				/* the daemon unblocked it, and has not reblocked */
 	bool work_pending, work_running;	/* state of the control task */
 	uint32_t failed[JOURNALS];	/* DLM generation in which each owner failed */
@@ -165,14 +165,14 @@ void daemon_start(struct node *node);
 struct node *current_node(void);
 struct group_state lockspace_group(unsigned int ls_index);
 /* Sends a uevent. The formatted text consists of NUL-separated KEY=VALUE strings. */
-void uevent(struct node *node, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+void post_uevent(struct node *node, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 /* dlm.c */
 uint32_t dlm_comm_seq(const struct node *node, uint32_t nodeid);
 void dlm_stop(struct lockspace *ls);
 void dlm_start(struct lockspace *ls);
 /* Called when the daemon writes @result to "event_done". */
-void dlm_event_done(struct lockspace *ls, int result);
+void dlm_write_event_done(struct lockspace *ls, int result);
 void dlm_close_monitor(struct node *node);
 int dlm_new_lockspace(struct lockspace *ls);
 void dlm_release_lockspace(struct lockspace *ls);
@@ -204,10 +204,10 @@ void gfs2_recover_slot(struct lockspace *ls, uint32_t nodeid, int slot);
 void gfs2_recover_done(struct lockspace *ls);
 
 /* replay.c */
-extern uint32_t replay_failure_rate;	/* per mille of the daemons' journal replays */
+extern uint32_t replay_failure_rate;	/* failure rate of the daemons' replays, per mille */
 
 /* marker.c */
-/* Call these when a mount begins, and when the daemon has accepted or refused it. */
+/* Call the first when a mount begins, and the second once the daemon has accepted or refused it. */
 void marker_note_mount(const struct gfs2 *fs);
 void marker_check_result(const struct gfs2 *fs);
 
@@ -217,7 +217,7 @@ bool port_is_usable(const struct node *a, const struct node *b);
 bool port_is_stalled(const struct node *a, const struct node *b);
 void port_close(struct node *a, struct node *b);
 void port_stall_all(const struct node *node);
-void ports_open(void);
+void ports_open_all(void);
 
 /* locks.c */
 extern uint64_t locks_pause_ns;	/* maximum pause between the locks of a program */

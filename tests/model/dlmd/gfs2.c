@@ -39,9 +39,9 @@ static struct gfs2 *fs_of(const struct lockspace *ls)
 static void send_uevent(const struct gfs2 *fs, const char *action, unsigned int journal,
 			const char *result)
 {
-	uevent(fs->node, "ACTION=%s%cSUBSYSTEM=gfs2%cLOCKPROTO=lock_dlm%cLOCKTABLE=" CLUSTER
-	       ":%s%cJID=%u%cRECOVERY=%s", action, 0, 0, 0, ls_names[fs->number], 0,
-	       journal, 0, result);
+	post_uevent(fs->node, "ACTION=%s%cSUBSYSTEM=gfs2%cLOCKPROTO=lock_dlm%cLOCKTABLE=" CLUSTER
+		    ":%s%cJID=%u%cRECOVERY=%s", action, 0, 0, 0, ls_names[fs->number], 0,
+		    journal, 0, result);
 }
 
 /* Journals */
@@ -414,7 +414,7 @@ static void demote_locks(void *arg)
 /* Mounting */
 
 /* Takes LOCK_MOUNTED, like control_mount() of GFS2. Returns true for the first mounter. */
-static bool join_mounters(struct gfs2 *fs)
+static bool join_mounters_and_test_first(struct gfs2 *fs)
 {
 	struct lockspace *ls = ls_of(fs);
 	struct disk *disk = disk_of(fs);
@@ -444,7 +444,7 @@ static bool dlm_has_started(const void *arg)
 	return fs->stop_gen != fs->start_gen;
 }
 
-static void replay_all(struct gfs2 *fs)
+static void replay_all_as_first_mounter(struct gfs2 *fs)
 {
 	struct lockspace *ls = ls_of(fs);
 	struct disk *disk = disk_of(fs);
@@ -480,7 +480,7 @@ static void mount_thread(void *arg)
 		return;
 	}
 	task_spawn(&fs->tasks, control_thread, fs);
-	fs->first = join_mounters(fs);
+	fs->first = join_mounters_and_test_first(fs);
 	memset(fs->failed, 0, sizeof(fs->failed));
 	memset(fs->replayed, 0, sizeof(fs->replayed));
 	fs->joined = true;
@@ -497,7 +497,7 @@ static void mount_thread(void *arg)
 	fs->journals = gfs2_nr_journals(fs);
 	dlm_lock(ls, LOCK_JOURNAL + fs->journal, MODE_EXCLUSIVE);
 	if (fs->first)
-		replay_all(fs);
+		replay_all_as_first_mounter(fs);
 	else
 		apply_journal_entries(fs, fs->journal, 10 * SECOND);
 	fs->checked = true;

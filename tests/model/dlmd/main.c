@@ -49,7 +49,7 @@ static void reboot_later(void *arg)
 	boot_node(node);
 }
 
-static void powered_off(struct cluster_node *host)
+static void handle_power_off(struct cluster_node *host)
 {
 	struct node *node = &nodes[host->nodeid - 1];
 
@@ -61,7 +61,7 @@ static void powered_off(struct cluster_node *host)
  * S7, D2: GFS2 keeps writing under cached locks, so a node with a mounted filesystem must not keep
  * running after its membership has ended.
  */
-static void left_cluster(struct cluster_node *host)
+static void handle_cluster_left(struct cluster_node *host)
 {
 	const struct gfs2 *fs = nodes[host->nodeid - 1].gfs2;
 	unsigned int i;
@@ -104,12 +104,12 @@ static const struct cluster_config config = {
 	.join_options = "fence=model,callback_timeout=10",
 	.network_ns = network_latency, .detection_ns = up_to_a_second,
 	.fence_ns = up_to_two_seconds, .eviction_ns = up_to_two_seconds,
-	.left = left_cluster, .powered_off = powered_off,
+	.left = handle_cluster_left, .powered_off = handle_power_off,
 };
 
 /* Faults */
 
-static bool others_are_on(const struct node *node)
+static bool any_other_node_is_reachable(const struct node *node)
 {
 	const struct node *other;
 
@@ -125,7 +125,7 @@ static void inject_fault(struct node *node, struct gfs2 *fs)
 	uint32_t fault = fs->state == MOUNTED && random_chance(300) ? 3 : random_below(6);
 	struct node *other;
 
-	if (!others_are_on(node))
+	if (!any_other_node_is_reachable(node))
 		return;
 	if (fault == 0) {
 		cluster_power_off(node->host, "power failure");
@@ -160,7 +160,7 @@ static void power_off_last_mounted_node(const struct gfs2 *fs)
 		cluster_power_off(ready->host, "power failure");
 }
 
-static void random_action(struct node *node, uint32_t faults, uint32_t copies)
+static void perform_random_action(struct node *node, uint32_t faults, uint32_t copies)
 {
 	struct gfs2 *fs = &node->gfs2[random_below(LOCKSPACES)];
 
@@ -189,7 +189,7 @@ static struct gfs2 *nth_fs(unsigned int n)
 	return &nodes[n / LOCKSPACES].gfs2[n % LOCKSPACES];
 }
 
-static bool all_pass(const void *test)
+static bool all_filesystems_pass(const void *test)
 {
 	unsigned int i;
 
@@ -219,7 +219,7 @@ static void wait_until(fs_test_fn test, const char *what)
 {
 	unsigned int i;
 
-	if (task_await(all_pass, &test, TIMEOUT_NS))
+	if (task_await(all_filesystems_pass, &test, TIMEOUT_NS))
 		return;
 	for (i = 0; i < NODES * LOCKSPACES; i++)
 		log_state(nth_fs(i));
@@ -231,7 +231,7 @@ static void wait_until(fs_test_fn test, const char *what)
  * Returns true if @fs is mounted, and retries the mount if it was refused. A mount does not count
  * if the node is isolated or its daemon was killed, because that node is about to reboot.
  */
-static bool is_mounted(struct gfs2 *fs)
+static bool is_mounted_else_retry(struct gfs2 *fs)
 {
 	struct node *node = fs->node;
 
@@ -293,8 +293,8 @@ static void close_port_permanently(void)
 		nr_evicted += other->host->incarnation != incarnations[other - nodes];
 	if (nr_evicted > 1)
 		model_fail("a port was blocked, and %u nodes were evicted", nr_evicted);
-	ports_open();
-	wait_until(is_mounted, "mounted");
+	ports_open_all();
+	wait_until(is_mounted_else_retry, "mounted");
 }
 
 static bool is_not_mounting_copy(struct gfs2 *fs)
@@ -322,14 +322,14 @@ static void check_liveness(void)
 	reloads_over = true;
 	libvcs_failure_rate = 0;
 	replay_failure_rate = 0;
-	ports_open();
+	ports_open_all();
 	for (i = 0; i < NODES * LOCKSPACES; i++) {
 		fs = nth_fs(i);
 		if (fs->node->host->on && fs->state >= WITHDRAWING)
 			cluster_power_off(fs->node->host, "a filesystem has withdrawn");
 	}
 	unmount_copies();
-	wait_until(is_mounted, "mounted");
+	wait_until(is_mounted_else_retry, "mounted");
 	expect_progress(made_progress);
 	close_port_permanently();
 	expect_progress(made_progress);
@@ -363,9 +363,9 @@ static void run_seed(uint64_t seed)
 		boot_node(node);
 	while (task_now() < FAULTS_NS) {
 		task_sleep(random_below(random_chance(500) ? 20 * MS : SECOND));
-		random_action(&nodes[random_below(NODES)], faults, copies);
+		perform_random_action(&nodes[random_below(NODES)], faults, copies);
 		if (random_chance(repairs))
-			ports_open();
+			ports_open_all();
 	}
 	locks_pause_ns = 2 * SECOND;
 	check_liveness();
@@ -416,7 +416,7 @@ static void check_rejected_mount(uint64_t seed, const char *group, int error)
 		model_fail("the mount should have failed with error %d", error);
 
 	libvcs_rejection.prefix = NULL;
-	wait_until(is_mounted, "mounted");
+	wait_until(is_mounted_else_retry, "mounted");
 	if (fs->node->host->incarnation != incarnation)
 		model_fail("the node rebooted after its mount was rejected");
 }
@@ -514,7 +514,7 @@ static void fail_control_master_during_replay(bool reload)
 		if (reload && node != first)
 			process_signal(node->daemon, SIGHUP);
 	cluster_power_off(master->host, "power failure");
-	wait_until(is_mounted, "mounted");
+	wait_until(is_mounted_else_retry, "mounted");
 	expect_progress(made_progress);
 	for_each_node(node)
 		if (node != first && node != master &&
@@ -525,7 +525,7 @@ static void fail_control_master_during_replay(bool reload)
 static void a_journal_outlives_the_master_of_the_control_lock(uint64_t seed)
 {
 	boot_cluster(seed);
-	wait_until(is_mounted, "mounted");
+	wait_until(is_mounted_else_retry, "mounted");
 	for (unsigned int i = 0; i < 12; i++)
 		fail_control_master_during_replay(i % 2);
 }
@@ -539,7 +539,7 @@ static void a_journal_that_no_daemon_can_replay_is_awaited(uint64_t seed)
 	struct node *master, *first, *repaired, *node;
 
 	boot_cluster(seed);
-	wait_until(is_mounted, "mounted");
+	wait_until(is_mounted_else_retry, "mounted");
 	master = gfs2_control_master(nth_fs(0));
 	first = &nodes[(master - nodes + 1) % NODES];
 	repaired = &nodes[(master - nodes + 2) % NODES];
@@ -557,7 +557,7 @@ static void a_journal_that_no_daemon_can_replay_is_awaited(uint64_t seed)
 	if (!repaired->gfs2[0].blocked)
 		model_fail("GFS2 resumed although a journal could not be replayed");
 	repaired->gfs2[0].daemon_cannot_write = false;
-	wait_until(is_mounted, "mounted");
+	wait_until(is_mounted_else_retry, "mounted");
 	expect_progress(made_progress);
 }
 
@@ -566,7 +566,7 @@ static bool is_not_unmounting(struct gfs2 *fs)
 	return fs->state != UNMOUNTING;
 }
 
-/* The DLM of @node restarts its sequence numbers, and the other DLMs do not. */
+/* Unmount so that the DLM of @node resets its sequence numbers, but the other DLMs do not. */
 static void unmount_without_handshake(struct node *node)
 {
 	node->dlm.loses_handshake = true;
@@ -589,7 +589,7 @@ static void expect_delayed_mount(struct node *node, const char *fault)
 	if (strcmp(node->fault, fault))
 		model_fail("node %u waits for \"%s\", expected \"%s\"", node->nodeid, node->fault,
 			   fault);
-	wait_until(is_mounted, "mounted");
+	wait_until(is_mounted_else_retry, "mounted");
 	expect_progress(made_progress);
 }
 
@@ -601,7 +601,7 @@ static bool is_in_slow_exec(const void *node)
 static void a_mount_waits_for_the_reset_by_a_reloading_daemon(uint64_t seed)
 {
 	boot_cluster(seed);
-	wait_until(is_mounted, "mounted");
+	wait_until(is_mounted_else_retry, "mounted");
 	expect_progress(made_progress);
 	unmount_without_handshake(&nodes[0]);
 	task_sleep(5 * SECOND);
@@ -614,7 +614,7 @@ static void a_mount_waits_for_the_reset_by_a_reloading_daemon(uint64_t seed)
 static void a_mount_waits_for_the_recovery_from_the_unmount(uint64_t seed)
 {
 	boot_cluster(seed);
-	wait_until(is_mounted, "mounted");
+	wait_until(is_mounted_else_retry, "mounted");
 	expect_progress(made_progress);
 	nodes[1].dlm.stop_ns = 8 * SECOND;
 	unmount_without_handshake(&nodes[0]);

@@ -11,17 +11,17 @@
 #include "lib/tcp_probe.h"
 #include "dlmd.h"
 
-#define RESET_NS	(30 * MS)	/* until the peer sees a reset */
+#define RESET_NS	(30 * MS)	/* time until the peer sees a TCP reset */
 
 static struct tcp_path {
 	bool closed;
 	bool stalled;		/* the connection is stalled */
-	bool reset_lost;	/* only the peer of the resetting node is stalled */
+	bool reset_lost;	/* the reset was lost, so only the peer still sees a stall */
 	bool is_missing;	/* there is no connection */
 	const struct node *reset_by;	/* the node that reset it last */
 	uint64_t reset_ns;
 } paths[NODES][NODES];
-static bool admitted[NODES][NODES];	/* the firewall of the first node admits the second */
+static bool admitted[NODES][NODES];	/* [a][b]: the firewall of node a admits node b */
 
 static struct tcp_path *path_between(const struct node *a, const struct node *b)
 {
@@ -67,7 +67,7 @@ void port_stall_all(const struct node *node)
 			path_between(node, other)->stalled = true;
 }
 
-void ports_open(void)
+void ports_open_all(void)
 {
 	struct node *a, *b;
 

@@ -60,7 +60,7 @@ static struct target resolve_path(const char *path)
 }
 
 /* D2: randomly fails an operation that is fatal to the daemon, and permits the daemon to exit. */
-static bool inject_fatal_error(uint32_t weight)
+static bool maybe_inject_fatal_error(uint32_t weight)
 {
 	bool fails = random_chance(weight * libvcs_failure_rate);
 
@@ -79,12 +79,12 @@ static bool write_comm(struct node *node, struct comm *comm, const char *file, c
 
 static bool write_lockspace(struct lockspace *ls, const char *file, const char *text)
 {
-	if (!ls->exists || (!strcmp(file, "control") && inject_fatal_error(2)))
+	if (!ls->exists || (!strcmp(file, "control") && maybe_inject_fatal_error(2)))
 		return false;
 	if (!strcmp(file, "id"))
 		ls->id = strtoul(text, NULL, 10);
 	else if (!strcmp(file, "event_done"))
-		dlm_event_done(ls, atoi(text));
+		dlm_write_event_done(ls, atoi(text));
 	else if (!strcmp(file, DONE_DELAY) && !ls->node->dlm.patched)
 		model_fail("node %u writes %s, which its DLM lacks", ls->node->nodeid, file);
 	else if (!strcmp(file, DONE_DELAY))
@@ -100,7 +100,7 @@ static bool write_lockspace(struct lockspace *ls, const char *file, const char *
 
 static bool write_gfs2(struct gfs2 *fs, const char *file, const char *text)
 {
-	if (!strcmp(file, "lock_module/block") && *text == '1' && inject_fatal_error(20))
+	if (!strcmp(file, "lock_module/block") && *text == '1' && maybe_inject_fatal_error(20))
 		return false;
 	if (!strcmp(file, "lock_module/recover") && fs->refuses_replay_requests) {
 		errno = EINVAL;
@@ -225,7 +225,7 @@ bool configfs_mkdir(const char *path)
 	struct target target;
 
 	task_delay();
-	if (inject_fatal_error(1))
+	if (maybe_inject_fatal_error(1))
 		return false;
 	target = resolve_path(path);
 	if (target.comm && !target.comm->exists)

@@ -9,7 +9,7 @@
 
 static void fail_host(struct sim_host *m)
 {
-	power_failure(m);
+	cut_host_power(m);
 	world_run(TICK_MS);
 }
 
@@ -24,7 +24,7 @@ static struct vm *setup_running_guest(uint64_t seed)
 	return vm;
 }
 
-static unsigned int mib_on(const struct sim_host *m)
+static unsigned int guest_mib_on(const struct sim_host *m)
 {
 	const struct vm *vm;
 	unsigned int mib = 0;
@@ -45,10 +45,10 @@ static void fifty_guests_start_in_five_seconds(uint64_t seed)
 	world_run(5000);
 	fenced_ms = world.now_ms;
 	fail_host(NODE(3));
-	while (mib_on(NULL) && world.now_ms - fenced_ms <= 5000)
+	while (guest_mib_on(NULL) && world.now_ms - fenced_ms <= 5000)
 		world_run(TICK_MS);
 	model_log("the last guest runs %lu ms after the fence", world.now_ms - fenced_ms);
-	expect(mib_on(NODE(1)) == 25 && mib_on(NODE(2)) == 25);
+	expect(guest_mib_on(NODE(1)) == 25 && guest_mib_on(NODE(2)) == 25);
 }
 
 static void placement_follows_memory_and_preference(uint64_t seed)
@@ -159,7 +159,7 @@ static void a_power_outage_moves_no_guest(uint64_t seed)
 		world_add_guest(m, m->nodeid, 0);
 	world_run(5000);
 	for_each_sim_host(m)
-		power_failure(m);
+		cut_host_power(m);
 	world_run(1000);
 	for_each_sim_host(m) {
 		m->boot_ms = 1;
@@ -168,7 +168,7 @@ static void a_power_outage_moves_no_guest(uint64_t seed)
 	}
 	world_run(25000);
 	for_each_sim_host(m)
-		expect(mib_on(m) == m->nodeid);
+		expect(guest_mib_on(m) == m->nodeid);
 }
 
 static void a_removed_guest_is_left_alone(uint64_t seed)
@@ -176,7 +176,7 @@ static void a_removed_guest_is_left_alone(uint64_t seed)
 	struct guest_msg late = { .magic = GMSG_MAGIC, .kind = GMSG_DISCOVERED };
 	struct vm *vm = setup_running_guest(seed);
 
-	daemon_request(NODE(2), VMS + 1, GMSG_REMOVE, vm, 0);
+	daemon_submit_request(NODE(2), VMS + 1, GMSG_REMOVE, vm, 0);
 	world_run(1000);
 	late.guest = vm->header;
 	expect(!NODE(3)->ops.send_msg(NODE(3)->node, 0, &late));
@@ -210,7 +210,7 @@ static struct vm *setup_stale_guest(uint64_t seed)
 	world_run(5000);
 	vm->is_full = true;
 	/* This save fails, and must not delay the next save. */
-	daemon_post(NODE(1), EVENT_LIFECYCLE, vm->name);
+	daemon_post_event(NODE(1), EVENT_LIFECYCLE, vm->name);
 	world_run(1000);
 	virt_edit(NODE(1), vm);
 	world_run(1000);
@@ -285,7 +285,7 @@ static void a_change_during_a_save_is_noticed(uint64_t seed)
 	struct vm *vm = setup_stale_guest(seed);
 	struct worker *worker;
 
-	daemon_post(NODE(1), EVENT_LIFECYCLE, vm->name);
+	daemon_post_event(NODE(1), EVENT_LIFECYCLE, vm->name);
 	while (!has_just_saved(NODE(1)))
 		world_run(1);
 	for (worker = NODE(1)->workers; worker < NODE(1)->workers + JOBS_MAX; worker++)
@@ -417,7 +417,7 @@ static void an_abandoned_migration_permits_no_start(uint64_t seed)
 	virt_start(NODE(2), vm, true);
 	world_run(5000);
 	expect(node_expect_migration(NODE(2)->node, vm->name) == REPLY_OK);
-	daemon_post(NODE(2), EVENT_LIFECYCLE, vm->name);
+	daemon_post_event(NODE(2), EVENT_LIFECYCLE, vm->name);
 	domain_of(NODE(2), vm)->version = 1;
 	virt_start(NODE(2), vm, true);
 	world_run(5000);
@@ -492,7 +492,7 @@ static void a_storage_fence_is_not_enough(uint64_t seed)
 	cluster_config.storage_fences = 1000;
 	world.fence_ms = 20000;
 	world.eviction_ms = 600000;
-	isolate(NODE(1));
+	isolate_host(NODE(1));
 	world_run(35000);
 	expect(runs_on(vm) == NODE(1) && vm->boots == 1);
 	world_run(15000);
@@ -504,7 +504,7 @@ static void an_evicted_host_reboots(uint64_t seed)
 	setup_running_guest(seed);
 	world.fence_ms = 50000;
 	world.eviction_ms = 1000;
-	isolate(NODE(1));
+	isolate_host(NODE(1));
 	world_run(2000);
 	expect(!NODE(1)->base->on);
 }
@@ -654,7 +654,7 @@ static void a_guest_is_saved_while_a_drain_migrates_it(uint64_t seed)
 	domain_of(source->peer, vm)->due_ms = world.now_ms + 200000;
 	world_run(100000);
 	saves = vm->saves;
-	daemon_post(NODE(1), EVENT_LIVE_CHANGE, vm->name);
+	daemon_post_event(NODE(1), EVENT_LIVE_CHANGE, vm->name);
 	world_run(100);
 	expect(runs_on(vm) == NODE(1) && vm->saves > saves);
 	world_run(150000);

@@ -41,7 +41,7 @@ void daemon_clear_state(struct sim_host *m)
 		domain_of(m, vm)->hook_pending = false;
 }
 
-static void daemon_exited(struct process *process)
+static void handle_daemon_exit(struct process *process)
 {
 	struct sim_host *m = &world.hosts[process->node->nodeid - 1];
 
@@ -66,9 +66,9 @@ void daemon_start(struct sim_host *m)
 	m->daemon_ms = 0;
 	m->event_pipe = xcalloc(1, sizeof(*m->event_pipe));
 	m->daemon = process_start(m->base, (char *[]){ "vcs-guestd", "-f", CLUSTER, NULL },
-				  daemon_exited);
+				  handle_daemon_exit);
 	if (!m->libvirt_ms)
-		daemon_post(m, EVENT_LIBVIRT_STATUS, "");
+		daemon_post_event(m, EVENT_LIBVIRT_STATUS, "");
 }
 
 void daemon_kill(struct sim_host *m, uint64_t ms)
@@ -77,7 +77,7 @@ void daemon_kill(struct sim_host *m, uint64_t ms)
 	m->daemon_ms = ms ? world.now_ms + ms : 0;
 }
 
-void daemon_post(struct sim_host *m, int kind, const char *text)
+void daemon_post_event(struct sim_host *m, int kind, const char *text)
 {
 	struct event event = { .kind = kind };
 
@@ -91,8 +91,8 @@ void daemon_wake(struct sim_host *m)
 	file_notify(m->event_pipe);
 }
 
-void daemon_request(struct sim_host *m, int id, enum guest_msg_kind kind, struct vm *vm,
-		    uint32_t prefer)
+void daemon_submit_request(struct sim_host *m, int id, enum guest_msg_kind kind, struct vm *vm,
+			   uint32_t prefer)
 {
 	request_submit(m->node, id, kind, vm->name, prefer, false);
 	daemon_wake(m);
@@ -126,7 +126,7 @@ static bool is_same_position(struct position a, struct position b)
 	return a.recovery == b.recovery && a.messages == b.messages;
 }
 
-bool is_up_to_date(const struct sim_host *m)
+bool has_all_messages(const struct sim_host *m)
 {
 	return m->sent_tag == m->ordered_tag &&
 	       (!m->node || (!m->node->is_stopped && is_same_position(m->position, latest)));
@@ -194,7 +194,7 @@ void __wrap_node_recovery_start(struct node *node, const struct vcs_change *chan
 		has_list |= !change->members[i].joined;
 	if (has_list)
 		return;
-	forget_recent_commands();
+	drop_unrecorded_expectations();
 	/*
 	 * All members are new, so the guest list was lost. It was the only record that a drain had
 	 * pressed a guest's power button, so such a guest may now end up in either state.

@@ -19,7 +19,7 @@ enum qemu { QEMU_NONE, QEMU_IN_HOOK, QEMU_BOOTING, QEMU_RECEIVING, QEMU_HAS_SENT
 
 /* A guest in the libvirt of one host. */
 struct domain {
-	int version;		/* of its definition; 0: undefined */
+	int version;		/* version of its definition; 0: undefined */
 	enum qemu qemu;
 	enum domain_state end;	/* how its last QEMU exited */
 	uint64_t due_ms;	/* time of the next step of its QEMU */
@@ -41,7 +41,7 @@ struct worker {
 /* A point in the sequence of recoveries and messages, which is the same for all daemons. */
 struct position {
 	uint64_t recovery;		/* the last finished recovery */
-	uint64_t messages;		/* delivered since that recovery */
+	uint64_t messages;		/* messages delivered since that recovery */
 };
 
 struct sim_host {
@@ -64,7 +64,7 @@ struct sim_host {
 
 	bool is_member;			/* a daemon has joined the group since boot */
 	bool is_new;			/* its daemon has not finished a recovery yet */
-	uint64_t sent_tag, ordered_tag;	/* of its last sent and last delivered message */
+	uint64_t sent_tag, ordered_tag;	/* tags of its last sent and last delivered message */
 	struct position position;
 };
 
@@ -78,7 +78,7 @@ struct vm {
 	bool has_file;
 	bool is_full;		/* the filesystem of its file is full */
 	struct guest header;	/* the header of its file */
-	int version;		/* of the definition in its file */
+	int version;		/* version of the definition in its file */
 	bool is_open;		/* its file marks the disks as open */
 	unsigned int saves;
 	enum expectation expected;		/* the state that its owner expects */
@@ -108,18 +108,18 @@ void world_boot(uint64_t seed, unsigned int nr_hosts, uint32_t capacity_mib);
 /* Adds a guest that runs on @m. */
 struct vm *world_add_guest(struct sim_host *m, uint32_t memory_mib, uint32_t prefer);
 void world_run(uint64_t ms);
-void power_failure(struct sim_host *m);
-void isolate(struct sim_host *m);
+void cut_host_power(struct sim_host *m);
+void isolate_host(struct sim_host *m);
 void expect_no_qemu(struct sim_host *m, const char *event);
 struct sim_host *runs_on(const struct vm *vm);
 struct vm *vm_named(const char *name);
 /* Returns the entry of @vm in the guest list of any connected member. */
 const struct guest *entry_of(const struct vm *vm);
 /*
- * Stops expecting a particular state of each guest whose last start or shutdown has not reached the
- * guest list yet, because a fault may lose that command.
+ * Sets EXPECT_ANY for each guest whose last start or shutdown has not reached the guest list yet,
+ * because a fault may lose that command.
  */
-void forget_recent_commands(void);
+void drop_unrecorded_expectations(void);
 uint64_t random_due_ms(void);
 
 #define expect(condition) \
@@ -130,14 +130,14 @@ void daemon_start(struct sim_host *m);
 /* Kills the daemon, and restarts it after @ms. If @ms is 0, it is not restarted. */
 void daemon_kill(struct sim_host *m, uint64_t ms);
 void daemon_clear_state(struct sim_host *m);
-void daemon_post(struct sim_host *m, int kind, const char *text);
+void daemon_post_event(struct sim_host *m, int kind, const char *text);
 void daemon_wake(struct sim_host *m);
 /* Submits a request from the hook or, if @id is above VMS, from an administrator. */
-void daemon_request(struct sim_host *m, int id, enum guest_msg_kind kind, struct vm *vm,
-		    uint32_t prefer);
+void daemon_submit_request(struct sim_host *m, int id, enum guest_msg_kind kind, struct vm *vm,
+			   uint32_t prefer);
 struct sim_host *host_of(const struct node *node);
 /* True if all messages of @m are delivered, and @m has received those of the other hosts. */
-bool is_up_to_date(const struct sim_host *m);
+bool has_all_messages(const struct sim_host *m);
 
 /* libvirt.c */
 struct domain *domain_of(struct sim_host *m, const struct vm *vm);

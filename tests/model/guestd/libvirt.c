@@ -88,7 +88,7 @@ void virt_restart_libvirtd(struct sim_host *m, uint64_t ms)
 	struct vm *vm;
 
 	model_log("host %u: libvirtd restarts", m->nodeid);
-	forget_recent_commands();
+	drop_unrecorded_expectations();
 	m->libvirt_ms = world.now_ms + ms;
 	for_each_vm(vm) {
 		struct domain *d = domain_of(m, vm);
@@ -99,7 +99,7 @@ void virt_restart_libvirtd(struct sim_host *m, uint64_t ms)
 			};
 	}
 	if (m->node)
-		daemon_post(m, EVENT_LIBVIRT_STATUS, "libvirtd has exited");
+		daemon_post_event(m, EVENT_LIBVIRT_STATUS, "libvirtd has exited");
 }
 
 static void call_hook(struct sim_host *m, struct vm *vm)
@@ -110,7 +110,7 @@ static void call_hook(struct sim_host *m, struct vm *vm)
 		virt_exit(m, vm, DOMAIN_CRASHED);
 	} else if (m->node) {
 		d->hook_pending = true;
-		daemon_request(m, vm - world.vms + 1, GMSG_START, vm, 0);
+		daemon_submit_request(m, vm - world.vms + 1, GMSG_START, vm, 0);
 	}
 }
 
@@ -182,7 +182,7 @@ static void finish_boot(struct sim_host *m, struct vm *vm)
  * Advances an incoming migration by one step: the source QEMU pauses, the target QEMU runs, and the
  * source QEMU exits. A fault may follow any step.
  */
-static void migrate_in(struct sim_host *m, struct vm *vm)
+static void advance_incoming_migration(struct sim_host *m, struct vm *vm)
 {
 	struct domain *d = domain_of(m, vm), *source = domain_of(d->peer, vm);
 
@@ -212,7 +212,7 @@ static void migrate_in(struct sim_host *m, struct vm *vm)
 	}
 }
 
-static void migrate_out(struct sim_host *m, struct vm *vm)
+static void advance_outgoing_migration(struct sim_host *m, struct vm *vm)
 {
 	struct domain *d = domain_of(m, vm);
 
@@ -244,11 +244,11 @@ static void domain_tick(struct sim_host *m, struct vm *vm)
 	else if (d->qemu == QEMU_BOOTING)
 		finish_boot(m, vm);
 	else if (d->qemu == QEMU_RECEIVING)
-		migrate_in(m, vm);
+		advance_incoming_migration(m, vm);
 	else if (d->off_ms && d->off_ms <= world.now_ms && !d->peer && d->qemu == QEMU_RUNNING)
 		virt_exit(m, vm, DOMAIN_SHUT_DOWN);
 	else if (d->peer || d->qemu == QEMU_HAS_SENT)
-		migrate_out(m, vm);
+		advance_outgoing_migration(m, vm);
 }
 
 void virt_tick(struct sim_host *m)
@@ -258,7 +258,7 @@ void virt_tick(struct sim_host *m)
 	if (m->libvirt_ms && world.now_ms >= m->libvirt_ms) {
 		m->libvirt_ms = 0;
 		if (m->node)
-			daemon_post(m, EVENT_LIBVIRT_STATUS, "");
+			daemon_post_event(m, EVENT_LIBVIRT_STATUS, "");
 	}
 	for_each_vm(vm) {
 		uint64_t *event_ms = &m->event_ms[vm - world.vms];
@@ -269,6 +269,6 @@ void virt_tick(struct sim_host *m)
 			continue;
 		*event_ms = 0;
 		if (m->node && !m->libvirt_ms)
-			daemon_post(m, EVENT_LIFECYCLE, vm->name);
+			daemon_post_event(m, EVENT_LIFECYCLE, vm->name);
 	}
 }

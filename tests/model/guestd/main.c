@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The main program of the vcs-guestd model. It injects random faults and commands, and then checks
- * that every guest is in the state that its owner left it in.
+ * that every guest is in the state that its owner last requested.
  */
 #include "guestd.h"
 
@@ -21,13 +21,13 @@ static bool can_lose_host(const struct sim_host *victim)
 static void inject_power_loss(struct sim_host *m, struct vm *vm)
 {
 	if (can_lose_host(m))
-		power_failure(m);
+		cut_host_power(m);
 }
 
 static void inject_isolation(struct sim_host *m, struct vm *vm)
 {
 	if (can_lose_host(m))
-		isolate(m);
+		isolate_host(m);
 }
 
 /*
@@ -63,7 +63,7 @@ static void inject_outage(struct sim_host *m, struct vm *vm)
 {
 	for_each_sim_host(m)
 		if (m->is_member && !m->base->isolated)
-			power_failure(m);
+			cut_host_power(m);
 }
 
 static void inject_libvirt_restart(struct sim_host *m, struct vm *vm)
@@ -98,14 +98,14 @@ static void inject_start(struct sim_host *m, struct vm *vm)
  * Returns true if vcs-guestd is certain to record a shutdown or an edit of @vm now. "Shutdown and
  * drain" in guests.rst lists the situations in which it may miss a shutdown.
  */
-static bool would_be_noticed(struct sim_host *m, const struct vm *vm)
+static bool daemon_would_notice_change(struct sim_host *m, const struct vm *vm)
 {
 	const struct guest *guest = m->node ? guest_lookup(&m->node->list, vm->name) : entry_of(vm);
 
 	return guest && guest->host == m->nodeid && guest->state == GUEST_RUNNING && !guest->peer &&
 	       domain_of(m, vm)->version && !domain_of(m, vm)->off_ms && !m->libvirt_ms &&
 	       !m->storage_failed &&
-	       !(m->node && m->node->self.draining) && is_up_to_date(m) && !m->is_new;
+	       !(m->node && m->node->self.draining) && has_all_messages(m) && !m->is_new;
 }
 
 static void inject_shutdown(struct sim_host *m, struct vm *vm)
@@ -114,7 +114,7 @@ static void inject_shutdown(struct sim_host *m, struct vm *vm)
 	if (!m)
 		return;
 	model_log("host %u: an administrator shuts down guest %s", m->nodeid, vm->name);
-	vm->expected = would_be_noticed(m, vm) ? EXPECT_DOWN : EXPECT_ANY;
+	vm->expected = daemon_would_notice_change(m, vm) ? EXPECT_DOWN : EXPECT_ANY;
 	vm->is_known = false;
 	virt_exit(m, vm, DOMAIN_SHUT_DOWN);
 }
@@ -139,14 +139,15 @@ static void inject_migration(struct sim_host *m, struct vm *vm)
 static void inject_edit(struct sim_host *m, struct vm *vm)
 {
 	m = runs_on(vm);
-	if (m && would_be_noticed(m, vm))
+	if (m && daemon_would_notice_change(m, vm))
 		virt_edit(m, vm);
 }
 
 static void inject_preference(struct sim_host *m, struct vm *vm)
 {
 	if (m->node)
-		daemon_request(m, VMS + 1, GMSG_PREFER, vm, random_below(world.nr_hosts + 1));
+		daemon_submit_request(m, VMS + 1, GMSG_PREFER, vm,
+				      random_below(world.nr_hosts + 1));
 }
 
 static const struct {

@@ -49,13 +49,13 @@ static bool expected_state_is_recorded(const struct vm *vm)
 			continue;
 		guest = m->node ? guest_lookup(&m->node->list, vm->name) : NULL;
 		if (!guest || guest->want_running != runs ||
-		    (!runs && guest->state != GUEST_STOPPED) || !is_up_to_date(m))
+		    (!runs && guest->state != GUEST_STOPPED) || !has_all_messages(m))
 			return false;
 	}
 	return vm->header.want_running == runs;
 }
 
-void forget_recent_commands(void)
+void drop_unrecorded_expectations(void)
 {
 	struct vm *vm;
 
@@ -64,14 +64,14 @@ void forget_recent_commands(void)
 			vm->expected = EXPECT_ANY;
 }
 
-static void powered_off(struct cluster_node *base)
+static void handle_power_off(struct cluster_node *base)
 {
 	struct sim_host *m = &world.hosts[base->nodeid - 1];
 	struct vm *vm;
 
 	if (!m->may_reboot)
 		model_fail("node %u was rebooted or fenced without a fault", m->nodeid);
-	forget_recent_commands();
+	drop_unrecorded_expectations();
 	daemon_clear_state(m);
 	m->daemon_ms = 0;
 	m->is_member = false;
@@ -91,7 +91,7 @@ static void powered_off(struct cluster_node *base)
  * Reboots a host that has left the cluster after a drain. No QEMU may be left on it. After an
  * eviction, the core must already have rebooted the host (S7).
  */
-static void left_cluster(struct cluster_node *base)
+static void handle_cluster_left(struct cluster_node *base)
 {
 	struct sim_host *m = &world.hosts[base->nodeid - 1];
 
@@ -101,13 +101,13 @@ static void left_cluster(struct cluster_node *base)
 	cluster_power_off(base, "out of the cluster");
 }
 
-void power_failure(struct sim_host *m)
+void cut_host_power(struct sim_host *m)
 {
 	m->may_reboot = true;
 	cluster_power_off(m->base, "power failure");
 }
 
-void isolate(struct sim_host *m)
+void isolate_host(struct sim_host *m)
 {
 	m->may_reboot = true;
 	cluster_isolate(m->base);
@@ -148,7 +148,7 @@ struct cluster_config cluster_config = {
 	.join_options = "fence=model",
 	.network_ns = network_ns, .detection_ns = detection_ns,
 	.fence_ns = fence_ns, .eviction_ns = eviction_ns,
-	.left = left_cluster, .powered_off = powered_off,
+	.left = handle_cluster_left, .powered_off = handle_power_off,
 };
 
 static void host_tick(struct sim_host *m)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * The part of the kernel API that the core uses, for programs in user space.
- * The Makefile links every kernel header that is included to this file.
+ * The Makefile replaces every kernel header that the sources include with a symlink to this file.
  */
 #ifndef _MODEL_KERNEL_H
 #define _MODEL_KERNEL_H
@@ -459,15 +459,15 @@ enum { WQ_UNBOUND, WQ_MEM_RECLAIM, WQ_HIGHPRI };
 #define destroy_workqueue(q)	((void)(q))
 #define system_unbound_wq	alloc_workqueue()
 #define flush_workqueue(q)	((void)(q), work_flush())
-#define queue_work(q, w)	((void)(q), work_queue(w, 0, false))
-#define queue_delayed_work(q, w, j) ((void)(q), work_queue(&(w)->work, j, false))
-#define mod_delayed_work(q, w, j) ((void)(q), work_queue(&(w)->work, j, true))
-#define schedule_work(w)	work_queue(w, 0, false)
+#define queue_work(q, w)	((void)(q), work_submit(w, 0, false))
+#define queue_delayed_work(q, w, j) ((void)(q), work_submit(&(w)->work, j, false))
+#define mod_delayed_work(q, w, j) ((void)(q), work_submit(&(w)->work, j, true))
+#define schedule_work(w)	work_submit(w, 0, false)
 #define cancel_work_sync(w)	work_cancel(w, true)
 #define cancel_delayed_work(w)	work_cancel(&(w)->work, false)
 #define cancel_delayed_work_sync(w) work_cancel(&(w)->work, true)
 extern char dummy_workqueue;
-bool work_queue(struct work_struct *work, unsigned long delay, bool modify);
+bool work_submit(struct work_struct *work, unsigned long delay, bool modify);
 bool work_cancel(struct work_struct *work, bool sync);
 bool flush_work(struct work_struct *work);
 bool flush_delayed_work(struct delayed_work *work);

@@ -43,11 +43,11 @@ struct task {
 	bool waiting;
 	uint64_t deadline;
 	const void *channel;		/* the channel passed to task_wait() */
-	struct task *next_waiter;	/* in its hash bucket */
-	bool (*ready)(const void *arg);	/* of task_await(); NULL once it is true */
+	struct task *next_waiter;	/* next task in the same hash bucket */
+	bool (*ready)(const void *arg);	/* task_await() condition; NULL once it is true */
 	const void *ready_arg;
 
-	void *context[5];		/* of __builtin_setjmp() */
+	void *context[5];		/* buffer for __builtin_setjmp() */
 	char *stack, *stack_pointer;	/* NULL until the task has run */
 	size_t stack_size;
 	void *fiber;			/* ThreadSanitizer's handle for the task */

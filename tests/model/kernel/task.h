@@ -54,8 +54,8 @@ void task_wake(const void *channel);
 /* Returns false if no task was waiting. */
 bool task_wake_one(const void *channel);
 /*
- * Waits until @ready returns true, and then for one scheduling latency. @ready is polled whenever
- * no task can run. Returns false on timeout.
+ * Waits until @ready returns true, and then sleeps for a further random scheduling latency. @ready
+ * is polled whenever no task can run. Returns false on timeout.
  */
 bool task_await(bool (*ready)(const void *arg), const void *arg, uint64_t timeout_ns);
 /* Sleeps for one scheduling latency. */

@@ -7,7 +7,7 @@
 
 struct worker {
 	struct list_head node;
-	struct work_struct *work;	/* never dereferenced later: it may free itself */
+	struct work_struct *work;	/* the running item, which may already have freed itself */
 };
 
 char dummy_workqueue;
@@ -100,7 +100,7 @@ static bool dequeue_work(struct work_struct *work)
 	return true;
 }
 
-bool work_queue(struct work_struct *work, unsigned long delay, bool modify)
+bool work_submit(struct work_struct *work, unsigned long delay, bool modify)
 {
 	static bool started;
 	bool was_pending;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The kernel consumers of the listeners model. Two on each node compete for one group name, and
- * register whether or not the cluster exists. They sometimes use the wrong level, fail a start,
- * withdraw, or unregister from a callback. Each registration has its own struct vcs_listener, so
- * that AddressSanitizer reports any use after unregistration.
+ * The kernel consumers of the listeners model. Each node has two consumers, which compete for one
+ * group name and register whether or not the cluster exists. They sometimes use the wrong level,
+ * fail a start, withdraw, or unregister from a callback. Each registration has its own struct
+ * vcs_listener, so that AddressSanitizer reports any use after unregistration.
  */
 #include "vcs/core/cluster.h"
 #include "listeners.h"
@@ -77,7 +77,7 @@ static struct consumer *callback_enter(struct vcs_listener *listener, const char
  * Sometimes unregisters the listener from within its callback. If @may_be_last is set, no further
  * callback may come, so a session that unregisters itself must do so now.
  */
-static void callback_exit(struct vcs_listener *listener, bool may_be_last)
+static void maybe_unregister_in_callback(struct vcs_listener *listener, bool may_be_last)
 {
 	const struct session *s = &to_registration(listener)->consumer->session;
 
@@ -94,7 +94,7 @@ static void consumer_stop(struct vcs_listener *listener)
 	sleep_up_to(5);
 	c->session.running = false;
 	vcs_listener_stopped(listener);
-	callback_exit(listener, false);
+	maybe_unregister_in_callback(listener, false);
 }
 
 /* S1: no consumer may start while a consumer on a live member still runs in another recovery. */
@@ -158,7 +158,7 @@ static void consumer_start(struct vcs_listener *listener, const struct vcs_chang
 		s->has_recovered = true;
 		vcs_listener_done(listener, change->id, 0);
 	}
-	callback_exit(listener, false);
+	maybe_unregister_in_callback(listener, false);
 }
 
 static void consumer_finish(struct vcs_listener *listener)
@@ -166,13 +166,13 @@ static void consumer_finish(struct vcs_listener *listener)
 	struct session *s = &callback_enter(listener, "finish", true)->session;
 
 	s->finished_seq = s->seq;
-	callback_exit(listener, true);
+	maybe_unregister_in_callback(listener, true);
 }
 
 static void consumer_cluster_changed(struct vcs_listener *listener, bool quorate)
 {
 	callback_enter(listener, "cluster_changed", false)->session.knows_cluster = true;
-	callback_exit(listener, false);
+	maybe_unregister_in_callback(listener, false);
 }
 
 static bool is_valid_end(const struct session *s, int error)
@@ -197,7 +197,7 @@ static void consumer_ended(struct vcs_listener *listener, int error)
 	model_cover("completed withdrawal", !error);
 	c->session.running = false;
 	c->session.ended = true;
-	callback_exit(listener, true);
+	maybe_unregister_in_callback(listener, true);
 }
 
 static struct vcs_listener *consumer_register(struct consumer *c)
@@ -283,7 +283,7 @@ void consumers_start(void)
 	}
 }
 
-bool consumers_recovered(void)
+bool consumers_have_recovered(void)
 {
 	const struct consumer *c;
 

@@ -11,7 +11,7 @@
 
 #define FAULTS_MS	60000
 #define RECOVERY_MS	300000
-#define TIMEOUT_MS	5000	/* for a stalled client */
+#define TIMEOUT_MS	5000	/* the core's timeout for a stalled client */
 #define MESSAGES	4096
 #define JOIN_OPTIONS	"fence=model,on_eviction=stop"
 
@@ -33,9 +33,9 @@ struct client {
 	u64 seq;			/* of the last start */
 	bool withdrawn;
 	bool running;			/* from start to stop, even if the client died */
-	u64 incarnation;		/* of its node at the last start */
+	u64 incarnation;		/* its node's incarnation at the last start */
 	u64 finished;			/* seq of the last finished recovery */
-	u32 nr_members;			/* of the last recovery */
+	u32 nr_members;			/* number of members in the last recovery */
 	u32 order[MESSAGES];		/* when each message arrived; 0: never */
 	u32 nr_received;
 };
@@ -44,7 +44,7 @@ static struct client clients[NODES][GROUPS];
 static u32 nr_sent;
 bool faults_over;
 
-/* S1: no client starts while the client of a live member runs in another recovery. */
+/* S1: no client may start while a client on a live member still runs in another recovery. */
 static void check_start(const struct client *c)
 {
 	const struct client *other;
@@ -236,7 +236,7 @@ static void start_clients(void)
 }
 
 /* Returns true if each group has finished the same recovery on all nodes. */
-static bool groups_recovered(void)
+static bool groups_have_recovered(void)
 {
 	const struct client *c;
 	u32 n, group;
@@ -335,7 +335,7 @@ static void run_seed(uint64_t seed)
 	consumers_start();
 	msleep(FAULTS_MS);
 	faults_over = true;
-	while (!groups_recovered() || !consumers_recovered() || !all_are_members()) {
+	while (!groups_have_recovered() || !consumers_have_recovered() || !all_are_members()) {
 		if (task_now() > (FAULTS_MS + RECOVERY_MS) * MS)
 			model_fail("the groups have not recovered from the faults");
 		msleep(100);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* What the files of the listeners model share. */
+/* Declarations shared by the files of the listeners model. */
 #ifndef _MODEL_LISTENERS_H
 #define _MODEL_LISTENERS_H
 
@@ -34,10 +34,10 @@ extern bool faults_over;
 /* consumers.c */
 void consumers_start(void);
 /* Returns true if a consumer on each node has finished the same recovery. */
-bool consumers_recovered(void);
+bool consumers_have_recovered(void);
 
 /* slots.c */
-/* Call these when a consumer gets @change, and just before it reports that it has recovered. */
+/* Call the first when a consumer gets @change, and the second just before it reports success. */
 void slots_check_start(const struct vcs_change *change);
 void slots_note_done(const struct vcs_change *change);
 

@@ -60,7 +60,7 @@ static void check_new_members(const struct vcs_change *change, const struct slot
 
 /*
  * A slot may be released only after all members have completed a recovery that reported the
- * departure of its owner, or together with the whole group.
+ * departure of its owner, or when the whole group has ceased to exist.
  */
 static void check_old_owner(const struct history *history, u32 slot,
 			    const struct vcs_change *change, const struct slot_owner *owners)

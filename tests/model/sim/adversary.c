@@ -23,9 +23,9 @@ static u32 detection_ms(const struct sim *sim)
 }
 
 /*
- * Plans the next attack, which hits the first matching message after a random delay. Either the
- * delay is so short that the nodes have not yet detected the previous attack, or it is longer and a
- * restoration of all links is scheduled within the same period.
+ * Plans the next attack, which hits the first matching message after a random delay. A short delay
+ * lets the attack hit before the nodes have detected the previous one. With a long delay, all links
+ * are also restored at a random time within the same range.
  */
 static void schedule_attack(struct sim *sim)
 {
@@ -63,7 +63,7 @@ static void partition_nodes(struct sim *sim, u64 a, u64 b)
 	sim_cut_links(sim, b, a);
 }
 
-static u64 unreachable_from(const struct sim *sim, u32 node)
+static u64 nodes_unable_to_reach(const struct sim *sim, u32 node)
 {
 	u64 off = 0;
 	u32 i;
@@ -85,20 +85,20 @@ static u64 view_joiners(const struct sim *sim, const struct cman_msg *msg)
 		return 0;
 	for (i = 0; i < next.nr_members; i++)
 		if (next.members[i].joined_generation == next.generation)
-			joined |= BIT_ULL(sim_node(sim, next.members[i].nodeid));
+			joined |= BIT_ULL(sim_node_index(sim, next.members[i].nodeid));
 	return joined;
 }
 
 /*
- * The nodes that decided the view reboot as soon as it has been delivered. Afterwards they reach
- * the nodes that missed the view, but not its joiners.
+ * The nodes that decided the view reboot as soon as it has been delivered. Afterwards they can
+ * reach the nodes that missed the view, but not the nodes that joined in it.
  */
 static void schedule_repartition(struct sim *sim, u32 from, u64 joined)
 {
 	struct sim_event *event = sim_post(sim, SIM_REPARTITION, sim->now + 50);
 
 	event->a = joined;
-	event->b = joined | unreachable_from(sim, from);
+	event->b = joined | nodes_unable_to_reach(sim, from);
 }
 
 /* Reboot the machines outside @stay, and cut the machines in @joined off from all others. */
@@ -151,7 +151,7 @@ static bool try_attack(struct sim *sim, u32 from, const struct cman_msg *msg)
 }
 
 /* Called before a message is transmitted. */
-void sim_adversary(struct sim *sim, u32 from, const u8 *data, size_t len)
+void sim_adversary_inspect_msg(struct sim *sim, u32 from, const u8 *data, size_t len)
 {
 	struct cman_msg msg;
 

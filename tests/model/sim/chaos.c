@@ -13,9 +13,9 @@ static void choose_nodes(struct sim *sim)
 	sim->n = 2 + sim_below(sim, 6);
 	if (sim_chance(sim, 200))
 		sim->n = 2;
-	sim->adversary = sim->seed / 2 % 2 && !sim_scripted(sim) &&
-			 !sim_starts_cold(sim) && !sim_has_lone_node(sim) &&
-			 !sim_restarts_switch(sim) && !sim->reconfig;
+	sim->adversary = sim->seed / 2 % 2 && !sim_is_scripted_seed(sim) &&
+			 !sim_is_cold_start_seed(sim) && !sim_has_lone_node(sim) &&
+			 !sim_is_switch_restart_seed(sim) && !sim->reconfig;
 	/* Prefer five nodes: in smaller clusters, any two majorities are nearly the same set. */
 	if (sim->adversary)
 		sim->n = sim_chance(sim, 500) ? 5 : 3 + sim_below(sim, 5);
@@ -78,15 +78,15 @@ static void choose_faults(struct sim *sim)
 /* Some seeds run a special scenario, which overrides the random configuration. */
 static void choose_scenario(struct sim *sim)
 {
-	if (sim_scripted(sim))
+	if (sim_is_scripted_seed(sim))
 		sim_script_setup(sim);
 	if (sim->adversary)
 		sim_adversary_setup(sim);
-	if (sim_starts_cold(sim))
+	if (sim_is_cold_start_seed(sim))
 		sim_cold_setup(sim);
 	if (sim_has_lone_node(sim))
 		sim_lone_setup(sim);
-	if (sim_restarts_switch(sim))
+	if (sim_is_switch_restart_seed(sim))
 		sim_switch_setup(sim);
 	if (sim->reconfig)
 		sim_reconfig_setup(sim);
@@ -188,13 +188,13 @@ static void disturb_node(struct sim *sim, struct sim_inc *inc)
 	}
 }
 
-void sim_chaos(struct sim *sim)
+void sim_inject_next_fault(struct sim *sim)
 {
 	u32 node = choose_victim(sim), other = sim_below(sim, sim->n);
 	struct sim_inc *inc = sim_inc_of(sim, node);
 
 	if (sim->scripted) {
-		sim_script(sim);
+		sim_script_try_next_step(sim);
 		return;
 	}
 	if (sim->healed || sim->fault_free)
@@ -362,7 +362,7 @@ static void dump_state(struct sim *sim)
 }
 
 /* Returns true when the cluster has converged and messages have reached all members. */
-bool sim_check_progress(struct sim *sim)
+bool sim_poll_convergence(struct sim *sim)
 {
 	u64 since = sim->converged ? sim->converged_at : sim->heal_at;
 

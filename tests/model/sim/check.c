@@ -37,7 +37,7 @@ void sim_trace(struct sim *sim, const struct sim_inc *inc, const char *fmt, ...)
 	putchar('\n');
 }
 
-u32 sim_uuid_index(struct sim *sim, const struct vcs_uuid *uuid)
+u32 sim_find_or_add_uuid(struct sim *sim, const struct vcs_uuid *uuid)
 {
 	u32 i;
 
@@ -96,7 +96,7 @@ static u64 view_digest(const struct cman_view *view)
 	return d;
 }
 
-u32 sim_node(const struct sim *sim, u32 nodeid)
+u32 sim_node_index(const struct sim *sim, u32 nodeid)
 {
 	u32 n = 0;
 
@@ -118,8 +118,8 @@ static struct sim_view *find_view(struct sim *sim, u32 uuid, u64 generation)
 
 /*
  * @inc has joined with VCS_MEMBER_PREV_FENCED, so none of its node's previous incarnations may have
- * writes in flight. Incarnations that belonged to another cluster are exempt, as they are when a
- * node founds a cluster.
+ * writes in flight. Incarnations that belonged to another cluster are exempt. The same exemption
+ * applies when a node founds a cluster.
  */
 static void check_prev_fenced(struct sim *sim, const struct sim_inc *inc, u32 uuid)
 {
@@ -143,7 +143,8 @@ static void check_prev_fenced(struct sim *sim, const struct sim_inc *inc, u32 uu
 static void check_member(struct sim *sim, const struct sim_view *now,
 			 const struct vcs_member *member)
 {
-	struct sim_inc *inc = find_inc(sim, sim_node(sim, member->nodeid), member->incarnation);
+	struct sim_inc *inc = find_inc(sim, sim_node_index(sim, member->nodeid),
+				       member->incarnation);
 
 	if (!inc)
 		model_fail("the view contains an unknown incarnation");
@@ -162,7 +163,8 @@ static void check_member(struct sim *sim, const struct sim_view *now,
 /* With two_node, a node is removed only if it was fenced, or restarted with no I/O in flight. */
 static void check_removal(struct sim *sim, const struct vcs_departed *departed)
 {
-	struct sim_inc *inc = find_inc(sim, sim_node(sim, departed->nodeid), departed->incarnation);
+	struct sim_inc *inc = find_inc(sim, sim_node_index(sim, departed->nodeid),
+				       departed->incarnation);
 	u32 i;
 
 	if (!inc || inc->fenced || departed->reason == VCS_LEAVE_CLEAN)
@@ -221,7 +223,7 @@ static void mark_departed(struct sim *sim, const struct sim_view *now, const str
 
 	for (i = 0; i < view->nr_departed; i++) {
 		struct sim_inc *inc =
-			find_inc(sim, sim_node(sim, view->departed[i].nodeid),
+			find_inc(sim, sim_node_index(sim, view->departed[i].nodeid),
 				 view->departed[i].incarnation);
 
 		if (inc)
@@ -241,7 +243,7 @@ static struct sim_view *add_view(struct sim *sim, const struct sim_inc *inc, u32
 	now->generation = view->generation;
 	now->nr_members = view->nr_members;
 	for (i = 0; i < view->nr_members; i++) {
-		now->nodes[i] = sim_node(sim, view->members[i].nodeid);
+		now->nodes[i] = sim_node_index(sim, view->members[i].nodeid);
 		now->incarnations[i] = view->members[i].incarnation;
 		if (view->generation == 1 || view->members[i].flags & VCS_MEMBER_PREV_FENCED)
 			sim->founders[uuid] |= BIT_ULL(now->nodes[i]);
@@ -333,7 +335,7 @@ static void check_view_sequence(struct sim_inc *inc, u32 uuid, const struct cman
 
 void sim_check_view(struct sim *sim, struct sim_inc *inc, const struct cman_view *view)
 {
-	u32 uuid = sim_uuid_index(sim, &view->uuid), i;
+	u32 uuid = sim_find_or_add_uuid(sim, &view->uuid), i;
 	struct sim_view *now = find_view(sim, uuid, view->generation);
 
 	sim_trace(sim, inc, "view %u.%llu with %u members", uuid,
@@ -410,8 +412,8 @@ void sim_check_msg(struct sim *sim, struct sim_inc *inc, u64 digest)
  * Returns true if the writes that @inc issued in @generation must no longer reach the disk once the
  * members of @view have started to write.
  */
-static bool is_excluded(const struct sim *sim, const struct sim_view *view,
-			const struct sim_inc *inc, u64 generation)
+static bool view_forbids_writes(const struct sim *sim, const struct sim_view *view,
+				const struct sim_inc *inc, u64 generation)
 {
 	if (view_contains(view, inc->node, inc->incarnation))
 		return false;
@@ -422,7 +424,7 @@ static bool is_excluded(const struct sim *sim, const struct sim_view *view,
 	       !(sim->founders[view->uuid] & BIT_ULL(inc->node));
 }
 
-/* A writer in another cluster is a violation, whichever cluster is older. */
+/* Two clusters must never write at the same time, regardless of which one is older. */
 static bool in_other_cluster(const struct sim_view *view, const struct sim_inc *inc)
 {
 	return view->uuid != inc->uuid &&
@@ -440,8 +442,7 @@ void sim_check_fs_start(struct sim *sim, struct sim_inc *inc)
 
 		if (other && !other->fenced && other->core->writing &&
 		    (in_other_cluster(view, other) ||
-		     is_excluded(sim, view, other,
-				 other->core->write_generation)))
+		     view_forbids_writes(sim, view, other, other->core->write_generation)))
 			model_fail("incarnation %u starts while incarnation %u is still writing",
 				   inc->id, other->id);
 	}
@@ -464,8 +465,8 @@ static bool has_node(const struct sim_view *view, u32 node)
 
 /*
  * Returns true if a write that @inc issued at time @begun cannot conflict with the writers of
- * @view. That requires that all members of the view have ended, and that either @inc was created
- * after they had last started to write, or the write was issued after they had ended.
+ * @view. All members of the view must have ended. In addition, either @inc was created after those
+ * members last started to write, or the write was issued after they had ended.
  *
  * This case arises when a removed node keeps running and all other nodes restart. The removed node
  * may then readmit them, reusing generations that only their old incarnations had seen.
@@ -499,7 +500,7 @@ void sim_check_write(struct sim *sim, struct sim_inc *inc, u64 generation, u64 b
 			     !has_node(view, inc->node);
 
 		if (!view->started || write_postdates_view(sim, view, inc, begun) ||
-		    (!older && !is_excluded(sim, view, inc, generation)))
+		    (!older && !view_forbids_writes(sim, view, inc, generation)))
 			continue;
 		model_fail("node %u wrote in view %u.%llu after others started in view %u.%llu",
 			   sim->config.nodes.node[inc->node].nodeid, inc->uuid,

@@ -9,7 +9,7 @@
 #define SPREAD_MS 5000
 
 /* Selects the scenario by seed number, so that the random numbers of other seeds do not change. */
-bool sim_starts_cold(const struct sim *sim)
+bool sim_is_cold_start_seed(const struct sim *sim)
 {
 	return !sim->force_nodes && !sim->reconfig && sim->seed % EVERY == EVERY - 2;
 }

@@ -55,7 +55,7 @@ bool sim_core_queue_msg(struct sim_inc *inc, const u8 *data, size_t len)
 	return true;
 }
 
-static void post_fenced(struct sim_inc *inc, u32 nodeid, u64 incarnation)
+static void queue_fenced_msg(struct sim_inc *inc, u32 nodeid, u64 incarnation)
 {
 	u8 data[13] = { SIM_MSG_FENCED };
 
@@ -65,7 +65,7 @@ static void post_fenced(struct sim_inc *inc, u32 nodeid, u64 incarnation)
 }
 
 /* The oldest member sends the group state and the pending fences. */
-static void post_sync(struct sim_inc *inc)
+static void queue_state_transfer(struct sim_inc *inc)
 {
 	struct sim_core *core = inc->core;
 	u8 data[VCS_MSG_MAX];
@@ -88,7 +88,7 @@ static void post_sync(struct sim_inc *inc)
 		sim_core_queue_msg(inc, data, w.len);
 }
 
-static bool is_oldest(const struct sim_inc *inc)
+static bool is_oldest_member(const struct sim_inc *inc)
 {
 	const struct cman_view *view = &inc->core->view;
 	const struct vcs_member *oldest = &view->members[0];
@@ -109,7 +109,7 @@ static void mark_node_fenced(struct sim_core *core, u32 nodeid)
 			core->fences[i].fenced = true;
 }
 
-void sim_core_view(struct sim *sim, struct sim_inc *inc, const struct cman_view *view)
+void sim_core_install_view(struct sim *sim, struct sim_inc *inc, const struct cman_view *view)
 {
 	struct sim_core *core = inc->core;
 	u64 holders = sim_departed_in_groups(core, view);
@@ -118,7 +118,7 @@ void sim_core_view(struct sim *sim, struct sim_inc *inc, const struct cman_view 
 	sim_check_view(sim, inc, view);
 	core->joined = true;
 	core->view = *view;
-	sim_groups_view(inc, view);
+	sim_groups_install_view(inc, view);
 	core->quorum_lost = false;
 	/* The members of the first view need no state transfer. */
 	if (view->generation == 1)
@@ -139,7 +139,7 @@ void sim_core_view(struct sim *sim, struct sim_inc *inc, const struct cman_view 
 		mark_node_fenced(core, view->fenced[i]);
 	for (i = 0; i < core->nr_fences; i++)
 		if (core->fences[i].by_this_node && !core->fences[i].fenced)
-			post_fenced(inc, core->fences[i].nodeid, core->fences[i].incarnation);
+			queue_fenced_msg(inc, core->fences[i].nodeid, core->fences[i].incarnation);
 	for (i = 0; i < view->nr_members; i++) {
 		u32 k;
 
@@ -153,14 +153,14 @@ void sim_core_view(struct sim *sim, struct sim_inc *inc, const struct cman_view 
 		model_cover("rejoin counts as fenced", 1);
 		mark_node_fenced(core, view->members[i].nodeid);
 	}
-	if (is_oldest(inc))
-		post_sync(inc);
+	if (is_oldest_member(inc))
+		queue_state_transfer(inc);
 	sim_core_submit(sim, inc);
 	if (inc->up)
 		sim_groups_drive(sim, inc);
 }
 
-void sim_core_quorate(struct sim *sim, struct sim_inc *inc, bool quorate)
+void sim_core_set_quorate(struct sim *sim, struct sim_inc *inc, bool quorate)
 {
 	inc->core->quorate = quorate;
 	inc->core->quorum_lost = !quorate;
@@ -198,7 +198,7 @@ static void leave_without_state(struct sim *sim, struct sim_inc *inc)
 	event->a = true;
 }
 
-static void on_sync(struct sim *sim, struct sim_inc *inc, const u8 *data, size_t len)
+static void recv_state_transfer(struct sim *sim, struct sim_inc *inc, const u8 *data, size_t len)
 {
 	struct cman_reader r = { .p = data + 1, .len = len - 1 };
 
@@ -212,7 +212,7 @@ static void on_sync(struct sim *sim, struct sim_inc *inc, const u8 *data, size_t
 		return;
 	}
 	sim_groups_unpack(inc, &r);
-	/* On the first transfer, a fence that is not listed completed before this node joined. */
+	/* Any fence that the first transfer omits had completed before this node joined. */
 	for (i = 0; i < known && !core->ever_synced; i++)
 		if (!core->fences[i].by_this_node && !transfer_lists_fence(&core->fences[i], r))
 			core->fences[i].fenced = true;
@@ -227,9 +227,9 @@ static void on_sync(struct sim *sim, struct sim_inc *inc, const u8 *data, size_t
 	core->has_state = true;
 }
 
-static void on_app(struct sim *sim, struct sim_inc *inc, u32 from, const u8 *data)
+static void recv_app_msg(struct sim *sim, struct sim_inc *inc, u32 from, const u8 *data)
 {
-	u64 *last = &inc->core->last_from[sim_node(sim, from)];
+	u64 *last = &inc->core->last_from[sim_node_index(sim, from)];
 	u64 n = get_unaligned_le64(data + 1);
 
 	if (*last && n != *last + 1)
@@ -253,9 +253,9 @@ void sim_core_deliver(struct sim *sim, struct sim_inc *inc, u32 from,
 		core->msg_digest = sim_mix(core->msg_digest ^ data[i]);
 	sim_check_msg(sim, inc, core->msg_digest);
 	if (data[0] == SIM_MSG_APP)
-		on_app(sim, inc, from, data);
+		recv_app_msg(sim, inc, from, data);
 	else if (data[0] == SIM_MSG_SYNC)
-		on_sync(sim, inc, data, len);
+		recv_state_transfer(sim, inc, data, len);
 	else if (data[0] == SIM_MSG_GROUP)
 		sim_groups_deliver(inc, from, data);
 	else
@@ -274,7 +274,7 @@ void sim_core_submit(struct sim *sim, struct sim_inc *inc)
 
 		event.submit.data = core->outbox[done];
 		event.submit.len = core->outbox_lens[done];
-		sim_feed(sim, inc, &event);
+		sim_feed_event(sim, inc, &event);
 		if (sim->actions.result)
 			break;
 		done++;
@@ -294,7 +294,7 @@ void sim_core_submit(struct sim *sim, struct sim_inc *inc)
 bool sim_core_may_join(struct sim *sim, struct sim_inc *inc, u32 nodeid, bool prev_fenced)
 {
 	struct sim_core *core = inc->core;
-	u32 node = sim_node(sim, nodeid), i;
+	u32 node = sim_node_index(sim, nodeid), i;
 
 	if (core->agents[node]) {
 		model_cover("join blocked by a fence agent", prev_fenced);
@@ -314,7 +314,7 @@ bool sim_core_may_join(struct sim *sim, struct sim_inc *inc, u32 nodeid, bool pr
  * A local fence agent succeeded, which completes all pending fences of @nodeid. The result is sent
  * in every view until it has been delivered.
  */
-void sim_core_fenced(struct sim_inc *inc, u32 nodeid)
+void sim_core_handle_fence_success(struct sim_inc *inc, u32 nodeid)
 {
 	struct sim_core *core = inc->core;
 	u32 i;
@@ -325,12 +325,12 @@ void sim_core_fenced(struct sim_inc *inc, u32 nodeid)
 		if (fence->nodeid != nodeid || fence->fenced)
 			continue;
 		fence->by_this_node = true;
-		post_fenced(inc, nodeid, fence->incarnation);
+		queue_fenced_msg(inc, nodeid, fence->incarnation);
 	}
 }
 
 /* The fence actor is the first member other than @target. */
-static bool is_actor(const struct sim_inc *inc, u32 target)
+static bool is_fence_actor(const struct sim_inc *inc, u32 target)
 {
 	const struct vcs_member *member = inc->core->view.members;
 
@@ -356,7 +356,7 @@ void sim_core_poll(struct sim *sim, struct sim_inc *inc)
 	for (i = 0; i < core->nr_fences; i++) {
 		const struct sim_fence *fence = &core->fences[i];
 
-		if (fence->fenced || fence->by_this_node || !is_actor(inc, fence->nodeid))
+		if (fence->fenced || fence->by_this_node || !is_fence_actor(inc, fence->nodeid))
 			continue;
 		core->agent_busy = true;
 		sim_agent_start(sim, inc, fence->nodeid, fence->incarnation, 0, 0);

@@ -6,7 +6,7 @@
  */
 #include "sim.h"
 
-void sim_daemon_checkpoint(struct sim_inc *inc, const struct cman_checkpoint_mark *mark)
+void sim_daemon_save_checkpoint(struct sim_inc *inc, const struct cman_checkpoint_mark *mark)
 {
 	if (inc->sm->paxos.slot > mark->slot + 1 && mark->role == CMAN_ROLE_MEMBER)
 		model_fail("incarnation %u: two decisions in one event", inc->id);

@@ -8,7 +8,7 @@
 void sim_agent_start(struct sim *sim, struct sim_inc *inc, u32 nodeid,
 		     u64 incarnation, u64 cookie, u32 delay_ms)
 {
-	u32 node = sim_node(sim, nodeid);
+	u32 node = sim_node_index(sim, nodeid);
 	struct sim_event *event;
 
 	if (sim->fault_free)
@@ -55,7 +55,7 @@ static void defer_agent(struct sim *sim, const struct sim_event *event, u64 at)
 	later->a = event->a;
 }
 
-void sim_agent_done(struct sim *sim, const struct sim_event *event)
+void sim_agent_complete(struct sim *sim, const struct sim_event *event)
 {
 	struct sim_inc *inc = sim->incs[event->inc];
 	struct cman_event in = { .type = CMAN_EV_FENCED };
@@ -81,13 +81,13 @@ void sim_agent_done(struct sim *sim, const struct sim_event *event)
 	/* A cookie marks a pre-quorum fence, whose result the next view reports. */
 	if (!event->a) {
 		if (success)
-			sim_core_fenced(inc, nodeid);
+			sim_core_handle_fence_success(inc, nodeid);
 		return;
 	}
 	sim->fencing_sides &= ~(1U << inc->node);
 	in.fenced.cookie = event->a;
 	in.fenced.success = success;
-	sim_feed(sim, inc, &in);
+	sim_feed_event(sim, inc, &in);
 }
 
 /* Issue a write if the filesystem is running. Some writes are delayed. */
@@ -109,7 +109,7 @@ void sim_write(struct sim *sim, struct sim_inc *inc)
 	sim_post(sim, SIM_WRITE, sim->now + 40)->inc = inc->id;
 }
 
-void sim_write_done(struct sim *sim, const struct sim_event *event)
+void sim_write_complete(struct sim *sim, const struct sim_event *event)
 {
 	struct sim_inc *inc = sim->incs[event->inc];
 

@@ -229,7 +229,7 @@ u64 sim_departed_in_groups(const struct sim_core *core, const struct cman_view *
 	return holders;
 }
 
-void sim_groups_view(struct sim_inc *inc, const struct cman_view *view)
+void sim_groups_install_view(struct sim_inc *inc, const struct cman_view *view)
 {
 	struct sim_core *core = inc->core;
 

@@ -71,7 +71,7 @@ void sim_lone_restart(struct sim *sim)
 }
 
 /* Adjust @config to the nodelist with which @node joins now. */
-void sim_lone_config(const struct sim *sim, u32 node, struct cman_config *config)
+void sim_lone_adjust_config(const struct sim *sim, u32 node, struct cman_config *config)
 {
 	if (!(sim->lone_node & BIT_ULL(node)) || (!lone_node_is_first(sim) && sim->now < FIRST_MS))
 		return;
@@ -86,7 +86,7 @@ void sim_reply_to_unknown_node(struct sim *sim, struct sim_inc *inc, const struc
 	if (!inc->up || !inc->hello_len || event->data[0] != CMAN_MSG_HELLO ||
 	    (!sim->lone_node && !sim->reconfig) ||
 	    (sim->reconfig && sim->now < inc->hello_sent_ms[event->from] + 50) ||
-	    sim_machines(sim, &inc->sm->config.nodes, inc->sm->all) & BIT_ULL(event->from))
+	    sim_to_machines(sim, &inc->sm->config.nodes, inc->sm->all) & BIT_ULL(event->from))
 		return;
 	model_cover("heartbeat from an unknown node", 1);
 	inc->hello_sent_ms[event->from] = sim->now;

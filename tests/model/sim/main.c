@@ -5,7 +5,7 @@
 
 #define STEPS_MAX 1000000	/* a normal seed needs some tens of thousands of events */
 
-/* The same kernel rejoins once its previous incarnations have no writes in flight. */
+/* Rejoin without a reboot, once the previous incarnations have no writes in flight. */
 void sim_rejoin(struct sim *sim, u32 node)
 {
 	struct sim_machine *machine = &sim->machines[node];
@@ -41,7 +41,7 @@ void sim_leave(struct sim *sim, const struct sim_event *event)
 	again->inc = inc->id;
 	again->a = !inc->inflight;
 	if (!inc->inflight)
-		sim_feed(sim, inc, &in);
+		sim_feed_event(sim, inc, &in);
 }
 
 /* Submit a consumer's message, which contains its sequence number. */
@@ -58,7 +58,7 @@ void sim_app_submit(struct sim *sim, struct sim_inc *inc)
 	in.submit.data = data;
 	in.submit.len = sim_chance(sim, 100) ? VCS_MSG_MAX :
 					       9 + sim_below(sim, 100);
-	sim_feed(sim, inc, &in);
+	sim_feed_event(sim, inc, &in);
 	if (inc->up && !sim->actions.result)
 		inc->app_seq++;
 }
@@ -69,7 +69,7 @@ static void deliver_admission(struct sim *sim, const struct sim_event *event)
 
 	in.admit.cookie = event->a;
 	in.admit.granted = event->b;
-	sim_feed(sim, sim->incs[event->inc], &in);
+	sim_feed_event(sim, sim->incs[event->inc], &in);
 }
 
 static void dispatch_event(struct sim *sim, struct sim_event *event)
@@ -94,13 +94,13 @@ static void dispatch_event(struct sim *sim, struct sim_event *event)
 		deliver_admission(sim, event);
 		break;
 	case SIM_AGENT:
-		sim_agent_done(sim, event);
+		sim_agent_complete(sim, event);
 		break;
 	case SIM_WRITE:
 		sim_write(sim, inc);
 		break;
 	case SIM_WRITE_DONE:
-		sim_write_done(sim, event);
+		sim_write_complete(sim, event);
 		break;
 	case SIM_START:
 		sim_boot(sim, event->node);
@@ -115,7 +115,7 @@ static void dispatch_event(struct sim *sim, struct sim_event *event)
 		sim_leave(sim, event);
 		break;
 	case SIM_CHAOS:
-		sim_chaos(sim);
+		sim_inject_next_fault(sim);
 		break;
 	case SIM_RESTORE_LINKS:
 		sim_restore_links(sim);
@@ -133,7 +133,7 @@ static void dispatch_event(struct sim *sim, struct sim_event *event)
 		sim_switch_set_ports(sim, event->a);
 		break;
 	case SIM_ADMIN:
-		sim_reconfig_admin(sim);
+		sim_reconfig_run_admin(sim);
 		break;
 	case SIM_STORE:
 		sim_nodelist_store(sim, inc);
@@ -165,9 +165,9 @@ static void run_seed(uint64_t seed)
 				   STEPS_MAX);
 		free(event.data);
 		if (event.type == SIM_CHECK_PROGRESS)
-			done = sim_check_progress(sim);
+			done = sim_poll_convergence(sim);
 	}
-	model_cover("cold start without a fence", sim_starts_cold(sim));
+	model_cover("cold start without a fence", sim_is_cold_start_seed(sim));
 }
 
 /* A run in which one of these events never happens has not tested enough. */

@@ -63,7 +63,7 @@ void sim_transmit(struct sim *sim, struct sim_inc *from, u64 dst, const u8 *data
 	};
 	u32 to, dup_ms;
 
-	sim_adversary(sim, from->node, data, len);
+	sim_adversary_inspect_msg(sim, from->node, data, len);
 	for (to = 0; to < sim->n; to++) {
 		if (!(dst & BIT_ULL(to)))
 			continue;
@@ -145,7 +145,7 @@ void sim_receive(struct sim *sim, const struct sim_event *event)
 	in.packet.len = event->len;
 	if (sim->use_replay && !passes_replay_check(sim, inc, event))
 		return;
-	sim_feed(sim, inc, &in);
+	sim_feed_event(sim, inc, &in);
 	sim_reply_to_unknown_node(sim, inc, event);
 }
 

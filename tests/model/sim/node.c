@@ -72,7 +72,7 @@ void sim_inc_start(struct sim *sim, u32 node)
 	memcpy(info.machine_id, machine->machine_id, VCS_MACHINE_ID_LEN);
 	memcpy(uuid.id, random, VCS_UUID_LEN);
 	config.nodeid = sim->config.nodes.node[node].nodeid;
-	sim_lone_config(sim, node, &config);
+	sim_lone_adjust_config(sim, node, &config);
 	cman_sm_init(inc->sm, &config, inc->incarnation, &info, &uuid, sim->now);
 	inc->nodelist = config.nodes;
 	inc->join_info = info;
@@ -133,7 +133,7 @@ void sim_crash(struct sim *sim, u32 node)
 }
 
 /* Returns true if the incarnation is in the current view of any other node. */
-static bool still_member(struct sim *sim, const struct sim_inc *departed)
+static bool is_still_member(struct sim *sim, const struct sim_inc *departed)
 {
 	u32 nodeid = sim->config.nodes.node[departed->node].nodeid, i;
 
@@ -163,7 +163,7 @@ void sim_boot(struct sim *sim, u32 node)
 			continue;
 		if (sim->config.reboot_fences)
 			inc->dropped = true;
-		if (inc->load_id == machine->load_id && still_member(sim, inc))
+		if (inc->load_id == machine->load_id && is_still_member(sim, inc))
 			model_cover("restart while still a member", 1);
 	}
 	machine->powered = true;
@@ -210,7 +210,7 @@ static u64 machines_of(const struct sim *sim, const struct cman_view *view)
 	u32 i;
 
 	for (i = 0; i < view->nr_members; i++)
-		machines |= BIT_ULL(sim_node(sim, view->members[i].nodeid));
+		machines |= BIT_ULL(sim_node_index(sim, view->members[i].nodeid));
 	return machines;
 }
 
@@ -235,7 +235,7 @@ static void queue_action(struct sim *sim, struct sim_inc *inc, const struct cman
 	sim_post(sim, SIM_WORK, work->due)->inc = inc->id;
 }
 
-void sim_feed(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
+void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
 {
 	struct cman_actions *actions = &sim->actions;
 	struct cman_checkpoint_mark mark;
@@ -260,7 +260,7 @@ void sim_feed(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
 	if (inc->sm->role != CMAN_ROLE_MEMBER && inc->sm->config.nodes.version != version)
 		model_cover("newer nodelist adopted", 1);
 	if (sim->daemon)
-		sim_daemon_checkpoint(inc, &mark);
+		sim_daemon_save_checkpoint(inc, &mark);
 	if (actions->overflow)
 		model_fail("the action list overflowed");
 	broken = cman_check_invariants(inc->sm);
@@ -273,7 +273,7 @@ void sim_feed(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
 		switch (action->type) {
 		case CMAN_ACT_SEND:
 			sim_transmit(sim, inc,
-				     sim_machines(sim, &inc->sm->config.nodes, action->send.dst),
+				     sim_to_machines(sim, &inc->sm->config.nodes, action->send.dst),
 				     action->send.data, action->send.len);
 			if (action->send.data[0] == CMAN_MSG_ACCEPT)
 				proposes = true;
@@ -331,12 +331,12 @@ void sim_tick(struct sim *sim, const struct sim_event *event)
 	in.tick.progress_age_ms = (u32)(sim->now - inc->progress_ms);
 	sim_post(sim, SIM_TICK, next + sim_below(sim, 3))->inc = inc->id;
 	sim_send_removal_notices(sim, inc);
-	sim_feed(sim, inc, &in);
+	sim_feed_event(sim, inc, &in);
 	if (inc->up && inc->stalled_until <= sim->now)
 		sim_core_poll(sim, inc);
 }
 
-/* End the incarnation. The same kernel rejoins once its writes have drained. */
+/* End the incarnation. The node rejoins without a reboot once its writes have drained. */
 static void end_and_rejoin(struct sim *sim, struct sim_inc *inc, u32 ms)
 {
 	u32 node = inc->node;
@@ -353,7 +353,7 @@ static void perform_action(struct sim *sim, struct sim_inc *inc, struct sim_work
 	switch (action->type) {
 	case CMAN_ACT_VIEW:
 		inc->is_majority = work->is_majority;
-		sim_core_view(sim, inc, &work->view);
+		sim_core_install_view(sim, inc, &work->view);
 		break;
 	case CMAN_ACT_DELIVER:
 		sim_core_deliver(sim, inc, action->agreed.from,
@@ -361,7 +361,7 @@ static void perform_action(struct sim *sim, struct sim_inc *inc, struct sim_work
 				 action->agreed.len);
 		break;
 	case CMAN_ACT_QUORATE:
-		sim_core_quorate(sim, inc, action->quorate.quorate);
+		sim_core_set_quorate(sim, inc, action->quorate.quorate);
 		break;
 	case CMAN_ACT_FENCE:
 		sim->fencing_sides |= 1U << inc->node;

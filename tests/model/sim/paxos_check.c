@@ -20,7 +20,7 @@ struct sim_ballot {
 	u64 slot;
 	u64 ballot;
 	u64 value;		/* digest of the value */
-	u64 acceptors;		/* this and @accepted are sets of machines */
+	u64 acceptors;		/* @acceptors and @accepted are sets of machines */
 	u64 accepted;
 	struct cman_nodelist nodelist;	/* defines the votes */
 	u64 ended;		/* acceptors that the ACCEPT lists as ended */
@@ -92,7 +92,7 @@ static void check_caught_up(struct sim *sim, const struct cman_state *next, u64 
 	for (i = 0; i < next->nr_members; i++) {
 		const struct cman_entry *entry = &next->members[i];
 		const struct sim_inc *inc =
-			sim_inc_of(sim, sim_node(sim, entry->nodeid));
+			sim_inc_of(sim, sim_node_index(sim, entry->nodeid));
 
 		if (inc && inc->incarnation == entry->incarnation &&
 		    entry->joined_generation < next->generation &&
@@ -112,7 +112,7 @@ static void check_admissions(struct sim *sim, const struct sim_inc *inc,
 		const struct cman_entry *entry = &next->members[i];
 
 		if (entry->joined_generation == next->generation &&
-		    inc->query_upcalls[sim_node(sim, entry->nodeid)] != inc->nr_upcalls)
+		    inc->query_upcalls[sim_node_index(sim, entry->nodeid)] != inc->nr_upcalls)
 			model_fail("node %u joins with a stale admission",
 				   entry->nodeid);
 	}
@@ -143,7 +143,7 @@ static void on_accept(struct sim *sim, struct sim_inc *inc, const struct cman_ms
 	ballot->acceptors = inc->acceptors;
 	ballot->accepted = BIT_ULL(inc->node);
 	ballot->nodelist = inc->nodelist;
-	ballot->ended = sim_machines(sim, &inc->nodelist, msg->ended);
+	ballot->ended = sim_to_machines(sim, &inc->nodelist, msg->ended);
 	for (other = *slot; other; other = other->next)
 		check_later_ballot(sim, other, ballot);
 	ballot->next = *slot;
@@ -215,7 +215,7 @@ static void on_view(struct sim *sim, struct sim_inc *inc, const struct cman_view
 	inc->acceptors = 0;
 	for (i = 0; i < view->nr_members; i++) {
 		inc->view = sim_mix(inc->view ^ view->members[i].incarnation);
-		inc->acceptors |= BIT_ULL(sim_node(sim, view->members[i].nodeid));
+		inc->acceptors |= BIT_ULL(sim_node_index(sim, view->members[i].nodeid));
 	}
 }
 
@@ -279,7 +279,8 @@ void sim_check_action(struct sim *sim, struct sim_inc *inc, const struct cman_ac
 		inc->nr_upcalls++;
 		break;
 	case CMAN_ACT_QUERY_ADMIT:
-		inc->query_upcalls[sim_node(sim, action->query_admit.nodeid)] = inc->nr_upcalls;
+		inc->query_upcalls[sim_node_index(sim, action->query_admit.nodeid)] =
+			inc->nr_upcalls;
 		break;
 	default:
 		break;

@@ -26,19 +26,19 @@ static u32 nodeid_of(const struct sim *sim, u32 machine)
 }
 
 /* Converts a bitmap of indexes into @list to a bitmap of machine indexes. */
-u64 sim_machines(const struct sim *sim, const struct cman_nodelist *list, u64 indexes)
+u64 sim_to_machines(const struct sim *sim, const struct cman_nodelist *list, u64 indexes)
 {
 	u64 machines = 0;
 	u32 i;
 
 	cman_for_each(i, indexes & cman_set_below(list->nr))
-		machines |= BIT_ULL(sim_node(sim, list->node[i].nodeid));
+		machines |= BIT_ULL(sim_node_index(sim, list->node[i].nodeid));
 	return machines;
 }
 
 u64 sim_eligible_machines(const struct sim *sim)
 {
-	return sim_machines(sim, &sim->newest, cman_eligible_nodes(&sim->newest));
+	return sim_to_machines(sim, &sim->newest, cman_eligible_nodes(&sim->newest));
 }
 
 void sim_reconfig_setup(struct sim *sim)
@@ -58,7 +58,7 @@ void sim_reconfig_setup(struct sim *sim)
 	}
 	cman_for_each(i, sim_eligible_machines(sim))
 		sim->machines[i].disk = *first;
-	sim_check_disks(sim);
+	sim_update_majority_stored(sim);
 	config->two_node = false;
 	config->wait_for_all = false;
 	sim->storage_fence = !is_fault_free(sim) && sim->seed % 5 == 3;
@@ -98,7 +98,7 @@ void sim_nodelist_report_stored(struct sim *sim, struct sim_inc *inc)
 		.stored.version = sim->machines[inc->node].disk.version,
 	};
 
-	sim_feed(sim, inc, &event);
+	sim_feed_event(sim, inc, &event);
 }
 
 /*
@@ -115,7 +115,7 @@ void sim_send_removal_notices(struct sim *sim, struct sim_inc *inc)
 		return;
 	cman_for_each(i, cman_set_below(list->nr) & ~inc->sm->all) {
 		cman_removal_notice_encode(&list->node[i].notice, packet);
-		sim_transmit(sim, inc, sim_machines(sim, list, cman_bit(i)), packet,
+		sim_transmit(sim, inc, sim_to_machines(sim, list, cman_bit(i)), packet,
 			     sizeof(packet));
 	}
 }
@@ -129,7 +129,7 @@ bool sim_recv_removal_notice(struct sim *sim, struct sim_inc *inc, const struct 
 		return false;
 	if (event.notice.proof != nodeid_of(sim, inc->node))
 		return true;
-	sim_feed(sim, inc, &event);
+	sim_feed_event(sim, inc, &event);
 	if (sim->actions.drop || !inc->up || !inc->hello_len)
 		return true;
 	model_cover("removal notice", 1);
@@ -157,7 +157,7 @@ static void record_newest_nodelist(struct sim *sim, const struct sim_inc *inc)
 
 /*
  * Called when the forced nodelist has been stored. If it was derived from an outdated nodelist, the
- * lost machines may have a conflicting one, so wipe their disks and boot them.
+ * lost machines may have a conflicting nodelist, so wipe their disks and boot them.
  */
 static void end_forcing(struct sim *sim)
 {
@@ -183,7 +183,7 @@ void sim_nodelist_store(struct sim *sim, struct sim_inc *inc)
 	if (sim->forced && inc->nodelist.forced && inc->nodelist.version >= sim->forced)
 		end_forcing(sim);
 	sim->machines[inc->node].disk = inc->nodelist;
-	sim_check_disks(sim);
+	sim_update_majority_stored(sim);
 	record_newest_nodelist(sim, inc);
 	if (is_removed(&inc->nodelist, nodeid_of(sim, inc->node))) {
 		model_cover("removal learned late", !inc->view);
@@ -206,7 +206,7 @@ static int request_change(struct sim *sim, struct sim_inc *inc, struct cman_node
 			left |= cman_bit(i);
 	list->two_node = cman_set_weight(left) == 2 && cman_votes(list, left) == 2 &&
 			 list->node[cman_set_first(left)].votes == 1 && sim->seed % 3;
-	sim_feed(sim, inc, &event);
+	sim_feed_event(sim, inc, &event);
 	return sim->actions.result;
 }
 
@@ -315,13 +315,13 @@ static void provision_new_hosts(struct sim *sim)
 		if (sim->machines[i].disk.nr)
 			continue;
 		sim->machines[i].disk = sim->newest;
-		sim_check_disks(sim);
+		sim_update_majority_stored(sim);
 		sim_rejoin(sim, i);
 	}
 }
 
 /* Returns the machines that have a nodelist and may be powered on. */
-static u64 in_service(const struct sim *sim)
+static u64 machines_in_service(const struct sim *sim)
 {
 	u64 machines = 0;
 	u32 i;
@@ -335,12 +335,12 @@ static u64 in_service(const struct sim *sim)
 /* Destroy most machines. The survivors may have old nodelists, or may have been removed. */
 static void lose_majority(struct sim *sim)
 {
-	u64 stay = in_service(sim) & sim_random(sim);
+	u64 stay = machines_in_service(sim) & sim_random(sim);
 	u32 i;
 
 	if (!stay || sim_is_majority(sim, &sim->newest, stay))
 		return;
-	cman_for_each(i, in_service(sim) & ~stay) {
+	cman_for_each(i, machines_in_service(sim) & ~stay) {
 		sim_crash(sim, i);
 		sim->machines[i].out_of_service = true;
 	}
@@ -357,12 +357,12 @@ static bool force_nodelist(struct sim *sim, struct sim_inc *inc, u64 stay)
 	struct cman_nodelist list = inc->sm->config.nodes;
 	u32 i;
 
-	if (stay & ~sim_machines(sim, &list, inc->sm->all))
+	if (stay & ~sim_to_machines(sim, &list, inc->sm->all))
 		return false;
 	cman_for_each(i, inc->sm->all) {
 		struct cman_node *node = &list.node[i];
 
-		if (stay & sim_machines(sim, &list, cman_bit(i)))
+		if (stay & sim_to_machines(sim, &list, cman_bit(i)))
 			node->state = CMAN_NODE_ACTIVE;
 		else if (node->state == CMAN_NODE_ACTIVE)
 			node->state = CMAN_NODE_REMOVED;
@@ -378,7 +378,7 @@ static bool force_quorum(struct sim *sim, struct sim_inc *inc, u64 stay)
 	u32 i;
 
 	cman_for_each(i, inc->sm->eligible)
-		list.node[i].votes = !!(stay & sim_machines(sim, &list, cman_bit(i)));
+		list.node[i].votes = !!(stay & sim_to_machines(sim, &list, cman_bit(i)));
 	if (request_change(sim, inc, &list, true))
 		return false;
 	model_cover("forced quorum", 1);
@@ -395,19 +395,19 @@ static bool may_force_quorum(const struct sim *sim, const struct sim_inc *inc)
 	const struct cman_nodelist *list = &inc->sm->config.nodes;
 
 	return sim->even_splits && !cman_is_joint(list) &&
-	       !(in_service(sim) & ~sim_machines(sim, list, inc->sm->eligible));
+	       !(machines_in_service(sim) & ~sim_to_machines(sim, list, inc->sm->eligible));
 }
 
 /*
  * Force quorum or a nodelist, so that the surviving machines can continue. The administrator has
  * verified that the other machines are off and that their I/O has drained.
  */
-static void force_survivors(struct sim *sim, struct sim_inc *inc)
+static void force_config_for_survivors(struct sim *sim, struct sim_inc *inc)
 {
 	u64 version = inc->sm->config.nodes.version;
 	bool removes = !may_force_quorum(sim, inc);
 
-	if (!(removes ? force_nodelist : force_quorum)(sim, inc, in_service(sim)))
+	if (!(removes ? force_nodelist : force_quorum)(sim, inc, machines_in_service(sim)))
 		return;
 	model_cover("forced nodelist", 1);
 	model_cover("outdated nodelist forced", version < sim->newest.version);
@@ -422,7 +422,7 @@ static void break_tie(struct sim *sim, struct sim_inc *inc)
 {
 	const struct cman_nodelist *list = &inc->sm->config.nodes;
 
-	if (force_nodelist(sim, inc, sim_machines(sim, list, cman_eligible_nodes(list))))
+	if (force_nodelist(sim, inc, sim_to_machines(sim, list, cman_eligible_nodes(list))))
 		model_cover("tie of joint nodelists", 1);
 }
 
@@ -449,8 +449,8 @@ static bool has_obsolete_removal_notice(const struct sim *sim, const struct sim_
 }
 
 /*
- * @inc refuses the nodelist with which quorum was forced. As the manual says, stop the machines
- * that have adopted that nodelist, and give them the nodelist of @inc.
+ * @inc has refused the nodelist that was installed by forcing quorum. Follow the manual: stop the
+ * machines that have adopted that nodelist, and give them the nodelist of @inc.
  */
 static void undo_forced_quorum(struct sim *sim, struct sim_inc *inc)
 {
@@ -479,15 +479,15 @@ static void undo_forced_quorum(struct sim *sim, struct sim_inc *inc)
 	for (i = 0; i < sim->nr_incs; i++)
 		sim->incs[i]->refused = 0;
 	sim->majority_stored = sim->newest.version;
-	sim_check_disks(sim);
+	sim_update_majority_stored(sim);
 	cman_for_each(i, adopters)
 		sim_boot(sim, i);
 }
 
 /*
- * Resolve the states that only an administrator can end: a tie while the cluster forms, a node that
- * would have to fence itself or was removed by the lost majority, and a forced quorum that has
- * overlooked a node.
+ * Resolve the situations that need an administrator: a tie between joint nodelists during
+ * bootstrap, a node that would have to fence itself, a reactivated node that still obeys its
+ * removal notice, and a forced quorum whose nodelist lacks a node.
  */
 static void intervene_manually(struct sim *sim, struct sim_inc *inc)
 {
@@ -510,7 +510,7 @@ static void intervene_manually(struct sim *sim, struct sim_inc *inc)
 }
 
 /* A node that has not finished discovery must refuse a forced nodelist. */
-static void force_too_early(struct sim *sim, struct sim_inc *inc)
+static void check_early_force_is_refused(struct sim *sim, struct sim_inc *inc)
 {
 	struct cman_nodelist list = inc->sm->config.nodes;
 	u32 i;
@@ -531,7 +531,7 @@ static void repair_machines(struct sim *sim)
 {
 	u32 i;
 
-	cman_for_each(i, in_service(sim))
+	cman_for_each(i, machines_in_service(sim))
 		if (!sim_inc_of(sim, i) || sim_inc_of(sim, i)->paused_until > sim->now)
 			return;
 	sim->disaster_ms = 0;
@@ -604,7 +604,7 @@ static void run_outdated_node(struct sim *sim)
 		restart_outdated(sim, last);
 }
 
-void sim_reconfig_admin(struct sim *sim)
+void sim_reconfig_run_admin(struct sim *sim)
 {
 	struct sim_inc *inc = sim_inc_of(sim, sim_below(sim, sim->n));
 
@@ -620,13 +620,13 @@ void sim_reconfig_admin(struct sim *sim)
 		return;
 	if (sim->now < inc->sm->join.discovery_start_ms + 500 &&
 	    inc->sm->role != CMAN_ROLE_MEMBER) {
-		force_too_early(sim, inc);
+		check_early_force_is_refused(sim, inc);
 	} else if (sim->healed) {
 		if (sim->now > sim->heal_at + 30000)
 			intervene_manually(sim, inc);
 	} else if (sim->disaster_ms) {
 		if (sim->now > sim->disaster_ms + DRAIN_MS)
-			force_survivors(sim, inc);
+			force_config_for_survivors(sim, inc);
 	} else if (sim_chance(sim, 1)) {
 		lose_majority(sim);
 	} else {

@@ -15,13 +15,13 @@ static bool has_majority(const struct sim *sim, const struct cman_nodelist *list
 		u32 own = use_old_votes ? node->old_votes : node->votes;
 
 		all += own;
-		if (machines & BIT_ULL(sim_node(sim, node->nodeid)))
+		if (machines & BIT_ULL(sim_node_index(sim, node->nodeid)))
 			votes += own;
 		if (own && node->nodeid < lowest)
 			lowest = node->nodeid;
 	}
 	if (sim->even_splits && all > 2 && 2 * votes == all)
-		return machines & BIT_ULL(sim_node(sim, lowest));
+		return machines & BIT_ULL(sim_node_index(sim, lowest));
 	return 2 * votes > all;
 }
 
@@ -36,7 +36,7 @@ bool sim_is_majority(const struct sim *sim, const struct cman_nodelist *list, u6
 }
 
 /* Updates sim->majority_stored. Called after each write of a nodelist to a disk. */
-void sim_check_disks(struct sim *sim)
+void sim_update_majority_stored(struct sim *sim)
 {
 	u32 i, k;
 
@@ -69,7 +69,7 @@ void sim_check_nodelist(struct sim *sim, const struct sim_inc *inc,
 			model_fail("T4: nodelist index %u is reassigned to a different node", i);
 }
 
-static bool is_listed(const struct cman_view *view, u32 nodeid)
+static bool is_member_or_departed(const struct cman_view *view, u32 nodeid)
 {
 	u32 i;
 
@@ -104,7 +104,7 @@ void sim_check_members(const struct sim_inc *inc, const struct cman_view *view)
 	model_cover("formation with a joint nodelist", joint);
 	for (i = 0; i < list->nr; i++)
 		if (list->node[i].state != CMAN_NODE_TOMBSTONE &&
-		    !is_listed(view, list->node[i].nodeid))
+		    !is_member_or_departed(view, list->node[i].nodeid))
 			model_fail("T3: node %u is neither a founder nor fenced",
 				   list->node[i].nodeid);
 }

@@ -11,7 +11,7 @@
  *  - In that cluster 2 reboots and 5 fails. Node 1 fences 5, but still cannot fence 3.
  *  - Nodes 2 and 5 return and reach only node 3, which must not rely on its old fences to
  *    decide a view.
- *  - Once they write, node 2 reboots and reaches 1 and 4, and fencing node 3 works again.
+ *  - Once node 5 is writing, node 2 reboots and reaches 1 and 4, and node 3 can be fenced again.
  *    Node 1 must not rely on its old fence of node 5.
  *
  * In the second, a non-member has seen a view that the other nodes lost when they rebooted:
@@ -28,7 +28,7 @@
 #define POLL_MS 5
 
 /* Selects the scenario by seed number, so that the random numbers of other seeds do not change. */
-bool sim_scripted(const struct sim *sim)
+bool sim_is_scripted_seed(const struct sim *sim)
 {
 	return !sim->daemon && !sim->reconfig && !sim->force_nodes &&
 	       sim->seed % EVERY == EVERY - 1;
@@ -219,7 +219,7 @@ static bool reuse_generations(struct sim *sim)
 	return true;
 }
 
-void sim_script(struct sim *sim)
+void sim_script_try_next_step(struct sim *sim)
 {
 	static bool (*const scripts[][7])(struct sim *sim) = {
 		{ reboot_2_and_5, isolate_all, form_without_3, lose_2_and_5, return_2_and_5,

@@ -41,7 +41,7 @@ enum sim_type {
 	SIM_WRITE,		/* an incarnation writes, if it may */
 	SIM_WRITE_DONE,		/* a write reaches the disk */
 	SIM_START,		/* a machine boots */
-	SIM_REJOIN,		/* the same kernel joins again */
+	SIM_REJOIN,		/* a node rejoins without a reboot */
 	SIM_SUBMIT,
 	SIM_LEAVE,
 	SIM_CHAOS,
@@ -89,7 +89,7 @@ struct sim_view {
 	u64 started_at;		/* when a member last started to write */
 	u32 started_incs;	/* sim->nr_incs at that time */
 	bool has_prev_digest;	/* @msg_digest is valid */
-	u64 msg_digest;		/* of the messages delivered in the previous view */
+	u64 msg_digest;		/* digest of the previous view's messages */
 	u64 *log;		/* running digest after each delivered message */
 	u32 nr_log;
 	u32 max_log;
@@ -132,7 +132,7 @@ struct sim_core {
 	struct sim_listener listeners[SIM_GROUPS];
 	bool writing;		/* the "fs" listener issues writes */
 	u64 write_generation;
-	u64 msg_digest;		/* of the messages in this generation */
+	u64 msg_digest;		/* digest of the messages in this generation */
 	u32 nr_msgs;
 	u64 last_from[SIM_NODES];
 	struct sim_fence fences[SIM_FENCES];
@@ -175,7 +175,7 @@ struct sim_inc {
 	struct cman_sm *sm;
 	struct sim_core *core;
 	struct cman_replay replay[SIM_NODES];
-	u8 checkpoint[CMAN_CHECKPOINT_MAX];	/* for the next daemon */
+	u8 checkpoint[CMAN_CHECKPOINT_MAX];	/* restored after a daemon restart */
 	size_t checkpoint_len;
 	bool just_saved;	/* the last event saved a checkpoint */
 	u8 hello[512];		/* the last HELLO, for unknown nodes */
@@ -232,8 +232,8 @@ struct sim {
 	u64 majority_stored;	/* latest version on a majority of the disks, plus 1 */
 	u64 disaster_ms;	/* when the majority was lost, or a nodelist last forced */
 	u64 forced;		/* version of a forced nodelist that is not yet stored */
-	u64 forced_from;	/* the oldest nodelist version with which quorum was forced */
-	bool must_wipe;		/* lost machines have a newer nodelist than was forced */
+	u64 forced_from;	/* lowest nodelist version from which quorum was forced */
+	bool must_wipe;		/* the forced nodelist was derived from an outdated one */
 	struct cman_config config;
 	struct sim_heap heap;
 	struct sim_machine machines[SIM_NODES];
@@ -308,24 +308,24 @@ void sim_rejoin(struct sim *sim, u32 node);
 void sim_leave(struct sim *sim, const struct sim_event *event);
 void sim_app_submit(struct sim *sim, struct sim_inc *inc);
 struct sim_inc *sim_inc_of(struct sim *sim, u32 node);
-void sim_feed(struct sim *sim, struct sim_inc *inc, struct cman_event *event);
+void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *event);
 void sim_tick(struct sim *sim, const struct sim_event *event);
 void sim_work_run(struct sim *sim, struct sim_inc *inc);
 
 /* daemon.c */
-void sim_daemon_checkpoint(struct sim_inc *inc, const struct cman_checkpoint_mark *mark);
+void sim_daemon_save_checkpoint(struct sim_inc *inc, const struct cman_checkpoint_mark *mark);
 void sim_daemon_restart(struct sim *sim, struct sim_inc *inc);
 
 /* core.c */
-void sim_core_view(struct sim *sim, struct sim_inc *inc, const struct cman_view *view);
-void sim_core_quorate(struct sim *sim, struct sim_inc *inc, bool quorate);
+void sim_core_install_view(struct sim *sim, struct sim_inc *inc, const struct cman_view *view);
+void sim_core_set_quorate(struct sim *sim, struct sim_inc *inc, bool quorate);
 void sim_core_deliver(struct sim *sim, struct sim_inc *inc, u32 from,
 		      u64 generation, const u8 *data, size_t len);
 void sim_core_submit(struct sim *sim, struct sim_inc *inc);
 bool sim_core_may_join(struct sim *sim, struct sim_inc *inc, u32 nodeid, bool prev_fenced);
 void sim_core_poll(struct sim *sim, struct sim_inc *inc);
 bool sim_core_queue_msg(struct sim_inc *inc, const u8 *data, size_t len);
-void sim_core_fenced(struct sim_inc *inc, u32 nodeid);
+void sim_core_handle_fence_success(struct sim_inc *inc, u32 nodeid);
 
 /* group.c */
 struct cman_writer;
@@ -335,7 +335,7 @@ struct cman_reader;
  * view->departed.
  */
 u64 sim_departed_in_groups(const struct sim_core *core, const struct cman_view *view);
-void sim_groups_view(struct sim_inc *inc, const struct cman_view *view);
+void sim_groups_install_view(struct sim_inc *inc, const struct cman_view *view);
 void sim_groups_deliver(struct sim_inc *inc, u32 from, const u8 *data);
 void sim_groups_drive(struct sim *sim, struct sim_inc *inc);
 void sim_groups_pack(const struct sim_core *core, struct cman_writer *w);
@@ -345,9 +345,9 @@ void sim_groups_check_write(struct sim *sim, const struct sim_inc *inc, u64 seq)
 /* fence.c */
 void sim_agent_start(struct sim *sim, struct sim_inc *inc, u32 node,
 		     u64 incarnation, u64 cookie, u32 delay_ms);
-void sim_agent_done(struct sim *sim, const struct sim_event *event);
+void sim_agent_complete(struct sim *sim, const struct sim_event *event);
 void sim_write(struct sim *sim, struct sim_inc *inc);
-void sim_write_done(struct sim *sim, const struct sim_event *event);
+void sim_write_complete(struct sim *sim, const struct sim_event *event);
 
 /* check.c */
 __attribute__((format(printf, 3, 4)))
@@ -357,45 +357,45 @@ void sim_check_msg(struct sim *sim, struct sim_inc *inc, u64 digest);
 void sim_check_fs_start(struct sim *sim, struct sim_inc *inc);
 void sim_check_quorate(struct sim *sim, const struct sim_inc *inc);
 void sim_check_write(struct sim *sim, struct sim_inc *inc, u64 generation, u64 begun);
-u32 sim_uuid_index(struct sim *sim, const struct vcs_uuid *uuid);
-u32 sim_node(const struct sim *sim, u32 nodeid);	/* returns the machine index */
+u32 sim_find_or_add_uuid(struct sim *sim, const struct vcs_uuid *uuid);
+u32 sim_node_index(const struct sim *sim, u32 nodeid);	/* returns the machine index */
 
 /* paxos_check.c */
 void sim_check_action(struct sim *sim, struct sim_inc *inc, const struct cman_action *action);
 
 /* chaos.c */
 void sim_setup(struct sim *sim);
-void sim_chaos(struct sim *sim);
+void sim_inject_next_fault(struct sim *sim);
 void sim_heal(struct sim *sim);
 void sim_cut_links(struct sim *sim, u64 from, u64 to);
 void sim_restore_links(struct sim *sim);
-bool sim_check_progress(struct sim *sim);
+bool sim_poll_convergence(struct sim *sim);
 
 /* adversary.c */
 void sim_adversary_setup(struct sim *sim);
-void sim_adversary(struct sim *sim, u32 from, const u8 *data, size_t len);
+void sim_adversary_inspect_msg(struct sim *sim, u32 from, const u8 *data, size_t len);
 void sim_repartition(struct sim *sim, u64 joined, u64 stay);
 u32 sim_duplicate_delay_ms(struct sim *sim, u8 type);
 
 /* script.c */
-bool sim_scripted(const struct sim *sim);
+bool sim_is_scripted_seed(const struct sim *sim);
 void sim_script_setup(struct sim *sim);
-void sim_script(struct sim *sim);
+void sim_script_try_next_step(struct sim *sim);
 
 /* cold_start.c */
-bool sim_starts_cold(const struct sim *sim);
+bool sim_is_cold_start_seed(const struct sim *sim);
 void sim_cold_setup(struct sim *sim);
 
 /* lone_node.c */
 bool sim_has_lone_node(const struct sim *sim);
 void sim_lone_setup(struct sim *sim);
 void sim_lone_restart(struct sim *sim);
-void sim_lone_config(const struct sim *sim, u32 node, struct cman_config *config);
+void sim_lone_adjust_config(const struct sim *sim, u32 node, struct cman_config *config);
 void sim_reply_to_unknown_node(struct sim *sim, struct sim_inc *inc, const struct sim_event *event);
 bool sim_lone_may_form(const struct sim *sim, const struct sim_inc *inc);
 
 /* switch_restart.c */
-bool sim_restarts_switch(const struct sim *sim);
+bool sim_is_switch_restart_seed(const struct sim *sim);
 void sim_switch_setup(struct sim *sim);
 void sim_switch_set_ports(struct sim *sim, u64 ports);
 
@@ -404,17 +404,17 @@ void sim_reconfig_setup(struct sim *sim);
 bool sim_nodelist_load(const struct sim *sim, u32 node, struct cman_config *config);
 void sim_send_removal_notices(struct sim *sim, struct sim_inc *inc);
 bool sim_recv_removal_notice(struct sim *sim, struct sim_inc *inc, const struct sim_event *packet);
-void sim_reconfig_admin(struct sim *sim);
+void sim_reconfig_run_admin(struct sim *sim);
 void sim_nodelist_store(struct sim *sim, struct sim_inc *inc);
 void sim_nodelist_report_stored(struct sim *sim, struct sim_inc *inc);
 u64 sim_eligible_machines(const struct sim *sim);
-u64 sim_machines(const struct sim *sim, const struct cman_nodelist *nodelist, u64 indexes);
+u64 sim_to_machines(const struct sim *sim, const struct cman_nodelist *nodelist, u64 indexes);
 
 /* reconfig_check.c */
 bool sim_is_majority(const struct sim *sim, const struct cman_nodelist *nodelist, u64 machines);
 void sim_check_nodelist(struct sim *sim, const struct sim_inc *inc,
 			const struct cman_nodelist *nodelist);
-void sim_check_disks(struct sim *sim);
+void sim_update_majority_stored(struct sim *sim);
 void sim_check_members(const struct sim_inc *inc, const struct cman_view *view);
 
 #endif /* _SIM_H */

@@ -16,7 +16,7 @@
  * Selects the scenario by seed number, so that the random numbers of other seeds do not change. The
  * scenario does not run with --daemon, because checkpoints omit the grace periods.
  */
-bool sim_restarts_switch(const struct sim *sim)
+bool sim_is_switch_restart_seed(const struct sim *sim)
 {
 	return !sim->daemon && !sim->reconfig && !sim->force_nodes &&
 	       sim->seed % EVERY == EVERY - 4;
@@ -51,7 +51,7 @@ static void enable_ports(struct sim *sim, u64 ports)
 	sim_cut_links(sim, ~0ULL, ~ports);
 }
 
-/* The current grace period, minus one second for lost or late heartbeats. */
+/* Returns the current grace period, minus one second to allow for lost or late heartbeats. */
 static u64 longest_gap_ms(const struct sim *sim)
 {
 	u64 grace_ms = 2 * (sim->now - FORMED_MS - NOTICED_MS);
