@@ -35,7 +35,7 @@ u64 cman_cluster_digest(const char *name);
 
 /*
  * Encrypt the @len bytes at @packet + CMAN_OUTER_LEN, write the header in front of them and append
- * the tag, for which the buffer must have CMAN_TAG_LEN spare bytes. Sets @outer->nonce.
+ * the tag. The buffer must have CMAN_TAG_LEN spare bytes for the tag. Sets @outer->nonce.
  */
 void cman_seal(const struct cman_key *key, struct cman_outer *outer,
 	       u8 *packet, size_t len);
@@ -55,10 +55,11 @@ u64 cman_notice_mac(const struct cman_key *key, u64 cluster, u32 nodeid, u64 con
  * 2. The old key is removed. Only the new key is accepted.
  *
  * The nodes that have applied step 2 must be able to decrypt the packets of a node that has not.
- * Such a node therefore starts sending with the new key as soon as it receives a packet sealed with
- * the new key.
+ * A node that is still at step 1 therefore starts sending with the new key as soon as it receives a
+ * packet sealed with that key.
  *
- * All functions are called with BHs disabled. Writers also hold engine->lock.
+ * Except for cman_keys_init(), all functions are called with BHs disabled. Writers also hold
+ * engine->lock, so a holder of engine->lock may read the keys without @lock.
  */
 struct cman_keys {
 	seqlock_t lock;		/* innermost lock; protects @key, @nr and @tx_index */

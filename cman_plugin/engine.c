@@ -135,7 +135,7 @@ int cman_engine_submit(struct cman_engine *engine, const void *data, size_t len)
 	return engine_handle_event(engine, &event, &result) ? result : -ENOTCONN;
 }
 
-void cman_engine_fence_result(struct cman_engine *engine, u64 cookie, bool success)
+void cman_engine_handle_fence_result(struct cman_engine *engine, u64 cookie, bool success)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_FENCED,
@@ -146,7 +146,7 @@ void cman_engine_fence_result(struct cman_engine *engine, u64 cookie, bool succe
 }
 
 /* Pass the core's reply to the admission query @cookie to the state machine. */
-void cman_engine_admit_result(struct cman_engine *engine, u64 cookie, bool allowed)
+void cman_engine_handle_admit_result(struct cman_engine *engine, u64 cookie, bool allowed)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_ADMIT,
@@ -191,10 +191,10 @@ int cman_engine_set_nodelist(struct cman_engine *engine, const struct vcs_nodeli
 }
 
 /*
- * Record that nodelist @config_version is on disk. Returns -ESTALE if that version is newer than
- * the one that user space was requested to store, or if the engine has stopped.
+ * Record that nodelist @config_version is on disk. Returns -ESTALE if user space has not been asked
+ * to store that version yet, or if the engine has stopped.
  */
-int cman_engine_nodelist_stored(struct cman_engine *engine, u64 config_version)
+int cman_engine_mark_nodelist_stored(struct cman_engine *engine, u64 config_version)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_STORED,
@@ -234,7 +234,7 @@ void cman_engine_tick(struct cman_ticker *ticker, u32 late_ms)
 		.type = CMAN_EV_TICK,
 		.tick = {
 			.late_ms = late_ms,
-			.progress_age_ms = cman_progress_age_ms(),
+			.progress_age_ms = cman_progress_poll_age_ms(),
 		},
 	};
 
@@ -310,7 +310,7 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 		    !cman_replay_is_recent(&remote->replay, &packet->outer, cman_now_ms(),
 					   cman_max_delay_ms(engine)))
 			return CMAN_DROP_REPLAY;
-		/* Any host can resend a packet, which must not hide the failure of link 0. */
+		/* Ignore an unknown source, or a replay could make link 0 look healthy. */
 		if (cman_remote_source_is_known_locked(engine, packet))
 			cman_links_note_rx_locked(remote, packet->from);
 		cman_remote_note_rx_locked(engine, packet);
@@ -372,9 +372,10 @@ static enum cman_drop receive_from_peer(struct cman_engine *engine,
 }
 
 /*
- * Handle a notice that this node was removed (safety.rst, T3), and reply with a heartbeat. A sender
- * that can still decrypt the heartbeat responds with the current nodelist, which this node stores.
- * The replies are not rate limited, because replayed notices could exhaust the limit.
+ * Handle a notice that this node was removed (safety.rst, T3), and reply with a heartbeat. If the
+ * sender of the notice can still decrypt the heartbeat, it responds with the current nodelist,
+ * which this node then stores. The replies are not rate limited, because replayed notices could
+ * exhaust the limit.
  */
 static enum cman_drop receive_removal_notice(struct cman_engine *engine,
 					     const struct cman_packet *packet,
@@ -441,14 +442,14 @@ static enum cman_mismatch classify_mismatch(const struct cman_engine *engine,
 		return CMAN_MISMATCH_UNKNOWN_NODE;
 	/*
 	 * The packet is our own. If its source and destination addresses are the same, the nodelist
-	 * gives an address of this host to another node. Otherwise, report no mismatch.
+	 * assigns one of this host's addresses to another node. Otherwise, report no mismatch.
 	 */
 	return memcmp(packet->from, packet->to, sizeof(*packet->from)) ?
 	       CMAN_MISMATCH_NONE : CMAN_MISMATCH_SELF;
 }
 
-static bool is_from_other_node(const struct cman_engine *engine,
-			       const struct cman_packet *packet)
+static bool is_authentic_peer_packet(const struct cman_engine *engine,
+				     const struct cman_packet *packet)
 {
 	return packet->authentic &&
 	       packet->outer.incarnation != engine->incarnation;
@@ -487,10 +488,10 @@ void cman_engine_receive(struct cman_transport *transport,
 					     &packet.next_key);
 	packet.authentic = !auth_drop;
 	drop = drop ?: auth_drop;
-	if (is_from_other_node(engine, &packet) && packet.index != CMAN_NO_INDEX) {
+	if (is_authentic_peer_packet(engine, &packet) && packet.index != CMAN_NO_INDEX) {
 		drop = receive_from_peer(engine, &packet);
 	} else {
-		if (is_from_other_node(engine, &packet))
+		if (is_authentic_peer_packet(engine, &packet))
 			receive_from_unknown_node(engine, &packet);
 		mismatch = classify_mismatch(engine, &packet, drop);
 		if (mismatch)

@@ -57,8 +57,9 @@ static bool remote_has_rx_since_tick(const struct cman_remote *remote)
 }
 
 /*
- * Update the health of every link with the packets received since the last tick (one round; see
- * proto/link_health.h), and call @log for each link that has become faulty or has recovered.
+ * Update the health of every link according to whether it has received a packet since the last tick
+ * (one round; see proto/link_health.h), and call @log for each link that has become faulty or has
+ * recovered.
  */
 void cman_links_tick_locked(struct cman_engine *engine,
 			    void (*log)(struct cman_engine *engine,

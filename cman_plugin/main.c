@@ -70,7 +70,10 @@ static const char *engine_fill_config(struct cman_config *config, const struct c
 	config->dead_threshold = opts->dead_threshold;
 	config->stall_ms = opts->stall_ms;
 	config->fence_delay_ms = opts->fence_delay_ms;
-	/* Before forming a cluster, give an existing one time to detect a failure and recover. */
+	/*
+	 * Wait long enough for any existing cluster to detect a failure and recover, before forming
+	 * a new cluster.
+	 */
 	config->formation_wait_ms = opts->heartbeat_ms * (opts->dead_threshold + 5);
 	config->join_wait_ms = opts->join_wait * MSEC_PER_SEC;
 	config->two_node = opts->two_node;
@@ -477,8 +480,8 @@ static int cman_op_submit(struct vcs_cluster *cluster, const void *data,
 static void cman_op_fenced(struct vcs_cluster *cluster, u64 cookie,
 			   enum vcs_fence_result result)
 {
-	cman_engine_fence_result(vcs_provider_data(cluster), cookie,
-				 result == VCS_FENCE_SUCCESS);
+	cman_engine_handle_fence_result(vcs_provider_data(cluster), cookie,
+					result == VCS_FENCE_SUCCESS);
 }
 
 static int cman_op_confirm_off(struct vcs_cluster *cluster, u32 nodeid)
@@ -499,7 +502,7 @@ static int cman_op_set_nodelist(struct vcs_cluster *cluster, const struct vcs_no
 
 static int cman_op_nodelist_stored(struct vcs_cluster *cluster, u64 config_version)
 {
-	return cman_engine_nodelist_stored(vcs_provider_data(cluster), config_version);
+	return cman_engine_mark_nodelist_stored(vcs_provider_data(cluster), config_version);
 }
 
 static void cman_op_show(struct vcs_cluster *cluster, struct seq_file *seq)

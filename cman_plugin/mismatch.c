@@ -176,8 +176,7 @@ static bool mismatch_find_active(struct cman_engine *engine, u32 nodeid,
 	return best->type;
 }
 
-bool cman_mismatch_text(struct cman_engine *engine, u32 nodeid, char *text,
-			size_t len)
+bool cman_mismatch_format_active(struct cman_engine *engine, u32 nodeid, char *text, size_t len)
 {
 	struct cman_mismatch_entry best;
 
@@ -212,7 +211,7 @@ void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 			     packet->authentic ? packet->outer.nodeid : peer, limit) ||
 	    (packet->outer.flags & CMAN_OUTER_MISMATCH))
 		return;
-	/* Do not notify a node in the nodelist that will see the mismatch in our heartbeats. */
+	/* Do not notify a node that gets our heartbeats and can detect the mismatch itself. */
 	if (peer && !mismatch_texts[type].remote)
 		return;
 	spin_lock(&engine->lock);

@@ -56,7 +56,6 @@ enum cman_drop cman_mismatch_recv(struct cman_engine *engine,
  * Describe the active mismatch of @nodeid, or of any node if @nodeid is 0. Returns false if there
  * is none. The text is for display only, because mismatches can be forged. Process context.
  */
-bool cman_mismatch_text(struct cman_engine *engine, u32 nodeid, char *text,
-			size_t len);
+bool cman_mismatch_format_active(struct cman_engine *engine, u32 nodeid, char *text, size_t len);
 
 #endif /* _CMAN_MISMATCH_H */

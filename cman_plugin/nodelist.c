@@ -29,8 +29,8 @@ static_assert((int)CMAN_NODE_REMOVED == VCS_NODELIST_REMOVED);
 static_assert((int)CMAN_NODE_TOMBSTONE == VCS_NODELIST_TOMBSTONE);
 
 /*
- * Reassign @remote to node @nodeid. An index that is in use is reassigned only before this node has
- * joined.
+ * Reassign @remote to node @nodeid. An entry that is in use can be reassigned only while the local
+ * node is not a member yet.
  */
 static void remote_reset(struct cman_remote *remote, u32 nodeid)
 {
@@ -172,8 +172,8 @@ static bool link0_has_family(const struct cman_engine *engine, sa_family_t famil
 }
 
 /*
- * Return true if @addrs has a port, and this node can send on its links. For a remote node, only
- * link 0 matters: it may have other links that this node does not share.
+ * Return true if the addresses in @addrs have a port, and this node has sockets that can use them.
+ * For a remote node, check only link 0, because that node may have links that this node lacks.
  */
 static bool addrs_are_usable(const struct cman_engine *engine, const union cman_addr *addrs,
 			     bool is_local)

@@ -371,7 +371,7 @@ static int check_bind(struct cman_parser *p)
  * If the local node is not in peers=, add it without an address. Otherwise, listen on the port in
  * the local node's entry, because the other nodes send to that port.
  */
-static int add_local_node(struct cman_parser *p)
+static int find_or_add_local_node(struct cman_parser *p)
 {
 	struct cman_join_opts *opts = p->opts;
 	u32 i;
@@ -427,7 +427,7 @@ static int validate_and_complete_options(struct cman_parser *p)
 	if (!err)
 		err = check_bind(p);
 	if (!err)
-		err = add_local_node(p);
+		err = find_or_add_local_node(p);
 	if (!err)
 		err = check_votes_and_sort_peers(p);
 	if (!(p->seen & BIT(OPT_WAIT_FOR_ALL)))

@@ -12,8 +12,8 @@
  * trusted and NAT may rewrite it. No state is kept for an outstanding probe, since the reply echoes
  * the probe and its MAC.
  *
- * If a packet comes from a nodelist address, the probe or reply that it causes is sent on all
- * links. The reason is that the link on which the packet arrived may work in one direction only.
+ * If a packet comes from a nodelist address, any probe or reply that it triggers is sent on all
+ * links, because the link on which the packet arrived may work in one direction only.
  *
  * All functions are called with engine->lock held.
  */
@@ -39,10 +39,11 @@ static u64 probe_mac(const struct cman_engine *engine, const struct cman_ctl *ct
 }
 
 /*
- * Return true if a message with @hash was sent within the last RATELIMIT_MS. Replayed packets can
- * arrive at line rate, and replying to each one would starve all other work.
+ * Return true if a message with @hash was sent within the last RATELIMIT_MS. Otherwise, record that
+ * it is being sent now. Replayed packets can arrive at line rate, and replying to each one would
+ * starve all other work.
  */
-static bool is_ratelimited(struct cman_ratelimit *limit, u64 hash)
+static bool ratelimit_test_and_set(struct cman_ratelimit *limit, u64 hash)
 {
 	u32 *at_ms = &limit->at_ms[hash % ARRAY_SIZE(limit->at_ms)];
 	u32 now_ms = (u32)cman_now_ms();
@@ -82,8 +83,8 @@ static void probe_send(struct cman_engine *engine, const struct cman_packet *pac
 
 	if (include_addr)
 		cman_addr_to_wire(&ctl.addr, addr);
-	if (is_ratelimited(include_addr ? &engine->other_probes : &engine->conf_probes,
-			   probe_mac(engine, &ctl)))
+	if (ratelimit_test_and_set(include_addr ? &engine->other_probes : &engine->conf_probes,
+				   probe_mac(engine, &ctl)))
 		return;
 	ctl.time_ms = (u32)cman_now_ms();
 	ctl.mac = probe_mac(engine, &ctl);
@@ -184,8 +185,8 @@ const union cman_addr *cman_member_addr_locked(struct cman_engine *engine,
 /*
  * Reply to a probe, unless the probe names another incarnation or another destination address.
  *
- * Also ignore a probe that names our address on one of the links 1 to 3. It comes from a peer whose
- * nodelist lacks that link, and a reply would make the peer use the address for link 0.
+ * Also ignore a probe whose destination is our address on link 1, 2 or 3. Such a probe comes from a
+ * peer whose nodelist lacks that link, and a reply would make the peer use the address for link 0.
  */
 static enum cman_drop probe_recv(struct cman_engine *engine,
 				 const struct cman_packet *packet,
@@ -201,7 +202,7 @@ static enum cman_drop probe_recv(struct cman_engine *engine,
 	    (memcmp(&ctl->addr, &local, sizeof(local)) ||
 	     cman_is_extra_link(&engine->remotes[engine->sm->self], packet->to)))
 		return CMAN_DROP_STATE;
-	if (is_ratelimited(&engine->probe_replies, ctl->mac))
+	if (ratelimit_test_and_set(&engine->probe_replies, ctl->mac))
 		return CMAN_DROP_REPLAY;
 	ctl->type = CMAN_CTL_PROBE_REPLY;
 	ctl_send(engine, packet, packet->from, ctl);

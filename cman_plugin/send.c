@@ -253,8 +253,8 @@ static struct cman_targets resolve_targets_locked(const struct cman_engine *engi
 		u64 verified_mask = 0, live_mask = 0;
 
 		/*
-		 * Never send to our own node ID. If another host uses that ID, it is sent only
-		 * probes.
+		 * Skip our own node ID. If another host also uses that ID, that host receives only
+		 * probes from this node.
 		 */
 		if (remote->nodeid == engine->config.nodeid)
 			continue;

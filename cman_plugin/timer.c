@@ -98,7 +98,7 @@ static void detect_deferred_softirq(struct cman_cpu_timer *ct)
 }
 
 /*
- * Record this tick and return how many ms late it is. If another CPU has meanwhile run a later
+ * Record this tick and return its delay in ms. If another CPU has meanwhile run a later
  * tick, return 0, because that tick has already reported the delay.
  */
 static u32 ticker_record_tick(struct cman_ticker *ticker, u64 now)
@@ -109,7 +109,7 @@ static u32 ticker_record_tick(struct cman_ticker *ticker, u64 now)
 	return late > 0 ? min_t(u64, div_u64(late, NSEC_PER_MSEC), U32_MAX) : 0;
 }
 
-VISIBLE_IF_KUNIT void cman_ticker_run(struct cman_ticker *ticker, u64 now)
+VISIBLE_IF_KUNIT void cman_ticker_run_if_due(struct cman_ticker *ticker, u64 now)
 {
 	s64 due = atomic64_read(&ticker->due_ns);
 	u64 next;
@@ -134,7 +134,7 @@ static void cman_timer_tasklet(struct tasklet_struct *tasklet)
 	detect_deferred_softirq(ct);
 	rcu_read_lock();
 	list_for_each_entry_rcu(ticker, &tickers, node)
-		cman_ticker_run(ticker, now);
+		cman_ticker_run_if_due(ticker, now);
 	rcu_read_unlock();
 }
 
@@ -244,7 +244,7 @@ static void progress_workfn(struct work_struct *work)
 
 static DECLARE_WORK(progress_work, progress_workfn);
 
-u32 cman_progress_age_ms(void)
+u32 cman_progress_poll_age_ms(void)
 {
 	s64 age = ktime_get_ns() - atomic64_read(&progress_ns);
 

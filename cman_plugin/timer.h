@@ -41,14 +41,14 @@ const char *cman_timer_degraded_reason(void);
 void cman_progress_touch(void);		/* record that processes are still running */
 void cman_progress_stop(void);
 
-/* Return the time since the work item that checks process scheduling last ran, and requeue it. */
-u32 cman_progress_age_ms(void);
+/* Requeue the work item that checks process scheduling, and return the time since it last ran. */
+u32 cman_progress_poll_age_ms(void);
 
 /* Workqueue for unordered background work that must make progress when memory is low. */
 extern struct workqueue_struct *cman_wq;
 
 #if IS_ENABLED(CONFIG_KUNIT)
-void cman_ticker_run(struct cman_ticker *ticker, u64 now);
+void cman_ticker_run_if_due(struct cman_ticker *ticker, u64 now);
 #endif
 
 #endif /* _CMAN_TIMER_H */

@@ -383,8 +383,8 @@ int cman_transport_send(struct cman_transport *transport,
 }
 
 /*
- * Set the destination of a path, which must be zeroed before its first use. If the route cache
- * cannot be allocated with @gfp, every packet needs a route lookup.
+ * Set the destination of @path. The caller must zero @path before the first call. If the route
+ * cache cannot be allocated with @gfp, every packet needs a route lookup.
  */
 void cman_path_set(struct cman_path *path, const union cman_addr *addr,
 		   gfp_t gfp)
@@ -395,7 +395,7 @@ void cman_path_set(struct cman_path *path, const union cman_addr *addr,
 	dst_cache_reset(&path->cache);
 }
 
-/* Release the cached route and reset the path, which must no longer be in use. */
+/* Release the cached route and reset @path. The path must no longer be in use. */
 void cman_path_clear(struct cman_path *path)
 {
 	dst_cache_destroy(&path->cache);

@@ -121,7 +121,7 @@ static void report_quorum_state(struct cman_engine *engine)
 	int err;
 
 	spin_lock_bh(&engine->lock);
-	cman_quorum_text(&engine->sm->config, action, reason, sizeof(reason));
+	cman_format_quorum(&engine->sm->config, action, reason, sizeof(reason));
 	spin_unlock_bh(&engine->lock);
 	err = vcs_set_quorate(engine->cluster, &engine->uuid,
 			      action->quorate.generation,
@@ -137,17 +137,17 @@ static void request_fence(struct cman_engine *engine)
 	if (vcs_provider_fence(engine->cluster, action->fence.nodeid,
 			       action->fence.incarnation,
 			       action->fence.cookie, action->fence.delay_ms))
-		cman_engine_fence_result(engine, action->fence.cookie, false);
+		cman_engine_handle_fence_result(engine, action->fence.cookie, false);
 }
 
 static void answer_admit_query(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;
 
-	cman_engine_admit_result(engine, action->query_admit.cookie,
-				 !vcs_may_join(engine->cluster,
-					       action->query_admit.nodeid,
-					       action->query_admit.prev_fenced));
+	cman_engine_handle_admit_result(engine, action->query_admit.cookie,
+					!vcs_may_join(engine->cluster,
+						      action->query_admit.nodeid,
+						      action->query_admit.prev_fenced));
 }
 
 static void report_evicted(struct cman_engine *engine)
@@ -155,7 +155,7 @@ static void report_evicted(struct cman_engine *engine)
 	const struct cman_action *action = &engine->action;
 	char reason[VCS_REASON_MAX + 1];
 
-	cman_evicted_text(action, reason, sizeof(reason));
+	cman_format_eviction(action, reason, sizeof(reason));
 	vcs_report_evicted(engine->cluster, action->evicted.reason, reason);
 }
 
@@ -163,7 +163,7 @@ static void report_join_refused(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;
 	char reason[VCS_REASON_MAX + 1];
-	int err = cman_refusal_text(action, reason, sizeof(reason));
+	int err = cman_format_refusal(action, reason, sizeof(reason));
 
 	vcs_join_failed(engine->cluster, err, reason);
 	complete_all(&engine->left);
@@ -176,7 +176,7 @@ static bool format_mismatch(struct cman_engine *engine, char *text, size_t len)
 	u32 unknown_nodeid = action->wait.unknown_nodeid;
 	char mismatch[VCS_TEXT_MAX + 1], missing[128] = "no cluster yet";
 
-	if (!cman_mismatch_text(engine, unknown_nodeid, mismatch, sizeof(mismatch)))
+	if (!cman_mismatch_format_active(engine, unknown_nodeid, mismatch, sizeof(mismatch)))
 		return false;
 	spin_lock_bh(&engine->lock);
 	if (!unknown_nodeid)
@@ -196,7 +196,7 @@ static void report_waiting(struct cman_engine *engine)
 	if (action->wait.reason == CMAN_FORM_REMOVED ||
 	    !format_mismatch(engine, reason, sizeof(reason))) {
 		spin_lock_bh(&engine->lock);
-		cman_wait_status_text(&engine->sm->config, &action->wait, reason, sizeof(reason));
+		cman_format_wait_status(&engine->sm->config, &action->wait, reason, sizeof(reason));
 		spin_unlock_bh(&engine->lock);
 	}
 	vcs_report_waiting(engine->cluster, reason);
@@ -214,7 +214,7 @@ static void write_log(struct cman_engine *engine)
 	if (!is_power_of_2(times))
 		return;
 	spin_lock_bh(&engine->lock);
-	cman_log_text(&engine->sm->config, action, text, sizeof(text));
+	cman_format_log_entry(&engine->sm->config, action, text, sizeof(text));
 	spin_unlock_bh(&engine->lock);
 	if (times == 1)
 		vcs_log(engine->cluster, VCS_LOG_PROVIDER, action->log.nodeid,

@@ -52,7 +52,7 @@ static void disk_remove_locked(struct reserve_disk *disk, bool unregister)
  * Find the disk @name, or add it. Returns NULL if ctx->disks has no free entry. The entry of a
  * removed disk is free only once all removed paths have been freed.
  */
-static struct reserve_disk *ctx_get_disk_locked(struct reserve_ctx *ctx, const char *name)
+static struct reserve_disk *ctx_find_or_add_disk_locked(struct reserve_ctx *ctx, const char *name)
 {
 	static u64 last_id;	/* protected by reserve_lock */
 	struct reserve_disk *disk;
@@ -88,7 +88,7 @@ static void ctx_update_disks_locked(struct reserve_ctx *ctx)
 		if (!vcs_disk_list_find(ctx->unfence->disks, disk->name, &listed))
 			disk_remove_locked(disk, true);
 	vcs_for_each_disk(&listed, ctx->unfence->disks) {
-		disk = ctx_get_disk_locked(ctx, listed.name);
+		disk = ctx_find_or_add_disk_locked(ctx, listed.name);
 		if (disk)
 			disk->state = listed.state;
 	}
@@ -203,8 +203,8 @@ void reserve_unfence_end(struct vcs_unfence *unfence, enum vcs_unfence_end how)
 		return;
 	}
 	/*
-	 * Do not wait long for the paths to unregister the local key: on a dead path, the command
-	 * can take minutes.
+	 * Wait only briefly for the local key to be unregistered on all paths: on a dead path, the
+	 * command can take minutes.
 	 */
 	wait_var_event_timeout(&ctx->nr_removed_paths, !atomic_read(&ctx->nr_removed_paths),
 			       msecs_to_jiffies(TEARDOWN_TIMEOUT_MS));

@@ -158,8 +158,8 @@ static int path_ioctl_relock(unsigned int command, const struct vcs_reserve_path
 		return -ENOLINK;
 	/*
 	 * This node may have been fenced before vcs-pathd read the keys or registered the local
-	 * key. Proceed only once a majority has confirmed this node's membership after that disk
-	 * command (reserve.rst, R5).
+	 * key. Proceed only if a majority has confirmed this node's membership more recently than
+	 * that disk command (reserve.rst, R5).
 	 */
 	if (vcs_fence_confirm_membership(unfence) + arg->age_ms <= reserve_now_ms())
 		return -EAGAIN;

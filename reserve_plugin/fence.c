@@ -71,7 +71,7 @@ int reserve_fence_step_relock(struct reserve_worker *worker)
 		request = fence->request->id;
 		nr_preempts = fence->preempt.disks[disk].nr_preempts;
 		fence->users++;
-		err = reserve_read_keys_relock(worker);
+		err = reserve_read_keys_or_reboot_relock(worker);
 		key = err ? 0 : reserve_preempt_find_key(worker->keys->keys, worker->keys->nr,
 							 ctx->key, fence->nodeid,
 							 fence->incarnation);
@@ -185,11 +185,12 @@ static void fence_poll_workfn(struct work_struct *work)
 DECLARE_DELAYED_WORK(reserve_fence_work, fence_poll_workfn);
 
 /*
- * Return the entry of ctx->fences that is already used for the victim's incarnation, or else
- * reinitialize the entry that has been idle longest. Returns NULL if no entry is available.
+ * Return the entry of ctx->fences that already tracks the victim's incarnation. If there is none,
+ * reinitialize and return the entry that has been idle longest. Returns NULL if no entry is
+ * available.
  */
-static struct reserve_fence *fence_get_entry_locked(struct reserve_ctx *ctx,
-						    const struct vcs_fence_request *request)
+static struct reserve_fence *fence_find_or_alloc_locked(struct reserve_ctx *ctx,
+							const struct vcs_fence_request *request)
 {
 	struct reserve_fence *fence, *oldest = NULL;
 
@@ -240,7 +241,7 @@ int reserve_fence_begin(struct vcs_fence_request *request)
 	mutex_lock(&reserve_lock);
 	ctx = ctx_find_locked(request->cluster);
 	if (ctx && ctx->unfenced)
-		fence = fence_get_entry_locked(ctx, request);
+		fence = fence_find_or_alloc_locked(ctx, request);
 	if (fence) {
 		fence->request = request;
 		fence->start_ms = reserve_now_ms() +

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * The lease (reserve.rst, R6). A node with a watchdog sets a bit in its key, promising to stop
- * within RESERVE_OFF_MS after the key is preempted. The lease is renewed whenever a disk or a
- * majority of the nodes confirms a probe. The timeline starts at the last confirmed probe:
+ * within RESERVE_OFF_MS after the key is preempted. The lease is renewed whenever a probe to a disk
+ * or to a majority of the nodes succeeds. The timeline starts at the last successful probe:
  *
  *	0	the probe is sent; it succeeds, so the node had not been fenced yet
  *	1.5 s	vcs-watchdogd pings the watchdog for the last time

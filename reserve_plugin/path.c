@@ -111,7 +111,7 @@ bool reserve_disk_has_usable_path_locked(const struct reserve_disk *disk)
 	return false;
 }
 
-int reserve_read_keys_relock(struct reserve_worker *worker)
+int reserve_read_keys_or_reboot_relock(struct reserve_worker *worker)
 {
 	struct reserve_disk *disk = worker->path->disk;
 	int err = reserve_command_relock(worker->path, read_keys, worker->keys);
@@ -129,9 +129,9 @@ int reserve_read_keys_relock(struct reserve_worker *worker)
 		return -ENOKEY;
 	}
 	/*
-	 * No usable path shows the key, so it was preempted. Reboot only if this is a disk on which
-	 * every fence must preempt its victim. On any other disk, the key may have been removed by
-	 * a node that then lost the fence race.
+	 * No usable path shows the key, so it was preempted. Reboot only if fences cover this disk,
+	 * that is, if every fence must preempt the victim's key on it. On any other disk, the key
+	 * may have been removed by a node that then lost the fence race.
 	 */
 	if (reserve_disk_is_covered(disk))
 		reserve_reboot(disk->ctx, "this node was fenced: its key was removed from ",

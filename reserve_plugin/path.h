@@ -46,7 +46,10 @@ void reserve_path_set_state_locked(struct reserve_path *path, enum vcs_reserve_p
 bool reserve_disk_has_usable_path_locked(const struct reserve_disk *disk);
 /* Return true if another path to the same disk leads to the same target port. */
 bool reserve_path_shares_port_locked(const struct reserve_path *path);
-/* Send READ KEYS, and store the result in @worker->keys. Reboots if this node's key is gone. */
-int reserve_read_keys_relock(struct reserve_worker *worker);
+/*
+ * Send READ KEYS, and store the result in @worker->keys. Reboots if fences cover the disk and no
+ * usable path shows this node's key.
+ */
+int reserve_read_keys_or_reboot_relock(struct reserve_worker *worker);
 
 #endif

@@ -53,8 +53,8 @@ struct reserve_preempt {
  */
 u64 reserve_preempt_find_key(const u64 *keys, u32 nr, u64 own, u32 nodeid, u64 incarnation);
 /*
- * Call for each disk at the start of a fence attempt. The disk's keys will be read again, but a
- * successful preempt from an earlier attempt still counts.
+ * Call this for each disk at the start of a fence attempt. The disk's keys will be read again, but
+ * a successful preempt from an earlier attempt still counts.
  */
 void reserve_preempt_restart(struct reserve_preempt *op, u32 disk, bool covered);
 /* Return the victim's key if it was found on all covered disks, otherwise 0. */

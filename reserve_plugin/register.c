@@ -17,8 +17,8 @@
  * same guarantee, provided that the view has not changed since the REGISTER. A later view proves
  * nothing, because a fenced node can become quorate by powering off the other nodes.
  *
- * A claim ends with its device, but the registration does not. If the device is deleted before the
- * key has been verified, the node therefore reboots.
+ * Deleting a device ends its claim, but not its registration. The node therefore reboots if a
+ * device is deleted before its key has been verified.
  */
 #include "path.h"
 #include "register.h"
@@ -66,8 +66,8 @@ int reserve_end_unfence_locked(struct reserve_path *path)
 }
 
 /*
- * Return true if it is proven that this node had not been fenced when @path was found to be
- * registered, at path->key_seen_ns.
+ * Return true if there is proof that this node had not yet been fenced at path->key_seen_ns, the
+ * time when @path was found to be registered.
  */
 static bool key_is_verified_locked(const struct reserve_path *path)
 {
@@ -105,7 +105,7 @@ static int register_path_relock(struct reserve_worker *worker)
 	struct reserve_path *path = worker->path;
 	struct reserve_ctx *ctx = path->disk->ctx;
 	u64 generation = reserve_view_generation_locked(ctx);
-	int err = reserve_read_keys_relock(worker);
+	int err = reserve_read_keys_or_reboot_relock(worker);
 	bool was_sent;
 
 	if (err == -ENOKEY)
@@ -210,7 +210,7 @@ static bool path_is_unverified_on_sdev(const struct reserve_path *path, const st
  * registration, so if the device were discovered again, multipath could use it before this module
  * has claimed it.
  */
-static void scsi_device_deleted(RESERVE_CLASS_INTERFACE_ARGS)
+static void reboot_if_deleted_path_unverified(RESERVE_CLASS_INTERFACE_ARGS)
 {
 	static const char reason[] = "a path with an unverified key was deleted from ";
 	const struct reserve_disk *disk;
@@ -227,5 +227,5 @@ static void scsi_device_deleted(RESERVE_CLASS_INTERFACE_ARGS)
 }
 
 struct class_interface reserve_scsi_interface = {
-	.remove_dev = scsi_device_deleted,
+	.remove_dev = reboot_if_deleted_path_unverified,
 };

@@ -7,9 +7,9 @@
  *	    path	one block device for that disk, added by vcs-pathd
  *	      worker	sends one command at a time, so a dead path does not delay other paths
  *
- * Locking: reserve_lock protects all of these structures. It is never held across a command, and is
- * taken before any lock of the core. Functions named *_relock are called with the lock held and
- * drop it temporarily.
+ * Locking: reserve_lock protects all of these structures, except for fields that are constant,
+ * atomic or private to a worker. It is never held across a disk command, and is taken before any
+ * lock of the core. Functions named *_relock are called with the lock held and drop it temporarily.
  */
 #ifndef RESERVE_H
 #define RESERVE_H
@@ -66,13 +66,13 @@ struct reserve_disk {
 	char problem[VCS_RESERVE_TEXT_SIZE];
 	bool unfenced;			/* vcs-pathd has registered the key and reserved the disk */
 	bool unregister;		/* unregister the local key when a path is removed */
-	u32 nr_register_sent;		/* paths with register_sent, including deleted ones */
+	u32 nr_register_sent;		/* paths with register_sent set, including deleted paths */
 	/*
 	 * A lease renewal by the majority verifies a pending REGISTER only while the view has this
 	 * generation; see register.c.
 	 */
 	u64 register_generation;
-	/* since when a probe has been unanswered on all paths that carry I/O, or 0 */
+	/* start time of a probe that is still unanswered on all paths that carry I/O, or 0 */
 	u64 probe_pending_ms;
 	u64 confirmed_ns;		/* send time of the last successful probe */
 };

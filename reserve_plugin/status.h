@@ -5,7 +5,10 @@
 
 #include "reserve.h"
 
-/* Return true if this node could begin to write to @disk safely. */
+/*
+ * Return true if this node could safely start writing to @disk: the disk has a usable path, and
+ * none of its paths prevents unfencing.
+ */
 bool reserve_disk_is_registered_locked(const struct reserve_disk *disk);
 /*
  * Report the unfence state to the core, including any problem. Once the local key is registered and

@@ -78,7 +78,7 @@ static int nvme_path_test_key(struct block_device *bdev, u64 key, struct reserve
 
 /*
  * Take the reservation first: if it has been released, removing the victim's key would not stop the
- * victim's writes. Unlike with SCSI, probes do not restore the reservation.
+ * victim's writes. Unlike SCSI probes, NVMe probes do not restore the reservation.
  */
 static int nvme_path_preempt(struct block_device *bdev, u64 key, u64 victim)
 {

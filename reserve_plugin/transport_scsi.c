@@ -158,7 +158,8 @@ static int scsi_path_test_ready(struct block_device *bdev)
 
 /*
  * Send RESERVE first: if the reservation has been released, removing the victim's key would not
- * stop the victim's writes. A probe also restores the reservation, but may be seconds away.
+ * stop the victim's writes. A probe would also restore the reservation, but the next one may be
+ * seconds away.
  */
 static int scsi_path_preempt(struct block_device *bdev, u64 key, u64 victim)
 {

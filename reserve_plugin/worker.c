@@ -84,7 +84,7 @@ static void probe_relock(struct reserve_worker *worker)
 	 * reservation may not report a conflict.
 	 */
 	if (err) {
-		reserve_read_keys_relock(worker);
+		reserve_read_keys_or_reboot_relock(worker);
 		return;
 	}
 	disk->register_generation = max(disk->register_generation, generation);

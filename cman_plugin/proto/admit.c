@@ -136,9 +136,8 @@ const struct cman_former_member *cman_find_former_member(const struct cman_sm *s
 }
 
 /*
- * A joiner that was never a member has no recorded incarnation to check. Such a joiner counts as
- * asserting "no I/O" if it reports that no stateful listener remains on its host
- * (join_info.drained).
+ * A joiner that was never a member has no recorded incarnation to check. For such a joiner, return
+ * true if it reports that no stateful listener remains on its host (join_info.drained).
  */
 bool cman_joiner_asserts_no_io(const struct cman_sm *sm, u32 index)
 {
@@ -335,8 +334,8 @@ static void admit_accept_response(struct cman_sm *sm, u32 index,
 	if (!joiner->answered) {
 		cman_log(sm, CMAN_LOG_JOIN_READY, index, 0, 0);
 		/*
-		 * A new incarnation has not been continuously present, so have the caller remove
-		 * the node from recover.base.
+		 * recover.base may contain only nodes that have been continuously present. This
+		 * incarnation is new, so make the caller remove the node from that set.
 		 */
 		sm->admit.unbound = cman_bit(index);
 	}

@@ -106,13 +106,13 @@ static cman_set missing_nodes(const struct cman_sm *sm, cman_set set)
  * Return true if every node is in @set or powered off, and all nodes in @set can reach each other.
  * The links matter because forming a cluster while one is down would get a node evicted and fenced.
  */
-static bool all_nodes_are_present(const struct cman_sm *sm, cman_set set)
+static bool all_nodes_are_connected(const struct cman_sm *sm, cman_set set)
 {
 	return !missing_nodes(sm, set) && !initial_nodelist_is_single_node(sm) &&
 	       !nodes_unreachable_by_peers(sm, set) && cman_has_votes_to_operate(sm, set);
 }
 
-/* True if we are reconfiguring, and a peer has a different joint nodelist of the same version. */
+/* True if our nodelist is joint, and a peer has a different joint nodelist of the same version. */
 static bool has_joint_nodelist_conflict(const struct cman_sm *sm)
 {
 	u32 i;
@@ -130,9 +130,9 @@ static bool has_joint_nodelist_conflict(const struct cman_sm *sm)
 
 /*
  * Return true if a cluster may form only with all nodes present. This applies with wait_for_all or
- * two_node, and also after quorum was forced: the nodes that were missing then (outdated nodes) may
- * still have a majority under their old nodelist. If each side formed a cluster without the other,
- * the two clusters would keep fencing each other (safety.rst, T5).
+ * two_node, and also after quorum was forced: the nodes that were missing at that time (outdated
+ * nodes) may still have a majority under their old nodelist. If each side formed a cluster without
+ * the other, the two clusters would keep fencing each other (safety.rst, T5).
  */
 static bool must_wait_for_all(const struct cman_sm *sm)
 {
@@ -171,15 +171,15 @@ static bool wait_has_timeout(const struct cman_sm *sm, enum cman_form_wait reaso
 
 /*
  * Return true if the nodes in @set may form a cluster now. Absent nodes will be fenced, so a
- * majority first waits up to join_wait for nodes that boot late. No cluster may form while a node
- * outside our nodelist is seen, because the first view could not list that node for fencing
- * (safety.rst, P9).
+ * majority first waits up to join_wait for nodes that boot late. No cluster may form while
+ * heartbeats show a node that is not in our nodelist, because the first view could not list that
+ * node for fencing (safety.rst, P9).
  */
 static bool bootstrap_may_form(const struct cman_sm *sm, cman_set set)
 {
 	if (cman_find_any_unknown_node(sm) || !(sm->eligible & cman_self(sm)))
 		return false;
-	return all_nodes_are_present(sm, set) ||
+	return all_nodes_are_connected(sm, set) ||
 	       (wait_has_timeout(sm, bootstrap_wait_reason(sm, set)) && sm->bootstrap.majority_ms &&
 		sm->now >= join_wait_deadline(sm));
 }
@@ -319,7 +319,10 @@ static cman_set first_view_members_that_promised(const struct cman_sm *sm)
 	return present;
 }
 
-/* True if a first view that was accepted under an earlier ballot can still be decided. */
+/*
+ * Return true if a first view that was accepted under an earlier ballot can still be decided. That
+ * view is decoded into sm->next.
+ */
 static bool bootstrap_can_repropose(struct cman_sm *sm)
 {
 	if (!sm->bootstrap.best.ballot ||
@@ -460,8 +463,8 @@ static void update_condition_timestamp(u64 *since_ms, bool cond, u64 now)
 
 /*
  * Return how long to look for an existing cluster before forming a new one. If all configured nodes
- * are in @found, no cluster can exist yet, so one failure detection time is enough. That time is
- * still needed to detect duplicate node IDs (safety.rst, S5).
+ * are in @found, no cluster can exist yet, so one failure detection time is enough. Even then, this
+ * wait is needed to detect duplicate node IDs (safety.rst, S5).
  */
 static u64 discovery_time_ms(const struct cman_sm *sm, cman_set found)
 {
@@ -476,8 +479,8 @@ static u64 discovery_time_ms(const struct cman_sm *sm, cman_set found)
  */
 static bool bootstrap_may_propose(const struct cman_sm *sm, cman_set found)
 {
-	u64 since = all_nodes_are_present(sm, found) ? sm->bootstrap.all_ms :
-						       join_wait_deadline(sm);
+	u64 since = all_nodes_are_connected(sm, found) ? sm->bootstrap.all_ms :
+							 join_wait_deadline(sm);
 	u32 rank = 0;
 	u32 i;
 
@@ -524,7 +527,7 @@ void cman_bootstrap_cancel_off_confirmation(struct cman_sm *sm, u32 index)
 	sm->bootstrap.powered_off &= ~cman_bit(index);
 }
 
-void cman_bootstrap_after_pause(struct cman_sm *sm, u32 late_ms)
+void cman_bootstrap_compensate_pause(struct cman_sm *sm, u32 late_ms)
 {
 	sm->bootstrap.majority_ms = cman_shift_timestamp(sm, sm->bootstrap.majority_ms, late_ms);
 	sm->bootstrap.all_ms = cman_shift_timestamp(sm, sm->bootstrap.all_ms, late_ms);
@@ -542,7 +545,7 @@ void cman_bootstrap_tick(struct cman_sm *sm)
 	/* An unknown node prevents bootstrap, so do not run the join_wait timer meanwhile. */
 	enough = cman_is_majority(sm, found) && !cman_find_any_unknown_node(sm);
 	update_condition_timestamp(&form->majority_ms, enough, sm->now);
-	update_condition_timestamp(&form->all_ms, all_nodes_are_present(sm, found), sm->now);
+	update_condition_timestamp(&form->all_ms, all_nodes_are_connected(sm, found), sm->now);
 	if (form->phase != CMAN_IDLE) {
 		if (sm->now - form->started_ms > cman_detection_ms(sm))
 			bootstrap_back_off(sm);

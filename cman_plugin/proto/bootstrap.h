@@ -6,7 +6,7 @@
 #include "state.h"
 
 void cman_bootstrap_tick(struct cman_sm *sm);
-void cman_bootstrap_after_pause(struct cman_sm *sm, u32 late_ms);
+void cman_bootstrap_compensate_pause(struct cman_sm *sm, u32 late_ms);
 /*
  * Advance this node's proposal for the first view. Once that view is decided, fill in @decision and
  * return true.

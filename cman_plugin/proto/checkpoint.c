@@ -66,7 +66,7 @@ void cman_checkpoint_get_view(const struct cman_sm *sm, struct cman_view *view)
 	cman_view_fill(sm, view);
 }
 
-bool cman_checkpoint_is_quorate(const struct cman_sm *sm)
+bool cman_checkpoint_node_is_quorate(const struct cman_sm *sm)
 {
 	return local_node_is_member(sm) && !sm->leave.lingering && cman_is_quorate(sm);
 }
@@ -96,9 +96,9 @@ static void save_non_member_state(struct cman_writer *w, const struct cman_sm *s
 }
 
 /*
- * Return the Paxos slot at which the checkpoint starts; the batches decided in later slots are
- * saved. This is the slot of the current view or, if later, the oldest slot from which a lagging
- * member can still catch up.
+ * Return the Paxos slot at which the checkpoint starts: the slot of the current view or, if later,
+ * the oldest slot from which a lagging member can still catch up. The checkpoint includes all
+ * batches that were decided after this slot.
  */
 static u64 checkpoint_base_slot(const struct cman_sm *sm)
 {
@@ -298,7 +298,10 @@ static enum cman_drop restore_decisions(struct cman_sm *sm, struct cman_reader *
 	return drop;
 }
 
-/* Install the decoded nodelist in sm->next if it is newer. Return false if it omits this node. */
+/*
+ * Install the nodelist that was decoded into sm->next, if it is newer than the current one. Return
+ * false if the resulting nodelist does not contain this node.
+ */
 static bool restore_nodelist(struct cman_sm *sm)
 {
 	if (sm->next.nodes.version > sm->config.nodes.version)

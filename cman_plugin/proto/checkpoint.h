@@ -57,15 +57,15 @@ enum cman_drop cman_checkpoint_restore(struct cman_sm *sm, const u8 *buf, size_t
 				       u64 now_ms, u64 random);
 
 /*
- * Return the last decided Paxos value, or NULL, so that the caller can deliver or publish it if the
- * previous daemon process exited before doing so. If the value is a view,
+ * Return the last decided Paxos value, or NULL. The caller needs this value if the previous daemon
+ * process exited before it could deliver or publish the value. If the value is a view,
  * cman_checkpoint_get_view() decodes it.
  */
 const u8 *cman_checkpoint_last_decision(const struct cman_sm *sm, u32 *len);
 void cman_checkpoint_get_view(const struct cman_sm *sm, struct cman_view *view);
 
 /* Return true if this node is quorate now, even if CMAN_ACT_QUORATE has not been emitted yet. */
-bool cman_checkpoint_is_quorate(const struct cman_sm *sm);
+bool cman_checkpoint_node_is_quorate(const struct cman_sm *sm);
 /* True if a peer has a newer view than the restored one. */
 bool cman_checkpoint_view_is_outdated(const struct cman_sm *sm);
 

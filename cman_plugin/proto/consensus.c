@@ -375,8 +375,8 @@ void cman_consensus_view_changed(struct cman_sm *sm)
 
 /*
  * Return true if the two nodes of a two_node cluster have storage-fenced each other and both are
- * still running, in which case neither may continue. The peer then reports our generation although
- * it is not in our view. Even a delayed packet is sufficient evidence.
+ * still running, in which case neither may continue. In that state, the peer is not in our view,
+ * but reports the same generation number as we do. Even a delayed packet is sufficient evidence.
  */
 static bool is_mutually_fenced(const struct cman_sm *sm, const struct cman_from *from,
 			       const struct cman_msg *msg)
@@ -408,9 +408,10 @@ bool cman_consensus_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid) ||
 	    (!sm->config.two_node && !from->member && in_generation)) {
 		/*
-		 * The peer is in another cluster, or has a conflicting view with our generation.
-		 * Evict the peer if this node is quorate and the peer is not. EVICTED names the
-		 * incarnation, so a replayed packet cannot evict a later incarnation.
+		 * The peer is in another cluster, or has a different view with the same generation
+		 * number as ours. Evict the peer if this node is quorate and the peer is not.
+		 * EVICTED names the incarnation, so a replayed packet cannot evict a later
+		 * incarnation.
 		 */
 		if (sm->quorate.is_quorate && !(msg->flags & CMAN_HELLO_QUORATE))
 			cman_send_evicted(sm, from);

@@ -19,7 +19,7 @@ void cman_consensus_propose(struct cman_sm *sm);
 /* If a quorum has accepted our value, send DECIDE and return true. The caller applies the value. */
 bool cman_consensus_try_decide(struct cman_sm *sm);
 /*
- * Send the last decision to the members that were sent no DECIDE because of early delivery. Do
+ * Send the last decision to the members whose DECIDE was skipped because of early delivery. Do
  * nothing if the ACCEPT of a new proposal has already announced that decision.
  */
 void cman_consensus_send_deferred_decide(struct cman_sm *sm);

@@ -248,7 +248,7 @@ int cman_detect_confirm_off(struct cman_sm *sm, u32 nodeid)
 }
 
 /* Record peer @index as an unknown node if its nodelist is unrelated, newer or conflicting. */
-static void check_peer_nodelist(struct cman_sm *sm, u32 index, const struct cman_msg *msg)
+static void update_unknown_node_status(struct cman_sm *sm, u32 index, const struct cman_msg *msg)
 {
 	u32 nodeid = cman_nodeid(sm, index);
 	const struct cman_nodelist *own = &sm->config.nodes;
@@ -271,7 +271,7 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 		peer->prev_other_rx_ms = peer->other.last_rx_ms;
 	update_peer_from_hello(sm, from->index, from->member ? &peer->member : &peer->other,
 			       from->incarnation, msg);
-	check_peer_nodelist(sm, from->index, msg);
+	update_unknown_node_status(sm, from->index, msg);
 	/* A member counts as reconnected only if the HELLO is from its incarnation in the view. */
 	if (from->member || !(sm->members & cman_bit(from->index)))
 		sm->detect.lost &= ~cman_bit(from->index);
@@ -282,7 +282,10 @@ void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
 	struct cman_unknown_nodes *unknown = &sm->detect.unknown;
 	u32 i;
 
-	/* Forcing a nodelist declares silent unknown nodes to be powered off (safety.rst, P9). */
+	/*
+	 * If the nodelist was forced, treat unknown nodes that have gone silent as powered off
+	 * (safety.rst, P9).
+	 */
 	if (sm->config.nodes.forced && !cman_is_recent(sm, unknown->unlisted_ms))
 		unknown->nr_members = 0;
 	cman_for_each(i, renumbered)
@@ -361,7 +364,7 @@ void cman_detect_mark_lost(struct cman_sm *sm, cman_set nodes)
  * pauses, restart the removal timers only once, or an overloaded node could never remove dead
  * members.
  */
-void cman_detect_after_pause(struct cman_sm *sm, u32 late_ms)
+void cman_detect_compensate_pause(struct cman_sm *sm, u32 late_ms)
 {
 	bool first = sm->now - sm->detect.starved_ms > cman_detection_ms(sm);
 	u32 i;
@@ -487,7 +490,7 @@ static u32 grace_period_ms(const struct cman_sm *sm)
 	return (u32)min_t(u64, ms, QUORUM_HOLDOFF_MS + sm->config.join_wait_ms);
 }
 
-/* Return the missing members that are in their grace period and were not fenced or restarted. */
+/* Return the missing members that are in their grace period, unless fenced or restarted. */
 static cman_set members_in_grace_period(const struct cman_sm *sm)
 {
 	cman_set found = 0;

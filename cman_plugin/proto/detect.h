@@ -40,12 +40,12 @@ void cman_detect_recv_tombstoned_hello(struct cman_sm *sm, u32 nodeid, enum cman
  * any node that is not in the nodelist has sent a HELLO recently.
  */
 int cman_detect_confirm_off(struct cman_sm *sm, u32 nodeid);
-/* Record that a member has learned all decisions up to @slot. */
+/* Record that member @index has learned all decisions up to @slot. */
 void cman_detect_set_learned_slot(struct cman_sm *sm, u32 index, u64 slot);
 /* Mark @nodes as disconnected by the transport, and discard their earlier heartbeats. */
 void cman_detect_mark_lost(struct cman_sm *sm, cman_set nodes);
 /* Extend the peers' timeouts after this node was paused for @late_ms. */
-void cman_detect_after_pause(struct cman_sm *sm, u32 late_ms);
+void cman_detect_compensate_pause(struct cman_sm *sm, u32 late_ms);
 void cman_detect_tick(struct cman_sm *sm);
 /* Give every member of the new view a full timeout for its next heartbeat. */
 void cman_detect_view_changed(struct cman_sm *sm);

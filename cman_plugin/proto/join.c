@@ -21,7 +21,7 @@ static void join_start(struct cman_sm *sm, u32 index)
 	sm->join.no_reply = false;
 }
 
-void cman_join_cluster_found(struct cman_sm *sm, u32 index)
+void cman_join_handle_cluster_found(struct cman_sm *sm, u32 index)
 {
 	sm->join.cluster_rx_ms = sm->now;
 	if (sm->role == CMAN_ROLE_DISCOVERING && !sm->join.no_reply)

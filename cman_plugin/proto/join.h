@@ -6,7 +6,7 @@
 #include "state.h"
 
 /* Start or continue joining, because a HELLO shows that node @index is in a cluster. */
-void cman_join_cluster_found(struct cman_sm *sm, u32 index);
+void cman_join_handle_cluster_found(struct cman_sm *sm, u32 index);
 void cman_join_tick(struct cman_sm *sm);
 /* Handle the coordinator's reply to our JOIN: a CHALLENGE or REFUSED packet. */
 enum cman_drop cman_join_recv(struct cman_sm *sm,

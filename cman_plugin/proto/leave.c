@@ -79,8 +79,8 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 		return CMAN_DROP_NONE;
 	}
 	/*
-	 * Accept EVICTED with our own generation too, because the target of a pre-quorum fence is
-	 * evicted before the view changes.
+	 * Accept EVICTED even if its generation equals ours, because the target of a pre-quorum
+	 * fence is evicted before the view changes.
 	 */
 	if (msg->generation < sm->state.generation)
 		return CMAN_DROP_STALE;

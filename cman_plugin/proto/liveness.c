@@ -140,9 +140,10 @@ u64 cman_member_learned_slot(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return the members that have been silent for the failure detection time, even if config.hold_ms
- * still delays suspecting them. These members cannot be the coordinator. If config.hold_ms adds no
- * delay, return the empty set, because normal failure detection then covers them.
+ * Return the members that have been silent for the failure detection time, including those that are
+ * not suspect yet because config.hold_ms extends their timeout. These members cannot be the
+ * coordinator. If config.hold_ms adds no delay, return the empty set, because normal failure
+ * detection then covers them.
  */
 static cman_set silent_members(const struct cman_sm *sm)
 {

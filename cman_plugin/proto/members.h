@@ -72,8 +72,8 @@ static inline u32 cman_votes_needed(const struct cman_sm *sm)
 }
 
 /*
- * Return the members that were fenced or have restarted, according to this node's own recovery or
- * to a proposal that this node has accepted.
+ * Return the members that were fenced or have restarted. This node has either established that
+ * itself (recover.c), or learned it from a proposal that it accepted.
  */
 static inline cman_set cman_ended_acceptors(const struct cman_sm *sm)
 {
@@ -100,8 +100,8 @@ enum cman_drop cman_value_decode(struct cman_sm *sm, u64 generation, const u8 *v
 /* Like cman_value_decode(), but also validate a view against the current nodelist. */
 enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation, const u8 *value, size_t len);
 /*
- * True if @nodes lists every node that @view names, and no member of @view is fenced or is a
- * tombstone.
+ * Return true if @nodes contains every member and every fenced node of @view, and no member of
+ * @view is fenced or is a tombstone.
  */
 bool cman_view_fits_nodelist(const struct cman_state *view, const struct cman_nodelist *nodes);
 /* Install @nodes, which must contain this node, as the current nodelist. */

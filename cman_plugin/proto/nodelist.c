@@ -3,7 +3,7 @@
 #include "../../include/vcs_fnv.h"
 #include "nodelist.h"
 
-/* The encoded state of a node shares its byte with flags for the optional fields. */
+/* One byte of an encoded node holds both its state and the flags for its optional fields. */
 #define STATE_MASK		0x07
 #define IS_OUTDATED		0x08
 #define HAS_LINK(link)		(0x08 << (link))	/* for links 1 to 3 */

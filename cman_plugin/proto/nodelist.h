@@ -108,7 +108,7 @@ bool cman_nodelist_has_duplicate_addr(const struct cman_nodelist *nodes);
  */
 u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed);
 
-/* The version of the encoding that added links, the failure timeout and outdated nodes. */
+/* The encoding version that introduced links 1 to 3, the failure timeout and outdated nodes. */
 #define CMAN_NODELIST_FORMAT_LINKS	1
 
 /* Return the oldest version of the encoding that can express @nodes. */

@@ -25,8 +25,8 @@ bool cman_paxos_accept(struct cman_paxos *paxos, u64 ballot, const u8 *value, u3
 }
 
 /*
- * The accepted and the decided value need not be compared, because only one value is proposed per
- * ballot and slot.
+ * There is no need to compare the accepted value with the decided value, because only one value is
+ * proposed per ballot and slot.
  */
 bool cman_paxos_implies_decision(const struct cman_paxos *paxos, u64 ballot, u64 slot)
 {

@@ -169,7 +169,7 @@ void cman_invalidate_join_permissions(struct cman_sm *sm)
 	sm->quorate.seq++;
 }
 
-void cman_quorum_after_pause(struct cman_sm *sm, u32 late_ms)
+void cman_quorum_compensate_pause(struct cman_sm *sm, u32 late_ms)
 {
 	sm->quorate.last_ms = cman_shift_timestamp(sm, sm->quorate.last_ms, late_ms);
 }

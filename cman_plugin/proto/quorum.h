@@ -45,7 +45,7 @@ void cman_update_quorum_state(struct cman_sm *sm);
  * reporting a quorum change to the core.
  */
 void cman_invalidate_join_permissions(struct cman_sm *sm);
-void cman_quorum_after_pause(struct cman_sm *sm, u32 late_ms);
+void cman_quorum_compensate_pause(struct cman_sm *sm, u32 late_ms);
 /* Return true if this node is quorate now, regardless of what was last reported. */
 bool cman_is_quorate(const struct cman_sm *sm);
 /* True if a live peer has a newer view. */

@@ -52,7 +52,7 @@ static bool members_can_decode_nodelist(const struct cman_sm *sm, cman_set membe
 	return true;
 }
 
-/* Return true if all members can decode and store @nodes. Older releases may be unable to. */
+/* Return true if all members can decode and store @nodes. An older release may lack support. */
 static bool all_members_can_store_nodelist(const struct cman_sm *sm,
 					   const struct cman_nodelist *nodes)
 {
@@ -312,10 +312,11 @@ const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
 }
 
 /*
- * Return true if our nodelist may be sent to node @index now, in reply to its HELLO. Only
- * tombstoned nodes are rate limited, because an attacker can trigger their HELLOs at any rate.
+ * Return true, and record the reply, if our nodelist may be sent to node @index now in reply to its
+ * HELLO. Only tombstoned nodes are rate limited, because an attacker can trigger their HELLOs at
+ * any rate.
  */
-static bool reply_ratelimit_ok(struct cman_sm *sm, u32 index)
+static bool reply_ratelimit_try_acquire(struct cman_sm *sm, u32 index)
 {
 	struct cman_reconfig *reconfig = &sm->reconfig;
 
@@ -347,7 +348,7 @@ void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_m
 	 */
 	if (sm->role == CMAN_ROLE_MEMBER && msg->role == CMAN_ROLE_MEMBER && !own->forced)
 		return;
-	if (reply_ratelimit_ok(sm, index))
+	if (reply_ratelimit_try_acquire(sm, index))
 		reconfig_send_nodelist(sm, index, CMAN_MSG_NODELIST, own);
 }
 
@@ -366,10 +367,11 @@ static bool joint_nodelist_is_successor(const struct cman_nodelist *joint,
 }
 
 /*
- * Return true if our nodelist has added a node that @next does not have. A node that is added again
- * keeps its removal notice, so a tombstone in @next without a later notice predates the addition.
+ * Return true if our nodelist has added a node that @next does not have. A node that is removed and
+ * added again keeps its old removal notice. So if @next has a tombstone for such a node but no
+ * newer notice, @next was created without knowledge of the re-addition.
  */
-static bool nodelist_misses_added_node(const struct cman_sm *sm, const struct cman_nodelist *next)
+static bool nodelist_lacks_added_node(const struct cman_sm *sm, const struct cman_nodelist *next)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
 	u32 i;
@@ -408,10 +410,10 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 		if (msg->type != CMAN_MSG_NODELIST)
 			return CMAN_DROP_STATE;
 		/*
-		 * The node that forced quorum may not know a node that this node knows. That node
-		 * may be writing, and would never be fenced (safety.rst, T5).
+		 * Reject a forced nodelist that lacks one of the nodes in our nodelist. The omitted
+		 * node may be writing, and would never be fenced (safety.rst, T5).
 		 */
-		if (cman_outdated_nodes(next) && nodelist_misses_added_node(sm, next)) {
+		if (cman_outdated_nodes(next) && nodelist_lacks_added_node(sm, next)) {
 			cman_log(sm, CMAN_LOG_FORCE_INCOMPLETE, sm->self, next->version, 0);
 			return CMAN_DROP_STATE;
 		}

@@ -21,7 +21,9 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm);
 /* Return the members that have stored nodelist @version or a later one. */
 cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version);
-/* True if this member lacks quorum and a node needed for quorum now has a different nodelist. */
+/*
+ * True if this member lacks quorum, and a node that it needs for quorum has a different nodelist.
+ */
 bool cman_nodelist_mismatch_blocks_quorum(const struct cman_sm *sm);
 
 /* Return true if @nodes, once encoded, fits both in a worst-case view and in the on-disk format. */

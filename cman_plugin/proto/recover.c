@@ -60,9 +60,9 @@ static bool any_fence_covers_all_incarnations(const struct cman_sm *sm)
 /*
  * Update recover.base, the set of nodes that respond only to this coordinator. While this set is a
  * majority, no other partition can admit a fenced node that reboots. If the set stops being a
- * majority, recover.fenced_all is cleared, so that those nodes are fenced again. recover.ended and
- * recover.fenced remain valid, because they refer to known incarnations. With two_node, no third
- * node could admit the peer, so the set is not needed.
+ * majority, recover.fenced_all is cleared, so that the nodes that it listed are fenced again.
+ * recover.ended and recover.fenced remain valid, because they refer to known incarnations. With
+ * two_node, no third node could admit the peer, so the set is not needed.
  */
 static void update_base_majority(struct cman_sm *sm, cman_set silent)
 {
@@ -88,8 +88,9 @@ static void update_base_majority(struct cman_sm *sm, cman_set silent)
 
 /*
  * Add the @silent acceptors that were fenced or have restarted to recover.ended. Return the nodes
- * that need a new join challenge: all nodes if an acceptor was added, otherwise none. That acceptor
- * may have admitted nodes, so each must prove again that it is not a member, or be fenced again.
+ * that need a new join challenge: all nodes if an acceptor was added, otherwise none. The added
+ * acceptor may have admitted other nodes, so every non-member must prove again that it was not
+ * admitted, or be fenced again.
  */
 static cman_set update_ended_acceptors(struct cman_sm *sm, cman_set silent)
 {
@@ -257,7 +258,7 @@ cman_set cman_recover_tick(struct cman_sm *sm)
 	return rechallenge;
 }
 
-cman_set cman_recover_fence_result(struct cman_sm *sm, u64 cookie, bool success)
+cman_set cman_recover_handle_fence_result(struct cman_sm *sm, u64 cookie, bool success)
 {
 	cman_set rechallenge = 0;
 	u32 i;
@@ -299,7 +300,7 @@ void cman_recover_mark_ended(struct cman_sm *sm, cman_set members)
 		cman_paxos_step_down(&sm->paxos);
 }
 
-void cman_recover_after_pause(struct cman_sm *sm, u32 late_ms)
+void cman_recover_compensate_pause(struct cman_sm *sm, u32 late_ms)
 {
 	struct cman_recover *recover = &sm->recover;
 
@@ -310,7 +311,7 @@ void cman_recover_after_pause(struct cman_sm *sm, u32 late_ms)
 /*
  * A member that still sends messages no longer counts as fenced. The administrator may have
  * confirmed the fence by mistake, or a storage-fenced node may be about to register its reservation
- * key again. The exception is a member that is already marked as ended.
+ * key again. A member that is already marked as ended remains fenced.
  */
 void cman_recover_note_alive(struct cman_sm *sm, u32 index)
 {

@@ -55,11 +55,12 @@ static struct cman_sender *replay_find_sender(struct cman_replay *replay, u64 in
 }
 
 /*
- * Return true if the packet took over @late_ms longer to arrive than the sender's fastest packet.
- * Otherwise, update the estimate of the sender's clock offset. The estimate follows clock drift of
- * up to 1 ms per packet; the next probe corrects larger drift.
+ * Return true if the packet's transit time exceeds that of the sender's fastest packet by more than
+ * @late_ms. Otherwise, update the estimate of the sender's clock offset. The estimate follows clock
+ * drift of up to 1 ms per packet; the next probe corrects larger drift.
  */
-static bool packet_is_delayed(struct cman_sender *sender, u32 sent_ms, u64 now_ms, u32 late_ms)
+static bool test_delayed_and_update_offset(struct cman_sender *sender, u32 sent_ms, u64 now_ms,
+					   u32 late_ms)
 {
 	u32 offset = (u32)now_ms - sent_ms;
 	s32 delay = (s32)(offset - sender->clock_offset_ms);
@@ -86,7 +87,7 @@ enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
 	if (time_sensitive) {
 		if (outer->seq < sender->latest_seq)
 			return CMAN_REPLAY_DROP;
-		if (packet_is_delayed(sender, outer->sent_ms, now_ms, late_ms))
+		if (test_delayed_and_update_offset(sender, outer->sent_ms, now_ms, late_ms))
 			return CMAN_REPLAY_PROBE;
 		sender->latest_seq = outer->seq;
 	}

@@ -103,10 +103,11 @@ static void sm_request_nodelist_store(struct cman_sm *sm)
 }
 
 /*
- * Adopt a nodelist that did not arrive in a view. Return the nodes that the nodelist excludes from
- * membership; if it is forced, those nodes are taken to be powered off. The nodelist is stored
- * immediately only if it is forced or removes this node (safety.rst, T3). Any other nodelist is
- * stored with this node's first view, so that only decided nodelists reach the disk.
+ * Adopt a nodelist that did not arrive in a view. Return the nodes that the nodelist newly excludes
+ * from membership; if the nodelist is forced, those nodes are assumed to be powered off. The
+ * nodelist is stored immediately only if it is forced or removes this node (safety.rst, T3). Any
+ * other nodelist is stored with this node's first view, so that only decided nodelists reach the
+ * disk.
  */
 static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
@@ -209,7 +210,7 @@ static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *
 	if (sm->role != CMAN_ROLE_MEMBER) {
 		if (msg->role == CMAN_ROLE_MEMBER && !cman_is_removed(sm) &&
 		    !cman_has_removal_notice(sm))
-			cman_join_cluster_found(sm, from->index);
+			cman_join_handle_cluster_found(sm, from->index);
 	} else if (cman_consensus_recv_hello(sm, from, msg)) {
 		sm->leave.mutually_fenced = true;
 	} else {
@@ -395,15 +396,15 @@ static void sm_compensate_pause(struct cman_sm *sm, u32 late_ms)
 {
 	if (late_ms <= 2 * sm->config.heartbeat_ms)
 		return;
-	cman_detect_after_pause(sm, late_ms);
-	cman_recover_after_pause(sm, late_ms);
-	cman_quorum_after_pause(sm, late_ms);
-	cman_bootstrap_after_pause(sm, late_ms);
+	cman_detect_compensate_pause(sm, late_ms);
+	cman_recover_compensate_pause(sm, late_ms);
+	cman_quorum_compensate_pause(sm, late_ms);
+	cman_bootstrap_compensate_pause(sm, late_ms);
 }
 
 /*
- * Update sm->progress_age_ms, the time since the host last scheduled a process. Time for which the
- * whole host was paused does not count.
+ * Update sm->progress_age_ms, the time since the host last scheduled a process. Time during which
+ * the whole host was paused does not count.
  */
 static void sm_update_stall_time(struct cman_sm *sm, u32 age_ms, u32 late_ms)
 {
@@ -443,7 +444,7 @@ static void sm_handle_tick(struct cman_sm *sm, const struct cman_event *event)
 
 static void sm_handle_fence_result(struct cman_sm *sm, u64 cookie, bool success)
 {
-	cman_admit_rechallenge(sm, cman_recover_fence_result(sm, cookie, success));
+	cman_admit_rechallenge(sm, cman_recover_handle_fence_result(sm, cookie, success));
 	if (is_active_member(sm))
 		cman_admit_rechallenge(sm, cman_recover_tick(sm));
 }

@@ -52,12 +52,12 @@ struct cman_track {
 struct cman_peer {
 	struct cman_track member;	/* the peer's incarnation that is in the view */
 	struct cman_track other;	/* the peer's latest incarnation outside the view */
-	/* time of the last HELLO from the incarnation that @other tracked previously */
+	/* time of the last HELLO from the incarnation that @other tracked before its current one */
 	u64 prev_other_rx_ms;
 	u64 failed_since_ms;	/* when the member was declared dead or chosen for eviction */
 	bool failure_logged;
 	bool suspect;		/* our last report to the core marked this member as suspect */
-	/* set on checkpoint restore, to report @suspect to the core again */
+	/* @suspect must be reported to the core again, because a checkpoint was restored */
 	bool unreported;
 };
 
@@ -155,7 +155,7 @@ struct cman_consensus {
 	u64 started_ms;		/* when the current ballot or proposal started */
 	/* members listed as fenced or restarted in proposals that we accepted */
 	cman_set ended;
-	cman_set unnotified;	/* members yet to be sent a DECIDE during the current event */
+	cman_set unnotified;	/* members that still need a DECIDE in the current event */
 };
 
 struct cman_submit {
@@ -236,8 +236,8 @@ struct cman_bootstrap {
 	struct vcs_join_info join_info[CMAN_NODES_MAX];
 	u64 incarnation[CMAN_NODES_MAX];
 	cman_set powered_off;			/* nodes manually confirmed as powered off */
-	u64 majority_ms;			/* since when a majority is present, or 0 */
-	u64 all_ms;				/* since when all nodes are present, or 0 */
+	u64 majority_ms;			/* when a majority became present, or 0 */
+	u64 all_ms;				/* when all nodes became present, or 0 */
 	struct cman_wait_status reported;	/* wait reason last reported to the core */
 	u64 reported_ms;
 };

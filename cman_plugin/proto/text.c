@@ -90,8 +90,8 @@ void cman_format_node_refs(const struct cman_config *config, cman_set set, char 
 		scnprintf(text, len, "%s", ids);
 }
 
-void cman_quorum_text(const struct cman_config *config,
-		      const struct cman_action *action, char *text, size_t len)
+void cman_format_quorum(const struct cman_config *config,
+			const struct cman_action *action, char *text, size_t len)
 {
 	u32 have = action->quorate.have, need = action->quorate.need;
 	char silent[128];
@@ -117,8 +117,8 @@ void cman_quorum_text(const struct cman_config *config,
 	}
 }
 
-void cman_wait_status_text(const struct cman_config *config,
-			   const struct cman_wait_status *wait, char *text, size_t len)
+void cman_format_wait_status(const struct cman_config *config,
+			     const struct cman_wait_status *wait, char *text, size_t len)
 {
 	u32 left = (wait->left_ms + 999) / 1000;
 	char set[128];
@@ -213,7 +213,7 @@ static const char *option_text(enum cman_option option)
  * Format a peer's @timing (see cman_pack_timing()) as join options. Return false if the timing is
  * unknown, or if @option is not a timing option.
  */
-static bool timing_text(enum cman_option option, u64 timing, char *text, size_t len)
+static bool format_timing(enum cman_option option, u64 timing, char *text, size_t len)
 {
 	u32 heartbeat_ms = timing >> 32, dead = (u32)timing, i;
 
@@ -229,7 +229,7 @@ static bool timing_text(enum cman_option option, u64 timing, char *text, size_t 
 	return true;
 }
 
-void cman_evicted_text(const struct cman_action *action, char *text, size_t len)
+void cman_format_eviction(const struct cman_action *action, char *text, size_t len)
 {
 	if (action->evicted.by)
 		scnprintf(text, len, "reported by {node %u}; see its log for details",
@@ -238,7 +238,7 @@ void cman_evicted_text(const struct cman_action *action, char *text, size_t len)
 		scnprintf(text, len, "see the log of a remaining member for details");
 }
 
-int cman_refusal_text(const struct cman_action *action, char *text, size_t len)
+int cman_format_refusal(const struct cman_action *action, char *text, size_t len)
 {
 	char timing[48];
 
@@ -254,8 +254,8 @@ int cman_refusal_text(const struct cman_action *action, char *text, size_t len)
 			  action->refused.by);
 		return -ESTALE;
 	default:
-		if (timing_text(action->refused.option, action->refused.timing, timing,
-				sizeof(timing)))
+		if (format_timing(action->refused.option, action->refused.timing, timing,
+				  sizeof(timing)))
 			scnprintf(text, len,
 				  "%s differs: {node %u} has %s; use the same setting on all nodes",
 				  option_text(action->refused.option),
@@ -268,8 +268,8 @@ int cman_refusal_text(const struct cman_action *action, char *text, size_t len)
 	}
 }
 
-static void quorum_lost_text(const struct cman_config *config, cman_set silent,
-			     char *text, size_t len)
+static void format_quorum_lost(const struct cman_config *config, cman_set silent,
+			       char *text, size_t len)
 {
 	char set[128];
 
@@ -284,7 +284,7 @@ static void quorum_lost_text(const struct cman_config *config, cman_set silent,
 		  set);
 }
 
-static void refused_log_text(const struct cman_action *action, char *text, size_t len)
+static void format_refused_log(const struct cman_action *action, char *text, size_t len)
 {
 	u32 nodeid = action->log.nodeid;
 	u64 option = action->log.a;
@@ -294,7 +294,7 @@ static void refused_log_text(const struct cman_action *action, char *text, size_
 		scnprintf(text, len,
 			  "refused a second host as {node %u}: the node ID is in use; give each host a unique nodeid=",
 			  nodeid);
-	else if (timing_text(option, action->log.b, timing, sizeof(timing)))
+	else if (format_timing(option, action->log.b, timing, sizeof(timing)))
 		scnprintf(text, len,
 			  "refused {node %u}: %s differs (it has %s); use the same setting on all nodes",
 			  nodeid, option_text(option), timing);
@@ -306,8 +306,8 @@ static void refused_log_text(const struct cman_action *action, char *text, size_
 
 /*
  * Message templates. $n expands to a reference to log.nodeid, $a to log.a as a number, and $b to
- * log.b as a ballot. $A and $B expand to log.a and log.b as node sets. cman_log_text() handles
- * unlisted codes.
+ * log.b as a ballot. $A and $B expand to log.a and log.b as node sets. cman_format_log_entry()
+ * handles unlisted codes.
  */
 static const char * const log_lines[] = {
 	[CMAN_LOG_CLUSTER_FOUND] =
@@ -356,9 +356,9 @@ static const char * const log_lines[] = {
 		"link $a from $n is down; check its cables, switches and firewalls",
 };
 
-static void log_placeholder_text(const struct cman_config *config,
-				 const struct cman_action *action, char placeholder, char *text,
-				 size_t len)
+static void expand_log_placeholder(const struct cman_config *config,
+				   const struct cman_action *action, char placeholder, char *text,
+				   size_t len)
 {
 	u64 a = action->log.a, b = action->log.b;
 
@@ -379,8 +379,8 @@ static void log_placeholder_text(const struct cman_config *config,
 	}
 }
 
-void cman_log_text(const struct cman_config *config,
-		   const struct cman_action *action, char *text, size_t len)
+void cman_format_log_entry(const struct cman_config *config,
+			   const struct cman_action *action, char *text, size_t len)
 {
 	enum cman_log_code code = action->log.code;
 	const char *line = "?";
@@ -394,15 +394,15 @@ void cman_log_text(const struct cman_config *config,
 			.left_ms = config->join_wait_ms,
 		};
 
-		cman_wait_status_text(config, &wait, text, len);
+		cman_format_wait_status(config, &wait, text, len);
 		return;
 	}
 	if (code == CMAN_LOG_QUORUM_LOST) {
-		quorum_lost_text(config, cman_set_from_u64(action->log.a), text, len);
+		format_quorum_lost(config, cman_set_from_u64(action->log.a), text, len);
 		return;
 	}
 	if (code == CMAN_LOG_REFUSED) {
-		refused_log_text(action, text, len);
+		format_refused_log(action, text, len);
 		return;
 	}
 	if (code < ARRAY_SIZE(log_lines) && log_lines[code])
@@ -412,7 +412,7 @@ void cman_log_text(const struct cman_config *config,
 			text[used++] = *line;
 			continue;
 		}
-		log_placeholder_text(config, action, *++line, text + used, len - used);
+		expand_log_placeholder(config, action, *++line, text + used, len - used);
 		used += strlen(text + used);
 	}
 	text[used] = '\0';

@@ -8,17 +8,17 @@
 const char *cman_suspect_text(enum cman_suspect_reason reason);
 const char *cman_role_text(enum cman_role role);
 const char *cman_drop_reason_text(enum cman_drop drop);
-void cman_quorum_text(const struct cman_config *config,
-		      const struct cman_action *action, char *text, size_t len);
+void cman_format_quorum(const struct cman_config *config,
+			const struct cman_action *action, char *text, size_t len);
 /* Format the detail text for vcs_report_evicted(). */
-void cman_evicted_text(const struct cman_action *action, char *text, size_t len);
+void cman_format_eviction(const struct cman_action *action, char *text, size_t len);
 /* Describe what a node that is not yet a member is waiting for. */
-void cman_wait_status_text(const struct cman_config *config,
-			   const struct cman_wait_status *wait, char *text, size_t len);
+void cman_format_wait_status(const struct cman_config *config,
+			     const struct cman_wait_status *wait, char *text, size_t len);
 /* Describe why the join was refused, and return the error code for vcs_join_failed(). */
-int cman_refusal_text(const struct cman_action *action, char *text, size_t len);
-void cman_log_text(const struct cman_config *config,
-		   const struct cman_action *action, char *text, size_t len);
+int cman_format_refusal(const struct cman_action *action, char *text, size_t len);
+void cman_format_log_entry(const struct cman_config *config,
+			   const struct cman_action *action, char *text, size_t len);
 /* Format @set as a list of node IDs such as "1,3,4", or as "none". */
 void cman_format_node_ids(const struct cman_config *config, cman_set set, char *text, size_t len);
 /* Format @set as a reference such as "{node 1,3,4}", which vcsctl replaces with node names. */

@@ -41,14 +41,14 @@
  *                     least @heartbeat_ms * @dead_threshold
  * @join_wait_ms: how long a majority waits for absent nodes before it forms a cluster
  * @two_node: two nodes with one vote each; the quorum is 1, and removal requires a fence
- * @tie_breaker: half of the votes is a majority if it includes the node cman_tie_breaker()
+ * @tie_breaker: half of the votes is a majority if it includes the tie-breaker node's vote
  * @wait_for_all: form a cluster only when all configured nodes are present
  * @reboot_fences: the storage discards the queued I/O of a host that has rebooted
  * @hold_ms: if nonzero, extends the heartbeat timeout. Intended for a daemon that may restart, on a
  *           transport that reports failures itself with CMAN_EV_LOST.
  * @single_decision: make at most one decision per event, so that each can be checkpointed
  * @discard_on_view_change: a new view discards undelivered messages; the caller resubmits them
- * @early_delivery: an acceptor delivers a batch if it forms a majority with the proposer
+ * @early_delivery: an acceptor that forms a majority with the proposer delivers without a DECIDE
  * @always_send_decide: notify acceptors of a decision even after early delivery, through the next
  *                     proposal or a DECIDE. Intended for lossy transports.
  * @large_batches: allow batches of three times the normal size while no member lags. Intended for
@@ -404,7 +404,7 @@ enum cman_drop {
 	CMAN_DROP_AUTH,
 	CMAN_DROP_REPLAY,
 	CMAN_DROP_MEMORY,
-	CMAN_DROP_DUPLICATE,	/* another link has delivered the packet */
+	CMAN_DROP_DUPLICATE,	/* the packet has already arrived on another link */
 	CMAN_DROP_COUNT
 };
 

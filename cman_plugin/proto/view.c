@@ -37,8 +37,8 @@ static cman_set admitted_joiners(const struct cman_sm *sm)
 }
 
 /*
- * True if the core has permitted a joiner to join. No batch may be proposed meanwhile, because any
- * decision invalidates that permission (safety.rst, P6).
+ * True if the core has permitted a joiner to join. No batch may be proposed until the joiner is in
+ * a view, because any decision invalidates that permission (safety.rst, P6).
  */
 static bool has_admitted_joiner(const struct cman_sm *sm)
 {

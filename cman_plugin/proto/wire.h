@@ -146,7 +146,7 @@ enum cman_option cman_options_compare(const struct cman_options *a, const struct
  * @accepted_incarnation: FORM_PROMISE: incarnation of the proposer of @accepted
  * @incarnation: CHALLENGE, REFUSED, EVICTED: the addressed incarnation
  * @nonce: CHALLENGE: the challenge; JOIN: the echoed challenge, or 0
- * @nr_responses: JOIN: number of challenges responded to or abandoned; CHALLENGE: its echo
+ * @nr_responses: JOIN: challenges responded to or abandoned; CHALLENGE: echoes the JOIN's count
  * @unreachable: HELLO: nodes that the sender cannot reach
  * @duplicates: HELLO: nodes of which the sender sees two live incarnations
  * @min_slot: HELLO: highest slot that all members reachable by the sender have learned
@@ -155,7 +155,7 @@ enum cman_option cman_options_compare(const struct cman_options *a, const struct
  * @votes: HELLO: votes of the members present, including the sender; 0 from older releases
  * @in_grace: HELLO: members that are in their grace period after a loss of quorum
  * @unknown_nodeid: HELLO: an unknown node that keeps the sender from bootstrapping, or 0
- * @stored: HELLO: stored nodelist version plus 1; 0 if the sender stores none
+ * @stored: HELLO: version of the nodelist on the sender's disk, plus 1; 0 if none
  * @version: HELLO: version of the sender's nodelist
  * @origin: HELLO: origin of the sender's nodelist, or its digest if @version is 0
  * @nodelist_format: HELLO: the latest encoding of nodelists that the sender can decode
@@ -213,7 +213,7 @@ enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len);
  * A removal notice is a complete, unencrypted packet. It has its own magic number, so that a host
  * that has since taken over the removed node's address does not mistake it for cluster traffic.
  */
-/* padded to be larger than the HELLO sent in reply, to prevent traffic amplification */
+/* The notice is padded to exceed the HELLO sent in reply, to prevent traffic amplification. */
 #define CMAN_REMOVAL_NOTICE_LEN		320
 #define CMAN_REMOVAL_NOTICE_MAGIC	0x656e6f67U	/* ASCII "gone" */
 

@@ -47,13 +47,13 @@ static void fires_when_due_test(struct kunit *test)
 	struct test_clock clock;
 
 	test_clock_init_running(&clock, 100 * MS);
-	cman_ticker_run(&clock.ticker, 1100 * MS - 1);
+	cman_ticker_run_if_due(&clock.ticker, 1100 * MS - 1);
 	KUNIT_EXPECT_EQ(test, clock.calls, 0);
-	cman_ticker_run(&clock.ticker, 1100 * MS);
-	cman_ticker_run(&clock.ticker, 1101 * MS);
+	cman_ticker_run_if_due(&clock.ticker, 1100 * MS);
+	cman_ticker_run_if_due(&clock.ticker, 1101 * MS);
 	KUNIT_EXPECT_EQ(test, clock.calls, 1);
 	KUNIT_EXPECT_EQ(test, clock.late_ms, 0);
-	cman_ticker_run(&clock.ticker, 1230 * MS);
+	cman_ticker_run_if_due(&clock.ticker, 1230 * MS);
 	KUNIT_EXPECT_EQ(test, clock.calls, 2);
 	KUNIT_EXPECT_EQ(test, clock.late_ms, 30);
 }
@@ -63,13 +63,13 @@ static void missed_ticks_are_skipped_test(struct kunit *test)
 	struct test_clock clock;
 
 	test_clock_init_running(&clock, 100 * MS);
-	cman_ticker_run(&clock.ticker, 6100 * MS);
+	cman_ticker_run_if_due(&clock.ticker, 6100 * MS);
 	KUNIT_EXPECT_EQ(test, clock.calls, 1);
 	KUNIT_EXPECT_EQ(test, clock.late_ms, 5000);
 	/* Missed ticks are not repeated. */
-	cman_ticker_run(&clock.ticker, 6199 * MS);
+	cman_ticker_run_if_due(&clock.ticker, 6199 * MS);
 	KUNIT_EXPECT_EQ(test, clock.calls, 1);
-	cman_ticker_run(&clock.ticker, 6200 * MS);
+	cman_ticker_run_if_due(&clock.ticker, 6200 * MS);
 	KUNIT_EXPECT_EQ(test, clock.calls, 2);
 	KUNIT_EXPECT_EQ(test, clock.late_ms, 0);
 }
@@ -84,7 +84,7 @@ static void out_of_order_tick_test(struct kunit *test)
 
 	test_clock_init_running(&clock, 100 * MS);
 	atomic64_set(&clock.ticker.last_ns, 1200 * MS);
-	cman_ticker_run(&clock.ticker, 1100 * MS);
+	cman_ticker_run_if_due(&clock.ticker, 1100 * MS);
 	KUNIT_EXPECT_EQ(test, clock.calls, 1);
 	KUNIT_EXPECT_EQ(test, clock.late_ms, 0);
 }

@@ -74,7 +74,7 @@ const union cman_addr *cman_member_addr_locked(struct cman_engine *engine,
 	return &addr;
 }
 
-bool cman_mismatch_text(struct cman_engine *engine, u32 nodeid, char *text, size_t len)
+bool cman_mismatch_format_active(struct cman_engine *engine, u32 nodeid, char *text, size_t len)
 {
 	return false;
 }
@@ -120,13 +120,13 @@ void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid,
 
 /* Stubs for the rest of the engine. */
 
-void cman_engine_fence_result(struct cman_engine *engine, u64 cookie, bool success)
+void cman_engine_handle_fence_result(struct cman_engine *engine, u64 cookie, bool success)
 {
 	core.granted += success;
 	core.refused += !success;
 }
 
-void cman_engine_admit_result(struct cman_engine *engine, u64 cookie, bool granted)
+void cman_engine_handle_admit_result(struct cman_engine *engine, u64 cookie, bool granted)
 {
 	core.granted += granted;
 	core.refused += !granted;

@@ -280,7 +280,7 @@ void node_report_quorate(struct node *node)
 static void handle_quorum_change(struct node *node, const struct cman_action *action)
 {
 	node->quorate = action->quorate.quorate;
-	cman_quorum_text(&node->sm.config, action, node->reason, sizeof(node->reason));
+	cman_format_quorum(&node->sm.config, action, node->reason, sizeof(node->reason));
 	node_report_quorate(node);
 }
 
@@ -328,7 +328,7 @@ void node_fail_join(struct node *node, int err, const char *reason)
 static void handle_join_refused(struct node *node, const struct cman_action *action)
 {
 	char reason[VCS_REASON_MAX + 1];
-	int err = cman_refusal_text(action, reason, sizeof(reason));
+	int err = cman_format_refusal(action, reason, sizeof(reason));
 
 	node_fail_join(node, err, reason);
 }
@@ -371,7 +371,7 @@ static void log_protocol_event(struct node *node, const struct cman_action *acti
 		scnprintf(text, sizeof(text),
 			  "node %u has a different nodelist or grace=", action->log.nodeid);
 	else
-		cman_log_text(&node->sm.config, action, text, sizeof(text));
+		cman_format_log_entry(&node->sm.config, action, text, sizeof(text));
 	node_log(node, "%s", text);
 }
 
@@ -406,7 +406,7 @@ static void report_eviction(struct node *node, const struct cman_action *action)
 {
 	char reason[VCS_REASON_MAX + 1];
 
-	cman_evicted_text(action, reason, sizeof(reason));
+	cman_format_eviction(action, reason, sizeof(reason));
 	node_evict(node, action->evicted.reason, reason);
 }
 

@@ -132,7 +132,8 @@ static void set_quorate(struct vcs_bridge *bridge, bool quorate)
 	const struct node *node = world.nodes[index_of(bridge)];
 
 	/* Only the newest view is quorate, and only if corosync and the members agree. */
-	assert_true(!quorate || (node->corosync_quorate && cman_checkpoint_is_quorate(&node->sm) &&
+	assert_true(!quorate || (node->corosync_quorate &&
+				 cman_checkpoint_node_is_quorate(&node->sm) &&
 				 bridge->view.generation == node->sm.state.generation));
 	if (quorate != bridge->quorate)
 		bridge->nr_changes++;
