@@ -11,7 +11,7 @@
 
 #define VIEW_ATTEMPTS	16
 
-/* The reply to VCS_CMD_GET_CLUSTER. Without a view, @nr_members is 0. */
+/* The reply to VCS_CMD_GET_CLUSTER. @nr_members is 0 if this node has no view. */
 struct cluster_status {
 	uint8_t uuid[VCS_UUID_LEN];
 	uint64_t generation;

@@ -148,7 +148,7 @@ struct vcs_bridge_view {
  * @prev_incarnations: this node's earlier incarnations since boot
  * @machine_id: identifies the host; all zeroes if unknown
  * @grace_ms: time for which a suspended cluster keeps quorum
- * @drained: the listeners of this node's earlier incarnations do no more I/O
+ * @drained: the listeners of this node's earlier incarnations have stopped all I/O
  * @suspended: the cluster is suspended; call vcs_bridge_resume()
  * @view: the current view; its generation is 0 if there is none yet
  * @position: position in the agreed order of the last delivered message
@@ -896,7 +896,7 @@ int vcs_client_fence_done(struct vcs_client *client,
  * - The cluster must exist when a listener registers. To wait for it without polling, subscribe to
  *   VCS_GENL_GROUP_EVENTS with a struct vcs_client before the first attempt. After -ENOENT, try
  *   again whenever vcs_client_dispatch() reports VCS_EVENT_CLUSTER_STATE or lost events.
- * - A rejection that this node can detect by itself is returned at once, not through ended().
+ * - If this node can detect a rejection by itself, registering fails and ended() is not called.
  * - A listener outlives its client, and the client is subject to a timeout; see
  *   vcs_register_listener(), vcs_listener_set_dirty() and vcs_listener_last_change().
  * - There are no observers: subscribe to events with a struct vcs_client instead.
@@ -1090,8 +1090,8 @@ struct vcs_listener_options {
  * been started.
  *
  * A hung client blocks the whole group, so a client that has a callback pending and sends nothing
- * for the client timeout is treated as having exited. A callback must leave slow work for later, or
- * show progress with a call such as vcs_listener_set_waiting_for().
+ * for the client timeout is treated as having exited. A callback must defer slow work, or show
+ * progress with a call such as vcs_listener_set_waiting_for().
  *
  * Context: Allocates memory, and may wait for modprobe.
  * Return: 0; -ENOENT if the cluster does not exist; -EEXIST if the name is in use on this node;
@@ -1239,7 +1239,7 @@ int vcs_listener_set_dirty(struct vcs_listener *listener, bool dirty);
 int vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *cause);
 
 /**
- * vcs_listener_withdraw() - leave the group and let the other members recover our state
+ * vcs_listener_withdraw() - leave the group and let the others recover this member's state
  * @listener: listener handle
  *
  * The other members see this member as failed, but its node is not fenced, so withdraw only if no
@@ -1262,8 +1262,8 @@ int vcs_listener_withdraw(struct vcs_listener *listener);
  * as failed. A request may be repeated. A node that leaves cleanly before the request reaches the
  * other members is not fenced.
  *
- * To have the local node fenced, close the listener of a dirty member without unregistering it, and
- * do not register it again; see vcs_register_listener().
+ * To have the local node fenced, close the listener while it is dirty, without unregistering it,
+ * and do not register it again; see vcs_register_listener().
  *
  * Context: Allowed in a callback.
  * Return: 0 if the fence is requested or in progress; -ESTALE if the incarnation is not a member,

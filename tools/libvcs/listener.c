@@ -156,7 +156,7 @@ static int listener_copy_notify_error(struct vcs_listener *listener, int ret)
 	return ret;
 }
 
-/* Replace the errno of the last call, where netlink and the kernel's consumer API differ. */
+/* Replace the netlink errno of the last call with @err, the errno of the consumer API. */
 static int listener_replace_errno(struct vcs_listener *listener, int err)
 {
 	listener->calls.error.err = err;
@@ -279,8 +279,8 @@ static void listener_begin_op(struct vcs_listener *listener, enum vcs_listener_o
 
 /*
  * Report that a stop or start is complete. As in the kernel's API, a callback may ignore the result
- * of this call. A lost completion would block the whole group, so record a failure, and let
- * vcs_listener_dispatch() retry the call.
+ * of this call. A lost completion would block the whole group, so if the call fails in a callback,
+ * record that and let vcs_listener_dispatch() retry the call.
  */
 static int listener_send_completion(struct vcs_listener *listener, struct completion completion)
 {

@@ -85,7 +85,7 @@ void vcsi_batch_add(struct vcsi_socket *s);
 int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg);
 /* Zero the payload of the current message. */
 void vcsi_wipe_tx(struct vcsi_socket *s);
-/* Read one datagram and pass its notifications to @s->notify_fn. Returns -EAGAIN if none. */
+/* Read one datagram, or return -EAGAIN. Its notifications are passed to @s->notify_fn. */
 int vcsi_receive(struct vcsi_socket *s);
 
 /* Parse the attributes of a message. Returns -EPROTO if it is malformed. */

@@ -7,7 +7,8 @@
  * devices are therefore queried when it joins. After that, one member is rechecked each minute.
  *
  * Membership does not prove that a node is running, because a node remains a member for a while
- * after a power loss. The proof is a packet from the node between two "off" replies.
+ * after a power loss. A device therefore counts as miswired only if a packet from the node arrives
+ * between two "off" replies.
  */
 #include <arpa/inet.h>
 #include <err.h>
@@ -247,7 +248,7 @@ static void check_next_device(void)
 	monitor.target = NULL;
 }
 
-/* Forgets an administrator's declaration that @member is powered off, unless @member is suspect. */
+/* Deletes the record that an administrator declared @member off, unless @member is suspect. */
 static void clear_declared_off_if_alive(const struct member *member)
 {
 	char state[16];

@@ -290,7 +290,10 @@ static void import_announcement(const struct vcs_message *member, void *arg)
 	target_free(target);
 }
 
-/* Announces the distrusted devices of a node awaiting a fence, since any peer may fence it. */
+/*
+ * If @fence is pending, announces its target's distrusted devices, since any peer may be the fence
+ * actor.
+ */
 static void announce_if_fence_pending(const struct vcs_message *fence, void *arg)
 {
 	uint32_t state = vcs_message_u32(fence, VCS_A_FENCE_STATE);

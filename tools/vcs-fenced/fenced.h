@@ -36,7 +36,10 @@ void job_cancel(struct job *job);
 /* Kills the agent and frees the job without calling any callback. */
 void job_abort(struct job *job);
 
-/* Map an agent's exit code to a fence result. Success is 0 for an action, 2 (off) for "status". */
+/*
+ * Map an agent's exit code to a fence result. An action succeeds with exit code 0, and "status"
+ * with exit code 2 (off).
+ */
 enum vcs_fence_result result_of_action(const struct agent_result *result);
 enum vcs_fence_result result_of_status(const struct agent_result *result);
 

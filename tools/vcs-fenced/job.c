@@ -435,7 +435,7 @@ static void fence_delay_query_done(void *arg, const struct agent_result *run_res
 	}
 }
 
-/* Queries the target's power status during the fence delay, with the delay as the timeout. */
+/* Queries the target's power status during the fence delay, which also limits the agent's time. */
 static void fence_delay_query(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);

@@ -389,7 +389,10 @@ static const char *reason_to_stay_off(struct fenced *f, const struct vcs_fence_r
 	return search.removed ? "it was removed from the cluster" : NULL;
 }
 
-/* Returns true if the node must stay off: removed nodes that boot could form a second cluster. */
+/*
+ * Returns true if the node must stay powered off. A removed node, for example, could form a
+ * second cluster if it booted.
+ */
 static bool node_must_stay_off(void *arg, const struct vcs_fence_request *req)
 {
 	struct fence_op *op = arg;

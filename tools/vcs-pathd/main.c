@@ -3,10 +3,10 @@
  * vcs-pathd: checks how the cluster's disks are set up, hands their paths to vcs_reserve, unfences
  * the disks, and keeps paths without a reservation key out of multipath.
  *
- * Each pass compares sysfs with the kernel's state, so no event needs to be remembered. The lease
- * does not depend on this daemon. Fencing depends on it only if all paths to a disk are held, that
- * is, removed from multipath: the disk then counts as lost until the daemon has restored one of
- * those paths.
+ * Each pass compares sysfs with the state of vcs_reserve, so the daemon need not track events. The
+ * lease does not depend on this daemon. Fencing depends on it only if all paths to a disk are held,
+ * that is, removed from multipath: the disk then counts as lost until the daemon has restored one
+ * of those paths.
  */
 #include <err.h>
 #include <errno.h>
@@ -28,7 +28,7 @@
 #include "setup_check.h"
 #include "unfence.h"
 
-/* Intervals between passes, if the kernel reports no change. */
+/* Intervals between passes. A change that the kernel reports starts a pass earlier. */
 #define JOINING_MS	1000
 #define RUNNING_MS	5000
 /* Interval for checking the settings of unfenced disks again. */
@@ -137,7 +137,7 @@ static void report_problem(const struct vcs_reserve_problem *problem)
 }
 
 /*
- * Report a warning for an unfenced disk. @refusal is a problem that would have prevented the
+ * Report a warning for an unfenced disk. @refusal describes a problem that would have prevented
  * unfencing. If it is NULL, report the result of setup_find_warning() instead.
  */
 static void report_warning(const struct vcs_reserve_disk *disk, const struct path_list *paths,
@@ -146,7 +146,7 @@ static void report_warning(const struct vcs_reserve_disk *disk, const struct pat
 	const char *text = refusal ?: setup_find_warning(disk, paths);
 	struct vcs_reserve_problem problem = { .disk_id = disk->id };
 
-	/* A warning has room only for a short name of the disk. */
+	/* The text of a warning is short, so name the disk by its first path, not its WWID. */
 	if (text)
 		snprintf(problem.text, sizeof(problem.text), "%s%s%s",
 			 paths->nr ? paths->paths->name : "", paths->nr ? ": " : "", text);

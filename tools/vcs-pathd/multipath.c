@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Commands to multipathd. They only keep I/O from failing: safety does not depend on them, because
+ * Commands to multipathd. They only prevent I/O errors. Safety does not depend on them, because
  * vcs_reserve registers a path only while it has claimed that path (reserve.rst, R5).
  *
  * A path that this daemon has removed from multipath is called "held", and has an empty file in
@@ -82,7 +82,7 @@ const char *multipath_check_settings(const char *map)
 	if (multipathd_query("flush_on_last_del \"", value, "show config local") &&
 	    (!strcmp(value, "yes") || !strcmp(value, "always")))
 		return "set \"flush_on_last_del no\" in /etc/multipath.conf";
-	/* Without this setting, a restart of multipathd fails all queued writes. */
+	/* Without queue_without_daemon, a restart of multipathd fails all queued writes. */
 	if (multipathd_query("queue_without_daemon \"", value, "show config local") &&
 	    !strcmp(value, "no"))
 		return "set \"queue_without_daemon yes\" in /etc/multipath.conf";
@@ -118,7 +118,7 @@ bool multipath_hold(const struct path *path)
 {
 	char prefix[PATH_NAME_SIZE + 1], rest[LINE_SIZE], map[PATH_NAME_SIZE];
 
-	/* Also remove a path that is in no map, or each reload of its map would try to add it. */
+	/* Remove the path even if it is in no map, or each map reload would try to add it. */
 	snprintf(prefix, sizeof(prefix), "%s:", path->name);
 	if (multipathd_query(prefix, rest, "show paths raw format %%d:")) {
 		multipath_mark_held(path);

@@ -5,9 +5,9 @@
 
 #include "lib/disk_paths.h"
 
-/* Returns NULL, or the multipathd setting of the device @map that prevents safe fencing. */
+/* Returns NULL, or an error message if a multipathd setting for @map prevents safe fencing. */
 const char *multipath_check_settings(const char *map);
-/* Record that multipathd may be missing @path, so that multipath_restore_paths() adds it. */
+/* Mark @path as held (kept out of multipath), so that multipath_restore_paths() adds it back. */
 void multipath_mark_held(const struct path *path);
 bool multipath_is_held(const struct path *path);
 /* Mark @path as held and remove it from multipath. Returns false if it is still in a map. */

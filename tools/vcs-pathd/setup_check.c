@@ -156,9 +156,9 @@ const char *setup_find_warning(const struct vcs_reserve_disk *disk, const struct
 	if (!disk_keys_persist(disk->id, paths))
 		return "a power loss erases its keys (no APTPL), which reboots all nodes";
 	/*
-	 * With two nodes and one SCSI path, nothing renews the lease during a fence: no probe is
-	 * sent on the path while a PREEMPT is outstanding, and the surviving node alone is not a
-	 * majority.
+	 * With two nodes and one SCSI path, nothing renews the lease during a fence: the disk is
+	 * not probed while a PREEMPT is outstanding on its only path, and the surviving node alone
+	 * is not a majority.
 	 */
 	file_read_line(votes, sizeof(votes), "/sys/cluster/%s/expected_votes", disk->cluster);
 	if (!strcmp(votes, "2") && disk->key & VCS_RESERVE_KEY_LEASE && paths->nr == 1 &&

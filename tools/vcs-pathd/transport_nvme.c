@@ -97,7 +97,7 @@ static int nvme_resv_report(int fd, struct key_list *list, uint8_t *type)
 	int status = nvme_execute(fd, NVME_IOCTL_IO_CMD, &command);
 	uint64_t key;
 
-	/* The extended format is only for hosts with an ID of 128 bits. */
+	/* The extended format requires a 128-bit host ID, so fall back to the basic format. */
 	if (status == STATUS_HOST_ID_FORMAT) {
 		command.cdw11 = false;
 		entry_len = ENTRY_LEN;
@@ -113,7 +113,7 @@ static int nvme_resv_report(int fd, struct key_list *list, uint8_t *type)
 	list->nr = 0;
 	for (size_t i = 1; i <= nr; i++) {
 		memcpy(&key, reply + i * entry_len + key_offset, sizeof(key));
-		/* IOC_PR_REGISTER leaves the key 0 behind when it is asked to unregister. */
+		/* Skip key 0, which an attempt to unregister with IOC_PR_REGISTER leaves behind. */
 		if (key)
 			list->keys[list->nr++] = le64toh(key);
 	}

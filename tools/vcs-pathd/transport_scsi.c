@@ -20,7 +20,10 @@ struct read_keys_reply {
 	uint64_t keys[VCS_RESERVE_KEYS_MAX];
 };
 
-/* The WWID in sysfs is from the last scan, and the array may have reassigned the LUN since. */
+/*
+ * Returns true if the path still leads to the disk @wwid. The WWID in sysfs is from the last scan,
+ * and the array may have reassigned the LUN since then.
+ */
 static bool scsi_leads_to(int fd, const char *wwid)
 {
 	uint8_t page[VPD_PAGE_LEN], designator[16];

@@ -94,7 +94,10 @@ static bool key_is_of_this_host(const struct attempt *attempt, uint64_t key)
 	return !((key ^ attempt->disk->key) & KEY_OWNER);
 }
 
-/* Returns NULL if the node is unknown. The set begins with the members, so those are preferred. */
+/*
+ * Returns NULL if the node is unknown. A member's entry precedes its nodelist entry in @set, so it
+ * is found first.
+ */
 static const struct node *find_node(const struct node_set *set, uint32_t nodeid)
 {
 	for (const struct node *node = set->nodes; node < set->nodes + set->nr; node++)
@@ -209,9 +212,9 @@ static bool confirm_unfence(struct attempt *attempt, int device, unsigned long c
 }
 
 /*
- * If the path is registered already, replace only a key of this host. Any other key on this path
- * belongs to a cloned host that has the same initiator name. Replacing that key would cut off the
- * other host's access (R7).
+ * Register this node's key. If the path already has a key, replace it only if it is this host's.
+ * Any other key on this path belongs to a cloned host that has the same initiator name. Replacing
+ * that key would cut off the other host's access (R7).
  */
 static bool register_key(struct attempt *attempt)
 {
@@ -254,7 +257,7 @@ static bool check_path_has_key(struct attempt *attempt)
 
 	if (err != -EBADE)
 		return command_succeeded(attempt, err);
-	/* If the path with the key has just been tried, keep the reason for its failure. */
+	/* If an earlier path has failed, keep its error: that path may be the one with the key. */
 	if (attempt->result == UNFENCE_FAILED)
 		return false;
 	return attempt_fail(attempt,
@@ -314,7 +317,10 @@ static bool reserve_disk(struct attempt *attempt)
 				 attempt->transport->reserve(attempt->fd, attempt->disk->key));
 }
 
-/* Check the keys again, because another cluster may have registered at the same time. */
+/*
+ * Take the reservation. First check the keys again, because another cluster may have registered its
+ * key at the same time as this node.
+ */
 static bool take_reservation(struct attempt *attempt)
 {
 	if (!read_keys(attempt) || !check_keys(attempt) || !check_preempt_supported(attempt) ||

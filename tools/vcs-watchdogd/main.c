@@ -25,9 +25,9 @@
 #define PING_MS	250
 #define IDLE_MS	60000
 /*
- * In a fence test, when to record that the watchdog is too slow. This is shortly before
- * WATCHDOG_LIMIT_MS, so that the record is on disk whenever vcsctl, which probes the node every 250
- * ms, reports that the test has failed.
+ * Time after which a fence test records that the watchdog is too slow. It is slightly less than
+ * WATCHDOG_LIMIT_MS, so that the record is already on disk if vcsctl reports a failed test. vcsctl
+ * probes the node every 250 ms.
  */
 #define DISTRUST_MS	(WATCHDOG_LIMIT_MS - 400)
 

@@ -67,8 +67,8 @@ static const char *watchdog_configure(int fd, bool is_ipmi)
 }
 
 /*
- * Open and configure the watchdog device @path. Returns its descriptor, or -1. The driver has the
- * attribute "nowayout" in the directory @settings.
+ * Open and configure the watchdog device @path. Returns its descriptor, or -1. @settings is the
+ * sysfs directory that contains the driver's "nowayout" attribute.
  */
 static int watchdog_try_open(const char *path, const char *settings, const char **problem)
 {

@@ -10,7 +10,7 @@ bool watchdog_is_running(void);
 /* Returns the descriptor of a running watchdog, or -1 with the reason in @problem. */
 int watchdog_start(const char **problem);
 void watchdog_stop(int fd);
-/* Make watchdog_start() fail from now on, also after a reboot. */
+/* Make watchdog_start() fail from now on, even after a reboot. */
 void watchdog_distrust(void);
 
 #endif

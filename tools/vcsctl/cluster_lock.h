@@ -6,7 +6,10 @@
 #include <pthread.h>
 #include "vcsctl.h"
 
-/* While the lock is held, @thread has exclusive use of the listener and the lock state. */
+/*
+ * While the lock is held, only @thread calls into @listener or accesses @holder, @is_local and
+ * @ended, so no mutex is needed.
+ */
 struct cluster_lock {
 	struct vcs_listener *listener;	/* NULL unless the lock is held */
 	uint32_t holder;		/* holder's node ID; 0 until the group has started */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Reads the kernel's state, and replaces the node references in its texts with node names. */
+/* Reads the kernel's state, and replaces node references such as "{node 2}" with node names. */
 #include <stdlib.h>
 #include "node_name.h"
 

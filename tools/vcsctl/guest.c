@@ -16,8 +16,8 @@
 #define GUEST_TIMEOUT_MS	30000
 
 /*
- * Returns the text of an error reply, with node names. Looking up the names requires the cluster
- * name, which only the reply to a "list" request contains.
+ * Returns the text of an error reply, with node references replaced by names. Looking up the names
+ * requires the cluster name, which only the reply to a "list" request contains.
  */
 static const char *guest_error_text(struct vcsctl *ctl, json_t *response)
 {
@@ -549,7 +549,10 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 	return ret;
 }
 
-/* Fail if this node's leave would lose quorum, because the migrated guests would then block. */
+/*
+ * Fail if the cluster would lose quorum when this node leaves, because the migrated guests would
+ * then block.
+ */
 static int check_quorum_after_leave(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
@@ -586,8 +589,8 @@ static int check_next_kernel_has_modules(bool forced)
 }
 
 /*
- * The cluster-wide lock serializes drains, because two concurrent drains could together lose
- * quorum.
+ * The cluster-wide lock serializes drains. Otherwise, two nodes could each pass the quorum check,
+ * and the cluster could lose quorum when both leave.
  */
 static int drain_lock_and_check_quorum(struct vcsctl *ctl, const char *cluster,
 				       struct cluster_lock *lock)
@@ -604,7 +607,7 @@ static int drain_lock_and_check_quorum(struct vcsctl *ctl, const char *cluster,
 	return check_quorum_after_leave(ctl, cluster);
 }
 
-/* Release the drain lock and wait for its listener to go away, or it would block the leave. */
+/* Release the drain lock, and wait until its listener is gone: a listener blocks the leave. */
 static void drain_unlock(struct vcsctl *ctl, const char *cluster, struct cluster_lock *lock)
 {
 	uint64_t end_ms = now_ms() + GUEST_TIMEOUT_MS;

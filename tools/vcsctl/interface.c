@@ -76,7 +76,7 @@ static uint32_t bond_read_u32(const char *name, const char *setting)
 	return strtoul(value, NULL, 10);
 }
 
-/* Returns the longest failover time of the bond @name, and the setting that would shorten it. */
+/* Returns the worst-case failover time of bond @name. @remedy says how to shorten that time. */
 static uint32_t bond_failover_ms(const char *name, const char *mode, const char **remedy)
 {
 	uint32_t arp_interval = bond_read_u32(name, "arp_interval");

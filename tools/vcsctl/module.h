@@ -15,7 +15,7 @@ const char *next_kernel_without_modules(void);
 /* Return the version of the loaded or the installed module, or "" if there is none. */
 const char *module_loaded_version(void);
 const char *module_installed_version(void);
-/* Whether module @name is loaded, and was built from other sources than the installed file. */
+/* Whether module @name is loaded, and its srcversion differs from that of the installed file. */
 bool module_build_differs(const char *name);
 /* Load module @name. Returns NULL on success, or else the cause of the failure and its remedy. */
 const char *module_try_load(const char *name);

@@ -320,7 +320,7 @@ static bool normalize_address(const char *text, char *address)
 	       inet_ntop(family, &addr, address, INET6_ADDRSTRLEN);
 }
 
-/* Also search the view, since the nodelist may be missing or have an address not yet in use. */
+/* Search the view too: there may be no nodelist, or a member may still use its old address. */
 static void match_nodes_by_address(struct vcsctl *ctl, const struct node_directory *dir,
 				   const char *address, struct matches *matches)
 {
@@ -358,7 +358,7 @@ static void match_nodes_by_name(const struct node_directory *dir, const char *te
 		if (node->is_tombstone || !known_node_has_name(node, text))
 			continue;
 		matches_add(matches, node->nodeid);
-		/* If NAME.conf and the nodelist disagree on the node's ID, it is ambiguous. */
+		/* The name is ambiguous if NAME.conf and the nodelist disagree on the ID. */
 		if (node->conflicting_id)
 			matches_add(matches, node->conflicting_id);
 	}

@@ -293,7 +293,7 @@ static int heartbeat_socket_open(int family)
 			       bswap_32(CMAN_MAGIC), sizeof(union raw_header));
 }
 
-/* Returns true if a socket on this host is bound to UDP @port, as it is after a join. */
+/* Returns true if a socket on this host is bound to UDP @port, for example after a join. */
 static bool udp_port_is_in_use(int family, in_port_t port)
 {
 	/* sockaddr_in and sockaddr_in6 have the port at the same offset. */
@@ -351,7 +351,7 @@ bool tagged_ping_read(int fd, struct sockaddr_storage *from, uint32_t tag, void 
 {
 	struct tagged_ping ping;
 
-	/* Recheck the tag, since for a short IPv4 packet, @ping holds part of the IP header. */
+	/* Recheck the tag: if an IPv4 packet is too short, @ping holds part of the IP header. */
 	if (!raw_socket_read(fd, from, &ping, sizeof(ping.header) + len) ||
 	    ping.header.type != icmp_echo_request_type(from) ||
 	    ping.header.un.gateway != htonl(tag))

@@ -30,8 +30,9 @@ int icmp_probe_nodes(const struct conf *conf, struct icmp_probe *nodes);
 int icmp_find_reachable(const struct conf_node *nodes, size_t nr);
 
 /*
- * Listen for one second for heartbeats sent to this host, which show that a running cluster has it
- * in its nodelist. Returns true if one arrives, and stores the sender's address in @address.
+ * Listen for one second for heartbeats sent to this host, which show that a running cluster lists
+ * this host as a node. Returns true if a heartbeat arrives, and stores the sender's address in
+ * @address.
  */
 bool cluster_detect_heartbeat(char *address, size_t len);
 

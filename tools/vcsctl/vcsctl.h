@@ -95,9 +95,9 @@ int vcsctl_call(struct vcsctl *ctl);
 void vcsctl_print_json(const json_t *value);
 
 /*
- * Return the optional cluster argument and advance optind past it. @nr_other_args mandatory
- * arguments follow it. If it is omitted, return the only joined cluster, or exit if there is not
- * exactly one.
+ * Return the optional cluster argument and advance optind past it. It precedes @nr_other_args
+ * mandatory arguments. If the cluster is omitted, return the only joined cluster, or exit if there
+ * is not exactly one.
  */
 const char *vcsctl_cluster_arg(struct vcsctl *ctl, int argc, char **argv, int nr_other_args);
 /* Like vcsctl_cluster_arg(), but if no cluster is joined, default to a cluster that was left. */
@@ -140,7 +140,10 @@ void vcsctl_put_incarnation(struct vcsctl *ctl, const json_t *object);
 const char *vcsctl_incarnation_text(const json_t *object);
 /* If quorum would be lost without @node, returns the remaining votes. Otherwise, returns -1. */
 int64_t vcsctl_votes_if_quorum_lost(struct vcsctl *ctl, const json_t *cluster, const json_t *node);
-/* Whether nodes with @votes, which may include the tie-breaker node, would be quorate. */
+/*
+ * Whether a set of nodes with @votes would be quorate. @with_tie_breaker means that the set
+ * includes the tie-breaker node.
+ */
 bool cluster_votes_are_quorum(const json_t *cluster, int64_t votes, bool with_tie_breaker);
 
 /* Print the first lines of "vcsctl status": the state, the quorum and the wait cause. */
@@ -201,7 +204,7 @@ static inline bool cluster_in_state(const json_t *cluster, const char *state)
 	return !strcmp(vcs_json_str(cluster, "state"), state);
 }
 
-/* Returns the "reason" of a status or event, or for a member its "quorum_reason", if set. */
+/* Returns the "reason" of a status or event. For a member, "quorum_reason" takes precedence. */
 static inline const char *cluster_reason(const json_t *update)
 {
 	const char *quorum_reason = vcs_json_str(update, "quorum_reason");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl check: compare the configuration between the nodes. The version of a file that most nodes
- * have is the reference, so every node reports the same differences.
+ * vcsctl check: compare the configuration between the nodes. Each file is compared with the version
+ * that most nodes have, so every node reports the same differences.
  */
 #include <errno.h>
 #include "check.h"

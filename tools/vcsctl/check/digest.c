@@ -3,9 +3,9 @@
  * Digests of a node's configuration, and their comparison between nodes.
  *
  * A digest is the sum of the hashes of the parsed settings, so comments, layout and order do not
- * affect it. Digests cross the network unencrypted. Those of NAME.key and fence.conf are therefore
- * keyed with the cluster key, which prevents guessing a password from its digest. Without a cluster
- * key, passwords are left out.
+ * affect it. Digests cross the network unencrypted. The digests of NAME.key and fence.conf are
+ * therefore keyed with the cluster key, so that an eavesdropper cannot guess a password from its
+ * digest. Without a cluster key, passwords are left out.
  */
 #include <endian.h>
 #include <stdarg.h>

@@ -8,8 +8,8 @@
  *
  * Pings need no additional port in the firewall and, unlike group messages, work before the join
  * and without quorum. No group is involved, so a stalled responder cannot block the cluster.
- * Replies can be forged, so the result is informational, except that "vcsctl disk add" and "vcsctl
- * disk remove" wait for it.
+ * Replies can be forged, so the result is only informational. The exceptions are "vcsctl disk add"
+ * and "vcsctl disk remove", which wait until the digests match.
  */
 #include <endian.h>
 #include <errno.h>

@@ -6,7 +6,7 @@
 #include "vcsctl/node_name.h"
 #include "check.h"
 
-/* A nodelist change rewrites NAME.conf and NAME.key within this time after NAME.nodelist. */
+/* A nodelist change rewrites NAME.conf and NAME.key at most this long after NAME.nodelist. */
 #define STORE_SLACK_S 10
 
 /*
@@ -22,7 +22,7 @@ static bool is_modified_since_join(time_t changed_s, int64_t joined_s)
 	       (sysinfo(&info) || changed_s > now_s - info.uptime);
 }
 
-/* Warn about files edited since the join, other than by a nodelist change. */
+/* Warn about files that were modified since the join, unless a nodelist change rewrote them. */
 static void check_files_unmodified(struct check *check)
 {
 	const char *const paths[] = { check->conf->path, check->conf->key_path };

@@ -36,7 +36,7 @@ static void check_bond_failover_time(struct check *check)
 }
 
 /*
- * To fail over, vcs-dlmd adds a route for the DLM's packets whose gateway is the peer's address on
+ * To fail over, vcs-dlmd routes the DLM's packets through a gateway, which is the peer's address on
  * another link. That address must therefore be in the local subnet, and an IPv6 route cannot have
  * an IPv4 gateway.
  */
@@ -101,8 +101,8 @@ static bool link_replies_to_ping(const json_t *link)
 }
 
 /*
- * Report the state of the links from @node. Report nothing if all states are unknown: the node is
- * then down, which other checks report.
+ * Report the state of the links from @node to this node. Report nothing if all states are unknown:
+ * the node is then down, which other checks report.
  */
 static void check_links_from_node(struct check *check, const json_t *node)
 {

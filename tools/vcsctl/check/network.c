@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * vcsctl check: the network. Each peer gets a small ping and a ping of the full route MTU. A
- * one-byte UDP packet to its heartbeat port reveals, by an ICMP error, whether that port is closed.
- * Clock offsets are also checked, although they matter only for comparing logs.
+ * one-byte UDP packet is also sent to its heartbeat port; an ICMP error shows that the port is
+ * closed. Clock offsets are also checked, although they matter only for comparing logs.
  */
 #include <arpa/inet.h>
 #include <errno.h>

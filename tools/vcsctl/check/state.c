@@ -205,8 +205,8 @@ static bool check_stalled_listeners(struct check *check)
 		cause = vcs_json_str(listener, "waiting_for");
 		age_ms = vcs_json_int(listener, "since_ms");
 		/*
-		 * Report a fault such as "tcp:2" however recent it is, because vcs-dlmd has already
-		 * filtered out brief faults.
+		 * Report a fault such as "tcp:2" regardless of its age, because vcs-dlmd has
+		 * already filtered out brief faults.
 		 */
 		if (!*cause || cause_has_specific_check(cause) ||
 		    (age_ms < LISTENER_STALL_MS && !stall_cause_is_fault(cause)))

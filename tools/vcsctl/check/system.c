@@ -88,7 +88,7 @@ static bool executable_was_replaced(const char *exe, const char *name)
 	struct stat process;
 
 	snprintf(suffix, sizeof(suffix), "/%s (deleted)", name);
-	/* Ignore the processes of other users, who could make the path a FIFO. */
+	/* Ignore other users' processes: such a user could replace the file with a FIFO. */
 	if (readlink(exe, target, sizeof(target) - 1) < 0 ||
 	    strcmp(strrchr(target, '/') ?: "", suffix) ||
 	    lstat(exe, &process) || process.st_uid != geteuid())
@@ -153,8 +153,8 @@ static void check_other_kernels(struct check *check, const char *running)
 }
 
 /*
- * Check the local filesystems that logging, daemon startup and updates need for free space. GFS2 is
- * not checked, because statfs() can block on a cluster lock.
+ * Check for free space on the local filesystems that logging, daemon startup and updates need. GFS2
+ * is not checked, because statfs() can block on a cluster lock.
  */
 static void check_free_space(struct check *check)
 {

@@ -99,8 +99,9 @@ const struct conf_node *conf_match_host(const struct conf *conf,
 
 /*
  * Record on disk that this host joins as node @self. Fails if the host last joined as a different
- * configured node: its address may have been mixed up, and the wrong host would then be fenced.
- * Does nothing if the host name matches the name of @self. Returns an exit code.
+ * configured node: the host may have been given another node's address by mistake, and the wrong
+ * host would then be fenced. Does nothing if the host name matches the name of @self. Returns an
+ * exit code.
  */
 int nodeid_check_and_record(const struct conf *conf, const struct conf_node *self);
 

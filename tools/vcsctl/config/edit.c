@@ -343,7 +343,8 @@ static int fence_sections_apply(const struct conf *conf, char **text, uint32_t n
 
 /*
  * Validate @text and write it to fence.conf. @was_complete means that every node had a fence device
- * in the old file, and must keep one. Returns 0, or -1 with @error filled in.
+ * in the old file; @text must then have one for every node too. Returns 0, or -1 with @error filled
+ * in.
  */
 static int fence_conf_write_checked(const struct conf *conf, char *text, bool was_complete,
 				    char *error)

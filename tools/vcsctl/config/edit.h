@@ -20,7 +20,7 @@ char *edit_read_file(const char *path, size_t *len);
 void edit_set_section(char **text, const char *title, const char *body);
 /* Set @key, or delete it if @value is NULL. Creates the section if necessary. */
 void edit_set_key(char **text, const char *title, const char *key, const char *value);
-/* Set the "disk =" line of @wwid to that name plus @suffix, or delete it if @suffix is NULL. */
+/* Set the "disk =" line of @wwid to @wwid plus @suffix, or delete the line if @suffix is NULL. */
 void edit_set_disk(char **text, const char *wwid, const char *suffix);
 
 /*

@@ -10,7 +10,7 @@
  *	remove:	active --> removing --> unregistering --> unlisted
  *
  * When an unfinished addition or removal is reversed, the first step back does not wait for the
- * members, because none of them can have advanced beyond the current state.
+ * members, because no member can have advanced beyond the current state.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -65,8 +65,8 @@ static int set_member_wait_reason(struct change *change, uint32_t nodeid, const 
 }
 
 /*
- * Wait for all pending fences. A failed node may not have applied the disk list, and it may keep
- * running until it is fenced.
+ * Returns CHANGE_RETRY while any fence is pending. A failed node may not have applied the disk
+ * list, and it may keep running until it is fenced.
  */
 static int check_no_fence_is_pending(struct change *change)
 {
@@ -163,8 +163,8 @@ static int check_list_limits(const struct conf *conf, const struct disk_change *
 }
 
 /*
- * Reload NAME.conf. First wait until this node has stored the current nodelist, because only then
- * does the file have the current disk list.
+ * Reload NAME.conf. Returns CHANGE_RETRY until this node has stored the current nodelist, because
+ * the file may have an outdated disk list until then.
  */
 static int reload_conf(struct change *change)
 {

@@ -64,8 +64,8 @@ static bool path_is_mounted(const struct path *path)
 }
 
 /*
- * Look for holders and mounts. An exclusive open (O_EXCL) cannot show whether a path is in use,
- * because vcs_reserve itself claims each path that has no registered key.
+ * Returns true if @path has a holder or is mounted. An exclusive open (O_EXCL) cannot show whether
+ * a path is in use, because vcs_reserve itself claims each path that has no registered key.
  */
 static bool path_is_in_use(const struct path *path)
 {

@@ -151,7 +151,7 @@ static int confirm_send(struct vcsctl *ctl, const char *cluster, uint32_t nodeid
 	return vcsctl_call(ctl);
 }
 
-/* Run the safety checks, then confirm the fences in @shown, but not those of newer incarnations. */
+/* Run the safety checks, then confirm only the fences of the incarnations listed in @shown. */
 static int confirm_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 			  const json_t *shown)
 {

@@ -282,7 +282,7 @@ static int fence_delay_edit_nodelist(struct change *change, struct nodelist *nod
 	return VCSCTL_OK;
 }
 
-/* Set the fence delay, once the target has rejoined: a nodelist change needs both nodes. */
+/* Wait for the target to rejoin, then set the fence delay. A nodelist change needs both nodes. */
 static int fence_delay_commit(struct change *change, uint32_t nodeid, uint32_t ms)
 {
 	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
@@ -616,7 +616,7 @@ static int test_find_nodes(struct fence_test *test, uint32_t nodeid)
 	return VCSCTL_OK;
 }
 
-/* Set @test->target to the node's devices. If they are @optional, it may remain NULL. */
+/* Load the node's fence devices into @test->target. With @optional, the node may have none. */
 static int test_load_devices(struct fence_test *test, bool optional)
 {
 	char error[CONFIG_ERROR_MAX];

@@ -245,7 +245,7 @@ static bool local_journal_is_live(const char *lock_table)
  * Returns the ID of the journal that the local mount writes to, or -1. Reading "jid" alone is not
  * enough: it shows 0 for a mount that is still waiting for its ID, and a withdrawn mount keeps
  * showing an ID that may now belong to another node. So first check that the journal is live, which
- * it is not in these two cases, or for a spectator mount.
+ * excludes both of these cases and spectator mounts.
  */
 static int local_journal_id(const char *lock_table)
 {
@@ -454,8 +454,9 @@ static int examine_devices(struct device_scan *scan, const struct journal_watch 
 }
 
 /*
- * Report an entry of /etc/fstab on whose device no GFS2 superblock was read. It is not enough that
- * the device exists, because it may have no medium, or its name may now belong to another disk.
+ * Record an entry of /etc/fstab as unavailable if no GFS2 superblock was read from its device. It
+ * is not enough that the device exists, because it may have no medium, or its name may now belong
+ * to another disk.
  */
 static bool report_if_not_examined(const char *source, dev_t device, void *arg)
 {

@@ -21,7 +21,7 @@ struct journal_peers {
 	uint64_t journals;
 	/* A live peer that has the filesystem mounted, but whose journal ID is unknown; or 0. */
 	uint32_t unidentified_node;
-	/* Active journals to tolerate outside @journals, as unidentified peers may own them. */
+	/* How many journals outside @journals may be active; unidentified peers may own them. */
 	unsigned int tolerated;
 };
 

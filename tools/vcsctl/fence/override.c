@@ -79,8 +79,8 @@ static int refuse_node_is_running(const struct override *override, const struct 
 }
 
 /*
- * Derive the tie-breaker from @nodelist. The cluster state names none if this node has
- * tie_breaker=0, but the missing nodes need not have the same setting.
+ * Derive the tie-breaker from @nodelist. The cluster state reports no tie-breaker if this node has
+ * tie_breaker=0, but the missing nodes may have a different setting.
  */
 static uint32_t find_tie_breaker(const struct nodelist *nodelist)
 {
@@ -210,7 +210,7 @@ static enum power_state query_node_power(const struct override *override,
 static int check_no_quorate_partition(const struct override *override)
 {
 	int64_t votes = vcs_json_int(override->snapshot.cluster, "expected_votes");
-	/* The tie-breaker's ID, as long as it could be among the running missing nodes. */
+	/* The tie-breaker's ID; set to 0 once that node is known to be a live member or off. */
 	uint32_t tie_breaker = override->tie_breaker;
 	const struct conf_node *powered = NULL;
 	enum power_state state;
@@ -266,7 +266,7 @@ static enum power_state fence_with_device(const struct override *override,
 	return query_device_power(device);
 }
 
-/* Power off a node with the devices of every fence level. Fails if one still reports "on". */
+/* Power off a node with the devices of every fence level. Fails if a device still reports "on". */
 static int fence_node(struct override *override, size_t index)
 {
 	const struct target *target = override->targets[index];
@@ -483,8 +483,9 @@ static int check_no_unknown_writer(const struct override *override,
 #define GFS2_NAME_MAX	30
 
 /*
- * Returns the lockspace of @member if it may be a GFS2 filesystem whose disk is not in @found. A
- * lockspace that this node uses without having such a disk belongs to another DLM application.
+ * Returns the lockspace of @member if it may be a GFS2 filesystem whose disk is not in @found.
+ * Otherwise returns NULL. If this node also uses the lockspace but has no GFS2 disk for it, the
+ * lockspace belongs to another DLM application.
  */
 static const char *lockspace_without_disk(const struct cluster_snapshot *snapshot,
 					  const json_t *member, const json_t *found)
@@ -697,10 +698,10 @@ static uint32_t find_powered_on_node(struct override *override, uint32_t self)
 }
 
 /*
- * Refuse the join because of an unclean journal only if another node is also powered on. Neither
+ * An unclean journal causes the join to be refused only if another node is also powered on. Neither
  * fact is sufficient by itself: this node may have crashed, and fence.conf may list nodes that were
- * never added. Skip this test if NAME.nodelist exists, because nodes cannot be deleted from that
- * file by hand.
+ * never added. Skip this test if NAME.nodelist exists: that file cannot be edited by hand, so it
+ * omits no node.
  *
  * A journal that cannot be read counts as unclean. An unreadable journal alone does not cause a
  * refusal, because a shared logical volume is never active before the join.

@@ -24,7 +24,7 @@
  * expires so early that it could also reset a node that still holds its lease.
  */
 #define RESET_MIN_MS		((VCS_RESERVE_WATCHDOG_S - 2) * 1000)
-#define RESET_TIMEOUT_S		60	/* exceeds WATCHDOG_DEAD_MS by the time for a reboot */
+#define RESET_TIMEOUT_S		60	/* WATCHDOG_DEAD_MS plus time for a reboot */
 #define FENCE_TIMEOUT_S		60
 #define SSH_RETRY_S		5
 #define FENCE_POLL_US		100000
@@ -213,9 +213,10 @@ static json_t *target_wait_fenced(const struct reserve_test *test, bool storage_
 }
 
 /*
- * The fence list does not always show "reserve" as the method. "lease" also implies reservations,
- * because a lease expires only after a preempt. So does a storage fence with "before-removal",
- * because only reservations can storage-fence a node before its removal from a two-node cluster.
+ * The fence list does not always show "reserve" as the method. The method "lease" also implies
+ * reservations, because a lease expires only after a preempt. A storage fence with the method
+ * "before-removal" implies them too, because only reservations can storage-fence a node before it
+ * is removed from the view of a two-node cluster.
  */
 static bool fence_used_reservations(const json_t *fence)
 {

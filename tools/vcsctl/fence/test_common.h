@@ -13,7 +13,10 @@
 /* Run a shell command on @node, by ssh unless @is_local. Returns its status or REMOTE_UNKNOWN. */
 int remote_run(const struct conf_node *node, bool is_local, const char *command);
 
-/* Returns when a test of the settings with @digest last passed from this node, or 0 if never. */
+/*
+ * Returns the time of the last passed test that this node ran on @nodeid with the device settings
+ * @digest, or 0 if there is none.
+ */
 time_t pass_record_time(const char *cluster, uint32_t nodeid, uint64_t digest);
 void pass_record_remove(const char *cluster, uint32_t nodeid, uint64_t digest);
 

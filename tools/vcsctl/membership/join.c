@@ -53,9 +53,9 @@ static void join_choose_profile(const struct vcsctl *ctl, struct join_request *j
 
 /*
  * Unfencing: a storage fence agent must grant a node access before the node can use the disks. The
- * agent must run after the node has become a member, because only then are its earlier fences
- * complete. It must finish before the node enters a group; otherwise a new fence could race with
- * the agent. So the kernel keeps the node out of all groups until VCS_CMD_UNFENCE_DONE.
+ * agent must run after the node has become a member, because the node's earlier fences are complete
+ * only then. The agent must finish before the node enters a group; otherwise a new fence could race
+ * with the agent. So the kernel keeps the node out of all groups until VCS_CMD_UNFENCE_DONE.
  */
 
 static const char *join_fence_conf_path(const struct join_request *join)
@@ -361,8 +361,8 @@ static int join_report_error(const struct join_request *join, const struct vcs_e
 	const char *where = join_error_location(join, e->text);
 
 	/*
-	 * EEXIST: already joined with different options. This is only a warning if a nodelist
-	 * change may have rewritten NAME.conf, or if the caller accepts an existing membership.
+	 * EEXIST: already joined with different options. Print only a warning if a nodelist change
+	 * may have rewritten NAME.conf, or if the caller accepts an existing membership.
 	 */
 	if (e->err == EEXIST && join->conf &&
 	    (join->adopt_existing || !access(join->conf->nodelist_path, F_OK))) {

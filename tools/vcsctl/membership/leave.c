@@ -22,7 +22,10 @@ static int leave_check_complete(const json_t *update, const void *arg)
 	return VCSCTL_OK;
 }
 
-/* Also accept state "evicted": a forced leave stays there until all listeners have unregistered. */
+/*
+ * Also accept state "evicted": after a forced leave, the cluster stays in that state until all
+ * listeners have unregistered.
+ */
 static int forced_leave_check_complete(const json_t *update, const void *arg)
 {
 	return strcmp(vcs_json_str(update, "state"), "evicted") ?

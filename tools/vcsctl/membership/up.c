@@ -15,8 +15,9 @@
 
 /*
  * Bootstrap tracking. A new cluster waits for all nodes before it forms, so that a node that is
- * still being installed is not fenced. Once all nodes have been members at the same time, a
- * majority can form the cluster, starting with this host's next boot.
+ * still being installed is not fenced. Once all nodes have been members at the same time, the
+ * bootstrap record notes that, and from this host's next boot on, a majority is enough to form the
+ * cluster.
  *
  * If the bootstrap record is missing or lacks a node, the join waits for all nodes. Safety does not
  * depend on this wait: absent nodes are always fenced before any I/O starts.

@@ -86,7 +86,7 @@ static bool nodelist_uses_link(const struct nodelist *nodelist, unsigned int lin
 	return false;
 }
 
-/* Assign the further addresses of @host to the cluster's links, whose numbers may have gaps. */
+/* Assign the additional addresses of @host to the cluster's links, whose numbers may have gaps. */
 static int node_add_set_links(struct change *change, struct nodelist *nodelist,
 			      struct nodelist_entry *node, const struct host *host)
 {
@@ -250,7 +250,7 @@ struct remove_args {
 	/* For each of @nodeids, whether to confirm its fence once the removal has been forced. */
 	bool to_confirm[VCS_NODELIST_MAX_NODES];
 	bool powered_off;
-	bool may_be_outdated;	/* a node may have missed the loss of its vote */
+	bool may_be_outdated;	/* a node may not know that it has lost its vote */
 };
 
 static int remove_edit_revoke_votes(struct change *change, struct nodelist *nodelist, void *arg)
@@ -539,9 +539,9 @@ struct set_args {
 };
 
 /*
- * Refuse to change a fence device while a node is outdated, that is, has missed a forced quorum. If
- * the outdated nodes formed their own cluster, they would still use the previous device, which may
- * control another host by then (safety.rst, T5).
+ * Refuse to change a fence device while a node is outdated (it was missing when quorum was forced).
+ * If the outdated nodes formed their own cluster, they would still use the previous device, which
+ * may control another host by then (safety.rst, T5).
  */
 static int check_no_node_is_outdated(struct change *change, const struct nodelist *nodelist)
 {
@@ -756,8 +756,9 @@ static int key_rotate_main(struct vcsctl *ctl, int argc, char **argv)
 							 "cluster \"%s\" not found in %s",
 							 argv[optind], CONF_DIR));
 	/*
-	 * Complete any unfinished key rotation, then start a new one. Completing it is not enough,
-	 * because a node that was removed in the meantime may know that rotation's key.
+	 * Complete any unfinished key rotation, then start a new one. Completing the unfinished
+	 * rotation is not enough, because a node that was removed in the meantime may know that
+	 * rotation's key.
 	 */
 	ret = change_apply(&change, nodelist_edit_drop_key, &force) ?:
 	      change_apply(&change, nodelist_edit_add_key, NULL) ?:

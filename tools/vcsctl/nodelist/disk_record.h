@@ -5,8 +5,8 @@
  *
  *	"disk_changes"	{ WWID: an enum vcs_disk_state, or DISK_UNLISTED }. Each node applies these
  *			to its own file. They are dropped when all nodes have stored them.
- *	"disk_digest"	The digest of the list after these changes. It exists from the first online
- *			change on, and is never dropped.
+ *	"disk_digest"	The digest of the list after these changes. The first online change creates
+ *			it, and it is never dropped.
  */
 #ifndef VCSCTL_DISK_RECORD_H
 #define VCSCTL_DISK_RECORD_H

@@ -44,7 +44,10 @@ struct filesystem {
 	bool read_only;
 };
 
-/* Print an error. With --json, stdout must hold one object, so later errors go to stderr. */
+/*
+ * Print an error. With --json, stdout must hold a single object, so all errors after the first go
+ * only to stderr.
+ */
 __attribute__((format(printf, 3, 4))) static void journals_report_error(struct journal_job *job,
 									const struct filesystem *fs,
 									const char *fmt, ...)

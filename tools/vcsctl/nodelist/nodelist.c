@@ -228,9 +228,8 @@ static bool arg_is_cluster(const char *arg)
 
 /*
  * Check the initial nodelist against the bootstrap record, because a join through the module
- * parameter join= skips that check. After the first nodelist change, it would be too late for the
- * check: a hand-edited address could then not be distinguished from one that the cluster has agreed
- * on.
+ * parameter join= skips that check. The check must precede the first nodelist change. Afterwards, a
+ * hand-edited address cannot be distinguished from one that the cluster has agreed on.
  */
 static int change_check_initial_nodelist(const struct change *change)
 {
@@ -455,8 +454,9 @@ static int change_submit(struct change *change, struct nodelist *next)
 	const struct nodelist *cur = &change->nodelist;
 
 	/*
-	 * Set two_node if there will be two voters, unless two voters already run without it. A
-	 * witness cannot be fenced, so it would win every fence race against the other node.
+	 * Set two_node if there will be two voters, unless the cluster already has two voters and
+	 * does not use two_node. Never set it if one node is a witness: a witness cannot be fenced,
+	 * so it would win every fence race against the other node.
 	 */
 	next->two_node = nodelist_has_two_voters(next) && !nodelist_has_witness(change, next) &&
 			 (cur->two_node || !nodelist_has_two_voters(cur));

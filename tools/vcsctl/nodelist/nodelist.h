@@ -25,7 +25,7 @@ struct nodelist_entry {
 	enum vcs_nodelist_state state;
 	int family;
 	struct in6_addr addr;
-	struct node_links links;	/* link 0 is as the kernel reported it */
+	struct node_links links;	/* link 0 is read-only; see @addr */
 	uint16_t port;
 	bool has_stored;
 	bool outdated;			/* was missing when quorum was forced */
@@ -118,7 +118,7 @@ void change_attach_fence_sections(const struct change *change, struct nodelist *
 /* Validate @address and assign it to @node. Returns an exit code. */
 int change_set_address(struct change *change, struct nodelist *nodelist,
 		       struct nodelist_entry *node, const char *address);
-/* Assign @addr to one of the links 1 to 3 of @node, unless it is in use. Returns an exit code. */
+/* Assign @addr to @link (1 to 3) of @node. Fails if @addr is in use. Returns an exit code. */
 int change_set_link(struct change *change, struct nodelist *nodelist, struct nodelist_entry *node,
 		    unsigned int link, const struct link_addr *addr);
 /* Ask the administrator to assert that all missing nodes are off. Returns an exit code. */

@@ -20,8 +20,9 @@ struct missing_nodes {
 	uint32_t nodeids[VCS_NODELIST_MAX_NODES];
 	uint32_t votes[VCS_NODELIST_MAX_NODES];	/* before this command */
 	/*
-	 * The members and the pending fences from before the nodes were verified to be off. Only
-	 * these incarnations may be confirmed as fenced, because a node may boot again at any time.
+	 * The members and the pending fences, as read before the nodes were verified to be off.
+	 * Only these incarnations may be confirmed as fenced, because a node may boot again at any
+	 * time.
 	 */
 	json_t *incarnations;
 };
@@ -149,7 +150,7 @@ static int confirm_missing_node_fences(struct change *change, const struct missi
 	const json_t *entry;
 	size_t i;
 
-	/* Without a view, a confirmation lets the cluster form without the node. */
+	/* If there is no view yet, confirm each fence now, so that the cluster can form. */
 	for (i = 0; i < missing->nr && !json_array_size(missing->incarnations); i++)
 		confirm_fence(change, missing->nodeids[i], NULL);
 	while (!is_quorate_without_missing(change, missing)) {

@@ -65,7 +65,10 @@ static bool file_has_contents(const char *path, const void *data, size_t len)
 	return same;
 }
 
-/* Write and sync a file. Skip the write if nothing changed, so that a full disk causes no error. */
+/*
+ * Write and sync a file. If its contents are unchanged, only sync it, which succeeds even on a full
+ * disk.
+ */
 static int file_write_if_changed(const char *path, const void *data, size_t len)
 {
 	if (file_has_contents(path, data, len) ? file_sync_with_dir(path) :
@@ -261,8 +264,8 @@ static bool local_node_is_removed(struct nodelist *nodelist)
 /*
  * Returns true if this node has missed a fence.conf update, as after a restore from backup. Its
  * fence.conf could then power off the wrong host. The caller therefore does not store the nodelist,
- * and vcs-fenced does not fence until it is stored. Returns false on a tombstoned node, which never
- * fences and must be able to store its own removal (safety.rst, T3).
+ * and vcs-fenced does not fence until the nodelist is stored. Returns false on a tombstoned node,
+ * which never fences and must be able to store its own removal (safety.rst, T3).
  */
 static bool local_files_are_stale(const struct conf *conf, struct nodelist *nodelist)
 {

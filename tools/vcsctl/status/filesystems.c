@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The cluster filesystems of this node, for "vcsctl status". They may be stalled, so only the
- * listeners, sysfs and the mount table are read, never a filesystem itself.
+ * The cluster filesystems of this node, for "vcsctl status". A filesystem may be stalled, so this
+ * code never accesses one. It reads only the listeners, sysfs and the mount table.
  */
 #include <errno.h>
 #include <glob.h>
@@ -41,7 +41,7 @@ static const char *filesystem_state_from_listener(const json_t *cluster, const j
 		return "blocked";
 	if (strcmp(phase, "running"))
 		return "recovering";
-	/* A cluster-level wait, as for a suspect node, may block only some of the processes. */
+	/* A cluster-level wait, for example for a suspect node, may block only some processes. */
 	return *vcs_json_str(cluster, "waiting_for") ? "possibly blocked" : "active";
 }
 
@@ -75,8 +75,8 @@ void cluster_add_direct_io(struct vcsctl *ctl, json_t *cluster)
 	size_t i;
 
 	/*
-	 * Report nothing with vcs_dlm. The DLM that it requires always has the fix, but only
-	 * vcs-dlmd joins DLM_FIX_GROUP, so the nodes would wrongly appear to lack the fix.
+	 * Report nothing if vcs_dlm is loaded. It requires a DLM that has the direct I/O fix, but
+	 * only vcs-dlmd joins DLM_FIX_GROUP, so the nodes would wrongly appear to lack the fix.
 	 */
 	if (!cluster_in_state(cluster, "member") || vcs_dlm_is_loaded())
 		return;
@@ -158,7 +158,7 @@ const char *rejoin_remedy(const char *cluster, char text[STALL_TEXT_MAX])
 	return text;
 }
 
-/* Returns false if in doubt, as when the caller may not connect to the socket of vcs-dlmd. */
+/* Returns false if in doubt, for example without permission to connect to vcs-dlmd. */
 static bool dlmd_is_stopped(void)
 {
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);

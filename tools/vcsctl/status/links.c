@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The state of each link from each node, and "vcsctl link list". */
+/* The state of the links from each node to this node, and "vcsctl link list". */
 #include <errno.h>
 #include <inttypes.h>
 #include "vcsctl/nodelist/nodelist.h"

@@ -118,8 +118,8 @@ static bool kernel_has_cluster(struct vcsctl *ctl, const char *name)
 }
 
 /*
- * Listeners whose cluster does not exist yet are listed whichever cluster is selected, because they
- * may have been configured with the wrong cluster name.
+ * Always include the listeners whose cluster does not exist yet, even if another cluster is
+ * selected, because they may have been configured with the wrong cluster name.
  */
 static int listener_list_main(struct vcsctl *ctl, int argc, char **argv)
 {

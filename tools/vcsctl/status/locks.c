@@ -353,8 +353,8 @@ static void locks_collect_posix(const struct locks *locks)
 }
 
 /*
- * Command names and file paths are read from /proc. The processes may be hung, so avoid anything
- * that accesses their files or memory, such as /proc/PID/cmdline, which would also hang.
+ * Command names and file paths are read from /proc. The processes may be hung, so do not access
+ * their files or memory. Reading /proc/PID/cmdline, for example, would hang too.
  */
 
 static bool fdinfo_has_inode(const char *path, uint64_t inode)
@@ -526,7 +526,10 @@ static void format_processes(const json_t *processes, int64_t local, char *text,
 	}
 }
 
-/* Format the holders of @lock. If none is known, refer to the local kernel or the DLM master. */
+/*
+ * Format the holders of @lock. If no holder is known, name the local kernel or the DLM master
+ * instead.
+ */
 static void format_holders(const json_t *lock, int64_t local, char *text, size_t size)
 {
 	const json_t *waiter = json_array_get(json_object_get(lock, "waiters"), 0);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl log. With --follow, an event is only a signal to dump the log again. The sequence numbers
+ * vcsctl log. With --follow, an event only triggers another dump of the log. The sequence numbers
  * in the dump then show what is new, so lost events cause neither gaps nor duplicates.
  */
 #include <ctype.h>

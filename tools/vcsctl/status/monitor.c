@@ -342,7 +342,7 @@ static int monitor_loop(struct monitor *m)
 		monitor_handle_module_events(m);
 		if (m->resync_reason)
 			monitor_resync(m);
-		/* Exit if stdout was closed, which is necessary when SIGPIPE is ignored. */
+		/* Exit if stdout was closed. SIGPIPE may be ignored, so do not rely on it. */
 		if (ferror(stdout))
 			return VCSCTL_ERROR;
 	}

@@ -47,7 +47,7 @@ static void nodes_add_configured(json_t *nodes, uint32_t nodeid, uint32_t votes,
 	json_t *node = nodes_find_or_add(nodes, nodeid);
 	char address[INET6_ADDRSTRLEN];
 
-	/* For a member, keep the address from the view: a new one applies only after a rejoin. */
+	/* Keep a member's address from the view: a changed address applies only after a rejoin. */
 	if (json_object_get(node, "votes"))
 		return;
 	json_object_set_new(node, "votes", json_integer(votes));
@@ -117,7 +117,7 @@ static bool log_entry_is_departure(const json_t *entry)
 	return log_entry_is(entry, "member-failed") || log_entry_is(entry, "member-left");
 }
 
-/* Without a nodelist, as with corosync, former members can be found only in the log. */
+/* If there is no nodelist (with corosync, for example), only the log shows former members. */
 static void nodes_add_from_log(const json_t *log, json_t *nodes)
 {
 	const json_t *entry;
@@ -248,7 +248,7 @@ json_t *nodes_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *l
 	bool in_view;
 	size_t i;
 
-	/* Skip the members after a leave, when the kernel still reports its last view. */
+	/* Do not read the members after a leave: the kernel still reports its last view. */
 	if (cluster_has_view(cluster))
 		nodes = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, name, &e);
 	nodes = nodes ?: json_array();

@@ -76,7 +76,10 @@ static enum fence_daemon_state fence_daemon_state(void)
 									 FENCE_DAEMON_STOPPED;
 }
 
-/* Returns the column at which to wrap lines, or 0 for a pipe or file, so that grep works. */
+/*
+ * Returns the column at which to wrap lines. For a pipe or file, the default is 0 (no wrapping), so
+ * that grep sees whole lines.
+ */
 static unsigned int output_width(void)
 {
 	struct winsize size;

@@ -151,8 +151,9 @@ static void print_verbose_fields(const struct summary *s)
 }
 
 /*
- * Count only the online nodes, because an inquorate view still includes unreachable ones. If the
- * cluster is inquorate despite enough online votes, show the provider's reason instead of a count.
+ * Count only the votes of online nodes, because an inquorate view still includes unreachable nodes.
+ * If the cluster is inquorate despite enough online votes, show the provider's reason instead of a
+ * count.
  */
 static void print_quorum(const struct summary *s)
 {
@@ -254,7 +255,7 @@ static void print_nodes(const struct summary *s)
 	}
 }
 
-/* Print the nodes from which link @number is in @state. Returns true if there are any. */
+/* Print the nodes whose link @number to this node is in @state. Returns true if there are any. */
 static bool print_link_fault(const struct summary *s, const char *label, const json_t *links,
 			     int64_t number, const char *state)
 {
@@ -663,8 +664,8 @@ static bool advise_on_silent_nodes(const struct summary *s, char *text)
 }
 
 /*
- * An inquorate cluster may be waiting only for a fence: if it has two nodes, or if the nodes that
- * wait to join would restore its quorum.
+ * A fence may be all that an inquorate cluster is waiting for. This is the case if it has two
+ * nodes, or if the nodes that are waiting to join would restore its quorum.
  */
 static void advise_on_quorum(const struct summary *s, char *text)
 {
