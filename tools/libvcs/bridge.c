@@ -272,7 +272,7 @@ int vcs_bridge_open(struct vcs_bridge **bridge, const char *cluster,
 
 	*bridge = NULL;
 	if (!new)
-		return vcsi_error_nomem(e);
+		return vcsi_fail_nomem(e);
 	new->arg = arg;
 	new->epoll_fd = -1;
 	new->event_fd = -1;
@@ -521,7 +521,7 @@ int vcs_bridge_set_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
 
 static void bridge_put_member(struct vcsi_socket *s, const struct vcs_bridge_member *member)
 {
-	struct nlattr *nest = vcsi_nest(s, VCS_UB_A_MEMBER);
+	struct nlattr *nest = vcsi_nest_start(s, VCS_UB_A_MEMBER);
 
 	vcsi_put_u32(s, VCS_UB_NODE_A_NODEID, member->nodeid);
 	vcsi_put_u64(s, VCS_UB_NODE_A_INCARNATION, member->incarnation);
@@ -535,7 +535,7 @@ static void bridge_put_member(struct vcsi_socket *s, const struct vcs_bridge_mem
 
 static void bridge_put_departed(struct vcsi_socket *s, const struct vcs_bridge_departed *departed)
 {
-	struct nlattr *nest = vcsi_nest(s, VCS_UB_A_DEPARTED);
+	struct nlattr *nest = vcsi_nest_start(s, VCS_UB_A_DEPARTED);
 
 	vcsi_put_u32(s, VCS_UB_NODE_A_NODEID, departed->nodeid);
 	vcsi_put_u64(s, VCS_UB_NODE_A_INCARNATION, departed->incarnation);

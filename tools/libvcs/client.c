@@ -120,7 +120,7 @@ int vcs_client_open(struct vcs_client **client, struct vcs_error *e)
 
 	*client = NULL;
 	if (!new)
-		return vcsi_error_nomem(e);
+		return vcsi_fail_nomem(e);
 	ret = vcsi_open(&new->calls, &vcsi_core_names);
 	if (!ret)
 		ret = vcsi_resolve_family(&new->calls, true);
@@ -178,7 +178,7 @@ void vcs_client_put_data(struct vcs_client *client, enum vcs_attr attr,
 void vcs_client_nest(struct vcs_client *client, enum vcs_attr attr)
 {
 	client->outer_nest = client->nest;
-	client->nest = vcsi_nest(&client->calls, attr);
+	client->nest = vcsi_nest_start(&client->calls, attr);
 }
 
 void vcs_client_nest_end(struct vcs_client *client)

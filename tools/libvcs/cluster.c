@@ -143,7 +143,7 @@ static int view_fetch(struct vcs_listener *listener, struct vcs_view **view)
 		return vcsi_fail(s, ENOTCONN, "this node is not a member of the cluster");
 	*view = view_alloc(&status);
 	if (!*view)
-		return vcsi_error_nomem(&s->error);
+		return vcsi_fail_nomem(&s->error);
 	return view_fetch_members(listener, *view);
 }
 

@@ -214,7 +214,7 @@ int vcs_register_listener(struct vcs_listener **listener, const char *cluster, c
 
 	*listener = NULL;
 	if (!new)
-		return vcsi_error_nomem(e);
+		return vcsi_fail_nomem(e);
 	memcpy(&new->ops, ops, ops->size < sizeof(*ops) ? ops->size : sizeof(*ops));
 	new->arg = arg;
 	ret = listener_open_sockets(new);

@@ -51,7 +51,7 @@ int vcsi_fail(struct vcsi_socket *s, int err, const char *fmt, ...)
 	return -err;
 }
 
-int vcsi_error_nomem(struct vcs_error *e)
+int vcsi_fail_nomem(struct vcs_error *e)
 {
 	if (e)
 		*e = (struct vcs_error){ ENOMEM, "", "out of memory" };
@@ -186,7 +186,7 @@ void vcsi_put_string(struct vcsi_socket *s, int type, const char *value)
 	vcsi_put(s, type, value, strlen(value) + 1);
 }
 
-struct nlattr *vcsi_nest(struct vcsi_socket *s, int type)
+struct nlattr *vcsi_nest_start(struct vcsi_socket *s, int type)
 {
 	struct nlattr *nest = nla_nest_start(s->tx, type | NLA_F_NESTED);
 
@@ -458,7 +458,7 @@ static int socket_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 	return call.ret;
 }
 
-static int socket_set_family_missing(struct vcsi_socket *s)
+static int socket_fail_family_missing(struct vcsi_socket *s)
 {
 	/*
 	 * Clear the family ID. vcsi_call() never sends to family 0, because the kernel would
@@ -475,7 +475,7 @@ int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 
 	s->batch_len = 0;
 	if (!family)
-		return socket_set_family_missing(s);
+		return socket_fail_family_missing(s);
 	if (ret != -ENOENT || s->has_extack_msg)
 		return ret;
 	/* -ENOENT without an extended ACK message may mean that the module was unloaded. */
@@ -484,7 +484,7 @@ int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 	if (ret)
 		return ret;
 	if (s->family != family)
-		return socket_set_family_missing(s);
+		return socket_fail_family_missing(s);
 	return vcsi_fail(s, ENOENT, "%s", vcsi_strerror(ENOENT));
 }
 
@@ -554,7 +554,7 @@ int vcsi_resolve_family(struct vcsi_socket *s, bool load)
 		ret = socket_query_family_id(s, load);
 	while (ret == -EINTR && --attempts);
 	if (ret == -ENOENT || (!ret && !s->family))
-		return socket_set_family_missing(s);
+		return socket_fail_family_missing(s);
 	return ret;
 }
 
@@ -569,7 +569,7 @@ int vcsi_resolve_group(struct vcsi_socket *s, const char *group)
 	if (ret)
 		return ret;
 	if (family && s->family != family)
-		return socket_set_family_missing(s);
+		return socket_fail_family_missing(s);
 	if (!s->group_id)
 		return vcsi_fail(s, ENOENT, "unknown multicast group \"%s\"", group);
 	return 0;

@@ -64,7 +64,7 @@ int vcsi_resolve_family(struct vcsi_socket *s, bool load);
 
 /* Like strerror(), but does not load translations. */
 const char *vcsi_strerror(int err);
-int vcsi_error_nomem(struct vcs_error *e);
+int vcsi_fail_nomem(struct vcs_error *e);
 int vcsi_fail(struct vcsi_socket *s, int err, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 
@@ -75,7 +75,7 @@ void vcsi_put_u8(struct vcsi_socket *s, int type, uint8_t value);
 void vcsi_put_u32(struct vcsi_socket *s, int type, uint32_t value);
 void vcsi_put_u64(struct vcsi_socket *s, int type, uint64_t value);
 void vcsi_put_string(struct vcsi_socket *s, int type, const char *value);
-struct nlattr *vcsi_nest(struct vcsi_socket *s, int type);
+struct nlattr *vcsi_nest_start(struct vcsi_socket *s, int type);
 void vcsi_nest_end(struct vcsi_socket *s, struct nlattr *nest);
 /* Turn the current message into a dump request. */
 void vcsi_set_dump(struct vcsi_socket *s);

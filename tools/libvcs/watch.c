@@ -78,7 +78,7 @@ int vcs_watch_open(struct vcs_watch **watch, const char *family, struct vcs_erro
 
 	*watch = NULL;
 	if (!new)
-		return vcsi_error_nomem(e);
+		return vcsi_fail_nomem(e);
 	/* Keep a pointer to a string constant, because the caller may free @family. */
 	known = strcmp(family, VCS_GENL_NAME) ? VCS_UB_GENL_NAME : VCS_GENL_NAME;
 	ret = watch_init(new, known);

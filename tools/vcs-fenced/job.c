@@ -203,7 +203,7 @@ static void job_retry_or_finish(struct job *job, enum vcs_fence_result result)
  * Moves *@at past storage fence levels if a power-off is required. Returns false if no level is
  * left.
  */
-static bool skip_storage_levels(struct job *job, size_t *at)
+static bool skip_inadequate_levels(struct job *job, size_t *at)
 {
 	while (*at < job->target->nr_devices && job->req.need_power_off &&
 	       target_level_is_storage(job->target, *at))
@@ -215,7 +215,7 @@ static bool skip_storage_levels(struct job *job, size_t *at)
  * Advances to the next device in this level if @same_level, or else to the next level. Returns
  * false if there is no such device or level.
  */
-static bool job_next_device(struct job *job, bool same_level)
+static bool job_advance_device(struct job *job, bool same_level)
 {
 	const struct target *target = job->target;
 	unsigned int level = target->devices[job->cur].level;
@@ -225,7 +225,7 @@ static bool job_next_device(struct job *job, bool same_level)
 		at++;
 	if (at == target->nr_devices ||
 	    (same_level && target->devices[at].level != level) ||
-	    (!same_level && !skip_storage_levels(job, &at)))
+	    (!same_level && !skip_inadequate_levels(job, &at)))
 		return false;
 	job->cur = at;
 	return true;
@@ -246,7 +246,7 @@ static void power_on_done(void *arg, const struct agent_result *run_result)
 			 agent_describe_result(run_result, buf, sizeof(buf)));
 		job_log_agent_output(job, run_result);
 		job_destroy(job);
-	} else if (job_next_device(job, true)) {
+	} else if (job_advance_device(job, true)) {
 		job_power_on(job);
 	} else {
 		job_destroy(job);
@@ -271,12 +271,12 @@ static void job_power_on(struct job *job)
 			job_run_agent(job, "on", power_on_done);
 			return;
 		}
-	} while (job_next_device(job, true));
+	} while (job_advance_device(job, true));
 	job_destroy(job);
 }
 
 /* Reports the fence as successful, then restores power on the devices with action=reboot. */
-static void job_level_succeeded(struct job *job)
+static void job_complete_level(struct job *job)
 {
 	const struct device *devices = job->target->devices;
 	unsigned int level = devices[job->cur].level;
@@ -320,12 +320,12 @@ static void job_continue_after_device(struct job *job, enum vcs_fence_result res
 	}
 	job->timed_out |= run_result->end == AGENT_TIMEOUT;
 	if (result != VCS_FENCE_SUCCESS) {
-		if (!job->cancelled && job_next_device(job, false))
+		if (!job->cancelled && job_advance_device(job, false))
 			job_fence_with_current_device(job);
 		else
 			job_retry_or_finish(job, result);
-	} else if (!job_next_device(job, true)) {
-		job_level_succeeded(job);
+	} else if (!job_advance_device(job, true)) {
+		job_complete_level(job);
 	} else if (job->cancelled) {
 		/* Not all devices of this level have run, so the node may still have power. */
 		job_finish_cancelled(job, VCS_FENCE_UNKNOWN);
@@ -393,7 +393,7 @@ static void attempt_run(struct watch *timer)
 	job->cur = 0;
 	job->maybe_off = false;
 	job->text[0] = '\0';
-	if (skip_storage_levels(job, &job->cur)) {
+	if (skip_inadequate_levels(job, &job->cur)) {
 		job_fence_with_current_device(job);
 		return;
 	}
@@ -428,7 +428,7 @@ static void fence_delay_query_done(void *arg, const struct agent_result *run_res
 			job->text[0] = '\0';
 		job->reported_off = true;
 		job_record_result(job, result, "status is off:", run_result);
-		if (job_next_device(job, true))
+		if (job_advance_device(job, true))
 			fence_delay_query(&job->timer);
 		else
 			loop_start_timer(job->loop, &job->timer, 0, attempt_run);
@@ -455,7 +455,7 @@ static void attempt_begin_with_delay(struct watch *timer)
 	job->start_ms = now_ms();
 	job->cur = 0;
 	job->reported_off = false;
-	if (job->req.delay_ms && skip_storage_levels(job, &job->cur))
+	if (job->req.delay_ms && skip_inadequate_levels(job, &job->cur))
 		fence_delay_query(timer);
 	else
 		attempt_run(timer);

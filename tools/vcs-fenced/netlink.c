@@ -273,8 +273,8 @@ static void cancel_stale_ops(struct fenced *f)
  * single cluster. That cluster is chosen at the first fence request that arrives while this node is
  * in exactly one cluster.
  */
-static bool target_applies_to_cluster(struct fenced *f, const struct target *target,
-				      const char *cluster)
+static bool target_try_bind_to_cluster(struct fenced *f, const struct target *target,
+				       const char *cluster)
 {
 	if (target->cluster || f->config->nr_clusters)
 		return true;
@@ -350,7 +350,7 @@ static const char *reason_cannot_fence(struct fenced *f, const char *cluster, ui
 		return "no agent is configured for this node in fence.conf";
 	if (target->duplicate_nodeid)
 		return "fence.conf assigns this node's device to another node: see vcs-fenced -t";
-	if (!target_applies_to_cluster(f, target, cluster))
+	if (!target_try_bind_to_cluster(f, target, cluster))
 		return "fence.conf does not name the cluster: use [node CLUSTER/N] or clusters=";
 	return NULL;
 }
@@ -449,7 +449,7 @@ static void rescan_timer_expired(struct watch *watch)
 }
 
 /* Schedules a rescan after a transient error, with exponential backoff. */
-static void rescan_later(struct fenced *f)
+static void schedule_rescan(struct fenced *f)
 {
 	if (f->rescan_watch.source)
 		return;
@@ -492,7 +492,7 @@ static void handle_request(struct fenced *f, const char *cluster, uint64_t reque
 	}
 	target_free(target);
 	if (ret != -EBUSY && ret != -ENOENT)
-		rescan_later(f);
+		schedule_rescan(f);
 }
 
 static void on_message(const struct vcs_message *message, void *arg)
@@ -573,7 +573,7 @@ static void scan_cluster_requests(struct fenced *f, struct scan *scan, const cha
 	if (ret && ret != -ENOENT) {
 		log_text(LOG_ERR, "%s: cannot list the fences: %s", cluster,
 			 vcs_client_error(f->client)->text);
-		rescan_later(f);
+		schedule_rescan(f);
 	}
 	for (i = 0; i < scan->nr_requests; i++)
 		handle_request(f, cluster, scan->requests[i].id, scan->requests[i].nodeid);
@@ -590,13 +590,13 @@ void netlink_scan_requests(struct fenced *f)
 	if (vcs_client_dump(f->client, scan_add_cluster, &scan)) {
 		log_text(LOG_ERR, "cannot list the clusters: %s",
 			 vcs_client_error(f->client)->text);
-		rescan_later(f);
+		schedule_rescan(f);
 	}
 	for (i = 0; i < scan.nr_clusters; i++)
 		scan_cluster_requests(f, &scan, scan.clusters[i]);
 	if (scan.no_memory) {
 		log_text(LOG_ERR, "out of memory while listing fence requests");
-		rescan_later(f);
+		schedule_rescan(f);
 	}
 	if (!f->rescan_watch.source)
 		f->rescan_ms = 0;

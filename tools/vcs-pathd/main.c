@@ -101,7 +101,7 @@ static int path_add_and_get_state(const struct path *path, uint32_t flags)
 	return VCS_RESERVE_PATH_USABLE;
 }
 
-static bool path_is_not_usable(const struct path *path)
+static bool path_add_and_test_unusable(const struct path *path)
 {
 	return path_add_and_get_state(path, 0) != VCS_RESERVE_PATH_USABLE;
 }
@@ -122,9 +122,9 @@ static const char *update_paths(const struct vcs_reserve_disk *disk, const struc
 		if (state == -ENOTBLK)
 			problem = "NVMe reservations require Linux 6.5 or later";
 		else if (state == VCS_RESERVE_PATH_UNUSABLE)
-			multipath_hold(path);
+			multipath_remove_and_hold(path);
 		/* vcs_reserve cannot open an offline path, so it cannot register the key there. */
-		else if (state < 0 && state != -ENOENT && !multipath_hold(path))
+		else if (state < 0 && state != -ENOENT && !multipath_remove_and_hold(path))
 			problem = "multipathd did not release an offline path; is it running?";
 	}
 	return problem;
@@ -166,7 +166,7 @@ static bool cluster_has_unfenced_disk(const char *cluster)
 static enum unfence_result try_to_unfence(const struct vcs_reserve_disk *disk,
 					  const struct path_list *paths)
 {
-	const char *refusal = setup_find_refusal(disk, paths, trust_lio) ?:
+	const char *refusal = setup_find_error(disk, paths, trust_lio) ?:
 			      update_paths(disk, paths);
 	struct vcs_reserve_problem problem = { .disk_id = disk->id };
 	enum unfence_result result = UNFENCE_WAITING;
@@ -184,7 +184,7 @@ static enum unfence_result try_to_unfence(const struct vcs_reserve_disk *disk,
 }
 
 /* Checks and updates all disks and their paths once. Returns the time in ms until the next pass. */
-static int check_all_disks(void)
+static int update_all_disks(void)
 {
 	static uint64_t recheck_ms;
 	bool recheck = now_ms() >= recheck_ms;
@@ -193,7 +193,7 @@ static int check_all_disks(void)
 	int wait_ms = RUNNING_MS;
 	const char *problem;
 
-	multipath_restore_paths(path_is_not_usable);
+	multipath_restore_paths(path_add_and_test_unusable);
 	if (!path_list_read(&all)) {
 		log_text(LOG_ERR, "cannot list /sys/block: %m");
 		return JOINING_MS;
@@ -210,7 +210,7 @@ static int check_all_disks(void)
 		problem = update_paths(&disk, &paths);
 		if (recheck)
 			report_warning(&disk, &paths,
-				       problem ?: setup_find_refusal(&disk, &paths, trust_lio));
+				       problem ?: setup_find_error(&disk, &paths, trust_lio));
 	}
 	free(all.paths);
 	return wait_ms;
@@ -278,7 +278,7 @@ int main(int argc, char **argv)
 	daemon_protect();
 	signals = daemon_open_signalfd(false);
 	sd_notify(0, "READY=1");
-	while (reserve_device_wait(device, signals, check_all_disks()))
+	while (reserve_device_wait(device, signals, update_all_disks()))
 		;
 	return 0;
 }

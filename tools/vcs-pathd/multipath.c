@@ -114,7 +114,7 @@ bool multipath_is_held(const struct path *path)
 	return !access(file, F_OK);
 }
 
-bool multipath_hold(const struct path *path)
+bool multipath_remove_and_hold(const struct path *path)
 {
 	char prefix[PATH_NAME_SIZE + 1], rest[LINE_SIZE], map[PATH_NAME_SIZE];
 

@@ -52,7 +52,7 @@ static int path_query_persistence(const struct path *path)
  * Like path_query_persistence(), for the disk @id. A command on an unresponsive path blocks the
  * daemon, so the disk's answer is cached until this node joins the cluster again.
  */
-static int disk_keys_persist(uint64_t id, const struct path_list *paths)
+static int disk_query_persistence(uint64_t id, const struct path_list *paths)
 {
 	static struct {
 		uint64_t id;
@@ -94,7 +94,7 @@ static bool is_lio(const struct path *path)
 	       !strncmp(path->wwid, LIO_WWID_PREFIX, strlen(LIO_WWID_PREFIX));
 }
 
-static const char *check_multipathing(const struct path_list *paths)
+static const char *find_multipathing_problem(const struct path_list *paths)
 {
 	char map[PATH_NAME_SIZE], policy[32];
 	const struct path *path;
@@ -114,8 +114,8 @@ static const char *check_multipathing(const struct path_list *paths)
 			       NULL;
 }
 
-const char *setup_find_refusal(const struct vcs_reserve_disk *disk, const struct path_list *paths,
-			       bool trust_lio)
+const char *setup_find_error(const struct vcs_reserve_disk *disk, const struct path_list *paths,
+			     bool trust_lio)
 {
 	bool has_watchdog = disk->key & VCS_RESERVE_KEY_LEASE;
 	static char text[VCS_RESERVE_TEXT_SIZE];
@@ -131,10 +131,10 @@ const char *setup_find_refusal(const struct vcs_reserve_disk *disk, const struct
 		return "disk not found on this host; check the login to the storage target";
 	if (is_lio(paths->paths) && !trust_lio)
 		return "LIO targets do not abort the writes of a fenced node; see vcs-pathd(8)";
-	problem = check_multipathing(paths);
+	problem = find_multipathing_problem(paths);
 	if (problem)
 		return problem;
-	switch (disk_keys_persist(disk->id, paths)) {
+	switch (disk_query_persistence(disk->id, paths)) {
 	case -EBADE:
 		return "the disk has a SCSI-2 reservation of another host; release it there";
 	case -EOPNOTSUPP:
@@ -153,7 +153,7 @@ const char *setup_find_warning(const struct vcs_reserve_disk *disk, const struct
 {
 	char votes[16];
 
-	if (!disk_keys_persist(disk->id, paths))
+	if (!disk_query_persistence(disk->id, paths))
 		return "a power loss erases its keys (no APTPL), which reboots all nodes";
 	/*
 	 * With two nodes and one SCSI path, nothing renews the lease during a fence: the disk is

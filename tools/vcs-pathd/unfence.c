@@ -60,7 +60,7 @@ static bool attempt_fail(struct attempt *attempt, const char *format, ...)
 	return false;
 }
 
-static bool command_succeeded(struct attempt *attempt, int err)
+static bool check_command_result(struct attempt *attempt, int err)
 {
 	switch (err) {
 	case 0:
@@ -85,11 +85,11 @@ static bool command_succeeded(struct attempt *attempt, int err)
 
 static bool read_keys(struct attempt *attempt)
 {
-	return command_succeeded(attempt,
-				 attempt->transport->read_keys(attempt->fd, &attempt->list));
+	return check_command_result(attempt,
+				    attempt->transport->read_keys(attempt->fd, &attempt->list));
 }
 
-static bool key_is_of_this_host(const struct attempt *attempt, uint64_t key)
+static bool key_belongs_to_this_host(const struct attempt *attempt, uint64_t key)
 {
 	return !((key ^ attempt->disk->key) & KEY_OWNER);
 }
@@ -113,7 +113,7 @@ static bool check_key_owner(struct attempt *attempt, uint64_t key)
 	uint32_t nodeid = key_nodeid(key);
 	uint64_t diff = key ^ disk->key;
 
-	if (key_is_of_this_host(attempt, key))
+	if (key_belongs_to_this_host(attempt, key))
 		return true;
 	if (diff & VCS_RESERVE_KEY_CLUSTER)
 		return attempt_fail(attempt, "another cluster has registered key %#" PRIx64, key);
@@ -179,7 +179,7 @@ static bool check_older_member_keys(struct attempt *attempt)
  * Call VCS_RESERVE_BEGIN_UNFENCE or VCS_RESERVE_END_UNFENCE, and wait until a majority of the nodes
  * has confirmed that this node is not fenced.
  */
-static bool confirm_unfence(struct attempt *attempt, int device, unsigned long command)
+static bool wait_for_confirmation(struct attempt *attempt, int device, unsigned long command)
 {
 	/* Round up, so that the age of the disk's last reply is never overstated. */
 	uint64_t replied_ms = now_ms() + 1;
@@ -223,13 +223,13 @@ static bool register_key(struct attempt *attempt)
 
 	attempt->key_is_new = err != -EBADE;
 	for (size_t i = 0; i < attempt->list.nr && err == -EBADE; i++)
-		if (key_is_of_this_host(attempt, attempt->list.keys[i]))
+		if (key_belongs_to_this_host(attempt, attempt->list.keys[i]))
 			err = attempt->transport->register_key(attempt->fd, attempt->list.keys[i],
 							       key);
 	if (err == -EBADE)
 		return attempt_fail(attempt,
 				    "another node has this host's iSCSI initiator name or NVMe host ID; make it unique");
-	return command_succeeded(attempt, err);
+	return check_command_result(attempt, err);
 }
 
 /*
@@ -256,7 +256,7 @@ static bool check_path_has_key(struct attempt *attempt)
 	int err = attempt->transport->register_key(attempt->fd, key, key);
 
 	if (err != -EBADE)
-		return command_succeeded(attempt, err);
+		return check_command_result(attempt, err);
 	/* If an earlier path has failed, keep its error: that path may be the one with the key. */
 	if (attempt->result == UNFENCE_FAILED)
 		return false;
@@ -276,7 +276,7 @@ static bool check_preempt_supported(struct attempt *attempt)
 	if (err == -EOPNOTSUPP)
 		return attempt_fail(attempt,
 				    "the target does not support PREEMPT AND ABORT, so it cannot fence; use a power fence device");
-	return err == -EBADE || command_succeeded(attempt, err);
+	return err == -EBADE || check_command_result(attempt, err);
 }
 
 /* Return a key that an earlier incarnation of this node has left behind, or 0. */
@@ -286,7 +286,7 @@ static uint64_t find_stale_key(const struct attempt *attempt)
 
 	for (size_t i = 0; i < list->nr; i++)
 		if (list->keys[i] != attempt->disk->key &&
-		    key_is_of_this_host(attempt, list->keys[i]))
+		    key_belongs_to_this_host(attempt, list->keys[i]))
 			return list->keys[i];
 	return 0;
 }
@@ -302,9 +302,9 @@ static bool preempt_stale_keys(struct attempt *attempt)
 		if (!attempts--)
 			return attempt_fail(attempt, "the disk keeps the preempted key %#" PRIx64,
 					    stale);
-		if (!command_succeeded(attempt, attempt->transport->preempt(attempt->fd,
-									    attempt->disk->key,
-									    stale)) ||
+		if (!check_command_result(attempt, attempt->transport->preempt(attempt->fd,
+									       attempt->disk->key,
+									       stale)) ||
 		    !read_keys(attempt))
 			return false;
 	}
@@ -313,8 +313,8 @@ static bool preempt_stale_keys(struct attempt *attempt)
 
 static bool reserve_disk(struct attempt *attempt)
 {
-	return command_succeeded(attempt,
-				 attempt->transport->reserve(attempt->fd, attempt->disk->key));
+	return check_command_result(attempt,
+				    attempt->transport->reserve(attempt->fd, attempt->disk->key));
 }
 
 /*
@@ -338,13 +338,13 @@ static void unfence_through_path(struct attempt *attempt, int device, bool is_fi
 	bool has_key;
 
 	if (!check_keys(attempt) || (is_first_disk && !check_older_member_keys(attempt)) ||
-	    !confirm_unfence(attempt, device, VCS_RESERVE_BEGIN_UNFENCE))
+	    !wait_for_confirmation(attempt, device, VCS_RESERVE_BEGIN_UNFENCE))
 		return;
 	attempt->key_is_new = false;
 	has_key = own_key_can_be_preempted(attempt) ? check_path_has_key(attempt) :
 						      register_key(attempt);
 	if (has_key && take_reservation(attempt) &&
-	    confirm_unfence(attempt, device, VCS_RESERVE_END_UNFENCE)) {
+	    wait_for_confirmation(attempt, device, VCS_RESERVE_END_UNFENCE)) {
 		attempt->result = UNFENCE_DONE;
 		return;
 	}

@@ -45,7 +45,7 @@ static bool is_virtual;
 static atomic_bool test_requested;
 
 /* Returns "" if the watchdog is running, otherwise the reason why it is not. */
-static const char *ensure_watchdog(void)
+static const char *ensure_watchdog_running(void)
 {
 	const char *problem = "a virtual watchdog is paused along with its virtual machine";
 
@@ -58,7 +58,7 @@ static void answer_watchdog_request(int device)
 {
 	struct vcs_reserve_watchdog answer = { 0 };
 
-	snprintf(answer.problem, sizeof(answer.problem), "%s", ensure_watchdog());
+	snprintf(answer.problem, sizeof(answer.problem), "%s", ensure_watchdog_running());
 	if (*answer.problem)
 		log_text(LOG_WARNING, "no watchdog: %s", answer.problem);
 	if (ioctl(device, VCS_RESERVE_SET_WATCHDOG, &answer))
@@ -71,7 +71,7 @@ static void answer_watchdog_request(int device)
  */
 static void ping_or_reboot(void)
 {
-	if (!*ensure_watchdog() && !ioctl(watchdog, WDIOC_KEEPALIVE, 0))
+	if (!*ensure_watchdog_running() && !ioctl(watchdog, WDIOC_KEEPALIVE, 0))
 		return;
 	log_text(LOG_EMERG, "the watchdog has failed; rebooting");
 	reboot(RB_AUTOBOOT);
@@ -125,7 +125,7 @@ static void serve_lease(int device, int signals)
 			answer_watchdog_request(device);
 		} else if (lease == VCS_RESERVE_LEASE_NONE) {
 			if (watchdog_is_running())
-				ensure_watchdog();
+				ensure_watchdog_running();
 			if (watchdog >= 0)
 				watchdog_stop(watchdog);
 			watchdog = -1;

@@ -305,7 +305,7 @@ static bool udp_port_is_in_use(int family, in_port_t port)
 	return in_use;
 }
 
-static bool heartbeat_read_sender(int fd, char *address, size_t len)
+static bool heartbeat_read_if_not_joined(int fd, char *address, size_t len)
 {
 	struct sockaddr_storage from;
 	union raw_header udp;
@@ -326,8 +326,8 @@ bool cluster_detect_heartbeat(char *address, size_t len)
 	bool found = false;
 
 	while (!found && (now = now_ms()) < end && poll(fds, 2, end - now) > 0)
-		found = heartbeat_read_sender(fds[0].fd, address, len) ||
-			heartbeat_read_sender(fds[1].fd, address, len);
+		found = heartbeat_read_if_not_joined(fds[0].fd, address, len) ||
+			heartbeat_read_if_not_joined(fds[1].fd, address, len);
 	close(fds[0].fd);
 	close(fds[1].fd);
 	return found;
@@ -420,9 +420,9 @@ bool dlm_probe_init(struct dlm_probe *probe, struct vcs_client *client, const ch
 	return !vcs_client_dump(client, dlm_probe_parse_member, probe) && probe->nr;
 }
 
-static void dlm_probe_set_inbound_state(struct dlm_probe *probe,
-					const struct sockaddr_storage *from,
-					enum inbound_state state)
+static void dlm_probe_raise_inbound_state(struct dlm_probe *probe,
+					  const struct sockaddr_storage *from,
+					  enum inbound_state state)
 {
 	size_t i;
 
@@ -458,10 +458,10 @@ static void dlm_probe_collect_replies(struct dlm_probe *probe, int tcp, int ping
 
 	while ((now = now_ms()) < end && poll(fds, 2, end - now) > 0) {
 		if (tagged_ping_read(pings, &from, PING_SYN_SENT, NULL, 0))
-			dlm_probe_set_inbound_state(probe, &from, INBOUND_BLOCKED);
+			dlm_probe_raise_inbound_state(probe, &from, INBOUND_BLOCKED);
 		if (raw_socket_read(tcp, &from, &header, sizeof(header)) &&
 		    header.to_port == htons(REACH_PORT))
-			dlm_probe_set_inbound_state(probe, &from, INBOUND_OPEN);
+			dlm_probe_raise_inbound_state(probe, &from, INBOUND_OPEN);
 	}
 }
 

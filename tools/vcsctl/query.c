@@ -18,7 +18,7 @@ bool vcsctl_is_quorate(struct vcsctl *ctl, const char *name)
 	"this node is not in any cluster; join one with \"vcsctl cluster up\" or \"vcsctl cluster join\""
 
 /* Returns the name of the only cluster, or exits. The string is never freed. */
-static const char *default_cluster(struct vcsctl *ctl, bool or_ended)
+static const char *default_cluster_or_exit(struct vcsctl *ctl, bool or_ended)
 {
 	json_t *clusters = vcsctl_dump(ctl, VCS_CMD_GET_CLUSTER, NULL);
 	size_t i, nr = json_array_size(clusters);
@@ -52,7 +52,7 @@ static const char *parse_cluster_arg(struct vcsctl *ctl, int argc, char **argv,
 		return argv[optind++];
 	if (given < nr_other_args)
 		vcsctl_usage(ctl, "missing argument: specify a node by name, address or ID");
-	return default_cluster(ctl, or_ended);
+	return default_cluster_or_exit(ctl, or_ended);
 }
 
 const char *vcsctl_cluster_arg(struct vcsctl *ctl, int argc, char **argv, int nr_other_args)

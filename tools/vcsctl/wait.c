@@ -50,7 +50,7 @@ void vcsctl_subscribe(struct vcsctl *ctl)
  * Detect a stale "left" event, which belongs to an earlier incarnation but arrived after the new
  * join request. If @event is stale, pass the current state to check() instead and return true.
  */
-static bool wait_skip_stale_leave(struct wait_state *wait, const json_t *event)
+static bool wait_handle_stale_leave(struct wait_state *wait, const json_t *event)
 {
 	struct vcs_error e;
 	json_t *cluster;
@@ -77,7 +77,7 @@ static void wait_handle_event(struct wait_state *wait, const json_t *event)
 {
 	const struct vcsctl_wait_spec *spec = wait->spec;
 
-	if (event_is_state_or_quorum(event) && !wait_skip_stale_leave(wait, event))
+	if (event_is_state_or_quorum(event) && !wait_handle_stale_leave(wait, event))
 		wait->code = spec->check(event, spec->arg);
 	else if (spec->on_log && !strcmp(vcs_json_str(event, "event"), "log"))
 		spec->on_log(event);

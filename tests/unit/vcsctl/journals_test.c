@@ -240,7 +240,7 @@ static void assert_journals_ensure(unsigned int nr, int expected, const char *ca
 
 	unlink("calls");
 	failures = 0;
-	code = journals_ensure("alpha", nr);
+	code = journals_ensure_count("alpha", nr);
 	restore_fd(STDOUT_FILENO, out);
 	restore_fd(STDERR_FILENO, err);
 	snprintf(errors, sizeof(errors), "%s", read_text("err"));

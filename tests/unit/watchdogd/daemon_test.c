@@ -199,7 +199,7 @@ static int setup(void **state)
 /* A refused watchdog that kept running would reset the node. */
 static void assert_refused(const char *reason)
 {
-	assert_non_null(strstr(ensure_watchdog(), reason));
+	assert_non_null(strstr(ensure_watchdog_running(), reason));
 	assert_false(watchdog_is_running());
 	for (int i = 0; i < NR_DRIVERS; i++)
 		assert_false(drivers[i].running);
@@ -207,7 +207,7 @@ static void assert_refused(const char *reason)
 
 static void assert_selected(int fd)
 {
-	assert_string_equal(ensure_watchdog(), "");
+	assert_string_equal(ensure_watchdog_running(), "");
 	assert_int_equal(watchdog, fd);
 	assert_int_equal(drivers[fd].timeout, VCS_RESERVE_WATCHDOG_S);
 }

@@ -127,7 +127,7 @@ static int create_cluster_files(const struct conf *conf, const struct host *host
 }
 
 /* Warn if the only link of this host is a bond that fails over too slowly. */
-static void create_check_bond(const struct host *hosts, int nr)
+static void create_warn_if_bond_is_slow(const struct host *hosts, int nr)
 {
 	struct link_interface interface;
 	char advice[BOND_ADVICE_MAX];
@@ -175,7 +175,7 @@ static int create_main(struct vcsctl *ctl, int argc, char **argv)
 	if (!ret)
 		ret = create_cluster_files(&conf, hosts, nr);
 	if (!ret)
-		create_check_bond(hosts, nr);
+		create_warn_if_bond_is_slow(hosts, nr);
 	free(hosts);
 	if (!ret && ctl->json)
 		printf("{}\n");

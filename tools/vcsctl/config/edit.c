@@ -278,7 +278,7 @@ int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sec
 	return ret;
 }
 
-static int fence_conf_io_error(const struct conf *conf, char *error)
+static int fence_conf_set_io_error(const struct conf *conf, char *error)
 {
 	snprintf(error, CONFIG_ERROR_MAX, "%.200s: %s", conf->fence_path, strerror(errno));
 	return -1;
@@ -366,7 +366,7 @@ static int fence_conf_write_checked(const struct conf *conf, char *text, bool wa
 	}
 	/* Make the file private before writing, because the new sections may contain a password. */
 	if (chmod(conf->fence_path, 0600) || file_replace(conf->fence_path, text, strlen(text)))
-		return fence_conf_io_error(conf, error);
+		return fence_conf_set_io_error(conf, error);
 	return 0;
 }
 
@@ -380,7 +380,7 @@ int fence_sections_import(const struct conf *conf, uint32_t nodeid, json_t *sect
 
 	/* A node without fence.conf does not fence, and needs no update. */
 	if (!text)
-		return errno == ENOENT ? 0 : fence_conf_io_error(conf, error);
+		return errno == ENOENT ? 0 : fence_conf_set_io_error(conf, error);
 	before = fence_conf_parse_text(conf, text, error);
 	/* An empty @sections deletes the node's section, so that node may lose its device. */
 	was_complete = before && json_object_size(sections) && !find_unfenceable_node(conf, before);

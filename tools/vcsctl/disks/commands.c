@@ -40,7 +40,7 @@ static const char *disk_state_name(enum vcs_disk_state state)
 static int set_member_wait_reason(struct change *change, uint32_t nodeid, const char *wwid,
 				  bool replied)
 {
-	const char *node = change_node_name(change, nodeid);
+	const char *node = change_get_node_name(change, nodeid);
 	int state = conf_disk_state(&change->conf, wwid);
 	size_t size = sizeof(change->wait_reason);
 	char *reason = change->wait_reason;
@@ -78,7 +78,7 @@ static int check_no_fence_is_pending(struct change *change)
 		return VCSCTL_OK;
 	snprintf(change->wait_reason, sizeof(change->wait_reason),
 		 "%s is not known to be powered off; if fencing fails, power it off and run \"vcsctl fence confirm\"",
-		 change_node_name(change, nodeid));
+		 change_get_node_name(change, nodeid));
 	return CHANGE_RETRY;
 }
 
@@ -166,7 +166,7 @@ static int check_list_limits(const struct conf *conf, const struct disk_change *
  * Reload NAME.conf. Returns CHANGE_RETRY until this node has stored the current nodelist, because
  * the file may have an outdated disk list until then.
  */
-static int reload_conf(struct change *change)
+static int reload_conf_if_stored(struct change *change)
 {
 	if (change->nodelist.stored_version < (int64_t)change->nodelist.config_version) {
 		snprintf(change->wait_reason, sizeof(change->wait_reason),
@@ -187,7 +187,7 @@ static int disk_edit_nodelist(struct change *change, struct nodelist *nodelist, 
 {
 	const struct conf *conf = &change->conf;
 	const struct disk_change *disk = arg;
-	int state, next, ret = reload_conf(change);
+	int state, next, ret = reload_conf_if_stored(change);
 	bool matches;
 
 	if (ret)
@@ -211,7 +211,7 @@ static int disk_edit_nodelist(struct change *change, struct nodelist *nodelist, 
 }
 
 /* Find the WWID of the block device @name, which may be a multipath device. */
-static bool wwid_of_device(const char *name, char *wwid)
+static bool device_find_wwid(const char *name, char *wwid)
 {
 	char link[64], directory[PATH_MAX], map[PATH_NAME_SIZE];
 	const struct path *path;
@@ -305,7 +305,7 @@ static int disk_change_main(struct vcsctl *ctl, int argc, char **argv, bool add)
 	name = argv[argc - 1];
 	if (conf_is_wwid(name))
 		strcpy(disk.wwid, name);
-	else if (!wwid_of_device(name, disk.wwid) || !conf_is_wwid(disk.wwid))
+	else if (!device_find_wwid(name, disk.wwid) || !conf_is_wwid(disk.wwid))
 		return vcsctl_fail(VCSCTL_USAGE,
 				   "\"%s\" is neither a WWID nor a whole SCSI, NVMe or multipath disk",
 				   name);

@@ -180,8 +180,8 @@ static int fence_report_error(struct vcsctl *ctl, const char *name, uint32_t nod
 	return local ? fence_fail_local_node(ctl, name, nodeid) : vcsctl_fail_error(&e);
 }
 
-int fence_request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const json_t *node,
-		  const char *reason)
+int fence_send_request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const json_t *node,
+		       const char *reason)
 {
 	const char *label = node_label(ctl, cluster, nodeid);
 
@@ -227,7 +227,7 @@ static int fence_node_main(struct vcsctl *ctl, int argc, char **argv)
 		ret = fence_prompt(ctl, cluster, nodeid, node);
 	}
 	if (!ret)
-		ret = fence_request(ctl, cluster, nodeid, node, reason);
+		ret = fence_send_request(ctl, cluster, nodeid, node, reason);
 	json_decref(node);
 	return ret;
 }

@@ -206,7 +206,7 @@ static int target_liveness_score(const struct fence_test *test, const int *score
 }
 
 /* Measure all liveness scores. Fails if the score of any node but the target has dropped. */
-static int test_measure_liveness(struct fence_test *test, const char *loss)
+static int measure_and_check_others(struct fence_test *test, const char *loss)
 {
 	const struct conf *conf = &test->conf;
 	size_t i;
@@ -228,7 +228,7 @@ static int verify_power_fence(struct fence_test *test)
 	uint64_t end = now_ms() + POWER_OFF_TIMEOUT_S * 1000;
 
 	for (; now_ms() < end; sleep(1)) {
-		if (test_measure_liveness(test, STOPPED_RESPONDING))
+		if (measure_and_check_others(test, STOPPED_RESPONDING))
 			return VCSCTL_ERROR;
 		if (!target_liveness_score(test, test->now)) {
 			printf("as expected, only %s stopped responding to ping\n", test->label);
@@ -246,7 +246,7 @@ static int verify_storage_fence(struct fence_test *test)
 
 	for (i = 0; i < WRITE_ATTEMPTS; i++) {
 		sleep(2 * i);
-		if (test_measure_liveness(test, "lost write access"))
+		if (measure_and_check_others(test, "lost write access"))
 			return VCSCTL_ERROR;
 		if (target_liveness_score(test, test->now))
 			return vcsctl_fail(VCSCTL_ERROR,
@@ -283,12 +283,12 @@ static int fence_delay_edit_nodelist(struct change *change, struct nodelist *nod
 }
 
 /* Wait for the target to rejoin, then set the fence delay. A nodelist change needs both nodes. */
-static int fence_delay_commit(struct change *change, uint32_t nodeid, uint32_t ms)
+static int fence_delay_set_after_rejoin(struct change *change, uint32_t nodeid, uint32_t ms)
 {
 	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
 
 	printf("waiting for %s to rejoin; vcs@%s must be running on it\n",
-	       change_node_name(change, nodeid), change->conf.cluster);
+	       change_get_node_name(change, nodeid), change->conf.cluster);
 	while (!change_is_member(change, nodeid) && now_ms() < end)
 		sleep(1);
 	return change_apply(change, fence_delay_edit_nodelist, &ms);
@@ -327,12 +327,12 @@ static int fence_delay_update(const struct fence_test *test)
 		printf("add \"fence_delay = %u\" to %s on both nodes, %s\n", ms, test->conf.path,
 		       "so that they do not fence each other at the same time");
 	} else if (change.nodelist.two_node) {
-		ret = fence_delay_commit(&change, nodeid, ms);
+		ret = fence_delay_set_after_rejoin(&change, nodeid, ms);
 		if (!ret)
 			printf("%s now has a fence delay of %u s before it fences %s,\n"
 			       "so that the two nodes do not fence each other at the same time\n",
 			       test->label, ms / 1000,
-			       change_node_name(&change, test->self->nodeid));
+			       change_get_node_name(&change, test->self->nodeid));
 	}
 	nodelist_free(&change.nodelist);
 	return ret;
@@ -419,7 +419,7 @@ static int verify_power_devices(struct fence_test *test, int agents_ret)
 	 * If an agent has failed, for example because it could not log in, the device stays
 	 * distrusted only if another host went down.
 	 */
-	int ret = agents_ret ? test_measure_liveness(test, STOPPED_RESPONDING) :
+	int ret = agents_ret ? measure_and_check_others(test, STOPPED_RESPONDING) :
 			       verify_power_fence(test);
 
 	if (!ret)

@@ -74,7 +74,7 @@ bool snapshot_has_live_peer(const struct cluster_snapshot *snapshot, int64_t nod
 	return false;
 }
 
-const char *group_lockspace(const json_t *member)
+const char *member_lockspace_name(const json_t *member)
 {
 	const char *group = vcs_json_str(member, "listener");
 
@@ -93,7 +93,7 @@ static bool peers_add_journal(struct journal_peers *peers, const json_t *ids, co
 	const json_t *id;
 	uint64_t journal;
 
-	snprintf(key, sizeof(key), "%s %s", group_lockspace(member),
+	snprintf(key, sizeof(key), "%s %s", member_lockspace_name(member),
 		 vcs_json_str(member, "incarnation"));
 	id = json_object_get(ids, key);
 	if (!id)
@@ -116,7 +116,7 @@ static struct journal_peers find_peer_journals(const struct cluster_snapshot *sn
 	size_t i;
 
 	json_array_foreach(snapshot->groups, i, member) {
-		const char *lockspace = group_lockspace(member);
+		const char *lockspace = member_lockspace_name(member);
 		int64_t nodeid = vcs_json_int(member, "nodeid");
 
 		if (!lockspace || strcmp(lockspace, filesystem) ||
@@ -169,8 +169,8 @@ struct log_header {
 };
 
 /* Returns the first log header in [*@block, @end), and advances *@block to that header. */
-static struct log_header next_log_header(struct layout_journal *journal, uint32_t *block,
-					 uint32_t end)
+static struct log_header read_next_log_header(struct layout_journal *journal, uint32_t *block,
+					      uint32_t end)
 {
 	uint8_t data[LAYOUT_BLOCK_MAX] __attribute__((aligned(DISK_ALIGN)));
 	const struct gfs2_log_header *header = (const void *)data;
@@ -201,11 +201,11 @@ static struct log_header journal_find_head(struct layout *layout, unsigned int n
 	if (layout_open_journal(&journal, layout, number))
 		return highest;
 	high = journal.blocks;
-	highest = next_log_header(&journal, &low, high);
+	highest = read_next_log_header(&journal, &low, high);
 	while (low + 1 < high) {
 		middle = low + (high - low) / 2;
 		block = middle;
-		header = next_log_header(&journal, &block, high);
+		header = read_next_log_header(&journal, &block, high);
 		if (header.position > highest.position) {
 			highest = header;
 			low = block;
@@ -392,7 +392,7 @@ static bool sysfs_has_file(const char *sysfs, const char *pattern)
  * parent has holders, because the device stacked on top is examined instead. This matters for
  * multipath, where one path may fail while the disk is still readable.
  */
-static bool may_hold_filesystem(const char *sysfs)
+static bool device_should_be_examined(const char *sysfs)
 {
 	char text[32];
 
@@ -435,7 +435,7 @@ static int examine_devices(struct device_scan *scan, const struct journal_watch 
 	if (pipe2(fds, O_CLOEXEC))
 		return -errno;
 	for (i = 0; i < scan->sysfs.gl_pathc && !err; i++) {
-		scan->states[i].pending = may_hold_filesystem(sysfs[i]);
+		scan->states[i].pending = device_should_be_examined(sysfs[i]);
 		if (!scan->states[i].pending)
 			continue;
 		pid = fork();
@@ -458,7 +458,7 @@ static int examine_devices(struct device_scan *scan, const struct journal_watch 
  * is not enough that the device exists, because it may have no medium, or its name may now belong
  * to another disk.
  */
-static bool report_if_not_examined(const char *source, dev_t device, void *arg)
+static bool record_if_not_examined(const char *source, dev_t device, void *arg)
 {
 	struct device_scan *scan = arg;
 	size_t i;
@@ -486,7 +486,7 @@ int journal_activity_find(const struct journal_watch *watch, struct journal_acti
 			snprintf(activity->unreadable, sizeof(activity->unreadable), "%s",
 				 basename(scan.sysfs.gl_pathv[i]));
 	if (!err)
-		gfs2_fstab_find(report_if_not_examined, &scan);
+		gfs2_fstab_find(record_if_not_examined, &scan);
 	free(scan.states);
 	globfree(&scan.sysfs);
 	return err;

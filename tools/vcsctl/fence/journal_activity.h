@@ -34,7 +34,7 @@ json_t *journal_ids_query(void);
 /* Returns true if @nodeid is a remote member that is not suspect. */
 bool snapshot_has_live_peer(const struct cluster_snapshot *snapshot, int64_t nodeid);
 /* Returns the DLM lockspace name of @member's group, or NULL if the group is not a lockspace. */
-const char *group_lockspace(const json_t *member);
+const char *member_lockspace_name(const json_t *member);
 
 /* How long to watch a journal in order to detect a writer that calls fsync(). */
 #define JOURNAL_WATCH_SHORT_S	2

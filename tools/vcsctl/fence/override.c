@@ -491,7 +491,7 @@ static const char *lockspace_without_disk(const struct cluster_snapshot *snapsho
 					  const json_t *member, const json_t *found)
 {
 	int64_t local = vcs_json_int(snapshot->cluster, "local_node");
-	const char *name = group_lockspace(member);
+	const char *name = member_lockspace_name(member);
 	const json_t *other;
 	size_t i;
 
@@ -500,7 +500,7 @@ static const char *lockspace_without_disk(const struct cluster_snapshot *snapsho
 		return NULL;
 	json_array_foreach(snapshot->groups, i, other)
 		if (vcs_json_int(other, "nodeid") == local &&
-		    !strcmp(group_lockspace(other) ?: "", name))
+		    !strcmp(member_lockspace_name(other) ?: "", name))
 			return NULL;
 	return name;
 }
@@ -590,7 +590,7 @@ static bool cluster_uses_vcs_dlm(const struct cluster_snapshot *snapshot)
 	size_t i;
 
 	json_array_foreach(snapshot->groups, i, member)
-		if (group_lockspace(member) && !strcmp(vcs_json_str(member, "level"), "fs"))
+		if (member_lockspace_name(member) && !strcmp(vcs_json_str(member, "level"), "fs"))
 			return true;
 	return vcs_dlm_is_loaded();
 }
@@ -600,7 +600,7 @@ static bool cluster_uses_vcs_dlm(const struct cluster_snapshot *snapshot)
  * journal stays clean until its first commit, and overwriting a file with fdatasync() does not
  * force a commit.
  */
-static int check_journals_long_watch(const struct override *override)
+static int check_no_journal_activity_long(const struct override *override)
 {
 	if (cluster_uses_vcs_dlm(&override->snapshot))
 		fprintf(stderr,
@@ -628,7 +628,7 @@ static int check_filesystems_and_fence(struct override *override)
 	if (!ret)
 		report_unchecked_filesystems(override, found);
 	if (!ret && override->unverified && sees_gfs2)
-		ret = check_journals_long_watch(override);
+		ret = check_no_journal_activity_long(override);
 	json_decref(found);
 	return ret;
 }

@@ -117,8 +117,8 @@ int fence_test_take_lock(void)
 
 #define STAMP_DIR STATE_DIR "/fence-tests"
 
-static void pass_record_path(char *path, size_t len, const char *cluster,
-			     uint32_t nodeid, uint64_t digest)
+static void pass_record_format_path(char *path, size_t len, const char *cluster,
+				    uint32_t nodeid, uint64_t digest)
 {
 	snprintf(path, len, STAMP_DIR "/%s.%u.%016" PRIx64, cluster, nodeid, digest);
 }
@@ -128,7 +128,7 @@ time_t pass_record_time(const char *cluster, uint32_t nodeid, uint64_t digest)
 	char path[128];
 	struct stat st;
 
-	pass_record_path(path, sizeof(path), cluster, nodeid, digest);
+	pass_record_format_path(path, sizeof(path), cluster, nodeid, digest);
 	return stat(path, &st) ? 0 : st.st_mtime;
 }
 
@@ -136,7 +136,7 @@ void pass_record_remove(const char *cluster, uint32_t nodeid, uint64_t digest)
 {
 	char path[128];
 
-	pass_record_path(path, sizeof(path), cluster, nodeid, digest);
+	pass_record_format_path(path, sizeof(path), cluster, nodeid, digest);
 	unlink(path);
 }
 
@@ -147,7 +147,7 @@ int pass_record_add(const char *cluster, uint32_t nodeid, uint64_t digest)
 
 	mkdir(STATE_DIR, 0755);
 	mkdir(STAMP_DIR, 0700);
-	pass_record_path(path, sizeof(path), cluster, nodeid, digest);
+	pass_record_format_path(path, sizeof(path), cluster, nodeid, digest);
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0 || futimens(fd, NULL))
 		return vcsctl_fail(VCSCTL_ERROR, "cannot record the test result: %s: %s",

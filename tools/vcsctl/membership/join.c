@@ -456,7 +456,7 @@ static void join_print_refusal(const json_t *event)
 			vcs_json_str(event, "text"));
 }
 
-struct bootstrap_nodes join_conf_nodes(const struct conf *conf)
+struct bootstrap_nodes conf_to_bootstrap_nodes(const struct conf *conf)
 {
 	struct bootstrap_nodes list = { 0 };
 	const struct conf_node *node;

@@ -25,7 +25,7 @@ struct join_request {
 /* Append comma-separated options. Exits if they do not fit. */
 void join_add_options(const struct vcsctl *ctl, struct join_request *join, const char *options);
 bool join_has_option(const struct join_request *join, const char *key);
-struct bootstrap_nodes join_conf_nodes(const struct conf *conf);
+struct bootstrap_nodes conf_to_bootstrap_nodes(const struct conf *conf);
 /* Fail if @list, which comes from @source, omits a former member. Returns an exit code. */
 int join_check_omitted_nodes(const char *cluster, const char *source,
 			     const struct bootstrap_nodes *list);

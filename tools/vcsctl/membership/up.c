@@ -25,14 +25,14 @@
 
 static bool bootstrapped_in_earlier_boot(const struct conf *conf)
 {
-	struct bootstrap_nodes list = join_conf_nodes(conf);
+	struct bootstrap_nodes list = conf_to_bootstrap_nodes(conf);
 
 	return bootstrap_record_predates_boot(conf->cluster, &list);
 }
 
-static void bootstrap_record_if_complete(const struct conf *conf, const json_t *cluster)
+static void bootstrap_record_if_all_joined(const struct conf *conf, const json_t *cluster)
 {
-	struct bootstrap_nodes list = join_conf_nodes(conf);
+	struct bootstrap_nodes list = conf_to_bootstrap_nodes(conf);
 
 	if ((size_t)vcs_json_int(cluster, "nr_members") == conf->nr_nodes &&
 	    !bootstrap_record_update(conf->cluster, &list))
@@ -48,7 +48,7 @@ static void bootstrap_record_if_complete(const struct conf *conf, const json_t *
  */
 static int bootstrap_check_omitted_nodes(const struct conf *conf)
 {
-	struct bootstrap_nodes list = join_conf_nodes(conf);
+	struct bootstrap_nodes list = conf_to_bootstrap_nodes(conf);
 
 	if (!access(conf->nodelist_path, F_OK))
 		return VCSCTL_OK;
@@ -104,7 +104,7 @@ static int service_check_membership(const json_t *update, const void *arg)
 		return vcsctl_fail(VCSCTL_ERROR, "%s: this node is no longer a member: %s",
 				   cluster, reason);
 	if (join->conf && join->conf->nr_nodes)
-		bootstrap_record_if_complete(join->conf, update);
+		bootstrap_record_if_all_joined(join->conf, update);
 	if (*state && strcmp(state, "member"))
 		service_set_status(state, reason);
 	else if (json_object_get(update, "quorate"))
@@ -182,8 +182,8 @@ static int service_run(struct vcsctl *ctl, struct join_request *join, const stru
 
 enum { OPT_WAIT = 256, OPT_NO_WAIT, OPT_FOREGROUND };
 
-static void join_request_from_conf(const struct vcsctl *ctl, struct join_request *join,
-				   struct conf *conf, const struct conf_node *self)
+static void join_request_init_from_conf(const struct vcsctl *ctl, struct join_request *join,
+					struct conf *conf, const struct conf_node *self)
 {
 	char option[sizeof("disks=") + VCS_OPTIONS_MAX];
 	size_t i;
@@ -223,7 +223,7 @@ static int up_load_conf_and_join(struct vcsctl *ctl, struct join_request *join, 
 		      bootstrap_check_omitted_nodes(&conf) ?: nodeid_check_and_record(&conf, self);
 	}
 	if (!ret) {
-		join_request_from_conf(ctl, join, &conf, self);
+		join_request_init_from_conf(ctl, join, &conf, self);
 		ret = foreground ? service_run(ctl, join, self) : join_run(ctl, join);
 	}
 	conf_free(&conf);

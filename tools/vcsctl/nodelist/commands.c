@@ -30,7 +30,7 @@ static int node_add_choose_nodeid(struct change *change, struct add_args *args)
 	nodelist_for_each(node, &change->nodelist) {
 		conf_format_address(node->family, &node->addr, address, sizeof(address));
 		has_address = !strcasecmp(address, args->host.address);
-		has_name = !strcasecmp(change_node_name(change, node->nodeid), args->host.name);
+		has_name = !strcasecmp(change_get_node_name(change, node->nodeid), args->host.name);
 		if (node->nodeid >= args->nodeid)
 			args->nodeid = node->nodeid + 1;
 		if (node->state == VCS_NODELIST_TOMBSTONE || (!has_address && !has_name))
@@ -38,12 +38,12 @@ static int node_add_choose_nodeid(struct change *change, struct add_args *args)
 		if (node->state != VCS_NODELIST_ACTIVE)
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "%s is being removed; complete the removal first with \"vcsctl node remove %s %u\"",
-					   change_node_name(change, node->nodeid),
+					   change_get_node_name(change, node->nodeid),
 					   change->conf.cluster, node->nodeid);
 		if (!has_address || (!has_name && *args->host.name))
 			return vcsctl_fail(VCSCTL_USAGE,
 					   "%s already exists with address %s; use \"vcsctl node set\" to change it",
-					   change_node_name(change, node->nodeid), address);
+					   change_get_node_name(change, node->nodeid), address);
 		args->nodeid = node->nodeid;
 		return VCSCTL_OK;
 	}
@@ -190,8 +190,8 @@ static int add_node(struct change *change, struct add_args *args)
 	args->is_witness = conf_is_witness(&change->conf, args->nodeid);
 	ret = ret ?: change_apply(change, node_add_edit_nodelist, args);
 	if (!ret && !args->is_witness)
-		ret = journals_ensure(change->conf.cluster,
-				      count_other_storage_nodes(change, args->nodeid) + 1);
+		ret = journals_ensure_count(change->conf.cluster,
+					    count_other_storage_nodes(change, args->nodeid) + 1);
 	if (!ret)
 		node_add_print_next_steps(change, args);
 	json_decref(args->fence);
@@ -304,7 +304,7 @@ static int remove_edit_set_tombstones(struct change *change, struct nodelist *no
 		if (change_is_member(change, nodeid)) {
 			snprintf(change->wait_reason, sizeof(change->wait_reason),
 				 "as the first step of its removal, %s has lost its vote; unmount its cluster filesystems and stop its cluster services so that it can leave",
-				 change_node_name(change, nodeid));
+				 change_get_node_name(change, nodeid));
 			return CHANGE_RETRY;
 		}
 		if (change->was_forced && args->to_confirm[i] &&
@@ -344,7 +344,7 @@ static void remove_print_warning(struct change *change, const struct remove_args
 		change->conf.cluster);
 	nodelist_for_each(node, &change->nodelist)
 		if (node->state != VCS_NODELIST_TOMBSTONE)
-			fprintf(stderr, "  %-20s %s\n", change_node_name(change, node->nodeid),
+			fprintf(stderr, "  %-20s %s\n", change_get_node_name(change, node->nodeid),
 				is_declared_off(args, node) ?
 				"will be POWERED OFF, if its fence device works, and removed" :
 				"stays");
@@ -412,7 +412,7 @@ static void remove_print_next_steps(const struct change *change, const struct re
 
 	for (i = 0; i < args->nr; i++)
 		change_printf(change, "Removed %s from %s.\n",
-			      change_node_name(change, args->nodeids[i]), cluster);
+			      change_get_node_name(change, args->nodeids[i]), cluster);
 	change_print_offline_nodes(change, 0);
 	if (args->powered_off || args->may_be_outdated)
 		change_printf(change,
@@ -444,7 +444,7 @@ static void remove_print_incomplete(const struct change *change, const struct re
 			fprintf(stderr,
 				"The first step of removing %s has already taken effect: the node has no vote and cannot rejoin.\n"
 				"Run this command again to finish removing the node from the nodelist.\n",
-				change_node_name(change, node->nodeid));
+				change_get_node_name(change, node->nodeid));
 }
 
 static int remove_nodes(struct change *change, struct remove_args *args, bool yes)
@@ -454,7 +454,7 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
 	if (remove_args_has_node(args, change->nodelist.self))
 		return vcsctl_fail(VCSCTL_USAGE,
 				   "%s is the local node; run the command on a node that stays in the cluster",
-				   change_node_name(change, change->nodelist.self));
+				   change_get_node_name(change, change->nodelist.self));
 	if (!yes)
 		ret = args->powered_off ? remove_prompt_forced(change, args) :
 					  remove_prompt(change, args);
@@ -551,7 +551,7 @@ static int check_no_node_is_outdated(struct change *change, const struct nodelis
 		if (node->outdated)
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "cannot change a fence device until %s has rejoined or is removed, because that node was missing when quorum was forced",
-					   change_node_name(change, node->nodeid));
+					   change_get_node_name(change, node->nodeid));
 	return VCSCTL_OK;
 }
 
@@ -563,7 +563,7 @@ static int node_set_edit_nodelist(struct change *change, struct nodelist *nodeli
 	if (!node || node->state != VCS_NODELIST_ACTIVE)
 		return vcsctl_fail(VCSCTL_UNKNOWN,
 				   "cannot change %s: it has been removed from the nodelist, or is being removed",
-				   change_node_name(change, args->nodeid));
+				   change_get_node_name(change, args->nodeid));
 	if (args->has_votes)
 		node->votes = args->votes;
 	if (args->has_fence) {
@@ -623,11 +623,11 @@ static void node_set_print_fence_devices(struct change *change, uint32_t nodeid)
 
 	if (conf_is_witness(&change->conf, nodeid))
 		change_printf(change, "%s is now a witness, and has no fence device.\n",
-			      change_node_name(change, nodeid));
+			      change_get_node_name(change, nodeid));
 	else
 		change_printf(change,
 			      "All members now fence %s with the settings from this node:\n",
-			      change_node_name(change, nodeid));
+			      change_get_node_name(change, nodeid));
 	for (i = 0; target && i < target->nr_devices; i++) {
 		const struct device *device = &target->devices[i];
 
@@ -644,7 +644,7 @@ static void node_set_print_fence_devices(struct change *change, uint32_t nodeid)
 
 static void node_set_print_result(struct change *change, const struct set_args *args)
 {
-	const char *name = change_node_name(change, args->nodeid);
+	const char *name = change_get_node_name(change, args->nodeid);
 
 	if (args->has_votes)
 		change_printf(change, "%s now has %u vote%s.\n", name, args->votes,
@@ -711,7 +711,7 @@ static int nodelist_edit_add_key(struct change *change, struct nodelist *nodelis
 		if (node->state == VCS_NODELIST_REMOVED)
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "%s is being removed; complete the removal first with \"vcsctl node remove %s %u\"",
-					   change_node_name(change, node->nodeid),
+					   change_get_node_name(change, node->nodeid),
 					   change->conf.cluster, node->nodeid);
 	nodelist->nr_keys = 2;
 	return VCSCTL_OK;
@@ -731,7 +731,7 @@ static int nodelist_edit_drop_key(struct change *change, struct nodelist *nodeli
 		if (!*force)
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "%s is offline, so the old key is still accepted to let that node rejoin. Run this command again after that node has rejoined or been removed. To revoke the old key now, use --force",
-					   change_node_name(change, node->nodeid));
+					   change_get_node_name(change, node->nodeid));
 	}
 	nodelist->nr_keys = 1;
 	return VCSCTL_OK;
@@ -770,7 +770,7 @@ static int key_rotate_main(struct vcsctl *ctl, int argc, char **argv)
 		if (!ret && !node->has_stored && node->state == VCS_NODELIST_ACTIVE)
 			change_printf(&change,
 				      "%s cannot rejoin until it has a current copy of %s.\n",
-				      change_node_name(&change, node->nodeid), CONF_DIR);
+				      change_get_node_name(&change, node->nodeid), CONF_DIR);
 	return change_close(&change, ret);
 }
 

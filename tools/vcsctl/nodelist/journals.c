@@ -84,7 +84,7 @@ static bool filesystem_identify(struct filesystem *fs, const char *id)
 }
 
 /* If @mount belongs to the filesystem @arg, record its mount point. */
-static bool match_mount(const struct gfs2_mount *mount, void *arg)
+static bool record_mount_point_if_match(const struct gfs2_mount *mount, void *arg)
 {
 	struct filesystem *fs = arg;
 	struct stat st;
@@ -244,7 +244,7 @@ static void journals_ensure_on_fs(struct journal_job *job, struct filesystem *fs
 {
 	int present;
 
-	if (!gfs2_mounts_find(match_mount, fs)) {
+	if (!gfs2_mounts_find(record_mount_point_if_match, fs)) {
 		journals_report_count_error(job, fs,
 					    "the filesystem has withdrawn, or another mount covers its mount point");
 		return;
@@ -256,7 +256,7 @@ static void journals_ensure_on_fs(struct journal_job *job, struct filesystem *fs
 		journals_try_add(job, fs, present);
 }
 
-int journals_ensure(const char *cluster, unsigned int nr)
+int journals_ensure_count(const char *cluster, unsigned int nr)
 {
 	struct journal_job job = { .needed = nr };
 	char pattern[PATH_MAX];

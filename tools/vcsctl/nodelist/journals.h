@@ -4,6 +4,6 @@
 #define VCSCTL_JOURNALS_H
 
 /* Give @cluster's locally mounted GFS2 filesystems at least @nr journals. Returns an exit code. */
-int journals_ensure(const char *cluster, unsigned int nr);
+int journals_ensure_count(const char *cluster, unsigned int nr);
 
 #endif

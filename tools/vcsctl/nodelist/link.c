@@ -17,8 +17,8 @@ struct link_add_args {
  * Returns the number of nodes in @args that already have their requested address on @link, or -1 if
  * any of them has a different address on that link.
  */
-static int link_count_matches(struct nodelist *nodelist, const struct link_add_args *args,
-			      unsigned int link)
+static int count_matching_addresses(struct nodelist *nodelist, const struct link_add_args *args,
+				    unsigned int link)
 {
 	int matches = 0;
 
@@ -45,7 +45,7 @@ static int link_add_edit_nodelist(struct change *change, struct nodelist *nodeli
 	int best = -1, matches, ret = VCSCTL_OK;
 
 	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++) {
-		matches = link_count_matches(nodelist, args, link);
+		matches = count_matching_addresses(nodelist, args, link);
 		if (matches > best) {
 			best = matches;
 			args->link = link;
@@ -60,7 +60,7 @@ static int link_add_edit_nodelist(struct change *change, struct nodelist *nodeli
 		if (!node || node->state == VCS_NODELIST_TOMBSTONE)
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "%s was removed concurrently; run the command without it",
-					   change_node_name(change, args->nodes[i].nodeid));
+					   change_get_node_name(change, args->nodes[i].nodeid));
 		ret = change_set_link(change, nodelist, node, args->link, &args->nodes[i].addr);
 	}
 	nodelist_for_each(node, nodelist)
@@ -98,7 +98,7 @@ static void link_add_print_result(const struct change *change, unsigned int link
 	nodelist_for_each(node, &change->nodelist)
 		if (node->state == VCS_NODELIST_ACTIVE && !node->links.addr[link].family)
 			change_printf(change, "%s has no address on link %u.\n",
-				      change_node_name(change, node->nodeid), link);
+				      change_get_node_name(change, node->nodeid), link);
 	change_print_offline_nodes(change, 0);
 }
 
@@ -155,7 +155,7 @@ static int link_remove_edit_nodelist(struct change *change, struct nodelist *nod
 		if (link_is_last_working(node, *link))
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "refused: link %u is the only working link to %s, so removing it would cause a fence; see \"vcsctl link list\"",
-					   *link, change_node_name(change, node->nodeid));
+					   *link, change_get_node_name(change, node->nodeid));
 		node->links.addr[*link] = (struct link_addr){ 0 };
 	}
 	return VCSCTL_OK;

@@ -267,7 +267,7 @@ void change_open(struct change *change, struct vcsctl *ctl, char **argv)
 		exit(change_close(change, ret));
 }
 
-const char *change_node_name(const struct change *change, uint32_t nodeid)
+const char *change_get_node_name(const struct change *change, uint32_t nodeid)
 {
 	return node_label(change->ctl, change->conf.path, nodeid);
 }
@@ -343,7 +343,7 @@ static int change_check_address_is_unique(struct change *change, const struct no
 			if ((other != node || i != link) && link_addr_equal(&used, &addr))
 				return vcsctl_fail(VCSCTL_USAGE, "address %s is already used by %s",
 						   link_addr_text(&addr, text),
-						   change_node_name(change, other->nodeid));
+						   change_get_node_name(change, other->nodeid));
 		}
 	}
 	return VCSCTL_OK;
@@ -442,7 +442,7 @@ static int change_check_members_stored(struct change *change)
 			continue;
 		snprintf(change->wait_reason, sizeof(change->wait_reason),
 			 "%s has not stored the new nodelist; see \"systemctl status vcs@%s\" on that node",
-			 change_node_name(change, node->nodeid), change->conf.cluster);
+			 change_get_node_name(change, node->nodeid), change->conf.cluster);
 		return CHANGE_RETRY;
 	}
 	return VCSCTL_OK;
@@ -591,7 +591,7 @@ void change_print_offline_nodes(const struct change *change, uint32_t except)
 		    node->nodeid != except)
 			change_printf(change,
 				      "%s is offline and will receive the new nodelist when it rejoins.\n",
-				      change_node_name(change, node->nodeid));
+				      change_get_node_name(change, node->nodeid));
 }
 
 int change_close(struct change *change, int ret)

@@ -27,7 +27,7 @@ struct missing_nodes {
 	json_t *incarnations;
 };
 
-static bool is_missing(const struct missing_nodes *missing, uint32_t nodeid)
+static bool is_declared_off(const struct missing_nodes *missing, uint32_t nodeid)
 {
 	for (size_t i = 0; i < missing->nr; i++)
 		if (missing->nodeids[i] == nodeid)
@@ -54,10 +54,11 @@ static int check_all_silent_nodes_are_named(struct change *change,
 
 	nodelist_for_each(node, &change->nodelist)
 		if (node->state != VCS_NODELIST_TOMBSTONE && !sends_heartbeats(node) &&
-		    node->nodeid != change->nodelist.self && !is_missing(missing, node->nodeid))
+		    node->nodeid != change->nodelist.self &&
+		    !is_declared_off(missing, node->nodeid))
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "%s sends no heartbeats either; start it, or power it off and name it too",
-					   change_node_name(change, node->nodeid));
+					   change_get_node_name(change, node->nodeid));
 	return VCSCTL_OK;
 }
 
@@ -70,8 +71,8 @@ static int force_prompt(struct change *change, const struct missing_nodes *missi
 		change->conf.cluster);
 	nodelist_for_each(node, &change->nodelist)
 		if (node->state != VCS_NODELIST_TOMBSTONE)
-			fprintf(stderr, "  %-20s %s\n", change_node_name(change, node->nodeid),
-				is_missing(missing, node->nodeid) ?
+			fprintf(stderr, "  %-20s %s\n", change_get_node_name(change, node->nodeid),
+				is_declared_off(missing, node->nodeid) ?
 				"loses its vote, and is POWERED OFF if its fence device works" :
 				"continues");
 	fprintf(stderr,
@@ -87,7 +88,7 @@ static int force_edit_nodelist(struct change *change, struct nodelist *nodelist,
 	uint32_t votes = 0;
 
 	nodelist_for_each(node, nodelist) {
-		if (is_missing(missing, node->nodeid))
+		if (is_declared_off(missing, node->nodeid))
 			node->votes = 0;
 		else if (node->state == VCS_NODELIST_ACTIVE && node->nodeid < lowest->nodeid)
 			lowest = node;
@@ -134,7 +135,7 @@ static bool is_quorate_without_missing(struct change *change, const struct missi
 	size_t i;
 
 	json_array_foreach(missing->incarnations, i, entry)
-		if (is_missing(missing, vcs_json_int(entry, "nodeid")) &&
+		if (is_declared_off(missing, vcs_json_int(entry, "nodeid")) &&
 		    view_has_incarnation(change, entry))
 			return false;
 	return vcsctl_is_quorate(change->ctl, change->conf.cluster);
@@ -161,7 +162,7 @@ static int confirm_missing_node_fences(struct change *change, const struct missi
 		poll(NULL, 0, POLL_MS);
 	}
 	json_array_foreach(missing->incarnations, i, entry)
-		if (is_missing(missing, vcs_json_int(entry, "nodeid")))
+		if (is_declared_off(missing, vcs_json_int(entry, "nodeid")))
 			confirm_fence(change, vcs_json_int(entry, "nodeid"), entry);
 	return VCSCTL_OK;
 }
@@ -249,8 +250,8 @@ static int quorum_force_main(struct vcsctl *ctl, int argc, char **argv)
 		if (nodeid == change.nodelist.self)
 			vcsctl_usage(ctl,
 				     "%s is the local node; name only nodes that are powered off",
-				     change_node_name(&change, nodeid));
-		if (is_missing(&missing, nodeid))
+				     change_get_node_name(&change, nodeid));
+		if (is_declared_off(&missing, nodeid))
 			continue;
 		missing.votes[missing.nr] = nodelist_find(&change.nodelist, nodeid)->votes;
 		missing.nodeids[missing.nr++] = nodeid;

@@ -150,7 +150,7 @@ static bool cluster_waits_for_node(const struct summary *s)
 }
 
 /* Add derived fields, such as "filesystems", to @cluster. Print it unless --json was given. */
-static void status_show(struct vcsctl *ctl, json_t *cluster, bool verbose)
+static void status_collect_and_print(struct vcsctl *ctl, json_t *cluster, bool verbose)
 {
 	const char *name = vcs_json_str(cluster, "cluster");
 	struct summary s = {
@@ -239,7 +239,7 @@ static int status_show_one(struct vcsctl *ctl, const char *name, bool verbose)
 	}
 	if (!cluster)
 		return vcsctl_fail_error(&e);
-	status_show(ctl, cluster, verbose);
+	status_collect_and_print(ctl, cluster, verbose);
 	if (ctl->json)
 		vcsctl_print_json(cluster);
 	healthy = cluster_is_healthy(cluster);
@@ -266,7 +266,7 @@ static int status_show_all(struct vcsctl *ctl, bool verbose)
 	json_array_extend(clusters, ended);
 	json_decref(ended);
 	json_array_foreach(clusters, i, cluster) {
-		status_show(ctl, cluster, verbose);
+		status_collect_and_print(ctl, cluster, verbose);
 		if (!cluster_is_healthy(cluster) && !cluster_in_state(cluster, "left"))
 			ret = VCSCTL_INQUORATE;
 	}

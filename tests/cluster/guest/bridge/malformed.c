@@ -38,7 +38,7 @@ static struct nlmsghdr *tx_header(struct vcsi_socket *s)
 static void put_member(struct sim_daemon *sim, uint32_t nodeid)
 {
 	struct vcsi_socket *s = &sim->bridge->socket;
-	struct nlattr *nest = vcsi_nest(s, VCS_UB_A_MEMBER);
+	struct nlattr *nest = vcsi_nest_start(s, VCS_UB_A_MEMBER);
 
 	vcsi_put_u32(s, VCS_UB_NODE_A_NODEID, nodeid);
 	vcsi_put_u64(s, VCS_UB_NODE_A_INCARNATION,
@@ -69,7 +69,7 @@ static void build_bad_member(struct sim_daemon *sim, const struct step *step)
 	uint16_t two = 1;
 
 	view_begin(sim, true);
-	nest = vcsi_nest(s, VCS_UB_A_MEMBER);
+	nest = vcsi_nest_start(s, VCS_UB_A_MEMBER);
 	if (step_arg(step, "deep"))
 		put_member(sim, 1);
 	else if (step_arg(step, "short_number"))
