@@ -7,8 +7,8 @@
 
 keyring=/usr/share/keyrings/debian-archive-keyring.gpg
 
-# unavailable REASON: exit with status 3, which callers may report as a skip.
-unavailable()
+# exit_unavailable REASON: exit with status 3, which callers may report as a skip.
+exit_unavailable()
 {
 	log_msg "$suite: $*"
 	exit 3
@@ -20,8 +20,9 @@ open_suite()
 	local mirror
 
 	suite=$1 arch=${2-amd64}
-	[ "$(dpkg --print-architecture 2>/dev/null)" = amd64 ] || unavailable "requires Debian amd64"
-	[ -e "$keyring" ] || unavailable "the package debian-archive-keyring is missing"
+	[ "$(dpkg --print-architecture 2>/dev/null)" = amd64 ] ||
+		exit_unavailable "requires Debian amd64"
+	[ -e "$keyring" ] || exit_unavailable "the package debian-archive-keyring is missing"
 	apt=$(cache_dir)/apt-$suite${2+-$2}
 	mkdir -p "$apt/state/lists/partial" "$apt/cache/archives/partial"
 	exec 9>"$apt/lock"
@@ -32,7 +33,8 @@ open_suite()
 	# shellcheck disable=SC2016 # apt expands this variable
 	mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' \
 		'Origin: Debian' 'Label: Debian' 2>/dev/null | head -n 1)
-	[ -n "$mirror" ] || unavailable "no Debian mirror in apt's package lists: run apt-get update"
+	[ -n "$mirror" ] ||
+		exit_unavailable "no Debian mirror in apt's package lists: run apt-get update"
 	echo "deb [signed-by=$keyring] $mirror $suite main" >"$apt/sources.list"
 	if suite_apt apt-get update && ! grep -q '^[EW]:' "$apt/log"; then
 		touch "$apt/updated"
@@ -50,21 +52,21 @@ suite_apt()
 		-o Dir::Cache="$apt/cache" -o APT::Sandbox::User=root 2>>"$apt/log" 9>&-
 }
 
-# field PACKAGE FIELD: print a control field of the suite's version of PACKAGE.
-field()
+# package_field PACKAGE FIELD: print a control field of the suite's version of PACKAGE.
+package_field()
 {
 	suite_apt apt-cache show "$1" | sed -n "s/^$2: //p" | head -n 1
 }
 
-# depends PACKAGE PATTERN: print the first dependency that matches PATTERN.
-depends()
+# find_dependency PACKAGE PATTERN: print the first dependency that matches PATTERN.
+find_dependency()
 {
-	field "$1" Depends | tr ',' '\n' | grep -oE -m 1 "^ *$2" | tr -d ' '
+	package_field "$1" Depends | tr ',' '\n' | grep -oE -m 1 "^ *$2" | tr -d ' '
 }
 
 # download PACKAGE... DIRECTORY
 download()
 {
 	(cd "${*: -1}" && suite_apt apt-get download "${@:1:$#-1}") ||
-		unavailable "cannot fetch ${*:1:$#-1}: $(tail -n 1 "$apt/log")"
+		exit_unavailable "cannot fetch ${*:1:$#-1}: $(tail -n 1 "$apt/log")"
 }

@@ -60,7 +60,7 @@ static void join_test(struct kunit *test)
 	KUNIT_EXPECT_STREQ(test, vcs_cluster_name(cluster), FAKE_CLUSTER);
 	KUNIT_EXPECT_EQ(test, vcs_cluster_local_nodeid(cluster), 0);
 	KUNIT_EXPECT_NULL(test, vcs_cluster_view_get(cluster));
-	fake_step_add(test, 1);
+	fake_add_and_publish(test, 1);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 	KUNIT_EXPECT_EQ(test, vcs_cluster_local_nodeid(cluster), 1);
 	fake_end(test, cluster);
@@ -96,7 +96,7 @@ static void failed_join_test(struct kunit *test)
 
 static void async_join_failure_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_joining(test, NULL);
+	struct vcs_cluster *cluster = fake_begin_join(test, NULL);
 
 	vcs_join_failed(cluster, -EPROTO, "no");
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
@@ -106,7 +106,7 @@ static void async_join_failure_test(struct kunit *test)
 	fake_end(test, cluster);
 
 	/* Once the node is a member, vcs_join_failed() has no effect. */
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	vcs_join_failed(cluster, -EPROTO, "no");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 	fake_end(test, cluster);
@@ -150,29 +150,29 @@ static const char *first_missing_log_line(void)
 	return NULL;
 }
 
-static struct vcs_cluster *next_incarnation(struct kunit *test)
+static struct vcs_cluster *join_next_incarnation(struct kunit *test)
 {
 	fake.nr_members = 0;
 	fake.nr_departed = 0;
-	return fake_member(test, NULL);
+	return fake_join_as_member(test, NULL);
 }
 
 static void run_life_cycle(struct kunit *test)
 {
-	struct vcs_cluster *cluster = next_incarnation(test);
+	struct vcs_cluster *cluster = join_next_incarnation(test);
 
-	fake_step_add(test, 77);
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
+	fake_add_and_publish(test, 77);
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
 	fake_remove(77, VCS_LEAVE_FAILED);
-	fake_step(test);
+	fake_publish_quorate(test);
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
 	fake_end(test, cluster);
 
-	cluster = next_incarnation(test);
+	cluster = join_next_incarnation(test);
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
 	fake_end(test, cluster);
 
-	cluster = fake_joining(test, NULL);
+	cluster = fake_begin_join(test, NULL);
 	vcs_join_failed(cluster, -EPROTO, "no, for a test");
 	fake_end(test, cluster);
 }
@@ -193,9 +193,9 @@ static void kernel_log_test(struct kunit *test)
 /* While one incarnation of a node is a member, the next may join only if the first was fenced. */
 static void may_join_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
-	fake_step_add(test, 2);
+	fake_add_and_publish(test, 2);
 	KUNIT_EXPECT_EQ(test, -EAGAIN, vcs_may_join(cluster, 2, false));
 	KUNIT_EXPECT_EQ(test, 0, vcs_may_join(cluster, 2, true));
 	KUNIT_EXPECT_EQ(test, 0, vcs_may_join(cluster, 3, false));
@@ -204,7 +204,7 @@ static void may_join_test(struct kunit *test)
 
 static void clean_leave_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct vcs_view_update update = { .nr_members = 1 };
 
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
@@ -227,7 +227,7 @@ static void clean_leave_test(struct kunit *test)
 
 static void evicted_without_listeners_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
@@ -245,27 +245,27 @@ static void expect_refused(struct kunit *test, struct vcs_cluster *cluster,
 /* An upcall in the wrong state is refused and logged, and changes nothing. */
 static void upcall_in_wrong_state_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_joining(test, NULL);
+	struct vcs_cluster *cluster = fake_begin_join(test, NULL);
 
 	vcs_provider_lost(cluster, 0, "test");
 	expect_refused(test, cluster, "provider lost report: not a member (-22)");
 	vcs_provider_recovered(cluster);
 	expect_refused(test, cluster,
 		       "provider recovered report: the cluster is not suspended (-22)");
-	KUNIT_EXPECT_EQ(test, -ESTALE, fake_quorate(true));
+	KUNIT_EXPECT_EQ(test, -ESTALE, fake_set_quorate(true));
 	expect_refused(test, cluster, "quorum: not for the current view (-116)");
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			vcs_deliver_msg(cluster, &fake.uuid, 0, 1, "", 1));
 	expect_refused(test, cluster, "message: not for the current view (-116)");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_JOINING);
 
-	fake_step_add(test, 1);
+	fake_add_and_publish(test, 1);
 	vcs_join_failed(cluster, -EPERM, "test");
 	expect_refused(test, cluster, "join failure report: no join in progress (-1)");
 	vcs_provider_recovered(cluster);
 	expect_refused(test, cluster,
 		       "provider recovered report: the cluster is not suspended (-22)");
-	fake_step_add(test, 3);
+	fake_add_and_publish(test, 3);
 	fake_expect_log(test, cluster, VCS_LOG_SYNC,
 			"state transfer for generation 2 from {node 1} is complete");
 	vcs_leave_unacked(cluster);
@@ -301,7 +301,7 @@ static void without_agreed_msgs_test(struct kunit *test)
 
 	fake_provider_unregister();
 	KUNIT_ASSERT_EQ(test, 0, fake_provider_register_with(0));
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP,
 			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, "", 1));
 	expect_refused(test, cluster, "message: agreed-messages feature not enabled (-95)");
@@ -313,7 +313,7 @@ static void without_agreed_msgs_test(struct kunit *test)
 
 static void invalid_upcalls_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct vcs_uuid other = { .id = { 1 } };
 	u8 data[VCS_MSG_MAX + 1] = { 0 };
 	const struct vcs_view *view;
@@ -360,12 +360,12 @@ static void invalid_upcalls_test(struct kunit *test)
 /* A departed incarnation cannot rejoin, even several views later. */
 static void departed_cannot_rejoin_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
-	fake_step_add(test, 2);
+	fake_add_and_publish(test, 2);
 	fake_remove(2, VCS_LEAVE_CLEAN);
-	fake_step(test);
-	fake_step(test);
+	fake_publish_quorate(test);
+	fake_publish_quorate(test);
 	fake.last_incarnation--;
 	fake_add(2);
 	KUNIT_EXPECT_EQ(test, -EPROTO, fake_publish());
@@ -398,7 +398,7 @@ static int publish_full_view(struct full_view *full, bool others)
 /* The core remembers every incarnation that one view removes, however many there are. */
 static void mass_departure_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct full_view *full = kvzalloc(sizeof(*full), GFP_KERNEL);
 	u32 i;
 
@@ -429,7 +429,7 @@ static void mass_departure_test(struct kunit *test)
 /* A node that was absent at formation has no incarnation, so it is not recorded as departed. */
 static void absent_not_departed_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_joining(test, NULL);
+	struct vcs_cluster *cluster = fake_begin_join(test, NULL);
 	unsigned int i;
 
 	fake_add(1);
@@ -439,21 +439,21 @@ static void absent_not_departed_test(struct kunit *test)
 			.reason = VCS_LEAVE_ABSENT,
 		};
 	fake.nr_departed = FAKE_MEMBERS;
-	fake_step(test);
+	fake_publish_quorate(test);
 	KUNIT_EXPECT_EQ(test, cluster->nr_departed, 0);
 	fake_end(test, cluster);
 }
 
 static void member_lookup_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	const struct vcs_view *view;
 	u32 sum = 0;
 	const struct vcs_member *m;
 
 	fake_add(5);
 	fake_add(3);
-	fake_step(test);
+	fake_publish_quorate(test);
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_member(cluster, 3));
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_member(cluster, 4));
 	view = vcs_cluster_view_get(cluster);
@@ -461,7 +461,7 @@ static void member_lookup_test(struct kunit *test)
 		sum = sum * 10 + m->nodeid;
 	KUNIT_EXPECT_EQ(test, sum, 135);
 	KUNIT_EXPECT_EQ(test, view->local_nodeid, 1);
-	fake_step_fail(test, 3);
+	fake_fail_and_publish(test, 3);
 	KUNIT_EXPECT_NOT_NULL(test, vcs_view_member(view, 3));
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_member(cluster, 3));
 	vcs_view_put(view);
@@ -471,18 +471,18 @@ static void member_lookup_test(struct kunit *test)
 /* A member that is marked suspect keeps that mark in the next view. */
 static void suspect_across_views_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
 	fake_add(2);
 	fake_add(3);
-	fake_step(test);
+	fake_publish_quorate(test);
 	vcs_report_suspect(cluster, 2, true, "quiet");
 	vcs_report_suspect(cluster, 3, true, "quiet");
 	vcs_report_suspect(cluster, 9, true, "nobody");
 	KUNIT_EXPECT_TRUE(test, test_bit(1, cluster->suspects));
 	KUNIT_EXPECT_TRUE(test, test_bit(2, cluster->suspects));
 	fake_remove(2, VCS_LEAVE_CLEAN);
-	fake_step(test);
+	fake_publish_quorate(test);
 	KUNIT_EXPECT_FALSE(test, test_bit(0, cluster->suspects));
 	KUNIT_EXPECT_TRUE(test, test_bit(1, cluster->suspects));
 	vcs_report_suspect(cluster, 3, false, NULL);

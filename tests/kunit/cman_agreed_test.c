@@ -5,13 +5,13 @@
 
 static void total_order_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 i, n;
 
 	for (i = 0; i < 12; i++)
 		sm_submit(w, i % 3, 'a' + i, 0);
 	sm_flush(w);
-	sm_ticks(w, 3);
+	sm_run_ticks(w, 3);
 	for (i = 0; i < 12; i++) {
 		const struct sm_seen *first = sm_find(&w->nodes[0], CMAN_ACT_DELIVER, i);
 
@@ -33,7 +33,7 @@ static void total_order_test(struct kunit *test)
  */
 static void proposal_implies_decision_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 i, n;
 
 	w->drop_type = CMAN_MSG_DECIDE;
@@ -48,7 +48,7 @@ static void proposal_implies_decision_test(struct kunit *test)
 
 static void submit_queue_full_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_event none = { .type = CMAN_EV_SUBMIT };
 	u32 i;
 
@@ -58,10 +58,10 @@ static void submit_queue_full_test(struct kunit *test)
 	sm_submit(w, 1, 99, -EAGAIN);
 	sm_flush(w);
 	w->cut[1] = 0;
-	sm_ticks(w, 5);
+	sm_run_ticks(w, 5);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_SUBMIT_READY, 0));
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, CMAN_SUBMIT_MAX - 1));
-	sm_event(w, 1, &none);
+	sm_send_event(w, 1, &none);
 	KUNIT_EXPECT_EQ(test, w->actions.result, -EMSGSIZE);
 }
 
@@ -71,7 +71,7 @@ static void submit_queue_full_test(struct kunit *test)
  */
 static void sequence_after_restart_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_sm *sm = w->nodes[1].sm;
 	const struct sm_seen *second;
 
@@ -81,7 +81,7 @@ static void sequence_after_restart_test(struct kunit *test)
 	sm_flush(w);
 	sm_submit(w, 1, 'b', 0);
 	sm_flush(w);
-	sm_ticks(w, 2);
+	sm_run_ticks(w, 2);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_DELIVER, 0));
 	second = sm_require(test, &w->nodes[1], CMAN_ACT_DELIVER, 1);
 	KUNIT_EXPECT_EQ(test, second->byte, 'b');
@@ -94,7 +94,7 @@ static void sequence_after_restart_test(struct kunit *test)
  */
 static void late_reply_shows_progress_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 n;
 
 	for (n = 0; n < 3 * CMAN_RING; n++) {
@@ -107,7 +107,7 @@ static void late_reply_shows_progress_test(struct kunit *test)
 }
 
 /* Deliver a late reply from node 3 to node 1. Returns the slot that node 1 records for it. */
-static u64 slot_after_reply(struct sm_world *w, const struct cman_msg *msg, u64 incarnation)
+static u64 inject_late_reply(struct sm_world *w, const struct cman_msg *msg, u64 incarnation)
 {
 	struct cman_sm *sm = w->nodes[0].sm;
 
@@ -118,7 +118,7 @@ static u64 slot_after_reply(struct sm_world *w, const struct cman_msg *msg, u64 
 /* A late reply counts only with the right incarnation, ballot, generation and type. */
 static void invalid_late_reply_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u64 incarnation = w->nodes[2].incarnation, before;
 	struct cman_sm *sm = w->nodes[0].sm;
 	struct cman_msg msg, bogus;
@@ -137,39 +137,39 @@ static void invalid_late_reply_test(struct kunit *test)
 		.slot = sm->paxos.slot,
 		.ballot = sm->paxos.leader.ballot,
 	};
-	KUNIT_EXPECT_EQ(test, slot_after_reply(w, &msg, incarnation + 1), before);
+	KUNIT_EXPECT_EQ(test, inject_late_reply(w, &msg, incarnation + 1), before);
 	bogus = msg;
 	bogus.ballot += 1ULL << 32;
-	KUNIT_EXPECT_EQ(test, slot_after_reply(w, &bogus, incarnation), before);
+	KUNIT_EXPECT_EQ(test, inject_late_reply(w, &bogus, incarnation), before);
 	bogus = msg;
 	bogus.generation++;
-	KUNIT_EXPECT_EQ(test, slot_after_reply(w, &bogus, incarnation), before);
+	KUNIT_EXPECT_EQ(test, inject_late_reply(w, &bogus, incarnation), before);
 	bogus = msg;
 	bogus.type = CMAN_MSG_PROMISE;
-	KUNIT_EXPECT_EQ(test, slot_after_reply(w, &bogus, incarnation), before);
-	KUNIT_EXPECT_EQ(test, slot_after_reply(w, &msg, incarnation), sm->paxos.slot - 1);
+	KUNIT_EXPECT_EQ(test, inject_late_reply(w, &bogus, incarnation), before);
+	KUNIT_EXPECT_EQ(test, inject_late_reply(w, &msg, incarnation), sm->paxos.slot - 1);
 	msg.slot--;
-	KUNIT_EXPECT_EQ(test, slot_after_reply(w, &msg, incarnation), sm->paxos.slot - 1);
+	KUNIT_EXPECT_EQ(test, inject_late_reply(w, &msg, incarnation), sm->paxos.slot - 1);
 }
 
 static void busy_defers_delivery_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
 	w->nodes[2].busy = true;
 	sm_submit(w, 0, 'x', 0);
 	sm_flush(w);
-	sm_ticks(w, 3);
+	sm_run_ticks(w, 3);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0));
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_DELIVER, 0));
 	w->nodes[2].busy = false;
-	sm_ticks(w, 3);
+	sm_run_ticks(w, 3);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_DELIVER, 0));
 }
 
 static void value_is_recovered_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
 	/* All nodes accept the value, but the coordinator fails before it decides. */
 	w->drop_type = CMAN_MSG_ACCEPTED;
@@ -178,7 +178,7 @@ static void value_is_recovered_test(struct kunit *test)
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0));
 	w->drop_type = 0;
 	sm_crash(w, 0, 30);
-	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[1], CMAN_LOG_RECOVERED));
+	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[1], CMAN_LOG_RECOVERED));
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_DELIVER, 0));
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_DELIVER, 0));
 	KUNIT_EXPECT_TRUE(test, sm_find(&w->nodes[2], CMAN_ACT_DELIVER, 0) <

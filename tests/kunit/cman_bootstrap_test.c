@@ -38,9 +38,9 @@ static void majority_forms_after_wait_test(struct kunit *test)
 	const struct sm_seen *view;
 
 	sm_start_nodes(w, 2, 1);
-	sm_ticks(w, 18);
+	sm_run_ticks(w, 18);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_DISCOVERING);
-	sm_ticks(w, 10);
+	sm_run_ticks(w, 10);
 	view = sm_require(test, &w->nodes[1], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 2);
 	KUNIT_EXPECT_EQ(test, view->nr_departed, 1);
@@ -56,10 +56,10 @@ static void last_node_ends_wait_test(struct kunit *test)
 	w->config.join_wait_ms = 60000;
 	sm_start(w, 1, 2);
 	sm_start(w, 2, 3);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_VIEW, 0));
 	sm_start(w, 0, 1);
-	sm_ticks(w, 4);
+	sm_run_ticks(w, 4);
 	view = sm_require(test, &w->nodes[1], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 3);
 	KUNIT_EXPECT_EQ(test, view->nr_departed, 0);
@@ -71,9 +71,9 @@ static void forms_after_detection_time_test(struct kunit *test)
 	struct sm_world *w = sm_world_create(test, 3, false);
 
 	sm_start_nodes(w, 3, 1);
-	sm_ticks(w, w->config.dead_threshold - 1);
+	sm_run_ticks(w, w->config.dead_threshold - 1);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
-	sm_ticks(w, 2);
+	sm_run_ticks(w, 2);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
 }
 
@@ -85,16 +85,16 @@ static void pause_extends_join_wait_test(struct kunit *test)
 
 	w->config.join_wait_ms = 5000;
 	sm_start_nodes(w, 2, 1);
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	w->now += 6000;
 	for (n = 0; n < 2; n++)
 		w->nodes[n].late_ms = 6000;
-	sm_ticks(w, 1);
+	sm_run_ticks(w, 1);
 	for (n = 0; n < 2; n++)
 		w->nodes[n].late_ms = 0;
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
 }
 
@@ -106,13 +106,13 @@ static void reports_missing_nodes_test(struct kunit *test)
 
 	w->config.join_wait_ms = 5000;
 	sm_start(w, 0, 1);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	status = sm_require(test, &w->nodes[0], CMAN_ACT_WAITING, 0);
 	KUNIT_EXPECT_EQ(test, status->action.wait.missing, 6);
 	KUNIT_EXPECT_EQ(test, status->action.wait.reason, CMAN_FORM_VOTES);
 	w->nodes[0].nr_seen = 0;
 	sm_start(w, 1, 2);
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	status = sm_require(test, &w->nodes[0], CMAN_ACT_WAITING, 1);
 	KUNIT_EXPECT_EQ(test, status->action.wait.missing, 4);
 	KUNIT_EXPECT_EQ(test, status->action.wait.reason, CMAN_FORM_LATE);
@@ -132,15 +132,15 @@ static void waits_for_all_links_test(struct kunit *test)
 	w->cut[0] = BIT_ULL(1);
 	w->cut[1] = BIT_ULL(0);
 	sm_start_nodes(w, 3, 1);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_VIEW, 0));
 	w->nodes[2].nr_seen = 0;
-	sm_ticks(w, 12);
+	sm_run_ticks(w, 12);
 	seen = sm_require(test, &w->nodes[2], CMAN_ACT_WAITING, 0);
 	KUNIT_EXPECT_EQ(test, seen->action.wait.reason, CMAN_FORM_PARTITIONED);
 	KUNIT_EXPECT_EQ(test, seen->action.wait.missing, 3);
 	memset(w->cut, 0, sizeof(w->cut));
-	sm_ticks(w, 10);
+	sm_run_ticks(w, 10);
 	seen = sm_require(test, &w->nodes[2], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, seen->nr_members, 3);
 }
@@ -155,10 +155,10 @@ static void late_node_needs_no_fence_test(struct kunit *test)
 	const struct sm_seen *query;
 
 	sm_start_nodes(w, 2, 1);
-	sm_ticks(w, 50);
+	sm_run_ticks(w, 50);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 	sm_start(w, 2, 3);
-	sm_ticks(w, 10);
+	sm_run_ticks(w, 10);
 	query = sm_require(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
 	KUNIT_EXPECT_TRUE(test, query->action.query_admit.prev_fenced);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).members, 7);
@@ -168,7 +168,7 @@ static void confirm_powered_off(struct sm_world *w, u32 n, u32 nodeid)
 {
 	struct cman_event off = { .type = CMAN_EV_CONFIRM_OFF, .powered_off.nodeid = nodeid };
 
-	sm_event(w, n, &off);
+	sm_send_event(w, n, &off);
 }
 
 /*
@@ -181,10 +181,10 @@ static void two_node_confirm_off_test(struct kunit *test)
 	const struct sm_seen *view;
 
 	sm_start(w, 1, 2);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	KUNIT_ASSERT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_VIEW, 0));
 	confirm_powered_off(w, 1, 1);
-	sm_ticks(w, 3);
+	sm_run_ticks(w, 3);
 	view = sm_require(test, &w->nodes[1], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 1);
 	KUNIT_EXPECT_EQ(test, view->first_reason, VCS_LEAVE_POWERED_OFF);
@@ -192,7 +192,7 @@ static void two_node_confirm_off_test(struct kunit *test)
 
 	/* The failed node has been repaired. */
 	sm_start(w, 0, 1);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
 
@@ -205,15 +205,15 @@ static void confirm_off_adds_no_votes_test(struct kunit *test)
 	w->config.wait_for_all = true;
 	sm_start(w, 3, 4);
 	sm_start(w, 4, 5);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	for (n = 1; n <= 3; n++)
 		confirm_powered_off(w, 4, n);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[4], CMAN_ACT_VIEW, 0));
 	/* Nodes 2 and 3 start although they were confirmed off, and are in the first view. */
 	sm_start(w, 1, 2);
 	sm_start(w, 2, 3);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).members, 0x1e);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, 0x1e);
 }
@@ -224,14 +224,14 @@ static void confirm_off_is_refused_test(struct kunit *test)
 
 	w->config.wait_for_all = true;
 	sm_start_nodes(w, 2, 1);
-	sm_ticks(w, 10);
+	sm_run_ticks(w, 10);
 	confirm_powered_off(w, 0, 3);
 	KUNIT_EXPECT_EQ(test, w->actions.result, 0);
 	/* Node 3 receives nothing, but its heartbeats show that it is running. */
 	w->cut[0] = BIT_ULL(2);
 	w->cut[1] = BIT_ULL(2);
 	sm_start(w, 2, 3);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_DISCOVERING);
 	confirm_powered_off(w, 0, 3);
 	KUNIT_EXPECT_EQ(test, w->actions.result, -EADDRINUSE);
@@ -254,7 +254,7 @@ static void expect_unknown_node(struct sm_world *w, u32 n, u32 nodeid)
 
 	KUNIT_EXPECT_NULL(w->test, sm_find(&w->nodes[n], CMAN_ACT_VIEW, 0));
 	w->nodes[n].nr_seen = 0;
-	sm_ticks(w, 12);
+	sm_run_ticks(w, 12);
 	status = sm_require(w->test, &w->nodes[n], CMAN_ACT_WAITING, 0);
 	KUNIT_EXPECT_EQ(w->test, status->action.wait.reason, CMAN_FORM_UNKNOWN_NODE);
 	KUNIT_EXPECT_EQ(w->test, status->action.wait.unknown_nodeid, nodeid);
@@ -268,16 +268,16 @@ static void unknown_cluster_blocks_test(struct kunit *test)
 	set_nodelist_size(w, 3);
 	sm_start(w, 1, 2);
 	sm_start(w, 2, 3);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[1]).members, 6);
 	set_nodelist_size(w, 1);
 	sm_start(w, 0, 1);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	expect_unknown_node(w, 0, 3);
 	/* The unknown nodes become unreachable. They may still write, so node 1 keeps waiting. */
 	w->cut[1] = BIT_ULL(0);
 	w->cut[2] = BIT_ULL(0);
-	sm_ticks(w, 100);
+	sm_run_ticks(w, 100);
 	expect_unknown_node(w, 0, 3);
 }
 
@@ -292,15 +292,15 @@ static void remembers_unknown_members_test(struct kunit *test)
 	set_nodelist_size(w, 3);
 	sm_start(w, 1, 2);
 	sm_start(w, 2, 3);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	set_nodelist_size(w, 1);
 	sm_start(w, 0, 1);
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	w->cut[1] = BIT_ULL(0) | BIT_ULL(2);
-	sm_ticks(w, 2);
+	sm_run_ticks(w, 2);
 	set_nodelist_size(w, 3);
 	sm_start(w, 2, 4);
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	sm_crash(w, 2, 100);
 	expect_unknown_node(w, 0, 2);
 }
@@ -313,15 +313,15 @@ static void unknown_cluster_seen_late_test(struct kunit *test)
 	set_nodelist_size(w, 3);
 	sm_start(w, 1, 2);
 	sm_start(w, 2, 3);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	set_nodelist_size(w, 1);
 	w->cut[0] = BIT_ULL(1) | BIT_ULL(2);
 	w->cut[1] = BIT_ULL(0);
 	w->cut[2] = BIT_ULL(0);
 	sm_start(w, 0, 1);
-	sm_ticks(w, 15);
+	sm_run_ticks(w, 15);
 	memset(w->cut, 0, sizeof(w->cut));
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	expect_unknown_node(w, 0, 3);
 }
 
@@ -336,7 +336,7 @@ static void unknown_node_blocks_test(struct kunit *test)
 	sm_start(w, 2, 3);
 	/* Only node 2 receives packets from node 3. It reports the unknown node to node 1. */
 	w->cut[2] = BIT_ULL(0);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	expect_unknown_node(w, 1, 3);
 	expect_unknown_node(w, 0, 3);
 	sm_crash(w, 2, 30);
@@ -352,13 +352,13 @@ static void nodelist_mismatch_blocks_test(struct kunit *test)
 	sm_start_nodes(w, 2, 1);
 	set_nodelist_size(w, 4);
 	sm_start(w, 2, 3);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	expect_unknown_node(w, 0, 3);
 	expect_unknown_node(w, 1, 3);
 	/* Correct the nodelist of node 3. */
 	set_nodelist_size(w, 3);
 	sm_start(w, 2, 4);
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
 }
 
@@ -367,9 +367,9 @@ static void minority_does_not_form_test(struct kunit *test)
 	struct sm_world *w = sm_world_create(test, 3, false);
 
 	sm_start(w, 2, 1);
-	sm_ticks(w, 100);
+	sm_run_ticks(w, 100);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_VIEW, 0));
-	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[2], CMAN_LOG_FORM_WAITING));
+	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[2], CMAN_LOG_FORM_WAITING));
 }
 
 /* Node 1 can send but not receive. The other nodes form a cluster without it. */
@@ -381,7 +381,7 @@ static void first_node_cannot_receive_test(struct kunit *test)
 	w->cut[1] = BIT_ULL(0);
 	w->cut[2] = BIT_ULL(0);
 	sm_start_nodes(w, 3, 1);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	view = sm_require(test, &w->nodes[1], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 2);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_VIEW, 0));
@@ -391,7 +391,7 @@ static void first_node_cannot_receive_test(struct kunit *test)
 /* A member that can send but not receive does not keep the others from forming a cluster. */
 static void member_cannot_receive_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_msg late = { .type = CMAN_MSG_CHALLENGE, .nonce = 4711 };
 	const struct sm_seen *view;
 
@@ -399,7 +399,7 @@ static void member_cannot_receive_test(struct kunit *test)
 	w->cut[2] = BIT_ULL(0);
 	sm_start(w, 1, 2);
 	sm_start(w, 2, 3);
-	sm_ticks(w, 80);
+	sm_run_ticks(w, 80);
 	view = sm_require(test, &w->nodes[1], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->generation, 1);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 2);
@@ -424,7 +424,7 @@ static void duplicate_is_no_founder_test(struct kunit *test)
 	w->cut[2] = BIT_ULL(0);
 	sm_start_nodes(w, 3, 1);
 	sm_start_clone(w, 2, 4);
-	sm_ticks(w, 40);
+	sm_run_ticks(w, 40);
 	view = sm_require(test, &w->nodes[0], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 2);
 	KUNIT_EXPECT_EQ(test, view->first_reason, VCS_LEAVE_ABSENT);
@@ -436,10 +436,10 @@ static void waits_for_all_test(struct kunit *test)
 
 	w->config.wait_for_all = true;
 	sm_start_nodes(w, 2, 1);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
 	sm_start(w, 2, 3);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
 }
 
@@ -455,23 +455,23 @@ static void promise_needs_heartbeat_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 0, 1, &msg), CMAN_DROP_STATE);
 	KUNIT_EXPECT_EQ(test, w->nr_wire, 0);
 	/* After a HELLO, the same request gets a promise. */
-	sm_ticks(w, 1);
+	sm_run_ticks(w, 1);
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 0, 1, &msg), CMAN_DROP_NONE);
 	sm_flush(w);
 }
 
 /* Three nodes that have exchanged heartbeats and not yet begun to form a cluster. */
-static struct sm_world *discovering_world(struct kunit *test)
+static struct sm_world *create_discovering_world(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
 
 	sm_start_nodes(w, 3, 1);
-	sm_ticks(w, 2);
+	sm_run_ticks(w, 2);
 	return w;
 }
 
 /* Returns a first view of the first @nr nodes. @tag is the first byte of its UUID. */
-static struct cman_state *first_view(struct sm_world *w, u32 nr, u8 tag)
+static struct cman_state *make_first_view(struct sm_world *w, u32 nr, u8 tag)
 {
 	struct cman_state *view = test_alloc(w->test, sizeof(*view));
 	u32 n;
@@ -527,7 +527,7 @@ static enum cman_drop send_promise(struct sm_world *w, u32 from, u64 number, u8 
 		.accepted_incarnation = w->nodes[2].incarnation,
 	};
 
-	set_value(w, &msg, first_view(w, 3, tag));
+	set_value(w, &msg, make_first_view(w, 3, tag));
 	return sm_inject(w, from, 0, &msg);
 }
 
@@ -540,11 +540,11 @@ static void highest_ballot_wins_test(struct kunit *test)
 	u32 first;
 
 	for (first = 1; first <= 2; first++) {
-		struct sm_world *w = discovering_world(test);
+		struct sm_world *w = create_discovering_world(test);
 
 		w->nodes[0].sm->bootstrap.ballot_nr = 9;
 		w->drop_type = CMAN_MSG_FORM_PREPARE;
-		sm_ticks(w, 10);
+		sm_run_ticks(w, 10);
 		KUNIT_EXPECT_EQ(test, send_promise(w, first, 9, 3), CMAN_DROP_STALE);
 		KUNIT_EXPECT_EQ(test, send_promise(w, first, 10, first), CMAN_DROP_NONE);
 		KUNIT_EXPECT_EQ(test, send_promise(w, 3 - first, 10, 3 - first), CMAN_DROP_NONE);
@@ -559,10 +559,10 @@ static void accepted_view_is_completed_test(struct kunit *test)
 	u32 acceptor;
 
 	for (acceptor = 0; acceptor < 2; acceptor++) {
-		struct sm_world *w = discovering_world(test);
+		struct sm_world *w = create_discovering_world(test);
 
-		KUNIT_ASSERT_EQ(test, send_request(w, acceptor, 1, first_view(w, 3, 7)), 0);
-		sm_ticks(w, 40);
+		KUNIT_ASSERT_EQ(test, send_request(w, acceptor, 1, make_first_view(w, 3, 7)), 0);
+		sm_run_ticks(w, 40);
 		KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).uuid.id[0], 7);
 	}
 }
@@ -570,30 +570,30 @@ static void accepted_view_is_completed_test(struct kunit *test)
 /* P1: during formation, an acceptor rejects ballots that are lower than the one it has promised. */
 static void formation_promise_is_kept_test(struct kunit *test)
 {
-	struct sm_world *w = discovering_world(test);
+	struct sm_world *w = create_discovering_world(test);
 
 	KUNIT_ASSERT_EQ(test, send_request(w, 1, 5, NULL), CMAN_DROP_NONE);
 	KUNIT_EXPECT_EQ(test, send_request(w, 1, 4, NULL), CMAN_DROP_STALE);
-	KUNIT_EXPECT_EQ(test, send_request(w, 1, 4, first_view(w, 3, 1)), CMAN_DROP_STALE);
-	KUNIT_EXPECT_EQ(test, send_request(w, 1, 5, first_view(w, 3, 1)), CMAN_DROP_NONE);
+	KUNIT_EXPECT_EQ(test, send_request(w, 1, 4, make_first_view(w, 3, 1)), CMAN_DROP_STALE);
+	KUNIT_EXPECT_EQ(test, send_request(w, 1, 5, make_first_view(w, 3, 1)), CMAN_DROP_NONE);
 }
 
 /* P2: the first view is decided only when a majority has accepted it. */
 static void formation_needs_majority_test(struct kunit *test)
 {
-	struct sm_world *w = discovering_world(test);
+	struct sm_world *w = create_discovering_world(test);
 
 	w->drop_type = CMAN_MSG_FORM_ACCEPTED;
-	sm_ticks(w, 40);
+	sm_run_ticks(w, 40);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
 }
 
 static void acceptor_checks_first_view_test(struct kunit *test)
 {
-	struct sm_world *w = discovering_world(test);
-	struct cman_state *view = first_view(w, 3, 1);
+	struct sm_world *w = create_discovering_world(test);
+	struct cman_state *view = make_first_view(w, 3, 1);
 
-	KUNIT_EXPECT_EQ(test, send_request(w, 1, 1, first_view(w, 1, 1)), CMAN_DROP_STATE);
+	KUNIT_EXPECT_EQ(test, send_request(w, 1, 1, make_first_view(w, 1, 1)), CMAN_DROP_STATE);
 	/* T2: the nodelist in the view differs from the acceptor's. */
 	w->nodes[1].sm->reconfig.stored = 1;
 	view->nodes = w->config.nodes;
@@ -609,22 +609,22 @@ static void acceptor_checks_first_view_test(struct kunit *test)
 static void acceptor_checks_proposer_test(struct kunit *test)
 {
 	struct cman_msg hello = { .type = CMAN_MSG_HELLO, .role = CMAN_ROLE_MEMBER };
-	struct sm_world *w = discovering_world(test);
+	struct sm_world *w = create_discovering_world(test);
 
 	/* P9: the acceptor has seen a member of another cluster. */
 	sm_inject(w, 3, 1, &hello);
 	KUNIT_EXPECT_EQ(test, send_request(w, 1, 1, NULL), CMAN_DROP_STATE);
 
 	/* S5: the acceptor has recently seen the proposer's previous incarnation. */
-	w = discovering_world(test);
+	w = create_discovering_world(test);
 	sm_start(w, 2, 3);
-	sm_ticks(w, 1);
+	sm_run_ticks(w, 1);
 	KUNIT_EXPECT_EQ(test, send_request(w, 1, 1, NULL), CMAN_DROP_STATE);
 
 	/* The proposer's heartbeats have different options. */
-	w = discovering_world(test);
+	w = create_discovering_world(test);
 	w->nodes[2].sm->options.dead_threshold++;
-	sm_ticks(w, 1);
+	sm_run_ticks(w, 1);
 	KUNIT_EXPECT_EQ(test, send_request(w, 1, 1, NULL), CMAN_DROP_OPTIONS);
 }
 

@@ -38,13 +38,13 @@ static enum cman_drop restore_checkpoint(struct sm_world *w, u32 n, u64 incarnat
 
 static void restart_is_transparent_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct sm_node *node = &w->nodes[0];
 	struct cman_status before;
 	struct checkpoint saved;
 
 	sm_submit(w, 1, 'x', 0);
-	sm_ticks(w, 2);
+	sm_run_ticks(w, 2);
 	before = sm_status_of(node);
 	saved = save_checkpoint(w, 0);
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_NONE,
@@ -54,9 +54,9 @@ static void restart_is_transparent_test(struct kunit *test)
 
 	/* The view does not change, and the node still takes part in decisions. */
 	node->nr_seen = 0;
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	sm_submit(w, 0, 'y', 0);
-	sm_ticks(w, 2);
+	sm_run_ticks(w, 2);
 	KUNIT_EXPECT_EQ(test, sm_status_of(node).generation, 1);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(node).quorate);
 	/*
@@ -93,14 +93,14 @@ static void expect_stored(struct sm_world *w, u8 *field, const char *name)
 /* Promises and accepted values survive a restart. */
 static void acceptor_state_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_acceptor *now = &w->nodes[1].sm->paxos.acceptor;
 	struct cman_acceptor *before = test_alloc(test, sizeof(*before));
 	struct checkpoint saved;
 
 	w->drop_type = CMAN_MSG_ACCEPTED;
 	sm_submit(w, 0, 'x', 0);
-	sm_ticks(w, 1);
+	sm_run_ticks(w, 1);
 	*before = *now;
 	KUNIT_ASSERT_NE(test, before->ballot, 0);
 	saved = save_checkpoint(w, 1);
@@ -123,7 +123,7 @@ static void acceptor_state_test(struct kunit *test)
  */
 static void forced_nodelist_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_sm *sm = w->nodes[1].sm;
 	struct cman_acceptor *acceptor = &sm->paxos.acceptor;
 	struct cman_nodelist *forced = &sm->config.nodes;
@@ -167,7 +167,7 @@ static void formation_state_test(struct kunit *test)
 
 	w->drop_type = CMAN_MSG_FORM_ACCEPTED;
 	sm_start_nodes(w, 2, 100);
-	sm_ticks(w, 15);
+	sm_run_ticks(w, 15);
 	KUNIT_ASSERT_NE(test, sm->bootstrap.accepted.ballot, 0);
 	sm->join.bound = 77;
 	EXPECT_STORED(w, sm->join.nr_responses);
@@ -182,7 +182,7 @@ static void formation_state_test(struct kunit *test)
 /* A change to any one of these fields requires a new checkpoint. */
 static void field_change_needs_checkpoint_test(struct kunit *test)
 {
-	struct cman_sm *sm = sm_world_formed(test, 3, false)->nodes[1].sm;
+	struct cman_sm *sm = sm_world_create_formed(test, 3, false)->nodes[1].sm;
 	struct cman_checkpoint_mark mark;
 
 	cman_checkpoint_summarize_state(sm, &mark);
@@ -199,7 +199,7 @@ static void field_change_needs_checkpoint_test(struct kunit *test)
 
 static void invalid_checkpoint_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct checkpoint saved = save_checkpoint(w, 0);
 	u64 incarnation = w->nodes[0].incarnation;
 	size_t len;

@@ -51,7 +51,7 @@ static void inject_evicted(struct sm_world *w, const struct vcs_uuid *uuid, u64 
 }
 
 /* Returns true if EVICTED was sent to OTHER_INCARNATION. Flushes all packets. */
-static bool evicted_was_sent(struct sm_world *w)
+static bool flush_and_find_evicted(struct sm_world *w)
 {
 	struct cman_msg msg;
 	bool sent = false;
@@ -73,39 +73,39 @@ static void expect_member(struct sm_world *w)
 }
 
 /* Returns a cluster in which node 1 has just lost quorum. */
-static struct sm_world *lose_quorum(struct kunit *test)
+static struct sm_world *create_inquorate_world(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 n;
 
 	w->nodes[1].off = true;
 	w->nodes[2].off = true;
 	for (n = 0; n < 40 && sm_status_of(&w->nodes[0]).quorate; n++)
-		sm_ticks(w, 1);
+		sm_run_ticks(w, 1);
 	KUNIT_ASSERT_LT(test, n, 40);
 	return w;
 }
 
 static void inquorate_node_is_evicted_test(struct kunit *test)
 {
-	struct sm_world *w = lose_quorum(test);
+	struct sm_world *w = create_inquorate_world(test);
 	const struct sm_seen *evicted;
 
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	inject_evicted(w, &other_uuid, w->nodes[0].incarnation);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_NONE);
 	evicted = sm_require(test, &w->nodes[0], CMAN_ACT_EVICTED, 0);
 	KUNIT_EXPECT_EQ(test, evicted->action.evicted.reason, VCS_LEAVE_INCONSISTENT);
-	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[0], CMAN_LOG_SELF_EVICT));
+	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[0], CMAN_LOG_SELF_EVICT));
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_ENDED);
 }
 
 /* A replayed EVICTED message is ignored, because it names an earlier incarnation of this node. */
 static void stale_eviction_is_ignored_test(struct kunit *test)
 {
-	struct sm_world *w = lose_quorum(test);
+	struct sm_world *w = create_inquorate_world(test);
 
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	inject_evicted(w, &other_uuid, w->nodes[0].incarnation - 1);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_STALE);
 	expect_member(w);
@@ -117,13 +117,13 @@ static void stale_eviction_is_ignored_test(struct kunit *test)
  */
 static void quorate_node_ignores_eviction_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
 	inject_evicted(w, &other_uuid, w->nodes[0].incarnation);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_UUID);
 	expect_member(w);
 
-	w = lose_quorum(test);
+	w = create_inquorate_world(test);
 	inject_evicted(w, &other_uuid, w->nodes[0].incarnation);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_UUID);
 	expect_member(w);
@@ -132,24 +132,24 @@ static void quorate_node_ignores_eviction_test(struct kunit *test)
 /* EVICTED is sent only by a quorate node, and only to an inquorate one. */
 static void only_quorate_node_evicts_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
 	inject_hello(w, &other_uuid, &w->config, true);
-	KUNIT_EXPECT_FALSE(test, evicted_was_sent(w));
+	KUNIT_EXPECT_FALSE(test, flush_and_find_evicted(w));
 	inject_hello(w, &other_uuid, &w->config, false);
-	KUNIT_EXPECT_TRUE(test, evicted_was_sent(w));
+	KUNIT_EXPECT_TRUE(test, flush_and_find_evicted(w));
 
-	w = lose_quorum(test);
+	w = create_inquorate_world(test);
 	inject_hello(w, &other_uuid, &w->config, false);
-	KUNIT_EXPECT_FALSE(test, evicted_was_sent(w));
+	KUNIT_EXPECT_FALSE(test, flush_and_find_evicted(w));
 }
 
 /* A single replayed HELLO from an earlier cluster does not evict a node that lacks quorum. */
 static void replayed_hello_test(struct kunit *test)
 {
-	struct sm_world *w = lose_quorum(test);
+	struct sm_world *w = create_inquorate_world(test);
 
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	inject_hello(w, &other_uuid, &w->config, true);
 	expect_member(w);
 }
@@ -163,7 +163,7 @@ static void replayed_options_test(struct kunit *test)
 	*before = w->config;
 	before->heartbeat_ms = 200;
 	sm_start(w, 0, 100);
-	sm_ticks(w, 5);
+	sm_run_ticks(w, 5);
 	inject_hello(w, &other_uuid, before, true);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_JOIN_REFUSED, 0));
 }
@@ -174,21 +174,21 @@ static void replayed_options_test(struct kunit *test)
  */
 static void forked_generation_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct vcs_uuid own = w->nodes[0].sm->state.uuid;
 	u64 incarnation = w->nodes[0].incarnation;
 
 	inject_hello(w, &own, &w->config, false);
-	KUNIT_EXPECT_TRUE(test, evicted_was_sent(w));
+	KUNIT_EXPECT_TRUE(test, flush_and_find_evicted(w));
 	inject_evicted(w, &own, incarnation);
 	expect_member(w);
 
-	w = lose_quorum(test);
+	w = create_inquorate_world(test);
 	own = w->nodes[0].sm->state.uuid;
 	incarnation = w->nodes[0].incarnation;
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	inject_hello(w, &own, &w->config, false);
-	KUNIT_EXPECT_FALSE(test, evicted_was_sent(w));
+	KUNIT_EXPECT_FALSE(test, flush_and_find_evicted(w));
 	inject_evicted(w, &own, incarnation);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_ENDED);
 }
@@ -199,7 +199,7 @@ static void forked_generation_test(struct kunit *test)
  */
 static void forked_decisions_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct cman_sm *sm = w->nodes[0].sm;
 	const struct cman_agreed_msg agreed = {
 		.nodeid = 3, .seq = 1, .data = "x", .len = 1,
@@ -259,7 +259,7 @@ static void inject_heartbeats(struct sm_world *w, u32 votes, u8 uuid, u32 ticks)
 
 	while (ticks--) {
 		inject_foreign(w, 0, &hello);
-		sm_ticks(w, 1);
+		sm_run_ticks(w, 1);
 	}
 }
 
@@ -269,7 +269,7 @@ static void inject_heartbeats(struct sm_world *w, u32 votes, u8 uuid, u32 ticks)
  */
 static void weaker_cluster_ends_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u8 own = w->nodes[0].sm->state.uuid.id[0];
 
 	inject_heartbeats(w, 2, 0, 40);
@@ -281,13 +281,13 @@ static void weaker_cluster_ends_test(struct kunit *test)
 	 */
 	inject_heartbeats(w, 4, 0xff, 19);
 	expect_member(w);
-	sm_ticks(w, 15);
+	sm_run_ticks(w, 15);
 	inject_heartbeats(w, 4, 0xff, 19);
 	expect_member(w);
 	inject_heartbeats(w, 4, 0xff, 3);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_EVICTED, 0));
 
-	w = sm_world_formed(test, 3, false);
+	w = sm_world_create_formed(test, 3, false);
 	KUNIT_ASSERT_GT(test, own, 0);
 	inject_heartbeats(w, 3, 0, 22);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_EVICTED, 0));
@@ -299,7 +299,7 @@ static void weaker_cluster_ends_test(struct kunit *test)
  */
 static void two_inquorate_clusters_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 5, false);
+	struct sm_world *w = sm_world_create_formed(test, 5, false);
 	u32 n;
 
 	for (n = 2; n < 5; n++)
@@ -311,13 +311,13 @@ static void two_inquorate_clusters_test(struct kunit *test)
 		w->cut[n] = 3;
 		sm_start(w, n, n + 10);
 	}
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[2]).members, 0x1c);
 	sm_crash(w, 4, 30);
 	KUNIT_ASSERT_FALSE(test, sm_status_of(&w->nodes[0]).quorate);
 	KUNIT_ASSERT_FALSE(test, sm_status_of(&w->nodes[2]).quorate);
 	memset(w->cut, 0, sizeof(w->cut));
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	for (n = 0; n < 2; n++)
 		KUNIT_EXPECT_NE(test, !sm_find(&w->nodes[n], CMAN_ACT_EVICTED, 0),
 				!sm_find(&w->nodes[n + 2], CMAN_ACT_EVICTED, 0));
@@ -326,7 +326,7 @@ static void two_inquorate_clusters_test(struct kunit *test)
 /* G2: a heartbeat from a later view shows that this node's view is outdated, so it loses quorum. */
 static void outdated_view_is_not_quorate_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_msg hello = {
 		.type = CMAN_MSG_HELLO, .role = CMAN_ROLE_MEMBER, .generation = 2,
 		.uuid = w->nodes[0].sm->state.uuid, .options = w->nodes[0].sm->options,
@@ -339,18 +339,18 @@ static void outdated_view_is_not_quorate_test(struct kunit *test)
 
 static void stalled_members_give_no_quorum_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
 	w->nodes[1].progress_age_ms = 2 * w->config.stall_ms;
 	w->nodes[2].progress_age_ms = 2 * w->config.stall_ms;
-	sm_ticks(w, 1);
+	sm_run_ticks(w, 1);
 	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[0]).quorate);
 }
 
 /* P10 also holds if the larger cluster consists of nodes that are not in the nodelist. */
 static void larger_foreign_cluster_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_msg hello = {
 		.type = CMAN_MSG_HELLO, .role = CMAN_ROLE_MEMBER,
 		.flags = CMAN_HELLO_QUORATE, .votes = 4,
@@ -359,7 +359,7 @@ static void larger_foreign_cluster_test(struct kunit *test)
 
 	for (i = 0; i < 30; i++) {
 		sm_inject(w, 3, 0, &hello);
-		sm_ticks(w, 1);
+		sm_run_ticks(w, 1);
 	}
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_EVICTED, 0));
 }
@@ -367,7 +367,7 @@ static void larger_foreign_cluster_test(struct kunit *test)
 /* P2, P5: only the members of this cluster take part in a ballot. */
 static void foreign_ballot_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_msg msg = {
 		.type = CMAN_MSG_PREPARE, .generation = 1, .ballot = 9ULL << 32 | 3,
 		.slot = w->nodes[1].sm->paxos.slot + 1,
@@ -394,7 +394,7 @@ static void foreign_ballot_test(struct kunit *test)
  */
 static void foreign_leave_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_msg msg = { .type = CMAN_MSG_LEAVE, .generation = 1 };
 
 	msg.uuid = w->nodes[0].sm->state.uuid;
@@ -405,7 +405,7 @@ static void foreign_leave_test(struct kunit *test)
 /* P2, P4: a delayed reply to an earlier ballot does not count for the current one. */
 static void reply_to_earlier_ballot_test(struct kunit *test)
 {
-	struct cman_paxos *paxos = &sm_world_formed(test, 3, false)->nodes[0].sm->paxos;
+	struct cman_paxos *paxos = &sm_world_create_formed(test, 3, false)->nodes[0].sm->paxos;
 	u64 earlier = paxos->leader.ballot;
 
 	KUNIT_ASSERT_TRUE(test, cman_paxos_prepare(paxos));

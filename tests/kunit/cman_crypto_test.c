@@ -137,7 +137,7 @@ static void fresh_nonce_test(struct kunit *test)
 	KUNIT_EXPECT_NE(test, 0, memcmp(a.nonce, b.nonce, sizeof(a.nonce)));
 }
 
-static void nonce_of(const struct cman_outer *outer, const char *message, u8 *nonce)
+static void seal_and_get_nonce(const struct cman_outer *outer, const char *message, u8 *nonce)
 {
 	struct cman_outer copy = *outer;
 	u8 packet[PACKET_LEN] = {};
@@ -156,21 +156,21 @@ static void same_random_seed_test(struct kunit *test)
 	char message[] = MESSAGE;
 	struct cman_outer outer;
 
-	nonce_of(&sent, message, nonce);
-	nonce_of(&sent, message, other);
+	seal_and_get_nonce(&sent, message, nonce);
+	seal_and_get_nonce(&sent, message, other);
 	KUNIT_EXPECT_EQ(test, 0, memcmp(nonce, other, sizeof(nonce)));
 
 	message[MESSAGE_LEN - 1] ^= 1;
-	nonce_of(&sent, message, other);
+	seal_and_get_nonce(&sent, message, other);
 	KUNIT_EXPECT_NE(test, 0, memcmp(nonce, other, sizeof(nonce)));
 
 	outer = sent;
 	outer.seq++;
-	nonce_of(&outer, MESSAGE, other);
+	seal_and_get_nonce(&outer, MESSAGE, other);
 	KUNIT_EXPECT_NE(test, 0, memcmp(nonce, other, sizeof(nonce)));
 	outer = sent;
 	outer.nodeid++;
-	nonce_of(&outer, MESSAGE, other);
+	seal_and_get_nonce(&outer, MESSAGE, other);
 	KUNIT_EXPECT_NE(test, 0, memcmp(nonce, other, sizeof(nonce)));
 }
 

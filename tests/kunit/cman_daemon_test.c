@@ -16,14 +16,14 @@ static void start_as_daemons(struct sm_world *w)
 	w->config.discard_on_view_change = true;
 	w->config.single_decision = true;
 	sm_start_nodes(w, w->config.nodes.nr, 100);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	for (n = 0; n < w->config.nodes.nr; n++) {
 		KUNIT_ASSERT_TRUE(w->test, sm_status_of(&w->nodes[n]).quorate);
 		w->nodes[n].nr_seen = 0;
 	}
 }
 
-static struct sm_world *daemon_world(struct kunit *test, u32 nr)
+static struct sm_world *create_daemon_world(struct kunit *test, u32 nr)
 {
 	struct sm_world *w = sm_world_create(test, nr, false);
 
@@ -38,48 +38,48 @@ static void report_lost(struct sm_world *w, u32 n, u64 nodes)
 		.lost = { .nodes = nodes },
 	};
 
-	sm_event(w, n, &event);
+	sm_send_event(w, n, &event);
 	sm_flush(w);
 }
 
 static void hold_extends_timeout_test(struct kunit *test)
 {
-	struct sm_world *w = daemon_world(test, 3);
+	struct sm_world *w = create_daemon_world(test, 3);
 
 	/* The daemon is down but its node is connected, so the peers wait. */
 	w->nodes[2].off = true;
-	sm_ticks(w, HOLD_TICKS - 5);
+	sm_run_ticks(w, HOLD_TICKS - 5);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_SUSPECT, 0));
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 	/* The peers wait only until hold_ms has expired. */
-	sm_ticks(w, 15);
+	sm_run_ticks(w, 15);
 	KUNIT_ASSERT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
 
 static void return_within_hold_test(struct kunit *test)
 {
-	struct sm_world *w = daemon_world(test, 3);
+	struct sm_world *w = create_daemon_world(test, 3);
 
 	w->nodes[2].off = true;
-	sm_ticks(w, HOLD_TICKS - 5);
+	sm_run_ticks(w, HOLD_TICKS - 5);
 	w->nodes[2].off = false;
-	sm_ticks(w, HOLD_TICKS);
+	sm_run_ticks(w, HOLD_TICKS);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
 }
 
 static void silent_coordinator_test(struct kunit *test)
 {
-	struct sm_world *w = daemon_world(test, 3);
+	struct sm_world *w = create_daemon_world(test, 3);
 
 	/* The coordinator is not removed, but another node takes over its role. */
 	w->nodes[0].off = true;
-	sm_ticks(w, w->config.dead_threshold + 5);
+	sm_run_ticks(w, w->config.dead_threshold + 5);
 	sm_submit(w, 1, 'x', 0);
 	sm_flush(w);
-	sm_ticks(w, 5);
+	sm_run_ticks(w, 5);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_DELIVER, 0));
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, 7);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).coordinator, 2);
@@ -87,12 +87,12 @@ static void silent_coordinator_test(struct kunit *test)
 
 static void lost_node_is_removed_test(struct kunit *test)
 {
-	struct sm_world *w = daemon_world(test, 3);
+	struct sm_world *w = create_daemon_world(test, 3);
 
 	w->nodes[2].off = true;
 	report_lost(w, 0, BIT_ULL(2));
 	report_lost(w, 1, BIT_ULL(2));
-	sm_ticks(w, 4);
+	sm_run_ticks(w, 4);
 	KUNIT_ASSERT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_SUSPECT, 0));
 	KUNIT_EXPECT_EQ(test, sm_find(&w->nodes[0], CMAN_ACT_SUSPECT, 0)->
 			action.suspect.reason, CMAN_SUSPECT_LOST);
@@ -102,7 +102,7 @@ static void lost_node_is_removed_test(struct kunit *test)
 
 static void isolated_node_loses_quorum_test(struct kunit *test)
 {
-	struct sm_world *w = daemon_world(test, 3);
+	struct sm_world *w = create_daemon_world(test, 3);
 
 	/* The minority loses its quorum immediately. */
 	w->cut[0] = ~0ULL;
@@ -110,16 +110,16 @@ static void isolated_node_loses_quorum_test(struct kunit *test)
 	w->cut[2] = BIT_ULL(0);
 	report_lost(w, 0, BIT_ULL(1) | BIT_ULL(2));
 	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[0]).quorate);
-	sm_ticks(w, 10);
+	sm_run_ticks(w, 10);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
 }
 
 static void heartbeat_cancels_loss_test(struct kunit *test)
 {
-	struct sm_world *w = daemon_world(test, 3);
+	struct sm_world *w = create_daemon_world(test, 3);
 
 	report_lost(w, 0, BIT_ULL(2));
-	sm_ticks(w, 10);
+	sm_run_ticks(w, 10);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).unreachable, 0);
@@ -127,24 +127,24 @@ static void heartbeat_cancels_loss_test(struct kunit *test)
 
 static void discard_on_view_change_test(struct kunit *test)
 {
-	struct sm_world *w = daemon_world(test, 3);
+	struct sm_world *w = create_daemon_world(test, 3);
 
 	/* The view changes before this message is decided. */
 	w->drop_type = CMAN_MSG_SUBMIT;
 	sm_submit(w, 1, 'x', 0);
-	sm_ticks(w, 1);
+	sm_run_ticks(w, 1);
 	w->nodes[2].off = true;
 	report_lost(w, 0, BIT_ULL(2));
 	report_lost(w, 1, BIT_ULL(2));
-	sm_ticks(w, 4);
+	sm_run_ticks(w, 4);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[1]).members, 3);
 	w->drop_type = 0;
-	sm_ticks(w, 5);
+	sm_run_ticks(w, 5);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_DELIVER, 0));
 	/* The sequence number of the discarded message is reused for the next message. */
 	sm_submit(w, 1, 'y', 0);
 	sm_flush(w);
-	sm_ticks(w, 2);
+	sm_run_ticks(w, 2);
 	KUNIT_ASSERT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0));
 	KUNIT_EXPECT_EQ(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0)->byte, 'y');
 }
@@ -168,7 +168,7 @@ static void single_decision_test(struct kunit *test)
 }
 
 /* Node 1 proposes a message, but receives no ACCEPTED reply. */
-static struct sm_world *undecided_proposal(struct kunit *test, u32 nr)
+static struct sm_world *create_undecided_world(struct kunit *test, u32 nr)
 {
 	struct sm_world *w = sm_world_create(test, nr, false);
 
@@ -183,14 +183,14 @@ static struct sm_world *undecided_proposal(struct kunit *test, u32 nr)
 
 static void early_delivery_test(struct kunit *test)
 {
-	struct sm_world *w = undecided_proposal(test, 3);
+	struct sm_world *w = create_undecided_world(test, 3);
 	u32 n;
 
 	/* The proposer and one acceptor are a majority, so the message is decided. */
 	for (n = 1; n < 3; n++)
 		KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_DELIVER, 0));
 	w->drop_type = 0;
-	sm_ticks(w, 2);
+	sm_run_ticks(w, 2);
 	for (n = 0; n < 3; n++) {
 		KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_DELIVER, 0));
 		KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_DELIVER, 1));
@@ -205,14 +205,14 @@ static void early_delivery_test(struct kunit *test)
 
 static void early_delivery_needs_majority_test(struct kunit *test)
 {
-	struct sm_world *w = undecided_proposal(test, 5);
+	struct sm_world *w = create_undecided_world(test, 5);
 	u32 n;
 
 	/* Each acceptor can count only two of the five votes: its own and the proposer's. */
 	for (n = 1; n < 5; n++)
 		KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_DELIVER, 0));
 	w->drop_type = 0;
-	sm_ticks(w, 2);
+	sm_run_ticks(w, 2);
 	for (n = 0; n < 5; n++)
 		KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_DELIVER, 0));
 }
@@ -220,14 +220,14 @@ static void early_delivery_needs_majority_test(struct kunit *test)
 /* Only the proposer decides a view, even if it and one acceptor are a majority. */
 static void view_needs_proposer_test(struct kunit *test)
 {
-	struct sm_world *w = undecided_proposal(test, 3);
+	struct sm_world *w = create_undecided_world(test, 3);
 	struct cman_event leave = { .type = CMAN_EV_LEAVE };
 
 	w->drop_type = 0;
-	sm_ticks(w, 2);
+	sm_run_ticks(w, 2);
 	w->drop_type = CMAN_MSG_ACCEPTED;
-	sm_event(w, 2, &leave);
-	sm_ticks(w, 2);
+	sm_send_event(w, 2, &leave);
+	sm_run_ticks(w, 2);
 	KUNIT_EXPECT_EQ(test, w->nodes[1].sm->paxos.acceptor.value[0], CMAN_VALUE_VIEW);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).generation, 1);
 }

@@ -5,7 +5,7 @@
 
 static void dead_node_is_removed_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *view, *suspect;
 
 	sm_crash(w, 0, 20);
@@ -24,13 +24,13 @@ static void removal_needs_majority_test(struct kunit *test)
 {
 	struct sm_world *w;
 
-	w = sm_world_formed(test, 4, false);
+	w = sm_world_create_formed(test, 4, false);
 	sm_crash(w, 0, 30);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).generation, 2);
 	/* Three of the four nodes are left. After two more failures, there is no majority. */
 	w->nodes[1].off = true;
 	w->nodes[2].off = true;
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[3]).generation, 2);
 	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[3]).quorate);
 }
@@ -38,7 +38,7 @@ static void removal_needs_majority_test(struct kunit *test)
 /* An admitted node missed its first view, and formed another cluster instead. */
 static void member_in_other_cluster_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 4, false);
+	struct sm_world *w = sm_world_create_formed(test, 4, false);
 	struct cman_msg hello = {
 		.type = CMAN_MSG_HELLO,
 		.role = CMAN_ROLE_MEMBER,
@@ -59,7 +59,7 @@ static void member_in_other_cluster_test(struct kunit *test)
 			sm_flush(w);
 		}
 		KUNIT_EXPECT_LT(test, sm->detect.peers[3].member.slot, 1000);
-		sm_ticks(w, 1);
+		sm_run_ticks(w, 1);
 	}
 	/* The node is removed before its heartbeats time out. */
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 2);
@@ -68,7 +68,7 @@ static void member_in_other_cluster_test(struct kunit *test)
 
 static void pause_is_not_a_failure_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 n;
 
 	/*
@@ -82,29 +82,29 @@ static void pause_is_not_a_failure_test(struct kunit *test)
 	w->nodes[2].late_ms = 1800;
 	/* The processes on node 3 were paused too, which does not count as a stall. */
 	w->nodes[2].progress_age_ms = 1800;
-	sm_ticks(w, 1);
+	sm_run_ticks(w, 1);
 	w->nodes[0].late_ms = 0;
 	w->nodes[1].late_ms = 0;
 	w->nodes[2].late_ms = 0;
 	/* The processes resume a little later than the ticks. */
 	for (n = 0; n < 5; n++) {
 		w->nodes[2].progress_age_ms += 100;
-		sm_ticks(w, 1);
+		sm_run_ticks(w, 1);
 	}
 	w->nodes[2].progress_age_ms = 0;
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_SUSPECT, 0));
-	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[2], CMAN_LOG_STARVED));
+	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[2], CMAN_LOG_STARVED));
 }
 
 static void stalled_node_is_evicted_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *evicted;
 
 	w->nodes[0].progress_age_ms = 1001;
-	sm_ticks(w, 10);
+	sm_run_ticks(w, 10);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).generation, 2);
 	evicted = sm_require(test, &w->nodes[0], CMAN_ACT_EVICTED, 0);
 	KUNIT_EXPECT_EQ(test, evicted->action.evicted.reason, VCS_LEAVE_FAILED);
@@ -112,13 +112,13 @@ static void stalled_node_is_evicted_test(struct kunit *test)
 
 static void broken_link_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *evicted;
 
 	w->cut[0] = BIT_ULL(2);
-	sm_ticks(w, 40);
+	sm_run_ticks(w, 40);
 	w->cut[0] = 0;
-	sm_ticks(w, 2);
+	sm_run_ticks(w, 2);
 	evicted = sm_require(test, &w->nodes[2], CMAN_ACT_EVICTED, 0);
 	KUNIT_EXPECT_EQ(test, evicted->action.evicted.reason, VCS_LEAVE_REMOVED);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, 3);
@@ -147,18 +147,18 @@ static u32 count_delivered(const struct sm_node *node)
  */
 static void eviction_must_keep_quorum_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 4, false);
+	struct sm_world *w = sm_world_create_formed(test, 4, false);
 	u32 n;
 
 	cut_link(w, 0, 1);
 	cut_link(w, 2, 3);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	for (n = 0; n < 4; n++)
 		w->nodes[n].nr_seen = 0;
 	for (n = 0; n < 3 * CMAN_RING; n++) {
 		sm_submit(w, n % 4 == 1 ? 0 : n % 4, n, 0);
 		sm_flush(w);
-		sm_ticks(w, 2);
+		sm_run_ticks(w, 2);
 	}
 	for (n = 0; n < 4; n++)
 		KUNIT_EXPECT_EQ_MSG(test, count_delivered(&w->nodes[n]),
@@ -173,15 +173,15 @@ static void join_enables_eviction_test(struct kunit *test)
 	const struct sm_seen *view;
 
 	sm_start_nodes(w, 4, 100);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, 15);
 	cut_link(w, 0, 1);
 	cut_link(w, 2, 3);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 	w->nodes[0].nr_seen = 0;
 	sm_start(w, 4, 104);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	view = sm_require(test, &w->nodes[0], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 5);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 21);
@@ -190,12 +190,12 @@ static void join_enables_eviction_test(struct kunit *test)
 
 static void minority_removes_no_node_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
 	w->cut[2] = 3;
 	w->cut[0] = 4;
 	w->cut[1] = 4;
-	sm_ticks(w, 100);
+	sm_run_ticks(w, 100);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_VIEW, 0));
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_FENCE, 0));
 	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[2]).quorate);
@@ -205,21 +205,21 @@ static void minority_removes_no_node_test(struct kunit *test)
 /* A pause restarts the timeout of a pending eviction. */
 static void pause_restarts_eviction_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 n;
 
 	w->cut[2] = ~0ULL;
 	for (n = 0; n < 20 && !w->nodes[0].sm->detect.evict; n++)
-		sm_ticks(w, 1);
+		sm_run_ticks(w, 1);
 	KUNIT_ASSERT_LT(test, n, 20);
 	w->cut[2] = 0;
 	w->now += 900;
 	for (n = 0; n < 3; n++)
 		w->nodes[n].late_ms = 900;
-	sm_ticks(w, 1);
+	sm_run_ticks(w, 1);
 	for (n = 0; n < 3; n++)
 		w->nodes[n].late_ms = 0;
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 	/* A dead node is still removed, however often the other nodes are paused. */
 	w->nodes[2].off = true;
@@ -227,7 +227,7 @@ static void pause_restarts_eviction_test(struct kunit *test)
 		w->nodes[n].late_ms = 300;
 	for (n = 0; n < 60; n++) {
 		w->now += 300;
-		sm_ticks(w, 1);
+		sm_run_ticks(w, 1);
 	}
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 2);
 }
@@ -235,19 +235,19 @@ static void pause_restarts_eviction_test(struct kunit *test)
 /* After a complete outage, a node that returns slightly later is not declared dead. */
 static void late_return_after_outage_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 late, n;
 
 	/* A hypervisor may resume its guests 1.5 seconds apart. */
 	for (late = 1; late < 25; late += 2) {
 		for (n = 0; n < 3; n++)
 			w->cut[n] = ~0ULL;
-		sm_ticks(w, 30);
+		sm_run_ticks(w, 30);
 		w->cut[0] = BIT_ULL(2);
 		w->cut[1] = BIT_ULL(2);
-		sm_ticks(w, late);
+		sm_run_ticks(w, late);
 		memset(w->cut, 0, sizeof(w->cut));
-		sm_ticks(w, 20);
+		sm_run_ticks(w, 20);
 		for (n = 0; n < 3; n++) {
 			struct cman_status status = sm_status_of(&w->nodes[n]);
 
@@ -258,10 +258,10 @@ static void late_return_after_outage_test(struct kunit *test)
 	/* A node that does not return is removed. */
 	for (n = 0; n < 3; n++)
 		w->cut[n] = ~0ULL;
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	w->nodes[2].off = true;
 	memset(w->cut, 0, sizeof(w->cut));
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 2);
 }
 
@@ -270,23 +270,23 @@ static void late_return_after_outage_test(struct kunit *test)
  */
 static void links_recover_one_by_one_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 n;
 
 	for (n = 0; n < 3; n++)
 		w->cut[n] = ~0ULL;
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	w->cut[0] = BIT_ULL(2);
 	w->cut[1] = BIT_ULL(2);
-	sm_ticks(w, w->config.dead_threshold - 1);
+	sm_run_ticks(w, w->config.dead_threshold - 1);
 	w->cut[0] = 0;
 	w->cut[2] = BIT_ULL(1);
-	sm_ticks(w, w->config.dead_threshold / 2);
+	sm_run_ticks(w, w->config.dead_threshold / 2);
 	/* The link between nodes 2 and 3 is still down, but neither is evicted. */
-	KUNIT_EXPECT_FALSE(test, sm_logged(&w->nodes[0], CMAN_LOG_EVICT));
+	KUNIT_EXPECT_FALSE(test, sm_has_logged(&w->nodes[0], CMAN_LOG_EVICT));
 	w->cut[1] = 0;
 	w->cut[2] = 0;
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
 }
@@ -298,18 +298,18 @@ static void simulate_outage(struct sm_world *w, u32 ticks)
 
 	for (n = 0; n < 3; n++)
 		w->cut[n] = ~0ULL;
-	sm_ticks(w, ticks);
+	sm_run_ticks(w, ticks);
 	w->cut[0] = BIT_ULL(2);
 	w->cut[1] = BIT_ULL(2);
 }
 
-static struct sm_world *after_outage(struct kunit *test, u32 ticks)
+static struct sm_world *create_world_after_outage(struct kunit *test, u32 ticks)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
 
 	w->config.join_wait_ms = 10000;
 	sm_start_nodes(w, 3, 100);
-	sm_ticks(w, 100);
+	sm_run_ticks(w, 100);
 	simulate_outage(w, ticks);
 	return w;
 }
@@ -317,12 +317,12 @@ static struct sm_world *after_outage(struct kunit *test, u32 ticks)
 /* Expect node 3 to stay a member for about @ticks, and to be removed within another second. */
 static void expect_grace(struct kunit *test, struct sm_world *w, u32 ticks)
 {
-	sm_ticks(w, ticks - 3);
+	sm_run_ticks(w, ticks - 3);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
-	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[0], CMAN_LOG_GRACE_PERIOD));
+	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[0], CMAN_LOG_GRACE_PERIOD));
 	KUNIT_EXPECT_EQ_MSG(test, sm_status_of(&w->nodes[0]).members, 7,
 			    "expected a grace period of %u ticks", ticks);
-	sm_ticks(w, 13);
+	sm_run_ticks(w, 13);
 	KUNIT_EXPECT_EQ_MSG(test, sm_status_of(&w->nodes[0]).members, 3,
 			    "expected a grace period of %u ticks", ticks);
 }
@@ -330,10 +330,10 @@ static void expect_grace(struct kunit *test, struct sm_world *w, u32 ticks)
 /* The grace period grows with the outage. The first 10 ticks pass undetected and do not count. */
 static void grace_grows_with_outage_test(struct kunit *test)
 {
-	expect_grace(test, after_outage(test, 20), 30);
-	expect_grace(test, after_outage(test, 50), 80);
+	expect_grace(test, create_world_after_outage(test, 20), 30);
+	expect_grace(test, create_world_after_outage(test, 50), 80);
 	/* The longest grace period is join_wait plus three seconds. */
-	expect_grace(test, after_outage(test, 300), 130);
+	expect_grace(test, create_world_after_outage(test, 300), 130);
 }
 
 /*
@@ -342,30 +342,30 @@ static void grace_grows_with_outage_test(struct kunit *test)
  */
 static void interrupted_outage_test(struct kunit *test)
 {
-	struct sm_world *w = after_outage(test, 300);
+	struct sm_world *w = create_world_after_outage(test, 300);
 
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	simulate_outage(w, 20);
 	expect_grace(test, w, 130);
 }
 
 static void earlier_outage_does_not_count_test(struct kunit *test)
 {
-	struct sm_world *w = after_outage(test, 300);
+	struct sm_world *w = create_world_after_outage(test, 300);
 
 	memset(w->cut, 0, sizeof(w->cut));
-	sm_ticks(w, 140);
+	sm_run_ticks(w, 140);
 	simulate_outage(w, 20);
 	expect_grace(test, w, 30);
 }
 
 static void return_within_grace_period_test(struct kunit *test)
 {
-	struct sm_world *w = after_outage(test, 100);
+	struct sm_world *w = create_world_after_outage(test, 100);
 
-	sm_ticks(w, 120);
+	sm_run_ticks(w, 120);
 	memset(w->cut, 0, sizeof(w->cut));
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).generation, 1);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[2]).quorate);
 }
@@ -373,12 +373,12 @@ static void return_within_grace_period_test(struct kunit *test)
 /* The grace period ends early if the missing node restarts: its old incarnation cannot return. */
 static void restart_ends_grace_period_test(struct kunit *test)
 {
-	struct sm_world *w = after_outage(test, 100);
+	struct sm_world *w = create_world_after_outage(test, 100);
 
-	sm_ticks(w, 5);
+	sm_run_ticks(w, 5);
 	memset(w->cut, 0, sizeof(w->cut));
 	sm_start(w, 2, 200);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	KUNIT_EXPECT_GT(test, sm_status_of(&w->nodes[0]).generation, 1);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).members, 7);
 }

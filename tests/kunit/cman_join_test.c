@@ -7,15 +7,15 @@
 
 static void clean_leave_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_event leave = { .type = CMAN_EV_LEAVE };
 	const struct sm_seen *view;
 	u32 n;
 
 	for (n = 0; n < 3; n++) {
-		sm_event(w, n, &leave);
+		sm_send_event(w, n, &leave);
 		sm_flush(w);
-		sm_ticks(w, 5);
+		sm_run_ticks(w, 5);
 		KUNIT_EXPECT_NOT_NULL_MSG(test,
 					  sm_find(&w->nodes[n], CMAN_ACT_LEFT, 0),
 					  "node %u", n + 1);
@@ -29,12 +29,12 @@ static void clean_leave_test(struct kunit *test)
 
 static void rejoin_counts_as_fenced_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *query;
 
 	/* A node that rejoins from the same kernel, with its I/O drained, counts as fenced. */
 	sm_start(w, 2, 102);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_MEMBER);
 	query = sm_require(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
 	KUNIT_EXPECT_TRUE(test, query->action.query_admit.prev_fenced);
@@ -42,27 +42,27 @@ static void rejoin_counts_as_fenced_test(struct kunit *test)
 
 	/* After a reboot without reboot_fences, old I/O may still be queued. */
 	sm_start(w, 2, 555);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	query = sm_require(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
 	KUNIT_EXPECT_FALSE(test, query->action.query_admit.prev_fenced);
 }
 
 static void denied_join_is_blocked_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
 	w->nodes[0].deny_joins = true;
 	sm_start(w, 2, 555);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_JOINING);
-	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[0], CMAN_LOG_JOIN_BLOCKED));
+	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[0], CMAN_LOG_JOIN_BLOCKED));
 	/* P6: a reply to an earlier query does not admit the node. */
 	w->nodes[0].sm->admit.joiners[2].admit_cookie = 5;
-	sm_event(w, 0, &(struct cman_event){ .type = CMAN_EV_ADMIT, .admit = { 4, true } });
+	sm_send_event(w, 0, &(struct cman_event){ .type = CMAN_EV_ADMIT, .admit = { 4, true } });
 	KUNIT_EXPECT_FALSE(test, w->nodes[0].sm->admit.joiners[2].admitted);
-	sm_event(w, 0, &(struct cman_event){ .type = CMAN_EV_ADMIT, .admit = { 5, false } });
+	sm_send_event(w, 0, &(struct cman_event){ .type = CMAN_EV_ADMIT, .admit = { 5, false } });
 	w->nodes[0].deny_joins = false;
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_MEMBER);
 	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->state.members[2].flags, 0);
 }
@@ -82,19 +82,19 @@ static u32 count_admit_queries(const struct sm_node *node)
  */
 static void decision_voids_admission_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 before;
 
 	sm_crash(w, 2, 20);
 	w->drop_type = CMAN_MSG_ACCEPT;
 	sm_submit(w, 0, 'x', 0);
 	sm_start(w, 2, 555);
-	sm_ticks(w, 5);
+	sm_run_ticks(w, 5);
 	before = count_admit_queries(&w->nodes[0]);
 	KUNIT_EXPECT_GT(test, before, 0);
 	w->nodes[0].deny_joins = true;
 	w->drop_type = 0;
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0));
 	KUNIT_EXPECT_GT(test, count_admit_queries(&w->nodes[0]), before);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_JOINING);
@@ -104,7 +104,7 @@ static void decision_voids_admission_test(struct kunit *test)
 	for (before = 0; before < 20; before++) {
 		sm_submit(w, 0, 'y', 0);
 		sm_submit(w, 1, 'z', 0);
-		sm_ticks(w, 1);
+		sm_run_ticks(w, 1);
 	}
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_MEMBER);
 }
@@ -115,7 +115,7 @@ static void decision_voids_admission_test(struct kunit *test)
  */
 static void quorum_voids_admission_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 n;
 
 	sm_crash(w, 2, 20);
@@ -125,22 +125,22 @@ static void quorum_voids_admission_test(struct kunit *test)
 	sm_flush(w);
 	w->cut[1] = BIT_ULL(0);
 	w->nodes[0].late_ms = 900;	/* defers failure detection */
-	sm_ticks(w, 1);
+	sm_run_ticks(w, 1);
 	w->nodes[0].late_ms = 0;
 	sm_start(w, 2, 555);
 	for (n = 0; n < 14 && sm_status_of(&w->nodes[0]).quorate; n++)
-		sm_ticks(w, 1);
+		sm_run_ticks(w, 1);
 	KUNIT_ASSERT_LT(test, n, 14);
-	sm_ticks(w, 3);
+	sm_run_ticks(w, 3);
 	KUNIT_ASSERT_FALSE(test, sm_status_of(&w->nodes[0]).unreachable & BIT_ULL(1));
 	KUNIT_ASSERT_TRUE(test, w->nodes[0].sm->admit.joiners[2].admitted);
 	w->nodes[0].deny_joins = true;
 	w->cut[1] = 0;
-	sm_ticks(w, 10);
+	sm_run_ticks(w, 10);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_JOINING);
 	w->nodes[0].deny_joins = false;
-	sm_ticks(w, 10);
+	sm_run_ticks(w, 10);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_MEMBER);
 }
 
@@ -153,10 +153,10 @@ static void clone_is_refused_test(struct kunit *test)
 
 	w->config.reboot_fences = true;
 	sm_start_nodes(w, 3, 100);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
 	sm_start_clone(w, 2, 555);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	refused = sm_require(test, &w->nodes[SM_CLONE], CMAN_ACT_JOIN_REFUSED, 0);
 	KUNIT_EXPECT_EQ(test, refused->action.refused.option, CMAN_OPT_NODEID_IN_USE);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
@@ -167,11 +167,11 @@ static void clone_is_refused_test(struct kunit *test)
 	sm_start_clone(w, 2, 556);
 	for (n = 0; sm_status_of(&w->nodes[2]).role == CMAN_ROLE_MEMBER; n++) {
 		KUNIT_ASSERT_LT(test, n, 60);
-		sm_ticks(w, 1);
+		sm_run_ticks(w, 1);
 	}
-	sm_ticks(w, 9);
+	sm_run_ticks(w, 9);
 	KUNIT_EXPECT_NE(test, sm_status_of(&w->nodes[SM_CLONE]).role, CMAN_ROLE_MEMBER);
-	sm_ticks(w, 10);
+	sm_run_ticks(w, 10);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[SM_CLONE]).role, CMAN_ROLE_MEMBER);
 }
 
@@ -181,13 +181,13 @@ static void clone_is_refused_test(struct kunit *test)
  */
 static void memory_clone_needs_fence_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *query;
 
 	sm_crash(w, 2, 20);
 	w->nodes[0].nr_seen = 0;
 	sm_start_clone(w, 2, 102);
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	query = sm_require(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
 	KUNIT_EXPECT_FALSE(test, query->action.query_admit.prev_fenced);
 }
@@ -195,14 +195,14 @@ static void memory_clone_needs_fence_test(struct kunit *test)
 /* If a node restarts before its failure is detected, one view replaces it without a fence. */
 static void quick_restart_needs_no_fence_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *view;
 
 	sm_crash(w, 1, 2);
 	sm_start(w, 1, 101);
-	sm_ticks(w, 5);
+	sm_run_ticks(w, 5);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
-	sm_ticks(w, 12);
+	sm_run_ticks(w, 12);
 	view = sm_require(test, &w->nodes[0], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 3);
 	KUNIT_EXPECT_EQ(test, view->flags, VCS_MEMBER_PREV_FENCED);
@@ -218,37 +218,37 @@ static void shared_machine_id_test(struct kunit *test)
 	w->config.reboot_fences = true;
 	w->same_machine_id = true;
 	sm_start_nodes(w, 3, 100);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	sm_start(w, 2, 555);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	query = sm_require(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
 	KUNIT_EXPECT_FALSE(test, query->action.query_admit.prev_fenced);
 }
 
 static void option_mismatch_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *refused;
 
 	sm_crash(w, 2, 20);
 	w->config.reboot_fences = true;
 	sm_start(w, 2, 102);
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	refused = sm_require(test, &w->nodes[2], CMAN_ACT_JOIN_REFUSED, 0);
 	KUNIT_EXPECT_EQ(test, refused->action.refused.option, CMAN_OPT_REBOOT_FENCES);
-	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[0], CMAN_LOG_REFUSED));
+	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[0], CMAN_LOG_REFUSED));
 }
 
 static void replayed_join_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_msg msg = { .type = CMAN_MSG_JOIN };
 
 	sm_crash(w, 2, 30);
 	for (msg.nonce = 0; msg.nonce < 50; msg.nonce++) {
 		sm_inject_as(w, 2, 4711, 0, &msg);
 		sm_flush(w);
-		sm_ticks(w, 1);
+		sm_run_ticks(w, 1);
 	}
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0));
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
@@ -257,7 +257,7 @@ static void replayed_join_test(struct kunit *test)
 /* A joining node ignores a challenge that is older than the last one it has answered. */
 static void old_challenge_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_msg msg = { .type = CMAN_MSG_CHALLENGE, .nonce = 4711 };
 	const struct cman_sm *sm = w->nodes[2].sm;
 	u64 first;
@@ -265,7 +265,7 @@ static void old_challenge_test(struct kunit *test)
 	sm_crash(w, 2, 20);
 	w->nodes[0].deny_joins = true;
 	sm_start(w, 2, 555);
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	KUNIT_ASSERT_EQ(test, sm->role, CMAN_ROLE_JOINING);
 	KUNIT_ASSERT_EQ(test, sm->join.nr_responses, 1);
 	first = sm->join.bound;
@@ -282,12 +282,12 @@ static void old_challenge_test(struct kunit *test)
 	sm_inject(w, 1, 2, &msg);
 	sm_flush(w);
 	KUNIT_EXPECT_EQ(test, sm->join.bound, 4711);
-	sm_ticks(w, 15);
+	sm_run_ticks(w, 15);
 	KUNIT_EXPECT_EQ(test, sm->join.nr_responses, 3);
 	KUNIT_EXPECT_NE(test, sm->join.bound, 4711);
 	KUNIT_EXPECT_NE(test, sm->join.bound, first);
 	w->nodes[0].deny_joins = false;
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	KUNIT_EXPECT_EQ(test, sm->role, CMAN_ROLE_MEMBER);
 }
 
@@ -297,42 +297,42 @@ static void old_challenge_test(struct kunit *test)
  */
 static void broken_link_blocks_join_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 4, false);
+	struct sm_world *w = sm_world_create_formed(test, 4, false);
 	u64 generation;
 
 	sm_crash(w, 3, 20);
 	generation = sm_status_of(&w->nodes[0]).generation;
 	w->cut[3] = BIT_ULL(1);
 	sm_start(w, 3, 103);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[3]).role, CMAN_ROLE_JOINING);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, generation);
-	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[0], CMAN_LOG_JOIN_PARTITIONED));
+	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[0], CMAN_LOG_JOIN_PARTITIONED));
 
 	/* The blocked join does not delay messages. */
 	sm_submit(w, 1, 'x', 0);
-	sm_ticks(w, 1);
+	sm_run_ticks(w, 1);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0));
 
 	w->cut[3] = 0;
-	sm_ticks(w, 10);
+	sm_run_ticks(w, 10);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[3]).role, CMAN_ROLE_MEMBER);
 }
 
 /* A joiner whose vote restores the quorum is admitted despite a broken link. */
 static void quorum_overrides_broken_link_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 5, false);
+	struct sm_world *w = sm_world_create_formed(test, 5, false);
 	u32 n;
 
 	for (n = 2; n < 5; n++)
 		w->nodes[n].off = true;
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	KUNIT_ASSERT_FALSE(test, sm_status_of(&w->nodes[0]).quorate);
 	for (n = 2; n < 5; n++)
 		sm_start(w, n, n + 100);
 	w->cut[2] = BIT_ULL(1);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).role, CMAN_ROLE_MEMBER);
 }
@@ -340,16 +340,16 @@ static void quorum_overrides_broken_link_test(struct kunit *test)
 /* A node whose JOIN messages are lost logs the missing reply, and joins once the link is up. */
 static void join_without_reply_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
 	sm_crash(w, 2, 20);
 	w->cut[2] = BIT_ULL(0) | BIT_ULL(1);
 	sm_start(w, 2, 102);
-	sm_ticks(w, 80);
+	sm_run_ticks(w, 80);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_DISCOVERING);
-	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[2], CMAN_LOG_JOIN_NO_REPLY));
+	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[2], CMAN_LOG_JOIN_NO_REPLY));
 	w->cut[2] = 0;
-	sm_ticks(w, 10);
+	sm_run_ticks(w, 10);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_MEMBER);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).members, 7);
 }
@@ -360,7 +360,7 @@ static void join_without_reply_test(struct kunit *test)
  */
 static void no_io_conditions_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_sm *sm = w->nodes[0].sm;
 	struct vcs_join_info *info = &sm->admit.joiners[2].join_info;
 
@@ -391,10 +391,10 @@ static void no_io_conditions_test(struct kunit *test)
 /* S5: an incarnation counts as silent only if no member receives its heartbeats. */
 static void alive_on_another_member_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
 	w->cut[2] = BIT(0);
-	sm_ticks(w, 13);
+	sm_run_ticks(w, 13);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
 	KUNIT_ASSERT_FALSE(test, cman_prev_incarnation_is_alive(w->nodes[0].sm, 2));
 	KUNIT_EXPECT_FALSE(test, cman_prev_incarnation_is_silent(w->nodes[0].sm, 2));
@@ -406,30 +406,30 @@ static void alive_on_another_member_test(struct kunit *test)
  */
 static void alive_after_admission_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_sm *sm = w->nodes[0].sm;
 	u32 i;
 
 	sm_start(w, 2, 102);
 	for (i = 0; i < 30 && !sm->admit.joiners[2].admitted; i++)
-		sm_ticks(w, 1);
+		sm_run_ticks(w, 1);
 	KUNIT_ASSERT_TRUE(test, sm->admit.joiners[2].prev_fenced);
 	sm->detect.peers[2].prev_other_rx_ms = w->now;
-	sm_ticks(w, 3);
+	sm_run_ticks(w, 3);
 	KUNIT_EXPECT_NE(test, cman_member_incarnation(sm, 3), w->nodes[2].incarnation);
 }
 
 /* P5: an incarnation that has departed cannot become a member again. */
 static void departed_incarnation_is_refused_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u64 departed = w->nodes[2].incarnation;
 
 	sm_crash(w, 2, 30);
 	sm_start(w, 2, 102);
 	w->nodes[2].incarnation = departed;
 	w->nodes[2].sm->incarnation = departed;
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_VIEW, 0));
 }
 

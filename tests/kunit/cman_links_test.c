@@ -51,7 +51,7 @@ static void packet_loss_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, health.state, VCS_LINK_UNSTABLE);
 }
 
-static struct cman_nodelist *single_link_nodelist(struct kunit *test)
+static struct cman_nodelist *make_single_link_nodelist(struct kunit *test)
 {
 	struct cman_nodelist *nodes = test_alloc(test, sizeof(*nodes));
 	u32 i;
@@ -66,7 +66,7 @@ static struct cman_nodelist *single_link_nodelist(struct kunit *test)
 
 static void round_trip_test(struct kunit *test)
 {
-	struct cman_nodelist *in = single_link_nodelist(test);
+	struct cman_nodelist *in = make_single_link_nodelist(test);
 	struct cman_nodelist *out = test_alloc(test, sizeof(*out));
 	u8 *buf = test_alloc(test, CMAN_NODELIST_MAX);
 	struct cman_writer w = { .p = buf, .max = CMAN_NODELIST_MAX };
@@ -89,7 +89,7 @@ static void round_trip_test(struct kunit *test)
 
 static void new_fields_change_digest_and_format_test(struct kunit *test)
 {
-	struct cman_nodelist *nodes = single_link_nodelist(test);
+	struct cman_nodelist *nodes = make_single_link_nodelist(test);
 	u64 digest = cman_nodelist_digest(nodes, 0);
 
 	KUNIT_EXPECT_EQ(test, cman_nodelist_format(nodes), 0);
@@ -104,7 +104,7 @@ static void new_fields_change_digest_and_format_test(struct kunit *test)
 
 static void duplicate_address_test(struct kunit *test)
 {
-	struct cman_nodelist *nodes = single_link_nodelist(test);
+	struct cman_nodelist *nodes = make_single_link_nodelist(test);
 
 	KUNIT_EXPECT_FALSE(test, cman_nodelist_has_duplicate_addr(nodes));
 	nodes->node[0].addr[3] = nodes->node[2].addr[0];

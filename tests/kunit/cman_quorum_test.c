@@ -5,7 +5,7 @@
 #include "suite.h"
 
 /* Returns nodes 1, 2, ..., each with the votes of one digit in @votes. */
-static struct cman_config *config_with_votes(struct kunit *test, const char *votes)
+static struct cman_config *make_config(struct kunit *test, const char *votes)
 {
 	struct cman_config *config;
 
@@ -17,7 +17,7 @@ static struct cman_config *config_with_votes(struct kunit *test, const char *vot
 
 static void majority_test(struct kunit *test)
 {
-	const struct cman_nodelist *nodes = &config_with_votes(test, "1203")->nodes;
+	const struct cman_nodelist *nodes = &make_config(test, "1203")->nodes;
 
 	KUNIT_EXPECT_TRUE(test, cman_has_majority(nodes, 0x9, false));
 	KUNIT_EXPECT_FALSE(test, cman_has_majority(nodes, 0x3, false));
@@ -28,7 +28,7 @@ static void majority_test(struct kunit *test)
 
 static void tie_breaker_test(struct kunit *test)
 {
-	struct cman_nodelist *nodes = &config_with_votes(test, "01111")->nodes;
+	struct cman_nodelist *nodes = &make_config(test, "01111")->nodes;
 
 	KUNIT_EXPECT_EQ(test, cman_tie_breaker(nodes), 2);
 	KUNIT_EXPECT_TRUE(test, cman_has_majority(nodes, 0x06, true));
@@ -38,9 +38,9 @@ static void tie_breaker_test(struct kunit *test)
 	/* A node that was added later comes last in the nodelist, but may have the lowest ID. */
 	nodes->node[1].nodeid = 9;
 	KUNIT_EXPECT_EQ(test, cman_tie_breaker(nodes), 3);
-	KUNIT_EXPECT_EQ(test, cman_tie_breaker(&config_with_votes(test, "11")->nodes), 0);
-	KUNIT_EXPECT_EQ(test, cman_tie_breaker(&config_with_votes(test, "122")->nodes), 0);
-	KUNIT_EXPECT_FALSE(test, cman_has_majority(&config_with_votes(test, "11")->nodes, 1, true));
+	KUNIT_EXPECT_EQ(test, cman_tie_breaker(&make_config(test, "11")->nodes), 0);
+	KUNIT_EXPECT_EQ(test, cman_tie_breaker(&make_config(test, "122")->nodes), 0);
+	KUNIT_EXPECT_FALSE(test, cman_has_majority(&make_config(test, "11")->nodes, 1, true));
 }
 
 /*
@@ -50,9 +50,9 @@ static void tie_breaker_test(struct kunit *test)
  */
 static void majorities_intersect_test(struct kunit *test)
 {
-	struct cman_nodelist *old = &config_with_votes(test, "1111")->nodes;
-	struct cman_nodelist *new = &config_with_votes(test, "1111")->nodes;
-	struct cman_nodelist *joint = &config_with_votes(test, "1111")->nodes;
+	struct cman_nodelist *old = &make_config(test, "1111")->nodes;
+	struct cman_nodelist *new = &make_config(test, "1111")->nodes;
+	struct cman_nodelist *joint = &make_config(test, "1111")->nodes;
 	u32 change, digits, i;
 	cman_set set;
 
@@ -79,7 +79,7 @@ static void majorities_intersect_test(struct kunit *test)
 
 static void full_nodelist_test(struct kunit *test)
 {
-	struct cman_nodelist *nodes = &config_with_votes(test, "")->nodes;
+	struct cman_nodelist *nodes = &make_config(test, "")->nodes;
 	u32 nodeid;
 
 	for (nodeid = CMAN_NODES_MAX; nodeid; nodeid--)
@@ -94,14 +94,14 @@ static void full_nodelist_test(struct kunit *test)
 
 static void digest_test(struct kunit *test)
 {
-	struct cman_nodelist *nodes = &config_with_votes(test, "121")->nodes;
+	struct cman_nodelist *nodes = &make_config(test, "121")->nodes;
 	u64 digest = cman_nodelist_digest(nodes, 0);
 
-	KUNIT_EXPECT_EQ(test, cman_nodelist_digest(&config_with_votes(test, "121")->nodes, 0),
+	KUNIT_EXPECT_EQ(test, cman_nodelist_digest(&make_config(test, "121")->nodes, 0),
 			digest);
-	KUNIT_EXPECT_NE(test, cman_nodelist_digest(&config_with_votes(test, "112")->nodes, 0),
+	KUNIT_EXPECT_NE(test, cman_nodelist_digest(&make_config(test, "112")->nodes, 0),
 			digest);
-	KUNIT_EXPECT_NE(test, cman_nodelist_digest(&config_with_votes(test, "1210")->nodes, 0),
+	KUNIT_EXPECT_NE(test, cman_nodelist_digest(&make_config(test, "1210")->nodes, 0),
 			digest);
 	KUNIT_EXPECT_NE(test, cman_nodelist_digest(nodes, 1), digest);
 	nodes->node[2].nodeid++;
@@ -147,7 +147,7 @@ static void may_decide_test(struct kunit *test)
 	const struct decide_case *c = decide_cases;
 
 	for (; c < decide_cases + ARRAY_SIZE(decide_cases); c++) {
-		struct cman_config *config = config_with_votes(test, c->votes);
+		struct cman_config *config = make_config(test, c->votes);
 		cman_set all = cman_configured_nodes(&config->nodes);
 		struct cman_vote_count count = {
 			.all = all,
@@ -172,7 +172,7 @@ static void may_decide_test(struct kunit *test)
  */
 static void base_needs_majority_test(struct kunit *test)
 {
-	struct cman_config *config = config_with_votes(test, "11111");
+	struct cman_config *config = make_config(test, "11111");
 	struct cman_vote_count count = {
 		.all = 0x1f,
 		.acceptors = 0x1f,
@@ -226,7 +226,7 @@ static void evict_test(struct kunit *test)
 	const struct evict_case *c = evict_cases;
 
 	for (; c < evict_cases + ARRAY_SIZE(evict_cases); c++) {
-		struct cman_config *config = config_with_votes(test, c->votes);
+		struct cman_config *config = make_config(test, c->votes);
 		struct cman_evidence evidence = {
 			.members = cman_configured_nodes(&config->nodes),
 			.reporters = c->reporters,
@@ -248,7 +248,7 @@ static void evict_test(struct kunit *test)
  */
 static void evict_many_test(struct kunit *test)
 {
-	struct cman_config *config = config_with_votes(test, "");
+	struct cman_config *config = make_config(test, "");
 	struct cman_evidence evidence = {
 		.members = ~0ULL,
 		.reporters = ~0ULL,

@@ -6,7 +6,7 @@
 /* Enough ticks for a nodelist change or for discovery to complete. */
 #define WAIT 30
 
-/* Like sm_ticks(), but each node also stores its nodelist immediately. */
+/* Like sm_run_ticks(), but each node also stores its nodelist immediately. */
 static void run_ticks(struct sm_world *w, u32 nr)
 {
 	struct cman_event event = { .type = CMAN_EV_STORED };
@@ -17,15 +17,15 @@ static void run_ticks(struct sm_world *w, u32 nr)
 			if (w->nodes[n].off)
 				continue;
 			event.stored.version = w->nodes[n].sm->config.nodes.version;
-			sm_event(w, n, &event);
+			sm_send_event(w, n, &event);
 		}
-		sm_ticks(w, 1);
+		sm_run_ticks(w, 1);
 	}
 }
 
 static struct sm_world *formed_world(struct kunit *test, u32 nr)
 {
-	struct sm_world *w = sm_world_formed(test, nr, false);
+	struct sm_world *w = sm_world_create_formed(test, nr, false);
 
 	run_ticks(w, 2);
 	return w;
@@ -59,7 +59,7 @@ static int set_nodelist(struct sm_world *w, u32 n, const struct cman_nodelist *n
 {
 	struct cman_event event = { .type = CMAN_EV_RECONFIG, .reconfig = { nodes, force } };
 
-	sm_event(w, n, &event);
+	sm_send_event(w, n, &event);
 	return w->actions.result;
 }
 
@@ -95,7 +95,7 @@ static void reboot_node(struct sm_world *w, u32 n)
 
 static void invalid_change_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
 	KUNIT_EXPECT_EQ(test, set_state(w, 1, BIT(3), CMAN_NODE_ACTIVE, false), -EPROTONOSUPPORT);
 	run_ticks(w, 2);
@@ -135,7 +135,7 @@ static void caller_without_storage_test(struct kunit *test)
 
 	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
 	w->nodes[2].sm->reconfig.stored = 0;
-	sm_ticks(w, 3);
+	sm_run_ticks(w, 3);
 	KUNIT_EXPECT_EQ(test, version_of(w, 1), 1);
 	KUNIT_EXPECT_EQ(test, version_of(w, 2), 0);
 }
@@ -164,13 +164,13 @@ static void force_confirms_named_nodes_test(struct kunit *test)
 /* With two_node, the remaining member stays quorate while it forces the removal of its peer. */
 static void force_with_two_node_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 2, true);
+	struct sm_world *w = sm_world_create_formed(test, 2, true);
 	struct cman_event leave = { .type = CMAN_EV_LEAVE };
 	const struct cman_sm *sm = w->nodes[0].sm;
 
 	run_ticks(w, WAIT);
 	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(1), CMAN_NODE_REMOVED, true), -EISCONN);
-	sm_event(w, 1, &leave);
+	sm_send_event(w, 1, &leave);
 	run_ticks(w, 2);
 	w->nodes[1].off = true;
 	run_ticks(w, WAIT);
@@ -194,7 +194,7 @@ static void quorate_cluster_ignores_force_test(struct kunit *test)
 	run_ticks(w, 5);
 	KUNIT_EXPECT_EQ(test, version_of(w, 1), 0);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[1]).quorate);
-	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[1], CMAN_LOG_FORCE_IGNORED));
+	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[1], CMAN_LOG_FORCE_IGNORED));
 }
 
 static int set_votes(struct sm_world *w, u64 set, u32 votes, bool force)
@@ -262,7 +262,7 @@ static void quorum_is_not_forced_during_an_addition_test(struct kunit *test)
 	struct sm_world *w = formed_world(test, 3);
 
 	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
-	sm_ticks(w, WAIT);
+	sm_run_ticks(w, WAIT);
 	KUNIT_ASSERT_EQ(test, version_of(w, 0), 1);
 	w->nodes[1].off = true;
 	w->nodes[2].off = true;
@@ -558,7 +558,7 @@ static void outdated_member_leaves_test(struct kunit *test)
 	partition_nodes(w, BIT(0) | BIT(1) | BIT(4));
 	sm_start(w, 1, 0);
 	run_ticks(w, WAIT);
-	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[0], CMAN_LOG_OUTDATED));
+	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[0], CMAN_LOG_OUTDATED));
 }
 
 static void tombstoned_node_is_notified_test(struct kunit *test)
@@ -614,7 +614,7 @@ static void tombstoned_nodes_in_cluster_test(struct kunit *test)
 	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_DISCOVERING);
 	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->bootstrap.reported.reason, CMAN_FORM_UNKNOWN_NODE);
-	sm_event(w, 0, &off);
+	sm_send_event(w, 0, &off);
 	KUNIT_EXPECT_EQ(test, w->actions.result, -EADDRINUSE);
 	/* Node 2 restarts as a non-member. Node 3 becomes silent, and may still write. */
 	w->nodes[2].off = true;
@@ -632,7 +632,7 @@ static void tombstoned_nodes_in_cluster_test(struct kunit *test)
 	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_EQ(test, version_of(w, 0), 6);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_DISCOVERING);
-	sm_event(w, 0, &off);
+	sm_send_event(w, 0, &off);
 	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 }
@@ -641,7 +641,7 @@ static enum cman_drop send_notice(struct sm_world *w, u32 n, u64 removed_in)
 {
 	struct cman_event event = { .type = CMAN_EV_REMOVAL_NOTICE, .notice.version = removed_in };
 
-	sm_event(w, n, &event);
+	sm_send_event(w, n, &event);
 	return w->actions.drop;
 }
 
@@ -786,17 +786,17 @@ static void removed_node_gets_no_key_test(struct kunit *test)
 
 /*
  * T2: a change waits until a majority has stored the joint nodelist, and the next change waits
- * likewise for the final nodelist. Unlike run_ticks(), sm_ticks() stores nothing.
+ * likewise for the final nodelist. Unlike run_ticks(), sm_run_ticks() stores nothing.
  */
 static void change_waits_until_stored_test(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 3);
 
 	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
-	sm_ticks(w, WAIT);
+	sm_run_ticks(w, WAIT);
 	KUNIT_EXPECT_EQ(test, version_of(w, 0), 1);
 	run_ticks(w, 1);
-	sm_ticks(w, WAIT);
+	sm_run_ticks(w, WAIT);
 	KUNIT_EXPECT_EQ(test, version_of(w, 0), 2);
 	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_REMOVED, false), -EBUSY);
 }
@@ -821,7 +821,7 @@ static void two_node_waits_for_commit_test(struct kunit *test)
 
 	nodes->two_node = true;
 	KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
-	sm_ticks(w, WAIT);
+	sm_run_ticks(w, WAIT);
 	KUNIT_EXPECT_EQ(test, cman_votes_needed(w->nodes[0].sm), 2);
 	run_ticks(w, WAIT);
 	KUNIT_EXPECT_EQ(test, cman_votes_needed(w->nodes[0].sm), 1);
@@ -913,7 +913,7 @@ static void expect_added_node_is_not_forgotten(struct sm_world *w)
 	run_ticks(w, 3 * WAIT);
 	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[0]).quorate);
 	KUNIT_EXPECT_TRUE(test, w->nodes[1].sm->all & BIT(3));
-	KUNIT_EXPECT_TRUE(test, sm_logged(&w->nodes[1], CMAN_LOG_FORCE_INCOMPLETE));
+	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[1], CMAN_LOG_FORCE_INCOMPLETE));
 }
 
 static void forced_nodelist_forgets_no_node_test(struct kunit *test)

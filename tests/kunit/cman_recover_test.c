@@ -10,12 +10,12 @@ static void report_fence(struct sm_world *w, u32 n, u64 cookie, bool success)
 		.fenced = { .cookie = cookie, .success = success },
 	};
 
-	sm_event(w, n, &event);
+	sm_send_event(w, n, &event);
 }
 
 static void two_node_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 2, true);
+	struct sm_world *w = sm_world_create_formed(test, 2, true);
 	const struct sm_seen *fence, *view;
 
 	sm_crash(w, 0, 20);
@@ -29,15 +29,15 @@ static void two_node_test(struct kunit *test)
 	/* Neither a failed fence nor a result with a stale cookie counts. */
 	report_fence(w, 1, fence->action.fence.cookie, false);
 	report_fence(w, 1, fence->action.fence.cookie, true);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_VIEW, 0));
 	w->nodes[1].nr_seen = 0;
-	sm_ticks(w, 50);
+	sm_run_ticks(w, 50);
 	fence = sm_require(test, &w->nodes[1], CMAN_ACT_FENCE, 0);
 	report_fence(w, 1, fence->action.fence.cookie, true);
 	view = sm_require(test, &w->nodes[1], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 1);
-	sm_ticks(w, 1);
+	sm_run_ticks(w, 1);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[1]).quorate);
 }
 
@@ -58,12 +58,12 @@ static void complete_storage_fence(struct sm_world *w, u32 n)
  */
 static void two_node_fenced_peer_submits_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 2, true);
+	struct sm_world *w = sm_world_create_formed(test, 2, true);
 
 	w->cut[1] = ~0ULL;
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	w->cut[1] = 0;
-	sm_ticks(w, 5);
+	sm_run_ticks(w, 5);
 	complete_storage_fence(w, 0);
 	w->drop_type = CMAN_MSG_HELLO;
 	sm_submit(w, 1, 'x', 0);
@@ -74,17 +74,17 @@ static void two_node_fenced_peer_submits_test(struct kunit *test)
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_FENCE, 0));
 }
 
-static struct sm_world *mutually_fenced_world(struct kunit *test)
+static struct sm_world *create_mutually_fenced_world(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 2, true);
+	struct sm_world *w = sm_world_create_formed(test, 2, true);
 	u32 n;
 
 	w->cut[0] = ~0ULL;
 	w->cut[1] = ~0ULL;
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	complete_storage_fence(w, 0);
 	complete_storage_fence(w, 1);
-	sm_ticks(w, 5);
+	sm_run_ticks(w, 5);
 	for (n = 0; n < 2; n++) {
 		KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[n]).generation, 2);
 		KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[n]).members, BIT_ULL(n));
@@ -95,7 +95,7 @@ static struct sm_world *mutually_fenced_world(struct kunit *test)
 /* Each node has storage-fenced the other, and both still run. Both are evicted. */
 static void two_node_both_fenced_test(struct kunit *test)
 {
-	struct sm_world *w = mutually_fenced_world(test);
+	struct sm_world *w = create_mutually_fenced_world(test);
 	u32 n;
 
 	/* It makes no difference that one node has decided more slots. */
@@ -103,7 +103,7 @@ static void two_node_both_fenced_test(struct kunit *test)
 	sm_flush(w);
 	w->cut[0] = 0;
 	w->cut[1] = 0;
-	sm_ticks(w, 3);
+	sm_run_ticks(w, 3);
 	for (n = 0; n < 2; n++) {
 		const struct sm_seen *evicted = sm_find(&w->nodes[n], CMAN_ACT_EVICTED, 0);
 
@@ -115,27 +115,27 @@ static void two_node_both_fenced_test(struct kunit *test)
 /* A busy node (its action queue is full) reports its own eviction once the queue has room. */
 static void two_node_both_fenced_busy_test(struct kunit *test)
 {
-	struct sm_world *w = mutually_fenced_world(test);
+	struct sm_world *w = create_mutually_fenced_world(test);
 
 	w->nodes[1].busy = true;
 	w->cut[0] = 0;
 	w->cut[1] = 0;
-	sm_ticks(w, 3);
+	sm_run_ticks(w, 3);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_EVICTED, 0));
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_EVICTED, 0));
 	w->nodes[1].busy = false;
-	sm_ticks(w, 1);
+	sm_run_ticks(w, 1);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_EVICTED, 0));
 }
 
 static void majority_restarts_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *view;
 
 	/* Two of three nodes rejoin from the same kernels, without their protocol state. */
 	sm_start_nodes(w, 2, 100);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	view = sm_require(test, &w->nodes[2], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->generation, 2);
 	KUNIT_EXPECT_GE(test, view->nr_members, 2);
@@ -167,7 +167,7 @@ static void inject_late_decision(struct sm_world *w, const struct cman_decision 
  */
 static void stale_decision_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 5, false);
+	struct sm_world *w = sm_world_create_formed(test, 5, false);
 	const struct cman_paxos *paxos = &w->nodes[0].sm->paxos;
 	u64 incarnation = w->nodes[0].incarnation;
 	struct cman_decision *decided;
@@ -186,7 +186,7 @@ static void stale_decision_test(struct kunit *test)
 	}
 	w->drop_type = CMAN_MSG_DECIDE;
 	for (n = 0; n < 60 && !sm_find(&w->nodes[3], CMAN_ACT_VIEW, 0); n++)
-		sm_ticks(w, 1);
+		sm_run_ticks(w, 1);
 	KUNIT_ASSERT_LT(test, n, 60);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[4]).generation, 1);
 	inject_late_decision(w, decided, incarnation);
@@ -194,7 +194,7 @@ static void stale_decision_test(struct kunit *test)
 	inject_late_decision(w, decided, 4711);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[4], CMAN_ACT_DELIVER, 0));
 	w->drop_type = 0;
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[4], CMAN_ACT_DELIVER, 0));
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).members, 31);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).generation,
@@ -202,7 +202,7 @@ static void stale_decision_test(struct kunit *test)
 }
 
 /* Complete the fence requests of node @n by powering off their targets. */
-static void fence_all(struct sm_world *w, u32 n)
+static void complete_requested_fences(struct sm_world *w, u32 n)
 {
 	const struct sm_seen *req;
 	u32 i, index;
@@ -221,18 +221,18 @@ static void fence_all(struct sm_world *w, u32 n)
 /* When a fenced node returns, its new incarnation must not be fenced again. */
 static void fenced_node_rejoins_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *view;
 
 	/* The nodes have rebooted, so the state of their previous incarnations is unknown. */
 	sm_start_nodes(w, 2, 555);
-	sm_ticks(w, 40);
+	sm_run_ticks(w, 40);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_VIEW, 0));
-	fence_all(w, 2);
+	complete_requested_fences(w, 2);
 	KUNIT_EXPECT_TRUE(test, w->nodes[0].off && w->nodes[1].off);
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	sm_start_nodes(w, 2, 557);
-	sm_ticks(w, 40);
+	sm_run_ticks(w, 40);
 	view = sm_require(test, &w->nodes[2], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->nr_departed, 2);
 	KUNIT_EXPECT_EQ(test, view->first_reason, VCS_LEAVE_FAILED);
@@ -245,7 +245,7 @@ static void fenced_node_rejoins_test(struct kunit *test)
  */
 static void blocked_joiner_is_fenced_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *view, *req;
 
 	sm_crash(w, 2, 30);
@@ -253,23 +253,23 @@ static void blocked_joiner_is_fenced_test(struct kunit *test)
 	w->nodes[0].nr_seen = 0;
 	w->nodes[0].deny_joins = true;
 	sm_start(w, 2, 555);
-	sm_ticks(w, 40);
-	fence_all(w, 0);
+	sm_run_ticks(w, 40);
+	complete_requested_fences(w, 0);
 	w->nodes[0].nr_seen = 0;
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	/* The joiner is still blocked by its previous incarnation, so it is fenced. */
-	fence_all(w, 0);
+	complete_requested_fences(w, 0);
 	KUNIT_ASSERT_TRUE(test, w->nodes[2].off);
 	w->nodes[0].nr_seen = 0;
 	w->nodes[0].deny_joins = false;
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	sm_start(w, 2, 557);
-	sm_ticks(w, 40);
+	sm_run_ticks(w, 40);
 	/* Only one more fence is needed, for any unknown incarnation of node 2. */
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_FENCE, 1));
-	fence_all(w, 0);
+	complete_requested_fences(w, 0);
 	KUNIT_EXPECT_FALSE(test, w->nodes[2].off);
-	sm_ticks(w, 10);
+	sm_run_ticks(w, 10);
 	req = sm_require(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
 	KUNIT_EXPECT_TRUE(test, req->action.query_admit.prev_fenced);
 	view = sm_require(test, &w->nodes[0], CMAN_ACT_VIEW, 0);
@@ -297,7 +297,7 @@ static void find_fence(struct sm_world *w, u32 nodeid, struct sm_seen *out)
 static void wait_for_fence(struct sm_world *w, u32 nodeid, struct sm_seen *out)
 {
 	w->nodes[0].nr_seen = 0;
-	sm_ticks(w, 40);
+	sm_run_ticks(w, 40);
 	find_fence(w, nodeid, out);
 }
 
@@ -315,11 +315,11 @@ static void nonmember_fenced_too_early_test(struct kunit *test)
 	w->config.nodes.node[0].votes = 2;
 	w->config.nodes.node[3].votes = 2;
 	sm_start_nodes(w, 5, 100);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	for (n = 3; n < 5; n++) {
-		sm_event(w, n, &leave);
+		sm_send_event(w, n, &leave);
 		sm_flush(w);
-		sm_ticks(w, 5);
+		sm_run_ticks(w, 5);
 		w->nodes[n].off = true;
 	}
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
@@ -338,7 +338,7 @@ static void nonmember_fenced_too_early_test(struct kunit *test)
 	complete_fence(w, &early);
 	complete_fence(w, &back);
 	w->nodes[0].nr_seen = 0;
-	sm_ticks(w, 40);
+	sm_run_ticks(w, 40);
 	find_fence(w, 5, &early);
 	find_fence(w, 3, &other);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
@@ -349,7 +349,7 @@ static void nonmember_fenced_too_early_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
 	KUNIT_EXPECT_EQ(test, other.action.fence.incarnation, 0);
 	complete_fence(w, &other);
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 9);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 }
@@ -361,7 +361,7 @@ static void nonmember_fenced_too_early_test(struct kunit *test)
  */
 static void base_lost_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 5, false);
+	struct sm_world *w = sm_world_create_formed(test, 5, false);
 	struct sm_node *node = &w->nodes[2];
 	u32 n;
 
@@ -372,25 +372,25 @@ static void base_lost_test(struct kunit *test)
 	/* First the incarnations in the view are fenced, then any later ones. */
 	for (n = 0; n < 2; n++) {
 		node->nr_seen = 0;
-		sm_ticks(w, 40);
+		sm_run_ticks(w, 40);
 		if (!n)
-			fence_all(w, 2);
+			complete_requested_fences(w, 2);
 	}
 	KUNIT_ASSERT_NOT_NULL(test, sm_find(node, CMAN_ACT_FENCE, 1));
 	KUNIT_ASSERT_EQ(test, node->sm->recover.ended, 0x1b);
 	w->nodes[1].off = true;
 	w->nodes[4].off = true;
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	/*
 	 * Both fence results arrive after the continuously present nodes (the base) have ceased to
 	 * be a majority, so the results do not count.
 	 */
-	fence_all(w, 2);
+	complete_requested_fences(w, 2);
 	KUNIT_EXPECT_EQ(test, node->sm->recover.fenced_all, 0);
 	node->nr_seen = 0;
 	sm_start(w, 1, 101);
 	sm_start(w, 4, 104);
-	sm_ticks(w, 60);
+	sm_run_ticks(w, 60);
 	KUNIT_EXPECT_NULL(test, sm_find(node, CMAN_ACT_VIEW, 0));
 	for (n = 0; n < 2; n++) {
 		const struct sm_seen *req = sm_find(node, CMAN_ACT_FENCE, n);
@@ -398,8 +398,8 @@ static void base_lost_test(struct kunit *test)
 		KUNIT_ASSERT_NOT_NULL(test, req);
 		KUNIT_EXPECT_EQ(test, req->action.fence.incarnation, 0);
 	}
-	fence_all(w, 2);
-	sm_ticks(w, 20);
+	complete_requested_fences(w, 2);
+	sm_run_ticks(w, 20);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(node, CMAN_ACT_VIEW, 0));
 	KUNIT_EXPECT_EQ(test, sm_status_of(node).members, 0x16);
 }
@@ -408,19 +408,19 @@ static void base_lost_test(struct kunit *test)
  * Node 3 is fencing nodes 1 and 4. Its base (recover.base, the nodes that have been continuously
  * present) includes the restarted nodes 2 and 5.
  */
-static struct sm_world *world_with_base(struct kunit *test)
+static struct sm_world *create_world_with_base(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 5, false);
+	struct sm_world *w = sm_world_create_formed(test, 5, false);
 	struct sm_node *node = &w->nodes[2];
 
 	w->nodes[0].off = true;
 	w->nodes[3].off = true;
 	sm_start(w, 1, 101);
 	sm_start(w, 4, 104);
-	sm_ticks(w, 40);
-	fence_all(w, 2);
+	sm_run_ticks(w, 40);
+	complete_requested_fences(w, 2);
 	node->nr_seen = 0;
-	sm_ticks(w, 40);
+	sm_run_ticks(w, 40);
 	KUNIT_ASSERT_NOT_NULL(test, sm_find(node, CMAN_ACT_FENCE, 1));
 	KUNIT_ASSERT_EQ(test, node->sm->recover.base, 0x16);
 	return w;
@@ -430,9 +430,9 @@ static void expect_base_lost(struct sm_world *w)
 {
 	struct sm_node *node = &w->nodes[2];
 
-	sm_ticks(w, 2);
-	fence_all(w, 2);
-	sm_ticks(w, 2);
+	sm_run_ticks(w, 2);
+	complete_requested_fences(w, 2);
+	sm_run_ticks(w, 2);
 	KUNIT_EXPECT_EQ(w->test, node->sm->recover.fenced_all, 0);
 	KUNIT_EXPECT_NULL(w->test, sm_find(node, CMAN_ACT_VIEW, 0));
 }
@@ -443,7 +443,7 @@ static void expect_base_lost(struct sm_world *w)
  */
 static void base_answers_other_coordinator_test(struct kunit *test)
 {
-	struct sm_world *w = world_with_base(test);
+	struct sm_world *w = create_world_with_base(test);
 
 	w->nodes[1].sm->join.bound ^= 1;
 	w->nodes[1].sm->join.nr_responses++;
@@ -456,7 +456,7 @@ static void base_answers_other_coordinator_test(struct kunit *test)
  */
 static void base_stopped_joining_test(struct kunit *test)
 {
-	struct sm_world *w = world_with_base(test);
+	struct sm_world *w = create_world_with_base(test);
 
 	report_fence(w, 2, sm_find(&w->nodes[2], CMAN_ACT_FENCE, 0)->action.fence.cookie, true);
 	KUNIT_ASSERT_EQ(test, w->nodes[2].sm->admit.joiners[1].nonce, 0);
@@ -468,7 +468,7 @@ static void base_stopped_joining_test(struct kunit *test)
 /* A response that arrives after the next challenge was issued does not break the base. */
 static void base_responds_late_test(struct kunit *test)
 {
-	struct sm_world *w = world_with_base(test);
+	struct sm_world *w = create_world_with_base(test);
 	struct cman_msg msg = { .type = CMAN_MSG_JOIN };
 	struct sm_node *node = &w->nodes[2];
 	u64 second;
@@ -486,7 +486,7 @@ static void base_responds_late_test(struct kunit *test)
 	KUNIT_ASSERT_EQ(test, w->nodes[1].sm->join.nr_responses, msg.nr_responses + 1);
 
 	report_fence(w, 2, second, true);
-	sm_ticks(w, 5);
+	sm_run_ticks(w, 5);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(node, CMAN_ACT_VIEW, 0));
 }
 
@@ -496,25 +496,25 @@ static void base_responds_late_test(struct kunit *test)
  */
 static void base_fenced_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 5, false);
+	struct sm_world *w = sm_world_create_formed(test, 5, false);
 	const struct sm_seen *req, *view;
 	u32 n;
 
 	sm_start_nodes(w, 3, 555);
 	w->nodes[3].nr_seen = 0;
-	sm_ticks(w, 40);
+	sm_run_ticks(w, 40);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[3], CMAN_ACT_VIEW, 0));
 	for (n = 0; n < 3; n++) {
 		req = sm_require(test, &w->nodes[3], CMAN_ACT_FENCE, n);
 		KUNIT_EXPECT_NE(test, req->action.fence.incarnation, 0);
 	}
-	fence_all(w, 3);
+	complete_requested_fences(w, 3);
 	for (n = 0; n < 3; n++)
 		KUNIT_EXPECT_TRUE(test, w->nodes[n].off);
 	w->nodes[3].nr_seen = 0;
-	sm_ticks(w, 15);
+	sm_run_ticks(w, 15);
 	sm_start_nodes(w, 3, 655);
-	sm_ticks(w, 40);
+	sm_run_ticks(w, 40);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[3], CMAN_ACT_FENCE, 0));
 	view = sm_require(test, &w->nodes[3], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->flags, VCS_MEMBER_PREV_FENCED);
@@ -525,14 +525,14 @@ static void base_fenced_test(struct kunit *test)
 /* A storage-fenced leader keeps running. The acceptors ignore it, and it is evicted. */
 static void ended_leader_is_evicted_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *evicted;
 
 	w->nodes[1].sm->consensus.ended = BIT_ULL(0);
-	sm_ticks(w, 1);
+	sm_run_ticks(w, 1);
 	evicted = sm_require(test, &w->nodes[0], CMAN_ACT_EVICTED, 0);
 	KUNIT_EXPECT_EQ(test, evicted->action.evicted.reason, VCS_LEAVE_FAILED);
-	sm_ticks(w, 1);
+	sm_run_ticks(w, 1);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).coordinator, 2);
 }
 
@@ -542,17 +542,17 @@ static void ended_leader_is_evicted_test(struct kunit *test)
  */
 static void contested_joiner_test(struct kunit *test)
 {
-	struct sm_world *w = world_with_base(test);
+	struct sm_world *w = create_world_with_base(test);
 	struct cman_sm *sm = w->nodes[1].sm;
 	u64 other_nonce = sm->join.bound ^ 1;
 	u32 ticks;
 
 	sm->join.bound = other_nonce;
 	sm->join.nr_responses++;
-	sm_ticks(w, 5);
+	sm_run_ticks(w, 5);
 	KUNIT_EXPECT_EQ(test, sm->join.bound, other_nonce);
 	for (ticks = 0; sm->join.bound == other_nonce && ticks < 100; ticks++)
-		sm_ticks(w, 1);
+		sm_run_ticks(w, 1);
 	KUNIT_EXPECT_NE(test, sm->join.bound, other_nonce);
 }
 
@@ -562,17 +562,17 @@ static void contested_joiner_test(struct kunit *test)
  */
 static void base_fenced_and_lost_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct sm_node *node = &w->nodes[0];
 	struct sm_seen req;
 
 	sm_start(w, 1, 555);
 	sm_start(w, 2, 556);
-	sm_ticks(w, 40);
-	fence_all(w, 0);
+	sm_run_ticks(w, 40);
+	complete_requested_fences(w, 0);
 	KUNIT_ASSERT_EQ(test, node->sm->recover.ended, 6);
 	node->nr_seen = 0;
-	sm_ticks(w, 15);
+	sm_run_ticks(w, 15);
 	sm_start(w, 1, 655);
 	wait_for_fence(w, 3, &req);
 	KUNIT_EXPECT_EQ(test, req.action.fence.incarnation, 0);
@@ -583,7 +583,7 @@ static void base_fenced_and_lost_test(struct kunit *test)
 	wait_for_fence(w, 3, &req);
 	KUNIT_EXPECT_NULL(test, sm_find(node, CMAN_ACT_VIEW, 0));
 	complete_fence(w, &req);
-	sm_ticks(w, 10);
+	sm_run_ticks(w, 10);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(node, CMAN_ACT_VIEW, 0));
 	KUNIT_EXPECT_EQ(test, sm_status_of(node).members, 3);
 }
@@ -591,7 +591,7 @@ static void base_fenced_and_lost_test(struct kunit *test)
 /* A storage-fenced node that becomes reachable again before the next view is evicted. */
 static void fenced_node_reconnects_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct sm_node *node = &w->nodes[0];
 	struct sm_seen req;
 
@@ -610,7 +610,7 @@ static void fenced_node_reconnects_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, req.action.fence.incarnation, 0);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_EVICTED, 0));
 	complete_fence(w, &req);
-	sm_ticks(w, 10);
+	sm_run_ticks(w, 10);
 	KUNIT_EXPECT_EQ(test, sm_status_of(node).members, 5);
 }
 
@@ -620,7 +620,7 @@ static void fenced_node_reconnects_test(struct kunit *test)
  */
 static void majority_returns_after_fence_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 5, false);
+	struct sm_world *w = sm_world_create_formed(test, 5, false);
 	struct sm_node *node = &w->nodes[0];
 	const struct sm_seen *view;
 	struct sm_seen req;
@@ -630,14 +630,14 @@ static void majority_returns_after_fence_test(struct kunit *test)
 	w->nodes[4].off = true;
 	for (n = 0; n < 5; n++)
 		w->cut[n] = n == 3 ? ~0ULL : BIT_ULL(3);
-	sm_ticks(w, 15);
+	sm_run_ticks(w, 15);
 	sm_start(w, 4, 555);
 	wait_for_fence(w, 3, &req);
 	complete_fence(w, &req);
 	KUNIT_EXPECT_TRUE(test, node->sm->recover.ended & BIT_ULL(2));
 	node->nr_seen = 0;
 	memset(w->cut, 0, sizeof(w->cut));
-	sm_ticks(w, 15);
+	sm_run_ticks(w, 15);
 	view = sm_require(test, node, CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_TRUE(test, view->fenced & BIT_ULL(3));
 }
@@ -648,12 +648,12 @@ static void majority_returns_after_fence_test(struct kunit *test)
  */
 static void ended_is_not_fenced_test(struct kunit *test)
 {
-	struct sm_world *w = sm_world_formed(test, 3, false);
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct sm_node *node = &w->nodes[0];
 
 	w->nodes[2].off = true;
 	node->sm->recover.ended = BIT_ULL(2);
-	sm_ticks(w, 20);
+	sm_run_ticks(w, 20);
 	KUNIT_EXPECT_EQ(test, sm_require(test, node, CMAN_ACT_VIEW, 0)->fenced, 0);
 }
 

@@ -115,7 +115,7 @@ static void record_source(struct cman_transport *transport,
 	complete(&w->received);
 }
 
-static __be32 send_from(struct kunit *test, const char *own_addr)
+static __be32 send_and_get_source(struct kunit *test, const char *own_addr)
 {
 	struct transport_test *w = test->priv;
 	union cman_addr to = { .in = {
@@ -148,8 +148,8 @@ static __be32 send_from(struct kunit *test, const char *own_addr)
 /* The source is this node's address in the nodelist, provided that it is a local address. */
 static void source_address_test(struct kunit *test)
 {
-	KUNIT_EXPECT_EQ(test, send_from(test, "127.0.0.9"), in_aton("127.0.0.9"));
-	KUNIT_EXPECT_EQ(test, send_from(test, "192.0.2.1"), in_aton("127.0.0.1"));
+	KUNIT_EXPECT_EQ(test, send_and_get_source(test, "127.0.0.9"), in_aton("127.0.0.9"));
+	KUNIT_EXPECT_EQ(test, send_and_get_source(test, "192.0.2.1"), in_aton("127.0.0.1"));
 }
 
 static struct kunit_case cman_transport_cases[] = {

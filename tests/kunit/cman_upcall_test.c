@@ -298,7 +298,7 @@ static void overflow_before_join_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, core.lines, 1);
 }
 
-static struct cman_action log_action(enum cman_log_code code, u32 nodeid, u64 a, u64 b)
+static struct cman_action make_log_action(enum cman_log_code code, u32 nodeid, u64 a, u64 b)
 {
 	return (struct cman_action){
 		.type = CMAN_ACT_LOG,
@@ -309,12 +309,12 @@ static struct cman_action log_action(enum cman_log_code code, u32 nodeid, u64 a,
 /* Alternating log entries are rate-limited like a single repeated entry. */
 static void alternating_lines_test(struct kunit *test)
 {
-	struct cman_action blocked = log_action(CMAN_LOG_JOIN_BLOCKED, 3, 0, 0);
+	struct cman_action blocked = make_log_action(CMAN_LOG_JOIN_BLOCKED, 3, 0, 0);
 	struct cman_engine *engine = test->priv;
 	u32 i;
 
 	for (i = 0; i < 100; i++) {
-		struct cman_action attempt = log_action(CMAN_LOG_PREPARE, 1, 7, i);
+		struct cman_action attempt = make_log_action(CMAN_LOG_PREPARE, 1, 7, i);
 
 		queue_action(engine, &blocked);
 		queue_action(engine, &attempt);
@@ -334,7 +334,7 @@ static void different_lines_test(struct kunit *test)
 	u32 i;
 
 	for (i = 0; i < 20; i++) {
-		struct cman_action line = log_action(CMAN_LOG_PROPOSE_VIEW, 1, 7, i);
+		struct cman_action line = make_log_action(CMAN_LOG_PROPOSE_VIEW, 1, 7, i);
 
 		queue_action(engine, &line);
 	}
@@ -345,7 +345,7 @@ static void different_lines_test(struct kunit *test)
 static void repeat_count_expires_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
-	struct cman_action line = log_action(CMAN_LOG_JOIN_BLOCKED, 3, 0, 0);
+	struct cman_action line = make_log_action(CMAN_LOG_JOIN_BLOCKED, 3, 0, 0);
 	u64 now = 5;
 
 	KUNIT_EXPECT_EQ(test, cman_count_log_repeat(&engine->repeats, &line, now), 1);
@@ -363,13 +363,13 @@ static void repeat_table_full_test(struct kunit *test)
 	u32 i;
 
 	for (i = 0; i <= CMAN_REPEATS_MAX; i++) {
-		line = log_action(CMAN_LOG_JOIN_BLOCKED, i + 1, 0, 0);
+		line = make_log_action(CMAN_LOG_JOIN_BLOCKED, i + 1, 0, 0);
 		cman_count_log_repeat(&engine->repeats, &line, i + 1);
 	}
 	KUNIT_EXPECT_EQ(test, cman_count_log_repeat(&engine->repeats, &line, 1000), 2);
-	line = log_action(CMAN_LOG_JOIN_BLOCKED, 2, 0, 0);
+	line = make_log_action(CMAN_LOG_JOIN_BLOCKED, 2, 0, 0);
 	KUNIT_EXPECT_EQ(test, cman_count_log_repeat(&engine->repeats, &line, 1000), 2);
-	line = log_action(CMAN_LOG_JOIN_BLOCKED, 1, 0, 0);
+	line = make_log_action(CMAN_LOG_JOIN_BLOCKED, 1, 0, 0);
 	KUNIT_EXPECT_EQ(test, cman_count_log_repeat(&engine->repeats, &line, 1000), 1);
 }
 

@@ -64,25 +64,25 @@ static void await_callback_done(struct kunit *test)
 /* Form a cluster of nodes 1 to 4, in generation 2. Node N has incarnation N - 1. */
 static void form_cluster(struct kunit *test, const char *options)
 {
-	cluster = fake_member(test, options);
+	cluster = fake_join_as_member(test, options);
 	fake_add(2);
 	fake_add(3);
-	fake_step_add(test, 4);
+	fake_add_and_publish(test, 4);
 }
 
 /* Each other member of group "a" reaches @step. Reports from nodes outside it are ignored. */
-static void peers_step(enum vcs_slot_step step)
+static void peers_report_step(enum vcs_slot_step step)
 {
 	u32 nodeid;
 
 	for (nodeid = 2; nodeid <= 4; nodeid++)
-		fake_peer_step(nodeid, "a", step);
+		fake_peer_report_step(nodeid, "a", step);
 }
 
 static void peers_recover(void)
 {
-	peers_step(VCS_STEP_STOPPED);
-	peers_step(VCS_STEP_DONE);
+	peers_report_step(VCS_STEP_STOPPED);
+	peers_report_step(VCS_STEP_DONE);
 }
 
 /* Start group "a" on nodes 1 and 2. */
@@ -93,7 +93,7 @@ static void form_group(struct kunit *test, const char *options)
 	spy_expect(test, a, "start 2.1* +1;finish 2.1;");
 	fake_peer_join(2, "a", VCS_LEVEL_FS);
 	spy_expect(test, a, "stop;start 2.2 +2;");
-	peers_step(VCS_STEP_DONE);
+	peers_report_step(VCS_STEP_DONE);
 	spy_expect(test, a, "finish 2.2;");
 }
 
@@ -105,7 +105,7 @@ static void join_running_group(struct kunit *test)
 	peers_recover();
 	register_spy(test, a);
 	spy_expect(test, a, "");
-	peers_step(VCS_STEP_STOPPED);
+	peers_report_step(VCS_STEP_STOPPED);
 	spy_expect(test, a, "start 2.2 +1;");
 }
 
@@ -137,7 +137,7 @@ static void failed_first_start_withdraws_test(struct kunit *test)
 
 static void failed_first_start_never_looks_like_eviction_test(struct kunit *test)
 {
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	a->start_error = -ECONNABORTED;
 	register_spy(test, a);
 	spy_expect(test, a, "start 1.1* +1;" SPY_ENDED(EIO));
@@ -152,7 +152,7 @@ static void failed_later_start_evicts_test(struct kunit *test)
 	form_group(test, NULL);
 	a->start_error = -ENOMEM;
 	fake_peer_join(3, "a", VCS_LEVEL_FS);
-	peers_step(VCS_STEP_STOPPED);
+	peers_report_step(VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;start 2.3 +3;evicted;");
 	KUNIT_EXPECT_EQ(test, first_group()->slots[0].state, VCS_SLOT_MEMBER);
 	expect_node_failed(test, "a listener failed to recover");
@@ -168,7 +168,7 @@ static void failed_start_after_stale_success_evicts_test(struct kunit *test)
 	join_running_group(test);
 	fake_peer_leave(2, "a");
 	spy_expect(test, a, "stop;start 2.3 +1 -2;");
-	KUNIT_EXPECT_EQ(test, -ESTALE, spy_done(a, FAKE_SEQ(2, 2)));
+	KUNIT_EXPECT_EQ(test, -ESTALE, spy_complete_start(a, FAKE_SEQ(2, 2)));
 	KUNIT_EXPECT_EQ(test, 0, vcs_listener_done(&a->listener, a->change->id, -EIO));
 	spy_expect(test, a, "evicted;");
 }
@@ -192,10 +192,10 @@ static void failed_later_start_never_leaves_cleanly_test(struct kunit *test)
 	cluster->leave_work.func = blocked_leave_work;
 	a->defer_start = true;
 	fake_peer_join(3, "a", VCS_LEVEL_FS);
-	peers_step(VCS_STEP_STOPPED);
+	peers_report_step(VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;start 2.3 +3;");
 	KUNIT_EXPECT_EQ(test, 0, vcs_listener_done(&a->listener, a->change->id, -EIO));
-	KUNIT_EXPECT_EQ(test, -ESTALE, spy_done(a, a->seq));
+	KUNIT_EXPECT_EQ(test, -ESTALE, spy_complete_start(a, a->seq));
 	vcs_unregister_listener(&a->listener);
 	spy_expect(test, a, "");
 	KUNIT_EXPECT_EQ(test, first_group()->slots[0].state, VCS_SLOT_MEMBER);
@@ -227,10 +227,10 @@ static void set_waiting_for_is_shown_test(struct kunit *test)
 	vcs_listener_set_waiting_for(&a->listener, "journal:2");
 	fake_expect_waiting(test, "a", VCS_PHASE_STARTING, "journal:2");
 	/* The group's wait condition takes precedence over the one that the consumer has set. */
-	KUNIT_EXPECT_EQ(test, 0, spy_done(a, a->seq));
+	KUNIT_EXPECT_EQ(test, 0, spy_complete_start(a, a->seq));
 	spy_expect(test, a, "");
 	fake_expect_waiting(test, "a", VCS_PHASE_DONE, "start:2");
-	peers_step(VCS_STEP_DONE);
+	peers_report_step(VCS_STEP_DONE);
 	spy_expect(test, a, "finish 2.2;");
 	fake_expect_waiting(test, "a", VCS_PHASE_RUNNING, "journal:2");
 	vcs_listener_set_waiting_for(&a->listener, NULL);
@@ -293,7 +293,7 @@ static void rejection_for_duplicate_name_ends_listener_test(struct kunit *test)
 	spy_init(b, "a", VCS_LEVEL_FS);
 	register_spy(test, b);
 	register_spy(test, a);
-	cluster = fake_member(test, EVICT_ON_TIMEOUT);
+	cluster = fake_join_as_member(test, EVICT_ON_TIMEOUT);
 	spy_expect(test, a, SPY_ENDED(EEXIST));
 	spy_expect(test, b, "start 1.1* +1;finish 1.1;");
 	vcs_unregister_listener(&b->listener);
@@ -304,7 +304,7 @@ static void rejection_of_self_fence_ends_listener_test(struct kunit *test)
 {
 	a->listener.self_fence = true;
 	register_spy(test, a);
-	cluster = fake_member(test, EVICT_ON_TIMEOUT ",on_eviction=stop");
+	cluster = fake_join_as_member(test, EVICT_ON_TIMEOUT ",on_eviction=stop");
 	spy_expect(test, a, SPY_ENDED(EACCES));
 	vcs_unregister_listener(&a->listener);
 
@@ -325,7 +325,7 @@ static void rejection_by_observers_only_provider_ends_listener_test(struct kunit
 	fake_provider_unregister();
 	KUNIT_ASSERT_EQ(test, 0, fake_provider_register_with(0));
 	register_spy(test, a);
-	cluster = fake_member(test, EVICT_ON_TIMEOUT);
+	cluster = fake_join_as_member(test, EVICT_ON_TIMEOUT);
 	spy_expect(test, a, SPY_ENDED(EOPNOTSUPP));
 	register_spy(test, b);
 	spy_expect(test, b, "view 1;");
@@ -338,23 +338,23 @@ static void rejection_by_observers_only_provider_ends_listener_test(struct kunit
 
 static void expect_quorum_reports(struct kunit *test, struct spy *spy)
 {
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
 	KUNIT_EXPECT_FALSE(test, vcs_is_quorate(&spy->listener));
 	spy_expect(test, spy, "view 1 inquorate;");
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	KUNIT_EXPECT_TRUE(test, vcs_is_quorate(&spy->listener));
 	spy_expect(test, spy, "view 1;");
 	vcs_provider_lost(cluster, 0, "test");
 	spy_expect(test, spy, "view 1 inquorate;");
 	vcs_provider_recovered(cluster);
 	spy_expect(test, spy, "view 1;");
-	fake_step_add(test, 2);
+	fake_add_and_publish(test, 2);
 	spy_expect(test, spy, "view 2;");
 }
 
 static void quorum_changes_reach_group_member_test(struct kunit *test)
 {
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	a->ops.cluster_changed = spy_cluster_changed;
 	register_spy(test, a);
 	spy_expect(test, a, "view 1;start 1.1* +1;finish 1.1;");
@@ -363,7 +363,7 @@ static void quorum_changes_reach_group_member_test(struct kunit *test)
 
 static void quorum_changes_reach_observer_test(struct kunit *test)
 {
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	register_spy(test, b);
 	spy_expect(test, b, "view 1;");
 	expect_quorum_reports(test, b);
@@ -404,7 +404,7 @@ static void quorum_changes_reach_user_space_client_test(struct kunit *test)
 	struct socket *sock;
 	u64 cookie = 0;
 
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	KUNIT_ASSERT_EQ(test, 0,
 			sock_create_kern(&init_net, PF_NETLINK, SOCK_RAW, NETLINK_GENERIC, &sock));
 	/* Port 1 is unused, so notifications are dropped. */
@@ -417,10 +417,10 @@ static void quorum_changes_reach_user_space_client_test(struct kunit *test)
 	 */
 	register_spy(test, b);
 	spy_expect(test, b, "view 1;");
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
 	spy_expect(test, b, "view 1 inquorate;");
 	expect_client_quorum(test, cookie, &call, false);
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	expect_client_quorum(test, cookie, &call, true);
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_leave(cookie));
 	sock_release(sock);
@@ -517,7 +517,7 @@ static void registration_before_cluster_exists_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_listener_stopped(&a->listener));
 	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_listener_done(&a->listener, VCS_NO_RECOVERY, -EIO));
 	vcs_listener_set_waiting_for(&a->listener, "cluster");
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	spy_expect(test, a, "start 1.1* +1;finish 1.1;");
 	spy_expect(test, b, "");
 }
@@ -526,7 +526,7 @@ static void registration_on_member_has_view_at_once_test(struct kunit *test)
 {
 	const struct vcs_view *view;
 
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	register_spy(test, a);
 	view = vcs_view_get(&a->listener);
 	KUNIT_ASSERT_NOT_NULL(test, view);
@@ -536,13 +536,13 @@ static void registration_on_member_has_view_at_once_test(struct kunit *test)
 
 static void registration_survives_failed_join_test(struct kunit *test)
 {
-	cluster = fake_joining(test, NULL);
+	cluster = fake_begin_join(test, NULL);
 	register_spy(test, a);
 	vcs_join_failed(cluster, -ETIMEDOUT, "test");
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	spy_expect(test, a, "");
 	fake_end(test, cluster);
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	spy_expect(test, a, "start 1.1* +1;finish 1.1;");
 }
 
@@ -557,13 +557,13 @@ static void registration_from_ended_waits_for_next_cluster_test(struct kunit *te
 {
 	a->ops.ended = register_again;
 	register_spy(test, a);
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	spy_expect(test, a, "start 1.1* +1;finish 1.1;");
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
 	await_callback_done(test);
 	fake_end(test, cluster);
 	fake.nr_members = 0;
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	spy_expect(test, a, "start 2.1* +1;finish 2.1;");
 }
 
@@ -572,7 +572,7 @@ static void unregistration_while_waiting_test(struct kunit *test)
 	register_spy(test, a);
 	vcs_unregister_listener(&a->listener);
 	KUNIT_EXPECT_NULL(test, a->listener.state);
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	spy_expect(test, a, "");
 	KUNIT_EXPECT_FALSE(test, vcs_has_stateful_listeners(cluster));
 }
@@ -581,7 +581,7 @@ static void withdrawal_while_waiting_test(struct kunit *test)
 {
 	register_spy(test, a);
 	vcs_listener_withdraw(&a->listener);
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	spy_expect(test, a, "");
 	KUNIT_EXPECT_FALSE(test, vcs_has_stateful_listeners(cluster));
 }
@@ -601,7 +601,7 @@ static void callback_may_unregister_and_free_listener_test(struct kunit *test)
 
 	KUNIT_ASSERT_NOT_NULL(test, listener);
 	a->ops.start = free_in_start;
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_listener(listener));
 	await_callback_done(test);
 	KUNIT_EXPECT_FALSE(test, vcs_has_stateful_listeners(cluster));
@@ -618,7 +618,7 @@ static void withdrawal_ends_exactly_once_test(struct kunit *test)
 	peers_recover();
 	spy_expect(test, a, "ended 0;");
 	vcs_listener_withdraw(&a->listener);
-	fake_step_add(test, 5);
+	fake_add_and_publish(test, 5);
 	spy_expect(test, a, "");
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
 	spy_expect(test, a, "");
@@ -630,7 +630,7 @@ static void withdrawal_ends_exactly_once_test(struct kunit *test)
  */
 static void no_join_request_while_predecessor_leaves_test(struct kunit *test)
 {
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	register_spy(test, a);
 	spy_expect(test, a, "start 1.1* +1;finish 1.1;");
 	fake.hold_msgs = true;
@@ -679,7 +679,7 @@ static void expect_start(struct kunit *test, const char *trace, const char *slot
 {
 	char text[64] = "";
 
-	peers_step(VCS_STEP_STOPPED);
+	peers_report_step(VCS_STEP_STOPPED);
 	spy_expect(test, a, trace);
 	KUNIT_ASSERT_NOT_NULL(test, a->change);
 	append_slots(text, sizeof(text), "", a->change->members, a->change->nr_members);
@@ -690,8 +690,8 @@ static void expect_start(struct kunit *test, const char *trace, const char *slot
 
 static void finish_recovery(struct kunit *test, const char *trace)
 {
-	KUNIT_EXPECT_EQ(test, 0, spy_done(a, a->seq));
-	peers_step(VCS_STEP_DONE);
+	KUNIT_EXPECT_EQ(test, 0, spy_complete_start(a, a->seq));
+	peers_report_step(VCS_STEP_DONE);
 	spy_expect(test, a, trace);
 }
 
@@ -750,7 +750,7 @@ static void slots_survive_state_transfer_test(struct kunit *test)
 	spy_expect(test, a, "");
 	peers_recover();
 	fake.hold_msgs = true;
-	fake_step_add(test, 5);
+	fake_add_and_publish(test, 5);
 	spy_expect(test, a, "");
 	cluster = fake_rejoin_with_state(test, cluster, NULL);
 	register_spy(test, a);

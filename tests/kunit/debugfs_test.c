@@ -35,7 +35,7 @@ static ssize_t read_file(struct file *file, char *text, size_t size)
 
 static void show_output_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct file *file = open_file();
 	char text[64];
 
@@ -84,7 +84,7 @@ static int reader_thread(void *data)
 
 static void leave_waits_for_show_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct file *file = open_file();
 	struct task_struct *task;
 

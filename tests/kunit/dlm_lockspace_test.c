@@ -42,7 +42,7 @@ static void expect_calls(struct kunit *test, const char *calls)
 	*world->trace = '\0';
 }
 
-static bool allocation_fails(void)
+static bool should_fail_allocation(void)
 {
 	return world->short_of_memory && ++world->nr_allocations % 2;
 }
@@ -81,7 +81,7 @@ int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, 
 	};
 	const struct ls_message_header *header = data;
 
-	if (allocation_fails())
+	if (should_fail_allocation())
 		return -ENOMEM;
 	trace_call("%s;", names[le32_to_cpu(header->type)]);
 	return 0;
@@ -106,7 +106,7 @@ int dlm_manager_add_node(const struct dlm_manager_node *node)
 	if (world->has_address)
 		return -EEXIST;
 	world->has_address = true;
-	if (allocation_fails())
+	if (should_fail_allocation())
 		return -ENOMEM;
 	trace_call("add %d;", node->nodeid);
 	return 0;
@@ -127,7 +127,7 @@ void dlm_manager_stop(dlm_lockspace_t *lockspace)
 
 int dlm_manager_start(dlm_lockspace_t *lockspace, const struct dlm_manager_change *change)
 {
-	if (allocation_fails())
+	if (should_fail_allocation())
 		return -ENOMEM;
 	trace_call("start;");
 	return 0;
@@ -141,7 +141,7 @@ void dlm_manager_join_done(dlm_lockspace_t *lockspace, int error)
 /* The steps of a recovery */
 
 /* Prepare a change with the nodes 1 to @nr_members, of which the last one is new. */
-static const struct vcs_change *next_change(u32 nr_members)
+static const struct vcs_change *prepare_change(u32 nr_members)
 {
 	u32 i;
 
@@ -154,7 +154,7 @@ static const struct vcs_change *next_change(u32 nr_members)
 
 static void call_start(u32 nr_members)
 {
-	world->listener->ops->start(world->listener, next_change(nr_members));
+	world->listener->ops->start(world->listener, prepare_change(nr_members));
 }
 
 static void deliver_ready_of_all_members(void)
@@ -173,7 +173,7 @@ static void end_dlm_recovery(int error)
 }
 
 /* Returns a message with one lock, on file 0. */
-static struct ls_message *lock_message(struct kunit *test, enum ls_message_type type)
+static struct ls_message *make_lock_message(struct kunit *test, enum ls_message_type type)
 {
 	struct ls_message *message = test_alloc(test, sizeof(*message));
 
@@ -188,7 +188,7 @@ static void establish_and_stop(struct kunit *test)
 	deliver_ready_of_all_members();
 	end_dlm_recovery(0);
 	world->listener->ops->finish(world->listener);
-	world->listener->ops->message(world->listener, LOCAL, lock_message(test, LS_MSG_LOCK),
+	world->listener->ops->message(world->listener, LOCAL, make_lock_message(test, LS_MSG_LOCK),
 				      ls_message_size(1));
 	world->listener->ops->stop(world->listener);
 	expect_calls(test, "ready;start;done 0;joined 0;stopped;");
@@ -285,7 +285,7 @@ static void waiting_leave_delays_no_recovery_test(struct kunit *test)
 	msleep(100);
 	KUNIT_EXPECT_NOT_NULL(test, world->listener);
 	listener->ops->stop(listener);
-	listener->ops->start(listener, next_change(2));
+	listener->ops->start(listener, prepare_change(2));
 	flush_work(&world->leave);
 	expect_calls(test, "stopped;");
 	KUNIT_EXPECT_LT(test, jiffies - begin, HZ);
@@ -297,11 +297,11 @@ static void waiting_leave_delays_no_recovery_test(struct kunit *test)
  */
 static void snapshot_after_the_join_is_ignored_test(struct kunit *test)
 {
-	struct ls_message *snapshot = lock_message(test, LS_MSG_SNAPSHOT);
+	struct ls_message *snapshot = make_lock_message(test, LS_MSG_SNAPSHOT);
 	struct plocks *plocks = test_alloc(test, sizeof(*plocks));
 
 	plocks_init(plocks, world->listener, LOCAL);
-	plocks_start(plocks, next_change(1));
+	plocks_start(plocks, prepare_change(1));
 	plocks_receive(plocks, REMOTE, snapshot, ls_message_size(1));
 	plocks_finish(plocks);
 	plocks_stop(plocks);

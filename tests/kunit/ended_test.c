@@ -31,7 +31,7 @@ static struct vcs_cluster *join_again(struct kunit *test)
 {
 	fake.nr_members = 0;
 	fake.nr_departed = 0;
-	return fake_member(test, NULL);
+	return fake_join_as_member(test, NULL);
 }
 
 static void evict_and_end(struct kunit *test, struct vcs_cluster *cluster)
@@ -85,7 +85,7 @@ static void log_survives_rejoin_test(struct kunit *test)
 	u64 last;
 
 	evict_and_end(test, cluster);
-	cluster = fake_joining(test, NULL);
+	cluster = fake_begin_join(test, NULL);
 	vcs_join_failed(cluster, -EPROTO, "no");
 	fake_end(test, cluster);
 
@@ -107,7 +107,7 @@ static void count_clusters(struct nl *nl, void *data)
 	++*nr;
 }
 
-static u32 nr_ended(struct kunit *test)
+static u32 count_ended_clusters(struct kunit *test)
 {
 	u32 nr = 0;
 
@@ -135,16 +135,16 @@ static void oldest_is_dropped_test(struct kunit *test)
 	static const char *const names[] = { "a", "b", "c", "d", "e", "f" };
 	u32 i;
 
-	KUNIT_EXPECT_EQ(test, 0, nr_ended(test));
+	KUNIT_EXPECT_EQ(test, 0, count_ended_clusters(test));
 	for (i = 0; i < ARRAY_SIZE(names); i++)
 		fail_to_join(test, names[i]);
-	KUNIT_EXPECT_EQ(test, 4, nr_ended(test));
+	KUNIT_EXPECT_EQ(test, 4, count_ended_clusters(test));
 	KUNIT_EXPECT_EQ(test, -1, count_in_log("b", ""));
 	KUNIT_EXPECT_GT(test, count_in_log("c", "no such provider"), 0);
 	fail_to_join(test, "c");
-	KUNIT_EXPECT_EQ(test, 4, nr_ended(test));
+	KUNIT_EXPECT_EQ(test, 4, count_ended_clusters(test));
 	vcs_ended_list_clear(vcs_net(&init_net));
-	KUNIT_EXPECT_EQ(test, 0, nr_ended(test));
+	KUNIT_EXPECT_EQ(test, 0, count_ended_clusters(test));
 }
 
 static int test_init(struct kunit *test)

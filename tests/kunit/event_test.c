@@ -48,7 +48,7 @@ static void await_event(struct kunit *test, enum vcs_event_kind kind)
 	int ms, cmd;
 
 	for (ms = 0; ms < TIMEOUT_MS;) {
-		cmd = nl_next(&nl);
+		cmd = nl_recv_multicast(&nl);
 		if (cmd < 0) {
 			usleep_range(900, 1100);
 			ms++;
@@ -65,7 +65,7 @@ static void await_event(struct kunit *test, enum vcs_event_kind kind)
 
 static void state_events_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	int ms;
 
 	await_event(test, VCS_EVENT_CLUSTER_STATE);
@@ -87,7 +87,7 @@ static void state_events_test(struct kunit *test)
 		usleep_range(900, 1100);
 	vcs_log(cluster, VCS_LOG_PROVIDER, 0, 0, "too late");
 	fake_await_events(cluster);
-	while (nl_next(&nl) >= 0)
+	while (nl_recv_multicast(&nl) >= 0)
 		KUNIT_EXPECT_STRNEQ(test, get_string(VCS_A_TEXT), "too late");
 	fake_end(test, cluster);
 }
@@ -102,7 +102,7 @@ static void expect_node(struct kunit *test, enum vcs_event_kind kind, u32 nodeid
 
 static void view_events_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
 	expect_node(test, VCS_EVENT_NODE_JOINED, 1,
 		    vcs_cluster_incarnation(cluster));
@@ -111,7 +111,7 @@ static void view_events_test(struct kunit *test)
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_QUORUM_REASON), "test");
 	fake_add(2);
 	fake_add(3);
-	fake_step(test);
+	fake_publish_quorate(test);
 	expect_node(test, VCS_EVENT_NODE_JOINED, 2, 1);
 	expect_node(test, VCS_EVENT_NODE_JOINED, 3, 2);
 	await_event(test, VCS_EVENT_VIEW);
@@ -125,12 +125,12 @@ static void view_events_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_NODE_STATE), VCS_NODE_SUSPECT);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_TEXT), "silent");
 	fake_remove(2, VCS_LEAVE_CLEAN);
-	fake_step_fail(test, 3);
+	fake_fail_and_publish(test, 3);
 	expect_node(test, VCS_EVENT_NODE_LEFT, 2, 1);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_REASON), "clean");
 	expect_node(test, VCS_EVENT_NODE_FAILED, 3, 2);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_REASON), "failed");
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
 	await_event(test, VCS_EVENT_QUORUM);
 	KUNIT_EXPECT_EQ(test, nla_get_u8(nl.attrs[VCS_A_QUORATE]), 0);
 	fake_end(test, cluster);
@@ -141,10 +141,10 @@ static void fence_events_test(struct kunit *test)
 	struct vcs_cluster *cluster;
 
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_fence_method(&fake_method));
-	cluster = fake_member(test, "fence=kunit");
+	cluster = fake_join_as_member(test, "fence=kunit");
 	fake_method_await_capable(test, cluster);
-	fake_step_add(test, 2);
-	fake_step_fail(test, 2);
+	fake_add_and_publish(test, 2);
+	fake_fail_and_publish(test, 2);
 	expect_node(test, VCS_EVENT_FENCE, 2, 1);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_FENCE_STATE), VCS_FENCE_PENDING);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_ACTOR), 1);
@@ -163,7 +163,7 @@ static int await_multicast(void)
 	int ms, cmd = -EAGAIN;
 
 	for (ms = 0; ms < TIMEOUT_MS && cmd < 0; ms++) {
-		cmd = nl_next(&nl);
+		cmd = nl_recv_multicast(&nl);
 		usleep_range(900, 1100);
 	}
 	return cmd;
@@ -200,9 +200,9 @@ static void fence_group_test(struct kunit *test)
 
 	nl_subscribe(test, &nl, nl.events, false);
 	nl_subscribe(test, &nl, nl.fence, true);
-	cluster = fake_member(test, "fence=upcall");
-	fake_step_add(test, 2);
-	fake_step_fail(test, 2);
+	cluster = fake_join_as_member(test, "fence=upcall");
+	fake_add_and_publish(test, 2);
+	fake_fail_and_publish(test, 2);
 	ticket = accept_fence(test);
 	KUNIT_EXPECT_FALSE(test, ticket.need_power_off);
 	/* The end of the cluster cancels the fence request. */
@@ -224,7 +224,7 @@ static void provider_fence_test(struct kunit *test)
 
 	nl_subscribe(test, &nl, nl.events, false);
 	nl_subscribe(test, &nl, nl.fence, true);
-	cluster = fake_member(test, "fence=upcall");
+	cluster = fake_join_as_member(test, "fence=upcall");
 	KUNIT_EXPECT_EQ(test, 0, vcs_provider_fence(cluster, 2, 0, 1, 9000));
 	ticket = accept_fence(test);
 	KUNIT_EXPECT_TRUE(test, ticket.need_power_off);
@@ -234,7 +234,7 @@ static void provider_fence_test(struct kunit *test)
 
 static void listener_events_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct spy *spy = test_alloc(test, sizeof(*spy));
 
 	spy_join(test, cluster, spy, "gfs", VCS_LEVEL_FS);
@@ -253,7 +253,7 @@ static void listener_events_test(struct kunit *test)
 /* Each log entry is sent once, in order. */
 static void log_events_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	u64 seq = 0;
 
 	vcs_log(cluster, VCS_LOG_PROVIDER, 7, 77, "one");
@@ -276,17 +276,17 @@ static void log_events_test(struct kunit *test)
 /* Events that occur without a subscriber consume no sequence numbers. */
 static void no_gap_without_subscriber_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
 	await_event(test, VCS_EVENT_QUORUM);
 	fake_await_events(cluster);
-	while (nl_next(&nl) >= 0)
+	while (nl_recv_multicast(&nl) >= 0)
 		check_common_attrs(test);
 	nl_subscribe(test, &nl, nl.events, false);
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
 	fake_await_events(cluster);
 	nl_subscribe(test, &nl, nl.events, true);
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	await_event(test, VCS_EVENT_QUORUM);
 	KUNIT_EXPECT_EQ(test, nla_get_u8(nl.attrs[VCS_A_QUORATE]), 1);
 	fake_end(test, cluster);
@@ -295,12 +295,12 @@ static void no_gap_without_subscriber_test(struct kunit *test)
 /* Log entries that are overwritten before they are sent leave a gap in the event sequence. */
 static void log_overrun_leaves_gap_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	int i;
 
 	await_event(test, VCS_EVENT_QUORUM);
 	fake_await_events(cluster);
-	while (nl_next(&nl) >= 0)
+	while (nl_recv_multicast(&nl) >= 0)
 		check_common_attrs(test);
 	/* Holding the lock blocks all events except one that is already being sent. */
 	mutex_lock(&cluster->lock);

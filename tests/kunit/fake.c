@@ -201,7 +201,7 @@ int fake_provider_register(void)
 	return fake_provider_register_with(VCS_FEATURE_AGREED_MSGS);
 }
 
-static bool reaches_state(struct vcs_cluster *cluster, enum vcs_cluster_state state)
+static bool wait_for_state(struct vcs_cluster *cluster, enum vcs_cluster_state state)
 {
 	int ms;
 
@@ -242,7 +242,7 @@ static void end_abandoned_cluster(void)
 	while ((listener = find_test_listener(cluster)))
 		vcs_unregister_listener(listener);
 	vcs_cluster_leave(cluster, true);
-	reaches_state(cluster, VCS_CLUSTER_LEFT);
+	wait_for_state(cluster, VCS_CLUSTER_LEFT);
 	fake_await_events(cluster);
 	vcs_cluster_put(cluster);
 }
@@ -306,7 +306,7 @@ void fake_remove(u32 nodeid, enum vcs_leave_reason reason)
 		(fake.nr_members - i) * sizeof(fake.members[0]));
 }
 
-static void next_view(struct vcs_view_update *update)
+static void fill_next_view(struct vcs_view_update *update)
 {
 	*update = (struct vcs_view_update) {
 		.uuid = fake.uuid,
@@ -324,7 +324,7 @@ int fake_publish(void)
 {
 	struct vcs_view_update update;
 
-	next_view(&update);
+	fill_next_view(&update);
 	fake.generation++;
 	fake.nr_departed = 0;
 	return vcs_publish_view(fake.cluster, &update, NULL);
@@ -335,7 +335,7 @@ int fake_try_publish(const char **reason)
 	struct vcs_view_update update;
 	int err;
 
-	next_view(&update);
+	fill_next_view(&update);
 	err = vcs_try_publish_view(fake.cluster, &update, reason);
 	if (err != -ENOMEM) {
 		fake.generation++;
@@ -344,22 +344,22 @@ int fake_try_publish(const char **reason)
 	return err;
 }
 
-int fake_quorate(bool quorate)
+int fake_set_quorate(bool quorate)
 {
 	return vcs_set_quorate(fake.cluster, &fake.uuid, fake.generation,
 			       quorate, "test");
 }
 
-void fake_step(struct kunit *test)
+void fake_publish_quorate(struct kunit *test)
 {
 	KUNIT_ASSERT_EQ(test, fake_publish(), 0);
-	KUNIT_ASSERT_EQ(test, fake_quorate(true), 0);
+	KUNIT_ASSERT_EQ(test, fake_set_quorate(true), 0);
 }
 
 void fake_await_state(struct kunit *test, struct vcs_cluster *cluster,
 		      enum vcs_cluster_state state)
 {
-	if (!reaches_state(cluster, state))
+	if (!wait_for_state(cluster, state))
 		KUNIT_FAIL(test, "cluster state is %d, expected %d", cluster->state, state);
 }
 
@@ -384,7 +384,7 @@ void fake_await_join(struct kunit *test)
 	KUNIT_ASSERT_NOT_NULL(test, fake.cluster);
 }
 
-struct vcs_cluster *fake_joining(struct kunit *test, const char *options)
+struct vcs_cluster *fake_begin_join(struct kunit *test, const char *options)
 {
 	struct vcs_cluster *cluster;
 
@@ -397,12 +397,12 @@ struct vcs_cluster *fake_joining(struct kunit *test, const char *options)
 	return cluster;
 }
 
-struct vcs_cluster *fake_member(struct kunit *test, const char *options)
+struct vcs_cluster *fake_join_as_member(struct kunit *test, const char *options)
 {
-	struct vcs_cluster *cluster = fake_joining(test, options);
+	struct vcs_cluster *cluster = fake_begin_join(test, options);
 
 	fake_add(1);
-	fake_step(test);
+	fake_publish_quorate(test);
 	return cluster;
 }
 
@@ -422,19 +422,19 @@ struct vcs_cluster *fake_rejoin_with_state(struct kunit *test, struct vcs_cluste
 
 	list_replace_init(&fake.msgs, &msgs);
 	fake_end(test, cluster);
-	cluster = fake_joining(test, options);
+	cluster = fake_begin_join(test, options);
 	fake.members[0].incarnation = cluster->incarnation;
 	fake.members[0].joined_generation = fake.generation--;
 	list_replace_init(&msgs, &fake.msgs);
 	set_sender(2);
-	fake_step(test);
+	fake_publish_quorate(test);
 	fake_release_msgs();
 	flush_work(&fake.deliver);
 	return cluster;
 }
 
 /* Configures failslab through a shell, because only user space can write to debugfs. */
-void fake_failslab(struct kunit *test, unsigned int percent)
+void fake_set_failslab(struct kunit *test, unsigned int percent)
 {
 	char script[256];
 	char *argv[5] = { "/bin/busybox", "sh", "-ec", script, NULL };
@@ -447,8 +447,8 @@ void fake_failslab(struct kunit *test, unsigned int percent)
 						     UMH_WAIT_PROC));
 }
 
-static void newest_entry(struct vcs_cluster *cluster,
-			 struct vcs_log_entry *entry)
+static void copy_newest_log_entry(struct vcs_cluster *cluster,
+				  struct vcs_log_entry *entry)
 {
 	struct vcs_log_ring *ring = cluster->log;
 	int i;
@@ -469,7 +469,7 @@ void fake_expect_log(struct kunit *test, struct vcs_cluster *cluster,
 	entry = kunit_kzalloc(test, sizeof(*entry), GFP_KERNEL);
 	KUNIT_ASSERT_NOT_NULL(test, entry);
 	for (ms = 0; ms < TIMEOUT_MS; ms++) {
-		newest_entry(cluster, entry);
+		copy_newest_log_entry(cluster, entry);
 		if (entry->code == code && !strcmp(entry->text, text))
 			break;
 		usleep_range(900, 1100);
@@ -633,7 +633,7 @@ void spy_join(struct kunit *test, struct vcs_cluster *cluster, struct spy *spy,
 	spy_register(test, cluster, spy);
 }
 
-int spy_done(struct spy *spy, u64 seq)
+int spy_complete_start(struct spy *spy, u64 seq)
 {
 	return vcs_listener_done(&spy->listener, (struct vcs_recovery_id){ seq }, 0);
 }
@@ -735,7 +735,7 @@ static u64 group_recovery_seq(const char *name)
 	return seq;
 }
 
-void fake_peer_step(u32 nodeid, const char *name, enum vcs_slot_step step)
+void fake_peer_report_step(u32 nodeid, const char *name, enum vcs_slot_step step)
 {
 	u8 data[9] = { [8] = step };
 	struct vcs_msg msg = {
@@ -776,16 +776,16 @@ void fake_fail(u32 nodeid)
 	fake_remove(nodeid, VCS_LEAVE_FAILED);
 }
 
-void fake_step_add(struct kunit *test, u32 nodeid)
+void fake_add_and_publish(struct kunit *test, u32 nodeid)
 {
 	fake_add(nodeid);
-	fake_step(test);
+	fake_publish_quorate(test);
 }
 
-void fake_step_fail(struct kunit *test, u32 nodeid)
+void fake_fail_and_publish(struct kunit *test, u32 nodeid)
 {
 	fake_fail(nodeid);
-	fake_step(test);
+	fake_publish_quorate(test);
 }
 
 static struct vcs_fence_request *pending_request;

@@ -83,12 +83,12 @@ void fake_fail(u32 nodeid);
 int fake_publish(void);
 /* Does not wait for memory. After -ENOMEM, the next call publishes the same view again. */
 int fake_try_publish(const char **reason);
-int fake_quorate(bool quorate);
+int fake_set_quorate(bool quorate);
 /* Publishes the next view and reports it as quorate. */
-void fake_step(struct kunit *test);
-/* fake_step() with a view that adds @nodeid, or removes it as failed. */
-void fake_step_add(struct kunit *test, u32 nodeid);
-void fake_step_fail(struct kunit *test, u32 nodeid);
+void fake_publish_quorate(struct kunit *test);
+/* fake_publish_quorate() with a view that adds @nodeid, or removes it as failed. */
+void fake_add_and_publish(struct kunit *test, u32 nodeid);
+void fake_fail_and_publish(struct kunit *test, u32 nodeid);
 void fake_release_msgs(void);
 int fake_nr_queued_msgs(void);
 /* Returns true if the provider's leave() is called within @ms. */
@@ -99,9 +99,9 @@ bool fake_left_within(unsigned int ms);
  * the cluster enters that state earlier.
  */
 void fake_await_join(struct kunit *test);
-/* Join and return a referenced cluster. fake_member() also publishes a view of node 1. */
-struct vcs_cluster *fake_member(struct kunit *test, const char *options);
-struct vcs_cluster *fake_joining(struct kunit *test, const char *options);
+/* Join and return a referenced cluster. fake_join_as_member() also publishes a view of node 1. */
+struct vcs_cluster *fake_join_as_member(struct kunit *test, const char *options);
+struct vcs_cluster *fake_begin_join(struct kunit *test, const char *options);
 /* Forces a leave, waits until the cluster has ended, and drops the reference. */
 void fake_end(struct kunit *test, struct vcs_cluster *cluster);
 /*
@@ -120,7 +120,7 @@ void fake_await_state(struct kunit *test, struct vcs_cluster *cluster,
  * Makes @percent of the allocations fail in tasks that have make_it_fail set. Requires
  * CONFIG_FAILSLAB.
  */
-void fake_failslab(struct kunit *test, unsigned int percent);
+void fake_set_failslab(struct kunit *test, unsigned int percent);
 
 /* Waits until the newest entry of the cluster log has this code and text. */
 void fake_expect_log(struct kunit *test, struct vcs_cluster *cluster,
@@ -170,7 +170,7 @@ void spy_register(struct kunit *test, struct vcs_cluster *cluster,
 void spy_join(struct kunit *test, struct vcs_cluster *cluster, struct spy *spy,
 	      const char *name, enum vcs_level level);
 /* Completes the start of recovery @seq successfully. */
-int spy_done(struct spy *spy, u64 seq);
+int spy_complete_start(struct spy *spy, u64 seq);
 /* Expects the trace to become exactly @text and to stay so, then clears it. */
 void spy_expect(struct kunit *test, struct spy *spy, const char *text);
 
@@ -185,7 +185,7 @@ void fake_expect_waiting(struct kunit *test, const char *name, enum vcs_phase ph
 void fake_peer_join(u32 nodeid, const char *name, enum vcs_level level);
 void fake_peer_leave(u32 nodeid, const char *name);
 /* The peer has reached @step of the current recovery. */
-void fake_peer_step(u32 nodeid, const char *name, enum vcs_slot_step step);
+void fake_peer_report_step(u32 nodeid, const char *name, enum vcs_slot_step step);
 /* The peer sends a group message, as part of the current recovery if @in_recovery. */
 void fake_peer_send(u32 nodeid, const char *name, bool in_recovery,
 		    const char *text);

@@ -31,9 +31,9 @@ static int init(struct kunit *test)
 	if (err)
 		return err;
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_fence_method(&fake_method));
-	cluster = fake_member(test, "fence=kunit,fence_timeout=5");
-	fake_step_add(test, 2);
-	fake_step_fail(test, 2);
+	cluster = fake_join_as_member(test, "fence=kunit,fence_timeout=5");
+	fake_add_and_publish(test, 2);
+	fake_fail_and_publish(test, 2);
 	request = fake_method_await(test);
 	init_completion(&unregistered);
 	kthread_run(unregister_thread, NULL, "unregister");

@@ -23,7 +23,7 @@ static int fence_old_incarnations(struct world *world, u64 cookie)
 	return vcs_provider_fence(&world_node(world, 1)->cluster, 3, 0, cookie, 0);
 }
 
-static int confirm_on(struct world_node *node, u32 nodeid, u64 incarnation)
+static int confirm_fence_on(struct world_node *node, u32 nodeid, u64 incarnation)
 {
 	return confirm_fence(&node->cluster, nodeid, &incarnation);
 }
@@ -55,12 +55,12 @@ static void success_reused_for_member_test(struct kunit *test)
 	expect_result(world, 1, 5, true);
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 6));
 	expect_result(world, 2, 6, true);
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 1);
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 1);
 	KUNIT_EXPECT_EQ(test, 0, fence_old_incarnations(world, 7));
 	expect_result(world, 3, 7, true);
 	KUNIT_EXPECT_EQ(test, 0, fence_old_incarnations(world, 8));
 	expect_result(world, 4, 8, true);
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 3);
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 3);
 }
 
 /* The agent reported success, but the member is still alive, so it must be fenced again. */
@@ -75,7 +75,7 @@ static void live_member_fenced_again_test(struct kunit *test)
 	report_alive(node);
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 6));
 	expect_result(world, 2, 6, true);
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 2);
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 2);
 }
 
 static void failure_reported_test(struct kunit *test)
@@ -125,21 +125,22 @@ static void storage_fence_test(struct kunit *test)
 		node->view->quorum = table[i].quorum;
 		vcs_fence_method_get("agent", false)->resolves_race = table[i].resolves_race;
 		KUNIT_EXPECT_EQ(test, 0, table[i].request(world, i));
-		KUNIT_ASSERT_TRUE(test, world_until(world, READ_ONCE(node->attempt)));
+		KUNIT_ASSERT_TRUE(test, world_run_until(world, READ_ONCE(node->attempt)));
 		node->attempt->lease_ms = 2000;
-		world_agent_done(node, VCS_FENCE_STORAGE);
+		world_complete_attempt(node, VCS_FENCE_STORAGE);
 		expect_result(world, i + 1, i, table[i].success);
 	}
 	/* Until the node is removed from the view, a new incarnation must not join. */
 	KUNIT_EXPECT_TRUE(test,
-			  join_blocked(world, 1, 2, true) && join_blocked(world, 1, 2, false));
+			  join_is_blocked(world, 1, 2, true) &&
+			  join_is_blocked(world, 1, 2, false));
 	/* R6: the removed node counts as powered off only when its lease has expired. */
 	world->fenced = 2;
-	world_view(world, N1, VCS_LEAVE_FAILED);
+	world_install_view(world, N1, VCS_LEAVE_FAILED);
 	msleep(1000);
 	world_deliver(world);
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 2));
-	EXPECT_UNTIL(world, fence_complete(world, 2));
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 2));
+	EXPECT_UNTIL(world, fence_is_complete(world, 2));
 }
 
 /* Start a fence of member 2 in a two-node cluster, with a method that resolves the fence race. */
@@ -152,7 +153,7 @@ static void start_storage_fence(struct world *world, u64 cookie)
 	node->view->quorum = 1;
 	vcs_fence_method_get("agent", false)->resolves_race = true;
 	KUNIT_EXPECT_EQ(world->test, 0, fence_member(world, cookie));
-	KUNIT_ASSERT_TRUE(world->test, world_until(world, READ_ONCE(node->attempt)));
+	KUNIT_ASSERT_TRUE(world->test, world_run_until(world, READ_ONCE(node->attempt)));
 }
 
 /* R5: the member may have registered its key again since the first fence. */
@@ -162,10 +163,10 @@ static void storage_fence_is_repeated_test(struct kunit *test)
 
 	form_view(world, N1 | N2);
 	start_storage_fence(world, 1);
-	world_agent_done(world_node(world, 1), VCS_FENCE_STORAGE);
+	world_complete_attempt(world_node(world, 1), VCS_FENCE_STORAGE);
 	expect_result(world, 1, 1, true);
 	start_storage_fence(world, 2);
-	world_agent_done(world_node(world, 1), VCS_FENCE_FAILED);
+	world_complete_attempt(world_node(world, 1), VCS_FENCE_FAILED);
 	expect_result(world, 2, 2, false);
 }
 
@@ -218,7 +219,7 @@ static void fence_delay_test(struct kunit *test)
 	form_view(world, N1 | N2);
 	KUNIT_EXPECT_EQ(test, 0, vcs_provider_fence(cluster, 2, WORLD_INCARNATION(2), 1, 5000));
 	msleep(4000);
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 0);
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 0);
 	expect_result(world, 1, 1, true);
 }
 
@@ -248,7 +249,7 @@ static void duplicate_request_test(struct kunit *test)
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	KUNIT_EXPECT_EQ(test, -EALREADY, fence_member(world, 1));
 	KUNIT_EXPECT_EQ(test, -EAGAIN, fence_member(world, 2));
-	world_agent_done(node, VCS_FENCE_SUCCESS);
+	world_complete_attempt(node, VCS_FENCE_SUCCESS);
 	expect_result(world, 1, 1, true);
 }
 
@@ -282,7 +283,7 @@ static void slot_reuse_test(struct kunit *test)
 	/* A reused slot must not inherit the success of its previous fence. */
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, i));
 	expect_result(world, i + 1, i, true);
-	KUNIT_EXPECT_EQ(test, world_attempts(world), i + 1);
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), i + 1);
 }
 
 static void set_suspect(struct world_node *node, u32 nodeid, bool suspect)
@@ -318,7 +319,7 @@ static void reachable_target_cancels_test(struct kunit *test)
 	set_suspect(node, 2, false);
 	flush_workqueue(vcs_fence_wq);
 	KUNIT_EXPECT_EQ(test, node->cancelled, 1);
-	world_agent_done(node, VCS_FENCE_SUCCESS);
+	world_complete_attempt(node, VCS_FENCE_SUCCESS);
 	expect_result(world, 2, 2, true);
 }
 
@@ -377,11 +378,11 @@ static void confirm_completes_request_test(struct kunit *test)
 
 	form_view(world, N1 | N2);
 	hang_agent(node);
-	KUNIT_EXPECT_EQ(test, -ENOENT, confirm_on(node, 2, WORLD_INCARNATION(2)));
+	KUNIT_EXPECT_EQ(test, -ENOENT, confirm_fence_on(node, 2, WORLD_INCARNATION(2)));
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
-	KUNIT_EXPECT_EQ(test, -ESTALE, confirm_on(node, 2, 1));
-	KUNIT_EXPECT_EQ(test, 0, confirm_on(node, 2, WORLD_INCARNATION(2)));
+	KUNIT_EXPECT_EQ(test, -ESTALE, confirm_fence_on(node, 2, 1));
+	KUNIT_EXPECT_EQ(test, 0, confirm_fence_on(node, 2, WORLD_INCARNATION(2)));
 	expect_result(world, 1, 1, true);
 	KUNIT_EXPECT_EQ(test, node->cancelled, 1);
 
@@ -389,7 +390,7 @@ static void confirm_completes_request_test(struct kunit *test)
 	report_alive(node);
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 2));
 	expect_result(world, 2, 2, false);
-	KUNIT_EXPECT_EQ(test, 0, confirm_on(node, 2, WORLD_INCARNATION(2)));
+	KUNIT_EXPECT_EQ(test, 0, confirm_fence_on(node, 2, WORLD_INCARNATION(2)));
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 3));
 	expect_result(world, 3, 3, true);
 	report_alive(node);
@@ -408,8 +409,8 @@ static void confirm_scope_test(struct kunit *test)
 	node->agent = AGENT_FAILS;
 	for (i = 1; i <= 4; i++) {
 		if (i % 2 == 0) {
-			KUNIT_EXPECT_EQ(test, -ENOENT, confirm_on(node, 4, 0));
-			KUNIT_EXPECT_EQ(test, 0, confirm_on(node, 3, 0));
+			KUNIT_EXPECT_EQ(test, -ENOENT, confirm_fence_on(node, 4, 0));
+			KUNIT_EXPECT_EQ(test, 0, confirm_fence_on(node, 3, 0));
 		}
 		if (i == 4)
 			form_view(world, N1 | N2);
@@ -427,7 +428,7 @@ static void confirm_discarded_if_alive_test(struct kunit *test)
 	node->agent = AGENT_FAILS;
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
 	expect_result(world, 1, 1, false);
-	KUNIT_EXPECT_EQ(test, 0, confirm_on(node, 2, WORLD_INCARNATION(2)));
+	KUNIT_EXPECT_EQ(test, 0, confirm_fence_on(node, 2, WORLD_INCARNATION(2)));
 	report_alive(node);
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 2));
 	expect_result(world, 2, 2, false);
@@ -460,18 +461,18 @@ static void repeated_fence_listed_test(struct kunit *test)
 	struct world_node *node = world_node(world, 1);
 	struct vcs_fence_info info = {};
 
-	world_first_view(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
-	EXPECT_UNTIL(world, world_fence_complete(world, 3, 0));
+	world_install_first_view(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
+	EXPECT_UNTIL(world, world_fence_is_complete(world, 3, 0));
 	KUNIT_EXPECT_EQ(test, 1, count_listed(node, 3, 0, &info));
 	KUNIT_EXPECT_EQ(test, info.state, VCS_FENCE_FENCED);
-	world_quorate(world, false);
+	world_set_quorate(world, false);
 	hang_agent(node);
 	KUNIT_EXPECT_EQ(test, 0, fence_old_incarnations(world, 1));
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	KUNIT_EXPECT_EQ(test, 1, count_listed(node, 3, 0, &info));
 	KUNIT_EXPECT_EQ(test, info.state, VCS_FENCE_CLAIMED);
 	KUNIT_EXPECT_NE(test, info.request, 0);
-	world_agent_done(node, VCS_FENCE_FAILED);
+	world_complete_attempt(node, VCS_FENCE_FAILED);
 	expect_result(world, 1, 1, false);
 	KUNIT_EXPECT_EQ(test, 1, count_listed(node, 3, 0, &info));
 	KUNIT_EXPECT_EQ(test, info.state, VCS_FENCE_PENDING);
@@ -511,12 +512,12 @@ static void failed_fence_expires_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
 	expect_result(world, 1, 1, false);
 	KUNIT_EXPECT_EQ(test, 1, count_listed(node, 2, WORLD_INCARNATION(2), &info));
-	KUNIT_EXPECT_EQ(test, 0, confirm_on(node, 2, WORLD_INCARNATION(2)));
+	KUNIT_EXPECT_EQ(test, 0, confirm_fence_on(node, 2, WORLD_INCARNATION(2)));
 	msleep(10000);
 	EXPECT_UNTIL(world, world_count_log(&node->cluster,
 					    "discarded: the provider did not request"));
 	KUNIT_EXPECT_EQ(test, 0, count_listed(node, 2, WORLD_INCARNATION(2), &info));
-	KUNIT_EXPECT_EQ(test, -ENOENT, confirm_on(node, 2, WORLD_INCARNATION(2)));
+	KUNIT_EXPECT_EQ(test, -ENOENT, confirm_fence_on(node, 2, WORLD_INCARNATION(2)));
 }
 
 static struct kunit_case cases[] = {

@@ -20,16 +20,16 @@ static void request_fences_once_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, request_fence(cluster, 3, incarnation));
 	/* The view change drops the request, so it must be resent. */
 	wait_event_timeout(world->changed, !list_empty(&world->in_flight), 5 * HZ);
-	world_view(world, N1 | N2 | N3 | N4, VCS_LEAVE_CLEAN);
-	EXPECT_UNTIL(world, world_attempts(world) == 1);
+	world_install_view(world, N1 | N2 | N3 | N4, VCS_LEAVE_CLEAN);
+	EXPECT_UNTIL(world, world_nr_attempts(world) == 1);
 	KUNIT_EXPECT_EQ(test, world_node(world, 1)->last_target, 3);
-	EXPECT_UNTIL(world, fence_complete(world, 3));
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
 	KUNIT_EXPECT_EQ(test, 0, request_fence(cluster, 3, incarnation));
 	world_crash(world, 3);
-	world_view(world, N1 | N2 | N4, VCS_LEAVE_REMOVED);
-	EXPECT_UNTIL(world, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, fence_complete(world, 3));
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 1);
+	world_install_view(world, N1 | N2 | N4, VCS_LEAVE_REMOVED);
+	EXPECT_UNTIL(world, world_is_synced(world));
+	KUNIT_EXPECT_TRUE(test, fence_is_complete(world, 3));
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 1);
 }
 
 static void confirm_completes_fence_test(struct kunit *test)
@@ -42,12 +42,12 @@ static void confirm_completes_fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -ENOENT, confirm_fence(cluster, 3, NULL));
 
 	fail_node(world, 3);
-	EXPECT_UNTIL(world, world_synced(world));
+	EXPECT_UNTIL(world, world_is_synced(world));
 	KUNIT_EXPECT_EQ(test, 0, confirm_fence(cluster, 3, NULL));
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
-	EXPECT_UNTIL(world, fence_complete(world, 3));
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 0);
-	world_expect_same(world);
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 3));
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 0);
+	world_expect_same_fence_lists(world);
 }
 
 /* A confirmation is logged when it is queued, and again if an agent makes it unnecessary. */
@@ -60,8 +60,8 @@ static void confirm_log_test(struct kunit *test)
 	set_all_agents(world, AGENT_NONE);
 	form_view(world, N1 | N2 | N3);
 	fail_node(world, 3);
-	EXPECT_UNTIL(world, world_synced(world));
-	world_quorate(world, false);
+	EXPECT_UNTIL(world, world_is_synced(world));
+	world_set_quorate(world, false);
 	world_node(world, 2)->submit_blocked = true;
 	for (i = 0; i < 2; i++) {
 		KUNIT_EXPECT_EQ(test, 0, confirm_fence(cluster, 3, NULL));
@@ -70,8 +70,8 @@ static void confirm_log_test(struct kunit *test)
 						"takes effect when the cluster is quorate"));
 	}
 	world_node(world, 1)->agent = AGENT_SUCCESS;
-	world_quorate(world, true);
-	EXPECT_UNTIL(world, fence_complete(world, 3));
+	world_set_quorate(world, true);
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
 	EXPECT_UNTIL(world, world_count_log(cluster, "was no longer needed: agent"));
 }
 
@@ -84,7 +84,7 @@ static void confirm_fails_when_evicted_test(struct kunit *test)
 	set_all_agents(world, AGENT_NONE);
 	form_view(world, N1 | N2 | N3);
 	fail_node(world, 3);
-	EXPECT_UNTIL(world, world_synced(world));
+	EXPECT_UNTIL(world, world_is_synced(world));
 	world_crash(world, 2);
 	mutex_lock(&cluster->lock);
 	cluster->upcalls_closed = true;
@@ -103,9 +103,9 @@ static void no_agreed_msgs_test(struct kunit *test)
 	struct vcs_cluster *cluster = &world_node(world, 1)->cluster;
 
 	cluster->provider = (struct vcs_provider *)&plain;
-	world_view(world, N1 | N2, VCS_LEAVE_CLEAN);
-	world_view(world, N1, VCS_LEAVE_FAILED);
-	KUNIT_EXPECT_TRUE(test, world_synced(world));
+	world_install_view(world, N1 | N2, VCS_LEAVE_CLEAN);
+	world_install_view(world, N1, VCS_LEAVE_FAILED);
+	KUNIT_EXPECT_TRUE(test, world_is_synced(world));
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP, request_fence(cluster, 2, WORLD_INCARNATION(2)));
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP,
 			vcs_provider_fence(cluster, 2, WORLD_INCARNATION(2), 1, 0));

@@ -47,9 +47,9 @@ static void exit(struct kunit *test)
 	vcs_unregister_fence_method(&method);
 }
 
-static struct vcs_cluster *unfenced_member(struct kunit *test)
+static struct vcs_cluster *join_and_unfence(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, "fence=kunit,disks=a+b");
+	struct vcs_cluster *cluster = fake_join_as_member(test, "fence=kunit,disks=a+b");
 
 	msleep(WAIT_MS);
 	KUNIT_ASSERT_NOT_NULL(test, unfence);
@@ -60,7 +60,7 @@ static struct vcs_cluster *unfenced_member(struct kunit *test)
 /* R1: unfencing starts once the node is a quorate member, and listeners wait for it. */
 static void start_waits_for_unfence_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_joining(test, "disks=a+b,fence=manual+kunit");
+	struct vcs_cluster *cluster = fake_begin_join(test, "disks=a+b,fence=manual+kunit");
 
 	spy_register(test, cluster, spy);
 	msleep(WAIT_MS);
@@ -69,7 +69,7 @@ static void start_waits_for_unfence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, fake_publish());
 	msleep(WAIT_MS);
 	KUNIT_EXPECT_NULL(test, unfence);
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	spy_expect(test, spy, "");
 	KUNIT_ASSERT_NOT_NULL(test, unfence);
 	KUNIT_EXPECT_STREQ(test, unfence->disks, "a+b");
@@ -86,7 +86,7 @@ static void start_waits_for_unfence_test(struct kunit *test)
 
 static void expect_start_blocked(struct kunit *test, const char *options)
 {
-	struct vcs_cluster *cluster = fake_member(test, options);
+	struct vcs_cluster *cluster = fake_join_as_member(test, options);
 
 	spy_register(test, cluster, spy);
 	spy_expect(test, spy, "");
@@ -106,7 +106,7 @@ static void unfence_agent_blocks_start_test(struct kunit *test)
 
 static void clean_leave_ends_unfence_test(struct kunit *test)
 {
-	fake_end(test, unfenced_member(test));
+	fake_end(test, join_and_unfence(test));
 	KUNIT_EXPECT_EQ(test, unfence_end, VCS_UNFENCE_END_LEFT);
 }
 
@@ -116,9 +116,9 @@ static void clean_leave_ends_unfence_test(struct kunit *test)
  */
 static void unacked_leave_keeps_unfence_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = unfenced_member(test);
+	struct vcs_cluster *cluster = join_and_unfence(test);
 
-	fake_step_add(test, 2);
+	fake_add_and_publish(test, 2);
 	fake.hold_leave = &fake.unblock;
 	vcs_cluster_leave(cluster, true);
 	vcs_leave_unacked(cluster);
@@ -131,8 +131,8 @@ static void storage_fence_node_2(struct kunit *test, u32 lease_ms)
 {
 	struct vcs_fence_request *request;
 
-	fake_step_add(test, 2);
-	fake_step_fail(test, 2);
+	fake_add_and_publish(test, 2);
+	fake_fail_and_publish(test, 2);
 	request = fake_method_await(test);
 	request->lease_ms = lease_ms;
 	vcs_fence_done(request, VCS_FENCE_STORAGE, "cut");
@@ -141,7 +141,7 @@ static void storage_fence_node_2(struct kunit *test, u32 lease_ms)
 
 static void storage_fenced_peer_keeps_unfence_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = unfenced_member(test);
+	struct vcs_cluster *cluster = join_and_unfence(test);
 
 	storage_fence_node_2(test, 0);
 	fake_end(test, cluster);
@@ -150,7 +150,7 @@ static void storage_fenced_peer_keeps_unfence_test(struct kunit *test)
 
 static void lease_expiry_completes_fence_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = unfenced_member(test);
+	struct vcs_cluster *cluster = join_and_unfence(test);
 
 	storage_fence_node_2(test, 2000);
 	msleep(1000);
@@ -166,11 +166,11 @@ static void lease_expiry_completes_fence_test(struct kunit *test)
  */
 static void lease_counts_from_storage_fence_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = unfenced_member(test);
+	struct vcs_cluster *cluster = join_and_unfence(test);
 	struct vcs_fence_request *request;
 
-	fake_step_add(test, 2);
-	fake_step_fail(test, 2);
+	fake_add_and_publish(test, 2);
+	fake_fail_and_publish(test, 2);
 	request = fake_method_await(test);
 	msleep(2500);
 	request->lease_ms = 2000;
@@ -184,12 +184,12 @@ static void lease_counts_from_storage_fence_test(struct kunit *test)
 /* A node that is absent when the cluster forms may still be using the storage. */
 static void absent_node_needs_fence_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_joining(test, "fence=manual");
+	struct vcs_cluster *cluster = fake_begin_join(test, "fence=manual");
 
 	fake_add(1);
 	fake.departed[0] = (struct vcs_departed) { .nodeid = 2, .reason = VCS_LEAVE_ABSENT };
 	fake.nr_departed = 1;
-	fake_step(test);
+	fake_publish_quorate(test);
 	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 0));
 	fake_end(test, cluster);
 }
@@ -197,7 +197,7 @@ static void absent_node_needs_fence_test(struct kunit *test)
 /* R6: a lease renewal counts from the time of the request, however late the reply arrives. */
 static void renewal_counts_from_request_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = unfenced_member(test);
+	struct vcs_cluster *cluster = join_and_unfence(test);
 	u64 request_ms;
 
 	msleep(1000);
@@ -218,7 +218,7 @@ static void renewal_counts_from_request_test(struct kunit *test)
  */
 static void membership_is_confirmed_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = unfenced_member(test);
+	struct vcs_cluster *cluster = join_and_unfence(test);
 	u64 request_ms;
 
 	msleep(1000);
@@ -236,9 +236,9 @@ static void membership_is_confirmed_test(struct kunit *test)
  */
 static void minority_confirms_nothing_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = unfenced_member(test);
+	struct vcs_cluster *cluster = join_and_unfence(test);
 
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
 	msleep(WAIT_MS);
 	vcs_fence_confirm_membership(unfence);
 	vcs_fence_renew_lease(unfence, 500);
@@ -249,7 +249,7 @@ static void minority_confirms_nothing_test(struct kunit *test)
 
 static void fence_target_cannot_renew_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = unfenced_member(test);
+	struct vcs_cluster *cluster = join_and_unfence(test);
 	const struct vcs_msg request = {
 		.type = VCS_MSG_FENCE_REQUEST, .nodeid = 1, .incarnation = cluster->incarnation,
 	};
@@ -266,7 +266,7 @@ static void fence_target_cannot_renew_test(struct kunit *test)
 /* R6: without a lease, a storage-fenced node is never considered powered off. */
 static void no_lease_never_powered_off_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = unfenced_member(test);
+	struct vcs_cluster *cluster = join_and_unfence(test);
 
 	storage_fence_node_2(test, 0);
 	msleep(20000);
@@ -277,7 +277,7 @@ static void no_lease_never_powered_off_test(struct kunit *test)
 /* R6: a message from an earlier incarnation does not renew the lease of the current one. */
 static void old_incarnation_cannot_renew_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = unfenced_member(test);
+	struct vcs_cluster *cluster = join_and_unfence(test);
 	const struct vcs_msg alive = {
 		.type = VCS_MSG_FENCE_ALIVE, .incarnation = ~cluster->incarnation, .order = 1,
 	};
@@ -292,7 +292,8 @@ static void old_incarnation_cannot_renew_test(struct kunit *test)
 /* R6: the method is informed that on_eviction=stop forbids a reboot. */
 static void method_inputs_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, "fence=kunit,disks=a,on_eviction=stop");
+	struct vcs_cluster *cluster =
+		fake_join_as_member(test, "fence=kunit,disks=a,on_eviction=stop");
 
 	msleep(WAIT_MS);
 	KUNIT_EXPECT_TRUE(test, unfence && !unfence->may_reboot);
@@ -302,10 +303,11 @@ static void method_inputs_test(struct kunit *test)
 /* R6: the method must be informed if the joining process lacked permission to reboot. */
 static void unprivileged_join_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_joining(test, "fence=kunit,disks=a,on_eviction=reboot");
+	struct vcs_cluster *cluster =
+		fake_begin_join(test, "fence=kunit,disks=a,on_eviction=reboot");
 
 	cluster->may_reboot = false;
-	fake_step_add(test, 1);
+	fake_add_and_publish(test, 1);
 	msleep(WAIT_MS);
 	KUNIT_EXPECT_TRUE(test, unfence && !unfence->may_reboot);
 	fake_end(test, cluster);

@@ -17,13 +17,13 @@ static void single_actor_test(struct kunit *test)
 	struct world *world = test->priv;
 
 	form_view(world, N1 | N2 | N3 | N4);
-	KUNIT_EXPECT_TRUE(test, fence_complete(world, 3));
+	KUNIT_EXPECT_TRUE(test, fence_is_complete(world, 3));
 	fail_node(world, 3);
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
-	EXPECT_UNTIL(world, fence_complete(world, 3));
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 3));
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
 	KUNIT_EXPECT_EQ(test, world_node(world, 1)->attempts, 1);
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 1);
-	world_expect_same(world);
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 1);
+	world_expect_same_fence_lists(world);
 }
 
 static void clean_leave_needs_no_fence_test(struct kunit *test)
@@ -32,10 +32,10 @@ static void clean_leave_needs_no_fence_test(struct kunit *test)
 
 	form_view(world, N1 | N2 | N3);
 	world_crash(world, 3);
-	world_view(world, N1 | N2, VCS_LEAVE_CLEAN);
-	EXPECT_UNTIL(world, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, fence_complete(world, 3));
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 0);
+	world_install_view(world, N1 | N2, VCS_LEAVE_CLEAN);
+	EXPECT_UNTIL(world, world_is_synced(world));
+	KUNIT_EXPECT_TRUE(test, fence_is_complete(world, 3));
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 0);
 }
 
 /* Every leave reason other than a clean leave requires a fence. */
@@ -48,11 +48,11 @@ static void unclean_leave_needs_fence_test(struct kunit *test)
 		world_node(world, 5)->cluster.incarnation = 1000 + reason;
 		world_node(world, 5)->joined_generation = 0;
 		form_view(world, N1 | N2 | N5);
-		world_view(world, N1 | N2, reason);
-		KUNIT_EXPECT_TRUE(test, world_fence_pending(world, 5, 1000 + reason));
-		EXPECT_UNTIL(world, world_fence_complete(world, 5, 1000 + reason));
+		world_install_view(world, N1 | N2, reason);
+		KUNIT_EXPECT_TRUE(test, world_fence_is_pending(world, 5, 1000 + reason));
+		EXPECT_UNTIL(world, world_fence_is_complete(world, 5, 1000 + reason));
 		expected++;
-		KUNIT_EXPECT_EQ(test, world_attempts(world), expected);
+		KUNIT_EXPECT_EQ(test, world_nr_attempts(world), expected);
 	}
 }
 
@@ -67,17 +67,17 @@ static void only_success_completes_test(struct kunit *test)
 
 	form_view(world, N1 | N2 | N3 | N4 | N5);
 	for (i = 0; i < ARRAY_SIZE(agents); i++, target--) {
-		u32 attempts = world_attempts(world);
+		u32 attempts = world_nr_attempts(world);
 
 		set_all_agents(world, agents[i]);
 		fail_node(world, target);
 		/* Wait for several attempts by more than one node. */
-		EXPECT_UNTIL(world, world_attempts(world) >= attempts + 3);
-		KUNIT_EXPECT_TRUE_MSG(test, fence_pending(world, target), "agent behavior %d",
+		EXPECT_UNTIL(world, world_nr_attempts(world) >= attempts + 3);
+		KUNIT_EXPECT_TRUE_MSG(test, fence_is_pending(world, target), "agent behavior %d",
 				      agents[i]);
 		set_all_agents(world, AGENT_SUCCESS);
-		EXPECT_UNTIL(world, fence_complete(world, target));
-		world_expect_same(world);
+		EXPECT_UNTIL(world, fence_is_complete(world, target));
+		world_expect_same_fence_lists(world);
 	}
 }
 
@@ -88,15 +88,15 @@ static void no_agent_test(struct kunit *test)
 	form_view(world, N1 | N2 | N3);
 	set_all_agents(world, AGENT_NONE);
 	fail_node(world, 3);
-	EXPECT_UNTIL(world, world_synced(world));
+	EXPECT_UNTIL(world, world_is_synced(world));
 	/*
 	 * The condition is never true, so this waits for the full 30 seconds. By then, every member
 	 * has had a chance to start an attempt.
 	 */
-	world_until(world, false && world_synced(world));
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
+	world_run_until(world, false && world_is_synced(world));
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 3));
 	KUNIT_EXPECT_EQ(test, world_actor(world, 3), 0);
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 0);
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 0);
 }
 
 /* A member without a fence agent is not chosen as the actor. */
@@ -107,7 +107,7 @@ static void agent_elsewhere_test(struct kunit *test)
 	form_view(world, N1 | N2 | N3);
 	world_node(world, 1)->agent = AGENT_NONE;
 	fail_node(world, 3);
-	EXPECT_UNTIL(world, fence_complete(world, 3));
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
 	KUNIT_EXPECT_EQ(test, world_node(world, 1)->attempts, 0);
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->attempts, 1);
 }
@@ -119,7 +119,7 @@ static void failed_actor_test(struct kunit *test)
 	form_view(world, N1 | N2 | N3);
 	world_node(world, 1)->agent = AGENT_FAILS;
 	fail_node(world, 3);
-	EXPECT_UNTIL(world, fence_complete(world, 3));
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
 	KUNIT_EXPECT_EQ(test, world_node(world, 1)->attempts, 1);
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->attempts, 1);
 }
@@ -134,9 +134,9 @@ static void dead_actor_test(struct kunit *test)
 	EXPECT_UNTIL(world, world_node(world, 1)->attempts);
 	KUNIT_EXPECT_EQ(test, world_actor(world, 4), 1);
 	fail_node(world, 1);
-	EXPECT_UNTIL(world, fence_complete(world, 4) && fence_complete(world, 1));
+	EXPECT_UNTIL(world, fence_is_complete(world, 4) && fence_is_complete(world, 1));
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->attempts, 2);
-	world_expect_same(world);
+	world_expect_same_fence_lists(world);
 }
 
 /* If an actor starts an attempt and never reports a result, the next member takes over. */
@@ -150,7 +150,7 @@ static void actor_timeout_test(struct kunit *test)
 	fail_node(world, 3);
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	node->submit_blocked = true;
-	EXPECT_UNTIL(world, fence_complete(world, 3));
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->attempts, 1);
 	KUNIT_EXPECT_EQ(test, 1, world_count_log(&node->cluster, "(reported by {node 2})"));
 }
@@ -174,11 +174,11 @@ static void incapable_actor_replaced_test(struct kunit *test)
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 2)->attempt));
 	EXPECT_UNTIL(world, world_node(world, 1)->cancelled == 1);
 	world_node(world, 1)->agent = AGENT_SUCCESS;
-	EXPECT_UNTIL(world, world_capable_synced(world));
+	EXPECT_UNTIL(world, world_capable_is_synced(world));
 	KUNIT_EXPECT_EQ(test, world_actor(world, 3), 2);
-	world_agent_done(world_node(world, 2), VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, fence_complete(world, 3));
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 2);
+	world_complete_attempt(world_node(world, 2), VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 2);
 }
 
 /*
@@ -199,7 +199,7 @@ static void daemon_returns_quickly_test(struct kunit *test)
 	vcs_subsys_notify_locked(&node->cluster);
 	mutex_unlock(&node->cluster.lock);
 	flush_workqueue(vcs_fence_wq);
-	EXPECT_UNTIL(world, list_empty(&world->in_flight) && world_capable_synced(world));
+	EXPECT_UNTIL(world, list_empty(&world->in_flight) && world_capable_is_synced(world));
 }
 
 /* A node that the view reports as fenced is not fenced again. */
@@ -209,16 +209,16 @@ static void fenced_in_view_test(struct kunit *test)
 
 	set_all_agents(world, AGENT_NONE);
 	form_view(world, N1 | N2 | N3 | N4);
-	world_view(world, N1 | N2 | N3, VCS_LEAVE_FAILED);
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 4));
+	world_install_view(world, N1 | N2 | N3, VCS_LEAVE_FAILED);
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 4));
 	world->fenced = 4;
-	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
-	KUNIT_EXPECT_TRUE(test, fence_complete(world, 4));
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
+	world_install_view(world, N1 | N2, VCS_LEAVE_FAILED);
+	KUNIT_EXPECT_TRUE(test, fence_is_complete(world, 4));
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 3));
 	world->fenced = 2;
 	fail_node(world, 2);
-	KUNIT_EXPECT_TRUE(test, fence_complete(world, 2));
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 0);
+	KUNIT_EXPECT_TRUE(test, fence_is_complete(world, 2));
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 0);
 }
 
 /* A state transfer is needed only if the view has a new member. */
@@ -228,10 +228,10 @@ static void no_transfer_test(struct kunit *test)
 
 	form_view(world, N1 | N2 | N3);
 	fail_node(world, 3);
-	KUNIT_EXPECT_TRUE(test, world_synced(world));
-	world_view(world, N1 | N2 | N4, VCS_LEAVE_FAILED);
-	KUNIT_EXPECT_FALSE(test, world_synced(world));
-	EXPECT_UNTIL(world, world_synced(world));
+	KUNIT_EXPECT_TRUE(test, world_is_synced(world));
+	world_install_view(world, N1 | N2 | N4, VCS_LEAVE_FAILED);
+	KUNIT_EXPECT_FALSE(test, world_is_synced(world));
+	EXPECT_UNTIL(world, world_is_synced(world));
 }
 
 /* The view changes twice while the fence result is in flight. */
@@ -244,17 +244,17 @@ static void lost_result_resent_test(struct kunit *test)
 	hang_agent(world_node(world, 1));
 	fail_node(world, 3);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
-	world_agent_done(world_node(world, 1), VCS_FENCE_SUCCESS);
+	world_complete_attempt(world_node(world, 1), VCS_FENCE_SUCCESS);
 	wait_event_timeout(world->changed, !list_empty(&world->in_flight), 5 * HZ);
 	lost = world->lost;
-	world_view(world, N1 | N2 | N4, VCS_LEAVE_FAILED);
+	world_install_view(world, N1 | N2 | N4, VCS_LEAVE_FAILED);
 	KUNIT_EXPECT_EQ(test, world->lost, lost + 1);
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
-	world_view(world, N1 | N2 | N4 | N5, VCS_LEAVE_FAILED);
-	EXPECT_UNTIL(world, fence_complete(world, 3));
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 3));
+	world_install_view(world, N1 | N2 | N4 | N5, VCS_LEAVE_FAILED);
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
 	/* The result was resent; the fence was not repeated. */
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 1);
-	world_expect_same(world);
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 1);
+	world_expect_same_fence_lists(world);
 }
 
 static void new_member_gets_list_test(struct kunit *test)
@@ -266,17 +266,17 @@ static void new_member_gets_list_test(struct kunit *test)
 	fail_node(world, 3);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 2)->attempt));
 	/* Node 1 has the lowest node ID, but only node 2 has the fence list. */
-	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
-	EXPECT_UNTIL(world, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
+	world_install_view(world, N1 | N2, VCS_LEAVE_FAILED);
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 3));
+	EXPECT_UNTIL(world, world_is_synced(world));
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 3));
 	KUNIT_EXPECT_EQ(test, world_actor(world, 3), 2);
-	world_expect_same(world);
+	world_expect_same_fence_lists(world);
 	/* The view change did not cancel the attempt. */
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->cancelled, 0);
-	world_agent_done(world_node(world, 2), VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, fence_complete(world, 3));
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 1);
+	world_complete_attempt(world_node(world, 2), VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 1);
 }
 
 /*
@@ -302,20 +302,20 @@ static void result_before_sync_end_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world_actor(world, 3), 2);
 
 	world_node(world, 1)->submit_blocked = true;
-	world_view(world, N1 | N2 | N4, VCS_LEAVE_FAILED);
+	world_install_view(world, N1 | N2 | N4, VCS_LEAVE_FAILED);
 	delivered = world->delivered;
 	mutex_lock(&actor->lock);
 	KUNIT_EXPECT_EQ(test, 0, vcs_outbox_send_locked(actor, &result));
 	mutex_unlock(&actor->lock);
 	EXPECT_UNTIL(world, world->delivered == delivered + 1);
-	KUNIT_EXPECT_FALSE(test, world_synced(world));
+	KUNIT_EXPECT_FALSE(test, world_is_synced(world));
 	world_node(world, 1)->submit_blocked = false;
-	EXPECT_UNTIL(world, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
-	world_expect_same(world);
-	world_agent_done(world_node(world, 2), VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, fence_complete(world, 3));
-	world_expect_same(world);
+	EXPECT_UNTIL(world, world_is_synced(world));
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 3));
+	world_expect_same_fence_lists(world);
+	world_complete_attempt(world_node(world, 2), VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
+	world_expect_same_fence_lists(world);
 }
 
 /*
@@ -329,20 +329,20 @@ static void sync_sender_fails_test(struct kunit *test)
 	set_all_agents(world, AGENT_NONE);
 	form_view(world, N1 | N2 | N3);
 	fail_node(world, 3);
-	EXPECT_UNTIL(world, world_synced(world));
+	EXPECT_UNTIL(world, world_is_synced(world));
 	world_node(world, 1)->submit_blocked = true;
-	world_view(world, N1 | N2 | N4, VCS_LEAVE_FAILED);
+	world_install_view(world, N1 | N2 | N4, VCS_LEAVE_FAILED);
 	world_deliver(world);
-	KUNIT_EXPECT_FALSE(test, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 2));
+	KUNIT_EXPECT_FALSE(test, world_is_synced(world));
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 2));
 	fail_node(world, 1);
-	EXPECT_UNTIL(world, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 1));
-	world_expect_same(world);
+	EXPECT_UNTIL(world, world_is_synced(world));
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 3));
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 1));
+	world_expect_same_fence_lists(world);
 }
 
-static bool self_evicts(struct world *world, u32 nodeid)
+static bool is_self_evicting(struct world *world, u32 nodeid)
 {
 	struct vcs_cluster *cluster = &world_node(world, nodeid)->cluster;
 	bool self_evicts;
@@ -361,17 +361,17 @@ static void lost_fence_list_evicts_test(struct kunit *test)
 	set_all_agents(world, AGENT_NONE);
 	form_view(world, N1 | N2);
 	fail_node(world, 2);
-	EXPECT_UNTIL(world, world_synced(world));
+	EXPECT_UNTIL(world, world_is_synced(world));
 	world_node(world, 1)->submit_blocked = true;
-	world_view(world, N1 | N3 | N4, VCS_LEAVE_FAILED);
+	world_install_view(world, N1 | N3 | N4, VCS_LEAVE_FAILED);
 	world_deliver(world);
 	world_crash(world, 1);
 	set_all_agents(world, AGENT_SUCCESS);
-	world_view(world, N3 | N4, VCS_LEAVE_FAILED);
-	EXPECT_UNTIL(world, self_evicts(world, 3) && self_evicts(world, 4));
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 1));
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 2));
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 5));
+	world_install_view(world, N3 | N4, VCS_LEAVE_FAILED);
+	EXPECT_UNTIL(world, is_self_evicting(world, 3) && is_self_evicting(world, 4));
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 1));
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 2));
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 5));
 }
 
 /* Messages that the provider temporarily rejects are retried. */
@@ -381,11 +381,11 @@ static void busy_provider_test(struct kunit *test)
 
 	form_view(world, N1 | N2);
 	world_node(world, 1)->submit_blocked = true;
-	world_view(world, N1 | N2 | N3, VCS_LEAVE_CLEAN);
+	world_install_view(world, N1 | N2 | N3, VCS_LEAVE_CLEAN);
 	world_deliver(world);
-	KUNIT_EXPECT_FALSE(test, world_synced(world));
+	KUNIT_EXPECT_FALSE(test, world_is_synced(world));
 	world_node(world, 1)->submit_blocked = false;
-	EXPECT_UNTIL(world, world_synced(world));
+	EXPECT_UNTIL(world, world_is_synced(world));
 }
 
 static void pending_fence_blocks_join_test(struct kunit *test)
@@ -394,32 +394,32 @@ static void pending_fence_blocks_join_test(struct kunit *test)
 
 	set_all_agents(world, AGENT_NONE);
 	form_view(world, N2 | N3);
-	KUNIT_EXPECT_FALSE(test, join_blocked(world, 2, 3, false));
-	world_view(world, N2, VCS_LEAVE_FAILED);
+	KUNIT_EXPECT_FALSE(test, join_is_blocked(world, 2, 3, false));
+	world_install_view(world, N2, VCS_LEAVE_FAILED);
 	/*
 	 * The state transfer may depend on the joining node, so an existing member decides on joins
 	 * without waiting for the transfer.
 	 */
 	world_node(world, 2)->submit_blocked = true;
-	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
-	KUNIT_EXPECT_FALSE(test, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, join_blocked(world, 2, 3, false));
-	KUNIT_EXPECT_FALSE(test, join_blocked(world, 2, 3, true));
-	KUNIT_EXPECT_FALSE(test, join_blocked(world, 2, 4, false));
+	world_install_view(world, N1 | N2, VCS_LEAVE_FAILED);
+	KUNIT_EXPECT_FALSE(test, world_is_synced(world));
+	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 2, 3, false));
+	KUNIT_EXPECT_FALSE(test, join_is_blocked(world, 2, 3, true));
+	KUNIT_EXPECT_FALSE(test, join_is_blocked(world, 2, 4, false));
 	/* A new member has no fence list yet, so it blocks all joins. */
-	KUNIT_EXPECT_TRUE(test, join_blocked(world, 1, 4, false));
-	KUNIT_EXPECT_TRUE(test, join_blocked(world, 1, 4, true));
+	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 1, 4, false));
+	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 1, 4, true));
 	world_node(world, 2)->submit_blocked = false;
-	EXPECT_UNTIL(world, world_synced(world));
-	KUNIT_EXPECT_FALSE(test, join_blocked(world, 1, 4, false));
-	KUNIT_EXPECT_TRUE(test, join_blocked(world, 1, 3, false));
+	EXPECT_UNTIL(world, world_is_synced(world));
+	KUNIT_EXPECT_FALSE(test, join_is_blocked(world, 1, 4, false));
+	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 1, 3, false));
 
 	hang_agent(world_node(world, 1));
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
-	KUNIT_EXPECT_TRUE(test, join_blocked(world, 2, 3, true));
-	world_agent_done(world_node(world, 1), VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, !join_blocked(world, 2, 3, false));
-	KUNIT_EXPECT_FALSE(test, join_blocked(world, 2, 3, true));
+	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 2, 3, true));
+	world_complete_attempt(world_node(world, 1), VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, !join_is_blocked(world, 2, 3, false));
+	KUNIT_EXPECT_FALSE(test, join_is_blocked(world, 2, 3, true));
 }
 
 /* G4: if the sender's fence list has overflowed, no member trusts the transferred state. */
@@ -429,9 +429,9 @@ static void overflow_transfer_test(struct kunit *test)
 
 	form_view(world, N1 | N2);
 	world_node(world, 1)->cluster.fences->list.overflow = true;
-	world_view(world, N1 | N2 | N3, VCS_LEAVE_CLEAN);
-	EXPECT_UNTIL(world, self_evicts(world, 3));
-	KUNIT_EXPECT_TRUE(test, join_blocked(world, 2, 5, false));
+	world_install_view(world, N1 | N2 | N3, VCS_LEAVE_CLEAN);
+	EXPECT_UNTIL(world, is_self_evicting(world, 3));
+	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 2, 5, false));
 }
 
 /*
@@ -443,7 +443,7 @@ static void fenced_node_self_evicts_test(struct kunit *test)
 
 	form_view(world, N1 | N2);
 	request_fence(&world_node(world, 1)->cluster, 2, WORLD_INCARNATION(2));
-	EXPECT_UNTIL(world, self_evicts(world, 2));
+	EXPECT_UNTIL(world, is_self_evicting(world, 2));
 }
 
 /*
@@ -458,37 +458,37 @@ static void any_attempt_blocks_join_test(struct kunit *test)
 	form_view(world, N1 | N2 | N3 | N4);
 	set_all_agents(world, AGENT_NONE);
 	hang_agent(world_node(world, 2));
-	world_view(world, N1 | N2 | N3, VCS_LEAVE_FAILED);
+	world_install_view(world, N1 | N2 | N3, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 2)->attempt));
 	for (nodeid = 1; nodeid <= 3; nodeid++)
-		KUNIT_EXPECT_TRUE(test, join_blocked(world, nodeid, 4, true));
+		KUNIT_EXPECT_TRUE(test, join_is_blocked(world, nodeid, 4, true));
 
 	/* The join stays blocked across a view change, including on a new member. */
 	world_node(world, 1)->submit_blocked = true;
-	world_view(world, N1 | N2 | N3 | N5, VCS_LEAVE_FAILED);
+	world_install_view(world, N1 | N2 | N3 | N5, VCS_LEAVE_FAILED);
 	for (nodeid = 1; nodeid <= 3; nodeid++)
-		KUNIT_EXPECT_TRUE(test, join_blocked(world, nodeid, 4, true));
-	KUNIT_EXPECT_TRUE(test, join_blocked(world, 5, 4, true));
+		KUNIT_EXPECT_TRUE(test, join_is_blocked(world, nodeid, 4, true));
+	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 5, 4, true));
 	world_node(world, 1)->submit_blocked = false;
-	EXPECT_UNTIL(world, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, join_blocked(world, 5, 4, true));
+	EXPECT_UNTIL(world, world_is_synced(world));
+	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 5, 4, true));
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->cancelled, 0);
 
 	/*
 	 * Without quorum the attempt is cancelled, although no agreed message can report the
 	 * cancellation.
 	 */
-	world_quorate(world, false);
+	world_set_quorate(world, false);
 	EXPECT_UNTIL(world, world_node(world, 2)->cancelled == 1);
-	KUNIT_EXPECT_FALSE(test, join_blocked(world, 1, 4, true));
-	KUNIT_EXPECT_TRUE(test, join_blocked(world, 1, 4, false));
-	EXPECT_UNTIL(world, !join_blocked(world, 2, 4, true));
-	world_quorate(world, true);
-	KUNIT_EXPECT_TRUE(test, join_blocked(world, 1, 4, true));
+	KUNIT_EXPECT_FALSE(test, join_is_blocked(world, 1, 4, true));
+	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 1, 4, false));
+	EXPECT_UNTIL(world, !join_is_blocked(world, 2, 4, true));
+	world_set_quorate(world, true);
+	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 1, 4, true));
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 2)->attempt));
-	KUNIT_EXPECT_TRUE(test, join_blocked(world, 2, 4, true));
-	world_agent_done(world_node(world, 2), VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, fence_complete(world, 4));
+	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 2, 4, true));
+	world_complete_attempt(world_node(world, 2), VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, fence_is_complete(world, 4));
 }
 
 /* The actor blocks the join until the method has cancelled the attempt. */
@@ -499,14 +499,14 @@ static void local_attempt_blocks_join_test(struct kunit *test)
 
 	form_view(world, N1 | N2 | N3);
 	hang_agent(node);
-	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
+	world_install_view(world, N1 | N2, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	mutex_lock(&node->cluster.lock);
 	node->cluster.quorate = false;
 	KUNIT_EXPECT_TRUE(test, vcs_fence_is_active_locked(&node->cluster, 3));
 	vcs_subsys_notify_locked(&node->cluster);
 	mutex_unlock(&node->cluster.lock);
-	EXPECT_UNTIL(world, !join_blocked(world, 1, 3, true));
+	EXPECT_UNTIL(world, !join_is_blocked(world, 1, 3, true));
 	KUNIT_EXPECT_EQ(test, node->cancelled, 1);
 }
 
@@ -520,7 +520,7 @@ static void extend_timeout_test(struct kunit *test)
 	form_view(world, N1 | N2 | N3);
 	node->agent = AGENT_HANGS;
 	node->cluster.options.fence_timeout_ms = 500;
-	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
+	world_install_view(world, N1 | N2, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	vcs_fence_extend_deadline(node->attempt, 60000);
 	/* The timeout cannot be shortened. */
@@ -532,8 +532,8 @@ static void extend_timeout_test(struct kunit *test)
 	mutex_unlock(&node->cluster.lock);
 	KUNIT_EXPECT_GT(test, info.left_ms, 50000);
 	KUNIT_EXPECT_LT(test, info.left_ms, 60000);
-	world_agent_done(node, VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, fence_complete(world, 3));
+	world_complete_attempt(node, VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
 	KUNIT_EXPECT_EQ(test, node->cancelled, 0);
 }
 
@@ -546,10 +546,10 @@ static void prequorum_fence_blocks_join_test(struct kunit *test)
 	hang_agent(node);
 	KUNIT_EXPECT_EQ(test, 0, vcs_provider_fence(&node->cluster, 2, WORLD_INCARNATION(2), 1, 0));
 	KUNIT_EXPECT_EQ(test, 0, vcs_provider_fence(&node->cluster, 3, 0, 2, 0));
-	world_quorate(world, false);
-	KUNIT_EXPECT_TRUE(test, join_blocked(world, 1, 2, true));
-	KUNIT_EXPECT_TRUE(test, join_blocked(world, 1, 3, true));
-	KUNIT_EXPECT_FALSE(test, join_blocked(world, 1, 4, true));
+	world_set_quorate(world, false);
+	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 1, 2, true));
+	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 1, 3, true));
+	KUNIT_EXPECT_FALSE(test, join_is_blocked(world, 1, 4, true));
 }
 
 /* A FENCE_BEGIN that arrives after a view has completed the fence is ignored. */
@@ -566,8 +566,8 @@ static void late_begin_ignored_test(struct kunit *test)
 
 	set_all_agents(world, AGENT_NONE);
 	form_view(world, N1 | N2 | N3);
-	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
-	EXPECT_UNTIL(world, world_synced(world));
+	world_install_view(world, N1 | N2, VCS_LEAVE_FAILED);
+	EXPECT_UNTIL(world, world_is_synced(world));
 	node->cluster.incarnation = 0x99;
 	node->joined_generation = 0;
 	node->prev_fenced = true;
@@ -578,11 +578,11 @@ static void late_begin_ignored_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, vcs_outbox_send_locked(cluster, &begin));
 	mutex_unlock(&cluster->lock);
 	EXPECT_UNTIL(world, world->delivered > delivered);
-	KUNIT_EXPECT_TRUE(test, fence_complete(world, 3));
-	KUNIT_EXPECT_FALSE(test, join_blocked(world, 1, 3, true));
+	KUNIT_EXPECT_TRUE(test, fence_is_complete(world, 3));
+	KUNIT_EXPECT_FALSE(test, join_is_blocked(world, 1, 3, true));
 	/* Wait long enough for an attempt to start. */
-	world_until(world, world_attempts(world));
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 0);
+	world_run_until(world, world_nr_attempts(world));
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 0);
 }
 
 /* S4: fencing a node that was absent at formation does not cover a later incarnation. */
@@ -594,18 +594,18 @@ static void absent_fence_excludes_later_test(struct kunit *test)
 
 	set_all_agents(world, AGENT_NONE);
 	hang_agent(world_node(world, 1));
-	world_first_view(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
+	world_install_first_view(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
 	first = world_node(world, 1)->attempt;
 	/* The provider admits the node despite the pending fence, and the node then fails. */
 	node->joined_generation = 0;
 	form_view(world, N1 | N2 | N3);
-	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
-	EXPECT_UNTIL(world, world_synced(world));
+	world_install_view(world, N1 | N2, VCS_LEAVE_FAILED);
+	EXPECT_UNTIL(world, world_is_synced(world));
 	vcs_fence_done(first, VCS_FENCE_SUCCESS, "test result");
-	EXPECT_UNTIL(world, world_fence_complete(world, 3, 0));
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
-	world_expect_same(world);
+	EXPECT_UNTIL(world, world_fence_is_complete(world, 3, 0));
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 3));
+	world_expect_same_fence_lists(world);
 }
 
 /* A new member receives the results of earlier fences only through the state transfer. */
@@ -617,22 +617,22 @@ static void earlier_results_transferred_test(struct kunit *test)
 	form_view(world, N1 | N2 | N3 | N5);
 	set_all_agents(world, AGENT_NONE);
 	hang_agent(node);
-	world_view(world, N1 | N2 | N5, VCS_LEAVE_FAILED);
+	world_install_view(world, N1 | N2 | N5, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
-	world_agent_done(node, VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, fence_complete(world, 3));
-	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
+	world_complete_attempt(node, VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
+	world_install_view(world, N1 | N2, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	node->agent = AGENT_NONE;
-	world_agent_done(node, VCS_FENCE_FAILED);
+	world_complete_attempt(node, VCS_FENCE_FAILED);
 	EXPECT_UNTIL(world, world_actor(world, 5) == 0);
 	/* One success and one failure were delivered before node 4 joined. */
-	world_view(world, N1 | N2 | N4, VCS_LEAVE_FAILED);
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
-	EXPECT_UNTIL(world, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, fence_complete(world, 3));
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 5));
-	world_expect_same(world);
+	world_install_view(world, N1 | N2 | N4, VCS_LEAVE_FAILED);
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 3));
+	EXPECT_UNTIL(world, world_is_synced(world));
+	KUNIT_EXPECT_TRUE(test, fence_is_complete(world, 3));
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 5));
+	world_expect_same_fence_lists(world);
 }
 
 static void absent_at_formation_test(struct kunit *test)
@@ -641,14 +641,14 @@ static void absent_at_formation_test(struct kunit *test)
 
 	set_all_agents(world, AGENT_NONE);
 	hang_agent(world_node(world, 1));
-	world_first_view(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
+	world_install_first_view(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
-	KUNIT_EXPECT_TRUE(test, world_fence_pending(world, 3, 0));
+	KUNIT_EXPECT_TRUE(test, world_fence_is_pending(world, 3, 0));
 	/* The fence entry covers every earlier incarnation of the node. */
-	KUNIT_EXPECT_TRUE(test, world_fence_pending(world, 3, 99));
-	world_agent_done(world_node(world, 1), VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, world_fence_complete(world, 3, 0));
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 1);
+	KUNIT_EXPECT_TRUE(test, world_fence_is_pending(world, 3, 99));
+	world_complete_attempt(world_node(world, 1), VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, world_fence_is_complete(world, 3, 0));
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 1);
 }
 
 /* A node that the administrator declared powered off before formation is not fenced. */
@@ -656,11 +656,11 @@ static void powered_off_at_formation_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
-	world_first_view(world, N1 | N2, N3, VCS_LEAVE_POWERED_OFF);
-	EXPECT_UNTIL(world, world_synced(world));
-	KUNIT_EXPECT_TRUE(test, world_fence_complete(world, 3, 0));
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 0);
-	world_expect_same(world);
+	world_install_first_view(world, N1 | N2, N3, VCS_LEAVE_POWERED_OFF);
+	EXPECT_UNTIL(world, world_is_synced(world));
+	KUNIT_EXPECT_TRUE(test, world_fence_is_complete(world, 3, 0));
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 0);
+	world_expect_same_fence_lists(world);
 }
 
 /* The node rejoins with VCS_MEMBER_PREV_FENCED, which cancels the attempt against it. */
@@ -671,15 +671,15 @@ static void rejoin_cancels_attempt_test(struct kunit *test)
 
 	form_view(world, N1 | N2 | N3);
 	hang_agent(world_node(world, 1));
-	world_view(world, N1 | N2, VCS_LEAVE_FAILED);
+	world_install_view(world, N1 | N2, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
 	node->cluster.incarnation = 0x99;
 	node->joined_generation = 0;
 	node->prev_fenced = true;
-	world_view(world, N1 | N2 | N3, VCS_LEAVE_FAILED);
+	world_install_view(world, N1 | N2 | N3, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, world_node(world, 1)->cancelled == 1);
-	EXPECT_UNTIL(world, fence_complete(world, 3));
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 1);
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 1);
 }
 
 static void quorum_loss_cancels_attempt_test(struct kunit *test)
@@ -690,14 +690,14 @@ static void quorum_loss_cancels_attempt_test(struct kunit *test)
 	hang_agent(world_node(world, 1));
 	fail_node(world, 3);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
-	world_quorate(world, false);
+	world_set_quorate(world, false);
 	EXPECT_UNTIL(world, world_node(world, 1)->cancelled == 1);
-	KUNIT_EXPECT_TRUE(test, fence_pending(world, 3));
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 1);
+	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 3));
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 1);
 	set_all_agents(world, AGENT_SUCCESS);
-	world_quorate(world, true);
-	EXPECT_UNTIL(world, fence_complete(world, 3));
-	KUNIT_EXPECT_EQ(test, world_attempts(world), 2);
+	world_set_quorate(world, true);
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
+	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 2);
 }
 
 /* No member can fence without quorum, so that time does not count toward the timeout. */
@@ -710,14 +710,14 @@ static void no_timeout_without_quorum_test(struct kunit *test)
 	node->agent = AGENT_HANGS;
 	fail_node(world, 3);
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
-	world_quorate(world, false);
+	world_set_quorate(world, false);
 	EXPECT_UNTIL(world, node->cancelled == 1);
 	msleep(10000);
 	node->cluster.options.fence_timeout_ms = 60000;
-	world_quorate(world, true);
+	world_set_quorate(world, true);
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
-	world_agent_done(node, VCS_FENCE_SUCCESS);
-	EXPECT_UNTIL(world, fence_complete(world, 3));
+	world_complete_attempt(node, VCS_FENCE_SUCCESS);
+	EXPECT_UNTIL(world, fence_is_complete(world, 3));
 	KUNIT_EXPECT_EQ(test, 0, world_count_log(&node->cluster, "attempt timed out"));
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->attempts, 0);
 }

@@ -99,7 +99,7 @@ bool vcs_has_fence_daemon(struct net *net)
 
 /* The fence agent. */
 
-void world_agent_done(struct world_node *node, enum vcs_fence_result result)
+void world_complete_attempt(struct world_node *node, enum vcs_fence_result result)
 {
 	unsigned long flags;
 
@@ -216,7 +216,8 @@ static int world_submit(struct vcs_cluster *cluster, const void *data, size_t le
 	return 0;
 }
 
-static void world_fenced(struct vcs_cluster *cluster, u64 cookie, enum vcs_fence_result result)
+static void record_fence_result(struct vcs_cluster *cluster, u64 cookie,
+				enum vcs_fence_result result)
 {
 	struct world_node *node = node_of(cluster);
 
@@ -233,7 +234,7 @@ static void world_fenced(struct vcs_cluster *cluster, u64 cookie, enum vcs_fence
 
 static const struct vcs_provider_ops world_ops = {
 	.submit = world_submit,
-	.fenced = world_fenced,
+	.fenced = record_fence_result,
 };
 
 static struct vcs_provider world_provider = {
@@ -348,7 +349,8 @@ static void publish_view(struct world_node *node, struct vcs_view *view,
 }
 
 /* Install the next view. As the worst case, all messages in flight are lost. */
-static void next_view(struct world *world, u32 members, const struct vcs_departed *departed, u32 nr)
+static void install_next_view(struct world *world, u32 members,
+			      const struct vcs_departed *departed, u32 nr)
 {
 	struct vcs_view_update update = {
 		.departed = departed,
@@ -367,10 +369,10 @@ static void next_view(struct world *world, u32 members, const struct vcs_departe
 	for_each_member(n, world)
 		publish_view(n, view, &update);
 	world->fenced = 0;
-	world_quorate(world, true);
+	world_set_quorate(world, true);
 }
 
-void world_view(struct world *world, u32 members, enum vcs_leave_reason reason)
+void world_install_view(struct world *world, u32 members, enum vcs_leave_reason reason)
 {
 	struct vcs_departed departed[WORLD_NODES];
 	u32 nodeid, nr = 0;
@@ -384,10 +386,11 @@ void world_view(struct world *world, u32 members, enum vcs_leave_reason reason)
 		departed[nr].incarnation = node->cluster.incarnation;
 		departed[nr++].reason = reason;
 	}
-	next_view(world, members, departed, nr);
+	install_next_view(world, members, departed, nr);
 }
 
-void world_first_view(struct world *world, u32 members, u32 absent, enum vcs_leave_reason reason)
+void world_install_first_view(struct world *world, u32 members, u32 absent,
+			      enum vcs_leave_reason reason)
 {
 	struct vcs_departed departed[WORLD_NODES] = {};
 	u32 nodeid, nr = 0;
@@ -398,10 +401,10 @@ void world_first_view(struct world *world, u32 members, u32 absent, enum vcs_lea
 		departed[nr].nodeid = nodeid;
 		departed[nr++].reason = reason;
 	}
-	next_view(world, members, departed, nr);
+	install_next_view(world, members, departed, nr);
 }
 
-void world_quorate(struct world *world, bool quorate)
+void world_set_quorate(struct world *world, bool quorate)
 {
 	struct world_node *n;
 
@@ -498,7 +501,7 @@ void world_exit(struct kunit *test)
 
 /* Queries of the members' state. */
 
-bool world_synced(struct world *world)
+bool world_is_synced(struct world *world)
 {
 	struct world_node *n;
 	bool done = true;
@@ -511,7 +514,7 @@ bool world_synced(struct world *world)
 	return done;
 }
 
-static bool capable_is_current(const struct world *world, const struct vcs_fence_list *list)
+static bool capable_matches_agents(const struct world *world, const struct vcs_fence_list *list)
 {
 	const struct vcs_member *m;
 	bool capable;
@@ -524,20 +527,20 @@ static bool capable_is_current(const struct world *world, const struct vcs_fence
 	return true;
 }
 
-bool world_capable_synced(struct world *world)
+bool world_capable_is_synced(struct world *world)
 {
 	struct world_node *n;
 	bool synced = true;
 
 	for_each_member(n, world) {
 		mutex_lock(&n->cluster.lock);
-		synced &= capable_is_current(world, &n->cluster.fences->list);
+		synced &= capable_matches_agents(world, &n->cluster.fences->list);
 		mutex_unlock(&n->cluster.lock);
 	}
 	return synced;
 }
 
-static u32 count_complete(struct world *world, u32 nodeid, u64 incarnation, u32 *members)
+static u32 count_fence_complete(struct world *world, u32 nodeid, u64 incarnation, u32 *members)
 {
 	struct world_node *n;
 	u32 nr_complete = 0;
@@ -554,21 +557,21 @@ static u32 count_complete(struct world *world, u32 nodeid, u64 incarnation, u32 
 	return nr_complete;
 }
 
-bool world_fence_complete(struct world *world, u32 nodeid, u64 incarnation)
+bool world_fence_is_complete(struct world *world, u32 nodeid, u64 incarnation)
 {
 	u32 members;
 
-	return count_complete(world, nodeid, incarnation, &members) == members;
+	return count_fence_complete(world, nodeid, incarnation, &members) == members;
 }
 
-bool world_fence_pending(struct world *world, u32 nodeid, u64 incarnation)
+bool world_fence_is_pending(struct world *world, u32 nodeid, u64 incarnation)
 {
 	u32 members;
 
-	return !count_complete(world, nodeid, incarnation, &members);
+	return !count_fence_complete(world, nodeid, incarnation, &members);
 }
 
-u32 world_attempts(struct world *world)
+u32 world_nr_attempts(struct world *world)
 {
 	struct world_node *n;
 	u32 attempts = 0;
@@ -627,7 +630,7 @@ static void expect_same_entry(struct kunit *test,
 }
 
 /* Expect identical fence lists. No lock is needed, because no messages are being delivered. */
-void world_expect_same(struct world *world)
+void world_expect_same_fence_lists(struct world *world)
 {
 	struct vcs_fence_list *first = NULL, *other;
 	struct world_node *n;

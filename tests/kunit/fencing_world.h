@@ -29,7 +29,7 @@ enum agent {
 	AGENT_SUCCESS,
 	AGENT_FAILS,
 	AGENT_GARBAGE,		/* reports a result that is out of range */
-	AGENT_HANGS,		/* runs until world_agent_done() or the timeout */
+	AGENT_HANGS,		/* runs until world_complete_attempt() or the timeout */
 	AGENT_NONE,
 };
 
@@ -77,28 +77,29 @@ void world_exit(struct kunit *test);
 struct world_node *world_node(struct world *world, u32 nodeid);
 
 /* Install a view of @members, a mask of BIT(nodeid). The other nodes depart with @reason. */
-void world_view(struct world *world, u32 members, enum vcs_leave_reason reason);
+void world_install_view(struct world *world, u32 members, enum vcs_leave_reason reason);
 /* Install a first view of @members, which lists the nodes in @absent as departed with @reason. */
-void world_first_view(struct world *world, u32 members, u32 absent, enum vcs_leave_reason reason);
+void world_install_first_view(struct world *world, u32 members, u32 absent,
+			      enum vcs_leave_reason reason);
 
-void world_quorate(struct world *world, bool quorate);
+void world_set_quorate(struct world *world, bool quorate);
 void world_deliver(struct world *world);
 void world_crash(struct world *world, u32 nodeid);
-void world_agent_done(struct world_node *node, enum vcs_fence_result result);
+void world_complete_attempt(struct world_node *node, enum vcs_fence_result result);
 
-bool world_synced(struct world *world);
+bool world_is_synced(struct world *world);
 /* True if the fence list of every member shows correctly which members can fence. */
-bool world_capable_synced(struct world *world);
-bool world_fence_complete(struct world *world, u32 nodeid, u64 incarnation);
-bool world_fence_pending(struct world *world, u32 nodeid, u64 incarnation);
-u32 world_attempts(struct world *world);
+bool world_capable_is_synced(struct world *world);
+bool world_fence_is_complete(struct world *world, u32 nodeid, u64 incarnation);
+bool world_fence_is_pending(struct world *world, u32 nodeid, u64 incarnation);
+u32 world_nr_attempts(struct world *world);
 /* Return the number of entries in the cluster log that contain @text. */
 u32 world_count_log(struct vcs_cluster *cluster, const char *text);
 u32 world_actor(struct world *world, u32 target);
-void world_expect_same(struct world *world);
+void world_expect_same_fence_lists(struct world *world);
 
 /* Deliver messages until @condition is true, for at most 30 seconds. */
-#define world_until(world, condition)					\
+#define world_run_until(world, condition)				\
 ({									\
 	unsigned long __end = jiffies + 30 * HZ;			\
 	bool __ok;							\
@@ -118,32 +119,32 @@ void world_expect_same(struct world *world);
 })
 
 #define EXPECT_UNTIL(world, condition)					\
-	KUNIT_EXPECT_TRUE_MSG((world)->test, world_until(world, condition), \
+	KUNIT_EXPECT_TRUE_MSG((world)->test, world_run_until(world, condition), \
 			      "timed out waiting for %s", #condition)
 
 /* Install a view without failures, and wait until all members have the same fence state. */
 static inline void form_view(struct world *world, u32 members)
 {
-	world_view(world, members, VCS_LEAVE_CLEAN);
-	EXPECT_UNTIL(world, world_synced(world) && world_capable_synced(world));
+	world_install_view(world, members, VCS_LEAVE_CLEAN);
+	EXPECT_UNTIL(world, world_is_synced(world) && world_capable_is_synced(world));
 }
 
 /* Check on all members whether the fence of a node's first incarnation is complete or pending. */
-static inline bool fence_complete(struct world *world, u32 nodeid)
+static inline bool fence_is_complete(struct world *world, u32 nodeid)
 {
-	return world_fence_complete(world, nodeid, WORLD_INCARNATION(nodeid));
+	return world_fence_is_complete(world, nodeid, WORLD_INCARNATION(nodeid));
 }
 
-static inline bool fence_pending(struct world *world, u32 nodeid)
+static inline bool fence_is_pending(struct world *world, u32 nodeid)
 {
-	return world_fence_pending(world, nodeid, WORLD_INCARNATION(nodeid));
+	return world_fence_is_pending(world, nodeid, WORLD_INCARNATION(nodeid));
 }
 
 /* The node crashes, and the next view removes it. */
 static inline void fail_node(struct world *world, u32 nodeid)
 {
 	world_crash(world, nodeid);
-	world_view(world, world->members & ~BIT(nodeid), VCS_LEAVE_FAILED);
+	world_install_view(world, world->members & ~BIT(nodeid), VCS_LEAVE_FAILED);
 }
 
 static inline int request_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
@@ -170,7 +171,7 @@ static inline int confirm_fence(struct vcs_cluster *cluster, u32 nodeid, const u
  * True if node @by blocks a join of @nodeid. @prev_fenced selects whether the joining node has
  * VCS_MEMBER_PREV_FENCED.
  */
-static inline bool join_blocked(struct world *world, u32 by, u32 nodeid, bool prev_fenced)
+static inline bool join_is_blocked(struct world *world, u32 by, u32 nodeid, bool prev_fenced)
 {
 	struct vcs_cluster *cluster = &world_node(world, by)->cluster;
 	bool blocked;
@@ -182,7 +183,7 @@ static inline bool join_blocked(struct world *world, u32 by, u32 nodeid, bool pr
 	return blocked;
 }
 
-/* The agent finishes only when the test calls world_agent_done(). */
+/* The agent finishes only when the test calls world_complete_attempt(). */
 static inline void hang_agent(struct world_node *node)
 {
 	node->agent = AGENT_HANGS;

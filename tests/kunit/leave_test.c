@@ -17,10 +17,10 @@ static int test_init(struct kunit *test)
 /* Node 2 has joined, and the state transfer from node 1 is not delivered yet. */
 static struct vcs_cluster *add_unsynced_node(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
 	fake.hold_msgs = true;
-	fake_step_add(test, 2);
+	fake_add_and_publish(test, 2);
 	return cluster;
 }
 
@@ -56,7 +56,7 @@ static void leave_waits_for_sync_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, vcs_may_join(cluster, 3, false));
 	/* Messages of a superseded view are sent again in the next view. */
-	fake_step_add(test, 4);
+	fake_add_and_publish(test, 4);
 	KUNIT_EXPECT_FALSE(test, fake_left_within(100));
 	fake_release_msgs();
 	expect_left(test, cluster);
@@ -97,7 +97,7 @@ static void no_wait_without_joiner_test(struct kunit *test)
 	fake_expect_log(test, cluster, VCS_LOG_SYNC,
 			"state transfer for generation 2 from {node 1} is complete");
 	fake.hold_msgs = true;
-	fake_step(test);
+	fake_publish_quorate(test);
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
 	KUNIT_EXPECT_TRUE(test, fake_left_within(100));
 	expect_left(test, cluster);
@@ -106,7 +106,7 @@ static void no_wait_without_joiner_test(struct kunit *test)
 /* A listener has withdrawn, and the message that reports this is not delivered yet. */
 static struct vcs_cluster *begin_withdrawn_leave(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
 	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");

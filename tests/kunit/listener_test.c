@@ -76,14 +76,14 @@ static void invalid_registration_test(struct kunit *test)
 
 static void attach_conflict_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
 	spy_join(test, cluster, other, "a", VCS_LEVEL_FS);
 	KUNIT_EXPECT_EQ(test, -EEXIST, try_attach(cluster, "a", VCS_LEVEL_LOCK));
 	KUNIT_EXPECT_NULL(test, spy->listener.state);
 	vcs_unregister_listener(&other->listener);
 	/* The group's other members use a different level. */
-	fake_step_add(test, 2);
+	fake_add_and_publish(test, 2);
 	fake_peer_join(2, "dlm:b", VCS_LEVEL_LOCK);
 	KUNIT_EXPECT_EQ(test, -EINVAL, try_attach(cluster, "dlm:b", VCS_LEVEL_FS));
 	fake_end(test, cluster);
@@ -92,7 +92,7 @@ static void attach_conflict_test(struct kunit *test)
 /* A listener that is attached during the join starts once the node is a member. */
 static void attach_while_joining_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_joining(test, NULL);
+	struct vcs_cluster *cluster = fake_begin_join(test, NULL);
 	struct vcs_join_info info;
 
 	KUNIT_EXPECT_EQ(test, 0, try_attach(cluster, "a", VCS_LEVEL_FS));
@@ -100,7 +100,7 @@ static void attach_while_joining_test(struct kunit *test)
 	/* The listener has not started, so it cannot have done any I/O. */
 	vcs_cluster_join_info(cluster, &info);
 	KUNIT_EXPECT_TRUE(test, info.drained);
-	fake_step_add(test, 1);
+	fake_add_and_publish(test, 1);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	vcs_unregister_listener(&spy->listener);
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
@@ -110,13 +110,13 @@ static void attach_while_joining_test(struct kunit *test)
 
 static void unregister_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
 	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	vcs_unregister_listener(&spy->listener);
 	KUNIT_EXPECT_NULL(test, spy->listener.state);
-	fake_step_add(test, 2);
+	fake_add_and_publish(test, 2);
 	spy_expect(test, spy, "");
 	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 2.1* +1;finish 2.1;");
@@ -137,7 +137,7 @@ static int unregister_thread(void *data)
 /* Unregistering from another task waits for the running callback. */
 static void unregister_waits_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	static DECLARE_COMPLETION(done);
 
 	spy_init(spy, "a", VCS_LEVEL_FS);
@@ -148,7 +148,7 @@ static void unregister_waits_test(struct kunit *test)
 	spy_expect(test, spy, "start 1.1* +1;");
 	KUNIT_EXPECT_FALSE(test, completion_done(&done));
 	/* The group must not recover while the callback can still do I/O. */
-	fake_step(test);
+	fake_publish_quorate(test);
 	spy_expect(test, spy, "");
 	KUNIT_EXPECT_EQ(test, cluster->groups->groups->slots->state, VCS_SLOT_MEMBER);
 	complete(&fake.unblock);
@@ -160,7 +160,7 @@ static void unregister_waits_test(struct kunit *test)
 /* The listener's module is pinned only while a callback runs. */
 static void callback_pins_module_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	int before = module_refcount(THIS_MODULE);
 
 	spy_init(spy, "a", VCS_LEVEL_FS);
@@ -178,7 +178,7 @@ static void callback_pins_module_test(struct kunit *test)
 /* On eviction, the running callback finishes first and ended() is called next. */
 static void evicted_during_callback_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
 	spy_init(spy, "a", VCS_LEVEL_FS);
 	spy->hold_start = &fake.unblock;
@@ -198,12 +198,12 @@ static void evicted_during_callback_test(struct kunit *test)
 /* Unregistering from within a callback does not wait for that callback. */
 static void unregister_in_callback_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
 	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	spy->unregister_in_stop = true;
-	fake_step_add(test, 2);
+	fake_add_and_publish(test, 2);
 	fake_peer_join(2, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "stop;");
 	KUNIT_EXPECT_NULL(test, spy->listener.state);
@@ -213,14 +213,14 @@ static void unregister_in_callback_test(struct kunit *test)
 /* A stateful listener prevents a clean leave. A forced leave evicts the listener. */
 static void listener_blocks_leave_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
 	spy_init(spy, "a", VCS_LEVEL_FS);
 	spy->defer_start = true;
 	spy_register(test, cluster, spy);
 	spy_expect(test, spy, "start 1.1* +1;");
 	KUNIT_EXPECT_EQ(test, -EAGAIN, vcs_cluster_leave(cluster, false));
-	KUNIT_EXPECT_EQ(test, 0, spy_done(spy, FAKE_SEQ(1, 1)));
+	KUNIT_EXPECT_EQ(test, 0, spy_complete_start(spy, FAKE_SEQ(1, 1)));
 	spy_expect(test, spy, "finish 1.1;");
 	KUNIT_EXPECT_EQ(test, -EBUSY, vcs_cluster_leave(cluster, false));
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
@@ -236,7 +236,7 @@ static void listener_blocks_leave_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EBUSY,
 			vcs_join_cluster(&init_net, FAKE_CLUSTER,
 					 FAKE_PROVIDER, NULL, NULL));
-	KUNIT_EXPECT_EQ(test, -ESTALE, spy_done(spy, FAKE_SEQ(1, 1)));
+	KUNIT_EXPECT_EQ(test, -ESTALE, spy_complete_start(spy, FAKE_SEQ(1, 1)));
 	vcs_unregister_listener(&spy->listener);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	spy_expect(test, other, "");
@@ -245,7 +245,7 @@ static void listener_blocks_leave_test(struct kunit *test)
 
 	memset(&fake.members, 0, sizeof(fake.members));
 	fake.nr_members = 0;
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	KUNIT_EXPECT_EQ(test, fake.leaves, 1);
 	fake_end(test, cluster);
 	KUNIT_EXPECT_EQ(test, fake.leaves, 2);
@@ -254,7 +254,7 @@ static void listener_blocks_leave_test(struct kunit *test)
 
 static void evicted_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct vcs_join_info info;
 
 	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
@@ -283,7 +283,7 @@ static void evicted_test(struct kunit *test)
  */
 static void two_incarnations_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL), *duplicate;
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL), *duplicate;
 	struct vcs_join_info info;
 
 	KUNIT_ASSERT_EQ(test, 0, vcs_join_cluster(&init_net, "other", FAKE_PROVIDER, NULL, NULL));
@@ -317,7 +317,7 @@ static void two_incarnations_test(struct kunit *test)
 /* Unregistering from ended() is enough to complete the leave. */
 static void unregister_in_ended_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
 	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
@@ -335,7 +335,7 @@ static void join_fails_late_test(struct kunit *test)
 
 	fake.hold_join = &fake.unblock;
 	fake.join_error = -EIO;
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	complete(&fake.unblock);
@@ -372,12 +372,12 @@ static void mock_self_fence(struct kunit *test, bool enable)
 }
 
 /* Join a cluster and start a stateful listener. */
-static struct vcs_cluster *stateful_member(struct kunit *test, const char *options)
+static struct vcs_cluster *join_with_listener(struct kunit *test, const char *options)
 {
 	struct vcs_cluster *cluster;
 
 	fake.nr_members = 0;
-	cluster = fake_member(test, options);
+	cluster = fake_join_as_member(test, options);
 	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, fake.generation == 1 ?
 		   "start 1.1* +1;finish 1.1;" : "start 2.1* +1;finish 2.1;");
@@ -409,7 +409,7 @@ static void eviction_policy_test(struct kunit *test)
 	for (i = 0; i < ARRAY_SIZE(policies); i++) {
 		mock_self_fence(test, true);
 		fake.generation = 0;
-		cluster = stateful_member(test, policies[i].options);
+		cluster = join_with_listener(test, policies[i].options);
 		vcs_report_evicted(cluster, VCS_LEAVE_FAILED, NULL);
 		mock_self_fence(test, false);
 		KUNIT_EXPECT_EQ_MSG(test, self_fences, policies[i].self_fences, "policies[%u]", i);
@@ -428,7 +428,7 @@ static void self_fence_listener_test(struct kunit *test)
 	fake.nr_members = 0;
 	spy_init(spy, "a", VCS_LEVEL_FS);
 	spy->listener.self_fence = true;
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	cluster->joined_by_module = false;
 	spy_register(test, cluster, spy);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
@@ -445,13 +445,13 @@ static void no_needless_self_fence_test(struct kunit *test)
 	struct vcs_cluster *cluster;
 
 	mock_self_fence(test, true);
-	cluster = fake_member(test, "on_eviction=panic");
+	cluster = fake_join_as_member(test, "on_eviction=panic");
 	vcs_report_evicted(cluster, VCS_LEAVE_FAILED, NULL);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	fake_end(test, cluster);
 
 	fake.generation = 0;
-	cluster = stateful_member(test, "on_eviction=panic");
+	cluster = join_with_listener(test, "on_eviction=panic");
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, true));
 	finish_eviction(test, cluster);
 	mock_self_fence(test, false);
@@ -483,14 +483,15 @@ static void self_fence_permission_test(struct kunit *test)
 static void timeout_evicts_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
-		fake_member(test, "callback_timeout=2,timeout_policy=evict,on_eviction=reboot");
+		fake_join_as_member(test,
+				    "callback_timeout=2,timeout_policy=evict,on_eviction=reboot");
 
 	mock_self_fence(test, true);
 	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	spy->defer_stop = true;
 	spy->unregister_in_ended = true;
-	fake_step_add(test, 2);
+	fake_add_and_publish(test, 2);
 	fake_peer_join(2, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "stop;");
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
@@ -504,7 +505,7 @@ static void timeout_evicts_test(struct kunit *test)
 static void timeout_only_logs_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
-		fake_member(test, "callback_timeout=2,timeout_policy=evict");
+		fake_join_as_member(test, "callback_timeout=2,timeout_policy=evict");
 
 	spy_init(other, "b", VCS_LEVEL_FS);
 	other->defer_start = true;
@@ -521,16 +522,16 @@ static void timeout_only_logs_test(struct kunit *test)
 static struct vcs_cluster *block_recovery(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
-		fake_member(test, "callback_timeout=2,timeout_policy=fence");
+		fake_join_as_member(test, "callback_timeout=2,timeout_policy=fence");
 
 	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	fake_add(2);
 	fake_add(3);
-	fake_step(test);
+	fake_publish_quorate(test);
 	fake_peer_join(2, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "stop;start 2.1 +2;");
-	fake_peer_step(2, "a", VCS_STEP_DONE);
+	fake_peer_report_step(2, "a", VCS_STEP_DONE);
 	spy_expect(test, spy, "finish 2.1;");
 	fake_peer_join(3, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "stop;");
@@ -559,10 +560,10 @@ static void timeout_needs_quorum_test(struct kunit *test)
 	struct vcs_cluster *cluster = block_recovery(test);
 	ktime_t start;
 
-	KUNIT_ASSERT_EQ(test, 0, fake_quorate(false));
+	KUNIT_ASSERT_EQ(test, 0, fake_set_quorate(false));
 	msleep(2500);
 	start = ktime_get();
-	KUNIT_ASSERT_EQ(test, 0, fake_quorate(true));
+	KUNIT_ASSERT_EQ(test, 0, fake_set_quorate(true));
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
 			"fence required: blocking the recovery of a");
 	KUNIT_EXPECT_GE(test, ktime_ms_delta(ktime_get(), start), 2000LL);
@@ -577,7 +578,7 @@ static void timeout_fences_each_member_test(struct kunit *test)
 
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
 			"fence required: blocking the recovery of a");
-	fake_step_fail(test, 2);
+	fake_fail_and_publish(test, 2);
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
 			"fence required: blocking the recovery of a");
 	vcs_unregister_listener(&spy->listener);

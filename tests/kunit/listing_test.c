@@ -17,7 +17,7 @@ static const char * const names[NR_SPIES] = {
 
 static void listeners_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct vcs_listener_info *infos;
 	struct spy *spies;
 	u32 i, nr;
@@ -45,7 +45,7 @@ static void listeners_test(struct kunit *test)
 
 static void fences_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, "fence=manual");
+	struct vcs_cluster *cluster = fake_join_as_member(test, "fence=manual");
 	struct vcs_fence_info *infos;
 	u32 nr;
 
@@ -54,8 +54,8 @@ static void fences_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, nr, 0);
 	kvfree(infos);
 
-	fake_step_add(test, 2);
-	fake_step_fail(test, 2);
+	fake_add_and_publish(test, 2);
+	fake_fail_and_publish(test, 2);
 	infos = vcs_listing_snapshot(&vcs_fence_listing, cluster, &nr);
 	KUNIT_ASSERT_NOT_NULL(test, infos);
 	KUNIT_EXPECT_EQ(test, nr, 1);
@@ -68,7 +68,7 @@ static void fences_test(struct kunit *test)
 
 static void providers_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct vcs_provider_info *infos;
 	u32 i, nr;
 

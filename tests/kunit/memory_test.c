@@ -30,7 +30,7 @@ static int test_init(struct kunit *test)
 
 static DECLARE_COMPLETION(failures_stopped);
 
-static int stop_failures(void *data)
+static int stop_failures_later(void *data)
 {
 	struct task_struct *task = data;
 
@@ -42,13 +42,13 @@ static int stop_failures(void *data)
 
 static void publish_waits_for_memory_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	unsigned long begin;
 	int err;
 
 	spy_join(test, cluster, spy, "a", VCS_LEVEL_OBSERVER);
 	spy_expect(test, spy, "view 1;");
-	fake_failslab(test, 100);
+	fake_set_failslab(test, 100);
 
 	fake_add(2);
 	current->make_it_fail = 1;
@@ -57,7 +57,7 @@ static void publish_waits_for_memory_test(struct kunit *test)
 	err = fake_publish();
 	current->make_it_fail = 0;
 	KUNIT_EXPECT_EQ(test, err, 0);
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	spy_expect(test, spy, "view 2;");
 
 	spy_init(other, "b", VCS_LEVEL_OBSERVER);
@@ -68,17 +68,17 @@ static void publish_waits_for_memory_test(struct kunit *test)
 	KUNIT_EXPECT_NULL(test, other->listener.state);
 
 	fake_remove(2, VCS_LEAVE_CLEAN);
-	kthread_run(stop_failures, current, "rich_again");
+	kthread_run(stop_failures_later, current, "rich_again");
 	current->make_it_fail = 1;
 	begin = jiffies;
 	err = fake_publish();
 	wait_for_completion(&failures_stopped);
 	KUNIT_EXPECT_EQ(test, err, 0);
 	KUNIT_EXPECT_GE(test, jiffies_to_msecs(jiffies - begin), FAIL_MS / 2);
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	spy_expect(test, spy, "view 3;");
 
-	fake_failslab(test, 0);
+	fake_set_failslab(test, 0);
 	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
@@ -86,13 +86,13 @@ static void publish_waits_for_memory_test(struct kunit *test)
 /* vcs_try_publish_view() fails immediately, and the caller may retry the same view. */
 static void try_publish_fails_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	const char *reason = "";
 	int err[2];
 
 	spy_join(test, cluster, spy, "a", VCS_LEVEL_OBSERVER);
 	spy_expect(test, spy, "view 1;");
-	fake_failslab(test, 100);
+	fake_set_failslab(test, 100);
 	fake_add(2);
 	current->make_it_fail = 1;
 	err[0] = fake_try_publish(&reason);
@@ -105,14 +105,14 @@ static void try_publish_fails_test(struct kunit *test)
 			   "out of memory; publish the same view again");
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_member(cluster, 2));
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_member(cluster, 3));
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	spy_expect(test, spy, "view 2;");
 
 	KUNIT_EXPECT_EQ(test, 0, fake_try_publish(&reason));
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_member(cluster, 3));
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	spy_expect(test, spy, "view 3;");
-	fake_failslab(test, 0);
+	fake_set_failslab(test, 0);
 	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
@@ -123,19 +123,19 @@ static void try_publish_fails_test(struct kunit *test)
  */
 static void delivery_waits_for_memory_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	unsigned long begin;
 
 	spy_join(test, cluster, spy, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
-	fake_failslab(test, 100);
+	fake_set_failslab(test, 100);
 	fake.hold_msgs = true;
 	KUNIT_EXPECT_EQ(test, 0, vcs_listener_send(&spy->listener, VCS_NO_RECOVERY, "once", 4));
 	spy_expect(test, spy, "");
 
 	/* Run the work function in this task, whose allocations fail. */
 	fake.hold_msgs = false;
-	kthread_run(stop_failures, current, "rich_again");
+	kthread_run(stop_failures_later, current, "rich_again");
 	current->make_it_fail = 1;
 	begin = jiffies;
 	fake.deliver.func(&fake.deliver);
@@ -143,7 +143,7 @@ static void delivery_waits_for_memory_test(struct kunit *test)
 	wait_for_completion(&failures_stopped);
 	spy_expect(test, spy, "1:once;");
 
-	fake_failslab(test, 0);
+	fake_set_failslab(test, 0);
 	vcs_unregister_listener(&spy->listener);
 	fake_end(test, cluster);
 }
@@ -151,14 +151,14 @@ static void delivery_waits_for_memory_test(struct kunit *test)
 /* The gap in the sequence numbers tells the subscriber to query the state again. */
 static void lost_event_leaves_gap_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct delayed_work *dwork = &cluster->notify.work;
 	u64 seq = 0, now, lost = 0;
 	struct nl nl;
 
 	nl_open(test, &nl);
 	nl_subscribe(test, &nl, nl.events, true);
-	fake_failslab(test, 100);
+	fake_set_failslab(test, 100);
 	vcs_report_suspect(cluster, 1, true, "one");
 	fake_await_events(cluster);
 	/* Run the work function in this task, whose allocations fail. */
@@ -169,7 +169,7 @@ static void lost_event_leaves_gap_test(struct kunit *test)
 	current->make_it_fail = 0;
 	vcs_report_suspect(cluster, 1, true, "three");
 	fake_await_events(cluster);
-	while (nl_next(&nl) == VCS_CMD_EVENT) {
+	while (nl_recv_multicast(&nl) == VCS_CMD_EVENT) {
 		now = nla_get_u64(nl.attrs[VCS_A_EVENT_SEQ]);
 		if (seq)
 			lost += now - seq - 1;
@@ -177,7 +177,7 @@ static void lost_event_leaves_gap_test(struct kunit *test)
 	}
 	/* Two events are lost: the suspect event and the event for its cluster log entry. */
 	KUNIT_EXPECT_EQ(test, lost, 2);
-	fake_failslab(test, 0);
+	fake_set_failslab(test, 0);
 	nl_close(&nl);
 	fake_end(test, cluster);
 }
@@ -189,16 +189,16 @@ static void lost_fence_event_test(struct kunit *test)
 
 	nl_open(test, &nl);
 	nl_subscribe(test, &nl, nl.fence, true);
-	fake_failslab(test, 100);
+	fake_set_failslab(test, 100);
 	current->make_it_fail = 1;
 	vcs_notify_fence_ready(&init_net, "a", 1, 2);
 	current->make_it_fail = 0;
-	fake_failslab(test, 0);
+	fake_set_failslab(test, 0);
 	vcs_notify_fence_ready(&init_net, "a", 3, 4);
-	KUNIT_EXPECT_EQ(test, -ENOBUFS, nl_next(&nl));
-	KUNIT_EXPECT_EQ(test, VCS_CMD_FENCE_READY, nl_next(&nl));
+	KUNIT_EXPECT_EQ(test, -ENOBUFS, nl_recv_multicast(&nl));
+	KUNIT_EXPECT_EQ(test, VCS_CMD_FENCE_READY, nl_recv_multicast(&nl));
 	KUNIT_EXPECT_EQ(test, 3, nla_get_u64(nl.attrs[VCS_A_REQUEST]));
-	KUNIT_EXPECT_EQ(test, -EAGAIN, nl_next(&nl));
+	KUNIT_EXPECT_EQ(test, -EAGAIN, nl_recv_multicast(&nl));
 	nl_close(&nl);
 }
 

@@ -18,14 +18,14 @@ static int init(struct kunit *test)
 {
 	a = test_alloc(test, sizeof(*a));
 	KUNIT_ASSERT_EQ(test, 0, fake_provider_register());
-	cluster = fake_member(test, NULL);
-	fake_step_add(test, 2);
+	cluster = fake_join_as_member(test, NULL);
+	fake_add_and_publish(test, 2);
 	spy_join(test, cluster, a, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "start 2.1* +1;finish 2.1;");
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;start 2.2 +2;");
-	fake_peer_step(2, "a", VCS_STEP_DONE);
+	fake_peer_report_step(2, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "finish 2.2;");
 	return 0;
 }
@@ -61,7 +61,7 @@ static void send_and_receive_test(struct kunit *test)
 			vcs_listener_send(&a->listener, VCS_NO_RECOVERY, long_text,
 					  sizeof(long_text)));
 	/* A message from a node outside the group is dropped. */
-	fake_step_add(test, 3);
+	fake_add_and_publish(test, 3);
 	fake_peer_send(3, "a", false, "four");
 	spy_expect(test, a, "");
 }
@@ -79,7 +79,7 @@ static void recovery_messages_test(struct kunit *test)
 	a->hold_messages = true;
 	KUNIT_EXPECT_EQ(test, 0, send_in_recovery(FAKE_SEQ(2, 3), "more"));
 	KUNIT_EXPECT_EQ(test, 0, send_in_recovery(FAKE_SEQ(2, 3), "most"));
-	KUNIT_EXPECT_EQ(test, 0, spy_done(a, FAKE_SEQ(2, 3)));
+	KUNIT_EXPECT_EQ(test, 0, spy_complete_start(a, FAKE_SEQ(2, 3)));
 	KUNIT_EXPECT_EQ(test, 0, send_text("later"));
 	spy_expect(test, a, "1:more;");
 	a->hold_messages = false;
@@ -91,8 +91,8 @@ static void recovery_messages_test(struct kunit *test)
 	fake_peer_send(2, "a", false, "held");
 	fake_peer_send(2, "a", true, "mine");
 	spy_expect(test, a, "2:mine;");
-	KUNIT_EXPECT_EQ(test, 0, spy_done(a, FAKE_SEQ(2, 4)));
-	fake_peer_step(2, "a", VCS_STEP_DONE);
+	KUNIT_EXPECT_EQ(test, 0, spy_complete_start(a, FAKE_SEQ(2, 4)));
+	fake_peer_report_step(2, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "finish 2.4;2:held;1:later;");
 }
 
@@ -114,17 +114,17 @@ static void stop_waits_for_unread_test(struct kunit *test)
 static void superseded_recovery_test(struct kunit *test)
 {
 	a->defer_start = true;
-	fake_step_add(test, 3);
+	fake_add_and_publish(test, 3);
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	fake_peer_step(3, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(3, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;start 3.1 +3;");
 	fake.hold_msgs = true;
 	KUNIT_EXPECT_EQ(test, 0, send_in_recovery(FAKE_SEQ(3, 1), "void"));
 	fake_peer_leave(3, "a");
 	spy_expect(test, a, "stop;");
 	fake_release_msgs();
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "start 3.2 -3;");
 }
 
@@ -132,17 +132,17 @@ static void superseded_recovery_test(struct kunit *test)
 static void departed_sender_test(struct kunit *test)
 {
 	a->defer_start = true;
-	fake_step_add(test, 3);
+	fake_add_and_publish(test, 3);
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;start 3.1 +3;");
 	fake_peer_send(2, "a", false, "dead");
 	fake_peer_send(3, "a", false, "alive");
 	a->defer_start = false;
 	fake_peer_leave(2, "a");
-	fake_peer_step(3, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(3, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;start 3.2 +3 -2;");
-	fake_peer_step(3, "a", VCS_STEP_DONE);
+	fake_peer_report_step(3, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "finish 3.2;3:alive;");
 }
 
@@ -153,7 +153,7 @@ static void departed_sender_test(struct kunit *test)
 static void rejoined_sender_test(struct kunit *test)
 {
 	a->defer_start = true;
-	fake_step_add(test, 3);
+	fake_add_and_publish(test, 3);
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "stop;");
 	fake_peer_leave(2, "a");
@@ -161,11 +161,11 @@ static void rejoined_sender_test(struct kunit *test)
 	spy_register(test, cluster, a);
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "");
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
 	fake_peer_leave(3, "a");
 	fake_peer_send(2, "a", true, "state");
 	spy_expect(test, a, "");
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	spy_expect(test, a, "start 3.4 +1 +2 -1 -2 -3;2:state;");
 }
 
@@ -179,7 +179,7 @@ static void lost_messages_resent_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, 0, send_text("x"));
 	KUNIT_EXPECT_EQ(test, -EAGAIN, send_text("x"));
 	spy_expect(test, a, "");
-	fake_step_add(test, 3);
+	fake_add_and_publish(test, 3);
 	fake_release_msgs();
 	spy_expect(test, a, "1:x;1:x;1:x;1:x;1:x;1:x;1:x;1:x;");
 	KUNIT_EXPECT_EQ(test, 0, send_text("y"));
@@ -195,7 +195,7 @@ static void previous_view_message_test(struct kunit *test)
 	fake.hold_msgs = true;
 	KUNIT_EXPECT_EQ(test, 0, send_text("once"));
 	spy_expect(test, a, "");
-	fake_step_add(test, 3);
+	fake_add_and_publish(test, 3);
 	fake_release_msgs();
 	spy_expect(test, a, "1:once;");
 }
@@ -285,7 +285,7 @@ static void divergence_evicts_even_if_the_report_is_lost_test(struct kunit *test
 	KUNIT_EXPECT_EQ(test, 1, fake_nr_queued_msgs());
 
 	/* The node repeats the report in a new view, and does not transfer its state. */
-	fake_step_add(test, 3);
+	fake_add_and_publish(test, 3);
 	spy_expect(test, a, "");
 	KUNIT_EXPECT_EQ(test, 2, fake_nr_queued_msgs());
 	expect_eviction(test, "provider " FAKE_PROVIDER
@@ -300,10 +300,10 @@ static void done_follows_messages_test(struct kunit *test)
 	spy_expect(test, a, "stop;start 2.3 -2;");
 	fake.hold_msgs = true;
 	KUNIT_EXPECT_EQ(test, 0, send_in_recovery(FAKE_SEQ(2, 3), "state"));
-	KUNIT_EXPECT_EQ(test, 0, spy_done(a, FAKE_SEQ(2, 3)));
+	KUNIT_EXPECT_EQ(test, 0, spy_complete_start(a, FAKE_SEQ(2, 3)));
 	spy_expect(test, a, "");
 	fake_remove(2, VCS_LEAVE_CLEAN);
-	fake_step(test);
+	fake_publish_quorate(test);
 	fake_release_msgs();
 	spy_expect(test, a, "1:state;finish 2.3;");
 }
@@ -312,10 +312,10 @@ static void done_follows_messages_test(struct kunit *test)
 static void resync_test(struct kunit *test)
 {
 	a->defer_start = true;
-	fake_step_add(test, 3);
+	fake_add_and_publish(test, 3);
 	fake_peer_send(2, "a", false, "before");
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "2:before;stop;start 3.1 +3;");
 	fake_peer_send(2, "a", false, "held");
 	/* Delay the resync message, so that the other members are unaware of it. */
@@ -326,11 +326,11 @@ static void resync_test(struct kunit *test)
 	fake_release_msgs();
 	spy_expect(test, a, "stop;");
 	a->defer_start = false;
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	fake_peer_step(3, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(3, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "start 3.2 +1 +3;");
-	fake_peer_step(2, "a", VCS_STEP_DONE);
-	fake_peer_step(3, "a", VCS_STEP_DONE);
+	fake_peer_report_step(2, "a", VCS_STEP_DONE);
+	fake_peer_report_step(3, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "finish 3.2;2:held;3:held, too;");
 }
 

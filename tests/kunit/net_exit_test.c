@@ -39,7 +39,7 @@ static void blocking_cluster_changed(struct vcs_listener *listener, bool quorate
 
 static void exit_during_callback_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct vcs_net *vn = vcs_net(&init_net);
 
 	spy_join(test, cluster, observer, "observer", VCS_LEVEL_OBSERVER);
@@ -50,7 +50,7 @@ static void exit_during_callback_test(struct kunit *test)
 	spy_expect(test, plain, "view 1;");
 
 	vcs_clusters_net_pre_exit(vn);
-	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, fake_quorate(true));
+	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, fake_set_quorate(true));
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN,
 			vcs_join_cluster(&init_net, "other", FAKE_PROVIDER,
 					 NULL, NULL));
@@ -77,7 +77,7 @@ static void exit_during_callback_test(struct kunit *test)
  */
 static void exit_evicts_stateful_node_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct vcs_net *vn = vcs_net(&init_net);
 	int before = refcount_read(&init_net.ns.count);
 
@@ -104,9 +104,9 @@ static void exit_cancels_fence_test(struct kunit *test)
 	struct vcs_cluster *cluster;
 
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_fence_method(&fake_method));
-	cluster = fake_member(test, "fence=kunit");
-	fake_step_add(test, 2);
-	fake_step_fail(test, 2);
+	cluster = fake_join_as_member(test, "fence=kunit");
+	fake_add_and_publish(test, 2);
+	fake_fail_and_publish(test, 2);
 	fake_method_await(test);
 	KUNIT_EXPECT_EQ(test, fake.cancels, 0);
 	vcs_clusters_net_pre_exit(vn);

@@ -146,7 +146,7 @@ static void publish_large_view(struct kunit *test, bool others)
 	kvfree(departed);
 }
 
-static void check_node(struct nl *nl, void *data)
+static void check_node_and_replace_view(struct nl *nl, void *data)
 {
 	u32 nodeid = u32_of(VCS_A_NODEID);
 
@@ -171,7 +171,7 @@ static void node_dump_is_consistent_test(struct kunit *test)
 {
 	publish_large_view(test, true);
 	vcs_report_suspect(cluster, 200, true, "silent");
-	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_NODE, check_node));
+	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_NODE, check_node_and_replace_view));
 	KUNIT_EXPECT_EQ(test, seen.messages, MANY);
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_member(cluster, 2));
 	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_NODE, NULL));
@@ -247,14 +247,14 @@ static void fences_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_FENCE, NULL));
 	KUNIT_EXPECT_EQ(test, seen.messages, 0);
-	fake_step_add(test, 2);
+	fake_add_and_publish(test, 2);
 	fake_fail(2);
 	KUNIT_EXPECT_EQ(test, 0, fake_publish());
 	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_FENCE, check_fence));
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
 }
 
-static void check_log(struct nl *nl, void *data)
+static void check_log_and_append(struct nl *nl, void *data)
 {
 	if (!seen.messages++)
 		vcs_log(cluster, VCS_LOG_PROVIDER, 0, 0, "meanwhile");
@@ -276,7 +276,7 @@ static void log_dump_is_bounded_test(struct kunit *test)
 	for (i = 0; i < LOG_ENTRIES; i++)
 		vcs_log(cluster, VCS_LOG_PROVIDER, 7, 77, "entry %d", i);
 	end = cluster->log->next;
-	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_LOG, check_log));
+	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_LOG, check_log_and_append));
 	KUNIT_EXPECT_EQ(test, seen.last_seq, end - 1);
 	KUNIT_EXPECT_TRUE(test, seen.found);
 }
@@ -310,7 +310,7 @@ static void no_view_test(struct kunit *test)
 {
 	fake_end(test, cluster);
 	memset(&fake.members, 0, sizeof(fake.members));
-	cluster = fake_joining(test, NULL);
+	cluster = fake_begin_join(test, NULL);
 	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_NODE, NULL));
 	KUNIT_EXPECT_EQ(test, seen.messages, 0);
 }
@@ -323,7 +323,7 @@ static int test_init(struct kunit *test)
 		return err;
 	seen.test = test;
 	nl_open(test, &nl);
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	return 0;
 }
 

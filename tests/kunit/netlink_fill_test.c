@@ -143,7 +143,7 @@ static void reason_test(struct kunit *test)
 	KUNIT_EXPECT_STREQ(test, filled_string(VCS_A_REASON), "forced leave");
 }
 
-static struct vcs_view *new_view(struct kunit *test)
+static struct vcs_view *make_view(struct kunit *test)
 {
 	struct vcs_view *view;
 
@@ -160,7 +160,7 @@ static struct vcs_view *new_view(struct kunit *test)
 
 static void cluster_attrs_test(struct kunit *test)
 {
-	struct vcs_view *view = new_view(test);
+	struct vcs_view *view = make_view(test);
 
 	cluster->error = -ECANCELED;
 	cluster->options.callback_timeout_ms = 30000;
@@ -246,7 +246,7 @@ static void buffer_too_small_test(struct kunit *test)
 	struct vcs_log_entry *entry;
 
 	entry = test_alloc(test, sizeof(*entry));
-	rcu_assign_pointer(cluster->view, new_view(test));
+	rcu_assign_pointer(cluster->view, make_view(test));
 	expect_emsgsize(test, fill_cluster, NULL);
 	expect_emsgsize(test, fill_log, entry);
 }

@@ -90,7 +90,7 @@ static void leave_test(struct kunit *test)
 
 	KUNIT_EXPECT_EQ(test, -ENOENT, send_leave(false));
 	expect_extack(test, "CLUSTER: no such cluster in this network namespace");
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	spy_join(test, cluster, spy, "fs", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	KUNIT_EXPECT_EQ(test, -EBUSY, send_leave(false));
@@ -110,7 +110,7 @@ static void leave_test(struct kunit *test)
 static void leave_while_evicted_test(struct kunit *test)
 {
 	struct spy *spy = test_alloc(test, sizeof(*spy));
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
 	spy_join(test, cluster, spy, "fs", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
@@ -128,7 +128,7 @@ static void leave_while_evicted_test(struct kunit *test)
 /* No fence request is delivered, so the requests accumulate until the limit is reached. */
 static void too_many_fence_requests_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, "fence=manual");
+	struct vcs_cluster *cluster = fake_join_as_member(test, "fence=manual");
 	struct vcs_view_update update = {
 		.uuid = fake.uuid,
 		.generation = fake.generation + 1,
@@ -159,20 +159,20 @@ static void too_many_fence_requests_test(struct kunit *test)
 
 static void fence_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_joining(test, "fence=manual");
+	struct vcs_cluster *cluster = fake_begin_join(test, "fence=manual");
 
 	KUNIT_EXPECT_EQ(test, -ENOTCONN, send_node_cmd(VCS_CMD_FENCE, 2));
 	expect_extack(test, "CLUSTER: this node is not a member");
 	fake_add(1);
 	fake_add(2);
-	fake_step(test);
+	fake_publish_quorate(test);
 	KUNIT_EXPECT_EQ(test, -ENOENT, send_node_cmd(VCS_CMD_FENCE, 3));
 	expect_extack(test, "NODEID: no such member");
 	KUNIT_EXPECT_EQ(test, -EINVAL, send_node_cmd(VCS_CMD_FENCE, 1));
 	expect_extack(test, "NODEID: cannot fence the local node");
 	KUNIT_EXPECT_EQ(test, -ENOENT, send_node_cmd(VCS_CMD_FENCE_CONFIRM, 2));
 	expect_extack(test, "NODEID: no fence is pending for that node");
-	fake_step_fail(test, 2);
+	fake_fail_and_publish(test, 2);
 	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
 	KUNIT_EXPECT_EQ(test, 0, send_node_cmd(VCS_CMD_FENCE_CONFIRM, 2));
 	fake_await_fenced(test, cluster, 2, 1);
@@ -182,12 +182,12 @@ static void fence_test(struct kunit *test)
 /* A command with an INCARNATION applies only to that incarnation. */
 static void fence_by_incarnation_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_joining(test, "fence=manual");
+	struct vcs_cluster *cluster = fake_begin_join(test, "fence=manual");
 
 	fake_add(1);
 	fake_add(2);
 	fake_add(3);
-	fake_step(test);
+	fake_publish_quorate(test);
 	KUNIT_EXPECT_EQ(test, -ENOENT, send_incarnation_cmd(VCS_CMD_FENCE, 4, 1));
 	expect_extack(test, "NODEID: no such member");
 	KUNIT_EXPECT_EQ(test, -ESTALE, send_incarnation_cmd(VCS_CMD_FENCE, 3, 9));
@@ -196,7 +196,7 @@ static void fence_by_incarnation_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -ENOENT,
 			send_incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, 1));
 	expect_extack(test, "NODEID: no fence is pending for that node");
-	fake_step_fail(test, 2);
+	fake_fail_and_publish(test, 2);
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			send_incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, 2));
 	expect_extack(test, "INCARNATION: the pending fence is for a different incarnation");
@@ -206,7 +206,7 @@ static void fence_by_incarnation_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-static bool provider_fence_succeeds(struct kunit *test, u64 incarnation)
+static bool try_provider_fence(struct kunit *test, u64 incarnation)
 {
 	KUNIT_EXPECT_EQ(test, 0, vcs_provider_fence(fake.cluster, 2, incarnation, 1, 0));
 	msleep(100);
@@ -219,19 +219,19 @@ static bool provider_fence_succeeds(struct kunit *test, u64 incarnation)
  */
 static void stale_confirmation_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, "fence=missing");
+	struct vcs_cluster *cluster = fake_join_as_member(test, "fence=missing");
 
-	fake_step_add(test, 2);
+	fake_add_and_publish(test, 2);
 	vcs_report_suspect(cluster, 2, true, "silent");
 	for (u64 incarnation = 0; incarnation <= 1; incarnation++) {
-		KUNIT_EXPECT_FALSE(test, provider_fence_succeeds(test, incarnation));
+		KUNIT_EXPECT_FALSE(test, try_provider_fence(test, incarnation));
 		KUNIT_EXPECT_EQ(test, 0,
 				send_incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, incarnation));
 		if (incarnation)
 			vcs_report_suspect(cluster, 2, false, "heard");
 		else
 			vcs_may_join(cluster, 2, true);
-		KUNIT_EXPECT_FALSE(test, provider_fence_succeeds(test, incarnation));
+		KUNIT_EXPECT_FALSE(test, try_provider_fence(test, incarnation));
 	}
 	fake_end(test, cluster);
 }
@@ -242,7 +242,7 @@ static void stale_confirmation_test(struct kunit *test)
  */
 static void self_fence_needs_reboot_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, "on_eviction=stop");
+	struct vcs_cluster *cluster = fake_join_as_member(test, "on_eviction=stop");
 
 	nl_begin(&nl, VCS_CMD_LISTEN, 0, FAKE_CLUSTER);
 	nla_put_string(nl.out, VCS_A_LISTENER, "guests");
@@ -255,7 +255,7 @@ static void self_fence_needs_reboot_test(struct kunit *test)
 /* R1: a fence agent that ran for an earlier incarnation does not unfence this one. */
 static void stale_unfence_done_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, "unfence_agent=1");
+	struct vcs_cluster *cluster = fake_join_as_member(test, "unfence_agent=1");
 
 	nl_begin(&nl, VCS_CMD_UNFENCE_DONE, 0, FAKE_CLUSTER);
 	nla_put(nl.out, VCS_A_INCARNATION, sizeof(u64), &(u64){ ~cluster->incarnation });

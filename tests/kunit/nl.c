@@ -118,7 +118,7 @@ int nl_call(struct nl *nl, nl_fn fn, void *data)
 	return ret;
 }
 
-int nl_next(struct nl *nl)
+int nl_recv_multicast(struct nl *nl)
 {
 	struct nlmsghdr *nlh = (struct nlmsghdr *)nl->buffer;
 	int len = nl_recv(nl);

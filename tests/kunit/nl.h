@@ -37,6 +37,6 @@ void nl_begin(struct nl *nl, int cmd, int flags, const char *cluster);
 /* Sends the request and calls @fn for each reply. Returns 0 or a negative errno. */
 int nl_call(struct nl *nl, nl_fn fn, void *data);
 /* Receives one multicast message. Returns its command, or a negative errno. */
-int nl_next(struct nl *nl);
+int nl_recv_multicast(struct nl *nl);
 
 #endif /* _VCS_TEST_NL_H */

@@ -77,14 +77,14 @@ static void expect_uevent(struct kunit *test, const char *event, const char *nam
 
 static void uevents_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_joining(test, NULL);
+	struct vcs_cluster *cluster = fake_begin_join(test, NULL);
 
 	expect_uevent(test, "state", "VCS_STATE", "joining");
-	fake_step_add(test, 1);
+	fake_add_and_publish(test, 1);
 	expect_uevent(test, "state", "VCS_STATE", "member");
 	expect_uevent(test, "view", "VCS_GENERATION", "1");
 	expect_uevent(test, "quorum", "VCS_QUORATE", "1");
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
 	expect_uevent(test, "quorum", "VCS_QUORATE", "0");
 	fake_end(test, cluster);
 }
@@ -92,13 +92,13 @@ static void uevents_test(struct kunit *test)
 /* The work item reads the current state when it runs, so the last change is never lost. */
 static void coalesce_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	const char *generation = "";
 	int i, received = 0;
 
 	expect_uevent(test, "quorum", "VCS_QUORATE", "1");
 	for (i = 0; i < STEPS; i++)
-		fake_step(test);
+		fake_publish_quorate(test);
 	for (i = 0; i < STEPS && strcmp(generation, "6"); i++) {
 		if (!await_uevent("view"))
 			break;
@@ -113,7 +113,7 @@ static void coalesce_test(struct kunit *test)
 /* The final state is announced, then the directory is removed, and nothing follows. */
 static void silent_after_end_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	bool left = false, removed = false;
 	int ms;
 

@@ -27,7 +27,7 @@ static int init(struct kunit *test)
 	env = test_alloc(test, sizeof(*env));
 	KUNIT_ASSERT_EQ(test, 0, fake_provider_register());
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_fence_method(&fake_method));
-	env->cluster = fake_member(test, "fence=kunit");
+	env->cluster = fake_join_as_member(test, "fence=kunit");
 	return 0;
 }
 
@@ -49,23 +49,23 @@ static void add_spy(struct kunit *test, struct spy *spy, const char *name, enum 
 }
 
 /* Start listener "a", alone in its group. Node 2 is a cluster member but is in no group. */
-static struct spy *running_spy(struct kunit *test)
+static struct spy *start_spy_alone(struct kunit *test)
 {
-	fake_step_add(test, 2);
+	fake_add_and_publish(test, 2);
 	add_spy(test, &env->a, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, &env->a, "start 2.1* +1;finish 2.1;");
 	return &env->a;
 }
 
-/* Like running_spy(), but node 2 also joins the group. */
-static struct spy *spy_with_peer(struct kunit *test)
+/* Like start_spy_alone(), but node 2 also joins the group. */
+static struct spy *start_spy_with_peer(struct kunit *test)
 {
-	struct spy *a = running_spy(test);
+	struct spy *a = start_spy_alone(test);
 
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;start 2.2 +2;");
-	fake_peer_step(2, "a", VCS_STEP_DONE);
+	fake_peer_report_step(2, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "finish 2.2;");
 	return a;
 }
@@ -73,28 +73,28 @@ static struct spy *spy_with_peer(struct kunit *test)
 /* S1: no member starts before all have stopped, and none finishes before all are done. */
 static void recovery_barriers_test(struct kunit *test)
 {
-	struct spy *a = running_spy(test);
+	struct spy *a = start_spy_alone(test);
 
-	fake_step_add(test, 3);
+	fake_add_and_publish(test, 3);
 	fake_expect_waiting(test, "a", VCS_PHASE_RUNNING, "");
 	/* A joining member counts as stopped. */
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "stop;start 3.1 +2;");
 	fake_expect_waiting(test, "a", VCS_PHASE_DONE, "start:2");
-	fake_peer_step(2, "a", VCS_STEP_DONE);
+	fake_peer_report_step(2, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "finish 3.1;");
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "stop;");
 	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "stop:2");
 	/* A member cannot be done before it has stopped. */
-	fake_peer_step(2, "a", VCS_STEP_DONE);
+	fake_peer_report_step(2, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "");
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "start 3.2 +3;");
-	fake_peer_step(2, "a", VCS_STEP_DONE);
+	fake_peer_report_step(2, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "");
 	fake_expect_waiting(test, "a", VCS_PHASE_DONE, "start:3");
-	fake_peer_step(3, "a", VCS_STEP_DONE);
+	fake_peer_report_step(3, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "finish 3.2;");
 	fake_peer_leave(2, "a");
 	spy_expect(test, a, "stop;");
@@ -105,16 +105,16 @@ static void recovery_barriers_test(struct kunit *test)
 /* Changes to nodes outside the group do not affect the group. */
 static void non_members_ignored_test(struct kunit *test)
 {
-	struct spy *a = running_spy(test), *b = &env->b;
+	struct spy *a = start_spy_alone(test), *b = &env->b;
 
 	add_spy(test, b, "b", VCS_LEVEL_OBSERVER);
 	spy_expect(test, b, "view 2;");
 	fake_peer_join(2, "c", VCS_LEVEL_LOCK);
-	fake_step_add(test, 3);
+	fake_add_and_publish(test, 3);
 	spy_expect(test, b, "view 3;");
 	fake_remove(2, VCS_LEAVE_FAILED);
 	fake_remove(3, VCS_LEAVE_CLEAN);
-	fake_step(test);
+	fake_publish_quorate(test);
 	spy_expect(test, b, "view 4;");
 	spy_expect(test, a, "");
 }
@@ -122,28 +122,28 @@ static void non_members_ignored_test(struct kunit *test)
 /* A node that joins during a recovery waits until that recovery has finished. */
 static void join_during_recovery_test(struct kunit *test)
 {
-	struct spy *a = running_spy(test);
+	struct spy *a = start_spy_alone(test);
 
-	fake_step_add(test, 3);
+	fake_add_and_publish(test, 3);
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;start 3.1 +2;");
-	fake_peer_step(2, "a", VCS_STEP_DONE);
+	fake_peer_report_step(2, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "finish 3.1;stop;");
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	fake_peer_step(3, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(3, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "start 3.2 +3;");
 }
 
 static void slow_stop_test(struct kunit *test)
 {
-	struct spy *a = running_spy(test);
+	struct spy *a = start_spy_alone(test);
 
 	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_listener_stopped(&a->listener));
 	a->defer_stop = true;
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;");
 	fake_expect_waiting(test, "a", VCS_PHASE_STOPPING, "stop");
 	/* A change during stop() is reported in the next start(), without a second stop(). */
@@ -156,40 +156,40 @@ static void slow_stop_test(struct kunit *test)
 
 static void superseded_start_test(struct kunit *test)
 {
-	struct spy *a = running_spy(test);
+	struct spy *a = start_spy_alone(test);
 
 	a->defer_start = true;
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;start 2.2 +2;");
 	fake_expect_waiting(test, "a", VCS_PHASE_STARTING, "start");
-	KUNIT_EXPECT_EQ(test, -ESTALE, spy_done(a, FAKE_SEQ(2, 1)));
+	KUNIT_EXPECT_EQ(test, -ESTALE, spy_complete_start(a, FAKE_SEQ(2, 1)));
 	fake_peer_leave(2, "a");
 	spy_expect(test, a, "stop;start 2.3 -2;");
-	KUNIT_EXPECT_EQ(test, -ESTALE, spy_done(a, FAKE_SEQ(2, 2)));
-	KUNIT_EXPECT_EQ(test, 0, spy_done(a, FAKE_SEQ(2, 3)));
-	KUNIT_EXPECT_EQ(test, -ESTALE, spy_done(a, FAKE_SEQ(2, 3)));
+	KUNIT_EXPECT_EQ(test, -ESTALE, spy_complete_start(a, FAKE_SEQ(2, 2)));
+	KUNIT_EXPECT_EQ(test, 0, spy_complete_start(a, FAKE_SEQ(2, 3)));
+	KUNIT_EXPECT_EQ(test, -ESTALE, spy_complete_start(a, FAKE_SEQ(2, 3)));
 	spy_expect(test, a, "finish 2.3;");
 }
 
 /* G5: the changes of an unfinished recovery are reported again, even if some members were done. */
 static void unfinished_change_repeated_test(struct kunit *test)
 {
-	struct spy *a = spy_with_peer(test);
+	struct spy *a = start_spy_with_peer(test);
 
-	fake_step_add(test, 3);
+	fake_add_and_publish(test, 3);
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	fake_peer_step(3, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(3, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;start 3.1 +3;");
-	fake_peer_step(2, "a", VCS_STEP_DONE);
-	fake_peer_step(3, "a", VCS_STEP_DONE);
+	fake_peer_report_step(2, "a", VCS_STEP_DONE);
+	fake_peer_report_step(3, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "finish 3.1;");
 	a->defer_start = true;
 	fake_peer_leave(3, "a");
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;start 3.2 -3;");
-	fake_peer_step(2, "a", VCS_STEP_DONE);
+	fake_peer_report_step(2, "a", VCS_STEP_DONE);
 	fake_peer_leave(2, "a");
 	spy_expect(test, a, "stop;start 3.3 -2 -3;");
 }
@@ -199,16 +199,16 @@ static void blocked_start_test(struct kunit *test)
 {
 	struct spy *a = &env->a;
 
-	fake_step_add(test, 2);
+	fake_add_and_publish(test, 2);
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	spy_init(a, "a", VCS_LEVEL_LOCK);
 	a->hold_start = &fake.unblock;
 	spy_register(test, env->cluster, a);
 	spy_expect(test, a, "");
 	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "recovery");
-	fake_peer_step(2, "a", VCS_STEP_DONE);
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_DONE);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	wait_for_completion(&a->in_start);
 	fake_peer_leave(2, "a");
 	spy_expect(test, a, "start 2.2 +1;");
@@ -222,30 +222,30 @@ static void blocked_start_test(struct kunit *test)
 static void levels_test(struct kunit *test)
 {
 	struct vcs_fence_request *request;
-	struct spy *a = spy_with_peer(test), *fs = &env->b, *c = &env->c;
+	struct spy *a = start_spy_with_peer(test), *fs = &env->b, *c = &env->c;
 
 	fake_peer_join(2, "fs", VCS_LEVEL_FS);
-	fake_peer_step(2, "fs", VCS_STEP_STOPPED);
-	fake_peer_step(2, "fs", VCS_STEP_DONE);
+	fake_peer_report_step(2, "fs", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "fs", VCS_STEP_DONE);
 	add_spy(test, fs, "fs", VCS_LEVEL_FS);
 	spy_expect(test, fs, "");
-	fake_peer_step(2, "fs", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "fs", VCS_STEP_STOPPED);
 	spy_expect(test, fs, "start 2.4 +1;");
-	fake_peer_step(2, "fs", VCS_STEP_DONE);
+	fake_peer_report_step(2, "fs", VCS_STEP_DONE);
 	spy_expect(test, fs, "finish 2.4;");
 	add_spy(test, c, "c", VCS_LEVEL_USER);
 	spy_expect(test, c, "start 2.5* +1;finish 2.5;");
 
 	a->defer_start = true;
 	fake_remove(2, VCS_LEAVE_FAILED);
-	fake_step(test);
+	fake_publish_quorate(test);
 	request = fake_method_await(test);
 	vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
 	spy_expect(test, a, "stop;start 3.1 !2;");
 	spy_expect(test, fs, "stop;");
 	fake_expect_waiting(test, "fs", VCS_PHASE_BLOCKED, "recovery:a");
 	spy_expect(test, c, "");
-	KUNIT_EXPECT_EQ(test, 0, spy_done(a, FAKE_SEQ(3, 1)));
+	KUNIT_EXPECT_EQ(test, 0, spy_complete_start(a, FAKE_SEQ(3, 1)));
 	spy_expect(test, a, "finish 3.1;");
 	spy_expect(test, fs, "start 3.2 !2;finish 3.2;");
 }
@@ -253,16 +253,16 @@ static void levels_test(struct kunit *test)
 /* Loss of quorum stops no listener, but no listener starts without quorum. */
 static void start_waits_for_quorum_test(struct kunit *test)
 {
-	struct spy *a = running_spy(test), *b = &env->b;
+	struct spy *a = start_spy_alone(test), *b = &env->b;
 
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(env->cluster));
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(env->cluster));
 	spy_expect(test, a, "");
 	add_spy(test, b, "b", VCS_LEVEL_LOCK);
 	spy_expect(test, b, "");
 	fake_expect_waiting(test, "b", VCS_PHASE_BLOCKED, "quorum");
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	spy_expect(test, b, "start 2.2* +1;finish 2.2;");
 	/* Quorum reported for the previous view does not count. */
 	fake_add(3);
@@ -270,10 +270,10 @@ static void start_waits_for_quorum_test(struct kunit *test)
 	fake_expect_log(test, env->cluster, VCS_LOG_SYNC,
 			"state transfer for generation 3 from {node 1} is complete");
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
-	fake_peer_step(3, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(3, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "stop;");
 	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "quorum");
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	spy_expect(test, a, "start 3.1 +3;");
 }
 
@@ -281,10 +281,10 @@ static void start_waits_for_quorum_test(struct kunit *test)
 static void start_waits_for_fence_test(struct kunit *test)
 {
 	struct vcs_fence_request *request;
-	struct spy *a = spy_with_peer(test);
+	struct spy *a = start_spy_with_peer(test);
 
 	fake_remove(2, VCS_LEAVE_FAILED);
-	fake_step(test);
+	fake_publish_quorate(test);
 	request = fake_method_await(test);
 	KUNIT_EXPECT_EQ(test, request->nodeid, 2);
 	spy_expect(test, a, "stop;");
@@ -306,16 +306,16 @@ static void start_waits_for_fence_test(struct kunit *test)
 /* When the wait condition changes, since_ms restarts, although the phase stays the same. */
 static void new_wait_cause_restarts_the_age_test(struct kunit *test)
 {
-	struct spy *a = spy_with_peer(test);
+	struct spy *a = start_spy_with_peer(test);
 	struct vcs_listener_info info;
 
 	fake_remove(2, VCS_LEAVE_FAILED);
-	fake_step(test);
+	fake_publish_quorate(test);
 	fake_method_await(test);
 	spy_expect(test, a, "stop;");
 	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
 	msleep(2 * MSEC_PER_SEC);
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
 	spy_expect(test, a, "");
 	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "quorum");
 	mutex_lock(&env->cluster->lock);
@@ -327,7 +327,7 @@ static void new_wait_cause_restarts_the_age_test(struct kunit *test)
 /* S2, S5: a new incarnation in the same view neither hides the failure nor proves a fence. */
 static void replaced_incarnation_test(struct kunit *test)
 {
-	struct spy *a = spy_with_peer(test);
+	struct spy *a = start_spy_with_peer(test);
 
 	fake_remove(2, VCS_LEAVE_REMOVED);
 	fake_add(2);
@@ -335,7 +335,7 @@ static void replaced_incarnation_test(struct kunit *test)
 	spy_expect(test, a, "stop;");
 	/* No fence begins before this view is quorate. */
 	KUNIT_EXPECT_EQ(test, 0, vcs_may_join(env->cluster, 2, true));
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	spy_expect(test, a, "");
 	vcs_fence_done(fake_method_await(test), VCS_FENCE_SUCCESS, "off");
 	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
@@ -347,12 +347,12 @@ static void replaced_incarnation_test(struct kunit *test)
  */
 static void removed_during_request_test(struct kunit *test)
 {
-	struct spy *a = running_spy(test);
+	struct spy *a = start_spy_alone(test);
 
 	fake.hold_msgs = true;
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 1, "test"));
 	fake_remove(2, VCS_LEAVE_REMOVED);
-	fake_step(test);
+	fake_publish_quorate(test);
 	fake_release_msgs();
 	KUNIT_EXPECT_EQ(test, fake_method_await(test)->nodeid, 2);
 }
@@ -360,7 +360,7 @@ static void removed_during_request_test(struct kunit *test)
 /* S4: a storage fence is not enough for this group, before or after the node leaves the view. */
 static void storage_fence_test(struct kunit *test)
 {
-	struct spy *a = spy_with_peer(test);
+	struct spy *a = start_spy_with_peer(test);
 	struct vcs_fence_request *request;
 
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 1, "test"));
@@ -369,7 +369,7 @@ static void storage_fence_test(struct kunit *test)
 	vcs_fence_done(request, VCS_FENCE_STORAGE, "cut");
 	spy_expect(test, a, "");
 	fake_remove(2, VCS_LEAVE_FAILED);
-	fake_step(test);
+	fake_publish_quorate(test);
 	request = fake_method_await(test);
 	KUNIT_EXPECT_TRUE(test, request->need_power_off);
 	KUNIT_EXPECT_EQ(test, request->lease_ms, 0);
@@ -381,7 +381,7 @@ static void storage_fence_test(struct kunit *test)
 /* A fenced node that is still in the view counts as failed, and cannot return to the group. */
 static void fenced_member_test(struct kunit *test)
 {
-	struct spy *a = spy_with_peer(test);
+	struct spy *a = start_spy_with_peer(test);
 
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 1, "test"));
 	spy_expect(test, a, "");
@@ -406,9 +406,9 @@ static void stateless_node_needs_no_fence_test(struct kunit *test)
 {
 	struct spy *a = &env->a;
 
-	fake_step_add(test, 2);
+	fake_add_and_publish(test, 2);
 	fake_remove(2, VCS_LEAVE_FAILED);
-	fake_step(test);
+	fake_publish_quorate(test);
 	add_spy(test, a, "a", VCS_LEVEL_FS);
 	spy_expect(test, a, "start 3.1* +1;finish 3.1;");
 	KUNIT_EXPECT_EQ(test, 0, vcs_may_join(env->cluster, 2, false));
@@ -420,8 +420,8 @@ static void first_start_waits_for_fences_test(struct kunit *test)
 	struct vcs_fence_request *request;
 	struct spy *a = &env->a;
 
-	fake_step_add(test, 2);
-	fake_step_fail(test, 2);
+	fake_add_and_publish(test, 2);
+	fake_fail_and_publish(test, 2);
 	request = fake_method_await(test);
 	add_spy(test, a, "a", VCS_LEVEL_FS);
 	spy_expect(test, a, "");
@@ -440,7 +440,7 @@ static void first_start_waits_for_fences_test(struct kunit *test)
 static void withdraw_during_shutdown_test(struct kunit *test)
 {
 	const struct vcs_slot *slot = env->cluster->groups->groups[0].slots;
-	struct spy *a = spy_with_peer(test);
+	struct spy *a = start_spy_with_peer(test);
 
 	system_state = SYSTEM_RESTART;
 	vcs_listener_withdraw(&a->listener);
@@ -453,50 +453,50 @@ static void withdraw_during_shutdown_test(struct kunit *test)
 /* The other members recover for a withdrawn listener, whose ended() is then called. */
 static void withdraw_test(struct kunit *test)
 {
-	struct spy *a = spy_with_peer(test);
+	struct spy *a = start_spy_with_peer(test);
 
 	vcs_listener_withdraw(&a->listener);
 	spy_expect(test, a, "");
 	fake_expect_waiting(test, "a", VCS_PHASE_WITHDRAWN, "");
 	KUNIT_EXPECT_EQ(test, env->cluster->groups->groups->slots->state, VCS_SLOT_WITHDRAWN);
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	fake_peer_step(2, "a", VCS_STEP_DONE);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_DONE);
 	spy_expect(test, a, "ended 0;");
 	vcs_unregister_listener(&a->listener);
 	add_spy(test, a, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "");
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "start 2.4 +1;");
 }
 
 static void rejoin_completes_fence_test(struct kunit *test)
 {
-	struct spy *a = spy_with_peer(test);
+	struct spy *a = start_spy_with_peer(test);
 
 	fake_remove(2, VCS_LEAVE_FAILED);
-	fake_step(test);
+	fake_publish_quorate(test);
 	spy_expect(test, a, "stop;");
 	fake_add_prev_fenced(2);
-	fake_step(test);
+	fake_publish_quorate(test);
 	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 
 	/* S4: VCS_MEMBER_PREV_FENCED covers earlier incarnations, not the one that has the flag. */
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 2, "test"));
 	spy_expect(test, a, "");
-	fake_step(test);
+	fake_publish_quorate(test);
 	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(env->cluster, 2, 2));
 }
 
 static void start_waits_for_sync_test(struct kunit *test)
 {
-	struct spy *a = spy_with_peer(test), *b = &env->b;
+	struct spy *a = start_spy_with_peer(test), *b = &env->b;
 
 	add_spy(test, b, "b", VCS_LEVEL_OBSERVER);
 	spy_expect(test, b, "view 2;");
 	fake.hold_msgs = true;
 	fake_remove(2, VCS_LEAVE_CLEAN);
 	fake_add(3);
-	fake_step(test);
+	fake_publish_quorate(test);
 	spy_expect(test, a, "stop;");
 	spy_expect(test, b, "view 3;");
 	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "sync");
@@ -511,16 +511,16 @@ static void state_transfer_test(struct kunit *test)
 	struct spy *a;
 
 	fake_add(3);
-	a = spy_with_peer(test);
+	a = start_spy_with_peer(test);
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 2, "test"));
 	vcs_fence_done(fake_method_await(test), VCS_FENCE_STORAGE, "cut");
 	spy_expect(test, &env->a, "stop;");
 	fake_remove(3, VCS_LEAVE_FAILED);
-	fake_step(test);
+	fake_publish_quorate(test);
 	fake_peer_send(2, "a", false, "held");
 	fake.hold_msgs = true;
-	fake_step_add(test, 4);
+	fake_add_and_publish(test, 4);
 	spy_expect(test, &env->a, "");
 	*sent = env->cluster->groups->groups[0];
 	vcs_unregister_listener(&a->listener);
@@ -532,7 +532,7 @@ static void state_transfer_test(struct kunit *test)
 
 static void suspend_blocks_start_test(struct kunit *test)
 {
-	struct spy *a = running_spy(test), *b = &env->b;
+	struct spy *a = start_spy_alone(test), *b = &env->b;
 
 	vcs_provider_lost(env->cluster, 0, "test");
 	KUNIT_EXPECT_EQ(test, env->cluster->state, VCS_CLUSTER_SUSPENDED);
@@ -546,10 +546,10 @@ static void suspend_blocks_start_test(struct kunit *test)
 
 	/* After the grace period, other members may fence this node. Running listeners continue. */
 	vcs_provider_lost(env->cluster, 0, "test");
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
 	fake_expect_log(test, env->cluster, VCS_LOG_QUORUM,
 			"the provider did not reconnect in time; the other members may continue without this node");
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(env->cluster));
 	vcs_provider_recovered(env->cluster);
 	spy_expect(test, a, "");
@@ -567,12 +567,12 @@ static void blocking_stop(struct vcs_listener *listener)
 
 static void begin_blocking_stop(struct kunit *test, struct completion *go)
 {
-	struct spy *a = running_spy(test);
+	struct spy *a = start_spy_alone(test);
 
 	a->ops.stop = blocking_stop;
 	stop_go = go;
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "");
 	fake_expect_waiting(test, "a", VCS_PHASE_STARTING, "start");
 }
@@ -580,12 +580,12 @@ static void begin_blocking_stop(struct kunit *test, struct completion *go)
 /* Return a listener whose start() is blocked on @go. */
 static struct spy *begin_held_start(struct kunit *test, struct completion *go)
 {
-	struct spy *a = running_spy(test);
+	struct spy *a = start_spy_alone(test);
 
 	a->hold_start = go;
 	reinit_completion(&a->in_start);
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	wait_for_completion(&a->in_start);
 	return a;
 }
@@ -614,7 +614,7 @@ static void withdraw_and_wait(struct vcs_listener *listener)
 static void withdraw_in_callback_test(struct kunit *test)
 {
 	const struct vcs_slot *slot = env->cluster->groups->groups[0].slots;
-	struct spy *a = running_spy(test);
+	struct spy *a = start_spy_alone(test);
 
 	a->ops.stop = withdraw_and_wait;
 	stop_go = &fake.unblock;
@@ -647,7 +647,7 @@ static void suspend_revokes_start_test(struct kunit *test)
 static void quorum_loss_revokes_start_test(struct kunit *test)
 {
 	begin_blocking_stop(test, &fake.unblock);
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
 	expect_start_revoked(test, &fake.unblock, "quorum");
 }
 
@@ -683,7 +683,7 @@ static void slow_start_not_evicted_test(struct kunit *test)
 	mutex_unlock(&env->cluster->lock);
 	KUNIT_EXPECT_GT(test, info.since_ms, 30 * MSEC_PER_SEC);
 	KUNIT_EXPECT_EQ(test, env->cluster->state, VCS_CLUSTER_MEMBER);
-	KUNIT_EXPECT_EQ(test, 0, spy_done(a, FAKE_SEQ(1, 1)));
+	KUNIT_EXPECT_EQ(test, 0, spy_complete_start(a, FAKE_SEQ(1, 1)));
 	spy_expect(test, a, "finish 1.1;");
 }
 

@@ -34,14 +34,14 @@ static int call_notifier(struct notifier_block *nb, unsigned long action)
 	return ret;
 }
 
-static struct vcs_cluster *stateful_member(struct kunit *test,
-					   const char *options)
+static struct vcs_cluster *join_with_listener(struct kunit *test,
+					      const char *options)
 {
 	struct vcs_cluster *cluster;
 
 	fake.nr_members = 0;
 	fake.generation = 0;
-	cluster = fake_member(test, options);
+	cluster = fake_join_as_member(test, options);
 	spy_join(test, cluster, spy, "fs", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	return cluster;
@@ -60,7 +60,7 @@ static void unregister_and_end(struct kunit *test, struct vcs_cluster *cluster)
  */
 static void reboot_leaves_only_if_stateless_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = stateful_member(test, NULL);
+	struct vcs_cluster *cluster = join_with_listener(test, NULL);
 
 	call_notifier(&vcs_reboot_notifier, 0);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
@@ -73,7 +73,7 @@ static void reboot_leaves_only_if_stateless_test(struct kunit *test)
 
 static void stateful_listener_vetoes_suspend_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = stateful_member(test, NULL);
+	struct vcs_cluster *cluster = join_with_listener(test, NULL);
 	int refused = notifier_from_errno(-EBUSY);
 
 	KUNIT_EXPECT_EQ(test, refused,
@@ -105,7 +105,7 @@ static void vm_restore_self_fences_test(struct kunit *test)
 	u32 i;
 
 	for (i = 0; i < ARRAY_SIZE(cases); i++) {
-		cluster = stateful_member(test, cases[i].options);
+		cluster = join_with_listener(test, cases[i].options);
 		call_notifier(&vcs_vmfork_notifier, 0);
 		KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_EVICTED);
 		KUNIT_EXPECT_EQ(test, self_fence.calls, cases[i].calls);
@@ -125,7 +125,7 @@ static void vm_restore_self_fences_test(struct kunit *test)
  */
 static void vm_restore_after_eviction_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = stateful_member(test, NULL);
+	struct vcs_cluster *cluster = join_with_listener(test, NULL);
 
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
 	spy_expect(test, spy, "evicted;");
@@ -145,7 +145,7 @@ static void vm_restore_forgets_incarnations_test(struct kunit *test)
 	u32 i;
 
 	for (i = 0; i < 3; i++) {
-		struct vcs_cluster *cluster = fake_joining(test, NULL);
+		struct vcs_cluster *cluster = fake_begin_join(test, NULL);
 
 		KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(cluster, 3));
 		vcs_cluster_join_info(cluster, &info);
@@ -162,7 +162,7 @@ static void vm_restore_forgets_incarnations_test(struct kunit *test)
 /* Without stateful listeners the node does not reboot. The next join has a new load ID. */
 static void vm_restore_stateless_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_joining(test, NULL);
+	struct vcs_cluster *cluster = fake_begin_join(test, NULL);
 	struct vcs_join_info before, after;
 
 	vcs_cluster_join_info(cluster, &before);
@@ -172,7 +172,7 @@ static void vm_restore_stateless_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, self_fence.calls, 0);
 
 	fake.nr_members = 0;
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	vcs_cluster_join_info(cluster, &after);
 	KUNIT_EXPECT_NE(test, before.load_id, after.load_id);
 	KUNIT_EXPECT_NE(test, 0, after.load_id);

@@ -88,7 +88,7 @@ static int record_users(const struct vcs_provider *p, u32 in_use, void *data)
 }
 
 /* Returns the provider's number of users plus one, or 0 if it is not registered. */
-static u32 listed_users(void)
+static u32 nr_users_plus_one(void)
 {
 	u32 users = 0;
 
@@ -107,11 +107,11 @@ static void provider_lookup_test(struct kunit *test)
 	KUNIT_EXPECT_NULL(test, vcs_provider_get("kunit-b", false));
 	found = vcs_provider_get("kunit-a", false);
 	KUNIT_EXPECT_PTR_EQ(test, found, &provider);
-	KUNIT_EXPECT_EQ(test, listed_users(), 2);
+	KUNIT_EXPECT_EQ(test, nr_users_plus_one(), 2);
 	vcs_provider_put(found);
-	KUNIT_EXPECT_EQ(test, listed_users(), 1);
+	KUNIT_EXPECT_EQ(test, nr_users_plus_one(), 1);
 	vcs_unregister_provider(&provider);
-	KUNIT_EXPECT_EQ(test, listed_users(), 0);
+	KUNIT_EXPECT_EQ(test, nr_users_plus_one(), 0);
 	KUNIT_EXPECT_NULL(test, vcs_provider_get("kunit-a", false));
 	/* This requests a module, which does not exist. */
 	KUNIT_EXPECT_NULL(test, vcs_provider_get("kunit-a", true));

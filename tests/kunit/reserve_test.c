@@ -50,9 +50,9 @@ static struct vcs_reserve_disk join_without_unfencing(struct kunit *test)
 	reserve_unfence(&world.unfence);
 	run_for(WAIT_MS);
 	KUNIT_ASSERT_EQ(test, call_ioctl(VCS_RESERVE_GET_DISK, &arg), 0);
-	KUNIT_EXPECT_EQ(test, call_for_path(VCS_RESERVE_BEGIN_UNFENCE, arg.disk.id, &path_b),
+	KUNIT_EXPECT_EQ(test, call_path_ioctl(VCS_RESERVE_BEGIN_UNFENCE, arg.disk.id, &path_b),
 			-ENOENT);
-	KUNIT_ASSERT_EQ(test, call_for_path(VCS_RESERVE_ADD_PATH, arg.disk.id, &path_b),
+	KUNIT_ASSERT_EQ(test, call_path_ioctl(VCS_RESERVE_ADD_PATH, arg.disk.id, &path_b),
 			VCS_RESERVE_PATH_PENDING);
 	return arg.disk;
 }
@@ -64,17 +64,17 @@ static void r1_only_pathd_unfences_a_disk(struct kunit *test)
 	run_for(WAIT_MS);
 	KUNIT_EXPECT_EQ(test, *path_b.key, 0);
 	KUNIT_EXPECT_EQ(test, disk.detection_ms, 1000);
-	KUNIT_EXPECT_EQ(test, call_for_path(VCS_RESERVE_END_UNFENCE, disk.id, &path_b), -EINVAL);
+	KUNIT_EXPECT_EQ(test, call_path_ioctl(VCS_RESERVE_END_UNFENCE, disk.id, &path_b), -EINVAL);
 
 	/* vcs-pathd is killed after its REGISTER. The module still unregisters the key on leave. */
-	KUNIT_EXPECT_EQ(test, call_for_path(VCS_RESERVE_BEGIN_UNFENCE, disk.id, &path_b), 0);
+	KUNIT_EXPECT_EQ(test, call_path_ioctl(VCS_RESERVE_BEGIN_UNFENCE, disk.id, &path_b), 0);
 	*path_b.key = disk.key;
 	leave_cluster(VCS_UNFENCE_END_LEFT);
 	KUNIT_EXPECT_EQ(test, *path_b.key, 0);
 
 	/* An unfencing that vcs-pathd began for an earlier join cannot be completed in this one. */
 	join_without_unfencing(test);
-	KUNIT_EXPECT_EQ(test, call_for_path(VCS_RESERVE_END_UNFENCE, disk.id, &path_b), -ENOENT);
+	KUNIT_EXPECT_EQ(test, call_path_ioctl(VCS_RESERVE_END_UNFENCE, disk.id, &path_b), -ENOENT);
 }
 
 static void problem_text_must_be_printable(struct kunit *test)
@@ -92,8 +92,8 @@ static void r5_pathd_may_not_register_on_an_unfenced_disk(struct kunit *test)
 {
 	struct vcs_reserve_disk disk = join_without_unfencing(test);
 
-	unfence_through(&disk, &path_b);
-	KUNIT_EXPECT_EQ(test, call_for_path(VCS_RESERVE_BEGIN_UNFENCE, disk.id, &path_b),
+	unfence_through_path(&disk, &path_b);
+	KUNIT_EXPECT_EQ(test, call_path_ioctl(VCS_RESERVE_BEGIN_UNFENCE, disk.id, &path_b),
 			-EALREADY);
 }
 
@@ -111,8 +111,9 @@ static void r5_late_register_of_pathd_is_not_used(struct kunit *test)
 	KUNIT_ASSERT_EQ(test, call_ioctl(VCS_RESERVE_GET_DISK, &arg), 0);
 	new_path.present = true;
 	new_path.broken = true;
-	call_for_path(VCS_RESERVE_ADD_PATH, arg.disk.id, &new_path);
-	KUNIT_EXPECT_EQ(test, call_for_path(VCS_RESERVE_BEGIN_UNFENCE, arg.disk.id, &new_path), 0);
+	call_path_ioctl(VCS_RESERVE_ADD_PATH, arg.disk.id, &new_path);
+	KUNIT_EXPECT_EQ(test, call_path_ioctl(VCS_RESERVE_BEGIN_UNFENCE, arg.disk.id, &new_path),
+			0);
 	run_pathd(NULL);
 	run_for(WAIT_MS);
 	KUNIT_EXPECT_TRUE(test, world.unfenced);
@@ -408,9 +409,9 @@ static void r5_first_key_needs_the_majority(struct kunit *test)
 		vcs_fence_confirm_membership(NULL);
 		run_for(1);
 		world.isolated = true;
-		KUNIT_EXPECT_EQ(test, call_for_path(steps[i], disk.id, &path_b), -EAGAIN);
+		KUNIT_EXPECT_EQ(test, call_path_ioctl(steps[i], disk.id, &path_b), -EAGAIN);
 		world.isolated = false;
-		KUNIT_EXPECT_EQ(test, call_for_path(steps[i], disk.id, &path_b), 0);
+		KUNIT_EXPECT_EQ(test, call_path_ioctl(steps[i], disk.id, &path_b), 0);
 	}
 }
 

@@ -253,7 +253,7 @@ static void watchdogd(struct work_struct *work)
 
 static DECLARE_DELAYED_WORK(watchdogd_work, watchdogd);
 
-static int call_for_path(unsigned int command, u64 disk_id, const struct fake_path *path)
+static int call_path_ioctl(unsigned int command, u64 disk_id, const struct fake_path *path)
 {
 	union ioctl_arg arg = { .path = {
 		.disk_id = disk_id,
@@ -266,13 +266,13 @@ static int call_for_path(unsigned int command, u64 disk_id, const struct fake_pa
 }
 
 /* Simulate how vcs-pathd unfences a suitable disk. The real code is tested in tests/unit/pathd. */
-static void unfence_through(const struct vcs_reserve_disk *disk, struct fake_path *path)
+static void unfence_through_path(const struct vcs_reserve_disk *disk, struct fake_path *path)
 {
-	if (path->broken || call_for_path(VCS_RESERVE_BEGIN_UNFENCE, disk->id, path))
+	if (path->broken || call_path_ioctl(VCS_RESERVE_BEGIN_UNFENCE, disk->id, path))
 		return;
 	*path->key = disk->key;
 	path->disk->reserved = true;
-	call_for_path(VCS_RESERVE_END_UNFENCE, disk->id, path);
+	call_path_ioctl(VCS_RESERVE_END_UNFENCE, disk->id, path);
 }
 
 /* One pass of vcs-pathd. Returns the state of @wanted. */
@@ -285,10 +285,11 @@ static int run_pathd(const struct fake_path *wanted)
 		for (u32 i = 0; i < ARRAY_SIZE(paths); i++) {
 			if (!paths[i]->present || strcmp(paths[i]->disk->name, arg.disk.wwid))
 				continue;
-			ret = call_for_path(VCS_RESERVE_ADD_PATH, arg.disk.id, paths[i]);
+			ret = call_path_ioctl(VCS_RESERVE_ADD_PATH, arg.disk.id, paths[i]);
 			state = paths[i] == wanted ? ret : state;
 		}
-		unfence_through(&arg.disk, strcmp(arg.disk.wwid, world.a.name) ? &path_b : &path_a);
+		unfence_through_path(&arg.disk,
+				     strcmp(arg.disk.wwid, world.a.name) ? &path_b : &path_a);
 	}
 	return state;
 }

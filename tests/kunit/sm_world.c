@@ -40,7 +40,7 @@ static void sm_queue_packet(struct sm_world *w, u32 from, const struct cman_acti
 	KUNIT_ASSERT_NOT_NULL(w->test, packet->data);
 }
 
-void sm_event(struct sm_world *w, u32 n, struct cman_event *event)
+void sm_send_event(struct sm_world *w, u32 n, struct cman_event *event)
 {
 	struct sm_node *node = &w->nodes[n];
 	struct cman_event admit = { .type = CMAN_EV_ADMIT };
@@ -65,7 +65,7 @@ void sm_event(struct sm_world *w, u32 n, struct cman_event *event)
 	if (!admit.admit.cookie)
 		return;
 	admit.admit.granted = !node->deny_joins;
-	sm_event(w, n, &admit);
+	sm_send_event(w, n, &admit);
 }
 
 enum cman_drop sm_inject_as(struct sm_world *w, u32 from, u64 incarnation, u32 to,
@@ -80,7 +80,7 @@ enum cman_drop sm_inject_as(struct sm_world *w, u32 from, u64 incarnation, u32 t
 	event.packet.data = buf;
 	event.packet.len = cman_msg_encode(msg, buf, CMAN_MSG_MAX);
 	KUNIT_ASSERT_NE(w->test, event.packet.len, 0);
-	sm_event(w, to, &event);
+	sm_send_event(w, to, &event);
 	return w->actions.drop;
 }
 
@@ -109,7 +109,7 @@ static void sm_deliver_packet(struct sm_world *w, const struct sm_packet *packet
 		event.packet.incarnation = w->nodes[packet->from].incarnation;
 		event.packet.data = packet->data;
 		event.packet.len = packet->len;
-		sm_event(w, n, &event);
+		sm_send_event(w, n, &event);
 	}
 }
 
@@ -129,7 +129,7 @@ void sm_flush(struct sm_world *w)
 	KUNIT_EXPECT_EQ(w->test, w->nr_wire, 0);
 }
 
-void sm_ticks(struct sm_world *w, u32 nr)
+void sm_run_ticks(struct sm_world *w, u32 nr)
 {
 	struct cman_event event = { .type = CMAN_EV_TICK };
 	u32 n;
@@ -142,7 +142,7 @@ void sm_ticks(struct sm_world *w, u32 nr)
 			event.tick.late_ms = node->late_ms;
 			event.tick.progress_age_ms = node->progress_age_ms;
 			if (!node->off)
-				sm_event(w, n, &event);
+				sm_send_event(w, n, &event);
 			sm_flush(w);
 		}
 	}
@@ -177,7 +177,7 @@ void sm_start_nodes(struct sm_world *w, u32 nr, u64 load_id)
 void sm_crash(struct sm_world *w, u32 n, u32 ticks)
 {
 	w->nodes[n].off = true;
-	sm_ticks(w, ticks);
+	sm_run_ticks(w, ticks);
 }
 
 void sm_start_clone(struct sm_world *w, u32 n, u64 load_id)
@@ -217,14 +217,14 @@ struct sm_world *sm_world_create(struct kunit *test, u32 nr, bool two_node)
 }
 
 /* Returns a cluster in which all @nr nodes are quorate members. */
-struct sm_world *sm_world_formed(struct kunit *test, u32 nr, bool two_node)
+struct sm_world *sm_world_create_formed(struct kunit *test, u32 nr, bool two_node)
 {
 	struct sm_world *w = sm_world_create(test, nr, two_node);
 	struct cman_status status;
 	u32 n;
 
 	sm_start_nodes(w, nr, 100);
-	sm_ticks(w, 30);
+	sm_run_ticks(w, 30);
 	for (n = 0; n < nr; n++) {
 		cman_sm_status(w->nodes[n].sm, &status);
 		KUNIT_ASSERT_EQ(test, status.role, CMAN_ROLE_MEMBER);
@@ -247,7 +247,7 @@ const struct sm_seen *sm_find(const struct sm_node *node, enum cman_action_type 
 	return NULL;
 }
 
-bool sm_logged(const struct sm_node *node, enum cman_log_code code)
+bool sm_has_logged(const struct sm_node *node, enum cman_log_code code)
 {
 	u32 i;
 
@@ -272,6 +272,6 @@ void sm_submit(struct sm_world *w, u32 n, u8 byte, int result)
 		.submit = { .data = &byte, .len = 1 },
 	};
 
-	sm_event(w, n, &event);
+	sm_send_event(w, n, &event);
 	KUNIT_EXPECT_EQ(w->test, w->actions.result, result);
 }

@@ -65,7 +65,7 @@ struct sm_world {
 };
 
 /* Pass @event to node @n. The packets that it sends stay queued until sm_flush(). */
-void sm_event(struct sm_world *w, u32 n, struct cman_event *event);
+void sm_send_event(struct sm_world *w, u32 n, struct cman_event *event);
 /* Deliver @msg to node @to as if node @from had sent it. Returns the drop reason. */
 enum cman_drop sm_inject(struct sm_world *w, u32 from, u32 to, const struct cman_msg *msg);
 /* Like sm_inject(), but from a given incarnation of node @from. */
@@ -73,7 +73,7 @@ enum cman_drop sm_inject_as(struct sm_world *w, u32 from, u64 incarnation, u32 t
 			    const struct cman_msg *msg);
 void sm_flush(struct sm_world *w);
 /* Advance by @nr heartbeat intervals, and deliver all resulting packets. */
-void sm_ticks(struct sm_world *w, u32 nr);
+void sm_run_ticks(struct sm_world *w, u32 nr);
 void sm_start(struct sm_world *w, u32 n, u64 load_id);
 /* Start the first @nr nodes, with consecutive load IDs from @load_id. */
 void sm_start_nodes(struct sm_world *w, u32 nr, u64 load_id);
@@ -82,9 +82,9 @@ void sm_crash(struct sm_world *w, u32 n, u32 ticks);
 /* Start a clone of node @n, with the same node ID and machine ID. */
 void sm_start_clone(struct sm_world *w, u32 n, u64 load_id);
 struct sm_world *sm_world_create(struct kunit *test, u32 nr, bool two_node);
-struct sm_world *sm_world_formed(struct kunit *test, u32 nr, bool two_node);
+struct sm_world *sm_world_create_formed(struct kunit *test, u32 nr, bool two_node);
 const struct sm_seen *sm_find(const struct sm_node *node, enum cman_action_type type, u32 nth);
-bool sm_logged(const struct sm_node *node, enum cman_log_code code);
+bool sm_has_logged(const struct sm_node *node, enum cman_log_code code);
 struct cman_status sm_status_of(const struct sm_node *node);
 void sm_submit(struct sm_world *w, u32 n, u8 byte, int result);
 

@@ -22,7 +22,7 @@ static const struct sender_case sender_cases[] = {
 	{ "only one old member", 4, { 10, 10, 10, 9 }, 4, false },
 };
 
-static void make_view(struct vcs_view *view, const struct sender_case *c)
+static void fill_view(struct vcs_view *view, const struct sender_case *c)
 {
 	u32 i;
 
@@ -52,7 +52,7 @@ static void sender_selection_test(struct kunit *test)
 
 	for (c = sender_cases; c < sender_cases + ARRAY_SIZE(sender_cases);
 	     c++) {
-		make_view(view, c);
+		fill_view(view, c);
 		for (have_state = false;; have_state = true) {
 			rule = (struct vcs_sync_rule) {
 				.done = true, .have_state = have_state,
@@ -171,7 +171,7 @@ static void transfer_delays_leave_test(struct kunit *test)
 
 	for (c = leave_cases; c < leave_cases + ARRAY_SIZE(leave_cases); c++) {
 		memcpy(members.joined, c->joined, sizeof(c->joined));
-		make_view(view, &members);
+		fill_view(view, &members);
 		rule = (struct vcs_sync_rule) {
 			.have_state = c->have_state, .synced_generation = c->synced_generation,
 		};

@@ -64,7 +64,7 @@ static void expect_attr(struct kunit *test, const char *name, const char *value)
 
 static void cluster_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_joining(test, NULL);
+	struct vcs_cluster *cluster = fake_begin_join(test, NULL);
 
 	expect_attr(test, "provider", FAKE_PROVIDER "\n");
 	expect_attr(test, "state", "joining\n");
@@ -77,7 +77,7 @@ static void cluster_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, fake_publish());
 	expect_attr(test, "quorum_reason",
 		    "the provider has not yet reported quorum for this view\n");
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(true));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	expect_attr(test, "state", "member\n");
 	expect_attr(test, "generation", "1\n");
 	expect_attr(test, "quorate", "1\n");
@@ -113,7 +113,7 @@ static void fence_methods_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 
-	cluster = fake_joining(test, "fence=ups+manual+kunit");
+	cluster = fake_begin_join(test, "fence=ups+manual+kunit");
 	KUNIT_EXPECT_EQ(test, 1,
 			count_in_log(cluster, "fence method \"ups\" not found"));
 	KUNIT_EXPECT_EQ(test, 1,
@@ -133,7 +133,8 @@ static void fence_methods_test(struct kunit *test)
 
 static void unfence_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, "fence=ups+manual,disks=a,unfence_agent=1");
+	struct vcs_cluster *cluster =
+		fake_join_as_member(test, "fence=ups+manual,disks=a,unfence_agent=1");
 
 	expect_attr(test, "agent_unfence_pending", "1\n");
 	expect_attr(test, "fence_methods/ups/unfence_detail",
@@ -145,7 +146,7 @@ static void unfence_test(struct kunit *test)
 
 static void disks_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_joining(test, "disks=naa.b+naa.c@removing+t10.A/1");
+	struct vcs_cluster *cluster = fake_begin_join(test, "disks=naa.b+naa.c@removing+t10.A/1");
 
 	expect_attr(test, "disks/0", "naa.b\n");
 	expect_attr(test, "disks/1", "t10.A/1\n");
@@ -156,26 +157,26 @@ static void disks_test(struct kunit *test)
 
 static void nodes_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
 	expect_attr(test, "nodes/1/joined_generation", "1\n");
 	expect_attr(test, "nodes/1/votes", "1\n");
 	expect_attr(test, "nodes/2/state", "");
-	fake_step_add(test, 2);
+	fake_add_and_publish(test, 2);
 	expect_attr(test, "nodes/2/state", "member\n");
 	expect_attr(test, "nodes/2/incarnation", "0000000000000001\n");
 	vcs_report_suspect(cluster, 2, true, "silent");
 	expect_attr(test, "nodes/2/state", "suspect\n");
 	expect_attr(test, "nodes/1/state", "member\n");
 	fake_remove(2, VCS_LEAVE_CLEAN);
-	fake_step(test);
+	fake_publish_quorate(test);
 	expect_attr(test, "nodes/2/state", "");
 	fake_end(test, cluster);
 }
 
 static void listeners_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = fake_member(test, NULL);
+	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct spy *spy = test_alloc(test, sizeof(*spy));
 
 	spy_join(test, cluster, spy, "gfs.data", VCS_LEVEL_FS);
@@ -193,9 +194,9 @@ static void fence_test(struct kunit *test)
 	struct vcs_cluster *cluster;
 
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_fence_method(&fake_method));
-	cluster = fake_member(test, "fence=kunit");
-	fake_step_add(test, 2);
-	fake_step_fail(test, 2);
+	cluster = fake_join_as_member(test, "fence=kunit");
+	fake_add_and_publish(test, 2);
+	fake_fail_and_publish(test, 2);
 	vcs_fence_done(fake_method_await(test), VCS_FENCE_SUCCESS, "off");
 	expect_attr(test, "fence/2.0000000000000001/state", "fenced\n");
 	expect_attr(test, "fence/2.0000000000000001/actor", "1\n");
@@ -213,7 +214,7 @@ static void provider_test(struct kunit *test)
 
 	expect_attr_in(test, dir, "in_use", "0\n");
 	expect_attr_in(test, dir, "features", "0x1\n");
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	expect_attr_in(test, dir, "in_use", "1\n");
 	fake_end(test, cluster);
 	expect_attr_in(test, dir, "in_use", "0\n");

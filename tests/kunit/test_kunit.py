@@ -21,7 +21,7 @@ def run_selected(request, tmp_path_factory, kernel):
         harness.run_suites(kernel, 'tests/kunit', suites, tmp_path_factory.mktemp(kernel))))
     report = harness.Report(log.read_text(), suites, debug=kernel == 'uml-debug')
     yield report, log
-    fail_for(report.problems[None], log)
+    fail_if_problems(report.problems[None], log)
 
 
 @pytest.fixture(scope='session')
@@ -34,7 +34,7 @@ def kunit_debug(request, tmp_path_factory):
     yield from run_selected(request, tmp_path_factory, 'uml-debug')
 
 
-def fail_for(problems, log):
+def fail_if_problems(problems, log):
     if problems:
         pytest.fail('\n'.join([*problems, f'kernel log: {log}']), pytrace=False)
 
@@ -42,7 +42,7 @@ def fail_for(problems, log):
 def check_suite(suite, tally, report, log):
     tally.cases({f'kunit/{suite}.{case}': outcome
                  for case, outcome in report.cases[suite].items()})
-    fail_for(report.problems[suite], log)
+    fail_if_problems(report.problems[suite], log)
     if 'passed' not in report.cases[suite].values():
         pytest.skip('every case needs an option that this kernel lacks')
 

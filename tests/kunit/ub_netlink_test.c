@@ -14,10 +14,10 @@ static void second_claim_rejected_test(struct kunit *test)
 			   "CLUSTER: already owned by a daemon; wait until its socket is closed");
 	/* The owner's cookie is not valid on another socket. */
 	two.cookie = one.cookie;
-	KUNIT_EXPECT_EQ(test, daemon_cmd(&two, VCS_UB_CMD_PING), -EPERM);
-	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&two, VCS_UB_CMD_PING), -EPERM);
+	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&one, VCS_UB_CMD_PING), 0);
 	one.cookie++;
-	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), -EPERM);
+	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&one, VCS_UB_CMD_PING), -EPERM);
 }
 
 /* Commands need CAP_SYS_ADMIN, because the daemon can declare a node fenced. */
@@ -32,13 +32,13 @@ static void permissions_test(struct kunit *test)
 	cap_lower(unprivileged->cap_effective, CAP_SYS_ADMIN);
 	old = override_creds(unprivileged);
 	for (cmd = VCS_UB_CMD_CLAIM; cmd < VCS_UB_CMD_GET; cmd++) {
-		err = daemon_cmd(&one, cmd);
+		err = daemon_send_cmd(&one, cmd);
 		KUNIT_EXPECT_EQ_MSG(test, err, -EPERM, "command %d", cmd);
 	}
-	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_GET), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&one, VCS_UB_CMD_GET), 0);
 	revert_creds(old);
 	put_cred(unprivileged);
-	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&one, VCS_UB_CMD_PING), 0);
 }
 
 static void expect_unchanged(struct kunit *test, u64 generation, u32 members)
@@ -57,10 +57,10 @@ static void invalid_views_test(struct kunit *test)
 	struct nlattr *nest;
 	u32 i;
 
-	world_member(test, 60000);
-	KUNIT_EXPECT_EQ(test, daemon_view(&one, 1, 0), -ESTALE);
+	world_become_member(test, 60000);
+	KUNIT_EXPECT_EQ(test, daemon_send_view(&one, 1, 0), -ESTALE);
 	KUNIT_EXPECT_STREQ(test, one.extack, "stale generation");
-	KUNIT_EXPECT_EQ(test, daemon_view(&one, 3, 3), -EPROTO);
+	KUNIT_EXPECT_EQ(test, daemon_send_view(&one, 3, 3), -EPROTO);
 	KUNIT_EXPECT_STREQ(test, one.extack,
 			   "generation skipped: each view must increment it by 1");
 	daemon_begin_view(&one, 2);
@@ -109,10 +109,10 @@ static void invalid_views_test(struct kunit *test)
 	daemon_begin(&one, VCS_UB_CMD_PING);
 	daemon_put64(VCS_UB_A_GENERATION, 1);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
-	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_QUORATE), -EINVAL);
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_QUORATE, 2, true), -ESTALE);
+	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&one, VCS_UB_CMD_QUORATE), -EINVAL);
+	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&one, VCS_UB_CMD_QUORATE, 2, true), -ESTALE);
 	expect_unchanged(test, 1, 1);
-	KUNIT_EXPECT_EQ(test, daemon_view(&one, 2, 2), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_view(&one, 2, 2), 0);
 }
 
 static void invalid_deliveries_test(struct kunit *test)
@@ -120,14 +120,14 @@ static void invalid_deliveries_test(struct kunit *test)
 	struct daemon *d = &one;
 	u8 first;
 
-	world_member(test, 60000);
+	world_become_member(test, 60000);
 	KUNIT_EXPECT_EQ(test, daemon_deliver(d, 1, 1), -EALREADY);
 	KUNIT_EXPECT_EQ(test, daemon_deliver(d, 1, 2), -ESTALE);
 	KUNIT_EXPECT_EQ(test, daemon_deliver(d, 1, 3), -EPROTO);
 	KUNIT_EXPECT_EQ(test, daemon_deliver(d, 2, 1), -ESTALE);
 	d->seq += 100;
 	KUNIT_EXPECT_EQ(test, daemon_deliver(d, 1, 2), -ENOENT);
-	KUNIT_EXPECT_EQ(test, daemon_view(d, 2, 0), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_view(d, 2, 0), 0);
 	KUNIT_EXPECT_EQ(test, world_submit(1), 0);
 	daemon_await(test, d, VCS_UB_CMD_SUBMIT);
 	first = d->data[0];
@@ -145,7 +145,7 @@ static void invalid_deliveries_test(struct kunit *test)
 
 static void join_failed_too_late_test(struct kunit *test)
 {
-	world_member(test, 60000);
+	world_become_member(test, 60000);
 	daemon_begin(&one, VCS_UB_CMD_JOIN_FAILED);
 	nla_put_s32(daemon_out, VCS_UB_A_ERROR, -EHOSTUNREACH);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
@@ -154,7 +154,7 @@ static void join_failed_too_late_test(struct kunit *test)
 
 static void evicted_test(struct kunit *test)
 {
-	world_member(test, 60000);
+	world_become_member(test, 60000);
 	daemon_begin(&one, VCS_UB_CMD_EVICTED);
 	nla_put_u32(daemon_out, VCS_UB_A_LEAVE_REASON, VCS_LEAVE_REMOVED);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), 0);
@@ -174,8 +174,8 @@ static int request_fence(u64 incarnation, u64 cookie)
 
 static void fence_test(struct kunit *test)
 {
-	world_member(test, 60000);
-	KUNIT_EXPECT_EQ(test, daemon_view(&one, 2, 2), 0);
+	world_become_member(test, 60000);
+	KUNIT_EXPECT_EQ(test, daemon_send_view(&one, 2, 2), 0);
 	KUNIT_EXPECT_EQ(test, request_fence(NEXT_INCARNATION + 1, 7), -ENOENT);
 	fake_method.handles_delay = true;
 	KUNIT_EXPECT_EQ(test, request_fence(NEXT_INCARNATION, 7), 0);
@@ -191,7 +191,7 @@ static void fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_FENCE_RESULT], VCS_FENCE_FAILED);
 }
 
-static int may_join(u32 nodeid, bool prev_fenced)
+static int send_may_join(u32 nodeid, bool prev_fenced)
 {
 	daemon_begin(&one, VCS_UB_CMD_MAY_JOIN);
 	nla_put_u32(daemon_out, VCS_UB_A_NODEID, nodeid);
@@ -206,11 +206,11 @@ static int may_join(u32 nodeid, bool prev_fenced)
  */
 static void may_join_test(struct kunit *test)
 {
-	world_member(test, 60000);
-	KUNIT_EXPECT_EQ(test, may_join(2, false), 0);
-	KUNIT_EXPECT_EQ(test, daemon_view(&one, 2, 2), 0);
-	KUNIT_EXPECT_EQ(test, may_join(2, false), -EBUSY);
-	KUNIT_EXPECT_EQ(test, may_join(2, true), 0);
+	world_become_member(test, 60000);
+	KUNIT_EXPECT_EQ(test, send_may_join(2, false), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_view(&one, 2, 2), 0);
+	KUNIT_EXPECT_EQ(test, send_may_join(2, false), -EBUSY);
+	KUNIT_EXPECT_EQ(test, send_may_join(2, true), 0);
 }
 
 /* CLAIM returns the join information, and the daemon cannot make decisions before RESUME. */
@@ -218,7 +218,7 @@ static void claim_test(struct kunit *test)
 {
 	struct vcs_join_info info;
 
-	world_member(test, 60000);
+	world_become_member(test, 60000);
 	bridged->local.may_do_io = true;
 	KUNIT_EXPECT_EQ(test, daemon_claim(&one, 60000), 0);
 	vcs_cluster_join_info(bridged, &info);
@@ -230,9 +230,9 @@ static void claim_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_POSITION], 1);
 
 	KUNIT_EXPECT_EQ(test, request_fence(0, 7), -EAGAIN);
-	KUNIT_EXPECT_EQ(test, may_join(2, true), -EAGAIN);
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_QUORATE, 1, true), -EAGAIN);
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_RESUME, 1, false), 0);
+	KUNIT_EXPECT_EQ(test, send_may_join(2, true), -EAGAIN);
+	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&one, VCS_UB_CMD_QUORATE, 1, true), -EAGAIN);
+	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&one, VCS_UB_CMD_RESUME, 1, false), 0);
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(bridged));
 }
 
@@ -242,10 +242,10 @@ static void view_is_passed_on_test(struct kunit *test)
 	const struct vcs_view *view;
 	struct nlattr *nest;
 
-	world_member(test, 60000);
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_QUORATE, 1, false), 0);
+	world_become_member(test, 60000);
+	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&one, VCS_UB_CMD_QUORATE, 1, false), 0);
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(bridged));
-	KUNIT_ASSERT_EQ(test, daemon_view(&one, 2, 2), 0);
+	KUNIT_ASSERT_EQ(test, daemon_send_view(&one, 2, 2), 0);
 	view = vcs_cluster_view_get(bridged);
 	KUNIT_EXPECT_EQ(test, view->members[1].flags, 0);
 	vcs_view_put(view);
@@ -267,8 +267,8 @@ static void view_is_passed_on_test(struct kunit *test)
  */
 static void unacked_leave_test(struct kunit *test)
 {
-	world_member(test, 60000);
-	KUNIT_EXPECT_EQ(test, daemon_view(&one, 2, 2), 0);
+	world_become_member(test, 60000);
+	KUNIT_EXPECT_EQ(test, daemon_send_view(&one, 2, 2), 0);
 	daemon_await(test, &one, VCS_UB_CMD_SUBMIT);
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&one, 2, 1), 0);
 	KUNIT_EXPECT_EQ(test, vcs_cluster_leave(bridged, false), 0);
@@ -281,23 +281,23 @@ static void leave_is_bounded_test(struct kunit *test)
 {
 	u64 start;
 
-	world_member(test, 60000);
+	world_become_member(test, 60000);
 	start = ktime_get_ns();
 	KUNIT_EXPECT_EQ(test, vcs_cluster_leave(bridged, false), 0);
 	daemon_await(test, &one, VCS_UB_CMD_LEAVE);
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_QUORATE, 1, true), -ESHUTDOWN);
+	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&one, VCS_UB_CMD_QUORATE, 1, true), -ESHUTDOWN);
 	/* The error is not -EALREADY or -ESTALE, which would indicate a bug in the daemon. */
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&one, 1, 2), -ESHUTDOWN);
 	fake_await_state(test, bridged, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_LE(test, ktime_get_ns() - start, 2 * NSEC_PER_SEC);
-	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), -ENOENT);
+	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&one, VCS_UB_CMD_PING), -ENOENT);
 }
 
 static void acked_leave_test(struct kunit *test)
 {
 	u64 start;
 
-	world_member(test, 60000);
+	world_become_member(test, 60000);
 	start = ktime_get_ns();
 	KUNIT_EXPECT_EQ(test, vcs_cluster_leave(bridged, false), 0);
 	daemon_await(test, &one, VCS_UB_CMD_LEAVE);
@@ -311,8 +311,8 @@ static void acked_leave_test(struct kunit *test)
 /* A daemon that claims the cluster during a leave receives the LEAVE request again. */
 static void leave_outlives_a_claim_test(struct kunit *test)
 {
-	world_member(test, 60000);
-	KUNIT_EXPECT_EQ(test, daemon_view(&one, 2, 2), 0);
+	world_become_member(test, 60000);
+	KUNIT_EXPECT_EQ(test, daemon_send_view(&one, 2, 2), 0);
 	daemon_await(test, &one, VCS_UB_CMD_SUBMIT);
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&one, 2, 1), 0);
 	KUNIT_EXPECT_EQ(test, vcs_cluster_leave(bridged, false), 0);
@@ -333,29 +333,29 @@ static void dump_test(struct kunit *test)
 	int ms;
 
 	daemon_await_claim(test, &one, 60000);
-	KUNIT_EXPECT_EQ(test, daemon_dump(&two), 1);
+	KUNIT_EXPECT_EQ(test, daemon_count_clusters(&two), 1);
 	KUNIT_EXPECT_EQ(test, two.owner, daemon_port(test, &one));
 	KUNIT_EXPECT_EQ(test, two.pending, 1);
 	KUNIT_ASSERT_EQ(test, 0, vcs_join_cluster(&init_net, "second", "userbridge", NULL, NULL));
 	bridged = vcs_cluster_get(&init_net, "second");
 	KUNIT_ASSERT_NOT_NULL(test, bridged);
 	/* The bridge appears once the provider's join() has returned. */
-	for (ms = 0; ms < MAX_WAIT_MS && daemon_dump(&two) != 2; ms++)
+	for (ms = 0; ms < MAX_WAIT_MS && daemon_count_clusters(&two) != 2; ms++)
 		usleep_range(900, 1100);
 	KUNIT_EXPECT_EQ(test, two.nr_dumped, 2);
 	fake_end(test, bridged);
 	bridged = first;
-	KUNIT_EXPECT_EQ(test, daemon_dump(&two), 1);
+	KUNIT_EXPECT_EQ(test, daemon_count_clusters(&two), 1);
 }
 
 static void suspect_test(struct kunit *test)
 {
-	world_member(test, 60000);
+	world_become_member(test, 60000);
 	daemon_begin(&one, VCS_UB_CMD_SUSPECT);
 	nla_put_u32(daemon_out, VCS_UB_A_NODEID, 2);
 	nla_put_u8(daemon_out, VCS_UB_A_SUSPECT, 1);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -ENOENT);
-	KUNIT_EXPECT_EQ(test, daemon_view(&one, 2, 2), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_view(&one, 2, 2), 0);
 	daemon_begin(&one, VCS_UB_CMD_SUSPECT);
 	nla_put_u32(daemon_out, VCS_UB_A_NODEID, 2);
 	nla_put_u8(daemon_out, VCS_UB_A_SUSPECT, 1);

@@ -21,7 +21,7 @@ static void daemon_exits_during_join_test(struct kunit *test)
 	daemon_await(test, &two, VCS_UB_CMD_JOIN);
 	KUNIT_EXPECT_EQ(test, two.seq, seq);
 	KUNIT_EXPECT_EQ(test, two.generation, 0);
-	KUNIT_EXPECT_EQ(test, daemon_view(&two, 1, 0), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_view(&two, 1, 0), 0);
 	KUNIT_EXPECT_EQ(test, READ_ONCE(bridged->state), VCS_CLUSTER_MEMBER);
 }
 
@@ -30,7 +30,7 @@ static void resume_within_grace_test(struct kunit *test)
 {
 	struct spy spy;
 
-	world_member(test, 60000);
+	world_become_member(test, 60000);
 	spy_join(test, bridged, &spy, "fs", VCS_LEVEL_OBSERVER);
 	spy_expect(test, &spy, "view 1;");
 	daemon_begin(&one, VCS_UB_CMD_STORE);
@@ -45,10 +45,10 @@ static void resume_within_grace_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, two.suspended);
 	KUNIT_EXPECT_EQ(test, two.generation, 1);
 	KUNIT_EXPECT_EQ(test, two.state_len, 5);
-	KUNIT_EXPECT_EQ(test, daemon_view(&two, 2, 2), -EAGAIN);
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 2, true), -ESTALE);
+	KUNIT_EXPECT_EQ(test, daemon_send_view(&two, 2, 2), -EAGAIN);
+	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&two, VCS_UB_CMD_RESUME, 2, true), -ESTALE);
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(bridged));
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(bridged));
 	spy_expect(test, &spy, "view 1;");
 	vcs_unregister_listener(&spy.listener);
@@ -58,7 +58,7 @@ static void resume_after_grace_test(struct kunit *test)
 {
 	struct spy spy;
 
-	world_member(test, 60000);
+	world_become_member(test, 60000);
 	spy_join(test, bridged, &spy, "fs", VCS_LEVEL_OBSERVER);
 	spy_expect(test, &spy, "view 1;");
 	daemon_close(&one);
@@ -69,27 +69,27 @@ static void resume_after_grace_test(struct kunit *test)
 	/* The grace period has expired. The other members may fence this node and continue. */
 	spy_expect(test, &spy, "");
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), 0);
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
 	spy_expect(test, &spy, "view 1;");
 	vcs_unregister_listener(&spy.listener);
 }
 
 static void stalled_daemon_test(struct kunit *test)
 {
-	world_member(test, 200);
+	world_become_member(test, 200);
 	msleep(100);
-	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&one, VCS_UB_CMD_PING), 0);
 	msleep(150);
 	KUNIT_EXPECT_EQ(test, READ_ONCE(bridged->state), VCS_CLUSTER_MEMBER);
 	fake_await_state(test, bridged, VCS_CLUSTER_SUSPENDED);
 	/* The stalled daemon has lost ownership, so its commands are rejected. */
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_QUORATE, 1, true), -EPERM);
+	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&one, VCS_UB_CMD_QUORATE, 1, true), -EPERM);
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), 0);
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
-	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), -EPERM);
+	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&one, VCS_UB_CMD_PING), -EPERM);
 	/* Closing the old socket does not affect the new owner. */
 	daemon_close(&one);
-	KUNIT_EXPECT_EQ(test, daemon_cmd(&two, VCS_UB_CMD_PING), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&two, VCS_UB_CMD_PING), 0);
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(bridged));
 }
 
@@ -98,8 +98,8 @@ static void submit_survives_daemon_test(struct kunit *test)
 {
 	u64 seq;
 
-	world_member(test, 60000);
-	KUNIT_EXPECT_EQ(test, daemon_view(&one, 2, 0), 0);
+	world_become_member(test, 60000);
+	KUNIT_EXPECT_EQ(test, daemon_send_view(&one, 2, 0), 0);
 	KUNIT_EXPECT_EQ(test, world_submit(1), 0);
 	daemon_await(test, &one, VCS_UB_CMD_SUBMIT);
 	seq = one.seq;
@@ -109,7 +109,7 @@ static void submit_survives_daemon_test(struct kunit *test)
 	daemon_await(test, &two, VCS_UB_CMD_SUBMIT);
 	KUNIT_EXPECT_EQ(test, two.seq, seq);
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&two, 2, 1), -EAGAIN);
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 2, true), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&two, VCS_UB_CMD_RESUME, 2, true), 0);
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&two, 2, 1), 0);
 }
 
@@ -120,7 +120,7 @@ static struct port_race {
 	bool triggered;
 } race;
 
-static int socket_released(struct notifier_block *nb, unsigned long event, void *data)
+static int reuse_released_port(struct notifier_block *nb, unsigned long event, void *data)
 {
 	const struct netlink_notify *notify = data;
 	struct kunit *test = race.test;
@@ -132,7 +132,7 @@ static int socket_released(struct notifier_block *nb, unsigned long event, void 
 	daemon_open_at(test, &two, race.portid);
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), -EBUSY);
 	two.cookie = one.cookie;
-	KUNIT_EXPECT_EQ(test, daemon_cmd(&two, VCS_UB_CMD_PING), -EPERM);
+	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&two, VCS_UB_CMD_PING), -EPERM);
 	KUNIT_EXPECT_EQ(test, world_submit(1), 0);
 	daemon_drain(&two);
 	KUNIT_EXPECT_EQ(test, two.nr_requests, 0);
@@ -141,25 +141,25 @@ static int socket_released(struct notifier_block *nb, unsigned long event, void 
 
 /* Runs before the bridge's notifier. */
 static struct notifier_block race_notifier = {
-	.notifier_call = socket_released,
+	.notifier_call = reuse_released_port,
 	.priority = 1,
 };
 
 static void port_reuse_test(struct kunit *test)
 {
-	world_member(test, 60000);
+	world_become_member(test, 60000);
 	daemon_close(&two);
 	race = (struct port_race){ test, daemon_port(test, &one) };
 	netlink_register_notifier(&race_notifier);
 	daemon_close(&one);
 	netlink_unregister_notifier(&race_notifier);
 	KUNIT_EXPECT_TRUE(test, race.triggered);
-	KUNIT_EXPECT_EQ(test, daemon_cmd(&two, VCS_UB_CMD_PING), -EPERM);
+	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&two, VCS_UB_CMD_PING), -EPERM);
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(bridged));
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), 0);
 	KUNIT_EXPECT_NE(test, two.cookie, one.cookie);
 	daemon_await(test, &two, VCS_UB_CMD_SUBMIT);
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(bridged));
 }
 
@@ -169,7 +169,7 @@ static void full_socket_test(struct kunit *test)
 	u64 seq;
 	u8 i;
 
-	world_member(test, 60000);
+	world_become_member(test, 60000);
 	seq = one.seq;
 	one.nr_requests = 0;
 	one.sock->sk->sk_rcvbuf = 4096;
@@ -181,7 +181,7 @@ static void full_socket_test(struct kunit *test)
 	KUNIT_EXPECT_LT(test, one.nr_requests, 32);
 	/* The reply to a PING may not fit into the buffer, so ignore the result. */
 	for (i = 0; i < 32 && one.nr_requests < 32; i++) {
-		daemon_cmd(&one, VCS_UB_CMD_PING);
+		daemon_send_cmd(&one, VCS_UB_CMD_PING);
 		daemon_drain(&one);
 	}
 	KUNIT_EXPECT_EQ(test, one.nr_requests, 32);
@@ -203,10 +203,10 @@ static void no_memory_test(struct kunit *test)
 	struct ub_bridge *bridge;
 	u64 start;
 
-	world_member(test, 60000);
+	world_become_member(test, 60000);
 	bridge = vcs_provider_data(bridged);
 	one.nr_requests = 0;
-	fake_failslab(test, 100);
+	fake_set_failslab(test, 100);
 	/* Block the periodic work, which would retry the send. */
 	mutex_lock(&bridge->cmd_lock);
 	start = ktime_get_ns();
@@ -217,7 +217,7 @@ static void no_memory_test(struct kunit *test)
 	daemon_drain(&one);
 	KUNIT_EXPECT_EQ(test, one.nr_requests, 0);
 	mutex_unlock(&bridge->cmd_lock);
-	fake_failslab(test, 0);
+	fake_set_failslab(test, 0);
 	daemon_await(test, &one, VCS_UB_CMD_SUBMIT);
 	KUNIT_EXPECT_EQ(test, one.nr_requests, 1);
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&one, 1, 2), 0);
@@ -237,7 +237,7 @@ static void repeated_claim_test(struct kunit *test)
 {
 	u64 cookie;
 
-	world_member(test, 60000);
+	world_become_member(test, 60000);
 	KUNIT_EXPECT_EQ(test, world_submit(1), 0);
 	daemon_await(test, &one, VCS_UB_CMD_SUBMIT);
 	cookie = one.cookie;
@@ -249,11 +249,11 @@ static void repeated_claim_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), -EBUSY);
 	daemon_await(test, &one, VCS_UB_CMD_SUBMIT);
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&one, 1, 1), -EAGAIN);
-	KUNIT_EXPECT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_RESUME, 1, true), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&one, VCS_UB_CMD_RESUME, 1, true), 0);
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(bridged));
 	/* A rejected CLAIM does not end the ownership. */
 	KUNIT_EXPECT_EQ(test, daemon_claim(&one, 1), -ERANGE);
-	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&one, VCS_UB_CMD_PING), 0);
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(bridged));
 }
 
@@ -262,12 +262,12 @@ static void flood_test(struct kunit *test)
 {
 	u32 i, wrong = 0;
 
-	world_member(test, 60000);
+	world_become_member(test, 60000);
 	for (i = 0; i < 2000; i++) {
-		wrong += daemon_view(&one, 1, 0) != -ESTALE;
+		wrong += daemon_send_view(&one, 1, 0) != -ESTALE;
 		wrong += daemon_claim(&two, 60000) != -EBUSY;
-		wrong += daemon_cmd(&two, VCS_UB_CMD_PING) != -EPERM;
-		wrong += daemon_cmd(&one, VCS_UB_CMD_PING) != 0;
+		wrong += daemon_send_cmd(&two, VCS_UB_CMD_PING) != -EPERM;
+		wrong += daemon_send_cmd(&one, VCS_UB_CMD_PING) != 0;
 	}
 	KUNIT_EXPECT_EQ(test, wrong, 0);
 	KUNIT_EXPECT_EQ(test, daemon_get(&two), 0);
@@ -281,7 +281,7 @@ static void grace_countdown_test(struct kunit *test)
 {
 	u64 left;
 
-	world_member(test, 60000);
+	world_become_member(test, 60000);
 	daemon_close(&one);
 	fake_await_state(test, bridged, VCS_CLUSTER_SUSPENDED);
 	KUNIT_EXPECT_EQ(test, daemon_get(&two), 0);
@@ -306,10 +306,10 @@ static void net_exit_test(struct kunit *test)
 	struct vcs_net *vn = vcs_net(&init_net);
 	u64 start;
 
-	world_member(test, 60000);
+	world_become_member(test, 60000);
 	start = ktime_get_ns();
 	vcs_clusters_net_pre_exit(vn);
-	KUNIT_EXPECT_EQ(test, daemon_view(&one, 2, 2), -ESHUTDOWN);
+	KUNIT_EXPECT_EQ(test, daemon_send_view(&one, 2, 2), -ESHUTDOWN);
 	KUNIT_EXPECT_STREQ(test, one.extack, "this node is leaving the cluster");
 	daemon_await(test, &one, VCS_UB_CMD_LEAVE);
 	vcs_clusters_net_exit(vn);
@@ -318,7 +318,7 @@ static void net_exit_test(struct kunit *test)
 	mutex_unlock(&vn->lock);
 	KUNIT_EXPECT_LE(test, ktime_get_ns() - start, 2 * NSEC_PER_SEC);
 	KUNIT_EXPECT_EQ(test, bridged->state, VCS_CLUSTER_LEFT);
-	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), -ENOENT);
+	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&one, VCS_UB_CMD_PING), -ENOENT);
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), -ENOENT);
 }
 
@@ -327,14 +327,14 @@ static void module_refcount_test(struct kunit *test)
 {
 	struct module *owner;
 
-	world_member(test, 60000);
+	world_become_member(test, 60000);
 	owner = bridged->provider->owner;
 	KUNIT_EXPECT_GT(test, module_refcount(owner), 0);
 	daemon_close(&two);
 	KUNIT_EXPECT_EQ(test, vcs_cluster_leave(bridged, false), 0);
 	fake_await_state(test, bridged, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_EQ(test, module_refcount(owner), 0);
-	KUNIT_EXPECT_EQ(test, daemon_cmd(&one, VCS_UB_CMD_PING), -ENOENT);
+	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&one, VCS_UB_CMD_PING), -ENOENT);
 }
 
 static struct kunit_case owner_cases[] = {

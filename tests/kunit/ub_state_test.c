@@ -34,7 +34,7 @@ static void publish_view(u64 generation, bool accepted)
 }
 
 /* Mark all requests as sent. Return their number, and the last sequence number in @seq. */
-static u32 send_all(u64 *seq)
+static u32 mark_all_sent(u64 *seq)
 {
 	struct ub_request *request;
 	u32 nr = 0;
@@ -131,18 +131,18 @@ static void requests_are_resent_test(struct kunit *test)
 {
 	u64 first = 0, again = 0;
 
-	KUNIT_EXPECT_EQ(test, send_all(NULL), 0);
+	KUNIT_EXPECT_EQ(test, mark_all_sent(NULL), 0);
 	claim_as(OWNER, 0);
-	KUNIT_EXPECT_EQ(test, send_all(&first), 1);
-	KUNIT_EXPECT_EQ(test, send_all(NULL), 0);
+	KUNIT_EXPECT_EQ(test, mark_all_sent(&first), 1);
+	KUNIT_EXPECT_EQ(test, mark_all_sent(NULL), 0);
 	ub_drop_owner(state, 1);
 	claim_as(OTHER, 2);
-	KUNIT_EXPECT_EQ(test, send_all(&again), 1);
+	KUNIT_EXPECT_EQ(test, mark_all_sent(&again), 1);
 	KUNIT_EXPECT_EQ(test, first, again);
 	publish_view(1, true);
 	ub_drop_owner(state, 3);
 	claim_as(OWNER, 4);
-	KUNIT_EXPECT_EQ(test, send_all(NULL), 0);
+	KUNIT_EXPECT_EQ(test, mark_all_sent(NULL), 0);
 }
 
 static void queue_is_bounded_test(struct kunit *test)
@@ -178,7 +178,7 @@ static void own_msgs_test(struct kunit *test)
 	publish_view(1, true);
 	ub_queue_submit(state, "ab", 2);
 	ub_queue_submit(state, "cd", 2);
-	send_all(&seq);
+	mark_all_sent(&seq);
 	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, 0, "ab", 2, &error), -ENOENT);
 	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq + 1, "ab", 2, &error), -ENOENT);
 	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq, "cd", 2, &error), -EPROTO);
@@ -220,7 +220,7 @@ static void submit_during_view_test(struct kunit *test)
 	ub_queue_submit(state, "new", 3);
 	new = state->last_seq;
 	/* No request is sent while the view may still be rejected. */
-	KUNIT_EXPECT_EQ(test, send_all(NULL), 0);
+	KUNIT_EXPECT_EQ(test, mark_all_sent(NULL), 0);
 	ub_view_publish_end(state, &uuid, false);
 	KUNIT_EXPECT_EQ(test, state->generation, 1);
 	KUNIT_EXPECT_EQ(test, ub_request_find(state, old)->generation, 1);
@@ -249,18 +249,18 @@ static void fence_requests_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_reserve_fenced_request(state, 3, 0x3a, 99, &error), -EAGAIN);
 	KUNIT_EXPECT_EQ(test, ub_reserve_fenced_request(state, 3, 0x3a, 1, &error), -EALREADY);
 	/* Nothing is sent before the fence has a result, and only its first result counts. */
-	KUNIT_EXPECT_EQ(test, send_all(NULL), 0);
+	KUNIT_EXPECT_EQ(test, mark_all_sent(NULL), 0);
 	KUNIT_EXPECT_FALSE(test, ub_fence_set_result(state, 99, VCS_FENCE_SUCCESS));
 	KUNIT_EXPECT_TRUE(test, ub_fence_set_result(state, 5, VCS_FENCE_SUCCESS));
 	KUNIT_EXPECT_FALSE(test, ub_fence_set_result(state, 5, VCS_FENCE_FAILED));
 	seq = ub_next_unsent_request(state)->seq;
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), -ENOENT);
-	KUNIT_EXPECT_EQ(test, send_all(&seq), 1);
+	KUNIT_EXPECT_EQ(test, mark_all_sent(&seq), 1);
 	KUNIT_EXPECT_EQ(test, ub_request_find(state, seq)->value, VCS_FENCE_SUCCESS);
 	/* The result is resent to the next owner. */
 	ub_drop_owner(state, 1);
 	claim_as(OTHER, 2);
-	KUNIT_EXPECT_EQ(test, send_all(&seq), 1);
+	KUNIT_EXPECT_EQ(test, mark_all_sent(&seq), 1);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), 0);
 	KUNIT_EXPECT_EQ(test, cmd, VCS_UB_CMD_FENCED);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), -ESTALE);
@@ -274,18 +274,18 @@ static void request_complete_test(struct kunit *test)
 	u64 seq;
 
 	claim_as(OWNER, 0);
-	send_all(&seq);
+	mark_all_sent(&seq);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), -EINVAL);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, 0, &cmd, &error), -ENOENT);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq + 1, &cmd, &error), -ENOENT);
 	publish_view(1, true);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), -ESTALE);
 	ub_queue_submit(state, "x", 1);
-	send_all(&seq);
+	mark_all_sent(&seq);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), -EINVAL);
 	ub_queue_request(state, VCS_UB_CMD_LEAVE, VCS_UB_HOW_CLEAN);
 	KUNIT_EXPECT_EQ(test, ub_queue_request(state, VCS_UB_CMD_LEAVE, 0), -EALREADY);
-	send_all(&seq);
+	mark_all_sent(&seq);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), 0);
 	KUNIT_EXPECT_EQ(test, cmd, VCS_UB_CMD_LEAVE);
 }

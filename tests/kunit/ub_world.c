@@ -239,7 +239,7 @@ int daemon_get(struct daemon *d)
 	return daemon_send(d);
 }
 
-u32 daemon_dump(struct daemon *d)
+u32 daemon_count_clusters(struct daemon *d)
 {
 	d->nr_dumped = 0;
 	begin_msg(family, VCS_UB_CMD_GET);
@@ -256,7 +256,7 @@ void daemon_drain(struct daemon *d)
 		;
 }
 
-void daemon_put_view(u64 generation)
+void daemon_put_view_id(u64 generation)
 {
 	nla_put(daemon_out, VCS_UB_A_UUID, VCS_UUID_LEN, uuid.id);
 	daemon_put64(VCS_UB_A_GENERATION, generation);
@@ -276,7 +276,7 @@ void daemon_put_member(u32 nodeid, u64 incarnation, u64 joined)
 void daemon_begin_view(struct daemon *d, u64 generation)
 {
 	daemon_begin(d, VCS_UB_CMD_VIEW);
-	daemon_put_view(generation);
+	daemon_put_view_id(generation);
 	nla_put_u32(daemon_out, VCS_UB_A_EXPECTED_VOTES, 2);
 	nla_put_u32(daemon_out, VCS_UB_A_QUORUM, 1);
 }
@@ -286,7 +286,7 @@ u64 world_incarnation(void)
 	return vcs_cluster_incarnation(bridged);
 }
 
-int daemon_view(struct daemon *d, u64 generation, u64 node2_joined)
+int daemon_send_view(struct daemon *d, u64 generation, u64 node2_joined)
 {
 	daemon_begin_view(d, generation);
 	daemon_put_member(1, world_incarnation(), 1);
@@ -295,15 +295,15 @@ int daemon_view(struct daemon *d, u64 generation, u64 node2_joined)
 	return daemon_send(d);
 }
 
-int daemon_quorate(struct daemon *d, int cmd, u64 generation, bool quorate)
+int daemon_send_quorate(struct daemon *d, int cmd, u64 generation, bool quorate)
 {
 	daemon_begin(d, cmd);
-	daemon_put_view(generation);
+	daemon_put_view_id(generation);
 	nla_put_u8(daemon_out, VCS_UB_A_QUORATE, quorate);
 	return daemon_send(d);
 }
 
-int daemon_cmd(struct daemon *d, int cmd)
+int daemon_send_cmd(struct daemon *d, int cmd)
 {
 	daemon_begin(d, cmd);
 	return daemon_send(d);
@@ -312,7 +312,7 @@ int daemon_cmd(struct daemon *d, int cmd)
 int daemon_deliver(struct daemon *d, u64 generation, u64 position)
 {
 	daemon_begin(d, VCS_UB_CMD_DELIVER);
-	daemon_put_view(generation);
+	daemon_put_view_id(generation);
 	daemon_put64(VCS_UB_A_POSITION, position);
 	nla_put_u32(daemon_out, VCS_UB_A_FROM, 1);
 	daemon_put64(VCS_UB_A_SEQ, d->seq);
@@ -353,13 +353,13 @@ void daemon_await_claim(struct kunit *test, struct daemon *d, u32 deadline_ms)
 }
 
 /* The core first submits a message announcing that this node can fence, so deliver that too. */
-void world_member(struct kunit *test, u32 deadline_ms)
+void world_become_member(struct kunit *test, u32 deadline_ms)
 {
 	daemon_await_claim(test, &one, deadline_ms);
-	KUNIT_ASSERT_EQ(test, daemon_view(&one, 1, 0), 0);
+	KUNIT_ASSERT_EQ(test, daemon_send_view(&one, 1, 0), 0);
 	daemon_await(test, &one, VCS_UB_CMD_SUBMIT);
 	KUNIT_ASSERT_EQ(test, daemon_deliver(&one, 1, 1), 0);
-	KUNIT_ASSERT_EQ(test, daemon_quorate(&one, VCS_UB_CMD_QUORATE, 1, true), 0);
+	KUNIT_ASSERT_EQ(test, daemon_send_quorate(&one, VCS_UB_CMD_QUORATE, 1, true), 0);
 	KUNIT_ASSERT_EQ(test, READ_ONCE(bridged->state), VCS_CLUSTER_MEMBER);
 }
 

@@ -49,7 +49,7 @@ int world_init(struct kunit *test);
 void world_exit(struct kunit *test);
 void world_join(struct kunit *test, const char *options);
 /* Make the local node the only, quorate member. Daemon "one" owns the cluster. */
-void world_member(struct kunit *test, u32 deadline_ms);
+void world_become_member(struct kunit *test, u32 deadline_ms);
 /* Submit an agreed message from the local node, for the daemon to deliver. */
 int world_submit(u8 number);
 u64 world_incarnation(void);
@@ -61,7 +61,7 @@ void daemon_close(struct daemon *d);
 
 void daemon_begin(struct daemon *d, int cmd);
 void daemon_put64(int attr, u64 value);
-void daemon_put_view(u64 generation);
+void daemon_put_view_id(u64 generation);
 void daemon_put_member(u32 nodeid, u64 incarnation, u64 joined);
 void daemon_begin_view(struct daemon *d, u64 generation);
 /* Send the message under construction. Return the error code of the reply. */
@@ -73,12 +73,12 @@ int daemon_claim(struct daemon *d, u32 deadline_ms);
  * The view contains the local node. Unless @node2_joined is 0, it also contains node 2, which
  * joined in generation @node2_joined.
  */
-int daemon_view(struct daemon *d, u64 generation, u64 node2_joined);
-int daemon_quorate(struct daemon *d, int cmd, u64 generation, bool quorate);
-int daemon_cmd(struct daemon *d, int cmd);
+int daemon_send_view(struct daemon *d, u64 generation, u64 node2_joined);
+int daemon_send_quorate(struct daemon *d, int cmd, u64 generation, bool quorate);
+int daemon_send_cmd(struct daemon *d, int cmd);
 int daemon_get(struct daemon *d);
 /* Return the number of bridged clusters. */
-u32 daemon_dump(struct daemon *d);
+u32 daemon_count_clusters(struct daemon *d);
 /* Deliver the message of the last SUBMIT. */
 int daemon_deliver(struct daemon *d, u64 generation, u64 position);
 

@@ -165,23 +165,23 @@ static int init(struct kunit *test)
 	client = test_alloc(test, 2 * sizeof(*client));
 	other = client + 1;
 	KUNIT_ASSERT_EQ(test, 0, fake_provider_register());
-	cluster = fake_member(test, NULL);
+	cluster = fake_join_as_member(test, NULL);
 	fake_add(2);
 	fake_add(3);
-	fake_step(test);
+	fake_publish_quorate(test);
 	KUNIT_ASSERT_EQ(test, 0, client_join(test, client, true));
 	KUNIT_EXPECT_EQ(test, 0, client->last_start.recovery_seq);
 	expect_trace(test, client, "start 2.1;finish;");
 	fake_peer_join(2, "a", VCS_LEVEL_USER);
 	fake_peer_join(3, "a", VCS_LEVEL_USER);
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	expect_trace(test, client, "stop;start 2.2;");
-	fake_peer_step(2, "a", VCS_STEP_DONE);
+	fake_peer_report_step(2, "a", VCS_STEP_DONE);
 	expect_trace(test, client, "finish;stop;");
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	expect_trace(test, client, "start 2.3;");
-	fake_peer_step(2, "a", VCS_STEP_DONE);
-	fake_peer_step(3, "a", VCS_STEP_DONE);
+	fake_peer_report_step(2, "a", VCS_STEP_DONE);
+	fake_peer_report_step(3, "a", VCS_STEP_DONE);
 	expect_trace(test, client, "finish;");
 	return 0;
 }
@@ -207,7 +207,7 @@ static void superseded_message_test(struct kunit *test)
 	client->manual = true;
 	expect_trace(test, client, "stop;");
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_complete_stop(client->cookie));
-	fake_peer_step(3, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(3, "a", VCS_STEP_STOPPED);
 	expect_start(test);
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_complete_start(client->cookie, FAKE_SEQ(2, 4), 0));
 	fake_peer_send(3, "a", true, "void");
@@ -232,7 +232,7 @@ static void client_wait_condition_test(struct kunit *test)
 	fake_peer_leave(3, "a");
 	expect_trace(test, client, "stop;");
 	expect_waiting(test, "stop:2");
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	client->manual = true;
 	expect_trace(test, client, "start 2.4;");
 	expect_waiting(test, "tcp:2");
@@ -340,8 +340,8 @@ static void client_takeover_test(struct kunit *test)
 	/* The unread message is dropped; the other members resend their state instead. */
 	expect_trace(test, other, "stop;");
 	expect_waiting(test, "stop:2");
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	fake_peer_step(3, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(3, "a", VCS_STEP_STOPPED);
 	expect_trace(test, other, "start 2.4;");
 }
 
@@ -360,11 +360,11 @@ static void takeover_during_finish_test(struct kunit *test)
 	expect_trace(test, other, "stop;");
 	KUNIT_EXPECT_FALSE(test, client_fetch(other));
 	expect_waiting(test, "stop:2");
-	fake_peer_step(2, "a", VCS_STEP_STOPPED);
-	fake_peer_step(3, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(3, "a", VCS_STEP_STOPPED);
 	expect_trace(test, other, "start 2.4;");
-	fake_peer_step(2, "a", VCS_STEP_DONE);
-	fake_peer_step(3, "a", VCS_STEP_DONE);
+	fake_peer_report_step(2, "a", VCS_STEP_DONE);
+	fake_peer_report_step(3, "a", VCS_STEP_DONE);
 	expect_trace(test, other, "finish;");
 }
 
@@ -379,9 +379,9 @@ static void late_fetch_test(struct kunit *test)
 	msleep(50);
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_user_complete_stop(client->cookie));
 	expect_trace(test, client, "2:before;stop;");
-	fake_peer_step(3, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(3, "a", VCS_STEP_STOPPED);
 	expect_trace(test, client, "start 2.4;");
-	fake_peer_step(3, "a", VCS_STEP_DONE);
+	fake_peer_report_step(3, "a", VCS_STEP_DONE);
 	expect_trace(test, client, "finish;");
 }
 
@@ -419,7 +419,7 @@ static void failed_later_start_test(struct kunit *test)
 {
 	client->start_error = -EIO;
 	fake_peer_leave(2, "a");
-	fake_peer_step(3, "a", VCS_STEP_STOPPED);
+	fake_peer_report_step(3, "a", VCS_STEP_STOPPED);
 	expect_trace(test, client, "stop;start 2.4;" SPY_ENDED(ECONNABORTED));
 }
 
@@ -455,7 +455,7 @@ static void rejected_client_test(struct kunit *test)
 static void never_started_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_leave(client->cookie));
-	KUNIT_EXPECT_EQ(test, 0, fake_quorate(false));
+	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
 	KUNIT_EXPECT_EQ(test, 0, client_join(test, client, true));
 	expect_waiting(test, "quorum");
 	client_close(client);

@@ -102,156 +102,156 @@ static void first_view_test(struct kunit *test)
 						      LOCAL, &reason));
 }
 
-static void no_members(struct draft *d)
+static void remove_all_members(struct draft *d)
 {
 	d->update.nr_members = 0;
 }
 
-static void too_many_members(struct draft *d)
+static void set_too_many_members(struct draft *d)
 {
 	d->update.nr_members = VCS_MEMBERS_MAX + 1;
 }
 
-static void generation_zero(struct draft *d)
+static void set_generation_zero(struct draft *d)
 {
 	d->update.generation = 0;
 }
 
-static void generation_too_high(struct draft *d)
+static void set_generation_too_high(struct draft *d)
 {
 	d->update.generation = VCS_GENERATION_MAX + 1;
 }
 
-static void quorum_too_high(struct draft *d)
+static void set_quorum_too_high(struct draft *d)
 {
 	d->update.quorum = 5;
 }
 
-static void not_sorted(struct draft *d)
+static void unsort_members(struct draft *d)
 {
 	swap(d->members[1], d->members[2]);
 }
 
-static void nodeid_twice(struct draft *d)
+static void duplicate_nodeid(struct draft *d)
 {
 	d->members[2].nodeid = 3;
 }
 
-static void nodeid_zero(struct draft *d)
+static void set_nodeid_zero(struct draft *d)
 {
 	d->members[0].nodeid = 0;
 }
 
-static void incarnation_zero(struct draft *d)
+static void set_incarnation_zero(struct draft *d)
 {
 	d->members[1].incarnation = 0;
 }
 
-static void incarnation_twice(struct draft *d)
+static void duplicate_incarnation(struct draft *d)
 {
 	d->members[1].incarnation = 401;
 }
 
-static void unknown_flag(struct draft *d)
+static void set_unknown_flag(struct draft *d)
 {
 	d->members[1].flags = 1U << 5;
 }
 
-static void unknown_family(struct draft *d)
+static void set_unknown_family(struct draft *d)
 {
 	d->members[1].addr.ss_family = AF_UNIX;
 }
 
-static void joined_in_future(struct draft *d)
+static void set_joined_in_future(struct draft *d)
 {
 	d->members[1].joined_generation = 9;
 }
 
-static void new_member_joined_earlier(struct draft *d)
+static void backdate_new_member(struct draft *d)
 {
 	d->members[1].joined_generation = 7;
 }
 
-static void joined_generation_zero(struct draft *d)
+static void set_joined_generation_zero(struct draft *d)
 {
 	d->members[1].joined_generation = 0;
 }
 
-static void joined_generation_changed(struct draft *d)
+static void change_joined_generation(struct draft *d)
 {
 	d->members[0].joined_generation = 6;
 }
 
-static void same_generation(struct draft *d)
+static void repeat_generation(struct draft *d)
 {
 	d->update.generation = 7;
 }
 
-static void generation_skipped(struct draft *d)
+static void skip_generation(struct draft *d)
 {
 	d->update.generation = 9;
 	d->members[1].joined_generation = 9;
 	d->members[2].joined_generation = 9;
 }
 
-static void other_uuid(struct draft *d)
+static void change_uuid(struct draft *d)
 {
 	d->update.uuid.id[3] = 1;
 }
 
-static void without_local(struct draft *d)
+static void replace_local_incarnation(struct draft *d)
 {
 	d->members[0].incarnation = 101;
 	d->members[0].joined_generation = 8;
 }
 
-static void local_nodeid_changed(struct draft *d)
+static void change_local_nodeid(struct draft *d)
 {
 	d->members[0].incarnation = 101;
 	d->members[1].incarnation = LOCAL;
 }
 
-static void nodeid_changed(struct draft *d)
+static void change_peer_nodeid(struct draft *d)
 {
 	d->members[1].incarnation = 200;
 }
 
-static void departure_not_listed(struct draft *d)
+static void omit_departure(struct draft *d)
 {
 	d->update.nr_departed = 1;
 }
 
-static void departed_still_member(struct draft *d)
+static void list_member_as_departed(struct draft *d)
 {
 	d->departed[1].incarnation = 401;
 }
 
-static void departed_non_member(struct draft *d)
+static void list_non_member_as_departed(struct draft *d)
 {
 	d->departed[0].nodeid = 7;
 }
 
-static void departed_other_incarnation(struct draft *d)
+static void change_departed_incarnation(struct draft *d)
 {
 	d->departed[0].incarnation = 201;
 }
 
-static void departed_twice(struct draft *d)
+static void duplicate_departure(struct draft *d)
 {
 	d->departed[1] = d->departed[0];
 }
 
-static void departed_bad_reason(struct draft *d)
+static void set_invalid_leave_reason(struct draft *d)
 {
 	d->departed[0].reason = VCS_LEAVE_POWERED_OFF + 1;
 }
 
-static void departed_too_many(struct draft *d)
+static void set_too_many_departed(struct draft *d)
 {
 	d->update.nr_departed = VCS_MEMBERS_MAX + 1;
 }
 
-static void absent_after_first_view(struct draft *d)
+static void list_absent_node(struct draft *d)
 {
 	d->departed[2].nodeid = 9;
 	d->departed[2].reason = VCS_LEAVE_ABSENT;
@@ -262,36 +262,36 @@ static const struct {
 	void (*corrupt)(struct draft *draft);
 	int err;
 } bad[] = {
-	{ no_members, -EINVAL },
-	{ too_many_members, -EINVAL },
-	{ generation_zero, -EINVAL },
-	{ generation_too_high, -EINVAL },
-	{ quorum_too_high, -EINVAL },
-	{ not_sorted, -EINVAL },
-	{ nodeid_twice, -EINVAL },
-	{ nodeid_zero, -EINVAL },
-	{ incarnation_zero, -EINVAL },
-	{ incarnation_twice, -EINVAL },
-	{ unknown_flag, -EINVAL },
-	{ unknown_family, -EINVAL },
-	{ joined_in_future, -EINVAL },
-	{ new_member_joined_earlier, -EPROTO },
-	{ joined_generation_zero, -EINVAL },
-	{ joined_generation_changed, -EPROTO },
-	{ same_generation, -EINVAL },
-	{ generation_skipped, -EPROTO },
-	{ other_uuid, -EPROTO },
-	{ without_local, -EPROTO },
-	{ local_nodeid_changed, -EPROTO },
-	{ nodeid_changed, -EPROTO },
-	{ departure_not_listed, -EPROTO },
-	{ departed_still_member, -EPROTO },
-	{ departed_non_member, -EPROTO },
-	{ departed_other_incarnation, -EPROTO },
-	{ departed_twice, -EINVAL },
-	{ departed_bad_reason, -EINVAL },
-	{ departed_too_many, -EINVAL },
-	{ absent_after_first_view, -EPROTO },
+	{ remove_all_members, -EINVAL },
+	{ set_too_many_members, -EINVAL },
+	{ set_generation_zero, -EINVAL },
+	{ set_generation_too_high, -EINVAL },
+	{ set_quorum_too_high, -EINVAL },
+	{ unsort_members, -EINVAL },
+	{ duplicate_nodeid, -EINVAL },
+	{ set_nodeid_zero, -EINVAL },
+	{ set_incarnation_zero, -EINVAL },
+	{ duplicate_incarnation, -EINVAL },
+	{ set_unknown_flag, -EINVAL },
+	{ set_unknown_family, -EINVAL },
+	{ set_joined_in_future, -EINVAL },
+	{ backdate_new_member, -EPROTO },
+	{ set_joined_generation_zero, -EINVAL },
+	{ change_joined_generation, -EPROTO },
+	{ repeat_generation, -EINVAL },
+	{ skip_generation, -EPROTO },
+	{ change_uuid, -EPROTO },
+	{ replace_local_incarnation, -EPROTO },
+	{ change_local_nodeid, -EPROTO },
+	{ change_peer_nodeid, -EPROTO },
+	{ omit_departure, -EPROTO },
+	{ list_member_as_departed, -EPROTO },
+	{ list_non_member_as_departed, -EPROTO },
+	{ change_departed_incarnation, -EPROTO },
+	{ duplicate_departure, -EINVAL },
+	{ set_invalid_leave_reason, -EINVAL },
+	{ set_too_many_departed, -EINVAL },
+	{ list_absent_node, -EPROTO },
 };
 
 static void invalid_views_test(struct kunit *test)

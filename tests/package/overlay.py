@@ -90,7 +90,7 @@ def add_dkms_module(machine, name, files):
     machine.run(f'dkms add {name}/1.0')
 
 
-def check_findings(machine, subject, release):
+def vcsctl_findings(machine, subject, release):
     """Return what "vcsctl check" reports about a kernel that is newer than the running one."""
     output = machine.run("unshare --net sh -c 'ip address add 192.0.2.1 dev lo; "
                          "setarch --uname-2.6 vcsctl check' || true")

@@ -7,7 +7,7 @@ import re
 import pytest
 
 import support
-from package.overlay import (APT, add_dkms_module, add_repository, check_findings, install_dkms,
+from package.overlay import (APT, add_dkms_module, add_repository, vcsctl_findings, install_dkms,
                              stock_release)
 from stack.debian import guide
 
@@ -154,7 +154,7 @@ def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
 
     # Simulate a kernel installation that was interrupted after unpacking, before any hook ran.
     machine.run(f'mv /tmp/modules {modules}; mkdir -p {modules}/kernel; depmod {release}')
-    report = check_findings(machine, 'module', release)
+    report = vcsctl_findings(machine, 'module', release)
     assert 'VCS is not built for Linux' in machine.run(f'! {prepare_own_module(machine, release)}')
 
     assert 'broken' in machine.run(f'! {HEADER_HOOKS} {release}')
@@ -162,7 +162,7 @@ def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
     for module in 'vcs_template', 'consumer_template':
         assert machine.run(f'modinfo -k {release} -F depends {module}') == 'vcs'
     assert re.match('FAIL .*/usr/lib/vcs/dkms-build', report)
-    assert not check_findings(machine, 'module', release)
+    assert not vcsctl_findings(machine, 'module', release)
 
     check_out_of_tree_builds(machine, release)
 
@@ -170,4 +170,4 @@ def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
     machine.run("echo '$(error broken)' >>$(echo /usr/src/vcs-[0-9]*/Kbuild); "
                 f': >$(modinfo -k {release} -n vcs)')
     assert 'the build failed' in machine.run(f'! {IMAGE_HOOKS} {release}')
-    assert re.match('FAIL .*the build failed', check_findings(machine, 'module', release))
+    assert re.match('FAIL .*the build failed', vcsctl_findings(machine, 'module', release))

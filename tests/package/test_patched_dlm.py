@@ -8,7 +8,7 @@ import pytest
 
 import support
 from package import secure_boot
-from package.overlay import (APT, add_dkms_module, add_repository, check_findings, install_dkms,
+from package.overlay import (APT, add_dkms_module, add_repository, vcsctl_findings, install_dkms,
                              stock_release)
 
 pytestmark = pytest.mark.xdist_group('packages')
@@ -39,7 +39,7 @@ class Kernel:
         return self.machine.run(f'modinfo -k {self.release} -F {field} {module}')
 
     def findings(self):
-        return check_findings(self.machine, 'DLM', self.release)
+        return vcsctl_findings(self.machine, 'DLM', self.release)
 
     def assert_patched(self):
         assert '/updates/dkms/' in self.modinfo('filename')
@@ -61,7 +61,7 @@ class Kernel:
                          f'dpkg-deb -Znone --build . /tmp/{name}_{version}.deb')
         return f'/tmp/{name}_{version}.deb'
 
-    def stub_image(self, version, release=None):
+    def build_stub_image(self, version, release=None):
         """Build a stub kernel image package.
 
         Its only module is a dlm.ko that has the package's version as its description.
@@ -75,7 +75,7 @@ class Kernel:
             f'mkdir -p {directory}; gcc -c -o {directory}/dlm.ko /tmp/dlm.c; '
             f'printf "#!/bin/sh\\ndepmod {release}\\n" >DEBIAN/postinst; chmod 755 DEBIAN/postinst')
 
-    def stub_source(self, version):
+    def build_stub_source(self, version):
         """Build a stub kernel source package with only the DLM of the build machine's source."""
         tarball = f'tmp/{self.source}.tar.xz'
         support.run('tar', '-cJf', self.machine.root / tarball, f'--transform=s,^,{self.source}/,',
@@ -173,8 +173,8 @@ def test_debian_kernel_gets_a_module_that_loads_with_secure_boot(machine, tmp_pa
 def test_module_follows_the_versions_of_the_kernel_packages(machine, dkms_suite):
     kernel = Kernel(machine, dkms_suite)
     version, newer = kernel.version, f'{kernel.version}+1'
-    image, source = kernel.stub_image(version), kernel.stub_source(version)
-    newer_image, newer_source = kernel.stub_image(newer), kernel.stub_source(newer)
+    image, source = kernel.build_stub_image(version), kernel.build_stub_source(version)
+    newer_image, newer_source = kernel.build_stub_image(newer), kernel.build_stub_source(newer)
     machine.run(f'{INSTALL} {newer_image} {newer_source}')
     before = machine.new_files()
 
@@ -203,13 +203,14 @@ def test_module_follows_the_versions_of_the_kernel_packages(machine, dkms_suite)
 def test_failures_leave_the_stock_module(machine):
     kernel = Kernel(machine)
     build = '/usr/lib/vcs/dlm-dkms-build'
-    source = kernel.stub_source(kernel.version)
-    machine.run(f'{INSTALL} {source} vcs-dlm-dkms {kernel.stub_image("6.5.1-1", "6.5.0-1-amd64")}')
-    assert 'no patches for Linux 6.5' in check_findings(machine, 'DLM', '6.5.0-1-amd64')
+    source = kernel.build_stub_source(kernel.version)
+    machine.run(f'{INSTALL} {source} vcs-dlm-dkms '
+                f'{kernel.build_stub_image("6.5.1-1", "6.5.0-1-amd64")}')
+    assert 'no patches for Linux 6.5' in vcsctl_findings(machine, 'DLM', '6.5.0-1-amd64')
     machine.run(f'{APT} purge linux-image-6.5.0-1-amd64; rm -rf /lib/modules/6.5.0-1-amd64')
 
     machine.run(f'echo >>/usr/src/{kernel.source}.tar.xz')
-    machine.run(f'{INSTALL} {kernel.stub_image(kernel.version)}')
+    machine.run(f'{INSTALL} {kernel.build_stub_image(kernel.version)}')
     kernel.assert_stock('cannot unpack')
 
     machine.run('for series in /usr/src/vcs-dlm-*/patches/linux/*; do '
@@ -218,7 +219,7 @@ def test_failures_leave_the_stock_module(machine):
     kernel.assert_stock('the build failed')
     assert 'does not apply' in machine.run(f'cat /var/lib/vcs/dlm/log/{kernel.release}')
     assert not machine.run('dpkg --audit')
-    assert check_findings(machine, 'module', kernel.release) == ''
+    assert vcsctl_findings(machine, 'module', kernel.release) == ''
 
     # The build works even after the source package of an installed kernel has been purged. It also
     # works if another DKMS module fails and thereby aborts the installation of the headers.

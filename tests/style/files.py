@@ -44,7 +44,7 @@ def kernel_source():
     return pathlib.Path(support.run(support.SCRIPTS / 'kernel-source'))
 
 
-def diagnostics(tree, *commands):
+def run_checkers(tree, *commands):
     """Run checkers in parallel; return their output, which is empty on success."""
     def run(command):
         result = subprocess.run(command, cwd=tree, stdin=subprocess.DEVNULL, text=True,

@@ -7,7 +7,7 @@ import pytest
 
 import baseline
 import support
-from style.files import diagnostics, expect_none, read, tracked
+from style.files import run_checkers, expect_none, read, tracked
 from support import TOP
 
 pytestmark = pytest.mark.release
@@ -48,7 +48,7 @@ def test_libvcs_keeps_its_abi():
     """Types that libvcs.h does not define are opaque, and may change."""
     support.make('tools')
     old, new = (tree / 'build/tools' for tree in (baseline.tree(), TOP))
-    expect_none(diagnostics(TOP, [
+    expect_none(run_checkers(TOP, [
         'sh', '-c', 'report=$(abidiff "$@") || { echo "$report"; false; }', 'sh',
         '--no-added-syms', '--fail-no-debug-info', '--drop-private-types',
         '--header-file1', old / 'include/libvcs.h', '--header-file2', new / 'include/libvcs.h',

@@ -9,7 +9,7 @@ import re
 import pytest
 
 import support
-from style.files import diagnostics, expect_none, is_userspace, kernel_source, tracked
+from style.files import run_checkers, expect_none, is_userspace, kernel_source, tracked
 from support import TOP
 
 pytestmark = pytest.mark.slow
@@ -26,8 +26,8 @@ def build_with_checks(tree, *command):
 
     -Werror leaves no object for a file with a warning, so the next run reports the warning again.
     """
-    log = diagnostics(tree, [*command, '-k', 'W=1', 'C=2', 'CF=-D__CHECK_ENDIAN__',
-                             'KCFLAGS=-Werror'])
+    log = run_checkers(tree, [*command, '-k', 'W=1', 'C=2', 'CF=-D__CHECK_ENDIAN__',
+                              'KCFLAGS=-Werror'])
     # Debian may have updated gcc since it built the kernel.
     expect_none(line for line in log if 'the compiler differs from' not in line and
                 re.search(r'(warning|error|WARNING|ERROR)[: ]|^[\w-]+-build: ', line))
@@ -87,7 +87,7 @@ def test_userspace_with_clang(tree=TOP):
     # Use the same flags as tests/unit/Makefile.
     for name in tracked(tree, 'tests/unit/*.c'):
         special[name] = ['-Itests/unit', '-Wno-unused-parameter', *default]
-    expect_none(diagnostics(tree, *(
+    expect_none(run_checkers(tree, *(
         ['clang', '-std=gnu11', '-O1', '-Wall', '-Wextra', '-fsyntax-only', name,
          *special.get(name, [f'-I{os.path.dirname(name)}/..', *default])]
         for name in tracked(tree, '*.c')

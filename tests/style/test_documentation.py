@@ -6,7 +6,7 @@ import tempfile
 
 import pytest
 
-from style.files import diagnostics, expect_none, read, tracked
+from style.files import run_checkers, expect_none, read, tracked
 from style.test_sources import grep
 from support import TOP
 
@@ -53,8 +53,8 @@ def markdown_prose(text):
 
 def test_manual_builds_without_warnings(tree=TOP):
     with tempfile.TemporaryDirectory() as directory:
-        expect_none(diagnostics(tree, ['scripts/htmldocs', f'{directory}/html', '-W',
-                                       '--keep-going']))
+        expect_none(run_checkers(tree, ['scripts/htmldocs', f'{directory}/html', '-W',
+                                        '--keep-going']))
 
 
 def test_prose_is_wrapped(tree=TOP):

@@ -39,7 +39,7 @@ def without_comments_and_strings(text):
     return re.sub(r'/\*.*?\*/|//[^\n]*|"(\\.|[^"\\\n])*"',
                   lambda match: '\n' * match[0].count('\n') + ' ', text, flags=re.DOTALL)
 
-def violations(tree, module):
+def layer_violations(tree, module):
     def layer(path):
         layers, directory = LAYERS[module], path.split('/')[1]
         return layers.index(directory) if directory in layers else len(layers)
@@ -73,10 +73,10 @@ def violations(tree, module):
                     yield f'{place}: calls {name}() from a higher layer, {defined_in[name]}'
 
 def test_layers(tree=TOP):
-    expect_none(text for module in LAYERS for text in violations(tree, module))
+    expect_none(text for module in LAYERS for text in layer_violations(tree, module))
 
 
-def call_cycle(tree, directory):
+def find_call_cycle(tree, directory):
     """Describe one cycle of calls between the files of a directory, if there is one."""
     code = {os.path.basename(path): without_comments_and_strings(read(tree, path))
             for path in tracked(tree, f'{directory}/*.c') if os.path.dirname(path) == directory}
@@ -98,7 +98,7 @@ def call_cycle(tree, directory):
 def test_no_call_cycles(tree=TOP):
     sources = tracked(tree, 'tools/*.c', *(f'{module}/*.c' for module in LAYERS))
     directories = sorted(set(map(os.path.dirname, sources)))
-    expect_none(text for directory in directories for text in call_cycle(tree, directory))
+    expect_none(text for directory in directories for text in find_call_cycle(tree, directory))
 
 
 def test_tools_are_independent(tree=TOP):

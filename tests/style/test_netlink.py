@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 import support
-from style.files import diagnostics, expect_none, kernel_source, read, tracked
+from style.files import run_checkers, expect_none, kernel_source, read, tracked
 from support import TOP
 
 pytestmark = pytest.mark.slow
@@ -18,7 +18,7 @@ pytestmark = pytest.mark.slow
 SPECS = 'Documentation/netlink/specs/*.yaml'
 
 
-def generator_source():
+def find_or_fetch_ynl():
     """Return a kernel tree with tools/net/ynl: the installed one, or Debian 13's."""
     for source in kernel_source(), support.cache_dir() / 'ynl-6.12':
         if (source / 'tools/net/ynl').exists():
@@ -46,22 +46,22 @@ def test_only_get_commands_are_unprivileged(tree=TOP):
 
 
 def test_generated_code_is_current(tree=TOP):
-    expect_none(diagnostics(
-        tree, [sys.executable, 'scripts/netlink-generate', '--check', generator_source()]))
+    expect_none(run_checkers(
+        tree, [sys.executable, 'scripts/netlink-generate', '--check', find_or_fetch_ynl()]))
 
 
 def test_generated_client_compiles(tmp_path, tree=TOP):
     """The kernel's generator makes a C client that compiles against our header."""
-    source = generator_source()
+    source = find_or_fetch_ynl()
     # The generator looks for its schemas and MAINTAINERS in a specification's parent directories.
     (tmp_path / 'MAINTAINERS').touch()
     shutil.copytree(source / 'Documentation/netlink', tmp_path / 'Documentation/netlink')
     for name in tracked(tree, SPECS):
         spec = shutil.copy(tree / name, tmp_path / name)
-        expect_none(diagnostics(tmp_path, *(
+        expect_none(run_checkers(tmp_path, *(
             [sys.executable, source / 'tools/net/ynl/ynl-gen-c.py', '--spec', spec,
              '--mode', 'user', part, '-o', output]
             for part, output in [('--header', 'client.h'), ('--source', 'client.c')])))
-        expect_none(diagnostics(tmp_path, [
+        expect_none(run_checkers(tmp_path, [
             'gcc', '-fsyntax-only', '-Wall', '-Werror', f'-I{tree}/include/uapi',
             f'-I{source}/tools/net/ynl/lib', 'client.c']))

@@ -8,7 +8,7 @@ import pytest
 
 import support
 from lab import patched
-from style.files import diagnostics, expect_none, kernel_source
+from style.files import run_checkers, expect_none, kernel_source
 
 pytestmark = pytest.mark.slow
 
@@ -82,7 +82,7 @@ def test_patches_pass_checkpatch(tmp_path):
     yet.
     """
     checkpatch = kernel_source() / 'scripts/checkpatch.pl'
-    expect_none(diagnostics(tmp_path, *(
+    expect_none(run_checkers(tmp_path, *(
         ['perl', checkpatch, '--strict', '--no-tree', '--no-signoff', '--terse', '--no-summary',
          '--show-types', '--quiet', '--ignore=UNKNOWN_COMMIT_ID,FILE_PATH_CHANGES',
          *patches_in(parent / name)] for parent in (patched.PATCHES, RFC) for name in SUITES)))
@@ -91,6 +91,6 @@ def test_patches_pass_checkpatch(tmp_path):
 def test_kernel_doc_of_the_rfc_series(tmp_path):
     source = kernel_source()
     apply_series(patched.series(source.name.removeprefix('linux-')), source, tmp_path)
-    expect_none(diagnostics(tmp_path, ['perl', source / 'scripts/kernel-doc', '-none', '-Werror',
-                                       'include/linux/dlm.h', 'include/linux/dlm_manager.h',
-                                       'fs/dlm/manager.c', 'fs/dlm/lockspace.c']))
+    expect_none(run_checkers(tmp_path, ['perl', source / 'scripts/kernel-doc', '-none', '-Werror',
+                                        'include/linux/dlm.h', 'include/linux/dlm_manager.h',
+                                        'fs/dlm/manager.c', 'fs/dlm/lockspace.c']))

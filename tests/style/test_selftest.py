@@ -14,7 +14,7 @@ SPEC = 'Documentation/netlink/specs/vcs.yaml'
 HIGH_LAYER = {'vcs/admin/high.h': 'int high(void);', 'vcs/admin/high.c': 'int high(void)\n{\n}'}
 
 
-def module(code):
+def module_files(code):
     return {'Kbuild': 'obj-m += bad.o',
             'bad.c': f'#include <linux/module.h>\n{code}\nMODULE_LICENSE("GPL");'}
 
@@ -77,10 +77,11 @@ ERRORS = [
     (test_layers.test_tools_are_independent,
      {'tools/one/one.c': '#include "two/two.h"', 'tools/two/two.h': ''},
      'includes tools/two/two.h'),
-    (test_compilers.test_modules_with_gcc_and_sparse, module('int bad(void) { return 1; }'),
+    (test_compilers.test_modules_with_gcc_and_sparse, module_files('int bad(void) { return 1; }'),
      'no previous prototype'),
     (test_compilers.test_modules_with_gcc_and_sparse,
-     module('static __maybe_unused __le32 bad(u32 a) { return a; }'), 'incorrect type in return'),
+     module_files('static __maybe_unused __le32 bad(u32 a) { return a; }'),
+     'incorrect type in return'),
     (test_compilers.test_userspace_with_clang,
      {'tools/bad.c': 'int main(void) { int unused; return 0; }'}, 'unused variable'),
     (test_netlink.test_generated_code_is_current,

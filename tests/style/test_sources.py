@@ -11,7 +11,7 @@ import warnings
 import pytest
 
 import support
-from style.files import (diagnostics, expect_none, is_userspace, kernel_source, read, scripts,
+from style.files import (run_checkers, expect_none, is_userspace, kernel_source, read, scripts,
                          tracked)
 from style.test_layers import without_comments_and_strings
 from support import TOP
@@ -122,21 +122,21 @@ def test_kernel_doc(tree=TOP):
     files = [name for name in tracked(tree, '*.[ch]') if name.startswith('include/') or
              re.search(r'^/\*\*$|EXPORT_SYMBOL', read(tree, name), re.MULTILINE)]
     assert files
-    expect_none(diagnostics(
+    expect_none(run_checkers(
         tree, ['perl', kernel_source() / 'scripts/kernel-doc', '-none', '-Werror', *files]))
 
 
 def test_shell(tree=TOP):
     bash, sh = scripts(tree, 'bash') + tracked(tree, '*.sh'), scripts(tree, 'sh')
     # SC3043: POSIX has no "local", but dash and busybox do.
-    expect_none(diagnostics(
+    expect_none(run_checkers(
         tree, *(['bash', '-n', name] for name in bash), *(['sh', '-n', name] for name in sh),
         ['shellcheck', '-fgcc', '-Swarning', '-eSC3043', '-x', '-PSCRIPTDIR', *bash, *sh]))
 
 
 def test_python(tree=TOP):
     files = sorted({*tracked(tree, '*.py'), *scripts(tree, 'python3')})
-    expect_none(diagnostics(tree, [sys.executable, '-m', 'pyflakes', *files]))
+    expect_none(run_checkers(tree, [sys.executable, '-m', 'pyflakes', *files]))
     # pyflakes does not repeat the warnings of the compiler.
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter('always')
@@ -165,7 +165,7 @@ def test_checkpatch(tree=TOP):
         digest = hashlib.sha256(f'{name} {ignored} {read(tree, name)}'.encode()).hexdigest()
         if digest not in passed:
             pending[ignored][name] = digest
-    findings = diagnostics(tree, *(
+    findings = run_checkers(tree, *(
         ['perl', checkpatch, '--strict', '--no-tree', '--terse', '--no-summary', '--show-types',
          '--quiet', '--ignore', ignored, '-f', *list(files)[start:start + 10]]
         for ignored, files in pending.items() for start in range(0, len(files), 10)))

@@ -51,7 +51,7 @@ static void sleep_under_lock(void)
 	spin_unlock(&lock_a);
 }
 
-static void deref_unlocked(void)
+static void trigger_rcu_warning(void)
 {
 	rcu_read_lock();
 	rcu_read_unlock();
@@ -78,7 +78,7 @@ static void misbehave(struct kunit *test)
 	else if (module_is("sleep"))
 		sleep_under_lock();
 	else if (module_is("rcu"))
-		deref_unlocked();
+		trigger_rcu_warning();
 	else if (module_is("deadlock"))
 		take_locks_abba();
 	/* Unloading the module removes the only pointer, which makes the allocation a leak. */
