@@ -27,7 +27,10 @@ static struct vcs_view *make_view(struct kunit *test, u64 generation, const u8 *
 	return view;
 }
 
-/* In @expected, "+2.1" means that incarnation 1 of node 2 joined; "-" left; "!" failed. */
+/*
+ * In @expected, "+2.1" means that incarnation 1 of node 2 joined; "-" marks a member that left, and
+ * "!" one that failed.
+ */
 static void expect_change(struct kunit *test, const struct vcs_change *change, const char *expected)
 {
 	char text[96] = "";
@@ -98,8 +101,8 @@ static void full_hostname_table_drops_oldest_test(struct kunit *test)
 }
 
 /*
- * User-space clients on two nodes cannot use up the groups that kernel listeners need, even though
- * each node stays within its own limit on the number of groups.
+ * User-space clients on two nodes cannot use up the groups that are reserved for kernel listeners,
+ * even though each node stays within its own limit on the number of groups.
  */
 static void groups_reserved_for_kernel_test(struct kunit *test)
 {

@@ -190,7 +190,10 @@ static void kernel_log_test(struct kunit *test)
 	KUNIT_EXPECT_NULL_MSG(test, missing, "not in the kernel log: %s", missing);
 }
 
-/* While one incarnation of a node is a member, the next may join only if the first was fenced. */
+/*
+ * While one incarnation of a node is a member, a new incarnation may join only if the old one was
+ * fenced.
+ */
 static void may_join_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
@@ -218,7 +221,7 @@ static void clean_leave_test(struct kunit *test)
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_EQ(test, cluster->error, 0);
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_CLEAN);
-	/* Lookups still work for the holder of a reference. */
+	/* After the leave, a caller that holds a reference can still look up members. */
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_member(cluster, 1));
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(cluster));
 	KUNIT_EXPECT_NULL(test, cluster->provider);

@@ -106,7 +106,10 @@ static void late_reply_shows_progress_test(struct kunit *test)
 						    3 * CMAN_RING - 1));
 }
 
-/* Deliver a late reply from node 3 to node 1. Returns the slot that node 1 records for it. */
+/*
+ * Deliver a late reply from node 3 to node 1. Returns the slot that node 1 then believes node 3 has
+ * reached.
+ */
 static u64 inject_late_reply(struct sm_world *w, const struct cman_msg *msg, u64 incarnation)
 {
 	struct cman_sm *sm = w->nodes[0].sm;

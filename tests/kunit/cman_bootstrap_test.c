@@ -146,8 +146,8 @@ static void waits_for_all_links_test(struct kunit *test)
 }
 
 /*
- * A node that misses the first view but joins before it is fenced needs no fence, like the nodes of
- * the first view.
+ * A node that misses the first view needs no fence if it joins before it has been fenced. It is
+ * treated like the members of the first view.
  */
 static void late_node_needs_no_fence_test(struct kunit *test)
 {
@@ -196,7 +196,10 @@ static void two_node_confirm_off_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
 
-/* Confirming on one node that the absent nodes are off does not make up for their votes. */
+/*
+ * The administrator confirms on one node that the absent nodes are powered off. Their votes are
+ * still missing, so no cluster forms.
+ */
 static void confirm_off_adds_no_votes_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 5, false);
@@ -210,7 +213,7 @@ static void confirm_off_adds_no_votes_test(struct kunit *test)
 		confirm_powered_off(w, 4, n);
 	sm_run_ticks(w, 30);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[4], CMAN_ACT_VIEW, 0));
-	/* Nodes 2 and 3 start although they were confirmed off, and are in the first view. */
+	/* Nodes 2 and 3 start after all, and become members of the first view. */
 	sm_start(w, 1, 2);
 	sm_start(w, 2, 3);
 	sm_run_ticks(w, 30);
@@ -443,7 +446,7 @@ static void waits_for_all_test(struct kunit *test)
 	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
 }
 
-/* An acceptor makes no promise until it has a HELLO with which to check the proposer's options. */
+/* An acceptor makes no promise until it has received the proposer's options in a HELLO. */
 static void promise_needs_heartbeat_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -603,8 +606,8 @@ static void acceptor_checks_first_view_test(struct kunit *test)
 }
 
 /*
- * An acceptor refuses formation if a check fails on the acceptor, even though the proposer has
- * passed its own checks.
+ * An acceptor runs the formation checks itself, and can reject a proposer whose own checks have
+ * passed.
  */
 static void acceptor_checks_proposer_test(struct kunit *test)
 {

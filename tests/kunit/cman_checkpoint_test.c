@@ -119,7 +119,7 @@ static void acceptor_state_test(struct kunit *test)
 
 /*
  * A forced nodelist turns node 4 into a tombstone. The current view still lists node 4 as fenced,
- * and an accepted view lists it as a member. The checkpoint must be restorable nevertheless.
+ * and an accepted view lists it as a member. Restoring the checkpoint must still succeed.
  */
 static void forced_nodelist_test(struct kunit *test)
 {

@@ -50,7 +50,7 @@ static void inject_evicted(struct sm_world *w, const struct vcs_uuid *uuid, u64 
 	inject_foreign(w, 0, &evicted);
 }
 
-/* Returns true if EVICTED was sent to OTHER_INCARNATION. Flushes all packets. */
+/* Deliver all queued packets. Returns true if one was an EVICTED for OTHER_INCARNATION. */
 static bool flush_and_find_evicted(struct sm_world *w)
 {
 	struct cman_msg msg;
@@ -244,7 +244,7 @@ static void forked_decisions_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 }
 
-/* For @ticks, send node 1 heartbeats from a quorate member of another cluster with @votes. */
+/* Send node 1 @ticks heartbeats from a member of another quorate cluster that has @votes. */
 static void inject_heartbeats(struct sm_world *w, u32 votes, u8 uuid, u32 ticks)
 {
 	struct cman_msg hello = {
@@ -294,8 +294,8 @@ static void weaker_cluster_ends_test(struct kunit *test)
 }
 
 /*
- * Founders restarted during formation, which left two clusters that cannot become quorate. Once
- * they can communicate, exactly one of them must end.
+ * Some members of the first view restarted and formed a second cluster. Neither cluster can become
+ * quorate. Once they can communicate, exactly one of them must end.
  */
 static void two_inquorate_clusters_test(struct kunit *test)
 {
@@ -323,7 +323,10 @@ static void two_inquorate_clusters_test(struct kunit *test)
 				!sm_find(&w->nodes[n + 2], CMAN_ACT_EVICTED, 0));
 }
 
-/* G2: a heartbeat from a later view shows that this node's view is outdated, so it loses quorum. */
+/*
+ * G2: a heartbeat from a later view shows that this node's view is outdated, so the node loses
+ * quorum.
+ */
 static void outdated_view_is_not_quorate_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
@@ -381,8 +384,8 @@ static void foreign_ballot_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_NONE);
 	sm_flush(w);
 	/*
-	 * P7: a member that an accepted proposal lists as ended (fenced or restarted) is ignored
-	 * too.
+	 * P7: a member is also ignored if an accepted proposal lists it as ended (fenced or
+	 * restarted).
 	 */
 	w->nodes[1].sm->consensus.ended = BIT_ULL(2);
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_STALE);

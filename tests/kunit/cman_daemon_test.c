@@ -217,7 +217,10 @@ static void early_delivery_needs_majority_test(struct kunit *test)
 		KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_DELIVER, 0));
 }
 
-/* Only the proposer decides a view, even if it and one acceptor are a majority. */
+/*
+ * Only the proposer can decide a view. An acceptor cannot, even if its vote and the proposer's are
+ * a majority.
+ */
 static void view_needs_proposer_test(struct kunit *test)
 {
 	struct sm_world *w = create_undecided_world(test, 3);

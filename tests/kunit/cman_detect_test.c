@@ -86,7 +86,7 @@ static void pause_is_not_a_failure_test(struct kunit *test)
 	w->nodes[0].late_ms = 0;
 	w->nodes[1].late_ms = 0;
 	w->nodes[2].late_ms = 0;
-	/* The processes resume a little later than the ticks. */
+	/* The processes resume a little later than the heartbeat timer. */
 	for (n = 0; n < 5; n++) {
 		w->nodes[2].progress_age_ms += 100;
 		sm_run_ticks(w, 1);
@@ -166,7 +166,7 @@ static void eviction_must_keep_quorum_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 }
 
-/* With the same broken links, a fifth node supplies the votes for the evictions. */
+/* With the same two broken links, the evictions proceed once a fifth node adds its vote. */
 static void join_enables_eviction_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 5, false);
@@ -232,7 +232,7 @@ static void pause_restarts_eviction_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 2);
 }
 
-/* After a complete outage, a node that returns slightly later is not declared dead. */
+/* After a complete outage, a node that returns just after the others is not declared dead. */
 static void late_return_after_outage_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);

@@ -177,7 +177,8 @@ static void clone_is_refused_test(struct kunit *test)
 
 /*
  * S5: a clone restored from a memory snapshot taken before the node joined has the same load ID and
- * nothing mounted. The original may still be writing, so it must not count as fenced.
+ * nothing mounted. The original may still be writing, so the join of the clone must not count as a
+ * fence.
  */
 static void memory_clone_needs_fence_test(struct kunit *test)
 {
@@ -270,7 +271,7 @@ static void old_challenge_test(struct kunit *test)
 	KUNIT_ASSERT_EQ(test, sm->join.nr_responses, 1);
 	first = sm->join.bound;
 
-	/* A delayed challenge, created before the first response. */
+	/* A delayed challenge arrives. It was created before the node's first response. */
 	msg.incarnation = w->nodes[2].incarnation;
 	sm_inject(w, 1, 2, &msg);
 	sm_flush(w);
@@ -293,7 +294,8 @@ static void old_challenge_test(struct kunit *test)
 
 /*
  * The joining node cannot reach one member. If it were admitted, one of the two would be evicted
- * and fenced. Its vote is not needed for quorum, so the join waits until the link is repaired.
+ * and fenced. The joining node's vote is not needed for quorum, so the join waits until the link is
+ * repaired.
  */
 static void broken_link_blocks_join_test(struct kunit *test)
 {
@@ -337,7 +339,7 @@ static void quorum_overrides_broken_link_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).role, CMAN_ROLE_MEMBER);
 }
 
-/* A node whose JOIN messages are lost logs the missing reply, and joins once the link is up. */
+/* A node whose JOIN messages are lost logs that it got no reply, and joins once the link is up. */
 static void join_without_reply_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
@@ -364,7 +366,7 @@ static void no_io_conditions_test(struct kunit *test)
 	struct cman_sm *sm = w->nodes[0].sm;
 	struct vcs_join_info *info = &sm->admit.joiners[2].join_info;
 
-	/* The same kernel, with and without a mounted filesystem. */
+	/* The node rejoins without a reboot, with and without a mounted filesystem. */
 	*info = (struct vcs_join_info){ .load_id = 102,
 					.prev_incarnations = { w->nodes[2].incarnation } };
 	KUNIT_EXPECT_FALSE(test, cman_joiner_asserts_no_io(sm, 2));

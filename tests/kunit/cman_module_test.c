@@ -292,7 +292,10 @@ static void forged_notice_is_ignored_test(struct kunit *test)
 	stop_pair(test);
 }
 
-/* Store the nodelists as vcsctl does. Returns true if both nodes have stored @version. */
+/*
+ * Report on both nodes that the nodelist is stored, as vcsctl does. Returns true if both have
+ * stored @version.
+ */
 static bool store_nodelists(struct cman_engine **node, u64 version)
 {
 	int i;

@@ -158,8 +158,8 @@ static void misdirected_probe_test(struct kunit *test)
 }
 
 /*
- * If a peer's nodelist lacks this node's link 1, the peer would take the address of link 1 for link
- * 0. Such a probe must be dropped.
+ * A probe that names this node's address on link 1 must be dropped. It comes from a peer whose
+ * nodelist lacks that link, and a reply would make the peer use the address for link 0.
  */
 static void probe_of_extra_link_test(struct kunit *test)
 {

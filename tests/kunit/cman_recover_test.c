@@ -53,8 +53,8 @@ static void complete_storage_fence(struct sm_world *w, u32 n)
 }
 
 /*
- * A message from the storage-fenced peer is agreed, which allows the peer to register its key
- * again. The earlier fence therefore no longer counts when the peer fails.
+ * The cluster agrees on a message from the storage-fenced peer, which allows the peer to register
+ * its key again. The earlier fence therefore no longer counts when the peer fails.
  */
 static void two_node_fenced_peer_submits_test(struct kunit *test)
 {
@@ -145,7 +145,7 @@ static void majority_restarts_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 }
 
-/* Deliver to node 5 a delayed decision of acceptors that have since restarted. */
+/* Deliver to node 5 a delayed decision that was made by acceptors that have since restarted. */
 static void inject_late_decision(struct sm_world *w, const struct cman_decision *decided,
 				 u64 incarnation)
 {
@@ -438,8 +438,8 @@ static void expect_base_lost(struct sm_world *w)
 }
 
 /*
- * The base is lost if one of its nodes responds to another coordinator, because that coordinator
- * may have admitted other nodes.
+ * The base (the continuously present nodes) is lost if one of its nodes responds to another
+ * coordinator, because that coordinator may have admitted other nodes.
  */
 static void base_answers_other_coordinator_test(struct kunit *test)
 {
@@ -451,8 +451,8 @@ static void base_answers_other_coordinator_test(struct kunit *test)
 }
 
 /*
- * The base is lost if one of its nodes stops joining just before a new challenge, because that node
- * may have formed a cluster.
+ * The base (the continuously present nodes) is lost if one of its nodes stops joining just before a
+ * new challenge, because that node may have formed a cluster.
  */
 static void base_stopped_joining_test(struct kunit *test)
 {
@@ -465,7 +465,7 @@ static void base_stopped_joining_test(struct kunit *test)
 	expect_base_lost(w);
 }
 
-/* A response that arrives after the next challenge was issued does not break the base. */
+/* A response that arrives after the next challenge was issued keeps its sender in recover.base. */
 static void base_responds_late_test(struct kunit *test)
 {
 	struct sm_world *w = create_world_with_base(test);
@@ -537,8 +537,8 @@ static void ended_leader_is_evicted_test(struct kunit *test)
 }
 
 /*
- * While node 3 fences nodes 1 and 4, node 2 responds to another coordinator. Node 3 challenges it
- * again, but only after a delay.
+ * While node 3 fences nodes 1 and 4, node 2 responds to another coordinator. Node 3 challenges node
+ * 2 again, but only after a delay.
  */
 static void contested_joiner_test(struct kunit *test)
 {
@@ -616,7 +616,7 @@ static void fenced_node_reconnects_test(struct kunit *test)
 
 /*
  * Node 3 is fenced while there is no majority. Then node 4 returns and restores the majority. The
- * view must list node 3 as fenced, or it would be fenced a second time.
+ * view must list node 3 as fenced, or node 3 would be fenced a second time.
  */
 static void majority_returns_after_fence_test(struct kunit *test)
 {

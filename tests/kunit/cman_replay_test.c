@@ -8,7 +8,7 @@
 #define LATE	500
 #define INCARNATION	7
 
-/* Check a packet whose sender's clock is a fixed offset behind the local clock. */
+/* Run the replay check on a packet. The sender's clock lags the local one by a fixed offset. */
 static enum cman_replay_verdict check_packet(struct cman_replay *r, u64 incarnation, u64 seq,
 					     bool time_sensitive, u64 sent_ms, u64 now_ms)
 {

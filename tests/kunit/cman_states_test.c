@@ -233,7 +233,7 @@ static void packets_test(struct kunit *test)
 static const struct {
 	enum cman_event_type type;
 	enum state next[NR_STATES];
-	int result;		/* if the node is not a member */
+	int result;		/* expected result on a non-member */
 } events[] = {
 	{ CMAN_EV_TICK, { DISCOVERING, JOINING, MEMBER, LINGERING, HAS_ENDED }, 0 },
 	{ CMAN_EV_SUBMIT, { DISCOVERING, JOINING, MEMBER, LINGERING, HAS_ENDED },

@@ -79,7 +79,7 @@ static void large_cluster_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, cman_transport_needs_refill(&w->transport));
 }
 
-/* The pool needs a refill once more than one round of heartbeats has been taken. */
+/* The pool needs a refill once it has provided buffers for more than one round of heartbeats. */
 static void refill_threshold_test(struct kunit *test)
 {
 	struct transport_test *w = test->priv;

@@ -20,7 +20,7 @@ static struct core {
 	u8 quorate_uuid;		/* first byte of the UUID */
 	bool quorate;
 	int quorate_error;
-	int request_error;		/* returned for a fence or an admission */
+	int request_error;		/* result of fence and admission requests */
 	int granted, refused;		/* replies to the state machine */
 	char lost[VCS_REASON_MAX + 1];	/* reason passed to vcs_provider_lost() */
 	char failed[VCS_REASON_MAX + 1];	/* reason passed to vcs_join_failed() */

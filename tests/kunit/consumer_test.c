@@ -70,7 +70,7 @@ static void form_cluster(struct kunit *test, const char *options)
 	fake_add_and_publish(test, 4);
 }
 
-/* Each other member of group "a" reaches @step. Reports from nodes outside it are ignored. */
+/* Nodes 2 to 4 report @step for group "a". The core ignores those that are not in the group. */
 static void peers_report_step(enum vcs_slot_step step)
 {
 	u32 nodeid;
@@ -376,7 +376,7 @@ static int copy_client_call(const struct vcs_user_call *call, void *copy)
 	return 0;
 }
 
-/* Acknowledge @call, and fetch callbacks into it until one reports a change of the cluster. */
+/* Acknowledge @call, then fetch callbacks into @call until cluster_changed arrives. */
 static void expect_client_quorum(struct kunit *test, u64 cookie, struct vcs_user_call *call,
 				 bool quorate)
 {
@@ -637,7 +637,7 @@ static void no_join_request_while_predecessor_leaves_test(struct kunit *test)
 	vcs_unregister_listener(&a->listener);
 	register_spy(test, a);
 	spy_expect(test, a, "");
-	/* The only message is the leave. */
+	/* The only queued message is the earlier listener's leave. */
 	KUNIT_EXPECT_EQ(test, 1, fake_nr_queued_msgs());
 	fake_release_msgs();
 	spy_expect(test, a, "start 1.2* +1;finish 1.2;");
@@ -725,8 +725,8 @@ static void joiner_moves_down_to_freed_slot_test(struct kunit *test)
 }
 
 /*
- * G9: if the group has no member left, a joiner is admitted before the departed members have been
- * recovered. The joiner must not get one of their slots.
+ * G9: if the group has no member left, a joiner is admitted before the state of the departed
+ * members has been recovered. The joiner must not get a departed member's slot.
  */
 static void slot_is_not_reused_before_recovery_finishes_test(struct kunit *test)
 {

@@ -98,7 +98,7 @@ void vcs_view_put(const struct vcs_view *view)
 
 /* The DLM */
 
-/* As in Linux 6.12, the address is stored before the last allocation. */
+/* As in Linux 6.12, the address stays stored even if the last allocation fails. */
 int dlm_manager_add_node(const struct dlm_manager_node *node)
 {
 	if (world->address_error)
@@ -181,7 +181,10 @@ static struct ls_message *make_lock_message(struct kunit *test, enum ls_message_
 	return message;
 }
 
-/* Make the local node the only member, give it a POSIX lock, and stop it for a new member. */
+/*
+ * Make the local node the only member, give it a POSIX lock, and then call stop() as if a new
+ * member were joining.
+ */
 static void establish_and_stop(struct kunit *test)
 {
 	call_start(1);
@@ -252,8 +255,9 @@ static void incompatible_new_member_fails_its_start_test(struct kunit *test)
 }
 
 /*
- * An established member ignores -EPROTO from an incompatible new member, because failing its start
- * would reboot this node. Any other error must fail the start, or the group would wait forever.
+ * An established member ignores -EPROTO from an incompatible new member, because failing its own
+ * start would reboot its node. Any other error must fail the start, or the group would wait
+ * forever.
  */
 static void established_member_ignores_incompatible_member_test(struct kunit *test)
 {

@@ -103,7 +103,7 @@ static void conflict_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, try_lock(f, 1, 'r', S64_MAX, S64_MAX), -EAGAIN);
 	KUNIT_EXPECT_NULL(test, plock_table_find_conflict(&f->table, &other));
 
-	/* The same owner value on another node is another owner. */
+	/* The same owner value on another node denotes a different owner. */
 	other.nodeid = REMOTE;
 	KUNIT_EXPECT_NOT_NULL(test, plock_table_find_conflict(&f->table, &other));
 	other.number += PLOCK_BUCKETS;

@@ -302,7 +302,7 @@ static void log_overrun_leaves_gap_test(struct kunit *test)
 	fake_await_events(cluster);
 	while (nl_recv_multicast(&nl) >= 0)
 		check_common_attrs(test);
-	/* Holding the lock blocks all events except one that is already being sent. */
+	/* The notify work runs after a delay, so this loop overruns the log before it is read. */
 	mutex_lock(&cluster->lock);
 	for (i = 0; i < VCS_LOG_ENTRIES + 9; i++)
 		vcs_log(cluster, VCS_LOG_REFUSED, 0, 0, "%d", i);

@@ -680,8 +680,8 @@ void fake_expect_waiting(struct kunit *test, const char *name, enum vcs_phase ph
 
 /*
  * Delivers @msg as if from listener @name on @nodeid. Waits for the state transfer first, because
- * the core accepts group messages only after it. The first character of @name serves as the
- * listener's ID.
+ * the core accepts no group messages until the transfer is complete. The first character of @name
+ * serves as the listener's ID.
  */
 static void peer_deliver(u32 nodeid, struct vcs_msg *msg, const char *name)
 {

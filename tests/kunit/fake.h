@@ -152,7 +152,7 @@ struct spy {
 	struct completion *hold_start;	/* blocks start() */
 	struct completion in_start;
 	u64 seq;			/* of the last start() */
-	const struct vcs_change *change;	/* valid while that start is in progress */
+	const struct vcs_change *change;	/* valid until the last start() completes */
 	struct spy_trace *trace, own_trace;
 };
 
@@ -197,7 +197,10 @@ extern struct vcs_fence_method fake_method;
 struct vcs_fence_request *fake_method_await(struct kunit *test);
 /* Waits until the fence state lists this node as able to fence. */
 void fake_method_await_capable(struct kunit *test, struct vcs_cluster *cluster);
-/* True if the fence list has an entry for this incarnation, and it is not powered off yet. */
+/*
+ * True if the fence list has an entry for this incarnation, and the entry does not show it as
+ * powered off yet.
+ */
 bool fake_fence_is_pending(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation);
 /* Waits until the fence list shows that this incarnation is powered off. */
 void fake_await_fenced(struct kunit *test, struct vcs_cluster *cluster, u32 nodeid,

@@ -45,7 +45,10 @@ static void report_alive(struct world_node *node)
 	mutex_unlock(&node->cluster.lock);
 }
 
-/* A member is fenced once per view. A fence of earlier incarnations is run for each request. */
+/*
+ * A member is fenced once per view. In contrast, every request to fence a node's earlier
+ * incarnations runs the agent.
+ */
 static void success_reused_for_member_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -171,8 +174,8 @@ static void storage_fence_is_repeated_test(struct kunit *test)
 }
 
 /*
- * R5, R6: once a majority has confirmed that a member is not fenced, no fence of that member that
- * began earlier may succeed.
+ * R5, R6: once a majority has confirmed that a member is not fenced, any fence of that member that
+ * was already running must fail.
  */
 static void confirmed_member_cancels_fence_test(struct kunit *test)
 {
@@ -436,7 +439,7 @@ static void confirm_discarded_if_alive_test(struct kunit *test)
 						 "discarded: the node is reachable"));
 }
 
-/* Return how often the fence is listed, and store its last entry in @to. */
+/* Return the number of listed fences of this incarnation, and copy the last one to @to. */
 static u32 count_listed(struct world_node *node, u32 nodeid, u64 incarnation,
 			struct vcs_fence_info *to)
 {

@@ -50,7 +50,10 @@ static void confirm_completes_fence_test(struct kunit *test)
 	world_expect_same_fence_lists(world);
 }
 
-/* A confirmation is logged when it is queued, and again if an agent makes it unnecessary. */
+/*
+ * A manual confirmation is logged when it is queued, and again if a fence agent makes it
+ * unnecessary.
+ */
 static void confirm_log_test(struct kunit *test)
 {
 	struct world *world = test->priv;

@@ -213,8 +213,8 @@ static void renewal_counts_from_request_test(struct kunit *test)
 }
 
 /*
- * R5: vcs_fence_confirm_membership() does not report a storage fault, unlike a lease renewal for an
- * unresponsive disk.
+ * R5: unlike a lease renewal that is requested because a disk is unresponsive,
+ * vcs_fence_confirm_membership() does not report a storage fault.
  */
 static void membership_is_confirmed_test(struct kunit *test)
 {

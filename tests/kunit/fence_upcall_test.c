@@ -245,7 +245,7 @@ static bool take_cancelled(u64 id, u64 cookie, u32 owner, struct net *net)
 	       nodeid == NODE && incarnation == INCARNATION;
 }
 
-/* The daemon that accepted a cancelled request may still report its result, once. */
+/* The daemon that accepted a cancelled request may still report one result. */
 static void late_result_test(struct kunit *test)
 {
 	struct vcs_fence_request *request = begin_request(test, 20);
@@ -297,7 +297,7 @@ static void closed_socket_requeues_test(struct kunit *test)
 	vcs_fence_upcall_unclaim_all(&init_net, 7);
 	KUNIT_EXPECT_EQ(test, seen.ready, 1);
 	KUNIT_EXPECT_EQ(test, seen.ready_id, 1);
-	/* The old cookie is invalid, for both the old and the new owner. */
+	/* Neither the old nor the new owner can use the old cookie. */
 	KUNIT_EXPECT_EQ(test, -EPERM, done_as(1, ticket.cookie, 7));
 	KUNIT_EXPECT_EQ(test, 0, accept_as(1, 9, &other));
 	KUNIT_EXPECT_EQ(test, -EPERM, done_as(1, ticket.cookie, 9));

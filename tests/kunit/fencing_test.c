@@ -182,8 +182,8 @@ static void incapable_actor_replaced_test(struct kunit *test)
 }
 
 /*
- * A node's fence daemon exits, and is back before the message that the node cannot fence has been
- * delivered.
+ * A node's fence daemon exits, so the node announces that it cannot fence. The daemon returns
+ * before that message is delivered.
  */
 static void daemon_returns_quickly_test(struct kunit *test)
 {
@@ -280,7 +280,8 @@ static void new_member_gets_list_test(struct kunit *test)
 }
 
 /*
- * All members ignore a fence result that precedes SYNC_END, because a new member cannot apply it.
+ * All members ignore a fence result that precedes SYNC_END, because a new member could not apply
+ * the result yet.
  */
 static void result_before_sync_end_test(struct kunit *test)
 {
@@ -651,7 +652,7 @@ static void absent_at_formation_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 1);
 }
 
-/* A node that the administrator declared powered off before formation is not fenced. */
+/* A node is not fenced if the administrator confirmed before formation that it is powered off. */
 static void powered_off_at_formation_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -700,7 +701,7 @@ static void quorum_loss_cancels_attempt_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 2);
 }
 
-/* No member can fence without quorum, so that time does not count toward the timeout. */
+/* Time without quorum does not count toward the timeout, because no member can fence then. */
 static void no_timeout_without_quorum_test(struct kunit *test)
 {
 	struct world *world = test->priv;

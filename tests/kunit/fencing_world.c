@@ -348,7 +348,7 @@ static void publish_view(struct world_node *node, struct vcs_view *view,
 	mutex_unlock(&cluster->lock);
 }
 
-/* Install the next view. As the worst case, all messages in flight are lost. */
+/* Install the next view. To model the worst case, drop all messages in flight. */
 static void install_next_view(struct world *world, u32 members,
 			      const struct vcs_departed *departed, u32 nr)
 {
@@ -594,7 +594,10 @@ u32 world_count_log(struct vcs_cluster *cluster, const char *text)
 	return nr;
 }
 
-/* Return the actor for @target as seen by the lowest member, or 0 if no member can fence. */
+/*
+ * Return the actor for @target as seen by the member with the lowest node ID, or 0 if no member can
+ * fence.
+ */
 u32 world_actor(struct world *world, u32 target)
 {
 	struct vcs_fence_entry *entry;
@@ -629,7 +632,10 @@ static void expect_same_entry(struct kunit *test,
 	KUNIT_EXPECT_STREQ(test, a->method, b->method);
 }
 
-/* Expect identical fence lists. No lock is needed, because no messages are being delivered. */
+/*
+ * Expect identical fence lists. No lock is needed: only this thread changes the compared fields,
+ * when it delivers a message or installs a view.
+ */
 void world_expect_same_fence_lists(struct world *world)
 {
 	struct vcs_fence_list *first = NULL, *other;

@@ -18,7 +18,7 @@ SPLAT = re.compile(
     r'Kernel panic|general protection|refcount_t:|list_(add|del) corruption|'
     r'unreferenced object|ref_tracker:|to become free|page allocation failure')
 SPLAT_LINES = 15
-# The kernel's own maple tree triggers this while it boots.
+# The kernel's own maple tree code triggers this warning during boot.
 KNOWN_SPLAT = re.compile(r'WARNING: suspicious RCU usage\n(?:(?!.*suspicious rcu_).*\n){0,4}'
                          r'lib/maple_tree\.c:\d+ suspicious rcu_')
 BAD_TAINTS = 1 << 5 | 1 << 7 | 1 << 9  # bad page, oops, warning
@@ -53,7 +53,7 @@ def make_initramfs(kdir, modules, work):
 
 
 def run_suites(kernel, directory, suites, work, timeout=900):
-    """Run some suites of a directory in one boot and return the kernel log."""
+    """Run the given suites of a directory in one boot and return the kernel log."""
     kdir = pathlib.Path(support.run(support.SCRIPTS / 'kernel-build', kernel))
     # Lock the build: a concurrent run with other suites would relink the same test modules.
     with support.locked(support.BUILD / 'locks' / f'kunit-{kernel}'):
@@ -65,7 +65,7 @@ def run_suites(kernel, directory, suites, work, timeout=900):
                 support.TOP / 'tests/kernels/um-xsave.c')
     command = [
         'timeout', '--signal=KILL', str(timeout),
-        # All processes of the kernel end with their PID namespace.
+        # Ending the PID namespace kills all host processes of the UML kernel.
         'unshare', *(['--map-root-user'] if os.geteuid() else []),
         '--pid', '--fork', '--kill-child=KILL',
         # A UML kernel panics by calling abort(), which PID 1 cannot do. So sh stays PID 1.

@@ -21,8 +21,8 @@ static int init(struct kunit *test)
 }
 
 /*
- * Register a listener as the netlink interface does. If the rejection is already certain, it is
- * returned as an error instead of being passed to ended().
+ * Register a listener as the netlink interface does. If the core can reject the listener
+ * immediately, it returns the error instead of passing it to ended().
  */
 static int try_attach(struct vcs_cluster *cluster, const char *name, enum vcs_level level)
 {
@@ -501,7 +501,7 @@ static void timeout_evicts_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* A start() that times out is only logged, because it may be waiting for another node. */
+/* A timeout of start() is only logged, because start() may be waiting for another node. */
 static void timeout_only_logs_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =

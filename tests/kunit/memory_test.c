@@ -148,7 +148,7 @@ static void delivery_waits_for_memory_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* The gap in the sequence numbers tells the subscriber to query the state again. */
+/* A lost event leaves a gap in the sequence numbers, so the subscriber can query the state. */
 static void lost_event_leaves_gap_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);

@@ -85,7 +85,8 @@ static void recovery_messages_test(struct kunit *test)
 	a->hold_messages = false;
 	vcs_listener_release_message(&a->listener);
 	/*
-	 * Node 2 joins immediately, so the message "later" is held until recovery 2.4 has finished.
+	 * The pending join of node 2 starts recovery 2.4 immediately, so the message "later" is
+	 * held until that recovery has finished.
 	 */
 	spy_expect(test, a, "1:most;finish 2.3;stop;start 2.4 +2;");
 	fake_peer_send(2, "a", false, "held");
@@ -188,7 +189,7 @@ static void lost_messages_resent_test(struct kunit *test)
 
 /*
  * If the provider delivers a message in a later view than the one it was sent in, the core drops
- * it, because the sender resends it in the new view.
+ * the message, because the sender resends it in the new view.
  */
 static void previous_view_message_test(struct kunit *test)
 {
@@ -260,8 +261,8 @@ static void malformed_message_causes_no_gap_test(struct kunit *test)
 }
 
 /*
- * A node that detects a different message order first tries to report it to the other members.
- * Until it is evicted, it ignores all messages.
+ * A node that detects a different message order tries to report the divergence to the other members
+ * before it evicts itself. In the meantime, it ignores all messages.
  */
 static void divergence_evicts_the_node_test(struct kunit *test)
 {
@@ -308,7 +309,9 @@ static void done_follows_messages_test(struct kunit *test)
 	spy_expect(test, a, "1:state;finish 2.3;");
 }
 
-/* After a resync, the listener starts afresh and gets the same held messages as the others. */
+/*
+ * After a resync, the listener starts afresh and gets the same held messages as the other members.
+ */
 static void resync_test(struct kunit *test)
 {
 	a->defer_start = true;

@@ -57,7 +57,7 @@ static void deliver_to_all(struct kunit *test, struct message message)
 		KUNIT_ASSERT_EQ(test, deliver(i, message), VCS_ORDER_NEXT);
 }
 
-/* B sees two concurrent messages in another order than A and C. */
+/* B sees two concurrent messages in a different order than A and C do. */
 static void diverge(struct kunit *test)
 {
 	struct message a = send_from(A), c = send_from(C);

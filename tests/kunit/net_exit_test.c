@@ -72,8 +72,8 @@ static void exit_during_callback_test(struct kunit *test)
 }
 
 /*
- * Listeners hold a reference to the namespace. If it exits anyway, the node is evicted and does not
- * leave cleanly, so the other members fence it.
+ * Listeners hold a reference to the namespace. If the namespace exits anyway, the node is evicted
+ * and does not leave cleanly, so the other members fence it.
  */
 static void exit_evicts_stateful_node_test(struct kunit *test)
 {

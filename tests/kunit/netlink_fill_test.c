@@ -220,7 +220,7 @@ static int fill_log(const struct vcs_log_entry *entry)
 	return vcs_nl_fill_log(skb, entry);
 }
 
-/* Tries each buffer size that is too small. */
+/* Expects @fill to return -EMSGSIZE for each buffer size that is too small. */
 static void expect_emsgsize(struct kunit *test,
 			    int (*fill)(const struct vcs_log_entry *entry),
 			    const struct vcs_log_entry *entry)

@@ -123,7 +123,7 @@ static void leave_while_evicted_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-#define NR_NODES	34	/* the limit of fence requests, plus one, plus this node */
+#define NR_NODES	34	/* VCS_FENCE_REQUESTS_MAX + 1 targets, and this node */
 
 /* No fence request is delivered, so the requests accumulate until the limit is reached. */
 static void too_many_fence_requests_test(struct kunit *test)
@@ -214,8 +214,8 @@ static bool try_provider_fence(struct kunit *test, u64 incarnation)
 }
 
 /*
- * S3: a manual fence confirmation is dropped when the node tries to join or becomes reachable
- * again.
+ * S3: a manual fence confirmation is dropped when the confirmed node tries to join or becomes
+ * reachable again.
  */
 static void stale_confirmation_test(struct kunit *test)
 {

@@ -110,7 +110,7 @@ static void coalesce_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* The final state is announced, then the directory is removed, and nothing follows. */
+/* Uevents announce the final state and the removal of the directory. No uevent follows them. */
 static void silent_after_end_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);

@@ -357,7 +357,10 @@ static void removed_during_request_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, fake_method_await(test)->nodeid, 2);
 }
 
-/* S4: a storage fence is not enough for this group, before or after the node leaves the view. */
+/*
+ * S4: this group needs a power fence. A storage fence does not start its recovery, either before or
+ * after the target is removed from the view.
+ */
 static void storage_fence_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);
@@ -450,7 +453,7 @@ static void withdraw_during_shutdown_test(struct kunit *test)
 	system_state = SYSTEM_RUNNING;
 }
 
-/* The other members recover for a withdrawn listener, whose ended() is then called. */
+/* The other members recover the state of a withdrawn listener. Its ended() is then called. */
 static void withdraw_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);

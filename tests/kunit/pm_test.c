@@ -89,7 +89,7 @@ static void stateful_listener_vetoes_suspend_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* S6 and S7: the node evicts itself, and reboots unless on_eviction= says otherwise. */
+/* S6 and S7: the node evicts itself, and reboots unless on_eviction= selects another policy. */
 static void vm_restore_self_fences_test(struct kunit *test)
 {
 	static const struct {

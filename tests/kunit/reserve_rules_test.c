@@ -47,7 +47,10 @@ static void preempt_disk(struct kunit *test, struct reserve_preempt *op, u32 dis
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, disk, 0));
 }
 
-/* R3, R4: the fence does not cover disk 0, and must preempt disk 2 (op->first) before disk 1. */
+/*
+ * R3, R4: the fence does not cover disk 0. It must preempt the target's key on disk 2 (op->first)
+ * before disk 1.
+ */
 static void preempt_order_test(struct kunit *test)
 {
 	struct reserve_preempt *op = alloc_preempt(test, 3);

@@ -72,7 +72,7 @@ static void r1_only_pathd_unfences_a_disk(struct kunit *test)
 	leave_cluster(VCS_UNFENCE_END_LEFT);
 	KUNIT_EXPECT_EQ(test, *path_b.key, 0);
 
-	/* An unfencing that vcs-pathd began for an earlier join cannot be completed in this one. */
+	/* vcs-pathd cannot complete an unfence operation that it began during an earlier join. */
 	join_without_unfencing(test);
 	KUNIT_EXPECT_EQ(test, call_path_ioctl(VCS_RESERVE_END_UNFENCE, disk.id, &path_b), -ENOENT);
 }
@@ -98,7 +98,7 @@ static void r5_pathd_may_not_register_on_an_unfenced_disk(struct kunit *test)
 }
 
 /*
- * vcs-pathd's REGISTER on one path timed out, so it unfenced the disk through another path. If that
+ * A REGISTER on one path timed out, so vcs-pathd unfenced the disk through another path. If that
  * REGISTER takes effect after a fence, the module must keep the path claimed.
  */
 static void r5_late_register_of_pathd_is_not_used(struct kunit *test)
@@ -246,7 +246,10 @@ static void r2_next_request_reads_the_keys_again(struct kunit *test)
 	path_a.reply_ms = 400;
 	run_for(300);
 	reserve_fence_cancel(&world.request);
-	/* The reply for the first request arrives during the delay of the second. */
+	/*
+	 * The READ KEYS reply for the first request arrives during the fence delay of the second
+	 * request.
+	 */
 	fence_peer(test, INCARNATION, 250);
 	KUNIT_EXPECT_EQ(test, world.a.aborted_ms, 0);
 }
@@ -613,7 +616,9 @@ static void missing_key_on_another_disk_causes_no_reboot(struct kunit *test)
 	other = (struct fake_disk){ .name = "other" };
 	new_path.disk = &other;
 	new_path.key = &other.keys[NEW_PATH];
-	/* A fence reads the keys before any probe has noticed that the path leads elsewhere. */
+	/*
+	 * A fence reads the keys before any probe has noticed that the path leads to another disk.
+	 */
 	path_a.reply_ms = 10;
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_STORAGE);
 	KUNIT_EXPECT_FALSE(test, world.rebooted_ms || *new_path.key);
@@ -760,8 +765,8 @@ static void lease_of_a_pending_node_begins_with_the_new_disk(struct kunit *test)
 }
 
 /*
- * The lease of a node that is not unfenced yet has begun, and then no active disk is left to renew
- * it. The lease must end without a reboot.
+ * A node's lease has begun, but the node is not unfenced yet. Then no active disk is left to renew
+ * the lease. The lease must end without a reboot.
  */
 static void lease_of_a_pending_node_ends_with_its_disk(struct kunit *test)
 {
@@ -873,8 +878,9 @@ static void r5_path_of_a_disk_in_removal_needs_a_claim(struct kunit *test)
 
 /*
  * The majority's confirmation of membership releases the claim on a new path only if the view has
- * not changed since the first REGISTER. The key list that allows a repeated REGISTER may contain
- * the key only because of that first REGISTER.
+ * not changed since the first REGISTER. A repeated REGISTER does not reset this condition: it was
+ * allowed because the disk listed this node's key, but the first REGISTER may have put the key
+ * there.
  */
 static void r5_repeated_register_keeps_the_view_of_the_first(struct kunit *test)
 {
@@ -891,8 +897,8 @@ static void r5_repeated_register_keeps_the_view_of_the_first(struct kunit *test)
 }
 
 /*
- * A node is not unfenced before its lease has begun. Its key would indicate that it has a watchdog,
- * but nothing would stop the node after a fence.
+ * A node is not unfenced before its lease has begun. Otherwise, its key would indicate that it has
+ * a watchdog, but nothing would stop the node after a fence.
  */
 static void r6_node_is_not_unfenced_before_its_lease_begins(struct kunit *test)
 {

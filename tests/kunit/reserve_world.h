@@ -40,7 +40,7 @@ static bool fake_is_live(struct gendisk *gendisk);
 #define WAIT_MS		1000
 #define PING_MS		100
 #define INCARNATION	7
-#define ALPHA		0x3020000000000000ULL	/* the cluster's name in a key */
+#define ALPHA		0x3020000000000000ULL	/* key bits of the cluster name */
 
 /* Indexes into fake_disk.keys. A registration belongs to one path of this node or of the peer. */
 enum { FIRST_PATH, NEW_PATH, PEER, NR_SLOTS };
@@ -66,7 +66,7 @@ struct fake_path {
 	bool broken;		/* commands fail without reaching the disk */
 	bool standby;		/* only reservation commands work */
 	u8 sense_key;		/* commands fail with CHECK CONDITION */
-	u8 loses_replies;	/* bit mask of service actions that take effect, but fail */
+	u8 loses_replies;	/* mask of service actions that take effect but time out */
 	u32 reply_ms;
 	int port;
 	bool in_multipath;	/* multipath has claimed the path */

@@ -42,7 +42,7 @@ struct sm_node {
 	bool deny_joins;	/* the core denies all admissions */
 	u64 incarnation;
 	u64 load_id;
-	u64 prev_incarnations[VCS_PREV_INCARNATIONS_MAX];	/* known to its kernel */
+	u64 prev_incarnations[VCS_PREV_INCARNATIONS_MAX];	/* since the last reboot */
 	u32 late_ms;
 	u32 progress_age_ms;
 	struct sm_seen seen[SM_SEEN];

@@ -55,5 +55,5 @@ def test_suite(suite, tally, kunit_plain):
 @pytest.mark.slow
 @pytest.mark.parametrize('suite', SUITES)
 def test_suite_on_debug_kernel(suite, tally, kunit_debug):
-    """With lockdep, KASAN and kmemleak."""
+    """Run the suite with lockdep, KASAN and kmemleak."""
     check_suite(suite, tally, *kunit_debug)

@@ -181,7 +181,7 @@ static void fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, request_fence(NEXT_INCARNATION, 7), 0);
 	KUNIT_EXPECT_GT(test, fake_method_await(test)->delay_ms, 5000);
 	fake_method.handles_delay = false;
-	/* Incarnation 0 selects all incarnations of the member so far. */
+	/* Incarnation 0 selects every incarnation that the member has had. */
 	KUNIT_EXPECT_EQ(test, request_fence(0, 8), 0);
 
 	/* S3: the daemon receives the core's result with the cookie of the matching request. */
@@ -286,7 +286,7 @@ static void leave_is_bounded_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, vcs_cluster_leave(bridged, false), 0);
 	daemon_await(test, &one, VCS_UB_CMD_LEAVE);
 	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&one, VCS_UB_CMD_QUORATE, 1, true), -ESHUTDOWN);
-	/* The error is not -EALREADY or -ESTALE, which would indicate a bug in the daemon. */
+	/* The error must not be -EALREADY or -ESTALE, because those indicate a daemon bug. */
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&one, 1, 2), -ESHUTDOWN);
 	fake_await_state(test, bridged, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_LE(test, ktime_get_ns() - start, 2 * NSEC_PER_SEC);

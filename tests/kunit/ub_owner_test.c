@@ -197,7 +197,7 @@ static void full_socket_test(struct kunit *test)
 
 #if IS_ENABLED(CONFIG_FAILSLAB)
 
-/* A request that cannot be allocated does not block the caller, and is sent later. */
+/* If memory is short, a request is sent later and the caller does not block. */
 static void no_memory_test(struct kunit *test)
 {
 	struct ub_bridge *bridge;

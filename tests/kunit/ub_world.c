@@ -75,7 +75,7 @@ static void begin_msg(int type, int cmd)
 	genl->reserved = 0;
 }
 
-/* Like user space, add no padding attribute. */
+/* Add a 64-bit attribute without a padding attribute, as user space does. */
 void daemon_put64(int attr, u64 value)
 {
 	nla_put(daemon_out, attr, sizeof(value), &value);

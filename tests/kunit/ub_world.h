@@ -35,7 +35,7 @@ struct daemon {
 	u32 nr_members, state_len;
 	bool out_of_order;	/* a sequence number did not increase */
 	u32 nr_requests, nr_dumped, overruns;
-	u32 owner, pending;	/* from the last GET reply, like the next field */
+	u32 owner, pending;	/* these and @grace_left_ms: from the last GET reply */
 	u64 grace_left_ms;
 	u64 attrs[VCS_UB_A_MAX + 1];	/* first 8 bytes of each attribute; 1 for a flag */
 	char extack[128];	/* text of the last extended ack */
@@ -48,7 +48,7 @@ extern struct sk_buff *daemon_out;	/* the message under construction */
 int world_init(struct kunit *test);
 void world_exit(struct kunit *test);
 void world_join(struct kunit *test, const char *options);
-/* Make the local node the only, quorate member. Daemon "one" owns the cluster. */
+/* Form a quorate cluster of the local node alone. Daemon "one" owns the cluster. */
 void world_become_member(struct kunit *test, u32 deadline_ms);
 /* Submit an agreed message from the local node, for the daemon to deliver. */
 int world_submit(u8 number);

@@ -15,7 +15,7 @@
 #include "suite.h"
 
 #define MAX_WAIT_MS	5000
-#define TIMEOUT_MS	3000	/* after which an unresponsive client counts as stalled */
+#define TIMEOUT_MS	3000	/* time until an unresponsive client counts as stalled */
 
 struct client {
 	struct socket *sock;
@@ -152,7 +152,7 @@ static struct vcs_listener_state *first_listener(void)
 	return st;
 }
 
-/* The phase changes before start() is called, so also wait for the callback. */
+/* The phase changes before start() is called, so also wait until start() has run. */
 static void expect_start(struct kunit *test)
 {
 	expect_waiting(test, "start");
@@ -385,7 +385,9 @@ static void late_fetch_test(struct kunit *test)
 	expect_trace(test, client, "finish;");
 }
 
-/* After a withdraw, the other members recover for the client, so it no longer times out. */
+/*
+ * After a client withdraws, the other members recover its state, so the client no longer times out.
+ */
 static void withdraw_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_withdraw(client->cookie));
@@ -433,7 +435,7 @@ static int idle_core_refcount(void)
 	return module_refcount(first_listener()->owner);
 }
 
-/* A rejected listener can outlive its cluster, so it must pin vcs.ko by itself. */
+/* A rejected listener can outlive its cluster, so it must hold its own reference to vcs.ko. */
 static void rejected_client_test(struct kunit *test)
 {
 	const struct vcs_user_options options = { .level = VCS_LEVEL_FS, .timeout_ms = TIMEOUT_MS };

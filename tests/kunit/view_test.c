@@ -78,7 +78,7 @@ static void valid_view_test(struct kunit *test)
 						&reason));
 }
 
-/* A node's first view has no predecessor to be checked against. */
+/* A node's first view is not checked against a previous view. */
 static void first_view_test(struct kunit *test)
 {
 	struct draft draft;

@@ -69,7 +69,7 @@ def check_report_has_no_secrets(machine):
 
 
 def check_failed_module_build_is_not_fatal(machine, release):
-    """A failed module build is reported, but fails neither the hook nor dpkg-reconfigure.
+    """A failed module build is reported, but the hook and dpkg-reconfigure still succeed.
 
     To force a failing build, break the sources and truncate vcs.ko, as a power failure might.
     """
@@ -80,7 +80,7 @@ def check_failed_module_build_is_not_fatal(machine, release):
 
 
 def test_install_upgrade_and_purge(machine):
-    """One test with several steps, because DKMS compiles the modules to install them."""
+    """These steps share one test, because each installation makes DKMS compile the modules."""
     release = stock_release()
     packages = machine.run("sed -n 's/^Package: //p' /mnt/Packages | xargs")
     add_repository(machine)

@@ -21,7 +21,7 @@ BUILDING = 'vcs-dlm-dkms: building'
 
 
 class Kernel:
-    """The kernel whose headers the machine has. At first, its image and source are missing."""
+    """The kernel whose headers are installed. Its image and source are initially removed."""
 
     def __init__(self, machine, dkms_suite=None):
         self.machine = machine
@@ -52,7 +52,7 @@ class Kernel:
         assert re.fullmatch(f'WARN .*{re.escape(cause)}.*' if cause else '', self.findings())
 
     def build_package(self, name, version, commands):
-        """Return the path of a package with the files that the commands create."""
+        """Build a package from the files that the commands create, and return its path."""
         self.machine.write(f'tmp/{name}_{version}/DEBIAN/control',
                            f'Package: {name}\nVersion: {version}\nArchitecture: all\n'
                            'Maintainer: nobody\nDescription: stand-in\n')

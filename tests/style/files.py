@@ -32,7 +32,7 @@ def scripts(tree, interpreter):
 
 
 def is_userspace(tree, name):
-    """Kernel code is below a Kbuild file or in include/, and does not use libc."""
+    """Kernel code is in include/ or in a directory with a Kbuild file, and does not use libc."""
     in_kernel_directory = name.startswith('include/') or any(
         (tree / parent / 'Kbuild').exists() for parent in pathlib.Path(name).parents[:-1])
     return not in_kernel_directory or bool(

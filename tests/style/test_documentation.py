@@ -67,7 +67,7 @@ def test_prose_is_wrapped(tree=TOP):
 
 
 def test_documentation_paths_exist(tree=TOP):
-    """A path may be a glob. A path that continues with a variable is checked up to there."""
+    """A path may be a glob. If a path contains a variable, only its prefix is checked."""
     expect_none(f'{place}: {match[0]} does not exist' for place, match in
                 grep(tree, r'\bDocumentation/[\w./*-]*[\w/*]', *FOREIGN_REFERENCES)
                 if not any(tree.glob(match[0].rstrip('/'))))

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """The README agrees with the tutorial, and the tests find their commands in the manual.
 
-Most tests that run documented commands are in the release tier. These checks notice much earlier
-that a heading or a block of commands has changed.
+Most tests that run documented commands are in the release tier. These checks run in the quick tier,
+so they detect a changed heading or block of commands much earlier.
 """
 
 import ast

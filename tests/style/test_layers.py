@@ -22,7 +22,7 @@ from support import TOP
 
 pytestmark = pytest.mark.slow
 
-# Subdirectories, lowest first. The files beside them are the top layer.
+# Subdirectories, lowest first. The files in the module's top directory are the top layer.
 LAYERS = {
     'vcs': ['core', 'msg', 'fence', 'listener', 'membership', 'admin'],
     'cman_plugin': ['proto'],

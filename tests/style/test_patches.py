@@ -12,7 +12,7 @@ from style.files import run_checkers, expect_none, kernel_source
 
 pytestmark = pytest.mark.slow
 
-# Directory in patches/linux: the Debian suite whose kernel it is for.
+# Maps each directory in patches/linux to the Debian suite whose kernel it patches.
 SUITES = {'6.1': 'bookworm', '6.12': 'trixie', 'mainline': 'sid'}
 RFC = patched.PATCHES / 'rfc'
 # What the RFC series changes outside of the modules' directories.
