@@ -7,8 +7,8 @@ import re
 import pytest
 
 import support
-from package.overlay import (APT, add_dkms_module, add_repository, vcsctl_findings, install_dkms,
-                             stock_release)
+from package.overlay import (APT, add_dkms_module, add_repository, install_dkms, stock_release,
+                             vcsctl_findings)
 from stack.debian import guide
 
 # On one worker, only the first test has to compile the modules; ccache serves the rest.

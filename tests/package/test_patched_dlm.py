@@ -8,8 +8,8 @@ import pytest
 
 import support
 from package import secure_boot
-from package.overlay import (APT, add_dkms_module, add_repository, vcsctl_findings, install_dkms,
-                             stock_release)
+from package.overlay import (APT, add_dkms_module, add_repository, install_dkms, stock_release,
+                             vcsctl_findings)
 
 pytestmark = pytest.mark.xdist_group('packages')
 

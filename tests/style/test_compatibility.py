@@ -7,7 +7,7 @@ import pytest
 
 import baseline
 import support
-from style.files import run_checkers, expect_none, read, tracked
+from style.files import expect_none, read, run_checkers, tracked
 from support import TOP
 
 pytestmark = pytest.mark.release

@@ -9,7 +9,7 @@ import re
 import pytest
 
 import support
-from style.files import run_checkers, expect_none, is_userspace, kernel_source, tracked
+from style.files import expect_none, is_userspace, kernel_source, run_checkers, tracked
 from support import TOP
 
 pytestmark = pytest.mark.slow

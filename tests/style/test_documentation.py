@@ -6,7 +6,7 @@ import tempfile
 
 import pytest
 
-from style.files import run_checkers, expect_none, read, tracked
+from style.files import expect_none, read, run_checkers, tracked
 from style.test_sources import grep
 from support import TOP
 

@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 import support
-from style.files import run_checkers, expect_none, kernel_source, read, tracked
+from style.files import expect_none, kernel_source, read, run_checkers, tracked
 from support import TOP
 
 pytestmark = pytest.mark.slow

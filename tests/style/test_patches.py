@@ -8,7 +8,7 @@ import pytest
 
 import support
 from lab import patched
-from style.files import run_checkers, expect_none, kernel_source
+from style.files import expect_none, kernel_source, run_checkers
 
 pytestmark = pytest.mark.slow
 

@@ -11,7 +11,7 @@ import warnings
 import pytest
 
 import support
-from style.files import (run_checkers, expect_none, is_userspace, kernel_source, read, scripts,
+from style.files import (expect_none, is_userspace, kernel_source, read, run_checkers, scripts,
                          tracked)
 from style.test_layers import without_comments_and_strings
 from support import TOP
