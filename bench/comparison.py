@@ -79,24 +79,24 @@ class Stack(typing.NamedTuple):
     dlm: str = 'stock'
 
 
-def time_of_view(cluster, members, since):
+def wait_for_view(cluster, members, since):
     """Return the time by which all these nodes had seen a view with exactly these members."""
-    def latest():
+    def time_seen_by_all():
         times = [next((time for time, view in node.views(since) if view == list(members)), None)
                  for node in cluster.select(members)]
         return all(times) and max(times)
-    return cluster.lab.poll(latest, 120, f'the view {members}')
+    return cluster.lab.poll(time_seen_by_all, 120, f'the view {members}')
 
 
-def time_to_view(cluster, action, members):
+def measure_view_change(cluster, action, members):
     since, start = cluster.lab.cursor(), cluster.lab.now()
     action()
-    return time_of_view(cluster, members, since) - start
+    return wait_for_view(cluster, members, since) - start
 
 
-def form(cluster):
-    return time_to_view(cluster, lambda: cluster.parallel(lambda node: node.join()),
-                        cluster.nodeids)
+def form_cluster(cluster):
+    return measure_view_change(cluster, lambda: cluster.parallel(lambda node: node.join()),
+                               cluster.nodeids)
 
 
 def copy_disk(source, target):
@@ -140,10 +140,10 @@ def measure_failure(cluster, count, journal, image):
     at that point, so these times do not depend on the number of filesystems.
     """
     lab = cluster.lab
-    result = {'form': form(cluster)}
+    result = {'form': form_cluster(cluster)}
     if count == 1:
-        result['leave'] = time_to_view(cluster, cluster[VICTIM].leave, SURVIVORS)
-        result['join'] = time_to_view(cluster, cluster[VICTIM].join, cluster.nodeids)
+        result['leave'] = measure_view_change(cluster, cluster[VICTIM].leave, SURVIVORS)
+        result['join'] = measure_view_change(cluster, cluster[VICTIM].join, cluster.nodeids)
     mounts = make_filesystems(cluster, count, journal, image)
     mount_in_turn(mounts)
 
@@ -172,7 +172,7 @@ def measure_failure(cluster, count, journal, image):
         synced = lab.events.find(r'^synced (\d+)', VICTIM, f'lines {number}')
         assert {f'node{VICTIM} {event.match[1]}' for event in synced} <= set(found), number
     lookups = recovery_timeline.head_lookups(cluster.select(SURVIVORS), since)
-    return result | {'view': time_of_view(cluster, SURVIVORS, since) - failure,
+    return result | {'view': wait_for_view(cluster, SURVIVORS, since) - failure,
                      'fence': cluster.wait_fenced(VICTIM, since).time - failure,
                      'locks': time_of_last(recovery_timeline.DLM_RECOVERED) - failure,
                      'replay': time_of_last(recovery_timeline.JOURNAL_REPLAYED) - failure,
@@ -183,7 +183,7 @@ def measure_failure(cluster, count, journal, image):
 
 def measure_use(cluster):
     lab = cluster.lab
-    form(cluster)
+    form_cluster(cluster)
     mounts = make_filesystems(cluster, 1, 8)
     start = lab.now()
     mount_in_turn(mounts)
@@ -198,7 +198,7 @@ def measure_use(cluster):
 
 
 def measure_locks(cluster):
-    form(cluster)
+    form_cluster(cluster)
     mount_in_turn(make_filesystems(cluster, 1, 8))
     return {'locks only': ping_pong.run(cluster, False),
             'locks and data': ping_pong.run(cluster, True)}
@@ -208,21 +208,21 @@ def measure_idle(cluster):
     """Return the bytes per second and the percent of a CPU that membership costs a node."""
     lab = cluster.lab
 
-    def totals():
+    def read_totals():
         hosts = lab.running_hosts()
         return (sum(int(host.read('/sys/class/net/eth0/statistics/tx_bytes')) for host in hosts),
                 sum(100 * host.cpu_seconds() for host in hosts))
 
-    def rates():
+    def measure_rates():
         lab.sleep(SETTLE_SECONDS)
-        before = totals()
+        before = read_totals()
         lab.sleep(IDLE_SECONDS)
         return [(end - start) / IDLE_SECONDS / len(lab.nodeids)
-                for start, end in zip(before, totals())]
+                for start, end in zip(before, read_totals())]
 
-    _, baseline = rates()
-    form(cluster)
-    sent, cpu = rates()
+    _, baseline = measure_rates()
+    form_cluster(cluster)
+    sent, cpu = measure_rates()
     return {'bytes': sent, 'processor': cpu - baseline}
 
 
@@ -249,7 +249,7 @@ def measure_starvation(cluster, load):
     lab = cluster.lab
     observer, other, *_, victim = cluster
     victim.host.run(FREEZABLE_VAR)
-    form(cluster)
+    form_cluster(cluster)
     since = lab.cursor()
     job = victim.host.start(LOADS[load])
     if 'flood' in load:
@@ -296,7 +296,7 @@ def measure_stack(stack, needs, function, *arguments):
                 'host_load': os.getloadavg()[0], **function(cluster, *arguments)}
 
 
-def alternate(function, stacks, rounds, cases=((),), nodes=3, count=None):
+def make_measure(function, stacks, rounds, cases=((),), nodes=3, count=None):
     """Return a Part.measure that calls function(cluster, *case) for each stack in turn.
 
     If count is given, call function(cluster, count, journal, image, *case) instead. The extra
@@ -335,7 +335,7 @@ IDLE_ROWS = (('bytes', 'bytes per second sent by a node', '.0f'),
              ('processor', 'percent of one CPU of the build machine', '.2f'))
 
 
-def by_stack(rows, with_dlm=False):
+def group_by_stack(rows, with_dlm=False):
     stacks = {}
     for row in rows:
         name = f'{row["side"]}, {row["detects"]} ms' + (f', {row["dlm"]}' if with_dlm else '')
@@ -353,7 +353,7 @@ def seconds_table(heading, stacks, columns):
 
 
 def failure_tables(rows):
-    stacks = by_stack(rows, with_dlm=True)
+    stacks = group_by_stack(rows, with_dlm=True)
     sections = ['Median time since the failure, in seconds:\n',
                 seconds_table('stack, timeout, DLM', stacks, FAILURE_COLUMNS)]
     ratios = [[name, baseline, *(f'{median(stacks[name], key) / median(stacks[baseline], key):.2f}'
@@ -364,7 +364,7 @@ def failure_tables(rows):
                      results.table(['time of', 'divided by time of', 'first', 'last'], ratios)]
     if 'leave' in rows[0]:
         sections += ['Median time until all members see a planned change, in seconds:\n',
-                     seconds_table('stack, timeout', by_stack(rows), MEMBERSHIP_COLUMNS)]
+                     seconds_table('stack, timeout', group_by_stack(rows), MEMBERSHIP_COLUMNS)]
     return '\n'.join(sections)
 
 
@@ -378,13 +378,13 @@ def locks_table(rows):
 
 
 def starvation_table(rows):
-    stacks = by_stack(rows)
+    stacks = group_by_stack(rows)
 
-    def evictions(runs, load):
+    def format_evictions(runs, load):
         removed = [run['removed'] for run in runs if run['load'] == load]
         return f'{sum(removed)} of {len(removed)}'
     return results.table(['load', *stacks], [
-        [load, *(evictions(runs, load) for runs in stacks.values())] for load in LOADS])
+        [load, *(format_evictions(runs, load) for runs in stacks.values())] for load in LOADS])
 
 
 def realtime_table(rows):
@@ -396,15 +396,15 @@ def realtime_table(rows):
         for load in realtime.LOADS])
 
 
-def median_table(keys):
-    return lambda rows: results.table(['median', *by_stack(rows)], [
-        [text, *(format(median(runs, key), spec) for runs in by_stack(rows).values())]
+def make_median_table(keys):
+    return lambda rows: results.table(['median', *group_by_stack(rows)], [
+        [text, *(format(median(runs, key), spec) for runs in group_by_stack(rows).values())]
         for key, text, spec in keys])
 
 
 def draw_chart():
     groups = [[(f'{name} DLM, {text}', runs[0]['side'], [run['write'] for run in runs])
-               for name, runs in by_stack(results.load(part), with_dlm=True).items()]
+               for name, runs in group_by_stack(results.load(part), with_dlm=True).items()]
               for part, text in (('deaths', 'one GFS2'), ('ten', 'ten'))]
     if all(groups):
         results.DOCUMENT.with_suffix('.svg').write_text(charts.draw(
@@ -435,24 +435,25 @@ MEMBERSHIP_ONLY = Stack(Vcs, 'default'), Stack(RealtimeCorosync, 'default')
 
 PARTS = dict((
     make_part('deaths', 'One of three nodes fails, with one GFS2 filesystem',
-              alternate(measure_failure, (*BOTH_DLMS, *LONG_TIMEOUTS), rounds=5, count=1),
+              make_measure(measure_failure, (*BOTH_DLMS, *LONG_TIMEOUTS), rounds=5, count=1),
               failure_tables, draw_chart),
     make_part('ten',
               'One of three nodes fails, with ten GFS2 filesystems (slowest filesystem shown)',
-              alternate(measure_failure, BOTH_DLMS, rounds=3, count=10),
+              make_measure(measure_failure, BOTH_DLMS, rounds=3, count=10),
               failure_tables, draw_chart),
     # VCS only: the corosync stack had not recovered all fifty filesystems after three minutes.
     make_part('fifty', 'One of three nodes fails, with fifty GFS2 filesystems (VCS only)',
-              alternate(measure_failure, EQUAL_TIMEOUTS[:1], rounds=1, count=50), failure_tables),
+              make_measure(measure_failure, EQUAL_TIMEOUTS[:1], rounds=1, count=50),
+              failure_tables),
     make_part('use', 'Normal use of one GFS2 filesystem, without a failure',
-              alternate(measure_use, EQUAL_TIMEOUTS, rounds=3), median_table(USE_ROWS)),
+              make_measure(measure_use, EQUAL_TIMEOUTS, rounds=3), make_median_table(USE_ROWS)),
     make_part('locks', "POSIX locks on GFS2, with Samba's ping_pong on three nodes",
-              alternate(measure_locks, EQUAL_TIMEOUTS, rounds=3), locks_table),
+              make_measure(measure_locks, EQUAL_TIMEOUTS, rounds=3), locks_table),
     make_part('starved', f'Runs in which {LOAD_SECONDS} seconds of load got a healthy node evicted',
-              alternate(measure_starvation, MEMBERSHIP_ONLY, rounds=1, nodes=4,
-                        cases=[(load,) for load in LOADS]), starvation_table),
+              make_measure(measure_starvation, MEMBERSHIP_ONLY, rounds=1, nodes=4,
+                           cases=[(load,) for load in LOADS]), starvation_table),
     make_part('idle', 'Network traffic and CPU use of an idle node in a cluster of three',
-              alternate(measure_idle, MEMBERSHIP_ONLY, rounds=3), median_table(IDLE_ROWS)),
+              make_measure(measure_idle, MEMBERSHIP_ONLY, rounds=3), make_median_table(IDLE_ROWS)),
 ))
 # These run only when named, because they build an image of an installed Debian.
 INSTALLED_PARTS = dict((

@@ -63,7 +63,7 @@ def measure_view_changes(host):
             for step, times in zip(VIEW_STEPS, columns)}
 
 
-def messages_per_second(lab, command):
+def measure_message_rate(lab, command):
     """Return the message rate that the slowest node has seen.
 
     command must print its start time and its end time, in nanoseconds.
@@ -79,10 +79,10 @@ def measure_bridge(options):
         cluster.form()
         for _ in range(options.rounds or 3):
             result['cpg'].append(
-                messages_per_second(lab, f'cpgbench {NODES} {MESSAGES} {SIZE} {WINDOW}'))
+                measure_message_rate(lab, f'cpgbench {NODES} {MESSAGES} {SIZE} {WINDOW}'))
             lab.run_on_all(f'modprobe bench_messages cluster={cluster.name} nodes={NODES} '
                            f'count={MESSAGES} size={SIZE} window={WINDOW}')
-            result['vcs'].append(messages_per_second(lab, 'cat /sys/kernel/debug/bench_messages'))
+            result['vcs'].append(measure_message_rate(lab, 'cat /sys/kernel/debug/bench_messages'))
             lab.run_on_all('rmmod bench_messages')
         cluster.leave()
     yield result

@@ -75,7 +75,7 @@ def measure_journal(lab, journal, room):
 
     Computation takes no virtual time, so this measures only waits, such as for journal space.
     """
-    def duration(command, *nodeids):
+    def time_command(command, *nodeids):
         start = lab.now()
         lab.run_on_all(f'set -e; {command}', nodeids, 600)
         return lab.now() - start
@@ -83,14 +83,14 @@ def measure_journal(lab, journal, room):
     mounts = filesystems.Filesystems(Cluster(lab), 1, journal, room).mkfs()
     mounts.join()
     mounts.mount(1)
-    seconds = {name: duration(command, 1) for name, command in SINGLE_NODE_WORKLOADS.items()}
+    seconds = {name: time_command(command, 1) for name, command in SINGLE_NODE_WORKLOADS.items()}
     mounts.prepare_writers([1], 11, SYNCED_FILES)
     start = lab.now()
     mounts.go(1)
     mounts.wait_lines([1], line=10 + SYNCED_FILES)
     seconds['create 2,000 files, each with fsync()'] = lab.now() - start
     mounts.mount(2, 3)
-    seconds['three nodes create 2,000 small files each, and touch them 10 times'] = duration(
+    seconds['three nodes create 2,000 small files each, and touch them 10 times'] = time_command(
         SMALL_FILES.format(4 * 2000) + '; for i in $(seq 10); do touch *; sync; done', 1, 2, 3)
     lab.check()
     return seconds

@@ -59,7 +59,7 @@ static struct vcs_listener bench_listener = {
 	.ops = &bench_ops,
 };
 
-static bool change_fetch(struct bench_change *to)
+static bool take_fresh_change(struct bench_change *to)
 {
 	bool taken;
 
@@ -78,7 +78,7 @@ static ssize_t changes_read(struct file *f, char __user *buf, size_t len,
 
 	if (len < sizeof(next))
 		return -EINVAL;
-	if (wait_event_interruptible(changed, change_fetch(&next)))
+	if (wait_event_interruptible(changed, take_fresh_change(&next)))
 		return -ERESTARTSYS;
 	return copy_to_user(buf, &next, sizeof(next)) ? -EFAULT : sizeof(next);
 }

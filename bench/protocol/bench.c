@@ -86,7 +86,7 @@ static void transmit(u32 from, const struct cman_action *action)
 	}
 }
 
-static void node_view(struct node *node, const struct cman_view *view)
+static void node_install_view(struct node *node, const struct cman_view *view)
 {
 	u32 i;
 
@@ -115,7 +115,7 @@ static void node_step(u32 n, struct cman_event *in)
 			transmit(n, action);
 			break;
 		case CMAN_ACT_VIEW:
-			node_view(node, action->view);
+			node_install_view(node, action->view);
 			break;
 		case CMAN_ACT_QUERY_ADMIT:
 			event = sim_post(&bench->sim, SIM_ADMIT,

@@ -97,10 +97,10 @@ void fake_reset(void)
 	nr_loads = 0;
 	responder = NULL;
 	ctrl_seq = 0;
-	fake_family(FAKE_FAMILY);
+	fake_set_family(FAKE_FAMILY);
 }
 
-void fake_family(int id)
+void fake_set_family(int id)
 {
 	family = id;
 	ctrl_reply_build();

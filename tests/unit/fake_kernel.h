@@ -20,7 +20,7 @@
 /* Discards the queued packets, the counters and the responder. */
 void fake_reset(void);
 /* Sets the ID of the netlink family; 0 unregisters the family. */
-void fake_family(int id);
+void fake_set_family(int id);
 
 /* The last packet that the code under test has sent, and the number of packets sent. */
 const struct nlmsghdr *fake_sent(void);

@@ -17,7 +17,7 @@ PF_MEMALLOC_NOIO = 0x00080000  # from the kernel's linux/sched.h
 
 
 @contextlib.contextmanager
-def daemon(*command, stderr=subprocess.PIPE, **env):
+def run_daemon(*command, stderr=subprocess.PIPE, **env):
     """Run a daemon, which is killed at the end."""
     # Forbid memory locking. With a small nonzero RLIMIT_MEMLOCK, the daemon would lock its memory,
     # and its later allocations would fail.
@@ -29,7 +29,7 @@ def daemon(*command, stderr=subprocess.PIPE, **env):
             process.kill()
 
 
-def datagram_socket(address):
+def bind_datagram_socket(address):
     receiver = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
     receiver.bind(address.replace('@', '\0', 1))
     receiver.settimeout(30)
@@ -67,7 +67,7 @@ def test_arguments(shell, command, status, message):
 
 def test_fenced_notifies_systemd(tools, write, tmp_path):
     address = f'{tmp_path}/notify'
-    with datagram_socket(address) as systemd, daemon(
+    with bind_datagram_socket(address) as systemd, run_daemon(
             tools / 'vcs-fenced', '-f', '-c', write('fence.conf', FENCE_CONF),
             NOTIFY_SOCKET=address) as process:
         assert systemd.recv(100) == b'READY=1'
@@ -85,20 +85,20 @@ def test_fenced_reloads_on_sighup(tools, write):
     log, writer = socket.socketpair()
     log.settimeout(30)
     with log, writer, log.makefile() as lines, \
-            daemon(tools / 'vcs-fenced', '-f', '-c', conf, stderr=writer) as process:
-        def reload_logs(message):
+            run_daemon(tools / 'vcs-fenced', '-f', '-c', conf, stderr=writer) as process:
+        def reload_and_find_message(message):
             process.send_signal(signal.SIGHUP)
             return any(message in line for line in lines)
 
         assert any('modprobe vcs' in line for line in lines)
-        assert reload_logs(f'{conf}: reloaded')
+        assert reload_and_find_message(f'{conf}: reloaded')
         conf.write_text(FENCE_CONF + '# comment\ntimeout=never\n')
-        assert reload_logs(
+        assert reload_and_find_message(
             f'{conf}:4: timeout: expected a number from 1 to 3600; this node cannot fence')
         conf.unlink()
-        assert reload_logs('No such file or directory; this node cannot fence')
+        assert reload_and_find_message('No such file or directory; this node cannot fence')
         write('fence.conf', FENCE_CONF).chmod(0o644)
-        assert reload_logs('readable by other users')
+        assert reload_and_find_message('readable by other users')
         process.terminate()
         assert process.wait(30) == 0
 
@@ -106,7 +106,7 @@ def test_fenced_reloads_on_sighup(tools, write):
 def test_fenced_does_not_log_twice_to_the_journal(tools, write, tmp_path):
     journal = write('journal', '')
     stream = f'{journal.stat().st_dev}:{journal.stat().st_ino}'
-    with datagram_socket(f'@{tmp_path}') as systemd, journal.open('w') as stderr, daemon(
+    with bind_datagram_socket(f'@{tmp_path}') as systemd, journal.open('w') as stderr, run_daemon(
             tools / 'vcs-fenced', '-f', '-c', write('fence.conf', FENCE_CONF), stderr=stderr,
             JOURNAL_STREAM=stream, NOTIFY_SOCKET=f'@{tmp_path}') as process:
         assert systemd.recv(100) == b'READY=1'

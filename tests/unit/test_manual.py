@@ -28,18 +28,18 @@ OPTIONS = [
 ]
 
 
-def page(name):
+def read_page(name):
     return (support.TOP / f'Documentation/{name}.rst').read_text()
 
 
-def sections(name):
+def read_sections(name):
     """Return {heading: the text up to the next heading}."""
-    parts = re.split(r'^(.+)\n(?:===+|---+)$', page(name), flags=re.MULTILINE)
+    parts = re.split(r'^(.+)\n(?:===+|---+)$', read_page(name), flags=re.MULTILINE)
     return dict(zip(parts[1::2], parts[2::2]))
 
 
 def table_rows(heading):
-    rows = sections('reference/options')[heading].split('\n   * - ')
+    rows = read_sections('reference/options')[heading].split('\n   * - ')
     return [row.split('\n     - ') for row in rows if row.startswith('``')]
 
 
@@ -52,7 +52,7 @@ def test_every_option_is_documented(files, pattern, heading, manual_page):
     assert names <= {word for row in table_rows(heading)
                      for word in re.findall(r'\w[\w-]*', row[0])}
     if manual_page:
-        assert names <= set(re.findall(r'^``(\w+)', page(f'man/{manual_page}'), re.MULTILINE))
+        assert names <= set(re.findall(r'^``(\w+)', read_page(f'man/{manual_page}'), re.MULTILINE))
 
 
 @pytest.mark.parametrize('heading, manual_page',
@@ -60,7 +60,7 @@ def test_every_option_is_documented(files, pattern, heading, manual_page):
 def test_reference_and_manual_pages_have_the_same_numbers(heading, manual_page):
     for name, default, limits, *_ in table_rows(heading):
         entries = re.findall(rf'^``{name.strip("`")}\b.*\n((?:   .*\n|\n)+)',
-                             page(f'man/{manual_page}'), re.MULTILINE)
+                             read_page(f'man/{manual_page}'), re.MULTILINE)
         text = ' '.join(' '.join(entries).split())
         if default.isdigit():
             assert re.search(rf'default (is )?{default}\b', text), name
@@ -69,7 +69,7 @@ def test_reference_and_manual_pages_have_the_same_numbers(heading, manual_page):
 
 
 def test_every_vcsctl_command_and_option_is_documented(shell):
-    documented = sections('man/vcsctl.8')
+    documented = read_sections('man/vcsctl.8')
     commands = re.findall(r'^  ([a-z]+(?: [a-z]+)?)  ', shell('vcsctl help'), re.MULTILINE)
     assert 'fence confirm' in commands
     for command in commands:

@@ -7,7 +7,7 @@
 
 #define GRACE_MS 10000
 
-static struct corosync_conf three_nodes(void)
+static struct corosync_conf make_three_node_conf(void)
 {
 	struct corosync_conf conf = { .nodeid = 7 };
 
@@ -29,7 +29,7 @@ static void assert_refused(const struct corosync_conf *conf, const char *options
 
 static void valid_configuration_is_accepted(void **state)
 {
-	struct corosync_conf conf = three_nodes();
+	struct corosync_conf conf = make_three_node_conf();
 
 	conf.wait_for_all = true;
 	assert_true(config_build(&config, &conf, "nodeid=7,fence_delay=100", GRACE_MS, reason));
@@ -60,7 +60,7 @@ static void valid_configuration_is_accepted(void **state)
 
 static void digest_covers_nodes_and_grace(void **state)
 {
-	struct corosync_conf conf = three_nodes(), other = three_nodes();
+	struct corosync_conf conf = make_three_node_conf(), other = make_three_node_conf();
 	u64 digest;
 
 	assert_true(config_build(&config, &conf, "", GRACE_MS, reason));
@@ -80,7 +80,7 @@ static void digest_covers_nodes_and_grace(void **state)
 
 static void invalid_configuration_is_refused(void **state)
 {
-	struct corosync_conf conf = three_nodes(), none = { .nodeid = 7 };
+	struct corosync_conf conf = make_three_node_conf(), none = { .nodeid = 7 };
 	u32 i;
 
 	assert_refused(&none, "", "no nodelist");
@@ -108,10 +108,10 @@ static void invalid_configuration_is_refused(void **state)
 	conf.nodeid = 7;
 	conf_add_node(&conf, 7, 1);
 	assert_refused(&conf, "", "duplicate or unsorted node IDs");
-	conf = three_nodes();
+	conf = make_three_node_conf();
 	conf_add_node(&conf, 0, 1);
 	assert_refused(&conf, "", "has no nodeid");
-	conf = three_nodes();
+	conf = make_three_node_conf();
 	for (i = 0; i < CMAN_NODES_MAX; i++)
 		conf_add_node(&conf, 100 + i, 1);
 	assert_refused(&conf, "", "more than 64 nodes");
@@ -119,7 +119,7 @@ static void invalid_configuration_is_refused(void **state)
 
 static void ring_change_yields_lost_nodes(void **state)
 {
-	struct corosync_conf conf = three_nodes();
+	struct corosync_conf conf = make_three_node_conf();
 	const u32 all[] = { 3, 7, 9 }, two[] = { 7, 9, 77 };
 	struct ring_departure departure = { .nodeid = 3, .reason = RING_NODE_DOWN };
 
@@ -178,7 +178,7 @@ static void frame_is_validated(void **state)
  * Sends one message per heartbeat; corosync loops each message back @delay heartbeats later.
  * Returns the heartbeat at which a stall is detected, or @nr if none is.
  */
-static u32 beats_until_stall(struct loopback *loopback, u32 nr, u32 delay)
+static u32 run_until_stall(struct loopback *loopback, u32 nr, u32 delay)
 {
 	u32 n;
 
@@ -199,7 +199,7 @@ static void loopback_detects_stall(void **state)
 
 	loopback_init(&loopback, 10);
 	assert_false(loopback_is_past_barrier(&loopback));
-	assert_int_equal(beats_until_stall(&loopback, 100, 5), 100);
+	assert_int_equal(run_until_stall(&loopback, 100, 5), 100);
 	assert_true(loopback_is_past_barrier(&loopback));
 	/*
 	 * corosync stalls: messages that were queued before the stall are ignored when they arrive.

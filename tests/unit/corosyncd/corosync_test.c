@@ -48,7 +48,7 @@ cs_error_t cmap_iter_next(cmap_handle_t handle, cmap_iter_handle_t iter, char *k
 	       CS_OK : CS_ERR_NO_SECTIONS;
 }
 
-static bool is_accepted(struct corosync_conf *conf, const char *key)
+static bool option_is_accepted(struct corosync_conf *conf, const char *key)
 {
 	char reason[CONFIG_ERROR_MAX];
 
@@ -67,11 +67,11 @@ static void options_that_lower_quorum_are_refused(void **state)
 	struct corosync_conf conf;
 
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
-		assert_false(is_accepted(&conf, keys[i]));
-	assert_true(is_accepted(&conf, "nodelist.node.0.quorum_votes"));
+		assert_false(option_is_accepted(&conf, keys[i]));
+	assert_true(option_is_accepted(&conf, "nodelist.node.0.quorum_votes"));
 	assert_int_equal(conf.nodes.node[0].votes, 2);
-	assert_true(is_accepted(&conf, "quorum.two_node") && conf.wait_for_all);
-	assert_true(is_accepted(&conf, "quorum.wait_for_all") && conf.wait_for_all);
+	assert_true(option_is_accepted(&conf, "quorum.two_node") && conf.wait_for_all);
+	assert_true(option_is_accepted(&conf, "quorum.wait_for_all") && conf.wait_for_all);
 	assert_false(conf.two_node);
 }
 
@@ -79,7 +79,7 @@ static void options_that_lower_quorum_are_refused(void **state)
  * Delivers a message, and returns true if it reaches the state machine. Each step of the state
  * machine draws a random number, so a change of world.random shows that it has run.
  */
-static bool is_processed(u32 sender, cman_set dst, u32 grace)
+static bool try_deliver(u32 sender, cman_set dst, u32 grace)
 {
 	const struct frame frame = {
 		.dst = dst, .digest = cman_origin(&connection.node->sm) + grace, .incarnation = 1,
@@ -95,15 +95,15 @@ static bool is_processed(u32 sender, cman_set dst, u32 grace)
 static void loop_back_own_message(void)
 {
 	connection.loopback.sent++;
-	assert_false(is_processed(1, 0x7, WORLD_GRACE_MS));
+	assert_false(try_deliver(1, 0x7, WORLD_GRACE_MS));
 }
 
 static void messages_for_other_nodes_are_dropped(void **state)
 {
-	assert_true(is_processed(2, 0x1, WORLD_GRACE_MS));
-	assert_false(is_processed(2, 0x6, WORLD_GRACE_MS));
+	assert_true(try_deliver(2, 0x1, WORLD_GRACE_MS));
+	assert_false(try_deliver(2, 0x6, WORLD_GRACE_MS));
 	/* The sender has another nodelist or grace period. */
-	assert_false(is_processed(2, 0x1, WORLD_GRACE_MS + 1));
+	assert_false(try_deliver(2, 0x1, WORLD_GRACE_MS + 1));
 }
 
 /*
@@ -113,9 +113,9 @@ static void messages_for_other_nodes_are_dropped(void **state)
 static void messages_from_before_a_claim_are_dropped(void **state)
 {
 	corosync_on_claim(&connection);
-	assert_false(is_processed(2, 0x1, WORLD_GRACE_MS));
+	assert_false(try_deliver(2, 0x1, WORLD_GRACE_MS));
 	loop_back_own_message();
-	assert_true(is_processed(2, 0x1, WORLD_GRACE_MS));
+	assert_true(try_deliver(2, 0x1, WORLD_GRACE_MS));
 }
 
 static void quorum_needs_a_working_corosync(void **state)

@@ -9,14 +9,14 @@ static void clean_leave_is_acknowledged(void **state)
 
 	world_form(3, false);
 	seq = world_leave(1, VCS_UB_HOW_CLEAN);
-	world_beats(5);
+	world_run_beats(5);
 	assert_int_equal(kernel(0)->view.nr_members, 2);
 	assert_int_equal(kernel(0)->departed[0].reason, VCS_LEAVE_CLEAN);
 	assert_int_equal(kernel(1)->nr_results, 1);
 	assert_int_equal(kernel(1)->results[0], seq);
 	assert_false(node_is_active(world.nodes[1]));
 	kernel(1)->no_cluster = true;
-	world_beats(1);
+	world_run_beats(1);
 	assert_int_equal(world.nodes[1]->phase, NODE_UNCLAIMED);
 	assert_false(node_is_reclaiming(world.nodes[1]));
 }
@@ -37,7 +37,7 @@ static void leave_survives_view_change(void **state)
 		kernel(1)->nr_requests = 0;
 		world_drain();
 		world_leave(2, VCS_UB_HOW_CLEAN);
-		world_beats(5);
+		world_run_beats(5);
 		assert_int_equal(kernel(0)->view.generation, 2);
 		assert_int_equal(kernel(1)->view.generation, 1);
 		world_submit(0, 'b');
@@ -48,7 +48,7 @@ static void leave_survives_view_change(void **state)
 		 */
 		assert_int_equal(kernel(1)->nr_resumes, 0);
 		world_leave(1, VCS_UB_HOW_CLEAN);
-		world_beats(5);
+		world_run_beats(5);
 		assert_int_equal(kernel(1)->nr_results, 1);
 		assert_int_equal(kernel(1)->evicted, 0);
 		assert_int_equal(kernel(0)->view.generation, 3);
@@ -69,9 +69,9 @@ static void unreceived_leave_is_not_acknowledged(void **state)
 	/* The leave of a node that has already been evicted is not acknowledged either. */
 	world_form(3, false);
 	world_isolate(1);
-	world_beats(5);
+	world_run_beats(5);
 	memset(world.blocked, 0, sizeof(world.blocked));
-	world_beats(3);
+	world_run_beats(3);
 	assert_int_equal(kernel(1)->evicted, VCS_LEAVE_FAILED + 1);
 	world_leave(1, VCS_UB_HOW_CLEAN);
 	assert_int_equal(kernel(1)->nr_results, 0);
@@ -88,7 +88,7 @@ static void forced_leave_counts_as_failure(void **state)
 	/* The daemon then leaves the CPG group, which the other nodes notice. */
 	node_peers_lost(world.nodes[0], BIT_ULL(1));
 	node_peers_lost(world.nodes[2], BIT_ULL(1));
-	world_beats(5);
+	world_run_beats(5);
 	assert_int_equal(kernel(0)->view.nr_members, 2);
 	assert_int_equal(kernel(0)->departed[0].reason, VCS_LEAVE_FAILED);
 }
@@ -99,7 +99,7 @@ static void join_after_forced_leave_ends_the_claim(void **state)
 	world_form(3, false);
 	world_leave(1, VCS_UB_HOW_FAIL);
 	world_rejoin(1, 201);
-	world_beats(1);
+	world_run_beats(1);
 	assert_int_equal(world.nodes[1]->phase, NODE_UNCLAIMED);
 	assert_false(node_is_reclaiming(world.nodes[1]));
 }
@@ -108,19 +108,19 @@ static void node_rejoins_after_clean_leave(void **state)
 {
 	world_form(3, false);
 	world_leave(1, VCS_UB_HOW_CLEAN);
-	world_beats(5);
+	world_run_beats(5);
 	world_rejoin(1, 201);
 	kernel(0)->block_join = true;
-	world_beats(20);
+	world_run_beats(20);
 	assert_int_equal(kernel(0)->view.nr_members, 2);
 	kernel(0)->block_join = false;
-	world_beats(20);
+	world_run_beats(20);
 	assert_int_equal(kernel(0)->view.nr_members, 3);
 	assert_int_equal(kernel(1)->view.generation, kernel(0)->view.generation);
 	assert_true(kernel(1)->quorate);
 	world_submit(1, 'z');
 	world_drain();
-	world_beats(2);
+	world_run_beats(2);
 	assert_int_equal(kernel(1)->nr_msgs, 1);
 }
 
@@ -129,15 +129,15 @@ static void leaving_node_admits_no_node(void **state)
 {
 	world_form(3, false);
 	world_leave(1, VCS_UB_HOW_CLEAN);
-	world_beats(5);
+	world_run_beats(5);
 	world_rejoin(1, 201);
 	kernel(0)->fail_at = "MAY_JOIN";
 	kernel(0)->fail_with = -ESHUTDOWN;
 	kernel(0)->block_join = true;
-	world_beats(20);
+	world_run_beats(20);
 	assert_int_equal(kernel(0)->view.nr_members, 2);
 	kernel(0)->block_join = false;
-	world_beats(20);
+	world_run_beats(20);
 	assert_int_equal(kernel(0)->view.nr_members, 3);
 }
 
@@ -153,20 +153,20 @@ static void fast_rejoin_fails_the_old_incarnation(void **state)
 	world_rejoin(2, 302);
 	kernel(0)->block_join = true;
 	world_start(2);
-	world_beats(3);
+	world_run_beats(3);
 	for (n = 0; n < 2; n++)
 		node_peers_lost(world.nodes[n], BIT_ULL(2));
-	world_beats(5);
+	world_run_beats(5);
 	assert_int_equal(kernel(0)->view.generation, 2);
 	assert_int_equal(kernel(0)->view.nr_members, 2);
 	kernel(0)->block_join = false;
-	world_beats(20);
+	world_run_beats(20);
 	assert_int_equal(kernel(0)->view.nr_members, 3);
 	assert_int_equal(kernel(2)->members[2].incarnation, 302);
 	assert_true(kernel(2)->quorate);
 	/* The new incarnation is monitored like any other member. */
 	world_isolate(2);
-	world_beats(5);
+	world_run_beats(5);
 	assert_int_equal(kernel(0)->view.nr_members, 2);
 }
 
@@ -174,10 +174,10 @@ static void join_with_other_grace_is_refused(void **state)
 {
 	world_form(3, false);
 	world_leave(1, VCS_UB_HOW_CLEAN);
-	world_beats(5);
+	world_run_beats(5);
 	world_rejoin(1, 201);
 	kernel(1)->grace_ms = 2 * WORLD_GRACE_MS;
-	world_beats(15);
+	world_run_beats(15);
 	assert_int_equal(kernel(1)->join_error, -EINVAL);
 	assert_non_null(strstr(kernel(1)->join_text, "grace= differs"));
 	assert_int_equal(kernel(0)->view.nr_members, 2);

@@ -42,7 +42,7 @@ static void messages_are_totally_ordered(void **state)
 	for (i = 0; i < 30; i++)
 		world_submit(i % 3, 'a' + i);
 	world_drain();
-	world_beats(3);
+	world_run_beats(3);
 	assert_same_msgs(30);
 }
 
@@ -55,7 +55,7 @@ static void burst_of_messages_is_delivered(void **state)
 	for (i = 0; i < 30; i++)
 		world_submit(1, 'a' + i);
 	world_drain();
-	world_beats(3);
+	world_run_beats(3);
 	assert_same_msgs(30);
 }
 
@@ -103,7 +103,7 @@ static void single_node_delivers_messages(void **state)
 	world_form(1, false);
 	for (i = 0; i < 20; i++)
 		world_submit(0, i);
-	world_beats(2);
+	world_run_beats(2);
 	assert_same_msgs(20);
 }
 
@@ -157,8 +157,8 @@ static void daemon_restart_is_transparent(void **state)
 		world_drain();
 		world_start(n);
 		/* The daemon is down for less than the grace period. */
-		world_beats(1);
-		world_beats(10);
+		world_run_beats(1);
+		world_run_beats(10);
 		assert_int_equal(kernel(n)->nr_resumes, 1);
 		assert_int_equal(world.claimed[n], 2);
 		assert_undisturbed(0);
@@ -166,7 +166,7 @@ static void daemon_restart_is_transparent(void **state)
 		assert_undisturbed(2);
 		world_submit(n, 'y');
 		world_drain();
-		world_beats(3);
+		world_run_beats(3);
 		assert_same_msgs(2);
 	}
 }
@@ -180,12 +180,12 @@ static void restart_of_all_daemons_is_transparent(void **state)
 	world_drain();
 	for (n = 0; n < 3; n++)
 		world_start(n);
-	world_beats(10);
+	world_run_beats(10);
 	for (n = 0; n < 3; n++)
 		assert_undisturbed(n);
 	world_submit(2, 'y');
 	world_drain();
-	world_beats(3);
+	world_run_beats(3);
 	assert_same_msgs(2);
 }
 
@@ -198,9 +198,9 @@ static void node_fails_after_grace_period(void **state)
 	world.nodes[2] = NULL;
 	world_kill(2);
 	/* The node fails after 15 s: the bridge deadline, the grace period and a margin. */
-	world_beats(70);
+	world_run_beats(70);
 	assert_undisturbed(0);
-	world_beats(10);
+	world_run_beats(10);
 	assert_int_equal(kernel(0)->view.generation, 2);
 	assert_int_equal(kernel(0)->view.nr_members, 2);
 	assert_int_equal(kernel(0)->departed[0].nodeid, 3);
@@ -208,7 +208,7 @@ static void node_fails_after_grace_period(void **state)
 	/* The restarted daemon receives the eviction and immediately reports it to its kernel. */
 	world.nodes[2] = node;
 	world_start(2);
-	world_beats(5);
+	world_run_beats(5);
 	assert_int_equal(kernel(2)->evicted, VCS_LEAVE_FAILED + 1);
 	assert_false(kernel(2)->quorate);
 	assert_int_equal(kernel(2)->view.generation, 1);
@@ -230,11 +230,11 @@ static void crash_at_any_command_is_survived(void **state)
 				world_submit(n, 'a' + pass);
 				world_submit((n + 1) % 3, 'A' + pass);
 				world_drain();
-				world_beats(1);
+				world_run_beats(1);
 				world_start(n);
-				world_beats(4);
+				world_run_beats(4);
 			}
-			world_beats(5);
+			world_run_beats(5);
 			assert_same_msgs(8);
 			assert_int_equal(kernel(n)->view.generation, 1);
 			assert_true(kernel(n)->quorate);
@@ -257,7 +257,7 @@ static void enomem_causes_a_new_claim(void **state)
 			world_submit(n, 'a');
 			world_submit((n + 1) % 3, 'A');
 			world_drain();
-			world_beats(4);
+			world_run_beats(4);
 			assert_same_msgs(2);
 			assert_true(kernel(n)->quorate);
 			assert_int_equal(kernel(n)->nr_resumes, 1);
@@ -268,14 +268,14 @@ static void enomem_causes_a_new_claim(void **state)
 	world_form(1, false);
 	kernel(0)->fail_at = "DELIVER";
 	world_submit(0, 'a');
-	world_beats(4);
+	world_run_beats(4);
 	assert_same_msgs(1);
 	assert_int_equal(kernel(0)->nr_resumes, 1);
 
 	world_form(3, false);
 	kernel(1)->fail_at = "VIEW";
 	world_isolate(2);
-	world_beats(6);
+	world_run_beats(6);
 	assert_int_equal(kernel(1)->nr_resumes, 1);
 	assert_int_equal(kernel(1)->view.generation, 2);
 	assert_true(kernel(1)->quorate);
@@ -293,17 +293,17 @@ static void enoent_does_not_end_the_incarnation(void **state)
 		kernel(1)->fail_with = -ENOENT;
 		world_submit(1, 'a');
 		world_isolate(2);
-		world_beats(1);
+		world_run_beats(1);
 		assert_true(node_is_active(world.nodes[1]) ||
 			    node_is_reclaiming(world.nodes[1]));
-		world_beats(8);
+		world_run_beats(8);
 		assert_null(kernel(1)->fail_at);
 		assert_int_equal(kernel(1)->view.generation, 2);
 		assert_true(kernel(1)->quorate);
 	}
 	kernel(1)->fail_at = "PING";
 	kernel(1)->fail_with = -ENOPROTOOPT;
-	world_beats(1);
+	world_run_beats(1);
 	assert_false(node_is_reclaiming(world.nodes[1]));
 }
 
@@ -322,10 +322,10 @@ static void crash_in_batch_loses_no_message(void **state)
 			world.drop_type = 0;
 			kernel(n)->die_at = "DELIVER";
 			kernel(n)->die_after = after;
-			world_beats(2);
+			world_run_beats(2);
 			assert_int_equal(kernel(n)->nr_msgs, after);
 			world_start(n);
-			world_beats(10);
+			world_run_beats(10);
 			assert_same_msgs(4);
 			assert_undisturbed(n);
 		}
@@ -337,12 +337,12 @@ static void crash_at_view_loses_no_view(void **state)
 	world_form(3, false);
 	kernel(1)->die_at = "VIEW";
 	world_isolate(2);
-	world_beats(5);
+	world_run_beats(5);
 	assert_int_equal(kernel(0)->view.generation, 2);
 	assert_int_equal(kernel(1)->view.generation, 1);
 	/* The new daemon reports the view that was decided before its predecessor died. */
 	world_start(1);
-	world_beats(30);
+	world_run_beats(30);
 	assert_int_equal(kernel(1)->view.generation, 2);
 	assert_int_equal(kernel(1)->view.nr_members, 2);
 	assert_int_equal(kernel(1)->nr_views, 1);
@@ -354,11 +354,11 @@ static void crash_at_first_view_is_survived(void **state)
 {
 	world_make(3, false);
 	kernel(1)->die_at = "VIEW";
-	world_beats(30);
+	world_run_beats(30);
 	assert_int_equal(kernel(1)->view.generation, 0);
 	assert_int_equal(kernel(0)->view.generation, 1);
 	world_start(1);
-	world_beats(10);
+	world_run_beats(10);
 	assert_int_equal(kernel(1)->view.generation, 1);
 	assert_true(kernel(1)->quorate);
 }
@@ -373,9 +373,9 @@ static void lost_claim_does_not_prevent_forming(void **state)
 
 	for (beats = 1; beats < 25; beats++) {
 		world_make(3, false);
-		world_beats(beats);
+		world_run_beats(beats);
 		world_kill(0);
-		world_beats(50);
+		world_run_beats(50);
 		for (n = 0; n < 3; n++) {
 			assert_int_equal(kernel(n)->view.generation, 1);
 			assert_true(kernel(n)->quorate);
@@ -423,7 +423,7 @@ static void lost_checkpoint_causes_eviction(void **state)
 		k->view.generation += fault == 5;
 		k->position += fault == 6 ? 1 : fault == 7 ? -2 : 0;
 		world_start(1);
-		world_beats(1);
+		world_run_beats(1);
 		assert_int_equal(k->evicted, VCS_LEAVE_INCONSISTENT + 1);
 	}
 }
@@ -438,11 +438,11 @@ static void lost_checkpoint_while_forming_causes_eviction(void **state)
 	world_make(3, false);
 	world.drop_type = CMAN_MSG_FORM_ACCEPTED;
 	for (i = 0; i < 30 && !kernel(1)->stored_len; i++)
-		world_beats(1);
+		world_run_beats(1);
 	assert_int_not_equal(kernel(1)->stored_len, 0);
 	kernel(1)->stored[0]++;
 	world_start(1);
-	world_beats(1);
+	world_run_beats(1);
 	assert_int_equal(kernel(1)->evicted, VCS_LEAVE_INCONSISTENT + 1);
 }
 
@@ -466,7 +466,7 @@ static void corrupt_checkpoint_is_survived(void **state)
 		kernel(1)->stored[i % len] ^= 1 << (i % 8);
 		kernel(1)->evicted = 0;
 		world_start(1);
-		world_beats(1);
+		world_run_beats(1);
 		assert_true(kernel(1)->evicted ||
 			    world.nodes[1]->phase == NODE_ACTIVE ||
 			    world.nodes[1]->phase == NODE_UNCLAIMED);
@@ -480,14 +480,14 @@ static void lost_node_is_evicted(void **state)
 	world_isolate(2);
 	/* The minority loses quorum immediately. */
 	assert_false(kernel(2)->quorate);
-	world_beats(5);
+	world_run_beats(5);
 	assert_int_equal(kernel(0)->view.generation, 2);
 	assert_int_equal(kernel(1)->view.nr_members, 2);
 	assert_true(kernel(1)->quorate);
 	assert_int_equal(kernel(2)->view.generation, 1);
 	/* The partition heals, and the node learns of its eviction. */
 	memset(world.blocked, 0, sizeof(world.blocked));
-	world_beats(3);
+	world_run_beats(3);
 	assert_int_equal(kernel(2)->evicted, VCS_LEAVE_FAILED + 1);
 }
 
@@ -504,7 +504,7 @@ static void accepted_value_survives_the_coordinator(void **state)
 	assert_int_equal(kernel(2)->view.generation, 1);
 	world_isolate(0);
 	world.drop_type = 0;
-	world_beats(8);
+	world_run_beats(8);
 	for (n = 1; n < 3; n++) {
 		assert_int_equal(kernel(n)->view.generation, 2);
 		assert_int_equal(kernel(n)->departed[0].nodeid, 1);
@@ -519,16 +519,16 @@ static void stale_messages_are_discarded(void **state)
 	world_submit(1, 'x');
 	world_drain();
 	world_isolate(2);
-	world_beats(5);
+	world_run_beats(5);
 	assert_int_equal(kernel(1)->view.generation, 2);
 	world.drop_type = 0;
 	/* A late SUBMIT from the old view is discarded as well. */
 	node_ops.submit(kernel(1), 99, 1, "x", 2, world.nodes[1]);
-	world_beats(5);
+	world_run_beats(5);
 	assert_int_equal(kernel(1)->nr_msgs, 0);
 	world_submit(1, 'y');
 	world_drain();
-	world_beats(2);
+	world_run_beats(2);
 	assert_int_equal(kernel(0)->nr_msgs, kernel(1)->nr_msgs);
 	assert_int_equal(kernel(1)->nr_requests, 0);
 	assert_int_equal(kernel(1)->nr_msgs, 1);
@@ -539,7 +539,7 @@ static void two_node_view_waits_for_the_fence(void **state)
 {
 	world_form(2, true);
 	world_isolate(1);
-	world_beats(3);
+	world_run_beats(3);
 	assert_false(kernel(0)->quorate);
 	assert_int_equal(kernel(0)->fence_nodeid, 2);
 	assert_int_equal(kernel(0)->fence_delay_ms, 0);
@@ -548,20 +548,20 @@ static void two_node_view_waits_for_the_fence(void **state)
 	assert_int_not_equal(kernel(1)->fence_delay_ms, 0);
 	assert_int_equal(kernel(0)->view.generation, 1);
 	/* An unknown result is not a success. */
-	world_fenced(0, VCS_FENCE_UNKNOWN);
+	world_deliver_fence_result(0, VCS_FENCE_UNKNOWN);
 	assert_int_equal(kernel(0)->nr_results, 1);
-	world_beats(60);
+	world_run_beats(60);
 	assert_int_equal(kernel(0)->view.generation, 1);
 	assert_int_not_equal(kernel(0)->fence_cookie, 0);
 	/* A new daemon ignores the result of its predecessor's request. */
 	world_start(0);
-	world_beats(1);
-	world_fenced(0, VCS_FENCE_SUCCESS);
+	world_run_beats(1);
+	world_deliver_fence_result(0, VCS_FENCE_SUCCESS);
 	assert_int_equal(kernel(0)->view.generation, 1);
-	world_beats(80);
+	world_run_beats(80);
 	assert_int_not_equal(kernel(0)->fence_cookie, 0);
-	world_fenced(0, VCS_FENCE_SUCCESS);
-	world_beats(2);
+	world_deliver_fence_result(0, VCS_FENCE_SUCCESS);
+	world_run_beats(2);
 	assert_int_equal(kernel(0)->view.generation, 2);
 	assert_int_equal(kernel(0)->view.nr_members, 1);
 	assert_true(kernel(0)->quorate);
@@ -577,7 +577,7 @@ static void quorum_follows_corosync(void **state)
 	node_set_corosync_quorate(world.nodes[0], false);
 	assert_int_not_equal(world.nodes[0]->sm.quorate.seq, seq);
 	assert_false(kernel(0)->quorate);
-	world_beats(3);
+	world_run_beats(3);
 	assert_false(kernel(0)->quorate);
 	node_set_corosync_quorate(world.nodes[0], true);
 	assert_true(kernel(0)->quorate);
@@ -592,11 +592,11 @@ static void node_with_broken_corosync_is_fenced(void **state)
 	world_form(2, true);
 	node_set_corosync_quorate(world.nodes[0], false);
 	world_isolate(1);
-	world_beats(20);
+	world_run_beats(20);
 	assert_int_equal(kernel(0)->fence_nodeid, 0);
 	assert_int_equal(kernel(1)->fence_nodeid, 1);
-	world_fenced(1, VCS_FENCE_SUCCESS);
-	world_beats(2);
+	world_deliver_fence_result(1, VCS_FENCE_SUCCESS);
+	world_run_beats(2);
 	assert_int_equal(kernel(1)->view.generation, 2);
 	assert_true(kernel(1)->quorate);
 	assert_int_equal(kernel(0)->view.generation, 1);
@@ -615,14 +615,14 @@ static void full_partition_heals_without_eviction(void **state)
 		node_set_corosync_quorate(world.nodes[n], false);
 	for (n = 0; n < 3; n++)
 		world_isolate(n);
-	world_beats(10);
+	world_run_beats(10);
 	world.blocked[0] = BIT_ULL(2);
 	world.blocked[1] = BIT_ULL(2);
-	world_beats(10);
+	world_run_beats(10);
 	memset(world.blocked, 0, sizeof(world.blocked));
 	for (n = 0; n < 3; n++)
 		node_set_corosync_quorate(world.nodes[n], true);
-	world_beats(20);
+	world_run_beats(20);
 	for (n = 0; n < 3; n++) {
 		assert_int_equal(kernel(n)->view.generation, 1);
 		assert_int_equal(kernel(n)->evicted, 0);
@@ -630,7 +630,7 @@ static void full_partition_heals_without_eviction(void **state)
 	}
 	/* A node that stays away is removed. */
 	world_isolate(2);
-	world_beats(3);
+	world_run_beats(3);
 	assert_int_equal(kernel(0)->view.generation, 2);
 }
 
@@ -651,7 +651,7 @@ static void crash_before_resume_loses_no_message(void **state)
 	world_drain();
 	assert_true(kernel(2)->suspended);
 	world_start(2);
-	world_beats(10);
+	world_run_beats(10);
 	assert_same_msgs(2);
 	assert_undisturbed(2);
 }
@@ -663,7 +663,7 @@ static void quorum_reason_names_the_cause(void **state)
 	assert_non_null(strstr(kernel(0)->quorum_reason, "corosync"));
 	world_isolate(1);
 	world_isolate(2);
-	world_beats(3);
+	world_run_beats(3);
 	assert_null(strstr(kernel(0)->quorum_reason, "corosync"));
 	assert_non_null(strstr(kernel(0)->quorum_reason, "unreachable: {node 2,3}"));
 }
@@ -672,11 +672,11 @@ static void join_waits_for_corosync(void **state)
 {
 	world_make(3, false);
 	world.no_corosync = true;
-	world_beats(5);
+	world_run_beats(5);
 	assert_int_equal(world.nodes[0]->phase, NODE_IDLE);
 	assert_int_equal(kernel(0)->join_error, 0);
 	world.no_corosync = false;
-	world_beats(30);
+	world_run_beats(30);
 	assert_int_equal(kernel(0)->view.generation, 1);
 }
 
@@ -689,7 +689,7 @@ static void overrun_causes_a_new_claim(void **state)
 	kernel(1)->die_at = NULL;
 	assert_int_equal(world.nodes[1]->phase, NODE_UNCLAIMED);
 	assert_true(node_is_reclaiming(world.nodes[1]));
-	world_beats(5);
+	world_run_beats(5);
 	assert_int_equal(kernel(1)->nr_resumes, 1);
 	assert_undisturbed(1);
 }
@@ -697,7 +697,7 @@ static void overrun_causes_a_new_claim(void **state)
 static void invalid_two_node_is_refused(void **state)
 {
 	world_make(1, true);
-	world_beats(2);
+	world_run_beats(2);
 	assert_int_equal(kernel(0)->join_error, -EINVAL);
 	assert_non_null(strstr(kernel(0)->join_text, "two_node"));
 }
@@ -710,17 +710,17 @@ static void node_with_stalled_corosync_does_not_fence(void **state)
 {
 	world_form(2, true);
 	world.blocked[0] = BIT_ULL(0);
-	world_beats(6);
+	world_run_beats(6);
 	world_isolate(1);
-	world_beats(20);
+	world_run_beats(20);
 	assert_int_equal(kernel(0)->fence_nodeid, 0);
 	node_set_corosync_quorate(world.nodes[0], false);
 	world.blocked[0] &= ~BIT_ULL(0);
-	world_beats(20);
+	world_run_beats(20);
 	node_set_corosync_quorate(world.nodes[0], true);
-	world_beats(DEAD_THRESHOLD - 1);
+	world_run_beats(DEAD_THRESHOLD - 1);
 	assert_int_equal(kernel(0)->fence_nodeid, 0);
-	world_beats(20);
+	world_run_beats(20);
 	assert_int_equal(kernel(0)->fence_nodeid, 2);
 }
 
@@ -730,7 +730,7 @@ static void refused_fence_is_no_success(void **state)
 	world_form(2, true);
 	kernel(0)->fail_at = "FENCE";
 	world_isolate(1);
-	world_beats(60);
+	world_run_beats(60);
 	assert_null(kernel(0)->fail_at);
 	assert_int_equal(kernel(0)->view.generation, 1);
 }
@@ -748,7 +748,7 @@ static void clone_does_not_count_as_fenced(void **state)
 	for (u32 mounted = 0; mounted < 2; mounted++) {
 		world_form(3, false);
 		world_isolate(2);
-		world_beats(30);
+		world_run_beats(30);
 		assert_int_equal(kernel(0)->view.nr_fenced, 0);
 		world_rejoin(2, 302);
 		kernel(2)->mounted = mounted;
@@ -756,7 +756,7 @@ static void clone_does_not_count_as_fenced(void **state)
 			kernel(2)->prev_incarnation = 0;
 		world_start(2);
 		memset(world.blocked, 0, sizeof(world.blocked));
-		world_beats(30);
+		world_run_beats(30);
 		assert_int_equal(kernel(0)->members[2].incarnation, 302);
 		assert_int_equal(kernel(0)->join_nodeid, 3);
 		assert_false(kernel(0)->join_prev_fenced);
@@ -790,7 +790,7 @@ static void new_daemon_keeps_the_options(void **state)
 		memcpy(&before, config, sizeof(before));
 		world_submit(0, 'x');
 		world_start(0);
-		world_beats(1);
+		world_run_beats(1);
 		assert_memory_equal(config, &before, sizeof(before));
 	}
 }
@@ -804,11 +804,11 @@ static void resume_does_not_imply_quorum(void **state)
 	for (u32 isolated = 0; isolated < 2; isolated++) {
 		world_form(3, false);
 		kernel(0)->fail_at = "PING";
-		world_beats(1);
+		world_run_beats(1);
 		world.blocked[1] = isolated;
 		world.blocked[2] = isolated;
 		node_set_corosync_quorate(world.nodes[0], isolated);
-		world_beats(30);
+		world_run_beats(30);
 		node_set_corosync_quorate(world.nodes[0], isolated);
 		assert_false(kernel(0)->suspended || kernel(0)->quorate);
 	}

@@ -70,7 +70,7 @@ static void power_on(u32 n)
 static void leave_and_power_off(u32 n)
 {
 	world_leave(n, VCS_UB_HOW_CLEAN);
-	world_beats(10);
+	world_run_beats(10);
 	power_off(n);
 }
 
@@ -90,9 +90,9 @@ static void grow_to_four(void)
 {
 	world_form(3, false);
 	reload(0xf, 0xf);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	power_on(3);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_quorate(0xf, 4);
 }
 
@@ -103,7 +103,7 @@ static void node_is_added_and_removed(void **state)
 	assert_logged(0, "nodelist version 2 matches corosync.conf");
 	leave_and_power_off(3);
 	reload(0x7, 0x7);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_quorate(0x7, 3);
 	assert_int_equal(world.nodes[0]->sm.all, 0x7);
 	assert_int_equal(stored_version(0), 6);
@@ -113,12 +113,12 @@ static void node_is_added_and_removed(void **state)
 	 * again.
 	 */
 	power_on(3);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_quorate(0x7, 3);
 	assert_logged(3, "this node was removed");
 	assert_int_equal(stored_version(3), 6);
 	reload(0x7, 0xf);
-	world_beats(2 * ENOUGH);
+	world_run_beats(2 * ENOUGH);
 	assert_quorate(0xf, 4);
 }
 
@@ -127,18 +127,18 @@ static void change_waits_for_all_members(void **state)
 {
 	world_form(3, false);
 	reload(0xb, 0xf);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_logged(0, "waiting for node 3 to load the same corosync.conf");
 	reload(0x4, 0x17);
 	power_on(3);
-	world_beats(5 * ENOUGH);
+	world_run_beats(5 * ENOUGH);
 	assert_int_equal(kernel(0)->nr_views, 0);
 	assert_logged(3, "waiting to be added");
 	reload(0x4, 0xf);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_quorate(0xf, 4);
 	reload(0x1, 0x7);
-	world_beats(5 * ENOUGH);
+	world_run_beats(5 * ENOUGH);
 	assert_int_equal(active_version(0), 2);
 }
 
@@ -147,11 +147,11 @@ static void reverted_change_is_not_made(void **state)
 {
 	world_form(3, false);
 	reload(0x4, 0xf);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	reload(0x4, 0x7);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	reload(0x3, 0xf);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_int_equal(active_version(0), 0);
 }
 
@@ -160,7 +160,7 @@ static void unknown_node_is_refused(void **state)
 	world_form(3, false);
 	reload(0x8, 0xf);
 	power_on(3);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_non_null(strstr(kernel(3)->join_text, "nodelist or grace= differs"));
 }
 
@@ -171,19 +171,19 @@ static void removal_waits_for_the_fence(void **state)
 
 	grow_to_four();
 	reload(0xf, 0x7);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_quorate(0xf, 3);
 	assert_logged(0, "waiting for node 4 to leave");
 	for (n = 0; n < 3; n++)
 		kernel(n)->block_join = true;
 	power_off(3);
 	world_isolate(3);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_logged(0, "waiting for node 4 to be fenced");
 	assert_false(kernel(0)->join_prev_fenced);
 	assert_int_equal(world.nodes[0]->sm.all, 0xf);
 	kernel(1)->block_join = false;
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_int_equal(world.nodes[0]->sm.all, 0x7);
 }
 
@@ -195,16 +195,16 @@ static void votes_and_two_node_can_change(void **state)
 	for (n = 0; n < 3; n++)
 		host(n)->extra_votes[2] = 2;
 	reload(0x7, 0x7);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_quorate(0x7, 5);
 	host(0)->two_node = true;
 	host(1)->two_node = true;
 	host(2)->two_node = true;
 	reload(0x7, 0x3);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_int_equal(kernel(0)->view.quorum, 2);
 	leave_and_power_off(2);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_quorate(0x3, 2);
 	assert_int_equal(kernel(0)->view.quorum, 1);
 }
@@ -218,10 +218,10 @@ static void joint_configuration_is_not_two_node(void **state)
 	for (n = 0; n < 3; n++)
 		host(n)->two_node = true;
 	reload(0x7, 0x3);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	host(1)->disk_err = -EINPROGRESS;
 	leave_and_power_off(2);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_int_equal(active_version(0), 3);
 	assert_int_equal(kernel(0)->view.quorum, 2);
 }
@@ -232,7 +232,7 @@ static void two_node_must_match(void **state)
 	leave_and_power_off(2);
 	host(0)->two_node = true;
 	reload(0x3, 0x3);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_int_equal(active_version(0), 0);
 	assert_logged(0, "waiting for node 2 to load the same corosync.conf");
 }
@@ -247,11 +247,11 @@ static void single_node_grows_to_two(void **state)
 	host(0)->two_node = true;
 	host(1)->two_node = true;
 	reload(0x3, 0x3);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_quorate(0x1, 1);
 	assert_logged(0, "waiting for more nodes to join");
 	power_on(1);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_quorate(0x3, 2);
 	assert_int_equal(kernel(0)->view.quorum, 1);
 }
@@ -261,10 +261,10 @@ static void change_waits_until_stored(void **state)
 {
 	world_form(3, false);
 	reload(0x7, 0xf);
-	world_beats(3);
+	world_run_beats(3);
 	host(1)->disk_err = -ENOSPC;
 	host(2)->disk_err = -EINPROGRESS;
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_int_equal(active_version(0), 1);
 	assert_logged(0, "waiting for node 2,3 to store the nodelist");
 	assert_logged(1, "the file: No space left");
@@ -273,7 +273,7 @@ static void change_waits_until_stored(void **state)
 	assert_int_equal(kernel(2)->nr_msgs, 1);
 	host(1)->disk_err = 0;
 	host(2)->disk_err = 0;
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_int_equal(stored_version(1), 2);
 }
 
@@ -288,15 +288,15 @@ static void late_write_is_repeated(void **state)
 	host(1)->extra_votes[0] = 1;
 	host(2)->extra_votes[0] = 1;
 	reload(0x7, 0x7);
-	world_beats(3);
+	world_run_beats(3);
 	host(2)->disk_err = -EINPROGRESS;
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_int_equal(active_version(2), 2);
 	host(2)->disk_err = 0;
-	world_beats(1);
+	world_run_beats(1);
 	assert_int_equal(stored_version(2), 1);
 	assert_true(world.nodes[2]->sm.reconfig.stored <= 2);
-	world_beats(1);
+	world_run_beats(1);
 	assert_int_equal(stored_version(2), 2);
 }
 
@@ -315,10 +315,10 @@ static void offline_node_catches_up(void **state)
 		for (n = 0; n < 4; n++)
 			host(n)->extra_votes[0] = 1;
 		reload(0xb, 0xf);
-		world_beats(ENOUGH);
+		world_run_beats(ENOUGH);
 		reload(0x4, kind & 2 ? 0x1f : 0x7);
 		power_on(2);
-		world_beats(ENOUGH);
+		world_run_beats(ENOUGH);
 		assert_quorate(0xf, 5);
 		assert_int_equal(stored_version(2), 4);
 	}
@@ -335,7 +335,7 @@ static void stored_nodelist_overrides_corosync(void **state)
 	reload(0x3, 0x7);
 	power_on(0);
 	power_on(1);
-	world_beats(700);
+	world_run_beats(700);
 	assert_int_equal(kernel(0)->view.generation, 0);
 }
 
@@ -354,7 +354,7 @@ static void node_without_file_rejects_old_nodelist(void **state)
 	reload(0x4, 0x1f);
 	for (n = 0; n < 3; n++)
 		power_on(n);
-	world_beats(700);
+	world_run_beats(700);
 	assert_int_equal(kernel(0)->view.generation, 0);
 	assert_logged(2, "lacks nodes from corosync.conf");
 }
@@ -372,7 +372,7 @@ static void node_keeps_nodelist_after_responding(void **state)
 	node_tick(world.nodes[3], 0);
 	node_dispatch(world.nodes[3]);
 	world.nodes[3]->sm.join.nr_responses = 1;
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_int_equal(active_version(3), 0);
 }
 
@@ -397,13 +397,13 @@ static void node_without_file_ignores_stale_member(void **state)
 	for (n = 0; n < WORLD_NODES; n++)
 		host(n)->extra_votes[1] = 1;
 	reload(0x7, 0x7);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	world_isolate(0);
 	reload(0x1e, 0x1f);
 	power_on(3);
 	power_on(4);
 	partition_nodes(0x1);
-	world_beats(5 * ENOUGH);
+	world_run_beats(5 * ENOUGH);
 	assert_quorate(0x1e, 6);
 	host(1)->len = 0;
 	power_on(1);
@@ -412,7 +412,7 @@ static void node_without_file_ignores_stale_member(void **state)
 	 */
 	world.nodes[1]->sync.quorate = cman_bit(0);
 	partition_nodes(0x3);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_int_not_equal(active_version(1), active_version(0));
 }
 
@@ -426,10 +426,10 @@ static void full_disk_and_failure_keep_quorum(void **state)
 	host(2)->disk_err = -ENOSPC;
 	reload(0xf, 0xf);
 	power_on(3);
-	world_beats(5 * ENOUGH);
+	world_run_beats(5 * ENOUGH);
 	power_off(2);
 	world_isolate(2);
-	world_beats(5 * ENOUGH);
+	world_run_beats(5 * ENOUGH);
 	assert_true(kernel(0)->quorate);
 }
 
@@ -439,13 +439,13 @@ static void sole_survivor_logs_wait_cause(void **state)
 	world_form(2, true);
 	power_off(1);
 	world_isolate(1);
-	world_beats(3 * ENOUGH);
-	world_fenced(0, VCS_FENCE_SUCCESS);
-	world_beats(ENOUGH);
+	world_run_beats(3 * ENOUGH);
+	world_deliver_fence_result(0, VCS_FENCE_SUCCESS);
+	world_run_beats(ENOUGH);
 	assert_quorate(0x1, 2);
 	host(0)->two_node = true;
 	reload(0x1, 0x5);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_logged(0, "waiting for the second node");
 }
 
@@ -454,12 +454,12 @@ static void node_without_file_logs_wait_cause(void **state)
 	u32 n;
 
 	world_form(3, false);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	reload(0x7, 0xf);
 	host(2)->len = 0;
 	for (n = 0; n < 3; n++)
 		power_on(n);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_logged(2, "differs from corosync.conf: run vcsctl cluster leave");
 }
 
@@ -471,7 +471,7 @@ static void cold_start_excludes_other_grace(void **state)
 	for (n = 0; n < 4; n++)
 		power_on(n);
 	kernel(3)->grace_ms = 20000;
-	world_beats(20 * ENOUGH);
+	world_run_beats(20 * ENOUGH);
 	assert_logged(0, "node 4 has a different grace=");
 	assert_int_equal(kernel(0)->view.nr_members, 3);
 }
@@ -484,7 +484,7 @@ static void change_while_all_are_off_is_applied(void **state)
 	reload(0xf, 0xf);
 	for (n = 0; n < 4; n++)
 		power_on(n);
-	world_beats(2 * ENOUGH);
+	world_run_beats(2 * ENOUGH);
 	assert_quorate(0xf, 4);
 	assert_int_equal(active_version(3), 2);
 }
@@ -494,10 +494,10 @@ static void removed_file_is_stored_again(void **state)
 {
 	grow_to_four();
 	world_leave(3, VCS_UB_HOW_CLEAN);
-	world_beats(10);
+	world_run_beats(10);
 	host(3)->len = 0;
 	world_rejoin(3, world.now);
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_quorate(0xf, 4);
 	assert_int_equal(stored_version(3), 2);
 }
@@ -517,14 +517,14 @@ static void damaged_file_fails_the_join(void **state)
 	}
 	host(3)->len--;
 	power_on(3);
-	world_beats(2);
+	world_run_beats(2);
 	assert_non_null(strstr(kernel(3)->join_text, "the file: file is corrupt"));
 
 	/* A file that cannot be read is not a missing file. */
 	host(3)->len = 0;
 	host(3)->disk_err = -EIO;
 	power_on(3);
-	world_beats(2);
+	world_run_beats(2);
 	assert_int_equal(kernel(3)->join_error, -EIO);
 }
 
@@ -534,7 +534,7 @@ static void rejoin_with_other_grace_is_refused(void **state)
 	leave_and_power_off(3);
 	power_on(3);
 	kernel(3)->grace_ms = 2 * WORLD_GRACE_MS;
-	world_beats(ENOUGH);
+	world_run_beats(ENOUGH);
 	assert_non_null(strstr(kernel(3)->join_text, "grace= differs"));
 }
 
@@ -553,7 +553,7 @@ static void change_survives_daemon_crash(void **state)
 			kernel(n)->die_at = cmds[cmd];
 			kernel(n)->die_after = step / 4;
 			for (beat = 0; beat < 2 * ENOUGH; beat++) {
-				world_beats(1);
+				world_run_beats(1);
 				if (cmd ? kernel(n)->die_at && world.claimed[n] > 1 :
 					  beat == step / 4)
 					world_start(n);

@@ -363,7 +363,7 @@ static void env_save(void *arg, const u8 *data, size_t len)
 	host->next_len = len;
 }
 
-static int env_saved(void *arg)
+static int env_finish_save(void *arg)
 {
 	struct world_host *host = host_of(arg);
 
@@ -374,7 +374,7 @@ static int env_saved(void *arg)
 	return 0;
 }
 
-static bool env_conf(void *arg, struct corosync_conf *conf)
+static bool env_read_conf(void *arg, struct corosync_conf *conf)
 {
 	const struct vcs_bridge *kernel = arg;
 	const struct world_host *host = host_of(kernel);
@@ -411,7 +411,7 @@ static void env_log(void *arg, const char *text)
 		fprintf(stderr, "time %llu, node %u: %s\n", world.now, kernel->nodeid, text);
 }
 
-static void env_claimed(void *arg)
+static void env_count_claim(void *arg)
 {
 	const struct vcs_bridge *kernel = arg;
 
@@ -481,14 +481,14 @@ void world_start(u32 n)
 		.send = env_send,
 		.now_ms = env_now,
 		.random = env_random,
-		.conf = env_conf,
+		.conf = env_read_conf,
 		.address = env_address,
 		.load = env_load,
 		.save = env_save,
-		.saved = env_saved,
+		.saved = env_finish_save,
 		.file = "the file",
 		.log = env_log,
-		.claimed = env_claimed,
+		.claimed = env_count_claim,
 		.arg = kernel,
 	};
 
@@ -503,7 +503,7 @@ void world_start(u32 n)
 	node_set_corosync_quorate(world.nodes[n], true);
 }
 
-void world_beats(u32 nr)
+void world_run_beats(u32 nr)
 {
 	u32 n;
 
@@ -547,7 +547,7 @@ void world_form(u32 nr, bool two_node)
 
 	world_make(nr, two_node);
 	/* A node that is alone in its nodelist listens for a minute before it forms a cluster. */
-	world_beats(nr > 1 ? 30 : 700);
+	world_run_beats(nr > 1 ? 30 : 700);
 	for (n = 0; n < nr; n++) {
 		assert_int_equal(world.kernels[n].view.generation, 1);
 		assert_int_equal(world.kernels[n].view.nr_members, nr);
@@ -582,7 +582,7 @@ void world_submit(u32 n, u8 byte)
 	node_flush(world.nodes[n]);
 }
 
-void world_fenced(u32 n, enum vcs_fence_result result)
+void world_deliver_fence_result(u32 n, enum vcs_fence_result result)
 {
 	struct vcs_bridge *kernel = &world.kernels[n];
 	struct vcs_bridge_fenced fenced = {

@@ -115,7 +115,7 @@ static inline struct vcs_bridge *kernel(u32 n)
 void world_make(u32 nr, bool two_node);
 /* Like world_make(), but also runs the nodes until they have formed one quorate view. */
 void world_form(u32 nr, bool two_node);
-void world_beats(u32 nr);
+void world_run_beats(u32 nr);
 /* Starts or restarts the daemon. */
 void world_start(u32 n);
 /* Kills the daemon, which suspends the cluster in its kernel. */
@@ -123,7 +123,7 @@ void world_kill(u32 n);
 void world_submit(u32 n, u8 byte);
 /* Like world_submit(), but does not dispatch or flush, so the message is not sent yet. */
 void world_queue(u32 n, u8 byte);
-void world_fenced(u32 n, enum vcs_fence_result result);
+void world_deliver_fence_result(u32 n, enum vcs_fence_result result);
 u64 world_leave(u32 n, enum vcs_ub_how how);
 /* Partitions node @n from all other nodes. */
 void world_isolate(u32 n);

@@ -212,7 +212,7 @@ static int dump_conns(struct tcp_conn *conns, size_t max)
 	return tcp_conns_dump(peers, 2, conns, max);
 }
 
-static int is_stalled(struct tcp_conn *conn)
+static int find_stalled_conn(struct tcp_conn *conn)
 {
 	return dump_conns(conn, 1) && conn->stalled;
 }
@@ -221,7 +221,7 @@ static int await_stall(struct tcp_conn *conn)
 {
 	int i;
 
-	for (i = 0; i < 50 && !is_stalled(conn); i++)
+	for (i = 0; i < 50 && !find_stalled_conn(conn); i++)
 		usleep(100000);
 	return i;
 }
@@ -235,7 +235,7 @@ static void test_stalled_connection_is_reset(void **state)
 
 	listen_on_peer(PEER);
 	fd = connect_to_peer();
-	assert_int_equal(is_stalled(&conn), 0);
+	assert_int_equal(find_stalled_conn(&conn), 0);
 	run_in(peer_ns, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
 	assert_int_equal(send(fd, "", 1, 0), 1);
 	assert_in_range(await_stall(&conn), 5, 30);
@@ -245,7 +245,7 @@ static void test_stalled_connection_is_reset(void **state)
 	assert_int_equal(tcp_conn_reset(&conn), 0);
 	assert_int_equal(send(fd, "", 1, MSG_NOSIGNAL), -1);
 	assert_int_equal(errno, ECONNABORTED);
-	assert_int_equal(is_stalled(&conn), 0);
+	assert_int_equal(find_stalled_conn(&conn), 0);
 	close(fd);
 }
 

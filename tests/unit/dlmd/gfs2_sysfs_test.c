@@ -79,7 +79,7 @@ bool __wrap_configfs_rmdir(const char *path)
 	return record("-%s ", strrchr(path, '/') + 1);
 }
 
-static enum gfs2_lock_state lock_state(struct gfs2 state)
+static enum gfs2_lock_state poll_lock_state(struct gfs2 state)
 {
 	fs = state;
 	return gfs2_poll_block_state("alpha", "data");
@@ -87,13 +87,13 @@ static enum gfs2_lock_state lock_state(struct gfs2 state)
 
 static void test_lock_state_follows_sysfs(void **state)
 {
-	assert_int_equal(lock_state((struct gfs2){ .checked = true }), GFS2_LOCKS_RECOVERED);
-	assert_int_equal(lock_state((struct gfs2){ .checked = true, .blocked = true }),
+	assert_int_equal(poll_lock_state((struct gfs2){ .checked = true }), GFS2_LOCKS_RECOVERED);
+	assert_int_equal(poll_lock_state((struct gfs2){ .checked = true, .blocked = true }),
 			 GFS2_LOCKS_BLOCKED);
-	assert_int_equal(lock_state((struct gfs2){ .checked = true, .withdrawn = true }),
+	assert_int_equal(poll_lock_state((struct gfs2){ .checked = true, .withdrawn = true }),
 			 GFS2_LOCKS_UNBLOCKED);
-	assert_int_equal(lock_state((struct gfs2){ .no_journal = true }), GFS2_LOCKS_BLOCKED);
-	assert_int_equal(lock_state((struct gfs2){ .checked = false }), GFS2_LOCKS_UNBLOCKED);
+	assert_int_equal(poll_lock_state((struct gfs2){ .no_journal = true }), GFS2_LOCKS_BLOCKED);
+	assert_int_equal(poll_lock_state((struct gfs2){ .checked = false }), GFS2_LOCKS_UNBLOCKED);
 }
 
 static void test_only_joined_mount_waits_for_replay(void **state)

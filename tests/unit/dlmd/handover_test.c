@@ -34,7 +34,7 @@ static void write_state(struct handover *h)
 	fflush(h->file);
 }
 
-static bool is_complete(int fd, struct state *state)
+static bool try_load_state(int fd, struct state *state)
 {
 	struct handover h;
 
@@ -44,11 +44,11 @@ static bool is_complete(int fd, struct state *state)
 	return handover_is_complete(&h);
 }
 
-static bool read_state(int fd)
+static bool load_and_verify_state(int fd)
 {
 	struct state state;
 
-	return is_complete(fd, &state) && state.number == expected.number &&
+	return try_load_state(fd, &state) && state.number == expected.number &&
 	       !strcmp(state.text, expected.text);
 }
 
@@ -57,7 +57,7 @@ static void complete_state_is_accepted(void **state)
 	struct handover h;
 
 	write_state(&h);
-	assert_true(read_state(dup(fileno(h.file))));
+	assert_true(load_and_verify_state(dup(fileno(h.file))));
 	fclose(h.file);
 }
 
@@ -69,7 +69,7 @@ static void truncated_state_is_refused(void **state)
 	write_state(&h);
 	for (len = ftell(h.file) - 1; len >= 0; len--) {
 		assert_int_equal(ftruncate(fileno(h.file), len), 0);
-		assert_false(read_state(dup(fileno(h.file))));
+		assert_false(load_and_verify_state(dup(fileno(h.file))));
 	}
 	fclose(h.file);
 }
@@ -81,7 +81,7 @@ static void trailing_data_is_refused(void **state)
 	write_state(&h);
 	fputc(0, h.file);
 	fflush(h.file);
-	assert_false(read_state(dup(fileno(h.file))));
+	assert_false(load_and_verify_state(dup(fileno(h.file))));
 	fclose(h.file);
 }
 
@@ -95,7 +95,7 @@ static void other_layout_is_refused(void **state)
 	SAVE_OR_RESTORE(&h, reordered.text);
 	SAVE_OR_RESTORE(&h, reordered.number);
 	fflush(h.file);
-	assert_false(is_complete(dup(fileno(h.file)), &read));
+	assert_false(try_load_state(dup(fileno(h.file)), &read));
 	fclose(h.file);
 }
 
@@ -136,7 +136,7 @@ static int try_state(int fd)
 		abort();
 	if (!strcmp(try_mode, "hangs"))
 		pause();
-	return strcmp(try_mode, "passes") || !read_state(fd);
+	return strcmp(try_mode, "passes") || !load_and_verify_state(fd);
 }
 
 int main(int argc, char **argv)
@@ -152,6 +152,6 @@ int main(int argc, char **argv)
 	if (argc == 4 && !strcmp(argv[1], "--try"))
 		return try_state(atoi(argv[2]));
 	if (argc == 5 && !strcmp(argv[2], "--state"))
-		return read_state(atoi(argv[3])) ? TOOK_OVER : 1;
+		return load_and_verify_state(atoi(argv[3])) ? TOOK_OVER : 1;
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -157,7 +157,7 @@ static struct log {
 	uint64_t sequence;
 } log_of[JOURNALS];
 
-static void *next_block(struct log *log)
+static void *log_alloc_block(struct log *log)
 {
 	unsigned int at = log->at;
 
@@ -179,7 +179,7 @@ static uint32_t crc32c(const uint8_t *data, const uint8_t *end)
 static struct gfs2_log_header *write_header(struct log *log, uint32_t flags)
 {
 	unsigned int at = log->at;
-	struct gfs2_log_header *header = make_meta(next_block(log), GFS2_METATYPE_LH,
+	struct gfs2_log_header *header = make_meta(log_alloc_block(log), GFS2_METATYPE_LH,
 						   GFS2_FORMAT_LH);
 
 	header->lh_sequence = htobe64(log->sequence++);
@@ -197,7 +197,7 @@ static struct gfs2_log_header *write_header(struct log *log, uint32_t flags)
 static struct gfs2_log_descriptor *add_descriptor(struct log *log, uint32_t type,
 						  uint32_t length, uint32_t count)
 {
-	struct gfs2_log_descriptor *descriptor = make_meta(next_block(log),
+	struct gfs2_log_descriptor *descriptor = make_meta(log_alloc_block(log),
 							   GFS2_METATYPE_LD,
 							   GFS2_FORMAT_LD);
 
@@ -240,7 +240,7 @@ static void write_blocks(struct log *log, bool is_meta, unsigned int count)
 
 	for (i = 0; i < count; i++) {
 		file = random_file(log);
-		block = next_block(log);
+		block = log_alloc_block(log);
 		fill_block(model[file], is_meta);
 		memcpy(block, model[file], SIZE);
 		*number++ = htobe64(file);
@@ -264,7 +264,7 @@ static void write_revokes(struct log *log, unsigned int count)
 
 	for (; count; count--, offset += 8) {
 		if (offset + 8 > SIZE) {
-			block = make_meta(next_block(log), GFS2_METATYPE_LB, GFS2_FORMAT_LB);
+			block = make_meta(log_alloc_block(log), GFS2_METATYPE_LB, GFS2_FORMAT_LB);
 			offset = sizeof(struct gfs2_meta_header);
 		}
 		/* Most revokes are for blocks that are no longer in the log. */
@@ -345,7 +345,7 @@ static void make_filesystem(void)
 }
 
 /* Converts the journal index to a hashed directory, with a leaf for each journal. */
-static struct gfs2_dinode *hash_index(void)
+static struct gfs2_dinode *make_hashed_index(void)
 {
 	struct gfs2_dinode *inode = make_inode(INDEX, S_IFDIR | 0700);
 	const unsigned int nr_slots = SIZE / 2 / sizeof(__be64);
@@ -456,13 +456,13 @@ static void test_hashed_index_is_read(void **state)
 {
 	make_filesystem();
 	write_and_crash(&log_of[1]);
-	hash_index()->di_entries = htobe32(JOURNALS + 1);
+	make_hashed_index()->di_entries = htobe32(JOURNALS + 1);
 	assert_string_equal(run_replay(0), "the journal index is incomplete");
-	hash_index()->di_size = htobe64(2 * SIZE);
+	make_hashed_index()->di_size = htobe64(2 * SIZE);
 	assert_string_equal(run_replay(0), "the journal index is corrupt");
-	*(__be64 *)(hash_index() + 1) = htobe64(MASTER);
+	*(__be64 *)(make_hashed_index() + 1) = htobe64(MASTER);
 	assert_string_equal(run_replay(0), "cannot read the journal index");
-	hash_index();
+	make_hashed_index();
 	assert_null(run_replay(0));
 	assert_replayed(&log_of[1]);
 }
@@ -524,7 +524,7 @@ static void test_damage_is_detected_before_any_write(void **state)
 	unsigned int pass, i, refused = 0, at[4];
 
 	make_filesystem();
-	hash_index();
+	make_hashed_index();
 	for (i = 0; i < 5; i++)
 		write_and_crash(&log_of[0]);
 	memcpy(before, disk_data, sizeof(before));

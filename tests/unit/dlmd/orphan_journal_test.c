@@ -338,7 +338,7 @@ static void test_remote_withdraw_is_fatal(void **state)
 }
 
 /* @from sends its message. Returns true if a receiver in @recovery_seq would unblock GFS2. */
-static bool is_unblocked_by(struct journal *from, uint64_t recovery_seq)
+static bool message_unblocks_receiver(struct journal *from, uint64_t recovery_seq)
 {
 	struct journal to = { 0 };
 
@@ -357,9 +357,9 @@ static void test_only_current_report_unblocks(void **state)
 	struct journal stale = { .recovery_seq = 1, .has_waiters = true, .recovered = true };
 	struct journal waiting = { .recovery_seq = 2, .mount_blocked = true };
 
-	assert_true(is_unblocked_by(&current, 2));
-	assert_false(is_unblocked_by(&stale, 2));
-	assert_false(is_unblocked_by(&waiting, 2));
+	assert_true(message_unblocks_receiver(&current, 2));
+	assert_false(message_unblocks_receiver(&stale, 2));
+	assert_false(message_unblocks_receiver(&waiting, 2));
 	journal_start_recovery(&earlier, 2);
 	earlier.has_waiters = true;
 	sent_len = 0;
@@ -455,7 +455,7 @@ static void test_required_replay_outlives_a_failure(void **state)
  * The node with journal 1 has withdrawn, and a peer reports the journals in @replayed and @skipped.
  * Returns true if the withdrawn node, whose journal is then @own_journal, may release its locks.
  */
-static bool is_released_by(uint64_t replayed, uint64_t skipped, int own_journal)
+static bool report_releases_locks(uint64_t replayed, uint64_t skipped, int own_journal)
 {
 	struct journal withdrawn = { 0 }, other = { 0 };
 
@@ -476,10 +476,10 @@ static void test_withdrawal_waits_for_own_journal(void **state)
 {
 	struct journal next_recovery = { .requesters = 3, .all_replayed = true };
 
-	assert_true(is_released_by(JOURNAL_BIT(1), 0, 1));
-	assert_false(is_released_by(JOURNAL_BIT(1), 0, 2));
-	assert_false(is_released_by(JOURNAL_BIT(2), 0, 1));
-	assert_false(is_released_by(0, JOURNAL_BIT(1), 1));
+	assert_true(report_releases_locks(JOURNAL_BIT(1), 0, 1));
+	assert_false(report_releases_locks(JOURNAL_BIT(1), 0, 2));
+	assert_false(report_releases_locks(JOURNAL_BIT(2), 0, 1));
+	assert_false(report_releases_locks(0, JOURNAL_BIT(1), 1));
 	journal_start_recovery(&next_recovery, 2);
 	assert_false(journal_request_replay(&next_recovery, MEMBERS) || next_recovery.all_replayed);
 }

@@ -367,7 +367,7 @@ static bool release_range(struct process *process, uint64_t start, uint64_t end,
 	return had;
 }
 
-static struct dlm_plock_info close_request(const struct process *process)
+static struct dlm_plock_info make_close_request(const struct process *process)
 {
 	return (struct dlm_plock_info){
 		.optype = DLM_PLOCK_OP_UNLOCK, .flags = DLM_PLOCK_FL_CLOSE,
@@ -377,13 +377,13 @@ static struct dlm_plock_info close_request(const struct process *process)
 
 static void close_file(struct node *node, struct process *process)
 {
-	struct dlm_plock_info info = close_request(process);
+	struct dlm_plock_info info = make_close_request(process);
 
 	if (release_range(process, 0, BYTES - 1, true))
 		send_request(node, NULL, &info);
 }
 
-static void random_request(struct node *node, struct process *process, struct thread *thread)
+static void send_random_request(struct node *node, struct process *process, struct thread *thread)
 {
 	struct dlm_plock_info info = {
 		.optype = 1 + random() % 3, .ex = random() % 2,
@@ -423,7 +423,7 @@ static void signal_thread(struct node *node, struct process *process, struct thr
 		op++;
 	forget_op(node, op);
 	thread->waiting = false;
-	info = close_request(process);
+	info = make_close_request(process);
 	send_request(node, NULL, &info);
 }
 
@@ -439,7 +439,7 @@ static void run_process(struct node *node, struct process *process)
 		close_file(node, process);
 		*process = (struct process){ .pid = ++last_pid };
 	} else if (!thread->waiting) {
-		random_request(node, process, thread);
+		send_random_request(node, process, thread);
 	} else if (!(random() % 8)) {
 		signal_thread(node, process, thread);
 	} else if (!(random() % 32)) {
@@ -687,7 +687,7 @@ static void kill_waiting_thread(bool early)
 	}
 	forget_op(&nodes[0], nodes[0].ops);
 	forget_op(&nodes[0], nodes[0].ops);
-	info = close_request(owner);
+	info = make_close_request(owner);
 	/* The kernel sends one close request for each of the two killed threads. */
 	send_request(&nodes[0], NULL, &info);
 	send_request(&nodes[0], NULL, &info);
@@ -712,7 +712,7 @@ static void kill_waiting_thread(bool early)
 }
 
 /* Two processes share an open file. One is killed while it waits, and the other calls F_SETLK. */
-static void setlk_races_with_kill(size_t threads)
+static void race_setlk_with_kill(size_t threads)
 {
 	struct process *owner = nodes[0].processes;
 	struct dlm_plock_info info = { .optype = DLM_PLOCK_OP_LOCK, .ex = 1, .wait = 1, .end = 1 };
@@ -726,7 +726,7 @@ static void setlk_races_with_kill(size_t threads)
 	info.pid++;
 	info.wait = 0;
 	send_request(&nodes[0], owner->threads, &info);
-	info = close_request(owner);
+	info = make_close_request(owner);
 	for (i = 0; i < threads; i++)
 		send_request(&nodes[0], NULL, &info);
 	drain_group();
@@ -738,7 +738,7 @@ static void setlk_races_with_kill(size_t threads)
  * The second process of a shared open file gets its lock before the kernel reports the second
  * killed thread.
  */
-static void setlk_precedes_kill_report(bool reloaded)
+static void grant_setlk_before_kill_report(bool reloaded)
 {
 	struct process *owner = nodes[0].processes;
 	struct dlm_plock_info info = { .optype = DLM_PLOCK_OP_LOCK, .ex = 1, .wait = 1, .end = 1 };
@@ -747,7 +747,7 @@ static void setlk_precedes_kill_report(bool reloaded)
 	start_world(0);
 	info.pid = owner->pid;
 	info.owner = owner->pid;
-	killed = close_request(owner);
+	killed = make_close_request(owner);
 	send_request(&nodes[0], NULL, &info);
 	send_request(&nodes[0], NULL, &info);
 	send_request(&nodes[0], NULL, &killed);
@@ -796,9 +796,9 @@ static void late_kill_reports_keep_locks(void **state)
 		info.owner = info.pid;
 		send_request(&nodes[0], NULL, &info);
 	}
-	killed = close_request(owner);
+	killed = make_close_request(owner);
 	send_request(&nodes[0], NULL, &killed);
-	info = close_request(owner + 1);
+	info = make_close_request(owner + 1);
 	send_request(&nodes[0], NULL, &info);
 	info = killed;
 	info.number++;
@@ -811,10 +811,10 @@ static void late_kill_reports_keep_locks(void **state)
 
 static void kill_keeps_locks_of_sharing_process(void **state)
 {
-	setlk_races_with_kill(1);
-	setlk_races_with_kill(2);
-	setlk_precedes_kill_report(false);
-	setlk_precedes_kill_report(true);
+	race_setlk_with_kill(1);
+	race_setlk_with_kill(2);
+	grant_setlk_before_kill_report(false);
+	grant_setlk_before_kill_report(true);
 }
 
 static void kill_keeps_locks_of_surviving_owner(void **state)
@@ -829,7 +829,7 @@ static void kill_keeps_locks_of_surviving_owner(void **state)
  * Two owners hold read locks on bytes 0 and 1. A thread of the first waits for byte 7, and then is
  * killed or its owner closes the file. Returns the number of locks that the node has left.
  */
-static size_t count_locks_left(bool is_killed)
+static size_t end_waiter_and_count_locks(bool is_killed)
 {
 	struct process *owner = nodes[0].processes, *reader = owner + 1;
 	struct dlm_plock_info info;
@@ -842,7 +842,7 @@ static size_t count_locks_left(bool is_killed)
 		take_lock(&nodes[0], reader, reader->threads, false, byte);
 	}
 	take_lock(&nodes[0], owner, NULL, true, 7);
-	info = close_request(owner);
+	info = make_close_request(owner);
 	if (!is_killed)
 		release_range(owner, 0, BYTES - 1, true);
 	send_request(&nodes[0], NULL, &info);
@@ -852,12 +852,12 @@ static size_t count_locks_left(bool is_killed)
 
 static void kill_differs_from_close_beside_a_reader(void **state)
 {
-	assert_int_equal(count_locks_left(true), 2);
-	assert_int_equal(count_locks_left(false), 1);
+	assert_int_equal(end_waiter_and_count_locks(true), 2);
+	assert_int_equal(end_waiter_and_count_locks(false), 1);
 	misreads = 3;
-	assert_int_equal(count_locks_left(true), 2);
+	assert_int_equal(end_waiter_and_count_locks(true), 2);
 	repeats = 3;
-	assert_int_equal(count_locks_left(false), 1);
+	assert_int_equal(end_waiter_and_count_locks(false), 1);
 }
 
 /* Another process of the owner is killed while it waits, before its request has been read. */
@@ -868,7 +868,7 @@ static void kill_before_read_keeps_locks(void **state)
 
 	start_world(0);
 	take_lock(&nodes[0], owner, owner->threads, true, 0);
-	info = close_request(owner);
+	info = make_close_request(owner);
 	info.pid++;
 	send_request(&nodes[0], NULL, &info);
 	drain_group();

@@ -76,7 +76,7 @@ static struct dlm_plock_info random_request(void)
 }
 
 /* Makes a lock request blocking, or replaces it with the cancellation of a waiting request. */
-static void make_blocking(struct dlm_plock_info *request)
+static void make_blocking_or_cancel(struct dlm_plock_info *request)
 {
 	int i = random() % WAITING;
 
@@ -104,7 +104,7 @@ static void grants_match_the_model(void **state)
 		bool free;
 
 		if (!(random() % 4))
-			make_blocking(&request);
+			make_blocking_or_cancel(&request);
 		free = is_grantable(&request);
 		completions = 0;
 		assert_true(plock_table_apply(&plocks, &request));

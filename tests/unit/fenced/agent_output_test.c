@@ -20,7 +20,7 @@ static struct device device = {
 
 static struct agent_output output;
 
-static const char *summary_of(const char *raw)
+static const char *summarize_output(const char *raw)
 {
 	static char line[192];
 
@@ -35,21 +35,21 @@ static void summary_keeps_the_error(void **state)
 {
 	char long_output[400];
 
-	assert_string_equal(summary_of(""), "");
-	assert_string_equal(summary_of("one\n\ntwo\a three\r\n"), "one | two? three");
-	assert_string_equal(summary_of("x\nx\nx\n"), "x");
+	assert_string_equal(summarize_output(""), "");
+	assert_string_equal(summarize_output("one\n\ntwo\a three\r\n"), "one | two? three");
+	assert_string_equal(summarize_output("x\nx\nx\n"), "x");
 	/* Debian's agents print irrelevant warnings before the error. */
 	snprintf(long_output, sizeof(long_output),
 		 "/usr/sbin/fence_x:5: DeprecationWarning: %0150d\n"
 		 "  from pipes import quote\n"
 		 "2026-12-20 00:38:41,287 ERROR: Ipmitool not found or not accessible\n\n"
 		 "2026-12-20 00:38:41,288 ERROR: Please use '-h' for usage\n\n", 0);
-	assert_string_equal(summary_of(long_output),
+	assert_string_equal(summarize_output(long_output),
 			    "ERROR: Ipmitool not found or not accessible | ERROR: Please use '-h' for usage");
 	/* If no line looks like an error, the last lines are kept. */
 	snprintf(long_output, sizeof(long_output), "%0150d\nxxx %050d\nlast", 0, 0);
-	assert_non_null(strstr(summary_of(long_output), "xxx 0"));
-	assert_non_null(strstr(summary_of(long_output), " | last"));
+	assert_non_null(strstr(summarize_output(long_output), "xxx 0"));
+	assert_non_null(strstr(summarize_output(long_output), " | last"));
 }
 
 static void long_output_is_truncated_by_lines(void **state)
@@ -90,7 +90,7 @@ static void specific_error_is_preferred(void **state)
 		"Error: Unable to establish IPMI v2 / RMCP+ session\n"
 		"2026-12-22 02:45:58,559 ERROR: " GENERIC_ERROR;
 
-	assert_non_null(strstr(summary_of(raw), "Address lookup for x.invalid failed | "));
+	assert_non_null(strstr(summarize_output(raw), "Address lookup for x.invalid failed | "));
 }
 
 static void secrets_are_redacted(void **state)
@@ -126,7 +126,7 @@ static void secrets_are_redacted(void **state)
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(cases); i++)
-		assert_string_equal(summary_of(cases[i][0]), cases[i][1]);
+		assert_string_equal(summarize_output(cases[i][0]), cases[i][1]);
 }
 
 int main(void)

@@ -47,7 +47,7 @@ void marker_group_dispatch(struct marker_group *marker)
 }
 
 /* Runs the daemon's main loop once. Returns true if node 1 is then in the group, or joining it. */
-static bool holds_claim(void)
+static bool update_and_test_claim(void)
 {
 	claim_update(&node, "alpha");
 	return claim_fd() >= 0;
@@ -55,7 +55,7 @@ static bool holds_claim(void)
 
 static void complete_group_join(void)
 {
-	assert_true(holds_claim());
+	assert_true(update_and_test_claim());
 	assert_false(node.self.direct_io_granted);
 	claim->is_member = true;
 }
@@ -69,9 +69,9 @@ static void assert_denied(const char *reason)
 
 static void claim_is_granted_only_after_the_join(void **state)
 {
-	assert_true(holds_claim());
+	assert_true(update_and_test_claim());
 	complete_group_join();
-	assert_true(holds_claim());
+	assert_true(update_and_test_claim());
 	assert_true(node.self.direct_io_granted);
 }
 
@@ -84,15 +84,15 @@ static void mount_that_came_first_wins(void **state)
 	/*
 	 * The claim is dropped, so that a guest that is waiting to start does not block any mounts.
 	 */
-	assert_false(holds_claim());
+	assert_false(update_and_test_claim());
 }
 
 static void later_mount_does_not_disturb_a_granted_claim(void **state)
 {
 	complete_group_join();
-	assert_true(holds_claim());
+	assert_true(update_and_test_claim());
 	direct_io_add_member(&groups, DLM_HEALTH_GROUP, 3);
-	assert_true(holds_claim());
+	assert_true(update_and_test_claim());
 	assert_true(node.self.direct_io_granted);
 	assert_string_equal(node.direct_io_error, "");
 }
@@ -109,7 +109,7 @@ static void unknown_is_unsafe(void **state)
 	assert_denied("cannot determine");
 	query_error = 0;
 	direct_io_add_member(&groups, DLM_GROUP_PREFIX "other", 4);
-	assert_false(holds_claim());
+	assert_false(update_and_test_claim());
 	assert_denied("{node 4}");
 }
 
@@ -118,12 +118,12 @@ static void hot_plugged_disk_is_reported_and_blocks_further_mounts(void **state)
 	const struct local_status status = { .info = { DOMAIN_RUNNING, .direct_io = true } };
 
 	*web = (struct guest){ .name = "web", .host = 1, .state = GUEST_RUNNING };
-	assert_false(holds_claim());
+	assert_false(update_and_test_claim());
 	assert_int_equal(reconcile_guest(&node.list, web, &status, &node.self).msg, GMSG_UPDATE);
 	web->direct_io = guest_uses_direct_io(web, &status);
 	direct_io_add_member(&groups, DLM_GROUP_PREFIX "gfs", 3);
 	complete_group_join();
-	assert_true(holds_claim());
+	assert_true(update_and_test_claim());
 	assert_denied("{node 3}");
 }
 
@@ -131,7 +131,7 @@ static void hot_plugged_disk_is_reported_and_blocks_further_mounts(void **state)
  * Updates the guest list entry of "web" from the domain state @info, advances the clock by half of
  * DIRECT_IO_WAIT_MS, and returns the job that the daemon would run next.
  */
-static enum job_kind next_job(struct domain_info info)
+static enum job_kind reconcile_web(struct domain_info info)
 {
 	struct local_status status = { .info = info, .done = ~0U };
 
@@ -150,11 +150,11 @@ static const struct domain_info paused = { .direct_io = true, .paused = true,
 static void safe_hot_plug_takes_the_claim_without_a_pause(void **state)
 {
 	web->state = GUEST_RUNNING;
-	assert_int_equal(next_job((struct domain_info){ 0 }), JOB_NONE);
-	assert_false(holds_claim());
-	assert_int_equal(next_job(direct), JOB_NONE);
+	assert_int_equal(reconcile_web((struct domain_info){ 0 }), JOB_NONE);
+	assert_false(update_and_test_claim());
+	assert_int_equal(reconcile_web(direct), JOB_NONE);
 	complete_group_join();
-	assert_int_equal(next_job(direct), JOB_NONE);
+	assert_int_equal(reconcile_web(direct), JOB_NONE);
 	assert_true(node.self.direct_io_granted);
 }
 
@@ -169,22 +169,23 @@ static void guest_is_paused_while_direct_io_is_unsafe(void **state)
 	 * The guest is paused only after DIRECT_IO_WAIT_MS, because a reload of vcs-dlmd also makes
 	 * direct I/O look unsafe briefly.
 	 */
-	assert_int_equal(next_job(direct), JOB_NONE);
-	assert_int_equal(next_job(direct), JOB_NONE);
-	assert_int_equal(next_job(direct), JOB_PAUSE);
-	assert_int_equal(next_job(paused), JOB_NONE);
-	assert_int_equal(next_job(resumed), JOB_PAUSE);
+	assert_int_equal(reconcile_web(direct), JOB_NONE);
+	assert_int_equal(reconcile_web(direct), JOB_NONE);
+	assert_int_equal(reconcile_web(direct), JOB_PAUSE);
+	assert_int_equal(reconcile_web(paused), JOB_NONE);
+	assert_int_equal(reconcile_web(resumed), JOB_PAUSE);
 	direct_io_add_member(&groups, DLM_FIX_GROUP, 3);
-	assert_int_equal(next_job(paused), JOB_NONE);
+	assert_int_equal(reconcile_web(paused), JOB_NONE);
 	complete_group_join();
-	assert_int_equal(next_job(paused), JOB_RESUME);
+	assert_int_equal(reconcile_web(paused), JOB_RESUME);
 }
 
 static void guest_resumes_once_the_disk_is_detached(void **state)
 {
 	web->state = GUEST_RUNNING;
 	direct_io_add_member(&groups, DLM_GROUP_PREFIX "gfs", 3);
-	assert_int_equal(next_job((struct domain_info){ .paused = true, .has_pause_mark = true }),
+	assert_int_equal(reconcile_web((struct domain_info){ .paused = true,
+							     .has_pause_mark = true }),
 			 JOB_RESUME);
 }
 
@@ -192,11 +193,11 @@ static void guest_stays_paused_for_an_administrator_or_a_migration(void **state)
 {
 	web->state = GUEST_RUNNING;
 	complete_group_join();
-	assert_int_equal(next_job((struct domain_info){ .direct_io = true, .paused = true }),
+	assert_int_equal(reconcile_web((struct domain_info){ .direct_io = true, .paused = true }),
 			 JOB_NONE);
 	web->state = GUEST_MIGRATING;
 	web->peer = 2;
-	assert_int_equal(next_job(paused), JOB_NONE);
+	assert_int_equal(reconcile_web(paused), JOB_NONE);
 }
 
 static void claim_outlasts_the_host_but_not_the_guest(void **state)
@@ -207,14 +208,14 @@ static void claim_outlasts_the_host_but_not_the_guest(void **state)
 	};
 	complete_group_join();
 	guest_list_remove_host(&node.list, 2, MOVE_HOST_FAILED, 0);
-	assert_true(holds_claim());
+	assert_true(update_and_test_claim());
 	/* The guest is assigned to node 1, which has not defined it in libvirt yet. */
 	web->host = 1;
 	web->state = GUEST_ASSIGNED;
 	assert_true(guest_uses_direct_io(web, &(struct local_status){ 0 }));
 	web->state = GUEST_STOPPED;
 	web->want_running = false;
-	assert_false(holds_claim());
+	assert_false(update_and_test_claim());
 	assert_false(node.self.direct_io_granted);
 }
 
@@ -233,19 +234,19 @@ static void restarted_daemon_keeps_the_claim_until_it_knows_its_guests(void **st
 	*web = (struct guest){ 0 };
 	node.knows_all_guests = false;
 	assert_true(claim_take_over("alpha"));
-	assert_false(holds_claim());
+	assert_false(update_and_test_claim());
 	direct_io_add_member(&groups, DIRECT_IO_GROUP, 1);
 	assert_true(claim_take_over("alpha"));
-	if (!holds_claim())
+	if (!update_and_test_claim())
 		fail_msg("the claim was released while a guest may be using direct I/O");
 	node.knows_all_guests = true;
 	node.tag++;
-	assert_true(holds_claim());
+	assert_true(update_and_test_claim());
 	node.delivered_tag++;
 	*web = (struct guest){ .name = "web", .unchecked = host_bit(&node.list, 1) };
-	assert_true(holds_claim());
+	assert_true(update_and_test_claim());
 	web->unchecked = 0;
-	assert_false(holds_claim());
+	assert_false(update_and_test_claim());
 }
 
 /* Nodes 1 and 2 have the fix and a lockspace. The guest "web" is about to start with direct I/O. */

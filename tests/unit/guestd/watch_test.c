@@ -97,7 +97,7 @@ static void advance_clock(unsigned int ms)
 }
 
 /* Replaces @path by a rename, as libvirt does when it saves a definition. */
-static void expect_report_of(const char *path, int kind)
+static void replace_and_expect_report(const char *path, int kind)
 {
 	char temporary[PATH_MAX];
 
@@ -113,13 +113,13 @@ static void expect_report_of(const char *path, int kind)
 
 static void a_new_persistent_definition_is_reported(void **state)
 {
-	expect_report_of("etc/web.example.xml", EVENT_LIFECYCLE);
+	replace_and_expect_report("etc/web.example.xml", EVENT_LIFECYCLE);
 }
 
 /* The live definition is the only sign that a block job has started. */
 static void a_new_live_definition_is_reported(void **state)
 {
-	expect_report_of("run/web.example.xml", EVENT_LIVE_CHANGE);
+	replace_and_expect_report("run/web.example.xml", EVENT_LIVE_CHANGE);
 }
 
 static void write_variables(void)

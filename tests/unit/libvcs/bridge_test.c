@@ -93,7 +93,7 @@ static struct vcs_bridge *open_bridge(void)
 	return bridge;
 }
 
-static struct nl_msg *claim_reply(uint64_t cookie)
+static struct nl_msg *new_claim_reply(uint64_t cookie)
 {
 	struct nl_msg *msg = fake_msg(VCS_UB_CMD_CLAIM, true);
 
@@ -109,7 +109,7 @@ static struct vcs_bridge *open_and_claim(void)
 {
 	struct vcs_bridge *bridge = open_bridge();
 
-	fake_push(claim_reply(FAKE_COOKIE));
+	fake_push(new_claim_reply(FAKE_COOKIE));
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_claim(bridge, 3000, NULL), 0);
 	return bridge;
@@ -199,7 +199,7 @@ static void open_requires_ops_name_and_module(void **state)
 					 "a234567890123456789012345678901x",
 					 &ops, NULL, &e), -EINVAL);
 	assert_non_null(strstr(e.text, "31 bytes"));
-	fake_family(0);
+	fake_set_family(0);
 	assert_int_equal(vcs_bridge_open(&bridge, "alpha", &ops, NULL, &e), -ENOPROTOOPT);
 	assert_int_equal(e.err, ENOPROTOOPT);
 	assert_non_null(strstr(e.text, "modprobe vcs_userbridge"));
@@ -223,7 +223,7 @@ static void claim_returns_the_kernel_snapshot(void **state)
 {
 	struct vcs_bridge *bridge = open_bridge();
 	struct vcs_bridge_snapshot b;
-	struct nl_msg *msg = claim_reply(FAKE_COOKIE);
+	struct nl_msg *msg = new_claim_reply(FAKE_COOKIE);
 	static const uint64_t prev_incarnations[] = { 0xab0, 0xab1 };
 
 	nla_put_u64(msg, VCS_UB_A_LOAD_ID, 0x10ad);
@@ -277,7 +277,7 @@ static void claim_returns_the_kernel_snapshot(void **state)
 static void invalid_snapshot_is_refused(void **state)
 {
 	struct vcs_bridge *bridge = open_bridge();
-	struct nl_msg *msg = claim_reply(FAKE_COOKIE);
+	struct nl_msg *msg = new_claim_reply(FAKE_COOKIE);
 
 	nla_put(msg, VCS_UB_A_UUID, 3, uuid);
 	fake_push(msg);
@@ -380,7 +380,7 @@ static void foreign_and_stale_requests_are_dropped(void **state)
 	push_leave(4);
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_ping(bridge), 0);
-	fake_push(claim_reply(FAKE_COOKIE + 7));
+	fake_push(new_claim_reply(FAKE_COOKIE + 7));
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_claim(bridge, 3000, NULL), 0);
 	assert_dispatch(bridge, "");
@@ -444,12 +444,12 @@ static void missing_cluster_differs_from_missing_module(void **state)
 	fake_push_error(-ENOENT, NULL, 0);
 	assert_int_equal(vcs_bridge_ping(bridge), -ENOENT);
 	/* An error with a text does not cause a new family lookup. */
-	fake_family(0);
+	fake_set_family(0);
 	fake_push_error(-ENOENT, "CLUSTER: no such cluster", 0);
 	assert_int_equal(vcs_bridge_ping(bridge), -ENOENT);
-	fake_family(FAKE_FAMILY);
+	fake_set_family(FAKE_FAMILY);
 	fake_push_error(-ENOENT, NULL, 0);
-	fake_family(0);
+	fake_set_family(0);
 	assert_int_equal(vcs_bridge_ping(bridge), -ENOPROTOOPT);
 	assert_int_equal(vcs_bridge_claim(bridge, 3000, NULL), -ENOPROTOOPT);
 	/* Only vcs_bridge_open() loads the module. */
@@ -458,16 +458,16 @@ static void missing_cluster_differs_from_missing_module(void **state)
 	fake_reset();
 	assert_int_equal(vcs_bridge_ping(bridge), -ENOPROTOOPT);
 	assert_int_equal(fake_nr_sent(), 0);
-	fake_push(claim_reply(FAKE_COOKIE));
+	fake_push(new_claim_reply(FAKE_COOKIE));
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_claim(bridge, 3000, NULL), 0);
 	fake_push_error(-ENOENT, NULL, 0);
-	fake_family(FAKE_FAMILY + 1);
+	fake_set_family(FAKE_FAMILY + 1);
 	assert_int_equal(vcs_bridge_ping(bridge), -ENOPROTOOPT);
 	fake_reset();
 	assert_int_equal(vcs_bridge_ping(bridge), -ENOPROTOOPT);
 	assert_int_equal(fake_nr_sent(), 0);
-	fake_push(claim_reply(FAKE_COOKIE));
+	fake_push(new_claim_reply(FAKE_COOKIE));
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_claim(bridge, 3000, NULL), 0);
 	vcs_bridge_close(bridge);
@@ -702,7 +702,7 @@ static void nothing_allocates_after_open(void **state)
 	struct vcs_bridge *bridge = open_bridge();
 	unsigned int before;
 
-	fake_push(claim_reply(FAKE_COOKIE));
+	fake_push(new_claim_reply(FAKE_COOKIE));
 	fake_push_error(0, NULL, 0);
 	push_join(1);
 	fake_push_error(0, NULL, 0);

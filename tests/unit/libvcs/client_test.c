@@ -48,7 +48,7 @@ static void open_fails_without_the_module(void **state)
 	struct vcs_error e;
 
 	fake_reset();
-	fake_family(0);
+	fake_set_family(0);
 	assert_int_equal(vcs_client_open(&client, &e), -ENOPROTOOPT);
 	assert_null(client);
 	assert_non_null(strstr(e.text, "modprobe vcs"));
@@ -266,13 +266,13 @@ static void watch_reports_load_and_unload(void **state)
 	push_notification(CTRL_CMD_DELFAMILY, VCS_UB_GENL_NAME);
 	assert_int_equal(vcs_watch_dispatch(watch), 0);
 	/* The module is unloaded. */
-	fake_family(0);
+	fake_set_family(0);
 	push_notification(CTRL_CMD_DELFAMILY, VCS_GENL_NAME);
 	assert_int_equal(vcs_watch_dispatch(watch), 1);
 	assert_false(vcs_watch_present(watch));
 	assert_int_equal(vcs_watch_dispatch(watch), 0);
 	/* The module is loaded again. */
-	fake_family(FAKE_FAMILY + 1);
+	fake_set_family(FAKE_FAMILY + 1);
 	push_notification(CTRL_CMD_NEWFAMILY, VCS_GENL_NAME);
 	assert_int_equal(vcs_watch_dispatch(watch), 1);
 	assert_true(vcs_watch_present(watch));
@@ -286,7 +286,7 @@ static void watch_reports_load_and_unload(void **state)
 	assert_int_equal(vcs_watch_dispatch(watch), 0);
 	/* An overrun, during which the module was reloaded. */
 	fake_push_errno(ENOBUFS);
-	fake_family(FAKE_FAMILY + 2);
+	fake_set_family(FAKE_FAMILY + 2);
 	assert_int_equal(vcs_watch_dispatch(watch), 1);
 	assert_int_equal(fake_nr_loads(), 0);
 	vcs_watch_close(watch);

@@ -111,7 +111,7 @@ static void storage_fence_does_not_block_recovery(void **state)
 	remove_conf();
 }
 
-static bool reported_as_modified(time_t changed_s)
+static bool mtime_triggers_warning(time_t changed_s)
 {
 	const struct timespec times[2] = { { changed_s, 0 }, { changed_s, 0 } };
 
@@ -142,9 +142,9 @@ static void check_reports_cluster_state(void **state)
 	 * The mtime of alpha.conf is ignored if the system clock is far behind now, or was far
 	 * behind at the time of the join.
 	 */
-	assert_false(reported_as_modified(time(NULL) + 3600));
+	assert_false(mtime_triggers_warning(time(NULL) + 3600));
 	world.joined_s = 1000;
-	assert_false(reported_as_modified(2000));
+	assert_false(mtime_triggers_warning(2000));
 	world.joined_s = 0;
 	world.pending[3] = 0xabc;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);

@@ -81,12 +81,12 @@ static void confirm_rejects_wrong_input(void **state)
 	assert_int_equal(confirmed, 0);
 }
 
-static void node_3_fails_again(void)
+static void fail_node_3_again(void)
 {
 	world.pending[3] = 0xdef;
 }
 
-static void node_3_is_fenced(void)
+static void complete_fence_of_node_3(void)
 {
 	world.pending[3] = 0;
 }
@@ -95,10 +95,10 @@ static void stale_prompt_confirms_nothing(void **state)
 {
 	(void)state;
 	world.pending[3] = 0xabc;
-	on_second_dump = node_3_fails_again;
+	on_second_dump = fail_node_3_again;
 	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3", "3\n"), VCSCTL_ERROR);
 	assert_output("node 3 has restarted in the meantime");
-	on_second_dump = node_3_is_fenced;
+	on_second_dump = complete_fence_of_node_3;
 	assert_int_equal(vcsctl(&cmd_fence_confirm, "alpha 3", "3\n"), VCSCTL_UNKNOWN);
 	assert_output("not confirmed: node 3 no longer has a pending fence");
 	assert_int_equal(confirmed, 0);
@@ -138,7 +138,7 @@ static void fence_warns_of_quorum_loss(void **state)
 	assert_output("QUORUM WILL BE LOST: votes remaining: 1, needed: 2");
 }
 
-static void node_2_rejoins(void)
+static void rejoin_node_2(void)
 {
 	world.member[2] = 0x22;
 }
@@ -146,7 +146,7 @@ static void node_2_rejoins(void)
 static void fence_spares_another_incarnation(void **state)
 {
 	(void)state;
-	on_second_dump = node_2_rejoins;
+	on_second_dump = rejoin_node_2;
 	assert_int_equal(vcsctl(&cmd_fence_node, "alpha 2", "2\n"), VCSCTL_ERROR);
 	assert_int_equal(fenced, 0);
 	assert_output("has rejoined in the meantime");

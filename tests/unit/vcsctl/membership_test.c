@@ -69,7 +69,7 @@ static int stop_unit(struct vcsctl *ctl, int argc, char **argv)
  * Simulates an unmount on node 2 at the fourth dump of the nodes. The leave itself makes one dump,
  * so only a command that waits gets that far.
  */
-static void node_2_unmounts(void)
+static void unmount_node_2_at_fourth_dump(void)
 {
 	static int calls;
 
@@ -91,7 +91,7 @@ static void unit_stop_waits_for_other_nodes(void **state)
 	(void)state;
 	terminal = false;
 	world.group_node = 2;
-	on_second_dump = node_2_unmounts;
+	on_second_dump = unmount_node_2_at_fourth_dump;
 	assert_int_equal(vcsctl(&cmd, "", ""), VCSCTL_ERROR);
 	assert_output("alpha: other nodes need this node's vote");
 	/* The leave, which fails here, was attempted only after the unmount. */
@@ -118,7 +118,7 @@ static void leave_all_leaves_every_cluster(void **state)
 	assert_int_equal(vcsctl(&cmd_cluster_leave, "--all", ""), VCSCTL_OK);
 	assert_int_equal(left, 0);
 	assert_output("this node is not in any cluster");
-	fake_family(0);
+	fake_set_family(0);
 	assert_int_equal(vcsctl(&cmd_cluster_leave, "--all", ""), VCSCTL_OK);
 	assert_output("this node is not in any cluster");
 }

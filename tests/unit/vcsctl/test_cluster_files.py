@@ -11,7 +11,7 @@ pytestmark = pytest.mark.quick
 NODE_2 = '[node 2]\nagent = /bin/true\n'
 
 
-def two_devices(first, second):
+def fence_conf_with_ips(first, second):
     return ('[default]\nagent = /bin/true\n'
             f'[node 1]\noption.ip = {first}\n[node 2]\noption.ip = {second}\n')
 
@@ -66,7 +66,7 @@ def test_check_describes_a_valid_cluster(check):
 
 @pytest.mark.parametrize('fence_conf, message', [
     (None, 'WARN  fencing   {}/fence.conf does not exist'),
-    (two_devices('a', 'a'), 'FAIL  node 2    fence device: '
+    (fence_conf_with_ips('a', 'a'), 'FAIL  node 2    fence device: '
      f'WRONG: [node 1] ({os.uname().nodename}) has the same fence device'),
     ('[node 1]\nagent = /bin/true\n',
      'FAIL  node 2    {}/fence.conf defines no fence device for that node'),
