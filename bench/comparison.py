@@ -192,7 +192,7 @@ def measure_use(cluster):
                              'wc -l </run/synced')
     result['lines'] = sum(int(text.split()[-1]) for text in outputs.values()) / WRITE_SECONDS
     start = lab.now()
-    # With dlm_controld this can take the three minutes that the DLM waits for its peers.
+    # With dlm_controld, this can take three minutes while the DLM waits for its peers.
     mounts.unmount()
     return result | {'unmount': lab.now() - start}
 
@@ -205,7 +205,7 @@ def measure_locks(cluster):
 
 
 def measure_idle(cluster):
-    """Return the bytes per second and the percent of a CPU that membership costs a node."""
+    """Return the cost of membership for one idle node: bytes sent per second, and percent CPU."""
     lab = cluster.lab
 
     def read_totals():
@@ -264,7 +264,7 @@ def measure_starvation(cluster, load):
 
 
 def measure_realtime(options):
-    """Real-time load on a node that is installed as the tutorial says, with GFS2 in use."""
+    """Apply real-time load to a node that is installed as in the tutorial and uses GFS2."""
     for number in range(options.rounds or 1):
         with Lab(Needs(mode='qemu', debian=True, memory=768, disk_size=512)) as lab:
             lab.boot()
@@ -283,7 +283,7 @@ def measure_realtime(options):
 
 
 def measure_stack(stack, needs, function, *arguments):
-    """Return the result of function(cluster, *arguments) on new hosts, and its conditions."""
+    """Run function(cluster, *arguments) on new hosts; return its result and the test setup."""
     with Lab(dataclasses.replace(needs, patched=('dlm',) if stack.dlm == 'patched' else ())) as lab:
         lab.boot()
         for host in lab.running_hosts():
@@ -320,7 +320,7 @@ def make_measure(function, stacks, rounds, cases=((),), nodes=3, count=None):
 MEMBERSHIP_COLUMNS = {'form': 'formation', 'leave': 'leave', 'join': 'rejoin'}
 FAILURE_COLUMNS = {'view': 'view', 'fence': 'fence', 'locks': 'locks', 'replay': 'replay',
                    'write': 'first', 'write on all': 'last', 'search': 'search'}
-# RATIOS pairs each stack with the baseline by whose times its own times are divided.
+# Each entry of RATIOS is (stack, baseline); the report divides the stack's times by the baseline's.
 EQUAL_BASELINE, DEFAULT_BASELINE = 'corosync, 1000 ms, stock', 'corosync, 3650 ms, stock'
 RATIOS = (('vcs, 1000 ms, stock', EQUAL_BASELINE),
           ('vcs, 1000 ms, patched', EQUAL_BASELINE),
@@ -414,7 +414,7 @@ def draw_chart():
 def make_part(name, summary, measure, make_table, chart=None):
     def report(rows):
         loads = [row['host_load'] for row in rows]
-        # After --append, the numbers of the rounds repeat.
+        # Count the runs instead of using the round numbers, which repeat after --append.
         runs = collections.Counter(tuple(map(row.get, ('side', 'detects', 'dlm', 'load')))
                                    for row in rows)
         rounds = results.span(runs.values())

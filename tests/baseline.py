@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The source tree that this one must be compatible with; see compatibility.rst."""
+"""The baseline: the older version that this tree must be compatible with (compatibility.rst)."""
 
 import functools
 import pathlib
@@ -9,7 +9,7 @@ import pytest
 
 import support
 
-# The commit of the latest release. Before the first release, the latest incompatible change.
+# The commit of the latest release or, until the first release, of the latest incompatible change.
 COMMIT = '7098a4f699bc6875e9d64e5feabe70c7416f4f4f'
 
 

@@ -21,7 +21,7 @@ SCRIPTS = TOP / 'scripts'
 # The same in all pytest workers of one run.
 RUN_ID = os.environ.get('PYTEST_XDIST_TESTRUNUID') or uuid.uuid4().hex
 
-# Exit status of a script whose input the package mirror does not offer.
+# Exit status of a script that needs a package which the mirror does not offer.
 EXIT_UNAVAILABLE = 3
 
 
@@ -62,7 +62,7 @@ def locked(path):
 
 @functools.cache
 def make(directory, *args):
-    """Run make in a directory relative to TOP, once for each process."""
+    """Run make in a directory relative to TOP. Repeating a call in one process does nothing."""
     with locked(BUILD / 'locks' / str(directory).replace('/', '-')):
         run('make', '-s', f'-j{os.cpu_count()}', '-C', directory, *args)
 

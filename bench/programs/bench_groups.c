@@ -7,7 +7,7 @@
  * nodes, bench_recoveries lists the time from stop() to finish() of the first listener for each
  * recovery that added a member.
  *
- * Locking: the reader mutex protects the listeners. The recoveries array has a single writer, and
+ * Locking: the mutex @reader protects the listeners. The recoveries array has a single writer, and
  * is read only after the benchmark.
  */
 #include <linux/debugfs.h>
@@ -39,7 +39,7 @@ MODULE_PARM_DESC(times, "number of joins per read");
 struct bench_group {
 	struct vcs_listener listener;
 	char name[24];
-	bool finished;		/* since it was registered */
+	bool finished;		/* finish() was called since the last registration */
 };
 
 /* The timings of the first listener. */

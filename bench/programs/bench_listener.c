@@ -3,7 +3,7 @@
  * An observer that timestamps each view change. Reading its debugfs file blocks until the next
  * view, and returns a struct bench_change. The callback never waits for the reader.
  *
- * Locking: lock gives the reader a consistent copy of the change.
+ * Locking: @lock protects @change and @fresh, so that the reader gets a consistent copy.
  */
 #include <linux/debugfs.h>
 #include <linux/ktime.h>

@@ -10,7 +10,8 @@
  * Each message is a fence request that is stamped with an earlier view, so the core decodes and
  * ignores it.
  *
- * Locking: lock protects the counters, which the tracepoint updates under cluster.lock.
+ * Locking: @lock protects the counters and timestamps, which the tracepoint probe updates and other
+ * threads read. The probe runs under cluster.lock, so @lock nests inside it.
  */
 #include <linux/debugfs.h>
 #include <linux/ktime.h>

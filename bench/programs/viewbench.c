@@ -59,7 +59,7 @@ static void check_result(int ret)
 		errx(1, "the kernel refused: %s", vcs_bridge_error(bridge)->text);
 }
 
-/* Reports the next view, in which the second node has joined as a new incarnation or has left. */
+/* Reports the next view. The second node joins as a new incarnation if @other, or else leaves. */
 static void report_view(bool other)
 {
 	struct vcs_bridge_member members[MEMBERS_MAX] = {

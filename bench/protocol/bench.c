@@ -9,7 +9,7 @@
 
 #define NODES 3		/* in the disturbance tests */
 #define RUNS 1000
-#define RUN_MS 15000	/* after a disturbance */
+#define RUN_MS 15000	/* simulated time after each disturbance */
 
 struct node {
 	struct cman_sm sm;
@@ -19,7 +19,7 @@ struct node {
 	u64 clock_lag;		/* clock lag caused by pauses */
 	u64 link_down_until;	/* its link is down until this time */
 	bool up;
-	u32 nr_members;		/* in its latest view */
+	u32 nr_members;		/* members in the node's latest view */
 };
 
 struct bench {

@@ -4,7 +4,7 @@
 # bash completion for vcsctl. Commands, options and the kinds of arguments are
 # parsed from "vcsctl help".
 
-# Print the commands, or the subcommands of the noun $1.
+# Print the top-level commands, or the subcommands of $1 (such as "fence").
 _vcsctl_commands()
 {
 	vcsctl help | sed -n "s/^  ${1:+$1 }\([a-z][a-z]*\) .*/\1/p" | sort -u
@@ -20,7 +20,7 @@ _vcsctl_clusters()
 	done | grep -vxE 'fence|providers' | sort -u
 }
 
-# Print the node names of the cluster on the command line, or of all clusters.
+# Print the node names of the cluster named on the command line, or of all clusters.
 _vcsctl_nodes()
 {
 	local word files=(/etc/vcs/*.conf)

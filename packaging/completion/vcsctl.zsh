@@ -11,7 +11,7 @@ before=(${words[2,CURRENT-1]})
 [[ $before[1] == help ]] && shift before
 command=($before[1])
 if (( ! $#before )); then
-	# A noun has no description of its own.
+	# A command group, such as "fence", has no description of its own.
 	found=(${(uf)"$(sed -n 's/^  \([a-z]*\)   */\1:/p; s/^  \([a-z][a-z]*\) [a-z].*/\1/p' \
 		<<<$overview)"})
 	_describe command found

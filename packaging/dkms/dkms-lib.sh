@@ -6,7 +6,7 @@
 #
 # name     the name in DKMS; the Debian package is NAME-dkms
 # modules  the names of the kernel modules
-# state    the directory for the records
+# state    the directory for failure records and build logs
 
 notes=$state/not-built
 logs=$state/log
@@ -48,7 +48,8 @@ is_installed()
 	dkms status -m "$name" -v "$version" -k "$1" 2>/dev/null | grep -q installed
 }
 
-# remove_modules RELEASE: also removes the modified modules and partial builds that DKMS leaves.
+# remove_modules RELEASE: remove the modules, including the modified modules and partial builds that
+# "dkms remove" leaves behind.
 remove_modules()
 {
 	local module

@@ -34,8 +34,8 @@ unsigned int fake_nr_loads(void);
 void fake_set_responder(void (*fn)(void));
 
 /*
- * Each fake_push*() call queues one packet for recvfrom(). A reply gets the sequence number of the
- * most recent request at the time when the reply is received.
+ * Each fake_push*() call queues one packet for recvfrom(). A reply's sequence number is filled in
+ * when the reply is received, from the most recent request.
  */
 struct nl_msg *fake_msg(int cmd, bool is_reply);
 void fake_push(struct nl_msg *msg);		/* frees @msg */
@@ -48,8 +48,8 @@ void fake_push_done(void);
 void fake_push_errno(int err);			/* makes recvfrom() fail */
 
 /*
- * For a responder: accepts a listener, and then ends it with @error. Returns false, without a
- * reply, if the last request is not that of a listener.
+ * For a responder: accepts a listener, and then ends it with @error. Returns false and queues no
+ * reply if the last request is not a listener command.
  */
 bool fake_reply_with_rejection(int error);
 

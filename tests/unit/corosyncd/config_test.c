@@ -43,8 +43,8 @@ static void valid_configuration_is_accepted(void **state)
 	assert_true(config.wait_for_all);
 	assert_false(config.reboot_fences);
 	/*
-	 * The hold time of the other nodes must exceed the time that this node takes to stop after
-	 * its daemon has died.
+	 * The other nodes wait hold_ms before they treat this node as failed. That must exceed the
+	 * time that this node takes to stop after its daemon has died.
 	 */
 	assert_true(config.hold_ms > BRIDGE_DEADLINE_MS + GRACE_MS);
 	assert_true(config.single_decision);

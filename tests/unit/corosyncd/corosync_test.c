@@ -102,7 +102,7 @@ static void messages_for_other_nodes_are_dropped(void **state)
 {
 	assert_true(try_deliver(2, 0x1, WORLD_GRACE_MS));
 	assert_false(try_deliver(2, 0x6, WORLD_GRACE_MS));
-	/* The sender has another nodelist or grace period. */
+	/* The sender has a different nodelist or grace period. */
 	assert_false(try_deliver(2, 0x1, WORLD_GRACE_MS + 1));
 }
 

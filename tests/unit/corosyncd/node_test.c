@@ -307,7 +307,7 @@ static void enoent_does_not_end_the_incarnation(void **state)
 	assert_false(node_is_reclaiming(world.nodes[1]));
 }
 
-/* The daemon dies in the middle of a batch, on the sender or on another node. */
+/* The daemon of the sender, or of another node, dies while it is delivering a batch. */
 static void crash_in_batch_loses_no_message(void **state)
 {
 	u32 n, after, i;
@@ -393,7 +393,7 @@ static void unstored_state_is_not_sent(void **state)
 	sent = world.nr_sent;
 	world_submit(0, 'x');
 	sent = world.nr_sent - sent;
-	/* Node 2 cannot store, and so cannot accept, the message. Nodes 1 and 3 are a majority. */
+	/* Node 2's STORE fails, so it cannot accept the message. Nodes 1 and 3 are a majority. */
 	world_drain();
 	assert_int_equal(world.nodes[1]->phase, NODE_UNCLAIMED);
 	assert_string_equal(kernel(1)->last_cmd, "STORE");
@@ -411,7 +411,7 @@ static void lost_checkpoint_causes_eviction(void **state)
 		u32 fault = i / 2;
 
 		world_form(3, false);
-		/* The last decision is either a view or a message. */
+		/* Cover both a view and a message as the last decision. */
 		while ((i % 2 || fault >= 6) && k->position < 2) {
 			world_submit(1, 'x');
 			world_drain();
@@ -543,7 +543,7 @@ static void two_node_view_waits_for_the_fence(void **state)
 	assert_false(kernel(0)->quorate);
 	assert_int_equal(kernel(0)->fence_nodeid, 2);
 	assert_int_equal(kernel(0)->fence_delay_ms, 0);
-	/* Each node requests the fence of the other; the lower node ID has no delay. */
+	/* Each node tries to fence the other; the node with the lower ID has no fence delay. */
 	assert_int_equal(kernel(1)->fence_nodeid, 1);
 	assert_int_not_equal(kernel(1)->fence_delay_ms, 0);
 	assert_int_equal(kernel(0)->view.generation, 1);
@@ -567,7 +567,10 @@ static void two_node_view_waits_for_the_fence(void **state)
 	assert_true(kernel(0)->quorate);
 }
 
-/* Quorum affects whether the kernel can fence, so admission must be evaluated again. */
+/*
+ * Quorum affects whether the kernel can fence, so a change of corosync's quorum must make the state
+ * machine re-evaluate the admission of joining nodes.
+ */
 static void quorum_follows_corosync(void **state)
 {
 	u64 seq;
@@ -604,7 +607,7 @@ static void node_with_broken_corosync_is_fenced(void **state)
 
 /*
  * All nodes are partitioned from each other, and node 3 reconnects later than the others. Node 3
- * must not be evicted while corosync is inquorate because it waits for all nodes.
+ * must not be evicted in the meantime, while corosync stays inquorate to wait for all nodes.
  */
 static void full_partition_heals_without_eviction(void **state)
 {
@@ -628,7 +631,7 @@ static void full_partition_heals_without_eviction(void **state)
 		assert_int_equal(kernel(n)->evicted, 0);
 		assert_true(kernel(n)->quorate);
 	}
-	/* A node that stays away is removed. */
+	/* A node that stays partitioned from a quorate majority is removed. */
 	world_isolate(2);
 	world_run_beats(3);
 	assert_int_equal(kernel(0)->view.generation, 2);
@@ -765,8 +768,8 @@ static void clone_does_not_count_as_fenced(void **state)
 }
 
 /*
- * The JOIN request is for an earlier incarnation than the one for which the daemon has claimed the
- * cluster.
+ * The daemon has claimed the cluster for one incarnation, and then receives a JOIN request for an
+ * earlier one.
  */
 static void stale_join_is_ignored(void **state)
 {

@@ -26,7 +26,7 @@ static u64 stored_version(u32 n)
 	struct cman_config config = { .two_node = true };
 
 	assert_true(nodelist_decode(&config, host(n)->file, host(n)->len, WORLD_GRACE_MS));
-	/* The file overrides two_node of corosync.conf. */
+	/* The stored nodelist overrides the two_node setting in corosync.conf. */
 	assert_false(config.two_node);
 	return config.nodes.version;
 }
@@ -340,8 +340,8 @@ static void stored_nodelist_overrides_corosync(void **state)
 }
 
 /*
- * A node without a nodelist file must not help to form a cluster with a nodelist that omits node 5,
- * which its corosync.conf lists. That nodelist may be outdated.
+ * A node without a nodelist file has node 5 in its corosync.conf. It must not help to form a
+ * cluster whose nodelist omits node 5, because that nodelist may be outdated.
  */
 static void node_without_file_rejects_old_nodelist(void **state)
 {
@@ -520,7 +520,7 @@ static void damaged_file_fails_the_join(void **state)
 	world_run_beats(2);
 	assert_non_null(strstr(kernel(3)->join_text, "the file: file is corrupt"));
 
-	/* A file that cannot be read is not a missing file. */
+	/* An unreadable file must not be treated as missing. */
 	host(3)->len = 0;
 	host(3)->disk_err = -EIO;
 	power_on(3);

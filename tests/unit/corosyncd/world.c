@@ -131,7 +131,10 @@ static void set_quorate(struct vcs_bridge *bridge, bool quorate)
 {
 	const struct node *node = world.nodes[index_of(bridge)];
 
-	/* Only the newest view is quorate, and only if corosync and the members agree. */
+	/*
+	 * Only the newest view may be quorate, and only if both corosync and the state machine
+	 * report quorum.
+	 */
 	assert_true(!quorate || (node->corosync_quorate &&
 				 cman_checkpoint_node_is_quorate(&node->sm) &&
 				 bridge->view.generation == node->sm.state.generation));

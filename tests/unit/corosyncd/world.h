@@ -46,7 +46,7 @@ struct vcs_bridge {
 	struct world_request requests[WORLD_REQUESTS];
 	u32 nr_requests;
 	bool block_join;	/* MAY_JOIN fails: a fence is pending */
-	bool must_resend;	/* a new claim needs the pending requests again */
+	bool must_resend;	/* resend the pending requests after a new claim */
 	bool leaving;		/* accepts no further view or message */
 
 	/* Recorded for the tests to check. */

@@ -163,7 +163,7 @@ static void test_path_mtu_fault_is_detected(void **state)
 	assert_int_equal(probe_port(LOCAL, PEER), REACH_ALL);
 }
 
-/* A peer with a smaller MTU advertises it, and is sent no larger packets. */
+/* A peer with a smaller MTU advertises that limit, and the probe must not exceed it. */
 static void test_smaller_peer_mtu_is_respected(void **state)
 {
 	listen_on_peer(PEER);
@@ -268,7 +268,7 @@ static void test_local_drop_is_a_stall(void **state)
 	close(fd);
 }
 
-/* If a connection to a member were omitted, the link monitor would take it for broken. */
+/* If the dump omitted a connection to a member, the link monitor would consider it broken. */
 static void test_other_connections_do_not_displace_the_dlm(void **state)
 {
 	struct sockaddr_storage non_member = address(LOCAL, REACH_PORT);
@@ -301,7 +301,7 @@ static void await_readable(int fd)
 	assert_int_equal(poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, 20000), 1);
 }
 
-/* The replies to a second socket's pings stand for those that an attacker sends. */
+/* The replies to the pings of a second socket simulate an attacker's forged replies. */
 static void assert_unrelated_replies_are_ignored(const char *local_text, const char *peer_text)
 {
 	struct ping_socket sock, attacker;
@@ -421,7 +421,7 @@ static void test_full_connection_is_not_reset(void **state)
 	assert_in_range(await_stall(&conn), 5, 30);
 	run_in(peer_ns, "ip rule del pref 5");
 	assert_true(conn.sndbuf_full);
-	/* In this state, a newer DLM would not notice a reset, so the connection must be kept. */
+	/* Since Linux 6.3, the DLM misses a reset in this state, so keep the connection. */
 	update_and_reconnect(links);
 	assert_non_null(links[1].fault);
 	assert_int_equal(dump_conns(&conn, 1), 1);

@@ -366,8 +366,8 @@ static void test_later_request_waits_for_the_local_check(void **state)
 }
 
 /*
- * A request that precedes the local request is answered immediately. Otherwise two nodes that mount
- * at the same time would wait for each other.
+ * If another member's request precedes the local node's, the local node answers it immediately.
+ * Otherwise two nodes that mount at the same time would wait for each other.
  */
 static void test_earlier_request_is_answered_at_once(void **state)
 {

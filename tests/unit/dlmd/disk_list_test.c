@@ -80,7 +80,7 @@ static void test_every_disk_must_be_listed(void **state)
 			fail_msg("wrong result for device minor %d with the disk list \"%s\"",
 				 (int)c->device, c->disks);
 	}
-	/* An unreadable disk list refuses the mount; it must not be treated as an empty list. */
+	/* An unreadable disk list must fail the mount, and not be treated as an empty list. */
 	reserved = false;
 	assert_int_equal(system("ln -s 0 sys/cluster/c/disks/0"), 0);
 	assert_false(disks_are_listed("c", 1, text));

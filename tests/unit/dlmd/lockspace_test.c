@@ -234,7 +234,10 @@ static void test_handover_preserves_each_field(void **state)
 	}
 }
 
-/* D1: LS_WAIT_JOURNALS is the only one of these states that the new daemon resumes. */
+/*
+ * D1: the new daemon resumes LS_WAIT_JOURNALS. Every other state from LS_WAIT_START to LS_RUNNING
+ * restarts at LS_WAIT_START.
+ */
 static void test_handover_preserves_the_wait_for_journals(void **state)
 {
 	for (enum ls_state old = LS_WAIT_START; old <= LS_RUNNING; old++) {
@@ -294,7 +297,7 @@ static void test_unknown_journal_is_not_left_to_gfs2(void **state)
 	}
 }
 
-/* S8: vcs-dlmd must not replay a journal while GFS2 of another member does. */
+/* S8: vcs-dlmd must not replay a journal while GFS2 on another member is replaying it. */
 static void test_mount_leaves_replay_to_a_ready_member(void **state)
 {
 	struct lockspace ls = { .unblock = UNBLOCK_UNDECIDED, .orphans.ready = true };
@@ -347,7 +350,7 @@ static void test_required_replay_is_awaited_even_by_a_sole_survivor(void **state
 		ls_check_replay_stall(&ls);
 		assert_int_equal(ls.stall, STALL_NO_REPLAY);
 
-		/* A retry that is slow to fail does not change the reported cause. */
+		/* The reported cause of the stall stays the same while a retry is running. */
 		ls.in_replay = true;
 		lockspaces = &ls;
 		assert_int_equal(lockspaces_get_stall(), STALL_NO_REPLAY);
@@ -568,7 +571,7 @@ static void test_last_unmount_resets_only_stopped_peers(void **state)
 	}
 }
 
-/* S8: removing a held address would make GFS2 write out of bounds. */
+/* S8: a reset must keep an address that a lockspace holds, or GFS2 would write out of bounds. */
 static void test_reset_keeps_a_held_address(void **state)
 {
 	static struct lockspace ls = {
@@ -613,8 +616,9 @@ static void transfer_joined(struct handover *h)
 }
 
 /*
- * D5: a direct I/O claim can be granted after the mount's first check, but before its join of the
- * group has been agreed. So the check is repeated before the first start of the DLM.
+ * D5: a direct I/O claim can be granted after the mount's first check, but before the cluster has
+ * agreed that this node joins the lockspace's group. So the check is repeated before the first
+ * start of the DLM.
  */
 static void test_first_start_notices_a_new_claim(void **state)
 {
@@ -685,8 +689,8 @@ static void test_level_mismatch_names_the_kernel_consumer(void **state)
 }
 
 /*
- * S8: only an ended() callback without an error, which completes the withdrawal, means that the
- * other nodes have replayed the journal.
+ * S8: a withdrawal is complete only if ended() reports no error. Only then have the other nodes
+ * replayed the journal.
  */
 static void test_ended_callback_with_each_error(void **state)
 {
@@ -703,7 +707,7 @@ static void test_ended_callback_with_each_error(void **state)
 	assert_string_equal(last_error, ": cannot mount: rejected");
 	on_ended(NULL, -EINVAL, &ls);
 	assert_non_null(strstr(last_error, "with the in-kernel DLM consumer (vcs_dlm)"));
-	/* A filesystem that is mounted must not stay outside its group. */
+	/* Being refused by the group is fatal if the filesystem is already mounted. */
 	ls.member_list.nr_members = 1;
 	expect_assert_failure(on_ended(NULL, -ENOSPC, &ls));
 }

@@ -158,8 +158,8 @@ static void deliver(struct orphans *from, struct orphans *other)
 }
 
 /*
- * S8: after a failed local replay, a peer replays on request, although it would not otherwise do
- * so.
+ * S8: if the local replay fails, this node asks a peer to replay. The peer does so although it
+ * needs no replay itself.
  */
 static void test_failed_replay_is_repeated_by_a_peer(void **state)
 {
@@ -201,7 +201,7 @@ static void test_failed_replay_waits_for_all_results(void **state)
 	assert_true(orphans_need_peer_replay(&orphans));
 }
 
-/* S8: the replay of an earlier recovery has not covered the journal of a later failure. */
+/* S8: a replay in an earlier recovery does not cover the journal of a node that failed later. */
 static void test_success_counts_only_in_its_recovery(void **state)
 {
 	struct orphans peer = orphans;
@@ -309,7 +309,10 @@ static void test_replay_for_a_member_is_allowed(void **state)
 	assert_true(orphans_query_jids(&orphans));
 }
 
-/* The daemon is replaced while GFS2 replays a journal, and then the node of that journal dies. */
+/*
+ * The daemon is replaced while GFS2 replays a journal, and then the node that uses that journal
+ * dies.
+ */
 static void test_replay_outlives_the_daemon(void **state)
 {
 	struct journal before = { .replaying = JOURNAL_BIT(2) }, after = { 0 };
@@ -337,7 +340,10 @@ static void test_remote_withdraw_is_fatal(void **state)
 	fail();
 }
 
-/* @from sends its message. Returns true if a receiver in @recovery_seq would unblock GFS2. */
+/*
+ * Sends the pending message of @from. Returns true if a receiver that is in recovery @recovery_seq
+ * would then unblock GFS2.
+ */
 static bool message_unblocks_receiver(struct journal *from, uint64_t recovery_seq)
 {
 	struct journal to = { 0 };
@@ -367,7 +373,10 @@ static void test_only_current_report_unblocks(void **state)
 	assert_int_equal(sent_len, 0);
 }
 
-/* The node with journal 1 has withdrawn, and has requested a replay many times. */
+/*
+ * Simulates a withdrawn node with journal 1 that has requested a replay many times. Returns true if
+ * its request times out.
+ */
 static bool request_times_out(void)
 {
 	struct journal withdrawn = { 0 }, other = { 0 };
@@ -409,8 +418,8 @@ static bool reports_excess_members(size_t nr_members)
 }
 
 /*
- * More members than journals are still reported after the number of members has dropped, because
- * the member with the highest slot may be among those that remain.
+ * Once a lockspace has had more members than journals, it keeps reporting that excess after members
+ * have left, because the member with the highest slot may still be present.
  */
 static void test_more_members_than_journals(void **state)
 {
@@ -430,7 +439,7 @@ static void test_journals_cannot_be_counted(void **state)
 	disk_missing = true;
 	assert_false(orphans_read_journal_count(&orphans));
 	disk_missing = false;
-	/* GFS2 may still understand the disk, so the mount continues with an unknown count. */
+	/* GFS2 may still understand the disk, so the mount continues without a journal count. */
 	unknown_layout = true;
 	assert_true(orphans_read_journal_count(&orphans));
 	assert_int_equal(orphans.journals, 0);

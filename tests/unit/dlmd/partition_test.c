@@ -71,7 +71,7 @@ static void test_only_candidates_are_evicted(void **state)
 	broken[0] = BIT(1) | BIT(2);
 	assert_int_equal(partition_choose_victims(broken, broken, 3, BIT(1) | BIT(2), 0),
 			 BIT(1) | BIT(2));
-	/* Node 2 is evicted; the link between the other two nodes is then irrelevant. */
+	/* Both broken links lead to node 2, so evicting that node is enough. */
 	broken[0] = BIT(2);
 	broken[1] = BIT(2);
 	assert_int_equal(partition_choose_victims(broken, broken, 3, BIT(1) | BIT(2), 0), BIT(2));

@@ -131,8 +131,8 @@ static struct process *find_process(int pid)
 
 /*
  * Returns the mode in which /proc/locks shows @process as holding @byte. This is normally the VFS's
- * mode. The exception is a process whose threads have raced, and which did not make the last
- * request: for it, the daemon's mode is shown. See kernel-bugs.rst.
+ * mode. But if the threads of @process have raced, and the last request came from another process,
+ * it is the mode in the daemon's table. See kernel-bugs.rst.
  */
 static int listed_mode(const struct node *node, const struct process *process, uint64_t byte)
 {
@@ -262,7 +262,7 @@ static int held_mode(const struct process *process, uint64_t byte)
 {
 	if (drained)
 		return process->held[byte];
-	/* A thread that is killed while it gets a lock releases all locks of its process. */
+	/* A thread that is killed while acquiring a lock releases all locks of its process. */
 	if (process->killed || process->uncertain[byte])
 		return 0;
 	return process->held[byte] == 2 && is_downgrading(process, byte) ?
@@ -735,8 +735,8 @@ static void race_setlk_with_kill(size_t threads)
 }
 
 /*
- * The second process of a shared open file gets its lock before the kernel reports the second
- * killed thread.
+ * Two processes share an open file. Two waiting threads of the first are killed, and the second
+ * process gets a lock between the kernel's two reports of those kills.
  */
 static void grant_setlk_before_kill_report(bool reloaded)
 {
@@ -860,7 +860,10 @@ static void kill_differs_from_close_beside_a_reader(void **state)
 	assert_int_equal(end_waiter_and_count_locks(false), 1);
 }
 
-/* Another process of the owner is killed while it waits, before its request has been read. */
+/*
+ * A second process with the same lock owner is killed while it waits for a lock, before the daemon
+ * has read its request.
+ */
 static void kill_before_read_keeps_locks(void **state)
 {
 	struct process *owner = nodes[0].processes;
@@ -921,7 +924,10 @@ static void user_limit_is_enforced(void **state)
 	assert_int_equal(run_request(one, DLM_PLOCK_OP_LOCK, 0, INT64_MAX), 0);
 	assert_int_equal(nodes[1].sync.all.nr_held, 1);
 
-	/* An unlock cannot fail, but may split a lock. Only the user above the limit is killed. */
+	/*
+	 * An unlock cannot fail, but may split a lock. The daemon kills the process only if its
+	 * user is above the limit.
+	 */
 	per_user = 1;
 	assert_int_equal(run_request(other, DLM_PLOCK_OP_LOCK, 0, 9), 0);
 	for (byte = 1; sync->own.nr_held <= 20000; byte += 2)
@@ -1040,7 +1046,7 @@ static void locks_of_failed_nodes_are_listed(void **state)
 	start_recovery_after_failures(0);
 	assert_string_equal(show_failed_locks(), "");
 
-	/* A new member has never had the locks of the other nodes. */
+	/* A new member has not received the other nodes' locks yet. */
 	plock_sync_destroy(&nodes[0].sync);
 	plock_sync_init(&nodes[0].sync, "test");
 	start_recovery_after_failures(0);

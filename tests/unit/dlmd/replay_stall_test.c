@@ -38,7 +38,7 @@ static enum stall run_for(unsigned int seconds, struct pattern pattern)
 		sample.freezing = occurs_at(tick, pattern.freezing);
 		sample.replaying = occurs_at(tick, pattern.replaying);
 		sample.replay_waits = occurs_at(tick, pattern.replay_waits);
-		/* The two logs are unlocked in different ticks, unless both always are. */
+		/* Unlock the two logs in different ticks, unless the period is 1. */
 		sample.locked_logs = (occurs_at(tick, pattern.log_unlocked) ? 0 : 1) |
 				     (occurs_at(tick + 1, pattern.log_unlocked) ? 0 : 2);
 		stall_note_sample(&monitor, &sample);

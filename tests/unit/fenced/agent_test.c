@@ -636,8 +636,8 @@ static void both_are_off_before_one_is_on(void **state)
 			    "result\nleft on\nright on\n");
 
 	/*
-	 * A failed "on" does not fail the fence. It ends the job, so no late "on" races with an
-	 * "off".
+	 * A failed "on" does not fail the fence. It ends the job, so that a late "on" cannot race
+	 * with a later "off".
 	 */
 	o = fence_by_levels("left-off|right-*");
 	assert_int_equal(o.result, VCS_FENCE_SUCCESS);
@@ -871,7 +871,7 @@ static void result_of_each_configuration(void **state)
 		{ "level=a b\nverify=1", "*-off) exit 0;; a-*) exit 2", false, 0,
 		  VCS_FENCE_UNKNOWN },
 		/*
-		 * A status of "off" during the fence delay does not replace a successful "off"
+		 * A status of "off" during the fence delay is no substitute for a successful "off"
 		 * action.
 		 */
 		{ "level=a", "a-status) exit 2", false, 5000, VCS_FENCE_FAILED },

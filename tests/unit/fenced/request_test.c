@@ -469,7 +469,7 @@ static void failed_dump_is_retried(void **state)
 	assert_true(request->done);
 }
 
-/* Covers both the result of an agent and the failure for a node without an agent. */
+/* Covers both an agent's result and the failure that is reported for a node without an agent. */
 static void failed_result_is_resent(void **state)
 {
 	struct request *first, *other;
@@ -493,7 +493,7 @@ static void failed_result_is_resent(void **state)
 	assert_int_equal(fenced.nr_fence_ops, 0);
 }
 
-/* By the last retry, the request has timed out in the kernel. */
+/* The daemon may give up, because by its last retry the request has timed out in the kernel. */
 static void result_resends_are_limited(void **state)
 {
 	struct request *request;
@@ -622,7 +622,7 @@ static void lost_cancellation_is_detected(void **state)
 	assert_true(now_ms() - start < 10000);
 }
 
-/* There is no notification, but the daemon queries the kernel before each retry. */
+/* No cancellation event arrives, but the daemon queries the kernel before each retry. */
 static void cancelled_request_is_not_retried(void **state)
 {
 	struct request *request;

@@ -30,7 +30,7 @@ def test_unknown_key(shell, configure, tmp_path):
 
 @pytest.mark.parametrize('script, status, message', [
     ('exit 0', 0, 'node 3'),
-    # An interpreter that lacks its script exits with 2, which also means "off".
+    # An interpreter that cannot find its script exits with 2, the agents' status for "off".
     ('echo no script; exit 2', 1, 'exit 2: no script'),
     ('[ $action != status ] || exit 2', 0, 'the node is OFF'),
     ('[ $action = monitor ]', 0, 'cannot report the power status'),
@@ -82,6 +82,6 @@ def test_nodes_are_shown_and_selected_by_name(shell, configure, write):
         assert shell(f'{CHECK} {node}').strip() == \
             f'cat.example.org (ID 3): {agent}: ok, the node is on'
     assert 'has none for a node "ca"' in shell(f'{CHECK} ca', status=1)
-    # The section could now belong to either cluster.
+    # [node 3] in fence.conf could now refer to either cluster, so no name is shown.
     write('beta.conf', '[node 3]\nname = cow\n')
     assert shell(f'{CHECK} 3').startswith('node 3: ')

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests when node 1 holds the claim on direct I/O, and when it is granted (safety.rst, D5). The
- * groups are simulated: a join takes effect only when the test calls complete_group_join().
+ * Tests when node 1 holds the claim on direct I/O, and when direct I/O is granted (safety.rst, D5).
+ * The groups are simulated: a join takes effect only when the test calls complete_group_join().
  */
 #include <errno.h>
 #include <string.h>
@@ -98,8 +98,8 @@ static void later_mount_does_not_disturb_a_granted_claim(void **state)
 }
 
 /*
- * During a reload, vcs-dlmd is only in the groups of its lockspaces, so it is unknown whether its
- * DLM has the fix.
+ * During a reload, vcs-dlmd is only in the groups of its lockspaces, so other nodes cannot tell
+ * whether that node's DLM has the fix.
  */
 static void unknown_is_unsafe(void **state)
 {

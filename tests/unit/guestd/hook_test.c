@@ -203,7 +203,7 @@ static void a_guest_starts_on_its_host(void **state)
 	assert_int_equal(web->state, GUEST_RUNNING);
 }
 
-/* Fails a start that has passed the hook, and returns the daemon's report. */
+/* Makes a guest start fail after the hook has allowed it. Returns the daemon's report. */
 static const struct guest_msg *fail_start(bool terminated)
 {
 	struct job start = { .kind = JOB_START, .error = "QEMU has closed the monitor" };
@@ -273,7 +273,7 @@ static void an_overtaken_start_is_refused(void **state)
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 }
 
-/* Covers every state of the guest, any completed or failed jobs, and a drain. */
+/* Covers every guest state, with and without completed jobs, failed jobs and a drain. */
 static void a_host_with_a_qemu_never_releases_the_guest(void **state)
 {
 	struct local_status *local = &node.locals[0].status;

@@ -205,7 +205,10 @@ static const struct job *run_job(enum job_kind kind)
 	return &ctx.job;
 }
 
-/* Node 1 saves the guest with one disk. Needs root: the daemon reads only root's files. */
+/*
+ * Node 1 saves the definition of a guest with one disk. Needs root: the daemon reads only root's
+ * files.
+ */
 static void save_guest(void)
 {
 	if (getuid())
@@ -331,8 +334,8 @@ static void a_running_guest_keeps_its_new_disk(void **state)
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("more"));
 	/*
-	 * The guest migrated away, gained the disk "more" and migrated back, all without a save of
-	 * its definition.
+	 * The guest migrated away, gained the disk "more" and migrated back, and its definition was
+	 * never saved.
 	 */
 	fail_to_save(BASE MORE);
 	guest.last_host = 2;
@@ -728,8 +731,8 @@ static void an_unfinished_block_job_blocks_the_failover(void **state)
 }
 
 /*
- * Node 1 saves the guest while QEMU has @disks open, and then fails while it holds a POSIX lock on
- * bytes 100 to @end of @image. QEMU locks byte 101 only if it may write to the image.
+ * Node 1 saves the guest's definition while QEMU has @disks open, and then fails while it holds a
+ * POSIX lock on bytes 100 to @end of @image. QEMU locks byte 101 only if it may write to the image.
  */
 static void fail_host_with_lock(const char *disks, const char *image, unsigned long long end)
 {
@@ -923,13 +926,13 @@ static void the_last_host_recovers_an_unrenamed_definition(void **state)
 	write_file("web.xml.new", xml);
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("overlay"));
-	/* The file is obsolete if the guest has run on another host since. */
+	/* web.xml.new is obsolete if the guest has run on another host since. */
 	guest.last_host = 2;
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_true(is_defined_with("base"));
 }
 
-/* Saves a guest with UEFI, and returns the path of its local variable store. */
+/* Saves the definition of a UEFI guest, and returns the path of its local variable store. */
 static const char *save_uefi_guest(void)
 {
 	static char nvram[64];

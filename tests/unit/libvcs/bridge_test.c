@@ -423,7 +423,7 @@ static void error_has_text_and_attribute(void **state)
 	assert_string_equal(e->attr, "MEMBER.VOTES");
 	assert_string_equal(e->text, "MEMBER.VOTES: integer out of range");
 
-	/* An invalid offset, and then an error without a text. */
+	/* An invalid offset, and then an error without an extack message. */
 	fake_push_error(-EINVAL, "no", 100000);
 	vcs_bridge_publish_view(bridge, &view);
 	assert_string_equal(e->attr, "");
@@ -443,7 +443,7 @@ static void missing_cluster_differs_from_missing_module(void **state)
 
 	fake_push_error(-ENOENT, NULL, 0);
 	assert_int_equal(vcs_bridge_ping(bridge), -ENOENT);
-	/* An error with a text does not cause a new family lookup. */
+	/* An error with an extack message does not cause a new family lookup. */
 	fake_set_family(0);
 	fake_push_error(-ENOENT, "CLUSTER: no such cluster", 0);
 	assert_int_equal(vcs_bridge_ping(bridge), -ENOENT);

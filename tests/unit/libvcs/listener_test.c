@@ -239,7 +239,7 @@ static void failed_start_reaches_the_kernel(void **state)
 	vcs_listener_close(listener);
 }
 
-/* A newer recovery has superseded the completion, which is not an error of the client. */
+/* The client completes a recovery that a newer one has superseded. That is not an error. */
 static void stale_completion_is_not_an_error(void **state)
 {
 	static const enum vcs_listener_cb calls[] = {
@@ -429,7 +429,7 @@ static void push_cluster_status(void)
 	fake_push(msg);
 }
 
-/* The incarnations differ in each view, which reveals a mixture of two views. */
+/* Each view has different incarnations, so the test can detect a mixture of two views. */
 static uint64_t fake_incarnation(const struct fake_view *view, uint32_t nodeid)
 {
 	return 1000 * view->uuid + 10 * view->generation + nodeid;

@@ -38,7 +38,7 @@ static struct path local_paths[] = {
 
 static struct {
 	uint64_t keys[NR_SLOTS];
-	uint64_t racing_key;		/* is registered at the same time as the local key */
+	uint64_t racing_key;		/* another key that registers along with the local key */
 	unsigned int nr_new_keys;	/* registrations of a path that had no key */
 	bool reserved, persists;
 	bool locks_out, locked_out;	/* like a stock LIO, after it removes a stale key */
@@ -320,7 +320,8 @@ static void restarted_daemon_accepts_the_key_that_it_finds(void **state)
 }
 
 /*
- * The key is still registered from before the disk was removed, by a session that no longer exists.
+ * A session that no longer exists registered the key before the disk was removed, and that
+ * registration is still in place.
  */
 static void disk_can_be_added_again(void **state)
 {
@@ -349,8 +350,9 @@ static void r5_register_is_conditional_on_each_covered_disk(void **state)
 }
 
 /*
- * A fence that names no incarnation has succeeded by preempting the stale key, before the new key
- * was registered. The new key gets no confirmation, and must be unregistered.
+ * Before the new key is registered, another node fences this one without naming an incarnation, by
+ * preempting the stale key. No majority then confirms this node's membership, so the new key must
+ * be unregistered.
  */
 static void r5_unconfirmed_key_is_unregistered(void **state)
 {
@@ -470,7 +472,7 @@ static void disk_is_not_reserved_against_an_older_member(void **state)
 	array.keys[PEER] = 0;
 	expect_refused(UNFENCE_WAITING, "{node 2} has no reservation key");
 	/*
-	 * Older members are checked only on the first disk, because a further disk may be new and
+	 * Older members are checked only on the first disk, because any other disk may be new and
 	 * have no keys yet.
 	 */
 	host.is_first_disk = false;

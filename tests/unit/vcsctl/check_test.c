@@ -92,7 +92,7 @@ static void check_detects_running_fenced_node(void **state)
 	world.fence_succeeded = true;
 	vcsctl(&cmd_check, conf_path, "");
 	assert_output("ANOTHER HOST");
-	/* The success belongs to the fence of an earlier incarnation. */
+	/* The successful fence in the log was for an earlier incarnation. */
 	world.pending[3] = 0xabd;
 	vcsctl(&cmd_check, conf_path, "");
 	assert_null(strstr(output, "ANOTHER HOST"));
@@ -174,8 +174,8 @@ static void check_reports_cluster_state(void **state)
 }
 
 /*
- * While the restart is pending, the old vcs-dlmd keeps running, but systemd shows the unit only as
- * "activating".
+ * While a restart of its unit is pending, the old vcs-dlmd keeps running, but systemd shows the
+ * unit only as "activating".
  */
 static void check_detects_pending_dlmd_restart(void **state)
 {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Which block devices and journals are examined before an override, and which
- * findings refuse it. A directory stands in for sysfs, and the minor number of a
- * device selects its behaviour.
+ * Which block devices and journals are examined before an override, and which findings block the
+ * override. A directory stands in for sysfs, and the minor number of a device selects its
+ * behaviour.
  */
 #include <endian.h>
 #include <errno.h>

@@ -136,14 +136,17 @@ int __wrap_vcsctl_fail_error(const struct vcs_error *e)
 	return __wrap_vcsctl_fail(VCSCTL_DENIED, strerror(e->err));
 }
 
-/* Queue one round of the follower: the errno of the dump, and that of receiving the events. */
+/* Queue the results for one iteration of "log -f": the errnos of the dump and the dispatch. */
 static void queue_round(int dump_err, int event_err)
 {
 	will_return(__wrap_vcsctl_try_dump, dump_err);
 	will_return(__wrap_vcs_client_dispatch, event_err);
 }
 
-/* Run "log -f" with its output in the file @path. The test fails unless all rounds are used. */
+/*
+ * Run "log -f" with its output in the file @path. The test fails unless the command consumes all
+ * queued results.
+ */
 static int follow_log(const char *path)
 {
 	char **argv = (char *[]){ "log", "-f", "alpha", NULL };

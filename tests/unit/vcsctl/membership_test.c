@@ -81,8 +81,8 @@ static void unmount_node_2_at_fourth_dump(void)
 }
 
 /*
- * Stopping the unit waits until node 2 has unmounted, which node 2 could not do after losing
- * quorum.
+ * Stopping the unit waits until node 2 has unmounted. Without this node's vote, node 2 would lose
+ * quorum and could not unmount.
  */
 static void unit_stop_waits_for_other_nodes(void **state)
 {
@@ -123,7 +123,7 @@ static void leave_all_leaves_every_cluster(void **state)
 	assert_output("this node is not in any cluster");
 }
 
-/* vcs@.service decides by the exit status whether to retry. */
+/* vcs@.service uses the exit status to decide whether to retry. */
 static void up_distinguishes_configuration_errors(void **state)
 {
 	char args[64];

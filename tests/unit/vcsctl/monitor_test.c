@@ -29,7 +29,7 @@ static bool started;
 static int failing_dumps;
 /* The number of entries in the cluster log. If 0, reading the log unloads the module. */
 static int log_lines;
-/* The number of entries that predate the monitor. */
+/* The number of log entries that were written before the monitor started. */
 static int old_lines;
 static int notification;
 static bool module_present;

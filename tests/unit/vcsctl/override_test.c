@@ -172,7 +172,7 @@ static int verify_with_group(const char *group, int other)
 
 static void only_a_possible_gfs2_needs_its_disk(void **state)
 {
-	/* The disk is needed only if the fence devices cannot verify the node. */
+	/* The disk is needed only if the fence devices cannot verify that the node is off. */
 	verify_node("off", "broken", "");
 	assert_int_equal(verify_with_group("dlm:data", 2), VCSCTL_ERROR);
 	assert_int_equal(verify_with_group("dlm:data", 1), VCSCTL_OK);

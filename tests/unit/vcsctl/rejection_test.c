@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The commands that join a group fail with the reason if the group rejects this node. */
+/* If a group rejects this node, a command that joins the group fails and reports the reason. */
 #include <errno.h>
 #include "vcsctl/cluster_lock.h"
 #include "world.h"

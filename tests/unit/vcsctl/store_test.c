@@ -150,7 +150,10 @@ static void invalid_fence_conf_blocks_store(void **state)
 	assert_false(file_contains(conf.fence_path, "[node 3]"));
 }
 
-/* All nodes had the section of node 3; then this node's files were restored from a backup. */
+/*
+ * All nodes had stored the fence.conf section for node 3; then this node's files were restored from
+ * a backup.
+ */
 static void restored_backup_is_not_trusted(void **state)
 {
 	json_t *pruned;
@@ -175,7 +178,10 @@ static void restored_backup_is_not_trusted(void **state)
 	nodelist.stored_version = 4;
 	assert_int_equal(store_files(&conf, &nodelist), 0);
 
-	/* T3: a node must store its own tombstone, but a removed node may still be a member. */
+	/*
+	 * T3: even with outdated files, a node must store a nodelist in which it is a tombstone. In
+	 * the state "removed" it may still be a member, so the store is refused.
+	 */
 	write_text(conf.nodelist_path, "older");
 	nodelist.stored_version = 0;
 	nodelist.nodes[0].state = VCS_NODELIST_REMOVED;

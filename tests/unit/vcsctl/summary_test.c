@@ -219,7 +219,10 @@ static void fence_is_either_running_or_blocked(void **state)
 	assert_null(strstr(output, "is fencing it"));
 	assert_null(strstr(output, "fence confirm"));
 
-	/* A pre-quorum fence runs without quorum, and has no request between its attempts. */
+	/*
+	 * A pre-quorum fence runs without quorum, and has no fence request pending between
+	 * attempts.
+	 */
 	json_object_set_new(json_array_get(summary.fences, 0), "prequorum", json_true());
 	print_summary("{" MEMBER ONE_OF_THREE ", 'waiting_for': 'quorum'}");
 	assert_shown("; node1 is fencing it\n");

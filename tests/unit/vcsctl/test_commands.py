@@ -12,8 +12,8 @@ pytestmark = pytest.mark.quick
 # These tests run invalid commands on purpose.
 INVALID_ON_PURPOSE = 'tests/unit/vcsctl/test_commands.py', 'tests/unit/vcsctl/test_usage.py'
 
-# A mention may continue on the next line of a paragraph or comment. The cluster tests also pass
-# the arguments to helpers.
+# Matches a mention of a command, which may continue on the next line of a paragraph or comment.
+# Also matches the command lines that the cluster tests pass to their helper functions.
 MENTION = re.compile(r'''
     (?: (?P<code> `|\\"|\.B[IR]?\ "?(?=vcsctl\ )|exec\ |&&\ |\$\ |@/ )?
         (?<![\w.-]) vcsctl (?:\ |\n(?:\t+\ \*)?[ *#]*)

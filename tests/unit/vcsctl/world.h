@@ -30,7 +30,7 @@ struct world {
 	bool agent_unfence_pending;
 	const char *waiting_for;	/* NULL: "quorum" */
 	int64_t joined_s;		/* time of the join; 0: no longer in the log */
-	uint32_t refused_node;		/* a node with a different nodelist, or 0 */
+	uint32_t refused_node;		/* a node refused for its different nodelist, or 0 */
 	bool refused_node_joined;	/* @refused_node was admitted later */
 	uint32_t group_node;		/* a node that is in a group, or 0 */
 	int rejection;			/* the error with which a group rejects this node */

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* vcs-watchdogd with simulated drivers: the choice of a watchdog, its failure, and its test. */
+/*
+ * vcs-watchdogd with simulated drivers: selecting a watchdog, handling its failure, and testing it.
+ */
 #define main watchdogd_main
 #include "vcs-watchdogd/main.c"
 #undef main
@@ -259,7 +261,7 @@ static void ipmi_watchdog_needs_an_action(void **state)
 	assert_selected(IPMI);
 }
 
-/* ipmi_watchdog stays loaded if another driver already has /dev/watchdog. */
+/* ipmi_watchdog may be loaded while /dev/watchdog belongs to another driver. */
 static void refused_watchdog_is_not_taken_for_ipmi(void **state)
 {
 	drivers[FIRST].options = 0;
