@@ -115,7 +115,7 @@ def apply_variant(needs, variant, any_dlm, any_manager):
     if needs.kernel == 'sid' and changes.get('kernel', 'sid') != 'sid':
         return None
     if needs.debian:
-        # systemd keeps every CPU busy.
+        # Give each host only one CPU, because systemd would keep all of its CPUs busy.
         changes['cpus'] = 1
     changed = dataclasses.replace(needs, **changes)
     # --variant=kernel-dlm also selects the tests that always use vcs_dlm.

@@ -370,7 +370,8 @@ def test_new_message_format_is_used_only_after_all_nodes_are_upgraded(lab):
     cluster.wait_recovered(3, since)
     assert formats_sent(cluster[2]) == {'2'}
 
-    # Node 3 boots the old release. A restarted corosync waits for all nodes.
+    # Node 3 boots the old release. It must rejoin first, because corosync waits for all nodes after
+    # it is restarted for an upgrade.
     cluster.rejoin(3)
     for node in cluster.select([3, 1]):
         upgrade(node)

@@ -86,8 +86,8 @@ def test_node_that_does_not_reply_is_a_warning_and_blocks_nothing(lab):
     silent = 'WARN  config    could not compare with '
     assert_comparison([first], silent + 'node2, node3: no reply')
 
-    # Node 2 replies to the comparison while its join waits for the other nodes. Two nodes have no
-    # majority.
+    # Node 2 replies to the comparison while its join waits for the other nodes. With only two
+    # differing copies, no majority shows which file is correct.
     second.run('exec modprobe vcs')
     unit = configuration.start_unit(second)
     configuration.wait_output(second, 'status lab', 'joining')

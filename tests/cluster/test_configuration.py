@@ -35,7 +35,7 @@ FILE_ERRORS = {
 
 def test_one_file_and_one_key_form_a_cluster(lab):
     def must_fail(command, message):
-        """Run a command that breaks the files of node 3, and restore them."""
+        """Run a command on node 3 that must fail, and then restore the node's files."""
         status, output = third.try_run(command)
         assert status and message in output, command
         configuration.install(third, files)
@@ -101,7 +101,7 @@ def test_wrong_join_option_is_reported_once_on_both_sides(lab):
         return nodes.vcsctl(host, f'cluster join {cluster} {wait} -K {key} -o nodeid={nodeid},'
                                      f'{nodes.peers(*peers)},{OPTIONS},wait_for_all=1')
 
-    def logged(message):
+    def find_log_entries(message):
         return [entry['text'] for entry in nodes.query(1, 'log alpha') if message in entry['text']]
 
     def leave(cluster):
@@ -110,12 +110,12 @@ def test_wrong_join_option_is_reported_once_on_both_sides(lab):
     nodes = Namespaces(lab.hosts[1], 4)
     nodes.host.put('/etc/vcs/other', bytes(range(1, 33)), 0o600)
 
-    # A duplicate node ID, while the cluster still waits for node 3.
+    # Host 4 tries to join with a duplicate node ID while the cluster still waits for node 3.
     join(1, 1, '--no-wait')
     join(2, 2, '--no-wait')
     status, output = join(4, 2, '--wait 8')
     assert status and "another running host has this node's ID" in output
-    duplicates = logged('has the same node ID as another')
+    duplicates = find_log_entries('has the same node ID as another')
     assert len(duplicates) == 2 and '10.78.0.4' in ''.join(duplicates)
     leave('alpha')
 
@@ -133,7 +133,7 @@ def test_wrong_join_option_is_reported_once_on_both_sides(lab):
         if (cluster, key) == ('alpha', namespaces.KEY):
             status, output = nodes.vcsctl(4, 'fence confirm alpha 1 --yes')
             assert status and 'node 1 is still running' in output
-        assert len([line for line in logged(message) if '10.78.0.4' in line]) == 1
+        assert len([line for line in find_log_entries(message) if '10.78.0.4' in line]) == 1
         leave(cluster)
 
 

@@ -135,8 +135,8 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
 
     check_drain_and_return(third)
 
-    # A node that shuts down unmounts, leaves and is not fenced, even after an
-    # attempt to leave while it was mounted.
+    # During a shutdown, a node unmounts GFS2, leaves and is not fenced, even if it has already
+    # tried to leave with GFS2 mounted.
     third.try_run('systemctl stop vcs@alpha', 120)
     since = lab.cursor()
     debian.start_poweroff(third)
@@ -168,7 +168,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     lab.boot(3)
     debian.wait_started(lab)
 
-    # The packages cannot be removed while they are in use, and later leave nothing.
+    # The packages cannot be removed while they are in use. A later purge leaves nothing behind.
     purge = 'apt-get purge vcs-dlmd vcs-tools vcs-dkms'
     status, output = third.try_run(f'yes | {purge}', 300)
     assert status and 'unmount GFS2' in output

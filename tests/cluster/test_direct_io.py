@@ -100,7 +100,8 @@ def test_waiting_mount_notices_a_claim_that_its_stalled_daemon_missed(lab):
     assert mount.wait(), 'a node without the fix has mounted'
     lab.wait_for('gfs: cannot mount: guests use direct I/O', 3, 'kernel', since)
     claim.command('leave')
-    # The DLMs of nodes 1 and 2 have contacted node 3, whose DLM has stopped since.
+    # The unmounts must not wait for node 3, although the DLMs of nodes 1 and 2 contacted its DLM
+    # before that DLM stopped.
     filesystem.unmount(1, 2, timeout=2)
     cluster.leave(1, 2)
 

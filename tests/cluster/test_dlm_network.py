@@ -40,7 +40,7 @@ def drop_outgoing(host, selector):
     host.run(f'ip rule add pref 5 ipproto 6 {selector} blackhole && ip route flush cache')
 
 
-def pass_outgoing(host):
+def stop_dropping_outgoing(host):
     host.run('while ip rule del pref 5 2>/dev/null; do :; done; ip route flush cache')
 
 
@@ -64,7 +64,7 @@ def test_blocked_port_refuses_a_mount_or_evicts_the_node(lab):
         lab.wait_for(rf'node \d cannot connect to TCP port {DLM_PORT} of 10\.77\.0\.3',
                      3, source, since)
     filesystem.write_on_all([1, 2])
-    pass_outgoing(host)
+    stop_dropping_outgoing(host)
     filesystem.mount(3)
     filesystem.write_on_all()
 
@@ -78,7 +78,7 @@ def test_blocked_port_refuses_a_mount_or_evicts_the_node(lab):
     lab.wait_for('the connection has stalled; reconnecting', source='dlmd', since=since)
     filesystem.write_on_all()
     assert not lab.events.find('^off', source='power', since=since)
-    pass_outgoing(host)
+    stop_dropping_outgoing(host)
 
     # All DLM traffic from node 3 to the other nodes is dropped.
     since = lab.cursor()
@@ -161,7 +161,7 @@ def test_users_guests_and_non_members_cannot_reach_the_port(lab):
 @pytest.mark.lab(providers=['cman'])
 @pytest.mark.parametrize('peer', ['running', 'reloading'])
 def test_node_mounts_again_after_its_dlm_shutdown_was_lost(lab, peer):
-    """The last unmount closes the connections; the kernel waits three minutes for that."""
+    """The last unmount waits up to three minutes for the DLM's connections to close."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.write_on_all()
@@ -234,7 +234,7 @@ class SecondAddressNode(CmanNode):
 # With userbridge, corosync has the addresses.
 @pytest.mark.lab(providers=['cman'])
 def test_node_that_loses_its_dlm_address_is_evicted(lab):
-    """The DLM cannot change to the host's other address."""
+    """The DLM cannot switch to the host's other address."""
     cluster = Cluster(lab, node_class=SecondAddressNode,
                       options=f'callback_timeout={CALLBACK_TIMEOUT}')
     filesystem = gfs2.Gfs2(cluster).start()
@@ -252,7 +252,7 @@ def test_node_that_loses_its_dlm_address_is_evicted(lab):
 
 @pytest.mark.slow
 def test_recovery_completes_after_the_path_mtu_shrinks(lab):
-    """Only DLM recovery sends long messages. The next mount needs a correct MTU."""
+    """Only DLM recovery sends long messages. New mounts are refused until the MTU is corrected."""
     lab.run_on_all(ADD_BRIDGE)
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()

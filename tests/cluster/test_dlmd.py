@@ -125,7 +125,7 @@ def test_systemd_restarts_the_daemon_while_mounted(lab):
     filesystem.mount(1)
     filesystem.start_own_writers(1)
 
-    # A restart must find the running daemon although its socket file is gone, also after a
+    # A restart must find the running daemon although its socket file is gone, even after a
     # handover.
     for _ in range(2):
         host.run('nsenter --target "$(pidof systemd)" --mount rm -f /run/vcs-dlmd.socket')

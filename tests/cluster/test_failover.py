@@ -299,7 +299,7 @@ def fail_and_recover(cluster, victim, fault):
     else:
         host.allow('panic|sysrq|Kernel Offset')
         host.expect_exit()
-        # Debian's default: the host hangs until it is fenced.
+        # With panic=0, which is Debian's default, the host hangs until it is fenced.
         host.start('echo 0 >/proc/sys/kernel/panic; echo c >/proc/sysrq-trigger')
     assert cluster.wait_recovered(victim, since, timeout=90) in survivors
     cluster.wait_commits(*survivors, count=10)

@@ -125,7 +125,7 @@ def test_broken_fence_agent_never_counts_as_success(lab):
                          ('crash', 'replied crash'), ('garbage', 'replied garbage')):
         lab.power.set_mode(mode, target=3)
         lab.wait_for(f'off 3 {effect}', source='power', since=lab.cursor())
-        # The next attempt shows that the result of this one was processed.
+        # Wait for the next fence attempt, which shows that this attempt's result was processed.
         lab.wait_for('off 3 requested', source='power', since=lab.cursor())
         assert cluster[1].waiting_for() == cluster[2].waiting_for() == 'fence:3', mode
     assert not cluster.replays(since)

@@ -47,7 +47,7 @@ def test_copy_is_refused(lab):
     original.unmount()
     original.fsck()
 
-    # The first mount determines which disk is the valid one, also across a reload of vcs-dlmd.
+    # The first mount determines which disk is the valid one, even across a reload of vcs-dlmd.
     copy.mount(3)
     since = lab.cursor()
     gfs2.reload_dlmd(cluster[3])
@@ -77,7 +77,8 @@ def test_shared_disk_is_not_refused_if_members_cannot_write(lab):
     filesystem.start_mount(3, 'spectator').result()
     filesystem.unmount(1, 2)
 
-    # A spectator does not write, so the disk cannot be verified.
+    # The only member is a spectator, which cannot write the marker, so node 1 mounts without
+    # verifying its disk.
     since = lab.cursor()
     filesystem.mount(1)
     lab.wait_for('mounting without verifying .* node 3 cannot write', 1, 'dlmd', since)

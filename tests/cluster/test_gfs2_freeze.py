@@ -50,7 +50,7 @@ def fail_node_3(filesystem, survivors=(1, 2)):
 
 @pytest.fixture
 def freeze_does_not_spin(lab):
-    """Skip the test if fsfreeze would spin: a host's only CPU spinning stops virtual time."""
+    """Skip the test if fsfreeze would spin, because a busy loop in a host stops virtual time."""
     if gfs2.spins_in_freeze_after_recovery(lab.hosts[1]):
         pytest.skip('this kernel spins when a freeze overlaps a recovery; see kernel-bugs.rst')
 
@@ -253,7 +253,7 @@ def statfs_offset(filesystem):
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4)
 def test_second_failure_waits_for_the_replay_that_gfs2_has_begun(lab):
-    """GFS2 could forget the journal, and its replay would then overwrite newer changes."""
+    """Otherwise GFS2 could forget the journal, and its replay would overwrite newer changes."""
     filesystem = gfs2.Gfs2(Cluster(lab, votes={1: 2, 2: 2})).start(1, 2, 3, journals=4)
     # Node 4 cannot replay the journal.
     filesystem.start_mount(4, 'ro').result(120)

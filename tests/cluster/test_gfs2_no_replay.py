@@ -41,7 +41,10 @@ def lose_journal_id(filesystem):
 
 
 def mount_after_reboot(filesystem):
-    """Return the job of a mount on node 3, which waits while the survivors hold its address."""
+    """Rejoin node 3, start a mount there, and return the job.
+
+    The mount waits for as long as the survivors keep node 3's DLM address configured.
+    """
     lab = filesystem.lab
     filesystem.rejoin(3, mount=False)
     gfs2.halve_disk(lab, 3)

@@ -114,7 +114,7 @@ def test_failure_during_dlm_recovery_costs_no_other_node(lab):
 
 @pytest.mark.slow
 def test_mount_completes_when_another_node_fails(lab):
-    """In the first round, node 2 can replay the journal; in the second, only the mounting node."""
+    """In round one, node 2 can replay the journal; in round two, only the mounting node can."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     for others in [2], []:
@@ -136,7 +136,7 @@ def test_mount_completes_when_another_node_fails(lab):
 
 @pytest.mark.slow
 def test_read_only_survivor_reports_that_it_cannot_replay(lab):
-    """The next writer can mount only when the read-only node is gone."""
+    """A read-write mount can complete only after the node with the read-only mount is gone."""
     cluster = Cluster(lab, votes={3: 3}, options='reboot_fences=1')
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     filesystem.start_mount(3, 'noatime,ro').result(120)

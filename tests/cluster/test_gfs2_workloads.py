@@ -66,7 +66,7 @@ class Round:
         return {int(event.match[1]) for event in self.lab.events.find(
             r'^off (\d+) replied ok', source='power', since=self.since)}
 
-    def random_delay(self, limit=2):
+    def sleep_random_time(self, limit=2):
         self.lab.sleep(self.rng.uniform(0, limit))
 
     def recover_victim(self):
@@ -110,7 +110,7 @@ class Round:
     def failure_during_unmount(self):
         self.filesystem.stop_writers(self.other)
         unmount = self.filesystem.start_unmount(self.other)
-        self.random_delay()
+        self.sleep_random_time()
         self.power_failure()
         unmount.result(200)
         self.filesystem.mount(self.other)
@@ -119,20 +119,20 @@ class Round:
         self.filesystem.stop_writers(self.other)
         self.filesystem.unmount(self.other)
         mount = self.filesystem.start_mount(self.other)
-        self.random_delay()
+        self.sleep_random_time()
         self.host.kill()
         mount.result(120)
         self.recover_victim()
 
     def reload_during_failure(self):
         self.host.kill()
-        self.random_delay()
+        self.sleep_random_time()
         gfs2.reload_dlmd(self.cluster[self.other])
         self.recover_victim()
 
     def briefly_blocked_connection(self):
         self.block_connection()
-        self.random_delay(SHORT_BLOCK_SECONDS)
+        self.sleep_random_time(SHORT_BLOCK_SECONDS)
         self.lab.network.heal()
 
     def blocked_connection(self):
@@ -177,7 +177,7 @@ DAEMON_FAULTS = (Round.killed_daemon, Round.daemon_reload, Round.reload_during_f
 
 
 def run_rounds(lab, seed, choices):
-    """Run one round for each sequence of faults to choose from."""
+    """Run one round per entry of choices. Each entry lists the faults that the round may pick."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
     if lab.needs.kernel_dlm:
         choices = [possible for faults in choices
@@ -208,7 +208,7 @@ def test_soak_with_random_faults(lab, seed):
 
 FIO = ('fio --name=check --bs=4k --size=1m --rw=write --verify=crc32c --fsync=32 '
        f'--filename={MOUNT_POINT}/fio')
-# One pass of each program. The last two print a number that must be unique.
+# The command for one pass of each program. flock and sqlite3 print a number that must be unique.
 PROGRAMS = {
     'fio': f'{FIO}$NODEID',
     'dbench': f'dbench -t 2 -c /usr/share/dbench/client.txt -D {MOUNT_POINT}/$NODEID 1',

@@ -148,8 +148,8 @@ def test_killed_client_is_replaced_and_stalled_one_is_fenced(lab):
     cluster.leave(1, 2)
 
 
-def received(member, since):
-    """Return the messages of a member by their number in the group's order."""
+def received_messages(member, since):
+    """Return a member's received messages, keyed by their number in the group's order."""
     lines = member.find('^message', since)
     messages = dict(re.match(r'message (\d+) (.*)', line).groups() for line in lines)
     assert len(messages) == len(lines), 'a number was used twice'
@@ -181,7 +181,7 @@ def test_messages_have_one_order_across_recoveries(lab):
     for member in members.values():
         member.wait_for('from 3: last', since)
 
-    one, two, three = (received(member, since) for member in members.values())
+    one, two, three = (received_messages(member, since) for member in members.values())
     assert one == two and min(one) == 1
     assert len(three) > count // 4 and three.items() <= one.items()
     for nodeid in 1, 2:

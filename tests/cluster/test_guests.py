@@ -31,14 +31,17 @@ def crash(hosts, nodeid, name):
     hosts.run(nodeid, f'kill -9 $(cat /run/libvirt/qemu/{name}.pid)')
 
 
-def wait_saved(hosts, nodeid, name):
-    """Have the guest file rewritten, which shows that vcs-guestd has seen the current state."""
+def force_guest_file_rewrite(hosts, nodeid, name):
+    """Change the guest's description, and wait until vcs-guestd has rewritten the guest file.
+
+    This shows that vcs-guestd has seen the guest's current state.
+    """
     hosts.run(nodeid, f'virsh desc {name} --config saved-again')
     hosts.wait_output(nodeid, f'cat {SHARED}/vcs-guests/{name}.xml', 'saved-again')
 
 
 def wait_failover(hosts, name, failed):
-    """Wait until another host runs the guest or has refused it, and return the error."""
+    """Wait until another host runs the guest or has refused it; return the guest's message."""
     def settled_entry():
         entry = hosts.guests(1)[name]
         return (entry['host'] != failed and (entry['has_error'] or entry['state'] == 'running') and
@@ -47,7 +50,7 @@ def wait_failover(hosts, name, failed):
                           max_interval=0.1)['message']
 
 
-def check_output(hosts, nodeid):
+def guest_check_lines(hosts, nodeid):
     """Return the lines of "vcsctl check" about guests.
 
     The other checks fail, because the nodes joined without a configuration file.
@@ -173,7 +176,7 @@ def unrecorded_snapshot_blocks_the_restart(lab, hosts):
     hosts.wait_count('late', [3], count=3)
     lab.hosts[3].kill()
     hosts.wait_state('late', 'waiting', 'late.overlay is a newer overlay')
-    assert 'FAIL  guests    late: ' in check_output(hosts, 1)
+    assert 'FAIL  guests    late: ' in guest_check_lines(hosts, 1)
     # Wait until each host has tried once to start the guest.
     lab.sleep(3)
     host = hosts.guests(1)['late']['host']
@@ -218,7 +221,7 @@ def paused_guest_fails_over(lab, hosts):
     hosts.run(1, libvirt.migrate_command('moved', 3, '--suspend'))
     assert hosts.wait_state('moved', 'running')['host'] == 3
     for name in 'moved', 'resumed':
-        wait_saved(hosts, 3, name)
+        force_guest_file_rewrite(hosts, 3, name)
     hosts.run(3, '''set -e
         killall -STOP vcs-guestd
         virsh resume resumed
@@ -284,7 +287,7 @@ def crashed_guest_is_restarted_three_times(_, hosts):
         hosts.wait_state('frail', 'running')
     crash(hosts, 2, 'frail')
     hosts.wait_state('frail', 'crashed', 'crashed 4 times')
-    assert 'FAIL  guests    frail: crashed 4 times' in check_output(hosts, 1)
+    assert 'FAIL  guests    frail: crashed 4 times' in guest_check_lines(hosts, 1)
     hosts.run(2, 'virsh start frail')
     hosts.wait_state('frail', 'running')
     hosts.remove('frail')
@@ -331,7 +334,7 @@ def host_without_the_hook_accepts_no_guests(_, hosts):
     hosts.run(3, 'mv /etc/libvirt/hooks /run')
     restart_libvirtd()
     hosts.wait_output(1, 'vcsctl guest list', 'node 3 cannot host guests: libvirt does not call')
-    assert 'node 3 cannot host guests' in check_output(hosts, 1)
+    assert 'node 3 cannot host guests' in guest_check_lines(hosts, 1)
     hosts.run(3, 'mv /run/hooks /etc/libvirt')
     restart_libvirtd()
     hosts.wait_accepting_guests(3)
@@ -535,7 +538,7 @@ def direct_io_is_refused_beside_a_stock_dlm(lab, hosts):
                     f'virsh attach-disk fast {SHARED}/more vdb --cache none --config --live')
     hosts.wait_output(3 - host, 'vcsctl guest list', unsafe)
     hosts.wait_output(host, 'virsh domstate fast', 'paused')
-    assert 'FAIL  guests    fast: direct I/O is unsafe' in check_output(hosts, 1)
+    assert 'FAIL  guests    fast: direct I/O is unsafe' in guest_check_lines(hosts, 1)
     hosts.wait_output(3, 'vcsctl status', 'UNSAFE and in use')
     # After a crash, the guest waits until node 3 has unmounted.
     crash(hosts, host, 'fast')
@@ -627,7 +630,7 @@ class MappedFilesystem(filesystems.Filesystems):
 def check_storage_failure(lab, hosts, fault):
     hosts.add(3, 'web')
     hosts.wait_state('web', 'running')
-    assert 'FAIL' not in check_output(hosts, 1)
+    assert 'FAIL' not in guest_check_lines(hosts, 1)
     for host in lab.hosts.values():
         host.allow('withdraw')
     lab.hosts[3].allow('I/O error|gfs2')
@@ -648,7 +651,7 @@ def check_storage_failure(lab, hosts, fault):
     assert hosts.wait_state('web', 'running', '^$')['host'] != 3
     if fault == 'withdrawal':
         assert not hosts.run(3, 'virsh -q list').strip()
-        assert 'FAIL  guests    node 3 cannot host guests' in check_output(hosts, 3)
+        assert 'FAIL  guests    node 3 cannot host guests' in guest_check_lines(hosts, 3)
     assert ('FAIL  guests    node 3 cannot host guests' in
             lab.hosts[1].try_run('vcsctl check lab')[1] or lab.hosts[3].state != 'up')
     assert hosts.wait_count('web', count=8).run == 2
@@ -676,7 +679,7 @@ def test_uefi_variables_and_tpm_state_follow_the_guest(lab):
 
     hosts = Hypervisors(lab)
     guest = uefi_guest.UefiGuest(hosts, 1, 'real')
-    assert guest.next_report() == 'boot: disk=0 uefi=0 tpm=0'
+    assert guest.wait_next_report() == 'boot: disk=0 uefi=0 tpm=0'
     hosts.run(1, 'vcsctl guest add real --prefer 2')
     assert guest.increment(1) == 'step: disk=1 uefi=1 tpm=1'
 
@@ -687,7 +690,7 @@ def test_uefi_variables_and_tpm_state_follow_the_guest(lab):
     wait_replicated(2)
 
     lab.hosts[2].kill()
-    assert guest.next_report() == 'boot: disk=2 uefi=2 tpm=2'
+    assert guest.wait_next_report() == 'boot: disk=2 uefi=2 tpm=2'
     assert hosts.wait_state('real', 'running', '^$')['host'] == 3
 
 

@@ -192,7 +192,7 @@ def test_waiting_mount_is_reported_and_can_be_killed(lab):
 
 @pytest.mark.release
 def test_waiting_unmount_is_reported(lab):
-    """Node 3 is the master of none of node 1's locks, but has to close its connection."""
+    """Node 3 masters none of node 1's locks, but the unmount needs it to close its connection."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     filesystem.start_mount(3, 'spectator').result(120)
@@ -468,7 +468,8 @@ def test_posix_locks(lab):
     first, second, third = lab.hosts.values()
     first.run(f'exec plocks compare {MOUNT_POINT}/random /tmp/random 500')
 
-    # A new member must receive all locks, even if they exceed what the messages in flight can hold.
+    # A new member must receive all locks, even if they do not fit into the messages that may be in
+    # flight at one time.
     holders = [spawn_until(first, f'plocks hold {MOUNT_POINT}/many 200', 'holds 200'),
                spawn_until(third, f'plocks hold {FILE} 1', 'holds 1')]
     filesystem.mount(2)

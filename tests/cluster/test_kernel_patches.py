@@ -95,11 +95,12 @@ def test_lock_conversion_for_direct_io_survives_its_master(lab, new_master):
 
 
 def wait_conversions_queued(host, count):
-    def queued():
+    def count_queued():
         locks = host.run('cat /sys/kernel/debug/dlm/gfs_locks').splitlines()[1:]
         return sum(lock.split()[LOCK_STATUS_COLUMN] == DLM_LKSTS_CONVERT for lock in locks)
 
-    host.lab.poll(lambda: queued() == count, what=f'node {host.nodeid} to queue its conversions')
+    host.lab.poll(lambda: count_queued() == count,
+                  what=f'node {host.nodeid} to queue its conversions')
 
 
 def prepare_truncation(host, names):
@@ -339,7 +340,8 @@ def test_survivor_resumes_soon_after_another_has_replayed_the_journal(lab):
     filesystem = start_on_dlm_controld(lab)
     filesystem.leave_entry_in_journal(3)
 
-    # The replay cannot finish before the other survivor has found the journal busy.
+    # Hold the writes, so that one survivor is still replaying when the other finds the journal
+    # busy.
     since = lab.cursor()
     for nodeid in 1, 2:
         lab.disk.hold(nodeid)
@@ -364,8 +366,8 @@ def outdate_copy_of_control_lock(cluster, journals=4, mkfs_options=''):
     # name, that is not node 3.
     lab, filesystem = cluster.lab, gfs2.Gfs2(cluster, 'fs')
     filesystem.mkfs(journals, mkfs_options)
-    # The first node to mount is the master of the control lock. Read-only mounts record a journal,
-    # but leave it dirty.
+    # The first node to mount is the master of the control lock. Read-only mounts record that a
+    # journal needs recovery, but do not replay it.
     for nodeid in 2, 1:
         filesystem.start_mount(nodeid, 'ro').result(120)
     filesystem.mount(3, 4)
@@ -375,7 +377,8 @@ def outdate_copy_of_control_lock(cluster, journals=4, mkfs_options=''):
     # vcs-dlmd sets a delay of its own.
     lab.hosts[3].try_run(f'echo 50 >/sys/kernel/dlm/{filesystem.name}/recover_done_delay_ms')
 
-    # For the rest of the DLM's recovery, node 3 needs only node 1. Its next request is lost.
+    # Drop node 3's next request to node 2. Block the port only after node 3 has recovered its
+    # locks, because it needs only node 1 for the rest of the DLM's recovery.
     since = lab.cursor()
     lab.hosts[4].kill()
     cluster[3].wait_kernel(r'dlm_recover_locks \d+ in', since)
@@ -493,7 +496,8 @@ def test_recovery_waits_if_no_daemon_can_replay_a_forgotten_journal(lab):
     lab.sleep(2 * CALLBACK_TIMEOUT)
     gfs2.wait_fault_reported(survivors, 'no-replay:1', lab.now() + 5)
 
-    # Node 1 has a read-only mount, so only node 3 can replay the journal as the sole survivor.
+    # Node 1 is mounted read-only and cannot replay the journal. Fence it, so that node 3 replays
+    # the journal as the sole survivor.
     lab.hosts[1].expect_exit()
     lab.hosts[3].run('vcsctl fence node 1 --yes')
     assert filesystem.verify(3) == 1

@@ -18,7 +18,7 @@ pytestmark = [pytest.mark.lab(providers=[]), pytest.mark.also(slow=['realtime'])
 TIMED_OUT = (143, 124)
 
 
-def reaches(lab, sender, receiver):
+def can_ping(lab, sender, receiver):
     return not lab.hosts[sender].try_run(f'exec ping -c 1 -W 1 node{receiver}')[0]
 
 
@@ -40,18 +40,18 @@ def test_network_faults(lab):
     network = lab.network
     for sender in lab.nodeids:
         for receiver in lab.nodeids:
-            assert reaches(lab, sender, receiver)
+            assert can_ping(lab, sender, receiver)
 
     network.partition([1], [2, 3])
-    assert not reaches(lab, 1, 2) and not reaches(lab, 3, 1)
-    assert reaches(lab, 2, 3)
+    assert not can_ping(lab, 1, 2) and not can_ping(lab, 3, 1)
+    assert can_ping(lab, 2, 3)
     network.heal()
-    assert reaches(lab, 1, 2)
+    assert can_ping(lab, 1, 2)
 
     # The request reaches node 2, but the reply is lost.
     network.cut(2, 1)
     passed, _ = network.count(1, 2)
-    assert not reaches(lab, 1, 2)
+    assert not can_ping(lab, 1, 2)
     assert network.count(1, 2)[0] > passed
     network.heal()
 
@@ -64,15 +64,15 @@ def test_network_faults(lab):
     assert is_refused(7)
 
     network.disconnect(3, 78)
-    assert reaches(lab, 1, 3)
+    assert can_ping(lab, 1, 3)
     network.disconnect(3, 77)
-    assert not reaches(lab, 1, 3) and not reaches(lab, 3, 2)
+    assert not can_ping(lab, 1, 3) and not can_ping(lab, 3, 2)
     network.heal()
 
     lab.hosts[3].run('exec ip link set eth0 down')
-    assert not reaches(lab, 1, 3)
+    assert not can_ping(lab, 1, 3)
     lab.hosts[3].run('exec ip link set eth0 up')
-    lab.poll(lambda: reaches(lab, 1, 3), what='the link to work again')
+    lab.poll(lambda: can_ping(lab, 1, 3), what='the link to work again')
 
     before = network.count(2, 3)
     network.set_loss({(2, 3): 0.25})
@@ -142,7 +142,7 @@ def test_power_switch(lab):
     assert last.type == nbdlog.CLOSE and last.seq < marks[1]
     assert fence(one, 'on', 2)[0] == 0
     two.wait_up()
-    assert reaches(lab, 1, 2)
+    assert can_ping(lab, 1, 2)
 
 
 def test_held_write_reaches_the_disk_before_the_fence_completes(lab):
@@ -186,10 +186,10 @@ def test_paused_host_is_silent_and_its_events_keep_lab_time(lab):
     for clock_runs in [True] if lab.mode == 'realtime' else [False, True]:
         lag = clock_lag()
         host.pause(clock_runs)
-        assert not reaches(lab, 1, 2)
+        assert not can_ping(lab, 1, 2)
         lab.sleep(1)
         host.resume()
-        assert reaches(lab, 1, 2)
+        assert can_ping(lab, 1, 2)
         assert (clock_lag() - lag < 1) == clock_runs
 
         since, before = lab.cursor(), lab.now()

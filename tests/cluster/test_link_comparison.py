@@ -36,7 +36,7 @@ def mount_and_write(cluster):
 
 
 def wait_knet_links(lab):
-    """Wait until corosync uses all links, and would notice a failure in its normal time."""
+    """Wait until corosync uses all links and can detect a link failure at its normal speed."""
     for host in lab.hosts.values():
         lab.poll(lambda: 'disconnected' not in host.run('exec corosync-cfgtool -s'), 60,
                  f'all knet links of {host.name} to connect')

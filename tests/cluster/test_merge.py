@@ -55,7 +55,7 @@ def test_view_that_only_the_leader_installed_is_installed_by_the_rest(lab):
 
 
 def test_evicted_leader_rejoins_unfenced_after_it_has_unmounted(lab):
-    # Without retries, since a fence in progress is not cancelled for a rejoin.
+    # Disable agent retries, because a rejoin does not cancel a fence that is in progress.
     cluster = Cluster(lab, agent_retries=0).start()
     node = cluster[1]
 

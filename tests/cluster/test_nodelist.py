@@ -200,7 +200,8 @@ def remove_two_nodes(nodes):
     nodes.command(1, 'node remove', 'five --yes')
     assert nodes.units[5].wait() == 0
 
-    # The cluster forms without node 4. With a majority, --powered-off does not replace its fence.
+    # The cluster forms without node 4. While the cluster has a majority, node 4 must be fenced even
+    # if it is removed with --powered-off.
     nodes.stop(4, 1, 2, 3)
     nodes.start(1, 2, 3)
     nodes.wait_quorate(1, 2, 3)
@@ -331,7 +332,7 @@ def test_cluster_grows_to_five_nodes_and_shrinks_to_one(lab):
 
 
 def replay_removal_notices(nodes):
-    """Replayed removal notices must not use up a limit on the replies of node 2."""
+    """Node 2 must keep replying, however many removal notices an attacker replays."""
     lab, since = nodes.lab, nodes.lab.cursor()
     recorder = nodes.host.spawn('exec recorder record v2 5440 /tmp/notice', 'notices')
     lab.wait_for('from 10.78.0.11$', 1, 'notices', since, count=2)

@@ -56,7 +56,7 @@ def test_gfs2_survives_a_switch_that_returns_port_by_port(lab):
     lab.network.partition([1], [2], [3])
     for node in cluster:
         node.wait_event('quorum', since, 60, quorate=False)
-    # The worst case: a quorum returns after 90 s, and the last port 60 s later.
+    # The worst case: quorum returns after 90 s, and the last switch port comes up 60 s after that.
     lab.sleep(90)
     lab.network.set_loss({(1, 2): 0, (2, 1): 0})
     last_port = lab.now() + 60
@@ -126,7 +126,7 @@ def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
     start(3)
     nodes.wait_members('lab', [1, 2, 3])
     lab.poll(lambda: host.try_run(f'test -s {marker}')[0] == 0, 60, marker)
-    # The join options do not change until the next boot.
+    # The new marker does not affect the join options until the next boot.
     assert 'joined' not in nodes.vcsctl(1, 'cluster up lab')[1]
     leave(1, 2, 3)
 

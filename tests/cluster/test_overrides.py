@@ -127,12 +127,12 @@ def test_shortened_nodelist_forms_no_cluster_beside_idle_nodes(lab):
     first.host.run(f'rm {state}')
     first.host.put(configuration.FENCE_CONF, configuration.fence_conf(1, 2, 3), 0o600)
 
-    def refused_although_idle():
+    def is_refused_for_power_state():
         output = first.vcsctl_must_fail('cluster up lab --no-wait', 'refused: ')
         return '[node 2] in /etc/vcs/fence.conf is powered on' in output
 
     # While GFS2 is still flushing its journal, the command is refused for a different reason.
-    lab.poll(refused_although_idle, what='the journals to become idle')
+    lab.poll(is_refused_for_power_state, what='the journals to become idle')
 
     # A single node may start with unclean journals if the other hosts are off.
     lab.power.set_mode('failing')
@@ -162,7 +162,10 @@ def test_shortened_peers_option_is_refused(lab):
 
 
 def mount_in_a_second_cluster(lab, refusal):
-    """The kernel has no record of the nodes, so the second cluster does form."""
+    """Form a second cluster on node 1, and verify that its mount is refused.
+
+    The cluster does form, because the kernel has no record of the other nodes.
+    """
     first, filesystem = isolate_former_member(lab)
     first.host.run('rmmod vcs_cman && modprobe vcs_cman '
                    'join=lab,nodeid=1,peers=1@10.77.0.1,auth=none,join_wait=0')
@@ -424,7 +427,7 @@ def test_confirm_is_refused_while_a_disk_cannot_be_read(lab):
     first.host.run('truncate -s 1M /tmp/data && losetup /dev/loop0 /tmp/data')
     dmsetup('create path --table "0 4096 error"')
     first.vcsctl_must_fail('fence confirm lab 3 --yes', 'cannot read the block device dm-0')
-    # The failed device is now only a part of another one, which hangs.
+    # Make the failed device a component of another device, and suspend that one so that reads hang.
     first.host.put('/tmp/table', '0 2048 linear /dev/loop0 0\n2048 2048 linear /dev/dm-0 0\n')
     dmsetup('create disk /tmp/table')
     dmsetup('suspend disk')
@@ -542,7 +545,7 @@ def test_drain_and_check_report_the_loss_of_redundancy(lab):
 
 @pytest.mark.slow
 def test_concurrent_drains_keep_quorum(lab):
-    """Afterwards the drained node returns with a mistyped address."""
+    """Only one of two drains succeeds. The drained node then returns with a mistyped address."""
     first = configuration.start_cluster(lab)[1]
     lab.run_on_all('mkdir -p /lib/modules/99/kernel')
     drains = {nodeid: lab.hosts[nodeid].start('exec vcsctl node drain') for nodeid in (2, 3)}

@@ -55,7 +55,7 @@ def kill_jobs(*jobs):
 
 
 def check_posix_waiters(lab, cluster):
-    """A waiter survives close() in another thread; a killed one leaves no lock."""
+    """A waiter keeps waiting if another thread calls close(); a killed waiter leaves no lock."""
     holder = acquire(cluster[1], 'posix')
     closer, killed = enqueue(cluster[2], 'posix'), enqueue(cluster[3], 'posix')
     assert wait_listed(cluster[1], 'posix', nodeid=1, command='holder')['path'] == FILE

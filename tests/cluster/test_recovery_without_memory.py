@@ -76,7 +76,7 @@ def test_recovery_survives_a_failed_allocation_in_each_step(lab):
     since = lab.cursor()
     lab.hosts[3].kill()
     assert_locks_recovered(filesystem, since)
-    # The messages are requests for the status, the names, a lookup and a lock.
+    # Messages 1 to 4 are the DLM's status, names, lookup and lock requests.
     for place in (*(f'step {step}' for step in range(9)), *(f'message {n}' for n in range(1, 5))):
         assert lab.events.find(f'fault in .*, {place}$', since=since), f'no fault in {place}'
     # The DLM would wait three minutes for a shutdown message that its peer could not allocate.

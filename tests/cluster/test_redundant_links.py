@@ -86,7 +86,8 @@ def run_faults(filesystem, faults):
 def test_dlm_fails_over_with_strict_rp_filter(lab):
     lab.run_on_all('echo 1 >/proc/sys/net/ipv4/conf/all/rp_filter', lab.nodeids)
     filesystem = start(lab)
-    # Corosync loses its token before it notices the link failure, and needs time to retransmit it.
+    # Corosync loses its token before it notices the link failure, and needs time to resend the
+    # token.
     limit = STALL_LIMIT if lab.provider.PROVIDER == 'cman' else 2
     assert measure_stall(filesystem, link_faults.silent, 2, 0) <= limit
     wait_repaired(lab, 0)

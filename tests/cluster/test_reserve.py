@@ -318,7 +318,7 @@ def test_slowest_accepted_failure_detection_fits_the_lease(lab):
 @pytest.mark.release
 @one_disk
 def test_lease_runs_from_the_request_and_not_from_its_reply(lab):
-    """R6: the target stalls for 4 s. Node 3 gets the replies, and can send nothing more."""
+    """R6: the target stalls for 4 s. Node 3 gets the late replies, but can send no new request."""
     cluster = ReserveCluster(lab).start()
     for nodeid in 1, 2:
         lab.network.disconnect(nodeid, CLUSTER_NETWORK)
@@ -352,7 +352,7 @@ def test_exclusive_service_moves_only_when_its_node_is_off(lab):
 
 @one_disk
 def test_fence_without_quorum_waits_for_the_lease(lab):
-    """Two nodes fail and one returns. The other must be off before a view can exclude it."""
+    """Nodes 2 and 3 fail, and node 2 returns. Node 3 must be off before a view can exclude it."""
     cluster = ReserveCluster(lab).start()
     start = lab.now()
     for nodeid in 2, 3:

@@ -141,7 +141,10 @@ def test_late_register_does_not_let_the_loser_fence_the_winner(lab):
 @pytest.mark.release
 @pytest.mark.lab(hosts=3, disk_size=DISK_MIB)
 def test_node_that_registers_again_after_a_pre_quorum_fence_is_fenced_again(lab):
-    """R5: the preempt of a joining node completes after the link is back, so the view stays."""
+    """R5: the link returns before the preempt of a joining node's key has completed.
+
+    The view therefore does not change.
+    """
     cluster = ReserveCluster(lab)
     cluster.connect()
     cluster.configure(cluster.nodeids, 'two_node = 1')
@@ -346,7 +349,7 @@ class DaemonSoak(soak.IscsiSoak):
         cluster.down(nodeid)
         cluster.up(nodeid)
         cluster.wait_unfence([nodeid], '^(complete|degraded)', 120)
-        self._write(nodeid)
+        self._mount_and_write(nodeid)
 
 
 @pytest.mark.release

@@ -49,7 +49,8 @@ class Site:
         self.filesystem = gfs2.Gfs2(self.cluster).start()
         # {writer's event source: (node ID, job)} and {source: time of its last write}
         self.writers, self.last_write = {}, {}
-        # {node ID: time}, and (command, node ID, stalled writer, its last write, job)
+        # asked is {node ID: time of its last query}. Each entry of queries is (command, node ID,
+        # stalled writer, time of its last write, job).
         self.asked, self.queries = {}, []
         self.causes = set()
         lab.events.listeners.append(self._note_write)

@@ -100,7 +100,7 @@ def test_status_from_a_failure_to_the_loss_of_quorum(lab):
 
 @pytest.mark.lab(providers=['cman'])
 def test_status_and_log_while_a_node_leaves_and_rejoins(lab):
-    def followed():
+    def followed_entries():
         return [json.loads(event.text) for event in lab.events.find('^{', 1, 'follower')]
 
     cluster = Cluster(lab)
@@ -138,7 +138,8 @@ def test_status_and_log_while_a_node_leaves_and_rejoins(lab):
     cluster.join(3)
     cluster.wait_members([1, 2, 3])
     follower.kill(signal.SIGCONT)
-    lab.poll(lambda: followed() == first.query('log'), what='"log -f" to print the whole log')
+    lab.poll(lambda: followed_entries() == first.query('log'),
+             what='"log -f" to print the whole log')
 
     first.fenced.kill()
     first.fenced.wait()

@@ -66,7 +66,7 @@ def test_unit_state_follows_the_membership(lab):
 
 
 def move_daemons_to_systemd(node):
-    """Replace the daemons that the lab has started by their units, and add the others."""
+    """Replace the lab's daemon processes with systemd units, and start the remaining units."""
     host, units = node.host, 'vcs-fenced vcs-dlmd@lab vcs-guestd@lab'
     node.fenced.kill()
     node.fenced.wait()

@@ -83,7 +83,7 @@ def test_node_does_not_join(lab):
         cluster[3].unit.wait()
         configuration.install(third, files)
 
-    def join_fails(logged, cause, misleading=None):
+    def assert_join_fails(logged, cause, misleading=None):
         since = lab.cursor()
         cluster[3].unit = configuration.start_unit(third)
         lab.wait_for(logged, 3, 'unit', since)
@@ -104,17 +104,18 @@ def test_node_does_not_join(lab):
     stop_third()
 
     third.put(KEY, 'a1' * 32, 0o600)
-    join_fails('different key', f'FAIL node3 {KEY} has a different key')
+    assert_join_fails('different key', f'FAIL node3 {KEY} has a different key')
     lab.network.block_port(5440, (1, 3), (2, 3))
-    join_fails('missing: node1, node2',
-               'missing: node1, node2; vcs@lab is running on node1, node2; '
-               '[^;]* open UDP port 5440',
-               misleading='fence confirm|different key')
+    assert_join_fails('missing: node1, node2',
+                      'missing: node1, node2; vcs@lab is running on node1, node2; '
+                      '[^;]* open UDP port 5440',
+                      misleading='fence confirm|different key')
     lab.network.heal()
     third.run(f"sed -i 's/profile = real/profile = virtual/' {CONF}")
-    join_fails('heartbeat= differs', rf'FAIL node3 {CONF} has different \[cluster\] options')
+    assert_join_fails('heartbeat= differs', rf'FAIL node3 {CONF} has different \[cluster\] options')
     third.run('hostname node2')
-    join_fails('has the name', r'has the name of .node 2. \(node2\) but the address \S+ of .node 3')
+    assert_join_fails('has the name',
+                      r'has the name of .node 2. \(node2\) but the address \S+ of .node 3')
 
     second.kill()
     diagnose(first, 'The cluster is not quorate', r'1 of 3 votes present.* node2 \(suspect\)')

@@ -178,7 +178,7 @@ def test_witness_and_a_storage_node_fail_together(lab):
 
 
 def test_witness_refuses_overrides(lab):
-    """A real witness has no disk to check. This one has, so the test checks the message."""
+    """The lab's witness has a disk, unlike a real one, so verify the reason for each refusal."""
     cluster, filesystem = start_with_witness(lab)
     lab.hosts[WITNESS].kill()
     lab.network.partition(STORAGE_NODES, [WITNESS])

@@ -54,10 +54,10 @@ class Answers:
                 sector, (checksum, record.seq, record.guest))
             if checksum != last:
                 self.faults.append(f'{record}: byte {sector * SECTOR} differs from record '
-                                   f'{seq}, node{host}{self._origin(checksum)}')
+                                   f'{seq}, node{host}{self._describe_origin(checksum)}')
                 return
 
-    def _origin(self, checksum):
+    def _describe_origin(self, checksum):
         """Describe a sector that the wrong data could have come from."""
         for sector, (last, seq, host) in self._last.items():
             if last == checksum:

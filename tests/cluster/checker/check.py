@@ -91,7 +91,7 @@ def replay(records):
     return history
 
 
-def leftovers(history):
+def count_leftovers(history):
     """Return how many committed transactions are only in a journal.
 
     If such a transaction can no longer be applied to the slot table, report it as lost.
@@ -101,7 +101,7 @@ def leftovers(history):
         if history.count(slot) >= number:
             continue
         header = history.blocks[lay.JOURNAL, entry.journal, 0]
-        mounted = history.mounted(entry.journal)
+        mounted = history.dirty_journal_owner(entry.journal)
         if mounted and mounted == entry.owner and \
                 entry.seq > header.tail:
             count += 1
@@ -128,7 +128,7 @@ def judge(history, disk=None):
     if history.layout is None:
         history.bad('format', 'the log has no mark "formatted"')
         return Verdict(history, 0)
-    left = leftovers(history)
+    left = count_leftovers(history)
     if disk:
         compare(history, disk)
     return Verdict(history, left)

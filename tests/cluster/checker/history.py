@@ -85,7 +85,7 @@ class History:
 
     # Log records
 
-    def formatted(self):
+    def start_checking(self):
         """mkfs has written the disk: the rules apply from here on."""
         superblock = lay.decode(self.disk[0], lay.SUPER, 0)
         self.layout = lay.Layout(superblock)
@@ -101,7 +101,7 @@ class History:
         if text == 'formatting':
             self.layout = None
         elif text == 'formatted':
-            self.formatted()
+            self.start_checking()
         if len(words) < 2 or not words[1].isdigit():
             return
         host = self.hosts[int(words[1])]
@@ -128,8 +128,8 @@ class History:
                      f'offset {offset}: not whole blocks')
             return
         for at in range(0, len(data), BLOCK):
-            self._block(host, (offset + at) // BLOCK,
-                        bytes(data[at:at + BLOCK]), fua)
+            self._process_block(host, (offset + at) // BLOCK,
+                                bytes(data[at:at + BLOCK]), fua)
 
     def flush(self, host):
         """Make the host's earlier writes durable. A driver without FUA sends a flush instead."""
@@ -169,7 +169,7 @@ class History:
         for at in range(0, len(data), BLOCK):
             self.disk[(offset + at) // BLOCK] = bytes(data[at:at + BLOCK])
 
-    def settled(self, owner):
+    def is_settled(self, owner):
         """Return whether the log so far proves that this incarnation has ended."""
         seen = self.owners.get(owner)
         if seen is None:
@@ -203,7 +203,7 @@ class History:
         """Return the node that a journal and its range of slots belong to."""
         return self.blocks[lay.JOURNAL, index, 0].nodeid
 
-    def mounted(self, index):
+    def dirty_journal_owner(self, index):
         """Return the owner of a dirty journal, or None."""
         header = self.blocks[lay.JOURNAL, index, 0]
         return header.owner if header.state == DIRTY else None
@@ -213,15 +213,15 @@ class History:
 
     # The rules for each kind of block
 
-    def _block(self, host, block, data, fua):
+    def _process_block(self, host, block, data, fua):
         try:
             kind, index, position = self.layout.what(block)
             value = lay.decode(data, kind, index)
         except lay.BadBlock as error:
             self.bad('format', f'node {host} writes block {block}: {error}')
             return
-        check = {lay.JOURNAL: self._journal, lay.RANGE: self._range,
-                 lay.RECORD: self._record, lay.SLOT: self._slot}.get(kind)
+        check = {lay.JOURNAL: self._check_header, lay.RANGE: self._check_range,
+                 lay.RECORD: self._check_record, lay.SLOT: self._check_slot}.get(kind)
         if check is None:
             self.bad('format', f'node {host} writes the superblock')
             return
@@ -230,7 +230,7 @@ class History:
         self.disk[block] = data
         self.blocks[kind, index, position] = value
 
-    def _journal(self, host, index, old, new, _how):
+    def _check_header(self, host, index, old, new, _how):
         name = f'the journal header of node {old.nodeid}'
         if new.nodeid != old.nodeid:
             self.bad('format', f'node {host} renames {name}')
@@ -240,9 +240,9 @@ class History:
         if new.tail < old.tail:
             self.bad('lost', f'the tail in {name} goes back from record {old.tail} to {new.tail}')
         if new.state == RECOVERED:
-            self._recovered(host, index, old, new)
+            self._check_recovered_header(host, index, old, new)
         else:
-            self._own_header(host, index, old, new, name)
+            self._check_own_header(host, index, old, new, name)
         for entry in self.by_journal[index]:
             if old.tail < entry.seq <= new.tail and \
                     self.count(entry.slot) < entry.count:
@@ -253,7 +253,7 @@ class History:
         self.by_journal[index] = [entry for entry in self.by_journal[index]
                                   if entry.seq > new.tail]
 
-    def _own_header(self, host, index, old, new, name):
+    def _check_own_header(self, host, index, old, new, name):
         if old.nodeid != host:
             self.bad('journal', f'node {host} writes {name}')
         self._check_writer(host, new.owner, name)
@@ -263,30 +263,30 @@ class History:
         if old.state == DIRTY and old.owner != new.owner:
             self.bad('lost', f'{_owner_name(new.owner)} takes {name} over before '
                      f'{_owner_name(old.owner)} was recovered')
-        if new.state == CLEAN and self._last(index, new.tail) != new.tail:
+        if new.state == CLEAN and self._last_committed_seq(index, new.tail) != new.tail:
             self.bad('lost', f'{name} is marked clean at record {new.tail}, but the journal '
-                     f'continues to record {self._last(index, new.tail)}')
+                     f'continues to record {self._last_committed_seq(index, new.tail)}')
 
-    def _recovered(self, host, index, old, new):
+    def _check_recovered_header(self, host, index, old, new):
         self._check_writer(host, new.recoverer, 'a recovered journal header')
         if old.state != DIRTY:
             self.bad('twice', f'node {host} recovers the journal of node '
                      f'{old.nodeid}, which is not dirty')
-        if not self.settled(old.owner):
+        if not self.is_settled(old.owner):
             self.bad('early', f'node {host} recovers the journal of '
                      f'{_owner_name(old.owner)}, which was not reported fenced')
-        last = self._last(index, new.tail)
+        last = self._last_committed_seq(index, new.tail)
         if last != new.tail:
             self.bad('lost', f'node {host} recovers the journal of node '
                      f'{old.nodeid} up to record {new.tail}, but it continues to record {last}')
         self.recovered.append((old.nodeid, new.recoverer.nodeid))
 
-    def _last(self, index, tail):
+    def _last_committed_seq(self, index, tail):
         """Return the last committed sequence number of a journal."""
         entries = self.by_journal[index]
         return entries[-1].seq if entries else tail
 
-    def _range(self, host, index, old, new, _how):
+    def _check_range(self, host, index, old, new, _how):
         home = self.node(index)
         name = f'the slots of node {home}'
         self._check_writer(host, new.writer, f'the owner of {name}')
@@ -297,11 +297,11 @@ class History:
             if (host, new.owner.nodeid) != (home, home):
                 self.bad('owner', f'node {host} takes {name}, which are free')
         elif old.owner == new.writer:
-            self._hand_over(host, index, old, new)
+            self._check_handover(host, index, old, new)
         else:
-            self._adopt(host, index, old)
+            self._check_adoption(host, index, old)
 
-    def _hand_over(self, host, index, old, new):
+    def _check_handover(self, host, index, old, new):
         if new.owner != NOBODY and new.owner.nodeid != self.node(index):
             self.bad('owner', f'node {host} gives the slots of node '
                      f'{self.node(index)} to {_owner_name(new.owner)}')
@@ -316,12 +316,12 @@ class History:
             self.owners.setdefault(new.owner, Seen(boot, self.seq))
             self.handed += 1
 
-    def _adopt(self, host, index, old):
-        if not self.settled(old.owner):
+    def _check_adoption(self, host, index, old):
+        if not self.is_settled(old.owner):
             self.bad('early', f'node {host} adopts slots of '
                      f'{_owner_name(old.owner)}, which was not reported fenced')
         for other in range(self.layout.journals):
-            owner = self.mounted(other)
+            owner = self.dirty_journal_owner(other)
             if owner and owner == old.owner:
                 self.bad('lost', f'node {host} adopts slots of '
                          f'{_owner_name(old.owner)} before its journal was replayed')
@@ -331,12 +331,12 @@ class History:
         return range(index * self.layout.slots,
                      (index + 1) * self.layout.slots)
 
-    def _record(self, host, index, old, new, how):
+    def _check_record(self, host, index, old, new, how):
         position, fua = how
         name = f'record {new.seq} of journal {index}'
         self._check_writer(host, new.owner, name)
         header = self.blocks[lay.JOURNAL, index, 0]
-        if self.mounted(index) is None or \
+        if self.dirty_journal_owner(index) is None or \
                 header.owner != new.owner:
             self.bad('journal', f'{_owner_name(new.owner)} writes {name} without '
                      'having that journal mounted')
@@ -345,15 +345,15 @@ class History:
                 entries[-1].owner == new.owner:
             self.bad('journal', f'{name} follows an unflushed record')
         if new.seq % self.layout.blocks != position or \
-                new.seq != self._last(index, header.tail) + 1:
+                new.seq != self._last_committed_seq(index, header.tail) + 1:
             self.bad('journal', f'{name} is out of sequence or misplaced: it follows record '
-                     f'{self._last(index, header.tail)}')
+                     f'{self._last_committed_seq(index, header.tail)}')
         if old.seq > header.tail:
             self.bad('lost', f'{name} overwrites record {old.seq}, which is not in '
                      'the slot table')
-        self._committed(host, Transaction(index, new, fua), new, name)
+        self._check_commit(host, Transaction(index, new, fua), new, name)
 
-    def _committed(self, host, entry, new, name):
+    def _check_commit(self, host, entry, new, name):
         if new.slot >= self.layout.journals * self.layout.slots:
             self.bad('format', f'{name} is for slot {new.slot}, which does not exist')
             return
@@ -372,7 +372,7 @@ class History:
             self.volatile[host].append(entry)
         self.committed[new.slot] = max(self.committed[new.slot], new.new)
 
-    def _slot(self, host, index, old, new, _how):
+    def _check_slot(self, host, index, old, new, _how):
         self._check_writer(host, new.writer, f'slot {index}')
         entry = self.transactions.get((index, new.count))
         if new.count <= old.count:
@@ -394,10 +394,10 @@ class History:
                          f'{new.count} before the transaction was committed durably')
             return
         self.replayed += 1
-        if not self.settled(entry.owner):
+        if not self.is_settled(entry.owner):
             self.bad('early', f'node {host} replays transaction {new.seq} of '
                      f'{_owner_name(entry.owner)}, which was not reported fenced')
-        if (self.mounted(entry.journal) or NOBODY) != entry.owner:
+        if (self.dirty_journal_owner(entry.journal) or NOBODY) != entry.owner:
             self.bad('twice', f'node {host} replays transaction {new.seq} of '
                      'a journal that was already recovered')
 

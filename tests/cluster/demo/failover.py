@@ -65,7 +65,7 @@ class FailoverDemo:
         self.narrator.headline('the cluster forms')
         configuration.name_nodes(lab)
         self.cluster.form()
-        if self.same_on_all('ls /sys/cluster/providers') != provider or \
+        if self.run_and_require_same_output('ls /sys/cluster/providers') != provider or \
                 self.cluster[1].sysfs('provider') != provider:
             raise CheckFailed(f'{provider} is not the only membership provider loaded')
         self.narrator.report('all', f'the only membership provider loaded: {provider}')
@@ -79,7 +79,7 @@ class FailoverDemo:
         lab.check()
         print(f'\ndemo: passed in {lab.now() - self.narrator.start:.0f} s')
 
-    def same_on_all(self, command):
+    def run_and_require_same_output(self, command):
         outputs = set(self.lab.run_on_all(command).values())
         if len(outputs) != 1:
             raise CheckFailed(f'the output of "{command}" differs between nodes: {outputs}')
@@ -203,7 +203,7 @@ class KernelDlmDemo(Gfs2Demo):
 
     def _check_no_daemon(self):
         command = 'pidof vcs-dlmd dlm_controld; cat /sys/module/vcs_dlm/initstate'
-        if self.same_on_all(command) != 'live':
+        if self.run_and_require_same_output(command) != 'live':
             raise CheckFailed('vcs-dlmd or dlm_controld is running, or vcs_dlm is not loaded')
         self.narrator.report('all', 'vcs_dlm.ko manages the DLM; no vcs-dlmd is running')
 
@@ -216,7 +216,7 @@ class MinigfsDemo(FailoverDemo):
         self.cluster.mkfs()
         self.cluster.mount(batch=32)
         self.narrator.report('all', 'the filesystem is minigfs.ko, SHA-256\n'
-                             f'{"":19}{self.same_on_all(CONSUMER_CHECKSUM)}')
+                             f'{"":19}{self.run_and_require_same_output(CONSUMER_CHECKSUM)}')
         self.cluster.wait_commits(count=30)
         for node in self.cluster:
             self.narrator.report(f'node{node.nodeid}',

@@ -30,46 +30,46 @@ class Picture:
                                   'font-size': '13'})
         xml.SubElement(svg, 'rect', width='100%', height='100%', rx='6',
                        fill='#ffffff')
-        _text(svg, LEFT, 26, title, weight='bold')
+        _draw_text(svg, LEFT, 26, title, weight='bold')
         for number, lane in enumerate(self.lanes):
-            self._lane(svg, TOP + LANE * number, *lane)
+            self._draw_lane(svg, TOP + LANE * number, *lane)
         for number, (label, when) in enumerate(sorted(steps, key=lambda step: step[1])):
-            self._mark(svg, number, when, label)
+            self._draw_step(svg, number, when, label)
         xml.ElementTree(svg).write(path, encoding='utf-8')
 
     def _x(self, when):
         share = (when - self.zero - self.begin) / (self.end - self.begin)
         return round(LEFT + share * (WIDTH - LEFT - RIGHT), 1)
 
-    def _lane(self, svg, top, name, writes, failure):
+    def _draw_lane(self, svg, top, name, writes, failure):
         middle = top + LANE / 2
         last = self._x(failure) if failure else WIDTH - RIGHT
-        _text(svg, 14, middle + 5, name)
-        _line(svg, LEFT, middle, last, middle, GREY)
+        _draw_text(svg, 14, middle + 5, name)
+        _draw_line(svg, LEFT, middle, last, middle, GREY)
         for when in writes:
             if self.begin <= when - self.zero <= self.end:
                 x = self._x(when)
-                _line(svg, x, middle - 9, x, middle + 9, GOOD, 2)
+                _draw_line(svg, x, middle - 9, x, middle + 9, GOOD, 2)
         if failure:
             for up in -8, 8:
-                _line(svg, last - 8, middle - up, last + 8, middle + up, BAD, 3)
+                _draw_line(svg, last - 8, middle - up, last + 8, middle + up, BAD, 3)
 
-    def _mark(self, svg, number, when, label):
+    def _draw_step(self, svg, number, when, label):
         bottom = TOP + LANE * len(self.lanes) + ROW * (number + 1)
         x = self._x(when)
-        _line(svg, x, TOP - 8, x, bottom, GREY, dashed=True)
+        _draw_line(svg, x, TOP - 8, x, bottom, GREY, dashed=True)
         # The lines of earlier steps end above this label.
-        _text(svg, x - 6, bottom + 4, f'{when - self.zero:.2f} s  {label}',
-              anchor='end')
+        _draw_text(svg, x - 6, bottom + 4, f'{when - self.zero:.2f} s  {label}',
+                   anchor='end')
 
 
-def _line(svg, x1, y1, x2, y2, color, width=1, dashed=False):
+def _draw_line(svg, x1, y1, x2, y2, color, width=1, dashed=False):
     more = {'stroke-dasharray': '2 3'} if dashed else {}
     xml.SubElement(svg, 'line', x1=str(x1), y1=str(y1), x2=str(x2), y2=str(y2),
                    stroke=color, attrib={'stroke-width': str(width), **more})
 
 
-def _text(svg, x, y, label, anchor='start', weight='normal'):
+def _draw_text(svg, x, y, label, anchor='start', weight='normal'):
     element = xml.SubElement(svg, 'text', x=str(x), y=str(y), fill=INK,
                              attrib={'text-anchor': anchor,
                                      'font-weight': weight})

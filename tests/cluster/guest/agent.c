@@ -23,7 +23,7 @@
  *                  request FD NS LEN     from "agent -r"
  *
  * NS is CLOCK_MONOTONIC. Output may follow an exit, because processes that a
- * script leaves in the background keep its pipe.
+ * script leaves in the background keep its output pipe open.
  */
 #define _GNU_SOURCE
 #include <err.h>

@@ -79,7 +79,7 @@ class Job:
 class Agent:
     """The connection to one host's agent.
 
-    It calls the host's methods kernel_message(), output_line(), request() and wake().
+    It calls the host's methods on_kernel_message(), on_output_line(), request() and wake().
     """
 
     def __init__(self, host, loop, sock):
@@ -182,13 +182,13 @@ class Agent:
                 with contextlib.suppress(CheckFailed):
                     self._send_queued()
         elif kind == 'kmsg':
-            self._kernel_record(host_ns, body.decode(errors='replace'))
+            self._handle_kernel_record(host_ns, body.decode(errors='replace'))
         elif kind == 'request':
             self._host.request(body.decode(), lambda text: self._reply(number, text))
         elif number not in self._jobs:
             return
         elif kind == 'out':
-            self._job_output(self._jobs[number], host_ns, body)
+            self._handle_job_output(self._jobs[number], host_ns, body)
         else:
             job = self._jobs[number]
             job.status, job.exit_ns, job.received = value, host_ns, self.loop.now()
@@ -197,7 +197,7 @@ class Agent:
         with contextlib.suppress(CheckFailed):
             self.send(f'reply {number} {len(text.encode())}\n', text.encode())
 
-    def _kernel_record(self, read_ns, record):
+    def _handle_kernel_record(self, read_ns, record):
         """Pass a /dev/kmsg record to the host object, with its timestamp converted to lab time.
 
         The kernel log has its own clock. The smallest difference seen so far between the time of
@@ -207,13 +207,13 @@ class Agent:
         written_ns = int(prefix.split(',')[2]) * 1000
         if self._log_delay_ns is None or read_ns - written_ns < self._log_delay_ns:
             self._log_delay_ns = read_ns - written_ns
-        self._host.kernel_message(self._lab_time(written_ns + self._log_delay_ns),
-                                  text.split('\n')[0])
+        self._host.on_kernel_message(self._lab_time(written_ns + self._log_delay_ns),
+                                     text.split('\n')[0])
 
-    def _job_output(self, job, host_ns, body):
+    def _handle_job_output(self, job, host_ns, body):
         line_start = job.output.rfind(b'\n') + 1
         job.output += body
         if job.source:
             for line in job.output[line_start:].split(b'\n')[:-1]:
-                self._host.output_line(self._lab_time(host_ns), job.source,
-                                       line.decode(errors='replace'))
+                self._host.on_output_line(self._lab_time(host_ns), job.source,
+                                          line.decode(errors='replace'))

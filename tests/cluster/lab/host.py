@@ -126,7 +126,7 @@ class Host:
             self._set_running(True)
         self.state = 'up'
         self.agent.clock_offset = None
-        self._unless_down(self.agent, self.agent.calibrate_clock)
+        self._call_ignoring_host_down(self.agent, self.agent.calibrate_clock)
 
     def cpu_seconds(self):
         """Return the CPU time of the build machine that this boot has used."""
@@ -181,7 +181,7 @@ class Host:
             self.put(f'/lib/modules/{self.kernel.release}/updates/{name}', data)
 
     def use_patched_modules(self, patch):
-        """Load modules that are built with a patch, until the next boot."""
+        """Replace the project's modules with ones built with a patch, until the next boot."""
         self.install_modules(self.kernel.project_modules(patch))
 
     def use_kernel_patch(self, name, patch):
@@ -221,11 +221,11 @@ class Host:
         text = self.console.read_bytes()
         new, self._console_checked = text[self._console_checked:], len(text)
         for line in new.decode(errors='replace').splitlines():
-            if self._ends_checking(line):
+            if self._matches_ignore_after(line):
                 break
             self._check_message(line)
 
-    def _ends_checking(self, text):
+    def _matches_ignore_after(self, text):
         return self._ignore_after and re.search(self._ignore_after, text)
 
     def _check_message(self, text):
@@ -238,13 +238,13 @@ class Host:
 
     # Called by the agent and the network
 
-    def kernel_message(self, time, text):
+    def on_kernel_message(self, time, text):
         self.lab.events.add(self.nodeid, 'kernel', text, time)
-        self._ignoring = self._ignoring or self._ends_checking(text)
+        self._ignoring = self._ignoring or self._matches_ignore_after(text)
         if not self._ignoring:
             self._check_message(text)
 
-    def output_line(self, time, source, text):
+    def on_output_line(self, time, source, text):
         self.lab.events.add(self.nodeid, source, text, time)
 
     def request(self, text, send_reply):
@@ -335,7 +335,7 @@ class Host:
             if connection.connected:
                 self.state = 'up'
                 self._log('up')
-        self._unless_down(connection, set_up)
+        self._call_ignoring_host_down(connection, set_up)
 
     def _install_patched_module(self, name):
         path, module = patched.installed_path(self.kernel, name), patched.build(self.kernel, name)
@@ -347,7 +347,7 @@ class Host:
         self.run(f'sync {path}.new && mv {path}.new {path} && sync', BOOT_TIMEOUT)
 
     @staticmethod
-    def _unless_down(connection, function):
+    def _call_ignoring_host_down(connection, function):
         """Call function(), and ignore its failure if the host has gone down.
 
         A host may be fenced, or reboot itself, at any moment.

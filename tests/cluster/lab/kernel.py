@@ -24,7 +24,7 @@ from .errors import LabError
 MODULE_LISTS = ('modules.builtin', 'modules.builtin.modinfo', 'modules.order')
 
 
-def _script(name, *args, **options):
+def _run_script(name, *args, **options):
     return support.run(support.SCRIPTS / name, *args, **options)
 
 
@@ -32,10 +32,10 @@ def _script(name, *args, **options):
 def get(name):
     """Return a kernel; raises support.CommandFailed if the Debian mirror lacks it."""
     if (support.TOP / f'tests/kernels/{name}.kernel').exists():
-        return SelfBuiltKernel(name, _script('kernel-build', name, stderr=None))
+        return SelfBuiltKernel(name, _run_script('kernel-build', name, stderr=None))
     if name == 'stock':
-        return DebianKernel(name, _script('kernel-headers', '-d'))
-    return DebianKernel(f'debian-{name}', _script('newer-headers', name), suite=name)
+        return DebianKernel(name, _run_script('kernel-headers', '-d'))
+    return DebianKernel(f'debian-{name}', _run_script('newer-headers', name), suite=name)
 
 
 def stripped_modules(built):
@@ -68,7 +68,8 @@ class Kernel:
         raise NotImplementedError
 
     def _build_modules(self, patch):
-        return _script('module-build', *(['-p', patch] if patch else []), self.flavour, self.tree)
+        return _run_script('module-build', *(['-p', patch] if patch else []), self.flavour,
+                           self.tree)
 
     @functools.cache
     def project_modules(self, patch=None):
@@ -98,7 +99,7 @@ class Kernel:
     def debian_image(self, upgrades):
         """Return a disk image with Debian, this kernel and the project's packages."""
         image = process.BUILD / f'debian-{self.flavour}{"-upgrades" if upgrades else ""}.ext4'
-        _script('guest-disk', *(['-u'] if upgrades else []), self.release, image, stderr=None)
+        _run_script('guest-disk', *(['-u'] if upgrades else []), self.release, image, stderr=None)
         return image
 
 
@@ -166,8 +167,8 @@ class DebianKernel(Kernel):
         if not self._suite:
             version = support.run('dpkg-query', '-W', '-f', '${Version}',
                                   f'linux-headers-{self.release}')
-            return pathlib.Path(_script('kernel-source', '-v', version))
-        source = pathlib.Path(_script('suite-source', self._suite))
+            return pathlib.Path(_run_script('kernel-source', '-v', version))
+        source = pathlib.Path(_run_script('suite-source', self._suite))
         version = source.name.removeprefix(f'source-{self._suite}-').replace('~', '_')
         if f'/headers-{version}-gcc' not in str(self.tree):
             raise LabError(f'{source} is not the source of the kernel in {self.tree}: try again '
@@ -176,14 +177,14 @@ class DebianKernel(Kernel):
 
     def _build_modules(self, patch):
         if self._suite and not patch:
-            _script('newer-modules', self._suite)
+            _run_script('newer-modules', self._suite)
             return support.BUILD / self.flavour
         return super()._build_modules(patch)
 
     def _download(self, directory):
         package = f'linux-image-{self.release}'
         if self._suite:
-            return _script('suite-package', self._suite, package).splitlines()
+            return _run_script('suite-package', self._suite, package).splitlines()
         errors = ''
         for name in package, f'{package}-unsigned':
             try:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Reads the log of the shared disk. nbdlog/record.h has the format.
+"""Reads the log of the shared disk. programs/nbdlog/record.h describes the format.
 
     for record in read('disk.log'):
         print(record)

@@ -59,8 +59,9 @@ class PowerSwitch:
             return self._switch(host, action, mark)
         if host.state != 'off':
             return 'ok on'
-        # The requester may take this reply as proof of a fence, so add the mark to the disk's log.
-        # Omit the mark in the mode "hanging", in which the "off" action never completes.
+        # The requester may take this reply as proof of a fence, so have kill() add the "off" mark
+        # to the disk's log. Omit the mark in "hanging" mode, where the "off" action never
+        # completes.
         if self._mode(host) != 'hanging':
             host.kill(mark)
         return 'ok off'

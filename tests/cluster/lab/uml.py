@@ -45,7 +45,8 @@ class UmlHost(Host):
         # machine, which is faster on a single CPU.
         cpus = sorted(os.sched_getaffinity(0))
         # setarch: a randomised heap could end up inside the host's memory.
-        # exec -a: to reboot, the kernel executes argv[0]; it must exit instead.
+        # exec -a: the kernel reboots by executing argv[0]. A nonexistent path makes it exit
+        # instead.
         args = ['taskset', '-c', cpus[self.nodeid % len(cpus)], 'setarch', '-R', 'bash', '-c',
                 f'ulimit -c 0; LD_PRELOAD={process.BUILD}/uml_preload.so exec -a /reboot "$@"',
                 'bash', self.kernel.image, f'mem={lab.memory}M',

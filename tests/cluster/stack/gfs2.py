@@ -259,8 +259,8 @@ class Gfs2:
     def start_writer(self, nodeid, name, file=None, pause_ms=20, count=''):
         """Append numbered lines, syncing each one; return the job.
 
-        By default the file has the writer's name. Other writers may use a file
-        that is given explicitly.
+        By default, the file is named after the writer. If file is given, each write takes a lock,
+        so that several writers can share the file.
         """
         path = f'{self.mount_point}/{file or name}'
         self.writers[name] = path, self.lab.cursor()

@@ -224,7 +224,8 @@ class Hypervisors:
             for before, line in zip(counts, counts[1:]):
                 assert not line.twice and line.count > before.count and line.run >= before.run, \
                     f'{name} ran twice or lost a write: {before}, then {line}'
-        # A conflict on QEMU's image lock means that only that lock prevented a second instance.
+        # A conflict on QEMU's image lock means that a second instance of a guest was started, and
+        # that only this lock stopped it.
         conflicts = self.lab.events.find('"write" lock', source='libvirtd')
         assert not conflicts, conflicts[0]
         return sum(map(len, self.counts.values()))

@@ -16,8 +16,8 @@ RATE, INCREMENT = r'(\d+) locks/sec', r'data increment = (\d+)\n'
 def run(cluster, read_write):
     """Return the locks per second of all nodes together.
 
-    With read_write each node also increments the byte that it has locked, so it
-    must find the byte higher by the number of nodes each time.
+    With read_write, each node also increments the byte that it has locked. Between two visits of
+    one node, the byte must therefore increase by the number of nodes.
     """
     lab, nodes = cluster.lab, len(cluster.nodeids)
     path, options = ('/mnt/1/data', '-rw') if read_write else ('/mnt/1/locks', '')

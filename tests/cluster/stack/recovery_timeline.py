@@ -69,7 +69,10 @@ def head_lookups(survivors, since):
 
 
 def measure(lab, count, journal):
-    """Return times in seconds since the failure; "processor" is a survivor's CPU time."""
+    """Kill a node, and return the recovery times in seconds since its failure.
+
+    The entry "processor" is the mean CPU time per survivor.
+    """
     cluster = Cluster(lab)
     *survivors, victim = cluster.nodeids
     nodes = cluster.select(survivors)

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """A cluster on a SAN that fences with vcs_reserve and has no power switch.
 
-The hosts run udev and multipathd. The watchdog is an emulated one in QEMU, and
-softdog in User-mode Linux. The target's log is the evidence for what reached
-the disks. Arguments named start are lab times.
+The hosts run udev and multipathd. QEMU hosts have an emulated watchdog, and
+User-mode Linux hosts use softdog. The target's log shows which writes reached
+the disks. Every argument named "start" is a lab time.
 """
 
 import re

@@ -257,13 +257,13 @@ class StallObserver:
         elif event.nodeid in NODEIDS and event.source in ('writers', 'lab'):
             self.forget(event.nodeid)
 
-    def _oldest_line(self, nodeid):
+    def _oldest_sync_time(self, nodeid):
         running = self.lab.hosts[nodeid].state == 'up'
         return min(self._last_lines[nodeid].values() if running else (), default=self.lab.now())
 
     def _observe(self, nodeid):
         while True:
-            last_line = self._oldest_line(nodeid)
+            last_line = self._oldest_sync_time(nodeid)
             if (remaining := last_line + STALL - self.lab.now()) > 0:
                 self.lab.sleep(remaining)
                 continue
@@ -273,11 +273,11 @@ class StallObserver:
             # Writers still wait for their locks briefly after a wait cause has cleared. Check
             # the status output only if the same stall persists WRITES_AFTER_VIEW seconds later.
             self.lab.sleep(WRITES_AFTER_VIEW)
-            if self._oldest_line(nodeid) == last_line:
-                self._judge(nodeid, answered, last_line, job.text())
+            if self._oldest_sync_time(nodeid) == last_line:
+                self._record_status(nodeid, answered, last_line, job.text())
             self.lab.sleep(1)
 
-    def _judge(self, nodeid, time, last_line, status):
+    def _record_status(self, nodeid, time, last_line, status):
         cause = re.search(r'^  waiting for +(\w+)', status, re.M)
         if cause and cause[1] != 'nothing':
             self.causes[cause[1]] += 1
@@ -301,9 +301,9 @@ class Soak:
         self.victim = None
         self._lost_networks = collections.defaultdict(list)
         self.cluster.start()
-        self._write(*NODEIDS)
+        self._mount_and_write(*NODEIDS)
 
-    def _write(self, *nodeids):
+    def _mount_and_write(self, *nodeids):
         """Mount the filesystems and start writers.
 
         The writers already contend for the directory's lock. A shared file would double their cost.
@@ -368,7 +368,7 @@ class Soak:
             self._lost_networks[self.victim].clear()
             self.disconnect(self.victim)
             self.cluster.join(self.victim)
-            self._write(self.victim)
+            self._mount_and_write(self.victim)
         for nodeid in NODEIDS:
             self._restore_paths(nodeid)
         self.cluster.wait_lines(NODEIDS)
@@ -446,7 +446,7 @@ class IscsiSoak(Soak):
                 cluster.unmount(nodeid)
                 cluster.down(nodeid)
                 cluster.up(nodeid)
-                self._write(nodeid)
+                self._mount_and_write(nodeid)
             self.lab.sleep(1)
         raise AssertionError(f'node {nodeid} does not use all paths again: {detail}')
 
@@ -472,22 +472,23 @@ class NvmeSoak(Soak):
                                                             event.text)):
             self.lab.disk.mark(f'fenced {match[1]}')
 
-    def _new_records(self):
+    def _read_new_records(self):
         records = list(nbdlog.read(self.lab.disk.log_path, self._log_position))
         self._log_position += sum(nbdlog.HEADER.size + len(record.data) for record in records)
         return records
 
-    def _scribbles(self, records):
+    def _scribble_seqs(self, records):
         return [record.seq for record in records
                 if (record.type, record.offset) == (nbdlog.WRITE, self.LAST_BLOCK)]
 
     def play(self, plan):
         """Start the victim's raw writes before the round, because programs start slowly in QEMU."""
         self._since = self.lab.cursor()
-        self._new_records()
+        self._read_new_records()
         if plan.failure:
             self.cluster.scribble(plan.victim)
-            self.lab.poll(lambda: self._scribbles(self._new_records()), 60, 'a write of the victim')
+            self.lab.poll(lambda: self._scribble_seqs(self._read_new_records()), 60,
+                          'a write of the victim')
         super().play(plan)
 
     def _scribble_until(self, _victim, time):
@@ -497,9 +498,9 @@ class NvmeSoak(Soak):
         lab, victim = self.lab, plan.victim
         off = lab.wait_for(f'node {victim}: fenced .lease.', None, 'kernel', self._since, 120)
         assert lab.hosts[victim].exit_time < off.time or plan.failure is long_pause
-        records = self._new_records()
+        records = self._read_new_records()
         fence = next(record.seq for record in records if record.text == f'fenced {victim}')
-        writes = self._scribbles(records)
+        writes = self._scribble_seqs(records)
         assert max(writes, default=0) < fence, f'node {victim} wrote to the disk after its fence'
         print(f'    {len(writes)} writes before the fence, none after it')
 

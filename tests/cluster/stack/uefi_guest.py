@@ -41,7 +41,7 @@ def add_software(archive):
 NEEDS = {**libvirt.NEEDS, 'memory': 1400, 'software': (libvirt.add_libvirt, add_software)}
 
 
-def _initramfs(kernel_root):
+def _build_initramfs(kernel_root):
     archive = Archive()
     for name in 'dev', 'sys':
         archive.add_directory(name)
@@ -67,7 +67,7 @@ class UefiGuest:
         directory, root = self.lab.directory, initramfs.package_root('vmlinuz')
         kernel = next(path for path in root.rglob('vmlinuz*') if not path.is_symlink())
         (directory / 'kernel.img').write_bytes(kernel.read_bytes())
-        (directory / 'initrd.img').write_bytes(_initramfs(root))
+        (directory / 'initrd.img').write_bytes(_build_initramfs(root))
         support.run('qemu-img', 'create', '-q', '-f', 'qcow2', directory / 'empty.img', '16M')
         disk = f'{libvirt.SHARED}/images/{name}.qcow2'
         self.lab.hosts[nodeid].run(f'''set -e
@@ -95,7 +95,7 @@ kernel_args="console=ttyS0 quiet" \\
             r'(?:boot|step): disk=\d+ uefi=\d+ tpm=\d+(?=\s)',
             path.read_text(errors='replace'))]
 
-    def next_report(self):
+    def wait_next_report(self):
         """Wait for the next line in which the guest prints its counters, and return that line.
 
         This reads the hosts' logs in order, so the guest must not move back to an earlier host.
@@ -112,7 +112,7 @@ kernel_args="console=ttyS0 quiet" \\
         """
         job = self.lab.hosts[nodeid].start(
             f'exec 3<>$(virsh -q ttyconsole {self.name}) && echo >&3 && exec cat <&3')
-        report = self.next_report()
+        report = self.wait_next_report()
         job.kill()
         job.wait()
         return report

@@ -111,7 +111,7 @@ static int do_close(struct sim_daemon *sim, const struct step *step)
 	return 0;
 }
 
-/* libnl picks one of about a thousand port IDs at random. */
+/* Many attempts are needed, because libnl picks one of about a thousand port IDs at random. */
 static int do_same_port(struct sim_daemon *sim, const struct step *step)
 {
 	int attempts;

@@ -50,7 +50,7 @@ tick:	call	host
 	mov	%ax, HOST
 	incw	COUNT
 	incw	TICKS
-	mov	RUN, %eax		/* and COUNT */
+	mov	RUN, %eax		/* loads both RUN and COUNT */
 	mov	%eax, left
 	mov	$DISK_WRITE, %ax
 	call	disk

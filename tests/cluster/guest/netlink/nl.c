@@ -179,7 +179,7 @@ static void format_error(struct call *call, int err, struct nlattr **tlv)
 		vcsnl_fail(call->e, err, "%s: %s", attr, text);
 	else
 		vcsnl_fail(call->e, err, "%s", text);
-	/* The kernel pads messages that quote the request. */
+	/* Strip the trailing spaces with which the kernel pads messages that quote the request. */
 	for (len = strlen(call->e->text);
 	     len && call->e->text[len - 1] == ' '; len--)
 		call->e->text[len - 1] = '\0';
@@ -239,7 +239,7 @@ static int on_ack(struct nl_msg *msg, void *arg)
 	return NL_STOP;
 }
 
-static struct nl_cb *call_callbacks(struct call *call)
+static struct nl_cb *alloc_callbacks(struct call *call)
 {
 	struct nl_cb *cb = nl_cb_alloc(NL_CB_DEFAULT);
 
@@ -256,7 +256,7 @@ int vcsnl_call(struct vcsnl *nl, struct nl_msg *msg, vcsnl_fn fn, void *arg, str
 	struct call call = {
 		.family = nl->family, .fn = fn, .arg = arg, .e = e,
 	};
-	struct nl_cb *cb = call_callbacks(&call);
+	struct nl_cb *cb = alloc_callbacks(&call);
 	int ret;
 
 	e->err = 0;

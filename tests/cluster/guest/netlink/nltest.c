@@ -41,7 +41,7 @@ struct attr {
 };
 
 #define STR(_type, text)	{ VCS_A_##_type, sizeof(text), (text) }
-/* Without the terminating NUL. */
+/* A string attribute without the terminating NUL. */
 #define RAW(_type, text)	{ VCS_A_##_type, sizeof(text) - 1, (text) }
 #define NUM(_type, ctype, n)	{ VCS_A_##_type, sizeof(ctype), &(ctype) { n } }
 #define OK_CLUSTER		STR(CLUSTER, "nltest")
@@ -382,7 +382,7 @@ static void expect_no_secret(const char *name, struct nl_msg *msg)
 	nlmsg_free(msg);
 }
 
-static struct nl_msg *join_with_secret(void)
+static struct nl_msg *build_secret_join(void)
 {
 	struct nl_msg *msg = vcsnl_request(&nl, VCS_CMD_JOIN, 0);
 
@@ -395,25 +395,25 @@ static void test_key_is_not_echoed(void)
 {
 	struct nl_msg *msg;
 
-	expect_no_secret("key: no cluster", join_with_secret());
+	expect_no_secret("key: no cluster", build_secret_join());
 
-	msg = join_with_secret();
+	msg = build_secret_join();
 	vcsnl_put_string(msg, VCS_A_CLUSTER, "*");
 	expect_no_secret("key: bad cluster", msg);
 
-	msg = join_with_secret();
+	msg = build_secret_join();
 	vcsnl_put_u32(msg, VCS_A_NODEID, 3);
 	expect_no_secret("key: foreign attribute", msg);
 
-	msg = join_with_secret();
+	msg = build_secret_join();
 	vcsnl_put_data(msg, VCS_A_KEY, SECRET, VCS_KEY_LEN);
 	expect_no_secret("key: twice", msg);
 
-	msg = join_with_secret();
+	msg = build_secret_join();
 	vcsnl_put_data(msg, VCS_A_KEY, SECRET, VCS_KEY_LEN - 1);
 	expect_no_secret("key: twice, the second too short", msg);
 
-	msg = join_with_secret();
+	msg = build_secret_join();
 	nlmsg_append(msg, SECRET, 3, 0);
 	expect_no_secret("key: bytes after it", msg);
 }
@@ -463,7 +463,7 @@ static void test_unprivileged(void)
 	subscribe("unprivileged event subscription", VCS_GENL_GROUP_EVENTS, 0);
 }
 
-static void as_nobody(void)
+static void test_as_nobody(void)
 {
 	if (setgroups(0, NULL) || setresgid(NOBODY, NOBODY, NOBODY) ||
 	    setresuid(NOBODY, NOBODY, NOBODY))
@@ -472,7 +472,7 @@ static void as_nobody(void)
 	subscribe("fence requests as nobody", VCS_GENL_GROUP_FENCE, EPERM);
 }
 
-static void as_root_of_userns(void)
+static void test_as_root_of_userns(void)
 {
 	if (unshare(CLONE_NEWUSER))
 		exit(2);
@@ -481,7 +481,7 @@ static void as_root_of_userns(void)
 }
 
 /* The owner of a network namespace may observe it, but not change anything. */
-static void as_root_of_netns(void)
+static void test_as_root_of_netns(void)
 {
 	if (unshare(CLONE_NEWUSER | CLONE_NEWNET))
 		exit(2);
@@ -490,7 +490,7 @@ static void as_root_of_netns(void)
 }
 
 /* A socket that root has opened must not confer root's privileges. */
-static void with_inherited_socket(void)
+static void test_with_inherited_socket(void)
 {
 	reopen();
 	if (setresuid(NOBODY, NOBODY, NOBODY))
@@ -498,8 +498,8 @@ static void with_inherited_socket(void)
 	SEND_ALL(mutating);
 }
 
-/* Typical of a container that uses the host's network. */
-static void with_net_admin_alone(void)
+/* CAP_NET_ADMIN alone is typical of a container that uses the host's network. */
+static void test_with_net_admin_alone(void)
 {
 	struct __user_cap_header_struct header = {
 		.version = _LINUX_CAPABILITY_VERSION_3,
@@ -556,11 +556,11 @@ int main(void)
 	reopen();
 	send_test(&not_accepting_daemon);
 	subscribe("fence requests as root", VCS_GENL_GROUP_FENCE, 0);
-	run_in_child("nobody", as_nobody);
-	run_in_child("root of a user namespace", as_root_of_userns);
-	run_in_child("root of a network namespace", as_root_of_netns);
-	run_in_child("socket of root", with_inherited_socket);
-	run_in_child("CAP_NET_ADMIN alone", with_net_admin_alone);
+	run_in_child("nobody", test_as_nobody);
+	run_in_child("root of a user namespace", test_as_root_of_userns);
+	run_in_child("root of a network namespace", test_as_root_of_netns);
+	run_in_child("socket of root", test_with_inherited_socket);
+	run_in_child("CAP_NET_ADMIN alone", test_with_net_admin_alone);
 	vcsnl_close(&nl);
 	printf("nltest: %d passed, %d failed\n", passed, failed);
 	return !!failed;

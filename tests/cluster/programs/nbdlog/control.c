@@ -46,8 +46,8 @@ static void hold_writes(uint32_t guest, const char *range)
 }
 
 /* Runs a command for one guest. Returns false if the command is unknown. */
-static bool guest_command(FILE *out, const char *command, uint32_t guest,
-			  const char *text)
+static bool run_guest_command(FILE *out, const char *command, uint32_t guest,
+			      const char *text)
 {
 	if (!strcmp(command, "drained")) {
 		reply_seq(out, store_mark_drained(guest, text));
@@ -93,7 +93,7 @@ static void run_command(FILE *out, char *line)
 	guest = number ? strtoul(number, NULL, 10) : 0;
 	if (!guest || guest >= STORE_GUESTS)
 		fprintf(out, "error %s: missing or invalid guest number\n", command);
-	else if (!guest_command(out, command, guest, rest ? rest : ""))
+	else if (!run_guest_command(out, command, guest, rest ? rest : ""))
 		fprintf(out, "error %s: unknown command\n", command);
 }
 

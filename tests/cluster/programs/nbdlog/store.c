@@ -70,7 +70,7 @@ static uint64_t log_append(enum nbdlog_type type, unsigned int flags,
 
 	if (pwritev(log_fd, iov, len ? 2 : 1, log_end) != want) {
 		if (ftruncate(log_fd, log_end))
-			return 0;	/* the reader stops at the torn end */
+			return 0;	/* readers stop at the torn record */
 		return 0;
 	}
 	log_end += want;

@@ -32,7 +32,7 @@ int store_open(uint32_t guest, uint32_t *conn);
 void store_close(uint32_t guest, uint32_t conn);
 int store_request(const struct request *req);
 
-/* For the control socket. Those that append a record return its sequence number, or 0 on error. */
+/* Control socket commands. Those that append a record return its sequence number, or 0 on error. */
 uint64_t store_mark(const char *text);
 uint64_t store_mark_drained(uint32_t guest, const char *text);
 uint64_t store_reset(void);
