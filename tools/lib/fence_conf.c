@@ -174,6 +174,22 @@ static const struct section *find_section_for_node(const struct config *config, 
 	return section ? section : &config->defaults;
 }
 
+static bool is_later_version(const json_t *version, int64_t stored_version)
+{
+	return version && json_integer_value(version) > stored_version;
+}
+
+bool config_has_changed_since(json_t *user_data, int64_t stored_version)
+{
+	const char *key;
+	json_t *entry;
+
+	json_object_foreach(user_data, key, entry)
+		if (is_later_version(json_object_get(entry, "at"), stored_version))
+			return true;
+	return is_later_version(json_object_get(user_data, "dropped"), stored_version);
+}
+
 bool config_is_witness(const struct config *config, const char *cluster, uint32_t nodeid)
 {
 	return find_section_for_node(config, cluster, nodeid)->witness == 1;

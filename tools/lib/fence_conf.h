@@ -3,6 +3,7 @@
 #ifndef LIB_FENCE_CONF_H
 #define LIB_FENCE_CONF_H
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -103,6 +104,11 @@ const struct section *config_find_section(const struct config *config,
  * declaration cannot lead to a split brain.
  */
 bool config_is_witness(const struct config *config, const char *cluster, uint32_t nodeid);
+/*
+ * Returns true if a nodelist version after @stored_version has changed fence.conf, according to the
+ * nodelist's @user_data. For the format, see vcsctl/nodelist/nodelist.h.
+ */
+bool config_has_changed_since(json_t *user_data, int64_t stored_version);
 /* Returns NULL if the node has no fence device. Free the result with target_free(). */
 struct target *config_target(const struct config *config, const char *cluster, uint32_t nodeid);
 void target_free(struct target *target);

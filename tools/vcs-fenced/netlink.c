@@ -291,17 +291,14 @@ static bool nodelist_has_unstored_fence_conf(const struct vcs_message *message)
 {
 	json_int_t stored = vcs_message_u64(message, VCS_A_STORED_VERSION);
 	size_t len = 0;
-	const char *text = vcs_message_data(message, VCS_A_USER_DATA, &len), *key;
-	json_t *user_data, *entry;
+	const char *text = vcs_message_data(message, VCS_A_USER_DATA, &len);
+	json_t *user_data;
 	bool outdated;
 
 	if (!len || (uint64_t)stored >= vcs_message_u64(message, VCS_A_CONFIG_VERSION))
 		return false;
 	user_data = json_loadb(text, len, 0, NULL);
-	outdated = !json_is_object(user_data);
-	json_object_foreach(user_data, key, entry)
-		if (json_integer_value(json_object_get(entry, "at") ?: entry) > stored)
-			outdated = true;
+	outdated = !json_is_object(user_data) || config_has_changed_since(user_data, stored);
 	json_decref(user_data);
 	return outdated;
 }

@@ -295,8 +295,8 @@ static void stale_fence_conf_is_not_used(void **state)
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
-	/* The unstored nodelist changes no section. */
-	user_data = "{\"dropped\":1}";
+	/* The unstored nodelist changes no section. The digest is not a version number. */
+	user_data = "{\"dropped\":1,\"disk_digest\":1234}";
 	nodelists_to_fail = 1;
 	request = request_add("alpha", 3);
 	netlink_scan_requests(&fenced);

@@ -286,11 +286,12 @@ static void packet_of_any_node_refuses(void **state)
 
 static void outdated_fence_conf_is_not_used(void **state)
 {
-	kernel_nodelist.user_data = json_pack("{s:{}}", "2");
+	kernel_nodelist.user_data = json_pack("{s:{si}, si}", "2", "at", 1, "disk_digest", 1234);
 	kernel_nodelist.config_version = 2;
 	assert_int_equal(verify_two_nodes("off", "off"), VCSCTL_OK);
 	assert_string_equal(agent_runs, "");
-	kernel_nodelist.stored_version = 2;
+	/* Version 2 does not change fence.conf. */
+	kernel_nodelist.stored_version = 1;
 	assert_int_equal(verify_two_nodes("off", "off"), VCSCTL_OK);
 	assert_non_null(strstr(agent_runs, " off;"));
 	json_decref(kernel_nodelist.user_data);

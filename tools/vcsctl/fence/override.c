@@ -122,8 +122,9 @@ static int load_cluster_state(struct override *override, const uint32_t *nodeids
 	override->self = vcs_json_int(override->snapshot.cluster, "local_node") ?: nodelist.self;
 	override->tie_breaker = vcs_json_int(override->snapshot.cluster, "tie_breaker") ?:
 				find_tie_breaker(&nodelist);
-	override->fence_conf_outdated = json_object_size(nodelist.user_data) &&
-					nodelist.stored_version < (int64_t)nodelist.config_version;
+	override->fence_conf_outdated =
+		nodelist.stored_version < (int64_t)nodelist.config_version &&
+		config_has_changed_since(nodelist.user_data, nodelist.stored_version);
 	for (i = 0; i < override->nr_nodes; i++) {
 		struct conf_node *node = &override->nodes[i];
 
