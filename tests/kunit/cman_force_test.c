@@ -1,0 +1,516 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Forced nodelists and forced quorum. See also tests/model/sim. */
+#include "reconfig_world.h"
+#include "suite.h"
+
+/*
+ * A forced change confirms as powered off only the nodes that it removes. Node 4 was removed by an
+ * earlier change, so it counts as absent and must be fenced.
+ */
+static void force_confirms_named_nodes_test(struct kunit *test)
+{
+	struct sm_world *w = formed_world(test, 4);
+	const struct cman_state *state = &w->nodes[0].sm->state;
+
+	commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
+	partition_nodes(w, BIT(0));
+	reboot_node(w, 0);
+	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), -EBUSY);
+	run_ticks(w, WAIT);
+	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), 0);
+	run_ticks(w, WAIT);
+	KUNIT_ASSERT_EQ(test, state->nr_departed, 3);
+	KUNIT_EXPECT_EQ(test, state->departed[1].reason, VCS_LEAVE_POWERED_OFF);
+	KUNIT_EXPECT_EQ(test, state->departed[2].reason, VCS_LEAVE_ABSENT);
+}
+
+/* With two_node, the remaining member stays quorate while it forces the removal of its peer. */
+static void force_with_two_node_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_create_formed(test, 2, true);
+	struct cman_event leave = { .type = CMAN_EV_LEAVE };
+	const struct cman_sm *sm = w->nodes[0].sm;
+
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(1), CMAN_NODE_REMOVED, true), -EISCONN);
+	sm_send_event(w, 1, &leave);
+	run_ticks(w, 2);
+	w->nodes[1].off = true;
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(1), CMAN_NODE_REMOVED, false), -ENOLINK);
+	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(1), CMAN_NODE_REMOVED, true), 0);
+	KUNIT_EXPECT_TRUE(test, sm->quorate.is_quorate);
+	run_ticks(w, 2);
+	KUNIT_EXPECT_EQ(test, sm->state.nodes.version, version_of(w, 0));
+	commit_node_state(w, BIT(1), CMAN_NODE_TOMBSTONE);
+}
+
+static void quorate_cluster_ignores_force_test(struct kunit *test)
+{
+	struct sm_world *w = formed_world(test, 3);
+
+	partition_nodes(w, BIT(0));
+	reboot_node(w, 0);
+	run_ticks(w, WAIT);
+	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), 0);
+	partition_nodes(w, 0);
+	run_ticks(w, 5);
+	KUNIT_EXPECT_EQ(test, version_of(w, 1), 0);
+	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[1]).quorate);
+	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[1], CMAN_LOG_FORCE_IGNORED));
+}
+
+static int set_votes(struct sm_world *w, u64 set, u32 votes, bool force)
+{
+	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
+	u32 i;
+
+	for (i = 0; i < nodes->nr; i++)
+		if (set & BIT(i))
+			nodes->node[i].votes = votes;
+	return set_nodelist(w, 0, nodes, force);
+}
+
+/* Nodes 2 and 3 fail, and node 1 forces quorum by setting their votes to 0. */
+static void force_quorum_in(struct sm_world *w)
+{
+	struct kunit *test = w->test;
+
+	w->nodes[1].off = true;
+	w->nodes[2].off = true;
+	run_ticks(w, 2 * WAIT);
+	KUNIT_ASSERT_EQ(test, set_votes(w, BIT(1), 0, true), -ENOLINK);
+	KUNIT_ASSERT_EQ(test, set_votes(w, BIT(1) | BIT(2), 0, true), 0);
+	run_ticks(w, WAIT);
+	KUNIT_ASSERT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
+	/* No grace period applies, although the outage was long. */
+	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, BIT(0));
+}
+
+static struct sm_world *force_quorum(struct kunit *test)
+{
+	struct sm_world *w = formed_world(test, 3);
+
+	force_quorum_in(w);
+	return w;
+}
+
+/*
+ * T5: node 4 cannot be added until nodes 2 and 3 have stored the forced nodelist. With their old
+ * nodelist, they could form a cluster without fencing node 4.
+ */
+static void no_node_is_added_after_forced_quorum_test(struct kunit *test)
+{
+	struct sm_world *w = force_quorum(test);
+	struct cman_nodelist *nodes = edit_nodelist(w, 0, BIT(3), CMAN_NODE_ACTIVE);
+
+	nodes->node[3].votes = 0;
+	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), -EHOSTDOWN);
+	reboot_node(w, 1);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), -EHOSTDOWN);
+	reboot_node(w, 2);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, cman_outdated_nodes(&w->nodes[0].sm->config.nodes), 0);
+}
+
+/*
+ * T5: quorum cannot be forced while node 4 is being added, because nodes 2 and 3 have failed before
+ * they stored the nodelist that contains it.
+ */
+static void quorum_is_not_forced_during_an_addition_test(struct kunit *test)
+{
+	struct sm_world *w = formed_world(test, 3);
+
+	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
+	sm_run_ticks(w, WAIT);
+	KUNIT_ASSERT_EQ(test, version_of(w, 0), 1);
+	w->nodes[1].off = true;
+	w->nodes[2].off = true;
+	run_ticks(w, 2 * WAIT);
+	KUNIT_EXPECT_EQ(test, set_votes(w, 0xe, 0, true), -EHOSTDOWN);
+	KUNIT_EXPECT_EQ(test, set_state(w, 0, 0xe, CMAN_NODE_REMOVED, true), 0);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
+}
+
+/*
+ * After forcing quorum and rebooting, node 1 waits for all nodes. It cannot know whether the others
+ * have formed a cluster and fenced it.
+ */
+static void formation_after_forced_quorum_waits_for_all_test(struct kunit *test)
+{
+	struct sm_world *w = force_quorum(test);
+
+	/* An unrelated nodelist change does not end the wait for all nodes. */
+	commit_node_state(w, BIT(0), CMAN_NODE_ACTIVE);
+	reboot_node(w, 0);
+	run_ticks(w, 3 * WAIT);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_DISCOVERING);
+	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->bootstrap.reported.reason, CMAN_FORM_ALL);
+}
+
+static void force_refuses_live_node_test(struct kunit *test)
+{
+	struct sm_world *w = formed_world(test, 5);
+
+	partition_nodes(w, BIT(0) | BIT(1));
+	run_ticks(w, 2 * WAIT);
+	KUNIT_EXPECT_EQ(test, set_state(w, 0, 0x1e, CMAN_NODE_REMOVED, true), -EADDRINUSE);
+	KUNIT_EXPECT_EQ(test, version_of(w, 0), 0);
+}
+
+/*
+ * Node 4 was added while node 1 was isolated, so node 1 does not know it. Node 1 refuses a forced
+ * change while it receives heartbeats from node 4.
+ */
+static void force_with_unknown_node(struct kunit *test, enum cman_role role)
+{
+	struct sm_world *w = formed_world(test, 3);
+	struct cman_msg msg = { .type = CMAN_MSG_HELLO, .role = role, .version = 2 };
+
+	partition_nodes(w, BIT(0));
+	reboot_node(w, 0);
+	run_ticks(w, WAIT);
+	msg.options = w->nodes[0].sm->options;
+	sm_inject(w, 3, 0, &msg);
+	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true),
+			-EADDRINUSE);
+	/* The administrator has powered off node 4. */
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), 0);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
+}
+
+static void force_refuses_unknown_node_test(struct kunit *test)
+{
+	force_with_unknown_node(test, CMAN_ROLE_DISCOVERING);
+	force_with_unknown_node(test, CMAN_ROLE_MEMBER);
+}
+
+/* P9: only the administrator can end the wait for an unknown member that is now silent. */
+static void silent_unknown_node_test(struct kunit *test)
+{
+	struct sm_world *w = formed_world(test, 3);
+	struct cman_msg msg = { .type = CMAN_MSG_HELLO, .role = CMAN_ROLE_MEMBER };
+
+	partition_nodes(w, BIT(2));
+	reboot_node(w, 2);
+	msg.options = w->nodes[2].sm->options;
+	sm_inject(w, 3, 2, &msg);
+	run_ticks(w, WAIT);
+	commit_node_state(w, BIT(2), CMAN_NODE_ACTIVE);
+	reboot_node(w, 0);
+	reboot_node(w, 1);
+	partition_nodes(w, 0);
+	run_ticks(w, 2 * WAIT);
+	KUNIT_EXPECT_EQ(test, version_of(w, 2), 2);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_DISCOVERING);
+	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->bootstrap.reported.reason, CMAN_FORM_UNKNOWN_NODE);
+}
+
+/* Node 2 cannot force a change yet: node 1 has reported a decision that node 2 has not learned. */
+static void force_needs_latest_decision_test(struct kunit *test)
+{
+	struct sm_world *w = formed_world(test, 5);
+
+	partition_nodes(w, 3);
+	run_ticks(w, 2 * WAIT);
+	w->nodes[1].sm->detect.peers[0].member.slot++;
+	KUNIT_EXPECT_EQ(test, set_state(w, 1, 0x1c, CMAN_NODE_REMOVED, true), -EBUSY);
+}
+
+/* A decision by the powered-off nodes that arrives after the forced change is dropped. */
+static void late_decision_test(struct kunit *test)
+{
+	struct sm_world *w = formed_world(test, 5);
+	struct cman_agreed_msg agreed = { .nodeid = 3,
+					  .seq = 1,
+					  .data = (const u8 *)"x",
+					  .len = 1 };
+	struct cman_sm *sm = w->nodes[1].sm;
+	u8 value[32];
+	struct cman_msg msg = {
+		.type = CMAN_MSG_DECIDE,
+		.uuid = sm->state.uuid,
+		.generation = 1,
+		.slot = sm->paxos.slot + 1,
+		.value = value,
+		.value_len = cman_batch_start(value),
+	};
+
+	cman_batch_add(value, &msg.value_len, sizeof(value), &agreed);
+	partition_nodes(w, 3);
+	run_ticks(w, 2 * WAIT);
+	KUNIT_ASSERT_EQ(test, set_state(w, 1, 0x1c, CMAN_NODE_REMOVED, true), 0);
+	sm_inject(w, 2, 1, &msg);
+	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_STALE);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
+}
+
+/*
+ * Node 2 accepts a view that lists node 4, either as a member (@as_member) or as fenced. A forced
+ * nodelist then turns node 4 into a tombstone.
+ */
+static struct sm_world *force_after_accepted_view(struct kunit *test, bool as_member)
+{
+	struct sm_world *w = formed_world(test, 4);
+	struct cman_sm *sm = w->nodes[1].sm;
+	struct cman_msg msg = { .type = CMAN_MSG_ACCEPT, .uuid = sm->state.uuid };
+	u8 *value = test_alloc(test, CMAN_VALUE_MAX);
+	struct cman_nodelist *nodes;
+
+	w->nodes[3].off = true;
+	run_ticks(w, WAIT);
+	commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
+	partition_nodes(w, BIT(1));
+	sm->next = sm->state;
+	sm->next.generation++;
+	sm->next.fenced = as_member ? 0 : BIT(3);
+	if (as_member) {
+		sm->next.members[3] = sm->next.members[2];
+		sm->next.members[3].nodeid = 4;
+		sm->next.members[3].incarnation += 100;
+		sm->next.nr_members = 4;
+	}
+	msg.generation = sm->state.generation;
+	msg.slot = sm->paxos.slot + 1;
+	msg.ballot = w->nodes[0].sm->paxos.leader.ballot;
+	msg.value = value;
+	msg.value_len = cman_state_encode(&sm->next, value, CMAN_VALUE_MAX);
+	sm_inject(w, 0, 1, &msg);
+	KUNIT_ASSERT_EQ(test, w->actions.drop, CMAN_DROP_NONE);
+	run_ticks(w, 2 * WAIT);
+	nodes = edit_nodelist(w, 1, BIT(0) | BIT(2), CMAN_NODE_REMOVED);
+	nodes->node[3].state = CMAN_NODE_TOMBSTONE;
+	KUNIT_ASSERT_EQ(test, set_nodelist(w, 1, nodes, true), 0);
+	run_ticks(w, WAIT);
+	return w;
+}
+
+static void tombstone_in_accepted_view_test(struct kunit *test)
+{
+	struct sm_node *node = &force_after_accepted_view(test, true)->nodes[1];
+	const struct sm_seen *evicted = sm_require(test, node, CMAN_ACT_EVICTED, 0);
+
+	KUNIT_EXPECT_EQ(test, evicted->action.evicted.reason, VCS_LEAVE_INCONSISTENT);
+	KUNIT_EXPECT_EQ(test, node->sm->state.nr_members, 3);
+}
+
+static void fenced_tombstone_in_accepted_view_test(struct kunit *test)
+{
+	struct sm_world *w = force_after_accepted_view(test, false);
+	struct sm_node *node = &w->nodes[1];
+
+	run_ticks(w, 3 * WAIT);
+	KUNIT_EXPECT_NULL(test, sm_find(node, CMAN_ACT_EVICTED, 0));
+	KUNIT_EXPECT_TRUE(test, sm_status_of(node).quorate);
+	KUNIT_EXPECT_EQ(test, sm_status_of(node).members, BIT(1));
+}
+
+/*
+ * After two power failures, nodes 1 and 2 have stored different joint nodelists with the same
+ * version, and node 3 is lost. The nodes form a cluster only after a forced change.
+ */
+static void conflicting_joint_nodelists_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_create(test, 3, false);
+	struct cman_nodelist *nodes = &w->config.nodes;
+	u32 n;
+
+	nodes->version = 1;
+	for (n = 0; n < 3; n++)
+		nodes->node[n].old_votes = 1;
+	for (n = 0; n < 2; n++) {
+		nodes->node[2].addr[0].port = n;
+		sm_start(w, n, 0);
+	}
+	run_ticks(w, 3 * WAIT);
+	for (n = 0; n < 2; n++) {
+		KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[n]).role, CMAN_ROLE_DISCOVERING);
+		KUNIT_EXPECT_EQ(test, w->nodes[n].sm->bootstrap.reported.reason, CMAN_FORM_TIE);
+	}
+	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(2), CMAN_NODE_REMOVED, true), 0);
+	run_ticks(w, 2 * WAIT);
+	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[1]).quorate);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, 3);
+}
+
+/*
+ * Nodes 1 and 2 each forced a nodelist while the other was unreachable. The two nodelists have the
+ * same version, and neither node may form a cluster once it sees the other.
+ */
+static void forced_twice_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_create(test, 3, false);
+	u32 n;
+
+	partition_nodes(w, BIT(0));
+	for (n = 0; n < 2; n++)
+		sm_start(w, n, 0);
+	run_ticks(w, WAIT);
+	for (n = 0; n < 2; n++)
+		KUNIT_ASSERT_EQ(test, set_state(w, n, 7 & ~BIT(n), CMAN_NODE_REMOVED, true), 0);
+	sm_flush(w);
+	partition_nodes(w, 0);
+	for (n = 0; n < 2; n++)
+		reboot_node(w, n);
+	run_ticks(w, 3 * WAIT);
+	for (n = 0; n < 2; n++)
+		KUNIT_EXPECT_EQ(test, w->nodes[n].sm->bootstrap.reported.reason,
+				CMAN_FORM_UNKNOWN_NODE);
+}
+
+/* Like late_decision_test(), but the missing nodes only lose their votes. */
+static void late_decision_after_forced_quorum_test(struct kunit *test)
+{
+	struct cman_agreed_msg agreed = { .nodeid = 3, .seq = 1, .data = (u8 *)"x", .len = 1 };
+	struct sm_world *w = formed_world(test, 5);
+	struct cman_sm *sm = w->nodes[1].sm;
+	u8 value[32];
+	struct cman_msg msg = {
+		.type = CMAN_MSG_DECIDE, .uuid = sm->state.uuid, .generation = 1,
+		.slot = sm->paxos.slot + 1, .value = value, .value_len = cman_batch_start(value),
+	};
+	u32 i;
+
+	cman_batch_add(value, &msg.value_len, sizeof(value), &agreed);
+	for (i = 2; i < 5; i++)
+		w->nodes[i].off = true;
+	run_ticks(w, 2 * WAIT);
+	KUNIT_ASSERT_EQ(test, set_votes(w, BIT(2) | BIT(3) | BIT(4), 0, true), 0);
+	/* Node 1 decides a view for the same slot, but node 2 does not learn of that yet. */
+	w->drop_type = CMAN_MSG_DECIDE;
+	for (i = 0; i < 3 * WAIT && w->nodes[0].sm->paxos.slot < msg.slot; i++)
+		run_ticks(w, 1);
+	KUNIT_ASSERT_EQ(test, w->nodes[0].sm->paxos.slot, msg.slot);
+	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_STALE);
+	w->drop_type = 0;
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, BIT(0) | BIT(1));
+}
+
+/*
+ * T5: while node 1 is down, the outdated nodes form a cluster and add node 4. With node 1's forced
+ * nodelist, they would form the next cluster without fencing node 4.
+ */
+static void expect_added_node_is_not_forgotten(struct sm_world *w)
+{
+	struct kunit *test = w->test;
+	struct cman_nodelist *nodes;
+	u32 i;
+
+	w->nodes[0].off = true;
+	reboot_node(w, 1);
+	reboot_node(w, 2);
+	run_ticks(w, 3 * WAIT);
+	nodes = edit_nodelist(w, 1, BIT(3), CMAN_NODE_ACTIVE);
+	nodes->node[3].votes = 0;
+	nodes->node[3].notice = w->nodes[1].sm->config.nodes.node[3].notice;
+	KUNIT_ASSERT_EQ(test, set_nodelist(w, 1, nodes, false), 0);
+	run_ticks(w, WAIT);
+	w->config.nodes = w->nodes[1].sm->config.nodes;
+	sm_start(w, 3, 0);
+	run_ticks(w, WAIT);
+	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[3]).members, BIT(1) | BIT(2) | BIT(3));
+
+	partition_nodes(w, BIT(3));
+	for (i = 0; i < 3; i++)
+		reboot_node(w, i);
+	run_ticks(w, 3 * WAIT);
+	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[0]).quorate);
+	KUNIT_EXPECT_TRUE(test, w->nodes[1].sm->all & BIT(3));
+	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[1], CMAN_LOG_FORCE_INCOMPLETE));
+}
+
+static void forced_nodelist_forgets_no_node_test(struct kunit *test)
+{
+	expect_added_node_is_not_forgotten(force_quorum(test));
+}
+
+/* Remove node @n, which is off, and give it a tombstone with a removal notice. */
+static void delete_node(struct sm_world *w, u32 n)
+{
+	struct cman_nodelist *nodes;
+
+	commit_node_state(w, BIT(n), CMAN_NODE_REMOVED);
+	nodes = edit_nodelist(w, 0, BIT(n), CMAN_NODE_TOMBSTONE);
+	nodes->node[n].notice.version = nodes->version;
+	KUNIT_ASSERT_EQ(w->test, set_nodelist(w, 0, nodes, false), 0);
+	run_ticks(w, WAIT);
+	KUNIT_ASSERT_FALSE(w->test, w->nodes[0].sm->all & BIT(n));
+}
+
+/* The added node takes the place of its own tombstone, which the forced nodelist still has. */
+static void forced_nodelist_forgets_no_readded_node_test(struct kunit *test)
+{
+	struct sm_world *w = formed_world(test, 4);
+
+	w->nodes[3].off = true;
+	run_ticks(w, WAIT);
+	delete_node(w, 3);
+	force_quorum_in(w);
+	expect_added_node_is_not_forgotten(w);
+}
+
+/* A node that was deleted after quorum was forced does not keep the other outdated nodes out. */
+static void outdated_node_rejoins_after_a_deletion_test(struct kunit *test)
+{
+	struct sm_world *w = force_quorum(test);
+
+	delete_node(w, 2);
+	reboot_node(w, 1);
+	run_ticks(w, 3 * WAIT);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, BIT(0) | BIT(1));
+}
+
+/* Node 2 has stored only the joint nodelist of a deletion, which is not an addition. */
+static void outdated_node_rejoins_from_a_half_done_deletion_test(struct kunit *test)
+{
+	struct sm_world *w = formed_world(test, 4);
+	u32 i;
+
+	w->nodes[3].off = true;
+	run_ticks(w, WAIT);
+	delete_node(w, 3);
+	force_quorum_in(w);
+	w->config.nodes = w->nodes[1].sm->config.nodes;
+	w->config.nodes.version--;
+	for (i = 0; i < 3; i++)
+		w->config.nodes.node[i].old_votes = 1;
+	w->config.nodes.node[3].old_state = CMAN_NODE_REMOVED;
+	sm_start(w, 1, 0);
+	run_ticks(w, 3 * WAIT);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, BIT(0) | BIT(1));
+}
+
+static struct kunit_case cman_force_cases[] = {
+	KUNIT_CASE(force_confirms_named_nodes_test),
+	KUNIT_CASE(force_with_two_node_test),
+	KUNIT_CASE(quorate_cluster_ignores_force_test),
+	KUNIT_CASE(no_node_is_added_after_forced_quorum_test),
+	KUNIT_CASE(quorum_is_not_forced_during_an_addition_test),
+	KUNIT_CASE(formation_after_forced_quorum_waits_for_all_test),
+	KUNIT_CASE(force_refuses_live_node_test),
+	KUNIT_CASE(force_refuses_unknown_node_test),
+	KUNIT_CASE(silent_unknown_node_test),
+	KUNIT_CASE(force_needs_latest_decision_test),
+	KUNIT_CASE(late_decision_test),
+	KUNIT_CASE(tombstone_in_accepted_view_test),
+	KUNIT_CASE(fenced_tombstone_in_accepted_view_test),
+	KUNIT_CASE(conflicting_joint_nodelists_test),
+	KUNIT_CASE(forced_twice_test),
+	KUNIT_CASE(late_decision_after_forced_quorum_test),
+	KUNIT_CASE(forced_nodelist_forgets_no_node_test),
+	KUNIT_CASE(forced_nodelist_forgets_no_readded_node_test),
+	KUNIT_CASE(outdated_node_rejoins_after_a_deletion_test),
+	KUNIT_CASE(outdated_node_rejoins_from_a_half_done_deletion_test),
+	{}
+};
+
+VCS_TEST_SUITE(cman_force, cman_force_cases);
