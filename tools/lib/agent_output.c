@@ -342,7 +342,8 @@ static bool ends_with_secret_name(const char *text, size_t at)
 /*
  * Detects an assignment such as password=x or "password": "x", so that a secret is masked even if
  * it is not in fence.conf. @text is being rewritten in place: the name ends at write offset @to,
- * and the "=" or ":" is at read offset @from. Returns the distance from @from to the value, or 0.
+ * and the "=" or ":" is at read offset @from. Returns the distance from @from to the value, or 0 if
+ * there is no such assignment.
  */
 static size_t match_secret_assignment(const char *text, size_t from, size_t to)
 {

@@ -118,7 +118,7 @@ static int watchdog_socket_open(void)
 }
 
 /*
- * sd_notify() does not suit the keep-alive message. It blocks once the messages have filled the
+ * Do not use sd_notify() for the keep-alive message. It blocks once the messages have filled the
  * queue of a stalled systemd, which would halt locking and recovery. It also looks up the socket
  * for each message, so systemd would kill a healthy daemon after /run has been emptied.
  */

@@ -25,7 +25,7 @@ bool heartbeat_block_update(struct heartbeat_block *block, uint32_t nodeid, uint
 			unused = slot;
 		}
 	}
-	/* Slots are never freed. If former nodes have filled the block, take any slot. */
+	/* Slots are never freed. If no slot is left for this node, overwrite a random one. */
 	slot = own ?: unused ?: &block->slots[random % HEARTBEAT_SLOTS];
 	*slot = (struct heartbeat_slot){ htobe32(HEARTBEAT_MAGIC), htobe32(nodeid), random };
 	return true;

@@ -66,7 +66,10 @@ typedef void (*agent_done)(void *arg, const struct agent_result *result);
 /* Starts an agent, which gets SIGTERM after @limit_ms, and SIGKILL AGENT_GRACE_MS later. */
 struct agent *agent_start(struct loop *loop, const struct device *device,
 			  const char *action, uint64_t limit_ms, agent_done done, void *arg);
-/* Like agent_start(), for actions other than fencing: normal priority, the device's timeout. */
+/*
+ * Like agent_start(), but for actions other than fencing. The agent runs at normal priority, with
+ * the device's timeout.
+ */
 struct agent *agent_start_background(struct loop *loop, const struct device *device,
 				     const char *action, agent_done done);
 /* Runs an agent synchronously with the device's timeout. The result's @output is NULL. */

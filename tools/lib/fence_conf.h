@@ -143,8 +143,8 @@ struct build_error {
 };
 
 /*
- * Resolves @section for a node. Returns NULL on error, or with an empty @error->text if the node
- * has no fence device.
+ * Resolves @section for a node. Returns NULL on error. Also returns NULL, with an empty
+ * @error->text, if the node has no fence device.
  */
 struct target *target_build(const struct config *config,
 			    const struct section *section, uint32_t nodeid,

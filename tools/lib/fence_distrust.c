@@ -3,9 +3,10 @@
  * Records the fence devices that have failed a fence test, or have reported "off" while their node
  * was running. Such a device is distrusted (safety.rst, S10).
  *
- * A distrust record is a symlink, because a symlink is created atomically. Its target is the node's
- * incarnation number; a fence test uses its start time instead. Its file name identifies the node
- * and the device, so changing the agent, address or plug in fence.conf invalidates the record.
+ * A distrust record is a symlink, because a symlink is created atomically. The symlink's target is
+ * the node's incarnation number or, if a fence test created the record, the start time of that
+ * test. The symlink's name identifies the node and the device, so changing the agent, address or
+ * plug in fence.conf invalidates the record.
  *
  * A passed fence test creates a clearance: an empty file that cancels the record of one
  * incarnation. The test powers the node off, which ends that incarnation, so the clearance never

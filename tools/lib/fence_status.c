@@ -154,7 +154,7 @@ static void query_recheck_timer_expired(struct watch *timer)
 }
 
 /*
- * Handles the agent's second run, which follows if "status" exits with a nonzero code. If "status"
+ * Handles the agent's second run, which is started if "status" did not exit with 0. If "status"
  * failed, the second run shows whether the agent works at all. If "status" exited with 2 ("off"),
  * the second run is "monitor". An interpreter such as Python also exits with 2 if it cannot read
  * the agent's script, so a second exit code 2 means that the agent is broken.

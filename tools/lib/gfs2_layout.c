@@ -90,8 +90,8 @@ static const char *walk_dirent_block(struct dir_walk *walk, const uint8_t *data,
 }
 
 /*
- * Walks a hashed directory, whose inode holds a table of leaf blocks. GFS2 moves the table out of
- * the inode, and later chains leaf blocks, only if the names in one hash slot overflow a leaf. This
+ * Walks a hashed directory, whose inode holds a table of leaf blocks. If the names in one hash slot
+ * overflow a leaf, GFS2 moves the table out of the inode, and eventually chains leaf blocks. This
  * code handles neither case, because the names of LAYOUT_JOURNALS_MAX journals cause no such
  * overflow, even with the smallest block size.
  */

@@ -26,7 +26,7 @@ struct cluster_links {
 	uint32_t local_nodeid;
 	size_t nr;
 	struct node_links nodes[VCS_NODELIST_MAX_NODES];
-	struct timespec corosync_mtime;		/* of the corosync.conf that was read, or 0 */
+	struct timespec corosync_mtime;		/* mtime of corosync.conf when read, or 0 */
 };
 
 /* Returns false unless @text is a numeric IPv4 or IPv6 address. */

@@ -13,7 +13,7 @@ struct marker_group {
 	const char *name;
 	struct vcs_listener_options options;
 	struct vcs_listener *handle;	/* NULL unless this node is joining or has joined */
-	bool is_member;			/* the cluster has agreed on the join */
+	bool is_member;			/* the join is complete, and ordered cluster-wide */
 	int rejection;			/* the error with which the last join was rejected, or 0 */
 	uint64_t retry_at_ms;		/* after a rejection, the time of the next attempt */
 };

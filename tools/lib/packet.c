@@ -18,7 +18,10 @@ struct program {
 	unsigned short len;
 };
 
-/* Appends BPF code that drops the packet unless (word at @offset == @value) matches @equal. */
+/*
+ * Appends BPF code that compares the word at @offset with @value. If @equal is true, the code drops
+ * the packet on a mismatch; otherwise, it drops the packet on a match.
+ */
 static void filter_require_field(struct program *program, uint32_t offset, uint32_t value,
 				 bool equal)
 {

@@ -144,8 +144,8 @@ static _Noreturn void supervise_command(pid_t command, pid_t parent_pid,
 	}
 	kill(-command, SIGKILL);
 	/*
-	 * Kill leftover descendants, or a fence agent's helper process could later power off a node
-	 * that has rejoined.
+	 * If the command was told to stop, kill its leftover descendants too. Otherwise, a fence
+	 * agent's helper process could later power off a node that has rejoined.
 	 */
 	if (killed)
 		kill_descendants();

@@ -367,8 +367,8 @@ int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
 		*sockaddr_port_ptr(&nodes[i].addr) = 0;
 	}
 	/*
-	 * Count down @ms by the poll timeouts rather than by the clock, so that scheduling delays
-	 * do not reduce the number of probes.
+	 * Subtract each poll timeout from @ms instead of measuring the elapsed time, so that
+	 * scheduling delays do not reduce the number of probes.
 	 */
 	while (!err && ms && !all_node_probes_are_done(&prober)) {
 		for (i = 0; i < prober.nr; i++)

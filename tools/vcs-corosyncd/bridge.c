@@ -22,7 +22,7 @@ void node_drop_claim(struct node *node, const char *what)
 
 	node_log(node, "%s: %s%s%s; reclaiming the cluster", what, e->attr,
 		 *e->attr ? ": " : "", e->err ? e->text : "inconsistent state");
-	/* Stay in the CPG group only if the incarnation is still active. */
+	/* While reclaiming, stay in the CPG group only if this node's incarnation is active. */
 	if (node->phase != NODE_UNCLAIMED)
 		node->reclaiming = node->phase == NODE_ACTIVE;
 	node->phase = NODE_UNCLAIMED;
@@ -203,10 +203,10 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 #define GATHER_MAX_MS	20
 
 /*
- * Set the nodes whose messages the next decision waits for, and the deadline. A node that had a
- * message in the last decision usually sends another, which takes one token rotation to arrive.
- * Without the wait, the leader would decide its own messages first and need a second decision. The
- * wait is limited to the duration of the last decision.
+ * Record the nodes whose messages the leader waits for before the next decision, and the deadline
+ * of that wait. A node that had a message in the last decision usually sends another, which takes
+ * one token rotation to arrive. Without the wait, the leader would decide its own messages first
+ * and need a second decision. The wait is limited to the duration of the last decision.
  */
 static void node_set_batch_wait(struct node *node)
 {

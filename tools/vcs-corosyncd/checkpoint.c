@@ -154,7 +154,10 @@ static bool restore_checkpoint(struct node *node, const u8 *data, size_t len)
 	if (!decode_checkpoint_header(&r, &config, node->grace_ms, &position, &has_stored))
 		return false;
 	node_init_sm(node, &config);
-	/* Record only that a nodelist file exists; the next write records its version. */
+	/*
+	 * Record only whether a nodelist file exists. The next write of the file records its
+	 * version.
+	 */
 	node->sm.reconfig.stored = has_stored;
 	return !cman_checkpoint_restore(&node->sm, r.p, r.len, now,
 					node->env.random(node->env.arg)) &&

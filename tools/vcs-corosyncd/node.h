@@ -50,7 +50,8 @@ enum node_phase {
 	NODE_UNCLAIMED,
 	NODE_IDLE,		/* the bridge is claimed, but the protocol has not started */
 	NODE_ACTIVE,
-	NODE_ENDED,		/* left, was evicted or failed to join; awaits kernel cleanup */
+	/* the node has left, was evicted or failed to join, and waits for the kernel to clean up */
+	NODE_ENDED,
 };
 
 /* A submit request: a message that the kernel wants delivered to all members in total order. */
@@ -81,7 +82,10 @@ struct nodelist_sync {
 		u64 until_ms;
 	} targets[CMAN_NODES_MAX];
 	cman_set quorate;	/* nodes whose last HELLO reported quorum */
-	u64 refuse_ms;		/* the join fails if a nodelist mismatch lasts until then; or 0 */
+	/*
+	 * time at which the join fails if the nodelist mismatch persists; 0 if there is no mismatch
+	 */
+	u64 refuse_ms;
 };
 
 struct node {

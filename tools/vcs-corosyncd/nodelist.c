@@ -6,7 +6,7 @@
  * A node stores the nodelist when it installs its first view. From then on, it starts with the
  * stored nodelist and not with corosync.conf (safety.rst, T2). A "new" node has no stored nodelist.
  * Such a node starts with corosync's nodelist as config_version 0, and adopts a peer's nodelist if
- * the node is listed there.
+ * that nodelist includes the new node.
  */
 #include <stdarg.h>
 #include "../../cman_plugin/proto/members.h"
@@ -95,7 +95,10 @@ static void nodelist_save_done(struct node *node, int err)
 	report_nodelist_stored(node, node->sm.config.nodes.version);
 }
 
-/* Store a changed nodelist, if this node is a member or has been removed (safety.rst, T3). */
+/*
+ * Store a changed nodelist. Only a member, or a node that was removed from the nodelist, stores it
+ * (safety.rst, T3).
+ */
 void node_save_nodelist(struct node *node)
 {
 	const struct cman_sm *sm = &node->sm;
@@ -231,8 +234,8 @@ static void handle_quorate_peer_mismatch(struct node *node, u32 nodeid)
 }
 
 /*
- * Log that a peer has a different grace= value. Returns false to drop the peer's packet, because
- * Paxos ballots would wait for the peer if it were considered reachable.
+ * Log that a peer has a different grace= value. Always returns false, so that the caller drops the
+ * packet. Otherwise, the peer would count as reachable, and Paxos ballots would wait for it.
  */
 static bool handle_grace_mismatch(struct node *node, u32 nodeid)
 {

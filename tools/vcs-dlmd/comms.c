@@ -26,7 +26,8 @@ struct view {
 	struct member members[MEMBERS_MAX];
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;	/* protects the variables below */
+/* Protects the variables below, except @cluster and @is_used, which only comms_init() writes. */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct vcs_client *client;
 static const char *cluster;
 static bool (*is_used)(uint64_t incarnation);
@@ -131,8 +132,8 @@ static void del_comm_locked(struct member *m)
 
 /*
  * In Linux 6.12, removing an address waits until the DLM's connect() to that address returns, which
- * takes half a minute or more if the node is down. After a failed connect(), the DLM pauses for one
- * second, and the removal then cancels its next attempt.
+ * takes half a minute or more if the node is down. So abort the connect() first. The DLM then waits
+ * one second before it reconnects, and the removal cancels that reconnect.
  */
 static void del_departed_comm_locked(struct member *m)
 {
@@ -297,7 +298,10 @@ bool comms_reset_node(uint32_t nodeid, uint64_t incarnation,
 	struct member *m;
 	bool is_free;
 
-	/* With the lock held, no lockspace can pass comms_ensure_members() and add the node. */
+	/*
+	 * Hold the lock across the check and the reset. Otherwise, a lockspace could pass
+	 * comms_ensure_members() and start using the node in between.
+	 */
 	pthread_mutex_lock(&lock);
 	m = find_comm_locked(nodeid);
 	is_free = !is_listed(incarnation) && !(m && is_used(m->incarnation));

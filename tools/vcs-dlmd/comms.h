@@ -24,7 +24,8 @@ bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation);
 bool comms_addr_is_stale(uint32_t nodeid, uint64_t incarnation);
 /*
  * Delete and re-add the address of a node, to reset its DLM connection. Returns false, and changes
- * nothing, while @is_listed returns true for the node or an earlier incarnation holds the address.
+ * nothing, while @is_listed returns true for the node or a lockspace still needs the existing
+ * address.
  */
 bool comms_reset_node(uint32_t nodeid, uint64_t incarnation,
 		      bool (*is_listed)(uint64_t incarnation));

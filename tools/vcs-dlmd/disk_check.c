@@ -3,14 +3,15 @@
  * The protocol by which a mounting node verifies that it has the same disk as the other nodes.
  *
  * The mounting node sends a request, and every member of the health group answers it. Requests are
- * totally ordered, which decides between simultaneous mounts: a node defers its answer to a later
- * request until its own check is over. The kernel creates one lockspace at a time, so each node has
- * at most one request.
+ * totally ordered, and that order serializes simultaneous mounts: a node defers its answer to a
+ * later request until its own check is over. The kernel creates one lockspace at a time, so each
+ * node has at most one request.
  *
  * Each disk marker is written by a separate thread. If the health thread waited for a hung disk,
  * the core would regard the daemon as stalled.
  *
- * Locking: lock protects all state. It is never held during disk I/O.
+ * Locking: lock protects all mutable state, except the fields of @check that only one thread uses.
+ * The lock is never held during disk I/O.
  */
 #include <errno.h>
 #include <pthread.h>
@@ -35,7 +36,10 @@
 #define WRITE_HUNG_MS	1500		/* a disk is hung if no write completes for this long */
 #define SLOW_MS		5000		/* log a check that takes this long */
 
-/* A request, and the answers to it. Of several answers, the one with the highest value counts. */
+/*
+ * The message types: a request and its possible answers. If members give different answers, the one
+ * with the highest value takes precedence.
+ */
 enum msg_type {
 	MSG_REQUEST,
 	MSG_NOT_MOUNTED,
@@ -45,9 +49,10 @@ enum msg_type {
 
 /* An answer is a copy of the request with another @type. */
 struct check_msg {
-	uint64_t zero;		/* a health report has its recovery_seq here, which is never 0 */
+	/* always 0, whereas a health report has a nonzero recovery_seq here */
+	uint64_t zero;
 	uint64_t recovery_seq;
-	uint64_t number;	/* counts the requests of one node */
+	uint64_t number;	/* the requester's sequence number for this request */
 	uint32_t requester;	/* index in the member list */
 	uint32_t type;
 	char ls_name[DLM_NAME_MAX + 8];
@@ -63,7 +68,7 @@ struct request {
 		REQUEST_ANSWERED,	/* the answer in @msg must still be sent */
 	} state;
 	struct check_msg msg;
-	uint32_t position;		/* counts the requests since the last recovery */
+	uint32_t position;		/* position in delivery order since the last recovery */
 };
 
 struct answers {
@@ -81,7 +86,10 @@ enum verdict {
 	VERDICT_FIRST,		/* no member of the health group has mounted */
 };
 
-/* A request passes through these states in order. A result or a recovery resets it to IDLE. */
+/*
+ * The local request passes through these states in order. It returns to CHECK_IDLE when it has a
+ * result, or when a recovery starts.
+ */
 enum check_state {
 	CHECK_IDLE,
 	CHECK_UNSENT,
@@ -105,7 +113,8 @@ static uint64_t recovery_seq;
 static uint32_t nodeids[GROUP_NODES_MAX];
 static size_t nr_members, local;
 static struct request requests[GROUP_NODES_MAX];
-static uint32_t nr_requests;		/* delivered since the recovery; equal on all members */
+/* requests delivered since the last recovery; all members have the same count */
+static uint32_t nr_requests;
 
 static unsigned int nr_writes;		/* threads that are writing a marker */
 /* when the first of the pending writes began, or the latest write ended */
@@ -388,7 +397,7 @@ static bool marker_is_current(const struct disk_marker *marker)
 
 /*
  * Returns 0 if the marker that node @nodeid has written is on @disk, -EAGAIN if that is unknown, or
- * the error for the mount.
+ * an error that must fail the mount.
  */
 static int compare_marker(const struct lockspace_disk *disk, uint32_t nodeid)
 {
@@ -415,10 +424,10 @@ static void admit_disk_locked(struct lockspace_disk *disk)
 }
 
 /*
- * End the local request with @result, which is -EAGAIN to repeat the request. Returns the result of
- * disk_check_poll(). If a recovery has started since the request, a successful check must be
- * repeated, because a node may meanwhile have joined the health group, received MSG_NOT_MOUNTED,
- * and mounted another disk.
+ * End the local request with @result, which is -EAGAIN to repeat the request. Returns the value
+ * that disk_check_poll() must return. If a recovery has started since the request, a successful
+ * check must be repeated, because a node may meanwhile have joined the health group, received
+ * MSG_NOT_MOUNTED, and mounted another disk.
  */
 static int check_finish(struct lockspace_disk *disk, int result)
 {
@@ -459,7 +468,7 @@ static int check_send_request(struct lockspace_disk *disk)
 	return -EAGAIN;
 }
 
-/* Act on the answers to the local request. Returns the result of disk_check_poll(). */
+/* Act on the answers to the local request. The return values are those of disk_check_poll(). */
 static int check_evaluate_answers(struct lockspace_disk *disk, const struct answers *answers,
 				  uint32_t local_nodeid)
 {

@@ -21,7 +21,8 @@
 struct lockspace_disk {
 	const char *ls_name;
 	dev_t device;			/* 0 if the lockspace has no GFS2 filesystem */
-	bool admitted;			/* checked; later mounts are compared with this disk */
+	/* the disk has passed the check; the disks of later mounts are compared with it */
+	bool admitted;
 	struct lockspace_disk *next;
 };
 
@@ -31,9 +32,8 @@ void disk_check_init(const char *cluster, void (*wake)(void));
 /* For the lockspace threads */
 
 /*
- * Begin or continue the check of @disk; this may block on the disk. Returns -EAGAIN until there is
- * a result. Then returns 0 after admitting @disk, or logs and returns the error with which the
- * mount must fail.
+ * Begin or continue the check of @disk; this may block on the disk. Returns -EAGAIN while the check
+ * is in progress, 0 once @disk is admitted, or an error (already logged) that must fail the mount.
  */
 int disk_check_poll(struct lockspace_disk *disk);
 /* Admit @disk without a check, because the previous daemon has admitted it. */
@@ -51,7 +51,7 @@ void disk_check_receive(size_t member, const void *data, size_t len);
 bool disk_check_send_pending(struct vcs_listener *listener);
 /* Return true if another node's mount is waiting for a local disk that does not respond. */
 bool disk_check_write_is_hung(void);
-/* Return the ID of a node whose missing daemon keeps a local mount waiting, or 0. */
+/* If a local mount is waiting for a node whose vcs-dlmd is missing, return its ID; else 0. */
 uint32_t disk_check_get_absent_node(void);
 
 #endif

@@ -21,7 +21,7 @@ struct disk_marker {
 	uint32_t random;
 };
 
-/* Read the marker's location, bypassing the page cache. The contents are not validated. */
+/* Read the marker from the disk, bypassing the page cache. The contents are not validated. */
 bool disk_marker_read(dev_t device, struct disk_marker *marker);
 /* Write a marker that differs from all earlier ones. Returns NULL or an error message. */
 const char *disk_marker_write(dev_t device, uint64_t recovery_seq, uint32_t position);

@@ -25,7 +25,7 @@ void dlm_del_comm(uint32_t nodeid);
 void dlm_walk_lockspaces(dlm_ls_fn fn, void *arg);
 bool dlm_ls_exists(const char *ls_name);
 bool dlm_has_lockspaces(void);
-/* Return true if the lockspace has been neither started nor refused. */
+/* Return true if the daemon has neither started the lockspace nor refused its join. */
 bool dlm_ls_is_new(const char *ls_name);
 /* Return the cluster-wide ID of the lockspace, as used in DLM messages and POSIX lock requests. */
 uint32_t dlm_ls_global_id(const char *ls_name);
@@ -48,7 +48,7 @@ bool dlm_ls_start(const char *ls_name, const struct dlm_members *old_members,
 		  const struct vcs_change *change);
 /* Progress of the local DLM's recovery since dlm_ls_start(). */
 enum dlm_progress {
-	DLM_PINGING_MEMBERS,	/* the DLM has dropped departed members and pings the rest */
+	DLM_PINGING_MEMBERS,	/* the DLM has dropped departed members and is pinging the rest */
 	DLM_RECOVERING,
 	DLM_RECOVERED,		/* recovery is complete on this node */
 };

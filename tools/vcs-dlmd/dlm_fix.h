@@ -11,9 +11,10 @@
  */
 bool dlm_fix_is_loaded(void);
 /*
- * On a node that lacks the fix, check that no guest in the cluster needs direct I/O. The result
- * stays valid only if the cluster has already agreed on this node's join of the lockspace's group.
- * Returns 0, a transient error, or the error with which the mount must fail, which is logged.
+ * On a node that lacks the fix, check that no guest in the cluster needs direct I/O. A result
+ * obtained before this node has joined the lockspace's group can become stale, so repeat the check
+ * after the join. Returns 0, a transient error, or an error (already logged) that must fail the
+ * mount.
  */
 int dlm_fix_check_not_needed(const char *cluster, const char *ls_name);
 

@@ -15,7 +15,7 @@ struct view {
 	uint64_t victims;	/* subset of @nodes to evict */
 	uint64_t members;
 	uint32_t votes;		/* total votes of the members other than @victims */
-	bool has_tie_breaker;	/* the tie-breaker node is among those members */
+	bool has_tie_breaker;	/* the tie-breaker is a member and not in @victims */
 	uint32_t quorum, expected_votes, tie_breaker;
 	uint32_t timeout_ms;
 	uint64_t suspects, lossy;
@@ -141,7 +141,7 @@ static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 
 	if (is_quorate_without(view, victims))
 		return victims;
-	/* Never evict a healthy peer in place of a node that only suffers packet loss. */
+	/* If a victim only has packet loss, do not evict its healthy peers instead. */
 	if (victims & view->lossy)
 		return 0;
 	/*
@@ -160,7 +160,7 @@ static bool all_nodes_are_members(const struct view *view)
 	return view->members == UINT64_MAX >> (GROUP_NODES_MAX - view->nr);
 }
 
-/* Request fencing of @victims if the local node is the survivor with the lowest index. */
+/* Request fencing of @victims. Does nothing unless this is the survivor with the lowest index. */
 static void fence_victims(const struct view *view, size_t local, uint64_t victims,
 			  const char *reason)
 {
@@ -209,7 +209,7 @@ void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t 
 	if (!query_cluster(&view) || !is_quorate_without(&view, BIT(index)) ||
 	    !all_nodes_are_members(&view))
 		return;
-	/* The only node that runs the DLM has no peer to fence it, so exit to force a reboot. */
+	/* If no other node runs the DLM, no peer will fence this node. Exit to force a reboot. */
 	if (nr == 1)
 		fatal_error(cluster, reason);
 	fence_victims(&view, local, BIT(index), reason);

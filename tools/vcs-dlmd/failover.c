@@ -36,11 +36,11 @@
 #define TCP_TEST_MS	100
 
 struct peer {
-	struct node_links links;	/* only the links that the local node shares */
+	struct node_links links;	/* only links that the local node also has */
 	struct failover_choice choice;
 	unsigned int replied;		/* bitmap of links, for the current round */
 	unsigned int unroutable;	/* bitmap of links through which the kernel cannot route */
-	/* rounds since the last link switch in which another link was usable too */
+	/* counts the rounds in which another link was usable too; reset by a link switch */
 	unsigned int rounds_on_link;
 	bool is_applied;		/* the route for @choice was set since the last refresh */
 	uint64_t logged_ms;
@@ -50,7 +50,8 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static const char *cluster;
 static struct vcs_client *client;
 static struct cluster_links config;
-static struct node_links local;		/* zero unless some peer shares several links */
+/* the local addresses; all zero unless this node has several links in common with some peer */
+static struct node_links local;
 static struct peer peers[VCS_NODELIST_MAX_NODES];	/* indexed like config.nodes */
 static struct ping_socket sockets[VCS_LINKS_MAX];
 static uint32_t round_id;		/* the current round of pings */

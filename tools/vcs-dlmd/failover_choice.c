@@ -2,7 +2,10 @@
 /* The choice of a link from the results of the probes. */
 #include "failover_choice.h"
 
-/* Returns the lowest link in @replied, which must not be empty, that has the smallest penalty. */
+/*
+ * Returns the link in @replied with the smallest penalty; the lowest link number wins a tie.
+ * @replied must not be empty.
+ */
 static unsigned int best_link(const struct failover_choice *choice, unsigned int replied)
 {
 	unsigned int best = __builtin_ctz(replied);

@@ -3,9 +3,10 @@
  * The rule that chooses the link for the TCP traffic to one peer. This file does no I/O.
  *
  * Every link is probed once in each round. Switching links is cheap, whereas staying on a failed
- * link makes TCP double its retransmission timeout with each lost retransmission. So one lost probe
- * is enough to leave a link, provided that another link has been at least as reliable. The traffic
- * returns to a link with a lower number only after that link has lost no probe for FAILBACK_ROUNDS.
+ * link makes TCP double its retransmission timeout with each lost retransmission. So the traffic
+ * leaves a link after a single lost probe, provided that another link has been at least as
+ * reliable. The traffic returns to a link with a lower number only after that link has lost no
+ * probe for FAILBACK_ROUNDS.
  */
 #ifndef DLMD_FAILOVER_CHOICE_H
 #define DLMD_FAILOVER_CHOICE_H

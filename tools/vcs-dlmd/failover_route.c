@@ -26,7 +26,7 @@
 #include "failover_route.h"
 #include "sysfs.h"
 
-/* The DLM's port number identifies these entries to an administrator. */
+/* Use the DLM's port number for both, so that an administrator can recognize the entries. */
 #define TABLE		REACH_PORT
 #define RULE_PRIORITY	REACH_PORT
 #define LOOPBACK_INDEX	1
@@ -46,8 +46,8 @@ static struct nl_msg *rtnl_msg_new(int type, int flags, void *header, size_t len
 }
 
 /*
- * Send and free @msg. Returns 0, a negative errno, or the state of a requested neighbour. libnl's
- * own functions would reduce the kernel's errno to a few codes.
+ * Send and free @msg. Returns 0, a negative errno, or the state of a requested neighbour. This
+ * avoids libnl's send functions, which map the kernel's errno to a few generic codes.
  */
 static int rtnl_msg_send(struct nl_msg *msg)
 {
@@ -163,7 +163,8 @@ static int request_neighbour(int type, const char *interface, const struct link_
 
 /*
  * After a loss of carrier, packets wait up to three seconds for the neighbour to be resolved again.
- * TCP does not retransmit a segment that is still queued on this host, whatever its new route.
+ * TCP does not retransmit a segment that is still queued on this host, even if its route has
+ * changed.
  */
 void failover_drop_queued(const struct link_addr *local, const struct link_addr *peer)
 {

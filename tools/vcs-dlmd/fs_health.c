@@ -30,8 +30,8 @@
 #define HUNG_MS		1000
 /*
  * How long to keep reporting a hung disk. The node that next acquires a lock may run into the same
- * fault, and this node's report must last until that node has detected it. That takes the rest of a
- * sampling interval on this node, two samples on the other node, and a margin.
+ * fault, and this node's report must last until that node has detected the fault too. The detection
+ * takes the rest of a sampling interval on this node, two samples on the other node, and a margin.
  */
 #define HOLD_MS		3500
 /* Enough for the core's limit of 128 groups, each with a filesystem on a disk with 15 paths. */
@@ -171,7 +171,7 @@ static void sample_disk(struct disk_state *disk, const char *gfs2)
 			  counters.reads_in_flight, now);
 	hung |= io_is_hung(&disk->io[WRITES], counters.writes_completed,
 			   counters.writes_in_flight, now);
-	/* A hung log flush reveals I/O that multipath has queued. */
+	/* The counters omit I/O that multipath has queued, so also check for a hung log flush. */
 	hung |= io_is_hung(&disk->io[LOG_FLUSH],
 			   counters.reads_completed + counters.writes_completed,
 			   gfs2 && gfs2_log_is_locked(gfs2), now);

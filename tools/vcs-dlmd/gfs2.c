@@ -26,7 +26,7 @@ bool gfs2_exists(const char *cluster, const char *ls_name)
 }
 
 #define RETRY_MS	10
-/* An error is logged only after this many failed reads, because an unmount causes a few. */
+/* Log an error only after this many failed reads, because a few reads fail during an unmount. */
 #define QUIET_READS	100
 
 /*

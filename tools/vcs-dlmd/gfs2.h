@@ -16,7 +16,7 @@ bool gfs2_is_freezing(const char *cluster, const char *ls_name);
 bool gfs2_is_freeze_initiator(const char *cluster, const char *ls_name);
 /*
  * Return true if a freeze has begun on this node and is not complete. Always returns false on Linux
- * 6.1, which does not show when a freeze that another node requested is complete.
+ * 6.1, whose sysfs does not show whether a freeze requested by another node has completed.
  */
 bool gfs2_freeze_is_unfinished(const char *cluster, const char *ls_name);
 
@@ -60,7 +60,7 @@ bool gfs2_unblock(const char *cluster, const char *ls_name);
 /*
  * Thaw any glocks that are still frozen, unless GFS2 is blocked. GFS2 freezes a glock that is
  * granted while locking is blocked, and can miss that glock when it unblocks. Call this only from
- * the thread that stops the lockspace, because it would undo a concurrent stop.
+ * the thread that stops the lockspace, because a call during a stop would unblock GFS2 again.
  */
 void gfs2_thaw_glocks(const char *cluster, const char *ls_name);
 /* Make GFS2 block lock requests. Returns false on failure; GFS2 may then continue locking. */

@@ -9,10 +9,11 @@
  *
  * The DLM of a new node has restarted its sequence numbers, so every other DLM must reset its
  * connection to that node. The node is admitted once all members have reported that reset, and no
- * daemon is missing from the group. Until then, it counts as new in every recovery.
+ * node with a lockspace is missing from the group. Until then, the node counts as new in every
+ * recovery.
  *
- * Locking: lock protects users, rejoin_needed, join_status and is_member. All other state belongs
- * to the thread.
+ * Locking: lock protects users, rejoin_needed, join_status and is_member. Only the health thread
+ * accesses the other mutable state.
  */
 #include <errno.h>
 #include <libvcs.h>
@@ -49,7 +50,7 @@
 #define LEAVE_POLL_MS		5
 #define SHUTDOWN_WARN_CHECKS	10
 #define ABSENT_MS		2000	/* report a peer's daemon as missing after this long */
-/* Report a freeze, replay or admission that lasts this long. */
+/* Report a freeze, a journal replay or a wait for admission only once it has lasted this long. */
 #define BRIEF_STALL_MS		2000
 
 /* The message that members exchange. In the node bitmaps, bit N stands for links[N]. */
@@ -69,7 +70,8 @@ struct health_report {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static unsigned int users;		/* number of local lockspaces */
-static bool rejoin_needed;		/* @users hit 0, so leave the group before any new join */
+/* @users has dropped to 0, so the thread must leave the group before it joins again */
+static bool rejoin_needed;
 static int join_status = -EAGAIN;	/* see health_group_join_status() */
 static bool is_member;
 
@@ -94,7 +96,9 @@ static uint64_t last_report_ms;
 static struct vcs_recovery_id recovery;	/* the latest recovery */
 static uint64_t unreported;		/* members that have not reported in this recovery */
 static uint64_t finished_ms;		/* when the recovery finished */
-/* current value; local_report.resets_pending is the value that was last sent */
+/*
+ * the resets that are pending now; local_report.resets_pending holds the value that was last sent
+ */
 static uint64_t resets_pending;
 
 /*
@@ -373,9 +377,9 @@ static void fail_waiting_mounts(int error, const char *reason)
 }
 
 /*
- * This node is no longer in the health group, so stop monitoring. An evicted node keeps running
- * unless it is in a lockspace, so its waiting mounts must fail. After a rejection, a node that
- * already has lockspaces keeps trying to join.
+ * This node was evicted from the cluster or rejected by the health group, so stop monitoring and
+ * fail any waiting mounts. (An evicted node that is in no lockspace does not reboot, so its mounts
+ * would hang.) A rejected node that already has lockspaces tries to join again instead.
  */
 static void on_ended(struct vcs_listener *l, int error, void *arg)
 {
@@ -527,8 +531,8 @@ static void advance_recovery(void)
 	leaving = rejoin_needed;
 	pthread_mutex_unlock(&lock);
 	/*
-	 * Send no report while this node is leaving the group, or peers would reset connections
-	 * that the DLM is closing.
+	 * Send no report while this node is leaving the group. A report would make the peers reset
+	 * connections that the DLM is closing.
 	 */
 	if (phase == PHASE_SEND_REPORT && !leaving && send_report(&own, recovery))
 		phase = PHASE_WAIT_REPORTS;
@@ -579,10 +583,10 @@ static bool admission_is_pending(void)
 }
 
 /*
- * Admit this node if all other DLMs have reset their connection to it. Also wait for any node whose
- * daemon is reloading: that node is missing from the health group, but its DLM is running. When its
- * daemon rejoins, another recovery starts, and the daemon does the reset then. Returns false if the
- * caller must retry, because no message will announce the change.
+ * Admit this node once every other node has reset its DLM connection to it. A node whose vcs-dlmd
+ * is reloading is missing from the health group although its DLM is running, so wait for that
+ * daemon to rejoin and reset the connection. Returns false if the caller must poll, because no
+ * group message will trigger another attempt.
  */
 static bool try_admission(void)
 {
@@ -670,7 +674,10 @@ static void report_stall_cause(void)
 	reports_changed = false;
 }
 
-/* Return true once 90% of @timeout_ms has elapsed, leaving 10% to detect and fence the node. */
+/*
+ * Return true once 90% of @timeout_ms has elapsed. The remaining 10% allows for the time needed to
+ * detect the fault and fence the faulty node.
+ */
 static bool timeout_is_nearly_expired(uint64_t elapsed_ms, uint32_t timeout_ms)
 {
 	return elapsed_ms >= timeout_ms - timeout_ms / 10;
@@ -696,7 +703,9 @@ static bool check_links(struct health_report *own)
 	for (i = 0; i < nr_links; i++)
 		was_broken |= !!links[i].fault;
 	evict_find_reference_nodes(links, nr_links, &ref_nodes);
-	/* Use the slower, thorough probe if a link is already broken: an eviction may follow. */
+	/*
+	 * If a link is already broken, an eviction may follow, so use the slower, thorough probe.
+	 */
 	links_probe(links, nr_links, local, &ref_nodes, was_broken);
 	/* Process group events first: a peer that did not reply may have left or failed. */
 	dispatch_group();
@@ -781,7 +790,7 @@ static void run_health_check(void)
 	report_stall_cause();
 	/*
 	 * Send a report if the local state has changed. Also repeat a report that calls for an
-	 * eviction, because the previous report may have been ignored to preserve quorum.
+	 * eviction, because the nodes may have skipped the eviction last time to preserve quorum.
 	 */
 	if (memcmp(&own, &reports[local], sizeof(own)) || own.stall_expired ||
 	    (own.expired && now_ms() - last_report_ms >= evict_get_timeout_ms()))

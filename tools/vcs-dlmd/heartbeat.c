@@ -52,8 +52,8 @@ static pthread_cond_t stop_requested = PTHREAD_COND_INITIALIZER;
 static struct heartbeat_disk disks[DISKS_MAX];
 static bool is_needed;
 /*
- * These two variables need no lock. Only the main thread writes them, and it initializes them
- * before it starts any heartbeat thread.
+ * Only the main thread writes these. @cluster is set once, before any heartbeat thread starts.
+ * @local_nodeid is updated while the threads run, so it is atomic.
  */
 static const char *cluster;
 static _Atomic uint32_t local_nodeid;
@@ -80,7 +80,9 @@ static const char *heartbeat_write(const struct heartbeat_disk *entry, struct di
 
 	if (!disk->read(disk, HEARTBEAT_OFFSET, &block, sizeof(block)))
 		return "cannot read the disk";
-	/* The read may have hung until the disk was unmounted and put to another use. */
+	/*
+	 * While the read was blocked, the filesystem may have been unmounted and the disk reused.
+	 */
 	if (!heartbeat_disk_is_mounted(entry))
 		return NULL;
 	if (!heartbeat_block_update(&block, local_nodeid, random))
@@ -88,7 +90,7 @@ static const char *heartbeat_write(const struct heartbeat_disk *entry, struct di
 	return disk->write(disk, &write, 1, sizeof(block)) ? NULL : "disk write failed";
 }
 
-/* Sleep for @ms. Returns false, possibly sooner, if the thread of @entry must end. */
+/* Sleep for @ms. If the thread of @entry must exit, wake up early and return false. */
 static bool heartbeat_sleep(const struct heartbeat_disk *entry, unsigned int ms)
 {
 	uint64_t end_ms = now_ms() + ms;

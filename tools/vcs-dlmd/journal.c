@@ -161,7 +161,7 @@ struct orphans_msg {
 	int64_t jid;		/* the sender's journal ID, or negative if it has none */
 	union {
 		uint64_t ready;		/* MSG_JID_IN_USE: the sender's GFS2 can replay journals */
-		uint64_t has_resumed;	/* in a replay result; see struct orphans */
+		uint64_t has_resumed;	/* MSG_ORPHANS_*REPLAYED: see struct orphans */
 	};
 };
 
@@ -286,7 +286,10 @@ bool orphans_retry_is_due(const struct orphans *orphans)
 static void orphans_receive_result(struct orphans *orphans, const struct orphans_msg *msg)
 {
 	orphans->results_requested = true;
-	/* Messages are totally ordered, so the result of a retry follows all first results. */
+	/*
+	 * A member sends the result of a retry only after it has received the first result of every
+	 * member, so no member is counted twice.
+	 */
 	if (orphans->nr_missing_results)
 		orphans->nr_missing_results--;
 	orphans->any_succeeded |= msg->type == MSG_ORPHANS_REPLAYED;
@@ -310,8 +313,8 @@ void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *da
 	if (msg->jid >= 0 && msg->jid < LAYOUT_JOURNALS_MAX)
 		orphans->used |= 1ull << msg->jid;
 	/*
-	 * If a node failed while GFS2 was replaying its journal, exit. Otherwise the DLM would
-	 * release that node's locks before the replay is complete.
+	 * Exit if a node failed while the local GFS2 was replaying that node's journal. If the
+	 * daemon continued, the DLM would release that node's locks before the replay is complete.
 	 */
 	if (!orphans->nr_unreported && replaying & ~orphans->used)
 		fatal_error(orphans->ls_name, concurrent_replay_text);

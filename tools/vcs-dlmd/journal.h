@@ -44,9 +44,10 @@ struct journal {
 
 void journal_start_recovery(struct journal *journal, uint64_t recovery_seq);
 /*
- * Ask the other members to replay the local journal, and return true once that is done. The request
- * is repeated periodically, because a node that is still mounting cannot serve it. Also returns
- * true if all members are withdrawing; the next node to mount then replays all journals.
+ * Ask the other members to replay the local journal, without blocking. Returns true once a member
+ * has replayed it. Further calls repeat the request periodically, because a node that is still
+ * mounting cannot serve it. Also returns true if all members are withdrawing; the next node to
+ * mount then replays all journals.
  */
 bool journal_request_replay(struct journal *journal, size_t nr_members);
 /* Return true if REQUEST_LIMIT replay requests were sent, and no other node has accepted any. */
@@ -62,8 +63,8 @@ void journal_save_or_restore(struct journal *journal, struct handover *h);
 
 /*
  * Whether the daemon replays the orphaned journals before it starts the DLM. This is reset when
- * the daemon stops waiting for a replay. If the recovery is aborted first, only REPLAY_REQUIRED
- * carries over.
+ * the daemon stops waiting for a replay. If the recovery is aborted before then, only
+ * REPLAY_REQUIRED carries over to the next recovery.
  */
 enum replay_need {
 	REPLAY_NOT_NEEDED,
@@ -83,20 +84,22 @@ enum replay_result {
  * the members exchange their journal IDs, and the daemon replays all unreported journals before it
  * starts the local DLM. Until then, no lock of a failed node is granted.
  *
- * GFS2 reads the journal index only at mount time. It waits forever for the replay of a journal
- * that was added later, or that a spectator mount does not have. This can happen only after a
- * filesystem has had more members than journals, because DLM slots are numbered from 1. A member
- * that has seen more members than journals sends MSG_EXCESS_MEMBERS in every recovery. All members
- * then act as if the DLM did not know the journal IDs.
+ * GFS2 reads the journal index only at mount time. If a journal is missing from that index, for
+ * example because it was added later, GFS2 waits forever for its replay; a spectator mount has the
+ * same problem. The wait can happen only after a filesystem has had more members than journals,
+ * because DLM slots are numbered from 1. A member that has seen more members than journals sends
+ * MSG_EXCESS_MEMBERS in every recovery. All members then act as if the DLM did not know the journal
+ * IDs.
  *
  * A member whose replay has failed can ask the others to replay, by sending its result. Every
  * member then tries once and sends its own result, even if it has already started its DLM. That is
- * safe because the requester keeps its DLM stopped until it has all results. If all members have
- * failed, those that keep their DLM stopped retry periodically, and announce a success.
+ * safe because the requester keeps its DLM stopped until it has all results. If the replay has
+ * failed on all members, those whose DLM is still stopped retry periodically, and send a new result
+ * once a retry succeeds.
  *
  * Each result also states whether the sender's GFS2 has resumed locking since the last node failure
- * that the DLM reported to it. If so, GFS2's control lock lists no journal that awaits a replay, so
- * no such record can be lost.
+ * that the DLM reported to it. If it has resumed, GFS2's control lock records no pending journal
+ * replay, so a loss of that lock's contents is harmless.
  */
 struct orphans {
 	const char *cluster;
@@ -126,12 +129,15 @@ struct orphans {
 	bool excess_members;	/* a member has sent MSG_EXCESS_MEMBERS */
 };
 
-/* Read the number of journals from disk, before the mount does. Returns false on a disk error. */
+/* Read the number of journals from disk, before GFS2 reads it. Returns false on a disk error. */
 bool orphans_read_journal_count(struct orphans *orphans);
 void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *change);
 /* Request the journal IDs of all members. Returns true once all have arrived. */
 bool orphans_query_jids(struct orphans *orphans);
-/* Return true if the first replay of this recovery is due, for this member or for another one. */
+/*
+ * Return true if this node has not yet tried to replay the orphaned journals in this recovery, and
+ * either needs the replay itself or was asked for it by another member.
+ */
 bool orphans_replay_is_due(const struct orphans *orphans);
 /* Replay every journal that no member has reported as its own, and record the result. */
 void orphans_replay(struct orphans *orphans);
@@ -143,8 +149,8 @@ bool orphans_need_peer_replay(const struct orphans *orphans);
 /* Return true if all members have sent their result, and any result has @has_resumed set. */
 bool orphans_any_has_resumed(const struct orphans *orphans);
 /*
- * Ask all members to replay the orphaned journals. Keep the DLM stopped while
- * orphans_results_are_pending().
+ * Ask all members to replay the orphaned journals. The caller must keep the DLM stopped while
+ * orphans_results_are_pending() returns true.
  */
 void orphans_request_peer_replay(struct orphans *orphans);
 /*

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The kernel log, for the states of the DLM that have no other interface. */
+/* Reads the kernel log, which is the only place where the DLM reports some conditions. */
 #ifndef DLMD_KMSG_H
 #define DLMD_KMSG_H
 

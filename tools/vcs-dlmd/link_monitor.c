@@ -188,7 +188,10 @@ static void link_update_state(struct link *link, const char *reason)
 	if (reason)
 		link->last_ms = now;
 	link->fault_is_current = reason;
-	/* Keep restarting the eviction timeout until a connection reset has been tried. */
+	/*
+	 * If the network is healthy, keep restarting the eviction timeout until the requested
+	 * connection reset has been tried.
+	 */
 	if (network_ok && link->token.state != TOKEN_NONE && !link->token_used)
 		link->since_ms = link->last_ms;
 	/* Wait before reporting the link as repaired: the new connection may stall too. */
@@ -216,7 +219,8 @@ static bool link_conn_is_missing(const struct link *link)
 
 /*
  * Count a check that found no connection, and return true if a reconnect should be triggered. The
- * attempts back off exponentially, because newer kernels connect only when they have data to send.
+ * attempts back off exponentially, because a missing connection can be normal: newer kernels
+ * connect only when they have data to send.
  */
 static bool link_note_missing_conn(struct link *link)
 {
@@ -244,7 +248,7 @@ void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_
 		link->delayed_by_loss = severe &&
 					(reason || link_is_retransmitting(link, nr_conns));
 		/*
-		 * Packet loss stalls different connections in turn, and the delays add up. So treat
+		 * Packet loss stalls one connection after another, and the delays add up. So treat
 		 * every link with severe loss as broken while any such link delays the DLM.
 		 */
 		link_update_state(link, link->delayed_by_loss || (severe && loss_delays_dlm) ?

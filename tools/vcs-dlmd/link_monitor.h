@@ -75,7 +75,7 @@ struct link {
 	bool delayed_by_loss;		/* the loss is severe, and the DLM retransmits */
 	bool zero_window;		/* a connection is stalled: the peer's DLM does not read */
 	const char *fault;		/* why the link is broken, or NULL */
-	bool fault_is_current;		/* the last check saw @fault; otherwise it may be over */
+	bool fault_is_current;		/* the last check saw @fault; if false, it may have ended */
 	uint64_t since_ms;		/* when the fault was first seen */
 	uint64_t last_ms;		/* when the fault was last seen */
 	bool is_needed;			/* the peer is a member of a local lockspace */
@@ -118,7 +118,10 @@ void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_
 uint64_t link_fault_duration_ms(const struct link *link);
 /* Return the peers to which the last probe found significant loss. */
 uint64_t links_find_lossy(const struct link *links, size_t nr, size_t local);
-/* Return the nodes (possibly this one) that the last probe suggests are causing the faults. */
+/*
+ * Return the nodes that probably cause the link faults, judging by the last probe. The result may
+ * include the local node.
+ */
 uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
 			     const struct reference_nodes *ref_nodes);
 /* Make the DLM reconnect on each link whose reset token this node holds. May take a second. */

@@ -106,7 +106,10 @@ static void *ls_thread(void *arg)
 	}
 	disk_check_remove(&ls->disk);
 	heartbeat_remove_disk(ls->name);
-	/* Hold the lock from event_done until @ls is unlinked: a new mount may reuse the name. */
+	/*
+	 * Once event_done is written, a new mount may reuse the name. Hold the lock until @ls is
+	 * unlinked, or lockspace_join() would find @ls and ignore that mount.
+	 */
 	pthread_mutex_lock(&lockspaces_lock);
 	vanished = !err && !ls->leave_requested;
 	if (!vanished)
@@ -116,8 +119,8 @@ static void *ls_thread(void *arg)
 		;
 	*pos = ls->next;
 	/*
-	 * If a new mount has reused the name, join its group now: lockspace_join() ignored its
-	 * uevent.
+	 * If a new mount has reused the name, join its group now. lockspace_join() ignored that
+	 * mount's uevent, because @ls was still in the list.
 	 */
 	if (vanished && dlm_ls_is_new(ls->name))
 		ls_join_locked(ls->name);
@@ -309,8 +312,9 @@ enum stall lockspaces_get_stall(void)
 		enum stall stall = ls->stall;
 
 		/*
-		 * Keep reporting STALL_NO_REPLAY while a failed replay is retried, because each
-		 * change of the stall cause would interrupt the report.
+		 * Keep returning STALL_NO_REPLAY while a failed replay is retried. The health
+		 * thread reports these stall causes only after they have stayed unchanged for a
+		 * while.
 		 */
 		if (ls->in_replay && stall != STALL_NO_REPLAY)
 			stall = STALL_REPLAY;
@@ -443,7 +447,10 @@ static void exit_if_lockspace_in_use(const char *name, void *arg)
 		fatal_error(name, "the previous vcs-dlmd exited with this lockspace in use");
 }
 
-/* Complete an unmount that the previous daemon left unfinished, and wait for it to end. */
+/*
+ * Complete an unmount that the previous daemon left unfinished, and wait until the lockspace is
+ * gone.
+ */
 static void finish_unmount(const char *name, void *arg)
 {
 	(void)arg;

@@ -12,7 +12,10 @@
 #include "stall.h"
 
 void lockspaces_init(const char *cluster);
-/* Exit with a fatal error if any lockspace is in use. Call at startup, except after a handover. */
+/*
+ * Exit with a fatal error if any lockspace is in use. Otherwise, complete any unmount that the
+ * previous daemon left unfinished. Call at startup, except after a handover.
+ */
 void lockspaces_exit_if_in_use(void);
 /* Resume the lockspaces that the previous daemon handed over. */
 void lockspaces_start_threads(void);
@@ -32,7 +35,10 @@ bool lockspaces_need_node_addr(uint64_t incarnation);
 bool lockspaces_have_member(uint64_t incarnation);
 /* Like lockspaces_have_member(), but ignore a departed member that a stopped DLM still lists. */
 bool lockspaces_have_group_member(uint64_t incarnation);
-/* Tell the core that threads which replay journals are not stalled. Call once a second. */
+/*
+ * For each lockspace whose thread is replaying journals, report "journals" as the wait cause, so
+ * that the core does not regard the daemon as stalled. Call once a second.
+ */
 void lockspaces_report_replays(void);
 /* Return the most severe stall cause among the local filesystems. */
 enum stall lockspaces_get_stall(void);

@@ -4,8 +4,9 @@
  * lockspace.c, lockspace_thread.c and recovery.c.
  *
  * Locking: lockspaces_lock protects the list and the marked fields of struct lockspace. It is also
- * held from the final reply to the kernel until the lockspace has been removed from the list. All
- * other fields belong to the lockspace's thread.
+ * held from the final write to event_done until the lockspace has been removed from the list. The
+ * other fields belong to the lockspace's thread, except as described at ls_set_in_replay() and in
+ * plock_sync.h.
  */
 #ifndef DLMD_LOCKSPACE_INTERNAL_H
 #define DLMD_LOCKSPACE_INTERNAL_H
@@ -61,7 +62,10 @@ enum unblock_state {
 enum withdraw_state {
 	WITHDRAW_NONE,
 	WITHDRAW_STARTED,	/* GFS2 has reported the withdrawal */
-	WITHDRAW_RECOVERED,	/* this node has left as failed, and the others have recovered */
+	/*
+	 * this node has left as a failed member, and the other members have finished their recovery
+	 */
+	WITHDRAW_RECOVERED,
 };
 
 struct lockspace {
@@ -72,7 +76,7 @@ struct lockspace {
 	/* The fields from @next to @journal_map are written under lockspaces_lock. */
 	struct lockspace *next;
 	enum ls_state state;
-	bool waiting;			/* the thread is in ls_wait() */
+	bool waiting;			/* the thread is idle, so a handover is possible */
 	bool in_replay;			/* the thread replays journals; see ls_set_in_replay() */
 	bool leave_requested;
 	enum withdraw_state withdraw;
@@ -92,7 +96,7 @@ struct lockspace {
 	struct stall_monitor monitor;
 	struct saved_change saved;
 
-	/* GFS2 has not resumed locking since it was told of a failure */
+	/* GFS2 has not resumed locking since the DLM reported a node failure to it */
 	bool replay_pending;
 	/*
 	 * GFS2 has seen all journals replayed since the last failure. Unlike !@replay_pending, this

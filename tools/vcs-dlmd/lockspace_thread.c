@@ -20,7 +20,7 @@
 
 #define POLL_MAX_MS	400
 #define POLL_AGE_RATIO	32		/* see ls_urgent_poll_limit_ms() */
-#define SLOW_MOUNT_MS	5000		/* log an admission that takes this long */
+#define SLOW_MOUNT_MS	5000		/* log a wait for admission that lasts this long */
 #define PEER_STOP_MS	500		/* time allowed for peers to stop their DLMs */
 
 static void ls_set_waiting(struct lockspace *ls, bool waiting)
@@ -64,7 +64,7 @@ static bool ls_process_uevents(struct lockspace *ls)
 	return leaving;
 }
 
-/* Wait until the health group has admitted this node. Returns 0, or the error for the mount. */
+/* Wait until the health group admits this node. Returns 0, or an error that fails the mount. */
 static int ls_wait_for_admission(struct lockspace *ls)
 {
 	uint64_t log_at_ms = now_ms() + SLOW_MOUNT_MS;
@@ -81,7 +81,9 @@ static int ls_wait_for_admission(struct lockspace *ls)
 	return ret;
 }
 
-/* Verify that the disk is not a copy (safety.rst, D4). Returns 0, or the error for the mount. */
+/*
+ * Verify that the disk is not a copy (safety.rst, D4). Returns 0, or an error that fails the mount.
+ */
 static int ls_check_disk(struct lockspace *ls)
 {
 	/* One disk is checked at a time. The other mounts sleep here instead of polling. */
@@ -177,10 +179,10 @@ int ls_join_group(struct lockspace *ls)
 }
 
 /*
- * Before the first start of the DLM, check again that no vcs-guestd has claimed direct I/O, if the
- * local DLM lacks the fix for it. By then, all nodes have agreed on the join, so a vcs-guestd that
- * makes a claim later finds this node in the lockspace's group. Returns 0, or the error with which
- * the mount must fail.
+ * If the local DLM lacks the direct I/O fix, check again, just before its first start, that no
+ * vcs-guestd has claimed direct I/O. This node is in the lockspace's group by then, so a vcs-guestd
+ * that makes a claim later will see this node there. Returns 0, or the error with which the mount
+ * must fail.
  */
 static int ls_recheck_dlm_fix(struct lockspace *ls)
 {

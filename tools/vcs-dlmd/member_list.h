@@ -26,7 +26,7 @@ bool members_contain(const struct vcs_group_member *members, size_t nr, uint64_t
 bool member_list_contains(const struct member_list *list, uint64_t incarnation);
 bool member_list_needs_addr(const struct member_list *list, uint64_t incarnation);
 bool member_list_jid_is_lost(const struct member_list *list, uint64_t incarnation);
-/* Count the members with which the DLM was last started, and that neither leave nor rejoin. */
+/* Count the members from the DLM's last start that neither leave nor rejoin in @change. */
 size_t member_list_count_kept(const struct member_list *list, const struct vcs_change *change);
 /* Record that the DLM is started with the members of @change. Fails if @list->departed is full. */
 bool member_list_note_start(struct member_list *list, const struct vcs_change *change,

@@ -24,7 +24,8 @@ struct kernel_nodelist {
 
 /*
  * An online change can give a node another address, but never drops its ID: a removed node leaves a
- * tombstone (safety.rst, T4). A missing ID thus shows that the initial nodelist was shortened.
+ * tombstone (safety.rst, T4). A missing ID therefore shows that a node was deleted from the initial
+ * nodelist by hand.
  */
 static void parse_nodelist_entry(const struct vcs_message *message, void *arg)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Detection of a nodelist that was shortened by hand, before a lockspace is joined. */
+/* Checks, before a lockspace is joined, that no node was deleted from the nodelist by hand. */
 #ifndef DLMD_NODELIST_CHECK_H
 #define DLMD_NODELIST_CHECK_H
 
-/* Returns 0, a transient error, or the error with which the mount must fail, which is logged. */
+/* Returns 0, a transient error, or an error (already logged) that must fail the mount. */
 int nodelist_check(const char *cluster, const char *ls_name);
 
 #endif

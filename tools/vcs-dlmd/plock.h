@@ -2,7 +2,7 @@
 /*
  * The POSIX locks (plocks) of one filesystem, granted and waiting. The table is deterministic: the
  * same requests in the same order give the same result. Functions that return bool fail only when
- * out of memory, after which the table no longer matches those of the other nodes.
+ * out of memory. After such a failure, the table no longer matches those of the other nodes.
  */
 #ifndef DLMD_PLOCK_H
 #define DLMD_PLOCK_H

@@ -38,7 +38,7 @@ struct plock_msg {
  */
 #define USER_LOCKS_MAX	10000
 #define NODE_LOCKS_MAX	30000
-/* A process is never killed for splitting locks if its user has at most this many locks. */
+/* kill_if_over_split_limit_locked() spares a process whose user has at most this many locks. */
 #define FEW_LOCKS	100
 
 /*
@@ -46,7 +46,8 @@ struct plock_msg {
  * lock traffic, about one read in fifty misses a given line, and some reads show a line twice.
  */
 #define PROC_READS	4
-#define PROC_TIMEOUT_MS	1000	/* limit for all reads together; they block all lockspaces */
+/* total time limit for these reads, which hold up POSIX locks in all lockspaces */
+#define PROC_TIMEOUT_MS	1000
 
 /* Marks a request for which the kernel expects no reply. Other nodes ignore the flag. */
 #define FL_NO_REPLY	0x80
@@ -490,7 +491,8 @@ static bool owner_has_plocks_locked(const struct plock_sync *ps, const struct dl
 
 /*
  * Return true if @close is one of the close requests that the kernel sends for the threads of a
- * process that was killed in F_SETLKW. If so, expect one such request fewer.
+ * process that was killed in F_SETLKW. If so, decrement the number of such requests that are still
+ * expected.
  */
 static bool consume_kill_record_locked(struct plock_sync *ps, const struct dlm_plock_info *close)
 {
@@ -512,7 +514,7 @@ static bool consume_kill_record_locked(struct plock_sync *ps, const struct dlm_p
  * Before Linux 6.6, the kernel also sends a close request when a thread is killed while waiting for
  * a lock. The owner then keeps its other locks, so only /proc/locks can tell the two cases apart.
  * The daemon may never have seen the killed thread's request, because the kernel retracts unread
- * requests. So check /proc/locks also if the close comes from a process other than the lock holder.
+ * requests. So also check /proc/locks if the close comes from a process other than the lock holder.
  */
 static bool handle_close_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 {
@@ -523,7 +525,10 @@ static bool handle_close_locked(struct plock_sync *ps, struct dlm_plock_info *in
 	bool is_unclear = may_be_kill && held && (was_waiting || held->pid != info->pid);
 	size_t nr;
 
-	/* Ignore the close if the owner has only a pending F_SETLK, which an unlock would undo. */
+	/*
+	 * If the owner holds no lock but has an F_SETLK pending, ignore the close. The unlock for
+	 * the close would release that new lock.
+	 */
 	if (!wait && !held && op_queue_has_trylock(&ps->ops, info))
 		return false;
 	if (is_unclear ? !owner_has_plocks_locked(ps, info) : !wait) {
@@ -727,7 +732,10 @@ static bool send_requests_locked(struct plock_sync *ps)
 		struct dlm_plock_info info = request->info;
 
 		info.nodeid = ps->local;
-		/* Send a request over the lock limit as a harmless GET, so it fails in order. */
+		/*
+		 * If the request exceeds a lock limit, send a harmless GET instead. The request
+		 * then fails when the GET is delivered, which keeps the replies in order.
+		 */
 		if (request->refused)
 			info.optype = DLM_PLOCK_OP_GET;
 		if (send_plocks(ps, MSG_PLOCK_OP, &info, 1))
@@ -823,7 +831,7 @@ void plock_sync_show_failed(struct plock_sync *ps, FILE *out)
 	for (size_t i = 0; i < ps->nr_failed; i++) {
 		ctx.nodeid = ps->failed[i];
 		plock_table_walk(&ps->previous, show_failed_lock, &ctx);
-		/* Lines are dropped while the socket is full, and the list is then incomplete. */
+		/* Omit the end marker if lines were dropped because the socket was full. */
 		if (!fflush(out) && !ferror(out))
 			fprintf(out, DLMD_FAILED_END "\n", (uintmax_t)ps->device, ctx.nodeid);
 	}

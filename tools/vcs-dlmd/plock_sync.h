@@ -112,7 +112,7 @@ void plock_sync_receive(struct plock_sync *ps, const void *data, size_t len);
 /* Send the snapshot and pending requests. Returns false if the caller must retry later. */
 bool plock_sync_send_pending(struct plock_sync *ps);
 
-/* Set the descriptor of /dev/dlm_plock. Only the main thread calls the functions from here on. */
+/* Set the descriptor of /dev/dlm_plock. Only the main thread calls this and the functions below. */
 void plock_sync_set_device(int fd);
 /*
  * Read and queue the pending requests from /dev/dlm_plock. @find looks up a lockspace by its global

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Restrict the DLM's TCP port to cluster nodes. The DLM itself rejects unknown peers, but if
- * several connect at once, it accepts only one connection and the rest fill up its listen queue.
+ * several connect at once, the DLM accepts only one connection, and the rest fill up its listen
+ * queue.
  */
 #ifndef DLMD_PORT_FILTER_H
 #define DLMD_PORT_FILTER_H

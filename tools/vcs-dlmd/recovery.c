@@ -30,8 +30,8 @@ static void ls_set_state(struct lockspace *ls, enum ls_state state)
 /*
  * Return true if the DLM must stay stopped until some member's daemon has replayed the journals.
  * GFS2 can lose the record of a pending replay only if it uses another survivor's outdated copy of
- * the control lock. So a sole survivor need not wait, except in the cases in which GFS2 would never
- * replay the journal.
+ * the control lock. So a sole survivor need not wait, unless GFS2 would never replay the journal
+ * itself.
  */
 static bool ls_waits_for_peer_replay(const struct lockspace *ls)
 {
@@ -83,7 +83,8 @@ static void on_stop(struct vcs_listener *listener, void *arg)
 /*
  * Remove the addresses of failed members from the DLM, which makes GFS2 replay their journals.
  * Returns false if the caller must retry. Skip a withdrawn member, because its node is alive. Also
- * skip a member whose journal ID the DLM has lost, because GFS2 would write out of bounds.
+ * skip a member whose journal ID the DLM has lost, because reporting that member would make GFS2
+ * write out of bounds.
  */
 static bool ls_remove_failed_addrs(const struct lockspace *ls)
 {
@@ -99,11 +100,12 @@ static bool ls_remove_failed_addrs(const struct lockspace *ls)
 }
 
 /*
- * All lockspaces share one address for each node. A lockspace that has lost a journal ID holds that
- * address until its replay has ended, and meanwhile the DLM cannot report the failure for @ls. The
- * report is not needed if the daemon replays the journals of @ls instead (safety.rst, S8), or if
- * @ls belongs to lvmlockd. Only the name identifies lvmlockd, because the kernel does not show who
- * uses a lockspace. Returns false if @ls must wait for the removal of an address.
+ * All lockspaces share one address for each node. If another lockspace has lost a failed node's
+ * journal ID, that node's address stays until the other lockspace has replayed its journals. Until
+ * then, the DLM cannot report the failure to the user of @ls. That report is not needed if the
+ * daemon replays the journals of @ls instead (safety.rst, S8), or if @ls belongs to lvmlockd. An
+ * lvmlockd lockspace is recognized by its name, because the kernel does not show who uses a
+ * lockspace. Returns false if @ls must wait for the removal of an address.
  */
 static bool ls_prepare_failed_members(struct lockspace *ls)
 {
@@ -211,8 +213,8 @@ static void ls_try_start_dlm(struct lockspace *ls)
 	}
 	ls->orphans.need = REPLAY_NOT_NEEDED;
 	/*
-	 * Wait for a replay that the local GFS2 has in progress. Checking once the daemon's own
-	 * replay is over suffices, because a replay that GFS2 begins later finds a clean journal.
+	 * Wait for a replay that the local GFS2 has in progress. It is enough to check after the
+	 * daemon's own replay, because any replay that GFS2 begins later finds a clean journal.
 	 */
 	if (ls->may_forget_journal && replay_is_in_progress(&ls->replay_worker))
 		return;
@@ -222,7 +224,7 @@ static void ls_try_start_dlm(struct lockspace *ls)
 	ls_start_dlm(ls);
 }
 
-/* Serve a request to replay the journals that has arrived after the start of the local DLM. */
+/* Replay the orphaned journals if a peer requests that after the local DLM has started. */
 static void ls_replay_for_peer(struct lockspace *ls)
 {
 	if (ls->state == LS_RECOVERING)

@@ -22,7 +22,7 @@
 enum worker_state {
 	WORKER_NO_REPLAY,
 	WORKER_REPLAYS,			/* also used if the thread's state is unknown */
-	WORKER_WAITS_FOR_LOCK,		/* for sd_freeze_mutex or sd_log_flush_lock */
+	WORKER_WAITS_FOR_LOCK,		/* waits for sd_freeze_mutex or sd_log_flush_lock */
 };
 
 /* Read the beginning of /proc/PID/FILE. Returns 0 or a negative errno. */
@@ -72,14 +72,15 @@ static enum worker_state parse_worker_stack(char *stack)
 		return WORKER_WAITS_FOR_LOCK;
 	/*
 	 * gfs2_recover_func() calls the glock functions only before it reads the journal and after
-	 * its last write. Deeper frames prove nothing: memory reclaim can release glocks too.
+	 * its last write. Check only its direct callee, because memory reclaim can call glock
+	 * functions deeper in the stack.
 	 */
 	return strstr(callee, " gfs2_glock_") ? WORKER_NO_REPLAY : WORKER_REPLAYS;
 }
 
 /*
- * Read nothing but the name of an ordinary process. Most other files, including "stat", wait for an
- * exec() in that process, which can in turn wait for a lock on GFS2.
+ * For an ordinary process, read only "comm". A read of most other files, including "stat", blocks
+ * while the process is in exec(), and that exec() may be waiting for a GFS2 lock.
  */
 static enum worker_state get_task_state(pid_t pid)
 {

@@ -4,7 +4,7 @@
  *
  * sysfs and uevents do not distinguish a replay that has read its journal from one that waits for
  * the journal's lock, and thus for the DLM to be started. The kernel log does, but it can lose
- * messages. So this inspects the kernel threads that run GFS2's recovery work.
+ * messages. So the daemon inspects the kernel threads that run GFS2's recovery work.
  */
 #ifndef DLMD_REPLAY_MONITOR_H
 #define DLMD_REPLAY_MONITOR_H
@@ -17,12 +17,12 @@ bool replay_monitor_is_usable(void);
 /*
  * Return true if GFS2 is recovering a journal of any filesystem and is not waiting for a glock, or
  * if that cannot be ruled out. *@worker is 0 or the thread that the last call has found; checking
- * it first avoids a scan of all processes while a slow replay lasts.
+ * that thread first avoids repeated scans of all processes during a slow replay.
  */
 bool replay_is_in_progress(pid_t *worker);
 /*
  * Return true if @worker, which replay_is_in_progress() has found, is waiting for the freeze mutex
- * or for the lock of the log. Its stack does not show which, nor for which filesystem.
+ * or for the log flush lock. The worker's stack shows neither the lock nor the filesystem.
  */
 bool replay_waits_for_lock(pid_t worker);
 

@@ -7,7 +7,10 @@ unsigned int replay_delay_ms(const struct vcs_change *change, uint32_t ls_id,
 {
 	if (!change->nr_failed)
 		return 0;
-	/* A read-only mount that locks the journal first makes the others retry after a second. */
+	/*
+	 * Delay a read-only mount the longest. If it locked the journal first, the other nodes
+	 * would have to retry a second later.
+	 */
 	if (!can_replay)
 		return 2 * REPLAY_STEP_MS;
 	if (change->members[ls_id % change->nr_members].nodeid == change->local->nodeid)

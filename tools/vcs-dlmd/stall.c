@@ -6,9 +6,10 @@
 
 /*
  * A blocked replay waits for sd_log_flush_lock or sd_freeze_mutex; its stack does not show which.
- * If another replay holds the mutex, that replay also holds sd_log_flush_lock, except briefly. So
- * if each filesystem's sd_log_flush_lock was seen free repeatedly during the wait, a freeze holds
- * the mutex. Track each filesystem separately: under load, the locks are rarely all free at once.
+ * A replay that holds the mutex also holds sd_log_flush_lock nearly all the time. So if each
+ * filesystem's sd_log_flush_lock was seen unlocked twice during the wait, the holder of the mutex
+ * must be a freeze and not another replay. Track each filesystem separately: under load, the locks
+ * are rarely all free at once.
  */
 static bool replay_waits_for_freeze(const struct stall_monitor *monitor)
 {
@@ -28,7 +29,10 @@ static void note_unlocked_logs(struct stall_monitor *monitor, const struct stall
 
 void stall_note_uevent(struct stall_monitor *monitor, bool replayed)
 {
-	/* A deadlocked node keeps retrying the journals that other nodes have locked. */
+	/*
+	 * A skipped journal is no sign of progress while a replay waits for a freeze: even a
+	 * deadlocked node keeps retrying the journals that other nodes have locked.
+	 */
 	if (replayed || !replay_waits_for_freeze(monitor))
 		*monitor = (struct stall_monitor){ .freeze_seen = monitor->freeze_seen };
 }

@@ -3,7 +3,7 @@
  * Rules that distinguish a stalled journal replay from a slow replay. This file does no I/O.
  *
  * While GFS2 blocks locking, one node replays the journal. Every other node tries to do so each
- * second, and emits a uevent with the result. So a node without these uevents is the replaying
+ * second, and emits a uevent with the result. So a node that emits no such uevents is the replaying
  * node, and its disk should be busy. A hung disk counts as busy here; fs_health.c detects it.
  *
  * The disk's statistics are not sufficient. They omit requests that multipath has queued, and a
@@ -46,7 +46,10 @@ struct stall_sample {
  */
 struct stall_monitor {
 	enum stall stall;
-	bool freeze_seen;	/* a freeze was seen; stays set, as freezes thaw between retries */
+	/*
+	 * a freeze was seen; stays set, because a freeze thaws the filesystem between its retries
+	 */
+	bool freeze_seen;
 	uint64_t quiet_ms;	/* time of the first sample after the last uevent */
 	uint64_t window_ms;	/* start of the current sampling window */
 	unsigned int samples;	/* number of samples in the current window */

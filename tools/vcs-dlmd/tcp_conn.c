@@ -124,7 +124,10 @@ static int parse_conn_reply(struct nl_msg *message, void *arg)
 	struct conn_list *list = arg;
 	uint64_t now = now_ms();
 
-	/* Any host can open connections from the DLM's port, for example to sshd. */
+	/*
+	 * Skip connections with hosts that are not peers. Any host can use the DLM's port as its
+	 * source port, for example to connect to sshd.
+	 */
 	conn_set_peer_addr(&conn, info);
 	if (!conn_list_has_peer(list, &conn.peer))
 		return NL_OK;
@@ -140,8 +143,8 @@ static int parse_conn_reply(struct nl_msg *message, void *arg)
 	conn.retransmitting = progress.retransmitted_ms &&
 			      now - progress.retransmitted_ms < RECENT_MS;
 	/*
-	 * The peer still counts as responding with one unanswered window probe, which may still be
-	 * in flight.
+	 * Tolerate one unanswered window probe, because that probe or its reply may still be in
+	 * flight.
 	 */
 	conn.zero_window = established && !tcp.tcpi_snd_wnd && tcp.tcpi_probes <= 1;
 	conn.sndbuf_full = sndbuf_is_full(header);
@@ -195,7 +198,9 @@ int tcp_conns_dump(const struct sockaddr_storage *peers, size_t nr_peers, struct
 
 	if (ret < 0)
 		return -EIO;
-	/* The caller would take the omitted connections for broken ones. */
+	/*
+	 * Fail if the list is truncated, or the caller would treat omitted connections as broken.
+	 */
 	if (list.is_truncated)
 		return -E2BIG;
 	previous = list;

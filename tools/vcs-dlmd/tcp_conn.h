@@ -31,9 +31,10 @@ struct tcp_conn {
 };
 
 /*
- * Fill @conns with the DLM's connections to @peers, which are at least one address, all of the same
- * family. Returns their number, -E2BIG if there are more than @max, or -EIO if the dump fails.
- * Progress is measured between calls, so call it regularly, and from one thread only.
+ * Fill @conns with the DLM's connections to @peers. @peers must not be empty, and all its addresses
+ * must be of one family. Returns the number of connections, -E2BIG if there are more than @max, or
+ * -EIO if the dump fails. Progress is measured between calls, so call it regularly, and from one
+ * thread only.
  */
 int tcp_conns_dump(const struct sockaddr_storage *peers, size_t nr_peers, struct tcp_conn *conns,
 		   size_t max);

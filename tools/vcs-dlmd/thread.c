@@ -3,7 +3,7 @@
 #include <pthread.h>
 #include "thread.h"
 
-/* Protects nr_in_disk_io, and is held for the duration of a pause. */
+/* Protects nr_in_disk_io. Held from a successful disk_io_try_pause() until disk_io_resume(). */
 static pthread_mutex_t disk_io_lock = PTHREAD_MUTEX_INITIALIZER;
 static unsigned int nr_in_disk_io;
 

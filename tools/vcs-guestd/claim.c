@@ -77,9 +77,10 @@ int claim_fd(void)
 
 /*
  * Joins DIRECT_IO_GROUP, and allows direct I/O once this node is a member of that group and all DLM
- * nodes have the DLM's fix for direct I/O. If a node lacks the fix, the claim is held only with
- * @keep, which means that a guest may already be using direct I/O. Holding the claim for a guest
- * that is merely waiting to start would block all further mounts in a cluster without the fix.
+ * nodes have the DLM's fix for direct I/O. If a node lacks the fix, the claim is released unless
+ * @keep is set, which means that a guest may already be using direct I/O. Holding the claim for a
+ * guest that is merely waiting to start would block all further mounts in a cluster without the
+ * fix.
  */
 static void claim_acquire(struct node *node, const char *cluster, bool keep)
 {

@@ -31,8 +31,8 @@ char *xml_query(const char *text, const char *xpath);
 #define OPEN_MARK	"vcs-open"
 
 /*
- * Checks that another host can safely run the domain @xml. Even on failure, @root is set to the
- * mount point of the first disk that is on shared storage, or to NULL.
+ * Checks that another host can safely run the domain @xml. Sets @root, even on failure, to the
+ * mount point of the first disk that is on shared storage, or to NULL if there is no such disk.
  */
 bool disks_check(const struct shared_mounts *shared, const char *xml, const char **root,
 		 char *error);

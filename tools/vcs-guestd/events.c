@@ -31,7 +31,10 @@ static struct firmware_file {
 	char guest[NAME_SIZE];	/* protected by firmware_lock */
 	char *path;		/* protected by firmware_lock; NULL if unused */
 	struct timespec mtime;	/* accessed only by the event thread */
-	uint64_t refilled_ms;	/* when a full FIRMWARE_BURST is allowed again; event thread only */
+	/*
+	 * when the rate limit allows FIRMWARE_BURST events again; accessed only by the event thread
+	 */
+	uint64_t refilled_ms;
 } firmware_files[GUESTS_MAX][FIRMWARE_KINDS];
 
 static void post_event(int kind, const char *text)

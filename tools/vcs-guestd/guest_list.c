@@ -126,8 +126,8 @@ static bool apply_guest_discovered(struct guest_list *list, const struct guest_m
 	const struct host *host;
 
 	/*
-	 * Ignore a guest file that was found by a scan from before the latest removal of a guest.
-	 * The scan could otherwise add the removed guest again.
+	 * Ignore the message if any guest was removed after the sender's scan began. The scan may
+	 * have found the removed guest's file, and would add that guest again.
 	 */
 	if (msg->number != list->removals || guest_lookup(list, msg->guest.name))
 		return false;
@@ -171,13 +171,17 @@ static bool apply_start(struct guest *guest, uint32_t nodeid, uint64_t time)
 {
 	if (!guest_may_start(guest, nodeid))
 		return false;
-	/* Automatic restarts have stopped, so this is a manual start: reset the crash count. */
+	/*
+	 * A guest that has exceeded RESTARTS_MAX can only be started manually. Such a start resets
+	 * the crash count.
+	 */
 	if (guest->crashes > RESTARTS_MAX)
 		guest->crashes = 0;
 	guest->reserved = true;
 	/*
-	 * In state MIGRATING, this start may be a migration back from a peer that has since gone.
-	 * libvirt may then have no persistent definition, so enter INCOMING to have one defined.
+	 * In state MIGRATING, the guest may be migrating back from a peer that has since left.
+	 * libvirt may then have no persistent definition, so enter INCOMING, in which the host
+	 * defines the guest.
 	 */
 	guest_set_state(guest, nodeid,
 			guest->state == GUEST_MIGRATING ? GUEST_INCOMING : GUEST_RUNNING, time);
@@ -208,7 +212,10 @@ static void apply_qemu_exit(struct guest *guest, enum domain_state exit_state, u
 
 	if (exit_state == DOMAIN_SHUT_DOWN && old_state != GUEST_STOPPING) {
 		guest->want_running = false;
-		/* Clear the reason for the last move, or it would seem to explain the shutdown. */
+		/*
+		 * Clear the last move's reason, so that users do not take it for the cause of the
+		 * shutdown.
+		 */
 		guest->reason = MOVE_DISCOVERED;
 		guest->from = guest->host;
 	}
@@ -339,7 +346,7 @@ void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_
 		if (guest->host != nodeid)
 			continue;
 		/*
-		 * Only a guest in state GUEST_RUNNING is known to have had its images locked. In
+		 * QEMU is certain to have held its image locks only in state GUEST_RUNNING. In
 		 * the other states, QEMU may have closed its images to migrate or to exit.
 		 */
 		guest->interrupted |= reason == MOVE_HOST_FAILED && guest->state == GUEST_RUNNING;

@@ -66,8 +66,8 @@ struct guest {
 	uint32_t state;
 	uint32_t last_host;		/* last host on which the guest was defined, or 0 */
 	/*
-	 * If the last JOB_SAVE has failed, the disks_fingerprint() of the definition that is
-	 * missing from the guest file. Otherwise 0.
+	 * 0 if the guest file is current. After a failed JOB_SAVE, this is the disks_fingerprint()
+	 * of the definition that could not be written.
 	 */
 	uint32_t unsaved;
 	uint32_t reason, from;
@@ -77,9 +77,9 @@ struct guest {
 	uint8_t want_running;
 	uint8_t reserved;		/* the guest's memory is reserved on @host */
 	uint8_t starting;		/* @host may start QEMU, but has not seen it running yet */
-	uint8_t interrupted;		/* @last_host failed in state GUEST_RUNNING */
+	uint8_t interrupted;		/* @last_host failed while the guest was GUEST_RUNNING */
 	uint8_t direct_io;		/* a disk uses O_DIRECT, now or when the guest starts */
-	uint8_t paused;			/* @host has paused the guest: direct I/O is unsafe */
+	uint8_t paused;			/* paused by @host because direct I/O is unsafe */
 	uint8_t removed;		/* removal requested; @host must erase the guest file */
 };
 
@@ -162,7 +162,7 @@ bool guest_name_is_valid(const char *name);
 /* Returns true if @msg is well-formed. Call this before applying a message. */
 bool guest_msg_is_valid(const struct guest_msg *msg);
 
-/* Lookups that return NULL (host_bit(): 0) if the guest or host is not in @list. */
+/* If the guest or host is not in @list, the lookups return NULL and host_bit() returns 0. */
 struct guest *guest_lookup(const struct guest_list *list, const char *name);
 struct host *host_lookup(const struct guest_list *list, uint32_t nodeid);
 uint64_t host_bit(const struct guest_list *list, uint32_t nodeid);

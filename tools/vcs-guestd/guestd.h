@@ -70,8 +70,8 @@ void claim_update(struct node *node, const char *cluster);
 /* Returns a descriptor that is readable when claim_update() must be called, or -1. */
 int claim_fd(void);
 /*
- * Returns true if every node that uses the DLM has the DLM's fix for direct I/O. This can change at
- * any time.
+ * Returns true if every node that uses the DLM has the DLM's fix for direct I/O; otherwise sets
+ * @error. The result can become stale at any time.
  */
 bool claim_is_possible(const char *cluster, char *error);
 /* Gives up the claim on direct I/O. Returns false if the caller must retry. */

@@ -37,7 +37,7 @@ static int hook_reject(const char *text)
 	return 1;
 }
 
-/* Rejects the start with the daemon's error, in which node references become names. */
+/* Rejects the start with the daemon's error, after replacing node placeholders with names. */
 static int hook_reject_with_reply(const json_t *reply)
 {
 	const char *text = vcs_json_str(reply, "error");

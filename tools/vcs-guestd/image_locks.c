@@ -22,7 +22,10 @@
 /* Neither QEMU nor libvirt uses this offset. */
 #define PAUSE_BYTE		1000
 
-/* Indexed by guest list slot. The jobs that access an entry never run concurrently. */
+/*
+ * Indexed by guest list slot. No lock is needed, because the jobs that access one entry never run
+ * concurrently.
+ */
 static struct pause_locks {
 	size_t nr;
 	int *fds;

@@ -139,7 +139,8 @@ static bool is_same_file(const char *a, const char *b)
 
 /*
  * Returns true if a disk of domain @user has @path in its backing chain. @path is the image of
- * another domain's writable disk, @written. The use is ignored if both disks are shareable.
+ * another domain's writable disk, @written. If @written is shareable, the shareable disks of @user
+ * are skipped.
  */
 static bool domain_uses_image(xmlDoc *user, xmlNode *written, const char *path)
 {
@@ -209,7 +210,10 @@ static bool timespec_is_before(const struct timespec *a, const struct timespec *
 	return a->tv_sec != b->tv_sec ? a->tv_sec < b->tv_sec : a->tv_nsec < b->tv_nsec;
 }
 
-/* Compares the mtimes of @path and @image. Equal mtimes count as newer, as mtimes are coarse. */
+/*
+ * Returns true if @path is a regular file that is newer than @image. An equal mtime counts as
+ * newer, because mtimes are coarse.
+ */
 static bool is_newer_file(const char *path, const struct stat *image)
 {
 	struct stat status;

@@ -260,7 +260,8 @@ static void write_guest_files(struct worker *w, const struct definitions *xml, c
 	if (!firmware_save(&w->shared, directory, guest, xml->live, w->error)) {
 		/*
 		 * The firmware copy is stale, so block failover with a fingerprint that matches no
-		 * definition. After EIO the disks have failed too, so the copy is still valid.
+		 * definition. Do not block it after EIO: the guest's disks have then failed too, so
+		 * the copy still matches them.
 		 */
 		if (errno != EIO)
 			guest->unsaved = mismatching_fingerprint(next);
@@ -348,7 +349,10 @@ static bool restore_firmware(struct worker *w, enum firmware_kind kind, bool ove
 	return done;
 }
 
-/* Restores a paused guest's UEFI variables, because a migrated QEMU writes them only on resume. */
+/*
+ * Restores the UEFI variables from GFS2 if the guest is paused. After a migration, QEMU writes them
+ * to the local file only when the guest resumes.
+ */
 static bool restore_nvram_if_paused(struct worker *w)
 {
 	int state;
@@ -414,14 +418,18 @@ static bool define_stopped_guest(struct worker *w, const char *xml, const char *
 			return set_virt_error(w->error);
 	}
 	/*
-	 * Record this host in the guest file, so that the previous host discards its managed save.
+	 * Record this host in the guest file, so that the previous host discards its managed save
+	 * image.
 	 */
 	return header->want_running ||
 	       (store_get_directory(&w->shared, NULL, w->guest->name, false, directory, w->error) &&
 		store_write(directory, w->guest, xml, false, w->error));
 }
 
-/* Returns true if the disks of @xml match @guest->unsaved and @header->unsaved, where nonzero. */
+/*
+ * Returns true if the disks of @xml match the fingerprints in @guest->unsaved and @header->unsaved.
+ * A fingerprint of 0 matches any disks.
+ */
 static bool xml_has_current_disks(const struct guest *guest, const struct guest *header,
 				  const char *xml)
 {
@@ -510,7 +518,10 @@ static bool job_define(struct worker *w)
 	return done;
 }
 
-/* Runs the hook's checks before starting the guest, because libvirt truncates hook errors. */
+/*
+ * Starts the guest. Runs the hook's checks first to get the full error message, which libvirt would
+ * truncate if it came from the hook.
+ */
 static bool job_start(struct worker *w)
 {
 	char *xml = get_persistent_xml(w->domain);

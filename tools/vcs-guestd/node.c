@@ -297,7 +297,7 @@ bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t l
 	accepted = guest_list_apply(&node->list, nodeid, &msg);
 	schedule_guests(&node->list, msg.time);
 	sync_local_guests(node, true);
-	/* The rest applies only to messages that this daemon process sent. */
+	/* The code below applies only to messages that this daemon process sent. */
 	if (nodeid != node->self.nodeid || msg.tag != node->delivered_tag + 1)
 		return true;
 	node->delivered_tag++;
@@ -422,7 +422,7 @@ void node_domain_changed(struct node *node, const char *name)
 		local->info_valid = false;
 		local->status.done &= ~(JOB_BIT(JOB_SAVE) | JOB_BIT(JOB_UNDEFINE));
 		local->status.failed &= ~JOB_BIT(JOB_SAVE);
-		/* Cancel any expected migration, because an offline one never starts QEMU. */
+		/* Stop expecting a migration: an offline migration never starts QEMU. */
 		local->incoming_ms = 0;
 	}
 	if (!name || !guest_lookup(&node->list, name))
@@ -455,10 +455,10 @@ void node_rescan_now(struct node *node)
 }
 
 /*
- * If "virsh destroy" interrupts a start, the start fails, and libvirt usually gives the shutoff
- * reason "failed" and no "stopped" event. The only difference from a real failure is that QEMU
- * reports the SIGTERM. After a real failure there is no such report, because libvirt closes the
- * QEMU monitor before it kills QEMU.
+ * If "virsh destroy" interrupts a start, the start fails. libvirt usually reports the shutoff
+ * reason "failed", and sends no "stopped" event. The only difference from a real failure is that
+ * QEMU reports the SIGTERM. After a real failure there is no such report, because libvirt closes
+ * the QEMU monitor before it kills QEMU.
  */
 static void detect_cancelled_start(const struct guest *guest, struct local_status *status)
 {
@@ -475,11 +475,11 @@ static void detect_cancelled_start(const struct guest *guest, struct local_statu
 static void handle_query_result(struct node *node, struct local_guest *local,
 				const struct domain_info *info)
 {
-	/* QEMU has exited, so run JOB_SAVE once more without waiting for libvirt's event. */
+	/* If QEMU has just exited, run JOB_SAVE once more without waiting for libvirt's event. */
 	if (local->status.info.state >= DOMAIN_TRANSITION && info->state < DOMAIN_TRANSITION)
 		local->status.done &= ~JOB_BIT(JOB_SAVE);
 	local->status.info = *info;
-	/* The guest is running, so JOB_START failed only because a manual start came first. */
+	/* If the guest is running, JOB_START failed only because a manual start came first. */
 	if (info->state >= DOMAIN_TRANSITION && local->status.failed & JOB_BIT(JOB_START)) {
 		local->status.failed &= ~JOB_BIT(JOB_START);
 		*local->status.error = '\0';

@@ -102,7 +102,8 @@ struct node {
 	char direct_io_error[TEXT_SIZE];
 	uint64_t direct_io_error_ms;	/* when @direct_io_error was first set, or 0 */
 	char scan_error[TEXT_SIZE];	/* why the last scan failed, or empty */
-	struct host_scan scan;		/* last scan result; .files are yet to be broadcast */
+	/* last scan result; .files lists the guests that have not been broadcast yet */
+	struct host_scan scan;
 	uint32_t scan_removals;
 	uint64_t next_scan_ms;
 	bool scan_running;
@@ -141,7 +142,10 @@ void node_set_libvirt_error(struct node *node, const char *error);
 /* Triggers a scan for guest files, and ends the startup wait for other hosts. */
 void node_rescan_now(struct node *node);
 
-/* Starts a drain, or retries failed migrations. @forced: shut down guests that cannot migrate. */
+/*
+ * Starts a drain, or retries the failed migrations of a drain in progress. With @forced, the drain
+ * shuts down the guests that cannot migrate.
+ */
 void node_drain(struct node *node, bool forced);
 /*
  * Returns NULL if the drain is complete. Otherwise, returns the name of a guest that the drain is

@@ -209,7 +209,10 @@ bool guest_is_paused_for_direct_io(const struct local_status *status)
 static enum job_kind pick_direct_io_job(const struct guest *guest, const struct domain_info *info,
 					const struct self *self)
 {
-	/* The target of a migration has checked the disks, and they cannot change meanwhile. */
+	/*
+	 * A migrating guest needs no pause: the target host has already checked its disks, and they
+	 * cannot change during the migration.
+	 */
 	if (info->state != DOMAIN_RUNNING || guest->peer || guest->removed)
 		return JOB_NONE;
 	if (info->direct_io && !self->direct_io_granted)
@@ -223,7 +226,7 @@ static bool needs_update_msg(const struct guest *guest, const struct local_statu
 {
 	if (status->info.memory_mib && status->info.memory_mib != guest->memory_mib)
 		return true;
-	/* Keep the reason for a failed start in the list until the guest has started. */
+	/* Keep the error of a failed start in the guest list until the guest has started. */
 	if (!*status->error && !has_qemu_process(status) && guest_should_run(guest))
 		return false;
 	return strcmp(status->error, guest->error);

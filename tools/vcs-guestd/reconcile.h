@@ -47,7 +47,7 @@ struct local_status {
 	uint64_t migration_failed;	/* hosts to which a migration has failed */
 	uint64_t age_ms;		/* time since guest.seq changed */
 	uint32_t unsaved;		/* guest.unsaved as set by the last local JOB_SAVE */
-	bool terminated;		/* QEMU has reported SIGTERM since its start began */
+	bool terminated;		/* QEMU has reported SIGTERM since its last start */
 	bool may_shut_down;		/* a drain may shut this guest down (set by the admin) */
 	char error[TEXT_SIZE];
 };

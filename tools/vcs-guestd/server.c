@@ -19,7 +19,7 @@
 #define RESUMES_WHEN	"resumes when direct I/O is safe"
 
 static int listener, poller;
-static const char *cluster;	/* lets the hook look up the node names for an error */
+static const char *cluster;	/* sent with errors, so that the hook can look up node names */
 
 /* The state that administrators see. It is derived from enum guest_state and the flags. */
 enum shown_state {
@@ -121,7 +121,7 @@ static void format_move_reason(const struct guest *guest, char *text)
 		set_error(text, GUESTD_NODE " %s%s", guest->from, causes[guest->reason], preferred);
 }
 
-/* Replaces invalid UTF-8, which text from another node may contain, and returns a JSON string. */
+/* Returns @text as a JSON string. Replaces invalid UTF-8, which another node may have sent. */
 static json_t *sanitized_json(const char *text)
 {
 	char copy[TEXT_SIZE];

@@ -45,7 +45,7 @@ bool shared_path_is_lost(const struct shared_mounts *shared, const char *path);
 
 /*
  * Sets @path to the guest file of @name. Returns the number of filesystems that have such a file.
- * If there is none but a lookup failed with an I/O error, returns 1.
+ * If no file was found but a lookup failed with an I/O error, returns 1.
  */
 int store_find(const struct shared_mounts *shared, const char *name, char *path);
 /* Fills in @scan->files and @scan->load_error. Returns false if a directory is unreadable. */
@@ -73,7 +73,10 @@ bool store_write(const char *directory, const struct guest *guest, const char *x
 void store_update_header(const struct shared_mounts *shared, const struct guest *guest);
 /* Syncs libvirt's directory of persistent definitions, so that they survive a power failure. */
 void store_fsync_libvirt_dir(void);
-/* Renames the guest file to NAME.xml.removed. Deleting it could lose the only definition. */
+/*
+ * Renames the guest file to NAME.xml.removed. It is not deleted, because it may be the guest's only
+ * definition.
+ */
 bool store_mark_removed(const struct shared_mounts *shared, const char *name, char *error);
 
 /* Returns the NUL-terminated contents of a file, to be freed, or NULL with errno set. */
@@ -96,7 +99,10 @@ bool store_replace_file(const char *path, const char *data, size_t len, const st
 
 enum firmware_kind { FIRMWARE_NVRAM, FIRMWARE_TPM, FIRMWARE_KINDS };
 
-/* Sets @path to the firmware file of @kind. Returns false if there is none or it is on GFS2. */
+/*
+ * Sets @path to the guest's firmware file of @kind, or to "" if there is none. Returns true only if
+ * the guest has such a file and its path is not on GFS2.
+ */
 bool firmware_path(const struct shared_mounts *shared, const char *xml, enum firmware_kind kind,
 		   char *path);
 /* Fails if a firmware file of the guest is on GFS2. */
@@ -155,9 +161,9 @@ bool images_check_boot(const struct shared_mounts *shared, const char *name, con
 bool images_were_replaced(const struct shared_mounts *shared, const char *name, const char *xml,
 			  uint32_t host);
 /*
- * Marks the images of @live as current by advancing their mtime to @time. This is done for an image
- * that has a newer backing file. If the definition has @changed, it is done for all images, because
- * a block commit may have left a newer overlay behind.
+ * Marks the images of @live as current by advancing their mtime to @time. Normally, only images
+ * with a newer backing file are marked. If the definition has @changed, all images are marked,
+ * because a block commit may have left a newer overlay behind.
  */
 void images_mark_current(const char *live, const struct timespec *time, bool changed);
 
