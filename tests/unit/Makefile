@@ -82,7 +82,7 @@ $(unit)/vcsctl/membership_test: mocked += bootstrap_record_check
 $(unit)/vcsctl/node_name_test: mocked += fopen vcsctl_connect vcsctl_get_cluster_raw nodelist_get
 $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodelist_get \
 	icmp_find_reachable packet_listen poll journal_activity_find distrust_lookup agent_run \
-	declared_off_add declared_off_lookup declared_off_remove
+	declared_off_add declared_off_is_recorded declared_off_remove
 $(command_tests): mocked += isatty icmp_probe_nodes conf_locate \
 	override_verify_off override_verify_single_node next_kernel_without_modules
 $(unit)/vcsctl/patched_dlm_test: mocked += geteuid glob uname
@@ -110,9 +110,9 @@ $(unit)/dlmd/lock_deadlock_test: mocked += read
 $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_progress gfs2_get_device disks_are_listed \
 	dlm_add_comm port_filter_attach orphans_read_journal_count orphans_replay comms_sync_if_needed \
 	vcs_listener_done vcs_listener_error vcs_register_listener log_kmsg_error \
-	disk_check_poll nodelist_check dlm_fix_is_loaded \
+	disk_check_poll nodelist_check_and_record dlm_fix_is_loaded \
 	dlm_fix_check_not_needed gfs2_exists gfs2_is_writable \
-	dlm_ls_set_done_delay dlm_ls_start gfs2_poll_block_state \
+	dlm_ls_set_done_delay dlm_ls_start gfs2_poll_and_unblock_if_withdrawn \
 	dlm_del_comm tcp_may_be_connected tcp_abort_connects \
 	dlm_ls_exists vcs_listener_dispatch
 $(unit)/dlmd/nodelist_check_test: mocked += bootstrap_record_check bootstrap_record_update

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * /var/lib/vcs/NAME.bootstrapped is written the first time that all nodes of a cluster are members
- * at once, and records those nodes and this host's boot ID. The record is used to detect a nodelist
- * that was shortened or renumbered by hand. With such a nodelist, a former member would not be
- * fenced, so two clusters could use the same disks. Votes are not recorded, because a listed node
- * that is absent is fenced whatever its votes.
+ * /var/lib/vcs/NAME.bootstrapped is written when all nodes of a cluster are first members at the
+ * same time. It records those nodes and this host's boot ID. The record is used to detect a
+ * nodelist that was shortened or renumbered by hand. With such a nodelist, a former member would
+ * not be fenced, so two clusters could use the same disks. Votes are not recorded, because a listed
+ * node that is absent is fenced whatever its votes.
  */
 #ifndef LIB_BOOTSTRAP_RECORD_H
 #define LIB_BOOTSTRAP_RECORD_H

@@ -28,7 +28,7 @@ void corosync_conf_walk_nodes(FILE *file, void (*fn)(void *arg, const struct cor
 		} else if (sscanf(line, " name : %255s", value) == 1) {
 			strcpy(node.name, value);
 		} else if (sscanf(line, " nodeid : %15s", value) == 1) {
-			if (!text_number(value, 1, UINT32_MAX, &node.nodeid))
+			if (!text_parse_u32(value, 1, UINT32_MAX, &node.nodeid))
 				node.nodeid = 0;
 		} else if (sscanf(line, " ring%1[0-3]_addr : %255s", ring, value) == 2) {
 			strcpy(node.ring_addr[*ring - '0'], value);

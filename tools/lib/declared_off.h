@@ -9,6 +9,6 @@
 /* Returns false and sets errno if the record cannot be stored. */
 bool declared_off_add(const char *cluster, uint32_t nodeid);
 void declared_off_remove(const char *cluster, uint32_t nodeid);
-bool declared_off_lookup(const char *cluster, uint32_t nodeid);
+bool declared_off_is_recorded(const char *cluster, uint32_t nodeid);
 
 #endif

@@ -3,7 +3,7 @@
  * Whether direct I/O on GFS2 is safe, which requires a fix in the DLM of every node that has a
  * lockspace. The daemons determine this from the membership of these groups (safety.rst, D5):
  *
- * - vcs-dlmd joins DLM_FIX_GROUP if its DLM has the fix. A node outside it lacks the fix.
+ * - vcs-dlmd joins DLM_FIX_GROUP if its DLM has the fix. Any other node is assumed to lack it.
  * - vcs-guestd joins DIRECT_IO_GROUP, and then verifies that no user of the DLM lacks the fix.
  * - Without the fix, vcs-dlmd joins a lockspace's group, and then verifies that DIRECT_IO_GROUP is
  *   empty before it starts the DLM.

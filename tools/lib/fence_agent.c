@@ -154,7 +154,7 @@ static void agent_free(struct agent *agent)
 	free(agent);
 }
 
-static void agent_exited(struct watch *watch)
+static void on_agent_exit(struct watch *watch)
 {
 	struct agent *agent = watch_owner(watch, struct agent, process);
 	struct agent_result result = { 0 };
@@ -180,7 +180,7 @@ static void agent_exited(struct watch *watch)
 	agent_free(agent);
 }
 
-/* Stops waiting for an unkillable agent. If the agent exits later, agent_exited() frees it. */
+/* Stops waiting for an unkillable agent. If the agent exits later, on_agent_exit() frees it. */
 static void agent_abandon(struct agent *agent)
 {
 	log_text(LOG_ERR,
@@ -199,16 +199,16 @@ static void agent_report_unkillable(struct agent *agent)
 	agent_abandon(agent);
 }
 
-static void agent_grace_expired(struct watch *watch);
+static void on_agent_grace_expired(struct watch *watch);
 
 static void agent_send_sigkill(struct agent *agent)
 {
 	agent->killed = true;
 	kill(agent->pid, SUBREAPER_SIGKILL);
-	loop_start_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, agent_grace_expired);
+	loop_start_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, on_agent_grace_expired);
 }
 
-static void agent_grace_expired(struct watch *watch)
+static void on_agent_grace_expired(struct watch *watch)
 {
 	struct agent *agent = watch_owner(watch, struct agent, timer);
 
@@ -217,13 +217,13 @@ static void agent_grace_expired(struct watch *watch)
 	agent_send_sigkill(agent);
 }
 
-static void agent_timed_out(struct watch *watch)
+static void on_agent_timeout(struct watch *watch)
 {
 	struct agent *agent = watch_owner(watch, struct agent, timer);
 
 	agent->timed_out = true;
 	kill(agent->pid, SIGTERM);
-	loop_start_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, agent_grace_expired);
+	loop_start_timer(agent->loop, &agent->timer, AGENT_GRACE_MS, on_agent_grace_expired);
 }
 
 /* Timer callback: reports that the agent could not be started, and frees the agent. */
@@ -262,7 +262,7 @@ static int agent_spawn(struct agent *agent, const char *action)
 	pidfd = pidfd_open(agent->pid, 0);
 	if (pidfd < 0)
 		err(1, "pidfd_open");
-	loop_watch(agent->loop, &agent->process, pidfd, agent_exited);
+	loop_watch(agent->loop, &agent->process, pidfd, on_agent_exit);
 	return 0;
 }
 
@@ -323,7 +323,7 @@ static struct agent *agent_create_and_start(struct loop *loop, const struct devi
 	agent->done = done;
 	agent->arg = arg;
 	if (!agent_spawn(agent, action)) {
-		loop_start_timer(loop, &agent->timer, limit_ms, agent_timed_out);
+		loop_start_timer(loop, &agent->timer, limit_ms, on_agent_timeout);
 		return agent;
 	}
 	reason = strerror(errno);
@@ -350,7 +350,7 @@ struct agent_call {
 	struct agent_result result;
 };
 
-static void agent_run_done(void *arg, const struct agent_result *result)
+static void on_agent_run_done(void *arg, const struct agent_result *result)
 {
 	struct agent_call *call = arg;
 
@@ -363,7 +363,7 @@ struct agent_result agent_run(const struct device *device, const char *action)
 {
 	struct agent_call call = { .loop = loop_new() };
 
-	agent_start(call.loop, device, action, device->timeout * 1000ULL, agent_run_done, &call);
+	agent_start(call.loop, device, action, device->timeout * 1000ULL, on_agent_run_done, &call);
 	loop_run(call.loop);
 	loop_free(call.loop);
 	return call.result;

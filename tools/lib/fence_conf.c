@@ -48,7 +48,7 @@ void config_free(struct config *config)
 	free(config);
 }
 
-bool config_serves(const struct config *config, const char *cluster)
+bool config_serves_cluster(const struct config *config, const char *cluster)
 {
 	size_t i;
 
@@ -195,7 +195,8 @@ bool config_is_witness(const struct config *config, const char *cluster, uint32_
 	return find_section_for_node(config, cluster, nodeid)->witness == 1;
 }
 
-struct target *config_target(const struct config *config, const char *cluster, uint32_t nodeid)
+struct target *config_build_target(const struct config *config, const char *cluster,
+				   uint32_t nodeid)
 {
 	const struct section *section = find_section_for_node(config, cluster, nodeid);
 	struct build_error error;

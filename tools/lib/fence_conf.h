@@ -95,7 +95,7 @@ char *make_absolute_path(const char *path);
 struct config *config_load(const char *path, char *error);
 void config_free(struct config *config);
 
-bool config_serves(const struct config *config, const char *cluster);
+bool config_serves_cluster(const struct config *config, const char *cluster);
 const struct section *config_find_section(const struct config *config,
 					  const char *cluster, uint32_t nodeid);
 /*
@@ -110,7 +110,8 @@ bool config_is_witness(const struct config *config, const char *cluster, uint32_
  */
 bool config_has_changed_since(json_t *user_data, int64_t stored_version);
 /* Returns NULL if the node has no fence device. Free the result with target_free(). */
-struct target *config_target(const struct config *config, const char *cluster, uint32_t nodeid);
+struct target *config_build_target(const struct config *config, const char *cluster,
+				   uint32_t nodeid);
 void target_free(struct target *target);
 /*
  * Returns the action to pass to the agent of @device. Where possible, action=reboot is split into

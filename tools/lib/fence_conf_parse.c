@@ -65,7 +65,7 @@ static void section_init(struct section *section, int line)
 static int set_string(struct parser *p, char **to, const char *key, const char *value)
 {
 	if (*to)
-		return ini_file_duplicate_key(&p->file, key);
+		return ini_file_fail_duplicate_key(&p->file, key);
 	if (!*value)
 		return parse_error(p, "\"%s\" has no value", key);
 	*to = xstrdup(value);
@@ -78,7 +78,7 @@ static int set_number(struct parser *p, int *to, const char *key,
 	uint32_t number;
 
 	if (*to != CONFIG_UNSET)
-		return ini_file_duplicate_key(&p->file, key);
+		return ini_file_fail_duplicate_key(&p->file, key);
 	if (ini_file_parse_u32(&p->file, key, value, min, max, &number))
 		return -1;
 	*to = number;
@@ -106,7 +106,7 @@ static int set_action(struct parser *p, struct device *device, const char *value
 static int set_type(struct parser *p, struct device *device, const char *value)
 {
 	if (device->storage != CONFIG_UNSET)
-		return ini_file_duplicate_key(&p->file, "type");
+		return ini_file_fail_duplicate_key(&p->file, "type");
 	if (strcmp(value, "power") && strcmp(value, "storage"))
 		return parse_error(p, "type: expected power or storage");
 	device->storage = !strcmp(value, "storage");
@@ -136,7 +136,7 @@ static int add_agent_option(struct parser *p, struct device *device, const char 
 					   key);
 	for (i = 0; i < device->nr_options; i++)
 		if (!strcmp(name, device->options[i].name))
-			return ini_file_duplicate_key(&p->file, key);
+			return ini_file_fail_duplicate_key(&p->file, key);
 	if (device->nr_options == CONFIG_OPTIONS_MAX)
 		return parse_error(p, "more than %d options", CONFIG_OPTIONS_MAX);
 	if (!device->name && !device->nr_options)
@@ -275,7 +275,7 @@ static int parse_daemon_key(struct parser *p, const char *key, const char *value
 	if (strcmp(key, "clusters"))
 		return fail_unknown_key(p, key);
 	if (p->config->nr_clusters)
-		return ini_file_duplicate_key(&p->file, key);
+		return ini_file_fail_duplicate_key(&p->file, key);
 	names = xstrdup(value);
 	for (name = strtok_r(names, " ", &rest); name && !ret; name = strtok_r(NULL, " ", &rest))
 		ret = add_cluster(p, name);
@@ -293,7 +293,7 @@ static int begin_node_section(struct parser *p, const char *text)
 	char *cluster = NULL;
 	uint32_t nodeid;
 
-	if (slash == text || !text_number(slash ? slash + 1 : text, 1, UINT32_MAX, &nodeid))
+	if (slash == text || !text_parse_u32(slash ? slash + 1 : text, 1, UINT32_MAX, &nodeid))
 		return parse_error(p,
 				   "expected a node ID of 1 or more, as in [node 1] or [node CLUSTER/1]");
 	if (slash > text + VCS_NAME_MAX)
@@ -352,7 +352,7 @@ static int begin_section(struct ini_file *file, const char *title)
 		return begin_node_section(p, title + 5);
 	if (!strncmp(title, "device ", 7))
 		return begin_device_section(p, title + 7);
-	return ini_file_unknown_section(file, title);
+	return ini_file_fail_unknown_section(file, title);
 }
 
 static int parse_key(struct ini_file *file, const char *key, const char *value)

@@ -36,15 +36,16 @@ struct unsaved_record {
 
 static struct unsaved_record *unsaved_records;
 
-static void record_path(char *path, const char *directory, const char *cluster, uint32_t nodeid,
-			const struct device *device)
+static void format_record_path(char *path, const char *directory, const char *cluster,
+			       uint32_t nodeid, const struct device *device)
 {
 	snprintf(path, PATH_LEN, "%s/%s.%u.%016" PRIx64 ".distrusted", directory, cluster, nodeid,
 		 device_address_digest(device));
 }
 
-static void clearance_path(char *path, const char *directory, const char *cluster, uint32_t nodeid,
-			   const struct device *device, const char *incarnation)
+static void format_clearance_path(char *path, const char *directory, const char *cluster,
+				  uint32_t nodeid, const struct device *device,
+				  const char *incarnation)
 {
 	snprintf(path, PATH_LEN, "%s/%s.%u.%016" PRIx64 ".%s.cleared", directory, cluster, nodeid,
 		 device_address_digest(device), incarnation);
@@ -57,7 +58,7 @@ static struct unsaved_record **find_unsaved_record(const char *cluster, uint32_t
 	struct unsaved_record **link = &unsaved_records;
 	char path[PATH_LEN];
 
-	record_path(path, record_dirs[0], cluster, nodeid, device);
+	format_record_path(path, record_dirs[0], cluster, nodeid, device);
 	while (*link && strcmp((*link)->path, path))
 		link = &(*link)->next;
 	return link;
@@ -86,7 +87,7 @@ const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct d
 	if (unsaved)
 		return unsaved->incarnation;
 	for (i = 0; i < NR_RECORD_DIRS && len < 0; i++) {
-		record_path(path, record_dirs[i], cluster ?: "*", nodeid, device);
+		format_record_path(path, record_dirs[i], cluster ?: "*", nodeid, device);
 		if (cluster) {
 			len = readlink(path, incarnation, sizeof(incarnation) - 1);
 		} else if (!glob(path, 0, NULL, &found)) {
@@ -129,7 +130,7 @@ void distrust_add(const char *cluster, uint32_t nodeid, const struct device *dev
 	remove_unsaved_record(cluster, nodeid, device);
 	for (i = 0; i < NR_RECORD_DIRS; i++) {
 		mkdir(record_dirs[i], 0755);
-		record_path(path, record_dirs[i], cluster, nodeid, device);
+		format_record_path(path, record_dirs[i], cluster, nodeid, device);
 		unlink(path);
 		if (symlink(incarnation, path)) {
 			log_text(LOG_ERR, "cannot create %s: %m", path);
@@ -144,7 +145,7 @@ void distrust_add(const char *cluster, uint32_t nodeid, const struct device *dev
 	unsaved = malloc(sizeof(*unsaved));
 	if (!unsaved)
 		err(1, "cannot record a distrusted fence device");
-	record_path(unsaved->path, record_dirs[0], cluster, nodeid, device);
+	format_record_path(unsaved->path, record_dirs[0], cluster, nodeid, device);
 	snprintf(unsaved->incarnation, sizeof(unsaved->incarnation), "%s", incarnation);
 	unsaved->next = unsaved_records;
 	unsaved_records = unsaved;
@@ -157,13 +158,13 @@ void distrust_remove(const char *cluster, uint32_t nodeid, const struct device *
 
 	remove_unsaved_record(cluster, nodeid, device);
 	for (i = 0; i < NR_RECORD_DIRS; i++) {
-		record_path(path, record_dirs[i], cluster, nodeid, device);
+		format_record_path(path, record_dirs[i], cluster, nodeid, device);
 		unlink(path);
 	}
 }
 
-void distrust_clear(const char *cluster, uint32_t nodeid, const struct device *device,
-		    const char *incarnation)
+void distrust_grant_clearance(const char *cluster, uint32_t nodeid, const struct device *device,
+			      const char *incarnation)
 {
 	char path[PATH_LEN];
 	const char *known;
@@ -171,7 +172,7 @@ void distrust_clear(const char *cluster, uint32_t nodeid, const struct device *d
 
 	for (i = 0; i < NR_RECORD_DIRS; i++) {
 		mkdir(record_dirs[i], 0755);
-		clearance_path(path, record_dirs[i], cluster, nodeid, device, incarnation);
+		format_clearance_path(path, record_dirs[i], cluster, nodeid, device, incarnation);
 		if (access(path, F_OK) && !file_write_new(path, 0644, "", 0))
 			log_text(LOG_ERR, "cannot create %s: %m", path);
 	}
@@ -187,7 +188,7 @@ bool distrust_is_cleared(const char *cluster, uint32_t nodeid, const struct devi
 	size_t i;
 
 	for (i = 0; i < NR_RECORD_DIRS; i++) {
-		clearance_path(path, record_dirs[i], cluster, nodeid, device, incarnation);
+		format_clearance_path(path, record_dirs[i], cluster, nodeid, device, incarnation);
 		if (!access(path, F_OK))
 			return true;
 	}

@@ -37,8 +37,8 @@ void distrust_remove(const char *cluster, uint32_t nodeid, const struct device *
  * Deletes the distrust record for @incarnation after a passed fence test. Also creates a clearance
  * file, so that the record is not imported again from another host that still has it.
  */
-void distrust_clear(const char *cluster, uint32_t nodeid, const struct device *device,
-		    const char *incarnation);
+void distrust_grant_clearance(const char *cluster, uint32_t nodeid, const struct device *device,
+			      const char *incarnation);
 bool distrust_is_cleared(const char *cluster, uint32_t nodeid, const struct device *device,
 			 const char *incarnation);
 

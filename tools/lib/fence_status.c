@@ -145,7 +145,7 @@ static bool agent_exited_with(const struct agent_result *result, int code)
 	return result->end == AGENT_EXITED && result->code == code;
 }
 
-static void query_recheck_timer_expired(struct watch *timer)
+static void on_recheck_timer_expired(struct watch *timer)
 {
 	struct query *q = (struct query *)timer;
 
@@ -159,7 +159,7 @@ static void query_recheck_timer_expired(struct watch *timer)
  * the second run is "monitor". An interpreter such as Python also exits with 2 if it cannot read
  * the agent's script, so a second exit code 2 means that the agent is broken.
  */
-static void followup_run_done(void *arg, const struct agent_result *result)
+static void on_followup_run_done(void *arg, const struct agent_result *result)
 {
 	struct query *q = arg;
 	const char *ok_text = NULL;
@@ -171,12 +171,12 @@ static void followup_run_done(void *arg, const struct agent_result *result)
 					      "ok, but the agent cannot report the power status";
 	if (q->is_off && ok_text && node_is_reachable(q->target))
 		loop_start_timer(q->batch->loop, &q->recheck_timer, POWER_LOSS_DETECT_MS,
-				 query_recheck_timer_expired);
+				 on_recheck_timer_expired);
 	else
 		query_complete(q, ok_text, result);
 }
 
-static void status_run_done(void *arg, const struct agent_result *result)
+static void on_status_run_done(void *arg, const struct agent_result *result)
 {
 	struct query *q = arg;
 
@@ -187,14 +187,14 @@ static void status_run_done(void *arg, const struct agent_result *result)
 	q->is_off = agent_exited_with(result, 2);
 	agent_start(q->batch->loop, device_with_verbose_options(q->device, &q->verbose),
 		    q->device->verify && !q->is_off ? "status" : "monitor",
-		    q->device->timeout * 1000ULL, followup_run_done, q);
+		    q->device->timeout * 1000ULL, on_followup_run_done, q);
 }
 
 static void query_start(struct query *q)
 {
 	q->state = QUERY_RUNNING;
 	agent_start(q->batch->loop, q->device, "status",
-		    q->device->timeout * 1000ULL, status_run_done, q);
+		    q->device->timeout * 1000ULL, on_status_run_done, q);
 }
 
 static void batch_add_target(struct query_batch *batch, const struct target *target)

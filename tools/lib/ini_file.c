@@ -32,13 +32,13 @@ const char *ini_file_safe_name(const char *text)
 	return text[len] || len > 40 ? "***" : text;
 }
 
-int ini_file_unknown_section(struct ini_file *ini, const char *title)
+int ini_file_fail_unknown_section(struct ini_file *ini, const char *title)
 {
 	return ini_file_fail(ini, "unknown section [%s]: valid sections are %s",
 			     ini_file_safe_name(title), ini->sections);
 }
 
-int ini_file_duplicate_key(struct ini_file *ini, const char *key)
+int ini_file_fail_duplicate_key(struct ini_file *ini, const char *key)
 {
 	return ini_file_fail(ini, "duplicate key \"%.60s\" in [%s]: remove one", key, ini->section);
 }
@@ -46,7 +46,7 @@ int ini_file_duplicate_key(struct ini_file *ini, const char *key)
 int ini_file_parse_u32(struct ini_file *ini, const char *key, const char *value,
 		       uint32_t min, uint32_t max, uint32_t *number)
 {
-	if (text_number(value, min, max, number))
+	if (text_parse_u32(value, min, max, number))
 		return 0;
 	return ini_file_fail(ini, "%s: expected a number from %u to %u", key, min, max);
 }
@@ -55,7 +55,7 @@ uint32_t ini_file_section_nodeid(const char *title)
 {
 	uint32_t nodeid;
 
-	if (strncmp(title, "node ", 5) || !text_number(title + 5, 1, UINT32_MAX, &nodeid))
+	if (strncmp(title, "node ", 5) || !text_parse_u32(title + 5, 1, UINT32_MAX, &nodeid))
 		return 0;
 	return nodeid;
 }
@@ -90,7 +90,7 @@ static void handle_section_header(struct ini_file *ini, const char *line)
 	}
 	snprintf(title, sizeof(title), "%.*s", (int)len, line + 1);
 	if (!len || len >= sizeof(title)) {
-		ini_file_unknown_section(ini, title);
+		ini_file_fail_unknown_section(ini, title);
 		return;
 	}
 	strcpy(ini->section, title);

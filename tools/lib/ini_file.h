@@ -34,8 +34,8 @@ int ini_file_fail(struct ini_file *ini, const char *fmt, ...)
 /* Returns @text if it looks like a key name, or "***" if it might be a password. */
 const char *ini_file_safe_name(const char *text);
 /* Shorthands for common ini_file_fail() messages. */
-int ini_file_unknown_section(struct ini_file *ini, const char *title);
-int ini_file_duplicate_key(struct ini_file *ini, const char *key);
+int ini_file_fail_unknown_section(struct ini_file *ini, const char *title);
+int ini_file_fail_duplicate_key(struct ini_file *ini, const char *key);
 /* Parses a number from @min to @max. Returns 0, or records an error and returns -1. */
 int ini_file_parse_u32(struct ini_file *ini, const char *key, const char *value,
 		       uint32_t min, uint32_t max, uint32_t *number);

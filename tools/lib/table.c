@@ -27,7 +27,7 @@ struct table *table_new(const char *const *titles)
 	return table;
 }
 
-void table_row(struct table *table, const char *const *cells)
+void table_add_row(struct table *table, const char *const *cells)
 {
 	size_t at = table->nr_rows * table->nr_columns;
 	size_t i;

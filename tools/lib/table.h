@@ -13,7 +13,7 @@
 struct table;
 struct table *table_new(const char *const *titles);
 /* Appends a row. @cells has one string per column; the strings are copied. */
-void table_row(struct table *table, const char *const *cells);
+void table_add_row(struct table *table, const char *const *cells);
 void table_print(const struct table *table, FILE *out);
 void table_free(struct table *table);
 

@@ -41,7 +41,7 @@ void text_clean(char *text)
 	}
 }
 
-bool text_number(const char *text, uint32_t min, uint32_t max, uint32_t *number)
+bool text_parse_u32(const char *text, uint32_t min, uint32_t max, uint32_t *number)
 {
 	unsigned long long n;
 	char *end;

@@ -9,7 +9,7 @@
 /* Replaces control characters and invalid UTF-8 bytes with '?'. */
 void text_clean(char *text);
 /* Returns false unless all of @text is a decimal number from @min to @max. */
-bool text_number(const char *text, uint32_t min, uint32_t max, uint32_t *number);
+bool text_parse_u32(const char *text, uint32_t min, uint32_t max, uint32_t *number);
 /* Turns each node reference in @text, such as "{node 2}", into "node 2"; see vcs_log(). */
 void text_strip_node_braces(char *text);
 

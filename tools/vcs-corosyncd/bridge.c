@@ -155,7 +155,7 @@ void node_report_view(struct node *node, const struct cman_view *from)
 }
 
 /* If @from is this node, dequeue the oldest submit request and return its seq; else return 0. */
-static u64 pop_submit(struct node *node, u32 from)
+static u64 pop_submit_if_local(struct node *node, u32 from)
 {
 	u64 seq = node_submit_at(node, 0)->seq;
 
@@ -191,7 +191,7 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 	*msg = (struct vcs_bridge_msg){
 		.generation = node->generation,
 		.position = ++node->position,
-		.seq = pop_submit(node, from),
+		.seq = pop_submit_if_local(node, from),
 		.from = from,
 		.data = data,
 		.len = len,
@@ -376,7 +376,7 @@ static void log_protocol_event(struct node *node, const struct cman_action *acti
 }
 
 /*
- * Send a packet. A SUBMIT packet is only buffered here, and is sent by node_send_submit(). Each
+ * Send a packet. A SUBMIT packet is only buffered here; node_send_buffered_submit() sends it. Each
  * SUBMIT contains all undelivered messages, so it replaces any SUBMIT that is already buffered.
  */
 static void send_or_buffer_packet(struct node *node, const struct cman_action *action)
@@ -391,7 +391,7 @@ static void send_or_buffer_packet(struct node *node, const struct cman_action *a
 	memcpy(node->submit_buf, action->send.data, action->send.len);
 }
 
-void node_send_submit(struct node *node)
+void node_send_buffered_submit(struct node *node)
 {
 	if (!node->sm.agreed.nr_submits)
 		node->submit_len = 0;

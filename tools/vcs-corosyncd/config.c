@@ -160,8 +160,8 @@ bool nodelist_lacks_nodes(const struct cman_nodelist *nodes, const struct corosy
 	return false;
 }
 
-bool nodelist_next(struct cman_nodelist *next, const struct cman_nodelist *cur,
-		   const struct corosync_conf *conf, cman_set removable)
+bool nodelist_compute_next(struct cman_nodelist *next, const struct cman_nodelist *cur,
+			   const struct corosync_conf *conf, cman_set removable)
 {
 	u32 i, index;
 

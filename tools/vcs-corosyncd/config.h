@@ -66,7 +66,7 @@ u64 conf_digest(const struct corosync_conf *conf);
 bool nodelist_lacks_nodes(const struct cman_nodelist *nodes, const struct corosync_conf *conf);
 
 /**
- * nodelist_next() - compute the next step from the current nodelist towards corosync.conf
+ * nodelist_compute_next() - compute the next step from the current nodelist towards corosync.conf
  * @next: the resulting nodelist
  * @cur: the current nodelist
  * @conf: corosync's configuration
@@ -74,8 +74,8 @@ bool nodelist_lacks_nodes(const struct cman_nodelist *nodes, const struct corosy
  *
  * Return: false if the nodelist would have more than CMAN_NODES_MAX entries.
  */
-bool nodelist_next(struct cman_nodelist *next, const struct cman_nodelist *cur,
-		   const struct corosync_conf *conf, cman_set removable);
+bool nodelist_compute_next(struct cman_nodelist *next, const struct cman_nodelist *cur,
+			   const struct corosync_conf *conf, cman_set removable);
 /* Modify @next so that its only change from @cur is to add the new nodes, with zero votes. */
 void nodelist_only_add_nonvoting(struct cman_nodelist *next, const struct cman_nodelist *cur);
 bool nodelist_differs(const struct cman_nodelist *next, const struct cman_config *config);

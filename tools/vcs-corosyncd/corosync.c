@@ -191,7 +191,7 @@ static void cmap_disconnect(struct corosync *corosync)
 }
 
 /* Return true if the configuration was reloaded since the last call. Does not block. */
-static bool cmap_has_changed(struct corosync *corosync)
+static bool cmap_test_and_clear_changed(struct corosync *corosync)
 {
 	bool was;
 
@@ -299,20 +299,21 @@ static void report_nodes_outside_ring(struct corosync *corosync)
 	    !node_is_active(corosync->node))
 		return;
 	corosync->ring_reported = true;
-	node_peers_lost(corosync->node,
-			ring_absent_nodes(&corosync->node->sm.config, corosync->ring,
-					  corosync->nr_ring));
+	node_report_peers_lost(corosync->node,
+			       ring_absent_nodes(&corosync->node->sm.config, corosync->ring,
+						 corosync->nr_ring));
 }
 
 static void report_all_peers_lost(struct corosync *corosync)
 {
 	node_set_corosync_quorate(corosync->node, false);
-	node_peers_lost(corosync->node, ring_absent_nodes(&corosync->node->sm.config, NULL, 0));
+	node_report_peers_lost(corosync->node,
+			       ring_absent_nodes(&corosync->node->sm.config, NULL, 0));
 }
 
 static void on_loopback(struct corosync *corosync)
 {
-	if (!loopback_received(&corosync->loopback))
+	if (!loopback_note_received(&corosync->loopback))
 		return;
 	corosync->log("corosync is delivering messages again");
 	corosync->ring_reported = false;
@@ -374,9 +375,9 @@ static void on_confchg(cpg_handle_t handle, const struct cpg_name *group,
 			.nodeid = left[i].nodeid,
 			.reason = map_leave_reason(left[i].reason),
 		};
-	node_peers_lost(corosync->node,
-			ring_lost_nodes(&corosync->node->sm.config, nodeids, nr_members, departed,
-					nr_left));
+	node_report_peers_lost(corosync->node,
+			       ring_lost_nodes(&corosync->node->sm.config, nodeids, nr_members,
+					       departed, nr_left));
 }
 
 static void on_totem_confchg(cpg_handle_t handle, struct cpg_ring_id id, uint32_t nr,
@@ -553,11 +554,11 @@ void corosync_tick(struct corosync *corosync)
 		loopback_init(&corosync->loopback, 0);
 	}
 	/* The configuration has changed. Recompute the loopback timeout from totem's timeouts. */
-	if (cmap_has_changed(corosync)) {
+	if (cmap_test_and_clear_changed(corosync)) {
 		corosync->loopback.limit = (corosync_ring_formation_ms(corosync->cmap) +
 					    STOP_MARGIN_MS) /
 					   HEARTBEAT_MS;
-		node_conf_reloaded(corosync->node);
+		node_note_conf_reload(corosync->node);
 	}
 	join_or_leave_cpg_group(corosync);
 	report_nodes_outside_ring(corosync);

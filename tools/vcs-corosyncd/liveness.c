@@ -54,7 +54,7 @@ void loopback_set_barrier(struct loopback *lb)
 	lb->barrier = lb->sent + 1;
 }
 
-bool loopback_received(struct loopback *lb)
+bool loopback_note_received(struct loopback *lb)
 {
 	bool was_stalled = loopback_is_stalled(lb);
 

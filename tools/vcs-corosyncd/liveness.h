@@ -47,7 +47,7 @@ void loopback_init(struct loopback *lb, u32 limit);
 /* Treat all messages sent so far, by any node, as stale. */
 void loopback_set_barrier(struct loopback *lb);
 /* Count a looped-back message. Returns true if corosync was stalled and has now recovered. */
-bool loopback_received(struct loopback *lb);
+bool loopback_note_received(struct loopback *lb);
 /* Call on every heartbeat. Returns true when a stall is first detected. */
 bool loopback_tick(struct loopback *lb);
 bool loopback_is_stalled(const struct loopback *lb);

@@ -239,7 +239,7 @@ static int run_daemon(const char *name_arg, bool foreground)
 		scnprintf(name, sizeof(name), "%s", name_arg);
 	else
 		wait_for_cluster_name(name, sizeof(name));
-	errno = -nodelist_file_open(&nodelist_file, NODELIST_DIR, name);
+	errno = -nodelist_file_start_writer(&nodelist_file, NODELIST_DIR, name);
 	if (errno) {
 		log_text(LOG_ERR, "cannot create the thread that writes %s: %m",
 			 nodelist_file.path);

@@ -22,7 +22,7 @@ bool node_is_reclaiming(const struct node *node)
 	return node->phase == NODE_UNCLAIMED && node->reclaiming;
 }
 
-void node_peers_lost(struct node *node, cman_set nodes)
+void node_report_peers_lost(struct node *node, cman_set nodes)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_LOST,

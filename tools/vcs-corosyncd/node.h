@@ -82,9 +82,7 @@ struct nodelist_sync {
 		u64 until_ms;
 	} targets[CMAN_NODES_MAX];
 	cman_set quorate;	/* nodes whose last HELLO reported quorum */
-	/*
-	 * time at which the join fails if the nodelist mismatch persists; 0 if there is no mismatch
-	 */
+	/* when the join fails if the nodelist mismatch persists; 0 if there is no mismatch */
 	u64 refuse_ms;
 };
 
@@ -172,7 +170,7 @@ void node_receive_packet(struct node *node, u32 nodeid, const void *data, size_t
 /* Handle the kernel's requests. Call when the bridge's descriptor is readable. */
 void node_dispatch(struct node *node);
 /* Notify the protocol that corosync cannot reach @nodes. */
-void node_peers_lost(struct node *node, cman_set nodes);
+void node_report_peers_lost(struct node *node, cman_set nodes);
 /*
  * Let the protocol decide the pending proposals. Call this after all ready events have been
  * processed, so that messages are batched. Returns the time in ms until the next call is needed, or
@@ -180,7 +178,7 @@ void node_peers_lost(struct node *node, cman_set nodes);
  */
 int node_flush(struct node *node);
 /* Notify the node that corosync has reloaded its configuration. */
-void node_conf_reloaded(struct node *node);
+void node_note_conf_reload(struct node *node);
 void node_set_corosync_quorate(struct node *node, bool quorate);
 bool node_is_active(const struct node *node);
 /* Return true if the daemon has lost its claim on the bridge, but its incarnation is active. */

@@ -28,7 +28,7 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len);
 void node_deliver_msgs(struct node *node);
 /* Return how many ms the leader should wait to batch more messages, or 0 to propose them now. */
 int node_batch_wait_ms(const struct node *node);
-void node_send_submit(struct node *node);
+void node_send_buffered_submit(struct node *node);
 void node_run_actions(struct node *node);
 
 /* checkpoint.c */

@@ -78,7 +78,7 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 	return true;
 }
 
-static void nodelist_save_done(struct node *node, int err)
+static void handle_nodelist_save_result(struct node *node, int err)
 {
 	struct nodelist_save *save = &node->save;
 
@@ -112,7 +112,7 @@ void node_save_nodelist(struct node *node)
 		err = node->env.saved(node->env.arg);
 		if (err == -EINPROGRESS)
 			return;
-		nodelist_save_done(node, err);
+		handle_nodelist_save_result(node, err);
 	}
 	if ((sm->role != CMAN_ROLE_MEMBER && !cman_is_removed(sm)) || sm->now < save->retry_ms ||
 	    (save->done && save->digest == sm->config.nodelist_digest))
@@ -294,7 +294,7 @@ static bool log_if_change_waits_for(struct node *node, cman_set nodes, const cha
 	return true;
 }
 
-void node_conf_reloaded(struct node *node)
+void node_note_conf_reload(struct node *node)
 {
 	node->sync.known = false;
 	/* Rewrite the nodelist file, to detect a failed disk before a change is proposed. */
@@ -412,7 +412,8 @@ static void start_nodelist_change(struct node *node)
 	struct cman_nodelist next;
 	int err;
 
-	nodelist_next(&next, &sm->config.nodes, &node->sync.conf, nodes_ready_for_tombstone(node));
+	nodelist_compute_next(&next, &sm->config.nodes, &node->sync.conf,
+			      nodes_ready_for_tombstone(node));
 	if (!nodelist_differs(&next, &sm->config)) {
 		if (!log_if_change_waits_for(node, removed_nodes(sm) & sm->members,
 					     "to leave: it was removed from corosync.conf"))
@@ -438,7 +439,7 @@ static bool nodelist_needs_change(struct node *node)
 
 	if (!conf_check(&node->sync.conf, reason))
 		node_log_status(node, "keeping the current nodelist: %s", reason);
-	else if (!nodelist_next(&next, &config->nodes, &node->sync.conf, node->sm.all))
+	else if (!nodelist_compute_next(&next, &config->nodes, &node->sync.conf, node->sm.all))
 		node_log_status(node,
 				"keeping the current nodelist: a cluster can use at most %u node IDs %s",
 				CMAN_NODES_MAX, "over its lifetime");

@@ -42,7 +42,7 @@ static void *writer_thread(void *arg)
 	return NULL;
 }
 
-int nodelist_file_open(struct nodelist_file *file, const char *dir, const char *cluster)
+int nodelist_file_start_writer(struct nodelist_file *file, const char *dir, const char *cluster)
 {
 	pthread_attr_t attr;
 	pthread_t thread;

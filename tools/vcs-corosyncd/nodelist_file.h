@@ -25,7 +25,7 @@ struct nodelist_file {
 };
 
 /* Start the writer thread. Returns 0 or a negative errno. */
-int nodelist_file_open(struct nodelist_file *file, const char *dir, const char *cluster);
+int nodelist_file_start_writer(struct nodelist_file *file, const char *dir, const char *cluster);
 /* Read the file into @data. Returns the number of bytes read, or a negative errno. */
 int nodelist_file_load(const struct nodelist_file *file, u8 *data, size_t max);
 /* Start a write. Must not be called while @file->result is -EINPROGRESS. */

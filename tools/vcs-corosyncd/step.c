@@ -147,6 +147,6 @@ int node_flush(struct node *node)
 		submit_msgs(node);
 		process_event_and_deferred(node, &event, false);
 	} while (node->phase == NODE_ACTIVE && node->sm.paxos.slot != slot);
-	node_send_submit(node);
+	node_send_buffered_submit(node);
 	return -1;
 }

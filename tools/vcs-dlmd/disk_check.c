@@ -399,7 +399,7 @@ static bool marker_is_current(const struct disk_marker *marker)
  * Returns 0 if the marker that node @nodeid has written is on @disk, -EAGAIN if that is unknown, or
  * an error that must fail the mount.
  */
-static int compare_marker(const struct lockspace_disk *disk, uint32_t nodeid)
+static int verify_marker_is_on_disk(const struct lockspace_disk *disk, uint32_t nodeid)
 {
 	static const char remedy[] =
 		"one of them may be a snapshot or clone: mount the original on all nodes";
@@ -429,7 +429,7 @@ static void admit_disk_locked(struct lockspace_disk *disk)
  * check must be repeated, because a node may meanwhile have joined the health group, received
  * MSG_NOT_MOUNTED, and mounted another disk.
  */
-static int check_finish(struct lockspace_disk *disk, int result)
+static int local_check_finish(struct lockspace_disk *disk, int result)
 {
 	pthread_mutex_lock(&lock);
 	if (!result && check.state != CHECK_DELIVERED)
@@ -447,12 +447,12 @@ static int check_finish(struct lockspace_disk *disk, int result)
 	return result;
 }
 
-static int check_send_request(struct lockspace_disk *disk)
+static int local_check_send_request(struct lockspace_disk *disk)
 {
 	if (now_ms() < check.request_at_ms)
 		return -EAGAIN;
 	if (!disk_marker_read(disk->device, &check.before))
-		return check_finish(disk, report_read_error(disk));
+		return local_check_finish(disk, report_read_error(disk));
 	pthread_mutex_lock(&lock);
 	check.request = (struct check_msg){
 		.recovery_seq = recovery_seq,
@@ -469,24 +469,24 @@ static int check_send_request(struct lockspace_disk *disk)
 }
 
 /* Act on the answers to the local request. The return values are those of disk_check_poll(). */
-static int check_evaluate_answers(struct lockspace_disk *disk, const struct answers *answers,
-				  uint32_t local_nodeid)
+static int local_check_evaluate_answers(struct lockspace_disk *disk, const struct answers *answers,
+					uint32_t local_nodeid)
 {
 	enum verdict verdict = answers_get_verdict(answers);
 
 	if (verdict == VERDICT_WAIT)
 		return -EAGAIN;
 	if (verdict == VERDICT_COMPARE)
-		return check_finish(disk, compare_marker(disk, answers->nodeid));
+		return local_check_finish(disk, verify_marker_is_on_disk(disk, answers->nodeid));
 	if (!no_peer_can_write_marker(disk->ls_name, answers, local_nodeid)) {
 		check.request_at_ms = now_ms() + REPEAT_MS;
-		return check_finish(disk, -EAGAIN);
+		return local_check_finish(disk, -EAGAIN);
 	}
 	if (verdict == VERDICT_UNVERIFIED)
 		log_text(LOG_WARNING,
 			 "%s: mounting without verifying that the disk is not a copy: node %u cannot write the disk marker",
 			 disk->ls_name, answers->nodeid);
-	return check_finish(disk, 0);
+	return local_check_finish(disk, 0);
 }
 
 int disk_check_poll(struct lockspace_disk *disk)
@@ -519,8 +519,8 @@ int disk_check_poll(struct lockspace_disk *disk)
 		log_kmsg_error("%s: the mount is waiting for another node to verify the disk: %s",
 			       disk->ls_name, "run \"vcsctl status\" to see why");
 	}
-	return state == CHECK_IDLE ? check_send_request(disk) :
-				     check_evaluate_answers(disk, &answers, local_nodeid);
+	return state == CHECK_IDLE ? local_check_send_request(disk) :
+				     local_check_evaluate_answers(disk, &answers, local_nodeid);
 }
 
 void disk_check_admit(struct lockspace_disk *disk)

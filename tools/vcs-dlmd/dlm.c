@@ -71,7 +71,7 @@ bool dlm_cluster_name_is(const char *cluster)
 
 /* Node addresses */
 
-static void comm_path(char *path, uint32_t nodeid)
+static void format_comm_path(char *path, uint32_t nodeid)
 {
 	snprintf(path, PATH_LEN, COMMS "/%" PRIu32, nodeid);
 }
@@ -80,7 +80,7 @@ void dlm_del_comm(uint32_t nodeid)
 {
 	char path[PATH_LEN];
 
-	comm_path(path, nodeid);
+	format_comm_path(path, nodeid);
 	configfs_rmdir(path);
 }
 
@@ -88,7 +88,7 @@ bool dlm_add_comm(uint32_t nodeid, const struct sockaddr_storage *addr, bool loc
 {
 	char path[PATH_LEN];
 
-	comm_path(path, nodeid);
+	format_comm_path(path, nodeid);
 	if (configfs_mkdir(path) && sysfs_write_int(nodeid, path, "nodeid") &&
 	    sysfs_write(addr, sizeof(*addr), "%s/addr", path) &&
 	    (!local || sysfs_write_int(1, path, "local")))
@@ -166,12 +166,12 @@ void dlm_ls_set_done_delay(const char *ls_name, unsigned int ms)
 
 /* Lockspace members */
 
-static void members_path(char *path, const char *ls_name)
+static void format_members_dir_path(char *path, const char *ls_name)
 {
 	snprintf(path, PATH_LEN, SPACES "/%s/nodes", ls_name);
 }
 
-static void member_path(char *path, const char *ls_name, uint32_t nodeid)
+static void format_member_path(char *path, const char *ls_name, uint32_t nodeid)
 {
 	snprintf(path, PATH_LEN, SPACES "/%s/nodes/%" PRIu32, ls_name, nodeid);
 }
@@ -198,14 +198,14 @@ find_member(const struct dlm_members *list, uint32_t nodeid)
  * departure only from the rmdir, and forgets it if the lockspace is stopped right afterwards. So
  * the directory is created and removed again in every recovery that reports the departure.
  */
-static bool remove_member(const char *ls_name, const struct dlm_members *new_members,
-			  const struct vcs_group_member *m)
+static bool remove_member_if_departed(const char *ls_name, const struct dlm_members *new_members,
+				      const struct vcs_group_member *m)
 {
 	char path[PATH_LEN];
 
 	if (find_member(new_members, m->nodeid))
 		return true;
-	member_path(path, ls_name, m->nodeid);
+	format_member_path(path, ls_name, m->nodeid);
 	/* A withdrawn member's node stays up, so request the journal recovery explicitly. */
 	if (create_member(path, m->nodeid) && m->withdrawn &&
 	    !sysfs_write("1", 1, "%s/release_recover", path))
@@ -227,7 +227,7 @@ static bool configure_member(const char *ls_name, const struct dlm_members *old_
 
 	if (old && (old->joined_seq == m->joined_seq || local))
 		return true;
-	member_path(path, ls_name, m->nodeid);
+	format_member_path(path, ls_name, m->nodeid);
 	return configfs_rmdir(path) && create_member(path, m->nodeid);
 }
 
@@ -239,11 +239,11 @@ static bool configure_members(const char *ls_name, const struct dlm_members *old
 	bool ok = true;
 
 	for (m = change->left; m < change->left + change->nr_left; m++)
-		ok &= remove_member(ls_name, &new_members, m);
+		ok &= remove_member_if_departed(ls_name, &new_members, m);
 	for (m = change->failed; m < change->failed + change->nr_failed; m++)
-		ok &= remove_member(ls_name, &new_members, m);
+		ok &= remove_member_if_departed(ls_name, &new_members, m);
 	for (m = old_members->members; m < old_members->members + old_members->nr; m++)
-		ok &= remove_member(ls_name, &new_members, m);
+		ok &= remove_member_if_departed(ls_name, &new_members, m);
 	for (m = new_members.members; m < new_members.members + new_members.nr; m++)
 		ok &= configure_member(ls_name, old_members, m, m->nodeid == change->local->nodeid);
 	return ok;
@@ -273,7 +273,7 @@ enum dlm_progress dlm_ls_progress(const char *ls_name)
 	return status ? DLM_RECOVERING : DLM_PINGING_MEMBERS;
 }
 
-void dlm_ls_event_done(const char *ls_name, int err)
+void dlm_ls_write_event_done(const char *ls_name, int err)
 {
 	/*
 	 * A refused lockspace stays in sysfs for a while. Give it a nonzero ID, so that
@@ -288,7 +288,7 @@ void dlm_ls_clear_members(const char *ls_name)
 {
 	char path[PATH_LEN];
 
-	members_path(path, ls_name);
+	format_members_dir_path(path, ls_name);
 	sysfs_walk_dirs(path, remove_subdir, path);
 	snprintf(path, sizeof(path), SPACES "/%s", ls_name);
 	configfs_rmdir(path);
@@ -298,7 +298,7 @@ bool dlm_ls_has_members(const char *ls_name)
 {
 	char path[PATH_LEN];
 
-	members_path(path, ls_name);
+	format_members_dir_path(path, ls_name);
 	return sysfs_may_exist(path);
 }
 

@@ -48,7 +48,7 @@ bool dlm_ls_start(const char *ls_name, const struct dlm_members *old_members,
 		  const struct vcs_change *change);
 /* Progress of the local DLM's recovery since dlm_ls_start(). */
 enum dlm_progress {
-	DLM_PINGING_MEMBERS,	/* the DLM has dropped departed members and is pinging the rest */
+	DLM_PINGING_MEMBERS,	/* the DLM is dropping departed members or pinging the rest */
 	DLM_RECOVERING,
 	DLM_RECOVERED,		/* recovery is complete on this node */
 };
@@ -58,7 +58,7 @@ enum dlm_progress dlm_ls_progress(const char *ls_name);
  * Wake the kernel thread that waits for a join or leave to complete; a nonzero @err fails the join.
  * Call this exactly once for each join or leave: an extra call would complete the next one early.
  */
-void dlm_ls_event_done(const char *ls_name, int err);
+void dlm_ls_write_event_done(const char *ls_name, int err);
 /* Remove the lockspace and its members from configfs. */
 void dlm_ls_clear_members(const char *ls_name);
 bool dlm_ls_has_members(const char *ls_name);

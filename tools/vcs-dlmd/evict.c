@@ -161,8 +161,8 @@ static bool all_nodes_are_members(const struct view *view)
 }
 
 /* Request fencing of @victims. Does nothing unless this is the survivor with the lowest index. */
-static void fence_victims(const struct view *view, size_t local, uint64_t victims,
-			  const char *reason)
+static void fence_victims_if_first_survivor(const struct view *view, size_t local, uint64_t victims,
+					    const char *reason)
 {
 	if ((victims & BIT(local)) || (~victims & (BIT(local) - 1)))
 		return;
@@ -198,7 +198,7 @@ void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const 
 	}
 	snprintf(reason, sizeof(reason), "its DLM connections on TCP port %d are stalled",
 		 REACH_PORT);
-	fence_victims(&view, local, victims, reason);
+	fence_victims_if_first_survivor(&view, local, victims, reason);
 }
 
 void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t index)
@@ -212,5 +212,5 @@ void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t 
 	/* If no other node runs the DLM, no peer will fence this node. Exit to force a reboot. */
 	if (nr == 1)
 		fatal_error(cluster, reason);
-	fence_victims(&view, local, BIT(index), reason);
+	fence_victims_if_first_survivor(&view, local, BIT(index), reason);
 }

@@ -203,13 +203,13 @@ static void local_set_link(unsigned int link, const struct link_addr *addr)
 	if (!link_addr_equal(addr, &local.addr[link])) {
 		ping_socket_close(&sockets[link]);
 		if (!link && local.addr[0].family)
-			failover_address_release(&local.addr[0]);
+			failover_del_loopback_address(&local.addr[0]);
 		local.addr[link] = *addr;
 	}
 	if (!addr->family)
 		return;
 	if (!link)
-		failover_address_hold(addr);
+		failover_add_loopback_address(addr);
 	if (local.addr[0].family == AF_INET)
 		failover_relax_rp_filter(addr);
 	/* Opening the socket fails while no interface has the address; the next refresh retries. */

@@ -147,7 +147,7 @@ void failover_route_clear(const struct link_addr *peer)
 	change_rule(RTM_DELRULE, 0, peer);
 }
 
-static int request_neighbour(int type, const char *interface, const struct link_addr *addr)
+static int send_neighbour_request(int type, const char *interface, const struct link_addr *addr)
 {
 	struct ndmsg neighbour = {
 		.ndm_family = addr->family,
@@ -171,8 +171,8 @@ void failover_drop_queued(const struct link_addr *local, const struct link_addr 
 	struct link_interface interface;
 
 	if (link_interface_find(&interface, local) &&
-	    request_neighbour(RTM_GETNEIGH, interface.name, peer) == NUD_INCOMPLETE)
-		request_neighbour(RTM_DELNEIGH, interface.name, peer);
+	    send_neighbour_request(RTM_GETNEIGH, interface.name, peer) == NUD_INCOMPLETE)
+		send_neighbour_request(RTM_DELNEIGH, interface.name, peer);
 }
 
 /*
@@ -200,7 +200,7 @@ static int change_loopback_address(int type, int flags, const struct link_addr *
 	return rtnl_msg_send(msg);
 }
 
-void failover_address_hold(const struct link_addr *addr)
+void failover_add_loopback_address(const struct link_addr *addr)
 {
 	struct link_interface interface;
 
@@ -208,7 +208,7 @@ void failover_address_hold(const struct link_addr *addr)
 		change_loopback_address(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, addr);
 }
 
-void failover_address_release(const struct link_addr *addr)
+void failover_del_loopback_address(const struct link_addr *addr)
 {
 	change_loopback_address(RTM_DELADDR, 0, addr);
 }

@@ -21,8 +21,8 @@ void failover_drop_queued(const struct link_addr *local, const struct link_addr 
  * Copy the local address @addr to the loopback interface, so that the DLM's connections survive
  * "ifdown". Does nothing unless another interface has the address.
  */
-void failover_address_hold(const struct link_addr *addr);
-void failover_address_release(const struct link_addr *addr);
+void failover_add_loopback_address(const struct link_addr *addr);
+void failover_del_loopback_address(const struct link_addr *addr);
 
 /* Let the interface with the address @addr accept packets whose replies leave by another link. */
 void failover_relax_rp_filter(const struct link_addr *addr);

@@ -65,7 +65,8 @@ static void record_worst_stall(enum stall stall)
 		current.stall = stall;
 }
 
-static bool io_is_hung(struct io_progress *io, uint64_t completed, bool pending, uint64_t now)
+static bool io_update_and_test_hung(struct io_progress *io, uint64_t completed, bool pending,
+				    uint64_t now)
 {
 	if (!pending)
 		io->pending_since_ms = 0;
@@ -167,14 +168,14 @@ static void sample_disk(struct disk_state *disk, const char *gfs2)
 
 	if (!disk_get_activity(makedev(disk->major, disk->minor), &counters))
 		return;
-	hung = io_is_hung(&disk->io[READS], counters.reads_completed,
-			  counters.reads_in_flight, now);
-	hung |= io_is_hung(&disk->io[WRITES], counters.writes_completed,
-			   counters.writes_in_flight, now);
+	hung = io_update_and_test_hung(&disk->io[READS], counters.reads_completed,
+				       counters.reads_in_flight, now);
+	hung |= io_update_and_test_hung(&disk->io[WRITES], counters.writes_completed,
+					counters.writes_in_flight, now);
 	/* The counters omit I/O that multipath has queued, so also check for a hung log flush. */
-	hung |= io_is_hung(&disk->io[LOG_FLUSH],
-			   counters.reads_completed + counters.writes_completed,
-			   gfs2 && gfs2_log_is_locked(gfs2), now);
+	hung |= io_update_and_test_hung(&disk->io[LOG_FLUSH],
+					counters.reads_completed + counters.writes_completed,
+					gfs2 && gfs2_log_is_locked(gfs2), now);
 	/*
 	 * Reads and data writes that are queued for lack of a usable path appear in no counter. So
 	 * treat a blocked or missing path as a hang, even if no request is known to be waiting.

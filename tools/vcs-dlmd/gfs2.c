@@ -79,7 +79,7 @@ static int gfs2_read_status(const char *cluster, const char *ls_name, const char
 	return line ? (int)strtoul(line + strlen(name), NULL, 10) : -1;
 }
 
-bool gfs2_is_ready(const char *cluster, const char *ls_name)
+bool gfs2_is_ready_to_replay(const char *cluster, const char *ls_name)
 {
 	return gfs2_read_status(cluster, ls_name, "Journal Checked:") > 0;
 }
@@ -181,10 +181,11 @@ bool gfs2_waits_for_replay(const char *cluster, const char *ls_name)
 
 bool gfs2_mount_is_blocked(const char *cluster, const char *ls_name)
 {
-	return gfs2_waits_for_replay(cluster, ls_name) && !gfs2_is_ready(cluster, ls_name);
+	return gfs2_waits_for_replay(cluster, ls_name) &&
+	       !gfs2_is_ready_to_replay(cluster, ls_name);
 }
 
-enum gfs2_lock_state gfs2_poll_block_state(const char *cluster, const char *ls_name)
+enum gfs2_lock_state gfs2_poll_and_unblock_if_withdrawn(const char *cluster, const char *ls_name)
 {
 	char blocked = gfs2_read_flag(cluster, ls_name, "lock_module/block");
 	char withdrawn = gfs2_read_flag(cluster, ls_name, "withdraw");
@@ -195,8 +196,8 @@ enum gfs2_lock_state gfs2_poll_block_state(const char *cluster, const char *ls_n
 	/* A mount that has no journal ID yet will soon block locking, so report it as blocked. */
 	if (gfs2_read_status(cluster, ls_name, "No Journal ID:") > 0)
 		return GFS2_LOCKS_BLOCKED;
-	return gfs2_is_ready(cluster, ls_name) && withdrawn == '0' ? GFS2_LOCKS_RECOVERED :
-								     GFS2_LOCKS_UNBLOCKED;
+	return gfs2_is_ready_to_replay(cluster, ls_name) && withdrawn == '0' ?
+	       GFS2_LOCKS_RECOVERED : GFS2_LOCKS_UNBLOCKED;
 }
 
 int gfs2_get_jid(const char *cluster, const char *ls_name)
@@ -232,7 +233,7 @@ bool gfs2_start_replay(const char *cluster, const char *ls_name, uint32_t jid)
 	/*
 	 * Refuse the replay on a spectator mount, which maps every journal ID to the first journal.
 	 */
-	if (!gfs2_is_ready(cluster, ls_name) || gfs2_is_spectator(cluster, ls_name))
+	if (!gfs2_is_ready_to_replay(cluster, ls_name) || gfs2_is_spectator(cluster, ls_name))
 		return false;
 	snprintf(dir, sizeof(dir), GFS2 "/lock_module", cluster, ls_name);
 	return sysfs_write_int(jid, dir, "recover") || errno == EBUSY;

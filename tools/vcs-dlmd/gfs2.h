@@ -47,7 +47,7 @@ enum gfs2_lock_state {
  * Return whether GFS2 blocks lock requests, as it does until the journals of failed nodes have been
  * replayed. As a side effect, unblock a withdrawn filesystem, which would stay blocked forever.
  */
-enum gfs2_lock_state gfs2_poll_block_state(const char *cluster, const char *ls_name);
+enum gfs2_lock_state gfs2_poll_and_unblock_if_withdrawn(const char *cluster, const char *ls_name);
 /*
  * Return true if a mount is stuck because the DLM stopped before the mount had acquired a journal.
  * GFS2 then blocks locking until the journals of failed nodes are replayed, but needs a journal of
@@ -66,7 +66,7 @@ void gfs2_thaw_glocks(const char *cluster, const char *ls_name);
 /* Make GFS2 block lock requests. Returns false on failure; GFS2 may then continue locking. */
 bool gfs2_block(const char *cluster, const char *ls_name);
 /* Return true if GFS2 has acquired its own journal and can replay the journals of other nodes. */
-bool gfs2_is_ready(const char *cluster, const char *ls_name);
+bool gfs2_is_ready_to_replay(const char *cluster, const char *ls_name);
 /* Return true if the mount is complete and read-write, so that it can replay a dirty journal. */
 bool gfs2_is_writable(const char *cluster, const char *ls_name);
 /* Return the filesystem's block device, or 0 if there is no GFS2 filesystem. */

@@ -166,7 +166,7 @@ static bool find_next_log_header(struct replay_ctx *ctx, uint32_t blk, uint32_t 
 
 /*
  * Find the most recent log header by binary search. The journal is circular: sequence numbers rise
- * from block 0 to the head, and the headers after the head are older than the one at block 0.
+ * from block 0 to the head, and the headers after the head are older than all headers before it.
  */
 static const char *find_log_head(struct replay_ctx *ctx)
 {

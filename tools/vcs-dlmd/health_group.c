@@ -72,7 +72,7 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static unsigned int users;		/* number of local lockspaces */
 /* @users has dropped to 0, so the thread must leave the group before it joins again */
 static bool rejoin_needed;
-static int join_status = -EAGAIN;	/* see health_group_join_status() */
+static int join_status = -EAGAIN;	/* see health_group_admission_status() */
 static bool is_member;
 
 static const char *cluster;
@@ -96,9 +96,7 @@ static uint64_t last_report_ms;
 static struct vcs_recovery_id recovery;	/* the latest recovery */
 static uint64_t unreported;		/* members that have not reported in this recovery */
 static uint64_t finished_ms;		/* when the recovery finished */
-/*
- * the resets that are pending now; local_report.resets_pending holds the value that was last sent
- */
+/* the resets that are pending now; local_report.resets_pending is the value last sent */
 static uint64_t resets_pending;
 
 /*
@@ -190,7 +188,7 @@ static void update_absent_nodes(const struct vcs_change *change)
 static void on_start(struct vcs_listener *l, const struct vcs_change *change, void *arg)
 {
 	static struct link old[GROUP_NODES_MAX];
-	bool after_handover = !nr_links && !health_group_join_status();
+	bool after_handover = !nr_links && !health_group_admission_status();
 	size_t i;
 
 	(void)l;
@@ -225,7 +223,7 @@ static void log_admission_failure(void)
 		if (reports[local].broken & BIT(i))
 			log_kmsg_error("cannot mount: TCP port %d of node %u (%s): %s",
 				       REACH_PORT, links[i].nodeid, links[i].host,
-				       link_probe_error(&links[i]));
+				       link_describe_probe_error(&links[i]));
 		else if (reports[i].broken & BIT(local))
 			log_kmsg_error("cannot mount: node %u cannot connect to TCP port %d of %s",
 				       links[i].nodeid, REACH_PORT, links[local].host);
@@ -388,7 +386,7 @@ static void on_ended(struct vcs_listener *l, int error, void *arg)
 	is_rejected = error != -ECONNABORTED;
 	if (!is_rejected)
 		set_join_status(error);
-	else if (health_group_join_status())
+	else if (health_group_admission_status())
 		fail_waiting_mounts(error, vcs_listener_error(l)->text);
 }
 
@@ -499,7 +497,7 @@ static void probe_peers_in_recovery(void)
 {
 	struct reference_nodes none = { .nr = 0 };
 
-	if (health_group_join_status()) {
+	if (health_group_admission_status()) {
 		links_probe(links, nr_links, local, &none, true);
 		return;
 	}
@@ -579,7 +577,7 @@ static void note_missing_daemon(const struct group_member *member, void *nodeid)
 
 static bool admission_is_pending(void)
 {
-	return health_group_join_status() == -EAGAIN;
+	return health_group_admission_status() == -EAGAIN;
 }
 
 /*
@@ -588,7 +586,7 @@ static bool admission_is_pending(void)
  * daemon to rejoin and reset the connection. Returns false if the caller must poll, because no
  * group message will trigger another attempt.
  */
-static bool try_admission(void)
+static bool try_admit_local_node(void)
 {
 	uint32_t missing = 0;
 	int err;
@@ -703,9 +701,7 @@ static bool check_links(struct health_report *own)
 	for (i = 0; i < nr_links; i++)
 		was_broken |= !!links[i].fault;
 	evict_find_reference_nodes(links, nr_links, &ref_nodes);
-	/*
-	 * If a link is already broken, an eviction may follow, so use the slower, thorough probe.
-	 */
+	/* If a link is already broken, an eviction may follow, so probe thoroughly. */
 	links_probe(links, nr_links, local, &ref_nodes, was_broken);
 	/* Process group events first: a peer that did not reply may have left or failed. */
 	dispatch_group();
@@ -853,7 +849,7 @@ static bool run_between_recoveries(void)
 {
 	bool is_done = continue_conn_resets();
 
-	is_done &= try_admission();
+	is_done &= try_admit_local_node();
 	if (now_ms() >= next_check_ms) {
 		run_health_check();
 		next_check_ms = now_ms() + CHECK_MS;
@@ -925,7 +921,7 @@ void health_group_put(void)
 	} while (leaving);
 }
 
-int health_group_join_status(void)
+int health_group_admission_status(void)
 {
 	int ret;
 
@@ -941,7 +937,7 @@ int health_group_join_status(void)
  */
 void health_group_save_or_restore(struct handover *h)
 {
-	bool admitted = !health_group_join_status();
+	bool admitted = !health_group_admission_status();
 
 	SAVE_OR_RESTORE(h, admitted);
 	if (!h->saving && admitted)

@@ -31,7 +31,7 @@ void health_group_put(void);
  * -ECONNABORTED after an eviction. Any other error means that admission has failed; the reason has
  * been logged.
  */
-int health_group_join_status(void);
+int health_group_admission_status(void);
 void health_group_save_or_restore(struct handover *h);
 
 #endif

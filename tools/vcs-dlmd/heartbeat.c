@@ -80,9 +80,7 @@ static const char *heartbeat_write(const struct heartbeat_disk *entry, struct di
 
 	if (!disk->read(disk, HEARTBEAT_OFFSET, &block, sizeof(block)))
 		return "cannot read the disk";
-	/*
-	 * While the read was blocked, the filesystem may have been unmounted and the disk reused.
-	 */
+	/* During the read, the filesystem may have been unmounted and the disk reused. */
 	if (!heartbeat_disk_is_mounted(entry))
 		return NULL;
 	if (!heartbeat_block_update(&block, local_nodeid, random))

@@ -65,7 +65,7 @@ static void journal_send_request(struct journal *journal)
 			 journal->ls_name);
 }
 
-bool journal_request_replay(struct journal *journal, size_t nr_members)
+bool journal_request_and_poll_replay(struct journal *journal, size_t nr_members)
 {
 	uint64_t all = nr_members < VCS_GROUP_MEMBERS_MAX ? (1ull << nr_members) - 1 : UINT64_MAX;
 
@@ -230,7 +230,7 @@ static const char *orphans_replay_on_disk(const struct orphans *orphans)
 	return error;
 }
 
-bool orphans_query_jids(struct orphans *orphans)
+bool orphans_request_and_poll_jids(struct orphans *orphans)
 {
 	orphans->jids_requested = true;
 	return !orphans->nr_unreported;
@@ -361,7 +361,7 @@ bool orphans_send_pending(struct orphans *orphans)
 	 */
 	if (gfs2_in_remote_withdraw(orphans->cluster, orphans->ls_name))
 		fatal_error(orphans->ls_name, concurrent_replay_text);
-	msg.ready = gfs2_is_ready(orphans->cluster, orphans->ls_name);
+	msg.ready = gfs2_is_ready_to_replay(orphans->cluster, orphans->ls_name);
 	orphans->jid_sent = orphans_send_msg(orphans, &msg);
 	return orphans->jid_sent;
 }

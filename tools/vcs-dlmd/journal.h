@@ -49,7 +49,7 @@ void journal_start_recovery(struct journal *journal, uint64_t recovery_seq);
  * mounting cannot serve it. Also returns true if all members are withdrawing; the next node to
  * mount then replays all journals.
  */
-bool journal_request_replay(struct journal *journal, size_t nr_members);
+bool journal_request_and_poll_replay(struct journal *journal, size_t nr_members);
 /* Return true if REQUEST_LIMIT replay requests were sent, and no other node has accepted any. */
 bool journal_request_timed_out(const struct journal *journal);
 /* Record the journals that the local GFS2 has replayed, and those that it has skipped. */
@@ -133,7 +133,7 @@ struct orphans {
 bool orphans_read_journal_count(struct orphans *orphans);
 void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *change);
 /* Request the journal IDs of all members. Returns true once all have arrived. */
-bool orphans_query_jids(struct orphans *orphans);
+bool orphans_request_and_poll_jids(struct orphans *orphans);
 /*
  * Return true if this node has not yet tried to replay the orphaned journals in this recovery, and
  * either needs the replay itself or was asked for it by another member.

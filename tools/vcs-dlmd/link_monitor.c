@@ -73,7 +73,7 @@ void links_probe(struct link *links, size_t nr, size_t local, struct reference_n
 	links_test_connect(links, nr, local, to_try);
 }
 
-const char *link_probe_error(const struct link *link)
+const char *link_describe_probe_error(const struct link *link)
 {
 	if (link_has_severe_loss(link))
 		return "heavy packet loss: check the cables, switch ports and network cards";
@@ -102,7 +102,7 @@ static int dump_conns(const struct link *links, size_t nr_links)
 }
 
 /* Return true if a connection on @link is stalled, or if a needed connection is missing. */
-static bool link_is_stuck(const struct link *link, int nr_conns)
+static bool link_is_stalled_or_unconnected(const struct link *link, int nr_conns)
 {
 	bool can_send = false;
 	int j;
@@ -134,7 +134,7 @@ uint64_t links_find_stalled(struct link *links, size_t nr)
 	for (i = 0; i < nr; i++) {
 		if (links[i].addr_is_stale)
 			continue;
-		if (link_is_stuck(&links[i], nr_conns))
+		if (link_is_stalled_or_unconnected(&links[i], nr_conns))
 			stalled |= BIT(i);
 		else
 			links[i].missed = 0;
@@ -161,7 +161,7 @@ static const char *link_diagnose_stall(struct link *link, int nr_conns)
 		 * segments.
 		 */
 		if (link->reach == REACH_SMALL)
-			return link_probe_error(link);
+			return link_describe_probe_error(link);
 		link->zero_window = conns[j].zero_window;
 		if (link->zero_window)
 			return "the DLM on that node is not reading its messages";
@@ -243,7 +243,7 @@ void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_
 		if (link == &links[local] || link->addr_is_stale)
 			continue;
 		link->zero_window = false;
-		reason = link->reach == REACH_NONE ? link_probe_error(link) :
+		reason = link->reach == REACH_NONE ? link_describe_probe_error(link) :
 						     link_diagnose_stall(link, nr_conns);
 		link->delayed_by_loss = severe &&
 					(reason || link_is_retransmitting(link, nr_conns));
@@ -252,8 +252,8 @@ void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_
 		 * every link with severe loss as broken while any such link delays the DLM.
 		 */
 		link_update_state(link, link->delayed_by_loss || (severe && loss_delays_dlm) ?
-					link_probe_error(link) : reason);
-		if (reason || !link_is_stuck(link, nr_conns))
+					link_describe_probe_error(link) : reason);
+		if (reason || !link_is_stalled_or_unconnected(link, nr_conns))
 			link->missed = 0;
 		else if (link_note_missing_conn(link))
 			token_request(&link->token);
@@ -334,7 +334,7 @@ void links_reconnect(struct link *links, size_t nr, size_t local)
 	int nr_conns;
 
 	for (link = links; link < links + nr; link++) {
-		if (!token_use(&link->token, now_ms()))
+		if (!token_try_use(&link->token, now_ms()))
 			continue;
 		link->token_used = true;
 		/*
@@ -342,8 +342,8 @@ void links_reconnect(struct link *links, size_t nr, size_t local)
 		 * link.
 		 */
 		nr_conns = dump_conns(links, nr);
-		if (link_is_stuck(link, nr_conns) && !link_reset_conns(link, nr_conns) &&
-		    link_conn_is_missing(link))
+		if (link_is_stalled_or_unconnected(link, nr_conns) &&
+		    !link_reset_conns(link, nr_conns) && link_conn_is_missing(link))
 			peers[nr_peers++] = link->addr;
 	}
 	if (nr_peers)

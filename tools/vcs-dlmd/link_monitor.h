@@ -57,7 +57,7 @@ static inline void token_start_recovery(struct reset_token *token)
 }
 
 /* Use the token if it has been granted. Returns true if the caller may now reset connections. */
-static inline bool token_use(struct reset_token *token, uint64_t now_ms)
+static inline bool token_try_use(struct reset_token *token, uint64_t now_ms)
 {
 	if (token->state != TOKEN_GRANTED)
 		return false;
@@ -106,7 +106,7 @@ void links_probe(struct link *links, size_t nr, size_t local, struct reference_n
 /* Return true if the link loses so many packets that TCP spends most of its time in timeouts. */
 bool link_has_severe_loss(const struct link *link);
 /* Describe why the last probe of the link failed. */
-const char *link_probe_error(const struct link *link);
+const char *link_describe_probe_error(const struct link *link);
 /* Return the peers to which a DLM connection is stalled, retransmitting or missing. */
 uint64_t links_find_stalled(struct link *links, size_t nr);
 /*

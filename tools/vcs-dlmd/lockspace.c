@@ -73,7 +73,7 @@ bool lockspaces_have_group_member(uint64_t incarnation)
  * No new mount can race with the reset: the kernel creates no lockspace while it waits for the
  * daemon to complete the leave of @ls.
  */
-static void ls_reset_stopped_peers(const struct lockspace *ls)
+static void ls_reset_stopped_peers_if_last(const struct lockspace *ls)
 {
 	bool is_last;
 
@@ -101,7 +101,7 @@ static void *ls_thread(void *arg)
 		health_group_put();
 	} else {
 		err = ls_run(ls);
-		ls_reset_stopped_peers(ls);
+		ls_reset_stopped_peers_if_last(ls);
 		comms_sync();
 	}
 	disk_check_remove(&ls->disk);
@@ -113,7 +113,7 @@ static void *ls_thread(void *arg)
 	pthread_mutex_lock(&lockspaces_lock);
 	vanished = !err && !ls->leave_requested;
 	if (!vanished)
-		dlm_ls_event_done(ls->name, err);
+		dlm_ls_write_event_done(ls->name, err);
 	plock_sync_destroy(&ls->plocks);
 	for (pos = &lockspaces; *pos != ls; pos = &(*pos)->next)
 		;
@@ -199,7 +199,7 @@ static bool ls_create_locked(const char *name)
 static void ls_join_locked(const char *name)
 {
 	if (!ls_find_locked(name) && !ls_create_locked(name))
-		dlm_ls_event_done(name, -ENOMEM);
+		dlm_ls_write_event_done(name, -ENOMEM);
 }
 
 void lockspace_join(const char *name)
@@ -235,7 +235,7 @@ void lockspace_note_withdrawal(const char *name)
 	gfs2_ack_withdraw(cluster, name);
 }
 
-void lockspace_replay_done(const char *name, uint32_t jid, bool success)
+void lockspace_note_replay_result(const char *name, uint32_t jid, bool success)
 {
 	struct lockspace *ls;
 
@@ -457,7 +457,7 @@ static void finish_unmount(const char *name, void *arg)
 	if (dlm_ls_is_new(name))
 		return;
 	log_text(LOG_NOTICE, "%s: waiting for the unmount to finish", name);
-	dlm_ls_event_done(name, 0);
+	dlm_ls_write_event_done(name, 0);
 	while (dlm_ls_exists(name) && !dlm_ls_is_new(name))
 		poll(NULL, 0, RETRY_MS);
 }

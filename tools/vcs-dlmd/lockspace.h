@@ -28,7 +28,7 @@ void lockspace_leave(const char *name);
 /* Record and acknowledge a GFS2 withdrawal. GFS2 leaves the lockspace once its I/O has ended. */
 void lockspace_note_withdrawal(const char *name);
 /* Record the result of an attempt by the local GFS2 to replay journal @jid. */
-void lockspace_replay_done(const char *name, uint32_t jid, bool success);
+void lockspace_note_replay_result(const char *name, uint32_t jid, bool success);
 /* Return true if the DLM needs the address of @incarnation for any lockspace. */
 bool lockspaces_need_node_addr(uint64_t incarnation);
 /* Return true if @incarnation is a member of any local lockspace, whether running or stopped. */

@@ -62,9 +62,7 @@ enum unblock_state {
 enum withdraw_state {
 	WITHDRAW_NONE,
 	WITHDRAW_STARTED,	/* GFS2 has reported the withdrawal */
-	/*
-	 * this node has left as a failed member, and the other members have finished their recovery
-	 */
+	/* this node has left as a failed member, and the others have finished their recovery */
 	WITHDRAW_RECOVERED,
 };
 
@@ -83,7 +81,7 @@ struct lockspace {
 	uint64_t replayed_jids;		/* bitmap of journals that GFS2 has replayed */
 	uint64_t skipped_jids;
 	struct member_list member_list;
-	enum stall stall;		/* see ls_check_replay_stall() */
+	enum stall stall;		/* see ls_update_replay_stall() */
 	struct journal_map journal_map;	/* only .entries needs the lock */
 
 	struct vcs_listener *listener;
@@ -106,7 +104,7 @@ struct lockspace {
 	bool has_resumed;
 	/*
 	 * GFS2 may lose track of a journal that needs a replay in this recovery; see
-	 * ls_check_control_lock()
+	 * ls_check_control_lock_loss()
 	 */
 	bool may_forget_journal;
 	bool will_miss_failure;		/* the DLM will not report a failed member to GFS2 */
@@ -115,7 +113,7 @@ struct lockspace {
 	int poll_ms;
 	uint64_t queried_until_ms;	/* other DLMs may send status queries until this time */
 	uint64_t started_ms;		/* when the latest recovery started */
-	uint64_t check_at_ms;		/* time of the next ls_check_gfs2_hangs() */
+	uint64_t check_at_ms;		/* time of the next ls_handle_gfs2_hangs() */
 	pid_t replay_worker;		/* see replay_is_in_progress() */
 	unsigned int withdrawn_ms;	/* duration of the withdrawal, excluding recoveries */
 };

@@ -70,7 +70,7 @@ static int ls_wait_for_admission(struct lockspace *ls)
 	uint64_t log_at_ms = now_ms() + SLOW_MOUNT_MS;
 	int ret;
 
-	while ((ret = health_group_join_status()) == -EAGAIN) {
+	while ((ret = health_group_admission_status()) == -EAGAIN) {
 		if (now_ms() >= log_at_ms) {
 			log_at_ms = UINT64_MAX;
 			log_kmsg_error("%s: the mount is waiting for the other nodes: %s", ls->name,
@@ -81,9 +81,7 @@ static int ls_wait_for_admission(struct lockspace *ls)
 	return ret;
 }
 
-/*
- * Verify that the disk is not a copy (safety.rst, D4). Returns 0, or an error that fails the mount.
- */
+/* Check that the disk is not a copy (safety.rst, D4). Returns 0, or an error to fail the mount. */
 static int ls_check_disk(struct lockspace *ls)
 {
 	/* One disk is checked at a time. The other mounts sleep here instead of polling. */
@@ -98,7 +96,7 @@ static int ls_check_disk(struct lockspace *ls)
 		pthread_mutex_lock(&queue);
 		ls_set_waiting(ls, false);
 	}
-	while ((ret = health_group_join_status() ?: disk_check_poll(&ls->disk)) == -EAGAIN)
+	while ((ret = health_group_admission_status() ?: disk_check_poll(&ls->disk)) == -EAGAIN)
 		ls_wait(ls, POLL_MIN_MS);
 	if (!ls->disk.device)
 		return ret;
@@ -139,7 +137,7 @@ int ls_join_group(struct lockspace *ls)
 		ret = ls_wait_for_admission(ls);
 		if (ret)
 			return ret;
-		while (is_transient_error(ret = nodelist_check(ls->cluster, ls->name)))
+		while (is_transient_error(ret = nodelist_check_and_record(ls->cluster, ls->name)))
 			ls_wait(ls, RETRY_MS);
 		if (ret)
 			return ret;
@@ -248,12 +246,16 @@ static void ls_leave(struct lockspace *ls)
 	ls_wait_for_peers_to_stop(ls);
 }
 
-static bool ls_may_leave(struct lockspace *ls)
+/*
+ * Return true if this node may leave the lockspace now. A withdrawing node that cannot leave as a
+ * failed member first asks the other members to replay its journal.
+ */
+static bool ls_prepare_to_leave(struct lockspace *ls)
 {
 	if (ls->withdraw == WITHDRAW_NONE || ls->member_list.nr_members == 1)
 		return true;
 	return ls_can_leave_as_failed(ls) ||
-	       journal_request_replay(&ls->journal, ls->member_list.nr_members);
+	       journal_request_and_poll_replay(&ls->journal, ls->member_list.nr_members);
 }
 
 static int ms_until(uint64_t at_ms)
@@ -315,7 +317,7 @@ int ls_run(struct lockspace *ls)
 		bool all_sent;
 
 		leaving = ls_process_uevents(ls);
-		if (leaving && ls_may_leave(ls))
+		if (leaving && ls_prepare_to_leave(ls))
 			break;
 		ret = vcs_listener_dispatch(ls->listener);
 		if (ret && !is_transient_error(ret))

@@ -99,7 +99,7 @@ static void process_uevents(int fd)
 		.join = lockspace_join,
 		.leave = lockspace_leave,
 		.withdraw = lockspace_note_withdrawal,
-		.replay_done = lockspace_replay_done,
+		.replay_done = lockspace_note_replay_result,
 	};
 	bool lost = false;
 

@@ -149,7 +149,7 @@ static void ls_start_dlm(struct lockspace *ls)
 	 * so that a later daemon cannot complete it a second time.
 	 */
 	if (!before.nr)
-		dlm_ls_event_done(ls->name, 0);
+		dlm_ls_write_event_done(ls->name, 0);
 }
 
 /*
@@ -182,7 +182,7 @@ static bool ls_replay_orphans(struct lockspace *ls)
 
 	if (!is_due && ls->unblock != UNBLOCK_UNDECIDED)
 		return true;
-	if (!orphans_query_jids(&ls->orphans))
+	if (!orphans_request_and_poll_jids(&ls->orphans))
 		return false;
 	/*
 	 * If this mount is blocked and no member's GFS2 can replay the journals, the daemon must
@@ -255,7 +255,7 @@ static void copy_member_array(struct vcs_group_member *to, const struct vcs_grou
  * without the replay, or in the middle of it. So the daemon replays the journals, and also waits
  * for a replay that the local GFS2 has begun.
  */
-static void ls_check_control_lock(struct lockspace *ls, const struct vcs_change *change)
+static void ls_check_control_lock_loss(struct lockspace *ls, const struct vcs_change *change)
 {
 	size_t nr_kept = member_list_count_kept(&ls->member_list, change);
 
@@ -290,7 +290,7 @@ static void on_start(struct vcs_listener *listener, const struct vcs_change *cha
 		 */
 		m->withdrawn = false;
 	}
-	ls_check_control_lock(ls, change);
+	ls_check_control_lock_loss(ls, change);
 	plock_sync_start_recovery(&ls->plocks, change);
 	journal_start_recovery(&ls->journal, change->id.seq);
 	if (ls->orphans.seen_failure && gfs2_mount_is_blocked(ls->cluster, ls->name))
@@ -410,7 +410,7 @@ static void ls_try_complete_recovery(struct lockspace *ls)
 }
 
 /* Check whether GFS2 still waits for a journal replay, and unblock it if the replay is done. */
-static void ls_check_journal_wait(struct lockspace *ls)
+static void ls_update_journal_wait(struct lockspace *ls)
 {
 	bool blocked = ls->state == LS_WAIT_JOURNALS;
 	enum gfs2_lock_state locks;
@@ -421,7 +421,7 @@ static void ls_check_journal_wait(struct lockspace *ls)
 		gfs2_unblock(ls->cluster, ls->name);
 	}
 	if (blocked) {
-		locks = gfs2_poll_block_state(ls->cluster, ls->name);
+		locks = gfs2_poll_and_unblock_if_withdrawn(ls->cluster, ls->name);
 		blocked = locks == GFS2_LOCKS_BLOCKED;
 		ls->journal.recovered = locks == GFS2_LOCKS_RECOVERED;
 		ls->has_resumed |= ls->journal.recovered;
@@ -470,7 +470,7 @@ static void ls_sample_replay(struct lockspace *ls, const struct disk_activity *d
 	stall_note_sample(&ls->monitor, &sample);
 }
 
-static void ls_check_replay_stall(struct lockspace *ls)
+static void ls_update_replay_stall(struct lockspace *ls)
 {
 	/*
 	 * On Linux 6.12, a freeze that overlaps a journal recovery on the same node can spin in the
@@ -485,7 +485,7 @@ static void ls_check_replay_stall(struct lockspace *ls)
 	enum stall stall;
 
 	/* Skip a disk without I/O statistics, which would seem idle during a replay. */
-	if (may_stall && gfs2_is_ready(ls->cluster, ls->name) &&
+	if (may_stall && gfs2_is_ready_to_replay(ls->cluster, ls->name) &&
 	    disk_get_activity(ls->plocks.device, &disk) && disk.reads_completed)
 		ls_sample_replay(ls, &disk);
 	else
@@ -503,7 +503,7 @@ static void ls_check_replay_stall(struct lockspace *ls)
 }
 
 /* Handle two hangs that GFS2 does not report: a glock that stays frozen, and a stuck withdrawal. */
-static void ls_check_gfs2_hangs(struct lockspace *ls)
+static void ls_handle_gfs2_hangs(struct lockspace *ls)
 {
 	if (!ls_gfs2_is_unblocked(ls) || now_ms() < ls->check_at_ms)
 		return;
@@ -526,10 +526,10 @@ bool ls_advance_recovery(struct lockspace *ls, bool leaving)
 	ls_try_start_dlm(ls);
 	ls_replay_for_peer(ls);
 	ls_forget_departed(ls);
-	ls_check_journal_wait(ls);
-	ls_check_replay_stall(ls);
+	ls_update_journal_wait(ls);
+	ls_update_replay_stall(ls);
 	if (!leaving)
-		ls_check_gfs2_hangs(ls);
+		ls_handle_gfs2_hangs(ls);
 	all_sent = plock_sync_send_pending(&ls->plocks);
 	all_sent &= journal_send_pending(&ls->journal);
 	all_sent &= orphans_send_pending(&ls->orphans);

@@ -13,7 +13,7 @@
 /* Logs the errors in @section now, so that they can be fixed before a node has to be fenced. */
 static void log_section_problems(const struct fenced *f, const struct section *section, char *last)
 {
-	struct target *target = config_target(f->config, section->cluster, section->nodeid);
+	struct target *target = config_build_target(f->config, section->cluster, section->nodeid);
 	char reason[CONFIG_ERROR_MAX];
 	size_t i;
 
@@ -64,8 +64,8 @@ struct target *fenced_load_target(const struct fenced *f, const char *cluster, u
 	struct config *config = config_load(f->path, error);
 	struct target *target = NULL;
 
-	if (config && config_serves(config, cluster))
-		target = config_target(config, cluster, nodeid);
+	if (config && config_serves_cluster(config, cluster))
+		target = config_build_target(config, cluster, nodeid);
 	config_free(config);
 	return target;
 }

@@ -253,7 +253,7 @@ static void import_clearance(const char *cluster, uint32_t sender, uint32_t node
 {
 	bool was_distrusted = distrust_lookup(cluster, nodeid, device);
 
-	distrust_clear(cluster, nodeid, device, incarnation);
+	distrust_grant_clearance(cluster, nodeid, device, incarnation);
 	if (was_distrusted && !distrust_lookup(cluster, nodeid, device))
 		log_text(LOG_NOTICE,
 			 "%s: node %u: the fence device %s (plug %s) is trusted again: according to node %u, it has passed a fence test",

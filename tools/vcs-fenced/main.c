@@ -72,7 +72,7 @@ static bool node_is_selected(const struct test_targets *list, const char *cluste
 	uint32_t number;
 	size_t len;
 
-	if (!list->node || text_number(list->node, nodeid, nodeid, &number))
+	if (!list->node || text_parse_u32(list->node, nodeid, nodeid, &number))
 		return true;
 	read_node_name(list, cluster, nodeid, name);
 	len = strlen(list->node);
@@ -107,7 +107,7 @@ static void add_test_target(struct test_targets *list, const char *cluster, uint
 
 	if (!node_is_selected(list, cluster, nodeid))
 		return;
-	target = config_target(list->config, cluster, nodeid);
+	target = config_build_target(list->config, cluster, nodeid);
 	if (!target)
 		return;
 	if (target->duplicate_nodeid)
@@ -149,7 +149,7 @@ static void add_test_targets_from_file(struct test_targets *list, const char *pa
 
 	snprintf(file.cluster, sizeof(file.cluster), "%.*s", (int)(strlen(name) - strlen(".conf")),
 		 name);
-	if (!config_serves(list->config, file.cluster))
+	if (!config_serves_cluster(list->config, file.cluster))
 		return;
 	file.ini.file = fopen(path, "re");
 	if (!file.ini.file)
@@ -178,8 +178,8 @@ static void add_test_targets_from_dir(struct test_targets *list)
 /* Warns if a node without a [node N] section could not be fenced by the [default] device. */
 static void warn_if_default_cannot_fence(const struct config *config)
 {
-	struct target *target = config_target(config, NULL, 0);
-	struct target *other = config_target(config, NULL, UINT32_MAX);
+	struct target *target = config_build_target(config, NULL, 0);
+	struct target *other = config_build_target(config, NULL, UINT32_MAX);
 
 	if (target && !other)
 		printf("other nodes: cannot be fenced without a [node N] section and a plug\n");

@@ -376,7 +376,7 @@ static const char *reason_to_stay_off(struct fenced *f, const struct vcs_fence_r
 {
 	struct removal_search search = { .nodeid = req->nodeid };
 
-	if (declared_off_lookup(req->cluster, req->nodeid))
+	if (declared_off_is_recorded(req->cluster, req->nodeid))
 		return "an administrator has declared it powered off";
 	vcs_client_begin(f->client, VCS_CMD_GET_NODELIST);
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, req->cluster);
@@ -471,7 +471,7 @@ static void handle_request(struct fenced *f, const char *cluster, uint64_t reque
 		return;
 	config_error = load_config_for_cluster(f, cluster);
 	/* Leave the request unaccepted, because another daemon may serve this cluster. */
-	if (!config_serves(f->config, cluster)) {
+	if (!config_serves_cluster(f->config, cluster)) {
 		log_text(LOG_WARNING,
 			 "%s: node %u: not fenced by this daemon: clusters= in %s does not list %s",
 			 cluster, nodeid, f->path, cluster);
@@ -481,7 +481,7 @@ static void handle_request(struct fenced *f, const char *cluster, uint64_t reque
 		f->requests_deferred = true;
 		return;
 	}
-	target = config_target(f->config, cluster, nodeid);
+	target = config_build_target(f->config, cluster, nodeid);
 	ret = accept_request(f, cluster, request, target, &req);
 	if (!ret) {
 		fence_op_start(f, &req, target, config_error);

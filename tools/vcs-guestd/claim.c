@@ -43,7 +43,7 @@ bool claim_take_over(const char *cluster)
 	return false;
 }
 
-bool claim_is_possible(const char *cluster, char *error)
+bool claim_check_nodes_have_fix(const char *cluster, char *error)
 {
 	struct direct_io_state state;
 	int err = direct_io_query(cluster, &state);
@@ -87,7 +87,7 @@ static void claim_acquire(struct node *node, const char *cluster, bool keep)
 	bool was_member = claim.is_member;
 	int err;
 
-	if (claim_is_possible(cluster, node->direct_io_error)) {
+	if (claim_check_nodes_have_fix(cluster, node->direct_io_error)) {
 		node->self.direct_io_granted = was_member;
 	} else if (!keep) {
 		claim_release();

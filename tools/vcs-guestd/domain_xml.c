@@ -117,7 +117,7 @@ static bool check_disk_sources(const struct shared_mounts *shared, xmlDoc *doc, 
 }
 
 /* Rejects host TPMs, and guests with only shareable disks. */
-static bool check_devices(xmlDoc *doc, char *error)
+static bool check_devices_can_fail_over(xmlDoc *doc, char *error)
 {
 	char *tpm = xml_string(doc, HOST_TPM);
 	bool unlocked = xml_node(doc, UNLOCKED, 0), safe = !tpm && !unlocked;
@@ -133,11 +133,12 @@ static bool check_devices(xmlDoc *doc, char *error)
 	return safe;
 }
 
-bool disks_check(const struct shared_mounts *shared, const char *xml, const char **root,
-		 char *error)
+bool disks_check_can_fail_over(const struct shared_mounts *shared, const char *xml,
+			       const char **root, char *error)
 {
 	xmlDoc *doc = xml_parse(xml);
-	bool safe = check_disk_sources(shared, doc, root, error) && check_devices(doc, error);
+	bool safe = check_disk_sources(shared, doc, root, error) &&
+		    check_devices_can_fail_over(doc, error);
 
 	xmlFreeDoc(doc);
 	return safe;
@@ -152,7 +153,7 @@ bool disks_use_direct_io(const char *xml)
 	return direct;
 }
 
-bool disks_are_lost(const struct shared_mounts *shared, const char *xml)
+bool disks_use_failed_fs(const struct shared_mounts *shared, const char *xml)
 {
 	xmlDoc *doc = xml_parse(xml);
 	bool lost = false;
@@ -161,7 +162,7 @@ bool disks_are_lost(const struct shared_mounts *shared, const char *xml)
 	for (int i = 0; !lost && (source = xml_node(doc, WRITABLE_DISKS "//source", i)); i++) {
 		char *path = xml_string(source, "@file");
 
-		lost = path && shared_path_is_lost(shared, path);
+		lost = path && path_is_on_failed_fs(shared, path);
 		free(path);
 	}
 	xmlFreeDoc(doc);

@@ -34,12 +34,12 @@ char *xml_query(const char *text, const char *xpath);
  * Checks that another host can safely run the domain @xml. Sets @root, even on failure, to the
  * mount point of the first disk that is on shared storage, or to NULL if there is no such disk.
  */
-bool disks_check(const struct shared_mounts *shared, const char *xml, const char **root,
-		 char *error);
+bool disks_check_can_fail_over(const struct shared_mounts *shared, const char *xml,
+			       const char **root, char *error);
 /* Returns true if QEMU opens an image file of the domain with O_DIRECT, or if @xml is invalid. */
 bool disks_use_direct_io(const char *xml);
 /* Returns true if a writable disk is on a filesystem that has failed on this host. */
-bool disks_are_lost(const struct shared_mounts *shared, const char *xml);
+bool disks_use_failed_fs(const struct shared_mounts *shared, const char *xml);
 
 /* Returns true if a disk has a different image or backing chain in @xml than in @live. */
 bool disks_differ(const char *xml, const char *live);

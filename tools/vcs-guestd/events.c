@@ -90,7 +90,7 @@ void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, co
 
 	for (enum firmware_kind kind = 0; kind < FIRMWARE_KINDS; kind++) {
 		struct firmware_file *file = &firmware_files[slot][kind];
-		bool exists = firmware_path(shared, xml, kind, path);
+		bool exists = firmware_find_local_file(shared, xml, kind, path);
 
 		pthread_mutex_lock(&firmware_lock);
 		free(file->path);

@@ -150,7 +150,7 @@ bool shared_mounts_probe(struct shared_mounts *shared, char *error)
 	return healthy;
 }
 
-bool shared_path_is_lost(const struct shared_mounts *shared, const char *path)
+bool path_is_on_failed_fs(const struct shared_mounts *shared, const char *path)
 {
 	struct stat status;
 	int error = stat(path, &status) ? errno : 0;

@@ -43,8 +43,8 @@ static char *tpm_path(xmlDoc *doc)
 			  "concat('" SWTPM_DIRECTORY "/', /domain/uuid, '/tpm2/tpm2-00.permall')");
 }
 
-bool firmware_path(const struct shared_mounts *shared, const char *xml, enum firmware_kind kind,
-		   char *path)
+bool firmware_find_local_file(const struct shared_mounts *shared, const char *xml,
+			      enum firmware_kind kind, char *path)
 {
 	xmlDoc *doc = xml_parse(xml);
 	char *found = kind == FIRMWARE_NVRAM ? nvram_path(doc) : tpm_path(doc);
@@ -55,12 +55,12 @@ bool firmware_path(const struct shared_mounts *shared, const char *xml, enum fir
 	return *path && !shared_root_of(shared, path);
 }
 
-bool firmware_check(const struct shared_mounts *shared, const char *xml, char *error)
+bool firmware_check_not_on_gfs2(const struct shared_mounts *shared, const char *xml, char *error)
 {
 	char path[PATH_MAX];
 
 	for (enum firmware_kind kind = 0; kind < FIRMWARE_KINDS; kind++)
-		if (!firmware_path(shared, xml, kind, path) && *path)
+		if (!firmware_find_local_file(shared, xml, kind, path) && *path)
 			return set_error(error,
 					 "%s is on GFS2, where a host failure loses unsynced firmware state: move it to local storage (vcs-guestd keeps a copy on GFS2)",
 					 path);
@@ -101,7 +101,7 @@ bool firmware_save(const struct shared_mounts *shared, const char *directory,
 
 	for (enum firmware_kind kind = 0; kind < FIRMWARE_KINDS; kind++) {
 		snprintf(copy, sizeof(copy), "%s/%s.%s", directory, guest->uuid, suffixes[kind]);
-		if (firmware_path(shared, xml, kind, local) &&
+		if (firmware_find_local_file(shared, xml, kind, local) &&
 		    !save_firmware_file(local, copy, guest, error))
 			return false;
 	}
@@ -154,7 +154,7 @@ bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 	struct stat status;
 	bool restored;
 
-	if (!firmware_path(shared, xml, kind, local) ||
+	if (!firmware_find_local_file(shared, xml, kind, local) ||
 	    (!overwrite && !stat(local, &status) && status.st_size))
 		return true;
 	snprintf(copy, sizeof(copy), "%s/%s.%s", directory, guest->uuid, suffixes[kind]);

@@ -541,7 +541,8 @@ void recovery_start(struct recovery *rec, struct guest_list *list,
 	copy_nodeids(&rec->failed, change->failed, change->nr_failed);
 }
 
-void recovery_next_msg(struct recovery *rec, const struct guest_list *list, struct guest_msg *msg)
+void recovery_build_next_msg(struct recovery *rec, const struct guest_list *list,
+			     struct guest_msg *msg)
 {
 	*msg = (struct guest_msg){ .kind = GMSG_SYNC_END,
 				   .tag = rec->number,
@@ -562,7 +563,7 @@ void recovery_next_msg(struct recovery *rec, const struct guest_list *list, stru
 	}
 }
 
-void recovery_msg_sent(struct recovery *rec, const struct guest_msg *msg)
+void recovery_note_msg_sent(struct recovery *rec, const struct guest_msg *msg)
 {
 	rec->slot++;
 	rec->sending = msg->kind != GMSG_SYNC_END;

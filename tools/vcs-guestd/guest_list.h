@@ -218,9 +218,10 @@ struct recovery {
 
 void recovery_start(struct recovery *rec, struct guest_list *list,
 		    const struct vcs_change *change);
-/* Builds the next GMSG_SYNC_* message to send. Call recovery_msg_sent() once it has been sent. */
-void recovery_next_msg(struct recovery *rec, const struct guest_list *list, struct guest_msg *msg);
-void recovery_msg_sent(struct recovery *rec, const struct guest_msg *msg);
+/* Builds the next GMSG_SYNC_* message. After sending it, call recovery_note_msg_sent(). */
+void recovery_build_next_msg(struct recovery *rec, const struct guest_list *list,
+			     struct guest_msg *msg);
+void recovery_note_msg_sent(struct recovery *rec, const struct guest_msg *msg);
 /* Handles a GMSG_SYNC_* message. Returns true once the whole guest list has been received. */
 bool recovery_receive(struct recovery *rec, struct guest_list *list, const struct guest_msg *msg);
 void recovery_finish(struct recovery *rec, struct guest_list *list);

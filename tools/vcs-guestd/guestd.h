@@ -73,7 +73,7 @@ int claim_fd(void);
  * Returns true if every node that uses the DLM has the DLM's fix for direct I/O; otherwise sets
  * @error. The result can become stale at any time.
  */
-bool claim_is_possible(const char *cluster, char *error);
+bool claim_check_nodes_have_fix(const char *cluster, char *error);
 /* Gives up the claim on direct I/O. Returns false if the caller must retry. */
 bool claim_release(void);
 
@@ -84,7 +84,7 @@ int server_open(void);
 /* Handles one socket event. @ctx is the template for new jobs. */
 void server_dispatch(struct node *node, const struct job_context *ctx);
 /* Replies to the client whose job has finished. */
-void server_job_done(struct node *node, const struct job_context *ctx);
+void server_handle_job_done(struct node *node, const struct job_context *ctx);
 /* Sends the reply to the client @id, and closes its socket. */
 void server_reply(struct node *node, int id, enum reply_code code, const char *text);
 

@@ -104,7 +104,7 @@ static void parse_lock_line(const char *line, const struct stat *image, uint32_t
 	locks->pause |= start <= PAUSE_BYTE && end >= PAUSE_BYTE;
 }
 
-enum image_lock image_lock_at_failure(const char *path, uint32_t host)
+enum image_lock image_get_lock_at_failure(const char *path, uint32_t host)
 {
 	struct failed_locks locks = { 0 };
 	struct stat image;

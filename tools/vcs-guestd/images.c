@@ -105,7 +105,7 @@ static bool chain_next(struct chain *chain)
 	return qcow2_get_backing_path(chain->path);
 }
 
-static bool chain_is_shared(const struct shared_mounts *shared, xmlNode *disk, char *error)
+static bool chain_check_on_gfs2(const struct shared_mounts *shared, xmlNode *disk, char *error)
 {
 	struct chain chain = { 0 };
 
@@ -117,14 +117,14 @@ static bool chain_is_shared(const struct shared_mounts *shared, xmlNode *disk, c
 	return true;
 }
 
-bool images_are_shared(const struct shared_mounts *shared, const char *xml, char *error)
+bool images_check_on_gfs2(const struct shared_mounts *shared, const char *xml, char *error)
 {
 	xmlDoc *doc = xml_parse(xml);
 	bool all_shared = true;
 	xmlNode *disk;
 
 	for (int i = 0; all_shared && (disk = xml_node(doc, "/domain/devices/disk", i)); i++)
-		all_shared = chain_is_shared(shared, disk, error);
+		all_shared = chain_check_on_gfs2(shared, disk, error);
 	xmlFreeDoc(doc);
 	return all_shared;
 }
@@ -189,8 +189,8 @@ static bool check_image_conflicts(xmlDoc *doc, const char *text, size_t len, cha
 	return exclusive;
 }
 
-bool images_are_exclusive(const struct shared_mounts *shared, const char *name, const char *xml,
-			  char *error)
+bool images_check_exclusive(const struct shared_mounts *shared, const char *name, const char *xml,
+			    char *error)
 {
 	char *others = store_read_other_guests(shared, name);
 	bool exclusive = others || set_error(error, "out of memory");
@@ -332,8 +332,8 @@ static bool check_no_newer_overlay(const struct shared_mounts *shared, const cha
 	return true;
 }
 
-static bool disk_is_current(const struct shared_mounts *shared, xmlNode *disk, const char *others,
-			    char *error)
+static bool disk_check_not_stale(const struct shared_mounts *shared, xmlNode *disk,
+				 const char *others, char *error)
 {
 	struct chain top = { 0 }, backing;
 	struct stat image;
@@ -359,13 +359,14 @@ bool images_check_boot(const struct shared_mounts *shared, const char *name, con
 	xmlDoc *doc;
 
 	/* Require shared storage: a local file with the same path may be a different disk. */
-	if (!disks_check(shared, xml, &root, error) || !firmware_check(shared, xml, error) ||
-	    !images_are_shared(shared, xml, error))
+	if (!disks_check_can_fail_over(shared, xml, &root, error) ||
+	    !firmware_check_not_on_gfs2(shared, xml, error) ||
+	    !images_check_on_gfs2(shared, xml, error))
 		return false;
 	doc = xml_parse(xml);
 	others = store_read_other_guests(shared, name);
 	for (int i = 0; all_current && (disk = xml_node(doc, WRITABLE_DISKS, i)); i++)
-		all_current = disk_is_current(shared, disk, others ?: "", error);
+		all_current = disk_check_not_stale(shared, disk, others ?: "", error);
 	free(others);
 	xmlFreeDoc(doc);
 	return all_current;
@@ -380,7 +381,8 @@ static bool image_was_replaced(const struct shared_mounts *shared, const char *n
 	bool looks_current;
 
 	chain_set_element(&top, disk);
-	lock = shared->has_local_locks ? IMAGE_LOCK_UNKNOWN : image_lock_at_failure(top.path, host);
+	lock = shared->has_local_locks ? IMAGE_LOCK_UNKNOWN :
+					 image_get_lock_at_failure(top.path, host);
 	if (lock == IMAGE_LOCKED)
 		return false;
 	if (lock == IMAGE_LOCK_UNKNOWN) {
@@ -392,7 +394,7 @@ static bool image_was_replaced(const struct shared_mounts *shared, const char *n
 	log_text(LOG_WARNING, "%s: node %u was no longer writing to %s when it failed", name, host,
 		 top.path);
 	others = store_read_other_guests(shared, name);
-	looks_current = disk_is_current(shared, disk, others ?: "", ignored);
+	looks_current = disk_check_not_stale(shared, disk, others ?: "", ignored);
 	free(others);
 	return looks_current;
 }

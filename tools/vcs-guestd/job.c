@@ -90,7 +90,7 @@ static bool disks_are_on_failed_fs(struct worker *w, const char *xml)
 	char ignored[TEXT_SIZE];
 
 	return w->job->storage_failed && !shared_mounts_probe(&w->shared, ignored) &&
-	       disks_are_lost(&w->shared, xml);
+	       disks_use_failed_fs(&w->shared, xml);
 }
 
 /*
@@ -194,17 +194,17 @@ static bool read_definitions(struct worker *w, struct definitions *xml)
 }
 
 /* Checks that the live definition and @next, the XML for the next start, can fail over safely. */
-static bool check_definitions(struct worker *w, const struct definitions *xml, const char *next,
-			      const char **root)
+static bool check_can_fail_over(struct worker *w, const struct definitions *xml, const char *next,
+				const char **root)
 {
 	if (!xml->running)
-		return disks_check(&w->shared, next, root, w->error) &&
-		       firmware_check(&w->shared, next, w->error) &&
-		       images_are_shared(&w->shared, next, w->error);
-	return disks_check(&w->shared, xml->live, root, w->error) &&
-	       disks_check(&w->shared, next, root, w->error) &&
-	       firmware_check(&w->shared, xml->live, w->error) &&
-	       firmware_check(&w->shared, next, w->error);
+		return disks_check_can_fail_over(&w->shared, next, root, w->error) &&
+		       firmware_check_not_on_gfs2(&w->shared, next, w->error) &&
+		       images_check_on_gfs2(&w->shared, next, w->error);
+	return disks_check_can_fail_over(&w->shared, xml->live, root, w->error) &&
+	       disks_check_can_fail_over(&w->shared, next, root, w->error) &&
+	       firmware_check_not_on_gfs2(&w->shared, xml->live, w->error) &&
+	       firmware_check_not_on_gfs2(&w->shared, next, w->error);
 }
 
 /* Refuses to add a guest that needs direct I/O while direct I/O is unsafe in this cluster. */
@@ -294,13 +294,13 @@ static void save_definitions(struct worker *w, const struct definitions *xml)
 	}
 	if (is_listed && domain_is_paused(w->domain))
 		pause_locks_acquire(w->job->slot, xml->live);
-	is_safe = check_definitions(w, xml, next, &root);
+	is_safe = check_can_fail_over(w, xml, next, &root);
 	if (is_listed) {
 		events_watch_firmware(&w->shared, w->job->slot, w->guest->name, xml->live);
 		write_guest_files(w, xml, next, root);
 		update_persistent_disks(w, xml);
 	} else if (is_safe && check_direct_io(w, xml) &&
-		   images_are_exclusive(&w->shared, w->guest->name, next, w->error) &&
+		   images_check_exclusive(&w->shared, w->guest->name, next, w->error) &&
 		   update_persistent_disks(w, xml)) {
 		write_guest_files(w, xml, next, root);
 	}
@@ -617,7 +617,7 @@ static void record_unmanaged_guest(struct worker *w, virDomainPtr domain)
 	size_t len = strlen(names);
 
 	if (xml)
-		disks_check(&w->shared, xml, &root, ignored);
+		disks_check_can_fail_over(&w->shared, xml, &root, ignored);
 	if (root)
 		snprintf(names + len, TEXT_SIZE - len, "%s%s", len ? ", " : "",
 			 virDomainGetName(domain));

@@ -182,7 +182,7 @@ static void handle_job_done(struct job_context *ctx)
 	const struct job *job = &ctx->job;
 
 	if (job->kind >= JOB_ADD) {
-		server_job_done(&node, ctx);
+		server_handle_job_done(&node, ctx);
 		return;
 	}
 	/* Log a failed undefine; the errors of all other jobs appear in the guest list. */
@@ -194,7 +194,7 @@ static void handle_job_done(struct job_context *ctx)
 		log_text(LOG_ERR, "%s", job->scan.load_error);
 	if (job->scan.storage_failed && strcmp(job->error, node.scan_error))
 		log_text(LOG_ERR, "stopping the guests whose storage has failed: %s", job->error);
-	node_job_done(&node, job);
+	node_handle_job_done(&node, job);
 }
 
 static void handle_events(int fd)
@@ -206,12 +206,12 @@ static void handle_events(int fd)
 			handle_job_done(event.ctx);
 			free(event.ctx);
 		} else if (event.kind == EVENT_LIFECYCLE) {
-			node_domain_changed(&node, event.text);
+			node_note_domain_change(&node, event.text);
 		} else if (event.kind == EVENT_STARTED || event.kind == EVENT_TERMINATED) {
 			node_set_terminated(&node, event.text, event.kind == EVENT_TERMINATED);
 		} else if (event.kind == EVENT_LIVE_CHANGE) {
 			if (guest_lookup(&node.list, event.text))
-				node_domain_changed(&node, event.text);
+				node_note_domain_change(&node, event.text);
 		} else if (strcmp(event.text, node.libvirt)) {
 			log_text(*event.text ? LOG_ERR : LOG_NOTICE, "%s",
 				 *event.text ? event.text :
@@ -315,7 +315,7 @@ int main(int argc, char **argv)
 			foreground = true;
 			break;
 		case 'l':
-			if (text_number(optarg, 0, VCS_LINKS_MAX - 1, &job_template.link))
+			if (text_parse_u32(optarg, 0, VCS_LINKS_MAX - 1, &job_template.link))
 				break;
 			fprintf(stderr, "vcs-guestd: invalid link \"%s\": expected 0 to %d\n",
 				optarg, VCS_LINKS_MAX - 1);

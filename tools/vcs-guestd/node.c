@@ -141,7 +141,7 @@ static bool msg_would_be_accepted(const struct guest *guest, uint32_t nodeid,
 	return kind != GMSG_CLAIM || node_may_claim_guest(guest, nodeid);
 }
 
-static void request_wait_for_direct_io(struct node *node, struct request *req)
+static void request_fail_if_direct_io_denied(struct node *node, struct request *req)
 {
 	if (*node->direct_io_error && node->now_ms - req->start_ms >= DIRECT_IO_WAIT_MS)
 		request_reply(node, req, REPLY_ERROR, node->direct_io_error);
@@ -172,7 +172,7 @@ static void request_process(struct node *node, struct request *req)
 		request_fail(node, req, "%s is being shut down by a drain, and cannot migrate",
 			     guest->name);
 	else if (req->msg.guest.direct_io && !node->self.direct_io_granted) /* safety.rst, D5 */
-		request_wait_for_direct_io(node, req);
+		request_fail_if_direct_io_denied(node, req);
 	else if (msg_would_be_accepted(guest, nodeid, kind) && node_broadcast(node, &req->msg))
 		req->tag = req->msg.tag;
 }
@@ -410,7 +410,7 @@ static void broadcast_discovered_guests(struct node *node)
 
 /* Guests */
 
-void node_domain_changed(struct node *node, const char *name)
+void node_note_domain_change(struct node *node, const char *name)
 {
 	const struct guest *guest;
 	struct local_guest *local;
@@ -435,7 +435,7 @@ void node_set_terminated(struct node *node, const char *name, bool terminated)
 
 	if (guest)
 		node_local_guest(node, guest)->status.terminated = terminated;
-	node_domain_changed(node, name);
+	node_note_domain_change(node, name);
 }
 
 void node_set_libvirt_error(struct node *node, const char *error)
@@ -443,7 +443,7 @@ void node_set_libvirt_error(struct node *node, const char *error)
 	uint32_t i;
 
 	strcpy(node->libvirt, error);
-	node_domain_changed(node, NULL);
+	node_note_domain_change(node, NULL);
 	for (i = 0; i < node->list.nr_guests; i++)
 		node->locals[i].status.failed &= ~JOB_BIT(JOB_QUERY);
 }
@@ -460,7 +460,8 @@ void node_rescan_now(struct node *node)
  * QEMU reports the SIGTERM. After a real failure there is no such report, because libvirt closes
  * the QEMU monitor before it kills QEMU.
  */
-static void detect_cancelled_start(const struct guest *guest, struct local_status *status)
+static void treat_cancelled_start_as_shutdown(const struct guest *guest,
+					      struct local_status *status)
 {
 	if (guest->state != GUEST_RUNNING)
 		return;
@@ -489,7 +490,7 @@ static void handle_query_result(struct node *node, struct local_guest *local,
 		local->recheck_ms = node->now_ms + TRANSITION_MS;
 }
 
-void node_job_done(struct node *node, const struct job *job)
+void node_handle_job_done(struct node *node, const struct job *job)
 {
 	struct local_guest *local = &node->locals[job->slot];
 	struct local_status *status = &local->status;
@@ -520,7 +521,7 @@ void node_job_done(struct node *node, const struct job *job)
 		local->recheck_ms = node->now_ms + RECHECK_MS;
 	} else if (job->kind == JOB_QUERY) {
 		handle_query_result(node, local, &job->info);
-		detect_cancelled_start(&node->list.guests[job->slot], status);
+		treat_cancelled_start_as_shutdown(&node->list.guests[job->slot], status);
 	} else if (!status->failed) {
 		*status->error = '\0';
 	}
@@ -601,10 +602,10 @@ static void send_guest_list_sync(struct node *node)
 	struct guest_msg msg;
 
 	while (node->recovery.sending) {
-		recovery_next_msg(&node->recovery, &node->list, &msg);
+		recovery_build_next_msg(&node->recovery, &node->list, &msg);
 		if (!send_msg(node, node->recovery.number, &msg))
 			return;
-		recovery_msg_sent(&node->recovery, &msg);
+		recovery_note_msg_sent(&node->recovery, &msg);
 	}
 }
 

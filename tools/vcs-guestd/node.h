@@ -74,7 +74,10 @@ struct node_ops {
 	/* These correspond to vcs_listener_send() and vcs_listener_done(), respectively. */
 	int (*send_msg)(struct node *node, uint64_t seq, const struct guest_msg *msg);
 	void (*recovery_done)(struct node *node, uint64_t seq);
-	/* Starts a copy of @job. On success, returns true and calls node_job_done() later. */
+	/*
+	 * Starts a copy of @job. On success, returns true, and calls node_handle_job_done() when
+	 * the job has finished.
+	 */
 	bool (*queue_job)(struct node *node, const struct job *job);
 	/* Replies to a request. @text explains REPLY_ERROR. */
 	void (*reply)(struct node *node, int id, enum reply_code code, const char *text);
@@ -130,12 +133,12 @@ void node_recovery_finish(struct node *node);
 bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t len);
 
 /* Records the result of a job that was started by node_ops.queue_job(). */
-void node_job_done(struct node *node, const struct job *job);
+void node_handle_job_done(struct node *node, const struct job *job);
 /* Records that domain @name, or every domain if @name is NULL, has changed in libvirt. */
-void node_domain_changed(struct node *node, const char *name);
+void node_note_domain_change(struct node *node, const char *name);
 /*
- * Like node_domain_changed(), but also records whether QEMU was terminated by a signal (@terminated
- * is true) or has just started (false).
+ * Like node_note_domain_change(), but also records whether QEMU was terminated by a signal
+ * (@terminated is true) or has just started (false).
  */
 void node_set_terminated(struct node *node, const char *name, bool terminated);
 void node_set_libvirt_error(struct node *node, const char *error);

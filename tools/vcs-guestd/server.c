@@ -332,7 +332,7 @@ static void handle_add(struct node *node, struct job_context ctx, const char *na
 	};
 	strcpy(ctx.job.guest.name, name);
 	if (!node->self.direct_io_granted)
-		claim_is_possible(ctx.cluster, ctx.direct_io_error);
+		claim_check_nodes_have_fix(ctx.cluster, ctx.direct_io_error);
 	if (!node->has_list || node->self.draining)
 		send_error(ctx.client,
 			   "this host is not accepting guests: see \"vcsctl guest list\"");
@@ -346,7 +346,7 @@ static void handle_add(struct node *node, struct job_context ctx, const char *na
 		send_error(ctx.client, "out of memory");
 }
 
-void server_job_done(struct node *node, const struct job_context *ctx)
+void server_handle_job_done(struct node *node, const struct job_context *ctx)
 {
 	if (*ctx->job.error) {
 		send_error(ctx->client, ctx->job.error);

@@ -33,7 +33,7 @@ const char *shared_root_of(const struct shared_mounts *shared, const char *path)
  */
 bool shared_mounts_probe(struct shared_mounts *shared, char *error);
 /* Returns true if @path is on a failed filesystem. Call shared_mounts_probe() first. */
-bool shared_path_is_lost(const struct shared_mounts *shared, const char *path);
+bool path_is_on_failed_fs(const struct shared_mounts *shared, const char *path);
 
 /*
  * Each managed guest has a guest file, vcs-guests/NAME.xml, on the filesystem of its first disk.
@@ -103,10 +103,10 @@ enum firmware_kind { FIRMWARE_NVRAM, FIRMWARE_TPM, FIRMWARE_KINDS };
  * Sets @path to the guest's firmware file of @kind, or to "" if there is none. Returns true only if
  * the guest has such a file and its path is not on GFS2.
  */
-bool firmware_path(const struct shared_mounts *shared, const char *xml, enum firmware_kind kind,
-		   char *path);
+bool firmware_find_local_file(const struct shared_mounts *shared, const char *xml,
+			      enum firmware_kind kind, char *path);
 /* Fails if a firmware file of the guest is on GFS2. */
-bool firmware_check(const struct shared_mounts *shared, const char *xml, char *error);
+bool firmware_check_not_on_gfs2(const struct shared_mounts *shared, const char *xml, char *error);
 /* Copies the guest's local firmware files to @directory on GFS2. Sets errno on failure. */
 bool firmware_save(const struct shared_mounts *shared, const char *directory,
 		   const struct guest *guest, const char *xml, char *error);
@@ -126,7 +126,7 @@ bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 enum image_lock { IMAGE_LOCK_UNKNOWN, IMAGE_LOCKED, IMAGE_UNLOCKED };
 
 /* Returns whether @host had @path locked as the current image of a guest when @host failed. */
-enum image_lock image_lock_at_failure(const char *path, uint32_t host);
+enum image_lock image_get_lock_at_failure(const char *path, uint32_t host);
 /*
  * QEMU also unlocks all images when it has written the guest's memory to another host or to a file,
  * and locks them again only when the guest resumes. To distinguish that case from a switch to
@@ -140,16 +140,17 @@ void pause_locks_release(uint32_t slot);
 #define IMAGES_SEARCH_MAX	10000
 
 /* Checks that all backing files are on GFS2, including those named only in image headers. */
-bool images_are_shared(const struct shared_mounts *shared, const char *xml, char *error);
+bool images_check_on_gfs2(const struct shared_mounts *shared, const char *xml, char *error);
 /*
  * Fails if guest @name shares an image with another managed guest and either guest writes to the
  * image. An image that both guests mark as shareable is allowed.
  */
-bool images_are_exclusive(const struct shared_mounts *shared, const char *name, const char *xml,
-			  char *error);
+bool images_check_exclusive(const struct shared_mounts *shared, const char *name, const char *xml,
+			    char *error);
 /*
- * Runs disks_check(), firmware_check() and images_are_shared() before guest @name boots. Also fails
- * if a writable image has a newer backing file, or a newer overlay on a shared filesystem.
+ * Runs disks_check_can_fail_over(), firmware_check_not_on_gfs2() and images_check_on_gfs2() before
+ * guest @name boots. Also fails if a writable image has a newer backing file, or a newer overlay
+ * on a shared filesystem.
  */
 bool images_check_boot(const struct shared_mounts *shared, const char *name, const char *xml,
 		       char *error);

@@ -137,7 +137,7 @@ uint32_t vcsctl_parse_number(const struct vcsctl *ctl, const char *what,
 {
 	uint32_t value;
 
-	if (!text_number(text, min, max, &value))
+	if (!text_parse_u32(text, min, max, &value))
 		vcsctl_usage(ctl, "\"%s\" is not a valid %s; expected a number from %u to %u",
 			     text, what, min, max);
 	return value;

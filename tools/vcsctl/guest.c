@@ -118,7 +118,7 @@ static void guest_add_row(struct vcsctl *ctl, struct table *rows, const json_t *
 	snprintf(memory, sizeof(memory), "%" PRId64 " MiB", vcs_json_int(guest, "memory_mib"));
 	if (localtime_r(&since, &tm))
 		strftime(date, sizeof(date), "%F %T", &tm);
-	table_row(rows, (const char *[]) {
+	table_add_row(rows, (const char *[]) {
 		vcs_json_str(guest, "guest"), vcs_json_str(guest, "target_state"),
 		vcs_json_str(guest, "state"), host_label(ctl, guest_list, guest, "host"),
 		host_label(ctl, guest_list, guest, "prefer"), memory, date,

@@ -371,7 +371,7 @@ int node_resolve(struct vcsctl *ctl, const char *cluster, const char *text, uint
 	char address[INET6_ADDRSTRLEN];
 	uint32_t number;
 
-	if (text_number(text, 1, UINT32_MAX, &number))
+	if (text_parse_u32(text, 1, UINT32_MAX, &number))
 		matches_add(&matches, number);
 	if (normalize_address(text, address))
 		match_nodes_by_address(ctl, dir, address, &matches);

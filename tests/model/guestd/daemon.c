@@ -280,4 +280,4 @@ void claim_update(struct node *node, const char *cluster) { }
 
 void workers_set_members(const struct vcs_change *change) { }
 void server_dispatch(struct node *node, const struct job_context *ctx) { }
-void server_job_done(struct node *node, const struct job_context *ctx) { }
+void server_handle_job_done(struct node *node, const struct job_context *ctx) { }

@@ -185,7 +185,7 @@ static u32 run_until_stall(struct loopback *loopback, u32 nr, u32 delay)
 	for (n = 0; n < nr; n++) {
 		loopback->sent++;
 		if (n >= delay)
-			assert_false(loopback_received(loopback));
+			assert_false(loopback_note_received(loopback));
 		if (loopback_tick(loopback))
 			return n;
 	}
@@ -210,14 +210,14 @@ static void loopback_detects_stall(void **state)
 	assert_false(loopback_tick(&loopback));
 	loopback.sent += 3;
 	for (n = 0; n < 5; n++) {
-		assert_false(loopback_received(&loopback));
+		assert_false(loopback_note_received(&loopback));
 		assert_false(loopback_is_past_barrier(&loopback));
 	}
 	assert_true(loopback_is_stalled(&loopback));
-	assert_true(loopback_received(&loopback));
+	assert_true(loopback_note_received(&loopback));
 	assert_true(loopback_is_past_barrier(&loopback));
 	assert_false(loopback_is_stalled(&loopback));
-	assert_false(loopback_received(&loopback));
+	assert_false(loopback_note_received(&loopback));
 	/* If corosync accepts no messages, none is looped back, which also counts as a stall. */
 	loopback_init(&loopback, 10);
 	for (n = 1; n <= 10; n++)
@@ -234,10 +234,10 @@ static void barrier_skips_all_earlier_messages(void **state)
 	loopback_set_barrier(&loopback);
 	loopback.sent++;
 	for (n = 0; n < 300; n++) {
-		loopback_received(&loopback);
+		loopback_note_received(&loopback);
 		assert_false(loopback_is_past_barrier(&loopback));
 	}
-	loopback_received(&loopback);
+	loopback_note_received(&loopback);
 	assert_true(loopback_is_past_barrier(&loopback));
 }
 

@@ -86,8 +86,8 @@ static void forced_leave_counts_as_failure(void **state)
 	assert_int_equal(kernel(1)->results[0], seq);
 	assert_false(node_is_active(world.nodes[1]));
 	/* The daemon then leaves the CPG group, which the other nodes notice. */
-	node_peers_lost(world.nodes[0], BIT_ULL(1));
-	node_peers_lost(world.nodes[2], BIT_ULL(1));
+	node_report_peers_lost(world.nodes[0], BIT_ULL(1));
+	node_report_peers_lost(world.nodes[2], BIT_ULL(1));
 	world_run_beats(5);
 	assert_int_equal(kernel(0)->view.nr_members, 2);
 	assert_int_equal(kernel(0)->departed[0].reason, VCS_LEAVE_FAILED);
@@ -155,7 +155,7 @@ static void fast_rejoin_fails_the_old_incarnation(void **state)
 	world_start(2);
 	world_run_beats(3);
 	for (n = 0; n < 2; n++)
-		node_peers_lost(world.nodes[n], BIT_ULL(2));
+		node_report_peers_lost(world.nodes[n], BIT_ULL(2));
 	world_run_beats(5);
 	assert_int_equal(kernel(0)->view.generation, 2);
 	assert_int_equal(kernel(0)->view.nr_members, 2);

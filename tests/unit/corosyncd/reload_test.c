@@ -45,7 +45,7 @@ static void reload(u64 on, u64 nodelist)
 	cman_for_each(n, on) {
 		host(n)->nodelist = nodelist;
 		if (world.nodes[n])
-			node_conf_reloaded(world.nodes[n]);
+			node_note_conf_reload(world.nodes[n]);
 	}
 }
 
@@ -588,7 +588,7 @@ static void file_is_replaced_atomically(void **state)
 
 	assert_non_null(mkdtemp(dir));
 	assert_int_equal(rmdir(dir), 0);
-	assert_int_equal(nodelist_file_open(&disk, dir, "alpha"), 0);
+	assert_int_equal(nodelist_file_start_writer(&disk, dir, "alpha"), 0);
 	assert_int_equal(nodelist_file_load(&disk, data, sizeof(data)), -ENOENT);
 	assert_int_equal(save_file(&disk, "old"), 0);
 	/*

@@ -618,9 +618,9 @@ void world_isolate(u32 n)
 			continue;
 		world.blocked[n] |= BIT_ULL(other);
 		world.blocked[other] |= BIT_ULL(n);
-		node_peers_lost(world.nodes[other], BIT_ULL(n));
+		node_report_peers_lost(world.nodes[other], BIT_ULL(n));
 		if (world.nodes[n])
-			node_peers_lost(world.nodes[n], BIT_ULL(other));
+			node_report_peers_lost(world.nodes[n], BIT_ULL(other));
 	}
 	world_drain();
 }

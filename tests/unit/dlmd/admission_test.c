@@ -104,7 +104,7 @@ static void postpone_reset(void)
 
 static void assert_waits_for(const char *expected)
 {
-	assert_int_equal(health_group_join_status(), -EAGAIN);
+	assert_int_equal(health_group_admission_status(), -EAGAIN);
 	finished_ms = now_ms() - BRIEF_STALL_MS;
 	report_stall_cause();
 	assert_string_equal(cause, expected);
@@ -126,11 +126,11 @@ static void test_new_node_waits_for_the_reset(void **state)
 {
 	recover((struct health_report){ .admitted = true, .resets_pending = BIT(LOCAL) },
 		sizeof(sent));
-	assert_true(try_admission());
+	assert_true(try_admit_local_node());
 	assert_waits_for("departure:2");
 	receive_from_peer((struct health_report){ .admitted = true }, sizeof(sent));
-	assert_true(try_admission());
-	assert_int_equal(health_group_join_status(), 0);
+	assert_true(try_admit_local_node());
+	assert_int_equal(health_group_admission_status(), 0);
 	assert_int_equal(nr_resets, 0);
 }
 
@@ -139,23 +139,23 @@ static void test_reset_by_the_first_member_is_awaited(void **state)
 	recover_and_get_reset();
 	local = 1;
 	reports[0].resets_pending = BIT(local);
-	assert_true(try_admission());
-	assert_int_equal(health_group_join_status(), -EAGAIN);
+	assert_true(try_admit_local_node());
+	assert_int_equal(health_group_admission_status(), -EAGAIN);
 }
 
 static void test_older_daemon_reports_no_reset(void **state)
 {
 	recover((struct health_report){ .admitted = true },
 		offsetof(struct health_report, resets_pending));
-	assert_true(try_admission());
-	assert_int_equal(health_group_join_status(), 0);
+	assert_true(try_admit_local_node());
+	assert_int_equal(health_group_admission_status(), 0);
 }
 
 static void test_new_node_waits_for_a_missing_daemon(void **state)
 {
 	recover_and_get_reset();
 	core_member.nodeid = THIRD_NODE;
-	assert_false(try_admission());
+	assert_false(try_admit_local_node());
 	assert_waits_for("daemon:3");
 }
 
@@ -170,8 +170,8 @@ static void test_nodes_without_a_lockspace_of_the_daemon_are_not_awaited(void **
 		setup(state);
 		recover_and_get_reset();
 		core_member = others[i];
-		assert_true(try_admission());
-		assert_int_equal(health_group_join_status(), 0);
+		assert_true(try_admit_local_node());
+		assert_int_equal(health_group_admission_status(), 0);
 	}
 }
 
@@ -179,11 +179,11 @@ static void test_query_is_repeated_or_fails_the_mount(void **state)
 {
 	recover_and_get_reset();
 	walk_error = -EINTR;
-	assert_false(try_admission());
-	assert_int_equal(health_group_join_status(), -EAGAIN);
+	assert_false(try_admit_local_node());
+	assert_int_equal(health_group_admission_status(), -EAGAIN);
 	walk_error = -EPERM;
-	assert_true(try_admission());
-	assert_int_equal(health_group_join_status(), -EPERM);
+	assert_true(try_admit_local_node());
+	assert_int_equal(health_group_admission_status(), -EPERM);
 	assert_non_null(strstr(logged, "cannot list the groups"));
 }
 
@@ -259,8 +259,8 @@ static void test_reset_is_not_postponed_for_an_older_daemon(void **state)
 static void test_rejected_node_is_not_admitted(void **state)
 {
 	recover((struct health_report){ .admitted = true, .broken = BIT(LOCAL) }, sizeof(sent));
-	assert_true(try_admission());
-	assert_int_equal(health_group_join_status(), -EHOSTUNREACH);
+	assert_true(try_admit_local_node());
+	assert_int_equal(health_group_admission_status(), -EHOSTUNREACH);
 }
 
 static void test_waiting_node_is_still_new_after_a_reload(void **state)
@@ -273,7 +273,7 @@ static void test_waiting_node_is_still_new_after_a_reload(void **state)
 	h.saving = false;
 	health_group_save_or_restore(&h);
 	fclose(h.file);
-	assert_int_equal(health_group_join_status(), -EAGAIN);
+	assert_int_equal(health_group_admission_status(), -EAGAIN);
 }
 
 static void test_recovery_does_not_hide_or_delay_a_stall(void **state)

@@ -537,9 +537,9 @@ static void test_only_one_end_holds_the_token(void **state)
 	token_request(&second);
 	token_update(&first, true, false);
 	token_update(&second, true, true);
-	assert_false(token_use(&second, 0));
-	assert_true(token_use(&first, 0));
-	assert_false(token_use(&first, 0));
+	assert_false(token_try_use(&second, 0));
+	assert_true(token_try_use(&first, 0));
+	assert_false(token_try_use(&first, 0));
 
 	token_start_recovery(&first);
 	token_start_recovery(&second);
@@ -549,7 +549,7 @@ static void test_only_one_end_holds_the_token(void **state)
 	token_request(&second);
 	assert_false(token_is_claimed(&first, TOKEN_HOLD_MS));
 	token_update(&second, true, false);
-	assert_true(token_use(&second, TOKEN_HOLD_MS));
+	assert_true(token_try_use(&second, TOKEN_HOLD_MS));
 }
 
 static void test_token_wait_does_not_time_out(void **state)

@@ -296,7 +296,7 @@ static void test_recovery_during_the_last_read_voids_the_result(void **state)
 {
 	send_own_request();
 	start_recovery();
-	assert_int_equal(check_finish(&disk, 0), -EAGAIN);
+	assert_int_equal(local_check_finish(&disk, 0), -EAGAIN);
 	assert_false(disk.admitted);
 }
 

@@ -82,7 +82,7 @@ bool __wrap_configfs_rmdir(const char *path)
 static enum gfs2_lock_state poll_lock_state(struct gfs2 state)
 {
 	fs = state;
-	return gfs2_poll_block_state("alpha", "data");
+	return gfs2_poll_and_unblock_if_withdrawn("alpha", "data");
 }
 
 static void test_lock_state_follows_sysfs(void **state)

@@ -110,7 +110,7 @@ bool __wrap_gfs2_is_writable(const char *name, const char *ls)
 	return is_writable;
 }
 
-enum gfs2_lock_state __wrap_gfs2_poll_block_state(const char *name, const char *ls)
+enum gfs2_lock_state __wrap_gfs2_poll_and_unblock_if_withdrawn(const char *name, const char *ls)
 {
 	return mock_type(enum gfs2_lock_state);
 }
@@ -126,7 +126,7 @@ bool __wrap_disks_are_listed(const char *name, dev_t device, char *reason)
 	return disks_listed;
 }
 
-int __wrap_nodelist_check(const char *name, const char *ls)
+int __wrap_nodelist_check_and_record(const char *name, const char *ls)
 {
 	return 0;
 }
@@ -347,7 +347,7 @@ static void test_required_replay_is_awaited_even_by_a_sole_survivor(void **state
 		};
 
 		assert_true(ls_waits_for_peer_replay(&ls));
-		ls_check_replay_stall(&ls);
+		ls_update_replay_stall(&ls);
 		assert_int_equal(ls.stall, STALL_NO_REPLAY);
 
 		/* The reported cause of the stall stays the same while a retry is running. */
@@ -506,8 +506,8 @@ static void test_only_a_recovered_mount_reports_the_replay(void **state)
 			.wait_reported = locks == GFS2_LOCKS_BLOCKED,
 		};
 
-		will_return(__wrap_gfs2_poll_block_state, locks);
-		ls_check_journal_wait(&ls);
+		will_return(__wrap_gfs2_poll_and_unblock_if_withdrawn, locks);
+		ls_update_journal_wait(&ls);
 		assert_int_equal(ls_gfs2_is_unblocked(&ls), locks != GFS2_LOCKS_BLOCKED);
 		assert_int_equal(ls.journal.recovered, locks == GFS2_LOCKS_RECOVERED);
 		assert_int_equal(ls.has_resumed, locks == GFS2_LOCKS_RECOVERED);
@@ -566,7 +566,7 @@ static void test_last_unmount_resets_only_stopped_peers(void **state)
 		ls.member_list.nr_members = variant != NEVER_STARTED;
 		ls.next = variant == NOT_LAST ? &other : NULL;
 		nr_deleted_comms = 0;
-		ls_reset_stopped_peers(&ls);
+		ls_reset_stopped_peers_if_last(&ls);
 		assert_int_equal(nr_deleted_comms, variant == STOPPED);
 	}
 }
@@ -646,7 +646,7 @@ static void test_mount_preconditions(void **state)
 	struct lockspace *ls = ls_alloc();
 
 	load_state(health_group_save_or_restore, save_state(transfer_joined));
-	assert_int_equal(health_group_join_status(), 0);
+	assert_int_equal(health_group_admission_status(), 0);
 	disk_readable = true;
 	assert_int_equal(ls_join_group(ls), -EPERM);
 	disks_listed = true;

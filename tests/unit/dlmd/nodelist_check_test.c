@@ -81,7 +81,7 @@ static int check_with_failure(int cmd, int err)
 	failing_cmd = cmd;
 	failure = err;
 	*logged = '\0';
-	return nodelist_check("alpha", "data");
+	return nodelist_check_and_record("alpha", "data");
 }
 
 static void failed_query_refuses_the_mount(void **state)

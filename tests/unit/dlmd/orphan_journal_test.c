@@ -45,24 +45,24 @@ bool gfs2_in_remote_withdraw(const char *cluster, const char *ls_name)
 	return withdrawn_elsewhere;
 }
 
-bool gfs2_is_ready(const char *cluster, const char *ls_name)
+bool gfs2_is_ready_to_replay(const char *cluster, const char *ls_name)
 {
 	return is_ready;
 }
 
 bool gfs2_mount_is_blocked(const char *cluster, const char *ls_name)
 {
-	return !gfs2_is_ready(cluster, ls_name);
+	return !gfs2_is_ready_to_replay(cluster, ls_name);
 }
 
 bool gfs2_unblock(const char *cluster, const char *ls_name)
 {
-	return gfs2_is_ready(cluster, ls_name);
+	return gfs2_is_ready_to_replay(cluster, ls_name);
 }
 
 bool gfs2_start_replay(const char *cluster, const char *ls_name, uint32_t number)
 {
-	return gfs2_is_ready(cluster, ls_name);
+	return gfs2_is_ready_to_replay(cluster, ls_name);
 }
 
 bool disk_open(struct disk *disk, dev_t device, bool writes)
@@ -123,19 +123,19 @@ static int setup(void **state)
 
 static void test_replay_waits_for_all_reports(void **state)
 {
-	assert_false(orphans_query_jids(&orphans));
+	assert_false(orphans_request_and_poll_jids(&orphans));
 	report_jid(0, 0);
-	assert_false(orphans_query_jids(&orphans));
+	assert_false(orphans_request_and_poll_jids(&orphans));
 	assert_false(orphans.ready);
 	is_ready = true;
 	report_jid(3, 0);
-	assert_true(orphans_query_jids(&orphans));
+	assert_true(orphans_request_and_poll_jids(&orphans));
 	assert_true(orphans.ready);
 	orphans_replay(&orphans);
 	assert_int_equal(used, 1 << 0 | 1 << 3);
 	/* The next recovery discards the reports, because their senders may have failed since. */
 	setup(state);
-	assert_false(orphans.used || orphans.ready || orphans_query_jids(&orphans));
+	assert_false(orphans.used || orphans.ready || orphans_request_and_poll_jids(&orphans));
 }
 
 static void test_one_ready_member_is_enough(void **state)
@@ -306,7 +306,7 @@ static void test_replay_for_a_member_is_allowed(void **state)
 {
 	report_jid(0, 1 << 1);
 	report_jid(1, 1 << 1);
-	assert_true(orphans_query_jids(&orphans));
+	assert_true(orphans_request_and_poll_jids(&orphans));
 }
 
 /*
@@ -382,7 +382,7 @@ static bool request_times_out(void)
 	struct journal withdrawn = { 0 }, other = { 0 };
 
 	journal = 1;
-	assert_false(journal_request_replay(&withdrawn, MEMBERS));
+	assert_false(journal_request_and_poll_replay(&withdrawn, MEMBERS));
 	journal = 0;
 	journal_receive(&other, 1, sent, sent_len);
 	sent_len = 0;
@@ -470,7 +470,7 @@ static bool report_releases_locks(uint64_t replayed, uint64_t skipped, int own_j
 
 	is_ready = true;
 	journal = 1;
-	assert_false(journal_request_replay(&withdrawn, MEMBERS));
+	assert_false(journal_request_and_poll_replay(&withdrawn, MEMBERS));
 	journal_receive(&withdrawn, 1, sent, sent_len);
 	journal = 0;
 	journal_receive(&other, 1, sent, sent_len);
@@ -478,7 +478,7 @@ static bool report_releases_locks(uint64_t replayed, uint64_t skipped, int own_j
 	assert_true(journal_send_pending(&other));
 	journal = own_journal;
 	journal_receive(&withdrawn, 0, sent, sent_len);
-	return journal_request_replay(&withdrawn, MEMBERS);
+	return journal_request_and_poll_replay(&withdrawn, MEMBERS);
 }
 
 static void test_withdrawal_waits_for_own_journal(void **state)
@@ -490,7 +490,8 @@ static void test_withdrawal_waits_for_own_journal(void **state)
 	assert_false(report_releases_locks(JOURNAL_BIT(2), 0, 1));
 	assert_false(report_releases_locks(0, JOURNAL_BIT(1), 1));
 	journal_start_recovery(&next_recovery, 2);
-	assert_false(journal_request_replay(&next_recovery, MEMBERS) || next_recovery.all_replayed);
+	assert_false(journal_request_and_poll_replay(&next_recovery, MEMBERS) ||
+		     next_recovery.all_replayed);
 }
 
 int main(void)

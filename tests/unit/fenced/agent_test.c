@@ -458,7 +458,7 @@ static struct outcome fence_with_conf(const char *file, const char *script)
 	fclose(conf);
 	if (!config)
 		fail_msg("cannot load fence.conf: %s", error);
-	target = config_target(config, "c", 3);
+	target = config_build_target(config, "c", 3);
 	config_free(config);
 	request.timeout_ms = job_timeout_ms(target);
 	current_job = job_start(loop, &request, target, &ops, &outcome);

@@ -34,10 +34,10 @@ static void witness_does_not_inherit_the_default_device(void **state)
 {
 	struct config *config = parse_valid("[default]\nagent = /bin/a\n[node 3]\nwitness = 1\n"
 					    "[node 4]\nwitness = 0\n");
-	struct target *target = config_target(config, "x", 4);
+	struct target *target = config_build_target(config, "x", 4);
 
 	assert_true(config_is_witness(config, "x", 3));
-	assert_null(config_target(config, "x", 3));
+	assert_null(config_build_target(config, "x", 3));
 	assert_false(config_is_witness(config, "x", 4));
 	assert_non_null(target);
 	target_free(target);
@@ -56,7 +56,7 @@ static void node_inherits_default(void **state)
 		"option.ip = 192.0.2.3\n"
 		"action = reboot\n"
 		"plug = outlet 3\n");
-	struct target *t = config_target(config, "x", 3);
+	struct target *t = config_build_target(config, "x", 3);
 	struct device *d = t->devices;
 
 	assert_int_equal(t->nodeid, 3);
@@ -79,7 +79,7 @@ static void node_inherits_default(void **state)
 static void unlisted_node_uses_default(void **state)
 {
 	struct config *config = parse_valid("[default]\nagent=/bin/a\n[node 1]\nagent=/bin/b\n");
-	struct target *t = config_target(config, "x", 4000000000u);
+	struct target *t = config_build_target(config, "x", 4000000000u);
 
 	assert_string_equal(t->devices->agent, "/bin/a");
 	assert_string_equal(t->devices->plug, "4000000000");
@@ -91,7 +91,7 @@ static void node_without_agent_is_unknown(void **state)
 {
 	struct config *config = parse_valid("[node 1]\nagent=/bin/b\n");
 
-	assert_null(config_target(config, "x", 2));
+	assert_null(config_build_target(config, "x", 2));
 	config_free(config);
 }
 
@@ -99,8 +99,8 @@ static void cluster_specific_section_wins(void **state)
 {
 	struct config *config = parse_valid("[node 2]\nagent=/bin/a\n"
 					    "[node beta/2]\nagent=/bin/b\n");
-	struct target *alpha = config_target(config, "alpha", 2);
-	struct target *beta = config_target(config, "beta", 2);
+	struct target *alpha = config_build_target(config, "alpha", 2);
+	struct target *beta = config_build_target(config, "beta", 2);
 
 	assert_string_equal(alpha->devices->agent, "/bin/a");
 	assert_null(alpha->cluster);
@@ -120,7 +120,7 @@ static void method_cycle_is_ignored(void **state)
 {
 	struct config *config = parse_valid("[node 3]\nagent=/bin/a\n"
 					    "option.method=cycle\noption.ip=x\n");
-	struct target *t = config_target(config, "x", 3);
+	struct target *t = config_build_target(config, "x", 3);
 
 	assert_true(config->cycle_ignored);
 	assert_int_equal(t->devices->nr_options, 1);
@@ -135,7 +135,7 @@ static void levels_of_named_devices(void **state)
 		"[node 3]\nbmc.option.ip=192.0.2.3\nright.plug=A 7\nright.action=off\n"
 		"[node 4]\nagent=/bin/c\n"
 		"[node 5]\nlevel=right\nright.plug=B 7\n");
-	struct target *t = config_target(config, "x", 3);
+	struct target *t = config_build_target(config, "x", 3);
 
 	assert_int_equal(t->nr_devices, 3);
 	assert_string_equal(t->devices[0].name, "bmc");
@@ -152,16 +152,16 @@ static void levels_of_named_devices(void **state)
 	assert_string_equal(t->devices[2].plug, "A 7");
 	assert_string_equal(t->devices[2].action, "off");
 	target_free(t);
-	t = config_target(config, "x", 4);
+	t = config_build_target(config, "x", 4);
 	assert_int_equal(t->nr_devices, 1);
 	assert_string_equal(t->devices->agent, "/bin/c");
 	target_free(t);
-	t = config_target(config, "x", 5);
+	t = config_build_target(config, "x", 5);
 	assert_int_equal(t->nr_devices, 1);
 	assert_string_equal(t->devices->name, "right");
 	target_free(t);
 	/* Node 6 has no plug configured. */
-	assert_null(config_target(config, "x", 6));
+	assert_null(config_build_target(config, "x", 6));
 	config_free(config);
 }
 
@@ -171,10 +171,10 @@ static void clusters_are_filtered(void **state)
 	struct config *some = parse_valid("[daemon]\nclusters = one  two\nparallel=3\n"
 					  "[default]\nagent=/bin/a\n");
 
-	assert_true(config_serves(all, "x"));
-	assert_true(config_serves(some, "one"));
-	assert_true(config_serves(some, "two"));
-	assert_false(config_serves(some, "three"));
+	assert_true(config_serves_cluster(all, "x"));
+	assert_true(config_serves_cluster(some, "one"));
+	assert_true(config_serves_cluster(some, "two"));
+	assert_false(config_serves_cluster(some, "three"));
 	assert_int_equal(some->parallel, 3);
 	config_free(all);
 	config_free(some);
@@ -402,7 +402,7 @@ static void defaults_apply_to_named_devices(void **state)
 		parse_valid("[device a]\nagent=/sbin/fence_sbd\naction=reboot\nverify=0\n"
 			    "[device b]\nagent=/b\n"
 			    "[default]\nlevel=a b\nverify=1\ntype=storage\ntimeout=9\n");
-	struct target *t = config_target(config, "x", 3);
+	struct target *t = config_build_target(config, "x", 3);
 
 	assert_true(t->devices[1].verify && t->devices[1].storage);
 	/* With action "off", fence_sbd reports success before the node has read the message. */

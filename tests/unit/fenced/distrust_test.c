@@ -29,10 +29,10 @@ static void distrust_survives_a_reboot(void **state)
 static void clearance_covers_only_its_own_record(void **state)
 {
 	distrust_add("alpha", 3, &device, "a2");
-	distrust_clear("alpha", 3, &device, "a1");
+	distrust_grant_clearance("alpha", 3, &device, "a1");
 	assert_non_null(distrust_lookup("alpha", 3, &device));
 	assert_false(distrust_is_cleared("alpha", 3, &device, "a2"));
-	distrust_clear("alpha", 3, &device, "a2");
+	distrust_grant_clearance("alpha", 3, &device, "a2");
 	assert_null(distrust_lookup("alpha", 3, &device));
 	assert_true(distrust_is_cleared("alpha", 3, &device, "a2"));
 }

@@ -217,8 +217,8 @@ static const struct guest_msg *fail_start(bool terminated)
 	if (terminated)
 		node_set_terminated(&node, "web", true);
 	node.nr_jobs += 2;
-	node_job_done(&node, &start);
-	node_job_done(&node, &query);
+	node_handle_job_done(&node, &start);
+	node_handle_job_done(&node, &query);
 	status->done |= JOB_BIT(JOB_SAVE);
 	step = reconcile_guest(&node.list, web, status, &node.self);
 	report = (struct guest_msg){ .kind = step.msg, .number = step.number };

@@ -1055,7 +1055,7 @@ static void firmware_state_is_found_where_libvirt_keeps_it(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		snprintf(xml, sizeof(xml), "<domain><name>web</name><uuid>U</uuid>%s</domain>",
 			 cases[i].elements);
-		firmware_path(&(struct shared_mounts){ 0 }, xml, cases[i].kind, path);
+		firmware_find_local_file(&(struct shared_mounts){ 0 }, xml, cases[i].kind, path);
 		assert_string_equal(path, cases[i].path);
 	}
 }

@@ -82,8 +82,8 @@ void threads_post_event(const struct event *event)
 	nr_reports++;
 }
 
-bool firmware_path(const struct shared_mounts *shared, const char *xml, enum firmware_kind kind,
-		   char *path)
+bool firmware_find_local_file(const struct shared_mounts *shared, const char *xml,
+			      enum firmware_kind kind, char *path)
 {
 	strcpy(path, "vars");
 	return kind == FIRMWARE_NVRAM;

@@ -57,12 +57,12 @@ static void numbers_are_parsed_strictly(void **state)
 	uint32_t number = 0;
 	size_t i;
 
-	assert_true(text_number("4294967295", 1, UINT32_MAX, &number));
+	assert_true(text_parse_u32("4294967295", 1, UINT32_MAX, &number));
 	assert_int_equal(number, 4294967295);
-	assert_true(text_number("007", 7, 7, &number));
+	assert_true(text_parse_u32("007", 7, 7, &number));
 	assert_int_equal(number, 7);
 	for (i = 0; i < ARRAY_SIZE(invalid); i++)
-		if (text_number(invalid[i], 1, UINT32_MAX, &number))
+		if (text_parse_u32(invalid[i], 1, UINT32_MAX, &number))
 			fail_msg("invalid number \"%s\" was parsed as %u", invalid[i], number);
 }
 

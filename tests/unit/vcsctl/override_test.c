@@ -88,7 +88,7 @@ const char *__wrap_distrust_lookup(const char *cluster, uint32_t nodeid,
 	return strcmp(device->name, distrusted_device) ? NULL : "1";
 }
 
-bool __wrap_declared_off_lookup(const char *cluster, uint32_t nodeid)
+bool __wrap_declared_off_is_recorded(const char *cluster, uint32_t nodeid)
 {
 	return false;
 }

@@ -114,7 +114,7 @@ static void digest_add_device(struct digest_builder *builder, const struct targe
 static void digest_add_fence_target(struct digest_builder *builder, const struct config *config,
 				    const char *cluster, uint32_t nodeid)
 {
-	struct target *target = config_target(config, cluster, nodeid);
+	struct target *target = config_build_target(config, cluster, nodeid);
 	size_t i;
 
 	if (config_is_witness(config, cluster, nodeid))
@@ -133,7 +133,8 @@ static void digest_add_fence_conf(struct digest_builder *builder, const struct c
 
 	if (!config)
 		return;
-	digest_add(builder, CONFIG_ITEM_DEVICES, "serves %d", config_serves(config, conf->cluster));
+	digest_add(builder, CONFIG_ITEM_DEVICES, "serves %d",
+		   config_serves_cluster(config, conf->cluster));
 	digest_add(builder, CONFIG_ITEM_PASSWORDS, "passwords");
 	/* Node ID 0 selects the [default] section. */
 	digest_add_fence_target(builder, config, conf->cluster, 0);

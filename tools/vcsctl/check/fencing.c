@@ -196,7 +196,7 @@ static void check_fence_devices(struct check *check, const struct config *config
 		}
 		if (node == check->self)
 			continue;
-		target = config_target(config, conf->cluster, node->nodeid);
+		target = config_build_target(config, conf->cluster, node->nodeid);
 		if (target && conf_node(conf, target->duplicate_nodeid))
 			strcpy(target->duplicate_name,
 			       conf_node(conf, target->duplicate_nodeid)->name);
@@ -276,7 +276,7 @@ void check_fence(struct check *check)
 			     CONFIG_MSG_CYCLE);
 	check_fence_daemon(check);
 	check_fence_cluster_scope(check, config);
-	if (config_serves(config, check->conf->cluster))
+	if (config_serves_cluster(config, check->conf->cluster))
 		check_fence_devices(check, config);
 	else
 		check_report(check, CHECK_FAIL, "fencing",

@@ -58,7 +58,7 @@ static int parse_section(struct ini_file *file, const char *section)
 		return 0;
 	}
 	if (strncmp(section, "node ", 5))
-		return ini_file_unknown_section(file, section);
+		return ini_file_fail_unknown_section(file, section);
 	if (!nodeid)
 		return ini_file_fail(file,
 				     "[%s]: the node ID must be a positive number, as in [node 1]",
@@ -83,7 +83,7 @@ static int parse_node_address(struct ini_file *file, struct conf_node *node, uns
 			      const char *key, const char *value)
 {
 	if (node->links[link].family)
-		return ini_file_duplicate_key(file, key);
+		return ini_file_fail_duplicate_key(file, key);
 	if (!link_addr_parse(&node->links[link], value))
 		return ini_file_fail(file,
 				     "%s: \"%.80s\" is not a valid IP address; host names are not accepted, so look up the address with \"getent hosts NAME\"",
@@ -100,7 +100,7 @@ static int parse_node_entry(struct ini_file *file, struct conf_node *node,
 
 	if (!strcmp(key, "name")) {
 		if (*node->name)
-			return ini_file_duplicate_key(file, key);
+			return ini_file_fail_duplicate_key(file, key);
 		if (!*value || strlen(value) >= sizeof(node->name) || strpbrk(value, " \t,"))
 			return ini_file_fail(file,
 					     "name: expected the host name that \"uname -n\" prints on that node");
@@ -110,14 +110,14 @@ static int parse_node_entry(struct ini_file *file, struct conf_node *node,
 	if (!strcmp(key, "address"))
 		return parse_node_address(file, node, 0, key, value);
 	if (!strncmp(key, "link", 4) && strlen(key) == 5 &&
-	    text_number(key + 4, 1, VCS_LINKS_MAX - 1, &link))
+	    text_parse_u32(key + 4, 1, VCS_LINKS_MAX - 1, &link))
 		return parse_node_address(file, node, link, key, value);
 	if (!strcmp(key, "votes"))
-		return node->votes != UINT32_MAX ? ini_file_duplicate_key(file, key) :
+		return node->votes != UINT32_MAX ? ini_file_fail_duplicate_key(file, key) :
 			ini_file_parse_u32(file, key, value, 0, 1000, &node->votes);
 	if (!strcmp(key, "port")) {
 		if (node->port)
-			return ini_file_duplicate_key(file, key);
+			return ini_file_fail_duplicate_key(file, key);
 		if (ini_file_parse_u32(file, key, value, 1, UINT16_MAX, &port))
 			return -1;
 		node->port = port;
@@ -195,7 +195,7 @@ static int parse_cluster_entry(struct ini_file *file, struct conf *conf,
 				     "\"disks\" is not allowed here; use one \"disk =\" line per disk");
 	if (!strcmp(key, "provider")) {
 		if (*conf->provider)
-			return ini_file_duplicate_key(file, key);
+			return ini_file_fail_duplicate_key(file, key);
 		if (strlen(value) >= sizeof(conf->provider))
 			return ini_file_fail(file, "provider: \"%.40s\" is too long", value);
 		strcpy(conf->provider, value);
@@ -203,7 +203,7 @@ static int parse_cluster_entry(struct ini_file *file, struct conf *conf,
 	}
 	for (i = 0; i < conf->nr_options; i++)
 		if (option_has_key(conf->options[i].text, key))
-			return ini_file_duplicate_key(file, key);
+			return ini_file_fail_duplicate_key(file, key);
 	conf->options = array_append_zeroed(conf->options, conf->nr_options,
 					    sizeof(*conf->options));
 	option = &conf->options[conf->nr_options++];
@@ -420,7 +420,7 @@ uint16_t conf_port(const struct conf *conf)
 
 	for (i = 0; i < conf->nr_options; i++)
 		if (option_has_key(conf->options[i].text, "port") &&
-		    text_number(conf->options[i].text + strlen("port="), 1, UINT16_MAX, &port))
+		    text_parse_u32(conf->options[i].text + strlen("port="), 1, UINT16_MAX, &port))
 			return port;
 	return CONF_PORT;
 }

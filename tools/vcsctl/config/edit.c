@@ -193,7 +193,7 @@ static uint32_t find_unfenceable_node(const struct conf *conf, const struct conf
 	size_t i;
 
 	for (i = 0; i < conf->nr_nodes; i++) {
-		target = config_target(config, conf->cluster, conf->nodes[i].nodeid);
+		target = config_build_target(config, conf->cluster, conf->nodes[i].nodeid);
 		if (!target && !config_is_witness(config, conf->cluster, conf->nodes[i].nodeid))
 			return conf->nodes[i].nodeid;
 		target_free(target);
@@ -247,7 +247,7 @@ int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sec
 	unfenceable = config ? find_unfenceable_node(conf, config) : 0;
 	body = edit_get_section(text, node_section_title(conf, text, nodeid));
 	if (config && body) {
-		struct target *target = config_target(config, conf->cluster, nodeid);
+		struct target *target = config_build_target(config, conf->cluster, nodeid);
 
 		*sections = fence_sections_pack(target, text, body);
 		duplicate = target ? target->duplicate_nodeid : 0;

@@ -364,7 +364,7 @@ static void disks_print(const json_t *disks)
 			if (len < sizeof(paths))
 				len += snprintf(paths + len, sizeof(paths) - len, "%s%s",
 						k ? ", " : "", json_string_value(name));
-		table_row(table, (const char *[]) {
+		table_add_row(table, (const char *[]) {
 			vcs_json_str(disk, "wwid"), vcs_json_str(disk, "disk_state"), paths
 		});
 	}

@@ -31,7 +31,7 @@ static void fence_print_table(struct vcsctl *ctl, const char *cluster, const jso
 		left_ms = vcs_json_int(f, "time_left_ms");
 		age_text(left_ms, left, sizeof(left));
 		method = vcs_json_str(f, "method");
-		table_row(table, (const char *[]) {
+		table_add_row(table, (const char *[]) {
 			id, node_name(ctl, cluster, nodeid) ?: "-", vcs_json_str(f, "fence_state"),
 			age, actor ? node_label(ctl, cluster, actor) : "-",
 			*method ? method : "-", attempts, left_ms ? left : "-",

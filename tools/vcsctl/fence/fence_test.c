@@ -377,7 +377,7 @@ static void clear_distrust(const struct fence_test *test, const struct device *d
 	if (!known)
 		return;
 	snprintf(incarnation, sizeof(incarnation), "%s", known);
-	distrust_clear(test->cluster, test->node->nodeid, device, incarnation);
+	distrust_grant_clearance(test->cluster, test->node->nodeid, device, incarnation);
 	printf("fence device %s, plug %s, is trusted again and will be used for fencing\n",
 	       device->name ?: device->agent, device->plug);
 }
@@ -626,7 +626,7 @@ static int test_load_devices(struct fence_test *test, bool optional)
 	test->config = config_load(FENCE_CONF, error);
 	if (!test->config)
 		return vcsctl_fail(VCSCTL_ERROR, "%s", error);
-	test->target = config_target(test->config, test->cluster, test->node->nodeid);
+	test->target = config_build_target(test->config, test->cluster, test->node->nodeid);
 	if (test->target && test->target->duplicate_nodeid)
 		return vcsctl_fail(VCSCTL_ERROR, FENCE_CONF ": " CONFIG_MSG_DUPLICATE,
 				   conf_section_label(&test->conf,

@@ -336,8 +336,8 @@ static int load_fence_devices(struct override *override)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "cannot power the nodes off, because fence.conf is unusable: %s. Correct or rename the file",
 				   error);
-	for (i = 0; i < override->nr_nodes && config_serves(config, conf->cluster); i++) {
-		target = config_target(config, conf->cluster, override->nodes[i].nodeid);
+	for (i = 0; i < override->nr_nodes && config_serves_cluster(config, conf->cluster); i++) {
+		target = config_build_target(config, conf->cluster, override->nodes[i].nodeid);
 		ambiguity = target ? target_unsafe_reason(override, config, target) : NULL;
 		if (ambiguity) {
 			fprintf(stderr, "%s: its fence device is NOT used: %s\n",
@@ -361,7 +361,7 @@ static void record_declared_off(struct override *override)
 	for (i = 0; i < override->nr_nodes; i++) {
 		nodeid = override->nodes[i].nodeid;
 		label = override_node_label(override, nodeid);
-		if (declared_off_lookup(cluster, nodeid))
+		if (declared_off_is_recorded(cluster, nodeid))
 			continue;
 		override->recorded[i] = declared_off_add(cluster, nodeid);
 		if (!override->recorded[i])
@@ -686,8 +686,10 @@ static uint32_t find_powered_on_node(struct override *override, uint32_t self)
 	if (!config)
 		return 0;
 	override->several_clusters = conf_has_other_clusters(conf);
-	for (i = 0; i < config->nr_nodes && !powered && config_serves(config, conf->cluster); i++) {
-		target = config_target(config, conf->cluster, config->nodes[i].nodeid);
+	for (i = 0;
+	     i < config->nr_nodes && !powered && config_serves_cluster(config, conf->cluster);
+	     i++) {
+		target = config_build_target(config, conf->cluster, config->nodes[i].nodeid);
 		if (target && target->nodeid != self &&
 		    !target_unsafe_reason(override, config, target) &&
 		    query_node_power(override, target) == POWER_ON)

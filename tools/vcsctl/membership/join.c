@@ -66,7 +66,7 @@ static const char *join_fence_conf_path(const struct join_request *join)
 static bool node_has_storage_device(const struct config *config, const char *cluster,
 				    uint32_t nodeid)
 {
-	struct target *target = config_target(config, cluster, nodeid);
+	struct target *target = config_build_target(config, cluster, nodeid);
 	bool found = false;
 	size_t i;
 
@@ -84,7 +84,7 @@ static bool any_node_has_storage_device(const struct join_request *join)
 	bool found = false;
 	size_t i;
 
-	if (config && config_serves(config, join->cluster)) {
+	if (config && config_serves_cluster(config, join->cluster)) {
 		found = node_has_storage_device(config, join->cluster, 1);
 		for (i = 0; i < config->nr_nodes; i++)
 			found |= node_has_storage_device(config, join->cluster,
@@ -128,7 +128,7 @@ static int unfence_all_devices(const struct join_request *join, uint32_t nodeid)
 
 	if (!config)
 		return vcsctl_fail(VCSCTL_ERROR, "%s", error);
-	target = config_target(config, join->cluster, nodeid);
+	target = config_build_target(config, join->cluster, nodeid);
 	for (i = 0; !ret && target && i < target->nr_devices; i++)
 		if (target->devices[i].storage > 0)
 			ret = unfence_device(&target->devices[i]);

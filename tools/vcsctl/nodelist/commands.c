@@ -618,7 +618,8 @@ static void node_set_print_fence_devices(struct change *change, uint32_t nodeid)
 {
 	char error[CONFIG_ERROR_MAX];
 	struct config *config = config_load(change->conf.fence_path, error);
-	struct target *target = config ? config_target(config, change->conf.cluster, nodeid) : NULL;
+	struct target *target = config ? config_build_target(config, change->conf.cluster, nodeid) :
+					 NULL;
 	size_t i, j;
 
 	if (conf_is_witness(&change->conf, nodeid))

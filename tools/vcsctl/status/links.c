@@ -36,7 +36,7 @@ static void links_print(const json_t *links)
 
 		snprintf(nodeid, sizeof(nodeid), "%" PRId64, vcs_json_int(link, "nodeid"));
 		snprintf(number, sizeof(number), "%" PRId64, vcs_json_int(link, "link_number"));
-		table_row(table, (const char *[]) {
+		table_add_row(table, (const char *[]) {
 			nodeid, *name ? name : "-", number, vcs_json_str(link, "address"),
 			vcs_json_true(link, "local") ? "this node" : state,
 		});

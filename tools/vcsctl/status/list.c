@@ -82,7 +82,7 @@ static void listeners_print(struct vcsctl *ctl, const char *cluster, const json_
 		seq = vcs_json_int(l, "recovery_seq");
 		snprintf(recovery, sizeof(recovery), seq ? "%" PRIu64 ".%" PRIu32 :
 			 "-", seq >> 32, (uint32_t)seq);
-		table_row(table, (const char *[]) {
+		table_add_row(table, (const char *[]) {
 			vcs_json_str(l, "listener"), vcs_json_str(l, "level"),
 			vcs_json_str(l, "phase"), age, *cause ? cause : "-",
 			recovery, members,
@@ -179,7 +179,7 @@ static void providers_print(const json_t *providers)
 
 	json_array_foreach(providers, i, p) {
 		snprintf(in_use, sizeof(in_use), "%d", (int)vcs_json_int(p, "in_use"));
-		table_row(table, (const char *[]) {
+		table_add_row(table, (const char *[]) {
 			vcs_json_str(p, "provider"), vcs_json_str(p, "owner"),
 			in_use,
 			format_string_list(json_object_get(p, "features"), features,

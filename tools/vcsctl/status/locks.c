@@ -594,7 +594,7 @@ static void locks_print(const struct locks *locks)
 		format_processes(json_object_get(lock, "waiters"), locks->local, waiters,
 				 sizeof(waiters));
 		age_text(vcs_json_int(lock, "seconds") * 1000, age, sizeof(age));
-		table_row(table, (const char *[]) {
+		table_add_row(table, (const char *[]) {
 			vcs_json_str(lock, "filesystem"), vcs_json_str(lock, "lock"),
 			file, holders, waiters,
 			json_object_get(lock, "seconds") ? age : "-",

@@ -413,7 +413,7 @@ static void nodes_print(const json_t *nodes, bool verbose)
 
 	json_array_foreach(nodes, i, node) {
 		mark = vcs_json_true(node, "local") ? "this node" : "";
-		table_row(table, (const char *[]) {
+		table_add_row(table, (const char *[]) {
 			number_cell(node, "nodeid", nodeid), string_cell(node, "name"),
 			node_is_online(node) ? "online" : vcs_json_str(node, "node_state"),
 			string_cell(node, "address"), number_cell(node, "votes", votes),

@@ -201,9 +201,9 @@ static void redact_fence_secrets(char *text, const struct config *config)
 	redact_secrets(text, &unknown);
 	/* Node ID 0 selects the settings in [default]. */
 	for (i = 0; config && i <= config->nr_nodes; i++) {
-		target = config_target(config,
-				       i ? config->nodes[i - 1].cluster : NULL,
-				       i ? config->nodes[i - 1].nodeid : 0);
+		target = config_build_target(config,
+					     i ? config->nodes[i - 1].cluster : NULL,
+					     i ? config->nodes[i - 1].nodeid : 0);
 		for (j = 0; target && j < target->nr_devices; j++)
 			redact_secrets(text, &target->devices[j]);
 		target_free(target);

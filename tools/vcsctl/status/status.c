@@ -85,7 +85,7 @@ static unsigned int output_width(void)
 	struct winsize size;
 	uint32_t columns;
 
-	if (text_number(getenv("COLUMNS") ?: "", 1, UINT16_MAX, &columns))
+	if (text_parse_u32(getenv("COLUMNS") ?: "", 1, UINT16_MAX, &columns))
 		return columns;
 	return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) ? 0 : size.ws_col;
 }
