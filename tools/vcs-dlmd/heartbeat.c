@@ -185,7 +185,8 @@ void heartbeat_update(const char *name)
 	if (now < next_update_ms)
 		return;
 	next_update_ms = now + UPDATE_MS;
-	cluster = cluster ?: name;
+	if (!cluster)
+		cluster = name;
 	/* Keep the last known ID, because a node that has left may still have GFS2 mounted. */
 	local_nodeid = read_cluster_attr("local_node") ?: local_nodeid;
 	if (!cluster_may_be_partitioned())
