@@ -12,7 +12,10 @@ static inline bool cman_addr_equal(const union cman_addr *a, const union cman_ad
 	return !memcmp(a, b, sizeof(*a));
 }
 
-/* Return true if @addr is unicast and not link-local (which would need an interface name). */
+/*
+ * Return true if @addr is unicast. IPv4-mapped IPv6 addresses are rejected, and so are IPv6
+ * link-local addresses, which would need an interface name.
+ */
 static inline bool cman_addr_is_unicast(const union cman_addr *addr)
 {
 	__be32 v4 = addr->in.sin_addr.s_addr;

@@ -173,8 +173,9 @@ int cman_engine_confirm_off(struct cman_engine *engine, u32 nodeid)
 }
 
 /*
- * Request a nodelist change; with @force, no majority is required. Calls must be serialized.
- * Returns the same values as vcs_nodelist_ops.set.
+ * Request a nodelist change. Calls must be serialized. Returns the same values as
+ * vcs_nodelist_ops.set.
+ * @force: change the nodelist even without a majority
  */
 int cman_engine_set_nodelist(struct cman_engine *engine, const struct vcs_nodelist *nodelist,
 			     bool force)

@@ -172,8 +172,12 @@ static bool link0_has_family(const struct cman_engine *engine, sa_family_t famil
 }
 
 /*
- * Return true if the addresses in @addrs have a port, and this node has sockets that can use them.
- * For a remote node, check only link 0, because that node may have links that this node lacks.
+ * Return true if this node can use a node's addresses @addrs:
+ * - link 0 has a port, and an address family that link 0 already had when this node joined;
+ * - this node has a socket for the family of each address;
+ * - with bind=, only link 0 has an address.
+ * @is_local: the addresses are this node's own. Otherwise, only link 0 is checked, because a remote
+ * node may have links that this node lacks.
  */
 static bool addrs_are_usable(const struct cman_engine *engine, const union cman_addr *addrs,
 			     bool is_local)

@@ -212,7 +212,10 @@ void cman_tx_flush(struct cman_engine *engine)
 	} while (budget && !skb_queue_empty_lockless(&engine->outgoing));
 }
 
-/* Allocate a packet and assign its sequence number. The caller appends the message. */
+/*
+ * Allocate a packet and assign its sequence number. The caller appends the message.
+ * @heartbeat: the packet may use the memory reserves and the whole transmit queue, not just half
+ */
 static struct sk_buff *new_packet_locked(struct cman_engine *engine,
 					 bool heartbeat)
 {

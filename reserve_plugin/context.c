@@ -103,7 +103,10 @@ void reserve_update_disks(struct vcs_unfence *unfence)
 	mutex_unlock(&reserve_lock);
 }
 
-/* Unlink the context and remove its disks. The caller must drop the list's reference. */
+/*
+ * Unlink the context and remove its disks. The caller must drop the list's reference.
+ * @unregister: also remove this node's key from the disks
+ */
 static void ctx_unlink_locked(struct reserve_ctx *ctx, bool unregister)
 {
 	struct reserve_disk *disk;

@@ -58,6 +58,7 @@ bool reserve_disk_is_registered_locked(const struct reserve_disk *disk)
 	return reserve_disk_has_usable_path_locked(disk);
 }
 
+/* Return true, and store the reason in @text, if this node cannot be reported as unfenced. */
 static bool ctx_awaits_unfence_locked(const struct reserve_ctx *ctx, char *text, size_t size)
 {
 	const struct reserve_disk *disk;

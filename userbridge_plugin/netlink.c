@@ -904,8 +904,9 @@ static int check_owner(struct ub_bridge *bridge, struct sk_buff *skb,
 }
 
 /*
- * Check that the sender owns the cluster, then call @run. @required is a mask of UB_A() bits. If
- * @before_resume is set, the command is also allowed while the cluster is suspended or leaving.
+ * Check that the sender owns the cluster, then call @run.
+ * @required: mask of UB_A() bits for the attributes that the command requires
+ * @before_resume: allow the command even while the cluster is suspended or leaving
  */
 static int owner_cmd_doit(struct sk_buff *skb, struct genl_info *info, u64 required,
 			  bool before_resume,

@@ -52,8 +52,8 @@ const struct plock *plock_table_find_owned(struct plock_table *table, const stru
 const struct plock *plock_table_next_local(struct plock_table *table, const struct plock *prev);
 
 /*
- * Try to grant @request. Returns 0 if the lock is granted. On a conflict, returns -EAGAIN or, if
- * @wait is set, queues the request and returns -EINPROGRESS.
+ * Try to grant @request. Returns 0 if the lock is granted, or -EAGAIN on a conflict.
+ * @wait: on a conflict, queue the request and return -EINPROGRESS instead
  */
 int plock_table_lock(struct plock_table *table, const struct plock *request, bool wait);
 void plock_table_unlock(struct plock_table *table, const struct plock *range);

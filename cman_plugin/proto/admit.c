@@ -69,7 +69,10 @@ bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index)
 	       joiner->query_slot == sm->paxos.slot;
 }
 
-/* Return true if a running member has the joiner's machine ID, as with cloned disk images. */
+/*
+ * Return true if a reachable member on another kernel instance has the joiner's machine ID, as with
+ * cloned disk images.
+ */
 static bool machine_id_is_shared(const struct cman_sm *sm, u32 index)
 {
 	const struct vcs_join_info *join_info = &sm->admit.joiners[index].join_info;
@@ -104,10 +107,12 @@ static bool join_info_lists_prev_incarnation(const struct vcs_join_info *join_in
 }
 
 /*
- * Return true if @incarnation, a previous incarnation of joiner @index, can no longer do I/O. This
- * is the case if the joiner runs on the same kernel instance as @incarnation, and no stateful
- * listener, such as a mounted filesystem, remains there. With reboot_fences, it is also the case if
- * the joiner is the same host and has rebooted.
+ * Return true if @incarnation, a previous incarnation of joiner @index, can no longer do I/O. Both
+ * load IDs must be known, and one of these cases must apply:
+ * - The joiner runs on the same kernel instance as @incarnation and lists it as a previous
+ *   incarnation, and no stateful listener, such as a mounted filesystem, remains there.
+ * - reboot_fences is set and the host has rebooted: the joiner has a new load ID but the same
+ *   machine ID, which is known and is not shared with another member.
  */
 static bool prev_incarnation_cannot_do_io(const struct cman_sm *sm, u32 index, u64 incarnation,
 					  u64 load_id, const u8 *machine_id)
@@ -170,9 +175,9 @@ bool cman_joiner_prev_is_fenced(const struct cman_sm *sm, u32 index)
 static void admit_query_core(struct cman_sm *sm, u32 index);
 
 /*
- * Return true if this node may send challenges to joiners. Normally only the Paxos leader may, so
- * that a joiner responds to a single node. The exception is a coordinator that cannot become leader
- * without the joiners' votes.
+ * Return true if this node may send challenges to joiners. It must be an active member and the
+ * coordinator. Normally it must also be the Paxos leader, so that a joiner responds to a single
+ * node. The exception is a coordinator that cannot become leader without the joiners' votes.
  */
 static bool may_challenge_joiners(const struct cman_sm *sm)
 {
@@ -278,7 +283,10 @@ static void admit_send_challenge(struct cman_sm *sm, const struct cman_from *fro
 	cman_send(sm, cman_bit(from->index), &msg);
 }
 
-/* True if a member with the joiner's node ID kept sending heartbeats after the joiner appeared. */
+/*
+ * True if a member with the joiner's node ID kept sending heartbeats for longer than the failure
+ * detection time after the joiner appeared.
+ */
 static bool nodeid_is_in_use(const struct cman_sm *sm, u32 index)
 {
 	return (sm->members & cman_bit(index)) &&

@@ -19,7 +19,7 @@ cman_set cman_joiners_blocked(const struct cman_sm *sm);
 
 /* Return the last incarnation of former member @nodeid, or NULL if none is recorded. */
 const struct cman_former_member *cman_find_former_member(const struct cman_sm *sm, u32 nodeid);
-/* True if the core's permission to admit the joiner is still valid. */
+/* True if the core has permitted the joiner to join, and that permission is still valid. */
 bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index);
 /* True if the joiner asserts that its previous incarnations can no longer do I/O. */
 bool cman_joiner_asserts_no_io(const struct cman_sm *sm, u32 index);

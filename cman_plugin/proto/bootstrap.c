@@ -48,9 +48,9 @@ static bool bootstrap_accept(struct cman_sm *sm, const struct cman_form_ballot *
 }
 
 /*
- * Return true if node @index is looking for a cluster and can receive our heartbeats. A peer that
- * cannot receive them is excluded, because the other nodes might wait in vain for that peer to
- * propose a view.
+ * Return true if node @index is this node, or is a live peer that is looking for a cluster, has
+ * matching options and can receive our heartbeats. A peer that cannot receive them is excluded,
+ * because the other nodes might wait in vain for that peer to propose a view.
  */
 static bool node_is_discovering(const struct cman_sm *sm, u32 index)
 {
@@ -103,7 +103,10 @@ static cman_set missing_nodes(const struct cman_sm *sm, cman_set set)
 }
 
 /*
- * Return true if every node is in @set or powered off, and all nodes in @set can reach each other.
+ * Return true if @set may form the cluster without waiting for more nodes:
+ * - every eligible node is in @set or powered off;
+ * - the nodes in @set can all reach each other, and have enough votes;
+ * - the nodelist is not an initial nodelist that lists only this node.
  * The links matter because forming a cluster while one is down would get a node evicted and fenced.
  */
 static bool all_nodes_are_connected(const struct cman_sm *sm, cman_set set)
@@ -112,7 +115,10 @@ static bool all_nodes_are_connected(const struct cman_sm *sm, cman_set set)
 	       !nodes_unreachable_by_peers(sm, set) && cman_has_votes_to_operate(sm, set);
 }
 
-/* True if our nodelist is joint, and a peer has a different joint nodelist of the same version. */
+/*
+ * True if our nodelist is joint, and a live peer has a different joint nodelist with the same
+ * version and origin.
+ */
 static bool has_joint_nodelist_conflict(const struct cman_sm *sm)
 {
 	u32 i;
@@ -171,7 +177,8 @@ static bool wait_has_timeout(const struct cman_sm *sm, enum cman_form_wait reaso
 
 /*
  * Return true if the nodes in @set may form a cluster now. Absent nodes will be fenced, so a
- * majority first waits up to join_wait for nodes that boot late. No cluster may form while
+ * majority first waits up to join_wait for nodes that boot late, or indefinitely if
+ * must_wait_for_all() applies. This node must be eligible for membership. No cluster may form while
  * heartbeats show a node that is not in our nodelist, because the first view could not list that
  * node for fencing (safety.rst, P9).
  */
@@ -320,8 +327,9 @@ static cman_set first_view_members_that_promised(const struct cman_sm *sm)
 }
 
 /*
- * Return true if a first view that was accepted under an earlier ballot can still be decided. That
- * view is decoded into sm->next.
+ * Return true if a first view that was accepted under an earlier ballot can still be decided: it is
+ * valid, it has our nodelist, and those of its members that have promised our ballot are a
+ * majority. That view is decoded into sm->next.
  */
 static bool bootstrap_can_repropose(struct cman_sm *sm)
 {

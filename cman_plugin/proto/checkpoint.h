@@ -64,9 +64,12 @@ enum cman_drop cman_checkpoint_restore(struct cman_sm *sm, const u8 *buf, size_t
 const u8 *cman_checkpoint_last_decision(const struct cman_sm *sm, u32 *len);
 void cman_checkpoint_get_view(const struct cman_sm *sm, struct cman_view *view);
 
-/* Return true if this node is quorate now, even if CMAN_ACT_QUORATE has not been emitted yet. */
+/*
+ * Return true if this node is an active member and is quorate now, even if CMAN_ACT_QUORATE has not
+ * been emitted yet.
+ */
 bool cman_checkpoint_node_is_quorate(const struct cman_sm *sm);
-/* True if a peer has a newer view than the restored one. */
+/* True if this node is a member, and a live peer has a newer view than the restored one. */
 bool cman_checkpoint_view_is_outdated(const struct cman_sm *sm);
 
 #endif /* _CMAN_PROTO_CHECKPOINT_H */

@@ -90,11 +90,11 @@ size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
 }
 
 /*
- * Return true if this node and node @index together are a majority, so that the batch @value may be
- * delivered without waiting for a DECIDE. One of the two nodes is the proposer, which has already
- * accepted the batch, so the batch is decided as soon as the second node accepts it. Early delivery
- * is disabled once an acceptor was fenced or restarted, because only the proposer can then evaluate
- * the quorum.
+ * Return true if @value may be delivered without waiting for a DECIDE. This requires that
+ * early_delivery is set, that @value is a batch, and that this node and node @index together are a
+ * majority. One of the two nodes is the proposer, which has already accepted the batch, so the
+ * batch is decided as soon as the second node accepts it. Early delivery is disabled once an
+ * acceptor was fenced or restarted, because only the proposer can then evaluate the quorum.
  */
 static bool pair_allows_early_delivery(const struct cman_sm *sm, u32 index, const u8 *value)
 {

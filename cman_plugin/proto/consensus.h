@@ -7,7 +7,7 @@
 
 /* On the coordinator, start Paxos phase 1, and become leader once a quorum has promised. */
 void cman_consensus_try_lead(struct cman_sm *sm);
-/* True if this node is the leader and has no proposal in progress. */
+/* True if this node is both the coordinator and the leader, and has no proposal in progress. */
 bool cman_consensus_can_propose(const struct cman_sm *sm);
 /*
  * Return the maximum size of the next batch. The size is limited so that the decisions that lagging
@@ -29,7 +29,10 @@ void cman_consensus_tick(struct cman_sm *sm);
 enum cman_drop cman_consensus_recv(struct cman_sm *sm,
 				   const struct cman_from *from,
 				   const struct cman_msg *msg);
-/* True if @msg shows that the value we accepted is decided. Call before cman_consensus_recv(). */
+/*
+ * True if @msg is an ACCEPT which shows that the batch we accepted is decided. Always false while
+ * sm->busy or single_decision is set. Call before cman_consensus_recv().
+ */
 bool cman_consensus_implies_decision(const struct cman_sm *sm,
 				     const struct cman_from *from,
 				     const struct cman_msg *msg);
@@ -38,8 +41,9 @@ bool cman_msg_proves_sender_progress(const struct cman_sm *sm,
 				     const struct cman_from *from,
 				     const struct cman_msg *msg);
 /*
- * True if this node may deliver the batch in the ACCEPT @msg without waiting for a DECIDE, because
- * the proposer and this node together are a majority. Call after cman_consensus_recv().
+ * True if this node may deliver the batch in the ACCEPT @msg without waiting for a DECIDE: early
+ * delivery is enabled, sm->busy is clear, and the proposer and this node together are a majority.
+ * Call after cman_consensus_recv().
  */
 bool cman_consensus_can_deliver_early(const struct cman_sm *sm,
 				      const struct cman_from *from,

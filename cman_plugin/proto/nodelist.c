@@ -379,7 +379,10 @@ static u32 node_votes(const struct cman_nodelist *nodes, u32 index, bool old)
 	return old ? nodes->node[index].old_votes : nodes->node[index].votes;
 }
 
-/* Return the set that contains only the tie-breaker node, or the empty set if there is none. */
+/*
+ * Return the set that contains only the tie-breaker node, or the empty set if there is none.
+ * @old: use the old votes of a joint nodelist
+ */
 static cman_set find_tie_breaker(const struct cman_nodelist *nodes, bool old)
 {
 	cman_set voters = 0;

@@ -137,10 +137,11 @@ u32 cman_votes(const struct cman_nodelist *nodes, cman_set set);
  */
 u32 cman_tie_breaker(const struct cman_nodelist *nodes);
 /*
- * Return true if @set has more than half of the votes. With @tie_breaker, exactly half is enough if
- * @set includes the tie-breaker node. Any two such sets intersect, even if only one of them was
- * counted with @tie_breaker (safety.rst, P2). In a joint nodelist, @set must also have a majority
- * of the old votes, which have their own tie-breaker node (safety.rst, T1).
+ * Return true if @set has more than half of the votes. In a joint nodelist, @set must also have a
+ * majority of the old votes, which have their own tie-breaker node (safety.rst, T1).
+ * @tie_breaker: exactly half of the votes is enough if @set includes the tie-breaker node
+ *
+ * Any two majorities intersect, even if only one was counted with @tie_breaker (safety.rst, P2).
  */
 bool cman_has_majority(const struct cman_nodelist *nodes, cman_set set, bool tie_breaker);
 

@@ -60,7 +60,10 @@ static bool all_members_can_store_nodelist(const struct cman_sm *sm,
 	       cman_reconfig_stored_by(sm, 0) == sm->members;
 }
 
-/* Return true if @joint would have quorum. Non-members that already use @joint count as present. */
+/*
+ * Return true if the reachable members would have quorum under @joint. Live non-members that
+ * already use @joint also count.
+ */
 static bool joint_nodelist_has_quorum(const struct cman_sm *sm, const struct cman_nodelist *joint)
 {
 	u64 digest = cman_nodelist_digest(joint, joint->origin);
@@ -367,9 +370,9 @@ static bool joint_nodelist_is_successor(const struct cman_nodelist *joint,
 }
 
 /*
- * Return true if our nodelist has added a node that @next does not have. A node that is removed and
- * added again keeps its old removal notice. So if @next has a tombstone for such a node but no
- * newer notice, @next was created without knowledge of the re-addition.
+ * Return true if our nodelist has added a node that @next does not have, or has at another index. A
+ * node that is removed and added again keeps its old removal notice. So if @next has a tombstone
+ * for such a node but no newer notice, @next was created without knowledge of the re-addition.
  */
 static bool nodelist_lacks_added_node(const struct cman_sm *sm, const struct cman_nodelist *next)
 {

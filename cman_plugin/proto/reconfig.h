@@ -22,7 +22,8 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm);
 /* Return the members that have stored nodelist @version or a later one. */
 cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version);
 /*
- * True if this member lacks quorum, and a node that it needs for quorum has a different nodelist.
+ * True if this member has lacked quorum for two heartbeat timeouts, and a live non-member that it
+ * needs for quorum has a different nodelist with the same origin and the same or a higher version.
  */
 bool cman_nodelist_mismatch_blocks_quorum(const struct cman_sm *sm);
 

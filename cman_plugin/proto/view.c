@@ -37,8 +37,8 @@ static cman_set admitted_joiners(const struct cman_sm *sm)
 }
 
 /*
- * True if the core has permitted a joiner to join. No batch may be proposed until the joiner is in
- * a view, because any decision invalidates that permission (safety.rst, P6).
+ * True if the core has permitted a present, eligible joiner to join. No batch may be proposed until
+ * the joiner is in a view, because any decision invalidates that permission (safety.rst, P6).
  */
 static bool has_admitted_joiner(const struct cman_sm *sm)
 {
@@ -201,8 +201,9 @@ static void build_next_view(struct cman_sm *sm, cman_set kept, cman_set join,
 }
 
 /*
- * Return true if a view that drops @remove and adds @join can be decided, and its members have
- * enough votes for quorum.
+ * Return true if a view may drop @remove and add @join. This is always allowed if every node in
+ * @remove has requested to leave. Otherwise, the reachable members must be able to decide the view,
+ * and its members must have enough votes for quorum.
  */
 static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_set join)
 {

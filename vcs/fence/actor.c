@@ -94,9 +94,10 @@ static bool actor_may_fence_locked(struct vcs_cluster *cluster)
 }
 
 /*
- * Return true if the fence attempt should continue. The attempt continues after a view change, even
- * before the provider has reported quorum for the new view. The attempt is cancelled if quorum is
- * lost, because the quorate partition may fence and readmit the target in the meantime.
+ * Return true if the fence attempt should continue: it is still the current attempt in the fence
+ * list, and this node is a quorate member. The attempt continues after a view change, even before
+ * the provider has reported quorum for the new view. The attempt is cancelled if quorum is lost,
+ * because the quorate partition may fence and readmit the target in the meantime.
  */
 static bool fence_op_is_needed_locked(struct vcs_fence_job *job)
 {
@@ -374,7 +375,10 @@ static void actor_advertise_capability_locked(struct vcs_fencing *fencing, bool 
 	fencing->capable_sent = capable;
 }
 
-/* Advance all fences. Returns the delay until the next scan in ms, or 0 if none is needed. */
+/*
+ * Advance all fences. Returns the delay until the next scan in ms, or 0 if none is needed.
+ * @capable: a local fence method is ready
+ */
 static u64 actor_scan_locked(struct vcs_fencing *fencing, bool capable)
 {
 	struct vcs_cluster *cluster = fencing->cluster;

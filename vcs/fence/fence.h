@@ -37,12 +37,13 @@ void vcs_fence_require_power_off_locked(struct vcs_cluster *cluster, struct vcs_
 bool vcs_fence_list_is_incomplete_locked(struct vcs_cluster *cluster);
 /*
  * True if a join of @nodeid must wait because a fence of that node is pending, or because the local
- * node has not received the fence list yet.
+ * fence list is incomplete or has not been received yet.
  */
 bool vcs_fence_blocks_join_locked(struct vcs_cluster *cluster, u32 nodeid);
 /*
- * True if a fence agent may be acting on @nodeid now. The agent could power off the node's new
- * incarnation, so the node must not join yet, even if its earlier incarnations are fenced.
+ * True if a fence agent may be acting on @nodeid now, or if this node has storage-fenced it in a
+ * pre-quorum fence. An agent could power off the node's new incarnation, so the node must not join
+ * yet, even if its earlier incarnations are fenced.
  */
 bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid);
 

@@ -84,7 +84,11 @@ struct vcs_fence_entry *vcs_fence_list_last_pending(struct vcs_fence_list *list,
 						    u32 nodeid);
 /* True if an actor has started to fence any incarnation of @nodeid. */
 bool vcs_fence_list_node_is_claimed(const struct vcs_fence_list *list, u32 nodeid);
-/* True if the fences of @incarnation and of all earlier incarnations of @nodeid are complete. */
+/*
+ * True if the fences of @incarnation and of all earlier incarnations of @nodeid are complete.
+ * Always false once the list has overflowed.
+ * @storage_ok: count a storage fence as complete
+ */
 bool vcs_fence_list_node_is_fenced(struct vcs_fence_list *list, u32 nodeid,
 				   u64 incarnation, bool storage_ok);
 

@@ -55,7 +55,7 @@ static bool target_is_member(const struct vcs_prequorum *pq)
 
 /*
  * True if the target may also be fencing this node, because the view has two members and either one
- * is quorate alone.
+ * is quorate alone. Always false if @incarnation is 0.
  */
 static bool fence_race_is_possible(struct vcs_cluster *cluster, u64 incarnation)
 {
@@ -170,7 +170,11 @@ static const struct vcs_fence_job_ops prequorum_job_ops = {
 	.post_done = prequorum_notify_provider,
 };
 
-/* True if the provider is waiting for this fence or is expected to request it again. */
+/*
+ * True if the provider is waiting for this fence, or is expected to request it again: the last
+ * request is recent and did not succeed, the view is unchanged, and the target is not reachable
+ * again.
+ */
 static bool prequorum_is_pending(const struct vcs_prequorum *pq)
 {
 	if (pq->reply_pending)

@@ -57,7 +57,10 @@ static bool incarnation_is_member(struct vcs_cluster *cluster, u32 nodeid, u64 i
 	return m && m->incarnation == incarnation;
 }
 
-/* True if the incarnation departed without a clean leave, and so may still be doing I/O. */
+/*
+ * True if the incarnation departed without a clean leave, and so may still be doing I/O. False if
+ * @nodeid is in the current view, or if the departure is too old to be in cluster->departed.
+ */
 static bool incarnation_has_failed(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
 {
 	u32 i, nr = min(cluster->nr_departed, VCS_DEPARTED_MAX);

@@ -76,9 +76,9 @@ void vcs_disk_list_set_locked(struct vcs_cluster *cluster, u64 config_version, c
 }
 
 /*
- * Return true if the disk list in effect does not belong to the current nodelist. Disks may have
- * been added while this node was offline, and a fence that used the old list would leave the
- * target's key on those disks (reserve.rst, R3).
+ * Return true if a new disk list is waiting to take effect, or if the list in effect does not
+ * belong to the current nodelist. Disks may have been added while this node was offline, and a
+ * fence that used the old list would leave the target's key on those disks (reserve.rst, R3).
  */
 static bool disk_list_is_outdated(struct vcs_cluster *cluster)
 {

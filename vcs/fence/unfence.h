@@ -61,7 +61,10 @@ const char *vcs_unfence_find_pending_locked(struct vcs_cluster *cluster);
 /* Describe the method at @index, which must be less than options.nr_methods. */
 void vcs_fence_method_get_info_locked(struct vcs_cluster *cluster, u32 index,
 				      struct vcs_fence_method_info *info);
-/* True until user space reports with VCS_CMD_UNFENCE_DONE that an agent has unfenced this node. */
+/*
+ * True if the join options require an agent to unfence this node, and user space has not yet
+ * reported with VCS_CMD_UNFENCE_DONE that the agent has done so.
+ */
 bool vcs_needs_agent_unfence_locked(const struct vcs_cluster *cluster);
 /* Handle VCS_CMD_UNFENCE_DONE. Returns -ESTALE unless this node is a member as @incarnation. */
 int vcs_record_agent_unfence_locked(struct vcs_cluster *cluster, u64 incarnation);

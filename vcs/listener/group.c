@@ -113,10 +113,12 @@ static bool group_admit_joiners(struct vcs_group *group)
 }
 
 /*
- * Advance a group's recovery after a slot has changed. If @restart is set, abort the current
- * recovery and begin a new one. If no member remains, admit the joining listeners, which then
- * recover the state of the departed members. If no listener is joining either, destroy the group.
- * Destroying the group is safe because a new group of the same name waits for all pending fences.
+ * Advance a group's recovery after a slot has changed.
+ * @restart: abort the current recovery and begin a new one
+ *
+ * If no member remains, admit the joining listeners, which then recover the state of the departed
+ * members. If no listener is joining either, destroy the group. Destroying the group is safe
+ * because a new group of the same name waits for all pending fences.
  */
 static void group_advance(struct vcs_groups *groups, struct vcs_group *group, bool restart)
 {

@@ -139,8 +139,8 @@ int vcs_groups_record_progress(struct vcs_groups *groups, u64 seq, u32 nodeid,
 void vcs_group_resync_member(struct vcs_groups *groups, struct vcs_group *group,
 			     struct vcs_slot *slot);
 /*
- * Remove a fenced incarnation from its groups, even if it is still in the view. With @storage_only,
- * remove it only from the groups for which storage fencing is sufficient.
+ * Remove a fenced incarnation from its groups, even if it is still in the view.
+ * @storage_only: remove it only from the groups for which storage fencing is sufficient
  */
 void vcs_groups_remove_fenced(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
 			      bool storage_only);

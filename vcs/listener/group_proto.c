@@ -657,7 +657,7 @@ static void listeners_send_pending_msgs_locked(struct vcs_cluster *cluster, u64 
 		listeners->steps_generation = generation;
 }
 
-/* True if the listener is registered and has not withdrawn, or is still running a callback. */
+/* True if the listener is registered, and either has not withdrawn or is running a callback. */
 static bool listener_may_do_io_locked(struct vcs_cluster *cluster, u32 number)
 {
 	const struct vcs_listener_state *st;

@@ -117,7 +117,10 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
  * vcs_listeners_shutdown() needs to cancel it only once.
  */
 
-/* True if the core waits for the consumer to complete a stop or a start, or to unregister. */
+/*
+ * True if the core waits for the consumer to complete a stop or a start, or to unregister an
+ * evicted listener that is not an observer.
+ */
 static bool listener_owes_completion(const struct vcs_listener_state *st)
 {
 	return st->phase == VCS_PHASE_STOPPING ||
@@ -357,6 +360,7 @@ static void log_recovered_nodes_locked(const struct vcs_listener_state *st)
 /*
  * True if a group message must be delivered before @call. Recovery messages precede finish(), and
  * ordinary messages precede stop(). A stop() during a recovery discards that recovery's messages.
+ * No message has to precede start(), or any call to an inactive listener.
  */
 static bool must_deliver_message_first_locked(const struct vcs_listener_state *st,
 					      enum vcs_call call)

@@ -336,8 +336,9 @@ static void user_handle_client_timeout(struct vcs_user *user)
 }
 
 /*
- * True if the client timeout is running: no client is attached, or a callback is pending. A pending
- * cluster_changed callback does not count, because it delays no other member.
+ * True if the client timeout is running: the listener has not ended, and either no client is
+ * attached or a callback is pending. A pending cluster_changed callback does not count, because it
+ * delays no other member.
  */
 static bool user_is_waiting_for_client_locked(const struct vcs_user *user)
 {

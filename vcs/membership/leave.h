@@ -24,8 +24,8 @@ void vcs_reboot_wait(unsigned int timeout_ms);
 void vcs_leave_setup(struct vcs_cluster *cluster);
 /*
  * Starts leaving @cluster. Returns 0, -EBUSY if there are stateful listeners, -EAGAIN if those
- * listeners are recovering, or -ESHUTDOWN if teardown has already begun. With @force, stateful
- * listeners are evicted, and the leave does not wait until state has been sent to other members.
+ * listeners are recovering, or -ESHUTDOWN if teardown has already begun.
+ * @force: evict stateful listeners, and do not wait until state has been sent to other members
  */
 int vcs_cluster_leave(struct vcs_cluster *cluster, bool force);
 
