@@ -192,8 +192,9 @@ static int parse_peer(struct cman_parser *p, const char *text)
 	return 0;
 
 bad:
-	return parse_error(p, "peer \"%s\": expected %s; unicast, not link-local", text,
-			   "ID@ADDRESS[/...][:PORT][*VOTES], IPv6 as [ADDRESS]");
+	return parse_error(p,
+			   "peer \"%s\": expected ID@ADDRESS[/...][:PORT][*VOTES]; enclose an IPv6 address in brackets; addresses must be unicast and not link-local",
+			   text);
 }
 
 static int parse_peers(struct cman_parser *p, char *value)
@@ -272,7 +273,8 @@ static int parse_bind(struct cman_parser *p, const char *text,
 		      const char *value)
 {
 	if (parse_address(&value, &p->opts->bind) || *value)
-		return parse_error(p, "\"%s\": expected bind=ADDRESS, IPv6 as [ADDRESS]",
+		return parse_error(p,
+				   "\"%s\": expected bind=ADDRESS; enclose an IPv6 address in brackets",
 				   text);
 	return 0;
 }
