@@ -91,7 +91,7 @@ static void engine_step_locked(struct cman_engine *engine, struct cman_event *ev
 		else if (action->type == CMAN_ACT_LOG)
 			queue_log_locked(engine, action);
 		else if (action->type == CMAN_ACT_STORE_NODELIST)
-			cman_engine_request_store_locked(engine);
+			cman_engine_request_nodelist_store_locked(engine);
 		else
 			queue_action_locked(engine, action);
 	}

@@ -142,7 +142,7 @@ static void engine_start_sm(struct cman_engine *engine, bool is_stored)
 	cman_sm_init(engine->sm, &engine->config, engine->incarnation, &join_info,
 		     &uuid, cman_now_ms());
 	cman_engine_apply_nodelist_locked(engine);
-	cman_engine_request_store_locked(engine);
+	cman_engine_request_nodelist_store_locked(engine);
 	if (is_stored)
 		engine->sm->reconfig.stored = engine->store_version + 1;
 	engine->running = true;

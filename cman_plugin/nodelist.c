@@ -77,7 +77,7 @@ void cman_engine_apply_nodelist_locked(struct cman_engine *engine)
 	cman_keys_update(&engine->keys, nodes, cman_now_ms() + 2 * cman_max_delay_ms(engine));
 }
 
-void cman_engine_request_store_locked(struct cman_engine *engine)
+void cman_engine_request_nodelist_store_locked(struct cman_engine *engine)
 {
 	lockdep_assert_held(&engine->lock);
 	engine->store_digest = engine->sm->config.nodelist_digest;
@@ -114,7 +114,7 @@ static void copy_node_entries_locked(const struct cman_engine *engine,
 {
 	const struct cman_sm *sm = engine->sm;
 	const struct cman_nodelist *nodes = &sm->config.nodes;
-	cman_set stored = cman_reconfig_stored_by(sm, nodes->version);
+	cman_set stored = cman_members_with_stored_version(sm, nodes->version);
 	u32 link, i;
 
 	nodelist->nr_nodes = nodes->nr;

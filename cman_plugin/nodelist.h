@@ -8,7 +8,7 @@
 /* Update addresses and keys from the state machine's nodelist. Called after each event. */
 void cman_engine_apply_nodelist_locked(struct cman_engine *engine);
 /* Mark the current nodelist as the version that user space has to store. */
-void cman_engine_request_store_locked(struct cman_engine *engine);
+void cman_engine_request_nodelist_store_locked(struct cman_engine *engine);
 
 void cman_engine_get_nodelist(struct cman_engine *engine, struct vcs_nodelist *nodelist);
 /* Convert @nodelist into engine->proposed. Errors are as for vcs_nodelist_ops.set. */

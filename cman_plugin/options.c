@@ -323,7 +323,7 @@ static int compare_peers(const void *a, const void *b)
 	return x->nodeid < y->nodeid ? -1 : 1;
 }
 
-static bool is_same_address(const union cman_addr *a, const union cman_addr *b)
+static bool address_is_set_and_equal(const union cman_addr *a, const union cman_addr *b)
 {
 	return a->sa.sa_family && cman_addr_equal(a, b);
 }
@@ -339,7 +339,7 @@ static int check_duplicate_peers(struct cman_parser *p)
 			if (peers[i].nodeid == peers[j].nodeid)
 				return parse_error(p, "\"peers=\": duplicate node ID %u",
 						   peers[i].nodeid);
-			if (is_same_address(&peers[i].addr[0], &peers[j].addr[0]))
+			if (address_is_set_and_equal(&peers[i].addr[0], &peers[j].addr[0]))
 				return parse_error(p,
 						   "\"peers=\": entries %u and %u have the same address",
 						   j + 1, i + 1);

@@ -128,7 +128,7 @@ static u32 fold_hash(const void *data, size_t len)
  * Build the local reservation key. VCS_RESERVE_KEY_LEASE is added later, if vcs-watchdogd reports a
  * working watchdog.
  */
-static u64 make_key(const struct vcs_unfence *unfence)
+static u64 make_reservation_key(const struct vcs_unfence *unfence)
 {
 	const char *name = vcs_cluster_name(unfence->cluster);
 	u16 cluster = fold_hash(name, strlen(name));
@@ -161,7 +161,7 @@ void reserve_unfence(struct vcs_unfence *unfence)
 	kref_init(&ctx->ref);
 	strscpy(ctx->cluster, vcs_cluster_name(unfence->cluster), sizeof(ctx->cluster));
 	ctx->unfence = unfence;
-	ctx->key = make_key(unfence);
+	ctx->key = make_reservation_key(unfence);
 	/*
 	 * Without the provider's failure detection time, there is no way to check that the lease is
 	 * long enough, and a lease that is too short would reboot healthy nodes. In that case,

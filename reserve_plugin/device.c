@@ -59,7 +59,7 @@ static struct reserve_disk *disk_find_locked(u64 id)
 	return disk && disk->id == id ? disk : NULL;
 }
 
-static int set_watchdog_locked(const struct vcs_reserve_watchdog *arg)
+static int record_watchdog_status_locked(const struct vcs_reserve_watchdog *arg)
 {
 	struct reserve_ctx *ctx;
 
@@ -185,7 +185,7 @@ static int dispatch_ioctl_relock(unsigned int command, union ioctl_arg *arg)
 	case VCS_RESERVE_GET_LEASE:
 		return reserve_lease_state_locked();
 	case VCS_RESERVE_SET_WATCHDOG:
-		return set_watchdog_locked(&arg->watchdog);
+		return record_watchdog_status_locked(&arg->watchdog);
 	case VCS_RESERVE_GET_DISK:
 		return get_disk_locked(&arg->disk);
 	case VCS_RESERVE_ADD_PATH:

@@ -72,9 +72,9 @@ int reserve_fence_step_relock(struct reserve_worker *worker)
 		nr_preempts = fence->preempt.disks[disk].nr_preempts;
 		fence->users++;
 		err = reserve_read_keys_or_reboot_relock(worker);
-		key = err ? 0 : reserve_preempt_find_key(worker->keys->keys, worker->keys->nr,
-							 ctx->key, fence->nodeid,
-							 fence->incarnation);
+		key = err ? 0 : reserve_find_node_key(worker->keys->keys, worker->keys->nr,
+						      ctx->key, fence->nodeid,
+						      fence->incarnation);
 		/*
 		 * The lock was dropped during READ KEYS. Discard the result if the request has
 		 * ended or another worker has sent a preempt in the meantime.

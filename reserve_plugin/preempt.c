@@ -7,7 +7,7 @@
 #define for_each_disk(disk, op) \
 	for ((disk) = (op)->disks; (disk) < (op)->disks + VCS_DISKS_MAX; (disk)++)
 
-u64 reserve_preempt_find_key(const u64 *keys, u32 nr, u64 own, u32 nodeid, u64 incarnation)
+u64 reserve_find_node_key(const u64 *keys, u32 nr, u64 own, u32 nodeid, u64 incarnation)
 {
 	bool has_incarnation = !incarnation;
 	u64 key, found = 0;

@@ -51,7 +51,7 @@ struct reserve_preempt {
  * RESERVE_KEY_MULTIPLE if the node has several different keys, or 0 if it has no key for
  * @incarnation. Incarnation 0 matches any key.
  */
-u64 reserve_preempt_find_key(const u64 *keys, u32 nr, u64 own, u32 nodeid, u64 incarnation);
+u64 reserve_find_node_key(const u64 *keys, u32 nr, u64 own, u32 nodeid, u64 incarnation);
 /*
  * Call this for each disk at the start of a fence attempt. The disk's keys will be read again, but
  * a successful preempt from an earlier attempt still counts.

@@ -53,7 +53,7 @@ static void renew_lease_locked(const struct reserve_disk *disk, u64 sent_ms)
 }
 
 /* Probe the disk. Success renews the lease as of the time of sending (reserve.rst, R6). */
-static void probe_relock(struct reserve_worker *worker)
+static void probe_disk_relock(struct reserve_worker *worker)
 {
 	struct reserve_path *other, *path = worker->path;
 	struct reserve_disk *disk = path->disk;
@@ -115,7 +115,7 @@ static bool run_one_step_relock(struct reserve_worker *worker)
 	 * disk.
 	 */
 	if (probes && !list_empty(&path->node))
-		probe_relock(worker);
+		probe_disk_relock(worker);
 	if (list_empty(&path->node))
 		return false;
 	if (reserve_now_ms() < path->retry_at_ms)

@@ -844,8 +844,8 @@ static int ub_cmd_fence(struct ub_bridge *bridge, struct genl_info *info)
 
 	/* Reserve the FENCED request first: the result may arrive during vcs_provider_fence(). */
 	mutex_lock(&bridge->lock);
-	err = ub_reserve_fenced_request(&bridge->state, nodeid, incarnation, cookie,
-					&error);
+	err = ub_prealloc_fenced_request(&bridge->state, nodeid, incarnation, cookie,
+					 &error);
 	mutex_unlock(&bridge->lock);
 	if (err)
 		return ub_report_state_error(info, err, &error);

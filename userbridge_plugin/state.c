@@ -275,8 +275,8 @@ static struct ub_request *request_find_fence(const struct ub_state *state,
 	return NULL;
 }
 
-int ub_reserve_fenced_request(struct ub_state *state, u32 nodeid, u64 incarnation,
-			      u64 fence_cookie, struct ub_error *error)
+int ub_prealloc_fenced_request(struct ub_state *state, u32 nodeid, u64 incarnation,
+			       u64 fence_cookie, struct ub_error *error)
 {
 	struct ub_request *request;
 

@@ -97,9 +97,9 @@ int ub_queue_submit(struct ub_state *state, const void *data, size_t len);
  * cleared the flag; the caller must then call vcs_submit_ready().
  */
 bool ub_try_unblock_submit(struct ub_state *state);
-int ub_reserve_fenced_request(struct ub_state *state, u32 nodeid, u64 incarnation,
-			      u64 fence_cookie, struct ub_error *error);
-/* Undo ub_reserve_fenced_request() after the core has rejected the fence. */
+int ub_prealloc_fenced_request(struct ub_state *state, u32 nodeid, u64 incarnation,
+			       u64 fence_cookie, struct ub_error *error);
+/* Undo ub_prealloc_fenced_request() after the core has rejected the fence. */
 void ub_cancel_fenced_request(struct ub_state *state, u64 fence_cookie);
 bool ub_fence_set_result(struct ub_state *state, u64 fence_cookie, u32 result);
 /* Handle a RESULT command. Sets *@cmd to the type of the request that was acknowledged. */

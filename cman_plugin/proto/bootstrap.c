@@ -109,7 +109,7 @@ static cman_set missing_nodes(const struct cman_sm *sm, cman_set set)
  * - the nodelist is not an initial nodelist that lists only this node.
  * The links matter because forming a cluster while one is down would get a node evicted and fenced.
  */
-static bool all_nodes_are_connected(const struct cman_sm *sm, cman_set set)
+static bool may_form_without_waiting(const struct cman_sm *sm, cman_set set)
 {
 	return !missing_nodes(sm, set) && !initial_nodelist_is_single_node(sm) &&
 	       !nodes_unreachable_by_peers(sm, set) && cman_has_votes_to_operate(sm, set);
@@ -186,7 +186,7 @@ static bool bootstrap_may_form(const struct cman_sm *sm, cman_set set)
 {
 	if (cman_find_any_unknown_node(sm) || !(sm->eligible & cman_self(sm)))
 		return false;
-	return all_nodes_are_connected(sm, set) ||
+	return may_form_without_waiting(sm, set) ||
 	       (wait_has_timeout(sm, bootstrap_wait_reason(sm, set)) && sm->bootstrap.majority_ms &&
 		sm->now >= join_wait_deadline(sm));
 }
@@ -487,8 +487,8 @@ static u64 discovery_time_ms(const struct cman_sm *sm, cman_set found)
  */
 static bool bootstrap_may_propose(const struct cman_sm *sm, cman_set found)
 {
-	u64 since = all_nodes_are_connected(sm, found) ? sm->bootstrap.all_ms :
-							 join_wait_deadline(sm);
+	u64 since = may_form_without_waiting(sm, found) ? sm->bootstrap.all_ms :
+							  join_wait_deadline(sm);
 	u32 rank = 0;
 	u32 i;
 
@@ -553,7 +553,7 @@ void cman_bootstrap_tick(struct cman_sm *sm)
 	/* An unknown node prevents bootstrap, so do not run the join_wait timer meanwhile. */
 	enough = cman_is_majority(sm, found) && !cman_find_any_unknown_node(sm);
 	update_condition_timestamp(&form->majority_ms, enough, sm->now);
-	update_condition_timestamp(&form->all_ms, all_nodes_are_connected(sm, found), sm->now);
+	update_condition_timestamp(&form->all_ms, may_form_without_waiting(sm, found), sm->now);
 	if (form->phase != CMAN_IDLE) {
 		if (sm->now - form->started_ms > cman_detection_ms(sm))
 			bootstrap_back_off(sm);

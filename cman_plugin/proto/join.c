@@ -120,8 +120,8 @@ enum cman_drop cman_join_recv(struct cman_sm *sm,
 	return CMAN_DROP_NONE;
 }
 
-static const struct cman_entry *find_own_entry(const struct cman_sm *sm,
-					       const struct cman_state *state)
+static const struct cman_entry *find_own_member_entry(const struct cman_sm *sm,
+						      const struct cman_state *state)
 {
 	u32 i;
 
@@ -148,7 +148,7 @@ enum cman_drop cman_join_check_admitting_view(struct cman_sm *sm, const struct c
 
 	if (drop || msg->value[0] != CMAN_VALUE_VIEW)
 		return drop ? drop : CMAN_DROP_STATE;
-	entry = find_own_entry(sm, &sm->next);
+	entry = find_own_member_entry(sm, &sm->next);
 	if (!entry)
 		return CMAN_DROP_STATE;
 	if (entry->nonce != sm->join.bound || (sm->next.nodes.version <= sm->config.nodes.version &&

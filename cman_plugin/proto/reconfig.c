@@ -24,7 +24,7 @@
  */
 #define FORCED_VERSION_STEP	0x10000
 
-cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version)
+cman_set cman_members_with_stored_version(const struct cman_sm *sm, u64 version)
 {
 	cman_set set = sm->reconfig.stored > version ? cman_self(sm) : 0;
 	u32 i;
@@ -38,7 +38,7 @@ cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version)
 /* Return true if a majority has stored the current nodelist on disk (safety.rst, T2). */
 static bool nodelist_is_stored_by_majority(const struct cman_sm *sm)
 {
-	return cman_is_majority(sm, cman_reconfig_stored_by(sm, sm->config.nodes.version));
+	return cman_is_majority(sm, cman_members_with_stored_version(sm, sm->config.nodes.version));
 }
 
 static bool members_can_decode_nodelist(const struct cman_sm *sm, cman_set members,
@@ -57,7 +57,7 @@ static bool all_members_can_store_nodelist(const struct cman_sm *sm,
 					   const struct cman_nodelist *nodes)
 {
 	return members_can_decode_nodelist(sm, sm->members, nodes) &&
-	       cman_reconfig_stored_by(sm, 0) == sm->members;
+	       cman_members_with_stored_version(sm, 0) == sm->members;
 }
 
 /*
@@ -152,7 +152,8 @@ static void reconfig_record_request(struct cman_sm *sm, const struct cman_nodeli
 static void inherit_outdated_nodes(const struct cman_sm *sm, struct cman_nodelist *next)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
-	cman_set outdated = cman_outdated_nodes(own) & ~cman_reconfig_stored_by(sm, own->version);
+	cman_set outdated = cman_outdated_nodes(own) &
+			    ~cman_members_with_stored_version(sm, own->version);
 	u32 i;
 
 	for (i = 0; i < next->nr; i++)

@@ -20,7 +20,7 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 /* Return the new nodelist that the next view should carry, or NULL if no change is ready. */
 const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm);
 /* Return the members that have stored nodelist @version or a later one. */
-cman_set cman_reconfig_stored_by(const struct cman_sm *sm, u64 version);
+cman_set cman_members_with_stored_version(const struct cman_sm *sm, u64 version);
 /*
  * True if this member has lacked quorum for two heartbeat timeouts, and a live non-member that it
  * needs for quorum has a different nodelist with the same origin and the same or a higher version.

@@ -18,13 +18,13 @@ static void keys_find_test(struct kunit *test)
 	};
 	u64 own = make_key(ALPHA, 1, 1, 5, 1);
 
-	KUNIT_EXPECT_EQ(test, reserve_preempt_find_key(keys, 3, own, 3, 7), 0);
-	KUNIT_EXPECT_EQ(test, reserve_preempt_find_key(keys, 3, own, 3, 6), keys[2]);
-	KUNIT_EXPECT_EQ(test, reserve_preempt_find_key(keys, 3, own, 3, 0), keys[2]);
-	KUNIT_EXPECT_EQ(test, reserve_preempt_find_key(keys, 3, own, 4, 0), 0);
-	KUNIT_EXPECT_EQ(test, reserve_preempt_find_key(keys, 4, own, 3, 0), RESERVE_KEY_MULTIPLE);
+	KUNIT_EXPECT_EQ(test, reserve_find_node_key(keys, 3, own, 3, 7), 0);
+	KUNIT_EXPECT_EQ(test, reserve_find_node_key(keys, 3, own, 3, 6), keys[2]);
+	KUNIT_EXPECT_EQ(test, reserve_find_node_key(keys, 3, own, 3, 0), keys[2]);
+	KUNIT_EXPECT_EQ(test, reserve_find_node_key(keys, 3, own, 4, 0), 0);
+	KUNIT_EXPECT_EQ(test, reserve_find_node_key(keys, 4, own, 3, 0), RESERVE_KEY_MULTIPLE);
 	/* R3: the node could still write through a path that has its earlier key. */
-	KUNIT_EXPECT_EQ(test, reserve_preempt_find_key(keys, 4, own, 3, 7), RESERVE_KEY_MULTIPLE);
+	KUNIT_EXPECT_EQ(test, reserve_find_node_key(keys, 4, own, 3, 7), RESERVE_KEY_MULTIPLE);
 }
 
 static struct reserve_preempt *alloc_preempt(struct kunit *test, u32 nr_disks)

@@ -245,9 +245,9 @@ static void fence_requests_test(struct kunit *test)
 	claim_as(OWNER, 0);
 	publish_view(1, true);
 	for (i = 1; i <= UB_FENCES_MAX; i++)
-		KUNIT_EXPECT_EQ(test, ub_reserve_fenced_request(state, 3, 0x3a, i, &error), 0);
-	KUNIT_EXPECT_EQ(test, ub_reserve_fenced_request(state, 3, 0x3a, 99, &error), -EAGAIN);
-	KUNIT_EXPECT_EQ(test, ub_reserve_fenced_request(state, 3, 0x3a, 1, &error), -EALREADY);
+		KUNIT_EXPECT_EQ(test, ub_prealloc_fenced_request(state, 3, 0x3a, i, &error), 0);
+	KUNIT_EXPECT_EQ(test, ub_prealloc_fenced_request(state, 3, 0x3a, 99, &error), -EAGAIN);
+	KUNIT_EXPECT_EQ(test, ub_prealloc_fenced_request(state, 3, 0x3a, 1, &error), -EALREADY);
 	/* Nothing is sent before the fence has a result, and only its first result counts. */
 	KUNIT_EXPECT_EQ(test, mark_all_sent(NULL), 0);
 	KUNIT_EXPECT_FALSE(test, ub_fence_set_result(state, 99, VCS_FENCE_SUCCESS));
@@ -265,7 +265,7 @@ static void fence_requests_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cmd, VCS_UB_CMD_FENCED);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), -ESTALE);
 	ub_cancel_fenced_request(state, 6);
-	KUNIT_EXPECT_EQ(test, ub_reserve_fenced_request(state, 3, 0x3a, 6, &error), 0);
+	KUNIT_EXPECT_EQ(test, ub_prealloc_fenced_request(state, 3, 0x3a, 6, &error), 0);
 }
 
 static void request_complete_test(struct kunit *test)

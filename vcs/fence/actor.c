@@ -67,7 +67,7 @@ bool vcs_fence_op_is_running(struct vcs_fencing *fencing, u32 nodeid)
 	return false;
 }
 
-static bool is_local_actor(struct vcs_cluster *cluster, const struct vcs_fence_entry *entry)
+static bool local_node_is_actor(struct vcs_cluster *cluster, const struct vcs_fence_entry *entry)
 {
 	return entry->state != VCS_FENCE_FENCED &&
 	       entry->actor == cluster->local_nodeid &&
@@ -81,7 +81,7 @@ static struct vcs_fence_entry *fence_op_find_entry(struct vcs_fencing *fencing,
 	struct vcs_fence_entry *entry;
 
 	entry = vcs_fence_list_find(&fencing->list, op->nodeid, op->incarnation);
-	if (!entry || !is_local_actor(fencing->cluster, entry) ||
+	if (!entry || !local_node_is_actor(fencing->cluster, entry) ||
 	    entry->attempt != op->attempt)
 		return NULL;
 	return entry;
@@ -141,7 +141,8 @@ static const struct vcs_fence_job_ops fence_op_job_ops = {
 };
 
 /* Send the target's lease time to all members, so that any of them can report its expiry. */
-static int fence_op_send_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_op *op)
+static int fence_op_send_lease_time_locked(struct vcs_fencing *fencing,
+					   const struct vcs_fence_op *op)
 {
 	struct vcs_msg msg = {
 		.type = VCS_MSG_FENCE_LEASE,
@@ -169,7 +170,7 @@ static void fence_op_send_locked(struct vcs_fencing *fencing,
 	};
 
 	if (op->sent_generation == generation ||
-	    (op->result == VCS_FENCE_STORAGE && fence_op_send_lease_locked(fencing, op)))
+	    (op->result == VCS_FENCE_STORAGE && fence_op_send_lease_time_locked(fencing, op)))
 		return;
 	strscpy(msg.method, op->method, sizeof(msg.method));
 	strscpy(msg.reason, op->text, sizeof(msg.reason));
@@ -340,7 +341,7 @@ static u64 actor_scan_entry_locked(struct vcs_fencing *fencing,
 		warn_no_actor(fencing, entry);
 		return POLL_MS;
 	}
-	if (!is_local_actor(fencing->cluster, entry))
+	if (!local_node_is_actor(fencing->cluster, entry))
 		return attempt_report_if_timed_out_locked(fencing, entry);
 	if (vcs_fence_op_find(fencing, entry->nodeid, entry->incarnation))
 		return POLL_MS;
@@ -406,7 +407,7 @@ static u64 actor_scan_locked(struct vcs_fencing *fencing, bool capable)
 	actor_advertise_capability_locked(fencing, capable);
 	for (i = 0; i < list->nr; i++)
 		next = min_not_zero(next,
-				    vcs_fence_handle_lease_locked(fencing, &list->entries[i]));
+				    vcs_fence_poll_lease_locked(fencing, &list->entries[i]));
 	vcs_fence_send_requests_locked(fencing);
 	for_each_op(op, fencing)
 		fence_op_advance_locked(fencing, op);

@@ -315,7 +315,7 @@ static int fence_handle_msg_locked(struct vcs_cluster *cluster, u32 from,
 	return 0;
 }
 
-static int sync_send_capable_locked(struct vcs_cluster *cluster, u64 generation, u32 index)
+static int sync_send_capability_locked(struct vcs_cluster *cluster, u64 generation, u32 index)
 {
 	const struct vcs_fence_list *list = &cluster->fences->list;
 	struct vcs_msg msg = {
@@ -364,7 +364,7 @@ static int fence_sync_send_locked(struct vcs_cluster *cluster, u64 generation, u
 
 	for (; *cursor < capable + list->nr; (*cursor)++) {
 		if (*cursor < capable)
-			err = sync_send_capable_locked(cluster, generation, *cursor);
+			err = sync_send_capability_locked(cluster, generation, *cursor);
 		else
 			err = sync_send_entry_locked(cluster, generation,
 						     list->entries + *cursor - capable);
@@ -555,7 +555,7 @@ int vcs_fence_get_info_locked(struct vcs_cluster *cluster, u32 index,
 	if (op && op->job.busy) {
 		info->attempts += op->job.attempts;
 		info->request = op->job.request.id;
-		info->left_ms = vcs_fence_job_left_ms(&op->job);
+		info->left_ms = vcs_fence_job_method_left_ms(&op->job);
 		strscpy(info->method, op->job.method_name, sizeof(info->method));
 	}
 	return 0;

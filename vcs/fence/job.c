@@ -346,7 +346,7 @@ void vcs_fence_job_stop(struct vcs_fence_job *job)
 		job_end_method_call(job, "cancelled because this node is leaving the cluster");
 }
 
-u32 vcs_fence_job_left_ms(struct vcs_fence_job *job)
+u32 vcs_fence_job_method_left_ms(struct vcs_fence_job *job)
 {
 	return jiffies_to_msecs(job_method_jiffies_left(job));
 }
@@ -360,7 +360,7 @@ u32 vcs_fence_job_projected_duration_ms(struct vcs_fence_job *job)
 {
 	u32 nr_remaining = job->cluster->options.nr_methods - job->next_method;
 
-	return vcs_fence_now_ms() - job->since_ms + vcs_fence_job_left_ms(job) +
+	return vcs_fence_now_ms() - job->since_ms + vcs_fence_job_method_left_ms(job) +
 	       nr_remaining * method_timeout_ms(job->cluster);
 }
 

@@ -73,7 +73,7 @@ void vcs_fence_job_kick_locked(struct vcs_fence_job *job);
 void vcs_fence_job_mark_stopped_locked(struct vcs_fence_job *job);
 void vcs_fence_job_stop(struct vcs_fence_job *job);
 /* Return the time until the running fence method times out, or 0 if no method is running. */
-u32 vcs_fence_job_left_ms(struct vcs_fence_job *job);
+u32 vcs_fence_job_method_left_ms(struct vcs_fence_job *job);
 /* Maximum duration of a job with the configured methods and timeout. */
 u32 vcs_fence_job_max_duration_ms(const struct vcs_cluster *cluster);
 /* Return the job's elapsed time plus its maximum remaining time. Requires cluster.lock. */

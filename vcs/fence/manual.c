@@ -28,7 +28,7 @@ static void manual_cancel(struct vcs_fence_request *request)
 }
 
 /* Never report this method as ready, because a manual confirmation needs no fence actor. */
-static bool manual_is_ready(struct vcs_cluster *cluster)
+static bool manual_method_is_ready(struct vcs_cluster *cluster)
 {
 	return false;
 }
@@ -38,6 +38,6 @@ struct vcs_fence_method vcs_fence_manual = {
 	.owner = THIS_MODULE,
 	.begin = manual_begin,
 	.cancel = manual_cancel,
-	.ready = manual_is_ready,
+	.ready = manual_method_is_ready,
 	.handles_delay = true,
 };

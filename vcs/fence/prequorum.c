@@ -238,7 +238,7 @@ void vcs_prequorum_get_info_locked(struct vcs_prequorum *pq, struct vcs_fence_in
 	info->since_ms = vcs_fence_now_ms() - pq->pending_since_ms;
 	if (job->busy) {
 		info->request = job->request.id;
-		info->left_ms = vcs_fence_job_left_ms(job);
+		info->left_ms = vcs_fence_job_method_left_ms(job);
 	}
 	/*
 	 * A saved manual confirmation takes effect only with the provider's next request. Until

@@ -223,7 +223,7 @@ bool vcs_is_quorate_without_node_locked(struct vcs_cluster *cluster, u32 nodeid)
 	return votes >= view->quorum || (has_tie_breaker && 2ULL * votes == view->expected_votes);
 }
 
-u64 vcs_fence_handle_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry)
+u64 vcs_fence_poll_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry)
 {
 	u64 now = vcs_fence_now_ms();
 

@@ -171,7 +171,7 @@ static void upcall_cancel(struct vcs_fence_request *request)
 	mempool_free(found, pool);
 }
 
-static bool upcall_is_ready(struct vcs_cluster *cluster)
+static bool upcall_method_is_ready(struct vcs_cluster *cluster)
 {
 	return vcs_has_fence_daemon(vcs_cluster_net(cluster));
 }
@@ -181,7 +181,7 @@ struct vcs_fence_method vcs_fence_upcall = {
 	.owner = THIS_MODULE,
 	.begin = upcall_begin,
 	.cancel = upcall_cancel,
-	.ready = upcall_is_ready,
+	.ready = upcall_method_is_ready,
 	.handles_delay = true,
 };
 

@@ -423,7 +423,7 @@ int vcs_group_count_message(struct vcs_group *group, u64 seq)
 	return 0;
 }
 
-void vcs_group_set_read_count(const struct vcs_group *group, struct vcs_slot *slot, u64 read)
+void vcs_group_set_consumed_count(const struct vcs_group *group, struct vcs_slot *slot, u64 read)
 {
 	if (read > slot->read && read <= group->messages)
 		slot->read = read;

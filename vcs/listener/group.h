@@ -163,7 +163,7 @@ bool vcs_group_may_send(const struct vcs_group *group, u64 seq);
 /* Count a delivered group message. Returns -ESTALE if its recovery @seq has ended. */
 int vcs_group_count_message(struct vcs_group *group, u64 seq);
 /* Record that the member in @slot has read a total of @read group messages. */
-void vcs_group_set_read_count(const struct vcs_group *group, struct vcs_slot *slot, u64 read);
+void vcs_group_set_consumed_count(const struct vcs_group *group, struct vcs_slot *slot, u64 read);
 
 enum vcs_wait_cond {
 	VCS_WAIT_NONE,

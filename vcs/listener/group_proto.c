@@ -313,7 +313,7 @@ static int groups_handle_msg_locked(struct vcs_cluster *cluster, u32 nodeid,
 		break;
 	case VCS_MSG_GROUP_READ:
 		if (member)
-			vcs_group_set_read_count(group, member, msg->messages);
+			vcs_group_set_consumed_count(group, member, msg->messages);
 		break;
 	default:
 		return 0;
@@ -498,7 +498,7 @@ static noinline int send_resync_locked(struct vcs_cluster *cluster, u32 listener
 	return vcs_outbox_send_locked(cluster, &msg);
 }
 
-static noinline int send_read_count_locked(struct vcs_cluster *cluster, u32 listener, u64 read)
+static noinline int send_consumed_count_locked(struct vcs_cluster *cluster, u32 listener, u64 read)
 {
 	struct vcs_msg msg = {
 		.type = VCS_MSG_GROUP_READ,
@@ -595,17 +595,17 @@ static void maybe_add_step_to_batch_locked(struct vcs_listener_state *st,
  * Send GROUP_READ whenever the listener has read another VCS_GROUP_UNREAD_MAX / 2 group messages,
  * so that flow control rarely blocks the senders.
  */
-static void maybe_report_read_count_locked(struct vcs_listener_state *st, u64 generation,
-					   const struct vcs_group *group,
-					   const struct vcs_slot *slot)
+static void maybe_report_consumed_count_locked(struct vcs_listener_state *st, u64 generation,
+					       const struct vcs_group *group,
+					       const struct vcs_slot *slot)
 {
-	u64 read = vcs_messages_nr_read_locked(st, group);
+	u64 read = vcs_messages_nr_consumed_locked(st, group);
 	u64 known = slot->read;
 
 	if (st->reported_read_generation == generation)
 		known = max(known, st->reported_read);
 	if (read - known < VCS_GROUP_UNREAD_MAX / 2 ||
-	    send_read_count_locked(st->cluster, st->number, read))
+	    send_consumed_count_locked(st->cluster, st->number, read))
 		return;
 	st->reported_read = read;
 	st->reported_read_generation = generation;
@@ -622,7 +622,7 @@ static void member_send_pending_msgs_locked(struct vcs_listener_state *st, u64 g
 	if (slot->state != VCS_SLOT_MEMBER)
 		return;
 	vcs_messages_submit_locked(st, group);
-	maybe_report_read_count_locked(st, generation, group, slot);
+	maybe_report_consumed_count_locked(st, generation, group, slot);
 	maybe_add_step_to_batch_locked(st, group, slot, steps);
 }
 

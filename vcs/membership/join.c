@@ -64,7 +64,7 @@ static void join_end(struct vcs_cluster *cluster, int err)
 	mutex_unlock(&cluster->lock);
 }
 
-static int provider_join(struct vcs_cluster *cluster, const struct vcs_join_args *args)
+static int call_provider_join(struct vcs_cluster *cluster, const struct vcs_join_args *args)
 {
 	int err;
 
@@ -130,7 +130,7 @@ static void join_work(struct work_struct *work)
 		preload_fence_methods(cluster);
 	if (join_try_enter_joining_state(cluster, provider)) {
 		provider = NULL;
-		err = provider_join(cluster, &args);
+		err = call_provider_join(cluster, &args);
 		/* This cannot race with the provider's leave(), which runs after join_end(). */
 		if (!err)
 			vcs_admin_ops()->provider_joined(cluster);

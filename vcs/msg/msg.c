@@ -96,7 +96,7 @@ static void outbox_schedule_work(struct vcs_outbox *outbox, unsigned int delay_m
 	spin_unlock_irqrestore(&outbox->lock, flags);
 }
 
-static void set_violation_locked(struct vcs_outbox *outbox, const char *violation)
+static void record_provider_violation_locked(struct vcs_outbox *outbox, const char *violation)
 {
 	if (!*outbox->violation)
 		snprintf(outbox->violation, sizeof(outbox->violation), "provider %s %s",
@@ -185,7 +185,7 @@ static void outbox_submit_all(struct vcs_outbox *outbox)
 		}
 		if (err) {
 			mutex_lock(&cluster->lock);
-			set_violation_locked(outbox, "rejected a message as too large");
+			record_provider_violation_locked(outbox, "rejected a message as too large");
 			evict_for_violation_locked(outbox);
 			mutex_unlock(&cluster->lock);
 		}
@@ -511,7 +511,7 @@ EXPORT_SYMBOL_IF_KUNIT(vcs_msg_dispatch_locked);
 
 static void handle_violation_locked(struct vcs_outbox *outbox, enum vcs_order_verdict verdict)
 {
-	set_violation_locked(outbox, vcs_order_violation_text(verdict));
+	record_provider_violation_locked(outbox, vcs_order_violation_text(verdict));
 	if (verdict != VCS_ORDER_DIVERGED && verdict != VCS_ORDER_HISTORY_DIVERGED) {
 		evict_for_violation_locked(outbox);
 		return;
