@@ -28,7 +28,10 @@ struct path_list {
 
 /* Returns false unless the block device @name is a SCSI disk or NVMe namespace with a WWID. */
 bool path_read(struct path *path, const char *name);
-/* Returns false if the device was deleted, even if another disk has taken its name since. */
+/*
+ * Returns true if the name of @path still has the same device number and WWID. Returns false if the
+ * device was deleted, even if another disk has taken its name since.
+ */
 bool path_is_unchanged(const struct path *path);
 /* List all paths, sorted by WWID. The caller frees @list->paths. Returns false on failure. */
 bool path_list_read(struct path_list *list);

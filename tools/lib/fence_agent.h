@@ -25,7 +25,7 @@ void agent_output_sanitize(struct agent_output *output, const struct device *dev
 /* Joins the most relevant lines of sanitized output into one line of at most @size bytes. */
 void agent_output_summarize(const struct agent_output *output, char *line, size_t size);
 
-/* Returns true if @name suggests a secret value. Names ending in file, path or script do not. */
+/* Returns true if @name suggests a secret value and does not end in file, path or script. */
 bool is_secret_name(const char *name);
 /* Masks the secrets of @device in @text, including their quoted and encoded forms. */
 void redact_secrets(char *text, const struct device *device);

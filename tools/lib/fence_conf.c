@@ -141,8 +141,9 @@ uint64_t device_address_digest(const struct device *device)
 }
 
 /*
- * Returns true if both devices control the same host. Devices that have no plug, address or key
- * never match, because each of them gets its own node's ID as the default plug.
+ * Returns true if both devices control the same host: they have the same name, agent, plug and
+ * options, apart from passwords. Devices that have no plug, address or key never match, because
+ * each of them gets its own node's ID as the default plug.
  */
 static bool devices_control_same_host(const struct device *a, const struct device *b)
 {

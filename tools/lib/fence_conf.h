@@ -154,7 +154,8 @@ void device_clear(struct device *device);
 
 /*
  * Checks that only root or the effective user can modify @path, its parent directories and any
- * symlinks on the way. If not, fills in @reason. A missing file passes the check.
+ * symlinks on the way. If not, fills in @reason. A path that cannot be resolved, such as a missing
+ * file, passes the check.
  */
 bool path_is_root_only(const char *path, char *reason, size_t len);
 /* Applies path_is_root_only() to the agent and to each file that an option refers to. */

@@ -41,7 +41,10 @@ struct query_batch {
 	void *arg;
 };
 
-/* Returns true if no agent is using @device, and fewer than PARALLEL_MAX agents are running. */
+/*
+ * Returns true if @batch is running fewer than PARALLEL_MAX queries, and none of them has the same
+ * agent and options as @device.
+ */
 static bool device_can_be_queried_now(const struct query_batch *batch, const struct device *device)
 {
 	size_t i, running = 0;
@@ -56,7 +59,10 @@ static bool device_can_be_queried_now(const struct query_batch *batch, const str
 	return running < PARALLEL_MAX;
 }
 
-/* Returns true if the node is a cluster member and not suspect, which shows that it has power. */
+/*
+ * Returns true if the node is a member and not suspect, which shows that it has power. If @target
+ * names no cluster, membership of any cluster counts.
+ */
 static bool node_is_reachable(const struct target *target)
 {
 	char path[128], state[16];

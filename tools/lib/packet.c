@@ -19,8 +19,9 @@ struct program {
 };
 
 /*
- * Appends BPF code that compares the word at @offset with @value. If @equal is true, the code drops
- * the packet on a mismatch; otherwise, it drops the packet on a match.
+ * Appends BPF code that compares the word at @offset with @value, and may drop the packet.
+ *
+ * @equal: if true, drop the packet on a mismatch; if false, drop it on a match.
  */
 static void filter_require_field(struct program *program, uint32_t offset, uint32_t value,
 				 bool equal)

@@ -13,7 +13,11 @@
 
 #define DISK_REASON_MAX	320
 
-/* Returns false, and sets @reason, if a disk under @device is not listed as a cluster disk. */
+/*
+ * Returns false, and sets @reason, if a disk under @device is not listed as a cluster disk, or if
+ * that cannot be checked. If this node lists no disks, only a SCSI disk with a reservation is
+ * rejected. Returns true if the node has left @cluster.
+ */
 bool disks_are_listed(const char *cluster, dev_t device, char *reason);
 
 #endif

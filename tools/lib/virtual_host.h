@@ -5,7 +5,10 @@
 
 #include <stdbool.h>
 
-/* Sets @type to the output of systemd-detect-virt, or to "" if that program is missing. */
+/*
+ * Returns true if systemd-detect-virt reports a virtual machine. Sets @type to the output of that
+ * program, or to "" if it is missing.
+ */
 bool host_is_virtual(char *type, int size);
 
 #endif

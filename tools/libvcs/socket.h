@@ -59,7 +59,14 @@ void vcsi_grow_rcvbuf(struct vcsi_socket *s, bool force);
 /* Resolve a multicast group into @s->group_id. Fails if the family ID has changed. */
 int vcsi_resolve_group(struct vcsi_socket *s, const char *group);
 int vcsi_join_group(struct vcsi_socket *s, const char *group, uint32_t group_id);
-/* Resolve the family ID. With @load, autoload the module. */
+/*
+ * Look up the ID of the netlink family.
+ *
+ * @load: look it up by name, which autoloads its module. Otherwise, search a dump of all families,
+ * so that a module that the administrator removed is not reloaded.
+ *
+ * The dump is retried if it is interrupted, which happens when any family is added or removed.
+ */
 int vcsi_resolve_family(struct vcsi_socket *s, bool load);
 
 /* Like strerror(), but does not load translations. */

@@ -44,7 +44,10 @@ bool frame_is_compatible(const struct frame *frame, u64 origin, u32 grace_ms)
 	return frame->digest == origin || frame->digest == origin + grace_ms;
 }
 
-/* Return true if the frame is for node @index. HELLO and nodelist packets are for all nodes. */
+/*
+ * Return true if the frame is @compatible and addressed to node @index. HELLO and nodelist packets
+ * are for all nodes, compatible or not.
+ */
 bool frame_is_for_node(const struct frame *frame, u32 index, bool compatible)
 {
 	if (frame->data[0] == CMAN_MSG_HELLO || frame->data[0] == CMAN_MSG_NODELIST)

@@ -138,9 +138,9 @@ static void record_peer_quorate(struct node *node, u32 nodeid, bool quorate)
 }
 
 /*
- * Return true if this node may adopt @nodes, which node @nodeid has sent. An inquorate sender's
- * nodelist is adopted only if it contains every node in corosync.conf, because a cluster formed
- * with an outdated nodelist might never fence the missing nodes.
+ * Return true if this node may adopt @nodes, which node @nodeid has sent. The nodelist must list
+ * this node. If the sender is inquorate, it must also contain every node in corosync.conf, because
+ * a cluster formed with an outdated nodelist might never fence the missing nodes.
  */
 static bool may_adopt_nodelist(struct node *node, u32 nodeid, const struct cman_nodelist *nodes)
 {
@@ -430,7 +430,10 @@ static void start_nodelist_change(struct node *node)
 	log_proposal_result(node, err);
 }
 
-/* Return true if corosync's nodelist is valid and the cluster has not fully adopted it. */
+/*
+ * Return true if corosync's nodelist is valid, fits within the limit on node IDs, and has not been
+ * fully adopted by the cluster. Logs why an unusable nodelist is ignored.
+ */
 static bool nodelist_needs_change(struct node *node)
 {
 	const struct cman_config *config = &node->sm.config;

@@ -358,7 +358,8 @@ static void note_possible_marker_writer(const struct group_member *member, void 
 /*
  * Return true if every other node that the core lists in the lockspace's group has answered that it
  * cannot write the marker. A node can be in that group without having answered, because its daemon
- * has exited or is in a handover. Such a node is recorded for disk_check_get_absent_node().
+ * has exited or is in a handover. Such a node is recorded for disk_check_get_absent_node(). Returns
+ * false if the group cannot be read.
  */
 static bool no_peer_can_write_marker(const char *ls_name, const struct answers *answers,
 				     uint32_t local_nodeid)
@@ -379,10 +380,10 @@ static int report_read_error(const struct lockspace_disk *disk)
 }
 
 /*
- * Return true if @marker was written for the local request or for a later request. (A later
- * request's marker may have overwritten the marker for the local request.) A marker for an earlier
- * request proves nothing: that write can reach the disk after the writing node has unmounted, when
- * the other nodes have already mounted a different disk.
+ * Return true if @marker was written for the local request or for a later request in the current
+ * recovery. (A later request's marker may have overwritten the marker for the local request.) A
+ * marker for an earlier request proves nothing: that write can reach the disk after the writing
+ * node has unmounted, when the other nodes have already mounted a different disk.
  */
 static bool marker_is_current(const struct disk_marker *marker)
 {

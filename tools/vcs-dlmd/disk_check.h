@@ -49,7 +49,7 @@ void disk_check_start_recovery(const struct vcs_change *change);
 void disk_check_receive(size_t member, const void *data, size_t len);
 /* Send the pending messages. Returns false if the caller must retry later. */
 bool disk_check_send_pending(struct vcs_listener *listener);
-/* Return true if another node's mount is waiting for a local disk that does not respond. */
+/* Return true if marker writes for other nodes' mounts have made no progress for WRITE_HUNG_MS. */
 bool disk_check_write_is_hung(void);
 /* If a local mount is waiting for a node whose vcs-dlmd is missing, return its ID; else 0. */
 uint32_t disk_check_get_absent_node(void);

@@ -124,7 +124,10 @@ static bool scsi_path_is_blocked(const struct disk_state *disk)
 	return !strcmp(state, "blocked");
 }
 
-/* @path is the sysfs directory of one controller's path to a namespace. */
+/*
+ * Return true if the controller is live and the path's ANA state, if any, is optimized or
+ * non-optimized. @path is the sysfs directory of one controller's path to a namespace.
+ */
 static bool nvme_path_is_usable(const char *path)
 {
 	char state[24];

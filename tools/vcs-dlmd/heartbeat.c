@@ -167,8 +167,9 @@ static unsigned long read_cluster_attr(const char *attribute)
 }
 
 /*
- * A missing node counts as a possible partition even after it has been fenced, because it may boot
- * again without a network.
+ * Return true if the cluster is inquorate or has fewer votes than expected. A missing node counts
+ * as a possible partition even after it has been fenced, because it may boot again without a
+ * network.
  */
 static bool cluster_may_be_partitioned(void)
 {

@@ -50,7 +50,10 @@ void journal_start_recovery(struct journal *journal, uint64_t recovery_seq);
  * mount then replays all journals.
  */
 bool journal_request_and_poll_replay(struct journal *journal, size_t nr_members);
-/* Return true if REQUEST_LIMIT replay requests were sent, and no other node has accepted any. */
+/*
+ * Return true if REQUEST_LIMIT replay requests were sent, the last one has timed out, and no other
+ * node has accepted a request or replayed the journal.
+ */
 bool journal_request_timed_out(const struct journal *journal);
 /* Record the journals that the local GFS2 has replayed, and those that it has skipped. */
 void journal_note_replay_results(struct journal *journal, uint64_t replayed, uint64_t skipped);

@@ -101,7 +101,10 @@ static int dump_conns(const struct link *links, size_t nr_links)
 	return nr;
 }
 
-/* Return true if a connection on @link is stalled, or if a needed connection is missing. */
+/*
+ * Return true if a connection on @link is stalled, or if the link is needed but is known to have no
+ * connection that the DLM sends on.
+ */
 static bool link_is_stalled_or_unconnected(const struct link *link, int nr_conns)
 {
 	bool can_send = false;

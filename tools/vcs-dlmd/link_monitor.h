@@ -99,7 +99,9 @@ struct reference_nodes {
 void links_test_connect(struct link *links, size_t nr, size_t local, uint64_t targets);
 /*
  * Measure the packet loss to all peers and reference nodes. Then test TCP connectivity to each peer
- * that has no severe loss. With @thorough, wait long enough that late replies do not count as lost.
+ * that has no severe loss.
+ *
+ * @thorough: wait long enough that late replies do not count as lost.
  */
 void links_probe(struct link *links, size_t nr, size_t local, struct reference_nodes *ref_nodes,
 		 bool thorough);
@@ -111,7 +113,9 @@ const char *link_describe_probe_error(const struct link *link);
 uint64_t links_find_stalled(struct link *links, size_t nr);
 /*
  * Log and record the result of the last probe. Request the reset token for a reachable peer whose
- * connection is stalled or missing. @loss_delays_dlm is true if any node reports delayed_by_loss.
+ * connection is stalled or missing.
+ *
+ * @loss_delays_dlm: some node reports delayed_by_loss.
  */
 void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_dlm);
 /* Return how long the link's fault has lasted, or 0 if the last check did not see it. */

@@ -29,6 +29,7 @@ static bool ls_is_adding_node_locked(const struct lockspace *ls, uint64_t incarn
 	       members_contain(ls->saved.members, ls->saved.change.nr_members, incarnation);
 }
 
+/* Return true if, in any lockspace, @has is true for @incarnation or that node is being added. */
 static bool any_lockspace_has_node(bool (*has)(const struct member_list *, uint64_t),
 				   uint64_t incarnation)
 {

@@ -31,7 +31,10 @@ void lockspace_note_withdrawal(const char *name);
 void lockspace_note_replay_result(const char *name, uint32_t jid, bool success);
 /* Return true if the DLM needs the address of @incarnation for any lockspace. */
 bool lockspaces_need_node_addr(uint64_t incarnation);
-/* Return true if @incarnation is a member of any local lockspace, whether running or stopped. */
+/*
+ * Return true if @incarnation is, or is about to become, a member of any local lockspace, whether
+ * running or stopped. A departed member counts while the DLM may still list it.
+ */
 bool lockspaces_have_member(uint64_t incarnation);
 /* Like lockspaces_have_member(), but ignore a departed member that a stopped DLM still lists. */
 bool lockspaces_have_group_member(uint64_t incarnation);

@@ -196,7 +196,11 @@ static void ls_leave_group(struct lockspace *ls)
 	ls->listener = NULL;
 }
 
-/* Return true if leaving as a failed member would make the peers replay the local journal. */
+/*
+ * Return true if leaving as a failed member would make the peers replay the local journal. That is
+ * so if the DLM supports release_recover. Without it, the recovery must have finished, a member
+ * must have sent MSG_EXCESS_MEMBERS, and the local replay requests must have timed out.
+ */
 static bool ls_can_leave_as_failed(const struct lockspace *ls)
 {
 	return dlm_has_release_recover(ls->name, ls->plocks.local) ||
@@ -247,8 +251,8 @@ static void ls_leave(struct lockspace *ls)
 }
 
 /*
- * Return true if this node may leave the lockspace now. A withdrawing node that cannot leave as a
- * failed member first asks the other members to replay its journal.
+ * Return true if this node may leave the lockspace now. A withdrawing node that has peers and
+ * cannot leave as a failed member first asks the other members to replay its journal.
  */
 static bool ls_prepare_to_leave(struct lockspace *ls)
 {
@@ -280,7 +284,9 @@ static int ls_urgent_poll_limit_ms(const struct lockspace *ls)
 
 /*
  * Return the next poll timeout. It backs off exponentially, because many lockspaces may be polling
- * while recovery needs the CPU. @idle means that nothing is left to send and no leave is requested.
+ * while recovery needs the CPU.
+ *
+ * @idle: nothing is left to send and no leave is requested.
  */
 static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
 {

@@ -15,7 +15,10 @@
  */
 bool proc_walk_locks(dev_t device, uint64_t until_ms,
 		     void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg);
-/* Return true if the kernel sends a close request when a thread is killed in F_SETLKW. */
+/*
+ * Return true if the kernel sends a close request when a thread is killed in F_SETLKW, as kernels
+ * before Linux 6.6 do, or if the kernel version is unknown.
+ */
 bool kernel_reports_kill_as_close(void);
 /* Return the UID of process @pid, or -1 if it has exited. */
 uid_t proc_get_uid(unsigned int pid);

@@ -153,10 +153,13 @@ static void ls_start_dlm(struct lockspace *ls)
 }
 
 /*
- * A replay can wait for the disk indefinitely, and the thread must not acknowledge a stop
- * meanwhile. The core would then regard the daemon as stalled, and reboot every survivor. To
- * prevent that, the main thread takes over @ls->listener and @ls->wait_reported while @in_replay is
- * set, and reports the wait to the core in lockspaces_report_replays().
+ * Mark the start or end of a journal replay. During a replay, the main thread takes over
+ * @ls->listener and @ls->wait_reported, and reports the wait to the core in
+ * lockspaces_report_replays().
+ *
+ * A replay can wait for the disk indefinitely, and the lockspace's thread must not acknowledge a
+ * stop meanwhile. Without those reports, the core would regard the daemon as stalled, and reboot
+ * every survivor.
  */
 static void ls_set_in_replay(struct lockspace *ls, bool in_replay)
 {
@@ -357,8 +360,11 @@ static void on_message(struct vcs_listener *listener, uint32_t nodeid, const voi
 
 /*
  * Report that this node cannot join the lockspace's group, which is fatal if the lockspace is in
- * use. The vcs_dlm module registers the same group name at a different listener level, so the core
- * never lets vcs_dlm and vcs-dlmd share a lockspace. @level_differs indicates that case.
+ * use.
+ *
+ * @level_differs: other nodes use the lockspace through vcs_dlm. That module registers the same
+ * group name at a different listener level, so the core never lets it share a lockspace with
+ * vcs-dlmd.
  */
 void ls_report_rejection(const struct lockspace *ls, bool level_differs, const char *reason)
 {

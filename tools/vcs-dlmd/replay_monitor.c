@@ -44,9 +44,9 @@ static int read_task_file(char *text, size_t size, pid_t pid, const char *file)
 }
 
 /*
- * While a worker runs a work item, its name ends in "+WORKQUEUE". A user process could imitate that
- * suffix, so also require a name that is longer than a user process can have. @name ends in a
- * newline.
+ * Return true if @name, which ends in a newline, is that of a worker running a GFS2 journal
+ * recovery. While a worker runs a work item, its name ends in "+WORKQUEUE". A user process could
+ * imitate that suffix, so also require a name that is longer than a user process can have.
  */
 static bool is_recovery_worker(const char *name)
 {

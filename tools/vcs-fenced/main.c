@@ -65,7 +65,10 @@ static void read_node_name(const struct test_targets *list, const char *cluster,
 	node_name_read(list->dir, cluster, nodeid, name);
 }
 
-/* As in vcsctl, a name is not case-sensitive, and its domain may be omitted. */
+/*
+ * Returns true if @list selects all nodes, or selects this one by ID or by name. As in vcsctl, a
+ * name is not case-sensitive, and its domain may be omitted.
+ */
 static bool node_is_selected(const struct test_targets *list, const char *cluster, uint32_t nodeid)
 {
 	char name[NODE_NAME_SIZE];

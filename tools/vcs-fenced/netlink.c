@@ -285,7 +285,7 @@ static bool target_try_bind_to_cluster(struct fenced *f, const struct target *ta
 
 /*
  * Returns true if the nodelist's user data carries fence.conf sections that vcsctl has not written
- * to the local file yet. Unparsable user data is treated the same way.
+ * to the local file yet. Unparsable user data counts too, unless the nodelist is already stored.
  */
 static bool nodelist_has_unstored_fence_conf(const struct vcs_message *message)
 {

@@ -76,11 +76,11 @@ int claim_fd(void)
 }
 
 /*
- * Joins DIRECT_IO_GROUP, and allows direct I/O once this node is a member of that group and all DLM
- * nodes have the DLM's fix for direct I/O. If a node lacks the fix, the claim is released unless
- * @keep is set, which means that a guest may already be using direct I/O. Holding the claim for a
- * guest that is merely waiting to start would block all further mounts in a cluster without the
- * fix.
+ * Claims direct I/O by joining DIRECT_IO_GROUP. Direct I/O is granted once the join has completed
+ * and every DLM node has the fix. If a node lacks the fix, releases the claim, because it would
+ * block new mounts on such nodes.
+ *
+ * @keep: hold the claim anyway, because a guest may already be using direct I/O.
  */
 static void claim_acquire(struct node *node, const char *cluster, bool keep)
 {

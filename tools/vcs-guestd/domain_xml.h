@@ -41,12 +41,16 @@ bool disks_use_direct_io(const char *xml);
 /* Returns true if a writable disk is on a filesystem that has failed on this host. */
 bool disks_use_failed_fs(const struct shared_mounts *shared, const char *xml);
 
-/* Returns true if a disk has a different image or backing chain in @xml than in @live. */
+/*
+ * Returns true if a writable disk of @live has a different image or backing chain in @xml, or if
+ * either XML is invalid.
+ */
 bool disks_differ(const char *xml, const char *live);
 /*
- * Returns a copy of @xml whose disks use the images of @live, or NULL if out of memory. With
- * @for_failover, the copy also includes hot-plugged disks, the targets of running block jobs and,
- * if the domain is running, each disk's OPEN_MARK.
+ * Returns a copy of @xml whose disks use the images of @live, or NULL if out of memory.
+ *
+ * @for_failover: also include hot-plugged disks, the targets of running block jobs and, if the
+ * domain is running, each disk's OPEN_MARK.
  */
 char *disks_merge(const char *xml, const char *live, bool for_failover);
 /* Fails if @xml records a running block job, which may have switched the guest to a new image. */

@@ -372,6 +372,10 @@ bool images_check_boot(const struct shared_mounts *shared, const char *name, con
 	return all_current;
 }
 
+/*
+ * Returns true if the failed @host held no lock on the image of @disk, and the image passes
+ * disk_check_not_stale(). Returns false if the locks of @host are unknown.
+ */
 static bool image_was_replaced(const struct shared_mounts *shared, const char *name, xmlNode *disk,
 			       uint32_t host)
 {

@@ -94,8 +94,8 @@ static bool disks_are_on_failed_fs(struct worker *w, const char *xml)
 }
 
 /*
- * Returns true if the domain is paused for any reason. libvirt's reason code is ignored, because it
- * remains VIR_DOMAIN_PAUSED_USER when a paused guest is migrated or dumped.
+ * Returns true if the domain is paused for any reason, or has crashed. libvirt's reason code is
+ * ignored, because it remains VIR_DOMAIN_PAUSED_USER when a paused guest is migrated or dumped.
  */
 static bool domain_is_paused(virDomainPtr domain)
 {
@@ -437,9 +437,10 @@ static bool xml_has_current_disks(const struct guest *guest, const struct guest 
 }
 
 /*
- * Returns the XML to define on a new host: the guest file @file if its disks are current.
- * Otherwise, returns the local definition @own if that is current and the guest is @running here,
- * or else NULL.
+ * Returns the XML to define on a new host, or NULL if no usable XML has the current disks. Prefers
+ * the guest file @file to the local definition @own.
+ *
+ * @running: the guest is running on this host. Only then is @own usable.
  */
 static const char *choose_definition(const struct guest *guest, const struct guest *header,
 				     const char *file, const char *own, bool running)

@@ -137,8 +137,9 @@ void node_handle_job_done(struct node *node, const struct job *job);
 /* Records that domain @name, or every domain if @name is NULL, has changed in libvirt. */
 void node_note_domain_change(struct node *node, const char *name);
 /*
- * Like node_note_domain_change(), but also records whether QEMU was terminated by a signal
- * (@terminated is true) or has just started (false).
+ * Like node_note_domain_change(), but also records what happened to QEMU.
+ *
+ * @terminated: true if a signal has terminated QEMU, false if QEMU has just started.
  */
 void node_set_terminated(struct node *node, const char *name, bool terminated);
 void node_set_libvirt_error(struct node *node, const char *error);

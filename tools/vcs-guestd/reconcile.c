@@ -135,7 +135,11 @@ static struct step reconcile_drain(const struct guest_list *list, const struct g
 	return target ? (struct step){ .job = JOB_MIGRATE, .number = target } : SEND(GMSG_STOPPING);
 }
 
-/* Returns true if a stopped guest's firmware state must still be saved for its next host. */
+/*
+ * Returns true if the guest's firmware state must still be saved for its next host: the guest has
+ * shut down or crashed, is not migrating and has not lost its disks, and JOB_SAVE has neither
+ * completed nor failed.
+ */
 static bool needs_final_save(const struct guest *guest, const struct local_status *status)
 {
 	return (status->info.state == DOMAIN_SHUT_DOWN || status->info.state == DOMAIN_CRASHED) &&

@@ -72,9 +72,12 @@ struct step reconcile_guest(const struct guest_list *list, const struct guest *g
 			    const struct local_status *status, const struct self *self);
 /* Returns the value of guest.direct_io that this host reports. */
 bool guest_uses_direct_io(const struct guest *guest, const struct local_status *status);
-/* Returns the value of guest.paused that this host reports. */
+/* Returns true if the guest is paused and has vcs-guestd's pause mark. Reported as guest.paused. */
 bool guest_is_paused_for_direct_io(const struct local_status *status);
-/* Returns true if @guest cannot migrate and the drain lacks permission to shut the guest down. */
+/*
+ * Returns true if this host is draining and runs @guest, the guest has no host to migrate to, and
+ * the drain lacks permission to shut the guest down.
+ */
 bool drain_is_blocked(const struct guest_list *list, const struct guest *guest,
 		      const struct local_status *status, const struct self *self);
 

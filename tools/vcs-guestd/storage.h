@@ -57,8 +57,9 @@ char *store_read(const struct shared_mounts *shared, const char *name, struct gu
 char *store_read_other_guests(const struct shared_mounts *shared, const char *name);
 /*
  * Sets @directory to the directory that holds the guest file of @name. If there is no such file,
- * uses STORE_DIR under @root, or fails if @root is NULL. With @is_new, an existing file is an
- * error.
+ * uses STORE_DIR under @root, or fails if @root is NULL.
+ *
+ * @is_new: fail if the guest file already exists.
  */
 bool store_get_directory(const struct shared_mounts *shared, const char *root, const char *name,
 			 bool is_new, char *directory, char *error);
@@ -162,9 +163,11 @@ bool images_check_boot(const struct shared_mounts *shared, const char *name, con
 bool images_were_replaced(const struct shared_mounts *shared, const char *name, const char *xml,
 			  uint32_t host);
 /*
- * Marks the images of @live as current by advancing their mtime to @time. Normally, only images
- * with a newer backing file are marked. If the definition has @changed, all images are marked,
- * because a block commit may have left a newer overlay behind.
+ * Marks the images of @live that have a newer backing file as current, by advancing their mtime to
+ * @time.
+ *
+ * @changed: the definition has changed, so mark all writable images. A block commit may have left a
+ * newer overlay behind.
  */
 void images_mark_current(const char *live, const struct timespec *time, bool changed);
 

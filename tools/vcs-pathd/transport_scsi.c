@@ -21,8 +21,9 @@ struct read_keys_reply {
 };
 
 /*
- * Returns true if the path still leads to the disk @wwid. The WWID in sysfs is from the last scan,
- * and the array may have reassigned the LUN since then.
+ * Returns true if the path still leads to the disk @wwid, or if @wwid is not an NAA or EUI
+ * identifier and so cannot be checked. The WWID in sysfs is from the last scan, and the array may
+ * have reassigned the LUN since then.
  */
 static bool scsi_leads_to(int fd, const char *wwid)
 {

@@ -12,10 +12,11 @@ enum unfence_result {
 };
 
 /*
- * Register the key and reserve @disk, through the first of its @paths that works. @device is
- * /dev/vcs_reserve, to which the paths must have been added. @is_first_disk is true if the node has
- * unfenced no other disk of this cluster. If the result is not UNFENCE_DONE, @problem receives the
- * reason.
+ * Register the key and reserve @disk, through the first of its @paths that works. If the result is
+ * not UNFENCE_DONE, @problem receives the reason.
+ *
+ * @device: /dev/vcs_reserve, to which the paths must have been added.
+ * @is_first_disk: the node has unfenced no other disk of this cluster.
  */
 enum unfence_result disk_unfence(int device, const struct vcs_reserve_disk *disk,
 				 const struct path_list *paths, bool is_first_disk,

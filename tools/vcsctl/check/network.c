@@ -74,7 +74,10 @@ static void peer_set_absence_reason(void *arg, const struct conf_node *node,
 	link->left = !strcmp(code, "member-left");
 }
 
-/* Returns true if the node's heartbeat port is closed, or a firewall rejected the packet. */
+/*
+ * Returns true if the UDP probe of the node's heartbeat port was refused, because the port is
+ * closed or a firewall rejected the packet.
+ */
 static bool peer_port_is_closed(const struct peer_link *link)
 {
 	char byte;

@@ -190,7 +190,10 @@ static bool cause_has_specific_check(const char *cause)
 	       (!strncmp(cause, "fence:", 6) && strcmp(cause, "fence:0"));
 }
 
-/* Report the stalled listeners. Returns true if there are any. */
+/*
+ * Report the stalled listeners that no more specific check covers. Returns true if any was
+ * reported.
+ */
 static bool check_stalled_listeners(struct check *check)
 {
 	json_t *listeners = vcsctl_dump(check->ctl, VCS_CMD_GET_LISTENER, check->conf->cluster);

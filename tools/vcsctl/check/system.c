@@ -79,8 +79,9 @@ static bool files_differ(const char *first_path, const char *second_path)
 }
 
 /*
- * Whether the link @exe, which is /proc/PID/exe, refers to a program @name that has been replaced.
- * The contents are compared, because reinstalling the same build also deletes the old file.
+ * Whether the link @exe, which is /proc/PID/exe, refers to a program @name that has been replaced,
+ * and the process belongs to this user. The contents are compared, because reinstalling the same
+ * build also deletes the old file.
  */
 static bool executable_was_replaced(const char *exe, const char *name)
 {

@@ -298,7 +298,10 @@ static bool section_is_distributable(const char *title)
 		strlen(title) <= 64);
 }
 
-/* Replace a section, or delete it if @body is NULL. Returns true if @text has changed. */
+/*
+ * Replace a section, or delete it if @body is NULL. Ignores a @body that fails
+ * section_body_is_safe(). Returns true if @text has changed.
+ */
 static bool section_replace(char **text, const char *title, const char *body)
 {
 	char *old = edit_get_section(*text, title);
@@ -342,9 +345,9 @@ static int fence_sections_apply(const struct conf *conf, char **text, uint32_t n
 }
 
 /*
- * Validate @text and write it to fence.conf. @was_complete means that every node had a fence device
- * in the old file; @text must then have one for every node too. Returns 0, or -1 with @error filled
- * in.
+ * Validate @text and write it to fence.conf. Returns 0, or -1 with @error filled in.
+ *
+ * @was_complete: every node had a fence device in the old file, so require the same of @text.
  */
 static int fence_conf_write_checked(const struct conf *conf, char *text, bool was_complete,
 				    char *error)

@@ -210,7 +210,10 @@ const struct conf_node *conf_local_node(const struct conf *conf)
 	return node;
 }
 
-/* Returns true in the initial network namespace. Other namespaces may each run their own node. */
+/*
+ * Returns true in the initial network namespace, or if the namespace cannot be determined. Other
+ * namespaces may each run their own node.
+ */
 static bool is_in_init_netns(void)
 {
 	struct stat own, init;

@@ -135,6 +135,10 @@ static bool reserve_get_disk(const struct conf *conf, const char *wwid,
 	return found;
 }
 
+/*
+ * Returns true if the kernel has @disk in its new state. A disk in state REMOVING must also be
+ * unused, and a disk that is being added must have this node's key.
+ */
 static bool transition_is_applied(const struct conf *conf, const struct vcs_disk *disk)
 {
 	struct vcs_reserve_disk info;

@@ -5,7 +5,10 @@
 
 #include "vcsctl/config/conf.h"
 
-/* Returns true if the disk is mounted, or is part of a logical volume that is active. */
+/*
+ * Returns true if the disk is mounted or held by another device, such as an active logical volume.
+ * Also returns true if the paths cannot be listed.
+ */
 bool disk_is_in_use(const char *wwid);
 /*
  * Returns true if this node is ready for the next change of the disk list in @conf: the kernel has

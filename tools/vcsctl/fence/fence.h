@@ -6,8 +6,9 @@
 #include "vcsctl/vcsctl.h"
 
 /*
- * Parse the arguments "[CLUSTER] NODE" that follow the options. Unless @yes is set, require a
- * terminal, because the caller will prompt. Returns an exit code.
+ * Parse the arguments "[CLUSTER] NODE" that follow the options. Returns an exit code.
+ *
+ * @yes: the caller will not prompt, so do not require a terminal.
  */
 int fence_parse_target(struct vcsctl *ctl, int argc, char **argv, bool yes, const char **cluster,
 		       uint32_t *nodeid);

@@ -388,9 +388,9 @@ static bool sysfs_has_file(const char *sysfs, const char *pattern)
 }
 
 /*
- * Returns true if the block device should be examined. Skip a device that has holders, or whose
- * parent has holders, because the device stacked on top is examined instead. This matters for
- * multipath, where one path may fail while the disk is still readable.
+ * Returns true if the block device has a device number and at least MIN_DEVICE_SECTORS, and neither
+ * it nor its parent has holders. If there are holders, the device stacked on top is examined
+ * instead. This matters for multipath, where one path may fail while the disk is still readable.
  */
 static bool device_should_be_examined(const char *sysfs)
 {

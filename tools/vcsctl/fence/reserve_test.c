@@ -188,8 +188,9 @@ static int watchdog_check_reset_time(const struct reserve_test *test)
 }
 
 /*
- * Wait until the target is fenced or, with @storage_suffices, at least storage-fenced. Returns its
- * entry in the fence list, or NULL on timeout.
+ * Wait until the target is fenced. Returns its entry in the fence list, or NULL on timeout.
+ *
+ * @storage_suffices: also stop waiting once the target is storage-fenced.
  */
 static json_t *target_wait_fenced(const struct reserve_test *test, bool storage_suffices)
 {

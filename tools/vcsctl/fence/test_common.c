@@ -44,7 +44,7 @@ static int spawn_and_wait(const char *const *argv)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : REMOTE_UNKNOWN;
 }
 
-/* Returns false if ssh would parse part of @name, which is untrusted, as a user or a port. */
+/* Returns false if the untrusted @name is empty, or ssh could parse it as more than a host name. */
 static bool is_safe_ssh_host_name(const char *name)
 {
 	return *name && !strpbrk(name, "@:/");

@@ -25,7 +25,10 @@ void disk_record_copy_digest(json_t *pruned, const json_t *user_data);
 /* Apply the recorded changes to @text, the contents of NAME.conf. */
 void disk_record_apply(const json_t *user_data, char **text);
 bool disk_record_exists(const json_t *user_data);
-/* Returns true if the disk list in @conf has the recorded digest, or if there is no record. */
+/*
+ * Returns true if the disk list in @conf is valid and has the recorded digest, or if there is no
+ * record.
+ */
 bool disk_record_matches(const json_t *user_data, const struct conf *conf);
 
 #endif

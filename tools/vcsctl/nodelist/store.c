@@ -264,8 +264,9 @@ static bool local_node_is_removed(struct nodelist *nodelist)
 /*
  * Returns true if this node has missed a fence.conf update, as after a restore from backup. Its
  * fence.conf could then power off the wrong host. The caller therefore does not store the nodelist,
- * and vcs-fenced does not fence until the nodelist is stored. Returns false on a tombstoned node,
- * which never fences and must be able to store its own removal (safety.rst, T3).
+ * and vcs-fenced does not fence until the nodelist is stored. Returns false if the nodelist file is
+ * already current. Also returns false on a tombstoned node, which never fences and must be able to
+ * store its own removal (safety.rst, T3).
  */
 static bool local_files_are_stale(const struct conf *conf, struct nodelist *nodelist)
 {

@@ -24,8 +24,9 @@ enum store_result {
 };
 
 /*
- * Add the stored nodelist to a join request. Set @will_store if the caller will store future
- * nodelists with store_sync(). Returns an exit code.
+ * Add the stored nodelist to a join request. Returns an exit code.
+ *
+ * @will_store: the caller will store future nodelists with store_sync().
  */
 int store_put_nodelist_attr(struct vcsctl *ctl, const struct conf *conf, bool will_store);
 /* Store the kernel's nodelist if it is new, and update @conf to match. */

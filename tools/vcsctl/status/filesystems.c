@@ -158,7 +158,10 @@ const char *rejoin_remedy(const char *cluster, char text[STALL_TEXT_MAX])
 	return text;
 }
 
-/* Returns false if in doubt, for example without permission to connect to vcs-dlmd. */
+/*
+ * Returns true if nothing listens on vcs-dlmd's socket. Returns false if in doubt, for example
+ * without permission to connect.
+ */
 static bool dlmd_is_stopped(void)
 {
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);

@@ -135,8 +135,8 @@ static void summary_collect_guests(struct summary *s, const json_t *listeners)
 }
 
 /*
- * Whether the cluster is held up by a missing node, which the administrator might declare powered
- * off.
+ * Whether a fence is pending, or this node is joining or inquorate. The cluster may then be waiting
+ * for a missing node, which the administrator could declare powered off.
  */
 static bool cluster_waits_for_node(const struct summary *s)
 {

@@ -99,7 +99,10 @@ bool fence_daemon_is_running(void);
 	"if this node has only just joined, wait for the service to start; otherwise run " \
 	"\"systemctl enable --now vcs-dlmd@%s\""
 
-/* Whether vcs-dlmd is not running, although @cluster is joined and /etc/fstab lists GFS2. */
+/*
+ * Whether vcs-dlmd is needed but not running: this node is a member of @cluster, /etc/fstab lists
+ * clustered GFS2, and vcs_dlm is not loaded.
+ */
 bool dlmd_is_missing(const json_t *cluster);
 
 /*

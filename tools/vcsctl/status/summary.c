@@ -97,7 +97,7 @@ static const char *format_event_time(const json_t *object, char text[48])
 	return text;
 }
 
-/* Whether the online nodes have fewer votes than quorum requires. */
+/* Whether the cluster is inquorate, and the online nodes are known to have too few votes. */
 static bool lacks_votes_for_quorum(const json_t *c)
 {
 	return json_object_get(c, "present_votes") && !vcs_json_true(c, "quorate") &&
