@@ -107,7 +107,8 @@ $(unit)/dlmd/gfs2_sysfs_test: mocked += sysfs_read sysfs_may_exist sysfs_write \
 $(unit)/dlmd/heartbeat_test: mocked += file_read_line gfs2_is_spectator gfs2_get_device \
 	disk_open disk_close
 $(unit)/dlmd/lock_deadlock_test: mocked += read
-$(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_progress gfs2_get_device disks_are_listed \
+$(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_recovery_stage gfs2_get_device \
+	disks_are_listed \
 	dlm_add_comm port_filter_attach orphans_read_journal_count orphans_replay comms_sync_if_needed \
 	vcs_listener_done vcs_listener_error vcs_register_listener log_kmsg_error \
 	disk_check_poll nodelist_check_and_record dlm_fix_is_loaded \

@@ -199,7 +199,7 @@ static void send_nodelist(struct node *node)
  * nodelist is safe: the sender cannot form a cluster while it receives our heartbeats (safety.rst,
  * P9).
  */
-static bool handle_new_node_mismatch(struct node *node, u32 nodeid)
+static bool handle_new_node_nodelist_mismatch(struct node *node, u32 nodeid)
 {
 	const struct cman_nodelist *nodes = &node->sm.config.nodes;
 	u32 index = cman_node_index(nodes, nodeid);
@@ -213,7 +213,7 @@ static bool handle_new_node_mismatch(struct node *node, u32 nodeid)
 }
 
 /* Fail this node's join once its nodelist has differed from a quorate peer's for REFUSE_MS. */
-static void handle_quorate_peer_mismatch(struct node *node, u32 nodeid)
+static void fail_join_if_mismatch_persists(struct node *node, u32 nodeid)
 {
 	u64 now = node->env.now_ms(node->env.arg);
 	char reason[VCS_REASON_MAX + 1];
@@ -264,9 +264,9 @@ bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame
 	if (is_nodelist)
 		adopt_nodelist(node, nodeid, &msg);
 	else if (!is_new && !msg.stored && msg.role != CMAN_ROLE_MEMBER)
-		return handle_new_node_mismatch(node, nodeid);
+		return handle_new_node_nodelist_mismatch(node, nodeid);
 	else if (!member && (msg.flags & CMAN_HELLO_QUORATE))
-		handle_quorate_peer_mismatch(node, nodeid);
+		fail_join_if_mismatch_persists(node, nodeid);
 	else if (!member && msg.origin == cman_origin(&node->sm))
 		return handle_grace_mismatch(node, nodeid);
 	else if (!member && is_new && msg.stored && !msg.version)

@@ -6,7 +6,7 @@
 #define LOOPBACK_TIMEOUT_MS	(HEARTBEAT_MS * 5)
 
 /* Return the message position that the kernel will have reached once node->actions have run. */
-static u64 position_after_actions(const struct node *node)
+static u64 msg_position_after_actions(const struct node *node)
 {
 	u64 position = node->missing_view ? 0 : node->position + node->nr_missing_msgs;
 	u32 i;
@@ -60,7 +60,7 @@ static int run_protocol_step(struct node *node, struct cman_event *event)
 		return -EOVERFLOW;
 	}
 	if (cman_checkpoint_is_needed(&node->sm, &mark) &&
-	    !node_store_checkpoint(node, position_after_actions(node)))
+	    !node_store_checkpoint(node, msg_position_after_actions(node)))
 		return -EPERM;
 	node_run_actions(node);
 	return node->actions.result;

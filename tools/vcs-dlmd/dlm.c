@@ -112,7 +112,7 @@ bool dlm_ls_exists(const char *ls_name)
 	return sysfs_may_exist(path);
 }
 
-static void set_found_cb(const char *ls_name, void *arg)
+static void note_lockspace_cb(const char *ls_name, void *arg)
 {
 	(void)ls_name;
 	*(bool *)arg = true;
@@ -122,7 +122,7 @@ bool dlm_has_lockspaces(void)
 {
 	bool any = false;
 
-	return !sysfs_walk_dirs(SYSFS, set_found_cb, &any) || any;
+	return !sysfs_walk_dirs(SYSFS, note_lockspace_cb, &any) || any;
 }
 
 uint32_t dlm_ls_global_id(const char *ls_name)
@@ -260,7 +260,7 @@ bool dlm_ls_start(const char *ls_name, const struct dlm_members *old_members,
 	       ls_write_attr(ls_name, "control", 1);
 }
 
-enum dlm_progress dlm_ls_progress(const char *ls_name)
+enum dlm_progress dlm_ls_recovery_stage(const char *ls_name)
 {
 	char path[PATH_LEN], text[16];
 	unsigned long status;

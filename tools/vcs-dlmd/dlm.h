@@ -53,7 +53,7 @@ enum dlm_progress {
 	DLM_RECOVERED,		/* recovery is complete on this node */
 };
 
-enum dlm_progress dlm_ls_progress(const char *ls_name);
+enum dlm_progress dlm_ls_recovery_stage(const char *ls_name);
 /*
  * Wake the kernel thread that waits for a join or leave to complete; a nonzero @err fails the join.
  * Call this exactly once for each join or leave: an extra call would complete the next one early.

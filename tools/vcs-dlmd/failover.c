@@ -90,7 +90,7 @@ static bool peer_log_ratelimit(struct peer *peer)
 	return true;
 }
 
-static int peer_apply_choice(const struct peer *peer)
+static int peer_route_over_chosen_link(const struct peer *peer)
 {
 	const struct link_addr *addr = peer->links.addr;
 
@@ -134,7 +134,7 @@ static void peer_end_round(struct peer *peer)
 		peer->rounds_on_link = 0;
 	else if (peer->is_applied)
 		return;
-	ret = peer_apply_choice(peer);
+	ret = peer_route_over_chosen_link(peer);
 	peer->is_applied = !ret;
 	if (!ret && peer->choice.link != old)
 		failover_drop_queued(&local.addr[old], &peer->links.addr[old]);

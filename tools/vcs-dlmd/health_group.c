@@ -478,7 +478,7 @@ static bool send_report(const struct health_report *own, struct vcs_recovery_id 
 	return true;
 }
 
-static uint64_t local_token_claims(void)
+static uint64_t local_reset_token_mask(void)
 {
 	uint64_t claims = 0;
 	size_t i;
@@ -510,7 +510,7 @@ static void advance_recovery(void)
 {
 	struct health_report own = {
 		.recovery_seq = recovery.seq,
-		.claims = local_token_claims(),
+		.claims = local_reset_token_mask(),
 		.stall = local_report.stall,	/* a recovery does not end a stall */
 		.resets_pending = ~BIT(local),	/* any peer may turn out to be new */
 	};
@@ -781,7 +781,7 @@ static void run_health_check(void)
 	    !check_links(&own))
 		return;
 	check_filesystems(&own);
-	own.claims = local_token_claims();
+	own.claims = local_reset_token_mask();
 	local_report = own;
 	report_stall_cause();
 	/*

@@ -23,7 +23,7 @@
 #define SLOW_MOUNT_MS	5000		/* log a wait for admission that lasts this long */
 #define PEER_STOP_MS	500		/* time allowed for peers to stop their DLMs */
 
-static void ls_set_waiting(struct lockspace *ls, bool waiting)
+static void ls_set_thread_idle(struct lockspace *ls, bool waiting)
 {
 	pthread_mutex_lock(&lockspaces_lock);
 	ls->waiting = waiting;
@@ -39,9 +39,9 @@ static void ls_wait(struct lockspace *ls, int ms)
 	};
 	uint64_t count;
 
-	ls_set_waiting(ls, true);
+	ls_set_thread_idle(ls, true);
 	poll(fds, 2, ms);
-	ls_set_waiting(ls, false);
+	ls_set_thread_idle(ls, false);
 	if (fds[0].revents && read(ls->wake_fd, &count, sizeof(count)) < 0)
 		log_text(LOG_ERR, "%s: cannot read the eventfd: %m", ls->name);
 }
@@ -92,9 +92,9 @@ static int ls_check_disk(struct lockspace *ls)
 		return 0;
 	ls->disk.device = ls->plocks.device;
 	if (ls->disk.device) {
-		ls_set_waiting(ls, true);
+		ls_set_thread_idle(ls, true);
 		pthread_mutex_lock(&queue);
-		ls_set_waiting(ls, false);
+		ls_set_thread_idle(ls, false);
 	}
 	while ((ret = health_group_admission_status() ?: disk_check_poll(&ls->disk)) == -EAGAIN)
 		ls_wait(ls, POLL_MIN_MS);

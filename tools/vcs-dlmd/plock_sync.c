@@ -438,7 +438,7 @@ struct overlaps {
 	size_t shared, exclusive;
 };
 
-static void count_overlap(const struct dlm_plock_info *lock, void *arg)
+static void count_overlapping_lock(const struct dlm_plock_info *lock, void *arg)
 {
 	struct overlaps *overlaps = arg;
 	struct dlm_plock_info range = *overlaps->close;
@@ -465,10 +465,11 @@ static bool owner_has_plocks_locked(const struct plock_sync *ps, const struct dl
 	uint64_t until_ms = now_ms() + PROC_TIMEOUT_MS;
 	unsigned int yes = 0, no = 0;
 
-	plock_table_walk(&ps->own, count_overlap, &others);
+	plock_table_walk(&ps->own, count_overlapping_lock, &others);
 	while (yes < PROC_READS && no < PROC_READS) {
 		struct overlaps listed = { ps, close, 0, 0 };
-		bool complete = proc_walk_locks(ps->device, until_ms, count_overlap, &listed);
+		bool complete = proc_walk_locks(ps->device, until_ms, count_overlapping_lock,
+						&listed);
 
 		if (listed.exclusive)
 			return true;

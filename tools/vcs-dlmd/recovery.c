@@ -238,7 +238,7 @@ static void ls_replay_for_peer(struct lockspace *ls)
 static void ls_forget_departed(struct lockspace *ls)
 {
 	if (!ls->member_list.nr_departed || !ls->member_list.started ||
-	    dlm_ls_progress(ls->name) == DLM_PINGING_MEMBERS)
+	    dlm_ls_recovery_stage(ls->name) == DLM_PINGING_MEMBERS)
 		return;
 	pthread_mutex_lock(&lockspaces_lock);
 	ls->member_list.nr_departed = 0;
@@ -408,7 +408,7 @@ static void ls_try_complete_recovery(struct lockspace *ls)
 	int ret;
 
 	if (ls->state != LS_RECOVERING || !plock_sync_snapshot_is_sent(&ls->plocks) ||
-	    ls->orphans.unsent_excess || dlm_ls_progress(ls->name) != DLM_RECOVERED)
+	    ls->orphans.unsent_excess || dlm_ls_recovery_stage(ls->name) != DLM_RECOVERED)
 		return;
 	ret = vcs_listener_done(ls->listener, ls->saved.change.id, 0);
 	if (!ret || ret == -ESTALE)

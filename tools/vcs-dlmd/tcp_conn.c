@@ -84,8 +84,8 @@ static bool sndbuf_is_full(struct nlmsghdr *header)
 	return memory && queued + queued / 2 > memory[SK_MEMINFO_SNDBUF];
 }
 
-static struct progress track_progress(const struct inet_diag_msg *info,
-				      const struct tcp_counters *tcp, uint64_t now)
+static struct progress update_conn_progress(const struct inet_diag_msg *info,
+					    const struct tcp_counters *tcp, uint64_t now)
 {
 	struct progress progress = { .cookie = { info->id.idiag_cookie[0],
 						 info->id.idiag_cookie[1] } };
@@ -136,7 +136,7 @@ static int parse_conn_reply(struct nl_msg *message, void *arg)
 		return NL_OK;
 	}
 	nla_memcpy(&tcp, nlmsg_find_attr(header, sizeof(*info), INET_DIAG_INFO), sizeof(tcp));
-	progress = track_progress(info, &tcp, now);
+	progress = update_conn_progress(info, &tcp, now);
 	conn.used_for_tx = established && (info->id.idiag_dport == htons(REACH_PORT) ||
 					   tcp.tcpi_data_segs_out);
 	conn.stalled = progress.waiting_since_ms && now - progress.waiting_since_ms >= STALL_MS;

@@ -142,7 +142,7 @@ static void log_device_message(int priority, const char *text)
 		 monitor.device->plug, text);
 }
 
-static void confirming_status_done(void *arg, const struct agent_result *result)
+static void status_recheck_done(void *arg, const struct agent_result *result)
 {
 	(void)arg;
 	monitor.agent = NULL;
@@ -170,7 +170,7 @@ static void on_packet_from_member(struct watch *watch)
 	distrust_add(monitor.member.cluster, monitor.member.nodeid, monitor.device,
 		     monitor.member.incarnation);
 	stop_packet_listener();
-	query_device("status", confirming_status_done);
+	query_device("status", status_recheck_done);
 }
 
 static void packet_listener_timed_out(struct watch *watch)

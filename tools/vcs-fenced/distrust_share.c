@@ -203,7 +203,7 @@ static bool fence_test_is_running(void)
 	return locked;
 }
 
-static void announce_for_node(uint32_t nodeid, void *arg)
+static void announce_node_distrust(uint32_t nodeid, void *arg)
 {
 	const struct exchange *exchange = arg;
 
@@ -219,7 +219,7 @@ void distrust_announce_stored(struct fenced *f)
 		return;
 	for (size_t i = 0; i < clusters.gl_pathc; i++) {
 		exchange.cluster = strrchr(clusters.gl_pathv[i], '/') + 1;
-		distrust_walk_nodes(exchange.cluster, announce_for_node, &exchange);
+		distrust_walk_nodes(exchange.cluster, announce_node_distrust, &exchange);
 	}
 	globfree(&clusters);
 }

@@ -26,7 +26,7 @@ static bool guest_file_exists(const char *name)
 	bool found;
 
 	shared_mounts_find(&shared, "*");
-	found = store_find(&shared, name, path);
+	found = store_find_guest_file(&shared, name, path);
 	shared_mounts_free(&shared);
 	return found;
 }

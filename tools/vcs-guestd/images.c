@@ -80,7 +80,7 @@ static bool qcow2_get_backing_path(char *path)
 	return true;
 }
 
-static bool chain_set_element(struct chain *chain, xmlNode *element)
+static bool chain_set_image(struct chain *chain, xmlNode *element)
 {
 	char *path = xml_string(element, "source/@file");
 
@@ -98,7 +98,7 @@ static bool chain_next(struct chain *chain)
 	if (++chain->depth > CHAIN_MAX)
 		return false;
 	if (backing)
-		return chain_set_element(chain, backing);
+		return chain_set_image(chain, backing);
 	if (chain->element && !xml_node(chain->element, "(driver | format)[@type = 'qcow2']", 0))
 		return false;
 	chain->element = NULL;
@@ -109,7 +109,7 @@ static bool chain_check_on_gfs2(const struct shared_mounts *shared, xmlNode *dis
 {
 	struct chain chain = { 0 };
 
-	for (bool more = chain_set_element(&chain, disk); more; more = chain_next(&chain))
+	for (bool more = chain_set_image(&chain, disk); more; more = chain_next(&chain))
 		if (!shared_root_of(shared, chain.path))
 			return set_error(error,
 					 "backing file %s is not on a GFS2 filesystem of the cluster: move it there, and run \"qemu-img rebase -u\"",
@@ -151,7 +151,7 @@ static bool domain_uses_image(xmlDoc *user, xmlNode *written, const char *path)
 		if (xml_node(disk, "shareable", 0) && xml_node(written, "shareable", 0))
 			continue;
 		chain.depth = 0;
-		for (bool more = chain_set_element(&chain, disk); more; more = chain_next(&chain))
+		for (bool more = chain_set_image(&chain, disk); more; more = chain_next(&chain))
 			if (is_same_file(chain.path, path))
 				return true;
 	}
@@ -164,7 +164,7 @@ static bool check_write_conflicts(xmlDoc *writer, xmlDoc *user, const char *list
 	xmlNode *disk;
 
 	for (int i = 0; (disk = xml_node(writer, WRITABLE_DISKS, i)); i++)
-		if (chain_set_element(&top, disk) && domain_uses_image(user, disk, top.path))
+		if (chain_set_image(&top, disk) && domain_uses_image(user, disk, top.path))
 			return set_error(error,
 					 "guest %s also uses the writable disk %s: copy the image, or mark it <shareable/> in both guests",
 					 listed ?: "without a name", top.path);
@@ -339,7 +339,7 @@ static bool disk_check_not_stale(const struct shared_mounts *shared, xmlNode *di
 	struct stat image;
 
 	/* Leave it to libvirt to report a missing image. */
-	if (!chain_set_element(&top, disk) || stat(top.path, &image))
+	if (!chain_set_image(&top, disk) || stat(top.path, &image))
 		return true;
 	backing = top;
 	if (find_newer_backing_file(&backing, &image))
@@ -384,7 +384,7 @@ static bool image_was_replaced(const struct shared_mounts *shared, const char *n
 	struct chain top;
 	bool looks_current;
 
-	chain_set_element(&top, disk);
+	chain_set_image(&top, disk);
 	lock = shared->has_local_locks ? IMAGE_LOCK_UNKNOWN :
 					 image_get_lock_at_failure(top.path, host);
 	if (lock == IMAGE_LOCKED)
@@ -426,7 +426,7 @@ static void update_image_mtime(xmlNode *disk, const struct timespec *time, bool 
 	struct chain top = { 0 }, backing;
 	struct stat image;
 
-	if (!chain_set_element(&top, disk) || stat(top.path, &image) ||
+	if (!chain_set_image(&top, disk) || stat(top.path, &image) ||
 	    !timespec_is_before(&image.st_mtim, time))
 		return;
 	backing = top;

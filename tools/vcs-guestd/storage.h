@@ -47,7 +47,7 @@ bool path_is_on_failed_fs(const struct shared_mounts *shared, const char *path);
  * Sets @path to the guest file of @name. Returns the number of filesystems that have such a file.
  * If no file was found but a lookup failed with an I/O error, returns 1.
  */
-int store_find(const struct shared_mounts *shared, const char *name, char *path);
+int store_find_guest_file(const struct shared_mounts *shared, const char *name, char *path);
 /* Fills in @scan->files and @scan->load_error. Returns false if a directory is unreadable. */
 bool store_scan(const struct shared_mounts *shared, struct host_scan *scan, char *error);
 /* Reads a guest file. Fills in @header, and returns the XML (to be freed) or NULL on failure. */

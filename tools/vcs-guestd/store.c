@@ -22,7 +22,7 @@
 	" host=%u prefer=%u memory_mib=%u unsaved=%u -->"
 #define HEADER_SIZE	160	/* bytes in the header line, with padding and newline */
 
-int store_find(const struct shared_mounts *shared, const char *name, char *path)
+int store_find_guest_file(const struct shared_mounts *shared, const char *name, char *path)
 {
 	bool io_error = false;
 	char candidate[PATH_MAX];
@@ -184,7 +184,7 @@ char *store_read(const struct shared_mounts *shared, const char *name, struct gu
 		 char *error)
 {
 	char path[PATH_MAX], *text;
-	int found = store_find(shared, name, path);
+	int found = store_find_guest_file(shared, name, path);
 
 	if (!found) {
 		set_error(error, "cannot find " STORE_DIR "/%s" SUFFIX
@@ -211,7 +211,7 @@ char *store_read_other_guests(const struct shared_mounts *shared, const char *na
 
 	if (!stream)
 		return NULL;
-	store_find(shared, name, own);
+	store_find_guest_file(shared, name, own);
 	for (size_t i = 0; i < shared->nr; i++) {
 		glob_t files = { 0 };
 
@@ -275,7 +275,7 @@ bool store_replace_file(const char *path, const char *data, size_t len, const st
 bool store_get_directory(const struct shared_mounts *shared, const char *root, const char *name,
 			 bool is_new, char *directory, char *error)
 {
-	int found = store_find(shared, name, directory);
+	int found = store_find_guest_file(shared, name, directory);
 
 	if (found && is_new)
 		return set_error(error, "the guest is already listed in %s", directory);
@@ -339,7 +339,7 @@ void store_update_header(const struct shared_mounts *shared, const struct guest 
 	char path[PATH_MAX], old[HEADER_SIZE], header[HEADER_SIZE];
 	int fd;
 
-	if (store_find(shared, guest->name, path) != 1)
+	if (store_find_guest_file(shared, guest->name, path) != 1)
 		return;
 	fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
 	if (fd < 0)
@@ -356,10 +356,10 @@ void store_update_header(const struct shared_mounts *shared, const struct guest 
 bool store_mark_removed(const struct shared_mounts *shared, const char *name, char *error)
 {
 	char path[PATH_MAX], new_path[PATH_MAX + 8];
-	int left = store_find(shared, name, path);
+	int left = store_find_guest_file(shared, name, path);
 
 	/* Rename the guest file on every filesystem that has a copy. */
-	while (left-- && store_find(shared, name, path)) {
+	while (left-- && store_find_guest_file(shared, name, path)) {
 		snprintf(new_path, sizeof(new_path), "%s.removed", path);
 		if (rename(path, new_path) || !file_sync(dirname(new_path)))
 			return set_error(error, "cannot remove %s: %m", path);

@@ -37,7 +37,7 @@ static int query_nodes(struct vcs_client *client, struct node_set *set, const ch
 	return err == -EOPNOTSUPP ? 0 : err;
 }
 
-int node_set_read(struct node_set *set, const char *cluster)
+int query_node_set(struct node_set *set, const char *cluster)
 {
 	struct vcs_client *client;
 	int err = vcs_client_open(&client, NULL);

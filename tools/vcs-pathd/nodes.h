@@ -25,6 +25,6 @@ struct node_set {
 };
 
 /* Query the core. Returns 0 or a negative errno. */
-int node_set_read(struct node_set *set, const char *cluster);
+int query_node_set(struct node_set *set, const char *cluster);
 
 #endif

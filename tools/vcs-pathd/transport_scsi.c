@@ -25,7 +25,7 @@ struct read_keys_reply {
  * identifier and so cannot be checked. The WWID in sysfs is from the last scan, and the array may
  * have reassigned the LUN since then.
  */
-static bool scsi_leads_to(int fd, const char *wwid)
+static bool scsi_path_leads_to_disk(int fd, const char *wwid)
 {
 	uint8_t page[VPD_PAGE_LEN], designator[16];
 	size_t len = 0;
@@ -101,7 +101,7 @@ static int scsi_preempt(int fd, uint64_t key, uint64_t victim)
 
 const struct transport scsi_transport = {
 	.open = scsi_pr_open,
-	.leads_to = scsi_leads_to,
+	.leads_to = scsi_path_leads_to_disk,
 	.can_persist = scsi_can_persist,
 	.read_keys = scsi_read_keys,
 	.register_key = scsi_register_key,

@@ -139,7 +139,7 @@ static bool check_key_owner(struct attempt *attempt, uint64_t key)
  */
 static bool check_keys(struct attempt *attempt)
 {
-	int err = node_set_read(&attempt->nodes, attempt->disk->cluster);
+	int err = query_node_set(&attempt->nodes, attempt->disk->cluster);
 
 	if (err)
 		return attempt_fail(attempt, "cannot list the nodes: %s; retrying", strerror(-err));

@@ -77,7 +77,7 @@ static void ping_or_reboot(void)
 	reboot(RB_AUTOBOOT);
 }
 
-static void request_test(int signo)
+static void on_test_signal(int signo)
 {
 	(void)signo;
 	test_requested = true;
@@ -165,7 +165,7 @@ int main(int argc, char **argv)
 	is_virtual = host_is_virtual(type, sizeof(type));
 	daemon_init("vcs-watchdogd", foreground);
 	daemon_protect();
-	signal(SIGUSR1, request_test);
+	signal(SIGUSR1, on_test_signal);
 	sd_notify(0, "READY=1");
 	serve_lease(device, daemon_open_signalfd(false));
 	return 0;

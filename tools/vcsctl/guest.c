@@ -399,7 +399,7 @@ static bool json_field_differs(const json_t *a, const json_t *b, const char *key
 }
 
 /* Print the changes from @before to @now for each guest that was local when the drain began. */
-static void drain_print_progress(struct vcsctl *ctl, const json_t *first, const json_t *before,
+static void print_drain_progress(struct vcsctl *ctl, const json_t *first, const json_t *before,
 				 const json_t *now)
 {
 	const json_t *guest, *old, *cur;
@@ -495,7 +495,7 @@ static int drain_begin(struct vcsctl *ctl, json_t **guest_list)
 	"the drain is incomplete; run this command again, or restart vcs-guestd to cancel the drain"
 
 /* Prompt to shut down guests that failed to migrate despite a successful dry run. */
-static int drain_prompt_guest_shutdown(struct vcsctl *ctl, const json_t *guest_list)
+static int prompt_for_guest_shutdown(struct vcsctl *ctl, const json_t *guest_list)
 {
 	const char *name, *message;
 	json_t *entry;
@@ -539,8 +539,8 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 			ret = vcsctl_fail(VCSCTL_ERROR,
 					  "drain cancelled because vcs-guestd restarted; run this command again");
 		if (!ctl->json)
-			drain_print_progress(ctl, first, before, now);
-		ret = ret ?: drain_prompt_guest_shutdown(ctl, now);
+			print_drain_progress(ctl, first, before, now);
+		ret = ret ?: prompt_for_guest_shutdown(ctl, now);
 		json_decref(before);
 		before = now;
 	}
@@ -592,7 +592,7 @@ static int check_next_kernel_has_modules(bool forced)
  * The cluster-wide lock serializes drains. Otherwise, two nodes could each pass the quorum check,
  * and the cluster could lose quorum when both leave.
  */
-static int drain_lock_and_check_quorum(struct vcsctl *ctl, const char *cluster,
+static int lock_drain_and_check_quorum(struct vcsctl *ctl, const char *cluster,
 				       struct cluster_lock *lock)
 {
 	int ret;
@@ -608,7 +608,7 @@ static int drain_lock_and_check_quorum(struct vcsctl *ctl, const char *cluster,
 }
 
 /* Release the drain lock, and wait until its listener is gone: a listener blocks the leave. */
-static void drain_unlock(struct vcsctl *ctl, const char *cluster, struct cluster_lock *lock)
+static void release_drain_lock(struct vcsctl *ctl, const char *cluster, struct cluster_lock *lock)
 {
 	uint64_t end_ms = now_ms() + GUEST_TIMEOUT_MS;
 
@@ -650,9 +650,9 @@ static int drain_main(struct vcsctl *ctl, int argc, char **argv)
 	cluster = vcsctl_cluster_arg(ctl, argc, argv, 0);
 	ret = check_next_kernel_has_modules(forced);
 	if (!ret && !forced)
-		ret = drain_lock_and_check_quorum(ctl, cluster, &lock);
+		ret = lock_drain_and_check_quorum(ctl, cluster, &lock);
 	ret = ret ?: drain_host(ctl, cluster, forced);
-	drain_unlock(ctl, cluster, &lock);
+	release_drain_lock(ctl, cluster, &lock);
 	ret = ret ?: vcsctl_leave(ctl, cluster);
 	if (!ret)
 		puts(ctl->json ? "{}" : "this host is drained and can be rebooted");

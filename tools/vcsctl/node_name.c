@@ -173,7 +173,7 @@ static void directory_load(struct vcsctl *ctl, struct node_directory *dir)
 	conf_free(&conf);
 }
 
-static struct node_directory *directory_get(struct vcsctl *ctl, const char *cluster)
+static struct node_directory *node_directory_get(struct vcsctl *ctl, const char *cluster)
 {
 	struct node_directory *dir;
 
@@ -190,19 +190,19 @@ static struct node_directory *directory_get(struct vcsctl *ctl, const char *clus
 
 const char *node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
-	const char *name = known_node_get_or_add(directory_get(ctl, cluster), nodeid)->name;
+	const char *name = known_node_get_or_add(node_directory_get(ctl, cluster), nodeid)->name;
 
 	return *name ? name : NULL;
 }
 
 const char *node_label(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
-	return known_node_get_or_add(directory_get(ctl, cluster), nodeid)->label;
+	return known_node_get_or_add(node_directory_get(ctl, cluster), nodeid)->label;
 }
 
 const char *node_label_with_id(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
-	return known_node_get_or_add(directory_get(ctl, cluster), nodeid)->label_with_id;
+	return known_node_get_or_add(node_directory_get(ctl, cluster), nodeid)->label_with_id;
 }
 
 void node_set_json_name(struct vcsctl *ctl, const char *cluster, json_t *object,
@@ -366,7 +366,7 @@ static void match_nodes_by_name(const struct node_directory *dir, const char *te
 
 int node_resolve(struct vcsctl *ctl, const char *cluster, const char *text, uint32_t *nodeid)
 {
-	struct node_directory *dir = directory_get(ctl, cluster);
+	struct node_directory *dir = node_directory_get(ctl, cluster);
 	struct matches matches = { 0 };
 	char address[INET6_ADDRSTRLEN];
 	uint32_t number;
@@ -392,7 +392,8 @@ int node_resolve(struct vcsctl *ctl, const char *cluster, const char *text, uint
 int node_prompt_confirm(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *verb,
 			const char *done)
 {
-	const struct known_node *node = known_node_get_or_add(directory_get(ctl, cluster), nodeid);
+	const struct known_node *node = known_node_get_or_add(node_directory_get(ctl, cluster),
+							      nodeid);
 	char line[NAME_SIZE + 2], prompt[64], id[16];
 	const char *input;
 

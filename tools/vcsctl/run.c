@@ -38,7 +38,8 @@ struct run_state {
 	struct vcs_error ended;	/* why the listener has ended, if it has */
 };
 
-static void run_on_start(struct vcs_listener *listener, const struct vcs_change *change, void *arg)
+static void on_group_start(struct vcs_listener *listener, const struct vcs_change *change,
+			   void *arg)
 {
 	struct run_state *run = arg;
 	uint32_t nodeid = group_oldest_member(change);
@@ -57,13 +58,13 @@ static void run_on_start(struct vcs_listener *listener, const struct vcs_change 
 }
 
 /* The command keeps running: no other node starts it until this node has left or is fenced. */
-static void run_on_stop(struct vcs_listener *listener, void *arg)
+static void on_group_stop(struct vcs_listener *listener, void *arg)
 {
 	(void)arg;
 	vcs_listener_stopped(listener);
 }
 
-static void run_on_ended(struct vcs_listener *listener, int error, void *arg)
+static void on_group_ended(struct vcs_listener *listener, int error, void *arg)
 {
 	struct run_state *run = arg;
 
@@ -129,7 +130,7 @@ static int command_wait(const struct run_state *run)
 				   SIGNALLED + WTERMSIG(status);
 }
 
-static void run_on_signal(struct run_state *run, int fd)
+static void handle_stop_signal(struct run_state *run, int fd)
 {
 	struct signalfd_siginfo info;
 
@@ -160,7 +161,7 @@ static void run_event_loop(struct run_state *run, int signals, int ended)
 			kill(run->reaper, SUBREAPER_SIGKILL);
 		}
 		if (poll(fds, 3, -1) > 0 && fds[1].revents)
-			run_on_signal(run, signals);
+			handle_stop_signal(run, signals);
 	}
 }
 
@@ -170,8 +171,8 @@ static int run_command_in_group(struct run_state *run)
 		.size = sizeof(options), .level = VCS_LEVEL_USER, .start_clean = true,
 	};
 	static const struct vcs_listener_ops ops = {
-		.size = sizeof(ops), .stop = run_on_stop, .start = run_on_start,
-		.ended = run_on_ended,
+		.size = sizeof(ops), .stop = on_group_stop, .start = on_group_start,
+		.ended = on_group_ended,
 	};
 	int signals, ended, ret;
 	struct vcs_error e;

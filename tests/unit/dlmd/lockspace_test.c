@@ -20,7 +20,7 @@ void __wrap_fatal_error(const char *ls, const char *reason)
 	mock_assert(false, reason, __FILE__, __LINE__);
 }
 
-enum dlm_progress __wrap_dlm_ls_progress(const char *ls)
+enum dlm_progress __wrap_dlm_ls_recovery_stage(const char *ls)
 {
 	return progress;
 }

@@ -39,13 +39,13 @@ static void r7_only_a_provider_without_a_nodelist_skips_the_check(void **state)
 {
 	static struct node_set set;
 
-	assert_int_equal(node_set_read(&set, "alpha"), 0);
+	assert_int_equal(query_node_set(&set, "alpha"), 0);
 	assert_true(set.has_nodelist);
 	nodelist_error = -EOPNOTSUPP;
-	assert_int_equal(node_set_read(&set, "alpha"), 0);
+	assert_int_equal(query_node_set(&set, "alpha"), 0);
 	assert_false(set.has_nodelist);
 	nodelist_error = -ENOBUFS;
-	assert_int_equal(node_set_read(&set, "alpha"), -ENOBUFS);
+	assert_int_equal(query_node_set(&set, "alpha"), -ENOBUFS);
 }
 
 int main(void)

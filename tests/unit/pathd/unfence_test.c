@@ -64,7 +64,7 @@ static struct {
 	char problem[VCS_RESERVE_TEXT_SIZE];
 } host;
 
-int node_set_read(struct node_set *set, const char *cluster)
+int query_node_set(struct node_set *set, const char *cluster)
 {
 	const struct node nodes[] = { { 1, 5 }, { 2, host.peer_generation }, { 1, 0 }, { 3, 0 } };
 

@@ -14,7 +14,7 @@ static char *redact_text(const void *text, size_t len)
 	to = open_memstream(&report, &size);
 	assert_non_null(from);
 	assert_non_null(to);
-	report_redact_file(from, to);
+	copy_redacted_file(from, to);
 	fclose(from);
 	fclose(to);
 	return report;

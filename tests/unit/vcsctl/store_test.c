@@ -145,7 +145,7 @@ static void invalid_fence_conf_blocks_store(void **state)
 	(void)state;
 	write_text(conf.fence_path, FENCE "nonsense\n");
 	assert_int_equal(store_files(&conf, &nodelist), -1);
-	assert_non_null(strstr(store_last_error(), "fence.conf:"));
+	assert_non_null(strstr(get_last_store_error(), "fence.conf:"));
 	assert_int_equal(access(conf.nodelist_path, F_OK), -1);
 	assert_false(file_contains(conf.fence_path, "[node 3]"));
 }
@@ -169,7 +169,7 @@ static void restored_backup_is_not_trusted(void **state)
 		nodelist.user_data = pruned;
 		nodelist.config_version += 2;
 		assert_int_equal(store_files(&conf, &nodelist), -1);
-		assert_non_null(strstr(store_last_error(), "copy fence.conf"));
+		assert_non_null(strstr(get_last_store_error(), "copy fence.conf"));
 	}
 	write_text(conf.nodelist_path, "image");
 	assert_int_equal(store_files(&conf, &nodelist), 0);
@@ -272,7 +272,7 @@ static void no_node_loses_its_fence_device(void **state)
 	(void)state;
 	write_text(conf.fence_path, "[default]\nagent = /bin/true\n");
 	assert_int_equal(store_files(&conf, &nodelist), -1);
-	assert_non_null(strstr(store_last_error(), "[node 1] would be missing"));
+	assert_non_null(strstr(get_last_store_error(), "[node 1] would be missing"));
 	assert_false(file_contains(conf.fence_path, "plug"));
 }
 

@@ -303,7 +303,7 @@ static void lease_without_a_watchdog_reboots(void **state)
 
 static void watchdog_that_fails_its_test_is_distrusted(void **state)
 {
-	request_test(SIGUSR1);
+	on_test_signal(SIGUSR1);
 	run_daemon(VCS_RESERVE_LEASE_FRESH, 3);
 	assert_int_equal(drivers[FIRST].pings, 1);
 	assert_in_range(host.distrusted_ms, VCS_RESERVE_WATCHDOG_S * 1000 + 500, WATCHDOG_LIMIT_MS);
@@ -316,7 +316,7 @@ static void watchdog_that_fails_its_test_is_distrusted(void **state)
 
 static void test_request_without_a_lease_is_dropped(void **state)
 {
-	request_test(SIGUSR1);
+	on_test_signal(SIGUSR1);
 	run_daemon(VCS_RESERVE_LEASE_NONE, 1);
 	run_daemon(VCS_RESERVE_LEASE_FRESH, 3);
 	assert_false(host.rebooted);

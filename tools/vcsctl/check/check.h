@@ -26,14 +26,14 @@ __attribute__((format(printf, 4, 5)))
 void check_report(struct check *check, enum check_status status, const char *subject,
 		  const char *fmt, ...);
 /* Returns the node's name, or a string such as "node 3" if it has none. */
-const char *check_node_label(struct check *check, uint32_t nodeid);
+const char *finding_node_label(struct check *check, uint32_t nodeid);
 /* Returns the node's name or ID, for use in a suggested command. Valid until the next call. */
-const char *check_node_arg(struct check *check, uint32_t nodeid);
+const char *finding_node_arg(struct check *check, uint32_t nodeid);
 
 #define NODE_NAMES_SIZE	300
 
 /* Append a node's label to the comma-separated list @names. */
-void check_append_node_name(struct check *check, char names[NODE_NAMES_SIZE], uint32_t nodeid);
+void append_node_label(struct check *check, char names[NODE_NAMES_SIZE], uint32_t nodeid);
 
 /* check_state() sets @check->cluster and @check->nodes, so it must run before the other checks. */
 void check_state(struct check *check);

@@ -37,8 +37,8 @@ static void report_difference(struct check *check, const struct compared_nodes *
 {
 	/* Different passwords are only a warning, since hosts may use separate device accounts. */
 	enum check_status status = item == CONFIG_ITEM_PASSWORDS ? CHECK_WARN : CHECK_FAIL;
-	const char *source = check_node_label(check, nodes->nodeids[result->reference]);
-	const char *name = check_node_label(check, nodes->nodeids[i]);
+	const char *source = finding_node_label(check, nodes->nodeids[result->reference]);
+	const char *name = finding_node_label(check, nodes->nodeids[i]);
 	const char *path = config_item_path(check->conf, item);
 	const char *next = item == CONFIG_ITEM_KEY ?
 			   "; fence.conf cannot be compared until the cluster keys match" : "";
@@ -74,7 +74,7 @@ static bool compare_config_item(struct check *check, const struct compared_nodes
 	config_digest_compare(nodes->digests, nodes->nr, item, &result);
 	for (i = 0; i < nodes->nr; i++)
 		if (result.matches[i] == DIGEST_SAME)
-			check_append_node_name(check, others, nodes->nodeids[i]);
+			append_node_label(check, others, nodes->nodeids[i]);
 	for (i = 0; i < nodes->nr; i++) {
 		if (result.matches[i] == DIGEST_SAME || result.matches[i] == DIGEST_SKIPPED)
 			continue;
@@ -97,7 +97,7 @@ static void compare_node_configs(struct check *check, const struct compared_node
 	if (!same || nodes->nr < 2)
 		return;
 	for (i = 0; i < nodes->nr; i++)
-		check_append_node_name(check, names, nodes->nodeids[i]);
+		append_node_label(check, names, nodes->nodeids[i]);
 	check_report(check, CHECK_OK, "config", "same configuration and VCS version on %s%s", names,
 		     first->items[CONFIG_ITEM_DEVICES] && !first->items[CONFIG_ITEM_KEY] ?
 		     "; without a cluster key, fence passwords are not compared" : "");
@@ -128,7 +128,7 @@ void check_config_consistency(struct check *check)
 		if (peer->nodeid == exchange.local) {
 			config_digest_compute(&peer->digest, check->conf, true);
 		} else if (!peer->replied) {
-			check_append_node_name(check, silent, peer->nodeid);
+			append_node_label(check, silent, peer->nodeid);
 			continue;
 		}
 		nodes.nodeids[nodes.nr] = peer->nodeid;

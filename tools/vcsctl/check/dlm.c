@@ -13,8 +13,8 @@
 
 #define DLM_PROBE_MS	2000	/* probe timeout; allows for a briefly stalled peer */
 
-static void check_report_blocked_port(struct check *check, const char *subject,
-				      const struct sockaddr_storage *addr, bool inbound)
+static void report_blocked_port(struct check *check, const char *subject,
+				const struct sockaddr_storage *addr, bool inbound)
 {
 	char host[NI_MAXHOST];
 
@@ -27,17 +27,17 @@ static void check_report_blocked_port(struct check *check, const char *subject,
 		     inbound ? subject : "");
 }
 
-static void check_report_dlm_ports(struct check *check, const struct dlm_probe *probe)
+static void report_dlm_ports(struct check *check, const struct dlm_probe *probe)
 {
 	size_t nr_open = 0, i;
 	const char *subject;
 
 	for (i = 0; i < probe->nr; i++) {
-		subject = check_node_label(check, probe->nodeids[i]);
+		subject = finding_node_label(check, probe->nodeids[i]);
 		if (probe->nodes[i].reach == REACH_NONE && !probe->nodes[i].refused)
-			check_report_blocked_port(check, subject, &probe->nodes[i].addr, false);
+			report_blocked_port(check, subject, &probe->nodes[i].addr, false);
 		else if (probe->inbound[i] == INBOUND_BLOCKED)
-			check_report_blocked_port(check, subject, &probe->local_addr, true);
+			report_blocked_port(check, subject, &probe->local_addr, true);
 		else if (probe->inbound[i] == INBOUND_UNTESTED)
 			check_report(check, CHECK_WARN, subject,
 				     "TCP port %d is reachable; the reverse direction was not tested, so run \"vcsctl check\" on that node too",
@@ -90,7 +90,7 @@ void check_dlm(struct check *check)
 	if (err == -EADDRNOTAVAIL) {
 		check_report(check, CHECK_FAIL, "GFS2",
 			     "filesystems cannot be mounted, because this node's address in \"vcsctl node list\" is not configured on this host; add the address to an interface, or run \"vcsctl node set %s %s address=ADDRESS\" and rejoin",
-			     check->conf->cluster, check_node_arg(check, probe.local));
+			     check->conf->cluster, finding_node_arg(check, probe.local));
 		return;
 	}
 	if (err) {
@@ -99,5 +99,5 @@ void check_dlm(struct check *check)
 		return;
 	}
 	dlm_probe_test_inbound(&probe, DLM_PROBE_MS);
-	check_report_dlm_ports(check, &probe);
+	report_dlm_ports(check, &probe);
 }

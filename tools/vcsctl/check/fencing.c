@@ -15,7 +15,7 @@
 #include "vcsctl/status/status.h"
 #include "check.h"
 
-static void check_report_unfence_state(void *check, const char *state, const char *line)
+static void report_unfence_state(void *check, const char *state, const char *line)
 {
 	enum check_status status = !strcmp(state, "complete") ? CHECK_OK :
 				   !strcmp(state, "degraded") ? CHECK_WARN : CHECK_FAIL;
@@ -46,7 +46,7 @@ void check_unfencing(struct check *check)
 	if (!check->cluster)
 		return;
 	if (strcmp(vcs_json_str(check->cluster, "state"), "left"))
-		unfence_walk_methods(check->ctl, check->cluster, check_report_unfence_state,
+		unfence_walk_methods(check->ctl, check->cluster, report_unfence_state,
 				     check)
 			;
 	snprintf(pattern, sizeof(pattern), "/sys/fs/gfs2/%s:*/id", check->conf->cluster);
@@ -115,21 +115,21 @@ static enum check_status fence_device_verdict(struct check *check,
 	}
 	if (!when) {
 		snprintf(advice, len, "; never tested from this node, run \"vcsctl fence test %s\"",
-			 check_node_arg(check, nodeid));
+			 finding_node_arg(check, nodeid));
 		return CHECK_WARN;
 	}
 	strftime(advice, len, "; last tested on %F", localtime(&when));
 	return CHECK_OK;
 }
 
-static void check_report_fence_device(void *arg, const struct device_status *result)
+static void report_fence_device(void *arg, const struct device_status *result)
 {
 	const char *name = result->device->name;
 	struct check *check = arg;
 	char advice[400];
 	enum check_status status = fence_device_verdict(check, result, advice, sizeof(advice));
 
-	check_report(check, status, check_node_label(check, result->target->nodeid),
+	check_report(check, status, finding_node_label(check, result->target->nodeid),
 		     "fence device%s%s: %s%s", name ? " " : "", name ?: "", result->text, advice);
 }
 
@@ -152,7 +152,7 @@ static void find_group_of_witness(const struct group_member *member, void *arg)
  */
 static void check_witness(struct check *check, uint32_t nodeid)
 {
-	const char *label = check_node_label(check, nodeid);
+	const char *label = finding_node_label(check, nodeid);
 	struct witness_use use = { .nodeid = nodeid };
 	int err = 0;
 
@@ -165,7 +165,7 @@ static void check_witness(struct check *check, uint32_t nodeid)
 	else if (check->conf->nr_nodes == 2 && conf_node(check->conf, nodeid)->votes)
 		check_report(check, CHECK_FAIL, label,
 			     "is a witness for only one other node, which therefore loses quorum if the witness fails; run \"vcsctl node set %s votes=0\", or add a node",
-			     check_node_arg(check, nodeid));
+			     finding_node_arg(check, nodeid));
 	else if (*use.group)
 		check_report(check, CHECK_FAIL, label,
 			     "is a witness, but takes part in the group %s. If it fails, recovery will wait for a fence that cannot succeed. Stop and disable vcs-dlmd and all other cluster services on it, except vcs@%s",
@@ -207,8 +207,8 @@ static void check_fence_devices(struct check *check, const struct config *config
 				 "%.200s defines no fence device for that node; add a section [node %u]",
 				 conf->fence_path, node->nodeid);
 		if (*reason) {
-			check_report(check, CHECK_FAIL, check_node_label(check, node->nodeid), "%s",
-				     reason);
+			check_report(check, CHECK_FAIL, finding_node_label(check, node->nodeid),
+				     "%s", reason);
 			target_free(target);
 		} else {
 			targets[nr++] = target;
@@ -218,7 +218,7 @@ static void check_fence_devices(struct check *check, const struct config *config
 		check_report(check, CHECK_OK, "fencing",
 			     "%.200s is valid; run \"vcs-fenced -t\" to test its agents",
 			     conf->fence_path);
-	fence_query_devices(targets, nr, check_report_fence_device, check);
+	fence_query_devices(targets, nr, report_fence_device, check);
 	while (nr--)
 		target_free(targets[nr]);
 	free(targets);
@@ -239,12 +239,12 @@ static void check_reservations_tested(struct check *check)
 		when = reserve_test_last_passed(conf->cluster, node->nodeid);
 		strftime(date, sizeof(date), "%F", localtime(&when));
 		if (when)
-			check_report(check, CHECK_OK, check_node_label(check, node->nodeid),
+			check_report(check, CHECK_OK, finding_node_label(check, node->nodeid),
 				     "reservations: last tested on %s", date);
 		else
-			check_report(check, CHECK_WARN, check_node_label(check, node->nodeid),
+			check_report(check, CHECK_WARN, finding_node_label(check, node->nodeid),
 				     "reservations: no passed test from this node, run \"vcsctl fence test %s -d %s\"",
-				     check_node_arg(check, node->nodeid), RESERVE_METHOD);
+				     finding_node_arg(check, node->nodeid), RESERVE_METHOD);
 	}
 }
 

@@ -39,7 +39,7 @@ static void check_guest_list(struct check *check, const json_t *guest_list)
 									      CHECK_WARN,
 				     "guests",
 				     "%s cannot host guests: %s; see \"systemctl status vcs-guestd@%s\" there",
-				     check_node_label(check, vcs_json_int(entry, "nodeid")),
+				     finding_node_label(check, vcs_json_int(entry, "nodeid")),
 				     vcs_json_str(entry, "unavailable_reason"),
 				     check->conf->cluster);
 		else

@@ -56,7 +56,7 @@ static void check_dlm_can_fail_over(struct check *check, unsigned int link,
 	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++)
 		if (node->links[link].family &&
 		    !link_subnet_contains(interface, &node->links[link]))
-			check_append_node_name(check, routed, node->nodeid);
+			append_node_label(check, routed, node->nodeid);
 	if (*routed)
 		check_report(check, CHECK_WARN, "links",
 			     "the DLM cannot fail over to link %u for %s, because a router is in between; put all nodes of that link into one subnet",
@@ -106,7 +106,7 @@ static bool link_replies_to_ping(const json_t *link)
  */
 static void check_links_from_node(struct check *check, const json_t *node)
 {
-	const char *name = check_node_label(check, vcs_json_int(node, "nodeid"));
+	const char *name = finding_node_label(check, vcs_json_int(node, "nodeid"));
 	const json_t *links = json_object_get(node, "links"), *link;
 	unsigned int nr_up = 0, nr_faulty = 0;
 	size_t i;

@@ -100,8 +100,8 @@ static bool node_is_being_removed(struct check *check, uint32_t nodeid)
 }
 
 /* Report a node that responds to ping but is not a member. */
-static void check_report_absent_node(struct check *check, const struct peer_link *link,
-				     const char *name, const char *address)
+static void report_absent_node(struct check *check, const struct peer_link *link,
+			       const char *name, const char *address)
 {
 	bool port_is_closed = peer_port_is_closed(link);
 	char start[100] = "", port[100] = "";
@@ -165,7 +165,7 @@ static void check_peer_path(const struct network_check *net, size_t i)
 	struct check *check = net->check;
 	const struct conf_node *node = &check->conf->nodes[i];
 	const struct peer_link *link = &net->links[i];
-	const char *name = check_node_label(check, node->nodeid);
+	const char *name = finding_node_label(check, node->nodeid);
 	char address[INET6_ADDRSTRLEN];
 
 	conf_format_address(node->family, &node->addr, address, sizeof(address));
@@ -185,7 +185,7 @@ static void check_peer_path(const struct network_check *net, size_t i)
 			     address, link->mtu);
 	else if (check->cluster && !node_is_live_member(check, node) &&
 		 !node_is_being_removed(check, node->nodeid))
-		check_report_absent_node(check, link, name, address);
+		report_absent_node(check, link, name, address);
 	else
 		check_report(check, CHECK_OK, name, "%s is reachable, MTU %d", address, link->mtu);
 	check_clock_offset(check, name, net->small[i].clock_offset_ms);

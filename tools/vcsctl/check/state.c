@@ -11,7 +11,7 @@
 #define RESAMPLE_SECONDS	1
 
 /* Report that this node is not a member: WARN if it may never have joined, otherwise FAIL. */
-static void check_report_not_joined(struct check *check, const json_t *cluster)
+static void report_not_joined(struct check *check, const json_t *cluster)
 {
 	const char *name = check->conf->cluster;
 	char remedy[STALL_TEXT_MAX];
@@ -42,7 +42,7 @@ static bool digests_allow_join(const struct config_digest *a, const struct confi
  * If a missing node runs the cluster service with the same configuration, its cluster packets are
  * probably blocked. If there is any such node, report @reason with that advice, and return true.
  */
-static bool check_report_firewalled_nodes(struct check *check, const char *reason)
+static bool report_firewalled_nodes(struct check *check, const char *reason)
 {
 	char running[NODE_NAMES_SIZE] = "";
 	struct digest_exchange exchange;
@@ -57,7 +57,7 @@ static bool check_report_firewalled_nodes(struct check *check, const char *reaso
 		return false;
 	for (peer = exchange.peers; peer < exchange.peers + exchange.nr; peer++)
 		if (peer->replied && digests_allow_join(&local, &peer->digest))
-			check_append_node_name(check, running, peer->nodeid);
+			append_node_label(check, running, peer->nodeid);
 	if (!*running)
 		return false;
 	check_report(check, CHECK_FAIL, "state",
@@ -67,7 +67,7 @@ static bool check_report_firewalled_nodes(struct check *check, const char *reaso
 	return true;
 }
 
-static void check_report_inquorate(struct check *check, const json_t *nodes)
+static void report_inquorate(struct check *check, const json_t *nodes)
 {
 	char running[NODE_NAMES_SIZE] = "";
 	const json_t *node;
@@ -75,7 +75,7 @@ static void check_report_inquorate(struct check *check, const json_t *nodes)
 
 	json_array_foreach(nodes, i, node)
 		if (node_is_running(node) && !node_is_online(node))
-			check_append_node_name(check, running, vcs_json_int(node, "nodeid"));
+			append_node_label(check, running, vcs_json_int(node, "nodeid"));
 	check_report(check, CHECK_FAIL, "state", "NOT quorate, filesystems are blocked: %s; %s%s",
 		     cluster_reason(check->cluster),
 		     *running ? "correct the problems reported below for " : QUORUM_REMEDY,
@@ -88,7 +88,7 @@ static void check_membership(struct check *check, const json_t *cluster, const j
 	int nr = vcs_json_int(cluster, "nr_members");
 	int votes = vcs_json_int(cluster, "total_votes");
 
-	if (cluster_in_state(cluster, "joining") && check_report_firewalled_nodes(check, reason))
+	if (cluster_in_state(cluster, "joining") && report_firewalled_nodes(check, reason))
 		return;
 	if (cluster_in_state(cluster, "evicted"))
 		check_report(check, CHECK_FAIL, "state",
@@ -100,7 +100,7 @@ static void check_membership(struct check *check, const json_t *cluster, const j
 			     vcs_json_str(cluster, "state"), *reason ? ": " : "", reason,
 			     check->conf->cluster);
 	else if (!vcs_json_true(cluster, "quorate"))
-		check_report_inquorate(check, nodes);
+		report_inquorate(check, nodes);
 	else if (votes <= vcs_json_int(cluster, "quorum") &&
 		 votes < vcs_json_int(cluster, "expected_votes"))
 		check_report(check, CHECK_WARN, "state",
@@ -130,20 +130,20 @@ static void check_nonvoting_members(struct check *check, const json_t *cluster)
 			continue;
 		nodeid = vcs_json_int(member, "nodeid");
 		check_report(check, json_array_size(members) > 2 ? CHECK_FAIL : CHECK_WARN,
-			     check_node_label(check, nodeid),
+			     finding_node_label(check, nodeid),
 			     "has no vote, and the cluster loses quorum if %s fails; run \"vcsctl node set %s %s votes=1\", unless you are removing %s",
-			     check_node_label(check, critical), name,
-			     check_node_arg(check, nodeid), check_node_label(check, nodeid));
+			     finding_node_label(check, critical), name,
+			     finding_node_arg(check, nodeid), finding_node_label(check, nodeid));
 	}
 	json_decref(members);
 }
 
-static void check_report_pending_fence(struct check *check, const json_t *fence, const json_t *log,
-				       const json_t *node)
+static void report_pending_fence(struct check *check, const json_t *fence, const json_t *log,
+				 const json_t *node)
 {
 	const json_t *outcome = vcsctl_last_fence_outcome(log, fence);
 	uint32_t nodeid = vcs_json_int(fence, "nodeid");
-	const char *label = check_node_label(check, nodeid);
+	const char *label = finding_node_label(check, nodeid);
 	char age[32], remedy[STALL_TEXT_MAX];
 
 	if (fence_is_confirmed(fence))
@@ -155,7 +155,7 @@ static void check_report_pending_fence(struct check *check, const json_t *fence,
 	else
 		snprintf(remedy, sizeof(remedy),
 			 "make sure that the node is powered off, then run \"vcsctl fence confirm %s %s\" (this command can take a minute or more)",
-			 check->conf->cluster, check_node_arg(check, nodeid));
+			 check->conf->cluster, finding_node_arg(check, nodeid));
 	check_report(check, CHECK_FAIL, label,
 		     "recovery is blocked by a fence that has been pending for %s%s%s; %s",
 		     age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)),
@@ -175,9 +175,9 @@ static void check_pending_fences(struct check *check, const json_t *fences, cons
 	json_array_foreach(fences, i, fence) {
 		nodeid = vcs_json_int(fence, "nodeid");
 		if (fence_is_pending(fence))
-			check_report_pending_fence(check, fence, log, nodes_find(nodes, nodeid));
+			report_pending_fence(check, fence, log, nodes_find(nodes, nodeid));
 		else
-			check_report(check, CHECK_WARN, check_node_label(check, nodeid),
+			check_report(check, CHECK_WARN, finding_node_label(check, nodeid),
 				     "is storage-fenced (cut off from the shared disks), but may still be running; reboot it, then check \"vcsctl log %s\" to see whether the cluster lets it rejoin",
 				     check->conf->cluster);
 	}
@@ -269,13 +269,13 @@ static void check_nodelist(struct check *check)
 	nodelist_get(check->ctl, name, &nodelist);
 	nodelist_for_each(node, &nodelist) {
 		if (node->state == VCS_NODELIST_REMOVED)
-			check_report(check, CHECK_FAIL, check_node_label(check, node->nodeid),
+			check_report(check, CHECK_FAIL, finding_node_label(check, node->nodeid),
 				     "its removal is incomplete: it has no vote and cannot rejoin; to complete the removal, run \"vcsctl node remove %s %s\"",
-				     name, check_node_arg(check, node->nodeid));
+				     name, finding_node_arg(check, node->nodeid));
 		if (!nodelist.config_version || node->has_stored)
 			continue;
 		if (vcsctl_is_member(check->ctl, name, node->nodeid))
-			check_report(check, CHECK_FAIL, check_node_label(check, node->nodeid),
+			check_report(check, CHECK_FAIL, finding_node_label(check, node->nodeid),
 				     "has not stored the nodelist on its disk. Changes to fence.conf are distributed with the nodelist, so that node may have outdated fence settings and refuse to fence other nodes; see \"systemctl status vcs@%s\" on that node",
 				     name);
 	}
@@ -292,7 +292,7 @@ void check_state(struct check *check)
 		return;
 	cluster = vcsctl_get_cluster(check->ctl, check->conf->cluster, &e);
 	if (!cluster || cluster_in_state(cluster, "left")) {
-		check_report_not_joined(check, cluster);
+		report_not_joined(check, cluster);
 		json_decref(cluster);
 		return;
 	}

@@ -127,7 +127,7 @@ static int create_cluster_files(const struct conf *conf, const struct host *host
 }
 
 /* Warn if the only link of this host is a bond that fails over too slowly. */
-static void create_warn_if_bond_is_slow(const struct host *hosts, int nr)
+static void warn_if_bond_is_slow(const struct host *hosts, int nr)
 {
 	struct link_interface interface;
 	char advice[BOND_ADVICE_MAX];
@@ -139,7 +139,7 @@ static void create_warn_if_bond_is_slow(const struct host *hosts, int nr)
 			fprintf(stderr, "vcsctl: warning: %s\n", advice);
 }
 
-static void create_print_next_steps(const struct conf *conf, int nr)
+static void print_steps_after_create(const struct conf *conf, int nr)
 {
 	if (!nr) {
 		printf("Created %s. All nodes need the same key: if another node\n"
@@ -175,12 +175,12 @@ static int create_main(struct vcsctl *ctl, int argc, char **argv)
 	if (!ret)
 		ret = create_cluster_files(&conf, hosts, nr);
 	if (!ret)
-		create_warn_if_bond_is_slow(hosts, nr);
+		warn_if_bond_is_slow(hosts, nr);
 	free(hosts);
 	if (!ret && ctl->json)
 		printf("{}\n");
 	else if (!ret)
-		create_print_next_steps(&conf, nr);
+		print_steps_after_create(&conf, nr);
 	return ret;
 }
 

@@ -40,7 +40,7 @@ static const char *disk_state_name(enum vcs_disk_state state)
 static int set_member_wait_reason(struct change *change, uint32_t nodeid, const char *wwid,
 				  bool replied)
 {
-	const char *node = change_get_node_name(change, nodeid);
+	const char *node = get_node_label(change, nodeid);
 	int state = conf_disk_state(&change->conf, wwid);
 	size_t size = sizeof(change->wait_reason);
 	char *reason = change->wait_reason;
@@ -78,7 +78,7 @@ static int check_no_fence_is_pending(struct change *change)
 		return VCSCTL_OK;
 	snprintf(change->wait_reason, sizeof(change->wait_reason),
 		 "%s is not known to be powered off; if fencing fails, power it off and run \"vcsctl fence confirm\"",
-		 change_get_node_name(change, nodeid));
+		 get_node_label(change, nodeid));
 	return CHANGE_RETRY;
 }
 
@@ -97,7 +97,7 @@ static int check_all_members_applied(struct change *change, const char *wwid)
 	digest_exchange_init(&exchange, change->ctl->client, &change->conf, change->nodelist.self);
 	for (size_t i = 0; i < exchange.nr; i++)
 		if (exchange.peers[i].nodeid != exchange.local &&
-		    change_is_member(change, exchange.peers[i].nodeid))
+		    node_is_in_view(change, exchange.peers[i].nodeid))
 			exchange.peers[nr++] = exchange.peers[i];
 	exchange.nr = nr;
 	/*
@@ -116,7 +116,7 @@ static int check_all_members_applied(struct change *change, const char *wwid)
 	return VCSCTL_OK;
 }
 
-static bool change_is_unfinished(int state, bool add)
+static bool disk_change_is_unfinished(int state, bool add)
 {
 	return add ? state == VCS_DISK_STATE_REGISTERING || state == VCS_DISK_STATE_ACTIVATING :
 		     state == VCS_DISK_STATE_REMOVING || state == VCS_DISK_STATE_UNREGISTERING;
@@ -195,7 +195,7 @@ static int disk_edit_nodelist(struct change *change, struct nodelist *nodelist, 
 	state = conf_disk_state(conf, disk->wwid);
 	next = disk_next_state(state, disk->add);
 	matches = disk_record_matches(change->nodelist.user_data, conf);
-	if (matches && change_is_unfinished(state, !disk->add))
+	if (matches && disk_change_is_unfinished(state, !disk->add))
 		ret = VCSCTL_OK;
 	else
 		ret = check_list_limits(conf, disk, state) ?:
@@ -283,7 +283,7 @@ static int disk_change_apply(struct change *change, struct disk_change *disk)
 		change_print_offline_nodes(change, 0);
 	}
 	state = conf_disk_state(&change->conf, disk->wwid);
-	if (ret != VCSCTL_TIMEOUT || !change_is_unfinished(state, disk->add) ||
+	if (ret != VCSCTL_TIMEOUT || !disk_change_is_unfinished(state, disk->add) ||
 	    state == VCS_DISK_STATE_UNREGISTERING)
 		return ret;
 	disk->add = !disk->add;

@@ -139,7 +139,7 @@ static bool reserve_get_disk(const struct conf *conf, const char *wwid,
  * Returns true if the kernel has @disk in its new state. A disk in state REMOVING must also be
  * unused, and a disk that is being added must have this node's key.
  */
-static bool transition_is_applied(const struct conf *conf, const struct vcs_disk *disk)
+static bool disk_state_is_applied(const struct conf *conf, const struct vcs_disk *disk)
 {
 	struct vcs_reserve_disk info;
 
@@ -170,7 +170,7 @@ bool disk_list_is_applied(const struct conf *conf)
 		return true;
 	vcs_for_each_disk(&disk, conf->disks)
 		if (disk.state == VCS_DISK_STATE_ACTIVE ? !nr_active-- :
-							  !transition_is_applied(conf, &disk))
+							  !disk_state_is_applied(conf, &disk))
 			return false;
 	return true;
 }

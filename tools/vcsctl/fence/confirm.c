@@ -28,7 +28,7 @@ static bool all_fences_are_storage_fenced(const json_t *pending)
 	return true;
 }
 
-static void confirm_print_fence(const json_t *fence)
+static void print_fence_to_confirm(const json_t *fence)
 {
 	int64_t age = vcs_json_int(fence, "since_ms");
 	int64_t now = (int64_t)time(NULL) * 1000;
@@ -44,7 +44,7 @@ static void confirm_print_fence(const json_t *fence)
 	fprintf(stderr, "  reason       %s\n", vcs_json_str(fence, "reason"));
 }
 
-static void confirm_print_warning(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
+static void print_confirm_warning(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 				  const json_t *pending)
 {
 	json_t *log = vcsctl_dump(ctl, VCS_CMD_GET_LOG, cluster);
@@ -55,7 +55,7 @@ static void confirm_print_warning(struct vcsctl *ctl, const char *cluster, uint3
 	fprintf(stderr, "%s: %s is waiting to be fenced\n", cluster,
 		node_label_with_id(ctl, cluster, nodeid));
 	json_array_foreach(pending, i, fence)
-		confirm_print_fence(fence);
+		print_fence_to_confirm(fence);
 	fprintf(stderr, "  last result  %s\n\n", last ? vcs_json_str(last, "text") : "none");
 	fprintf(stderr, "The cluster will treat %s as fenced and recover its data.\n"
 			"If the node is still running and can write, data will be LOST OR CORRUPTED.\n",
@@ -69,7 +69,7 @@ static void confirm_print_warning(struct vcsctl *ctl, const char *cluster, uint3
 	json_decref(log);
 }
 
-static int confirm_check_not_local(struct vcsctl *ctl, const char *name, uint32_t nodeid)
+static int check_node_is_not_local(struct vcsctl *ctl, const char *name, uint32_t nodeid)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
@@ -90,7 +90,7 @@ static int confirm_check_not_local(struct vcsctl *ctl, const char *name, uint32_
 			   node_label(ctl, name, nodeid));
 }
 
-static int confirm_fail_not_pending(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+static int fail_no_pending_fence(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
 	if (vcsctl_is_suspect(ctl, cluster, nodeid) && !vcsctl_is_quorate(ctl, cluster))
 		return vcsctl_fail(VCSCTL_INQUORATE,
@@ -116,13 +116,13 @@ static bool fences_have_same_incarnations(const json_t *a, const json_t *b)
 }
 
 /* Prompt for confirmation. Fails if the user declines, or the pending fences changed meanwhile. */
-static int confirm_prompt(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
-			  const json_t *shown)
+static int prompt_to_confirm_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
+				    const json_t *shown)
 {
 	json_t *now;
 	int ret;
 
-	confirm_print_warning(ctl, cluster, nodeid, shown);
+	print_confirm_warning(ctl, cluster, nodeid, shown);
 	ret = node_prompt_confirm(ctl, cluster, nodeid, "confirm", "confirmed as fenced");
 	now = vcsctl_pending_fences(ctl, cluster, nodeid);
 	if (!ret && !json_array_size(now))
@@ -138,8 +138,8 @@ static int confirm_prompt(struct vcsctl *ctl, const char *cluster, uint32_t node
 }
 
 /* Confirm the fence of @nodeid. If @fence is not NULL, confirm only the incarnation in @fence. */
-static int confirm_send(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
-			const json_t *fence)
+static int send_fence_confirmation(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
+				   const json_t *fence)
 {
 	const char *label = node_label(ctl, cluster, nodeid);
 
@@ -163,7 +163,7 @@ static int confirm_fences(struct vcsctl *ctl, const char *cluster, uint32_t node
 		ret = override_verify_off(ctl, cluster, &nodeid, 1);
 	json_array_foreach(shown, i, fence)
 		if (!ret)
-			ret = confirm_send(ctl, cluster, nodeid, fence);
+			ret = send_fence_confirmation(ctl, cluster, nodeid, fence);
 	if (ret)
 		return ret;
 	if (ctl->json)
@@ -214,7 +214,7 @@ static int confirm_while_joining(struct vcsctl *ctl, const json_t *waiting, uint
 		ret = node_prompt_confirm(ctl, cluster, nodeid, "confirm", "marked as powered off");
 	}
 	ret = ret ?: override_verify_off(ctl, cluster, &nodeid, 1) ?:
-	      confirm_send(ctl, cluster, nodeid, NULL);
+	      send_fence_confirmation(ctl, cluster, nodeid, NULL);
 	if (ret)
 		return ret;
 	if (ctl->json)
@@ -240,7 +240,7 @@ static int confirm_main(struct vcsctl *ctl, int argc, char **argv)
 	while (vcsctl_getopt(ctl, argc, argv, "y", options) != -1)
 		yes = true;
 	ret = fence_parse_target(ctl, argc, argv, yes, &cluster, &nodeid) ?:
-	      confirm_check_not_local(ctl, cluster, nodeid);
+	      check_node_is_not_local(ctl, cluster, nodeid);
 	if (ret)
 		return ret;
 	waiting = get_cluster_if_joining(ctl, cluster);
@@ -251,9 +251,9 @@ static int confirm_main(struct vcsctl *ctl, int argc, char **argv)
 	}
 	shown = vcsctl_pending_fences(ctl, cluster, nodeid);
 	if (!json_array_size(shown))
-		ret = confirm_fail_not_pending(ctl, cluster, nodeid);
+		ret = fail_no_pending_fence(ctl, cluster, nodeid);
 	else if (!yes)
-		ret = confirm_prompt(ctl, cluster, nodeid, shown);
+		ret = prompt_to_confirm_fences(ctl, cluster, nodeid, shown);
 	if (!ret)
 		ret = confirm_fences(ctl, cluster, nodeid, shown);
 	json_decref(shown);

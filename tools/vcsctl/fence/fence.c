@@ -7,7 +7,7 @@
 #include "vcsctl/node_name.h"
 #include "fence.h"
 
-static void fence_print_table(struct vcsctl *ctl, const char *cluster, const json_t *fences)
+static void print_fence_table(struct vcsctl *ctl, const char *cluster, const json_t *fences)
 {
 	static const char *const titles[] = {
 		">ID", "NAME", "STATE", ">TIME", "ACTOR", "METHOD", ">ATTEMPTS", ">TIME LEFT",
@@ -62,7 +62,7 @@ static int fence_list_main(struct vcsctl *ctl, int argc, char **argv)
 	if (ctl->json)
 		vcsctl_print_json(fences);
 	else if (json_array_size(fences))
-		fence_print_table(ctl, cluster, fences);
+		print_fence_table(ctl, cluster, fences);
 	else
 		printf("%s has no pending fences\n", cluster);
 	json_decref(fences);
@@ -97,14 +97,14 @@ static json_t *get_cluster_or_exit(struct vcsctl *ctl, const char *name)
 	return cluster;
 }
 
-static int fence_fail_local_node(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+static int fail_target_is_local(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
 	return vcsctl_fail(VCSCTL_ERROR,
 			   "%s is the local node and cannot fence itself; run the command on another node, or use \"vcsctl cluster leave\"",
 			   node_label(ctl, cluster, nodeid));
 }
 
-static int fence_fail_not_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+static int fail_target_not_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
 	json_t *fences = vcsctl_pending_fences(ctl, cluster, nodeid);
 	bool pending = json_array_size(fences);
@@ -119,7 +119,7 @@ static int fence_fail_not_member(struct vcsctl *ctl, const char *cluster, uint32
 			   cluster, node_label(ctl, cluster, nodeid));
 }
 
-static void fence_print_warning(struct vcsctl *ctl, const json_t *cluster, const json_t *node)
+static void print_fence_warning(struct vcsctl *ctl, const json_t *cluster, const json_t *node)
 {
 	const char *name = vcs_json_str(cluster, "cluster");
 	uint32_t nodeid = vcs_json_int(node, "nodeid");
@@ -137,23 +137,24 @@ static void fence_print_warning(struct vcsctl *ctl, const json_t *cluster, const
 }
 
 /* Prompt for confirmation. Fails if the user declines, or the node left or rejoined meanwhile. */
-static int fence_prompt(struct vcsctl *ctl, const char *name, uint32_t nodeid, const json_t *node)
+static int prompt_to_fence(struct vcsctl *ctl, const char *name, uint32_t nodeid,
+			   const json_t *node)
 {
 	json_t *cluster = get_cluster_or_exit(ctl, name);
 	json_t *now = NULL;
 	int ret;
 
 	if (vcs_json_int(cluster, "local_node") == nodeid) {
-		ret = fence_fail_local_node(ctl, name, nodeid);
+		ret = fail_target_is_local(ctl, name, nodeid);
 	} else if (!node) {
-		ret = fence_fail_not_member(ctl, name, nodeid);
+		ret = fail_target_not_member(ctl, name, nodeid);
 	} else {
-		fence_print_warning(ctl, cluster, node);
+		print_fence_warning(ctl, cluster, node);
 		ret = node_prompt_confirm(ctl, name, nodeid, "fence it", "fenced");
 		now = vcsctl_get_member(ctl, name, nodeid);
 	}
 	if (!ret && !now)
-		ret = fence_fail_not_member(ctl, name, nodeid);
+		ret = fail_target_not_member(ctl, name, nodeid);
 	else if (!ret && strcmp(vcsctl_incarnation_text(node), vcsctl_incarnation_text(now)))
 		ret = vcsctl_fail(VCSCTL_ERROR,
 				  "not fenced: %s has rejoined in the meantime; if you still want to fence it, run this command again",
@@ -164,23 +165,23 @@ static int fence_prompt(struct vcsctl *ctl, const char *name, uint32_t nodeid, c
 }
 
 /* Print why the kernel rejected the fence request. Returns an exit code. */
-static int fence_report_error(struct vcsctl *ctl, const char *name, uint32_t nodeid)
+static int report_fence_error(struct vcsctl *ctl, const char *name, uint32_t nodeid)
 {
 	struct vcs_error e = *vcs_client_error(ctl->client);
 	json_t *cluster;
 	bool local;
 
 	if (e.err == ENOENT && !strcmp(e.attr, "NODEID"))
-		return fence_fail_not_member(ctl, name, nodeid);
+		return fail_target_not_member(ctl, name, nodeid);
 	if (e.err != EINVAL)
 		return vcsctl_fail_error(&e);
 	cluster = get_cluster_or_exit(ctl, name);
 	local = vcs_json_int(cluster, "local_node") == nodeid;
 	json_decref(cluster);
-	return local ? fence_fail_local_node(ctl, name, nodeid) : vcsctl_fail_error(&e);
+	return local ? fail_target_is_local(ctl, name, nodeid) : vcsctl_fail_error(&e);
 }
 
-int fence_send_request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const json_t *node,
+int send_fence_request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const json_t *node,
 		       const char *reason)
 {
 	const char *label = node_label(ctl, cluster, nodeid);
@@ -193,7 +194,7 @@ int fence_send_request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 	if (reason)
 		vcsctl_put(ctl, VCS_A_REASON, reason);
 	if (vcs_client_call(ctl->client, NULL, NULL))
-		return fence_report_error(ctl, cluster, nodeid);
+		return report_fence_error(ctl, cluster, nodeid);
 	if (ctl->json)
 		printf("{}\n");
 	else
@@ -224,10 +225,10 @@ static int fence_node_main(struct vcsctl *ctl, int argc, char **argv)
 	ret = fence_parse_target(ctl, argc, argv, yes, &cluster, &nodeid);
 	if (!ret && !yes) {
 		node = vcsctl_get_member(ctl, cluster, nodeid);
-		ret = fence_prompt(ctl, cluster, nodeid, node);
+		ret = prompt_to_fence(ctl, cluster, nodeid, node);
 	}
 	if (!ret)
-		ret = fence_send_request(ctl, cluster, nodeid, node, reason);
+		ret = send_fence_request(ctl, cluster, nodeid, node, reason);
 	json_decref(node);
 	return ret;
 }

@@ -13,7 +13,7 @@
 int fence_parse_target(struct vcsctl *ctl, int argc, char **argv, bool yes, const char **cluster,
 		       uint32_t *nodeid);
 /* Ask the kernel to fence @nodeid. If @node is not NULL, fence only the incarnation in @node. */
-int fence_send_request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const json_t *node,
+int send_fence_request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const json_t *node,
 		       const char *reason);
 
 #endif

@@ -288,8 +288,8 @@ static int fence_delay_set_after_rejoin(struct change *change, uint32_t nodeid, 
 	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
 
 	printf("waiting for %s to rejoin; vcs@%s must be running on it\n",
-	       change_get_node_name(change, nodeid), change->conf.cluster);
-	while (!change_is_member(change, nodeid) && now_ms() < end)
+	       get_node_label(change, nodeid), change->conf.cluster);
+	while (!node_is_in_view(change, nodeid) && now_ms() < end)
 		sleep(1);
 	return change_apply(change, fence_delay_edit_nodelist, &ms);
 }
@@ -332,7 +332,7 @@ static int fence_delay_update(const struct fence_test *test)
 			printf("%s now has a fence delay of %u s before it fences %s,\n"
 			       "so that the two nodes do not fence each other at the same time\n",
 			       test->label, ms / 1000,
-			       change_get_node_name(&change, test->self->nodeid));
+			       get_node_label(&change, test->self->nodeid));
 	}
 	nodelist_free(&change.nodelist);
 	return ret;
@@ -546,7 +546,7 @@ static void print_device(const struct device *device)
 		address ? " at " : "", address ?: "", device->plug);
 }
 
-static int test_prompt(const struct fence_test *test)
+static int prompt_for_fence_test(const struct fence_test *test)
 {
 	bool storage = test->device->storage;
 	const struct device *device;
@@ -563,7 +563,7 @@ static int test_prompt(const struct fence_test *test)
 }
 
 /* Record the liveness scores before the fence. Fails if the target is not fully healthy. */
-static int test_measure_baseline(struct fence_test *test)
+static int measure_baseline(struct fence_test *test)
 {
 	const struct conf *conf = &test->conf;
 	int selected[CONF_NODES_MAX] = { 0 };
@@ -595,10 +595,10 @@ static int target_prepare_for_fence(struct fence_test *test)
 	return check_quorum_without_target(test->ctl, test->cluster, nodeid) ?:
 	       target_make_leave(test) ?:
 	       check_quorum_without_target(test->ctl, test->cluster, nodeid) ?:
-	       test_measure_baseline(test);
+	       measure_baseline(test);
 }
 
-static int test_find_nodes(struct fence_test *test, uint32_t nodeid)
+static int find_local_and_target(struct fence_test *test, uint32_t nodeid)
 {
 	const struct conf *conf = &test->conf;
 
@@ -617,7 +617,7 @@ static int test_find_nodes(struct fence_test *test, uint32_t nodeid)
 }
 
 /* Load the node's fence devices into @test->target. With @optional, the node may have none. */
-static int test_load_devices(struct fence_test *test, bool optional)
+static int load_target_devices(struct fence_test *test, bool optional)
 {
 	char error[CONFIG_ERROR_MAX];
 
@@ -641,8 +641,8 @@ static int device_test_run(struct fence_test *test, const char *device, bool yes
 	int ret = choose_device(test, device);
 
 	if (!ret && !yes)
-		ret = test_prompt(test);
-	ret = ret ?: fence_test_take_lock() ?: test_measure_baseline(test) ?:
+		ret = prompt_for_fence_test(test);
+	ret = ret ?: fence_test_take_lock() ?: measure_baseline(test) ?:
 	      target_prepare_for_fence(test) ?: test_fence_and_restore(test);
 	if (ret)
 		return ret;
@@ -662,10 +662,10 @@ static int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t node
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	conf_locate(&test.conf, cluster);
 	test.label = node_label(ctl, cluster, nodeid);
-	ret = conf_load(&test.conf) ?: test_find_nodes(&test, nodeid);
+	ret = conf_load(&test.conf) ?: find_local_and_target(&test, nodeid);
 	reservations = !ret && cluster_uses_reservations(ctl, cluster);
 	if (!ret && !(reservations && device && !strcmp(device, RESERVE_METHOD)))
-		ret = test_load_devices(&test, reservations && !device);
+		ret = load_target_devices(&test, reservations && !device);
 	if (!ret)
 		ret = test.target ? device_test_run(&test, device, yes) :
 				    reserve_test_run(ctl, cluster, test.node, yes);

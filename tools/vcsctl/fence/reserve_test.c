@@ -341,7 +341,7 @@ static int test_without_watchdog(struct reserve_test *test)
 	int ret;
 
 	printf("%s has no watchdog, so only the storage fence is tested\n", test->label);
-	ret = fence_send_request(test->ctl, test->cluster, test->node->nodeid, test->member,
+	ret = send_fence_request(test->ctl, test->cluster, test->node->nodeid, test->member,
 				 "fence test") ?:
 	      verify_preempt(test) ?: verify_other_members(test) ?:
 	      pass_record_add(test->cluster, test->node->nodeid, RESERVE_DIGEST);

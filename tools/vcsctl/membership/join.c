@@ -27,7 +27,7 @@
  * seconds.
  */
 
-static void join_choose_profile(const struct vcsctl *ctl, struct join_request *join)
+static void choose_timing_profile(const struct vcsctl *ctl, struct join_request *join)
 {
 	bool is_virtual;
 	char type[32];
@@ -58,7 +58,7 @@ static void join_choose_profile(const struct vcsctl *ctl, struct join_request *j
  * with the agent. So the kernel keeps the node out of all groups until VCS_CMD_UNFENCE_DONE.
  */
 
-static const char *join_fence_conf_path(const struct join_request *join)
+static const char *get_fence_conf_path(const struct join_request *join)
 {
 	return join->conf ? join->conf->fence_path : CONF_DIR "/fence.conf";
 }
@@ -80,7 +80,7 @@ static bool node_has_storage_device(const struct config *config, const char *clu
 static bool any_node_has_storage_device(const struct join_request *join)
 {
 	char error[CONFIG_ERROR_MAX];
-	struct config *config = config_load(join_fence_conf_path(join), error);
+	struct config *config = config_load(get_fence_conf_path(join), error);
 	bool found = false;
 	size_t i;
 
@@ -94,7 +94,7 @@ static bool any_node_has_storage_device(const struct join_request *join)
 	return found;
 }
 
-static void join_add_fence_options(const struct vcsctl *ctl, struct join_request *join)
+static void add_fence_options(const struct vcsctl *ctl, struct join_request *join)
 {
 	if (join_has_option(join, "disks") && !join_has_option(join, "fence"))
 		join_add_options(ctl, join, "fence=reserve+upcall+manual");
@@ -121,7 +121,7 @@ static int unfence_device(const struct device *device)
 static int unfence_all_devices(const struct join_request *join, uint32_t nodeid)
 {
 	char error[CONFIG_ERROR_MAX];
-	struct config *config = config_load(join_fence_conf_path(join), error);
+	struct config *config = config_load(get_fence_conf_path(join), error);
 	struct target *target;
 	int ret = VCSCTL_OK;
 	size_t i;
@@ -235,7 +235,7 @@ static void print_timeout_causes(const char *provider)
 				timeout_causes[i].causes);
 }
 
-static void join_explain_timeout(struct vcsctl *ctl, const struct join_request *join)
+static void explain_join_timeout(struct vcsctl *ctl, const struct join_request *join)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, join->cluster, &e);
@@ -281,7 +281,7 @@ bool join_has_option(const struct join_request *join, const char *key)
 }
 
 /* Add the machine ID, if any, so that the other nodes recognize this host after a reboot. */
-static void join_add_machine_id(const struct vcsctl *ctl, struct join_request *join)
+static void add_machine_id(const struct vcsctl *ctl, struct join_request *join)
 {
 	char id[40], option[64];
 
@@ -298,13 +298,13 @@ static void join_add_machine_id(const struct vcsctl *ctl, struct join_request *j
  * Returns true if the join failed with the positive errno @err because the configuration file is
  * invalid. vcsctl then exits with VCSCTL_USAGE, so that systemd does not restart vcs@.service.
  */
-static bool join_is_config_error(const struct join_request *join, int err)
+static bool is_config_error(const struct join_request *join, int err)
 {
 	return join->conf && err == EINVAL;
 }
 
 /* Returns the prefix "FILE:LINE: " for a kernel error @text that quotes an option, or "". */
-static const char *join_error_location(const struct join_request *join, const char *text)
+static const char *config_error_location(const struct join_request *join, const char *text)
 {
 	int line = join->conf ? conf_error_line(join->conf, text) : 0;
 	static char where[256];
@@ -315,14 +315,14 @@ static const char *join_error_location(const struct join_request *join, const ch
 	return where;
 }
 
-static int join_check_result(const json_t *update, const void *arg)
+static int check_join_result(const json_t *update, const void *arg)
 {
 	const char *reason = vcs_json_str(update, "reason");
 	const char *state = vcs_json_str(update, "state");
 	int error = vcs_json_int(update, "error");
-	const char *where = join_error_location(arg, reason);
+	const char *where = config_error_location(arg, reason);
 	int code = error == -EPERM ? VCSCTL_DENIED :
-		   join_is_config_error(arg, -error) ? VCSCTL_USAGE : VCSCTL_ERROR;
+		   is_config_error(arg, -error) ? VCSCTL_USAGE : VCSCTL_ERROR;
 
 	if (vcs_json_true(update, "quorate"))
 		return VCSCTL_OK;
@@ -344,7 +344,7 @@ static int join_check_result(const json_t *update, const void *arg)
 	return vcsctl_fail(code, "join failed: %s", reason);
 }
 
-static void join_put_node(struct vcs_client *client, const struct conf_node *node)
+static void put_node_attr(struct vcs_client *client, const struct conf_node *node)
 {
 	vcs_client_nest(client, VCS_A_NODE);
 	vcs_client_put_u32(client, VCS_A_NODEID, node->nodeid);
@@ -356,9 +356,9 @@ static void join_put_node(struct vcs_client *client, const struct conf_node *nod
 	vcs_client_nest_end(client);
 }
 
-static int join_report_error(const struct join_request *join, const struct vcs_error *e)
+static int report_join_error(const struct join_request *join, const struct vcs_error *e)
 {
-	const char *where = join_error_location(join, e->text);
+	const char *where = config_error_location(join, e->text);
 
 	/*
 	 * EEXIST: already joined with different options. Print only a warning if a nodelist change
@@ -376,12 +376,12 @@ static int join_report_error(const struct join_request *join, const struct vcs_e
 				   "%s is already joined with settings that differ from %s or its key file; restore the previous files. To apply the new settings instead, run \"vcsctl cluster down %s\" on every node and then \"vcsctl cluster up %s\" on every node",
 				   join->cluster, join->conf->path,
 				   join->cluster, join->cluster);
-	if (join_is_config_error(join, e->err))
+	if (is_config_error(join, e->err))
 		return vcsctl_fail(VCSCTL_USAGE, "%s%s", where, e->text);
 	return vcsctl_fail_error(e);
 }
 
-static int join_send(struct vcsctl *ctl, const struct join_request *join, bool *already_joined)
+static int send_join(struct vcsctl *ctl, const struct join_request *join, bool *already_joined)
 {
 	const struct conf *conf = join->conf;
 	const struct vcs_error *e;
@@ -402,7 +402,7 @@ static int join_send(struct vcsctl *ctl, const struct join_request *join, bool *
 		vcs_client_put_data(ctl->client, VCS_A_KEY, key, sizeof(key));
 	explicit_bzero(key, sizeof(key));
 	for (i = 0; conf && i < conf->nr_nodes; i++)
-		join_put_node(ctl->client, &conf->nodes[i]);
+		put_node_attr(ctl->client, &conf->nodes[i]);
 	if (conf && conf->nr_nodes)
 		ret = store_put_nodelist_attr(ctl, conf, join->on_wakeup);
 	if (ret)
@@ -411,10 +411,10 @@ static int join_send(struct vcsctl *ctl, const struct join_request *join, bool *
 		return VCSCTL_OK;
 	e = vcs_client_error(ctl->client);
 	*already_joined = e->err == EALREADY || e->err == EEXIST;
-	return e->err == EALREADY ? VCSCTL_OK : join_report_error(join, e);
+	return e->err == EALREADY ? VCSCTL_OK : report_join_error(join, e);
 }
 
-static int join_print_status(struct vcsctl *ctl, const char *name)
+static int print_cluster_status(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
@@ -429,12 +429,12 @@ static int join_print_status(struct vcsctl *ctl, const char *name)
 	return VCSCTL_OK;
 }
 
-static int join_send_and_wait(struct vcsctl *ctl, const struct join_request *join)
+static int send_join_and_wait(struct vcsctl *ctl, const struct join_request *join)
 {
 	struct vcsctl_wait_spec spec = {
 		.cluster = join->cluster,
 		.activity = "joining",
-		.check = join_check_result,
+		.check = check_join_result,
 		.arg = join,
 		.on_log = join->on_log,
 		.on_wakeup = join->on_wakeup,
@@ -444,12 +444,12 @@ static int join_send_and_wait(struct vcsctl *ctl, const struct join_request *joi
 	};
 	int ret;
 
-	ret = join_send(ctl, join, &spec.check_first);
+	ret = send_join(ctl, join, &spec.check_first);
 	return join->wait && !ret ? vcsctl_wait(ctl, &spec) : ret;
 }
 
 /* Print a "refused" log entry as soon as it arrives, instead of after the join times out. */
-static void join_print_refusal(const json_t *event)
+static void print_join_refusal(const json_t *event)
 {
 	if (!strcmp(vcs_json_str(event, "log_code"), "refused"))
 		fprintf(stderr, "%s: %s\n", vcs_json_str(event, "cluster"),
@@ -470,7 +470,7 @@ struct bootstrap_nodes conf_to_bootstrap_nodes(const struct conf *conf)
 }
 
 /* Returns the nodes of the option peers=. The kernel validates its syntax. */
-static struct bootstrap_nodes join_parse_peers_option(const struct join_request *join)
+static struct bootstrap_nodes parse_peers_option(const struct join_request *join)
 {
 	const char *peer = strstr(join->options, "peers=");
 	struct bootstrap_nodes list = { 0 };
@@ -487,8 +487,8 @@ static struct bootstrap_nodes join_parse_peers_option(const struct join_request 
 	return list;
 }
 
-int join_check_omitted_nodes(const char *cluster, const char *source,
-			     const struct bootstrap_nodes *list)
+int check_omitted_nodes(const char *cluster, const char *source,
+			const struct bootstrap_nodes *list)
 {
 	struct bootstrap_node omitted;
 	enum bootstrap_result result = bootstrap_record_check(cluster, list, &omitted);
@@ -507,9 +507,9 @@ int join_check_omitted_nodes(const char *cluster, const char *source,
 }
 
 /* Refuse a nodelist that omits nodes that may be running, since it could cause a split brain. */
-static int join_verify_nodelist(struct vcsctl *ctl, const struct join_request *join)
+static int verify_initial_nodelist(struct vcsctl *ctl, const struct join_request *join)
 {
-	struct bootstrap_nodes peers = join_parse_peers_option(join);
+	struct bootstrap_nodes peers = parse_peers_option(join);
 	const char *self = strstr(join->options, "nodeid=");
 	const struct conf *conf = join->conf;
 	size_t nr_peers = peers.nr;
@@ -521,7 +521,7 @@ static int join_verify_nodelist(struct vcsctl *ctl, const struct join_request *j
 	/* The local node is in the nodelist even if peers= omits it. */
 	if (self)
 		bootstrap_nodes_add(&peers, strtoul(self + strlen("nodeid="), NULL, 10), "");
-	if (join_check_omitted_nodes(join->cluster, "peers=", &peers))
+	if (check_omitted_nodes(join->cluster, "peers=", &peers))
 		return VCSCTL_USAGE;
 	if (nr_peers > 1)
 		return VCSCTL_OK;
@@ -530,29 +530,29 @@ static int join_verify_nodelist(struct vcsctl *ctl, const struct join_request *j
 
 int join_run(struct vcsctl *ctl, struct join_request *join)
 {
-	int ret = join_verify_nodelist(ctl, join), attempts = 0;
+	int ret = verify_initial_nodelist(ctl, join), attempts = 0;
 
 	if (ret)
 		return ret;
 	if (!join->on_log)
-		join->on_log = join_print_refusal;
-	join_add_machine_id(ctl, join);
-	join_choose_profile(ctl, join);
-	join_add_fence_options(ctl, join);
+		join->on_log = print_join_refusal;
+	add_machine_id(ctl, join);
+	choose_timing_profile(ctl, join);
+	add_fence_options(ctl, join);
 	if (join->wait)
 		vcsctl_subscribe(ctl);
 	do
-		ret = join_send_and_wait(ctl, join);
+		ret = send_join_and_wait(ctl, join);
 	while (ret == JOIN_AGAIN && ++attempts < JOIN_ATTEMPTS);
 	if (ret == JOIN_AGAIN)
 		ret = vcsctl_fail(VCSCTL_ERROR,
 				  "join failed: in each of %d attempts, the other nodes continued without this node before it had finished joining; run \"vcsctl check\" to test the network, then try again",
 				  attempts);
 	if (ret == VCSCTL_TIMEOUT)
-		join_explain_timeout(ctl, join);
+		explain_join_timeout(ctl, join);
 	if (!ret && join->wait)
 		ret = unfence_run_agents(ctl, join);
-	return ret ? ret : join_print_status(ctl, join->cluster);
+	return ret ? ret : print_cluster_status(ctl, join->cluster);
 }
 
 enum { OPT_WAIT = 256, OPT_NO_WAIT };

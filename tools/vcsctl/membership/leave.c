@@ -11,7 +11,7 @@
 #define LEAVE_TIMEOUT_S	30
 #define VOTE_HOLD_S	120
 
-static int leave_check_complete(const json_t *update, const void *arg)
+static int check_leave_complete(const json_t *update, const void *arg)
 {
 	(void)arg;
 	if (strcmp(vcs_json_str(update, "state"), "left"))
@@ -26,10 +26,10 @@ static int leave_check_complete(const json_t *update, const void *arg)
  * Also accept state "evicted": after a forced leave, the cluster stays in that state until all
  * listeners have unregistered.
  */
-static int forced_leave_check_complete(const json_t *update, const void *arg)
+static int check_forced_leave_complete(const json_t *update, const void *arg)
 {
 	return strcmp(vcs_json_str(update, "state"), "evicted") ?
-		leave_check_complete(update, arg) : VCSCTL_OK;
+		check_leave_complete(update, arg) : VCSCTL_OK;
 }
 
 static bool fence_daemon_is_announcing_distrust(struct vcsctl *ctl, const char *cluster)
@@ -79,7 +79,7 @@ static int send_leave_with_retry(struct vcsctl *ctl, const char *cluster, bool f
  * Warn that quorum will be lost, and prompt if stdin is a terminal. Scripts get no prompt, because
  * a script that shuts down the whole cluster is bound to lose quorum.
  */
-static int leave_prompt_quorum_loss(const char *name, int64_t remaining, int64_t quorum)
+static int prompt_on_quorum_loss(const char *name, int64_t remaining, int64_t quorum)
 {
 	const char *input;
 	char line[64];
@@ -99,7 +99,7 @@ static int leave_prompt_quorum_loss(const char *name, int64_t remaining, int64_t
  * Warn and prompt if leaving would cost the cluster its quorum. If the cluster status is
  * unavailable, allow the leave.
  */
-static int leave_check_quorum(struct vcsctl *ctl, const char *name)
+static int check_quorum_before_leave(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
@@ -112,7 +112,7 @@ static int leave_check_quorum(struct vcsctl *ctl, const char *name)
 	if (node)
 		remaining = vcsctl_votes_if_quorum_lost(ctl, cluster, node);
 	if (remaining >= 0)
-		ret = leave_prompt_quorum_loss(name, remaining, vcs_json_int(cluster, "quorum"));
+		ret = prompt_on_quorum_loss(name, remaining, vcs_json_int(cluster, "quorum"));
 	json_decref(node);
 	json_decref(cluster);
 	return ret;
@@ -133,7 +133,7 @@ struct leave_args {
 	unsigned int seconds;
 };
 
-static void leave_print_result(struct vcsctl *ctl, const struct leave_args *args, const char *name)
+static void print_leave_result(struct vcsctl *ctl, const struct leave_args *args, const char *name)
 {
 	/* After a forced leave, the state is "evicted" until all listeners have unregistered. */
 	if (args->wait && cluster_has_state(ctl, name, "evicted"))
@@ -150,12 +150,12 @@ static int leave_cluster(struct vcsctl *ctl, const struct leave_args *args, cons
 {
 	struct vcsctl_wait_spec spec = {
 		.cluster = name, .activity = "leaving", .seconds = args->seconds,
-		.check = args->force ? forced_leave_check_complete : leave_check_complete,
+		.check = args->force ? check_forced_leave_complete : check_leave_complete,
 	};
 	int ret = VCSCTL_OK;
 
 	if (!args->force && !args->yes && !leaving)
-		ret = leave_check_quorum(ctl, name);
+		ret = check_quorum_before_leave(ctl, name);
 	if (ret)
 		return ret;
 	if (args->wait)
@@ -165,7 +165,7 @@ static int leave_cluster(struct vcsctl *ctl, const struct leave_args *args, cons
 	if (args->wait && !ret)
 		ret = vcsctl_wait(ctl, &spec);
 	if (!ret && !ctl->json)
-		leave_print_result(ctl, args, name);
+		print_leave_result(ctl, args, name);
 	return ret;
 }
 

@@ -52,7 +52,7 @@ static int bootstrap_check_omitted_nodes(const struct conf *conf)
 
 	if (!access(conf->nodelist_path, F_OK))
 		return VCSCTL_OK;
-	return join_check_omitted_nodes(conf->cluster, conf->path, &list);
+	return check_omitted_nodes(conf->cluster, conf->path, &list);
 }
 
 /*
@@ -139,7 +139,7 @@ static bool service_store_nodelist(struct vcsctl *ctl, const void *arg)
 	enum store_result result = store_sync(ctl, join->conf);
 
 	if (result == STORE_FAILED)
-		service_set_status("cannot store the nodelist", store_last_error());
+		service_set_status("cannot store the nodelist", get_last_store_error());
 	if (result == STORE_REMOVED)
 		service_leave_after_removal(ctl, join->cluster);
 	return result != STORE_DONE;

@@ -21,7 +21,7 @@ struct add_args {
  * Choose a node ID that was never used (safety.rst, T4). If the host is already in the nodelist,
  * because the command is being repeated, choose its existing ID.
  */
-static int node_add_choose_nodeid(struct change *change, struct add_args *args)
+static int choose_new_nodeid(struct change *change, struct add_args *args)
 {
 	char address[INET6_ADDRSTRLEN];
 	const struct nodelist_entry *node;
@@ -30,7 +30,7 @@ static int node_add_choose_nodeid(struct change *change, struct add_args *args)
 	nodelist_for_each(node, &change->nodelist) {
 		conf_format_address(node->family, &node->addr, address, sizeof(address));
 		has_address = !strcasecmp(address, args->host.address);
-		has_name = !strcasecmp(change_get_node_name(change, node->nodeid), args->host.name);
+		has_name = !strcasecmp(get_node_label(change, node->nodeid), args->host.name);
 		if (node->nodeid >= args->nodeid)
 			args->nodeid = node->nodeid + 1;
 		if (node->state == VCS_NODELIST_TOMBSTONE || (!has_address && !has_name))
@@ -38,12 +38,12 @@ static int node_add_choose_nodeid(struct change *change, struct add_args *args)
 		if (node->state != VCS_NODELIST_ACTIVE)
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "%s is being removed; complete the removal first with \"vcsctl node remove %s %u\"",
-					   change_get_node_name(change, node->nodeid),
+					   get_node_label(change, node->nodeid),
 					   change->conf.cluster, node->nodeid);
 		if (!has_address || (!has_name && *args->host.name))
 			return vcsctl_fail(VCSCTL_USAGE,
 					   "%s already exists with address %s; use \"vcsctl node set\" to change it",
-					   change_get_node_name(change, node->nodeid), address);
+					   get_node_label(change, node->nodeid), address);
 		args->nodeid = node->nodeid;
 		return VCSCTL_OK;
 	}
@@ -87,7 +87,7 @@ static bool nodelist_uses_link(const struct nodelist *nodelist, unsigned int lin
 }
 
 /* Assign the additional addresses of @host to the cluster's links, whose numbers may have gaps. */
-static int node_add_set_links(struct change *change, struct nodelist *nodelist,
+static int set_new_node_links(struct change *change, struct nodelist *nodelist,
 			      struct nodelist_entry *node, const struct host *host)
 {
 	const struct link_addr *next = &host->links[1];
@@ -103,7 +103,7 @@ static int node_add_set_links(struct change *change, struct nodelist *nodelist,
 	return ret;
 }
 
-static int node_add_edit_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
+static int add_node_to_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	const struct add_args *args = arg;
 	struct nodelist_entry *node = nodelist_find(nodelist, args->nodeid), old;
@@ -131,10 +131,10 @@ static int node_add_edit_nodelist(struct change *change, struct nodelist *nodeli
 	if (args->fence)
 		change_attach_fence_sections(change, nodelist, node->nodeid, args->fence);
 	return change_set_address(change, nodelist, node, args->host.address) ?:
-	       node_add_set_links(change, nodelist, node, &args->host);
+	       set_new_node_links(change, nodelist, node, &args->host);
 }
 
-static void node_add_print_next_steps(struct change *change, const struct add_args *args)
+static void print_steps_for_new_node(struct change *change, const struct add_args *args)
 {
 	const char *cluster = change->conf.cluster;
 	const char *host = *args->host.name ? args->host.name : args->host.address;
@@ -157,7 +157,7 @@ static void node_add_print_next_steps(struct change *change, const struct add_ar
 	if (args->fence && change->conf.no_key)
 		change_printf(change,
 			      "fence.conf is not distributed without a cluster key; copy it to each node.\n");
-	if (change_is_member(change, args->nodeid))
+	if (node_is_in_view(change, args->nodeid))
 		return;
 	change_printf(change,
 		      "Install the packages on the new node. Then run these commands on this host%s:\n"
@@ -179,7 +179,7 @@ static void node_add_print_next_steps(struct change *change, const struct add_ar
 
 static int add_node(struct change *change, struct add_args *args)
 {
-	int ret = node_add_choose_nodeid(change, args) ?:
+	int ret = choose_new_nodeid(change, args) ?:
 		  change_get_fence_sections(change, args->nodeid, &args->fence);
 
 	/*
@@ -188,12 +188,12 @@ static int add_node(struct change *change, struct add_args *args)
 	 */
 	args->votes = nodelist_total_votes(&change->nodelist) > 1;
 	args->is_witness = conf_is_witness(&change->conf, args->nodeid);
-	ret = ret ?: change_apply(change, node_add_edit_nodelist, args);
+	ret = ret ?: change_apply(change, add_node_to_nodelist, args);
 	if (!ret && !args->is_witness)
 		ret = journals_ensure_count(change->conf.cluster,
 					    count_other_storage_nodes(change, args->nodeid) + 1);
 	if (!ret)
-		node_add_print_next_steps(change, args);
+		print_steps_for_new_node(change, args);
 	json_decref(args->fence);
 	return ret;
 }
@@ -253,7 +253,7 @@ struct remove_args {
 	bool may_be_outdated;	/* a node may not know that it has lost its vote */
 };
 
-static int remove_edit_revoke_votes(struct change *change, struct nodelist *nodelist, void *arg)
+static int revoke_votes_in_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	const struct remove_args *args = arg;
 	struct nodelist_entry *node;
@@ -276,7 +276,7 @@ static int remove_edit_revoke_votes(struct change *change, struct nodelist *node
  * Confirm the fence of a node that was removed with --powered-off. That fence becomes pending when
  * the view after the removal reports the node as failed. Returns true if a fence was confirmed.
  */
-static bool remove_confirm_fence(struct change *change, uint32_t nodeid)
+static bool confirm_removed_node_fence(struct change *change, uint32_t nodeid)
 {
 	json_t *pending = vcsctl_pending_fences(change->ctl, change->conf.cluster, nodeid);
 	size_t nr = json_array_size(pending);
@@ -290,7 +290,7 @@ static bool remove_confirm_fence(struct change *change, uint32_t nodeid)
 	return !vcs_client_call(change->ctl->client, NULL, NULL);
 }
 
-static int remove_edit_set_tombstones(struct change *change, struct nodelist *nodelist, void *arg)
+static int set_tombstones_in_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	struct remove_args *args = arg;
 	uint32_t nodeid;
@@ -301,14 +301,14 @@ static int remove_edit_set_tombstones(struct change *change, struct nodelist *no
 		return CHANGE_RETRY;
 	for (i = 0; i < args->nr; i++) {
 		nodeid = args->nodeids[i];
-		if (change_is_member(change, nodeid)) {
+		if (node_is_in_view(change, nodeid)) {
 			snprintf(change->wait_reason, sizeof(change->wait_reason),
 				 "as the first step of its removal, %s has lost its vote; unmount its cluster filesystems and stop its cluster services so that it can leave",
-				 change_get_node_name(change, nodeid));
+				 get_node_label(change, nodeid));
 			return CHANGE_RETRY;
 		}
 		if (change->was_forced && args->to_confirm[i] &&
-		    remove_confirm_fence(change, nodeid))
+		    confirm_removed_node_fence(change, nodeid))
 			args->to_confirm[i] = false;
 		if (nodelist_find(nodelist, nodeid)->state == VCS_NODELIST_REMOVED) {
 			nodelist_find(nodelist, nodeid)->state = VCS_NODELIST_TOMBSTONE;
@@ -320,7 +320,7 @@ static int remove_edit_set_tombstones(struct change *change, struct nodelist *no
 	return VCSCTL_OK;
 }
 
-static bool remove_args_has_node(const struct remove_args *args, uint32_t nodeid)
+static bool args_include_node(const struct remove_args *args, uint32_t nodeid)
 {
 	size_t i;
 
@@ -333,10 +333,10 @@ static bool remove_args_has_node(const struct remove_args *args, uint32_t nodeid
 /* Returns true if --powered-off covers @node: it is an argument, or is already being removed. */
 static bool is_declared_off(const struct remove_args *args, const struct nodelist_entry *node)
 {
-	return node->state == VCS_NODELIST_REMOVED || remove_args_has_node(args, node->nodeid);
+	return node->state == VCS_NODELIST_REMOVED || args_include_node(args, node->nodeid);
 }
 
-static void remove_print_warning(struct change *change, const struct remove_args *args)
+static void print_forced_removal_warning(struct change *change, const struct remove_args *args)
 {
 	const struct nodelist_entry *node;
 
@@ -344,7 +344,7 @@ static void remove_print_warning(struct change *change, const struct remove_args
 		change->conf.cluster);
 	nodelist_for_each(node, &change->nodelist)
 		if (node->state != VCS_NODELIST_TOMBSTONE)
-			fprintf(stderr, "  %-20s %s\n", change_get_node_name(change, node->nodeid),
+			fprintf(stderr, "  %-20s %s\n", get_node_label(change, node->nodeid),
 				is_declared_off(args, node) ?
 				"will be POWERED OFF, if its fence device works, and removed" :
 				"stays");
@@ -357,14 +357,14 @@ static void remove_print_warning(struct change *change, const struct remove_args
 		"refuses the removal and powers nothing off.\n");
 }
 
-static int remove_prompt_forced(struct change *change, const struct remove_args *args)
+static int prompt_for_forced_removal(struct change *change, const struct remove_args *args)
 {
 	vcsctl_require_terminal(change->ctl);
-	remove_print_warning(change, args);
+	print_forced_removal_warning(change, args);
 	return change_prompt_others_are_off();
 }
 
-static int remove_verify_off(struct change *change, const struct remove_args *args)
+static int verify_removed_nodes_off(struct change *change, const struct remove_args *args)
 {
 	uint32_t nodeids[VCS_NODELIST_MAX_NODES];
 	const struct nodelist_entry *node;
@@ -376,16 +376,16 @@ static int remove_verify_off(struct change *change, const struct remove_args *ar
 	return override_verify_off(change->ctl, change->conf.path, nodeids, nr);
 }
 
-static const char *remove_node_state_text(struct change *change, uint32_t nodeid)
+static const char *describe_node_state(struct change *change, uint32_t nodeid)
 {
-	if (!change_is_member(change, nodeid))
+	if (!node_is_in_view(change, nodeid))
 		return "is not a member now, but may only be rebooting";
 	return vcsctl_is_suspect(change->ctl, change->conf.cluster, nodeid) ?
 	       "is not responding" : "is an active member";
 }
 
 /* Prompt before removing each node, unless its removal has already begun. */
-static int remove_prompt(struct change *change, const struct remove_args *args)
+static int prompt_for_removal(struct change *change, const struct remove_args *args)
 {
 	int ret = VCSCTL_OK;
 	uint32_t nodeid;
@@ -397,7 +397,7 @@ static int remove_prompt(struct change *change, const struct remove_args *args)
 			continue;
 		fprintf(stderr, "%s %s. Its removal cannot be undone.\n",
 			node_label_with_id(change->ctl, change->conf.path, nodeid),
-			remove_node_state_text(change, nodeid));
+			describe_node_state(change, nodeid));
 		vcsctl_require_terminal(change->ctl);
 		ret = node_prompt_confirm(change->ctl, change->conf.path, nodeid, "remove it",
 					  "removed");
@@ -405,14 +405,14 @@ static int remove_prompt(struct change *change, const struct remove_args *args)
 	return ret;
 }
 
-static void remove_print_next_steps(const struct change *change, const struct remove_args *args)
+static void print_steps_after_removal(const struct change *change, const struct remove_args *args)
 {
 	const char *cluster = change->conf.cluster;
 	size_t i;
 
 	for (i = 0; i < args->nr; i++)
 		change_printf(change, "Removed %s from %s.\n",
-			      change_get_node_name(change, args->nodeids[i]), cluster);
+			      get_node_label(change, args->nodeids[i]), cluster);
 	change_print_offline_nodes(change, 0);
 	if (args->powered_off || args->may_be_outdated)
 		change_printf(change,
@@ -435,39 +435,39 @@ static void remove_print_next_steps(const struct change *change, const struct re
 }
 
 /* Report the nodes that have lost their vote, but whose removal could not be completed. */
-static void remove_print_incomplete(const struct change *change, const struct remove_args *args)
+static void print_incomplete_removals(const struct change *change, const struct remove_args *args)
 {
 	const struct nodelist_entry *node;
 
 	nodelist_for_each(node, &change->nodelist)
-		if (node->state == VCS_NODELIST_REMOVED && remove_args_has_node(args, node->nodeid))
+		if (node->state == VCS_NODELIST_REMOVED && args_include_node(args, node->nodeid))
 			fprintf(stderr,
 				"The first step of removing %s has already taken effect: the node has no vote and cannot rejoin.\n"
 				"Run this command again to finish removing the node from the nodelist.\n",
-				change_get_node_name(change, node->nodeid));
+				get_node_label(change, node->nodeid));
 }
 
 static int remove_nodes(struct change *change, struct remove_args *args, bool yes)
 {
 	int ret = VCSCTL_OK;
 
-	if (remove_args_has_node(args, change->nodelist.self))
+	if (args_include_node(args, change->nodelist.self))
 		return vcsctl_fail(VCSCTL_USAGE,
 				   "%s is the local node; run the command on a node that stays in the cluster",
-				   change_get_node_name(change, change->nodelist.self));
+				   get_node_label(change, change->nodelist.self));
 	if (!yes)
-		ret = args->powered_off ? remove_prompt_forced(change, args) :
-					  remove_prompt(change, args);
+		ret = args->powered_off ? prompt_for_forced_removal(change, args) :
+					  prompt_for_removal(change, args);
 	if (!ret && args->powered_off)
-		ret = remove_verify_off(change, args);
+		ret = verify_removed_nodes_off(change, args);
 	change->force = args->powered_off;
-	ret = ret ?: change_apply(change, remove_edit_revoke_votes, args);
+	ret = ret ?: change_apply(change, revoke_votes_in_nodelist, args);
 	change->force = false;
-	ret = ret ?: change_apply(change, remove_edit_set_tombstones, args);
+	ret = ret ?: change_apply(change, set_tombstones_in_nodelist, args);
 	if (!ret)
-		remove_print_next_steps(change, args);
+		print_steps_after_removal(change, args);
 	else
-		remove_print_incomplete(change, args);
+		print_incomplete_removals(change, args);
 	return ret;
 }
 
@@ -476,7 +476,7 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
  * Confirming is not allowed if an earlier, completed nodelist change already marked the node as
  * removed.
  */
-static bool remove_can_confirm_fence(struct nodelist *nodelist, uint32_t nodeid)
+static bool may_confirm_fence(struct nodelist *nodelist, uint32_t nodeid)
 {
 	return nodelist->config_version % 2 ||
 	       nodelist_find(nodelist, nodeid)->state == VCS_NODELIST_ACTIVE;
@@ -503,10 +503,10 @@ static int node_remove_main(struct vcsctl *ctl, int argc, char **argv)
 	change_open(&change, ctl, argv);
 	for (; optind < argc; optind++) {
 		nodeid = change_find_node(&change, argv[optind]);
-		args.to_confirm[args.nr] = remove_can_confirm_fence(&change.nodelist, nodeid);
+		args.to_confirm[args.nr] = may_confirm_fence(&change.nodelist, nodeid);
 		args.nodeids[args.nr++] = nodeid;
 		node = nodelist_find(&change.nodelist, nodeid);
-		args.may_be_outdated |= !node->votes && !change_is_member(&change, nodeid);
+		args.may_be_outdated |= !node->votes && !node_is_in_view(&change, nodeid);
 	}
 	if (!args.nr)
 		vcsctl_usage(ctl, "specify the nodes to remove");
@@ -551,11 +551,11 @@ static int check_no_node_is_outdated(struct change *change, const struct nodelis
 		if (node->outdated)
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "cannot change a fence device until %s has rejoined or is removed, because that node was missing when quorum was forced",
-					   change_get_node_name(change, node->nodeid));
+					   get_node_label(change, node->nodeid));
 	return VCSCTL_OK;
 }
 
-static int node_set_edit_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
+static int update_node_in_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	const struct set_args *args = arg;
 	struct nodelist_entry *node = nodelist_find(nodelist, args->nodeid);
@@ -563,7 +563,7 @@ static int node_set_edit_nodelist(struct change *change, struct nodelist *nodeli
 	if (!node || node->state != VCS_NODELIST_ACTIVE)
 		return vcsctl_fail(VCSCTL_UNKNOWN,
 				   "cannot change %s: it has been removed from the nodelist, or is being removed",
-				   change_get_node_name(change, args->nodeid));
+				   get_node_label(change, args->nodeid));
 	if (args->has_votes)
 		node->votes = args->votes;
 	if (args->has_fence) {
@@ -581,7 +581,7 @@ static int node_set_edit_nodelist(struct change *change, struct nodelist *nodeli
 			       VCSCTL_OK;
 }
 
-static void node_set_parse_arg(const struct vcsctl *ctl, struct set_args *args, const char *str)
+static void parse_node_setting(const struct vcsctl *ctl, struct set_args *args, const char *str)
 {
 	if (!strncmp(str, "votes=", strlen("votes="))) {
 		args->has_votes = true;
@@ -598,7 +598,7 @@ static void node_set_parse_arg(const struct vcsctl *ctl, struct set_args *args, 
 	}
 }
 
-static int node_set_load_fence_sections(const struct change *change, struct set_args *args)
+static int load_fence_sections(const struct change *change, struct set_args *args)
 {
 	int ret = change_get_fence_sections(change, args->nodeid, &args->fence);
 	const struct conf *conf = &change->conf;
@@ -614,7 +614,7 @@ static int node_set_load_fence_sections(const struct change *change, struct set_
 }
 
 /* Print the fence settings that were sent to all nodes, so that a stale value gets noticed. */
-static void node_set_print_fence_devices(struct change *change, uint32_t nodeid)
+static void print_fence_devices(struct change *change, uint32_t nodeid)
 {
 	char error[CONFIG_ERROR_MAX];
 	struct config *config = config_load(change->conf.fence_path, error);
@@ -624,11 +624,11 @@ static void node_set_print_fence_devices(struct change *change, uint32_t nodeid)
 
 	if (conf_is_witness(&change->conf, nodeid))
 		change_printf(change, "%s is now a witness, and has no fence device.\n",
-			      change_get_node_name(change, nodeid));
+			      get_node_label(change, nodeid));
 	else
 		change_printf(change,
 			      "All members now fence %s with the settings from this node:\n",
-			      change_get_node_name(change, nodeid));
+			      get_node_label(change, nodeid));
 	for (i = 0; target && i < target->nr_devices; i++) {
 		const struct device *device = &target->devices[i];
 
@@ -643,19 +643,19 @@ static void node_set_print_fence_devices(struct change *change, uint32_t nodeid)
 	config_free(config);
 }
 
-static void node_set_print_result(struct change *change, const struct set_args *args)
+static void print_updated_node(struct change *change, const struct set_args *args)
 {
-	const char *name = change_get_node_name(change, args->nodeid);
+	const char *name = get_node_label(change, args->nodeid);
 
 	if (args->has_votes)
 		change_printf(change, "%s now has %u vote%s.\n", name, args->votes,
 			      args->votes == 1 ? "" : "s");
 	if (args->has_fence)
-		node_set_print_fence_devices(change, args->nodeid);
+		print_fence_devices(change, args->nodeid);
 	if (args->address)
 		change_printf(change, "%s will use address %s the next time it joins.\n", name,
 			      args->address);
-	if (args->address && change_is_member(change, args->nodeid))
+	if (args->address && node_is_in_view(change, args->nodeid))
 		change_printf(change,
 			      "On that node: unmount GFS2, stop vcs@%s, change the address, and start the\nservice again.\n",
 			      change->conf.cluster);
@@ -678,12 +678,12 @@ static int node_set_main(struct vcsctl *ctl, int argc, char **argv)
 		vcsctl_usage(ctl, usage);
 	args.nodeid = change_find_node(&change, argv[optind]);
 	while (++optind < argc)
-		node_set_parse_arg(ctl, &args, argv[optind]);
+		parse_node_setting(ctl, &args, argv[optind]);
 	if (args.has_fence)
-		ret = node_set_load_fence_sections(&change, &args);
-	ret = ret ?: change_apply(&change, node_set_edit_nodelist, &args);
+		ret = load_fence_sections(&change, &args);
+	ret = ret ?: change_apply(&change, update_node_in_nodelist, &args);
 	if (!ret)
-		node_set_print_result(&change, &args);
+		print_updated_node(&change, &args);
 	json_decref(args.fence);
 	return change_close(&change, ret);
 }
@@ -712,7 +712,7 @@ static int nodelist_edit_add_key(struct change *change, struct nodelist *nodelis
 		if (node->state == VCS_NODELIST_REMOVED)
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "%s is being removed; complete the removal first with \"vcsctl node remove %s %u\"",
-					   change_get_node_name(change, node->nodeid),
+					   get_node_label(change, node->nodeid),
 					   change->conf.cluster, node->nodeid);
 	nodelist->nr_keys = 2;
 	return VCSCTL_OK;
@@ -727,12 +727,12 @@ static int nodelist_edit_drop_key(struct change *change, struct nodelist *nodeli
 		if (nodelist->nr_keys == 1 || node->state != VCS_NODELIST_ACTIVE ||
 		    node->has_stored)
 			continue;
-		if (change_is_member(change, node->nodeid))
+		if (node_is_in_view(change, node->nodeid))
 			return CHANGE_RETRY;
 		if (!*force)
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "%s is offline, so the old key is still accepted to let that node rejoin. Run this command again after that node has rejoined or been removed. To revoke the old key now, use --force",
-					   change_get_node_name(change, node->nodeid));
+					   get_node_label(change, node->nodeid));
 	}
 	nodelist->nr_keys = 1;
 	return VCSCTL_OK;
@@ -771,7 +771,7 @@ static int key_rotate_main(struct vcsctl *ctl, int argc, char **argv)
 		if (!ret && !node->has_stored && node->state == VCS_NODELIST_ACTIVE)
 			change_printf(&change,
 				      "%s cannot rejoin until it has a current copy of %s.\n",
-				      change_get_node_name(&change, node->nodeid), CONF_DIR);
+				      get_node_label(&change, node->nodeid), CONF_DIR);
 	return change_close(&change, ret);
 }
 

@@ -20,7 +20,7 @@ int conf_disk_state(const struct conf *conf, const char *name)
  * Returns the digest of one "disk =" line. The digest of a list is the XOR of the digests of its
  * lines, so their order does not matter.
  */
-static json_int_t entry_digest(const char *name, int state)
+static json_int_t disk_line_digest(const char *name, int state)
 {
 	unsigned char byte = state;
 
@@ -29,20 +29,21 @@ static json_int_t entry_digest(const char *name, int state)
 	return fnv1a_64(fnv1a_64(FNV64_BASIS, &byte, 1), name, strlen(name) + 1) >> 1;
 }
 
-static json_int_t list_digest(const struct conf *conf)
+static json_int_t disk_list_digest(const struct conf *conf)
 {
 	json_int_t digest = 0;
 	struct vcs_disk disk;
 
 	vcs_for_each_disk(&disk, conf->disks)
-		digest ^= entry_digest(disk.name, disk.state);
+		digest ^= disk_line_digest(disk.name, disk.state);
 	return digest;
 }
 
 void disk_record_set(json_t *user_data, const struct conf *conf, const char *name, int state)
 {
-	json_int_t digest = list_digest(conf) ^ entry_digest(name, conf_disk_state(conf, name)) ^
-			    entry_digest(name, state);
+	json_int_t digest = disk_list_digest(conf) ^
+			    disk_line_digest(name, conf_disk_state(conf, name)) ^
+			    disk_line_digest(name, state);
 
 	if (!json_is_object(json_object_get(user_data, KEY_CHANGES)))
 		json_object_set_new(user_data, KEY_CHANGES, json_object());
@@ -78,5 +79,6 @@ bool disk_record_matches(const json_t *user_data, const struct conf *conf)
 {
 	return !disk_record_exists(user_data) ||
 	       (vcs_disk_list_is_valid(conf->disks) &&
-		json_integer_value(json_object_get(user_data, KEY_DIGEST)) == list_digest(conf));
+		json_integer_value(json_object_get(user_data, KEY_DIGEST)) ==
+		disk_list_digest(conf));
 }

@@ -38,7 +38,7 @@ static int count_matching_addresses(struct nodelist *nodelist, const struct link
  * Add the addresses to the lowest link number that the nodes do not use. If an interrupted run of
  * this command has already added them to a link, use that link again.
  */
-static int link_add_edit_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
+static int add_link_to_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	struct link_add_args *args = arg;
 	struct nodelist_entry *node;
@@ -60,7 +60,7 @@ static int link_add_edit_nodelist(struct change *change, struct nodelist *nodeli
 		if (!node || node->state == VCS_NODELIST_TOMBSTONE)
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "%s was removed concurrently; run the command without it",
-					   change_get_node_name(change, args->nodes[i].nodeid));
+					   get_node_label(change, args->nodes[i].nodeid));
 		ret = change_set_link(change, nodelist, node, args->link, &args->nodes[i].addr);
 	}
 	nodelist_for_each(node, nodelist)
@@ -72,7 +72,7 @@ static int link_add_edit_nodelist(struct change *change, struct nodelist *nodeli
 	return ret;
 }
 
-static void link_add_parse_node(struct change *change, struct link_add_args *args, char *text)
+static void parse_node_link_arg(struct change *change, struct link_add_args *args, char *text)
 {
 	char *address = strchr(text, '=');
 	uint32_t nodeid;
@@ -88,7 +88,7 @@ static void link_add_parse_node(struct change *change, struct link_add_args *arg
 	args->nodes[args->nr++].nodeid = nodeid;
 }
 
-static void link_add_print_result(const struct change *change, unsigned int link)
+static void print_added_link(const struct change *change, unsigned int link)
 {
 	const struct nodelist_entry *node;
 
@@ -98,7 +98,7 @@ static void link_add_print_result(const struct change *change, unsigned int link
 	nodelist_for_each(node, &change->nodelist)
 		if (node->state == VCS_NODELIST_ACTIVE && !node->links.addr[link].family)
 			change_printf(change, "%s has no address on link %u.\n",
-				      change_get_node_name(change, node->nodeid), link);
+				      get_node_label(change, node->nodeid), link);
 	change_print_offline_nodes(change, 0);
 }
 
@@ -116,10 +116,10 @@ static int link_add_main(struct vcsctl *ctl, int argc, char **argv)
 	if (optind == argc || argc - optind > VCS_NODELIST_MAX_NODES)
 		vcsctl_usage(ctl, usage);
 	while (optind < argc)
-		link_add_parse_node(&change, &args, argv[optind++]);
-	ret = change_apply(&change, link_add_edit_nodelist, &args);
+		parse_node_link_arg(&change, &args, argv[optind++]);
+	ret = change_apply(&change, add_link_to_nodelist, &args);
 	if (!ret)
-		link_add_print_result(&change, args.link);
+		print_added_link(&change, args.link);
 	return change_close(&change, ret);
 }
 
@@ -146,7 +146,7 @@ static bool link_is_last_working(const struct nodelist_entry *node, unsigned int
 	return state == VCS_LINK_UP || state == VCS_LINK_UNSTABLE;
 }
 
-static int link_remove_edit_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
+static int remove_link_from_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	const unsigned int *link = arg;
 	struct nodelist_entry *node;
@@ -155,7 +155,7 @@ static int link_remove_edit_nodelist(struct change *change, struct nodelist *nod
 		if (link_is_last_working(node, *link))
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "refused: link %u is the only working link to %s, so removing it would cause a fence; see \"vcsctl link list\"",
-					   *link, change_get_node_name(change, node->nodeid));
+					   *link, get_node_label(change, node->nodeid));
 		node->links.addr[*link] = (struct link_addr){ 0 };
 	}
 	return VCSCTL_OK;
@@ -187,7 +187,7 @@ static int link_remove_main(struct vcsctl *ctl, int argc, char **argv)
 		ret = vcsctl_fail(VCSCTL_UNKNOWN, "%s has no link %u; see \"vcsctl link list\"",
 				  change.conf.cluster, link);
 	else
-		ret = change_apply(&change, link_remove_edit_nodelist, &link);
+		ret = change_apply(&change, remove_link_from_nodelist, &link);
 	if (!ret) {
 		change_printf(&change, "Removed link %u from %s.\n", link, change.conf.cluster);
 		change_print_offline_nodes(&change, 0);
@@ -206,8 +206,8 @@ const struct vcsctl_cmd cmd_link_remove = {
 	.run = link_remove_main,
 };
 
-static int cluster_set_edit_nodelist(struct change *change, struct nodelist *nodelist,
-				     void *timeout_ms)
+static int set_timeout_in_nodelist(struct change *change, struct nodelist *nodelist,
+				   void *timeout_ms)
 {
 	(void)change;
 	nodelist->failure_timeout_ms = *(uint32_t *)timeout_ms;
@@ -254,7 +254,7 @@ static int cluster_set_main(struct vcsctl *ctl, int argc, char **argv)
 				  "%s fences with reservations, whose lease limits the failure timeout; specify at most %d ms",
 				  change.conf.cluster, VCS_RESERVE_DETECTION_MAX_MS);
 	else
-		ret = change_apply(&change, cluster_set_edit_nodelist, &timeout_ms);
+		ret = change_apply(&change, set_timeout_in_nodelist, &timeout_ms);
 	if (!ret && timeout_ms)
 		change_printf(&change,
 			      "A node of %s now counts as failed after %u ms of silence.\n",

@@ -243,8 +243,8 @@ static int change_check_initial_nodelist(const struct change *change)
 		bootstrap_nodes_add(&list, node->nodeid,
 				    inet_ntop(node->family, &node->addr, address,
 					      sizeof(address)) ?: "");
-	return join_check_omitted_nodes(change->conf.cluster, "the running cluster's nodelist",
-					&list);
+	return check_omitted_nodes(change->conf.cluster, "the running cluster's nodelist",
+				   &list);
 }
 
 void change_open(struct change *change, struct vcsctl *ctl, char **argv)
@@ -267,7 +267,7 @@ void change_open(struct change *change, struct vcsctl *ctl, char **argv)
 		exit(change_close(change, ret));
 }
 
-const char *change_get_node_name(const struct change *change, uint32_t nodeid)
+const char *get_node_label(const struct change *change, uint32_t nodeid)
 {
 	return node_label(change->ctl, change->conf.path, nodeid);
 }
@@ -289,7 +289,7 @@ uint32_t change_find_node(struct change *change, const char *name)
 	return nodeid;
 }
 
-bool change_is_member(struct change *change, uint32_t nodeid)
+bool node_is_in_view(struct change *change, uint32_t nodeid)
 {
 	return vcsctl_is_member(change->ctl, change->conf.cluster, nodeid);
 }
@@ -343,7 +343,7 @@ static int change_check_address_is_unique(struct change *change, const struct no
 			if ((other != node || i != link) && link_addr_equal(&used, &addr))
 				return vcsctl_fail(VCSCTL_USAGE, "address %s is already used by %s",
 						   link_addr_text(&addr, text),
-						   change_get_node_name(change, other->nodeid));
+						   get_node_label(change, other->nodeid));
 		}
 	}
 	return VCSCTL_OK;
@@ -438,11 +438,11 @@ static int change_check_members_stored(struct change *change)
 
 	nodelist_for_each(node, &change->nodelist) {
 		if (node->has_stored || node->state != VCS_NODELIST_ACTIVE ||
-		    !change_is_member(change, node->nodeid))
+		    !node_is_in_view(change, node->nodeid))
 			continue;
 		snprintf(change->wait_reason, sizeof(change->wait_reason),
 			 "%s has not stored the new nodelist; see \"systemctl status vcs@%s\" on that node",
-			 change_get_node_name(change, node->nodeid), change->conf.cluster);
+			 get_node_label(change, node->nodeid), change->conf.cluster);
 		return CHANGE_RETRY;
 	}
 	return VCSCTL_OK;
@@ -591,7 +591,7 @@ void change_print_offline_nodes(const struct change *change, uint32_t except)
 		    node->nodeid != except)
 			change_printf(change,
 				      "%s is offline and will receive the new nodelist when it rejoins.\n",
-				      change_get_node_name(change, node->nodeid));
+				      get_node_label(change, node->nodeid));
 }
 
 int change_close(struct change *change, int ret)

@@ -108,8 +108,8 @@ int change_close(struct change *change, int ret);
 /* Returns the ID of the node with the given name, address or ID. Exits if there is no such node. */
 uint32_t change_find_node(struct change *change, const char *name);
 /* Returns the node's name for messages; see node_label(). */
-const char *change_get_node_name(const struct change *change, uint32_t nodeid);
-bool change_is_member(struct change *change, uint32_t nodeid);
+const char *get_node_label(const struct change *change, uint32_t nodeid);
+bool node_is_in_view(struct change *change, uint32_t nodeid);
 /* Like fence_sections_export(), but fails if the local fence.conf may be outdated. */
 int change_get_fence_sections(const struct change *change, uint32_t nodeid, json_t **sections);
 /* Attach a node's fence.conf sections to @nodelist for distribution; see config/edit.h. */

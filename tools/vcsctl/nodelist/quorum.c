@@ -58,11 +58,11 @@ static int check_all_silent_nodes_are_named(struct change *change,
 		    !is_declared_off(missing, node->nodeid))
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "%s sends no heartbeats either; start it, or power it off and name it too",
-					   change_get_node_name(change, node->nodeid));
+					   get_node_label(change, node->nodeid));
 	return VCSCTL_OK;
 }
 
-static int force_prompt(struct change *change, const struct missing_nodes *missing)
+static int prompt_to_force_quorum(struct change *change, const struct missing_nodes *missing)
 {
 	const struct nodelist_entry *node;
 
@@ -71,7 +71,7 @@ static int force_prompt(struct change *change, const struct missing_nodes *missi
 		change->conf.cluster);
 	nodelist_for_each(node, &change->nodelist)
 		if (node->state != VCS_NODELIST_TOMBSTONE)
-			fprintf(stderr, "  %-20s %s\n", change_get_node_name(change, node->nodeid),
+			fprintf(stderr, "  %-20s %s\n", get_node_label(change, node->nodeid),
 				is_declared_off(missing, node->nodeid) ?
 				"loses its vote, and is POWERED OFF if its fence device works" :
 				"continues");
@@ -82,7 +82,8 @@ static int force_prompt(struct change *change, const struct missing_nodes *missi
 	return change_prompt_others_are_off();
 }
 
-static int force_edit_nodelist(struct change *change, struct nodelist *nodelist, void *missing)
+static int revoke_missing_node_votes(struct change *change, struct nodelist *nodelist,
+				     void *missing)
 {
 	struct nodelist_entry *node, *lowest = nodelist_find(nodelist, change->nodelist.self);
 	uint32_t votes = 0;
@@ -167,7 +168,8 @@ static int confirm_missing_node_fences(struct change *change, const struct missi
 	return VCSCTL_OK;
 }
 
-static void force_print_next_steps(const struct change *change, const struct missing_nodes *missing)
+static void print_steps_after_force(const struct change *change,
+				    const struct missing_nodes *missing)
 {
 	const char *cluster = change->conf.cluster;
 
@@ -209,7 +211,7 @@ static int force_quorum(struct change *change, struct missing_nodes *missing, bo
 				   cluster);
 	ret = check_all_silent_nodes_are_named(change, missing);
 	if (!ret && !yes)
-		ret = force_prompt(change, missing);
+		ret = prompt_to_force_quorum(change, missing);
 	if (ret)
 		return ret;
 	missing->incarnations = vcsctl_dump(change->ctl, VCS_CMD_GET_NODE, cluster);
@@ -218,10 +220,10 @@ static int force_quorum(struct change *change, struct missing_nodes *missing, bo
 	json_decref(fences);
 	change->force = true;
 	ret = override_verify_off(change->ctl, change->conf.path, missing->nodeids, missing->nr) ?:
-	      change_apply(change, force_edit_nodelist, missing) ?:
+	      change_apply(change, revoke_missing_node_votes, missing) ?:
 	      confirm_missing_node_fences(change, missing);
 	if (!ret)
-		force_print_next_steps(change, missing);
+		print_steps_after_force(change, missing);
 	json_decref(missing->incarnations);
 	return ret;
 }
@@ -250,7 +252,7 @@ static int quorum_force_main(struct vcsctl *ctl, int argc, char **argv)
 		if (nodeid == change.nodelist.self)
 			vcsctl_usage(ctl,
 				     "%s is the local node; name only nodes that are powered off",
-				     change_get_node_name(&change, nodeid));
+				     get_node_label(&change, nodeid));
 		if (is_declared_off(&missing, nodeid))
 			continue;
 		missing.votes[missing.nr] = nodelist_find(&change.nodelist, nodeid)->votes;

@@ -17,7 +17,7 @@ static const char conf_banner[] =
 
 static char last_error[INI_FILE_ERROR_MAX];
 
-const char *store_last_error(void)
+const char *get_last_store_error(void)
 {
 	return last_error;
 }

@@ -19,7 +19,7 @@
 
 enum store_result {
 	STORE_DONE,
-	STORE_FAILED,	/* see store_last_error(); retry later */
+	STORE_FAILED,	/* see get_last_store_error(); retry later */
 	STORE_REMOVED,	/* stored, but this node was removed and must leave */
 };
 
@@ -31,8 +31,8 @@ enum store_result {
 int store_put_nodelist_attr(struct vcsctl *ctl, const struct conf *conf, bool will_store);
 /* Store the kernel's nodelist if it is new, and update @conf to match. */
 enum store_result store_sync(struct vcsctl *ctl, struct conf *conf);
-/* Write @nodelist and the files derived from it. Returns 0, or -1; see store_last_error(). */
+/* Write @nodelist and the files derived from it. Returns 0, or -1; see get_last_store_error(). */
 int store_files(struct conf *conf, struct nodelist *nodelist);
-const char *store_last_error(void);
+const char *get_last_store_error(void);
 
 #endif

@@ -71,7 +71,7 @@ static bool line_is_safe(const regex_t *patterns, const char *line)
 	return false;
 }
 
-void report_redact_file(FILE *from, FILE *to)
+void copy_redacted_file(FILE *from, FILE *to)
 {
 	regex_t patterns[NR_SAFE_PATTERNS];
 	size_t size = 0, i;
@@ -111,7 +111,7 @@ static void print_conf_files(FILE *to)
 		fprintf(to, "%s:\n", found.gl_pathv[i]);
 		file = fopen(found.gl_pathv[i], "re");
 		if (file) {
-			report_redact_file(file, to);
+			copy_redacted_file(file, to);
 			fclose(file);
 		}
 	}
@@ -175,7 +175,7 @@ static void print_command_output(const char *command, FILE *to)
 }
 
 /* Returns the text of one report section, which the caller frees. */
-static char *section_collect(const char *command)
+static char *collect_report_section(const char *command)
 {
 	char *text = NULL;
 	size_t size;
@@ -245,7 +245,7 @@ static int report_main(struct vcsctl *ctl, int argc, char **argv)
 				   "cannot locate the vcsctl executable through /proc/self/exe");
 	config = config_load(FENCE_CONF, error);
 	for (i = 0; i < NR_SECTIONS; i++) {
-		text = section_collect(sections[i].command);
+		text = collect_report_section(sections[i].command);
 		redact_fence_secrets(text, config);
 		sanitize_lines(text);
 		if (ctl->json)

@@ -6,6 +6,6 @@
 #include <stdio.h>
 
 /* Copy a configuration file, replacing each line that may contain a secret with "***". */
-void report_redact_file(FILE *from, FILE *to);
+void copy_redacted_file(FILE *from, FILE *to);
 
 #endif

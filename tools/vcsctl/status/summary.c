@@ -294,7 +294,7 @@ static void print_links(const struct summary *s)
 	json_decref(links);
 }
 
-static bool method_is(const json_t *method, const char *name)
+static bool fence_method_has_name(const json_t *method, const char *name)
 {
 	return !strcmp(vcs_json_str(method, "method"), name);
 }
@@ -305,7 +305,7 @@ static bool has_fence_method(const struct summary *s, const char *name)
 	size_t i;
 
 	json_array_foreach(s->fence_methods, i, method)
-		if (method_is(method, name))
+		if (fence_method_has_name(method, name))
 			return true;
 	return false;
 }
@@ -325,11 +325,11 @@ static const char *fence_method_status_text(const struct summary *s, const json_
 	};
 	const char *state = vcs_json_str(method, "unfence_state");
 
-	if (method_is(method, "manual"))
+	if (fence_method_has_name(method, "manual"))
 		return "an administrator must confirm each fence";
-	if (method_is(method, "upcall") && uses_only_reservations(s))
+	if (fence_method_has_name(method, "upcall") && uses_only_reservations(s))
 		return "not configured";
-	if (method_is(method, "upcall"))
+	if (fence_method_has_name(method, "upcall"))
 		return vcs_json_true(s->cluster, "agent_unfence_pending") ?
 		       "NOT ready: this node is not unfenced" : daemon_states[s->fence_daemon];
 	if (!vcs_json_true(method, "registered"))
@@ -398,11 +398,11 @@ static void print_fencing(const struct summary *s)
 		return;
 	json_array_foreach(s->fence_methods, i, method) {
 		/* Omit the "manual" method when it is only a fallback, as it is by default. */
-		if (i && method_is(method, "manual") && !s->verbose)
+		if (i && fence_method_has_name(method, "manual") && !s->verbose)
 			continue;
 		detail = vcs_json_str(method, "text");
 		print_field(s, i ? "" : "fencing", "%s: %s%s%s",
-			    method_is(method, "upcall") ? "fence agents (upcall)" :
+			    fence_method_has_name(method, "upcall") ? "fence agents (upcall)" :
 							  vcs_json_str(method, "method"),
 			    fence_method_status_text(s, method), *detail ? ": " : "", detail);
 	}
@@ -628,7 +628,7 @@ static bool advise_on_running_nodes(const struct summary *s, char *text)
  * or NULL if one of them seems to be running. A node whose join was refused has sent packets, so it
  * may be behind a firewall that drops ping.
  */
-static const char *override_to_form_without(const struct summary *s, const json_t *silent)
+static const char *suggest_override_command(const struct summary *s, const json_t *silent)
 {
 	int64_t margin = 0;
 	const json_t *node, *id;
@@ -648,7 +648,7 @@ static const char *override_to_form_without(const struct summary *s, const json_
 static bool advise_on_silent_nodes(const struct summary *s, char *text)
 {
 	json_t *ids = nodes_by_ping_result(s, false);
-	const char *override = override_to_form_without(s, ids);
+	const char *override = suggest_override_command(s, ids);
 	size_t nr = json_array_size(ids);
 
 	append_node_names(s, text, ids);
