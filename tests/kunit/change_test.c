@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The membership change passed to a listener's start(), and the group state it is computed from. */
+/*
+ * Tests the membership change passed to a listener's start(), and the group state it is computed
+ * from.
+ */
 #include <linux/mm.h>
 #include <linux/slab.h>
 

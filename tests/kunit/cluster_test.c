@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The life cycle of a cluster: successful and failed joins, provider upcalls, and leaving. */
+/* Tests the life cycle of a cluster: successful and failed joins, provider upcalls, and leaving. */
 #include <linux/delay.h>
 #include <linux/jiffies.h>
 #include <linux/kmsg_dump.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Agreed messages: total order, flow control, and recovery after the coordinator fails. */
+/* Tests agreed messages: total order, flow control, and recovery after the coordinator fails. */
 #include "sm_world.h"
 #include "suite.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Cluster formation: which nodes form a cluster, when, and with which configuration. */
+/* Tests cluster formation: which nodes form a cluster, when, and with which configuration. */
 #include "sm_world.h"
 #include "suite.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Saving and restoring the protocol state across a restart of the daemon. */
+/* Tests saving and restoring the protocol state across a restart of the daemon. */
 #include <linux/slab.h>
 
 #include "../../cman_plugin/proto/checkpoint.h"

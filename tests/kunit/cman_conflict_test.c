@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Conflicts between two clusters with different UUIDs or diverging histories: which cluster ends. A
- * single HELLO may be a replay, and never ends a cluster.
+ * Tests conflicts between two clusters with different UUIDs or diverging histories: which cluster
+ * ends. A single HELLO may be a replay, and never ends a cluster.
  */
 #include "sm_world.h"
 #include "suite.h"

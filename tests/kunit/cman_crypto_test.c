@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Packet encryption and key file parsing. Only an unmodified packet from a node with the cluster
- * key is accepted.
+ * Tests packet encryption and key file parsing. Only an unmodified packet from a node with the
+ * cluster key is accepted.
  */
 #include <linux/string.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The protocol options that vcs-corosyncd uses: hold_ms, CMAN_EV_LOST, single_decision,
+ * Tests the protocol options that vcs-corosyncd uses: hold_ms, CMAN_EV_LOST, single_decision,
  * discard_on_view_change and early_delivery.
  */
 #include "sm_world.h"

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Failure detection: which nodes are declared dead or evicted, and when removal is deferred. */
+/*
+ * Tests failure detection: which nodes are declared dead or evicted, and when removal is deferred.
+ */
 #include "sm_world.h"
 #include "suite.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Forced nodelists and forced quorum. See also tests/model/sim. */
+/* Tests forced nodelists and forced quorum. See also tests/model/sim. */
 #include "reconfig_world.h"
 #include "suite.h"
 

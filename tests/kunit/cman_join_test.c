@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Leaving, rejoining, and the conditions for admitting a node. */
+/* Tests leaving, rejoining, and the conditions for admitting a node. */
 #include "cman_plugin/proto/liveness.h"
 #include "cman_plugin/proto/admit.h"
 #include "sm_world.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Redundant links: the health of a link, and the encoding of links in the nodelist. */
+/* Tests redundant links: the health of a link, and the encoding of links in the nodelist. */
 #include "../../cman_plugin/proto/link_health.h"
 #include "../../cman_plugin/proto/nodelist.h"
 #include "suite.h"

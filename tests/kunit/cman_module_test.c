@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The loaded vcs_cman module. A single-node cluster tests the errors of a failed join and the
+ * Tests the loaded vcs_cman module. A single-node cluster tests the errors of a failed join and the
  * release of resources. Two instances on the loopback device test keys, replay protection and
  * fencing.
  */

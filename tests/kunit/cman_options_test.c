@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Parsing of cman's join options: accepted values, defaults and error messages. */
+/* Tests parsing of cman's join options: accepted values, defaults and error messages. */
 #include <linux/inet.h>
 #include <linux/slab.h>
 #include <net/ipv6.h>

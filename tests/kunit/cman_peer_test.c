@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Peer verification: probes and their replies, in particular under a flood of replayed packets. */
+/*
+ * Tests peer verification: probes and their replies, in particular under a flood of replayed
+ * packets.
+ */
 #include <linux/delay.h>
 #include <linux/in.h>
 #include <linux/mm.h>

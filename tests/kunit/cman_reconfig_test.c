@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Nodelist changes: refused requests and removal notices. See also tests/model/sim. */
+/* Tests nodelist changes: refused requests and removal notices. See also tests/model/sim. */
 #include "reconfig_world.h"
 #include "suite.h"
 

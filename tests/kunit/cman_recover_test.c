@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* P7: recovery after a majority of the acceptors has been lost. */
+/* Tests recovery after a majority of the acceptors has been lost (rule P7). */
 #include "sm_world.h"
 #include "suite.h"
 

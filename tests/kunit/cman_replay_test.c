@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Replay protection, and reassembly of fragmented messages. */
+/* Tests replay protection, and reassembly of fragmented messages. */
 #include "../../cman_plugin/proto/wire.h"
 #include "../../cman_plugin/proto/replay.h"
 #include "suite.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The heartbeat timer: when tickers run, and the lateness that they report. */
+/* Tests the heartbeat timer: when tickers run, and the lateness that they report. */
 #include <linux/completion.h>
 #include <linux/ktime.h>
 

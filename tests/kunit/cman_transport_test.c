@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The UDP transport: its sockets, and the buffer pool that it uses under memory pressure. */
+/* Tests the UDP transport: its sockets, and the buffer pool that it uses under memory pressure. */
 #include <linux/completion.h>
 #include <linux/inet.h>
 #include <linux/slab.h>

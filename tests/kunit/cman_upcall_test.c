@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Upcalls from cman to the core, and the handling of their results. The core is a stub that records
- * its calls. The work item runs in the test's own thread.
+ * Tests upcalls from cman to the core, and the handling of their results. The core is a stub that
+ * records its calls. The work item runs in the test's own thread.
  */
 #include <linux/mm.h>
 #include <linux/slab.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The wire format: varints; round trips, truncation and invalid fields for every message type;
- * encoded views and batches; the cleartext header.
+ * Tests the wire format: varints; round trips, truncation and invalid fields for every message
+ * type; encoded views and batches; the cleartext header.
  */
 #include <linux/slab.h>
 

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The listener of a lockspace in vcs_dlm. The stubs for the core and the DLM record their calls. */
+/*
+ * Tests the listener of a lockspace in vcs_dlm. The stubs for the core and the DLM record their
+ * calls.
+ */
 #include <linux/delay.h>
 #include <linux/workqueue.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The pure parts of vcs_dlm: the table of POSIX locks, and the format of its messages. */
+/* Tests the pure parts of vcs_dlm: the table of POSIX locks, and the format of its messages. */
 #include <linux/errno.h>
 
 #include "vcs_dlm/message.h"

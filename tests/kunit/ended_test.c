@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Queries about a cluster that has ended, and how long its state and log are kept. */
+/* Tests queries about a cluster that has ended, and how long its state and log are kept. */
 #include "tests/kunit/fake.h"
 #include "tests/kunit/nl.h"
 #include "vcs/membership/leave.h"

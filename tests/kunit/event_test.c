@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Netlink events as a subscriber receives them: their attributes, their order, and gapless sequence
- * numbers.
+ * Tests netlink events as a subscriber receives them: their attributes, their order, and gapless
+ * sequence numbers.
  */
 #include <linux/delay.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The fence list: state transitions, actor selection, ordering and capacity. */
+/* Tests the fence list: state transitions, actor selection, ordering and capacity. */
 #include <linux/slab.h>
 
 #include "vcs/fence/list.h"

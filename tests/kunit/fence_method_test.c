@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Unregistering a fence method during an attempt waits for that attempt, and no new attempt starts.
+ * Tests that unregistering a fence method during an attempt waits for that attempt, and that no new
+ * attempt starts.
  */
 #include <linux/completion.h>
 #include <linux/delay.h>

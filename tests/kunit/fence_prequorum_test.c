@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Pre-quorum fencing: vcs_provider_fence(), which a node runs without the other members. */
+/* Tests pre-quorum fencing: vcs_provider_fence(), which a node runs without the other members. */
 #include <linux/delay.h>
 
 #include "fencing_world.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Requesting a fence and confirming a fence manually. */
+/* Tests fence requests and the manual confirmation of a fence. */
 #include "fencing_world.h"
 #include "vcs/fence/request.h"
 #include "suite.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Unfencing: when a method's unfence() is called, what waits for it, and the lease. */
+/* Tests unfencing: when a method's unfence() is called, what waits for it, and the lease. */
 #include <linux/delay.h>
 
 #include "tests/kunit/fake.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The "upcall" fence method: which socket may accept and complete a request, and what happens when
- * that socket is closed. Netlink and fence jobs are stubbed out.
+ * Tests the "upcall" fence method: which socket may accept and complete a request, and what happens
+ * when that socket is closed. Netlink and fence jobs are stubbed out.
  */
 #include <linux/slab.h>
 #include <net/net_namespace.h>

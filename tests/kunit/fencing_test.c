@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Fencing across several nodes: actor selection and failover, failed attempts, lost messages, state
- * transfer to new members, and joins that must wait for a fence.
+ * Tests fencing across several nodes: actor selection and failover, failed attempts, lost messages,
+ * state transfer to new members, and joins that must wait for a fence.
  */
 #include <linux/delay.h>
 

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* A clean leave waits until the other members have received the state that only this node has. */
+/*
+ * Tests that a clean leave waits until the other members have received the state that only this
+ * node has.
+ */
 #include "tests/kunit/fake.h"
 #include "vcs/listener/attach.h"
 #include "vcs/membership/leave.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Listeners: registration, unregistration, eviction and callback timeouts. */
+/* Tests listeners: registration, unregistration, eviction and callback timeouts. */
 #include <linux/cred.h>
 #include <linux/delay.h>
 #include <linux/kthread.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Snapshots of the listener, fence and provider lists: empty, sorted, longer than SPARE_ROWS. */
+/*
+ * Tests snapshots of the listener, fence and provider lists: their order, empty lists, and lists
+ * longer than SPARE_ROWS.
+ */
 #include <linux/mm.h>
 #include <linux/slab.h>
 

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The ring buffer of the cluster log: gapless sequence numbers, and which entries it keeps. */
+/*
+ * Tests the ring buffer of the cluster log: gapless sequence numbers, and which entries it keeps.
+ */
 #include "vcs/core/cluster.h"
 #include "suite.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Group messages, and their ordering relative to the group's recoveries. */
+/* Tests group messages, and their ordering relative to the group's recoveries. */
 #include <linux/delay.h>
 
 #include "tests/kunit/fake.h"

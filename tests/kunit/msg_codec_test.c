@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Encoding and decoding of agreed messages: round trips of each type, and malformed input. */
+/* Tests encoding and decoding of agreed messages: round trips of each type, and malformed input. */
 #include <linux/slab.h>
 
 #include "vcs/msg/codec.h"

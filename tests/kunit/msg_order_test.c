@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The rules that verify the order of agreed messages (safety.rst, G7). */
+/* Tests the rules that verify the order of agreed messages (safety.rst, G7). */
 #include "vcs/msg/order.h"
 #include "suite.h"
 

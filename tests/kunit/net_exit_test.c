@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The exit of a network namespace, simulated on init_net. Its clusters end without waiting for
- * their listeners, and references to them stay valid.
+ * Tests the exit of a network namespace, simulated on init_net. Its clusters end without waiting
+ * for their listeners, and references to them stay valid.
  */
 #include <linux/delay.h>
 #include <linux/kthread.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The netlink GET commands: their replies, dumps that span several messages while the cluster
+ * Tests the netlink GET commands: their replies, dumps that span several messages while the cluster
  * changes, and invalid requests.
  */
 #include <linux/delay.h>

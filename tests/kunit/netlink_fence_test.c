@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The netlink commands of fence daemons, FENCE_ACCEPT and FENCE_DONE. The fence method "upcall" is
- * replaced by stubs.
+ * Tests the netlink commands of fence daemons, FENCE_ACCEPT and FENCE_DONE. The fence method
+ * "upcall" is replaced by stubs.
  */
 #include <linux/netlink.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The netlink attributes of a cluster and of a log entry: WAITING_FOR in each state, and -EMSGSIZE
- * in place of a truncated message. The rest of the core is replaced by stubs.
+ * Tests the netlink attributes of a cluster and of a log entry: WAITING_FOR in each state, and
+ * -EMSGSIZE in place of a truncated message. The rest of the core is replaced by stubs.
  */
 #include "vcs/membership/state.h"
 #include "vcs/fence/unfence.h"

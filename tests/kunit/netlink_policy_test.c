@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The attributes that each netlink command accepts or rejects, and the extack messages. The
+ * Tests the attributes that each netlink command accepts or rejects, and the extack messages. The
  * attributes pass through the kernel's strict parser.
  */
 #include <linux/netlink.h>

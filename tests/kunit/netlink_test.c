@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The netlink commands that change state: their effect, the capabilities that they require, and
- * their extack messages.
+ * Tests the netlink commands that change state: their effect, the capabilities that they require,
+ * and their extack messages.
  */
 #include <linux/capability.h>
 #include <linux/cred.h>

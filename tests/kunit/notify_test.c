@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Uevents and the work item that sends them. Changes are coalesced, and after the cluster has ended
- * the work item sends nothing and holds no reference.
+ * Tests uevents and the work item that sends them. Changes are coalesced, and after the cluster has
+ * ended the work item sends nothing and holds no reference.
  */
 #include <linux/delay.h>
 #include <linux/net.h>

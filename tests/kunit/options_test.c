@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Parsing of the join options that belong to the core. */
+/* Tests parsing of the join options that belong to the core. */
 #include <linux/slab.h>
 
 #include "vcs/core/cluster.h"

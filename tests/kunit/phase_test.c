@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The phases of a listener during a recovery: stop, wait conditions, start, done and finish. The
- * test simulates the other members of the group.
+ * Tests the phases of a listener during a recovery: stop, wait conditions, start, done and finish.
+ * The test simulates the other members of the group.
  */
 #include <linux/delay.h>
 #include <linux/slab.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The notifiers for reboot, suspend, and the restore or cloning of a VM. */
+/* Tests the notifiers for reboot, suspend, and the restore or cloning of a VM. */
 #include <linux/suspend.h>
 
 #include "tests/kunit/fake.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Registration and lookup of providers and fence methods. */
+/* Tests registration and lookup of providers and fence methods. */
 #include <linux/completion.h>
 #include <linux/delay.h>
 #include <linux/kthread.h>

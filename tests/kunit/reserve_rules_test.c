@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The pure rules of vcs_reserve: the search for a key, and the preempt state machine. */
+/* Tests the pure rules of vcs_reserve: the search for a key, and the preempt state machine. */
 #include "reserve_plugin/preempt.h"
 #include "suite.h"
 

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Each value of a UAPI enum has a unique name, and all other values are "unknown". */
+/*
+ * Tests that each value of a UAPI enum has a unique name, and that all other values are "unknown".
+ */
 #include "vcs/core/cluster.h"
 #include "suite.h"
 

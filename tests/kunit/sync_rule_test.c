@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The rules of state transfer: which member sends, and which messages are accepted. */
+/* Tests the rules of state transfer: which member sends, and which messages are accepted. */
 #include "vcs/msg/sync_rule.h"
 #include "suite.h"
 

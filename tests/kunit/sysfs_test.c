@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The attributes in /sys/cluster, and the creation and removal of its directories. */
+/* Tests the attributes in /sys/cluster, and the creation and removal of its directories. */
 #include <linux/delay.h>
 #include <linux/fs.h>
 #include <linux/slab.h>

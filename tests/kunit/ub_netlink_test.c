@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The netlink commands of the userbridge, with valid and invalid input. */
+/* Tests the netlink commands of the userbridge, with valid and invalid input. */
 #include <linux/delay.h>
 
 #include "tests/kunit/ub_world.h"

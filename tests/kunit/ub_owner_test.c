@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Userbridge daemons that exit, stall or stop reading, and takeover by a new daemon. */
+/* Tests userbridge daemons that exit, stall or stop reading, and takeover by a new daemon. */
 #include <linux/delay.h>
 #include <linux/netlink.h>
 #include <net/sock.h>

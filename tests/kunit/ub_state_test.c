@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The userbridge's state machine: ownership, deadline, grace period, views and requests. */
+/* Tests the userbridge's state machine: ownership, deadline, grace period, views and requests. */
 #include <linux/slab.h>
 
 #include "userbridge_plugin/state.h"

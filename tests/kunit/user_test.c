@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* User-space listeners: local clients that are members of a group. */
+/* Tests user-space listeners: local clients that are members of a group. */
 #include <linux/delay.h>
 #include <linux/net.h>
 #include <linux/netlink.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Validation of a new view against the previous one: one valid view, and each way to break it. */
+/*
+ * Tests validation of a new view against the previous one: one valid view, and each way to break
+ * it.
+ */
 #include <linux/slab.h>
 
 #include "vcs/core/view.h"

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The configuration derived from corosync, the frame format, and the detection of lost nodes. */
+/*
+ * Tests the configuration derived from corosync, the frame format, and the detection of lost nodes.
+ */
 #include "vcs-corosyncd/frame.h"
 #include "vcs-corosyncd/liveness.h"
 #include "vcs-corosyncd/config.h"

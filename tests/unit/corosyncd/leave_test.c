@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Nodes that leave through vcs-corosyncd, and new incarnations that rejoin. */
+/* Tests nodes that leave through vcs-corosyncd, and new incarnations that rejoin. */
 #include "world.h"
 #include "test.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Membership, agreed messages and daemon restarts in a cluster of vcs-corosyncd nodes. */
+/* Tests membership, agreed messages and daemon restarts in a cluster of vcs-corosyncd nodes. */
 #include "world.h"
 #include "test.h"
 

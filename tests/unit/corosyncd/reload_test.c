@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Changes to the nodelist of corosync, and the file in which vcs-corosyncd stores it. */
+/* Tests changes to the nodelist of corosync, and the file in which vcs-corosyncd stores it. */
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* When the health group admits a new node. The test plays the other member of the group. */
+/* Tests when the health group admits a new node. The test plays the other member of the group. */
 #include "vcs-dlmd/health_group.c"
 #include "test.h"
 

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Probing a peer's DLM port and monitoring its connections, between two network namespaces. */
+/*
+ * Tests the probing of a peer's DLM port and the monitoring of its connections, between two network
+ * namespaces.
+ */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>

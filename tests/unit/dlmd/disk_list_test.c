@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* R1: a filesystem must lie only on disks that are fenced by reservations. sysfs is simulated. */
+/*
+ * Tests that a filesystem must lie only on disks that are fenced by reservations (rule R1). sysfs
+ * is simulated.
+ */
 #include <fcntl.h>
 #include <scsi/sg.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* What writing the disk marker may and may not change on a disk. */
+/* Tests what writing the disk marker may and may not change on a disk. */
 #include <endian.h>
 #include <linux/gfs2_ondisk.h>
 #include <string.h>

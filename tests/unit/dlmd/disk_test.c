@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Disk access for journal replay, on a memfd that stands in for the disk. */
+/* Tests disk access for journal replay, on a memfd that stands in for the disk. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Which of three nodes is fenced when the DLM port is blocked. The core is simulated. */
+/* Tests which of three nodes is fenced when the DLM port is blocked. The core is simulated. */
 #include <libvcs.h>
 #include <stdlib.h>
 #include "vcs-dlmd/evict.h"

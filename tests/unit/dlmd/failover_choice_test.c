@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The choice of the link for the DLM's traffic. */
+/* Tests the choice of the link for the DLM's traffic. */
 #include "vcs-dlmd/failover_choice.h"
 #include "test.h"
 

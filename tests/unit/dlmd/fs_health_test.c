@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* When vcs-dlmd reports the disk of a filesystem as hung. It takes one sample a second. */
+/* Tests hung-disk detection in vcs-dlmd, which samples each filesystem's disk once a second. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* S9: the state that vcs-dlmd derives from GFS2's sysfs files, on which other nodes rely. */
+/*
+ * Tests the state that vcs-dlmd derives from GFS2's sysfs files. Other nodes rely on that state
+ * (rule S9).
+ */
 #include <errno.h>
 #include <linux/netlink.h>
 #include <stdio.h>

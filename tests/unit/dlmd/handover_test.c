@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The state handover of vcs-dlmd. This test program also acts as the new daemon. */
+/* Tests the state handover of vcs-dlmd. This test program also acts as the new daemon. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * When disk heartbeats are written, and what they change. The simulated disk has logical sectors of
- * 4 KiB, and like O_DIRECT, it rejects a request whose offset, length or buffer is not aligned.
+ * Tests when disk heartbeats are written, and what they change. The simulated disk has logical
+ * sectors of 4 KiB, and like O_DIRECT, it rejects a request whose offset, length or buffer is not
+ * aligned.
  */
 #include <endian.h>
 #include <poll.h>

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* A journal ID is remembered for exactly as long as the mount that announced it exists. */
+/*
+ * Tests that a journal ID is remembered for exactly as long as the mount that announced it exists.
+ */
 #include <errno.h>
 #include "vcs-dlmd/gfs2.h"
 #include "vcs-dlmd/journal.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Replay of GFS2 journals that are written to an in-memory disk as the kernel writes them. The
- * expected result comes from a model that works block by block, like fs/gfs2/recovery.c.
+ * Tests replay of GFS2 journals that are written to an in-memory disk as the kernel writes them.
+ * The expected result comes from a model that works block by block, like fs/gfs2/recovery.c.
  */
 #include <endian.h>
 #include <linux/gfs2_ondisk.h>

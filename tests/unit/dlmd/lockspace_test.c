@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Decisions of a lockspace thread in states that the vcs-dlmd model rarely or never reaches. */
+/*
+ * Tests decisions of a lockspace thread in states that the vcs-dlmd model rarely or never reaches.
+ */
 #include "vcs-dlmd/lockspace.c"
 #include "vcs-dlmd/lockspace_thread.c"
 #include "vcs-dlmd/recovery.c"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* A mount must not proceed if the kernel's nodelist cannot be read and compared. */
+/* Tests that a mount does not proceed if the kernel's nodelist cannot be read and compared. */
 #include <errno.h>
 #include <libvcs.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* When orphaned journals are replayed, and when the node must reboot instead. */
+/* Tests when orphaned journals are replayed, and when the node must reboot instead. */
 #include <string.h>
 #include "lib/gfs2_disk.h"
 #include "vcs-dlmd/gfs2.h"

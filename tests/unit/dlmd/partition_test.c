@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The choice of nodes to evict when some nodes cannot reach each other. */
+/* Tests the choice of nodes to evict when some nodes cannot reach each other. */
 #include <stdlib.h>
 #include <string.h>
 #include "vcs-dlmd/partition.h"

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * POSIX lock replication between three nodes, driven by a model of their kernels. Multithreaded
- * processes lock, wait, unlock, close the file and are killed, while messages are in flight,
- * recoveries start and daemons are replaced. Conflicting locks must never be granted, every waiter
- * must have a blocker, and dead processes must leave nothing behind.
+ * Tests POSIX lock replication between three nodes, driven by a model of their kernels.
+ * Multithreaded processes lock, wait, unlock, close the file and are killed, while messages are in
+ * flight, recoveries start and daemons are replaced. Conflicting locks must never be granted, every
+ * waiter must have a blocker, and dead processes must leave nothing behind.
  */
 #include <errno.h>
 #include <limits.h>

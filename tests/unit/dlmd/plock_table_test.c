@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The POSIX lock table, compared with a model that tracks each byte. */
+/* Tests the POSIX lock table against a model that tracks each byte. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

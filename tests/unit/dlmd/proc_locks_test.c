@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Parsing of /proc/locks, on the running kernel. */
+/* Tests parsing of /proc/locks, on the running kernel. */
 #include <fcntl.h>
 #include <stdint.h>
 #include <sys/file.h>

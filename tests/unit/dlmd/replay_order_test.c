@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The order in which the survivors of a failure try to replay a journal. */
+/* Tests the order in which the survivors of a failure try to replay a journal. */
 #include <stdio.h>
 #include "vcs-dlmd/dlm.h"
 #include "vcs-dlmd/replay_order.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Distinguishing a stalled journal replay from a slow one. */
+/* Tests how a stalled journal replay is distinguished from a slow one. */
 #include "vcs-dlmd/stall.h"
 #include "test.h"
 

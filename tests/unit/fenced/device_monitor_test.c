@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* S10: which fence devices are queried while their node is running, and when. */
+/* Tests which fence devices are queried while their node is running, and when (rule S10). */
 #include "vcs-fenced/device_monitor.c"
 #include "test.h"
 

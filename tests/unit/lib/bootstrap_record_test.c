@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Which nodelists the bootstrap record refuses, and how the record survives a failed write. */
+/*
+ * Tests which nodelists the bootstrap record refuses, and how the record survives a failed write.
+ */
 #include "lib/bootstrap_record.h"
 
 #undef BOOTSTRAP_RECORD_DIR

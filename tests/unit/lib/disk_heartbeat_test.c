@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* How several nodes share the block of the disk heartbeats. */
+/* Tests how several nodes share the block of the disk heartbeats. */
 #include <string.h>
 #include "lib/disk_heartbeat.h"
 #include "test.h"

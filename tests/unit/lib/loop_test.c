@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* A timer of the event loop never expires early, because that would shorten a fence delay. */
+/*
+ * Tests that a timer of the event loop never expires early, because that would shorten a fence
+ * delay.
+ */
 #include <unistd.h>
 #include "lib/clock.h"
 #include "lib/loop.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The bridge API of libvcs, against the kernel that fake_kernel.c simulates. */
+/* Tests the bridge API of libvcs, against the kernel that fake_kernel.c simulates. */
 #include <errno.h>
 #include <libvcs.h>
 #include <poll.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The client and watch APIs of libvcs, against the kernel that fake_kernel.c simulates. */
+/* Tests the client and watch APIs of libvcs, against the kernel that fake_kernel.c simulates. */
 #include <errno.h>
 #include <libvcs.h>
 #include <linux/genetlink.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The listener API of libvcs: the callbacks from the kernel, and the operations sent in reply. */
+/*
+ * Tests the listener API of libvcs: the callbacks from the kernel, and the operations sent in
+ * reply.
+ */
 #include <errno.h>
 #include <libvcs.h>
 #include <stdio.h>

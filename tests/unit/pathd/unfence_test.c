@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * How vcs-pathd unfences a disk; R1 to R7 are rules in Documentation/internals/reserve.rst. The
- * real code runs down to SG_IO. This file replaces the disk array, the module and the core.
+ * Tests how vcs-pathd unfences a disk; R1 to R7 are rules in Documentation/internals/reserve.rst.
+ * The real code runs down to SG_IO. This file replaces the disk array, the module and the core.
  */
 #include <endian.h>
 #include <errno.h>

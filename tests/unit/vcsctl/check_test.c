@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The findings of "vcsctl check". */
+/* Tests the findings of "vcsctl check". */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Parsing of the cluster configuration file, and matching the local host to a node. */
+/* Tests parsing of the cluster configuration file, and matching the local host to a node. */
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>

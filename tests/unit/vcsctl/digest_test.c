@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The configuration digests that "vcsctl check" compares between nodes. */
+/* Tests the configuration digests that "vcsctl check" compares between nodes. */
 #include <stdlib.h>
 #include <unistd.h>
 #include "lib/file.h"

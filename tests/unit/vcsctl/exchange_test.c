@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The exchange of configuration digests, over real raw sockets on the loopback interface of a
+ * Tests the exchange of configuration digests, over real raw sockets on the loopback interface of a
  * private network namespace. The test is node 1, and forges the replies of node 2.
  */
 #include <arpa/inet.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The commands that fence a node or confirm a fence: their prompts, and how they find the node. */
+/*
+ * Tests the commands that fence a node or confirm a fence: their prompts, and how they find the
+ * node.
+ */
 #include <errno.h>
 #include <string.h>
 #include "world.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The record of the node ID that a host has used, for a nodelist without host names. */
+/* Tests the record of the node ID that a host has used, for a nodelist without host names. */
 #include <stdio.h>
 #include <sys/stat.h>
 #include "vcsctl/config/conf.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Which block devices and journals are examined before an override, and which findings block the
- * override. A directory stands in for sysfs, and the minor number of a device selects its
+ * Tests which block devices and journals are examined before an override, and which findings block
+ * the override. A directory stands in for sysfs, and the minor number of a device selects its
  * behaviour.
  */
 #include <endian.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Reading the cluster key file. */
+/* Tests how the cluster key file is read. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* "vcsctl log": the argument of --since, dates, and following the log. */
+/* Tests "vcsctl log": the argument of --since, dates, and following the log. */
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>

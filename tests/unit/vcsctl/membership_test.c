@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The commands that join or leave a cluster, or drain a node: their prompts and errors. */
+/* Tests the commands that join or leave a cluster, or drain a node: their prompts and errors. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>

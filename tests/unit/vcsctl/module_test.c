@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* "vcsctl check" tells two builds of the same module version apart. */
+/* Tests that "vcsctl check" tells two builds of the same module version apart. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl monitor must report and resynchronize when events are lost or the module is reloaded. A
- * script supplies the result of each receive, except for the first, which is always empty.
+ * Tests that "vcsctl monitor" reports and resynchronizes when events are lost or the module is
+ * reloaded. A script supplies the result of each receive, except for the first, which is always
+ * empty.
  */
 #include <errno.h>
 #include <getopt.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Node names from corosync.conf, and their insertion into the texts of the kernel and daemons. */
+/*
+ * Tests node names from corosync.conf, and their insertion into the texts of the kernel and
+ * daemons.
+ */
 #include <errno.h>
 #include "lib/text.h"
 #include "lib/corosync_conf.h"

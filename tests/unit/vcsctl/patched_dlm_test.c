@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* What "vcsctl check" reports about the patched DLM. */
+/* Tests what "vcsctl check" reports about the patched DLM. */
 #include <glob.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The output of "vcsctl status", "node list" and "log" for what the kernel reports. */
+/* Tests the output of "vcsctl status", "node list" and "log" for what the kernel reports. */
 #include <string.h>
 #include "world.h"
 

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* If a group rejects this node, a command that joins the group fails and reports the reason. */
+/*
+ * Tests that a command that joins a group fails and reports the reason if the group rejects this
+ * node.
+ */
 #include <errno.h>
 #include "vcsctl/cluster_lock.h"
 #include "world.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Redaction of the files in /etc/vcs by "vcsctl report". */
+/* Tests redaction of the files in /etc/vcs by "vcsctl report". */
 #include <stdlib.h>
 #include <string.h>
 #include "vcsctl/status/report.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The derived fields in the JSON output of "vcsctl status". */
+/* Tests the derived fields in the JSON output of "vcsctl status". */
 #include <errno.h>
 #include <stdio.h>
 #include "vcsctl/nodelist/nodelist.h"

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Storing a nodelist on disk, and updating the configuration files to match it. */
+/*
+ * Tests how a nodelist is stored on disk, and how the configuration files are updated to match it.
+ */
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The formatting rules of "vcsctl status". JSON literals use single quotes. */
+/* Tests the formatting rules of "vcsctl status". JSON literals use single quotes. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

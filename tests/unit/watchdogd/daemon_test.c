@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcs-watchdogd with simulated drivers: selecting a watchdog, handling its failure, and testing it.
+ * Tests vcs-watchdogd with simulated drivers: selecting a watchdog, handling its failure, and
+ * testing it.
  */
 #define main watchdogd_main
 #include "vcs-watchdogd/main.c"
