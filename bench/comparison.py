@@ -57,7 +57,7 @@ class Corosync(CorosyncNode):
 
     @staticmethod
     def timeout_ms(detection, nodes):
-        """By default, corosync adds 650 ms to the token timeout for each node after the second."""
+        """Return the token timeout. By default, corosync adds 650 ms per node after the second."""
         return {'test': 1000, 'default': 3000 + 650 * (nodes - 2)}[detection]
 
 
@@ -200,8 +200,8 @@ def measure_use(cluster):
 def measure_locks(cluster):
     form_cluster(cluster)
     mount_in_turn(make_filesystems(cluster, 1, 8))
-    return {'locks only': ping_pong.run(cluster, False),
-            'locks and data': ping_pong.run(cluster, True)}
+    return {'locks only': ping_pong.measure_lock_rate(cluster, False),
+            'locks and data': ping_pong.measure_lock_rate(cluster, True)}
 
 
 def measure_idle(cluster):
@@ -283,7 +283,7 @@ def measure_realtime(options):
 
 
 def measure_stack(stack, needs, function, *arguments):
-    """Run function(cluster, *arguments) on new hosts; return its result and the test setup."""
+    """Run function(cluster, *arguments) on new hosts. Return its result and the test setup."""
     with Lab(dataclasses.replace(needs, patched=('dlm',) if stack.dlm == 'patched' else ())) as lab:
         lab.boot()
         for host in lab.running_hosts():

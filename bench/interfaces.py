@@ -48,7 +48,7 @@ def booted_lab(provider):
         lab.boot()
         lab.run_on_all('depmod')
         yield lab
-        lab.check()
+        lab.check_kernel_logs()
 
 
 def measure_view_changes(host):

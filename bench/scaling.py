@@ -36,7 +36,7 @@ def measure_recovery(mode, default_nodes, default_rounds, options, patched=()):
                       **recovery_timeline.needs(nodes, count, options.journal))
         with Lab(needs, provider=CmanNode) as lab:
             result = recovery_timeline.measure(lab, count, options.journal)
-            lab.check()
+            lab.check_kernel_logs()
         print(*recovery_timeline.timeline(result), sep='\n')
         yield result
 
@@ -86,13 +86,13 @@ def measure_journal(lab, journal, room):
     seconds = {name: time_command(command, 1) for name, command in SINGLE_NODE_WORKLOADS.items()}
     mounts.prepare_writers([1], 11, SYNCED_FILES)
     start = lab.now()
-    mounts.go(1)
+    mounts.release_writers(1)
     mounts.wait_lines([1], line=10 + SYNCED_FILES)
     seconds['create 2,000 files, each with fsync()'] = lab.now() - start
     mounts.mount(2, 3)
     seconds['three nodes create 2,000 small files each, and touch them 10 times'] = time_command(
         SMALL_FILES.format(4 * 2000) + '; for i in $(seq 10); do touch *; sync; done', 1, 2, 3)
-    lab.check()
+    lab.check_kernel_logs()
     return seconds
 
 

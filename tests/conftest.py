@@ -97,7 +97,7 @@ def pytest_runtest_makereport(item):
 
 @pytest.fixture(scope='session')
 def fresh_seed(request):
-    """A seed that is drawn for this run and printed in its header."""
+    """Return the seed that was drawn for this run and printed in its header."""
     return request.config.option.seed
 
 

@@ -169,7 +169,10 @@ def pytest_generate_tests(metafunc):
 
 
 def is_wanted(item, config):
-    """Outside of a tier, variants run only with --variant or when named by ID."""
+    """Return whether the command line selects this test's provider and variant.
+
+    Outside of a tier, variants run only with --variant or when named by ID.
+    """
     variant = item.callspec.params.get('variant') if hasattr(item, 'callspec') else None
     if not isinstance(variant, Configuration):
         return True
@@ -229,14 +232,14 @@ def pytest_pyfunc_call(pyfuncitem):
     def test_in_lab(**arguments):
         running.boot()
         test(**arguments)
-        running.check()
+        running.check_kernel_logs()
     pyfuncitem.obj = test_in_lab
     return None
 
 
 @pytest.fixture
 def lab(request, variant, fresh_seed):
-    """A lab as the test's markers describe it, with all hosts up."""
+    """Yield the lab that the test's markers describe."""
     seed = request.getfixturevalue('seed') if 'seed' in request.fixturenames else fresh_seed
     try:
         running = Lab(variant.needs, seed, PROVIDERS.get(variant.provider))

@@ -60,13 +60,13 @@ def test_invalid_netlink_requests_get_an_errno_and_a_message(lab):
 
 @single_host
 def test_cluster_up_passes_the_nodelist_and_an_optional_key(lab):
-    def configure(provider):
+    def write_conf(provider):
         host.put(configuration.CONF,
                  f'[cluster]\nprovider = {provider}\n[node 7]\naddress = {host.address}\n')
 
     host = lab.hosts[1]
     node = Cluster(lab, node_class=Node)[1]
-    configure('template')
+    write_conf('template')
     host.run('modprobe vcs && exec vcsctl cluster up lab')
     assert node.members() == [7]
     # The kernel compares the key of a repeated join request with the key of the first join.
@@ -77,7 +77,7 @@ def test_cluster_up_passes_the_nodelist_and_an_optional_key(lab):
     host.run(f'exec ln -sf /nonexistent {configuration.KEY}')
     node.vcsctl_must_fail('cluster up lab', configuration.KEY)
     # For userbridge, vcsctl does not read the key file.
-    configure('userbridge')
+    write_conf('userbridge')
     node.vcsctl_must_fail('cluster up lab', 'does not accept a nodelist')
 
 
@@ -343,7 +343,7 @@ def test_modules_unload_only_after_leaving_and_leave_nothing_behind(lab):
 def test_new_message_format_is_used_only_after_all_nodes_are_upgraded(lab):
     cluster = Cluster(lab).start()
 
-    def upgrade(node):
+    def upgrade_modules(node):
         node.unmount()
         cluster.leave(node.nodeid)
         node.unload_modules()
@@ -361,7 +361,7 @@ def test_new_message_format_is_used_only_after_all_nodes_are_upgraded(lab):
                 if ' from=0 ' in line}
 
     for node in cluster.select([3, 2]):
-        upgrade(node)
+        upgrade_modules(node)
         assert formats_sent(node) == {'2'}
 
     # A recovery uses every kind of agreed message.
@@ -374,7 +374,7 @@ def test_new_message_format_is_used_only_after_all_nodes_are_upgraded(lab):
     # it is restarted for an upgrade.
     cluster.rejoin(3)
     for node in cluster.select([3, 1]):
-        upgrade(node)
+        upgrade_modules(node)
     assert '3' in formats_sent(cluster[1])
     cluster.finish()
 

@@ -21,7 +21,7 @@ def fence_conf_with_password(password, plugs=(1, 2, 3)):
 
 
 def assert_comparison(hosts, *beginnings):
-    """On each host, the comparison must print one line for each prefix in beginnings."""
+    """Assert that on each host, the comparison prints one line for each prefix in beginnings."""
     for host, job in [(host, host.start('exec vcsctl check lab')) for host in hosts]:
         job.wait(60)
         report = job.text()
@@ -33,7 +33,7 @@ def assert_comparison(hosts, *beginnings):
 
 
 def install_files(lab):
-    """Configure the cluster on all hosts without starting it; return its files."""
+    """Configure the cluster on all hosts without starting it, and return its files."""
     files = configuration.create(lab) | {FENCE_CONF: fence_conf_with_password('secret')}
     for host in lab.hosts.values():
         configuration.install(host, files)

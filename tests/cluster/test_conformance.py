@@ -55,7 +55,7 @@ def expect_failure(lab, scenario, message):
     # The other nodes may have noticed the same fault. Any other kernel warning is a bug.
     expected = f'{conformance.ORDER_VIOLATION}|{conformance.REJECTED_UPCALL}'
     try:
-        lab.check()
+        lab.check_kernel_logs()
     except CheckFailed as failure:
         if not all(re.search(expected, line) for line in str(failure).splitlines()):
             raise

@@ -46,7 +46,7 @@ def kill_corosync(node):
 
 
 def replace_daemon(node):
-    """Kill and restart vcs-corosyncd; the node must stay in the same view."""
+    """Kill and restart vcs-corosyncd, and verify that the node stays in the same view."""
     since, generation = node.lab.cursor(), node.sysfs('generation')
     node.kill_daemon()
     node.start_daemon()
@@ -57,7 +57,7 @@ def replace_daemon(node):
 
 
 def exchange_messages(cluster):
-    """A message of each node must reach all nodes."""
+    """Send a message from each node, and wait until all nodes have received them."""
     members, since = form_group(cluster), cluster.lab.cursor()
     for member in members.values():
         member.command('send hello')
@@ -277,7 +277,7 @@ def check_failed_reload_is_ignored(lab, cluster):
 
 
 def check_removed_node_is_evicted(lab, cluster):
-    def interrupt(node, begin, end):
+    def check_eviction_and_rejoin(node, begin, end):
         wait_quorate(cluster)
         since = lab.cursor()
         begin()
@@ -295,13 +295,15 @@ def check_removed_node_is_evicted(lab, cluster):
         cluster.join(node.nodeid)
         cluster.wait_members(cluster.nodeids)
 
-    interrupt(cluster[3], lambda: lab.network.partition([3], [1, 2]), lab.network.heal)
-    interrupt(cluster[1], lambda: lab.network.partition([1], [2, 3]), lab.network.heal)
+    check_eviction_and_rejoin(cluster[3], lambda: lab.network.partition([3], [1, 2]),
+                              lab.network.heal)
+    check_eviction_and_rejoin(cluster[1], lambda: lab.network.partition([1], [2, 3]),
+                              lab.network.heal)
     node = cluster[2]
-    interrupt(node, lambda: node.corosync.kill(signal.SIGSTOP),
-              lambda: node.corosync.kill(signal.SIGCONT))
+    check_eviction_and_rejoin(node, lambda: node.corosync.kill(signal.SIGSTOP),
+                              lambda: node.corosync.kill(signal.SIGCONT))
     assert lab.events.find('is not delivering messages', 2, 'corosyncd')
-    interrupt(node, lambda: kill_corosync(node), node.start_corosync)
+    check_eviction_and_rejoin(node, lambda: kill_corosync(node), node.start_corosync)
 
 
 def check_restart_within_one_ring_change(lab, cluster):
@@ -406,7 +408,7 @@ def test_witness_does_not_fence_the_only_other_node(lab):
 
 
 def remove_unfenced(cluster, nodeid, fault):
-    """Inject a fault; wait until the others have removed the node and failed to fence it.
+    """Inject a fault, and wait until the others have removed the node and failed to fence it.
 
     Returns an event cursor from before the fault.
     """
@@ -462,16 +464,16 @@ def test_suspended_node_writes_until_its_restarted_daemon_reports_the_eviction(l
 
 @pytest.mark.slow
 def test_node_is_evicted_after_its_corosync_or_daemon_stalls(lab):
-    def stall(nodeid, job):
+    def stall_until_evicted(nodeid, job):
         since = remove_unfenced(cluster, nodeid, lambda: job.kill(signal.SIGSTOP))
         job.kill(signal.SIGCONT)
         cluster.wait_evicted_unfenced(nodeid, since)
         recover_and_rejoin(cluster, nodeid, since)
 
     cluster = Cluster(lab).start()
-    stall(3, cluster[3].corosync)
+    stall_until_evicted(3, cluster[3].corosync)
     assert lab.events.find('is not delivering messages', 3, 'corosyncd')
-    stall(2, cluster[2].daemon)
+    stall_until_evicted(2, cluster[2].daemon)
     cluster.finish()
 
 

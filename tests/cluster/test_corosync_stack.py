@@ -25,4 +25,4 @@ def test_gfs2_recovers_on_corosync_and_dlm_controld(lab):
     lab.hosts[3].kill()
     cluster.wait_fenced(3, since)
     filesystem.write_on_all([1, 2])
-    assert filesystem.verify(1) == 15
+    assert filesystem.verify_synced_writes(1) == 15

@@ -63,7 +63,7 @@ def wait_filesystem_active(host, names='node1, node2, node3'):
                   120, f'/srv to be active on {names}')
 
 
-def append(lab, nodeids, path='/srv/written'):
+def append_node_ids(lab, nodeids, path='/srv/written'):
     for nodeid in nodeids:
         lab.hosts[nodeid].run(f'echo {nodeid} >>{path} && sync {path}', 120)
 
@@ -82,7 +82,7 @@ def cut_power(lab):
 
 
 def check_fence_tests(lab):
-    """Try a storage fence, then a power fence. Node 3 recovers unattended."""
+    """Test a storage fence and then a power fence of node 3, which must recover unattended."""
     first, target = lab.hosts[1], lab.hosts[3]
     command = 'vcsctl fence test node3 --yes'
     since = lab.cursor()
@@ -120,7 +120,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     start = lab.now()
     debian.create_gfs2(lab)
     lab.note(f'from apt-get to a mounted filesystem: {lab.now() - start:.0f} s')
-    append(lab, lab.nodeids)
+    append_node_ids(lab, lab.nodeids)
     enter(first, 'getent hosts node1 node2 node3', 'cat /etc/vcs/alpha.conf',
           'findmnt -t gfs2 /srv')
     wait_filesystem_active(first)
@@ -142,7 +142,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     debian.start_poweroff(third)
     lab.wait_for('member-left, node 3', 1, 'kernel', since, timeout=120)
     third.wait_exit(120)
-    append(lab, [1, 2])
+    append_node_ids(lab, [1, 2])
     assert not lab.events.find('^off', source='power')
 
     # After a power failure, the first node to boot waits for the others but allows logins.
@@ -154,7 +154,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     debian.wait_started(lab)
     lab.run_on_all('mountpoint -q /srv || '
                    '{ systemctl --no-pager status srv.mount vcs-dlmd@alpha; exit 1; }')
-    append(lab, lab.nodeids)
+    append_node_ids(lab, lab.nodeids)
     assert len(second.run('cat /srv/written').splitlines()) == 8
 
     check_fence_tests(lab)
@@ -164,7 +164,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     lab.boot(1, 2)
     lab.poll(lambda: all(succeeds(host, 'mountpoint -q /srv') for host in (first, second)),
              400, '/srv to be mounted on nodes 1 and 2')
-    append(lab, [1, 2])
+    append_node_ids(lab, [1, 2])
     lab.boot(3)
     debian.wait_started(lab)
 
@@ -177,7 +177,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     enter(third, purge, timeout=600)
     assert not third.try_run('ls -d /etc/vcs /var/lib/vcs /sys/cluster/alpha '
                              '/etc/systemd/system/*.wants/vcs* 2>/dev/null')[1]
-    append(lab, [1, 2])
+    append_node_ids(lab, [1, 2])
 
     # The filesystem records the name of its cluster, which can be changed.
     *_, (rename,) = guide('installation/migrating.rst', 'Migrating to VCS')
@@ -188,7 +188,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     # While udev has the disk open, closing the device does not flush the new name to the disk.
     first.run('sync')
     lab.run_on_all('mount /srv', [1, 2], 120)
-    append(lab, [1, 2])
+    append_node_ids(lab, [1, 2])
 
     enable, = guide('admin/maintenance.rst', 'Leaving cleanly at shutdown after a manual join')
     enter(first, *enable, 'systemctl is-enabled vcs-leave', 'systemctl is-active vcs-leave')
@@ -203,23 +203,23 @@ def test_quick_start_in_the_readme(lab):
     enter_on_all(lab, install)
     enter(first, *configure)
     enter_on_all(lab, [*start, 'findmnt -t gfs2 /srv'])
-    append(lab, lab.nodeids)
+    append_node_ids(lab, lab.nodeids)
     assert enter(first, 'cat /srv/written').split() == ['1', '2', '3']
     assert '3 of 3 votes present' in enter(first, 'vcsctl status')
 
 
 def check_guest_network(host):
-    def works():
+    def network_works():
         return succeeds(host, 'ip netns exec guest python3 /root/use_network.py')
 
     host.run(ATTACH_TO_GUEST_NETWORK)
     host.put('/root/use_network.py', USE_GUEST_NETWORK)
-    host.lab.poll(works, 120, 'the guest network')
+    host.lab.poll(network_works, 120, 'the guest network')
     # The manual says that a reload deletes the rules of libvirt, and how to restore them.
     enter(host, 'systemctl reload nftables')
-    assert not works()
+    assert not network_works()
     enter(host, 'systemctl restart libvirtd')
-    host.lab.poll(works, 120, 'the guest network after a reload of the firewall')
+    host.lab.poll(network_works, 120, 'the guest network after a reload of the firewall')
 
 
 def create_first_guest(lab):
@@ -313,7 +313,7 @@ def test_two_node_tutorial(lab):
 
 @contextlib.contextmanager
 def writes_continue(lab, step):
-    """Nodes 1 and 2 must write before and after a step; print their longest stall."""
+    """Verify that nodes 1 and 2 write before and after a step, and print their longest stall."""
     def wait_writes():
         since = lab.cursor()
         for file, nodeid in itertools.product(WRITTEN_FILES, (1, 2)):
@@ -340,7 +340,7 @@ def recreate_nodelist(lab, nodeids):
     enter_on_all(lab, unmount + leave + delete, nodeids)
     enter(first, *create)
     enter_on_all(lab, join, nodeids)
-    append(lab, nodeids)
+    append_node_ids(lab, nodeids)
     assert SAME_CONFIGURATION in run_vcsctl_check(first)
 
 
@@ -367,7 +367,7 @@ def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
     assert re.search(r'node4 +online', enter(first, 'vcsctl node list'))
     with writes_continue(lab, 'node 4 mounts'):
         enter_on_all(lab, mount, [4])
-        append(lab, [4], '/srv/fourth')
+        append_node_ids(lab, [4], '/srv/fourth')
     lab.run_on_all('grep "option.rack = 4" /etc/vcs/fence.conf && grep node4 /etc/vcs/alpha.conf')
 
     drain, (remove,), disable = guide('admin/nodes.rst', 'Removing a node')
@@ -484,7 +484,7 @@ def wait_accepts_guests(host):
 
 
 def wait_guest_runs(lab, observer, boots):
-    """Return the host of the guest, which must have booted this many times."""
+    """Wait until the guest runs and has booted this many times. Return its host."""
     def current_host():
         guest, = json.loads(lab.hosts[observer].run('vcsctl guest list -j', 120))['guests']
         running = guest['state'] == 'running' and lab.hosts[guest['host']].state != 'off'
@@ -595,12 +595,12 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     for host in lab.hosts.values():
         gfs2.check_loaded_dlm(host)
     for file in files:
-        append(lab, lab.nodeids, file)
+        append_node_ids(lab, lab.nodeids, file)
 
     third.run('sync')
     third.kill()
     for file in files:
-        append(lab, [1, 2], file)
+        append_node_ids(lab, [1, 2], file)
     for file in files:
         assert second.run(f'cat {file}').split() == ['1', '2', '3', '1', '2'], file
 

@@ -39,7 +39,7 @@ head -c 64k /dev/zero >/var/log/x
 
 
 def assert_check_reports(host, *patterns):
-    """Each pattern must match the beginning of a line of "vcsctl check"."""
+    """Run "vcsctl check", and assert that each pattern matches the beginning of a line."""
     status, report = host.try_run('exec vcsctl check lab', 120)
     for pattern in patterns:
         assert re.search(f'^{pattern}', report, re.M), report

@@ -108,7 +108,7 @@ class Round:
             self.lab.hosts[victim].kill()
             self.filesystem.cluster.wait_fenced(victim, since)
 
-    def run(self, processes):
+    def play(self, processes):
         """Run all phases. processes maps node IDs to Fio objects; the victims are removed."""
         print(self.lab.events.add(0, 'lab', f'generation {self.created}: victims {self.victims}'))
         for phase in self.PHASES:
@@ -162,7 +162,7 @@ def run_rounds(lab, victims_by_round):
         for nodeid in starting:
             gfs2.check_loaded_dlm(lab.hosts[nodeid])
             processes[nodeid].wait()
-        this_round.run(processes)
+        this_round.play(processes)
         starting = this_round.victims
 
     # This shows that fio would have reported a stale read.

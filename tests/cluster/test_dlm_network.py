@@ -214,7 +214,7 @@ def test_dlm_reconnects_after_an_outage_without_routes(lab):
 
     cluster.wait_members(cluster.nodeids)
     filesystem.write_on_all()
-    filesystem.verify(1)
+    filesystem.verify_synced_writes(1)
     assert not lab.events.find('^off', source='power', since=since)
     filesystem.finish()
 

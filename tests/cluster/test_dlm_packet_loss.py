@@ -46,7 +46,7 @@ def check_eviction(filesystem, victim, mounted, expected=None, **directions):
     assert powered_off(lab) == {expected}
     gfs2.wait_reported(cluster[survivors[0]], 'status', 'waiting for +nothing', REPORT_SECONDS)
     filesystem.stop_writers(*survivors)
-    filesystem.verify(survivors[0])
+    filesystem.verify_synced_writes(survivors[0])
 
 
 def test_node_with_a_lossy_link_is_reported_and_evicted(lab):
@@ -136,4 +136,4 @@ def test_pending_connect_to_a_failed_node_does_not_delay_recovery(lab):
     filesystem.wait_writes('sharer1', 3)
     assert filesystem.longest_stall('sharer1', start) <= 10
     filesystem.stop_writers(1, 2)
-    filesystem.verify(1)
+    filesystem.verify_synced_writes(1)

@@ -35,7 +35,7 @@ def test_reload_during_writes_mounts_and_failures(lab):
     gfs2.reload_dlmd(cluster[1])
     cluster.wait_fenced(3, since)
     filesystem.write_on_all([1, 2])
-    filesystem.verify(2)
+    filesystem.verify_synced_writes(2)
 
     filesystem.stop_writers(1)
     unmount = filesystem.start_unmount(1)
@@ -72,7 +72,7 @@ def test_node_reboots_if_the_daemon_is_killed(lab):
     cluster.wait_fenced(3, since)
     successor.result()
     filesystem.write_on_all([1, 2])
-    filesystem.verify(2)
+    filesystem.verify_synced_writes(2)
     filesystem.finish(1, 2)
 
 

@@ -65,7 +65,7 @@ def test_override_does_not_power_off_the_half_with_the_tie_breaker(lab, setting)
     assert not lab.events.find('^off', source='power', since=since)
 
 
-def restart(cluster, *nodeids):
+def boot_and_start_unit(cluster, *nodeids):
     cluster.lab.boot(*nodeids)
     for node in cluster.select(nodeids):
         node.prepare()
@@ -95,7 +95,7 @@ def test_forced_quorum_lets_the_other_half_continue(lab):
     cluster[3].vcsctl_must_fail('node set lab node4 fence', 'until node1 has rejoined')
 
     lab.power.set_mode('normal')
-    restart(cluster, 1, 2)
+    boot_and_start_unit(cluster, 1, 2)
     for nodeid in 1, 2:
         configuration.wait_members(lab.hosts[nodeid], [1, 2, 3, 4])
         lab.hosts[3].run(f'exec vcsctl node set lab node{nodeid} votes=1')
@@ -105,7 +105,7 @@ def test_forced_quorum_lets_the_other_half_continue(lab):
     filesystem.mount(1, 2)
     filesystem.write_on_all()
     filesystem.stop_writers()
-    filesystem.verify(1)
+    filesystem.verify_synced_writes(1)
 
 
 @pytest.mark.slow
@@ -114,7 +114,7 @@ def test_forced_quorum_forms_a_cluster_after_a_power_failure(lab):
     cluster = configuration.start_cluster(lab)
     for host in lab.hosts.values():
         host.kill()
-    restart(cluster, 3, 4)
+    boot_and_start_unit(cluster, 3, 4)
     configuration.wait_output(lab.hosts[3], 'link list', ' up')
     lab.hosts[3].run(f'exec vcsctl {FORCE}', 120)
     configuration.wait_members(lab.hosts[4], [3, 4])

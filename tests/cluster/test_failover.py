@@ -15,7 +15,7 @@ from stack.cluster import Cluster
 def slot_range(lab, nodeid):
     """Return (offset, length) of a node's minigfs slots on the disk."""
     disk = layout.Layout(layout.decode(lab.disk.read(0, layout.BLOCK), layout.SUPER, 0))
-    first = disk.where(layout.SLOT, (nodeid - 1) * disk.slots)
+    first = disk.block_number(layout.SLOT, (nodeid - 1) * disk.slots)
     return first * layout.BLOCK, disk.slots * layout.BLOCK
 
 
@@ -96,7 +96,7 @@ def test_eviction_waits_for_the_write_in_flight_and_sends_no_other(lab):
 def test_evicted_node_reboots_or_panics_and_is_still_fenced(lab):
     cluster, host = Cluster(lab, options='on_eviction=reboot').start(), lab.hosts[3]
 
-    def evict(message):
+    def evict_node_3(message):
         since = lab.cursor()
         lab.power.set_mode('failing', target=3)
         lab.network.partition([3], [1, 2])
@@ -113,11 +113,11 @@ def test_evicted_node_reboots_or_panics_and_is_still_fenced(lab):
         assert cluster.wait_recovered(3, since) == 1
         cluster.wait_commits(1, 2)
 
-    evict('evicted from cluster lab, rebooting')
+    evict_node_3('evicted from cluster lab, rebooting')
     cluster.options = 'on_eviction=panic'
     cluster.rejoin(3)
     host.allow('Kernel panic')
-    evict('Kernel panic - not syncing: vcs: evicted from cluster lab')
+    evict_node_3('Kernel panic - not syncing: vcs: evicted from cluster lab')
     cluster.finish()
 
 
@@ -354,7 +354,7 @@ def test_gfs2_keeps_synced_writes_of_a_failed_node(lab):
     filesystem.wait_writes('successor', 20, since)
     for nodeid in 1, 2:
         filesystem.wait_writes(f'own{nodeid}')
-    filesystem.verify(2)
+    filesystem.verify_synced_writes(2)
     filesystem.stop_writers(1, 2)
     filesystem.unmount(1, 2)
     cluster.leave(1, 2)

@@ -53,7 +53,7 @@ def mount_gfs2(cluster):
 
 
 def run_fence_tests(lab, cluster, filesystem):
-    """A fence test must detect each wrong key, and pass with the right ones."""
+    """Verify that "vcsctl fence test" detects each wrong key, and passes with the right keys."""
     host = lab.hosts[1]
 
     def expect_failure(message, key='a3'):
@@ -62,7 +62,7 @@ def run_fence_tests(lab, cluster, filesystem):
         assert status == 1 and re.search(message, output), output
         host.put('/etc/vcs/fence.conf', FENCE_CONF, 0o600)
 
-    def register(nodeid):
+    def register_key(nodeid):
         lab.hosts[nodeid].run(f'fence_scsi -o on -d /dev/sda -k a{nodeid}', 120)
 
     host.put('/etc/vcs/lab.conf', '[cluster]\n' + ''.join(
@@ -80,12 +80,12 @@ def run_fence_tests(lab, cluster, filesystem):
     lab.hosts[3].run(f'! mountpoint {gfs2.MOUNT_POINT}')
     expect_failure('FAILED: node ?2 lost write access', key='a2')
     assert 'cannot write to all disks' in cluster[1].vcsctl('fence test lab 2 --yes')[1]
-    register(2)
+    register_key(2)
 
     fence_test = host.spawn(f'exec {FENCE_TEST}', 'fence-test')
     lab.wait_for('only node ?3 lost write access', 1, 'fence-test', timeout=120)
     expect_failure('another fence test is running')
-    register(3)
+    register_key(3)
     fence_test.result(120)
     assert '; last tested on' in cluster[1].vcsctl('check lab', 300)[1]
     filesystem.mount(2, 3)
@@ -121,7 +121,7 @@ def test_fence_scsi_stops_the_writes_of_a_running_node(lab):
     filesystem.wait_writes('successor', 20, since)
     assert not [event for event in filesystem.synced_writes('victim') if event.time > cut.time]
     filesystem.write_on_all([1, 2])
-    filesystem.verify(2)
+    filesystem.verify_synced_writes(2)
 
     # Node 3 is notified of its eviction, and reboots.
     lab.hosts[3].expect_exit()

@@ -13,7 +13,7 @@ COPY = '/dev/loop0'
 
 
 def copy_disk(filesystem, nodeid):
-    """Return the copy as a filesystem that only this node can mount."""
+    """Copy the disk to a loop device on this node, and return the copy's filesystem."""
     filesystem.lab.hosts[nodeid].run(
         f'dd if={filesystem.device} of=/tmp/copy bs=1M iflag=direct && losetup {COPY} /tmp/copy')
     return gfs2.Gfs2(filesystem.cluster, device=COPY)
@@ -43,7 +43,7 @@ def test_copy_is_refused(lab):
     assert int(host.run(writes)) == 0
     original.mount(3)
     original.write_on_all()
-    original.verify(3)
+    original.verify_synced_writes(3)
     original.unmount()
     original.fsck()
 

@@ -73,7 +73,7 @@ def test_freeze_between_failure_and_recovery_costs_no_node(lab, mounted):
     lab.hosts[1].run(THAW)
     for nodeid in mounted[:-1]:
         filesystem.wait_writes(f'sharer{nodeid}', 3)
-    filesystem.verify(1)
+    filesystem.verify_synced_writes(1)
     assert powered_off(lab) == {3}
     filesystem.stop_writers(1, 2)
     filesystem.unmount(*mounted[:-1])
@@ -99,7 +99,7 @@ def test_freeze_that_spins_after_recovery_is_reported_and_evicted(lab):
     gfs2.wait_fault_reported(filesystem.cluster.select([2]), 'deadlock:1', lab.now() + 30)
     filesystem.cluster.wait_fenced(1, since)
     filesystem.wait_writes('sharer2', 3)
-    filesystem.verify(2)
+    filesystem.verify_synced_writes(2)
     assert powered_off(lab) == {1, 3}
 
 
@@ -125,7 +125,10 @@ def test_filesystem_frozen_before_a_failure_is_reported_and_stays_frozen(lab):
 
 
 def freeze_during_replay(filesystem):
-    """Return the ID of the deadlocked node, and that of the other survivor."""
+    """Kill node 3, and deadlock the node that replays its journal by freezing the filesystem.
+
+    Return the ID of the deadlocked node, and that of the other survivor.
+    """
     cluster, lab = filesystem.cluster, filesystem.lab
     since = lab.cursor()
     fail_node_3(filesystem)
@@ -150,7 +153,7 @@ def test_node_that_freezes_during_its_replay_is_evicted(lab):
     filesystem.cluster.wait_fenced(replayer, since)
     filesystem.write_on_all([survivor])
     assert lab.now() - began <= CALLBACK_TIMEOUT + REPORT_SECONDS
-    filesystem.verify(survivor)
+    filesystem.verify_synced_writes(survivor)
     assert powered_off(lab) == {3, replayer}
     assert 'fsfreeze' in filesystem.cluster[survivor].vcsctl('fence list -a')[1]
 
@@ -185,7 +188,7 @@ def test_deadlocked_node_is_evicted_once_quorum_allows_it(lab):
     filesystem.rejoin(3, mount=False)
     filesystem.cluster.wait_fenced(replayer, since, REPORT_SECONDS)
     filesystem.write_on_all([survivor])
-    filesystem.verify(survivor)
+    filesystem.verify_synced_writes(survivor)
 
 
 @pytest.mark.slow
@@ -204,7 +207,7 @@ def test_replay_on_a_hung_disk_is_reported_and_evicts_nobody(lab):
     for nodeid in 1, 2:
         lab.disk.release(nodeid)
     filesystem.write_on_all([1, 2])
-    filesystem.verify(1)
+    filesystem.verify_synced_writes(1)
     assert powered_off(lab) == {3}
 
 
@@ -235,7 +238,7 @@ def test_replay_by_the_daemon_on_a_hung_disk_evicts_nobody(lab):
     for nodeid in 1, 2:
         lab.disk.release(nodeid)
     filesystem.write_on_all([1, 2])
-    filesystem.verify(1)
+    filesystem.verify_synced_writes(1)
     assert powered_off(lab) == {3, 4, 5}
 
 
@@ -277,7 +280,7 @@ def test_second_failure_waits_for_the_replay_that_gfs2_has_begun(lab):
     for nodeid in 1, 2:
         lab.disk.release(nodeid)
     filesystem.write_on_all([1, 2])
-    filesystem.verify(1)
+    filesystem.verify_synced_writes(1)
     gfs2.wait_reported(filesystem.cluster[3 - replayer], 'status', 'waiting for +nothing')
     assert powered_off(lab) == {3, 4}
 
@@ -310,7 +313,7 @@ def test_freeze_during_the_slow_replay_of_another_filesystem_evicts_nobody(lab):
     lab.disk.release(1)
     freeze.result()
     lab.hosts[1].run(THAW)
-    assert frozen.verify(2) == slow.verify(1) == 1
+    assert frozen.verify_synced_writes(2) == slow.verify_synced_writes(1) == 1
     assert powered_off(lab) == {3, 4}
 
 
@@ -340,7 +343,7 @@ def test_io_on_another_filesystem_does_not_hide_a_deadlock(lab):
                  timeout=CALLBACK_TIMEOUT + REPORT_SECONDS)
     lab.disk.release(replayer)
     frozen.write_on_all([survivor])
-    frozen.verify(survivor)
+    frozen.verify_synced_writes(survivor)
     assert powered_off(lab) == {3, 4, replayer}
 
 
@@ -379,5 +382,5 @@ def test_node_that_has_resumed_ends_the_wait_of_a_daemon_that_cannot_replay(lab,
                  since)
     gfs2.wait_reported(cluster[replayer], 'status', 'waiting for +nothing')
     filesystem.write_on_all([replayer, peer])
-    filesystem.verify(replayer)
+    filesystem.verify_synced_writes(replayer)
     assert powered_off(lab) == {3, victim}

@@ -24,7 +24,7 @@ def start_cluster(lab, quorate_alone=1):
 
 
 def lose_journal_id(filesystem):
-    """Node 3 fails while the DLM recovers from the failure of node 4, and no daemon can replay."""
+    """Kill node 4, then kill node 3 during the DLM's recovery, while no daemon can replay."""
     cluster, lab = filesystem.cluster, filesystem.lab
     filesystem.mount(1, 2, 3, 4)
     filesystem.leave_entry_in_journal(3)
@@ -66,7 +66,7 @@ def test_survivors_wait_for_a_journal_whose_id_the_dlm_has_lost(lab):
     lab.sleep(2 * CALLBACK_TIMEOUT)
     gfs2.wait_fault_reported([cluster[1]], 'no-replay:1', lab.now() + REPORT_SECONDS)
     filesystem.restore_device(1)
-    assert filesystem.verify(1) == 1
+    assert filesystem.verify_synced_writes(1) == 1
     filesystem.write_on_all([1])
 
 
@@ -82,7 +82,7 @@ def test_other_lockspaces_of_the_failed_node_continue(lab):
                    'dlm_tool join lvm_pool', [1, 2, 3])
     since = lab.cursor()
     lose_journal_id(filesystem)
-    assert other.verify(2) == 1
+    assert other.verify_synced_writes(2) == 1
     other.write_on_all([1, 2])
     cluster[2].wait_kernel('node 3: listener dlm:lvm_pool has recovered', since)
 
@@ -114,7 +114,7 @@ def test_other_lockspaces_of_the_failed_node_continue(lab):
 
     filesystem.restore_device(1)
     mount.result(30)
-    assert filesystem.verify(1) == 1
+    assert filesystem.verify_synced_writes(1) == 1
     other.write_on_all([1, 3])
 
 
@@ -128,11 +128,14 @@ def test_waiting_mount_replays_the_journal_after_the_last_survivor_has_gone(lab)
     for nodeid in 1, 2:
         lab.hosts[nodeid].kill()
     mount.result(60)
-    assert filesystem.verify(3) == 1
+    assert filesystem.verify_synced_writes(3) == 1
 
 
 def evict_mounting_node(cluster, mount):
-    """Node 3 is in no lockspace yet, so a storage fence leaves it running."""
+    """Storage-fence node 3, and verify that its pending mount fails.
+
+    Node 3 is in no lockspace yet, so it keeps running.
+    """
     lab = cluster.lab
     since = lab.cursor()
     lab.power.set_mode('storage', 3)
@@ -181,13 +184,13 @@ def test_gfs2_replays_the_other_filesystem_once_the_address_is_released(lab):
     for nodeid in 1, 2:
         lab.wait_for('other: cannot replay the journals', nodeid, 'dlmd', since)
     lab.hosts[1].run('mv /dev/ubda1.hidden /dev/ubda1')
-    assert other.verify(2) == 1
-    assert filesystem.verify(2) == 1
+    assert other.verify_synced_writes(2) == 1
+    assert filesystem.verify_synced_writes(2) == 1
     other.write_on_all([1, 2])
 
 
 def unmount_during_replay(filesystem, other):
-    """Node 2 unmounts while GFS2 is replaying, so that GFS2 could forget the journal.
+    """Start an unmount on node 2 while GFS2 is replaying, so that GFS2 could forget the journal.
 
     Returns the job of the unmount.
     """
@@ -237,7 +240,7 @@ def test_node_mounts_again_after_its_unmount_has_timed_out(lab, reload):
         gfs2.reload_dlmd(cluster[1])
     mount.result(30)
     other.write_on_all([1, 2, 3])
-    assert filesystem.verify(3) == 1
+    assert filesystem.verify_synced_writes(3) == 1
 
 
 def test_delayed_unmount_and_mounts_name_their_cause(lab):
@@ -266,5 +269,5 @@ def test_delayed_unmount_and_mounts_name_their_cause(lab):
     for job in delayed:
         job.result(30)
     gfs2.wait_reported(cluster[2], 'status', 'waiting for +nothing')
-    assert filesystem.verify(4) == 1
+    assert filesystem.verify_synced_writes(4) == 1
     other.write_on_all([1, 2, 3])

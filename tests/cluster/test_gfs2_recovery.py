@@ -47,7 +47,7 @@ def test_recovery_waits_for_the_fence_and_reports_why(lab):
     lab.power.set_mode('normal')
     successor.result()
     filesystem.write_on_all([1, 2])
-    filesystem.verify(2)
+    filesystem.verify_synced_writes(2)
 
     # Node 3 mounts again. Node 2 stalls the recovery that this mount triggers, and then fails.
     filesystem.rejoin(3, mount=False)
@@ -57,7 +57,7 @@ def test_recovery_waits_for_the_fence_and_reports_why(lab):
     lab.hosts[2].kill()
     mount.result(120)
     filesystem.write_on_all([1, 3])
-    filesystem.verify(3)
+    filesystem.verify_synced_writes(3)
     filesystem.finish(1, 3)
 
 
@@ -75,13 +75,13 @@ def test_two_of_three_nodes_fail_in_succession(lab):
     for successor in successors:
         successor.result(120)
     # Verify now, because a mount would replay a journal that was missed.
-    filesystem.verify(1)
+    filesystem.verify_synced_writes(1)
 
     gfs2.start_dlmd(cluster, 2)
     filesystem.mount(2)
     filesystem.rejoin(3)
     filesystem.write_on_all()
-    filesystem.verify(3)
+    filesystem.verify_synced_writes(3)
     filesystem.finish(fsck=True)
 
 
@@ -100,13 +100,13 @@ def test_failure_during_dlm_recovery_costs_no_other_node(lab):
 
     fail_during_recovery(3, lambda: filesystem.start_unmount(6))
     filesystem.write_on_all([1, 2, 4, 5])
-    filesystem.verify(2)
+    filesystem.verify_synced_writes(2)
 
     # The vote of node 3 is needed for quorum.
     cluster.rejoin(3, mount=False)
     fail_during_recovery(4, lab.hosts[5].kill)
     filesystem.write_on_all([1, 2])
-    filesystem.verify(1)
+    filesystem.verify_synced_writes(1)
     assert len(lab.running_hosts()) == 4
     filesystem.finish(1, 2)
     cluster.leave(3, 6)
@@ -126,7 +126,7 @@ def test_mount_completes_when_another_node_fails(lab):
         kill_and_wait_fenced(cluster, 1)
         mount.result()
         filesystem.write_on_all([3, *others])
-        filesystem.verify(3)
+        filesystem.verify_synced_writes(3)
         filesystem.rejoin(1, mount=False)
         filesystem.unmount(3, *others)
         filesystem.mount(1)
@@ -160,7 +160,7 @@ def test_read_only_survivor_reports_that_it_cannot_replay(lab):
     lab.hosts[3].kill()
     cluster.rejoin(3, mount=False)
     mount.result()
-    filesystem.verify(1)
+    filesystem.verify_synced_writes(1)
     filesystem.finish(1)
     cluster.leave(3)
 
@@ -192,7 +192,7 @@ def test_replay_that_waits_for_its_lock_does_not_delay_a_second_recovery(lab):
     since = lab.cursor()
     lab.power.set_mode('normal')
     lab.wait_for('replayed 1 journals', 1, 'dlmd', since)
-    assert filesystem.verify(1) == 1
+    assert filesystem.verify_synced_writes(1) == 1
     filesystem.unmount(1)
 
 
@@ -242,7 +242,7 @@ def test_journal_is_replayed_although_the_dlm_forgot_its_slot(lab):
 
     lab.wait_for('gfs: replayed [1-9]+ journals of failed nodes', 2, 'dlmd', since)
     unmount.result(120)
-    filesystem.verify(2)
+    filesystem.verify_synced_writes(2)
     filesystem.mount(3)
     filesystem.write_on_all([2, 3])
     filesystem.finish(2, 3)
@@ -256,7 +256,7 @@ def test_recovery_of_a_journal_that_the_survivors_do_not_know(lab):
     def fail_and_return(survivors):
         kill_and_wait_fenced(cluster, 3)
         filesystem.write_on_all(survivors)
-        filesystem.verify(survivors[0])
+        filesystem.verify_synced_writes(survivors[0])
         filesystem.rejoin(3, mount=False)
 
     # Node 1 mounts again, so that it never sees more members than journals.
@@ -285,7 +285,7 @@ def test_recovery_of_a_journal_that_the_survivors_do_not_know(lab):
     since = lab.cursor()
     lab.hosts[3].start(f'echo more >{gfs2.MOUNT_POINT}/of3/more; sync')
     cluster[3].wait_kernel('about to withdraw', since, timeout=30)
-    filesystem.verify(1)
+    filesystem.verify_synced_writes(1)
     filesystem.write_on_all([1, 2])
     filesystem.unmount(1, 2)
     filesystem.fsck()

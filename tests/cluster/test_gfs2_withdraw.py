@@ -39,7 +39,7 @@ def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
     cluster[3].wait_kernel('lab:bad.*[Ff]ile system withdrawn', since)
     bad.start_successor(1, 'bad3').result()
     bad.write_on_all([1, 2])
-    bad.verify(2)
+    bad.verify_synced_writes(2)
     good.wait_writes('good3')
     good.write_on_all()
     listeners = cluster[3].vcsctl('listener list')[1]
@@ -70,8 +70,8 @@ def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
     for successor in (bad.start_successor(1, 'bad2'), good.start_successor(1, 'good2'),
                       good.start_successor(1, 'good3')):
         successor.result(120)
-    bad.verify(1)
-    good.verify(1)
+    bad.verify_synced_writes(1)
+    good.verify_synced_writes(1)
     assert not lab.events.find('^off', source='power')
     assert cluster[1].members() == cluster.nodeids
     good.unmount(1)
@@ -107,7 +107,7 @@ def test_node_reboots_if_its_withdrawal_hangs(lab):
 
     successor.result()
     filesystem.write_on_all([1, 2])
-    filesystem.verify(2)
+    filesystem.verify_synced_writes(2)
     filesystem.finish(1, 2)
 
 
@@ -134,7 +134,7 @@ def test_withdrawal_while_another_node_replays_a_journal(lab):
     for nodeid in other, 3:
         filesystem.start_successor(replayer, f'own{nodeid}').result()
     filesystem.wait_writes(f'own{replayer}')
-    filesystem.verify(replayer)
+    filesystem.verify_synced_writes(replayer)
     filesystem.stop_writers(replayer)
     filesystem.unmount(replayer)
     cluster.leave(1, 2)
@@ -160,7 +160,7 @@ def test_withdrawal_while_another_node_mounts(lab):
     filesystem.start_successor(3, 'own2').result()
     filesystem.wait_writes('own1')
     filesystem.write_on_all([1, 3])
-    filesystem.verify(3)
+    filesystem.verify_synced_writes(3)
     assert not lab.events.find('^off', source='power')
     filesystem.stop_writers(1)
     filesystem.unmount(1, 3)

@@ -44,7 +44,7 @@ class Round:
         return (f'seed {self.seed}: {self.fault.__name__}, victim {self.victim}, '
                 f'other node {self.other}{", /run is full" if self.full_run else ""}')
 
-    def run(self):
+    def play(self):
         for nodeid in self.cluster.nodeids:
             self.filesystem.start_writer(nodeid, self.own_file(nodeid), pause_ms=200)
         for nodeid in self.cluster.nodeids:
@@ -55,7 +55,7 @@ class Round:
         self.filesystem.write_on_all()
         if self.full_run:
             self.lab.run_on_all(EMPTY_RUN)
-        self.filesystem.verify(self.rng.choice(self.cluster.nodeids), self.since)
+        self.filesystem.verify_synced_writes(self.rng.choice(self.cluster.nodeids), self.since)
         self.filesystem.stop_writers()
         assert self.fenced_nodes() <= self.expected_fences, 'a healthy node was fenced'
 
@@ -70,7 +70,7 @@ class Round:
         self.lab.sleep(self.rng.uniform(0, limit))
 
     def recover_victim(self):
-        """Another node continues the victim's file, and the victim comes back."""
+        """Continue the victim's file on another node, wait for the fence, and rejoin the victim."""
         self.expected_fences.add(self.victim)
         successor = self.filesystem.start_successor(self.third, self.own_file(self.victim))
         self.cluster.wait_fenced(self.victim, self.since)
@@ -79,7 +79,7 @@ class Round:
         self.filesystem.rejoin(self.victim)
 
     def block_connection(self):
-        """Block one DLM connection in one direction or in both; heartbeats pass."""
+        """Block one DLM connection in one direction or in both. Heartbeats still pass."""
         directions = (self.victim, self.other), (self.other, self.victim)
         self.lab.network.block_port(gfs2.DLM_PORT, *directions[:self.rng.randint(1, 2)])
 
@@ -136,7 +136,7 @@ class Round:
         self.lab.network.heal()
 
     def blocked_connection(self):
-        """Either end is fenced, unless the DLM does not need the connection."""
+        """Block a DLM connection until either end is fenced, or both turn out not to need it."""
         self.block_connection()
         names = {nodeid: f'{self.seed}.shared{nodeid}' for nodeid in (self.victim, self.other)}
         for nodeid, name in names.items():
@@ -185,8 +185,8 @@ def run_rounds(lab, seed, choices):
     for number, faults in enumerate(choices):
         this_round = Round(filesystem, seed + number, faults)
         print(lab.events.add(0, 'lab', f'round {number + 1} of {len(choices)}, {this_round}'))
-        this_round.run()
-    filesystem.verify(1)
+        this_round.play()
+    filesystem.verify_synced_writes(1)
     filesystem.finish(fsck=True)
 
 

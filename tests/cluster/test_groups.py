@@ -49,7 +49,7 @@ def restart_while_running(lab, members):
 
 
 def restart_while_stopping(lab, members):
-    """A recovery that waits for a killed client continues with the restarted client."""
+    """Restart a client while a recovery waits for it, and verify that the recovery continues."""
     members[2].command('hand')
     since = lab.cursor()
     members[1].command('withdraw')
@@ -223,7 +223,7 @@ def test_late_client_gets_no_message_of_an_aborted_recovery(lab):
 
 
 def begin_recovery(cluster, manual):
-    """Node 2 leaves a new group; the manual member does not acknowledge the stop."""
+    """Form a group, and make node 2 leave it. The manual member does not acknowledge the stop."""
     members = form_group(cluster, [manual])
     since = cluster.lab.cursor()
     members[2].command('leave')
@@ -310,7 +310,7 @@ def address_holders(lab):
 
 
 def start_in_order(lab, nodeids, command, source):
-    """Start a service on one node after the other; the first one is active."""
+    """Start a service on one node after the other, so that the first node is active."""
     jobs = {}
     for nodeid in nodeids:
         since = lab.cursor()

@@ -23,7 +23,7 @@ def run_cases(lab, tally, *cases):
     for case in cases:
         lab.note(case.__name__)
         case(lab, hosts)
-        hosts.verify()
+        hosts.verify_guest_writes()
         tally.cases({f'guests: {case.__name__}': 'passed'})
 
 
@@ -41,7 +41,7 @@ def force_guest_file_rewrite(hosts, nodeid, name):
 
 
 def wait_failover(hosts, name, failed):
-    """Wait until another host runs the guest or has refused it; return the guest's message."""
+    """Wait until another host runs the guest or has refused it. Return the guest's message."""
     def settled_entry():
         entry = hosts.guests(1)[name]
         return (entry['host'] != failed and (entry['has_error'] or entry['state'] == 'running') and
@@ -66,7 +66,7 @@ def set_cache_none(hosts, nodeid, name):
 
 
 def guest_restarts_on_its_preferred_host(lab, hosts):
-    """The guest migrates first, which changes how QEMU writes to its disk."""
+    """Migrate the guest, which changes how QEMU writes to its disk, and then kill its host."""
     hosts.add(1, 'web', options='--prefer 2')
     hosts.migrate('web', 1, 3)
     hosts.wait_count('web', [3], count=4)
@@ -80,7 +80,10 @@ def guest_restarts_on_its_preferred_host(lab, hosts):
 
 
 def guest_destroyed_after_a_failover_stays_stopped(lab, hosts):
-    """libvirt reports a failed start if QEMU is destroyed while it is still starting."""
+    """Destroy the guest as soon as it runs on its new host.
+
+    libvirt reports a failed start if QEMU is destroyed while it is still starting.
+    """
     hosts.add(3, 'brief', options='--prefer 1')
     hosts.wait_state('brief', 'running')
     lab.hosts[3].kill()
@@ -95,7 +98,7 @@ def guest_destroyed_after_a_failover_stays_stopped(lab, hosts):
 
 
 def guest_destroyed_while_starting_stays_stopped(lab, hosts):
-    """QEMU runs in short steps, so that the destroy arrives while libvirt is configuring it."""
+    """Run QEMU in short steps, so that the destroy arrives while libvirt is configuring it."""
     hosts.add(1, 'early')
     hosts.wait_state('early', 'running')
     hosts.run(1, 'killall libvirtd; while pidof libvirtd >/dev/null; do usleep 10000; done')
@@ -128,7 +131,10 @@ def guest_destroyed_while_starting_stays_stopped(lab, hosts):
 
 
 def hosts_are_named(lab, hosts):
-    """Only node 1 has the node names, so wait_state() would find that the hosts disagree."""
+    """Verify that the guest commands accept and show node names.
+
+    Only node 1 has the node names, so wait_state() would find that the hosts disagree.
+    """
     lab.hosts[1].put(configuration.CONF, ''.join(
         f'[node {n}]\nname = node{n}\naddress = 10.77.0.{n}\n' for n in (1, 2, 3)), 0o600)
     hosts.add(1, 'named', options='--prefer node2')
@@ -144,11 +150,10 @@ def hosts_are_named(lab, hosts):
 
 
 def failover_keeps_a_snapshot_overlay(lab, hosts):
-    """The guest gets a snapshot overlay, such as backup programs create.
+    """Give the guest a snapshot overlay, as backup programs do, and then kill its host.
 
-    If the overlay were lost, the guest's counter would go back.
-
-    The definition from before the snapshot is applied again, and another disk is hot-plugged.
+    Before the failure, apply the definition from before the snapshot again, and hot-plug another
+    disk. If the overlay were lost, the guest's counter would go back.
     """
     hosts.add(3, 'backup')
     hosts.run(3, '''set -e
@@ -167,7 +172,7 @@ def failover_keeps_a_snapshot_overlay(lab, hosts):
 
 
 def unrecorded_snapshot_blocks_the_restart(lab, hosts):
-    """The host fails before vcs-guestd has seen the snapshot, which is in another directory."""
+    """Take a snapshot in another directory, and kill the host before vcs-guestd has seen it."""
     hosts.add(3, 'late')
     hosts.filesystems.expect_failure(3)
     hosts.stop_guestd(3, signal='INT')
@@ -191,7 +196,10 @@ def unrecorded_snapshot_blocks_the_restart(lab, hosts):
 
 
 def unrecorded_switch_to_local_images_blocks_the_restart(lab, hosts):
-    """GFS2 has no trace of the new images. Only the locks of the failed host reveal them."""
+    """Switch guests to local images while vcs-guestd is down, and then kill their host.
+
+    GFS2 has no trace of the new images. Only the locks of the failed host reveal them.
+    """
     for name in 'snap', 'pivot', 'same':
         hosts.add(3, name)
         hosts.wait_state(name, 'running')
@@ -211,9 +219,10 @@ def unrecorded_switch_to_local_images_blocks_the_restart(lab, hosts):
 
 
 def paused_guest_fails_over(lab, hosts):
-    """After the migration, QEMU does not lock the image until the guest resumes.
+    """Migrate a guest and leave it paused, and then kill its new host.
 
-    Another guest resumes on a local overlay, while vcs-guestd is too slow to notice.
+    QEMU does not lock that guest's image until the guest resumes. Another guest resumes on a local
+    overlay, while vcs-guestd is too slow to notice.
     """
     hosts.add(3, 'resumed')
     hosts.run(3, 'virsh suspend resumed')
@@ -234,7 +243,7 @@ def paused_guest_fails_over(lab, hosts):
 
 
 def unfinished_block_job_blocks_the_restart(lab, hosts):
-    """During a block copy, QEMU may switch the guest to the new image at any time."""
+    """Kill the host during a block copy, when QEMU may switch to the new image at any time."""
     hosts.add(3, 'copied')
     hosts.run(3, f'virsh blockcopy copied hda {SHARED}/first --transient-job --pivot')
     hosts.wait_output(1, f'grep -c mirror {SHARED}/vcs-guests/copied.xml', '0')
@@ -248,7 +257,7 @@ def unfinished_block_job_blocks_the_restart(lab, hosts):
 
 
 def restart_uses_the_disks_of_the_running_guest(lab, hosts):
-    """The stored definition is older than the snapshot."""
+    """Take a snapshot while vcs-guestd is down, so that the stored definition is outdated."""
     hosts.add(1, 'unseen')
     hosts.stop_guestd(*lab.nodeids, signal='INT')
     hosts.run(1, 'virsh snapshot-create-as unseen --disk-only --no-metadata')
@@ -399,10 +408,10 @@ def run_drain_with_answers(hosts, nodeid, *answers):
 
 
 def drain_asks_before_it_shuts_a_guest_down(lab, hosts):
-    """Two guests cannot migrate, and the drain notices that at different stages.
+    """Drain a host with two guests that cannot migrate.
 
-    Its dry run finds the snapshot of "snap". Only the real migration of "mobile" finds that the
-    targets lack /run/host.
+    The drain's dry run finds the snapshot of "snap". Only the real migration of "mobile" finds that
+    the targets lack /run/host.
     """
     for name in 'mobile', 'snap':
         hosts.add(1, name)
@@ -482,7 +491,10 @@ def assert_opened_with_o_direct(hosts, nodeid, name):
 
 
 def direct_io_guest_migrates_and_fails_over(lab, hosts):
-    """The guest's host reboots with the stock DLM, and tries to mount before the guest restarts."""
+    """Migrate a guest that uses direct I/O, and then kill its host.
+
+    That host reboots with the stock DLM, and tries to mount before the guest restarts.
+    """
     hosts.define(1, 'fast')
     set_cache_none(hosts, 1, 'fast')
     hosts.run(1, 'vcsctl guest add fast')
@@ -578,7 +590,7 @@ def unsafe_hot_plug_pauses_the_guest(lab, hosts):
 
 
 def safe_hot_plug_takes_the_claim(lab, hosts):
-    """A shareable disk, which uses direct I/O by default, is attached while vcs-guestd is down."""
+    """Attach a shareable disk, which uses direct I/O by default, while vcs-guestd is down."""
     hosts.run(1, 'virsh destroy plug')
     hosts.wait_output(3, 'vcsctl status', 'direct I/O   safe\n')
     hosts.run(1, 'virsh start plug')
@@ -655,7 +667,7 @@ def check_storage_failure(lab, hosts, fault):
     assert ('FAIL  guests    node 3 cannot host guests' in
             lab.hosts[1].try_run('vcsctl check lab')[1] or lab.hosts[3].state != 'up')
     assert hosts.wait_count('web', count=8).run == 2
-    hosts.verify()
+    hosts.verify_guest_writes()
 
 
 @pytest.mark.release
@@ -777,4 +789,4 @@ def test_soak(lab, batch):
     kinds = lab.rng.sample(Faults.KINDS, len(Faults.KINDS))
     for kind in kinds + lab.rng.choices(kinds, k=10 - len(kinds)):
         faults.inject(kind)
-    faults.hosts.verify()
+    faults.hosts.verify_guest_writes()

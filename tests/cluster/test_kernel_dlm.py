@@ -132,7 +132,7 @@ def test_filesystem_is_never_shared_with_vcs_dlmd(lab):
 
     mounts = {nodeid: filesystem.start_mount(nodeid) for nodeid in (1, 3)}
     winner, = (nodeid for nodeid, mount in mounts.items() if not mount.wait())
-    filesystem.verify(winner)
+    filesystem.verify_synced_writes(winner)
     filesystem.unmount(winner)
     cluster.leave()
 
@@ -227,7 +227,7 @@ def test_journal_of_a_withdrawn_member_is_recovered(lab):
     # GFS2 also requests a replay by itself, but that request does not block the locks of the
     # withdrawn node.
     filesystem.cluster[1].wait_kernel(r'recover generation \d+ jid 1', since)
-    assert filesystem.verify(1) == 1
+    assert filesystem.verify_synced_writes(1) == 1
     filesystem.unmount(1)
 
 
@@ -252,7 +252,7 @@ def test_journal_is_replayed_only_after_a_power_fence(lab):
     lab.power.set_mode('normal')
     configure_fencing()
     cluster[1].wait_kernel('jid=1: Journal replayed', since)
-    assert filesystem.verify(1) == 1
+    assert filesystem.verify_synced_writes(1) == 1
     filesystem.unmount(1)
 
 
@@ -274,7 +274,7 @@ def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
     cluster[2].wait_kernel('dlm_recover_members 3 nodes', since)
     lab.hosts[1].kill()
     mount.result(120)
-    assert filesystem.verify(2) == 1
+    assert filesystem.verify_synced_writes(2) == 1
     filesystem.finish(2, 3)
 
 
@@ -309,7 +309,7 @@ def test_spectator_in_the_first_slot_resumes_after_a_failure(lab):
     lab.hosts[3].kill()
     cluster[1].wait_kernel(r'recover generation \d+ jid 2', since)
     lab.disk.release(2)
-    assert filesystem.verify(1) == 1
+    assert filesystem.verify_synced_writes(1) == 1
     filesystem.finish(1, 2)
 
 
@@ -325,7 +325,7 @@ def test_mounting_node_replays_before_it_uses_a_lock(lab):
     lab.hosts[1].kill()
     mount.result()
     assert cluster[3].find_kernel('jid=0: Journal replayed', since)
-    assert filesystem.verify(3) == 1
+    assert filesystem.verify_synced_writes(3) == 1
     filesystem.unmount(3)
     filesystem.fsck(3)
 
@@ -345,7 +345,7 @@ def test_mounting_spectator_lets_a_writer_mount_and_replay(lab):
 
     filesystem.mount(2)
     spectator.result()
-    assert filesystem.verify(3) == 1
+    assert filesystem.verify_synced_writes(3) == 1
     filesystem.finish(2, 3)
 
 
@@ -361,7 +361,7 @@ def test_node_unmounts_after_replaying_a_journal_that_it_added(lab):
     filesystem.mount(2)
     filesystem.leave_entry_in_journal(2)
     kill_and_wait_fenced(cluster, 2)
-    assert filesystem.verify(1) == 1
+    assert filesystem.verify_synced_writes(1) == 1
     filesystem.finish(1)
 
 
@@ -385,7 +385,7 @@ def test_unmounting_node_does_not_take_an_added_journal_for_a_missing_one(lab):
     assert not cluster[1].find_kernel('recover jid 1 result success', since)
 
     filesystem.mount(3)
-    assert filesystem.verify(3) == 1
+    assert filesystem.verify_synced_writes(3) == 1
     filesystem.unmount(3)
 
 
@@ -439,7 +439,7 @@ def test_recovery_does_not_wait_for_a_journal_that_is_being_added(lab):
     lab.power.set_mode('normal')
 
     rename.result()
-    assert filesystem.verify(1) == 1
+    assert filesystem.verify_synced_writes(1) == 1
     first.run('umount /mnt/meta')
     filesystem.finish(1)
 
@@ -525,7 +525,7 @@ def test_posix_locks_are_the_same_everywhere_after_an_aborted_recovery(lab):
 
 
 def start_waiter(host):
-    """Return a job that holds the second byte of FILE, and waits for the first."""
+    """Start a job that locks the second byte of FILE and waits for the first. Return the job."""
     waiter = host.spawn(f'exec holder posix {FILE}', 'holder')
     host.lab.poll(lambda: 'READ' in host.read('/proc/locks'), what='the lock on the second byte')
     host.lab.sleep(0.5)
@@ -578,7 +578,8 @@ def test_ping_pong(lab):
     mounts.join()
     mounts.mount()
     for read_write in False, True:
-        print(f'read_write={read_write}: {ping_pong.run(cluster, read_write):.0f} locks/s')
+        print(f'read_write={read_write}: '
+              f'{ping_pong.measure_lock_rate(cluster, read_write):.0f} locks/s')
     mounts.unmount()
 
 
@@ -614,7 +615,7 @@ def fail_random_nodes(mounts):
     survivors = [nodeid for nodeid in cluster.nodeids if nodeid not in (busy, *victims)]
     mounts.wait_lines(survivors)
     # Verify before another mount could replay a journal that was missed.
-    mounts.verify(rng.choice(survivors))
+    mounts.verify_synced_writes(rng.choice(survivors))
     if action == 'unmount':
         mounts.mount(busy)
     return victims

@@ -121,7 +121,7 @@ def prepare_truncation(host, names):
 
 
 def fail_master_of_queued_conversions(lab, names):
-    """Node 4 fails while nodes 1 and 2 wait for node 3. Returns the jobs of nodes 1 and 2.
+    """Kill node 4 while nodes 1 and 2 wait for node 3. Returns the jobs of nodes 1 and 2.
 
     If node 1 becomes the new master of a lock, its own conversion leads the rebuilt queue.
     """
@@ -242,7 +242,7 @@ def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
     lab.hosts[1].kill()
 
     mount.result(120)
-    assert filesystem.verify(2) == 1
+    assert filesystem.verify_synced_writes(2) == 1
 
 
 @with_dlm_controld
@@ -293,7 +293,10 @@ def test_failed_start_of_a_lockspace_is_reported(lab):
 
 
 def switch_dlm(filesystem, nodeid, module):
-    """Follow the manual, with the lab's equivalents of systemctl and mount."""
+    """Switch a node to another DLM module, and return that module's version.
+
+    This follows the manual, with the lab's equivalents of systemctl and mount.
+    """
     (_, _, unload, _, _), *_ = guide('admin/patched-dlm.rst', 'Switching a node')
     node, = filesystem.cluster.select([nodeid])
     node.host.put(patched.installed_path(node.host.kernel, 'dlm'), module)
@@ -330,7 +333,7 @@ def test_nodes_switch_their_dlm_one_at_a_time(lab):
 
     assert not lab.events.find('member-(failed|left)', source='kernel', since=since)
     filesystem.stop_writers()
-    assert filesystem.verify(1)
+    assert filesystem.verify_synced_writes(1)
     filesystem.finish(fsck=True)
 
 
@@ -353,7 +356,7 @@ def test_survivor_resumes_soon_after_another_has_replayed_the_journal(lab):
     replayed = lab.wait_for('Journal replayed', None, 'kernel', since)
     resumed = lab.wait_for(r'recover generation \d+ done', busy.nodeid, 'kernel', since)
     assert resumed.time - replayed.time < 0.1
-    assert filesystem.verify(busy.nodeid) == 1
+    assert filesystem.verify_synced_writes(busy.nodeid) == 1
 
 
 def outdate_copy_of_control_lock(cluster, journals=4, mkfs_options=''):
@@ -416,7 +419,7 @@ def test_gfs2_remembers_a_journal_although_the_master_of_the_control_lock_fails(
     start_dlm_controld(cluster)
     filesystem = outdate_copy_of_control_lock(cluster)
     evict_master_of_control_lock(cluster, COROSYNC_PORT)
-    assert filesystem.verify(1) == 1
+    assert filesystem.verify_synced_writes(1) == 1
 
 
 @with_vcs_dlmd
@@ -428,7 +431,7 @@ def test_journal_is_replayed_although_the_master_of_the_control_lock_fails(lab):
     gfs2.start_dlmd(cluster)
     filesystem = outdate_copy_of_control_lock(cluster)
     evict_master_of_control_lock(cluster, CMAN_PORT)
-    assert filesystem.verify(1) == 1
+    assert filesystem.verify_synced_writes(1) == 1
     filesystem.finish(1, 3)
 
 
@@ -445,14 +448,17 @@ def test_journal_is_replayed_although_the_master_of_the_control_lock_unmounts(la
     unmount = filesystem.start_unmount(2)
     lab.sleep(1)
     resume()
-    assert filesystem.verify(1) == 1
+    assert filesystem.verify_synced_writes(1) == 1
     lab.network.heal()
     unmount.result(200)
     filesystem.finish(1, 3)
 
 
 def fail_master_without_replay_on(lab, *nodeids, **layout):
-    """The daemons of these nodes cannot open the disk, and node 3 keeps quorum on its own."""
+    """Evict the master of the control lock while the daemons of these nodes cannot open the disk.
+
+    Node 3 has enough votes to keep quorum on its own. Returns the filesystem.
+    """
     cluster = Cluster(lab, votes={3: 4}, agent_timeout=2,
                       options=f'callback_timeout={CALLBACK_TIMEOUT}')
     cluster.form()
@@ -470,7 +476,7 @@ def fail_master_without_replay_on(lab, *nodeids, **layout):
 @pytest.mark.lab(hosts=4, portable=False)
 def test_one_daemon_suffices_to_replay_a_forgotten_journal(lab):
     filesystem = fail_master_without_replay_on(lab, 3)
-    assert filesystem.verify(1) == 1
+    assert filesystem.verify_synced_writes(1) == 1
     filesystem.write_on_all([3])
 
 
@@ -482,7 +488,7 @@ def test_daemon_retries_the_replay_of_a_forgotten_journal_with_small_blocks(lab)
     since = lab.cursor()
     filesystem.restore_device(3)
     lab.wait_for(r'replayed 1 journals of failed nodes \([1-9]', 3, 'dlmd', since)
-    assert filesystem.verify(1) == 1
+    assert filesystem.verify_synced_writes(1) == 1
     filesystem.write_on_all([3])
     filesystem.unmount(1, 3)
 
@@ -500,7 +506,7 @@ def test_recovery_waits_if_no_daemon_can_replay_a_forgotten_journal(lab):
     # the journal as the sole survivor.
     lab.hosts[1].expect_exit()
     lab.hosts[3].run('vcsctl fence node 1 --yes')
-    assert filesystem.verify(3) == 1
+    assert filesystem.verify_synced_writes(3) == 1
     gfs2.wait_reported(filesystem.cluster[3], 'status', 'waiting for +nothing')
     filesystem.write_on_all([3])
 
@@ -527,7 +533,7 @@ def test_unmount_waits_for_a_journal_recovery_that_began_later(lab):
     unmount.result()
 
     filesystem.mount(1)
-    assert filesystem.verify(1) == 1
+    assert filesystem.verify_synced_writes(1) == 1
     filesystem.unmount(1)
 
 
@@ -537,12 +543,15 @@ def test_withdrawal_does_not_use_the_freed_lock_of_its_journal(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 2)
     filesystem.leave_entry_in_journal(2)
     lab.hosts[2].run('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw', 120)
-    assert filesystem.verify(1) == 1
+    assert filesystem.verify_synced_writes(1) == 1
     filesystem.unmount(1)
 
 
 def connect_two_initiators(lab, holder_key):
-    """The two paths of host 1 act as two initiators. Returns the SAN."""
+    """Register a key on each of the two paths of host 1, so that they act as two initiators.
+
+    Returns the SAN.
+    """
     storage, host = san.San(lab), lab.hosts[1]
     storage.connect()
     for key, path in PATH_OF_KEY.items():
@@ -562,7 +571,7 @@ def write_command(key):
 
 
 def start_held_write(storage, key):
-    """Return the job of a write that the target's disk does not complete yet."""
+    """Start a write that the target's disk does not complete yet, and return its job."""
     lab, target = storage.lab, storage.target.nodeid
     lab.disk.hold(target)
     job = lab.hosts[1].start(write_command(key))
@@ -577,7 +586,7 @@ def start_preemption(storage, device='/dev/sda'):
 
 
 def check_preemption_waits_for_write(storage, device='/dev/sda'):
-    """The preemption must not complete while the target holds a write of the victim."""
+    """Verify that a preemption does not complete while the target holds a write of the victim."""
     preemption = start_preemption(storage, device)
     storage.lab.sleep(2)
     overtaken = not preemption.running
@@ -684,16 +693,16 @@ def test_lio_passes_the_reservation_on_when_its_holder_is_unmapped(lab):
     storage, host = san.San(lab), lab.hosts[1]
     storage.connect()
 
-    def register(key, path):
+    def register_key(key, path):
         host.run(f'exec sg_persist --out --register --param-sark={key} {path}')
 
     # /dev/sdb and /dev/sdd are the second disk's paths. /dev/sdb goes through PATHS[0].
-    register(VICTIM_KEY, '/dev/sdb')
+    register_key(VICTIM_KEY, '/dev/sdb')
     host.run(f'exec sg_persist --out --reserve --param-rk={VICTIM_KEY} --prout-type=7 /dev/sdb')
     storage.log_out(1, san.PATHS[0])
     storage.log_in([1], san.PATHS[0])
-    register(VICTIM_KEY, '/dev/sdb')
-    register(FENCER_KEY, '/dev/sdd')
+    register_key(VICTIM_KEY, '/dev/sdb')
+    register_key(FENCER_KEY, '/dev/sdd')
     storage.set_mapped(san.PATHS[0], False)
     holder = storage.target.read(
         f'{san.CONFIGFS}/core/iblock_0/disk2/pr/res_pr_holder_tg_port')

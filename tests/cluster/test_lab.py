@@ -27,8 +27,8 @@ def write_block(host, block, text):
                       'conv=sync,notrunc,fsync')
 
 
-def fence(host, action, plug, seconds=60):
-    """Return (exit status, output) of the fence agent."""
+def run_fence_agent(host, action, plug, seconds=60):
+    """Run the fence agent, and return (exit status, output)."""
     return host.try_run(f'printf "action={action}\\nplug={plug}\\n" | timeout {seconds} fence_lab')
 
 
@@ -113,34 +113,34 @@ def test_disk_is_shared_and_logged(lab):
 def test_power_switch(lab):
     one, two = lab.hosts.values()
     lab.power.set_mode('failing', target=2)
-    status, output = fence(one, 'off', 2)
+    status, output = run_fence_agent(one, 'off', 2)
     assert status == 1 and 'broken' in output
     lab.power.set_mode('crash', target=2)
-    assert fence(one, 'off', 2)[0] == 128 + signal.SIGSEGV
+    assert run_fence_agent(one, 'off', 2)[0] == 128 + signal.SIGSEGV
     lab.power.set_mode('garbage', target=2)
-    assert fence(one, 'off', 2)[0] == 77
+    assert run_fence_agent(one, 'off', 2)[0] == 77
     lab.power.set_mode('hanging', target=2)
-    assert fence(one, 'off', 2, seconds=1)[0] in TIMED_OUT
-    assert fence(one, 'off', 9)[0] == 1
+    assert run_fence_agent(one, 'off', 2, seconds=1)[0] in TIMED_OUT
+    assert run_fence_agent(one, 'off', 9)[0] == 1
 
     def mark_seq():
         return last_seq(lab, lambda record: record.text == 'off 2 by 1')
 
     lab.power.set_mode('lying', target=2)
-    assert fence(one, 'off', 2)[0] == 0
+    assert run_fence_agent(one, 'off', 2)[0] == 0
     assert two.state == 'up'
     write_block(two, 0, 'ghost').result()
     assert last_seq(lab, lambda record: (record.type, record.guest) == (nbdlog.WRITE, 2)) > \
         mark_seq()
 
     lab.power.set_mode('normal')
-    assert fence(one, 'off', 2)[0] == 0
+    assert run_fence_agent(one, 'off', 2)[0] == 0
     assert two.state == 'off'
-    assert fence(one, 'status', 'node2')[0] == 2
+    assert run_fence_agent(one, 'status', 'node2')[0] == 2
     last = [record for record in lab.disk.records() if record.guest == 2][-1]
     marks = [record.seq for record in lab.disk.records() if record.text == 'off 2 by 1']
     assert last.type == nbdlog.CLOSE and last.seq < marks[1]
-    assert fence(one, 'on', 2)[0] == 0
+    assert run_fence_agent(one, 'on', 2)[0] == 0
     two.wait_up()
     assert can_ping(lab, 1, 2)
 
@@ -159,10 +159,10 @@ def test_held_write_reaches_the_disk_before_the_fence_completes(lab):
     lab.disk.hold(3)
     write_block(three, 5, 'late')
     lab.poll(lambda: lab.disk.held_writes(3), what='a write in flight')
-    assert fence(one, 'off', 3, seconds=2)[0] in TIMED_OUT
+    assert run_fence_agent(one, 'off', 3, seconds=2)[0] in TIMED_OUT
     lab.wait_for('off 3 requested', source='power')
     # An agent that checks the status first must not find the node off either.
-    assert fence(two, 'status', 3)[0] == 0
+    assert run_fence_agent(two, 'status', 3)[0] == 0
     lab.disk.release(3)
     lab.wait_for('off 3 replied ok', source='power')
     assert last_seq(lab, lambda record: record.data.startswith(b'late')) < \
@@ -170,7 +170,7 @@ def test_held_write_reaches_the_disk_before_the_fence_completes(lab):
 
     # The reply "ok" was for the fence agent that timed out, and must not reach the next agent.
     lab.power.set_mode('failing', target=3)
-    assert fence(one, 'off', 3)[0] == 1
+    assert run_fence_agent(one, 'off', 3)[0] == 1
 
 
 @pytest.mark.lab(hosts=2)
@@ -229,7 +229,7 @@ def test_warning_or_crash_of_a_kernel_fails_the_test(lab):
     host.allow('only a test')
     host.run('echo "BUG: only a test, again" >/dev/kmsg')
     lab.wait_for('a test, again', source='kernel')
-    lab.check()
+    lab.check_kernel_logs()
 
     host.allow('Kernel panic|sysrq')
     host.start('echo c >/proc/sysrq-trigger')

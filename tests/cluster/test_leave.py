@@ -64,7 +64,7 @@ def test_forced_leave_while_mounted_is_fenced(lab):
 
 
 def reboot(host):
-    """Reboot while the lab's real-time agent is busy: it must not delay the shutdown."""
+    """Reboot while the lab's real-time agent is busy. The agent must not delay the shutdown."""
     since, console_size = host.lab.cursor(), host.console.stat().st_size
     host.expect_exit()
     host.start('while usleep 1000; do echo "going down" >/dev/kmsg; done')

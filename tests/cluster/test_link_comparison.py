@@ -45,8 +45,8 @@ def wait_knet_links(lab):
     lab.sleep(KNET_SETTLE_SECONDS)
 
 
-def measure(filesystem, fault, stack):
-    """Print the longest stall of a writer; return whether the cluster has survived."""
+def measure_link_fault(filesystem, fault, stack):
+    """Inject a link fault and print the longest stall. Return whether the cluster survived."""
     lab = filesystem.lab
     if stack != 'cman':
         wait_knet_links(lab)
@@ -64,7 +64,7 @@ def test_vcs(lab, fault):
     cluster = Cluster(lab, node_class=ActiveLinksNode if lab.provider is UserbridgeNode else None)
     cluster.form()
     gfs2.start_dlmd(cluster)
-    assert measure(mount_and_write(cluster), fault, lab.provider.PROVIDER)
+    assert measure_link_fault(mount_and_write(cluster), fault, lab.provider.PROVIDER)
 
 
 @pytest.mark.lab(providers=[], software=CorosyncNode.SOFTWARE)
@@ -79,4 +79,4 @@ def test_dlm_controld_with_sctp(lab, fault):
     # Each of the DLM's associations must have both links as paths.
     associations = lab.hosts[1].read('/proc/net/sctp/assocs')
     assert all(address in associations for address in lab.hosts[2].addresses), associations
-    measure(filesystem, fault, 'dlm_controld')
+    measure_link_fault(filesystem, fault, 'dlm_controld')

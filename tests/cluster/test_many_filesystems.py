@@ -45,7 +45,7 @@ def test_survivors_share_the_replay(lab):
     assert (sorted((int(event.match[1]), event.nodeid) for event in searches) ==
             [(1, 2), (2, 2), (3, 2), (4, 1), (5, 2)])
     assert lab.now() - failure < 1.5, 'a survivor waited for GFS2 to retry a busy journal'
-    mounts.verify(1)
+    mounts.verify_synced_writes(1)
 
 
 def dlmd_wakeups_per_second(node):
@@ -88,7 +88,7 @@ def test_waiting_filesystems_do_not_keep_the_daemon_busy(lab):
     for nodeid in 1, 2:
         lab.disk.release(nodeid)
     mounts.start_writers(1, 2, lines=1)
-    mounts.verify(1)
+    mounts.verify_synced_writes(1)
 
 
 @pytest.mark.release
@@ -103,7 +103,7 @@ def test_fifty_filesystems_are_all_recovered(lab):
     mounts.start_writers(3, lines=1)
     lab.hosts[3].kill()
     mounts.start_writers(1, 2, lines=1)
-    mounts.verify(1)
+    mounts.verify_synced_writes(1)
     mounts.unmount(1, 2)
     cluster.leave(1, 2)
 
@@ -128,7 +128,7 @@ def kill_random_nodes(lab, failures):
         survivors = [host.nodeid for host in lab.running_hosts()]
         mounts.wait_lines(survivors)
         failures -= len(victims)
-    mounts.verify(lab.rng.choice(survivors))
+    mounts.verify_synced_writes(lab.rng.choice(survivors))
 
 
 @FIVE_NODES
@@ -205,7 +205,7 @@ def test_soak_with_faults_during_recovery(lab, batch):
         survivors = [host.nodeid for host in lab.running_hosts()]
         mounts.wait_lines(survivors)
         # Verify before the victims mount again, which would replay a forgotten journal.
-        mounts.verify(lab.rng.choice(survivors))
+        mounts.verify_synced_writes(lab.rng.choice(survivors))
         for victim in victims:
             lab.hosts[victim].patched = ('dlm',) if lab.rng.random() < 0.75 else ()
     mounts.unmount(*survivors)

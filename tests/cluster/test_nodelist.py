@@ -60,7 +60,7 @@ class Nodes(Namespaces):
                                f'/tmp/{nodeid}/alpha.conf {arguments}', source or command)
 
     def command(self, nodeid, command, arguments='', error=None):
-        """Return the output of a vcsctl command that must succeed, or fail with this error."""
+        """Run vcsctl and return its output. It must succeed, or fail with error if given."""
         job = self.spawn(nodeid, command, arguments)
         assert bool(job.wait()) == bool(error) and (error or '') in job.text(), job.text()
         return job.text()
@@ -122,7 +122,7 @@ def add_fourth_node(nodes):
 
 
 def catch_up_after_absence(nodes):
-    """Node 3 misses three changes, and then reaches only a node that it does not know."""
+    """Make three changes while node 3 is down, then let it reach only a node unknown to it."""
     nodes.stop(3)
     nodes.add_plug(2, 5)
     assert 'three is offline' in nodes.command(2, 'node add', 'five=10.78.0.5')
@@ -174,7 +174,7 @@ def change_plug_and_address(nodes):
 
 
 def return_from_backup(nodes):
-    """Node 3 is restored from a backup that lacks the new plug of node 2.
+    """Restore node 3 from a backup that lacks the new plug of node 2.
 
     The current nodelist no longer includes that change, so fence.conf must be copied by hand.
     """
@@ -243,7 +243,7 @@ def keep_new_key_from_removed_nodes(nodes):
 
 
 def restart_from_stored_nodelist(nodes):
-    """The stored nodelist overrides an edited configuration file."""
+    """Restart the cluster, and verify that the stored nodelist overrides an edited alpha.conf."""
     nodes.stop(1, 2, 3)
     nodes.run("sed -i 's/10.78.0.3/10.78.0.99/' /tmp/1/alpha.conf")
     nodes.run('printf x | dd of=/tmp/2/alpha.nodelist bs=1 seek=30 conv=notrunc')
@@ -274,7 +274,7 @@ def remove_majority(nodes):
 
 
 def grow_to_two_nodes(nodes, nodeid):
-    """Host 2 returns under a new node ID."""
+    """Add host 2 to the cluster again, under a new node ID."""
     nodes.add_plug(1, nodeid)
     assert 'votes=1' in nodes.command(1, 'node add', 'two=10.78.0.2')
     nodes.copy_files(1, 2)
@@ -285,7 +285,7 @@ def grow_to_two_nodes(nodes, nodeid):
 
 
 def remove_absent_one_of_two(nodes):
-    """The remaining node of a two-node cluster has quorum, but no majority."""
+    """Stop and remove one of two nodes. The remaining node has quorum, but no majority."""
     nodes.stop(2)
     nodes.command(1, 'node remove', 'two --yes', error='both nodes of alpha are needed')
     nodes.command(1, 'node remove', 'two --powered-off --yes', error='10.78.0.2 replies to ping')
@@ -294,7 +294,7 @@ def remove_absent_one_of_two(nodes):
 
 
 def force_stuck_removal(nodes):
-    """The node that is being removed cannot store the change, and then fails."""
+    """Force the removal of a node that could not store its own removal and then failed."""
     nodes.run('mount -o remount,ro /tmp/2')
     since = nodes.lab.cursor()
     removal = nodes.spawn(1, 'node remove', 'two --yes')
@@ -332,7 +332,7 @@ def test_cluster_grows_to_five_nodes_and_shrinks_to_one(lab):
 
 
 def replay_removal_notices(nodes):
-    """Node 2 must keep replying, however many removal notices an attacker replays."""
+    """Replay many removal notices, as an attacker might, and verify that node 2 keeps replying."""
     lab, since = nodes.lab, nodes.lab.cursor()
     recorder = nodes.host.spawn('exec recorder record v2 5440 /tmp/notice', 'notices')
     lab.wait_for('from 10.78.0.11$', 1, 'notices', since, count=2)
@@ -448,7 +448,7 @@ def test_gfs2_stays_mounted_while_nodes_are_added_and_removed(lab):
     lab.poll(lambda: first.try_run(removal)[0] == 0,
              what='the removal')
     filesystem.write_on_all([1])
-    filesystem.verify(1)
+    filesystem.verify_synced_writes(1)
     filesystem.stop_writers(1)
     filesystem.unmount(1)
     cluster.leave(1)

@@ -41,7 +41,7 @@ def test_node_that_fails_during_a_short_outage_is_recovered_promptly(lab):
     # corosync needs several seconds to form its ring again.
     assert stall < {'cman': 6, 'userbridge': 15}[lab.provider.PROVIDER]
     assert not lab.events.find('off [12]', source='power', since=since)
-    filesystem.verify(1)
+    filesystem.verify_synced_writes(1)
     filesystem.finish(1, 2)
 
 
@@ -105,7 +105,7 @@ def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
             host.spawn(f'exec ip netns exec n{nodeid} vcsctl cluster up lab --foreground',
                        f'unit {nodeid}')
 
-    def leave(*nodeids):
+    def leave_cluster(*nodeids):
         for nodeid in nodeids:
             nodes.vcsctl(nodeid, 'cluster leave lab')
 
@@ -128,16 +128,16 @@ def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
     lab.poll(lambda: host.try_run(f'test -s {marker}')[0] == 0, 60, marker)
     # The new marker does not affect the join options until the next boot.
     assert 'joined' not in nodes.vcsctl(1, 'cluster up lab')[1]
-    leave(1, 2, 3)
+    leave_cluster(1, 2, 3)
 
     # Another boot ID in the marker simulates a reboot of all nodes.
     host.run(f'sed -i "1s/.*/earlier/" {marker}')
     start(1, 2)
     nodes.wait_members('lab', [1, 2])
-    leave(1, 2)
+    leave_cluster(1, 2)
 
     # The marker does not apply to a nodelist that has gained a node.
     host.run(f'sed -i "/^3 /d" {marker}')
     start(1, 2)
     assert_waits_for_third()
-    leave(1, 2)
+    leave_cluster(1, 2)

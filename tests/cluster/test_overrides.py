@@ -36,7 +36,10 @@ def kill_unfenceable_node(lab, nodeid):
 
 
 def cut_off_unfenceable_node(lab):
-    """Node 3 keeps running, and node 1 cannot even query its power state."""
+    """Partition node 3 from the others, and make its fence fail.
+
+    Node 3 keeps running, and node 1 cannot even query its power state.
+    """
     fail_fence(lab, 3, lambda: lab.network.partition([1, 2], [3]))
     configuration.make_fence_device_unreachable(lab.hosts[1])
 
@@ -58,7 +61,10 @@ def has_disk_open(host):
 
 
 def start_isolated_node(lab):
-    """Nodes 2 and 3 have GFS2 mounted and keep their quorum; node 1 is not fenced."""
+    """Start three nodes, mount GFS2 on nodes 2 and 3, and partition node 1 from them.
+
+    Fencing is made to fail, so node 1 stays up.
+    """
     cluster = configuration.start_cluster(lab)
     gfs2.start_dlmd(cluster, 2, 3)
     filesystem = gfs2.Gfs2(cluster)
@@ -98,7 +104,7 @@ def test_isolated_node_cannot_remove_a_running_majority(lab):
     isolated.host.run(f'vcsctl {REMOVE_OTHERS}')
     gfs2.start_dlmd(cluster, 1)
     filesystem.mount(1)
-    assert filesystem.verify(1)
+    assert filesystem.verify_synced_writes(1)
     assert lab.hosts[2].state == lab.hosts[3].state == 'off'
 
 
@@ -142,7 +148,7 @@ def test_shortened_nodelist_forms_no_cluster_beside_idle_nodes(lab):
 
 
 def isolate_former_member(lab):
-    """Node 1 has mounted GFS2 and left. Nodes 2 and 3 have it mounted, idle and out of reach."""
+    """Mount GFS2 on three nodes, make node 1 leave, and partition it from the idle others."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.finish(1)
@@ -413,7 +419,7 @@ def test_dead_node_is_confirmed_while_its_peers_write(lab):
     assert confirm.running
     assert 'cannot check whether' not in confirm.result(120)
     filesystem.start_successor(2, 'own4').result()
-    filesystem.verify(3)
+    filesystem.verify_synced_writes(3)
 
 
 @pytest.mark.lab(software=[san.INITIATOR])

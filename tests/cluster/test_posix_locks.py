@@ -33,14 +33,14 @@ def wait_output(lab, job, text):
     lab.wait_until(lambda: text in job.text(), what=f'"{text}" from {job.command}')
 
 
-def acquire(node, kind):
+def start_holder(node, kind):
     holder = node.host.spawn(f'exec holder {kind} {FILE}', 'holder')
     wait_output(node.lab, holder, 'locked')
     return holder
 
 
-def enqueue(node, kind):
-    """Return the job of a holder that waits for the lock."""
+def start_waiter(node, kind):
+    """Start a holder that has to wait for the lock, and return its job."""
     waiter = node.host.spawn(f'exec holder {kind} {FILE}', 'holder')
     # flock() waiters are found in /proc/PID/syscall, which User-mode Linux lacks.
     named = kind == 'posix' or node.lab.mode == 'qemu'
@@ -55,9 +55,9 @@ def kill_jobs(*jobs):
 
 
 def check_posix_waiters(lab, cluster):
-    """A waiter keeps waiting if another thread calls close(); a killed waiter leaves no lock."""
-    holder = acquire(cluster[1], 'posix')
-    closer, killed = enqueue(cluster[2], 'posix'), enqueue(cluster[3], 'posix')
+    """Verify that a wait survives another thread's close(), and a killed waiter leaves no lock."""
+    holder = start_holder(cluster[1], 'posix')
+    closer, killed = start_waiter(cluster[2], 'posix'), start_waiter(cluster[3], 'posix')
     assert wait_listed(cluster[1], 'posix', nodeid=1, command='holder')['path'] == FILE
 
     closer.kill(signal.SIGUSR1)
@@ -65,35 +65,35 @@ def check_posix_waiters(lab, cluster):
     kill_jobs(killed, holder)
     wait_output(lab, closer, 'locked')
     kill_jobs(closer)
-    kill_jobs(acquire(cluster[3], 'posix'))
+    kill_jobs(start_holder(cluster[3], 'posix'))
 
 
 def check_killed_thread(lab, cluster):
-    """If only the waiting thread is killed, its process keeps its other lock."""
+    """Verify that a process keeps its other lock if only its waiting thread is killed."""
     def second_byte_is_free():
         return lab.hosts[3].try_run(f'exec holder second {FILE}')[0] == 0
 
-    holder = acquire(cluster[1], 'posix')
-    waiter = enqueue(cluster[2], 'posix')
+    holder = start_holder(cluster[1], 'posix')
+    waiter = start_waiter(cluster[2], 'posix')
     waiter.kill(signal.SIGUSR2)
     wait_output(lab, waiter, 'replaced')
     lab.poll(lambda: not find_lock(cluster[3], 'posix', nodeid=2), 30, 'the wait to end')
     kill_jobs(holder)
-    kill_jobs(acquire(cluster[3], 'posix'))
+    kill_jobs(start_holder(cluster[3], 'posix'))
     assert not second_byte_is_free()
     kill_jobs(waiter)
     lab.poll(second_byte_is_free, 30, 'the second byte to be unlocked')
 
 
 def check_flock(cluster):
-    holder = acquire(cluster[1], 'flock')
-    waiter = enqueue(cluster[2], 'flock')
+    holder = start_holder(cluster[1], 'flock')
+    waiter = start_waiter(cluster[2], 'flock')
     assert wait_listed(cluster[1], 'flock', nodeid=1, command='holder')['path'] == FILE
     kill_jobs(holder, waiter)
 
 
 def check_inode_lock(lab, filesystem):
-    """Node 1 cannot write back the file that node 2 wants to read."""
+    """Delay the writeback of a file that node 2 reads, and verify that the wait is listed."""
     filesystem.start_own_writers(1)
     lab.disk.hold(1)
     reader = lab.hosts[2].start(f'exec cat {gfs2.MOUNT_POINT}/own1')

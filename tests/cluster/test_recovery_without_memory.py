@@ -59,7 +59,7 @@ def assert_locks_recovered(filesystem, since):
 
 def assert_files_coherent(filesystem):
     hosts = filesystem.lab.hosts
-    assert filesystem.verify(1) == 1
+    assert filesystem.verify_synced_writes(1) == 1
     for writer, reader in (1, 2), (2, 1):
         hosts[writer].run(f'cd {MOUNT_POINT}; for file in a*; do echo by{writer} >$file; done')
         assert hosts[reader].run(f'cat {MOUNT_POINT}/a*').split() == [f'by{writer}'] * 40
@@ -129,7 +129,7 @@ def test_unpatched_node_waits_if_a_patched_one_had_no_memory_to_reply(lab, messa
 
     lab.hosts[1].expect_exit()
     lab.hosts[2].run('vcsctl fence node 1 --yes')
-    assert filesystem.verify(2) == 1
+    assert filesystem.verify_synced_writes(2) == 1
     filesystem.write_on_all([2])
     filesystem.finish(2)
 
@@ -173,7 +173,7 @@ def test_journal_of_a_node_that_joined_during_a_lack_of_memory_is_replayed(lab):
     since = lab.cursor()
     lab.hosts[2].kill()
     filesystem.cluster[1].wait_kernel('jid=1: Replayed', since, 120)
-    assert filesystem.verify(1) == 1
+    assert filesystem.verify_synced_writes(1) == 1
     filesystem.finish(1)
 
 

@@ -19,7 +19,7 @@ STALL_LIMIT = 1
 
 
 def mount_and_write(cluster):
-    """All nodes compete for one file, so each write needs messages of the DLM."""
+    """Mount GFS2, and have all nodes write to one file so that each write needs DLM messages."""
     gfs2.start_dlmd(cluster)
     filesystem = gfs2.Gfs2(cluster)
     filesystem.mkfs()
@@ -28,7 +28,7 @@ def mount_and_write(cluster):
     return filesystem
 
 
-def start(lab):
+def start_cluster_and_writers(lab):
     link_faults.add_bridges(lab)
     cluster = Cluster(lab)
     cluster.form()
@@ -65,7 +65,10 @@ def wait_repaired(lab, link):
 
 
 def run_faults(filesystem, faults):
-    """Alternate between the links, so that each fault hits the one that the DLM uses."""
+    """Inject each fault, and verify that no stall exceeds STALL_LIMIT.
+
+    Alternate between the links, so that each fault hits the one that the DLM uses.
+    """
     lab, stalls = filesystem.lab, []
     for index, fault in enumerate(faults):
         link = index % 2
@@ -77,7 +80,7 @@ def run_faults(filesystem, faults):
         print(f'{name}: {len(own)} faults, longest stall {own[-1]:.2f} s, '
               f'median {own[len(own) // 2]:.2f} s')
     filesystem.stop_writers()
-    filesystem.verify(1)
+    filesystem.verify_synced_writes(1)
     assert max(stalls)[0] <= STALL_LIMIT
 
 
@@ -85,7 +88,7 @@ def run_faults(filesystem, faults):
 @pytest.mark.also(slow=['userbridge'])
 def test_dlm_fails_over_with_strict_rp_filter(lab):
     lab.run_on_all('echo 1 >/proc/sys/net/ipv4/conf/all/rp_filter', lab.nodeids)
-    filesystem = start(lab)
+    filesystem = start_cluster_and_writers(lab)
     # Corosync loses its token before it notices the link failure, and needs time to resend the
     # token.
     limit = STALL_LIMIT if lab.provider.PROVIDER == 'cman' else 2
@@ -116,7 +119,8 @@ def test_check_recommends_the_active_link_mode_of_corosync(lab):
 
 @pytest.mark.slow
 def test_each_fault_of_one_link_is_survived(lab):
-    run_faults(start(lab), [fault for fault in link_faults.FAULTS for _ in range(2)])
+    run_faults(start_cluster_and_writers(lab),
+               [fault for fault in link_faults.FAULTS for _ in range(2)])
 
 
 @pytest.mark.release
@@ -125,12 +129,13 @@ def test_each_fault_of_one_link_is_survived(lab):
 def test_soak(lab, batch):
     """ROUNDS faults, with a new cluster for each batch."""
     lab.rng.seed(lab.seed + batch)
-    run_faults(start(lab), lab.rng.choices(link_faults.FAULTS, k=min(BATCH, ROUNDS - batch)))
+    run_faults(start_cluster_and_writers(lab),
+               lab.rng.choices(link_faults.FAULTS, k=min(BATCH, ROUNDS - batch)))
 
 
 @pytest.mark.slow
 def test_flapping_link_moves_the_dlm_once_and_it_returns(lab):
-    filesystem = start(lab)
+    filesystem = start_cluster_and_writers(lab)
     since = lab.cursor()
     for _ in range(4):
         measure_stall(filesystem, link_faults.flapping, 3, 0)
@@ -141,7 +146,7 @@ def test_flapping_link_moves_the_dlm_once_and_it_returns(lab):
 
 @pytest.mark.slow
 def test_node_joins_reloads_and_fails_with_one_link_left(lab):
-    filesystem = start(lab)
+    filesystem = start_cluster_and_writers(lab)
     cluster = filesystem.cluster
     with link_faults.whole_switch(lab, None, 0), link_faults.ifdown(lab, 1, 0):
         gfs2.reload_dlmd(cluster[1])
@@ -219,7 +224,7 @@ def test_member_with_a_new_address_still_fails_over(lab):
 @pytest.mark.slow
 @pytest.mark.lab(software=nft.SOFTWARE)
 def test_dlm_returns_from_a_link_whose_firewall_drops_it(lab):
-    filesystem = start(lab)
+    filesystem = start_cluster_and_writers(lab)
     nft.add_firewall(lab.hosts[2], 'input', 'iifname br1 tcp dport 21064 drop')
     since, start_time = lab.cursor(), lab.now()
     with link_faults.silent(lab, 2, 0):

@@ -22,7 +22,7 @@ COMPLETED_COMMANDS = '/sys/block/sd*/device/iodone_cnt'
 
 
 def fence_behind_held_write(lab, cluster, seconds):
-    """Isolate node 3 while the target holds one of its writes; return the start time."""
+    """Isolate node 3 while the target holds one of its writes. Return the start time."""
     san = cluster.san
     cluster.write()
     cluster.scribble(3)
@@ -119,7 +119,7 @@ def test_survivor_with_one_path_keeps_its_lease_during_a_slow_preempt(lab):
     cluster.san.hold(0)
     cluster.wait_lines([1])
     cluster.check_fenced(2, start)
-    cluster.verify(1)
+    cluster.verify_synced_writes(1)
 
 
 @pytest.mark.slow
@@ -172,11 +172,11 @@ def test_node_is_fenced_with_corosync(lab):
     cluster.wait_logged(1, fenced_entry(3), start)
     cluster.check_fenced(3, start)
     cluster.wait_lines([1])
-    cluster.verify(1)
+    cluster.verify_synced_writes(1)
 
 
 def fence_on_fifty_disks(lab):
-    """Return the time from the new view to the storage fence."""
+    """Isolate node 3. Return the cluster, and the time from the new view to the storage fence."""
     cluster = ReserveCluster(lab).start()
     cluster.mount()
     start = cluster.isolate(3)

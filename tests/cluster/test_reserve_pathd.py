@@ -58,7 +58,10 @@ def join_until(cluster, nodeid, step, skip=0):
 
 
 def isolate_and_fence(cluster, nodeid, *paths):
-    """A node that is in no group is fenced only on request. Returns the start time."""
+    """Isolate a node and request its fence. Returns the start time.
+
+    A node that is in no group is fenced only on request.
+    """
     start = cluster.isolate(nodeid, *paths)
     cluster.lab.hosts[1].start(f'exec vcsctl fence node lab {nodeid} --yes')
     return start
@@ -86,7 +89,7 @@ def test_pathd_may_be_killed_at_each_step(lab):
     cluster.scribble(3)
     cluster.check_off(1, 3, cluster.isolate(3))
     cluster.wait_lines([1, 2])
-    cluster.verify(1)
+    cluster.verify_synced_writes(1)
 
 
 @pytest.mark.release
@@ -105,7 +108,7 @@ def test_node_that_is_fenced_while_pathd_stalls_cannot_write(lab, step):
     cluster.pathd[3].kill(signal.SIGCONT)
     lab.sleep(12)
     cluster.wait_lines([1, 2])
-    cluster.verify(1)
+    cluster.verify_synced_writes(1)
     late = cluster.san.writes(3, off)
     assert not late, f'{len(late)} writes of node 3 landed after it was declared off'
 
@@ -180,7 +183,7 @@ def test_node_that_registers_again_after_a_pre_quorum_fence_is_fenced_again(lab)
     fenced = cluster.wait_logged(1, 'fence-result 2 .*-fenced', start)
     assert cluster.san.preemptions(2, start), 'the earlier fence was reused'
     cluster.wait_lines([1])
-    cluster.verify(1)
+    cluster.verify_synced_writes(1)
     assert not cluster.san.writes(2, fenced)
 
 
@@ -204,7 +207,7 @@ def test_node_is_not_fenced_while_a_path_has_its_earlier_key(lab):
     cluster.wait_logged(1, '.* 3 .*(two different keys|storage-fenced)', start)
     assert not cluster.log_time(1, fenced_entry(3), start)
     cluster.wait_lines([1, 2])
-    cluster.verify(1)
+    cluster.verify_synced_writes(1)
 
 
 @pytest.mark.slow
@@ -277,7 +280,7 @@ def test_node_that_dies_half_unfenced_blocks_no_other_node(lab):
     cluster.wait_unfence([3], '^complete.*through 4 paths$')
     assert len(set(cluster.keys_of(3, 1) + cluster.keys_of(3, 2))) == 1
     cluster.write(3)
-    cluster.verify(1)
+    cluster.verify_synced_writes(1)
 
 
 @pytest.mark.release
@@ -305,7 +308,7 @@ def test_disk_add_waits_for_a_node_that_registers_after_its_fence(lab):
     assert not cluster.san.writes(3, fenced)
     lab.hosts[3].kill()
     cluster.wait_lines([1, 2])
-    cluster.verify(1)
+    cluster.verify_synced_writes(1)
 
 
 class DaemonKiller:
@@ -316,10 +319,10 @@ class DaemonKiller:
         self.kills = {'pathd': 0, 'watchdogd': 0, 'at a step': 0}
         self.running = True
         for nodeid in cluster.nodeids:
-            self.lab.loop.spawn(lambda nodeid=nodeid: self._repeat(nodeid, 'pathd'))
-            self.lab.loop.spawn(lambda nodeid=nodeid: self._repeat(nodeid, 'watchdogd'))
+            self.lab.loop.spawn(lambda nodeid=nodeid: self._keep_killing(nodeid, 'pathd'))
+            self.lab.loop.spawn(lambda nodeid=nodeid: self._keep_killing(nodeid, 'watchdogd'))
 
-    def _repeat(self, nodeid, name):
+    def _keep_killing(self, nodeid, name):
         lab, host, jobs = self.lab, self.lab.hosts[nodeid], getattr(self.cluster, name)
         while self.running:
             lab.sleep(lab.rng.uniform(0.3, 6))
@@ -362,12 +365,12 @@ def test_daemons_are_killed_at_random(lab):
         print(f'{lab.now():.1f} s: node {nodeid} rejoins')
         run.rejoin(nodeid)
         run.victim = None
-        run.restore()
+        run.rejoin_victim_and_wait_for_paths()
         failure = rng.choice((soak.partition, soak.total_disconnection, soak.hang))
-        run.play(soak.Round(rng.choice(soak.SCSI_PATH_FAULTS), rng.uniform(0.5, 6),
-                            rng.choice(soak.NODEIDS), rng.choice(PATHS), failure,
-                            rng.choice(soak.NODEIDS), rng.uniform(-1, 2)))
-        run.restore()
+        run.play_round(soak.Round(rng.choice(soak.SCSI_PATH_FAULTS), rng.uniform(0.5, 6),
+                                  rng.choice(soak.NODEIDS), rng.choice(PATHS), failure,
+                                  rng.choice(soak.NODEIDS), rng.uniform(-1, 2)))
+        run.rejoin_victim_and_wait_for_paths()
         print(killer.kills)
     killer.running = False
     run.victim = None

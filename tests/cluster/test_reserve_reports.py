@@ -256,7 +256,7 @@ def test_survivor_of_two_nodes_outlasts_a_restart_of_the_portals(lab):
     cluster.san.target.run(enable.format(1))
     cluster.wait_unfence([1], '^complete.*through 2 paths$')
     cluster.wait_lines([1])
-    cluster.verify(1)
+    cluster.verify_synced_writes(1)
 
 
 def test_cluster_returns_after_the_target_has_lost_all_keys(lab):
@@ -276,7 +276,7 @@ def test_cluster_returns_after_the_target_has_lost_all_keys(lab):
     for nodeid in cluster.nodeids:
         lab.hosts[nodeid].wait_exit()
     cluster.start().write()
-    cluster.verify(1)
+    cluster.verify_synced_writes(1)
 
 
 # The daemons of the initiator

@@ -36,7 +36,7 @@ SAMPLE_ROUNDS = {
 
 
 def plan_batch(lab, target, first):
-    """The seed determines the faults."""
+    """Return the batch of rounds that begins at round first. The seed determines the faults."""
     rng = random.Random(f'{lab.seed} {target} {first}')
     return soak.plan_batch(rng, soak.STORAGE_FAULTS[target])[:ROUNDS - first]
 
@@ -44,18 +44,18 @@ def plan_batch(lab, target, first):
 @pytest.mark.slow
 @pytest.mark.parametrize('target', SAMPLE_ROUNDS)
 def test_node_is_fenced_in_time_during_a_storage_fault(lab, target):
-    IscsiSoak(lab, target).play_all(SAMPLE_ROUNDS[target])
+    IscsiSoak(lab, target).play_rounds(SAMPLE_ROUNDS[target])
 
 
 @pytest.mark.release
 def test_stall_has_a_cause_while_multipath_queues(lab):
-    IscsiSoak(lab, 'lio').play_all([Round(soak.array_unreachable, 2 * PATH_TIMEOUT)] * 2)
+    IscsiSoak(lab, 'lio').play_rounds([Round(soak.array_unreachable, 2 * PATH_TIMEOUT)] * 2)
 
 
 @pytest.mark.release
 @pytest.mark.lab(**nvmet.NEEDS)
 def test_stall_has_a_cause_while_nvme_queues(lab):
-    NvmeSoak(lab).play_all([Round(soak.array_unreachable, 20)])
+    NvmeSoak(lab).play_rounds([Round(soak.array_unreachable, 20)])
 
 
 @pytest.mark.release
@@ -63,11 +63,11 @@ def test_stall_has_a_cause_while_nvme_queues(lab):
 @pytest.mark.parametrize('target', SAMPLE_ROUNDS)
 def test_soak(lab, target, first):
     """One batch of rounds, on a new cluster."""
-    IscsiSoak(lab, target).play_all(plan_batch(lab, target, first))
+    IscsiSoak(lab, target).play_rounds(plan_batch(lab, target, first))
 
 
 @pytest.mark.release
 @pytest.mark.lab(**nvmet.NEEDS)
 @pytest.mark.parametrize('first', range(0, ROUNDS, BATCH))
 def test_nvme_soak(lab, first):
-    NvmeSoak(lab).play_all(plan_batch(lab, 'nvmet', first))
+    NvmeSoak(lab).play_rounds(plan_batch(lab, 'nvmet', first))

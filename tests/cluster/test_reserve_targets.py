@@ -18,7 +18,7 @@ without_dlm = pytest.mark.lab(dlm=False)
 
 
 def check_refused(cluster, nodeid, reason):
-    """The node reports the reason, and cannot join a group."""
+    """Verify that the node reports why it cannot be unfenced, and cannot join a group."""
     host = cluster.lab.hosts[nodeid]
     cluster.wait_unfence([nodeid], f'^pending: {cluster.san.wwid(1)}: {reason}')
     report = host.run('! vcsctl check lab')
@@ -140,7 +140,7 @@ def test_hardware_watchdog_with_patched_lio(lab):
     cluster.expect_failure(3)
     check_panicked_node_is_reset_before_it_is_declared_off(lab, cluster.cluster)
     cluster.wait_lines([1, 2])
-    cluster.verify(2)
+    cluster.verify_synced_writes(2)
 
     # The last node to leave releases the reservation, and all watchdogs stop.
     cluster.unmount(1, 2)
@@ -203,4 +203,4 @@ def test_gfs2_on_nvme_survives_a_panicked_node(lab):
     filesystem.wait_writes('victim')
     check_panicked_node_is_reset_before_it_is_declared_off(lab, cluster)
     filesystem.write_on_all([1, 2])
-    filesystem.verify(2)
+    filesystem.verify_synced_writes(2)

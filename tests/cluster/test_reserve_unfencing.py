@@ -21,7 +21,7 @@ SET_OFFLINE = 'for path in /sys/class/scsi_disk/{}; do echo offline >$path/devic
 
 
 def join_with_one_path(lab, watchdog=True, target='lio'):
-    """Node 3 has only the first path."""
+    """Start a cluster in which node 3 has only the first path."""
     cluster = ReserveCluster(lab, target=target)
     cluster.connect(1, 2, watchdog=watchdog)
     cluster.connect(3, paths=PATHS[:1], watchdog=watchdog)
@@ -32,7 +32,7 @@ def join_with_one_path(lab, watchdog=True, target='lio'):
 
 
 def join_with_a_silent_path(lab):
-    """The second path of node 3 fails just before the join."""
+    """Disconnect the second path of node 3, and then start the cluster."""
     cluster = ReserveCluster(lab)
     cluster.connect()
     lab.sleep(reserve.WATCHDOG)
@@ -268,7 +268,7 @@ def test_fenced_node_cannot_write_on_a_new_path(lab):
 
 
 def fence_invisibly(lab):
-    """Node 2 leaves, preempts the key of node 3, and registers that key itself.
+    """Make node 2 leave, preempt the key of node 3, and register that key itself.
 
     A new path of node 3 then reads the same keys as just before the fence.
     Returns the cluster, the key and the start time.

@@ -37,7 +37,7 @@ def install_baseline(node):
 
 
 def upgrade_tools(node):
-    """The new daemons take over while the old modules are loaded and GFS2 is mounted."""
+    """Switch to the new daemons while the old modules are loaded and GFS2 is mounted."""
     install_tools(node, TOP)
     node.fenced.kill()
     node.fenced.wait()
@@ -60,14 +60,14 @@ def upgrade_modules(filesystem, node):
 
 
 def fail_and_rejoin(filesystem, nodeid):
-    """The node boots this tree's version."""
+    """Kill a node, verify the synced writes, and rejoin the node with this tree's version."""
     cluster, since = filesystem.cluster, filesystem.lab.cursor()
     filesystem.leave_entry_in_journal(nodeid)
     filesystem.lab.hosts[nodeid].kill()
     cluster.wait_fenced(nodeid, since)
     survivors = [other for other in cluster.nodeids if other != nodeid]
     filesystem.write_on_all(survivors)
-    filesystem.verify(survivors[0])
+    filesystem.verify_synced_writes(survivors[0])
     filesystem.rejoin(nodeid)
 
 
@@ -90,7 +90,7 @@ def test_rolling_upgrade(lab):
     upgrade_modules(filesystem, cluster[1])
 
     filesystem.write_on_all()
-    filesystem.verify(1)
+    filesystem.verify_synced_writes(1)
     fenced = lab.events.find(r'^off (\d+) requested', source='power')
     assert {event.match[1] for event in fenced} == {'2', '3'}
     filesystem.finish()

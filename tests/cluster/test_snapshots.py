@@ -10,7 +10,10 @@ pytestmark = pytest.mark.lab(providers=['cman'])
 
 
 def assert_reboots_when_restored(host, snapshot):
-    """The host is isolated, so that no peer can tell it that it has been removed."""
+    """Restore the host from a snapshot, and assert that it reboots.
+
+    The host is isolated, so that no peer can tell it that it has been removed.
+    """
     host.lab.network.partition([1, 2], [3])
     host.boot(snapshot)
     host.expect_exit()

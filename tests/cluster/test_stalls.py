@@ -111,7 +111,7 @@ class Site:
         assert cause and cause[1] != 'nothing', f'{stall} without a cause:\n{job.text()}'
         self.causes.add(gfs2.causes_with_ids(cause[1]))
 
-    def observe(self, seconds):
+    def check_stall_reports(self, seconds):
         """Check each stall for this many seconds, then wait for the remaining vcsctl commands."""
         end = self.lab.now() + seconds
         while self.lab.now() < end or self.queries:
@@ -196,7 +196,7 @@ def link_cut_in_one_direction(site):
 def node_fails_during_outage(site):
     site.fail_node()
     site.lab.network.partition([1], [2])
-    site.observe(6)
+    site.check_stall_reports(6)
     site.lab.network.heal()
 
 
@@ -213,7 +213,7 @@ def dlm_port_blocked(site):
 @fault(r'tcp:\d|start(:\d)?', tier='release', stalls=False,
        prepare=lambda lab: lab.run_on_all(ADD_BRIDGE))
 def path_mtu_shrinks(site):
-    """Only a recovery sends long messages."""
+    """Reduce the MTU and fail a node, because only a recovery sends long messages."""
     site.lab.run_on_all(f'ip link set eth0 mtu {PATH_MTU}')
     site.fail_node()
 
@@ -223,7 +223,10 @@ def path_mtu_shrinks(site):
 
 @fault('daemon:3|read:3', seconds=7)
 def dlmd_stopped(site):
-    """Only POSIX locks need the daemon while the membership is stable."""
+    """Stop vcs-dlmd on node 3, and start writers that take POSIX locks.
+
+    Only POSIX locks need the daemon while the membership is stable.
+    """
     site.cluster[3].dlmd.kill(signal.SIGSTOP)
     for nodeid in site.cluster.nodeids:
         site.start_writer(nodeid, 'posix', '-p', pause_ms=20)
@@ -288,7 +291,7 @@ def disk_lost(site):
 @fault('disk:3|withdraw:3|journals')
 def withdrawal_hangs(site):
     site.hang_disk(3)
-    site.observe(1)
+    site.check_stall_reports(1)
     site.withdraw(3)
 
 
@@ -319,7 +322,7 @@ def test_every_stall_has_a_reported_cause(lab, inject):
     # The existing writers may already hold all locks that they need, so start one that needs a lock
     # of node 3.
     site.start_writer(1, 'own3')
-    site.observe(inject.seconds)
+    site.check_stall_reports(inject.seconds)
     print(f'reported causes: {sorted(site.causes)}')
     expected = inject.causes.split('|')[0]
     assert not inject.stalls or any(re.fullmatch(expected, cause) for cause in site.causes)

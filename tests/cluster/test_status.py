@@ -15,7 +15,7 @@ from stack.debian import guide
 OLD_WAIT_SECONDS = 10
 
 
-def show(node, arguments, expected_status=0):
+def run_vcsctl(node, arguments, expected_status=0):
     """Return the output of vcsctl on a terminal of 80 columns."""
     status, output = node.host.try_run(f'COLUMNS=80 exec vcsctl {arguments}')
     print(f'{node.host.name}# vcsctl {arguments}\n{output}\n')
@@ -24,8 +24,8 @@ def show(node, arguments, expected_status=0):
 
 
 def assert_status(node, *texts, expected_status=0):
-    """The status fits on one screen, and contains these texts."""
-    output = show(node, 'status', expected_status)
+    """Assert that the status fits on one screen and contains these texts."""
+    output = run_vcsctl(node, 'status', expected_status)
     lines = output.splitlines()
     assert len(lines) < 24 and max(map(len, lines)) <= 80, output
     unwrapped = ' '.join(output.split())
@@ -34,7 +34,7 @@ def assert_status(node, *texts, expected_status=0):
 
 
 def node_states(node):
-    return dict(re.findall(r'^ +\d+  (node\d) +(\S+)', show(node, 'node list'), re.M))
+    return dict(re.findall(r'^ +\d+  (node\d) +(\S+)', run_vcsctl(node, 'node list'), re.M))
 
 
 def wait_states(node, *states):
@@ -55,9 +55,9 @@ def test_status_from_a_failure_to_the_loss_of_quorum(lab):
                            'fence agents (upcall): ready',
                            f'{gfs2.MOUNT_POINT} (gfs): active; mounted on node1, node2, node3')
     assert 'next step' not in output and 'incarnation' not in output
-    assert first.sysfs('uuid') in show(first, 'status -v')
-    assert first.sysfs('incarnation') in show(first, 'node list -v')
-    assert json.loads(show(first, 'status lab -j'))['filesystems'][0]['members'] == [1, 2, 3]
+    assert first.sysfs('uuid') in run_vcsctl(first, 'status -v')
+    assert first.sysfs('incarnation') in run_vcsctl(first, 'node list -v')
+    assert json.loads(run_vcsctl(first, 'status lab -j'))['filesystems'][0]['members'] == [1, 2, 3]
 
     lab.power.set_mode('failing')
     since = lab.cursor()
@@ -68,8 +68,8 @@ def test_status_from_a_failure_to_the_loss_of_quorum(lab):
                   'node3 is NOT fenced yet', '(gfs): blocked', 'waiting for fence:node3',
                   'recovery cannot start until node3 is fenced', '"vcsctl fence confirm node3"')
     assert node_states(first) == {'node1': 'online', 'node2': 'online', 'node3': 'failed'}
-    assert re.search(r'^ 3  node3 ', show(first, 'fence list'), re.M)
-    assert 'node1, node2, node3 (failed)' in show(first, 'listener list')
+    assert re.search(r'^ 3  node3 ', run_vcsctl(first, 'fence list'), re.M)
+    assert 'node1, node2, node3 (failed)' in run_vcsctl(first, 'listener list')
 
     # Without quorum, the status still shows the fence agent's error, but must not claim that a node
     # is fencing.
@@ -87,7 +87,7 @@ def test_status_from_a_failure_to_the_loss_of_quorum(lab):
     gfs2.wait_reported(first, 'status', 'waiting for +nothing')
     assert_status(first, 'node3 (fenced)', '(gfs): active; mounted on node1, node2 ',
                   'next step boot node3')
-    assert re.search(r' node3 +fence-complete ', show(first, 'log -n node3'))
+    assert re.search(r' node3 +fence-complete ', run_vcsctl(first, 'log -n node3'))
 
     lab.hosts[2].kill()
     wait_states(first, 'member', 'suspect', 'fenced')
@@ -107,7 +107,7 @@ def test_status_and_log_while_a_node_leaves_and_rejoins(lab):
     first, third = cluster[1], cluster[3]
     configuration.name_nodes(lab)
     for arguments in 'status', 'status lab':
-        assert show(third, arguments, 3).startswith('lab: not joined\n')
+        assert run_vcsctl(third, arguments, 3).startswith('lab: not joined\n')
     assert_status(third, '"systemctl start vcs@lab"', expected_status=3)
     cluster.form()
     follower = first.host.spawn('exec vcsctl log -f -j', 'follower')
@@ -120,9 +120,9 @@ def test_status_and_log_while_a_node_leaves_and_rejoins(lab):
     cluster.leave(3)
     lab.wait_for(' node3 +member-left +left cleanly', 1, 'filtered')
     lab.wait_for(' lab  node3 +left', 1, 'readable')
-    recent = show(first, 'log --since 9s')
+    recent = run_vcsctl(first, 'log --since 9s')
     assert 'member-left' in recent and 'member-joined' not in recent
-    assert 'member-joined' in show(first, 'log --since 1970-01-02')
+    assert 'member-joined' in run_vcsctl(first, 'log --since 1970-01-02')
     assert_status(first, '2 of 3 votes present', 'node3 (offline): left cleanly')
     assert node_states(first) == {'node1': 'online', 'node2': 'online', 'node3': 'offline'}
     assert_status(third, 'lab: left', '"systemctl start vcs@lab"', expected_status=3)
@@ -205,7 +205,7 @@ BARE_ID = re.compile(r'(?<!\[)\bnodes? \d+\b(?! online)|(: |from |members |lab )
 
 
 def assert_no_bare_ids(node, *refused):
-    """The output of the status commands and the refused commands must use node names, not IDs."""
+    """Assert that the status commands and the refused commands print node names, not IDs."""
     for arguments in ('status -v lab', 'log lab', 'check lab', 'node list lab', 'fence list lab',
                       'listener list lab', *refused):
         status, output = node.vcsctl(arguments, 120)

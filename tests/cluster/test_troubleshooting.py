@@ -32,7 +32,7 @@ echo "$input" | /usr/sbin/fence_lab
 '''
 
 
-def diagnose(host, symptom, cause):
+def wait_diagnosis(host, symptom, cause):
     """Repeat the first command for a symptom until its output matches a pattern."""
     def names_cause():
         output = host.try_run(f'export COLUMNS=77; {command}', 120)[1]
@@ -49,7 +49,7 @@ def fence_conf(password):
 
 
 def start_cluster(lab):
-    """Start the cluster from its files; return it and {path: contents}."""
+    """Start the cluster from its files. Return the cluster and {path: contents}."""
     cluster = Cluster(lab)
     cluster.prepare()
     files = configuration.create(lab, setting='profile = real')
@@ -87,7 +87,7 @@ def test_node_does_not_join(lab):
         since = lab.cursor()
         cluster[3].unit = configuration.start_unit(third)
         lab.wait_for(logged, 3, 'unit', since)
-        diagnose(third, NO_JOIN, cause)
+        wait_diagnosis(third, NO_JOIN, cause)
         if misleading:
             output = third.try_run('vcsctl check; vcsctl status', 120)[1]
             assert not re.search(misleading, output), output
@@ -96,11 +96,11 @@ def test_node_does_not_join(lab):
     cluster, files = start_cluster(lab)
     first, second, third = lab.hosts.values()
     second.put(FENCE_CONF, fence_conf('secret').replace('plug = 3', 'plug = 9'), 0o600)
-    diagnose(first, 'The configuration differs between nodes',
-             f'FAIL node2 {FENCE_CONF} has different fence devices')
+    wait_diagnosis(first, 'The configuration differs between nodes',
+                   f'FAIL node2 {FENCE_CONF} has different fence devices')
     configuration.install(second, files)
     second.run('date -s @$(($(date +%s) + 3630))')
-    diagnose(first, 'A clock is wrong', 'FAIL clock the clock of node2 is 1 h 0 min ahead')
+    wait_diagnosis(first, 'A clock is wrong', 'FAIL clock the clock of node2 is 1 h 0 min ahead')
     stop_third()
 
     third.put(KEY, 'a1' * 32, 0o600)
@@ -118,7 +118,7 @@ def test_node_does_not_join(lab):
                       r'has the name of .node 2. \(node2\) but the address \S+ of .node 3')
 
     second.kill()
-    diagnose(first, 'The cluster is not quorate', r'1 of 3 votes present.* node2 \(suspect\)')
+    wait_diagnosis(first, 'The cluster is not quorate', r'1 of 3 votes present.* node2 \(suspect\)')
 
 
 @pytest.mark.lab(hosts=1)
@@ -126,8 +126,8 @@ def test_modules_are_missing(lab):
     host = lab.hosts[1]
     host.run('vcsctl cluster create lab node1=10.77.0.1 node2=10.77.0.2 node3=10.77.0.3')
     host.run('find /lib/modules /usr/lib/lab -name "vcs*.ko" -exec rm {} +')
-    diagnose(host, 'The modules are missing after a kernel upgrade',
-             'module vcs is not installed for kernel')
+    wait_diagnosis(host, 'The modules are missing after a kernel upgrade',
+                   'module vcs is not installed for kernel')
 
 
 @pytest.mark.lab(**gfs2.NEEDS)
@@ -138,23 +138,23 @@ def test_mount_fails(lab):
     lab.run_on_all(f'mkdir -p {MOUNT_POINT}; '
                    f'echo /dev/shared {MOUNT_POINT} gfs2 noatime 0 0 >/etc/fstab')
     first.run('exec mkfs.gfs2 -O -p lock_dlm -j 2 -J 8 -t beta:gfs /dev/shared')
-    diagnose(first, NO_MOUNT, 'Invalid request descriptor.*beta')
+    wait_diagnosis(first, NO_MOUNT, 'Invalid request descriptor.*beta')
 
     filesystem = create_filesystem(cluster, 2)
     filesystem.mount(1)
     third.run(gfs2.LOAD_MODULES)
-    diagnose(third, NO_MOUNT, 'Transport endpoint is not connected')
+    wait_diagnosis(third, NO_MOUNT, 'Transport endpoint is not connected')
     configuration.wait_output(third, 'check', 'FAIL  GFS2      vcs-dlmd is NOT running')
     configuration.wait_output(third, 'status', 'filesystems  vcs-dlmd is NOT running')
     assert 'vcs-dlmd' not in second.try_run('vcsctl check; vcsctl status', 120)[1]
     gfs2.start_dlmd(cluster, 3)
 
     lab.network.block_port(gfs2.DLM_PORT, (2, 1), (1, 2))
-    diagnose(second, NO_MOUNT, 'TCP port 21064')
+    wait_diagnosis(second, NO_MOUNT, 'TCP port 21064')
     lab.network.heal()
 
     filesystem.mount(2)
-    diagnose(third, NO_MOUNT, 'Too many users')
+    wait_diagnosis(third, NO_MOUNT, 'Too many users')
 
 
 @pytest.mark.lab(**gfs2.NEEDS)
@@ -169,34 +169,36 @@ def test_filesystem_hangs(lab):
     holder = second.spawn(f'exec holder posix {MOUNT_POINT}/db', 'holder')
     lab.wait_for('locked', 2, 'holder')
     waiter = first.start(f'exec holder posix {MOUNT_POINT}/db')
-    diagnose(first, 'A process hangs', rf'posix {MOUNT_POINT}/db.* node2 \(\d+\)')
+    wait_diagnosis(first, 'A process hangs', rf'posix {MOUNT_POINT}/db.* node2 \(\d+\)')
     holder.kill()
     waiter.kill()
 
     filesystem.start_shared_writers()
     second.run(f'exec fsfreeze --freeze {MOUNT_POINT}')
-    diagnose(first, HANG, 'node2 has frozen a GFS2 filesystem')
+    wait_diagnosis(first, HANG, 'node2 has frozen a GFS2 filesystem')
     second.run(f'exec fsfreeze --unfreeze {MOUNT_POINT}')
     wait_healthy()
 
     lab.disk.hold(3)
-    diagnose(first, HANG, 'node3 gets no response from the shared disk')
+    wait_diagnosis(first, HANG, 'node3 gets no response from the shared disk')
     lab.disk.release(3)
     wait_healthy()
 
     lab.network.block_port(gfs2.DLM_PORT, (3, 1), (3, 2))
-    diagnose(first, HANG, 'node3 does not respond reliably on TCP port 21064')
+    wait_diagnosis(first, HANG, 'node3 does not respond reliably on TCP port 21064')
     lab.network.heal()
     wait_healthy()
 
     for host in first, second:
         host.put(FENCE_CONF, fence_conf('wrong'), 0o600)
     third.kill()
-    diagnose(first, 'A fence stays pending', 'node3 is NOT fenced yet.*Unable to connect/login')
+    wait_diagnosis(first, 'A fence stays pending',
+                   'node3 is NOT fenced yet.*Unable to connect/login')
     for host in first, second:
         host.put(FENCE_CONF, fence_conf('secret'), 0o600)
     wait_healthy()
-    diagnose(first, 'A node was fenced or has rebooted', 'suspected: no heartbeat.*fence-complete')
+    wait_diagnosis(first, 'A node was fenced or has rebooted',
+                   'suspected: no heartbeat.*fence-complete')
 
 
 @pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
@@ -207,7 +209,7 @@ def test_filesystem_has_withdrawn(lab):
     start_filesystem(lab)
     third.start('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw')
     lab.wait_for('File system withdrawn', 3, 'kernel', timeout=60)
-    diagnose(third, 'GFS2 has withdrawn', 'node3 has withdrawn from a GFS2 filesystem')
+    wait_diagnosis(third, 'GFS2 has withdrawn', 'node3 has withdrawn from a GFS2 filesystem')
 
 
 def recovery_commands(heading):
@@ -220,7 +222,7 @@ def test_last_node_recovers_from_the_loss_of_quorum(lab):
     first = lab.hosts[1]
     for nodeid in 2, 3:
         lab.hosts[nodeid].kill()
-    diagnose(first, 'The cluster is not quorate', r'node2 \(suspect\).* node3 \(suspect\)')
+    wait_diagnosis(first, 'The cluster is not quorate', r'node2 \(suspect\).* node3 \(suspect\)')
     (remove,), (status,), _ = recovery_commands('Recovering from loss of quorum')
     first.run(f'{remove} --yes', 120)
     lab.poll(lambda: 'member, quorate' in first.try_run(status)[1], what='quorum')

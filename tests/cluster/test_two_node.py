@@ -115,7 +115,7 @@ def test_fence_cancelled_between_two_power_supplies_is_reported(lab):
 
 @pytest.mark.lab(providers=['cman'], persistent=True)
 def test_device_that_powers_off_the_testing_host_is_distrusted(lab):
-    def check():
+    def run_diagnostic_command():
         return debian.enter(first, f'{diagnose} || true')
 
     (diagnose,), = debian.guide('troubleshooting/symptoms.rst',
@@ -133,7 +133,7 @@ def test_device_that_powers_off_the_testing_host_is_distrusted(lab):
     lab.power.set_mode('failing')
     status, output = first.try_run('exec vcsctl fence test lab node2 --yes', 300)
     assert status and 'off failed' in output
-    assert 'failed a fence test' not in check()
+    assert 'failed a fence test' not in run_diagnostic_command()
 
     lab.power.set_mode('normal')
     first.expect_exit()
@@ -141,16 +141,18 @@ def test_device_that_powers_off_the_testing_host_is_distrusted(lab):
     first.wait_exit()
     lab.boot(1)
     configuration.install(first, files)
-    assert 'FAIL  node2     fence device: WRONG: not used, because it failed' in check()
+    assert 'FAIL  node2     fence device: WRONG: not used, because it failed' in \
+        run_diagnostic_command()
 
     first.put(configuration.FENCE_CONF, configuration.fence_conf(1, 2), 0o600)
-    assert 'WARN  node2     fence device: ok, the node is on; never tested' in check()
+    assert 'WARN  node2     fence device: ok, the node is on; never tested' in \
+        run_diagnostic_command()
 
 
 # With userbridge, corosync has the nodelist.
 @pytest.mark.lab(providers=['cman'])
 def test_fence_test_shortens_the_fence_delay(lab):
-    def install(host):
+    def prepare_host(host):
         configuration.install(host, files)
         host.run('exec modprobe vcs')
         host.spawn('exec vcs-fenced -f', 'fenced')
@@ -160,14 +162,14 @@ def test_fence_test_shortens_the_fence_delay(lab):
     files = configuration.create(lab, setting='fence_delay = 60000')
     files[configuration.FENCE_CONF] = configuration.fence_conf(1, 2)
     for host in first, second:
-        install(host)
+        prepare_host(host)
         configuration.start_unit(host)
     configuration.wait_output(second, 'status lab', 'member, quorate', 90)
     second.run('exec vcsctl cluster down lab')
     fence_test = first.spawn('exec vcsctl fence test lab node2 --yes', 'fence-test')
     lab.wait_for('waiting for node2 to rejoin', 1, 'fence-test', timeout=300)
     second.wait_up()
-    install(second)
+    prepare_host(second)
     # A node is a member before its peers are notified that its unit can store the nodelist.
     second.run('exec vcsctl cluster up lab', 90)
     lab.wait_for('^waiting up to .* cannot save this nodelist', 1, 'fence-test')

@@ -159,7 +159,7 @@ def unload_bridge(lab):
     assert not [leak for leak in leaks if '] 0xffffffff' in leak]
 
 
-def play(host, timeline, prefix=''):
+def play_timeline(host, timeline, prefix=''):
     host.run(f'exec {prefix}scripted alpha /timelines/{timeline}', timeout=600)
 
 
@@ -168,14 +168,14 @@ def play(host, timeline, prefix=''):
     pytest.param(path.name, marks=[pytest.mark.slow] if path.name in SLOW_TIMELINES else [])
     for path in sorted(TIMELINES.iterdir()) if path.name not in SPECIAL_TIMELINES])
 def test_faulty_daemon_is_refused_without_side_effects(lab, timeline):
-    play(load_bridge(lab), timeline)
+    play_timeline(load_bridge(lab), timeline)
     unload_bridge(lab)
 
 
 @pytest.mark.slow
 @pytest.mark.lab(mode='qemu')
 def test_suspend_is_refused_while_a_consumer_is_mounted(lab):
-    play(load_bridge(lab), 'suspend')
+    play_timeline(load_bridge(lab), 'suspend')
     unload_bridge(lab)
 
 
@@ -207,9 +207,9 @@ def test_cluster_has_one_owner_and_is_isolated_from_other_namespaces(lab):
                                   'vcsctl status alpha')[0] == 0, what='quorum')
 
     before = visible_state()
-    play(host, 'other_netns', IN_NAMESPACE)
-    play(host, 'unprivileged', 'unshare -U -r ')
-    play(host, 'unprivileged', 'unshare -U -r -n ')
+    play_timeline(host, 'other_netns', IN_NAMESPACE)
+    play_timeline(host, 'unprivileged', 'unshare -U -r ')
+    play_timeline(host, 'unprivileged', 'unshare -U -r -n ')
     # Another namespace can have a cluster of the same name.
     host.run(f'{IN_NAMESPACE}vcsctl cluster join alpha --no-wait -p userbridge')
     other = start_lone(lab, 9, IN_NAMESPACE)

@@ -43,7 +43,7 @@ def start_with_witness(lab):
     return cluster, filesystem
 
 
-def restart(cluster, *nodeids):
+def boot_and_start_unit(cluster, *nodeids):
     """Boot these nodes, with the fence.conf that they have stored."""
     cluster.lab.boot(*nodeids)
     for node in cluster.select(nodeids):
@@ -68,7 +68,7 @@ def test_either_the_witness_or_a_storage_node_may_fail(lab):
     # A new group would wait for any pending fence.
     filesystem.unmount(*STORAGE_NODES)
     filesystem.mount(*STORAGE_NODES)
-    restart(cluster, WITNESS)
+    boot_and_start_unit(cluster, WITNESS)
     cluster.wait_members(lab.nodeids)
 
     # Without a witness, the node with the lower ID would win although it is the isolated one.
@@ -77,7 +77,7 @@ def test_either_the_witness_or_a_storage_node_may_fail(lab):
     lab.network.partition([1], [2, WITNESS])
     cluster.wait_fenced(1, since)
     filesystem.write_on_all([2])
-    filesystem.verify(2)
+    filesystem.verify_synced_writes(2)
     assert not fence_attempts(lab, 2) and not fence_attempts(lab, WITNESS)
 
 
@@ -117,7 +117,7 @@ def test_witness_that_mounts_is_never_assumed_to_be_off(lab):
     assert not filesystem.synced_writes('survivor')
     lab.hosts[1].run('exec vcsctl fence confirm lab node3 --yes', 120)
     writer.result()
-    filesystem.verify(1)
+    filesystem.verify_synced_writes(1)
     assert not fence_attempts(lab, WITNESS)
 
 
@@ -128,7 +128,7 @@ def test_cluster_starts_without_the_witness_after_a_confirmation(lab):
                    'do sleep 5; done', timeout=120)
     for host in lab.hosts.values():
         host.kill()
-    restart(cluster, *STORAGE_NODES)
+    boot_and_start_unit(cluster, *STORAGE_NODES)
     configuration.wait_output(lab.hosts[1], 'status', 'vcsctl fence confirm node3', 180)
     lab.hosts[1].run('exec vcsctl fence confirm lab node3 --yes', 120)
     gfs2.start_dlmd(cluster, *STORAGE_NODES)
@@ -143,10 +143,10 @@ def test_witness_is_confirmed_off_after_a_second_failure(lab):
     cluster.wait_members(STORAGE_NODES)
     lab.hosts[2].kill()
     since = lab.cursor()
-    restart(cluster, 2)
+    boot_and_start_unit(cluster, 2)
     # A reboot does not count as a fence.
     cluster.wait_fenced(2, since)
-    restart(cluster, 2)
+    boot_and_start_unit(cluster, 2)
     configuration.wait_output(lab.hosts[1], 'status', 'vcsctl fence confirm node3')
     lab.hosts[1].run('exec vcsctl fence confirm lab node3 --yes', 120)
     configuration.wait_members(lab.hosts[2], list(STORAGE_NODES))
@@ -158,9 +158,9 @@ def test_witness_and_a_storage_node_fail_together(lab):
     since = lab.cursor()
     for nodeid in 2, WITNESS:
         lab.hosts[nodeid].kill()
-    restart(cluster, 2, WITNESS)
+    boot_and_start_unit(cluster, 2, WITNESS)
     cluster.wait_fenced(2, since)
-    restart(cluster, 2)
+    boot_and_start_unit(cluster, 2)
     configuration.wait_output(lab.hosts[1], 'status',
                               'no fence device: power it off, then run vcsctl fence confirm')
 
@@ -173,7 +173,7 @@ def test_witness_and_a_storage_node_fail_together(lab):
                  what='the confirmation to be accepted')
     configuration.wait_members(lab.hosts[2], list(STORAGE_NODES))
     filesystem.write_on_all([1])
-    restart(cluster, WITNESS)
+    boot_and_start_unit(cluster, WITNESS)
     cluster.wait_members(lab.nodeids)
 
 
@@ -183,7 +183,7 @@ def test_witness_refuses_overrides(lab):
     lab.hosts[WITNESS].kill()
     lab.network.partition(STORAGE_NODES, [WITNESS])
     lab.power.set_mode('failing')
-    restart(cluster, WITNESS)
+    boot_and_start_unit(cluster, WITNESS)
     configuration.wait_output(lab.hosts[WITNESS], 'status', 'joining')
     for command in ('quorum force lab node1 node2', 'node remove lab node1 node2 --powered-off',
                     'fence confirm lab node1'):

@@ -13,7 +13,7 @@ SUITES = sorted(path.name.removesuffix('_test.c') for path in harness.HERE.glob(
 
 
 def run_selected(request, tmp_path_factory, kernel):
-    """Yield a report; afterwards, fail for problems outside of any suite."""
+    """Run the selected suites and yield (report, log). Then fail on problems outside any suite."""
     suites = [item.callspec.params['suite'] for item in request.session.items
               if request.fixturename in item.fixturenames]
     log = support.BUILD / f'kunit-{kernel}.log'

@@ -16,14 +16,14 @@ class Model:
         self._program = program
         self._tally = tally
 
-    def _run(self, *args):
+    def _run_model(self, *args):
         return subprocess.run([self._program, *map(str, args)], cwd=support.TOP,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True,
                               errors='replace', check=False)
 
     @staticmethod
-    def _check(result):
+    def _require_success(result):
         if result.returncode:
             # The cases that passed must not push a failure out of the excerpt.
             output = re.sub(r'^ok \S+\n', '', result.stdout, flags=re.MULTILINE)
@@ -36,15 +36,15 @@ class Model:
         with fixed seeds only: a fresh range may miss a rare event.
         """
         required = ['--require-coverage'] if coverage else []
-        result = self._run('--from', first, '--seeds', count, *required, *options)
-        self._check(result)
+        result = self._run_model('--from', first, '--seeds', count, *required, *options)
+        self._require_success(result)
         self._tally.seeds(count)
         return result.stdout
 
     def run_cases(self, name, seed, *options):
         """Run the scripted cases and count each as the test name/CASE."""
-        result = self._run('--cases', '--from', seed, *options)
+        result = self._run_model('--cases', '--from', seed, *options)
         lines = re.findall(r'^(ok|not ok) (\S+)$', result.stdout, re.MULTILINE)
         self._tally.cases({f'{name}/{case}': 'passed' if status == 'ok' else 'failed'
                            for status, case in lines})
-        self._check(result)
+        self._require_success(result)

@@ -52,7 +52,7 @@ def source_files(tree):
 
 @pytest.fixture
 def scratch():
-    """An unpatched copy of the tree that keeps its earlier build results.
+    """Provide an unpatched copy of the tree that keeps its earlier build results.
 
     Only files that differ are written, so make rebuilds only what they affect.
     """

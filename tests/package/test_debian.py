@@ -39,7 +39,7 @@ def test_lintian():
 
 
 def check_kernel_without_headers(machine):
-    """vcsctl suggests installing the headers if the running kernel has no modules or headers."""
+    """Verify that vcsctl suggests the headers if the running kernel has no modules or headers."""
     running = os.uname().release
     machine.run(f'mkdir -p /lib/modules/{running}/kernel; {HEADER_HOOKS} {running}')
     assert f'apt-get install linux-headers-{running}' in machine.run('! vcsctl status')
@@ -47,7 +47,7 @@ def check_kernel_without_headers(machine):
 
 
 def check_secure_boot_advice(machine):
-    """vcsctl explains how to enroll the key if modprobe rejects the module's signature."""
+    """Verify that vcsctl explains key enrollment if modprobe rejects the module's signature."""
     machine.write('tmp/kmod', '#!/bin/sh\necho "Key was rejected by service"\n'
                   '[ "$0" != /sbin/modprobe ]\n')
     machine.run('chmod 755 /tmp/kmod; mount --bind /tmp/kmod /usr/bin/kmod')
@@ -69,7 +69,7 @@ def check_report_has_no_secrets(machine):
 
 
 def check_failed_module_build_is_not_fatal(machine, release):
-    """A failed module build is reported, but the hook and dpkg-reconfigure still succeed.
+    """Verify that the hook and dpkg-reconfigure report a failed module build, but succeed.
 
     To force a failing build, break the sources and truncate vcs.ko, as a power failure might.
     """
@@ -107,7 +107,7 @@ def test_install_upgrade_and_purge(machine):
 
 
 def prepare_own_module(machine, release):
-    """Create /tmp/my as the manual describes; return the command that builds it."""
+    """Create /tmp/my as the manual describes, and return the command that builds it."""
     kbuild, (command,) = guide(BUILDING, 'Building a module')
     machine.write('tmp/my/Kbuild', '\n'.join([*kbuild, '']))
     machine.write('tmp/my/my.c', CONSUMER)

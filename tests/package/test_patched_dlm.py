@@ -108,7 +108,7 @@ def symbol_versions(kernel, option, module):
 
 
 def check_gfs2_can_use_the_module(kernel):
-    """The patched DLM exports the symbol versions that the stock gfs2.ko was built against."""
+    """Verify that the patched DLM exports the symbol versions that the stock gfs2.ko needs."""
     needed = symbol_versions(kernel, '--show-modversions', 'gfs2')
     assert 'dlm_lock' in needed
     assert needed.items() <= symbol_versions(kernel, '--show-exports', 'dlm').items()

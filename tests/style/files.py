@@ -32,7 +32,10 @@ def scripts(tree, interpreter):
 
 
 def is_userspace(tree, name):
-    """Kernel code is in include/ or in a directory with a Kbuild file, and does not use libc."""
+    """Return whether a source file is user-space code.
+
+    Kernel code is in include/ or in a directory with a Kbuild file, and does not use libc.
+    """
     in_kernel_directory = name.startswith('include/') or any(
         (tree / parent / 'Kbuild').exists() for parent in pathlib.Path(name).parents[:-1])
     return not in_kernel_directory or bool(
@@ -45,15 +48,15 @@ def kernel_source():
 
 
 def run_checkers(tree, *commands):
-    """Run checkers in parallel; return their output, which is empty on success."""
-    def run(command):
+    """Run checkers in parallel, and return their output, which is empty on success."""
+    def run_checker(command):
         result = subprocess.run(command, cwd=tree, stdin=subprocess.DEVNULL, text=True,
                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         return result.stdout.splitlines() or (
             [f'{command[0]}: exit status {result.returncode}'] if result.returncode else [])
 
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        return [line for lines in pool.map(run, commands) for line in lines]
+        return [line for lines in pool.map(run_checker, commands) for line in lines]
 
 
 def expect_none(findings):

@@ -44,7 +44,7 @@ def layer_violations(tree, module):
         layers, directory = LAYERS[module], path.split('/')[1]
         return layers.index(directory) if directory in layers else len(layers)
 
-    def find(regex, path, text):
+    def find_matches(regex, path, text):
         for match in re.finditer(regex, text, re.MULTILINE):
             line = text.count('\n', 0, match.start(1)) + 1
             yield f'{path}:{line}', match[1]
@@ -54,7 +54,7 @@ def layer_violations(tree, module):
     defined_in = {name: path for path, text in code.items() if path.endswith('.c')
                   for name in re.findall(DEFINITION, text, re.MULTILINE)}
     for path, text in code.items():
-        for place, name in find(r'^#include "([^"]+)"', path, read(tree, path)):
+        for place, name in find_matches(r'^#include "([^"]+)"', path, read(tree, path)):
             candidates = (os.path.normpath(f'{directory}/{name}')
                           for directory in (os.path.dirname(path), module))
             header = next((header for header in candidates if header in code), path)
@@ -63,12 +63,12 @@ def layer_violations(tree, module):
         if path.endswith('/genl.h'):
             continue
         if path.endswith('.h'):
-            for place, name in find(DECLARATION, path, text):
+            for place, name in find_matches(DECLARATION, path, text):
                 source = defined_in.get(name)
                 if source and not source.startswith((path[:-2] + '.c', path[:-2] + '_')):
                     yield f'{place}: {name}() is in {source}: declare it in that header'
         else:
-            for place, name in find(r'\b([a-z]\w+)\b', path, text):
+            for place, name in find_matches(r'\b([a-z]\w+)\b', path, text):
                 if layer(defined_in.get(name, path)) > layer(path):
                     yield f'{place}: calls {name}() from a higher layer, {defined_in[name]}'
 

@@ -11,7 +11,7 @@ import support
 
 @pytest.fixture(scope='session')
 def tools():
-    """The directory that contains the built programs."""
+    """Build the programs, and return the directory that contains them."""
     support.make('tools')
     return support.BUILD / 'tools'
 
@@ -25,14 +25,14 @@ def shell(tools, tmp_path):
     """
     env = {**os.environ, 'PATH': f'{tmp_path}:{tools}:{os.environ["PATH"]}'}
 
-    def run(command, status=0):
+    def run_command(command, status=0):
         result = subprocess.run(
             ['bash', '-c', command], cwd=tmp_path, env=env, umask=0o077,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT, text=True, timeout=60, check=False)
         assert status in (None, result.returncode), result.stdout
         return result.stdout
-    return run
+    return run_command
 
 
 @pytest.fixture

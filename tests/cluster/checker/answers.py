@@ -30,13 +30,13 @@ class Answers:
         self._last = {}  # sector: (checksum, seq, host)
         previous = None
         for record in records:
-            self._process(record, previous)
+            self._process_record(record, previous)
             previous = record
 
-    def _process(self, record, previous):
+    def _process_record(self, record, previous):
         if record.type == nbdlog.READ:
             self.reads += 1
-            self._compare(record)
+            self._check_read(record)
         elif record.type == nbdlog.FAILED:
             for sector in previous.sectors:
                 self._last.pop(sector, None)
@@ -47,7 +47,7 @@ class Answers:
             for sector, checksum in zip(record.sectors, checksums(record)):
                 self._last[sector] = checksum, record.seq, record.guest
 
-    def _compare(self, record):
+    def _check_read(self, record):
         for sector, checksum in zip(record.sectors, checksums(record)):
             # If the log has no write to a sector, its first read sets the expected contents.
             last, seq, host = self._last.setdefault(

@@ -52,7 +52,7 @@ class Author:
         self.add(nbdlog.MARK, data=text.encode())
 
     def put(self, host, kind, index, value, position=0, fua=True):
-        block = self.layout.where(kind, index, position)
+        block = self.layout.block_number(kind, index, position)
         self.add(nbdlog.WRITE, host, block * BLOCK,
                  lay.encode(kind, index, value), nbdlog.FUA if fua else 0)
 

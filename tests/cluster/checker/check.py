@@ -87,7 +87,7 @@ def replay(records):
             history.reset()
         elif record.type == nbdlog.FAILED:
             history.seq = record.seq
-            history.bad('format', 'the disk itself failed, so the log is unreliable')
+            history.add_violation('format', 'the disk itself failed, so the log is unreliable')
     return history
 
 
@@ -106,18 +106,18 @@ def count_leftovers(history):
                 entry.seq > header.tail:
             count += 1
         else:
-            history.bad('lost', f'transaction {entry.seq} of node '
-                        f'{entry.owner.nodeid} is neither in slot {slot} nor '
-                        'in a journal that can be replayed')
+            history.add_violation('lost', f'transaction {entry.seq} of node '
+                                  f'{entry.owner.nodeid} is neither in slot {slot} nor '
+                                  'in a journal that can be replayed')
     return count
 
 
-def compare(history, disk):
+def compare_image_with_log(history, disk):
     """Verify that the image contains what the log has recorded."""
     for block in range(history.layout.end):
         disk.seek(block * lay.BLOCK)
         if disk.read(lay.BLOCK) != history.disk[block]:
-            history.bad('format', f'block {block} of the image differs from the log')
+            history.add_violation('format', f'block {block} of the image differs from the log')
 
 
 def judge(history, disk=None):
@@ -126,15 +126,15 @@ def judge(history, disk=None):
     If disk is given, also compare that image with the log. The image must not be in use.
     """
     if history.layout is None:
-        history.bad('format', 'the log has no mark "formatted"')
+        history.add_violation('format', 'the log has no mark "formatted"')
         return Verdict(history, 0)
     left = count_leftovers(history)
     if disk:
-        compare(history, disk)
+        compare_image_with_log(history, disk)
     return Verdict(history, left)
 
 
-def check(log_path, disk_path=None):
+def judge_log_file(log_path, disk_path=None):
     """Return the Verdict on a log file, and on the image if it is given."""
     history = replay(nbdlog.read(log_path))
     if not disk_path:
@@ -149,7 +149,7 @@ def main():
     parser.add_argument('log')
     parser.add_argument('disk', nargs='?')
     arguments = parser.parse_args()
-    verdict = check(arguments.log, arguments.disk)
+    verdict = judge_log_file(arguments.log, arguments.disk)
     print(verdict.report())
     return 0 if verdict.passed else 1
 

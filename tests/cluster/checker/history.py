@@ -86,12 +86,12 @@ class History:
     # Log records
 
     def start_checking(self):
-        """mkfs has written the disk: the rules apply from here on."""
+        """Read the filesystem that mkfs has written, and apply the rules from here on."""
         superblock = lay.decode(self.disk[0], lay.SUPER, 0)
         self.layout = lay.Layout(superblock)
         self.blocks = {}
         for block in range(1, self.layout.end):
-            kind, index, position = self.layout.what(block)
+            kind, index, position = self.layout.identify_block(block)
             self.blocks[kind, index, position] = lay.decode(
                 self.disk[block], kind, index)
         self._start()
@@ -124,8 +124,8 @@ class History:
             self._store(offset, data)
             return
         if offset % BLOCK or len(data) % BLOCK:
-            self.bad('format', f'node {host} writes {len(data)} bytes at '
-                     f'offset {offset}: not whole blocks')
+            self.add_violation('format', f'node {host} writes {len(data)} bytes at '
+                               f'offset {offset}: not whole blocks')
             return
         for at in range(0, len(data), BLOCK):
             self._process_block(host, (offset + at) // BLOCK,
@@ -137,11 +137,11 @@ class History:
             entry.durable = True
 
     def wipe(self, seq, host, offset, length):
-        """A range was zeroed or discarded."""
+        """Process a request that zeroes or discards a range."""
         self.seq = seq
         self._check_not_fenced(host, f'zeroes {length} bytes at offset {offset}')
         if self.layout is not None and host:
-            self.bad('format', f'node {host} zeroes {length} bytes at offset {offset}')
+            self.add_violation('format', f'node {host} zeroes {length} bytes at offset {offset}')
         first, last = offset // BLOCK, (offset + length) // BLOCK
         for block in [block for block in self.disk if first <= block < last]:
             del self.disk[block]
@@ -153,18 +153,19 @@ class History:
 
     # Helpers
 
-    def bad(self, rule, text):
+    def add_violation(self, rule, text):
         self.violations.append(Violation(self.seq, rule, text))
 
     def _check_not_fenced(self, host, action):
         off = self.hosts[host].off
         if off is not None:
-            self.bad('fenced', f'node {host} {action}, but it was reported '
-                     f'fenced in log record {off}')
+            self.add_violation('fenced', f'node {host} {action}, but it was reported '
+                               f'fenced in log record {off}')
 
     def _store(self, offset, data):
         if offset % BLOCK or len(data) % BLOCK:
-            self.bad('format', f'{len(data)} bytes written at offset {offset}: not whole blocks')
+            self.add_violation('format',
+                               f'{len(data)} bytes written at offset {offset}: not whole blocks')
             return
         for at in range(0, len(data), BLOCK):
             self.disk[(offset + at) // BLOCK] = bytes(data[at:at + BLOCK])
@@ -181,18 +182,19 @@ class History:
     def _check_writer(self, host, owner, what):
         """Verify that a block comes from the incarnation that it names."""
         if owner.nodeid != host:
-            self.bad('journal', f'node {host} writes {what} in the name of '
-                     f'node {owner.nodeid}')
+            self.add_violation('journal', f'node {host} writes {what} in the name of '
+                               f'node {owner.nodeid}')
             return False
         boot = self.hosts[host].boot
         seen = self.owners.setdefault(owner, Seen(boot, self.seq))
         if seen.boot != boot:
-            self.bad('journal', f'{_owner_name(owner)} was ended by a boot, but still '
-                     f'writes {what}')
+            self.add_violation('journal', f'{_owner_name(owner)} was ended by a boot, but still '
+                               f'writes {what}')
             return False
         if owner in self.past:
-            self.bad('journal', f'{_owner_name(owner)} has a later incarnation, but still '
-                     f'writes {what}')
+            self.add_violation('journal',
+                               f'{_owner_name(owner)} has a later incarnation, but still '
+                               f'writes {what}')
             return False
         if self.latest.get(host) != owner:
             self.past.add(self.latest.get(host))
@@ -215,15 +217,15 @@ class History:
 
     def _process_block(self, host, block, data, fua):
         try:
-            kind, index, position = self.layout.what(block)
+            kind, index, position = self.layout.identify_block(block)
             value = lay.decode(data, kind, index)
         except lay.BadBlock as error:
-            self.bad('format', f'node {host} writes block {block}: {error}')
+            self.add_violation('format', f'node {host} writes block {block}: {error}')
             return
         check = {lay.JOURNAL: self._check_header, lay.RANGE: self._check_range,
                  lay.RECORD: self._check_record, lay.SLOT: self._check_slot}.get(kind)
         if check is None:
-            self.bad('format', f'node {host} writes the superblock')
+            self.add_violation('format', f'node {host} writes the superblock')
             return
         old = self.blocks[kind, index, position]
         check(host, index, old, value, (position, fua))
@@ -233,12 +235,13 @@ class History:
     def _check_header(self, host, index, old, new, _how):
         name = f'the journal header of node {old.nodeid}'
         if new.nodeid != old.nodeid:
-            self.bad('format', f'node {host} renames {name}')
+            self.add_violation('format', f'node {host} renames {name}')
         if new.version != old.version + 1:
-            self.bad('owner', f'node {host} writes {name} over version '
-                     f'{old.version} with version {new.version}')
+            self.add_violation('owner', f'node {host} writes {name} over version '
+                               f'{old.version} with version {new.version}')
         if new.tail < old.tail:
-            self.bad('lost', f'the tail in {name} goes back from record {old.tail} to {new.tail}')
+            self.add_violation('lost',
+                               f'the tail in {name} goes back from record {old.tail} to {new.tail}')
         if new.state == RECOVERED:
             self._check_recovered_header(host, index, old, new)
         else:
@@ -246,39 +249,41 @@ class History:
         for entry in self.by_journal[index]:
             if old.tail < entry.seq <= new.tail and \
                     self.count(entry.slot) < entry.count:
-                self.bad('lost', f'{name} claims that record {entry.seq} is in the '
-                         f'slot table, but slot {entry.slot} has count '
-                         f'{self.count(entry.slot)}, not {entry.count}')
+                self.add_violation('lost', f'{name} claims that record {entry.seq} is in the '
+                                   f'slot table, but slot {entry.slot} has count '
+                                   f'{self.count(entry.slot)}, not {entry.count}')
         # Transactions that are in the table need no further checks.
         self.by_journal[index] = [entry for entry in self.by_journal[index]
                                   if entry.seq > new.tail]
 
     def _check_own_header(self, host, index, old, new, name):
         if old.nodeid != host:
-            self.bad('journal', f'node {host} writes {name}')
+            self.add_violation('journal', f'node {host} writes {name}')
         self._check_writer(host, new.owner, name)
         if new.state == DIRTY and old.state != DIRTY:
             # A new mount begins. An earlier "unmounted" mark must not count as its end.
             self.owners[new.owner] = Seen(self.hosts[host].boot, self.seq)
         if old.state == DIRTY and old.owner != new.owner:
-            self.bad('lost', f'{_owner_name(new.owner)} takes {name} over before '
-                     f'{_owner_name(old.owner)} was recovered')
+            self.add_violation('lost', f'{_owner_name(new.owner)} takes {name} over before '
+                               f'{_owner_name(old.owner)} was recovered')
         if new.state == CLEAN and self._last_committed_seq(index, new.tail) != new.tail:
-            self.bad('lost', f'{name} is marked clean at record {new.tail}, but the journal '
-                     f'continues to record {self._last_committed_seq(index, new.tail)}')
+            self.add_violation('lost',
+                               f'{name} is marked clean at record {new.tail}, but the journal '
+                               f'continues to record {self._last_committed_seq(index, new.tail)}')
 
     def _check_recovered_header(self, host, index, old, new):
         self._check_writer(host, new.recoverer, 'a recovered journal header')
         if old.state != DIRTY:
-            self.bad('twice', f'node {host} recovers the journal of node '
-                     f'{old.nodeid}, which is not dirty')
+            self.add_violation('twice', f'node {host} recovers the journal of node '
+                               f'{old.nodeid}, which is not dirty')
         if not self.is_settled(old.owner):
-            self.bad('early', f'node {host} recovers the journal of '
-                     f'{_owner_name(old.owner)}, which was not reported fenced')
+            self.add_violation('early', f'node {host} recovers the journal of '
+                               f'{_owner_name(old.owner)}, which was not reported fenced')
         last = self._last_committed_seq(index, new.tail)
         if last != new.tail:
-            self.bad('lost', f'node {host} recovers the journal of node '
-                     f'{old.nodeid} up to record {new.tail}, but it continues to record {last}')
+            self.add_violation('lost', f'node {host} recovers the journal of node '
+                               f'{old.nodeid} up to record {new.tail}, '
+                               f'but it continues to record {last}')
         self.recovered.append((old.nodeid, new.recoverer.nodeid))
 
     def _last_committed_seq(self, index, tail):
@@ -291,11 +296,11 @@ class History:
         name = f'the slots of node {home}'
         self._check_writer(host, new.writer, f'the owner of {name}')
         if new.version != old.version + 1:
-            self.bad('owner', f'node {host} writes the owner of {name} over '
-                     f'version {old.version} with version {new.version}')
+            self.add_violation('owner', f'node {host} writes the owner of {name} over '
+                               f'version {old.version} with version {new.version}')
         if old.owner == NOBODY:
             if (host, new.owner.nodeid) != (home, home):
-                self.bad('owner', f'node {host} takes {name}, which are free')
+                self.add_violation('owner', f'node {host} takes {name}, which are free')
         elif old.owner == new.writer:
             self._check_handover(host, index, old, new)
         else:
@@ -303,13 +308,13 @@ class History:
 
     def _check_handover(self, host, index, old, new):
         if new.owner != NOBODY and new.owner.nodeid != self.node(index):
-            self.bad('owner', f'node {host} gives the slots of node '
-                     f'{self.node(index)} to {_owner_name(new.owner)}')
+            self.add_violation('owner', f'node {host} gives the slots of node '
+                               f'{self.node(index)} to {_owner_name(new.owner)}')
         for slot in self._slots(index):
             if self.count(slot) != self.committed[slot]:
-                self.bad('lost', f'{_owner_name(old.owner)} gives slot {slot} away '
-                         f'at count {self.count(slot)}, but has committed count '
-                         f'{self.committed[slot]}')
+                self.add_violation('lost', f'{_owner_name(old.owner)} gives slot {slot} away '
+                                   f'at count {self.count(slot)}, but has committed count '
+                                   f'{self.committed[slot]}')
         if new.owner != NOBODY:
             # The new owner may write from now on.
             boot = self.hosts[new.owner.nodeid].boot
@@ -318,13 +323,13 @@ class History:
 
     def _check_adoption(self, host, index, old):
         if not self.is_settled(old.owner):
-            self.bad('early', f'node {host} adopts slots of '
-                     f'{_owner_name(old.owner)}, which was not reported fenced')
+            self.add_violation('early', f'node {host} adopts slots of '
+                               f'{_owner_name(old.owner)}, which was not reported fenced')
         for other in range(self.layout.journals):
             owner = self.dirty_journal_owner(other)
             if owner and owner == old.owner:
-                self.bad('lost', f'node {host} adopts slots of '
-                         f'{_owner_name(old.owner)} before its journal was replayed')
+                self.add_violation('lost', f'node {host} adopts slots of '
+                                   f'{_owner_name(old.owner)} before its journal was replayed')
         self.adopted += 1
 
     def _slots(self, index):
@@ -338,34 +343,35 @@ class History:
         header = self.blocks[lay.JOURNAL, index, 0]
         if self.dirty_journal_owner(index) is None or \
                 header.owner != new.owner:
-            self.bad('journal', f'{_owner_name(new.owner)} writes {name} without '
-                     'having that journal mounted')
+            self.add_violation('journal', f'{_owner_name(new.owner)} writes {name} without '
+                               'having that journal mounted')
         entries = self.by_journal[index]
         if entries and not entries[-1].durable and \
                 entries[-1].owner == new.owner:
-            self.bad('journal', f'{name} follows an unflushed record')
+            self.add_violation('journal', f'{name} follows an unflushed record')
         if new.seq % self.layout.blocks != position or \
                 new.seq != self._last_committed_seq(index, header.tail) + 1:
-            self.bad('journal', f'{name} is out of sequence or misplaced: it follows record '
-                     f'{self._last_committed_seq(index, header.tail)}')
+            self.add_violation('journal',
+                               f'{name} is out of sequence or misplaced: it follows record '
+                               f'{self._last_committed_seq(index, header.tail)}')
         if old.seq > header.tail:
-            self.bad('lost', f'{name} overwrites record {old.seq}, which is not in '
-                     'the slot table')
+            self.add_violation('lost', f'{name} overwrites record {old.seq}, which is not in '
+                               'the slot table')
         self._check_commit(host, Transaction(index, new, fua), new, name)
 
     def _check_commit(self, host, entry, new, name):
         if new.slot >= self.layout.journals * self.layout.slots:
-            self.bad('format', f'{name} is for slot {new.slot}, which does not exist')
+            self.add_violation('format', f'{name} is for slot {new.slot}, which does not exist')
             return
         owner = self.blocks[lay.RANGE, new.slot // self.layout.slots, 0].owner
         if owner != new.owner:
-            self.bad('owner', f'{_owner_name(new.owner)} commits to slot {new.slot}, '
-                     f'which belongs to {_owner_name(owner)}')
+            self.add_violation('owner', f'{_owner_name(new.owner)} commits to slot {new.slot}, '
+                               f'which belongs to {_owner_name(owner)}')
         if (new.old, new.new) != (self.committed[new.slot],
                                   self.committed[new.slot] + 1):
-            self.bad('owner', f'{name} takes slot {new.slot} from count {new.old} '
-                     f'to {new.new}, but the last committed count is '
-                     f'{self.committed[new.slot]}')
+            self.add_violation('owner', f'{name} takes slot {new.slot} from count {new.old} '
+                               f'to {new.new}, but the last committed count is '
+                               f'{self.committed[new.slot]}')
         self.transactions[new.slot, new.new] = entry
         self.by_journal[entry.journal].append(entry)
         if not entry.durable:
@@ -376,30 +382,30 @@ class History:
         self._check_writer(host, new.writer, f'slot {index}')
         entry = self.transactions.get((index, new.count))
         if new.count <= old.count:
-            self.bad('twice', f'node {host} writes slot {index} with count '
-                     f'{new.count} although it already has count {old.count}')
+            self.add_violation('twice', f'node {host} writes slot {index} with count '
+                               f'{new.count} although it already has count {old.count}')
             return
         if entry is None or (entry.journal, entry.seq, entry.value) != (
                 new.journal, new.seq, new.value):
-            self.bad('journal', f'node {host} writes slot {index} with count '
-                     f'{new.count}, which matches no committed transaction')
+            self.add_violation('journal', f'node {host} writes slot {index} with count '
+                               f'{new.count}, which matches no committed transaction')
             return
         if new.count != old.count + 1:
-            self.bad('lost', f'node {host} writes slot {index} with count '
-                     f'{new.count} although it only has count {old.count}')
+            self.add_violation('lost', f'node {host} writes slot {index} with count '
+                               f'{new.count} although it only has count {old.count}')
         if entry.owner == new.writer:
             self.applied += 1
             if not entry.durable:
-                self.bad('journal', f'node {host} writes slot {index} with count '
-                         f'{new.count} before the transaction was committed durably')
+                self.add_violation('journal', f'node {host} writes slot {index} with count '
+                                   f'{new.count} before the transaction was committed durably')
             return
         self.replayed += 1
         if not self.is_settled(entry.owner):
-            self.bad('early', f'node {host} replays transaction {new.seq} of '
-                     f'{_owner_name(entry.owner)}, which was not reported fenced')
+            self.add_violation('early', f'node {host} replays transaction {new.seq} of '
+                               f'{_owner_name(entry.owner)}, which was not reported fenced')
         if (self.dirty_journal_owner(entry.journal) or NOBODY) != entry.owner:
-            self.bad('twice', f'node {host} replays transaction {new.seq} of '
-                     'a journal that was already recovered')
+            self.add_violation('twice', f'node {host} replays transaction {new.seq} of '
+                               'a journal that was already recovered')
 
 
 def _owner_name(owner):

@@ -69,7 +69,7 @@ def decode(data, kind, index):
 
 
 def encode(kind, index, value):
-    """The inverse of decode(), for tests."""
+    """Return the bytes of a block. This is the inverse of decode(), and only tests use it."""
     body = _pack(BODIES[kind][1], value)
     data = HEAD.pack(MAGIC, kind, index, 0) + body
     data = data.ljust(BLOCK, b'\0')
@@ -87,8 +87,8 @@ class Layout:
         self.first_slot = self.first_record + self.journals * self.blocks
         self.end = self.first_slot + self.journals * self.slots
 
-    def what(self, block):
-        """Return (kind, index, position in the journal if it is a record)."""
+    def identify_block(self, block):
+        """Return a block's (kind, index, position). Only journal records have a position."""
         if block == 0:
             return SUPER, 0, 0
         if block < self.first_record:
@@ -100,8 +100,8 @@ class Layout:
             return SLOT, block - self.first_slot, 0
         raise BadBlock('beyond the end of the filesystem')
 
-    def where(self, kind, index, position=0):
-        """Return the block number; the inverse of what()."""
+    def block_number(self, kind, index, position=0):
+        """Return the number of a block. This is the inverse of identify_block()."""
         if kind == SUPER:
             return 0
         if kind == RECORD:

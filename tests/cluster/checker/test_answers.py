@@ -45,7 +45,7 @@ def log():
     return log
 
 
-def reject(log, *texts):
+def assert_one_fault(log, *texts):
     [fault] = Answers(log.records).faults
     for text in texts:
         assert text in fault
@@ -63,12 +63,12 @@ def test_correct_reads(log):
 def test_stale_data(log):
     log.write(9, 'x')
     log.read(8, 'abcd')
-    reject(log, 'byte 4608 differs from record 2, node1')
+    assert_one_fault(log, 'byte 4608 differs from record 2, node1')
 
 
 def test_data_of_another_sector(log):
     log.read(10, 'b')
-    reject(log, 'byte 5120 differs from record 1', 'but matches byte 4608 of record 1')
+    assert_one_fault(log, 'byte 5120 differs from record 1', 'but matches byte 4608 of record 1')
 
 
 def test_unwritten_sector(log):
@@ -76,7 +76,7 @@ def test_unwritten_sector(log):
     log.read(0, 'k')
     assert not Answers(log.records).faults
     log.read(0, 'l')
-    reject(log, 'record 2, node2')
+    assert_one_fault(log, 'record 2, node2')
 
 
 def test_errors(log):

@@ -24,7 +24,7 @@ def judge(author, disk=False):
 
 @pytest.fixture
 def author():
-    """The log of three nodes that have mounted and committed."""
+    """Return a log in which three nodes have mounted and committed."""
     author = Author()
     for who in (ONE, TWO, THREE):
         author.mount(who)
@@ -34,13 +34,13 @@ def author():
     return author
 
 
-def accept(author):
+def assert_valid(author):
     verdict = judge(author, disk=True)
     assert verdict.passed, verdict.report()
     return verdict
 
 
-def reject(author, rule, text=''):
+def assert_violates(author, rule, text=''):
     """Assert that the log violates a rule. text must occur in the message of the violation."""
     verdict = judge(author)
     assert any(violation.rule == rule and text in violation.text
@@ -54,12 +54,12 @@ class TestValidHistory:
         for who in (ONE, TWO, THREE):
             author.writeback(who)
             author.unmount(who)
-        verdict = accept(author)
+        verdict = assert_valid(author)
         assert verdict.history.applied == 18
         assert verdict.leftovers == 0
 
     def test_committed_only(self, author):
-        assert accept(author).leftovers == 18
+        assert assert_valid(author).leftovers == 18
 
     def test_recovery(self, author):
         author.apply(THREE, 2, 2)
@@ -69,7 +69,7 @@ class TestValidHistory:
         for _ in range(3):
             author.commit(ONE, 2 * SLOTS)
         author.writeback(ONE)
-        verdict = accept(author)
+        verdict = assert_valid(author)
         assert verdict.recovered == [(3, 1)]
         assert verdict.history.replayed == 4
         assert 'verdict: PASS' in verdict.report()
@@ -80,7 +80,7 @@ class TestValidHistory:
         author.mark('off 1 by 2')
         author.recover(TWO, ONE)
         author.recover(TWO, THREE)
-        accept(author)
+        assert_valid(author)
 
     def test_adopter_dies(self, author):
         author.mark('off 3 by 1')
@@ -90,7 +90,7 @@ class TestValidHistory:
         author.recover(TWO, ONE)
         author.commit(TWO, 2 * SLOTS)
         author.commit(TWO, 0)
-        assert accept(author).history.adopted == 3
+        assert assert_valid(author).history.adopted == 3
 
     def test_handover(self, author):
         author.mark('off 3 by 1')
@@ -103,18 +103,18 @@ class TestValidHistory:
         author.mount(back)
         author.commit(back, 2 * SLOTS)
         author.writeback(back)
-        assert accept(author).history.handed == 1
+        assert assert_valid(author).history.handed == 1
 
     def test_restart_faster_than_detection(self, author):
         author.mark('kill 3')
         author.mark('boot 3')
         author.recover(ONE, THREE)
-        accept(author)
+        assert_valid(author)
 
     def test_recovery_after_unmount_mark(self, author):
         author.mark('unmounted 3')
         author.recover(ONE, THREE)
-        accept(author)
+        assert_valid(author)
 
     def test_full_journal(self):
         author = Author()
@@ -123,34 +123,34 @@ class TestValidHistory:
             author.commit(ONE, number % SLOTS)
             if number % 8 == 7:
                 author.writeback(ONE)
-        accept(author)
+        assert_valid(author)
 
     def test_formatted_again(self, author):
         again = Author()
         author.records += again.records
-        assert accept(author).leftovers == 0
+        assert assert_valid(author).leftovers == 0
 
 
 class TestFencedRule:
     def test_record_after_fence(self, author):
         author.mark('off 3 by 1')
         author.commit(THREE, 2 * SLOTS)
-        reject(author, 'fenced')
+        assert_violates(author, 'fenced')
 
     def test_table_after_fence(self, author):
         author.mark('off 3 by 1')
         author.apply(THREE, 2, 1)
-        reject(author, 'fenced')
+        assert_violates(author, 'fenced')
 
     def test_garbage_after_fence(self, author):
         author.mark('off 3 by 1')
         author.add(nbdlog.WRITE, 3, 1 << 20, bytes(BLOCK))
-        reject(author, 'fenced')
+        assert_violates(author, 'fenced')
 
     def test_discard_after_fence(self, author):
         author.mark('off 3 by 1')
         author.add(nbdlog.TRIM, 3, 0, b'')
-        reject(author, 'fenced')
+        assert_violates(author, 'fenced')
 
     def test_write_after_fence_during_mkfs(self, author):
         author.mark('off 3 by 1')
@@ -163,7 +163,7 @@ class TestFencedRule:
         author.mark('off 3 by 1')
         author.mark('boot 3')
         author.commit(THREE, 2 * SLOTS)
-        reject(author, 'journal', 'was ended by a boot')
+        assert_violates(author, 'journal', 'was ended by a boot')
 
     def test_old_incarnation_beside_a_new_one(self, author):
         author.unmount(THREE)
@@ -171,23 +171,23 @@ class TestFencedRule:
         author.mount(back)
         author.commit(back, 2 * SLOTS)
         author.header(3, 2, owner=THREE)
-        reject(author, 'journal', 'has a later incarnation')
+        assert_violates(author, 'journal', 'has a later incarnation')
 
 
 class TestEarlyRule:
     def test_replay_of_a_running_node(self, author):
         author.apply(ONE, 2, 1)
-        reject(author, 'early')
+        assert_violates(author, 'early')
 
     def test_killed_but_not_fenced(self, author):
         author.mark('kill 3')
         author.recover(ONE, THREE)
-        reject(author, 'early')
+        assert_violates(author, 'early')
 
     def test_nothing_to_replay(self, author):
         author.writeback(THREE)
         author.recover(ONE, THREE)
-        reject(author, 'early', 'recovers the journal')
+        assert_violates(author, 'early', 'recovers the journal')
 
     def test_new_owner_that_has_not_written(self, author):
         author.mark('off 3 by 1')
@@ -195,14 +195,14 @@ class TestEarlyRule:
         author.mark('boot 3')
         author.own(ONE, 2, owner(3, 2))
         author.own(ONE, 2, ONE)
-        reject(author, 'early', 'adopts')
+        assert_violates(author, 'early', 'adopts')
 
     def test_mutual_recovery_without_fence(self, author):
         author.recover(ONE, TWO)
         author.recover(TWO, ONE)
         for who in (ONE, TWO):
             author.commit(who, (who.nodeid - 1) * SLOTS)
-        verdict = reject(author, 'early')
+        verdict = assert_violates(author, 'early')
         assert verdict.broken('owner'), verdict.report()
 
     def test_mutual_recovery_after_false_fences(self, author):
@@ -210,7 +210,7 @@ class TestEarlyRule:
         author.mark('off 1 by 2')
         author.recover(ONE, TWO)
         author.commit(TWO, SLOTS)
-        reject(author, 'fenced')
+        assert_violates(author, 'fenced')
 
     def test_adoption_alone(self, author):
         author.unmount(THREE)
@@ -218,7 +218,7 @@ class TestEarlyRule:
         author.mount(THREE)
         author.header(3, 2, state=CLEAN)
         author.own(ONE, 2, ONE)
-        reject(author, 'early')
+        assert_violates(author, 'early')
 
     def test_fence_of_an_earlier_incarnation(self, author):
         author.mark('off 3 by 1')
@@ -228,7 +228,7 @@ class TestEarlyRule:
         author.mount(back)
         author.commit(back, 2 * SLOTS, old=author.count(2 * SLOTS))
         author.recover(ONE, back)
-        reject(author, 'early')
+        assert_violates(author, 'early')
 
 
 class TestLostRule:
@@ -236,56 +236,56 @@ class TestLostRule:
         author.mark('off 3 by 1')
         author.apply(ONE, 2, 5)
         author.header(1, 2, state=RECOVERED, recoverer=ONE, tail=5)
-        reject(author, 'lost', 'but it continues to record 6')
-        reject(author, 'lost', 'neither in slot')
+        assert_violates(author, 'lost', 'but it continues to record 6')
+        assert_violates(author, 'lost', 'neither in slot')
 
     def test_recovery_replays_nothing(self, author):
         author.mark('off 3 by 1')
         author.header(1, 2, state=RECOVERED, recoverer=ONE, tail=6)
-        reject(author, 'lost')
+        assert_violates(author, 'lost')
 
     def test_tail_before_table(self, author):
         author.apply(ONE, 0, 2)
         author.header(1, 0, tail=6)
-        reject(author, 'lost', 'claims that record 6 is in the slot table')
+        assert_violates(author, 'lost', 'claims that record 6 is in the slot table')
 
     def test_tail_goes_back(self, author):
         author.writeback(ONE)
         author.header(1, 0, tail=2)
-        reject(author, 'lost', 'goes back')
+        assert_violates(author, 'lost', 'goes back')
 
     def test_overwritten_record(self):
         author = Author()
         author.mount(ONE)
         for number in range(BLOCKS + 1):
             author.commit(ONE, number % SLOTS)
-        reject(author, 'lost')
+        assert_violates(author, 'lost')
 
     def test_mount_over_dirty_journal(self, author):
         author.mark('off 3 by 1')
         author.mark('boot 3')
         author.header(3, 2, owner=owner(3, 2))
-        reject(author, 'lost', 'over before')
+        assert_violates(author, 'lost', 'over before')
 
     def test_clean_with_transactions(self, author):
         author.header(1, 0, state=CLEAN)
-        reject(author, 'lost', 'marked clean')
+        assert_violates(author, 'lost', 'marked clean')
 
     def test_adoption_before_replay(self, author):
         author.mark('off 3 by 1')
         author.own(ONE, 2, ONE)
-        reject(author, 'lost')
+        assert_violates(author, 'lost')
 
     def test_handover_before_writeback(self, author):
         author.own(ONE, 0, NOBODY)
-        reject(author, 'lost')
+        assert_violates(author, 'lost')
 
     def test_count_jumps(self, author):
         author.commit(ONE, 0)
         record = author.pending[0][-1]
         author.put(1, SLOT, 0, lay.Slot(ONE, record.new, record.value,
                                         record.seq, 0))
-        reject(author, 'lost')
+        assert_violates(author, 'lost')
 
 
 class TestTwiceRule:
@@ -294,7 +294,7 @@ class TestTwiceRule:
         author.apply(ONE, 0, 1)
         author.put(1, SLOT, record.slot, lay.Slot(
             ONE, record.new, record.value, record.seq, 0))
-        reject(author, 'twice')
+        assert_violates(author, 'twice')
 
     def test_old_value_over_new(self, author):
         record = author.pending[2][0]
@@ -302,7 +302,7 @@ class TestTwiceRule:
         author.recover(ONE, THREE)
         author.put(2, SLOT, record.slot, lay.Slot(
             TWO, record.new, record.value, record.seq, 2))
-        reject(author, 'twice')
+        assert_violates(author, 'twice')
 
     def test_replayed_after_recovery(self, author):
         record = author.pending[2][0]
@@ -310,105 +310,105 @@ class TestTwiceRule:
         author.header(1, 2, state=RECOVERED, recoverer=ONE, tail=0)
         author.put(1, SLOT, record.slot, lay.Slot(
             ONE, record.new, record.value, record.seq, 2))
-        reject(author, 'twice', 'already recovered')
+        assert_violates(author, 'twice', 'already recovered')
 
     def test_recovered_again(self, author):
         author.mark('off 3 by 1')
         author.recover(ONE, THREE)
         author.header(2, 2, recoverer=TWO)
-        reject(author, 'twice')
+        assert_violates(author, 'twice')
 
 
 class TestOwnerRule:
     def test_foreign_slot(self, author):
         author.commit(ONE, 2 * SLOTS)
-        reject(author, 'owner')
+        assert_violates(author, 'owner')
 
     def test_commit_after_handover(self, author):
         author.mark('off 3 by 1')
         author.recover(ONE, THREE)
         author.own(ONE, 2, owner(3, 2))
         author.commit(ONE, 2 * SLOTS)
-        reject(author, 'owner')
+        assert_violates(author, 'owner')
 
     def test_two_commits_from_the_same_count(self, author):
         author.commit(ONE, 0, old=0)
-        reject(author, 'owner')
+        assert_violates(author, 'owner')
 
     def test_free_slots_of_another_node(self):
         author = Author()
         author.own(ONE, 2, ONE)
-        reject(author, 'owner')
+        assert_violates(author, 'owner')
 
     def test_handover_to_a_third_node(self, author):
         author.writeback(ONE)
         author.own(ONE, 0, TWO)
-        reject(author, 'owner')
+        assert_violates(author, 'owner')
 
     def test_two_writers_of_a_header(self, author):
         old = author.headers[0]
         author.header(1, 0, tail=0)
         author.put(1, lay.JOURNAL, 0, old._replace(version=old.version + 1))
-        reject(author, 'owner', 'over version')
+        assert_violates(author, 'owner', 'over version')
 
     def test_two_adopters(self, author):
         author.mark('off 3 by 1')
         author.recover(ONE, THREE)
         entry = author.ranges[2]
         author.put(2, lay.RANGE, 2, lay.Range(TWO, TWO, entry.version))
-        reject(author, 'owner')
+        assert_violates(author, 'owner')
 
 
 class TestJournalRule:
     def test_next_record_before_the_flush(self, author):
         author.commit(ONE, 0, flush=False)
         author.commit(ONE, 1)
-        reject(author, 'journal')
+        assert_violates(author, 'journal')
 
     def test_table_before_the_flush(self, author):
         author.commit(ONE, 0, flush=False)
         author.add(nbdlog.FLUSH, 2)
         author.apply(ONE, 0)
-        reject(author, 'journal')
+        assert_violates(author, 'journal')
 
     def test_fua_needs_no_flush(self, author):
         author.commit(ONE, 0, fua=True, flush=False)
         author.commit(ONE, 1)
         author.writeback(ONE)
-        accept(author)
+        assert_valid(author)
 
     def test_not_mounted(self):
         author = Author()
         author.own(ONE, 0, ONE)
         author.commit(ONE, 0)
-        reject(author, 'journal')
+        assert_violates(author, 'journal')
 
     def test_gap(self, author):
         author.head[0] += 1
         author.commit(ONE, 0)
-        reject(author, 'journal')
+        assert_violates(author, 'journal')
 
     def test_never_committed(self, author):
         author.put(1, SLOT, 0, lay.Slot(ONE, 1, 12345, 1, 0))
-        reject(author, 'journal')
+        assert_violates(author, 'journal')
 
     def test_write_in_the_name_of_another_node(self, author):
         author.own(ONE, 0, NOBODY, host=2)
-        reject(author, 'journal')
+        assert_violates(author, 'journal')
 
     def test_header_of_another_node(self, author):
         author.header(1, 2, tail=0, owner=ONE)
-        reject(author, 'journal', 'node 1 writes the journal header')
+        assert_violates(author, 'journal', 'node 1 writes the journal header')
 
 
 class TestFormatRule:
     def test_garbage(self, author):
         author.add(nbdlog.WRITE, 2, 0, b'x' * BLOCK)
-        reject(author, 'format')
+        assert_violates(author, 'format')
 
     def test_half_a_block(self, author):
         author.add(nbdlog.WRITE, 2, 0, b'x' * (BLOCK // 2))
-        reject(author, 'format', 'not whole blocks')
+        assert_violates(author, 'format', 'not whole blocks')
 
     def test_half_a_block_of_mkfs(self):
         author = Author()
@@ -419,29 +419,29 @@ class TestFormatRule:
 
     def test_superblock(self, author):
         author.put(2, lay.SUPER, 0, lay.Super(1, 3, BLOCKS, SLOTS, bytes(16)))
-        reject(author, 'format', 'superblock')
+        assert_violates(author, 'format', 'superblock')
 
     def test_renamed_journal(self, author):
         author.header(1, 0, nodeid=2)
-        reject(author, 'format', 'renames')
+        assert_violates(author, 'format', 'renames')
 
     def test_slot_out_of_range(self, author):
         author.commit(ONE, 3 * SLOTS, old=0)
-        reject(author, 'format', f'is for slot {3 * SLOTS}')
+        assert_violates(author, 'format', f'is for slot {3 * SLOTS}')
 
     def test_disk_failed(self, author):
         author.add(nbdlog.FAILED)
-        reject(author, 'format', 'disk itself failed')
+        assert_violates(author, 'format', 'disk itself failed')
 
     def test_torn_block(self, author):
         block = author.records[-2].data
         author.add(nbdlog.WRITE, 3, author.records[-2].offset,
                    block[:60] + bytes(BLOCK - 60))
-        reject(author, 'format')
+        assert_violates(author, 'format')
 
     def test_discard(self, author):
         author.add(nbdlog.TRIM, 2, 0, b'')
-        reject(author, 'format')
+        assert_violates(author, 'format')
 
     def test_image_differs_from_log(self, author):
         history = checks.replay(author.records)

@@ -47,7 +47,7 @@ class FailoverDemo:
         """Wait until the survivors write again, and append the recovery steps to self.steps."""
         raise NotImplementedError
 
-    def verify(self, keep):
+    def verify_synced_writes(self, keep):
         """Raise CheckFailed if a synced write was lost."""
         raise NotImplementedError
 
@@ -70,13 +70,13 @@ class FailoverDemo:
             raise CheckFailed(f'{provider} is not the only membership provider loaded')
         self.narrator.report('all', f'the only membership provider loaded: {provider}')
         self.start_writing()
-        self._show('vcsctl status')
+        self._run_and_print('vcsctl status')
         since = self._kill_victim()
         self.wait_recovery(since)
         self.cluster.wait_members(SURVIVORS)
         self._print_timeline(since)
-        self.verify(keep)
-        lab.check()
+        self.verify_synced_writes(keep)
+        lab.check_kernel_logs()
         print(f'\ndemo: passed in {lab.now() - self.narrator.start:.0f} s')
 
     def run_and_require_same_output(self, command):
@@ -102,7 +102,7 @@ class FailoverDemo:
         return since
 
     def on_failure(self):
-        """Called right after the victim was killed."""
+        """React to the victim's failure. This is called right after the victim is killed."""
 
     def _print_timeline(self, since):
         self.narrator.flush()
@@ -119,10 +119,10 @@ class FailoverDemo:
             print(f'  {time - self.failure_time:6.2f} s  {step}')
         print(f'From the new membership to the fence request: {self._fence_request_ms():.0f} ms')
         print('\nThe survivors show what happened:')
-        self._show(f'vcsctl log --node node{VICTIM}')
-        self._show('vcsctl status')
+        self._run_and_print(f'vcsctl log --node node{VICTIM}')
+        self._run_and_print('vcsctl status')
 
-    def _show(self, command):
+    def _run_and_print(self, command):
         host = self.lab.hosts[SURVIVORS[0]]
         self.narrator.flush()
         output = host.run(f'COLUMNS=80 exec {command}')
@@ -173,9 +173,9 @@ class Gfs2Demo(FailoverDemo):
         for nodeid in SURVIVORS:
             self.filesystem.wait_writes(f'node{nodeid}', 20)
 
-    def verify(self, keep):
+    def verify_synced_writes(self, keep):
         self.narrator.headline('verifying the synced writes')
-        count = self.filesystem.verify(SURVIVORS[1])
+        count = self.filesystem.verify_synced_writes(SURVIVORS[1])
         print(f'verified {count} synced writes from {len(self.lab.nodeids)} nodes: none lost')
         picture = Picture(self.failure_time, -0.5, self.steps[-1][1] - self.failure_time + 0.5)
         for nodeid in self.cluster.nodeids:
@@ -250,7 +250,7 @@ class MinigfsDemo(FailoverDemo):
                 continue
         raise CheckFailed('no survivor writes to the slots of the failed node')
 
-    def verify(self, keep):
+    def verify_synced_writes(self, keep):
         self.narrator.headline("the checker reads the disk's log")
         if not keep:
             self.cluster.unmount(*SURVIVORS)

@@ -12,7 +12,7 @@ def main():
     def headline(text):
         print(f'\n-- {text} ({time.monotonic() - start:.0f} s) --', flush=True)
 
-    def show(nodeid, command):
+    def run_and_print(nodeid, command):
         output = hosts.run(nodeid, f'COLUMNS=80 {command}').strip()
         print(f'node{nodeid}# {command}\n{output}', flush=True)
 
@@ -29,8 +29,8 @@ def main():
         configuration.name_nodes(lab)
         headline('the hosts are up; node3 starts a guest')
         hosts.define(3, 'web')
-        show(3, 'virsh start web')
-        show(3, 'vcsctl guest add web')
+        run_and_print(3, 'virsh start web')
+        run_and_print(3, 'vcsctl guest add web')
         for _ in range(3):
             show_count()
 
@@ -42,8 +42,9 @@ def main():
         print(f'\nTime since the failure:\n  {fence.time - failure:6.2f} s  node3 is fenced\n'
               f'  {first.time - failure:6.2f} s  web has booted on node{first.host} '
               'and writes to its disk\n')
-        show(2, 'vcsctl guest list')
-        show(2, 'vcsctl status')
-        print(f'\nVerified {hosts.verify()} writes of the guest: none repeated, none lost.')
-        lab.check()
+        run_and_print(2, 'vcsctl guest list')
+        run_and_print(2, 'vcsctl status')
+        print(f'\nVerified {hosts.verify_guest_writes()} writes of the guest: '
+              'none repeated, none lost.')
+        lab.check_kernel_logs()
     print(f'\ndemo: finished in {time.monotonic() - start:.0f} s')

@@ -22,7 +22,7 @@ class Picture:
         self.lanes.append((name, write_times, failure_time))
 
     def write(self, path, title, steps):
-        """steps is a list of (description, time)."""
+        """Write the picture to an SVG file. steps is a list of (description, time)."""
         height = TOP + LANE * len(self.lanes) + ROW * (len(steps) + 2)
         svg = xml.Element('svg', xmlns='http://www.w3.org/2000/svg',
                           viewBox=f'0 0 {WIDTH} {height}',

@@ -254,7 +254,7 @@ class Host:
         self.lab.network.wake(self.nodeid)
 
     def exited(self):
-        """Called when the host's process has exited without having been killed by the lab."""
+        """Handle an exit of the host's process that the lab did not cause."""
         if not self._process:
             return
         self._process.wait()
@@ -262,15 +262,15 @@ class Host:
         if not self._exit_expected:
             self.lab.loop.fail(f'{self.name} went down by itself:\n{self.console_tail(30)}')
 
-        def finish():
+        def record_exit():
             self._power_off(f'exit {self.nodeid}')
             self._log('exit')
-        self.lab.loop.spawn(finish)
+        self.lab.loop.spawn(record_exit)
 
     # The machine
 
     def _start_machine(self, agent_fd, terminal_fd, snapshot):
-        """Start the machine; return its process, created with _start_process()."""
+        """Start the machine with _start_process(), and return its process."""
         raise NotImplementedError
 
     def _wait_for_agent(self, snapshot):

@@ -30,7 +30,7 @@ def _run_script(name, *args, **options):
 
 @functools.cache
 def get(name):
-    """Return a kernel; raises support.CommandFailed if the Debian mirror lacks it."""
+    """Return the named kernel. Raises support.CommandFailed if the Debian mirror lacks it."""
     if (support.TOP / f'tests/kernels/{name}.kernel').exists():
         return SelfBuiltKernel(name, _run_script('kernel-build', name, stderr=None))
     if name == 'stock':
@@ -73,14 +73,14 @@ class Kernel:
 
     @functools.cache
     def project_modules(self, patch=None):
-        """Build the project's modules; return {file name: stripped contents}."""
+        """Build the project's modules, and return {file name: stripped contents}."""
         if not self.tree:
             return {}
         return stripped_modules(pathlib.Path(self._build_modules(patch)))
 
     @functools.cache
     def symbol_versions(self):
-        """Build the project's modules; return the path of their Module.symvers."""
+        """Build the project's modules, and return the path of their Module.symvers."""
         return pathlib.Path(self._build_modules(None), 'Module.symvers')
 
     @functools.cache
@@ -211,7 +211,7 @@ class DebianKernel(Kernel):
 
 
 def _copy_modules(source, target, wanted):
-    """Copy modules and their dependencies, uncompressed; skip unknown ones."""
+    """Copy modules and their dependencies, uncompressed. Unknown modules are skipped."""
     files = {}
     for line in (source / 'modules.dep').read_text().splitlines():
         paths = line.replace(':', '').split()

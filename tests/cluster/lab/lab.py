@@ -210,7 +210,7 @@ class Lab:
 
     # The end of a test
 
-    def check(self):
+    def check_kernel_logs(self):
         """Fail if a kernel has logged a warning that the test did not allow."""
         for host in self.hosts.values():
             host.check_console()

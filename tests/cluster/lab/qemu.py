@@ -93,7 +93,7 @@ class QemuHost(Host):
         self._log('saved')
 
     def use_template(self):
-        """Boot from a template from now on; create it if there is none."""
+        """Boot from a template from now on. Create the template if there is none."""
         key = hashlib.sha256(repr([self._machine_arguments(), self.lab.disk.size,
                                    self.kernel.image.stat().st_mtime_ns,
                                    process.which('qemu-system-x86_64').stat().st_mtime_ns]

@@ -52,11 +52,11 @@ class Cluster:
         return iter(self.select())
 
     def select(self, nodeids=None):
-        """Return these nodes, or all."""
+        """Return the nodes with these IDs, or all nodes if no ID is given."""
         return [self.nodes[nodeid] for nodeid in nodeids or self.nodeids]
 
     def parallel(self, function, nodeids=None):
-        """Call function(node) concurrently for these nodes; return the results."""
+        """Call function(node) concurrently for these nodes, and return the results."""
         return self.lab.loop.parallel(functools.partial(function, node)
                                       for node in self.select(nodeids))
 
@@ -76,7 +76,7 @@ class Cluster:
     # Starting
 
     def mkfs(self):
-        """Create minigfs; the checker's rules apply from here on."""
+        """Create minigfs. The checker's rules apply from here on."""
         self.lab.disk.mark('formatting')
         nodeids = ','.join(map(str, self.nodeids))
         self.select()[0].host.run(f'mkfs.minigfs -n {nodeids} -s {self.SLOTS} /dev/shared')
@@ -210,10 +210,10 @@ class Cluster:
 
     def verdict(self, at_rest=False):
         """Run the checker on the disk's log. If at_rest is true, also check the disk's contents."""
-        return check.check(self.lab.disk.log_path, self.lab.disk.path if at_rest else None)
+        return check.judge_log_file(self.lab.disk.log_path, self.lab.disk.path if at_rest else None)
 
     def finish(self, *nodeids):
-        """Unmount and leave on all running nodes; the disk must pass the checker."""
+        """Unmount and leave on all running nodes, and verify that the disk passes the checker."""
         nodeids = nodeids or [node.nodeid for node in self if node.host.state == 'up']
         self.unmount(*nodeids)
         verdict = self.verdict(at_rest=True)

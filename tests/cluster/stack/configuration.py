@@ -23,7 +23,10 @@ def create_command(lab, nodeids=None):
 
 
 def create(lab, nodeids=None, setting=None):
-    """Create the files on host 1, with a setting in [cluster]; return {path: contents}."""
+    """Create the configuration files on host 1, and return {path: contents}.
+
+    setting is a line to add to [cluster].
+    """
     host = lab.hosts[1]
     host.run(create_command(lab, nodeids))
     if setting:

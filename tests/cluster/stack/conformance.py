@@ -144,7 +144,7 @@ def wait_agreement(cluster, nodeids):
 
 
 def left_cleanly(observer, nodeid, since):
-    """Wait until the observer reports a node's departure; return whether it was a clean leave."""
+    """Wait until the observer reports a node's departure. Return True for a clean leave."""
     def find_departure():
         return (observer.find_events('node-left', since, nodeid=nodeid) or
                 observer.find_events('node-failed', since, nodeid=nodeid))
@@ -178,7 +178,7 @@ def start_flood(members):
 
 
 def finish_flood(members, since):
-    """Every member must receive all messages of these members, in the same order."""
+    """Verify that every member receives all messages of these members, in the same order."""
     with must('deliver every message to every member'):
         for member, sender in itertools.product(members.values(), members):
             member.wait_for(f'from {sender}: flood 1$', since, 10 * PATIENCE)
@@ -314,7 +314,7 @@ def any_node_may_fail_while_messages_are_sent(lab):
 
 
 def isolated_node_loses_quorum_and_is_evicted(lab):
-    """Node 1 loses the network and the disk, and its fence does not complete."""
+    """Cut node 1 off from the network and the disk, while fencing is made to fail."""
     cluster = form_cluster(lab)
     members = start_group(cluster)
     generation, since = cluster[1].sysfs('generation'), lab.cursor()
@@ -401,7 +401,7 @@ def gfs2_survives_a_failure(lab):
         lab.hosts[1].kill()
         fs.cluster.wait_fenced(1, since)
         fs.write_on_all([2, 3])
-        fs.verify(2)
+        fs.verify_synced_writes(2)
         fs.rejoin(1)
         fs.write_on_all()
         fs.finish()

@@ -28,7 +28,10 @@ class CorosyncNode(UserbridgeNode):
         """Do nothing: starting corosync is the join, so join() does that."""
 
     def corosync_conf(self):
-        """If the token timeout is 1000 ms, zero token_coefficient to match vcs_cman's timeout."""
+        """Return corosync.conf.
+
+        If the token timeout is 1000 ms, set token_coefficient to 0 to match vcs_cman's timeout.
+        """
         return super().corosync_conf().replace('token: 1000\n',
                                                'token: 1000\n    token_coefficient: 0\n')
 

@@ -75,7 +75,7 @@ def _start_logged(host, command):
 
 
 def enter(host, *commands, timeout=300):
-    """Run commands, answering yes to every question; return the last one's output.
+    """Run commands, answering yes to every question. Return the output of the last command.
 
     The commands and their output go to the event log, where the manual's samples come from.
     """

@@ -66,7 +66,7 @@ class Filesystems:
             node.host.forbid('withdraw')
 
     def expect_failure(self, nodeid):
-        """Until its next boot, the node may be fenced, get I/O errors and reboot."""
+        """Allow the node to be fenced, get I/O errors and reboot, until its next boot."""
         self._failing.add(nodeid)
         self.lab.hosts[nodeid].expect_exit(ignore_after=FENCED)
         self.lab.power.set_mode('normal', nodeid)
@@ -130,7 +130,7 @@ class Filesystems:
     # Writers; see guest/writers.c
 
     def prepare_writers(self, nodeids, first, lines, pause_ms=0, shared=False):
-        """Start writers that wait for go().
+        """Start writers that wait for release_writers().
 
         first is the number of the first line. The shell expands it, so it may contain $NODEID.
         """
@@ -146,16 +146,19 @@ class Filesystems:
         for nodeid in nodeids:
             self._writers[nodeid].kill(number)
 
-    def go(self, *nodeids):
+    def release_writers(self, *nodeids):
         self.signal_writers(signal.SIGUSR1, *nodeids)
 
     def start_writers(self, *nodeids, lines=1000, pause_ms=500, shared=True):
-        """Write to new files, and by default to the shared ones; wait for the first lines."""
+        """Start writers on new files, and by default on the shared files too.
+
+        Wait until they have written their first lines.
+        """
         nodeids = nodeids or self.cluster.nodeids
         first = f'$((({self._rounds * len(self.cluster.nodeids)} + NODEID) * {lines}))'
         self._rounds += 1
         self.prepare_writers(nodeids, first, lines, pause_ms, shared)
-        self.go(*nodeids)
+        self.release_writers(*nodeids)
         self.wait_lines(nodeids)
 
     def stop_writers(self, *nodeids):
@@ -173,7 +176,7 @@ class Filesystems:
         missing = {(nodeid, number) for nodeid in nodeids for number in self.numbers}
         times = {}
 
-        def collect():
+        def collect_synced_lines():
             nonlocal since
             for event in self.lab.events.find(rf'^synced (\d+) {f"{line}$" if line else ""}',
                                               source='writers', since=since):
@@ -183,7 +186,7 @@ class Filesystems:
             since = self.lab.cursor()
             return not missing
 
-        self.lab.wait_until(collect, timeout,
+        self.lab.wait_until(collect_synced_lines, timeout,
                             lambda: f'lines of (node, filesystem) {sorted(missing)[:20]}')
         return times
 
@@ -196,8 +199,11 @@ class Filesystems:
                       if event.time > time), None)
         return max(self.wait_lines(nodeids, since).values())
 
-    def verify(self, nodeid):
-        """Stop the writers and read back all synced lines; return how many."""
+    def verify_synced_writes(self, nodeid):
+        """Stop the writers, and verify that the node can read every synced line.
+
+        Return the number of lines.
+        """
         self.stop_writers()
         synced = {(event.nodeid, *map(int, event.match.groups()))
                   for event in self.lab.events.find(r'^synced (\d+) (\d+)', source='writers')}

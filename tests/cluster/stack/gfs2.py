@@ -81,15 +81,15 @@ def start_dlmd(cluster, *nodeids):
 
 
 def load_vcs_dlm(cluster, *nodeids):
-    def load(node):
+    def load_on_node(node):
         expect_kernel_bugs(node.host)
         load_modules(node.host)
         node.host.run(f'exec insmod {patched.VCS_DLM}')
-    cluster.parallel(load, nodeids)
+    cluster.parallel(load_on_node, nodeids)
 
 
 def start_daemon(cluster, *nodeids):
-    """Start vcs-dlmd; node.dlmd is its job."""
+    """Start vcs-dlmd, and store its job in node.dlmd."""
     def start(node):
         since = cluster.lab.cursor()
         expect_kernel_bugs(node.host)
@@ -167,14 +167,18 @@ def wait_fault_reported(nodes, fault, deadline):
 
 
 def crashes_after_withdrawal(host):
-    """On Linux 6.12, GFS2 calls dlm_lock() on a lockspace that the withdrawal has released."""
+    """Return whether the host's kernel may crash after GFS2 has withdrawn.
+
+    On Linux 6.12, GFS2 calls dlm_lock() on a lockspace that the withdrawal has released.
+    """
     return host.kernel.release.startswith('6.12.')
 
 
 def spins_in_freeze_after_recovery(host):
-    """On Linux 6.12, a freeze misreads a journal that the same node is recovering.
+    """Return whether a freeze during a journal recovery may loop forever on the host's kernel.
 
-    GFS2 then queues the lock request twice, and loops forever while printing the queue.
+    On Linux 6.12, a freeze misreads a journal that the same node is recovering. GFS2 then queues
+    the lock request twice, and loops forever while printing the queue.
     """
     return host.kernel.release.startswith('6.12.')
 
@@ -238,7 +242,7 @@ class Gfs2:
         self.lab.hosts[nodeid].run('for disk in /dev/*.hidden; do mv $disk ${disk%.hidden}; done')
 
     def start_mount(self, nodeid, options=None):
-        """Return the job; its output is logged with the source "mount"."""
+        """Start a mount and return its job. Its output is logged with the source "mount"."""
         return self.lab.hosts[nodeid].spawn(
             f'mkdir -p {self.mount_point}; exec mount -t gfs2 -o {options or self.options} '
             f'{self.device} {self.mount_point}', 'mount')
@@ -257,7 +261,7 @@ class Gfs2:
     # Writers
 
     def start_writer(self, nodeid, name, file=None, pause_ms=20, count=''):
-        """Append numbered lines, syncing each one; return the job.
+        """Start a job that appends numbered lines and syncs each one. Return the job.
 
         By default, the file is named after the writer. If file is given, each write takes a lock,
         so that several writers can share the file.
@@ -270,7 +274,7 @@ class Gfs2:
         return job
 
     def start_own_writers(self, *nodeids):
-        """Have each of these nodes write to its file "ownN"; wait until it does."""
+        """Start a writer on each of these nodes for its file "ownN", and wait until it writes."""
         nodeids, since = nodeids or self.cluster.nodeids, self.lab.cursor()
         for nodeid in nodeids:
             self.start_writer(nodeid, f'own{nodeid}')
@@ -278,7 +282,7 @@ class Gfs2:
             self.wait_writes(f'own{nodeid}', since=since)
 
     def start_successor(self, nodeid, file):
-        """Append to the file of a failed node; the job ends after 20 synced lines."""
+        """Start a job that appends 20 synced lines to the file of a failed node."""
         return self.start_writer(nodeid, f'successor{len(self.writers)}', file, count=20)
 
     def stop_writers(self, *nodeids):
@@ -293,12 +297,12 @@ class Gfs2:
         return self.lab.events.find('^synced ', source=f'write {name}', since=since)
 
     def wait_writes(self, name, count=10, since=None, timeout=60):
-        """Wait for more synced lines, by default from now; return the last event."""
+        """Wait for more synced lines, by default from now. Return the event of the last line."""
         since = self.lab.cursor() if since is None else since
         return self.lab.wait_for('^synced ', None, f'write {name}', since, timeout, count)
 
     def start_shared_writers(self, *nodeids):
-        """Have these nodes compete for one file, as "sharerN"; wait until each writes."""
+        """Start writers "sharerN" on these nodes for one file, and wait until each writes."""
         for nodeid in nodeids or self.cluster.nodeids:
             self.start_writer(nodeid, f'sharer{nodeid}', 'shared', pause_ms=200)
             self.wait_writes(f'sharer{nodeid}', 2)
@@ -345,8 +349,11 @@ class Gfs2:
                                                 for nodeid, start, end in withdrawals):
                 yield f'{name} {event.match[1]}'
 
-    def verify(self, nodeid, since=0):
-        """Read back the synced lines of all writers started since; return how many."""
+    def verify_synced_writes(self, nodeid, since=0):
+        """Verify that the node can read every line synced by the writers.
+
+        Only writers started at or after the event cursor `since` count. Return the number of lines.
+        """
         acknowledged, found = set(self._acknowledged_lines(since)), set()
         for path in {path for path, start in self.writers.values() if start >= since}:
             found.update(self.lab.hosts[nodeid].run(f'exec cat {path}').splitlines())
@@ -355,7 +362,7 @@ class Gfs2:
         return len(acknowledged)
 
     def fsck(self, *nodeids):
-        """Check the unmounted filesystem; tolerate only the two known GFS2 bugs."""
+        """Check the unmounted filesystem. Tolerate only the two known GFS2 bugs."""
         find = self.lab.events.find
         host = self.cluster.select(nodeids)[0].host
         status, output = host.try_run(f'fsck.gfs2 -nq {self.device}', 200)
@@ -369,7 +376,7 @@ class Gfs2:
 
 
 def halve_disk(lab, *nodeids):
-    """Give these hosts, or all, a partition for each half of the disk; return both devices."""
+    """Give these hosts, or all, a partition for each half of the disk. Return both devices."""
     outputs = lab.run_on_all(f'partition /dev/shared 2 {lab.disk.size // 2 >> 20} && '
                              'readlink -f /dev/shared', nodeids or lab.nodeids)
     disk, = set(outputs.values())

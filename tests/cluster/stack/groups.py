@@ -44,7 +44,7 @@ class Member:
 
 
 def form_group(cluster, manual=()):
-    """Start a member on each node; those in "manual" acknowledge only on command."""
+    """Start a member on each node. Those in "manual" acknowledge only on command."""
     since = cluster.lab.cursor()
     members = {node.nodeid: Member(node) for node in cluster}
     for member in members.values():

@@ -171,11 +171,11 @@ class Hypervisors:
     # Waiting
 
     def wait_accepting_guests(self, *nodeids):
-        def accept_guests():
+        def all_accept_guests():
             hosts = self.status(nodeids[0])['hosts']
             return set(nodeids) <= {host['nodeid'] for host in hosts
                                     if not host['unavailable_reason']}
-        self.lab.poll(accept_guests, TIMEOUT, f'nodes {nodeids} to accept guests')
+        self.lab.poll(all_accept_guests, TIMEOUT, f'nodes {nodeids} to accept guests')
 
     def wait_output(self, nodeid, command, text):
         self.lab.poll(lambda: text in self.lab.hosts[nodeid].try_run(command)[1], TIMEOUT,
@@ -216,8 +216,11 @@ class Hypervisors:
                 self.counts[path.name].append(
                     Count(*(int(field, 16) for field in line.split()), self.lab.now()))
 
-    def verify(self):
-        """Verify that no guest ran on two hosts at once or lost a write; return the write count."""
+    def verify_guest_writes(self):
+        """Verify that no guest ran on two hosts at once or lost a write.
+
+        Return the number of writes.
+        """
         self._read_counts()
         for name, counts in self.counts.items():
             counts = sorted(counts, key=lambda line: line.count)

@@ -107,12 +107,13 @@ def start(san, nodeids):
 
 def wait_added(san, nodeids, count):
     """Wait until multipathd has added count paths on each node. This starts no process."""
-    def added(host):
+    def count_added_paths(host):
         job = host.agent.submit('get', '/sys/block/sd*/holders/*/dev')
         return 0 if job.wait() else len(job.text().split())
 
     for host in map(san.lab.hosts.get, nodeids):
-        san.lab.poll(lambda host=host: added(host) == count, 120, f'{count} paths on {host.name}')
+        san.lab.poll(lambda host=host: count_added_paths(host) == count, 120,
+                     f'{count} paths on {host.name}')
 
 
 def active_paths(host):

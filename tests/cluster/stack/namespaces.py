@@ -39,7 +39,7 @@ class Namespaces:
         host.put(KEY, bytes(range(32)), 0o600)
 
     def vcsctl(self, nodeid, arguments):
-        """Return (exit status, output)."""
+        """Run vcsctl in a node's namespace, and return (exit status, output)."""
         return self.host.try_run(f'exec ip netns exec n{nodeid} vcsctl {arguments}')
 
     def query(self, nodeid, arguments):
@@ -47,7 +47,7 @@ class Namespaces:
         return json.loads(self.host.run(f'exec ip netns exec n{nodeid} vcsctl {arguments} -j'))
 
     def members(self, nodeid, cluster):
-        """Return None while the node is not in the cluster."""
+        """Return the IDs of the members that a node sees, or None if it is not in the cluster."""
         status, text = self.vcsctl(nodeid, f'node list {cluster} -j')
         return None if status else [node['nodeid'] for node in json.loads(text) if node['in_view']]
 

@@ -49,7 +49,7 @@ class Node:
     # Before the join
 
     def prepare(self):
-        """Load the modules and start the daemons; needed after each boot."""
+        """Load the modules and start the daemons. Call this after each boot."""
         self.load_modules()
         self.start_monitor()
         self.start_fenced()
@@ -79,7 +79,7 @@ class Node:
         raise NotImplementedError
 
     def start_monitor(self, options='-j'):
-        """Log the events of vcs.ko with the source "monitor"; return the job."""
+        """Start a job that logs the events of vcs.ko with the source "monitor", and return it."""
         def is_subscribed():
             sockets = map(str.split, self.host.read('/proc/net/netlink').splitlines())
             return any(fields[1] == NETLINK_GENERIC and int(fields[3], 16) for fields in sockets)
@@ -99,7 +99,7 @@ class Node:
     # Membership
 
     def vcsctl(self, arguments, timeout=60):
-        """Return (exit status, output)."""
+        """Run vcsctl, and return (exit status, output)."""
         return self.host.try_run(f'vcsctl {arguments}', timeout)
 
     def vcsctl_must_fail(self, arguments, message):
@@ -121,7 +121,7 @@ class Node:
         self.host.run(f'exec {self.join_command()} --no-wait')
 
     def leave(self, force=False):
-        """Return (exit status, output)."""
+        """Run "vcsctl cluster leave", and return (exit status, output)."""
         return self.vcsctl(f'cluster leave {"--force " if force else ""}{self.cluster.name}')
 
     def view(self):

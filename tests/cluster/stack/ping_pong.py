@@ -13,8 +13,8 @@ SAMPLES = 5
 RATE, INCREMENT = r'(\d+) locks/sec', r'data increment = (\d+)\n'
 
 
-def run(cluster, read_write):
-    """Return the locks per second of all nodes together.
+def measure_lock_rate(cluster, read_write):
+    """Run ping_pong on all nodes, and return their total number of locks per second.
 
     With read_write, each node also increments the byte that it has locked. Between two visits of
     one node, the byte must therefore increase by the number of nodes.

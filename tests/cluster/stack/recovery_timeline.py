@@ -81,13 +81,13 @@ def measure(lab, count, journal):
     mounts.mount()
     mounts.prepare_writers([victim], 1, victim)
     mounts.prepare_writers(survivors, '$NODEID', 1)
-    mounts.go(victim)
+    mounts.release_writers(victim)
     mounts.wait_lines([victim], line=victim)
 
     cpu = -sum(node.host.cpu_seconds() for node in nodes)
     since, failure = lab.cursor(), lab.now()
     lab.hosts[victim].kill()
-    mounts.go(*survivors)
+    mounts.release_writers(*survivors)
     synced = {key: time - failure for key, time in mounts.wait_lines(survivors, since).items()}
     cpu += sum(node.host.cpu_seconds() for node in nodes)
 

@@ -174,7 +174,7 @@ class ReserveCluster(Filesystems):
     # Fencing
 
     def isolate(self, nodeid, *paths):
-        """Disconnect a node from the cluster and from these paths; return the time."""
+        """Disconnect a node from the cluster and from these paths. Return the time of the fault."""
         self.expect_failure(nodeid)
         self.lab.network.disconnect(nodeid, san.CLUSTER_NETWORK, *paths)
         return self.lab.now()

@@ -75,21 +75,21 @@ def path_silent(soak, plan):
 
 
 def path_logged_out(soak, plan):
-    soak.run(plan.nodeid, soak.san.logout_command(plan.path))
+    soak.run_on_node(plan.nodeid, soak.san.logout_command(plan.path))
     yield
-    soak.run(plan.nodeid, soak.san.login_command(plan.path))
+    soak.run_on_node(plan.nodeid, soak.san.login_command(plan.path))
 
 
 def path_deleted(soak, plan):
-    soak.run(plan.nodeid, soak.san.device_command(plan.path, 'delete', 1))
+    soak.run_on_node(plan.nodeid, soak.san.device_command(plan.path, 'delete', 1))
     yield
-    soak.run(plan.nodeid, soak.san.rescan_command(plan.path))
+    soak.run_on_node(plan.nodeid, soak.san.rescan_command(plan.path))
 
 
 def path_offline(soak, plan):
-    soak.run(plan.nodeid, soak.san.device_command(plan.path, 'state', 'offline'))
+    soak.run_on_node(plan.nodeid, soak.san.device_command(plan.path, 'state', 'offline'))
     yield
-    soak.run(plan.nodeid, soak.san.device_command(plan.path, 'state', 'running'))
+    soak.run_on_node(plan.nodeid, soak.san.device_command(plan.path, 'state', 'running'))
 
 
 def portal_lost(soak, plan):
@@ -123,7 +123,7 @@ def port_unavailable(soak, _):
 
 
 def controller_reset(soak, plan):
-    soak.run(plan.nodeid, nvmet.reset_command(plan.path))
+    soak.run_on_node(plan.nodeid, nvmet.reset_command(plan.path))
     yield
 
 
@@ -188,14 +188,14 @@ def disk_loss(soak, victim):
 
 
 def hang(soak, victim):
-    """softdog hangs with the kernel, so reset the host as hardware would."""
+    """Hang the host, then reset it as a hardware watchdog would. softdog hangs with the kernel."""
     soak.lab.hosts[victim].pause()
     soak.lab.sleep(WATCHDOG)
     soak.lab.hosts[victim].kill()
 
 
 def long_pause(soak, victim):
-    """The watchdog is paused as well, so the node resumes after it was declared off."""
+    """Pause the host and its watchdog, and resume them after the node has been declared off."""
     soak.lab.hosts[victim].pause()
     soak.lab.sleep(2 * reserve.OFF_AFTER_FENCE)
     soak.lab.hosts[victim].resume()
@@ -245,7 +245,7 @@ class StallObserver:
         self._last_lines = {nodeid: {} for nodeid in NODEIDS}
         lab.events.listeners.append(self._note_event)
         for nodeid in NODEIDS:
-            lab.loop.spawn(lambda nodeid=nodeid: self._observe(nodeid))
+            lab.loop.spawn(lambda nodeid=nodeid: self._watch_for_stalls(nodeid))
 
     def forget(self, nodeid):
         """Stop tracking a node's writers, because they have exited or cannot run."""
@@ -261,7 +261,7 @@ class StallObserver:
         running = self.lab.hosts[nodeid].state == 'up'
         return min(self._last_lines[nodeid].values() if running else (), default=self.lab.now())
 
-    def _observe(self, nodeid):
+    def _watch_for_stalls(self, nodeid):
         while True:
             last_line = self._oldest_sync_time(nodeid)
             if (remaining := last_line + STALL - self.lab.now()) > 0:
@@ -324,7 +324,7 @@ class Soak:
             self._lost_networks[nodeid].remove(network)
         self.disconnect(nodeid)
 
-    def run(self, nodeid, command):
+    def run_on_node(self, nodeid, command):
         """Run a command on a node. On the victim, which may fail at any time, only start it."""
         host = self.lab.hosts[nodeid]
         if nodeid != self.victim:
@@ -347,7 +347,7 @@ class Soak:
         plan.failure(self, plan.victim)
         self.lab.hosts[plan.victim].wait_exit(120)
 
-    def play(self, plan):
+    def play_round(self, plan):
         """Inject the faults of a round, repair the storage, and check the consequences."""
         lab, start = self.lab, self.lab.now()
         lab.note(str(plan))
@@ -362,7 +362,7 @@ class Soak:
         healthy = [nodeid for nodeid in NODEIDS if nodeid != plan.victim]
         self.cluster.wait_lines(healthy)
 
-    def restore(self):
+    def rejoin_victim_and_wait_for_paths(self):
         """Bring back the failed node, and wait until all nodes use all paths."""
         if self.victim:
             self._lost_networks[self.victim].clear()
@@ -370,7 +370,7 @@ class Soak:
             self.cluster.join(self.victim)
             self._mount_and_write(self.victim)
         for nodeid in NODEIDS:
-            self._restore_paths(nodeid)
+            self._wait_for_all_paths(nodeid)
         self.cluster.wait_lines(NODEIDS)
 
     def finish(self):
@@ -378,17 +378,18 @@ class Soak:
         self.cluster.stop_writers()
         for nodeid in NODEIDS:
             self.observer.forget(nodeid)
-        self.cluster.verify(next(nodeid for nodeid in NODEIDS if nodeid != self.victim))
+        self.cluster.verify_synced_writes(
+            next(nodeid for nodeid in NODEIDS if nodeid != self.victim))
         # An unexplained stall does not disturb later rounds, so it is reported only at the end.
         stalls = self.observer.unexplained
         assert not stalls, f'no wait cause in {len(stalls)} status reports; first at {stalls[0]}'
 
-    def play_all(self, plans):
+    def play_rounds(self, plans):
         for plan in plans:
-            self.play(plan)
+            self.play_round(plan)
             # Do not reboot the victim of the last round: a reboot costs as much as several rounds.
             if not (plan.failure and plan is plans[-1]):
-                self.restore()
+                self.rejoin_victim_and_wait_for_paths()
         self.finish()
 
 
@@ -402,9 +403,9 @@ class IscsiSoak(Soak):
             self.san.separate_alua_group()
         super().__init__(lab, cluster, self.san.target)
 
-    def play(self, plan):
+    def play_round(self, plan):
         start = self.lab.now()
-        super().play(plan)
+        super().play_round(plan)
         for nodeid in set(NODEIDS) - {plan.victim}:
             assert not self.san.preemptions(nodeid, start), f'node {nodeid} was fenced'
 
@@ -433,7 +434,7 @@ class IscsiSoak(Soak):
         # One working path is enough for a fence.
         assert fenced - (unblocked if plan.fault in ARRAY_FAULTS else view) <= WRITES_AFTER_VIEW
 
-    def _restore_paths(self, nodeid):
+    def _wait_for_all_paths(self, nodeid):
         cluster, host = self.cluster, self.lab.hosts[nodeid]
         for _ in range(60):
             detail = host.read(reserve.UNFENCE_DETAIL)
@@ -481,7 +482,7 @@ class NvmeSoak(Soak):
         return [record.seq for record in records
                 if (record.type, record.offset) == (nbdlog.WRITE, self.LAST_BLOCK)]
 
-    def play(self, plan):
+    def play_round(self, plan):
         """Start the victim's raw writes before the round, because programs start slowly in QEMU."""
         self._since = self.lab.cursor()
         self._read_new_records()
@@ -489,7 +490,7 @@ class NvmeSoak(Soak):
             self.cluster.scribble(plan.victim)
             self.lab.poll(lambda: self._scribble_seqs(self._read_new_records()), 60,
                           'a write of the victim')
-        super().play(plan)
+        super().play_round(plan)
 
     def _scribble_until(self, _victim, time):
         self.lab.sleep(time - self.lab.now())
@@ -504,5 +505,5 @@ class NvmeSoak(Soak):
         assert max(writes, default=0) < fence, f'node {victim} wrote to the disk after its fence'
         print(f'    {len(writes)} writes before the fence, none after it')
 
-    def _restore_paths(self, nodeid):
+    def _wait_for_all_paths(self, nodeid):
         self.cluster.wait_all_paths(nodeid)

@@ -180,7 +180,7 @@ class San:
             echo separate >{CONFIGFS}/iscsi/{IQN}:disks/tpgt_{PATHS[1]}/lun/lun_0/alua_tg_pt_gp''')
 
     def set_alua_state(self, state):
-        """state is a key of ALUA_STATES."""
+        """Set the ALUA state of the second portal. state is a key of ALUA_STATES."""
         self.target.run(f'echo {ALUA_STATES[state]} >{ALUA_GROUP}/alua_access_state')
 
     def set_mapped(self, path, mapped):

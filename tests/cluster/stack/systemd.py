@@ -16,7 +16,7 @@ SHARE_PROC = r'''set -e
 
 
 def add_systemd(archive):
-    """For software=: systemd, its targets, and the units from "make install"."""
+    """Add systemd, its targets and the units from "make install". Pass this to software=."""
     root = initramfs.package_root('systemd')
     home = next(path for path in (root / 'lib/systemd', root / HOME) if (path / 'systemd').exists())
     for program in 'systemd', 'systemd-executor', 'systemd-shutdown':
@@ -38,6 +38,6 @@ def boot(host):
 
 
 def systemctl(host, arguments):
-    """Return (exit status, output). systemd is reachable only in its namespace."""
+    """Run systemctl in systemd's namespaces, and return (exit status, output)."""
     return host.try_run('exec nsenter --target "$(pidof systemd)" --pid --mount '
                         f'systemctl {arguments}')

@@ -18,14 +18,14 @@ def fence_conf_with_ips(first, second):
 
 @pytest.fixture
 def check(shell, write):
-    """Create a cluster; return a function that checks it with a fence.conf."""
+    """Create a cluster, and return a function that checks it with a fence.conf."""
     shell('vcsctl cluster create $PWD/alpha.conf $(uname -n)=198.51.100.1 127.0.0.2')
 
-    def run(fence_conf=None):
+    def run_vcsctl_check(fence_conf=None):
         if fence_conf:
             write('fence.conf', fence_conf)
         return shell('vcsctl check $PWD/alpha.conf', status=None)
-    return run
+    return run_vcsctl_check
 
 
 def test_create_writes_a_cluster_file_once(shell):
