@@ -462,7 +462,7 @@ static void r5_new_path_waits_for_the_majority(struct kunit *test)
  * A lease renewal from before the REGISTER does not release the claim on a new path, because the
  * node may have been fenced between the two.
  */
-static void r5_earlier_renewal_releases_no_path(struct kunit *test)
+static void r5_renewal_before_register_keeps_path_claimed(struct kunit *test)
 {
 	join_cluster();
 	path_a.broken = true;
@@ -943,7 +943,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(r5_new_path_stays_claimed_until_an_old_path_replies),
 	KUNIT_CASE(r5_path_is_not_registered_during_another_command),
 	KUNIT_CASE(r5_new_path_waits_for_the_majority),
-	KUNIT_CASE(r5_earlier_renewal_releases_no_path),
+	KUNIT_CASE(r5_renewal_before_register_keeps_path_claimed),
 	KUNIT_CASE(r5_majority_of_a_later_view_releases_no_path),
 	KUNIT_CASE(r5_keys_from_an_earlier_view_allow_no_register),
 	KUNIT_CASE(r5_key_from_after_the_fence_is_not_used),

@@ -83,7 +83,7 @@ class Disk(UnloggedDisk):
         if the host dies meanwhile. User-mode Linux sends only the first delayed write to the
         server. In real time, that write also blocks all other I/O of the host.
         """
-        self.hold_path(nodeid).write_bytes(struct.pack('=QQ', offset, length))
+        self.hold_file(nodeid).write_bytes(struct.pack('=QQ', offset, length))
         self._command('hold', nodeid, *([offset, length] if length else []))
 
     def held_writes(self, nodeid):
@@ -92,7 +92,7 @@ class Disk(UnloggedDisk):
 
     def release(self, nodeid):
         self._command('release', nodeid)
-        self.hold_path(nodeid).unlink(missing_ok=True)
+        self.hold_file(nodeid).unlink(missing_ok=True)
         self._lab.loop.notify()
 
     def block(self, nodeid):
@@ -104,7 +104,7 @@ class Disk(UnloggedDisk):
 
     # For the lab itself
 
-    def hold_path(self, nodeid):
+    def hold_file(self, nodeid):
         return self._lab.directory / f'node{nodeid}.hold'
 
     def connect(self, nodeid):
@@ -120,7 +120,7 @@ class Disk(UnloggedDisk):
 
     def mark_drained(self, nodeid, text):
         """Add a mark once the last request of a killed host has taken effect."""
-        while self.hold_path(nodeid).exists() and int(self._command('connections', nodeid)):
+        while self.hold_file(nodeid).exists() and int(self._command('connections', nodeid)):
             self._lab.loop.sleep(0.01)
         self._command('drained', nodeid, text)
 

@@ -148,7 +148,7 @@ class Cluster:
         return event, int(event.match[1]), int(event.match[2])
 
     def replays(self, since):
-        """Return the events of all journal replays so far."""
+        """Return the events of all journal replays at or after the cursor `since`."""
         return self.lab.events.find('replays the journal', source='kernel', since=since)
 
     def wait_adoption(self, nodeid, since, timeout=60):

@@ -290,7 +290,8 @@ class StallObserver:
 class Soak:
     """Three nodes that write to a cluster's filesystems. The lab fails the test if one reboots.
 
-    A subclass implements _scribble_until(), _check_failure() and _restore_paths() for its target.
+    A subclass implements _scribble_until(), _check_failure() and _wait_for_all_paths() for its
+    target.
     """
 
     def __init__(self, lab, cluster, target):

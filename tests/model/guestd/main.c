@@ -198,7 +198,8 @@ static void check_final_vm_state(const struct vm *vm)
 		model_fail("the guest list has the wrong state or host for %s", vm->name);
 	if (vm->expected == (guest->want_running ? EXPECT_DOWN : EXPECT_RUNNING) ||
 	    guest->want_running != vm->header.want_running)
-		model_fail("the guest list or the file has a wrong want_running for %s", vm->name);
+		model_fail("%s: wrong want_running in the guest list or the guest's file",
+			   vm->name);
 	if (!host && guest_should_run(guest) && fits_somewhere(vm))
 		model_fail("%s should be running, but was not started", vm->name);
 	for_each_sim_host(m)

@@ -4,9 +4,9 @@
  *
  *  - a write reaches the disk after the members of a later view, which excludes the writer,
  *    have started to write;
- *  - two different views have one generation, unless all incarnations that saw the first
+ *  - two different views have the same generation, unless all incarnations that saw the first
  *    view have ended;
- *  - the messages of a generation have two orders, with the same exception;
+ *  - two nodes deliver the messages of a generation in different orders, with the same exception;
  *  - members that move together from one view to the next have delivered different messages;
  *  - a departed incarnation becomes a member again;
  *  - a view lacks a majority, unless all departed members left cleanly;

@@ -441,7 +441,10 @@ static bool needs_fence_of_itself(const struct sim *sim, const struct sim_inc *i
 	return false;
 }
 
-/* A node heeds a removal notice until it restarts, even if a forced nodelist reactivates it. */
+/*
+ * A node that has received a removal notice stays out until it restarts, even if a forced nodelist
+ * makes the node active again.
+ */
 static bool has_obsolete_removal_notice(const struct sim *sim, const struct sim_inc *inc)
 {
 	return inc->sm->bootstrap.reported.reason == CMAN_FORM_REMOVED && sim->newest.forced &&
