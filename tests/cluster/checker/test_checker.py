@@ -447,7 +447,7 @@ class TestFormatRule:
         history = checks.replay(author.records)
         image = bytearray(author.disk())
         image[-1] ^= 1
-        checks.compare(history, io.BytesIO(bytes(image)))
+        checks.compare_image_with_log(history, io.BytesIO(bytes(image)))
         assert checks.Verdict(history, 0).broken('format')
 
     def test_never_formatted(self):
