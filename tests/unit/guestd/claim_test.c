@@ -182,11 +182,11 @@ static void guest_is_paused_while_direct_io_is_unsafe(void **state)
 
 static void guest_resumes_once_the_disk_is_detached(void **state)
 {
+	struct domain_info paused_without_direct_io = { .paused = true, .has_pause_mark = true };
+
 	web->state = GUEST_RUNNING;
 	direct_io_add_member(&groups, DLM_GROUP_PREFIX "gfs", 3);
-	assert_int_equal(reconcile_web((struct domain_info){ .paused = true,
-							     .has_pause_mark = true }),
-			 JOB_RESUME);
+	assert_int_equal(reconcile_web(paused_without_direct_io), JOB_RESUME);
 }
 
 static void guest_stays_paused_for_an_administrator_or_a_migration(void **state)

@@ -151,8 +151,8 @@ static void running_node_is_never_declared_off(void **state)
 
 static void joining_half_is_advised_to_force_quorum(void **state)
 {
-	summary.nodes = parse("[" PINGED(1, false) "," PINGED(2, false) "," PINGED(3, true) ","
-			      "{'nodeid': 4, 'votes': 1, 'local': true}]");
+	summary.nodes = parse("[" PINGED(1, false) "," PINGED(2, false) "," PINGED(3, true) "]");
+	json_array_append_new(summary.nodes, parse("{'nodeid': 4, 'votes': 1, 'local': true}"));
 	print_summary(JOINING);
 	assert_shown("quorum force");
 	json_object_set_new(json_array_get(summary.nodes, 1), "responds_to_ping", json_true());
