@@ -74,7 +74,7 @@ void cman_links_tick_locked(struct cman_engine *engine,
 	u32 index, i;
 
 	lockdep_assert_held(&engine->lock);
-	cman_for_each(index, engine->sm->all & ~cman_self(engine->sm)) {
+	cman_for_each(index, engine->sm->all & ~cman_self_bit(engine->sm)) {
 		struct cman_remote *remote = &engine->remotes[index];
 
 		if (!remote_has_rx_since_tick(remote))

@@ -466,7 +466,7 @@ static void cman_op_leave(struct vcs_cluster *cluster, enum vcs_leave_how how)
 
 	if (how == VCS_LEAVE_HOW_CLEAN &&
 	    !cman_engine_leave(engine, LEAVE_TIMEOUT_MS))
-		vcs_leave_unacked(cluster);
+		vcs_report_unacked_leave(cluster);
 	cman_engine_stop(engine);
 	cman_engine_free(engine);
 }

@@ -193,7 +193,7 @@ static int parse_peer(struct cman_parser *p, const char *text)
 
 bad:
 	return parse_error(p,
-			   "peer \"%s\": expected ID@ADDRESS[/...][:PORT][*VOTES]; enclose an IPv6 address in brackets; addresses must be unicast and not link-local",
+			   "peer \"%s\": expected ID@ADDRESS[/...][:PORT][*VOTES]; enclose an IPv6 address in brackets; addresses must be unicast and not IPv6 link-local",
 			   text);
 }
 
@@ -230,7 +230,7 @@ static int copy_peers_from_nodelist(struct cman_parser *p, const struct vcs_join
 		peer->votes = node->votes;
 		if (!cman_addrs_from_entry(peer->addr, node))
 			return parse_error(p,
-					   "node %u: the address must be unicast and not link-local",
+					   "node %u: the address must be unicast and not IPv6 link-local",
 					   peer->nodeid);
 		if (peer->votes > CMAN_VOTES_MAX)
 			return parse_error(p, "node %u: at most %u votes are allowed",

@@ -427,7 +427,7 @@ static void bridge_request_leave(struct ub_bridge *bridge, enum vcs_leave_how ho
 	acked = !ub_leave_is_pending(&bridge->state);
 	mutex_unlock(&bridge->lock);
 	if (how == VCS_LEAVE_HOW_CLEAN && !acked)
-		vcs_leave_unacked(bridge->cluster);
+		vcs_report_unacked_leave(bridge->cluster);
 }
 
 void ub_bridge_stop(struct ub_bridge *bridge, enum vcs_leave_how how)

@@ -437,7 +437,7 @@ static cman_set members_without_link_to_joiner(const struct cman_sm *sm, u32 ind
 
 	if ((sm->members & bit) || !cman_is_majority(sm, staying))
 		return 0;
-	cman_for_each(i, staying & ~cman_self(sm)) {
+	cman_for_each(i, staying & ~cman_self_bit(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].member;
 
 		/* Ignore an old HELLO, which may have been sent before the joiner started. */

@@ -59,7 +59,7 @@ static bool node_is_discovering(const struct cman_sm *sm, u32 index)
 	if (index == sm->self)
 		return true;
 	return other->last_rx_ms && other->role == CMAN_ROLE_DISCOVERING &&
-	       !other->mismatch && !(other->unreachable & cman_self(sm)) &&
+	       !other->mismatch && !(other->unreachable & cman_self_bit(sm)) &&
 	       sm->now - other->last_rx_ms < cman_detection_ms(sm);
 }
 
@@ -85,7 +85,7 @@ static cman_set nodes_unreachable_by_peers(const struct cman_sm *sm, cman_set no
 	cman_set found = 0;
 	u32 i;
 
-	cman_for_each(i, nodes & ~cman_self(sm))
+	cman_for_each(i, nodes & ~cman_self_bit(sm))
 		found |= sm->detect.peers[i].other.unreachable & nodes;
 	return found;
 }
@@ -93,7 +93,7 @@ static cman_set nodes_unreachable_by_peers(const struct cman_sm *sm, cman_set no
 /* Return true if the initial nodelist has only this node, which may be a configuration error. */
 static bool initial_nodelist_is_single_node(const struct cman_sm *sm)
 {
-	return sm->all == cman_self(sm) && !sm->config.nodes.version;
+	return sm->all == cman_self_bit(sm) && !sm->config.nodes.version;
 }
 
 /* Return the nodes that may become members but are neither in @set nor confirmed powered off. */
@@ -148,7 +148,7 @@ static bool must_wait_for_all(const struct cman_sm *sm)
 
 static enum cman_form_wait bootstrap_wait_reason(const struct cman_sm *sm, cman_set set)
 {
-	if (!(set & cman_self(sm)))
+	if (!(set & cman_self_bit(sm)))
 		return CMAN_FORM_DUPLICATE;
 	if (initial_nodelist_is_single_node(sm))
 		return CMAN_FORM_SINGLE_NODE;
@@ -184,7 +184,7 @@ static bool wait_has_timeout(const struct cman_sm *sm, enum cman_form_wait reaso
  */
 static bool bootstrap_may_form(const struct cman_sm *sm, cman_set set)
 {
-	if (cman_find_any_unknown_node(sm) || !(sm->eligible & cman_self(sm)))
+	if (cman_find_any_unknown_node(sm) || !(sm->eligible & cman_self_bit(sm)))
 		return false;
 	return may_form_without_waiting(sm, set) ||
 	       (wait_has_timeout(sm, bootstrap_wait_reason(sm, set)) && sm->bootstrap.majority_ms &&
@@ -215,7 +215,7 @@ static enum cman_drop bootstrap_check_sender(const struct cman_sm *sm, const str
 
 	if (other->incarnation != from->incarnation ||
 	    !cman_prev_incarnation_is_silent(sm, from->index) ||
-	    ((cman_bit(from->index) | cman_self(sm)) & ~sm->eligible))
+	    ((cman_bit(from->index) | cman_self_bit(sm)) & ~sm->eligible))
 		return CMAN_DROP_STATE;
 	return other->mismatch ? CMAN_DROP_OPTIONS : CMAN_DROP_NONE;
 }
@@ -242,7 +242,7 @@ static void bootstrap_prepare(struct cman_sm *sm)
 		 cman_set_to_u64(first_view_candidates(sm)), form->ballot);
 	form->phase = CMAN_PREPARING;
 	form->started_ms = sm->now;
-	form->answered = cman_self(sm);
+	form->answered = cman_self_bit(sm);
 	form->join_info[sm->self] = sm->join_info;
 	form->incarnation[sm->self] = sm->incarnation;
 	form->best = form->accepted;
@@ -354,7 +354,7 @@ static void bootstrap_propose(struct cman_sm *sm)
 	if (self_is_in_first_view(sm)) {
 		if (!bootstrap_accept(sm, &ballot, form->proposal, form->proposal_len))
 			return;
-		form->answered = cman_self(sm);
+		form->answered = cman_self_bit(sm);
 	}
 	form->phase = CMAN_LEADING;
 	form->started_ms = sm->now;
@@ -412,8 +412,8 @@ static cman_set nodes_without_link_to_self(const struct cman_sm *sm)
 	cman_set live = cman_live_nodes(sm), found = sm->all & ~live;
 	u32 i;
 
-	cman_for_each(i, live & ~cman_self(sm))
-		if (sm->detect.peers[i].other.unreachable & cman_self(sm))
+	cman_for_each(i, live & ~cman_self_bit(sm))
+		if (sm->detect.peers[i].other.unreachable & cman_self_bit(sm))
 			found |= cman_bit(i);
 	return found;
 }

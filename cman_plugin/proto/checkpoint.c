@@ -343,7 +343,7 @@ static enum cman_drop restore_member_state(struct cman_sm *sm, struct cman_reade
 				    acceptor->value, &acceptor->len) ||
 	    acceptor->ballot > acceptor->promised)
 		return CMAN_DROP_RANGE;
-	sm->consensus.ended = cman_set_from_u64(cman_get_u64(r)) & sm->members & ~cman_self(sm);
+	sm->consensus.ended = cman_set_from_u64(cman_get_u64(r)) & sm->members & ~cman_self_bit(sm);
 	/*
 	 * Never reuse the promised ballot: the checkpoint does not record what this node may have
 	 * proposed under it.

@@ -79,7 +79,7 @@ size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
 	size_t used = 0;
 	u32 i;
 
-	cman_for_each(i, sm->members & ~cman_self(sm))
+	cman_for_each(i, sm->members & ~cman_self_bit(sm))
 		slot = min_t(u64, slot, cman_member_learned_slot(sm, i));
 	if (slot + CMAN_RING <= sm->paxos.slot)
 		return 0;
@@ -98,7 +98,7 @@ size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
  */
 static bool pair_allows_early_delivery(const struct cman_sm *sm, u32 index, const u8 *value)
 {
-	cman_set both = cman_self(sm) | cman_bit(index);
+	cman_set both = cman_self_bit(sm) | cman_bit(index);
 
 	if (!sm->config.early_delivery || value[0] != CMAN_VALUE_BATCH ||
 	    sm->consensus.ended)
@@ -138,7 +138,7 @@ bool cman_consensus_try_decide(struct cman_sm *sm)
 	msg.value_len = leader->len;
 	cman_send(sm, recipients, &msg);
 	if (sm->config.always_send_decide)
-		sm->consensus.unnotified = sm->members & ~cman_self(sm) & ~recipients;
+		sm->consensus.unnotified = sm->members & ~cman_self_bit(sm) & ~recipients;
 	return true;
 }
 
@@ -214,7 +214,7 @@ static enum cman_drop consensus_recv_accept(struct cman_sm *sm,
 		return drop;
 	if (!cman_paxos_accept(&sm->paxos, in->ballot, in->value, (u32)in->value_len))
 		return consensus_send_nack(sm, from->index);
-	sm->consensus.ended |= in->ended & sm->members & ~cman_self(sm);
+	sm->consensus.ended |= in->ended & sm->members & ~cman_self_bit(sm);
 	cman_msg_init(sm, &msg, CMAN_MSG_ACCEPTED);
 	msg.slot = in->slot;
 	msg.ballot = in->ballot;

@@ -448,7 +448,7 @@ static void collect_reachability_reports(const struct cman_sm *sm, struct cman_e
 	u32 i;
 
 	evidence->members = sm->members;
-	evidence->reporters = cman_self(sm);
+	evidence->reporters = cman_self_bit(sm);
 	evidence->unreachable[sm->self] = sm->detect.unreachable & sm->members;
 	cman_for_each(i, cman_reachable_members(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].member;

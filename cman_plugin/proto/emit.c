@@ -56,7 +56,7 @@ void cman_send(struct cman_sm *sm, cman_set dst, const struct cman_msg *msg)
 
 	/* Only NODELIST and EVICTED may be sent to a tombstoned node (safety.rst, T3). */
 	if (msg->type != CMAN_MSG_NODELIST && msg->type != CMAN_MSG_EVICTED)
-		dst &= sm->all & ~cman_self(sm);
+		dst &= sm->all & ~cman_self_bit(sm);
 	/*
 	 * Emit a HELLO even if @dst is empty, because the caller keeps the last HELLO to reply to
 	 * nodes that are not in the nodelist.

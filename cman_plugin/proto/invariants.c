@@ -10,7 +10,7 @@
 static const char *check_ended_acceptors(const struct cman_sm *sm)
 {
 	const struct cman_recover *recover = &sm->recover;
-	cman_set others = sm->members & ~cman_self(sm);
+	cman_set others = sm->members & ~cman_self_bit(sm);
 
 	if (recover->ended & ~others)
 		return "recover.ended contains this node or a non-member";

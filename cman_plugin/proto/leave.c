@@ -28,7 +28,7 @@ void cman_leave_tick(struct cman_sm *sm)
 
 	if (!sm->leave.requested || sm->leave.lingering)
 		return;
-	if (sm->members == cman_self(sm)) {
+	if (sm->members == cman_self_bit(sm)) {
 		cman_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 	} else if (coordinator == sm->self) {
 		cman_leave_recv_request(sm, sm->self);

@@ -24,7 +24,7 @@ bool cman_is_in_same_view(const struct cman_sm *sm, const struct cman_track *tra
 
 cman_set cman_live_nodes(const struct cman_sm *sm)
 {
-	cman_set live = cman_self(sm);
+	cman_set live = cman_self_bit(sm);
 	u32 i;
 
 	cman_for_each(i, cman_monitored_nodes(sm)) {
@@ -166,6 +166,6 @@ u32 cman_coordinator(const struct cman_sm *sm)
 	cman_set candidates = sm->members & ~failed;
 
 	if (sm->progress_age_ms > sm->config.stall_ms)
-		candidates &= ~cman_self(sm);
+		candidates &= ~cman_self_bit(sm);
 	return candidates ? cman_set_first(candidates) : CMAN_NO_INDEX;
 }

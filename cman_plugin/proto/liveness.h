@@ -44,7 +44,7 @@ static inline u64 cman_shift_timestamp(const struct cman_sm *sm, u64 since_ms, u
 /* Return the nodes whose heartbeats this node monitors: all configured nodes except itself. */
 static inline cman_set cman_monitored_nodes(const struct cman_sm *sm)
 {
-	return sm->all & ~cman_self(sm);
+	return sm->all & ~cman_self_bit(sm);
 }
 
 /* Return the reachable members, excluding this node. */

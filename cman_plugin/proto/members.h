@@ -5,7 +5,7 @@
 
 #include "state.h"
 
-static inline cman_set cman_self(const struct cman_sm *sm)
+static inline cman_set cman_self_bit(const struct cman_sm *sm)
 {
 	return cman_bit(sm->self);
 }

@@ -86,7 +86,7 @@ static bool is_live_member(const struct cman_sm *sm, const struct cman_track *tr
 /* Return the members that are alive, are not stalled, and advertise themselves as members. */
 static cman_set present_members(const struct cman_sm *sm)
 {
-	cman_set present = cman_self(sm);
+	cman_set present = cman_self_bit(sm);
 	u32 i;
 
 	cman_for_each(i, sm->members) {

@@ -26,7 +26,7 @@
 
 cman_set cman_members_with_stored_version(const struct cman_sm *sm, u64 version)
 {
-	cman_set set = sm->reconfig.stored > version ? cman_self(sm) : 0;
+	cman_set set = sm->reconfig.stored > version ? cman_self_bit(sm) : 0;
 	u32 i;
 
 	cman_for_each(i, sm->members & cman_monitored_nodes(sm))

@@ -122,7 +122,7 @@ static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist
 	 * missing when quorum was forced (safety.rst, P7).
 	 */
 	ended = off | (cman_outdated_nodes(nodes) & ~cman_live_nodes(sm));
-	ended &= sm->members & ~cman_self(sm);
+	ended &= sm->members & ~cman_self_bit(sm);
 	cman_recover_mark_ended(sm, ended);
 	cman_consensus_mark_ended(sm, ended);
 	if (nodes->forced || cman_is_removed(sm))

@@ -108,7 +108,7 @@ static cman_set removal_candidates(const struct cman_sm *sm, cman_set failed)
 	 * A view cannot be empty, so if all members are leaving, keep this node as the last member.
 	 */
 	if (!(sm->members & ~remove))
-		remove &= ~cman_self(sm);
+		remove &= ~cman_self_bit(sm);
 	return remove;
 }
 
@@ -117,7 +117,7 @@ static bool members_have_caught_up(const struct cman_sm *sm, cman_set kept)
 {
 	u32 i;
 
-	cman_for_each(i, kept & ~cman_self(sm))
+	cman_for_each(i, kept & ~cman_self_bit(sm))
 		if (cman_member_learned_slot(sm, i) < sm->paxos.slot)
 			return false;
 	return true;

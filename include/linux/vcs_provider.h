@@ -130,8 +130,8 @@ enum vcs_leave_how {
  *        lock is held.
  * @leave: Required. Wait for running upcalls to return, and free what @join allocated; no upcall
  *         may follow. Must return within two seconds. If a clean leave is not acknowledged by then,
- *         call vcs_leave_unacked(). Called exactly once per successful @join, with no core lock
- *         held, on a WQ_MEM_RECLAIM workqueue; any workqueue that this op flushes must also be
+ *         call vcs_report_unacked_leave(). Called exactly once per successful @join, with no core
+ *         lock held, on a WQ_MEM_RECLAIM workqueue; any workqueue that this op flushes must also be
  *         WQ_MEM_RECLAIM.
  * @submit: Required with VCS_FEATURE_AGREED_MSGS. Copy @data and deliver it in the agreed order to
  *          every member, including the local node, with vcs_deliver_msg(). Accept any @len up
@@ -478,14 +478,14 @@ void vcs_report_evicted(struct vcs_cluster *cluster,
 			enum vcs_leave_reason reason, const char *detail);
 
 /**
- * vcs_leave_unacked() - report that the other nodes did not acknowledge a clean leave
+ * vcs_report_unacked_leave() - report that the other nodes did not acknowledge a clean leave
  * @cluster: the cluster being left
  *
  * The leave still completes. If the view has other members, the cluster's error becomes -ETIMEDOUT.
  *
  * Context: Call from the provider's leave op, during a clean leave. May sleep.
  */
-void vcs_leave_unacked(struct vcs_cluster *cluster);
+void vcs_report_unacked_leave(struct vcs_cluster *cluster);
 
 /**
  * vcs_provider_lost() - suspend the cluster while the provider is temporarily unavailable

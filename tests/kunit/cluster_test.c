@@ -271,7 +271,7 @@ static void upcall_in_wrong_state_test(struct kunit *test)
 	fake_add_and_publish(test, 3);
 	fake_expect_log(test, cluster, VCS_LOG_SYNC,
 			"state transfer for generation 2 from {node 1} is complete");
-	vcs_leave_unacked(cluster);
+	vcs_report_unacked_leave(cluster);
 	expect_refused(test, cluster,
 		       "unacknowledged leave report: no clean leave in progress (-22)");
 	KUNIT_EXPECT_EQ(test, cluster->error, 0);

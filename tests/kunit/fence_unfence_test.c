@@ -121,7 +121,7 @@ static void unacked_leave_keeps_unfence_test(struct kunit *test)
 	fake_add_and_publish(test, 2);
 	fake.hold_leave = &fake.unblock;
 	vcs_cluster_leave(cluster, true);
-	vcs_leave_unacked(cluster);
+	vcs_report_unacked_leave(cluster);
 	complete(&fake.unblock);
 	fake_end(test, cluster);
 	KUNIT_EXPECT_EQ(test, unfence_end, VCS_UNFENCE_END_KEEP);

@@ -336,7 +336,7 @@ static cman_set members_with_different_conf(const struct node *node)
 	cman_set set = 0;
 	u32 i;
 
-	cman_for_each(i, node->sm.members & ~cman_self(&node->sm))
+	cman_for_each(i, node->sm.members & ~cman_self_bit(&node->sm))
 		if (node->sync.targets[i].digest != digest ||
 		    node->sm.now >= node->sync.targets[i].until_ms)
 			set |= cman_bit(i);
@@ -465,7 +465,7 @@ static void try_nodelist_change(struct node *node)
 		log_if_change_waits_for(node, members_lacking_version(sm, sm->config.nodes.version),
 					"to store the nodelist");
 	else if (!node->save.done)
-		log_if_change_waits_for(node, cman_self(sm), "to store the nodelist");
+		log_if_change_waits_for(node, cman_self_bit(sm), "to store the nodelist");
 	else if (!log_if_change_waits_for(node, members_with_different_conf(node), conf_wait))
 		start_nodelist_change(node);
 }

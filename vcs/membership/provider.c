@@ -413,10 +413,10 @@ static void record_unacked_leave_locked(struct vcs_cluster *cluster)
 		sizeof(cluster->state_reason));
 }
 
-void vcs_leave_unacked(struct vcs_cluster *cluster)
+void vcs_report_unacked_leave(struct vcs_cluster *cluster)
 {
 	mutex_lock(&cluster->lock);
 	record_unacked_leave_locked(cluster);
 	mutex_unlock(&cluster->lock);
 }
-EXPORT_SYMBOL_GPL(vcs_leave_unacked);
+EXPORT_SYMBOL_GPL(vcs_report_unacked_leave);

@@ -437,7 +437,7 @@ static bool needs_fence_of_itself(const struct sim *sim, const struct sim_inc *i
 
 	for (i = 0; i < core->nr_fences; i++)
 		if (core->fences[i].nodeid == nodeid_of(sim, inc->node) && !core->fences[i].fenced)
-			return inc->sm->eligible == cman_self(inc->sm);
+			return inc->sm->eligible == cman_self_bit(inc->sm);
 	return false;
 }
 
