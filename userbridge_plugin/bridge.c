@@ -91,8 +91,8 @@ void ub_schedule_tick_locked(struct ub_bridge *bridge)
 		next = min(next, now + RESEND_MS);
 	/*
 	 * Keep the current timer if it expires no later than @next, since the tick work then
-	 * reschedules itself. But rearm a timer that is overdue. A timer can be overdue because
-	 * jiffies do not advance during system suspend.
+	 * reschedules itself. But rearm it if its expiry time has already passed, which can happen
+	 * because jiffies do not advance during system suspend.
 	 */
 	if (next == U64_MAX || (bridge->next_tick_ms > now && next >= bridge->next_tick_ms))
 		return;
