@@ -6,8 +6,7 @@ import pytest
 from stack import configuration, gfs2
 from stack.cluster import Cluster
 
-pytestmark = [pytest.mark.slow, pytest.mark.lab(**gfs2.NEEDS, persistent=True, providers=['cman'],
-                                                portable=False)]
+pytestmark = pytest.mark.lab(**gfs2.NEEDS, persistent=True, providers=['cman'], portable=False)
 
 STORAGE_NODES = 1, 2
 WITNESS = 3
@@ -57,6 +56,7 @@ def fence_attempts(lab, nodeid):
     return lab.events.find(rf'^off {nodeid}\b', source='power')
 
 
+@pytest.mark.slow
 def test_either_the_witness_or_a_storage_node_may_fail(lab):
     cluster, filesystem = start_with_witness(lab)
     for node in cluster:
@@ -101,6 +101,7 @@ def test_witness_that_distrusts_a_fence_device_needs_no_fence(lab):
     filesystem.mount(*STORAGE_NODES)
 
 
+@pytest.mark.slow
 def test_witness_that_mounts_is_never_assumed_to_be_off(lab):
     """A node that mounts is not really a witness, so recovery must wait and report why."""
     cluster, filesystem = start_with_witness(lab)
@@ -121,6 +122,7 @@ def test_witness_that_mounts_is_never_assumed_to_be_off(lab):
     assert not fence_attempts(lab, WITNESS)
 
 
+@pytest.mark.slow
 def test_cluster_starts_without_the_witness_after_a_confirmation(lab):
     cluster, filesystem = start_with_witness(lab)
     # Until a host has recorded that all nodes were members, its next join waits for all nodes.
@@ -136,6 +138,7 @@ def test_cluster_starts_without_the_witness_after_a_confirmation(lab):
     filesystem.write_on_all(STORAGE_NODES)
 
 
+@pytest.mark.slow
 def test_witness_is_confirmed_off_after_a_second_failure(lab):
     """The missing witness might hold a decision that the survivor has missed (safety.rst, P7)."""
     cluster, filesystem = start_with_witness(lab)
@@ -153,6 +156,7 @@ def test_witness_is_confirmed_off_after_a_second_failure(lab):
     filesystem.write_on_all([1])
 
 
+@pytest.mark.slow
 def test_witness_and_a_storage_node_fail_together(lab):
     cluster, filesystem = start_with_witness(lab)
     since = lab.cursor()
@@ -177,6 +181,7 @@ def test_witness_and_a_storage_node_fail_together(lab):
     cluster.wait_members(lab.nodeids)
 
 
+@pytest.mark.slow
 def test_witness_refuses_overrides(lab):
     """The lab's witness has a disk, unlike a real one, so verify the reason for each refusal."""
     cluster, filesystem = start_with_witness(lab)
@@ -191,6 +196,7 @@ def test_witness_refuses_overrides(lab):
     filesystem.write_on_all(STORAGE_NODES)
 
 
+@pytest.mark.slow
 def test_witness_does_not_fence_the_last_storage_node(lab):
     cluster, filesystem = start_with_witness(lab)
     filesystem.unmount(2)
@@ -212,6 +218,7 @@ def test_witness_does_not_fence_the_last_storage_node(lab):
 
 
 @pytest.mark.lab(hosts=2)
+@pytest.mark.slow
 def test_witness_does_not_fence_with_two_node(lab):
     """A new cluster of two nodes uses two_node, even if one of them is declared a witness."""
     cluster = configuration.start_cluster(lab)
