@@ -3,10 +3,12 @@
 
 import contextlib
 import signal
+import subprocess
 import types
 
 import pytest
 
+import support
 from checker.answers import Answers
 from lab import agent, nbdlog
 from lab.errors import CheckFailed, TimedOut
@@ -260,3 +262,16 @@ def test_connection_to_a_restored_host_may_begin_inside_a_message():
         job = agent.Agent(host, loop, lab_end).submit('now')
         host_end.sendall(f'the body of a message\nexit {job.number} 5 0\n'.encode())
         assert job.wait() == 0
+
+
+def test_guest_disk_is_not_rebuilt_after_waiting_for_another_build(tmp_path):
+    """The image backs the disks of running hosts, so replacing it would corrupt them."""
+    image = tmp_path / 'image'
+    with support.locked(tmp_path / 'image.lock'):
+        # Without debootstrap in PATH, an attempt to build fails at once.
+        script = subprocess.Popen([support.SCRIPTS / 'guest-disk', 'none', image], text=True,
+                                  stderr=subprocess.PIPE, env={'PATH': '/usr/bin:/bin'})
+        message = script.stderr.readline()
+        image.touch()
+    message += script.communicate()[1]
+    assert script.returncode == 0, message
