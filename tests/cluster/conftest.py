@@ -114,9 +114,6 @@ def apply_variant(needs, variant, any_dlm, any_manager):
     # A test that asks for the newest kernel needs a feature that the others lack.
     if needs.kernel == 'sid' and changes.get('kernel', 'sid') != 'sid':
         return None
-    if needs.debian:
-        # Give each host only one CPU, because systemd would keep all of its CPUs busy.
-        changes['cpus'] = 1
     changed = dataclasses.replace(needs, **changes)
     # --variant=kernel-dlm also selects the tests that always use vcs_dlm.
     return None if changed == needs and variant != 'kernel-dlm' else changed
