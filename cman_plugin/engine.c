@@ -297,8 +297,7 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 		cman_keys_switch_tx_key(&engine->keys);
 	if (type == CMAN_CTL_PROBE || type == CMAN_CTL_PROBE_REPLY)
 		return cman_remote_recv_probe_locked(engine, packet);
-	switch (cman_replay_check(&remote->replay, &packet->outer,
-				  cman_msg_is_time_sensitive(type), cman_now_ms(),
+	switch (cman_replay_check(&remote->replay, &packet->outer, type, cman_now_ms(),
 				  cman_max_delay_ms(engine))) {
 	case CMAN_REPLAY_ACCEPT:
 		cman_links_note_rx_locked(remote, packet->from);

@@ -75,7 +75,7 @@ static bool test_delayed_and_update_offset(struct cman_sender *sender, u32 sent_
 }
 
 enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
-					   const struct cman_outer *outer, bool time_sensitive,
+					   const struct cman_outer *outer, u8 type,
 					   u64 now_ms, u32 late_ms)
 {
 	struct cman_sender *sender = replay_find_sender(replay, outer->incarnation);
@@ -84,13 +84,17 @@ enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
 		return CMAN_REPLAY_PROBE;
 	if (!window_accept_seq(sender, outer->seq))
 		return CMAN_REPLAY_DROP;
-	if (time_sensitive) {
-		if (outer->seq < sender->latest_seq)
-			return CMAN_REPLAY_DROP;
-		if (test_delayed_and_update_offset(sender, outer->sent_ms, now_ms, late_ms))
-			return CMAN_REPLAY_PROBE;
+	/*
+	 * Only a HELLO is superseded by a later HELLO. A joiner sends a JOIN just before each
+	 * HELLO, and would appear absent if its JOINs were dropped whenever the network swaps them.
+	 */
+	if (type == CMAN_MSG_HELLO && outer->seq < sender->latest_seq)
+		return CMAN_REPLAY_DROP;
+	if (cman_msg_is_time_sensitive(type) &&
+	    test_delayed_and_update_offset(sender, outer->sent_ms, now_ms, late_ms))
+		return CMAN_REPLAY_PROBE;
+	if (type == CMAN_MSG_HELLO)
 		sender->latest_seq = outer->seq;
-	}
 	sender->last_rx_ms = now_ms;
 	return CMAN_REPLAY_ACCEPT;
 }

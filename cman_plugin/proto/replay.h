@@ -6,7 +6,8 @@
  *  - an incarnation's packets are accepted only after it has replied to a recent probe, and
  *    only if they were sent after that reply;
  *  - each packet is accepted once;
- *  - a time-sensitive packet is accepted only if it is the newest and was not delayed.
+ *  - a time-sensitive packet is accepted only if it was not delayed;
+ *  - a HELLO is accepted only if it is the newest.
  *
  * The caller keeps one zero-initialized struct cman_replay per node, provides the locking, and
  * passes in only authenticated packets.
@@ -24,7 +25,7 @@ struct cman_sender {
 	u64 top;		/* highest sequence number seen */
 	/* bit n is set if sequence number @top - n was seen */
 	u64 seen[CMAN_REPLAY_BITS / 64];
-	u64 latest_seq;		/* sequence number of the newest time-sensitive packet */
+	u64 latest_seq;		/* sequence number of the newest HELLO or probe reply */
 	u32 clock_offset_ms;	/* minimum of (receive time - send time) over all packets */
 	u64 verified_ms;	/* time of the first probe reply */
 	u64 last_rx_ms;
@@ -40,7 +41,7 @@ struct cman_replay {
 
 enum cman_replay_verdict {
 	CMAN_REPLAY_ACCEPT,
-	CMAN_REPLAY_DROP,	/* a duplicate, or older than an accepted packet */
+	CMAN_REPLAY_DROP,	/* a duplicate, too old, or a superseded HELLO */
 	CMAN_REPLAY_PROBE,	/* drop the packet and probe its sender */
 };
 
@@ -48,12 +49,12 @@ enum cman_replay_verdict {
  * cman_replay_check() - check a packet against the replay window and record it
  * @replay: state of the sending node
  * @outer: header of the packet
- * @time_sensitive: result of cman_msg_is_time_sensitive() for the message
+ * @type: message type, from enum cman_msg_type or enum cman_ctl_type
  * @now_ms: monotonic time
  * @late_ms: maximum extra delay of a time-sensitive packet
  */
 enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
-					   const struct cman_outer *outer, bool time_sensitive,
+					   const struct cman_outer *outer, u8 type,
 					   u64 now_ms, u32 late_ms);
 
 /*

@@ -7,10 +7,11 @@
 #define BEAT	100
 #define LATE	500
 #define INCARNATION	7
+#define HELLO	CMAN_MSG_HELLO
 
 /* Run the replay check on a packet. The sender's clock lags the local one by a fixed offset. */
 static enum cman_replay_verdict check_packet(struct cman_replay *r, u64 incarnation, u64 seq,
-					     bool time_sensitive, u64 sent_ms, u64 now_ms)
+					     u8 type, u64 sent_ms, u64 now_ms)
 {
 	struct cman_outer outer = {
 		.incarnation = incarnation,
@@ -18,7 +19,7 @@ static enum cman_replay_verdict check_packet(struct cman_replay *r, u64 incarnat
 		.sent_ms = (u32)(sent_ms - 12345),
 	};
 
-	return cman_replay_check(r, &outer, time_sensitive, now_ms, LATE);
+	return cman_replay_check(r, &outer, type, now_ms, LATE);
 }
 
 static void verify_sender(struct cman_replay *r, u64 member, u64 incarnation, u64 seq, u64 now_ms)
@@ -34,7 +35,7 @@ static void verify_sender(struct cman_replay *r, u64 member, u64 incarnation, u6
 
 static enum cman_replay_verdict check_seq(struct cman_replay *r, u64 incarnation, u64 seq)
 {
-	return check_packet(r, incarnation, seq, false, 0, 0);
+	return check_packet(r, incarnation, seq, CMAN_MSG_ACCEPT, 0, 0);
 }
 
 /* A recorded packet that is replayed later must not make a dead link look healthy. */
@@ -44,7 +45,7 @@ static void recent_copy_test(struct kunit *test)
 	struct cman_replay r = { };
 
 	verify_sender(&r, 0, INCARNATION, 1, BEAT);
-	KUNIT_ASSERT_EQ(test, check_packet(&r, INCARNATION, 2, true, BEAT, BEAT + 2),
+	KUNIT_ASSERT_EQ(test, check_packet(&r, INCARNATION, 2, HELLO, BEAT, BEAT + 2),
 			CMAN_REPLAY_ACCEPT);
 	KUNIT_EXPECT_TRUE(test, cman_replay_is_recent(&r, &outer, BEAT + LATE, LATE));
 	KUNIT_EXPECT_FALSE(test, cman_replay_is_recent(&r, &outer, BEAT + 2 * LATE, LATE));
@@ -67,7 +68,7 @@ static void window_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, check_seq(&r, INCARNATION, seq));
 		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, check_seq(&r, INCARNATION, seq));
 	}
-	/* Reordered packets are accepted unless they are time-sensitive. */
+	/* Reordered packets are accepted. */
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, check_seq(&r, INCARNATION, 997));
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, check_seq(&r, INCARNATION, 997 - 99));
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, check_seq(&r, INCARNATION, 997 - 99));
@@ -85,15 +86,42 @@ static void missed_heartbeat_test(struct kunit *test)
 
 	verify_sender(&r, INCARNATION, INCARNATION, 1, now);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			check_packet(&r, INCARNATION, 2, true, now, now + 2));
+			check_packet(&r, INCARNATION, 2, HELLO, now, now + 2));
 	/* Packets 3 to 6 are delayed. */
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			check_packet(&r, INCARNATION, 7, true, now + 500, now + 502));
+			check_packet(&r, INCARNATION, 7, HELLO, now + 500, now + 502));
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
-			check_packet(&r, INCARNATION, 4, true, now + 200, now + 503));
+			check_packet(&r, INCARNATION, 4, HELLO, now + 200, now + 503));
 	/* A delayed ACCEPT is still valid. */
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			check_packet(&r, INCARNATION, 5, false, now + 300, now + 504));
+			check_packet(&r, INCARNATION, 5, CMAN_MSG_ACCEPT, now + 300, now + 504));
+}
+
+/* A heartbeat and another time-sensitive message do not supersede each other. */
+static void overtaken_by_heartbeat_test(struct kunit *test)
+{
+	static const u8 types[] = { CMAN_MSG_JOIN, CMAN_MSG_REFUSED, CMAN_MSG_EVICTED };
+	u64 now = 10000;
+	u32 i;
+
+	for (i = 0; i < ARRAY_SIZE(types); i++) {
+		struct cman_replay r = { };
+
+		verify_sender(&r, 0, INCARNATION, 1, now);
+		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
+				check_packet(&r, INCARNATION, 4, HELLO, now, now + 2));
+		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
+				check_packet(&r, INCARNATION, 3, types[i], now, now + 3));
+		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
+				check_packet(&r, INCARNATION, 6, types[i], now, now + 4));
+		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
+				check_packet(&r, INCARNATION, 5, HELLO, now, now + 5));
+		/* Such a message is still rejected if it is a duplicate or was delayed. */
+		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
+				check_packet(&r, INCARNATION, 3, types[i], now, now + 6));
+		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE,
+				check_packet(&r, INCARNATION, 2, types[i], now, now + LATE + 10));
+	}
 }
 
 /* The last heartbeats of a dead node are replayed later, one by one. They only cause probes. */
@@ -104,20 +132,20 @@ static void late_heartbeat_test(struct kunit *test)
 
 	verify_sender(&r, INCARNATION, INCARNATION, 1, now);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			check_packet(&r, INCARNATION, 2, true, now, now + 2));
+			check_packet(&r, INCARNATION, 2, HELLO, now, now + 2));
 	for (seq = 3; seq < 8; seq++)
 		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE,
-				check_packet(&r, INCARNATION, seq, true, now + seq * BEAT,
+				check_packet(&r, INCARNATION, seq, HELLO, now + seq * BEAT,
 					     now + seq * BEAT + LATE + 10));
 	/* If the node was only paused, it replies to the probe and is accepted again. */
 	now += 5000;
 	verify_sender(&r, INCARNATION, INCARNATION, 10, now + 1000);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			check_packet(&r, INCARNATION, 11, true, now + 1098, now + 1100));
+			check_packet(&r, INCARNATION, 11, HELLO, now + 1098, now + 1100));
 	/* Replaying that reply has no effect. */
 	verify_sender(&r, INCARNATION, INCARNATION, 10, now + 3000);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE,
-			check_packet(&r, INCARNATION, 12, true, now + 1198, now + 3000));
+			check_packet(&r, INCARNATION, 12, HELLO, now + 1198, now + 3000));
 }
 
 /* A clock drift of 0.1% does not cause a probe. */
@@ -129,7 +157,7 @@ static void drift_test(struct kunit *test)
 	verify_sender(&r, INCARNATION, INCARNATION, 1, now);
 	for (beat = 1; beat < 36000; beat++)
 		KUNIT_ASSERT_EQ(test, CMAN_REPLAY_ACCEPT,
-				check_packet(&r, INCARNATION, 1 + beat, true, now + beat * BEAT,
+				check_packet(&r, INCARNATION, 1 + beat, HELLO, now + beat * BEAT,
 					     now + beat * BEAT + 2 + beat / 10));
 }
 
@@ -159,9 +187,9 @@ static void duplicate_nodeid_test(struct kunit *test)
 
 	/* A restart is not a duplicate node ID. */
 	verify_sender(&r, 0, 1, 1, now);
-	check_packet(&r, 1, 2, true, now + 3000, now + 3000);
+	check_packet(&r, 1, 2, HELLO, now + 3000, now + 3000);
 	verify_sender(&r, 0, 2, 1, now + 9000);
-	check_packet(&r, 2, 2, true, now + 12000, now + 12000);
+	check_packet(&r, 2, 2, HELLO, now + 12000, now + 12000);
 	KUNIT_EXPECT_FALSE(test, cman_replay_is_duplicate_nodeid(&r, now + 12000, 1000));
 	/* A duplicate is reported for as long as the first incarnation keeps sending. */
 	verify_sender(&r, 0, 1, 3, now + 12000);
@@ -267,6 +295,7 @@ static struct kunit_case cman_replay_cases[] = {
 	KUNIT_CASE(recent_copy_test),
 	KUNIT_CASE(window_test),
 	KUNIT_CASE(missed_heartbeat_test),
+	KUNIT_CASE(overtaken_by_heartbeat_test),
 	KUNIT_CASE(late_heartbeat_test),
 	KUNIT_CASE(drift_test),
 	KUNIT_CASE(incarnations_test),

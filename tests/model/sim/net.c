@@ -93,7 +93,7 @@ static bool passes_replay_check(const struct sim *sim, struct sim_inc *inc,
 	struct cman_replay *replay = &inc->replay[event->from];
 	u32 nodeid = sim->config.nodes.node[event->from].nodeid;
 	u32 late_ms = cman_config_detection_ms(&inc->sm->config) / 2;
-	bool time_sensitive = cman_msg_is_time_sensitive(event->data[0]);
+	u8 type = event->data[0];
 	struct cman_outer outer = {
 		.incarnation = event->incarnation,
 		.seq = event->a,
@@ -101,14 +101,14 @@ static bool passes_replay_check(const struct sim *sim, struct sim_inc *inc,
 	};
 	enum cman_replay_verdict verdict;
 
-	verdict = cman_replay_check(replay, &outer, time_sensitive, sim->now, late_ms);
+	verdict = cman_replay_check(replay, &outer, type, sim->now, late_ms);
 	if (verdict == CMAN_REPLAY_PROBE) {
 		outer.seq--;
 		cman_replay_add_sender(replay,
 				       cman_member_incarnation(inc->sm, nodeid),
 				       &outer, sim->now);
 		outer.seq++;
-		verdict = cman_replay_check(replay, &outer, time_sensitive, sim->now, late_ms);
+		verdict = cman_replay_check(replay, &outer, type, sim->now, late_ms);
 	}
 	return verdict == CMAN_REPLAY_ACCEPT;
 }
