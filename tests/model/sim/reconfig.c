@@ -442,12 +442,13 @@ static bool needs_fence_of_itself(const struct sim *sim, const struct sim_inc *i
 }
 
 /*
- * A node that has received a removal notice stays out until it restarts, even if a forced nodelist
- * makes the node active again.
+ * A node that has received a removal notice stays out until it restarts, even if the node becomes
+ * active again because a nodelist is forced or a forced quorum is undone.
  */
 static bool has_obsolete_removal_notice(const struct sim *sim, const struct sim_inc *inc)
 {
-	return inc->sm->bootstrap.reported.reason == CMAN_FORM_REMOVED && sim->newest.forced &&
+	return inc->sm->bootstrap.reported.reason == CMAN_FORM_REMOVED &&
+	       (sim->newest.forced || sim->forced_quorum_undone) &&
 	       (sim_eligible_machines(sim) & BIT_ULL(inc->node));
 }
 
@@ -464,6 +465,7 @@ static void undo_forced_quorum(struct sim *sim, struct sim_inc *inc)
 	if (list->version <= sim->forced_from)
 		model_fail("T5: incarnation %u refuses a successor of its nodelist", inc->id);
 	model_cover("forced quorum undone", 1);
+	sim->forced_quorum_undone = true;
 	sim->newest = *list;
 	for (i = 0; i < sim->n; i++) {
 		struct cman_nodelist *disk = &sim->machines[i].disk;

@@ -233,6 +233,7 @@ struct sim {
 	u64 disaster_ms;	/* when the majority was lost, or a nodelist last forced */
 	u64 forced;		/* version of a forced nodelist that is not yet stored */
 	u64 forced_from;	/* lowest nodelist version from which quorum was forced */
+	bool forced_quorum_undone;
 	bool must_wipe;		/* the forced nodelist was derived from an outdated one */
 	struct cman_config config;
 	struct sim_heap heap;
