@@ -84,17 +84,19 @@ enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
 		return CMAN_REPLAY_PROBE;
 	if (!window_accept_seq(sender, outer->seq))
 		return CMAN_REPLAY_DROP;
-	/*
-	 * Only a HELLO is superseded by a later HELLO. A joiner sends a JOIN just before each
-	 * HELLO, and would appear absent if its JOINs were dropped whenever the network swaps them.
-	 */
-	if (type == CMAN_MSG_HELLO && outer->seq < sender->latest_seq)
-		return CMAN_REPLAY_DROP;
-	if (cman_msg_is_time_sensitive(type) &&
-	    test_delayed_and_update_offset(sender, outer->sent_ms, now_ms, late_ms))
-		return CMAN_REPLAY_PROBE;
-	if (type == CMAN_MSG_HELLO)
-		sender->latest_seq = outer->seq;
+	if (cman_msg_is_time_sensitive(type)) {
+		/*
+		 * JOINs are ordered separately. A joiner sends one just before each HELLO, and
+		 * would appear absent if a JOIN were dropped whenever the network swaps the two.
+		 */
+		u64 *latest = type == CMAN_MSG_JOIN ? &sender->join_seq : &sender->latest_seq;
+
+		if (outer->seq < *latest)
+			return CMAN_REPLAY_DROP;
+		if (test_delayed_and_update_offset(sender, outer->sent_ms, now_ms, late_ms))
+			return CMAN_REPLAY_PROBE;
+		*latest = outer->seq;
+	}
 	sender->last_rx_ms = now_ms;
 	return CMAN_REPLAY_ACCEPT;
 }
@@ -134,6 +136,7 @@ u32 cman_replay_add_sender(struct cman_replay *replay, u64 member,
 		if (!sender->latest_seq)
 			memset(sender->seen, 0xff, sizeof(sender->seen));
 		sender->latest_seq = outer->seq;
+		sender->join_seq = max_t(u64, sender->join_seq, outer->seq);
 		sender->clock_offset_ms = (u32)now_ms - outer->sent_ms;
 		sender->last_rx_ms = now_ms;
 	}

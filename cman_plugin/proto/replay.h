@@ -6,8 +6,8 @@
  *  - an incarnation's packets are accepted only after it has replied to a recent probe, and
  *    only if they were sent after that reply;
  *  - each packet is accepted once;
- *  - a time-sensitive packet is accepted only if it was not delayed;
- *  - a HELLO is accepted only if it is the newest.
+ *  - a time-sensitive packet is accepted only if it is the newest and was not delayed. JOINs are
+ *    ordered separately from the other types; a probe reply supersedes all of them.
  *
  * The caller keeps one zero-initialized struct cman_replay per node, provides the locking, and
  * passes in only authenticated packets.
@@ -25,7 +25,8 @@ struct cman_sender {
 	u64 top;		/* highest sequence number seen */
 	/* bit n is set if sequence number @top - n was seen */
 	u64 seen[CMAN_REPLAY_BITS / 64];
-	u64 latest_seq;		/* sequence number of the newest HELLO or probe reply */
+	u64 latest_seq;		/* newest HELLO, REFUSED, EVICTED or probe reply */
+	u64 join_seq;		/* newest JOIN or probe reply */
 	u32 clock_offset_ms;	/* minimum of (receive time - send time) over all packets */
 	u64 verified_ms;	/* time of the first probe reply */
 	u64 last_rx_ms;
@@ -41,7 +42,7 @@ struct cman_replay {
 
 enum cman_replay_verdict {
 	CMAN_REPLAY_ACCEPT,
-	CMAN_REPLAY_DROP,	/* a duplicate, too old, or a superseded HELLO */
+	CMAN_REPLAY_DROP,	/* a duplicate, too old, or superseded */
 	CMAN_REPLAY_PROBE,	/* drop the packet and probe its sender */
 };
 

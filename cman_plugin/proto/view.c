@@ -17,8 +17,8 @@ static u32 departure_reason(const struct cman_sm *sm, u32 index)
 
 /*
  * Return the joiners that have the core's permission to join and have sent a JOIN since it was
- * granted. That JOIN proves that the joiner is still running, and was not powered off by the fence
- * that delayed its admission.
+ * granted. This avoids admitting a joiner that was powered off by the fence that delayed its
+ * admission. A delayed JOIN can still let one in; it is then removed like any failed member.
  */
 static cman_set admitted_joiners(const struct cman_sm *sm)
 {

@@ -255,6 +255,22 @@ static void replayed_join_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
 
+/* The coordinator ignores a JOIN that was sent before the joiner's latest response. */
+static void old_join_test(struct kunit *test)
+{
+	struct sm_world *w = sm_world_create_formed(test, 3, false);
+	struct cman_msg msg = { .type = CMAN_MSG_JOIN };
+
+	sm_crash(w, 2, 20);
+	w->nodes[0].deny_joins = true;
+	sm_start(w, 2, 555);
+	sm_run_ticks(w, 20);
+	KUNIT_ASSERT_EQ(test, w->nodes[2].sm->join.nr_responses, 1);
+
+	sm_inject(w, 2, 0, &msg);
+	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_STALE);
+}
+
 /* A joining node ignores a challenge that is older than the last one it has answered. */
 static void old_challenge_test(struct kunit *test)
 {
@@ -447,6 +463,7 @@ static struct kunit_case cman_join_cases[] = {
 	KUNIT_CASE(shared_machine_id_test),
 	KUNIT_CASE(option_mismatch_test),
 	KUNIT_CASE(replayed_join_test),
+	KUNIT_CASE(old_join_test),
 	KUNIT_CASE(old_challenge_test),
 	KUNIT_CASE(broken_link_blocks_join_test),
 	KUNIT_CASE(quorum_overrides_broken_link_test),

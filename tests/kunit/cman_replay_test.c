@@ -97,30 +97,60 @@ static void missed_heartbeat_test(struct kunit *test)
 			check_packet(&r, INCARNATION, 5, CMAN_MSG_ACCEPT, now + 300, now + 504));
 }
 
-/* A heartbeat and another time-sensitive message do not supersede each other. */
+/* A JOIN and a heartbeat do not supersede each other. */
 static void overtaken_by_heartbeat_test(struct kunit *test)
 {
-	static const u8 types[] = { CMAN_MSG_JOIN, CMAN_MSG_REFUSED, CMAN_MSG_EVICTED };
+	struct cman_replay r = { };
 	u64 now = 10000;
+
+	verify_sender(&r, 0, INCARNATION, 1, now);
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
+			check_packet(&r, INCARNATION, 4, HELLO, now, now + 2));
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
+			check_packet(&r, INCARNATION, 3, CMAN_MSG_JOIN, now, now + 3));
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
+			check_packet(&r, INCARNATION, 6, CMAN_MSG_JOIN, now, now + 4));
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
+			check_packet(&r, INCARNATION, 5, HELLO, now, now + 5));
+	/* A JOIN is still rejected if a newer JOIN has arrived, or if it was delayed. */
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
+			check_packet(&r, INCARNATION, 2, CMAN_MSG_JOIN, now, now + 6));
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE,
+			check_packet(&r, INCARNATION, 7, CMAN_MSG_JOIN, now, now + LATE + 10));
+}
+
+/* An outdated REFUSED would end a joiner that the coordinator has admitted in the meantime. */
+static void outdated_refusal_test(struct kunit *test)
+{
+	struct cman_replay r = { };
+	u64 now = 10000;
+
+	verify_sender(&r, 0, INCARNATION, 1, now);
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
+			check_packet(&r, INCARNATION, 4, HELLO, now + BEAT, now + BEAT + 2));
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
+			check_packet(&r, INCARNATION, 2, CMAN_MSG_REFUSED, now, now + BEAT + 3));
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
+			check_packet(&r, INCARNATION, 3, CMAN_MSG_EVICTED, now, now + BEAT + 3));
+}
+
+/*
+ * A packet is withheld while its sender is paused with a stopped clock. The next probe reply resets
+ * the clock offset, so only the sequence number still shows that the packet is old.
+ */
+static void withheld_during_pause_test(struct kunit *test)
+{
+	static const u8 types[] = { HELLO, CMAN_MSG_JOIN, CMAN_MSG_REFUSED, CMAN_MSG_EVICTED };
+	u64 now = 10000, resumed = now + 3600000;
 	u32 i;
 
 	for (i = 0; i < ARRAY_SIZE(types); i++) {
 		struct cman_replay r = { };
 
 		verify_sender(&r, 0, INCARNATION, 1, now);
-		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-				check_packet(&r, INCARNATION, 4, HELLO, now, now + 2));
-		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-				check_packet(&r, INCARNATION, 3, types[i], now, now + 3));
-		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-				check_packet(&r, INCARNATION, 6, types[i], now, now + 4));
-		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-				check_packet(&r, INCARNATION, 5, HELLO, now, now + 5));
-		/* Such a message is still rejected if it is a duplicate or was delayed. */
+		verify_sender(&r, 0, INCARNATION, 3, resumed);
 		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
-				check_packet(&r, INCARNATION, 3, types[i], now, now + 6));
-		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE,
-				check_packet(&r, INCARNATION, 2, types[i], now, now + LATE + 10));
+				check_packet(&r, INCARNATION, 2, types[i], resumed, resumed + 2));
 	}
 }
 
@@ -296,6 +326,8 @@ static struct kunit_case cman_replay_cases[] = {
 	KUNIT_CASE(window_test),
 	KUNIT_CASE(missed_heartbeat_test),
 	KUNIT_CASE(overtaken_by_heartbeat_test),
+	KUNIT_CASE(outdated_refusal_test),
+	KUNIT_CASE(withheld_during_pause_test),
 	KUNIT_CASE(late_heartbeat_test),
 	KUNIT_CASE(drift_test),
 	KUNIT_CASE(incarnations_test),
