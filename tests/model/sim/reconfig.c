@@ -173,7 +173,8 @@ static void end_forcing(struct sim *sim)
 		sim_boot(sim, i);
 	}
 	sim->newest.version = 0;
-	sim->majority_stored = 0;
+	/* A survivor may still adopt an older nodelist whose majority has just been wiped. */
+	sim->majority_stored = min_t(u64, sim->majority_stored, sim->forced);
 	sim->disaster_ms = 0;
 	sim->forced = 0;
 }

@@ -22,7 +22,7 @@ REGRESSION_SEEDS = {
     'reconfig': [5, 6028629, 6029554],  # and 500, which is in the fixed range
     'daemon-reconfig': [1747339501],
     'even-splits-reconfig': [20270110448, 20270234483],
-    'timeouts': [20270104010524, 20270104015728],
+    'timeouts': [20270104010524, 20270104015728, 20270105090827],
 }
 
 # For each workload, the number of seeds that run in about one CPU second.
