@@ -119,6 +119,20 @@ static void overtaken_by_heartbeat_test(struct kunit *test)
 			check_packet(&r, INCARNATION, 7, CMAN_MSG_JOIN, now, now + LATE + 10));
 }
 
+/* A probe reply that a JOIN has overtaken does not make an older JOIN acceptable again. */
+static void probe_reply_overtaken_by_join_test(struct kunit *test)
+{
+	struct cman_replay r = { };
+	u64 now = 10000;
+
+	verify_sender(&r, 0, INCARNATION, 1, now);
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
+			check_packet(&r, INCARNATION, 4, CMAN_MSG_JOIN, now, now + 2));
+	verify_sender(&r, 0, INCARNATION, 2, now);
+	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
+			check_packet(&r, INCARNATION, 3, CMAN_MSG_JOIN, now, now + 3));
+}
+
 /* An outdated REFUSED would end a joiner that the coordinator has admitted in the meantime. */
 static void outdated_refusal_test(struct kunit *test)
 {
@@ -326,6 +340,7 @@ static struct kunit_case cman_replay_cases[] = {
 	KUNIT_CASE(window_test),
 	KUNIT_CASE(missed_heartbeat_test),
 	KUNIT_CASE(overtaken_by_heartbeat_test),
+	KUNIT_CASE(probe_reply_overtaken_by_join_test),
 	KUNIT_CASE(outdated_refusal_test),
 	KUNIT_CASE(withheld_during_pause_test),
 	KUNIT_CASE(late_heartbeat_test),
