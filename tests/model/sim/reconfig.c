@@ -443,14 +443,40 @@ static bool needs_fence_of_itself(const struct sim *sim, const struct sim_inc *i
 }
 
 /*
- * A node that has received a removal notice stays out until it restarts, even if the node becomes
- * active again because a nodelist is forced or a forced quorum is undone.
+ * A node that has received a removal notice stays out until it restarts, and keeps the others from
+ * forming a cluster. That holds even if its removal is reverted because a nodelist is forced or a
+ * forced quorum is undone.
  */
 static bool has_obsolete_removal_notice(const struct sim *sim, const struct sim_inc *inc)
 {
-	return inc->sm->bootstrap.reported.reason == CMAN_FORM_REMOVED &&
-	       (sim->newest.forced || sim->forced_quorum_undone) &&
-	       (sim_eligible_machines(sim) & BIT_ULL(inc->node));
+	const struct cman_nodelist *list = &sim->newest;
+
+	return cman_has_removal_notice(inc->sm) && (list->forced || sim->forced_quorum_undone) &&
+	       (sim_to_machines(sim, list, cman_configured_nodes(list)) & BIT_ULL(inc->node));
+}
+
+/*
+ * Returns true if @inc waits for a removed node that is no longer running. It has seen a heartbeat
+ * in which that node was a member, so it asks for "vcsctl fence confirm".
+ */
+static bool waits_for_stopped_removed_node(struct sim *sim, const struct sim_inc *inc)
+{
+	u32 nodeid = inc->sm->bootstrap.reported.unknown_nodeid;
+
+	return inc->sm->role == CMAN_ROLE_DISCOVERING &&
+	       cman_is_tombstone(&inc->sm->config.nodes, nodeid) &&
+	       !sim_inc_of(sim, sim_node_index(sim, nodeid));
+}
+
+static void confirm_removed_node_off(struct sim *sim, struct sim_inc *inc)
+{
+	struct cman_event event = {
+		.type = CMAN_EV_CONFIRM_OFF,
+		.powered_off.nodeid = inc->sm->bootstrap.reported.unknown_nodeid,
+	};
+
+	model_cover("removed node confirmed off", 1);
+	sim_feed_event(sim, inc, &event);
 }
 
 /*
@@ -493,7 +519,8 @@ static void undo_forced_quorum(struct sim *sim, struct sim_inc *inc)
 /*
  * Resolve the situations that need an administrator: a tie between joint nodelists during
  * bootstrap, a node that would have to fence itself, a reactivated node that still obeys its
- * removal notice, and a forced quorum whose nodelist lacks a node.
+ * removal notice, a removed node that was last seen as a member, and a forced quorum whose nodelist
+ * lacks a node.
  */
 static void intervene_manually(struct sim *sim, struct sim_inc *inc)
 {
@@ -510,6 +537,8 @@ static void intervene_manually(struct sim *sim, struct sim_inc *inc)
 		model_cover("removed node rebooted manually", 1);
 		sim_crash(sim, node);
 		sim_boot(sim, node);
+	} else if (waits_for_stopped_removed_node(sim, inc)) {
+		confirm_removed_node_off(sim, inc);
 	} else if (inc->refused > inc->sm->config.nodes.version) {
 		undo_forced_quorum(sim, inc);
 	}

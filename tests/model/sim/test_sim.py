@@ -21,8 +21,8 @@ REGRESSION_SEEDS = {
     'plain': [4370, 107802, 114874, 323578, 901722580, 901723219, 12320006563],
     'reconfig': [5, 6028629, 6029554],  # and 500, which is in the fixed range
     'daemon-reconfig': [1747339501],
-    'even-splits-reconfig': [20270110448, 20270234483],
-    'timeouts': [20270104010524, 20270104015728, 20270105090827],
+    'even-splits-reconfig': [20270110448, 20270234483, 20270105069373],
+    'timeouts': [20270104010524, 20270104015728, 20270105090827, 20270105098647],
 }
 
 # For each workload, the number of seeds that run in about one CPU second.
