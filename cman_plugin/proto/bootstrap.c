@@ -13,6 +13,7 @@
  */
 #include "bootstrap.h"
 #include "emit.h"
+#include "join.h"
 #include "liveness.h"
 
 #define REPORT_INTERVAL_MS 1000	/* how often to report why no cluster has formed */
@@ -424,6 +425,9 @@ static struct cman_wait_status bootstrap_wait_status(const struct cman_sm *sm, c
 
 	if (cman_is_removed(sm) || cman_has_removal_notice(sm))
 		return (struct cman_wait_status){ .reason = CMAN_FORM_REMOVED };
+	if (cman_join_cluster_is_alive(sm) && cman_join_blocking_nodes(sm))
+		return (struct cman_wait_status){ .reason = CMAN_FORM_OUTDATED,
+						  .missing = cman_join_blocking_nodes(sm) };
 	wait.reason = wait.unknown_nodeid ? CMAN_FORM_UNKNOWN_NODE :
 		      sm->join.no_reply ? CMAN_FORM_NO_REPLY : bootstrap_wait_reason(sm, found);
 	if (wait.reason == CMAN_FORM_NO_REPLY)

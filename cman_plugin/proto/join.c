@@ -21,10 +21,40 @@ static void join_start(struct cman_sm *sm, u32 index)
 	sm->join.no_reply = false;
 }
 
+/*
+ * A cluster of outdated nodes fences the other nodes one at a time. If each of those rejoined after
+ * its reboot, the cluster that has forced quorum would survive all fences (safety.rst, T5).
+ */
+cman_set cman_join_blocking_nodes(const struct cman_sm *sm)
+{
+	const struct cman_nodelist *nodes = &sm->config.nodes;
+	cman_set missing = cman_outdated_nodes(nodes) & cman_monitored_nodes(sm) &
+			   ~sm->bootstrap.powered_off;
+	u32 i;
+
+	cman_for_each(i, missing) {
+		const struct cman_track *other = &sm->detect.peers[i].other;
+
+		if (cman_is_recent(sm, other->last_rx_ms) &&
+		    other->nodelist_digest == sm->options.nodelist_digest)
+			missing &= ~cman_bit(i);
+	}
+	if (!missing || sm->join.survivor || !cman_has_base_majority(nodes, missing))
+		return 0;
+	return missing;
+}
+
+bool cman_join_cluster_is_alive(const struct cman_sm *sm)
+{
+	return sm->join.cluster_rx_ms &&
+	       sm->now - sm->join.cluster_rx_ms < 2 * cman_detection_ms(sm);
+}
+
 void cman_join_handle_cluster_found(struct cman_sm *sm, u32 index)
 {
 	sm->join.cluster_rx_ms = sm->now;
-	if (sm->role == CMAN_ROLE_DISCOVERING && !sm->join.no_reply)
+	if (sm->role == CMAN_ROLE_DISCOVERING && !sm->join.no_reply &&
+	    !cman_join_blocking_nodes(sm))
 		join_start(sm, index);
 }
 
@@ -61,11 +91,17 @@ static void join_restart_discovery(struct cman_sm *sm)
 
 void cman_join_tick(struct cman_sm *sm)
 {
-	bool cluster_alive = sm->now - sm->join.cluster_rx_ms < 2 * cman_detection_ms(sm);
+	bool cluster_alive = cman_join_cluster_is_alive(sm);
 
 	if (sm->leave.requested) {
 		cman_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 		return;
+	}
+	/* This node may have started to join before it learned that quorum was forced. */
+	if (!sm->join.bound && cman_join_blocking_nodes(sm)) {
+		if (sm->role == CMAN_ROLE_JOINING)
+			join_restart_discovery(sm);
+		sm->join.no_reply = false;
 	}
 	if (sm->role == CMAN_ROLE_JOINING && (!cluster_alive || join_has_timed_out(sm))) {
 		if (cluster_alive)
@@ -91,6 +127,8 @@ static enum cman_drop join_recv_challenge(struct cman_sm *sm,
 {
 	if (sm->role != CMAN_ROLE_JOINING &&
 	    !(sm->role == CMAN_ROLE_DISCOVERING && sm->join.no_reply))
+		return CMAN_DROP_STATE;
+	if (cman_join_blocking_nodes(sm))
 		return CMAN_DROP_STATE;
 	if (!msg->nonce)
 		return CMAN_DROP_RANGE;

@@ -223,6 +223,29 @@ cman_set cman_outdated_nodes(const struct cman_nodelist *nodes)
 	return set;
 }
 
+u64 cman_base_version(const struct cman_nodelist *nodes)
+{
+	return cman_outdated_nodes(nodes) ? nodes->base_version : nodes->version;
+}
+
+static void base_encode(struct cman_writer *w, const struct cman_nodelist *nodes)
+{
+	u32 i;
+
+	cman_put_varint(w, nodes->base_version);
+	for (i = 0; i < nodes->nr; i++)
+		cman_put_varint(w, nodes->node[i].base_votes);
+}
+
+static void base_decode(struct cman_reader *r, struct cman_nodelist *nodes)
+{
+	u32 i;
+
+	nodes->base_version = cman_get_varint(r, nodes->version);
+	for (i = 0; i < nodes->nr; i++)
+		nodes->node[i].base_votes = cman_get_varint(r, CMAN_VOTES_MAX);
+}
+
 u32 cman_nodelist_format(const struct cman_nodelist *nodes)
 {
 	u32 i;
@@ -256,6 +279,8 @@ void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nod
 		cman_put_varint(w, node->notice.version);
 		cman_put_u64(w, node->notice.proof);
 	}
+	if (cman_outdated_nodes(nodes))
+		base_encode(w, nodes);
 	cman_put_varint(w, nodes->nr_keys);
 	cman_put_bytes(w, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
 	cman_put_varint(w, nodes->user_data_len);
@@ -295,6 +320,8 @@ bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes)
 		node->notice.proof = cman_get_u64(r);
 		r->error |= !node->notice.version;
 	}
+	if (cman_outdated_nodes(nodes))
+		base_decode(r, nodes);
 	nodes->nr_keys = cman_get_varint(r, ARRAY_SIZE(nodes->keys));
 	cman_get_bytes(r, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
 	nodes->user_data_len = cman_get_varint(r, VCS_USER_DATA_MAX);
@@ -374,23 +401,26 @@ u32 cman_votes(const struct cman_nodelist *nodes, cman_set set)
 	return votes;
 }
 
-static u32 node_votes(const struct cman_nodelist *nodes, u32 index, bool old)
+enum vote_kind { CURRENT_VOTES, OLD_VOTES, BASE_VOTES };
+
+static u32 node_votes(const struct cman_nodelist *nodes, u32 index, enum vote_kind kind)
 {
-	return old ? nodes->node[index].old_votes : nodes->node[index].votes;
+	const struct cman_node *node = &nodes->node[index];
+
+	if (kind == CURRENT_VOTES)
+		return node->votes;
+	return kind == OLD_VOTES ? node->old_votes : node->base_votes;
 }
 
-/*
- * Return the set that contains only the tie-breaker node, or the empty set if there is none.
- * @old: use the old votes of a joint nodelist
- */
-static cman_set find_tie_breaker(const struct cman_nodelist *nodes, bool old)
+/* Return the set that contains only the tie-breaker node, or the empty set if there is none. */
+static cman_set find_tie_breaker(const struct cman_nodelist *nodes, enum vote_kind kind)
 {
 	cman_set voters = 0;
 	u32 total = 0, i;
 
 	cman_for_each(i, cman_set_below(nodes->nr)) {
-		total += node_votes(nodes, i, old);
-		if (node_votes(nodes, i, old))
+		total += node_votes(nodes, i, kind);
+		if (node_votes(nodes, i, kind))
 			voters |= cman_bit(i);
 	}
 	/* With two votes, a tie-breaker would make one of two equal nodes indispensable. */
@@ -399,30 +429,36 @@ static cman_set find_tie_breaker(const struct cman_nodelist *nodes, bool old)
 
 u32 cman_tie_breaker(const struct cman_nodelist *nodes)
 {
-	cman_set node = find_tie_breaker(nodes, false);
+	cman_set node = find_tie_breaker(nodes, CURRENT_VOTES);
 
 	return node ? nodes->node[cman_set_first(node)].nodeid : 0;
 }
 
 static bool has_vote_majority(const struct cman_nodelist *nodes, cman_set set, bool tie_breaker,
-			      bool old)
+			      enum vote_kind kind)
 {
 	u32 inside = 0, outside = 0, i;
 
 	cman_for_each(i, cman_set_below(nodes->nr)) {
 		if (set & cman_bit(i))
-			inside += node_votes(nodes, i, old);
+			inside += node_votes(nodes, i, kind);
 		else
-			outside += node_votes(nodes, i, old);
+			outside += node_votes(nodes, i, kind);
 	}
 	if (inside == outside)
-		return tie_breaker && (set & find_tie_breaker(nodes, old));
+		return tie_breaker && (set & find_tie_breaker(nodes, kind));
 	return inside > outside;
 }
 
 bool cman_has_majority(const struct cman_nodelist *nodes, cman_set set, bool tie_breaker)
 {
-	if (cman_is_joint(nodes) && !has_vote_majority(nodes, set, tie_breaker, true))
+	if (cman_is_joint(nodes) && !has_vote_majority(nodes, set, tie_breaker, OLD_VOTES))
 		return false;
-	return has_vote_majority(nodes, set, tie_breaker, false);
+	return has_vote_majority(nodes, set, tie_breaker, CURRENT_VOTES);
+}
+
+/* The other nodes may use the tie-breaker even if this node does not, so always count it. */
+bool cman_has_base_majority(const struct cman_nodelist *nodes, cman_set set)
+{
+	return has_vote_majority(nodes, set, true, BASE_VOTES);
 }

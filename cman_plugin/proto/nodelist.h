@@ -48,6 +48,7 @@ struct cman_node {
 	u32 nodeid;
 	u32 votes;
 	u32 old_votes;		/* in a joint nodelist, the votes before the change; otherwise 0 */
+	u32 base_votes;		/* while any node is outdated, the votes in the base nodelist */
 	u8 state;
 	u8 old_state;		/* in a joint nodelist, the state before the change; otherwise 0 */
 	/*
@@ -64,6 +65,8 @@ struct cman_node {
  * struct cman_nodelist - the cluster configuration; empty when zeroed
  * @version: the config_version; odd for a joint configuration
  * @origin: digest of the initial nodelist (version 0) that this one derives from; 0 in version 0
+ * @base_version: while any node is outdated, the version of the base nodelist, which is the last
+ *	one without outdated nodes; otherwise 0
  * @two_node: a node may continue alone after fencing its peer. Version 0 uses the join option.
  * @forced: the administrator installed this nodelist without a majority
  * @nr_keys: 0: use the key given at join; 1: use @keys[0]; 2: also accept @keys[1]
@@ -78,6 +81,7 @@ struct cman_node {
 struct cman_nodelist {
 	u64 version;
 	u64 origin;
+	u64 base_version;
 	bool two_node;
 	bool forced;
 	u8 nr_keys;
@@ -130,6 +134,10 @@ bool cman_preserves_indexes(const struct cman_nodelist *next, const struct cman_
 u32 cman_lowest_id_index(const struct cman_nodelist *nodes, cman_set set);
 
 cman_set cman_outdated_nodes(const struct cman_nodelist *nodes);
+/* Return the version of the base nodelist, which is @nodes itself if no node is outdated. */
+u64 cman_base_version(const struct cman_nodelist *nodes);
+/* Return true if @set could form a cluster with the base nodelist. Some node must be outdated. */
+bool cman_has_base_majority(const struct cman_nodelist *nodes, cman_set set);
 u32 cman_votes(const struct cman_nodelist *nodes, cman_set set);
 /*
  * Return the ID of the tie-breaker node: the lowest ID that has a vote, if the total of the votes

@@ -161,6 +161,30 @@ static void inherit_outdated_nodes(const struct cman_sm *sm, struct cman_nodelis
 					 next->node[i].state == CMAN_NODE_ACTIVE;
 }
 
+/*
+ * Record the base nodelist in @next, if it has outdated nodes. If our nodelist is joint, those
+ * nodes may not have stored it, so record its old votes.
+ */
+static void record_base_nodelist(const struct cman_sm *sm, struct cman_nodelist *next)
+{
+	const struct cman_nodelist *own = &sm->config.nodes;
+	bool has_base = cman_outdated_nodes(next);
+	u32 i;
+
+	next->base_version = has_base ? cman_base_version(own) : 0;
+	for (i = 0; i < next->nr; i++) {
+		const struct cman_node *node = &own->node[i];
+		u32 *votes = &next->node[i].base_votes;
+
+		if (!has_base || i >= own->nr)
+			*votes = 0;
+		else if (cman_outdated_nodes(own))
+			*votes = node->base_votes;
+		else
+			*votes = cman_is_joint(own) ? node->old_votes : node->votes;
+	}
+}
+
 static cman_set added_nodes(const struct cman_sm *sm, const struct cman_nodelist *next)
 {
 	return cman_configured_nodes(next) & ~sm->all;
@@ -263,6 +287,9 @@ static int reconfig_prepare_forced(struct cman_sm *sm, struct cman_nodelist *nex
 	}
 	cman_for_each(i, cman_eligible_nodes(next) & ~staying)
 		next->node[i].outdated = true;
+	record_base_nodelist(sm, next);
+	if (!cman_reconfig_nodelist_fits(sm, next))
+		return -E2BIG;
 	/*
 	 * As in reconfig_start(), add no node while any node is outdated. This includes completing
 	 * an interrupted change that adds a node, because the outdated nodes may not have stored
@@ -303,6 +330,7 @@ const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
 	*next = *requested;
 	nodelist_make_non_joint(next, 2);
 	inherit_outdated_nodes(sm, next);
+	record_base_nodelist(sm, next);
 	next->origin = cman_origin(sm);
 	if (requested->version != own->version)
 		*result = -ESTALE;
@@ -370,23 +398,27 @@ static bool joint_nodelist_is_successor(const struct cman_nodelist *joint,
 	return true;
 }
 
-/*
- * Return true if our nodelist has added a node that @next does not have, or has at another index. A
- * node that is removed and added again keeps its old removal notice. So if @next has a tombstone
- * for such a node but no newer notice, @next was created without knowledge of the re-addition.
- */
-static bool nodelist_lacks_added_node(const struct cman_sm *sm, const struct cman_nodelist *next)
+/* Return true if @nodes is a joint nodelist that adds a node. */
+static bool is_adding_node(const struct cman_nodelist *nodes)
 {
-	const struct cman_nodelist *own = &sm->config.nodes;
 	u32 i;
 
-	if (!cman_preserves_indexes(next, own))
-		return true;
-	cman_for_each(i, sm->all & ~cman_configured_nodes(next))
-		if (own->node[i].state != CMAN_NODE_TOMBSTONE &&
-		    next->node[i].notice.version <= own->node[i].notice.version)
+	cman_for_each(i, cman_set_below(nodes->nr) & ~cman_eligible_nodes(nodes))
+		if (nodes->node[i].state == CMAN_NODE_ACTIVE)
 			return true;
 	return false;
+}
+
+/*
+ * Return true if @next was forced without knowledge of a change that our nodelist contains. Two
+ * joint nodelists can have the same version. If ours adds a node, it cannot be the base of @next,
+ * because quorum is never forced during an addition.
+ */
+static bool nodelist_lacks_our_change(const struct cman_sm *sm, const struct cman_nodelist *next)
+{
+	const struct cman_nodelist *own = &sm->config.nodes;
+
+	return cman_base_version(own) + is_adding_node(own) > cman_base_version(next);
 }
 
 /*
@@ -414,10 +446,10 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 		if (msg->type != CMAN_MSG_NODELIST)
 			return CMAN_DROP_STATE;
 		/*
-		 * Reject a forced nodelist that lacks one of the nodes in our nodelist. The omitted
-		 * node may be writing, and would never be fenced (safety.rst, T5).
+		 * The missed change may have added a node, which would never be fenced, or moved a
+		 * node to another fence device (safety.rst, T5).
 		 */
-		if (cman_outdated_nodes(next) && nodelist_lacks_added_node(sm, next)) {
+		if (nodelist_lacks_our_change(sm, next)) {
 			cman_log(sm, CMAN_LOG_FORCE_INCOMPLETE, sm->self, next->version, 0);
 			return CMAN_DROP_STATE;
 		}

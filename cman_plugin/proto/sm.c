@@ -125,6 +125,8 @@ static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist
 	ended &= sm->members & ~cman_self_bit(sm);
 	cman_recover_mark_ended(sm, ended);
 	cman_consensus_mark_ended(sm, ended);
+	if (nodes->forced)
+		sm->join.survivor = !nodes->node[sm->self].outdated;
 	if (nodes->forced || cman_is_removed(sm))
 		sm_request_nodelist_store(sm);
 	if (cman_is_removed(sm) && sm->role == CMAN_ROLE_MEMBER)

@@ -169,6 +169,11 @@ void cman_format_wait_status(const struct cman_config *config,
 				  "no cluster yet: {node %u} has this cluster's key but a different nodelist; use the same nodelist on all nodes",
 				  wait->unknown_nodeid);
 		break;
+	case CMAN_FORM_OUTDATED:
+		scnprintf(text, len,
+			  "not joining: quorum was forced, and %s could run another cluster; start them, or run vcsctl fence confirm",
+			  set);
+		break;
 	case CMAN_FORM_TIE:
 		scnprintf(text, len,
 			  "no cluster yet: two interrupted changes left conflicting nodelists; force one of the nodelists");
@@ -346,7 +351,7 @@ static const char * const log_lines[] = {
 	[CMAN_LOG_FORCE_IGNORED] =
 		"ignoring forced nodelist version $a because this cluster is quorate; power off the node where it was forced",
 	[CMAN_LOG_FORCE_INCOMPLETE] =
-		"ignoring forced nodelist version $a because it lacks a node; see \"Disaster recovery\" in the manual",
+		"ignoring forced nodelist version $a because it lacks a change; see \"Disaster recovery\" in the manual",
 	[CMAN_LOG_OUTDATED] =
 		"no quorum, and the restarted nodes have a newer nodelist; leaving the cluster",
 	[CMAN_LOG_LINK_UP] = "link $a from $n is up again",

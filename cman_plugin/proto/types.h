@@ -212,6 +212,7 @@ enum cman_form_wait {
 	CMAN_FORM_UNKNOWN_NODE,	/* an unknown node was seen (safety.rst, P9) */
 	CMAN_FORM_TIE,		/* peers have a conflicting, half-finished nodelist change */
 	CMAN_FORM_REMOVED,	/* this node was removed from the nodelist (safety.rst, T3) */
+	CMAN_FORM_OUTDATED,	/* outdated nodes could run a second cluster (safety.rst, T5) */
 };
 
 struct cman_wait_status {

@@ -91,8 +91,10 @@ def test_forced_quorum_lets_the_other_half_continue(lab):
     cluster[3].vcsctl_must_fail('quorum force lab node1 --yes', 'node2 sends no heartbeats either')
     assert 'vcsctl node set lab node2 votes=1' in lab.hosts[3].run(f'exec vcsctl {FORCE}', 120)
     filesystem.write_on_all([3, 4])
-    lab.hosts[3].run(f"printf '[node 4]\\nretry_delay = 2\\n' >>{configuration.FENCE_CONF}")
-    cluster[3].vcsctl_must_fail('node set lab node4 fence', 'until node1 has rejoined')
+    for nodeid in 4, 1:
+        lab.hosts[3].run(f"printf '[node {nodeid}]\\nretry_delay = 2\\n' "
+                         f'>>{configuration.FENCE_CONF}')
+        cluster[3].vcsctl_must_fail(f'node set lab node{nodeid} fence', 'until node1 has rejoined')
 
     lab.power.set_mode('normal')
     boot_and_start_unit(cluster, 1, 2)
@@ -118,3 +120,27 @@ def test_forced_quorum_forms_a_cluster_after_a_power_failure(lab):
     configuration.wait_output(lab.hosts[3], 'link list', ' up')
     lab.hosts[3].run(f'exec vcsctl {FORCE}', 120)
     configuration.wait_members(lab.hosts[4], [3, 4])
+
+
+@pytest.mark.slow
+@pytest.mark.lab(hosts=6, persistent=True)
+def test_fenced_node_does_not_rejoin_the_forced_cluster(lab):
+    """Nodes 1 to 3 return in a partition and fence the others, but their fences are far apart.
+
+    If each fenced node rejoined before the next fence, both clusters would end up quorate.
+    """
+    cluster = configuration.start_cluster(lab)
+    for nodeid in 1, 2, 3:
+        lab.hosts[nodeid].kill()
+    configuration.wait_output(lab.hosts[4], 'status', 'vcsctl quorum force -h')
+    lab.hosts[4].run('exec vcsctl quorum force lab node1 node2 node3 --yes', 200)
+
+    lab.network.partition([1, 2, 3], [4, 5, 6])
+    lab.power.set_mode('failing')
+    boot_and_start_unit(cluster, 1, 2, 3)
+    configuration.wait_members(lab.hosts[1], [1, 2, 3])
+    lab.power.set_mode('normal', 4)
+    configuration.wait_members(lab.hosts[5], [5, 6])
+    boot_and_start_unit(cluster, 4)
+    configuration.wait_output(lab.hosts[4], 'status',
+                              'not joining: quorum was forced, and node1, node2, node3 could')

@@ -489,6 +489,93 @@ static void outdated_node_rejoins_from_a_half_done_deletion_test(struct kunit *t
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, BIT(0) | BIT(1));
 }
 
+/* T5: node 1 was down during a change, which may have moved a node to another fence device. */
+static void forced_nodelist_forgets_no_change_test(struct kunit *test)
+{
+	struct sm_world *w = formed_world(test, 3);
+	struct cman_nodelist *nodes;
+
+	w->nodes[0].off = true;
+	run_ticks(w, 2 * WAIT);
+	nodes = edit_nodelist(w, 1, 0, CMAN_NODE_ACTIVE);
+	nodes->user_data_len = 1;
+	KUNIT_ASSERT_EQ(test, set_nodelist(w, 1, nodes, false), 0);
+	run_ticks(w, WAIT);
+	KUNIT_ASSERT_EQ(test, version_of(w, 1), 2);
+	reboot_node(w, 0);
+	w->nodes[1].off = true;
+	w->nodes[2].off = true;
+	run_ticks(w, 2 * WAIT);
+	KUNIT_ASSERT_EQ(test, set_votes(w, BIT(1) | BIT(2), 0, true), 0);
+	reboot_node(w, 1);
+	run_ticks(w, 3 * WAIT);
+	KUNIT_EXPECT_EQ(test, version_of(w, 1), 2);
+	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[1], CMAN_LOG_FORCE_INCOMPLETE));
+}
+
+/*
+ * Nodes 2 to 4 of five fail. If @reboot is set, node 5 reboots before node 1 forces quorum. Node 1
+ * gets two votes, so that it is quorate without node 5.
+ */
+static struct sm_world *force_quorum_of_two(struct kunit *test, bool reboot)
+{
+	struct sm_world *w = formed_world(test, 5);
+	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
+	u32 i;
+
+	nodes->node[0].votes = 2;
+	for (i = 1; i < 4; i++) {
+		w->nodes[i].off = true;
+		nodes->node[i].votes = 0;
+	}
+	if (reboot)
+		reboot_node(w, 4);
+	run_ticks(w, 2 * WAIT);
+	KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, true), 0);
+	run_ticks(w, 3 * WAIT);
+	KUNIT_ASSERT_TRUE(test, sm_status_of(&w->nodes[4]).quorate);
+	return w;
+}
+
+/* T5: node 5 cannot know whether the missing nodes have formed a cluster and rebooted it. */
+static void rebooted_node_waits_for_the_missing_majority_test(struct kunit *test)
+{
+	struct sm_world *w = force_quorum_of_two(test, false);
+	const struct cman_wait_status *wait;
+
+	/* A later change must keep the votes of the base nodelist. */
+	commit_node_state(w, BIT(4), CMAN_NODE_ACTIVE);
+	reboot_node(w, 4);
+	run_ticks(w, 3 * WAIT);
+	wait = &w->nodes[4].sm->bootstrap.reported;
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).role, CMAN_ROLE_DISCOVERING);
+	KUNIT_EXPECT_EQ(test, wait->reason, CMAN_FORM_OUTDATED);
+	KUNIT_EXPECT_EQ(test, wait->missing, BIT(1) | BIT(2) | BIT(3));
+
+	/* Two missing nodes of five cannot form a cluster. */
+	reboot_node(w, 1);
+	run_ticks(w, 3 * WAIT);
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).members, BIT(0) | BIT(1) | BIT(4));
+}
+
+static void confirmation_lets_the_rebooted_node_join_test(struct kunit *test)
+{
+	struct cman_event off = { .type = CMAN_EV_CONFIRM_OFF, .powered_off.nodeid = 2 };
+	struct sm_world *w = force_quorum_of_two(test, false);
+
+	reboot_node(w, 4);
+	run_ticks(w, WAIT);
+	sm_send_event(w, 4, &off);
+	run_ticks(w, 3 * WAIT);
+	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[4]).quorate);
+}
+
+/* The administrator's assertion is newer than the reboot, so node 5 does not have to wait. */
+static void survivor_joins_the_forced_cluster_test(struct kunit *test)
+{
+	force_quorum_of_two(test, true);
+}
+
 static struct kunit_case cman_force_cases[] = {
 	KUNIT_CASE(force_confirms_named_nodes_test),
 	KUNIT_CASE(force_with_two_node_test),
@@ -510,6 +597,10 @@ static struct kunit_case cman_force_cases[] = {
 	KUNIT_CASE(forced_nodelist_forgets_no_readded_node_test),
 	KUNIT_CASE(outdated_node_rejoins_after_a_deletion_test),
 	KUNIT_CASE(outdated_node_rejoins_from_a_half_done_deletion_test),
+	KUNIT_CASE(forced_nodelist_forgets_no_change_test),
+	KUNIT_CASE(rebooted_node_waits_for_the_missing_majority_test),
+	KUNIT_CASE(confirmation_lets_the_rebooted_node_join_test),
+	KUNIT_CASE(survivor_joins_the_forced_cluster_test),
 	{}
 };
 

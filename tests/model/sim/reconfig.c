@@ -520,7 +520,7 @@ static void undo_forced_quorum(struct sim *sim, struct sim_inc *inc)
  * Resolve the situations that need an administrator: a tie between joint nodelists during
  * bootstrap, a node that would have to fence itself, a reactivated node that still obeys its
  * removal notice, a removed node that was last seen as a member, and a forced quorum whose nodelist
- * lacks a node.
+ * lacks a change.
  */
 static void intervene_manually(struct sim *sim, struct sim_inc *inc)
 {

@@ -186,7 +186,7 @@ struct sim_inc {
 	u32 nr_work;
 
 	struct cman_nodelist nodelist;	/* the latest nodelist to be stored */
-	u64 refused;		/* version of a forced nodelist that lacks a node; 0 if none */
+	u64 refused;		/* version of a forced nodelist that lacks a change; 0 if none */
 	bool is_majority;	/* the view being published has a majority */
 
 	/* Derived by paxos_check.c from the node's actions. */

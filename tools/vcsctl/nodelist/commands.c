@@ -541,7 +541,8 @@ struct set_args {
 /*
  * Refuse to change a fence device while a node is outdated (it was missing when quorum was forced).
  * If the outdated nodes formed their own cluster, they would still use the previous device, which
- * may control another host by then (safety.rst, T5).
+ * may control another host by then (safety.rst, T5). The device of an outdated node is no
+ * exception, because it can share sections with the devices of other nodes.
  */
 static int check_no_node_is_outdated(struct change *change, const struct nodelist *nodelist)
 {
@@ -567,11 +568,7 @@ static int update_node_in_nodelist(struct change *change, struct nodelist *nodel
 	if (args->has_votes)
 		node->votes = args->votes;
 	if (args->has_fence) {
-		/*
-		 * Allow the change for a node that is itself outdated, because its fence device may
-		 * have to be replaced before the node can rejoin.
-		 */
-		if (!node->outdated && check_no_node_is_outdated(change, nodelist))
+		if (check_no_node_is_outdated(change, nodelist))
 			return VCSCTL_ERROR;
 		change_attach_fence_sections(change, nodelist, node->nodeid, args->fence);
 		/* Reset the measured fence delay, because the new device may be slower. */

@@ -3,8 +3,9 @@
  * vcsctl quorum force: continue without a majority, after the missing nodes have been powered off.
  *
  * The command forces a nodelist in which those nodes have no votes. Unlike removed nodes, they can
- * rejoin. If they come back in a partition of their own, their old nodelist still lists this node,
- * so they fence it before they write (safety.rst, T5).
+ * rejoin. If they come back in a partition of their own, their old nodelist still lists the
+ * remaining nodes. They fence those before they write, and a fenced node does not rejoin while the
+ * missing nodes could run a cluster (safety.rst, T5).
  */
 #include <poll.h>
 #include <string.h>
