@@ -297,6 +297,36 @@ static void outdated_fence_conf_is_not_used(void **state)
 	json_decref(kernel_nodelist.user_data);
 }
 
+/* Returns the result of an override for node 3, if node 1 is in @group and has this fence type. */
+static int verify_with_own_fence_type(const char *type, const char *group)
+{
+	FILE *file = fopen("fence.conf", "we");
+	struct vcsctl ctl = { 0 };
+	uint32_t nodeid = 3;
+	int ret;
+
+	assert_non_null(file);
+	fprintf(file, "[device own]\nagent=/bin/false\ntype=%s\n[device left]\nagent=/bin/true\n"
+		"[node 1]\nown.plug=on\nlevel=own\n[node 3]\nleft.plug=off\nlevel=left\n", type);
+	fclose(file);
+	groups = json_pack("[{s:s, s:i}]", "listener", group, "nodeid", 1);
+	agent_runs[0] = '\0';
+	ret = override_verify_off(&ctl, "./alpha.conf", &nodeid, 1);
+	json_decref(groups);
+	groups = NULL;
+	return ret;
+}
+
+static void lock_holder_that_may_be_storage_fenced_refuses(void **state)
+{
+	assert_int_equal(verify_with_own_fence_type("storage", "dlm:visible"), VCSCTL_OK);
+	is_quorate = false;
+	assert_int_equal(verify_with_own_fence_type("storage", "dlm:visible"), VCSCTL_ERROR);
+	assert_string_equal(agent_runs, "");
+	assert_int_equal(verify_with_own_fence_type("storage", "guests"), VCSCTL_OK);
+	assert_int_equal(verify_with_own_fence_type("power", "dlm:visible"), VCSCTL_OK);
+}
+
 static int reset_cluster(void **state)
 {
 	memset(&kernel_nodelist, 0, sizeof(kernel_nodelist));
@@ -334,6 +364,7 @@ int main(void)
 		TEST(ping_reply_of_any_node_refuses),
 		TEST(packet_of_any_node_refuses),
 		TEST(outdated_fence_conf_is_not_used),
+		TEST(lock_holder_that_may_be_storage_fenced_refuses),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

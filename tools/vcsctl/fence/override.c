@@ -7,7 +7,7 @@
  *
  * 1. Refuse the override if the network or the shared disks show that the node is running, or if
  *    this host cannot read one of its disks, lacks the disk of a GFS2 entry in /etc/fstab, or is a
- *    witness, which has no disks.
+ *    witness, which has no disks. Also refuse it if a remaining node may have been storage-fenced.
  * 2. Try the node's fence devices. Step 1 keeps a mistyped name from powering off a healthy host.
  * 3. If the devices fail, refuse if a missing node has mounted a disk that this host lacks. Then
  *    watch the journals long enough to detect a writer that never syncs.
@@ -642,6 +642,53 @@ static int check_not_on_witness(const struct override *override)
 			   "refused: this node is a witness, so it cannot check whether other nodes are writing to the shared disks. Run this command on a storage node");
 }
 
+static bool has_storage_fence_level(const struct config *config, const char *cluster,
+				    uint32_t nodeid)
+{
+	struct target *target = config_build_target(config, cluster, nodeid);
+	bool found = false;
+
+	for (size_t i = 0; target && i < target->nr_devices; i++)
+		found |= target_level_is_storage(target, i);
+	target_free(target);
+	return found;
+}
+
+/*
+ * A storage fence leaves its target running. The missing nodes may have fenced the members of this
+ * inquorate partition that way, and recovered their locks, before they failed. Those members must
+ * not resume with their old locks and caches.
+ */
+static int check_no_member_may_be_storage_fenced(const struct override *override)
+{
+	const struct cluster_snapshot *snapshot = &override->snapshot;
+	char error[CONFIG_ERROR_MAX];
+	uint32_t nodeid, found = 0;
+	struct config *config;
+	const json_t *member;
+	size_t i;
+
+	if (vcs_json_true(snapshot->cluster, "quorate"))
+		return VCSCTL_OK;
+	/* load_fence_devices() reports an unusable file. */
+	config = config_load(override->conf.fence_path, error);
+	if (!config)
+		return VCSCTL_OK;
+	json_array_foreach(snapshot->groups, i, member) {
+		nodeid = vcs_json_int(member, "nodeid");
+		if (!found && member_lockspace_name(member) &&
+		    (nodeid == override->self || snapshot_has_live_peer(snapshot, nodeid)) &&
+		    has_storage_fence_level(config, override->conf.cluster, nodeid))
+			found = nodeid;
+	}
+	config_free(config);
+	if (!found)
+		return VCSCTL_OK;
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "refused: %s holds DLM locks, but the missing nodes may have storage-fenced it and recovered those locks. Reboot that node before you restore its disk access, then repeat this command",
+			   override_node_label(override, found));
+}
+
 static int check_inactive_and_fence(struct override *override)
 {
 	record_declared_off(override);
@@ -659,7 +706,8 @@ int override_verify_off(struct vcsctl *ctl, const char *cluster, const uint32_t 
 
 	conf_locate(&override.conf, cluster);
 	ret = load_cluster_state(&override, nodeids) ?: check_not_on_witness(&override) ?:
-	      check_not_live_members(&override) ?: check_inactive_and_fence(&override);
+	      check_not_live_members(&override) ?:
+	      check_no_member_may_be_storage_fenced(&override) ?: check_inactive_and_fence(&override);
 	while (nr--) {
 		if (ret && override.recorded[nr])
 			declared_off_remove(override.conf.cluster, nodeids[nr]);
