@@ -157,6 +157,20 @@ def test_users_guests_and_non_members_cannot_reach_the_port(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.lab(software=nft.SOFTWARE, providers=['cman'])
+def test_stalled_connection_of_a_user_evicts_nobody(lab):
+    """The connection has the DLM's port, and its SYN is never answered."""
+    filesystem, host = gfs2.Gfs2(Cluster(lab)).start(), lab.hosts[1]
+    nft.add_firewall(host, 'output', 'meta skuid 65534 drop')
+    since = lab.cursor()
+    connect = host.start(f"exec su -s /bin/sh nobody -c 'nc 10.77.0.3:{DLM_PORT} -e true'")
+    lab.sleep(45)
+    assert connect.running
+    assert not lab.events.find('^off', source='power', since=since)
+    filesystem.write_on_all()
+
+
+@pytest.mark.slow
 # This test does not depend on the provider.
 @pytest.mark.lab(providers=['cman'])
 @pytest.mark.parametrize('peer', ['running', 'reloading'])

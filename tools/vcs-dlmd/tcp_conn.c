@@ -113,6 +113,15 @@ static bool conn_list_has_peer(const struct conn_list *list, const struct sockad
 	return false;
 }
 
+/*
+ * Any user can create a connection that has the DLM's port at one end, and let it stall. The DLM's
+ * own sockets belong to root.
+ */
+static bool belongs_to_user(const struct inet_diag_msg *info)
+{
+	return info->idiag_uid;
+}
+
 static int parse_conn_reply(struct nl_msg *message, void *arg)
 {
 	struct nlmsghdr *header = nlmsg_hdr(message);
@@ -126,10 +135,11 @@ static int parse_conn_reply(struct nl_msg *message, void *arg)
 
 	/*
 	 * Skip connections with hosts that are not peers. Any host can use the DLM's port as its
-	 * source port, for example to connect to sshd.
+	 * source port, for example to connect to sshd. A connection that has not been accepted yet
+	 * has no inode, and its owner is unknown.
 	 */
 	conn_set_peer_addr(&conn, info);
-	if (!conn_list_has_peer(list, &conn.peer))
+	if (!conn_list_has_peer(list, &conn.peer) || belongs_to_user(info) || !info->idiag_inode)
 		return NL_OK;
 	if (list->nr == list->max) {
 		list->is_truncated = true;
@@ -252,6 +262,8 @@ static int note_conn_if_to_peer(struct nl_msg *message, void *arg)
 	struct peer_search *search = arg;
 	struct tcp_conn conn = { 0 };
 
+	if (belongs_to_user(info))
+		return NL_OK;
 	conn_set_peer_addr(&conn, info);
 	if (info->id.idiag_sport == htons(REACH_PORT) || info->id.idiag_dport == htons(REACH_PORT))
 		search->found |= ip_address_equal(&conn.peer, search->peer);
