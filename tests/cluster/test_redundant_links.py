@@ -16,6 +16,8 @@ BATCH = 100
 # Much longer than the failure timeout, and than the longest acceptable stall.
 FAULT_SECONDS = 2.5
 STALL_LIMIT = 1
+SHOW_FAILOVER_STATE = ('ip route show table 21064; ip rule | grep 21064; '
+                       'ip address show lo | grep 10.77; :')
 
 
 def mount_and_write(cluster):
@@ -163,8 +165,23 @@ def test_node_joins_reloads_and_fails_with_one_link_left(lab):
     for node in cluster:
         node.dlmd.kill(signal.SIGTERM)
         node.dlmd.wait()
-        assert not node.host.run('ip route show table 21064; ip rule | grep 21064; '
-                                 'ip address show lo | grep 10.77; :')
+        assert not node.host.run(SHOW_FAILOVER_STATE)
+
+
+@pytest.mark.slow
+def test_reload_right_after_a_link_is_removed_leaves_no_route(lab):
+    """The old daemon has not noticed the removal, and the new one never knew the link."""
+    cluster = configuration.start_cluster(lab)
+    mount_and_write(cluster)
+    with link_faults.whole_switch(lab, None, 0):
+        lab.sleep(FAULT_SECONDS)
+    lab.poll(lambda: all(set(link_states(node).values()) == {'up'} for node in cluster),
+             what='the links to be up')
+    assert lab.hosts[2].run(SHOW_FAILOVER_STATE)
+    lab.hosts[1].run('exec vcsctl link remove 1')
+    gfs2.reload_dlmd(cluster[2])
+    lab.poll(lambda: not any(lab.run_on_all(SHOW_FAILOVER_STATE).values()),
+             what='the routes to be deleted')
 
 
 @pytest.mark.slow

@@ -182,20 +182,20 @@ static struct node_links shared_links(const struct node_links *self, const struc
 
 static void peer_set_links(struct peer *peer, const struct node_links *links)
 {
-	const struct link_addr *old = &peer->links.addr[0];
-
 	peer->is_applied = false;
 	/* The kernel may have rejected a route only because its interface had just gone down. */
 	peer->unroutable = 0;
-	if (!memcmp(&peer->links, links, sizeof(*links)))
-		return;
-	/*
-	 * Remove the old route only if the peer's link 0 address has changed. Otherwise, the end of
-	 * the next round updates the route.
-	 */
-	if (old->family && !link_addr_equal(old, &links->addr[0]))
-		failover_route_clear(old);
-	*peer = (struct peer){ .links = *links };
+	if (memcmp(&peer->links, links, sizeof(*links)))
+		*peer = (struct peer){ .links = *links };
+}
+
+/* The route of a peer that still has several links is updated at the end of the next round. */
+static void clear_route_if_obsolete(const struct link_addr *addr)
+{
+	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++)
+		if (link_addr_equal(addr, &peers[i].links.addr[0]))
+			return;
+	failover_route_clear(addr);
 }
 
 static void local_set_link(unsigned int link, const struct link_addr *addr)
@@ -233,13 +233,21 @@ static void apply_config(void)
 	}
 	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
 		local_set_link(link, &needed->addr[link]);
+	/* Ask the kernel what is obsolete, because a previous daemon may have left it behind. */
+	failover_route_for_each(clear_route_if_obsolete);
+	if (self && needed == &none)
+		failover_del_loopback_address(&self->addr[0]);
 }
 
 static void refresh_config(void)
 {
 	/* After this node has left, the DLM needs its routes until the last lockspace is gone. */
-	if (!cluster_links_update(&config, client, cluster) && config.nr && !dlm_has_lockspaces())
-		memset(&config, 0, sizeof(config));
+	if (!cluster_links_update(&config, client, cluster)) {
+		if (!dlm_has_lockspaces())
+			memset(&config, 0, sizeof(config));
+		else if (!config.nr)
+			return;
+	}
 	apply_config();
 }
 

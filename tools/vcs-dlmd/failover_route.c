@@ -16,6 +16,7 @@
 #include <netlink/attr.h>
 #include <netlink/msg.h>
 #include <netlink/netlink.h>
+#include <netlink/socket.h>
 #include <string.h>
 #include <sys/param.h>
 #include <syslog.h>
@@ -145,6 +146,33 @@ void failover_route_clear(const struct link_addr *peer)
 {
 	change_route(RTM_DELROUTE, 0, peer, NULL);
 	change_rule(RTM_DELRULE, 0, peer);
+}
+
+static int report_own_rule(struct nl_msg *msg, void *arg)
+{
+	void (**fn)(const struct link_addr *peer) = arg;
+	const struct fib_rule_hdr *rule = nlmsg_data(nlmsg_hdr(msg));
+	struct nlattr *table = nlmsg_find_attr(nlmsg_hdr(msg), sizeof(*rule), FRA_TABLE);
+	struct nlattr *dst = nlmsg_find_attr(nlmsg_hdr(msg), sizeof(*rule), FRA_DST);
+	struct link_addr peer = { .family = rule->family };
+
+	if (table && nla_get_u32(table) == TABLE && dst) {
+		nla_memcpy(&peer.addr, dst, sizeof(peer.addr));
+		(*fn)(&peer);
+	}
+	return NL_OK;
+}
+
+void failover_route_for_each(void (*fn)(const struct link_addr *peer))
+{
+	struct fib_rule_hdr rule = { .family = AF_UNSPEC };
+	struct nl_sock *socket = nl_socket_alloc();
+
+	if (socket && !nl_connect(socket, NETLINK_ROUTE) &&
+	    !nl_socket_modify_cb(socket, NL_CB_VALID, NL_CB_CUSTOM, report_own_rule, &fn) &&
+	    nl_send_simple(socket, RTM_GETRULE, NLM_F_DUMP, &rule, sizeof(rule)) >= 0)
+		nl_recvmsgs_default(socket);
+	nl_socket_free(socket);
 }
 
 static int send_neighbour_request(int type, const char *interface, const struct link_addr *addr)

@@ -11,6 +11,8 @@
 /* Send TCP packets for the address @peer to @via instead. Returns 0 or a negative errno. */
 int failover_route_set(const struct link_addr *peer, const struct link_addr *via);
 void failover_route_clear(const struct link_addr *peer);
+/* Call @fn with the address of each peer that has a route. @fn may clear that route. */
+void failover_route_for_each(void (*fn)(const struct link_addr *peer));
 /*
  * Discard the packets that wait for ARP or neighbour discovery to resolve @peer, on the interface
  * that has the address @local.
