@@ -48,6 +48,8 @@ def test_unit_state_follows_the_membership(lab):
     wait_unit(second, 'activating', 'missing: node 1')
     first.run('exec vcsctl cluster up lab --no-wait')
     wait_unit(second, 'active', 'member, quorate')
+    # The other members' DLM trusts this node's address, although it does not run vcs-dlmd.
+    assert systemd.systemctl(second, 'is-active vcs-dlm-port')[0] == 0
 
     # After an eviction the unit restarts and joins again.
     since = lab.cursor()
