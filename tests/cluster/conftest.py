@@ -112,7 +112,9 @@ def apply_variant(needs, variant, any_dlm, any_manager):
     if variant.startswith(('debug', 'realtime')) and needs.mode == 'qemu':
         return None
     # A test that asks for the newest kernel needs a feature that the others lack.
-    if needs.kernel == 'sid' and changes.get('kernel', 'sid') != 'sid':
+    if needs.kernel == 'sid' and changes.get('kernel') == 'x86-debug' and needs.dlm:
+        changes['kernel'] = 'sid-debug'
+    elif needs.kernel == 'sid' and changes.get('kernel', 'sid') != 'sid':
         return None
     changed = dataclasses.replace(needs, **changes)
     # --variant=kernel-dlm also selects the tests that always use vcs_dlm.
