@@ -313,7 +313,7 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 		/* Ignore an unknown source, or a replay could make link 0 look healthy. */
 		if (cman_remote_source_is_known_locked(engine, packet))
 			cman_links_note_rx_locked(remote, packet->from);
-		cman_remote_note_rx_locked(engine, packet);
+		cman_remote_note_duplicate_locked(engine, packet);
 		return CMAN_DROP_DUPLICATE;
 	}
 	if (packet->outer.nodeid == engine->config.nodeid && !outside)

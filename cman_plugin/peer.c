@@ -142,6 +142,18 @@ void cman_remote_note_rx_locked(struct cman_engine *engine,
 }
 
 /*
+ * Like cman_remote_note_rx_locked(), for a packet that has already arrived on another link. Anyone
+ * can resend it with another of the sender's addresses, so follow it only if link 0 is down.
+ */
+void cman_remote_note_duplicate_locked(struct cman_engine *engine,
+				       const struct cman_packet *packet)
+{
+	if (engine->remotes[packet->index].links[0].health.state == VCS_LINK_DOWN ||
+	    cman_remote_source_is_known_locked(engine, packet))
+		cman_remote_note_rx_locked(engine, packet);
+}
+
+/*
  * Change the nodelist address of link 0. Incarnations that have already replied to a probe keep
  * their current address.
  */

@@ -229,6 +229,19 @@ static void known_source_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, cman_remote_source_is_known_locked(engine, &packet));
 }
 
+static void duplicate_moves_only_a_failed_link_test(struct kunit *test)
+{
+	struct cman_engine *engine = test->priv;
+	union cman_addr from = ipv4_addr(OTHER_IP);
+	struct cman_packet packet = { .from = &from, .outer = { .nodeid = 2, .incarnation = 5 } };
+
+	cman_remote_note_duplicate_locked(engine, &packet);
+	KUNIT_EXPECT_EQ(test, tx.to_others, 0);
+	engine->remotes[0].links[0].health.state = VCS_LINK_DOWN;
+	cman_remote_note_duplicate_locked(engine, &packet);
+	KUNIT_EXPECT_EQ(test, tx.to_others, 1);
+}
+
 /* Only a timely reply to this node's own probe proves that a peer is alive. */
 static void replayed_reply_test(struct kunit *test)
 {
@@ -257,6 +270,7 @@ static struct kunit_case cman_peer_cases[] = {
 	KUNIT_CASE(probes_use_all_links_test),
 	KUNIT_CASE(reply_over_extra_link_keeps_address_test),
 	KUNIT_CASE(known_source_test),
+	KUNIT_CASE(duplicate_moves_only_a_failed_link_test),
 	KUNIT_CASE(replayed_reply_test),
 	{ }
 };
