@@ -116,6 +116,24 @@ static void no_node_is_added_after_forced_quorum_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cman_outdated_nodes(&w->nodes[0].sm->config.nodes), 0);
 }
 
+/* T5: a node that has rejoined but still has the old nodelist on its disk remains outdated. */
+static void rejoined_node_is_outdated_until_it_stores_test(struct kunit *test)
+{
+	struct cman_event stored = { .type = CMAN_EV_STORED, .stored.version = 0 };
+	struct sm_world *w = force_quorum(test);
+	struct cman_nodelist *nodes = edit_nodelist(w, 0, BIT(3), CMAN_NODE_ACTIVE);
+	u32 n;
+
+	nodes->node[3].votes = 0;
+	for (n = 1; n < 3; n++) {
+		reboot_node(w, n);
+		sm_send_event(w, n, &stored);
+	}
+	sm_run_ticks(w, WAIT);
+	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
+	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), -EHOSTDOWN);
+}
+
 /*
  * T5: quorum cannot be forced while node 4 is being added, because nodes 2 and 3 have failed before
  * they stored the nodelist that contains it.
@@ -581,6 +599,7 @@ static struct kunit_case cman_force_cases[] = {
 	KUNIT_CASE(force_with_two_node_test),
 	KUNIT_CASE(quorate_cluster_ignores_force_test),
 	KUNIT_CASE(no_node_is_added_after_forced_quorum_test),
+	KUNIT_CASE(rejoined_node_is_outdated_until_it_stores_test),
 	KUNIT_CASE(quorum_is_not_forced_during_an_addition_test),
 	KUNIT_CASE(formation_after_forced_quorum_waits_for_all_test),
 	KUNIT_CASE(force_refuses_live_node_test),

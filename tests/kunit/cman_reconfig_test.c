@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Tests nodelist changes: refused requests and removal notices. See also tests/model/sim. */
+#include "cman_plugin/proto/liveness.h"
 #include "reconfig_world.h"
 #include "suite.h"
 
@@ -62,6 +63,18 @@ static void older_member_prevents_new_fields_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
 	run_ticks(w, WAIT);
 	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->config.nodes.failure_timeout_ms, 2000);
+}
+
+/* S5: a longer failure timeout also prolongs the search for an existing cluster. */
+static void discovery_follows_the_failure_timeout_test(struct kunit *test)
+{
+	struct sm_world *w = formed_world(test, 3);
+	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
+
+	nodes->failure_timeout_ms = VCS_FAILURE_TIMEOUT_MAX_MS;
+	KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
+	run_ticks(w, WAIT);
+	KUNIT_EXPECT_GT(test, cman_formation_wait_ms(w->nodes[2].sm), VCS_FAILURE_TIMEOUT_MAX_MS);
 }
 
 /* T1: the old votes of a joint nodelist must match the current ones, whatever its version. */
@@ -406,6 +419,7 @@ static struct kunit_case cman_reconfig_cases[] = {
 	KUNIT_CASE(concurrent_change_test),
 	KUNIT_CASE(caller_without_storage_test),
 	KUNIT_CASE(older_member_prevents_new_fields_test),
+	KUNIT_CASE(discovery_follows_the_failure_timeout_test),
 	KUNIT_CASE(joint_old_votes_must_match_test),
 	KUNIT_CASE(outdated_member_leaves_test),
 	KUNIT_CASE(tombstoned_node_is_notified_test),

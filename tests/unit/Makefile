@@ -86,6 +86,10 @@ $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodel
 $(command_tests): mocked += isatty icmp_probe_nodes conf_locate \
 	override_verify_off override_verify_single_node next_kernel_without_modules
 $(unit)/vcsctl/patched_dlm_test: mocked += geteuid glob uname
+$(unit)/vcsctl/quorum_test: mocked += change_open change_find_node change_apply change_close \
+	get_node_label node_name override_verify_off vcsctl_is_quorate vcsctl_dump \
+	vcsctl_pending_fences vcsctl_get_member vcsctl_begin vcsctl_put vcsctl_put_incarnation \
+	vcs_client_put_u32 vcs_client_call
 $(unit)/vcsctl/status_test: mocked += vcsctl_get_cluster vcsctl_try_dump vcsctl_print_json \
 	nodelist_get
 $(unit)/vcsctl/summary_test: mocked += node_label node_name

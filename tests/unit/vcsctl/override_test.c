@@ -27,6 +27,8 @@ static bool is_quorate;
 /* The ID of the node that replies to pings, and of the node that sends packets; 0 for none. */
 static uint32_t pinged_node, sending_node;
 static int sending_fd;
+/* The address family of the link on which that node replies. */
+static int pinged_family;
 
 json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster,
 			       struct vcs_error *e)
@@ -50,7 +52,7 @@ int __wrap_nodelist_get(struct vcsctl *ctl, const char *cluster, struct nodelist
 int __wrap_icmp_find_reachable(const struct conf_node *nodes, size_t nr)
 {
 	for (size_t i = 0; i < nr; i++)
-		if (nodes[i].nodeid == pinged_node)
+		if (nodes[i].nodeid == pinged_node && nodes[i].family == pinged_family)
 			return i + 1;
 	return 0;
 }
@@ -225,7 +227,7 @@ static int verify_two_nodes(const char *left, const char *right)
 	for (size_t i = 0; i < ARRAY_SIZE(nodeids); i++)
 		kernel_nodelist.nodes[i] = (struct nodelist_entry){
 			.nodeid = nodeids[i], .votes = 1, .family = AF_INET,
-			.addr.s6_addr = { nodeids[i] },
+			.addr.s6_addr = { nodeids[i] }, .links.addr[1].family = AF_INET6,
 		};
 	agent_runs[0] = '\0';
 	return override_verify_off(&ctl, "./alpha.conf", nodeids, ARRAY_SIZE(nodeids));
@@ -274,6 +276,25 @@ static void ping_reply_of_any_node_refuses(void **state)
 		assert_int_equal(verify_two_nodes("off", "off"), VCSCTL_ERROR);
 		assert_string_equal(agent_runs, "");
 	}
+}
+
+static void ping_reply_on_link_1_refuses(void **state)
+{
+	pinged_node = 3;
+	pinged_family = AF_INET6;
+	assert_int_equal(verify_two_nodes("off", "off"), VCSCTL_ERROR);
+}
+
+static void witness_refuses(void **state)
+{
+	FILE *file = fopen("fence.conf", "we");
+	struct vcsctl ctl = { 0 };
+	uint32_t nodeid = 3;
+
+	assert_non_null(file);
+	fputs("[node 1]\nwitness=1\n", file);
+	fclose(file);
+	assert_int_equal(override_verify_off(&ctl, "./alpha.conf", &nodeid, 1), VCSCTL_ERROR);
 }
 
 static void packet_of_any_node_refuses(void **state)
@@ -333,6 +354,7 @@ static int reset_cluster(void **state)
 	is_quorate = true;
 	distrusted_device = "";
 	pinged_node = 0;
+	pinged_family = AF_INET;
 	sending_node = 0;
 	return 0;
 }
@@ -362,6 +384,8 @@ int main(void)
 		TEST(any_device_that_stays_on_refuses),
 		TEST(possible_majority_on_one_power_supply_is_not_fenced),
 		TEST(ping_reply_of_any_node_refuses),
+		TEST(ping_reply_on_link_1_refuses),
+		TEST(witness_refuses),
 		TEST(packet_of_any_node_refuses),
 		TEST(outdated_fence_conf_is_not_used),
 		TEST(lock_holder_that_may_be_storage_fenced_refuses),

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: GPL-2.0-only
+/* Tests what "vcsctl quorum force" verifies and confirms. It runs on node 1 of three. */
+#include <getopt.h>
+#include <stdlib.h>
+#include "vcsctl/fence/override.h"
+#include "vcsctl/nodelist/nodelist.h"
+#include "test.h"
+
+extern const struct vcsctl_cmd cmd_quorum_force;
+
+static struct change cluster;
+static bool was_applied;
+static size_t nr_verified, nr_confirmed, nr_incarnations;
+
+void __wrap_change_open(struct change *change, struct vcsctl *ctl, char **argv)
+{
+	*change = cluster;
+	change->ctl = ctl;
+}
+
+uint32_t __wrap_change_find_node(struct change *change, const char *name)
+{
+	return atoi(name);
+}
+
+int __wrap_change_apply(struct change *change, change_edit_fn edit, void *arg)
+{
+	was_applied = true;
+	return edit(change, &change->nodelist, arg);
+}
+
+int __wrap_change_close(struct change *change, int ret)
+{
+	return ret;
+}
+
+const char *__wrap_get_node_label(const struct change *change, uint32_t nodeid)
+{
+	return "node";
+}
+
+const char *__wrap_node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+{
+	return NULL;
+}
+
+int __wrap_override_verify_off(struct vcsctl *ctl, const char *cluster, const uint32_t *nodeids,
+			       size_t nr)
+{
+	assert_false(was_applied);
+	nr_verified = nr;
+	return VCSCTL_OK;
+}
+
+bool __wrap_vcsctl_is_quorate(struct vcsctl *ctl, const char *cluster)
+{
+	return was_applied;
+}
+
+json_t *__wrap_vcsctl_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster)
+{
+	return json_pack("[{s:i, s:s}, {s:i, s:s}]", "nodeid", 2, "incarnation", "b",
+			 "nodeid", 3, "incarnation", "c");
+}
+
+json_t *__wrap_vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+{
+	return json_array();
+}
+
+json_t *__wrap_vcsctl_get_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+{
+	return NULL;
+}
+
+void __wrap_vcsctl_begin(struct vcsctl *ctl, enum vcs_cmd cmd)
+{
+	assert_int_equal(cmd, VCS_CMD_FENCE_CONFIRM);
+}
+
+void __wrap_vcsctl_put(struct vcsctl *ctl, int attr, const char *value)
+{
+}
+
+void __wrap_vcs_client_put_u32(struct vcs_client *client, int attr, uint32_t value)
+{
+}
+
+void __wrap_vcsctl_put_incarnation(struct vcsctl *ctl, const json_t *entry)
+{
+	nr_incarnations++;
+}
+
+int __wrap_vcs_client_call(struct vcs_client *client, vcs_message_fn fn, void *arg)
+{
+	nr_confirmed++;
+	return 0;
+}
+
+/* Forces quorum without node 2, and also without node 3 if @both is set. */
+static int force_quorum(bool both)
+{
+	char *argv[] = { (char[]){ "force" }, (char[]){ "--yes" }, (char[]){ "2" },
+			 both ? (char[]){ "3" } : NULL, NULL };
+	struct vcsctl ctl = { .cmd = &cmd_quorum_force };
+
+	optind = 0;
+	return cmd_quorum_force.run(&ctl, both ? 4 : 3, argv);
+}
+
+static void every_named_node_is_verified(void **state)
+{
+	assert_int_equal(force_quorum(true), VCSCTL_OK);
+	assert_int_equal(nr_verified, 2);
+}
+
+/* A node may boot again after the checks, and must then be fenced like any other. */
+static void only_verified_incarnations_are_confirmed(void **state)
+{
+	assert_int_equal(force_quorum(true), VCSCTL_OK);
+	assert_int_equal(nr_confirmed, 2);
+	assert_int_equal(nr_incarnations, 2);
+}
+
+static void silent_node_without_a_vote_must_be_named(void **state)
+{
+	cluster.nodelist.nodes[2].votes = 0;
+	assert_int_equal(force_quorum(false), VCSCTL_ERROR);
+	assert_false(was_applied);
+}
+
+static void cluster_with_reservations_is_refused(void **state)
+{
+	cluster.conf.disks = (char[]){ "wwn-0x1" };
+	assert_int_equal(force_quorum(true), VCSCTL_ERROR);
+	assert_false(was_applied);
+}
+
+static int reset_cluster(void **state)
+{
+	cluster = (struct change){ .nodelist = { .self = 1, .nr = 3 } };
+	for (uint32_t i = 0; i < 3; i++)
+		cluster.nodelist.nodes[i] = (struct nodelist_entry){
+			.nodeid = i + 1, .votes = 1, .state = VCS_NODELIST_ACTIVE,
+		};
+	was_applied = false;
+	nr_verified = 0;
+	nr_confirmed = 0;
+	nr_incarnations = 0;
+	return 0;
+}
+
+#define TEST(name) cmocka_unit_test_setup(name, reset_cluster)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(every_named_node_is_verified),
+		TEST(only_verified_incarnations_are_confirmed),
+		TEST(silent_node_without_a_vote_must_be_named),
+		TEST(cluster_with_reservations_is_refused),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
