@@ -76,6 +76,13 @@ static void outage_counts_only_reachable_votes(void **state)
 	assert_shown("next step    bring the missing nodes back");
 }
 
+static void user_is_told_that_the_links_are_not_checked(void **state)
+{
+	summary.unprivileged = true;
+	print_summary("{" MEMBER "'total_votes': 3, 'expected_votes': 3, 'quorum': 2}");
+	assert_shown("links        not checked; run this command as root");
+}
+
 static void quorum_advice_depends_on_the_provider(void **state)
 {
 	print_summary("{'state': 'member', 'provider': 'userbridge', 'quorum': 2}");
@@ -370,6 +377,7 @@ int main(void)
 		cmocka_unit_test_teardown(blocked_filesystem_is_never_cut_off, reset),
 		cmocka_unit_test_teardown(guests_are_counted_by_state, reset),
 		cmocka_unit_test_teardown(evicted_node_is_told_how_to_rejoin, reset),
+		cmocka_unit_test_teardown(user_is_told_that_the_links_are_not_checked, reset),
 		cmocka_unit_test_teardown(missing_module_comes_before_the_join, reset),
 		cmocka_unit_test_teardown(journal_wait_does_not_claim_a_failure, reset),
 		cmocka_unit_test_teardown(recoveries_of_a_lower_level_and_of_a_lockspace_differ,

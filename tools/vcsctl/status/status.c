@@ -155,6 +155,7 @@ static void status_collect_and_print(struct vcsctl *ctl, json_t *cluster, bool v
 	const char *name = vcs_json_str(cluster, "cluster");
 	struct summary s = {
 		.ctl = ctl, .cluster = cluster, .verbose = verbose, .width = output_width(),
+		.unprivileged = geteuid(),
 		.out = stdout, .configured = cluster_is_configured(name),
 	};
 	struct vcs_error e;

@@ -291,6 +291,8 @@ static void print_links(const struct summary *s)
 	}
 	if (*label && working > 1)
 		print_field(s, label, "%d up", __builtin_popcount(working));
+	if (s->unprivileged)
+		print_field(s, label, "not checked; run this command as root");
 	json_decref(links);
 }
 

@@ -27,6 +27,7 @@ struct summary {
 	int64_t waited_ms;	/* age of the current wait; -1 if unknown */
 	bool configured;	/* this host has a configuration file for the cluster */
 	bool module_missing;	/* vcs.ko is not installed for the running kernel */
+	bool unprivileged;	/* only root may read the nodelist, which has the link states */
 	bool verbose;
 	unsigned int width;	/* column at which lines are wrapped; 0 for no wrapping */
 	FILE *out;
