@@ -366,7 +366,8 @@ static enum cman_drop admit_process_join(struct cman_sm *sm, const struct cman_f
 	if (peer->other.incarnation != from->incarnation)
 		return CMAN_DROP_STATE;
 	/* Defer the join until the joiner has the cluster's nodelist (safety.rst, T2). */
-	if (peer->other.mismatch == CMAN_OPT_NODELIST && cman_has_same_origin(sm, &peer->other)) {
+	if (peer->other.mismatch == CMAN_OPT_NODELIST &&
+	    cman_has_same_initial_nodelist(sm, &peer->other)) {
 		if (sm->now - joiner->since_ms >= 2 * cman_detection_ms(sm) &&
 		    !joiner->nodelist_logged)
 			cman_log(sm, CMAN_LOG_JOIN_NODELIST, from->index, peer->other.version, 0);

@@ -127,7 +127,8 @@ static bool has_joint_nodelist_conflict(const struct cman_sm *sm)
 	cman_for_each(i, cman_is_joint(&sm->config.nodes) ? cman_monitored_nodes(sm) : 0) {
 		const struct cman_track *other = &sm->detect.peers[i].other;
 
-		if (cman_is_recent(sm, other->last_rx_ms) && cman_has_same_origin(sm, other) &&
+		if (cman_is_recent(sm, other->last_rx_ms) &&
+		    cman_has_same_initial_nodelist(sm, other) &&
 		    other->version == sm->config.nodes.version &&
 		    other->nodelist_digest != sm->options.nodelist_digest)
 			return true;

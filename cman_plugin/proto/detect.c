@@ -185,7 +185,7 @@ static void update_peer_from_hello(struct cman_sm *sm, u32 index, struct cman_tr
 	 * nodelist, so do not log the mismatch. Node indexes are the same in all versions, so the
 	 * peer's bitmaps remain valid.
 	 */
-	if (mismatch == CMAN_OPT_NODELIST && cman_has_same_origin(sm, track)) {
+	if (mismatch == CMAN_OPT_NODELIST && cman_has_same_initial_nodelist(sm, track)) {
 		track->mismatch = mismatch;
 		return;
 	}

@@ -54,7 +54,8 @@ static inline cman_set cman_reachable_members(const struct cman_sm *sm)
 }
 
 /* True if the peer's nodelist and ours derive from the same initial nodelist (version 0). */
-static inline bool cman_has_same_origin(const struct cman_sm *sm, const struct cman_track *track)
+static inline bool cman_has_same_initial_nodelist(const struct cman_sm *sm,
+						  const struct cman_track *track)
 {
 	return track->origin == cman_origin(sm);
 }

@@ -228,7 +228,7 @@ u64 cman_base_version(const struct cman_nodelist *nodes)
 	return cman_outdated_nodes(nodes) ? nodes->base_version : nodes->version;
 }
 
-static void base_encode(struct cman_writer *w, const struct cman_nodelist *nodes)
+static void base_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nodes)
 {
 	u32 i;
 
@@ -237,7 +237,7 @@ static void base_encode(struct cman_writer *w, const struct cman_nodelist *nodes
 		cman_put_varint(w, nodes->node[i].base_votes);
 }
 
-static void base_decode(struct cman_reader *r, struct cman_nodelist *nodes)
+static void base_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes)
 {
 	u32 i;
 
@@ -280,7 +280,7 @@ void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nod
 		cman_put_u64(w, node->notice.proof);
 	}
 	if (cman_outdated_nodes(nodes))
-		base_encode(w, nodes);
+		base_nodelist_encode(w, nodes);
 	cman_put_varint(w, nodes->nr_keys);
 	cman_put_bytes(w, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
 	cman_put_varint(w, nodes->user_data_len);
@@ -321,7 +321,7 @@ bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes)
 		r->error |= !node->notice.version;
 	}
 	if (cman_outdated_nodes(nodes))
-		base_decode(r, nodes);
+		base_nodelist_decode(r, nodes);
 	nodes->nr_keys = cman_get_varint(r, ARRAY_SIZE(nodes->keys));
 	cman_get_bytes(r, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
 	nodes->user_data_len = cman_get_varint(r, VCS_USER_DATA_MAX);

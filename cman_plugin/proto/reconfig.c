@@ -504,7 +504,8 @@ bool cman_nodelist_mismatch_blocks_quorum(const struct cman_sm *sm)
 		const struct cman_track *other = &sm->detect.peers[i].other;
 
 		if (cman_is_recent(sm, other->last_rx_ms) && other->role != CMAN_ROLE_MEMBER &&
-		    cman_has_same_origin(sm, other) && other->version >= sm->config.nodes.version &&
+		    cman_has_same_initial_nodelist(sm, other) &&
+		    other->version >= sm->config.nodes.version &&
 		    other->nodelist_digest != sm->options.nodelist_digest)
 			return true;
 	}

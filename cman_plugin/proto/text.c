@@ -162,7 +162,7 @@ void cman_format_wait_status(const struct cman_config *config,
 	case CMAN_FORM_UNKNOWN_NODE:
 		if (cman_is_tombstone(&config->nodes, wait->unknown_nodeid))
 			scnprintf(text, len,
-				  "no cluster yet: {node %u} was removed, but may run its own cluster; power it off, then run vcsctl fence confirm",
+				  "no cluster yet: {node %u} was removed, but may run its own cluster; power it off, then run \"vcsctl fence confirm\"",
 				  wait->unknown_nodeid);
 		else
 			scnprintf(text, len,
@@ -171,7 +171,7 @@ void cman_format_wait_status(const struct cman_config *config,
 		break;
 	case CMAN_FORM_OUTDATED:
 		scnprintf(text, len,
-			  "not joining: quorum was forced, and %s could run another cluster; start them, or run vcsctl fence confirm",
+			  "not joining: quorum was forced; start or fence these missing nodes: %s",
 			  set);
 		break;
 	case CMAN_FORM_TIE:

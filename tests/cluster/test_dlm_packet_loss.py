@@ -122,7 +122,7 @@ def test_writes_continue_if_quorum_needs_the_node_with_the_lossy_link(lab):
 
 @pytest.mark.slow
 def test_pending_connect_to_a_failed_node_does_not_delay_recovery(lab):
-    """On Linux 6.12, the removal of a node's address waits for the DLM's connect()."""
+    """On Linux 6.12, removing a node from the DLM's configfs waits for a pending connect()."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
     filesystem.start_shared_writers()
     lab.hosts[3].run(f'touch {gfs2.MOUNT_POINT}/held')

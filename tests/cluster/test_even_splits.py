@@ -143,4 +143,4 @@ def test_fenced_node_does_not_rejoin_the_forced_cluster(lab):
     configuration.wait_members(lab.hosts[5], [5, 6])
     boot_and_start_unit(cluster, 4)
     configuration.wait_output(lab.hosts[4], 'status',
-                              'not joining: quorum was forced, and node1, node2, node3 could')
+                              'not joining: quorum was forced; start or fence')

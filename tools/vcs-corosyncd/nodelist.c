@@ -150,7 +150,7 @@ static bool may_adopt_nodelist(struct node *node, u32 nodeid, const struct cman_
 	    !nodelist_lacks_nodes(nodes, &node->sync.conf))
 		return true;
 	node_log_status(node, "the nodelist of node %u lacks nodes from corosync.conf: %s", nodeid,
-			"run vcsctl cluster leave on this node, and rejoin once the other nodes have formed a cluster");
+			"run \"vcsctl cluster leave\" on this node, and rejoin once the other nodes have formed a cluster");
 	return false;
 }
 
@@ -272,7 +272,7 @@ bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame
 	else if (!member && is_new && msg.stored && !msg.version)
 		node_log_status(node,
 				"other nodes have stored a nodelist that differs from corosync.conf: %s",
-				"run vcsctl cluster leave on this node, and rejoin once the other nodes have formed a cluster");
+				"run \"vcsctl cluster leave\" on this node, and rejoin once the other nodes have formed a cluster");
 	return true;
 }
 

@@ -257,7 +257,7 @@ static pid_t take_instance_lock(bool handed_over)
 	if (!handed_over)
 		kernel.plocks = open("/dev/dlm_plock", O_RDWR | O_CLOEXEC);
 	if (kernel.plocks < 0) {
-		log_text(LOG_ERR, "cannot open /dev/dlm_plock: %m: load the dlm module");
+		log_text(LOG_ERR, "cannot open /dev/dlm_plock: %m; load the dlm module");
 		return -1;
 	}
 	if (!fcntl(kernel.plocks, F_SETLK, &fl) || handed_over)

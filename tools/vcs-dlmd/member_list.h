@@ -16,7 +16,7 @@ struct member_list {
 	struct vcs_group_member members[VCS_GROUP_MEMBERS_MAX];
 	size_t nr_members;
 	bool jids_known;	/* the DLM knows the journal IDs, or there are no journals */
-	/* Former members that the DLM may still list, and whose journal IDs it has lost. */
+	/* Former members that the DLM may still list. The DLM no longer knows their journal IDs. */
 	uint64_t departed[DEPARTED_MAX];
 	size_t nr_departed;
 };

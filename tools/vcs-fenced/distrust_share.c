@@ -260,7 +260,7 @@ static void import_clearance(const char *cluster, uint32_t sender, uint32_t node
 			 cluster, nodeid, device->name ?: device->agent, device->plug, sender);
 }
 
-static void import_announcement(const struct vcs_message *member, void *arg)
+static void import_distrust_announcement(const struct vcs_message *member, void *arg)
 {
 	const char *name = vcs_message_string(member, VCS_A_LISTENER);
 	uint32_t sender = vcs_message_u32(member, VCS_A_NODEID), nodeid;
@@ -319,7 +319,7 @@ void distrust_exchange(struct fenced *f, const char *cluster)
 {
 	struct exchange exchange = { .fenced = f, .cluster = cluster };
 
-	dump_cluster_objects(&exchange, VCS_CMD_GET_GROUP, import_announcement);
+	dump_cluster_objects(&exchange, VCS_CMD_GET_GROUP, import_distrust_announcement);
 	dump_cluster_objects(&exchange, VCS_CMD_GET_FENCE, announce_if_fence_pending);
 }
 

@@ -398,7 +398,7 @@ static void attempt_run(struct watch *timer)
 		return;
 	}
 	job_append_text(job,
-			"the node must be powered off, but has only storage fence devices: power it off, then run vcsctl fence confirm");
+			"the node must be powered off, but has only storage fence devices: power it off, then run \"vcsctl fence confirm\"");
 	job_finish(job, VCS_FENCE_FAILED);
 }
 

@@ -32,7 +32,7 @@ static struct pause_locks {
 } pause_locks[GUESTS_MAX];
 
 /* Locks PAUSE_BYTE in the image of @disk. Returns a descriptor that holds the lock, or -1. */
-static int lock_pause_byte(xmlNode *disk)
+static int lock_image_of_paused_guest(xmlNode *disk)
 {
 	struct flock lock = { .l_type = F_RDLCK, .l_start = PAUSE_BYTE, .l_len = 1 };
 	char *path = xml_string(disk, "source/@file");
@@ -61,7 +61,7 @@ void pause_locks_acquire(uint32_t slot, const char *live)
 		if (!fds)
 			break;
 		locks.fds = fds;
-		fds[locks.nr] = lock_pause_byte(disk);
+		fds[locks.nr] = lock_image_of_paused_guest(disk);
 		locks.nr += fds[locks.nr] >= 0;
 	}
 	xmlFreeDoc(doc);

@@ -41,8 +41,9 @@ static struct step reconcile_remote_guest(const struct guest *guest,
 {
 	/*
 	 * The guest is not assigned to this host. If it runs here nevertheless, report that with
-	 * GMSG_CLAIM. Treat DOMAIN_TRANSITION as running only while @unchecked, because a start
-	 * that the hook rejects also passes through that state.
+	 * GMSG_CLAIM. Treat DOMAIN_TRANSITION as running only until this host has first reported
+	 * whether it runs the guest (@unchecked), because a start that the hook rejects also passes
+	 * through that state.
 	 */
 	if (status->info.state == DOMAIN_RUNNING || (has_qemu_process(status) && unchecked))
 		return node_may_claim_guest(guest, nodeid) ? SEND(GMSG_CLAIM) : NO_STEP;

@@ -170,7 +170,7 @@ static bool check_older_member_keys(struct attempt *attempt)
 		if (node->joined_generation && node->joined_generation < self->joined_generation &&
 		    !node_has_key(attempt, node->nodeid))
 			return attempt_fail(attempt,
-					    "{node %u} has no reservation key on any disk; run vcsctl check on that node",
+					    "{node %u} has no reservation key on any disk; run \"vcsctl check\" on that node",
 					    node->nodeid);
 	return true;
 }

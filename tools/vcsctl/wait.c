@@ -129,7 +129,7 @@ static int wait_fail_timeout(struct wait_state *wait)
 
 	cause = stall_cause_label(wait->ctl, spec->cluster, cause, text);
 	code = vcsctl_fail(VCSCTL_TIMEOUT,
-			   "%s: still %s after %u s%s%s; the operation continues, see \"vcsctl status %s\"",
+			   "%s: still %s after %u s%s%s; the operation continues (see \"vcsctl status %s\")",
 			   spec->cluster, spec->activity, spec->seconds,
 			   *cause ? ", waiting for " : "", cause, spec->cluster);
 	json_decref(cluster);

@@ -326,9 +326,10 @@ static void warn_no_actor(struct vcs_fencing *fencing, struct vcs_fence_entry *e
 	entry->local.warned_ms = now;
 	vcs_log(fencing->cluster, VCS_LOG_FENCE_ATTEMPT, entry->nodeid,
 		entry->incarnation,
-		"%s, or verify that the node is powered off, and confirm it with vcsctl fence confirm",
-		fencing->cluster->options.disks ? "no member can fence the node: run vcsctl check" :
-						  "vcs-fenced is not running on any member: start it");
+		"%s, or verify that the node is powered off and run \"vcsctl fence confirm\"",
+		fencing->cluster->options.disks ?
+		"no member can fence the node: run \"vcsctl check\"" :
+		"vcs-fenced is not running on any member: start it");
 }
 
 /*

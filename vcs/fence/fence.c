@@ -63,7 +63,7 @@ static void fence_entry_notify_locked(struct vcs_cluster *cluster,
 	else if (vcs_fence_entry_is_storage_only(entry))
 		vcs_log(cluster, VCS_LOG_FENCE_COMPLETE, entry->nodeid,
 			entry->incarnation,
-			"storage-fenced but may still be running: reboot the node, then confirm it with vcsctl fence confirm");
+			"storage-fenced but may still be running: reboot the node, then run \"vcsctl fence confirm\"");
 	else if (entry->state == VCS_FENCE_FENCED)
 		vcs_log(cluster, VCS_LOG_FENCE_COMPLETE, entry->nodeid,
 			entry->incarnation, "fenced (%s)",

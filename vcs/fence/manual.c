@@ -18,7 +18,7 @@ static int manual_begin(struct vcs_fence_request *request)
 {
 	vcs_log(request->cluster, VCS_LOG_FENCE_ATTEMPT, request->nodeid,
 		request->incarnation,
-		"verify that the node is powered off, then confirm it with vcsctl fence confirm");
+		"verify that the node is powered off, then run \"vcsctl fence confirm\"");
 	request->timeout_ms = MANUAL_TIMEOUT_MS;
 	return 0;
 }

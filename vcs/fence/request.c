@@ -123,7 +123,8 @@ static void log_if_confirmation_unused_locked(struct vcs_fencing *fencing,
 		return;
 	vcs_log(fencing->cluster, VCS_LOG_FENCE_RESULT, req->nodeid,
 		req->incarnation,
-		"manual confirmation was no longer needed: %s",
+		"manual confirmation was no longer needed: %s%s",
+		entry ? "the node was already fenced, with the method " : "",
 		entry ? entry->method : "no fence was pending");
 }
 

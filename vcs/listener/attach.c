@@ -170,12 +170,10 @@ struct vcs_listener_info *vcs_listeners_list_waiting(const struct net *net, u32 
 }
 
 /*
- * Attach a kernel listener, but reject a self_fence listener (a filesystem) if the cluster was
- * joined through a module parameter. If nodes were deleted from the nodelist by hand, the remaining
- * nodes can form a second cluster on the same storage. Only user space can detect that, by
- * comparing the nodelist with the host's record of the nodes in /var/lib/vcs: vcsctl does so before
- * a join, and vcs-dlmd before a mount. A kernel listener in a cluster that a module has joined
- * would bypass both checks.
+ * Attach a kernel listener. Reject a self_fence listener (a filesystem) if the cluster was joined
+ * through a module parameter, because that bypasses a check against split brain: vcsctl (before a
+ * join) and vcs-dlmd (before a mount) compare the nodelist with the host's record in /var/lib/vcs.
+ * Without that check, deleting nodes by hand could create a second cluster on the same storage.
  */
 static int attach_kernel_listener_locked(struct vcs_listener_state *st, struct vcs_cluster *cluster)
 {

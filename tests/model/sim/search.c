@@ -29,7 +29,7 @@ struct message {
 	u8 slot;
 	u8 ballot;
 	u8 accepted;		/* PROMISE: the ballot of @value */
-	u8 decided;		/* ACCEPT: the last slot decided under its ballot */
+	u8 decided;		/* ACCEPT: the last slot decided under the leader's ballot */
 	u8 value;
 };
 

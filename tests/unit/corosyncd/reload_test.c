@@ -460,7 +460,7 @@ static void node_without_file_logs_wait_cause(void **state)
 	for (n = 0; n < 3; n++)
 		power_on(n);
 	world_run_beats(ENOUGH);
-	assert_logged(2, "differs from corosync.conf: run vcsctl cluster leave");
+	assert_logged(2, "differs from corosync.conf: run \"vcsctl cluster leave\"");
 }
 
 static void cold_start_excludes_other_grace(void **state)

@@ -61,7 +61,7 @@ def test_check_describes_a_valid_cluster(check):
     assert 'WARN  fencing   vcs-fenced is not running' in output
     assert ('WARN  config    could not compare with node 2: no reply' in output or
             'WARN  config    not compared with the other nodes' in output)
-    assert 'GFS2 is not checked, see "df -t gfs2"' in output or 'FAIL  disk' in output
+    assert 'GFS2 is not checked; see "df -t gfs2"' in output or 'FAIL  disk' in output
 
 
 @pytest.mark.parametrize('fence_conf, message', [

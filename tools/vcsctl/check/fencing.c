@@ -280,7 +280,7 @@ void check_fence(struct check *check)
 		check_fence_devices(check, config);
 	else
 		check_report(check, CHECK_FAIL, "fencing",
-			     "%s is for other clusters only, so this node cannot fence other nodes; add %s to clusters= in [daemon]",
+			     "%s: clusters= in [daemon] does not list %s, so this node cannot fence other nodes; add the cluster to that list",
 			     path, check->conf->cluster);
 	config_free(config);
 }

@@ -183,7 +183,7 @@ static void check_free_space(struct check *check)
 	}
 	if (!full)
 		check_report(check, CHECK_OK, "disk",
-			     "/, /var, /var/log, /run and /tmp have free space; GFS2 is not checked, see \"df -t gfs2\"");
+			     "/, /var, /var/log, /run and /tmp have free space; GFS2 is not checked; see \"df -t gfs2\"");
 }
 
 static void check_clock_sync(struct check *check)

@@ -86,7 +86,7 @@ static int check_node_is_not_local(struct vcsctl *ctl, const char *name, uint32_
 	if (local != nodeid)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "refused: %s is the local host; specify the node that is powered off, see \"vcsctl node list\"",
+			   "refused: %s is the local host; specify the node that is powered off (see \"vcsctl node list\")",
 			   node_label(ctl, name, nodeid));
 }
 

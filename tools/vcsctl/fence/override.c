@@ -253,7 +253,7 @@ static enum power_state fence_with_device(const struct override *override,
 	struct agent_result result;
 
 	if (device_is_distrusted(override, target, device)) {
-		fprintf(stderr, "%s: fence agent %s is NOT used: it " DISTRUST_REASON "\n",
+		fprintf(stderr, "%s: its %s device is NOT used: it " DISTRUST_REASON "\n",
 			override_node_label(override, target->nodeid), device->agent);
 		return POWER_UNKNOWN;
 	}

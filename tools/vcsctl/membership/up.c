@@ -81,7 +81,10 @@ static void service_on_log(const json_t *event)
 	service_set_status("joining", text);
 }
 
-/* Update the systemd unit status. Returns -1 to keep waiting, or an exit code after leaving. */
+/*
+ * Update the systemd unit status. Returns an exit code once this node has left or has been evicted,
+ * and -1 until then.
+ */
 static int service_check_membership(const json_t *update, const void *arg)
 {
 	const char *state = vcs_json_str(update, "state");

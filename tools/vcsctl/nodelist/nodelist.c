@@ -199,7 +199,7 @@ json_t *nodelist_make_pruned_user_data(const struct nodelist *nodelist)
 	return pruned;
 }
 
-bool nodelist_has_missed_update(const struct nodelist *nodelist)
+bool nodelist_missed_fence_conf_update(const struct nodelist *nodelist)
 {
 	return nodelist_pruned_version(nodelist) >
 	       (nodelist->stored_version > 0 ? nodelist->stored_version : 0);

@@ -70,7 +70,7 @@ void nodelist_user_data_set(struct nodelist *nodelist, uint32_t nodeid, const ch
  */
 json_t *nodelist_make_pruned_user_data(const struct nodelist *nodelist);
 /* Returns true if a fence.conf update was pruned from the user data before this node stored it. */
-bool nodelist_has_missed_update(const struct nodelist *nodelist);
+bool nodelist_missed_fence_conf_update(const struct nodelist *nodelist);
 
 /*
  * Nodelist changes. A command describes the desired nodelist with an edit callback. The callback is

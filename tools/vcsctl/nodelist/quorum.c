@@ -252,7 +252,7 @@ static int quorum_force_main(struct vcsctl *ctl, int argc, char **argv)
 		nodeid = change_find_node(&change, argv[optind++]);
 		if (nodeid == change.nodelist.self)
 			vcsctl_usage(ctl,
-				     "%s is the local node; name only nodes that are powered off",
+				     "%s is the local node; specify only nodes that are powered off",
 				     get_node_label(&change, nodeid));
 		if (is_declared_off(&missing, nodeid))
 			continue;

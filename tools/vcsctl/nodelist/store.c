@@ -270,7 +270,7 @@ static bool local_node_is_removed(struct nodelist *nodelist)
  */
 static bool local_files_are_stale(const struct conf *conf, struct nodelist *nodelist)
 {
-	if (!nodelist_has_missed_update(nodelist) ||
+	if (!nodelist_missed_fence_conf_update(nodelist) ||
 	    nodelist_find(nodelist, nodelist->self)->state == VCS_NODELIST_TOMBSTONE ||
 	    file_has_contents(conf->nodelist_path, nodelist->blob, nodelist->blob_len))
 		return false;
