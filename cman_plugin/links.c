@@ -27,6 +27,7 @@ void cman_links_apply_nodelist_locked(struct cman_engine *engine, u32 index)
 			memset(&addr, 0, sizeof(addr));
 		if (cman_addr_equal(&addr, &link->addr))
 			continue;
+		link->prev_addr = link->addr;
 		link->addr = addr;
 		link->health = (struct cman_link_health){ };
 		WRITE_ONCE(engine->paths_stale, true);

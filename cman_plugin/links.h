@@ -18,12 +18,20 @@ static inline u32 cman_remote_find_link(const struct cman_remote *remote,
 	return link;
 }
 
-/* Return true if @addr is the nodelist address of one of the links 1 to 3. */
+/*
+ * Return true if @addr is the nodelist address of one of the links 1 to 3, or was until that link
+ * was removed. Such an address must never be taken for a new address of link 0.
+ */
 static inline bool cman_is_extra_link(const struct cman_remote *remote, const union cman_addr *addr)
 {
 	u32 link = cman_remote_find_link(remote, addr);
 
-	return link && link < VCS_LINKS_MAX;
+	if (link < VCS_LINKS_MAX)
+		return link;
+	for (link = 1; link < VCS_LINKS_MAX; link++)
+		if (!memcmp(addr, &remote->links[link].prev_addr, sizeof(*addr)))
+			return true;
+	return false;
 }
 
 static inline u32 cman_remote_nr_links(const struct cman_remote *remote)

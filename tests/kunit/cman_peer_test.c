@@ -175,6 +175,10 @@ static void probe_of_extra_link_test(struct kunit *test)
 	engine->remotes[engine->sm->self].links[1].addr = local;
 	ctl.mac++;
 	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &ctl, 5), CMAN_DROP_STATE);
+	/* The link has been removed, but the host still has the address. */
+	engine->remotes[engine->sm->self].links[1] = (struct cman_link){ .prev_addr = local };
+	ctl.mac++;
+	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &ctl, 5), CMAN_DROP_STATE);
 }
 
 /* Probes and replies use all links, because the incoming link may work in one direction only. */
