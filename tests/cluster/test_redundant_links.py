@@ -206,6 +206,16 @@ def test_links_are_reported_added_and_removed_online(lab):
         cluster[1].vcsctl_must_fail('link remove 1', 'link 1 is the only working link to node2')
     lab.poll(lambda: set(link_states(cluster[1]).values()) == {'up'}, what='the links to be up')
 
+    # Node 1 still receives everything, but node 2 receives nothing on link 0.
+    lab.network.set_loss({(1, 2): 1, (3, 2): 1}, 0)
+    cluster[1].vcsctl_must_fail('link remove 1', 'link 1 is the only working link to node2')
+    lab.network.heal()
+
+    first.run('exec ip link set eth1 mtu 1300')
+    assert 'link 1 (10.88.0.2) does not carry packets of 1500' in cluster[1].vcsctl('check')[1]
+    first.run('exec ip link set eth1 mtu 1500')
+    cluster[1].vcsctl_must_fail('link add node1=10.89.0.1/24', 'expected NODE=ADDRESS')
+
     start_time = lab.now()
     cluster[1].vcsctl_must_fail('link add node1=10.88.0.2', 'already used by node2')
     assert 'Added link 2' in first.run('exec vcsctl link add node1=fd00::1 node2=fd00::2 '
@@ -226,6 +236,21 @@ def test_node_add_reports_a_missing_link(lab):
     configuration.start_cluster(lab)
     assert 'node4 has no address on link 1' in \
         lab.hosts[1].run('exec vcsctl node add lab node4=10.77.0.4', 120)
+
+
+@pytest.mark.slow
+def test_address_of_a_removed_link_does_not_replace_link_0(lab):
+    """Packets of the removed link are still in flight, and link 0 cannot correct the address."""
+    cluster = configuration.start_cluster(lab)
+    lab.run_on_all('exec ip address add 10.89.0.$NODEID/24 dev eth1')
+    lab.hosts[3].run('exec tc qdisc add dev eth1 root netem delay 3ms 2ms')
+    with link_faults.silent(lab, 3, 0):
+        for _ in range(6):
+            for command in 'add node1=10.89.0.1 node2=10.89.0.2 node3=10.89.0.3', 'remove 2':
+                lab.hosts[1].run(f'exec vcsctl link {command}')
+                lab.sleep(0.3)
+            for node in cluster:
+                assert '10.89.' not in node.vcsctl('node list')[1]
 
 
 @pytest.mark.slow

@@ -283,6 +283,15 @@ int icmp_find_reachable(const struct conf_node *nodes, size_t nr)
 	return err;
 }
 
+bool icmp_address_replies(const struct link_addr *addr, int size)
+{
+	struct conf_node node = { .family = addr->family, .addr = addr->addr };
+	const struct conf target = { .nodes = &node, .nr_nodes = 1 };
+	struct icmp_probe probe = { .size = size };
+
+	return !icmp_probe_nodes(&target, &probe) && probe.replied;
+}
+
 #define HEARTBEAT_LISTEN_MS	1000		/* covers several heartbeat intervals */
 
 /* Open a socket that receives cman packets on any port, by matching their magic number. */

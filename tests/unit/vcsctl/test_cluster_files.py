@@ -73,7 +73,7 @@ def test_check_describes_a_valid_cluster(check):
     ('[node 2]\nagent = /nonexistent\n',
      'FAIL  node 2    cannot execute fence agent /nonexistent'),
     ('[node 2]\nagent = true\n', 'fence.conf:2'),
-    ('[daemon]\nclusters = beta\n' + NODE_2, 'is for other clusters'),
+    ('[daemon]\nclusters = beta\n' + NODE_2, 'clusters= in [daemon] does not list'),
 ], ids=['missing', 'shared-device', 'no-agent', 'agent-not-found', 'relative-path',
         'other-cluster'])
 def test_check_reports_a_fence_conf_error(check, tmp_path, fence_conf, message):

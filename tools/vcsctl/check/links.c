@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* vcsctl check: whether the cluster survives the failure of one link, or of one port of a bond. */
+#include <stdlib.h>
 #include <string.h>
 #include "lib/corosync_conf.h"
+#include "lib/file.h"
 #include "vcsctl/interface.h"
 #include "vcsctl/probe.h"
 #include "vcsctl/status/status.h"
@@ -89,15 +91,23 @@ static void check_local_interfaces(struct check *check)
 	}
 }
 
-static bool link_replies_to_ping(const json_t *link)
+static bool link_replies_to_ping(const json_t *link, int size)
 {
-	struct conf_node target = { 0 };
 	struct link_addr addr;
 
-	link_addr_parse(&addr, vcs_json_str(link, "address"));
-	target.family = addr.family;
-	target.addr = addr.addr;
-	return icmp_find_reachable(&target, 1);
+	return link_addr_parse(&addr, vcs_json_str(link, "address")) &&
+	       icmp_address_replies(&addr, size);
+}
+
+/* Returns the MTU of the local interface of link 0, or 0 if it is unknown. */
+static int link0_mtu(const struct check *check)
+{
+	struct link_interface interface;
+	char mtu[16] = "";
+
+	if (link_interface_find(&interface, &check->self->links[0]))
+		file_read_line(mtu, sizeof(mtu), "/sys/class/net/%s/mtu", interface.name);
+	return atoi(mtu);
 }
 
 /*
@@ -109,6 +119,7 @@ static void check_links_from_node(struct check *check, const json_t *node)
 	const char *name = finding_node_label(check, vcs_json_int(node, "nodeid"));
 	const json_t *links = json_object_get(node, "links"), *link;
 	unsigned int nr_up = 0, nr_faulty = 0;
+	int mtu = link0_mtu(check);
 	size_t i;
 
 	json_array_foreach(links, i, link) {
@@ -125,10 +136,16 @@ static void check_links_from_node(struct check *check, const json_t *node)
 				     vcs_json_str(link, "link_state"),
 				     nr_up == 1 ? ", and only one link is left" : "",
 				     check->self->port ?: conf_port(check->conf));
-		else if (link_is_in_state(link, "up") && !link_replies_to_ping(link))
+		else if (!link_is_in_state(link, "up"))
+			continue;
+		else if (!link_replies_to_ping(link, ICMP_PING_BYTES))
 			check_report(check, CHECK_WARN, name,
 				     "link %d (%s) delivers heartbeats but no ping replies, so the DLM does not use it; allow ping, and run \"vcsctl link list\" on that node",
 				     number, vcs_json_str(link, "address"));
+		else if (number && mtu && !link_replies_to_ping(link, mtu))
+			check_report(check, CHECK_WARN, name,
+				     "link %d (%s) does not carry packets of %d bytes, the MTU of link 0, so the DLM may be unable to use it; set the same MTU on all links",
+				     number, vcs_json_str(link, "address"), mtu);
 	}
 	if (nr_up == 1 && !nr_faulty)
 		check_report(check, CHECK_WARN, name,

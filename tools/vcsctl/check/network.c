@@ -173,6 +173,10 @@ static void check_peer_path(const struct network_check *net, size_t i)
 		check_report(check, CHECK_FAIL, name,
 			     "no route to %s; see \"ip route get %s\"",
 			     address, address);
+	else if (!net->small[i].replied && check->cluster && node_is_live_member(check, node))
+		check_report(check, CHECK_WARN, name,
+			     "%s does not respond to ping, although the node is a member; check that link and its firewall",
+			     address);
 	else if (!net->small[i].replied)
 		check_report(check, CHECK_WARN, name,
 			     "%s does not respond to ping: %s; check that the host is on and connected%s",

@@ -2,6 +2,7 @@
 /* vcsctl link add, link remove and cluster set: change a running cluster's network settings. */
 #include <linux/vcs_reserve.h>
 #include <string.h>
+#include "vcsctl/probe.h"
 #include "nodelist.h"
 
 struct link_add_args {
@@ -136,14 +137,41 @@ const struct vcsctl_cmd cmd_link_add = {
 	.run = link_add_main,
 };
 
+/* Returns a bitmap of the links that reply to a ping, and so work in both directions. */
+static unsigned int ping_links(const struct nodelist_entry *node)
+{
+	unsigned int replied = 0;
+
+	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
+		if (node->links.state[link] != VCS_LINK_UNKNOWN &&
+		    icmp_address_replies(&node->links.addr[link], ICMP_PING_BYTES))
+			replied |= 1U << link;
+	return replied;
+}
+
+/* The link states describe only the packets that arrive here, so also ping the links. */
 static bool link_is_last_working(const struct nodelist_entry *node, unsigned int link)
 {
 	enum vcs_link_state state = node->links.state[link];
 
+	if (state != VCS_LINK_UP && state != VCS_LINK_UNSTABLE)
+		return false;
 	for (unsigned int other = 0; other < VCS_LINKS_MAX; other++)
 		if (other != link && node->links.state[other] == VCS_LINK_UP)
-			return false;
-	return state == VCS_LINK_UP || state == VCS_LINK_UNSTABLE;
+			return ping_links(node) == 1U << link;
+	return true;
+}
+
+static int check_link_is_redundant(struct change *change, unsigned int link)
+{
+	const struct nodelist_entry *node;
+
+	nodelist_for_each(node, &change->nodelist)
+		if (link_is_last_working(node, link))
+			return vcsctl_fail(VCSCTL_ERROR,
+					   "refused: link %u is the only working link to %s, so removing it would cause a fence; see \"vcsctl link list\" on both nodes",
+					   link, get_node_label(change, node->nodeid));
+	return VCSCTL_OK;
 }
 
 static int remove_link_from_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
@@ -151,13 +179,9 @@ static int remove_link_from_nodelist(struct change *change, struct nodelist *nod
 	const unsigned int *link = arg;
 	struct nodelist_entry *node;
 
-	nodelist_for_each(node, nodelist) {
-		if (link_is_last_working(node, *link))
-			return vcsctl_fail(VCSCTL_ERROR,
-					   "refused: link %u is the only working link to %s, so removing it would cause a fence; see \"vcsctl link list\"",
-					   *link, get_node_label(change, node->nodeid));
+	(void)change;
+	nodelist_for_each(node, nodelist)
 		node->links.addr[*link] = (struct link_addr){ 0 };
-	}
 	return VCSCTL_OK;
 }
 
@@ -187,7 +211,8 @@ static int link_remove_main(struct vcsctl *ctl, int argc, char **argv)
 		ret = vcsctl_fail(VCSCTL_UNKNOWN, "%s has no link %u; see \"vcsctl link list\"",
 				  change.conf.cluster, link);
 	else
-		ret = change_apply(&change, remove_link_from_nodelist, &link);
+		ret = check_link_is_redundant(&change, link) ?:
+		      change_apply(&change, remove_link_from_nodelist, &link);
 	if (!ret) {
 		change_printf(&change, "Removed link %u from %s.\n", link, change.conf.cluster);
 		change_print_offline_nodes(&change, 0);
@@ -200,8 +225,8 @@ const struct vcsctl_cmd cmd_link_remove = {
 	.args = "[CLUSTER] LINK",
 	.summary = "remove a redundant link from a running cluster",
 	.options =
-"LINK is 1, 2 or 3. The command fails unless another link is up from each node to\n"
-"this one. Check the other directions with \"vcsctl link list\" on the other nodes.\n"
+"LINK is 1, 2 or 3. The command fails unless another link works between this node\n"
+"and each other node. Check the other paths with \"vcsctl link list\" on each node.\n"
 "\n",
 	.run = link_remove_main,
 };

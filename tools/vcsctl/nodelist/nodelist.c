@@ -223,7 +223,8 @@ static bool arg_is_cluster(const char *arg)
 	char path[sizeof(CONF_DIR) + VCS_NAME_MAX + 8];
 
 	snprintf(path, sizeof(path), CONF_DIR "/%s.conf", arg);
-	return strchr(arg, '/') || !access(path, F_OK);
+	/* An argument such as "node1=192.0.2.1/24" is a mistyped setting, and not a path. */
+	return (strchr(arg, '/') && !strchr(arg, '=')) || !access(path, F_OK);
 }
 
 /*
