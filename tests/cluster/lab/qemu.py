@@ -56,7 +56,9 @@ def accelerator(slowdown=1):
     # With erms and fsrm, programs copy by "rep movsb", which is emulated bytewise.
     # With cx16, QEMU 7.2 can corrupt EFLAGS in the "cmpxchg16b" of the slab allocator.
     return (['-accel', 'tcg,thread=multi', '-cpu', 'max,-erms,-fsrm,-cx16'],
-            ['tsc=reliable', f'tsc_early_khz={int(_tsc_khz()) * slowdown}'])
+            ['tsc=reliable', f'tsc_early_khz={int(_tsc_khz()) * slowdown}',
+             # See tests/kernels/i6300esb-slowdown.patch.
+             *([f'i6300esb.slowdown={slowdown}'] if slowdown > 1 else [])])
 
 
 def _tsc_khz():
