@@ -91,6 +91,7 @@ def test_forced_quorum_lets_the_other_half_continue(lab):
     cluster[3].vcsctl_must_fail('quorum force lab node1 --yes', 'node2 sends no heartbeats either')
     assert 'vcsctl node set lab node2 votes=1' in lab.hosts[3].run(f'exec vcsctl {FORCE}', 120)
     filesystem.write_on_all([3, 4])
+    assert 'has been missing since quorum was forced' in cluster[3].vcsctl('check', 120)[1]
     for nodeid in 4, 1:
         lab.hosts[3].run(f"printf '[node {nodeid}]\\nretry_delay = 2\\n' "
                          f'>>{configuration.FENCE_CONF}')

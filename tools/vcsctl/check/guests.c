@@ -32,18 +32,21 @@ static void check_guest_list(struct check *check, const json_t *guest_list)
 			check_report(check, guest_has_failed(entry) ? CHECK_FAIL : CHECK_WARN,
 				     "guests", "%s: %s", vcs_json_str(entry, "guest"),
 				     vcs_json_str(entry, "message"));
-	json_array_foreach(json_object_get(guest_list, "hosts"), i, entry)
-		if (*vcs_json_str(entry, "unavailable_reason"))
+	json_array_foreach(json_object_get(guest_list, "hosts"), i, entry) {
+		uint32_t nodeid = vcs_json_int(entry, "nodeid");
+
+		if (!*vcs_json_str(entry, "unavailable_reason"))
+			nr_available++;
+		else if (!conf_is_witness(check->conf, nodeid))
 			check_report(check,
 				     vcs_json_true(entry, "storage_failed") ? CHECK_FAIL :
 									      CHECK_WARN,
 				     "guests",
 				     "%s cannot host guests: %s; see \"systemctl status vcs-guestd@%s\" there",
-				     finding_node_label(check, vcs_json_int(entry, "nodeid")),
+				     finding_node_label(check, nodeid),
 				     vcs_json_str(entry, "unavailable_reason"),
 				     check->conf->cluster);
-		else
-			nr_available++;
+	}
 	if (nr_available > 1)
 		check_report(check, CHECK_OK, "guests",
 			     "%zu managed; %zu hosts available to run them",

@@ -272,6 +272,9 @@ static void check_nodelist(struct check *check)
 			check_report(check, CHECK_FAIL, finding_node_label(check, node->nodeid),
 				     "its removal is incomplete: it has no vote and cannot rejoin; to complete the removal, run \"vcsctl node remove %s %s\"",
 				     name, finding_node_arg(check, node->nodeid));
+		if (node->outdated && !vcsctl_is_member(check->ctl, name, node->nodeid))
+			check_report(check, CHECK_WARN, finding_node_label(check, node->nodeid),
+				     "has been missing since quorum was forced; start it only when it can reach this node, or it may fence the members");
 		if (!nodelist.config_version || node->has_stored)
 			continue;
 		if (vcsctl_is_member(check->ctl, name, node->nodeid))

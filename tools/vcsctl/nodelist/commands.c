@@ -3,6 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "lib/fence_conf.h"
+#include "lib/group_members.h"
 #include "vcsctl/config/conf.h"
 #include "vcsctl/fence/override.h"
 #include "vcsctl/node_name.h"
@@ -595,6 +596,18 @@ static void parse_node_setting(const struct vcsctl *ctl, struct set_args *args, 
 	}
 }
 
+/* Clear the node ID in @nodeid if @member is that node. */
+static void clear_if_member(const struct group_member *member, void *nodeid)
+{
+	if (member->nodeid == *(uint32_t *)nodeid)
+		*(uint32_t *)nodeid = 0;
+}
+
+static bool node_is_in_a_group(const struct change *change, uint32_t nodeid)
+{
+	return !group_members_walk(change->conf.cluster, clear_if_member, &nodeid) && !nodeid;
+}
+
 static int load_fence_sections(const struct change *change, struct set_args *args)
 {
 	int ret = change_get_fence_sections(change, args->nodeid, &args->fence);
@@ -607,6 +620,10 @@ static int load_fence_sections(const struct change *change, struct set_args *arg
 		return vcsctl_fail(VCSCTL_USAGE,
 				   "%s has no node sections, so there is nothing to distribute",
 				   conf->fence_path);
+	if (!ret && conf_is_witness(conf, args->nodeid) && node_is_in_a_group(change, args->nodeid))
+		return vcsctl_fail(VCSCTL_ERROR,
+				   "%s cannot become a witness, because it uses the cluster and so needs a fence device; stop vcs-dlmd and vcs-guestd on it first",
+				   get_node_label(change, args->nodeid));
 	return ret;
 }
 
