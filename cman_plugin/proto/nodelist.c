@@ -457,8 +457,11 @@ bool cman_has_majority(const struct cman_nodelist *nodes, cman_set set, bool tie
 	return has_vote_majority(nodes, set, tie_breaker, CURRENT_VOTES);
 }
 
-/* The other nodes may use the tie-breaker even if this node does not, so always count it. */
+/*
+ * The other nodes may use the tie-breaker even if this node does not, so always count it. If the
+ * base nodelist is joint, they may have either of two sets of votes, so assume the worst.
+ */
 bool cman_has_base_majority(const struct cman_nodelist *nodes, cman_set set)
 {
-	return has_vote_majority(nodes, set, true, BASE_VOTES);
+	return (nodes->base_version & 1) || has_vote_majority(nodes, set, true, BASE_VOTES);
 }

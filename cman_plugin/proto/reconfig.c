@@ -161,10 +161,7 @@ static void inherit_outdated_nodes(const struct cman_sm *sm, struct cman_nodelis
 					 next->node[i].state == CMAN_NODE_ACTIVE;
 }
 
-/*
- * Record the base nodelist in @next, if it has outdated nodes. If our nodelist is joint, those
- * nodes may not have stored it, so record its old votes.
- */
+/* Record the base nodelist in @next, if it has outdated nodes. */
 static void record_base_nodelist(const struct cman_sm *sm, struct cman_nodelist *next)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
@@ -181,7 +178,7 @@ static void record_base_nodelist(const struct cman_sm *sm, struct cman_nodelist 
 		else if (cman_outdated_nodes(own))
 			*votes = node->base_votes;
 		else
-			*votes = cman_is_joint(own) ? node->old_votes : node->votes;
+			*votes = node->votes;
 	}
 }
 
@@ -442,29 +439,27 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 		return CMAN_DROP_OPTIONS;
 	if (next->version <= own->version)
 		return CMAN_DROP_STALE;
-	if (sm->role != CMAN_ROLE_MEMBER) {
-		if (msg->type != CMAN_MSG_NODELIST)
-			return CMAN_DROP_STATE;
-		/*
-		 * The missed change may have added a node, which would never be fenced, or moved a
-		 * node to another fence device (safety.rst, T5).
-		 */
-		if (nodelist_lacks_our_change(sm, next)) {
-			cman_log(sm, CMAN_LOG_FORCE_INCOMPLETE, sm->self, next->version, 0);
-			return CMAN_DROP_STATE;
-		}
-		*adopt = next;
-	} else if (next->forced && sm->quorate.is_quorate) {
-		/* Forcing is only for a cluster without quorum, so ignore this forced nodelist. */
+	if (sm->role != CMAN_ROLE_MEMBER && msg->type != CMAN_MSG_NODELIST)
+		return CMAN_DROP_STATE;
+	/* Forcing is only for a cluster without quorum, so ignore this forced nodelist. */
+	if (sm->role == CMAN_ROLE_MEMBER && next->forced && sm->quorate.is_quorate) {
 		cman_log(sm, CMAN_LOG_FORCE_IGNORED, sm->self, next->version, 0);
 		return CMAN_DROP_STATE;
-	} else if (is_valid_next_nodelist(sm, next) && next->forced) {
-		*adopt = next;
-	} else if (is_valid_next_nodelist(sm, next) && joint_nodelist_is_successor(next, own)) {
-		reconfig_record_request(sm, next);
-	} else {
+	}
+	/*
+	 * The missed change may have added a node, which would never be fenced, or moved a node to
+	 * another fence device (safety.rst, T5).
+	 */
+	if (nodelist_lacks_our_change(sm, next)) {
+		cman_log(sm, CMAN_LOG_FORCE_INCOMPLETE, sm->self, next->version, 0);
 		return CMAN_DROP_STATE;
 	}
+	if (sm->role != CMAN_ROLE_MEMBER || (is_valid_next_nodelist(sm, next) && next->forced))
+		*adopt = next;
+	else if (is_valid_next_nodelist(sm, next) && joint_nodelist_is_successor(next, own))
+		reconfig_record_request(sm, next);
+	else
+		return CMAN_DROP_STATE;
 	return CMAN_DROP_NONE;
 }
 

@@ -125,8 +125,13 @@ static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist
 	ended &= sm->members & ~cman_self_bit(sm);
 	cman_recover_mark_ended(sm, ended);
 	cman_consensus_mark_ended(sm, ended);
+	/*
+	 * A node that did not store the forced nodelist also adopts it after a reboot. Only a node
+	 * that has seen another remaining node without it was running when quorum was forced.
+	 */
 	if (nodes->forced)
-		sm->join.survivor = !nodes->node[sm->self].outdated;
+		sm->join.survivor = !nodes->node[sm->self].outdated &&
+				    (sm->join.met & ~cman_outdated_nodes(nodes));
 	if (nodes->forced || cman_is_removed(sm))
 		sm_request_nodelist_store(sm);
 	if (cman_is_removed(sm) && sm->role == CMAN_ROLE_MEMBER)
@@ -210,6 +215,8 @@ static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *
 	cman_bootstrap_cancel_off_confirmation(sm, from->index);
 	cman_paxos_observe_ballot(&sm->paxos, msg->ballot);
 	if (sm->role != CMAN_ROLE_MEMBER) {
+		if (msg->version <= sm->config.nodes.version)
+			sm->join.met |= cman_bit(from->index);
 		if (msg->role == CMAN_ROLE_MEMBER && !cman_is_removed(sm) &&
 		    !cman_has_removal_notice(sm))
 			cman_join_handle_cluster_found(sm, from->index);

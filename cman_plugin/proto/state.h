@@ -207,6 +207,7 @@ struct cman_joining {
 	u64 cluster_rx_ms;	/* time of the last HELLO from a member of any cluster */
 	u64 since_ms;		/* when the current join attempt started */
 	bool no_reply;		/* our JOINs went unanswered, so we may form a new cluster */
+	cman_set met;		/* peers whose HELLO has shown no newer nodelist than ours */
 	bool survivor;		/* this incarnation was running when quorum was forced */
 	u64 bound;		/* nonce of the last challenge that this node responded to, or 0 */
 	u32 nr_responses;	/* number of challenges that this node responded to or abandoned */

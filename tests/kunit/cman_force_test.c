@@ -576,6 +576,50 @@ static void rebooted_node_waits_for_the_missing_majority_test(struct kunit *test
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).members, BIT(0) | BIT(1) | BIT(4));
 }
 
+/* Node 5 has failed to store the forced nodelist, so it adopts that nodelist again. */
+static void rebooted_node_with_the_old_nodelist_waits_test(struct kunit *test)
+{
+	struct sm_world *w = force_quorum_of_two(test, false);
+
+	w->config.nodes = w->nodes[1].sm->config.nodes;
+	sm_start(w, 4, 0);
+	run_ticks(w, 3 * WAIT);
+	KUNIT_EXPECT_EQ(test, version_of(w, 4), version_of(w, 0));
+	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).role, CMAN_ROLE_DISCOVERING);
+}
+
+/* An outdated node may have completed the interrupted change, which can give it a majority. */
+static void any_node_may_have_a_majority_of_a_joint_base_test(struct kunit *test)
+{
+	struct sm_world *w = force_quorum_of_two(test, false);
+	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
+
+	KUNIT_EXPECT_FALSE(test, cman_has_base_majority(nodes, BIT(1)));
+	nodes->base_version++;
+	KUNIT_EXPECT_TRUE(test, cman_has_base_majority(nodes, BIT(1)));
+}
+
+/* T5: the outdated nodes have made a change in a cluster of their own, which then loses quorum. */
+static void inquorate_member_forgets_no_change_test(struct kunit *test)
+{
+	struct sm_world *w = force_quorum(test);
+	struct cman_nodelist *nodes;
+
+	w->nodes[0].off = true;
+	reboot_node(w, 1);
+	reboot_node(w, 2);
+	run_ticks(w, 3 * WAIT);
+	nodes = edit_nodelist(w, 1, 0, CMAN_NODE_ACTIVE);
+	nodes->user_data_len = 1;
+	KUNIT_ASSERT_EQ(test, set_nodelist(w, 1, nodes, false), 0);
+	run_ticks(w, WAIT);
+	w->nodes[2].off = true;
+	run_ticks(w, 2 * WAIT);
+	reboot_node(w, 0);
+	run_ticks(w, 3 * WAIT);
+	KUNIT_EXPECT_EQ(test, version_of(w, 1), 2);
+}
+
 static void confirmation_lets_the_rebooted_node_join_test(struct kunit *test)
 {
 	struct cman_event off = { .type = CMAN_EV_CONFIRM_OFF, .powered_off.nodeid = 2 };
@@ -618,6 +662,9 @@ static struct kunit_case cman_force_cases[] = {
 	KUNIT_CASE(outdated_node_rejoins_from_a_half_done_deletion_test),
 	KUNIT_CASE(forced_nodelist_forgets_no_change_test),
 	KUNIT_CASE(rebooted_node_waits_for_the_missing_majority_test),
+	KUNIT_CASE(rebooted_node_with_the_old_nodelist_waits_test),
+	KUNIT_CASE(any_node_may_have_a_majority_of_a_joint_base_test),
+	KUNIT_CASE(inquorate_member_forgets_no_change_test),
 	KUNIT_CASE(confirmation_lets_the_rebooted_node_join_test),
 	KUNIT_CASE(survivor_joins_the_forced_cluster_test),
 	{}
