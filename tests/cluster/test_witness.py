@@ -167,7 +167,7 @@ def test_witness_and_a_storage_node_fail_together(lab):
     cluster.wait_fenced(2, since)
     boot_and_start_unit(cluster, 2)
     configuration.wait_output(lab.hosts[1], 'status',
-                              'no fence device: power it off, then run "vcsctl fence confirm"')
+                              'cannot be fenced: power it off and run "vcsctl fence confirm"')
 
     lab.hosts[WITNESS].kill()
     # Two confirmations are needed: one for the incarnation that was a member, and one for all later

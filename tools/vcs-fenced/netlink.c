@@ -342,7 +342,7 @@ static const char *reason_cannot_fence(struct fenced *f, const char *cluster, ui
 				       const struct target *target)
 {
 	if (config_is_witness(f->config, cluster, nodeid))
-		return "a witness has no fence device: power it off, then run \"vcsctl fence confirm\"";
+		return "a witness cannot be fenced: power it off and run \"vcsctl fence confirm\"";
 	if (!target)
 		return "no agent is configured for this node in fence.conf";
 	if (target->duplicate_nodeid)

@@ -100,8 +100,8 @@ int __wrap_vcs_client_call(struct vcs_client *client, vcs_message_fn fn, void *a
 /* Forces quorum without node 2, and also without node 3 if @both is set. */
 static int force_quorum(bool both)
 {
-	char *argv[] = { (char[]){ "force" }, (char[]){ "--yes" }, (char[]){ "2" },
-			 both ? (char[]){ "3" } : NULL, NULL };
+	char command[] = "force", yes[] = "--yes", second[] = "2", third[] = "3";
+	char *argv[5] = { command, yes, second, both ? third : NULL };
 	struct vcsctl ctl = { .cmd = &cmd_quorum_force };
 
 	optind = 0;

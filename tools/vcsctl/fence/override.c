@@ -707,7 +707,8 @@ int override_verify_off(struct vcsctl *ctl, const char *cluster, const uint32_t 
 	conf_locate(&override.conf, cluster);
 	ret = load_cluster_state(&override, nodeids) ?: check_not_on_witness(&override) ?:
 	      check_not_live_members(&override) ?:
-	      check_no_member_may_be_storage_fenced(&override) ?: check_inactive_and_fence(&override);
+	      check_no_member_may_be_storage_fenced(&override) ?:
+	      check_inactive_and_fence(&override);
 	while (nr--) {
 		if (ret && override.recorded[nr])
 			declared_off_remove(override.conf.cluster, nodeids[nr]);
