@@ -415,7 +415,9 @@ static bool nodelist_lacks_our_change(const struct cman_sm *sm, const struct cma
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
 
-	return cman_base_version(own) + is_adding_node(own) > cman_base_version(next);
+	if (cman_outdated_nodes(own))
+		return own->base_version > cman_base_version(next);
+	return own->version + is_adding_node(own) > cman_base_version(next);
 }
 
 /*
