@@ -149,28 +149,34 @@ static unsigned int ping_links(const struct nodelist_entry *node)
 	return replied;
 }
 
-/* The link states describe only the packets that arrive here, so also ping the links. */
 static bool link_is_last_working(const struct nodelist_entry *node, unsigned int link)
 {
 	enum vcs_link_state state = node->links.state[link];
 
-	if (state != VCS_LINK_UP && state != VCS_LINK_UNSTABLE)
-		return false;
 	for (unsigned int other = 0; other < VCS_LINKS_MAX; other++)
 		if (other != link && node->links.state[other] == VCS_LINK_UP)
-			return ping_links(node) == 1U << link;
-	return true;
+			return false;
+	return state == VCS_LINK_UP || state == VCS_LINK_UNSTABLE;
 }
 
-static int check_link_is_redundant(struct change *change, unsigned int link)
+static int refuse_last_link(struct change *change, uint32_t nodeid, unsigned int link)
+{
+	return vcsctl_fail(VCSCTL_ERROR,
+			   "refused: link %u is the only working link to %s, so removing it would cause a fence; see \"vcsctl link list\" on both nodes",
+			   link, get_node_label(change, nodeid));
+}
+
+/*
+ * The link states describe only the packets that arrive here, so also ping the links. That can take
+ * seconds, so do it once, and not in every attempt of the change.
+ */
+static int check_other_link_replies(struct change *change, unsigned int link)
 {
 	const struct nodelist_entry *node;
 
 	nodelist_for_each(node, &change->nodelist)
-		if (link_is_last_working(node, link))
-			return vcsctl_fail(VCSCTL_ERROR,
-					   "refused: link %u is the only working link to %s, so removing it would cause a fence; see \"vcsctl link list\" on both nodes",
-					   link, get_node_label(change, node->nodeid));
+		if (ping_links(node) == 1U << link)
+			return refuse_last_link(change, node->nodeid, link);
 	return VCSCTL_OK;
 }
 
@@ -179,9 +185,11 @@ static int remove_link_from_nodelist(struct change *change, struct nodelist *nod
 	const unsigned int *link = arg;
 	struct nodelist_entry *node;
 
-	(void)change;
-	nodelist_for_each(node, nodelist)
+	nodelist_for_each(node, nodelist) {
+		if (link_is_last_working(node, *link))
+			return refuse_last_link(change, node->nodeid, *link);
 		node->links.addr[*link] = (struct link_addr){ 0 };
+	}
 	return VCSCTL_OK;
 }
 
@@ -211,7 +219,7 @@ static int link_remove_main(struct vcsctl *ctl, int argc, char **argv)
 		ret = vcsctl_fail(VCSCTL_UNKNOWN, "%s has no link %u; see \"vcsctl link list\"",
 				  change.conf.cluster, link);
 	else
-		ret = check_link_is_redundant(&change, link) ?:
+		ret = check_other_link_replies(&change, link) ?:
 		      change_apply(&change, remove_link_from_nodelist, &link);
 	if (!ret) {
 		change_printf(&change, "Removed link %u from %s.\n", link, change.conf.cluster);
