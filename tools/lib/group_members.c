@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /* Queries the core for the members of all groups. */
+#include <stdio.h>
 #include "group_members.h"
 
 struct walk {
@@ -33,4 +34,25 @@ int group_members_walk(const char *cluster, group_member_fn fn, void *arg)
 	err = vcs_client_dump(client, parse_group_reply, &walk);
 	vcs_client_close(client);
 	return err;
+}
+
+struct group_search {
+	uint32_t nodeid;
+	char *group;
+};
+
+static void copy_group_if_node_matches(const struct group_member *member, void *arg)
+{
+	struct group_search *search = arg;
+
+	if (member->nodeid == search->nodeid)
+		snprintf(search->group, VCS_LISTENER_NAME_MAX + 1, "%s", member->group);
+}
+
+int group_members_find_node(const char *cluster, uint32_t nodeid, char *group)
+{
+	struct group_search search = { nodeid, group };
+
+	*group = '\0';
+	return group_members_walk(cluster, copy_group_if_node_matches, &search);
 }

@@ -18,5 +18,10 @@ typedef void (*group_member_fn)(const struct group_member *member, void *arg);
  * or is reloading, but not one that has left or failed. Returns 0 or a negative errno.
  */
 int group_members_walk(const char *cluster, group_member_fn fn, void *arg);
+/*
+ * Stores the name of one group of @nodeid in @group, or "" if the node is in no group. @group has
+ * VCS_LISTENER_NAME_MAX + 1 bytes. Returns 0 or a negative errno.
+ */
+int group_members_find_node(const char *cluster, uint32_t nodeid, char *group);
 
 #endif

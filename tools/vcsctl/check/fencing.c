@@ -133,19 +133,6 @@ static void report_fence_device(void *arg, const struct device_status *result)
 		     "fence device%s%s: %s%s", name ? " " : "", name ?: "", result->text, advice);
 }
 
-struct witness_use {
-	uint32_t nodeid;
-	char group[VCS_LISTENER_NAME_MAX + 1];	/* a group that the witness is in, or "" */
-};
-
-static void find_group_of_witness(const struct group_member *member, void *arg)
-{
-	struct witness_use *use = arg;
-
-	if (member->nodeid == use->nodeid)
-		snprintf(use->group, sizeof(use->group), "%s", member->group);
-}
-
 /*
  * A witness cannot be fenced, so it must not be in any group: the core requires a fence for every
  * failed node that was in a group.
@@ -153,11 +140,11 @@ static void find_group_of_witness(const struct group_member *member, void *arg)
 static void check_witness(struct check *check, uint32_t nodeid)
 {
 	const char *label = finding_node_label(check, nodeid);
-	struct witness_use use = { .nodeid = nodeid };
+	char group[VCS_LISTENER_NAME_MAX + 1] = "";
 	int err = 0;
 
 	if (check->cluster)
-		err = group_members_walk(check->conf->cluster, find_group_of_witness, &use);
+		err = group_members_find_node(check->conf->cluster, nodeid, group);
 	if (check->conf->disks)
 		check_report(check, CHECK_FAIL, label,
 			     "%s; give the node access to the disks, and delete \"witness\" from %s",
@@ -166,10 +153,10 @@ static void check_witness(struct check *check, uint32_t nodeid)
 		check_report(check, CHECK_FAIL, label,
 			     "is a witness for only one other node, which therefore loses quorum if the witness fails; run \"vcsctl node set %s votes=0\", or add a node",
 			     finding_node_arg(check, nodeid));
-	else if (*use.group)
+	else if (*group)
 		check_report(check, CHECK_FAIL, label,
 			     "is a witness, but takes part in the group %s. If it fails, recovery will wait for a fence that cannot succeed. Stop and disable vcs-dlmd and all other cluster services on it, except vcs@%s",
-			     use.group, check->conf->cluster);
+			     group, check->conf->cluster);
 	else if (err)
 		check_report(check, CHECK_WARN, label,
 			     "is a witness, but the members of the groups cannot be listed: %s; run \"vcsctl check\" again",

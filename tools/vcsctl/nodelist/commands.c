@@ -596,16 +596,11 @@ static void parse_node_setting(const struct vcsctl *ctl, struct set_args *args, 
 	}
 }
 
-/* Clear the node ID in @nodeid if @member is that node. */
-static void clear_if_member(const struct group_member *member, void *nodeid)
-{
-	if (member->nodeid == *(uint32_t *)nodeid)
-		*(uint32_t *)nodeid = 0;
-}
-
 static bool node_is_in_a_group(const struct change *change, uint32_t nodeid)
 {
-	return !group_members_walk(change->conf.cluster, clear_if_member, &nodeid) && !nodeid;
+	char group[VCS_LISTENER_NAME_MAX + 1];
+
+	return !group_members_find_node(change->conf.cluster, nodeid, group) && *group;
 }
 
 static int load_fence_sections(const struct change *change, struct set_args *args)
