@@ -8,7 +8,7 @@
  * peer's daemon. No state is saved in a handover: the routes stay in the kernel, and the next
  * daemon corrects each peer's route as soon as that peer has replied to a ping.
  *
- * Locking: @lock protects all variables, so that failover_stop() can run in the main thread.
+ * Locking: @lock protects all variables, because other threads report stalls and stop the failover.
  */
 #include <errno.h>
 #include <poll.h>
@@ -42,6 +42,7 @@ struct peer {
 	unsigned int unroutable;	/* bitmap of links through which the kernel cannot route */
 	/* counts the rounds in which another link was usable too; reset by a link switch */
 	unsigned int rounds_on_link;
+	bool is_stalled;		/* failover_report_stall() was called in this round */
 	bool is_applied;		/* the route for @choice was set since the last refresh */
 	uint64_t logged_ms;
 };
@@ -102,8 +103,8 @@ static int peer_route_over_chosen_link(const struct peer *peer)
 
 /*
  * Test that the chosen link carries TCP, and switch to another link if it does not. A firewall may
- * pass the pings on a link, but drop packets that have the addresses of link 0. Without this test,
- * one lost ping could move the traffic from a working link to such a link, and leave it there.
+ * pass the pings on a link but drop the DLM's packets. The test runs once after each link switch,
+ * and whenever the DLM's connection to the peer is stalled.
  */
 static void peer_test_tcp(struct peer *peer)
 {
@@ -111,12 +112,18 @@ static void peer_test_tcp(struct peer *peer)
 	struct sockaddr_storage from = link_addr_to_socket(&local.addr[0]);
 	unsigned int others = peer->replied & ~peer->unroutable & ~(1U << peer->choice.link);
 
-	if (!peer->choice.link || !others || ++peer->rounds_on_link != TCP_TEST_ROUNDS)
+	if (!others || ++peer->rounds_on_link < TCP_TEST_ROUNDS)
 		return;
-	if (reach_probe(&from, &node, 1, TCP_TEST_MS) || node.reach == REACH_ALL || node.refused)
+	/* Unless the DLM is waiting, do not alternate between links that are all blocked. */
+	if (!peer->is_stalled)
+		others &= peer->rounds_on_link == TCP_TEST_ROUNDS ? ~peer->choice.rejected : 0;
+	if (!others || reach_probe(&from, &node, 1, TCP_TEST_MS) || node.reach == REACH_ALL)
+		return;
+	/* A node without a lockspace refuses connections, which shows that the link works. */
+	if (node.refused && !peer->is_stalled)
 		return;
 	log_text(LOG_WARNING,
-		 "link %u does not carry the DLM's traffic to node %u; check its MTU, and allow TCP port %d between the addresses of link 0 on it",
+		 "link %u does not carry the DLM's traffic to node %u; check the link's MTU, and that its firewalls allow TCP port %d",
 		 peer->choice.link, peer->links.nodeid, REACH_PORT);
 	failover_choice_reject(&peer->choice, others);
 }
@@ -126,9 +133,10 @@ static void peer_end_round(struct peer *peer)
 	unsigned int usable = peer->replied & ~peer->unroutable, old = peer->choice.link;
 	int ret;
 
+	peer_test_tcp(peer);
+	peer->is_stalled = false;
 	if (!usable)
 		return;
-	peer_test_tcp(peer);
 	failover_choice_update(&peer->choice, usable);
 	if (peer->choice.link != old)
 		peer->rounds_on_link = 0;
@@ -186,7 +194,7 @@ static void peer_set_links(struct peer *peer, const struct node_links *links)
 	/* The kernel may have rejected a route only because its interface had just gone down. */
 	peer->unroutable = 0;
 	if (memcmp(&peer->links, links, sizeof(*links)))
-		*peer = (struct peer){ .links = *links };
+		*peer = (struct peer){ .links = *links, .rounds_on_link = TCP_TEST_ROUNDS };
 }
 
 /* The route of a peer that still has several links is updated at the end of the next round. */
@@ -286,6 +294,14 @@ bool failover_start(const char *name)
 	if (err)
 		log_text(LOG_ERR, "cannot start a thread: %s", strerror(err));
 	return !err;
+}
+
+void failover_report_stall(uint32_t nodeid)
+{
+	pthread_mutex_lock(&lock);
+	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++)
+		peers[i].is_stalled |= peers[i].links.nodeid == nodeid;
+	pthread_mutex_unlock(&lock);
 }
 
 void failover_stop(void)

@@ -28,11 +28,13 @@ void failover_choice_update(struct failover_choice *choice, unsigned int replied
 		return;
 	best = best_link(choice, replied);
 	if (replied & 1U << choice->link) {
-		if (best < choice->link && !choice->penalty[best])
+		if (best < choice->link && !choice->penalty[best] &&
+		    !(choice->rejected & 1U << best))
 			choice->link = best;
 	} else if (choice->penalty[best] <= choice->penalty[choice->link]) {
 		choice->link = best;
 	}
+	choice->rejected &= ~(1U << choice->link);
 	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++) {
 		if (!(replied & 1U << link))
 			choice->penalty[link] = FAILBACK_ROUNDS;
@@ -43,6 +45,7 @@ void failover_choice_update(struct failover_choice *choice, unsigned int replied
 
 void failover_choice_reject(struct failover_choice *choice, unsigned int others)
 {
+	choice->rejected |= 1U << choice->link;
 	choice->penalty[choice->link] = FAILBACK_ROUNDS;
 	choice->link = best_link(choice, others);
 	choice->penalty[choice->link] = 0;

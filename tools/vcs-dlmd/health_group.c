@@ -36,6 +36,7 @@
 #include "dlm_fix.h"
 #include "errors.h"
 #include "evict.h"
+#include "failover.h"
 #include "fs_health.h"
 #include "health_group.h"
 #include "link_monitor.h"
@@ -772,13 +773,17 @@ static void run_health_check(void)
 		.admitted = local_report.admitted,
 		.resets_pending = local_report.resets_pending,
 	};
+	uint64_t stalled;
 
 	for (size_t i = 0; i < nr_links; i++) {
 		links[i].is_needed = is_listed(links[i].incarnation);
 		links[i].addr_is_stale = comms_addr_is_stale(links[i].nodeid, links[i].incarnation);
 	}
-	if (((links_find_stalled(links, nr_links) & ~BIT(local)) || any_link_is_broken()) &&
-	    !check_links(&own))
+	stalled = links_find_stalled(links, nr_links) & ~BIT(local);
+	for (size_t i = 0; i < nr_links; i++)
+		if (links[i].is_needed && ((stalled & BIT(i)) || links[i].fault))
+			failover_report_stall(links[i].nodeid);
+	if ((stalled || any_link_is_broken()) && !check_links(&own))
 		return;
 	check_filesystems(&own);
 	own.claims = local_reset_token_mask();

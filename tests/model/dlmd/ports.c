@@ -94,6 +94,10 @@ bool failover_start(const char *cluster)
 	return true;
 }
 
+void failover_report_stall(uint32_t nodeid)
+{
+}
+
 void failover_stop(void)
 {
 }

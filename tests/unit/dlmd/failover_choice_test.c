@@ -75,6 +75,18 @@ static void test_link_without_tcp_is_not_chosen_for_a_single_loss(void **state)
 	assert_int_equal(run_probe_rounds(&choice, LINK1, 1), 0);
 }
 
+static void test_no_failback_to_a_link_without_tcp(void **state)
+{
+	struct failover_choice choice = { 0 };
+
+	failover_choice_reject(&choice, LINK1);
+	assert_int_equal(run_probe_rounds(&choice, BOTH, 2 * FAILBACK_ROUNDS), 1);
+	/* The link is tried again when the other one fails, and is then preferred as usual. */
+	assert_int_equal(run_probe_rounds(&choice, LINK0, 1), 0);
+	assert_int_equal(run_probe_rounds(&choice, LINK1, 2), 1);
+	assert_int_equal(run_probe_rounds(&choice, BOTH, 2 * FAILBACK_ROUNDS), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -84,6 +96,7 @@ int main(void)
 		cmocka_unit_test(test_most_reliable_link_is_chosen),
 		cmocka_unit_test(test_silent_peer_changes_nothing),
 		cmocka_unit_test(test_link_without_tcp_is_not_chosen_for_a_single_loss),
+		cmocka_unit_test(test_no_failback_to_a_link_without_tcp),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

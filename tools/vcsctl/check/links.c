@@ -2,12 +2,15 @@
 /* vcsctl check: whether the cluster survives the failure of one link, or of one port of a bond. */
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include "lib/corosync_conf.h"
 #include "lib/file.h"
 #include "vcsctl/interface.h"
 #include "vcsctl/probe.h"
 #include "vcsctl/status/status.h"
 #include "check.h"
+
+#define DLM_PORT_PROBE_MS	200
 
 static unsigned int count_links(const struct conf_node *node)
 {
@@ -99,6 +102,25 @@ static bool link_replies_to_ping(const json_t *link, int size)
 	       icmp_address_replies(&addr, size);
 }
 
+/*
+ * Returns true if the DLM's port at the peer's address on @link neither accepts nor refuses a
+ * connection. The DLM itself uses the addresses of link 0, so this test detects only the firewall
+ * rules that apply to the whole link.
+ */
+static bool link_drops_dlm_port(const struct check *check, const json_t *link, int number)
+{
+	struct sockaddr_storage from = link_addr_to_socket(&check->self->links[number]);
+	struct reach_node node;
+	struct link_addr addr;
+
+	if (access("/sys/kernel/dlm", F_OK) ||
+	    !link_addr_parse(&addr, vcs_json_str(link, "address")))
+		return false;
+	node.addr = link_addr_to_socket(&addr);
+	return !reach_probe(&from, &node, 1, DLM_PORT_PROBE_MS) && node.reach == REACH_NONE &&
+	       !node.refused;
+}
+
 /* Returns the MTU of the local interface of link 0, or 0 if it is unknown. */
 static int link0_mtu(const struct check *check)
 {
@@ -146,6 +168,10 @@ static void check_links_from_node(struct check *check, const json_t *node)
 			check_report(check, CHECK_WARN, name,
 				     "link %d (%s) does not carry packets of %d bytes, the MTU of link 0, so the DLM may be unable to use it; set the same MTU on all links",
 				     number, vcs_json_str(link, "address"), mtu);
+		else if (number && link_drops_dlm_port(check, link, number))
+			check_report(check, CHECK_WARN, name,
+				     "link %d (%s) drops packets to TCP port %d, so the DLM may be unable to use it; open that port in the firewalls of the link",
+				     number, vcs_json_str(link, "address"), REACH_PORT);
 	}
 	if (nr_up == 1 && !nr_faulty)
 		check_report(check, CHECK_WARN, name,
