@@ -128,6 +128,12 @@ static bool link_is_retransmitting(const struct link *link, int nr_conns)
 	return false;
 }
 
+static bool link_has_working_conn(const struct link *link, int nr_conns)
+{
+	return link->is_needed && nr_conns > 0 && !link_is_stalled_or_unconnected(link, nr_conns) &&
+	       !link_is_retransmitting(link, nr_conns);
+}
+
 uint64_t links_find_stalled(struct link *links, size_t nr)
 {
 	int nr_conns = dump_conns(links, nr);
@@ -256,6 +262,9 @@ void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_
 		 */
 		link_update_state(link, link->delayed_by_loss || (severe && loss_delays_dlm) ?
 					link_describe_probe_error(link) : reason);
+		/* Do not evict a node only because a firewall drops new connections. */
+		if (link->reach == REACH_NONE && link_has_working_conn(link, nr_conns))
+			link->since_ms = link->last_ms;
 		if (reason || !link_is_stalled_or_unconnected(link, nr_conns))
 			link->missed = 0;
 		else if (link_note_missing_conn(link))
