@@ -4,11 +4,13 @@
 #include <errno.h>
 #include <linux/filter.h>
 #include <linux/if_ether.h>
+#include <net/if.h>
 #include <netinet/ip.h>
 #include <netinet/ip6.h>
 #include <netpacket/packet.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 #include "packet.h"
@@ -73,4 +75,18 @@ int packet_listen(int family, const void *address)
 	close(fd);
 	errno = error;
 	return -1;
+}
+
+const char *packet_describe_sender(int fd, char text[PACKET_SENDER_MAX])
+{
+	struct sockaddr_ll from = { 0 };
+	const unsigned char *mac = from.sll_addr;
+	char interface[IF_NAMESIZE], byte;
+	socklen_t len = sizeof(from);
+
+	recvfrom(fd, &byte, 1, MSG_DONTWAIT, (struct sockaddr *)&from, &len);
+	snprintf(text, PACKET_SENDER_MAX, "from MAC address %02x:%02x:%02x:%02x:%02x:%02x on %s",
+		 mac[0], mac[1], mac[2], mac[3], mac[4], mac[5],
+		 if_indextoname(from.sll_ifindex, interface) ?: "an unknown interface");
+	return text;
 }

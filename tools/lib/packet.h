@@ -12,4 +12,12 @@
  */
 int packet_listen(int family, const void *address);
 
+#define PACKET_SENDER_MAX	64
+
+/*
+ * Read a packet from a socket of packet_listen(), and describe the MAC address that sent it and the
+ * interface that received it. Returns @text.
+ */
+const char *packet_describe_sender(int fd, char text[PACKET_SENDER_MAX]);
+
 #endif

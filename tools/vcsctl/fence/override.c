@@ -384,7 +384,7 @@ static int fence_nodes(struct override *override)
 static int refuse_address_is_active(const struct override *override, const struct conf_node *node,
 				    const char *activity)
 {
-	char address[INET6_ADDRSTRLEN], evidence[128];
+	char address[INET6_ADDRSTRLEN], evidence[256];
 
 	snprintf(evidence, sizeof(evidence), "its address %s %s",
 		 conf_format_address(node->family, &node->addr, address, sizeof(address)),
@@ -393,15 +393,17 @@ static int refuse_address_is_active(const struct override *override, const struc
 				      "Power the node off. If another host now uses this address, remove the address from that host");
 }
 
-static int check_no_packets(const struct override *override)
+static int check_no_packets(const struct override *override, const struct conf_node *targets,
+			    size_t nr_targets)
 {
-	struct pollfd fds[VCS_NODELIST_MAX_NODES];
+	char sender[PACKET_SENDER_MAX], activity[PACKET_SENDER_MAX + 64];
+	struct pollfd fds[VCS_NODELIST_MAX_NODES * VCS_LINKS_MAX];
 	const struct conf_node *node;
 	int ret = VCSCTL_OK;
 	size_t nr, i;
 
-	for (nr = 0; nr < override->nr_nodes && !ret; nr++) {
-		node = &override->nodes[nr];
+	for (nr = 0; nr < nr_targets && !ret; nr++) {
+		node = &targets[nr];
 		fds[nr] = (struct pollfd){
 			.fd = node->family ? packet_listen(node->family, &node->addr) : -1,
 			.events = POLLIN,
@@ -414,21 +416,24 @@ static int check_no_packets(const struct override *override)
 		ret = vcsctl_fail(VCSCTL_ERROR,
 				  "cannot check for cluster packets from the nodes: %m");
 	for (i = 0; i < nr; i++) {
-		if (!ret && fds[i].revents)
-			ret = refuse_address_is_active(override, &override->nodes[i],
-						       "is sending cluster traffic to this host");
+		if (!ret && fds[i].revents) {
+			snprintf(activity, sizeof(activity), "is sending packets to this host (%s)",
+				 packet_describe_sender(fds[i].fd, sender));
+			ret = refuse_address_is_active(override, &targets[i], activity);
+		}
 		if (fds[i].fd >= 0)
 			close(fds[i].fd);
 	}
 	return ret;
 }
 
-static int check_no_ping_reply(const struct override *override)
+/* Refuse if any address of the nodes, on any link, replies to a ping or sends packets. */
+static int check_no_network_activity(const struct override *override)
 {
 	struct conf_node *targets = calloc(override->nr_nodes * VCS_LINKS_MAX, sizeof(*targets));
 	const struct conf_node *node;
-	int found, ret = VCSCTL_OK;
 	size_t nr = 0;
+	int found, ret;
 
 	if (!targets)
 		return vcsctl_fail(VCSCTL_ERROR, "out of memory");
@@ -447,6 +452,8 @@ static int check_no_ping_reply(const struct override *override)
 		ret = vcsctl_fail(VCSCTL_ERROR, "cannot ping the nodes: %s", strerror(-found));
 	else if (found)
 		ret = refuse_address_is_active(override, &targets[found - 1], "replies to ping");
+	else
+		ret = check_no_packets(override, targets, nr);
 	free(targets);
 	return ret;
 }
@@ -693,8 +700,7 @@ static int check_inactive_and_fence(struct override *override)
 {
 	record_declared_off(override);
 	fputs("checking the network and the shared disks for activity ...\n", stderr);
-	if (check_no_ping_reply(override) || check_no_packets(override) ||
-	    check_filesystems_and_fence(override))
+	if (check_no_network_activity(override) || check_filesystems_and_fence(override))
 		return VCSCTL_ERROR;
 	return VCSCTL_OK;
 }
