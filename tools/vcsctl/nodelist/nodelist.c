@@ -207,6 +207,7 @@ bool nodelist_missed_fence_conf_update(const struct nodelist *nodelist)
 
 /* The kernel sends no event when a member has stored the nodelist, so poll for it. */
 #define CHANGE_POLL_MS		100
+#define CHANGE_BACKOFF_MS	500
 #define CHANGE_PROGRESS_MS	3000
 #define CHANGE_QUORUM_WAIT_MS	2000	/* time for a new view to become quorate */
 
@@ -464,6 +465,7 @@ static int change_submit(struct change *change, struct nodelist *next)
 	switch (-nodelist_set(change->ctl, change->conf.cluster, next, change->force)) {
 	case 0:
 		change->was_forced |= change->force;
+		change->expected_version = cur->config_version + 2;
 		return CHANGE_RETRY;
 	case ESTALE:
 		return CHANGE_RETRY;
@@ -524,6 +526,15 @@ static int change_try_apply(struct change *change, change_edit_fn edit, void *ar
 	 */
 	if (!ret && nodelist_equal(&next, cur) && cur->config_version % 2 == 0) {
 		ret = change_check_members_stored(change);
+	} else if (!ret && change->expected_version &&
+		   cur->config_version > change->expected_version) {
+		/*
+		 * A concurrent command may have undone this change. Give it time to see its own
+		 * result and exit, or the two commands would keep undoing each other.
+		 */
+		change->expected_version = 0;
+		poll(NULL, 0, CHANGE_BACKOFF_MS);
+		ret = CHANGE_RETRY;
 	} else if (!ret) {
 		/* Once every node has stored the old user data, prune it and redo the edit. */
 		if (nodelist_is_stored_by_all(cur)) {
