@@ -77,13 +77,17 @@ static bool nodes_add_from_nodelist(struct vcsctl *ctl, const char *cluster, jso
 	const struct nodelist_entry *entry;
 	struct nodelist nodelist;
 	bool found = !nodelist_get(ctl, cluster, &nodelist) && nodelist.nr;
+	json_t *node;
 
 	nodelist_for_each(entry, &nodelist) {
 		if (entry->state == VCS_NODELIST_TOMBSTONE)
 			continue;
 		nodes_add_configured(nodes, entry->nodeid, entry->votes, entry->family,
 				     &entry->addr);
-		node_set_links(nodes_find(nodes, entry->nodeid), &entry->links);
+		node = nodes_find(nodes, entry->nodeid);
+		node_set_links(node, &entry->links);
+		if (entry->outdated)
+			json_object_set_new(node, "outdated", json_true());
 	}
 	nodelist_free(&nodelist);
 	return found;

@@ -176,6 +176,21 @@ static void print_quorum(const struct summary *s)
 		print_field(s, "quorum", "not reached: %s", cluster_reason(c));
 }
 
+static void print_forced_quorum(const struct summary *s)
+{
+	json_t *ids = json_array(), *node;
+	char names[FIELD_MAX] = "";
+	size_t i;
+
+	json_array_foreach(s->nodes, i, node)
+		if (vcs_json_true(node, "outdated") && !vcs_json_true(node, "in_view"))
+			json_array_append(ids, json_object_get(node, "nodeid"));
+	append_node_names(s, names, ids);
+	json_decref(ids);
+	if (*names && cluster_in_state(s->cluster, "member"))
+		print_field(s, "", "quorum was forced without %s", names);
+}
+
 static bool node_in_state(const json_t *node, const char *state)
 {
 	return !strcmp(vcs_json_str(node, "node_state"), state);
@@ -273,24 +288,51 @@ static bool print_link_fault(const struct summary *s, const char *label, const j
 	return *names;
 }
 
-static void print_links(const struct summary *s)
+static unsigned int count_working_links(const json_t *node)
 {
-	json_t *links = links_collect(s->nodes), *link;
-	const char *label = "links";
-	unsigned int working = 0;
+	unsigned int nr = 0;
+	const json_t *link;
 	size_t i;
 
-	json_array_foreach(links, i, link)
-		if (link_is_in_state(link, "up"))
-			working |= 1U << vcs_json_int(link, "link_number");
+	json_array_foreach(json_object_get(node, "links"), i, link)
+		nr += link_is_in_state(link, "up");
+	return nr;
+}
+
+/* Print the number of working links, and name the nodes to which there are fewer. */
+static void print_link_count(const struct summary *s)
+{
+	json_t *ids = json_array(), *node;
+	char names[FIELD_MAX] = "";
+	unsigned int most = 0;
+	size_t i;
+
+	json_array_foreach(s->nodes, i, node)
+		if (count_working_links(node) > most)
+			most = count_working_links(node);
+	json_array_foreach(s->nodes, i, node)
+		if (!vcs_json_true(node, "local") && count_working_links(node) &&
+		    count_working_links(node) < most)
+			json_array_append(ids, json_object_get(node, "nodeid"));
+	append_node_names(s, names, ids);
+	json_decref(ids);
+	if (most > 1)
+		print_field(s, "links", "%u up%s%s", most, *names ? ", but fewer to " : "", names);
+}
+
+static void print_links(const struct summary *s)
+{
+	json_t *links = links_collect(s->nodes);
+	const char *label = "links";
+
 	for (int64_t number = 0; number < VCS_LINKS_MAX; number++) {
 		if (print_link_fault(s, label, links, number, "down"))
 			label = "";
 		if (print_link_fault(s, label, links, number, "unstable"))
 			label = "";
 	}
-	if (*label && working > 1)
-		print_field(s, label, "%d up", __builtin_popcount(working));
+	if (*label)
+		print_link_count(s);
 	if (s->unprivileged)
 		print_field(s, label, "not checked; run this command as root");
 	json_decref(links);
@@ -721,6 +763,10 @@ static void advise_on_absent_node(const struct summary *s, char *text)
 			text_append(text,
 				    "reboot %s, then check \"vcsctl log\" to see whether the cluster lets it rejoin",
 				    object_node_label(s, node));
+		else if (vcs_json_true(node, "outdated"))
+			text_append(text,
+				    "boot %s only when it can reach this node; otherwise it may fence the members",
+				    object_node_label(s, node));
 		else
 			text_append(text,
 				    "boot %s; if it is already up, run \"vcsctl status\" there",
@@ -764,6 +810,7 @@ void summary_print(const struct summary *s)
 	if (s->verbose)
 		print_verbose_fields(s);
 	print_quorum(s);
+	print_forced_quorum(s);
 	print_nodes(s);
 	print_links(s);
 	print_fencing(s);
