@@ -92,6 +92,9 @@ def test_forced_quorum_lets_the_other_half_continue(lab):
     assert 'vcsctl node set lab node2 votes=1' in lab.hosts[3].run(f'exec vcsctl {FORCE}', 120)
     filesystem.write_on_all([3, 4])
     assert 'has been missing since quorum was forced' in cluster[3].vcsctl('check', 120)[1]
+    status = cluster[3].vcsctl('status')[1]
+    assert 'quorum was forced without node1, node2' in status
+    assert 'boot node1 only when it can reach this node' in status
     for nodeid in 4, 1:
         lab.hosts[3].run(f"printf '[node {nodeid}]\\nretry_delay = 2\\n' "
                          f'>>{configuration.FENCE_CONF}')

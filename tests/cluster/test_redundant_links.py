@@ -185,6 +185,7 @@ def test_reload_right_after_a_link_is_removed_leaves_no_route(lab):
 
 
 @pytest.mark.slow
+@pytest.mark.lab(software=nft.SOFTWARE)
 def test_links_are_reported_added_and_removed_online(lab):
     first = lab.hosts[1]
     for host in lab.hosts.values():
@@ -214,10 +215,15 @@ def test_links_are_reported_added_and_removed_online(lab):
     first.run('exec ip link set eth1 mtu 1300')
     assert 'link 1 (10.88.0.2) does not carry packets of 1500' in cluster[1].vcsctl('check')[1]
     first.run('exec ip link set eth1 mtu 1500')
+    nft.add_firewall(lab.hosts[2], 'input', 'iifname eth1 tcp dport 21064 drop')
+    assert 'link 1 (10.88.0.2) drops packets to TCP port 21064' in cluster[1].vcsctl('check')[1]
+    nft.remove_firewall(lab.hosts[2])
     cluster[1].vcsctl_must_fail('link add node1=10.89.0.1/24', 'expected NODE=ADDRESS')
 
     start_time = lab.now()
     cluster[1].vcsctl_must_fail('link add node1=10.88.0.2', 'already used by node2')
+    first.run('exec vcsctl link add node1=fd00::1 node2=fd00::2')
+    configuration.wait_output(first, 'status', '3 up, but fewer to node3')
     assert 'Added link 2' in first.run('exec vcsctl link add node1=fd00::1 node2=fd00::2 '
                                        'node3=fd00::3')
     assert 'links 1 and 2 both use eth1' in cluster[1].vcsctl('check')[1]
@@ -274,6 +280,66 @@ def test_dlm_returns_from_a_link_whose_firewall_drops_it(lab):
     lab.wait_for("link 1 does not carry the DLM's traffic to node 2", 1, 'dlmd', since)
     filesystem.write_on_all()
     assert longest_stall(filesystem, start_time) < 3
+
+
+@pytest.mark.slow
+@pytest.mark.lab(software=nft.SOFTWARE)
+@pytest.mark.parametrize('rules', [
+    ['iifname br0 tcp dport 21064 drop'],
+    ['iifname br0 tcp dport 21064 drop', 'iifname br0 tcp sport 21064 drop'],
+], ids=['inbound', 'both-ports'])
+def test_dlm_leaves_link_0_if_only_its_port_is_blocked(lab, rules):
+    filesystem = start_cluster_and_writers(lab)
+    since, start_time = lab.cursor(), lab.now()
+    nft.add_firewall(lab.hosts[2], 'input', *rules)
+    lab.wait_for("link 0 does not carry the DLM's traffic to node 2", 1, 'dlmd', since)
+    filesystem.write_on_all()
+    # Wait longer than the eviction timeout, and than the delay before a failback.
+    lab.sleep(65)
+    assert longest_stall(filesystem, start_time) < 5
+    assert len(lab.events.find('traffic to node 2 has moved', 1, 'dlmd', since)) == 1
+
+
+@pytest.mark.slow
+@pytest.mark.lab(links=1, software=nft.SOFTWARE)
+def test_node_that_drops_only_new_connections_is_not_evicted(lab):
+    cluster = Cluster(lab)
+    cluster.form()
+    filesystem = mount_and_write(cluster)
+    since = lab.cursor()
+    # Retransmissions make vcs-dlmd test the port.
+    nft.add_firewall(lab.hosts[2], 'input', 'tcp dport 21064 drop')
+    lab.wait_for('waiting for TCP port 21064 of node 2', since=since)
+    nft.remove_firewall(lab.hosts[2])
+    nft.add_firewall(lab.hosts[2], 'input', 'tcp dport 21064 tcp flags syn drop')
+    lab.sleep(45)
+    filesystem.write_on_all()
+
+
+@pytest.mark.slow
+@pytest.mark.lab(dlm=False, software=nft.SOFTWARE)
+def test_confirm_is_refused_while_the_node_sends_on_link_1(lab):
+    cluster = configuration.start_cluster(lab)
+    lab.power.set_mode('failing')
+    nft.add_firewall(lab.hosts[3], 'output', 'ip daddr != 10.88.0.255 drop')
+    lab.hosts[3].start('exec ping -q -i 0.5 10.88.0.255')
+    cluster.wait_members([1, 2])
+    cluster[1].vcsctl_must_fail('node remove lab node3 --powered-off --yes',
+                                '10.88.0.3 is sending packets to this host (from MAC address')
+
+
+@pytest.mark.slow
+@pytest.mark.lab(dlm=False)
+def test_opposite_concurrent_commands_both_finish(lab):
+    cluster = configuration.start_cluster(lab)
+    commands = []
+    for nodeid, timeout in (1, 2000), (2, 3000):
+        commands.append(lab.hosts[nodeid].spawn(
+            f'exec vcsctl cluster set failure_timeout={timeout}', 'set'))
+        lab.sleep(0.05)
+    for command in commands:
+        command.result()
+    assert len({node.query('status')['failure_timeout_ms'] for node in cluster}) == 1
 
 
 @pytest.mark.release
