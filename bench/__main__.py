@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Run benchmarks, write their results to build/bench/PART.json, and print them.
 
-No benchmark fails because it is slow. Run them on an otherwise idle machine.
+A slow result is never treated as a failure. Run the benchmarks on an otherwise idle machine.
 """
 
 import argparse
@@ -30,7 +30,7 @@ def parse_arguments():
                         help='journal size; default: as in the tutorial')
     parser.add_argument('--append', action='store_true',
                         help='add rounds or sizes to the previous results')
-    parser.add_argument('--report-only', action='store_true', help='use the previous results')
+    parser.add_argument('--report-only', action='store_true', help='print the previous results')
     parser.add_argument('--document', action='store_true',
                         help='update Documentation/reference/performance.rst and its charts')
     options = parser.parse_args()

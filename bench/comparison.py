@@ -41,7 +41,7 @@ class Vcs(CmanNode):
         return {'default': 1000, 'virtual': 3000}[detection]
 
     def start_monitor(self):
-        """Start no event monitor, for fairness: the corosync stack runs none either."""
+        """Do not start an event monitor, because the corosync stack does not run one either."""
 
     def views(self, since):
         return [(event.time, list(map(int, event.match[1].split(','))))
@@ -104,10 +104,10 @@ def copy_disk(source, target):
 
 
 def make_filesystems(cluster, count, journal, image=None):
-    """Create the filesystems and save them in image, or restore them if image already exists.
+    """Create the filesystems and save them in the file image, or restore them if it exists.
 
-    mkfs.gfs2 puts each journal head at a random position, and the time that GFS2
-    needs to find it would hide smaller differences between the stacks.
+    All stacks use the same image because mkfs.gfs2 puts each journal head at a random position.
+    The varying time to find the head would hide smaller differences between the stacks.
     """
     cluster.parallel(lambda node: node.start_lock_daemon())
     cluster.parallel(lambda node: gfs2.check_loaded_dlm(node.host))
@@ -122,7 +122,7 @@ def make_filesystems(cluster, count, journal, image=None):
     return mounts
 
 
-def mount_in_turn(mounts):
+def mount_in_node_order(mounts):
     """Mount each filesystem in node order, so that a node gets the same journal in every run."""
     for step in range(1, len(mounts.numbers) + len(mounts.cluster.nodeids)):
         jobs = [node.host.start(f'mkdir -p /mnt/{number} && exec mount -t gfs2 -o noatime '
@@ -145,7 +145,7 @@ def measure_failure(cluster, count, journal, image):
         result['leave'] = measure_view_change(cluster, cluster[VICTIM].leave, SURVIVORS)
         result['join'] = measure_view_change(cluster, cluster[VICTIM].join, cluster.nodeids)
     mounts = make_filesystems(cluster, count, journal, image)
-    mount_in_turn(mounts)
+    mount_in_node_order(mounts)
 
     def start_writers(nodeid):
         for number in mounts.numbers:
@@ -181,12 +181,12 @@ def measure_failure(cluster, count, journal, image):
                      'write on all': max(map(max, writes)) - failure}
 
 
-def measure_use(cluster):
+def measure_normal_use(cluster):
     lab = cluster.lab
     form_cluster(cluster)
     mounts = make_filesystems(cluster, 1, 8)
     start = lab.now()
-    mount_in_turn(mounts)
+    mount_in_node_order(mounts)
     result = {'mount': lab.now() - start}
     outputs = lab.run_on_all(f'timeout {WRITE_SECONDS} lines /mnt/1/$NODEID x 0 >/run/synced; '
                              'wc -l </run/synced')
@@ -199,7 +199,7 @@ def measure_use(cluster):
 
 def measure_locks(cluster):
     form_cluster(cluster)
-    mount_in_turn(make_filesystems(cluster, 1, 8))
+    mount_in_node_order(make_filesystems(cluster, 1, 8))
     return {'locks only': ping_pong.measure_lock_rate(cluster, False),
             'locks and data': ping_pong.measure_lock_rate(cluster, True)}
 
@@ -446,7 +446,8 @@ PARTS = dict((
               make_measure(measure_failure, EQUAL_TIMEOUTS[:1], rounds=1, count=50),
               failure_tables),
     make_part('use', 'Normal use of one GFS2 filesystem, without a failure',
-              make_measure(measure_use, EQUAL_TIMEOUTS, rounds=3), make_median_table(USE_ROWS)),
+              make_measure(measure_normal_use, EQUAL_TIMEOUTS, rounds=3),
+              make_median_table(USE_ROWS)),
     make_part('locks', "POSIX locks on GFS2, with Samba's ping_pong on three nodes",
               make_measure(measure_locks, EQUAL_TIMEOUTS, rounds=3), locks_table),
     make_part('starved', f'Runs in which {LOAD_SECONDS} seconds of load got a healthy node evicted',
@@ -455,7 +456,7 @@ PARTS = dict((
     make_part('idle', 'Network traffic and CPU use of an idle node in a cluster of three',
               make_measure(measure_idle, MEMBERSHIP_ONLY, rounds=3), make_median_table(IDLE_ROWS)),
 ))
-# These run only when named, because they build an image of an installed Debian.
+# These benchmarks run only on request, because they build an image of an installed Debian.
 INSTALLED_PARTS = dict((
     make_part('realtime', f'An installed node with GFS2 under {LOAD_SECONDS} seconds of load',
               measure_realtime, realtime_table),

@@ -43,7 +43,7 @@ static const struct kernel_param_ops join_ops = {
 	.free = join_param_free,
 };
 
-/* The value is a list, so it has no sysfs file. /sys/cluster shows the joined clusters. */
+/* The parameter has no sysfs file; /sys/cluster shows the joined clusters. */
 module_param_cb(join, &join_ops, NULL, 0);
 __MODULE_PARM_TYPE(join, "charp");
 MODULE_PARM_DESC(join,

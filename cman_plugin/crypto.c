@@ -81,7 +81,7 @@ static void keyed_hash(const u8 *key, const void *data, size_t len, u8 *hash,
 	blake2s_final(&ctx, hash);
 }
 
-u64 cman_notice_mac(const struct cman_key *key, u64 cluster, u32 nodeid, u64 config_version)
+u64 cman_removal_notice_mac(const struct cman_key *key, u64 cluster, u32 nodeid, u64 config_version)
 {
 	const __le64 fields[] = {
 		cpu_to_le64(CMAN_REMOVAL_NOTICE_MAGIC), cpu_to_le64(cluster), cpu_to_le64(nodeid),
@@ -214,7 +214,7 @@ bool cman_keys_verify_notice(struct cman_keys *keys, u64 cluster, u32 nodeid,
 
 	while (nr--)
 		valid |= notice->proof ==
-			cman_notice_mac(&key[nr], cluster, nodeid, notice->version);
+			cman_removal_notice_mac(&key[nr], cluster, nodeid, notice->version);
 	memzero_explicit(key, sizeof(key));
 	return valid;
 }

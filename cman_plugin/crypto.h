@@ -46,7 +46,8 @@ enum cman_drop cman_unseal(const struct cman_key *key,
 			   size_t packet_len, size_t *len);
 
 /* Compute the MAC for the removal notice of @nodeid. @cluster is from cman_cluster_identity(). */
-u64 cman_notice_mac(const struct cman_key *key, u64 cluster, u32 nodeid, u64 config_version);
+u64 cman_removal_notice_mac(const struct cman_key *key, u64 cluster, u32 nodeid,
+			    u64 config_version);
 
 /*
  * The keys currently in use. Key rotation takes two nodelist changes:

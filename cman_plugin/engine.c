@@ -8,9 +8,9 @@
  * (upcall.c), and packets are appended to the transmit queue (send.c). The packets are sent after
  * unlocking. The lock order is send_lock, engine->lock, then the locks of the skb queues.
  *
- * Progress does not depend on memory allocation. A packet for which no buffer is available counts
- * as lost. The action queue is preallocated; when it could not hold the actions of another event,
- * the event is flagged as busy and the state machine defers work.
+ * Progress does not depend on memory allocation. A packet for which no buffer is available is
+ * dropped. The action queue is preallocated. If it lacks space for the actions of another event,
+ * that event is flagged as busy and the state machine defers work.
  */
 #include <linux/random.h>
 
@@ -39,8 +39,8 @@ static size_t action_get_payload(const struct cman_action *action, const void **
 	}
 }
 
-/* Stop the engine after an action queue overflow, so that the core never misses an action. */
-static void engine_set_broken_locked(struct cman_engine *engine)
+/* Stop the engine after an action queue overflow, rather than continue with an action lost. */
+static void engine_stop_on_overflow_locked(struct cman_engine *engine)
 {
 	engine->running = false;
 	engine->broken = true;
@@ -53,7 +53,7 @@ static void queue_action_locked(struct cman_engine *engine,
 	size_t len = action_get_payload(action, &data);
 
 	if (kfifo_avail(&engine->queue) < sizeof(*action) + len) {
-		engine_set_broken_locked(engine);
+		engine_stop_on_overflow_locked(engine);
 		return;
 	}
 	kfifo_in(&engine->queue, (const u8 *)action, sizeof(*action));
@@ -81,7 +81,7 @@ static void engine_step_locked(struct cman_engine *engine, struct cman_event *ev
 	event->random = get_random_u64();
 	cman_sm_step(engine->sm, event, actions);
 	if (actions->overflow)
-		engine_set_broken_locked(engine);
+		engine_stop_on_overflow_locked(engine);
 	cman_engine_apply_nodelist_locked(engine);
 
 	for (action = actions->list; action < actions->list + actions->nr;
@@ -209,7 +209,7 @@ int cman_engine_mark_nodelist_stored(struct cman_engine *engine, u64 config_vers
 	return was_requested && engine_handle_event(engine, &event, NULL) ? 0 : -ESTALE;
 }
 
-/* Announce a clean leave, and return true if the other nodes acknowledge it within @timeout_ms. */
+/* Start a clean leave, and return true if the other nodes acknowledge it within @timeout_ms. */
 bool cman_engine_leave(struct cman_engine *engine, unsigned int timeout_ms)
 {
 	struct cman_event event = { .type = CMAN_EV_LEAVE };
@@ -235,7 +235,7 @@ void cman_engine_tick(struct cman_ticker *ticker, u32 late_ms)
 		.type = CMAN_EV_TICK,
 		.tick = {
 			.late_ms = late_ms,
-			.progress_age_ms = cman_progress_poll_age_ms(),
+			.progress_age_ms = cman_sched_check_poll_age_ms(),
 		},
 	};
 
@@ -298,9 +298,9 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 	if (type == CMAN_CTL_PROBE || type == CMAN_CTL_PROBE_REPLY)
 		return cman_remote_recv_probe_locked(engine, packet);
 	switch (cman_replay_check(&remote->replay, &packet->outer, type, cman_now_ms(),
-				  cman_max_delay_ms(engine))) {
+				  cman_max_packet_delay_ms(engine))) {
 	case CMAN_REPLAY_ACCEPT:
-		cman_links_note_rx_locked(remote, packet->from);
+		cman_links_mark_rx_locked(remote, packet->from);
 		break;
 	case CMAN_REPLAY_PROBE:
 		cman_remote_probe_locked(engine, packet);
@@ -308,17 +308,17 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 	default:
 		if (cman_remote_nr_links(remote) == 1 ||
 		    !cman_replay_is_recent(&remote->replay, &packet->outer, cman_now_ms(),
-					   cman_max_delay_ms(engine)))
+					   cman_max_packet_delay_ms(engine)))
 			return CMAN_DROP_REPLAY;
-		/* Ignore an unknown source, or a replay could make link 0 look healthy. */
+		/* Credit only known addresses, or a replay could make link 0 look healthy. */
 		if (cman_remote_source_is_known_locked(engine, packet))
-			cman_links_note_rx_locked(remote, packet->from);
-		cman_remote_note_duplicate_locked(engine, packet);
+			cman_links_mark_rx_locked(remote, packet->from);
+		cman_remote_check_dup_source_locked(engine, packet);
 		return CMAN_DROP_DUPLICATE;
 	}
 	if (packet->outer.nodeid == engine->config.nodeid && !outside)
 		return CMAN_DROP_SENDER;
-	cman_remote_note_rx_locked(engine, packet);
+	cman_remote_check_source_locked(engine, packet);
 	event.packet.data = reassemble_message_locked(engine, packet, &event.packet.len);
 	if (!event.packet.data)
 		return CMAN_DROP_NONE;
@@ -363,7 +363,7 @@ static enum cman_drop receive_from_peer(struct cman_engine *engine,
 	is_duplicate = (drop == CMAN_DROP_SENDER &&
 			packet->outer.nodeid == engine->config.nodeid) ||
 		       cman_replay_is_duplicate_nodeid(&remote->replay, cman_now_ms(),
-						       2 * cman_max_delay_ms(engine));
+						       2 * cman_max_packet_delay_ms(engine));
 	spin_unlock(&engine->lock);
 	cman_tx_flush(engine);
 	if (is_duplicate)
@@ -375,7 +375,7 @@ static enum cman_drop receive_from_peer(struct cman_engine *engine,
  * Handle a notice that this node was removed (safety.rst, T3), and reply with a heartbeat. If the
  * sender of the notice can still decrypt the heartbeat, it responds with the current nodelist,
  * which this node then stores. The replies are not rate limited, because replayed notices could
- * exhaust the limit.
+ * exhaust the limit and suppress the reply to a genuine notice.
  */
 static enum cman_drop receive_removal_notice(struct cman_engine *engine,
 					     const struct cman_packet *packet,

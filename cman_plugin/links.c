@@ -36,9 +36,9 @@ void cman_links_apply_nodelist_locked(struct cman_engine *engine, u32 index)
 
 /*
  * Record that an authenticated packet arrived from @from. A source address that is not in the
- * nodelist counts as link 0, the only link whose address can change.
+ * nodelist is attributed to link 0, the only link whose address can change.
  */
-void cman_links_note_rx_locked(struct cman_remote *remote, const union cman_addr *from)
+void cman_links_mark_rx_locked(struct cman_remote *remote, const union cman_addr *from)
 {
 	u32 i = cman_remote_find_link(remote, from);
 

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/*
- * The addresses and health of the redundant links to each node. All functions require engine->lock.
- */
+/* Addresses and health of the redundant links to each node. All functions require engine->lock. */
 #ifndef _CMAN_LINKS_H
 #define _CMAN_LINKS_H
 
@@ -19,8 +17,8 @@ static inline u32 cman_remote_find_link(const struct cman_remote *remote,
 }
 
 /*
- * Return true if @addr is the nodelist address of one of the links 1 to 3, or was until that link
- * was removed. Such an address must never be taken for a new address of link 0.
+ * Return true if @addr is the current or previous nodelist address of link 1, 2 or 3. Such an
+ * address must never be mistaken for a new address of link 0.
  */
 static inline bool cman_is_extra_link(const struct cman_remote *remote, const union cman_addr *addr)
 {
@@ -44,7 +42,7 @@ static inline u32 cman_remote_nr_links(const struct cman_remote *remote)
 }
 
 void cman_links_apply_nodelist_locked(struct cman_engine *engine, u32 index);
-void cman_links_note_rx_locked(struct cman_remote *remote, const union cman_addr *from);
+void cman_links_mark_rx_locked(struct cman_remote *remote, const union cman_addr *from);
 void cman_links_tick_locked(struct cman_engine *engine,
 			    void (*log)(struct cman_engine *engine,
 					const struct cman_action *entry));

@@ -200,7 +200,7 @@ static int cman_engine_start(struct cman_engine *engine, const struct cman_join_
 {
 	int err;
 
-	cman_progress_touch();
+	cman_sched_check_touch();
 	err = cman_transport_open(&engine->transport,
 				  vcs_cluster_net(engine->cluster), opts);
 	if (err)
@@ -354,7 +354,7 @@ static int join_load_key(struct vcs_cluster *cluster, struct cman_key *key)
 		return join_fail(cluster, err, "cannot read /lib/firmware/vcs/%s.key",
 				 name);
 	return join_fail(cluster, -ENOKEY,
-			 "no key: use vcsctl cluster join -K FILE, install /lib/firmware/vcs/%s.key, or set auth=none",
+			 "no key: /lib/firmware/vcs/%s.key is missing; pass a key with vcsctl cluster join -K FILE",
 			 name);
 }
 
@@ -565,7 +565,7 @@ static void __exit cman_exit(void)
 {
 	cman_autojoin_stop();
 	vcs_unregister_provider(&cman_provider);
-	cman_progress_stop();
+	cman_sched_check_stop();
 	cman_transport_exit();
 	destroy_workqueue(cman_wq);
 }

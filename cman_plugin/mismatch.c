@@ -3,9 +3,9 @@
  * Logging of configuration mismatches between nodes, each with its remedy.
  *
  * A misconfigured node usually detects the mismatch itself, from the heartbeats that it receives. A
- * node that is not in the nodelist receives no heartbeats, so it is sent an explicit report. To
- * prevent amplification, reports are sent at most once per second, are no larger than the packet
- * that triggered them, and are never sent in response to another report.
+ * node that is not in the nodelist receives no heartbeats, so it is sent a MISMATCH message. To
+ * prevent traffic amplification, these messages are sent at most once per second, are no larger
+ * than the packet that triggered them, and are never sent in response to another MISMATCH.
  *
  * Locking: mismatches.lock protects the list, and is dropped before engine->lock is taken.
  */
@@ -13,7 +13,7 @@
 #include "links.h"
 #include "send.h"
 
-/* How long a mismatch counts as active after the last packet in which it was detected. */
+/* How long a mismatch is shown in the status after the last packet that revealed it. */
 #define MISMATCH_ACTIVE_MS	5000
 
 /*
@@ -30,7 +30,7 @@ static const struct {
 		.unauthenticated = true,
 	},
 	[CMAN_MISMATCH_NAME] = {
-		"use a different cluster name; correct it, or give each cluster its own port=",
+		"use a different cluster name; fix the name, or give each cluster its own port=",
 		.unauthenticated = true,
 	},
 	[CMAN_MISMATCH_KEY] = {
@@ -46,7 +46,7 @@ static const struct {
 		"reports that another running host has this node's ID; assign unique node IDs",
 	},
 	[CMAN_MISMATCH_SELF] = {
-		"is this host, but the nodelist assigns that address to another node; correct it",
+		"is this host, but the address is configured for another node; fix the nodelist",
 	},
 	[CMAN_MISMATCH_REMOVED] = {
 		"come from a removed node; stop that node and delete its files in /etc/vcs",
@@ -69,38 +69,38 @@ static u32 nodeid_by_addr(const struct cman_engine *engine, const union cman_add
 	return 0;
 }
 
-static bool entry_matches(const struct cman_mismatch_entry *a, const struct cman_mismatch_entry *b)
+static bool mismatch_equal(const struct cman_mismatch_entry *a, const struct cman_mismatch_entry *b)
 {
 	return a->type == b->type && a->remote == b->remote &&
 	       a->nodeid == b->nodeid && !memcmp(&a->addr, &b->addr, sizeof(a->addr));
 }
 
-static bool entry_is_expired(const struct cman_mismatch_entry *entry, u64 now_ms)
+static bool mismatch_is_expired(const struct cman_mismatch_entry *entry, u64 now_ms)
 {
 	return !entry->type ||
 	       now_ms - entry->seen_ms >= CMAN_MISMATCH_EXPIRE_MS;
 }
 
 /* Return the entry that matches @key, else a free entry with an index below @limit, else NULL. */
-static struct cman_mismatch_entry *entry_find_or_alloc(struct cman_mismatch_log *log,
-						       const struct cman_mismatch_entry *key,
-						       u32 limit)
+static struct cman_mismatch_entry *mismatch_find_or_alloc(struct cman_mismatch_log *log,
+							  const struct cman_mismatch_entry *key,
+							  u32 limit)
 {
 	struct cman_mismatch_entry *entry, *free = NULL;
 	u32 i;
 
 	for (i = 0; i < CMAN_MISMATCHES_MAX; i++) {
 		entry = &log->list[i];
-		if (entry_matches(entry, key))
+		if (mismatch_equal(entry, key))
 			return entry;
-		if (!free && i < limit && entry_is_expired(entry, key->seen_ms))
+		if (!free && i < limit && mismatch_is_expired(entry, key->seen_ms))
 			free = entry;
 	}
 	return free;
 }
 
-static void entry_format(const struct cman_mismatch_entry *entry, u32 nodeid, char *text,
-			 size_t len)
+static void mismatch_format(const struct cman_mismatch_entry *entry, u32 nodeid, char *text,
+			    size_t len)
 {
 	if (mismatch_texts[entry->type].unauthenticated)
 		scnprintf(text, len, "packets from %pISc %s", &entry->addr,
@@ -131,9 +131,9 @@ static bool mismatch_record(struct cman_engine *engine, enum cman_mismatch type,
 
 	seen.addr.in.sin_port = 0;
 	spin_lock(&engine->mismatches.lock);
-	entry = entry_find_or_alloc(&engine->mismatches, &seen, limit);
+	entry = mismatch_find_or_alloc(&engine->mismatches, &seen, limit);
 	if (entry) {
-		is_new = !entry_matches(entry, &seen) || entry_is_expired(entry, seen.seen_ms);
+		is_new = !mismatch_equal(entry, &seen) || mismatch_is_expired(entry, seen.seen_ms);
 		notify = is_new ||
 			 seen.seen_ms - entry->notified_ms >= MSEC_PER_SEC;
 		seen.notified_ms = notify ? seen.seen_ms : entry->notified_ms;
@@ -143,15 +143,15 @@ static bool mismatch_record(struct cman_engine *engine, enum cman_mismatch type,
 	if (!nodeid)
 		nodeid = packet->outer.nodeid;
 	if (is_new) {
-		entry_format(&seen, nodeid, text, sizeof(text));
+		mismatch_format(&seen, nodeid, text, sizeof(text));
 		vcs_log(engine->cluster, VCS_LOG_REFUSED, nodeid, 0, "%s", text);
 	}
 	return notify;
 }
 
-/* Return true if @a ranks above @b: authenticated entries first, then more recent entries. */
-static bool entry_is_more_relevant(const struct cman_mismatch_entry *a,
-				   const struct cman_mismatch_entry *b)
+/* True if @a should be shown rather than @b. Prefer authenticated, then more recent mismatches. */
+static bool mismatch_is_more_relevant(const struct cman_mismatch_entry *a,
+				      const struct cman_mismatch_entry *b)
 {
 	if (mismatch_texts[a->type].unauthenticated != mismatch_texts[b->type].unauthenticated)
 		return !mismatch_texts[a->type].unauthenticated;
@@ -170,7 +170,7 @@ static bool mismatch_find_active(struct cman_engine *engine, u32 nodeid,
 	for (; entry < engine->mismatches.list + CMAN_MISMATCHES_MAX; entry++)
 		if (entry->type && now_ms - entry->seen_ms < MISMATCH_ACTIVE_MS &&
 		    (nodeid ? entry->nodeid == nodeid : !!entry->nodeid) &&
-		    (!best->type || entry_is_more_relevant(entry, best)))
+		    (!best->type || mismatch_is_more_relevant(entry, best)))
 			*best = *entry;
 	spin_unlock_bh(&engine->mismatches.lock);
 	return best->type;
@@ -182,7 +182,7 @@ bool cman_mismatch_format_active(struct cman_engine *engine, u32 nodeid, char *t
 
 	if (!mismatch_find_active(engine, nodeid, &best))
 		return false;
-	entry_format(&best, best.nodeid, text, len);
+	mismatch_format(&best, best.nodeid, text, len);
 	return true;
 }
 

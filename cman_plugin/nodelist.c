@@ -74,7 +74,8 @@ void cman_engine_apply_nodelist_locked(struct cman_engine *engine)
 			nr_paths += cman_remote_nr_links(remote);
 	}
 	WRITE_ONCE(engine->transport.nr_paths, nr_paths);
-	cman_keys_update(&engine->keys, nodes, cman_now_ms() + 2 * cman_max_delay_ms(engine));
+	cman_keys_update(&engine->keys, nodes,
+			 cman_now_ms() + 2 * cman_max_packet_delay_ms(engine));
 }
 
 void cman_engine_request_nodelist_store_locked(struct cman_engine *engine)
@@ -109,8 +110,8 @@ bool cman_nodelist_blob_decode(struct cman_nodelist *nodes, const u8 *blob, size
 	       r.len == sizeof(u64) && cman_get_u64(&r) == blob_checksum(blob, len - sizeof(u64));
 }
 
-static void copy_node_entries_locked(const struct cman_engine *engine,
-				     struct vcs_nodelist *nodelist)
+static void export_nodes_locked(const struct cman_engine *engine,
+				struct vcs_nodelist *nodelist)
 {
 	const struct cman_sm *sm = engine->sm;
 	const struct cman_nodelist *nodes = &sm->config.nodes;
@@ -147,7 +148,7 @@ void cman_engine_get_nodelist(struct cman_engine *engine, struct vcs_nodelist *n
 	nodelist->nr_keys = max_t(u32, nodes->nr_keys, 1);
 	nodelist->user_data_len = nodes->user_data_len;
 	memcpy(nodelist->user_data, nodes->user_data, nodes->user_data_len);
-	copy_node_entries_locked(engine, nodelist);
+	export_nodes_locked(engine, nodelist);
 	nodelist->local.nodeid = config->nodeid;
 	nodelist->local.stored = engine->sm->reconfig.stored;
 	nodelist->local.has_key = nodes->nr_keys;
@@ -263,9 +264,9 @@ static void proposal_set_removal_notices_locked(struct cman_engine *engine)
 		if (node->state != CMAN_NODE_TOMBSTONE || old->state == CMAN_NODE_TOMBSTONE)
 			continue;
 		node->notice.version = proposed->version;
-		node->notice.proof = cman_notice_mac(&engine->keys.key[0],
-						     cman_cluster_identity(engine), node->nodeid,
-						     proposed->version);
+		node->notice.proof = cman_removal_notice_mac(&engine->keys.key[0],
+							     cman_cluster_identity(engine),
+							     node->nodeid, proposed->version);
 	}
 }
 

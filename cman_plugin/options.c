@@ -128,9 +128,7 @@ static int parse_address(const char **text, union cman_addr *addr)
 	return cman_addr_is_unicast(addr) ? 0 : -EINVAL;
 }
 
-/*
- * Set the port of all links. sin_port and sin6_port have the same offset, so this covers IPv6 too.
- */
+/* Set the port of all links. This works for IPv6 too: sin6_port has the offset of sin_port. */
 static void peer_set_port(struct cman_peer_option *peer, u32 port)
 {
 	u32 link;
@@ -193,7 +191,7 @@ static int parse_peer(struct cman_parser *p, const char *text)
 
 bad:
 	return parse_error(p,
-			   "peer \"%s\": expected ID@ADDRESS[/...][:PORT][*VOTES]; enclose an IPv6 address in brackets; addresses must be unicast and not IPv6 link-local",
+			   "peer \"%s\": expected ID@ADDRESS[/...][:PORT][*VOTES] with unicast addresses (IPv6: in brackets, not link-local)",
 			   text);
 }
 
@@ -348,9 +346,7 @@ static int check_duplicate_peers(struct cman_parser *p)
 	return 0;
 }
 
-/*
- * With bind= there is only one socket, so reject links 1 to 3, and peers of another address family.
- */
+/* bind= opens only one socket, so reject links 1 to 3 and peers of another address family. */
 static int check_bind(struct cman_parser *p)
 {
 	const struct cman_join_opts *opts = p->opts;

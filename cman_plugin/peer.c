@@ -127,8 +127,8 @@ bool cman_remote_source_is_known_locked(struct cman_engine *engine,
 }
 
 /* Record the arrival of an accepted @packet, and probe its source address if it is unverified. */
-void cman_remote_note_rx_locked(struct cman_engine *engine,
-				const struct cman_packet *packet)
+void cman_remote_check_source_locked(struct cman_engine *engine,
+				     const struct cman_packet *packet)
 {
 	struct cman_remote *remote = &engine->remotes[packet->index];
 	struct cman_verified_addr *verified = find_verified_addr(remote, packet->outer.incarnation);
@@ -142,15 +142,16 @@ void cman_remote_note_rx_locked(struct cman_engine *engine,
 }
 
 /*
- * Like cman_remote_note_rx_locked(), for a packet that has already arrived on another link. Anyone
- * can resend it with another of the sender's addresses, so follow it only if link 0 is down.
+ * Record the arrival of a duplicate of a packet that has already arrived on another link. An
+ * attacker can resend a packet from another of the sender's addresses. An unknown source address is
+ * therefore probed, and so may become the address of link 0, only while link 0 is down.
  */
-void cman_remote_note_duplicate_locked(struct cman_engine *engine,
-				       const struct cman_packet *packet)
+void cman_remote_check_dup_source_locked(struct cman_engine *engine,
+					 const struct cman_packet *packet)
 {
 	if (engine->remotes[packet->index].links[0].health.state == VCS_LINK_DOWN ||
 	    cman_remote_source_is_known_locked(engine, packet))
-		cman_remote_note_rx_locked(engine, packet);
+		cman_remote_check_source_locked(engine, packet);
 }
 
 /*
@@ -237,7 +238,7 @@ static enum cman_drop probe_recv_reply(struct cman_engine *engine,
 
 	if (ctl->incarnation != packet->outer.incarnation ||
 	    ctl->mac != probe_mac(engine, ctl) ||
-	    (u32)now_ms - ctl->time_ms > cman_max_delay_ms(engine))
+	    (u32)now_ms - ctl->time_ms > cman_max_packet_delay_ms(engine))
 		return CMAN_DROP_STALE;
 	i = cman_replay_add_sender(&remote->replay,
 				   cman_member_incarnation(engine->sm,

@@ -256,8 +256,8 @@ static struct cman_targets resolve_targets_locked(const struct cman_engine *engi
 		u64 verified_mask = 0, live_mask = 0;
 
 		/*
-		 * Skip our own node ID. If another host also uses that ID, that host receives only
-		 * probes from this node.
+		 * Skip our own node ID. If another host also uses that ID, this node sends it only
+		 * probes.
 		 */
 		if (remote->nodeid == engine->config.nodeid)
 			continue;
@@ -266,7 +266,7 @@ static struct cman_targets resolve_targets_locked(const struct cman_engine *engi
 				verified_mask |= BIT(i);
 			if (remote->replay.senders[i].incarnation &&
 			    now_ms - remote->replay.senders[i].last_rx_ms <
-			    2 * cman_max_delay_ms(engine))
+			    2 * cman_max_packet_delay_ms(engine))
 				live_mask |= BIT(i);
 		}
 		if (!live_mask || live_mask & ~verified_mask)
@@ -399,7 +399,7 @@ void cman_tx_removal_notices_locked(struct cman_engine *engine)
 	struct sk_buff *skb;
 	u32 i;
 
-	if (cman_now_ms() - engine->notices_ms < cman_max_delay_ms(engine) / 2)
+	if (cman_now_ms() - engine->notices_ms < cman_max_packet_delay_ms(engine) / 2)
 		return;
 	engine->notices_ms = cman_now_ms();
 	cman_for_each(i, cman_set_below(nodes->nr) & ~engine->sm->all) {

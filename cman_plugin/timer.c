@@ -98,8 +98,8 @@ static void detect_deferred_softirq(struct cman_cpu_timer *ct)
 }
 
 /*
- * Record this tick and return its delay in ms. If another CPU has meanwhile run a later
- * tick, return 0, because that tick has already reported the delay.
+ * Record the time of this tick and return how late it is, in ms. If another CPU has meanwhile run a
+ * later tick, return 0, because that tick has already reported the delay.
  */
 static u32 ticker_record_tick(struct cman_ticker *ticker, u64 now)
 {
@@ -116,7 +116,7 @@ VISIBLE_IF_KUNIT void cman_ticker_run_if_due(struct cman_ticker *ticker, u64 now
 
 	if ((s64)now < due)
 		return;
-	/* Schedule relative to the due time, to avoid drift, but skip missed ticks. */
+	/* Schedule relative to the previous expiry, to avoid drift, but skip missed ticks. */
 	next = due + ticker->period_ns;
 	if (next <= now)
 		next = now + ticker->period_ns;
@@ -232,19 +232,19 @@ const char *cman_timer_degraded_reason(void)
  */
 static atomic64_t progress_ns;
 
-void cman_progress_touch(void)
+void cman_sched_check_touch(void)
 {
 	atomic64_set(&progress_ns, ktime_get_ns());
 }
 
 static void progress_workfn(struct work_struct *work)
 {
-	cman_progress_touch();
+	cman_sched_check_touch();
 }
 
 static DECLARE_WORK(progress_work, progress_workfn);
 
-u32 cman_progress_poll_age_ms(void)
+u32 cman_sched_check_poll_age_ms(void)
 {
 	s64 age = ktime_get_ns() - atomic64_read(&progress_ns);
 
@@ -253,7 +253,7 @@ u32 cman_progress_poll_age_ms(void)
 }
 
 /* Cancel the work item that checks process scheduling. Call after the last ticker is removed. */
-void cman_progress_stop(void)
+void cman_sched_check_stop(void)
 {
 	cancel_work_sync(&progress_work);
 }

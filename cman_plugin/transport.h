@@ -16,7 +16,7 @@ struct socket;
 struct cman_path {
 	union cman_addr addr;		/* sa_family is 0 if the address is unknown */
 	struct dst_cache cache;
-	u8 link;			/* selects the source address */
+	u8 link;			/* link number; selects the source address */
 	bool rx_seen;			/* a packet arrived since the last send; lockless */
 };
 

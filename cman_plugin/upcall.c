@@ -30,8 +30,8 @@ static bool dequeue_action(struct cman_engine *engine)
 
 /*
  * Stop the engine because the core and the state machine are inconsistent. The other nodes will see
- * the heartbeats stop and treat this node as failed. If this node is a member, report to the core
- * that quorum and the provider are lost. If this node is still joining, fail the join.
+ * the heartbeats stop and treat this node as failed. If this node is a member, tell the core that
+ * quorum is lost and that the provider has failed. If this node is still joining, fail the join.
  */
 static void engine_halt(struct cman_engine *engine, const char *reason, int err)
 {

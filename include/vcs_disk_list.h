@@ -36,7 +36,7 @@ static inline const char *vcs_disk_state_suffix(unsigned int state)
 }
 
 /* Return true if a fence must remove the target's key from a disk in this state. */
-static inline bool vcs_disk_state_is_covered(enum vcs_disk_state state)
+static inline bool vcs_disk_state_needs_fencing(enum vcs_disk_state state)
 {
 	return state != VCS_DISK_STATE_REGISTERING && state != VCS_DISK_STATE_UNREGISTERING;
 }

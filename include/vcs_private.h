@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The parts of the core that only vcs_cman uses: online nodelist changes, and the join through its
- * module parameter. This is not an API for other modules, and the file is not installed.
+ * The parts of the core that only vcs_cman uses: online nodelist changes, and joining a cluster
+ * through a module parameter. This is not an API for other modules, and the file is not installed.
  */
 #ifndef _VCS_PRIVATE_H
 #define _VCS_PRIVATE_H
@@ -25,7 +25,7 @@
  *             field once all nodes have stored the data
  * @local: state of the local node; set only by &vcs_nodelist_ops.get
  * @local.nodeid: local node ID
- * @local.stored: 1 + the config_version of the nodelist on disk; 0 if this node stores no nodelist
+ * @local.stored: config_version of the nodelist on disk, plus 1; 0 if there is none
  * @local.has_key: the key has changed since the join, and @local.key holds the new key
  * @local.key: the cluster key; secret
  * @local.blob_len: length of @local.blob; 0 if user space should not store this nodelist

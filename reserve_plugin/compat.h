@@ -18,7 +18,7 @@ struct reserve_handle {
 	void *cookie;
 };
 
-/* Open a device for reading. With a @holder, claim it, which fails with -EBUSY if it is in use. */
+/* Open a device for reading. With a @holder, the open is exclusive and may fail with -EBUSY. */
 static inline int reserve_handle_open(struct reserve_handle *handle, dev_t dev, void *holder)
 {
 #ifdef VCS_HAVE_BDEV_FILE

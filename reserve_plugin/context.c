@@ -25,7 +25,7 @@ static_assert(sizeof_field(struct reserve_disk, name) > VCS_DISK_NAME_MAX);
 #define REFUSAL_NO_DISKS \
 	"no disks configured; add a \"disk =\" line for each shared disk (see reservations.rst)"
 #define REFUSAL_NO_REBOOT \
-	"vcs_reserve must be allowed to reboot this node; join as root, without on_eviction=stop"
+	"vcs_reserve needs permission to reboot this node; join as root, without on_eviction=stop"
 
 static const char *unfence_refusal_reason(const struct vcs_unfence *unfence)
 {
@@ -49,8 +49,8 @@ static void disk_remove_locked(struct reserve_disk *disk, bool unregister)
 }
 
 /*
- * Find the disk @name, or add it. Returns NULL if ctx->disks has no free entry. The entry of a
- * removed disk is free only once all removed paths have been freed.
+ * Find the disk @name, or add it. Returns NULL if ctx->disks is full. The slot of a removed disk is
+ * reused only after all removed paths have been freed, because they still point to their disks.
  */
 static struct reserve_disk *ctx_find_or_add_disk_locked(struct reserve_ctx *ctx, const char *name)
 {
@@ -78,9 +78,8 @@ static void ctx_update_disks_locked(struct reserve_ctx *ctx)
 
 	ctx->disks_are_agreed = ctx->unfence->disks_are_agreed;
 	/*
-	 * The new disk list may lack the disk whose probe started the lease. A node that is not
-	 * unfenced yet has joined no group, so its lease can safely end here and begin again with
-	 * the new disks.
+	 * Reset the lease, because the disk whose probe started it may not be in the new list. This
+	 * is safe only before unfencing, when the node cannot have joined any group yet.
 	 */
 	if (!ctx->unfenced)
 		ctx->disk_renewed_ms = 0;
@@ -137,7 +136,7 @@ static u64 make_reservation_key(const struct vcs_unfence *unfence)
 	u32 nr_disks = 0;
 
 	vcs_for_each_disk(&disk, unfence->disks)
-		nr_disks += vcs_disk_state_is_covered(disk.state);
+		nr_disks += vcs_disk_state_needs_fencing(disk.state);
 	vcs_cluster_join_info(unfence->cluster, &info);
 	return FIELD_PREP(VCS_RESERVE_KEY_CLUSTER, cluster ?: 1) |
 	       FIELD_PREP(VCS_RESERVE_KEY_NODEID, vcs_cluster_local_nodeid(unfence->cluster)) |
@@ -163,9 +162,8 @@ void reserve_unfence(struct vcs_unfence *unfence)
 	ctx->unfence = unfence;
 	ctx->key = make_reservation_key(unfence);
 	/*
-	 * Without the provider's failure detection time, there is no way to check that the lease is
-	 * long enough, and a lease that is too short would reboot healthy nodes. In that case,
-	 * finalize the key now, without the lease flag.
+	 * Without the provider's failure detection time, the lease might be too short and reboot
+	 * healthy nodes. In that case, use no lease: finalize the key without the lease flag.
 	 */
 	ctx->key_is_final = !unfence->detection_ms;
 	strscpy(ctx->no_watchdog, "the provider does not report its failure detection time",
@@ -202,7 +200,7 @@ void reserve_unfence_end(struct vcs_unfence *unfence, enum vcs_unfence_end how)
 	mutex_unlock(&reserve_lock);
 	if (keep_lease) {
 		vcs_log(unfence->cluster, VCS_LOG_LEAVE, 0, 0,
-			"the other nodes may still fence this node until it rejoins; if they do, this node will reboot");
+			"lease still enforced: this node will reboot if another node fences it before it rejoins");
 		return;
 	}
 	/*

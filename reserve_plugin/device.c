@@ -59,7 +59,7 @@ static struct reserve_disk *disk_find_locked(u64 id)
 	return disk && disk->id == id ? disk : NULL;
 }
 
-static int record_watchdog_status_locked(const struct vcs_reserve_watchdog *arg)
+static int set_watchdog_status_locked(const struct vcs_reserve_watchdog *arg)
 {
 	struct reserve_ctx *ctx;
 
@@ -106,7 +106,7 @@ static struct reserve_path *path_find_locked(struct reserve_disk *disk, dev_t de
 	return NULL;
 }
 
-static int update_path_locked(struct reserve_path *path, u32 flags)
+static int path_set_flags_locked(struct reserve_path *path, u32 flags)
 {
 	if (flags & VCS_RESERVE_PATH_IN_SERVICE && reserve_path_is_usable(path))
 		path->problem = NULL;
@@ -148,7 +148,8 @@ static int path_ioctl_relock(unsigned int command, const struct vcs_reserve_path
 		return -ENOENT;
 	path = path_find_locked(disk, dev);
 	if (command == VCS_RESERVE_ADD_PATH)
-		return path ? update_path_locked(path, arg->flags) : add_path_relock(disk->id, dev);
+		return path ? path_set_flags_locked(path, arg->flags) :
+			      add_path_relock(disk->id, dev);
 	if (!path)
 		return -ENOENT;
 	if (disk->unfenced)
@@ -157,9 +158,9 @@ static int path_ioctl_relock(unsigned int command, const struct vcs_reserve_path
 	if (!unfence || !vcs_cluster_is_quorate(unfence->cluster))
 		return -ENOLINK;
 	/*
-	 * This node may have been fenced before vcs-pathd read the keys or registered the local
-	 * key. Proceed only if a majority has confirmed this node's membership more recently than
-	 * that disk command (reserve.rst, R5).
+	 * vcs-pathd read the keys or registered the local key arg->age_ms ago, when this node may
+	 * already have been fenced. To rule that out, require that a majority has confirmed this
+	 * node's membership since then (reserve.rst, R5).
 	 */
 	if (vcs_fence_confirm_membership(unfence) + arg->age_ms <= reserve_now_ms())
 		return -EAGAIN;
@@ -185,7 +186,7 @@ static int dispatch_ioctl_relock(unsigned int command, union ioctl_arg *arg)
 	case VCS_RESERVE_GET_LEASE:
 		return reserve_lease_state_locked();
 	case VCS_RESERVE_SET_WATCHDOG:
-		return record_watchdog_status_locked(&arg->watchdog);
+		return set_watchdog_status_locked(&arg->watchdog);
 	case VCS_RESERVE_GET_DISK:
 		return get_disk_locked(&arg->disk);
 	case VCS_RESERVE_ADD_PATH:

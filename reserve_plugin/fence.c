@@ -17,13 +17,13 @@
  */
 #define READ_KEYS_TIMEOUT_MS	2000
 /*
- * Upper limit of the fence delay. If two nodes fence each other, the delay only has to let one of
- * them go first, so that they do not both lose the race.
+ * Upper limit of the fence delay. When two nodes fence each other, a short head start is enough for
+ * one node's preempt to reach the disk first.
  */
 #define FENCE_DELAY_MAX_MS	300
 /*
- * Interval for retrying failed commands, and the longest that reserve_fence_work sleeps. The timer
- * wheel can fire up to 12.5% late, which would noticeably delay a fence after a long sleep.
+ * Interval for retrying failed commands, and the longest sleep of reserve_fence_work. Long waits
+ * are split into short sleeps, because the timer wheel can fire up to 12.5% late.
  */
 #define POLL_MAX_MS		100
 
@@ -55,7 +55,7 @@ static __printf(3, 4) void fence_complete(struct reserve_fence *fence, enum vcs_
 	fence->request = NULL;
 }
 
-int reserve_fence_step_relock(struct reserve_worker *worker)
+int reserve_try_preempt_relock(struct reserve_worker *worker)
 {
 	struct reserve_path *path = worker->path;
 	struct reserve_ctx *ctx = path->disk->ctx;
@@ -112,17 +112,18 @@ static void fence_report_failure_locked(struct reserve_ctx *ctx, struct reserve_
 					      ctx->disks[i].name);
 		if (fence->preempt.disks[i].state == RESERVE_PREEMPT_NO_KEY)
 			return fence_complete(fence, VCS_FENCE_FAILED,
-					      "the node has no key on %s, so its writes cannot be proven to have ended",
+					      "the node has no key on %s to preempt, so its writes may still be in flight",
 					      ctx->disks[i].name);
 	}
 	fence_complete(fence, VCS_FENCE_FAILED,
-		       "the node has two different keys on the disks, and either may be in use");
+		       "the node has two different keys on the disks; cannot tell which key to preempt");
 }
 
 /*
  * Complete a fence request whose preempt has succeeded. If the request needs the victim powered
- * off, first wait for the victim's lease to expire (reserve.rst, R6). The wait restarts with each
- * request, because the majority may have renewed the lease between two requests.
+ * off, first wait for the victim's lease to expire (reserve.rst, R6). Each new request waits the
+ * full time again, because the victim may have renewed its lease through a majority of the nodes
+ * since the previous request.
  */
 static void fence_complete_after_preempt_locked(struct reserve_fence *fence, u64 now)
 {
@@ -131,11 +132,11 @@ static void fence_complete_after_preempt_locked(struct reserve_fence *fence, u64
 	fence->preempted_ms = fence->preempted_ms ?: now;
 	if (!(key & VCS_RESERVE_KEY_LEASE)) {
 		fence_complete(fence, VCS_FENCE_STORAGE,
-			       "preempted on all disks; the node has no watchdog, so it may still be running");
+			       "key preempted on all disks; the node has no watchdog, so it may still be running");
 	} else if (!fence->request->need_power_off) {
 		fence->request->lease_ms = RESERVE_OFF_MS;
 		fence_complete(fence, VCS_FENCE_STORAGE,
-			       "preempted on all disks; considered powered off once its lease has expired");
+			       "key preempted on all disks; the node is considered powered off once its lease has expired");
 	} else if (now >= fence->preempted_ms + RESERVE_OFF_MS) {
 		fence_complete(fence, VCS_FENCE_SUCCESS, "the node's lease has expired");
 	}
@@ -185,9 +186,9 @@ static void fence_poll_workfn(struct work_struct *work)
 DECLARE_DELAYED_WORK(reserve_fence_work, fence_poll_workfn);
 
 /*
- * Return the entry of ctx->fences that already tracks the victim's incarnation. If there is none,
- * reinitialize and return the entry that has been idle longest. Returns NULL if no entry is
- * available.
+ * Return the struct reserve_fence of an earlier request for the same incarnation, or else recycle
+ * the one that has been idle longest. Returns NULL if that incarnation already has a pending
+ * request, or if all of ctx->fences are in use.
  */
 static struct reserve_fence *fence_find_or_alloc_locked(struct reserve_ctx *ctx,
 							const struct vcs_fence_request *request)

@@ -5,7 +5,7 @@
 
 #include "reserve.h"
 
-/* Completes fence requests. It requeues itself while any request is pending. */
+/* Work item that completes fence requests. It requeues itself while any request is pending. */
 extern struct delayed_work reserve_fence_work;
 
 /* Callbacks of struct vcs_fence_method. */
@@ -17,6 +17,6 @@ bool reserve_fence_ready(struct vcs_cluster *cluster);
  * Send the next commands of a pending fence request on the worker's path, which must be usable.
  * Returns 0, -ENODATA if there is nothing to send, or another errno.
  */
-int reserve_fence_step_relock(struct reserve_worker *worker);
+int reserve_try_preempt_relock(struct reserve_worker *worker);
 
 #endif

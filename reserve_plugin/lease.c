@@ -10,12 +10,13 @@
 #include "worker.h"
 
 #define TICK_MS		500
-/* A disk counts as unresponsive if a probe has been pending for this long. */
+/* A disk is considered unresponsive if a probe has been pending for this long. */
 #define PROBE_TIMEOUT_MS	(TICK_MS / 2)
 
 /*
- * To limit the load on the array, probe only one active disk per call, or all active disks if the
- * lease renewal is late. Disks that are not active or have an unanswered probe are always probed.
+ * Probe the disks. To limit the load on the array, active disks are probed round-robin, one per
+ * call, unless the lease renewal is late. A disk that is not active, or that has not answered its
+ * last probe, is probed on every call.
  */
 static void lease_probe_disks_locked(struct reserve_ctx *ctx)
 {
@@ -68,7 +69,7 @@ enum vcs_reserve_lease reserve_lease_state_locked(void)
 	return needed ? VCS_RESERVE_LEASE_FRESH : VCS_RESERVE_LEASE_NONE;
 }
 
-static void ctx_check_paths_locked(struct reserve_ctx *ctx)
+static void ctx_prune_and_retry_paths_locked(struct reserve_ctx *ctx)
 {
 	struct reserve_path *path, *next;
 	struct reserve_disk *disk;
@@ -101,7 +102,7 @@ static void lease_tick(struct work_struct *work)
 			reserve_reboot(ctx,
 				       "lease expired: no disk responds and no majority is reachable",
 				       "");
-		ctx_check_paths_locked(ctx);
+		ctx_prune_and_retry_paths_locked(ctx);
 		lease_probe_disks_locked(ctx);
 		reserve_update_unfence_state_locked(ctx);
 	}

@@ -19,7 +19,7 @@
 #define RESERVE_LEASE_MS	(VCS_RESERVE_WATCHDOG_S * MSEC_PER_SEC)
 #define RESERVE_OFF_MS		(RESERVE_FRESH_MS + RESERVE_LEASE_MS + 1000)
 
-/* Periodically renews and enforces the lease. It requeues itself while a context exists. */
+/* Periodic work item that renews and enforces the lease. It runs while any context exists. */
 extern struct delayed_work reserve_lease_work;
 
 enum vcs_reserve_lease reserve_lease_state_locked(void);

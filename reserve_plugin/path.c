@@ -129,9 +129,9 @@ int reserve_read_keys_or_reboot_relock(struct reserve_worker *worker)
 		return -ENOKEY;
 	}
 	/*
-	 * No usable path shows the key, so it was preempted. Reboot only if fences cover this disk,
-	 * that is, if every fence must preempt the victim's key on it. On any other disk, the key
-	 * may have been removed by a node that then lost the fence race.
+	 * No usable path shows the local key, so another node has preempted it. Reboot only if the
+	 * disk's state makes it part of every fence. On other disks, a missing key does not imply a
+	 * fence: the node that removed the key may then have lost the fence race.
 	 */
 	if (reserve_disk_is_covered(disk))
 		reserve_reboot(disk->ctx, "this node was fenced: its key was removed from ",

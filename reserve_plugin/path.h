@@ -37,7 +37,7 @@ u64 reserve_view_generation_locked(const struct reserve_ctx *ctx);
 const struct reserve_disk *reserve_find_unresponsive_disk_locked(const struct reserve_ctx *ctx,
 								 u64 ms);
 
-/* Queue an idle worker of @path, or of every path to @disk, to run any pending step. */
+/* Queue an idle worker of @path, or of every path to @disk, to send any pending commands. */
 void reserve_path_wake_locked(struct reserve_path *path);
 void reserve_disk_wake_locked(struct reserve_disk *disk);
 /* Probe @disk: check on every usable path that the local key is still registered. */
@@ -47,8 +47,8 @@ bool reserve_disk_has_usable_path_locked(const struct reserve_disk *disk);
 /* Return true if another path to the same disk leads to the same target port. */
 bool reserve_path_shares_port_locked(const struct reserve_path *path);
 /*
- * Send READ KEYS, and store the result in @worker->keys. Reboots if fences cover the disk and no
- * usable path shows this node's key.
+ * Send READ KEYS, and store the result in @worker->keys. Reboots if this node has been fenced, that
+ * is, if no usable path shows the local key and reserve_disk_is_covered() is true.
  */
 int reserve_read_keys_or_reboot_relock(struct reserve_worker *worker);
 

@@ -54,7 +54,7 @@ static bool may_preempt_on_disk(const struct reserve_preempt *op,
 {
 	const struct reserve_preempt_disk *first = &op->disks[op->first];
 
-	/* Preempt on op->first before other disks, so a race has one winner (reserve.rst, R4). */
+	/* Start with disk op->first, so that a fence race has one winner (reserve.rst, R4). */
 	return disk->state == RESERVE_PREEMPT_FOUND && reserve_preempt_victim_key(op) &&
 	       (first == disk || first->state == RESERVE_PREEMPT_DONE);
 }

@@ -7,13 +7,14 @@
  *	   |                    |                                 (aborted)
  *	   +-----READ KEYS------+--> NO_KEY
  *
- * R2. Only a successful PREEMPT AND ABORT of a registered key proves that the victim's writes have
- * ended. A missing key is no proof: another node may be preempting the key while the victim's
+ * R2. Only a successful PREEMPT AND ABORT of a registered key guarantees that the victim's writes
+ * have ended. A missing key does not: another node may be preempting the key while the victim's
  * writes are still in flight.
  *
- * R3. No disk is preempted until the same key has been found on all disks that the fence covers. A
- * node that cannot reach all disks thus leaves the keys in place, and another node can still fence
- * the victim. If the victim has two different keys, the fence fails, because either may be in use.
+ * R3. No disk is preempted until the same key has been found on all disks that are part of the
+ * fence. A node that cannot reach all disks thus leaves the keys in place, and another node can
+ * still fence the victim. If the victim has two different keys, the fence fails, because either may
+ * be in use.
  *
  * R4. The first disk in name order is preempted before all other disks. Two nodes that fence each
  * other therefore race on the same disk, and only one of them wins.
@@ -28,7 +29,7 @@
 #define RESERVE_KEY_MULTIPLE	U64_MAX	/* the victim has registered several different keys */
 
 enum reserve_preempt_state {
-	RESERVE_PREEMPT_SKIP,	/* the fence does not cover this disk */
+	RESERVE_PREEMPT_SKIP,	/* this disk is not part of the fence */
 	RESERVE_PREEMPT_UNREAD,
 	RESERVE_PREEMPT_NO_KEY,
 	RESERVE_PREEMPT_FOUND,
@@ -41,7 +42,7 @@ struct reserve_preempt {
 	struct reserve_preempt_disk {
 		u64 key;	/* valid in FOUND and later states */
 		enum reserve_preempt_state state;
-		u32 nr_preempts;	/* completed commands, whether or not they succeeded */
+		u32 nr_preempts;	/* PREEMPT AND ABORTs completed, successfully or not */
 		bool aborted;	/* a PREEMPT AND ABORT of @key has succeeded */
 	} disks[VCS_DISKS_MAX];
 };
@@ -54,10 +55,10 @@ struct reserve_preempt {
 u64 reserve_find_node_key(const u64 *keys, u32 nr, u64 own, u32 nodeid, u64 incarnation);
 /*
  * Call this for each disk at the start of a fence attempt. The disk's keys will be read again, but
- * a successful preempt from an earlier attempt still counts.
+ * a preempt that succeeded in an earlier attempt need not be repeated.
  */
 void reserve_preempt_restart(struct reserve_preempt *op, u32 disk, bool covered);
-/* Return the victim's key if it was found on all covered disks, otherwise 0. */
+/* Return the victim's key if it was found on every disk that is part of the fence, otherwise 0. */
 u64 reserve_preempt_victim_key(const struct reserve_preempt *op);
 /* Return true if READ KEYS should be sent to this disk now. */
 bool reserve_preempt_needs_read(const struct reserve_preempt *op, u32 disk);

@@ -5,28 +5,28 @@
  *
  * Any initiator may register, so a node that has just been fenced could regain access through a
  * late REGISTER on another path (reserve.rst, R5). Once the node may write to the disk, a path is
- * therefore claimed (opened exclusively) before it is registered. The claim succeeds only if
- * multipath is not using the path, and keeps multipath from adding it. During the join, paths are
- * registered even without a claim.
+ * therefore opened exclusively (path->claim) before it is registered. The open fails if multipath
+ * is using the path, and otherwise keeps multipath from adding the path. During the join, paths are
+ * registered even if the exclusive open fails.
  *
- * The claim is held until the key is verified, that is, until the new registration is known to
- * precede any fence of this node. Once the new path is registered, the module probes the disk
- * through another path that is already usable. A preempt removes a key from all paths atomically.
- * So if that other path is still registered, no fence has happened yet, and a later fence will
- * remove both registrations. If no usable path responds, a lease renewal by the majority gives the
- * same guarantee, provided that the view has not changed since the REGISTER. A later view proves
- * nothing, because a fenced node can become quorate by powering off the other nodes.
+ * The path stays open exclusively until the key is verified, that is, until the new registration is
+ * known to precede any fence of this node. Once the new path is registered, the module probes the
+ * disk through another path that is already usable. A preempt removes a key from all paths
+ * atomically. So if that other path is still registered, no fence has happened yet, and a later
+ * fence will remove both registrations. If no usable path responds, a lease renewal by the majority
+ * gives the same guarantee, provided that the view has not changed since the REGISTER. A renewal in
+ * a later view gives no such guarantee, because a fenced node can become quorate by powering off
+ * the other nodes.
  *
- * Deleting a device ends its claim, but not its registration. The node therefore reboots if a
- * device is deleted before its key has been verified.
+ * Deleting a device ends the exclusive open, but the path stays registered on the disk. The node
+ * therefore reboots if a device is deleted before its key has been verified.
  */
 #include "path.h"
 #include "register.h"
 
 /*
- * Retry interval for a path that must not be registered, because it shares its target port with
- * another path. The interval is long because each attempt puts load on the array and adds messages
- * to the kernel log.
+ * Retry interval after refusing to register a path that shares its target port with another path.
+ * The interval is long because each attempt loads the array and adds messages to the kernel log.
  */
 #define RETRY_REFUSED_MS	5000
 /* A path whose key is still unverified after this time is reported as unusable. */
@@ -66,8 +66,9 @@ int reserve_end_unfence_locked(struct reserve_path *path)
 }
 
 /*
- * Return true if there is proof that this node had not yet been fenced at path->key_seen_ns, the
- * time when @path was found to be registered.
+ * Return true if @path was certainly registered before any fence of this node. That requires a
+ * successful probe or a lease renewal by the majority after the key was seen on @path, unless no
+ * REGISTER is outstanding on the disk.
  */
 static bool key_is_verified_locked(const struct reserve_path *path)
 {
@@ -87,10 +88,10 @@ static int path_set_unusable(struct reserve_path *path, const char *problem)
 }
 
 /*
- * Try to claim the path, so that multipath cannot use it. Only -EBUSY means that the path is in
- * use: an offline path cannot be opened either, but carries no I/O.
+ * Try to open the path exclusively, so that multipath cannot use it. Only -EBUSY means that the
+ * path is in use. Other errors come from an offline path, which carries no I/O.
  */
-static void path_try_claim_relock(struct reserve_path *path)
+static void path_try_open_exclusive_relock(struct reserve_path *path)
 {
 	struct reserve_handle claim = path->claim;
 	dev_t dev = path->handle.bdev->bd_dev;
@@ -109,9 +110,9 @@ static int register_path_relock(struct reserve_worker *worker)
 	bool was_sent;
 
 	if (err == -ENOKEY)
-		return path_set_unusable(path, "it does not show this node's key");
+		return path_set_unusable(path, "READ KEYS does not list this node's key");
 	if (err)
-		return path_set_unusable(path, "it does not respond");
+		return path_set_unusable(path, "the disk does not respond on this path");
 	if (!ctx->unfence || !path->disk->id)
 		return path_set_unusable(path, "this node is no longer a member");
 	/* If the view changed during READ KEYS, this node may have been fenced since. Retry. */
@@ -124,18 +125,18 @@ static int register_path_relock(struct reserve_worker *worker)
 	if (reserve_disk_may_be_written(path->disk) && reserve_path_shares_port_locked(path)) {
 		path->retry_at_ms = reserve_now_ms() + RETRY_REFUSED_MS;
 		return path_set_unusable(path,
-					 "it may share its key with another path to the same port; rejoin to use it");
+					 "it may share its key with another path to the same target port; rejoin to use it");
 	}
 	if (reserve_disk_may_be_written(path->disk) && !path->claim.bdev)
-		return path_set_unusable(path, "it has no key yet");
+		return path_set_unusable(path, "the key is not registered on this path yet");
 	was_sent = path->register_sent;
 	path_set_register_sent_locked(path, true);
 	err = reserve_command_relock(path, register_key, 0, ctx->key);
-	/* Only these errors prove that the REGISTER has had no effect. */
+	/* After any other error, the REGISTER may still have taken effect. */
 	if (err == RESERVE_CONFLICT || err == RESERVE_UNMAPPED || err == -EOPNOTSUPP)
 		path_set_register_sent_locked(path, was_sent);
 	err = err ?: reserve_command_relock(path, test_key, ctx->key, worker->keys);
-	return err ? path_set_unusable(path, "its key could not be registered") : 0;
+	return err ? path_set_unusable(path, "key registration failed") : 0;
 }
 
 static int register_and_verify_relock(struct reserve_worker *worker)
@@ -144,7 +145,7 @@ static int register_and_verify_relock(struct reserve_worker *worker)
 	struct reserve_handle claim;
 	int err;
 
-	path_try_claim_relock(path);
+	path_try_open_exclusive_relock(path);
 	if (!path->key_seen_ns) {
 		/*
 		 * Check that the path still leads to the right disk. Finding the local key would
@@ -154,8 +155,8 @@ static int register_and_verify_relock(struct reserve_worker *worker)
 		      reserve_command_relock(path, test_identity, path->disk->name, worker->keys);
 		if (err)
 			return path_set_unusable(path, err == RESERVE_UNMAPPED ?
-						 "its LUN is unmapped or leads to another disk" :
-						 "it does not respond");
+						 "the LUN is unmapped or leads to another disk" :
+						 "the disk does not respond on this path");
 		/*
 		 * Treat any error as "not registered": the Linux SCSI target (LIO) does not always
 		 * report a reservation conflict.
@@ -169,7 +170,8 @@ static int register_and_verify_relock(struct reserve_worker *worker)
 	}
 	if (!key_is_verified_locked(path)) {
 		if (ktime_get_boottime_ns() - path->key_seen_ns > VERIFY_NS)
-			path_set_unusable(path, "no other path or majority has verified its key");
+			path_set_unusable(path,
+					  "registration not yet confirmed by another path or by a majority of nodes");
 		return -ENODATA;
 	}
 	claim = path->claim;
@@ -179,14 +181,14 @@ static int register_and_verify_relock(struct reserve_worker *worker)
 	mutex_lock(&reserve_lock);
 	path->key_seen_ns = 0;
 	path->problem = path->problem && path->out_of_use ?
-			"vcs-pathd has not returned it to multipath yet" : NULL;
+			"waiting for vcs-pathd to add the path back to multipath" : NULL;
 	path->out_of_use = false;
 	path_set_register_sent_locked(path, false);
 	reserve_path_set_state_locked(path, VCS_RESERVE_PATH_USABLE);
 	return 0;
 }
 
-int reserve_register_step_relock(struct reserve_worker *worker)
+int reserve_try_register_relock(struct reserve_worker *worker)
 {
 	struct reserve_path *path = worker->path;
 
@@ -206,9 +208,9 @@ static bool path_is_unverified_on_sdev(const struct reserve_path *path, const st
 }
 
 /*
- * Reboot if a path is deleted while its key is unverified. The deletion ends the claim but not the
- * registration, so if the device were discovered again, multipath could use it before this module
- * has claimed it.
+ * Reboot if a path is deleted while its key is unverified. The deletion ends the exclusive open,
+ * but the path stays registered. If the device were discovered again, multipath could write through
+ * it before this module opens it, even though this node may have been fenced.
  */
 static void reboot_if_deleted_path_unverified(RESERVE_CLASS_INTERFACE_ARGS)
 {

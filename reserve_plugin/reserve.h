@@ -39,18 +39,18 @@ struct reserve_path {
 	struct reserve_disk *disk;	/* constant; the path holds a reference on disk->ctx */
 	const struct reserve_transport *transport;
 	struct reserve_handle handle;	/* constant */
-	struct reserve_handle claim;	/* while open, keeps multipath from using the path */
+	struct reserve_handle claim;	/* exclusive open; keeps multipath from using the path */
 	unsigned long active_workers;	/* bitmap of queued or running workers */
 	int target_port;
-	/* USABLE only if the path was registered before any fence of this node (reserve.rst, R5) */
+	/* USABLE only if the registration predates any fence of this node (reserve.rst, R5) */
 	enum vcs_reserve_path_state state;
 	const char *problem;		/* why multipath is not using the path, or NULL */
-	bool out_of_use;		/* at the last check, no other user had claimed the path */
+	bool out_of_use;		/* multipath was not using the path at the last check */
 	/* a REGISTER was sent, may have taken effect, and is not verified yet */
 	bool register_sent;
 	bool probe_needed;		/* a probe must be sent to renew the lease */
 	bool probe_failed;		/* the last probe got no answer */
-	/* when the path was found registered; 0 unless its key awaits verification */
+	/* when the local key was found on this path; 0 unless the key awaits verification */
 	u64 key_seen_ns;
 	u64 retry_at_ms;		/* when a failed registration or preempt may be retried */
 	struct reserve_worker workers[];
@@ -68,18 +68,18 @@ struct reserve_disk {
 	bool unregister;		/* unregister the local key when a path is removed */
 	u32 nr_register_sent;		/* paths with register_sent set, including deleted paths */
 	/*
-	 * A lease renewal by the majority verifies a pending REGISTER only while the view has this
-	 * generation; see register.c.
+	 * View generation of the pending REGISTER, or of a later successful probe. A lease renewal
+	 * by the majority verifies the REGISTER only in that view; see register.c.
 	 */
 	u64 register_generation;
-	/* start time of a probe that is still unanswered on all paths that carry I/O, or 0 */
+	/* start of the oldest probe that no I/O-carrying path has answered yet, or 0 */
 	u64 probe_pending_ms;
 	u64 confirmed_ns;		/* send time of the last successful probe */
 };
 
 /*
- * The state of fencing one other node. The entry is kept after the request ends, to remember which
- * preempts have succeeded: a preempt cannot be repeated once the key has been removed.
+ * The state of fencing one other node. The structure is kept after the request ends, to remember
+ * which preempts have succeeded: a preempt cannot be repeated once the key has been removed.
  */
 struct reserve_fence {
 	struct vcs_fence_request *request;	/* NULL if no request is pending */
@@ -99,7 +99,7 @@ struct reserve_ctx {
 	struct vcs_unfence *unfence;	/* NULL once this node is no longer a member */
 	char cluster[VCS_NAME_MAX + 1];
 	u64 key;			/* local reservation key; constant once @key_is_final */
-	bool key_is_final;		/* the lease flag in @key has been decided */
+	bool key_is_final;		/* VCS_RESERVE_KEY_LEASE in @key will no longer change */
 	char no_watchdog[VCS_RESERVE_TEXT_SIZE];	/* why the key has no lease flag */
 	u64 created_ms;
 	/* the core was told that this node is unfenced, so the node may be writing to the disks */
@@ -123,7 +123,7 @@ extern struct list_head reserve_contexts;	/* oldest first */
  */
 extern struct workqueue_struct *reserve_wq, *reserve_timer_wq;
 
-/* Return the first entry at or after @disk that holds a disk, or NULL. */
+/* Return the first used element of ctx->disks at or after @disk, or NULL. */
 static inline struct reserve_disk *reserve_next_disk(const struct reserve_ctx *ctx,
 						     const struct reserve_disk *disk)
 {
@@ -155,7 +155,7 @@ static inline bool reserve_disk_is_active(const struct reserve_disk *disk)
  */
 static inline bool reserve_disk_is_covered(const struct reserve_disk *disk)
 {
-	return disk->id && vcs_disk_state_is_covered(disk->state);
+	return disk->id && vcs_disk_state_needs_fencing(disk->state);
 }
 
 static inline bool reserve_disk_may_be_written(const struct reserve_disk *disk)

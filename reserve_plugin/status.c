@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Decides when the node counts as unfenced, and reports to the core what prevents unfencing, or why
- * fencing is degraded. The texts appear in "vcsctl status" and "vcsctl check".
+ * Decides when unfencing of this node is complete. Also reports to the core what delays unfencing,
+ * or why fencing is degraded. The texts appear in "vcsctl status" and "vcsctl check".
  */
 #include "lease.h"
 #include "path.h"
@@ -13,9 +13,9 @@
 #define path_name(path)	((path)->handle.bdev->bd_disk->disk_name)
 
 /*
- * Return true if @path keeps the node from being unfenced. That is the case if multipath could send
- * I/O down the path although it is not registered, so that the I/O would fail. It is also the case
- * if an unverified REGISTER could later restore the access of a fenced node (reserve.rst, R5).
+ * Return true if @path keeps the node from being unfenced, for one of two reasons. Multipath is
+ * using the path before it is registered, so I/O on the path would fail. Or the path has an
+ * unverified REGISTER that could restore this node's access after a fence (reserve.rst, R5).
  */
 static bool path_prevents_unfence_locked(const struct reserve_path *path)
 {
@@ -33,7 +33,7 @@ static bool disk_prevents_unfence_locked(const struct reserve_disk *disk, char *
 
 	if (!disk->unfenced)
 		return scnprintf(text, size, "%s: %s", disk->name, *disk->problem ? disk->problem :
-				 "waiting for vcs-pathd; is it running, and does the disk respond?");
+				 "waiting for vcs-pathd to register the key; see systemctl status vcs-pathd");
 	list_for_each_entry(path, &disk->paths, node) {
 		if (!path_prevents_unfence_locked(path))
 			continue;
@@ -59,17 +59,17 @@ bool reserve_disk_is_registered_locked(const struct reserve_disk *disk)
 }
 
 /* Return true, and store the reason in @text, if this node cannot be reported as unfenced. */
-static bool ctx_awaits_unfence_locked(const struct reserve_ctx *ctx, char *text, size_t size)
+static bool ctx_unfence_is_pending_locked(const struct reserve_ctx *ctx, char *text, size_t size)
 {
 	const struct reserve_disk *disk;
 
 	if (!ctx->key_is_final)
-		return scnprintf(text, size, "waiting for vcs-watchdogd; start it");
+		return scnprintf(text, size, "waiting for vcs-watchdogd; check that it is running");
 	reserve_for_each_disk(disk, ctx)
 		if (reserve_disk_is_covered(disk) && disk_prevents_unfence_locked(disk, text, size))
 			return true;
 	return !ctx->unfenced && reserve_now_ms() - ctx->disk_renewed_ms > RESERVE_FRESH_MS &&
-	       scnprintf(text, size, "waiting for an active disk to confirm the key");
+	       scnprintf(text, size, "waiting for an active disk to confirm the registration");
 }
 
 /* Describe the most serious problem of an unfenced node in @text, and return the state. */
@@ -139,7 +139,7 @@ void reserve_update_unfence_state_locked(struct reserve_ctx *ctx)
 
 	if (!ctx->unfence)
 		return;
-	if (!ctx_awaits_unfence_locked(ctx, text, sizeof(text))) {
+	if (!ctx_unfence_is_pending_locked(ctx, text, sizeof(text))) {
 		ctx->unfenced = true;
 		ctx_report_unfenced_locked(ctx);
 	} else if (reserve_now_ms() - ctx->created_ms > REPORT_DELAY_MS) {

@@ -67,8 +67,8 @@ static int nvme_path_register(struct block_device *bdev, u64 old, u64 new)
 }
 
 /*
- * Test the registration with a single command. With the round-robin policy, a sequence of commands
- * would always include one that is sent to a failed controller.
+ * Test the registration with a single command. The round-robin policy spreads commands over all
+ * controllers, so a test with several commands would always hit a failed controller.
  */
 static int nvme_path_test_key(struct block_device *bdev, u64 key, struct reserve_keys *keys)
 {

@@ -2,8 +2,9 @@
 /*
  * The SCSI transport, which sends commands directly to the SCSI device of each path.
  *
- * pr_ops are not suitable. Those of device mapper ignore the abort flag of a preempt. Those of a
- * single path cannot read keys before Linux 6.5, and do not tell an unmapped LUN from other errors.
+ * The block layer's pr_ops are not suitable. Device mapper ignores the abort flag of a preempt. The
+ * pr_ops of a single path cannot read keys before Linux 6.5, and do not tell an unmapped LUN from
+ * other errors.
  */
 #include <linux/sizes.h>
 #include <scsi/scsi.h>
@@ -158,7 +159,7 @@ static int scsi_path_test_ready(struct block_device *bdev)
 
 /*
  * Send RESERVE first: if the reservation has been released, removing the victim's key would not
- * stop the victim's writes. A probe would also restore the reservation, but the next one may be
+ * stop the victim's writes. A probe would also restore the reservation, but the next probe may be
  * seconds away.
  */
 static int scsi_path_preempt(struct block_device *bdev, u64 key, u64 victim)
@@ -167,7 +168,7 @@ static int scsi_path_preempt(struct block_device *bdev, u64 key, u64 victim)
 	       pr_out(bdev, PREEMPT_AND_ABORT, WRITE_EXCLUSIVE_ALL, key, victim, 0);
 }
 
-/* If the disk does not identify its ports, all paths count as paths to the same port. */
+/* Return the relative target port. If the disk does not report one, all its paths return -1. */
 static int scsi_path_target_port(struct block_device *bdev)
 {
 	int relative_port = -1;

@@ -4,7 +4,7 @@
  *
  * A worker sends commands on its path until it has nothing left to do. It registers the local key
  * (register.c), probes the disk to renew the lease, and preempts the keys of other nodes (fence.c).
- * A step that has failed is retried when lease.c or fence.c next wakes the path.
+ * A failed operation is retried when lease.c or fence.c next wakes the path.
  *
  * Memory reclaim on a surviving node may be waiting for the fence to complete. Buffers are
  * therefore allocated together with the path, and the block layer may use the emergency reserves.
@@ -35,8 +35,8 @@ void reserve_ctx_put(struct reserve_ctx *ctx)
 }
 
 /*
- * Renew the lease after a successful probe of @disk. Only an active disk counts, because a node
- * that fences this node might not preempt the key on a disk in any other state.
+ * Renew the lease after a successful probe of @disk. Only an active disk renews the lease: on a
+ * disk in any other state, the local key might survive a fence of this node.
  */
 static void renew_lease_locked(const struct reserve_disk *disk, u64 sent_ms)
 {
@@ -52,7 +52,7 @@ static void renew_lease_locked(const struct reserve_disk *disk, u64 sent_ms)
 		ctx->disk_renewed_ms = max(ctx->disk_renewed_ms, sent_ms);
 }
 
-/* Probe the disk. Success renews the lease as of the time of sending (reserve.rst, R6). */
+/* Probe the disk. Success renews the lease from the time the probe was sent (reserve.rst, R6). */
 static void probe_disk_relock(struct reserve_worker *worker)
 {
 	struct reserve_path *other, *path = worker->path;
@@ -73,7 +73,7 @@ static void probe_disk_relock(struct reserve_worker *worker)
 		return;
 	/*
 	 * The path is not registered: either this node was fenced, or only this path has lost its
-	 * registration. register.c determines which.
+	 * registration. Mark the path as pending, so that register.c finds out.
 	 */
 	if (err == RESERVE_CONFLICT || err == RESERVE_UNMAPPED || err == -EOPNOTSUPP) {
 		reserve_path_set_state_locked(path, VCS_RESERVE_PATH_PENDING);
@@ -104,7 +104,7 @@ static void probe_disk_relock(struct reserve_worker *worker)
 }
 
 /* Run the path's next probe, registration or preempt. Returns false if there was nothing to do. */
-static bool run_one_step_relock(struct reserve_worker *worker)
+static bool worker_run_next_op_relock(struct reserve_worker *worker)
 {
 	struct reserve_path *path = worker->path;
 	bool probes = reserve_path_is_usable(path) && path->probe_needed;
@@ -120,8 +120,8 @@ static bool run_one_step_relock(struct reserve_worker *worker)
 		return false;
 	if (reserve_now_ms() < path->retry_at_ms)
 		return probes;
-	err = reserve_path_is_usable(path) ? reserve_fence_step_relock(worker) :
-					     reserve_register_step_relock(worker);
+	err = reserve_path_is_usable(path) ? reserve_try_preempt_relock(worker) :
+					     reserve_try_register_relock(worker);
 	if (!path->disk->ctx->unfenced)
 		reserve_update_unfence_state_locked(path->disk->ctx);
 	if (err == -ENODATA)
@@ -150,7 +150,7 @@ static void worker_workfn(struct work_struct *work)
 	bool release, unregister;
 
 	mutex_lock(&reserve_lock);
-	while (run_one_step_relock(worker))
+	while (worker_run_next_op_relock(worker))
 		;
 	__clear_bit(worker - path->workers, &path->active_workers);
 	release = !path->active_workers && list_empty(&path->node);

@@ -13,7 +13,7 @@ TIERS = ('quick', 'check', 'slow', 'release')
 SELECTED_BY = {'quick': TIERS[:1], 'check': TIERS[:2], 'slow': TIERS[2:3],
                'release': TIERS}
 
-# Parameters that repeat a test in another setting; they add no distinct test.
+# Parameters that only repeat a test in another configuration. The totals ignore them.
 VARIANTS = {'provider', 'mode', 'kernel', 'seed', 'variant'}
 
 FIXED_SEED = 1
@@ -72,8 +72,8 @@ def pytest_collection_modifyitems(config, items):
         config.hook.pytest_deselected(
             items=[item for item in items if tier_of(item) not in wanted])
         items[:] = [item for item in items if tier_of(item) in wanted]
-    # Tests in real time share one worker, so they start first. The many short
-    # cluster tests come last and keep all workers busy until the end.
+    # Start the real-time tests first, because they all run on one worker. The many short cluster
+    # tests come last, and keep all workers busy until the end.
     items.sort(key=lambda item: (not item.get_closest_marker('xdist_group'),
                                  'lab' in item.fixturenames))
     for item in items:
@@ -116,13 +116,13 @@ class Tally:
     def cases(self, results):
         """Count these cases in place of the wrapping test.
 
-        results maps a case name to 'passed', 'failed' or 'skipped'. A name is
-        counted once, however many tests report it.
+        results maps a case name to 'passed', 'failed' or 'skipped'. Each name is counted once, even
+        if several tests report it.
         """
         self._properties.append(('cases', dict(results)))
 
     def seeds(self, count):
-        """Report seeds, which are totalled separately from tests."""
+        """Report how many random seeds were run. Seeds are totalled separately from tests."""
         self._properties.append(('seeds', count))
 
 
@@ -134,7 +134,7 @@ def tally(request):
 class Totals:
     """Counts distinct tests and prints the last lines of the run."""
 
-    # If a test ran more than once, the outcome that comes last in this tuple counts.
+    # If a test ran more than once, report the outcome that comes last in this tuple.
     SIGNIFICANCE = ('skipped', 'passed', 'failed')
 
     def __init__(self, config):

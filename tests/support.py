@@ -68,7 +68,7 @@ def make(directory, *args):
 
 
 def once_per_run(name, action):
-    """Call action() in the first pytest worker that gets here; others wait."""
+    """Call action() once per test run, in the first pytest worker to get here. The others wait."""
     stamp = BUILD / 'locks' / f'{name}.done'
     with locked(stamp.with_suffix('.lock')):
         if not stamp.exists() or stamp.read_text() != RUN_ID:

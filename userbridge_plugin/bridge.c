@@ -90,9 +90,9 @@ void ub_schedule_tick_locked(struct ub_bridge *bridge)
 	if (bridge->resend_needed)
 		next = min(next, now + RESEND_MS);
 	/*
-	 * Keep the current timer if it expires no later than @next, since the tick work then
-	 * reschedules itself. But rearm it if its expiry time has already passed, which can happen
-	 * because jiffies do not advance during system suspend.
+	 * A timer that expires no later than @next can stay, because the tick work reschedules
+	 * itself. The exception is a timer that is already overdue, which happens after a system
+	 * suspend because jiffies stop: rearm that timer.
 	 */
 	if (next == U64_MAX || (bridge->next_tick_ms > now && next >= bridge->next_tick_ms))
 		return;
@@ -211,7 +211,7 @@ void ub_bridge_disconnect_locked(struct ub_bridge *bridge, const char *reason)
 }
 
 /* Disconnect a lost daemon, and stop waiting for the daemon to acknowledge a pending LEAVE. */
-static void bridge_handle_daemon_loss_locked(struct ub_bridge *bridge, const char *reason)
+static void bridge_drop_lost_daemon_locked(struct ub_bridge *bridge, const char *reason)
 {
 	ub_bridge_disconnect_locked(bridge, reason);
 	if (ub_leave_is_pending(&bridge->state))
@@ -226,7 +226,8 @@ static void bridge_report_daemon_lost(struct ub_bridge *bridge, const char *caus
 	mutex_lock(&bridge->lock);
 	grace_left_ms = ub_grace_left_ms(&bridge->state, ub_now_ms());
 	mutex_unlock(&bridge->lock);
-	snprintf(reason, sizeof(reason), "%s; quorum is lost in %u s unless a daemon resumes",
+	snprintf(reason, sizeof(reason),
+		 "%s; this node loses quorum in %u s unless the daemon reconnects",
 		 cause, bridge->state.grace_ms / 1000);
 	vcs_provider_lost(bridge->cluster, grace_left_ms, reason);
 }
@@ -241,10 +242,10 @@ static void bridge_report_grace_expired(struct ub_bridge *bridge)
 	generation = bridge->state.generation;
 	mutex_unlock(&bridge->lock);
 	vcs_set_quorate(bridge->cluster, &uuid, generation, false,
-			"no daemon resumed within the grace period");
+			"no daemon resumed the cluster within the grace period");
 }
 
-void ub_bridge_handle_timeouts(struct ub_bridge *bridge)
+void ub_bridge_process_timeouts(struct ub_bridge *bridge)
 {
 	unsigned int events;
 	const char *lost;
@@ -253,7 +254,7 @@ void ub_bridge_handle_timeouts(struct ub_bridge *bridge)
 	mutex_lock(&bridge->lock);
 	events = ub_check_deadlines(&bridge->state, ub_now_ms());
 	if (events & UB_STALLED) {
-		bridge_handle_daemon_loss_locked(bridge, "the daemon timed out");
+		bridge_drop_lost_daemon_locked(bridge, "the daemon timed out");
 		/* If the daemon's timeout was noticed late, the grace period may be over too. */
 		events |= ub_check_deadlines(&bridge->state, ub_now_ms());
 	}
@@ -273,7 +274,7 @@ static void bridge_tick_work(struct work_struct *work)
 
 	mutex_lock(&bridge->cmd_lock);
 	if (!bridge->dead) {
-		ub_bridge_handle_timeouts(bridge);
+		ub_bridge_process_timeouts(bridge);
 		mutex_lock(&bridge->lock);
 		bridge->next_tick_ms = U64_MAX;
 		ub_send_requests_locked(bridge);
@@ -283,7 +284,7 @@ static void bridge_tick_work(struct work_struct *work)
 	mutex_unlock(&bridge->cmd_lock);
 }
 
-void ub_bridges_handle_closed_sockets(struct net *net)
+void ub_bridges_drop_closed_sockets(struct net *net)
 {
 	struct ub_bridge *bridge;
 
@@ -293,7 +294,7 @@ void ub_bridges_handle_closed_sockets(struct net *net)
 			continue;
 		mutex_lock(&bridge->lock);
 		if (bridge->sk && sock_flag(bridge->sk, SOCK_DEAD)) {
-			bridge_handle_daemon_loss_locked(bridge, "the daemon has disconnected");
+			bridge_drop_lost_daemon_locked(bridge, "the daemon has disconnected");
 			ub_schedule_tick_locked(bridge);
 		}
 		mutex_unlock(&bridge->lock);
@@ -374,7 +375,7 @@ static int bridge_set_local_nodeid_unknown(struct vcs_cluster *cluster)
 
 	if (err)
 		vcs_join_failed(cluster, err,
-				"a cluster node is still doing I/O in another network namespace on this host; unmount its filesystems in that namespace");
+				"this host is still doing cluster I/O in another network namespace; unmount the filesystems in that namespace");
 	return err;
 }
 
@@ -442,7 +443,7 @@ void ub_bridge_stop(struct ub_bridge *bridge, enum vcs_leave_how how)
 	mutex_lock(&bridge->cmd_lock);
 	mutex_lock(&bridge->lock);
 	bridge->dead = true;
-	ub_bridge_disconnect_locked(bridge, "disconnected the daemon: this node has left");
+	ub_bridge_disconnect_locked(bridge, "daemon disconnected: this node left the cluster");
 	mutex_unlock(&bridge->lock);
 	mutex_unlock(&bridge->cmd_lock);
 	cancel_delayed_work_sync(&bridge->tick);

@@ -21,11 +21,11 @@ static int bridge_join(struct vcs_cluster *cluster,
 {
 	if (args->key) {
 		vcs_join_failed(cluster, -EINVAL,
-				"userbridge does not take a key; the daemon manages its own");
+				"userbridge does not accept a cluster key; the daemon handles authentication");
 		return -EINVAL;
 	}
 	vcs_report_waiting(cluster,
-			   "waiting for the daemon's first view; check that the daemon is running, and read its log");
+			   "waiting for the first view from the membership daemon; check the daemon's status and log");
 	return ub_bridge_start(cluster, args->options);
 }
 
@@ -95,7 +95,7 @@ static int bridge_netlink_notify(struct notifier_block *nb, unsigned long event,
 	const struct netlink_notify *notify = data;
 
 	if (event == NETLINK_URELEASE && notify->protocol == NETLINK_GENERIC)
-		ub_bridges_handle_closed_sockets(notify->net);
+		ub_bridges_drop_closed_sockets(notify->net);
 	return NOTIFY_DONE;
 }
 

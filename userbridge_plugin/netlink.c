@@ -60,7 +60,7 @@ static const char *const missing_attr_text[VCS_UB_A_MAX + 1] = {
 	[VCS_UB_A_DATA] = "DATA is missing: specify the message payload",
 	[VCS_UB_A_NODEID] = "NODEID is missing: specify the node ID",
 	[VCS_UB_A_INCARNATION] = "INCARNATION is missing: specify the incarnation of the node",
-	[VCS_UB_A_FENCE_COOKIE] = "FENCE_COOKIE is missing: choose a value to identify the result",
+	[VCS_UB_A_FENCE_COOKIE] = "FENCE_COOKIE is missing: specify a unique ID for this fence",
 	[VCS_UB_A_ERROR] = "ERROR is missing: specify a negative errno",
 	[VCS_UB_A_LEAVE_REASON] = "LEAVE_REASON is missing: specify why the node was evicted",
 	[VCS_UB_A_SUSPECT] = "SUSPECT is missing: specify whether the node is suspect",
@@ -91,14 +91,14 @@ static int ub_require_attr(struct genl_info *info, enum vcs_ub_attr attr)
 			   "a required attribute is missing");
 }
 
-static int ub_report_state_error(struct genl_info *info, int err, const struct ub_error *error)
+static int ub_extack_state_error(struct genl_info *info, int err, const struct ub_error *error)
 {
 	return error->text ? ub_nl_error(info, error->attr, err,
 					 error->text) : err;
 }
 
 /* Set the extended ack for an error from the core. If @err is -ESTALE, the ack points at @attr. */
-static int ub_report_core_error(struct genl_info *info, enum vcs_ub_attr attr, int err)
+static int ub_extack_core_error(struct genl_info *info, enum vcs_ub_attr attr, int err)
 {
 	switch (err) {
 	case -ESTALE:
@@ -342,9 +342,9 @@ int vcs_userbridge_nl_get_dumpit(struct sk_buff *skb, struct netlink_callback *c
 	return skb->len;
 }
 
-static int claim_bridge_locked(struct ub_bridge *bridge, struct sk_buff *skb,
-			       struct genl_info *info, struct sk_buff *reply,
-			       const struct vcs_view *view)
+static int bridge_set_owner_locked(struct ub_bridge *bridge, struct sk_buff *skb,
+				   struct genl_info *info, struct sk_buff *reply,
+				   const struct vcs_view *view)
 {
 	struct sock *sk = NETLINK_CB(skb).sk;
 	struct ub_error error = { 0 };
@@ -356,7 +356,7 @@ static int claim_bridge_locked(struct ub_bridge *bridge, struct sk_buff *skb,
 		       ub_attr_u32(info, VCS_UB_A_DEADLINE_MS), ub_now_ms(),
 		       &error);
 	if (err)
-		return ub_report_state_error(info, err, &error);
+		return ub_extack_state_error(info, err, &error);
 	sock_hold(sk);
 	bridge->sk = sk;
 	bridge->portid = info->snd_portid;
@@ -369,7 +369,7 @@ static int claim_bridge_locked(struct ub_bridge *bridge, struct sk_buff *skb,
 	}
 	genlmsg_end(reply, hdr);
 	vcs_log(bridge->cluster, VCS_LOG_PROVIDER, 0, 0,
-		"bridge claimed by the daemon (netlink port ID %u)", bridge->portid);
+		"membership daemon connected (netlink port ID %u)", bridge->portid);
 	return 0;
 }
 
@@ -377,8 +377,8 @@ static int claim_bridge_locked(struct ub_bridge *bridge, struct sk_buff *skb,
  * Make the daemon that sent CLAIM the owner of the bridge. Reply while holding bridge->lock, so
  * that the daemon receives the reply before any request.
  */
-static int claim_and_reply(struct ub_bridge *bridge, struct sk_buff *skb,
-			   struct genl_info *info)
+static int bridge_set_owner_and_reply(struct ub_bridge *bridge, struct sk_buff *skb,
+				      struct genl_info *info)
 {
 	const struct vcs_view *view = vcs_cluster_view_get(bridge->cluster);
 	struct sk_buff *reply;
@@ -390,7 +390,7 @@ static int claim_and_reply(struct ub_bridge *bridge, struct sk_buff *skb,
 		goto put_view;
 	}
 	mutex_lock(&bridge->lock);
-	err = claim_bridge_locked(bridge, skb, info, reply, view);
+	err = bridge_set_owner_locked(bridge, skb, info, reply, view);
 	if (err) {
 		nlmsg_free(reply);
 		goto unlock;
@@ -410,15 +410,15 @@ put_view:
 }
 
 /*
- * If the sender of a CLAIM already owns the cluster, end its previous claim and suspend the
- * cluster. The daemon is resynchronizing, so the old cookie must become invalid, and pending
- * requests must be sent again.
+ * If the sender of a CLAIM is already the owner, disconnect it first, which suspends the cluster.
+ * The daemon is resynchronizing, so its old cookie must become invalid, and pending requests must
+ * be sent again.
  */
-static void drop_previous_claim(struct ub_bridge *bridge, struct sk_buff *skb)
+static void disconnect_sender_if_owner(struct ub_bridge *bridge, struct sk_buff *skb)
 {
 	mutex_lock(&bridge->lock);
 	if (bridge->sk && bridge->sk == NETLINK_CB(skb).sk)
-		ub_bridge_disconnect_locked(bridge, "the daemon has claimed the cluster again");
+		ub_bridge_disconnect_locked(bridge, "the daemon has sent a new CLAIM");
 	mutex_unlock(&bridge->lock);
 }
 
@@ -461,9 +461,9 @@ int vcs_userbridge_nl_claim_doit(struct sk_buff *skb, struct genl_info *info)
 	bridge = bridge_get_and_lock(info);
 	if (IS_ERR(bridge))
 		return PTR_ERR(bridge);
-	drop_previous_claim(bridge, skb);
-	ub_bridge_handle_timeouts(bridge);
-	err = claim_and_reply(bridge, skb, info);
+	disconnect_sender_if_owner(bridge, skb);
+	ub_bridge_process_timeouts(bridge);
+	err = bridge_set_owner_and_reply(bridge, skb, info);
 	ub_command_finish(bridge);
 	bridge_unlock_and_put(bridge);
 	return err;
@@ -636,14 +636,14 @@ static int ub_cmd_resume(struct ub_bridge *bridge, struct genl_info *info)
 			      ub_attr_u64(info, VCS_UB_A_GENERATION), &error);
 	mutex_unlock(&bridge->lock);
 	if (err)
-		return ub_report_state_error(info, err, &error);
-	/* Update quorum before resuming, or the core would resume with the old daemon's value. */
+		return ub_extack_state_error(info, err, &error);
+	/* Set the quorum state first, or the core would resume with the previous daemon's value. */
 	err = vcs_set_quorate(bridge->cluster, ub_attr_uuid(info),
 			      ub_attr_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
 			      ub_attr_reason(info));
 	if (err)
-		return ub_report_core_error(info, VCS_UB_A_GENERATION, err);
+		return ub_extack_core_error(info, VCS_UB_A_GENERATION, err);
 	/*
 	 * Mark the bridge as resumed before notifying the core, so that losing the daemon between
 	 * the two steps suspends the cluster again.
@@ -699,7 +699,7 @@ static int ub_cmd_quorate(struct ub_bridge *bridge, struct genl_info *info)
 			      ub_attr_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
 			      ub_attr_reason(info));
-	return err ? ub_report_core_error(info, VCS_UB_A_GENERATION, err) : 0;
+	return err ? ub_extack_core_error(info, VCS_UB_A_GENERATION, err) : 0;
 }
 
 static int ub_cmd_join_failed(struct ub_bridge *bridge, struct genl_info *info)
@@ -773,7 +773,7 @@ static int check_deliver_cmd(struct ub_bridge *bridge, struct genl_info *info,
 		err = ub_check_own_msg(state, *seq, nla_data(data), nla_len(data),
 				       &error);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_report_state_error(info, err, &error) : 0;
+	return err ? ub_extack_state_error(info, err, &error) : 0;
 }
 
 static int ub_cmd_deliver(struct ub_bridge *bridge, struct genl_info *info)
@@ -792,9 +792,9 @@ static int ub_cmd_deliver(struct ub_bridge *bridge, struct genl_info *info)
 			      ub_attr_u64(info, VCS_UB_A_GENERATION),
 			      ub_attr_u32(info, VCS_UB_A_FROM), nla_data(data),
 			      nla_len(data));
-	/* Count an unparsable message (-EPROTO) as delivered, since all nodes ignore it. */
+	/* Treat an unparsable message (-EPROTO) as delivered, since all nodes ignore it. */
 	if (err && err != -EPROTO)
-		return ub_report_core_error(info, VCS_UB_A_GENERATION, err);
+		return ub_extack_core_error(info, VCS_UB_A_GENERATION, err);
 	mutex_lock(&bridge->lock);
 	ub_record_delivery(&bridge->state, seq);
 	mutex_unlock(&bridge->lock);
@@ -813,10 +813,10 @@ static int ub_cmd_ack_request(struct ub_bridge *bridge, struct genl_info *info)
 	if (!err && cmd == VCS_UB_CMD_LEAVE)
 		complete_all(&bridge->leave_done);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_report_state_error(info, err, &error) : 0;
+	return err ? ub_extack_state_error(info, err, &error) : 0;
 }
 
-static int ub_report_fence_error(struct genl_info *info, int err)
+static int ub_extack_fence_error(struct genl_info *info, int err)
 {
 	switch (err) {
 	case -EINVAL:
@@ -829,7 +829,7 @@ static int ub_report_fence_error(struct genl_info *info, int err)
 		return ub_nl_error(info, VCS_UB_A_FENCE_COOKIE, err,
 				   "FENCE_COOKIE: too many fences in progress; retry later");
 	default:
-		return ub_report_core_error(info, VCS_UB_A_CLUSTER, err);
+		return ub_extack_core_error(info, VCS_UB_A_CLUSTER, err);
 	}
 }
 
@@ -848,7 +848,7 @@ static int ub_cmd_fence(struct ub_bridge *bridge, struct genl_info *info)
 					 &error);
 	mutex_unlock(&bridge->lock);
 	if (err)
-		return ub_report_state_error(info, err, &error);
+		return ub_extack_state_error(info, err, &error);
 	err = vcs_provider_fence(bridge->cluster, nodeid, incarnation, cookie,
 				 delay ? nla_get_u32(delay) : 0);
 	if (!err)
@@ -856,7 +856,7 @@ static int ub_cmd_fence(struct ub_bridge *bridge, struct genl_info *info)
 	mutex_lock(&bridge->lock);
 	ub_cancel_fenced_request(&bridge->state, cookie);
 	mutex_unlock(&bridge->lock);
-	return ub_report_fence_error(info, err);
+	return ub_extack_fence_error(info, err);
 }
 
 static int ub_cmd_may_join(struct ub_bridge *bridge, struct genl_info *info)
@@ -866,7 +866,7 @@ static int ub_cmd_may_join(struct ub_bridge *bridge, struct genl_info *info)
 	err = vcs_may_join(bridge->cluster, ub_attr_u32(info, VCS_UB_A_NODEID),
 			   nla_get_flag(info->attrs[VCS_UB_A_PREV_FENCED]));
 	if (err != -EAGAIN)
-		return err ? ub_report_core_error(info, VCS_UB_A_CLUSTER, err) : 0;
+		return err ? ub_extack_core_error(info, VCS_UB_A_CLUSTER, err) : 0;
 	return ub_nl_error(info, VCS_UB_A_NODEID, -EBUSY,
 			   "NODEID: the joining node has a pending fence; delay its join and retry");
 }
@@ -900,7 +900,7 @@ static int check_owner(struct ub_bridge *bridge, struct sk_buff *skb,
 	if (!err && !before_resume)
 		err = ub_check_operational(&bridge->state, &error);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_report_state_error(info, err, &error) : 0;
+	return err ? ub_extack_state_error(info, err, &error) : 0;
 }
 
 /*
@@ -921,7 +921,7 @@ static int owner_cmd_doit(struct sk_buff *skb, struct genl_info *info, u64 requi
 	bridge = bridge_get_and_lock(info);
 	if (IS_ERR(bridge))
 		return PTR_ERR(bridge);
-	ub_bridge_handle_timeouts(bridge);
+	ub_bridge_process_timeouts(bridge);
 	err = check_owner(bridge, skb, info, before_resume);
 	if (!err) {
 		err = run(bridge, info);

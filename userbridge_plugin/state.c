@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The state of a bridge: its owner (the daemon that has claimed it), its pending requests, and the
+ * The state of a bridge: its owner (the daemon that has sent CLAIM), its pending requests, and the
  * current view. This file uses no clock, locks, allocation or I/O.
  *
  * When the owner is lost, the cluster is suspended immediately and loses quorum at the end of the
  * grace period. Only RESUME cancels the grace period. CLAIM does not, so a daemon that repeatedly
- * claims and crashes cannot extend the period.
+ * sends CLAIM and then crashes cannot extend the period.
  *
  * A request stays queued until it is answered, and is sent once to each owner. JOIN and LEAVE
  * always have a free request slot. The slot for a FENCED request is reserved when the fence starts.
@@ -102,7 +102,7 @@ int ub_check_resume(const struct ub_state *state,
 				    "CLUSTER: not suspended, so RESUME is not allowed; continue with VIEW or QUORATE");
 	if (memcmp(&state->uuid, uuid, sizeof(*uuid)))
 		return ub_set_error(error, VCS_UB_A_UUID, -ESTALE,
-				    "UUID: differs from the kernel's; send EVICTED if the cluster with the old UUID no longer exists");
+				    "UUID: differs from the kernel's view; send EVICTED if that view's cluster no longer exists");
 	if (state->generation != generation)
 		return ub_set_error(error, VCS_UB_A_GENERATION, -ESTALE,
 				    "GENERATION: resume with the generation returned by CLAIM, then send each later VIEW");

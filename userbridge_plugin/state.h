@@ -37,7 +37,9 @@ struct ub_request {
 };
 
 struct ub_state {
-	/* These fields describe the daemon that has claimed the bridge, if @owner is nonzero. */
+	/*
+	 * The owner: the daemon that has sent CLAIM. These fields are valid if @owner is nonzero.
+	 */
 	u64 owner;		/* identifies the daemon's socket */
 	u64 cookie;
 	u64 last_rx_ms;
@@ -72,7 +74,7 @@ int ub_claim(struct ub_state *state, u64 owner, u64 cookie, u32 deadline_ms,
 int ub_check_owner(struct ub_state *state, u64 owner, u64 cookie, u64 now,
 		   struct ub_error *error);
 int ub_check_operational(const struct ub_state *state, struct ub_error *error);
-/* Record that the owning daemon is gone. Returns true if this suspends the cluster. */
+/* Remove the owning daemon. Returns true if the cluster becomes suspended as a result. */
 bool ub_drop_owner(struct ub_state *state, u64 now);
 int ub_check_resume(const struct ub_state *state,
 		    const struct vcs_uuid *uuid, u64 generation,
@@ -118,7 +120,7 @@ int ub_check_deliver(const struct ub_state *state, u64 generation, u64 position,
 /* Check that a delivered message from this node matches the oldest pending SUBMIT request. */
 int ub_check_own_msg(const struct ub_state *state, u64 seq, const void *data,
 		     u32 len, struct ub_error *error);
-/* Count a delivered message and free its SUBMIT request @seq (0 for another node's message). */
+/* Advance the delivery position and free SUBMIT request @seq (0 for another node's message). */
 void ub_record_delivery(struct ub_state *state, u64 seq);
 
 #endif /* _VCS_UB_STATE_H */

@@ -8,8 +8,8 @@
  * members have sent LS_MSG_READY, the DLM is started. When the DLM has recovered, the listener
  * calls vcs_listener_done().
  *
- * A node that is already a member of the lockspace is rebooted if it reports a failed start(), so
- * steps that fail with -ENOMEM are retried.
+ * Operations that fail with -ENOMEM are retried, because the core reboots an existing member of the
+ * lockspace if it fails a start().
  *
  * Lock order: lockspaces_lock, lockspace.lock, plocks.lock. dlm_manager_stop() is called with
  * lockspaces_lock and lockspace.lock held, and waits for lockspace_on_recovered(), which must
@@ -41,7 +41,7 @@
  * local DLM.
  */
 #define LEAVE_TIMEOUT		(2 * HZ)
-/* A GFS2 withdrawal counts as hung after this time. A normal withdrawal can take 15 seconds. */
+/* A GFS2 withdrawal is considered hung after this time. A normal one can take 15 seconds. */
 #define WITHDRAW_TIMEOUT	(60 * HZ)
 
 /* A recovery passes through these states in order. The stop() callback returns to LS_STOPPED. */
@@ -106,7 +106,7 @@ static void lockspace_report_join_locked(struct lockspace *ls, int error)
 	WRITE_ONCE(ls->join_reported, true);
 }
 
-static void lockspace_clear_may_be_queried_locked(struct lockspace *ls)
+static void lockspace_wake_leave_waiter_locked(struct lockspace *ls)
 {
 	WRITE_ONCE(ls->may_be_queried, false);
 	wake_up(&ls->queries_ended);
@@ -151,12 +151,12 @@ void lockspaces_remove_departed_nodes(const struct vcs_listener *listener)
 	mutex_lock(&lockspaces_lock);
 	view = listener ? vcs_view_get(listener) : NULL;
 	/*
-	 * After the last unmount, the DLM may be waiting for a failed node to close its connection.
-	 * Removing a node would block behind that wait, so only make the DLM stop waiting for the
-	 * departed nodes.
+	 * With no lockspace left, the DLM may be shutting down and waiting for a failed node to
+	 * close its connection. dlm_manager_remove_node() would block until that wait ends, so only
+	 * cancel the wait for each departed node.
 	 */
 	if (list_empty(&lockspaces))
-		nodes_abandon_departed(view);
+		nodes_cancel_shutdown_waits(view);
 	else
 		remove_departed_nodes_locked(view);
 	vcs_view_put(view);
@@ -172,9 +172,9 @@ static void lockspace_fail_start_locked(struct lockspace *ls, int error)
 }
 
 /*
- * Report a failed start() only if this node is still joining the lockspace. When members are
- * incompatible, it is enough that the new members fail their start, which aborts the recovery. An
- * established member that failed its start would be rebooted.
+ * Fail the start() only if this node is still joining the lockspace, because an existing member
+ * would be rebooted for it. If members are incompatible, the joining members fail their start(),
+ * which is enough to abort the recovery.
  */
 static void lockspace_fail_if_joining_locked(struct lockspace *ls, int error)
 {
@@ -241,8 +241,9 @@ static void lockspace_save_change_locked(struct lockspace *ls, const struct vcs_
 }
 
 /*
- * Notify the new members that the local DLM cannot use a new member's address. That member may
- * not detect the problem itself, because it may have a different address for this node.
+ * Make the joining members fail their join, because the local DLM cannot use the address of one of
+ * them. A joining member may not detect the problem itself, because it may have a different address
+ * for this node.
  */
 static void lockspace_refuse_new_members_locked(struct lockspace *ls)
 {
@@ -281,7 +282,7 @@ static void lockspace_on_start(struct vcs_listener *listener, const struct vcs_c
 	remove_departed_nodes_locked(view);
 
 	mutex_lock(&ls->lock);
-	lockspace_clear_may_be_queried_locked(ls);
+	lockspace_wake_leave_waiter_locked(ls);
 	lockspace_save_change_locked(ls, change);
 	/*
 	 * If a member has left the cluster meanwhile, skip this recovery: the core is about to call
@@ -361,7 +362,7 @@ static void lockspace_on_finish(struct vcs_listener *listener)
 	mutex_lock(&ls->lock);
 	if (ls->state == LS_RECOVERING)
 		ls->state = LS_RUNNING;
-	lockspace_clear_may_be_queried_locked(ls);
+	lockspace_wake_leave_waiter_locked(ls);
 	lockspace_report_join_locked(ls, 0);
 	if (ls->withdrawing && !ls->leaving)
 		mod_delayed_work(system_long_wq, &ls->withdraw_timeout, WITHDRAW_TIMEOUT);
@@ -382,7 +383,7 @@ static void lockspace_on_stop(struct vcs_listener *listener)
 static void log_failed_join(const struct lockspace *ls, int error)
 {
 	if (error == -EINVAL)
-		pr_err("%s: cannot join the lockspace: other nodes use vcs-dlmd for it; unmount it on those nodes, or use vcs-dlmd on this one\n",
+		pr_err("%s: cannot join the lockspace: other nodes use vcs-dlmd for it; use either vcs-dlmd or vcs_dlm on all nodes\n",
 		       ls->name);
 	else if (error == -EAFNOSUPPORT)
 		pr_err("%s: cannot join the lockspace: the members' addresses are not all IPv4 or all IPv6; correct the nodelist\n",
@@ -391,7 +392,7 @@ static void log_failed_join(const struct lockspace *ls, int error)
 		pr_err("%s: cannot join the lockspace: this node must be able to reboot itself; join the cluster without on_eviction=stop\n",
 		       ls->name);
 	else if (error == -EACCES)
-		pr_err("%s: cannot join the lockspace: the nodelist in the module parameter join= is unchecked; leave the cluster, and join it with vcsctl\n",
+		pr_err("%s: cannot join the lockspace: the cluster was joined with the join= module parameter, which skips the nodelist checks; rejoin with vcsctl\n",
 		       ls->name);
 	else
 		pr_err("%s: cannot join the lockspace: error %d; see \"vcsctl log\"\n", ls->name,
@@ -399,8 +400,9 @@ static void log_failed_join(const struct lockspace *ls, int error)
 }
 
 /*
- * Handle the end of the listener. An eviction needs no special handling here: GFS2 cannot be made
- * to stop writing, so the listener has self_fence set and the core reboots the node.
+ * Stop the lockspace after its listener has left the group. An eviction needs no special handling:
+ * the listener has self_fence set, because GFS2 cannot be made to stop writing, so the core reboots
+ * the node.
  */
 static void lockspace_on_ended(struct vcs_listener *listener, int error)
 {
@@ -409,7 +411,7 @@ static void lockspace_on_ended(struct vcs_listener *listener, int error)
 	plocks_shutdown(&ls->plocks);
 	mutex_lock(&ls->lock);
 	lockspace_stop_locked(ls);
-	lockspace_clear_may_be_queried_locked(ls);
+	lockspace_wake_leave_waiter_locked(ls);
 	if (!ls->join_reported && !ls->leaving)
 		log_failed_join(ls, error);
 	/* mount(8) would report -EINVAL as a bad superblock. */
@@ -468,7 +470,7 @@ void lockspace_set_user_state(void *data, enum dlm_user_state state)
 	mutex_unlock(&ls->lock);
 }
 
-int lockspace_handle_plock(void *data, u64 number, struct file *file, int cmd, struct file_lock *fl)
+int lockspace_posix_lock(void *data, u64 number, struct file *file, int cmd, struct file_lock *fl)
 {
 	struct lockspace *ls = data;
 
@@ -491,8 +493,8 @@ void lockspace_leave(void *data, bool failed)
 	 * end before leaving.
 	 *
 	 * The wait does not delay the recovery: the listener's callbacks keep running, and the next
-	 * start() or finish() ends the wait. The mutex that the DLM holds during this call only
-	 * keeps other lockspaces from joining and leaving.
+	 * start() or finish() ends the wait. The DLM holds a mutex during this call, but that mutex
+	 * only blocks the joining and leaving of other lockspaces.
 	 */
 	wait_event_timeout(ls->queries_ended, !READ_ONCE(ls->may_be_queried), LEAVE_TIMEOUT);
 
@@ -526,7 +528,7 @@ static int lockspace_register(struct lockspace *ls, const char *cluster)
 	snprintf(group, sizeof(group), GROUP_PREFIX "%s", ls->name);
 	/*
 	 * Leave storage_fence_ok unset, so that a failed member must be powered off. Storage
-	 * fencing covers only the configured disks, and the filesystem may be on another disk
+	 * fencing protects only the configured disks, and the filesystem may be on another disk
 	 * (internals/kernel-dlm.rst, K3).
 	 */
 	ls->listener = (struct vcs_listener) {
@@ -553,7 +555,8 @@ static int lockspace_register(struct lockspace *ls, const char *cluster)
 	vcs_view_put(view);
 	if (view)
 		return 0;
-	pr_err("%s: this node is leaving the cluster %s: join it again\n", ls->name, cluster);
+	pr_err("%s: cannot join the lockspace: this node is leaving cluster %s; rejoin the cluster first\n",
+	       ls->name, cluster);
 	return -ENOTCONN;
 }
 

@@ -11,8 +11,8 @@ int lockspace_join(dlm_lockspace_t *dlm, const char *name, const char *cluster, 
 void lockspace_leave(void *data, bool failed);
 void lockspace_release(void *data);
 void lockspace_on_recovered(void *data, u64 cookie, int error);
-int lockspace_handle_plock(void *data, u64 number, struct file *file, int cmd,
-			   struct file_lock *fl);
+int lockspace_posix_lock(void *data, u64 number, struct file *file, int cmd,
+			 struct file_lock *fl);
 void lockspace_set_user_state(void *data, enum dlm_user_state state);
 
 /*

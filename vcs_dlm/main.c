@@ -47,9 +47,9 @@ static struct vcs_listener observer = {
 	.ops = &observer_ops,
 };
 
-static int report_not_a_member(void)
+static int log_not_a_member(void)
 {
-	pr_err("this node is not a member of the cluster \"%s\": join it first, or correct the lock table name\n",
+	pr_err("this node is not a member of the cluster \"%s\" named in the lock table; join that cluster first\n",
 	       cluster_name);
 	return -ENOTCONN;
 }
@@ -59,7 +59,7 @@ static int get_local_node(struct dlm_manager_node *local)
 	const struct vcs_view *view = vcs_view_get(&observer);
 
 	if (!view)
-		return report_not_a_member();
+		return log_not_a_member();
 	local_nodeid = view->local_nodeid;
 	local->nodeid = local_nodeid;
 	local->addr = vcs_view_member(view, local_nodeid)->addr;
@@ -67,7 +67,7 @@ static int get_local_node(struct dlm_manager_node *local)
 
 	if (local->nodeid > 0 && local->addr.ss_family != AF_UNSPEC)
 		return 0;
-	pr_err("the DLM needs this node's address, and a node ID below 2^31: correct the nodelist\n");
+	pr_err("cannot start the DLM: this node needs an address and a node ID below 2^31; correct the nodelist\n");
 	return -EADDRNOTAVAIL;
 }
 
@@ -86,7 +86,7 @@ static int vcs_dlm_open(const char *cluster, struct dlm_manager_node *local)
 	has_left_cluster = false;
 	err = vcs_register_listener(&observer);
 	if (err)
-		return err == -EINVAL ? report_not_a_member() : err;
+		return err == -EINVAL ? log_not_a_member() : err;
 	err = get_local_node(local);
 	if (err)
 		vcs_dlm_close();
@@ -96,7 +96,7 @@ static int vcs_dlm_open(const char *cluster, struct dlm_manager_node *local)
 static int vcs_dlm_join(dlm_lockspace_t *lockspace, const char *name, void **data)
 {
 	if (READ_ONCE(has_left_cluster))
-		return report_not_a_member();
+		return log_not_a_member();
 	return lockspace_join(lockspace, name, cluster_name, local_nodeid, data);
 }
 
@@ -108,7 +108,7 @@ static const struct dlm_manager_ops vcs_dlm_ops = {
 	.leave = lockspace_leave,
 	.release = lockspace_release,
 	.recovered = lockspace_on_recovered,
-	.plock = lockspace_handle_plock,
+	.plock = lockspace_posix_lock,
 	.user_state = lockspace_set_user_state,
 };
 

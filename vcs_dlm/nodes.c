@@ -52,7 +52,7 @@ int nodes_add(const struct vcs_group_member *member)
 
 	err = node_add_address(member);
 	if (err == -EINVAL) {
-		pr_err("node %u has no address of the same family as this node: correct the nodelist\n",
+		pr_err("node %u has no address in this node's address family (IPv4 or IPv6); correct the nodelist\n",
 		       member->nodeid);
 		return -EAFNOSUPPORT;
 	}
@@ -65,7 +65,7 @@ int nodes_add(const struct vcs_group_member *member)
 	return 0;
 }
 
-void nodes_abandon_departed(const struct vcs_view *view)
+void nodes_cancel_shutdown_waits(const struct vcs_view *view)
 {
 	struct known_node *known;
 

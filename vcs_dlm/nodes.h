@@ -5,7 +5,7 @@
 
 #include <linux/vcs.h>
 
-/* @view may be NULL, which stands for a view without members. */
+/* Return true if this incarnation of node @nodeid is in @view. A NULL @view has no members. */
 static inline bool view_has_incarnation(const struct vcs_view *view, u32 nodeid, u64 incarnation)
 {
 	const struct vcs_member *member = view ? vcs_view_member(view, nodeid) : NULL;
@@ -19,11 +19,8 @@ static inline bool view_has_incarnation(const struct vcs_view *view, u32 nodeid,
  * address. Waits for memory if necessary.
  */
 int nodes_add(const struct vcs_group_member *member);
-/*
- * For each node that is not in @view, stop the DLM from waiting until that node closes its
- * connection. This function does not block.
- */
-void nodes_abandon_departed(const struct vcs_view *view);
+/* Stop the DLM from waiting for nodes outside @view to close their connections. Does not block. */
+void nodes_cancel_shutdown_waits(const struct vcs_view *view);
 /*
  * Remove the nodes that are not in @view from the DLM. The lockspaces that contain those nodes must
  * already be stopped.

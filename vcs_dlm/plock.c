@@ -128,8 +128,8 @@ static void send_requests_locked(struct plocks *plocks)
 }
 
 /*
- * Queue and send a request. This must not fail, because close() and the cancellation after a signal
- * cannot handle an error.
+ * Queue and send a request. This function cannot fail, because its callers in close() and in signal
+ * handling have no way to handle an error.
  */
 static struct plock_request *request_submit_locked(struct plocks *plocks, enum ls_message_type type,
 						   const struct plock *lock)
@@ -348,10 +348,9 @@ static bool request_can_be_undone_locked(struct plocks *plocks, const struct plo
 }
 
 /*
- * Detach a killed task from its request, so that the task can exit without waiting for the request
- * to be delivered, which can take as long as a fence. The lock owner may outlive the task, so the
- * owner must neither gain nor lose a lock as a result. Returns true if the task no longer owns the
- * request.
+ * Detach a killed task from its request, so that the task can exit at once: delivery of the request
+ * may be blocked until a fence completes. The lock owner may outlive the task, so detaching must
+ * not add or remove any lock of that owner. Returns true if the task no longer owns the request.
  */
 static bool request_detach_locked(struct plocks *plocks, struct plock_request *request)
 {
@@ -398,7 +397,7 @@ static int request_wait(struct plocks *plocks, struct plock_request *request)
  * Return true if this node has reached its limit of locks. Each pending request counts twice: it
  * can add its own lock, and can split an existing lock in two.
  */
-static bool plocks_are_exhausted_locked(const struct plocks *plocks)
+static bool plock_limit_reached_locked(const struct plocks *plocks)
 {
 	return plocks->table.nr_local + 2 * plocks->nr_requests >= PLOCKS_PER_NODE_MAX;
 }
@@ -415,7 +414,7 @@ static int prepare_unlock_locked(struct plocks *plocks, const struct plock *rang
 	if (!lock)
 		return 0;
 	if (lock->start < range->start && lock->end > range->end &&
-	    plocks_are_exhausted_locked(plocks))
+	    plock_limit_reached_locked(plocks))
 		return -ENOLCK;
 	return !set_vfs_lock(file, fl, range, F_UNLCK) && !plocks->shut_down;
 }
@@ -450,7 +449,7 @@ int plocks_fcntl(struct plocks *plocks, u64 number, struct file *file, int cmd,
 		ret = prepare_unlock_locked(plocks, &lock, file, fl);
 	else if (plocks->shut_down)
 		ret = -EIO;
-	else if (type != LS_MSG_GET && plocks_are_exhausted_locked(plocks))
+	else if (type != LS_MSG_GET && plock_limit_reached_locked(plocks))
 		ret = -ENOLCK;
 	if (ret <= 0) {
 		mutex_unlock(&plocks->lock);

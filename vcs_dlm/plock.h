@@ -20,7 +20,7 @@ struct plocks {
 	unsigned int nr_requests;
 	u64 last_id;
 	bool running;			/* true between recoveries */
-	bool shut_down;			/* local requests fail */
+	bool shut_down;			/* plocks_shutdown() was called; local requests fail */
 	/* this node is joining, and builds @table from the other members' snapshots */
 	bool needs_snapshots;
 	const struct plock *snapshot;	/* the next lock in @table to send, or NULL */
@@ -35,7 +35,7 @@ void plocks_init(struct plocks *plocks, struct vcs_listener *listener, u32 local
 void plocks_shutdown(struct plocks *plocks);
 void plocks_destroy(struct plocks *plocks);
 
-/* Carry out F_GETLK, F_SETLK or F_SETLKW on the file with this @number. */
+/* Perform F_GETLK, F_SETLK or F_SETLKW. @number identifies @file across the cluster. */
 int plocks_fcntl(struct plocks *plocks, u64 number, struct file *file, int cmd,
 		 struct file_lock *fl);
 

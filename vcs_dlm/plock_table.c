@@ -107,7 +107,7 @@ const struct plock *plock_table_next_local(struct plock_table *table, const stru
 	}
 }
 
-/* Remove @range from its owner's locks. */
+/* Unlock @range for range->owner: trim, split or remove each of that owner's overlapping locks. */
 static void clear_range(struct plock_table *table, const struct plock *range)
 {
 	struct plock_entry *entry, *next;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Measures the recovery of groups, using listeners that each have their own group and nothing to
- * recover. Reading bench_groups in debugfs makes all listeners leave and rejoin repeatedly, and
- * returns for each repetition the nanoseconds from the first registration to the last finish(). The
- * other nodes only load the module, so that their listeners take part in the recoveries. On those
- * nodes, bench_recoveries lists the time from stop() to finish() of the first listener for each
- * recovery that added a member.
+ * Measures the recovery of groups, using one listener per group. The listeners do no recovery work.
+ * Reading bench_groups in debugfs makes all listeners leave and rejoin repeatedly, and returns for
+ * each repetition the nanoseconds from the first registration to the last finish(). The other nodes
+ * only load the module, so that their listeners take part in the recoveries. On those nodes,
+ * bench_recoveries lists the time from stop() to finish() of the first listener for each recovery
+ * that added a member.
  *
  * Locking: the mutex @reader protects the listeners. The recoveries array has a single writer, and
  * is read only after the benchmark.

@@ -41,7 +41,7 @@ static void bench_cluster_changed(struct vcs_listener *listener, bool quorate)
 	wake_up_interruptible(&changed);
 }
 
-/* Nothing to do: the bridge notifies viewbench when the node leaves the cluster. */
+/* Empty, because viewbench learns from the bridge that the node has left the cluster. */
 static void bench_ended(struct vcs_listener *listener, int error)
 {
 }
@@ -59,7 +59,7 @@ static struct vcs_listener bench_listener = {
 	.ops = &bench_ops,
 };
 
-static bool take_fresh_change(struct bench_change *to)
+static bool fetch_unread_change(struct bench_change *to)
 {
 	bool taken;
 
@@ -78,7 +78,7 @@ static ssize_t changes_read(struct file *f, char __user *buf, size_t len,
 
 	if (len < sizeof(next))
 		return -EINVAL;
-	if (wait_event_interruptible(changed, take_fresh_change(&next)))
+	if (wait_event_interruptible(changed, fetch_unread_change(&next)))
 		return -ERESTARTSYS;
 	return copy_to_user(buf, &next, sizeof(next)) ? -EFAULT : sizeof(next);
 }

@@ -2,8 +2,8 @@
 /*
  * Measures the throughput of agreed messages. Like the core, it submits them to the provider from a
  * work item. It counts deliveries with the vcs_msg tracepoint. Load the module on all nodes, then
- * read its debugfs file on each. The read submits this node's messages, waits until those of all
- * nodes have been delivered, and returns the start and end times in nanoseconds of CLOCK_MONOTONIC.
+ * read its debugfs file on each. The read submits this node's messages, waits until all nodes'
+ * messages are delivered, and returns the start and end times in nanoseconds of CLOCK_MONOTONIC.
  * Timing starts when one message from each node has been delivered, which is the same point in the
  * message order on all nodes.
  *

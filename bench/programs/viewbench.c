@@ -42,7 +42,7 @@ static uint64_t incarnation;		/* of this node */
 static uint64_t generation, begin;
 static uint64_t other_joined;		/* the second node's joined generation, or 0 */
 static uint64_t position;
-static size_t nr_others;		/* permanent additional members */
+static size_t nr_others;		/* additional members that never leave */
 static struct times times;
 
 static uint64_t now_ns(void)
@@ -56,10 +56,10 @@ static uint64_t now_ns(void)
 static void check_result(int ret)
 {
 	if (ret)
-		errx(1, "the kernel refused: %s", vcs_bridge_error(bridge)->text);
+		errx(1, "bridge request failed: %s", vcs_bridge_error(bridge)->text);
 }
 
-/* Reports the next view. The second node joins as a new incarnation if @other, or else leaves. */
+/* Publishes the next view, in which the second node joins (if @other is true) or leaves. */
 static void report_view(bool other)
 {
 	struct vcs_bridge_member members[MEMBERS_MAX] = {
@@ -131,14 +131,14 @@ static void on_leave(struct vcs_bridge *b, uint64_t seq, enum vcs_ub_how how,
 	(void)how;
 	(void)arg;
 	check_result(vcs_bridge_result(b, seq));
-	errx(1, "the cluster was left before the benchmark finished");
+	errx(1, "the node left the cluster before the benchmark finished");
 }
 
 /*
  * Handles requests until a view exists and, if the second node has just joined, until the agreed
  * message that ends its state transfer has been delivered.
  */
-static void serve_until_synced(void)
+static void dispatch_until_synced(void)
 {
 	struct pollfd poller = { .events = POLLIN };
 
@@ -150,7 +150,7 @@ static void serve_until_synced(void)
 	}
 }
 
-/* Sends and receives like libvcs, reusing the message buffer. */
+/* Times one CTRL_GETFAMILY round trip. Reuses the message buffer, as libvcs does. */
 static uint64_t time_getfamily(struct nl_sock *nl)
 {
 	static struct nl_msg *msg;
@@ -177,7 +177,7 @@ static uint64_t time_getfamily(struct nl_sock *nl)
 	return elapsed;
 }
 
-static void wait_notified(int changes)
+static void wait_for_listener(int changes)
 {
 	struct bench_change change;
 
@@ -209,11 +209,11 @@ static void measure_join(struct nl_sock *nl, int changes, struct times *to)
 {
 	times.family = time_getfamily(nl);
 	report_view(true);
-	serve_until_synced();
-	wait_notified(changes);
+	dispatch_until_synced();
+	wait_for_listener(changes);
 	*to = times;
 	report_view(false);
-	wait_notified(changes);
+	wait_for_listener(changes);
 }
 
 static struct times *measure_all(const char *cluster, size_t count)
@@ -226,7 +226,7 @@ static struct times *measure_all(const char *cluster, size_t count)
 	if (!all || !nl || nl_connect(nl, NETLINK_GENERIC))
 		errx(1, "out of memory");
 	/* Skip the listener's notification of the existing view. */
-	wait_notified(changes);
+	wait_for_listener(changes);
 	for (i = 0; i < count; i++)
 		measure_join(nl, changes, &all[i]);
 	close(changes);
@@ -259,7 +259,7 @@ int main(int argc, char **argv)
 	if (vcs_bridge_open(&bridge, argv[1], &ops, NULL, &e))
 		errx(1, "%s", e.text);
 	check_result(vcs_bridge_claim(bridge, DEADLINE_MS, NULL));
-	serve_until_synced();
+	dispatch_until_synced();
 	all = measure_all(argv[1], count);
 	vcs_bridge_close(bridge);
 	for (i = 0; i < count; i++)

@@ -28,7 +28,7 @@ struct bench {
 	struct cman_config config;
 	u32 delay_min;		/* packet delay in ms */
 	u32 delay_max;
-	u32 loss;		/* per mille */
+	u32 loss;		/* packet loss, per mille */
 	bool load;		/* all nodes have messages to send */
 	u32 removed;		/* nodes evicted or to be fenced */
 	u32 dead;		/* ID of the failed node */
@@ -169,7 +169,7 @@ static void node_tick(u32 n)
 		node_submit(n);
 }
 
-static void handle_event(const struct sim_event *event)
+static void deliver_event(const struct sim_event *event)
 {
 	struct node *node = &bench->nodes[event->node];
 	struct cman_event in = { .type = CMAN_EV_PACKET };
@@ -215,13 +215,13 @@ static void run_until(u64 until)
 			later->order = order;
 			continue;
 		}
-		handle_event(&event);
+		deliver_event(&event);
 		free(event.data);
 	}
 	sim->now = until;
 }
 
-static bool is_formed(void)
+static bool cluster_is_formed(void)
 {
 	u32 i;
 
@@ -259,7 +259,7 @@ static u64 form_cluster(u64 seed, u32 nr, u32 heartbeat_ms, u32 dead_threshold)
 	config->wait_for_all = true;
 	for (i = 0; i < nr; i++)
 		node_start(i);
-	while (!is_formed())
+	while (!cluster_is_formed())
 		run_until(bench->sim.now + 10);
 	ms = bench->sim.now;
 	run_until(bench->sim.now + 1000 + sim_below(&bench->sim, 1000));
@@ -282,7 +282,7 @@ static void measure_decisions(u32 nr, u32 delay_min, u32 delay_max)
 	       (bench->nodes[0].sm.paxos.slot - slot) / 10);
 }
 
-/* With @clock_runs, this simulates CPU starvation rather than a paused virtual machine. */
+/* Stops node @n for @ms. Simulates CPU starvation if @clock_runs, otherwise a paused VM. */
 static void node_pause(u32 n, u32 ms, bool clock_runs)
 {
 	bench->nodes[n].paused_until = bench->sim.now + ms;
@@ -314,7 +314,7 @@ static void starve_cpus(void)
 	}
 }
 
-/* Neighbour discovery retries once per second, so the links return one by one. */
+/* Takes all links down. They return up to 1 s apart, as with neighbour discovery retries. */
 static void drop_links(void)
 {
 	u32 i;

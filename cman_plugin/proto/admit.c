@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Admission of joining nodes, on the coordinator. The coordinator challenges each node that sends a
- * JOIN, determines whether its previous incarnations count as fenced, and queries the core for
+ * JOIN, determines whether its previous incarnations still need fencing, and queries the core for
  * permission to admit it. view.c then adds the admitted nodes to the next view.
  */
 #include "admit.h"
@@ -34,7 +34,7 @@ cman_set cman_joiners_present(const struct cman_sm *sm)
 	return present;
 }
 
-cman_set cman_joiners_bound_to_self(const struct cman_sm *sm)
+cman_set cman_joiners_that_answered_us_last(const struct cman_sm *sm)
 {
 	cman_set bound = 0;
 	u32 i;
@@ -70,8 +70,8 @@ bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return true if a reachable member on another kernel instance has the joiner's machine ID, as with
- * cloned disk images.
+ * Return true if a reachable member has the joiner's machine ID but is a different running kernel.
+ * This happens with cloned disk images.
  */
 static bool machine_id_is_shared(const struct cman_sm *sm, u32 index)
 {
@@ -141,10 +141,10 @@ const struct cman_former_member *cman_find_former_member(const struct cman_sm *s
 }
 
 /*
- * A joiner that was never a member has no recorded incarnation to check. For such a joiner, return
- * true if it reports that no stateful listener remains on its host (join_info.drained).
+ * If the joiner was never a member, the view has no previous incarnation to check. Return true in
+ * that case if no stateful listener, such as a mounted filesystem, remains on the joiner's host.
  */
-bool cman_joiner_asserts_no_io(const struct cman_sm *sm, u32 index)
+bool cman_joiner_prev_cannot_do_io(const struct cman_sm *sm, u32 index)
 {
 	const struct cman_former_member *former;
 	const struct cman_entry *entry;
@@ -166,7 +166,8 @@ bool cman_joiner_prev_is_fenced(const struct cman_sm *sm, u32 index)
 {
 	if (sm->recover.fenced & cman_bit(index))
 		return true;
-	return cman_joiner_asserts_no_io(sm, index) && cman_prev_incarnation_is_silent(sm, index);
+	return cman_joiner_prev_cannot_do_io(sm, index) &&
+	       cman_prev_incarnation_is_silent(sm, index);
 }
 
 /* The backoff in admit_back_off() is at most 2^BACKOFF_SHIFT_MAX detection times. */
@@ -181,7 +182,7 @@ static void admit_query_core(struct cman_sm *sm, u32 index);
  */
 static bool may_challenge_joiners(const struct cman_sm *sm)
 {
-	cman_set excluded = sm->detect.unreachable | cman_ended_acceptors(sm);
+	cman_set excluded = sm->detect.unreachable | cman_fenced_or_restarted(sm);
 
 	if (sm->role != CMAN_ROLE_MEMBER || sm->leave.lingering ||
 	    cman_coordinator(sm) != sm->self)
@@ -309,9 +310,9 @@ static void admit_back_off(struct cman_sm *sm, struct cman_joiner *joiner)
 }
 
 /*
- * Check whether the joiner has responded to another coordinator, using the response count and the
- * nonce in the JOIN @msg. If so, discard the joiner's responses to this node, because the other
- * coordinator may now admit the joiner.
+ * Detect whether the joiner has answered another coordinator's challenge: the JOIN @msg then has a
+ * new response count, but none of our nonces. That coordinator may now admit the joiner, so discard
+ * the joiner's responses to our challenges.
  */
 static void admit_check_other_coordinator(struct cman_sm *sm, const struct cman_from *from,
 					  const struct cman_msg *msg)
@@ -342,8 +343,8 @@ static void admit_accept_response(struct cman_sm *sm, u32 index,
 	if (!joiner->answered) {
 		cman_log(sm, CMAN_LOG_JOIN_READY, index, 0, 0);
 		/*
-		 * recover.base may contain only nodes that have been continuously present. This
-		 * incarnation is new, so make the caller remove the node from that set.
+		 * This incarnation is new, so the node has not been continuously present. Tell the
+		 * caller to remove the node from recover.base.
 		 */
 		sm->admit.unbound = cman_bit(index);
 	}
@@ -466,11 +467,11 @@ static bool joiner_check_broken_links(struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return true if the core may now be asked to admit joiner @index. If the joiner's previous
- * incarnations do not count as fenced yet, the query is postponed in two cases:
+ * Return true if the core may now be asked to admit joiner @index. Unless the joiner's previous
+ * incarnations are already considered fenced, the query is postponed in two cases:
  *  - a previous incarnation is still in the view, and is not known to be fenced or restarted;
- *  - the joiner asserts that its previous incarnations do no I/O, so they will count as fenced as
- *    soon as their heartbeats time out.
+ *  - the JOIN shows that the previous incarnations can do no I/O, so they will need no fence once
+ *    their heartbeats have timed out.
  */
 static bool admit_may_query_core(struct cman_sm *sm, u32 index)
 {
@@ -479,7 +480,7 @@ static bool admit_may_query_core(struct cman_sm *sm, u32 index)
 
 	if (cman_joiner_prev_is_fenced(sm, index))
 		return true;
-	if (!in_view && !cman_joiner_asserts_no_io(sm, index))
+	if (!in_view && !cman_joiner_prev_cannot_do_io(sm, index))
 		return true;
 	if (!joiner->duplicate_logged && !cman_prev_incarnation_is_silent(sm, index) &&
 	    sm->now - joiner->since_ms >= 2 * cman_heartbeat_timeout_ms(sm)) {

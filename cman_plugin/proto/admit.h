@@ -13,7 +13,7 @@
  */
 cman_set cman_joiners_verified(const struct cman_sm *sm);
 cman_set cman_joiners_present(const struct cman_sm *sm);
-cman_set cman_joiners_bound_to_self(const struct cman_sm *sm);
+cman_set cman_joiners_that_answered_us_last(const struct cman_sm *sm);
 /* Return the joiners that the core refuses to admit until a fence has completed. */
 cman_set cman_joiners_blocked(const struct cman_sm *sm);
 
@@ -21,12 +21,12 @@ cman_set cman_joiners_blocked(const struct cman_sm *sm);
 const struct cman_former_member *cman_find_former_member(const struct cman_sm *sm, u32 nodeid);
 /* True if the core has permitted the joiner to join, and that permission is still valid. */
 bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index);
-/* True if the joiner asserts that its previous incarnations can no longer do I/O. */
-bool cman_joiner_asserts_no_io(const struct cman_sm *sm, u32 index);
+/* True if the joiner's JOIN shows that its previous incarnations can no longer do I/O. */
+bool cman_joiner_prev_cannot_do_io(const struct cman_sm *sm, u32 index);
 /*
- * True if the joiner's previous incarnations count as fenced: either a pre-quorum fence has
- * succeeded, or the joiner asserts that they can do no I/O and their heartbeats have stopped
- * (safety.rst, S5).
+ * True if the joiner's previous incarnations need no further fencing (safety.rst, S5). Either a
+ * pre-quorum fence has succeeded, or their heartbeats have stopped and the JOIN shows that they can
+ * no longer do I/O.
  */
 bool cman_joiner_prev_is_fenced(const struct cman_sm *sm, u32 index);
 
@@ -38,7 +38,7 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 				    const struct cman_from *from,
 				    const struct cman_msg *msg);
 void cman_admit_tick(struct cman_sm *sm);
-/* Handle the core's reply to CMAN_ACT_QUERY_ADMIT. */
+/* Record whether the core permits the join. @cookie identifies the CMAN_ACT_QUERY_ADMIT. */
 void cman_admit_handle_core_reply(struct cman_sm *sm, u64 cookie, bool granted);
 /* Require the joiners in @set to prove their presence by responding to a new challenge. */
 void cman_admit_rechallenge(struct cman_sm *sm, cman_set set);

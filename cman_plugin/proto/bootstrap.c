@@ -49,9 +49,9 @@ static bool bootstrap_accept(struct cman_sm *sm, const struct cman_form_ballot *
 }
 
 /*
- * Return true if node @index is this node, or is a live peer that is looking for a cluster, has
- * matching options and can receive our heartbeats. A peer that cannot receive them is excluded,
- * because the other nodes might wait in vain for that peer to propose a view.
+ * Return true if node @index is this node, or is a live peer with matching options that is looking
+ * for a cluster. Exclude a peer that cannot receive our heartbeats, because the other nodes might
+ * wait in vain for that peer to propose a view.
  */
 static bool node_is_discovering(const struct cman_sm *sm, u32 index)
 {
@@ -108,17 +108,17 @@ static cman_set missing_nodes(const struct cman_sm *sm, cman_set set)
  * - every eligible node is in @set or powered off;
  * - the nodes in @set can all reach each other, and have enough votes;
  * - the nodelist is not an initial nodelist that lists only this node.
- * The links matter because forming a cluster while one is down would get a node evicted and fenced.
+ * If the cluster formed while two nodes could not reach each other, one of them would be fenced.
  */
 static bool may_form_without_waiting(const struct cman_sm *sm, cman_set set)
 {
 	return !missing_nodes(sm, set) && !initial_nodelist_is_single_node(sm) &&
-	       !nodes_unreachable_by_peers(sm, set) && cman_has_votes_to_operate(sm, set);
+	       !nodes_unreachable_by_peers(sm, set) && cman_has_enough_votes(sm, set);
 }
 
 /*
- * True if our nodelist is joint, and a live peer has a different joint nodelist with the same
- * version and origin.
+ * True if this node and a live peer have different joint nodelists of this cluster with the same
+ * version, left by two interrupted nodelist changes.
  */
 static bool has_joint_nodelist_conflict(const struct cman_sm *sm)
 {
@@ -127,7 +127,7 @@ static bool has_joint_nodelist_conflict(const struct cman_sm *sm)
 	cman_for_each(i, cman_is_joint(&sm->config.nodes) ? cman_monitored_nodes(sm) : 0) {
 		const struct cman_track *other = &sm->detect.peers[i].other;
 
-		if (cman_is_recent(sm, other->last_rx_ms) &&
+		if (cman_rx_is_recent(sm, other->last_rx_ms) &&
 		    cman_has_same_initial_nodelist(sm, other) &&
 		    other->version == sm->config.nodes.version &&
 		    other->nodelist_digest != sm->options.nodelist_digest)
@@ -168,9 +168,7 @@ static u64 join_wait_deadline(const struct cman_sm *sm)
 	return sm->bootstrap.majority_ms + sm->config.join_wait_ms;
 }
 
-/*
- * Return true if a wait for @reason ends when join_wait expires, instead of lasting indefinitely.
- */
+/* Return true if a wait for @reason ends when join_wait expires. Other waits are indefinite. */
 static bool wait_has_timeout(const struct cman_sm *sm, enum cman_form_wait reason)
 {
 	return reason == CMAN_FORM_LATE || reason == CMAN_FORM_SINGLE_NODE ||
@@ -181,7 +179,7 @@ static bool wait_has_timeout(const struct cman_sm *sm, enum cman_form_wait reaso
  * Return true if the nodes in @set may form a cluster now. Absent nodes will be fenced, so a
  * majority first waits up to join_wait for nodes that boot late, or indefinitely if
  * must_wait_for_all() applies. This node must be eligible for membership. No cluster may form while
- * heartbeats show a node that is not in our nodelist, because the first view could not list that
+ * a node that is not in our nodelist sends heartbeats, because the first view could not list that
  * node for fencing (safety.rst, P9).
  */
 static bool bootstrap_may_form(const struct cman_sm *sm, cman_set set)
@@ -329,9 +327,9 @@ static cman_set first_view_members_that_promised(const struct cman_sm *sm)
 }
 
 /*
- * Return true if a first view that was accepted under an earlier ballot can still be decided: it is
- * valid, it has our nodelist, and those of its members that have promised our ballot are a
- * majority. That view is decoded into sm->next.
+ * Return true if a first view that was accepted under an earlier ballot can still be decided. The
+ * view must be valid and have our nodelist, and a majority must have promised our ballot, counting
+ * only the view's members. The view is decoded into sm->next.
  */
 static bool bootstrap_can_repropose(struct cman_sm *sm)
 {
@@ -396,7 +394,7 @@ bool cman_bootstrap_advance(struct cman_sm *sm, struct cman_msg *decision)
 	if (form->phase != CMAN_LEADING)
 		return false;
 	/* With two_node, one vote is enough to decide the view if the peer is powered off. */
-	if (!(form->peer_is_off ? cman_has_votes_to_operate(sm, form->answered) :
+	if (!(form->peer_is_off ? cman_has_enough_votes(sm, form->answered) :
 				  cman_is_majority(sm, form->answered)))
 		return false;
 	bootstrap_decide(sm, decision);
@@ -466,7 +464,7 @@ static void bootstrap_report_wait(struct cman_sm *sm, cman_set found)
 		action->wait = wait;
 }
 
-static void update_condition_timestamp(u64 *since_ms, bool cond, u64 now)
+static void track_time_since_true(u64 *since_ms, bool cond, u64 now)
 {
 	if (!cond)
 		*since_ms = 0;
@@ -487,8 +485,8 @@ static u64 discovery_time_ms(const struct cman_sm *sm, cman_set found)
 
 /*
  * Return true if this node may propose a first view now. The node with the lowest index in @found
- * proposes immediately. Every other node waits one failure detection time per node with a lower
- * index, and then takes over in case those nodes have failed to propose.
+ * proposes immediately. In case that node fails to propose, each other node takes over after a
+ * delay of one failure detection time per lower-indexed node.
  */
 static bool bootstrap_may_propose(const struct cman_sm *sm, cman_set found)
 {
@@ -557,8 +555,8 @@ void cman_bootstrap_tick(struct cman_sm *sm)
 	found = first_view_candidates(sm);
 	/* An unknown node prevents bootstrap, so do not run the join_wait timer meanwhile. */
 	enough = cman_is_majority(sm, found) && !cman_find_any_unknown_node(sm);
-	update_condition_timestamp(&form->majority_ms, enough, sm->now);
-	update_condition_timestamp(&form->all_ms, may_form_without_waiting(sm, found), sm->now);
+	track_time_since_true(&form->majority_ms, enough, sm->now);
+	track_time_since_true(&form->all_ms, may_form_without_waiting(sm, found), sm->now);
 	if (form->phase != CMAN_IDLE) {
 		if (sm->now - form->started_ms > cman_detection_ms(sm))
 			bootstrap_back_off(sm);

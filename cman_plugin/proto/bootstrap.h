@@ -21,7 +21,7 @@ void cman_bootstrap_abort(struct cman_sm *sm);
 int cman_bootstrap_confirm_off(struct cman_sm *sm, u32 nodeid);
 /* Restart the bootstrap after a nodelist change. @off: the nodes confirmed as powered off. */
 void cman_bootstrap_reset(struct cman_sm *sm, cman_set off);
-/* Handle a heartbeat from node @index: cancel any confirmation that the node is powered off. */
+/* Node @index has sent a heartbeat, so cancel any confirmation that it is powered off. */
 void cman_bootstrap_cancel_off_confirmation(struct cman_sm *sm, u32 index);
 
 #endif /* _CMAN_PROTO_BOOTSTRAP_H */

@@ -244,7 +244,7 @@ static enum cman_drop restore_non_member_state(struct cman_sm *sm, struct cman_r
 	if (!restore_accepted_value(sm, r, 0, form->accepted.ballot, form->value, &form->len))
 		return CMAN_DROP_RANGE;
 	form->ballot_nr = form->promised.ballot >> 32;
-	/* Restart the join timers: the cluster that this node was joining may still admit it. */
+	/* Restart the join timers, because the join that was in progress may still succeed. */
 	sm->join.cluster_rx_ms = sm->now;
 	sm->join.since_ms = sm->now;
 	return CMAN_DROP_NONE;

@@ -4,8 +4,8 @@
  * remains a member. The kernel module does not use checkpoints.
  *
  * The caller saves a checkpoint after each event that changed the state, before performing any of
- * the event's actions (see config.single_decision). The checkpoint thus covers everything that was
- * sent to peers, and the restarted daemon can continue as the same Paxos acceptor. Reachability,
+ * the event's actions (see config.single_decision). Every promise and vote is thus saved before it
+ * is sent, and the restarted daemon can continue as the same Paxos acceptor. Reachability,
  * joiners, pending fences and the leader are not saved, but rediscovered. The caller resubmits
  * undelivered local messages.
  */

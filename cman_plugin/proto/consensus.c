@@ -47,7 +47,7 @@ void cman_consensus_propose(struct cman_sm *sm)
 /* Become leader, and re-propose any value accepted under an earlier ballot (safety.rst, P4). */
 static void consensus_become_leader(struct cman_sm *sm)
 {
-	u64 ballot = cman_paxos_lead(&sm->paxos);
+	u64 ballot = cman_paxos_become_leader(&sm->paxos);
 
 	if (!ballot)
 		return;
@@ -96,7 +96,7 @@ size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
  * batch is decided as soon as the second node accepts it. Early delivery is disabled once an
  * acceptor was fenced or restarted, because only the proposer can then evaluate the quorum.
  */
-static bool pair_allows_early_delivery(const struct cman_sm *sm, u32 index, const u8 *value)
+static bool can_deliver_early_with_node(const struct cman_sm *sm, u32 index, const u8 *value)
 {
 	cman_set both = cman_self_bit(sm) | cman_bit(index);
 
@@ -117,7 +117,7 @@ static cman_set nodes_needing_decide(const struct cman_sm *sm)
 	if (value[0] == CMAN_VALUE_VIEW)
 		return sm->all;
 	cman_for_each(i, sm->members)
-		if (!pair_allows_early_delivery(sm, i, value))
+		if (!can_deliver_early_with_node(sm, i, value))
 			recipients |= cman_bit(i);
 	return recipients;
 }
@@ -316,8 +316,8 @@ enum cman_drop cman_consensus_recv(struct cman_sm *sm,
 }
 
 /*
- * An ACCEPT may overtake the DECIDE for the previous slot. Each ACCEPT therefore names the last
- * slot decided under its ballot, and the receiver validates that claim as it would a DECIDE.
+ * An ACCEPT may overtake the DECIDE for the previous slot. Each ACCEPT therefore includes the last
+ * slot decided under its ballot, and the receiver applies the same checks to it as to a DECIDE.
  */
 bool cman_consensus_implies_decision(const struct cman_sm *sm,
 				     const struct cman_from *from,
@@ -327,7 +327,7 @@ bool cman_consensus_implies_decision(const struct cman_sm *sm,
 	    !cman_paxos_implies_decision(&sm->paxos, msg->ballot, msg->decided) ||
 	    (u32)msg->ballot != cman_nodeid(sm, from->index))
 		return false;
-	/* The implied decision must be a batch, because a new view starts a new ballot. */
+	/* Only a batch can be learned this way, because a new view starts a new ballot. */
 	return sm->paxos.acceptor.value[0] == CMAN_VALUE_BATCH &&
 	       !cman_quorum_rejects_msg(sm, from, msg) && !sm->busy &&
 	       !sm->config.single_decision;
@@ -335,8 +335,9 @@ bool cman_consensus_implies_decision(const struct cman_sm *sm,
 
 /*
  * A node that accepts a value for a slot must have learned all earlier slots. An ACCEPTED therefore
- * proves the sender's progress even if it arrives after its slot was decided. The slowest member's
- * replies always arrive that late, so that member would otherwise never appear to make progress.
+ * proves the sender's progress even if it arrives after its slot was decided. Late replies must be
+ * used, because the slowest member always replies after the decision and would otherwise appear
+ * stuck.
  */
 bool cman_msg_proves_sender_progress(const struct cman_sm *sm,
 				     const struct cman_from *from,
@@ -358,7 +359,7 @@ bool cman_consensus_can_deliver_early(const struct cman_sm *sm,
 				      const struct cman_msg *msg)
 {
 	return msg->type == CMAN_MSG_ACCEPT && !sm->busy &&
-	       pair_allows_early_delivery(sm, from->index, msg->value);
+	       can_deliver_early_with_node(sm, from->index, msg->value);
 }
 
 void cman_consensus_mark_ended(struct cman_sm *sm, cman_set members)
@@ -375,8 +376,9 @@ void cman_consensus_view_changed(struct cman_sm *sm)
 
 /*
  * Return true if the two nodes of a two_node cluster have storage-fenced each other and both are
- * still running, in which case neither may continue. In that state, the peer is not in our view,
- * but reports the same generation number as we do. Even a delayed packet is sufficient evidence.
+ * still running, in which case neither may continue. Each node has then decided a view without the
+ * other, so the peer is not in our view but has our generation number. A delayed packet also proves
+ * this.
  */
 static bool is_mutually_fenced(const struct cman_sm *sm, const struct cman_from *from,
 			       const struct cman_msg *msg)
@@ -398,7 +400,7 @@ static void resend_view_to_joiner(struct cman_sm *sm, const struct cman_from *fr
 bool cman_consensus_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 			       const struct cman_msg *msg)
 {
-	cman_set ended = cman_ended_acceptors(sm);
+	cman_set ended = cman_fenced_or_restarted(sm);
 	bool in_generation = msg->generation == sm->state.generation;
 
 	if (msg->role != CMAN_ROLE_MEMBER) {
@@ -460,8 +462,8 @@ static bool incarnation_is_member(struct cman_sm *sm, u32 nodeid, u64 incarnatio
  * member. A new view (in sm->next) must list every current member as remaining or departed.
  *
  * If all nodes that learned a view are fenced or restarted, the survivors decide another view with
- * the same generation. The decisions made in the lost view are then invalid, but without this check
- * a replayed packet or a storage-fenced node could still deliver them.
+ * the same generation. Decisions made in the first view are then invalid. This check rejects them
+ * if they still arrive, in a replayed packet or from a storage-fenced node.
  */
 static bool decision_is_valid_for_view(struct cman_sm *sm, const struct cman_from *from,
 				       const struct cman_msg *msg)

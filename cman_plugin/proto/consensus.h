@@ -19,8 +19,8 @@ void cman_consensus_propose(struct cman_sm *sm);
 /* If a quorum has accepted our value, send DECIDE and return true. The caller applies the value. */
 bool cman_consensus_try_decide(struct cman_sm *sm);
 /*
- * Send the last decision to the members whose DECIDE was skipped because of early delivery. Do
- * nothing if the ACCEPT of a new proposal has already announced that decision.
+ * Send the last decision to the members that were sent no DECIDE because they can deliver early. Do
+ * nothing if a new proposal is in progress, because its ACCEPT tells them of that decision.
  */
 void cman_consensus_send_deferred_decide(struct cman_sm *sm);
 void cman_consensus_tick(struct cman_sm *sm);
@@ -30,8 +30,9 @@ enum cman_drop cman_consensus_recv(struct cman_sm *sm,
 				   const struct cman_from *from,
 				   const struct cman_msg *msg);
 /*
- * True if @msg is an ACCEPT which shows that the batch we accepted is decided. Always false while
- * sm->busy or single_decision is set. Call before cman_consensus_recv().
+ * True if @msg is an ACCEPT that reports the previous slot as decided, and the decided value is the
+ * batch that this node accepted. Always false while sm->busy or single_decision is set. Call before
+ * cman_consensus_recv().
  */
 bool cman_consensus_implies_decision(const struct cman_sm *sm,
 				     const struct cman_from *from,

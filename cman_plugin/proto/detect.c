@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Failure detection. Each node tracks the heartbeats of all peers, and reports in its own
- * heartbeats which peers it cannot reach. The combined reports determine which members are dead and
- * which must be evicted because of broken links. The same reports give the same result on every
- * node.
+ * heartbeats which peers it cannot reach. From these reachability reports, each node computes which
+ * members are dead and which must be evicted because of broken links. The computation is
+ * deterministic, so nodes with the same reports reach the same result.
  *
  * The incarnation in the view is tracked separately from any other incarnation of the same node, so
  * that the heartbeats of a rebooted node never keep the old member alive. Every node monitors every
@@ -81,8 +81,9 @@ static bool is_cheaper_to_evict(const struct cman_nodelist *nodelist, cman_set a
 }
 
 /*
- * Return a candidate eviction set that contains one endpoint of every broken link. Bit n of @path
- * selects the endpoint in step n. Return 0 if the set would exceed EXACT_MAX nodes.
+ * Return a candidate eviction set that contains one end of every broken link. Bit n of @path
+ * selects which end of the nth broken link to evict. Return 0 if the set would exceed EXACT_MAX
+ * nodes.
  */
 static cman_set candidate_eviction_set(const cman_set *links, cman_set nodes, u32 path)
 {
@@ -225,7 +226,7 @@ static void record_unknown_node(struct cman_sm *sm, u32 nodeid, enum cman_role r
 	}
 }
 
-void cman_detect_record_unknown(struct cman_sm *sm, u32 nodeid, enum cman_role role)
+void cman_detect_add_unknown_node(struct cman_sm *sm, u32 nodeid, enum cman_role role)
 {
 	sm->detect.unknown.unlisted_ms = sm->now;
 	record_unknown_node(sm, nodeid, role);
@@ -234,14 +235,14 @@ void cman_detect_record_unknown(struct cman_sm *sm, u32 nodeid, enum cman_role r
 void cman_detect_recv_tombstoned_hello(struct cman_sm *sm, u32 nodeid, enum cman_role role)
 {
 	if (role == CMAN_ROLE_MEMBER)
-		cman_detect_record_unknown(sm, nodeid, role);
+		cman_detect_add_unknown_node(sm, nodeid, role);
 	else
 		forget_unknown_node(&sm->detect.unknown, nodeid);
 }
 
 int cman_detect_confirm_off(struct cman_sm *sm, u32 nodeid)
 {
-	if (cman_is_recent(sm, sm->detect.unknown.unlisted_ms))
+	if (cman_rx_is_recent(sm, sm->detect.unknown.unlisted_ms))
 		return -EADDRINUSE;
 	forget_unknown_node(&sm->detect.unknown, nodeid);
 	return 0;
@@ -256,7 +257,7 @@ static void update_unknown_node_status(struct cman_sm *sm, u32 index, const stru
 	bool conflict = msg->version == own->version && !cman_is_joint(own) &&
 			msg->options.nodelist_digest != sm->options.nodelist_digest;
 
-	if (msg->origin != cman_origin(sm) || msg->version > own->version || conflict)
+	if (msg->origin != cman_initial_digest(sm) || msg->version > own->version || conflict)
 		record_unknown_node(sm, nodeid, msg->role);
 	else
 		forget_unknown_node(&sm->detect.unknown, nodeid);
@@ -272,7 +273,7 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 	update_peer_from_hello(sm, from->index, from->member ? &peer->member : &peer->other,
 			       from->incarnation, msg);
 	update_unknown_node_status(sm, from->index, msg);
-	/* A member counts as reconnected only if the HELLO is from its incarnation in the view. */
+	/* Mark a member as reconnected only if the HELLO is from its incarnation in the view. */
 	if (from->member || !(sm->members & cman_bit(from->index)))
 		sm->detect.lost &= ~cman_bit(from->index);
 }
@@ -286,7 +287,7 @@ void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
 	 * If the nodelist was forced, treat unknown nodes that have gone silent as powered off
 	 * (safety.rst, P9).
 	 */
-	if (sm->config.nodes.forced && !cman_is_recent(sm, unknown->unlisted_ms))
+	if (sm->config.nodes.forced && !cman_rx_is_recent(sm, unknown->unlisted_ms))
 		unknown->nr_members = 0;
 	cman_for_each(i, renumbered)
 		memset(&sm->detect.peers[i], 0, sizeof(sm->detect.peers[i]));
@@ -325,7 +326,7 @@ void cman_detect_view_changed(struct cman_sm *sm)
 				*member = peer->other;
 				memset(&peer->other, 0, sizeof(peer->other));
 			}
-			/* A new member that sent a heartbeat while joining is connected. */
+			/* If the new member sent heartbeats while joining, it is connected. */
 			if (member->last_rx_ms)
 				sm->detect.lost &= ~cman_bit(i);
 			peer->suspect = false;
@@ -361,8 +362,8 @@ void cman_detect_mark_lost(struct cman_sm *sm, cman_set nodes)
 /*
  * This node was paused for @late_ms, so extend all heartbeat deadlines by that time. Also restart
  * the removal timers, so that new heartbeats can arrive before a member is removed. In a series of
- * pauses, restart the removal timers only once, or an overloaded node could never remove dead
- * members.
+ * pauses, only the first restarts the removal timers. Otherwise, an overloaded node could never
+ * remove dead members.
  */
 void cman_detect_compensate_pause(struct cman_sm *sm, u32 late_ms)
 {
@@ -409,7 +410,7 @@ static cman_set find_duplicate_nodeids(const struct cman_sm *sm)
 	u32 i;
 
 	cman_for_each(i, cman_monitored_nodes(sm)) {
-		if (cman_is_recent(sm, sm->detect.peers[i].other.last_rx_ms) &&
+		if (cman_rx_is_recent(sm, sm->detect.peers[i].other.last_rx_ms) &&
 		    cman_prev_incarnation_is_alive(sm, i))
 			duplicates |= cman_bit(i);
 	}
@@ -490,7 +491,7 @@ static u32 grace_period_ms(const struct cman_sm *sm)
 	return (u32)min_t(u64, ms, QUORUM_HOLDOFF_MS + sm->config.join_wait_ms);
 }
 
-/* Return the missing members that are in their grace period, unless fenced or restarted. */
+/* Return the missing members that still have time to return. Omit fenced or restarted ones. */
 static cman_set members_in_grace_period(const struct cman_sm *sm)
 {
 	cman_set found = 0;
@@ -499,10 +500,10 @@ static cman_set members_in_grace_period(const struct cman_sm *sm)
 	if (!quorum_regained_within(sm, sm->detect.grace_ms))
 		return 0;
 	cman_for_each(i, sm->detect.missed & sm->members)
-		if (!cman_is_recent(sm, sm->detect.peers[i].other.last_rx_ms))
+		if (!cman_rx_is_recent(sm, sm->detect.peers[i].other.last_rx_ms))
 			found |= cman_bit(i);
 	/* An administrator who has forced quorum does not expect the missing nodes back. */
-	return found & ~cman_ended_acceptors(sm) & ~cman_outdated_nodes(&sm->config.nodes);
+	return found & ~cman_fenced_or_restarted(sm) & ~cman_outdated_nodes(&sm->config.nodes);
 }
 
 /* Start the grace period when quorum is regained. Restart it whenever a missing member returns. */
@@ -511,7 +512,7 @@ static void update_grace_period(struct cman_sm *sm)
 	struct cman_detect *detect = &sm->detect;
 	bool majority = majority_is_reachable(sm);
 
-	/* A loss of quorum during the grace period counts as part of the previous outage. */
+	/* If quorum is lost again during the grace period, continue the previous outage. */
 	if (!majority && !quorum_regained_within(sm, detect->grace_ms))
 		detect->outage_start_ms = sm->now;
 	if (!majority)
@@ -587,7 +588,7 @@ static void log_failed_member(struct cman_sm *sm, u32 i, bool silent,
 static void update_failed_members(struct cman_sm *sm)
 {
 	struct cman_detect *detect = &sm->detect;
-	cman_set ended = cman_ended_acceptors(sm);
+	cman_set ended = cman_fenced_or_restarted(sm);
 	cman_set failed, silent, was_dead = detect->dead;
 	struct cman_evidence evidence;
 	u32 i;
@@ -606,7 +607,9 @@ static void update_failed_members(struct cman_sm *sm)
 	cman_for_each(i, sm->members) {
 		struct cman_peer *peer = &detect->peers[i];
 
-		/* Reset the removal timer if the member is healthy or no longer counts as dead. */
+		/*
+		 * Reset the removal timer if the member is healthy or is no longer considered dead.
+		 */
 		if (!(failed & cman_bit(i)) || (was_dead & ~detect->dead & cman_bit(i)))
 			peer->failed_since_ms = 0;
 		if ((failed & cman_bit(i)) && !peer->failed_since_ms) {
@@ -644,8 +647,9 @@ static bool any_member_has_failed_for(const struct cman_sm *sm, cman_set set, u6
 /*
  * Return the failed members to remove now. All dead members are removed together, one heartbeat
  * interval after the first of them was declared dead. Evictions wait longer, because a broken link
- * may recover or turn out to be a node failure. QUORUM_HOLDOFF_MS applies only while a majority is
- * reachable, because a minority already waits until each silent member is fenced or comes back.
+ * may recover or turn out to be a node failure. The delay after regaining quorum
+ * (QUORUM_HOLDOFF_MS) applies only while a majority is reachable. A minority waits in any case
+ * until each silent member is fenced or returns.
  */
 cman_set cman_detect_members_to_remove(const struct cman_sm *sm)
 {

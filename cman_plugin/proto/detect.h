@@ -29,7 +29,7 @@ cman_set cman_choose_evictions(const struct cman_nodelist *nodelist,
 void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 			    const struct cman_msg *msg);
 /* Record a HELLO from a node that has the cluster key but is not in our nodelist. */
-void cman_detect_record_unknown(struct cman_sm *sm, u32 nodeid, enum cman_role role);
+void cman_detect_add_unknown_node(struct cman_sm *sm, u32 nodeid, enum cman_role role);
 /*
  * Handle a HELLO from a node that was deleted from the nodelist but still runs with an older
  * nodelist.
@@ -49,7 +49,7 @@ void cman_detect_compensate_pause(struct cman_sm *sm, u32 late_ms);
 void cman_detect_tick(struct cman_sm *sm);
 /* Give every member of the new view a full timeout for its next heartbeat. */
 void cman_detect_view_changed(struct cman_sm *sm);
-/* Adjust to a new nodelist. Reset the peer state at the indexes in @renumbered. */
+/* Update the peer state for a new nodelist. @renumbered: indexes that now name another node. */
 void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered);
 cman_set cman_detect_members_to_remove(const struct cman_sm *sm);
 

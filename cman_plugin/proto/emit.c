@@ -54,7 +54,7 @@ void cman_send(struct cman_sm *sm, cman_set dst, const struct cman_msg *msg)
 	struct cman_action *action;
 	size_t len;
 
-	/* Only NODELIST and EVICTED may be sent to a tombstoned node (safety.rst, T3). */
+	/* Only NODELIST and EVICTED may be sent to a deleted node (safety.rst, T3). */
 	if (msg->type != CMAN_MSG_NODELIST && msg->type != CMAN_MSG_EVICTED)
 		dst &= sm->all & ~cman_self_bit(sm);
 	/*

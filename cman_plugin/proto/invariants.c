@@ -17,7 +17,7 @@ static const char *check_ended_acceptors(const struct cman_sm *sm)
 	if (sm->consensus.ended & ~others)
 		return "consensus.ended contains this node or a non-member";
 	if (sm->paxos.leader.proposing && (recover->ended & ~sm->consensus.ended))
-		return "the current proposal omits an ended acceptor";
+		return "the current proposal does not list every acceptor in recover.ended";
 	return NULL;
 }
 
@@ -43,7 +43,7 @@ static const char *check_present_joiners(const struct cman_sm *sm)
 	cman_set set = cman_joiners_present(sm);
 	u32 i;
 
-	if (set & ~cman_joiners_bound_to_self(sm))
+	if (set & ~cman_joiners_that_answered_us_last(sm))
 		return "a present joiner has since responded to another coordinator";
 	cman_for_each(i, set)
 		if (!sm->admit.joiners[i].nonce)

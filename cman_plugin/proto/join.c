@@ -22,8 +22,9 @@ static void join_start(struct cman_sm *sm, u32 index)
 }
 
 /*
- * A cluster of outdated nodes fences the other nodes one at a time. If each of those rejoined after
- * its reboot, the cluster that has forced quorum would survive all fences (safety.rst, T5).
+ * The nodes that were missing when quorum was forced (outdated nodes) may have formed a second
+ * cluster, which fences our cluster's nodes one at a time. If each fenced node rejoined after its
+ * reboot, our cluster would survive, and both clusters would write (safety.rst, T5).
  */
 cman_set cman_join_blocking_nodes(const struct cman_sm *sm)
 {
@@ -35,7 +36,7 @@ cman_set cman_join_blocking_nodes(const struct cman_sm *sm)
 	cman_for_each(i, missing) {
 		const struct cman_track *other = &sm->detect.peers[i].other;
 
-		if (cman_is_recent(sm, other->last_rx_ms) &&
+		if (cman_rx_is_recent(sm, other->last_rx_ms) &&
 		    other->nodelist_digest == sm->options.nodelist_digest)
 			missing &= ~cman_bit(i);
 	}
@@ -50,7 +51,7 @@ bool cman_join_cluster_is_alive(const struct cman_sm *sm)
 	       sm->now - sm->join.cluster_rx_ms < 2 * cman_detection_ms(sm);
 }
 
-void cman_join_handle_cluster_found(struct cman_sm *sm, u32 index)
+void cman_join_start_or_continue(struct cman_sm *sm, u32 index)
 {
 	sm->join.cluster_rx_ms = sm->now;
 	if (sm->role == CMAN_ROLE_DISCOVERING && !sm->join.no_reply &&
@@ -70,9 +71,9 @@ static void join_send_request(struct cman_sm *sm, cman_set dst)
 }
 
 /*
- * Return true if our JOINs have gone unanswered for too long. A working cluster challenges every
- * joiner, even if it must first replace a failed coordinator. Without this timeout, replayed
- * heartbeats or a member that cannot receive packets could keep this node waiting forever.
+ * Return true if our JOINs have gone unanswered for too long. The timeout is long enough for a
+ * working cluster to replace a failed coordinator and then send a challenge. Without this timeout,
+ * replayed heartbeats or a member that cannot receive packets could keep this node waiting forever.
  */
 static bool join_has_timed_out(const struct cman_sm *sm)
 {
@@ -175,8 +176,8 @@ static const struct cman_entry *find_own_member_entry(const struct cman_sm *sm,
 
 /*
  * Accept the view that admits this node only if it carries the nonce of the last challenge that we
- * responded to. That response was a promise to the challenging coordinator not to join through any
- * other coordinator (safety.rst, P5). Also reject the view if its nodelist is older than ours
+ * responded to. By responding, this node promised to join only through the coordinator that sent
+ * the challenge (safety.rst, P5). Also reject the view if its nodelist is older than ours
  * (safety.rst, T2).
  */
 enum cman_drop cman_join_check_admitting_view(struct cman_sm *sm, const struct cman_msg *msg)

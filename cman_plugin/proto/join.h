@@ -6,14 +6,14 @@
 #include "state.h"
 
 /*
- * Return the outdated nodes that keep this node from joining, because they could be running a
- * second cluster. Return the empty set if this node may join.
+ * Return the nodes that keep this node from joining, or the empty set if it may join. These nodes
+ * were missing when quorum was forced, and could be running a second cluster.
  */
 cman_set cman_join_blocking_nodes(const struct cman_sm *sm);
 /* Return true if this node has recently received a HELLO from a member of a cluster. */
 bool cman_join_cluster_is_alive(const struct cman_sm *sm);
 /* Start or continue joining, because a HELLO shows that node @index is in a cluster. */
-void cman_join_handle_cluster_found(struct cman_sm *sm, u32 index);
+void cman_join_start_or_continue(struct cman_sm *sm, u32 index);
 void cman_join_tick(struct cman_sm *sm);
 /* Handle the coordinator's reply to our JOIN: a CHALLENGE or REFUSED packet. */
 enum cman_drop cman_join_recv(struct cman_sm *sm,

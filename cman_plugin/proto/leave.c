@@ -116,11 +116,11 @@ static bool other_cluster_has_precedence(const struct cman_sm *sm, const struct 
 /*
  * Leave if @msg comes from another cluster that has our key and takes precedence (safety.rst, P10).
  * Two quorate clusters can exist if their nodelists differ, or if a node was wrongly confirmed as
- * powered off. Two inquorate clusters can exist if nodes rebooted during bootstrap. The conflict
- * must last for two failure detection times, because a node that was paused may report an outdated
- * quorum state for one failure detection time.
+ * powered off. Two inquorate clusters can exist if nodes rebooted during bootstrap. Leave only
+ * after the conflict has lasted for two failure detection times, because a node that was paused may
+ * wrongly report quorum for up to one detection time.
  */
-void cman_leave_on_cluster_conflict(struct cman_sm *sm, const struct cman_msg *msg)
+void cman_leave_check_cluster_conflict(struct cman_sm *sm, const struct cman_msg *msg)
 {
 	struct cman_leave *leave = &sm->leave;
 

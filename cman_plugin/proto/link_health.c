@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The rule that classifies a link as up, unstable or down. */
+/* Classification of a link as up, unstable or down. */
 #include "link_health.h"
 
 #define DOWN_MASK	0x7	/* a link is down after three consecutive missed rounds */

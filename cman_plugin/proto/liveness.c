@@ -30,8 +30,8 @@ cman_set cman_live_nodes(const struct cman_sm *sm)
 	cman_for_each(i, cman_monitored_nodes(sm)) {
 		const struct cman_peer *peer = &sm->detect.peers[i];
 
-		if (cman_is_recent(sm, peer->member.last_rx_ms) ||
-		    cman_is_recent(sm, peer->other.last_rx_ms))
+		if (cman_rx_is_recent(sm, peer->member.last_rx_ms) ||
+		    cman_rx_is_recent(sm, peer->other.last_rx_ms))
 			live |= cman_bit(i);
 	}
 	return live;
@@ -43,11 +43,11 @@ bool cman_prev_incarnation_is_alive(const struct cman_sm *sm, u32 index)
 	const struct cman_peer *peer = &sm->detect.peers[index];
 	cman_set bit = cman_bit(index);
 
-	if (cman_is_recent(sm, peer->prev_other_rx_ms))
+	if (cman_rx_is_recent(sm, peer->prev_other_rx_ms))
 		return true;
 	if (sm->members & bit)
 		return !(sm->detect.lost & bit) && sm->now < peer->member.deadline_ms;
-	return cman_is_recent(sm, peer->member.last_rx_ms);
+	return cman_rx_is_recent(sm, peer->member.last_rx_ms);
 }
 
 /*
@@ -78,8 +78,8 @@ bool cman_prev_incarnation_is_silent(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * An unknown node that was a member of some cluster is reported even after it has gone silent,
- * because it may still be doing I/O.
+ * If an unknown node was a member of some cluster, keep returning its ID even after its heartbeats
+ * have stopped, because it may still be doing I/O.
  */
 u32 cman_find_unknown_node_seen_locally(const struct cman_sm *sm)
 {
@@ -104,7 +104,7 @@ u32 cman_find_any_unknown_node(const struct cman_sm *sm)
 	cman_for_each(i, cman_monitored_nodes(sm)) {
 		const struct cman_track *track = &sm->detect.peers[i].other;
 
-		if (!nodeid && cman_is_recent(sm, track->last_rx_ms) &&
+		if (!nodeid && cman_rx_is_recent(sm, track->last_rx_ms) &&
 		    track->role == CMAN_ROLE_DISCOVERING)
 			nodeid = track->unknown_nodeid;
 	}
@@ -140,10 +140,9 @@ u64 cman_member_learned_slot(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return the members that have been silent for the failure detection time, including those that are
- * not suspect yet because config.hold_ms extends their timeout. These members cannot be the
- * coordinator. If config.hold_ms adds no delay, return the empty set, because normal failure
- * detection then covers them.
+ * Return the members that have been silent for the failure detection time, and so must not be the
+ * coordinator. This matters only if config.hold_ms delays declaring them dead. Otherwise, return
+ * the empty set, because normal failure detection excludes them in time.
  */
 static cman_set silent_members(const struct cman_sm *sm)
 {

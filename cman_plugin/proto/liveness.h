@@ -12,8 +12,8 @@ static inline u64 cman_detection_ms(const struct cman_sm *sm)
 }
 
 /*
- * Return config.formation_wait_ms, adjusted in case the nodelist overrides the failure detection
- * time of the join options.
+ * Return how long to look for an existing cluster. config.formation_wait_ms includes the failure
+ * detection time of the join options, so substitute the detection time that is now in effect.
  */
 static inline u64 cman_formation_wait_ms(const struct cman_sm *sm)
 {
@@ -30,7 +30,7 @@ static inline u64 cman_heartbeat_timeout_ms(const struct cman_sm *sm)
 }
 
 /* True if the packet received at @last_rx_ms is younger than the heartbeat timeout. */
-static inline bool cman_is_recent(const struct cman_sm *sm, u64 last_rx_ms)
+static inline bool cman_rx_is_recent(const struct cman_sm *sm, u64 last_rx_ms)
 {
 	return last_rx_ms && sm->now - last_rx_ms < cman_heartbeat_timeout_ms(sm);
 }
@@ -57,7 +57,7 @@ static inline cman_set cman_reachable_members(const struct cman_sm *sm)
 static inline bool cman_has_same_initial_nodelist(const struct cman_sm *sm,
 						  const struct cman_track *track)
 {
-	return track->origin == cman_origin(sm);
+	return track->origin == cman_initial_digest(sm);
 }
 
 bool cman_is_in_other_cluster(const struct cman_sm *sm, const struct cman_track *track);
@@ -67,8 +67,8 @@ cman_set cman_live_nodes(const struct cman_sm *sm);
 /* True if this node still receives heartbeats from an older incarnation of node @index. */
 bool cman_prev_incarnation_is_alive(const struct cman_sm *sm, u32 index);
 /*
- * Return the ID of an unknown node (see struct cman_unknown_nodes) whose HELLO this node has
- * received, or 0. No cluster may form while such a node exists (safety.rst, P9).
+ * Return the ID of a node that has sent us a HELLO but is missing from our nodelist or has an
+ * incompatible nodelist, or 0. No cluster may form while such a node exists (safety.rst, P9).
  */
 u32 cman_find_unknown_node_seen_locally(const struct cman_sm *sm);
 /*

@@ -127,7 +127,7 @@ static bool next_view_is_valid(const struct cman_sm *sm)
 	if (sm->next.nodes.version > nodes->version) {
 		nodes = &sm->next.nodes;
 		/* Reject the new nodelist if it is incompatible or this node cannot store it. */
-		if (!sm->reconfig.stored || nodes->origin != cman_origin(sm) ||
+		if (!sm->reconfig.stored || nodes->origin != cman_initial_digest(sm) ||
 		    cman_node_index(nodes, sm->config.nodeid) == CMAN_NO_INDEX ||
 		    (sm->role == CMAN_ROLE_MEMBER &&
 		     !cman_preserves_indexes(nodes, &sm->config.nodes)))

@@ -16,14 +16,14 @@ static inline u32 cman_nodeid(const struct cman_sm *sm, u32 index)
 }
 
 /* Return the digest of the initial nodelist (version 0), which the administrator wrote. */
-static inline u64 cman_config_origin(const struct cman_config *config)
+static inline u64 cman_config_initial_digest(const struct cman_config *config)
 {
 	return config->nodes.version ? config->nodes.origin : config->nodelist_digest;
 }
 
-static inline u64 cman_origin(const struct cman_sm *sm)
+static inline u64 cman_initial_digest(const struct cman_sm *sm)
 {
-	return cman_config_origin(&sm->config);
+	return cman_config_initial_digest(&sm->config);
 }
 
 /* True if a completed nodelist change has removed this node (safety.rst, T3). */
@@ -36,8 +36,9 @@ static inline bool cman_is_removed(const struct cman_sm *sm)
 
 /*
  * Return true if this node has been notified of its removal from the cluster, and its own nodelist
- * entry does not record that removal yet (safety.rst, T3). The notice is compared with the entry,
- * not with the nodelist version, because forcing a nodelist raises that version by a large step.
+ * entry does not record that removal yet (safety.rst, T3). The notice's version is compared with
+ * the removal version in that entry. The nodelist's own version is unsuitable, because forcing a
+ * nodelist raises it by a large step.
  */
 static inline bool cman_has_removal_notice(const struct cman_sm *sm)
 {
@@ -51,16 +52,16 @@ static inline bool cman_is_majority(const struct cman_sm *sm, cman_set set)
 }
 
 /* True if @set has enough votes to run the cluster: a majority, or one vote with two_node. */
-static inline bool cman_config_may_operate(const struct cman_config *config, cman_set set)
+static inline bool cman_config_has_enough_votes(const struct cman_config *config, cman_set set)
 {
 	if (config->two_node)
 		return cman_votes(&config->nodes, set);
 	return cman_has_majority(&config->nodes, set, config->tie_breaker);
 }
 
-static inline bool cman_has_votes_to_operate(const struct cman_sm *sm, cman_set set)
+static inline bool cman_has_enough_votes(const struct cman_sm *sm, cman_set set)
 {
-	return cman_config_may_operate(&sm->config, set);
+	return cman_config_has_enough_votes(&sm->config, set);
 }
 
 /*
@@ -72,10 +73,10 @@ static inline u32 cman_votes_needed(const struct cman_sm *sm)
 }
 
 /*
- * Return the members that were fenced or have restarted. This node has either established that
- * itself (recover.c), or learned it from a proposal that it accepted.
+ * Return the members that were fenced or have restarted. Either this node found that out as
+ * coordinator (recover.c), or a proposal that it accepted listed those members.
  */
-static inline cman_set cman_ended_acceptors(const struct cman_sm *sm)
+static inline cman_set cman_fenced_or_restarted(const struct cman_sm *sm)
 {
 	return sm->recover.ended | sm->consensus.ended;
 }
@@ -100,8 +101,8 @@ enum cman_drop cman_value_decode(struct cman_sm *sm, u64 generation, const u8 *v
 /* Like cman_value_decode(), but also validate a view against the current nodelist. */
 enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation, const u8 *value, size_t len);
 /*
- * Return true if @nodes contains every member and every fenced node of @view, and no member of
- * @view is fenced or is a tombstone.
+ * Return true if all members and fenced nodes of @view are in @nodes, and no member is listed as
+ * fenced or was deleted from @nodes.
  */
 bool cman_view_fits_nodelist(const struct cman_state *view, const struct cman_nodelist *nodes);
 /* Install @nodes, which must contain this node, as the current nodelist. */

@@ -88,7 +88,7 @@ const char *cman_nodelist_check(const struct cman_nodelist *nodes)
 }
 
 /* Return the address of link @i % VCS_LINKS_MAX of node @i / VCS_LINKS_MAX, or NULL if unused. */
-static const struct cman_endpoint *nth_addr(const struct cman_nodelist *nodes, u32 i)
+static const struct cman_endpoint *nth_link_addr(const struct cman_nodelist *nodes, u32 i)
 {
 	const struct cman_node *node = &nodes->node[i / VCS_LINKS_MAX];
 	const struct cman_endpoint *addr = &node->addr[i % VCS_LINKS_MAX];
@@ -101,9 +101,10 @@ bool cman_nodelist_has_duplicate_addr(const struct cman_nodelist *nodes)
 	u32 i, j;
 
 	for (i = 0; i < nodes->nr * VCS_LINKS_MAX; i++)
-		for (j = 0; nth_addr(nodes, i) && j < i; j++)
-			if (nth_addr(nodes, j) && !memcmp(nth_addr(nodes, i), nth_addr(nodes, j),
-							  sizeof(struct cman_endpoint)))
+		for (j = 0; nth_link_addr(nodes, i) && j < i; j++)
+			if (nth_link_addr(nodes, j) &&
+			    !memcmp(nth_link_addr(nodes, i), nth_link_addr(nodes, j),
+				    sizeof(struct cman_endpoint)))
 				return true;
 	return false;
 }
@@ -458,8 +459,9 @@ bool cman_has_majority(const struct cman_nodelist *nodes, cman_set set, bool tie
 }
 
 /*
- * The other nodes may use the tie-breaker even if this node does not, so always count it. If the
- * base nodelist is joint, they may have either of two sets of votes, so assume the worst.
+ * Always apply the tie-breaker, because the nodes in @set may have it enabled even if this node
+ * does not. If the base nodelist is joint, those nodes may use either its old or its new votes, so
+ * assume that they have a majority.
  */
 bool cman_has_base_majority(const struct cman_nodelist *nodes, cman_set set)
 {

@@ -35,9 +35,9 @@ enum cman_node_state {
 };
 
 /*
- * A removal notice proves to a deleted node that it was removed (safety.rst, T3). The cluster key
- * may change before that node runs again, so @proof is computed in advance and kept in the
- * nodelist.
+ * A removal notice tells a deleted node that it was removed (safety.rst, T3). @proof is the MAC
+ * that authenticates the notice. The cluster key may change before the deleted node runs again, so
+ * the MAC is computed at deletion and kept in the nodelist.
  */
 struct cman_removal_notice {
 	u64 version;		/* nodelist version that removed the node, or 0 */
@@ -48,7 +48,7 @@ struct cman_node {
 	u32 nodeid;
 	u32 votes;
 	u32 old_votes;		/* in a joint nodelist, the votes before the change; otherwise 0 */
-	u32 base_votes;		/* while any node is outdated, the votes in the base nodelist */
+	u32 base_votes;		/* if any node is @outdated: votes before quorum was forced */
 	u8 state;
 	u8 old_state;		/* in a joint nodelist, the state before the change; otherwise 0 */
 	/*
@@ -134,9 +134,12 @@ bool cman_preserves_indexes(const struct cman_nodelist *next, const struct cman_
 u32 cman_lowest_id_index(const struct cman_nodelist *nodes, cman_set set);
 
 cman_set cman_outdated_nodes(const struct cman_nodelist *nodes);
-/* Return the version of the base nodelist, which is @nodes itself if no node is outdated. */
+/* Return the version of the last nodelist without outdated nodes, which may be @nodes itself. */
 u64 cman_base_version(const struct cman_nodelist *nodes);
-/* Return true if @set could form a cluster with the base nodelist. Some node must be outdated. */
+/*
+ * Return true if @set could form a cluster with the nodelist from before quorum was forced. @nodes
+ * must have an outdated node.
+ */
 bool cman_has_base_majority(const struct cman_nodelist *nodes, cman_set set);
 u32 cman_votes(const struct cman_nodelist *nodes, cman_set set);
 /*

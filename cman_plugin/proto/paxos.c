@@ -68,7 +68,7 @@ bool cman_paxos_recv_promise(struct cman_paxos *paxos, u32 index, u64 ballot,
 	return true;
 }
 
-u64 cman_paxos_lead(struct cman_paxos *paxos)
+u64 cman_paxos_become_leader(struct cman_paxos *paxos)
 {
 	u64 best = paxos->leader.best;
 

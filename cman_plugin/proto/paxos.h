@@ -9,7 +9,7 @@
  *   leader                           acceptor
  *   prepare()          -- ballot ->  promise()
  *   recv_promise()     <- promise, with any value accepted for this slot
- *   lead()             after a quorum of promises; a value that may already
+ *   become_leader()    after a quorum of promises; a value that may already
  *                      be decided must be proposed first
  *   propose()          -- value -->  accept()
  *   recv_accepted()    <- accepted
@@ -79,13 +79,11 @@ bool cman_paxos_prepare(struct cman_paxos *paxos);
 bool cman_paxos_recv_promise(struct cman_paxos *paxos, u32 index, u64 ballot,
 			     u64 accepted, const u8 *value, u32 len);
 /* Become leader. Return the ballot of an earlier value that must be re-proposed, or 0 if none. */
-u64 cman_paxos_lead(struct cman_paxos *paxos);
+u64 cman_paxos_become_leader(struct cman_paxos *paxos);
 /* Propose the value that the caller has stored in leader.value. */
 bool cman_paxos_propose(struct cman_paxos *paxos);
 bool cman_paxos_recv_accepted(struct cman_paxos *paxos, u32 index, u64 ballot);
-/*
- * Return true if the NACK carried a higher ballot than ours, so that this node has stopped leading.
- */
+/* Stop leading and return true if the NACK carried a higher ballot than ours. */
 bool cman_paxos_recv_nack(struct cman_paxos *paxos, u64 ballot);
 /* Ensure that the next local ballot is higher than @ballot. */
 void cman_paxos_observe_ballot(struct cman_paxos *paxos, u64 ballot);

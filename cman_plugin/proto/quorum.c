@@ -39,7 +39,7 @@ bool cman_may_decide(const struct cman_config *config, const struct cman_vote_co
 			return false;
 		present &= count->base;
 	}
-	return cman_config_may_operate(config, present);
+	return cman_config_has_enough_votes(config, present);
 }
 
 bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered)
@@ -58,10 +58,10 @@ bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered)
 }
 
 /*
- * Once this node has accepted a proposal that lists acceptors as ended (fenced or restarted), it
- * must not learn any value that those acceptors decided. So reject messages from the ended
- * acceptors. Also reject messages from non-members, which the ended acceptors may have admitted,
- * unless the message carries the value that this node accepted.
+ * Once this node has accepted a proposal that lists some acceptors as fenced or restarted, it must
+ * not learn any value that those acceptors decided, so reject their messages. They may also have
+ * admitted nodes that are not in our view. Therefore reject messages from non-members too, unless
+ * the message carries the value that this node accepted.
  */
 bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *from,
 			     const struct cman_msg *msg)
@@ -78,7 +78,7 @@ bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *f
 
 static bool is_live_member(const struct cman_sm *sm, const struct cman_track *track)
 {
-	return cman_is_recent(sm, track->last_rx_ms) &&
+	return cman_rx_is_recent(sm, track->last_rx_ms) &&
 	       track->role == CMAN_ROLE_MEMBER &&
 	       cman_uuid_equal(&track->uuid, &sm->state.uuid);
 }

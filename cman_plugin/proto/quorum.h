@@ -12,7 +12,7 @@
  * @answered: acceptors that replied to this ballot
  * @ended: silent acceptors that were fenced, or replaced by a new incarnation
  * @present: non-members that have responded to a challenge since the last addition to @ended
- * @fenced_all: nodes whose previous incarnations are all fenced. A fence counts only if it was
+ * @fenced_all: nodes whose previous incarnations are all fenced. The fence must have been
  *              requested after the last addition to @ended, while the nodes in @base were present.
  * @base: acceptors and non-members that have been continuously present. While these nodes hold a
  *        majority, no other partition can admit a node.
@@ -29,15 +29,15 @@ struct cman_vote_count {
 
 bool cman_may_decide(const struct cman_config *config, const struct cman_vote_count *count);
 
-/* True if the replies from @answered are sufficient for a decision (safety.rst, P2 and P7). */
+/* True if the acceptors in @answered are enough to decide a value (safety.rst, P2 and P7). */
 bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered);
 /* True if @msg must be ignored because it may originate from a fenced or restarted acceptor. */
 bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *from,
 			     const struct cman_msg *msg);
 
 /*
- * Emit CMAN_ACT_QUORATE if the quorum state has changed. The reported state is advisory and may be
- * out of date, so it cannot serve as a lease.
+ * Emit CMAN_ACT_QUORATE if the quorum state has changed. The reported state may already be out of
+ * date, so it does not guarantee that this node still has quorum.
  */
 void cman_update_quorum_state(struct cman_sm *sm);
 /*

@@ -61,8 +61,8 @@ static bool all_members_can_store_nodelist(const struct cman_sm *sm,
 }
 
 /*
- * Return true if the reachable members would have quorum under @joint. Live non-members that
- * already use @joint also count.
+ * Return true if the reachable members would have quorum under @joint. Include the votes of live
+ * non-members that already use @joint.
  */
 static bool joint_nodelist_has_quorum(const struct cman_sm *sm, const struct cman_nodelist *joint)
 {
@@ -73,7 +73,7 @@ static bool joint_nodelist_has_quorum(const struct cman_sm *sm, const struct cma
 	cman_for_each(i, cman_monitored_nodes(sm)) {
 		const struct cman_track *other = &sm->detect.peers[i].other;
 
-		if (cman_is_recent(sm, other->last_rx_ms) && other->nodelist_digest == digest)
+		if (cman_rx_is_recent(sm, other->last_rx_ms) && other->nodelist_digest == digest)
 			present |= cman_bit(i);
 	}
 	return cman_has_majority(joint, present & cman_eligible_nodes(joint),
@@ -161,7 +161,7 @@ static void inherit_outdated_nodes(const struct cman_sm *sm, struct cman_nodelis
 					 next->node[i].state == CMAN_NODE_ACTIVE;
 }
 
-/* Record the base nodelist in @next, if it has outdated nodes. */
+/* If @next has outdated nodes, save in it the version and votes from before quorum was forced. */
 static void record_base_nodelist(const struct cman_sm *sm, struct cman_nodelist *next)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
@@ -227,7 +227,7 @@ static bool discovery_time_has_elapsed(const struct cman_sm *sm)
 	return sm->now - since_ms >= cman_formation_wait_ms(sm);
 }
 
-/* Return the nodes that the forced nodelist @next does not declare powered off. */
+/* Return the nodes that must be running: those that forcing @next does not declare powered off. */
 static cman_set nodes_not_declared_off(const struct cman_sm *sm, const struct cman_nodelist *next,
 				       cman_set live)
 {
@@ -270,14 +270,14 @@ static int reconfig_prepare_forced(struct cman_sm *sm, struct cman_nodelist *nex
 	if (!discovery_time_has_elapsed(sm))
 		return -EBUSY;
 	if ((live & sm->eligible & ~staying) ||
-	    cman_is_recent(sm, sm->detect.unknown.unlisted_ms))
+	    cman_rx_is_recent(sm, sm->detect.unknown.unlisted_ms))
 		return -EADDRINUSE;
 	if (staying & ~live)
 		return -ENOLINK;
 	cman_for_each(i, staying & cman_monitored_nodes(sm)) {
 		const struct cman_peer *peer = &sm->detect.peers[i];
 
-		if (cman_is_recent(sm, peer->other.last_rx_ms) ?
+		if (cman_rx_is_recent(sm, peer->other.last_rx_ms) ?
 		    peer->other.role == CMAN_ROLE_MEMBER || peer->other.version > version :
 		    peer->member.slot > sm->paxos.slot)
 			return -EBUSY;
@@ -328,7 +328,7 @@ const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
 	nodelist_make_non_joint(next, 2);
 	inherit_outdated_nodes(sm, next);
 	record_base_nodelist(sm, next);
-	next->origin = cman_origin(sm);
+	next->origin = cman_initial_digest(sm);
 	if (requested->version != own->version)
 		*result = -ESTALE;
 	else if (cman_nodelist_check(next) || !is_valid_next_nodelist(sm, next))
@@ -341,9 +341,9 @@ const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
 }
 
 /*
- * Return true, and record the reply, if our nodelist may be sent to node @index now in reply to its
- * HELLO. Only tombstoned nodes are rate limited, because an attacker can trigger their HELLOs at
- * any rate.
+ * Rate limit the nodelists that are sent in reply to HELLOs. Return true if one may be sent to node
+ * @index now. The limit applies only to deleted nodes, because an attacker can trigger their HELLOs
+ * at any rate.
  */
 static bool reply_ratelimit_try_acquire(struct cman_sm *sm, u32 index)
 {
@@ -363,7 +363,7 @@ void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_m
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
 
-	if (msg->origin != cman_origin(sm) || msg->version >= own->version)
+	if (msg->origin != cman_initial_digest(sm) || msg->version >= own->version)
 		return;
 	/*
 	 * During a key rotation, the nodelist contains the new cluster key. Do not disclose that
@@ -396,7 +396,7 @@ static bool joint_nodelist_is_successor(const struct cman_nodelist *joint,
 }
 
 /* Return true if @nodes is a joint nodelist that adds a node. */
-static bool is_adding_node(const struct cman_nodelist *nodes)
+static bool nodelist_is_adding_node(const struct cman_nodelist *nodes)
 {
 	u32 i;
 
@@ -407,17 +407,19 @@ static bool is_adding_node(const struct cman_nodelist *nodes)
 }
 
 /*
- * Return true if @next was forced without knowledge of a change that our nodelist contains. Two
- * joint nodelists can have the same version. If ours adds a node, it cannot be the base of @next,
- * because quorum is never forced during an addition.
+ * Return true if @next was forced on a nodelist that lacks a change which our nodelist contains.
+ * Equal versions do not rule this out, because two different joint nodelists can have the same
+ * version. Quorum is never forced while a node is being added, so if our joint nodelist adds a
+ * node, @next cannot derive from it.
  */
-static bool nodelist_lacks_our_change(const struct cman_sm *sm, const struct cman_nodelist *next)
+static bool forced_nodelist_lacks_local_change(const struct cman_sm *sm,
+					       const struct cman_nodelist *next)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
 
 	if (cman_outdated_nodes(own))
 		return own->base_version > cman_base_version(next);
-	return own->version + is_adding_node(own) > cman_base_version(next);
+	return own->version + nodelist_is_adding_node(own) > cman_base_version(next);
 }
 
 /*
@@ -436,23 +438,24 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 		return CMAN_DROP_STATE;
 	if (!cman_nodelist_decode(&r, next) || r.len)
 		return CMAN_DROP_RANGE;
-	if (next->origin != cman_origin(sm) ||
+	if (next->origin != cman_initial_digest(sm) ||
 	    cman_node_index(next, sm->config.nodeid) == CMAN_NO_INDEX)
 		return CMAN_DROP_OPTIONS;
 	if (next->version <= own->version)
 		return CMAN_DROP_STALE;
 	if (sm->role != CMAN_ROLE_MEMBER && msg->type != CMAN_MSG_NODELIST)
 		return CMAN_DROP_STATE;
-	/* Forcing is only for a cluster without quorum, so ignore this forced nodelist. */
+	/* Ignore a forced nodelist while this cluster is quorate. */
 	if (sm->role == CMAN_ROLE_MEMBER && next->forced && sm->quorate.is_quorate) {
 		cman_log(sm, CMAN_LOG_FORCE_IGNORED, sm->self, next->version, 0);
 		return CMAN_DROP_STATE;
 	}
 	/*
-	 * The missed change may have added a node, which would never be fenced, or moved a node to
-	 * another fence device (safety.rst, T5).
+	 * Reject a forced nodelist that lacks one of our changes. That change may have added a
+	 * node, which would then never be fenced, or moved a node to another fence device
+	 * (safety.rst, T5).
 	 */
-	if (nodelist_lacks_our_change(sm, next)) {
+	if (forced_nodelist_lacks_local_change(sm, next)) {
 		cman_log(sm, CMAN_LOG_FORCE_INCOMPLETE, sm->self, next->version, 0);
 		return CMAN_DROP_STATE;
 	}
@@ -500,7 +503,7 @@ bool cman_nodelist_mismatch_blocks_quorum(const struct cman_sm *sm)
 	cman_for_each(i, silent ?: cman_monitored_nodes(sm)) {
 		const struct cman_track *other = &sm->detect.peers[i].other;
 
-		if (cman_is_recent(sm, other->last_rx_ms) && other->role != CMAN_ROLE_MEMBER &&
+		if (cman_rx_is_recent(sm, other->last_rx_ms) && other->role != CMAN_ROLE_MEMBER &&
 		    cman_has_same_initial_nodelist(sm, other) &&
 		    other->version >= sm->config.nodes.version &&
 		    other->nodelist_digest != sm->options.nodelist_digest)

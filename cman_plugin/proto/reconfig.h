@@ -22,8 +22,9 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm);
 /* Return the members that have stored nodelist @version or a later one. */
 cman_set cman_members_with_stored_version(const struct cman_sm *sm, u64 version);
 /*
- * True if this member has lacked quorum for two heartbeat timeouts, and a live non-member that it
- * needs for quorum has a different nodelist with the same origin and the same or a higher version.
+ * True if a nodelist mismatch keeps this member from regaining quorum. That is the case if quorum
+ * has been lost for two heartbeat timeouts, and a needed node is running as a non-member with a
+ * different nodelist of this cluster, whose version is not lower than ours.
  */
 bool cman_nodelist_mismatch_blocks_quorum(const struct cman_sm *sm);
 

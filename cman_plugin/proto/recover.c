@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Recovery from the loss of a majority (safety.rst, P7). The coordinator must establish that every
- * unreachable Paxos acceptor has ended, that is, can never vote again. Either the node has
- * restarted and its previous incarnation counts as fenced, or the coordinator requests a pre-quorum
- * fence. quorum.c determines when the remaining acceptors may decide.
+ * unreachable Paxos acceptor has ended, that is, can never vote again. An acceptor has ended if its
+ * node has restarted and the previous incarnation can no longer do I/O. Otherwise, the coordinator
+ * requests a pre-quorum fence. quorum.c determines when the remaining acceptors may decide.
  */
 #include "admit.h"
 #include "emit.h"
@@ -42,12 +42,12 @@ static void reset_prequorum_fences(struct cman_sm *sm)
 		fence->cookie = 0;
 	}
 	invalidate_fenced_all(sm);
-	/* Remember which ended acceptors were fenced, because the next view must list them. */
+	/* Remember which unreachable members were fenced, because the next view must list them. */
 	sm->recover.fenced &= sm->recover.ended;
 	sm->recover.base = 0;
 }
 
-static bool any_fence_covers_all_incarnations(const struct cman_sm *sm)
+static bool fence_all_incarnations_was_requested(const struct cman_sm *sm)
 {
 	u32 i;
 
@@ -58,31 +58,31 @@ static bool any_fence_covers_all_incarnations(const struct cman_sm *sm)
 }
 
 /*
- * Update recover.base, the set of nodes that respond only to this coordinator. While this set is a
- * majority, no other partition can admit a fenced node that reboots. If the set stops being a
- * majority, recover.fenced_all is cleared, so that the nodes that it listed are fenced again.
- * recover.ended and recover.fenced remain valid, because they refer to known incarnations. With
- * two_node, no third node could admit the peer, so the set is not needed.
+ * Update recover.base, the nodes that have stayed with this coordinator during pre-quorum fencing.
+ * While they hold a majority, no other partition can admit a fenced node that reboots. If they lose
+ * the majority, clear recover.fenced_all, so that its nodes are fenced again. recover.ended and
+ * recover.fenced remain valid, because they refer to known incarnations. With two_node, no third
+ * node could admit the peer, so recover.base is not needed.
  */
-static void update_base_majority(struct cman_sm *sm, cman_set silent)
+static void update_continuously_present_nodes(struct cman_sm *sm, cman_set silent)
 {
 	struct cman_recover *recover = &sm->recover;
-	cman_set present = (sm->members & ~silent) | cman_joiners_bound_to_self(sm);
+	cman_set present = (sm->members & ~silent) | cman_joiners_that_answered_us_last(sm);
 
 	if (sm->config.two_node) {
 		recover->base = sm->all;
 		return;
 	}
 	recover->base &= present;
-	if (!cman_has_votes_to_operate(sm, recover->base))
+	if (!cman_has_enough_votes(sm, recover->base))
 		invalidate_fenced_all(sm);
 	/*
 	 * Add nodes to recover.base only if no fence of all incarnations is pending or complete.
 	 * Such a fence relies on the nodes that were present when it was requested.
 	 */
-	if (!any_fence_covers_all_incarnations(sm))
+	if (!fence_all_incarnations_was_requested(sm))
 		recover->base = present;
-	if (!cman_has_votes_to_operate(sm, recover->base))
+	if (!cman_has_enough_votes(sm, recover->base))
 		recover->base = 0;
 }
 
@@ -186,7 +186,7 @@ static cman_set blocked_joiners_needed_for_quorum(const struct cman_sm *sm, cman
 {
 	cman_set blocked = cman_joiners_blocked(sm) & sm->eligible;
 
-	if (cman_has_votes_to_operate(sm, present & (sm->members | sm->eligible) & ~blocked))
+	if (cman_has_enough_votes(sm, present & (sm->members | sm->eligible) & ~blocked))
 		return 0;
 	return blocked & ~sm->recover.fenced;
 }
@@ -208,7 +208,7 @@ static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 	cman_set set = silent & ~sm->recover.ended;
 	cman_set blocked;
 
-	if (sm->link_unstable || !may_start_fencing(sm) || !cman_has_votes_to_operate(sm, present))
+	if (sm->link_unstable || !may_start_fencing(sm) || !cman_has_enough_votes(sm, present))
 		return;
 	if (set) {
 		fence_members(sm, set & ~answered ? set & ~answered : set);
@@ -231,7 +231,7 @@ static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 cman_set cman_recover_tick(struct cman_sm *sm)
 {
 	struct cman_recover *recover = &sm->recover;
-	cman_set silent = sm->members & (sm->detect.unreachable | cman_ended_acceptors(sm)),
+	cman_set silent = sm->members & (sm->detect.unreachable | cman_fenced_or_restarted(sm)),
 		 rechallenge;
 
 	if (cman_coordinator(sm) != sm->self ||
@@ -252,7 +252,7 @@ cman_set cman_recover_tick(struct cman_sm *sm)
 		cman_log(sm, CMAN_LOG_QUORUM_LOST, sm->self, cman_set_to_u64(silent), 0);
 	}
 	rechallenge = update_ended_acceptors(sm, silent);
-	update_base_majority(sm, silent);
+	update_continuously_present_nodes(sm, silent);
 	if (recover->base)
 		request_needed_fences(sm, silent);
 	return rechallenge;
@@ -309,13 +309,14 @@ void cman_recover_compensate_pause(struct cman_sm *sm, u32 late_ms)
 }
 
 /*
- * A member that still sends messages no longer counts as fenced. The administrator may have
+ * A member that still sends messages is no longer considered fenced. The administrator may have
  * confirmed the fence by mistake, or a storage-fenced node may be about to register its reservation
- * key again. A member that is already marked as ended remains fenced.
+ * key again. The exception is a member that is already excluded from voting
+ * (cman_fenced_or_restarted()).
  */
-void cman_recover_note_alive(struct cman_sm *sm, u32 index)
+void cman_recover_clear_fenced(struct cman_sm *sm, u32 index)
 {
-	sm->recover.fenced &= ~cman_bit(index) | cman_ended_acceptors(sm);
+	sm->recover.fenced &= ~cman_bit(index) | cman_fenced_or_restarted(sm);
 	sm->recover.fenced_all &= sm->recover.fenced;
 }
 

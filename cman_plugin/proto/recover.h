@@ -8,16 +8,13 @@
 /* The next two functions return the nodes that must be sent a new join challenge. */
 cman_set cman_recover_tick(struct cman_sm *sm);
 cman_set cman_recover_handle_fence_result(struct cman_sm *sm, u64 cookie, bool success);
-/* Call for each message from member @index, because it may disprove an earlier fence result. */
-void cman_recover_note_alive(struct cman_sm *sm, u32 index);
+/* Call for each message from member @index: a member that still sends is not fenced. */
+void cman_recover_clear_fenced(struct cman_sm *sm, u32 index);
 /* Remove @set from recover.base, the nodes that have been present throughout pre-quorum fencing. */
 void cman_recover_remove_from_base(struct cman_sm *sm, cman_set set);
 void cman_recover_compensate_pause(struct cman_sm *sm, u32 late_ms);
 void cman_recover_view_changed(struct cman_sm *sm);
-/*
- * Record that @members can never vote again, because the administrator has declared them powered
- * off.
- */
+/* Record that @members can never vote again: the administrator has declared them powered off. */
 void cman_recover_mark_ended(struct cman_sm *sm, cman_set members);
 
 #endif /* _CMAN_PROTO_RECOVER_H */

@@ -86,8 +86,9 @@ enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
 		return CMAN_REPLAY_DROP;
 	if (cman_msg_is_time_sensitive(type)) {
 		/*
-		 * JOINs are ordered separately. A joiner sends one just before each HELLO, and
-		 * would appear absent if a JOIN were dropped whenever the network swaps the two.
+		 * Order JOINs separately from HELLOs. A joiner sends a JOIN just before each HELLO.
+		 * If the network reordered the two, the JOIN would otherwise be dropped as old, and
+		 * the joiner would appear absent.
 		 */
 		u64 *latest = type == CMAN_MSG_JOIN ? &sender->join_seq : &sender->latest_seq;
 

@@ -79,7 +79,7 @@ u32 cman_replay_add_sender(struct cman_replay *replay, u64 member,
 
 /*
  * Return true if two hosts are using this node ID. That is the case if two incarnations are alive,
- * and each has kept sending for more than @dead_ms after the other incarnation appeared.
+ * and both have been sending concurrently for more than @dead_ms.
  */
 bool cman_replay_is_duplicate_nodeid(const struct cman_replay *replay, u64 now_ms, u32 dead_ms);
 

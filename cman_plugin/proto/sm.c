@@ -126,8 +126,9 @@ static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist
 	cman_recover_mark_ended(sm, ended);
 	cman_consensus_mark_ended(sm, ended);
 	/*
-	 * A node that did not store the forced nodelist also adopts it after a reboot. Only a node
-	 * that has seen another remaining node without it was running when quorum was forced.
+	 * Determine whether this incarnation was running when quorum was forced. Adopting the
+	 * nodelist does not prove that, because a rebooted node adopts it too. This node must also
+	 * have seen a non-outdated peer that did not have the forced nodelist yet.
 	 */
 	if (nodes->forced)
 		sm->join.survivor = !nodes->node[sm->self].outdated &&
@@ -219,11 +220,11 @@ static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *
 			sm->join.met |= cman_bit(from->index);
 		if (msg->role == CMAN_ROLE_MEMBER && !cman_is_removed(sm) &&
 		    !cman_has_removal_notice(sm))
-			cman_join_handle_cluster_found(sm, from->index);
+			cman_join_start_or_continue(sm, from->index);
 	} else if (cman_consensus_recv_hello(sm, from, msg)) {
 		sm->leave.mutually_fenced = true;
 	} else {
-		cman_leave_on_cluster_conflict(sm, msg);
+		cman_leave_check_cluster_conflict(sm, msg);
 	}
 	return CMAN_DROP_NONE;
 }
@@ -233,23 +234,23 @@ static enum cman_drop sm_recv_from_unknown(struct cman_sm *sm, u32 nodeid,
 					   const struct cman_msg *msg)
 {
 	if (msg->type == CMAN_MSG_HELLO) {
-		cman_detect_record_unknown(sm, nodeid, msg->role);
-		cman_leave_on_cluster_conflict(sm, msg);
+		cman_detect_add_unknown_node(sm, nodeid, msg->role);
+		cman_leave_check_cluster_conflict(sm, msg);
 	}
 	return CMAN_DROP_SENDER;
 }
 
 /*
- * Handle a message from a node that was deleted from the nodelist. Deleted nodes are never fenced,
- * so unless the sender can adopt our nodelist, record it as an unknown node, which prevents
- * bootstrap (safety.rst, P9).
+ * Handle a message from a node that was deleted from the nodelist. Deleted nodes are never fenced.
+ * Unless the sender can adopt our nodelist, it is therefore recorded as an unknown node, which
+ * keeps this node from forming a cluster (safety.rst, P9).
  */
 static enum cman_drop sm_recv_from_tombstone(struct cman_sm *sm, const struct cman_from *from,
 					     const struct cman_msg *msg)
 {
 	u32 nodeid = cman_nodeid(sm, from->index);
 
-	if (msg->type != CMAN_MSG_HELLO || msg->origin != cman_origin(sm) ||
+	if (msg->type != CMAN_MSG_HELLO || msg->origin != cman_initial_digest(sm) ||
 	    msg->version > sm->config.nodes.version)
 		return sm_recv_from_unknown(sm, nodeid, msg);
 	cman_detect_recv_tombstoned_hello(sm, nodeid, msg->role);
@@ -396,7 +397,7 @@ static enum cman_drop sm_handle_packet(struct cman_sm *sm, const struct cman_eve
 	if (sm->leave.lingering && msg.type != CMAN_MSG_HELLO)
 		return CMAN_DROP_STATE;
 	if (from.member)
-		cman_recover_note_alive(sm, from.index);
+		cman_recover_clear_fenced(sm, from.index);
 	return sm_dispatch_msg(sm, &from, &msg);
 }
 
@@ -539,7 +540,7 @@ static void sm_update_quorate(struct cman_sm *sm)
 }
 
 /* Propose and apply as many decisions as possible. @start_slot is the slot before this event. */
-static void sm_advance(struct cman_sm *sm, u64 start_slot)
+static void sm_propose_and_decide(struct cman_sm *sm, u64 start_slot)
 {
 	struct cman_msg decision;
 	u32 i;
@@ -584,7 +585,7 @@ static void sm_send_hello(struct cman_sm *sm)
 	msg.options = sm->options;
 	msg.stored = sm->reconfig.stored;
 	msg.version = sm->config.nodes.version;
-	msg.origin = cman_origin(sm);
+	msg.origin = cman_initial_digest(sm);
 	msg.nodelist_format = CMAN_NODELIST_FORMAT_LINKS;
 	cman_send(sm, sm->all, &msg);
 }
@@ -613,7 +614,7 @@ void cman_sm_step(struct cman_sm *sm, const struct cman_event *event, struct cma
 	}
 	slot = sm->paxos.slot;
 	sm_handle_event(sm, event);
-	sm_advance(sm, slot);
+	sm_propose_and_decide(sm, slot);
 	if (event->type == CMAN_EV_TICK && !sm->leave.lingering &&
 	    sm->role != CMAN_ROLE_ENDED)
 		sm_send_hello(sm);

@@ -66,7 +66,7 @@ struct cman_peer {
  * but is either missing from the local nodelist or has an incompatible nodelist.
  */
 struct cman_unknown_nodes {
-	u32 members[CMAN_NODES_MAX];	/* IDs of unknown nodes that claim to be members */
+	u32 members[CMAN_NODES_MAX];	/* IDs of unknown nodes that are in some cluster */
 	u32 nr_members;
 	u32 discovering;		/* ID of the last unknown non-member seen, or 0 */
 	u64 discovering_ms;
@@ -74,7 +74,7 @@ struct cman_unknown_nodes {
 	u64 unlisted_ms;
 };
 
-/* Reachability of the peers, and the conclusions drawn from the reports of all members. */
+/* Reachability of the peers, and the members that are dead or must be evicted. */
 struct cman_detect {
 	struct cman_peer peers[CMAN_NODES_MAX];
 	struct cman_unknown_nodes unknown;
@@ -87,7 +87,7 @@ struct cman_detect {
 	/* when quorum was last regained, or a member in @missed last returned */
 	u64 regained_ms;
 	u64 outage_start_ms;	/* start of the latest loss of quorum */
-	u32 grace_ms;		/* time after @regained_ms for @missed members to return */
+	u32 grace_ms;		/* length of the grace period, which starts at @regained_ms */
 	cman_set missed;	/* members that have not returned since quorum was lost */
 	cman_set in_grace;	/* members in @missed that are still in their grace period */
 };
@@ -112,7 +112,7 @@ struct cman_joiner {
 	u64 admit_cookie;	/* ID of the pending vcs_may_join() query; 0 if none */
 	bool admitted;		/* the core allows this node to join */
 	bool blocked;		/* the core does not allow this node to join yet */
-	bool prev_fenced;	/* we told the core that the joiner's old incarnations are fenced */
+	bool prev_fenced;	/* the admission query reported the old incarnations as fenced */
 	u64 admit_ms;		/* when the core replied to the admission query */
 	u64 next_query_ms;	/* earliest time for the next admission query */
 	u64 query_slot;		/* paxos.slot at the time of the admission query */
@@ -124,7 +124,7 @@ struct cman_joiner {
 
 struct cman_admit {
 	struct cman_joiner joiners[CMAN_NODES_MAX];
-	/* sender of the current JOIN, if another coordinator may have admitted that node */
+	/* the sender of the JOIN being processed, if another coordinator may have admitted it */
 	cman_set unbound;
 };
 
@@ -141,9 +141,7 @@ struct cman_recover {
 	u64 lost_since_ms;	/* when the majority was lost; 0 while there is a majority */
 	cman_set ended;		/* unreachable members that were fenced or have restarted */
 	u64 ended_ms;		/* when a node was last added to @ended */
-	/*
-	 * Nodes that have been continuously present since the fences in @fenced_all were requested.
-	 */
+	/* nodes that have stayed present since the fences in @fenced_all were requested */
 	cman_set base;
 	cman_set fenced;	/* nodes whose last known incarnation has been fenced */
 	cman_set fenced_all;	/* nodes whose previous incarnations are all fenced */
@@ -155,7 +153,7 @@ struct cman_consensus {
 	u64 started_ms;		/* when the current ballot or proposal started */
 	/* members listed as fenced or restarted in proposals that we accepted */
 	cman_set ended;
-	cman_set unnotified;	/* members that still need a DECIDE in the current event */
+	cman_set unnotified;	/* members to send a deferred DECIDE to when this event ends */
 };
 
 struct cman_submit {
@@ -207,7 +205,7 @@ struct cman_joining {
 	u64 cluster_rx_ms;	/* time of the last HELLO from a member of any cluster */
 	u64 since_ms;		/* when the current join attempt started */
 	bool no_reply;		/* our JOINs went unanswered, so we may form a new cluster */
-	cman_set met;		/* peers whose HELLO has shown no newer nodelist than ours */
+	cman_set met;		/* peers seen with our nodelist version or an older one */
 	bool survivor;		/* this incarnation was running when quorum was forced */
 	u64 bound;		/* nonce of the last challenge that this node responded to, or 0 */
 	u32 nr_responses;	/* number of challenges that this node responded to or abandoned */
@@ -247,7 +245,7 @@ struct cman_bootstrap {
 struct cman_reconfig {
 	u64 stored;		/* version of the nodelist on disk, plus 1; 0 if unknown */
 	u64 removed_in;		/* highest nodelist version in any removal notice received */
-	/* tombstoned nodes to which we have sent our nodelist since @answered_ms */
+	/* deleted nodes to which we have sent our nodelist since @answered_ms */
 	cman_set answered;
 	u64 answered_ms;	/* start of the rate limit interval for @answered */
 	struct cman_nodelist requested;	/* on the coordinator: the pending joint nodelist */
@@ -275,7 +273,7 @@ struct cman_sm {
 
 	enum cman_role role;
 	u32 last_progress_age_ms;	/* progress_age_ms of the last CMAN_EV_TICK */
-	/* how long the host has been paused since a process last ran */
+	/* the part of @last_progress_age_ms during which the whole host was paused */
 	u32 paused_ms;
 	u64 progress_age_ms;		/* time since processes last ran, minus @paused_ms */
 	u64 cookie;			/* last ID issued for a fence request or join query */

@@ -78,8 +78,9 @@ void cman_format_node_refs(const struct cman_config *config, cman_set set, char 
 			   size_t len)
 {
 	/*
-	 * At least as large as any caller's buffer. If the list of IDs is truncated, the closing
-	 * brace is then cut off too, so that a partial list is not taken for a complete reference.
+	 * @ids is at least as large as any caller's buffer. If the list of IDs is truncated, the
+	 * closing brace is therefore cut off too, and vcsctl does not mistake the list for a
+	 * complete one.
 	 */
 	char ids[192];
 
@@ -137,7 +138,7 @@ void cman_format_wait_status(const struct cman_config *config,
 		break;
 	case CMAN_FORM_LATE:
 		scnprintf(text, len,
-			  "no cluster yet: forming one in %u s and fencing the missing nodes: %s",
+			  "no cluster yet: in %u s, the cluster will form and fence the missing nodes: %s",
 			  left, set);
 		break;
 	case CMAN_FORM_SINGLE_NODE:
@@ -162,7 +163,7 @@ void cman_format_wait_status(const struct cman_config *config,
 	case CMAN_FORM_UNKNOWN_NODE:
 		if (cman_is_tombstone(&config->nodes, wait->unknown_nodeid))
 			scnprintf(text, len,
-				  "no cluster yet: {node %u} was removed, but may run its own cluster; power it off, then run \"vcsctl fence confirm\"",
+				  "no cluster yet: removed {node %u} may be running its own cluster; power it off, then run \"vcsctl fence confirm\"",
 				  wait->unknown_nodeid);
 		else
 			scnprintf(text, len,
@@ -171,20 +172,20 @@ void cman_format_wait_status(const struct cman_config *config,
 		break;
 	case CMAN_FORM_OUTDATED:
 		scnprintf(text, len,
-			  "not joining: quorum was forced; start or fence these missing nodes: %s",
+			  "not joining: quorum was forced, and missing nodes may run a second cluster; start or fence %s",
 			  set);
 		break;
 	case CMAN_FORM_TIE:
 		scnprintf(text, len,
-			  "no cluster yet: two interrupted changes left conflicting nodelists; force one of the nodelists");
+			  "no cluster yet: two interrupted changes left the nodes with conflicting nodelists; force one of the nodelists");
 		break;
 	case CMAN_FORM_REMOVED:
 		scnprintf(text, len,
-			  "this node was removed from the cluster and cannot join; if that was intended, stop it and delete its files in /etc/vcs");
+			  "this node was removed from the cluster and cannot join; if intended, stop VCS and delete this node's files in /etc/vcs");
 		break;
 	case CMAN_FORM_JOINING:
 		scnprintf(text, len,
-			  "waiting to be admitted to the cluster of %s; see the cluster log on its members for the reason",
+			  "waiting to be admitted to the cluster of %s; for details, see the cluster log on a member",
 			  set);
 		break;
 	}
@@ -255,7 +256,7 @@ int cman_format_refusal(const struct cman_action *action, char *text, size_t len
 		return -EADDRINUSE;
 	case CMAN_OPT_INCARNATION_ENDED:
 		scnprintf(text, len,
-			  "the cluster has continued without this incarnation (reported by {node %u}); join again",
+			  "the cluster has continued without this node, so this join attempt is stale (reported by {node %u}); join again",
 			  action->refused.by);
 		return -ESTALE;
 	default:
@@ -301,7 +302,7 @@ static void format_refused_log(const struct cman_action *action, char *text, siz
 			  nodeid);
 	else if (format_timing(option, action->log.b, timing, sizeof(timing)))
 		scnprintf(text, len,
-			  "refused {node %u}: %s differs (it has %s); use the same setting on all nodes",
+			  "refused {node %u}: %s differs (that node has %s); use the same setting on all nodes",
 			  nodeid, option_text(option), timing);
 	else
 		scnprintf(text, len,
@@ -319,7 +320,7 @@ static const char * const log_lines[] = {
 		"found an existing cluster on $n; requesting to join",
 	[CMAN_LOG_FORM_PROPOSE] = "proposing a new cluster with $A, $b",
 	[CMAN_LOG_FORM_RECOVERED] =
-		"proposing the initial view that was already accepted under $b",
+		"proposing the new cluster's first view again, as accepted under $b",
 	[CMAN_LOG_PREPARE] = "starting as coordinator of generation $a, $b",
 	[CMAN_LOG_RECOVERED] =
 		"recovered the proposal for consensus slot $a, accepted under $b",
@@ -327,14 +328,14 @@ static const char * const log_lines[] = {
 	[CMAN_LOG_DEAD] =
 		"$n is unreachable from $A",
 	[CMAN_LOG_GRACE_PERIOD] =
-		"quorum regained; grace period of $a s for $B to return",
+		"quorum regained; waiting up to $a s for $B to return",
 	[CMAN_LOG_EVICT] =
-		"evicting $n: it has lost its link to some members; unreachable from here: $A",
+		"evicting $n because it has lost its link to some members (unreachable from this node: $A)",
 	[CMAN_LOG_PREQUORUM_FENCE] =
 		"requesting a pre-quorum fence of $n",
-	[CMAN_LOG_SUPERSEDED] = "$n has restarted; its previous incarnation counts as fenced",
+	[CMAN_LOG_SUPERSEDED] = "$n has restarted; its previous incarnation needs no further fencing",
 	[CMAN_LOG_JOIN_BLOCKED] =
-		"$n may not join yet: a fence against it may be pending",
+		"$n may not join yet: it may have to be fenced first",
 	[CMAN_LOG_JOIN_PARTITIONED] =
 		"$n may not join yet: it has no link to $A",
 	[CMAN_LOG_JOIN_DUPLICATE] =
@@ -351,9 +352,9 @@ static const char * const log_lines[] = {
 	[CMAN_LOG_FORCE_IGNORED] =
 		"ignoring forced nodelist version $a because this cluster is quorate; power off the node where it was forced",
 	[CMAN_LOG_FORCE_INCOMPLETE] =
-		"ignoring forced nodelist version $a because it lacks a change; see \"Disaster recovery\" in the manual",
+		"ignoring forced nodelist version $a because it lacks a change that the local nodelist has; see \"Disaster recovery\" in the manual",
 	[CMAN_LOG_OUTDATED] =
-		"no quorum, and the restarted nodes have a newer nodelist; leaving the cluster",
+		"leaving the cluster: quorum is lost, and the restarted nodes needed to regain it have a newer nodelist",
 	[CMAN_LOG_LINK_UP] = "link $a from $n is up again",
 	[CMAN_LOG_LINK_UNSTABLE] =
 		"link $a from $n is losing packets; check its cables and switches",
@@ -423,7 +424,7 @@ void cman_format_log_entry(const struct cman_config *config,
 	text[used] = '\0';
 }
 
-/* Return true if entries of type @code have a ballot in log.b, which repeat detection ignores. */
+/* True if log.b is a ballot for @code. The ballot is ignored when counting repeated entries. */
 static bool log_code_has_ballot(enum cman_log_code code)
 {
 	return code == CMAN_LOG_PREPARE || code == CMAN_LOG_RECOVERED ||

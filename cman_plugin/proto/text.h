@@ -27,7 +27,7 @@ void cman_format_node_refs(const struct cman_config *config, cman_set set, char 
 
 /* Number of distinct log entries whose repetitions are counted: two per node. */
 #define CMAN_REPEATS_MAX	(2 * CMAN_NODES_MAX)
-/* A log entry that has not recurred for this long counts as new. */
+/* The repeat count of a log entry is reset if the entry does not recur for this long. */
 #define CMAN_REPEAT_FORGET_MS	60000
 
 struct cman_repeat {

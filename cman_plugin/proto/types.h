@@ -49,8 +49,8 @@
  * @single_decision: make at most one decision per event, so that each can be checkpointed
  * @discard_on_view_change: a new view discards undelivered messages; the caller resubmits them
  * @early_delivery: an acceptor that forms a majority with the proposer delivers without a DECIDE
- * @always_send_decide: notify acceptors of a decision even after early delivery, through the next
- *                     proposal or a DECIDE. Intended for lossy transports.
+ * @always_send_decide: also notify acceptors that can deliver early of each decision, in the next
+ *                     ACCEPT or in a DECIDE. Intended for lossy transports.
  * @large_batches: allow batches of three times the normal size while no member lags. Intended for
  *                 transports without a message size limit.
  */
@@ -76,7 +76,7 @@ struct cman_config {
 	bool large_batches;
 };
 
-/* A failure detection time spans at least this many heartbeat intervals. */
+/* Minimum failure detection time, in heartbeat intervals. */
 #define CMAN_DEAD_THRESHOLD_MIN	3
 
 static inline u32 cman_config_detection_ms(const struct cman_config *config)
@@ -141,7 +141,7 @@ enum cman_event_type {
  *            majority is needed, and the removed nodes are assumed to be powered off.
  * @stored: nodelist @version is on disk. The nodelist cannot change until this event has occurred.
  * @notice: a removal notice for this node, verified by the caller. It may be a replay.
- * @lost: nodes that count as disconnected until their next heartbeat. May be empty.
+ * @lost: nodes to treat as disconnected until their next heartbeat. May be empty.
  */
 struct cman_event {
 	enum cman_event_type type;
@@ -210,7 +210,7 @@ enum cman_form_wait {
 	CMAN_FORM_JOINING,	/* waiting to be admitted to a cluster */
 	CMAN_FORM_NO_REPLY,	/* a cluster exists but does not reply */
 	CMAN_FORM_UNKNOWN_NODE,	/* an unknown node was seen (safety.rst, P9) */
-	CMAN_FORM_TIE,		/* peers have a conflicting, half-finished nodelist change */
+	CMAN_FORM_TIE,		/* interrupted changes left conflicting joint nodelists */
 	CMAN_FORM_REMOVED,	/* this node was removed from the nodelist (safety.rst, T3) */
 	CMAN_FORM_OUTDATED,	/* outdated nodes could run a second cluster (safety.rst, T5) */
 };
@@ -251,7 +251,7 @@ enum cman_log_code {
 	CMAN_LOG_JOIN_PARTITIONED,	/* nodeid: the joiner, a: members with no link to it */
 	CMAN_LOG_JOIN_DUPLICATE,	/* nodeid: the joining node */
 	CMAN_LOG_JOIN_READY,		/* nodeid: the joining node */
-	CMAN_LOG_REFUSED,		/* nodeid: joiner, a: option, b: its packed timing */
+	CMAN_LOG_REFUSED,		/* nodeid: joiner, a: option, b: cman_pack_timing() */
 	CMAN_LOG_STARVED,		/* a: how late the heartbeat timer ran, in ms */
 	CMAN_LOG_JOIN_NO_REPLY,
 	CMAN_LOG_SELF_EVICT,

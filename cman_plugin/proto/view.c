@@ -17,8 +17,9 @@ static u32 departure_reason(const struct cman_sm *sm, u32 index)
 
 /*
  * Return the joiners that have the core's permission to join and have sent a JOIN since it was
- * granted. This avoids admitting a joiner that was powered off by the fence that delayed its
- * admission. A delayed JOIN can still let one in; it is then removed like any failed member.
+ * granted. The new JOIN shows that the joiner was not powered off by the fence that it was waiting
+ * for. If a delayed JOIN gets a powered-off node admitted, that node is removed like any failed
+ * member.
  */
 static cman_set admitted_joiners(const struct cman_sm *sm)
 {
@@ -51,9 +52,9 @@ static bool has_admitted_joiner(const struct cman_sm *sm)
 }
 
 /*
- * Return the members that have restarted and whose old incarnation counts as fenced. A single view
- * replaces the old incarnation with the new incarnation, so that no member starts to fence the
- * running node.
+ * Return the members that have restarted and whose old incarnation needs no further fencing. A
+ * single view replaces the old incarnation with the new incarnation, so that no member starts to
+ * fence the running node.
  */
 static cman_set members_replaced_by_restart(const struct cman_sm *sm)
 {
@@ -67,8 +68,8 @@ static cman_set members_replaced_by_restart(const struct cman_sm *sm)
 }
 
 /*
- * Return the failed members that have restarted and whose old incarnation may soon count as fenced.
- * Removing them now would fence a running node, so their removal is delayed by one failure
+ * Return the failed members that have restarted and whose old incarnation may soon turn out to need
+ * no fence. Removing them now would fence a running node, so delay their removal by one failure
  * detection time.
  */
 static cman_set restarted_failed_members(const struct cman_sm *sm)
@@ -80,7 +81,7 @@ static cman_set restarted_failed_members(const struct cman_sm *sm)
 	cman_for_each(i, set) {
 		u64 since = sm->detect.peers[i].failed_since_ms;
 
-		if (!sm->admit.joiners[i].blocked && cman_joiner_asserts_no_io(sm, i) &&
+		if (!sm->admit.joiners[i].blocked && cman_joiner_prev_cannot_do_io(sm, i) &&
 		    sm->now - since < cman_detection_ms(sm))
 			back |= cman_bit(i);
 	}
@@ -89,8 +90,8 @@ static cman_set restarted_failed_members(const struct cman_sm *sm)
 
 /*
  * Return the admitted joiners to add to the next view. If a joiner's previous incarnation is still
- * a member, the joiner must wait for a later view, unless that incarnation has ended or counts as
- * fenced.
+ * a member, the joiner must wait for a later view, unless that incarnation was fenced or needs no
+ * fence.
  */
 static cman_set joiners_to_add(const struct cman_sm *sm)
 {
@@ -104,9 +105,7 @@ static cman_set removal_candidates(const struct cman_sm *sm, cman_set failed)
 		     members_replaced_by_restart(sm);
 
 	remove &= sm->members;
-	/*
-	 * A view cannot be empty, so if all members are leaving, keep this node as the last member.
-	 */
+	/* A view cannot be empty, so if all members are leaving, keep this node in the view. */
 	if (!(sm->members & ~remove))
 		remove &= ~cman_self_bit(sm);
 	return remove;
@@ -213,7 +212,7 @@ static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_s
 	if (!forced)
 		return true;
 	return cman_quorum_reached(sm, responders) &&
-	       cman_has_votes_to_operate(sm, (sm->members & ~remove) | join);
+	       cman_has_enough_votes(sm, (sm->members & ~remove) | join);
 }
 
 /*

@@ -8,8 +8,8 @@
 /*
  * Build the next view in paxos.leader.value, and return true if it is ready to be proposed. The
  * view omits the @failed members if their removal is allowed, and carries @nodelist if not NULL.
- * *@pending is set if a view change is needed. The caller must then propose no batch, because a
- * view can be proposed only after all remaining members have learned every earlier decision.
+ * *@pending is set if a view change is needed. The caller must then stop proposing batches, so that
+ * the remaining members can learn all earlier decisions; the view cannot be proposed before that.
  */
 bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman_nodelist *nodelist,
 			  bool *pending);

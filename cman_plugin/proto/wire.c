@@ -311,7 +311,7 @@ static bool ballot_is_invalid(u64 ballot, bool may_be_none)
 	return !(u32)ballot || !number || number > CMAN_BALLOT_MAX;
 }
 
-/* Slots start at 1. Slot 0 is valid only in a HELLO, from a sender that knows no decision. */
+/* Slots start at 1. Slot 0 is valid only in the HELLO of a node that has learned no decision. */
 static bool slot_or_ballot_is_invalid(u16 fields, const struct cman_msg *msg)
 {
 	bool hello = fields & F_HELLO;

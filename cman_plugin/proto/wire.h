@@ -46,8 +46,8 @@ struct cman_outer {
 };
 
 /*
- * Marks a reply to a misconfigured or unknown node. Such a reply is never answered, so that two
- * nodes cannot exchange replies endlessly.
+ * Set in a reply to a misconfigured or unknown node. A packet with this flag is never answered, so
+ * that two nodes cannot exchange replies endlessly.
  */
 #define CMAN_OUTER_MISMATCH	(1U << 0)
 
@@ -55,7 +55,7 @@ struct cman_outer {
 void cman_outer_encode(const struct cman_outer *outer, u8 *buf);
 /*
  * Decode the header and check it against @cluster. After CMAN_DROP_VERSION or CMAN_DROP_CLUSTER,
- * @outer still identifies the claimed sender.
+ * @outer still identifies the unauthenticated sender.
  */
 enum cman_drop cman_outer_decode(struct cman_outer *outer, u64 cluster, const u8 *buf, size_t len);
 
@@ -146,18 +146,18 @@ enum cman_option cman_options_compare(const struct cman_options *a, const struct
  * @accepted_incarnation: FORM_PROMISE: incarnation of the proposer of @accepted
  * @incarnation: CHALLENGE, REFUSED, EVICTED: the addressed incarnation
  * @nonce: CHALLENGE: the challenge; JOIN: the echoed challenge, or 0
- * @nr_responses: JOIN: challenges responded to or abandoned; CHALLENGE: echoes the JOIN's count
+ * @nr_responses: JOIN: number of challenges answered or abandoned; CHALLENGE: copied from the JOIN
  * @unreachable: HELLO: nodes that the sender cannot reach
  * @duplicates: HELLO: nodes of which the sender sees two live incarnations
  * @min_slot: HELLO: highest slot that all members reachable by the sender have learned
- * @ended: ACCEPT: acceptors whose incarnations are known to have ended
+ * @ended: ACCEPT: acceptors that were fenced or have restarted
  * @decided: ACCEPT: last slot decided under this ballot, or 0
  * @votes: HELLO: votes of the members present, including the sender; 0 from older releases
  * @in_grace: HELLO: members that are in their grace period after a loss of quorum
  * @unknown_nodeid: HELLO: an unknown node that keeps the sender from bootstrapping, or 0
  * @stored: HELLO: version of the nodelist on the sender's disk, plus 1; 0 if none
  * @version: HELLO: version of the sender's nodelist
- * @origin: HELLO: origin of the sender's nodelist, or its digest if @version is 0
+ * @origin: HELLO: digest of the sender's initial nodelist (version 0)
  * @nodelist_format: HELLO: the latest encoding of nodelists that the sender can decode
  * @progress_age_ms: HELLO: time since the sender's processes last made progress
  * @role: HELLO: enum cman_role
@@ -213,7 +213,7 @@ enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len);
  * A removal notice is a complete, unencrypted packet. It has its own magic number, so that a host
  * that has since taken over the removed node's address does not mistake it for cluster traffic.
  */
-/* The notice is padded to exceed the HELLO sent in reply, to prevent traffic amplification. */
+/* Padded to be larger than the HELLO sent in reply, to prevent traffic amplification. */
 #define CMAN_REMOVAL_NOTICE_LEN		320
 #define CMAN_REMOVAL_NOTICE_MAGIC	0x656e6f67U	/* ASCII "gone" */
 

@@ -159,7 +159,7 @@ struct vcs_change {
 /**
  * struct vcs_listener_ops - listener callbacks
  * @stop: Required. Stop issuing new work that depends on the membership, then call
- *        vcs_listener_stopped(), from this callback or later. Stopping must not depend on another
+ *        vcs_listener_stopped(), from this callback or later. Stopping must not wait for another
  *        listener, another node, a lock grant or a fence. If the listener has not yet completed its
  *        last start(), that start is aborted.
  * @start: Required. All members have stopped, and the failed ones are fenced. Recover from @change,
@@ -176,8 +176,9 @@ struct vcs_change {
  *         If @error is -ECONNABORTED, this node is out of the cluster and the other members recover
  *         without it: write nothing more, and discard cached state. After a withdrawal, the other
  *         members have recovered this listener's state; @error is then 0, or the error that was
- *         passed to vcs_listener_done(). Otherwise the listener was rejected and has never started;
- *         the cluster log has the reason, and @error is suitable for returning to user space.
+ *         passed to vcs_listener_done(). In all other cases, the listener was rejected and has
+ *         never started. The cluster log then has the reason, and @error is suitable for returning
+ *         to user space.
  *
  * An observer has only @cluster_changed and @ended. Its @ended is called with -ECONNABORTED
  * whenever this node leaves the cluster.
@@ -213,8 +214,8 @@ struct vcs_listener_ops {
  *                    required.
  * @self_fence: reboot this node if it is evicted. For consumers such as GFS2 that cannot stop
  *              writeback from their caches. With this flag, the listener is rejected if the cluster
- *              was joined with on_eviction=stop, was joined by a process that may not reboot the
- *              host, or was joined through a module parameter.
+ *              was joined with on_eviction=stop, by a process that may not reboot the host, or
+ *              through a module parameter.
  * @owner: the module that contains @ops
  * @ops: callbacks
  * @state: private to the core; must be NULL before the first registration
@@ -351,8 +352,9 @@ int __must_check vcs_listener_send(struct vcs_listener *listener, struct vcs_rec
  * unloaded gets no callbacks. ended() is also not called if the listener withdraws while it is
  * still waiting for this node to join the cluster.
  *
- * Withdraw only if no write from this node can still reach the storage. A write that has failed may
- * still be in flight; in that case, call vcs_fence_node() for the local node instead.
+ * Withdraw only if no write from this node can still reach the storage. A write that has returned
+ * an error may still be in flight. If that is possible, call vcs_fence_node() for the local node
+ * instead.
  *
  * Context: Process context. May sleep. Allowed in a callback. When called from elsewhere, this
  * function waits for any running callback, so do not hold a lock that a callback takes.
@@ -387,7 +389,7 @@ void vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *cau
  * Context: Process context. May sleep. Allowed in a callback.
  * Return:
  * * %0 if the fence is requested, in progress or known to be complete
- * * %-ESTALE if the incarnation is not a member, and no fence is on record for it
+ * * %-ESTALE if the incarnation is not a member, and has no pending or recent fence
  * * %-ENOTCONN if this node is not a member, or is leaving
  * * %-EOPNOTSUPP if the provider supports only observers
  * * %-EAGAIN if too many requests are in progress

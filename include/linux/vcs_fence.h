@@ -45,12 +45,13 @@ struct vcs_fence_request {
  * @cluster: the cluster that this node has joined
  * @disks: The disk list, or NULL if the join option disks= was not given. Entries are separated by
  *         '+'. Each entry is the name of a disk. Unless the disk is active, the name is followed by
- *         an at sign and the lower-case name of an &enum vcs_disk_state. Valid only during
- *         unfence() and update_disks().
+ *         an at sign and the disk's &enum vcs_disk_state in lower case. Valid only during unfence()
+ *         and update_disks().
  * @disks_are_agreed: @disks comes from the nodelist, so it is the same on all nodes. Otherwise it
  *                    comes from the join option disks=, which is configured by hand on each node.
  * @detection_ms: how long the provider takes to detect a node failure, or 0 if that is unknown.
- *                vcs_fence_renew_lease() may have no effect for this long after a failure.
+ *                After a node fails, vcs_fence_renew_lease() may be unable to renew the lease for
+ *                this long.
  * @may_reboot: the cluster was joined with permission to reboot this node on eviction
  * @data: private to the method
  *
@@ -153,11 +154,11 @@ void vcs_unregister_fence_method(struct vcs_fence_method *method);
  * @request: a request that was passed to begin() and has not been cancelled
  * @result: VCS_FENCE_SUCCESS if the target is powered off; VCS_FENCE_STORAGE if it has lost access
  *          to its storage, which is sufficient for groups that share nothing else. Any other value
- *          counts as a failure.
+ *          is a failure.
  * @text: human-readable output of the fence agent, or NULL
  *
- * Only the first result counts, and only if it arrives before the timeout. The method must not
- * access @request afterwards.
+ * The core ignores a second result, and a result that arrives after the timeout. The method must
+ * not access @request afterwards.
  *
  * Context: Any context.
  */

@@ -19,13 +19,12 @@ struct vcs_cluster;
  * struct vcs_join_info - what a joining node reports about its earlier incarnations
  * @load_id: random ID generated when vcs.ko was loaded; 0 if unknown
  * @prev_incarnations: two earlier incarnations of this node on the running kernel: [0] is the last
- *                     that became a member, [1] the last that tried to join; 0 if none. This
- *                     structure says nothing about any other incarnation, because a kernel that was
- *                     restored from a memory snapshot has no record of the incarnations that ran
- *                     after the snapshot.
+ *                     that became a member, [1] the last that tried to join; 0 if none. Do not
+ *                     assume that any other incarnation has ended: a kernel that was restored from
+ *                     a memory snapshot does not know the incarnations that ran after the snapshot.
  * @machine_id: identifies the host; all zeroes if unknown
- * @drained: nonzero if no earlier member incarnation of this node on this host still has a stateful
- *           listener, so none of them can do I/O
+ * @drained: nonzero if the node's earlier member incarnations on this host have no stateful
+ *           listeners left, and therefore cannot do I/O
  * @reserved: must be zero
  */
 struct vcs_join_info {

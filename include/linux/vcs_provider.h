@@ -26,7 +26,7 @@ struct vcs_nodelist_ops;
  *        provider without redundant links should reject a nodelist that has them.
  * @nodeid: node ID; nonzero
  * @votes: quorum votes
- * @state: private to vcs_cman; all nodes of a join request count as active
+ * @state: private to vcs_cman; all nodes of a join request are treated as active
  * @has_stored: private to vcs_cman
  * @outdated: private to vcs_cman
  * @link_state: private to vcs_cman
@@ -126,8 +126,8 @@ enum vcs_leave_how {
  *        describe it with vcs_join_failed() first), -ENOMEM, -EADDRINUSE or a socket error; a
  *        positive value is treated as -EPROTO. Upcalls are allowed before this op returns, but not
  *        after it has failed. If this op returns an error, the cluster ends. If a view was already
- *        published and stateful listeners are registered, the error counts as an eviction. No core
- *        lock is held.
+ *        published and stateful listeners are registered, this node is also evicted. No core lock
+ *        is held.
  * @leave: Required. Wait for running upcalls to return, and free what @join allocated; no upcall
  *         may follow. Must return within two seconds. If a clean leave is not acknowledged by then,
  *         call vcs_report_unacked_leave(). Called exactly once per successful @join, with no core
@@ -218,7 +218,7 @@ void vcs_unregister_provider(struct vcs_provider *provider);
  *
  * Call this from join() before contacting any other node. After this call, no earlier incarnation
  * of the node on the running kernel has a stateful listener, or can register one. This guarantee
- * does not cover an incarnation on another kernel, so it does not replace fencing.
+ * does not apply to an incarnation on another kernel, so it does not replace fencing.
  *
  * Context: Process context.
  * Return: 0 on success, or -EBUSY if an earlier incarnation in another network namespace still has
@@ -382,10 +382,10 @@ void vcs_submit_ready(struct vcs_cluster *cluster);
  * view repeats the result without fencing again. A view that relies on a successful fence must list
  * the node in &vcs_view_update.fenced.
  *
- * A successful fence does not cover an incarnation that starts after this call. To admit a new
- * incarnation, send it a fresh challenge after the fence has succeeded. If the incarnation replies
- * and was not seen before, all earlier incarnations of that node have ended. The provider may then
- * set VCS_MEMBER_PREV_FENCED.
+ * A successful fence does not apply to an incarnation that starts after this call. To admit a new
+ * incarnation, send it a challenge (a fresh nonce) after the fence has succeeded. If the
+ * incarnation replies and was not seen before, all earlier incarnations of that node have ended.
+ * The provider may then set VCS_MEMBER_PREV_FENCED.
  *
  * Context: Process context. May sleep. In the fenced op, call this only after dropping the locks
  * that the op takes.
@@ -408,13 +408,13 @@ int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
  * @prev_fenced: the provider has proved that no earlier incarnation of the node can do I/O, and
  *               will set VCS_MEMBER_PREV_FENCED (see "Rejoining nodes" in api/provider.rst)
  *
- * The result can become stale: until the new view is installed, any agreed message may announce
- * that a member has begun to fence the joining node. Call this function again if a message is
- * delivered, or quorum is reported, before that view is decided.
+ * The result can become stale: until the new view is installed, a member may still begin to fence
+ * the joining node. Call this function again if a message is delivered, or quorum is reported,
+ * before that view is decided.
  *
  * Context: Process context. May sleep.
  * Return: 0 if the node may join, -ESHUTDOWN if this node is leaving, or -EAGAIN to delay the join
- * and retry. -EAGAIN is returned if the local node has not yet received the fence state. With
+ * and retry. -EAGAIN is returned if the local node has not yet received the fence list. With
  * @prev_fenced, it is also returned if an agent may be fencing the joining node right now. Without
  * @prev_fenced, it is also returned if the joining node has a pending fence or is still a member.
  */
@@ -424,13 +424,13 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced);
  * vcs_report_suspect() - mark a member as suspect, or clear the mark
  * @cluster: the provider's cluster
  * @nodeid: node ID; ignored if the node is not a member
- * @suspect: the new state
+ * @suspect: true to set the mark, false to clear it
  * @reason: human-readable explanation, or NULL
  *
  * The mark is shown to administrators, and survives a view change. Clearing the mark cancels a
- * pending vcs_provider_fence() that was requested while the member was suspect. A fence is not
- * cancelled if it was requested within 30 seconds of an earlier cancellation for the same member,
- * so that a flapping link cannot postpone fencing forever.
+ * pending vcs_provider_fence() that was requested while the member was suspect. The exception is a
+ * fence that was requested within 30 seconds of an earlier cancellation for the same member.
+ * Otherwise, a flapping link could postpone fencing forever.
  *
  * Context: Process context. May sleep.
  */
@@ -494,8 +494,8 @@ void vcs_report_unacked_leave(struct vcs_cluster *cluster);
  *            unknown; only shown to administrators
  * @reason: human-readable explanation, or NULL
  *
- * While the cluster is suspended, no listener starts, this node counts as inquorate, and views and
- * agreed messages are rejected. Running listeners continue. The provider must either call
+ * While the cluster is suspended, no listener starts, this node is treated as inquorate, and views
+ * and agreed messages are rejected. Running listeners continue. The provider must either call
  * vcs_provider_recovered() or report loss of quorum with vcs_set_quorate(), and must do so before
  * the other nodes can remove this node. Only a member can be suspended; before the first view, use
  * vcs_join_failed().

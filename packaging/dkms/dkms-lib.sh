@@ -67,8 +67,8 @@ install_modules()
 	local output
 
 	echo "$name-dkms: building modules for $1"
-	# DKMS 3.2 also rebuilds dependent modules here, unless it is given --force.
-	# Its exit status includes their failures.
+	# Do not rely on the exit status: without --force, DKMS 3.2 also rebuilds dependent modules
+	# here, and fails if one of those fails.
 	output=$(dkms install --force-version-override -m "$name" -v "$version" -k "$1" 2>&1) ||
 		echo "$output" | tail -n 5 >&2
 	if is_installed "$1"; then

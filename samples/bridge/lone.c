@@ -98,8 +98,8 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how ho
 }
 
 /*
- * Claim the cluster. Resume any previous daemon's view, which cannot be outdated in a one-node
- * cluster.
+ * Become the owner of the cluster. If a previous daemon has left the cluster suspended, resume it
+ * with the same view, which cannot be outdated in a one-node cluster.
  */
 static void claim_and_resume_cluster(struct vcs_bridge *bridge)
 {

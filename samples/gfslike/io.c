@@ -64,8 +64,8 @@ static int minigfs_submit_io_wait(struct minigfs *fs, u64 block, blk_opf_t opf)
 
 /*
  * Wait for the I/O request in flight. The wait is uninterruptible and has no timeout, because a
- * hung disk may still execute the request. The wait cannot deadlock: the caller is ended(), which
- * can block only an unmount, and the request completes independently of both.
+ * hung disk may still execute the request. The wait cannot deadlock: it runs in ended(), for which
+ * only an unmount can be waiting, and the request depends on neither.
  */
 void minigfs_io_drain(struct minigfs *fs)
 {

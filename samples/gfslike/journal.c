@@ -7,8 +7,9 @@
  * A failed node thus leaves up to one batch of transactions to replay.
  *
  * After start(), each member writes back its own committed transactions. The recoverer also replays
- * every dirty journal whose owner has departed, and marks it as recovered. It assigns each orphaned
- * range to the range's home node if that node is a member again, or else to itself.
+ * every dirty journal whose owner has departed, and marks it as recovered. It assigns each slot
+ * range of a departed owner to the range's home node (see minigfs_format.h) if that node has
+ * rejoined. Otherwise the recoverer adopts the range.
  *
  * After finish(), each member opens its journal if it has not done so yet, and returns adopted
  * ranges whose home node has rejoined.
@@ -282,7 +283,7 @@ static int minigfs_load_range(struct minigfs *fs, u32 index)
 		fs->slot_cache[slot].value = le64_to_cpu(block.slot.value);
 	}
 	set_bit(index, fs->loaded_ranges);
-	/* Write to this range next: its slots got no updates while no node had it loaded. */
+	/* Start with this range, because its slots have not been updated while it was unloaded. */
 	fs->next_slot = index * fs->range_slots;
 	return 0;
 }
@@ -306,8 +307,8 @@ static int minigfs_range_set_owner(struct minigfs *fs, u32 index,
 }
 
 /*
- * Load the slot ranges that this node owns. If this node's home range is free, claim that range
- * first.
+ * Load the slot ranges that this node owns. If the range that mkfs assigned to this node is free,
+ * take ownership of it first.
  */
 int minigfs_load_ranges(struct minigfs *fs)
 {
@@ -334,8 +335,8 @@ int minigfs_load_ranges(struct minigfs *fs)
 }
 
 /*
- * Write back all transactions, free this node's ranges and mark the journal clean. Adopted ranges
- * that were never loaded are freed too, so that other nodes can claim them immediately.
+ * Write back all transactions, free this node's ranges and mark the journal clean. This includes
+ * ranges taken over from failed nodes but never loaded, so that other nodes can use them.
  */
 int minigfs_journal_close(struct minigfs *fs)
 {
@@ -374,7 +375,10 @@ static int minigfs_recover_journal(struct minigfs *fs, u32 index)
 	return minigfs_write_journal_header(fs, index, header);
 }
 
-/* Give a departed owner's range to its home node if that node has rejoined, else to this node. */
+/*
+ * Reassign the range of a departed owner: to the node that mkfs assigned it to, if that node is a
+ * member, and otherwise to this node.
+ */
 static int minigfs_reassign_range(struct minigfs *fs, u32 index)
 {
 	const struct minigfs_identity *home = minigfs_find_member(fs, fs->nodeids[index]);
@@ -427,7 +431,7 @@ int minigfs_recover(struct minigfs *fs)
 	return err || !fs->is_recoverer ? err : minigfs_recover_departed_nodes(fs);
 }
 
-/* Return each range that this node has adopted to its home node, if that node has rejoined. */
+/* Give each range taken over from a failed node back to that node, if it has rejoined. */
 static int minigfs_return_adopted_ranges(struct minigfs *fs)
 {
 	const struct minigfs_identity *home;

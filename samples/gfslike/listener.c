@@ -165,7 +165,7 @@ const struct vcs_listener_ops minigfs_listener_ops = {
  * Mark the work item busy, or return false if it must not do I/O now. An unmount may run even while
  * the group is stopped, because it writes only this node's blocks.
  */
-static bool minigfs_step_begin(struct minigfs *fs, enum minigfs_phase *phase, bool *closing)
+static bool minigfs_work_begin(struct minigfs *fs, enum minigfs_phase *phase, bool *closing)
 {
 	bool proceed;
 
@@ -188,10 +188,10 @@ static bool minigfs_is_disk_error(int err)
 }
 
 /*
- * Set the next phase from the step's result, @err. Returns true if the caller must complete a
- * stop() that arrived during the step.
+ * Mark the work item idle, and set the next phase according to its result, @err. Returns true if
+ * stop() was called meanwhile; the caller must then call vcs_listener_stopped().
  */
-static bool minigfs_step_end(struct minigfs *fs, enum minigfs_phase old_phase,
+static bool minigfs_work_end(struct minigfs *fs, enum minigfs_phase old_phase,
 			     bool closing, int err)
 {
 	bool stopped;
@@ -220,8 +220,8 @@ static bool minigfs_step_end(struct minigfs *fs, enum minigfs_phase old_phase,
 }
 
 /*
- * Commit one transaction. If this node has not loaded its home range yet, first check the disk for
- * ranges that have been assigned to this node.
+ * Commit one transaction. If this node has not loaded its own slot range yet, first read the range
+ * blocks to see which ranges it has been assigned.
  */
 static int minigfs_run_workload(struct minigfs *fs, unsigned int *delay_ms)
 {
@@ -237,8 +237,8 @@ static int minigfs_run_workload(struct minigfs *fs, unsigned int *delay_ms)
 	return minigfs_commit_transaction(fs);
 }
 
-static int minigfs_step_do_io(struct minigfs *fs, enum minigfs_phase phase,
-			      bool closing, unsigned int *delay_ms)
+static int minigfs_run_phase_io(struct minigfs *fs, enum minigfs_phase phase,
+				bool closing, unsigned int *delay_ms)
 {
 	if (closing)
 		return minigfs_journal_close(fs);
@@ -249,9 +249,9 @@ static int minigfs_step_do_io(struct minigfs *fs, enum minigfs_phase phase,
 	return minigfs_run_workload(fs, delay_ms);
 }
 
-/* Run one step and report its outcome to the core. Returns true if another step should follow. */
-static bool minigfs_step_run(struct minigfs *fs, enum minigfs_phase phase,
-			     bool closing, unsigned int *delay_ms)
+/* Do the I/O for @phase and report the result to the core. Returns true to run again. */
+static bool minigfs_run_phase(struct minigfs *fs, enum minigfs_phase phase,
+			      bool closing, unsigned int *delay_ms)
 {
 	struct vcs_recovery_id recovery = fs->recovery;
 	unsigned int noio;
@@ -259,9 +259,9 @@ static bool minigfs_step_run(struct minigfs *fs, enum minigfs_phase phase,
 	int err;
 
 	noio = memalloc_noio_save();
-	err = minigfs_step_do_io(fs, phase, closing, delay_ms);
+	err = minigfs_run_phase_io(fs, phase, closing, delay_ms);
 	memalloc_noio_restore(noio);
-	stopped = minigfs_step_end(fs, phase, closing, err);
+	stopped = minigfs_work_end(fs, phase, closing, err);
 	if (minigfs_is_disk_error(err)) {
 		/* Withdraw so that the other members can recover. All local I/O has ended. */
 		vcs_listener_withdraw(&fs->listener);
@@ -286,8 +286,8 @@ void minigfs_work(struct work_struct *work)
 	bool more = false;
 	bool closing;
 
-	if (minigfs_step_begin(fs, &phase, &closing))
-		more = minigfs_step_run(fs, phase, closing, &delay_ms);
+	if (minigfs_work_begin(fs, &phase, &closing))
+		more = minigfs_run_phase(fs, phase, closing, &delay_ms);
 	if (closing)
 		complete_all(&fs->unmounted);
 	else if (more || READ_ONCE(fs->unmounting))

@@ -81,8 +81,8 @@ struct minigfs {
 
 	spinlock_t lock;		/* protects the next five fields */
 	enum minigfs_phase phase;	/* may be read without the lock */
-	bool busy;			/* the work item is running a step */
-	bool stop_pending;		/* the running step must complete a stop() */
+	bool busy;			/* the work item is running and may do I/O */
+	bool stop_pending;		/* the work item must call vcs_listener_stopped() */
 	bool in_flight;			/* a bio is in flight */
 	bool unmounting;
 	struct completion unmounted;

@@ -10,20 +10,21 @@
  *	block			contents
  *	0			superblock, written only by mkfs
  *	1 + i			header of journal i
- *	1 + N + i		range i: the owner of its slots
+ *	1 + N + i		range block i, which names the owner of the slots in range i
  *	1 + 2N + i B + q	record of journal i; sequence number s is at q = s % B
  *	1 + 2N + N B + s	slot s, which belongs to range s / S
  *
  * mkfs assigns journal i and range i to one node, their home node. The permitted writers are:
  *
- *	journal i	the incarnation that has mounted it; the recoverer if that one departs;
+ *	journal i	the incarnation that has mounted it; the recoverer if the mounter departs;
  *			while it is clean or recovered, the next incarnation of the home node
  *	records of i	the incarnation that has mounted journal i
  *	range i		its owner; the recoverer if the owner departs; the home node if free
  *	slots of i	the owner of range i, after committing the change; and the recoverer
  *
- * The recoverer is a member that all members choose identically. It recovers only between start()
- * and finish(), when no other member writes these blocks. Each block thus has one writer at a time.
+ * The recoverer is the member that replays journals; all members choose the same one. It recovers
+ * only between start() and finish(), when no other member writes these blocks. Each block thus has
+ * one writer at a time.
  */
 #ifndef MINIGFS_FORMAT_H
 #define MINIGFS_FORMAT_H

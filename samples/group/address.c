@@ -40,7 +40,7 @@ static int address_acquire(void)
 		return -1;
 	/* Send gratuitous ARP, so that neighbours update their ARP caches immediately. */
 	if (run_command("arping", "-U", "-c3", "-I", device, address, NULL))
-		warnx("cannot announce %s: is arping installed?", address);
+		warnx("cannot send gratuitous ARP for %s; is arping installed?", address);
 	printf("address %s acquired\n", address);
 	return 0;
 }
@@ -69,7 +69,7 @@ static void acquire_or_release_address(struct vcs_listener *listener, bool is_ow
 	if (is_owner ? address_acquire() : address_release()) {
 		if (!address_release())
 			vcs_unregister_listener(listener);
-		errx(1, "cannot add or remove %s on %s", address, device);
+		errx(1, "cannot update address %s on device %s", address, device);
 	}
 	if (!is_owner)
 		vcs_listener_set_dirty(listener, false);

@@ -12,8 +12,8 @@
  *   from its own context, here a work item, and may do so before join() has returned.
  * - The join is complete with the first published view that contains the local node. If it fails,
  *   call vcs_join_failed() once.
- * - Publish a view before reporting its quorum state. vcs_set_quorate() takes a UUID and a
- *   generation, and rejects any but those of the current view.
+ * - Publish a view before reporting its quorum state. vcs_set_quorate() fails unless its UUID and
+ *   generation match the current view.
  * - leave() is called once for each successful join(), at any time. It must stop all further calls
  *   into the core and wait for those in progress.
  * - The cluster pointer is valid from join() until leave() returns. The core holds a reference on

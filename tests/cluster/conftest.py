@@ -19,7 +19,7 @@ from lab.lab import Lab, Needs
 from stack.providers import PROVIDERS, external_provider
 
 PATCHED_DLM = {'patched': ('dlm',)}
-# The stock GFS2 uses freed memory in some scenarios, which KASAN would report.
+# In some scenarios the stock GFS2 has a use after free, which KASAN would report.
 PATCHED_DLM_AND_GFS2 = {'patched': ('dlm', 'gfs2')}
 # The DLM that is built for vcs_dlm already includes all patches.
 KERNEL_DLM = {'kernel_dlm': True, 'patched': ()}
@@ -102,7 +102,7 @@ def apply_variant(needs, variant, any_dlm, any_manager):
         if not (any_manager or needs.kernel_dlm):
             return None
     elif changes.get('patched'):
-        # A test that asks for a patch relies on it, on exactly the hosts that it names.
+        # Skip a test that names its patched hosts, or that needs a patch which some would lack.
         if (not (needs.dlm and any_dlm) or needs.kernel_dlm or needs.patched_on or
                 (needs.patched and 'patched_on' in changes)):
             return None
@@ -111,7 +111,7 @@ def apply_variant(needs, variant, any_dlm, any_manager):
         return None
     if variant.startswith(('debug', 'realtime')) and needs.mode == 'qemu':
         return None
-    # A test that asks for the newest kernel needs a feature that the others lack.
+    # A test that asks for the newest kernel needs a feature that older kernels lack.
     if needs.kernel == 'sid' and changes.get('kernel') == 'x86-debug' and needs.dlm:
         changes['kernel'] = 'sid-debug'
     elif needs.kernel == 'sid' and changes.get('kernel', 'sid') != 'sid':
@@ -222,7 +222,7 @@ def pytest_runtest_makereport(item, call):
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_pyfunc_call(pyfuncitem):
-    """Make booting and the final check part of the test, not of its fixture."""
+    """Boot the hosts and check their kernel logs as part of the test, not of the fixture."""
     running = pyfuncitem.funcargs.get('lab')
     if not running:
         return None

@@ -48,7 +48,7 @@ SYSFS_VALUES = {
 
 
 def join_alpha(lab):
-    """Return the node of a cluster that the template provider runs."""
+    """Form the one-node cluster "alpha" with the template provider, and return its node."""
     lab.hosts[1].run('modprobe vcs && exec vcsctl cluster join alpha -p template -o nodeid=7')
     return Cluster(lab, name='alpha', node_class=Node)[1]
 
@@ -278,7 +278,7 @@ def test_invalid_packets_are_dropped_and_counted_by_reason(lab):
                  what=f'{key} to rise by {kinds * count}')
     assert len(node.find_kernel('vcs', since)) <= 32, 'the messages are not rate-limited'
 
-    # The invalid packets had another source address. Heartbeats must still go to the peers.
+    # Heartbeats must still go to the peers, not to the source address of the invalid packets.
     goal = counters()['sent'] + 2 * 3 * before['dead_after']
     lab.poll(lambda: counters()['sent'] > goal, what='more heartbeats')
     for node in cluster:
@@ -364,14 +364,14 @@ def test_new_message_format_is_used_only_after_all_nodes_are_upgraded(lab):
         upgrade_modules(node)
         assert formats_sent(node) == {'2'}
 
-    # A recovery uses every kind of agreed message.
+    # Cause a recovery, because it uses every type of agreed message.
     since = lab.cursor()
     lab.hosts[3].kill()
     cluster.wait_recovered(3, since)
     assert formats_sent(cluster[2]) == {'2'}
 
-    # Node 3 boots the old release. It must rejoin first, because corosync waits for all nodes after
-    # it is restarted for an upgrade.
+    # Node 3 boots with the old release. Rejoin it before the next upgrade, which restarts corosync:
+    # a restarted corosync waits for all nodes.
     cluster.rejoin(3)
     for node in cluster.select([3, 1]):
         upgrade_modules(node)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""What "vcsctl check" finds when it compares the configuration between the nodes."""
+"""The comparison of the nodes' configuration files by "vcsctl check"."""
 
 import re
 import signal
@@ -67,7 +67,7 @@ def test_file_edited_after_the_join_is_found_from_every_node(lab):
                       'than the copy on node2, node3; copy it from node2 to node1')
     configuration.install(first, files)
 
-    # Node 2 still replies, although its file no longer has the address of node 1.
+    # Node 2 still replies to node 1, although its lab.conf has another address for node 1.
     second.run(f"sed -i 's/{first.address}$/10.77.0.9/' {CONF}")
     second.put(KEY, 'a1' * 32, 0o600)
     assert_comparison([first], f'FAIL  node2     {CONF} has different [node] sections',
@@ -86,8 +86,8 @@ def test_node_that_does_not_reply_is_a_warning_and_blocks_nothing(lab):
     silent = 'WARN  config    could not compare with '
     assert_comparison([first], silent + 'node2, node3: no reply')
 
-    # Node 2 replies to the comparison while its join waits for the other nodes. With only two
-    # differing copies, no majority shows which file is correct.
+    # Node 2 replies to the comparison while its join waits for the other nodes. There are only two
+    # copies, so no majority shows which file is correct.
     second.run('exec modprobe vcs')
     unit = configuration.start_unit(second)
     configuration.wait_output(second, 'status lab', 'joining')
@@ -117,7 +117,7 @@ def test_members_are_compared_without_a_nodelist_or_a_key(lab):
     for host in hosts:
         configuration.install(host, {CONF: '[cluster]\nprovider = userbridge\n',
                                      FENCE_CONF: fence_conf_with_password(host.name)})
-    assert_comparison([first], 'WARN  config    not compared, because the other nodes are unknown')
+    assert_comparison([first], 'WARN  config    not compared with the other nodes, which are unknown')
     Cluster(lab).prepare()
     start_units(lab)
     assert_comparison([first], SAME + 'node1, node2, node3; without a cluster key')

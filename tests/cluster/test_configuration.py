@@ -9,12 +9,12 @@ from stack import configuration, namespaces
 from stack.configuration import CONF, KEY, add_setting_command
 from stack.namespaces import Namespaces
 
-# With userbridge, corosync has the nodelist and the key.
+# Only cman: with userbridge, the nodelist and the key belong to corosync.
 pytestmark = pytest.mark.lab(providers=['cman'])
 
 OPTIONS = 'heartbeat=100,dead_threshold=20,fence=manual'
 
-# A command that breaks the files of node 3, and the error from "vcsctl cluster up".
+# Maps a command that breaks the files of node 3 to the error from "vcsctl cluster up".
 REJECTED_SETTINGS = {
     add_setting_command('colour = red'): 'lab.conf:5: join failed: "colour=red"',
     add_setting_command('fence_timeout = x'): "lab.conf:5: OPTIONS: 'fence_timeout=x'",
@@ -129,7 +129,7 @@ def test_wrong_join_option_is_reported_once_on_both_sides(lab):
              'is not in the local nodelist')):
         status, output = join(4, 4, '--wait 6', cluster, key, (1, 2, 3, 4))
         assert status and error in output
-        # Only replies with the cluster's key and name prove that node 1 is running.
+        # A reply proves that node 1 is running only if it has this cluster's key and name.
         if (cluster, key) == ('alpha', namespaces.KEY):
             status, output = nodes.vcsctl(4, 'fence confirm alpha 1 --yes')
             assert status and 'node 1 is still running' in output
@@ -139,7 +139,7 @@ def test_wrong_join_option_is_reported_once_on_both_sides(lab):
 
 @pytest.mark.lab(hosts=1)
 def test_different_nodelists_do_not_form_two_clusters(lab):
-    """The nodelist of node 1 has only node 1; that of the others has all three."""
+    """The nodelist of node 1 contains only node 1. The other nodelists contain all three."""
     def join(nodeid, peers, wait='--no-wait', cluster='alpha'):
         return nodes.vcsctl(nodeid, f'cluster join {cluster} {wait} -K {namespaces.KEY} '
                                     f'-o nodeid={nodeid},'
@@ -160,7 +160,7 @@ def test_different_nodelists_do_not_form_two_clusters(lab):
     status, output = join(1, [1], '--wait 10')
     assert status and 'is not in the local nodelist' in output
     nodes.wait_status(1, 'no cluster yet; node ')
-    # Node 1 must not form a cluster after the other nodes become unreachable either, since they may
+    # Node 1 must still not form a cluster when the other nodes become unreachable, because they may
     # still be writing.
     nodes.host.run('ip link set v1 down')
     nodes.wait_status(1, "has this cluster's key but a different nodelist")
@@ -199,7 +199,7 @@ def test_different_nodelists_do_not_form_two_clusters(lab):
 @pytest.mark.slow
 @pytest.mark.lab(hosts=1)
 def test_file_with_64_ipv6_nodes(lab):
-    """Three nodes run. They are a majority because the others have no votes."""
+    """Only three nodes run. They are a majority because the other 61 have no votes."""
     address = 'fd00:db8:1234:5678:9abc:def0:1234:10{:02}'
     nodes = Namespaces(lab.hosts[1], 3, address, prefix=64)
     sections = ''.join(f'[node {nodeid}]\naddress = {address.format(nodeid)}\n'

@@ -79,7 +79,7 @@ def test_broken_provider_fails(lab, fault):
         for nodeid in lab.nodeids:
             lab.wait_for(conformance.ORDER_VIOLATION, nodeid, 'kernel', timeout=5)
     elif fault == 'duplicate':
-        # Only node 3 is evicted: the others still agree on its fence.
+        # Only node 3 is evicted. The other nodes remain consistent, and fence it.
         lab.wait_for('off 3 replied ok', source='power', timeout=5)
         events = lab.events.find(conformance.ORDER_VIOLATION, source='kernel')
         assert {event.nodeid for event in events} == {3}

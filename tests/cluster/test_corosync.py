@@ -207,7 +207,7 @@ def test_reloaded_nodelist_adds_and_removes_a_node(lab):
     replace_daemon(cluster[2])
     cluster.wait_commits()
 
-    # This time, node 4 starts from the nodelist that it has stored.
+    # When node 4 joins again, it starts from the nodelist that it has stored.
     since = lab.cursor()
     cluster.unmount(4)
     cluster.leave(4)
@@ -228,7 +228,7 @@ def test_reloaded_nodelist_adds_and_removes_a_node(lab):
     cluster.finish(1, 2)
 
 
-# Faults without a consumer. They share a cluster, since corosync is slow to start.
+# Faults without a consumer. These checks share one cluster, since corosync is slow to start.
 
 
 def check_leave_and_rejoin(lab, cluster):
@@ -336,7 +336,7 @@ def test_one_daemon_serves_through_leaves_reloads_and_evictions(lab):
     check_restart_within_one_ring_change(lab, cluster)
 
 
-# Faults of a node that writes
+# Faults on a node that is writing to the shared disk
 
 
 @pytest.mark.release
@@ -356,7 +356,7 @@ def test_daemon_is_replaced_unnoticed(lab):
         since = lab.cursor()
         replace_daemon(replaced)
         for node in cluster:
-            # A suspended node reports that it has no quorum, but calls no listener.
+            # A node whose vcs-corosyncd is down reports a loss of quorum, but calls no listener.
             for name in ['view', 'listener'] + ([] if node is replaced else ['quorum', 'suspect']):
                 assert not node.find_events(name, since), f'node {node.nodeid}'
     cluster.finish()
@@ -433,7 +433,7 @@ def test_merged_node_is_not_admitted_before_its_fence(lab):
     cluster = Cluster(lab).start()
     recover_and_rejoin(cluster, 1, partition_and_heal(1))
 
-    # Unmounting and asking to join does not cancel a fence in progress.
+    # A fence in progress is not cancelled when its target unmounts and asks to rejoin.
     since = partition_and_heal(3)
     cluster.unmount(3)
     cluster[3].wait_event('state', since, state='left')
@@ -549,7 +549,7 @@ def test_nobody_is_fenced_when_a_total_partition_heals_in_stages(lab):
 
 
 def start_memory_pressure(host):
-    """Fill memory with tmpfs, and keep reading more than fits into the rest."""
+    """Fill most of the memory with tmpfs, and keep reading more data than the rest can cache."""
     available = int(re.search(r'MemAvailable: +(\d+)', host.read('/proc/meminfo'))[1]) >> 10
     host.run('mount -t tmpfs -o size=100% hog /mnt && '
              f'dd if=/dev/zero of=/mnt/hog bs=1M count={available - 24}', timeout=120)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""The lab can run the conventional stack, which the benchmarks compare with."""
+"""The lab can run corosync with dlm_controld, the baseline of the benchmarks."""
 
 import pytest
 

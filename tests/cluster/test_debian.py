@@ -185,7 +185,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     enter(first, rename.replace('alpha', 'another'))
     assert not succeeds(first, 'mount /srv', 120)
     enter(first, rename)
-    # While udev has the disk open, closing the device does not flush the new name to the disk.
+    # Sync explicitly: while udev has the disk open, close() does not flush the new name.
     first.run('sync')
     lab.run_on_all('mount /srv', [1, 2], 120)
     append_node_ids(lab, [1, 2])
@@ -198,7 +198,7 @@ def test_quick_start_in_the_readme(lab):
     first = lab.hosts[1]
     (*install, install_agents), configure, start = debian.readme('Quick start')
     debian.prepare(lab)
-    # The lab has a fence agent of its own.
+    # Skip the installation of fence-agents, because the lab has its own fence agent.
     assert 'fence-agents' in install_agents
     enter_on_all(lab, install)
     enter(first, *configure)
@@ -215,7 +215,7 @@ def check_guest_network(host):
     host.run(ATTACH_TO_GUEST_NETWORK)
     host.put('/root/use_network.py', USE_GUEST_NETWORK)
     host.lab.poll(network_works, 120, 'the guest network')
-    # The manual says that a reload deletes the rules of libvirt, and how to restore them.
+    # As the manual says, a reload deletes libvirt's rules until libvirtd restarts.
     enter(host, 'systemctl reload nftables')
     assert not network_works()
     enter(host, 'systemctl restart libvirtd')
@@ -406,7 +406,7 @@ def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
 
 @pytest.mark.lab(upgrades=True, any_dlm=False)
 def test_one_node_upgrades_its_packages_and_kernel(lab):
-    """Node 3 is upgraded. Nodes 1 and 2 write throughout, and node 3 while it is mounted."""
+    """Node 3 is upgraded. Nodes 1 and 2 write throughout, and node 3 while it has GFS2 mounted."""
     def start_writer(nodeid):
         return lab.hosts[nodeid].spawn(f'exec /usr/local/bin/lines /srv/of{nodeid} line 500',
                                        'writer')
@@ -526,7 +526,7 @@ def test_guest_survives_maintenance_and_restarts_after_a_host_failure(lab):
     enter(host, 'apt-get install --reinstall vcs-guestd', timeout=NESTED_QEMU_TIMEOUT)
     assert wait_guest_runs(lab, observer=2, boots=1) is host
 
-    # The first reboot follows a drain, and the second one does not.
+    # Drain the host before its first reboot, but not before the second.
     (drain,), = guide('admin/guests.rst', 'Draining a host')
     enter(host, drain, timeout=NESTED_QEMU_TIMEOUT)
     for _ in range(2):
@@ -627,7 +627,7 @@ def test_daemons_for_reservations_start_with_their_module(lab):
     debian.prepare(lab)
     enter(host, *debian.tutorial(debian.THREE_NODES).install, timeout=600)
     host.run('vcsctl cluster join lab -o nodeid=1,peers=1@10.77.0.1,auth=none,disks=naa.1', 120)
-    # Only vcs-pathd gives this reason, and only after vcs-watchdogd has answered.
+    # This message proves that both daemons run: vcs-pathd sends it after vcs-watchdogd has replied.
     reserve.wait_unfence([host], '^pending: naa.1: disk not found on this host', 120)
     enter(host, 'vcsctl status || true', 'vcsctl cluster leave lab --yes',
           'systemctl stop vcs-pathd vcs-watchdogd', 'modprobe -r vcs_reserve')

@@ -10,7 +10,7 @@ from stack import configuration, gfs2, nft
 from stack.cluster import Cluster
 from stack.configuration import FENCE_CONF, fence_conf, wait_members, wait_output
 
-# With userbridge, corosync has the nodelist.
+# Only cman: with userbridge, the nodelist belongs to corosync.
 pytestmark = pytest.mark.lab(providers=['cman'])
 
 STORAGE_AND_POWER = '''\
@@ -99,8 +99,8 @@ def run_fence_tests(lab, files):
         'WARN  state     member, quorate, but one more node failure loses quorum')
     third.wait_up()
 
-    # An unusable fence device must not prevent the test of the other device, which is refused for a
-    # different reason: quorum now needs node 2.
+    # An unusable fence device must not prevent a test of the device "board". That test is refused
+    # only because quorum now depends on node 2.
     first.put(FENCE_CONF, STORAGE_AND_POWER, 0o600)
     for device, error in ('', 'requires 1 to'), ('-d board', 'not be quorate'), \
                          ('-d other', 'no fence device named other'):
@@ -117,7 +117,7 @@ def run_fence_tests(lab, files):
     configuration.install(first, files)
     second.wait_up()
 
-    # Node 2 was a member, so it is fenced once there is quorum, and stays off.
+    # Node 2 was powered off as a member. Once quorum returns, it is fenced and stays off.
     rejoin(third, [1, 3])
     second.wait_exit()
     lab.boot(2)
@@ -132,7 +132,7 @@ def test_check_and_fence_test_name_each_fault(lab):
     check_dlm_port(lab)
     run_fence_tests(lab, files)
 
-    # An unknown plug, a wrong clock and a full disk.
+    # Inject three faults: an unknown plug, a wrong clock and a full disk.
     first.put(FENCE_CONF, fence_conf(1, 9, 3), 0o600)
     second.run('date -s @$(($(date +%s) + 3600))')
     first.run(FILL_LOG_DISK)
@@ -145,7 +145,7 @@ def test_check_and_fence_test_name_each_fault(lab):
     first.run('umount /var/log')
     configuration.install(first, files)
 
-    # Node 3 must be fenced, and the power switch fails.
+    # Request a fence of node 3 while the power switch is failing.
     lab.power.set_mode('failing')
     first.run('exec vcsctl fence node lab 10.77.0.3 --yes')
     third.kill()
@@ -165,7 +165,7 @@ def test_check_and_fence_test_name_each_fault(lab):
         first, 'FAIL  state     NOT quorate',
         'FAIL  node2     10.77.0.2 is reachable, but is not a member: .*open UDP port 5440')
 
-    # Node 2 loses power, and remains a member until there is quorum.
+    # Node 2 loses power. It stays in the view, which cannot change without quorum.
     second.kill()
     assert_check_reports(first, '.*  node2     fence device: ok, the node is OFF')
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Nodes with and without the DLM's fix for direct I/O (safety.rst, D5).
 
-A test program joins the "direct-io" group in place of vcs-guestd, and so claims that guests use
-direct I/O. test_guests.py tests the claim with vcs-guestd itself.
+vcs-guestd joins the group "direct-io" before a guest uses direct I/O; that membership is called a
+claim. Here a test program joins instead. test_guests.py tests the same with vcs-guestd.
 """
 
 import signal
@@ -83,9 +83,9 @@ def stall_mount_in_disk_check(filesystem):
 
 @pytest.mark.lab(providers=['cman'], portable=False)
 def test_waiting_mount_notices_a_claim_that_its_stalled_daemon_missed(lab):
-    """The direct I/O claim is made while vcs-dlmd on node 3 is stalled.
+    """Node 1 joins the group "direct-io" while vcs-dlmd on node 3 is stalled.
 
-    The core has removed that daemon from the health group, so the claim overlooks node 3.
+    The core has removed that daemon from the group "dlm", so the check for the fix misses node 3.
     """
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
@@ -108,7 +108,7 @@ def test_waiting_mount_notices_a_claim_that_its_stalled_daemon_missed(lab):
 
 @pytest.mark.lab(providers=['cman'], portable=False)
 def test_mount_notices_a_claim_that_is_made_during_its_join(lab):
-    """Node 1 delays the join of node 3, whose mount has already found no direct I/O claim."""
+    """Node 2 joins "direct-io" after node 3's mount has checked it, but before the DLM starts."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
     since = lab.cursor()

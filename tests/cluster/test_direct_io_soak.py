@@ -20,7 +20,7 @@ pytestmark = [pytest.mark.lab(**gfs2.NEEDS, hosts=4, patched=('dlm',), providers
 ROUNDS = int(os.environ.get('ROUNDS') or 20)
 BATCH = 10
 
-# Any two nodes other than node 1 may fail together.
+# Give node 1 an extra vote, so that quorum survives the failure of any two other nodes.
 VOTES = {1: 2}
 SECOND_FAILURE_PROBABILITY = 0.4
 # After the fence, the recovery of the DLM and the replay of the journal take about this long.
@@ -37,7 +37,7 @@ READ_LOOPS, READ_PAUSE_MS, WRITE_PAUSE_MS = 2, 25, 150
 
 
 class Round:
-    """One or two failures, with new files whose locks the victims master.
+    """One or two node failures, with new files whose lock masters are the victims.
 
     During the failures, all nodes read the common files, and each overwrites
     its own files, which the others have cached.
@@ -68,7 +68,7 @@ class Round:
         return fio.Job(rw, self.rng.sample(paths, len(paths)), generation, direct, **options)
 
     def verification(self, *expected):
-        """Return steps that read each (paths, generation) buffered and direct, in random order."""
+        """Return steps that verify each (paths, generation) with buffered and with direct reads."""
         return [[self.job('read', paths, generation, direct) for paths, generation in expected]
                 for direct in self.rng.sample((False, True), 2)]
 
@@ -109,7 +109,7 @@ class Round:
             self.filesystem.cluster.wait_fenced(victim, since)
 
     def play(self, processes):
-        """Run all phases. processes maps node IDs to Fio objects; the victims are removed."""
+        """Run all phases. processes maps node IDs to Fio objects; victims are deleted from it."""
         print(self.lab.events.add(0, 'lab', f'generation {self.created}: victims {self.victims}'))
         for phase in self.PHASES:
             self.lab.note(f'phase: {phase}')
@@ -165,7 +165,7 @@ def run_rounds(lab, victims_by_round):
         this_round.play(processes)
         starting = this_round.victims
 
-    # This shows that fio would have reported a stale read.
+    # The last phase expects wrong data, to show that fio would have reported a stale read.
     for process in processes.values():
         process.release()
         with pytest.raises(CheckFailed, match='bad pattern block offset'):
@@ -193,6 +193,6 @@ def test_three_failures_cause_no_stale_read(lab):
 @pytest.mark.also(release=['cman-trixie-patched-dlm', 'cman-sid-unpatched'])
 @pytest.mark.parametrize('batch', range(0, ROUNDS, BATCH))
 def test_soak(lab, batch):
-    """ROUNDS failures, with a new filesystem for each batch."""
+    """Run ROUNDS node failures, with a new filesystem for each batch."""
     lab.rng.seed(lab.seed + batch)
     run_rounds(lab, random_victims(lab, min(BATCH, ROUNDS - batch)))

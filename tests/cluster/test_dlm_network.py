@@ -55,7 +55,7 @@ def test_blocked_port_refuses_a_mount_or_evicts_the_node(lab):
     cluster, host = Cluster(lab, options=f'callback_timeout={CALLBACK_TIMEOUT}'), lab.hosts[3]
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
 
-    # The port of node 3 is unreachable when it mounts.
+    # The DLM port of node 3 is unreachable when that node mounts.
     drop_outgoing(host, f'sport {DLM_PORT}')
     since = lab.cursor()
     mount = filesystem.start_mount(3)
@@ -96,7 +96,7 @@ def test_blocked_port_refuses_a_mount_or_evicts_the_node(lab):
 @pytest.mark.slow
 @pytest.mark.lab(software=nft.SOFTWARE)
 def test_firewall_that_prevents_retransmissions_evicts_the_node(lab):
-    """TCP counts no retransmissions after a reset, or if its output is dropped."""
+    """A reset or a dropped output stalls the DLM without raising TCP's retransmission count."""
     def reject_input(victim):
         for nodeid, host in lab.hosts.items():
             peer = '' if nodeid == victim else f'ip saddr {lab.hosts[victim].address}'
@@ -159,7 +159,7 @@ def test_users_guests_and_non_members_cannot_reach_the_port(lab):
 @pytest.mark.slow
 @pytest.mark.lab(software=nft.SOFTWARE, providers=['cman'])
 def test_stalled_connection_of_a_user_evicts_nobody(lab):
-    """The connection has the DLM's port, and its SYN is never answered."""
+    """A user connects to the DLM port of node 3, and the SYN is never answered."""
     filesystem, host = gfs2.Gfs2(Cluster(lab)).start(), lab.hosts[1]
     nft.add_firewall(host, 'output', 'meta skuid 65534 drop')
     since = lab.cursor()
@@ -195,7 +195,7 @@ def test_node_mounts_again_after_its_dlm_shutdown_was_lost(lab, peer):
 
     lab.network.heal()
     if peer == 'reloading':
-        # Node 1 must reset its sequence numbers, although its daemon misses the return of node 3.
+        # Node 1 must reset its DLM sequence numbers, although vcs-dlmd is down during the mount.
         gfs2.start_slow_reload(cluster[1])
     filesystem.mount(3)
     filesystem.write_on_all()
@@ -245,7 +245,7 @@ class SecondAddressNode(CmanNode):
 
 
 @pytest.mark.slow
-# With userbridge, corosync has the addresses.
+# Only cman: with userbridge, the addresses belong to corosync.
 @pytest.mark.lab(providers=['cman'])
 def test_node_that_loses_its_dlm_address_is_evicted(lab):
     """The DLM cannot switch to the host's other address."""
@@ -266,7 +266,7 @@ def test_node_that_loses_its_dlm_address_is_evicted(lab):
 
 @pytest.mark.slow
 def test_recovery_completes_after_the_path_mtu_shrinks(lab):
-    """Only DLM recovery sends long messages. New mounts are refused until the MTU is corrected."""
+    """Only DLM recovery sends large packets. New mounts are refused until the MTU is corrected."""
     lab.run_on_all(ADD_BRIDGE)
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()

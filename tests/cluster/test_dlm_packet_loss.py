@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""A link that loses too many frames for the DLM's TCP, but too few for a node failure."""
+"""A link whose packet loss stalls the DLM's TCP, but is too low to cause a node failure."""
 
 import pytest
 
@@ -12,7 +12,7 @@ pytestmark = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False)
 
 LOSS = 0.25
 REPORT_SECONDS = 5
-# The default of callback_timeout=, and the stall limit, which adds time for fence and recovery.
+# The default callback_timeout, and the longest allowed stall, which adds the fence and recovery.
 CALLBACK_TIMEOUT, STALL_SECONDS = 30, 35
 
 
@@ -54,7 +54,7 @@ def test_node_with_a_lossy_link_is_reported_and_evicted(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
     check_eviction(filesystem, 1, [1, 2, 3])
 
-    # Until its link is repaired, node 1 must be unable to mount and stall the others again.
+    # While its link is lossy, node 1 must not be able to mount, which would stall the others again.
     lab.network.heal()
     filesystem.rejoin(1, mount=False)
     since = lab.cursor()

@@ -11,7 +11,7 @@ from stack.cluster import Cluster
 pytestmark = pytest.mark.lab(**gfs2.NEEDS)
 
 UNIT = 'vcs-dlmd@lab'
-# More than twice the unit's TimeoutStopSec, after which systemd would give up.
+# More than twice the unit's TimeoutStopSec, the time after which systemd would give up a stop.
 UNMOUNT_DELAY = 9
 
 
@@ -104,7 +104,7 @@ def test_node_reboots_if_the_daemon_stalls(lab):
 # The unit does not depend on the provider.
 @pytest.mark.lab(hosts=2, providers=['cman'], software=[systemd.add_systemd])
 def test_systemd_restarts_the_daemon_while_mounted(lab):
-    """A restart hands over to the installed program; a stop waits for the unmount."""
+    """A restart hands the state over to the installed binary. A stop waits for the unmount."""
     cluster, host = Cluster(lab), lab.hosts[1]
 
     def unit_state():

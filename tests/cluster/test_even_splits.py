@@ -55,7 +55,7 @@ def test_tie_breaker_can_be_turned_off(lab):
 def test_override_does_not_power_off_the_half_with_the_tie_breaker(lab, setting):
     """Nodes 3 and 4 are in no group, so nodes 1 and 2 have not fenced them.
 
-    The tie_breaker setting of node 3 says nothing about the other half.
+    Node 3 cannot infer from its own tie_breaker setting whether nodes 1 and 2 have quorum.
     """
     cluster = configuration.start_cluster(lab, local_settings={3: f'tie_breaker = {setting}'})
     since = lab.cursor()
@@ -129,7 +129,7 @@ def test_forced_quorum_forms_a_cluster_after_a_power_failure(lab):
 @pytest.mark.slow
 @pytest.mark.lab(hosts=6, persistent=True)
 def test_fenced_node_does_not_rejoin_the_forced_cluster(lab):
-    """Nodes 1 to 3 return in a partition and fence the others, but their fences are far apart.
+    """Nodes 1 to 3 return behind a partition, and fence nodes 4 to 6 at long intervals.
 
     If each fenced node rejoined before the next fence, both clusters would end up quorate.
     """
@@ -147,4 +147,4 @@ def test_fenced_node_does_not_rejoin_the_forced_cluster(lab):
     configuration.wait_members(lab.hosts[5], [5, 6])
     boot_and_start_unit(cluster, 4)
     configuration.wait_output(lab.hosts[4], 'status',
-                              'not joining: quorum was forced; start or fence')
+                              'not joining: quorum was forced, and missing nodes')

@@ -20,7 +20,7 @@ def slot_range(lab, nodeid):
 
 
 def offsets_written(lab, nodeid, mark):
-    """Return where a node has written after the first mark that begins with this text."""
+    """Return the offsets of a node's writes after the first mark that begins with this text."""
     records = lab.disk.records()
     start = next(record.seq for record in records if record.text.startswith(mark))
     return [record.offset for record in records
@@ -121,7 +121,7 @@ def test_evicted_node_reboots_or_panics_and_is_still_fenced(lab):
     cluster.finish()
 
 
-# corosync notices a restart before the new incarnation can ask to join.
+# Only cman: corosync notices a restart before the new incarnation can ask to join.
 @pytest.mark.lab(providers=['cman'])
 def test_reboot_before_detection_counts_as_the_fence(lab):
     cluster = Cluster(lab, detection='slow', options='reboot_fences=1').start()
@@ -218,7 +218,7 @@ def test_adopted_slots_are_released_by_an_unmount_during_recovery(lab):
     lab.hosts[3].kill()
     cluster[2].wait_event('listener', since, waiting_for='fence:3')
 
-    # All listeners have stopped. Hold the writes of node 2, so that it cannot complete its start.
+    # All listeners have stopped. Delay the writes of node 2, so that its start() cannot complete.
     lab.disk.hold(2, *slot_range(lab, 2))
     lab.power.set_mode('normal')
     assert cluster.wait_recovered(3, since) == 1
@@ -318,7 +318,7 @@ def run_random_failures(lab, victims):
         verdict = cluster.verdict()
         assert verdict.passed, f'round {number}:\n{verdict.report()}'
     verdict = cluster.finish()
-    # Rounds without writes would prove nothing.
+    # Verify that the nodes have written, or the checker would pass trivially.
     assert sum(verdict.committed.values()) >= len(victims) * min_commits * len(cluster.nodeids)
     assert len(verdict.recovered) >= len(victims), verdict.report()
 
@@ -331,7 +331,7 @@ def test_three_random_failures(lab):
 
 @pytest.mark.release
 def test_minigfs_soak(lab):
-    """ROUNDS random failures; every third one hits the coordinator, node 1."""
+    """Run ROUNDS random node failures. Every third one hits the coordinator, node 1."""
     run_random_failures(lab, [lab.rng.choice(lab.nodeids) if number % 3 else 1
                               for number in range(int(os.environ.get('ROUNDS') or 20))])
 

@@ -71,8 +71,8 @@ def assert_fence_is_refused(cluster):
     for nodeid in 1, 2:
         assert_refuses(lab, nodeid, since)
     assert cluster[1].waiting_for() == cluster[2].waiting_for() == 'fence:3'
-    # The second node to announce the distrusted device is waiting to join the "distrust:" group.
-    # "vcsctl status" must still report the fence as the cause.
+    # Both nodes try to join the group "distrust:...", and the second one is still waiting for that.
+    # "vcsctl status" must nevertheless report the fence as the wait cause.
     for node in cluster.select([1, 2]):
         assert node.query('status')['waiting_for'] == 'fence:3'
     assert not cluster.replays(since)
@@ -98,7 +98,7 @@ def test_device_that_is_off_when_its_node_joins_is_no_proof(lab):
     assert status and DISTRUSTED in output
     assert DISTRUSTED in lab.hosts[1].run('vcsctl log lab')
 
-    # With the correct plug in fence.conf, the device counts as a new one and is trusted.
+    # With the correct plug in fence.conf, vcs-fenced treats the device as new and trusts it.
     since = lab.cursor()
     lab.hosts[2].put(configuration.FENCE_CONF, configuration.fence_conf(1, 2, 3), 0o600)
     cluster.wait_recovered(3, since)
@@ -126,7 +126,7 @@ def test_device_that_goes_off_later_is_no_proof_even_after_its_node_rejoins(lab)
     lab.network.heal()
     lab.boot(SPARE)
     cluster.rejoin(3)
-    # The spare is on again, but the plug is still the wrong one.
+    # The spare host is on again, but the device stays distrusted: its plug is still wrong.
     lab.sleep(5)
     for nodeid in 1, 2:
         status, output = lab.hosts[nodeid].try_run('exec vcs-fenced -t')
@@ -233,7 +233,7 @@ def test_node_that_loses_power_is_recovered_although_its_device_is_off(lab):
 
 
 def announces_distrust(host):
-    """Return True if the host is announcing that it distrusts a fence device of node 3."""
+    """Return True if the host is in a group that marks a fence device of node 3 as distrusted."""
     return 'distrust:3:' in host.run('vcsctl listener list lab')
 
 
@@ -256,7 +256,7 @@ def test_distrust_of_one_host_counts_for_the_cluster(lab, observer):
     cluster = start_and_lose_spare(lab)
     since = lab.cursor()
     stop_fenced(cluster[observer])
-    # If the query that should confirm the wrong "off" fails, the device must still be distrusted.
+    # The device must be distrusted even if the second query, to confirm the wrong "off", fails.
     lab.hosts[observer].put('/tmp/agent', AGENT_THAT_FAILS_AFTER_MONITOR, 0o755)
     lab.hosts[observer].run('cp /usr/sbin/fence_lab /tmp && '
                             'mount --bind /tmp/agent /usr/sbin/fence_lab')

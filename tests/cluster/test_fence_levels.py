@@ -16,7 +16,7 @@ agent = /usr/sbin/fence_outlet
 level = board
 level = left right
 '''
-# The management board has lost power together with its host.
+# The agent of a BMC that has lost power together with its host.
 BOARD_AGENT = '''\
 #!/bin/sh
 echo "ERROR: no route to the board"

@@ -88,8 +88,8 @@ def test_exactly_one_of_two_partitioned_nodes_survives(lab):
     lab.network.heal()
     for nodeid in 1, 2:
         lab.wait_for('no longer needs to be fenced', nodeid, 'fenced', healed, timeout=60)
-        # Query the power switch, so that any last request from the killed agent is processed before
-        # the switch works again.
+        # Send a status query. Once it is answered, the power switch has also processed any last
+        # request of the killed agent, and can safely be made to work again.
         lab.hosts[nodeid].run(f"printf 'action=status\\nplug={3 - nodeid}\\n' | fence_lab")
     lab.power.set_mode('normal')
     cluster.wait_commits()
@@ -191,7 +191,7 @@ def test_hung_agent_does_not_fence_a_node_that_was_confirmed_and_is_back(lab):
     fencer = cluster[lab.wait_for('fence_lab: hangs', source='kernel', since=since).nodeid]
     assert running_agents(fencer)
     assert fencer.waiting_for() == 'fence:3'
-    # Tell the checker what the administrator has verified.
+    # Tell the checker that node 3 is off, as the administrator confirms below.
     lab.disk.mark(f'off 3 by {fencer.nodeid}')
     configuration.make_fence_device_unreachable(fencer.host)
     fencer.host.run('vcsctl fence confirm lab 3 --yes')
@@ -216,8 +216,8 @@ def test_lost_majority_requires_fencing_a_node_that_left_earlier(lab):
     cluster.wait_members([1, 2])
     cluster.wait_commits(1, 2)
 
-    # Only one of the two members remains. Node 1 cannot prove that its previous incarnation has
-    # ended, so it is fenced and has to boot once more.
+    # Node 1 reboots, so only one of the two members remains. The new incarnation of node 1 cannot
+    # prove that the old one has ended, so node 1 is fenced and has to boot once more.
     since = lab.cursor()
     lab.power.set_mode('failing', target=3)
     lab.hosts[1].kill()
@@ -225,8 +225,8 @@ def test_lost_majority_requires_fencing_a_node_that_left_earlier(lab):
     cluster.wait_fenced(1, since)
     boot_and_request_join(cluster[1])
 
-    # Node 3 must be fenced too: the lost incarnation of node 1 might have admitted it to the
-    # cluster again.
+    # Node 3 must be fenced too: the old incarnation of node 1 might have readmitted it to the
+    # cluster.
     wait_fence_error(lab, 3, since, requester=2)
     assert cluster[2].members() == [1, 2]
     assert cluster[2].sysfs('quorate') == '0'
@@ -273,7 +273,7 @@ def test_node_is_fenced_only_once_when_it_returns_without_quorum(lab, nodeid):
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4, providers=['cman'], portable=False)
 def test_earlier_confirmation_does_not_replace_the_fence(lab):
-    """Node 2 was off, but has rejoined the majority. Host 4, a clone of it, joins the minority."""
+    """Node 2 is confirmed off, but rejoins the majority. Its clone then joins the minority."""
     cluster = Cluster(lab, [1, 2, 3], wait_for_all=False)
     cluster.mkfs()
     cluster.form()
@@ -323,7 +323,7 @@ def test_lost_majority_requires_fencing_every_incarnation(lab):
     lab.hosts[rebooted].kill()
     boot_and_request_join(cluster[rebooted])
 
-    # Two members reply and one has rebooted; the other two must be fenced.
+    # Of the five members, two reply and one has rebooted. The other two must be fenced.
     cluster.wait_fenced(isolated, since)
     boot_and_request_join(cluster[isolated])
     assert_no_progress()

@@ -47,7 +47,7 @@ def test_copy_is_refused(lab):
     original.unmount()
     original.fsck()
 
-    # The first mount determines which disk is the valid one, even across a reload of vcs-dlmd.
+    # The first mount makes the copy the valid disk, even after a reload of vcs-dlmd.
     copy.mount(3)
     since = lab.cursor()
     gfs2.reload_dlmd(cluster[3])
@@ -77,8 +77,8 @@ def test_shared_disk_is_not_refused_if_members_cannot_write(lab):
     filesystem.start_mount(3, 'spectator').result()
     filesystem.unmount(1, 2)
 
-    # The only member is a spectator, which cannot write the marker, so node 1 mounts without
-    # verifying its disk.
+    # The only member is a spectator, which cannot write the disk marker. Node 1 therefore mounts
+    # without verifying that it has the same disk.
     since = lab.cursor()
     filesystem.mount(1)
     lab.wait_for('mounting without verifying .* node 3 cannot write', 1, 'dlmd', since)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""fsfreeze or a hung disk holds up the journal recovery after a node failure."""
+"""fsfreeze or a hung disk blocks the journal recovery after a node failure."""
 
 import signal
 
@@ -86,7 +86,7 @@ def test_freeze_that_spins_after_recovery_is_reported_and_evicted(lab):
     """The spinning node still sends heartbeats from its other CPU."""
     if not gfs2.spins_in_freeze_after_recovery(lab.hosts[1]):
         pytest.skip('this kernel completes the freeze')
-    # Node 2 keeps the quorum.
+    # Node 2 has enough votes to keep quorum on its own.
     filesystem = start_filesystem(lab, votes={2: 3})
     filesystem.start_shared_writers()
     lab.hosts[1].expect_exit(ignore_after='original: gfs2_do_thaw')
@@ -145,7 +145,7 @@ def freeze_during_replay(filesystem):
 @pytest.mark.lab(hosts=4)
 @pytest.mark.usefixtures('freeze_does_not_spin')
 def test_node_that_freezes_during_its_replay_is_evicted(lab):
-    # Node 4 keeps the quorum.
+    # Node 4 has enough votes to keep quorum when two other nodes fail.
     filesystem = start_filesystem(lab, 1, 2, 3, votes={4: 3})
     since = lab.cursor()
     replayer, survivor = freeze_during_replay(filesystem)
@@ -161,7 +161,7 @@ def test_node_that_freezes_during_its_replay_is_evicted(lab):
 @pytest.mark.release
 @pytest.mark.usefixtures('freeze_does_not_spin')
 def test_deadlocked_node_reboots_if_no_other_uses_the_dlm(lab):
-    # Node 2 keeps the quorum.
+    # Node 2 has enough votes to keep quorum on its own.
     filesystem = start_filesystem(lab, 1, 3, votes={2: 3})
     since = lab.cursor()
     fail_node_3(filesystem, [1])
@@ -216,7 +216,7 @@ def test_replay_on_a_hung_disk_is_reported_and_evicts_nobody(lab):
 def test_replay_by_the_daemon_on_a_hung_disk_evicts_nobody(lab):
     """After the second node failure, vcs-dlmd replays the journals itself and hangs on the disk.
 
-    It therefore cannot stop the lockspace for the third failure.
+    The daemon therefore cannot stop the lockspace when a third node fails.
     """
     filesystem = gfs2.Gfs2(create_cluster(lab, votes={1: 4, 2: 4}))
     filesystem.start(1, 2, 3, journals=5)
@@ -256,9 +256,9 @@ def statfs_offset(filesystem):
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4)
 def test_second_failure_waits_for_the_replay_that_gfs2_has_begun(lab):
-    """Otherwise GFS2 could forget the journal, and its replay would overwrite newer changes."""
+    """A DLM restart now could make GFS2 forget the journal, and later overwrite newer changes."""
     filesystem = gfs2.Gfs2(Cluster(lab, votes={1: 2, 2: 2})).start(1, 2, 3, journals=4)
-    # Node 4 cannot replay the journal.
+    # Node 4 mounts read-only, so it cannot replay the journal.
     filesystem.start_mount(4, 'ro').result(120)
     # The kernel log can lose messages, so the daemons must not depend on it.
     lab.run_on_all('rm /dev/kmsg', [1, 2])
@@ -321,8 +321,8 @@ def test_freeze_during_the_slow_replay_of_another_filesystem_evicts_nobody(lab):
 @pytest.mark.lab(hosts=5)
 @pytest.mark.usefixtures('freeze_does_not_spin')
 def test_io_on_another_filesystem_does_not_hide_a_deadlock(lab):
-    """After a second failure, the daemon waits for the deadlocked replay to end."""
-    # Node 5 keeps the quorum, and node 4 cannot replay the journal.
+    """After a second failure, vcs-dlmd waits for the deadlocked replay to end."""
+    # Node 5 keeps quorum on its own. Node 4 mounts read-only, so it cannot replay the journal.
     frozen, busy = gfs2.make_two_filesystems(start_cluster(lab, votes={5: 5}))
     frozen.mount(1, 2, 3)
     frozen.start_mount(4, 'ro').result(120)
@@ -351,10 +351,10 @@ def test_io_on_another_filesystem_does_not_hide_a_deadlock(lab):
 @pytest.mark.lab(hosts=4)
 @pytest.mark.parametrize('peer_can_replay', [True, False])
 def test_node_that_has_resumed_ends_the_wait_of_a_daemon_that_cannot_replay(lab, peer_can_replay):
-    """At the second failure, only the replayer's vcs-dlmd considers the first one unrecovered.
+    """At the second failure, only the replayer's vcs-dlmd still waits for the first recovery.
 
-    The daemons on the other nodes receive a message before the stop() callback, and then notice
-    that GFS2 has resumed.
+    The other daemons have already noticed that GFS2 has resumed, because a message woke them before
+    the stop() callback.
     """
     cluster = Cluster(lab, votes={1: 2, 2: 2, 4: 2})
     filesystem = gfs2.Gfs2(cluster).start(journals=4)

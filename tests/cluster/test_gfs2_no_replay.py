@@ -90,7 +90,7 @@ def test_other_lockspaces_of_the_failed_node_continue(lab):
     lab.sleep(9)
     since = lab.cursor()
     mount = mount_after_reboot(other)
-    # A retransmission on any link makes the daemon examine all links.
+    # Cause a TCP retransmission on one DLM connection, which makes vcs-dlmd examine all of them.
     lab.network.block_port(gfs2.DLM_PORT, (1, 2))
     writer = other.start_writer(1, 'delayed', 'shared', count=3)
     lab.sleep(0.7)
@@ -101,7 +101,7 @@ def test_other_lockspaces_of_the_failed_node_continue(lab):
     other.write_on_all([1, 2])
     assert not lab.events.find('tcp:3', since=since), 'a TCP fault was wrongly reported for node 3'
 
-    # The mount keeps waiting while the only remaining member has no daemon.
+    # The mount keeps waiting while vcs-dlmd is down on node 1, the only node with a mount.
     lab.hosts[2].expect_exit()
     lab.hosts[1].run('vcsctl fence node 2 --yes')
     other.write_on_all([1])
@@ -120,7 +120,7 @@ def test_other_lockspaces_of_the_failed_node_continue(lab):
 
 @pytest.mark.lab(hosts=5)
 def test_waiting_mount_replays_the_journal_after_the_last_survivor_has_gone(lab):
-    """This is the last remedy in wait-causes.rst. Node 5 only provides quorum."""
+    """Tests the last-resort remedy in wait-causes.rst. Node 5 only provides quorum."""
     cluster = start_cluster(lab, quorate_alone=5)
     filesystem, _ = gfs2.make_two_filesystems(cluster)
     lose_journal_id(filesystem)
@@ -163,7 +163,7 @@ def test_mount_that_waits_for_the_disk_check_fails_after_an_eviction(lab):
     cluster[3].wait_kernel('waiting for another node to verify the disk', since)
     evict_mounting_node(cluster, mount)
 
-    # The same daemon serves the next mount.
+    # The same vcs-dlmd process must be able to serve the next mount.
     lab.disk.release(1)
     lab.disk.unblock(3)
     cluster[3].wait_event('state', since, state='left')
@@ -173,7 +173,7 @@ def test_mount_that_waits_for_the_disk_check_fails_after_an_eviction(lab):
 
 
 def test_gfs2_replays_the_other_filesystem_once_the_address_is_released(lab):
-    """No daemon can replay the second filesystem either, so it must wait for the first."""
+    """vcs-dlmd cannot replay the second filesystem either, so that one waits for the first."""
     cluster = start_cluster(lab)
     filesystem, other = gfs2.make_two_filesystems(cluster)
     other.mount(1, 2, 3)
@@ -224,8 +224,8 @@ def test_node_mounts_again_after_its_unmount_has_timed_out(lab, reload):
     for host in lab.hosts.values():
         host.allow('blocked for more than')
     unmount = unmount_during_replay(filesystem, other)
-    # Drop the shutdown handshake of node 2. A DLM that received its first message would reset the
-    # sequence numbers for node 2 by itself.
+    # Drop the DLM shutdown handshake of node 2. A peer that received even its first message would
+    # reset the sequence numbers for node 2 without the help of vcs-dlmd.
     lab.network.block_port(gfs2.DLM_PORT, (2, 1), (2, 3))
     unmount.result(2 * DLM_SHUTDOWN_SECONDS + 30)
     lab.network.heal()
@@ -249,7 +249,7 @@ def test_delayed_unmount_and_mounts_name_their_cause(lab):
     since = lab.cursor()
     unmount = unmount_during_replay(filesystem, other)
 
-    # The stopped DLMs of nodes 1 and 3 do not answer the shutdown of the DLM on node 2.
+    # The DLMs of nodes 1 and 3 are stopped, so they do not reply to node 2's DLM shutdown.
     mount_of_other = other.start_mount(2)
     gfs2.wait_fault_reported(cluster.select([1, 3]), 'no-replay:1', lab.now() + REPORT_SECONDS)
     gfs2.wait_reported(cluster[2], 'status', 'waiting for +unmount:2', REPORT_SECONDS)

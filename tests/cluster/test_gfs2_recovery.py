@@ -74,7 +74,7 @@ def test_two_of_three_nodes_fail_in_succession(lab):
     cluster.rejoin(2, mount=False)
     for successor in successors:
         successor.result(120)
-    # Verify now, because a mount would replay a journal that was missed.
+    # Verify now: a later mount would replay a missed journal, and so hide the bug.
     filesystem.verify_synced_writes(1)
 
     gfs2.start_dlmd(cluster, 2)
@@ -170,7 +170,7 @@ def test_read_only_survivor_reports_that_it_cannot_replay(lab):
 def test_replay_that_waits_for_its_lock_does_not_delay_a_second_recovery(lab):
     """vcs-dlmd must restart the DLM, not wait for a replay that is blocked on a DLM lock.
 
-    It recognizes such a replay from the kernel stacks.
+    The daemon recognizes a blocked replay from the kernel stacks in /proc.
     """
     cluster = Cluster(lab, votes={1: 3}, agent_timeout=2)
     filesystem = gfs2.Gfs2(cluster).start(3)
@@ -197,7 +197,7 @@ def test_replay_that_waits_for_its_lock_does_not_delay_a_second_recovery(lab):
 
 
 @pytest.mark.slow
-# With vcs_dlm, GFS2 gets slot -1 and rejects it; see test_kernel_dlm.py.
+# Only vcs-dlmd: with vcs_dlm, GFS2 gets slot -1 and rejects it; see test_kernel_dlm.py.
 @pytest.mark.lab(any_manager=False)
 def test_no_replay_for_a_node_that_never_had_a_journal(lab):
     """GFS2 must not be asked to recover slot 0. Checking this needs kprobes, and thus QEMU."""
@@ -206,7 +206,7 @@ def test_no_replay_for_a_node_that_never_had_a_journal(lab):
     traced = [1, 2] if lab.mode == 'qemu' else []
     lab.run_on_all(TRACE_RECOVER_SLOT, traced)
 
-    # The others cannot reach the DLM of node 3: another program has its port.
+    # Make the DLM of node 3 unreachable: move it to another port, and occupy the usual one.
     lab.hosts[3].run(f'echo {gfs2.DLM_PORT + 1} >/sys/kernel/config/dlm/cluster/tcp_port')
     lab.hosts[3].start(f'exec nc -l -p {gfs2.DLM_PORT}')
     lab.poll(lambda: f':{gfs2.DLM_PORT:X} ' in lab.hosts[3].read('/proc/net/tcp*'))
@@ -225,7 +225,7 @@ def test_no_replay_for_a_node_that_never_had_a_journal(lab):
 # This tests the replay by vcs-dlmd. test_kernel_dlm.py has the same scenario for vcs_dlm.
 @pytest.mark.lab(any_manager=False)
 def test_journal_is_replayed_although_the_dlm_forgot_its_slot(lab):
-    """Node 1 fails while the others are asking it for its slot."""
+    """Node 1 fails during a DLM recovery, while the other nodes are querying its slot."""
     cluster = Cluster(lab, wait_for_all=False, options='reboot_fences=1')
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.leave_entry_in_journal(1)
@@ -249,7 +249,7 @@ def test_journal_is_replayed_although_the_dlm_forgot_its_slot(lab):
 
 
 def test_recovery_of_a_journal_that_the_survivors_do_not_know(lab):
-    """A spectator has no journal, and gfs2_jadd adds one after the others mounted."""
+    """Node 3 fails as a spectator, and later with a journal added after the others mounted."""
     cluster = Cluster(lab, options='reboot_fences=1')
     filesystem = gfs2.Gfs2(cluster).start(1, 2, journals=2)
 
@@ -259,7 +259,7 @@ def test_recovery_of_a_journal_that_the_survivors_do_not_know(lab):
         filesystem.verify_synced_writes(survivors[0])
         filesystem.rejoin(3, mount=False)
 
-    # Node 1 mounts again, so that it never sees more members than journals.
+    # Node 1 mounts again after node 2 has unmounted, so it never sees more members than journals.
     filesystem.start_mount(3, 'spectator').result(120)
     filesystem.unmount(2, 1)
     filesystem.mount(1)
@@ -295,7 +295,7 @@ def test_recovery_of_a_journal_that_the_survivors_do_not_know(lab):
 # "vcsctl cluster up" supports only this provider.
 @pytest.mark.lab(hosts=4, providers=['cman'])
 def test_last_nodes_still_write_when_a_whole_site_shuts_down(lab):
-    """Nodes that have unmounted stay members, so that the rest keep quorum."""
+    """Nodes that have unmounted stay members, so that the nodes with a mount keep quorum."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(journals=4)
     filesystem.write_on_all()
@@ -305,7 +305,7 @@ def test_last_nodes_still_write_when_a_whole_site_shuts_down(lab):
     for nodeid, host in lab.hosts.items():
         host.put('/etc/vcs/lab.conf', conf)
         host.put('/etc/vcs/lab.key', bytes(range(32)), 0o600)
-        # The command of vcs@.service.
+        # Run the same command as vcs@.service.
         services[nodeid] = host.spawn('exec vcsctl cluster up lab --foreground', 'service')
         lab.wait_for('joined with options that differ', nodeid, 'service')
 

@@ -45,8 +45,8 @@ def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
     listeners = cluster[3].vcsctl('listener list')[1]
     assert 'dlm:good' in listeners and 'dlm:bad' not in listeners
 
-    # Now disk errors cause withdrawals on two nodes at once. GFS2 is not notified of this second
-    # withdrawal from the filesystem "bad".
+    # Now disk errors cause withdrawals on two nodes at once. This is the second withdrawal from the
+    # filesystem "bad", and GFS2 on the other nodes is not notified of it.
     for filesystem in bad, good:
         start_writer(filesystem, 2)
     since = lab.cursor()
@@ -55,7 +55,7 @@ def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
         lab.hosts[nodeid].allow('I/O error')
         lab.disk.block(nodeid)
     if lab.needs.kernel_dlm:
-        # Node 1 cannot replay the journal yet, and must not use the locks of node 2.
+        # Node 1 cannot replay the journal yet, so it must not acquire the locks that node 2 held.
         cluster[1].wait_kernel('bad: remove member 2', since, timeout=60)
         gfs2.wait_reported(cluster[1], 'listener list', 'dlm:bad .*journals')
     else:
@@ -81,7 +81,7 @@ def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
 
 @pytest.mark.slow
 def test_node_reboots_if_its_withdrawal_hangs(lab):
-    """The node keeps its locks until it reboots."""
+    """A hung withdrawal never releases the node's locks, so the node must reboot."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
     host = lab.hosts[3]

@@ -141,8 +141,8 @@ class Round:
         names = {nodeid: f'{self.seed}.shared{nodeid}' for nodeid in (self.victim, self.other)}
         for nodeid, name in names.items():
             self.filesystem.start_writer(nodeid, name, 'shared', pause_ms=200)
-        # The DLM may not use the connection for a while, and the fence follows only 30 s after the
-        # first use. Count only the writes after that.
+        # The DLM may not use the connection for a while, and the fence follows 30 s after the first
+        # use. Only writes after 60 s therefore show that neither node needs the connection.
         settled = self.lab.now() + 60
 
         def both_write():
@@ -167,11 +167,11 @@ class Round:
 SIMPLE_FAULTS = (Round.power_failure, Round.isolation, Round.killed_daemon, Round.daemon_reload,
                  Round.remount, Round.reload_during_failure)
 # Some timings and sequences of these faults may hit the DLM's known bugs (see kernel-bugs.rst) or
-# the grace period after an outage. Only the release tier draws them at random.
+# the grace period after an outage. Only the release tier therefore picks these faults at random.
 COMPLEX_FAULTS = (Round.failure_during_unmount, Round.failure_during_mount,
                   Round.briefly_blocked_connection, Round.blocked_connection,
                   Round.network_outage)
-# vcs_dlm has no daemon, and does not fence a node for a blocked connection.
+# Skipped with vcs_dlm, which has no daemon and does not fence a node for a blocked connection.
 DAEMON_FAULTS = (Round.killed_daemon, Round.daemon_reload, Round.reload_during_failure,
                  Round.blocked_connection)
 
@@ -202,7 +202,7 @@ def test_each_complex_fault_loses_no_synced_write(lab):
 
 @pytest.mark.release
 def test_soak_with_random_faults(lab, seed):
-    """Runs $ROUNDS rounds. To begin with a round that failed, pass its seed as --seed."""
+    """Run $ROUNDS rounds. To begin with a round that failed, pass its seed as --seed."""
     run_rounds(lab, seed, [SIMPLE_FAULTS + COMPLEX_FAULTS] * int(os.environ.get('ROUNDS', 100)))
 
 
@@ -237,7 +237,7 @@ def add_programs(archive):
 
 
 def wait_passes(lab, jobs, count):
-    """Wait for more passes of each job, none of which may end."""
+    """Wait until each job has run its program count more times. Fail if a job exits."""
     goals = {job: job.text().count('passed') + count for job in jobs}
 
     def have_passed():
@@ -260,7 +260,7 @@ def test_standard_programs_survive_a_node_failure(lab):
     wait_passes(lab, survivors + jobs[3], 1)
 
     lab.hosts[3].kill()
-    # The second pass begins after the failure.
+    # Wait for two passes, so that at least one has begun after the failure.
     wait_passes(lab, survivors, 2)
     lab.run_on_all('touch /tmp/stop')
     for job in survivors:

@@ -157,7 +157,7 @@ def received_messages(member, since):
 
 
 def test_messages_have_one_order_across_recoveries(lab):
-    """A joining member also receives the message count, so it numbers later messages correctly."""
+    """A joining member receives the message count, so that it numbers later messages correctly."""
     count = 200
     cluster = Cluster(lab)
     cluster.form()
@@ -223,7 +223,7 @@ def test_late_client_gets_no_message_of_an_aborted_recovery(lab):
 
 
 def begin_recovery(cluster, manual):
-    """Form a group, and make node 2 leave it. The manual member does not acknowledge the stop."""
+    """Form a group, and make node 2 leave it. Node manual does not acknowledge stop()."""
     members = form_group(cluster, [manual])
     since = cluster.lab.cursor()
     members[2].command('leave')
@@ -245,7 +245,7 @@ def test_member_that_blocks_a_recovery_is_fenced(lab):
     lab.network.heal()
     members[1].command('leave')
 
-    # With the short callback_timeout, node 3 would evict itself.
+    # Raise callback_timeout for node 3, which would otherwise evict itself before it is fenced.
     cluster.options = 'callback_timeout=600'
     cluster.rejoin(3)
     members, since = begin_recovery(cluster, manual=3)
@@ -310,7 +310,7 @@ def address_holders(lab):
 
 
 def start_in_order(lab, nodeids, command, source):
-    """Start a service on one node after the other, so that the first node is active."""
+    """Start a service on one node after another, so that it is active on the first node."""
     jobs = {}
     for nodeid in nodeids:
         since = lab.cursor()
@@ -416,7 +416,7 @@ def wait_template(cluster, message, since):
 
 
 def wait_template_slots(cluster, since):
-    """Wait for a recovery of all nodes. They must agree on the slots, and know all names."""
+    """Wait for a recovery with all nodes. Verify that they agree on slots and node names."""
     def recovered_slots(node):
         lines = [event.text for event in node.find_kernel('consumer_template: ', since)]
         last_start = '\n'.join(lines).rpartition('stopped')[2]
@@ -456,7 +456,7 @@ def test_kernel_consumer_waits_for_its_cluster_and_follows_quorum(lab):
     wait_template(cluster, 'the cluster is quorate', since)
     assert not lab.events.find('consumer_template: stopped', source='kernel', since=running)
 
-    # Without quorum, no node is fenced. Each consumer registers again, and joins the next cluster.
+    # Without quorum, a forced leave causes no fence. The consumers then join the next cluster.
     lose_quorum()
     since = lab.cursor()
     for node in cluster:

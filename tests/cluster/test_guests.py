@@ -14,7 +14,7 @@ from stack import configuration, filesystems, gfs2, libvirt, uefi_guest
 from stack.libvirt import SHARED, Hypervisors
 from stack.san import CLUSTER_NETWORK
 
-# One provider, because of the cost. /host exists only in User-mode Linux.
+# Use one provider, because these tests are slow. They need /host, which only User-mode Linux has.
 pytestmark = pytest.mark.lab(**libvirt.NEEDS, providers=['cman'], portable=False)
 
 
@@ -41,7 +41,7 @@ def force_guest_file_rewrite(hosts, nodeid, name):
 
 
 def wait_failover(hosts, name, failed):
-    """Wait until another host runs the guest or has refused it. Return the guest's message."""
+    """Wait until another host runs the guest or fails to start it. Return the status message."""
     def settled_entry():
         entry = hosts.guests(1)[name]
         return (entry['host'] != failed and (entry['has_error'] or entry['state'] == 'running') and
@@ -221,8 +221,8 @@ def unrecorded_switch_to_local_images_blocks_the_restart(lab, hosts):
 def paused_guest_fails_over(lab, hosts):
     """Migrate a guest and leave it paused, and then kill its new host.
 
-    QEMU does not lock that guest's image until the guest resumes. Another guest resumes on a local
-    overlay, while vcs-guestd is too slow to notice.
+    QEMU does not lock that guest's image until the guest resumes. A second guest is resumed and
+    switched to a local overlay while vcs-guestd is stopped; it must not be restarted.
     """
     hosts.add(3, 'resumed')
     hosts.run(3, 'virsh suspend resumed')
@@ -505,7 +505,7 @@ def direct_io_guest_migrates_and_fails_over(lab, hosts):
     assert_opened_with_o_direct(hosts, 3, 'fast')
     hosts.wait_output(2, 'vcsctl status', 'safe; used by guests')
 
-    # The daemons cannot restart the guest until libvirtd continues.
+    # Stop libvirtd, so that vcs-guestd cannot restart the guest yet.
     lab.run_on_all('killall -STOP libvirtd', [1, 2])
     since = lab.cursor()
     lab.hosts[3].kill()
@@ -545,7 +545,7 @@ def direct_io_is_refused_beside_a_stock_dlm(lab, hosts):
     hosts.run(host, '''virsh dumpxml fast | sed "s/cache='none'//" >/run/xml &&
                        virsh define /run/xml && virsh start fast''')
     run = hosts.wait_count('fast').run
-    # libvirt calls no hook for a hot-plugged disk, so the guest is paused instead.
+    # libvirt calls no hook that could refuse a hot-plugged disk, so vcs-guestd pauses the guest.
     hosts.run(host, f'truncate -s 1M {SHARED}/more && '
                     f'virsh attach-disk fast {SHARED}/more vdb --cache none --config --live')
     hosts.wait_output(3 - host, 'vcsctl guest list', unsafe)
@@ -651,7 +651,7 @@ def check_storage_failure(lab, hosts, fault):
         hosts.run(3, f'mount -o remount,statfs_quantum=3600 {SHARED}')
         hosts.run(3, 'echo 1 >/sys/fs/gfs2/lab:fs1/withdraw')
     else:
-        # Here the withdrawal of Linux 6.1 may hang, and the host then reboots.
+        # On Linux 6.1, the withdrawal after an I/O error may hang, and the host then reboots.
         hosts.filesystems.expect_failure(3)
         hosts.filesystems.lose_paths(3)
     # A reboot of the host would also cause a failover, so check that the host stops the guest while
@@ -707,7 +707,7 @@ def test_uefi_variables_and_tpm_state_follow_the_guest(lab):
 
 
 class Faults:
-    """Each fault method takes a guest's name and its host's node ID.
+    """The faults of the soak test. Each method takes a guest's name and its host's node ID.
 
     wanted maps each guest's name to whether the guest should be running.
     """
@@ -783,7 +783,7 @@ class Faults:
 @pytest.mark.release
 @pytest.mark.parametrize('batch', range(0, int(os.environ.get('ROUNDS') or 10), 10))
 def test_soak(lab, batch):
-    """ROUNDS random faults, on new hosts after every ten. Each kind occurs in each batch."""
+    """Run ROUNDS random faults, in batches of ten on new hosts. Each batch has every kind."""
     lab.rng.seed(lab.seed + batch)
     faults = Faults(lab)
     kinds = lab.rng.sample(Faults.KINDS, len(Faults.KINDS))

@@ -53,7 +53,7 @@ def test_mount_without_a_cluster_fails_and_the_module_unloads(lab):
     cluster.prepare()
     gfs2.load_vcs_dlm(cluster)
     filesystem.mkfs()
-    assert_mount_fails(filesystem, 1, 'not a member of the cluster "lab": join it first')
+    assert_mount_fails(filesystem, 1, 'not a member of the cluster "lab" named in the lock table')
 
     cluster.join()
     cluster.wait_members(cluster.nodeids)
@@ -99,7 +99,7 @@ def test_node_with_another_address_family_is_refused_and_the_members_continue(la
 
 @pytest.mark.slow
 def test_filesystem_is_never_shared_with_vcs_dlmd(lab):
-    """Node 3 runs vcs-dlmd (safety.rst, K1)."""
+    """Node 3 runs vcs-dlmd, while the other nodes use vcs_dlm (safety.rst, K1)."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster)
     cluster.form()
@@ -118,8 +118,8 @@ def test_filesystem_is_never_shared_with_vcs_dlmd(lab):
     assert lab.hosts[3].try_run(f'insmod {patched.VCS_DLM}')[0]
     cluster[3].wait_kernel('already has a cluster manager: stop vcs-dlmd')
 
-    # Connections from unprivileged ports are refused, so neither a DLM that a daemon manages nor a
-    # user can impersonate a member.
+    # vcs_dlm refuses connections from unprivileged ports, so that neither a user nor a DLM managed
+    # by a daemon can impersonate a member.
     lab.hosts[2].try_run(f'echo | nc {lab.hosts[1].address} {gfs2.DLM_PORT}')
     cluster[1].wait_kernel('connect from unprivileged port')
     filesystem.write_on_all([1, 2])
@@ -192,7 +192,7 @@ def test_waiting_mount_is_reported_and_can_be_killed(lab):
 
 @pytest.mark.release
 def test_waiting_unmount_is_reported(lab):
-    """Node 3 masters none of node 1's locks, but the unmount needs it to close its connection."""
+    """Node 3 masters none of node 1's locks, but the unmount waits for its connection to close."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     filesystem.start_mount(3, 'spectator').result(120)
@@ -200,8 +200,8 @@ def test_waiting_unmount_is_reported(lab):
     unmount = filesystem.start_unmount(1)
     gfs2.wait_reported(cluster[1], 'status', 'waiting for +unmount:1')
 
-    # A normal unmount briefly reports the same wait cause, so "vcsctl check" must fail only after
-    # it has sampled the state a second time.
+    # A normal unmount briefly reports the same wait cause. "vcsctl check" must therefore sample the
+    # state twice before it fails.
     lab.hosts[1].put('/tmp/lab.conf', f'[cluster]\n[node 1]\naddress = {lab.hosts[1].address}\n')
     since = lab.cursor()
     lab.hosts[1].spawn('vcsctl check /tmp/lab.conf', 'check')
@@ -224,8 +224,8 @@ def test_journal_of_a_withdrawn_member_is_recovered(lab):
     filesystem.leave_entry_in_journal(3)
     since = lab.cursor()
     lab.hosts[3].run('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw', 120)
-    # GFS2 also requests a replay by itself, but that request does not block the locks of the
-    # withdrawn node.
+    # Wait for the replay that vcs_dlm requests. GFS2 also requests a replay itself, but does not
+    # keep the withdrawn node's locks blocked meanwhile.
     filesystem.cluster[1].wait_kernel(r'recover generation \d+ jid 1', since)
     assert filesystem.verify_synced_writes(1) == 1
     filesystem.unmount(1)
@@ -264,7 +264,7 @@ def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
     """
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(3, 1, 2)
-    # Node 3 frees the first journal. Otherwise it would take over and replay that of node 1.
+    # Free journal 0, or the next mount on node 3 would take over and replay that of node 1.
     filesystem.unmount(3)
     filesystem.leave_entry_in_journal(1)
 
@@ -368,7 +368,7 @@ def test_node_unmounts_after_replaying_a_journal_that_it_added(lab):
 @pytest.mark.release
 @pytest.mark.lab(providers=['cman'], portable=False)
 def test_unmounting_node_does_not_take_an_added_journal_for_a_missing_one(lab):
-    """If the node reported success, the other nodes would assume that it replayed the journal."""
+    """Node 1 must not report success, or the other nodes would assume the journal was replayed."""
     cluster, host = Cluster(lab), lab.hosts[1]
     host.use_kernel_patch('gfs2', 'emptied-journal-list')
     filesystem = gfs2.Gfs2(cluster).start(1, journals=1)
@@ -447,7 +447,7 @@ def test_recovery_does_not_wait_for_a_journal_that_is_being_added(lab):
 @pytest.mark.release
 @pytest.mark.also(release=['cman-trixie-kernel-dlm'])
 def test_recovery_does_not_wait_for_a_connection_to_the_failed_node(lab):
-    """Linux 6.1 never waits for the pending connect(). Later kernels would, until TCP times out."""
+    """After Linux 6.1, an unpatched DLM would wait for the pending connect() until it times out."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     gfs2.stall_recovery(cluster[3])
@@ -468,7 +468,7 @@ def test_posix_locks(lab):
     first, second, third = lab.hosts.values()
     first.run(f'exec plocks compare {MOUNT_POINT}/random /tmp/random 500')
 
-    # A new member must receive all locks, even if they do not fit into the messages that may be in
+    # A new member must receive all POSIX locks, even if that takes more messages than may be in
     # flight at one time.
     holders = [spawn_until(first, f'plocks hold {MOUNT_POINT}/many 200', 'holds 200'),
                spawn_until(third, f'plocks hold {FILE} 1', 'holds 1')]
@@ -507,8 +507,8 @@ def test_posix_locks_are_the_same_everywhere_after_an_aborted_recovery(lab):
     resume, since = gfs2.stall_recovery(cluster[3]), lab.cursor()
     mount = filesystem.start_mount(3)
     cluster[3].wait_kernel('add member 3', since)
-    # The wait cause must not be "journals": GFS2 does not have the lockspace yet (kernel-dlm.rst,
-    # K2).
+    # The wait cause must not be "journals", because the lockspace is not yet handed to GFS2
+    # (kernel-dlm.rst, K2).
     gfs2.wait_reported(cluster[3], 'listener list', f'dlm:gfs .*{gfs2.stalled_cause(cluster[3])}')
     released.kill()
     kill_and_wait_fenced(cluster, 2)
@@ -599,7 +599,7 @@ def fail_random_nodes(mounts):
     since = lab.cursor()
 
     def change_mounts():
-        # Failures are detected after a second, which is longer than a mount or an unmount takes.
+        # Start late: a mount or an unmount is shorter than the one-second failure timeout.
         lab.sleep(rng.uniform(0, 1.5))
         if action != 'write':
             getattr(mounts, action)(busy)
@@ -614,7 +614,7 @@ def fail_random_nodes(mounts):
     lab.loop.parallel([change_mounts, kill_victims])
     survivors = [nodeid for nodeid in cluster.nodeids if nodeid not in (busy, *victims)]
     mounts.wait_lines(survivors)
-    # Verify before another mount could replay a journal that was missed.
+    # Verify now: a later mount would replay a missed journal, and so hide the bug.
     mounts.verify_synced_writes(rng.choice(survivors))
     if action == 'unmount':
         mounts.mount(busy)
@@ -626,7 +626,7 @@ def fail_random_nodes(mounts):
                  portable=False)
 @pytest.mark.parametrize('batch', range(0, FAILURES, FAILURES_PER_BATCH))
 def test_soak(lab, batch):
-    """$FAILURES node failures lose no synced write. Each batch has new filesystems."""
+    """Run $FAILURES node failures, in batches with new filesystems. No synced write may be lost."""
     lab.rng.seed(lab.seed + batch)
     cluster = Cluster(lab)
     mounts = Filesystems(cluster, 2).mkfs()

@@ -14,7 +14,7 @@ from stack.debian import guide
 pytestmark = pytest.mark.slow
 
 with_vcs_dlmd = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'])
-# For the bugs that vcs-dlmd works around.
+# For kernel bugs that vcs-dlmd works around, and that only show with dlm_controld.
 with_dlm_controld = pytest.mark.lab(
     **gfs2.NEEDS | {'software': (*gfs2.NEEDS['software'], *CorosyncNode.SOFTWARE)}, providers=[])
 # For the use-after-free bugs in GFS2.
@@ -70,7 +70,7 @@ def read_letters(host, names, direct=False):
 @pytest.mark.parametrize('new_master', ['reader', 'either survivor'])
 @pytest.mark.lab(any_manager=True)
 def test_lock_conversion_for_direct_io_survives_its_master(lab, new_master):
-    """Node 3 is the master of all locks, and fails before node 1 converts them."""
+    """Node 3 is the master of all locks, and fails before node 1 converts its locks."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
     reader, other, master = lab.hosts.values()
     to_direct, to_buffered = ([f'{prefix}{i}' for i in range(6)] for prefix in 'db')
@@ -123,7 +123,7 @@ def prepare_truncation(host, names):
 def fail_master_of_queued_conversions(lab, names):
     """Kill node 4 while nodes 1 and 2 wait for node 3. Returns the jobs of nodes 1 and 2.
 
-    If node 1 becomes the new master of a lock, its own conversion leads the rebuilt queue.
+    If node 1 becomes the new master of a lock, its own conversion is first in the rebuilt queue.
     """
     second, first, holder, master = lab.hosts.values()
     fill_files(master, names, 'a')
@@ -132,8 +132,8 @@ def fail_master_of_queued_conversions(lab, names):
     for host in holder, first:
         read_letters(host, names)
 
-    # The conversions PR to EX and NL to EX wait for the holder, which gets no request to release
-    # its lock.
+    # Block the master's callbacks to the holder, so that the holder keeps its lock. The conversions
+    # from PR to EX and from NL to EX then stay queued.
     lab.network.block_port(gfs2.DLM_PORT, (master.nodeid, holder.nodeid))
     for _, start in truncations.values():
         start()
@@ -178,7 +178,7 @@ def test_deadlock_of_the_stock_dlm_is_reported_until_the_master_is_fenced(lab):
 def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
     """The stock DLM has this bug since Linux 6.13: use --variant=sid-unpatched to see it."""
     filesystem = gfs2.Gfs2(Cluster(lab, agent_timeout=2)).start(journals=5)
-    # Node 1 coordinates the recovery. It has no locks on the files, so others become their masters.
+    # Node 1 coordinates the recovery. It has no locks on the files, so it masters none of them.
     _, writer, holder, converter, master = lab.hosts.values()
     names = [f'f{i}' for i in range(24)]
     fill_files(master, names, 'a')
@@ -208,8 +208,9 @@ def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
     lab.sleep(1)
     lab.power.set_mode('normal')
 
-    # Keep the writer at the last barrier until those releases have reached it. Node 1 polls the
-    # members in order, so it has polled the writer by the time it waits for the converter.
+    # Keep the writer at the last recovery barrier until the holder's releases reach it. Node 1
+    # polls the members in order, so it has polled the writer by the time it waits for the
+    # converter.
     lab.wait_for(r'dlm_recover_rsbs \d+ done', writer.nodeid, 'kernel', since)
     lab.network.block_port(gfs2.DLM_PORT, (1, converter.nodeid))
     lab.sleep(0.5)
@@ -229,7 +230,7 @@ def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
 @with_dlm_controld
 @pytest.mark.lab(patched=('dlm',))
 def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
-    # Node 3 frees the first journal. Otherwise it would later take over and replay that of node 1.
+    # Free journal 0, or the next mount on node 3 would take over and replay that of node 1.
     filesystem = start_on_dlm_controld(lab, 3, 1, 2)
     filesystem.unmount(3)
     filesystem.leave_entry_in_journal(1)
@@ -248,7 +249,7 @@ def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
 @with_dlm_controld
 @pytest.mark.lab(patched=('dlm',))
 def test_node_that_fails_before_it_has_a_slot_is_reported_without_one(lab):
-    """GFS2 rejects slot -1, which is jid -2. With slot 0, it silently writes out of bounds."""
+    """GFS2 rejects slot -1 (jid -2). If the DLM reported slot 0, GFS2 would write out of bounds."""
     filesystem = start_on_dlm_controld(lab, 1)
 
     lab.network.block_port(gfs2.DLM_PORT, (1, 3), (3, 1))
@@ -284,7 +285,7 @@ def test_dlm_recovery_takes_milliseconds(lab):
 @with_vcs_dlmd
 @pytest.mark.lab(patched=('dlm',))
 def test_failed_start_of_a_lockspace_is_reported(lab):
-    """A lockspace that is running cannot be started."""
+    """Starting a lockspace that is already running must return an error."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 2)
     status, output = lab.hosts[1].try_run('echo 1 | dd of=/sys/kernel/dlm/gfs/control')
     assert status and 'Invalid argument' in output
@@ -313,7 +314,7 @@ def switch_dlm(filesystem, nodeid, module):
 @with_vcs_dlmd
 @pytest.mark.lab(any_dlm=False, portable=False)
 def test_nodes_switch_their_dlm_one_at_a_time(lab):
-    """All nodes switch to the patched module, and one back, while the others keep writing."""
+    """Each node switches to the patched DLM, and one switches back, while the others write."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
     modules = {'vcs2': patched.build(lab.kernel, 'dlm'),
                '': next(lab.kernel.module_directory().rglob('dlm.ko')).read_bytes()}
@@ -400,7 +401,7 @@ def outdate_copy_of_control_lock(cluster, journals=4, mkfs_options=''):
 def evict_master_of_control_lock(cluster, port):
     """Evict node 2, and delay its fence by a second.
 
-    Node 1's next replay attempt becomes due meanwhile, so node 1 acts first after the recovery.
+    Node 1's retry timer expires meanwhile, so node 1 is the first to act after the recovery.
     """
     lab = cluster.lab
     lab.hosts[2].expect_exit()
@@ -425,7 +426,7 @@ def test_gfs2_remembers_a_journal_although_the_master_of_the_control_lock_fails(
 @with_vcs_dlmd
 @pytest.mark.lab(hosts=4, portable=False, any_manager=True)
 def test_journal_is_replayed_although_the_master_of_the_control_lock_fails(lab):
-    """vcs-dlmd protects the stock GFS2. With vcs_dlm, GFS2 is patched."""
+    """vcs-dlmd works around this bug in the stock GFS2. With vcs_dlm, GFS2 is patched instead."""
     cluster = Cluster(lab, votes={3: 2}, agent_timeout=2)
     cluster.form()
     gfs2.start_dlmd(cluster)
@@ -443,7 +444,7 @@ def test_journal_is_replayed_although_the_master_of_the_control_lock_unmounts(la
     gfs2.start_dlmd(cluster)
     filesystem = outdate_copy_of_control_lock(cluster)
 
-    # Node 1's next replay attempt becomes due during the recovery, so node 1 acts first afterwards.
+    # Let node 1's retry timer expire during the recovery, so that node 1 acts first afterwards.
     resume = gfs2.stall_recovery(cluster[3])
     unmount = filesystem.start_unmount(2)
     lab.sleep(1)
@@ -483,7 +484,7 @@ def test_one_daemon_suffices_to_replay_a_forgotten_journal(lab):
 @with_vcs_dlmd
 @pytest.mark.lab(hosts=4, portable=False)
 def test_daemon_retries_the_replay_of_a_forgotten_journal_with_small_blocks(lab):
-    """The journal index is a hashed directory with several leaves."""
+    """With small blocks, the journal index is a hashed directory with several leaves."""
     filesystem = fail_master_without_replay_on(lab, 1, 3, journals=9, mkfs_options='-b 512 -r 32')
     since = lab.cursor()
     filesystem.restore_device(3)
@@ -498,7 +499,7 @@ def test_daemon_retries_the_replay_of_a_forgotten_journal_with_small_blocks(lab)
 def test_recovery_waits_if_no_daemon_can_replay_a_forgotten_journal(lab):
     filesystem = fail_master_without_replay_on(lab, 1, 3)
     survivors = filesystem.cluster.select([1, 3])
-    # Neither node is evicted for the wait.
+    # Neither node may be evicted, even if the wait exceeds the callback timeout.
     lab.sleep(2 * CALLBACK_TIMEOUT)
     gfs2.wait_fault_reported(survivors, 'no-replay:1', lab.now() + 5)
 
@@ -571,7 +572,7 @@ def write_command(key):
 
 
 def start_held_write(storage, key):
-    """Start a write that the target's disk does not complete yet, and return its job."""
+    """Start a write that the target's backing disk delays, and return its job."""
     lab, target = storage.lab, storage.target.nodeid
     lab.disk.hold(target)
     job = lab.hosts[1].start(write_command(key))
@@ -599,7 +600,7 @@ def check_preemption_waits_for_write(storage, device='/dev/sda'):
 @pytest.mark.release
 @pytest.mark.lab(patched=('dm-mod',), patched_on=(1,))
 def test_preemption_through_device_mapper_aborts(lab):
-    """The victim holds the reservation, so even an unpatched target finds its write."""
+    """The victim holds the reservation, so even an unpatched LIO finds the write to abort."""
     storage = connect_two_initiators(lab, holder_key=VICTIM_KEY)
     lab.hosts[1].run(f'''dmsetup --noudevsync create disk1 --table \
         "0 {san.DISK_MIB << 11} multipath 0 0 1 1 round-robin 0 2 1 /dev/sda 1 /dev/sdb 1" &&
@@ -664,7 +665,7 @@ def test_lio_survives_the_preemption_of_a_waiting_preemptor(lab):
     new_key, path = VICTIM_KEY + 1, PATH_OF_KEY[VICTIM_KEY]
     start_held_write(storage, VICTIM_KEY)
     first = start_preemption(storage)
-    # The next command on this path only reports the lost registration (a unit attention).
+    # Clear the unit attention with which the next command reports the lost registration.
     host.try_run(f'exec sg_persist --in --read-keys {path}')
     host.run(f'exec sg_persist --out --register --param-sark={new_key} {path}')
     second = host.start(f'exec preempt {path} {new_key} {FENCER_KEY}')
@@ -689,7 +690,7 @@ def test_lio_does_not_lock_out_a_session_with_the_key_of_an_earlier_one(lab):
 @with_patched_lio
 @pytest.mark.lab(disk_size=2 * san.DISK_MIB)
 def test_lio_passes_the_reservation_on_when_its_holder_is_unmapped(lab):
-    """The holder's port has a second registration, which is next in LIO's list."""
+    """The reservation holder's port has a second registration, which is next in LIO's list."""
     storage, host = san.San(lab), lab.hosts[1]
     storage.connect()
 

@@ -107,7 +107,7 @@ def test_disk_is_shared_and_logged(lab):
     assert write_block(two, 6, 'allowed').wait() == 0
     assert any(record.type == nbdlog.REFUSED for record in lab.disk.records())
 
-    # QEMU hosts are all restored from one snapshot.
+    # The hosts' random numbers must differ, although QEMU restores all hosts from one snapshot.
     assert len(set(lab.run_on_all('head -c 16 /dev/urandom | xxd -p').values())) == 3
 
 
@@ -163,7 +163,7 @@ def test_held_write_reaches_the_disk_before_the_fence_completes(lab):
     lab.poll(lambda: lab.disk.held_writes(3), what='a write in flight')
     assert run_fence_agent(one, 'off', 3, seconds=2)[0] in TIMED_OUT
     lab.wait_for('off 3 requested', source='power')
-    # An agent that checks the status first must not find the node off either.
+    # While the write is delayed, a status query must not report the node as off either.
     assert run_fence_agent(two, 'status', 3)[0] == 0
     lab.disk.release(3)
     lab.wait_for('off 3 replied ok', source='power')
@@ -209,7 +209,7 @@ def test_commands_run_and_their_output_becomes_events(lab):
     host.run('echo two >/run/go')
     lab.wait_for('^two$', source='echo')
 
-    # More input than a tty buffers, in one command and in several at once.
+    # Send more input than a tty can buffer, both in one command and in several at once.
     jobs = [host.start(f': {"x" * size}; echo {size}') for size in (10000, 2000, 2000, 2000)]
     assert [job.result() for job in jobs] == ['10000', '2000', '2000', '2000']
     assert host.run('echo responsive') == 'responsive'

@@ -75,7 +75,7 @@ def reboot(host):
     assert found and b'RT throttling' not in shutdown
 
 
-# With corosync, a clean leave at reboot depends only on the order in which its daemons are stopped.
+# Only cman: with corosync, a clean leave depends only on the order in which the daemons stop.
 @pytest.mark.lab(providers=['cman'])
 def test_reboot_is_a_clean_leave_unless_mounted(lab):
     cluster = Cluster(lab)

@@ -20,7 +20,7 @@ KNET_SETTLE_SECONDS = 10
 
 
 class ActiveLinksNode(UserbridgeNode):
-    """Corosync sends on all links, as the manual recommends."""
+    """A node whose corosync sends on all links at once, as the manual recommends."""
 
     def corosync_conf(self):
         return super().corosync_conf().replace('transport: knet\n',
@@ -76,7 +76,7 @@ def test_dlm_controld_with_sctp(lab, fault):
     cluster.wait_members(lab.nodeids)
     cluster.parallel(lambda node: node.start_dlm_controld('sctp'))
     filesystem = mount_and_write(cluster)
-    # Each of the DLM's associations must have both links as paths.
+    # Each of the DLM's SCTP associations must have a path on each link.
     associations = lab.hosts[1].read('/proc/net/sctp/assocs')
     assert all(address in associations for address in lab.hosts[2].addresses), associations
     measure_link_fault(filesystem, fault, 'dlm_controld')

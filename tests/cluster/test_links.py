@@ -39,7 +39,7 @@ def test_link_that_comes_up_late_gets_no_node_fenced(lab):
 
 @pytest.mark.slow
 def test_node_rejoins_from_a_new_address(lab):
-    """The other nodes still have its old address in their nodelists."""
+    """The other nodes still have the node's old address in their nodelists."""
     cluster = Cluster(lab).start()
     since = lab.cursor()
     host = lab.hosts[3]
@@ -110,9 +110,9 @@ def test_replayed_packets_get_no_healthy_node_removed(lab):
     assert not logged_nodes(1, 'suspect')
     assert nodes.members(1, 'alpha') == [1, 2, 3]
 
-    # Record heartbeats of node 2 that node 1 misses: first five, too few for node 1 to suspect node
-    # 2, and later the last five before node 2 fails. Five heartbeats are ten packets, one to each
-    # peer.
+    # Record heartbeats of node 2 that node 1 does not receive. The first five are too few for node
+    # 1 to suspect node 2. The next five are the last before node 2 fails. Each heartbeat is two
+    # packets, one to each peer.
     recorder = start_recorder('record v2 5440 /tmp/packets')
     for command in ('ip link set v1 nomaster', 'ip link set v1 master br0',
                     'ip link set v1 nomaster'):

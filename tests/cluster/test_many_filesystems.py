@@ -30,7 +30,7 @@ def test_ten_filesystems_recover_within_the_time_limit(lab):
 @pytest.mark.slow
 @pytest.mark.lab(**filesystems.needs(5), patched=('dlm',), **CMAN_ONLY)
 def test_survivors_share_the_replay(lab):
-    """Node 1 is the preferred replayer for filesystems 4 and 5, but has 5 mounted read-only."""
+    """Node 1 is the preferred replayer of filesystems 4 and 5, but mounts the latter read-only."""
     mounts = Filesystems(Cluster(lab), 5).mkfs()
     mounts.join()
     mounts.mount()
@@ -67,7 +67,7 @@ def test_waiting_filesystems_do_not_keep_the_daemon_busy(lab):
     mounts.join()
     mounts.mount(1, 3)
 
-    # Node 2 cannot verify its disks while the other nodes cannot write the marker.
+    # Delay the other nodes' writes of the disk marker, so that node 2 cannot verify its disks.
     for nodeid in 1, 3:
         lab.disk.hold(nodeid)
     mounting = lab.hosts[2].spawn(f"""
@@ -95,7 +95,7 @@ def test_waiting_filesystems_do_not_keep_the_daemon_busy(lab):
 @pytest.mark.lab(**filesystems.needs(50, room=16), memory=512)
 @pytest.mark.lab(any_manager=True)
 def test_fifty_filesystems_are_all_recovered(lab):
-    # In QEMU, fifty writers that start together starve corosync for two seconds.
+    # Use the default failure timeout: in QEMU, starting fifty writers starves corosync for 2 s.
     cluster = Cluster(lab, detection='default')
     mounts = Filesystems(cluster, 50, room=16).mkfs()
     mounts.join()
@@ -142,7 +142,7 @@ def test_random_failures_lose_no_synced_write(lab):
 @pytest.mark.release
 @pytest.mark.parametrize('batch', range(0, ROUNDS, 20))
 def test_soak(lab, batch):
-    """ROUNDS failures, with new filesystems after every twenty."""
+    """Run ROUNDS node failures, with new filesystems after every twenty."""
     lab.rng.seed(lab.seed + batch)
     kill_random_nodes(lab, 20)
 
@@ -166,7 +166,7 @@ def disturb_recovery(cluster, fault, nr_reloads):
         lab.wait_for(r'dlm_recover \d+$', None, 'kernel', since)
         lab.sleep(rng.uniform(0, 0.006))
     else:
-        # From here, the patched DLM delays the replay on all survivors but one.
+        # After this message, the patched DLM delays the journal replay on all survivors but one.
         lab.wait_for(r'dlm_recover \d+ generation \d+ done', None, 'kernel', since)
         if fault == 'hung disk':
             lab.disk.hold(second)
@@ -192,7 +192,7 @@ def disturb_recovery(cluster, fault, nr_reloads):
                  any_dlm=False)
 @pytest.mark.parametrize('batch', range(0, ROUNDS, 20))
 def test_soak_with_faults_during_recovery(lab, batch):
-    """ROUNDS recoveries on a changing mix of DLMs, with new filesystems after every twenty."""
+    """Run ROUNDS recoveries on a changing mix of DLMs, with new filesystems after every twenty."""
     lab.rng.seed(lab.seed + batch)
     cluster = Cluster(lab)
     mounts = Filesystems(cluster, 3).mkfs()
@@ -204,7 +204,7 @@ def test_soak_with_faults_during_recovery(lab, batch):
         victims = disturb_recovery(cluster, *SECOND_FAULTS[index % len(SECOND_FAULTS)])
         survivors = [host.nodeid for host in lab.running_hosts()]
         mounts.wait_lines(survivors)
-        # Verify before the victims mount again, which would replay a forgotten journal.
+        # Verify now: the victims' mounts would replay a missed journal, and so hide the bug.
         mounts.verify_synced_writes(lab.rng.choice(survivors))
         for victim in victims:
             lab.hosts[victim].patched = ('dlm',) if lab.rng.random() < 0.75 else ()

@@ -8,7 +8,7 @@ from stack.cluster import Cluster
 
 @pytest.mark.lab(hosts=4)
 def test_view_that_only_the_leader_installed_is_installed_by_the_rest(lab):
-    """The leader is cut off when it has installed the view that admits node 4."""
+    """The leader is cut off right after it has installed the view that admits node 4."""
     def wait_view(node):
         event = node.wait_event('view', since, 60, generation=generation)
         return event, sorted((fields['nodeid'], fields['incarnation'])
@@ -32,8 +32,8 @@ def test_view_that_only_the_leader_installed_is_installed_by_the_rest(lab):
     uuid = leader.sysfs('uuid')
     generation = int(leader.sysfs('generation')) + 1
 
-    # The delay leaves time to drop the frames that announce the decision. It
-    # must stay below half of the detection time, or the leader counts as absent.
+    # The delay leaves time to drop the frames that carry the new view. It must stay below half the
+    # failure timeout, or the other nodes would suspect the leader.
     leader.host.run('tc qdisc add dev eth0 root netem delay 350ms limit 10000')
     since = lab.cursor()
     cluster[4].join()

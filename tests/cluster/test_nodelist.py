@@ -9,7 +9,7 @@ from stack import configuration, gfs2
 from stack.cluster import Cluster
 from stack.namespaces import Namespaces
 
-# With userbridge, the nodelist is that of corosync.
+# Only cman: with userbridge, the nodelist belongs to corosync.
 pytestmark = pytest.mark.lab(hosts=1, providers=['cman'])
 
 SETTINGS = r'heartbeat = 100\ndead_threshold = 20\nfence = manual\njoin_wait = 1\nwait_for_all = 0'
@@ -108,7 +108,7 @@ def add_fourth_node(nodes):
     nodes.command(1, 'node add', 'four=10.78.0.4', error='[node 3] (three) has the same fence')
     nodes.run("sed -i '$s/3/4/' /tmp/1/fence.conf")
     nodes.command(1, 'node add', 'four=2001:db8::4', error='in the same family as the other nodes')
-    # Two of four votes are a quorum, because node 1 is the tie-breaker.
+    # With node 3 down, two of the four votes still give quorum, because node 1 is the tie-breaker.
     nodes.stop(3)
     assert 'is now 3 of 4 votes' in nodes.command(1, 'node add', 'four=10.78.0.4')
     nodes.start(3)
@@ -122,7 +122,7 @@ def add_fourth_node(nodes):
 
 
 def catch_up_after_absence(nodes):
-    """Make three changes while node 3 is down, then let it reach only a node unknown to it."""
+    """Change the nodelist three times while node 3 is down. It then reaches only a new node."""
     nodes.stop(3)
     nodes.add_plug(2, 5)
     assert 'three is offline' in nodes.command(2, 'node add', 'five=10.78.0.5')
@@ -182,7 +182,7 @@ def return_from_backup(nodes):
     nodes.restore_backup(3)
     nodes.run('cp /tmp/1/alpha.key /tmp/3')
     nodes.command(3, 'cluster up', error='omits the node with ID 4')
-    # Restoring a backup of the whole host would also lose the bootstrap record of the nodes.
+    # Also remove alpha.bootstrapped, which a restore of the whole host would lose too.
     nodes.run('rm /var/lib/vcs/alpha.bootstrapped')
     since = nodes.lab.cursor()
     nodes.start(3)
@@ -195,7 +195,7 @@ def return_from_backup(nodes):
 
 
 def remove_two_nodes(nodes):
-    # A member that is removed leaves by itself.
+    # A running member leaves the cluster by itself when it is removed.
     nodes.command(1, 'node remove', 'one', error='is the local node')
     nodes.command(1, 'node remove', 'five --yes')
     assert nodes.units[5].wait() == 0
@@ -211,7 +211,7 @@ def remove_two_nodes(nodes):
             removal = nodes.spawn(1, 'node remove', arguments)
             nodes.lab.wait_for('a node while its fence is pending', 1, 'node remove', since)
             if arguments == '4 --yes':
-                assert removal.wait(60) and 'four has already taken effect' in removal.text()
+                assert removal.wait(60) and 'four is incomplete' in removal.text()
             else:
                 removal.kill()
         nodes.command(2, 'check', error='four      its removal is incomplete')
@@ -353,7 +353,7 @@ def test_removed_nodes_with_old_files_are_notified_of_their_removal(lab):
     def start_from_backup():
         for nodeid in 2, 3:
             nodes.restore_backup(nodeid)
-        # The nodes share one host, whose bootstrap record has the new address of node 1.
+        # The nodes share one host, whose alpha.bootstrapped has the new address of node 1.
         nodes.host.run('rm -f /var/lib/vcs/alpha.bootstrapped')
         nodes.start(2, 3)
         for nodeid in 2, 3:
@@ -382,8 +382,8 @@ def test_removed_nodes_with_old_files_are_notified_of_their_removal(lab):
         nodes.command(2, 'node remove', 'one --powered-off --yes', error='this node was removed')
     nodes.stop(2, 3)
 
-    # While node 1 is unreachable, nodes 2 and 3 do form a cluster. It shuts down when node 1 is
-    # reachable again.
+    # While node 1 is unreachable, nodes 2 and 3 do form a cluster. That cluster shuts down when
+    # node 1 is reachable again.
     nodes.run('ip link set v1 down')
     nodes.start(2, 3)
     nodes.wait_quorate(2, 3)

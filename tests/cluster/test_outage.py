@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Outages that affect all nodes at once: of the switch, the hypervisor or the power."""
+"""Outages that affect all nodes at once: a network switch, hypervisor or power failure."""
 
 import pytest
 
@@ -7,7 +7,7 @@ from stack import configuration, gfs2
 from stack.cluster import Cluster
 from stack.namespaces import Namespaces
 
-# With userbridge, corosync decides which nodes are waited for, and for how long.
+# Only cman: with userbridge, corosync decides which nodes to wait for, and for how long.
 pytestmark = pytest.mark.lab(providers=['cman'])
 
 
@@ -21,7 +21,7 @@ def assert_no_node_failed(cluster, since):
 @pytest.mark.lab(**gfs2.NEEDS, providers=['cman', 'userbridge'], portable=False)
 @pytest.mark.lab(any_manager=True)
 def test_node_that_fails_during_a_short_outage_is_recovered_promptly(lab):
-    """A power strip that feeds node 3 and a switch fails; the others' bonds fail over in 2 s."""
+    """Node 3 and a switch lose power together. The other nodes' bonds fail over in 2 s."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.start_own_writers(3)
@@ -126,17 +126,17 @@ def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
     start(3)
     nodes.wait_members('lab', [1, 2, 3])
     lab.poll(lambda: host.try_run(f'test -s {marker}')[0] == 0, 60, marker)
-    # The new marker does not affect the join options until the next boot.
+    # The new .bootstrapped file does not affect the join options until the next boot.
     assert 'joined' not in nodes.vcsctl(1, 'cluster up lab')[1]
     leave_cluster(1, 2, 3)
 
-    # Another boot ID in the marker simulates a reboot of all nodes.
+    # Simulate a reboot of all nodes by changing the boot ID in the .bootstrapped file.
     host.run(f'sed -i "1s/.*/earlier/" {marker}')
     start(1, 2)
     nodes.wait_members('lab', [1, 2])
     leave_cluster(1, 2)
 
-    # The marker does not apply to a nodelist that has gained a node.
+    # The .bootstrapped file is ignored if the nodelist has a node that the file lacks.
     host.run(f'sed -i "/^3 /d" {marker}')
     start(1, 2)
     assert_waits_for_third()

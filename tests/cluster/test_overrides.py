@@ -8,7 +8,7 @@ import pytest
 from stack import configuration, gfs2, san
 from stack.cluster import Cluster
 
-# With userbridge, the nodelist is that of corosync.
+# Only cman: with userbridge, the nodelist belongs to corosync.
 pytestmark = pytest.mark.lab(providers=['cman'])
 
 REMOVE_OTHERS = 'node remove lab node2 node3 --powered-off --yes'
@@ -128,7 +128,7 @@ def test_shortened_nodelist_forms_no_cluster_beside_idle_nodes(lab):
     first.host.run(f"sed -i '/node 2/,$d' {configuration.CONF}")
     first.vcsctl_must_fail('cluster up lab --no-wait', 'omits the node with ID 2 (10.77.0.2)')
 
-    # Without the bootstrap record, only the fence devices and the journals show that the other
+    # Without the .bootstrapped file, only the fence devices and the journals show that the other
     # nodes are running.
     first.host.run(f'rm {state}')
     first.host.put(configuration.FENCE_CONF, configuration.fence_conf(1, 2, 3), 0o600)
@@ -137,7 +137,7 @@ def test_shortened_nodelist_forms_no_cluster_beside_idle_nodes(lab):
         output = first.vcsctl_must_fail('cluster up lab --no-wait', 'refused: ')
         return '[node 2] in /etc/vcs/fence.conf is powered on' in output
 
-    # While GFS2 is still flushing its journal, the command is refused for a different reason.
+    # Retry: while GFS2 is still flushing its journal, the refusal gives a different reason.
     lab.poll(is_refused_for_power_state, what='the journals to become idle')
 
     # A single node may start with unclean journals if the other hosts are off.
@@ -193,7 +193,7 @@ def test_shortened_module_parameter_mounts_nothing(lab):
 @pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False, kernel_dlm=True)
 def test_shortened_module_parameter_mounts_nothing_with_vcs_dlm(lab):
-    mount_in_a_second_cluster(lab, 'join= is unchecked; leave the cluster, and join it with vcsctl')
+    mount_in_a_second_cluster(lab, 'which skips the nodelist checks; rejoin with vcsctl')
 
 
 @pytest.mark.slow
@@ -215,7 +215,7 @@ def test_shortened_corosync_conf_forms_no_cluster(lab):
 @pytest.mark.slow
 @pytest.mark.lab(portable=False)
 def test_fence_does_not_power_on_a_removed_node(lab):
-    """The members know of the removal only from the nodelist."""
+    """The other members can learn of the removal only from the nodelist."""
     cluster = configuration.start_cluster(lab)
     for node in cluster.select([1, 2]):
         node.host.put(configuration.FENCE_CONF, REBOOTING_FENCE_CONF, 0o600)
@@ -242,7 +242,7 @@ def test_fence_does_not_power_on_a_confirmed_node(lab):
     first.host.run('vcsctl fence confirm lab 3 --yes')
     cluster.wait_replay(3, since)
 
-    # A cluster that forms again fences the absent node.
+    # When the cluster forms again, it fences the absent node 3, but must not power it on.
     cluster.unmount(1, 2)
     cluster.leave(1, 2)
     lab.power.set_mode('normal')
@@ -323,7 +323,7 @@ def test_confirm_is_refused_while_an_idle_peer_has_gfs2_mounted(lab):
 
 @pytest.mark.lab(**gfs2.NEEDS, hosts=2, portable=False)
 def test_fenced_node_cannot_confirm_the_idle_peer_that_fenced_it(lab):
-    """Node 2 boots without a network, while node 1 is quorate and waits for nothing."""
+    """Node 2 boots without a network. Node 1 is quorate and idle, with no fence pending."""
     cluster = Cluster(lab, two_node=True)
     filesystem = gfs2.Gfs2(cluster).start(journals=2)
     since = lab.cursor()
@@ -371,7 +371,7 @@ def test_journals_of_live_members_do_not_refuse_a_confirmation(lab):
 
 @pytest.mark.lab(**gfs2.NEEDS, portable=False)
 def test_peer_that_waits_for_the_fence_does_not_hide_a_writer(lab):
-    """Node 2 blocks on a lock of node 3, which keeps writing."""
+    """Node 3 is cut off but keeps writing. Node 2 is blocked on one of its locks."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.start_writer(3, 'absent', pause_ms=500)
@@ -411,7 +411,8 @@ def test_dead_node_is_confirmed_while_its_peers_write(lab):
     # Without a mount, node 1 does not know which journals the others use.
     cluster[1].vcsctl_must_fail('fence confirm lab 4 --yes', 'Run this command on node 2')
 
-    # Node 3 mounted after node 2, and no message is delivered until the fence.
+    # Node 3 mounted after node 2. It must know node 2's journal even after a reload, although no
+    # message is delivered until the fence.
     gfs2.reload_dlmd(cluster[3])
     configuration.make_fence_device_unreachable(lab.hosts[3])
     confirm = lab.hosts[3].start('exec vcsctl fence confirm lab 4 --yes')
@@ -433,7 +434,7 @@ def test_confirm_is_refused_while_a_disk_cannot_be_read(lab):
     first.host.run('truncate -s 1M /tmp/data && losetup /dev/loop0 /tmp/data')
     dmsetup('create path --table "0 4096 error"')
     first.vcsctl_must_fail('fence confirm lab 3 --yes', 'cannot read the block device dm-0')
-    # Make the failed device a component of another device, and suspend that one so that reads hang.
+    # Build a second device on top of the failed one, and suspend it so that reads hang.
     first.host.put('/tmp/table', '0 2048 linear /dev/loop0 0\n2048 2048 linear /dev/dm-0 0\n')
     dmsetup('create disk /tmp/table')
     dmsetup('suspend disk')
@@ -591,7 +592,7 @@ def test_host_keeps_its_node_id_if_the_nodelist_lacks_its_name(lab, nodes):
     # A host that is removed and added again gets a new node ID.
     host.run("sed -i 's/node 2/node 4/' /etc/vcs/lab.conf && vcsctl cluster up lab --no-wait")
 
-    # A read-only disk does not keep a host out of the cluster.
+    # A read-only /var/lib/vcs does not prevent the join.
     host.run('vcsctl cluster down lab && mount -t tmpfs -o ro none /var/lib/vcs')
     assert 'cannot record the node ID' in host.run('vcsctl cluster up lab --no-wait')
 

@@ -40,9 +40,9 @@ def start_holder(node, kind):
 
 
 def start_waiter(node, kind):
-    """Start a holder that has to wait for the lock, and return its job."""
+    """Start the program "holder" on a lock that is already taken, and return the waiting job."""
     waiter = node.host.spawn(f'exec holder {kind} {FILE}', 'holder')
-    # flock() waiters are found in /proc/PID/syscall, which User-mode Linux lacks.
+    # vcsctl finds flock() waiters through /proc/PID/syscall, which User-mode Linux lacks.
     named = kind == 'posix' or node.lab.mode == 'qemu'
     wait_listed(node, kind, nodeid=node.nodeid, **({'command': 'holder'} if named else {}))
     return waiter

@@ -30,7 +30,7 @@ def set_faults(lab, *nodeids, **parameters):
 
 
 def share_locks_of(filesystem, master):
-    """Make the node the master of locks that node 1 holds, some of them together with node 2."""
+    """Make this node the master of locks that node 1 holds. Node 2 shares some of the locks."""
     hosts = filesystem.lab.hosts
     hosts[master].run(f'cd {MOUNT_POINT}; for i in $(seq 40); do echo $i >a$i; echo $i >b$i; done')
     hosts[1].run(f'cat {MOUNT_POINT}/[ab]*')
@@ -79,7 +79,7 @@ def test_recovery_survives_a_failed_allocation_in_each_step(lab):
     # Messages 1 to 4 are the DLM's status, names, lookup and lock requests.
     for place in (*(f'step {step}' for step in range(9)), *(f'message {n}' for n in range(1, 5))):
         assert lab.events.find(f'fault in .*, {place}$', since=since), f'no fault in {place}'
-    # The DLM would wait three minutes for a shutdown message that its peer could not allocate.
+    # Stop the faults, or the DLM would wait three minutes for its peer's shutdown message.
     set_faults(lab, 1, 2, round=0)
     filesystem.finish(1, 2)
 
@@ -96,7 +96,7 @@ def test_recovery_ignores_duplicate_replies(lab):
 
 @pytest.mark.lab(patched_on=(2, 3), any_manager=False)
 def test_recovery_resends_a_lock_for_which_an_unpatched_master_had_no_memory(lab):
-    """Node 1 passes each barrier first, and so becomes the master of the shared locks."""
+    """Node 1 passes each recovery barrier first, and so becomes the master of the shared locks."""
     filesystem = start_with_faulty_dlm(lab, 3, 1, 2)
     set_faults(lab, 1, message=RCOM_LOCK, round=-1)
     since = lab.cursor()

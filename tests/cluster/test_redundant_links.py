@@ -13,7 +13,7 @@ pytestmark = pytest.mark.lab(**gfs2.NEEDS, links=2, providers=['cman'], portable
 
 ROUNDS = int(os.environ.get('ROUNDS') or 1000)
 BATCH = 100
-# Much longer than the failure timeout, and than the longest acceptable stall.
+# A fault lasts much longer than both the failure timeout and the longest acceptable stall.
 FAULT_SECONDS = 2.5
 STALL_LIMIT = 1
 SHOW_FAILOVER_STATE = ('ip route show table 21064; ip rule | grep 21064; '
@@ -60,7 +60,7 @@ def link_states(node):
 
 
 def wait_repaired(lab, link):
-    """Wait until each host can ping all others over the link, which needs ARP first."""
+    """Wait until each host can ping all others over the link, so that ARP has completed."""
     for host in lab.hosts.values():
         host.run(' && '.join(f'until ping -c 1 -W 1 {peer.addresses[link]}; do usleep 100000; done'
                              for peer in lab.hosts.values()))
@@ -96,7 +96,7 @@ def test_dlm_fails_over_with_strict_rp_filter(lab):
     limit = STALL_LIMIT if lab.provider.PROVIDER == 'cman' else 2
     assert measure_stall(filesystem, link_faults.silent, 2, 0) <= limit
     wait_repaired(lab, 0)
-    # Only node 1 returns to link 0, so the two directions use different links.
+    # The reload moves only node 1 back to link 0, so the two directions use different links.
     gfs2.reload_dlmd(filesystem.cluster[1])
     start_time = lab.now()
     lab.sleep(FAULT_SECONDS)
@@ -129,7 +129,7 @@ def test_each_fault_of_one_link_is_survived(lab):
 @pytest.mark.lab(disk_log=False)
 @pytest.mark.parametrize('batch', range(0, ROUNDS, BATCH))
 def test_soak(lab, batch):
-    """ROUNDS faults, with a new cluster for each batch."""
+    """Run ROUNDS link faults, with a new cluster for each batch."""
     lab.rng.seed(lab.seed + batch)
     run_faults(start_cluster_and_writers(lab),
                lab.rng.choices(link_faults.FAULTS, k=min(BATCH, ROUNDS - batch)))
@@ -170,7 +170,7 @@ def test_node_joins_reloads_and_fails_with_one_link_left(lab):
 
 @pytest.mark.slow
 def test_reload_right_after_a_link_is_removed_leaves_no_route(lab):
-    """The old daemon has not noticed the removal, and the new one never knew the link."""
+    """The old vcs-dlmd exits before it sees the link's removal. The new one never sees the link."""
     cluster = configuration.start_cluster(lab)
     mount_and_write(cluster)
     with link_faults.whole_switch(lab, None, 0):
@@ -246,7 +246,7 @@ def test_node_add_reports_a_missing_link(lab):
 
 @pytest.mark.slow
 def test_address_of_a_removed_link_does_not_replace_link_0(lab):
-    """Packets of the removed link are still in flight, and link 0 cannot correct the address."""
+    """Packets of the removed link arrive late, while link 0 is down and cannot correct them."""
     cluster = configuration.start_cluster(lab)
     lab.run_on_all('exec ip address add 10.89.0.$NODEID/24 dev eth1')
     lab.hosts[3].run('exec tc qdisc add dev eth1 root netem delay 3ms 2ms')
@@ -355,7 +355,7 @@ def test_migration_uses_its_own_link(lab):
     before = received_bytes()
     hosts.run(1, 'vcsctl node drain')
     assert hosts.wait_count('web', [2, 3]).run == 1
-    # Heartbeats and pings amount to a few kilobytes a second.
+    # The migration must have used link 1: heartbeats and pings are only a few kilobytes a second.
     assert received_bytes() - before > 400_000
 
 

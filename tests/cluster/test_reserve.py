@@ -70,7 +70,7 @@ def test_preemption_without_a_reply_is_not_a_fence(lab):
 
     lab.loop.spawn(interrupt_preemption)
     start = fence_behind_held_write(lab, cluster, 2 * PATH_TIMEOUT)
-    cluster.wait_logged(1, 'fence-result 3 .*cannot be proven to have ended', start)
+    cluster.wait_logged(1, 'fence-result 3 .*writes may still be in flight', start)
     lab.sleep(10)
     assert not cluster.log_time(1, 'fence-complete 3', start)
     cluster.wait_all_paths(1, 2)
@@ -102,7 +102,7 @@ def test_exactly_one_of_two_nodes_survives_a_partition(lab):
 @pytest.mark.slow
 @pytest.mark.lab(hosts=3, disk_size=DISK_MIB)
 def test_survivor_with_one_path_keeps_its_lease_during_a_slow_preempt(lab):
-    """R6: with two nodes, only the disk can renew the lease."""
+    """R6: with two nodes, the survivor has no peer, so only the disk can renew its lease."""
     cluster = ReserveCluster(lab)
     cluster.connect(paths=PATHS[:1])
     cluster.configure(cluster.nodeids, 'two_node = 1')
@@ -251,7 +251,7 @@ def test_node_without_a_watchdog_is_never_declared_off(lab):
 
 @pytest.mark.lab(dlm=False, disk_size=DISK_MIB)
 def test_watchdog_is_not_fed_without_the_lease(lab):
-    """R6: the kernel would reboot before softdog fires, so check softdog's remaining time."""
+    """R6: the kernel reboots itself before softdog fires, so check softdog's remaining time."""
     cluster = ReserveCluster(lab)
     cluster.connect()
     cluster.up()
@@ -259,7 +259,7 @@ def test_watchdog_is_not_fed_without_the_lease(lab):
     lab.sleep(2 * WATCHDOG)
     start = cluster.isolate(3, *PATHS)
     lab.sleep(WATCHDOG - 2)
-    # A second daemon must not open the device, because that would ping it.
+    # A second vcs-watchdogd must not open the device, because open() would ping the watchdog.
     lab.hosts[3].run('! vcs-watchdogd -f')
     expires = re.search(r'softdog_fire.*\n.*\[in (\d+) to', lab.hosts[3].read('/proc/timer_list'))
     assert lab.now() + int(expires[1]) / 1e9 - start <= RESET
@@ -295,7 +295,7 @@ def test_watchdog_daemon_may_restart_but_not_stay_away(lab):
 @pytest.mark.slow
 @one_disk
 def test_slowest_accepted_failure_detection_fits_the_lease(lab):
-    """The coordinator fails while the array stalls. Slower timing is refused."""
+    """The coordinator fails while the array stalls. A longer failure timeout must be refused."""
     cluster = ReserveCluster(lab)
     cluster.connect()
     cluster.configure(cluster.nodeids, 'heartbeat = 1000\ndead_threshold = 8')
@@ -365,7 +365,7 @@ def test_fence_without_quorum_waits_for_the_lease(lab):
 
 @pytest.mark.lab(hosts=6, disk_size=DISK_MIB)
 def test_lease_is_timed_after_the_fencing_node_fails(lab):
-    """R6: node 2 declares node 3 off after node 1, which preempted its key, has failed."""
+    """R6: node 1 preempts node 3's key and then fails. Node 2 must still declare node 3 off."""
     cluster = ReserveCluster(lab).start()
     cluster.mount()
     start = cluster.isolate(3)
@@ -380,7 +380,7 @@ def test_leaving_ends_the_lease(lab):
     cluster = ReserveCluster(lab).start()
     lab.hosts[3].run('vcsctl cluster down lab && vcsctl cluster up lab')
     cluster.wait_unfence([3], '^complete.*through 2 paths$')
-    # This time no other node receives the message that a node is leaving.
+    # Now all nodes leave while the cluster network is down, so no leave is acknowledged.
     for nodeid in cluster.nodeids:
         lab.network.disconnect(nodeid, CLUSTER_NETWORK)
     lab.run_on_all('''vcsctl cluster down lab; killall vcs-pathd vcs-watchdogd

@@ -18,7 +18,7 @@ DISK_2 = '/dev/mapper/disk2'
 
 
 def start_services(cluster, *nodeids):
-    """Join as vcs@.service does. Only that process stores a new disk list."""
+    """Join with the command of vcs@.service, the only process that stores a new disk list."""
     for node in cluster.cluster.select(nodeids):
         node.host.spawn('exec vcsctl cluster up --foreground lab', 'vcs')
 
@@ -88,7 +88,7 @@ def test_node_that_missed_a_change_is_not_unfenced_with_its_old_list(lab):
     cluster.down(3)
     host.run(f'sed -i /{cluster.san.wwid(1)}/d /etc/vcs/lab.conf')
     start_services(cluster, 3)
-    lab.wait_for("the disk lines in .* are not the cluster's", 3, 'vcs')
+    lab.wait_for("the disk lines in .* differ from the cluster's", 3, 'vcs')
     cluster.wait_unfence([3], '^pending: waiting for the current disk list')
     lab.sleep(2)
     assert len(cluster.san.keys()) == 4

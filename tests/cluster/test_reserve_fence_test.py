@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""What "vcsctl fence test" finds out about reservations and the watchdog. Times are in seconds."""
+""""vcsctl fence test" with reservations and a watchdog. Times are in seconds."""
 
 import re
 
@@ -96,7 +96,7 @@ def test_verdict_of_the_node_overrides_the_measurement(lab):
     cluster.boot(3)
     lab.hosts[3].run(f'mkdir -p /var/lib/vcs; touch {TOO_SLOW}')
     lab.hosts[3].start(configuration.SSHD)
-    assert_fails(job, '.* has found its watchdog too slow')
+    assert_fails(job, '.* has measured its watchdog as too slow')
 
 
 @pytest.mark.release
@@ -112,7 +112,7 @@ def test_node_with_a_dead_watchdog_reboots_and_rejoins_without_it(lab):
     assert_fails(job, 'the watchdog did not reset')
     cluster.check_off(1, 3, start)
 
-    # The lab's hosts lose their files when they reboot.
+    # The lab's hosts lose their files when they reboot, so recreate the TOO_SLOW file.
     cluster.connect(3)
     host.run(f'mkdir -p /var/lib/vcs; touch {TOO_SLOW}')
     cluster.up(3)

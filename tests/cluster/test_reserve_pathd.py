@@ -47,7 +47,7 @@ def wait_stopped(cluster, nodeid, since):
 
 
 def join_until(cluster, nodeid, step, skip=0):
-    """Join all nodes. vcs-pathd on this node stops before a step, while the others write."""
+    """Join all nodes. vcs-pathd on this node stops before the step, and the other nodes write."""
     since = replace_pathd(cluster, nodeid, step, skip)
     cluster.up()
     wait_stopped(cluster, nodeid, since)
@@ -96,7 +96,7 @@ def test_pathd_may_be_killed_at_each_step(lab):
 @one_disk
 @pytest.mark.parametrize('step', ['begin', 'register', 'reserve', 'end'])
 def test_node_that_is_fenced_while_pathd_stalls_cannot_write(lab, step):
-    """R5: an earlier vcs-pathd has left the key on the disk."""
+    """R5: the key is already on the disk, registered by an earlier vcs-pathd process."""
     cluster = ReserveCluster(lab)
     cluster.connect()
     join_until(cluster, 3, 'end')
@@ -163,7 +163,7 @@ def test_node_that_registers_again_after_a_pre_quorum_fence_is_fenced_again(lab)
     lab.hosts[2].start('exec dd if=/dev/zero of=/dev/sda bs=4k count=1 oflag=direct '
                        f'seek={DISK_MIB * 256 - 1}')
     lab.sleep(0.2)
-    # The first fence is cancelled when the link returns, but the second is not.
+    # The link goes down twice. Its return cancels the first fence, but not the second.
     for seconds_up in 6, 1:
         cluster.isolate(2)
         lab.sleep(1.5)
@@ -213,7 +213,7 @@ def test_node_is_not_fenced_while_a_path_has_its_earlier_key(lab):
 @pytest.mark.slow
 @pytest.mark.lab(hosts=3, disk_size=DISK_MIB, dlm=False)
 def test_node_that_is_paused_while_it_unfences_stays_fenced(lab):
-    """R4, R5: a virtual machine resumes with an outdated quorum. No daemon is killed."""
+    """R4, R5: a paused virtual machine resumes and assumes that it still has quorum."""
     cluster, host = ReserveCluster(lab), lab.hosts[2]
     cluster.connect(watchdog=False)
     cluster.configure(cluster.nodeids, 'two_node = 1')
@@ -285,7 +285,7 @@ def test_node_that_dies_half_unfenced_blocks_no_other_node(lab):
 
 @pytest.mark.release
 def test_disk_add_waits_for_a_node_that_registers_after_its_fence(lab):
-    """R3, R5: fences ignore the new disk, so the late REGISTER succeeds."""
+    """R3, R5: the fence does not yet cover the new disk, so a late REGISTER there succeeds."""
     cluster, host = ReserveCluster(lab), lab.hosts[1]
     cluster.connect(watchdog=False)
     cluster.configure(cluster.nodeids, disks=[1])
@@ -357,7 +357,7 @@ class DaemonSoak(soak.IscsiSoak):
 
 @pytest.mark.release
 def test_daemons_are_killed_at_random(lab):
-    """Five rounds with the checks of test_reserve_soak.py."""
+    """Run five rounds of test_reserve_soak.py while daemons are killed at random."""
     run, rng = DaemonSoak(lab, 'lio'), lab.rng
     killer = DaemonKiller(run.cluster)
     for _ in range(5):

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Incidents reported for fence_scsi, multipath, open-iscsi and SBD, replayed with vcs_reserve.
 
-Each test names the public report that its course of events comes from. R1 to R7 are the rules
-in Documentation/internals/reserve.rst. Times are in seconds.
+Each test links to the public bug report that it reproduces. R1 to R7 are the rules in
+Documentation/internals/reserve.rst. Times are in seconds.
 """
 
 import re
@@ -60,8 +60,9 @@ def remap_luns(cluster, path, disks):
 def test_nodes_return_from_a_power_failure_with_other_sessions(lab, cause):
     """All nodes lose power, and return with other ISIDs than those of their old registrations.
 
-    They either log in to the portals in the opposite order, or had logged out of one portal and in
-    again before. Each node must replace its old keys, write, and be able to fence.
+    The ISIDs differ because the nodes log in to the portals in the opposite order, or because they
+    had repeated a login before the failure. Each node must replace its old keys, write, and be able
+    to fence.
 
     https://github.com/ClusterLabs/fence-agents/issues/517
     https://github.com/ClusterLabs/fence-agents/pull/558
@@ -104,7 +105,7 @@ def test_fence_race_does_not_split_the_disks(lab):
     cluster.up()
     cluster.start_dlmd()
     cluster.mount()
-    # The stall outlasts the fence delay, so that both nodes begin at the same time.
+    # Stall the target for longer than the fence delay, so that both nodes fence at the same time.
     cluster.san.target.pause(clock_runs=True, keep_frames=True)
     cluster.expect_failure(1)
     start = cluster.isolate(2)
@@ -143,7 +144,7 @@ def test_fence_holds_on_a_disk_whose_reservation_was_released(lab):
 def test_node_that_leaves_with_a_failed_path_blocks_no_other_node(lab):
     """A node leaves while one of its paths is down, and is then removed from the cluster.
 
-    The key stays on such a path. It must not be taken for the key of another cluster.
+    The node's key stays registered on the failed path, and must not be mistaken for a foreign key.
 
     https://github.com/opensvc/multipath-tools/pull/122
     """
@@ -166,7 +167,7 @@ def test_node_that_leaves_with_a_failed_path_blocks_no_other_node(lab):
 def test_probes_cause_no_udev_events(lab):
     """An idle node probes its key for more than a minute, which must cause no uevent.
 
-    The check of fence_scsi made udev read the partitions again, so that mounts failed.
+    The periodic check of fence_scsi made udev reread the partitions, which made mounts fail.
 
     https://github.com/ClusterLabs/fence-agents/issues/284
     """

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""vcs_reserve on different targets and set-ups: it either works, or refuses the join and says why.
+"""On each target and setup, vcs_reserve either works or refuses the join with a reason.
 
 Documentation/admin/reservations.rst has the results as a table.
 """
@@ -88,7 +88,7 @@ def test_unsafe_settings_are_refused_until_they_are_corrected(lab):
 @pytest.mark.slow
 @without_dlm
 def test_cloned_initiator_name_does_not_take_a_key(lab):
-    """Node 2 is cut off from the SAN, since the target allows one session per initiator name."""
+    """Node 3 uses node 2's initiator name. Disconnect node 2, as a name allows one session."""
     cluster = ReserveCluster(lab)
     cluster.connect(1, 2)
     cluster.configure([1, 2], 'wait_for_all = 0')

@@ -47,7 +47,7 @@ def join_with_a_silent_path(lab):
 
 @pytest.mark.release
 def test_disk_with_a_foreign_key_is_refused(lab):
-    """R7, R1: the node neither registers beside a foreign key nor joins a group."""
+    """R7, R1: while a disk has a foreign key, the node neither registers nor joins a group."""
     register = ('sg_persist -n -o -I -S {:x} '
                 '/dev/$(ls /sys/class/scsi_disk/*:1/device/block | grep ^sd | head -n 1)')
     cluster = ReserveCluster(lab).start()
@@ -67,7 +67,7 @@ def test_disk_with_a_foreign_key_is_refused(lab):
         assert re.search(f'^FAIL.*{cluster.san.wwid(2)}: {reason}', report, re.M), report
         lab.hosts[3].run('timeout 3 vcsctl run --group g -- touch /run/ran; [ ! -e /run/ran ]')
         lab.hosts[1].run(register.format(0))
-        # Nodes 1 and 2 have no keys, but did not join before node 3.
+        # Nodes 1 and 2 have no keys. They do not block node 3, because they did not join before it.
         cluster.wait_unfence([3], '^(complete|degraded|no-storage)')
         cluster.down()
 
@@ -179,7 +179,7 @@ def test_node_that_loses_one_of_two_disks_is_fenced(lab):
 
 @pytest.mark.slow
 def test_path_without_a_key_stays_out_of_multipath(lab):
-    """An unavailable path cannot be registered, and would be used as soon as it is active."""
+    """An unavailable path cannot be registered, so multipath must not use it when it returns."""
     cluster = ReserveCluster(lab)
     cluster.san.separate_alua_group()
     cluster.connect()
@@ -196,7 +196,7 @@ def test_path_without_a_key_stays_out_of_multipath(lab):
 
 
 def test_path_that_loses_its_key_is_registered_again(lab):
-    """The target forgets the keys of one port. That is not a fence."""
+    """The target forgets the keys of one port. The nodes must not mistake that for a fence."""
     cluster = ReserveCluster(lab, filesystems=2).start()
     cluster.write()
     cluster.san.set_mapped(PATHS[1], False)
@@ -256,7 +256,7 @@ def test_node_with_only_a_standby_path_has_lost_the_disk(lab):
 
 
 def test_fenced_node_cannot_write_on_a_new_path(lab):
-    """Node 3 is fenced while its only path is silent, and then gets another one."""
+    """Node 3 is fenced while its only path is unresponsive, and then gets a second path."""
     cluster, host = join_with_one_path(lab), lab.hosts[3]
     cluster.mount()
     start = cluster.isolate(3, PATHS[0])
@@ -268,7 +268,7 @@ def test_fenced_node_cannot_write_on_a_new_path(lab):
 
 
 def fence_invisibly(lab):
-    """Make node 2 leave, preempt the key of node 3, and register that key itself.
+    """Have node 2 leave, preempt the key of node 3, and then register the same key value.
 
     A new path of node 3 then reads the same keys as just before the fence.
     Returns the cluster, the key and the start time.
@@ -289,7 +289,7 @@ def fence_invisibly(lab):
 def test_key_registered_after_the_fence_is_not_used(lab):
     (cluster, key, start), host = fence_invisibly(lab), lab.hosts[3]
     cluster.scribble(3)
-    # From here on, only the kernel protects the disks.
+    # Stop vcs-pathd, so that only the kernel protects the disks.
     reserve.stop(cluster.pathd[3])
     host.run(cluster.san.login_command(PATHS[1]))
     lab.sleep(PATH_TIMEOUT)
@@ -301,7 +301,7 @@ def test_key_registered_after_the_fence_is_not_used(lab):
     cluster.wait_unfence([3], '^pending.*path sd[ab] is in use without a key', 60)
     lab.sleep(5)
     assert not cluster.san.writes(3, start)
-    # The new path is discovered again, now with the key, and udev does not report it.
+    # Rescan the new path, which now has the key, while udev is not running to report it.
     host.start('''killall systemd-udevd
         for path in /sys/class/scsi_disk/1:*; do echo 1 >$path/device/delete; done
         echo - - - >/sys/class/scsi_host/host1/scan

@@ -82,9 +82,9 @@ def test_rolling_upgrade(lab):
     filesystem.write_on_all()
     upgrade_modules(filesystem, cluster[3])
     filesystem.write_on_all()
-    # The old version recovers a node that runs the new one.
+    # Nodes with the old version recover a failed node that ran the new version.
     fail_and_rejoin(filesystem, 3)
-    # Both versions together recover a node that runs the old one.
+    # A mix of old and new versions recovers a failed node that ran the old version.
     fail_and_rejoin(filesystem, 2)
     upgrade_tools(cluster[1])
     upgrade_modules(filesystem, cluster[1])

@@ -5,7 +5,7 @@ import pytest
 
 from stack.cluster import Cluster
 
-# The core detects a restore without the provider, and corosync rejects clones itself.
+# One provider suffices: the core detects a restore by itself, and corosync rejects clones itself.
 pytestmark = pytest.mark.lab(providers=['cman'])
 
 

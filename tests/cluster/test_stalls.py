@@ -41,7 +41,7 @@ def fault(causes, tier='slow', providers=('cman', 'userbridge'), seconds=8, stal
 
 
 class Site:
-    """Three nodes that write to GFS2, and the observer of their writers."""
+    """Three nodes that write to GFS2, and the checks for their stalled writers."""
 
     def __init__(self, lab, **cluster_arguments):
         self.lab = lab
@@ -49,8 +49,8 @@ class Site:
         self.filesystem = gfs2.Gfs2(self.cluster).start()
         # {writer's event source: (node ID, job)} and {source: time of its last write}
         self.writers, self.last_write = {}, {}
-        # asked is {node ID: time of its last query}. Each entry of queries is (command, node ID,
-        # stalled writer, time of its last write, job).
+        # asked maps a node ID to the time of its last query. queries lists the running vcsctl
+        # commands as (command, node ID, stalled writer, time of its last write, job).
         self.asked, self.queries = {}, []
         self.causes = set()
         lab.events.listeners.append(self._note_write)
@@ -112,7 +112,7 @@ class Site:
         self.causes.add(gfs2.causes_with_ids(cause[1]))
 
     def check_stall_reports(self, seconds):
-        """Check each stall for this many seconds, then wait for the remaining vcsctl commands."""
+        """Check the stall reports for this many seconds, then wait for pending vcsctl commands."""
         end = self.lab.now() + seconds
         while self.lab.now() < end or self.queries:
             assert self.lab.now() < end + 30, f'vcsctl hangs: {self.queries}'

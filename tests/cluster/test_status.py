@@ -71,8 +71,8 @@ def test_status_from_a_failure_to_the_loss_of_quorum(lab):
     assert re.search(r'^ 3  node3 ', run_vcsctl(first, 'fence list'), re.M)
     assert 'node1, node2, node3 (failed)' in run_vcsctl(first, 'listener list')
 
-    # Without quorum, the status still shows the fence agent's error, but must not claim that a node
-    # is fencing.
+    # Without quorum, the status still shows the fence agent's error, but must not say that a fence
+    # is in progress.
     lab.sleep(OLD_WAIT_SECONDS)
     lab.network.block_port(5440)
     gfs2.wait_reported(first, 'status', 'waiting for +quorum')
@@ -158,7 +158,7 @@ def test_only_a_silent_node_may_be_declared_off(lab):
     output = assert_status(first, 'node2 responds to ping', 'closed UDP port', expected_status=6)
     assert 'confirm' not in output
 
-    # Each node tries to fence the other.
+    # Restore the cluster, then block the heartbeats so that each node tries to fence the other.
     lab.network.heal()
     cluster.wait_members([1, 2])
     gfs2.wait_reported(first, 'status', 'member, quorate')
@@ -172,7 +172,7 @@ def test_only_a_silent_node_may_be_declared_off(lab):
     lab.hosts[2].kill()
     assert_status(first, '"vcsctl fence confirm node2"', expected_status=6)
 
-    # A confirmation between two fence attempts takes effect only when the next one begins.
+    # A confirmation between two fence attempts takes effect only when the next attempt begins.
     first.fenced.kill()
     first.host.run(f'rm {configuration.FENCE_CONF}')
     lab.poll(lambda: first.query('fence list')[0]['fence_state'] == 'claimed', max_interval=0.2,
@@ -199,7 +199,7 @@ def test_run_and_drain_name_the_other_node(lab):
     lab.wait_for('job: running on node1;', 2, 'run')
 
 
-# "node 2", a list of IDs, a wait cause with an ID, or a reference that was not resolved.
+# Matches a node ID in place of a name: "node 2", an ID list, "fence:2" or an unexpanded "{...}".
 BARE_ID = re.compile(r'(?<!\[)\bnodes? \d+\b(?! online)|(: |from |members |lab )\d+(,\d+|;|"|$)|'
                      r'[a-z]:[1-9]\b|[{}]', re.M)
 

@@ -30,7 +30,7 @@ def wait_unit(host, state, status):
     return host.lab.poll(reached, 60, f'vcs@lab to be {state} with the status "{status}"')
 
 
-# With userbridge, corosync has the nodelist.
+# Only cman: with userbridge, the nodelist belongs to corosync.
 @pytest.mark.slow
 @pytest.mark.lab(hosts=2, providers=['cman'], software=[systemd.add_systemd])
 def test_unit_state_follows_the_membership(lab):
@@ -48,7 +48,7 @@ def test_unit_state_follows_the_membership(lab):
     wait_unit(second, 'activating', 'missing: node 1')
     first.run('exec vcsctl cluster up lab --no-wait')
     wait_unit(second, 'active', 'member, quorate')
-    # The other members' DLM trusts this node's address, although it does not run vcs-dlmd.
+    # Other members' DLMs trust this address, so the port rules are needed even without vcs-dlmd.
     assert systemd.systemctl(second, 'is-active vcs-dlm-port')[0] == 0
 
     # After an eviction the unit restarts and joins again.
@@ -57,7 +57,7 @@ def test_unit_state_follows_the_membership(lab):
     lab.wait_for('member-failed, node 2', 1, 'kernel', since)
     lab.network.heal()
     wait_unit(second, 'activating', 'this node is no longer a member')
-    # The confirmation fails if node 2 has already reported that it had nothing in use.
+    # Ignore a failure: node 2 needs no fence if it has already reported that it had nothing in use.
     first.try_run('exec vcsctl fence confirm lab 2 --yes')
     assert wait_unit(second, 'active', 'member, quorate')['NRestarts'] != '0'
 
@@ -86,7 +86,7 @@ def move_daemons_to_systemd(node):
 @pytest.mark.lab(hosts=2, mode='realtime', **gfs2.NEEDS | {'software': [
     *gfs2.NEEDS['software'], systemd.add_systemd, initramfs.project_programs('vcs-guestd')]})
 def test_node_and_its_daemons_survive_real_time_load(lab):
-    # The peer alone has quorum, so it would evict the victim.
+    # The peer has quorum on its own, so it would evict a starved victim.
     cluster = Cluster(lab, votes={1: 2}, detection='default')
     peer, victim = cluster
     filesystem = gfs2.Gfs2(cluster)

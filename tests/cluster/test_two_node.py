@@ -57,7 +57,7 @@ def test_either_node_recovers_the_other(lab):
     cluster.finish()
 
 
-# With userbridge, corosync decides which nodes are waited for.
+# Only cman: with userbridge, corosync decides which nodes to wait for.
 @pytest.mark.lab(providers=['cman'])
 def test_node_starts_alone_once_its_peer_is_confirmed_off(lab):
     cluster = Cluster(lab, two_node=True).start()
@@ -97,7 +97,7 @@ def test_agent_exit_status_2_is_not_a_fence(lab):
 
 @pytest.mark.slow
 def test_fence_cancelled_between_two_power_supplies_is_reported(lab):
-    """Only node 1 gets to run its agents, because node 2 has a fence delay."""
+    """Only node 1 runs its fence agents, because node 2 is still in its fence delay."""
     cluster = Cluster(lab, two_node=True).start()
     for host in lab.hosts.values():
         for name, seconds in ('left', 0), ('right', 60):
@@ -149,7 +149,7 @@ def test_device_that_powers_off_the_testing_host_is_distrusted(lab):
         run_diagnostic_command()
 
 
-# With userbridge, corosync has the nodelist.
+# Only cman: with userbridge, the nodelist belongs to corosync.
 @pytest.mark.lab(providers=['cman'])
 def test_fence_test_shortens_the_fence_delay(lab):
     def prepare_host(host):
@@ -170,7 +170,8 @@ def test_fence_test_shortens_the_fence_delay(lab):
     lab.wait_for('waiting for node2 to rejoin', 1, 'fence-test', timeout=300)
     second.wait_up()
     prepare_host(second)
-    # A node is a member before its peers are notified that its unit can store the nodelist.
+    # Node 2 is a member for a while before node 1 learns that its vcs@ service can store a
+    # nodelist. The fence test must wait for that.
     second.run('exec vcsctl cluster up lab', 90)
     lab.wait_for('^waiting up to .* cannot save this nodelist', 1, 'fence-test')
     unit = configuration.start_unit(second)

@@ -16,7 +16,7 @@ SPECIAL_TIMELINES = ('other_netns', 'suspend', 'unprivileged', 'wrong')
 SLOW_TIMELINES = ('floods', 'malformed_messages', 'same_port')
 IN_NAMESPACE = 'ip netns exec other '
 
-# Commands that the timelines use.
+# Scripts that the timelines run.
 SCRIPTS = {
     'agent_go': 'grep -q -e action=off -e action=reboot || exit 0\n'
                 'until [ -e /tmp/go ]; do usleep 100000; done',
@@ -57,7 +57,7 @@ def add_timelines(archive):
         archive.add_file(f'usr/sbin/{name}', f'#!/bin/sh\n{text}\n', 0o755)
 
 
-# These tests bring their own membership daemons.
+# These tests start their own membership daemons, so they need no provider.
 pytestmark = pytest.mark.lab(hosts=1, providers=[], software=[
     add_timelines, initramfs.project_programs('lone')])
 
@@ -112,8 +112,8 @@ def test_one_node_cluster_outlives_its_daemon(lab):
     assert not node.find_events('listener', since)
     leave(daemon)
 
-    # A mounted filesystem keeps a deleted network namespace alive, and until it
-    # is unmounted no other incarnation of its node may join.
+    # A mounted filesystem keeps a deleted network namespace alive. Until the unmount, no other
+    # incarnation of that node may join.
     host.run(f'ip netns add other && {IN_NAMESPACE}vcsctl cluster join alpha '
              '--no-wait -p userbridge')
     daemon = start_lone(lab, prefix=IN_NAMESPACE)
@@ -155,7 +155,7 @@ def unload_bridge(lab):
     host.run('killall vcs-fenced; rmmod vcs_userbridge && rmmod vcs')
     host.allow(r'kmemleak: \d+ new suspected')
     leaks = host.run(LEAK_SCAN, timeout=300).split('unreferenced object')
-    # A frame without a symbol is in a module that has been unloaded.
+    # Look for leaks from unloaded modules, whose stack frames have no symbol.
     assert not [leak for leak in leaks if '] 0xffffffff' in leak]
 
 
@@ -194,7 +194,7 @@ def test_cluster_has_one_owner_and_is_isolated_from_other_namespaces(lab):
 
     host = load_bridge(lab)
     host.run('ip netns add other && vcsctl cluster join alpha --no-wait -p userbridge -o grace=60')
-    # Eight daemons try to claim the cluster at the same moment.
+    # Eight daemons send CLAIM for the same cluster at the same moment.
     daemons = [host.start('until [ -e /tmp/now ]; do usleep 1000; done; exec lone alpha 1')
                for _ in range(8)]
     host.put('/tmp/now', '')

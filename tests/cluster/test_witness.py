@@ -65,7 +65,7 @@ def test_either_the_witness_or_a_storage_node_may_fail(lab):
     lab.hosts[WITNESS].kill()
     cluster.wait_members(STORAGE_NODES)
     filesystem.write_on_all(STORAGE_NODES)
-    # A new group would wait for any pending fence.
+    # Mount again to verify that no fence is pending, since a new group would wait for it.
     filesystem.unmount(*STORAGE_NODES)
     filesystem.mount(*STORAGE_NODES)
     boot_and_start_unit(cluster, WITNESS)
@@ -82,7 +82,7 @@ def test_either_the_witness_or_a_storage_node_may_fail(lab):
 
 
 def test_witness_that_distrusts_a_fence_device_needs_no_fence(lab):
-    """Other nodes announce such a device in a group, whose members are fenced if they fail."""
+    """A witness must not join a "distrust:" group, because failed group members are fenced."""
     cluster, filesystem = start_with_witness(lab)
     witness = cluster[WITNESS]
     witness.fenced.kill()
@@ -96,7 +96,7 @@ def test_witness_that_distrusts_a_fence_device_needs_no_fence(lab):
 
     witness.host.kill()
     cluster.wait_members(STORAGE_NODES)
-    # A new group would wait for any pending fence.
+    # Mount again to verify that no fence is pending, since a new group would wait for it.
     filesystem.unmount(*STORAGE_NODES)
     filesystem.mount(*STORAGE_NODES)
 
@@ -141,14 +141,14 @@ def test_cluster_starts_without_the_witness_after_a_confirmation(lab):
 
 @pytest.mark.slow
 def test_witness_is_confirmed_off_after_a_second_failure(lab):
-    """The missing witness might hold a decision that the survivor has missed (safety.rst, P7)."""
+    """The missing witness may have accepted a decision that node 1 missed (safety.rst, P7)."""
     cluster, filesystem = start_with_witness(lab)
     lab.hosts[WITNESS].kill()
     cluster.wait_members(STORAGE_NODES)
     lab.hosts[2].kill()
     since = lab.cursor()
     boot_and_start_unit(cluster, 2)
-    # A reboot does not count as a fence.
+    # The reboot of node 2 does not replace its fence.
     cluster.wait_fenced(2, since)
     boot_and_start_unit(cluster, 2)
     configuration.wait_output(lab.hosts[1], 'status', 'vcsctl fence confirm node3')

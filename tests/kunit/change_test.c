@@ -123,8 +123,8 @@ static void groups_reserved_for_kernel_test(struct kunit *test)
 }
 
 /*
- * S1: a member's report of a recovery step is accepted only from the right incarnation, in order,
- * and for the current recovery.
+ * S1: a member may report "stopped" or "done" only in that order, from its current incarnation, and
+ * for the current recovery.
  */
 static void stale_steps_rejected_test(struct kunit *test)
 {
@@ -144,9 +144,10 @@ static void stale_steps_rejected_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_groups_leave(all, 2, 20, 2, VCS_SLOT_LEFT));
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_groups_join(all, "a", group->level, true, 3, 30, 1));
 	KUNIT_EXPECT_EQ(test, VCS_STEP_NONE,
-			vcs_member_step_to_report(VCS_PHASE_STOPPING, 7, group, &group->slots[1]));
+			vcs_member_unreported_progress(VCS_PHASE_STOPPING, 7, group,
+						       &group->slots[1]));
 	KUNIT_EXPECT_EQ(test, VCS_STEP_NONE,
-			vcs_member_step_to_report(VCS_PHASE_DONE, 8, group, &group->slots[0]));
+			vcs_member_unreported_progress(VCS_PHASE_DONE, 8, group, &group->slots[0]));
 	kvfree(all);
 }
 

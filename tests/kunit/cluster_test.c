@@ -177,7 +177,7 @@ static void run_life_cycle(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* The kernel log is rate limited, so repeat until every line has appeared. */
+/* The kernel log is rate limited, so repeat the life cycle until every line has appeared. */
 static void kernel_log_test(struct kunit *test)
 {
 	unsigned long end = jiffies + 30 * HZ;
@@ -251,10 +251,10 @@ static void upcall_in_wrong_state_test(struct kunit *test)
 	struct vcs_cluster *cluster = fake_begin_join(test, NULL);
 
 	vcs_provider_lost(cluster, 0, "test");
-	expect_refused(test, cluster, "provider lost report: not a member (-22)");
+	expect_refused(test, cluster, "vcs_provider_lost(): not a member (-22)");
 	vcs_provider_recovered(cluster);
 	expect_refused(test, cluster,
-		       "provider recovered report: the cluster is not suspended (-22)");
+		       "vcs_provider_recovered(): the cluster is not suspended (-22)");
 	KUNIT_EXPECT_EQ(test, -ESTALE, fake_set_quorate(true));
 	expect_refused(test, cluster, "quorum: not for the current view (-116)");
 	KUNIT_EXPECT_EQ(test, -ESTALE,
@@ -264,16 +264,16 @@ static void upcall_in_wrong_state_test(struct kunit *test)
 
 	fake_add_and_publish(test, 1);
 	vcs_join_failed(cluster, -EPERM, "test");
-	expect_refused(test, cluster, "join failure report: no join in progress (-1)");
+	expect_refused(test, cluster, "vcs_join_failed(): no join in progress (-1)");
 	vcs_provider_recovered(cluster);
 	expect_refused(test, cluster,
-		       "provider recovered report: the cluster is not suspended (-22)");
+		       "vcs_provider_recovered(): the cluster is not suspended (-22)");
 	fake_add_and_publish(test, 3);
 	fake_expect_log(test, cluster, VCS_LOG_SYNC,
 			"state transfer for generation 2 from {node 1} is complete");
 	vcs_report_unacked_leave(cluster);
 	expect_refused(test, cluster,
-		       "unacknowledged leave report: no clean leave in progress (-22)");
+		       "vcs_report_unacked_leave(): no clean leave in progress (-22)");
 	KUNIT_EXPECT_EQ(test, cluster->error, 0);
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason, "");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
@@ -281,7 +281,7 @@ static void upcall_in_wrong_state_test(struct kunit *test)
 	vcs_provider_lost(cluster, 60000, "first");
 	vcs_provider_lost(cluster, 0, "second");
 	expect_refused(test, cluster,
-		       "provider lost report: the cluster is already suspended (-22)");
+		       "vcs_provider_lost(): the cluster is already suspended (-22)");
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason, "first");
 	KUNIT_EXPECT_GE(test, cluster->grace_ends_ms, 60000);
 	KUNIT_EXPECT_EQ(test, -EINVAL,
@@ -307,10 +307,10 @@ static void without_agreed_msgs_test(struct kunit *test)
 	cluster = fake_join_as_member(test, NULL);
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP,
 			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, "", 1));
-	expect_refused(test, cluster, "message: agreed-messages feature not enabled (-95)");
+	expect_refused(test, cluster, "message: provider lacks agreed messages (-95)");
 	vcs_submit_ready(cluster);
 	expect_refused(test, cluster,
-		       "submit-ready notification: agreed-messages feature not enabled (-95)");
+		       "vcs_submit_ready(): provider lacks agreed messages (-95)");
 	fake_end(test, cluster);
 }
 
@@ -398,7 +398,7 @@ static int publish_full_view(struct full_view *full, bool others)
 	return vcs_publish_view(fake.cluster, &update, NULL);
 }
 
-/* The core remembers every incarnation that one view removes, however many there are. */
+/* The core remembers every departed incarnation, however many depart in a single view. */
 static void mass_departure_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);

@@ -88,9 +88,9 @@ static void sequence_after_restart_test(struct kunit *test)
 }
 
 /*
- * Two of three nodes suffice for a decision, so the third node's replies always arrive late. The
- * coordinator must still take a late reply as proof that the third node has learned the earlier
- * decisions. Otherwise, it would have to wait for that node's next HELLO.
+ * Two of three nodes suffice for a decision, so the third node's replies always arrive late. A late
+ * reply must still tell the coordinator that the third node has learned the earlier decisions.
+ * Otherwise, the coordinator would have to wait for that node's next HELLO.
  */
 static void late_reply_shows_progress_test(struct kunit *test)
 {
@@ -118,7 +118,7 @@ static u64 inject_late_reply(struct sm_world *w, const struct cman_msg *msg, u64
 	return sm->detect.peers[2].member.slot;
 }
 
-/* A late reply counts only with the right incarnation, ballot, generation and type. */
+/* A late reply is ignored unless its incarnation, ballot, generation and type all match. */
 static void invalid_late_reply_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);

@@ -65,7 +65,7 @@ static void last_node_ends_wait_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, view->nr_departed, 0);
 }
 
-/* S5: before they form a cluster, the nodes listen for one failure detection time, no longer. */
+/* S5: before forming a cluster, the nodes listen for one failure timeout, and no longer. */
 static void forms_after_detection_time_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -146,8 +146,8 @@ static void waits_for_all_links_test(struct kunit *test)
 }
 
 /*
- * A node that misses the first view needs no fence if it joins before it has been fenced. It is
- * treated like the members of the first view.
+ * A node that misses the first view is admitted without a fence if it joins before the fence has
+ * run, just like the members of the first view.
  */
 static void late_node_needs_no_fence_test(struct kunit *test)
 {
@@ -197,8 +197,8 @@ static void two_node_confirm_off_test(struct kunit *test)
 }
 
 /*
- * The administrator confirms on one node that the absent nodes are powered off. Their votes are
- * still missing, so no cluster forms.
+ * The administrator confirms that the absent nodes are powered off. The confirmation adds no votes,
+ * so the remaining node still cannot form a cluster.
  */
 static void confirm_off_adds_no_votes_test(struct kunit *test)
 {
@@ -244,7 +244,7 @@ static void confirm_off_is_refused_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, w->actions.result, -EINVAL);
 }
 
-/* Nodes that start from now on have a nodelist of the first @nr nodes. */
+/* Give all nodes that start after this call a nodelist of only the first @nr nodes. */
 static void set_nodelist_size(struct sm_world *w, u32 nr)
 {
 	w->config.nodes.nr = nr;
@@ -277,7 +277,7 @@ static void unknown_cluster_blocks_test(struct kunit *test)
 	sm_start(w, 0, 1);
 	sm_run_ticks(w, 60);
 	expect_unknown_node(w, 0, 3);
-	/* The unknown nodes become unreachable. They may still write, so node 1 keeps waiting. */
+	/* The nodes outside its nodelist go silent. They may still write, so node 1 waits. */
 	w->cut[1] = BIT_ULL(0);
 	w->cut[2] = BIT_ULL(0);
 	sm_run_ticks(w, 100);
@@ -328,7 +328,7 @@ static void unknown_cluster_seen_late_test(struct kunit *test)
 	expect_unknown_node(w, 0, 3);
 }
 
-/* An unknown node that is not in a cluster blocks formation only while it is alive. */
+/* A node that is outside the nodelist and in no cluster blocks formation only while it runs. */
 static void unknown_node_blocks_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -618,13 +618,13 @@ static void acceptor_checks_proposer_test(struct kunit *test)
 	sm_inject(w, 3, 1, &hello);
 	KUNIT_EXPECT_EQ(test, send_request(w, 1, 1, NULL), CMAN_DROP_STATE);
 
-	/* S5: the acceptor has recently seen the proposer's previous incarnation. */
+	/* S5: the acceptor has recently heard from the proposer's previous incarnation. */
 	w = create_discovering_world(test);
 	sm_start(w, 2, 3);
 	sm_run_ticks(w, 1);
 	KUNIT_EXPECT_EQ(test, send_request(w, 1, 1, NULL), CMAN_DROP_STATE);
 
-	/* The proposer's heartbeats have different options. */
+	/* The options in the proposer's heartbeats differ from the acceptor's. */
 	w = create_discovering_world(test);
 	w->nodes[2].sm->options.dead_threshold++;
 	sm_run_ticks(w, 1);

@@ -129,7 +129,7 @@ static void forced_nodelist_test(struct kunit *test)
 	struct cman_nodelist *forced = &sm->config.nodes;
 	struct checkpoint saved;
 
-	forced->origin = cman_origin(sm);
+	forced->origin = cman_initial_digest(sm);
 	forced->version = 2;
 	forced->forced = true;
 	forced->node[3] = forced->node[2];

@@ -112,8 +112,8 @@ static void stale_eviction_is_ignored_test(struct kunit *test)
 }
 
 /*
- * A node that is quorate, or was until recently, ignores an EVICTED message from another cluster,
- * because its own cluster may be the one that should survive.
+ * A node that is quorate, or was until recently, ignores an EVICTED message from another cluster.
+ * That other cluster may be the one that has to end.
  */
 static void quorate_node_ignores_eviction_test(struct kunit *test)
 {
@@ -194,8 +194,8 @@ static void forked_generation_test(struct kunit *test)
 }
 
 /*
- * All members of a view have ended, and its generation number has been reused for a different view.
- * Decisions that the ended members made must be rejected, whichever node forwards them.
+ * The generation number of a view whose members have all stopped has been reused for a different
+ * view. Decisions from the old view must be rejected, whichever node forwards them.
  */
 static void forked_decisions_test(struct kunit *test)
 {
@@ -244,7 +244,7 @@ static void forked_decisions_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 }
 
-/* Send node 1 @ticks heartbeats from a member of another quorate cluster that has @votes. */
+/* Send node 1 @ticks heartbeats from a member of another quorate cluster with @votes votes. */
 static void inject_heartbeats(struct sm_world *w, u32 votes, u8 uuid, u32 ticks)
 {
 	struct cman_msg hello = {
@@ -264,8 +264,8 @@ static void inject_heartbeats(struct sm_world *w, u32 votes, u8 uuid, u32 ticks)
 }
 
 /*
- * P10: two clusters formed separately, and both may write. The one with fewer votes ends; the UUID
- * breaks a tie.
+ * P10: of two separately formed quorate clusters, the one with fewer votes must end. The cluster
+ * UUID breaks a tie.
  */
 static void weaker_cluster_ends_test(struct kunit *test)
 {
@@ -350,7 +350,7 @@ static void stalled_members_give_no_quorum_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[0]).quorate);
 }
 
-/* P10 also holds if the larger cluster consists of nodes that are not in the nodelist. */
+/* P10: the smaller cluster ends even if the larger one's members are not in its nodelist. */
 static void larger_foreign_cluster_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
@@ -391,10 +391,7 @@ static void foreign_ballot_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_STALE);
 }
 
-/*
- * G6: a member that leaves cleanly is not fenced, so a LEAVE is accepted only from the member's own
- * incarnation.
- */
+/* G6: a clean leave avoids fencing, so only the member's current incarnation may send LEAVE. */
 static void foreign_leave_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
@@ -405,7 +402,7 @@ static void foreign_leave_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 0, &msg), CMAN_DROP_STATE);
 }
 
-/* P2, P4: a delayed reply to an earlier ballot does not count for the current one. */
+/* P2, P4: a delayed reply to an earlier ballot is not counted in the current ballot. */
 static void reply_to_earlier_ballot_test(struct kunit *test)
 {
 	struct cman_paxos *paxos = &sm_world_create_formed(test, 3, false)->nodes[0].sm->paxos;
@@ -415,7 +412,7 @@ static void reply_to_earlier_ballot_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, cman_paxos_recv_promise(paxos, 1, earlier, 0, NULL, 0));
 	KUNIT_EXPECT_TRUE(test,
 			  cman_paxos_recv_promise(paxos, 1, paxos->leader.ballot, 0, NULL, 0));
-	cman_paxos_lead(paxos);
+	cman_paxos_become_leader(paxos);
 	KUNIT_ASSERT_TRUE(test, cman_paxos_propose(paxos));
 	KUNIT_EXPECT_FALSE(test, cman_paxos_recv_accepted(paxos, 1, earlier));
 	KUNIT_EXPECT_TRUE(test, cman_paxos_recv_accepted(paxos, 1, paxos->leader.ballot));

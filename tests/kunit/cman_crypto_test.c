@@ -195,7 +195,7 @@ static void foreign_header_test(struct kunit *test)
 
 static void digest_test(struct kunit *test)
 {
-	/* The digest depends on the name alone. */
+	/* The digest depends only on the cluster name. */
 	KUNIT_EXPECT_EQ(test, cman_cluster_digest("alpha"), cman_cluster_digest("alpha"));
 	KUNIT_EXPECT_NE(test, cman_cluster_digest("alpha"), cman_cluster_digest("alphb"));
 	KUNIT_EXPECT_NE(test, cman_cluster_digest("alpha"), cman_cluster_digest("alph"));
@@ -291,7 +291,7 @@ static void next_key_test(struct kunit *test)
 static void removal_notice_test(struct kunit *test)
 {
 	struct cman_removal_notice notice = { .version = 4,
-					      .proof = cman_notice_mac(&key_a, 9, 3, 4) };
+					      .proof = cman_removal_notice_mac(&key_a, 9, 3, 4) };
 	struct cman_keys keys;
 
 	cman_keys_init(&keys, &key_b);

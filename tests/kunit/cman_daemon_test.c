@@ -46,7 +46,7 @@ static void hold_extends_timeout_test(struct kunit *test)
 {
 	struct sm_world *w = create_daemon_world(test, 3);
 
-	/* The daemon is down but its node is connected, so the peers wait. */
+	/* The node's daemon is down but its corosync is up, so the peers wait. */
 	w->nodes[2].off = true;
 	sm_run_ticks(w, HOLD_TICKS - 5);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_VIEW, 0));
@@ -74,7 +74,7 @@ static void silent_coordinator_test(struct kunit *test)
 {
 	struct sm_world *w = create_daemon_world(test, 3);
 
-	/* The coordinator is not removed, but another node takes over its role. */
+	/* The coordinator stays a member, but another node takes over as coordinator. */
 	w->nodes[0].off = true;
 	sm_run_ticks(w, w->config.dead_threshold + 5);
 	sm_submit(w, 1, 'x', 0);
@@ -208,7 +208,7 @@ static void early_delivery_needs_majority_test(struct kunit *test)
 	struct sm_world *w = create_undecided_world(test, 5);
 	u32 n;
 
-	/* Each acceptor can count only two of the five votes: its own and the proposer's. */
+	/* Each acceptor knows of only two of the five votes: its own and the proposer's. */
 	for (n = 1; n < 5; n++)
 		KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_DELIVER, 0));
 	w->drop_type = 0;

@@ -37,7 +37,7 @@ static void removal_needs_majority_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[3]).quorate);
 }
 
-/* An admitted node missed its first view, and formed another cluster instead. */
+/* An admitted node never received its first view, and formed another cluster instead. */
 static void member_in_other_cluster_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 4, false);
@@ -82,7 +82,7 @@ static void pause_is_not_a_failure_test(struct kunit *test)
 	w->nodes[0].late_ms = 900;
 	w->nodes[1].late_ms = 900;
 	w->nodes[2].late_ms = 1800;
-	/* The processes on node 3 were paused too, which does not count as a stall. */
+	/* User space on node 3 was paused too. That must not be treated as a stall. */
 	w->nodes[2].progress_age_ms = 1800;
 	sm_run_ticks(w, 1);
 	w->nodes[0].late_ms = 0;
@@ -142,10 +142,9 @@ static u32 count_delivered(const struct sm_node *node)
 }
 
 /*
- * Resolving two broken links would take two evictions, which would leave no majority, so no node is
- * evicted. All four nodes must keep delivering messages for more slots than the decision ring
- * holds. This works because the other members report to the coordinator which slot the unreachable
- * node has reached.
+ * Resolving two broken links would take two evictions and leave no majority, so no node is evicted.
+ * Message delivery must continue on all four nodes, for more slots than the decision ring holds.
+ * The coordinator cannot reach one node, so it learns that node's progress from the other members.
  */
 static void eviction_must_keep_quorum_test(struct kunit *test)
 {
@@ -204,7 +203,7 @@ static void minority_removes_no_node_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
 
-/* A pause restarts the timeout of a pending eviction. */
+/* If the nodes are paused, the timeout of a pending eviction restarts. */
 static void pause_restarts_eviction_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
@@ -329,7 +328,7 @@ static void expect_grace(struct kunit *test, struct sm_world *w, u32 ticks)
 			    "expected a grace period of %u ticks", ticks);
 }
 
-/* The grace period grows with the outage. The first 10 ticks pass undetected and do not count. */
+/* The grace period grows with the outage, not counting the 10 ticks needed to detect it. */
 static void grace_grows_with_outage_test(struct kunit *test)
 {
 	expect_grace(test, create_world_after_outage(test, 20), 30);

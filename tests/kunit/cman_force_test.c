@@ -5,7 +5,7 @@
 
 /*
  * A forced change confirms as powered off only the nodes that it removes. Node 4 was removed by an
- * earlier change, so it counts as absent and must be fenced.
+ * earlier change, so it is not confirmed and must be fenced.
  */
 static void force_confirms_named_nodes_test(struct kunit *test)
 {
@@ -116,7 +116,7 @@ static void no_node_is_added_after_forced_quorum_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cman_outdated_nodes(&w->nodes[0].sm->config.nodes), 0);
 }
 
-/* T5: a node that has rejoined but still has the old nodelist on its disk remains outdated. */
+/* T5: a rejoined node stays marked as outdated until it has stored the current nodelist. */
 static void rejoined_node_is_outdated_until_it_stores_test(struct kunit *test)
 {
 	struct cman_event stored = { .type = CMAN_EV_STORED, .stored.version = 0 };
@@ -135,8 +135,8 @@ static void rejoined_node_is_outdated_until_it_stores_test(struct kunit *test)
 }
 
 /*
- * T5: quorum cannot be forced while node 4 is being added, because nodes 2 and 3 have failed before
- * they stored the nodelist that contains it.
+ * T5: quorum cannot be forced while node 4 is being added, because nodes 2 and 3 failed before they
+ * stored the nodelist that contains node 4.
  */
 static void quorum_is_not_forced_during_an_addition_test(struct kunit *test)
 {
@@ -155,8 +155,8 @@ static void quorum_is_not_forced_during_an_addition_test(struct kunit *test)
 }
 
 /*
- * After forcing quorum and rebooting, node 1 waits for all nodes. It cannot know whether the others
- * have formed a cluster and fenced it.
+ * After forcing quorum and rebooting, node 1 waits for all nodes. It cannot know whether its reboot
+ * was a fence by a cluster that the other nodes have formed.
  */
 static void formation_after_forced_quorum_waits_for_all_test(struct kunit *test)
 {
@@ -209,7 +209,7 @@ static void force_refuses_unknown_node_test(struct kunit *test)
 	force_with_unknown_node(test, CMAN_ROLE_MEMBER);
 }
 
-/* P9: only the administrator can end the wait for an unknown member that is now silent. */
+/* P9: if a member from outside the nodelist goes silent, only the administrator ends the wait. */
 static void silent_unknown_node_test(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 3);
@@ -414,8 +414,8 @@ static void late_decision_after_forced_quorum_test(struct kunit *test)
 }
 
 /*
- * T5: while node 1 is down, the outdated nodes form a cluster and add node 4. With node 1's forced
- * nodelist, they would form the next cluster without fencing node 4.
+ * T5: while node 1 is down, the outdated nodes form a cluster and add node 4. They must then refuse
+ * node 1's forced nodelist, or they would form the next cluster without fencing node 4.
  */
 static void expect_added_node_is_not_forgotten(struct sm_world *w)
 {
@@ -451,7 +451,7 @@ static void forced_nodelist_forgets_no_node_test(struct kunit *test)
 	expect_added_node_is_not_forgotten(force_quorum(test));
 }
 
-/* Remove node @n, which is off, and give it a tombstone with a removal notice. */
+/* Remove the powered-off node @n, and replace its entry with a tombstone and a removal notice. */
 static void delete_node(struct sm_world *w, u32 n)
 {
 	struct cman_nodelist *nodes;
@@ -464,7 +464,7 @@ static void delete_node(struct sm_world *w, u32 n)
 	KUNIT_ASSERT_FALSE(w->test, w->nodes[0].sm->all & BIT(n));
 }
 
-/* The added node takes the place of its own tombstone, which the forced nodelist still has. */
+/* Node 4 is deleted and added again, while the forced nodelist still has its tombstone. */
 static void forced_nodelist_forgets_no_readded_node_test(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 4);
@@ -476,7 +476,7 @@ static void forced_nodelist_forgets_no_readded_node_test(struct kunit *test)
 	expect_added_node_is_not_forgotten(w);
 }
 
-/* A node that was deleted after quorum was forced does not keep the other outdated nodes out. */
+/* Deleting one outdated node after a forced quorum does not keep the other from rejoining. */
 static void outdated_node_rejoins_after_a_deletion_test(struct kunit *test)
 {
 	struct sm_world *w = force_quorum(test);
@@ -487,7 +487,7 @@ static void outdated_node_rejoins_after_a_deletion_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, BIT(0) | BIT(1));
 }
 
-/* Node 2 has stored only the joint nodelist of a deletion, which is not an addition. */
+/* Node 2 has stored only the joint nodelist of a deletion. That must not block its rejoin. */
 static void outdated_node_rejoins_from_a_half_done_deletion_test(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 4);
@@ -507,7 +507,7 @@ static void outdated_node_rejoins_from_a_half_done_deletion_test(struct kunit *t
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, BIT(0) | BIT(1));
 }
 
-/* T5: node 1 was down during a change, which may have moved a node to another fence device. */
+/* T5: node 2 refuses a forced nodelist that lacks a change made while node 1 was down. */
 static void forced_nodelist_forgets_no_change_test(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 3);
@@ -555,13 +555,13 @@ static struct sm_world *force_quorum_of_two(struct kunit *test, bool reboot)
 	return w;
 }
 
-/* T5: node 5 cannot know whether the missing nodes have formed a cluster and rebooted it. */
+/* T5: node 5 waits after a reboot, because a cluster of the missing nodes may have fenced it. */
 static void rebooted_node_waits_for_the_missing_majority_test(struct kunit *test)
 {
 	struct sm_world *w = force_quorum_of_two(test, false);
 	const struct cman_wait_status *wait;
 
-	/* A later change must keep the votes of the base nodelist. */
+	/* A later change must still record the votes from before quorum was forced. */
 	commit_node_state(w, BIT(4), CMAN_NODE_ACTIVE);
 	reboot_node(w, 4);
 	run_ticks(w, 3 * WAIT);
@@ -570,13 +570,13 @@ static void rebooted_node_waits_for_the_missing_majority_test(struct kunit *test
 	KUNIT_EXPECT_EQ(test, wait->reason, CMAN_FORM_OUTDATED);
 	KUNIT_EXPECT_EQ(test, wait->missing, BIT(1) | BIT(2) | BIT(3));
 
-	/* Two missing nodes of five cannot form a cluster. */
+	/* Node 2 returns. The two nodes that are still missing have no majority. */
 	reboot_node(w, 1);
 	run_ticks(w, 3 * WAIT);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).members, BIT(0) | BIT(1) | BIT(4));
 }
 
-/* Node 5 has failed to store the forced nodelist, so it adopts that nodelist again. */
+/* Node 5 failed to store the forced nodelist. It must wait after adopting it again. */
 static void rebooted_node_with_the_old_nodelist_waits_test(struct kunit *test)
 {
 	struct sm_world *w = force_quorum_of_two(test, false);
@@ -588,7 +588,7 @@ static void rebooted_node_with_the_old_nodelist_waits_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).role, CMAN_ROLE_DISCOVERING);
 }
 
-/* An outdated node may have completed the interrupted change, which can give it a majority. */
+/* If quorum was forced during a nodelist change, any one outdated node may have a majority. */
 static void any_node_may_have_a_majority_of_a_joint_base_test(struct kunit *test)
 {
 	struct sm_world *w = force_quorum_of_two(test, false);
@@ -599,7 +599,7 @@ static void any_node_may_have_a_majority_of_a_joint_base_test(struct kunit *test
 	KUNIT_EXPECT_TRUE(test, cman_has_base_majority(nodes, BIT(1)));
 }
 
-/* T5: the outdated nodes have made a change in a cluster of their own, which then loses quorum. */
+/* T5: the outdated nodes form their own cluster, change its nodelist, and then lose quorum. */
 static void inquorate_member_forgets_no_change_test(struct kunit *test)
 {
 	struct sm_world *w = force_quorum(test);
@@ -632,7 +632,7 @@ static void confirmation_lets_the_rebooted_node_join_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[4]).quorate);
 }
 
-/* The administrator's assertion is newer than the reboot, so node 5 does not have to wait. */
+/* Node 5 rebooted before the administrator forced quorum, so it joins without waiting. */
 static void survivor_joins_the_forced_cluster_test(struct kunit *test)
 {
 	force_quorum_of_two(test, true);

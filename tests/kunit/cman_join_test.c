@@ -32,7 +32,7 @@ static void rejoin_counts_as_fenced_test(struct kunit *test)
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *query;
 
-	/* A node that rejoins from the same kernel, with its I/O drained, counts as fenced. */
+	/* A node that rejoins without a reboot needs no fence if its I/O has drained. */
 	sm_start(w, 2, 102);
 	sm_run_ticks(w, 30);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_MEMBER);
@@ -40,7 +40,7 @@ static void rejoin_counts_as_fenced_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, query->action.query_admit.prev_fenced);
 	w->nodes[0].nr_seen = 0;
 
-	/* After a reboot without reboot_fences, old I/O may still be queued. */
+	/* Without reboot_fences, I/O from before a reboot may still be in flight. */
 	sm_start(w, 2, 555);
 	sm_run_ticks(w, 30);
 	query = sm_require(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
@@ -56,7 +56,7 @@ static void denied_join_is_blocked_test(struct kunit *test)
 	sm_run_ticks(w, 60);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_JOINING);
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[0], CMAN_LOG_JOIN_BLOCKED));
-	/* P6: a reply to an earlier query does not admit the node. */
+	/* P6: the core's reply to an earlier admission query does not admit the node. */
 	w->nodes[0].sm->admit.joiners[2].admit_cookie = 5;
 	sm_send_event(w, 0, &(struct cman_event){ .type = CMAN_EV_ADMIT, .admit = { 4, true } });
 	KUNIT_EXPECT_FALSE(test, w->nodes[0].sm->admit.joiners[2].admitted);
@@ -77,8 +77,8 @@ static u32 count_admit_queries(const struct sm_node *node)
 }
 
 /*
- * A decided message may start a fence of the joining node, so it invalidates an earlier admission.
- * The coordinator must ask the core again.
+ * An agreed message may start a fence of the joining node, so its delivery invalidates an earlier
+ * admission. The coordinator must ask the core again.
  */
 static void decision_voids_admission_test(struct kunit *test)
 {
@@ -177,8 +177,8 @@ static void clone_is_refused_test(struct kunit *test)
 
 /*
  * S5: a clone restored from a memory snapshot taken before the node joined has the same load ID and
- * nothing mounted. The original may still be writing, so the join of the clone must not count as a
- * fence.
+ * nothing mounted. The original may still be writing, so it must be fenced even though the clone
+ * asks to join.
  */
 static void memory_clone_needs_fence_test(struct kunit *test)
 {
@@ -193,7 +193,7 @@ static void memory_clone_needs_fence_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, query->action.query_admit.prev_fenced);
 }
 
-/* If a node restarts before its failure is detected, one view replaces it without a fence. */
+/* A node that restarts before its failure is detected rejoins in one view, without a fence. */
 static void quick_restart_needs_no_fence_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
@@ -210,7 +210,7 @@ static void quick_restart_needs_no_fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, view->first_reason, VCS_LEAVE_FAILED);
 }
 
-/* If several hosts share a machine ID, a reboot with that ID does not count as a fence. */
+/* If several hosts share a machine ID, a reboot of one of them is no substitute for a fence. */
 static void shared_machine_id_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -255,7 +255,7 @@ static void replayed_join_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
 
-/* The coordinator ignores a JOIN that was sent before the joiner's latest response. */
+/* The coordinator ignores a JOIN that predates the joiner's latest challenge response. */
 static void old_join_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
@@ -337,7 +337,7 @@ static void broken_link_blocks_join_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[3]).role, CMAN_ROLE_MEMBER);
 }
 
-/* A joiner whose vote restores the quorum is admitted despite a broken link. */
+/* A joining node is admitted despite a broken link if its vote restores quorum. */
 static void quorum_overrides_broken_link_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 5, false);
@@ -373,8 +373,8 @@ static void join_without_reply_test(struct kunit *test)
 }
 
 /*
- * S5: the conditions under which a joining node asserts that its earlier incarnations can do no
- * I/O. The earlier incarnation of node 3 has load ID 102 and machine ID 3.
+ * S5: when a joining node may declare that its earlier incarnations can no longer do I/O. The
+ * earlier incarnation of node 3 has load ID 102 and machine ID 3.
  */
 static void no_io_conditions_test(struct kunit *test)
 {
@@ -385,28 +385,28 @@ static void no_io_conditions_test(struct kunit *test)
 	/* The node rejoins without a reboot, with and without a mounted filesystem. */
 	*info = (struct vcs_join_info){ .load_id = 102,
 					.prev_incarnations = { w->nodes[2].incarnation } };
-	KUNIT_EXPECT_FALSE(test, cman_joiner_asserts_no_io(sm, 2));
+	KUNIT_EXPECT_FALSE(test, cman_joiner_prev_cannot_do_io(sm, 2));
 	info->drained = 1;
-	KUNIT_EXPECT_TRUE(test, cman_joiner_asserts_no_io(sm, 2));
+	KUNIT_EXPECT_TRUE(test, cman_joiner_prev_cannot_do_io(sm, 2));
 
 	/* After a reboot: the same host, a different host, and two hosts without an ID. */
 	sm->config.reboot_fences = true;
 	*info = (struct vcs_join_info){ .load_id = 555, .machine_id = { 3 } };
-	KUNIT_EXPECT_TRUE(test, cman_joiner_asserts_no_io(sm, 2));
+	KUNIT_EXPECT_TRUE(test, cman_joiner_prev_cannot_do_io(sm, 2));
 	info->machine_id[0] = 9;
-	KUNIT_EXPECT_FALSE(test, cman_joiner_asserts_no_io(sm, 2));
+	KUNIT_EXPECT_FALSE(test, cman_joiner_prev_cannot_do_io(sm, 2));
 	info->machine_id[0] = 0;
 	cman_member_entry(sm, 2)->machine_id[0] = 0;
-	KUNIT_EXPECT_FALSE(test, cman_joiner_asserts_no_io(sm, 2));
+	KUNIT_EXPECT_FALSE(test, cman_joiner_prev_cannot_do_io(sm, 2));
 
 	/* A node that has never been a member of this cluster. */
 	sm->members &= ~BIT(2);
-	KUNIT_EXPECT_FALSE(test, cman_joiner_asserts_no_io(sm, 2));
+	KUNIT_EXPECT_FALSE(test, cman_joiner_prev_cannot_do_io(sm, 2));
 	info->drained = 1;
-	KUNIT_EXPECT_TRUE(test, cman_joiner_asserts_no_io(sm, 2));
+	KUNIT_EXPECT_TRUE(test, cman_joiner_prev_cannot_do_io(sm, 2));
 }
 
-/* S5: an incarnation counts as silent only if no member receives its heartbeats. */
+/* S5: an incarnation is considered alive as long as any member receives its heartbeats. */
 static void alive_on_another_member_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
@@ -419,8 +419,8 @@ static void alive_on_another_member_test(struct kunit *test)
 }
 
 /*
- * S5: if the previous incarnation sends a heartbeat after the new one was admitted, but before the
- * view is proposed, that admission must not be used.
+ * S5: an admission is revoked if the node's previous incarnation sends a heartbeat before the new
+ * view is proposed.
  */
 static void alive_after_admission_test(struct kunit *test)
 {

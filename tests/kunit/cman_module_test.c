@@ -161,7 +161,7 @@ static void forged_packet_test(struct kunit *test)
 	leave_cluster(test, cluster);
 }
 
-/* The error must point to bind=, not to port=. */
+/* The error message must name the bind= option, not port=. */
 static void nonlocal_bind_address_test(struct kunit *test)
 {
 	expect_join_error(test, "one", OPTIONS ",bind=192.0.2.77", -EADDRNOTAVAIL, "bind=");
@@ -266,7 +266,7 @@ static void replayed_packet_is_dropped_test(struct kunit *test)
 	WRITE_ONCE(node[0]->transport.receive, engine_receive);
 	stop_pair(test);
 
-	/* A later incarnation has never seen the packet, but must not accept it either. */
+	/* A later incarnation of the receiver must reject the replayed packet too. */
 	start_pair(test, node, key_a);
 	local_bh_disable();
 	engine_receive(&node[0]->transport, &addr, &addr, recorded, recorded_len);
@@ -314,10 +314,10 @@ static void key_rotation_test(struct kunit *test)
 
 	start_pair(test, node, key_a);
 	ops = pair[0]->provider->nodelist_ops;
-	/* S5, T2: by default, a reboot is not a fence, and no nodelist counts as stored. */
+	/* S5, T2: by default, reboot_fences is off and no nodelist is marked as stored. */
 	KUNIT_EXPECT_FALSE(test, node[0]->sm->config.reboot_fences);
 	KUNIT_EXPECT_EQ(test, node[0]->sm->reconfig.stored, 0);
-	/* T2: a nodelist version that does not exist yet cannot have been stored. */
+	/* T2: reporting a future nodelist version as stored is refused. */
 	KUNIT_EXPECT_EQ(test, ops->stored(pair[0], 1), -ESTALE);
 	EXPECT_EVENTUALLY(test, store_nodelists(node, 0));
 	for (nr_keys = 2; nr_keys; nr_keys--) {

@@ -249,7 +249,7 @@ static void too_many_peers_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EINVAL, parse_text(join, text, errbuf, sizeof(errbuf)));
 	KUNIT_EXPECT_NOT_NULL(test, strstr(errbuf, "peers="));
 
-	/* The local node counts towards the limit even if peers= omits it. */
+	/* The limit on the number of nodes includes the local node, even if peers= omits it. */
 	text[strlen("nodeid=")] = '9';
 	text[len] = '\0';
 	memmove(text + 8 + 1, text + 8, len - 8 + 1);

@@ -18,7 +18,7 @@
 #define PEER_IP		0x0a000002
 #define OTHER_IP	0x0a010000
 
-/* The probes and replies that the node has sent: counts by destination, and the last packet. */
+/* Records the probes and replies that were sent: counts by destination, and the last packet. */
 static struct {
 	u32 to_peer, to_others, on_all_links;
 	struct cman_ctl ctl;
@@ -148,7 +148,7 @@ static void replies_are_rate_limited_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, tx.ctl.type, CMAN_CTL_PROBE_REPLY);
 }
 
-/* A probe for another incarnation or another address was replayed or forwarded. */
+/* A probe for another incarnation or address is dropped: it was replayed or forwarded. */
 static void misdirected_probe_test(struct kunit *test)
 {
 	struct cman_ctl ctl = { .type = CMAN_CTL_PROBE, .incarnation = 76 };
@@ -175,7 +175,7 @@ static void probe_of_extra_link_test(struct kunit *test)
 	engine->remotes[engine->sm->self].links[1].addr = local;
 	ctl.mac++;
 	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &ctl, 5), CMAN_DROP_STATE);
-	/* The link has been removed, but the host still has the address. */
+	/* Link 1 has been removed from the nodelist, but the host still has its address. */
 	engine->remotes[engine->sm->self].links[1] = (struct cman_link){ .prev_addr = local };
 	ctl.mac++;
 	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &ctl, 5), CMAN_DROP_STATE);
@@ -239,10 +239,10 @@ static void duplicate_moves_only_a_failed_link_test(struct kunit *test)
 	union cman_addr from = ipv4_addr(OTHER_IP);
 	struct cman_packet packet = { .from = &from, .outer = { .nodeid = 2, .incarnation = 5 } };
 
-	cman_remote_note_duplicate_locked(engine, &packet);
+	cman_remote_check_dup_source_locked(engine, &packet);
 	KUNIT_EXPECT_EQ(test, tx.to_others, 0);
 	engine->remotes[0].links[0].health.state = VCS_LINK_DOWN;
-	cman_remote_note_duplicate_locked(engine, &packet);
+	cman_remote_check_dup_source_locked(engine, &packet);
 	KUNIT_EXPECT_EQ(test, tx.to_others, 1);
 }
 

@@ -189,7 +189,7 @@ static void base_needs_majority_test(struct kunit *test)
 	/* A node that is not present now does not count towards the base. */
 	count.base = 0x0d;
 	KUNIT_EXPECT_FALSE(test, cman_may_decide(config, &count));
-	/* If all acceptors have replied, no base is required. */
+	/* The base needs no majority if all acceptors have replied. */
 	count.base = 0;
 	count.acceptors = 0x04;
 	count.ended = 0;

@@ -37,8 +37,8 @@ static void concurrent_change_test(struct kunit *test)
 }
 
 /*
- * If the caller of the state machine does not store nodelists, the node must not adopt a new
- * nodelist. Such a caller has sized its arrays for the nodelist that the node joined with.
+ * A node whose caller does not store nodelists must not adopt a new nodelist. That caller has sized
+ * its arrays for the nodelist that the node joined with.
  */
 static void caller_without_storage_test(struct kunit *test)
 {
@@ -98,8 +98,8 @@ static void joint_old_votes_must_match_test(struct kunit *test)
 }
 
 /*
- * A member does not leave because a non-member has a newer nodelist, as long as the other members
- * are merely silent.
+ * A member that has lost contact with the other members does not leave merely because a non-member
+ * has a newer nodelist.
  */
 static void outdated_member_leaves_test(struct kunit *test)
 {
@@ -250,8 +250,8 @@ static void notice_stops_joining_test(struct kunit *test)
 }
 
 /*
- * A removal notice to one node keeps all nodes from forming a cluster, and keeps that node from
- * forcing a change.
+ * If one node has received a removal notice, no cluster forms, and that node cannot force a
+ * nodelist change.
  */
 static void notice_stops_forming_test(struct kunit *test)
 {
@@ -373,7 +373,7 @@ static void tombstone_needs_removal_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_TOMBSTONE, false), -EINVAL);
 }
 
-/* T1: one vote is not enough before the change to two_node is complete. */
+/* T1: a single vote gives no quorum until the change to two_node is complete. */
 static void two_node_waits_for_commit_test(struct kunit *test)
 {
 	struct sm_world *w = formed_world(test, 2);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests recovery after a majority of the acceptors has been lost (rule P7). */
+/* Tests recovery after a majority of the members (the Paxos acceptors) has been lost (rule P7). */
 #include "sm_world.h"
 #include "suite.h"
 
@@ -26,7 +26,7 @@ static void two_node_test(struct kunit *test)
 	/* The node with the higher ID waits for fence_delay. */
 	KUNIT_EXPECT_EQ(test, fence->action.fence.delay_ms, w->config.fence_delay_ms);
 
-	/* Neither a failed fence nor a result with a stale cookie counts. */
+	/* A failed fence, or a result with a stale cookie, does not remove the peer. */
 	report_fence(w, 1, fence->action.fence.cookie, false);
 	report_fence(w, 1, fence->action.fence.cookie, true);
 	sm_run_ticks(w, 30);
@@ -53,8 +53,8 @@ static void complete_storage_fence(struct sm_world *w, u32 n)
 }
 
 /*
- * The cluster agrees on a message from the storage-fenced peer, which allows the peer to register
- * its key again. The earlier fence therefore no longer counts when the peer fails.
+ * A message from the storage-fenced peer is delivered, which allows the peer to register its key
+ * again. When the peer then fails, it must be fenced a second time.
  */
 static void two_node_fenced_peer_submits_test(struct kunit *test)
 {
@@ -112,7 +112,7 @@ static void two_node_both_fenced_test(struct kunit *test)
 	}
 }
 
-/* A busy node (its action queue is full) reports its own eviction once the queue has room. */
+/* If a node's action queue is full, the node reports its own eviction once the queue has room. */
 static void two_node_both_fenced_busy_test(struct kunit *test)
 {
 	struct sm_world *w = create_mutually_fenced_world(test);
@@ -190,7 +190,7 @@ static void stale_decision_test(struct kunit *test)
 	KUNIT_ASSERT_LT(test, n, 60);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[4]).generation, 1);
 	inject_late_decision(w, decided, incarnation);
-	/* The decision is also ignored if it comes from a node that the old acceptors admitted. */
+	/* It is also ignored if its sender is a node that the old acceptors had admitted. */
 	inject_late_decision(w, decided, 4711);
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[4], CMAN_ACT_DELIVER, 0));
 	w->drop_type = 0;
@@ -241,7 +241,7 @@ static void fenced_node_rejoins_test(struct kunit *test)
 
 /*
  * A pending fence blocks a joining node, and the core cannot run that fence without quorum. The
- * provider must therefore request the fence itself.
+ * provider must therefore request a pre-quorum fence.
  */
 static void blocked_joiner_is_fenced_test(struct kunit *test)
 {
@@ -265,7 +265,7 @@ static void blocked_joiner_is_fenced_test(struct kunit *test)
 	sm_run_ticks(w, 20);
 	sm_start(w, 2, 557);
 	sm_run_ticks(w, 40);
-	/* Only one more fence is needed, for any unknown incarnation of node 2. */
+	/* Only one more fence is needed, in case node 2 has an unknown incarnation. */
 	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_FENCE, 1));
 	complete_requested_fences(w, 0);
 	KUNIT_EXPECT_FALSE(test, w->nodes[2].off);
@@ -344,7 +344,7 @@ static void nonmember_fenced_too_early_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
 	complete_fence(w, &early);
 	complete_fence(w, &other);
-	/* Node 2 may have returned, so it is fenced again too. */
+	/* Node 2 may have rejoined since its fence, so it is fenced again too. */
 	find_fence(w, 2, &other);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
 	KUNIT_EXPECT_EQ(test, other.action.fence.incarnation, 0);
@@ -382,8 +382,8 @@ static void base_lost_test(struct kunit *test)
 	w->nodes[4].off = true;
 	sm_run_ticks(w, 30);
 	/*
-	 * Both fence results arrive after the continuously present nodes (the base) have ceased to
-	 * be a majority, so the results do not count.
+	 * Both fence results are discarded, because they arrive after the continuously present
+	 * nodes (the base) have lost their majority.
 	 */
 	complete_requested_fences(w, 2);
 	KUNIT_EXPECT_EQ(test, node->sm->recover.fenced_all, 0);
@@ -438,8 +438,8 @@ static void expect_base_lost(struct sm_world *w)
 }
 
 /*
- * The base (the continuously present nodes) is lost if one of its nodes responds to another
- * coordinator, because that coordinator may have admitted other nodes.
+ * Node 3 relies on a majority of continuously present nodes (the base). It loses that majority if
+ * one of them responds to another coordinator, which may have admitted other nodes.
  */
 static void base_answers_other_coordinator_test(struct kunit *test)
 {
@@ -451,8 +451,8 @@ static void base_answers_other_coordinator_test(struct kunit *test)
 }
 
 /*
- * The base (the continuously present nodes) is lost if one of its nodes stops joining just before a
- * new challenge, because that node may have formed a cluster.
+ * Node 3 loses its majority of continuously present nodes (the base) if one of them stops joining
+ * just before a new challenge. That node may have formed another cluster.
  */
 static void base_stopped_joining_test(struct kunit *test)
 {
@@ -465,7 +465,7 @@ static void base_stopped_joining_test(struct kunit *test)
 	expect_base_lost(w);
 }
 
-/* A response that arrives after the next challenge was issued keeps its sender in recover.base. */
+/* A node stays in recover.base even if its response arrives after the next challenge was sent. */
 static void base_responds_late_test(struct kunit *test)
 {
 	struct sm_world *w = create_world_with_base(test);
@@ -643,8 +643,8 @@ static void majority_returns_after_fence_test(struct kunit *test)
 }
 
 /*
- * An acceptor that no longer votes (it has "ended") may still write, so the view must not list it
- * as fenced.
+ * An acceptor that is marked as ended no longer votes, but may still write. The view must therefore
+ * not list it as fenced.
  */
 static void ended_is_not_fenced_test(struct kunit *test)
 {

@@ -50,8 +50,8 @@ static void recent_copy_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, cman_replay_is_recent(&r, &outer, BEAT + LATE, LATE));
 	KUNIT_EXPECT_FALSE(test, cman_replay_is_recent(&r, &outer, BEAT + 2 * LATE, LATE));
 	/*
-	 * The timestamp wraps around after 49 days, so a packet outside the sequence window never
-	 * counts as recent.
+	 * The timestamp wraps around after 49 days, so it cannot prove that a packet outside the
+	 * sequence window is recent.
 	 */
 	check_seq(&r, INCARNATION, 2 + CMAN_REPLAY_BITS);
 	KUNIT_EXPECT_FALSE(test, cman_replay_is_recent(&r, &outer, BEAT + LATE, LATE));
@@ -97,7 +97,7 @@ static void missed_heartbeat_test(struct kunit *test)
 			check_packet(&r, INCARNATION, 5, CMAN_MSG_ACCEPT, now + 300, now + 504));
 }
 
-/* A JOIN and a heartbeat do not supersede each other. */
+/* A JOIN is accepted even if a newer heartbeat has overtaken it, and vice versa. */
 static void overtaken_by_heartbeat_test(struct kunit *test)
 {
 	struct cman_replay r = { };
@@ -119,7 +119,7 @@ static void overtaken_by_heartbeat_test(struct kunit *test)
 			check_packet(&r, INCARNATION, 7, CMAN_MSG_JOIN, now, now + LATE + 10));
 }
 
-/* A probe reply that a JOIN has overtaken does not make an older JOIN acceptable again. */
+/* A probe reply that arrives after a newer JOIN must not make an older JOIN acceptable again. */
 static void probe_reply_overtaken_by_join_test(struct kunit *test)
 {
 	struct cman_replay r = { };
@@ -133,7 +133,7 @@ static void probe_reply_overtaken_by_join_test(struct kunit *test)
 			check_packet(&r, INCARNATION, 3, CMAN_MSG_JOIN, now, now + 3));
 }
 
-/* An outdated REFUSED would end a joiner that the coordinator has admitted in the meantime. */
+/* A delayed REFUSED is dropped: it would abort a join that has since been admitted. */
 static void outdated_refusal_test(struct kunit *test)
 {
 	struct cman_replay r = { };
@@ -149,8 +149,8 @@ static void outdated_refusal_test(struct kunit *test)
 }
 
 /*
- * A packet is withheld while its sender is paused with a stopped clock. The next probe reply resets
- * the clock offset, so only the sequence number still shows that the packet is old.
+ * An attacker holds back a packet while its sender is paused with a stopped clock. The next probe
+ * reply resets the clock offset, so only the sequence number still shows that the packet is old.
  */
 static void withheld_during_pause_test(struct kunit *test)
 {
@@ -168,7 +168,7 @@ static void withheld_during_pause_test(struct kunit *test)
 	}
 }
 
-/* The last heartbeats of a dead node are replayed later, one by one. They only cause probes. */
+/* Replaying the last heartbeats of a dead node only triggers probes of that node. */
 static void late_heartbeat_test(struct kunit *test)
 {
 	struct cman_replay r = { };
@@ -214,7 +214,7 @@ static void incarnations_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, check_seq(&r, INCARNATION, 6));
 	/* A packet from before the probe reply may be a replay. */
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, check_seq(&r, INCARNATION, 4));
-	/* Other incarnations never displace the member's window. */
+	/* Packets from other incarnations never displace the member's replay window. */
 	for (other = 100; other < 110; other++) {
 		verify_sender(&r, INCARNATION, other, 1, 1000);
 		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, check_seq(&r, other, 2));
@@ -229,7 +229,7 @@ static void duplicate_nodeid_test(struct kunit *test)
 	struct cman_replay r = { };
 	u64 now = 10000;
 
-	/* A restart is not a duplicate node ID. */
+	/* A restarted node is not reported as a duplicate node ID. */
 	verify_sender(&r, 0, 1, 1, now);
 	check_packet(&r, 1, 2, HELLO, now + 3000, now + 3000);
 	verify_sender(&r, 0, 2, 1, now + 9000);

@@ -268,8 +268,8 @@ static void events_test(struct kunit *test)
 }
 
 /*
- * Even in the largest cluster, a node that lingers after its leave needs only one action to send
- * the view to all members.
+ * A node that lingers after leaving sends the view to all members with a single send action, even
+ * in a cluster of the maximum size.
  */
 static void linger_in_largest_cluster_test(struct kunit *test)
 {

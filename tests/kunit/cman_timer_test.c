@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests the heartbeat timer: when tickers run, and the lateness that they report. */
+/* Tests the heartbeat timer: when its periodic callbacks run, and the delay that they report. */
 #include <linux/completion.h>
 #include <linux/ktime.h>
 
@@ -75,8 +75,8 @@ static void missed_ticks_are_skipped_test(struct kunit *test)
 }
 
 /*
- * The hypervisor pauses a CPU between claiming a tick and running it. Meanwhile, another CPU runs
- * the next tick. The delayed tick must not be reported as late.
+ * The hypervisor pauses a CPU that is about to run a tick. Meanwhile, another CPU runs the next
+ * tick. The delayed tick must not be reported as late.
  */
 static void out_of_order_tick_test(struct kunit *test)
 {

@@ -79,7 +79,7 @@ static void large_cluster_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, cman_transport_needs_refill(&w->transport));
 }
 
-/* The pool needs a refill once it has provided buffers for more than one round of heartbeats. */
+/* The pool needs a refill once more buffers were taken than one round of heartbeats uses. */
 static void refill_threshold_test(struct kunit *test)
 {
 	struct transport_test *w = test->priv;
@@ -145,7 +145,7 @@ static __be32 send_and_get_source(struct kunit *test, const char *own_addr)
 	return w->source;
 }
 
-/* The source is this node's address in the nodelist, provided that it is a local address. */
+/* Packets are sent from this node's address in the nodelist, if the host has that address. */
 static void source_address_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, send_and_get_source(test, "127.0.0.9"), in_aton("127.0.0.9"));

@@ -398,7 +398,7 @@ static void log_text_test(struct kunit *test)
 	}
 }
 
-/* S3, P6: a request that the core rejects is neither a fence nor an admission. */
+/* S3, P6: if the core rejects a fence or admission request, cman treats it as failed. */
 static void rejected_request_test(struct kunit *test)
 {
 	core.request_error = -EBUSY;

@@ -159,8 +159,9 @@ static void failed_later_start_evicts_test(struct kunit *test)
 }
 
 /*
- * A failed start evicts the node even if the only earlier successful start was rejected as stale.
- * The consumer need not check the result of vcs_listener_done(), so it may have resumed its work.
+ * The core rejected the first successful start as stale, but a later failed start still evicts the
+ * node. The consumer need not check the result of vcs_listener_done(), so it may have resumed its
+ * work.
  */
 static void failed_start_after_stale_success_evicts_test(struct kunit *test)
 {
@@ -205,7 +206,7 @@ static void failed_later_start_never_leaves_cleanly_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_FAIL);
 }
 
-/* G1: a stop that exceeds the callback timeout is logged, but does not count as complete. */
+/* G1: if a stop exceeds the callback timeout, the core logs that and keeps waiting for it. */
 static void incomplete_stop_is_reported_and_does_not_count_test(struct kunit *test)
 {
 	form_group(test, "callback_timeout=2,timeout_policy=report");
@@ -226,7 +227,7 @@ static void set_waiting_for_is_shown_test(struct kunit *test)
 	join_running_group(test);
 	vcs_listener_set_waiting_for(&a->listener, "journal:2");
 	fake_expect_waiting(test, "a", VCS_PHASE_STARTING, "journal:2");
-	/* The group's wait condition takes precedence over the one that the consumer has set. */
+	/* The group's waiting_for text takes precedence over the one that the consumer has set. */
 	KUNIT_EXPECT_EQ(test, 0, spy_complete_start(a, a->seq));
 	spy_expect(test, a, "");
 	fake_expect_waiting(test, "a", VCS_PHASE_DONE, "start:2");
@@ -237,7 +238,7 @@ static void set_waiting_for_is_shown_test(struct kunit *test)
 	fake_expect_waiting(test, "a", VCS_PHASE_RUNNING, "");
 }
 
-/* Rejections */
+/* Listeners that the group rejects */
 
 /*
  * A rejected listener is still registered, but must not time out, delay a leave, or have ended()
@@ -450,7 +451,7 @@ static void fence_request_delays_neither_caller_nor_unregistration_test(struct k
 	fake.hold_msgs = true;
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 1, "test"));
 	vcs_unregister_listener(&a->listener);
-	/* The request outlives the listener. */
+	/* The fence request stays pending after the listener has unregistered. */
 	fake_release_msgs();
 	request = fake_method_await(test);
 	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
@@ -725,8 +726,8 @@ static void joiner_moves_down_to_freed_slot_test(struct kunit *test)
 }
 
 /*
- * G9: if the group has no member left, a joiner is admitted before the state of the departed
- * members has been recovered. The joiner must not get a departed member's slot.
+ * G9: a listener can join a group whose members have all departed before their state has been
+ * recovered. The new member must not get a departed member's slot.
  */
 static void slot_is_not_reused_before_recovery_finishes_test(struct kunit *test)
 {

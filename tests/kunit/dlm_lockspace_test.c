@@ -25,7 +25,7 @@ static struct world {
 	bool short_of_memory;		/* every other allocation fails */
 	unsigned int nr_allocations;
 	int address_error;
-	bool has_address;		/* the DLM has the remote node's address */
+	bool has_address;		/* the DLM knows the remote node's address */
 	char trace[128];
 } *world;
 
@@ -300,7 +300,7 @@ static void waiting_leave_delays_no_recovery_test(struct kunit *test)
 
 /*
  * A start that is about to be aborted skips plocks_start(), but can still receive snapshots of
- * POSIX locks. A node that has already joined must ignore them.
+ * POSIX locks. A node that is already in the lockspace must ignore these snapshots.
  */
 static void snapshot_after_the_join_is_ignored_test(struct kunit *test)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests the pure parts of vcs_dlm: the table of POSIX locks, and the format of its messages. */
+/* Tests the POSIX lock table of vcs_dlm, and the format of the module's messages. */
 #include <linux/errno.h>
 
 #include "vcs_dlm/message.h"

@@ -40,7 +40,7 @@ static void evict_and_end(struct kunit *test, struct vcs_cluster *cluster)
 	fake_end(test, cluster);
 }
 
-/* Counts, in args[1], the log entries that contain the text args[0]. */
+/* Increments args[1] for each log entry that contains the text args[0]. */
 static void count_matches(struct nl *nl, void *data)
 {
 	const char **args = data;
@@ -70,10 +70,10 @@ static void eviction_reason_is_kept_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, get_cluster());
 	KUNIT_EXPECT_EQ(test, shown.state, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_STREQ(test, shown.reason,
-			   "evicted by the cluster: removed: link failure or nodelist change");
+			   "evicted by the cluster: removed after a link failure or nodelist change");
 	KUNIT_EXPECT_GT(test, count_in_log(FAKE_CLUSTER, "evicted by the cluster"), 0);
 
-	/* An ended cluster can only be queried. */
+	/* A cluster that has ended accepts only queries. */
 	nl_begin(&nl, VCS_CMD_LEAVE, 0, FAKE_CLUSTER);
 	KUNIT_EXPECT_EQ(test, -ENOENT, nl_call(&nl, NULL, NULL));
 }
@@ -91,7 +91,7 @@ static void log_survives_rejoin_test(struct kunit *test)
 
 	cluster = join_again(test);
 	KUNIT_EXPECT_GT(test, count_in_log(FAKE_CLUSTER, "evicted by the cluster"), 0);
-	/* Inherited log entries are not sent as events again. */
+	/* Log entries from before the rejoin are not sent as events again. */
 	fake_await_events(cluster);
 	last = cluster->notify.log_sent;
 	KUNIT_EXPECT_GT(test, last, 10);
@@ -129,7 +129,7 @@ static void fail_to_join(struct kunit *test, const char *name)
 	vcs_cluster_put(cluster);
 }
 
-/* The number of ended clusters is limited, because each takes memory. */
+/* The core keeps only a limited number of ended clusters, to bound its memory use. */
 static void oldest_is_dropped_test(struct kunit *test)
 {
 	static const char *const names[] = { "a", "b", "c", "d", "e", "f" };

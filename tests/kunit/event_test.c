@@ -79,7 +79,7 @@ static void state_events_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_STATE), VCS_CLUSTER_LEAVING);
 	KUNIT_EXPECT_EQ(test, (s32)get_u32(VCS_A_ERROR), -ECANCELED);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_REASON),
-			   "evicted by the cluster: removed: link failure or nodelist change");
+			   "evicted by the cluster: removed after a link failure or nodelist change");
 	await_event(test, VCS_EVENT_CLUSTER_STATE);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_STATE), VCS_CLUSTER_LEFT);
 	/* No event is sent after the cluster has ended. */
@@ -177,7 +177,7 @@ static void read_ticket(struct nl *reply, void *data)
 	ticket->delay_ms = get_u32(VCS_A_DELAY_MS);
 }
 
-/* Waits until a fence of node 2 is announced, and accepts it. */
+/* Waits for the netlink notification of a fence request for node 2, and accepts the request. */
 static struct vcs_fence_ticket accept_fence(struct kunit *test)
 {
 	struct vcs_fence_ticket ticket = {};
@@ -273,7 +273,7 @@ static void log_events_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* Events that occur without a subscriber consume no sequence numbers. */
+/* Events use up no sequence numbers while there is no subscriber. */
 static void no_gap_without_subscriber_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);

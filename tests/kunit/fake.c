@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The fake provider, listener spies and fake fence method of the core's suites. */
+/* Test doubles for the core's suites: a provider, recording listeners and a fence method. */
 #include <kunit/test.h>
 #include <linux/delay.h>
 #include <linux/module.h>
@@ -19,7 +19,7 @@
 #include "vcs/msg/msg.h"
 
 #define TIMEOUT_MS	5000
-/* Time for pending work to run. Idle time costs nothing, since the guest's clock skips it. */
+/* Time to let pending work run. The test kernel skips idle time, so this costs no real time. */
 #define QUIESCE_MS	50
 
 struct fake fake;

@@ -86,7 +86,7 @@ int fake_try_publish(const char **reason);
 int fake_set_quorate(bool quorate);
 /* Publishes the next view and reports it as quorate. */
 void fake_publish_quorate(struct kunit *test);
-/* fake_publish_quorate() with a view that adds @nodeid, or removes it as failed. */
+/* Add @nodeid, or remove it as failed, and then call fake_publish_quorate(). */
 void fake_add_and_publish(struct kunit *test, u32 nodeid);
 void fake_fail_and_publish(struct kunit *test, u32 nodeid);
 void fake_release_msgs(void);
@@ -159,7 +159,7 @@ struct spy {
 /* The trace of ended() with -@code, such as SPY_ENDED(EIO). */
 #define SPY_ENDED(code)	"ended -" __stringify(code) ";"
 
-/* Only an observer has this callback by default. */
+/* The cluster_changed() callback. By default, only a spy that is an observer has it. */
 void spy_cluster_changed(struct vcs_listener *listener, bool quorate);
 void spy_init(struct spy *spy, const char *name, enum vcs_level level);
 /* Makes @spy append to the trace of @with. */
@@ -189,7 +189,7 @@ void fake_peer_report_step(u32 nodeid, const char *name, enum vcs_slot_step step
 /* The peer sends a group message, as part of the current recovery if @in_recovery. */
 void fake_peer_send(u32 nodeid, const char *name, bool in_recovery,
 		    const char *text);
-/* The peer has read @messages group messages. */
+/* The peer reports that it has read @messages group messages. */
 void fake_peer_read(u32 nodeid, const char *name, u64 messages);
 
 /* The fence method "kunit". The test completes its requests with vcs_fence_done(). */

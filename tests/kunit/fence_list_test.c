@@ -106,7 +106,7 @@ static void set_up_state(struct kunit *test, struct vcs_fence_list *list, enum s
 		return;
 	add_pending(list, TARGET, INCARNATION, GENERATION);
 	if (state >= CLAIMED)
-		vcs_fence_list_claim(list, TARGET, INCARNATION, 1, ACTOR, 5);
+		vcs_fence_list_begin_attempt(list, TARGET, INCARNATION, 1, ACTOR, 5);
 	if (state == FENCED)
 		vcs_fence_list_mark_fenced(list, TARGET, INCARNATION, "test");
 }
@@ -132,13 +132,13 @@ static void apply_event(struct kunit *test, struct vcs_fence_list *list, enum ev
 		add_pending(list, TARGET, INCARNATION, GENERATION);
 		break;
 	case CLAIM_BY_ACTOR:
-		vcs_fence_list_claim(list, TARGET, INCARNATION, 1, ACTOR, 7);
+		vcs_fence_list_begin_attempt(list, TARGET, INCARNATION, 1, ACTOR, 7);
 		break;
 	case CLAIM_BY_OTHER:
-		vcs_fence_list_claim(list, TARGET, INCARNATION, 1, 2, 7);
+		vcs_fence_list_begin_attempt(list, TARGET, INCARNATION, 1, 2, 7);
 		break;
 	case CLAIM_STALE_ATTEMPT:
-		vcs_fence_list_claim(list, TARGET, INCARNATION, 0, ACTOR, 7);
+		vcs_fence_list_begin_attempt(list, TARGET, INCARNATION, 0, ACTOR, 7);
 		break;
 	case FAILED:
 		vcs_fence_list_fail_attempt(list, TARGET, INCARNATION, 1);
@@ -250,8 +250,8 @@ static void actor_rotation_test(struct kunit *test)
 				   vcs_fence_list_fail_attempt(list, TARGET, INCARNATION, i + 1));
 	}
 	/*
-	 * If the actor loses its ability to fence, the next attempt begins, but the abandoned
-	 * attempt does not count as a failure.
+	 * If the actor can no longer fence, the next attempt begins without incrementing the
+	 * failure count.
 	 */
 	vcs_fence_list_set_capable(list, entry->actor, false);
 	KUNIT_EXPECT_EQ(test, entry->attempt, i + 2);
@@ -274,7 +274,8 @@ static void no_capable_member_test(struct kunit *test)
 	add_pending(list, ACTOR, ACTOR_INCARNATION, GENERATION);
 	entry = vcs_fence_list_find(list, ACTOR, ACTOR_INCARNATION);
 	KUNIT_EXPECT_EQ(test, entry->actor, 0);
-	KUNIT_EXPECT_FALSE(test, vcs_fence_list_claim(list, ACTOR, ACTOR_INCARNATION, 1, ACTOR, 5));
+	KUNIT_EXPECT_FALSE(test, vcs_fence_list_begin_attempt(list, ACTOR, ACTOR_INCARNATION, 1,
+							      ACTOR, 5));
 	vcs_fence_list_set_capable(list, 4, true);
 	KUNIT_EXPECT_EQ(test, entry->actor, 4);
 	/* A non-member does not become the actor, even if it can fence. */
@@ -322,7 +323,7 @@ static void earlier_incarnation_pending_test(struct kunit *test)
 	add_pending(list, TARGET, 2, 20);
 	vcs_fence_list_find(list, TARGET, 2)->state = VCS_FENCE_FENCED;
 	KUNIT_EXPECT_FALSE(test, vcs_fence_list_node_is_fenced(list, TARGET, 2, false));
-	/* An incarnation that is not in the list might be later than the pending one. */
+	/* An unlisted incarnation may be newer than the pending one, so it is not fenced. */
 	KUNIT_EXPECT_FALSE(test, vcs_fence_list_node_is_fenced(list, TARGET, 99, false));
 	vcs_fence_list_mark_fenced(list, TARGET, 1, "test");
 	KUNIT_EXPECT_TRUE(test, vcs_fence_list_node_is_fenced(list, TARGET, 2, false));
@@ -431,10 +432,10 @@ static void next_changed_test(struct kunit *test)
 	KUNIT_EXPECT_NULL(test, vcs_fence_list_pop_changed(list));
 	add_pending(list, TARGET, INCARNATION, GENERATION);
 	KUNIT_EXPECT_NULL(test, vcs_fence_list_pop_changed(list));
-	vcs_fence_list_claim(list, TARGET, INCARNATION, 1, ACTOR, 5);
+	vcs_fence_list_begin_attempt(list, TARGET, INCARNATION, 1, ACTOR, 5);
 	KUNIT_EXPECT_NOT_NULL(test, vcs_fence_list_pop_changed(list));
-	/* Extending the time limit does not count as a change. */
-	vcs_fence_list_claim(list, TARGET, INCARNATION, 1, ACTOR, 9);
+	/* Extending the attempt's time limit is not reported as a change to the list. */
+	vcs_fence_list_begin_attempt(list, TARGET, INCARNATION, 1, ACTOR, 9);
 	KUNIT_EXPECT_NULL(test, vcs_fence_list_pop_changed(list));
 	vcs_fence_list_mark_fenced(list, TARGET, INCARNATION, "test");
 	vcs_fence_list_mark_fenced(list, TARGET, INCARNATION, "again");
@@ -473,7 +474,7 @@ static void storage_fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, entry[1].state, VCS_FENCE_PENDING);
 	KUNIT_EXPECT_EQ(test, entry[-1].state, VCS_FENCE_PENDING);
 
-	/* Once a power fence is required, another storage fence counts as a failure. */
+	/* Once a power fence is required, another storage fence is treated as a failed attempt. */
 	vcs_fence_list_reopen_entry(list, entry);
 	KUNIT_EXPECT_EQ(test, entry->state, VCS_FENCE_PENDING);
 	KUNIT_EXPECT_TRUE(test, vcs_fence_list_set_storage_fenced(list, TARGET, INCARNATION,

@@ -46,8 +46,8 @@ static void report_alive(struct world_node *node)
 }
 
 /*
- * A member is fenced once per view. In contrast, every request to fence a node's earlier
- * incarnations runs the agent.
+ * Repeated requests to fence a member run the agent only once per view. In contrast, every request
+ * to fence a node's earlier incarnations runs the agent.
  */
 static void success_reused_for_member_test(struct kunit *test)
 {
@@ -101,8 +101,8 @@ static void failure_reported_test(struct kunit *test)
 }
 
 /*
- * S4: a storage fence makes up for a missing vote only in a two-node cluster, and only if the
- * method resolves the fence race.
+ * S4: a storage fence can restore quorum only in a two-node cluster, and only if the method lets at
+ * most one node win a fence race.
  */
 static void storage_fence_test(struct kunit *test)
 {
@@ -133,11 +133,11 @@ static void storage_fence_test(struct kunit *test)
 		world_complete_attempt(node, VCS_FENCE_STORAGE);
 		expect_result(world, i + 1, i, table[i].success);
 	}
-	/* Until the node is removed from the view, a new incarnation must not join. */
+	/* No new incarnation may join until the fenced one has been removed from the view. */
 	KUNIT_EXPECT_TRUE(test,
 			  join_is_blocked(world, 1, 2, true) &&
 			  join_is_blocked(world, 1, 2, false));
-	/* R6: the removed node counts as powered off only when its lease has expired. */
+	/* R6: the removed node is considered powered off only once its lease has expired. */
 	world->fenced = 2;
 	world_install_view(world, N1, VCS_LEAVE_FAILED);
 	msleep(1000);
@@ -146,7 +146,7 @@ static void storage_fence_test(struct kunit *test)
 	EXPECT_UNTIL(world, fence_is_complete(world, 2));
 }
 
-/* Start a fence of member 2 in a two-node cluster, with a method that resolves the fence race. */
+/* Start a fence of member 2 in a two-node cluster, with a method that lets only one node win. */
 static void start_storage_fence(struct world *world, u64 cookie)
 {
 	struct world_node *node = world_node(world, 1);
@@ -159,7 +159,7 @@ static void start_storage_fence(struct world *world, u64 cookie)
 	KUNIT_ASSERT_TRUE(world->test, world_run_until(world, READ_ONCE(node->attempt)));
 }
 
-/* R5: the member may have registered its key again since the first fence. */
+/* R5: a storage fence is repeated, because the member may have registered its key again. */
 static void storage_fence_is_repeated_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -174,8 +174,8 @@ static void storage_fence_is_repeated_test(struct kunit *test)
 }
 
 /*
- * R5, R6: once a majority has confirmed that a member is not fenced, any fence of that member that
- * was already running must fail.
+ * R5, R6: once a majority has confirmed a node's membership, any fence of that node that was
+ * already running must fail.
  */
 static void confirmed_member_cancels_fence_test(struct kunit *test)
 {
@@ -191,7 +191,7 @@ static void confirmed_member_cancels_fence_test(struct kunit *test)
 	expect_result(world, 1, 1, false);
 }
 
-/* A node with unresponsive disks may have lost the fence race, so it tries no other method. */
+/* A node whose disks do not respond may itself have been fenced, so it tries no other method. */
 static void unresponsive_disk_test(struct kunit *test)
 {
 	struct world *world = test->priv;

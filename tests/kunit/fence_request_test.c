@@ -75,7 +75,7 @@ static void confirm_log_test(struct kunit *test)
 	world_node(world, 1)->agent = AGENT_SUCCESS;
 	world_set_quorate(world, true);
 	EXPECT_UNTIL(world, fence_is_complete(world, 3));
-	EXPECT_UNTIL(world, world_count_log(cluster, "already fenced, with the method agent"));
+	EXPECT_UNTIL(world, world_count_log(cluster, "already fenced by method agent"));
 }
 
 static void confirm_fails_when_evicted_test(struct kunit *test)

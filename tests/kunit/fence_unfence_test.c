@@ -111,8 +111,8 @@ static void clean_leave_ends_unfence_test(struct kunit *test)
 }
 
 /*
- * After an unacknowledged leave, the node stays unfenced. The other members will treat it as
- * failed, and rely on its lease.
+ * After an unacknowledged leave, the node keeps its storage access and its lease. The other members
+ * will treat it as failed, and wait for that lease to expire.
  */
 static void unacked_leave_keeps_unfence_test(struct kunit *test)
 {
@@ -181,7 +181,7 @@ static void lease_counts_from_storage_fence_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* A node that is absent when the cluster forms may still be using the storage. */
+/* A node that was absent at formation must be fenced, because it may still use the storage. */
 static void absent_node_needs_fence_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_begin_join(test, "fence=manual");
@@ -194,7 +194,7 @@ static void absent_node_needs_fence_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* R6: a lease renewal counts from the time of the request, however late the reply arrives. */
+/* R6: a renewed lease runs from the time of the request, however late the reply arrives. */
 static void renewal_counts_from_request_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_and_unfence(test);
@@ -213,8 +213,8 @@ static void renewal_counts_from_request_test(struct kunit *test)
 }
 
 /*
- * R5: unlike a lease renewal that is requested because a disk is unresponsive,
- * vcs_fence_confirm_membership() does not report a storage fault.
+ * R5: vcs_fence_confirm_membership() does not report a storage fault. Only a lease renewal that is
+ * requested for an unresponsive disk does.
  */
 static void membership_is_confirmed_test(struct kunit *test)
 {
@@ -289,7 +289,7 @@ static void old_incarnation_cannot_renew_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* R6: the method is informed that on_eviction=stop forbids a reboot. */
+/* R6: with on_eviction=stop, the fence method is told that it must not reboot the node. */
 static void method_inputs_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
@@ -300,7 +300,7 @@ static void method_inputs_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* R6: the method must be informed if the joining process lacked permission to reboot. */
+/* R6: the method must not reboot the node if the joining process lacked permission to reboot. */
 static void unprivileged_join_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =

@@ -35,7 +35,7 @@ bool vcs_has_fence_daemon(struct net *net)
 	if (seen.daemon_exits) {
 		seen.daemon_exits = false;
 		seen.has_daemon = false;
-		vcs_fence_upcall_fail_unclaimed(&init_net);
+		vcs_fence_upcall_fail_unaccepted(&init_net);
 		return true;
 	}
 	return seen.has_daemon;
@@ -133,7 +133,7 @@ static void no_daemon_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, seen.ready, 0);
 }
 
-/* The daemon can extend the timeout when it accepts a request, but cannot shorten it. */
+/* When it accepts a request, the daemon can extend the timeout but not shorten it. */
 static void extend_timeout_test(struct kunit *test)
 {
 	struct vcs_fence_request *first = begin_request(test, 1);
@@ -240,8 +240,8 @@ static bool take_cancelled(u64 id, u64 cookie, u32 owner, struct net *net)
 	u64 incarnation;
 	u32 nodeid;
 
-	return vcs_fence_upcall_take_cancelled(net, id, cookie, owner, &nodeid,
-					       &incarnation) &&
+	return vcs_fence_upcall_pop_cancelled(net, id, cookie, owner, &nodeid,
+					      &incarnation) &&
 	       nodeid == NODE && incarnation == INCARNATION;
 }
 
@@ -262,7 +262,7 @@ static void late_result_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, take_cancelled(20, ticket.cookie, 7, &init_net));
 	KUNIT_EXPECT_FALSE(test, take_cancelled(20, ticket.cookie, 7, &init_net));
 
-	/* There is no late result for a request that was completed or never accepted. */
+	/* A late result is refused if the request was already completed or never accepted. */
 	begin_request(test, 22);
 	KUNIT_EXPECT_EQ(test, 0, accept_as(22, 7, &ticket));
 	KUNIT_EXPECT_EQ(test, 0, done_as(22, ticket.cookie, 7));
@@ -292,9 +292,9 @@ static void closed_socket_requeues_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, accept_as(1, 7, &ticket));
 	KUNIT_EXPECT_EQ(test, 0, accept_as(2, 8, &other));
 	seen.ready = 0;
-	vcs_fence_upcall_unclaim_all(OTHER_NET, 7);
+	vcs_fence_upcall_requeue_accepted(OTHER_NET, 7);
 	KUNIT_EXPECT_EQ(test, seen.ready, 0);
-	vcs_fence_upcall_unclaim_all(&init_net, 7);
+	vcs_fence_upcall_requeue_accepted(&init_net, 7);
 	KUNIT_EXPECT_EQ(test, seen.ready, 1);
 	KUNIT_EXPECT_EQ(test, seen.ready_id, 1);
 	/* Neither the old nor the new owner can use the old cookie. */
@@ -315,7 +315,7 @@ static void last_daemon_exits_test(struct kunit *test)
 	begin_request(test, 1);
 	KUNIT_EXPECT_EQ(test, 0, accept_as(1, 7, &ticket));
 	seen.has_daemon = false;
-	vcs_fence_upcall_unclaim_all(&init_net, 7);
+	vcs_fence_upcall_requeue_accepted(&init_net, 7);
 	KUNIT_EXPECT_EQ(test, seen.done, 1);
 	KUNIT_EXPECT_EQ(test, seen.result, VCS_FENCE_UNKNOWN);
 	KUNIT_EXPECT_EQ(test, -ENOENT, accept_as(1, 8, &ticket));
@@ -350,15 +350,17 @@ static void next_unclaimed_test(struct kunit *test)
 	requests[1] = begin_request(test, 10);
 	requests[2] = begin_request(test, 11);
 	KUNIT_EXPECT_EQ(test, 0, accept_as(11, 7, &ticket));
-	KUNIT_ASSERT_TRUE(test, vcs_fence_upcall_next_unclaimed(&init_net, 0, name, &id, &nodeid));
+	KUNIT_ASSERT_TRUE(test, vcs_fence_upcall_next_unaccepted(&init_net, 0, name, &id, &nodeid));
 	KUNIT_EXPECT_EQ(test, id, 10);
 	KUNIT_EXPECT_STREQ(test, name, "alpha");
 	KUNIT_EXPECT_EQ(test, nodeid, NODE);
-	KUNIT_ASSERT_TRUE(test, vcs_fence_upcall_next_unclaimed(&init_net, id, name, &id, &nodeid));
+	KUNIT_ASSERT_TRUE(test,
+			  vcs_fence_upcall_next_unaccepted(&init_net, id, name, &id, &nodeid));
 	KUNIT_EXPECT_EQ(test, id, 12);
-	KUNIT_EXPECT_FALSE(test, vcs_fence_upcall_next_unclaimed(&init_net, id, name,
-								 &id, &nodeid));
-	KUNIT_EXPECT_FALSE(test, vcs_fence_upcall_next_unclaimed(OTHER_NET, 0, name, &id, &nodeid));
+	KUNIT_EXPECT_FALSE(test, vcs_fence_upcall_next_unaccepted(&init_net, id, name,
+								  &id, &nodeid));
+	KUNIT_EXPECT_FALSE(test,
+			   vcs_fence_upcall_next_unaccepted(OTHER_NET, 0, name, &id, &nodeid));
 	vcs_fence_upcall.cancel(requests[0]);
 	vcs_fence_upcall.cancel(requests[1]);
 	vcs_fence_upcall.cancel(requests[2]);

@@ -156,8 +156,8 @@ static void actor_timeout_test(struct kunit *test)
 }
 
 /*
- * An actor whose fence daemon exits is replaced, and does not take the fence back when the daemon
- * returns.
+ * If the actor's fence daemon exits, another member becomes the actor. It remains the actor when
+ * that daemon returns.
  */
 static void incapable_actor_replaced_test(struct kunit *test)
 {
@@ -398,8 +398,8 @@ static void pending_fence_blocks_join_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, join_is_blocked(world, 2, 3, false));
 	world_install_view(world, N2, VCS_LEAVE_FAILED);
 	/*
-	 * The state transfer may depend on the joining node, so an existing member decides on joins
-	 * without waiting for the transfer.
+	 * The state transfer may be unable to complete without the joining node, so an existing
+	 * member admits nodes without waiting for the transfer.
 	 */
 	world_node(world, 2)->submit_blocked = true;
 	world_install_view(world, N1 | N2, VCS_LEAVE_FAILED);
@@ -435,9 +435,7 @@ static void overflow_transfer_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 2, 5, false));
 }
 
-/*
- * A node that is still running evicts itself when it receives the report that it has been fenced.
- */
+/* A node that is still running evicts itself when it learns that it has been fenced. */
 static void fenced_node_self_evicts_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -475,10 +473,7 @@ static void any_attempt_blocks_join_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 5, 4, true));
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->cancelled, 0);
 
-	/*
-	 * Without quorum the attempt is cancelled, although no agreed message can report the
-	 * cancellation.
-	 */
+	/* Loss of quorum cancels the attempt, although the other members cannot be told so. */
 	world_set_quorate(world, false);
 	EXPECT_UNTIL(world, world_node(world, 2)->cancelled == 1);
 	KUNIT_EXPECT_FALSE(test, join_is_blocked(world, 1, 4, true));
@@ -586,7 +581,7 @@ static void late_begin_ignored_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 0);
 }
 
-/* S4: fencing a node that was absent at formation does not cover a later incarnation. */
+/* S4: the fence of a node that was absent at formation does not apply to a later incarnation. */
 static void absent_fence_excludes_later_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -645,7 +640,7 @@ static void absent_at_formation_test(struct kunit *test)
 	world_install_first_view(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
 	KUNIT_EXPECT_TRUE(test, world_fence_is_pending(world, 3, 0));
-	/* The fence entry covers every earlier incarnation of the node. */
+	/* The pending fence applies to every earlier incarnation of the node. */
 	KUNIT_EXPECT_TRUE(test, world_fence_is_pending(world, 3, 99));
 	world_complete_attempt(world_node(world, 1), VCS_FENCE_SUCCESS);
 	EXPECT_UNTIL(world, world_fence_is_complete(world, 3, 0));
@@ -701,7 +696,7 @@ static void quorum_loss_cancels_attempt_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 2);
 }
 
-/* Time without quorum does not count toward the timeout, because no member can fence then. */
+/* The fence timeout is suspended without quorum, because no member can fence then. */
 static void no_timeout_without_quorum_test(struct kunit *test)
 {
 	struct world *world = test->priv;

@@ -122,7 +122,7 @@ static int agent_begin(struct vcs_fence_request *request)
 	switch (node->agent) {
 	case AGENT_SUCCESS:
 		vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
-		/* Only the first result counts. */
+		/* A second result for the same request must be ignored. */
 		vcs_fence_done(request, VCS_FENCE_FAILED, "not off");
 		break;
 	case AGENT_FAILS:

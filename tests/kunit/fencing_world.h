@@ -88,7 +88,7 @@ void world_crash(struct world *world, u32 nodeid);
 void world_complete_attempt(struct world_node *node, enum vcs_fence_result result);
 
 bool world_is_synced(struct world *world);
-/* True if the fence list of every member shows correctly which members can fence. */
+/* True if all members have an up-to-date list of which members can fence. */
 bool world_capable_is_synced(struct world *world);
 bool world_fence_is_complete(struct world *world, u32 nodeid, u64 incarnation);
 bool world_fence_is_pending(struct world *world, u32 nodeid, u64 incarnation);

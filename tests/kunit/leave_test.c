@@ -50,7 +50,7 @@ static void leave_waits_for_sync_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = begin_delayed_leave(test);
 
-	/* New listeners and new members are already refused. */
+	/* While the leave is waiting, new listeners and new members are already refused. */
 	spy_init(spy, "late", VCS_LEVEL_FS);
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, vcs_listener_register_with(cluster, &spy->listener));
 	spy_register(test, cluster, spy);
@@ -130,7 +130,7 @@ static void leave_waits_for_withdraw_test(struct kunit *test)
 	expect_left(test, cluster);
 }
 
-/* If the withdrawal is never delivered, the other members must see this node fail. */
+/* If the withdrawal is never delivered, the node must leave as failed, not cleanly. */
 static void withdraw_timeout_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = begin_withdrawn_leave(test);

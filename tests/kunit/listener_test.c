@@ -554,7 +554,7 @@ static void timeout_restarts_per_recovery_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* The timeout is suspended without quorum, because no member can report that it has stopped. */
+/* The timeout is suspended without quorum, because members cannot report "stopped" then. */
 static void timeout_needs_quorum_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = block_recovery(test);

@@ -92,7 +92,7 @@ static void read_after_wrap_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, seq, VCS_LOG_ENTRIES + 101);
 }
 
-/* Entries that repeat for hours must not overwrite the reason why a node was fenced. */
+/* A flood of repeated log entries must not overwrite the reason why a node was fenced. */
 static void flood_spares_other_categories_test(struct kunit *test)
 {
 	static const enum vcs_log_code repeating[] = {

@@ -182,7 +182,7 @@ static void lost_event_leaves_gap_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* Fence daemons get ENOBUFS for a lost notification, and then dump all requests. */
+/* If a notification is lost, the fence daemon gets ENOBUFS and must dump all requests. */
 static void lost_fence_event_test(struct kunit *test)
 {
 	struct nl nl;

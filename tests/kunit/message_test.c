@@ -129,7 +129,7 @@ static void superseded_recovery_test(struct kunit *test)
 	spy_expect(test, a, "start 3.2 -3;");
 }
 
-/* A held message is dropped if its sender leaves before it is delivered. */
+/* A message that waits for a recovery to finish is dropped if its sender leaves meanwhile. */
 static void departed_sender_test(struct kunit *test)
 {
 	a->defer_start = true;
@@ -241,7 +241,7 @@ static void early_message_evicts_the_node_test(struct kunit *test)
 	struct vcs_order_stamp stamp = { .generation = cpu_to_le32(fake.generation + 1) };
 
 	deliver_stamped(stamp, 0);
-	expect_eviction(test, "provider " FAKE_PROVIDER " delivered a message before its view");
+	expect_eviction(test, "provider " FAKE_PROVIDER " delivered a message from a future view");
 }
 
 static void message_rejected_as_too_large_evicts_the_node_test(struct kunit *test)
@@ -293,7 +293,7 @@ static void divergence_evicts_even_if_the_report_is_lost_test(struct kunit *test
 			" delivered different messages on two members before a view change");
 }
 
-/* If the "done" step is carried into the next view, it must not overtake earlier messages. */
+/* A "done" report that is resent in the next view must not overtake earlier messages. */
 static void done_follows_messages_test(struct kunit *test)
 {
 	a->defer_start = true;
@@ -310,7 +310,7 @@ static void done_follows_messages_test(struct kunit *test)
 }
 
 /*
- * After a resync, the listener starts afresh and gets the same held messages as the other members.
+ * After a resync, the listener restarts and gets the same deferred messages as the other members.
  */
 static void resync_test(struct kunit *test)
 {

@@ -45,7 +45,7 @@ static enum vcs_order_verdict deliver(u32 node, struct message message)
 
 	verdict = vcs_order_check(&nodes[node], message.sender, &message.stamp);
 	if (verdict == VCS_ORDER_NEXT)
-		vcs_order_advance(&nodes[node], message.sender, &message.stamp, "", 0);
+		vcs_order_record_delivery(&nodes[node], message.sender, &message.stamp, "", 0);
 	return verdict;
 }
 
@@ -92,8 +92,8 @@ static void reply_before_its_cause_test(struct kunit *test)
 }
 
 /*
- * A different delivery order is detected even if other messages have overtaken the message whose
- * stamp reveals it.
+ * A difference in delivery order is detected even if the message that reveals it is delayed behind
+ * other messages.
  */
 static void different_order_test(struct kunit *test)
 {
@@ -110,8 +110,8 @@ static void different_contents_test(struct kunit *test)
 {
 	struct message message = send_from(A);
 
-	vcs_order_advance(&nodes[B], A, &message.stamp, "fence node 1", 12);
-	vcs_order_advance(&nodes[C], A, &message.stamp, "fence node 2", 12);
+	vcs_order_record_delivery(&nodes[B], A, &message.stamp, "fence node 1", 12);
+	vcs_order_record_delivery(&nodes[C], A, &message.stamp, "fence node 2", 12);
 	KUNIT_EXPECT_EQ(test, deliver(C, send_from(B)), VCS_ORDER_DIVERGED);
 }
 
@@ -176,7 +176,7 @@ static void difference_outlasts_the_stored_digests_test(struct kunit *test)
 	diverge(test);
 	for (i = 0; i < 2 * VCS_ORDER_DIGESTS; i++)
 		for (node = A; node <= B; node++)
-			vcs_order_advance(&nodes[node], C, &stamp, "", 0);
+			vcs_order_record_delivery(&nodes[node], C, &stamp, "", 0);
 	KUNIT_EXPECT_EQ(test, deliver(B, send_from(A)), VCS_ORDER_DIVERGED);
 }
 

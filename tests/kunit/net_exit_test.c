@@ -113,7 +113,7 @@ static void exit_cancels_fence_test(struct kunit *test)
 	vcs_clusters_net_exit(vn);
 	KUNIT_EXPECT_EQ(test, fake.cancels, 1);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_LEFT);
-	/* A cancelled attempt does not count as a success. */
+	/* The cancelled attempt leaves the fence pending. */
 	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
 	/* The fence method has no users left, so this does not block. */
 	vcs_unregister_fence_method(&fake_method);

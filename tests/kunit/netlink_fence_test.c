@@ -68,19 +68,19 @@ int vcs_fence_upcall_get_target(struct net *net, const char *cluster, u64 id,
 	return seen.done_ret;
 }
 
-bool vcs_fence_upcall_take_cancelled(struct net *net, u64 id, u64 cookie, u32 owner,
-				     u32 *nodeid, u64 *incarnation)
+bool vcs_fence_upcall_pop_cancelled(struct net *net, u64 id, u64 cookie, u32 owner,
+				    u32 *nodeid, u64 *incarnation)
 {
 	*nodeid = 3;
 	*incarnation = 0x3a;
 	return seen.cancelled && id == 7 && cookie == COOKIE && owner == seen.owner;
 }
 
-void vcs_fence_upcall_unclaim_all(struct net *net, u32 owner)
+void vcs_fence_upcall_requeue_accepted(struct net *net, u32 owner)
 {
 }
 
-void vcs_fence_upcall_fail_unclaimed(struct net *net)
+void vcs_fence_upcall_fail_unaccepted(struct net *net)
 {
 }
 
@@ -156,7 +156,7 @@ static void call_put_result(struct call *call)
 	call_put_attr(call, &call->result.attr, VCS_A_RESULT, &result, sizeof(result));
 }
 
-/* If the reply to FENCE_ACCEPT is lost, no result will come, so the attempt ends immediately. */
+/* If the reply to FENCE_ACCEPT is lost, the daemon runs no agent, so the attempt ends at once. */
 static void lost_reply_test(struct kunit *test)
 {
 	struct call *call = call_new(test);
@@ -223,7 +223,7 @@ static void owner_is_stable_test(struct kunit *test)
 	kfree_skb(call->skb);
 }
 
-/* A late result is ignored, but the log must explain why the node was powered off. */
+/* A late fence result is ignored, but it is logged to explain why the node was powered off. */
 static void late_result_is_logged_test(struct kunit *test)
 {
 	struct call *call = call_new(test);

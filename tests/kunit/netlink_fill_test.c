@@ -13,7 +13,7 @@
 static struct {
 	u32 stateful;
 	bool synced;
-	const char *listener_wait;	/* second listener's wait condition; NULL: no listeners */
+	const char *listener_wait;	/* waiting_for of listener 2; NULL: no listeners */
 	u64 grace_left;
 } core;
 

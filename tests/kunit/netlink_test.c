@@ -237,8 +237,8 @@ static void stale_confirmation_test(struct kunit *test)
 }
 
 /*
- * SELF_FENCE is refused with on_eviction=stop, because the client would rely on a reboot when the
- * node is evicted.
+ * With on_eviction=stop, SELF_FENCE is refused, because an eviction would not reboot the node as
+ * the client expects.
  */
 static void self_fence_needs_reboot_test(struct kunit *test)
 {

@@ -110,7 +110,7 @@ static void coalesce_test(struct kunit *test)
 	fake_end(test, cluster);
 }
 
-/* Uevents announce the final state and the removal of the directory. No uevent follows them. */
+/* The last uevents report the state "left" and the removal of the sysfs directory. */
 static void silent_after_end_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests the phases of a listener during a recovery: stop, wait conditions, start, done and finish.
- * The test simulates the other members of the group.
+ * Tests the phases of a listener during a recovery: stop, waiting for quorum and fencing, start,
+ * done and finish. The test simulates the other members of the group.
  */
 #include <linux/delay.h>
 #include <linux/slab.h>
@@ -77,7 +77,7 @@ static void recovery_barriers_test(struct kunit *test)
 
 	fake_add_and_publish(test, 3);
 	fake_expect_waiting(test, "a", VCS_PHASE_RUNNING, "");
-	/* A joining member counts as stopped. */
+	/* A joining member need not stop: it is treated as already stopped. */
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "stop;start 3.1 +2;");
 	fake_expect_waiting(test, "a", VCS_PHASE_DONE, "start:2");
@@ -264,7 +264,7 @@ static void start_waits_for_quorum_test(struct kunit *test)
 	fake_expect_waiting(test, "b", VCS_PHASE_BLOCKED, "quorum");
 	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	spy_expect(test, b, "start 2.2* +1;finish 2.2;");
-	/* Quorum reported for the previous view does not count. */
+	/* Quorum that was reported for the previous view does not apply to the new view. */
 	fake_add(3);
 	KUNIT_EXPECT_EQ(test, 0, fake_publish());
 	fake_expect_log(test, env->cluster, VCS_LOG_SYNC,
@@ -303,7 +303,7 @@ static void start_waits_for_fence_test(struct kunit *test)
 	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 }
 
-/* When the wait condition changes, since_ms restarts, although the phase stays the same. */
+/* since_ms restarts when the listener waits for something else, even within the same phase. */
 static void new_wait_cause_restarts_the_age_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);
@@ -324,7 +324,7 @@ static void new_wait_cause_restarts_the_age_test(struct kunit *test)
 	KUNIT_EXPECT_LT(test, info.since_ms, 2 * MSEC_PER_SEC);
 }
 
-/* S2, S5: a new incarnation in the same view neither hides the failure nor proves a fence. */
+/* S2, S5: if one view replaces an incarnation, the old one has failed and must be fenced. */
 static void replaced_incarnation_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);
@@ -381,7 +381,7 @@ static void storage_fence_test(struct kunit *test)
 	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 }
 
-/* A fenced node that is still in the view counts as failed, and cannot return to the group. */
+/* A fenced node is treated as failed while it is still in the view, and cannot rejoin the group. */
 static void fenced_member_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);
@@ -417,7 +417,7 @@ static void stateless_node_needs_no_fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, vcs_may_join(env->cluster, 2, false));
 }
 
-/* The earlier members of a new group are unknown, so its first recovery waits for all fences. */
+/* A new group's first recovery waits for all fences: any failed node may have been a member. */
 static void first_start_waits_for_fences_test(struct kunit *test)
 {
 	struct vcs_fence_request *request;
@@ -483,7 +483,7 @@ static void rejoin_completes_fence_test(struct kunit *test)
 	fake_publish_quorate(test);
 	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 
-	/* S4: VCS_MEMBER_PREV_FENCED covers earlier incarnations, not the one that has the flag. */
+	/* S4: VCS_MEMBER_PREV_FENCED applies to earlier incarnations, not to the current one. */
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 2, "test"));
 	spy_expect(test, a, "");
 	fake_publish_quorate(test);
@@ -547,7 +547,7 @@ static void suspend_blocks_start_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(env->cluster));
 	spy_expect(test, b, "start 2.2* +1;finish 2.2;");
 
-	/* After the grace period, other members may fence this node. Running listeners continue. */
+	/* Once the provider's grace period has expired, quorum is lost. No listener is stopped. */
 	vcs_provider_lost(env->cluster, 0, "test");
 	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
 	fake_expect_log(test, env->cluster, VCS_LOG_QUORUM,
@@ -561,7 +561,7 @@ static void suspend_blocks_start_test(struct kunit *test)
 
 static struct completion *stop_go;
 
-/* Report "stopped" and then block, so the next start() is granted but cannot be called. */
+/* Report "stopped" and then block, so that the next start() is ready but cannot be called. */
 static void blocking_stop(struct vcs_listener *listener)
 {
 	vcs_listener_stopped(listener);
@@ -611,8 +611,8 @@ static void withdraw_and_wait(struct vcs_listener *listener)
 }
 
 /*
- * A withdrawal is not announced while a callback runs. The callback may still start I/O, so the
- * other members must not recover yet.
+ * The other members are not told of a withdrawal while a callback runs. The callback may still
+ * start I/O, so they must not recover yet.
  */
 static void withdraw_in_callback_test(struct kunit *test)
 {
@@ -630,7 +630,7 @@ static void withdraw_in_callback_test(struct kunit *test)
 	vcs_unregister_listener(&a->listener);
 }
 
-/* G2: a start that was granted but not yet called is revoked when a wait condition arises. */
+/* G2: a start() that has not been called yet is cancelled if its preconditions no longer hold. */
 static void expect_start_revoked(struct kunit *test, struct completion *go, const char *wait_cond)
 {
 	complete_all(go);

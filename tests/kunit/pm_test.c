@@ -55,8 +55,8 @@ static void unregister_and_end(struct kunit *test, struct vcs_cluster *cluster)
 }
 
 /*
- * On reboot, a node leaves cleanly only if it has no stateful listener. Such a listener may still
- * do I/O, so the other members must see the node fail.
+ * On reboot, a node leaves cleanly only if it has no stateful listener. A stateful listener may
+ * still do I/O, so the other members must treat the node as failed.
  */
 static void reboot_leaves_only_if_stateless_test(struct kunit *test)
 {
@@ -112,9 +112,7 @@ static void vm_restore_self_fences_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, self_fence.how, cases[i].how);
 		spy_expect(test, spy, "evicted;");
 		unregister_and_end(test, cluster);
-		/*
-		 * A clean leave would be attributed to the original VM, which may still be running.
-		 */
+		/* The other members would mistake a clean leave for one by the original VM. */
 		KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_FAIL);
 	}
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests the pure rules of vcs_reserve: the search for a key, and the preempt state machine. */
+/* Tests the I/O-free logic of vcs_reserve: the search for a key, and the preempt state machine. */
 #include "reserve_plugin/preempt.h"
 #include "suite.h"
 
@@ -48,8 +48,8 @@ static void preempt_disk(struct kunit *test, struct reserve_preempt *op, u32 dis
 }
 
 /*
- * R3, R4: the fence does not cover disk 0. It must preempt the target's key on disk 2 (op->first)
- * before disk 1.
+ * R3, R4: the fence skips disk 0. It must preempt the target's key on disk 2 (op->first) before it
+ * preempts on disk 1.
  */
 static void preempt_order_test(struct kunit *test)
 {
@@ -97,7 +97,7 @@ static void stale_key_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(op));
 }
 
-/* R2: a missing key does not prove that the victim's writes were aborted. */
+/* R2: a missing key does not prove that the target's writes were aborted. */
 static void lost_preempt_reply_test(struct kunit *test)
 {
 	struct reserve_preempt *op = alloc_preempt(test, 1);
@@ -124,8 +124,8 @@ static void surviving_key_preempted_again_test(struct kunit *test)
 }
 
 /*
- * R2, R3: a disk was removed between two attempts, and a new disk has taken its index. The preempt
- * on the removed disk must not count for the new one.
+ * R2, R3: a disk was removed between two attempts, and a new disk has taken its index. The new disk
+ * needs a preempt of its own.
  */
 static void abort_on_a_removed_disk_test(struct kunit *test)
 {

@@ -99,7 +99,8 @@ static void r5_pathd_may_not_register_on_an_unfenced_disk(struct kunit *test)
 
 /*
  * A REGISTER on one path timed out, so vcs-pathd unfenced the disk through another path. If that
- * REGISTER takes effect after a fence, the module must keep the path claimed.
+ * REGISTER takes effect after a fence, the module must keep the path claimed, so that multipath
+ * cannot use it.
  */
 static void r5_late_register_of_pathd_is_not_used(struct kunit *test)
 {
@@ -183,8 +184,8 @@ static void r2_failed_preempt_proves_nothing(struct kunit *test)
 }
 
 /*
- * The first fence was abandoned, and the target has registered the same key again. The first
- * preempt must not count for the second fence.
+ * The first fence was abandoned, and the target has registered the same key again. The second fence
+ * must therefore preempt the key again.
  */
 static void r2_earlier_preempt_does_not_cover_a_new_registration(struct kunit *test)
 {
@@ -255,8 +256,8 @@ static void r2_next_request_reads_the_keys_again(struct kunit *test)
 }
 
 /*
- * The slot of a cancelled fence is not reused while its preempt is still running. Otherwise, the
- * completion of that preempt would count as proof for another incarnation.
+ * The slot of a cancelled fence is not reused while its preempt is still running. Otherwise, that
+ * preempt could complete the fence of another incarnation.
  */
 static void r3_running_preempt_keeps_its_slot(struct kunit *test)
 {
@@ -399,8 +400,9 @@ static void r5_no_key_without_quorum(struct kunit *test)
 }
 
 /*
- * BEGIN_UNFENCE and END_UNFENCE each need a fresh confirmation from the majority. The node may have
- * been fenced just before vcs-pathd read the keys, or just before it registered the node's key.
+ * BEGIN_UNFENCE and END_UNFENCE each need a majority to confirm the node's membership anew. The
+ * node may have been fenced just before vcs-pathd read the keys, or just before it registered the
+ * node's key.
  */
 static void r5_first_key_needs_the_majority(struct kunit *test)
 {
@@ -459,8 +461,8 @@ static void r5_new_path_waits_for_the_majority(struct kunit *test)
 }
 
 /*
- * A lease renewal from before the REGISTER does not release the claim on a new path, because the
- * node may have been fenced between the two.
+ * A lease renewal from before the REGISTER does not release a new path to multipath, because the
+ * node may have been fenced between the renewal and the REGISTER.
  */
 static void r5_renewal_before_register_keeps_path_claimed(struct kunit *test)
 {
@@ -474,7 +476,7 @@ static void r5_renewal_before_register_keeps_path_claimed(struct kunit *test)
 }
 
 /*
- * A confirmation of membership in a later view does not release the claim on a new path. The node
+ * A confirmation of membership in a later view does not release a new path to multipath. The node
  * may have been fenced, and then have become quorate by powering off the other nodes.
  */
 static void r5_majority_of_a_later_view_releases_no_path(struct kunit *test)
@@ -570,8 +572,8 @@ static void r5_no_late_register_on_a_port_that_has_another_path(struct kunit *te
 	leave_cluster(VCS_UNFENCE_END_LEFT);
 
 	/*
-	 * During a join, a path that shares its port with another path is registered. The node
-	 * counts as unfenced only once that REGISTER is known to have completed.
+	 * During a join, a path that shares its port with another path is registered. Unfencing
+	 * completes only once that REGISTER is known to have finished.
 	 */
 	new_path.reply_ms = 10;
 	new_path.loses_replies = BIT(REGISTER) | BIT(RESERVE_ACTION);
@@ -600,7 +602,7 @@ static void path_that_kept_its_key_needs_no_majority(struct kunit *test)
 	run_for(2 * WAIT_MS);
 	path_a.sense_key = 0;
 	run_for(3 * WAIT_MS);
-	/* The disk counts as lost until the path is back in multipath. */
+	/* The disk is reported as lost until the path is back in multipath. */
 	KUNIT_EXPECT_EQ(test, world.state, VCS_UNFENCE_NO_STORAGE);
 	KUNIT_EXPECT_EQ(test, run_pathd(&path_a), VCS_RESERVE_PATH_USABLE);
 	run_for(2 * WAIT_MS);
@@ -735,8 +737,8 @@ static void r6_lease_needs_a_disk_or_the_majority(struct kunit *test)
 }
 
 /*
- * A disk that is being added or removed does not renew the lease, because the fences of another
- * node may not cover that disk.
+ * A disk that is being added or removed does not renew the lease, because another node may skip
+ * that disk when it fences this node.
  */
 static void r6_disk_in_transition_does_not_renew_the_lease(struct kunit *test)
 {
@@ -765,8 +767,8 @@ static void lease_of_a_pending_node_begins_with_the_new_disk(struct kunit *test)
 }
 
 /*
- * A node's lease has begun, but the node is not unfenced yet. Then no active disk is left to renew
- * the lease. The lease must end without a reboot.
+ * A node's lease has begun, but the node is not unfenced yet. If no active disk remains to renew
+ * the lease, the lease must end without a reboot.
  */
 static void lease_of_a_pending_node_ends_with_its_disk(struct kunit *test)
 {
@@ -864,8 +866,8 @@ static void r6_lease_needs_a_known_detection_time(struct kunit *test)
 }
 
 /*
- * A new path to a disk that is being removed is registered only if it can be claimed, because a
- * filesystem may still be mounted on the disk.
+ * A new path to a disk that is being removed is registered only if the module can open the path
+ * exclusively, because a filesystem may still be mounted on the disk.
  */
 static void r5_path_of_a_disk_in_removal_needs_a_claim(struct kunit *test)
 {
@@ -877,10 +879,9 @@ static void r5_path_of_a_disk_in_removal_needs_a_claim(struct kunit *test)
 }
 
 /*
- * The majority's confirmation of membership releases the claim on a new path only if the view has
- * not changed since the first REGISTER. A repeated REGISTER does not reset this condition: it was
- * allowed because the disk listed this node's key, but the first REGISTER may have put the key
- * there.
+ * A confirmation of membership releases a new path to multipath only if the view has not changed
+ * since the path's first REGISTER. The view of a repeated REGISTER is irrelevant: the key that
+ * allowed the repetition may have been put on the disk by the first REGISTER.
  */
 static void r5_repeated_register_keeps_the_view_of_the_first(struct kunit *test)
 {

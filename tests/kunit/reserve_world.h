@@ -69,10 +69,10 @@ struct fake_path {
 	u8 loses_replies;	/* mask of service actions that take effect but time out */
 	u32 reply_ms;
 	int port;
-	bool in_multipath;	/* multipath has claimed the path */
-	bool claimed;		/* the module has claimed the path */
+	bool in_multipath;	/* multipath holds the path open */
+	bool claimed;		/* the module holds it open exclusively */
 	bool registered_claimed;	/* @claimed at the last REGISTER */
-	bool released;		/* the claim was released while the path had a key */
+	bool released;		/* the module released it while it had a key */
 	u32 nr_open;
 	struct block_device bdev;
 	struct gendisk gendisk;

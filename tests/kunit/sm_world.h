@@ -26,7 +26,7 @@ struct sm_packet {
 struct sm_seen {
 	enum cman_action_type type;
 	struct cman_action action;
-	u64 generation;		/* this and the next five fields: CMAN_ACT_VIEW */
+	u64 generation;		/* these six fields are set for CMAN_ACT_VIEW */
 	u32 nr_members;
 	u32 nr_departed;
 	u32 first_reason;

@@ -181,7 +181,7 @@ static void fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, request_fence(NEXT_INCARNATION, 7), 0);
 	KUNIT_EXPECT_GT(test, fake_method_await(test)->delay_ms, 5000);
 	fake_method.handles_delay = false;
-	/* Incarnation 0 selects every incarnation that the member has had. */
+	/* Incarnation 0 requests a fence of all incarnations of the member. */
 	KUNIT_EXPECT_EQ(test, request_fence(0, 8), 0);
 
 	/* S3: the daemon receives the core's result with the cookie of the matching request. */
@@ -213,7 +213,7 @@ static void may_join_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, send_may_join(2, true), 0);
 }
 
-/* CLAIM returns the join information, and the daemon cannot make decisions before RESUME. */
+/* CLAIM returns the join information. The daemon may not act on the cluster until RESUME. */
 static void claim_test(struct kunit *test)
 {
 	struct vcs_join_info info;
@@ -308,7 +308,7 @@ static void acked_leave_test(struct kunit *test)
 	KUNIT_EXPECT_LE(test, ktime_get_ns() - start, NSEC_PER_SEC);
 }
 
-/* A daemon that claims the cluster during a leave receives the LEAVE request again. */
+/* A daemon that sends CLAIM during a leave receives the LEAVE request again. */
 static void leave_outlives_a_claim_test(struct kunit *test)
 {
 	world_become_member(test, 60000);

@@ -25,7 +25,7 @@ static void daemon_exits_during_join_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, READ_ONCE(bridged->state), VCS_CLUSTER_MEMBER);
 }
 
-/* If a new daemon resumes within the grace period, listeners see only a lapse of quorum. */
+/* If a new daemon resumes within the grace period, listeners see only a brief loss of quorum. */
 static void resume_within_grace_test(struct kunit *test)
 {
 	struct spy spy;
@@ -113,7 +113,7 @@ static void submit_survives_daemon_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&two, 2, 1), 0);
 }
 
-/* Reuse the owner's port ID after its socket is closed, but before the bridge is notified. */
+/* For a test that reuses the owner's port ID before the bridge learns that its socket closed. */
 static struct port_race {
 	struct kunit *test;
 	u32 portid;
@@ -251,7 +251,7 @@ static void repeated_claim_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&one, 1, 1), -EAGAIN);
 	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&one, VCS_UB_CMD_RESUME, 1, true), 0);
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(bridged));
-	/* A rejected CLAIM does not end the ownership. */
+	/* A rejected CLAIM leaves the current owner in place. */
 	KUNIT_EXPECT_EQ(test, daemon_claim(&one, 1), -ERANGE);
 	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&one, VCS_UB_CMD_PING), 0);
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(bridged));

@@ -85,7 +85,7 @@ int daemon_deliver(struct daemon *d, u64 generation, u64 position);
 /* Read everything from the socket, and record the last request. */
 void daemon_drain(struct daemon *d);
 void daemon_await(struct kunit *test, struct daemon *d, int cmd);
-/* Retry the claim until the provider's join() has returned, then wait for the JOIN request. */
+/* Retry CLAIM until the provider's join() has returned, then wait for the JOIN request. */
 void daemon_await_claim(struct kunit *test, struct daemon *d, u32 deadline_ms);
 
 #endif /* _VCS_TEST_UB_WORLD_H */

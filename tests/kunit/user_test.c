@@ -227,7 +227,7 @@ static void client_wait_condition_test(struct kunit *test)
 	expect_waiting(test, "tcp:2");
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_waiting_for(client->cookie, ""));
 	expect_waiting(test, "");
-	/* A wait condition of the core takes precedence. */
+	/* The core's waiting_for text takes precedence over the client's. */
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_waiting_for(client->cookie, "tcp:2"));
 	fake_peer_leave(3, "a");
 	expect_trace(test, client, "stop;");
@@ -236,14 +236,14 @@ static void client_wait_condition_test(struct kunit *test)
 	client->manual = true;
 	expect_trace(test, client, "start 2.4;");
 	expect_waiting(test, "tcp:2");
-	/* The client's wait condition is cleared when the client exits. */
+	/* The client's waiting_for text is cleared when the client exits. */
 	client_close(client);
 	expect_waiting(test, "client");
 	KUNIT_EXPECT_EQ(test, 0, client_join(test, client, true));
 	expect_waiting(test, "stop");
 }
 
-/* A client with a pending callback is stalled once it has been inactive for its timeout. */
+/* A client with a pending callback is considered stalled after its timeout of inactivity. */
 static void stalled_client_evicts_test(struct kunit *test)
 {
 	client->manual = true;
@@ -385,9 +385,7 @@ static void late_fetch_test(struct kunit *test)
 	expect_trace(test, client, "finish;");
 }
 
-/*
- * After a client withdraws, the other members recover its state, so the client no longer times out.
- */
+/* A client that has withdrawn no longer times out while the other members recover its state. */
 static void withdraw_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_withdraw(client->cookie));

@@ -14,7 +14,7 @@ APT = ('apt-get -qq -y --no-install-recommends '
 CCACHE = {'PATH': '/usr/lib/ccache:/usr/sbin:/usr/bin:/sbin:/bin',
           'CCACHE_DIR': '/run/ccache', 'CCACHE_DEPEND': '1'}
 
-# The databases of apt, dpkg, systemd and depmod, and the signing key of DKMS.
+# Files to ignore: the databases of apt, dpkg, systemd and depmod, and the signing key of DKMS.
 BOOKKEEPING = re.compile(
     r'(var/(cache|log|lib/(apt|dkms/mok.*|dpkg|systemd))|etc/(ld.so.cache|apt)|'
     r'usr/(lib/modules/[^/]*/modules\..*|share/(info|mime))|root)(/|$)')

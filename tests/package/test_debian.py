@@ -11,7 +11,7 @@ from package.overlay import (APT, add_dkms_module, add_repository, install_dkms,
                              vcsctl_findings)
 from stack.debian import guide
 
-# On one worker, only the first test has to compile the modules; ccache serves the rest.
+# Run on one worker, so that the first test compiles the modules and the others hit ccache.
 pytestmark = [pytest.mark.slow, pytest.mark.xdist_group('packages')]
 
 IMAGE_HOOKS = 'run-parts --exit-on-error --regex dkms /etc/kernel/postinst.d --arg'
@@ -39,7 +39,7 @@ def test_lintian():
 
 
 def check_kernel_without_headers(machine):
-    """Verify that vcsctl suggests the headers if the running kernel has no modules or headers."""
+    """Verify that vcsctl advises installing the headers if the running kernel lacks them."""
     running = os.uname().release
     machine.run(f'mkdir -p /lib/modules/{running}/kernel; {HEADER_HOOKS} {running}')
     assert f'apt-get install linux-headers-{running}' in machine.run('! vcsctl status')
@@ -84,7 +84,7 @@ def test_install_upgrade_and_purge(machine):
     release = stock_release()
     packages = machine.run("sed -n 's/^Package: //p' /mnt/Packages | xargs")
     add_repository(machine)
-    # DKMS 3.2 runs depmod only for a kernel that is already indexed.
+    # DKMS 3.2 runs depmod only for a kernel that already has a module index, so create one.
     machine.run(f'depmod {release}')
     # Install the dependencies before recording the file list, because the purge keeps them.
     machine.run(f'{APT} install corosync dkms nftables')

@@ -21,7 +21,7 @@ BUILDING = 'vcs-dlm-dkms: building'
 
 
 class Kernel:
-    """The kernel whose headers are installed. Its image and source are initially removed."""
+    """The kernel whose headers are installed. Its image and source packages start out removed."""
 
     def __init__(self, machine, dkms_suite=None):
         self.machine = machine
@@ -145,7 +145,7 @@ def check_secure_boot(machine, release, directory):
 
 @pytest.mark.release
 def test_debian_kernel_gets_a_module_that_loads_with_secure_boot(machine, tmp_path):
-    """Uses Debian's real kernel image and source, and an initramfs that loads the DLM."""
+    """Use Debian's real kernel image and source, and an initramfs that loads the DLM."""
     kernel = Kernel(machine)
     machine.run(f'{INSTALL} {kernel.image} vcs-dlm-dkms')
     kernel.assert_stock(f'apt-get install {kernel.source}={kernel.version}')
@@ -232,7 +232,7 @@ def test_failures_leave_the_stock_module(machine):
     kernel.assert_patched()
     machine.run('dkms remove broken/1.0 --all; dpkg --configure --pending')
 
-    # A power failure has left the module empty.
+    # Simulate a power failure that has left the module file empty.
     machine.run(f': >{kernel.modinfo("filename")}')
     assert build in kernel.findings()
     machine.run(build)

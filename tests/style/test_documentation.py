@@ -58,7 +58,7 @@ def test_manual_builds_without_warnings(tree=TOP):
 
 
 def test_prose_is_wrapped(tree=TOP):
-    """A line that consists of one long word, such as a path, cannot be wrapped."""
+    """A line that consists of one long word, such as a path, is exempt: it cannot be wrapped."""
     expect_none(f'{name}:{number}: longer than {COLUMNS} columns'
                 for pattern, prose in (('*.rst', rst_prose), ('*.md', markdown_prose))
                 for name in tracked(tree, pattern)

@@ -46,7 +46,7 @@ def reader_name(node):
 
 
 def unpacking_statement(tree, call):
-    """Return code that unpacks "blocks" as the caller unpacks the result of the call."""
+    """Return a statement that unpacks "blocks" in the same way as the test unpacks the call."""
     for node in ast.walk(tree):
         if isinstance(node, ast.Assign) and (
                 node.value is call or isinstance(node.value, ast.GeneratorExp) and

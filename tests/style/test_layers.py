@@ -102,7 +102,7 @@ def test_no_call_cycles(tree=TOP):
 
 
 def test_tools_are_independent(tree=TOP):
-    """tools/Makefile links a program only with its own objects and the libraries."""
+    """Check only the includes, since tools/Makefile links no objects of other programs."""
     files = tracked(tree, 'tools/*.[ch]')
 
     def foreign_includes(path):

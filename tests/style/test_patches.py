@@ -15,7 +15,7 @@ pytestmark = pytest.mark.slow
 # Maps each directory in patches/linux to the Debian suite whose kernel it patches.
 SUITES = {'6.1': 'bookworm', '6.12': 'trixie', 'mainline': 'sid'}
 RFC = patched.PATCHES / 'rfc'
-# What the RFC series changes outside of the modules' directories.
+# The files that the RFC series changes outside of the modules' directories.
 RFC_FILES = ('include/linux/dlm.h', 'Documentation/filesystems/index.rst')
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Every style check can fail: each error is planted in a copy of the project."""
+"""Verify that each style check fails when its error is planted in a copy of the project."""
 
 import shutil
 

@@ -25,7 +25,7 @@ WITHOUT_SPDX = re.compile(r'LICENSES/|.*\.(json|png|svg)$|patches/linux/.*\.patc
 CONSUMER_FUNCTIONS_MAX = 12
 CONSUMER_CALLBACKS_MAX = 6
 
-# Regular expression -> the term to use instead. Words with an ordinary meaning cannot be listed.
+# Maps a retired term (a regex) to its replacement. Words that also have a valid use are omitted.
 RETIRED_TERMS = {
     'vouch': 'renew the lease, confirm or assert',
     'attest': 'join information',
@@ -71,7 +71,7 @@ def test_no_unfinished_work(tree=TOP):
 
 
 def test_vocabulary(tree=TOP):
-    """A term may be part of an identifier or a file name, or continue on the next line."""
+    """Also find a retired term inside an identifier or a file name, or split over two lines."""
     regex = re.compile('(?<![a-z])(?:%s)' % '|'.join(
         f'(?P<term{index}>{term})'.replace(' ', r'[-_\s*#]+')
         for index, term in enumerate(RETIRED_TERMS)), re.IGNORECASE)
@@ -81,7 +81,7 @@ def test_vocabulary(tree=TOP):
         # The file name counts as line 0.
         text = f'{name}\n{read(tree, name)}'
         if name.startswith('patches/linux/') and 'diff --git' in text:
-            # The context and the removed lines are the kernel's text.
+            # Skip the context and the removed lines, which are the kernel's own text.
             message, mark, diff = text.partition('diff --git')
             text = message + mark + re.sub(r'^[- ].*', '', diff, flags=re.MULTILINE)
         for match in regex.finditer(text) if '\0' not in text else ():
@@ -137,7 +137,7 @@ def test_shell(tree=TOP):
 def test_python(tree=TOP):
     files = sorted({*tracked(tree, '*.py'), *scripts(tree, 'python3')})
     expect_none(run_checkers(tree, [sys.executable, '-m', 'pyflakes', *files]))
-    # pyflakes does not repeat the warnings of the compiler.
+    # Also compile each file, because pyflakes does not report the compiler's warnings.
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter('always')
         for name in files:
@@ -171,7 +171,7 @@ def test_checkpatch(tree=TOP):
         for ignored, files in pending.items() for start in range(0, len(files), 10)))
     digests = {name: digest for files in pending.values() for name, digest in files.items()}
     failed = {line.partition(':')[0] for line in findings}
-    # Any other output means that checkpatch itself failed.
+    # Update the cache only if all findings name a file. Other output means that checkpatch failed.
     if failed <= set(digests):
         with cache.open('a') as output:
             output.writelines(f'{digests[name]}\n' for name in set(digests) - failed)

@@ -88,8 +88,8 @@ $(command_tests): mocked += isatty icmp_probe_nodes conf_locate \
 $(unit)/vcsctl/patched_dlm_test: mocked += geteuid glob uname
 $(unit)/vcsctl/quorum_test: mocked += change_open change_find_node change_apply change_close \
 	get_node_label node_name override_verify_off vcsctl_is_quorate vcsctl_dump \
-	vcsctl_pending_fences vcsctl_get_member vcsctl_begin vcsctl_put vcsctl_put_incarnation \
-	vcs_client_put_u32 vcs_client_call
+	vcsctl_pending_fences vcsctl_get_member vcsctl_begin_request vcsctl_put \
+	vcsctl_put_incarnation vcs_client_put_u32 vcs_client_call
 $(unit)/vcsctl/status_test: mocked += vcsctl_get_cluster vcsctl_try_dump vcsctl_print_json \
 	nodelist_get
 $(unit)/vcsctl/summary_test: mocked += node_label node_name

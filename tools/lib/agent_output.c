@@ -117,7 +117,10 @@ static bool is_error_line(const char *line)
 	return false;
 }
 
-/* Sets @chosen for the last lines that fit in @space bytes (at least one). Returns their count. */
+/*
+ * Marks in @chosen the last lines that fit in @space bytes. The last eligible line is marked even
+ * if it is too long. Returns the number of marked lines.
+ */
 static size_t select_last_lines(const char *const lines[], size_t nr, size_t space,
 				bool errors_only, bool chosen[])
 {
@@ -328,7 +331,7 @@ static bool is_quote(char c)
 	return c == '"' || c == '\'';
 }
 
-static bool ends_with_secret_name(const char *text, size_t at)
+static bool is_preceded_by_secret_name(const char *text, size_t at)
 {
 	size_t end = at - (at && is_quote(text[at - 1])), start = end;
 	char name[64];
@@ -351,7 +354,7 @@ static size_t match_secret_assignment(const char *text, size_t from, size_t to)
 	size_t len = *sign == ':' ? 1 + strspn(sign + 1, " ") : *sign == '=';
 
 	if (!len || (*sign == ':' && !is_quote(sign[len])) ||
-	    !ends_with_secret_name(text, to))
+	    !is_preceded_by_secret_name(text, to))
 		return 0;
 	return len + is_quote(sign[len]);
 }

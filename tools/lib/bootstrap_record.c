@@ -33,7 +33,7 @@ void bootstrap_nodes_add(struct bootstrap_nodes *list, uint32_t nodeid, const ch
 		return;
 	list->nr++;
 	node->nodeid = nodeid;
-	/* Addresses are compared as text, and an IPv6 address has several spellings. */
+	/* Normalize an IPv6 address, because addresses are compared as text. */
 	if (inet_pton(AF_INET6, address, &addr) == 1)
 		inet_ntop(AF_INET6, &addr, node->address, sizeof(node->address));
 	else
@@ -44,7 +44,7 @@ void bootstrap_nodes_add(struct bootstrap_nodes *list, uint32_t nodeid, const ch
  * Returns true if @list has @node with the same ID and address. The address matters because an
  * absent node is fenced by its ID: if that ID had moved to another address, the former host could
  * keep running unfenced. A node that is listed without an address is matched by its ID alone. If an
- * ID is listed twice, the first entry counts.
+ * ID is listed twice, the first entry is used.
  */
 static bool list_has_node(const struct bootstrap_nodes *list, const struct bootstrap_node *node)
 {

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * /var/lib/vcs/NAME.bootstrapped is written when all nodes of a cluster are first members at the
- * same time. It records those nodes and this host's boot ID. The record is used to detect a
- * nodelist that was shortened or renumbered by hand. With such a nodelist, a former member would
- * not be fenced, so two clusters could use the same disks. Votes are not recorded, because a listed
- * node that is absent is fenced whatever its votes.
+ * The bootstrap record, /var/lib/vcs/NAME.bootstrapped, lists the nodes of a cluster and this
+ * host's boot ID. It is written the first time that all nodes are members at once.
+ *
+ * Its purpose is to detect a nodelist that was shortened or renumbered by hand. A node that is
+ * missing from the nodelist is not fenced, so it could run a second cluster on the same disks.
+ * Votes are not stored, because an absent node in the nodelist is fenced regardless of its votes.
  */
 #ifndef LIB_BOOTSTRAP_RECORD_H
 #define LIB_BOOTSTRAP_RECORD_H
@@ -31,7 +32,7 @@ struct bootstrap_nodes {
 };
 
 enum bootstrap_result {
-	BOOTSTRAP_OK,			/* includes the case that no record exists */
+	BOOTSTRAP_OK,			/* also returned if there is no record */
 	BOOTSTRAP_NODE_OMITTED,
 	BOOTSTRAP_RECORD_DAMAGED,	/* the record is empty, malformed or unreadable */
 };
@@ -46,7 +47,7 @@ void bootstrap_nodes_add(struct bootstrap_nodes *list, uint32_t nodeid, const ch
 bool bootstrap_record_update(const char *cluster, const struct bootstrap_nodes *list);
 /* Returns true if all nodes of @list were recorded before this host last booted. */
 bool bootstrap_record_predates_boot(const char *cluster, const struct bootstrap_nodes *list);
-/* Check that @list has each recorded node, with its ID and address. If not, sets @omitted. */
+/* Check that @list has each recorded node. If not, store the first missing node in @omitted. */
 enum bootstrap_result bootstrap_record_check(const char *cluster,
 					     const struct bootstrap_nodes *list,
 					     struct bootstrap_node *omitted);

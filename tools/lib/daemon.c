@@ -34,9 +34,9 @@ void daemon_init(const char *name, bool foreground)
 }
 
 /*
- * Sets nice -20, the priority of the workqueues of vcs.ko. Under a real-time policy, other
- * real-time tasks could starve the daemon while normal tasks keep running. systemd's watchdog and
- * the kernel's callback timeout run as normal tasks, so they would then declare the daemon hung.
+ * Sets nice -20, the priority of the workqueues of vcs.ko. A real-time policy is avoided, because
+ * real-time throttling lets normal tasks run while other real-time tasks starve the daemon. The
+ * systemd watchdog and the kernel's callback timeout would then expire.
  */
 static bool raise_priority(void)
 {
@@ -118,9 +118,9 @@ static int watchdog_socket_open(void)
 }
 
 /*
- * Do not use sd_notify() for the keep-alive message. It blocks once the messages have filled the
- * queue of a stalled systemd, which would halt locking and recovery. It also looks up the socket
- * for each message, so systemd would kill a healthy daemon after /run has been emptied.
+ * Sends the keep-alive message without sd_notify(), for two reasons. sd_notify() blocks if systemd
+ * stalls and its queue fills up, which would halt locking and recovery. It also looks up the socket
+ * path on each call, so it fails once /run has been emptied, and systemd would kill the daemon.
  */
 void notify_watchdog(uint64_t now_ms)
 {

@@ -59,8 +59,8 @@ int direct_io_query(const char *cluster, struct direct_io_state *state)
 	return !err && state->overflow ? -E2BIG : err;
 }
 
-uint32_t direct_io_next_unfixed(const struct direct_io_state *state, unsigned int groups,
-				uint32_t after)
+uint32_t direct_io_next_unfixed_node(const struct direct_io_state *state, unsigned int groups,
+				     uint32_t after)
 {
 	const struct direct_io_node *node;
 	uint32_t next = 0;

@@ -8,7 +8,7 @@
  * - Without the fix, vcs-dlmd joins a lockspace's group, and then verifies that DIRECT_IO_GROUP is
  *   empty before it starts the DLM.
  *
- * All nodes see the joins in the same order, so the daemon that joins later sees the other one.
+ * All nodes see the joins in the same order, so whichever daemon joins second detects the conflict.
  */
 #ifndef LIB_DIRECT_IO_H
 #define LIB_DIRECT_IO_H
@@ -26,10 +26,10 @@ enum {
 	IN_FIX_GROUP = 4,
 };
 
-/* A summary of the groups at one point in the agreed order. Initialize it with zeros. */
+/* A snapshot of the group memberships that affect direct I/O. Initialize it with zeros. */
 struct direct_io_state {
 	uint32_t claimant;	/* a member of DIRECT_IO_GROUP, or 0 */
-	bool overflow;		/* some nodes are missing from @nodes */
+	bool overflow;		/* @nodes was too small to hold all nodes */
 	size_t nr_nodes;
 	struct direct_io_node {
 		uint32_t nodeid;
@@ -39,15 +39,15 @@ struct direct_io_state {
 
 /* Whether dlm.ko of @version has the fix for direct I/O. @version is "" for the stock module. */
 bool dlm_fix_is_in_version(const char *version);
-/* Records that node @nodeid is in @group, and has neither left it nor failed. */
+/* Adds to @state that node @nodeid is a current member of @group. */
 void direct_io_add_member(struct direct_io_state *state, const char *group, uint32_t nodeid);
 /* Fills in @state with the group memberships that vcs.ko reports. Returns 0 or a negative errno. */
 int direct_io_query(const char *cluster, struct direct_io_state *state);
 /*
- * Returns the lowest ID above @after of a node that is in one of @groups and whose DLM lacks the
- * fix for direct I/O, or 0.
+ * Iterates over the nodes that are in one of @groups and lack the DLM fix. Returns the lowest such
+ * node ID above @after, or 0.
  */
-uint32_t direct_io_next_unfixed(const struct direct_io_state *state, unsigned int groups,
-				uint32_t after);
+uint32_t direct_io_next_unfixed_node(const struct direct_io_state *state, unsigned int groups,
+				     uint32_t after);
 
 #endif

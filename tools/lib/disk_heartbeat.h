@@ -32,9 +32,9 @@ struct heartbeat_block {
 	struct heartbeat_slot slots[HEARTBEAT_SLOTS];
 } __attribute__((aligned(DISK_ALIGN)));
 
-/* Record a heartbeat in @block. Returns false, and changes nothing, if @block holds other data. */
+/* Updates the slot of @nodeid. Returns false, and changes nothing, if @block has foreign data. */
 bool heartbeat_block_update(struct heartbeat_block *block, uint32_t nodeid, uint64_t random);
-/* Returns the ID of the node that has written slot @index between two reads, or 0. */
+/* Returns the ID of the node that wrote slot @index, or 0 if the slot is free or unchanged. */
 uint32_t heartbeat_slot_writer(const struct heartbeat_block *before,
 			       const struct heartbeat_block *after, size_t index);
 

@@ -13,7 +13,7 @@
 
 struct path {
 	char name[PATH_NAME_SIZE];		/* such as "sdb" */
-	char wwid[VCS_RESERVE_WWID_SIZE];	/* as in a "disk =" line */
+	char wwid[VCS_RESERVE_WWID_SIZE];	/* same format as "disk =" in NAME.conf */
 	dev_t device;
 	bool is_nvme;
 };
@@ -26,7 +26,7 @@ struct path_list {
 #define for_each_path(path, list) \
 	for ((path) = (list)->paths; (path) < (list)->paths + (list)->nr; (path)++)
 
-/* Returns false unless the block device @name is a SCSI disk or NVMe namespace with a WWID. */
+/* Fills in @path from sysfs. Fails unless @name is a SCSI disk or NVMe namespace with a WWID. */
 bool path_read(struct path *path, const char *name);
 /*
  * Returns true if the name of @path still has the same device number and WWID. Returns false if the

@@ -9,7 +9,7 @@
 
 static const struct sockaddr_un dlmd_socket_address = { AF_UNIX, "/run/vcs-dlmd.socket" };
 
-/* Generous, because real-time throttling can delay even a healthy daemon's reply by a second. */
+/* Real-time throttling can delay even a healthy daemon by a second, so allow twice that. */
 #define DLMD_REPLY_TIMEOUT_MS	2000
 
 /*

@@ -26,7 +26,7 @@
 #define EXIT_NO_EXEC	127
 /* How long agent_abort() waits for a killed agent, which may be in uninterruptible sleep. */
 #define ABORT_MS	1000
-/* Maximum number of unkillable agents that are left behind, to bound their memory use. */
+/* Limits how many unkillable agents the daemon stops waiting for, as each one uses memory. */
 #define ABANDONED_MAX	16
 
 struct agent {

@@ -118,7 +118,7 @@ uint64_t device_digest(const struct device *device)
 	uint64_t hash = hash_string(hash_string(FNV64_BASIS, device->agent), device->plug);
 	const struct option_pair *option = device->options;
 
-	/* Hash the type too: a fence test with type=storage proves nothing for type=power. */
+	/* Hash the type too, so that a test passed with type=storage is void for type=power. */
 	if (device->storage)
 		hash = hash_string(hash, "storage");
 	for (; option < device->options + device->nr_options; option++)
@@ -142,8 +142,8 @@ uint64_t device_address_digest(const struct device *device)
 
 /*
  * Returns true if both devices control the same host: they have the same name, agent, plug and
- * options, apart from passwords. Devices that have no plug, address or key never match, because
- * each of them gets its own node's ID as the default plug.
+ * options, apart from passwords. A device without a plug, address or key never matches, because its
+ * plug defaults to the node ID, which is unique.
  */
 static bool devices_control_same_host(const struct device *a, const struct device *b)
 {
@@ -216,7 +216,7 @@ struct target *config_build_target(const struct config *config, const char *clus
 	return target;
 }
 
-/* Building a struct target, the resolved fence configuration of one node */
+/* Construction of struct target, the resolved fence configuration of one node */
 
 static char *xstrdup(const char *text)
 {
@@ -342,8 +342,8 @@ static const struct device *section_find_device(const struct section *section, c
  * Returns true if the administrator probably forgot the plug in @section: other nodes have a plug
  * on @device, but @section sets no plug, agent or option (such as a BMC address) for that device.
  */
-static bool plug_seems_forgotten(const struct device *device,
-				 const struct section *section, const struct config *config)
+static bool plug_is_missing_for_node(const struct device *device,
+				     const struct section *section, const struct config *config)
 {
 	const struct device *own = section_find_device(section, device->name), *other;
 	const struct section *node = config->nodes;
@@ -394,7 +394,7 @@ static bool device_apply_defaults_and_check(struct device *device, const struct 
 				  agent_basename(device));
 	inherit_common_settings(device, &builtin);
 	/* Node ID 0 stands for the [default] section, which never has a plug. */
-	if (nodeid && plug_seems_forgotten(device, section, config))
+	if (nodeid && plug_is_missing_for_node(device, section, config))
 		return build_fail(error, device->line,
 				  "[node %u] has no %s%splug, but other nodes do: set it, or the wrong machine may be powered off",
 				  nodeid, device->name ?: "", device->name ? "." : "");
@@ -704,7 +704,7 @@ bool path_is_root_only(const char *path, char *reason, size_t len)
 }
 
 /* Returns true if an option value begins with the path of a regular file, and sets @path. */
-static bool option_is_file_path(const char *value, char *path)
+static bool option_value_get_file_path(const char *value, char *path)
 {
 	struct stat st;
 
@@ -722,7 +722,7 @@ bool device_files_are_root_only(const struct device *device, char *reason, size_
 	if (!path_is_root_only(device->agent, reason, len))
 		return false;
 	for (i = 0; i < device->nr_options; i++)
-		if (option_is_file_path(device->options[i].value, path) &&
+		if (option_value_get_file_path(device->options[i].value, path) &&
 		    !path_is_root_only(path, reason, len))
 			return false;
 	return true;

@@ -77,7 +77,7 @@ struct target {
 	char *cluster;			/* CLUSTER in [node CLUSTER/N], or NULL */
 	/* ID of another node that is configured with the same device and plug, or 0 */
 	uint32_t duplicate_nodeid;
-	char duplicate_name[NODE_NAME_SIZE];	/* for messages; "" unless the caller sets it */
+	char duplicate_name[NODE_NAME_SIZE];	/* that node's name; set by the caller */
 	int retries;
 	int retry_delay;	/* in seconds */
 	size_t nr_devices;
@@ -99,14 +99,13 @@ bool config_serves_cluster(const struct config *config, const char *cluster);
 const struct section *config_find_section(const struct config *config,
 					  const char *cluster, uint32_t nodeid);
 /*
- * Returns true if the node is declared to be a witness. The declaration only means that a missing
- * fence device is not an error. It never causes a fence to count as successful, so a wrong
- * declaration cannot lead to a split brain.
+ * Returns true if fence.conf declares the node a witness, for which a missing fence device is not
+ * an error. A witness is never assumed to be fenced, so a wrong setting cannot cause a split brain.
  */
 bool config_is_witness(const struct config *config, const char *cluster, uint32_t nodeid);
 /*
- * Returns true if a nodelist version after @stored_version has changed fence.conf, according to the
- * nodelist's @user_data. For the format, see vcsctl/nodelist/nodelist.h.
+ * Returns true if the nodelist carries fence.conf changes that are newer than nodelist version
+ * @stored_version. For the format of @user_data, see vcsctl/nodelist/nodelist.h.
  */
 bool config_has_changed_since(json_t *user_data, int64_t stored_version);
 /* Returns NULL if the node has no fence device. Free the result with target_free(). */
@@ -114,12 +113,12 @@ struct target *config_build_target(const struct config *config, const char *clus
 				   uint32_t nodeid);
 void target_free(struct target *target);
 /*
- * Returns the action to pass to the agent of @device. Where possible, action=reboot is split into
- * "off" and a later "on", so that recovery does not wait for the power-on, and so that redundant
- * power supplies are all off at the same time.
+ * Returns the agent action that fences the node through @device: "off", or "reboot" for a
+ * reboot-only agent. The caller implements action=reboot as "off" and a later "on". This way,
+ * redundant power supplies are all off at once, and recovery does not wait for the power-on.
  */
 const char *target_action(const struct target *target, size_t device);
-/* Returns true for a secret option other than "key", which is only a SCSI reservation key. */
+/* Returns true if @option is secret. "key" is exempt, because it is a SCSI reservation key. */
 bool option_is_password(const struct option_pair *option);
 /* Returns true if @a and @b have the same agent and options. Ignores plugs and passwords. */
 bool same_agent_and_options(const struct device *a, const struct device *b);

@@ -89,7 +89,7 @@ static int set_agent(struct parser *p, struct device *device, const char *value)
 {
 	if (*value != '/' || strpbrk(value, " \t"))
 		return parse_error(p,
-				   "agent: expected an absolute path without arguments, such as /usr/sbin/fence_ipmilan; pass options with option.NAME");
+				   "agent: expected an absolute path, such as /usr/sbin/fence_ipmilan; put arguments in option.NAME keys");
 	if (device->agent && !device->name)
 		return parse_error(p,
 				   "more than one agent: give each device a [device NAME] section, and list them here as level = NAME NAME");

@@ -8,9 +8,9 @@
  * test. The symlink's name identifies the node and the device, so changing the agent, address or
  * plug in fence.conf invalidates the record.
  *
- * A passed fence test creates a clearance: an empty file that cancels the record of one
- * incarnation. The test powers the node off, which ends that incarnation, so the clearance never
- * cancels a later distrust record.
+ * A successful fence test creates a clearance: an empty file that cancels the distrust record
+ * with a given incarnation number. The test powers the node off, so any later distrust record has
+ * a different number and remains valid.
  */
 #include <err.h>
 #include <glob.h>
@@ -51,7 +51,7 @@ static void format_clearance_path(char *path, const char *directory, const char 
 		 device_address_digest(device), incarnation);
 }
 
-/* Returns the list pointer to the device's in-memory record. It points to NULL if none exists. */
+/* Returns the link that points to the device's in-memory record, or to NULL if there is none. */
 static struct unsaved_record **find_unsaved_record(const char *cluster, uint32_t nodeid,
 						   const struct device *device)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Power fence devices that have shown that they control the wrong host (safety.rst, S10). */
+/* Tracks distrusted fence devices: those that seem to control the wrong host (safety.rst, S10). */
 #ifndef LIB_FENCE_DISTRUST_H
 #define LIB_FENCE_DISTRUST_H
 
@@ -12,12 +12,12 @@
 
 /*
  * A running fence test holds a lockf() lock on this file. While the lock is held, the distrust
- * records that the test has created are provisional: the test deletes them if the device proves
- * correct.
+ * records that the test has created are provisional: the test deletes them if the device
+ * passes.
  */
 #define FENCE_TEST_LOCK	"/run/vcs-fence-test.lock"
 
-/* vcs-fenced announces a distrusted device by briefly joining a group with this name prefix. */
+/* To notify other nodes of a distrusted device, vcs-fenced joins a group with this prefix. */
 #define DISTRUST_GROUP_PREFIX	"distrust:"
 #define DISTRUST_ANNOUNCE_MS	3000
 
@@ -27,7 +27,7 @@
  * @cluster matches any cluster.
  */
 const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct device *device);
-/* Calls @fn with the node ID of each record of @cluster that is stored in a file. */
+/* Calls @fn with the node ID of each distrust record of @cluster. Skips in-memory records. */
 void distrust_walk_nodes(const char *cluster, void (*fn)(uint32_t nodeid, void *arg), void *arg);
 /* Marks @device as distrusted. Keeps the record in memory if it cannot be written to a file. */
 void distrust_add(const char *cluster, uint32_t nodeid, const struct device *device,

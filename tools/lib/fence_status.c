@@ -61,7 +61,7 @@ static bool device_can_be_queried_now(const struct query_batch *batch, const str
 
 /*
  * Returns true if the node is a member and not suspect, which shows that it has power. If @target
- * names no cluster, membership of any cluster counts.
+ * names no cluster, all clusters are checked.
  */
 static bool node_is_reachable(const struct target *target)
 {
@@ -96,7 +96,7 @@ static const char *query_find_misconfig(const struct query *q)
 		return distrust_lookup(target->cluster, target->nodeid, q->device) ?
 		       "WRONG: not used, because it " DISTRUST_REASON "; " DISTRUST_REMEDY : NULL;
 	if (q->device->storage)
-		return "WRONG: reports OFF, but the node is reachable: it has no reservation key";
+		return "WRONG: reports OFF, but the node is reachable: its reservation key is missing";
 	return "WRONG: reports OFF, but the node is reachable: the device controls another host";
 }
 
@@ -160,10 +160,10 @@ static void on_recheck_timer_expired(struct watch *timer)
 }
 
 /*
- * Handles the agent's second run, which is started if "status" did not exit with 0. If "status"
- * failed, the second run shows whether the agent works at all. If "status" exited with 2 ("off"),
- * the second run is "monitor". An interpreter such as Python also exits with 2 if it cannot read
- * the agent's script, so a second exit code 2 means that the agent is broken.
+ * Evaluates the agent's second run, which follows a nonzero exit code from "status". After an
+ * error, the second run shows whether the agent works at all. After exit code 2 ("off"), it runs
+ * "monitor" to rule out a broken agent: Python, for example, also exits with 2 if it cannot read
+ * the script.
  */
 static void on_followup_run_done(void *arg, const struct agent_result *result)
 {

@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* O_DIRECT alignment. Offsets and lengths may instead be multiples of a smaller block size. */
+/* Buffer alignment for O_DIRECT. Offsets and lengths need only be aligned to the block size. */
 #define DISK_ALIGN	4096
 #define DISK_WRITES	64
 #define DISK_PATH_MAX	256

@@ -19,8 +19,8 @@ typedef void (*group_member_fn)(const struct group_member *member, void *arg);
  */
 int group_members_walk(const char *cluster, group_member_fn fn, void *arg);
 /*
- * Stores the name of one group of @nodeid in @group, or "" if the node is in no group. @group has
- * VCS_LISTENER_NAME_MAX + 1 bytes. Returns 0 or a negative errno.
+ * Finds any group that @nodeid is a member of, and stores its name in @group, or "" if there is
+ * none. @group must hold VCS_LISTENER_NAME_MAX + 1 bytes. Returns 0 or a negative errno.
  */
 int group_members_find_node(const char *cluster, uint32_t nodeid, char *group);
 

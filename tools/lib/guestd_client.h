@@ -15,9 +15,8 @@
 #define GUESTD_GROUP	"guests"
 
 /*
- * vcs-guestd has only node IDs, not node names. Like the kernel, it therefore refers to a node in a
- * message with this placeholder. vcsctl replaces the placeholder with the node's name, and
- * log_text() replaces it with "node N".
+ * Placeholder for a node name in a message, because vcs-guestd knows only node IDs. vcsctl replaces
+ * the placeholder with the node's name, and log_text() replaces it with "node N".
  */
 #define GUESTD_NODE	"{node %u}"
 
@@ -27,7 +26,7 @@ extern const struct sockaddr_un guestd_address;
 json_t *guestd_request(const char *command, const char *guest, unsigned int prefer);
 /* Like guestd_request(), for the hook. @direct_io is true if the guest will use O_DIRECT. */
 json_t *guestd_hook_request(const char *command, const char *guest, bool direct_io);
-/* Like a "list" request, but waits only @timeout_s for the daemon. */
+/* Requests the guest list, and waits at most @timeout_s seconds for the reply. */
 json_t *guestd_list(unsigned int timeout_s);
 
 #endif

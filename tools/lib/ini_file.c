@@ -79,7 +79,7 @@ static int handle_key(void *arg, const char *section, const char *key, const cha
 	return !ini->failed && !(ini->on_key && ini->on_key(ini, key, value));
 }
 
-static void handle_section_header(struct ini_file *ini, const char *line)
+static void parse_section_header(struct ini_file *ini, const char *line)
 {
 	size_t len = strcspn(line + 1, "]\n");
 	char title[sizeof(ini->section)];
@@ -113,7 +113,7 @@ static char *read_line(char *line, int size, void *arg)
 	else if ((line[0] == ' ' || line[0] == '\t') && line[strspn(line, " \t\r\n")])
 		ini_file_fail(ini, "a line must not begin with whitespace");
 	else if (line[0] == '[')
-		handle_section_header(ini, line);
+		parse_section_header(ini, line);
 	return ini->failed ? NULL : line;
 }
 

@@ -39,7 +39,7 @@ int ini_file_fail_duplicate_key(struct ini_file *ini, const char *key);
 /* Parses a number from @min to @max. Returns 0, or records an error and returns -1. */
 int ini_file_parse_u32(struct ini_file *ini, const char *key, const char *value,
 		       uint32_t min, uint32_t max, uint32_t *number);
-/* Returns N if @title is that of a [node N] section with a valid node ID, or else 0. */
+/* Returns N if @title is "node N" and N is a valid node ID, otherwise 0. */
 uint32_t ini_file_section_nodeid(const char *title);
 
 #endif

@@ -78,7 +78,7 @@ void node_links_parse(struct node_links *links, const struct vcs_message *node)
 	vcs_message_for_each(node, VCS_A_LINK, parse_link, links);
 }
 
-bool node_links_share(const struct node_links *a, const struct node_links *b, unsigned int link)
+bool nodes_share_link(const struct node_links *a, const struct node_links *b, unsigned int link)
 {
 	return a->addr[link].family && a->addr[link].family == b->addr[link].family;
 }
@@ -118,7 +118,7 @@ struct corosync_reader {
 	struct cluster_links old;
 };
 
-static bool has_several_rings(const struct corosync_node *section)
+static bool has_multiple_rings(const struct corosync_node *section)
 {
 	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++)
 		if (*section->ring_addr[link])
@@ -141,7 +141,7 @@ static void add_corosync_node(void *arg, const struct corosync_node *section)
 	if (!node)
 		return;
 	node->nodeid = section->nodeid;
-	for (unsigned int link = 0; link < VCS_LINKS_MAX && has_several_rings(section); link++) {
+	for (unsigned int link = 0; link < VCS_LINKS_MAX && has_multiple_rings(section); link++) {
 		const char *host = section->ring_addr[link];
 
 		if (!*host)
@@ -151,7 +151,8 @@ static void add_corosync_node(void *arg, const struct corosync_node *section)
 			freeaddrinfo(found);
 			continue;
 		}
-		log_text(LOG_WARNING, "cannot resolve \"%s\" from %s; use its IP address there",
+		log_text(LOG_WARNING,
+			 "cannot resolve \"%s\" in %s; replace the name with an IP address",
 			 host, COROSYNC_CONF_PATH);
 		if (old)
 			node->addr[link] = old->addr[link];

@@ -45,13 +45,13 @@ bool link_addr_equal(const struct link_addr *a, const struct link_addr *b);
 /* Fill in the zeroed @links from a VCS_A_NODE attribute of a nodelist. */
 void node_links_parse(struct node_links *links, const struct vcs_message *node);
 /* Returns true if both nodes have link @link, in the same address family. */
-bool node_links_share(const struct node_links *a, const struct node_links *b, unsigned int link);
+bool nodes_share_link(const struct node_links *a, const struct node_links *b, unsigned int link);
 
 /*
- * Update @links, which the caller must zero before the first call, from the provider's nodelist or
- * from corosync.conf. Host names are resolved only when that file has changed. Link 0 of a member
- * is its address in the view. Requires root. Returns false, and changes nothing, if this node has
- * not joined or the links are unknown.
+ * Refresh @links from the provider's nodelist or from corosync.conf. Zero @links before the first
+ * call. Host names are resolved only when corosync.conf has changed. A member's link 0 address is
+ * taken from the view. Requires root. Returns false, and changes nothing, if this node has not
+ * joined or the links are unknown.
  */
 bool cluster_links_update(struct cluster_links *links, struct vcs_client *client,
 			  const char *cluster);
@@ -64,7 +64,7 @@ struct link_interface {
 	struct link_addr addr, netmask;
 };
 
-/* Returns false if no interface has @addr. The loopback interface does not count. */
+/* Returns false if no interface has @addr. The loopback interface is ignored. */
 bool link_interface_find(struct link_interface *interface, const struct link_addr *addr);
 /* Returns true if @peer is in the subnet of @interface, so that no router is in between. */
 bool link_subnet_contains(const struct link_interface *interface, const struct link_addr *peer);

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A marker group is a group without messages or state. A node joins it to publish one fact about
- * itself. This works because the core replicates the membership of every group to all nodes, in one
- * agreed order.
+ * A marker group is a group without messages or state, which acts as a cluster-wide flag: a node
+ * sets its flag by joining the group. All nodes see the joins and leaves in the same order.
  */
 #ifndef LIB_MARKER_GROUP_H
 #define LIB_MARKER_GROUP_H
@@ -13,7 +12,7 @@ struct marker_group {
 	const char *name;
 	struct vcs_listener_options options;
 	struct vcs_listener *handle;	/* NULL unless this node is joining or has joined */
-	bool is_member;			/* the join is complete, and ordered cluster-wide */
+	bool is_member;			/* the cluster has agreed on the join */
 	int rejection;			/* the error with which the last join was rejected, or 0 */
 	uint64_t retry_at_ms;		/* after a rejection, the time of the next attempt */
 };
@@ -28,7 +27,7 @@ int marker_group_join(struct marker_group *marker, const char *cluster);
 bool marker_group_leave(struct marker_group *marker);
 /* Returns the descriptor to poll for marker_group_dispatch(), or -1. */
 int marker_group_fd(const struct marker_group *marker);
-/* Takes part in the group's recoveries. Clears @marker->handle if the membership was lost. */
+/* Processes pending listener events. Clears @marker->handle if the membership was lost. */
 void marker_group_dispatch(struct marker_group *marker);
 
 #endif

@@ -26,7 +26,7 @@ struct name_search {
 	char *name;
 };
 
-static void search_match_node(void *arg, uint32_t nodeid, const char *name)
+static void copy_name_if_node_matches(void *arg, uint32_t nodeid, const char *name)
 {
 	struct name_search *search = arg;
 
@@ -34,16 +34,16 @@ static void search_match_node(void *arg, uint32_t nodeid, const char *name)
 		snprintf(search->name, NODE_NAME_SIZE, "%s", name);
 }
 
-static void search_match_corosync_node(void *arg, const struct corosync_node *node)
+static void copy_corosync_name_if_matches(void *arg, const struct corosync_node *node)
 {
 	if (*node->name)
-		search_match_node(arg, node->nodeid, node->name);
+		copy_name_if_node_matches(arg, node->nodeid, node->name);
 }
 
 static int search_on_key(struct ini_file *ini, const char *key, const char *value)
 {
 	if (!strcmp(key, "name"))
-		search_match_node(ini, ini_file_section_nodeid(ini->section), value);
+		copy_name_if_node_matches(ini, ini_file_section_nodeid(ini->section), value);
 	return 0;
 }
 
@@ -89,7 +89,7 @@ void node_name_read(const char *dir, const char *cluster, uint32_t nodeid,
 	if (nr_files)
 		ini_file_read(&search.ini);
 	else
-		corosync_conf_walk_nodes(search.ini.file, search_match_corosync_node, &search);
+		corosync_conf_walk_nodes(search.ini.file, copy_corosync_name_if_matches, &search);
 	fclose(search.ini.file);
 	text_clean(name);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Checks that the disks under a block device are covered by reservation fencing. Partitions,
+ * Checks that the disks under a block device are protected by reservation fencing. Partitions,
  * logical volumes and multipath devices are resolved through sysfs.
  */
 #include <errno.h>
@@ -118,7 +118,7 @@ bool disks_are_listed(const char *cluster, dev_t device, char *reason)
 	walk.has_disks = file_read_line(first, sizeof(first), "%s/0", walk.dir);
 	if (!walk.has_disks && errno != ENOENT) {
 		snprintf(reason, DISK_REASON_MAX,
-			 "cannot read %s: %m; check that the vcs module has the version of the tools",
+			 "cannot read %s: %m; check that the vcs module and tools are the same version",
 			 walk.dir);
 		return false;
 	}

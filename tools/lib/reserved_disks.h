@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Reservation fencing revokes access only to the disks in the cluster's disk list, so a filesystem
- * must not use any other disk (reserve.rst, R1). A node whose disk list is empty may use any disk
- * that has no reservation. Such a node has no reservation key, so it cannot write to a reserved
- * disk.
+ * must not use any other disk (reserve.rst, R1). A node with an empty disk list may use any
+ * unreserved disk. It has no reservation key, so it could not write to a reserved disk.
  */
 #ifndef LIB_RESERVED_DISKS_H
 #define LIB_RESERVED_DISKS_H

@@ -34,8 +34,8 @@ static int sense_to_errno(const uint8_t *sense)
 	uint8_t asc = sense[(sense[0] & 0x7f) >= SENSE_DESCRIPTOR ? 2 : 12];
 
 	/*
-	 * Report an unmapped LUN as -EIO: it is a fault of one path, and does not show that the
-	 * disk lacks support for the command.
+	 * Report an unmapped LUN as -EIO rather than -EOPNOTSUPP, because the disk may still
+	 * support the command on another path.
 	 */
 	if (sense_key(sense) != ILLEGAL_REQUEST || asc == ASC_LU_NOT_SUPPORTED)
 		return -EIO;

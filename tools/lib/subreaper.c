@@ -144,8 +144,8 @@ static _Noreturn void supervise_command(pid_t command, pid_t parent_pid,
 	}
 	kill(-command, SIGKILL);
 	/*
-	 * If the command was told to stop, kill its leftover descendants too. Otherwise, a fence
-	 * agent's helper process could later power off a node that has rejoined.
+	 * After a termination request, also kill descendants outside the process group. Otherwise,
+	 * a fence agent's helper process could later power off a node that has rejoined.
 	 */
 	if (killed)
 		kill_descendants();

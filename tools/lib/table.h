@@ -21,7 +21,7 @@ void table_free(struct table *table);
 const char *age_text(uint64_t ms, char *buf, size_t len);
 /* Formats nanoseconds since the epoch as local time with milliseconds. */
 const char *time_text(uint64_t ns, char *buf, size_t len);
-/* Whether two times have the same local date. */
+/* Returns true if both times fall on the same day in the local time zone. */
 bool is_same_day(time_t a, time_t b);
 
 #endif

@@ -2,7 +2,7 @@
 /*
  * Definitions that vcs-watchdogd and "vcsctl fence test" share for measuring how long the watchdog
  * takes to reset the node. On SIGUSR1, the daemon pings the watchdog for the last time. The times
- * below count from that ping.
+ * below are measured from that ping.
  */
 #ifndef LIB_WATCHDOG_TEST_H
 #define LIB_WATCHDOG_TEST_H

@@ -58,7 +58,7 @@ static bool request_parse(struct vcsi_request *request, struct nlattr **attrs)
 	}
 }
 
-/* Queue a kernel request. Drop requests that carry the cookie of an earlier vcs_bridge_claim(). */
+/* Queue a request from the kernel, unless its cookie predates the last vcs_bridge_claim(). */
 static void bridge_queue_request(const struct nlmsghdr *nlh, void *arg)
 {
 	struct nlattr *attrs[VCS_UB_A_MAX + 1];
@@ -156,7 +156,7 @@ static int bridge_dispatch_batch(struct vcs_bridge *bridge)
 	if (bridge->overflow) {
 		bridge->overflow = false;
 		return vcsi_fail(&bridge->socket, EOVERFLOW,
-				 "request queue overflow; claim the cluster again");
+				 "request queue overflow; call vcs_bridge_claim() again");
 	}
 	/*
 	 * After a receive buffer overrun, the kernel sends no more requests until it receives a
@@ -200,7 +200,7 @@ int vcsi_bridge_call(struct vcs_bridge *bridge, vcsi_msg_fn fn, void *arg)
 	return ret;
 }
 
-static void bridge_reset_claim_state(struct vcs_bridge *bridge)
+static void bridge_reset_ownership(struct vcs_bridge *bridge)
 {
 	bridge->cookie = 0;
 	bridge->generation = 0;
@@ -421,7 +421,7 @@ int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
 	};
 	int ret;
 
-	bridge_reset_claim_state(bridge);
+	bridge_reset_ownership(bridge);
 	/* Resolve the family ID again, because it changes when the module is reloaded. */
 	ret = vcsi_resolve_family(&bridge->socket, false);
 	if (ret)
@@ -430,7 +430,7 @@ int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
 	vcsi_put_u32(&bridge->socket, VCS_UB_A_DEADLINE_MS, deadline_ms);
 	ret = vcsi_bridge_call(bridge, bridge_parse_claim_reply, &claim);
 	if (!ret && claim.err)
-		ret = vcsi_fail(&bridge->socket, -claim.err, "malformed reply to the claim");
+		ret = vcsi_fail(&bridge->socket, -claim.err, "malformed reply to CLAIM");
 	return ret;
 }
 

@@ -45,7 +45,7 @@ struct vcs_bridge {
 	bool overflow;
 	struct vcsi_request current;	/* the request whose callback is running */
 
-	/* Storage for the snapshot returned by the last claim. */
+	/* Storage for the snapshot that the last vcs_bridge_claim() returned. */
 	struct vcs_bridge_member *members;
 	unsigned char state[VCS_USERBRIDGE_STATE_MAX];
 };

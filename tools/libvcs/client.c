@@ -99,7 +99,7 @@ void vcs_message_for_each(const struct vcs_message *message, enum vcs_attr attr,
 	}
 }
 
-static void client_handle_message(const struct nlmsghdr *nlh, void *arg)
+static void client_dispatch_message(const struct nlmsghdr *nlh, void *arg)
 {
 	struct message_handler *handler = arg;
 	struct vcs_message message = {
@@ -191,7 +191,7 @@ void vcs_client_nest_end(struct vcs_client *client)
 int vcs_client_call(struct vcs_client *client, vcs_message_fn fn, void *arg)
 {
 	struct message_handler handler = { fn, arg };
-	int ret = vcsi_call(&client->calls, client_handle_message, &handler);
+	int ret = vcsi_call(&client->calls, client_dispatch_message, &handler);
 
 	vcsi_wipe_tx(&client->calls);
 	return ret;
@@ -250,7 +250,7 @@ int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn, void *arg)
 		return vcsi_fail(&client->calls, EDEADLK, "cannot dispatch from within a callback");
 	client->dispatching = true;
 	s->overrun = false;
-	s->notify_fn = client_handle_message;
+	s->notify_fn = client_dispatch_message;
 	s->arg = &handler;
 	while (!ret)
 		ret = vcsi_receive(s);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * A listener's access to its cluster: quorum, the view, and fence requests. These functions send
- * the same netlink commands as an administration tool, and translate the errors into those of the
- * kernel's consumer API.
+ * Functions with which a listener queries quorum and the view, and requests fencing. These
+ * functions send the same netlink commands as an administration tool, and translate the errors into
+ * those of the kernel's consumer API.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -126,7 +126,7 @@ static int view_fetch_members(struct vcs_listener *listener, struct vcs_view *vi
 	if (status.generation != view->generation || memcmp(status.uuid, view->uuid, VCS_UUID_LEN))
 		return vcsi_fail(s, EAGAIN, "the view changed while it was being read");
 	if (dump.nr_received != view->nr_members)
-		return vcsi_fail(s, EPROTO, "the kernel's member list does not match its view");
+		return vcsi_fail(s, EPROTO, "the node dump and the view differ in member count");
 	return 0;
 }
 

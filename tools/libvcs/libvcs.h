@@ -47,7 +47,7 @@
  *
  * Any call on a bridge can also return:
  *
- * - -EPERM: this handle does not own the cluster; claim it again
+ * - -EPERM: this handle does not own the cluster; call vcs_bridge_claim() again
  * - -ENOENT: the cluster no longer exists on this node
  * - -EAGAIN: the cluster is suspended; call vcs_bridge_resume() first
  * - -ESHUTDOWN: this node is leaving the cluster
@@ -142,7 +142,7 @@ struct vcs_bridge_view {
 };
 
 /**
- * struct vcs_bridge_snapshot - the kernel's state at the time of a claim
+ * struct vcs_bridge_snapshot - the kernel's state, as returned by vcs_bridge_claim()
  * @incarnation: current incarnation of the local node
  * @load_id: random ID generated when vcs.ko was loaded; 0 if unknown
  * @prev_incarnations: this node's earlier incarnations since boot
@@ -155,7 +155,7 @@ struct vcs_bridge_view {
  * @state: daemon state saved by vcs_bridge_store(), or NULL
  * @state_len: size of @state in bytes
  *
- * Pointers are valid until the next claim or close.
+ * Pointers are valid until the next vcs_bridge_claim() or vcs_bridge_close().
  */
 struct vcs_bridge_snapshot {
 	uint64_t incarnation;
@@ -273,7 +273,8 @@ struct vcs_bridge_ops {
  * @arg: passed to the callbacks
  * @e: returns error details; may be NULL
  *
- * Does not claim the cluster. The handle is bound to the calling thread's network namespace.
+ * The handle does not own the cluster until vcs_bridge_claim() is called. The handle is bound to
+ * the calling thread's network namespace.
  *
  * Context: Allocates memory, and may wait for modprobe.
  * Return: 0; -EINVAL if a callback is missing or @cluster is too long; -ENOPROTOOPT if
@@ -317,8 +318,8 @@ const struct vcs_error *vcs_bridge_error(const struct vcs_bridge *bridge);
  * Handles a bounded number of requests. If more remain, the descriptor stays readable.
  *
  * Return: 0; -EDEADLK if called from a callback; -EPERM if ownership was lost during a buffer
- * overrun; -EOVERFLOW if the request queue overflowed. After -EPERM or -EOVERFLOW, claim the
- * cluster again.
+ * overrun; -EOVERFLOW if the request queue overflowed. After -EPERM or -EOVERFLOW, call
+ * vcs_bridge_claim() again.
  */
 int vcs_bridge_dispatch(struct vcs_bridge *bridge);
 
@@ -328,9 +329,9 @@ int vcs_bridge_dispatch(struct vcs_bridge *bridge);
  * @deadline_ms: keepalive timeout; send at least three messages in each such period
  * @snapshot: returns the kernel's current state; may be NULL
  *
- * Claim again with the same handle after any -EPERM, after the node has left and rejoined, and
- * after a module reload. A claim by the current owner first drops ownership, as if the daemon had
- * restarted. The kernel resends all unanswered requests.
+ * Call this function again on the same handle after any -EPERM, after the node has left and
+ * rejoined, and after a module reload. If the handle is already the owner, the kernel first drops
+ * its ownership, as if the daemon had restarted. The kernel resends all unanswered requests.
  *
  * Return: 0; -ENOENT if the cluster does not exist yet or uses another provider; -EBUSY if it has
  * another owner; -EINVAL if @deadline_ms is invalid; -EPERM without CAP_SYS_ADMIN and CAP_NET_ADMIN
@@ -341,7 +342,7 @@ int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
 		     struct vcs_bridge_snapshot *snapshot);
 
 /**
- * vcs_bridge_ping() - send a keepalive; any other message also counts as one
+ * vcs_bridge_ping() - send a keepalive; needed only if no other message is being sent
  * @bridge: bridge handle
  *
  * Return: 0, or -EPERM if ownership was lost.
@@ -392,7 +393,7 @@ int vcs_bridge_set_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
  * Return: 0; -EALREADY if this position was already delivered; -EPROTO if a position was skipped,
  * the sender is not a member, an earlier submission is still undelivered, or the data differs from
  * what was submitted; -ESTALE if @msg belongs to another view or its seq was already answered;
- * -ENOENT if seq is unknown; -EINVAL if seq belongs to another kind of request, is missing for a
+ * -ENOENT if seq is unknown; -EINVAL if seq does not belong to a submit() request, is missing for a
  * local message, or is set for a remote one.
  */
 int vcs_bridge_deliver(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msg);
@@ -416,8 +417,8 @@ int vcs_bridge_deliver_all(struct vcs_bridge *bridge, const struct vcs_bridge_ms
  * @bridge: bridge handle
  * @seq: sequence number of the request
  *
- * Return: 0; -ENOENT if @seq is unknown; -ESTALE if it was already answered; -EINVAL if the request
- * needs a different kind of reply.
+ * Return: 0; -ENOENT if @seq is unknown; -ESTALE if it was already answered; -EINVAL if @seq
+ * belongs to a join() or submit() request.
  */
 int vcs_bridge_result(struct vcs_bridge *bridge, uint64_t seq);
 
@@ -445,7 +446,7 @@ int vcs_bridge_fence(struct vcs_bridge *bridge, uint32_t nodeid,
  * vcs_bridge_may_join() - check whether a node may be proposed as a member
  * @bridge: bridge handle
  * @nodeid: the joining node
- * @prev_fenced: the daemon has proved that no earlier incarnation of the node can still do I/O
+ * @prev_fenced: the daemon guarantees that no earlier incarnation of the node can still do I/O
  *
  * Return: 0, or -EBUSY if a fence of the node is or may be pending (retry later).
  */
@@ -733,8 +734,8 @@ void vcs_client_put_data(struct vcs_client *client, enum vcs_attr attr,
  * @client: client handle
  * @attr: attribute type
  *
- * Attributes added before vcs_client_nest_end() go into this one. It may contain one further
- * level of nested attributes.
+ * All attributes added until vcs_client_nest_end() are nested in @attr. Attributes can be nested at
+ * most two levels deep.
  */
 void vcs_client_nest(struct vcs_client *client, enum vcs_attr attr);
 
@@ -793,7 +794,7 @@ int vcs_client_fd(const struct vcs_client *client);
  * vcs_client_dispatch() - process all pending notifications
  * @client: client handle
  * @fn: called for each VCS_CMD_EVENT, VCS_CMD_FENCE_READY or VCS_CMD_FENCE_CANCELLED message. It
- *      may call any function on @client except this one and vcs_client_close().
+ *      may call any function on @client except vcs_client_dispatch() and vcs_client_close().
  * @arg: passed to @fn
  *
  * Return: 0; -ENOBUFS if notifications were lost, before or after those delivered (dump the state
@@ -804,7 +805,7 @@ int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn, void *arg)
 /**
  * struct vcs_fence_request - a fence request that this client has accepted
  * @request: request ID
- * @cookie: token that proves this client accepted the request
+ * @cookie: token that identifies this client as the one that accepted the request
  * @incarnation: incarnation of the target node
  * @nodeid: ID of the target node
  * @timeout_ms: time left to report the result
@@ -896,7 +897,8 @@ int vcs_client_fence_done(struct vcs_client *client,
  * - The cluster must exist when a listener registers. To wait for it without polling, subscribe to
  *   VCS_GENL_GROUP_EVENTS with a struct vcs_client before the first attempt. After -ENOENT, try
  *   again whenever vcs_client_dispatch() reports VCS_EVENT_CLUSTER_STATE or lost events.
- * - If this node can detect a rejection by itself, registering fails and ended() is not called.
+ * - If the local node already knows that the group will reject the listener,
+ *   vcs_register_listener() fails and ended() is not called.
  * - A listener outlives its client, and the client is subject to a timeout; see
  *   vcs_register_listener(), vcs_listener_set_dirty() and vcs_listener_last_change().
  * - There are no observers: subscribe to events with a struct vcs_client instead.
@@ -904,8 +906,8 @@ int vcs_client_fence_done(struct vcs_client *client,
  *   vcs_member has no flags.
  * - vcs_fence_node() accepts only a current member other than the local node.
  * - vcs_fence_node(), vcs_is_quorate() and vcs_view_get() find the cluster by its name. If this
- *   node joins again after the listener has ended, they refer to the new membership. They do not
- *   count as progress for the client timeout.
+ *   node joins again after the listener has ended, they refer to the new membership. Calling them
+ *   does not reset the client timeout.
  */
 
 struct vcs_listener;
@@ -989,7 +991,7 @@ struct vcs_group_member {
 /**
  * struct vcs_change - the membership change passed to start()
  * @id: identifies this recovery to vcs_listener_done() and vcs_listener_send()
- * @first: no recovery has finished yet, so the group does not know who used the resource before
+ * @first: no recovery has finished yet, so the resource's previous users are unknown
  * @members: the group's members, sorted by node ID
  * @local: the local node's entry in @members
  * @left: members that unregistered cleanly and left nothing to recover
@@ -998,7 +1000,7 @@ struct vcs_group_member {
  * @nr_left: number of entries in @left
  * @nr_failed: number of entries in @failed
  *
- * @left and @failed cover the time since the last finished recovery. The library owns this
+ * @left and @failed list the departures since the last finished recovery. The library owns this
  * structure, which is valid until the next start() or until vcs_listener_close().
  */
 struct vcs_change {
@@ -1081,7 +1083,7 @@ struct vcs_listener_options {
  * @arg: passed to the callbacks
  * @e: returns error details; may be NULL
  *
- * A new listener is considered stopped. It gets either start() or, if it is rejected, ended().
+ * A new listener begins in the stopped state. It receives start(), or ended() if it is rejected.
  *
  * A shared resource, such as a mount or an IP address, can outlive the client. If the client exits
  * without vcs_unregister_listener(), the kernel therefore keeps its listener. A new client must
@@ -1162,8 +1164,8 @@ const struct vcs_error *vcs_listener_error(const struct vcs_listener *listener);
  * it fails with -ENOMEM or -ENOBUFS, keep polling: the descriptor soon becomes readable again.
  *
  * If a callback calls vcs_listener_stopped() or vcs_listener_done(), and that call fails with one
- * of the common errors, this function repeats it. Until the call succeeds, each dispatch returns
- * its error and runs no further callback.
+ * of the common errors, this function retries the call. Until the call succeeds, each dispatch
+ * returns its error and runs no further callback.
  *
  * Return: 0; -EDEADLK if called from a callback; -ESTALE if this client is no longer registered.
  */
@@ -1184,10 +1186,10 @@ int vcs_listener_stopped(struct vcs_listener *listener);
  * @id: from the change that was passed to start()
  * @error: 0, or a negative errno if this member cannot recover
  *
- * After an error, the other members continue without this one. A listener that has never completed
- * a start holds nothing yet, so it just withdraws. Any other listener may still be using what it
- * holds, so **this node is evicted and fenced**. A client that can end all its I/O avoids that by
- * calling vcs_listener_withdraw() instead.
+ * After an error, the other members continue without this member. A listener that has never
+ * completed a start holds no resources yet, so it just withdraws. Any other listener may still be
+ * using its resources, so **this node is evicted and fenced**. A client that can end all its I/O
+ * avoids that by calling vcs_listener_withdraw() instead.
  *
  * Return: 0, or -ESTALE if that start has already completed or was aborted. A callback may ignore
  * the result. Any other caller must retry after -ENOMEM or -ENOBUFS.

@@ -33,10 +33,10 @@ struct vcs_listener {
 	bool dispatching;
 	bool has_started;
 	bool unregistered;
-	bool completion_failed;		/* a callback could not send @completion */
+	bool completion_failed;		/* sending @completion failed within a callback */
 	struct completion completion;
 
-	/* The last change that the kernel has reported. */
+	/* The last membership change that the kernel has reported. */
 	struct vcs_change change;
 	struct vcs_group_member members[VCS_GROUP_MEMBERS_MAX];
 	struct vcs_group_member left[DEPARTED_MAX];
@@ -278,9 +278,9 @@ static void listener_begin_op(struct vcs_listener *listener, enum vcs_listener_o
 }
 
 /*
- * Report that a stop or start is complete. As in the kernel's API, a callback may ignore the result
- * of this call. A lost completion would block the whole group, so if the call fails in a callback,
- * record that and let vcs_listener_dispatch() retry the call.
+ * Tell the kernel that a stop or start is complete. A lost completion would block the whole group,
+ * but a callback is allowed to ignore errors, as in the kernel's API. So if sending fails within a
+ * callback, save the completion for vcs_listener_dispatch() to resend.
  */
 static int listener_send_completion(struct vcs_listener *listener, struct completion completion)
 {
@@ -321,7 +321,7 @@ int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, 
 {
 	if (!len || len > VCS_GROUP_MESSAGE_MAX)
 		return vcsi_fail(&listener->calls, EINVAL,
-				 "a message must have 1 to %u bytes, not %zu",
+				 "message length must be 1 to %u bytes, not %zu",
 				 VCS_GROUP_MESSAGE_MAX, len);
 	listener_begin_op(listener, VCS_LISTENER_OP_SEND);
 	vcsi_put(&listener->calls, VCS_A_DATA, data, len);
@@ -360,7 +360,7 @@ int vcs_unregister_listener(struct vcs_listener *listener)
 	return ret;
 }
 
-static const char *listener_describe_end(const struct vcs_listener *listener, int error)
+static const char *listener_end_reason(const struct vcs_listener *listener, int error)
 {
 	if (!error)
 		return "the listener has withdrawn";
@@ -404,15 +404,15 @@ static void listener_run_callback(struct vcs_listener *listener)
 			ops->cluster_changed(listener, listener->quorate, arg);
 		break;
 	case VCS_LISTENER_CB_ENDED:
-		vcsi_fail(&listener->calls, -error, "%s", listener_describe_end(listener, error));
+		vcsi_fail(&listener->calls, -error, "%s", listener_end_reason(listener, error));
 		ops->ended(listener, error, arg);
 		break;
 	}
 }
 
 /*
- * Repeat a failed vcs_listener_stopped() or vcs_listener_done(). -ESTALE counts as success: either
- * the earlier attempt took effect, or the kernel no longer waits for the call.
+ * Repeat a failed vcs_listener_stopped() or vcs_listener_done(). -ESTALE is treated as success:
+ * either the earlier attempt took effect, or the kernel no longer waits for the call.
  */
 static int listener_retry_completion(struct vcs_listener *listener)
 {
@@ -455,8 +455,9 @@ int vcs_listener_dispatch(struct vcs_listener *listener)
 	listener->dispatching = true;
 	do {
 		/*
-		 * Retry a failed completion before fetching. The kernel repeats its notification
-		 * only until the next fetch, so after a fetch, nothing would trigger another retry.
+		 * Resend a failed completion before fetching the next callback. The kernel stops
+		 * repeating its notification after a fetch, so nothing would wake the client for a
+		 * later retry.
 		 */
 		ret = listener_retry_completion(listener);
 		if (!ret)

@@ -5,7 +5,7 @@
 
 #include "socket.h"
 
-/* Start a request that names the listener's cluster, and return the socket that holds it. */
+/* Start building a request for the listener's cluster. Returns the socket to send it on. */
 struct vcsi_socket *vcsi_listener_begin_cluster_msg(struct vcs_listener *listener, int cmd);
 
 #endif

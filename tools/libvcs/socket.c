@@ -310,8 +310,8 @@ static void extack_parse(const struct nlmsghdr *nlh, size_t skip, struct nlattr 
  * error becomes the result of the call, except that -EALREADY is replaced by any later error,
  * because the kernel continues the batch after -EALREADY.
  */
-static void call_handle_status(struct call_state *call, const struct nlmsghdr *nlh, int error,
-			       size_t skip)
+static void call_set_result(struct call_state *call, const struct nlmsghdr *nlh, int error,
+			    size_t skip)
 {
 	struct nlattr *tlv[NLMSGERR_ATTR_MAX + 1];
 
@@ -323,7 +323,7 @@ static void call_handle_status(struct call_state *call, const struct nlmsghdr *n
 	call->ret = error;
 }
 
-static void call_handle_ack(struct call_state *call, const struct nlmsghdr *nlh)
+static void call_parse_ack(struct call_state *call, const struct nlmsghdr *nlh)
 {
 	const struct nlmsgerr *e = nlmsg_data(nlh);
 	size_t skip = sizeof(*e);
@@ -335,28 +335,28 @@ static void call_handle_ack(struct call_state *call, const struct nlmsghdr *nlh)
 	}
 	if (e->error && !(nlh->nlmsg_flags & NLM_F_CAPPED))
 		skip += NLMSG_ALIGN(e->msg.nlmsg_len) - NLMSG_HDRLEN;
-	call_handle_status(call, nlh, e->error, skip);
+	call_set_result(call, nlh, e->error, skip);
 }
 
-static void call_handle_done(struct call_state *call, const struct nlmsghdr *nlh)
+static void call_parse_dump_done(struct call_state *call, const struct nlmsghdr *nlh)
 {
 	int error = 0;
 
 	if (nlmsg_datalen(nlh) >= (int)sizeof(error))
 		memcpy(&error, nlmsg_data(nlh), sizeof(error));
-	call_handle_status(call, nlh, error, NLMSG_ALIGN(sizeof(error)));
+	call_set_result(call, nlh, error, NLMSG_ALIGN(sizeof(error)));
 }
 
-static void call_handle_reply(struct call_state *call, const struct nlmsghdr *nlh)
+static void call_dispatch_reply(struct call_state *call, const struct nlmsghdr *nlh)
 {
 	if (nlh->nlmsg_flags & NLM_F_DUMP_INTR)
 		call->interrupted = true;
 	switch (nlh->nlmsg_type) {
 	case NLMSG_ERROR:
-		call_handle_ack(call, nlh);
+		call_parse_ack(call, nlh);
 		break;
 	case NLMSG_DONE:
-		call_handle_done(call, nlh);
+		call_parse_dump_done(call, nlh);
 		break;
 	default:
 		if (call->fn && !call->ret)
@@ -369,14 +369,14 @@ static bool socket_msg_is_reply(const struct vcsi_socket *s, const struct nlmsgh
 	return nlh->nlmsg_seq && nlh->nlmsg_seq - s->first_seq <= s->seq - s->first_seq;
 }
 
-static void socket_handle_datagram(struct vcsi_socket *s, struct call_state *call, size_t len)
+static void socket_dispatch_datagram(struct vcsi_socket *s, struct call_state *call, size_t len)
 {
 	struct nlmsghdr *nlh = s->rx;
 	int left = len;
 
 	for (; nlmsg_ok(nlh, left); nlh = nlmsg_next(nlh, &left)) {
 		if (call && socket_msg_is_reply(s, nlh))
-			call_handle_reply(call, nlh);
+			call_dispatch_reply(call, nlh);
 		else if (s->notify_fn && !nlh->nlmsg_seq &&
 			 nlh->nlmsg_type == (s->notify_type ? s->notify_type : s->family))
 			s->notify_fn(nlh, s->arg);
@@ -402,7 +402,7 @@ static int socket_recv(struct vcsi_socket *s, struct call_state *call)
 	if (len < 0)
 		return -errno;
 	if (!from.nl_pid && len <= VCSI_BUFFER_SIZE)
-		socket_handle_datagram(s, call, len);
+		socket_dispatch_datagram(s, call, len);
 	return 0;
 }
 
@@ -540,11 +540,6 @@ static int socket_query_family_id(struct vcsi_socket *s, bool load)
 	return socket_call(s, family_parse_reply, s);
 }
 
-/*
- * With @load, look up the family by name, which autoloads its module. Without @load, search a dump
- * of all families, so that a module that the administrator removed is not reloaded. Retry if the
- * dump is interrupted, which happens when any family is added or removed.
- */
 int vcsi_resolve_family(struct vcsi_socket *s, bool load)
 {
 	unsigned int attempts = RESOLVE_ATTEMPTS;

@@ -17,7 +17,7 @@
 
 typedef void (*vcsi_msg_fn)(const struct nlmsghdr *nlh, void *arg);
 
-/* The names of a family and its attributes. */
+/* The names of a generic netlink family and of its attributes. */
 struct vcsi_names {
 	const char *family;
 	const char *missing_text;	/* error message if the family is not registered */

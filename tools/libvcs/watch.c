@@ -17,7 +17,7 @@ struct vcs_watch {
 	bool unregistered;		/* the family was unregistered during this dispatch */
 };
 
-static void watch_handle_notification(const struct nlmsghdr *nlh, void *arg)
+static void watch_parse_notification(const struct nlmsghdr *nlh, void *arg)
 {
 	struct nlattr *attrs[CTRL_ATTR_MAX + 1];
 	struct vcs_watch *watch = arg;
@@ -65,7 +65,7 @@ static int watch_init(struct vcs_watch *watch, const char *family)
 		return ret;
 	watch->names.family = family;
 	s->notify_type = GENL_ID_CTRL;
-	s->notify_fn = watch_handle_notification;
+	s->notify_fn = watch_parse_notification;
 	s->arg = watch;
 	return watch_resolve_family(watch);
 }

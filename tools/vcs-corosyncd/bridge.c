@@ -16,20 +16,22 @@ void node_log(struct node *node, const char *fmt, ...)
 	node->env.log(node->env.arg, text);
 }
 
-void node_drop_claim(struct node *node, const char *what)
+void node_give_up_bridge(struct node *node, const char *what)
 {
 	const struct vcs_error *e = vcs_bridge_error(node->bridge);
 
-	node_log(node, "%s: %s%s%s; reclaiming the cluster", what, e->attr,
+	node_log(node, "%s: %s%s%s; reconnecting to the bridge", what, e->attr,
 		 *e->attr ? ": " : "", e->err ? e->text : "inconsistent state");
-	/* While reclaiming, stay in the CPG group only if this node's incarnation is active. */
+	/*
+	 * Stay in the CPG group until the bridge is regained, but only if the protocol was running.
+	 */
 	if (node->phase != NODE_UNCLAIMED)
 		node->reclaiming = node->phase == NODE_ACTIVE;
 	node->phase = NODE_UNCLAIMED;
 }
 
 /*
- * Return true if @ret, the result of a bridge call, proves that the cluster no longer exists in the
+ * Return true if @ret, the result of a bridge call, shows that the cluster no longer exists in the
  * kernel. After any other error, the daemon must stay in the CPG group.
  */
 static bool cluster_is_gone(const struct node *node, int ret)
@@ -39,7 +41,7 @@ static bool cluster_is_gone(const struct node *node, int ret)
 		!strcmp(vcs_bridge_error(node->bridge)->attr, "CLUSTER"));
 }
 
-bool node_check_result(struct node *node, int ret, const char *what)
+bool node_check_bridge_call(struct node *node, int ret, const char *what)
 {
 	if (!ret)
 		return true;
@@ -53,7 +55,7 @@ bool node_check_result(struct node *node, int ret, const char *what)
 		node->reclaiming = false;
 		node->phase = NODE_UNCLAIMED;
 	} else {
-		node_drop_claim(node, what);
+		node_give_up_bridge(node, what);
 	}
 	return false;
 }
@@ -62,7 +64,7 @@ bool node_check_result(struct node *node, int ret, const char *what)
 static void node_defer_event(struct node *node, const struct cman_event *event)
 {
 	if (node->nr_deferred == NODE_DEFERRED_MAX)
-		node_drop_claim(node, "too many deferred events");
+		node_give_up_bridge(node, "too many deferred events");
 	else
 		node->deferred[node->nr_deferred++] = *event;
 }
@@ -71,7 +73,7 @@ void node_evict(struct node *node, enum vcs_leave_reason reason, const char *why
 {
 	node_log(node, "this node has been evicted: %s", why);
 	node->phase = NODE_ENDED;
-	node_check_result(node, vcs_bridge_evicted(node->bridge, reason, why), "EVICTED");
+	node_check_bridge_call(node, vcs_bridge_evicted(node->bridge, reason, why), "EVICTED");
 }
 
 /* Drop the messages that were submitted in an earlier view. */
@@ -145,7 +147,7 @@ void node_report_view(struct node *node, const struct cman_view *from)
 
 	fill_view(node, &view, from, members, departed);
 	if (!node->closing &&
-	    !node_check_result(node, vcs_bridge_publish_view(node->bridge, &view), "VIEW"))
+	    !node_check_bridge_call(node, vcs_bridge_publish_view(node->bridge, &view), "VIEW"))
 		return;
 	node->uuid = from->uuid;
 	node->generation = from->generation;
@@ -182,7 +184,7 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 		return;
 	}
 	if (from == node->sm.config.nodeid && !node->nr_submits) {
-		node_drop_claim(node, "a local agreed message has no matching submit request");
+		node_give_up_bridge(node, "local agreed message matches no submit request");
 		return;
 	}
 	if (node->nr_msgs == ARRAY_SIZE(node->msgs))
@@ -203,10 +205,10 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 #define GATHER_MAX_MS	20
 
 /*
- * Record the nodes whose messages the leader waits for before the next decision, and the deadline
- * of that wait. A node that had a message in the last decision usually sends another, which takes
- * one token rotation to arrive. Without the wait, the leader would decide its own messages first
- * and need a second decision. The wait is limited to the duration of the last decision.
+ * Set up batching: before the next decision, the leader waits for messages from the nodes that had
+ * a message in the last decision. These nodes usually send another message, which takes one token
+ * rotation to arrive. Without the wait, the leader would decide its own messages first and need a
+ * second decision. The wait is limited to the duration of the last decision.
  */
 static void node_set_batch_wait(struct node *node)
 {
@@ -245,9 +247,9 @@ void node_deliver_msgs(struct node *node)
 		node_set_batch_wait(node);
 	node->nr_msgs = 0;
 	if (nr && node->phase == NODE_ACTIVE && !node->closing)
-		node_check_result(node, vcs_bridge_deliver_all(node->bridge,
-							       node->msgs, nr),
-				  "DELIVER");
+		node_check_bridge_call(node, vcs_bridge_deliver_all(node->bridge,
+								    node->msgs, nr),
+				       "DELIVER");
 }
 
 /*
@@ -272,12 +274,12 @@ void node_report_quorate(struct node *node)
 	node->reported_generation = node->generation;
 	node->reported_quorate = quorate;
 	scnprintf(node->reported_reason, sizeof(node->reported_reason), "%s", reason);
-	node_check_result(node, vcs_bridge_set_quorate(node->bridge, node->uuid.id,
-						       node->generation, quorate, reason),
-			  "QUORATE");
+	node_check_bridge_call(node, vcs_bridge_set_quorate(node->bridge, node->uuid.id,
+							    node->generation, quorate, reason),
+			       "QUORATE");
 }
 
-static void handle_quorum_change(struct node *node, const struct cman_action *action)
+static void update_protocol_quorum(struct node *node, const struct cman_action *action)
 {
 	node->quorate = action->quorate.quorate;
 	cman_format_quorum(&node->sm.config, action, node->reason, sizeof(node->reason));
@@ -295,12 +297,12 @@ static void request_fence(struct node *node, const struct cman_action *action)
 				   action->fence.delay_ms);
 
 	if (ret == -EPERM)
-		node_drop_claim(node, "FENCE");
+		node_give_up_bridge(node, "FENCE");
 	else if (ret)
 		node_defer_event(node, &event);
 }
 
-static void query_admission(struct node *node, const struct cman_action *action)
+static void query_may_join(struct node *node, const struct cman_action *action)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_ADMIT,
@@ -311,7 +313,7 @@ static void query_admission(struct node *node, const struct cman_action *action)
 
 	/* -EBUSY and -ESHUTDOWN (this node is leaving) only mean that admission is refused. */
 	if (ret && ret != -EBUSY && ret != -ESHUTDOWN) {
-		node_check_result(node, ret, "MAY_JOIN");
+		node_check_bridge_call(node, ret, "MAY_JOIN");
 		return;
 	}
 	event.admit.granted = !ret;
@@ -322,10 +324,11 @@ void node_fail_join(struct node *node, int err, const char *reason)
 {
 	node_log(node, "cannot join: %s", reason);
 	node->phase = NODE_ENDED;
-	node_check_result(node, vcs_bridge_join_failed(node->bridge, err, reason), "JOIN_FAILED");
+	node_check_bridge_call(node, vcs_bridge_join_failed(node->bridge, err, reason),
+			       "JOIN_FAILED");
 }
 
-static void handle_join_refused(struct node *node, const struct cman_action *action)
+static void fail_refused_join(struct node *node, const struct cman_action *action)
 {
 	char reason[VCS_REASON_MAX + 1];
 	int err = cman_format_refusal(action, reason, sizeof(reason));
@@ -333,17 +336,18 @@ static void handle_join_refused(struct node *node, const struct cman_action *act
 	node_fail_join(node, err, reason);
 }
 
-static void handle_leave_complete(struct node *node)
+static void complete_leave(struct node *node)
 {
 	node_log(node, "left the cluster");
 	node->phase = NODE_ENDED;
 	if (node->leave_seq)
-		node_check_result(node, vcs_bridge_result(node->bridge, node->leave_seq), "RESULT");
+		node_check_bridge_call(node, vcs_bridge_result(node->bridge, node->leave_seq),
+				       "RESULT");
 }
 
 /*
  * Report a suspect node to the kernel. Errors are ignored, except -EPERM, which means that the
- * daemon has lost its claim on the user bridge.
+ * daemon no longer owns the bridge.
  */
 static void report_suspect(struct node *node, const struct cman_action *action)
 {
@@ -352,7 +356,7 @@ static void report_suspect(struct node *node, const struct cman_action *action)
 				     cman_suspect_text(action->suspect.reason));
 
 	if (ret == -EPERM)
-		node_drop_claim(node, "SUSPECT");
+		node_give_up_bridge(node, "SUSPECT");
 }
 
 /* Log the text of a CMAN_ACT_LOG action, unless it repeats the previous such action. */
@@ -369,7 +373,7 @@ static void log_protocol_event(struct node *node, const struct cman_action *acti
 	node->last_log = *action;
 	if (action->log.code == CMAN_LOG_REFUSED && action->log.a == CMAN_OPT_NODELIST)
 		scnprintf(text, sizeof(text),
-			  "node %u has a different nodelist or grace=", action->log.nodeid);
+			  "node %u has a different nodelist or grace= setting", action->log.nodeid);
 	else
 		cman_format_log_entry(&node->sm.config, action, text, sizeof(text));
 	node_log(node, "%s", text);
@@ -423,13 +427,13 @@ static void run_action(struct node *node, const struct cman_action *action)
 		node_queue_msg(node, action->agreed.from, action->agreed.data, action->agreed.len);
 		break;
 	case CMAN_ACT_QUORATE:
-		handle_quorum_change(node, action);
+		update_protocol_quorum(node, action);
 		break;
 	case CMAN_ACT_FENCE:
 		request_fence(node, action);
 		break;
 	case CMAN_ACT_QUERY_ADMIT:
-		query_admission(node, action);
+		query_may_join(node, action);
 		break;
 	case CMAN_ACT_SUSPECT:
 		report_suspect(node, action);
@@ -438,10 +442,10 @@ static void run_action(struct node *node, const struct cman_action *action)
 		report_eviction(node, action);
 		break;
 	case CMAN_ACT_LEFT:
-		handle_leave_complete(node);
+		complete_leave(node);
 		break;
 	case CMAN_ACT_JOIN_REFUSED:
-		handle_join_refused(node, action);
+		fail_refused_join(node, action);
 		break;
 	case CMAN_ACT_LOG:
 		log_protocol_event(node, action);

@@ -53,15 +53,15 @@ bool node_store_checkpoint(struct node *node, u64 position)
 	encode_checkpoint_header(&w, node, position);
 	len = cman_checkpoint_save(&node->sm, w.p + w.len, w.max - w.len);
 	if (w.error || !len) {
-		node_drop_claim(node, "checkpoint too large");
+		node_give_up_bridge(node, "checkpoint too large");
 		return false;
 	}
 	/*
 	 * Callers send no packet if the store fails, so the peers never see protocol state that a
 	 * restarted daemon would not have.
 	 */
-	return node_check_result(node, vcs_bridge_store(node->bridge, node->checkpoint,
-							w.len + len), "STORE") &&
+	return node_check_bridge_call(node, vcs_bridge_store(node->bridge, node->checkpoint,
+							     w.len + len), "STORE") &&
 	       node->phase == NODE_ACTIVE;
 }
 
@@ -109,7 +109,7 @@ static u32 count_msgs(const u8 *batch, u32 len)
  * Determine which view or messages of the last decision the kernel has not received. Returns false
  * if the kernel's state contradicts the checkpoint.
  */
-static bool find_undelivered(struct node *node, u64 position)
+static bool find_undelivered_view_or_msgs(struct node *node, u64 position)
 {
 	const struct cman_state *state = &node->sm.state;
 	u32 len = 0;
@@ -155,13 +155,13 @@ static bool restore_checkpoint(struct node *node, const u8 *data, size_t len)
 		return false;
 	node_init_sm(node, &config);
 	/*
-	 * Record only whether a nodelist file exists. The next write of the file records its
-	 * version.
+	 * The checkpoint shows only whether a nodelist file exists. The stored version is set after
+	 * the file is next written.
 	 */
 	node->sm.reconfig.stored = has_stored;
 	return !cman_checkpoint_restore(&node->sm, r.p, r.len, now,
 					node->env.random(node->env.arg)) &&
-	       find_undelivered(node, position);
+	       find_undelivered_view_or_msgs(node, position);
 }
 
 static void load_kernel_snapshot(struct node *node, const struct vcs_bridge_snapshot *snapshot)
@@ -202,7 +202,7 @@ static void load_kernel_snapshot(struct node *node, const struct vcs_bridge_snap
 }
 
 /* Restore the checkpoint. If it is missing or invalid, the Paxos state is lost: evict this node. */
-static void restore_incarnation(struct node *node, const struct vcs_bridge_snapshot *snapshot)
+static void restore_state_or_evict(struct node *node, const struct vcs_bridge_snapshot *snapshot)
 {
 	bool restored = snapshot->state && restore_checkpoint(node, snapshot->state,
 							      snapshot->state_len);
@@ -215,7 +215,7 @@ static void restore_incarnation(struct node *node, const struct vcs_bridge_snaps
 	node->phase = restored ? NODE_ACTIVE : NODE_IDLE;
 	if (!restored)
 		return;
-	node_log(node, "continuing as node %u with view %llu from the checkpoint",
+	node_log(node, "restored the checkpoint: continuing as node %u in view %llu",
 		 node->sm.config.nodeid, node->generation);
 	if (!node->suspended)
 		node_resume(node);
@@ -229,10 +229,10 @@ void node_claim_bridge(struct node *node)
 	if (ret) {
 		/* Do not log -ENOENT: it is normal that the cluster does not exist yet. */
 		if (ret != -ENOENT && !node->error_logged)
-			node_log(node, "cannot claim the cluster: %s",
+			node_log(node, "cannot connect to the cluster's bridge: %s",
 				 vcs_bridge_error(node->bridge)->text);
 		node->error_logged = ret != -ENOENT;
-		/* Stop reclaiming the bridge if the cluster or the bridge module is gone. */
+		/* Stop trying to regain the bridge if the cluster or the bridge module is gone. */
 		node->reclaiming &= ret != -ENOENT && ret != -ENOPROTOOPT;
 		return;
 	}
@@ -240,7 +240,7 @@ void node_claim_bridge(struct node *node)
 	node->phase = NODE_IDLE;
 	node->env.claimed(node->env.arg);
 	load_kernel_snapshot(node, &snapshot);
-	restore_incarnation(node, &snapshot);
+	restore_state_or_evict(node, &snapshot);
 }
 
 static void deliver_missing_msgs(struct node *node)
@@ -273,12 +273,13 @@ void node_resume(struct node *node)
 		node->suspended = false;
 		node->reported_generation = node->generation;
 		node->reported_quorate = quorate;
-		if (!node_check_result(node,
-				       vcs_bridge_resume(node->bridge, node->uuid.id,
-							 node->generation, quorate,
-							 quorate ? "enough votes are reachable" :
-								   node->reason),
-				       "RESUME"))
+		if (!node_check_bridge_call(node,
+					    vcs_bridge_resume(node->bridge, node->uuid.id,
+							      node->generation, quorate,
+							      quorate ?
+							      "enough votes are reachable" :
+							      node->reason),
+					    "RESUME"))
 			return;
 		node_log(node, "resumed view %llu, %squorate", node->generation,
 			 quorate ? "" : "not ");

@@ -24,7 +24,7 @@ void config_set_derived(struct cman_config *config, u32 grace_ms)
 {
 	config->heartbeat_ms = HEARTBEAT_MS;
 	config->dead_threshold = DEAD_THRESHOLD;
-	/* A stalled daemon also stops sending heartbeats, so stall and dead timeouts are equal. */
+	/* A stalled daemon also stops sending heartbeats, so use the failure timeout here too. */
 	config->stall_ms = HEARTBEAT_MS * DEAD_THRESHOLD;
 	config->formation_wait_ms = HEARTBEAT_MS * (DEAD_THRESHOLD + 5);
 	config->hold_ms = BRIDGE_DEADLINE_MS + grace_ms + STOP_MARGIN_MS;
@@ -179,7 +179,7 @@ bool nodelist_compute_next(struct cman_nodelist *next, const struct cman_nodelis
 			index = next->nr++;
 		next->node[index] = conf->nodes.node[i];
 	}
-	/* Enable two_node only after every removed node has become a tombstone. */
+	/* Enable two_node only once all removed nodes have left and need no fence (tombstones). */
 	next->two_node = conf->two_node && cman_configured_nodes(next) == cman_eligible_nodes(next);
 	return true;
 }

@@ -8,7 +8,7 @@
 /* The heartbeat interval, and the number of missed heartbeats after which a node is dead. */
 #define HEARTBEAT_MS		200
 #define DEAD_THRESHOLD		10
-/* If the daemon is silent for this long, the kernel revokes its claim on the user bridge. */
+/* If the daemon is silent for this long, the kernel disconnects it from the user bridge. */
 #define BRIDGE_DEADLINE_MS	3000
 /* Safety margin that is added to timeouts, in case a node is slow to stop. */
 #define STOP_MARGIN_MS		2000
@@ -66,7 +66,7 @@ u64 conf_digest(const struct corosync_conf *conf);
 bool nodelist_lacks_nodes(const struct cman_nodelist *nodes, const struct corosync_conf *conf);
 
 /**
- * nodelist_compute_next() - compute the next step from the current nodelist towards corosync.conf
+ * nodelist_compute_next() - compute the next nodelist on the way to matching corosync.conf
  * @next: the resulting nodelist
  * @cur: the current nodelist
  * @conf: corosync's configuration

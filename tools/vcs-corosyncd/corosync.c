@@ -119,7 +119,7 @@ static void conf_read_quorum(cmap_handle_t cmap, struct corosync_conf *conf)
 	conf->wait_for_all = conf->two_node || conf_is_set(cmap, "quorum.wait_for_all");
 }
 
-/* Return the time that a healthy ring may take to re-form. */
+/* Return the time in ms that corosync may need to form a new ring: token plus consensus. */
 static u32 corosync_ring_formation_ms(cmap_handle_t cmap)
 {
 	u32 token = DEFAULT_TOKEN_MS, consensus = 0;
@@ -230,7 +230,7 @@ static struct corosync *cfg_context;
 static void on_shutdown(corosync_cfg_handle_t handle, corosync_cfg_shutdown_flags_t flags)
 {
 	bool in_cluster = node_is_active(cfg_context->node) ||
-			  node_is_reclaiming(cfg_context->node);
+			  node_is_reconnecting(cfg_context->node);
 
 	(void)flags;
 	if (in_cluster)
@@ -292,7 +292,7 @@ static void log_error_once(struct corosync *corosync, const char *text)
 	corosync->error_logged = true;
 }
 
-/* Report the nodes outside the totem ring as lost, once per ring change or bridge claim. */
+/* Report the nodes outside the totem ring as lost, once per ring change or vcs_bridge_claim(). */
 static void report_nodes_outside_ring(struct corosync *corosync)
 {
 	if (corosync->ring_reported || !corosync->joined || !corosync->nr_ring ||
@@ -313,7 +313,7 @@ static void report_all_peers_lost(struct corosync *corosync)
 
 static void on_loopback(struct corosync *corosync)
 {
-	if (!loopback_note_received(&corosync->loopback))
+	if (!loopback_count_received(&corosync->loopback))
 		return;
 	corosync->log("corosync is delivering messages again");
 	corosync->ring_reported = false;
@@ -496,8 +496,8 @@ static void join_or_leave_cpg_group(struct corosync *corosync)
 	struct cpg_name name;
 	cs_error_t result;
 
-	/* Do not leave the CPG group while the daemon is reclaiming the bridge. */
-	if (wanted == corosync->joined || (!wanted && node_is_reclaiming(corosync->node)))
+	/* Stay in the CPG group while the daemon is trying to regain ownership of the bridge. */
+	if (wanted == corosync->joined || (!wanted && node_is_reconnecting(corosync->node)))
 		return;
 	if (wanted && corosync->nodeid != corosync->node->sm.config.nodeid) {
 		log_error_once(corosync,
@@ -521,7 +521,7 @@ static void join_or_leave_cpg_group(struct corosync *corosync)
 }
 
 /* Report all peers as lost if corosync no longer delivers this node's own messages back. */
-static void check_loopback(struct corosync *corosync)
+static void detect_corosync_stall(struct corosync *corosync)
 {
 	/* Skip the check in a single-node cluster, which sends no messages. */
 	if (cman_set_weight(corosync->node->sm.all) == 1)
@@ -529,11 +529,11 @@ static void check_loopback(struct corosync *corosync)
 	if (!corosync->joined || !node_is_active(corosync->node) ||
 	    !loopback_tick(&corosync->loopback))
 		return;
-	corosync->log("corosync is not delivering messages: it is stalled or is rejecting them");
+	corosync->log("corosync is not delivering messages; treating all other nodes as unreachable");
 	report_all_peers_lost(corosync);
 }
 
-void corosync_on_claim(struct corosync *corosync)
+void corosync_on_bridge_claimed(struct corosync *corosync)
 {
 	corosync->ring_reported = false;
 	loopback_set_barrier(&corosync->loopback);
@@ -558,11 +558,11 @@ void corosync_tick(struct corosync *corosync)
 		corosync->loopback.limit = (corosync_ring_formation_ms(corosync->cmap) +
 					    STOP_MARGIN_MS) /
 					   HEARTBEAT_MS;
-		node_note_conf_reload(corosync->node);
+		node_on_conf_reload(corosync->node);
 	}
 	join_or_leave_cpg_group(corosync);
 	report_nodes_outside_ring(corosync);
-	check_loopback(corosync);
+	detect_corosync_stall(corosync);
 }
 
 static bool error_is_disconnect(cs_error_t result)

@@ -13,7 +13,7 @@
 #define FRAME_HEADER_LEN	32
 #define FRAME_MAX		(FRAME_HEADER_LEN + CMAN_MSG_MAX)
 
-/* Packet type: announces the digest of the nodelist in the sender's corosync.conf. */
+/* Type of the packet that carries the digest of the nodelist in the sender's corosync.conf. */
 #define FRAME_TARGET	0x80
 
 /*
@@ -36,11 +36,11 @@ void frame_encode_header(const struct frame *frame, u8 *buf);
 /* Parse @buf into @frame. Returns false if @buf is malformed or has a different FRAME_VERSION. */
 bool frame_decode(struct frame *frame, const u8 *buf, size_t len);
 /*
- * Return a digest of @grace_ms and the nodelist's origin (the digest of the cluster's first
- * nodelist). Nodes with equal digests assign the same index to each node.
+ * Return a digest of @grace_ms and of the cluster's initial nodelist. Nodes with equal digests
+ * assign the same index to each node.
  */
 u64 frame_digest(const struct cman_config *config, u32 grace_ms);
-/* Return true if the sender's nodelist descends from @origin and its grace period is @grace_ms. */
+/* Return true if the sender has the initial nodelist digest @origin and the same @grace_ms. */
 bool frame_is_compatible(const struct frame *frame, u64 origin, u32 grace_ms);
 bool frame_is_for_node(const struct frame *frame, u32 index, bool compatible);
 

@@ -24,7 +24,7 @@ cman_set ring_absent_nodes(const struct cman_config *config, const u32 *ring, si
 	return absent;
 }
 
-/* A node does not count as lost while another process on that node is still in the CPG group. */
+/* A node is not reported as lost while another process on that node is still in the CPG group. */
 cman_set ring_lost_nodes(const struct cman_config *config, const u32 *members, size_t nr_members,
 			 const struct ring_departure *departed, size_t nr_departed)
 {
@@ -54,7 +54,7 @@ void loopback_set_barrier(struct loopback *lb)
 	lb->barrier = lb->sent + 1;
 }
 
-bool loopback_note_received(struct loopback *lb)
+bool loopback_count_received(struct loopback *lb)
 {
 	bool was_stalled = loopback_is_stalled(lb);
 

@@ -32,7 +32,8 @@ cman_set ring_lost_nodes(const struct cman_config *config, const u32 *members, s
 /*
  * Corosync delivers a node's own messages back to that node, in total order with all other
  * messages. This loopback shows whether corosync works. A looped-back message also serves as a
- * barrier: messages that are delivered before it may have been queued for a long time.
+ * barrier against stale messages: messages that are delivered before it may have been queued for a
+ * long time, and are dropped.
  */
 struct loopback {
 	u64 sent;		/* local messages sent since the group was joined */
@@ -47,7 +48,7 @@ void loopback_init(struct loopback *lb, u32 limit);
 /* Treat all messages sent so far, by any node, as stale. */
 void loopback_set_barrier(struct loopback *lb);
 /* Count a looped-back message. Returns true if corosync was stalled and has now recovered. */
-bool loopback_note_received(struct loopback *lb);
+bool loopback_count_received(struct loopback *lb);
 /* Call on every heartbeat. Returns true when a stall is first detected. */
 bool loopback_tick(struct loopback *lb);
 bool loopback_is_stalled(const struct loopback *lb);

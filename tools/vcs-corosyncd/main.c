@@ -51,7 +51,7 @@ static u64 get_time_ms(void *arg)
 	return now_ms();
 }
 
-/* Return a cryptographically secure random value, for cluster UUIDs and challenges. */
+/* Return a cryptographically secure random value, for cluster UUIDs and join challenges. */
 static u64 get_random(void *arg)
 {
 	u64 value;
@@ -114,7 +114,7 @@ static int get_nodelist_save_result(void *arg)
 static void on_bridge_claimed(void *arg)
 {
 	(void)arg;
-	corosync_on_claim(&corosync);
+	corosync_on_bridge_claimed(&corosync);
 }
 
 static void prefault_stack(void)
@@ -199,7 +199,7 @@ static void main_loop(void)
 	/* The peers see that the daemon has exited, and wait for it to be restarted. */
 	if (node_is_active(&node))
 		log_text(LOG_WARNING,
-			 "cluster suspended: unless the daemon restarts within %u s, this node will be evicted, and fenced if it is in use",
+			 "exiting with the cluster suspended; restart vcs-corosyncd within %u s, or this node will be evicted and may be fenced",
 			 node.grace_ms / 1000);
 }
 

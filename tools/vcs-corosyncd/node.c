@@ -17,7 +17,7 @@ bool node_is_active(const struct node *node)
 	return node->phase == NODE_ACTIVE;
 }
 
-bool node_is_reclaiming(const struct node *node)
+bool node_is_reconnecting(const struct node *node)
 {
 	return node->phase == NODE_UNCLAIMED && node->reclaiming;
 }
@@ -46,7 +46,7 @@ void node_receive_packet(struct node *node, u32 nodeid, const void *data, size_t
 	if (node->phase != NODE_ACTIVE || !frame_decode(&frame, data, len))
 		return;
 	if (nodeid == node->sm.config.nodeid) {
-		node_note_loopback(node);
+		node_on_loopback(node);
 		node->submit_in_flight &= frame.data[0] != CMAN_MSG_SUBMIT;
 		return;
 	}
@@ -54,7 +54,7 @@ void node_receive_packet(struct node *node, u32 nodeid, const void *data, size_t
 		node_receive_conf_digest(node, nodeid, &frame);
 		return;
 	}
-	compatible = frame_is_compatible(&frame, cman_origin(&node->sm), node->grace_ms);
+	compatible = frame_is_compatible(&frame, cman_initial_digest(&node->sm), node->grace_ms);
 	if (!frame_is_for_node(&frame, node->sm.self, compatible) ||
 	    !node_filter_packet(node, nodeid, &frame, compatible))
 		return;
@@ -79,7 +79,7 @@ void node_dispatch(struct node *node)
 	int ret = vcs_bridge_dispatch(node->bridge);
 
 	if (ret && node->phase != NODE_UNCLAIMED)
-		node_drop_claim(node, "cannot read the kernel's requests");
+		node_give_up_bridge(node, "cannot read the kernel's requests");
 }
 
 /* Start the protocol once the kernel has requested a join and corosync responds. */
@@ -114,13 +114,13 @@ void node_tick(struct node *node, u32 late_ms)
 	if (node->phase == NODE_UNCLAIMED) {
 		node_claim_bridge(node);
 		/*
-		 * After a claim, the kernel resends its pending submit requests. Read them now, so
+		 * After CLAIM, the kernel resends its pending submit requests. Read them now, so
 		 * that they can be matched to the undelivered messages.
 		 */
 		if (node->phase == NODE_ACTIVE)
 			node_dispatch(node);
-	} else if (!node_check_result(node, vcs_bridge_ping(node->bridge), "PING")) {
-		/* Send nothing: the bridge claim is lost, for example after a missed deadline. */
+	} else if (!node_check_bridge_call(node, vcs_bridge_ping(node->bridge), "PING")) {
+		/* Send nothing: the daemon has lost the bridge, for example by a timeout. */
 		return;
 	}
 	node_start_protocol_if_ready(node);
@@ -161,8 +161,8 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how ho
 		node_step(node, &event);
 		return;
 	}
-	/* Do not report a clean leave as complete unless the peers have acknowledged it. */
-	if (node_is_reclaiming(node) ||
+	/* Do not reply if the peers could not be notified, or the leave would look clean. */
+	if (node_is_reconnecting(node) ||
 	    (node->phase == NODE_ENDED && node->generation &&
 	     how == VCS_UB_HOW_CLEAN))
 		return;
@@ -172,7 +172,7 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how ho
 			 "forced leave: leaving the cluster without notifying the other nodes");
 	if (node->phase != NODE_UNCLAIMED)
 		node->phase = NODE_ENDED;
-	node_check_result(node, vcs_bridge_result(bridge, seq), "RESULT");
+	node_check_bridge_call(node, vcs_bridge_result(bridge, seq), "RESULT");
 }
 
 static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
@@ -185,7 +185,7 @@ static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 	if (node->phase != NODE_ACTIVE || generation < node->generation)
 		return;
 	if (node->nr_submits == NODE_SUBMITS_MAX) {
-		node_drop_claim(node, "too many pending submit requests");
+		node_give_up_bridge(node, "too many pending submit requests");
 		return;
 	}
 	submit = node_submit_at(node, node->nr_submits++);
@@ -208,7 +208,7 @@ static void on_fenced(struct vcs_bridge *bridge, uint64_t seq,
 	struct node *node = arg;
 
 	node_step(node, &event);
-	node_check_result(node, vcs_bridge_result(bridge, seq), "RESULT");
+	node_check_bridge_call(node, vcs_bridge_result(bridge, seq), "RESULT");
 }
 
 const struct vcs_bridge_ops node_ops = {

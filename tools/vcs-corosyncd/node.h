@@ -5,8 +5,9 @@
  * own: the daemon feeds it events, and it calls only the bridge and struct node_env.
  *
  * Safety: when a protocol step changes durable state, a checkpoint is stored in the kernel before
- * any resulting action runs. If the kernel rejects it, no action runs, and the daemon claims the
- * bridge again and restores the previous checkpoint. See Documentation/internals/corosyncd.rst.
+ * any resulting action runs. If the kernel rejects the checkpoint, no action runs. The daemon then
+ * calls vcs_bridge_claim() again and restores the previous checkpoint. See
+ * Documentation/internals/corosyncd.rst.
  */
 #ifndef COROSYNCD_NODE_H
 #define COROSYNCD_NODE_H
@@ -41,14 +42,14 @@ struct node_env {
 	int (*saved)(void *arg);
 	const char *file;	/* path of the nodelist file, for log messages */
 	void (*log)(void *arg, const char *text);
-	/* Called after the bridge is claimed. Must discard all packets sent before the claim. */
+	/* Called after vcs_bridge_claim() succeeds. Must discard all packets sent before then. */
 	void (*claimed)(void *arg);
 	void *arg;
 };
 
 enum node_phase {
 	NODE_UNCLAIMED,
-	NODE_IDLE,		/* the bridge is claimed, but the protocol has not started */
+	NODE_IDLE,		/* the daemon owns the bridge; the protocol has not started */
 	NODE_ACTIVE,
 	/* the node has left, was evicted or failed to join, and waits for the kernel to clean up */
 	NODE_ENDED,
@@ -66,7 +67,7 @@ struct node_submit {
 struct nodelist_save {
 	bool in_progress;
 	u64 digest;		/* digest of the nodelist in the latest write */
-	/* the file was written since the last bridge claim or corosync reload */
+	/* the file was written since the last vcs_bridge_claim() or corosync reload */
 	bool done;
 	u64 retry_ms;
 	int err;		/* result of the last write */
@@ -90,10 +91,10 @@ struct node {
 	struct node_env env;
 	struct vcs_bridge *bridge;
 	enum node_phase phase;
-	bool error_logged;	/* a failure to claim the bridge was logged */
-	bool reclaiming;	/* the bridge claim was lost while this node was in the cluster */
+	bool error_logged;	/* a failure of vcs_bridge_claim() was logged */
+	bool reclaiming;	/* ownership of the bridge was lost while in the cluster */
 
-	/* Sent by the kernel, in its reply to the bridge claim or in its requests. */
+	/* Values from the kernel's CLAIM reply and from its requests. */
 	u64 incarnation;
 	u32 grace_ms;
 	struct vcs_join_info join_info;
@@ -143,7 +144,9 @@ struct node {
 	struct vcs_bridge_msg msgs[CMAN_BATCH_MAX_MSGS];
 	u32 nr_msgs;
 
-	/* To batch messages, the leader waits for @batch_senders until @batch_until_ms. */
+	/*
+	 * The leader waits until @batch_until_ms for messages from @batch_senders, to batch them.
+	 */
 	cman_set batch_senders;
 	u64 batch_until_ms;
 
@@ -178,10 +181,10 @@ void node_report_peers_lost(struct node *node, cman_set nodes);
  */
 int node_flush(struct node *node);
 /* Notify the node that corosync has reloaded its configuration. */
-void node_note_conf_reload(struct node *node);
+void node_on_conf_reload(struct node *node);
 void node_set_corosync_quorate(struct node *node, bool quorate);
 bool node_is_active(const struct node *node);
-/* Return true if the daemon has lost its claim on the bridge, but its incarnation is active. */
-bool node_is_reclaiming(const struct node *node);
+/* Return true if the daemon has lost ownership of the bridge while this node is in the cluster. */
+bool node_is_reconnecting(const struct node *node);
 
 #endif

@@ -16,10 +16,10 @@ static inline struct node_submit *node_submit_at(struct node *node, u32 n)
 /* bridge.c */
 __attribute__((format(printf, 2, 3)))
 void node_log(struct node *node, const char *fmt, ...);
-/* Log @what and treat the bridge claim as lost. node_tick() then reclaims the bridge. */
-void node_drop_claim(struct node *node, const char *what);
-/* Check the result @ret of a bridge call. Returns false if the bridge is no longer claimed. */
-bool node_check_result(struct node *node, int ret, const char *what);
+/* Log the failure @what and give up the bridge. node_tick() then calls vcs_bridge_claim() again. */
+void node_give_up_bridge(struct node *node, const char *what);
+/* Check the result @ret of a bridge call. Returns false if the daemon has lost the bridge. */
+bool node_check_bridge_call(struct node *node, int ret, const char *what);
 void node_evict(struct node *node, enum vcs_leave_reason reason, const char *why);
 void node_fail_join(struct node *node, int err, const char *reason);
 void node_report_view(struct node *node, const struct cman_view *view);
@@ -38,7 +38,7 @@ void node_claim_bridge(struct node *node);
 void node_resume(struct node *node);
 
 /* step.c */
-void node_note_loopback(struct node *node);
+void node_on_loopback(struct node *node);
 int node_step(struct node *node, struct cman_event *event);
 
 /* nodelist.c */

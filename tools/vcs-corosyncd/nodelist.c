@@ -69,8 +69,8 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 		return fail_join_bad_file(node, -EINVAL, "the local node ID is not listed");
 	node_init_sm(node, config);
 	/*
-	 * Record only that a nodelist file exists, not its version: the last write may not be
-	 * durable.
+	 * Mark the nodelist as stored, but do not trust the file's version: the last write may not
+	 * have reached the disk.
 	 */
 	node->sm.reconfig.stored = 1;
 	node_log(node, "starting with nodelist version %llu from %s", config->nodes.version,
@@ -78,7 +78,7 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 	return true;
 }
 
-static void handle_nodelist_save_result(struct node *node, int err)
+static void complete_nodelist_save(struct node *node, int err)
 {
 	struct nodelist_save *save = &node->save;
 
@@ -96,8 +96,8 @@ static void handle_nodelist_save_result(struct node *node, int err)
 }
 
 /*
- * Store a changed nodelist. Only a member, or a node that was removed from the nodelist, stores it
- * (safety.rst, T3).
+ * Write the nodelist to its file if it has changed. A node does this only while it is a member, or
+ * after it has been removed from the nodelist (safety.rst, T3).
  */
 void node_save_nodelist(struct node *node)
 {
@@ -112,7 +112,7 @@ void node_save_nodelist(struct node *node)
 		err = node->env.saved(node->env.arg);
 		if (err == -EINPROGRESS)
 			return;
-		handle_nodelist_save_result(node, err);
+		complete_nodelist_save(node, err);
 	}
 	if ((sm->role != CMAN_ROLE_MEMBER && !cman_is_removed(sm)) || sm->now < save->retry_ms ||
 	    (save->done && save->digest == sm->config.nodelist_digest))
@@ -129,7 +129,7 @@ static cman_set nodeid_bit(const struct node *node, u32 nodeid)
 	return index == CMAN_NO_INDEX ? 0 : cman_bit(index);
 }
 
-static void record_peer_quorate(struct node *node, u32 nodeid, bool quorate)
+static void set_peer_quorate(struct node *node, u32 nodeid, bool quorate)
 {
 	if (quorate)
 		node->sync.quorate |= nodeid_bit(node, nodeid);
@@ -138,9 +138,9 @@ static void record_peer_quorate(struct node *node, u32 nodeid, bool quorate)
 }
 
 /*
- * Return true if this node may adopt @nodes, which node @nodeid has sent. The nodelist must list
- * this node. If the sender is inquorate, it must also contain every node in corosync.conf, because
- * a cluster formed with an outdated nodelist might never fence the missing nodes.
+ * Return true if this node may adopt the nodelist @nodes, received from node @nodeid. @nodes must
+ * list this node. If the sender is inquorate, @nodes must also list every node in corosync.conf,
+ * because a cluster formed with an outdated nodelist might never fence the missing nodes.
  */
 static bool may_adopt_nodelist(struct node *node, u32 nodeid, const struct cman_nodelist *nodes)
 {
@@ -156,8 +156,8 @@ static bool may_adopt_nodelist(struct node *node, u32 nodeid, const struct cman_
 
 /*
  * Adopt the nodelist in @msg, on a node that has no stored nodelist. The protocol is reinitialized
- * only if the two nodelists have different origins; otherwise the protocol switches to the new
- * nodelist by itself.
+ * only if the local and the received nodelist derive from different initial nodelists. Otherwise,
+ * the protocol switches to the new nodelist by itself.
  */
 static void adopt_nodelist(struct node *node, u32 nodeid, const struct cman_msg *msg)
 {
@@ -167,7 +167,7 @@ static void adopt_nodelist(struct node *node, u32 nodeid, const struct cman_msg 
 	if (!cman_nodelist_decode(&r, &config.nodes) ||
 	    !may_adopt_nodelist(node, nodeid, &config.nodes))
 		return;
-	if (config.nodes.origin != cman_origin(&node->sm)) {
+	if (config.nodes.origin != cman_initial_digest(&node->sm)) {
 		/*
 		 * A node that has answered a join challenge must not reinitialize its protocol
 		 * state (safety.rst, P5).
@@ -194,12 +194,12 @@ static void send_nodelist(struct node *node)
 }
 
 /*
- * Handle a packet from a new node whose nodelist differs, and send that node the local nodelist if
- * possible. Returns false if the packet must be dropped. Ignoring a sender that is not in our
- * nodelist is safe: the sender cannot form a cluster while it receives our heartbeats (safety.rst,
- * P9).
+ * Handle a packet from a node that has no stored nodelist and whose nodelist differs from ours.
+ * Send that node the local nodelist if possible. Returns false if the packet must be dropped.
+ * Ignoring a sender that is not in our nodelist is safe: the sender cannot form a cluster while it
+ * receives our heartbeats (safety.rst, P9).
  */
-static bool handle_new_node_nodelist_mismatch(struct node *node, u32 nodeid)
+static bool offer_nodelist_to_new_node(struct node *node, u32 nodeid)
 {
 	const struct cman_nodelist *nodes = &node->sm.config.nodes;
 	u32 index = cman_node_index(nodes, nodeid);
@@ -224,30 +224,31 @@ static void fail_join_if_mismatch_persists(struct node *node, u32 nodeid)
 		return;
 	if (node->sm.reconfig.stored)
 		scnprintf(reason, sizeof(reason),
-			  "the option grace= differs from that on {node %u}, or %s is from another cluster",
+			  "mismatch with {node %u}: grace= differs, or %s belongs to another cluster",
 			  nodeid, node->env.file);
 	else
 		scnprintf(reason, sizeof(reason),
-			  "the corosync nodelist or grace= differs from that on {node %u}: use the same on all nodes",
+			  "the corosync nodelist or grace= differs from that on {node %u}; they must match on all nodes",
 			  nodeid);
 	node_fail_join(node, -EINVAL, reason);
 }
 
 /*
  * Log that a peer has a different grace= value. Always returns false, so that the caller drops the
- * packet. Otherwise, the peer would count as reachable, and Paxos ballots would wait for it.
+ * packet. Otherwise, the protocol would consider the peer reachable, and Paxos ballots would wait
+ * for it.
  */
-static bool handle_grace_mismatch(struct node *node, u32 nodeid)
+static bool reject_grace_mismatch(struct node *node, u32 nodeid)
 {
 	if (!node->grace_mismatch_logged)
 		node_log_status(node,
-				"node %u has a different grace=: use the same value on all nodes",
+				"node %u has a different grace= setting; use the same value on all nodes",
 				nodeid);
 	node->grace_mismatch_logged = true;
 	return false;
 }
 
-/* Handle the nodelist mismatches that the protocol cannot detect by itself. */
+/* Check a received packet for nodelist mismatches that the protocol cannot detect by itself. */
 bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame, bool compatible)
 {
 	bool member = node->sm.role == CMAN_ROLE_MEMBER, is_new = !node->sm.reconfig.stored;
@@ -258,17 +259,17 @@ bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame
 	    cman_msg_decode(&msg, frame->data, frame->len))
 		return true;
 	if (msg.type == CMAN_MSG_HELLO)
-		record_peer_quorate(node, nodeid, msg.flags & CMAN_HELLO_QUORATE);
+		set_peer_quorate(node, nodeid, msg.flags & CMAN_HELLO_QUORATE);
 	if (compatible && !is_nodelist)
 		return true;
 	if (is_nodelist)
 		adopt_nodelist(node, nodeid, &msg);
 	else if (!is_new && !msg.stored && msg.role != CMAN_ROLE_MEMBER)
-		return handle_new_node_nodelist_mismatch(node, nodeid);
+		return offer_nodelist_to_new_node(node, nodeid);
 	else if (!member && (msg.flags & CMAN_HELLO_QUORATE))
 		fail_join_if_mismatch_persists(node, nodeid);
-	else if (!member && msg.origin == cman_origin(&node->sm))
-		return handle_grace_mismatch(node, nodeid);
+	else if (!member && msg.origin == cman_initial_digest(&node->sm))
+		return reject_grace_mismatch(node, nodeid);
 	else if (!member && is_new && msg.stored && !msg.version)
 		node_log_status(node,
 				"other nodes have stored a nodelist that differs from corosync.conf: %s",
@@ -278,8 +279,8 @@ bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame
 
 /*
  * Reconfiguration. A member's "target" is the nodelist in its corosync.conf. While the target
- * differs from the cluster's nodelist, the member announces it with every heartbeat. A change is
- * proposed only if all members have the same target, so the nodelist cannot flip back and forth.
+ * differs from the cluster's nodelist, the member sends the target's digest with every heartbeat. A
+ * change is proposed only if all members have the same target, so the nodelist cannot oscillate.
  */
 
 /* Log that the nodelist change is waiting for @nodes. Returns false if @nodes is empty. */
@@ -294,7 +295,7 @@ static bool log_if_change_waits_for(struct node *node, cman_set nodes, const cha
 	return true;
 }
 
-void node_note_conf_reload(struct node *node)
+void node_on_conf_reload(struct node *node)
 {
 	node->sync.known = false;
 	/* Rewrite the nodelist file, to detect a failed disk before a change is proposed. */
@@ -390,7 +391,7 @@ static void log_proposal_result(struct node *node, int err)
 				(sm->config.nodes.version | 1) + 1);
 	else if (err == -EPROTONOSUPPORT)
 		log_if_change_waits_for(node, members_lacking_version(sm, 0),
-					"to store the nodelist: check its disk and software version");
+					"to store the nodelist: check that node's disk and VCS version");
 	else if (err == -EBUSY)
 		log_if_change_waits_for(node, members_lacking_version(sm, sm->config.nodes.version),
 					"to store the nodelist");
@@ -401,8 +402,8 @@ static void log_proposal_result(struct node *node, int err)
 		node_log_status(node, "nodelist change is waiting for more nodes to join: %s",
 				"the members are not a majority of corosync's nodelist");
 	else
-		node_log_status(node, "cannot adopt corosync's nodelist: %s",
-				"check the votes and two_node");
+		node_log_status(node, "cannot apply corosync's nodelist: %s",
+				"check quorum_votes and two_node in corosync.conf");
 }
 
 /* Propose the next nodelist. Called once all members have the same nodelist in corosync.conf. */
@@ -431,8 +432,8 @@ static void start_nodelist_change(struct node *node)
 }
 
 /*
- * Return true if corosync's nodelist is valid, fits within the limit on node IDs, and has not been
- * fully adopted by the cluster. Logs why an unusable nodelist is ignored.
+ * Return true if the cluster's nodelist must be changed to match corosync's. If corosync's nodelist
+ * is invalid or needs too many node IDs, log the reason and return false.
  */
 static bool nodelist_needs_change(struct node *node)
 {
@@ -456,7 +457,7 @@ static bool nodelist_needs_change(struct node *node)
 
 static void try_nodelist_change(struct node *node)
 {
-	const char *conf_wait = "to load the same corosync.conf or leave; check its disk space";
+	const char *conf_wait = "to load the same corosync.conf; if it has, check its disk space";
 	const struct cman_sm *sm = &node->sm;
 
 	if (!sm->quorate.is_quorate)
@@ -470,7 +471,7 @@ static void try_nodelist_change(struct node *node)
 		start_nodelist_change(node);
 }
 
-/* Take the next step to make the nodelist match corosync.conf. Called on every heartbeat. */
+/* Start or continue changing the nodelist to match corosync.conf. Called on every heartbeat. */
 void node_sync_nodelist(struct node *node)
 {
 	struct nodelist_sync *list = &node->sync;

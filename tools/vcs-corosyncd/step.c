@@ -34,8 +34,11 @@ static bool may_be_isolated(const struct node *node, u64 now)
 	return !node->corosync_quorate || loopback_timed_out(node, now) || now < node->may_fence_ms;
 }
 
-/* Record a looped-back message. If it ends a stall, delay fencing by one heartbeat interval. */
-void node_note_loopback(struct node *node)
+/*
+ * Called when corosync delivers one of this node's own messages. If that ends a stall, delay
+ * fencing by one heartbeat interval.
+ */
+void node_on_loopback(struct node *node)
 {
 	u64 now = node->env.now_ms(node->env.arg);
 
@@ -56,7 +59,7 @@ static int run_protocol_step(struct node *node, struct cman_event *event)
 	cman_checkpoint_summarize_state(&node->sm, &mark);
 	cman_sm_step(&node->sm, event, &node->actions);
 	if (node->actions.overflow) {
-		node_drop_claim(node, "action list overflow");
+		node_give_up_bridge(node, "action list overflow");
 		return -EOVERFLOW;
 	}
 	if (cman_checkpoint_is_needed(&node->sm, &mark) &&
@@ -80,7 +83,7 @@ static void resume_if_ready(struct node *node)
 		node_resume(node);
 }
 
-/* Process @event, then any deferred events. @more is true if node_flush() will be called later. */
+/* Process @event, then any deferred events. Pass @more if node_flush() will follow. */
 static int process_event_and_deferred(struct node *node, struct cman_event *event, bool more)
 {
 	int result;

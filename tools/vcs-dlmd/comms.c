@@ -101,9 +101,7 @@ static bool get_view(struct view *view)
 		view->state = VCS_CLUSTER_LEFT;
 		return true;
 	}
-	/*
-	 * After this node has left, do not read the members: the core would return its last view.
-	 */
+	/* After this node has left, skip the members: the core would return a stale view. */
 	if (!ret && view->state == VCS_CLUSTER_LEFT)
 		return true;
 	if (!ret)
@@ -247,9 +245,9 @@ static bool all_members_have_comms_locked(const struct vcs_change *change)
 }
 
 /*
- * Missing addresses are taken from the current view, never from @change. A member of @change may
- * have failed in the meantime. If its address were added again, the DLM would later request a
- * journal replay for a node whose journal ID it no longer knows.
+ * Take missing addresses from the current view, never from @change, because a member of @change may
+ * have failed in the meantime. If the address of a failed node were added again, the DLM would
+ * later request a journal replay for a node whose journal ID it no longer knows.
  */
 bool comms_ensure_members(const struct vcs_change *change)
 {

@@ -6,7 +6,7 @@
 #include <libvcs.h>
 #include "handover.h"
 
-/* Connect to the core. @is_used must return true while a lockspace needs that node's address. */
+/* Connect to the core. @is_used must return true while a lockspace needs a node's address. */
 bool comms_init(const char *cluster, bool (*is_used)(uint64_t incarnation));
 /* Update the addresses from the view. Returns true if the local node's address is configured. */
 bool comms_sync(void);
@@ -16,16 +16,16 @@ void comms_sync_if_needed(void);
 bool comms_ensure_members(const struct vcs_change *change);
 /*
  * Remove the address of a fenced incarnation, even if it is still in the view. The DLM treats a
- * departed member as failed only if its address is gone. Returns false while a lockspace still
- * needs the address.
+ * departed member as failed only if the address has been removed. Returns false while a lockspace
+ * still needs the address.
  */
 bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation);
 /* Return true if the DLM's address for the node still belongs to another incarnation. */
 bool comms_addr_is_stale(uint32_t nodeid, uint64_t incarnation);
 /*
- * Delete and re-add the address of a node, to reset its DLM connection. Returns false, and changes
- * nothing, while @is_listed returns true for the node or a lockspace still needs the existing
- * address.
+ * Reset the DLM connection to a node by deleting and re-adding the node's address. Returns false,
+ * and changes nothing, if @is_listed returns true for the node or if a lockspace still needs the
+ * existing address.
  */
 bool comms_reset_node(uint32_t nodeid, uint64_t incarnation,
 		      bool (*is_listed)(uint64_t incarnation));

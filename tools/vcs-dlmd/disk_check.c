@@ -49,7 +49,7 @@ enum msg_type {
 
 /* An answer is a copy of the request with another @type. */
 struct check_msg {
-	/* always 0, whereas a health report has a nonzero recovery_seq here */
+	/* always 0, to distinguish this message from a health report */
 	uint64_t zero;
 	uint64_t recovery_seq;
 	uint64_t number;	/* the requester's sequence number for this request */
@@ -73,7 +73,7 @@ struct request {
 
 struct answers {
 	uint64_t missing;	/* bitmap of the members that have not answered */
-	enum msg_type best;	/* the most significant answer so far */
+	enum msg_type best;	/* the answer with the highest precedence so far */
 	uint32_t nodeid;	/* the first node that gave that answer */
 	/* for each member, its node ID if it has answered MSG_CANNOT_WRITE, or 0 */
 	uint32_t cannot_write[GROUP_NODES_MAX];
@@ -81,7 +81,7 @@ struct answers {
 
 enum verdict {
 	VERDICT_WAIT,
-	VERDICT_COMPARE,	/* the marker shows whether the disk is shared */
+	VERDICT_COMPARE,	/* read the marker to see if the disk is shared */
 	VERDICT_UNVERIFIED,	/* other nodes have mounted, but none could write a marker */
 	VERDICT_FIRST,		/* no member of the health group has mounted */
 };
@@ -117,7 +117,7 @@ static struct request requests[GROUP_NODES_MAX];
 static uint32_t nr_requests;
 
 static unsigned int nr_writes;		/* threads that are writing a marker */
-/* when the first of the pending writes began, or the latest write ended */
+/* start of the first pending marker write, or completion of the latest write */
 static uint64_t writes_progress_ms;
 
 /*
@@ -157,10 +157,10 @@ static bool node_cannot_write(const struct answers *answers, uint32_t nodeid)
 }
 
 /*
- * One node that writes the marker suffices, so a node with a hung disk delays a mount only if no
- * other node can write the marker.
+ * A marker from a single node is enough to compare the disks. A node with a hung disk therefore
+ * delays a mount only if no other node can write the marker.
  */
-static enum verdict answers_get_verdict(const struct answers *answers)
+static enum verdict answers_decide_next_action(const struct answers *answers)
 {
 	if (answers->best == MSG_WRITTEN)
 		return VERDICT_COMPARE;
@@ -339,7 +339,7 @@ struct member_query {
 	uint32_t found_nodeid;
 };
 
-static void note_possible_marker_writer(const struct group_member *member, void *arg)
+static void find_marker_writer_cb(const struct group_member *member, void *arg)
 {
 	const char *ls_name = dlm_group_lockspace(member->group);
 	struct member_query *query = arg;
@@ -356,16 +356,15 @@ static void note_possible_marker_writer(const struct group_member *member, void 
 }
 
 /*
- * Return true if every other node that the core lists in the lockspace's group has answered that it
- * cannot write the marker. A node can be in that group without having answered, because its daemon
- * has exited or is in a handover. Such a node is recorded for disk_check_get_absent_node(). Returns
- * false if the group cannot be read.
+ * Return true if every other member of the lockspace's group has answered that it cannot write the
+ * marker. Returns false if the group cannot be read. A member does not answer at all if its daemon
+ * has exited or is in a handover. Save the ID of such a member for disk_check_get_absent_node().
  */
 static bool no_peer_can_write_marker(const char *ls_name, const struct answers *answers,
 				     uint32_t local_nodeid)
 {
 	struct member_query query = { ls_name, answers, local_nodeid, 0 };
-	int err = group_members_walk(cluster, note_possible_marker_writer, &query);
+	int err = group_members_walk(cluster, find_marker_writer_cb, &query);
 
 	pthread_mutex_lock(&lock);
 	check.absent_nodeid = query.found_nodeid;
@@ -373,7 +372,7 @@ static bool no_peer_can_write_marker(const char *ls_name, const struct answers *
 	return !err && !query.found_nodeid;
 }
 
-static int report_read_error(const struct lockspace_disk *disk)
+static int log_disk_read_error(const struct lockspace_disk *disk)
 {
 	log_kmsg_error("%s: cannot mount: cannot read the disk", disk->ls_name);
 	return -EIO;
@@ -381,9 +380,10 @@ static int report_read_error(const struct lockspace_disk *disk)
 
 /*
  * Return true if @marker was written for the local request or for a later request in the current
- * recovery. (A later request's marker may have overwritten the marker for the local request.) A
- * marker for an earlier request proves nothing: that write can reach the disk after the writing
- * node has unmounted, when the other nodes have already mounted a different disk.
+ * recovery. (A later marker may have overwritten the marker for the local request.)
+ *
+ * A marker for an earlier request is not accepted, because its write may have been delayed. In the
+ * meantime, the writer may have unmounted, and the other nodes may have mounted a different disk.
  */
 static bool marker_is_current(const struct disk_marker *marker)
 {
@@ -403,12 +403,12 @@ static bool marker_is_current(const struct disk_marker *marker)
 static int verify_marker_is_on_disk(const struct lockspace_disk *disk, uint32_t nodeid)
 {
 	static const char remedy[] =
-		"one of them may be a snapshot or clone: mount the original on all nodes";
+		"one disk may be a snapshot or clone: mount the original on all nodes";
 	char path[DISK_PATH_MAX] = "the device";
 	struct disk_marker after;
 
 	if (!disk_marker_read(disk->device, &after))
-		return report_read_error(disk);
+		return log_disk_read_error(disk);
 	if (memcmp(&after, &check.before, sizeof(after)))
 		return marker_is_current(&after) ? 0 : -EAGAIN;
 	disk_find_path(path, disk->device);
@@ -425,10 +425,12 @@ static void admit_disk_locked(struct lockspace_disk *disk)
 }
 
 /*
- * End the local request with @result, which is -EAGAIN to repeat the request. Returns the value
- * that disk_check_poll() must return. If a recovery has started since the request, a successful
- * check must be repeated, because a node may meanwhile have joined the health group, received
- * MSG_NOT_MOUNTED, and mounted another disk.
+ * End the local request with @result, or repeat the request if @result is -EAGAIN. Returns the
+ * value that disk_check_poll() must return.
+ *
+ * A successful check is also repeated if a recovery has started since the request. In that
+ * recovery, another node may have joined the health group, received MSG_NOT_MOUNTED, and mounted
+ * another disk.
  */
 static int local_check_finish(struct lockspace_disk *disk, int result)
 {
@@ -453,7 +455,7 @@ static int local_check_send_request(struct lockspace_disk *disk)
 	if (now_ms() < check.request_at_ms)
 		return -EAGAIN;
 	if (!disk_marker_read(disk->device, &check.before))
-		return local_check_finish(disk, report_read_error(disk));
+		return local_check_finish(disk, log_disk_read_error(disk));
 	pthread_mutex_lock(&lock);
 	check.request = (struct check_msg){
 		.recovery_seq = recovery_seq,
@@ -473,7 +475,7 @@ static int local_check_send_request(struct lockspace_disk *disk)
 static int local_check_evaluate_answers(struct lockspace_disk *disk, const struct answers *answers,
 					uint32_t local_nodeid)
 {
-	enum verdict verdict = answers_get_verdict(answers);
+	enum verdict verdict = answers_decide_next_action(answers);
 
 	if (verdict == VERDICT_WAIT)
 		return -EAGAIN;

@@ -2,11 +2,11 @@
 /*
  * The check that all nodes in a lockspace use the same disk, and not a copy of it (safety.rst, D4).
  *
- * Neither the identifier nor the content of a disk can show this: one disk may have a different
- * serial number on each node, and a copy of an idle filesystem equals the original. Only a new
- * write proves that a disk is shared. So a node that wants to mount reads the disk marker, asks the
- * nodes that have the filesystem mounted to write a new marker, and verifies that the marker on its
- * own disk has changed.
+ * Comparing identifiers or contents does not work: a shared disk may have a different serial number
+ * on each node, and a copy of an idle filesystem is identical to the original. Only a new write
+ * proves that a disk is shared. So a node that wants to mount reads the disk marker, asks the nodes
+ * that have the filesystem mounted to write a new marker, and verifies that the marker on its own
+ * disk has changed.
  *
  * The messages are exchanged in the health group, before the node joins the lockspace's group. A
  * refused mount therefore never stops the lockspace on the other nodes.

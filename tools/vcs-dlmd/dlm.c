@@ -112,7 +112,7 @@ bool dlm_ls_exists(const char *ls_name)
 	return sysfs_may_exist(path);
 }
 
-static void note_lockspace_cb(const char *ls_name, void *arg)
+static void set_found_cb(const char *ls_name, void *arg)
 {
 	(void)ls_name;
 	*(bool *)arg = true;
@@ -122,7 +122,7 @@ bool dlm_has_lockspaces(void)
 {
 	bool any = false;
 
-	return !sysfs_walk_dirs(SYSFS, note_lockspace_cb, &any) || any;
+	return !sysfs_walk_dirs(SYSFS, set_found_cb, &any) || any;
 }
 
 uint32_t dlm_ls_global_id(const char *ls_name)
@@ -194,9 +194,10 @@ find_member(const struct dlm_members *list, uint32_t nodeid)
 }
 
 /*
- * Remove @m from configfs, unless it is in @new_members. Since Linux 6.18, the DLM learns of a
- * departure only from the rmdir, and forgets it if the lockspace is stopped right afterwards. So
- * the directory is created and removed again in every recovery that reports the departure.
+ * Remove @m from configfs, unless it is in @new_members. Since Linux 6.18, the DLM detects a
+ * departure only from the rmdir, and forgets the departure if the lockspace is stopped right
+ * afterwards. So create and remove the member's directory again in every recovery that lists the
+ * member as departed.
  */
 static bool remove_member_if_departed(const char *ls_name, const struct dlm_members *new_members,
 				      const struct vcs_group_member *m)

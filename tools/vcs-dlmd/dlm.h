@@ -35,7 +35,7 @@ uint32_t dlm_ls_global_id(const char *ls_name);
  * may still grant locks.
  */
 bool dlm_ls_stop(const char *ls_name);
-/* Delay the DLM's report to the filesystem that a recovery is done, if the DLM supports that. */
+/* Delay the DLM's recover_done callback to the filesystem by @ms, if the DLM supports that. */
 void dlm_ls_set_done_delay(const char *ls_name, unsigned int ms);
 
 struct dlm_members {

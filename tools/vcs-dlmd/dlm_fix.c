@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Detects whether the loaded DLM has the fix for direct I/O. If it does not, mounts are refused
- * while guests use direct I/O.
+ * Detects whether the loaded DLM has the fix for direct I/O. A node without the fix refuses mounts
+ * while any guest in the cluster uses direct I/O.
  */
 #include <string.h>
 #include "lib/direct_io.h"

@@ -11,10 +11,9 @@
  */
 bool dlm_fix_is_loaded(void);
 /*
- * On a node that lacks the fix, check that no guest in the cluster needs direct I/O. A result
- * obtained before this node has joined the lockspace's group can become stale, so repeat the check
- * after the join. Returns 0, a transient error, or an error (already logged) that must fail the
- * mount.
+ * On a node that lacks the fix, check that no guest in the cluster needs direct I/O. Such a guest
+ * can still be started until this node has joined the lockspace's group, so repeat the check after
+ * the join. Returns 0, a transient error, or an error (already logged) that must fail the mount.
  */
 int dlm_fix_check_not_needed(const char *cluster, const char *ls_name);
 

@@ -141,7 +141,7 @@ static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 
 	if (is_quorate_without(view, victims))
 		return victims;
-	/* If a victim only has packet loss, do not evict its healthy peers instead. */
+	/* If a victim is on a lossy link, do not fall back to evicting its peers. */
 	if (victims & view->lossy)
 		return 0;
 	/*
@@ -160,7 +160,7 @@ static bool all_nodes_are_members(const struct view *view)
 	return view->members == UINT64_MAX >> (GROUP_NODES_MAX - view->nr);
 }
 
-/* Request fencing of @victims. Does nothing unless this is the survivor with the lowest index. */
+/* Request fencing of @victims, but only if this node is the survivor with the lowest index. */
 static void fence_victims_if_first_survivor(const struct view *view, size_t local, uint64_t victims,
 					    const char *reason)
 {
@@ -182,9 +182,9 @@ void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const 
 	if (!query_cluster(&view))
 		return;
 	/*
-	 * A link has expired when it has been broken long enough for an eviction. Evict nodes for
-	 * the expired links only if the cluster would stay quorate even after the evictions for all
-	 * broken links, including those that have not expired yet.
+	 * A link is "expired" once it has been broken long enough for an eviction. Evict nodes only
+	 * for the expired links. But first check that the cluster would stay quorate if all the
+	 * other broken links expired too.
 	 */
 	victims = choose_victims(&view, broken, broken) ? choose_victims(&view, broken, expired) :
 							  0;

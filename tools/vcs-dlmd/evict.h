@@ -14,7 +14,7 @@ bool evict_init(const char *cluster);
 uint32_t evict_get_timeout_ms(void);
 /*
  * Evict nodes to resolve broken links, unless the survivors would lose quorum. All nodes call this
- * with the same sets (see partition_choose_victims()), but only one node requests the fences.
+ * with the same bitmaps (see partition_choose_victims()), but only one node requests the fences.
  * @local is the index of the local node, and @lossy contains both ends of every lossy link.
  */
 void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const uint64_t *broken,

@@ -176,10 +176,10 @@ static struct node_links shared_links(const struct node_links *self, const struc
 {
 	struct node_links shared = { 0 };
 
-	if (!self || !node || node == self || !node_links_share(self, node, 0))
+	if (!self || !node || node == self || !nodes_share_link(self, node, 0))
 		return shared;
 	for (unsigned int link = 1; link < VCS_LINKS_MAX; link++) {
-		if (!node_links_share(self, node, link))
+		if (!nodes_share_link(self, node, link))
 			continue;
 		shared.nodeid = node->nodeid;
 		shared.addr[0] = node->addr[0];

@@ -23,15 +23,15 @@
 #include "sysfs.h"
 
 /*
- * A disk is hung if it has requests pending but completes none for this long (two samples). Waiting
- * for a third sample would report the hang too late if a writing process is already blocked by a
+ * A disk is hung if it has requests pending but completes none for this long (two samples). Three
+ * samples would detect the hang too late in one case: a writing process is already blocked by a
  * recovery when the hang begins.
  */
 #define HUNG_MS		1000
 /*
- * How long to keep reporting a hung disk. The node that next acquires a lock may run into the same
- * fault, and this node's report must last until that node has detected the fault too. The detection
- * takes the rest of a sampling interval on this node, two samples on the other node, and a margin.
+ * How long to keep reporting a disk as hung after the last bad sample. The next node to acquire a
+ * lock may hang on the same disk, and the stall should be reported without a gap. So allow for the
+ * rest of a sampling interval on this node, two samples on the other node, and a margin.
  */
 #define HOLD_MS		3500
 /* Enough for the core's limit of 128 groups, each with a filesystem on a disk with 15 paths. */
@@ -59,7 +59,7 @@ struct sample {
 static struct sample previous, current;
 static uint64_t report_disk_until_ms;
 
-static void record_worst_stall(enum stall stall)
+static void raise_stall_severity(enum stall stall)
 {
 	if (stall > current.stall)
 		current.stall = stall;
@@ -114,7 +114,7 @@ static bool multipath_has_no_path(const struct disk_state *disk)
 	return true;
 }
 
-/* While its transport tries to reconnect, a SCSI path holds requests that are not "in flight". */
+/* A SCSI path is "blocked" during a reconnect. Its queued requests do not count as in flight. */
 static bool scsi_path_is_blocked(const struct disk_state *disk)
 {
 	char state[16];
@@ -187,13 +187,13 @@ static void sample_disk(struct disk_state *disk, const char *gfs2)
 	    nvme_has_no_path(disk))
 		report_disk_until_ms = now + HOLD_MS;
 	if (now < report_disk_until_ms)
-		record_worst_stall(STALL_DISK);
+		raise_stall_severity(STALL_DISK);
 }
 
 /*
- * Sample the device @number and all devices below it. One unresponsive path stalls a filesystem
- * although its multipath device still completes requests on the other paths. @gfs2 is NULL for a
- * lower device.
+ * Sample the device @number ("MAJOR:MINOR") and all devices below it. The lower devices matter
+ * because one unresponsive path stalls a filesystem even while the multipath device completes
+ * requests on other paths. @gfs2 is the filesystem's sysfs path, or NULL for a lower device.
  */
 static void sample_device_stack(const char *number, const char *gfs2)
 {
@@ -233,10 +233,10 @@ static void sample_filesystem(const char *name, void *arg)
 
 	/* A withdrawn filesystem holds its locks for as long as its lockspace exists. */
 	if (gfs2_is_withdrawn(current.cluster, name))
-		record_worst_stall(STALL_WITHDRAW);
+		raise_stall_severity(STALL_WITHDRAW);
 }
 
-/* vcs_reserve probes the disks, so it knows of a fault before the filesystems send any I/O. */
+/* vcs_reserve probes the disks, so it detects a lost disk even if the filesystems are idle. */
 static bool reserved_disk_is_lost(const char *cluster)
 {
 	char state[16];
@@ -255,6 +255,6 @@ enum stall fs_health_sample(const char *cluster)
 	current.nr_disks = 0;
 	dlm_walk_lockspaces(sample_filesystem, NULL);
 	if (current.nr_disks && reserved_disk_is_lost(cluster))
-		record_worst_stall(STALL_DISK);
+		raise_stall_severity(STALL_DISK);
 	return current.stall;
 }

@@ -125,7 +125,7 @@ bool gfs2_log_is_locked(const char *dir)
 	return line && atoi(line + strlen(key));
 }
 
-static void note_locked_log(const char *table_name, void *arg)
+static void add_locked_log_to_bitmap(const char *table_name, void *arg)
 {
 	uint64_t *locked = arg;
 	char dir[PATH_LEN];
@@ -139,7 +139,7 @@ uint64_t gfs2_get_locked_logs(void)
 {
 	uint64_t locked = 0;
 
-	sysfs_walk_dirs(GFS2_ROOT, note_locked_log, &locked);
+	sysfs_walk_dirs(GFS2_ROOT, add_locked_log_to_bitmap, &locked);
 	return locked;
 }
 
@@ -230,9 +230,7 @@ bool gfs2_start_replay(const char *cluster, const char *ls_name, uint32_t jid)
 {
 	char dir[PATH_LEN];
 
-	/*
-	 * Refuse the replay on a spectator mount, which maps every journal ID to the first journal.
-	 */
+	/* Do not replay on a spectator mount, which maps every journal ID to the first journal. */
 	if (!gfs2_is_ready_to_replay(cluster, ls_name) || gfs2_is_spectator(cluster, ls_name))
 		return false;
 	snprintf(dir, sizeof(dir), GFS2 "/lock_module", cluster, ls_name);

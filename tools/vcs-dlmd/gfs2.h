@@ -50,8 +50,8 @@ enum gfs2_lock_state {
 enum gfs2_lock_state gfs2_poll_and_unblock_if_withdrawn(const char *cluster, const char *ls_name);
 /*
  * Return true if a mount is stuck because the DLM stopped before the mount had acquired a journal.
- * GFS2 then blocks locking until the journals of failed nodes are replayed, but needs a journal of
- * its own to replay them. The daemon must unblock such a mount after the replay.
+ * GFS2 then blocks locking until the journals of failed nodes are replayed, but cannot replay them
+ * without a journal of its own. The daemon must unblock GFS2 once the journals have been replayed.
  */
 bool gfs2_mount_is_blocked(const char *cluster, const char *ls_name);
 /* Return true if GFS2 has a journal ID and is blocking locking until journals are replayed. */
@@ -59,8 +59,8 @@ bool gfs2_waits_for_replay(const char *cluster, const char *ls_name);
 bool gfs2_unblock(const char *cluster, const char *ls_name);
 /*
  * Thaw any glocks that are still frozen, unless GFS2 is blocked. GFS2 freezes a glock that is
- * granted while locking is blocked, and can miss that glock when it unblocks. Call this only from
- * the thread that stops the lockspace, because a call during a stop would unblock GFS2 again.
+ * granted while locking is blocked, and can fail to thaw it afterwards. Call this only from the
+ * thread that stops the lockspace, because a call that races with a stop would unblock GFS2 again.
  */
 void gfs2_thaw_glocks(const char *cluster, const char *ls_name);
 /* Make GFS2 block lock requests. Returns false on failure; GFS2 may then continue locking. */

@@ -65,7 +65,7 @@ static bool flush_writes(struct replay_ctx *ctx)
 	return !nr || disk->write(disk, ctx->writes, nr, ctx->layout.block_size);
 }
 
-/* Read up to @max bytes into ctx->window, from journal block @blk to the end of its extent. */
+/* Fill ctx->window from journal block @blk. Stop at @max bytes or at the end of the extent. */
 static bool read_window(struct replay_ctx *ctx, uint32_t blk, size_t max)
 {
 	uint32_t size = ctx->layout.block_size;
@@ -352,7 +352,7 @@ static const char *record_logged_block(struct replay_ctx *ctx, uint64_t block, u
 	return NULL;
 }
 
-static void note_revoke(struct replay_ctx *ctx, uint64_t block)
+static void mark_block_revoked(struct replay_ctx *ctx, uint64_t block)
 {
 	struct logged_block *copy = find_logged_block(ctx, block);
 
@@ -360,7 +360,7 @@ static void note_revoke(struct replay_ctx *ctx, uint64_t block)
 		copy->at = REVOKED;
 }
 
-static const struct scan_ops validate_pass = { record_logged_block, note_revoke };
+static const struct scan_ops validate_pass = { record_logged_block, mark_block_revoked };
 
 /* Second pass: write the blocks */
 

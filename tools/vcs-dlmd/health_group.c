@@ -2,15 +2,15 @@
 /*
  * The health group's thread and protocol.
  *
- * In every recovery, each node probes all others and reports the results, so all nodes agree on
- * which new nodes to reject. Afterwards a node sends a report whenever its state changes, and a
- * report of a broken link makes the other nodes probe theirs. Reports are totally ordered, so all
- * nodes also agree on which nodes to evict.
+ * In every recovery, each node probes all others and sends the results in a struct health_report,
+ * so all nodes agree on which new nodes to reject. Afterwards a node sends a report whenever its
+ * health changes. If one node reports a broken link, the other nodes probe their own links too.
+ * Reports are totally ordered, so all nodes also agree on which nodes to evict.
  *
  * The DLM of a new node has restarted its sequence numbers, so every other DLM must reset its
  * connection to that node. The node is admitted once all members have reported that reset, and no
- * node with a lockspace is missing from the group. Until then, the node counts as new in every
- * recovery.
+ * node with a lockspace is missing from the group. Until then, every recovery treats the node as
+ * new.
  *
  * Locking: lock protects users, rejoin_needed, join_status and is_member. Only the health thread
  * accesses the other mutable state.
@@ -57,7 +57,7 @@
 /* The message that members exchange. In the node bitmaps, bit N stands for links[N]. */
 struct health_report {
 	uint64_t recovery_seq;
-	uint64_t admitted;	/* boolean: the sender has already been admitted */
+	uint64_t admitted;	/* boolean: the group has already admitted the sender */
 	uint64_t broken;	/* peers with a broken link */
 	uint64_t expired;	/* peers whose link has been broken long enough for an eviction */
 	uint64_t claims;	/* links whose reset token the sender wants or holds */
@@ -65,13 +65,13 @@ struct health_report {
 	uint64_t suspects;	/* nodes that the sender suspects of causing link faults */
 	uint32_t delayed_by_loss;	/* boolean: packet loss delays the sender's DLM */
 	uint16_t stall;		/* enum stall: why the sender stalls a filesystem */
-	uint16_t stall_expired;	/* boolean: the sender is deadlocked and due for eviction */
+	uint16_t stall_expired;	/* boolean: deadlocked long enough for an eviction */
 	uint64_t resets_pending;	/* nodes whose DLM connection the sender has yet to reset */
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static unsigned int users;		/* number of local lockspaces */
-/* @users has dropped to 0, so the thread must leave the group before it joins again */
+/* the last lockspace is gone, so leave the health group even if a new mount has begun */
 static bool rejoin_needed;
 static int join_status = -EAGAIN;	/* see health_group_admission_status() */
 static bool is_member;
@@ -90,14 +90,14 @@ static size_t nr_links, local;
 static struct link absent[GROUP_NODES_MAX];
 static size_t nr_absent;
 static struct health_report reports[GROUP_NODES_MAX];
-static uint64_t next_check_ms;		/* when the next health check is due */
-static struct health_report local_report;	/* latest local state, maybe not yet sent */
-static bool reports_changed;		/* a report arrived after the last report_stall_cause() */
+static uint64_t next_check_ms;		/* time of the next health check */
+static struct health_report local_report;	/* latest report, maybe not yet sent */
+static bool reports_changed;		/* a report arrived after the last publish_stall_cause() */
 static uint64_t last_report_ms;
 static struct vcs_recovery_id recovery;	/* the latest recovery */
 static uint64_t unreported;		/* members that have not reported in this recovery */
 static uint64_t finished_ms;		/* when the recovery finished */
-/* the resets that are pending now; local_report.resets_pending is the value last sent */
+/* nodes whose DLM connection must still be reset; local_report has the value last sent */
 static uint64_t resets_pending;
 
 /*
@@ -215,7 +215,7 @@ static void on_start(struct vcs_listener *l, const struct vcs_change *change, vo
 	phase = PHASE_PROBE;
 }
 
-/* Log why this node was rejected, by naming one broken link to or from this node. */
+/* Log the first broken link to or from this node, as the reason why the mount is refused. */
 static void log_admission_failure(void)
 {
 	size_t i;
@@ -234,7 +234,7 @@ static void log_admission_failure(void)
 	}
 }
 
-/* Reset the DLM connection of each new node, unless a local lockspace still prevents that. */
+/* Reset the DLM connection to each new node, unless a local lockspace still uses that node. */
 static void reset_new_node_conns(void)
 {
 	for (size_t i = 0; i < nr_links; i++)
@@ -267,7 +267,7 @@ static void reject_or_reset_new_nodes(void)
 		set_join_status(-EHOSTUNREACH);
 	}
 	for (i = 0; i < nr_links; i++) {
-		/* All broken links lead to nodes that were just rejected. */
+		/* Ignore the broken links: each has an end that was just rejected. */
 		reports[i].broken = 0;
 		reports[i].resets_pending &= new_nodes;
 	}
@@ -276,7 +276,7 @@ static void reject_or_reset_new_nodes(void)
 	reset_new_node_conns();
 	/*
 	 * An older daemon starts its DLM without waiting for the resets. Do not retry a reset for
-	 * such a node, because the connection may be in use by then.
+	 * such a node, because the DLM may be using the connection by then.
 	 */
 	resets_pending &= ~older_daemons;
 }
@@ -377,8 +377,9 @@ static void fail_waiting_mounts(int error, const char *reason)
 
 /*
  * This node was evicted from the cluster or rejected by the health group, so stop monitoring and
- * fail any waiting mounts. (An evicted node that is in no lockspace does not reboot, so its mounts
- * would hang.) A rejected node that already has lockspaces tries to join again instead.
+ * fail any waiting mounts. (The mounts would otherwise hang, because an evicted node does not
+ * reboot unless it is in a lockspace.) A rejected node that already has lockspaces tries to join
+ * again instead.
  */
 static void on_ended(struct vcs_listener *l, int error, void *arg)
 {
@@ -461,7 +462,7 @@ static void join_or_leave_group(void)
 		marker_group_join(&fix_group, cluster);
 }
 
-static void dispatch_group(void)
+static void dispatch_group_events(void)
 {
 	int ret = vcs_listener_dispatch(listener);
 
@@ -491,8 +492,8 @@ static uint64_t local_reset_token_mask(void)
 }
 
 /*
- * Test the connections to all peers. A node that is not yet admitted also measures packet loss, so
- * that a node that was evicted for packet loss cannot rejoin and stall the cluster again.
+ * Test the connections to all peers. If this node is not yet admitted, also measure packet loss.
+ * This keeps a node that was evicted for packet loss from rejoining and stalling the cluster again.
  */
 static void probe_peers_in_recovery(void)
 {
@@ -513,7 +514,7 @@ static void advance_recovery(void)
 		.recovery_seq = recovery.seq,
 		.claims = local_reset_token_mask(),
 		.stall = local_report.stall,	/* a recovery does not end a stall */
-		.resets_pending = ~BIT(local),	/* any peer may turn out to be new */
+		.resets_pending = ~BIT(local),	/* not yet known which peers are new */
 	};
 	bool leaving;
 	size_t i;
@@ -566,7 +567,7 @@ static uint32_t find_node_with_pending_reset(void)
 }
 
 /* Set *@nodeid if @member belongs to a lockspace of vcs-dlmd, but not to the health group. */
-static void note_missing_daemon(const struct group_member *member, void *nodeid)
+static void find_missing_daemon_cb(const struct group_member *member, void *nodeid)
 {
 	if (!dlm_group_lockspace(member->group) || member->level != VCS_LEVEL_LOCK)
 		return;
@@ -594,7 +595,7 @@ static bool try_admit_local_node(void)
 
 	if (!admission_is_pending() || find_node_with_pending_reset())
 		return true;
-	err = group_members_walk(cluster, note_missing_daemon, &missing);
+	err = group_members_walk(cluster, find_missing_daemon_cb, &missing);
 	if (is_transient_error(err) || (!err && missing))
 		return false;
 	if (err)
@@ -644,7 +645,7 @@ static uint32_t find_node_without_daemon(void)
 }
 
 /* Publish the cause of a stall for "vcsctl status". */
-static void report_stall_cause(void)
+static void publish_stall_cause(void)
 {
 	static const char *const names[] = {
 		[STALL_FROZEN] = "frozen", [STALL_DISK] = "disk", [STALL_DEADLOCK] = "deadlock",
@@ -658,7 +659,7 @@ static void report_stall_cause(void)
 	char text[24] = "";
 
 	if (admission_is_pending() && now_ms() - finished_ms >= BRIEF_STALL_MS) {
-		group_members_walk(cluster, note_missing_daemon, &exited);
+		group_members_walk(cluster, find_missing_daemon_cb, &exited);
 		recovering = find_node_with_pending_reset();
 	}
 	if (nodeid)
@@ -705,7 +706,7 @@ static bool check_links(struct health_report *own)
 	/* If a link is already broken, an eviction may follow, so probe thoroughly. */
 	links_probe(links, nr_links, local, &ref_nodes, was_broken);
 	/* Process group events first: a peer that did not reply may have left or failed. */
-	dispatch_group();
+	dispatch_group_events();
 	if (phase != PHASE_RUNNING)
 		return false;
 	for (i = 0; i < nr_links; i++)
@@ -745,7 +746,7 @@ static void check_filesystems(struct health_report *own)
 	 */
 	if (lock_deadlock_was_logged() && health == STALL_NONE)
 		health = STALL_DLM_DEADLOCK;
-	/* The disk's statistics do not show a write that multipath has queued. */
+	/* Check the marker writes too: disk statistics omit writes that multipath has queued. */
 	if (disk_check_write_is_hung())
 		health = STALL_DISK;
 	/* A replay that looks deadlocked may just be waiting for a broken link. */
@@ -788,10 +789,10 @@ static void run_health_check(void)
 	check_filesystems(&own);
 	own.claims = local_reset_token_mask();
 	local_report = own;
-	report_stall_cause();
+	publish_stall_cause();
 	/*
-	 * Send a report if the local state has changed. Also repeat a report that calls for an
-	 * eviction, because the nodes may have skipped the eviction last time to preserve quorum.
+	 * Send a report if the local state has changed. Also resend a report of an expired link or
+	 * deadlock, because the eviction may have been skipped last time to preserve quorum.
 	 */
 	if (memcmp(&own, &reports[local], sizeof(own)) || own.stall_expired ||
 	    (own.expired && now_ms() - last_report_ms >= evict_get_timeout_ms()))
@@ -849,8 +850,8 @@ static void wait_for_events(int timeout_ms)
 		log_text(LOG_ERR, "cannot read the health thread's eventfd: %m");
 }
 
-/* Do the work between two recoveries. Returns false if some of it must be retried soon. */
-static bool run_between_recoveries(void)
+/* Run admission, health checks and reconnects. Returns false if the caller must retry soon. */
+static bool run_periodic_work(void)
 {
 	bool is_done = continue_conn_resets();
 
@@ -863,7 +864,7 @@ static bool run_between_recoveries(void)
 	if (phase != PHASE_RUNNING)
 		return false;
 	if (reports_changed)
-		report_stall_cause();
+		publish_stall_cause();
 	links_reconnect(links, nr_links, local);
 	return disk_check_send_pending(listener) && is_done;
 }
@@ -876,11 +877,11 @@ static void *health_thread(void *arg)
 
 		join_or_leave_group();
 		if (listener)
-			dispatch_group();
+			dispatch_group_events();
 		if (listener)
 			advance_recovery();
 		if (phase == PHASE_RUNNING)
-			is_done = run_between_recoveries();
+			is_done = run_periodic_work();
 		warn_if_dlm_shutdown_is_slow();
 		wait_for_events(is_done ? poll_timeout_ms() : RETRY_MS);
 	}

@@ -3,9 +3,9 @@
  * The health group, in which all nodes with a running DLM report what stalls their filesystems:
  * broken TCP links, hung disks, deadlocks, freezes and withdrawals. Cluster heartbeats reveal none
  * of these faults. From the reports, all nodes derive the same stall cause and the same nodes to
- * evict. A new node may start a lockspace only after it has proved connectivity with every member,
- * and all of them have reset their DLM connection to it. The group also carries the messages of
- * disk_check.c.
+ * evict. A new node may start a lockspace only after it has passed a connection test with every
+ * member, and every member has reset its DLM connection to the new node. The group also carries the
+ * messages of disk_check.c.
  */
 #ifndef DLMD_HEALTH_GROUP_H
 #define DLMD_HEALTH_GROUP_H
@@ -22,7 +22,7 @@
  */
 bool health_group_init(const char *cluster, bool (*listed)(uint64_t incarnation),
 		       bool (*in_group)(uint64_t incarnation), enum stall (*stall)(void));
-/* Take a lockspace's reference on the health group. Pass @admitted = true after a handover. */
+/* Take a lockspace's reference on the health group. @admitted is true after a handover. */
 void health_group_get(bool admitted);
 /* Undo health_group_get(). For the last lockspace, wait until this node has left the group. */
 void health_group_put(void);

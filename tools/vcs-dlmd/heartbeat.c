@@ -40,7 +40,7 @@
 /* Each filesystem needs its own cluster group, so this equals the core's limit on groups. */
 #define DISKS_MAX	128
 
-/* An entry is free if both flags are false. */
+/* An element of disks[] is free if @is_mounted and @has_thread are both false. */
 struct heartbeat_disk {
 	char ls_name[DLM_NAME_MAX + 1];
 	bool is_mounted;
@@ -69,8 +69,8 @@ static bool heartbeat_disk_is_mounted(const struct heartbeat_disk *entry)
 }
 
 /*
- * Write one disk heartbeat. Returns NULL or an error message. No flush is needed, because the reads
- * of all nodes go through the disk's cache.
+ * Write one disk heartbeat. Returns NULL or an error message. No cache flush is needed: other nodes
+ * read through the same disk cache, so they see the write.
  */
 static const char *heartbeat_write(const struct heartbeat_disk *entry, struct disk *disk,
 				   uint64_t random)
@@ -131,7 +131,7 @@ static void *heartbeat_thread(void *arg)
 	do {
 		if (getrandom(&random, sizeof(random), 0) < 0)
 			random = now_ms();
-		/* A spectator mount promises never to write to the disk. */
+		/* A spectator mount must never write to the disk. */
 		if (gfs2_is_spectator(cluster, entry->ls_name))
 			continue;
 		is_open = is_open || open_mounted_disk(&disk, entry->ls_name);
@@ -167,9 +167,8 @@ static unsigned long read_cluster_attr(const char *attribute)
 }
 
 /*
- * Return true if the cluster is inquorate or has fewer votes than expected. A missing node counts
- * as a possible partition even after it has been fenced, because it may boot again without a
- * network.
+ * Return true if the cluster is inquorate or has fewer votes than expected. Even a node that has
+ * been fenced may be in another partition, because it may have booted again without network access.
  */
 static bool cluster_may_be_partitioned(void)
 {

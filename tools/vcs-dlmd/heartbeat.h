@@ -8,7 +8,7 @@
 #ifndef DLMD_HEARTBEAT_H
 #define DLMD_HEARTBEAT_H
 
-/* Add or remove the GFS2 filesystem of a lockspace. Removing an unknown one is harmless. */
+/* Register or unregister a filesystem for disk heartbeats. Removal ignores unknown names. */
 void heartbeat_add_disk(const char *ls_name);
 void heartbeat_remove_disk(const char *ls_name);
 /* Start or stop the heartbeats, as the cluster's state requires. Call this about once a second. */

@@ -61,7 +61,7 @@ static void journal_send_request(struct journal *journal)
 	journal->requested_ms = now_ms();
 	if (journal->requested && ++journal->nr_requests == REQUEST_LIMIT + 1)
 		log_text(LOG_WARNING,
-			 "%s: no other node has replayed the local journal: if a mount hangs on another node, reboot the local node",
+			 "%s: withdrawal is waiting for another node to replay this node's journal; if a mount hangs on another node, reboot this node",
 			 journal->ls_name);
 }
 
@@ -80,7 +80,7 @@ bool journal_request_timed_out(const struct journal *journal)
 	       now_ms() - journal->requested_ms >= REQUEST_RETRY_MS;
 }
 
-void journal_note_replay_results(struct journal *journal, uint64_t replayed, uint64_t skipped)
+void journal_save_replay_results(struct journal *journal, uint64_t replayed, uint64_t skipped)
 {
 	journal->unsent_replayed |= journal->replaying & replayed;
 	journal->replaying &= ~skipped;
@@ -182,7 +182,7 @@ bool orphans_read_journal_count(struct orphans *orphans)
 		orphans->journals = layout.nr_journals;
 	else if (!layout.unreadable)
 		log_text(LOG_WARNING,
-			 "%s: only GFS2 can replay the journals: %s; if you add journals later, unmount and mount again on this node",
+			 "%s: vcs-dlmd cannot replay the journals and leaves that to GFS2: %s; after adding journals, unmount and mount again on this node",
 			 orphans->ls_name, error);
 	return !layout.unreadable;
 }
@@ -207,7 +207,7 @@ void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *ch
 	if (!orphans->seen_excess && orphans->journals && change->nr_members > orphans->journals) {
 		orphans->seen_excess = true;
 		log_text(LOG_WARNING,
-			 "%s: %zu nodes have mounted the filesystem, but the local mount knows only %u journals: after gfs2_jadd, unmount and mount again on this node",
+			 "%s: %zu nodes have mounted the filesystem, but it had only %u journals when this node mounted it; after gfs2_jadd, unmount and mount again on this node",
 			 orphans->ls_name, change->nr_members, orphans->journals);
 	}
 	orphans->unsent_excess = orphans->seen_excess;
@@ -236,7 +236,7 @@ bool orphans_request_and_poll_jids(struct orphans *orphans)
 	return !orphans->nr_unreported;
 }
 
-bool orphans_replay_is_due(const struct orphans *orphans)
+bool orphans_should_replay(const struct orphans *orphans)
 {
 	return orphans->result == REPLAY_NOT_TRIED &&
 	       (orphans->need != REPLAY_NOT_NEEDED || orphans->results_requested);
@@ -263,7 +263,7 @@ bool orphans_need_peer_replay(const struct orphans *orphans)
 	       (orphans->nr_missing_results || !orphans->any_succeeded);
 }
 
-bool orphans_any_has_resumed(const struct orphans *orphans)
+bool orphans_any_gfs2_resumed(const struct orphans *orphans)
 {
 	return !orphans->nr_missing_results && orphans->any_resumed;
 }
@@ -278,7 +278,7 @@ bool orphans_results_are_pending(const struct orphans *orphans)
 	return orphans->results_requested && orphans->nr_missing_results;
 }
 
-bool orphans_retry_is_due(const struct orphans *orphans)
+bool orphans_should_retry_replay(const struct orphans *orphans)
 {
 	return !orphans->nr_missing_results && now_ms() >= orphans->retry_at_ms;
 }
@@ -287,8 +287,8 @@ static void orphans_receive_result(struct orphans *orphans, const struct orphans
 {
 	orphans->results_requested = true;
 	/*
-	 * A member sends the result of a retry only after it has received the first result of every
-	 * member, so no member is counted twice.
+	 * This counts each member only once: a member sends a second result (from a retry) only
+	 * after the first results of all members have been delivered.
 	 */
 	if (orphans->nr_missing_results)
 		orphans->nr_missing_results--;
@@ -356,8 +356,8 @@ bool orphans_send_pending(struct orphans *orphans)
 	if (msg.jid == JID_UNKNOWN)
 		fatal_error(orphans->ls_name, "cannot determine the local journal ID");
 	/*
-	 * Exit if GFS2 is replaying the journal of a withdrawn node. Otherwise, the DLM could
-	 * release a failed node's locks too early.
+	 * Exit if GFS2 is replaying the journal of a withdrawn node. If the daemon continued, the
+	 * DLM could release a failed node's locks before the replay is complete.
 	 */
 	if (gfs2_in_remote_withdraw(orphans->cluster, orphans->ls_name))
 		fatal_error(orphans->ls_name, concurrent_replay_text);
@@ -404,7 +404,7 @@ void journal_map_set_members(struct journal_map *map, const struct vcs_change *c
 	}
 }
 
-bool journal_map_announce(struct journal_map *map, struct vcs_listener *listener, int journal)
+bool journal_map_send_jid(struct journal_map *map, struct vcs_listener *listener, int journal)
 {
 	const struct jid_msg msg = { .type = MSG_JOURNAL_ID, .journal = journal };
 

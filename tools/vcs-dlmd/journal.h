@@ -8,7 +8,8 @@
  * first replay request that GFS2 makes for a filesystem, so the daemon sends the request itself.
  *
  * One node replays the journals of failed nodes. GFS2 on the other nodes finds the journals busy
- * and retries each second. To avoid that delay, the replaying node announces when it has finished.
+ * and retries each second. To avoid that delay, the replaying node sends MSG_ALL_REPLAYED when it
+ * has finished.
  */
 #ifndef DLMD_JOURNAL_H
 #define DLMD_JOURNAL_H
@@ -56,7 +57,7 @@ bool journal_request_and_poll_replay(struct journal *journal, size_t nr_members)
  */
 bool journal_request_timed_out(const struct journal *journal);
 /* Record the journals that the local GFS2 has replayed, and those that it has skipped. */
-void journal_note_replay_results(struct journal *journal, uint64_t replayed, uint64_t skipped);
+void journal_save_replay_results(struct journal *journal, uint64_t replayed, uint64_t skipped);
 /* Handle a group message. @member is the sender's index in the member list. */
 void journal_receive(struct journal *journal, size_t member, const void *data, size_t len);
 /* Send the pending messages. Returns false if the caller must retry later. */
@@ -65,13 +66,13 @@ bool journal_send_pending(struct journal *journal);
 void journal_save_or_restore(struct journal *journal, struct handover *h);
 
 /*
- * Whether the daemon replays the orphaned journals before it starts the DLM. This is reset when
- * the daemon stops waiting for a replay. If the recovery is aborted before then, only
- * REPLAY_REQUIRED carries over to the next recovery.
+ * Whether the daemon must replay the orphaned journals before it starts the DLM. The value returns
+ * to REPLAY_NOT_NEEDED once the DLM no longer has to wait for that replay. If the recovery is
+ * aborted earlier, only REPLAY_REQUIRED carries over to the next recovery.
  */
 enum replay_need {
 	REPLAY_NOT_NEEDED,
-	REPLAY_PREFERRED,	/* GFS2 could forget a journal, miss a failure, or deadlock */
+	REPLAY_PREFERRED,	/* GFS2's own replay could be skipped, or could deadlock */
 	REPLAY_REQUIRED,	/* the DLM has lost the journal ID of a failed member */
 };
 
@@ -84,7 +85,7 @@ enum replay_result {
 /*
  * An orphaned journal is a journal that no live node uses. During a recovery, the DLM does not know
  * which node has which journal. If a node fails at that time, GFS2 does not replay its journal. So
- * the members exchange their journal IDs, and the daemon replays all unreported journals before it
+ * each member sends the ID of its own journal, and the daemon replays all other journals before it
  * starts the local DLM. Until then, no lock of a failed node is granted.
  *
  * GFS2 reads the journal index only at mount time. If a journal is missing from that index, for
@@ -101,15 +102,15 @@ enum replay_result {
  * once a retry succeeds.
  *
  * Each result also states whether the sender's GFS2 has resumed locking since the last node failure
- * that the DLM reported to it. If it has resumed, GFS2's control lock records no pending journal
- * replay, so a loss of that lock's contents is harmless.
+ * that the DLM reported to it. If so, GFS2's control lock lists no journal that still needs a
+ * replay, and losing the lock's value block is harmless.
  */
 struct orphans {
 	const char *cluster;
 	const char *ls_name;
 	struct vcs_listener *listener;
 	unsigned int journals;	/* GFS2 knows at least this many journals; 0 if unknown */
-	bool seen_excess;	/* the member count has exceeded @journals at some time */
+	bool seen_excess;	/* there have been more members than @journals */
 	bool seen_failure;	/* some member has failed since this node joined */
 	enum replay_need need;
 	/* The fields below are reset for each recovery. */
@@ -132,7 +133,7 @@ struct orphans {
 	bool excess_members;	/* a member has sent MSG_EXCESS_MEMBERS */
 };
 
-/* Read the number of journals from disk, before GFS2 reads it. Returns false on a disk error. */
+/* Read the journal count from disk, before GFS2 reads its index. Returns false on a disk error. */
 bool orphans_read_journal_count(struct orphans *orphans);
 void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *change);
 /* Request the journal IDs of all members. Returns true once all have arrived. */
@@ -141,31 +142,28 @@ bool orphans_request_and_poll_jids(struct orphans *orphans);
  * Return true if this node has not yet tried to replay the orphaned journals in this recovery, and
  * either needs the replay itself or was asked for it by another member.
  */
-bool orphans_replay_is_due(const struct orphans *orphans);
-/* Replay every journal that no member has reported as its own, and record the result. */
+bool orphans_should_replay(const struct orphans *orphans);
+/* Replay every journal that no member uses, and store the outcome in @orphans->result. */
 void orphans_replay(struct orphans *orphans);
 /*
  * Return true if the local replay has failed and this node still depends on a peer's replay: either
  * some members have not reported their result yet, or no member has succeeded.
  */
 bool orphans_need_peer_replay(const struct orphans *orphans);
-/* Return true if all members have sent their result, and any result has @has_resumed set. */
-bool orphans_any_has_resumed(const struct orphans *orphans);
+/* Return true if all replay results have arrived, and GFS2 has resumed locking on any member. */
+bool orphans_any_gfs2_resumed(const struct orphans *orphans);
 /*
  * Ask all members to replay the orphaned journals. The caller must keep the DLM stopped while
  * orphans_results_are_pending() returns true.
  */
 void orphans_request_peer_replay(struct orphans *orphans);
-/*
- * Return true if the members have been asked to replay the journals, and some have not answered
- * yet.
- */
+/* Return true if a replay by all members was requested, and some results are still missing. */
 bool orphans_results_are_pending(const struct orphans *orphans);
 /*
  * Return true if all members have tried to replay the journals, and it is time to repeat the failed
  * local replay.
  */
-bool orphans_retry_is_due(const struct orphans *orphans);
+bool orphans_should_retry_replay(const struct orphans *orphans);
 /* Handle a group message. @replaying is the set of journals that GFS2 may be replaying locally. */
 void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *data, size_t len);
 /* Send the pending messages. Returns false if the caller must retry later. */
@@ -174,9 +172,10 @@ bool orphans_send_pending(struct orphans *orphans);
 /*
  * The GFS2 journal ID of each member of a lockspace.
  *
- * vcsctl uses the IDs to distinguish writes by live members from writes by a missing node. No
- * message is delivered while a fence is pending or quorum is lost, so every member announces its ID
- * in advance, whenever a node mounts. An ID does not change until the unmount.
+ * vcsctl uses the IDs to distinguish writes by live members from writes by a missing node. The IDs
+ * cannot be requested on demand, because no group message is delivered while a fence is pending or
+ * quorum is lost. So every member sends its ID whenever a node mounts. An ID does not change until
+ * the unmount.
  */
 struct journal_map_entry {
 	/* The next three fields identify one mount. */
@@ -195,7 +194,7 @@ struct journal_map {
 /* Update the map for a new recovery. Forget the journal IDs of members that left or remounted. */
 void journal_map_set_members(struct journal_map *map, const struct vcs_change *change);
 /* Send the local journal ID, @journal, to all members. Returns false if the caller must retry. */
-bool journal_map_announce(struct journal_map *map, struct vcs_listener *listener, int journal);
+bool journal_map_send_jid(struct journal_map *map, struct vcs_listener *listener, int journal);
 void journal_map_receive(struct journal_map *map, uint32_t nodeid, const void *data, size_t len);
 /* Print "journal LOCKSPACE INCARNATION ID" for each known ID; -1 means no journal. */
 void journal_map_show(const struct journal_map *map, const char *lockspace, FILE *out);

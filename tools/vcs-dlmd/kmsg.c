@@ -11,7 +11,7 @@
 
 /* The kernel's limit for a record. A read with a smaller buffer can fail. */
 #define RECORD_MAX		8192
-/* More than the log usually holds. Without a limit, a flood of messages could stall the caller. */
+/* Keeps a flood of messages from stalling the caller. The log usually holds fewer records. */
 #define RECORDS_PER_CALL	100000
 
 int kmsg_open(void)

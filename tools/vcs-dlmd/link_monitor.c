@@ -95,7 +95,7 @@ static int dump_conns(const struct link *links, size_t nr_links)
 	nr = tcp_conns_dump(peers, nr_links, conns, TCP_CONNS_MAX);
 	if (nr < 0 && !failed)
 		log_text(LOG_WARNING, "cannot monitor the DLM's connections: %s",
-			 nr == -E2BIG ? "there are too many; see \"ss -tn\"" :
+			 nr == -E2BIG ? "too many connections; see \"ss -tn\"" :
 					"load the tcp_diag module");
 	failed = nr < 0;
 	return nr;
@@ -198,8 +198,8 @@ static void link_update_state(struct link *link, const char *reason)
 		link->last_ms = now;
 	link->fault_is_current = reason;
 	/*
-	 * If the network is healthy, keep restarting the eviction timeout until the requested
-	 * connection reset has been tried.
+	 * If the network is healthy, a connection reset may repair the link. Do not let the
+	 * eviction timeout run until that reset has been tried.
 	 */
 	if (network_ok && link->token.state != TOKEN_NONE && !link->token_used)
 		link->since_ms = link->last_ms;
@@ -212,7 +212,7 @@ static void link_update_state(struct link *link, const char *reason)
 	else
 		log_text(LOG_NOTICE, "TCP port %d of node %u (%s) is reachable again",
 			 REACH_PORT, link->nodeid, link->host);
-	/* Restart the eviction timeout, unless an ongoing network fault merely changed symptoms. */
+	/* Restart the eviction timeout, unless the network fault from before is still present. */
 	if (!link->fault || network_ok) {
 		link->since_ms = now;
 		link->token_used = false;
@@ -220,7 +220,7 @@ static void link_update_state(struct link *link, const char *reason)
 	link->fault = reason;
 }
 
-/* Return true if two consecutive checks found no connection. A single miss can be normal. */
+/* Return true if two consecutive checks found no connection. One such check can be normal. */
 static bool link_conn_is_missing(const struct link *link)
 {
 	return link->missed > 1;
@@ -231,7 +231,7 @@ static bool link_conn_is_missing(const struct link *link)
  * attempts back off exponentially, because a missing connection can be normal: newer kernels
  * connect only when they have data to send.
  */
-static bool link_note_missing_conn(struct link *link)
+static bool link_count_missing_conn(struct link *link)
 {
 	if (++link->missed == 2)
 		log_text(LOG_NOTICE,
@@ -267,7 +267,7 @@ void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_
 			link->since_ms = link->last_ms;
 		if (reason || !link_is_stalled_or_unconnected(link, nr_conns))
 			link->missed = 0;
-		else if (link_note_missing_conn(link))
+		else if (link_count_missing_conn(link))
 			token_request(&link->token);
 	}
 }
@@ -288,8 +288,8 @@ uint64_t links_find_lossy(const struct link *links, size_t nr, size_t local)
 }
 
 /*
- * If at least one link works, suspect the peers on the faulty links. If there are several links and
- * all are faulty, suspect the local node. A peer whose DLM does not read is always suspected.
+ * If at least one link works, blame the peers on the faulty links. If there are several links and
+ * all are faulty, blame the local node. Always blame a peer that advertises a zero TCP window.
  */
 uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
 			     const struct reference_nodes *ref_nodes)
@@ -349,10 +349,7 @@ void links_reconnect(struct link *links, size_t nr, size_t local)
 		if (!token_try_use(&link->token, now_ms()))
 			continue;
 		link->token_used = true;
-		/*
-		 * Check the connections again, because a reset by the peer may have repaired the
-		 * link.
-		 */
+		/* Check again, because a reset by the peer may have repaired the link. */
 		nr_conns = dump_conns(links, nr);
 		if (link_is_stalled_or_unconnected(link, nr_conns) &&
 		    !link_reset_conns(link, nr_conns) && link_conn_is_missing(link))

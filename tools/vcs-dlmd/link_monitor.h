@@ -16,8 +16,9 @@
  * Each link has a reset token, and only the node that holds it may reset the link's connections. If
  * both nodes reset at once, each DLM connects twice, and Linux 6.1 may lose messages and hang.
  *
- * A node claims the token in one group message and releases it in another. Both nodes receive these
- * messages in the same order. The node that claimed first gets the token, and its peer waits.
+ * A node requests the token by setting a bit in health_report.claims, and releases it by clearing
+ * the bit. Both nodes receive the reports in the same order. The first requester gets the token,
+ * and its peer waits.
  */
 #define TOKEN_HOLD_MS	2000	/* time for the DLMs to reconnect and retransmit */
 
@@ -32,7 +33,7 @@ static inline void token_request(struct reset_token *token)
 		token->state = TOKEN_REQUESTED;
 }
 
-/* Return true if the local node wants or holds the token, so that its reports must claim it. */
+/* Return true if the local node has requested or holds the reset token. */
 static inline bool token_is_claimed(const struct reset_token *token, uint64_t now_ms)
 {
 	if (token->state == TOKEN_USED)
@@ -40,7 +41,7 @@ static inline bool token_is_claimed(const struct reset_token *token, uint64_t no
 	return token->state != TOKEN_NONE;
 }
 
-/* Update the token after a report. @own is true if this node claims it, @other if the peer does. */
+/* Update the token after a health report. @own: this node requests it; @other: the peer does. */
 static inline void token_update(struct reset_token *token, bool own, bool other)
 {
 	if (token->state == TOKEN_REQUESTED && own && !other)
@@ -75,11 +76,11 @@ struct link {
 	bool delayed_by_loss;		/* the loss is severe, and the DLM retransmits */
 	bool zero_window;		/* a connection is stalled: the peer's DLM does not read */
 	const char *fault;		/* why the link is broken, or NULL */
-	bool fault_is_current;		/* the last check saw @fault; if false, it may have ended */
+	bool fault_is_current;		/* @fault was still present at the last check */
 	uint64_t since_ms;		/* when the fault was first seen */
 	uint64_t last_ms;		/* when the fault was last seen */
 	bool is_needed;			/* the peer is a member of a local lockspace */
-	/* The DLM's address belongs to an earlier incarnation, so the link is not monitored. */
+	/* The DLM has the address of an earlier incarnation, so the link is not monitored. */
 	bool addr_is_stale;
 	unsigned int missed;		/* consecutive checks that found no connection */
 	struct reset_token token;
@@ -115,7 +116,7 @@ uint64_t links_find_stalled(struct link *links, size_t nr);
  * Log and record the result of the last probe. Request the reset token for a reachable peer whose
  * connection is stalled or missing.
  *
- * @loss_delays_dlm: some node reports delayed_by_loss.
+ * @loss_delays_dlm: severe packet loss is delaying the DLM on at least one node.
  */
 void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_dlm);
 /* Return how long the link's fault has lasted, or 0 if the last check did not see it. */

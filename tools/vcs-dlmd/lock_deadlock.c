@@ -7,14 +7,14 @@
 #include "kmsg.h"
 #include "lock_deadlock.h"
 
-/* grant_pending_convert() in fs/dlm/lock.c logs this, in the same words from Linux 6.1 to 7.2. */
+/* grant_pending_convert() in fs/dlm/lock.c logs this text in Linux 6.1 to 7.2. */
 #define DEADLOCK_MESSAGE	"dlm: WARN: pending deadlock "
 
 /* Protects @seen, and the read position of @kmsg_fd. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static int kmsg_fd = -1;
 static struct {
-	uint64_t next_seq;	/* after a reload, the log is read from its start again */
+	uint64_t next_seq;	/* skips the records already parsed before a reload */
 	bool deadlock;
 } seen;
 
@@ -26,7 +26,7 @@ void lock_deadlock_init(void)
 			 "\"vcsctl status\" will not report deadlocked DLM locks");
 }
 
-static void parse_message(uint64_t seq, const char *message, void *arg)
+static void check_message_for_deadlock(uint64_t seq, const char *message, void *arg)
 {
 	(void)arg;
 	if (seq < seen.next_seq)
@@ -38,7 +38,7 @@ static void parse_message(uint64_t seq, const char *message, void *arg)
 void lock_deadlock_reset(void)
 {
 	pthread_mutex_lock(&lock);
-	kmsg_read(kmsg_fd, parse_message, NULL);
+	kmsg_read(kmsg_fd, check_message_for_deadlock, NULL);
 	seen.deadlock = false;
 	pthread_mutex_unlock(&lock);
 }
@@ -48,7 +48,7 @@ bool lock_deadlock_was_logged(void)
 	bool logged;
 
 	pthread_mutex_lock(&lock);
-	kmsg_read(kmsg_fd, parse_message, NULL);
+	kmsg_read(kmsg_fd, check_message_for_deadlock, NULL);
 	logged = seen.deadlock;
 	pthread_mutex_unlock(&lock);
 	return logged;

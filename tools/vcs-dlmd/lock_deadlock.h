@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include "handover.h"
 
-/* Open the kernel log. If that fails, log a warning; nothing is detected then. */
+/* Open the kernel log. On failure, log a warning; deadlocks then go undetected. */
 void lock_deadlock_init(void);
 /* Ignore everything that has been logged so far. Call this while the node has no locks. */
 void lock_deadlock_reset(void);

@@ -29,7 +29,7 @@ static bool ls_is_adding_node_locked(const struct lockspace *ls, uint64_t incarn
 	       members_contain(ls->saved.members, ls->saved.change.nr_members, incarnation);
 }
 
-/* Return true if, in any lockspace, @has is true for @incarnation or that node is being added. */
+/* Return true if any lockspace is adding @incarnation, or its member list satisfies @has. */
 static bool any_lockspace_has_node(bool (*has)(const struct member_list *, uint64_t),
 				   uint64_t incarnation)
 {
@@ -67,14 +67,15 @@ bool lockspaces_have_group_member(uint64_t incarnation)
 }
 
 /*
- * The last unmount makes the DLM perform a shutdown handshake with every node that has ever replied
- * to it. A node whose mount was refused has replied, but may have stopped its DLM without that
- * handshake. Linux 6.1 would try to reconnect to it for three minutes, in a busy loop.
+ * If @ls is the last lockspace, reset the DLM's state for all disconnected peers. At the last
+ * unmount, the DLM performs a shutdown handshake with every node that has ever replied to it. That
+ * includes a node whose mount was refused, and whose DLM may have stopped without a handshake.
+ * Linux 6.1 would try to reconnect to that node for three minutes, in a busy loop.
  *
  * No new mount can race with the reset: the kernel creates no lockspace while it waits for the
  * daemon to complete the leave of @ls.
  */
-static void ls_reset_stopped_peers_if_last(const struct lockspace *ls)
+static void ls_reset_peers_on_last_unmount(const struct lockspace *ls)
 {
 	bool is_last;
 
@@ -102,7 +103,7 @@ static void *ls_thread(void *arg)
 		health_group_put();
 	} else {
 		err = ls_run(ls);
-		ls_reset_stopped_peers_if_last(ls);
+		ls_reset_peers_on_last_unmount(ls);
 		comms_sync();
 	}
 	disk_check_remove(&ls->disk);
@@ -223,7 +224,7 @@ void lockspace_leave(const char *name)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-void lockspace_note_withdrawal(const char *name)
+void lockspace_ack_withdrawal(const char *name)
 {
 	struct lockspace *ls;
 
@@ -236,7 +237,7 @@ void lockspace_note_withdrawal(const char *name)
 	gfs2_ack_withdraw(cluster, name);
 }
 
-void lockspace_note_replay_result(const char *name, uint32_t jid, bool success)
+void lockspace_post_replay_result(const char *name, uint32_t jid, bool success)
 {
 	struct lockspace *ls;
 
@@ -287,7 +288,7 @@ void lockspaces_show(FILE *out)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-void lockspaces_report_replays(void)
+void lockspaces_publish_replay_wait(void)
 {
 	struct lockspace *ls;
 
@@ -298,7 +299,7 @@ void lockspaces_report_replays(void)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-static void note_freeze_initiator(const char *name, void *stall)
+static void set_stall_if_frozen_locally(const char *name, void *stall)
 {
 	if (gfs2_is_freeze_initiator(cluster, name))
 		*(enum stall *)stall = STALL_FROZEN;
@@ -313,9 +314,9 @@ enum stall lockspaces_get_stall(void)
 		enum stall stall = ls->stall;
 
 		/*
-		 * Keep returning STALL_NO_REPLAY while a failed replay is retried. The health
-		 * thread reports these stall causes only after they have stayed unchanged for a
-		 * while.
+		 * Keep returning STALL_NO_REPLAY while a failed replay is retried. If the value
+		 * alternated with STALL_REPLAY, neither would last long enough for the health
+		 * thread to report it.
 		 */
 		if (ls->in_replay && stall != STALL_NO_REPLAY)
 			stall = STALL_REPLAY;
@@ -324,11 +325,11 @@ enum stall lockspaces_get_stall(void)
 	}
 	pthread_mutex_unlock(&lockspaces_lock);
 	if (worst < STALL_FROZEN)
-		dlm_walk_lockspaces(note_freeze_initiator, &worst);
+		dlm_walk_lockspaces(set_stall_if_frozen_locally, &worst);
 	return worst;
 }
 
-/* Join the lockspace only if it was never started, because a started one may be leaving. */
+/* Join only a lockspace that was never started. Any other lockspace may be in an unmount. */
 static void join_lockspace_if_new(const char *name, void *arg)
 {
 	(void)arg;
@@ -336,17 +337,17 @@ static void join_lockspace_if_new(const char *name, void *arg)
 		lockspace_join(name);
 }
 
-static void handle_missed_withdrawal(const char *name, void *arg)
+static void ack_missed_withdrawal(const char *name, void *arg)
 {
 	(void)arg;
 	if (gfs2_is_withdrawn(cluster, name))
-		lockspace_note_withdrawal(name);
+		lockspace_ack_withdrawal(name);
 }
 
 void lockspaces_rescan(void)
 {
 	dlm_walk_lockspaces(join_lockspace_if_new, NULL);
-	dlm_walk_lockspaces(handle_missed_withdrawal, NULL);
+	dlm_walk_lockspaces(ack_missed_withdrawal, NULL);
 }
 
 void lockspaces_init(const char *name)
@@ -448,10 +449,7 @@ static void exit_if_lockspace_in_use(const char *name, void *arg)
 		fatal_error(name, "the previous vcs-dlmd exited with this lockspace in use");
 }
 
-/*
- * Complete an unmount that the previous daemon left unfinished, and wait until the lockspace is
- * gone.
- */
+/* Complete an unmount that the previous daemon left unfinished, and wait for its end. */
 static void finish_unmount(const char *name, void *arg)
 {
 	(void)arg;

@@ -25,15 +25,15 @@ void lockspaces_rescan(void);
 void lockspace_join(const char *name);
 /* Start leaving the lockspace's group, as requested by the kernel. */
 void lockspace_leave(const char *name);
-/* Record and acknowledge a GFS2 withdrawal. GFS2 leaves the lockspace once its I/O has ended. */
-void lockspace_note_withdrawal(const char *name);
+/* Acknowledge a GFS2 withdrawal. GFS2 leaves the lockspace once its I/O has ended. */
+void lockspace_ack_withdrawal(const char *name);
 /* Record the result of an attempt by the local GFS2 to replay journal @jid. */
-void lockspace_note_replay_result(const char *name, uint32_t jid, bool success);
+void lockspace_post_replay_result(const char *name, uint32_t jid, bool success);
 /* Return true if the DLM needs the address of @incarnation for any lockspace. */
 bool lockspaces_need_node_addr(uint64_t incarnation);
 /*
  * Return true if @incarnation is, or is about to become, a member of any local lockspace, whether
- * running or stopped. A departed member counts while the DLM may still list it.
+ * running or stopped. This includes a departed member that the DLM may still list.
  */
 bool lockspaces_have_member(uint64_t incarnation);
 /* Like lockspaces_have_member(), but ignore a departed member that a stopped DLM still lists. */
@@ -42,7 +42,7 @@ bool lockspaces_have_group_member(uint64_t incarnation);
  * For each lockspace whose thread is replaying journals, report "journals" as the wait cause, so
  * that the core does not regard the daemon as stalled. Call once a second.
  */
-void lockspaces_report_replays(void);
+void lockspaces_publish_replay_wait(void);
 /* Return the most severe stall cause among the local filesystems. */
 enum stall lockspaces_get_stall(void);
 /* Read the pending POSIX lock requests. Call when /dev/dlm_plock is readable. */

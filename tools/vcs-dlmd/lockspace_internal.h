@@ -85,8 +85,8 @@ struct lockspace {
 	struct journal_map journal_map;	/* only .entries needs the lock */
 
 	struct vcs_listener *listener;
-	int rejection;			/* the error with which the group has rejected this node */
-	bool has_joined;		/* this daemon or a previous one has seen on_start() */
+	int rejection;			/* error code if the group rejected this node, or 0 */
+	bool has_joined;		/* on_start() was called, possibly before a handover */
 	struct lockspace_disk disk;
 	struct plock_sync plocks;
 	struct journal journal;
@@ -97,15 +97,12 @@ struct lockspace {
 	/* GFS2 has not resumed locking since the DLM reported a node failure to it */
 	bool replay_pending;
 	/*
-	 * GFS2 has seen all journals replayed since the last failure. Unlike !@replay_pending, this
-	 * is false for a mount that is incomplete or has withdrawn, because such a mount cannot
-	 * show that the journals were replayed.
+	 * GFS2 has seen all journals replayed since the last failure. This is stricter than
+	 * !@replay_pending: it stays false if the mount is incomplete or has withdrawn, because
+	 * GFS2 can then be unblocked although a journal is still dirty.
 	 */
 	bool has_resumed;
-	/*
-	 * GFS2 may lose track of a journal that needs a replay in this recovery; see
-	 * ls_check_control_lock_loss()
-	 */
+	/* GFS2 may skip a journal replay in this recovery; see ls_check_control_lock_loss() */
 	bool may_forget_journal;
 	bool will_miss_failure;		/* the DLM will not report a failed member to GFS2 */
 	enum unblock_state unblock;
@@ -113,7 +110,7 @@ struct lockspace {
 	int poll_ms;
 	uint64_t queried_until_ms;	/* other DLMs may send status queries until this time */
 	uint64_t started_ms;		/* when the latest recovery started */
-	uint64_t check_at_ms;		/* time of the next ls_handle_gfs2_hangs() */
+	uint64_t check_at_ms;		/* time of the next ls_resolve_gfs2_hangs() */
 	pid_t replay_worker;		/* see replay_is_in_progress() */
 	unsigned int withdrawn_ms;	/* duration of the withdrawal, excluding recoveries */
 };
@@ -147,10 +144,7 @@ extern const struct vcs_listener_ops ls_ops;
 /* Stop the DLM, and abandon the current recovery. */
 void ls_stop(struct lockspace *ls);
 void ls_report_rejection(const struct lockspace *ls, bool level_differs, const char *reason);
-/*
- * Perform every step of the recovery that is due. Returns false if a message must be sent again
- * later.
- */
+/* Advance the recovery as far as possible. Returns false if a send must be retried later. */
 bool ls_advance_recovery(struct lockspace *ls, bool leaving);
 
 #endif

@@ -46,7 +46,7 @@ static void ls_wait(struct lockspace *ls, int ms)
 		log_text(LOG_ERR, "%s: cannot read the eventfd: %m", ls->name);
 }
 
-/* Process the uevents that the main thread has recorded. Returns true if a leave was requested. */
+/* Process the uevents that the main thread has received. Returns true if a leave was requested. */
 static bool ls_process_uevents(struct lockspace *ls)
 {
 	bool leaving;
@@ -56,8 +56,8 @@ static bool ls_process_uevents(struct lockspace *ls)
 	if (ls->replayed_jids)
 		ls->poll_ms = POLL_MIN_MS / 2;
 	if (ls->replayed_jids || ls->skipped_jids)
-		stall_note_uevent(&ls->monitor, ls->replayed_jids);
-	journal_note_replay_results(&ls->journal, ls->replayed_jids, ls->skipped_jids);
+		stall_reset_on_uevent(&ls->monitor, ls->replayed_jids);
+	journal_save_replay_results(&ls->journal, ls->replayed_jids, ls->skipped_jids);
 	ls->replayed_jids = 0;
 	ls->skipped_jids = 0;
 	pthread_mutex_unlock(&lockspaces_lock);
@@ -177,10 +177,10 @@ int ls_join_group(struct lockspace *ls)
 }
 
 /*
- * If the local DLM lacks the direct I/O fix, check again, just before its first start, that no
- * vcs-guestd has claimed direct I/O. This node is in the lockspace's group by then, so a vcs-guestd
- * that makes a claim later will see this node there. Returns 0, or the error with which the mount
- * must fail.
+ * Repeat ls_check_dlm_fix() just before the lockspace is first started. This closes a race with
+ * vcs-guestd: this node is in the lockspace's group by now, so a vcs-guestd that enables direct I/O
+ * later will see that this node lacks the fix. Returns 0, or the error with which the mount must
+ * fail.
  */
 static int ls_recheck_dlm_fix(struct lockspace *ls)
 {
@@ -197,9 +197,9 @@ static void ls_leave_group(struct lockspace *ls)
 }
 
 /*
- * Return true if leaving as a failed member would make the peers replay the local journal. That is
- * so if the DLM supports release_recover. Without it, the recovery must have finished, a member
- * must have sent MSG_EXCESS_MEMBERS, and the local replay requests must have timed out.
+ * Return true if leaving as a failed member would make the peers replay the local journal. This is
+ * always true if the DLM supports release_recover. Otherwise, it requires that the recovery has
+ * finished, a member has sent MSG_EXCESS_MEMBERS, and the local replay requests have timed out.
  */
 static bool ls_can_leave_as_failed(const struct lockspace *ls)
 {
@@ -271,9 +271,8 @@ static int ms_until(uint64_t at_ms)
 
 /*
  * Return the upper limit of the poll timeout while other nodes are waiting for this node. The limit
- * grows with the duration of the recovery. The daemon has a higher scheduling priority than the
- * kernel threads that it waits for, so on a slow host, many lockspaces that poll at a fixed rate
- * can starve those threads.
+ * grows with the duration of the recovery. A fixed rate could starve the kernel's recovery threads
+ * on a slow host with many lockspaces, because the daemon has a higher scheduling priority.
  */
 static int ls_urgent_poll_limit_ms(const struct lockspace *ls)
 {

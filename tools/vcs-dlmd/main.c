@@ -98,8 +98,8 @@ static void process_uevents(int fd)
 	static const struct uevent_ops ops = {
 		.join = lockspace_join,
 		.leave = lockspace_leave,
-		.withdraw = lockspace_note_withdrawal,
-		.replay_done = lockspace_note_replay_result,
+		.withdraw = lockspace_ack_withdrawal,
+		.replay_done = lockspace_post_replay_result,
 	};
 	bool lost = false;
 
@@ -123,7 +123,7 @@ static void process_signals(int fd)
 			ready = false;
 			continue;
 		}
-		/* Extend the timeout for "systemctl stop" (SIGTERM), but not "restart" (SIGINT). */
+		/* Extend systemd's timeout for a stop (SIGTERM), but not for a restart (SIGINT). */
 		if (!exit_requested && info.ssi_signo == SIGTERM)
 			sd_notify(0, "EXTEND_TIMEOUT_USEC=" UNMOUNT_US);
 		exit_requested = true;
@@ -241,7 +241,7 @@ static void main_loop(int signals)
 			query_socket_reply(fds[FD_QUERY].fd);
 		if (handover_requested)
 			try_handover();
-		lockspaces_report_replays();
+		lockspaces_publish_replay_wait();
 		notify_watchdog(now_ms());
 	}
 }
@@ -269,8 +269,9 @@ static pid_t take_instance_lock(bool handed_over)
 }
 
 /*
- * Make the running daemon @pid the systemd unit's main process again, and have it exec the
- * installed binary. The old daemon outlives "systemctl restart" so that POSIX locks are not lost.
+ * Tell systemd that the running daemon @pid is the unit's main process, and make that daemon exec
+ * the installed binary. The old daemon outlives "systemctl restart" so that POSIX locks are not
+ * lost.
  */
 static bool reattach_to_systemd_unit(pid_t pid)
 {

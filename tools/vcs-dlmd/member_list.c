@@ -33,7 +33,7 @@ bool member_list_jid_is_lost(const struct member_list *list, uint64_t incarnatio
 	return !list->jids_known && member_list_contains(list, incarnation);
 }
 
-size_t member_list_count_kept(const struct member_list *list, const struct vcs_change *change)
+size_t member_list_count_survivors(const struct member_list *list, const struct vcs_change *change)
 {
 	const struct vcs_group_member *old, *m;
 	size_t nr_kept = 0;
@@ -44,7 +44,7 @@ size_t member_list_count_kept(const struct member_list *list, const struct vcs_c
 	return nr_kept;
 }
 
-static bool record_departed(struct member_list *list, const struct vcs_change *change)
+static bool add_departed_members(struct member_list *list, const struct vcs_change *change)
 {
 	uint64_t incarnation;
 	size_t i;
@@ -60,10 +60,10 @@ static bool record_departed(struct member_list *list, const struct vcs_change *c
 	return true;
 }
 
-bool member_list_note_start(struct member_list *list, const struct vcs_change *change,
-			    bool has_journals)
+bool member_list_mark_started(struct member_list *list, const struct vcs_change *change,
+			      bool has_journals)
 {
-	if (!list->jids_known && !record_departed(list, change))
+	if (!list->jids_known && !add_departed_members(list, change))
 		return false;
 	memcpy(list->members, change->members, change->nr_members * sizeof(*change->members));
 	list->nr_members = change->nr_members;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The member list that was last written to the DLM for a lockspace. The DLM forgets the members'
- * GFS2 journal IDs when a recovery starts, and knows them again when it ends. This file does no
- * I/O.
+ * The member list that was last written to the DLM for a lockspace. The DLM discards the members'
+ * GFS2 journal IDs when a recovery starts, and has them again when the recovery ends. This file
+ * does no I/O.
  */
 #ifndef DLMD_MEMBER_LIST_H
 #define DLMD_MEMBER_LIST_H
@@ -27,9 +27,9 @@ bool member_list_contains(const struct member_list *list, uint64_t incarnation);
 bool member_list_needs_addr(const struct member_list *list, uint64_t incarnation);
 bool member_list_jid_is_lost(const struct member_list *list, uint64_t incarnation);
 /* Count the members from the DLM's last start that neither leave nor rejoin in @change. */
-size_t member_list_count_kept(const struct member_list *list, const struct vcs_change *change);
+size_t member_list_count_survivors(const struct member_list *list, const struct vcs_change *change);
 /* Record that the DLM is started with the members of @change. Fails if @list->departed is full. */
-bool member_list_note_start(struct member_list *list, const struct vcs_change *change,
-			    bool has_journals);
+bool member_list_mark_started(struct member_list *list, const struct vcs_change *change,
+			      bool has_journals);
 
 #endif

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Compares the kernel's nodelist with the nodes that this host has recorded. This daemon performs
- * the check because every mount passes through it, whereas a node can join the cluster without any
- * user-space program, through the module parameter join=. For the same reason, the daemon also
- * updates the record.
+ * Compares the kernel's nodelist with the list of nodes that this host has saved on disk (the
+ * bootstrap record), and updates that file. This is done in vcs-dlmd because every mount involves
+ * this daemon. A node can join the cluster without any user-space program, through the module
+ * parameter join=.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -19,7 +19,7 @@ struct kernel_nodelist {
 	uint64_t config_version;
 	uint32_t nr_members;
 	struct bootstrap_nodes current;		/* all nodes except tombstones */
-	struct bootstrap_nodes to_check;	/* the nodes to compare with this host's record */
+	struct bootstrap_nodes to_check;	/* the nodes to compare with the saved list */
 };
 
 /*

@@ -24,9 +24,9 @@ static uint64_t peers_with_bad_link(const uint64_t *links, size_t nr, size_t nod
 }
 
 /*
- * Score @node for eviction: 0 if none of its links has been broken long enough for an eviction
- * (@expired), otherwise the number of its broken links. A bonus is added if an expired link leads
- * to a peer that is not in @candidates.
+ * Score @node for eviction; the highest score is evicted first. The score is 0 if @node has no link
+ * in @expired, and otherwise the number of its broken links. If an expired link leads to a peer
+ * that cannot be evicted (is not in @candidates), add GROUP_NODES_MAX so that @node is preferred.
  */
 static int victim_score(const uint64_t *broken, const uint64_t *expired, size_t nr, size_t node,
 			uint64_t candidates, uint64_t victims)

@@ -47,7 +47,7 @@ static bool tree_has_only_owner(const struct held_lock *tree, const struct dlm_p
 }
 
 /* Recompute @lock->max_end and @lock->multiple_owners after its children have changed. */
-static struct held_lock *tree_update(struct held_lock *lock)
+static struct held_lock *tree_recompute_node(struct held_lock *lock)
 {
 	lock->max_end = lock->info.end;
 	if (lock->left && lock->left->max_end > lock->max_end)
@@ -67,10 +67,10 @@ static void tree_split(struct held_lock *tree, const struct held_lock *at,
 		*after = NULL;
 	} else if (lock_sorts_before(tree, at)) {
 		tree_split(tree->right, at, &tree->right, after);
-		*before = tree_update(tree);
+		*before = tree_recompute_node(tree);
 	} else {
 		tree_split(tree->left, at, before, &tree->left);
-		*after = tree_update(tree);
+		*after = tree_recompute_node(tree);
 	}
 }
 
@@ -81,10 +81,10 @@ static struct held_lock *tree_join(struct held_lock *left, struct held_lock *rig
 		return left ? left : right;
 	if (left->priority > right->priority) {
 		left->right = tree_join(left->right, right);
-		return tree_update(left);
+		return tree_recompute_node(left);
 	}
 	right->left = tree_join(left, right->left);
-	return tree_update(right);
+	return tree_recompute_node(right);
 }
 
 static struct held_lock *tree_insert(struct held_lock *tree, struct held_lock *lock)
@@ -92,7 +92,7 @@ static struct held_lock *tree_insert(struct held_lock *tree, struct held_lock *l
 	struct held_lock *before, *after;
 
 	tree_split(tree, lock, &before, &after);
-	return tree_join(tree_join(before, tree_update(lock)), after);
+	return tree_join(tree_join(before, tree_recompute_node(lock)), after);
 }
 
 static struct held_lock *tree_remove(struct held_lock *tree, const struct held_lock *lock)
@@ -103,7 +103,7 @@ static struct held_lock *tree_remove(struct held_lock *tree, const struct held_l
 		tree->left = tree_remove(tree->left, lock);
 	else
 		tree->right = tree_remove(tree->right, lock);
-	return tree_update(tree);
+	return tree_recompute_node(tree);
 }
 
 /* Find a lock that overlaps @request and belongs to a different owner. */
@@ -268,7 +268,7 @@ struct waiter {
 
 TAILQ_HEAD(waiters, waiter);
 
-/* A file with locks or waiters. */
+/* A file that has granted locks or blocked lock requests. */
 struct plock_file {
 	uint64_t number;
 	struct lock_set held;
@@ -355,8 +355,8 @@ static bool grant_waiters(struct plock_table *table, struct plock_file *file)
 	return true;
 }
 
-static bool do_lock(struct plock_table *table, struct plock_file *file,
-		    const struct dlm_plock_info *request)
+static bool grant_or_queue_lock(struct plock_table *table, struct plock_file *file,
+				const struct dlm_plock_info *request)
 {
 	struct waiter *waiter;
 
@@ -374,8 +374,8 @@ static bool do_lock(struct plock_table *table, struct plock_file *file,
 	return true;
 }
 
-static bool do_cancel(struct plock_table *table, struct plock_file *file,
-		      const struct dlm_plock_info *request)
+static bool cancel_waiter(struct plock_table *table, struct plock_file *file,
+			  const struct dlm_plock_info *request)
 {
 	struct waiter *waiter;
 
@@ -393,8 +393,8 @@ static bool do_cancel(struct plock_table *table, struct plock_file *file,
 	return false;
 }
 
-static bool do_unlock(struct plock_table *table, struct plock_file *file,
-		      const struct dlm_plock_info *request)
+static bool apply_unlock(struct plock_table *table, struct plock_file *file,
+			 const struct dlm_plock_info *request)
 {
 	if (!lock_set_unlock(&file->held, request))
 		return false;
@@ -402,8 +402,8 @@ static bool do_unlock(struct plock_table *table, struct plock_file *file,
 	return true;
 }
 
-static void do_getlk(struct plock_table *table, const struct plock_file *file,
-		     const struct dlm_plock_info *request)
+static void apply_getlk(struct plock_table *table, const struct plock_file *file,
+			const struct dlm_plock_info *request)
 {
 	const struct dlm_plock_info *lock = lock_set_find_conflict(&file->held, request);
 
@@ -447,16 +447,16 @@ bool plock_table_apply(struct plock_table *table, const struct dlm_plock_info *r
 		return false;
 	switch (request->optype) {
 	case DLM_PLOCK_OP_LOCK:
-		ok = do_lock(table, file, request);
+		ok = grant_or_queue_lock(table, file, request);
 		break;
 	case DLM_PLOCK_OP_UNLOCK:
-		ok = do_unlock(table, file, request);
+		ok = apply_unlock(table, file, request);
 		break;
 	case DLM_PLOCK_OP_GET:
-		do_getlk(table, file, request);
+		apply_getlk(table, file, request);
 		break;
 	case PLOCK_CANCEL:
-		send_result(table, request, do_cancel(table, file, request) ? 0 : -ENOENT);
+		send_result(table, request, cancel_waiter(table, file, request) ? 0 : -ENOENT);
 		break;
 	default:
 		send_result(table, request, -EINVAL);

@@ -38,7 +38,7 @@ struct plock_msg {
  */
 #define USER_LOCKS_MAX	10000
 #define NODE_LOCKS_MAX	30000
-/* kill_if_over_split_limit_locked() spares a process whose user has at most this many locks. */
+/* A process is never killed for splitting locks if its user has at most this many locks. */
 #define FEW_LOCKS	100
 
 /*
@@ -46,7 +46,7 @@ struct plock_msg {
  * lock traffic, about one read in fifty misses a given line, and some reads show a line twice.
  */
 #define PROC_READS	4
-/* total time limit for these reads, which hold up POSIX locks in all lockspaces */
+/* Time limit for all reads of /proc/locks, which block POSIX locking in all lockspaces. */
 #define PROC_TIMEOUT_MS	1000
 
 /* Marks a request for which the kernel expects no reply. Other nodes ignore the flag. */
@@ -321,7 +321,7 @@ static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
  * resend the request instead. Otherwise the other nodes could process the close after the grant,
  * and release a lock that the local kernel still holds.
  */
-static void handle_grant_locked(struct plock_sync *ps, struct plock_op *request)
+static void complete_or_resend_grant_locked(struct plock_sync *ps, struct plock_op *request)
 {
 	if (request->info.wait && op_queue_find_close(&ps->ops, &request->info))
 		op_queue_resend(&ps->ops, request);
@@ -342,7 +342,7 @@ static void on_result_locked(const struct dlm_plock_info *info, int rv,
 	if (request && request->refused)
 		complete_op_locked(ps, request, -ENOLCK, NULL);
 	else if (request && !rv && info->optype == DLM_PLOCK_OP_LOCK)
-		handle_grant_locked(ps, request);
+		complete_or_resend_grant_locked(ps, request);
 	else if (request)
 		complete_op_locked(ps, request, rv, other);
 }
@@ -372,13 +372,13 @@ static void kill_if_over_split_limit_locked(const struct plock_sync *ps,
 	if (user->nr <= (node_is_full ? FEW_LOCKS : 2 * USER_LOCKS_MAX))
 		return;
 	log_text(LOG_ERR,
-		 "%s: killing process %u: user %llu has split POSIX locks into %zd ranges, which exceeds the limit",
+		 "%s: killing process %u: partial unlocks have left user %llu with %zd POSIX locks, which exceeds the limit",
 		 ps->ls_name, info->pid, user->id, user->nr);
 	kill(info->pid, SIGKILL);
 }
 
 /* Record an unlock immediately, because the kernel has already released the range. */
-static void note_unlock_locked(struct plock_sync *ps, struct dlm_plock_info *info)
+static void apply_local_unlock_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 {
 	size_t held = ps->own.nr_held;
 
@@ -398,7 +398,7 @@ static void refuse_if_over_limit_locked(struct plock_sync *ps, struct plock_op *
 	request->refused = true;
 	if (!ps->limit_logged)
 		log_text(LOG_WARNING,
-			 "%s: POSIX lock limit reached for user %llu (ENOLCK): the user has %zd locks, this node %zu",
+			 "%s: POSIX lock limit reached for user %llu (ENOLCK): the user holds %zd locks, and this node holds %zu",
 			 ps->ls_name, user->id, user->nr - 1, ps->own.nr_held);
 	ps->limit_logged = true;
 }
@@ -408,15 +408,15 @@ static void submit_op_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 	struct plock_op *request;
 
 	if (info->optype == DLM_PLOCK_OP_UNLOCK)
-		note_unlock_locked(ps, info);
+		apply_local_unlock_locked(ps, info);
 	request = add_request_locked(ps, info);
 	if (info->optype == DLM_PLOCK_OP_LOCK)
 		refuse_if_over_limit_locked(ps, request);
 }
 
 /*
- * Cancel a waiting request. The request may be granted before the cancellation is delivered, so
- * also send an unlock, unless that would release another lock of the same owner.
+ * Cancel a waiting request. Also send an unlock, in case the request is granted before the
+ * cancellation is delivered. Omit the unlock if it would release another lock of the same owner.
  */
 static void cancel_waiter_locked(struct plock_sync *ps, struct plock_op *wait)
 {
@@ -456,8 +456,9 @@ static void count_overlapping_lock(const struct dlm_plock_info *lock, void *arg)
 
 /*
  * Return true if the kernel still holds locks for the owner of @close, or if that is uncertain.
- * /proc/locks does not show owners. So count its entries that overlap the owner's ranges, and check
- * whether there are more than the other owners account for.
+ * /proc/locks does not show owners. So count the locks in /proc/locks that overlap the owner's
+ * ranges. If there are more than the other owners are known to hold, the rest must belong to this
+ * owner.
  */
 static bool owner_has_plocks_locked(const struct plock_sync *ps, const struct dlm_plock_info *close)
 {
@@ -483,7 +484,7 @@ static bool owner_has_plocks_locked(const struct plock_sync *ps, const struct dl
 	if (yes + no >= 2 && (yes < no || !others.shared))
 		return yes >= no;
 	log_text(LOG_WARNING,
-		 "%s: process %u may keep POSIX locks on inode %llu after closing it: /proc/locks %s",
+		 "%s: process %u may keep POSIX locks on inode %llu after closing the file: /proc/locks %s",
 		 ps->ls_name, close->pid, close->number,
 		 yes + no >= 2 ? "does not distinguish the holders of shared locks" :
 				 "cannot be read in time");
@@ -495,7 +496,7 @@ static bool owner_has_plocks_locked(const struct plock_sync *ps, const struct dl
  * process that was killed in F_SETLKW. If so, decrement the number of such requests that are still
  * expected.
  */
-static bool consume_kill_record_locked(struct plock_sync *ps, const struct dlm_plock_info *close)
+static bool consume_expected_close_locked(struct plock_sync *ps, const struct dlm_plock_info *close)
 {
 	struct kill_record *record;
 
@@ -510,19 +511,21 @@ static bool consume_kill_record_locked(struct plock_sync *ps, const struct dlm_p
 }
 
 /*
- * Handle a close request. Returns true if /proc/locks was read, which is slow.
+ * Release locks or cancel waiters for a close request. Returns true if /proc/locks was read, which
+ * is slow.
  *
  * Before Linux 6.6, the kernel also sends a close request when a thread is killed while waiting for
- * a lock. The owner then keeps its other locks, so only /proc/locks can tell the two cases apart.
- * The daemon may never have seen the killed thread's request, because the kernel retracts unread
- * requests. So also check /proc/locks if the close comes from a process other than the lock holder.
+ * a lock. In that case, unlike in a real close, the owner keeps its other locks. Only /proc/locks
+ * distinguishes the two cases. The daemon may never have seen the killed thread's request, because
+ * the kernel retracts unread requests. So also check /proc/locks if the close comes from a process
+ * other than the lock holder.
  */
-static bool handle_close_locked(struct plock_sync *ps, struct dlm_plock_info *info)
+static bool process_close_request_locked(struct plock_sync *ps, struct dlm_plock_info *info)
 {
 	const struct dlm_plock_info *held = plock_table_find_owned(&ps->own, info);
 	bool may_be_kill = kernel_reports_kill_as_close();
 	struct plock_op *wait = may_be_kill ? op_queue_find_waiter(&ps->ops, info) : NULL;
-	bool was_waiting = wait || consume_kill_record_locked(ps, info);
+	bool was_waiting = wait || consume_expected_close_locked(ps, info);
 	bool is_unclear = may_be_kill && held && (was_waiting || held->pid != info->pid);
 	size_t nr;
 
@@ -555,7 +558,7 @@ bool plock_sync_read_device(struct plock_sync *(*find)(uint32_t id))
 	while (!took_long && read(device, &info, sizeof(info)) == sizeof(info)) {
 		ps = find(info.fsid);
 		if (ps && (info.flags & DLM_PLOCK_FL_CLOSE)) {
-			took_long = handle_close_locked(ps, &info);
+			took_long = process_close_request_locked(ps, &info);
 		} else if (ps) {
 			submit_op_locked(ps, &info);
 		} else if (!info.flags) {
@@ -734,8 +737,9 @@ static bool send_requests_locked(struct plock_sync *ps)
 
 		info.nodeid = ps->local;
 		/*
-		 * If the request exceeds a lock limit, send a harmless GET instead. The request
-		 * then fails when the GET is delivered, which keeps the replies in order.
+		 * If the request exceeds a lock limit, send a GET, which changes no lock. Failing
+		 * the request only when that GET is delivered keeps the replies to the kernel in
+		 * order.
 		 */
 		if (request->refused)
 			info.optype = DLM_PLOCK_OP_GET;

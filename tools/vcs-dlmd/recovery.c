@@ -28,10 +28,9 @@ static void ls_set_state(struct lockspace *ls, enum ls_state state)
 }
 
 /*
- * Return true if the DLM must stay stopped until some member's daemon has replayed the journals.
- * GFS2 can lose the record of a pending replay only if it uses another survivor's outdated copy of
- * the control lock. So a sole survivor need not wait, unless GFS2 would never replay the journal
- * itself.
+ * Return true if the DLM must stay stopped until some member's daemon has replayed the journals. A
+ * sole survivor need not wait merely because of @ls->may_forget_journal: GFS2 loses track of a
+ * pending replay only if it uses another survivor's outdated copy of the control lock.
  */
 static bool ls_waits_for_peer_replay(const struct lockspace *ls)
 {
@@ -40,8 +39,8 @@ static bool ls_waits_for_peer_replay(const struct lockspace *ls)
 	if (ls->orphans.need == REPLAY_REQUIRED || ls->unblock == UNBLOCK_NEEDED ||
 	    ls->will_miss_failure || orphans_results_are_pending(&ls->orphans))
 		return true;
-	return ls->may_forget_journal && !orphans_any_has_resumed(&ls->orphans) &&
-	       member_list_count_kept(&ls->member_list, &ls->saved.change) > 1;
+	return ls->may_forget_journal && !orphans_any_gfs2_resumed(&ls->orphans) &&
+	       member_list_count_survivors(&ls->member_list, &ls->saved.change) > 1;
 }
 
 /* Return true if the DLM must stay stopped until the local GFS2 has finished a journal replay. */
@@ -65,8 +64,8 @@ void ls_stop(struct lockspace *ls)
 
 /*
  * Stop the lockspace. If the daemon has unblocked GFS2, block it again explicitly (safety.rst, S9).
- * Stopping the DLM is not enough: that blocks GFS2 only if the DLM has resumed locking, which can
- * happen some time after the recovery has finished.
+ * Stopping the DLM blocks GFS2 only if the DLM had resumed locking, and the DLM may not do so until
+ * some time after the recovery has finished.
  */
 static void on_stop(struct vcs_listener *listener, void *arg)
 {
@@ -100,12 +99,14 @@ static bool ls_remove_failed_addrs(const struct lockspace *ls)
 }
 
 /*
- * All lockspaces share one address for each node. If another lockspace has lost a failed node's
- * journal ID, that node's address stays until the other lockspace has replayed its journals. Until
- * then, the DLM cannot report the failure to the user of @ls. That report is not needed if the
- * daemon replays the journals of @ls instead (safety.rst, S8), or if @ls belongs to lvmlockd. An
- * lvmlockd lockspace is recognized by its name, because the kernel does not show who uses a
- * lockspace. Returns false if @ls must wait for the removal of an address.
+ * Make sure that the journals of failed members will be replayed. Returns false if @ls must wait
+ * for the removal of a failed node's address.
+ *
+ * The DLM reports a failure only after the node's address has been removed, and all lockspaces
+ * share that address. If another lockspace has lost the node's journal ID, the address stays until
+ * that lockspace has replayed its journals. @ls can proceed without the failure report if the
+ * daemon replays its journals (safety.rst, S8), or if it belongs to lvmlockd. An lvmlockd lockspace
+ * is recognized by its name, because the kernel does not show who uses a lockspace.
  */
 static bool ls_prepare_failed_members(struct lockspace *ls)
 {
@@ -139,7 +140,7 @@ static void ls_start_dlm(struct lockspace *ls)
 	ls->has_resumed &= !change->nr_failed;
 	memcpy(old, list->members, sizeof(old));
 	pthread_mutex_lock(&lockspaces_lock);
-	fits = member_list_note_start(list, change, has_journals);
+	fits = member_list_mark_started(list, change, has_journals);
 	ls->state = LS_RECOVERING;
 	pthread_mutex_unlock(&lockspaces_lock);
 	if (!fits || !dlm_ls_start(ls->name, &before, change))
@@ -155,11 +156,11 @@ static void ls_start_dlm(struct lockspace *ls)
 /*
  * Mark the start or end of a journal replay. During a replay, the main thread takes over
  * @ls->listener and @ls->wait_reported, and reports the wait to the core in
- * lockspaces_report_replays().
+ * lockspaces_publish_replay_wait().
  *
  * A replay can wait for the disk indefinitely, and the lockspace's thread must not acknowledge a
- * stop meanwhile. Without those reports, the core would regard the daemon as stalled, and reboot
- * every survivor.
+ * stop meanwhile. Without the reports of the main thread, the core would regard the daemon as
+ * stalled, and reboot every survivor.
  */
 static void ls_set_in_replay(struct lockspace *ls, bool in_replay)
 {
@@ -168,7 +169,7 @@ static void ls_set_in_replay(struct lockspace *ls, bool in_replay)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-static void ls_replay_now(struct lockspace *ls)
+static void ls_run_journal_replay(struct lockspace *ls)
 {
 	ls_set_in_replay(ls, true);
 	orphans_replay(&ls->orphans);
@@ -181,7 +182,7 @@ static void ls_replay_now(struct lockspace *ls)
  */
 static bool ls_replay_orphans(struct lockspace *ls)
 {
-	bool is_due = orphans_replay_is_due(&ls->orphans);
+	bool is_due = orphans_should_replay(&ls->orphans);
 
 	if (!is_due && ls->unblock != UNBLOCK_UNDECIDED)
 		return true;
@@ -194,7 +195,7 @@ static bool ls_replay_orphans(struct lockspace *ls)
 	if (ls->unblock == UNBLOCK_UNDECIDED)
 		ls->unblock = ls->orphans.ready ? UNBLOCK_NONE : UNBLOCK_NEEDED;
 	if (is_due || ls->unblock == UNBLOCK_NEEDED)
-		ls_replay_now(ls);
+		ls_run_journal_replay(ls);
 	return true;
 }
 
@@ -210,8 +211,8 @@ static void ls_try_start_dlm(struct lockspace *ls)
 		return;
 	if (ls_waits_for_peer_replay(ls)) {
 		orphans_request_peer_replay(&ls->orphans);
-		if (orphans_retry_is_due(&ls->orphans))
-			ls_replay_now(ls);
+		if (orphans_should_retry_replay(&ls->orphans))
+			ls_run_journal_replay(ls);
 		return;
 	}
 	ls->orphans.need = REPLAY_NOT_NEEDED;
@@ -253,14 +254,15 @@ static void copy_member_array(struct vcs_group_member *to, const struct vcs_grou
 }
 
 /*
- * GFS2 records the journals that need a replay in its control lock, and can lose that record when
- * the lock's master departs (safety.rst, S8). Any member may be the master. GFS2 would then resume
- * without the replay, or in the middle of it. So the daemon replays the journals, and also waits
- * for a replay that the local GFS2 has begun.
+ * Request a replay by the daemon if GFS2 could lose track of a dirty journal (safety.rst, S8). GFS2
+ * lists the dirty journals in its control lock, and can lose that list when the lock's master
+ * departs. Any member may be the master. GFS2 would then resume locking before the replay is
+ * complete. So the daemon replays the journals, and also waits for any replay that the local GFS2
+ * has begun.
  */
 static void ls_check_control_lock_loss(struct lockspace *ls, const struct vcs_change *change)
 {
-	size_t nr_kept = member_list_count_kept(&ls->member_list, change);
+	size_t nr_kept = member_list_count_survivors(&ls->member_list, change);
 
 	ls->may_forget_journal = ls->replay_pending && nr_kept < ls->member_list.nr_members;
 	if (ls->may_forget_journal && ls->orphans.need == REPLAY_NOT_NEEDED)
@@ -300,7 +302,7 @@ static void on_start(struct vcs_listener *listener, const struct vcs_change *cha
 		ls->unblock = UNBLOCK_UNDECIDED;
 	/*
 	 * A freeze holds sd_freeze_mutex while it waits for the failed node's locks. GFS2 needs
-	 * that mutex to replay a dirty journal, so the daemon must clean the journal first.
+	 * that mutex to replay a dirty journal, so the daemon must replay the journal instead.
 	 */
 	if (change->nr_failed && gfs2_is_freezing(ls->cluster, ls->name)) {
 		ls->monitor.freeze_seen = true;
@@ -316,7 +318,7 @@ static void on_start(struct vcs_listener *listener, const struct vcs_change *cha
 }
 
 /* The other members have completed a recovery, so their status queries will soon end. */
-static void ls_note_peers_recovered(struct lockspace *ls)
+static void ls_set_status_query_deadline(struct lockspace *ls)
 {
 	if (ls->queried_until_ms)
 		ls->queried_until_ms = now_ms() + STATUS_QUERY_MS;
@@ -327,7 +329,7 @@ static void on_finish(struct vcs_listener *listener, void *arg)
 	struct lockspace *ls = arg;
 
 	(void)listener;
-	ls_note_peers_recovered(ls);
+	ls_set_status_query_deadline(ls);
 	plock_sync_finish_recovery(&ls->plocks);
 	ls->journal.nr_requests = 0;	/* replay requests sent in a recovery were not delivered */
 	ls->poll_ms = RETRY_MS;
@@ -386,7 +388,7 @@ static void on_ended(struct vcs_listener *listener, int error, void *arg)
 		ls_report_rejection(ls, error == -EINVAL, vcs_listener_error(listener)->text);
 		ls->rejection = error;
 	} else {
-		ls_note_peers_recovered(ls);
+		ls_set_status_query_deadline(ls);
 		pthread_mutex_lock(&lockspaces_lock);
 		ls->withdraw = WITHDRAW_RECOVERED;
 		pthread_mutex_unlock(&lockspaces_lock);
@@ -443,12 +445,12 @@ static void ls_update_journal_wait(struct lockspace *ls)
 		ls->wait_reported = blocked;
 }
 
-/* Announce the local journal ID once GFS2 is unblocked. Returns false if a retry is needed. */
-static bool ls_announce_jid(struct lockspace *ls)
+/* Send the local journal ID once GFS2 is unblocked. Returns false if a retry is needed. */
+static bool ls_send_local_jid(struct lockspace *ls)
 {
 	if (!ls->journal_map.announce_pending || !ls_gfs2_is_unblocked(ls))
 		return true;
-	return journal_map_announce(&ls->journal_map, ls->listener,
+	return journal_map_send_jid(&ls->journal_map, ls->listener,
 				    gfs2_get_jid(ls->cluster, ls->name));
 }
 
@@ -463,25 +465,25 @@ static void ls_sample_replay(struct lockspace *ls, const struct disk_activity *d
 	};
 
 	/*
-	 * Search /proc for a replay only if a freeze is involved, because the search would slow
-	 * down an ordinary recovery. Also skip the search once GFS2 is unblocked: any replay then
-	 * belongs to another filesystem, and a freeze that spins in the kernel may keep that replay
-	 * from finishing.
+	 * Search /proc for a replay only during a freeze, because the search would slow down an
+	 * ordinary recovery. Also skip the search once GFS2 is unblocked. Any replay found then
+	 * belongs to another filesystem, and is no sign of progress: a freeze that spins in the
+	 * kernel may be blocking it.
 	 */
 	if ((sample.freezing || ls->monitor.freeze_seen) && !ls_gfs2_is_unblocked(ls)) {
 		sample.replaying = replay_is_in_progress(&ls->replay_worker);
 		sample.replay_waits = replay_waits_for_lock(ls->replay_worker);
 		sample.locked_logs = sample.replay_waits ? gfs2_get_locked_logs() : 0;
 	}
-	stall_note_sample(&ls->monitor, &sample);
+	stall_add_sample(&ls->monitor, &sample);
 }
 
 static void ls_update_replay_stall(struct lockspace *ls)
 {
 	/*
 	 * On Linux 6.12, a freeze that overlaps a journal recovery on the same node can spin in the
-	 * kernel forever, after the recovery has succeeded. Heartbeats continue on the other CPUs,
-	 * so keep monitoring until the freeze is complete.
+	 * kernel forever, after the recovery has succeeded. The cluster does not notice, because
+	 * heartbeats continue on the other CPUs. So keep monitoring until the freeze is complete.
 	 */
 	bool freeze_pending = ls->monitor.freeze_seen &&
 			      gfs2_freeze_is_unfinished(ls->cluster, ls->name);
@@ -508,8 +510,8 @@ static void ls_update_replay_stall(struct lockspace *ls)
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-/* Handle two hangs that GFS2 does not report: a glock that stays frozen, and a stuck withdrawal. */
-static void ls_handle_gfs2_hangs(struct lockspace *ls)
+/* Thaw any glock that GFS2 has left frozen, and reboot the node if a withdrawal hangs. */
+static void ls_resolve_gfs2_hangs(struct lockspace *ls)
 {
 	if (!ls_gfs2_is_unblocked(ls) || now_ms() < ls->check_at_ms)
 		return;
@@ -535,11 +537,11 @@ bool ls_advance_recovery(struct lockspace *ls, bool leaving)
 	ls_update_journal_wait(ls);
 	ls_update_replay_stall(ls);
 	if (!leaving)
-		ls_handle_gfs2_hangs(ls);
+		ls_resolve_gfs2_hangs(ls);
 	all_sent = plock_sync_send_pending(&ls->plocks);
 	all_sent &= journal_send_pending(&ls->journal);
 	all_sent &= orphans_send_pending(&ls->orphans);
-	all_sent &= ls_announce_jid(ls);
+	all_sent &= ls_send_local_jid(ls);
 	ls_try_complete_recovery(ls);
 	return all_sent;
 }

@@ -13,7 +13,7 @@
 #include "replay_monitor.h"
 
 #define KTHREADD_PID		2
-#define PROCESS_NAME_MAX	15	/* only the kernel's own threads have longer names */
+#define PROCESS_NAME_MAX	15	/* only kernel threads have longer names */
 #define NAME_SIZE		80
 #define STACK_SIZE		4096
 #define USABLE_TRIES		100
@@ -57,7 +57,7 @@ static bool is_recovery_worker(const char *name)
 	       (!strcmp(workqueue, "+gfs_recovery\n") || !strcmp(workqueue, "+gfs2_recovery\n"));
 }
 
-/* @stack has one frame in each line, and a function precedes its caller. */
+/* @stack has one frame per line, innermost function first. */
 static enum worker_state parse_worker_stack(char *stack)
 {
 	const char *frame, *callee = NULL;

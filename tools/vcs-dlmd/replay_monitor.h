@@ -3,8 +3,8 @@
  * Detection of a journal replay that the local GFS2 has in progress.
  *
  * sysfs and uevents do not distinguish a replay that has read its journal from one that waits for
- * the journal's lock, and thus for the DLM to be started. The kernel log does, but it can lose
- * messages. So the daemon inspects the kernel threads that run GFS2's recovery work.
+ * the journal's lock, and thus for the DLM to be started. The kernel log shows the difference, but
+ * it can lose messages. So the daemon inspects the kernel threads that run GFS2's recovery work.
  */
 #ifndef DLMD_REPLAY_MONITOR_H
 #define DLMD_REPLAY_MONITOR_H

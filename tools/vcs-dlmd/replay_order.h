@@ -5,17 +5,18 @@
  * GFS2 on every survivor tries to lock the journal as soon as the DLM reports the end of its
  * recovery, and the first to succeed replays it. The node with the lowest ID coordinates the DLM's
  * recovery barriers and is the first to pass the final barrier, so that node would replay the
- * journals of all filesystems. To spread the work, all survivors except one delay the DLM's report.
- * The lockspace ID selects the survivor that does not delay it.
+ * journals of all filesystems. To spread the work, the lockspace ID selects one survivor, and all
+ * others delay the DLM's notification of GFS2.
  *
- * The order affects only speed. Every survivor still tries, and the journal's lock decides.
+ * The order affects only speed. Every survivor still tries, and the journal's lock ensures that
+ * only one replays at a time.
  */
 #ifndef DLMD_REPLAY_ORDER_H
 #define DLMD_REPLAY_ORDER_H
 
 #include <libvcs.h>
 
-/* Must exceed the time that the members usually take to notice the end of the final barrier. */
+/* Must exceed the usual spread of the times at which members pass the DLM's last barrier. */
 #define REPLAY_STEP_MS	50
 
 /*

@@ -5,18 +5,20 @@
 #define RETRY_LATE_MS	1500
 
 /*
- * A blocked replay waits for sd_log_flush_lock or sd_freeze_mutex; its stack does not show which.
- * A replay that holds the mutex also holds sd_log_flush_lock nearly all the time. So if each
- * filesystem's sd_log_flush_lock was seen unlocked twice during the wait, the holder of the mutex
- * must be a freeze and not another replay. Track each filesystem separately: under load, the locks
- * are rarely all free at once.
+ * Return true if a blocked replay is waiting for a freeze, and not for another replay.
+ *
+ * The replay waits for sd_log_flush_lock or sd_freeze_mutex; its stack does not show which. Another
+ * replay that held the mutex would also hold sd_log_flush_lock nearly all the time. So if each
+ * filesystem's sd_log_flush_lock was seen unlocked twice during the wait, a freeze must hold the
+ * mutex. Each filesystem is tracked separately, because under load the locks are rarely all free at
+ * once.
  */
 static bool replay_waits_for_freeze(const struct stall_monitor *monitor)
 {
 	return monitor->unlocked_twice == UINT64_MAX;
 }
 
-static void note_unlocked_logs(struct stall_monitor *monitor, const struct stall_sample *sample)
+static void track_unlocked_logs(struct stall_monitor *monitor, const struct stall_sample *sample)
 {
 	if (sample->replay_waits) {
 		monitor->unlocked_twice |= monitor->unlocked_once & ~sample->locked_logs;
@@ -27,7 +29,7 @@ static void note_unlocked_logs(struct stall_monitor *monitor, const struct stall
 	}
 }
 
-void stall_note_uevent(struct stall_monitor *monitor, bool replayed)
+void stall_reset_on_uevent(struct stall_monitor *monitor, bool replayed)
 {
 	/*
 	 * A skipped journal is no sign of progress while a replay waits for a freeze: even a
@@ -37,7 +39,7 @@ void stall_note_uevent(struct stall_monitor *monitor, bool replayed)
 		*monitor = (struct stall_monitor){ .freeze_seen = monitor->freeze_seen };
 }
 
-void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample *sample)
+void stall_add_sample(struct stall_monitor *monitor, const struct stall_sample *sample)
 {
 	uint64_t now = sample->now_ms;
 
@@ -46,14 +48,12 @@ void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample 
 		monitor->window_ms = now;
 	}
 	monitor->freeze_seen |= sample->freezing;
-	note_unlocked_logs(monitor, sample);
+	track_unlocked_logs(monitor, sample);
 	monitor->samples++;
 	monitor->busy += !monitor->freeze_seen || sample->in_flight ||
 			 (sample->replaying && !replay_waits_for_freeze(monitor));
 
-	/*
-	 * Do not require a fully idle disk: reads and freeze retries cause I/O in a deadlock too.
-	 */
+	/* A mostly idle disk suffices: reads and freeze retries cause I/O even in a deadlock. */
 	if (now - monitor->window_ms >= STALL_WINDOW_MS) {
 		bool mostly_idle = 2 * monitor->busy < monitor->samples;
 

@@ -4,11 +4,11 @@
  *
  * While GFS2 blocks locking, one node replays the journal. Every other node tries to do so each
  * second, and emits a uevent with the result. So a node that emits no such uevents is the replaying
- * node, and its disk should be busy. A hung disk counts as busy here; fs_health.c detects it.
+ * node, and its disk should be busy. A hung disk is treated as busy here; fs_health.c detects it.
  *
  * The disk's statistics are not sufficient. They omit requests that multipath has queued, and a
- * recovery may wait for the replay of another filesystem. So a replay anywhere on the node counts
- * as busy too, unless it is known to wait for a freeze.
+ * recovery may wait for the replay of another filesystem. So a sample is also treated as busy if
+ * any replay is running on the node, unless that replay is known to wait for a freeze.
  */
 #ifndef DLMD_STALL_H
 #define DLMD_STALL_H
@@ -34,7 +34,7 @@ struct stall_sample {
 	uint64_t now_ms;
 	bool in_flight;		/* the filesystem's disk has a request in flight */
 	bool freezing;		/* a freeze is in progress and not complete on this node */
-	/* These describe all filesystems of the node, and may be 0 until a freeze is seen. */
+	/* The fields below cover all local filesystems, and may be 0 until a freeze is seen. */
 	bool replaying;		/* see replay_is_in_progress() */
 	bool replay_waits;	/* see replay_waits_for_lock() */
 	uint64_t locked_logs;	/* see gfs2_get_locked_logs() */
@@ -46,21 +46,19 @@ struct stall_sample {
  */
 struct stall_monitor {
 	enum stall stall;
-	/*
-	 * a freeze was seen; stays set, because a freeze thaws the filesystem between its retries
-	 */
+	/* a freeze was seen; stays set, because GFS2 thaws between attempts to freeze */
 	bool freeze_seen;
 	uint64_t quiet_ms;	/* time of the first sample after the last uevent */
 	uint64_t window_ms;	/* start of the current sampling window */
 	unsigned int samples;	/* number of samples in the current window */
 	unsigned int busy;	/* number of busy samples among them */
-	/* The logs that have been seen unlocked since a replay began to wait for a lock. */
+	/* Filesystems whose sd_log_flush_lock was seen unlocked while a replay was blocked. */
 	uint64_t unlocked_once, unlocked_twice;
 };
 
 /* Record a GFS2 recovery uevent. @replayed is false if GFS2 has skipped the journal. */
-void stall_note_uevent(struct stall_monitor *monitor, bool replayed);
-void stall_note_sample(struct stall_monitor *monitor, const struct stall_sample *sample);
+void stall_reset_on_uevent(struct stall_monitor *monitor, bool replayed);
+void stall_add_sample(struct stall_monitor *monitor, const struct stall_sample *sample);
 /*
  * Return true if GFS2's once-a-second uevent is late during a freeze. The caller must then sample
  * the disk's activity more often.

@@ -114,10 +114,10 @@ static bool conn_list_has_peer(const struct conn_list *list, const struct sockad
 }
 
 /*
- * Any user can create a connection that has the DLM's port at one end, and let it stall. The DLM's
- * own sockets belong to root.
+ * Return true if the socket is not owned by root, and so is not a DLM socket. Any user could open a
+ * connection with the DLM's port at one end and let it stall.
  */
-static bool belongs_to_user(const struct inet_diag_msg *info)
+static bool socket_is_non_root(const struct inet_diag_msg *info)
 {
 	return info->idiag_uid;
 }
@@ -139,7 +139,7 @@ static int parse_conn_reply(struct nl_msg *message, void *arg)
 	 * has no inode, and its owner is unknown.
 	 */
 	conn_set_peer_addr(&conn, info);
-	if (!conn_list_has_peer(list, &conn.peer) || belongs_to_user(info) || !info->idiag_inode)
+	if (!conn_list_has_peer(list, &conn.peer) || socket_is_non_root(info) || !info->idiag_inode)
 		return NL_OK;
 	if (list->nr == list->max) {
 		list->is_truncated = true;
@@ -152,10 +152,7 @@ static int parse_conn_reply(struct nl_msg *message, void *arg)
 	conn.stalled = progress.waiting_since_ms && now - progress.waiting_since_ms >= STALL_MS;
 	conn.retransmitting = progress.retransmitted_ms &&
 			      now - progress.retransmitted_ms < RECENT_MS;
-	/*
-	 * Tolerate one unanswered window probe, because that probe or its reply may still be in
-	 * flight.
-	 */
+	/* Allow one unanswered window probe: the probe or its reply may still be in flight. */
 	conn.zero_window = established && !tcp.tcpi_snd_wnd && tcp.tcpi_probes <= 1;
 	conn.sndbuf_full = sndbuf_is_full(header);
 	list->progress[list->nr] = progress;
@@ -208,9 +205,7 @@ int tcp_conns_dump(const struct sockaddr_storage *peers, size_t nr_peers, struct
 
 	if (ret < 0)
 		return -EIO;
-	/*
-	 * Fail if the list is truncated, or the caller would treat omitted connections as broken.
-	 */
+	/* Fail on a truncated list, or the caller would treat omitted connections as broken. */
 	if (list.is_truncated)
 		return -E2BIG;
 	previous = list;
@@ -256,13 +251,13 @@ struct peer_search {
 	bool found;
 };
 
-static int note_conn_if_to_peer(struct nl_msg *message, void *arg)
+static int match_dlm_conn_to_peer(struct nl_msg *message, void *arg)
 {
 	const struct inet_diag_msg *info = nlmsg_data(nlmsg_hdr(message));
 	struct peer_search *search = arg;
 	struct tcp_conn conn = { 0 };
 
-	if (belongs_to_user(info))
+	if (socket_is_non_root(info))
 		return NL_OK;
 	conn_set_peer_addr(&conn, info);
 	if (info->id.idiag_sport == htons(REACH_PORT) || info->id.idiag_dport == htons(REACH_PORT))
@@ -280,7 +275,7 @@ bool tcp_may_be_connected(const struct sockaddr_storage *peer)
 	struct peer_search search = { .peer = peer };
 
 	return sock_diag_request(SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &request, NULL, 0,
-				 note_conn_if_to_peer, &search) < 0 || search.found;
+				 match_dlm_conn_to_peer, &search) < 0 || search.found;
 }
 
 /*
@@ -289,9 +284,7 @@ bool tcp_may_be_connected(const struct sockaddr_storage *peer)
  */
 static int start_connect(struct sockaddr_storage from, struct sockaddr_storage to)
 {
-	/*
-	 * Make close() send a RST, so that the peer's DLM resends any data it sent to this socket.
-	 */
+	/* Make close() send a RST, so that the peer's DLM resends what it sent to this socket. */
 	static const struct linger reset = { .l_onoff = 1 };
 	int fd = socket(from.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 

@@ -24,7 +24,7 @@ struct tcp_conn {
 	bool stalled;
 	/* TCP has retransmitted within the last few seconds */
 	bool retransmitting;
-	/* the peer responds, but its DLM does not read */
+	/* the peer advertises a zero window: it is reachable, but its DLM does not read */
 	bool zero_window;
 	/* the send buffer is full; since Linux 6.3, the DLM then does not notice a reset */
 	bool sndbuf_full;

@@ -37,8 +37,8 @@ static const char *uevent_get_value(const char *text, const char *end, const cha
 	return "";
 }
 
-static void uevent_handle(const char *text, const char *end, const char *cluster,
-			  const struct uevent_ops *ops)
+static void uevent_dispatch_one(const char *text, const char *end, const char *cluster,
+				const struct uevent_ops *ops)
 {
 	const char *subsystem = uevent_get_value(text, end, "SUBSYSTEM");
 	const char *action = uevent_get_value(text, end, "ACTION");
@@ -77,6 +77,6 @@ bool uevent_dispatch(int fd, const char *cluster, const struct uevent_ops *ops)
 		text[len] = '\0';
 		/* Handle only messages from the kernel (port ID 0). */
 		if (!from.nl_pid)
-			uevent_handle(text, text + len, cluster, ops);
+			uevent_dispatch_one(text, text + len, cluster, ops);
 	}
 }

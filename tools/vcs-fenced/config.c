@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Loads fence.conf. The file is reread for every fence request, so that the daemon uses the version
- * that "vcsctl check" has validated. A cached version could power off the wrong machine.
+ * Loads fence.conf. The file is reread for every fence request, because an outdated copy could
+ * power off the wrong machine, and "vcsctl check" validates only the file on disk.
  */
 #include <stdlib.h>
 #include <string.h>

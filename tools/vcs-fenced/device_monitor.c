@@ -7,8 +7,8 @@
  * devices are therefore queried when it joins. After that, one member is rechecked each minute.
  *
  * Membership does not prove that a node is running, because a node remains a member for a while
- * after a power loss. A device therefore counts as miswired only if a packet from the node arrives
- * between two "off" replies.
+ * after a power loss. A device is therefore considered miswired only if a packet from the node
+ * arrives between two "off" replies.
  */
 #include <arpa/inet.h>
 #include <err.h>
@@ -32,7 +32,7 @@
 struct member {
 	char cluster[VCS_NAME_MAX + 1];
 	uint32_t nodeid;
-	/* @nodeid minus the local node ID; orders the checks differently on each node. */
+	/* @nodeid minus the local node ID; staggers the order in which nodes check peers */
 	uint32_t distance;
 	char incarnation[DISTRUST_INCARNATION_SIZE];
 	uint64_t checked_ms;	/* time of the last check of this incarnation, or 0 */
@@ -157,30 +157,30 @@ static void status_recheck_done(void *arg, const struct agent_result *result)
 	check_next_device();
 }
 
-static void stop_packet_listener(void)
+static void stop_packet_capture(void)
 {
 	watch_close(&monitor.packets);
 	watch_stop(&monitor.timer);
 }
 
-/* A packet proves that the node is up. Distrust the device now, in case a fence starts soon. */
+/* The node is up although its device reported "off". Distrust the device before any fence. */
 static void on_packet_from_member(struct watch *watch)
 {
 	(void)watch;
 	distrust_add(monitor.member.cluster, monitor.member.nodeid, monitor.device,
 		     monitor.member.incarnation);
-	stop_packet_listener();
+	stop_packet_capture();
 	query_device("status", status_recheck_done);
 }
 
-static void packet_listener_timed_out(struct watch *watch)
+static void on_packet_capture_timeout(struct watch *watch)
 {
 	(void)watch;
-	stop_packet_listener();
+	stop_packet_capture();
 	check_next_device();
 }
 
-static void start_packet_listener(struct watch *timer)
+static void start_packet_capture(struct watch *timer)
 {
 	char text[INET6_ADDRSTRLEN];
 	struct in6_addr address;
@@ -195,7 +195,7 @@ static void start_packet_listener(struct watch *timer)
 	}
 	if (fd >= 0)
 		loop_watch(monitor.fenced->loop, &monitor.packets, fd, on_packet_from_member);
-	loop_start_timer(monitor.fenced->loop, timer, PACKET_LISTEN_MS, packet_listener_timed_out);
+	loop_start_timer(monitor.fenced->loop, timer, PACKET_LISTEN_MS, on_packet_capture_timeout);
 }
 
 /*
@@ -210,7 +210,7 @@ static void monitor_action_done(void *arg, const struct agent_result *result)
 		check_next_device();
 	else
 		loop_start_timer(monitor.fenced->loop, &monitor.timer, IN_FLIGHT_MS,
-				 start_packet_listener);
+				 start_packet_capture);
 }
 
 /*
@@ -248,7 +248,7 @@ static void check_next_device(void)
 	monitor.target = NULL;
 }
 
-/* Deletes the record that an administrator declared @member off, unless @member is suspect. */
+/* Clears the "declared off" flag of @member if it is alive, that is, not suspect. */
 static void clear_declared_off_if_alive(const struct member *member)
 {
 	char state[16];
@@ -301,7 +301,7 @@ static void on_tick(struct watch *tick)
 	if (generations != monitor.generations || nr_listed != monitor.nr_listed ||
 	    interval_elapsed) {
 		read_members();
-		/* Announce the distrusted devices again, in case a node missed an announcement. */
+		/* Publish the distrust records again, in case a node has missed them. */
 		for (i = 0; i < monitor.nr_members; i++)
 			distrust_announce(monitor.fenced, monitor.members[i].cluster,
 					  monitor.members[i].nodeid);
@@ -324,7 +324,7 @@ void device_monitor_stop(void)
 {
 	if (monitor.agent)
 		agent_abort(monitor.agent);
-	stop_packet_listener();
+	stop_packet_capture();
 	distrust_share_stop();
 	watch_stop(&monitor.tick);
 	target_free(monitor.target);

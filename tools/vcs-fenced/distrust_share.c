@@ -2,17 +2,18 @@
 /*
  * Propagates the records of distrusted fence devices to all nodes (safety.rst, S10).
  *
- * A node announces a record by joining a group whose name encodes the record. The kernel replicates
- * the list of groups to every member, with any provider and even while a fence is pending. The
- * other nodes read that list every second and before each fence, and store a copy of the record.
+ * A node publishes a distrust record by joining a group whose name encodes the record. This
+ * temporary membership is a struct announcement. The kernel replicates the list of groups to every
+ * member, with any provider and even while a fence is pending. The other nodes read that list every
+ * second and before each fence, and store a copy of the record.
  *
- * A node cannot leave the cluster while it is in a group. An announcement therefore ends after a
- * few seconds, unless the device's node is waiting to be fenced. The device monitor repeats
- * announcements periodically.
+ * A node cannot leave the cluster while it is in a group. It therefore leaves the group after a few
+ * seconds, unless the device's node is waiting to be fenced. The device monitor publishes the
+ * records again periodically.
  *
- * When a device passes a fence test, the testing host marks its record as cleared. If that host
- * later sees the record announced, it announces the same group name plus CLEARED_SUFFIX. Hosts that
- * were down during the test thus also learn that the device is trusted again.
+ * When a device passes a fence test, the testing host marks the record as cleared. If another host
+ * still publishes the record, the testing host joins a group with the same name plus
+ * CLEARED_SUFFIX. Hosts that were down during the test thus learn that the device is trusted again.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -291,8 +292,8 @@ static void import_distrust_announcement(const struct vcs_message *member, void 
 }
 
 /*
- * If @fence is pending, announces its target's distrusted devices, since any peer may be the fence
- * actor.
+ * While @fence is pending, keeps publishing its target's distrust records, because any member may
+ * become the fence actor and must not use those devices.
  */
 static void announce_if_fence_pending(const struct vcs_message *fence, void *arg)
 {

@@ -49,7 +49,7 @@ struct fence_op {
 	struct job *job;	/* NULL once the job has finished */
 	struct vcs_fence_request req;
 	bool has_result;	/* @result and @text are valid */
-	bool reported;		/* the kernel has the result, or resending was abandoned */
+	bool reported;		/* the result was sent, or sending has failed for good */
 	enum vcs_fence_result result;
 	char text[AGENT_TEXT_MAX + 1];
 	struct watch resend;
@@ -97,17 +97,16 @@ uint32_t cluster_attr_read_u32(const char *cluster, const char *attr);
 /* Returns true if @f->config declares this node to be a witness of @cluster. */
 bool local_node_is_witness(const struct fenced *f, const char *cluster);
 
-/* Announces the distrusted fence devices of node @nodeid to the cluster. */
+/* Publishes the distrust records for the devices of node @nodeid to the other members. */
 void distrust_announce(struct fenced *f, const char *cluster, uint32_t nodeid);
 /*
- * Announces all stored distrust records, including those of nodes that are not members, such as a
- * node whose fence test has failed. This is needed because a fence test on another host can clear a
- * record only if this host has announced it.
+ * Publishes all stored distrust records, even for nodes that are not members, such as a node whose
+ * fence test has failed. A fence test on another host can clear only the records that it has seen.
  */
 void distrust_announce_stored(struct fenced *f);
-/* Imports distrust records from other nodes, and announces the records of nodes being fenced. */
+/* Imports distrust records from other nodes, and publishes the records of nodes being fenced. */
 void distrust_exchange(struct fenced *f, const char *cluster);
-/* Call every second. Runs distrust_exchange() for all clusters, and expires announcements. */
+/* Call every second. Runs distrust_exchange() for all clusters, and leaves expired groups. */
 void distrust_share_poll(struct fenced *f);
 void distrust_share_stop(void);
 

@@ -5,8 +5,8 @@
  * agent is killed only when its own timeout expires or the request is cancelled.
  *
  * In a fence race the kernel gives one of the two nodes a fence delay. That node first queries the
- * power status, and skips the delay if its peer is already off. The fence action still runs,
- * because exit code 2 ("off") may also come from a failing agent (safety.rst, S3).
+ * power status, and skips the delay if its peer is already off. It still runs the fence action,
+ * because a failing agent may also exit with 2 ("off") (safety.rst, S3).
  */
 #include <err.h>
 #include <stdio.h>
@@ -165,9 +165,8 @@ static void job_run_agent(struct job *job, const char *action, agent_done done)
 static void attempt_begin_with_delay(struct watch *timer);
 
 /*
- * Finishes a cancelled job without restoring power. If another node is fencing the same target, an
- * "on" action from this node could prevent both power supplies from being off at once (safety.rst,
- * S3).
+ * Finishes a cancelled job without restoring power. Another node may be fencing the same target. An
+ * "on" from this node could then keep the target running on one power supply (safety.rst, S3).
  */
 static void job_finish_cancelled(struct job *job, enum vcs_fence_result result)
 {
@@ -203,7 +202,7 @@ static void job_retry_or_finish(struct job *job, enum vcs_fence_result result)
  * Moves *@at past storage fence levels if a power-off is required. Returns false if no level is
  * left.
  */
-static bool skip_inadequate_levels(struct job *job, size_t *at)
+static bool skip_storage_levels(struct job *job, size_t *at)
 {
 	while (*at < job->target->nr_devices && job->req.need_power_off &&
 	       target_level_is_storage(job->target, *at))
@@ -225,7 +224,7 @@ static bool job_advance_device(struct job *job, bool same_level)
 		at++;
 	if (at == target->nr_devices ||
 	    (same_level && target->devices[at].level != level) ||
-	    (!same_level && !skip_inadequate_levels(job, &at)))
+	    (!same_level && !skip_storage_levels(job, &at)))
 		return false;
 	job->cur = at;
 	return true;
@@ -241,7 +240,7 @@ static void power_on_done(void *arg, const struct agent_result *run_result)
 	job->agent = NULL;
 	if (result_of_action(run_result) != VCS_FENCE_SUCCESS) {
 		log_text(LOG_WARNING,
-			 "%s: node %u is fenced; power it on manually, because %s failed: %s",
+			 "%s: node %u is fenced, but must be powered on manually: %s failed: %s",
 			 job->req.cluster, job->req.nodeid, job->target->devices[job->cur].agent,
 			 agent_describe_result(run_result, buf, sizeof(buf)));
 		job_log_agent_output(job, run_result);
@@ -301,7 +300,7 @@ static bool current_device_is_distrusted(const struct job *job)
 	return distrust_lookup(job->req.cluster, job->req.nodeid, &job->target->devices[job->cur]);
 }
 
-static void job_append_distrust_text(struct job *job)
+static void job_append_distrust_reason(struct job *job)
 {
 	char text[2 * AGENT_TEXT_MAX];
 
@@ -315,7 +314,7 @@ static void job_continue_after_device(struct job *job, enum vcs_fence_result res
 {
 	/* The device may have become distrusted while its agent ran (safety.rst, S10). */
 	if (result == VCS_FENCE_SUCCESS && current_device_is_distrusted(job)) {
-		job_append_distrust_text(job);
+		job_append_distrust_reason(job);
 		result = VCS_FENCE_FAILED;
 	}
 	job->timed_out |= run_result->end == AGENT_TIMEOUT;
@@ -368,12 +367,12 @@ static void fence_action_done(void *arg, const struct agent_result *run_result)
 	job_continue_after_device(job, result, run_result);
 }
 
-/* Counts a distrusted device as failed, because it may control another host (safety.rst, S10). */
+/* Treats a distrusted device as failed, because it may control another host (safety.rst, S10). */
 static void skip_distrusted_device(struct job *job)
 {
 	const struct agent_result not_started = { .end = AGENT_NO_START };
 
-	job_append_distrust_text(job);
+	job_append_distrust_reason(job);
 	job_continue_after_device(job, VCS_FENCE_FAILED, &not_started);
 }
 
@@ -393,7 +392,7 @@ static void attempt_run(struct watch *timer)
 	job->cur = 0;
 	job->maybe_off = false;
 	job->text[0] = '\0';
-	if (skip_inadequate_levels(job, &job->cur)) {
+	if (skip_storage_levels(job, &job->cur)) {
 		job_fence_with_current_device(job);
 		return;
 	}
@@ -411,9 +410,9 @@ static void fence_delay_start_timer(struct job *job)
 			 attempt_run);
 }
 
-static void fence_delay_query(struct watch *timer);
+static void fence_delay_query_status(struct watch *timer);
 
-static void fence_delay_query_done(void *arg, const struct agent_result *run_result)
+static void on_fence_delay_status(void *arg, const struct agent_result *run_result)
 {
 	struct job *job = arg;
 	enum vcs_fence_result result = result_of_status(run_result);
@@ -429,21 +428,24 @@ static void fence_delay_query_done(void *arg, const struct agent_result *run_res
 		job->reported_off = true;
 		job_record_result(job, result, "status is off:", run_result);
 		if (job_advance_device(job, true))
-			fence_delay_query(&job->timer);
+			fence_delay_query_status(&job->timer);
 		else
 			loop_start_timer(job->loop, &job->timer, 0, attempt_run);
 	}
 }
 
-/* Queries the target's power status during the fence delay, which also limits the agent's time. */
-static void fence_delay_query(struct watch *timer)
+/* Queries the target's power status. The agent's timeout is capped at the fence delay. */
+static void fence_delay_query_status(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);
 
-	job_run_agent_with_timeout(job, "status", job->req.delay_ms, fence_delay_query_done);
+	job_run_agent_with_timeout(job, "status", job->req.delay_ms, on_fence_delay_status);
 }
 
-/* Starts an attempt. Retries also observe the fence delay, as the target may be retrying too. */
+/*
+ * Starts a fence attempt. The fence delay also applies to retries, because the target may still be
+ * trying to fence this node.
+ */
 static void attempt_begin_with_delay(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);
@@ -455,8 +457,8 @@ static void attempt_begin_with_delay(struct watch *timer)
 	job->start_ms = now_ms();
 	job->cur = 0;
 	job->reported_off = false;
-	if (job->req.delay_ms && skip_inadequate_levels(job, &job->cur))
-		fence_delay_query(timer);
+	if (job->req.delay_ms && skip_storage_levels(job, &job->cur))
+		fence_delay_query_status(timer);
 	else
 		attempt_run(timer);
 }

@@ -203,7 +203,7 @@ static int test_devices(const char *path, const struct config *config, const cha
 	if (!node)
 		warn_if_default_cannot_fence(config);
 	if (!list.nr && node)
-		warnx("no devices were tested: %s has none for a node \"%s\"", path, node);
+		warnx("no devices were tested: %s has no device for node \"%s\"", path, node);
 	else if (!list.nr)
 		warnx("no devices were tested: neither %s nor a cluster file lists a node",
 		      path);
@@ -213,7 +213,7 @@ static int test_devices(const char *path, const struct config *config, const cha
 	return list.failed || !list.nr || list.incomplete;
 }
 
-/* Opens /dev/null on any closed fd 0-2; a file opened there would be clobbered in an agent. */
+/* Opens /dev/null on any closed fd 0-2, so that no other file gets an fd that agents redirect. */
 static void open_standard_fds(void)
 {
 	int fd;

@@ -216,7 +216,7 @@ static void match_request(const struct vcs_message *message, void *arg)
 		search->found = true;
 }
 
-/* Returns true if the kernel no longer lists @request. A failed query counts as still listed. */
+/* Returns true if the kernel no longer lists @request. Returns false if the query fails. */
 static bool request_is_gone(struct fenced *f, const char *cluster, uint64_t request)
 {
 	struct search search = { .request = request };
@@ -285,7 +285,7 @@ static bool target_try_bind_to_cluster(struct fenced *f, const struct target *ta
 
 /*
  * Returns true if the nodelist's user data carries fence.conf sections that vcsctl has not written
- * to the local file yet. Unparsable user data counts too, unless the nodelist is already stored.
+ * to the local file yet. If the nodelist is not stored yet, invalid user data also returns true.
  */
 static bool nodelist_has_unstored_fence_conf(const struct vcs_message *message)
 {
@@ -320,17 +320,18 @@ static const char *load_config_for_cluster(struct fenced *f, const char *cluster
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, cluster);
 	err = vcs_client_call(f->client, check_for_unstored_fence_conf, &unstored);
 	/*
-	 * An outdated plug number could power off the wrong host. Check for an outdated fence.conf
-	 * before loading the file, because vcsctl writes the file first, and then reports the
-	 * nodelist as stored.
+	 * Do not fence with an outdated fence.conf, which could power off the wrong host. Query the
+	 * nodelist before loading the file: vcsctl writes the file before it marks the nodelist as
+	 * stored, so this order never loads an old file.
 	 */
 	if (is_transient_error(err) || unstored)
-		return "fence.conf may be outdated: the nodelist is not stored; see vcsctl check";
+		return "fence.conf may be outdated (nodelist not saved yet): see vcsctl check";
 	if (!fenced_load_config(f))
 		return "fence.conf is invalid: see vcs-fenced -t";
 	/*
 	 * With two_node, one vote is enough for quorum, and the nodes race to fence each other. A
-	 * witness cannot be fenced, so it would win every race against the storage node.
+	 * witness cannot be fenced, so it would always win and power off the only node with
+	 * storage.
 	 */
 	if (cluster_attr_read_u32(cluster, "quorum") == 1 && local_node_is_witness(f, cluster))
 		return "a witness does not fence the only other node: see vcsctl check";
@@ -382,7 +383,7 @@ static const char *reason_to_stay_off(struct fenced *f, const struct vcs_fence_r
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, req->cluster);
 	if (is_transient_error(vcs_client_call(f->client, search_nodelist_for_removed_node,
 					       &search)))
-		return "cannot read the nodelist; power it on manually unless it was removed";
+		return "cannot read the nodelist; if the node is still in the cluster, power it on manually";
 	return search.removed ? "it was removed from the cluster" : NULL;
 }
 
@@ -409,7 +410,7 @@ static const struct job_ops job_ops = {
 	.destroyed = on_job_destroyed,
 };
 
-/* Starts fencing, or reports @config_error if set. Takes ownership of @target (may be NULL). */
+/* Starts fencing, or fails the request if @config_error is set. Consumes @target (may be NULL). */
 static void fence_op_start(struct fenced *f, const struct vcs_fence_request *req,
 			   struct target *target, const char *config_error)
 {
@@ -473,7 +474,7 @@ static void handle_request(struct fenced *f, const char *cluster, uint64_t reque
 	/* Leave the request unaccepted, because another daemon may serve this cluster. */
 	if (!config_serves_cluster(f->config, cluster)) {
 		log_text(LOG_WARNING,
-			 "%s: node %u: not fenced by this daemon: clusters= in %s does not list %s",
+			 "%s: node %u: ignoring the fence request: clusters= in %s does not list %s",
 			 cluster, nodeid, f->path, cluster);
 		return;
 	}
@@ -568,7 +569,7 @@ static void scan_cluster_requests(struct fenced *f, struct scan *scan, const cha
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, cluster);
 	ret = vcs_client_dump(f->client, scan_add_request, scan);
 	if (ret && ret != -ENOENT) {
-		log_text(LOG_ERR, "%s: cannot list the fences: %s", cluster,
+		log_text(LOG_ERR, "%s: cannot list the fence requests: %s", cluster,
 			 vcs_client_error(f->client)->text);
 		schedule_rescan(f);
 	}

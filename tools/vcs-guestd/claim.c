@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The claim on direct I/O, which keeps nodes without the DLM fix from mounting (safety.rst, D5).
+ * Membership in DIRECT_IO_GROUP, called the "claim" on direct I/O. While that group has a member,
+ * nodes without the DLM fix cannot mount (safety.rst, D5).
  *
- * The claim is this node's membership in DIRECT_IO_GROUP. Every daemon holds the claim while any
- * guest in the cluster needs direct I/O, so that the claim survives the failure of that guest's
- * host.
+ * Every daemon stays in the group while any guest in the cluster needs direct I/O, so that the
+ * group is not empty after that guest's host has failed.
  */
 #include <errno.h>
 #include <string.h>
@@ -16,10 +16,7 @@
 #include "guestd.h"
 #include "virt.h"
 
-/*
- * The listener does not set start_clean, so the core keeps this node in the group, and thereby
- * keeps the claim, while the daemon restarts.
- */
+/* Without start_clean, the core keeps this node in the group while the daemon restarts. */
 static struct marker_group claim = {
 	.name = DIRECT_IO_GROUP,
 	.options = {
@@ -28,22 +25,22 @@ static struct marker_group claim = {
 	},
 };
 
-bool claim_take_over(const char *cluster)
+bool direct_io_group_rejoin(const char *cluster)
 {
 	struct direct_io_state state;
 	int err = direct_io_query(cluster, &state);
 
 	if (!err && state.claimant)
 		err = marker_group_join(&claim, cluster);
-	/* -EAGAIN means that the previous daemon has given up its claim. */
+	/* -EAGAIN means that the previous daemon has left the group. */
 	if (!err || err == -EAGAIN)
 		return true;
-	log_text(LOG_ERR, "%s: cannot take over the claim on direct I/O: %s", cluster,
+	log_text(LOG_ERR, "%s: cannot rejoin the group " DIRECT_IO_GROUP ": %s", cluster,
 		 strerror(-err));
 	return false;
 }
 
-bool claim_check_nodes_have_fix(const char *cluster, char *error)
+bool check_all_nodes_have_dlm_fix(const char *cluster, char *error)
 {
 	struct direct_io_state state;
 	int err = direct_io_query(cluster, &state);
@@ -53,10 +50,10 @@ bool claim_check_nodes_have_fix(const char *cluster, char *error)
 		return set_error(error, "cannot determine whether direct I/O is safe: %s",
 				 strerror(-err));
 	/*
-	 * Check the nodes in the health group too: such a node may already have looked for a claim,
-	 * found none, and be about to join a lockspace.
+	 * Check the nodes in the health group too. They may already have found DIRECT_IO_GROUP
+	 * empty, and be about to join a lockspace.
 	 */
-	nodeid = direct_io_next_unfixed(&state, IN_HEALTH_GROUP | IN_LOCKSPACE, 0);
+	nodeid = direct_io_next_unfixed_node(&state, IN_HEALTH_GROUP | IN_LOCKSPACE, 0);
 	return !nodeid ||
 	       set_error(error,
 			 "direct I/O is unsafe because " GUESTD_NODE " lacks the DLM fix: install "
@@ -65,32 +62,31 @@ bool claim_check_nodes_have_fix(const char *cluster, char *error)
 			 nodeid);
 }
 
-bool claim_release(void)
+bool direct_io_group_leave(void)
 {
 	return marker_group_leave(&claim);
 }
 
-int claim_fd(void)
+int direct_io_group_fd(void)
 {
 	return marker_group_fd(&claim);
 }
 
 /*
- * Claims direct I/O by joining DIRECT_IO_GROUP. Direct I/O is granted once the join has completed
- * and every DLM node has the fix. If a node lacks the fix, releases the claim, because it would
- * block new mounts on such nodes.
+ * Joins DIRECT_IO_GROUP. Direct I/O is granted once the join has completed and every DLM node has
+ * the fix. If a node lacks the fix, leaves the group instead, so that the node can still mount.
  *
- * @keep: hold the claim anyway, because a guest may already be using direct I/O.
+ * @keep: stay in the group regardless, because a guest may already be using direct I/O.
  */
-static void claim_acquire(struct node *node, const char *cluster, bool keep)
+static void direct_io_group_join(struct node *node, const char *cluster, bool keep)
 {
 	bool was_member = claim.is_member;
 	int err;
 
-	if (claim_check_nodes_have_fix(cluster, node->direct_io_error)) {
+	if (check_all_nodes_have_dlm_fix(cluster, node->direct_io_error)) {
 		node->self.direct_io_granted = was_member;
 	} else if (!keep) {
-		claim_release();
+		direct_io_group_leave();
 		return;
 	}
 	err = marker_group_join(&claim, cluster);
@@ -99,7 +95,7 @@ static void claim_acquire(struct node *node, const char *cluster, bool keep)
 			  strerror(-err));
 }
 
-void claim_update(struct node *node, const char *cluster)
+void direct_io_group_update(struct node *node, const char *cluster)
 {
 	enum direct_io_need need = node_direct_io_need(node);
 	bool may_be_in_use = claim.handle && !node_knows_running_guests(node);
@@ -107,11 +103,11 @@ void claim_update(struct node *node, const char *cluster)
 	marker_group_dispatch(&claim);
 	*node->direct_io_error = '\0';
 	if (need == DIRECT_IO_UNUSED && !may_be_in_use)
-		claim_release();
+		direct_io_group_leave();
 	node->self.direct_io_granted &= claim.is_member;
-	/* A granted claim needs no further checks, because a node without the fix cannot mount. */
+	/* Once granted, direct I/O stays safe, because a node without the fix cannot mount. */
 	if (need != DIRECT_IO_UNUSED && !node->self.direct_io_granted)
-		claim_acquire(node, cluster, need == DIRECT_IO_IN_USE || may_be_in_use);
+		direct_io_group_join(node, cluster, need == DIRECT_IO_IN_USE || may_be_in_use);
 
 	if (!*node->direct_io_error)
 		node->direct_io_error_ms = 0;

@@ -71,7 +71,7 @@ char *xml_query(const char *text, const char *xpath)
 			"| /domain/os/nvram/source[not(@file)]"
 #define SOURCE_PATH	"@file | self::*[parent::filesystem]/@dir"
 #define SOURCE_NAME	"@dev | @dir | @volume | @name | @type"
-/* libvirt's default for a writable, shareable disk is the cache mode "none". */
+/* XPath for disks that use O_DIRECT. A writable, shareable disk defaults to cache="none". */
 #define DIRECT_DISK	"/domain/devices/disk[@type = 'file' or .//source/@file]" \
 			"[driver[@cache = 'none' or @cache = 'directsync'] or " \
 			"(shareable and not(readonly) and not(driver/@cache[. != 'default']))]"
@@ -85,7 +85,7 @@ static const char *source_shared_mount_point(const struct shared_mounts *shared,
 					     char *error)
 {
 	char *path = xml_string(source, SOURCE_PATH), *name = xml_string(source, SOURCE_NAME);
-	const char *root = path ? shared_root_of(shared, path) : NULL;
+	const char *root = path ? shared_mount_point_of(shared, path) : NULL;
 
 	if (!path)
 		set_error(error, "disk %s is not a file: use type='file' with a file on GFS2",

@@ -31,9 +31,7 @@ static struct firmware_file {
 	char guest[NAME_SIZE];	/* protected by firmware_lock */
 	char *path;		/* protected by firmware_lock; NULL if unused */
 	struct timespec mtime;	/* accessed only by the event thread */
-	/*
-	 * when the rate limit allows FIRMWARE_BURST events again; accessed only by the event thread
-	 */
+	/* when the rate limit's token bucket is full again; event thread only */
 	uint64_t refilled_ms;
 } firmware_files[GUESTS_MAX][FIRMWARE_KINDS];
 

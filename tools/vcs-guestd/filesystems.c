@@ -99,7 +99,7 @@ void shared_mounts_free(struct shared_mounts *shared)
 	free(shared->all);
 }
 
-const char *shared_root_of(const struct shared_mounts *shared, const char *path)
+const char *shared_mount_point_of(const struct shared_mounts *shared, const char *path)
 {
 	char dir[PATH_MAX], *slash;
 	struct stat status;

@@ -52,7 +52,7 @@ bool firmware_find_local_file(const struct shared_mounts *shared, const char *xm
 	snprintf(path, PATH_MAX, "%s", found ?: "");
 	free(found);
 	xmlFreeDoc(doc);
-	return *path && !shared_root_of(shared, path);
+	return *path && !shared_mount_point_of(shared, path);
 }
 
 bool firmware_check_not_on_gfs2(const struct shared_mounts *shared, const char *xml, char *error)

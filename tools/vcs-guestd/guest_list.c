@@ -78,8 +78,8 @@ bool node_may_claim_guest(const struct guest *guest, uint32_t nodeid)
 	if (guest->peer == nodeid || guest->host == nodeid)
 		return true;
 	/*
-	 * Do not migrate a guest that a drain is shutting down: its new host would leave it shut
-	 * down.
+	 * Refuse a guest that a drain is shutting down, because the target host would not restart
+	 * it after the shutdown.
 	 */
 	return !guest->peer && guest->state != GUEST_STOPPING;
 }
@@ -111,7 +111,7 @@ static void guest_pass_to_migration_peer(struct guest *guest, enum move_reason r
 	guest->peer = 0;
 }
 
-static void guest_drop_host_claim(struct guest *guest, uint32_t nodeid, uint64_t bit)
+static void guest_clear_peer_and_unchecked(struct guest *guest, uint32_t nodeid, uint64_t bit)
 {
 	guest->unchecked &= ~bit;
 	if (guest->peer == nodeid) {
@@ -179,9 +179,8 @@ static bool apply_start(struct guest *guest, uint32_t nodeid, uint64_t time)
 		guest->crashes = 0;
 	guest->reserved = true;
 	/*
-	 * In state MIGRATING, the guest may be migrating back from a peer that has since left.
-	 * libvirt may then have no persistent definition, so enter INCOMING, in which the host
-	 * defines the guest.
+	 * In GUEST_MIGRATING, this start may be a migration back from a peer that has since left.
+	 * libvirt may then lack a persistent definition, so enter GUEST_INCOMING to create one.
 	 */
 	guest_set_state(guest, nodeid,
 			guest->state == GUEST_MIGRATING ? GUEST_INCOMING : GUEST_RUNNING, time);
@@ -212,10 +211,7 @@ static void apply_qemu_exit(struct guest *guest, enum domain_state exit_state, u
 
 	if (exit_state == DOMAIN_SHUT_DOWN && old_state != GUEST_STOPPING) {
 		guest->want_running = false;
-		/*
-		 * Clear the last move's reason, so that users do not take it for the cause of the
-		 * shutdown.
-		 */
+		/* Reset the placement reason, which could be mistaken for the shutdown cause. */
 		guest->reason = MOVE_DISCOVERED;
 		guest->from = guest->host;
 	}
@@ -241,8 +237,8 @@ static void apply_qemu_exit(struct guest *guest, enum domain_state exit_state, u
 			time);
 }
 
-static void apply_host_report(struct guest_list *list, struct guest *guest,
-			      const struct guest_msg *msg)
+static void apply_domain_state_msg(struct guest_list *list, struct guest *guest,
+				   const struct guest_msg *msg)
 {
 	uint32_t host = guest->host;
 
@@ -322,9 +318,9 @@ bool guest_list_apply(struct guest_list *list, uint32_t nodeid, const struct gue
 	if (msg->guest.seq != guest->seq)
 		return false;
 	if (msg->kind == GMSG_RELEASE)
-		guest_drop_host_claim(guest, nodeid, bit);
+		guest_clear_peer_and_unchecked(guest, nodeid, bit);
 	else if (guest->host == nodeid)
-		apply_host_report(list, guest, msg);
+		apply_domain_state_msg(list, guest, msg);
 	return true;
 }
 
@@ -337,7 +333,7 @@ void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_
 	if (!host)
 		return;
 	for_each_guest(guest, list) {
-		guest_drop_host_claim(guest, nodeid, host_bit(list, nodeid));
+		guest_clear_peer_and_unchecked(guest, nodeid, host_bit(list, nodeid));
 		/*
 		 * Let all hosts try to start the guest again: the departed host may have caused the
 		 * earlier start failures.
@@ -346,8 +342,9 @@ void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_
 		if (guest->host != nodeid)
 			continue;
 		/*
-		 * QEMU is certain to have held its image locks only in state GUEST_RUNNING. In
-		 * the other states, QEMU may have closed its images to migrate or to exit.
+		 * Set @interrupted only in GUEST_RUNNING, where QEMU must have held its image
+		 * locks. In the other states, QEMU may have closed its images to migrate or to
+		 * exit.
 		 */
 		guest->interrupted |= reason == MOVE_HOST_FAILED && guest->state == GUEST_RUNNING;
 		guest_pass_to_migration_peer(guest, reason, time);
@@ -563,7 +560,7 @@ void recovery_build_next_msg(struct recovery *rec, const struct guest_list *list
 	}
 }
 
-void recovery_note_msg_sent(struct recovery *rec, const struct guest_msg *msg)
+void recovery_advance_sync(struct recovery *rec, const struct guest_msg *msg)
 {
 	rec->slot++;
 	rec->sending = msg->kind != GMSG_SYNC_END;

@@ -10,8 +10,8 @@
  *       '-------------> INCOMING -------------------------'                           |
  *                          ^------------- the peer becomes the host ------------------'
  *
- * Only a guest's @host and @peer may run a QEMU for it. Each keeps that right until it reports that
- * its QEMU has exited, or until a recovery shows that the node has left or is powered off.
+ * Only a guest's @host and @peer may run its QEMU process. A node remains @host or @peer until it
+ * reports that QEMU has exited, or a recovery shows that the node has left or is powered off.
  */
 #ifndef GUESTD_GUEST_LIST_H
 #define GUESTD_GUEST_LIST_H
@@ -31,7 +31,7 @@
 enum guest_state {
 	GUEST_UNASSIGNED,
 	GUEST_ASSIGNED,		/* the host must define the guest from its guest file */
-	GUEST_INCOMING,		/* like ASSIGNED, but a QEMU may already exist */
+	GUEST_INCOMING,		/* like ASSIGNED, but QEMU may already be running */
 	/* In the following states, libvirt on the guest's host has the authoritative definition. */
 	GUEST_STOPPED,
 	GUEST_RUNNING,
@@ -123,14 +123,14 @@ enum guest_msg_kind {
 	GMSG_SYNC_END,		/* @number is guest_list.removals */
 
 	GMSG_HOST_STATUS,	/* @host is the sender's current status */
-	/* a guest file was found; @number is guest_list.removals at scan start */
+	/* The sender found a guest file; @number is guest_list.removals when its scan began. */
 	GMSG_DISCOVERED,
 	GMSG_PREFER,
 	GMSG_REMOVE,
 	GMSG_START,	/* libvirt requests permission to start the guest */
 	GMSG_CLAIM,	/* the sender runs the guest, or is about to receive it by migration */
 
-	/* The remaining messages report libvirt's state. They are ignored if guest.seq is stale. */
+	/* The remaining messages carry libvirt's state, and are ignored if guest.seq is stale. */
 	GMSG_RELEASE,	/* the sender is not the guest's host and does not run the guest */
 	GMSG_DEFINED,
 	GMSG_RUNNING,
@@ -177,13 +177,13 @@ enum direct_io_need {
 };
 
 enum direct_io_need guest_direct_io_need(const struct guest *guest);
-/* Return true if GMSG_START or GMSG_CLAIM, respectively, would be accepted from @nodeid. */
+/* These return true if GMSG_START or GMSG_CLAIM, respectively, would be accepted from @nodeid. */
 bool guest_may_start(const struct guest *guest, uint32_t nodeid);
 bool node_may_claim_guest(const struct guest *guest, uint32_t nodeid);
 
 /* Applies @msg from @nodeid. Returns false and changes nothing if @msg is stale or not allowed. */
 bool guest_list_apply(struct guest_list *list, uint32_t nodeid, const struct guest_msg *msg);
-/* Removes a host and releases its guests. @reason is MOVE_HOST_FAILED or MOVE_HOST_LEFT. */
+/* Removes a host and unassigns its guests. @reason is MOVE_HOST_FAILED or MOVE_HOST_LEFT. */
 void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_reason reason,
 			    uint64_t time);
 void guest_list_add_host(struct guest_list *list, uint32_t nodeid);
@@ -218,10 +218,10 @@ struct recovery {
 
 void recovery_start(struct recovery *rec, struct guest_list *list,
 		    const struct vcs_change *change);
-/* Builds the next GMSG_SYNC_* message. After sending it, call recovery_note_msg_sent(). */
+/* Builds the next GMSG_SYNC_* message. After sending it, call recovery_advance_sync(). */
 void recovery_build_next_msg(struct recovery *rec, const struct guest_list *list,
 			     struct guest_msg *msg);
-void recovery_note_msg_sent(struct recovery *rec, const struct guest_msg *msg);
+void recovery_advance_sync(struct recovery *rec, const struct guest_msg *msg);
 /* Handles a GMSG_SYNC_* message. Returns true once the whole guest list has been received. */
 bool recovery_receive(struct recovery *rec, struct guest_list *list, const struct guest_msg *msg);
 void recovery_finish(struct recovery *rec, struct guest_list *list);

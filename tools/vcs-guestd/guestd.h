@@ -61,21 +61,21 @@ bool events_start(void);
 void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, const char *name,
 			   const char *xml);
 
-/* claim.c: the claim on direct I/O. Only the main thread uses it. */
+/* claim.c: membership in DIRECT_IO_GROUP, which permits direct I/O. Main thread only. */
 
-/* Takes over the claim of the previous daemon, if any. Returns false after logging an error. */
-bool claim_take_over(const char *cluster);
-/* Acquires or releases the claim, and updates the direct_io_* fields of @node and @node->self. */
-void claim_update(struct node *node, const char *cluster);
-/* Returns a descriptor that is readable when claim_update() must be called, or -1. */
-int claim_fd(void);
+/* Rejoins DIRECT_IO_GROUP after a restart if it has members. Logs and returns false on error. */
+bool direct_io_group_rejoin(const char *cluster);
+/* Joins or leaves DIRECT_IO_GROUP, and updates the direct_io_* fields of @node and @node->self. */
+void direct_io_group_update(struct node *node, const char *cluster);
+/* Returns a descriptor that is readable when direct_io_group_update() must be called, or -1. */
+int direct_io_group_fd(void);
 /*
  * Returns true if every node that uses the DLM has the DLM's fix for direct I/O; otherwise sets
  * @error. The result can become stale at any time.
  */
-bool claim_check_nodes_have_fix(const char *cluster, char *error);
-/* Gives up the claim on direct I/O. Returns false if the caller must retry. */
-bool claim_release(void);
+bool check_all_nodes_have_dlm_fix(const char *cluster, char *error);
+/* Leaves DIRECT_IO_GROUP. Returns false if the caller must retry. */
+bool direct_io_group_leave(void);
 
 /* server.c: the control socket. A client is identified by its file descriptor. */
 

@@ -13,11 +13,11 @@
 #include "guestd.h"
 
 #define CONF_DIR	"/etc/vcs"
-#define TIMEOUT_MS	10000	/* retry period; long enough for the daemon to restart */
+#define TIMEOUT_MS	10000	/* how long to retry; enough for a daemon restart */
 #define RETRY_US	200000
 
-#define NOT_LISTED	"this cluster guest is not in the guest list: see \"vcsctl guest list\""
-#define NO_DAEMON	"this cluster guest may be running elsewhere: start vcs-guestd"
+#define NOT_LISTED	"the guest is managed, but not in the guest list: see \"vcsctl guest list\""
+#define NO_DAEMON	"this managed guest may be running on another host: start vcs-guestd"
 
 static bool guest_file_exists(const char *name)
 {

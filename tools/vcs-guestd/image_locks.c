@@ -122,10 +122,10 @@ enum image_lock image_get_lock_at_failure(const char *path, uint32_t host)
 	if (!locks.is_complete)
 		return IMAGE_LOCK_UNKNOWN;
 	/*
-	 * Without QEMU's write lock, the image was current only if the guest was paused. The daemon
-	 * releases a pause lock only after the guest has resumed, so that lock may be outdated. If
-	 * QEMU also held QEMU_DENY_WRITE_BYTE, the image was a backing file: the guest had already
-	 * resumed on an overlay.
+	 * QEMU held no write lock, so the image was in use only if the guest was paused. The pause
+	 * lock alone does not show that, because the daemon releases it only after the guest has
+	 * resumed. If QEMU_DENY_WRITE_BYTE was locked too, the guest had already resumed on an
+	 * overlay, with this image as the backing file.
 	 */
 	return locks.pause && !locks.deny_write ? IMAGE_LOCKED : IMAGE_UNLOCKED;
 }

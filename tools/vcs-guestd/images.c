@@ -110,7 +110,7 @@ static bool chain_check_on_gfs2(const struct shared_mounts *shared, xmlNode *dis
 	struct chain chain = { 0 };
 
 	for (bool more = chain_set_image(&chain, disk); more; more = chain_next(&chain))
-		if (!shared_root_of(shared, chain.path))
+		if (!shared_mount_point_of(shared, chain.path))
 			return set_error(error,
 					 "backing file %s is not on a GFS2 filesystem of the cluster: move it there, and run \"qemu-img rebase -u\"",
 					 chain.path);
@@ -138,9 +138,8 @@ static bool is_same_file(const char *a, const char *b)
 }
 
 /*
- * Returns true if a disk of domain @user has @path in its backing chain. @path is the image of
- * another domain's writable disk, @written. If @written is shareable, the shareable disks of @user
- * are skipped.
+ * Returns true if any disk of domain @user has @path in its backing chain. @written is the writable
+ * disk of another domain whose image is @path. Sharing is allowed if both disks are <shareable/>.
  */
 static bool domain_uses_image(xmlDoc *user, xmlNode *written, const char *path)
 {
@@ -210,10 +209,7 @@ static bool timespec_is_before(const struct timespec *a, const struct timespec *
 	return a->tv_sec != b->tv_sec ? a->tv_sec < b->tv_sec : a->tv_nsec < b->tv_nsec;
 }
 
-/*
- * Returns true if @path is a regular file that is newer than @image. An equal mtime counts as
- * newer, because mtimes are coarse.
- */
+/* Returns true if @path is a regular file that is not older than @image (mtimes are coarse). */
 static bool is_newer_file(const char *path, const struct stat *image)
 {
 	struct stat status;
@@ -373,8 +369,9 @@ bool images_check_boot(const struct shared_mounts *shared, const char *name, con
 }
 
 /*
- * Returns true if the failed @host held no lock on the image of @disk, and the image passes
- * disk_check_not_stale(). Returns false if the locks of @host are unknown.
+ * Returns true if the failed @host held no lock on the image of @disk, so the guest had switched to
+ * another image. Returns false if the locks are unknown, or if disk_check_not_stale() will reject
+ * the disk anyway.
  */
 static bool image_was_replaced(const struct shared_mounts *shared, const char *name, xmlNode *disk,
 			       uint32_t host)
@@ -391,7 +388,7 @@ static bool image_was_replaced(const struct shared_mounts *shared, const char *n
 		return false;
 	if (lock == IMAGE_LOCK_UNKNOWN) {
 		log_text(LOG_NOTICE,
-			 "%s: the locks of node %u are unknown; checking %s only by its modification time",
+			 "%s: the image locks of failed node %u are unknown; using only modification times to check that %s is current",
 			 name, host, top.path);
 		return false;
 	}

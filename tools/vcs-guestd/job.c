@@ -217,7 +217,7 @@ static bool check_direct_io(struct worker *w, const struct definitions *xml)
 	return true;
 }
 
-/* Puts the live disk images in the persistent XML, so that a restart does not undo a snapshot. */
+/* Copies the live image paths to the persistent XML, or a restart would undo a snapshot. */
 static bool update_persistent_disks(struct worker *w, const struct definitions *xml)
 {
 	if (!disks_differ(xml->persistent, xml->live))
@@ -226,7 +226,7 @@ static bool update_persistent_disks(struct worker *w, const struct definitions *
 		return set_error(w->error,
 				 "the running guest's disks differ from its persistent definition: compare \"virsh domblklist\" with and without --inactive");
 	log_text(LOG_WARNING,
-		 "%s: updated its definition to the images that the running guest uses; shut it down to change an image",
+		 "%s: updated the persistent definition to match the disk images in use; to change an image, shut down the guest first",
 		 w->guest->name);
 	return define_with_live_images(w, xml->persistent, xml->live);
 }
@@ -235,7 +235,7 @@ static bool update_persistent_disks(struct worker *w, const struct definitions *
  * Returns a value for guest.unsaved that differs from the fingerprint of @xml. This marks the guest
  * file as stale even though it lists the same disks as @xml.
  */
-static uint32_t mismatching_fingerprint(const char *xml)
+static uint32_t make_stale_fingerprint(const char *xml)
 {
 	return ~disks_fingerprint(xml) ?: 1;
 }
@@ -259,12 +259,12 @@ static void write_guest_files(struct worker *w, const struct definitions *xml, c
 	guest->unsaved = 0;
 	if (!firmware_save(&w->shared, directory, guest, xml->live, w->error)) {
 		/*
-		 * The firmware copy is stale, so block failover with a fingerprint that matches no
-		 * definition. Do not block it after EIO: the guest's disks have then failed too, so
-		 * the copy still matches them.
+		 * The firmware copy on GFS2 is stale, so block failover with a fingerprint that
+		 * matches no definition. EIO is an exception: the guest's disks have failed too, so
+		 * they are no newer than the copy.
 		 */
 		if (errno != EIO)
-			guest->unsaved = mismatching_fingerprint(next);
+			guest->unsaved = make_stale_fingerprint(next);
 		if (is_new)
 			return;
 	}
@@ -386,7 +386,7 @@ static bool reject_stale_guest_file(struct worker *w, const char *file, const st
 {
 	struct guest last = *w->guest;
 
-	/* The last host could not mark the guest file as stale in its header, so do that here. */
+	/* The last host failed to mark the guest file as stale, so update its header now. */
 	last.host = last.last_host ?: header->host;
 	if (!matches_disk_fingerprint(&last, file))
 		store_update_header(&w->shared, &last);
@@ -437,10 +437,9 @@ static bool xml_has_current_disks(const struct guest *guest, const struct guest 
 }
 
 /*
- * Returns the XML to define on a new host, or NULL if no usable XML has the current disks. Prefers
- * the guest file @file to the local definition @own.
- *
- * @running: the guest is running on this host. Only then is @own usable.
+ * Returns the XML to define on a new host: the guest file @file if it lists the current disks.
+ * Otherwise, returns the local libvirt definition @own if that lists them and the guest is @running
+ * on this host. Returns NULL if neither qualifies.
  */
 static const char *choose_definition(const struct guest *guest, const struct guest *header,
 				     const char *file, const char *own, bool running)
@@ -503,7 +502,7 @@ static bool job_define(struct worker *w)
 	bool done;
 
 	if (!is_last && !running && last_host_replaced_images(w, file, &header))
-		w->guest->unsaved = mismatching_fingerprint(file);
+		w->guest->unsaved = make_stale_fingerprint(file);
 	xml = is_last ? own : choose_definition(w->guest, &header, file, own, running);
 	if (w->domain && !own)
 		done = set_virt_error(w->error);
@@ -535,9 +534,9 @@ static bool job_start(struct worker *w)
 }
 
 /*
- * Sets or clears the mark that distinguishes a pause by the daemon from a pause by an
- * administrator, which the daemon must not undo. The mark is stored in libvirt's live metadata, so
- * it survives a restart of the daemon but disappears with the QEMU process.
+ * Sets or clears the metadata element which shows that the daemon paused the guest. Without it, the
+ * daemon never resumes a guest, because an administrator may have paused it. libvirt's live
+ * metadata survives a restart of the daemon, but disappears with the QEMU process.
  */
 static bool set_pause_mark(struct worker *w, bool marked)
 {
@@ -753,8 +752,8 @@ void job_run(struct job_context *ctx)
 	else
 		run_libvirt_job(&w);
 	/*
-	 * Release the pause locks if the guest was removed or is no longer paused. Checking after
-	 * JOB_QUERY is sufficient, because that is the first job after every change of the domain.
+	 * Release the pause locks if the guest was removed or is no longer paused. Every change of
+	 * the domain is followed by a JOB_QUERY, so no other job needs this check.
 	 */
 	if (job->kind == JOB_ERASE || (job->kind == JOB_QUERY && !domain_is_paused(w.domain)))
 		pause_locks_release(job->slot);

@@ -100,9 +100,7 @@ static void on_message(struct vcs_listener *listener, uint32_t nodeid, const voi
 		return;
 	log_text(LOG_ERR, "invalid message from node %u: it may be running a newer vcs-guestd",
 		 nodeid);
-	/*
-	 * Skipping the message would corrupt our guest list, so restart and fetch the list again.
-	 */
+	/* Skipping a message would corrupt the guest list, so restart and fetch it again. */
 	if (((struct node *)node)->has_list)
 		_exit(EXIT_RESTART);
 	snprintf(what, sizeof(what), "unreadable:%u", nodeid);
@@ -115,7 +113,7 @@ static void log_join_error(const struct vcs_error *e)
 		 e->text);
 }
 
-/* A rejected listener has never started, so the daemon can exit without causing a reboot. */
+/* If the join was rejected, the listener never started, so exiting does not reboot the host. */
 static void on_ended(struct vcs_listener *listener, int error, void *node)
 {
 	(void)node;
@@ -206,12 +204,12 @@ static void handle_events(int fd)
 			handle_job_done(event.ctx);
 			free(event.ctx);
 		} else if (event.kind == EVENT_LIFECYCLE) {
-			node_note_domain_change(&node, event.text);
+			node_invalidate_domain(&node, event.text);
 		} else if (event.kind == EVENT_STARTED || event.kind == EVENT_TERMINATED) {
 			node_set_terminated(&node, event.text, event.kind == EVENT_TERMINATED);
 		} else if (event.kind == EVENT_LIVE_CHANGE) {
 			if (guest_lookup(&node.list, event.text))
-				node_note_domain_change(&node, event.text);
+				node_invalidate_domain(&node, event.text);
 		} else if (strcmp(event.text, node.libvirt)) {
 			log_text(*event.text ? LOG_ERR : LOG_NOTICE, "%s",
 				 *event.text ? event.text :
@@ -232,7 +230,7 @@ static bool try_finish_drain(void)
 	char text[sizeof(last_status)];
 
 	if (!guest)
-		return claim_release() && !vcs_unregister_listener(listener);
+		return direct_io_group_leave() && !vcs_unregister_listener(listener);
 	snprintf(text, sizeof(text), "draining: waiting for %s",
 		 node.is_stopped ? "a recovery: see vcsctl listener list" :
 		 *guest		 ? guest :
@@ -247,7 +245,7 @@ static int main_loop(struct pollfd *fds)
 	int wait_ms = 0;
 
 	while (!node.self.draining || !try_finish_drain()) {
-		fds[FD_CLAIM].fd = claim_fd();
+		fds[FD_CLAIM].fd = direct_io_group_fd();
 		poll(fds, FD_COUNT, wait_ms);
 		if (fds[FD_SIGNALS].revents)
 			handle_signals(fds[FD_SIGNALS].fd);
@@ -257,7 +255,7 @@ static int main_loop(struct pollfd *fds)
 			handle_events(fds[FD_EVENTS].fd);
 		if (fds[FD_CLIENTS].revents)
 			server_dispatch(&node, &job_template);
-		claim_update(&node, job_template.cluster);
+		direct_io_group_update(&node, job_template.cluster);
 		wait_ms = node_run(&node, now_ms(), time(NULL));
 		report_recovery_done();
 		notify_watchdog(now_ms());
@@ -285,7 +283,7 @@ static int run_daemon(bool foreground)
 		log_text(LOG_ERR, "cannot start monitoring libvirt events: %m");
 		return 1;
 	}
-	if (!join_group() || !claim_take_over(job_template.cluster))
+	if (!join_group() || !direct_io_group_rejoin(job_template.cluster))
 		return 1;
 	fds[FD_GROUP].fd = vcs_listener_fd(listener);
 	for (i = 0; i < FD_COUNT; i++)

@@ -93,7 +93,7 @@ enum reply_code node_expect_migration(struct node *node, const char *name)
 
 	if (!guest)
 		return REPLY_NO_GUEST;
-	/* Reject the migration of a stopped guest, because this node would undefine it again. */
+	/* Reject an offline migration, because this node would undefine the guest again. */
 	if (guest->state < GUEST_RUNNING && guest->state != GUEST_INCOMING)
 		return REPLY_ERROR;
 	node_local_guest(node, guest)->incoming_ms = node->now_ms + INCOMING_MS;
@@ -112,7 +112,7 @@ void request_submit(struct node *node, int id, enum guest_msg_kind kind, const c
 		return;
 	}
 	local = node_local_guest(node, guest);
-	/* Invalidate the cached domain state, because libvirt may be about to start a QEMU. */
+	/* Invalidate the cached domain state, because libvirt may be about to start QEMU. */
 	local->info_valid = false;
 	if (kind == GMSG_START) {
 		kind = node->now_ms < local->incoming_ms ? GMSG_CLAIM : GMSG_START;
@@ -186,7 +186,7 @@ static void process_all_requests(struct node *node)
 			request_process(node, req);
 }
 
-static void request_handle_delivery(struct node *node, uint64_t tag, bool accepted)
+static void request_reply_if_accepted(struct node *node, uint64_t tag, bool accepted)
 {
 	struct request *req;
 
@@ -304,7 +304,7 @@ bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t l
 	for (i = 0; i < node->list.nr_guests; i++)
 		if (node->locals[i].tag == msg.tag)
 			node->locals[i].tag = 0;
-	request_handle_delivery(node, msg.tag, accepted);
+	request_reply_if_accepted(node, msg.tag, accepted);
 	return true;
 }
 
@@ -333,7 +333,7 @@ static unsigned int count_available_hosts(const struct guest_list *list)
 	return nr;
 }
 
-static void handle_scan_result(struct node *node, const struct job *job)
+static void apply_scan_result(struct node *node, const struct job *job)
 {
 	uint32_t i;
 
@@ -354,8 +354,8 @@ static void scan_start_if_needed(struct node *node)
 	if (node->scan_running || node->now_ms < node->next_scan_ms || !node_queue_job(node, &job))
 		return;
 	/*
-	 * Resending the host status lets this host retry the guests that failed to start here. Do
-	 * that only on periodic scans; retrying on every scan would busy-loop.
+	 * Resending the host status clears guest.failed_on for this host, which retries failed
+	 * starts. Do that only on periodic scans, to avoid a busy loop.
 	 */
 	if (node->next_scan_ms && has_guests_to_retry(node))
 		node->resend_status = true;
@@ -410,7 +410,7 @@ static void broadcast_discovered_guests(struct node *node)
 
 /* Guests */
 
-void node_note_domain_change(struct node *node, const char *name)
+void node_invalidate_domain(struct node *node, const char *name)
 {
 	const struct guest *guest;
 	struct local_guest *local;
@@ -435,7 +435,7 @@ void node_set_terminated(struct node *node, const char *name, bool terminated)
 
 	if (guest)
 		node_local_guest(node, guest)->status.terminated = terminated;
-	node_note_domain_change(node, name);
+	node_invalidate_domain(node, name);
 }
 
 void node_set_libvirt_error(struct node *node, const char *error)
@@ -443,7 +443,7 @@ void node_set_libvirt_error(struct node *node, const char *error)
 	uint32_t i;
 
 	strcpy(node->libvirt, error);
-	node_note_domain_change(node, NULL);
+	node_invalidate_domain(node, NULL);
 	for (i = 0; i < node->list.nr_guests; i++)
 		node->locals[i].status.failed &= ~JOB_BIT(JOB_QUERY);
 }
@@ -455,10 +455,10 @@ void node_rescan_now(struct node *node)
 }
 
 /*
- * If "virsh destroy" interrupts a start, the start fails. libvirt usually reports the shutoff
- * reason "failed", and sends no "stopped" event. The only difference from a real failure is that
- * QEMU reports the SIGTERM. After a real failure there is no such report, because libvirt closes
- * the QEMU monitor before it kills QEMU.
+ * If "virsh destroy" interrupts a start, libvirt usually gives the shutoff reason "failed" and
+ * sends no "stopped" event, as for a real failure. The two cases differ only in QEMU's SIGTERM
+ * event. After a real failure that event is missing, because libvirt closes the monitor before
+ * killing QEMU.
  */
 static void treat_cancelled_start_as_shutdown(const struct guest *guest,
 					      struct local_status *status)
@@ -473,8 +473,8 @@ static void treat_cancelled_start_as_shutdown(const struct guest *guest,
 	}
 }
 
-static void handle_query_result(struct node *node, struct local_guest *local,
-				const struct domain_info *info)
+static void apply_query_result(struct node *node, struct local_guest *local,
+			       const struct domain_info *info)
 {
 	/* If QEMU has just exited, run JOB_SAVE once more without waiting for libvirt's event. */
 	if (local->status.info.state >= DOMAIN_TRANSITION && info->state < DOMAIN_TRANSITION)
@@ -497,7 +497,7 @@ void node_handle_job_done(struct node *node, const struct job *job)
 
 	node->nr_jobs--;
 	if (job->kind == JOB_SCAN) {
-		handle_scan_result(node, job);
+		apply_scan_result(node, job);
 		return;
 	}
 	if (job->kind == JOB_MIGRATE) {
@@ -520,7 +520,7 @@ void node_handle_job_done(struct node *node, const struct job *job)
 		strcpy(status->error, job->error);
 		local->recheck_ms = node->now_ms + RECHECK_MS;
 	} else if (job->kind == JOB_QUERY) {
-		handle_query_result(node, local, &job->info);
+		apply_query_result(node, local, &job->info);
 		treat_cancelled_start_as_shutdown(&node->list.guests[job->slot], status);
 	} else if (!status->failed) {
 		*status->error = '\0';
@@ -530,12 +530,12 @@ void node_handle_job_done(struct node *node, const struct job *job)
 }
 
 /* A migration can take many minutes, and the guest's changes must still be saved meanwhile. */
-static bool step_may_run_during_migration(struct step step)
+static bool is_allowed_during_migration(struct step step)
 {
 	return step.job == JOB_QUERY || step.job == JOB_SAVE || step.msg == GMSG_UPDATE;
 }
 
-static void execute_step(struct node *node, const struct guest *guest, struct step step)
+static void send_msg_or_queue_job(struct node *node, const struct guest *guest, struct step step)
 {
 	struct local_guest *local = node_local_guest(node, guest);
 	struct job job = {
@@ -545,7 +545,7 @@ static void execute_step(struct node *node, const struct guest *guest, struct st
 	};
 	struct guest_msg msg = { .kind = step.msg, .number = step.number, .guest = *guest };
 
-	if (local->migrating && !step_may_run_during_migration(step))
+	if (local->migrating && !is_allowed_during_migration(step))
 		return;
 	if (step.msg) {
 		msg.guest.memory_mib = local->status.info.memory_mib ?: guest->memory_mib;
@@ -591,10 +591,11 @@ static void process_guest(struct node *node, const struct guest *guest)
 	update_guest_timers(node, guest, local);
 	node->self.migrating = node->now_ms < node->migration_end_ms;
 	if (local->info_valid)
-		execute_step(node, guest,
-			     reconcile_guest(&node->list, guest, &local->status, &node->self));
+		send_msg_or_queue_job(node, guest,
+				      reconcile_guest(&node->list, guest, &local->status,
+						      &node->self));
 	else if (!(local->status.failed & JOB_BIT(JOB_QUERY)))
-		execute_step(node, guest, (struct step){ .job = JOB_QUERY });
+		send_msg_or_queue_job(node, guest, (struct step){ .job = JOB_QUERY });
 }
 
 static void send_guest_list_sync(struct node *node)
@@ -605,7 +606,7 @@ static void send_guest_list_sync(struct node *node)
 		recovery_build_next_msg(&node->recovery, &node->list, &msg);
 		if (!send_msg(node, node->recovery.number, &msg))
 			return;
-		recovery_note_msg_sent(&node->recovery, &msg);
+		recovery_advance_sync(&node->recovery, &msg);
 	}
 }
 
@@ -697,8 +698,8 @@ const char *node_drain_waits_for(const struct node *node)
 		if (guest_delays_drain(node, guest))
 			return guest->name;
 	/*
-	 * The drain must wait for a running domain for which no guest file was found. That domain
-	 * may be a managed guest whose guest file could not be read.
+	 * Wait while a domain without a known guest file is running. It may be a managed guest
+	 * whose guest file could not be read.
 	 */
 	if (!node->knows_all_guests && node->scan.has_unknown_qemu)
 		return "";

@@ -10,8 +10,8 @@
 #include "reconcile.h"
 
 /*
- * How long direct I/O must be unsafe before a start is refused or a guest is paused. Direct I/O
- * appears unsafe briefly while vcs-dlmd reloads, or while a node's mount is being refused.
+ * Grace period before unsafe direct I/O causes a start to be refused or a guest to be paused.
+ * Direct I/O appears unsafe briefly while vcs-dlmd reloads, or while a node's mount is refused.
  */
 #define DIRECT_IO_WAIT_MS	3000
 
@@ -50,7 +50,7 @@ struct local_guest {
 	uint64_t tag;		/* tag of our in-flight message about this guest, or 0 */
 	uint64_t recheck_ms;	/* when to query libvirt and retry failed jobs, or 0 */
 	uint64_t seq_ms;	/* when guest.seq last changed */
-	uint64_t incoming_ms;	/* until this time, a QEMU start is an incoming migration */
+	uint64_t incoming_ms;	/* a QEMU start before this time is an incoming migration */
 };
 
 /* A client request. The reply is sent once @msg has been applied to the guest list. */
@@ -69,14 +69,14 @@ enum reply_code {
 
 struct node;
 
-/* The I/O of a node. */
+/* Callbacks through which the control logic performs all I/O. */
 struct node_ops {
 	/* These correspond to vcs_listener_send() and vcs_listener_done(), respectively. */
 	int (*send_msg)(struct node *node, uint64_t seq, const struct guest_msg *msg);
 	void (*recovery_done)(struct node *node, uint64_t seq);
 	/*
-	 * Starts a copy of @job. On success, returns true, and calls node_handle_job_done() when
-	 * the job has finished.
+	 * Runs a copy of @job asynchronously. If this returns true, node_handle_job_done() must be
+	 * called when the job has finished.
 	 */
 	bool (*queue_job)(struct node *node, const struct job *job);
 	/* Replies to a request. @text explains REPLY_ERROR. */
@@ -101,7 +101,7 @@ struct node {
 	struct recovery recovery;
 
 	char libvirt[TEXT_SIZE];	/* why libvirt is unusable, or empty */
-	/* why the claim on direct I/O is needed but not granted, or empty */
+	/* why direct I/O is needed but not allowed, or empty */
 	char direct_io_error[TEXT_SIZE];
 	uint64_t direct_io_error_ms;	/* when @direct_io_error was first set, or 0 */
 	char scan_error[TEXT_SIZE];	/* why the last scan failed, or empty */
@@ -135,9 +135,9 @@ bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t l
 /* Records the result of a job that was started by node_ops.queue_job(). */
 void node_handle_job_done(struct node *node, const struct job *job);
 /* Records that domain @name, or every domain if @name is NULL, has changed in libvirt. */
-void node_note_domain_change(struct node *node, const char *name);
+void node_invalidate_domain(struct node *node, const char *name);
 /*
- * Like node_note_domain_change(), but also records what happened to QEMU.
+ * Like node_invalidate_domain(), but also records what happened to QEMU.
  *
  * @terminated: true if a signal has terminated QEMU, false if QEMU has just started.
  */
@@ -162,7 +162,7 @@ const char *node_drain_waits_for(const struct node *node);
  * start requests.
  */
 enum direct_io_need node_direct_io_need(const struct node *node);
-/* Returns false while the guest list may lack a guest that runs here, as after a restart. */
+/* Returns true once the guest list includes every managed guest that is running on this host. */
 bool node_knows_running_guests(const struct node *node);
 
 struct local_guest *node_local_guest(struct node *node, const struct guest *guest);

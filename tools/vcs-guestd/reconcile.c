@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Compares a guest's entry in the list with its state in libvirt, and picks the next step. */
+/* Compares a guest's entry in the guest list with its libvirt state, and picks the next action. */
 #include <string.h>
 #include "reconcile.h"
 
@@ -25,14 +25,14 @@ static bool job_has_failed(const struct local_status *status, enum job_kind job)
 	return status->failed & JOB_BIT(job);
 }
 
-static bool job_is_due(const struct local_status *status, enum job_kind job)
+static bool job_needs_to_run(const struct local_status *status, enum job_kind job)
 {
 	return !job_is_done(status, job) && !job_has_failed(status, job);
 }
 
-static struct step job_step_if_due(const struct local_status *status, enum job_kind job)
+static struct step pick_job_if_needed(const struct local_status *status, enum job_kind job)
 {
-	return (struct step){ .job = job_is_due(status, job) ? job : JOB_NONE };
+	return (struct step){ .job = job_needs_to_run(status, job) ? job : JOB_NONE };
 }
 
 static struct step reconcile_remote_guest(const struct guest *guest,
@@ -40,10 +40,9 @@ static struct step reconcile_remote_guest(const struct guest *guest,
 					  bool unchecked)
 {
 	/*
-	 * The guest is not assigned to this host. If it runs here nevertheless, report that with
-	 * GMSG_CLAIM. Treat DOMAIN_TRANSITION as running only until this host has first reported
-	 * whether it runs the guest (@unchecked), because a start that the hook rejects also passes
-	 * through that state.
+	 * The guest is not assigned to this host. If it runs here nevertheless, send GMSG_CLAIM. A
+	 * start that the hook rejects also passes through DOMAIN_TRANSITION, so treat that state as
+	 * running only in the initial check after the guest was discovered (@unchecked).
 	 */
 	if (status->info.state == DOMAIN_RUNNING || (has_qemu_process(status) && unchecked))
 		return node_may_claim_guest(guest, nodeid) ? SEND(GMSG_CLAIM) : NO_STEP;
@@ -52,7 +51,7 @@ static struct step reconcile_remote_guest(const struct guest *guest,
 	/* Another host has defined the guest. Undefine our copy, so that nobody edits it. */
 	if (!has_qemu_process(status) && status->info.state != DOMAIN_ABSENT &&
 	    guest->state >= GUEST_STOPPED && !guest->removed)
-		return job_step_if_due(status, JOB_UNDEFINE);
+		return pick_job_if_needed(status, JOB_UNDEFINE);
 	return NO_STEP;
 }
 
@@ -73,11 +72,9 @@ static struct step reconcile_guest_to_define(const struct guest *guest,
 
 	if (status->info.state == DOMAIN_TRANSITION)
 		return migration_is_orphaned(guest, status) ?
-			       job_step_if_due(status, JOB_DESTROY) :
+			       pick_job_if_needed(status, JOB_DESTROY) :
 			       NO_STEP;
-	/*
-	 * libvirt's shutoff reason may be stale, so report it only if we just defined the domain.
-	 */
+	/* libvirt's shutoff reason may be stale, so use it only if we just defined the domain. */
 	if (!has_qemu_process(status) && (guest->peer || guest->state == GUEST_INCOMING))
 		return SEND_EXITED(defined && guest->state == GUEST_INCOMING ? status->info.state :
 				   DOMAIN_ABSENT);
@@ -85,7 +82,7 @@ static struct step reconcile_guest_to_define(const struct guest *guest,
 		return SEND(has_qemu_process(status) ? GMSG_RUNNING : GMSG_DEFINED);
 	if (job_has_failed(status, JOB_DEFINE) && !has_qemu_process(status))
 		return SEND(GMSG_FAILED);
-	return job_step_if_due(status, JOB_DEFINE);
+	return pick_job_if_needed(status, JOB_DEFINE);
 }
 
 static struct step reconcile_stopped_guest(const struct guest *guest,
@@ -100,8 +97,8 @@ static struct step reconcile_stopped_guest(const struct guest *guest,
 		return SEND(GMSG_FAILED);
 	if (guest->reserved && guest_may_start(guest, self->nodeid) && !self->draining &&
 	    (!guest->direct_io || self->direct_io_granted))
-		return job_step_if_due(status, JOB_START);
-	return job_step_if_due(status, JOB_SAVE);
+		return pick_job_if_needed(status, JOB_START);
+	return pick_job_if_needed(status, JOB_SAVE);
 }
 
 static uint32_t pick_drain_target(const struct guest_list *list, const struct guest *guest,
@@ -124,12 +121,12 @@ static struct step reconcile_drain(const struct guest_list *list, const struct g
 	uint32_t target;
 
 	if (guest->state == GUEST_STOPPING && status->age_ms >= SHUT_DOWN_MS)
-		return self->draining ? job_step_if_due(status, JOB_DESTROY) :
+		return self->draining ? pick_job_if_needed(status, JOB_DESTROY) :
 					SEND(GMSG_RUNNING);
 	if (!self->draining)
 		return NO_STEP;
 	if (guest->state == GUEST_STOPPING)
-		return job_step_if_due(status, JOB_SHUT_DOWN);
+		return pick_job_if_needed(status, JOB_SHUT_DOWN);
 	if (self->migrating || drain_is_blocked(list, guest, status, self))
 		return NO_STEP;
 	target = pick_drain_target(list, guest, status);
@@ -137,14 +134,14 @@ static struct step reconcile_drain(const struct guest_list *list, const struct g
 }
 
 /*
- * Returns true if the guest's firmware state must still be saved for its next host: the guest has
- * shut down or crashed, is not migrating and has not lost its disks, and JOB_SAVE has neither
- * completed nor failed.
+ * Returns true if a guest that has shut down or crashed still needs a JOB_SAVE, so that its next
+ * host gets the final firmware state. The save is skipped if the guest is migrating, has lost its
+ * disks, or if the save has already failed.
  */
 static bool needs_final_save(const struct guest *guest, const struct local_status *status)
 {
 	return (status->info.state == DOMAIN_SHUT_DOWN || status->info.state == DOMAIN_CRASHED) &&
-	       !guest->peer && !status->info.disks_lost && job_is_due(status, JOB_SAVE);
+	       !guest->peer && !status->info.disks_lost && job_needs_to_run(status, JOB_SAVE);
 }
 
 static struct step reconcile_running_guest(const struct guest_list *list, const struct guest *guest,
@@ -156,23 +153,23 @@ static struct step reconcile_running_guest(const struct guest_list *list, const 
 	if (state == DOMAIN_CRASHED && job_has_failed(status, JOB_START) && !guest->peer)
 		return SEND(GMSG_FAILED);
 	if (!has_qemu_process(status))
-		return needs_final_save(guest, status) ? job_step_if_due(status, JOB_SAVE) :
+		return needs_final_save(guest, status) ? pick_job_if_needed(status, JOB_SAVE) :
 							 SEND_EXITED(state);
 	if (state == DOMAIN_TRANSITION && guest->state == GUEST_STOPPING)
-		return job_step_if_due(status, JOB_DESTROY);
+		return pick_job_if_needed(status, JOB_DESTROY);
 	if (state == DOMAIN_TRANSITION)
 		return migration_is_orphaned(guest, status) ? SEND(GMSG_STOPPING) : NO_STEP;
 	/* The guest has finished starting, or has survived a failed migration. */
 	if (guest->starting || !guest->want_running ||
 	    (guest->state == GUEST_MIGRATING && !guest->peer))
 		return SEND(GMSG_RUNNING);
-	if (job_is_due(status, JOB_SAVE))
-		return job_step_if_due(status, JOB_SAVE);
+	if (job_needs_to_run(status, JOB_SAVE))
+		return pick_job_if_needed(status, JOB_SAVE);
 	if (guest->peer)
 		return NO_STEP;
 	/* Without its disks, the guest can neither shut down nor migrate. */
 	if (status->info.disks_lost)
-		return guest->state == GUEST_STOPPING ? job_step_if_due(status, JOB_DESTROY) :
+		return guest->state == GUEST_STOPPING ? pick_job_if_needed(status, JOB_DESTROY) :
 							SEND(GMSG_STOPPING);
 	return reconcile_drain(list, guest, status, self);
 }
@@ -182,7 +179,7 @@ static struct step reconcile_local_guest(const struct guest_list *list, const st
 {
 	if (guest->removed)
 		return job_is_done(status, JOB_ERASE) ? SEND(GMSG_ERASED) :
-							job_step_if_due(status, JOB_ERASE);
+							pick_job_if_needed(status, JOB_ERASE);
 	if (guest->state < GUEST_STOPPED)
 		return reconcile_guest_to_define(guest, status);
 	if (guest->state == GUEST_STOPPED)
@@ -191,8 +188,8 @@ static struct step reconcile_local_guest(const struct guest_list *list, const st
 }
 
 /*
- * guest.direct_io may be cleared only if this host has the authoritative definition, and no other
- * QEMU process can exist for the guest. In all other cases, the flag can only be set.
+ * Keep guest.direct_io set unless this host has the authoritative definition and no other QEMU
+ * process can exist for the guest.
  */
 bool guest_uses_direct_io(const struct guest *guest, const struct local_status *status)
 {

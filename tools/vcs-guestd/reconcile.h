@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Decides the next step for one guest, without I/O. The decision depends only on the guest list and
- * the current libvirt state, so a restarted daemon resumes where its predecessor stopped.
+ * Decides the next job or message for one guest, without I/O. This depends only on the guest list
+ * and the current libvirt state, so a restarted daemon resumes where the previous one stopped.
  */
 #ifndef GUESTD_RECONCILE_H
 #define GUESTD_RECONCILE_H
@@ -70,9 +70,9 @@ struct step {
 
 struct step reconcile_guest(const struct guest_list *list, const struct guest *guest,
 			    const struct local_status *status, const struct self *self);
-/* Returns the value of guest.direct_io that this host reports. */
+/* Returns true if this host must report that the guest uses direct I/O (guest.direct_io). */
 bool guest_uses_direct_io(const struct guest *guest, const struct local_status *status);
-/* Returns true if the guest is paused and has vcs-guestd's pause mark. Reported as guest.paused. */
+/* Returns true if the guest is paused because of JOB_PAUSE. Reported as guest.paused. */
 bool guest_is_paused_for_direct_io(const struct local_status *status);
 /*
  * Returns true if this host is draining and runs @guest, the guest has no host to migrate to, and

@@ -320,7 +320,8 @@ static void reply_with_guest_list(const struct node *node, const struct job_cont
 	send_reply(ctx->client, all);
 }
 
-static void handle_add(struct node *node, struct job_context ctx, const char *name, uint32_t prefer)
+static void start_add_guest_job(struct node *node, struct job_context ctx, const char *name,
+				uint32_t prefer)
 {
 	const struct guest *guest;
 	unsigned int nr = 0;
@@ -332,7 +333,7 @@ static void handle_add(struct node *node, struct job_context ctx, const char *na
 	};
 	strcpy(ctx.job.guest.name, name);
 	if (!node->self.direct_io_granted)
-		claim_check_nodes_have_fix(ctx.cluster, ctx.direct_io_error);
+		check_all_nodes_have_dlm_fix(ctx.cluster, ctx.direct_io_error);
 	if (!node->has_list || node->self.draining)
 		send_error(ctx.client,
 			   "this host is not accepting guests: see \"vcsctl guest list\"");
@@ -369,8 +370,8 @@ static uint32_t predict_drain_target(const struct node *node, const struct guest
 	return moved->reserved ? moved->host : 0;
 }
 
-static void handle_check_migration(struct node *node, struct job_context ctx,
-				   const struct guest *guest)
+static void start_migration_check_job(struct node *node, struct job_context ctx,
+				      const struct guest *guest)
 {
 	ctx.job = (struct job){
 		.kind = JOB_CHECK_MIGRATION,
@@ -413,7 +414,7 @@ static void handle_request(struct node *node, struct job_context ctx, const json
 	} else if (prefer && !host_lookup(&node->list, prefer)) {
 		send_error(client, "--prefer requires a node that runs vcs-guestd");
 	} else if (!strcmp(command, "add")) {
-		handle_add(node, ctx, name, prefer);
+		start_add_guest_job(node, ctx, name, prefer);
 	} else if (!strcmp(command, "remove")) {
 		request_submit(node, client, GMSG_REMOVE, name, 0, false);
 	} else if (!strcmp(command, "prefer")) {
@@ -425,7 +426,7 @@ static void handle_request(struct node *node, struct job_context ctx, const json
 			       vcs_json_true(request, "direct_io"));
 	} else if (!strcmp(command, "check-migration")) {
 		if (guest)
-			handle_check_migration(node, ctx, guest);
+			start_migration_check_job(node, ctx, guest);
 		else
 			server_reply(node, client, REPLY_NO_GUEST, "");
 	} else if (!strcmp(command, "allow-shutdown")) {

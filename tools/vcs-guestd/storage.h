@@ -25,7 +25,7 @@ struct shared_mounts {
 void shared_mounts_find(struct shared_mounts *shared, const char *cluster);
 void shared_mounts_free(struct shared_mounts *shared);
 /* Returns the mount point of the shared filesystem that contains @path, or NULL. */
-const char *shared_root_of(const struct shared_mounts *shared, const char *path);
+const char *shared_mount_point_of(const struct shared_mounts *shared, const char *path);
 
 /*
  * Reads a block from each filesystem's device. May block. Returns false if any filesystem has
@@ -126,13 +126,15 @@ bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 
 enum image_lock { IMAGE_LOCK_UNKNOWN, IMAGE_LOCKED, IMAGE_UNLOCKED };
 
-/* Returns whether @host had @path locked as the current image of a guest when @host failed. */
+/* Determines whether a guest on @host had the image @path locked when @host failed. */
 enum image_lock image_get_lock_at_failure(const char *path, uint32_t host);
 /*
- * QEMU also unlocks all images when it has written the guest's memory to another host or to a file,
- * and locks them again only when the guest resumes. To distinguish that case from a switch to
- * another image, the daemon holds a pause lock on each writable image of a paused guest. @slot is
- * the guest's index in the guest list. Errors are ignored: at worst, a failover is refused.
+ * Pause locks: the daemon's own POSIX lock on each writable image of a paused guest. QEMU unlocks
+ * all images after it has written the guest's memory to another host or to a file, and relocks them
+ * only on resume. Without pause locks, that would look like a switch to another image.
+ *
+ * @slot is the guest's index in the guest list. Errors are ignored: at worst, a failover is
+ * refused.
  */
 void pause_locks_acquire(uint32_t slot, const char *live);
 void pause_locks_release(uint32_t slot);
@@ -163,11 +165,11 @@ bool images_check_boot(const struct shared_mounts *shared, const char *name, con
 bool images_were_replaced(const struct shared_mounts *shared, const char *name, const char *xml,
 			  uint32_t host);
 /*
- * Marks the images of @live that have a newer backing file as current, by advancing their mtime to
- * @time.
+ * Advances the mtime of images in @live to @time, so that they are not mistaken for stale disks. By
+ * default, this affects only images that have a newer backing file.
  *
- * @changed: the definition has changed, so mark all writable images. A block commit may have left a
- * newer overlay behind.
+ * @changed: the definition has changed, so update all writable images. A block commit may have left
+ * a newer overlay behind.
  */
 void images_mark_current(const char *live, const struct timespec *time, bool changed);
 

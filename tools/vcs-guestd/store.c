@@ -120,7 +120,7 @@ static bool read_header(const char *path, struct guest *guest, char *error)
 
 	if (!text && errno != ENOENT)
 		set_error(error,
-			  "%s: %m; ignoring this guest. The file must be owned and writable only by root",
+			  "ignoring guest file %s: %m; it must be owned by root and writable only by root",
 			  path);
 	else if (text && !valid)
 		set_error(error,

@@ -54,7 +54,7 @@ static void choose_data_address(struct job_context *ctx)
 		target = cluster_links_find(&links, ctx->job.target);
 	}
 	vcs_client_close(client);
-	if (!self || !target || !node_links_share(self, target, ctx->link) ||
+	if (!self || !target || !nodes_share_link(self, target, ctx->link) ||
 	    target->state[ctx->link] == VCS_LINK_DOWN) {
 		log_text(LOG_WARNING, "link %u to node %u is missing or down; using link 0",
 			 ctx->link, ctx->job.target);

@@ -4,9 +4,8 @@
  * the disks, and keeps paths without a reservation key out of multipath.
  *
  * Each pass compares sysfs with the state of vcs_reserve, so the daemon need not track events. The
- * lease does not depend on this daemon. Fencing depends on it only if all paths to a disk are held,
- * that is, removed from multipath: the disk then counts as lost until the daemon has restored one
- * of those paths.
+ * lease does not depend on this daemon. Fencing depends on it only after it has removed all paths
+ * to a disk from multipath: the disk is then considered lost until the daemon restores a path.
  */
 #include <err.h>
 #include <errno.h>
@@ -81,10 +80,10 @@ static bool disk_is_unfenced(const struct vcs_reserve_disk *disk)
 }
 
 /*
- * Adds @path to each disk that has its WWID, and returns the path's state like add_path(). A path
- * that belongs to no unfenced disk needs no key, so it is usable. The path is added to vcs_reserve
- * nevertheless, because the daemon may be unfencing the disk right now, in a pass that began before
- * the path appeared.
+ * Adds @path to each disk that has its WWID, and returns the path's state like add_path().
+ *
+ * If the disk is not unfenced yet, the path needs no key and is reported as usable. It is still
+ * added, because the daemon may be unfencing the disk with a path list that predates this path.
  */
 static int path_add_and_get_state(const struct path *path, uint32_t flags)
 {
@@ -137,8 +136,8 @@ static void report_problem(const struct vcs_reserve_problem *problem)
 }
 
 /*
- * Report a warning for an unfenced disk. @refusal describes a problem that would have prevented
- * unfencing. If it is NULL, report the result of setup_find_warning() instead.
+ * Report a warning for an unfenced disk. The text is @refusal, a setup error that was found after
+ * unfencing, or else the result of setup_find_warning().
  */
 static void report_warning(const struct vcs_reserve_disk *disk, const struct path_list *paths,
 			   const char *refusal)
@@ -146,7 +145,7 @@ static void report_warning(const struct vcs_reserve_disk *disk, const struct pat
 	const char *text = refusal ?: setup_find_warning(disk, paths);
 	struct vcs_reserve_problem problem = { .disk_id = disk->id };
 
-	/* The text of a warning is short, so name the disk by its first path, not its WWID. */
+	/* Space is limited, so identify the disk by its first path instead of its WWID. */
 	if (text)
 		snprintf(problem.text, sizeof(problem.text), "%s%s%s",
 			 paths->nr ? paths->paths->name : "", paths->nr ? ": " : "", text);
@@ -217,11 +216,11 @@ static int update_all_disks(void)
 }
 
 /*
- * Wait until vcs_reserve has registered the reservation key on a new path. If that takes too long,
- * mark the path as held, that is, as removed from multipath. udev notifies multipathd of the path
- * only after this function has returned.
+ * Wait until vcs_reserve has registered the reservation key on a new path. On timeout, mark the
+ * path to be kept out of multipath. udev notifies multipathd of the path only after this function
+ * has returned.
  */
-static void handle_udev_event(const char *number)
+static void wait_for_key_on_new_path(const char *number)
 {
 	uint64_t deadline = now_ms() + UDEV_WAIT_MS;
 	char link[PATH_MAX], directory[PATH_MAX];
@@ -272,7 +271,7 @@ int main(int argc, char **argv)
 		errx(1, "another vcs-pathd is running");
 	daemon_init("vcs-pathd", foreground || udev_device);
 	if (udev_device) {
-		handle_udev_event(udev_device);
+		wait_for_key_on_new_path(udev_device);
 		return 0;
 	}
 	daemon_protect();

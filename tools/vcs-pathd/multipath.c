@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Commands to multipathd. They only prevent I/O errors. Safety does not depend on them, because
- * vcs_reserve registers a path only while it has claimed that path (reserve.rst, R5).
+ * vcs_reserve registers a key only on a path that it has opened exclusively (reserve.rst, R5).
  *
  * A path that this daemon has removed from multipath is called "held", and has an empty file in
  * HELD_DIR. These files let a restarted daemon restore those paths, without also restoring a path
@@ -76,8 +76,8 @@ const char *multipath_check_settings(const char *map)
 	if (strcmp(value, "none"))
 		return "remove \"reservation_key\" from /etc/multipath.conf";
 	/*
-	 * flush_on_last_del would disable queueing when all paths are held. The last occurrence in
-	 * the output counts, because later sections take precedence.
+	 * flush_on_last_del would disable queueing once this daemon has removed all paths. Use the
+	 * last value in the output, because later sections take precedence.
 	 */
 	if (multipathd_query("flush_on_last_del \"", value, "show config local") &&
 	    (!strcmp(value, "yes") || !strcmp(value, "always")))

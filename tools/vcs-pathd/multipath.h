@@ -12,9 +12,7 @@ void multipath_mark_held(const struct path *path);
 bool multipath_is_held(const struct path *path);
 /* Mark @path as held and remove it from multipath. Returns false if it is still in a map. */
 bool multipath_remove_and_hold(const struct path *path);
-/*
- * Give each path that is marked as held back to multipathd, unless @must_stay returns true for it.
- */
+/* Add the paths that this daemon removed back to multipath, unless @must_stay returns true. */
 void multipath_restore_paths(bool (*must_stay)(const struct path *path));
 
 #endif

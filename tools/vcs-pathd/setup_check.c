@@ -20,13 +20,13 @@
 #define UDEV_RULES	"61-vcs-reserve.rules"
 
 /*
- * Size of the cache that is indexed by disk ID. It exceeds the number of disks in one cluster, and
- * their IDs are mostly consecutive, so collisions are rare.
+ * Size of the cache in disk_query_persistence(), which is indexed by disk ID. Collisions are rare,
+ * because a cluster has fewer disks and their IDs are mostly consecutive.
  */
 #define CACHE_SIZE	128
 
 #define PROBLEM_IOPOLICY \
-	"one failed path could stop the lease; set the iopolicy of its NVMe subsystem to round-robin"
+	"one failed path could stop lease renewal; set the iopolicy of its NVMe subsystem to round-robin"
 #define PROBLEM_UDEV \
 	"multipath could use a new path that has no key; install or unmask udev's " UDEV_RULES
 #define PROBLEM_VOLATILE \
@@ -136,11 +136,14 @@ const char *setup_find_error(const struct vcs_reserve_disk *disk, const struct p
 		return problem;
 	switch (disk_query_persistence(disk->id, paths)) {
 	case -EBADE:
-		return "the disk has a SCSI-2 reservation of another host; release it there";
+		return "another host holds a SCSI-2 reservation on the disk; release it there";
 	case -EOPNOTSUPP:
 		return "persistent reservations are not supported; use a power fence device";
 	case 0:
-		/* With a watchdog, a fenced node is off before an array can restart. */
+		/*
+		 * Losing the reservation is safe with a watchdog, which resets a fenced node before
+		 * the array can restart.
+		 */
 		return has_watchdog ? NULL : PROBLEM_VOLATILE;
 	case 1:
 		return NULL;
@@ -156,9 +159,9 @@ const char *setup_find_warning(const struct vcs_reserve_disk *disk, const struct
 	if (!disk_query_persistence(disk->id, paths))
 		return "a power loss erases its keys (no APTPL), which reboots all nodes";
 	/*
-	 * With two nodes and one SCSI path, nothing renews the lease during a fence: the disk is
-	 * not probed while a PREEMPT is outstanding on its only path, and the surviving node alone
-	 * is not a majority.
+	 * With two nodes and one SCSI path, the lease is not renewed during a fence. The
+	 * outstanding PREEMPT keeps vcs_reserve from probing the only path, and the surviving node
+	 * alone is not a majority.
 	 */
 	file_read_line(votes, sizeof(votes), "/sys/cluster/%s/expected_votes", disk->cluster);
 	if (!strcmp(votes, "2") && disk->key & VCS_RESERVE_KEY_LEASE && paths->nr == 1 &&

@@ -13,11 +13,13 @@ struct key_list {
 };
 
 /*
- * @open returns a descriptor, or -1 if the path is offline. @leads_to is optional, and returns
- * false unless the path still leads to the disk @wwid. @can_persist returns 1 if the keys survive a
- * power loss, and otherwise 0. @register_key replaces the key @old with @new, either of which may
- * be 0. @reserve takes the reservation Write Exclusive, All Registrants, or succeeds if it exists
- * and @key is registered. @preempt is PREEMPT AND ABORT.
+ * @open: returns a descriptor, or -1 if the path is offline.
+ * @leads_to: optional; returns true if the path still leads to the disk @wwid.
+ * @can_persist: returns 1 if the keys survive a power loss, otherwise 0.
+ * @register_key: replaces the key @old with @new. Either may be 0.
+ * @reserve: takes a Write Exclusive, All Registrants reservation. Also succeeds if that
+ *	reservation exists and @key is registered.
+ * @preempt: sends PREEMPT AND ABORT.
  *
  * Commands fail with -EBADE on a reservation conflict, with -EOPNOTSUPP if the disk does not
  * implement them, with -E2BIG if it has too many keys to list, with -ENOSPC if it has no room for

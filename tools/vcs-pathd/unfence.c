@@ -43,7 +43,7 @@ struct attempt {
 	int fd;
 	struct key_list list;	/* the last result of READ KEYS */
 	struct node_set nodes;
-	bool key_is_new;	/* this attempt has added the key, and replaced none */
+	bool key_is_new;	/* this attempt registered the key on a path that had none */
 	enum unfence_result result;	/* overall result for the paths tried so far */
 	char *problem;
 };
@@ -125,10 +125,10 @@ static bool check_key_owner(struct attempt *attempt, uint64_t key)
 		return attempt_fail(attempt,
 				    "node ID %u of another cluster named %s has registered key %#llx",
 				    nodeid, disk->cluster, (unsigned long long)key);
-	/* The node that lists fewer disks would not fence its peer on all disks (R3). */
+	/* The disk counts must match, or one node would fence on only some of the disks (R3). */
 	if (!(disk->flags & VCS_RESERVE_DISK_LIST_AGREED) && diff & VCS_RESERVE_KEY_DISKS)
 		return attempt_fail(attempt,
-				    "{node %u} lists %u disks, but this node lists %u; all nodes need the same disk lines",
+				    "{node %u} lists %u disks, but this node lists %u; the disk lists must be identical",
 				    nodeid, key_nr_disks(key), key_nr_disks(disk->key));
 	return true;
 }
@@ -179,9 +179,10 @@ static bool check_older_member_keys(struct attempt *attempt)
  * Call VCS_RESERVE_BEGIN_UNFENCE or VCS_RESERVE_END_UNFENCE, and wait until a majority of the nodes
  * has confirmed that this node is not fenced.
  */
-static bool wait_for_confirmation(struct attempt *attempt, int device, unsigned long command)
+static bool wait_for_majority_confirmation(struct attempt *attempt, int device,
+					   unsigned long command)
 {
-	/* Round up, so that the age of the disk's last reply is never overstated. */
+	/* Round up, so that age_ms never exceeds the real time since the disk last replied. */
 	uint64_t replied_ms = now_ms() + 1;
 	struct vcs_reserve_path arg = {
 		.disk_id = attempt->disk->id,
@@ -300,7 +301,7 @@ static bool preempt_stale_keys(struct attempt *attempt)
 	while ((stale = find_stale_key(attempt))) {
 		attempt->key_is_new = false;
 		if (!attempts--)
-			return attempt_fail(attempt, "the disk keeps the preempted key %#" PRIx64,
+			return attempt_fail(attempt, "PREEMPT did not remove stale key %#" PRIx64,
 					    stale);
 		if (!check_command_result(attempt, attempt->transport->preempt(attempt->fd,
 									       attempt->disk->key,
@@ -338,19 +339,19 @@ static void unfence_through_path(struct attempt *attempt, int device, bool is_fi
 	bool has_key;
 
 	if (!check_keys(attempt) || (is_first_disk && !check_older_member_keys(attempt)) ||
-	    !wait_for_confirmation(attempt, device, VCS_RESERVE_BEGIN_UNFENCE))
+	    !wait_for_majority_confirmation(attempt, device, VCS_RESERVE_BEGIN_UNFENCE))
 		return;
 	attempt->key_is_new = false;
 	has_key = own_key_can_be_preempted(attempt) ? check_path_has_key(attempt) :
 						      register_key(attempt);
 	if (has_key && take_reservation(attempt) &&
-	    wait_for_confirmation(attempt, device, VCS_RESERVE_END_UNFENCE)) {
+	    wait_for_majority_confirmation(attempt, device, VCS_RESERVE_END_UNFENCE)) {
 		attempt->result = UNFENCE_DONE;
 		return;
 	}
 	/*
-	 * Unregister the key only if this attempt has added it. Keep a key that has replaced an
-	 * earlier key, because removing the disk's last key would release the reservation.
+	 * Roll back only a new registration. If the key replaced an earlier key, keep it: it may be
+	 * the last key on the disk, and removing that would release the reservation.
 	 */
 	if (attempt->key_is_new)
 		attempt->transport->register_key(attempt->fd, attempt->disk->key, 0);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The first registration of this node's key on a disk. */
+/* Unfencing: registers this node's reservation key on a disk when the node joins. */
 #ifndef PATHD_UNFENCE_H
 #define PATHD_UNFENCE_H
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcs-watchdogd: pings the hardware watchdog while the lease of vcs_reserve is fresh (reserve.rst,
+ * vcs-watchdogd: pings the hardware watchdog as long as vcs_reserve renews the lease (reserve.rst,
  * R6). It does nothing else, because the node is reset if this process stalls.
  */
 #include <err.h>
@@ -25,9 +25,8 @@
 #define PING_MS	250
 #define IDLE_MS	60000
 /*
- * Time after which a fence test records that the watchdog is too slow. It is slightly less than
- * WATCHDOG_LIMIT_MS, so that the record is already on disk if vcsctl reports a failed test. vcsctl
- * probes the node every 250 ms.
+ * Time after which a fence test creates WATCHDOG_TOO_SLOW_FILE. vcsctl probes the node every 250 ms
+ * and fails the test at WATCHDOG_LIMIT_MS; the file must be on disk by then.
  */
 #define DISTRUST_MS	(WATCHDOG_LIMIT_MS - 400)
 
@@ -62,7 +61,7 @@ static void answer_watchdog_request(int device)
 	if (*answer.problem)
 		log_text(LOG_WARNING, "no watchdog: %s", answer.problem);
 	if (ioctl(device, VCS_RESERVE_SET_WATCHDOG, &answer))
-		log_text(LOG_ERR, "cannot report the watchdog to vcs_reserve: %m");
+		log_text(LOG_ERR, "cannot send the watchdog status to vcs_reserve: %m");
 }
 
 /*
@@ -93,29 +92,29 @@ static void sleep_ms(unsigned int ms)
 
 /*
  * Run a fence test: stop pinging, and let the watchdog expire. The kernel keeps renewing the lease,
- * so nothing else resets the node. If the node is still running at the time limit, it must join
- * without a watchdog from then on (R6). Its current key still has VCS_RESERVE_KEY_LEASE set, so the
- * daemon reboots the node if the watchdog never does.
+ * so nothing else resets the node. If the watchdog is too slow, disable it for future joins (R6).
+ * If it never fires, reboot, because the current key (VCS_RESERVE_KEY_LEASE) still tells the other
+ * nodes that this node has a working watchdog.
  */
 static void test_watchdog(void)
 {
 	log_text(LOG_WARNING, "fence test: waiting for the watchdog to reset this node");
 	sleep_ms(DISTRUST_MS);
-	watchdog_distrust();
+	watchdog_mark_too_slow();
 	log_text(LOG_CRIT, "fence test: the watchdog is too slow, and will not be used again");
 	sleep_ms(WATCHDOG_DEAD_MS - DISTRUST_MS);
 	log_text(LOG_EMERG, "fence test: the watchdog has not reset this node; rebooting");
 	reboot(RB_AUTOBOOT);
 }
 
-static void serve_lease(int device, int signals)
+static void run_watchdog_loop(int device, int signals)
 {
 	bool stopping = false, testing;
 	int lease;
 
 	for (;;) {
 		testing = atomic_exchange(&test_requested, false);
-		/* Nothing may sleep between reading a fresh lease and pinging the watchdog. */
+		/* Do not sleep between this check and the ping, or the lease could expire. */
 		lease = ioctl(device, VCS_RESERVE_GET_LEASE);
 		if (lease == VCS_RESERVE_LEASE_FRESH) {
 			ping_or_reboot();
@@ -167,6 +166,6 @@ int main(int argc, char **argv)
 	daemon_protect();
 	signal(SIGUSR1, on_test_signal);
 	sd_notify(0, "READY=1");
-	serve_lease(device, daemon_open_signalfd(false));
+	run_watchdog_loop(device, daemon_open_signalfd(false));
 	return 0;
 }

@@ -39,7 +39,7 @@ void watchdog_stop(int fd)
 	unlink(WATCHDOG_RUNNING_LINK);
 }
 
-void watchdog_distrust(void)
+void watchdog_mark_too_slow(void)
 {
 	mkdir(STATE_DIR, 0755);
 	if (!file_write_new(WATCHDOG_TOO_SLOW_FILE, 0644, "", 0) || !file_sync(STATE_DIR))
@@ -53,7 +53,7 @@ static const char *watchdog_configure(int fd, bool is_ipmi)
 	struct watchdog_info info;
 
 	if (ioctl(fd, WDIOC_GETSUPPORT, &info))
-		return "the watchdog does not identify itself";
+		return "cannot query the watchdog's capabilities";
 	if (!strcmp((char *)info.identity, "Software Watchdog"))
 		return "softdog cannot reset a hung kernel";
 	if (info.options & WDIOF_ALARMONLY)
@@ -86,7 +86,7 @@ static int watchdog_try_open(const char *path, const char *settings, const char 
 	fd = open(path, O_WRONLY | O_CLOEXEC);
 	if (fd < 0) {
 		if (errno == EBUSY)
-			*problem = "the device is in use; for systemd, set RuntimeWatchdogSec=off";
+			*problem = "the device is busy; if systemd uses it, set RuntimeWatchdogSec=off";
 		else if (errno != ENOENT)
 			*problem = "the device cannot be opened";
 		return -1;
@@ -99,7 +99,7 @@ static int watchdog_try_open(const char *path, const char *settings, const char 
 		watchdog_stop(fd);
 		return -1;
 	}
-	log_text(LOG_INFO, "%s enforces the lease", path);
+	log_text(LOG_INFO, "using %s to reset this node if its lease expires", path);
 	return fd;
 }
 

@@ -5,12 +5,12 @@
 
 #include <stdbool.h>
 
-/* Returns true if this daemon or a predecessor has started a watchdog and not stopped it. */
+/* Returns true if this daemon or an earlier instance has started a watchdog that still runs. */
 bool watchdog_is_running(void);
 /* Returns the descriptor of a running watchdog, or -1 with the reason in @problem. */
 int watchdog_start(const char **problem);
 void watchdog_stop(int fd);
 /* Make watchdog_start() fail from now on, even after a reboot. */
-void watchdog_distrust(void);
+void watchdog_mark_too_slow(void);
 
 #endif

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * An advisory cluster-wide lock, implemented as a group. The process never marks itself dirty, so
- * its node is not fenced if it is killed. A separate thread runs the group's callbacks, so the lock
- * holder may block.
+ * An advisory cluster-wide lock, implemented as a group. The listener is never marked dirty, so
+ * killing the process does not get the node fenced. A separate thread runs the listener's
+ * callbacks, so the lock holder may block without stalling the group.
  */
 #include <errno.h>
 #include <poll.h>
@@ -75,7 +75,7 @@ static int lock_acquire(struct vcsctl *ctl, struct cluster_lock *lock, const cha
 				   ctl->cmd->name, lock->ended.text);
 	if (!lock->holder)
 		return vcsctl_fail(VCSCTL_TIMEOUT,
-				   "cannot check whether another node is running \"vcsctl %s\": the cluster-wide lock for that command was not granted; see \"vcsctl status %s\"",
+				   "cannot check whether another node is running \"vcsctl %s\": timed out waiting for the cluster-wide lock; see \"vcsctl status %s\"",
 				   ctl->cmd->name, cluster);
 	if (!lock->is_local)
 		return vcsctl_fail(VCSCTL_ERROR,

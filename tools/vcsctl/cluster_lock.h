@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* An advisory cluster-wide lock. It is held by the oldest member of a group. */
+/*
+ * An advisory cluster-wide lock. The contenders join a group, whose oldest member holds the lock.
+ */
 #ifndef VCSCTL_CLUSTER_LOCK_H
 #define VCSCTL_CLUSTER_LOCK_H
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Reads the kernel's state, and replaces node references such as "{node 2}" with node names. */
+/* Netlink queries that replace node references such as "{node 2}" with node names. */
 #include <stdlib.h>
 #include "node_name.h"
 
@@ -10,7 +10,7 @@ static json_t *expand_node_names(struct vcsctl *ctl, const char *cluster, json_t
 	size_t i;
 
 	json_array_foreach(messages, i, message)
-		node_expand_message(ctl, cluster, message);
+		node_expand_all_references(ctl, cluster, message);
 	return messages;
 }
 
@@ -45,6 +45,6 @@ json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_e
 	json_t *object = vcsctl_get_cluster_raw(ctl, cluster, e);
 
 	if (object)
-		node_expand_message(ctl, cluster, object);
+		node_expand_all_references(ctl, cluster, object);
 	return object;
 }

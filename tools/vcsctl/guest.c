@@ -258,7 +258,7 @@ static int guest_wait_for_change(struct vcsctl *ctl, const char *name, bool is_r
 	guest_list_add_host_names(ctl, guest_list);
 	if (!ret && !guest_change_is_done(guest, is_removed))
 		ret = vcsctl_fail(VCSCTL_TIMEOUT,
-				  "%s: timed out waiting for vcs-guestd to add, change or remove this guest; the operation continues in the background; see \"vcsctl guest list\"",
+				  "%s: timed out waiting for vcs-guestd to add, change or remove this guest. The operation continues in the background; see \"vcsctl guest list\"",
 				  name);
 	else if (!ret && ctl->json)
 		vcsctl_print_json(guest ?: json_object());
@@ -398,7 +398,7 @@ static bool json_field_differs(const json_t *a, const json_t *b, const char *key
 	return !json_equal(json_object_get(a, key), json_object_get(b, key));
 }
 
-/* Print the changes from @before to @now for each guest that was local when the drain began. */
+/* Print each guest that was on this host in @first and has changed between @before and @now. */
 static void print_drain_progress(struct vcsctl *ctl, const json_t *first, const json_t *before,
 				 const json_t *now)
 {
@@ -453,7 +453,7 @@ static int find_unmigratable_guests(struct vcsctl *ctl, json_t *immobile)
 
 	if (*vcs_json_str(guest_list, "unlisted_guests"))
 		ret = vcsctl_fail(VCSCTL_ERROR,
-				  "not drained: GFS2 is in use by unmanaged guests: %s; shut them down, or add them with \"vcsctl guest add\" so that the drain migrates them",
+				  "not drained: GFS2 is in use by unmanaged guests: %s. Shut them down, or add them with \"vcsctl guest add\" so that the drain migrates them",
 				  vcs_json_str(guest_list, "unlisted_guests"));
 	json_array_foreach(json_object_get(guest_list, "guests"), i, guest) {
 		if (ret || vcs_json_int(guest, "host") != vcs_json_int(guest_list, "local_node"))
@@ -473,7 +473,7 @@ static int find_unmigratable_guests(struct vcsctl *ctl, json_t *immobile)
 	return ret;
 }
 
-/* Start the drain. If a dry run finds guests that cannot migrate, prompt first. */
+/* Start the drain. Ask for confirmation first if a migration dry run fails for any guest. */
 static int drain_begin(struct vcsctl *ctl, json_t **guest_list)
 {
 	json_t *immobile = json_object(), *reason;
@@ -550,8 +550,8 @@ static int drain_guests(struct vcsctl *ctl, const char *cluster, bool forced)
 }
 
 /*
- * Fail if the cluster would lose quorum when this node leaves, because the migrated guests would
- * then block.
+ * Fail if this node's leave would cost the cluster its quorum, which would block the I/O of the
+ * guests on the other hosts.
  */
 static int check_quorum_after_leave(struct vcsctl *ctl, const char *name)
 {
@@ -607,7 +607,7 @@ static int lock_drain_and_check_quorum(struct vcsctl *ctl, const char *cluster,
 	return check_quorum_after_leave(ctl, cluster);
 }
 
-/* Release the drain lock, and wait until its listener is gone: a listener blocks the leave. */
+/* Release the drain lock and wait for its listener to unregister, or the leave would fail. */
 static void release_drain_lock(struct vcsctl *ctl, const char *cluster, struct cluster_lock *lock)
 {
 	uint64_t end_ms = now_ms() + GUEST_TIMEOUT_MS;

@@ -12,7 +12,7 @@
 #define NET_DIR		"/sys/class/net"
 #define STACK_MAX	256
 
-/* An LACP partner counts as lost after three missed packets. */
+/* LACP takes a port out of the bond after three missed LACPDUs. */
 #define LACP_FAST_MS	3000
 #define LACP_SLOW_MS	90000
 #define LACP_REMEDY	"run \"vcsctl cluster set failure_timeout=4000\""
@@ -117,7 +117,7 @@ bool bond_is_too_slow(const char *interface, uint32_t timeout_ms, char advice[BO
 		if (ms != UINT32_MAX)
 			snprintf(needs, sizeof(needs), "can take %g s to fail over", ms / 1000.0);
 		snprintf(advice, BOND_ADVICE_MAX,
-			 "%.*s %s, but a node that is silent for %g s is fenced; add a second link with \"vcsctl link add\", or %s",
+			 "%.*s %s, but a node is fenced after %g s without heartbeats. Add a second link with \"vcsctl link add\", or %s",
 			 IF_NAMESIZE, stack.names[i], needs, timeout_ms / 1000.0, remedy);
 		return true;
 	}

@@ -8,13 +8,13 @@
 
 void vcsctl_put(struct vcsctl *ctl, enum vcs_attr attr, const char *text)
 {
-	vcsctl_remember_attr(attr, text);
+	vcsctl_save_attr_text(attr, text);
 	vcs_client_put_string(ctl->client, attr, text);
 }
 
 void vcsctl_put_node(struct vcsctl *ctl, uint32_t nodeid, const char *label)
 {
-	vcsctl_remember_attr(VCS_A_NODEID, label);
+	vcsctl_save_attr_text(VCS_A_NODEID, label);
 	vcs_client_put_u32(ctl->client, VCS_A_NODEID, nodeid);
 }
 
@@ -23,7 +23,7 @@ int vcsctl_connect(struct vcsctl *ctl, struct vcs_error *e)
 	return ctl->client ? 0 : vcs_client_open(&ctl->client, e);
 }
 
-void vcsctl_begin(struct vcsctl *ctl, enum vcs_cmd cmd)
+void vcsctl_begin_request(struct vcsctl *ctl, enum vcs_cmd cmd)
 {
 	struct vcs_error e;
 
@@ -32,7 +32,7 @@ void vcsctl_begin(struct vcsctl *ctl, enum vcs_cmd cmd)
 	vcs_client_begin(ctl->client, cmd);
 }
 
-int vcsctl_call(struct vcsctl *ctl)
+int vcsctl_send_request(struct vcsctl *ctl)
 {
 	if (vcs_client_call(ctl->client, NULL, NULL))
 		return vcsctl_fail_error(vcs_client_error(ctl->client));
@@ -75,7 +75,7 @@ json_t *vcsctl_get_cluster_raw(struct vcsctl *ctl, const char *cluster, struct v
 	json_t *array = json_array();
 	json_t *object = NULL;
 
-	vcsctl_begin(ctl, VCS_CMD_GET_CLUSTER);
+	vcsctl_begin_request(ctl, VCS_CMD_GET_CLUSTER);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
 	if (!vcs_client_call(ctl->client, append_message_as_json, array))
 		object = json_incref(json_array_get(array, 0));

@@ -33,7 +33,7 @@ static const struct {
 
 static const char *attr_texts[VCS_A_MAX + 1];
 
-void vcsctl_remember_attr(enum vcs_attr attr, const char *text)
+void vcsctl_save_attr_text(enum vcs_attr attr, const char *text)
 {
 	attr_texts[attr] = text;
 }

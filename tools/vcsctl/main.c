@@ -3,7 +3,7 @@
  * vcsctl, the administration tool of the Virtual Cluster Switch: command dispatch and help.
  *
  * A command name is one word, such as "status", or a noun and a subcommand, such as "fence list". A
- * noun alone defaults to its "list" subcommand, if any, and therefore never changes anything.
+ * noun without a subcommand runs "list", if it has that subcommand, and never modifies anything.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -99,9 +99,9 @@ static void print_subcommands(const char *noun, FILE *out)
 
 /*
  * Rank @cmd as a suggestion for the unknown command "@first @second". Lower is better, and INT_MAX
- * means unrelated. The main criterion is the edit distance of @first to either word of @cmd's name;
- * on a tie, the first word wins. Among the subcommands of a noun, one that resembles @second ranks
- * best, followed by "list" if the noun itself was misspelled.
+ * means unrelated. Commands are ranked by the edit distance from @first to their noun or, if that
+ * is closer, to their subcommand. Among the commands of one noun, a subcommand that resembles
+ * @second ranks best. If the noun was misspelled, "list" ranks next.
  */
 static int suggestion_rank(const struct vcsctl_cmd *cmd, const char *first, const char *second)
 {

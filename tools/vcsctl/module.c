@@ -20,7 +20,7 @@
 #define DKMS_BUILD	"/usr/lib/vcs/dkms-build"
 /* dkms-build writes an error file here for each kernel for which the build failed. */
 #define BUILD_ERROR_DIR	STATE_DIR "/not-built/"
-/* The same for the patched DLM. */
+/* The build script and the error directory of the patched DLM. */
 #define DLM_DKMS_BUILD		"/usr/lib/vcs/dlm-dkms-build"
 #define DLM_BUILD_ERROR_DIR	STATE_DIR "/dlm/not-built/"
 

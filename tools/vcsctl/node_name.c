@@ -6,7 +6,8 @@
  * user data for a node that was added recently, or else from corosync.conf. Addresses come from the
  * nodelist if there is one.
  *
- * Commands power off the node that an argument resolves to, so any ambiguity is an error.
+ * An argument that matches several nodes is an error, because a wrong guess could power off the
+ * wrong node.
  */
 #include <arpa/inet.h>
 #include <ctype.h>
@@ -22,7 +23,7 @@
 struct known_node {
 	struct known_node *next;
 	uint32_t nodeid;
-	bool is_tombstone;		/* removed, so another node may have its name or address */
+	bool is_tombstone;		/* removed; its name and address may have been reused */
 	char name[NAME_SIZE];		/* "" if unknown */
 	char address[INET6_ADDRSTRLEN];	/* "" if unknown */
 	uint32_t conflicting_id;	/* see find_conflicting_id(); 0 if none */
@@ -132,8 +133,8 @@ static void directory_add_corosync_node(void *dir, const struct corosync_node *s
 }
 
 /*
- * Use corosync.conf only with the userbridge provider. Otherwise, the file is left over from a
- * migration, and its IDs may differ.
+ * Take node names from corosync.conf only with the userbridge provider. With any other provider,
+ * the file is left over from a migration from corosync, and its node IDs may be wrong.
  */
 static void directory_add_corosync_conf(struct vcsctl *ctl, struct node_directory *dir)
 {
@@ -226,9 +227,9 @@ void node_set_json_names(struct vcsctl *ctl, const char *cluster, json_t *array,
 }
 
 /*
- * Print the labels for the list of IDs at @ids, and return the text that follows the reference. If
- * the text was truncated, print "..." instead of its last ID, which may have lost digits and would
- * then identify the wrong node.
+ * Print the names of the nodes in the comma-separated list @ids, and return the text after the
+ * closing brace. If the list is truncated, its last ID may have lost digits and denote the wrong
+ * node, so print "..." instead.
  */
 static const char *print_referenced_nodes(struct vcsctl *ctl, const char *cluster, const char *ids,
 					  FILE *out)
@@ -273,7 +274,7 @@ void node_expand_references(struct vcsctl *ctl, const char *cluster, json_t *obj
 	free(expanded);
 }
 
-void node_expand_message(struct vcsctl *ctl, const char *cluster, json_t *message)
+void node_expand_all_references(struct vcsctl *ctl, const char *cluster, json_t *message)
 {
 	cluster = cluster ?: vcs_json_str(message, "cluster");
 	node_expand_references(ctl, cluster, message, "reason");
@@ -281,7 +282,7 @@ void node_expand_message(struct vcsctl *ctl, const char *cluster, json_t *messag
 	node_expand_references(ctl, cluster, message, "text");
 }
 
-void node_names_forget(struct vcsctl *ctl)
+void node_name_cache_clear(struct vcsctl *ctl)
 {
 	struct node_directory *dir;
 	struct known_node *node;
@@ -383,7 +384,7 @@ int node_resolve(struct vcsctl *ctl, const char *cluster, const char *text, uint
 				   dir->cluster, text);
 	if (matches.second)
 		return vcsctl_fail(VCSCTL_USAGE,
-				   "%s: \"%.80s\" is ambiguous: it could mean ID %u or ID %u; see \"vcsctl node list\", and use a name, address or node ID that matches only one node",
+				   "%s: \"%.80s\" is ambiguous: it could mean ID %u or ID %u; specify a unique name, address or node ID from \"vcsctl node list\"",
 				   dir->cluster, text, matches.first, matches.second);
 	*nodeid = matches.first;
 	return VCSCTL_OK;

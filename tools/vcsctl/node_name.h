@@ -13,7 +13,7 @@
 
 #include "vcsctl.h"
 
-/* Returns the node's name, or NULL if it has none. Use it where the node ID is also shown. */
+/* Returns the node's name, or NULL if it has none. For output that also shows the node ID. */
 const char *node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* Returns the node's name, or a string such as "node 3" if it has none. For messages. */
 const char *node_label(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
@@ -35,9 +35,9 @@ void node_expand_references(struct vcsctl *ctl, const char *cluster, json_t *obj
  * Apply node_expand_references() to all texts in a message from the kernel. @cluster may be NULL if
  * @message contains the cluster name.
  */
-void node_expand_message(struct vcsctl *ctl, const char *cluster, json_t *message);
+void node_expand_all_references(struct vcsctl *ctl, const char *cluster, json_t *message);
 /* Clear the name cache, so that new nodes are found. This frees all strings returned so far. */
-void node_names_forget(struct vcsctl *ctl);
+void node_name_cache_clear(struct vcsctl *ctl);
 
 /*
  * Look up a NODE argument, which is a name, a name without its domain, an address or a node ID.

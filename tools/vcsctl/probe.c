@@ -133,7 +133,7 @@ static uint16_t icmp_checksum(const void *data, size_t len)
 	return ~(sum + (sum >> 16));
 }
 
-/* Send an ICMP request to node index @i, with @i as the sequence number to match the reply. */
+/* Send an ICMP request to conf->nodes[@i]. Its sequence number is @i, to identify the reply. */
 static void icmp_send(struct icmp_session *session, size_t i, uint8_t type, size_t len)
 {
 	const struct conf_node *node = &session->conf->nodes[i];
@@ -314,7 +314,7 @@ static bool udp_port_is_in_use(int family, in_port_t port)
 	return in_use;
 }
 
-static bool heartbeat_read_if_not_joined(int fd, char *address, size_t len)
+static bool read_heartbeat_for_unbound_port(int fd, char *address, size_t len)
 {
 	struct sockaddr_storage from;
 	union raw_header udp;
@@ -335,8 +335,8 @@ bool cluster_detect_heartbeat(char *address, size_t len)
 	bool found = false;
 
 	while (!found && (now = now_ms()) < end && poll(fds, 2, end - now) > 0)
-		found = heartbeat_read_if_not_joined(fds[0].fd, address, len) ||
-			heartbeat_read_if_not_joined(fds[1].fd, address, len);
+		found = read_heartbeat_for_unbound_port(fds[0].fd, address, len) ||
+			read_heartbeat_for_unbound_port(fds[1].fd, address, len);
 	close(fds[0].fd);
 	close(fds[1].fd);
 	return found;
@@ -429,9 +429,9 @@ bool dlm_probe_init(struct dlm_probe *probe, struct vcs_client *client, const ch
 	return !vcs_client_dump(client, dlm_probe_parse_member, probe) && probe->nr;
 }
 
-static void dlm_probe_raise_inbound_state(struct dlm_probe *probe,
-					  const struct sockaddr_storage *from,
-					  enum inbound_state state)
+static void dlm_probe_update_inbound_state(struct dlm_probe *probe,
+					   const struct sockaddr_storage *from,
+					   enum inbound_state state)
 {
 	size_t i;
 
@@ -467,10 +467,10 @@ static void dlm_probe_collect_replies(struct dlm_probe *probe, int tcp, int ping
 
 	while ((now = now_ms()) < end && poll(fds, 2, end - now) > 0) {
 		if (tagged_ping_read(pings, &from, PING_SYN_SENT, NULL, 0))
-			dlm_probe_raise_inbound_state(probe, &from, INBOUND_BLOCKED);
+			dlm_probe_update_inbound_state(probe, &from, INBOUND_BLOCKED);
 		if (raw_socket_read(tcp, &from, &header, sizeof(header)) &&
 		    header.to_port == htons(REACH_PORT))
-			dlm_probe_raise_inbound_state(probe, &from, INBOUND_OPEN);
+			dlm_probe_update_inbound_state(probe, &from, INBOUND_OPEN);
 	}
 }
 
@@ -489,7 +489,7 @@ void dlm_probe_test_inbound(struct dlm_probe *probe, unsigned int ms)
 }
 
 /* Respond to a probe request with a SYN and a ping, but only if the sender is a member. */
-static void dlm_responder_handle_request(int fd, const char *cluster)
+static void dlm_responder_send_syn(int fd, const char *cluster)
 {
 	struct sockaddr_storage from;
 	struct vcs_client *client;
@@ -516,8 +516,8 @@ static void *dlm_responder_thread(void *cluster)
 
 	for (;;) {
 		poll(fds, 2, -1);
-		dlm_responder_handle_request(fds[0].fd, cluster);
-		dlm_responder_handle_request(fds[1].fd, cluster);
+		dlm_responder_send_syn(fds[0].fd, cluster);
+		dlm_responder_send_syn(fds[1].fd, cluster);
 		poll(NULL, 0, RESPONDER_PAUSE_MS);
 	}
 	return NULL;

@@ -56,8 +56,8 @@ void tagged_ping_send(const struct sockaddr_storage *from, const struct sockaddr
 		      uint32_t tag, const void *payload, size_t len);
 
 /*
- * Probing the DLM port between this node and each other member. Only an inbound packet can test the
- * local firewall, so each peer is asked to send one:
+ * Two-way test of the DLM port between this node and each other member. Testing the local firewall
+ * requires an inbound packet, so each peer is asked to send a TCP SYN:
  *
  *	vcsctl check				vcsctl cluster up --foreground, on the peer
  *	     ---- ping: PING_REQUEST ---------->

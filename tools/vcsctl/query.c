@@ -160,7 +160,7 @@ const char *vcsctl_incarnation_text(const json_t *object)
 							 "all previous";
 }
 
-bool cluster_votes_are_quorum(const json_t *cluster, int64_t votes, bool with_tie_breaker)
+bool votes_reach_quorum(const json_t *cluster, int64_t votes, bool with_tie_breaker)
 {
 	return votes >= vcs_json_int(cluster, "quorum") ||
 	       (with_tie_breaker && 2 * votes == vcs_json_int(cluster, "expected_votes"));
@@ -176,5 +176,5 @@ int64_t vcsctl_votes_if_quorum_lost(struct vcsctl *ctl, const json_t *cluster, c
 		return -1;
 	tie_breaker_stays = tie_breaker && tie_breaker != vcs_json_int(node, "nodeid") &&
 			    vcsctl_is_member(ctl, vcs_json_str(cluster, "cluster"), tie_breaker);
-	return cluster_votes_are_quorum(cluster, remaining, tie_breaker_stays) ? -1 : remaining;
+	return votes_reach_quorum(cluster, remaining, tie_breaker_stays) ? -1 : remaining;
 }

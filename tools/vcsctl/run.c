@@ -6,7 +6,7 @@
  * The command's process is forked at startup under a subreaper, and waits on a pipe before exec.
  * When the command exits or vcsctl is killed, the subreaper kills all descendants of the command
  * and leaves the group. If both vcsctl and the subreaper are killed while the command runs, this
- * node stays in the group until another client takes over its listener.
+ * node stays in the group until a new process reattaches to the listener.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -57,7 +57,10 @@ static void on_group_start(struct vcs_listener *listener, const struct vcs_chang
 	vcs_listener_done(listener, change->id, 0);
 }
 
-/* The command keeps running: no other node starts it until this node has left or is fenced. */
+/*
+ * Leave the command running during a recovery. This is safe, because no other node starts the
+ * command until this node has left the group or has been fenced.
+ */
 static void on_group_stop(struct vcs_listener *listener, void *arg)
 {
 	(void)arg;
@@ -130,7 +133,7 @@ static int command_wait(const struct run_state *run)
 				   SIGNALLED + WTERMSIG(status);
 }
 
-static void handle_stop_signal(struct run_state *run, int fd)
+static void forward_stop_signal(struct run_state *run, int fd)
 {
 	struct signalfd_siginfo info;
 
@@ -161,7 +164,7 @@ static void run_event_loop(struct run_state *run, int signals, int ended)
 			kill(run->reaper, SUBREAPER_SIGKILL);
 		}
 		if (poll(fds, 3, -1) > 0 && fds[1].revents)
-			handle_stop_signal(run, signals);
+			forward_stop_signal(run, signals);
 	}
 }
 

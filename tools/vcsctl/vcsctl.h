@@ -78,26 +78,26 @@ void vcsctl_translate_error(const char *text, char *buf, size_t len);
 /* Open ctl->client unless it is open. Returns 0, or a negative errno with @e filled in. */
 int vcsctl_connect(struct vcsctl *ctl, struct vcs_error *e);
 /* Start a netlink request. Exits if the module is not available. */
-void vcsctl_begin(struct vcsctl *ctl, enum vcs_cmd cmd);
+void vcsctl_begin_request(struct vcsctl *ctl, enum vcs_cmd cmd);
 /* Add an attribute to the request, and remember its value for error messages. */
 void vcsctl_put(struct vcsctl *ctl, enum vcs_attr attr, const char *text);
 /*
- * Add a node ID to the request, and remember @label for error messages. @label is from
- * node_label(), which must be called before vcsctl_begin().
+ * Add a node ID to the request, and remember @label for error messages. Get @label from
+ * node_label() before calling vcsctl_begin_request(), because the lookup may send its own request.
  */
 void vcsctl_put_node(struct vcsctl *ctl, uint32_t nodeid, const char *label);
 /* Record @text as the value to show when a kernel error names @attr. @text is not copied. */
-void vcsctl_remember_attr(enum vcs_attr attr, const char *text);
+void vcsctl_save_attr_text(enum vcs_attr attr, const char *text);
 /* Returns the recorded value of @attr, or "". */
 const char *vcsctl_attr_text(enum vcs_attr attr);
 /* Send the request. Returns an exit code. */
-int vcsctl_call(struct vcsctl *ctl);
+int vcsctl_send_request(struct vcsctl *ctl);
 void vcsctl_print_json(const json_t *value);
 
 /*
- * Return the optional cluster argument and advance optind past it. It precedes @nr_other_args
- * mandatory arguments. If the cluster is omitted, return the only joined cluster, or exit if there
- * is not exactly one.
+ * Return the optional CLUSTER argument, which precedes @nr_other_args mandatory arguments, and
+ * advance optind past it. If CLUSTER is omitted, return the only joined cluster. Exits if this node
+ * has joined no cluster, or several.
  */
 const char *vcsctl_cluster_arg(struct vcsctl *ctl, int argc, char **argv, int nr_other_args);
 /* Like vcsctl_cluster_arg(), but if no cluster is joined, default to a cluster that was left. */
@@ -125,7 +125,7 @@ void vcsctl_require_terminal(const struct vcsctl *ctl);
 const char *vcsctl_prompt(const char *prompt, char *line, int len);
 /* Returns the fences of @nodeid (0 for all nodes) that have not reached the state "fenced". */
 json_t *vcsctl_pending_fences(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
-/* Returns the entry in @log with the outcome of the last finished attempt at @fence, or NULL. */
+/* Returns the cluster log entry with the result of the latest attempt at @fence, or NULL. */
 const json_t *vcsctl_last_fence_outcome(const json_t *log, const json_t *fence);
 /* Sort the array @objects by "nodeid", keeping the order of equal IDs. @objects may be NULL. */
 void vcsctl_sort_by_nodeid(json_t *objects);
@@ -135,7 +135,7 @@ bool vcsctl_is_suspect(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 bool vcsctl_is_quorate(struct vcsctl *ctl, const char *name);
 /* Returns the member's JSON object, or NULL if @nodeid is not in the current view. */
 json_t *vcsctl_get_member(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
-/* Restrict the request to the incarnation in @object, so that it cannot affect a newer one. */
+/* Add the incarnation in @object to the request, so that a node that has rejoined is unaffected. */
 void vcsctl_put_incarnation(struct vcsctl *ctl, const json_t *object);
 const char *vcsctl_incarnation_text(const json_t *object);
 /* If quorum would be lost without @node, returns the remaining votes. Otherwise, returns -1. */
@@ -144,9 +144,9 @@ int64_t vcsctl_votes_if_quorum_lost(struct vcsctl *ctl, const json_t *cluster, c
  * Whether a set of nodes with @votes would be quorate. @with_tie_breaker means that the set
  * includes the tie-breaker node.
  */
-bool cluster_votes_are_quorum(const json_t *cluster, int64_t votes, bool with_tie_breaker);
+bool votes_reach_quorum(const json_t *cluster, int64_t votes, bool with_tie_breaker);
 
-/* Print the first lines of "vcsctl status": the state, the quorum and the wait cause. */
+/* Print the first lines of "vcsctl status": state, quorum and "waiting for". */
 void vcsctl_print_brief_status(struct vcsctl *ctl, json_t *cluster);
 
 /* Describes what vcsctl_wait() waits for. */
@@ -161,7 +161,7 @@ struct vcsctl_wait_spec {
 	const void *arg;
 	/* Optional; called for each new cluster log entry. */
 	void (*on_log)(const json_t *event);
-	/* Optional; called before each sleep. Return true to be called again soon, for a retry. */
+	/* Optional; called before each sleep. Returns true to shorten the sleep for a retry. */
 	bool (*on_wakeup)(struct vcsctl *ctl, const void *arg);
 	unsigned int seconds;	/* timeout; 0 for none */
 	unsigned int poll_s;	/* interval for polling the state; 0 for the default */
@@ -204,7 +204,7 @@ static inline bool cluster_in_state(const json_t *cluster, const char *state)
 	return !strcmp(vcs_json_str(cluster, "state"), state);
 }
 
-/* Returns the "reason" of a status or event. For a member, "quorum_reason" takes precedence. */
+/* Returns the "reason" of a cluster status or event. A member prefers "quorum_reason", if set. */
 static inline const char *cluster_reason(const json_t *update)
 {
 	const char *quorum_reason = vcs_json_str(update, "quorum_reason");

@@ -50,7 +50,7 @@ void vcsctl_subscribe(struct vcsctl *ctl)
  * Detect a stale "left" event, which belongs to an earlier incarnation but arrived after the new
  * join request. If @event is stale, pass the current state to check() instead and return true.
  */
-static bool wait_handle_stale_leave(struct wait_state *wait, const json_t *event)
+static bool wait_filter_stale_left_event(struct wait_state *wait, const json_t *event)
 {
 	struct vcs_error e;
 	json_t *cluster;
@@ -73,11 +73,11 @@ static bool event_is_state_or_quorum(const json_t *event)
 	return !strcmp(kind, "state") || !strcmp(kind, "quorum");
 }
 
-static void wait_handle_event(struct wait_state *wait, const json_t *event)
+static void wait_dispatch_event(struct wait_state *wait, const json_t *event)
 {
 	const struct vcsctl_wait_spec *spec = wait->spec;
 
-	if (event_is_state_or_quorum(event) && !wait_handle_stale_leave(wait, event))
+	if (event_is_state_or_quorum(event) && !wait_filter_stale_left_event(wait, event))
 		wait->code = spec->check(event, spec->arg);
 	else if (spec->on_log && !strcmp(vcs_json_str(event, "event"), "log"))
 		spec->on_log(event);
@@ -97,8 +97,8 @@ static void wait_on_message(const struct vcs_message *message, void *arg)
 		wait->gap = true;
 	wait->seq = seq;
 	if (!strcmp(vcs_json_str(event, "cluster"), wait->spec->cluster)) {
-		node_expand_message(wait->ctl, NULL, event);
-		wait_handle_event(wait, event);
+		node_expand_all_references(wait->ctl, NULL, event);
+		wait_dispatch_event(wait, event);
 	}
 	json_decref(event);
 }

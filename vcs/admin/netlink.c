@@ -26,9 +26,9 @@
 
 /*
  * In Linux 6.1, an extack message must stay valid after the handler returns. Messages that quote
- * part of the request are therefore formatted into a ring of static buffers. Netlink measures a
- * message before copying it, so all messages are padded to the same length: if a buffer is reused
- * in between, the text may be garbled, but its length does not change.
+ * part of the request are therefore formatted into a ring of static buffers. Netlink first measures
+ * a message and then copies it, and the buffer may be reused in between. All messages are padded to
+ * the same length, so that reuse can garble the text but cannot change its length.
  */
 #define QUOTE_SLOTS	16
 #define QUOTE_LEN	120
@@ -208,7 +208,7 @@ static int report_fence_error(struct genl_info *info, int err)
 				    "CLUSTER: this node is not a member; run the command on a member");
 	case -EINVAL:
 		return vcs_nl_error(info->extack, nodeid, err,
-				    "NODEID: cannot fence the local node; leave the cluster, or run the command on another member");
+				    "NODEID: cannot fence the local node; run the command on another member");
 	case -EAGAIN:
 		return vcs_nl_error(info->extack, nodeid, err,
 				    "NODEID: too many fence requests in progress; try again later");
@@ -275,7 +275,7 @@ static int report_confirm_error(struct genl_info *info, int err)
 	case -ENOENT:
 		return vcs_nl_error(info->extack, info->attrs[VCS_A_NODEID],
 				    err,
-				    "NODEID: no fence is pending for that node, and no join is waiting for it; see GET_FENCE");
+				    "NODEID: no fence is pending for that node, so there is nothing to confirm; see GET_FENCE");
 	case -ESTALE:
 		return vcs_nl_error(info->extack,
 				    info->attrs[VCS_A_INCARNATION], err,
@@ -325,7 +325,7 @@ int vcs_nl_unfence_done_doit(struct sk_buff *skb, struct genl_info *info)
 	vcs_cluster_put(cluster);
 	if (err)
 		return vcs_nl_error(info->extack, attrs[VCS_A_INCARNATION], err,
-				    "INCARNATION: this incarnation is not a member, so its unfencing cannot be recorded");
+				    "INCARNATION: unfencing not recorded: the local node is not a member with this incarnation");
 	return 0;
 }
 

@@ -6,8 +6,8 @@
  * The daemon that accepted a request is identified by its socket, not by its netlink port ID. The
  * port ID is freed before the NETLINK_URELEASE notifier runs, so a restarted daemon may already be
  * using the same port ID. A struct fence_daemon therefore holds a reference to each socket that
- * accepts a request, and gives the socket an owner ID. The socket counts as closed once SOCK_DEAD
- * is set.
+ * accepts a request, and gives the socket an owner ID. The socket is considered closed once
+ * SOCK_DEAD is set.
  *
  * Locking: fence_daemons_lock protects the list of daemons, and is not held across
  * vcs_fence_upcall_*().
@@ -112,7 +112,7 @@ static int report_accept_error(struct genl_info *info, int err)
 	switch (err) {
 	case -ENOENT:
 		return vcs_nl_error(info->extack, attr, err,
-				    "REQUEST: no such fence request; it has ended or was never announced on this node");
+				    "REQUEST: no such fence request on this node; it may have ended already");
 	case -EBUSY:
 		return vcs_nl_error(info->extack, attr, err,
 				    "REQUEST: already accepted by another daemon; wait for the next FENCE_READY");
@@ -123,7 +123,8 @@ static int report_accept_error(struct genl_info *info, int err)
 
 /*
  * Ends an accepted fence request with an unknown result, after the FENCE_ACCEPT reply could not be
- * sent. The daemon cannot report a result without that reply, so the request would time out.
+ * sent. The daemon cannot report a result without that reply, so the request would otherwise have
+ * to time out.
  */
 static void abort_accepted_request(struct net *net, const char *cluster, u32 owner,
 				   const struct vcs_fence_ticket *ticket)
@@ -233,10 +234,10 @@ static void log_late_fence_result(struct genl_info *info, u32 owner, const char 
 	u64 incarnation;
 	u32 nodeid;
 
-	if (!vcs_fence_upcall_take_cancelled(genl_info_net(info),
-					     nla_get_u64(attrs[VCS_A_REQUEST]),
-					     nla_get_u64(attrs[VCS_A_COOKIE]), owner,
-					     &nodeid, &incarnation))
+	if (!vcs_fence_upcall_pop_cancelled(genl_info_net(info),
+					    nla_get_u64(attrs[VCS_A_REQUEST]),
+					    nla_get_u64(attrs[VCS_A_COOKIE]), owner,
+					    &nodeid, &incarnation))
 		return;
 	snprintf(msg, sizeof(msg), "late result ignored: %s: %s", vcs_fence_result_str(result),
 		 text);
@@ -334,10 +335,10 @@ static int fence_netlink_notify(struct notifier_block *nb, unsigned long event,
 	if (event != NETLINK_URELEASE || notify->protocol != NETLINK_GENERIC)
 		return NOTIFY_DONE;
 	while ((daemon = fence_daemon_unlink_closed(notify->net))) {
-		vcs_fence_upcall_unclaim_all(notify->net, daemon->owner);
+		vcs_fence_upcall_requeue_accepted(notify->net, daemon->owner);
 		fence_daemon_free(daemon);
 	}
-	vcs_fence_upcall_fail_unclaimed(notify->net);
+	vcs_fence_upcall_fail_unaccepted(notify->net);
 	return NOTIFY_DONE;
 }
 

@@ -3,8 +3,8 @@
  * Netlink commands for user-space listeners, which are implemented in listener/.
  *
  * User-space listeners are allowed only in the initial network namespace. Any other namespace is
- * destroyed when its last process exits. The cluster would then end when the client dies, instead
- * of waiting for the client to be restarted.
+ * destroyed when its last process exits. If that process were the client, the cluster would end
+ * with the namespace instead of waiting for the client to be restarted.
  *
  * Locking: none here.
  */
@@ -198,7 +198,7 @@ static int put_callback_attrs(const struct vcs_user_call *call, void *arg)
 static int report_stale_cookie(struct genl_info *info)
 {
 	return vcs_nl_error(info->extack, info->attrs[VCS_A_COOKIE], -ESTALE,
-			    "COOKIE: unknown client; it has left or was stalled for too long");
+			    "COOKIE: unknown client; its listener has unregistered or timed out");
 }
 
 static int reply_with_next_callback(struct genl_info *info, u64 cookie, size_t size)
@@ -284,7 +284,7 @@ static int report_listener_op_error(struct genl_info *info, int err)
 				    "OP: the listener has withdrawn or ended");
 	case -EINVAL:
 		return vcs_nl_error(info->extack, attrs[VCS_A_OP], err,
-				    "OP: cannot report the listener as stopped: no stop in progress");
+				    "OP: STOPPED is not valid now, because no stop is in progress");
 	default:
 		return err;
 	}

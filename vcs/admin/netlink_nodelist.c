@@ -26,13 +26,14 @@ static const struct {
 } nodelist_errors[] = {
 	{ -EOPNOTSUPP,
 	  "CLUSTER: the provider has its own nodelist; change it in the provider's configuration" },
-	{ -ENOTCONN, "CLUSTER: this node is not a quorate member; run the command on one that is" },
+	{ -ENOTCONN,
+	  "CLUSTER: this node is not a quorate member; run the command on a quorate node" },
 	{ -ESTALE, "CONFIG_VERSION: the nodelist has changed in the meantime; see GET_NODELIST" },
 	{ -EBUSY,
 	  "another nodelist change is in progress, or the cluster has just formed; try again" },
 	{ -EAGAIN, "cannot remove a node while its fence is pending; see GET_FENCE" },
 	{ -EINVAL,
-	  "invalid nodelist change; check the addresses, and keep at least one node with a vote" },
+	  "invalid nodelist change; check that the addresses are unique and that a node has a vote" },
 	{ -E2BIG, "the nodelist is too large; start the nodes that are down and try again" },
 	{ -EAFNOSUPPORT,
 	  "ADDRESS: must be unicast and, on link 0, in the same family as the other nodes" },
@@ -44,9 +45,9 @@ static const struct {
 	{ -EHOSTDOWN,
 	  "cannot add a node until the nodes that were missing when quorum was forced have rejoined"
 	},
-	{ -ENOLINK, "too few nodes of the new nodelist are present; start them first" },
+	{ -ENOLINK, "too few nodes of the new nodelist are online; start the missing nodes first" },
 	{ -EISCONN,
-	  "forced change refused: a majority of the nodes is present, so the change need not be forced"
+	  "forced change refused: a majority of the nodes is online; make the change without forcing it"
 	},
 	{ -EADDRINUSE,
 	  "forced change refused: a node that should be powered off is still reachable; power it off"
@@ -77,7 +78,7 @@ static int parse_link(const struct nlattr *nest, struct vcs_nodelist_entry *node
 	addr = &node->addr[array_index_nospec(nla_get_u32(number), VCS_LINKS_MAX)];
 	if (addr->ss_family)
 		return vcs_nl_error(extack, number, -EINVAL,
-				    "LINK_NUMBER: must not be 0, or appear twice for one node");
+				    "LINK_NUMBER: must be nonzero, and unique within a node");
 	vcs_address_get(addr, address, port);
 	return 0;
 }
@@ -311,8 +312,8 @@ static int nodelist_set(struct genl_info *info, struct vcs_nodelist *nodelist)
 }
 
 /* Calls @fn with a temporary, zeroed nodelist. Wipes the nodelist afterwards, as it holds keys. */
-static int with_nodelist_buffer(struct genl_info *info,
-				int (*fn)(struct genl_info *, struct vcs_nodelist *))
+static int call_with_temp_nodelist(struct genl_info *info,
+				   int (*fn)(struct genl_info *, struct vcs_nodelist *))
 {
 	struct vcs_nodelist *nodelist = kvzalloc(sizeof(*nodelist), GFP_KERNEL);
 	int err;
@@ -326,12 +327,12 @@ static int with_nodelist_buffer(struct genl_info *info,
 
 int vcs_nl_get_nodelist_doit(struct sk_buff *skb, struct genl_info *info)
 {
-	return with_nodelist_buffer(info, nodelist_get_and_reply);
+	return call_with_temp_nodelist(info, nodelist_get_and_reply);
 }
 
 int vcs_nl_set_nodelist_doit(struct sk_buff *skb, struct genl_info *info)
 {
-	return with_nodelist_buffer(info, nodelist_set);
+	return call_with_temp_nodelist(info, nodelist_set);
 }
 
 /* Returns a copy of the disk list in the request, NULL if it has none, or an ERR_PTR(). */

@@ -8,10 +8,10 @@
  * numbers, which makes subscribers dump the state again. Uevents and sysfs reflect the state at the
  * time the work runs, so several changes may be coalesced.
  *
- * The cluster log is copied to the kernel log so that journald preserves it across a reboot and VCS
- * needs no logging daemon, and so that a console or netconsole captures why a node rebooted itself.
- * Printing is rate-limited per category, and backs off exponentially for repeated messages. Entries
- * that are not printed are still in the cluster log.
+ * The cluster log is copied to the kernel log. There, journald preserves it across a reboot without
+ * a VCS logging daemon, and a console or netconsole captures why a node rebooted itself. Printing
+ * is rate-limited per category, and backs off exponentially for repeated messages. Entries that are
+ * not printed are still in the cluster log.
  *
  * Locking: the work does not run after notify_cluster_del(), and the network namespace exists until
  * then. vcs_net.event_lock ensures that events are delivered in the order of their sequence
@@ -234,7 +234,7 @@ static void event_put_payload(struct event *event, const struct vcs_queued_event
 	}
 }
 
-/* Sends the queued netlink events. Returns a bitmap of the event kinds that have occurred. */
+/* Sends the queued netlink events. Returns a bitmap of the event types that have occurred. */
 static unsigned long send_queued_events(struct vcs_cluster *cluster)
 {
 	struct vcs_queued_event ev;
@@ -245,7 +245,7 @@ static unsigned long send_queued_events(struct vcs_cluster *cluster)
 	while (vcs_event_dequeue(cluster, &ev, &lost)) {
 		if (lost && events_have_subscribers(cluster))
 			skip_event_seq(vcs_net(read_pnet(&cluster->net)), lost);
-		/* The kinds of lost events are unknown, so assume that all kinds occurred. */
+		/* The types of lost events are unknown, so assume that all types occurred. */
 		kinds |= lost ? ~0UL : BIT(ev.kind);
 		if (!event_begin(&event, cluster, ev.kind, ev.time_ns))
 			continue;
@@ -337,7 +337,7 @@ static void send_uevent(struct vcs_cluster *cluster, const char *event, const ch
 	kobject_uevent_env(&cluster->kobj, KOBJ_CHANGE, env);
 }
 
-/* Sends the uevents for @kinds, a bitmap of the event kinds that have occurred. */
+/* Sends the uevents for @kinds, a bitmap of the event types that have occurred. */
 static void send_uevents(struct vcs_cluster *cluster, unsigned long kinds)
 {
 	char state[48], generation[48] = "VCS_GENERATION=0", quorate[48];
@@ -366,7 +366,7 @@ static void notify_work(struct work_struct *work)
 						   struct vcs_cluster,
 						   notify.work);
 	unsigned int noio = memalloc_noio_save();
-	unsigned long pending = vcs_events_take_pending(cluster), kinds = 0;
+	unsigned long pending = vcs_events_read_and_clear_pending(cluster), kinds = 0;
 
 	if (test_bit(VCS_PENDING_EVENTS, &pending))
 		kinds = send_queued_events(cluster);

@@ -463,9 +463,9 @@ static ssize_t disk_attr_show(struct kobject *kobj, struct kobj_attribute *attr,
  * Creates or removes files in disks/, so that there is one file per active disk. User space
  * interprets an empty directory to mean that the cluster has no disk list, and then allows
  * filesystems on disks that no reservation protects (reserve.rst, R1). The directory must therefore
- * never be empty if there is a disk list: an error during the join fails the join, and file 0 is
- * never removed, because a list always has an active disk. If creating a file fails after the join,
- * the next vcs_sysfs_sync() retries.
+ * never be empty if there is a disk list. An error here fails the join. File 0 is never removed
+ * afterwards, because a disk list always has an active disk. If creating a file fails after the
+ * join, the next vcs_sysfs_sync() retries.
  */
 static int disks_dir_sync(struct vcs_cluster *cluster, struct vcs_sysfs *sysfs)
 {

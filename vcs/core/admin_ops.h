@@ -44,9 +44,9 @@ struct vcs_admin_ops {
 void vcs_admin_ops_set(const struct vcs_admin_ops *ops);
 const struct vcs_admin_ops *vcs_admin_ops(void);
 
-/* Announces a fence request to the fence daemons. Process context, no lock held. */
+/* Notifies the fence daemons of a new fence request. Process context, no lock held. */
 void vcs_notify_fence_ready(struct net *net, const char *cluster, u64 request, u32 nodeid);
-/* Announces that a fence request was cancelled. Process context, no lock held. */
+/* Notifies the fence daemons that a request was cancelled. Process context, no lock held. */
 void vcs_notify_fence_cancelled(struct net *net, const char *cluster,
 				u64 request, u32 nodeid);
 /* Notifies a client of a pending callback; see vcs_admin_ops.listener_ready. Process context. */

@@ -3,20 +3,20 @@
  * The cluster object and its locking rules.
  *
  * Lock order, outermost first:
- *	waiting_lock	the listeners that wait for a cluster (listener/attach.c)
- *	vcs_net.lock	the cluster lists of a network namespace
- *	cluster.lock	all fields of struct vcs_cluster, unless noted otherwise
+ * 	waiting_lock	the listeners that wait for a cluster (listener/attach.c)
+ * 	vcs_net.lock	the cluster lists of a network namespace
+ * 	cluster.lock	all fields of struct vcs_cluster, unless noted otherwise
  * notify.lock, log.lock and the locks that are private to a file are innermost.
  *
  * No lock is held across a provider's join(), leave() or submit(), a fence method or a listener
  * callback. Upcalls take cluster.lock. Readers of the view take no lock. User space is notified
  * from a work item, which sends and prints without holding these locks.
  *
- * Lifetime: a cluster is reference counted. It is on its namespace's list and has a kobject from
- * its creation until it reaches VCS_CLUSTER_LEFT; afterwards it is on the list of ended clusters,
- * where only queries find it. A cluster holds no reference to its namespace, because an exiting
- * namespace first ends all its clusters. An evicted cluster stays registered, and its name stays in
- * use, until its stateful listeners have unregistered. Every listener keeps the namespace alive.
+ * Lifetime: a cluster is reference counted. Until it reaches VCS_CLUSTER_LEFT, it is on its
+ * namespace's list and has a kobject. It then moves to the list of ended clusters, which only the
+ * GET commands search. A cluster holds no reference to its namespace, because an exiting namespace
+ * first ends all its clusters. An evicted cluster stays registered, and its name stays in use,
+ * until its stateful listeners have unregistered. Every listener keeps the namespace alive.
  */
 #ifndef _VCS_CLUSTER_H
 #define _VCS_CLUSTER_H
@@ -40,9 +40,9 @@
 #include "view.h"
 
 /*
- * GFP flags for allocations under cluster.lock, which must fail rather than keep retrying memory
- * reclaim. Reclaim may wait for a filesystem that needs a new view, and installing a view takes
- * cluster.lock.
+ * GFP flags for allocations under cluster.lock. To avoid deadlock, such an allocation fails instead
+ * of retrying reclaim: reclaim may wait for a filesystem that needs a new view, and installing a
+ * view takes cluster.lock.
  */
 #define VCS_GFP_LOCKED	(GFP_KERNEL | __GFP_NORETRY | __GFP_NOWARN)
 #define VCS_NOMEM_RETRY_MS 20	/* delay before retrying a failed allocation */
@@ -137,7 +137,7 @@ struct vcs_cluster {
 	struct completion leave_ready;	/* completed when a deferred leave can proceed */
 	enum vcs_leave_how leave_how;
 	const char *self_evict_reason;	/* why this node must evict itself, or NULL */
-	bool leave_deferred;		/* a clean leave waits until pending state is sent */
+	bool leave_deferred;		/* leave waits for a state transfer or GROUP_LEAVE */
 	bool leaving;			/* set during teardown to reject new listeners */
 	bool upcalls_closed;		/* set during teardown to reject provider upcalls */
 	atomic_t reboot_waiting;	/* the reboot notifier is waiting for this cluster to end */

@@ -70,7 +70,7 @@ void vcs_schedule_sysfs_sync(struct vcs_cluster *cluster)
 	notify_schedule(cluster, VCS_PENDING_SYSFS, NULL);
 }
 
-unsigned long vcs_events_take_pending(struct vcs_cluster *cluster)
+unsigned long vcs_events_read_and_clear_pending(struct vcs_cluster *cluster)
 {
 	struct vcs_notify *notify = &cluster->notify;
 	unsigned long pending;

@@ -57,7 +57,7 @@ void vcs_event_post_listener(struct vcs_cluster *cluster, const char *name,
 			     enum vcs_level level, enum vcs_phase phase,
 			     u64 recovery_seq, const char *waiting_for);
 
-/* Schedules sending new log entries to user space. Any context; needs a cluster reference. */
+/* Queues work to send new log entries to user space. Any context; needs a cluster reference. */
 void vcs_schedule_log_notify(struct vcs_cluster *cluster);
 /* Schedules an update of the cluster's sysfs tree. Any context; needs a cluster reference. */
 void vcs_schedule_sysfs_sync(struct vcs_cluster *cluster);
@@ -71,7 +71,7 @@ enum vcs_pending {
 
 int vcs_events_setup(struct vcs_cluster *cluster);
 /* Returns vcs_notify.pending and clears it. */
-unsigned long vcs_events_take_pending(struct vcs_cluster *cluster);
+unsigned long vcs_events_read_and_clear_pending(struct vcs_cluster *cluster);
 /*
  * Moves the oldest queued event to @ev, or returns false if the queue is empty. Sets *@lost to the
  * number of events that were overwritten since the previous call.

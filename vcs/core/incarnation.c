@@ -3,10 +3,10 @@
  * Tracking of the node incarnations on this host.
  *
  * A joining node asserts that its earlier incarnations are not doing I/O and will not start any.
- * The other members then do not fence those incarnations. However, an earlier incarnation may still
- * be running on this host, because a deleted network namespace lives on while a filesystem is
- * mounted in it. A new namespace can meanwhile take over the node's address and use the same
- * storage.
+ * The other members then do not fence those incarnations. This file checks that the assertion is
+ * true, because an earlier incarnation may still be running on this host: a deleted network
+ * namespace lives on while a filesystem is mounted in it. Meanwhile, a new namespace can take over
+ * the node's address and use the same storage.
  *
  * Locking: incarnations_lock, a leaf spinlock, protects load_id, the history, the list of
  * incarnations of all network namespaces, and each struct vcs_incarnation on that list.
@@ -20,10 +20,7 @@ static DEFINE_SPINLOCK(incarnations_lock);
 static LIST_HEAD(incarnations);
 static u64 load_id;	/* random ID of this vcs.ko instance; never 0 */
 
-/*
- * Maximum number of nodes in the incarnation history. When the history is full, the oldest entry is
- * reused.
- */
+/* Maximum number of nodes in the incarnation history; once full, the oldest entry is reused. */
 #define HISTORY_MAX	128
 
 static struct node_history {
@@ -44,8 +41,8 @@ void vcs_incarnation_tracking_reset(void)
 	spin_lock(&incarnations_lock);
 	load_id = id;
 	/*
-	 * After a VM restore or clone, the recorded incarnations may still be running in the
-	 * original VM, so they must not be reported as ended (safety.rst, S6).
+	 * Clear the history. After a VM restore or clone, its incarnations may still be running in
+	 * the original VM, so they must not be reported as ended (safety.rst, S6).
 	 */
 	memset(history, 0, sizeof(history));
 	spin_unlock(&incarnations_lock);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The node incarnations on this host, and whether they may be doing I/O. */
+/* Tracks which incarnations of a node have run on this host, and whether they may still do I/O. */
 #ifndef _VCS_INCARNATION_H
 #define _VCS_INCARNATION_H
 

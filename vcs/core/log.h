@@ -16,7 +16,7 @@ struct vcs_log_entry {
 	u64 generation;
 	u32 nodeid;
 	u32 code;		/* enum vcs_log_code */
-	u32 count;		/* how often this message was logged recently; at least 1 */
+	u32 count;		/* recent occurrences of this text, including this one */
 	char text[VCS_TEXT_MAX + 1];
 };
 

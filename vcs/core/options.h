@@ -32,7 +32,7 @@ struct vcs_options {
 	u8 machine_id[VCS_MACHINE_ID_LEN];
 	/* join no group until user space reports that the fence agents have unfenced this node */
 	bool unfence_agent;
-	/* the initial disk list, or NULL; points into the *@rest of vcs_options_parse() */
+	/* initial disk list, or NULL; stored in the @rest buffer from vcs_options_parse() */
 	const char *disks;
 	u32 nr_methods;
 	char methods[VCS_FENCE_METHODS_MAX][VCS_NAME_MAX + 1];

@@ -64,9 +64,9 @@ const char *vcs_leave_reason_text(enum vcs_leave_reason reason)
 	case VCS_LEAVE_CLEAN:
 		return "left cleanly";
 	case VCS_LEAVE_FAILED:
-		return "unresponsive, stalled or left while in use";
+		return "unresponsive, stalled or left uncleanly";
 	case VCS_LEAVE_REMOVED:
-		return "removed: link failure or nodelist change";
+		return "removed after a link failure or nodelist change";
 	case VCS_LEAVE_INCONSISTENT:
 		return "inconsistent: state differs from the other members";
 	case VCS_LEAVE_ABSENT:

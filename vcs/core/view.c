@@ -4,7 +4,7 @@
  *
  * Locking: cluster->view is written under cluster.lock and read under RCU. A view is freed one
  * grace period after its last reference is dropped. cluster.lock also protects cluster->spare_view,
- * which lets one view change complete when memory allocation fails.
+ * a preallocated view that is used if allocating the next view fails.
  */
 #include <kunit/visibility.h>
 #include <linux/mm.h>
@@ -255,7 +255,7 @@ static int check_departed_entry(const struct vcs_view *old,
 		return 0;
 	}
 	if (!d->incarnation && (d->reason < VCS_LEAVE_ABSENT || member))
-		return view_reject(reason, "departed node has no incarnation", -EINVAL);
+		return view_reject(reason, "a departed node's incarnation is 0", -EINVAL);
 	return 0;
 }
 
@@ -288,7 +288,7 @@ static int check_departed_list(const struct vcs_view *old,
 			missing++;
 	}
 	if (missing != update->nr_departed)
-		return view_reject(reason, "removed member is missing from the departed list",
+		return view_reject(reason, "a member was dropped but is not listed as departed",
 				   -EPROTO);
 	return 0;
 }

@@ -25,7 +25,6 @@ const struct vcs_member *vcs_view_find_incarnation(const struct vcs_view *view,
 /* Returns true if @view has a member with both this @nodeid and this @incarnation. */
 bool vcs_view_has(const struct vcs_view *view, u32 nodeid, u64 incarnation);
 
-/* Returns the total votes of all members. */
 static inline u32 vcs_view_votes(const struct vcs_view *view)
 {
 	const struct vcs_member *m;

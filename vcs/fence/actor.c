@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The local node as a fence actor. The node advertises whether it can fence other nodes. When the
- * fence list selects this node as the actor for an entry, the node sends FENCE_BEGIN, runs the
- * fence methods and sends FENCE_RESULT.
+ * fence list selects this node to fence a failed node, this node sends FENCE_BEGIN, runs the fence
+ * methods and sends FENCE_RESULT.
  *
  * One work item runs after every state change and at every deadline. The work compares the fence
  * list with the local fence operations and advances each operation, so progress never depends on a
- * single event. If a view change drops a message, the work finds the list unchanged and resends the
- * message. Duplicate messages have no effect.
+ * single event. If a view change drops a message, the work sees that the message has not taken
+ * effect in the list, and resends it. Duplicate messages have no effect.
  *
  * Locking: the work holds cluster.lock. Fence methods run in jobs, without the lock.
  */
@@ -29,16 +29,14 @@
 /* Extra time for an actor to start or finish its fence attempt before the attempt times out. */
 #define ACTOR_GRACE_MS	3000
 /*
- * The member that would become the next actor reports a timed-out attempt first. All other
- * members wait this much longer before they send FENCE_TIMEOUT.
+ * When a fence attempt times out, the member that would become the next actor sends FENCE_TIMEOUT
+ * first. All other members wait this much longer.
  */
 #define BYSTANDER_GRACE_MS	1000
 #define WARN_INTERVAL_MS	30000
 /* Delay the warning that no member can fence, as FENCE_CAPABLE messages may still be in flight. */
 #define NO_ACTOR_WARN_DELAY_MS	2000
-/*
- * A fence attempt is announced again if it will overrun its announced duration by more than this.
- */
+/* Resend FENCE_BEGIN with a longer timeout if an attempt will overrun by more than this. */
 #define EXTEND_MIN_MS	1500
 
 #define for_each_op(op, fencing)					\
@@ -74,7 +72,7 @@ static bool local_node_is_actor(struct vcs_cluster *cluster, const struct vcs_fe
 	       entry->actor_incarnation == cluster->incarnation;
 }
 
-/* Return the list entry for @op, or NULL if @op is no longer the entry's current attempt. */
+/* Return the fence list entry for @op, or NULL if a later attempt or result has superseded @op. */
 static struct vcs_fence_entry *fence_op_find_entry(struct vcs_fencing *fencing,
 						   const struct vcs_fence_op *op)
 {
@@ -113,7 +111,7 @@ static bool fence_op_may_begin_locked(struct vcs_fence_job *job)
 	return actor_may_fence_locked(job->cluster);
 }
 
-static void fence_op_done_locked(struct vcs_fence_job *job)
+static void fence_op_record_result_locked(struct vcs_fence_job *job)
 {
 	struct vcs_fence_op *op = container_of(job, struct vcs_fence_op, job);
 	struct vcs_fence_entry *entry;
@@ -137,7 +135,7 @@ static void fence_op_done_locked(struct vcs_fence_job *job)
 static const struct vcs_fence_job_ops fence_op_job_ops = {
 	.wanted_locked = fence_op_is_needed_locked,
 	.may_begin_locked = fence_op_may_begin_locked,
-	.done_locked = fence_op_done_locked,
+	.done_locked = fence_op_record_result_locked,
 };
 
 /* Send the target's lease time to all members, so that any of them can report its expiry. */
@@ -178,10 +176,10 @@ static void fence_op_send_locked(struct vcs_fencing *fencing,
 		op->sent_generation = generation;
 }
 
-/* If the fence method needs more time than FENCE_BEGIN announced, announce the new duration. */
-static void fence_op_announce_extension_locked(struct vcs_fencing *fencing,
-					       struct vcs_fence_op *op,
-					       const struct vcs_fence_entry *entry)
+/* If the fence methods need more time than FENCE_BEGIN specified, resend it with the new time. */
+static void fence_op_extend_timeout_locked(struct vcs_fencing *fencing,
+					   struct vcs_fence_op *op,
+					   const struct vcs_fence_entry *entry)
 {
 	u32 time_ms = vcs_fence_job_projected_duration_ms(&op->job);
 
@@ -215,7 +213,7 @@ static void fence_op_advance_locked(struct vcs_fencing *fencing, struct vcs_fenc
 		return;
 	case VCS_FENCE_OP_RUNNING:
 		if (entry)
-			fence_op_announce_extension_locked(fencing, op, entry);
+			fence_op_extend_timeout_locked(fencing, op, entry);
 		return;
 	case VCS_FENCE_OP_REPORTING:
 		/* Report a successful fence even if the attempt has timed out in the meantime. */
@@ -246,7 +244,8 @@ static u64 attempt_backoff_ms(const struct vcs_fence_list *list,
 	return min(BACKOFF_MIN_MS << min(cycles - 1, 4U), BACKOFF_MAX_MS);
 }
 
-static u64 fence_op_start_if_due_locked(struct vcs_fencing *fencing, struct vcs_fence_entry *entry)
+static u64 fence_op_start_after_backoff_locked(struct vcs_fencing *fencing,
+					       struct vcs_fence_entry *entry)
 {
 	u64 deadline = entry->local.since_ms + attempt_backoff_ms(&fencing->list, entry);
 	struct vcs_fence_op *op;
@@ -326,17 +325,15 @@ static void warn_no_actor(struct vcs_fencing *fencing, struct vcs_fence_entry *e
 	entry->local.warned_ms = now;
 	vcs_log(fencing->cluster, VCS_LOG_FENCE_ATTEMPT, entry->nodeid,
 		entry->incarnation,
-		"%s, or verify that the node is powered off and run \"vcsctl fence confirm\"",
+		"%s. To fence manually, verify that the node is powered off and run \"vcsctl fence confirm\"",
 		fencing->cluster->options.disks ?
 		"no member can fence the node: run \"vcsctl check\"" :
 		"vcs-fenced is not running on any member: start it");
 }
 
-/*
- * Advance the fence of one pending fence list entry. Returns the delay until the next scan, in ms.
- */
-static u64 actor_scan_entry_locked(struct vcs_fencing *fencing,
-				   struct vcs_fence_entry *entry)
+/* Start or monitor the attempt for one pending fence. Returns the time to the next check, in ms. */
+static u64 actor_advance_fence_locked(struct vcs_fencing *fencing,
+				      struct vcs_fence_entry *entry)
 {
 	if (!entry->actor) {
 		warn_no_actor(fencing, entry);
@@ -346,7 +343,7 @@ static u64 actor_scan_entry_locked(struct vcs_fencing *fencing,
 		return attempt_report_if_timed_out_locked(fencing, entry);
 	if (vcs_fence_op_find(fencing, entry->nodeid, entry->incarnation))
 		return POLL_MS;
-	return fence_op_start_if_due_locked(fencing, entry);
+	return fence_op_start_after_backoff_locked(fencing, entry);
 }
 
 /* Advertise whether this node can fence, so that an actor can be chosen when a node fails. */
@@ -363,8 +360,8 @@ static void actor_advertise_capability_locked(struct vcs_fencing *fencing, bool 
 	bool advertised;
 
 	/*
-	 * A FENCE_CAPABLE that was sent in an earlier view may be lost. Unless a FENCE_CAPABLE was
-	 * sent in this view, take the advertised value from the fence list.
+	 * Find out what this node last advertised. Trust capable_sent only if FENCE_CAPABLE was
+	 * sent in this view, because a view change may drop it. Otherwise, check the fence list.
 	 */
 	self = vcs_view_member(list->view, cluster->local_nodeid);
 	advertised = fencing->capable_generation == generation ? fencing->capable_sent :
@@ -378,10 +375,10 @@ static void actor_advertise_capability_locked(struct vcs_fencing *fencing, bool 
 }
 
 /*
- * Advance all fences. Returns the delay until the next scan in ms, or 0 if none is needed.
+ * Advance all fences. Returns the delay until the next check in ms, or 0 if none is needed.
  * @capable: a local fence method is ready
  */
-static u64 actor_scan_locked(struct vcs_fencing *fencing, bool capable)
+static u64 actor_advance_all_fences_locked(struct vcs_fencing *fencing, bool capable)
 {
 	struct vcs_cluster *cluster = fencing->cluster;
 	struct vcs_fence_list *list = &fencing->list;
@@ -407,8 +404,8 @@ static u64 actor_scan_locked(struct vcs_fencing *fencing, bool capable)
 		return 0;
 	actor_advertise_capability_locked(fencing, capable);
 	for (i = 0; i < list->nr; i++)
-		next = min_not_zero(next,
-				    vcs_fence_poll_lease_locked(fencing, &list->entries[i]));
+		next = min_not_zero(next, vcs_fence_check_lease_expiry_locked(fencing,
+									      &list->entries[i]));
 	vcs_fence_send_requests_locked(fencing);
 	for_each_op(op, fencing)
 		fence_op_advance_locked(fencing, op);
@@ -416,8 +413,8 @@ static u64 actor_scan_locked(struct vcs_fencing *fencing, bool capable)
 		return next;
 	for (i = 0; i < list->nr; i++)
 		if (list->entries[i].state != VCS_FENCE_FENCED)
-			next = min(next, actor_scan_entry_locked(fencing,
-								 &list->entries[i]));
+			next = min(next, actor_advance_fence_locked(fencing,
+								    &list->entries[i]));
 	return max(next, 1ULL);
 }
 
@@ -437,7 +434,7 @@ static void actor_work(struct work_struct *work)
 		vcs_unfence_start(cluster);
 	capable = vcs_fence_has_ready_method(cluster);
 	mutex_lock(&cluster->lock);
-	next = actor_scan_locked(fencing, capable);
+	next = actor_advance_all_fences_locked(fencing, capable);
 	if (next && !fencing->stopped)
 		queue_delayed_work(vcs_fence_wq, &fencing->actor, msecs_to_jiffies(next));
 	mutex_unlock(&cluster->lock);

@@ -24,7 +24,7 @@ static void fence_cluster_changed_locked(struct vcs_cluster *cluster)
 
 	if (!fencing->stopped)
 		mod_delayed_work(vcs_fence_wq, &fencing->actor, 0);
-	vcs_prequorum_recheck_locked(fencing);
+	vcs_prequorum_cancel_obsolete_locked(fencing);
 }
 
 static void fence_destroy(struct vcs_cluster *cluster)
@@ -63,7 +63,7 @@ static void fence_entry_notify_locked(struct vcs_cluster *cluster,
 	else if (vcs_fence_entry_is_storage_only(entry))
 		vcs_log(cluster, VCS_LOG_FENCE_COMPLETE, entry->nodeid,
 			entry->incarnation,
-			"storage-fenced but may still be running: reboot the node, then run \"vcsctl fence confirm\"");
+			"storage-fenced, but the node may still be running: reboot it, then run \"vcsctl fence confirm\"");
 	else if (entry->state == VCS_FENCE_FENCED)
 		vcs_log(cluster, VCS_LOG_FENCE_COMPLETE, entry->nodeid,
 			entry->incarnation, "fenced (%s)",
@@ -142,8 +142,9 @@ static void fence_add_failed_members_locked(struct vcs_cluster *cluster,
 }
 
 /*
- * Start a timer for the target's lease. Each member starts its timer only after the storage fence,
- * so the timer cannot expire before the lease does (reserve.rst, R6).
+ * Start a timer for the expiry of the target's lease. The target cannot renew its lease once it is
+ * storage-fenced. The timer starts after that fence, so it cannot expire before the lease does
+ * (reserve.rst, R6).
  */
 static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 nodeid, u64 incarnation,
 					   u32 ms)
@@ -155,10 +156,9 @@ static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 node
 }
 
 /*
- * Record the pre-quorum fence of @nodeid in the fence list. Only this node knows whether the fence
- * was just a storage fence, but that cannot make the members' lists differ: a pre-quorum
- * storage fence is accepted only in a two-node cluster, where this node is the only remaining
- * member.
+ * Record the pre-quorum fence of @nodeid in the fence list. Whether it was a storage fence or a
+ * power fence is local knowledge. The fence list still stays identical on all members, because a
+ * pre-quorum storage fence is accepted only in a two-node cluster, where no other member remains.
  */
 static void fence_apply_prequorum_locked(struct vcs_fencing *fencing, u32 nodeid)
 {
@@ -270,8 +270,8 @@ static void receive_fence_confirm_locked(struct vcs_cluster *cluster, u32 from,
 			"fence confirmed by an administrator on {node %u}", from);
 }
 
-static int fence_handle_msg_locked(struct vcs_cluster *cluster, u32 from,
-				   const struct vcs_msg *msg)
+static int fence_dispatch_msg_locked(struct vcs_cluster *cluster, u32 from,
+				     const struct vcs_msg *msg)
 {
 	struct vcs_fence_list *list = &cluster->fences->list;
 
@@ -283,9 +283,9 @@ static int fence_handle_msg_locked(struct vcs_cluster *cluster, u32 from,
 		vcs_fence_list_set_capable(list, from, msg->capable);
 		break;
 	case VCS_MSG_FENCE_BEGIN:
-		vcs_fence_list_claim(list, msg->nodeid,
-				     msg->incarnation, msg->attempt, from,
-				     msg->time_ms);
+		vcs_fence_list_begin_attempt(list, msg->nodeid,
+					     msg->incarnation, msg->attempt, from,
+					     msg->time_ms);
 		break;
 	case VCS_MSG_FENCE_RESULT:
 		receive_fence_result_locked(cluster, from, msg);
@@ -308,8 +308,8 @@ static int fence_handle_msg_locked(struct vcs_cluster *cluster, u32 from,
 		return 0;
 	}
 	/*
-	 * Notify the subsystems even if the fence list is unchanged, so that the message's sender
-	 * rechecks its queued fence requests.
+	 * Notify the subsystems even if the fence list is unchanged: if this node sent the message,
+	 * it must recheck its queued fence requests.
 	 */
 	fence_notify_changes_locked(cluster);
 	return 0;
@@ -412,7 +412,7 @@ static const struct vcs_msg_handler fence_msg_handler = {
 		 BIT_ULL(VCS_MSG_FENCE_ALIVE) |
 		 BIT_ULL(VCS_MSG_FENCE_LEASE) |
 		 BIT_ULL(VCS_MSG_SYNC_CAPABLE) | BIT_ULL(VCS_MSG_SYNC_FENCE),
-	.deliver_locked = fence_handle_msg_locked,
+	.deliver_locked = fence_dispatch_msg_locked,
 	.sync_send_locked = fence_sync_send_locked,
 	.sync_apply_locked = fence_sync_apply_locked,
 	.set_incomplete_locked = fence_list_mark_incomplete_locked,
@@ -488,9 +488,9 @@ static bool local_fence_blocks_join_locked(struct vcs_fencing *fencing, u32 node
 }
 
 /*
- * A join has to wait for the local node to receive the fence list, but not for the other members to
- * receive it. Waiting for all members could deadlock, because delivering SYNC_END may require the
- * joining node's vote.
+ * Block joins until the local node has the fence list, but do not wait for the state transfer to
+ * the other members. That could deadlock: the transfer ends with SYNC_END, whose delivery may
+ * require the joining node's vote.
  */
 bool vcs_fence_blocks_join_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
@@ -512,9 +512,9 @@ static bool quorum_is_lost_locked(struct vcs_cluster *cluster)
 }
 
 /*
- * Without quorum, another member's fence attempt does not count as active, because the actor stops
- * fencing when it loses quorum, but cannot report that in an agreed message. Treating the attempt
- * as active could keep out the nodes whose votes are needed for quorum.
+ * Without quorum, ignore the fence attempts of other members. An actor stops fencing when it loses
+ * quorum, but cannot update the fence list until quorum returns. Its stale attempt would otherwise
+ * block the join of a node whose vote is needed for quorum.
  */
 bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
@@ -526,7 +526,7 @@ bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid)
 	if (!vcs_view_locked(cluster) || quorum_is_lost_locked(cluster))
 		return false;
 	return !vcs_sync_has_state_locked(cluster) ||
-	       vcs_fence_list_node_is_claimed(&fencing->list, nodeid);
+	       vcs_fence_list_has_running_attempt(&fencing->list, nodeid);
 }
 
 int vcs_fence_get_info_locked(struct vcs_cluster *cluster, u32 index,

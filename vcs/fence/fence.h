@@ -28,12 +28,9 @@ void vcs_fence_apply_view_locked(struct vcs_cluster *cluster,
 				 const unsigned long *stateful);
 
 struct vcs_fence_list *vcs_cluster_fence_list_locked(struct vcs_cluster *cluster);
-/* Make a storage-fenced entry pending again, so that its node is also powered off. */
+/* Make the fence of a storage-fenced node pending again, so that the node is also powered off. */
 void vcs_fence_require_power_off_locked(struct vcs_cluster *cluster, struct vcs_fence_entry *entry);
-/*
- * True if the fence list is incomplete. In that case, no listener gets a start() until a new
- * cluster forms.
- */
+/* If this returns true, no listener gets a start() until a new cluster forms. */
 bool vcs_fence_list_is_incomplete_locked(struct vcs_cluster *cluster);
 /*
  * True if a join of @nodeid must wait because a fence of that node is pending, or because the local
@@ -41,9 +38,9 @@ bool vcs_fence_list_is_incomplete_locked(struct vcs_cluster *cluster);
  */
 bool vcs_fence_blocks_join_locked(struct vcs_cluster *cluster, u32 nodeid);
 /*
- * True if a fence agent may be acting on @nodeid now, or if this node has storage-fenced it in a
- * pre-quorum fence. An agent could power off the node's new incarnation, so the node must not join
- * yet, even if its earlier incarnations are fenced.
+ * True if a fence agent may be running against @nodeid, or if a local pre-quorum fence has
+ * storage-fenced @nodeid. The node must not join yet, even if its earlier incarnations are fenced,
+ * because the agent could power off the new incarnation.
  */
 bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid);
 

@@ -113,7 +113,7 @@ static void job_end_method_call(struct vcs_fence_job *job, const char *reason)
 
 	/*
 	 * Keep accepting replies until cancel() returns. Until then, the fence daemon can still
-	 * report a result and be told that the result was accepted.
+	 * report a result and get an acknowledgment, so that result must not be dropped.
 	 */
 	if (!job_has_reply(job))
 		method->cancel(&job->request);
@@ -149,7 +149,7 @@ static bool job_try_end_method_call(struct vcs_fence_job *job)
 		return true;
 	left = job_method_jiffies_left(job);
 	if (!left) {
-		job_end_method_call(job, "no result within the timeout; will retry");
+		job_end_method_call(job, "the fence method timed out; will retry");
 		return true;
 	}
 	if (!job_is_needed(job)) {

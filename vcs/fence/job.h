@@ -74,15 +74,15 @@ void vcs_fence_job_mark_stopped_locked(struct vcs_fence_job *job);
 void vcs_fence_job_stop(struct vcs_fence_job *job);
 /* Return the time until the running fence method times out, or 0 if no method is running. */
 u32 vcs_fence_job_method_left_ms(struct vcs_fence_job *job);
-/* Maximum duration of a job with the configured methods and timeout. */
+/* Return the duration of a fence job in which every configured method times out. */
 u32 vcs_fence_job_max_duration_ms(const struct vcs_cluster *cluster);
 /* Return the job's elapsed time plus its maximum remaining time. Requires cluster.lock. */
 u32 vcs_fence_job_projected_duration_ms(struct vcs_fence_job *job);
 /* Extend the running method's deadline to @timeout_ms from now. Never shortens the deadline. */
 void vcs_fence_extend_deadline(struct vcs_fence_request *request, u32 timeout_ms);
 /*
- * True if any local fence method is ready. A method whose module is not loaded counts as ready, so
- * that it is tried and the error is logged. Call with no lock held. May sleep.
+ * True if any local fence method is ready. A method whose module is not loaded is treated as ready,
+ * so that a job tries the method and logs the error. Call with no lock held. May sleep.
  */
 bool vcs_fence_has_ready_method(struct vcs_cluster *cluster);
 u64 vcs_fence_now_ms(void);	/* current CLOCK_MONOTONIC time */

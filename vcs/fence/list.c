@@ -42,7 +42,7 @@ struct vcs_fence_entry *vcs_fence_list_last_pending(struct vcs_fence_list *list,
 	return latest;
 }
 
-bool vcs_fence_list_node_is_claimed(const struct vcs_fence_list *list, u32 nodeid)
+bool vcs_fence_list_has_running_attempt(const struct vcs_fence_list *list, u32 nodeid)
 {
 	const struct vcs_fence_entry *entry;
 
@@ -55,8 +55,8 @@ bool vcs_fence_list_node_is_claimed(const struct vcs_fence_list *list, u32 nodei
 
 /*
  * If @incarnation has no fence list entry, it never needed a fence or its entry has been dropped.
- * Its order relative to the node's other incarnations is then unknown, so @incarnation counts as
- * fenced only if all of the node's entries are complete.
+ * It is then unknown which of the node's other incarnations are earlier, so require all of the
+ * node's fences to be complete.
  */
 bool vcs_fence_list_node_is_fenced(struct vcs_fence_list *list, u32 nodeid,
 				   u64 incarnation, bool storage_ok)
@@ -251,8 +251,8 @@ static struct vcs_fence_entry *find_entry_by_attempt(struct vcs_fence_list *list
 	return entry;
 }
 
-bool vcs_fence_list_claim(struct vcs_fence_list *list, u32 nodeid,
-			  u64 incarnation, u32 attempt, u32 from, u32 time_ms)
+bool vcs_fence_list_begin_attempt(struct vcs_fence_list *list, u32 nodeid,
+				  u64 incarnation, u32 attempt, u32 from, u32 time_ms)
 {
 	struct vcs_fence_entry *entry;
 

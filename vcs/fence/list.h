@@ -61,8 +61,8 @@ struct vcs_fence_list {
 
 /*
  * Return the sort key of a new entry. @requested is true if the fence was explicitly requested, and
- * false if the node departed. A node has at most one entry of each kind per generation, so the key
- * puts a node's entries in the same total order on all members.
+ * false if the node departed. In one generation, a node has at most one requested fence and one
+ * departure, so the key orders a node's entries identically on all members.
  */
 static inline u64 vcs_fence_sort_key(u64 generation, bool requested)
 {
@@ -83,7 +83,7 @@ struct vcs_fence_entry *vcs_fence_list_find(struct vcs_fence_list *list,
 struct vcs_fence_entry *vcs_fence_list_last_pending(struct vcs_fence_list *list,
 						    u32 nodeid);
 /* True if an actor has started to fence any incarnation of @nodeid. */
-bool vcs_fence_list_node_is_claimed(const struct vcs_fence_list *list, u32 nodeid);
+bool vcs_fence_list_has_running_attempt(const struct vcs_fence_list *list, u32 nodeid);
 /*
  * True if the fences of @incarnation and of all earlier incarnations of @nodeid are complete.
  * Always false once the list has overflowed.
@@ -92,7 +92,7 @@ bool vcs_fence_list_node_is_claimed(const struct vcs_fence_list *list, u32 nodei
 bool vcs_fence_list_node_is_fenced(struct vcs_fence_list *list, u32 nodeid,
 				   u64 incarnation, bool storage_ok);
 
-/* Apply a new view. Selects a new actor for each pending entry whose actor has departed. */
+/* Apply a new view. Selects a new actor for each pending fence whose actor has departed. */
 void vcs_fence_list_apply_view(struct vcs_fence_list *list, const struct vcs_view *view);
 /* Add a pending entry unless it already exists. Returns the entry, or NULL on overflow. */
 struct vcs_fence_entry *vcs_fence_list_add(struct vcs_fence_list *list,
@@ -103,8 +103,8 @@ void vcs_fence_list_set_capable(struct vcs_fence_list *list, u32 nodeid, bool ca
  * Record that actor @from began or extended @attempt. Returns false if @from is not the entry's
  * actor or @attempt is not its current attempt.
  */
-bool vcs_fence_list_claim(struct vcs_fence_list *list, u32 nodeid,
-			  u64 incarnation, u32 attempt, u32 from, u32 time_ms);
+bool vcs_fence_list_begin_attempt(struct vcs_fence_list *list, u32 nodeid,
+				  u64 incarnation, u32 attempt, u32 from, u32 time_ms);
 /* Record that @attempt failed and select the next actor. Returns false if @attempt is stale. */
 bool vcs_fence_list_fail_attempt(struct vcs_fence_list *list, u32 nodeid,
 				 u64 incarnation, u32 attempt);
@@ -114,17 +114,18 @@ vcs_fence_list_next_actor(const struct vcs_fence_list *list,
 			  const struct vcs_fence_entry *entry);
 /*
  * Mark the entries of @incarnation and of earlier incarnations of @nodeid as fenced. Later
- * incarnations are not covered (safety.rst, S4). Returns the number of entries marked.
+ * incarnations need their own fence (safety.rst, S4). Returns the number of entries marked.
  */
 u32 vcs_fence_list_mark_fenced(struct vcs_fence_list *list, u32 nodeid,
 			       u64 incarnation, const char *method);
 /*
  * Mark the entries of @incarnation and of earlier incarnations as storage-fenced. If @incarnation
- * is already storage-fenced, count @attempt as failed instead. Returns false if nothing changed.
+ * is already storage-fenced, @attempt was meant to power it off, so record @attempt as failed.
+ * Returns false if nothing changed.
  */
 bool vcs_fence_list_set_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
 				       u64 incarnation, u32 attempt, const char *method);
-/* Make a storage-fenced entry pending again, so that its node is also powered off. */
+/* Make the fence of a storage-fenced node pending again, so that the node is also powered off. */
 void vcs_fence_list_reopen_entry(struct vcs_fence_list *list, struct vcs_fence_entry *entry);
 /* Mark all entries of @nodeid as fenced. If @except is nonzero, skip that incarnation. */
 void vcs_fence_list_mark_node_fenced(struct vcs_fence_list *list, u32 nodeid,

@@ -27,7 +27,7 @@ static void manual_cancel(struct vcs_fence_request *request)
 {
 }
 
-/* Never report this method as ready, because a manual confirmation needs no fence actor. */
+/* Never ready: this method cannot fence by itself, so it must not make this node a fence actor. */
 static bool manual_method_is_ready(struct vcs_cluster *cluster)
 {
 	return false;

@@ -4,7 +4,8 @@
  *
  * In a two-node cluster, a successful fence substitutes for the other node's vote. Likewise, when
  * too few members remain to agree on a view, the provider needs the unreachable members fenced. A
- * request for incarnation 0 covers all incarnations of the node that started before the request.
+ * request for incarnation 0 applies to all incarnations of the node that started before the
+ * request.
  *
  * These fences are local, with no actor selection and no agreed messages. Each fence method runs at
  * most once. The provider receives the result and may repeat its request. A request is valid only
@@ -94,8 +95,8 @@ static bool prequorum_is_needed_locked(struct vcs_fence_job *job)
 }
 
 /*
- * Return true if the job may start another fence method; quorum is not required. In a fence race, a
- * node with an unresponsive disk may try only the first method: the node may already have lost the
+ * Return true if the job may start another fence method; quorum is not required. In a fence race,
+ * try only the first method if a local disk is unresponsive. This node may already have lost the
  * race on that disk, and a second method could then power off the winner.
  */
 static bool prequorum_may_begin_locked(struct vcs_fence_job *job)
@@ -104,7 +105,7 @@ static bool prequorum_may_begin_locked(struct vcs_fence_job *job)
 	       !job->cluster->fences->unfencing.disk_unresponsive;
 }
 
-static void prequorum_done_locked(struct vcs_fence_job *job)
+static void prequorum_record_result_locked(struct vcs_fence_job *job)
 {
 	struct vcs_prequorum *pq =
 		container_of(job, struct vcs_prequorum, job);
@@ -120,10 +121,7 @@ static void prequorum_done_locked(struct vcs_fence_job *job)
 		strscpy(job->text, pq->fenced_by, sizeof(job->text));
 	}
 	pq->fenced_by = NULL;
-	/*
-	 * Discard the fence result if the view has changed: a new incarnation of the target may be
-	 * a member now.
-	 */
+	/* Discard the result after a view change: the target may have rejoined since. */
 	pq->reply = prequorum_view_is_current(pq) ? job->result :
 						    VCS_FENCE_UNKNOWN;
 	if (pq->reply == VCS_FENCE_SUCCESS && !strcmp(job->method_name, CONFIRMED))
@@ -166,7 +164,7 @@ static void prequorum_notify_provider(struct vcs_fence_job *job)
 static const struct vcs_fence_job_ops prequorum_job_ops = {
 	.wanted_locked = prequorum_is_needed_locked,
 	.may_begin_locked = prequorum_may_begin_locked,
-	.done_locked = prequorum_done_locked,
+	.done_locked = prequorum_record_result_locked,
 	.post_done = prequorum_notify_provider,
 };
 
@@ -220,8 +218,8 @@ const struct vcs_prequorum *vcs_prequorum_find_storage_fenced(struct vcs_fencing
 
 static const char *prequorum_reason(const struct vcs_prequorum *pq)
 {
-	return pq->incarnation ? "required to remove the node from the cluster" :
-				 "required for the remaining members to continue";
+	return pq->incarnation ? "fence needed to remove the node from the cluster" :
+				 "fence needed for the remaining members to continue";
 }
 
 void vcs_prequorum_get_info_locked(struct vcs_prequorum *pq, struct vcs_fence_info *info)
@@ -305,7 +303,7 @@ void vcs_prequorum_init(struct vcs_fencing *fencing)
 		vcs_fence_job_init(&pq->job, fencing->cluster, &prequorum_job_ops);
 }
 
-void vcs_prequorum_recheck_locked(struct vcs_fencing *fencing)
+void vcs_prequorum_cancel_obsolete_locked(struct vcs_fencing *fencing)
 {
 	struct vcs_prequorum *pq;
 
@@ -412,7 +410,7 @@ static int prequorum_validate_request_locked(struct vcs_cluster *cluster, u32 no
 					 -ENOENT);
 	if (!nodeid || nodeid == cluster->local_nodeid)
 		return vcs_upcall_reject(cluster, "fence",
-					 "the node to fence is node 0 or the local node", -EINVAL);
+					 "the target is the local node or has ID 0", -EINVAL);
 	if (incarnation && (!m || m->incarnation != incarnation))
 		return vcs_upcall_reject(cluster, "fence", "target is not a member", -ENOENT);
 	return 0;

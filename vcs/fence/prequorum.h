@@ -12,7 +12,7 @@
 
 void vcs_prequorum_init(struct vcs_fencing *fencing);
 /* Cancel the pre-quorum fences that a change of cluster state has made obsolete. */
-void vcs_prequorum_recheck_locked(struct vcs_fencing *fencing);
+void vcs_prequorum_cancel_obsolete_locked(struct vcs_fencing *fencing);
 /* True if a pre-quorum fence job is running against @nodeid. */
 bool vcs_prequorum_is_running(struct vcs_fencing *fencing, u32 nodeid);
 /* Return the pre-quorum fence that storage-fenced @nodeid without powering it off, or NULL. */
@@ -26,15 +26,16 @@ const struct vcs_prequorum *vcs_prequorum_find_storage_fenced(struct vcs_fencing
 u32 vcs_prequorum_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
 				 const u64 *incarnation, bool *pending);
 /*
- * Record that a node is alive. Discard any manual confirmation of its fence, which must have been
- * wrong or meant for an earlier incarnation. @incarnation is 0 for a joining node.
+ * Record that a node is alive, and discard any manual confirmation that it is powered off. The
+ * confirmation was either wrong or meant for an earlier incarnation. @incarnation is 0 for a
+ * joining node.
  */
 void vcs_prequorum_mark_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
 				     u64 incarnation);
 /*
  * Cancel all pre-quorum fences of @nodeid, and forget their results. Call this when a FENCE_ALIVE
- * message from that node is delivered. The delivery permits the node to register its key again or
- * to renew its lease, which undoes any fence performed so far (reserve.rst, R5).
+ * message from that node is delivered. After that delivery, the node may register its reservation
+ * key again or renew its lease. Either action undoes an earlier fence (reserve.rst, R5).
  */
 void vcs_prequorum_invalidate_locked(struct vcs_fencing *fencing, u32 nodeid);
 

@@ -30,7 +30,7 @@ struct vcs_fence_op {
 	enum vcs_fence_result result;
 	u32 nodeid;
 	u32 attempt;
-	u32 time_ms;		/* maximum duration, as announced to the members */
+	u32 time_ms;		/* maximum duration, as sent in FENCE_BEGIN */
 	u64 incarnation;
 	u64 sent_generation;	/* generation in which BEGIN or RESULT was last sent, or 0 */
 	char method[VCS_NAME_MAX + 1];

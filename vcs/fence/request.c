@@ -88,8 +88,9 @@ static bool request_is_done_or_obsolete(struct vcs_fencing *fencing,
 }
 
 /*
- * Send @req unless it has already been sent in the current view. The result and method fields are
- * encoded only for FENCE_RESULT, which is queued here only when a lease has expired.
+ * Send @req unless it has already been sent in the current view. A queued FENCE_RESULT always
+ * reports an expired lease, so its result and method are fixed. The other message types ignore
+ * those two fields.
  */
 static void request_send_locked(struct vcs_fencing *fencing, struct vcs_queued_request *req)
 {
@@ -124,7 +125,7 @@ static void log_if_confirmation_unused_locked(struct vcs_fencing *fencing,
 	vcs_log(fencing->cluster, VCS_LOG_FENCE_RESULT, req->nodeid,
 		req->incarnation,
 		"manual confirmation was no longer needed: %s%s",
-		entry ? "the node was already fenced, with the method " : "",
+		entry ? "the node was already fenced by method " : "",
 		entry ? entry->method : "no fence was pending");
 }
 
@@ -204,7 +205,7 @@ int vcs_fence_request_for_member_locked(struct vcs_cluster *cluster, u32 nodeid,
 	return vcs_fence_request_locked(cluster, nodeid, m->incarnation, reason);
 }
 
-/* Besides the votes of @nodeid, exclude those of members with a pending or requested fence. */
+/* Count the votes of all members except @nodeid and those with a pending or requested fence. */
 bool vcs_is_quorate_without_node_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
 	const struct vcs_view *view = vcs_view_locked(cluster);
@@ -224,7 +225,8 @@ bool vcs_is_quorate_without_node_locked(struct vcs_cluster *cluster, u32 nodeid)
 	return votes >= view->quorum || (has_tie_breaker && 2ULL * votes == view->expected_votes);
 }
 
-u64 vcs_fence_poll_lease_locked(struct vcs_fencing *fencing, const struct vcs_fence_entry *entry)
+u64 vcs_fence_check_lease_expiry_locked(struct vcs_fencing *fencing,
+					const struct vcs_fence_entry *entry)
 {
 	u64 now = vcs_fence_now_ms();
 

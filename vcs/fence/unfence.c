@@ -212,7 +212,7 @@ void vcs_unfence_stop(struct vcs_cluster *cluster)
 
 /*
  * True if fence method @index has yet to unfence this node. If the join option disks= is set, a
- * method whose unfence() has not been called yet also counts as pending.
+ * method whose unfence() has not been called yet is also pending.
  */
 static bool unfence_is_pending(const struct vcs_cluster *cluster, u32 index)
 {
@@ -279,7 +279,7 @@ EXPORT_SYMBOL_GPL(vcs_unfence_report);
 
 /*
  * Send FENCE_ALIVE, whose delivery proves that the cluster had not yet agreed to fence this node.
- * The order field holds the send time. Errors are ignored, because the fence method retries
+ * The send time is stored in msg.order. Errors are ignored, because the fence method retries
  * periodically.
  */
 static void send_fence_alive_locked(struct vcs_cluster *cluster, u64 silent_ms)

@@ -21,7 +21,7 @@ struct vcs_unfencing {
 	struct vcs_unfence_method methods[VCS_FENCE_METHODS_MAX];
 	/* current disk list, set by the actor work; if NULL, options.disks applies */
 	char *disks;
-	char *next_disks;	/* the list that the actor work has yet to apply, or NULL */
+	char *next_disks;	/* new disk list that is not in effect yet, or NULL */
 	u64 disks_version;	/* the config_version to which the newest list belongs */
 	bool agent_unfenced;
 	bool disk_unresponsive;
@@ -66,12 +66,12 @@ void vcs_fence_method_get_info_locked(struct vcs_cluster *cluster, u32 index,
  * reported with VCS_CMD_UNFENCE_DONE that the agent has done so.
  */
 bool vcs_needs_agent_unfence_locked(const struct vcs_cluster *cluster);
-/* Handle VCS_CMD_UNFENCE_DONE. Returns -ESTALE unless this node is a member as @incarnation. */
+/* Record that an agent has unfenced this node. -ESTALE unless @incarnation is the local member. */
 int vcs_record_agent_unfence_locked(struct vcs_cluster *cluster, u64 incarnation);
 /*
- * Handle a FENCE_ALIVE message, unless its sender is in the fence list. A message from this node
- * renews the local lease. If another member reports that it has lost a disk, that member may be
- * fenced.
+ * Apply a FENCE_ALIVE message; ignore it if the sender has a pending or completed fence. This
+ * node's own message renews the local lease. If another member reports that it has lost a disk,
+ * this node may request that member's fence.
  */
 void vcs_fence_receive_alive_locked(struct vcs_cluster *cluster, u32 from,
 				    const struct vcs_msg *msg);

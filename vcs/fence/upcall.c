@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The fence method "upcall", which passes requests to a user-space daemon over netlink. The kernel
- * announces a request (READY); a daemon claims it (ACCEPT) and reports the result (DONE).
+ * multicasts FENCE_READY. A daemon accepts the request with FENCE_ACCEPT, and reports the result
+ * with FENCE_DONE.
  *
- * A claimed request belongs to the daemon's socket, and the result must carry the random cookie
- * that ACCEPT returned. If the socket is closed, the request is announced again. If no daemon is
+ * An accepted request belongs to the daemon's socket, and the result must carry the random cookie
+ * that FENCE_ACCEPT returned. If the socket is closed, FENCE_READY is sent again. If no daemon is
  * listening, the request ends with VCS_FENCE_UNKNOWN.
  *
  * The daemon is notified when a request is cancelled, so that its agent does not power off a node
@@ -39,10 +40,10 @@ struct upcall {
 	struct net *net;		/* only compared, never dereferenced */
 	unsigned long deadline;
 	u64 cookie;
-	u32 owner;			/* ID of the claiming daemon's socket; 0 if unclaimed */
+	u32 owner;			/* ID of the daemon's socket; 0 until accepted */
 };
 
-/* A request that was cancelled after a daemon claimed it. Used to validate a late result. */
+/* A request that was cancelled after a daemon accepted it. Used to validate a late result. */
 struct cancelled_upcall {
 	struct net *net;		/* only compared, never dereferenced */
 	u64 id;				/* 0 if the entry is unused */
@@ -88,8 +89,8 @@ static void upcall_insert_locked(struct upcall *upcall)
 	list_add(&upcall->node, &other->node);
 }
 
-/* End an unclaimed request with VCS_FENCE_UNKNOWN. Called when the last daemon has exited. */
-static void upcall_fail_if_unclaimed(struct net *net, const char *cluster, u64 id)
+/* End an unaccepted request with VCS_FENCE_UNKNOWN. Called when the last daemon has exited. */
+static void upcall_fail_if_unaccepted(struct net *net, const char *cluster, u64 id)
 {
 	struct upcall *upcall;
 
@@ -131,7 +132,7 @@ static int upcall_begin(struct vcs_fence_request *request)
 	vcs_notify_fence_ready(net, vcs_cluster_name(request->cluster), id, nodeid);
 	/* Check for a daemon again: the last one may have exited before the request was queued. */
 	if (!vcs_has_fence_daemon(net))
-		upcall_fail_if_unclaimed(net, vcs_cluster_name(request->cluster), id);
+		upcall_fail_if_unaccepted(net, vcs_cluster_name(request->cluster), id);
 	return 0;
 }
 
@@ -242,7 +243,7 @@ unlock:
 	return err;
 }
 
-/* Return the request if @owner has claimed it with @cookie, or an ERR_PTR(). */
+/* Return the request if @owner has accepted it with @cookie, or an ERR_PTR(). */
 static struct upcall *find_accepted_locked(struct net *net, const char *cluster,
 					   u64 id, u64 cookie, u32 owner)
 {
@@ -289,8 +290,8 @@ int vcs_fence_upcall_get_target(struct net *net, const char *cluster, u64 id,
 	return PTR_ERR_OR_ZERO(upcall);
 }
 
-bool vcs_fence_upcall_take_cancelled(struct net *net, u64 id, u64 cookie, u32 owner,
-				     u32 *nodeid, u64 *incarnation)
+bool vcs_fence_upcall_pop_cancelled(struct net *net, u64 id, u64 cookie, u32 owner,
+				    u32 *nodeid, u64 *incarnation)
 {
 	struct cancelled_upcall *c;
 	bool found = false;
@@ -309,8 +310,8 @@ bool vcs_fence_upcall_take_cancelled(struct net *net, u64 id, u64 cookie, u32 ow
 	return found;
 }
 
-/* Mark one of the requests that @owner has claimed as unclaimed. Returns false if there is none. */
-static bool upcall_unclaim_one_locked(struct net *net, u32 owner, char *cluster, u64 *id,
+/* Clear the owner of one request that @owner has accepted. Returns false if there is none. */
+static bool upcall_clear_owner_locked(struct net *net, u32 owner, char *cluster, u64 *id,
 				      u32 *nodeid)
 {
 	struct upcall *upcall;
@@ -329,7 +330,7 @@ static bool upcall_unclaim_one_locked(struct net *net, u32 owner, char *cluster,
 	return false;
 }
 
-void vcs_fence_upcall_unclaim_all(struct net *net, u32 owner)
+void vcs_fence_upcall_requeue_accepted(struct net *net, u32 owner)
 {
 	char cluster[VCS_NAME_MAX + 1];
 	u32 nodeid;
@@ -338,30 +339,30 @@ void vcs_fence_upcall_unclaim_all(struct net *net, u32 owner)
 
 	for (;;) {
 		spin_lock_bh(&upcalls_lock);
-		found = upcall_unclaim_one_locked(net, owner, cluster, &id, &nodeid);
+		found = upcall_clear_owner_locked(net, owner, cluster, &id, &nodeid);
 		spin_unlock_bh(&upcalls_lock);
 		if (!found)
 			return;
 		if (vcs_has_fence_daemon(net))
 			vcs_notify_fence_ready(net, cluster, id, nodeid);
 		else
-			upcall_fail_if_unclaimed(net, cluster, id);
+			upcall_fail_if_unaccepted(net, cluster, id);
 	}
 }
 
-void vcs_fence_upcall_fail_unclaimed(struct net *net)
+void vcs_fence_upcall_fail_unaccepted(struct net *net)
 {
 	char cluster[VCS_NAME_MAX + 1];
 	u32 nodeid;
 	u64 id = 0;
 
 	while (!vcs_has_fence_daemon(net) &&
-	       vcs_fence_upcall_next_unclaimed(net, id, cluster, &id, &nodeid))
-		upcall_fail_if_unclaimed(net, cluster, id);
+	       vcs_fence_upcall_next_unaccepted(net, id, cluster, &id, &nodeid))
+		upcall_fail_if_unaccepted(net, cluster, id);
 }
 
-bool vcs_fence_upcall_next_unclaimed(struct net *net, u64 after, char *cluster,
-				     u64 *id, u32 *nodeid)
+bool vcs_fence_upcall_next_unaccepted(struct net *net, u64 after, char *cluster,
+				      u64 *id, u32 *nodeid)
 {
 	struct upcall *upcall;
 	bool found = false;

@@ -11,7 +11,7 @@ int vcs_fence_upcall_init(void);
 void vcs_fence_upcall_exit(void);
 
 /*
- * The details of a claimed request. The daemon must present @cookie with its result.
+ * A fence request that a daemon has accepted. The daemon must send @cookie with its result.
  *
  * In the functions below, @owner is a nonzero ID for the daemon's socket. The netlink port ID is
  * not used, because a new socket can reuse it before the release of the old socket is reported.
@@ -28,28 +28,29 @@ struct vcs_fence_ticket {
 };
 
 /*
- * Claim a request. @timeout_ms is the time that the daemon's agents may need, or 0 for the default.
- * Returns -ENOENT if there is no such request, or -EBUSY if it is already claimed.
+ * Assign a fence request to daemon @owner. @timeout_ms is the time that the daemon's agents may
+ * need, or 0 for the default. Returns -ENOENT if there is no such request, or -EBUSY if it has
+ * already been accepted.
  */
 int vcs_fence_upcall_accept(struct net *net, const char *cluster, u64 id,
 			    u32 owner, u32 timeout_ms,
 			    struct vcs_fence_ticket *ticket);
-/* Complete a request. Returns -ESTALE if it has ended, or -EPERM for a wrong owner or cookie. */
+/* Complete a fence request. Returns -ESTALE if it has ended, -EPERM for a wrong owner or cookie. */
 int vcs_fence_upcall_done(struct net *net, const char *cluster, u64 id,
 			  u64 cookie, u32 owner, enum vcs_fence_result result,
 			  const char *text);
-/* Look up the target of a claimed request. Fails in the same way as vcs_fence_upcall_done(). */
+/* Look up the target of an accepted request. Returns the same errors as vcs_fence_upcall_done(). */
 int vcs_fence_upcall_get_target(struct net *net, const char *cluster, u64 id,
 				u64 cookie, u32 owner, u32 *nodeid, u64 *incarnation);
-/* Find and delete the record of a cancelled request of @owner. Returns false if there is none. */
-bool vcs_fence_upcall_take_cancelled(struct net *net, u64 id, u64 cookie, u32 owner,
-				     u32 *nodeid, u64 *incarnation);
-/* Offer the requests claimed by the closed socket @owner to the other daemons. */
-void vcs_fence_upcall_unclaim_all(struct net *net, u32 owner);
-/* If no daemon is listening any more, end all unclaimed requests. */
-void vcs_fence_upcall_fail_unclaimed(struct net *net);
-/* Find the first unclaimed request with an ID above @after. Returns false if there is none. */
-bool vcs_fence_upcall_next_unclaimed(struct net *net, u64 after, char *cluster,
-				     u64 *id, u32 *nodeid);
+/* Return the target of a cancelled request of @owner, and forget the request. False if unknown. */
+bool vcs_fence_upcall_pop_cancelled(struct net *net, u64 id, u64 cookie, u32 owner,
+				    u32 *nodeid, u64 *incarnation);
+/* The socket of daemon @owner has closed: offer its accepted requests to the other daemons. */
+void vcs_fence_upcall_requeue_accepted(struct net *net, u32 owner);
+/* If no fence daemon is listening any more, fail all requests that have not been accepted. */
+void vcs_fence_upcall_fail_unaccepted(struct net *net);
+/* Find the first unaccepted request with an ID above @after. Returns false if there is none. */
+bool vcs_fence_upcall_next_unaccepted(struct net *net, u64 after, char *cluster,
+				      u64 *id, u32 *nodeid);
 
 #endif /* _VCS_FENCE_UPCALL_H */

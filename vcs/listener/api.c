@@ -47,9 +47,9 @@ static void listener_withdraw_locked(struct vcs_listener_state *st, int error)
 }
 
 /*
- * Handle a failed start: withdraw the listener if it has never completed a start, and otherwise
- * evict this node. The other members recover a withdrawn listener's state without a fence, which is
- * safe only if the consumer holds no shared resources that may still be in use (safety.rst, G8).
+ * After a failed start, withdraw the listener if it has never completed a start. Otherwise, evict
+ * this node. The other members recover a withdrawn listener's state without a fence, which is safe
+ * only if the consumer holds no shared resources that may still be in use (safety.rst, G8).
  */
 static void listener_fail_start_locked(struct vcs_listener_state *st, int error)
 {
@@ -95,7 +95,7 @@ void vcs_listener_withdraw(struct vcs_listener *listener)
 	struct vcs_listener_state *st = listener->state;
 	struct vcs_cluster *cluster;
 
-	if (!st || vcs_listener_cancel_waiting(st))
+	if (!st || vcs_listener_unlink_if_waiting(st))
 		return;
 	cluster = st->cluster;
 	mutex_lock(&cluster->lock);
@@ -133,8 +133,8 @@ void vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *cau
 }
 EXPORT_SYMBOL_GPL(vcs_listener_set_waiting_for);
 
-static int fence_local_node_locked(struct vcs_listener_state *st, u64 incarnation,
-				   const char *reason)
+static int request_self_eviction_locked(struct vcs_listener_state *st, u64 incarnation,
+					const char *reason)
 {
 	struct vcs_cluster *cluster = st->cluster;
 
@@ -158,7 +158,7 @@ int vcs_fence_node(struct vcs_listener *listener, u32 nodeid, u64 incarnation, c
 	if (cluster->leaving || !vcs_view_locked(cluster))
 		err = -ENOTCONN;
 	else if (nodeid == cluster->local_nodeid)
-		err = fence_local_node_locked(listener->state, incarnation, reason);
+		err = request_self_eviction_locked(listener->state, incarnation, reason);
 	else
 		err = vcs_fence_request_locked(cluster, nodeid, incarnation, reason);
 	mutex_unlock(&cluster->lock);

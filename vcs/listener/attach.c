@@ -3,11 +3,12 @@
  * Registration and unregistration of listeners.
  *
  * A new listener is on the waiting list until this node is a member of its cluster. The listener is
- * then either rejected or attached permanently to that cluster object. A waiting listener is
- * therefore not ended by a join that fails or is cancelled, and does not delay the teardown of that
- * cluster object.
+ * then either rejected or attached permanently to that cluster object. If a join fails or is
+ * cancelled, a waiting listener therefore keeps waiting for the next join, and does not delay the
+ * teardown.
  *
- * An attached listener, other than an observer, counts as doing I/O until it has unregistered.
+ * An attached listener, other than an observer, is assumed to be doing I/O until it has
+ * unregistered.
  *
  * Locking: waiting_lock, then cluster.lock.
  */
@@ -171,9 +172,10 @@ struct vcs_listener_info *vcs_listeners_list_waiting(const struct net *net, u32 
 
 /*
  * Attach a kernel listener. Reject a self_fence listener (a filesystem) if the cluster was joined
- * through a module parameter, because that bypasses a check against split brain: vcsctl (before a
- * join) and vcs-dlmd (before a mount) compare the nodelist with the host's record in /var/lib/vcs.
- * Without that check, deleting nodes by hand could create a second cluster on the same storage.
+ * through a module parameter, because the nodelist has then not been checked. Normally, vcsctl
+ * (before a join) and vcs-dlmd (before a mount) compare the nodelist with the one that this host
+ * last recorded in /var/lib/vcs. Without that check, deleting nodes by hand could create a second
+ * cluster on the same storage.
  */
 static int attach_kernel_listener_locked(struct vcs_listener_state *st, struct vcs_cluster *cluster)
 {
@@ -235,7 +237,7 @@ int vcs_register_listener(struct vcs_listener *listener)
 	/* If this node is not a member yet, the recovery work attaches the listener later. */
 	cluster = vcs_cluster_get(net, st->cluster_name);
 	if (cluster) {
-		/* Reclaim under cluster.lock could block on a filesystem that awaits recovery. */
+		/* No reclaim I/O: it may wait for a recovery, which needs cluster.lock. */
 		noio = memalloc_noio_save();
 		attach_waiting_listeners(cluster);
 		memalloc_noio_restore(noio);
@@ -271,7 +273,7 @@ int vcs_listener_register_with(struct vcs_cluster *cluster, struct vcs_listener 
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_listener_register_with);
 
-bool vcs_listener_cancel_waiting(struct vcs_listener_state *st)
+bool vcs_listener_unlink_if_waiting(struct vcs_listener_state *st)
 {
 	bool waiting;
 
@@ -311,7 +313,7 @@ void vcs_unregister_listener(struct vcs_listener *listener)
 
 	if (!st)
 		return;
-	if (!vcs_listener_cancel_waiting(st)) {
+	if (!vcs_listener_unlink_if_waiting(st)) {
 		if (!listener_begin_unregistration(st))
 			return;
 		listener_wait_for_callbacks(st);

@@ -15,7 +15,7 @@ struct vcs_listener_info *vcs_listeners_list_waiting(const struct net *net, u32 
  */
 void vcs_listeners_attach_waiting(struct vcs_cluster *cluster);
 /* Take @st off the waiting list. Returns false if it was already attached or rejected. */
-bool vcs_listener_cancel_waiting(struct vcs_listener_state *st);
+bool vcs_listener_unlink_if_waiting(struct vcs_listener_state *st);
 /*
  * Like vcs_register_listener(), but attach @listener to @cluster at once, even while this node is
  * still joining. If the listener can be rejected at once, the error is returned instead of being

@@ -38,7 +38,7 @@ const struct vcs_slot *vcs_group_find_lagging_member(const struct vcs_group *gro
 /*
  * Begin a recovery. Every member must report again that it has stopped, because it may have
  * received a start() since its last report. A newly admitted member has never received a start(),
- * so it counts as stopped.
+ * so it is already stopped.
  */
 static void group_begin_recovery(struct vcs_groups *groups, struct vcs_group *group)
 {
@@ -117,8 +117,8 @@ static bool group_admit_joiners(struct vcs_group *group)
  * @restart: abort the current recovery and begin a new one
  *
  * If no member remains, admit the joining listeners, which then recover the state of the departed
- * members. If no listener is joining either, destroy the group. Destroying the group is safe
- * because a new group of the same name waits for all pending fences.
+ * members. If no listener is joining either, destroy the group. This forgets the failed members,
+ * which is safe because a new group of the same name waits for all pending fences.
  */
 static void group_advance(struct vcs_groups *groups, struct vcs_group *group, bool restart)
 {
@@ -293,7 +293,9 @@ int vcs_groups_record_progress(struct vcs_groups *groups, u64 seq, u32 nodeid,
 	slot = vcs_group_find_slot(group, nodeid, incarnation);
 	if (!slot || slot->state != VCS_SLOT_MEMBER)
 		return -ENOENT;
-	/* Steps come in order; DONE requires that all members have stopped (safety.rst, S1). */
+	/*
+	 * Accept DONE only after STOPPED, and only once all members have stopped (safety.rst, S1).
+	 */
 	if (step > VCS_STEP_DONE || (u32)step != slot->step + 1U ||
 	    (step == VCS_STEP_DONE && vcs_group_find_lagging_member(group, VCS_STEP_STOPPED)))
 		return -EPROTO;
@@ -317,10 +319,7 @@ bool vcs_groups_need_power_off(const struct vcs_groups *groups, u32 nodeid, u64 
 	vcs_groups_for_each(group, groups) {
 		if (group->storage_fence_ok)
 			continue;
-		/*
-		 * A new group has no record of earlier members, so assume that the node was a
-		 * member.
-		 */
+		/* A new group does not know its earlier members, so assume the node was one. */
 		if (!group->finished_seq)
 			return true;
 		vcs_group_for_each(slot, group)
@@ -431,7 +430,8 @@ void vcs_group_set_consumed_count(const struct vcs_group *group, struct vcs_slot
 
 /*
  * True if @group must wait for a fence, because a failed member may still do I/O (safety.rst, S2).
- * A new group has no record of earlier members, so its first recovery waits for all pending fences.
+ * A new group does not know its earlier members, so its first recovery waits for all pending
+ * fences.
  */
 static bool group_waits_for_fence(const struct vcs_group *group,
 				  struct vcs_fence_list *fences, u32 *nodeid)
@@ -461,8 +461,9 @@ static bool group_waits_for_fence(const struct vcs_group *group,
 
 /*
  * True if @group must wait for @lower, a lower-level group that is recovering from the same
- * departure. As an exception, an established group does not wait for the first recovery of @lower,
- * because a first recovery waits for all pending fences, even unrelated ones.
+ * departure. As an exception, a group that has already finished a recovery does not wait for a
+ * newly created @lower. A new group waits for all pending fences, so unrelated fences would delay
+ * @group.
  */
 static bool group_waits_for_lower_level(const struct vcs_group *group,
 					const struct vcs_group *lower)
@@ -483,10 +484,10 @@ static bool group_waits_for_lower_level(const struct vcs_group *group,
 	return false;
 }
 
-enum vcs_wait_cond vcs_group_wait_cond(const struct vcs_groups *groups,
-				       const struct vcs_group *group,
-				       struct vcs_fence_list *fences,
-				       u32 *nodeid, const char **lower)
+enum vcs_wait_cond vcs_group_find_wait_cond(const struct vcs_groups *groups,
+					    const struct vcs_group *group,
+					    struct vcs_fence_list *fences,
+					    u32 *nodeid, const char **lower)
 {
 	const struct vcs_slot *slot = vcs_group_find_lagging_member(group, VCS_STEP_STOPPED);
 	const struct vcs_group *other;
@@ -527,9 +528,9 @@ enum vcs_next_cb vcs_member_next_cb(enum vcs_phase phase, u64 seq,
 	}
 }
 
-enum vcs_slot_step vcs_member_step_to_report(enum vcs_phase phase, u64 seq,
-					     const struct vcs_group *group,
-					     const struct vcs_slot *slot)
+enum vcs_slot_step vcs_member_unreported_progress(enum vcs_phase phase, u64 seq,
+						  const struct vcs_group *group,
+						  const struct vcs_slot *slot)
 {
 	if (slot->state != VCS_SLOT_MEMBER || vcs_group_is_running(group))
 		return VCS_STEP_NONE;

@@ -82,7 +82,7 @@ struct vcs_groups {
 	struct vcs_group groups[VCS_GROUPS_MAX];
 };
 
-/* Return the base value from which recoveries are numbered in the view with @generation. */
+/* Recoveries that begin in the view with @generation are numbered upwards from this value. */
 static inline u64 vcs_recovery_seq_base(u64 generation)
 {
 	return generation << 32;
@@ -112,7 +112,7 @@ struct vcs_slot *vcs_groups_find_member(struct vcs_groups *groups, u32 nodeid,
 					struct vcs_group **group);
 /* True if the given incarnation of node @nodeid is a member of any group. */
 bool vcs_groups_have_member(const struct vcs_groups *groups, u32 nodeid, u64 incarnation);
-/* Return the first member that has not reached @step in the current recovery, or NULL. */
+/* Return the first member that has not yet reported @step (STOPPED or DONE), or NULL. */
 const struct vcs_slot *vcs_group_find_lagging_member(const struct vcs_group *group,
 						     enum vcs_slot_step step);
 
@@ -129,12 +129,12 @@ int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
 /* Remove a listener. @how is VCS_SLOT_LEFT, or VCS_SLOT_WITHDRAWN if its state needs recovery. */
 int vcs_groups_leave(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
 		     u32 listener, enum vcs_slot_state how);
-/* Record that a member has reached @step. Returns -ESTALE unless recovery @seq is in progress. */
+/* Record that a member is STOPPED or DONE. Returns -ESTALE unless recovery @seq is in progress. */
 int vcs_groups_record_progress(struct vcs_groups *groups, u64 seq, u32 nodeid,
 			       u64 incarnation, enum vcs_slot_step step);
 /*
- * Begin a recovery in which @slot counts as a new member, after the user-space client of its
- * listener has been replaced.
+ * Begin a recovery that reports @slot as a new member. Used when a new user-space client has taken
+ * over the slot's listener.
  */
 void vcs_group_resync_member(struct vcs_groups *groups, struct vcs_group *group,
 			     struct vcs_slot *slot);
@@ -176,10 +176,10 @@ enum vcs_wait_cond {
  * Return the condition that delays the start() of the members of @group. Sets *@nodeid to the node
  * that @group waits for (0 if unknown), or *@lower to the name of the lower-level group.
  */
-enum vcs_wait_cond vcs_group_wait_cond(const struct vcs_groups *groups,
-				       const struct vcs_group *group,
-				       struct vcs_fence_list *fences,
-				       u32 *nodeid, const char **lower);
+enum vcs_wait_cond vcs_group_find_wait_cond(const struct vcs_groups *groups,
+					    const struct vcs_group *group,
+					    struct vcs_fence_list *fences,
+					    u32 *nodeid, const char **lower);
 
 enum vcs_next_cb {
 	VCS_NEXT_NONE,
@@ -195,9 +195,9 @@ enum vcs_next_cb {
 enum vcs_next_cb vcs_member_next_cb(enum vcs_phase phase, u64 seq,
 				    const struct vcs_group *group,
 				    const struct vcs_slot *slot);
-/* Return the recovery step that the listener has reached but not reported, or VCS_STEP_NONE. */
-enum vcs_slot_step vcs_member_step_to_report(enum vcs_phase phase, u64 seq,
-					     const struct vcs_group *group,
-					     const struct vcs_slot *slot);
+/* Return the progress (STOPPED or DONE) that the listener has yet to report, or VCS_STEP_NONE. */
+enum vcs_slot_step vcs_member_unreported_progress(enum vcs_phase phase, u64 seq,
+						  const struct vcs_group *group,
+						  const struct vcs_slot *slot);
 
 #endif /* _VCS_LISTENER_GROUP_H */

@@ -3,8 +3,8 @@
  * The group protocol. It replicates the group state (group.h) through agreed messages, sends the
  * state to new members, and reports the joins, leaves and recovery progress of the local listeners.
  *
- * A view change may drop a message, so each report is repeated until it has taken effect in the
- * group state. A report is not repeated while a message of the same type is still in flight.
+ * A view change may drop a message, so each join, leave or progress report is resent until it has
+ * taken effect in the group state. At most one message of each of these types is in flight.
  *
  * Locking: cluster.lock.
  */
@@ -127,8 +127,8 @@ void vcs_groups_apply_view_locked(struct vcs_cluster *cluster,
 	groups_apply_fences_locked(cluster);
 }
 
-static enum vcs_group_phase slot_phase(const struct vcs_group *group,
-				       const struct vcs_slot *slot)
+static enum vcs_group_phase slot_to_group_phase(const struct vcs_group *group,
+						const struct vcs_slot *slot)
 {
 	switch (slot->state) {
 	case VCS_SLOT_JOINING:
@@ -165,7 +165,7 @@ u32 vcs_groups_list_members_locked(struct vcs_cluster *cluster,
 			info->recovery_seq = group->recovery_seq;
 			info->incarnation = slot->incarnation;
 			info->nodeid = slot->nodeid;
-			info->phase = slot_phase(group, slot);
+			info->phase = slot_to_group_phase(group, slot);
 			info->level = group->level;
 		}
 	}
@@ -251,8 +251,8 @@ static void receive_progress_reports_locked(struct vcs_cluster *cluster,
 }
 
 /*
- * Handle the delivery of a local listener's GROUP_RESYNC. Drop the group messages that precede it,
- * because the listener's new user-space client gets the current state from the other members in the
+ * A local listener's GROUP_RESYNC has been delivered, so drop the earlier group messages. The
+ * listener's new client does not need them: it gets the current state from the other members in the
  * following recovery.
  */
 static void complete_resync_locked(struct vcs_cluster *cluster, u32 listener)
@@ -273,8 +273,8 @@ static void batch_clear_in_flight_locked(const struct vcs_cluster *cluster, u32 
 		*generation = 0;
 }
 
-static int groups_handle_msg_locked(struct vcs_cluster *cluster, u32 nodeid,
-				    const struct vcs_msg *msg)
+static int groups_dispatch_msg_locked(struct vcs_cluster *cluster, u32 nodeid,
+				      const struct vcs_msg *msg)
 {
 	const struct vcs_member *from = vcs_view_member(vcs_view_locked(cluster), nodeid);
 	struct vcs_group *group;
@@ -451,7 +451,7 @@ static const struct vcs_msg_handler groups_msg_handler = {
 		 BIT_ULL(VCS_MSG_GROUP_MESSAGE) |
 		 BIT_ULL(VCS_MSG_GROUP_READ) |
 		 BIT_ULL(VCS_MSG_SYNC_GROUP) | BIT_ULL(VCS_MSG_SYNC_SLOTS),
-	.deliver_locked = groups_handle_msg_locked,
+	.deliver_locked = groups_dispatch_msg_locked,
 	.post_deliver_locked = groups_apply_fences_locked,
 	.sync_send_locked = groups_send_state_locked,
 	.sync_apply_locked = groups_apply_state_msg_locked,
@@ -478,9 +478,9 @@ int vcs_groups_setup(struct vcs_cluster *cluster)
 }
 
 /*
- * A batch of join, leave or progress reports. Reports are batched because a node may have many
- * listeners, one per filesystem. Reports accumulate while the previous batch is in flight. Reports
- * that do not fit go in a later batch.
+ * The payload of one GROUP_JOIN, GROUP_LEAVE or GROUP_STEPS message. One message serves several
+ * listeners, because a node has a listener per filesystem. Requests accumulate while the previous
+ * batch is in flight, and those that do not fit go in a later batch.
  */
 struct group_batch {
 	u8 data[900];
@@ -542,7 +542,7 @@ static bool batch_add_leave(struct group_batch *leaves, u32 listener, bool withd
 	return batch_append(leaves, &wire, sizeof(wire));
 }
 
-static bool batch_add_recovery_step(struct group_batch *steps, u64 seq, enum vcs_slot_step step)
+static bool batch_add_progress_report(struct group_batch *steps, u64 seq, enum vcs_slot_step step)
 {
 	struct wire_step wire = {
 		.recovery_seq = cpu_to_le64(seq),
@@ -565,9 +565,9 @@ static noinline int batch_send_locked(struct vcs_cluster *cluster, enum vcs_msg_
 }
 
 /*
- * Return false if a join request would be ignored, and would therefore be resent endlessly. This is
- * the case if this node has a pending fence, or if an earlier local listener with the same name has
- * not left @group yet.
+ * Return false if this node has a pending fence, or if an earlier local listener with the same name
+ * has not left @group yet. The members would then ignore a join request, and this node would resend
+ * it endlessly.
  */
 static bool may_request_join_locked(struct vcs_cluster *cluster, struct vcs_group *group)
 {
@@ -578,17 +578,17 @@ static bool may_request_join_locked(struct vcs_cluster *cluster, struct vcs_grou
 	       !(group && vcs_group_find_slot(group, nodeid, incarnation));
 }
 
-static void maybe_add_step_to_batch_locked(struct vcs_listener_state *st,
-					   const struct vcs_group *group,
-					   const struct vcs_slot *slot,
-					   struct group_batch *steps)
+static void maybe_add_progress_report_locked(struct vcs_listener_state *st,
+					     const struct vcs_group *group,
+					     const struct vcs_slot *slot,
+					     struct group_batch *steps)
 {
-	enum vcs_slot_step step = vcs_member_step_to_report(st->phase, st->recovery_seq, group,
-							    slot);
+	enum vcs_slot_step step = vcs_member_unreported_progress(st->phase, st->recovery_seq, group,
+								 slot);
 
 	if (step != VCS_STEP_NONE &&
 	    (step != VCS_STEP_DONE || !vcs_recovery_msg_in_flight_locked(st)))
-		batch_add_recovery_step(steps, group->recovery_seq, step);
+		batch_add_progress_report(steps, group->recovery_seq, step);
 }
 
 /*
@@ -623,7 +623,7 @@ static void member_send_pending_msgs_locked(struct vcs_listener_state *st, u64 g
 		return;
 	vcs_messages_submit_locked(st, group);
 	maybe_report_consumed_count_locked(st, generation, group, slot);
-	maybe_add_step_to_batch_locked(st, group, slot, steps);
+	maybe_add_progress_report_locked(st, group, slot, steps);
 }
 
 /*

@@ -12,8 +12,8 @@ void vcs_messages_submit_locked(struct vcs_listener_state *st,
 				const struct vcs_group *group);
 /*
  * True if a recovery message that @st sent in the current recovery is still undelivered. The
- * listener must not report VCS_STEP_DONE in that case, because a view change could drop the message
- * but not the report.
+ * listener must not report VCS_STEP_DONE yet: if a view change dropped the message, the recovery
+ * could finish without it.
  */
 bool vcs_recovery_msg_in_flight_locked(const struct vcs_listener_state *st);
 /* Return the next message that @st may receive in its current phase, or NULL. */
@@ -26,7 +26,6 @@ int vcs_group_message_receive_locked(struct vcs_cluster *cluster,
 				     const struct vcs_member *from,
 				     struct vcs_group *group,
 				     const struct vcs_msg *msg);
-/* Discard all messages in the inbox of @st. */
 void vcs_inbox_purge_locked(struct vcs_listener_state *st);
 /*
  * Empty the inbox, except for messages whose delivery is deferred until the recovery finishes. If

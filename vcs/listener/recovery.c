@@ -34,9 +34,9 @@ static void format_start_wait_cond_locked(struct vcs_cluster *cluster,
 	const char *lower;
 	u32 nodeid;
 
-	switch (vcs_group_wait_cond(vcs_cluster_groups_locked(cluster), group,
-				    vcs_cluster_fence_list_locked(cluster), &nodeid,
-				    &lower)) {
+	switch (vcs_group_find_wait_cond(vcs_cluster_groups_locked(cluster), group,
+					 vcs_cluster_fence_list_locked(cluster), &nodeid,
+					 &lower)) {
 	case VCS_WAIT_NONE:
 		break;
 	case VCS_WAIT_STOP:
@@ -118,10 +118,10 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
  */
 
 /*
- * True if the core waits for the consumer to complete a stop or a start, or to unregister an
- * evicted listener that is not an observer.
+ * True if the core is waiting for the consumer to complete a stop() or start(), or to unregister an
+ * evicted stateful listener.
  */
-static bool listener_owes_completion(const struct vcs_listener_state *st)
+static bool listener_is_waiting_for_consumer(const struct vcs_listener_state *st)
 {
 	return st->phase == VCS_PHASE_STOPPING ||
 	       st->phase == VCS_PHASE_STARTING ||
@@ -130,7 +130,7 @@ static bool listener_owes_completion(const struct vcs_listener_state *st)
 
 static bool listener_can_time_out_locked(const struct vcs_listener_state *st)
 {
-	return listener_owes_completion(st) ||
+	return listener_is_waiting_for_consumer(st) ||
 	       (st->cluster->options.timeout_policy == VCS_TIMEOUT_POLICY_FENCE &&
 		st->phase == VCS_PHASE_BLOCKED);
 }
@@ -164,7 +164,7 @@ static void fence_unstopped_member_locked(struct vcs_listener_state *st)
 	}
 	st->timed_out = true;
 	vcs_log(cluster, VCS_LOG_TIMEOUT, slot->nodeid, slot->incarnation,
-		"the node is %s, but not fenced because the cluster would lose quorum", reason);
+		"the node is %s; not fencing it, because the cluster would lose quorum", reason);
 }
 
 /* Interval for rechecking a listener that is still blocked after the callback timeout. */
@@ -179,7 +179,7 @@ static s64 timeout_remaining_ms(const struct vcs_listener_state *st)
 {
 	ktime_t since = st->since;
 
-	if (!listener_owes_completion(st))
+	if (!listener_is_waiting_for_consumer(st))
 		since = max3(since, st->seen_since, st->cluster->quorate_since);
 	return st->cluster->options.callback_timeout_ms -
 	       ktime_ms_delta(ktime_get(), since);
@@ -217,19 +217,19 @@ static void listener_report_timeout_locked(struct vcs_listener_state *st)
 }
 
 /*
- * True if the timed-out listener @st is to blame for blocking its group. A starting listener whose
- * start() has returned is not to blame, because it may be waiting for another node.
+ * True if the timed-out listener @st is itself what blocks its group. False for a starting listener
+ * whose start() has returned, because that listener may be waiting for another node.
  */
-static bool listener_blocks_group(const struct vcs_listener_state *st)
+static bool listener_is_blocking_group(const struct vcs_listener_state *st)
 {
 	return st->in_callback || st->phase != VCS_PHASE_STARTING;
 }
 
 /*
- * Handle the listeners that have timed out. Returns the delay until the next check in ms, or 0 if
- * no further check is needed.
+ * Log each listener that has timed out, or request a fence of the member that blocks it. Returns
+ * the delay until the next check in ms, or 0 if no further check is needed.
  */
-static s64 listeners_handle_timeouts_locked(struct vcs_cluster *cluster, bool *blocks_group)
+static s64 listeners_check_timeouts_locked(struct vcs_cluster *cluster, bool *blocks_group)
 {
 	struct vcs_listener_state *st;
 	s64 left, next = 0;
@@ -238,12 +238,12 @@ static s64 listeners_handle_timeouts_locked(struct vcs_cluster *cluster, bool *b
 		if (!listener_can_time_out_locked(st) || st->timed_out)
 			continue;
 		left = timeout_remaining_ms(st);
-		if (left <= 0 && !listener_owes_completion(st)) {
+		if (left <= 0 && !listener_is_waiting_for_consumer(st)) {
 			fence_unstopped_member_locked(st);
 			left = TIMEOUT_RECHECK_MS;
 		} else if (left <= 0) {
 			listener_report_timeout_locked(st);
-			*blocks_group |= listener_blocks_group(st);
+			*blocks_group |= listener_is_blocking_group(st);
 			continue;
 		}
 		next = min_not_zero(next, left);
@@ -262,7 +262,7 @@ void vcs_listeners_timeout_work(struct work_struct *work)
 
 	mutex_lock(&cluster->lock);
 	if (cluster->state != VCS_CLUSTER_LEFT)
-		next = listeners_handle_timeouts_locked(cluster, &blocks_group);
+		next = listeners_check_timeouts_locked(cluster, &blocks_group);
 	if (blocks_group && cluster->options.timeout_policy != VCS_TIMEOUT_POLICY_REPORT) {
 		cluster->self_evict_reason = "a listener callback timed out";
 		vcs_subsys_notify_locked(cluster);
@@ -314,7 +314,7 @@ static void listener_queue_callback_locked(struct vcs_listener_state *st, enum v
 	if (st->unregistering)
 		return;
 	st->call = call;
-	vcs_listener_wake_locked(st);
+	vcs_listener_queue_work_locked(st);
 }
 
 void vcs_listener_cancel_start_locked(struct vcs_listener_state *st)
@@ -513,10 +513,10 @@ static bool listener_is_unregistering(struct vcs_listener_state *st)
 }
 
 /*
- * Run the listener's pending callbacks. Check for unregistration before touching the listener's
- * module, because the module may already be gone if this work was queued twice. While the listener
- * is registered the module exists, since unregistration waits for this work. If the module is being
- * unloaded, skip the callbacks.
+ * Run the listener's pending callbacks. This work can run once more after unregistration, when the
+ * listener's module may be gone, so check for unregistration before touching the module. Otherwise
+ * the module still exists, because unregistration waits for this work. Skip the callbacks if the
+ * module is being unloaded.
  */
 void vcs_listener_callback_work(struct work_struct *work)
 {
@@ -618,7 +618,7 @@ void vcs_listeners_advance_locked(struct vcs_cluster *cluster)
 		if (st->unregistering)
 			continue;
 		if (cluster_change_is_pending_locked(st))
-			vcs_listener_wake_locked(st);
+			vcs_listener_queue_work_locked(st);
 		if (st->phase == VCS_PHASE_WITHDRAWN)
 			maybe_end_withdrawal_locked(st);
 		else if (!vcs_is_observer(st))

@@ -79,7 +79,7 @@ static void listener_state_free(struct kref *ref)
 	kfree(st);
 }
 
-void vcs_listener_wake_locked(struct vcs_listener_state *st)
+void vcs_listener_queue_work_locked(struct vcs_listener_state *st)
 {
 	lockdep_assert_held(&st->cluster->lock);
 	if (st->unregistering)
@@ -214,7 +214,7 @@ void vcs_listener_end_locked(struct vcs_listener_state *st, int error)
 	st->ended = true;
 	st->error = error;
 	st->call = VCS_CALL_ENDED;
-	vcs_listener_wake_locked(st);
+	vcs_listener_queue_work_locked(st);
 }
 
 static const char *rejection_reason(int error)
@@ -227,9 +227,9 @@ static const char *rejection_reason(int error)
 	case -ENOSPC:
 		return "there are too many groups, or its group is full";
 	case -EPERM:
-		return "self_fence needs permission to reboot, and conflicts with on_eviction=stop";
+		return "self_fence is set, but on_eviction=stop or missing privileges forbid a reboot";
 	case -EACCES:
-		return "self_fence needs a checked nodelist; join with vcsctl instead of join=";
+		return "self_fence is not allowed after a join by module parameter; join with vcsctl";
 	case -EOPNOTSUPP:
 		return "the provider supports only observers";
 	default:

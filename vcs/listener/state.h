@@ -40,8 +40,9 @@ struct vcs_group_message {
 struct vcs_listener_state {
 	struct kref ref;
 	/*
-	 * Holds a reference. NULL while the listener is waiting for this node to join, and constant
-	 * afterwards. Code that can run before this field is set must use vcs_listener_cluster().
+	 * Holds a cluster reference. NULL while the listener is waiting for this node to join, and
+	 * constant afterwards. Code that can run before this field is set must use
+	 * vcs_listener_cluster().
 	 */
 	struct vcs_cluster *cluster;
 	/* Constant after registration: */
@@ -98,7 +99,7 @@ struct vcs_listener_state {
 	bool reading_held;		/* keep @reading after message() has returned */
 	u64 nr_sent;
 
-	/* These fields determine when a read count or resync is resent; see group_proto.c. */
+	/* Used to resend GROUP_READ and GROUP_RESYNC after a view change; see group_proto.c. */
 	u64 reported_read_generation;	/* generation in which @reported_read was sent */
 	u64 reported_read;
 	u64 resync_generation;		/* generation in which GROUP_RESYNC was sent */
@@ -109,7 +110,7 @@ struct vcs_listeners {
 	struct list_head list;		/* sorted by name */
 	u32 nr_registered;		/* total number of registrations so far */
 	u32 nr_stateful;		/* number of listeners on @list, excluding observers */
-	/* For each type of report, the generation of the batch in flight, or 0 if there is none. */
+	/* Generation of the GROUP_JOIN, GROUP_LEAVE or GROUP_STEPS in flight, or 0 if none. */
 	u64 joins_generation;
 	u64 leaves_generation;
 	u64 steps_generation;
@@ -152,7 +153,7 @@ struct vcs_slot *vcs_find_local_slot_locked(struct vcs_cluster *cluster,
 					    const char *name, u32 listener,
 					    struct vcs_group **group);
 /* Queue the listener's work to invoke any pending callbacks. */
-void vcs_listener_wake_locked(struct vcs_listener_state *st);
+void vcs_listener_queue_work_locked(struct vcs_listener_state *st);
 /* Remove the listener from its cluster's list. The consumer must not do any more I/O. */
 void vcs_listener_detach_locked(struct vcs_listener_state *st);
 /* Queue ended() with @error, unless the listener has already ended. */

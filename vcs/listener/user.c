@@ -160,8 +160,8 @@ static void user_stop_cb(struct vcs_listener *listener)
 	user->change = NULL;
 	stopped = user->client_state == CLIENT_STOPPED || user->withdrawn;
 	/*
-	 * A client that is still stopped never started the aborted recovery, so drop the pending
-	 * message, which belongs to that recovery.
+	 * If the client is still stopped, it never fetched the start() of the aborted recovery. A
+	 * pending message belongs to that recovery, so drop it.
 	 */
 	stale = stopped && __test_and_clear_bit(VCS_LISTENER_CB_MESSAGE, &user->pending);
 	if (stale && user->unacked == VCS_LISTENER_CB_MESSAGE)
@@ -189,7 +189,8 @@ static void user_start_cb(struct vcs_listener *listener, const struct vcs_change
 
 /*
  * Queue finish() only for a client that took part in the recovery. A client that has just taken
- * over the listener would receive this finish() out of order, after its first stop() or start().
+ * over the listener would otherwise get the finish() of its predecessor's recovery after its own
+ * first stop() or start().
  */
 static void user_finish_cb(struct vcs_listener *listener)
 {
@@ -314,7 +315,7 @@ static bool user_has_no_client(struct vcs_user *user)
 	return orphan;
 }
 
-static void user_handle_client_timeout(struct vcs_user *user)
+static void user_unregister_or_evict_on_timeout(struct vcs_user *user)
 {
 	struct vcs_cluster *cluster = user->cluster;
 	bool orphan = user_has_no_client(user);
@@ -357,16 +358,13 @@ static void user_watchdog_work(struct work_struct *work)
 	user->idle_ticks = waiting ? user->idle_ticks + 1 : 0;
 	timed_out = user->idle_ticks > WATCHDOG_TICKS;
 	if (waiting && !timed_out) {
-		/*
-		 * Notify the client again, in case it failed to fetch the callback for lack of
-		 * memory.
-		 */
+		/* Notify the client again, in case its fetch failed for lack of memory. */
 		user_renotify_locked(user);
 		user_start_watchdog_locked(user);
 	}
 	mutex_unlock(&user->lock);
 	if (timed_out)
-		user_handle_client_timeout(user);
+		user_unregister_or_evict_on_timeout(user);
 	mutex_unlock(&user->client_lock);
 	user_put(user);
 }

@@ -4,10 +4,10 @@
  * callbacks are queued until the client (a process) fetches and completes them, one at a time.
  *
  * A listener outlives its client, because the client's state may persist in the kernel or on a
- * network interface. If a client with such state ("dirty") exits, a new client must take over
- * within the timeout; otherwise this node leaves the cluster and is fenced. The same happens if
- * such a client does not respond to a pending callback within the timeout. In both cases, the
- * listener of a client without such state is just unregistered.
+ * network interface. A client with persistent state is called dirty. If a dirty client exits and is
+ * not replaced within the timeout, this node leaves the cluster and is fenced. The same happens if
+ * a dirty client does not respond to a pending callback in time. If the client is not dirty, its
+ * listener is only unregistered.
  *
  * Call these functions in process context, with no lock held.
  */
@@ -23,7 +23,7 @@ struct vcs_user_options {
 	bool storage_fence_ok;		/* see struct vcs_listener */
 	bool self_fence;		/* see struct vcs_listener */
 	bool notify_changes;		/* the client has enabled cluster_changed callbacks */
-	/* after its first start callback, the client has state that needs recovery if it exits */
+	/* once the client has fetched a start callback, its exit requires recovery */
 	bool dirty;
 	u32 timeout_ms;			/* time allowed for the client to respond or be replaced */
 };

@@ -6,9 +6,9 @@
  * VCS_CLUSTER_LEFT and is unregistered in a single critical section of that lock. cluster.lock
  * protects everything else; join_work drops it to load a module or call the provider.
  *
- * Teardown does not wait for join_work in the LOADING state, because the module being loaded may be
- * waiting for a namespace to exit. This is safe, because in that state join_work holds only a
- * reference to the cluster.
+ * Teardown does not wait for join_work in the LOADING state. Waiting could deadlock: namespace exit
+ * waits for the teardown, and the module being loaded may wait for namespace exit. Not waiting is
+ * safe, because in that state join_work holds only a reference to the cluster.
  */
 #include <linux/capability.h>
 #include <linux/mm.h>
@@ -51,7 +51,7 @@ static bool join_try_enter_joining_state(struct vcs_cluster *cluster, struct vcs
 	return proceed;
 }
 
-static void join_end(struct vcs_cluster *cluster, int err)
+static void join_record_result(struct vcs_cluster *cluster, int err)
 {
 	mutex_lock(&cluster->lock);
 	cluster->joining = false;
@@ -131,10 +131,10 @@ static void join_work(struct work_struct *work)
 	if (join_try_enter_joining_state(cluster, provider)) {
 		provider = NULL;
 		err = call_provider_join(cluster, &args);
-		/* This cannot race with the provider's leave(), which runs after join_end(). */
+		/* No race with leave(), which is called only after join_record_result(). */
 		if (!err)
 			vcs_admin_ops()->provider_joined(cluster);
-		join_end(cluster, err);
+		join_record_result(cluster, err);
 	}
 	kfree_sensitive(cluster->key);
 	cluster->key = NULL;

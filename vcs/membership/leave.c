@@ -9,10 +9,9 @@
  * there are stateful listeners, the provider leaves first, so that the other members see this node
  * fail, and the cluster name stays in use until those listeners have unregistered.
  *
- * A clean leave is deferred by up to LEAVE_SYNC_MS while the other members lack state that only
- * this node has: the state to be sent to a new member, or the GROUP_LEAVE of a listener that has
- * withdrawn. Meanwhile this node remains a member, but accepts neither new listeners nor joining
- * nodes.
+ * A clean leave is deferred by up to LEAVE_SYNC_MS while a state transfer to a new member is in
+ * progress, or while the GROUP_LEAVE of a withdrawn listener has not been delivered. Meanwhile this
+ * node remains a member, but accepts neither new listeners nor joining nodes.
  *
  * An ended cluster is kept with its log, so that an administrator can investigate an eviction. It
  * is dropped when a cluster of that name is joined again, when newer ended clusters fill the list,
@@ -138,8 +137,8 @@ void vcs_cluster_queue_leave(struct vcs_cluster *cluster)
 		vcs_cluster_put(cluster);
 }
 
-/* Returns true if the other members still need state that only this node has. */
-static bool has_unsent_state_locked(struct vcs_cluster *cluster)
+/* Returns true if a state transfer or a withdrawn listener's GROUP_LEAVE is still outstanding. */
+static bool leave_must_wait_locked(struct vcs_cluster *cluster)
 {
 	return vcs_sync_delays_leave_locked(cluster) ||
 	       vcs_groups_have_pending_withdrawal_locked(cluster);
@@ -171,18 +170,18 @@ void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
 				     error, reason);
 	if (stateful)
 		vcs_listeners_evict_locked(cluster);
-	/* If the provider's join() is still running, join_end() queues leave_work instead. */
+	/* If the provider's join() is running, join_record_result() queues leave_work instead. */
 	if (!cluster->joining)
 		vcs_cluster_queue_leave(cluster);
 }
 
 static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
 {
-	/* Do not defer the leave while the provider's join() runs: leave_work must not run yet. */
+	/* Deferring queues leave_work, which must not run until the provider's join() returns. */
 	if (!force && !cluster->joining &&
-	    cluster->state == VCS_CLUSTER_MEMBER && has_unsent_state_locked(cluster)) {
+	    cluster->state == VCS_CLUSTER_MEMBER && leave_must_wait_locked(cluster)) {
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
-			"leave requested; sending pending state to the other members first");
+			"leave requested; waiting for the other members to receive this node's state");
 		cluster->leave_deferred = true;
 		vcs_cluster_queue_leave(cluster);
 		return;
@@ -200,7 +199,7 @@ static void leave_kick_work_if_needed_locked(struct vcs_cluster *cluster)
 	if (!cluster->leaving && cluster->self_evict_reason)
 		vcs_cluster_queue_leave(cluster);
 	if (!cluster->leaving && cluster->leave_deferred &&
-	    (cluster->self_evict_reason || !has_unsent_state_locked(cluster)))
+	    (cluster->self_evict_reason || !leave_must_wait_locked(cluster)))
 		complete(&cluster->leave_ready);
 	if (cluster->state == VCS_CLUSTER_EVICTED && !cluster->joining &&
 	    !vcs_listeners_nr_stateful_locked(cluster))
@@ -302,9 +301,9 @@ void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *reason)
 }
 
 /*
- * After a VM restore or clone, the default policy is to reboot if permitted (safety.rst, S7).
- * Stopping the consumers is not enough, because they may still write back their caches. Those
- * caches are stale, as the original node has been fenced or is still running elsewhere.
+ * After a VM restore or clone, the default policy is to reboot if permitted (safety.rst, S7). The
+ * consumers' caches are stale, because the original VM has since been fenced or is still running.
+ * Stopping the consumers is not enough, as they could still write those caches back.
  */
 void vcs_evict_after_vmfork_locked(struct vcs_cluster *cluster)
 {
@@ -402,11 +401,11 @@ static void cluster_unregister(struct vcs_net *vn, struct vcs_cluster *cluster,
 
 /*
  * Begins teardown and returns true; leave_work is then queued again to complete the teardown.
- * Returns false if a deferred leave must keep waiting for state to be sent to the other members.
+ * Returns false if a deferred leave must keep waiting for a state transfer or a GROUP_LEAVE.
  */
 static bool teardown_try_begin_locked(struct vcs_cluster *cluster, bool timed_out)
 {
-	bool unsent = !cluster->leaving && has_unsent_state_locked(cluster);
+	bool unsent = !cluster->leaving && leave_must_wait_locked(cluster);
 
 	if (cluster->self_evict_reason) {
 		vcs_cluster_evict_locked(cluster, cluster->self_evict_reason);
@@ -416,7 +415,7 @@ static bool teardown_try_begin_locked(struct vcs_cluster *cluster, bool timed_ou
 		return false;
 	if (unsent)
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
-			"timed out after %u ms sending state to the other members",
+			"the other members did not receive this node's state within %u ms; leaving anyway",
 			LEAVE_SYNC_MS);
 	vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, 0, "leave");
 	return true;
@@ -469,7 +468,7 @@ void vcs_cluster_leave_work(struct work_struct *work)
 	mutex_unlock(&cluster->lock);
 	if (!leaving)
 		teardown_begin_when_ready(cluster);
-	else if (!joining) /* if join() is running, join_end() queues this work again */
+	else if (!joining) /* otherwise join_record_result() queues this work again */
 		teardown_run(cluster);
 	vcs_cluster_put(cluster);
 }

@@ -12,10 +12,7 @@ void vcs_ended_list_del_locked(struct vcs_net *vn, struct vcs_cluster *cluster);
 struct vcs_cluster *vcs_cluster_get_active_or_ended(struct net *net, const char *name);
 void vcs_ended_list_clear(struct vcs_net *vn);
 
-/*
- * Makes vcs_reboot_wait() wait until @cluster has ended. Returns false if @cluster was already
- * added.
- */
+/* Makes vcs_reboot_wait() wait until @cluster has ended. Returns false if already added. */
 bool vcs_reboot_wait_add(struct vcs_cluster *cluster);
 /* Undoes vcs_reboot_wait_add(). Called when @cluster has ended, or when its leave was refused. */
 void vcs_reboot_wait_del(struct vcs_cluster *cluster);
@@ -25,7 +22,7 @@ void vcs_leave_setup(struct vcs_cluster *cluster);
 /*
  * Starts leaving @cluster. Returns 0, -EBUSY if there are stateful listeners, -EAGAIN if those
  * listeners are recovering, or -ESHUTDOWN if teardown has already begun.
- * @force: evict stateful listeners, and do not wait until state has been sent to other members
+ * @force: evict stateful listeners, and do not wait for a state transfer or a GROUP_LEAVE
  */
 int vcs_cluster_leave(struct vcs_cluster *cluster, bool force);
 
@@ -44,7 +41,7 @@ extern void (*vcs_self_fence)(enum vcs_on_eviction policy,
 			      const char *cluster, const char *reason);
 #endif
 bool vcs_may_reboot(const struct net *net, bool cap_sys_boot);
-/* Handles the eviction of this node, and applies the on_eviction policy. */
+/* Begins teardown after this node's eviction, and applies the on_eviction policy. */
 void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *reason);
 /* Evicts this node because the VM was restored from a snapshot or cloned. */
 void vcs_evict_after_vmfork_locked(struct vcs_cluster *cluster);
@@ -52,7 +49,7 @@ bool vcs_has_stateful_listeners(struct vcs_cluster *cluster);
 void vcs_cluster_queue_leave(struct vcs_cluster *cluster);
 void vcs_cluster_leave_work(struct work_struct *work);
 
-/* Namespace exit: _pre_exit() starts tearing down all clusters, and _exit() waits for that. */
+/* On namespace exit, _pre_exit() starts the teardown of all clusters, and _exit() completes it. */
 void vcs_clusters_net_pre_exit(struct vcs_net *vn);
 void vcs_clusters_net_exit(struct vcs_net *vn);
 

@@ -83,7 +83,7 @@ static void veto_suspend_if_in_use(struct vcs_cluster *cluster, void *arg)
 			    cluster->name);
 }
 
-/* Vetoes system suspend while there are stateful listeners, because this node would be fenced. */
+/* Vetoes suspend while there are stateful listeners, because a suspended node would be fenced. */
 static int suspend_notify(struct notifier_block *nb, unsigned long action, void *data)
 {
 	bool stateful = false;

@@ -58,9 +58,9 @@ static void log_view_locked(struct vcs_cluster *cluster, const struct vcs_view *
 		view->generation, members, more);
 }
 
-static void announce_joined_members_locked(struct vcs_cluster *cluster,
-					   const struct vcs_view *old,
-					   const struct vcs_view *new)
+static void notify_members_joined_locked(struct vcs_cluster *cluster,
+					 const struct vcs_view *old,
+					 const struct vcs_view *new)
 {
 	const struct vcs_member *m;
 
@@ -75,8 +75,8 @@ static void announce_joined_members_locked(struct vcs_cluster *cluster,
 	}
 }
 
-static void announce_departed_members_locked(struct vcs_cluster *cluster,
-					     const struct vcs_view_update *update)
+static void notify_members_departed_locked(struct vcs_cluster *cluster,
+					   const struct vcs_view_update *update)
 {
 	const struct vcs_departed *d;
 	const char *reason;
@@ -136,8 +136,8 @@ static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new
 	record_departed_locked(cluster, update);
 	vcs_view_replace_locked(cluster, new);
 	log_view_locked(cluster, new);
-	announce_departed_members_locked(cluster, update);
-	announce_joined_members_locked(cluster, old, new);
+	notify_members_departed_locked(cluster, update);
+	notify_members_joined_locked(cluster, old, new);
 	vcs_event_post_view(cluster, new);
 
 	vcs_outbox_apply_view_locked(cluster);
@@ -246,7 +246,7 @@ static int msg_deliver_locked(struct vcs_cluster *cluster,
 	if (cluster->upcalls_closed)
 		return -ESHUTDOWN;
 	if (!vcs_has_agreed_msgs(cluster))
-		return vcs_upcall_reject(cluster, "message", "agreed-messages feature not enabled",
+		return vcs_upcall_reject(cluster, "message", "provider lacks agreed messages",
 					 -EOPNOTSUPP);
 	if (cluster->state == VCS_CLUSTER_SUSPENDED)
 		return vcs_upcall_reject(cluster, "message", "the provider is disconnected",
@@ -292,8 +292,8 @@ void vcs_submit_ready(struct vcs_cluster *cluster)
 		if (vcs_has_agreed_msgs(cluster))
 			vcs_outbox_kick(cluster);
 		else
-			vcs_upcall_reject(cluster, "submit-ready notification",
-					  "agreed-messages feature not enabled", -EOPNOTSUPP);
+			vcs_upcall_reject(cluster, "vcs_submit_ready()",
+					  "provider lacks agreed messages", -EOPNOTSUPP);
 	}
 	mutex_unlock(&cluster->lock);
 }
@@ -339,7 +339,7 @@ static void set_suspect_locked(struct vcs_cluster *cluster, u32 nodeid,
 		return;
 	__assign_bit(index, cluster->suspects, suspect);
 	vcs_log(cluster, VCS_LOG_SUSPECT, nodeid, m->incarnation, "%s: %s",
-		suspect ? "suspected" : "cleared", reason);
+		suspect ? "suspected" : "no longer suspected", reason);
 	vcs_event_post_suspect(cluster, nodeid, m->incarnation, suspect, reason);
 	vcs_schedule_sysfs_sync(cluster);
 	if (!suspect)
@@ -376,7 +376,7 @@ void vcs_join_failed(struct vcs_cluster *cluster, int error, const char *reason)
 	if (cluster->state == VCS_CLUSTER_JOINING)
 		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, error, reason);
 	else
-		vcs_upcall_reject(cluster, "join failure report", "no join in progress", error);
+		vcs_upcall_reject(cluster, "vcs_join_failed()", "no join in progress", error);
 unlock:
 	mutex_unlock(&cluster->lock);
 }
@@ -401,7 +401,7 @@ static void record_unacked_leave_locked(struct vcs_cluster *cluster)
 
 	if (cluster->state != VCS_CLUSTER_LEAVING ||
 	    cluster->leave_how != VCS_LEAVE_HOW_CLEAN) {
-		vcs_upcall_reject(cluster, "unacknowledged leave report",
+		vcs_upcall_reject(cluster, "vcs_report_unacked_leave()",
 				  "no clean leave in progress", -EINVAL);
 		return;
 	}

@@ -126,13 +126,13 @@ u64 vcs_grace_remaining_ms_locked(const struct vcs_cluster *cluster)
 	return cluster->grace_ends_ms - now;
 }
 
-static void handle_provider_lost_locked(struct vcs_cluster *cluster, u64 grace_ms,
-					const char *reason)
+static void cluster_suspend_locked(struct vcs_cluster *cluster, u64 grace_ms,
+				   const char *reason)
 {
 	if (cluster->upcalls_closed)
 		return;
 	if (cluster->state != VCS_CLUSTER_MEMBER) {
-		vcs_upcall_reject(cluster, "provider lost report",
+		vcs_upcall_reject(cluster, "vcs_provider_lost()",
 				  cluster->state == VCS_CLUSTER_SUSPENDED ?
 				  "the cluster is already suspended" : "not a member", -EINVAL);
 		return;
@@ -146,17 +146,17 @@ static void handle_provider_lost_locked(struct vcs_cluster *cluster, u64 grace_m
 void vcs_provider_lost(struct vcs_cluster *cluster, u64 grace_ms, const char *reason)
 {
 	mutex_lock(&cluster->lock);
-	handle_provider_lost_locked(cluster, grace_ms, reason);
+	cluster_suspend_locked(cluster, grace_ms, reason);
 	mutex_unlock(&cluster->lock);
 }
 EXPORT_SYMBOL_GPL(vcs_provider_lost);
 
-static void handle_provider_recovered_locked(struct vcs_cluster *cluster)
+static void cluster_resume_locked(struct vcs_cluster *cluster)
 {
 	if (cluster->upcalls_closed)
 		return;
 	if (cluster->state != VCS_CLUSTER_SUSPENDED) {
-		vcs_upcall_reject(cluster, "provider recovered report",
+		vcs_upcall_reject(cluster, "vcs_provider_recovered()",
 				  "the cluster is not suspended", -EINVAL);
 		return;
 	}
@@ -167,7 +167,7 @@ static void handle_provider_recovered_locked(struct vcs_cluster *cluster)
 void vcs_provider_recovered(struct vcs_cluster *cluster)
 {
 	mutex_lock(&cluster->lock);
-	handle_provider_recovered_locked(cluster);
+	cluster_resume_locked(cluster);
 	mutex_unlock(&cluster->lock);
 }
 EXPORT_SYMBOL_GPL(vcs_provider_recovered);

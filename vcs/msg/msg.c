@@ -33,7 +33,7 @@
 /* Number of preallocated outbox items, enough to complete a recovery under memory pressure. */
 #define OUTBOX_POOL_SIZE	16
 #define RETRY_MS		100
-/* How long a node tries to report a divergence to the other members before it evicts itself. */
+/* How long a node tries to send VCS_MSG_DIVERGED to the other members before it evicts itself. */
 #define DIVERGED_REPORT_MS	1000
 
 struct vcs_outbox {
@@ -439,9 +439,9 @@ void vcs_sync_apply_view_locked(struct vcs_cluster *cluster, const struct vcs_vi
 	sync_send_state_locked(cluster);
 }
 
-static void sync_handle_end_marker_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg)
+static void sync_complete_transfer_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg)
 {
-	const char *reason = "list overflow on another member";
+	const char *reason = "it overflowed on another member";
 	const struct vcs_sync *sync = cluster->sync;
 	const struct vcs_msg_handler *const *handler;
 
@@ -497,7 +497,7 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 		msg_find_handler(sync, msg)->sync_apply_locked(cluster, msg);
 		break;
 	case VCS_SYNC_ENDED:
-		sync_handle_end_marker_locked(cluster, msg);
+		sync_complete_transfer_locked(cluster, msg);
 		break;
 	case VCS_SYNC_STATE_LOST:
 		cluster->self_evict_reason =
@@ -509,7 +509,8 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_msg_dispatch_locked);
 
-static void handle_violation_locked(struct vcs_outbox *outbox, enum vcs_order_verdict verdict)
+static void begin_eviction_for_violation_locked(struct vcs_outbox *outbox,
+						enum vcs_order_verdict verdict)
 {
 	record_provider_violation_locked(outbox, vcs_order_violation_text(verdict));
 	if (verdict != VCS_ORDER_DIVERGED && verdict != VCS_ORDER_HISTORY_DIVERGED) {
@@ -517,8 +518,8 @@ static void handle_violation_locked(struct vcs_outbox *outbox, enum vcs_order_ve
 		return;
 	}
 	/*
-	 * Receivers accept VCS_MSG_DIVERGED even after a gap in the sequence numbers, so drop the
-	 * queued messages instead of making the report wait behind them.
+	 * Drop the queued messages, so that VCS_MSG_DIVERGED is sent first. This leaves a gap in
+	 * the sequence numbers, but receivers accept VCS_MSG_DIVERGED even after a gap.
 	 */
 	outbox_purge_locked(outbox);
 	outbox->diverged = true;
@@ -556,28 +557,28 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 		      msg.format, len, err);
 
 	if (!err && msg.type == VCS_MSG_DIVERGED) {
-		strscpy(outbox->violation, *msg.reason ? msg.reason : "members have diverged",
+		strscpy(outbox->violation, *msg.reason ? msg.reason : "message order has diverged",
 			sizeof(outbox->violation));
 		evict_for_violation_locked(outbox);
 		return 0;
 	}
 	/*
-	 * Ignore a message from an earlier view before checking for a decoding error: it may use a
-	 * format that only the members of that view support.
+	 * Ignore a message from an earlier view even if it failed to decode: it may use a format
+	 * that only the members of that view support.
 	 */
 	if (*outbox->violation || verdict == VCS_ORDER_STALE)
 		return 0;
 	if (err) {
 		/*
-		 * Count the malformed message, so that the sender's next message does not appear to
-		 * follow a gap in the sequence numbers.
+		 * Advance the sender's sequence number past the malformed message. Otherwise, the
+		 * sender's next message would look like a gap.
 		 */
 		if (verdict == VCS_ORDER_NEXT)
-			vcs_order_advance(&outbox->order, sender, &stamp, data, body_len);
+			vcs_order_record_delivery(&outbox->order, sender, &stamp, data, body_len);
 		return reject_malformed_msg(cluster, from, len);
 	}
 	if (verdict != VCS_ORDER_NEXT) {
-		handle_violation_locked(outbox, verdict);
+		begin_eviction_for_violation_locked(outbox, verdict);
 		return 0;
 	}
 
@@ -585,7 +586,7 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 	err = vcs_msg_dispatch_locked(cluster, from, &msg);
 	/* After -ENOMEM, the caller delivers the same message again. */
 	if (!err)
-		vcs_order_advance(&outbox->order, sender, &stamp, data, body_len);
+		vcs_order_record_delivery(&outbox->order, sender, &stamp, data, body_len);
 	return err;
 }
 

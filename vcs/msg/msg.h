@@ -20,10 +20,7 @@ void vcs_outbox_shutdown(struct vcs_cluster *cluster);
  * After a temporary failure, vcs_subsys_notify_locked() is called when a retry may succeed.
  */
 int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg);
-/*
- * Discard all messages in the outbox. Call before the fencing and state transfer code sees a new
- * view.
- */
+/* Empty the outbox. Call before the fencing and state transfer code sees a new view. */
 void vcs_outbox_apply_view_locked(struct vcs_cluster *cluster);
 void vcs_outbox_kick(struct vcs_cluster *cluster);	/* resume submitting queued messages */
 
@@ -72,9 +69,8 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 			    const struct vcs_msg *msg);
 
 /*
- * True if this node has the replicated state, even if other members do not have it yet. This
- * function and vcs_sync_is_done_locked() return false once the provider has violated the agreed
- * order.
+ * True if this node has the fence list and the groups, even if other members do not yet. Like
+ * vcs_sync_is_done_locked(), returns false once the provider has violated the agreed order.
  */
 bool vcs_sync_has_state_locked(struct vcs_cluster *cluster);
 /*
@@ -82,7 +78,7 @@ bool vcs_sync_has_state_locked(struct vcs_cluster *cluster);
  * does not support agreed messages, this is true as soon as there is a view.
  */
 bool vcs_sync_is_done_locked(struct vcs_cluster *cluster);
-/* True if this node must not leave yet because new members may need its state. */
+/* True if this node must not leave yet, because a state transfer to new members is in progress. */
 bool vcs_sync_delays_leave_locked(struct vcs_cluster *cluster);
 
 #endif /* _VCS_MSG_H */

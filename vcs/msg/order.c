@@ -4,7 +4,7 @@
  *
  * The fence list and the groups are replicated state machines, so one message that is lost,
  * repeated or reordered on one member can let two nodes write to the same data. The core therefore
- * does not trust the provider, and appends a stamp to each message:
+ * does not trust the provider, and appends a trailer (struct vcs_order_stamp) to each message:
  *
  * - The sender's sequence number. It reveals a duplicate immediately. It reveals a lost or
  *   reordered message when the next message from that sender is delivered.
@@ -14,10 +14,11 @@
  *   starts, and another before it finishes.
  * - The history, a digest of the messages of all earlier views. It reveals that members delivered
  *   different messages before a view change, such as the last messages of a failed node. A new
- *   member adopts the first nonzero history that it receives in a stamp.
+ *   member adopts the first nonzero history that it receives.
  *
- * Digests are cumulative. If a message has waited so long that the digest for its position has been
- * overwritten, the comparison is skipped, and a later message still reveals the difference.
+ * Digests are cumulative. A message may be delayed for so long that the receiver has overwritten
+ * the digest to compare it with. The check is then skipped, but a later message still reveals any
+ * difference.
  *
  * No locking or allocation.
  */
@@ -39,7 +40,7 @@ static u32 digest_add(u32 digest, u32 value)
 	return fnv1a_32(digest, &wire, sizeof(wire));
 }
 
-static bool view_forms_the_cluster(const struct vcs_view *view)
+static bool view_has_only_new_members(const struct vcs_view *view)
 {
 	const struct vcs_member *m;
 
@@ -55,7 +56,7 @@ void vcs_order_apply_view(struct vcs_order *order, const struct vcs_view *view)
 
 	if (history) /* must not become 0, which means unknown */
 		history = digest_add(history, digest_at(order, order->position)) ?: 1;
-	else if (view_forms_the_cluster(view))
+	else if (view_has_only_new_members(view))
 		history = FNV32_BASIS;
 	memset(order, 0, sizeof(*order));
 	order->generation = view->generation;
@@ -98,8 +99,8 @@ enum vcs_order_verdict vcs_order_check(const struct vcs_order *order, u32 sender
 	return VCS_ORDER_NEXT;
 }
 
-void vcs_order_advance(struct vcs_order *order, u32 sender, const struct vcs_order_stamp *stamp,
-		       const void *body, size_t len)
+void vcs_order_record_delivery(struct vcs_order *order, u32 sender,
+			       const struct vcs_order_stamp *stamp, const void *body, size_t len)
 {
 	u32 digest = digest_add(digest_at(order, order->position), sender);
 
@@ -117,7 +118,7 @@ const char *vcs_order_violation_text(enum vcs_order_verdict verdict)
 	case VCS_ORDER_GAP:
 		return "lost or reordered a message";
 	case VCS_ORDER_EARLY:
-		return "delivered a message before its view";
+		return "delivered a message from a future view";
 	case VCS_ORDER_DIVERGED:
 		return "delivered messages in a different order on two members";
 	case VCS_ORDER_HISTORY_DIVERGED:

@@ -18,8 +18,8 @@ struct vcs_order_stamp {
 } __packed;
 
 /*
- * This node's record of the messages sent and delivered. Except for @history, all fields refer to
- * the current view. The structure is zeroed before the first view.
+ * Counters and digests of the messages that this node has sent and delivered. Except for @history,
+ * all fields refer to the current view. The structure is zeroed before the first view.
  */
 struct vcs_order {
 	u32 generation;
@@ -32,7 +32,7 @@ struct vcs_order {
 
 enum vcs_order_verdict {
 	VCS_ORDER_NEXT,		/* the message may be delivered */
-	VCS_ORDER_STALE,	/* it was sent in an earlier view; all members ignore it */
+	VCS_ORDER_STALE,	/* sent in an earlier view; all members ignore the message */
 	/* The provider has broken its contract: */
 	VCS_ORDER_DUPLICATE,
 	VCS_ORDER_GAP,
@@ -42,7 +42,7 @@ enum vcs_order_verdict {
 };
 
 void vcs_order_apply_view(struct vcs_order *order, const struct vcs_view *view);
-/* Return the stamp for the next message, which the caller must then send. */
+/* Return the trailer for the next message. Uses up a sequence number, so the caller must send. */
 struct vcs_order_stamp vcs_order_next_stamp(struct vcs_order *order);
 /*
  * Check that a message with @stamp is the next one expected from @sender, which is an index into
@@ -50,9 +50,9 @@ struct vcs_order_stamp vcs_order_next_stamp(struct vcs_order *order);
  */
 enum vcs_order_verdict vcs_order_check(const struct vcs_order *order, u32 sender,
 				       const struct vcs_order_stamp *stamp);
-/* Record the delivery of a message for which the verdict was VCS_ORDER_NEXT. */
-void vcs_order_advance(struct vcs_order *order, u32 sender, const struct vcs_order_stamp *stamp,
-		       const void *body, size_t len);
+/* Record the delivery of a message for which vcs_order_check() returned VCS_ORDER_NEXT. */
+void vcs_order_record_delivery(struct vcs_order *order, u32 sender,
+			       const struct vcs_order_stamp *stamp, const void *body, size_t len);
 /* Return a description of the violation, or NULL if @verdict is not a violation. */
 const char *vcs_order_violation_text(enum vcs_order_verdict verdict);
 

@@ -74,7 +74,7 @@ enum vcs_sync_verdict vcs_sync_rule_receive(struct vcs_sync_rule *rule, u32 from
 }
 
 /*
- * A node that has the state delays its leave until the new members have received the state. This
+ * A node that has the replicated state does not leave until the new members have received it. This
  * applies even if another node is the sender, because the sender may fail.
  */
 bool vcs_sync_rule_delays_leave(const struct vcs_sync_rule *rule,

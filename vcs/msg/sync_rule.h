@@ -7,7 +7,7 @@
 
 struct vcs_sync_rule {
 	u64 generation;		/* generation of the current view */
-	/* members that joined in or before this generation have the state */
+	/* members that joined in or before this generation have the replicated state */
 	u64 synced_generation;
 	u32 sender;		/* ID of the node that sends the state; 0 before the first view */
 	bool have_state;	/* this node has the replicated state */

@@ -75,7 +75,7 @@ struct vcs_reserve_watchdog {
 	char problem[VCS_RESERVE_TEXT_SIZE];
 };
 
-/* VCS_RESERVE_END_UNFENCE has succeeded. From then on, only the kernel may register the key. */
+/* VCS_RESERVE_END_UNFENCE has succeeded, so only the kernel may register this node's key now. */
 #define VCS_RESERVE_DISK_UNFENCED	0x1
 /* Each path to the disk either has this node's key registered or is not used for I/O. */
 #define VCS_RESERVE_DISK_REGISTERED	0x2
@@ -121,8 +121,8 @@ enum vcs_reserve_path_state {
 /* If the path is usable, check immediately whether this node's key is still registered on it. */
 #define VCS_RESERVE_PATH_PROBE	0x1
 /*
- * User space has not taken the path out of its multipath device, or has put it back. A path that
- * was taken out is reported as unavailable until user space passes this flag.
+ * The path is in service in its multipath device. Once user space has taken a path out of the
+ * multipath device, the kernel reports the path as unavailable until user space passes this flag.
  */
 #define VCS_RESERVE_PATH_IN_SERVICE	0x2
 
@@ -143,8 +143,8 @@ enum vcs_reserve_path_state {
  * calls VCS_RESERVE_BEGIN_UNFENCE. Only if that ioctl succeeds may the process register the key, on
  * that path alone, and reserve the disk. The process then calls VCS_RESERVE_END_UNFENCE.
  *
- * Both UNFENCE ioctls request confirmation from a majority that this node is not being fenced. They
- * fail with EAGAIN until the majority has confirmed a request that was sent within the last
+ * Both UNFENCE ioctls ask a majority of the nodes to confirm that this node is not being fenced.
+ * They fail with EAGAIN until the majority has confirmed a request that was sent within the last
  * @age_ms, that is, after the caller's last disk command. They fail with ENOLINK without quorum,
  * with ENOENT if the path is gone, and with EALREADY if the disk is already unfenced.
  * VCS_RESERVE_BEGIN_UNFENCE also fails with EBUSY while a removed path still has commands in

@@ -41,7 +41,7 @@ class Answers:
             for sector in previous.sectors:
                 self._last.pop(sector, None)
         elif record.type == nbdlog.RESET:
-            # The lab may now write to the image directly.
+            # After a reset, the lab may write to the image without logging it.
             self._last.clear()
         elif record.type in (nbdlog.WRITE, nbdlog.ZERO, nbdlog.TRIM):
             for sector, checksum in zip(record.sectors, checksums(record)):
@@ -58,7 +58,7 @@ class Answers:
                 return
 
     def _describe_origin(self, checksum):
-        """Describe a sector that the wrong data could have come from."""
+        """Describe a sector whose contents match the wrong data, and may thus be its source."""
         for sector, (last, seq, host) in self._last.items():
             if last == checksum:
                 return f', but matches byte {sector * SECTOR} of record {seq}, node{host}'

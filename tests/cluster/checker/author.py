@@ -103,7 +103,7 @@ class Author:
         self.pending[index].append(record)
 
     def count(self, slot):
-        """Return a slot's count, including transactions that are only committed."""
+        """Return a slot's count, including committed transactions that are not yet applied."""
         counts = [self.slots[slot][0]]
         counts += [record.new for entries in self.pending.values()
                    for record in entries if record.slot == slot]

@@ -121,7 +121,7 @@ def compare_image_with_log(history, disk):
 
 
 def judge(history, disk=None):
-    """Return the Verdict on a history.
+    """Check a history, and return the result as a Verdict.
 
     If disk is given, also compare that image with the log. The image must not be in use.
     """
@@ -135,7 +135,7 @@ def judge(history, disk=None):
 
 
 def judge_log_file(log_path, disk_path=None):
-    """Return the Verdict on a log file, and on the image if it is given."""
+    """Check a log file, and the disk image if one is given. Return the result as a Verdict."""
     history = replay(nbdlog.read(log_path))
     if not disk_path:
         return judge(history)

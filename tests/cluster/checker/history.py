@@ -51,7 +51,7 @@ class HostState:
 
 
 class Seen:
-    """The boot and the log position at which an incarnation first wrote or was given slots."""
+    """When an incarnation first wrote or was given slots: its host's boot and the log position."""
 
     def __init__(self, boot, seq):
         self.boot = boot
@@ -59,7 +59,7 @@ class Seen:
 
 
 class History:
-    """Takes the records of a log in order, and collects violations."""
+    """Processes the records of a disk log in order, and collects rule violations."""
 
     def __init__(self):
         self.disk = collections.defaultdict(lambda: bytes(BLOCK))
@@ -180,7 +180,7 @@ class History:
                 host.released > seen.seq)
 
     def _check_writer(self, host, owner, what):
-        """Verify that a block comes from the incarnation that it names."""
+        """Verify that a block was sent by the incarnation that the block names as its writer."""
         if owner.nodeid != host:
             self.add_violation('journal', f'node {host} writes {what} in the name of '
                                f'node {owner.nodeid}')
@@ -252,7 +252,7 @@ class History:
                 self.add_violation('lost', f'{name} claims that record {entry.seq} is in the '
                                    f'slot table, but slot {entry.slot} has count '
                                    f'{self.count(entry.slot)}, not {entry.count}')
-        # Transactions that are in the table need no further checks.
+        # Transactions that have reached the slot table need no further checks.
         self.by_journal[index] = [entry for entry in self.by_journal[index]
                                   if entry.seq > new.tail]
 
@@ -261,7 +261,7 @@ class History:
             self.add_violation('journal', f'node {host} writes {name}')
         self._check_writer(host, new.owner, name)
         if new.state == DIRTY and old.state != DIRTY:
-            # A new mount begins. An earlier "unmounted" mark must not count as its end.
+            # A new mount begins. An earlier "unmounted" mark does not prove that it has ended.
             self.owners[new.owner] = Seen(self.hosts[host].boot, self.seq)
         if old.state == DIRTY and old.owner != new.owner:
             self.add_violation('lost', f'{_owner_name(new.owner)} takes {name} over before '

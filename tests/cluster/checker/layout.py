@@ -36,7 +36,7 @@ BODIES = {
 
 
 class BadBlock(Exception):
-    """The data is not the minigfs block that belongs in its place."""
+    """The data is not the minigfs block that is expected at this position on the disk."""
 
 
 def _unpack(spec, data):

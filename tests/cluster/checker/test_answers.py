@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""A read that does not return the last write is detected."""
+"""The checker detects a read that does not return the data of the last write."""
 
 import struct
 import zlib
@@ -34,7 +34,7 @@ class Log:
 
 
 def sectors(text):
-    """Return a sector filled with each character; 0 stands for zeroes."""
+    """Return one sector per character of text, filled with that character; "0" means zeroes."""
     return b''.join((b'\0' if char == '0' else char.encode()) * SECTOR for char in text)
 
 

@@ -37,7 +37,7 @@ class FailoverDemo:
         self.cluster = Cluster(lab, detection='default')
         self.narrator = narrator.Narrator(lab)
         self.failure_time = None
-        # The steps of the recovery, (description, time), which must be in order.
+        # The recovery steps as (description, time). They must be in chronological order.
         self.steps = []
 
     def start_writing(self):
@@ -209,7 +209,7 @@ class KernelDlmDemo(Gfs2Demo):
 
 
 class MinigfsDemo(FailoverDemo):
-    """The checker verifies every write in the disk's log."""
+    """The demo with minigfs, in which the checker verifies every write in the disk's log."""
 
     def start_writing(self):
         self.narrator.headline('each node writes to the shared disk')

@@ -10,7 +10,7 @@ REORDER_SECONDS = 0.1
 TOKEN_LOST = r'\[TOTEM \] A processor failed, .*: (.*)\.'
 NEW_RING = r'\[QUORUM\] Members\[\d+\]: (\d+ .*)'
 
-# By source: (pattern, text with the pattern's groups).
+# For each event source: (pattern, text to print, which may use the pattern's groups).
 MESSAGES = {
     'kernel': (
         (r'minigfs: node \d+ has mounted', 'mounts the shared disk'),

@@ -10,7 +10,7 @@ GREY, INK, GOOD, BAD = '#8a8f98', '#1f2328', '#1a7f37', '#cf222e'
 
 
 class Picture:
-    """A timeline from begin to end, which are in seconds relative to the lab time zero."""
+    """A timeline from begin to end. Both are in seconds after zero, which is a lab time."""
 
     def __init__(self, zero, begin, end):
         self.zero = zero
@@ -58,7 +58,7 @@ class Picture:
         bottom = TOP + LANE * len(self.lanes) + ROW * (number + 1)
         x = self._x(when)
         _draw_line(svg, x, TOP - 8, x, bottom, GREY, dashed=True)
-        # The lines of earlier steps end above this label.
+        # Each label is one row lower than the last, so the lines of earlier steps do not cross it.
         _draw_text(svg, x - 6, bottom + 4, f'{when - self.zero:.2f} s  {label}',
                    anchor='end')
 

@@ -53,7 +53,7 @@
 #define CHUNK		65536
 #define ACK_BYTES	1024
 
-/* A slot is in use until the script has exited and its pipe is closed. */
+/* A job entry stays in use until the script has exited and its output pipe is closed. */
 struct job {
 	unsigned long id;
 	pid_t pid;		/* 0 once the script has exited */
@@ -62,7 +62,7 @@ struct job {
 
 enum { POLL_PORT, POLL_KMSG, POLL_CHILDREN, POLL_REQUESTS, POLL_JOBS };
 
-/* The socket for "agent -r". It is in /dev because /run and the network differ by namespace. */
+/* The socket for "agent -r". It is in /dev, which all namespaces share, unlike /run. */
 static const struct sockaddr_un request_address = { AF_UNIX, "/dev/lab" };
 
 static struct job jobs[MAX_JOBS];

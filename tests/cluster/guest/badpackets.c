@@ -224,7 +224,7 @@ static void send_all_sealed(const struct capture *c)
 {
 	struct cman_msg hello = { .type = CMAN_MSG_HELLO };
 	struct cman_msg no_role = { .type = CMAN_MSG_HELLO, .role = 0xff };
-	/* For a cluster UUID and an incarnation that do not exist. */
+	/* These messages name a cluster UUID and an incarnation that do not exist. */
 	struct cman_msg prepare = { .type = CMAN_MSG_PREPARE, .slot = 1,
 				    .ballot = FIRST_BALLOT };
 	struct cman_msg no_slot = { .type = CMAN_MSG_PREPARE,

@@ -16,7 +16,7 @@ NBD_FIXED_NEWSTYLE_NO_ZEROES, NBD_OPT_EXPORT_NAME = 3, 1
 
 
 class UnloggedDisk:
-    """A plain file, for User-mode Linux: faster, but without log or faults."""
+    """A shared disk in a plain file, for User-mode Linux: faster, but without log or faults."""
 
     def __init__(self, lab, size):
         self.path = lab.directory / 'disk.img'
@@ -119,7 +119,7 @@ class Disk(UnloggedDisk):
         return sock
 
     def mark_drained(self, nodeid, text):
-        """Add a mark once the last request of a killed host has taken effect."""
+        """Wait until the last request of a killed host has taken effect, then add a mark."""
         while self.hold_file(nodeid).exists() and int(self._command('connections', nodeid)):
             self._lab.loop.sleep(0.01)
         self._command('drained', nodeid, text)

@@ -52,7 +52,7 @@ class EventLog:
         return self.select(re.compile(pattern).search, nodeid, source, since)
 
     def wait(self, matcher, what, nodeid=None, source=None, since=0, timeout=30, count=1):
-        """Return the count-th event that select() finds, past or future."""
+        """Wait until select() finds count events, and return the last of those."""
         found = []
 
         def search_new_events():
@@ -67,7 +67,7 @@ class EventLog:
         return found[count - 1]
 
     def tail(self, nodeid, lines=6, sources=8):
-        """Return the last lines of each recently active source, so that no source hides another."""
+        """Return the last lines of each recent source, so that a noisy one hides no other."""
         by_source = {}
         for event in reversed(self.find('', nodeid)):
             by_source.setdefault(event.source, []).append(event)

@@ -129,7 +129,7 @@ class Host:
         self._call_ignoring_host_down(self.agent, self.agent.calibrate_clock)
 
     def cpu_seconds(self):
-        """Return the CPU time of the build machine that this boot has used."""
+        """Return the CPU time that the host has used on the build machine since it booted."""
         return process.cpu_seconds(self._process)
 
     # Commands
@@ -160,7 +160,7 @@ class Host:
         return self.agent.submit('get', pattern).result()
 
     def read_bytes(self, pattern):
-        """Like read(), for the exact contents."""
+        """Like read(), but return the unmodified bytes."""
         job = self.agent.submit('get', pattern)
         job.result()
         return bytes(job.output)
@@ -198,15 +198,15 @@ class Host:
     # Kernel messages
 
     def allow(self, pattern):
-        """Accept kernel warnings that match; any other one fails the test."""
+        """Allow kernel warnings that match the pattern. Any other warning fails the test."""
         self._allowed.append(re.compile(pattern))
 
     def forbid(self, pattern):
-        """Treat kernel messages that match as warnings."""
+        """Fail the test if a kernel message matches the pattern."""
         self._forbidden.append(re.compile(pattern))
 
     def explain(self, pattern, explanation):
-        """Add an explanation to the failure that a known kernel bug causes."""
+        """Add an explanation to failures that match the pattern of a known kernel bug."""
         self._explanations[pattern] = explanation
 
     def console_tail(self, lines=40):
@@ -342,7 +342,7 @@ class Host:
         if not self.lab.needs.debian:
             self.put(path, module)
             return
-        # Replace the file atomically: it survives a reboot, so systemd may be loading it right now.
+        # Replace the file atomically: it survives reboots, so systemd may be loading it now.
         self.put(f'{path}.new', module)
         self.run(f'sync {path}.new && mv {path}.new {path} && sync', BOOT_TIMEOUT)
 

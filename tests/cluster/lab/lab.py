@@ -98,7 +98,7 @@ class Lab:
             self.software += (patched.kernel_dlm(self.kernel),)
         self.memory = needs.memory * (DEBUG_MEMORY_FACTOR if self.kernel.debug else 1)
         self.kernel_arguments = ['quiet', 'loglevel=5', 'panic=-1', 'printk.devkmsg=on',
-                                 # As in Debian's kernels. Journal replay by vcs-dlmd requires it.
+                                 # Debian's default, which vcs-dlmd needs to replay journals.
                                  'bdev_allow_write_mounted=1',
                                  'log_buf_len=4M', *([] if needs.kmemleak else ['kmemleak=off'])]
         # Compile before this process is bound to one CPU or gains priority.
@@ -178,7 +178,7 @@ class Lab:
         return realtime_ns / 1e9 - time.time() + self.now()
 
     def sleep(self, seconds):
-        """Let time pass. Use this only to hold a fault or to verify that nothing happens."""
+        """Let time pass. Use this only to prolong a fault or to verify that nothing happens."""
         self.loop.sleep(seconds)
 
     def note(self, text):
@@ -189,12 +189,12 @@ class Lab:
         return len(self.events.events)
 
     def wait_for(self, pattern, nodeid=None, source=None, since=0, timeout=30, count=1):
-        """Return the first (or count-th) event that matches, past or future."""
+        """Wait for the first (or count-th) matching event after the cursor since, and return it."""
         return self.events.wait(re.compile(pattern).search, f'/{pattern}/', nodeid, source,
                                 since, timeout, count)
 
     def wait_until(self, condition, timeout=30, what='a condition'):
-        """Wait until condition() is true and return its result. It must not run host commands."""
+        """Wait until condition() is true; return its result. condition() must not query a host."""
         return self.loop.wait_until(condition, timeout, what)
 
     def poll(self, condition, timeout=30, what='a condition', max_interval=MAX_POLL_SECONDS):

@@ -16,7 +16,7 @@ from .errors import CheckFailed, TimedOut
 
 
 class Task(greenlet.greenlet):
-    """A function that runs whenever the test is waiting."""
+    """A background function, which runs whenever the test itself is waiting."""
 
     def __init__(self, function, parent):
         super().__init__(parent=parent)
@@ -49,7 +49,7 @@ class Loop:
         return self.virtual_clock.now() if self.virtual_clock else time.monotonic() / self.slowdown
 
     def watch(self, file, callback):
-        """Call callback() whenever the file is readable. It must not wait."""
+        """Call callback() whenever the file is readable. The callback must not wait."""
         self.selector.register(file, selectors.EVENT_READ, callback)
 
     def unwatch(self, file):

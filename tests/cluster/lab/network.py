@@ -52,7 +52,7 @@ class Network:
         self.set_loss({(sender, receiver): 1})
 
     def block_port(self, port, *pairs):
-        """Drop a TCP or UDP port for (sender, receiver) pairs, by default all.
+        """Block a TCP or UDP port between these (sender, receiver) pairs, by default all.
 
         Each pair has at most one blocked port; 0 unblocks it.
         """

@@ -19,7 +19,7 @@ DLM_TRACE_HEADER = 'include/trace/events/dlm.h'
 # The path of vcs_dlm on a host. It is outside /lib/modules, so load it with insmod.
 VCS_DLM = '/usr/lib/vcs_dlm.ko'
 
-# Module: its directory in the kernel's source, and the subject prefix of its patches.
+# For each module: its directory in the kernel source, and the subject prefix of its patches.
 MODULES = {
     'dlm': ('fs/dlm', 'dlm'),
     'gfs2': ('fs/gfs2', 'gfs2'),

@@ -59,9 +59,8 @@ class PowerSwitch:
             return self._switch(host, action, mark)
         if host.state != 'off':
             return 'ok on'
-        # The requester may take this reply as proof of a fence, so have kill() add the "off" mark
-        # to the disk's log. Omit the mark in "hanging" mode, where the "off" action never
-        # completes.
+        # The requester may take "off" as proof of a fence, so call kill() to add the "off" mark to
+        # the disk's log. Omit the mark in "hanging" mode, in which no fence may complete.
         if self._mode(host) != 'hanging':
             host.kill(mark)
         return 'ok off'

@@ -46,14 +46,14 @@ def start(*args, **options):
 
 
 def kill(process):
-    """Kill a process from start(), and all of its group."""
+    """Kill a process that start() has returned, together with its process group."""
     with contextlib.suppress(ProcessLookupError):
         os.killpg(process.pid, signal.SIGKILL)
     process.wait()
 
 
 def cpu_seconds(process):
-    """Return the CPU time used by all processes in the process group of this process."""
+    """Return the total CPU time of the process group that this process leads."""
     ticks = 0
     for path in pathlib.Path('/proc').glob('[0-9]*/stat'):
         with contextlib.suppress(OSError):

@@ -180,7 +180,8 @@ class QemuHost(Host):
                 '-blockdev', f'{self._disk_backend},node-name=shared',
                 '-device', 'virtio-blk-pci,drive=shared,share-rw=on,werror=report,rerror=report',
                 *self._local_disk_arguments(),
-                # A template is saved while stopped. Omit the run state, so that restored hosts run.
+                # A template is saved from a stopped machine. Do not save that run state, or
+                # restored hosts would be stopped too.
                 *(['-incoming', f'exec:cat {shlex.quote(str(state))}'] if state else
                   ['-global', 'migration.store-global-state=off'])]
         return self._start_process(args, [*wires, monitor_end], [agent_fd, terminal_fd])

@@ -47,7 +47,7 @@ class Monitor:
             event = self._events.pop(0) if self._events else self._receive()
             if event.get('event') == 'MIGRATION':
                 status = event['data']['status']
-        # cat may still be writing, and would be killed together with QEMU.
+        # Wait for the file: cat may still be writing it, and would be killed together with QEMU.
         deadline = time.monotonic() + WRITE_SECONDS
         while status == 'completed' and not path.exists() and time.monotonic() < deadline:
             time.sleep(0.01)

@@ -15,7 +15,7 @@ POLL_SECONDS = 0.05
 
 
 class Relay:
-    """Connects a host's terminal to the latest client of a socket."""
+    """Connects a host's terminal to the client that most recently connected to its socket."""
 
     def __init__(self, host):
         self._loop = host.lab.loop

@@ -393,7 +393,7 @@ static void run_until(uint64_t until_ns, uint64_t wake_mask)
 	for_each_port(port)
 		port->input_waiting |= wake_mask >> (port - ports) & 1;
 	while (!(exited = finish_step()) && now_ns < until_ns && !poll(&wake, 1, 0)) {
-		/* Restart the timeout at each step: a run may be slow, but it must not stall. */
+		/* Restart the timeout at each step, so that only a stalled step exceeds it. */
 		alarm(TIMEOUT_SECONDS);
 		start_step(until_ns);
 	}
@@ -488,7 +488,7 @@ static void run_command(const char *line)
 	puts(ok ? "ok" : "error invalid command");
 }
 
-/* In real time, frames flow while no command is waiting. */
+/* In real time, forward frames until a command arrives on standard input. */
 static void forward_until_command(void)
 {
 	struct pollfd fds[1 + MAX_PORTS] = { { STDIN_FILENO, POLLIN, 0 } };

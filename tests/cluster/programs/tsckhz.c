@@ -12,7 +12,7 @@ struct sample {
 	unsigned long long tsc, ns;
 };
 
-/* Reads both clocks repeatedly, and keeps the fastest reading as the most accurate. */
+/* Samples both clocks repeatedly, and keeps the sample that took the least time to read. */
 static struct sample sample_clocks(void)
 {
 	unsigned long long before, after, best = ~0ULL;

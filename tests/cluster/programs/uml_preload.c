@@ -157,7 +157,7 @@ ssize_t pwrite64(int fd, const void *data, size_t len, off64_t offset)
 				    syscall(SYS_pwrite64, fd, data, len, offset);
 }
 
-/* The build machine does not lose power, so other files need no flush. */
+/* Forward flushes of the shared disk. Skip other files: the build machine does not lose power. */
 int fdatasync(int fd)
 {
 	return is_logged_disk(fd) ? run_request(NBD_CMD_FLUSH, NULL, 0, 0) : 0;

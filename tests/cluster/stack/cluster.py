@@ -114,7 +114,7 @@ class Cluster:
         return self
 
     def rejoin(self, nodeid, mount=True):
-        """Bring back a node that was powered off."""
+        """Boot a powered-off node, join it to the cluster and, by default, mount minigfs."""
         self.lab.boot(nodeid)
         self.prepare(nodeid)
         self.join(nodeid)
@@ -130,7 +130,7 @@ class Cluster:
                                     None, 'monitor', since, timeout)
 
     def wait_members(self, members, on=None, timeout=60):
-        """Wait until the members, or the nodes in "on", see exactly these members."""
+        """Wait until the nodes in "on" (default: members) report exactly these members."""
         members = sorted(members)
         for node in self.select(on or members):
             self.lab.poll(lambda node=node: node.members() == members, timeout,
@@ -209,7 +209,7 @@ class Cluster:
             node.wait_event('state', since, state='left')
 
     def verdict(self, at_rest=False):
-        """Run the checker on the disk's log. If at_rest is true, also check the disk's contents."""
+        """Return the checker's result for the disk log. With at_rest, also check the disk image."""
         return check.judge_log_file(self.lab.disk.log_path, self.lab.disk.path if at_rest else None)
 
     def finish(self, *nodeids):

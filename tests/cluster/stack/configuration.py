@@ -80,7 +80,7 @@ def wait_members(host, members):
 
 
 def wait_output(host, command, text, timeout=60):
-    """Repeat a vcsctl command until its output contains a text."""
+    """Repeat a vcsctl command until its output contains the given text."""
     host.lab.poll(lambda: text in host.try_run(f'exec vcsctl {command}', 120)[1], timeout,
                   f'"{text}" from "vcsctl {command}" on {host.name}')
 

@@ -45,7 +45,7 @@ def require(condition, requirement):
 
 @contextlib.contextmanager
 def must(requirement):
-    """Name the requirement if a wait in this block times out."""
+    """Turn a timeout in this block into a failure that names the provider requirement."""
     try:
         yield
     except TimedOut as timeout:
@@ -53,7 +53,7 @@ def must(requirement):
 
 
 def wait_join_result(node, since, timeout):
-    """Return the fields of the event with which the join succeeds or ends."""
+    """Wait until the join succeeds or fails, and return the fields of its "state" event."""
     def is_result(text):
         event = event_matcher('state', {})(text)
         return event and event['state'] in ('member', 'left', 'evicted') and event
@@ -78,7 +78,7 @@ class CheckedCluster(Cluster):
             self.parallel(lambda node: wait_member(node, since, timeout), nodeids)
 
     def join_and_keep_waiting(self, nodeids, seconds, requirement):
-        """Start joins that must not complete, and that must report what they wait for."""
+        """Start joins, and verify that they stay pending and report what they are waiting for."""
         def keep_waiting(node):
             with contextlib.suppress(TimedOut):
                 wait_member(node, since, seconds)
@@ -193,7 +193,7 @@ def finish_flood(members, since):
 def messages_before_recovery(member, since):
     """Return the messages that a member received before its next start() callback.
 
-    Later messages prove nothing, because the core resubmits undelivered messages in the new view.
+    Later messages are ignored, because the core resubmits undelivered messages in the new view.
     """
     return list(itertools.takewhile(lambda line: line.startswith('message'),
                                     member.find('^(message|start) ', since)))

@@ -25,7 +25,7 @@ class CorosyncNode(UserbridgeNode):
     SOFTWARE = (COROSYNC, initramfs.packaged_programs('dlm', 'dlm_controld'))
 
     def prepare(self):
-        """Do nothing: starting corosync is the join, so join() does that."""
+        """Do nothing: corosync joins as soon as it starts, so join() starts it."""
 
     def corosync_conf(self):
         """Return corosync.conf.

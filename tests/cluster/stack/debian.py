@@ -12,7 +12,7 @@ from . import gfs2
 THREE_NODES = 'installation/three-nodes.rst'
 TWO_NODES = 'installation/two-nodes.rst'
 
-# Stands in for the administrator who edits fence.conf.
+# A script that acts as the editor with which the administrator writes fence.conf.
 EDITOR = '''#!/bin/sh
 cat >"$1" <<END
 [default]
@@ -77,7 +77,7 @@ def _start_logged(host, command):
 def enter(host, *commands, timeout=300):
     """Run commands, answering yes to every question. Return the output of the last command.
 
-    The commands and their output go to the event log, where the manual's samples come from.
+    The commands and their output go to the event log, the source of the manual's sample output.
     """
     for command in commands:
         output = _start_logged(host, command).result(timeout)
@@ -151,7 +151,7 @@ def readme(heading):
 
 def guide(document, heading):
     """Like readme(), for a file in Documentation."""
-    # A directive such as ".. warning::" also ends in two colons, but starts no block.
+    # Skip directives such as ".. warning::", which end in two colons but start no literal block.
     blocks = re.split(r'^(?! *\.\. ).*::\n', _guide_section(document, heading), flags=re.M)[1:]
     return [re.findall(r'^\t(.+)$', block, re.M) for block in blocks]
 

@@ -34,13 +34,13 @@ def size_for(nodes=3, journal=8, room=ROOM):
 
 
 def needs(count, nodes=3, journal=8, room=ROOM):
-    """Return fields of lab.Needs for Filesystems with the same arguments."""
+    """Return the lab.Needs fields for a Filesystems object that has the same arguments."""
     return {'hosts': nodes, 'disk_size': count * size_for(nodes, journal, room), 'disk_log': False,
             'dlm': True}
 
 
 def disk_device(lab):
-    """Return the name of the shared disk to which partition numbers are appended."""
+    """Return the shared disk's device path. Append a number to get a partition."""
     return '/dev/vda' if lab.mode == 'qemu' else '/dev/ubda'
 
 
@@ -107,7 +107,7 @@ class Filesystems:
             self.lab.power.set_mode('unexpected', nodeid)
 
     def join(self, *nodeids):
-        """Boot these nodes, or all, if necessary, and make them ready to mount."""
+        """Prepare these nodes (default: all) for mounting. Boot those that are off."""
         nodeids = nodeids or self.cluster.nodeids
         self.boot(*nodeids)
         self.add_partitions(*nodeids)

@@ -8,7 +8,7 @@ import signal
 from lab import initramfs, patched
 from lab.errors import CheckFailed, LabError
 
-# For the lab marker: room for three journals of 8 MiB.
+# Arguments for the lab marker. The disk has room for three journals of 8 MiB.
 NEEDS = {
     'dlm': True,
     'disk_size': 256,
@@ -35,7 +35,7 @@ END
 chmod +x $program
 '''
 
-# Linux 6.1 warns once when the DLM queues a message: the field is declared too short.
+# Linux 6.1 warns once, harmlessly, when the DLM copies a message into too short a field.
 HARMLESS_WARNING = r'WARNING: .* dlm_add_requestqueue|field-spanning write'
 KERNEL_BUGS = {
     r'WARNING: .* validate_lock_args':
@@ -45,9 +45,9 @@ KERNEL_BUGS = {
         'GFS2 of Linux 7.2 withdrew while another node was requesting a lock',
 }
 
-# The output of fsck.gfs2 for a wrong count of free blocks. A node that replays a journal adds the
-# failed node's count to the statfs file without locking the file, and later overwrites what other
-# nodes have added meanwhile.
+# The output of fsck.gfs2 for a wrong count of free blocks, a known GFS2 bug. A node that replays a
+# journal adds the failed node's count to the statfs file without locking the file. It later
+# overwrites what other nodes have added meanwhile.
 WRONG_STATFS = re.compile(r'The statfs file is wrong:\n(?:.*\n){,12}?'
                           r'The statfs file was not fixed\.\n?')
 # The output of fsck.gfs2 for an inode that a node had allocated, but not yet written, when it
@@ -76,7 +76,7 @@ def check_loaded_dlm(host):
 
 
 def start_dlmd(cluster, *nodeids):
-    """Start the DLM's cluster manager on these nodes, or all: vcs-dlmd, or else vcs_dlm."""
+    """Start vcs-dlmd on these nodes (default: all), or load vcs_dlm if the lab uses that."""
     (load_vcs_dlm if cluster.lab.needs.kernel_dlm else start_daemon)(cluster, *nodeids)
 
 
@@ -100,14 +100,14 @@ def start_daemon(cluster, *nodeids):
 
 
 def reload_dlmd(node):
-    """Have vcs-dlmd hand over to a new process of the installed vcs-dlmd binary."""
+    """Reload vcs-dlmd, which hands its state over to a new process of the installed binary."""
     since = node.lab.cursor()
     node.dlmd.kill(signal.SIGHUP)
     node.lab.wait_for('filesystems can be mounted', node.nodeid, 'dlmd', since)
 
 
 def start_slow_reload(node):
-    """Reload vcs-dlmd with a five-second gap between the daemons. Returns when the gap begins."""
+    """Reload vcs-dlmd, but delay the new daemon by five seconds. Return during that delay."""
     since = node.lab.cursor()
     node.host.run(DELAY_DAEMON_START)
     node.dlmd.kill(signal.SIGHUP)
@@ -130,7 +130,7 @@ def stall_recovery(node):
 
 
 def stalled_cause(node):
-    """Return a pattern for what the other nodes wait for after stall_recovery()."""
+    """Return a pattern for the wait cause that other nodes report after stall_recovery()."""
     return r'start\b' if node.lab.needs.kernel_dlm else f'stop:{node.nodeid}'
 
 
@@ -215,7 +215,7 @@ class Gfs2:
         return self
 
     def rejoin(self, nodeid, mount=True):
-        """Bring back a node that was powered off, with its vcs-dlmd."""
+        """Boot a powered-off node, join it, start its vcs-dlmd and, by default, mount."""
         self.cluster.rejoin(nodeid, mount=False)
         start_dlmd(self.cluster, nodeid)
         if mount:
@@ -282,7 +282,7 @@ class Gfs2:
             self.wait_writes(f'own{nodeid}', since=since)
 
     def start_successor(self, nodeid, file):
-        """Start a job that appends 20 synced lines to the file of a failed node."""
+        """Start a job that appends 20 synced lines to a file that a failed node was writing."""
         return self.start_writer(nodeid, f'successor{len(self.writers)}', file, count=20)
 
     def stop_writers(self, *nodeids):
@@ -302,7 +302,7 @@ class Gfs2:
         return self.lab.wait_for('^synced ', None, f'write {name}', since, timeout, count)
 
     def start_shared_writers(self, *nodeids):
-        """Start writers "sharerN" on these nodes for one file, and wait until each writes."""
+        """Start a writer "sharerN" on each node, all on one file, and wait until each writes."""
         for nodeid in nodeids or self.cluster.nodeids:
             self.start_writer(nodeid, f'sharer{nodeid}', 'shared', pause_ms=200)
             self.wait_writes(f'sharer{nodeid}', 2)
@@ -321,8 +321,8 @@ class Gfs2:
     def write_on_all(self, nodeids=None):
         """Write to the same file from each node.
 
-        This moves a lock between the nodes, and so exposes a broken recovery that writes to
-        separate files would not.
+        This moves a lock between the nodes, and so detects a broken recovery. Writes to separate
+        files would not, because each node has cached its own locks.
         """
         for nodeid in nodeids or self.cluster.nodeids:
             self.start_writer(nodeid, f'probe{len(self.writers)}', 'shared', count=3).result()
@@ -362,7 +362,7 @@ class Gfs2:
         return len(acknowledged)
 
     def fsck(self, *nodeids):
-        """Check the unmounted filesystem. Tolerate only the two known GFS2 bugs."""
+        """Run fsck.gfs2 on the unmounted filesystem. Tolerate only the two known GFS2 bugs."""
         find = self.lab.events.find
         host = self.cluster.select(nodeids)[0].host
         status, output = host.try_run(f'fsck.gfs2 -nq {self.device}', 200)
@@ -376,7 +376,7 @@ class Gfs2:
 
 
 def halve_disk(lab, *nodeids):
-    """Give these hosts, or all, a partition for each half of the disk. Return both devices."""
+    """Split the disk into two partitions on these hosts (default: all). Return both devices."""
     outputs = lab.run_on_all(f'partition /dev/shared 2 {lab.disk.size // 2 >> 20} && '
                              'readlink -f /dev/shared', nodeids or lab.nodeids)
     disk, = set(outputs.values())

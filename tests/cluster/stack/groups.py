@@ -31,7 +31,7 @@ class Member:
             pattern, self.node.nodeid, self._source, since)]
 
     def wait_recovery(self, pattern, since):
-        """Wait until a recovery whose "start" line matches has finished."""
+        """Wait for the end of a recovery whose "start" line matches the pattern."""
         def is_finished():
             return any(self.find(f'^finish {line.split()[1]}$', since)
                        for line in self.find(f'^start .*{pattern}', since))
@@ -44,7 +44,7 @@ class Member:
 
 
 def form_group(cluster, manual=()):
-    """Start a member on each node. Those in "manual" acknowledge only on command."""
+    """Start a member on each node. Members in "manual" acknowledge callbacks only on command."""
     since = cluster.lab.cursor()
     members = {node.nodeid: Member(node) for node in cluster}
     for member in members.values():

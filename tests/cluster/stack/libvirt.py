@@ -71,7 +71,7 @@ def add_libvirt(archive):
         archive.add_file(path, text)
 
 
-# Fields of lab.Needs.
+# Arguments for the lab marker.
 NEEDS = {**filesystems.needs(1), 'mode': 'realtime', 'memory': 700, 'software': (add_libvirt,)}
 
 
@@ -182,7 +182,7 @@ class Hypervisors:
                       f'"{text}" from "{command}" on node {nodeid}')
 
     def wait_state(self, name, state, note=''):
-        """Wait until all running hosts agree on a guest's entry, and return it."""
+        """Wait until all running hosts list the guest alike, in this state. Return the entry."""
         def agreed_entry():
             first, *others = (self.guests(host.nodeid).get(name, {})
                               for host in self.lab.running_hosts())
@@ -193,7 +193,7 @@ class Hypervisors:
     def wait_count(self, name, nodeids=None, run=None, count=1):
         """Wait for a guest's next (or count-th) output line and return it.
 
-        nodeids accepts only lines from these hosts, and run only lines from this boot of the guest.
+        If given, nodeids and run restrict the lines to these hosts and to this boot of the guest.
         """
         def matching():
             self._read_counts()
@@ -211,7 +211,7 @@ class Hypervisors:
         for path in sorted(self.lab.directory.glob('serial*/*')):
             text, newline, _ = path.read_bytes()[self._offsets[path]:].rpartition(b'\n')
             self._offsets[path] += len(text + newline)
-            # A migration or a failure may split a line.
+            # Skip incomplete lines, which a migration or a host failure may leave.
             for line in re.findall(r'(?:\w{4} ){5}$', text.decode(), re.M):
                 self.counts[path.name].append(
                     Count(*(int(field, 16) for field in line.split()), self.lab.now()))

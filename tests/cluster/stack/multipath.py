@@ -58,7 +58,7 @@ NO_BLKID_RULE = 'ENV{UDEV_DISABLE_PERSISTENT_STORAGE_BLKID_FLAG}="1"\n'
 
 
 def _find(root, name):
-    """Find a file in root or in root/usr, to which Debian 13 has moved everything."""
+    """Find a file in root or, for Debian 13 with its merged /usr, in root/usr."""
     return next(path for path in (root / name, root / 'usr' / name) if path.exists())
 
 

@@ -52,13 +52,13 @@ class Namespaces:
         return None if status else [node['nodeid'] for node in json.loads(text) if node['in_view']]
 
     def wait_members(self, cluster, members, on=None, timeout=120):
-        """Wait until the members, or the nodes in "on", see exactly these members."""
+        """Wait until the nodes in "on" (default: members) report exactly these members."""
         for nodeid in on or members:
             self.host.lab.poll(lambda nodeid=nodeid: self.members(nodeid, cluster) == members,
                                timeout, f'node {nodeid} to see the members {members}')
 
     def wait_status(self, nodeid, text):
-        """Wait until the output of "vcsctl status" contains a text."""
+        """Wait until the output of "vcsctl status" contains the given text."""
         self.host.lab.poll(lambda: text in self.vcsctl(nodeid, 'status')[1], 60,
                            f'the status "{text}" on node {nodeid}')
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""One node of a cluster: what an administrator would type and read there."""
+"""One cluster node, with the commands that an administrator would run on it."""
 
 import json
 
@@ -32,7 +32,7 @@ def event_matcher(name, fields):
 
 
 class Node:
-    """providers.py has a subclass for each membership provider."""
+    """The base class of a node. providers.py has a subclass for each membership provider."""
 
     PROVIDER = None
     MODULE = None
@@ -103,7 +103,7 @@ class Node:
         return self.host.try_run(f'vcsctl {arguments}', timeout)
 
     def vcsctl_must_fail(self, arguments, message):
-        """Return the output of a command that must be refused with a message."""
+        """Run vcsctl, verify that it fails with this message, and return its output."""
         status, output = self.vcsctl(arguments)
         if status == 0 or message.lower() not in output.lower():
             raise CheckFailed(f'{self.host.name}: "vcsctl {arguments}" should have failed with '
@@ -168,7 +168,7 @@ class Node:
         return int(self.minigfs_state(name))
 
     def waiting_for(self):
-        """Return what the recovery of minigfs waits for."""
+        """Return the wait cause of minigfs's recovery, such as "fence:3"."""
         return self.sysfs('listeners/minigfs:*/waiting_for')
 
     def wait_own_slots(self, timeout=60):

@@ -43,7 +43,7 @@ CONNECT = f'''set -e
     until [ -b {DEVICE} ]; do usleep 20000; done'''
 ROUND_ROBIN = 'echo round-robin >/sys/block/nvme0n1/device/iopolicy'
 WRITE = f'dd if=/dev/zero of={DEVICE} bs=4k seek={san.DISK_MIB * 256 - 1} count=1 oflag=direct'
-# nvmet cannot keep the keys through a power loss.
+# The expected unfence state. It is degraded because nvmet loses its keys with the power.
 READY = '^degraded: key .* through 1 path; but nvme0n1: a power loss erases its keys'
 
 
@@ -91,7 +91,7 @@ class NvmeFilesystem(Filesystems):
         gfs2.start_dlmd(self.cluster)
 
     def join(self, nodeid):
-        """Bring back a node that has failed."""
+        """Boot a failed node, connect it to the target and join it to the cluster again."""
         host = self.lab.hosts[nodeid]
         self.boot(nodeid)
         connect(host, nodeid)

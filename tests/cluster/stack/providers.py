@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""What differs between the membership providers when a cluster is set up.
+"""The provider-specific steps of setting up a cluster.
 
 To run all tests with a new provider, add its class to PROVIDERS.
 """
@@ -44,7 +44,7 @@ COROSYNC = initramfs.packaged_programs('corosync', 'corosync', 'corosync-quorumt
 
 
 class CmanNode(Node):
-    """vcs_cman decides membership in the kernel."""
+    """A node whose membership provider is vcs_cman, in the kernel."""
 
     PROVIDER = 'cman'
     MODULE = 'vcs_cman'
@@ -71,7 +71,7 @@ class CmanNode(Node):
 
 
 class UserbridgeNode(Node):
-    """vcs-corosyncd decides membership, on a real corosync.
+    """A node that takes its membership from a real corosync, through vcs-corosyncd.
 
     The attributes corosync and daemon are the jobs of corosync and vcs-corosyncd. quorum (a list of
     lines) and nodelist (a list of node IDs) hold those sections of corosync.conf. Call write_conf()
@@ -82,7 +82,7 @@ class UserbridgeNode(Node):
     MODULE = 'vcs_userbridge'
     SOFTWARE = (COROSYNC, initramfs.project_programs('vcs-corosyncd'))
     GRACE_SECONDS = 10
-    # With corosync's default of 3000 ms, each failure takes eight seconds.
+    # Token timeouts. With corosync's default of 3000 ms, a node failure takes eight seconds.
     TOKEN_MS = {'test': 1000, 'default': None, 'slow': 5000}
 
     def __init__(self, cluster, nodeid):

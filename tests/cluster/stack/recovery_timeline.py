@@ -16,8 +16,8 @@ from .cluster import Cluster
 
 DLM_RECOVERED = r'dlm: (\w+): dlm_recover \d+ generation \d+ done'
 JOURNAL_REPLAYED = r'fsid=\w+:(\w+)\.\d+: jid=\d+: Journal replayed'
-# Each entry has the name of a step, what the step waits for, and a pattern that matches its cluster
-# log code or its kernel message. The pattern's group captures the filesystem's name.
+# For each step: its name, what it waits for, and a pattern for its cluster log code or kernel
+# message. The pattern's group captures the filesystem's name.
 STEPS = (
     ('suspected', 'missed heartbeats', r'^suspect()$'),
     ('new view', 'agreement of all survivors', r'^view()$'),
@@ -40,7 +40,7 @@ def _spread(times):
 
 
 def _step_times(survivors, since, failure):
-    """Return the spread of each step over all survivors and filesystems."""
+    """Summarize when each step occurred, over all survivors and filesystems."""
     times = {name: {} for name, _, _ in STEPS}
     for node in survivors:
         lines = [(event.time, event.text) for event in node.find_kernel('', since)]
@@ -105,7 +105,7 @@ def steps(result):
 
 
 def timeline(result):
-    """Yield the lines of a table."""
+    """Yield the lines of a table that shows a result of measure()."""
     yield (f'{result["nodes"]} nodes, {result["filesystems"]} filesystems, journals of '
            f'{result["journal"]} MiB, in {"virtual" if result["virtual"] else "real"} time: '
            f'{result["processor"]:.2f} s of CPU time per survivor')

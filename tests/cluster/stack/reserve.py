@@ -21,7 +21,7 @@ WATCHDOG = 7
 RESET = 8.5
 OFF_AFTER_FENCE = 10
 WRITES_AFTER_VIEW = 1
-# iSCSI fails an unresponsive path within this time.
+# The iSCSI initiator marks an unresponsive path as failed within this many seconds.
 PATH_TIMEOUT = 16
 
 PRELOAD = '/usr/lib/lab/hardware_watchdog.so'

@@ -18,7 +18,7 @@ from .san import CLUSTER_NETWORK, DISK_MIB, PATHS
 
 BATCH = 20
 NODEIDS = 1, 2, 3
-# A writer counts as stalled after five seconds plus its normal pause between two lines.
+# A writer is stalled if it has synced no line for five seconds plus its normal pause.
 STALL = 5.5
 # An iSCSI session survives if the target is unresponsive for less than this time.
 SESSION_TIMEOUT = 9
@@ -57,7 +57,7 @@ class Round:
         return ', '.join(parts)
 
     def blocked_seconds(self):
-        """Return for how long the fault may block the survivors' I/O, whatever VCS does."""
+        """Return how long the storage fault itself may block the survivors' I/O."""
         if self.fault is array_stalls and self.seconds < SESSION_TIMEOUT:
             return self.seconds
         if self.fault in ARRAY_FAULTS:
@@ -157,14 +157,14 @@ PORT_FAULTS = *SCSI_PORT_FAULTS, port_disabled, port_inaccessible
 ARRAY_FAULTS = array_stalls, array_unreachable
 STORAGE_FAULTS = {
     'lio': SCSI_PATH_FAULTS + SCSI_PORT_FAULTS + ARRAY_FAULTS,
-    # Both portals form one target port, so unmapping a LUN would erase all keys.
+    # Omit lun_unmapped: both portals form one target port, so it would erase all keys.
     'lio-one-group': (*SCSI_PATH_FAULTS, portal_lost, *ARRAY_FAULTS),
     'nvmet': (path_silent, controller_reset, portal_lost, port_disabled, port_inaccessible,
               *ARRAY_FAULTS),
 }
-# Ranges of fault durations. They lie on both sides of each threshold: the age up to which a lease
-# is fresh, the length of a lease, the iSCSI timeouts, and the time after which a node that has lost
-# its disks is fenced.
+# Ranges of fault durations, chosen to fall on both sides of each threshold: the age up to which a
+# lease is fresh, the length of a lease, the iSCSI timeouts, and the time after which a node without
+# disks is fenced.
 DURATIONS = (0.1, 1.5), (1.5, 7), (7, 18), (18, 35)
 DURATION_WEIGHTS = 4, 4, 3, 1
 # The minimum time for which a LUN stays unmapped. If a path loses its key and returns between two
@@ -188,7 +188,7 @@ def disk_loss(soak, victim):
 
 
 def hang(soak, victim):
-    """Hang the host, then reset it as a hardware watchdog would. softdog hangs with the kernel."""
+    """Hang the host, then reset it as a hardware watchdog would; softdog hangs with the host."""
     soak.lab.hosts[victim].pause()
     soak.lab.sleep(WATCHDOG)
     soak.lab.hosts[victim].kill()
@@ -312,7 +312,7 @@ class Soak:
         self.cluster.mount(*nodeids)
         self.cluster.start_writers(*nodeids, lines=10000, shared=False)
 
-    # For the faults
+    # Helpers for the fault functions
 
     def disconnect(self, nodeid, *networks):
         self._lost_networks[nodeid] += networks
@@ -326,7 +326,7 @@ class Soak:
         self.disconnect(nodeid)
 
     def run_on_node(self, nodeid, command):
-        """Run a command on a node. On the victim, which may fail at any time, only start it."""
+        """Run a command on a node. Do not wait for it on the victim, which may fail at any time."""
         host = self.lab.hosts[nodeid]
         if nodeid != self.victim:
             host.run(command)
@@ -432,7 +432,7 @@ class IscsiSoak(Soak):
         blocked = begin < view + WRITES_AFTER_VIEW and plan.blocked_seconds()
         unblocked = max(view, begin + blocked) if blocked else view
         assert written - unblocked <= WRITES_AFTER_VIEW
-        # One working path is enough for a fence.
+        # A path fault must not delay the fence, because one working path is enough.
         assert fenced - (unblocked if plan.fault in ARRAY_FAULTS else view) <= WRITES_AFTER_VIEW
 
     def _wait_for_all_paths(self, nodeid):
@@ -454,7 +454,7 @@ class IscsiSoak(Soak):
 
 
 class NvmeSoak(Soak):
-    """One filesystem on nvmet. The hosts run in real time, so only the order of events counts.
+    """One filesystem on nvmet. In real time, only the order of events can be checked.
 
     nvmet logs no writes, but the lab's disk server behind it does. Only a failing node writes to
     the last block, and the server's log gets a mark as soon as a survivor reports the fence.

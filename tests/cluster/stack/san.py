@@ -168,7 +168,7 @@ class San:
     # The target
 
     def hold(self, nodeid):
-        """Delay this node's writes in the target, until hold() is called for another node or 0."""
+        """Make the target delay this node's writes, instead of any other node's. 0 ends this."""
         self.target.put('/sys/module/target_core_iblock/parameters/hold', f'{IQN}:{nodeid}', 0o200)
 
     def separate_alua_group(self):
@@ -194,7 +194,7 @@ class San:
             for acl in acls/*; do {action} $acl/lun_1/disk; done''')
 
     def keys(self, disk=1):
-        """Return the reservation keys of a disk, once for each path."""
+        """Return the reservation keys of a disk. Each key appears once per registered path."""
         text = self.target.read(f'{CONFIGFS}/core/iblock_0/disk{disk}/pr/res_pr_registered_i_pts')
         return [int(key, 16) for key in re.findall(r'Key: 0x(\w+)', text)]
 

@@ -37,7 +37,7 @@ def add_software(archive):
             archive.add_program(path, path.relative_to(root), root)
 
 
-# Fields of lab.Needs.
+# Arguments for the lab marker.
 NEEDS = {**libvirt.NEEDS, 'memory': 1400, 'software': (libvirt.add_libvirt, add_software)}
 
 
@@ -106,7 +106,7 @@ kernel_args="console=ttyS0 quiet" \\
         return line
 
     def increment(self, nodeid):
-        """Make the guest increment its counters, and return its report.
+        """Make the guest increment its counters, and return the line with their new values.
 
         Keep the pty open until then, because QEMU reads from a pty only while it is open.
         """

@@ -52,7 +52,7 @@ uint32_t libvcs_failure_rate, libvcs_nr_lost_requests, libvcs_nr_failing_withdra
 struct libvcs_rejection libvcs_rejection;
 
 static const struct vcs_error error = { ENOBUFS, "", "the call has failed" };
-static struct vcs_listener *listeners[PORTS_MAX];	/* by port; never freed */
+static struct vcs_listener *listeners[PORTS_MAX];	/* indexed by port; never freed */
 static u32 nr_listeners;
 static struct file *event_files[CLUSTER_NODES_MAX];
 
@@ -305,7 +305,7 @@ int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, 
 {
 	u64 seq = id.seq;
 
-	/* Simulate a daemon that sends so much during this recovery that its outbox stays full. */
+	/* Sometimes keep the outbox full for a while, as heavy traffic in a recovery would. */
 	if (seq && task_now() >= listener->outbox_full_until &&
 	    random_chance(20 * libvcs_failure_rate))
 		listener->outbox_full_until = task_now() + random_below(SECOND);

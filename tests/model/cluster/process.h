@@ -60,7 +60,7 @@ void *xcalloc(size_t nr, size_t size);
 
 /* Rate, per mille, at which libvcs calls fail as if memory were exhausted. */
 extern uint32_t libvcs_failure_rate;
-/* Number of upcoming requests for a notified callback that fail before they reach the core. */
+/* Number of upcoming callback fetches that fail before they reach the core. */
 extern uint32_t libvcs_nr_lost_requests;
 /* Number of upcoming vcs_listener_withdraw() calls that fail with -ENOBUFS. */
 extern uint32_t libvcs_nr_failing_withdrawals;

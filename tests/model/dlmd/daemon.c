@@ -97,8 +97,8 @@ void __wrap_handover_exec(struct handover *h, const char *cluster, const int *fd
 }
 
 /*
- * S9: once the daemon has cleared the wait cause of its listener, it may announce that
- * all journals are replayed. So check that GFS2 is no longer blocked at that point.
+ * S9: once the daemon has cleared its listener's waiting_for text, it may tell its peers that all
+ * journals are replayed. So check that GFS2 is no longer blocked at that point.
  */
 int __wrap_libvcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what)
 {

@@ -14,7 +14,7 @@
 #include <string.h>
 #include "dlmd.h"
 
-/* Bits of recover_status. The next higher bit means that all members have reached the stage. */
+/* Bits of recover_status. For each stage, the next higher bit means that all members reached it. */
 enum { AT_NODES = 0x01, AT_DIRECTORY = 0x04, AT_LOCKS = 0x10, AT_END = 0x40 };
 
 #define ALL(status)	((status) << 1)
@@ -92,8 +92,8 @@ static bool query_status(struct lockspace *ls, uint64_t seq, unsigned int i, uns
 
 	task_await(query_can_complete, &q, FOREVER);
 	/*
-	 * Querying a node that has left is a bug: its real DLM would cancel the shutdown handshake
-	 * and wait for three minutes.
+	 * Querying a node that has left is a bug: that node's real DLM would cancel its shutdown
+	 * handshake and wait for three minutes.
 	 */
 	if (faults_over && ls->seq == seq && (!peer(ls, i)->exists || peer(ls, i)->has_left))
 		model_fail("node %u queries node %u, which has left %s", ls->node->nodeid, i + 1,
@@ -211,8 +211,8 @@ static bool recover_slots(struct lockspace *ls, uint64_t seq)
 /* Members */
 
 /*
- * A removed member counts as failed if its comms/ entry was deleted or recreated. Otherwise, it has
- * left cleanly and its journal needs no replay.
+ * The DLM treats a removed member as failed if its comms/ entry was deleted or recreated.
+ * Otherwise, the member has left cleanly and its journal needs no replay.
  */
 static void remove_member(struct lockspace *ls, unsigned int i, bool rejoined)
 {
@@ -419,8 +419,8 @@ static bool has_event_done(const void *arg)
 void dlm_write_event_done(struct lockspace *ls, int result)
 {
 	/*
-	 * A second write after the daemon has refused the lockspace is a bug: had the write come
-	 * slightly later, it would have reached the lockspace of the next mount.
+	 * The daemon must not write again after it has refused the lockspace. Slightly later, such
+	 * a write would reach the lockspace of the next mount.
 	 */
 	if (ls->event_result < 0)
 		model_fail("node %u writes event_done again after refusing lockspace %s",
@@ -471,8 +471,8 @@ static int create_lockspace(struct lockspace *ls)
 	err = post_uevent_and_wait(ls, "online");
 	if (err < 0) {
 		/*
-		 * A refused lockspace stays in sysfs briefly, where it looks like one that awaits a
-		 * reply. Sometimes reload the daemon during that time.
+		 * A refused lockspace stays in sysfs briefly, and looks as if it still awaited the
+		 * daemon's reply. Sometimes reload the daemon during that time.
 		 */
 		if (node->daemon && !reloads_over && random_chance(500))
 			process_signal(node->daemon, SIGHUP);

@@ -71,7 +71,7 @@ struct lockspace {
 	uint64_t seq;		/* incremented by each stop and start */
 	uint64_t started;	/* recovery sequence number; 0: stopped */
 	struct {
-		bool exists;	/* a start awaits the recovery thread */
+		bool exists;	/* a start is queued for the recovery thread */
 		uint64_t seq;
 		struct config_node nodes[NODES];
 	} start;
@@ -141,7 +141,7 @@ struct node {
 	struct cluster_node *host;
 	struct process *daemon;		/* NULL: none is running */
 	uint64_t exec_ns;		/* if not 0, each handover succeeds and takes this long */
-	char fault[32];			/* what its listener in group "dlm" waits for */
+	char fault[32];			/* waiting_for of its listener in group "dlm" */
 	struct file *uevents;
 	struct dlm dlm;
 	struct gfs2 gfs2[LOCKSPACES];
@@ -207,7 +207,7 @@ void gfs2_recover_done(struct lockspace *ls);
 extern uint32_t replay_failure_rate;	/* failure rate of the daemons' replays, per mille */
 
 /* marker.c */
-/* Call the first when a mount begins, and the second once the daemon has accepted or refused it. */
+/* Call these when a mount begins, and once the daemon has accepted or refused it, respectively. */
 void marker_note_mount(const struct gfs2 *fs);
 void marker_check_result(const struct gfs2 *fs);
 

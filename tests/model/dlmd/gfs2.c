@@ -265,7 +265,7 @@ static void clear_replayed_journals(struct gfs2 *fs, struct disk *disk)
 	}
 }
 
-/* In each generation, the first node to get here records the failed journals for all nodes. */
+/* In each generation, the first node to get here adds the failed journals to the value block. */
 static void record_failed_journals(struct gfs2 *fs, struct disk *disk)
 {
 	unsigned int i;

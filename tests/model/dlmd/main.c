@@ -121,7 +121,7 @@ static bool any_other_node_is_reachable(const struct node *node)
 
 static void inject_fault(struct node *node, struct gfs2 *fs)
 {
-	/* Few filesystems are mounted at a time, so withdrawals get more weight. */
+	/* Favour a withdrawal (fault 3): it needs a mounted filesystem, and few are mounted. */
 	uint32_t fault = fs->state == MOUNTED && random_chance(300) ? 3 : random_below(6);
 	struct node *other;
 
@@ -228,8 +228,8 @@ static void wait_until(fs_test_fn test, const char *what)
 }
 
 /*
- * Returns true if @fs is mounted, and retries the mount if it was refused. A mount does not count
- * if the node is isolated or its daemon was killed, because that node is about to reboot.
+ * Returns true if @fs is mounted, and retries the mount if it was refused. Ignores a mount on a
+ * node that is isolated or whose daemon was killed, because that node is about to reboot.
  */
 static bool is_mounted_else_retry(struct gfs2 *fs)
 {
@@ -453,9 +453,9 @@ static bool is_not_withdrawing(struct gfs2 *fs)
 }
 
 /*
- * The third node adds a journal that the other nodes cannot replay. When its GFS2 withdraws, its
- * daemon must therefore leave the group as a failed member, even if the first requests to do so
- * fail.
+ * The third node adds a journal that the other nodes cannot replay. When GFS2 on that node
+ * withdraws, its daemon must therefore leave the group as a failed member, and retry if that
+ * request fails.
  */
 static void a_failed_request_to_withdraw_is_repeated(uint64_t seed)
 {
@@ -582,7 +582,7 @@ static bool reports_fault(const void *node)
 
 static void expect_delayed_mount(struct node *node, const char *fault)
 {
-	/* Clear the wait cause from before the unmount: its listener no longer exists. */
+	/* Clear the waiting_for text from before the unmount: its listener is gone. */
 	*node->fault = '\0';
 	gfs2_mount(node->gfs2, false);
 	task_await(reports_fault, node, TIMEOUT_NS);

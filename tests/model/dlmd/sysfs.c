@@ -292,7 +292,7 @@ bool sysfs_walk_dirs(const char *path, void (*fn)(const char *name, void *arg), 
 	return true;
 }
 
-/* vcs-dlmd only displays this result, so the model need not compute it. */
+/* vcs-dlmd only displays the filesystems' health, so the model need not compute it. */
 enum stall fs_health_sample(const char *cluster)
 {
 	return STALL_NONE;

@@ -198,8 +198,8 @@ static void a_guest_may_leave_the_cluster(uint64_t seed)
 }
 
 /*
- * Returns a guest that runs on node 1, its preferred host. The guest has version 2 of its
- * definition, but its file still has version 1, because the filesystem is full.
+ * Returns a guest that runs on node 1, its preferred host. The guest runs with version 2 of its
+ * definition, but its guest file still has version 1, because the filesystem is full.
  */
 static struct vm *setup_stale_guest(uint64_t seed)
 {
@@ -236,7 +236,7 @@ static void a_stale_file_waits_for_its_host(uint64_t seed)
 	fail_host(NODE(1));
 	vm->is_full = false;
 	NODE(1)->boot_ms = world.now_ms + 60000;
-	/* Other updates of the guest do not clear the error. */
+	/* Other updates of the guest's list entry do not clear the "stale disks" error. */
 	vm->memory_mib++;
 	world_run(50000);
 	expect(!runs_on(vm) && vm->header.host == 1 && !strcmp(entry_of(vm)->error, "stale disks"));
@@ -307,7 +307,7 @@ static void the_old_definition_waits_for_the_new_one(uint64_t seed)
 	expect(reconcile_guest(&list, &guest, &status, &self).job == JOB_UNDEFINE);
 }
 
-/* This case builds the states directly, because only a few random seeds in 100 reach them. */
+/* This case sets up the guest states directly, because few random seeds reach them. */
 static void a_failed_migration_keeps_want_running(uint64_t seed)
 {
 	static struct guest_list list = {
@@ -346,7 +346,7 @@ static void a_failed_migration_keeps_want_running(uint64_t seed)
 
 /*
  * The libvirt hook may mistake a migration back to the previous host for a start. That host has no
- * definition of the guest, but this must not be taken as a removal of the guest.
+ * definition of the guest, but the guest must stay in the guest list.
  */
 static void a_failed_migration_back_does_not_remove_the_guest(uint64_t seed)
 {
@@ -678,9 +678,8 @@ static void an_unseen_snapshot_waits_for_its_host(uint64_t seed)
 }
 
 /*
- * The source of a migration unlocks the disks once it has sent all memory. If it fails at that
- * point, the missing locks must not be mistaken for an unsaved snapshot, which would block the
- * failover.
+ * The source of a migration unlocks the disks once it has sent all memory. If the source fails at
+ * that point, the missing locks look like an unsaved snapshot, but must not block the failover.
  */
 static void a_failure_during_the_handover_is_not_a_snapshot(uint64_t seed)
 {

@@ -261,22 +261,22 @@ int hook_run(const char *name, const char *operation)
 }
 
 /* These replace claim.c, because no guest of the model uses direct I/O. */
-bool claim_take_over(const char *cluster)
+bool direct_io_group_rejoin(const char *cluster)
 {
 	return true;
 }
 
-bool claim_release(void)
+bool direct_io_group_leave(void)
 {
 	return true;
 }
 
-int claim_fd(void)
+int direct_io_group_fd(void)
 {
 	return -1;
 }
 
-void claim_update(struct node *node, const char *cluster) { }
+void direct_io_group_update(struct node *node, const char *cluster) { }
 
 void workers_set_members(const struct vcs_change *change) { }
 void server_dispatch(struct node *node, const struct job_context *ctx) { }

@@ -60,7 +60,7 @@ struct sim_host {
 	struct worker workers[JOBS_MAX];
 	struct domain domains[VMS];
 	uint64_t event_ms[VMS];
-	int locked[VMS];		/* definition version that ran at power-off, or 0 */
+	int locked[VMS];		/* per guest: definition version running at power-off */
 
 	bool is_member;			/* a daemon has joined the group since boot */
 	bool is_new;			/* its daemon has not finished a recovery yet */
@@ -76,13 +76,13 @@ struct vm {
 	uint32_t cannot_start;	/* bitmap of node IDs */
 	bool ignores_button;
 	bool has_file;
-	bool is_full;		/* the filesystem of its file is full */
-	struct guest header;	/* the header of its file */
-	int version;		/* version of the definition in its file */
-	bool is_open;		/* its file marks the disks as open */
+	bool is_full;		/* the filesystem of its guest file is full */
+	struct guest header;	/* the header of its guest file */
+	int version;		/* version of the definition in its guest file */
+	bool is_open;		/* its guest file marks the disks as open */
 	unsigned int saves;
-	enum expectation expected;		/* the state that its owner expects */
-	bool is_known;		/* the guest list and the file agree with @expected */
+	enum expectation expected;		/* the state that its owner last requested */
+	bool is_known;		/* @expected has reached the guest list and guest file */
 	unsigned int boots, crashes;
 };
 
@@ -136,7 +136,7 @@ void daemon_wake(struct sim_host *m);
 void daemon_submit_request(struct sim_host *m, int id, enum guest_msg_kind kind, struct vm *vm,
 			   uint32_t prefer);
 struct sim_host *host_of(const struct node *node);
-/* True if all messages of @m are delivered, and @m has received those of the other hosts. */
+/* True if all messages from @m have been delivered, and @m has received all other messages. */
 bool has_all_messages(const struct sim_host *m);
 
 /* libvirt.c */

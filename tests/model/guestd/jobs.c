@@ -59,9 +59,9 @@ static struct domain_info query_domain(const struct domain *d, const struct vm *
 }
 
 /*
- * Returns true if, when the guest's last host failed, the definition that it was running differed
- * from the one in the guest file, for example because a snapshot had switched QEMU to other disks.
- * In this model, the version of the definition stands for the disks that QEMU had locked.
+ * Returns true if the guest's last host failed while running a definition that differs from the
+ * guest file, for example because a snapshot had switched QEMU to other disks. In this model, the
+ * version of the definition stands for the disks that QEMU had locked.
  */
 static bool disks_were_replaced(const struct guest *guest, const struct vm *vm)
 {

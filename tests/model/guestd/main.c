@@ -31,8 +31,8 @@ static void inject_isolation(struct sim_host *m, struct vm *vm)
 }
 
 /*
- * Skip this fault while a definition is unsaved. Without storage, only the guest list would record
- * that definition, and a later fault may lose the guest list.
+ * Makes the shared filesystem fail on @m, unless a definition is unsaved. Only the guest list would
+ * then record the unsaved definition, and a later fault may lose the guest list.
  */
 static void inject_storage_loss(struct sim_host *m, struct vm *vm)
 {
@@ -245,7 +245,7 @@ static void run_seed(uint64_t seed)
 	world.lag_ms = lags_ms[random_below(4)];
 	world.is_hostile = true;
 	for (i = 0; i < EVENTS; i++) {
-		/* Half of the events hit the same guest. */
+		/* Direct half of the faults and commands at the same guest. */
 		inject_random(&world.hosts[random_below(world.nr_hosts)],
 			      &world.vms[random_below(2) * random_below(nr_vms)]);
 		world_run(random_below(pauses_ms[random_below(3)]));

@@ -7,7 +7,7 @@
 
 struct world world;
 
-/* Usually returns the current time: races need one slow step among fast ones. */
+/* Returns when the next step runs: usually now, as races need one slow step among fast ones. */
 uint64_t random_due_ms(void)
 {
 	return world.now_ms + (random_below(8) ? 0 : random_below(world.lag_ms + 1));

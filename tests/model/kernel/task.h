@@ -38,9 +38,9 @@ struct task *task_current(void);
 void **task_data(void);
 
 /*
- * A user task brackets its calls into the core with these. No other user task
- * runs in between, so user tasks interleave only where they wait, and none is
- * killed while it holds a lock of the core.
+ * A user task calls these before and after each call into the core. No other user task runs in
+ * between. User tasks therefore interleave only where they wait, and none is killed while it holds
+ * a lock of the core.
  */
 void task_enter_kernel(void);
 void task_leave_kernel(void);

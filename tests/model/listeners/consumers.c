@@ -74,8 +74,8 @@ static struct consumer *callback_enter(struct vcs_listener *listener, const char
 }
 
 /*
- * Sometimes unregisters the listener from within its callback. If @may_be_last is set, no further
- * callback may come, so a session that unregisters itself must do so now.
+ * Sometimes unregisters the listener from within its callback. @may_be_last means that no further
+ * callback may come, so a session with unregisters_itself set must unregister now.
  */
 static void maybe_unregister_in_callback(struct vcs_listener *listener, bool may_be_last)
 {

@@ -192,7 +192,7 @@ static void run_session(struct client *c, struct vcs_cluster *cluster)
 				continue;
 			if (one_in(2))
 				break;
-			/* The group may continue without a client that is not dirty. */
+			/* The group may continue without a client that has no state. */
 			c->running &= options.dirty;
 			sleep_up_to(3 * TIMEOUT_MS);
 		}

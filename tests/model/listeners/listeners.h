@@ -37,7 +37,7 @@ void consumers_start(void);
 bool consumers_have_recovered(void);
 
 /* slots.c */
-/* Call the first when a consumer gets @change, and the second just before it reports success. */
+/* Call slots_check_start() on receiving @change, and slots_note_done() before reporting success. */
 void slots_check_start(const struct vcs_change *change);
 void slots_note_done(const struct vcs_change *change);
 

@@ -24,8 +24,8 @@ static u32 detection_ms(const struct sim *sim)
 
 /*
  * Plans the next attack, which hits the first matching message after a random delay. A short delay
- * lets the attack hit before the nodes have detected the previous one. With a long delay, all links
- * are also restored at a random time within the same range.
+ * lets the attack hit before the nodes have detected the previous one. If the delay is long, also
+ * restore all links at a random time.
  */
 static void schedule_attack(struct sim *sim)
 {

@@ -118,8 +118,8 @@ static struct sim_view *find_view(struct sim *sim, u32 uuid, u64 generation)
 
 /*
  * @inc has joined with VCS_MEMBER_PREV_FENCED, so none of its node's previous incarnations may have
- * writes in flight. Incarnations that belonged to another cluster are exempt. The same exemption
- * applies when a node founds a cluster.
+ * writes in flight. Only incarnations of cluster @uuid are checked, so a node that forms a new
+ * cluster always passes.
  */
 static void check_prev_fenced(struct sim *sim, const struct sim_inc *inc, u32 uuid)
 {
@@ -210,7 +210,7 @@ void sim_check_quorate(struct sim *sim, const struct sim_inc *inc)
 	}
 	model_cover("quorate with half of the votes",
 		    published->tie_breaker && votes < published->quorum);
-	/* A forced nodelist also applies to the current view. */
+	/* A majority under a forced nodelist is also enough for the current view. */
 	if (!sim->config.two_node && !(sim->reconfig && inc->core->view.quorum == 1) &&
 	    !view->is_majority &&
 	    !(inc->nodelist.forced && sim_is_majority(sim, &inc->nodelist, machines)))
@@ -419,7 +419,7 @@ static bool view_forbids_writes(const struct sim *sim, const struct sim_view *vi
 		return false;
 	if (view->uuid == inc->uuid)
 		return view->generation > generation;
-	/* A founder asserts that its own previous incarnations no longer write. */
+	/* Nodes in sim->founders have declared that their old incarnations no longer write. */
 	return view->uuid > inc->uuid &&
 	       !(sim->founders[view->uuid] & BIT_ULL(inc->node));
 }

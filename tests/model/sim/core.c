@@ -212,7 +212,7 @@ static void recv_state_transfer(struct sim *sim, struct sim_inc *inc, const u8 *
 		return;
 	}
 	sim_groups_unpack(inc, &r);
-	/* Any fence that the first transfer omits had completed before this node joined. */
+	/* A fence that the first transfer omits had completed before this node joined. */
 	for (i = 0; i < known && !core->ever_synced; i++)
 		if (!core->fences[i].by_this_node && !transfer_lists_fence(&core->fences[i], r))
 			core->fences[i].fenced = true;

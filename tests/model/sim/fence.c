@@ -78,7 +78,7 @@ void sim_agent_complete(struct sim *sim, const struct sim_event *event)
 	inc->core->agent_busy = false;
 	if (!success)
 		inc->core->agent_retry = sim->now + 1000;
-	/* A cookie marks a pre-quorum fence, whose result the next view reports. */
+	/* Only a pre-quorum fence has a cookie (event->a). The next view reports its result. */
 	if (!event->a) {
 		if (success)
 			sim_core_handle_fence_success(inc, nodeid);

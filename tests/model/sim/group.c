@@ -64,7 +64,7 @@ static bool may_start(const struct sim_core *core, const struct vcs_group *group
 	if (!core->quorate || !core->synced)
 		return false;
 	fill_fences(core, &list);
-	return vcs_group_wait_cond(&core->groups, group, &list, &nodeid, &below) ==
+	return vcs_group_find_wait_cond(&core->groups, group, &list, &nodeid, &below) ==
 	       VCS_WAIT_NONE;
 }
 
@@ -115,7 +115,7 @@ static bool post_group_op(struct sim_inc *inc, enum group_op op, u32 g, u64 seq,
 	return sim_core_queue_msg(inc, data, sizeof(data));
 }
 
-/* As in the core, send each request once per view, until the group state reflects it. */
+/* As in the core, send each join, leave or progress report once per view, until it takes effect. */
 static void report_progress(struct sim_inc *inc, u32 g, const struct vcs_group *group,
 			    const struct vcs_slot *slot)
 {
@@ -131,7 +131,7 @@ static void report_progress(struct sim_inc *inc, u32 g, const struct vcs_group *
 		if (l->join_gen != generation && post_group_op(inc, JOIN, g, 0, 0))
 			l->join_gen = generation;
 	} else if (slot) {
-		step = vcs_member_step_to_report(l->phase, l->recovery_seq, group, slot);
+		step = vcs_member_unreported_progress(l->phase, l->recovery_seq, group, slot);
 		if (step == VCS_STEP_NONE ||
 		    (l->step_gen == generation && l->step_seq == seq &&
 		     l->step_sent == step) || !post_group_op(inc, STEP, g, seq, step))

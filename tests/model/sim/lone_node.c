@@ -60,8 +60,8 @@ static void lone_node_leave(struct sim *sim)
 }
 
 /*
- * Makes the lone node leave, so that it rejoins with the other nodelist: its own one during the
- * scenario, and the common one after the faults have stopped.
+ * Makes the lone node leave and rejoin with a different nodelist: its single-node nodelist during
+ * the scenario, and the common nodelist after the faults have stopped.
  */
 void sim_lone_restart(struct sim *sim)
 {

@@ -57,7 +57,7 @@ static bool is_decided(const struct sim *sim, const struct sim_ballot *ballot)
 	       !(ballot->acceptors & ~ballot->accepted & ~ballot->ended);
 }
 
-/* An ACCEPT may claim that its ballot has decided an earlier slot. Verify that claim. */
+/* An ACCEPT may imply that its ballot has decided an earlier slot. Check that it really has. */
 static void check_implied_decision(struct sim *sim, const struct sim_inc *inc,
 				   const struct cman_msg *msg)
 {

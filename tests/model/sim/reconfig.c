@@ -102,8 +102,8 @@ void sim_nodelist_report_stored(struct sim *sim, struct sim_inc *inc)
 }
 
 /*
- * Like the module, send removal notices on some ticks. The simulator uses the node ID as the
- * notice's proof.
+ * Like the module, send removal notices on some ticks. The simulator authenticates a notice by the
+ * node ID alone.
  */
 void sim_send_removal_notices(struct sim *sim, struct sim_inc *inc)
 {
@@ -173,7 +173,7 @@ static void end_forcing(struct sim *sim)
 		sim_boot(sim, i);
 	}
 	sim->newest.version = 0;
-	/* A survivor may still adopt an older nodelist whose majority has just been wiped. */
+	/* A survivor may still adopt an older nodelist that the wiped disks had stored. */
 	sim->majority_stored = min_t(u64, sim->majority_stored, sim->forced);
 	sim->disaster_ms = 0;
 	sim->forced = 0;
@@ -443,9 +443,9 @@ static bool needs_fence_of_itself(const struct sim *sim, const struct sim_inc *i
 }
 
 /*
- * A node that has received a removal notice stays out until it restarts, and keeps the others from
- * forming a cluster. That holds even if its removal is reverted because a nodelist is forced or a
- * forced quorum is undone.
+ * Returns true if @inc has a removal notice, although a forced nodelist or an undone forced quorum
+ * has reverted its removal. Until it restarts, such a node does not join, and it keeps the others
+ * from forming a cluster.
  */
 static bool has_obsolete_removal_notice(const struct sim *sim, const struct sim_inc *inc)
 {
@@ -456,8 +456,8 @@ static bool has_obsolete_removal_notice(const struct sim *sim, const struct sim_
 }
 
 /*
- * Returns true if @inc waits for a removed node that is no longer running. It has seen a heartbeat
- * in which that node was a member, so it asks for "vcsctl fence confirm".
+ * Returns true if @inc waits for a removed node that is no longer running. That node was a member
+ * according to its last heartbeat, so @inc asks for "vcsctl fence confirm".
  */
 static bool waits_for_stopped_removed_node(struct sim *sim, const struct sim_inc *inc)
 {

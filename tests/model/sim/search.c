@@ -215,7 +215,7 @@ static void leader_advance(struct state *state)
 	struct cman_leader *leader = &paxos.leader;
 
 	if (leader->phase == CMAN_PREPARING && is_majority(leader->answered) &&
-	    cman_paxos_lead(&paxos))
+	    cman_paxos_become_leader(&paxos))
 		send_proposal(state);
 	if (leader->phase == CMAN_LEADING && leader->proposing && is_majority(leader->answered)) {
 		send_message(state, (struct message){

@@ -102,7 +102,7 @@ struct sim_fence {
 	u32 nodeid;
 	u64 incarnation;
 	bool fenced;		/* the result was delivered to all members */
-	bool by_this_node;	/* this node fenced it, and reports the result */
+	bool by_this_node;	/* this node fenced it and must report the result */
 };
 
 /* A listener of one incarnation; see group.c. */
@@ -186,7 +186,7 @@ struct sim_inc {
 	u32 nr_work;
 
 	struct cman_nodelist nodelist;	/* the latest nodelist to be stored */
-	u64 refused;		/* version of a forced nodelist that lacks a change; 0 if none */
+	u64 refused;		/* version of a forced nodelist that it refused; 0 if none */
 	bool is_majority;	/* the view being published has a majority */
 
 	/* Derived by paxos_check.c from the node's actions. */
@@ -243,7 +243,7 @@ struct sim {
 	struct sim_view *views;
 	struct sim_ballot *ballots[SIM_BALLOTS];	/* hashed by slot */
 	struct vcs_uuid uuids[256];
-	u64 founders[256];	/* nodes that asserted that their old I/O has ended */
+	u64 founders[256];	/* per UUID: nodes whose old I/O is known to have ended */
 	u32 nr_uuids;
 	struct cman_actions actions;
 

@@ -187,7 +187,7 @@ static u32 run_until_stall(struct loopback *loopback, u32 nr, u32 delay)
 	for (n = 0; n < nr; n++) {
 		loopback->sent++;
 		if (n >= delay)
-			assert_false(loopback_note_received(loopback));
+			assert_false(loopback_count_received(loopback));
 		if (loopback_tick(loopback))
 			return n;
 	}
@@ -203,24 +203,22 @@ static void loopback_detects_stall(void **state)
 	assert_false(loopback_is_past_barrier(&loopback));
 	assert_int_equal(run_until_stall(&loopback, 100, 5), 100);
 	assert_true(loopback_is_past_barrier(&loopback));
-	/*
-	 * corosync stalls: messages that were queued before the stall are ignored when they arrive.
-	 */
+	/* corosync stalls. Messages from before the stall are ignored when they finally arrive. */
 	for (n = 1; n < 10; n++)
 		assert_int_equal(loopback_tick(&loopback), n == 9);
 	assert_true(loopback_is_stalled(&loopback));
 	assert_false(loopback_tick(&loopback));
 	loopback.sent += 3;
 	for (n = 0; n < 5; n++) {
-		assert_false(loopback_note_received(&loopback));
+		assert_false(loopback_count_received(&loopback));
 		assert_false(loopback_is_past_barrier(&loopback));
 	}
 	assert_true(loopback_is_stalled(&loopback));
-	assert_true(loopback_note_received(&loopback));
+	assert_true(loopback_count_received(&loopback));
 	assert_true(loopback_is_past_barrier(&loopback));
 	assert_false(loopback_is_stalled(&loopback));
-	assert_false(loopback_note_received(&loopback));
-	/* If corosync accepts no messages, none is looped back, which also counts as a stall. */
+	assert_false(loopback_count_received(&loopback));
+	/* A stall is also detected if corosync accepts no messages, since none is looped back. */
 	loopback_init(&loopback, 10);
 	for (n = 1; n <= 10; n++)
 		assert_int_equal(loopback_tick(&loopback), n == 10);
@@ -236,10 +234,10 @@ static void barrier_skips_all_earlier_messages(void **state)
 	loopback_set_barrier(&loopback);
 	loopback.sent++;
 	for (n = 0; n < 300; n++) {
-		loopback_note_received(&loopback);
+		loopback_count_received(&loopback);
 		assert_false(loopback_is_past_barrier(&loopback));
 	}
-	loopback_note_received(&loopback);
+	loopback_count_received(&loopback);
 	assert_true(loopback_is_past_barrier(&loopback));
 }
 

@@ -82,7 +82,8 @@ static void options_that_lower_quorum_are_refused(void **state)
 static bool try_deliver(u32 sender, cman_set dst, u32 grace)
 {
 	const struct frame frame = {
-		.dst = dst, .digest = cman_origin(&connection.node->sm) + grace, .incarnation = 1,
+		.dst = dst, .digest = cman_initial_digest(&connection.node->sm) + grace,
+		.incarnation = 1,
 	};
 	u8 data[FRAME_HEADER_LEN + 1] = { [FRAME_HEADER_LEN] = CMAN_MSG_ACCEPTED };
 	u64 before = world.random;
@@ -107,12 +108,12 @@ static void messages_for_other_nodes_are_dropped(void **state)
 }
 
 /*
- * Messages that corosync queued before the daemon claimed the cluster could make a dead node look
+ * After a CLAIM, drop the messages that corosync queued earlier: they could make a dead node look
  * alive.
  */
 static void messages_from_before_a_claim_are_dropped(void **state)
 {
-	corosync_on_claim(&connection);
+	corosync_on_bridge_claimed(&connection);
 	assert_false(try_deliver(2, 0x1, WORLD_GRACE_MS));
 	loop_back_own_message();
 	assert_true(try_deliver(2, 0x1, WORLD_GRACE_MS));
@@ -124,7 +125,7 @@ static void quorum_needs_a_working_corosync(void **state)
 	assert_false(kernel(0)->quorate);
 	on_quorum(0, true, 0, 0, NULL);
 	for (u32 i = 0; i < STALL_BEATS; i++)
-		check_loopback(&connection);
+		detect_corosync_stall(&connection);
 	assert_false(kernel(0)->quorate || connection.node->corosync_quorate);
 	on_quorum(0, true, 0, 0, NULL);
 	assert_false(connection.node->corosync_quorate);

@@ -18,7 +18,7 @@ static void clean_leave_is_acknowledged(void **state)
 	kernel(1)->no_cluster = true;
 	world_run_beats(1);
 	assert_int_equal(world.nodes[1]->phase, NODE_UNCLAIMED);
-	assert_false(node_is_reclaiming(world.nodes[1]));
+	assert_false(node_is_reconnecting(world.nodes[1]));
 }
 
 /* The view changes after the kernel has begun to leave, but before it sends LEAVE. */
@@ -43,9 +43,7 @@ static void leave_survives_view_change(void **state)
 		world_submit(0, 'b');
 		world_drain();
 		assert_int_equal(kernel(0)->nr_msgs, own + 1);
-		/*
-		 * Claiming the cluster again would abort the kernel's wait for the result of LEAVE.
-		 */
+		/* A new CLAIM would abort the kernel's wait for the result of LEAVE. */
 		assert_int_equal(kernel(1)->nr_resumes, 0);
 		world_leave(1, VCS_UB_HOW_CLEAN);
 		world_run_beats(5);
@@ -62,7 +60,7 @@ static void unreceived_leave_is_not_acknowledged(void **state)
 	world_form(3, false);
 	kernel(1)->fail_at = "PING";
 	node_tick(world.nodes[1], 0);
-	assert_true(node_is_reclaiming(world.nodes[1]));
+	assert_true(node_is_reconnecting(world.nodes[1]));
 	world_leave(1, VCS_UB_HOW_CLEAN);
 	assert_int_equal(kernel(1)->nr_results, 0);
 
@@ -93,7 +91,7 @@ static void forced_leave_counts_as_failure(void **state)
 	assert_int_equal(kernel(0)->departed[0].reason, VCS_LEAVE_FAILED);
 }
 
-/* The kernel rejoins before the daemon has noticed the end of the old incarnation. */
+/* The kernel leaves by force and rejoins before the daemon has noticed the leave. */
 static void join_after_forced_leave_ends_the_claim(void **state)
 {
 	world_form(3, false);
@@ -101,7 +99,7 @@ static void join_after_forced_leave_ends_the_claim(void **state)
 	world_rejoin(1, 201);
 	world_run_beats(1);
 	assert_int_equal(world.nodes[1]->phase, NODE_UNCLAIMED);
-	assert_false(node_is_reclaiming(world.nodes[1]));
+	assert_false(node_is_reconnecting(world.nodes[1]));
 }
 
 static void node_rejoins_after_clean_leave(void **state)

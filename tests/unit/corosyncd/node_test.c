@@ -59,7 +59,7 @@ static void burst_of_messages_is_delivered(void **state)
 	assert_same_msgs(30);
 }
 
-/* All requests of one dispatch are sent in a single packet. */
+/* All SUBMIT requests that the daemon reads in one dispatch are sent in a single packet. */
 static void submits_share_one_packet(void **state)
 {
 	u32 i, before;
@@ -108,8 +108,8 @@ static void single_node_delivers_messages(void **state)
 }
 
 /*
- * To batch messages, the coordinator delays its own while it expects messages from other nodes. If
- * none arrive, it does not delay the next decision.
+ * The coordinator delays its own messages to batch them with those that it expects from other
+ * nodes. If no such message arrives, it does not delay the next decision.
  */
 static void coordinator_delays_own_messages_for_batching(void **state)
 {
@@ -197,7 +197,7 @@ static void node_fails_after_grace_period(void **state)
 	node = world.nodes[2];
 	world.nodes[2] = NULL;
 	world_kill(2);
-	/* The node fails after 15 s: the bridge deadline, the grace period and a margin. */
+	/* The node is declared failed after 15 s: bridge deadline, grace period and a margin. */
 	world_run_beats(70);
 	assert_undisturbed(0);
 	world_run_beats(10);
@@ -242,7 +242,7 @@ static void crash_at_any_command_is_survived(void **state)
 	}
 }
 
-/* After -ENOMEM, the same daemon claims the cluster again immediately. */
+/* After -ENOMEM, the same daemon immediately sends a new CLAIM. */
 static void enomem_causes_a_new_claim(void **state)
 {
 	static const char * const cmds[] = {
@@ -295,7 +295,7 @@ static void enoent_does_not_end_the_incarnation(void **state)
 		world_isolate(2);
 		world_run_beats(1);
 		assert_true(node_is_active(world.nodes[1]) ||
-			    node_is_reclaiming(world.nodes[1]));
+			    node_is_reconnecting(world.nodes[1]));
 		world_run_beats(8);
 		assert_null(kernel(1)->fail_at);
 		assert_int_equal(kernel(1)->view.generation, 2);
@@ -304,7 +304,7 @@ static void enoent_does_not_end_the_incarnation(void **state)
 	kernel(1)->fail_at = "PING";
 	kernel(1)->fail_with = -ENOPROTOOPT;
 	world_run_beats(1);
-	assert_false(node_is_reclaiming(world.nodes[1]));
+	assert_false(node_is_reconnecting(world.nodes[1]));
 }
 
 /* The daemon of the sender, or of another node, dies while it is delivering a batch. */
@@ -364,8 +364,8 @@ static void crash_at_first_view_is_survived(void **state)
 }
 
 /*
- * A slow daemon loses its claim on the cluster, and claims it again, before it has made a Paxos
- * promise.
+ * A slow daemon loses ownership of the cluster before it has made a Paxos promise, and sends a new
+ * CLAIM. The cluster must still form.
  */
 static void lost_claim_does_not_prevent_forming(void **state)
 {
@@ -383,7 +383,7 @@ static void lost_claim_does_not_prevent_forming(void **state)
 	}
 }
 
-/* State that could not be stored is not sent to other nodes. */
+/* A node sends no protocol state to its peers that it has failed to store in the kernel. */
 static void unstored_state_is_not_sent(void **state)
 {
 	u32 sent;
@@ -547,13 +547,13 @@ static void two_node_view_waits_for_the_fence(void **state)
 	assert_int_equal(kernel(1)->fence_nodeid, 1);
 	assert_int_not_equal(kernel(1)->fence_delay_ms, 0);
 	assert_int_equal(kernel(0)->view.generation, 1);
-	/* An unknown result is not a success. */
+	/* An unknown fence result is treated as a failure. */
 	world_deliver_fence_result(0, VCS_FENCE_UNKNOWN);
 	assert_int_equal(kernel(0)->nr_results, 1);
 	world_run_beats(60);
 	assert_int_equal(kernel(0)->view.generation, 1);
 	assert_int_not_equal(kernel(0)->fence_cookie, 0);
-	/* A new daemon ignores the result of its predecessor's request. */
+	/* A new daemon ignores the result of its predecessor's fence request. */
 	world_start(0);
 	world_run_beats(1);
 	world_deliver_fence_result(0, VCS_FENCE_SUCCESS);
@@ -606,8 +606,8 @@ static void node_with_broken_corosync_is_fenced(void **state)
 }
 
 /*
- * All nodes are partitioned from each other, and node 3 reconnects later than the others. Node 3
- * must not be evicted in the meantime, while corosync stays inquorate to wait for all nodes.
+ * All nodes are partitioned from each other, and node 3 reconnects last. corosync stays inquorate
+ * until all nodes are back, and node 3 must not be evicted during that time.
  */
 static void full_partition_heals_without_eviction(void **state)
 {
@@ -638,8 +638,8 @@ static void full_partition_heals_without_eviction(void **state)
 }
 
 /*
- * The new daemon accepts the next decision before it has delivered the rest of the previous one,
- * and then dies too.
+ * The new daemon accepts the next decision before it has delivered all messages of the previous
+ * decision, and then dies too. No message may be lost.
  */
 static void crash_before_resume_loses_no_message(void **state)
 {
@@ -683,7 +683,7 @@ static void join_waits_for_corosync(void **state)
 	assert_int_equal(kernel(0)->view.generation, 1);
 }
 
-/* The socket has overrun, and the kernel has revoked the claim in the meantime. */
+/* The netlink socket overruns, and meanwhile the daemon loses ownership of the cluster. */
 static void overrun_causes_a_new_claim(void **state)
 {
 	world_form(3, false);
@@ -691,7 +691,7 @@ static void overrun_causes_a_new_claim(void **state)
 	node_dispatch(world.nodes[1]);
 	kernel(1)->die_at = NULL;
 	assert_int_equal(world.nodes[1]->phase, NODE_UNCLAIMED);
-	assert_true(node_is_reclaiming(world.nodes[1]));
+	assert_true(node_is_reconnecting(world.nodes[1]));
 	world_run_beats(5);
 	assert_int_equal(kernel(1)->nr_resumes, 1);
 	assert_undisturbed(1);
@@ -727,7 +727,7 @@ static void node_with_stalled_corosync_does_not_fence(void **state)
 	assert_int_equal(kernel(0)->fence_nodeid, 2);
 }
 
-/* S3: if the kernel rejects the FENCE command, the peer does not count as fenced. */
+/* S3: if the kernel rejects the FENCE command, the peer is not treated as fenced. */
 static void refused_fence_is_no_success(void **state)
 {
 	world_form(2, true);
@@ -740,13 +740,13 @@ static void refused_fence_is_no_success(void **state)
 
 /*
  * S5: if the kernel of a joining node has no record of the failed incarnation, the node may be a
- * clone. The failed incarnation may still be running, so it does not count as fenced.
+ * clone. The failed incarnation may still be running, so it must be fenced.
  */
 static void clone_does_not_count_as_fenced(void **state)
 {
 	/*
 	 * In the second pass, the kernel knows the failed incarnation, but that incarnation still
-	 * has a filesystem mounted. It does not count as fenced either.
+	 * has a filesystem mounted. It must be fenced in this case too.
 	 */
 	for (u32 mounted = 0; mounted < 2; mounted++) {
 		world_form(3, false);
@@ -768,8 +768,8 @@ static void clone_does_not_count_as_fenced(void **state)
 }
 
 /*
- * The daemon has claimed the cluster for one incarnation, and then receives a JOIN request for an
- * earlier one.
+ * The daemon ignores a JOIN request for an incarnation that is older than the one in its CLAIM
+ * reply.
  */
 static void stale_join_is_ignored(void **state)
 {
@@ -799,8 +799,8 @@ static void new_daemon_keeps_the_options(void **state)
 }
 
 /*
- * After the daemon has claimed the cluster again, the node must remain inquorate if it can reach no
- * member or if its corosync is not quorate.
+ * After a new CLAIM, the node must remain inquorate if it can reach no member or if its corosync is
+ * not quorate.
  */
 static void resume_does_not_imply_quorum(void **state)
 {

@@ -45,7 +45,7 @@ static void reload(u64 on, u64 nodelist)
 	cman_for_each(n, on) {
 		host(n)->nodelist = nodelist;
 		if (world.nodes[n])
-			node_note_conf_reload(world.nodes[n]);
+			node_on_conf_reload(world.nodes[n]);
 	}
 }
 
@@ -142,7 +142,7 @@ static void change_waits_for_all_members(void **state)
 	assert_int_equal(active_version(0), 2);
 }
 
-/* A member that reverts its corosync.conf no longer supports the change. */
+/* A nodelist change is not made if a member has reverted its corosync.conf. */
 static void reverted_change_is_not_made(void **state)
 {
 	world_form(3, false);

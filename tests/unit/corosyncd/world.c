@@ -92,9 +92,7 @@ int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
 	assert_int_equal(deadline_ms, BRIDGE_DEADLINE_MS);
 	if (bridge->no_cluster)
 		return set_error(bridge, -ENOENT, "CLAIM");
-	/*
-	 * Only one daemon exists, so a new claim ends its previous claim and suspends the cluster.
-	 */
+	/* There is only one daemon, so a new CLAIM replaces its own and suspends the cluster. */
 	world_kill(index_of(bridge));
 	bridge->owned = true;
 	bridge->must_resend = true;

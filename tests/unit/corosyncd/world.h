@@ -46,7 +46,7 @@ struct vcs_bridge {
 	struct world_request requests[WORLD_REQUESTS];
 	u32 nr_requests;
 	bool block_join;	/* MAY_JOIN fails: a fence is pending */
-	bool must_resend;	/* resend the pending requests after a new claim */
+	bool must_resend;	/* resend the pending requests after a new CLAIM */
 	bool leaving;		/* accepts no further view or message */
 
 	/* Recorded for the tests to check. */
@@ -68,7 +68,7 @@ struct vcs_bridge {
 	int evicted;		/* enum vcs_leave_reason plus 1; 0: not evicted */
 	const char *last_cmd;
 
-	/* The daemon loses its claim at this command, as if it had died. */
+	/* At this command, the daemon loses ownership of the cluster, as if it had died. */
 	const char *die_at;
 	u32 die_after;		/* occurrences of @die_at to skip first */
 	/* This command fails once, with @fail_with or by default -ENOMEM. */
@@ -101,7 +101,7 @@ struct world {
 	u8 drop_type;		/* packets of this type are dropped */
 	bool no_corosync;
 	u32 nr_sent;
-	u32 claimed[WORLD_NODES];	/* number of claims */
+	u32 claimed[WORLD_NODES];	/* number of CLAIM commands */
 };
 
 extern struct world world;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests when the health group admits a new node. The test plays the other member of the group. */
+/* Tests when the health group admits a new node. The test acts as the other member of the group. */
 #include "vcs-dlmd/health_group.c"
 #include "test.h"
 
@@ -106,7 +106,7 @@ static void assert_waits_for(const char *expected)
 {
 	assert_int_equal(health_group_admission_status(), -EAGAIN);
 	finished_ms = now_ms() - BRIEF_STALL_MS;
-	report_stall_cause();
+	publish_stall_cause();
 	assert_string_equal(cause, expected);
 }
 
@@ -234,8 +234,8 @@ static void test_health_check_keeps_reporting_a_pending_reset(void **state)
 }
 
 /*
- * After the next recovery, the same bit of resets_pending may refer to a different node, whose DLM
- * connection is in use and must not be reset.
+ * A recovery cancels pending resets. Afterwards, the same bit of resets_pending may refer to a
+ * different node, whose DLM connection is in use and must not be reset.
  */
 static void test_pending_reset_ends_with_the_next_recovery(void **state)
 {

@@ -323,7 +323,7 @@ static void assert_unrelated_replies_are_ignored(const char *local_text, const c
 	ping_send(&sock, &peer, 2, 7);
 	await_readable(sock.fd);
 	assert_int_equal(ping_receive(&sock, 7), 1 << 2);
-	/* A late reply does not count for the next round. */
+	/* A late reply is not mistaken for a reply to the next round of pings. */
 	ping_send(&sock, &peer, 2, 7);
 	await_readable(sock.fd);
 	assert_int_equal(ping_receive(&sock, 8), 0);
@@ -397,10 +397,7 @@ static int connect_unacked(void)
 	return fd;
 }
 
-/*
- * Updates the links and resets faulty connections, assuming that the peer does not claim the reset
- * token.
- */
+/* Updates the links and resets faulty connections, assuming that the peer does not reset them. */
 static void update_and_reconnect(struct link links[2])
 {
 	links_update(links, 2, 0, false);
@@ -479,7 +476,7 @@ static void test_loss_is_measured(void **state)
 
 	run_in(peer_ns, "ip rule add pref 5 ipproto tcp dport 980-995 blackhole");
 	assert_int_equal(measure_loss(LOCAL, PEER), 25);
-	/* An outage that begins during the measurement does not count as packet loss. */
+	/* An outage that begins during the measurement is not reported as packet loss. */
 	run_in(peer_ns, "ip rule add pref 5 ipproto tcp dport 996-1023 blackhole");
 	assert_int_equal(measure_loss(LOCAL, PEER), 0);
 	run_in(peer_ns, "ip rule add pref 5 ipproto tcp dport 960-979 blackhole");
@@ -575,7 +572,7 @@ static void test_token_wait_does_not_time_out(void **state)
 	close(fd);
 }
 
-/* A repaired link still counts as broken for a while, but must not cause an eviction. */
+/* A repaired link is still reported as broken for a while, but must not cause an eviction. */
 static void test_repaired_link_does_not_time_out(void **state)
 {
 	struct link links[] = {

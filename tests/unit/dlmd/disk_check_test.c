@@ -257,8 +257,8 @@ static void test_without_a_write_nothing_is_refused(void **state)
 }
 
 /*
- * An answer from before the recovery may refer to a write that preceded the new request's first
- * read of the marker. The marker would then wrongly appear unchanged.
+ * An answer from before the recovery is ignored. Its marker may have been written before the new
+ * request first read the disk, so the marker would wrongly appear unchanged.
  */
 static void test_answer_from_before_a_recovery_is_ignored(void **state)
 {

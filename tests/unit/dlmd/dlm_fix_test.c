@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests which DLMs count as having the fix for direct I/O. */
+/* Tests how vcs-dlmd determines whether the DLM has the fix for direct I/O. */
 #include "lib/direct_io.h"
 #include "test.h"
 

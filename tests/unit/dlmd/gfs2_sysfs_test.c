@@ -193,7 +193,7 @@ static const char *deliver_uevent(const char *text, uint32_t sender)
 
 #define UEVENT "ACTION=change SUBSYSTEM=gfs2 LOCKPROTO=lock_dlm JID=2 LOCKTABLE="
 
-/* S8: a withdrawn node releases its locks when its journal is reported as replayed. */
+/* S8: recovery uevents must be exact, because they make a withdrawn node release its locks. */
 static void test_recovery_uevents(void **state)
 {
 	assert_string_equal(deliver_uevent(UEVENT "alpha:data RECOVERY=Done", 0), "data 2 1");

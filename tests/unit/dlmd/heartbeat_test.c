@@ -43,9 +43,7 @@ bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
 	return true;
 }
 
-/*
- * The heartbeat thread calls this first in each round, whether or not it then writes a heartbeat.
- */
+/* The heartbeat thread calls this at the start of each round, even if it then writes nothing. */
 bool __wrap_gfs2_is_spectator(const char *cluster, const char *ls_name)
 {
 	sem_post(&round_started);

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * Tests that a journal ID is remembered for exactly as long as the mount that announced it exists.
- */
+/* Tests that a member's journal ID is remembered only as long as that member stays mounted. */
 #include <errno.h>
 #include "vcs-dlmd/gfs2.h"
 #include "vcs-dlmd/journal.h"
@@ -44,7 +42,7 @@ static void assert_shown(const char *expected)
 static void test_journal_is_forgotten_with_its_mount(void **state)
 {
 	start_recovery(0xa, 1);
-	assert_true(journal_map_announce(&map, NULL, 2));
+	assert_true(journal_map_send_jid(&map, NULL, 2));
 	start_recovery(0xa, 1);
 	assert_false(map.announce_pending);
 	assert_shown("journal data 000000000000000a 2\n");
@@ -52,7 +50,7 @@ static void test_journal_is_forgotten_with_its_mount(void **state)
 	start_recovery(0xa, 5);
 	assert_true(map.announce_pending);
 	assert_shown("");
-	assert_true(journal_map_announce(&map, NULL, JID_NONE));
+	assert_true(journal_map_send_jid(&map, NULL, JID_NONE));
 	assert_shown("journal data 000000000000000a -1\n");
 	start_recovery(0xb, 5);
 	assert_shown("");
@@ -62,7 +60,7 @@ static void test_failed_announcement_stays_pending(void **state)
 {
 	start_recovery(0xc, 9);
 	send_error = -EAGAIN;
-	assert_false(journal_map_announce(&map, NULL, 0));
+	assert_false(journal_map_send_jid(&map, NULL, 0));
 	send_error = 0;
 	assert_true(map.announce_pending);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests which records of the kernel log count as a deadlocked DLM lock. */
+/* Tests which kernel log messages are recognized as a deadlocked DLM lock. */
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>

@@ -311,8 +311,8 @@ static void test_mount_leaves_replay_to_a_ready_member(void **state)
 }
 
 /*
- * GFS2 can forget a journal only through another survivor's outdated copy of the control lock. A
- * node that has remounted since the failure has no such copy, so it does not count as a survivor.
+ * GFS2 can forget that a journal needs replay only if another survivor has an outdated copy of the
+ * control lock. A sole survivor is therefore safe, even if a peer has remounted since the failure.
  */
 static void test_sole_survivor_needs_no_replay_by_a_peer(void **state)
 {
@@ -334,8 +334,8 @@ static void test_sole_survivor_needs_no_replay_by_a_peer(void **state)
 }
 
 /*
- * S8: if the daemon's replay is required, or the local mount is still blocked, no GFS2 would replay
- * the journal of the latest failure. Even a sole survivor must then wait for the daemon's replay.
+ * S8: even a sole survivor must wait for the daemon's replay if that replay is required or the
+ * local mount is still blocked. In both cases, no GFS2 would replay the last failed node's journal.
  */
 static void test_required_replay_is_awaited_even_by_a_sole_survivor(void **state)
 {
@@ -401,7 +401,7 @@ static struct lockspace *recover_with_held_addr(void)
 	return ls;
 }
 
-/* S8: OCFS2 and md-cluster learn of a failure only through the removal of the address. */
+/* S8: OCFS2 and md-cluster learn of a failure only when the node's DLM address is removed. */
 static void test_only_lvm_may_ignore_a_held_address(void **state)
 {
 	struct lockspace *ls = recover_with_held_addr();
@@ -420,8 +420,8 @@ static void test_only_lvm_may_ignore_a_held_address(void **state)
 }
 
 /*
- * S8: a held address must not downgrade REPLAY_REQUIRED. The journal whose ID was lost still needs
- * the daemon's replay, even if the other lockspace releases the address first.
+ * S8: REPLAY_REQUIRED stays set while another lockspace holds the failed node's DLM address. The
+ * journal whose ID was lost needs the daemon's replay even if that address is then released.
  */
 static void test_held_address_keeps_a_required_replay(void **state)
 {
@@ -437,8 +437,8 @@ static void test_held_address_keeps_a_required_replay(void **state)
 }
 
 /*
- * S8: once this member has asked its peers to replay, it must wait for their results, even if the
- * address is released. A peer may still be replaying although it has started its DLM.
+ * S8: a member that has asked its peers to replay must wait for their results, even if the failed
+ * node's DLM address is released. A peer may still be replaying after it has started its DLM.
  */
 static void test_released_address_does_not_end_a_requested_replay(void **state)
 {
@@ -464,8 +464,8 @@ static void test_released_address_does_not_end_a_requested_replay(void **state)
 }
 
 /*
- * S8: a new member was never notified of an earlier failure, so the fact that its GFS2 is not
- * blocked does not prove that the failed node's journal has been replayed.
+ * S8: a new member must not report that its GFS2 has resumed. It was never blocked for an earlier
+ * failure, so its state does not show whether that node's journal has been replayed.
  */
 static void test_new_member_has_not_resumed(void **state)
 {
@@ -568,12 +568,12 @@ static void test_last_unmount_resets_only_stopped_peers(void **state)
 		ls.member_list.nr_members = variant != NEVER_STARTED;
 		ls.next = variant == NOT_LAST ? &other : NULL;
 		nr_deleted_comms = 0;
-		ls_reset_stopped_peers_if_last(&ls);
+		ls_reset_peers_on_last_unmount(&ls);
 		assert_int_equal(nr_deleted_comms, variant == STOPPED);
 	}
 }
 
-/* S8: a reset must keep an address that a lockspace holds, or GFS2 would write out of bounds. */
+/* S8: a connection reset must keep a DLM address that is in use, or GFS2 writes out of bounds. */
 static void test_reset_keeps_a_held_address(void **state)
 {
 	static struct lockspace ls = {
@@ -595,7 +595,7 @@ static void test_reset_keeps_a_held_address(void **state)
 	lockspaces = NULL;
 }
 
-/* S8: the DLM would treat a failed node with a comms entry as having left, and replay nothing. */
+/* S8: a fenced node gets no comms entry, or the DLM would assume a clean leave and not replay. */
 static void test_fenced_node_is_not_added_again(void **state)
 {
 	int before_fence, after_fence;
@@ -618,9 +618,8 @@ static void transfer_joined(struct handover *h)
 }
 
 /*
- * D5: a direct I/O claim can be granted after the mount's first check, but before the cluster has
- * agreed that this node joins the lockspace's group. So the check is repeated before the first
- * start of the DLM.
+ * D5: direct I/O can be granted to a host after the mount's first check, but before this node has
+ * joined the lockspace's group. So the check is repeated before the first start of the DLM.
  */
 static void test_first_start_notices_a_new_claim(void **state)
 {
@@ -631,8 +630,8 @@ static void test_first_start_notices_a_new_claim(void **state)
 	ls.state = LS_PREPARING;
 	assert_int_equal(ls_recheck_dlm_fix(&ls), -EPERM);
 	/*
-	 * Once the DLM has started, a host that claims direct I/O sees this node and withdraws its
-	 * claim, so new claims are ignored.
+	 * Once the DLM has started, the check is skipped: a host that requests direct I/O now sees
+	 * this node and withdraws its request.
 	 */
 	ls.member_list.nr_members = 1;
 	assert_int_equal(ls_recheck_dlm_fix(&ls), 0);

@@ -95,8 +95,7 @@ static void failed_query_refuses_the_mount(void **state)
 }
 
 /*
- * The caller retries after -ENOMEM, so logging the error would repeat the message until memory is
- * available.
+ * -ENOMEM is not logged: the caller retries, so the message would repeat until memory is available.
  */
 static void transient_error_is_returned_without_a_message(void **state)
 {

@@ -173,7 +173,7 @@ static void test_failed_replay_is_repeated_by_a_peer(void **state)
 		orphans_request_peer_replay(&orphans);
 		deliver(&orphans, &peer);
 		assert_true(orphans_need_peer_replay(&orphans));
-		assert_true(orphans_replay_is_due(&peer));
+		assert_true(orphans_should_replay(&peer));
 
 		disk_fails = peer_fails;
 		orphans_replay(&peer);
@@ -201,7 +201,7 @@ static void test_failed_replay_waits_for_all_results(void **state)
 	assert_true(orphans_need_peer_replay(&orphans));
 }
 
-/* S8: a replay in an earlier recovery does not cover the journal of a node that failed later. */
+/* S8: a successful replay is valid only for its own recovery, not for later failures. */
 static void test_success_counts_only_in_its_recovery(void **state)
 {
 	struct orphans peer = orphans;
@@ -217,9 +217,9 @@ static void test_success_counts_only_in_its_recovery(void **state)
 }
 
 /*
- * S8: the report that a member's GFS2 has resumed counts only once all results have arrived,
- * because a peer may still be replaying. It expires with the next recovery, because a later failure
- * may have left a journal dirty.
+ * S8: a member's report that its GFS2 has resumed takes effect only once all replay results have
+ * arrived, because a peer may still be replaying. The next recovery discards the report, because a
+ * later failure may have left a journal dirty.
  */
 static void test_resumed_member_counts_with_all_results_of_its_recovery(void **state)
 {
@@ -230,9 +230,9 @@ static void test_resumed_member_counts_with_all_results_of_its_recovery(void **s
 	orphans.result = REPLAY_FAILED;
 	orphans_request_peer_replay(&peer);
 	deliver(&peer, &orphans);
-	assert_false(orphans_any_has_resumed(&orphans));
+	assert_false(orphans_any_gfs2_resumed(&orphans));
 	deliver(&orphans, &peer);
-	assert_true(orphans_any_has_resumed(&orphans));
+	assert_true(orphans_any_gfs2_resumed(&orphans));
 	assert_true(orphans_need_peer_replay(&orphans));
 	setup(state);
 	assert_false(orphans.any_resumed);
@@ -251,12 +251,12 @@ static void test_failed_replay_is_retried(void **state)
 	 * S8: do not retry before the peer's result has arrived. A successful retry would start the
 	 * DLM while the peer may still be replaying.
 	 */
-	assert_false(orphans_retry_is_due(&orphans));
+	assert_false(orphans_should_retry_replay(&orphans));
 	deliver(&orphans, &peer);
 	deliver(&peer, &orphans);
-	assert_true(orphans_retry_is_due(&orphans));
+	assert_true(orphans_should_retry_replay(&orphans));
 	orphans_replay(&orphans);
-	assert_false(orphans_retry_is_due(&orphans));
+	assert_false(orphans_should_retry_replay(&orphans));
 
 	disk_fails = false;
 	orphans_replay(&orphans);
@@ -418,8 +418,8 @@ static bool reports_excess_members(size_t nr_members)
 }
 
 /*
- * Once a lockspace has had more members than journals, it keeps reporting that excess after members
- * have left, because the member with the highest slot may still be present.
+ * A lockspace that once had more members than journals still reports that after members have left,
+ * because the member with the highest slot may still be present.
  */
 static void test_more_members_than_journals(void **state)
 {
@@ -439,7 +439,7 @@ static void test_journals_cannot_be_counted(void **state)
 	disk_missing = true;
 	assert_false(orphans_read_journal_count(&orphans));
 	disk_missing = false;
-	/* GFS2 may still understand the disk, so the mount continues without a journal count. */
+	/* The layout is unknown, but GFS2 may support it, so mount without a journal count. */
 	unknown_layout = true;
 	assert_true(orphans_read_journal_count(&orphans));
 	assert_int_equal(orphans.journals, 0);
@@ -455,9 +455,9 @@ static void test_required_replay_outlives_a_failure(void **state)
 	orphans_replay(&orphans);
 	*fault = false;
 	assert_true(orphans_need_peer_replay(&orphans));
-	assert_false(orphans_replay_is_due(&orphans));
+	assert_false(orphans_should_replay(&orphans));
 	setup(state);
-	assert_true(orphans_replay_is_due(&orphans));
+	assert_true(orphans_should_replay(&orphans));
 }
 
 /*
@@ -474,7 +474,7 @@ static bool report_releases_locks(uint64_t replayed, uint64_t skipped, int own_j
 	journal_receive(&withdrawn, 1, sent, sent_len);
 	journal = 0;
 	journal_receive(&other, 1, sent, sent_len);
-	journal_note_replay_results(&other, replayed, skipped);
+	journal_save_replay_results(&other, replayed, skipped);
 	assert_true(journal_send_pending(&other));
 	journal = own_journal;
 	journal_receive(&withdrawn, 0, sent, sent_len);

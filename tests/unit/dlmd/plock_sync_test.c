@@ -262,7 +262,7 @@ static int held_mode(const struct process *process, uint64_t byte)
 {
 	if (drained)
 		return process->held[byte];
-	/* A thread that is killed while acquiring a lock releases all locks of its process. */
+	/* Assume no lock: a kill during a lock request releases all locks of the process. */
 	if (process->killed || process->uncertain[byte])
 		return 0;
 	return process->held[byte] == 2 && is_downgrading(process, byte) ?

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests which threads in /proc count as a journal replay in progress. */
+/* Tests which threads in /proc are recognized as a journal replay in progress. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -131,8 +131,8 @@ static void only_a_busy_recovery_worker_counts(void **state)
 }
 
 /*
- * A process that only imitates a worker's name is ignored. Its stack is never read, so the read
- * error does not count as a replay.
+ * A process that only imitates a worker's name is ignored. Its stack is never read, so the injected
+ * read error has no effect.
  */
 static void process_cannot_pose_as_a_worker(void **state)
 {
@@ -141,8 +141,8 @@ static void process_cannot_pose_as_a_worker(void **state)
 }
 
 /*
- * S8: an error counts as a replay in progress. Starting the DLM during a replay can lose data,
- * whereas waiting is always safe.
+ * S8: after a read error, assume that a replay is in progress. Starting the DLM during a replay can
+ * lose data, whereas waiting is always safe.
  */
 static void error_counts_as_a_replay(void **state)
 {

@@ -32,7 +32,7 @@ static enum stall run_for(unsigned int seconds, struct pattern pattern)
 
 	for (unsigned int tick = 0; tick < seconds * TICKS_PER_S; tick++) {
 		if (occurs_at(tick, pattern.uevent))
-			stall_note_uevent(&monitor, false);
+			stall_reset_on_uevent(&monitor, false);
 		sample.now_ms += TICK_MS;
 		sample.in_flight = occurs_at(tick, pattern.in_flight);
 		sample.freezing = occurs_at(tick, pattern.freezing);
@@ -41,7 +41,7 @@ static enum stall run_for(unsigned int seconds, struct pattern pattern)
 		/* Unlock the two logs in different ticks, unless the period is 1. */
 		sample.locked_logs = (occurs_at(tick, pattern.log_unlocked) ? 0 : 1) |
 				     (occurs_at(tick + 1, pattern.log_unlocked) ? 0 : 2);
-		stall_note_sample(&monitor, &sample);
+		stall_add_sample(&monitor, &sample);
 		if (monitor.stall > worst)
 			worst = monitor.stall;
 	}
@@ -72,7 +72,7 @@ static void test_deadlock_lasts_until_gfs2_reports_a_result(void **state)
 {
 	assert_int_equal(run_for(2, (struct pattern){ .freezing = 1 }), STALL_NONE);
 	assert_int_equal(run_for(2, (struct pattern){ .freezing = 1 }), STALL_DEADLOCK);
-	stall_note_uevent(&monitor, false);
+	stall_reset_on_uevent(&monitor, false);
 	assert_int_equal(monitor.stall, STALL_NONE);
 }
 
@@ -100,7 +100,7 @@ static void test_replay_that_waits_while_a_log_is_locked_is_no_deadlock(void **s
 	const struct pattern waiting = { .freezing = 1, .replaying = 1, .replay_waits = 1 };
 
 	/* In one sample, the second replay has taken the freeze mutex, but not yet the log lock. */
-	stall_note_sample(&monitor, &(struct stall_sample){ .replay_waits = true });
+	stall_add_sample(&monitor, &(struct stall_sample){ .replay_waits = true });
 	assert_int_equal(run_for(600, waiting), STALL_NONE);
 }
 
@@ -124,7 +124,7 @@ static void test_retries_of_another_journal_do_not_hide_a_deadlock(void **state)
 	retrying.uevent = TICKS_PER_S;
 	run_for(7, retrying);
 	assert_int_equal(monitor.stall, STALL_DEADLOCK);
-	stall_note_uevent(&monitor, true);
+	stall_reset_on_uevent(&monitor, true);
 	assert_int_equal(monitor.stall, STALL_NONE);
 }
 

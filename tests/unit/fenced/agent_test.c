@@ -515,7 +515,7 @@ static void each_failed_attempt_is_reported(void **state)
 	assert_string_equal(o.text, "off exit 3: no route | failed");
 }
 
-/* If the agent hangs, another fence actor has a better chance than a retry. */
+/* A hung agent is not retried, because another member is more likely to succeed. */
 static void hung_agent_is_not_retried(void **state)
 {
 	struct outcome o;
@@ -636,8 +636,8 @@ static void both_are_off_before_one_is_on(void **state)
 			    "result\nleft on\nright on\n");
 
 	/*
-	 * A failed "on" does not fail the fence. It ends the job, so that a late "on" cannot race
-	 * with a later "off".
+	 * A failed "on" does not fail the fence. No further "on" is run, because it could race with
+	 * the "off" of a later fence.
 	 */
 	o = fence_by_levels("left-off|right-*");
 	assert_int_equal(o.result, VCS_FENCE_SUCCESS);
@@ -646,7 +646,7 @@ static void both_are_off_before_one_is_on(void **state)
 	assert_null(strstr(trace, "right on"));
 }
 
-/* fence_scsi with "on" would register the dead node's reservation key on this node. */
+/* A storage device gets no "on": fence_scsi would register the dead node's key on this node. */
 static void storage_device_gets_no_on_action(void **state)
 {
 	char file[512], trace[256];

@@ -115,7 +115,7 @@ static void cluster_specific_section_wins(void **state)
 	"[device bmc]\nagent=/bin/b\noption.user=x\ntimeout=7\n"		\
 	"[device left]\nagent=/bin/p\n[device right]\nagent=/bin/p\n"
 
-/* method=cycle is ignored rather than rejected: old files keep working, and fencing is safe. */
+/* method=cycle is unsafe, but it is ignored rather than rejected so that old files keep working. */
 static void method_cycle_is_ignored(void **state)
 {
 	struct config *config = parse_valid("[node 3]\nagent=/bin/a\n"

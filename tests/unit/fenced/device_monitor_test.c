@@ -48,7 +48,7 @@ static void every_power_device_is_queried(void **state)
 	assert_null(monitor.target);
 }
 
-/* The node may have been recabled while it was down. */
+/* A rejoined node's devices are checked again, because it may have been recabled. */
 static void rejoined_node_counts_as_unchecked(void **state)
 {
 	struct member old = { "alpha", .nodeid = 3, .incarnation = "a1", .checked_ms = 1000 };

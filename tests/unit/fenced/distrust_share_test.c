@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests the announcement of a distrusted fence device when the group for these announcements
- * rejects the local node.
+ * Tests that vcs-fenced copes with being rejected by the group in which the nodes share their
+ * distrusted fence devices.
  */
 #include "vcs-fenced/distrust_share.c"
 #include "fake_kernel.h"

@@ -263,7 +263,7 @@ static void all_requests_are_accepted(void **state)
 		assert_true(requests[i].done);
 }
 
-/* A nodelist that is not stored yet may have changed the plug of node 3. */
+/* The fence fails, because a nodelist that is not stored yet may change node 3's plug. */
 static void stale_fence_conf_is_not_used(void **state)
 {
 	struct request *request = request_add("alpha", 3);
@@ -295,7 +295,7 @@ static void stale_fence_conf_is_not_used(void **state)
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
-	/* The unstored nodelist changes no section. The digest is not a version number. */
+	/* The unstored version changes no section. disk_digest is not read as a version. */
 	user_data = "{\"dropped\":1,\"disk_digest\":1234}";
 	nodelists_to_fail = 1;
 	request = request_add("alpha", 3);

@@ -81,7 +81,7 @@ def test_nodes_are_shown_and_selected_by_name(shell, configure, write):
     for node in 'Cat', '3':
         assert shell(f'{CHECK} {node}').strip() == \
             f'cat.example.org (ID 3): {agent}: ok, the node is on'
-    assert 'has none for a node "ca"' in shell(f'{CHECK} ca', status=1)
+    assert 'has no device for node "ca"' in shell(f'{CHECK} ca', status=1)
     # [node 3] in fence.conf could now refer to either cluster, so no name is shown.
     write('beta.conf', '[node 3]\nname = cow\n')
     assert shell(f'{CHECK} 3').startswith('node 3: ')

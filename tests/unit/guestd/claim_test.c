@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests when node 1 holds the claim on direct I/O, and when direct I/O is granted (safety.rst, D5).
- * The groups are simulated: a join takes effect only when the test calls complete_group_join().
+ * Tests when node 1 is in DIRECT_IO_GROUP, and when direct I/O is granted (safety.rst, D5). The
+ * groups are simulated: a join takes effect only when the test calls complete_group_join().
  */
 #include <errno.h>
 #include <string.h>
@@ -49,8 +49,8 @@ void marker_group_dispatch(struct marker_group *marker)
 /* Runs the daemon's main loop once. Returns true if node 1 is then in the group, or joining it. */
 static bool update_and_test_claim(void)
 {
-	claim_update(&node, "alpha");
-	return claim_fd() >= 0;
+	direct_io_group_update(&node, "alpha");
+	return direct_io_group_fd() >= 0;
 }
 
 static void complete_group_join(void)
@@ -79,11 +79,9 @@ static void mount_that_came_first_wins(void **state)
 {
 	complete_group_join();
 	direct_io_add_member(&groups, DLM_HEALTH_GROUP, 3);
-	claim_update(&node, "alpha");
+	direct_io_group_update(&node, "alpha");
 	assert_denied("{node 3} lacks the DLM fix: install vcs-dlm-dkms");
-	/*
-	 * The claim is dropped, so that a guest that is waiting to start does not block any mounts.
-	 */
+	/* Node 1 leaves the group, so that a guest that waits to start blocks no mounts. */
 	assert_false(update_and_test_claim());
 }
 
@@ -105,7 +103,7 @@ static void unknown_is_unsafe(void **state)
 {
 	complete_group_join();
 	query_error = -ENOMEM;
-	claim_update(&node, "alpha");
+	direct_io_group_update(&node, "alpha");
 	assert_denied("cannot determine");
 	query_error = 0;
 	direct_io_add_member(&groups, DLM_GROUP_PREFIX "other", 4);
@@ -139,7 +137,7 @@ static enum job_kind reconcile_web(struct domain_info info)
 	web->direct_io = guest_uses_direct_io(web, &status);
 	web->paused = guest_is_paused_for_direct_io(&status);
 	node.now_ms += DIRECT_IO_WAIT_MS / 2;
-	claim_update(&node, "alpha");
+	direct_io_group_update(&node, "alpha");
 	return reconcile_guest(&node.list, web, &status, &node.self).job;
 }
 
@@ -233,10 +231,10 @@ static void restarted_daemon_keeps_the_claim_until_it_knows_its_guests(void **st
 {
 	*web = (struct guest){ 0 };
 	node.knows_all_guests = false;
-	assert_true(claim_take_over("alpha"));
+	assert_true(direct_io_group_rejoin("alpha"));
 	assert_false(update_and_test_claim());
 	direct_io_add_member(&groups, DIRECT_IO_GROUP, 1);
-	assert_true(claim_take_over("alpha"));
+	assert_true(direct_io_group_rejoin("alpha"));
 	if (!update_and_test_claim())
 		fail_msg("the claim was released while a guest may be using direct I/O");
 	node.knows_all_guests = true;
@@ -266,7 +264,7 @@ static int set_up(void **state)
 	/* Node 5 does not use the DLM. */
 	direct_io_add_member(&groups, "other", 5);
 	query_error = 0;
-	return !claim_release();
+	return !direct_io_group_leave();
 }
 
 #define TEST(name)	cmocka_unit_test_setup(name, set_up)

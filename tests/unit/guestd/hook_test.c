@@ -141,7 +141,7 @@ static void unsafe_disks_may_migrate_but_not_boot(void **state)
 	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
 }
 
-/* D5: a guest with direct I/O may start only after the host's claim has been granted. */
+/* D5: a guest with direct I/O may start only after its host has been granted direct I/O. */
 static void direct_io_needs_a_granted_claim(void **state)
 {
 	uint64_t start_ms;
@@ -233,10 +233,7 @@ static void a_destroyed_start_is_not_a_failure(void **state)
 	assert_int_equal(report->kind, GMSG_EXITED);
 	assert_int_equal(report->number, DOMAIN_SHUT_DOWN);
 	assert_string_equal(report->guest.error, "");
-	/*
-	 * The termination of the previous QEMU does not carry over: the next failed start counts as
-	 * a failure.
-	 */
+	/* The next failed start is reported as a failure, although the last QEMU was terminated. */
 	assert_int_equal(fail_start(false)->kind, GMSG_FAILED);
 }
 
@@ -297,7 +294,7 @@ static void a_host_with_a_qemu_never_releases_the_guest(void **state)
 	}
 }
 
-/* The hook may have admitted a QEMU that this host has not seen yet. */
+/* The libvirt hook may have allowed a QEMU to start that the daemon has not seen yet. */
 static void a_possibly_running_guest_stays_and_blocks_a_drain(void **state)
 {
 	static const struct guest guests[] = {

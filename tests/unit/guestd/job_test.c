@@ -684,7 +684,7 @@ static void a_large_tree_does_not_hide_the_directories_above_it(void **state)
 	}
 	write_image("b/overlay", "../base", 3);
 	assert_non_null(strstr(run_job(JOB_START)->error, "b/overlay is a newer overlay"));
-	/* The search is bounded. */
+	/* The search for overlay images is bounded. */
 	assert_false(unlink("b/overlay"));
 	write_image("a/large/end/overlay", "../../../base", 3);
 	assert_string_equal(run_job(JOB_START)->error, "");
@@ -702,7 +702,7 @@ static void an_unrecorded_commit_blocks_the_start(void **state)
 static void images_of_an_idle_guest_are_not_stale(void **state)
 {
 	save_guest();
-	/* A snapshot flushes the base after it has created the overlay. */
+	/* The base image can be newer than the overlay, because a snapshot flushes it last. */
 	write_image("overlay", "base", 2);
 	write_image("base", "", 3);
 	live_disks = QCOW2("overlay", ON_BASE);

@@ -34,7 +34,7 @@ static void assert_members_are_counted(bool expected)
 	fake_set_responder(reply_with_members);
 	assert_int_equal(direct_io_query("alpha", &state), 0);
 	assert_int_equal(state.claimant, expected ? CLAIMANT : 0);
-	assert_int_equal(direct_io_next_unfixed(&state, IN_HEALTH_GROUP, 0),
+	assert_int_equal(direct_io_next_unfixed_node(&state, IN_HEALTH_GROUP, 0),
 			 expected ? UNFIXED_NODE : 0);
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests the keep-alive messages for systemd's watchdog. The test plays systemd. */
+/* Tests the keep-alive messages for systemd's watchdog. The test acts as systemd. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

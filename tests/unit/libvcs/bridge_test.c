@@ -376,7 +376,7 @@ static void foreign_and_stale_requests_are_dropped(void **state)
 	fake_push(new_request(200, 3));
 	assert_dispatch(bridge, "");
 
-	/* Requests that were queued before a new claim are dropped. */
+	/* Requests that were queued before a new CLAIM are dropped. */
 	push_leave(4);
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_ping(bridge), 0);
@@ -454,7 +454,7 @@ static void missing_cluster_differs_from_missing_module(void **state)
 	assert_int_equal(vcs_bridge_claim(bridge, 3000, NULL), -ENOPROTOOPT);
 	/* Only vcs_bridge_open() loads the module. */
 	assert_int_equal(fake_nr_loads(), 1);
-	/* After an unload or reload of the module, nothing is sent until the next claim. */
+	/* After an unload or reload of the module, nothing is sent until the next CLAIM. */
 	fake_reset();
 	assert_int_equal(vcs_bridge_ping(bridge), -ENOPROTOOPT);
 	assert_int_equal(fake_nr_sent(), 0);
@@ -733,7 +733,7 @@ static void acknowledge(void)
 	fake_push_error(0, NULL, 0);
 }
 
-/* S2, S3, G2: any of these values, if wrong, lets recovery start without a fence or quorum. */
+/* S2, S3, G2: flags and failures must pass unaltered, or recovery could skip a fence or quorum. */
 static void flags_and_failures_are_not_altered(void **state)
 {
 	struct vcs_bridge_member member = { .nodeid = 1 };

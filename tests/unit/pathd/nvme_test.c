@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests the NVMe commands of vcs-pathd, for the kinds of controller that nvmet does not emulate. */
+/* Tests the NVMe commands of vcs-pathd, with controller types that nvmet does not emulate. */
 #include <endian.h>
 #include <errno.h>
 #include <linux/nvme_ioctl.h>

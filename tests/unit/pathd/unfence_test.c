@@ -350,9 +350,8 @@ static void r5_register_is_conditional_on_each_covered_disk(void **state)
 }
 
 /*
- * Before the new key is registered, another node fences this one without naming an incarnation, by
- * preempting the stale key. No majority then confirms this node's membership, so the new key must
- * be unregistered.
+ * Before this node registers its new key, another node fences it by preempting its stale key. No
+ * majority then confirms this node's membership, so the new key must be unregistered.
  */
 static void r5_unconfirmed_key_is_unregistered(void **state)
 {
@@ -447,7 +446,7 @@ static void keys_of_earlier_incarnations_are_removed(void **state)
 	array.keys[OTHER] = STALE_KEY;
 	array.keeps_keys = true;
 	assert_int_equal(unfence(), UNFENCE_FAILED);
-	assert_non_null(strstr(host.problem, "keeps the preempted key"));
+	assert_non_null(strstr(host.problem, "did not remove stale key"));
 }
 
 /*

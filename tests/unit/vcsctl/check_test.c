@@ -38,8 +38,8 @@ static void check_probes_other_nodes(void **state)
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_output("no heartbeats received; run \"systemctl start vcs@alpha\" on that node\n");
 	/*
-	 * A refusal in the cluster log is reported as a past event, because nothing listens on the
-	 * node's port any longer.
+	 * A refused join in the cluster log is reported in the past tense, because nothing listens
+	 * on the node's port any longer.
 	 */
 	world.refused_node = 2;
 	vcsctl(&cmd_check, conf_path, "");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests the record of the node ID that a host has used, for a nodelist without host names. */
+/* Tests how a host remembers its node ID when the nodelist has no host names. */
 #include <stdio.h>
 #include <sys/stat.h>
 #include "vcsctl/config/conf.h"
@@ -7,7 +7,7 @@
 
 static char record[16];
 
-/* Without /proc, the process counts as part of the initial network namespace. */
+/* Without /proc, the process is assumed to be in the initial network namespace. */
 int __wrap_stat(const char *path, struct stat *status)
 {
 	return -1;
@@ -34,12 +34,12 @@ static void host_keeps_its_node_id_while_that_node_is_configured(void **state)
 	struct conf_node nodes[] = { { .nodeid = 2 }, { .nodeid = 3 } };
 	const struct conf conf = { .cluster = "alpha", .nodes = nodes, .nr_nodes = 2 };
 
-	assert_int_equal(nodeid_check_and_record(&conf, &nodes[0]), VCSCTL_OK);
-	assert_int_equal(nodeid_check_and_record(&conf, &nodes[1]), VCSCTL_ERROR);
-	assert_int_equal(nodeid_check_and_record(&conf, &nodes[0]), VCSCTL_OK);
+	assert_int_equal(check_and_save_nodeid(&conf, &nodes[0]), VCSCTL_OK);
+	assert_int_equal(check_and_save_nodeid(&conf, &nodes[1]), VCSCTL_ERROR);
+	assert_int_equal(check_and_save_nodeid(&conf, &nodes[0]), VCSCTL_OK);
 	/* The host was removed and added again. */
 	nodes[0].nodeid = 4;
-	assert_int_equal(nodeid_check_and_record(&conf, &nodes[0]), VCSCTL_OK);
+	assert_int_equal(check_and_save_nodeid(&conf, &nodes[0]), VCSCTL_OK);
 	assert_string_equal(record, "4\n");
 }
 

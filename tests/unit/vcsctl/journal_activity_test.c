@@ -326,7 +326,7 @@ static void set_local_status(int no_journal_id, int live)
 	assert_int_equal(system(command), 0);
 }
 
-/* sysfs shows a journal ID for a mount that is waiting for one, and for one that has withdrawn. */
+/* sysfs also shows a journal ID for a mount that has no journal yet or has withdrawn. */
 static void only_a_live_local_journal_explains_writes(void **state)
 {
 	start_cluster();

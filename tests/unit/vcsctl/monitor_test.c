@@ -324,7 +324,7 @@ static void lost_log_entries_are_recovered(void **state)
 	free(text);
 }
 
-/* No log event has been received yet, or the log numbering has restarted. */
+/* Old entries stay hidden even if no log event has arrived yet or the log numbering restarted. */
 static void old_log_entries_are_not_printed(void **state)
 {
 	char *text;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests node names from corosync.conf, and their insertion into the texts of the kernel and
- * daemons.
+ * Tests reading node names from corosync.conf, and inserting them into kernel and daemon messages.
  */
 #include <errno.h>
 #include "lib/text.h"
@@ -50,7 +49,7 @@ json_t *__wrap_vcsctl_get_cluster_raw(struct vcsctl *unused, const char *cluster
 static int reset(void **state)
 {
 	provider = "userbridge";
-	node_names_forget(&ctl);
+	node_name_cache_clear(&ctl);
 	return 0;
 }
 
@@ -88,7 +87,7 @@ static void references_become_names_or_plain_ids(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		json_t *message = json_pack("{s:s}", "text", cases[i].text);
 
-		node_expand_message(&ctl, "alpha", message);
+		node_expand_all_references(&ctl, "alpha", message);
 		assert_string_equal(vcs_json_str(message, "text"), cases[i].expanded);
 		json_decref(message);
 		text_strip_node_braces(strcpy(stripped, cases[i].text));

@@ -73,7 +73,7 @@ json_t *__wrap_vcsctl_get_member(struct vcsctl *ctl, const char *cluster, uint32
 	return NULL;
 }
 
-void __wrap_vcsctl_begin(struct vcsctl *ctl, enum vcs_cmd cmd)
+void __wrap_vcsctl_begin_request(struct vcsctl *ctl, enum vcs_cmd cmd)
 {
 	assert_int_equal(cmd, VCS_CMD_FENCE_CONFIRM);
 }

@@ -99,7 +99,7 @@ static void files_are_updated(void **state)
 	nodelist.nodes[0].votes = 2;
 	nodelist.has_key = true;
 	memset(nodelist.key, 0xab, sizeof(nodelist.key));
-	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 	assert_true(file_contains(conf.path, "\n[cluster]\nport = 77\n\n"
 				  "[node 1]\n# The old one.\naddress = 192.0.2.1\nvotes = 2\n\n"
 				  "[node 2]\nname = b\naddress = 192.0.2.2\n\n"
@@ -113,7 +113,7 @@ static void files_are_updated(void **state)
 	nodelist.config_version = 4;
 	nodelist.nodes[1].state = VCS_NODELIST_TOMBSTONE;
 	set_user_data("{\"2\": {\"fence\": {}, \"at\": 3}}");
-	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 	assert_true(file_contains(conf.path, "votes = 2\n\n[node 3]"));
 	assert_true(file_contains(conf.fence_path, "plug = 1\n\n[node 3]"));
 }
@@ -125,7 +125,7 @@ static void joint_nodelist_keeps_fence_section(void **state)
 	nodelist.config_version = 3;
 	nodelist.nodes[1].state = VCS_NODELIST_TOMBSTONE;
 	set_user_data("{\"2\": {\"fence\": {}, \"at\": 3}}");
-	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 	assert_true(file_contains(conf.fence_path, "[node 2]\nplug = 2\n"));
 }
 
@@ -134,19 +134,19 @@ static void old_user_data_does_not_undo_edits(void **state)
 	(void)state;
 	write_text(conf.fence_path, FENCE "[node 3]\nplug = 33\n");
 	nodelist.stored_version = 1;
-	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 	assert_true(file_contains(conf.fence_path, "plug = 33"));
 }
 
 /*
- * The nodelist must not be stored while fence.conf is invalid. Once it is stored, the fence
- * sections in its user data would never be applied.
+ * The nodelist must not be stored while fence.conf is invalid. Otherwise, the fence.conf sections
+ * in the nodelist's user data would never be applied.
  */
 static void invalid_fence_conf_blocks_store(void **state)
 {
 	(void)state;
 	write_text(conf.fence_path, FENCE "nonsense\n");
-	assert_int_equal(store_files(&conf, &nodelist), -1);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), -1);
 	assert_non_null(strstr(get_last_store_error(), "fence.conf:"));
 	assert_int_equal(access(conf.nodelist_path, F_OK), -1);
 	assert_false(file_contains(conf.fence_path, "[node 3]"));
@@ -170,26 +170,26 @@ static void restored_backup_is_not_trusted(void **state)
 		json_decref(nodelist.user_data);
 		nodelist.user_data = pruned;
 		nodelist.config_version += 2;
-		assert_int_equal(store_files(&conf, &nodelist), -1);
+		assert_int_equal(store_nodelist_files(&conf, &nodelist), -1);
 		assert_non_null(strstr(get_last_store_error(), "copy fence.conf"));
 	}
 	write_text(conf.nodelist_path, "image");
-	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 
 	write_text(conf.nodelist_path, "older");
 	nodelist.stored_version = 4;
-	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 
 	/*
-	 * T3: even with outdated files, a node must store a nodelist in which it is a tombstone. In
-	 * the state "removed" it may still be a member, so the store is refused.
+	 * T3: even with outdated files, a node must store a nodelist in which it is a tombstone. It
+	 * refuses one in which it is only "removed", because it may still be a member.
 	 */
 	write_text(conf.nodelist_path, "older");
 	nodelist.stored_version = 0;
 	nodelist.nodes[0].state = VCS_NODELIST_REMOVED;
-	assert_int_equal(store_files(&conf, &nodelist), -1);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), -1);
 	nodelist.nodes[0].state = VCS_NODELIST_TOMBSTONE;
-	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 }
 
 static void devices_are_propagated(void **state)
@@ -202,7 +202,7 @@ static void devices_are_propagated(void **state)
 	assert_int_equal(fence_sections_export(&conf, 3, &sections), 0);
 	nodelist_user_data_set(&nodelist, 3, "fence", sections);
 	write_text(conf.fence_path, FENCE);
-	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 	assert_true(file_contains(conf.fence_path,
 				  "pdu.plug = 3\n\n[device pdu]\nagent = /bin/false\n"));
 	assert_false(file_contains(conf.fence_path, "[device pd]"));
@@ -227,7 +227,7 @@ static void changed_devices_are_propagated(void **state)
 	assert_int_equal(fence_sections_export(&conf, 3, &sections), 0);
 	nodelist_user_data_set(&nodelist, 3, "fence", sections);
 	write_text(conf.fence_path, old);
-	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 	assert_true(file_contains(conf.fence_path, "option.ip = new"));
 	assert_false(file_contains(conf.fence_path, "retries"));
 
@@ -235,7 +235,7 @@ static void changed_devices_are_propagated(void **state)
 	snprintf(path, sizeof(path), "%s/beta.conf", directory);
 	write_text(path, CONF);
 	write_text(conf.fence_path, old);
-	assert_int_equal(store_files(&conf, &nodelist), -1);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), -1);
 	assert_true(file_contains(conf.fence_path, "option.ip = old"));
 }
 
@@ -250,7 +250,7 @@ static void newest_section_wins(void **state)
 	nodelist_user_data_set(&nodelist, 3, "fence",
 			       json_pack("{ss ss}", "node", "plug=3\n", "default",
 					 "agent = /bin/old\n"));
-	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 	assert_true(file_contains(conf.fence_path, "/bin/new"));
 	assert_true(file_contains(conf.fence_path, "plug=3"));
 }
@@ -273,7 +273,7 @@ static void no_node_loses_its_fence_device(void **state)
 {
 	(void)state;
 	write_text(conf.fence_path, "[default]\nagent = /bin/true\n");
-	assert_int_equal(store_files(&conf, &nodelist), -1);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), -1);
 	assert_non_null(strstr(get_last_store_error(), "[node 1] would be missing"));
 	assert_false(file_contains(conf.fence_path, "plug"));
 }
@@ -284,7 +284,7 @@ static void passwords_stay_private(void **state)
 
 	(void)state;
 	assert_int_equal(chmod(conf.fence_path, 0644), 0);
-	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 	assert_int_equal(stat(conf.fence_path, &st), 0);
 	assert_int_equal(st.st_mode & 0777, 0600);
 }
@@ -297,7 +297,7 @@ static void other_cluster_keeps_its_node(void **state)
 	snprintf(path, sizeof(path), "%s/beta.conf", directory);
 	write_text(path, CONF);
 	write_text(conf.fence_path, FENCE "[node 3]\nplug = 33\n");
-	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 	assert_true(file_contains(conf.fence_path,
 				  "[node 3]\nplug = 33\n\n[node alpha/3]\nplug = 3\n"));
 }
@@ -308,7 +308,7 @@ static void store_with_disk_lines(const char *lines)
 
 	snprintf(text, sizeof(text), "[cluster]\n%s\n[node 1]\naddress = 192.0.2.1\n", lines);
 	write_text(conf.path, text);
-	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 }
 
 static void disk_changes_apply_only_to_the_list_of_the_cluster(void **state)
@@ -318,9 +318,9 @@ static void disk_changes_apply_only_to_the_list_of_the_cluster(void **state)
 
 	(void)state;
 	store_with_disk_lines(old_lines);
-	disk_record_set(nodelist.user_data, &conf, "naa.2", VCS_DISK_STATE_ACTIVATING);
+	user_data_set_disk_state(nodelist.user_data, &conf, "naa.2", VCS_DISK_STATE_ACTIVATING);
 	store_with_disk_lines(old_lines);
-	disk_record_set(nodelist.user_data, &conf, "naa.1", DISK_UNLISTED);
+	user_data_set_disk_state(nodelist.user_data, &conf, "naa.1", DISK_UNLISTED);
 	json_object_set_new(json_object_get(nodelist.user_data, "disk_changes"), "a.b\n[node 9]",
 			    json_integer(VCS_DISK_STATE_ACTIVE));
 	/* This node has missed both changes to the disk list. */
@@ -330,7 +330,7 @@ static void disk_changes_apply_only_to_the_list_of_the_cluster(void **state)
 	store_with_disk_lines("disk = naa.1\n");
 	assert_string_equal(conf.disks, "naa.1");
 	pruned = nodelist_make_pruned_user_data(&nodelist);
-	assert_false(disk_record_matches(pruned, &conf));
+	assert_false(disk_digest_matches(pruned, &conf));
 	json_decref(pruned);
 }
 
@@ -355,10 +355,10 @@ static void user_data_is_not_trusted(void **state)
 {
 	(void)state;
 	conf.no_key = true;
-	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 	set_user_data("{\"1\": {\"name\": \"a\\n[node 9]\", \"at\": 1,\n"
 		      "\"fence\": {\"node\": \"plug = 1\\n[node 9]\\nplug = 9\\n\", \"daemon\": \"\"}}}");
-	assert_int_equal(store_files(&conf, &nodelist), 0);
+	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 	assert_false(file_contains(conf.path, "node 9") ||
 		     file_contains(conf.fence_path, "node 9"));
 	assert_false(file_contains(conf.fence_path, "node 3") ||

@@ -317,7 +317,7 @@ static void missing_module_comes_before_the_join(void **state)
 	summary.module_missing = false;
 }
 
-/* GFS2 also blocks briefly after a clean leave. */
+/* GFS2 also blocks briefly after a clean leave, so the message must not assume a failure. */
 static void journal_wait_does_not_claim_a_failure(void **state)
 {
 	print_summary("{" MEMBER "'quorate': true, 'waiting_for': 'journals'}");
@@ -347,15 +347,15 @@ static void earlier_fence_does_not_hide_a_new_failure(void **state)
 }
 
 /*
- * The core and vcs-dlmd choose their waiting_for keywords independently, and the first match
- * determines the explanation. So the two kinds of recovery must not share a keyword.
+ * The core and vcs-dlmd choose their waiting_for keywords independently, and vcsctl explains the
+ * first match. So the recovery of a lower-level group and DLM recovery need different keywords.
  */
 static void recoveries_of_a_lower_level_and_of_a_lockspace_differ(void **state)
 {
 	print_summary("{" MEMBER "'waiting_for': 'recovery:dlm'}");
 	assert_shown("depends on another service");
 	print_summary("{" MEMBER "'waiting_for': 'departure:2'}");
-	assert_shown("node2 is still recovering a lockspace");
+	assert_shown("until node2 has finished DLM recovery");
 }
 
 int main(void)

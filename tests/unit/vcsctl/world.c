@@ -23,7 +23,7 @@ char output[4096];
 bool terminal;
 bool node_is_running;
 
-/* The checks that a node is off need real hosts: see tests/cluster/test_overrides.py. */
+/* Verifying that a node is off needs real hosts; tests/cluster/test_overrides.py tests that. */
 int __wrap_override_verify_off(struct vcsctl *ctl, const char *cluster,
 			       const uint32_t *nodeids, size_t nr)
 {

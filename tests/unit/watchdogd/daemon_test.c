@@ -185,7 +185,7 @@ static void run_daemon(int lease, int rounds)
 	host.lease = lease;
 	host.rounds = rounds;
 	if (!setjmp(host.stopped))
-		serve_lease(RESERVE_FD, -1);
+		run_watchdog_loop(RESERVE_FD, -1);
 }
 
 static const struct driver suitable = { .identity = "iTCO_wdt", .options = WDIOF_MAGICCLOSE };
@@ -199,7 +199,7 @@ static int setup(void **state)
 	return 0;
 }
 
-/* A refused watchdog that kept running would reset the node. */
+/* A rejected watchdog must be stopped, or it would reset the node. */
 static void assert_refused(const char *reason)
 {
 	assert_non_null(strstr(ensure_watchdog_running(), reason));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcsctl check: compare the configuration between the nodes. Each file is compared with the version
- * that most nodes have, so every node reports the same differences.
+ * vcsctl check: compare the configuration between the nodes. The reference for each file is the
+ * copy that most nodes have, so the result is the same on every node.
  */
 #include <errno.h>
 #include "check.h"
@@ -37,8 +37,8 @@ static void report_difference(struct check *check, const struct compared_nodes *
 {
 	/* Different passwords are only a warning, since hosts may use separate device accounts. */
 	enum check_status status = item == CONFIG_ITEM_PASSWORDS ? CHECK_WARN : CHECK_FAIL;
-	const char *source = finding_node_label(check, nodes->nodeids[result->reference]);
-	const char *name = finding_node_label(check, nodes->nodeids[i]);
+	const char *source = check_get_node_label(check, nodes->nodeids[result->reference]);
+	const char *name = check_get_node_label(check, nodes->nodeids[i]);
 	const char *path = config_item_path(check->conf, item);
 	const char *next = item == CONFIG_ITEM_KEY ?
 			   "; fence.conf cannot be compared until the cluster keys match" : "";
@@ -113,7 +113,7 @@ void check_config_consistency(struct check *check)
 
 	if (!check->cluster && !check->self) {
 		check_report(check, CHECK_WARN, "config",
-			     "not compared, because the other nodes are unknown until this node has joined; run this command again after joining");
+			     "not compared with the other nodes, which are unknown until this node has joined; run this command again after joining");
 		return;
 	}
 	digest_exchange_init(&exchange, check->cluster ? check->ctl->client : NULL, check->conf,
@@ -137,6 +137,6 @@ void check_config_consistency(struct check *check)
 	compare_node_configs(check, &nodes);
 	if (*silent)
 		check_report(check, CHECK_WARN, "config",
-			     "could not compare with %s: no reply; check that vcs@%s is running there, and that the firewalls allow ping in both directions",
+			     "could not compare with %s: no reply. Check that vcs@%s is running there, and that the firewalls allow ping in both directions",
 			     silent, check->conf->cluster);
 }

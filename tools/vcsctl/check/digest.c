@@ -54,8 +54,8 @@ static void digest_add_conf(struct digest_builder *builder, const struct conf *c
 		digest_add(builder, CONFIG_ITEM_OPTIONS, "disk=%s%s", disk.name,
 			   vcs_disk_state_suffix(disk.state));
 	/*
-	 * Make the digest differ while this node has not applied the disk list. "vcsctl disk add"
-	 * and "vcsctl disk remove" wait until the digests of all members match.
+	 * Alter the digest until this node has applied the disk list. This is how "vcsctl disk add"
+	 * and "vcsctl disk remove" detect a lagging member: they wait until all digests match.
 	 */
 	builder->digest->disks_are_applied = disk_list_is_applied(conf);
 	if (!builder->digest->disks_are_applied)
@@ -160,7 +160,7 @@ void config_digest_compute(struct config_digest *digest, const struct conf *conf
 	explicit_bzero(&builder, sizeof(builder));
 }
 
-/* Set result->matches to DIGEST_SAME for the nodes on which @item can be compared. */
+/* Mark each node DIGEST_SAME if @item can be compared on it, and DIGEST_SKIPPED otherwise. */
 static void mark_comparable_nodes(const struct config_digest *digests, size_t nr,
 				  enum config_item item, struct digest_comparison *result)
 {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * vcsctl check: the DLM. GFS2 needs TCP connectivity between the DLMs of all members. A refused
- * connection counts as success, because a node without mounts does not listen, and its TCP reset
- * shows that the firewall is open.
+ * connection passes the test: the DLM listens only while a filesystem is mounted, and the TCP reset
+ * shows that no firewall drops the packets.
  */
 #include <errno.h>
 #include <netdb.h>
@@ -33,7 +33,7 @@ static void report_dlm_ports(struct check *check, const struct dlm_probe *probe)
 	const char *subject;
 
 	for (i = 0; i < probe->nr; i++) {
-		subject = finding_node_label(check, probe->nodeids[i]);
+		subject = check_get_node_label(check, probe->nodeids[i]);
 		if (probe->nodes[i].reach == REACH_NONE && !probe->nodes[i].refused)
 			report_blocked_port(check, subject, &probe->nodes[i].addr, false);
 		else if (probe->inbound[i] == INBOUND_BLOCKED)
@@ -89,8 +89,8 @@ void check_dlm(struct check *check)
 	err = reach_probe(&probe.local_addr, probe.nodes, probe.nr, DLM_PROBE_MS);
 	if (err == -EADDRNOTAVAIL) {
 		check_report(check, CHECK_FAIL, "GFS2",
-			     "filesystems cannot be mounted, because this node's address in \"vcsctl node list\" is not configured on this host; add the address to an interface, or run \"vcsctl node set %s %s address=ADDRESS\" and rejoin",
-			     check->conf->cluster, finding_node_arg(check, probe.local));
+			     "filesystems cannot be mounted, because this node's address in \"vcsctl node list\" is not configured on this host. Add the address to an interface, or run \"vcsctl node set %s %s address=ADDRESS\" and rejoin",
+			     check->conf->cluster, check_get_node_arg(check, probe.local));
 		return;
 	}
 	if (err) {

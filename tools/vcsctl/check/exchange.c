@@ -8,8 +8,8 @@
  *
  * Pings need no additional port in the firewall and, unlike group messages, work before the join
  * and without quorum. No group is involved, so a stalled responder cannot block the cluster.
- * Replies can be forged, so the result is only informational. The exceptions are "vcsctl disk add"
- * and "vcsctl disk remove", which wait until the digests match.
+ * Replies can be forged, so the result is only informational. Only "vcsctl disk add" and
+ * "vcsctl disk remove" act on the replies: they wait until all digests match.
  */
 #include <endian.h>
 #include <errno.h>
@@ -179,7 +179,7 @@ static void responder_send_reply(const struct responder *responder, bool conf_va
 }
 
 /* Respond to a query, but only if the sender is a member or is listed in NAME.conf. */
-static void digest_responder_handle_query(struct responder *responder, int fd)
+static void digest_responder_reply_to_query(struct responder *responder, int fd)
 {
 	struct digest_exchange *exchange = &responder->exchange;
 	char error[INI_FILE_ERROR_MAX];
@@ -214,8 +214,8 @@ static void *digest_responder_thread(void *responder)
 
 	for (;;) {
 		poll(fds, 2, -1);
-		digest_responder_handle_query(responder, fds[0].fd);
-		digest_responder_handle_query(responder, fds[1].fd);
+		digest_responder_reply_to_query(responder, fds[0].fd);
+		digest_responder_reply_to_query(responder, fds[1].fd);
 		poll(NULL, 0, RESPONDER_PAUSE_MS);
 	}
 	return NULL;

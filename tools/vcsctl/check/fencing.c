@@ -97,16 +97,16 @@ static void check_fence_cluster_scope(struct check *check, const struct config *
 			     check->conf->fence_path, check->conf->cluster);
 }
 
-/* Returns the verdict for a fence device: WARN if it works but has never passed a fence test. */
-static enum check_status fence_device_verdict(struct check *check,
-					      const struct device_status *result, char *advice,
-					      size_t len)
+/* Returns OK, WARN or FAIL for a fence device. A working device that was never tested is WARN. */
+static enum check_status evaluate_fence_device(struct check *check,
+					       const struct device_status *result, char *advice,
+					       size_t len)
 {
 	uint32_t nodeid = result->target->nodeid;
 	time_t when = fence_test_last_passed(check->conf->cluster, nodeid, result->device);
 
 	*advice = '\0';
-	/* The result of a distrusted device already includes the remedy. */
+	/* For a distrusted device, result->text already includes the remedy. */
 	if (distrust_lookup(check->conf->cluster, nodeid, result->device))
 		return CHECK_FAIL;
 	if (!result->ok) {
@@ -115,7 +115,7 @@ static enum check_status fence_device_verdict(struct check *check,
 	}
 	if (!when) {
 		snprintf(advice, len, "; never tested from this node, run \"vcsctl fence test %s\"",
-			 finding_node_arg(check, nodeid));
+			 check_get_node_arg(check, nodeid));
 		return CHECK_WARN;
 	}
 	strftime(advice, len, "; last tested on %F", localtime(&when));
@@ -127,9 +127,9 @@ static void report_fence_device(void *arg, const struct device_status *result)
 	const char *name = result->device->name;
 	struct check *check = arg;
 	char advice[400];
-	enum check_status status = fence_device_verdict(check, result, advice, sizeof(advice));
+	enum check_status status = evaluate_fence_device(check, result, advice, sizeof(advice));
 
-	check_report(check, status, finding_node_label(check, result->target->nodeid),
+	check_report(check, status, check_get_node_label(check, result->target->nodeid),
 		     "fence device%s%s: %s%s", name ? " " : "", name ?: "", result->text, advice);
 }
 
@@ -139,7 +139,7 @@ static void report_fence_device(void *arg, const struct device_status *result)
  */
 static void check_witness(struct check *check, uint32_t nodeid)
 {
-	const char *label = finding_node_label(check, nodeid);
+	const char *label = check_get_node_label(check, nodeid);
 	char group[VCS_LISTENER_NAME_MAX + 1] = "";
 	int err = 0;
 
@@ -151,8 +151,8 @@ static void check_witness(struct check *check, uint32_t nodeid)
 			     CONFIG_MSG_WITNESS, check->conf->fence_path);
 	else if (check->conf->nr_nodes == 2 && conf_node(check->conf, nodeid)->votes)
 		check_report(check, CHECK_FAIL, label,
-			     "is a witness for only one other node, which therefore loses quorum if the witness fails; run \"vcsctl node set %s votes=0\", or add a node",
-			     finding_node_arg(check, nodeid));
+			     "is a witness for only one other node, so the cluster loses quorum if the witness fails; run \"vcsctl node set %s votes=0\", or add a node",
+			     check_get_node_arg(check, nodeid));
 	else if (*group)
 		check_report(check, CHECK_FAIL, label,
 			     "is a witness, but takes part in the group %s. If it fails, recovery will wait for a fence that cannot succeed. Stop and disable vcs-dlmd and all other cluster services on it, except vcs@%s",
@@ -194,7 +194,7 @@ static void check_fence_devices(struct check *check, const struct config *config
 				 "%.200s defines no fence device for that node; add a section [node %u]",
 				 conf->fence_path, node->nodeid);
 		if (*reason) {
-			check_report(check, CHECK_FAIL, finding_node_label(check, node->nodeid),
+			check_report(check, CHECK_FAIL, check_get_node_label(check, node->nodeid),
 				     "%s", reason);
 			target_free(target);
 		} else {
@@ -226,12 +226,12 @@ static void check_reservations_tested(struct check *check)
 		when = reserve_test_last_passed(conf->cluster, node->nodeid);
 		strftime(date, sizeof(date), "%F", localtime(&when));
 		if (when)
-			check_report(check, CHECK_OK, finding_node_label(check, node->nodeid),
+			check_report(check, CHECK_OK, check_get_node_label(check, node->nodeid),
 				     "reservations: last tested on %s", date);
 		else
-			check_report(check, CHECK_WARN, finding_node_label(check, node->nodeid),
-				     "reservations: no passed test from this node, run \"vcsctl fence test %s -d %s\"",
-				     finding_node_arg(check, node->nodeid), RESERVE_METHOD);
+			check_report(check, CHECK_WARN, check_get_node_label(check, node->nodeid),
+				     "reservations: no fence test has passed from this node; run \"vcsctl fence test %s -d %s\"",
+				     check_get_node_arg(check, node->nodeid), RESERVE_METHOD);
 	}
 }
 

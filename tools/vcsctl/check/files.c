@@ -6,7 +6,7 @@
 #include "vcsctl/node_name.h"
 #include "check.h"
 
-/* A nodelist change rewrites NAME.conf and NAME.key at most this long after NAME.nodelist. */
+/* Maximum delay between the writes of NAME.nodelist and of NAME.conf and NAME.key. */
 #define STORE_SLACK_S 10
 
 /*

@@ -33,12 +33,12 @@ void check_report(struct check *check, enum check_status status, const char *sub
 					"subject", subject, "message", text, ""));
 }
 
-const char *finding_node_label(struct check *check, uint32_t nodeid)
+const char *check_get_node_label(struct check *check, uint32_t nodeid)
 {
 	return node_label(check->ctl, check->conf->path, nodeid);
 }
 
-const char *finding_node_arg(struct check *check, uint32_t nodeid)
+const char *check_get_node_arg(struct check *check, uint32_t nodeid)
 {
 	static char digits[16];
 
@@ -51,6 +51,6 @@ void append_node_label(struct check *check, char names[NODE_NAMES_SIZE], uint32_
 	size_t len = strlen(names);
 
 	if (snprintf(names + len, NODE_NAMES_SIZE - len, "%s%s", len ? ", " : "",
-		     finding_node_label(check, nodeid)) >= (int)(NODE_NAMES_SIZE - len))
+		     check_get_node_label(check, nodeid)) >= (int)(NODE_NAMES_SIZE - len))
 		strcpy(names + NODE_NAMES_SIZE - sizeof("..."), "...");
 }

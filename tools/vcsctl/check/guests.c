@@ -43,7 +43,7 @@ static void check_guest_list(struct check *check, const json_t *guest_list)
 									      CHECK_WARN,
 				     "guests",
 				     "%s cannot host guests: %s; see \"systemctl status vcs-guestd@%s\" there",
-				     finding_node_label(check, nodeid),
+				     check_get_node_label(check, nodeid),
 				     vcs_json_str(entry, "unavailable_reason"),
 				     check->conf->cluster);
 	}
@@ -64,7 +64,7 @@ void check_guests(struct check *check)
 	if (!check->cluster)
 		return;
 	guest_list = guestd_request("list", "", 0);
-	/* ENOENT means that vcs-guestd has not run since boot, as it never deletes its socket. */
+	/* Ignore ENOENT: the socket is missing only if vcs-guestd has not run since boot. */
 	if (!guest_list && errno != ENOENT)
 		check_report(check, CHECK_WARN, "guests",
 			     "vcs-guestd does not respond: %m; see \"systemctl status vcs-guestd@%s\"",

@@ -64,7 +64,7 @@ static void check_dlm_can_fail_over(struct check *check, unsigned int link,
 			append_node_label(check, routed, node->nodeid);
 	if (*routed)
 		check_report(check, CHECK_WARN, "links",
-			     "the DLM cannot fail over to link %u for %s, because a router is in between; put all nodes of that link into one subnet",
+			     "the DLM cannot fail over to link %u for %s, because the addresses are on different subnets; put all nodes of that link into one subnet",
 			     link, routed);
 }
 
@@ -133,12 +133,12 @@ static int link0_mtu(const struct check *check)
 }
 
 /*
- * Report the state of the links from @node to this node. Report nothing if all states are unknown:
- * the node is then down, which other checks report.
+ * Report the state of the links from @node to this node. If all link states are unknown, @node is
+ * down. Print nothing then, because other checks report a node that is down.
  */
 static void check_links_from_node(struct check *check, const json_t *node)
 {
-	const char *name = finding_node_label(check, vcs_json_int(node, "nodeid"));
+	const char *name = check_get_node_label(check, vcs_json_int(node, "nodeid"));
 	const json_t *links = json_object_get(node, "links"), *link;
 	unsigned int nr_up = 0, nr_faulty = 0;
 	int mtu = link0_mtu(check);
@@ -162,7 +162,7 @@ static void check_links_from_node(struct check *check, const json_t *node)
 			continue;
 		else if (!link_replies_to_ping(link, ICMP_PING_BYTES))
 			check_report(check, CHECK_WARN, name,
-				     "link %d (%s) delivers heartbeats but no ping replies, so the DLM does not use it; allow ping, and run \"vcsctl link list\" on that node",
+				     "link %d (%s) delivers heartbeats but no ping replies, so the DLM does not use it. Allow ping on that link, and run \"vcsctl link list\" on that node",
 				     number, vcs_json_str(link, "address"));
 		else if (number && mtu && !link_replies_to_ping(link, mtu))
 			check_report(check, CHECK_WARN, name,
@@ -192,7 +192,7 @@ static void check_corosync_link_mode(struct check *check)
 		return;
 	if (corosync_conf_has_standby_links(file))
 		check_report(check, CHECK_WARN, "links",
-			     "corosync uses one link at a time, so packet loss on that link can evict a healthy node; set \"link_mode: active\" in the section totem of %s",
+			     "corosync uses one link at a time, so packet loss on that link can evict a healthy node; set \"link_mode: active\" in the totem section of %s",
 			     COROSYNC_CONF_PATH);
 	fclose(file);
 }

@@ -106,13 +106,13 @@ static void report_absent_node(struct check *check, const struct peer_link *link
 	bool port_is_closed = peer_port_is_closed(link);
 	char start[100] = "", port[100] = "";
 
-	/* If the heartbeat port is closed, the node has stopped since its join was refused. */
+	/* Suggest starting the service, unless a refused join shows that it is still running. */
 	if (!link->refused || port_is_closed)
 		snprintf(start, sizeof(start), "; run \"systemctl start vcs@%s\" on that node",
 			 check->conf->cluster);
 	if (link->port && !link->refused && !link->left && !port_is_closed)
 		snprintf(port, sizeof(port),
-			 "; if the node still does not join, open UDP port %d on both nodes",
+			 ". If the node still does not join, open UDP port %d on both nodes",
 			 link->port);
 	/* Before the cluster has formed, even a healthy node is not a member, so only warn. */
 	if (*port && !link->absence_reason && !vcs_json_int(check->cluster, "nr_members"))
@@ -148,24 +148,24 @@ static void check_clock_offset(struct check *check, const char *name, int32_t of
 }
 
 /*
- * Suggest continuing without a node that does not respond to ping, but only while a
- * two-node cluster is forming. Do not suggest it for a node that has sent cluster packets, because
- * that node may be running behind a firewall that drops ping.
+ * Returns advice on how to form a two-node cluster without a peer that does not respond to ping, or
+ * "". Give no such advice if the peer has sent cluster packets, because it may be running behind a
+ * firewall that drops ping.
  */
-static const char *silent_node_advice(const struct check *check, const struct peer_link *link)
+static const char *unreachable_node_advice(const struct check *check, const struct peer_link *link)
 {
 	if (check->conf->nr_nodes != 2 || !cluster_in_state(check->cluster, "joining") ||
 	    link->absence_reason)
 		return "";
-	return "; to start without a node that is powered off, see \"vcsctl fence confirm -h\"";
+	return ". To start without a node that is powered off, see \"vcsctl fence confirm -h\"";
 }
 
-static void check_peer_path(const struct network_check *net, size_t i)
+static void check_peer_connectivity(const struct network_check *net, size_t i)
 {
 	struct check *check = net->check;
 	const struct conf_node *node = &check->conf->nodes[i];
 	const struct peer_link *link = &net->links[i];
-	const char *name = finding_node_label(check, node->nodeid);
+	const char *name = check_get_node_label(check, node->nodeid);
 	char address[INET6_ADDRSTRLEN];
 
 	conf_format_address(node->family, &node->addr, address, sizeof(address));
@@ -182,7 +182,7 @@ static void check_peer_path(const struct network_check *net, size_t i)
 			     "%s does not respond to ping: %s; check that the host is on and connected%s",
 			     address, link->absence_reason ?:
 			     "the host is down, the address is wrong, or a firewall blocks it",
-			     silent_node_advice(check, link));
+			     unreachable_node_advice(check, link));
 	else if (!net->large[i].replied)
 		check_report(check, CHECK_FAIL, name,
 			     "%s is reachable, but not with packets of the local MTU, %d bytes; set the same MTU on every node and switch",
@@ -241,7 +241,7 @@ void check_network(struct check *check)
 		if (&conf->nodes[i] == check->self)
 			continue;
 		if (!err)
-			check_peer_path(&net, i);
+			check_peer_connectivity(&net, i);
 		close(net.links[i].udp);
 		free(net.links[i].absence_reason);
 	}

@@ -14,7 +14,8 @@
 
 /*
  * Report that kernel @release lacks the patched DLM. The result is FAIL if the loaded DLM has the
- * fix for direct I/O, and a reboot could lose that fix.
+ * direct I/O fix and @release is not older than the running kernel, because the fix could be lost
+ * at the next boot.
  */
 static void report_missing_module(struct check *check, const char *release, const char *running)
 {

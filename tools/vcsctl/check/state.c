@@ -6,7 +6,7 @@
 #include "check.h"
 #include "exchange.h"
 
-/* A listener that has waited this long counts as stalled; a normal recovery is faster. */
+/* Report a listener as stalled after this long; a normal recovery is faster. */
 #define LISTENER_STALL_MS	10000
 #define RESAMPLE_SECONDS	1
 
@@ -39,8 +39,9 @@ static bool digests_allow_join(const struct config_digest *a, const struct confi
 }
 
 /*
- * If a missing node runs the cluster service with the same configuration, its cluster packets are
- * probably blocked. If there is any such node, report @reason with that advice, and return true.
+ * Diagnose a stuck join. If a peer runs the cluster service with the same configuration, a firewall
+ * is probably blocking its heartbeats. Returns true if such a peer was found and reported along
+ * with @reason.
  */
 static bool report_firewalled_nodes(struct check *check, const char *reason)
 {
@@ -61,7 +62,7 @@ static bool report_firewalled_nodes(struct check *check, const char *reason)
 	if (!*running)
 		return false;
 	check_report(check, CHECK_FAIL, "state",
-		     "joining: %s; vcs@%s is running on %s; if one of those nodes is listed as missing, a firewall may be blocking its heartbeats: open UDP port %d on every node",
+		     "joining: %s; vcs@%s is running on %s. If any of those nodes is listed as missing, a firewall may be blocking its heartbeats: open UDP port %d on every node",
 		     reason, check->conf->cluster, running,
 		     check->self->port ?: conf_port(check->conf));
 	return true;
@@ -130,10 +131,11 @@ static void check_nonvoting_members(struct check *check, const json_t *cluster)
 			continue;
 		nodeid = vcs_json_int(member, "nodeid");
 		check_report(check, json_array_size(members) > 2 ? CHECK_FAIL : CHECK_WARN,
-			     finding_node_label(check, nodeid),
+			     check_get_node_label(check, nodeid),
 			     "has no vote, and the cluster loses quorum if %s fails; run \"vcsctl node set %s %s votes=1\", unless you are removing %s",
-			     finding_node_label(check, critical), name,
-			     finding_node_arg(check, nodeid), finding_node_label(check, nodeid));
+			     check_get_node_label(check, critical), name,
+			     check_get_node_arg(check, nodeid),
+			     check_get_node_label(check, nodeid));
 	}
 	json_decref(members);
 }
@@ -143,7 +145,7 @@ static void report_pending_fence(struct check *check, const json_t *fence, const
 {
 	const json_t *outcome = vcsctl_last_fence_outcome(log, fence);
 	uint32_t nodeid = vcs_json_int(fence, "nodeid");
-	const char *label = finding_node_label(check, nodeid);
+	const char *label = check_get_node_label(check, nodeid);
 	char age[32], remedy[STALL_TEXT_MAX];
 
 	if (fence_is_confirmed(fence))
@@ -155,7 +157,7 @@ static void report_pending_fence(struct check *check, const json_t *fence, const
 	else
 		snprintf(remedy, sizeof(remedy),
 			 "make sure that the node is powered off, then run \"vcsctl fence confirm %s %s\" (this command can take a minute or more)",
-			 check->conf->cluster, finding_node_arg(check, nodeid));
+			 check->conf->cluster, check_get_node_arg(check, nodeid));
 	check_report(check, CHECK_FAIL, label,
 		     "recovery is blocked by a fence that has been pending for %s%s%s; %s",
 		     age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)),
@@ -177,23 +179,20 @@ static void check_pending_fences(struct check *check, const json_t *fences, cons
 		if (fence_is_pending(fence))
 			report_pending_fence(check, fence, log, nodes_find(nodes, nodeid));
 		else
-			check_report(check, CHECK_WARN, finding_node_label(check, nodeid),
-				     "is storage-fenced (cut off from the shared disks), but may still be running; reboot it, then check \"vcsctl log %s\" to see whether the cluster lets it rejoin",
+			check_report(check, CHECK_WARN, check_get_node_label(check, nodeid),
+				     "is storage-fenced (cut off from the shared disks), but may still be running. Reboot it, then check \"vcsctl log %s\" to see whether the cluster lets it rejoin",
 				     check->conf->cluster);
 	}
 }
 
-/* Returns true if the wait cause @cause is already reported by a more specific check. */
-static bool cause_has_specific_check(const char *cause)
+/* Returns true if another check already reports the "waiting_for" value @cause in more detail. */
+static bool cause_is_reported_elsewhere(const char *cause)
 {
 	return !strcmp(cause, "quorum") || !strncmp(cause, "unfence:", 8) ||
 	       (!strncmp(cause, "fence:", 6) && strcmp(cause, "fence:0"));
 }
 
-/*
- * Report the stalled listeners that no more specific check covers. Returns true if any was
- * reported.
- */
+/* Report the stalled listeners that no other check covers. Returns true if there are any. */
 static bool check_stalled_listeners(struct check *check)
 {
 	json_t *listeners = vcsctl_dump(check->ctl, VCS_CMD_GET_LISTENER, check->conf->cluster);
@@ -211,7 +210,7 @@ static bool check_stalled_listeners(struct check *check)
 		 * Report a fault such as "tcp:2" regardless of its age, because vcs-dlmd has
 		 * already filtered out brief faults.
 		 */
-		if (!*cause || cause_has_specific_check(cause) ||
+		if (!*cause || cause_is_reported_elsewhere(cause) ||
 		    (age_ms < LISTENER_STALL_MS && !stall_cause_is_fault(cause)))
 			continue;
 		check_report(check, CHECK_FAIL, vcs_json_str(listener, "listener"),
@@ -234,7 +233,7 @@ static json_t *get_status_with_wait_cause(struct check *check)
 
 /*
  * Report a stall of this node. Sample the state twice, to ignore the brief waits of a join, a mount
- * or an unmount. Testing the age of the wait cause would not work, since the cause may change
+ * or an unmount. The age of "waiting_for" is no substitute, because that value may keep changing
  * during a stall.
  */
 static void check_stall(struct check *check)
@@ -243,7 +242,7 @@ static void check_stall(struct check *check)
 	char text[STALL_TEXT_MAX];
 	json_t *cluster;
 
-	if (!cluster_in_state(check->cluster, "member") || cause_has_specific_check(cause))
+	if (!cluster_in_state(check->cluster, "member") || cause_is_reported_elsewhere(cause))
 		return;
 	cluster = get_status_with_wait_cause(check);
 	cause = vcs_json_str(cluster, "waiting_for");
@@ -269,16 +268,16 @@ static void check_nodelist(struct check *check)
 	nodelist_get(check->ctl, name, &nodelist);
 	nodelist_for_each(node, &nodelist) {
 		if (node->state == VCS_NODELIST_REMOVED)
-			check_report(check, CHECK_FAIL, finding_node_label(check, node->nodeid),
-				     "its removal is incomplete: it has no vote and cannot rejoin; to complete the removal, run \"vcsctl node remove %s %s\"",
-				     name, finding_node_arg(check, node->nodeid));
+			check_report(check, CHECK_FAIL, check_get_node_label(check, node->nodeid),
+				     "its removal is incomplete: the node has no vote and cannot rejoin. To complete the removal, run \"vcsctl node remove %s %s\"",
+				     name, check_get_node_arg(check, node->nodeid));
 		if (node->outdated && !vcsctl_is_member(check->ctl, name, node->nodeid))
-			check_report(check, CHECK_WARN, finding_node_label(check, node->nodeid),
-				     "has been missing since quorum was forced; start it only when it can reach this node, or it may fence the members");
+			check_report(check, CHECK_WARN, check_get_node_label(check, node->nodeid),
+				     "has been missing since quorum was forced. Start it only when it can reach this node; otherwise it may fence the current members");
 		if (!nodelist.config_version || node->has_stored)
 			continue;
 		if (vcsctl_is_member(check->ctl, name, node->nodeid))
-			check_report(check, CHECK_FAIL, finding_node_label(check, node->nodeid),
+			check_report(check, CHECK_FAIL, check_get_node_label(check, node->nodeid),
 				     "has not stored the nodelist on its disk. Changes to fence.conf are distributed with the nodelist, so that node may have outdated fence settings and refuse to fence other nodes; see \"systemctl status vcs@%s\" on that node",
 				     name);
 	}

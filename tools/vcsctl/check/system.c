@@ -51,7 +51,7 @@ static void check_module_version(struct check *check, const char *running)
 			     loaded, installed);
 	else if (replaced)
 		check_report(check, CHECK_WARN, "module",
-			     "the loaded %s and the installed one are different builds of version %s; "
+			     "the loaded %s and the installed module are different builds of version %s; "
 			     RELOAD_MODULES, replaced, loaded);
 	else if (strcmp(loaded, VCS_VERSION))
 		check_report(check, CHECK_WARN, "module",
@@ -79,9 +79,9 @@ static bool files_differ(const char *first_path, const char *second_path)
 }
 
 /*
- * Whether the link @exe, which is /proc/PID/exe, refers to a program @name that has been replaced,
- * and the process belongs to this user. The contents are compared, because reinstalling the same
- * build also deletes the old file.
+ * Whether a process of the current user runs program @name, and the installed file now has
+ * different contents. @exe is /proc/PID/exe. The "(deleted)" suffix alone is not sufficient,
+ * because reinstalling the same build also deletes the old file.
  */
 static bool executable_was_replaced(const char *exe, const char *name)
 {
@@ -89,7 +89,7 @@ static bool executable_was_replaced(const char *exe, const char *name)
 	struct stat process;
 
 	snprintf(suffix, sizeof(suffix), "/%s (deleted)", name);
-	/* Ignore other users' processes: such a user could replace the file with a FIFO. */
+	/* Skip other users' processes: their owner could substitute a FIFO to block the read. */
 	if (readlink(exe, target, sizeof(target) - 1) < 0 ||
 	    strcmp(strrchr(target, '/') ?: "", suffix) ||
 	    lstat(exe, &process) || process.st_uid != geteuid())
@@ -183,7 +183,7 @@ static void check_free_space(struct check *check)
 	}
 	if (!full)
 		check_report(check, CHECK_OK, "disk",
-			     "/, /var, /var/log, /run and /tmp have free space; GFS2 is not checked; see \"df -t gfs2\"");
+			     "/, /var, /var/log, /run and /tmp have free space (GFS2 is not checked; see \"df -t gfs2\")");
 }
 
 static void check_clock_sync(struct check *check)

@@ -44,7 +44,7 @@ struct conf {
 	bool no_key;		/* no cluster key: auth=none, or the provider uses none */
 	size_t nr_options;
 	struct conf_option *options;
-	char *disks;		/* the "disk =" lines as in vcs_disk_list.h; NULL if none */
+	char *disks;		/* "disk =" lines in vcs_disk_list.h format, or NULL */
 	size_t nr_nodes;
 	struct conf_node *nodes;
 };
@@ -60,7 +60,7 @@ bool conf_name_is_reserved(const char *name);
 bool conf_is_wwid(const char *name);
 /* Load and validate the file at @conf->path. Returns an exit code. */
 int conf_load(struct conf *conf);
-/* Like conf_load(), but fills in @error instead of printing it. */
+/* Like conf_load(), but stores the error message in @error instead of printing it. */
 int conf_try_load(struct conf *conf, char *error, size_t len);
 int conf_parse(struct conf *conf, FILE *file, char *error, size_t len);
 /* Free the nodes and options. The paths remain valid, so conf_load() may follow. */
@@ -76,7 +76,7 @@ const struct conf_node *conf_node(const struct conf *conf, uint32_t nodeid);
 /* Returns the section header of @nodeid, followed by the node's name if it has one. */
 struct section_label conf_section_label(const struct conf *conf, uint32_t nodeid);
 const char *conf_format_address(int family, const void *addr, char *text, size_t len);
-/* Returns the line in NAME.conf of the option that the kernel error @text quotes, or 0. */
+/* If the kernel error @text quotes an option, returns its line number in NAME.conf; else 0. */
 int conf_error_line(const struct conf *conf, const char *text);
 
 /* Identify the local node. Prints an error and returns NULL on failure. */
@@ -98,12 +98,11 @@ const struct conf_node *conf_match_host(const struct conf *conf,
 					char *error, size_t len);
 
 /*
- * Record on disk that this host joins as node @self. Fails if the host last joined as a different
- * configured node: the host may have been given another node's address by mistake, and the wrong
- * host would then be fenced. Does nothing if the host name matches the name of @self. Returns an
- * exit code.
+ * Save the node ID of @self on disk. Fails if this host last joined as another node of @conf: it
+ * may have been given the wrong address, and the wrong host would then be fenced. Does nothing if
+ * the host name matches the name of @self. Returns an exit code.
  */
-int nodeid_check_and_record(const struct conf *conf, const struct conf_node *self);
+int check_and_save_nodeid(const struct conf *conf, const struct conf_node *self);
 
 /*
  * A node argument on the command line: HOST, ADDRESS or HOST=ADDRESS. The addresses of further

@@ -139,7 +139,7 @@ static void warn_if_bond_is_slow(const struct host *hosts, int nr)
 			fprintf(stderr, "vcsctl: warning: %s\n", advice);
 }
 
-static void print_steps_after_create(const struct conf *conf, int nr)
+static void print_post_create_instructions(const struct conf *conf, int nr)
 {
 	if (!nr) {
 		printf("Created %s. All nodes need the same key: if another node\n"
@@ -180,7 +180,7 @@ static int create_main(struct vcsctl *ctl, int argc, char **argv)
 	if (!ret && ctl->json)
 		printf("{}\n");
 	else if (!ret)
-		print_steps_after_create(&conf, nr);
+		print_post_create_instructions(&conf, nr);
 	return ret;
 }
 

@@ -48,7 +48,7 @@ static const char *next_line(const char *line)
 	return line + !!*line;
 }
 
-static bool line_is_entry(const char *line)
+static bool line_is_key_value(const char *line)
 {
 	return !strchr("#;[ \t\r\n", *line);
 }
@@ -68,7 +68,7 @@ static const char *section_find(const char *text, const char *title, const char 
 		return NULL;
 	*end = next_line(text);
 	for (line = *end; *line && *line != '['; line = next_line(line))
-		if (line_is_entry(line))
+		if (line_is_key_value(line))
 			*end = next_line(line);
 	return text;
 }
@@ -105,7 +105,7 @@ static char *edit_get_section(const char *text, const char *title)
 	if (line && !body)
 		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
 	for (; line && line < end; line = next_line(line))
-		if (line_is_entry(line))
+		if (line_is_key_value(line))
 			sprintf(strchr(body, '\0'), "%.*s\n", (int)strcspn(line, "\n"), line);
 	return body;
 }
@@ -134,7 +134,7 @@ void edit_set_key(char **text, const char *title, const char *key, const char *v
 	text_splice(text, line, line < end ? next_line(line) : end, entry);
 }
 
-static bool line_names_disk(const char *line, const char *wwid)
+static bool line_is_for_disk(const char *line, const char *wwid)
 {
 	const char *value = line + strlen("disk");
 
@@ -151,7 +151,7 @@ void edit_set_disk(char **text, const char *wwid, const char *suffix)
 
 	if (suffix)
 		snprintf(entry, sizeof(entry), "disk = %s%s\n", wwid, suffix);
-	while (line < end && !line_names_disk(line, wwid))
+	while (line < end && !line_is_for_disk(line, wwid))
 		line = next_line(line);
 	text_splice(text, line, line < end ? next_line(line) : end, entry);
 }
@@ -270,7 +270,7 @@ int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sec
 				  conf->fence_path, conf_section_label(conf, unfenceable).text);
 	else if (!body && node_needs_section(conf, config, nodeid))
 		ret = vcsctl_fail(VCSCTL_USAGE,
-				  "no fence device is configured for the node; add a section [%s] to %s on this host; vcsctl then distributes it to the other nodes",
+				  "no fence device is configured for the node; add a section [%s] to %s on this host. vcsctl then copies that section to the other nodes",
 				  node_section_title(conf, text, nodeid), conf->fence_path);
 	config_free(config);
 	free(body);
@@ -385,7 +385,7 @@ int fence_sections_import(const struct conf *conf, uint32_t nodeid, json_t *sect
 	if (!text)
 		return errno == ENOENT ? 0 : fence_conf_set_io_error(conf, error);
 	before = fence_conf_parse_text(conf, text, error);
-	/* An empty @sections deletes the node's section, so that node may lose its device. */
+	/* An empty @sections removes the node, so do not require a fence device for every node. */
 	was_complete = before && json_object_size(sections) && !find_unfenceable_node(conf, before);
 	config_free(before);
 	ret = fence_sections_apply(conf, &text, nodeid, sections, error);

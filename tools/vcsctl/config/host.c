@@ -222,7 +222,7 @@ static bool is_in_init_netns(void)
 	       own.st_ino == init.st_ino;
 }
 
-int nodeid_check_and_record(const struct conf *conf, const struct conf_node *self)
+int check_and_save_nodeid(const struct conf *conf, const struct conf_node *self)
 {
 	char path[sizeof(STATE_DIR) + VCS_NAME_MAX + 16], text[16];
 	uint32_t last;
@@ -236,7 +236,7 @@ int nodeid_check_and_record(const struct conf *conf, const struct conf_node *sel
 		return VCSCTL_OK;
 	if (conf_node(conf, last))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s: this host was %s, but now has the address of %s, so the wrong host could be fenced. Correct this host's address, or run \"vcsctl node set NODE address=ADDRESS\" on a member. If this host has replaced that node, check fence.conf and delete %s",
+				   "%s: this host last joined as %s, but now has the address of %s, so the wrong host could be fenced. Correct this host's address, or run \"vcsctl node set NODE address=ADDRESS\" on a member. If this host has replaced that node, check fence.conf and delete %s",
 				   conf->path, conf_section_label(conf, last).text,
 				   section_label(self->nodeid, self->name).text, path);
 	snprintf(text, sizeof(text), "%u\n", self->nodeid);
@@ -323,7 +323,7 @@ int host_parse(const char *text, struct host *host)
 		if (link == VCS_LINKS_MAX ||
 		    !link_addr_parse(&host->links[link], strsep(&rest, ",")))
 			ret = vcsctl_fail(VCSCTL_USAGE,
-					  "invalid node \"%s\"; up to %d IP addresses of further links may follow, separated by commas",
+					  "invalid node \"%s\"; expected at most %d additional link addresses, separated by commas",
 					  text, VCS_LINKS_MAX - 1);
 	return ret;
 }

@@ -2,15 +2,15 @@
 /*
  * vcsctl disk list, disk add and disk remove: the disks that reservation fencing covers.
  *
- * A node may write to a disk only while the fences of all other nodes cover it (reserve.rst, R3).
- * A disk therefore passes through several states, one for each nodelist change, and advances only
- * when all members have applied its current state:
+ * A node may write to a disk only while every other node would include that disk in a fence
+ * (reserve.rst, R3). A disk therefore passes through several states, with one nodelist change for
+ * each transition. It advances only after all members have applied its current state:
  *
  *	add:	unlisted --> registering --> activating --> active
  *	remove:	active --> removing --> unregistering --> unlisted
  *
- * When an unfinished addition or removal is reversed, the first step back does not wait for the
- * members, because no member can have advanced beyond the current state.
+ * When an unfinished addition or removal is rolled back, the first transition does not wait for the
+ * members, because no member can be ahead of the current state.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -37,8 +37,8 @@ static const char *disk_state_name(enum vcs_disk_state state)
 	return state == VCS_DISK_STATE_ACTIVE ? "active" : vcs_disk_state_suffix(state) + 1;
 }
 
-static int set_member_wait_reason(struct change *change, uint32_t nodeid, const char *wwid,
-				  bool replied)
+static int retry_for_lagging_member(struct change *change, uint32_t nodeid, const char *wwid,
+				    bool replied)
 {
 	const char *node = get_node_label(change, nodeid);
 	int state = conf_disk_state(&change->conf, wwid);
@@ -47,7 +47,7 @@ static int set_member_wait_reason(struct change *change, uint32_t nodeid, const 
 
 	if (!replied)
 		snprintf(reason, size,
-			 "%s does not respond; allow ping, and see \"systemctl status vcs@%s\" on that node",
+			 "%s does not respond to the configuration query; allow ping, and see \"systemctl status vcs@%s\" on that node",
 			 node, change->conf.cluster);
 	else if (state == VCS_DISK_STATE_REGISTERING || state == VCS_DISK_STATE_ACTIVATING)
 		snprintf(reason, size,
@@ -83,7 +83,7 @@ static int check_no_fence_is_pending(struct change *change)
 }
 
 /* Returns 0 if all members have applied this node's disk list, otherwise CHANGE_RETRY. */
-static int check_all_members_applied(struct change *change, const char *wwid)
+static int check_members_applied_disks(struct change *change, const char *wwid)
 {
 	static struct digest_exchange exchange;
 	const struct digest_peer *peer;
@@ -93,7 +93,7 @@ static int check_all_members_applied(struct change *change, const char *wwid)
 
 	config_digest_compute(&own, &change->conf, true);
 	if (!own.disks_are_applied)
-		return set_member_wait_reason(change, change->nodelist.self, wwid, true);
+		return retry_for_lagging_member(change, change->nodelist.self, wwid, true);
 	digest_exchange_init(&exchange, change->ctl->client, &change->conf, change->nodelist.self);
 	for (size_t i = 0; i < exchange.nr; i++)
 		if (exchange.peers[i].nodeid != exchange.local &&
@@ -112,7 +112,7 @@ static int check_all_members_applied(struct change *change, const char *wwid)
 	for (peer = exchange.peers; peer < exchange.peers + exchange.nr; peer++)
 		if (!peer->replied ||
 		    peer->digest.items[CONFIG_ITEM_OPTIONS] != own.items[CONFIG_ITEM_OPTIONS])
-			return set_member_wait_reason(change, peer->nodeid, wwid, peer->replied);
+			return retry_for_lagging_member(change, peer->nodeid, wwid, peer->replied);
 	return VCSCTL_OK;
 }
 
@@ -166,7 +166,7 @@ static int check_list_limits(const struct conf *conf, const struct disk_change *
  * Reload NAME.conf. Returns CHANGE_RETRY until this node has stored the current nodelist, because
  * the file may have an outdated disk list until then.
  */
-static int reload_conf_if_stored(struct change *change)
+static int reload_conf_if_current(struct change *change)
 {
 	if (change->nodelist.stored_version < (int64_t)change->nodelist.config_version) {
 		snprintf(change->wait_reason, sizeof(change->wait_reason),
@@ -187,26 +187,26 @@ static int disk_edit_nodelist(struct change *change, struct nodelist *nodelist, 
 {
 	const struct conf *conf = &change->conf;
 	const struct disk_change *disk = arg;
-	int state, next, ret = reload_conf_if_stored(change);
+	int state, next, ret = reload_conf_if_current(change);
 	bool matches;
 
 	if (ret)
 		return ret;
 	state = conf_disk_state(conf, disk->wwid);
 	next = disk_next_state(state, disk->add);
-	matches = disk_record_matches(change->nodelist.user_data, conf);
+	matches = disk_digest_matches(change->nodelist.user_data, conf);
 	if (matches && disk_change_is_unfinished(state, !disk->add))
 		ret = VCSCTL_OK;
 	else
 		ret = check_list_limits(conf, disk, state) ?:
-		      check_all_members_applied(change, disk->wwid);
+		      check_members_applied_disks(change, disk->wwid);
 	/*
-	 * Record the disk's next state in the nodelist. Also do so if the recorded digest does not
-	 * match NAME.conf, which means that all members were restarted with manually edited
-	 * "disk =" lines.
+	 * Write the disk's next state to the nodelist. Do so even for an unchanged state if the
+	 * digest in the nodelist does not match NAME.conf. That happens when all members were
+	 * restarted with hand-edited "disk =" lines.
 	 */
 	if (!ret && (next != state || !matches))
-		disk_record_set(nodelist->user_data, conf, disk->wwid, next);
+		user_data_set_disk_state(nodelist->user_data, conf, disk->wwid, next);
 	return ret;
 }
 
@@ -261,7 +261,7 @@ static int check_local_disk(const struct conf *conf, const struct disk_change *d
 	json_decref(paths);
 	if (disk->add && !nr_paths)
 		return vcsctl_fail(VCSCTL_UNKNOWN,
-				   "this host has no disk %s; check the WWID, and the login to the storage target",
+				   "this host has no disk %s; check the WWID, and that this host is logged in to the storage target",
 				   disk->wwid);
 	if (!disk_is_in_use(disk->wwid))
 		return VCSCTL_OK;
@@ -278,7 +278,7 @@ static int disk_change_apply(struct change *change, struct disk_change *disk)
 
 	if (!ret) {
 		change_printf(change, "%s %s %s.\n", change->conf.cluster,
-			      disk->add ? "fences by reservations on" : "no longer uses",
+			      disk->add ? "now uses reservation fencing on" : "no longer uses",
 			      disk->wwid);
 		change_print_offline_nodes(change, 0);
 	}
@@ -406,6 +406,6 @@ static int disk_list_main(struct vcsctl *ctl, int argc, char **argv)
 const struct vcsctl_cmd cmd_disk_list = {
 	.name = "disk list",
 	.args = "[CLUSTER]",
-	.summary = "list the disks of reservation fencing",
+	.summary = "list the disks that reservation fencing covers",
 	.run = disk_list_main,
 };

@@ -65,7 +65,8 @@ static bool path_is_mounted(const struct path *path)
 
 /*
  * Returns true if @path has a holder or is mounted. An exclusive open (O_EXCL) cannot show whether
- * a path is in use, because vcs_reserve itself claims each path that has no registered key.
+ * a path is in use, because vcs_reserve itself keeps a path open exclusively while the path has no
+ * registered key.
  */
 static bool path_is_in_use(const struct path *path)
 {
@@ -121,7 +122,7 @@ bool disk_is_in_use(const char *wwid)
 	return in_use;
 }
 
-/* Returns false if vcs_reserve does not have the disk. */
+/* Query vcs_reserve for disk @wwid. Returns false if the module does not know the disk. */
 static bool reserve_get_disk(const struct conf *conf, const char *wwid,
 			     struct vcs_reserve_disk *info)
 {

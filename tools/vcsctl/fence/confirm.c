@@ -131,7 +131,7 @@ static int prompt_to_confirm_fences(struct vcsctl *ctl, const char *cluster, uin
 				  node_label(ctl, cluster, nodeid));
 	else if (!ret && !fences_have_same_incarnations(shown, now))
 		ret = vcsctl_fail(VCSCTL_ERROR,
-				  "not confirmed: %s has restarted in the meantime, and now has a new pending fence; make sure that the node is off, then run this command again",
+				  "not confirmed: %s has restarted in the meantime, and now has a new pending fence. Make sure that the node is off, then run this command again",
 				  node_label(ctl, cluster, nodeid));
 	json_decref(now);
 	return ret;
@@ -143,12 +143,12 @@ static int send_fence_confirmation(struct vcsctl *ctl, const char *cluster, uint
 {
 	const char *label = node_label(ctl, cluster, nodeid);
 
-	vcsctl_begin(ctl, VCS_CMD_FENCE_CONFIRM);
+	vcsctl_begin_request(ctl, VCS_CMD_FENCE_CONFIRM);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
 	vcsctl_put_node(ctl, nodeid, label);
 	if (fence)
 		vcsctl_put_incarnation(ctl, fence);
-	return vcsctl_call(ctl);
+	return vcsctl_send_request(ctl);
 }
 
 /* Run the safety checks, then confirm only the fences of the incarnations listed in @shown. */

@@ -186,7 +186,7 @@ int send_fence_request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 {
 	const char *label = node_label(ctl, cluster, nodeid);
 
-	vcsctl_begin(ctl, VCS_CMD_FENCE);
+	vcsctl_begin_request(ctl, VCS_CMD_FENCE);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
 	vcsctl_put_node(ctl, nodeid, label);
 	if (node)

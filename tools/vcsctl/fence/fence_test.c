@@ -150,7 +150,7 @@ static bool liveness_is_restored(const struct liveness *liveness, const struct c
 
 time_t fence_test_last_passed(const char *cluster, uint32_t nodeid, const struct device *device)
 {
-	return pass_record_time(cluster, nodeid, device_digest(device));
+	return passed_test_get_time(cluster, nodeid, device_digest(device));
 }
 
 #define FENCE_CONF		CONF_DIR "/fence.conf"
@@ -174,7 +174,7 @@ struct fence_test {
 	struct target *target;
 	const struct device *device;	/* selected device; see next_tested_device() */
 	uint64_t took_ms;		/* how long the agents took to fence the node */
-	/* Identifies the distrust records that this test has created. */
+	/* Tags the distrust marks that this test has set, so that it removes no others. */
 	char record_id[DISTRUST_INCARNATION_SIZE];
 	struct liveness liveness;
 	/* Liveness scores before and after the fence, indexed like conf.nodes. */
@@ -206,7 +206,7 @@ static int target_liveness_score(const struct fence_test *test, const int *score
 }
 
 /* Measure all liveness scores. Fails if the score of any node but the target has dropped. */
-static int measure_and_check_others(struct fence_test *test, const char *loss)
+static int check_other_nodes_unaffected(struct fence_test *test, const char *loss)
 {
 	const struct conf *conf = &test->conf;
 	size_t i;
@@ -228,7 +228,7 @@ static int verify_power_fence(struct fence_test *test)
 	uint64_t end = now_ms() + POWER_OFF_TIMEOUT_S * 1000;
 
 	for (; now_ms() < end; sleep(1)) {
-		if (measure_and_check_others(test, STOPPED_RESPONDING))
+		if (check_other_nodes_unaffected(test, STOPPED_RESPONDING))
 			return VCSCTL_ERROR;
 		if (!target_liveness_score(test, test->now)) {
 			printf("as expected, only %s stopped responding to ping\n", test->label);
@@ -246,7 +246,7 @@ static int verify_storage_fence(struct fence_test *test)
 
 	for (i = 0; i < WRITE_ATTEMPTS; i++) {
 		sleep(2 * i);
-		if (measure_and_check_others(test, "lost write access"))
+		if (check_other_nodes_unaffected(test, "lost write access"))
 			return VCSCTL_ERROR;
 		if (target_liveness_score(test, test->now))
 			return vcsctl_fail(VCSCTL_ERROR,
@@ -282,7 +282,7 @@ static int fence_delay_edit_nodelist(struct change *change, struct nodelist *nod
 	return VCSCTL_OK;
 }
 
-/* Wait for the target to rejoin, then set the fence delay. A nodelist change needs both nodes. */
+/* Set the fence delay once the target has rejoined: a nodelist change needs both nodes. */
 static int fence_delay_set_after_rejoin(struct change *change, uint32_t nodeid, uint32_t ms)
 {
 	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
@@ -308,7 +308,7 @@ static bool tested_level_is_first_and_power_only(const struct fence_test *test)
 
 /*
  * Set the fence delay of a two-node cluster from the measured fence time. In a fence race, the node
- * with the higher ID waits for this delay, so that its peer has time to power it off. Add a margin,
+ * with the higher ID waits for this delay, so that the node with the lower ID wins. Add a margin,
  * because there is only one measurement.
  */
 static int fence_delay_update(const struct fence_test *test)
@@ -366,8 +366,8 @@ static int restore_power_or_print_hint(struct fence_test *test, const struct dev
 }
 
 /*
- * Trust @device again after a passed test. vcs-fenced propagates this to the other nodes
- * (safety.rst, S10).
+ * After a passed test, allow a distrusted @device to be used for fencing again. vcs-fenced
+ * propagates the change to the other nodes (safety.rst, S10).
  */
 static void clear_distrust(const struct fence_test *test, const struct device *device)
 {
@@ -383,9 +383,9 @@ static void clear_distrust(const struct fence_test *test, const struct device *d
 }
 
 /*
- * A power device that controls the wrong host must not be used again (safety.rst, S10). Such a
- * device may power off this very host, so create the distrust record before the test, and delete it
- * if the device proves correct.
+ * Mark the power devices as distrusted before the test, and let a correct result remove the mark. A
+ * device that controls the wrong host must not be used again (safety.rst, S10). Marking it
+ * afterwards could be too late, because it may power off the local host.
  */
 static void distrust_until_verified(struct fence_test *test)
 {
@@ -410,8 +410,8 @@ static void remove_provisional_distrust(const struct fence_test *test)
 }
 
 /*
- * Check which hosts lost power, and remove the provisional distrust records if the check passes.
- * @agents_ret is the result of running the agents. Returns the result of the test.
+ * Check which hosts lost power. If the check passes, undo distrust_until_verified(). @agents_ret is
+ * the result of running the agents. Returns the result of the test.
  */
 static int verify_power_devices(struct fence_test *test, int agents_ret)
 {
@@ -419,7 +419,7 @@ static int verify_power_devices(struct fence_test *test, int agents_ret)
 	 * If an agent has failed, for example because it could not log in, the device stays
 	 * distrusted only if another host went down.
 	 */
-	int ret = agents_ret ? measure_and_check_others(test, STOPPED_RESPONDING) :
+	int ret = agents_ret ? check_other_nodes_unaffected(test, STOPPED_RESPONDING) :
 			       verify_power_fence(test);
 
 	if (!ret)
@@ -427,7 +427,7 @@ static int verify_power_devices(struct fence_test *test, int agents_ret)
 	return ret ?: agents_ret;
 }
 
-static void set_termination_handler(sighandler_t handler)
+static void set_termination_signal_handler(sighandler_t handler)
 {
 	signal(SIGHUP, handler);
 	signal(SIGINT, handler);
@@ -438,16 +438,16 @@ static void set_termination_handler(sighandler_t handler)
 
 /*
  * Fence the target with all tested devices, verify the effect, then switch the power devices back
- * on. That includes a device whose agent failed, because it may have switched off anyway.
+ * on. Also switch on a device whose agent failed, because it may have cut the power anyway.
  */
-static int test_fence_and_restore(struct fence_test *test)
+static int fence_verify_and_restore(struct fence_test *test)
 {
 	const struct device *device, *last = NULL;
 	int ret = VCSCTL_OK, restore_ret = VCSCTL_OK;
 	uint64_t begin;
 
 	/* Ignore signals, because an interruption would leave the node powered off. */
-	set_termination_handler(SIG_IGN);
+	set_termination_signal_handler(SIG_IGN);
 	distrust_until_verified(test);
 	begin = now_ms();
 	for_each_tested_device(device, test) {
@@ -465,14 +465,14 @@ static int test_fence_and_restore(struct fence_test *test)
 	for_each_tested_device(device, test)
 		if (device <= last)
 			restore_ret = restore_power_or_print_hint(test, device) ?: restore_ret;
-	set_termination_handler(SIG_DFL);
+	set_termination_signal_handler(SIG_DFL);
 	ret = ret ?: restore_ret ?: wait_for_target_restored(test);
 	if (ret)
 		return ret;
 	for_each_tested_device(device, test) {
 		clear_distrust(test, device);
-		ret = ret ?: pass_record_add(test->cluster, test->node->nodeid,
-					     device_digest(device));
+		ret = ret ?: passed_test_save(test->cluster, test->node->nodeid,
+					      device_digest(device));
 	}
 	return ret;
 }
@@ -506,7 +506,7 @@ static int choose_device(struct fence_test *test, const char *name)
 }
 
 /* Make the target leave cleanly, so that it loses no data and the cluster does not fence it. */
-static int target_make_leave(const struct fence_test *test)
+static int make_target_leave_cluster(const struct fence_test *test)
 {
 	uint32_t nodeid = test->node->nodeid;
 	char command[384];
@@ -514,8 +514,8 @@ static int target_make_leave(const struct fence_test *test)
 	size_t fences;
 
 	/*
-	 * If vcs-guestd is running, the node can leave only after a drain. The drain has no guests
-	 * to migrate, because a running guest would have made the unmount fail.
+	 * If vcs-guestd is running, the node can leave only after a drain. The drain migrates
+	 * nothing: if a guest were still running, the preceding unmount would have failed.
 	 */
 	snprintf(command, sizeof(command),
 		 "%s && if [ -S %s ]; then vcsctl node drain %s; else vcsctl cluster down %s; fi",
@@ -537,7 +537,7 @@ static int target_make_leave(const struct fence_test *test)
 				    test->label) : VCSCTL_OK;
 }
 
-/* Show the device's IP address too, because a BMC has no plug that would identify the host. */
+/* Print the device's IP address too: for a BMC, the address identifies the host, not the plug. */
 static void print_device(const struct device *device)
 {
 	const char *address = device_get_option(device, "ip");
@@ -593,7 +593,7 @@ static int target_prepare_for_fence(struct fence_test *test)
 		return target_unmount(test->ctl, test->cluster, test->node);
 	/* Recheck quorum after the target has left, because that can take a long time. */
 	return check_quorum_without_target(test->ctl, test->cluster, nodeid) ?:
-	       target_make_leave(test) ?:
+	       make_target_leave_cluster(test) ?:
 	       check_quorum_without_target(test->ctl, test->cluster, nodeid) ?:
 	       measure_baseline(test);
 }
@@ -642,8 +642,8 @@ static int device_test_run(struct fence_test *test, const char *device, bool yes
 
 	if (!ret && !yes)
 		ret = prompt_for_fence_test(test);
-	ret = ret ?: fence_test_take_lock() ?: measure_baseline(test) ?:
-	      target_prepare_for_fence(test) ?: test_fence_and_restore(test);
+	ret = ret ?: fence_test_acquire_lock() ?: measure_baseline(test) ?:
+	      target_prepare_for_fence(test) ?: fence_verify_and_restore(test);
 	if (ret)
 		return ret;
 	printf("%s: %s %s again; the fence test passed and was recorded%s\n", test->cluster,

@@ -30,10 +30,10 @@
 /*
  * Journal ownership
  *
- * Writes to a live peer's journal are expected, so find out which journals those are. The kernel
- * knows which nodes have a filesystem mounted, and vcs-dlmd knows their journal IDs. Comparing the
- * number of active journals with the number of live peers would not work: a live peer may be idle
- * while a missing node is writing.
+ * Writes to the journals of live peers are expected, so those journals must be identified. The
+ * kernel knows which nodes have a filesystem mounted, and vcs-dlmd knows their journal IDs.
+ * Comparing the number of active journals with the number of live peers would not work: a live peer
+ * may be idle while a missing node is writing.
  */
 
 #define KEY_MAX	128
@@ -153,7 +153,7 @@ struct device_report {
 	struct journal_activity activity;
 };
 
-/* The block devices of this host, and what the child processes have reported about each of them. */
+/* The block devices of this host, and the scan result of each. */
 struct device_scan {
 	glob_t sysfs;
 	struct device_state {
@@ -242,10 +242,10 @@ static bool local_journal_is_live(const char *lock_table)
 }
 
 /*
- * Returns the ID of the journal that the local mount writes to, or -1. Reading "jid" alone is not
- * enough: it shows 0 for a mount that is still waiting for its ID, and a withdrawn mount keeps
- * showing an ID that may now belong to another node. So first check that the journal is live, which
- * excludes both of these cases and spectator mounts.
+ * Returns the ID of the journal that the local mount writes to, or -1. The sysfs file "jid" is
+ * valid only while the journal is live, which also rules out a spectator mount. A mount that is
+ * still waiting for its ID shows 0, and a withdrawn mount shows an ID that may now belong to
+ * another node.
  */
 static int local_journal_id(const char *lock_table)
 {
@@ -401,8 +401,9 @@ static bool device_should_be_examined(const char *sysfs)
 	       !sysfs_has_file(sysfs, "holders/*") && !sysfs_has_file(sysfs, "../holders/*");
 }
 
-/* Read the reports of the child processes into @scan. Stop once a writer is found. */
-static void collect_reports(int fd, struct device_scan *scan, const struct journal_watch *watch)
+/* Read the results of the child processes into @scan. Stop once a writer is found. */
+static void collect_scan_results(int fd, struct device_scan *scan,
+				 const struct journal_watch *watch)
 {
 	struct pollfd reports = { .fd = fd, .events = POLLIN };
 	struct journal_activity *activity = scan->activity;
@@ -446,7 +447,7 @@ static int examine_devices(struct device_scan *scan, const struct journal_watch 
 	}
 	close(fds[1]);
 	if (!err)
-		collect_reports(fds[0], scan, watch);
+		collect_scan_results(fds[0], scan, watch);
 	close(fds[0]);
 	while (waitpid(-1, NULL, WNOHANG) > 0)
 		;
@@ -454,11 +455,11 @@ static int examine_devices(struct device_scan *scan, const struct journal_watch 
 }
 
 /*
- * Record an entry of /etc/fstab as unavailable if no GFS2 superblock was read from its device. It
- * is not enough that the device exists, because it may have no medium, or its name may now belong
- * to another disk.
+ * Set activity->unavailable if the scan found no GFS2 superblock on the device of an /etc/fstab
+ * entry. Checking that the device exists is not enough: it may have no medium, or its name may now
+ * belong to another disk.
  */
-static bool record_if_not_examined(const char *source, dev_t device, void *arg)
+static bool flag_unavailable_fstab_entry(const char *source, dev_t device, void *arg)
 {
 	struct device_scan *scan = arg;
 	size_t i;
@@ -486,7 +487,7 @@ int journal_activity_find(const struct journal_watch *watch, struct journal_acti
 			snprintf(activity->unreadable, sizeof(activity->unreadable), "%s",
 				 basename(scan.sysfs.gl_pathv[i]));
 	if (!err)
-		gfs2_fstab_find(record_if_not_examined, &scan);
+		gfs2_fstab_find(flag_unavailable_fstab_entry, &scan);
 	free(scan.states);
 	globfree(&scan.sysfs);
 	return err;

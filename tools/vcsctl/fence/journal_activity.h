@@ -21,7 +21,7 @@ struct journal_peers {
 	uint64_t journals;
 	/* A live peer that has the filesystem mounted, but whose journal ID is unknown; or 0. */
 	uint32_t unidentified_node;
-	/* How many journals outside @journals may be active; unidentified peers may own them. */
+	/* How many other journals may be active; peers with unknown journal IDs may own them. */
 	unsigned int tolerated;
 };
 
@@ -45,7 +45,7 @@ struct journal_watch {
 	const char *cluster;
 	/* How long to watch, unless a writer is found earlier. */
 	unsigned int seconds;
-	/* Identifies the live peers, whose writes are expected. NULL if no peer may write. */
+	/* Cluster state, used to ignore the writes of live peers. NULL if no peer may write. */
 	const struct cluster_snapshot *snapshot;
 	/* Optional output. Maps each filesystem name to whether its journals could be located. */
 	json_t *found;

@@ -35,8 +35,8 @@
 #define RUNNING_NODE_REMEDY \
 	"Repair the network, or power off the missing nodes. Do not repeat this command until the nodes are off: a hung node can pass the checks and resume writing later"
 /*
- * The remedy bypasses LVM's locking, because the DLM is blocked until the override is done, so a
- * shared logical volume cannot be activated normally.
+ * The suggested lvchange command bypasses LVM's locking. A shared logical volume cannot be
+ * activated normally, because the DLM is blocked until the override is complete.
  */
 #define UNAVAILABLE_DISK_REMEDY \
 	"Run this command on a node that has the disk, or attach the disk. For a shared logical volume, run \"lvchange -ay --lockopt skipvg,skiplv VG/LV\""
@@ -55,14 +55,14 @@ struct override {
 	struct cluster_snapshot snapshot;
 	/* The ID of this node. Until it has joined, only the nodelist has that ID. */
 	uint32_t self;
-	/* The node that could give quorum to exactly half of the votes; 0 if there is none. */
+	/* The node whose half of the votes wins an even split; 0 if there is none. */
 	uint32_t tie_breaker;
 	bool several_clusters;
 	/* The local fence.conf may be outdated, because the latest nodelist is not stored yet. */
 	bool fence_conf_outdated;
 	/* For at least one node, the fence devices did not confirm the power-off. */
 	bool unverified;
-	/* For each of @nodes, whether this command recorded it with declared_off_add(). */
+	/* For each of @nodes, whether this command called declared_off_add(); undone on failure. */
 	bool recorded[VCS_NODELIST_MAX_NODES];
 };
 
@@ -238,7 +238,7 @@ static int check_no_quorate_partition(const struct override *override)
 			tie_breaker = 0;
 	}
 	if (!powered ||
-	    !cluster_votes_are_quorum(override->snapshot.cluster, MAX(votes, 0), tie_breaker))
+	    !votes_reach_quorum(override->snapshot.cluster, MAX(votes, 0), tie_breaker))
 		return VCSCTL_OK;
 	return refuse_node_is_running(override, powered, "its fence device reports \"on\"",
 				      "Nothing was powered off, because this node is not quorate and the missing nodes may have quorum without it. Run \"vcsctl status\" on the missing nodes. If they are hung, power them off manually");
@@ -351,8 +351,8 @@ static int load_fence_devices(struct override *override)
 	return VCSCTL_OK;
 }
 
-/* Record the nodes as declared off, so that vcs-fenced does not power them on after a fence. */
-static void record_declared_off(struct override *override)
+/* Mark the nodes as declared off, so that vcs-fenced does not power them back on after a fence. */
+static void mark_nodes_declared_off(struct override *override)
 {
 	const char *cluster = override->conf.cluster, *label;
 	uint32_t nodeid;
@@ -620,9 +620,10 @@ static int check_no_journal_activity_long(const struct override *override)
 }
 
 /*
- * A lockspace without a local disk may belong to another DLM application, whose disk could never be
- * attached. Such a lockspace therefore causes a refusal only if the fence devices have not
- * confirmed that the nodes are off.
+ * Check the journals for writers, then power off the nodes. If the fence devices do not confirm the
+ * power-off, also check the mounts of the missing nodes, and watch the journals for longer. The
+ * mount check is conditional because a lockspace without a local disk may not be GFS2 at all, and
+ * the administrator would then have no disk to attach.
  */
 static int check_filesystems_and_fence(struct override *override)
 {
@@ -662,11 +663,11 @@ static bool has_storage_fence_level(const struct config *config, const char *clu
 }
 
 /*
- * A storage fence leaves its target running. The missing nodes may have fenced the members of this
- * inquorate partition that way, and recovered their locks, before they failed. Those members must
- * not resume with their old locks and caches.
+ * Refuse the override if a member of this inquorate partition may have been storage-fenced. Before
+ * they failed, the missing nodes may have fenced that member and recovered its locks. A
+ * storage-fenced node keeps running, and must not resume with its old locks and caches.
  */
-static int check_no_member_may_be_storage_fenced(const struct override *override)
+static int refuse_if_maybe_storage_fenced(const struct override *override)
 {
 	const struct cluster_snapshot *snapshot = &override->snapshot;
 	char error[CONFIG_ERROR_MAX];
@@ -698,7 +699,7 @@ static int check_no_member_may_be_storage_fenced(const struct override *override
 
 static int check_inactive_and_fence(struct override *override)
 {
-	record_declared_off(override);
+	mark_nodes_declared_off(override);
 	fputs("checking the network and the shared disks for activity ...\n", stderr);
 	if (check_no_network_activity(override) || check_filesystems_and_fence(override))
 		return VCSCTL_ERROR;
@@ -713,7 +714,7 @@ int override_verify_off(struct vcsctl *ctl, const char *cluster, const uint32_t 
 	conf_locate(&override.conf, cluster);
 	ret = load_cluster_state(&override, nodeids) ?: check_not_on_witness(&override) ?:
 	      check_not_live_members(&override) ?:
-	      check_no_member_may_be_storage_fenced(&override) ?:
+	      refuse_if_maybe_storage_fenced(&override) ?:
 	      check_inactive_and_fence(&override);
 	while (nr--) {
 		if (ret && override.recorded[nr])
@@ -756,13 +757,13 @@ static uint32_t find_powered_on_node(struct override *override, uint32_t self)
 }
 
 /*
- * An unclean journal causes the join to be refused only if another node is also powered on. Neither
- * fact is sufficient by itself: this node may have crashed, and fence.conf may list nodes that were
- * never added. Skip this test if NAME.nodelist exists: that file cannot be edited by hand, so it
- * omits no node.
+ * Refuse the join for an unclean journal only if another node is also powered on. Neither fact is
+ * sufficient by itself: this node may have crashed, and fence.conf may list nodes that were never
+ * added. Skip this test if NAME.nodelist exists, because that file cannot be edited by hand and so
+ * lists every node.
  *
- * A journal that cannot be read counts as unclean. An unreadable journal alone does not cause a
- * refusal, because a shared logical volume is never active before the join.
+ * Treat a filesystem that cannot be examined like one with an unclean journal. Refusing outright
+ * would be wrong, because a shared logical volume is never active before the join.
  */
 int override_verify_single_node(struct vcsctl *ctl, const char *cluster, uint32_t self)
 {

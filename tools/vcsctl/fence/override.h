@@ -7,9 +7,9 @@
 
 /*
  * Look for evidence that any of @nodeids is still running, and then try to power them off. This
- * takes about five seconds, plus the time that the fence devices need, plus 35 seconds if the
- * devices do not confirm the power-off and this host has a GFS2 filesystem of the cluster. @cluster
- * is a cluster name or the path of its configuration file.
+ * takes about five seconds, plus the run time of the fence agents. It takes 35 seconds longer if
+ * the devices do not confirm the power-off and this host has a GFS2 filesystem of the cluster.
+ * @cluster is a cluster name or the path of its configuration file.
  *
  * Returns VCSCTL_OK if there is no such evidence. Otherwise the reason has been printed, and the
  * override must not proceed.
@@ -19,10 +19,10 @@ int override_verify_off(struct vcsctl *ctl, const char *cluster,
 
 /*
  * Check that it is safe to join with a nodelist that contains only @self. A single node is always
- * quorate and never fences, so such a join bypasses both protections. Fails if another host is
- * writing to a GFS2 filesystem of @cluster, or if a journal is unclean or unavailable and another
- * node in fence.conf is powered on. @cluster is a cluster name or the path of its configuration
- * file. Returns an exit code.
+ * quorate and never fences, so neither quorum nor fencing would prevent a split brain. Fails if
+ * another host is writing to a GFS2 filesystem of @cluster, or if a journal is unclean or
+ * unavailable and another node in fence.conf is powered on. @cluster is a cluster name or the path
+ * of its configuration file. Returns an exit code.
  */
 int override_verify_single_node(struct vcsctl *ctl, const char *cluster, uint32_t self);
 

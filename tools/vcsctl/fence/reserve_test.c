@@ -5,7 +5,7 @@
  * An ordinary fence does not test the watchdog, because the fenced node's kernel reboots it before
  * the watchdog expires. The test therefore makes vcs-watchdogd stop pinging the watchdog while the
  * target is still a healthy member, and lets the cluster fence the target after the reset. A target
- * without a watchdog is fenced on request.
+ * without a watchdog is fenced by an explicit fence request.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,7 +33,7 @@
  * within this time.
  */
 #define SETTLE_S		6
-/* Takes the place of a device's digest in the record of a passed test. */
+/* Reservations have no device settings to hash, so passed_test_save() gets this digest. */
 #define RESERVE_DIGEST		0
 
 struct reserve_test {
@@ -44,7 +44,7 @@ struct reserve_test {
 	json_t *member;			/* @node before the test */
 	json_t *members;		/* all members before the test */
 	bool has_watchdog;
-	uint64_t reset_ms;		/* time from the last ping of the watchdog to the reset */
+	uint64_t reset_ms;		/* time from the last watchdog keepalive to the reset */
 };
 
 bool cluster_uses_reservations(struct vcsctl *ctl, const char *cluster)
@@ -63,7 +63,7 @@ bool cluster_uses_reservations(struct vcsctl *ctl, const char *cluster)
 
 time_t reserve_test_last_passed(const char *cluster, uint32_t nodeid)
 {
-	return pass_record_time(cluster, nodeid, RESERVE_DIGEST);
+	return passed_test_get_time(cluster, nodeid, RESERVE_DIGEST);
 }
 
 static bool same_incarnation(const json_t *a, const json_t *b)
@@ -95,7 +95,7 @@ static int reserve_test_prompt(const struct reserve_test *test)
  * Record the members, and whether the target has a watchdog. Fails if the target has no reservation
  * key to preempt, or if it cannot be reached by ssh and ping.
  */
-static int target_inspect(struct reserve_test *test)
+static int check_target_prerequisites(struct reserve_test *test)
 {
 	enum { HAS_WATCHDOG, NO_WATCHDOG, NO_KEY };
 	char script[256];
@@ -113,7 +113,7 @@ static int target_inspect(struct reserve_test *test)
 	status = remote_run(test->node, false, script);
 	if (status == NO_KEY)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s does not have its key on all disks, or cannot reach them; see \"vcsctl status\" on that node",
+				   "%s has not registered its reservation key on all disks, or cannot reach them; see \"vcsctl status\" on that node",
 				   test->label);
 	if (status != HAS_WATCHDOG && status != NO_WATCHDOG)
 		return vcsctl_fail(VCSCTL_ERROR,
@@ -133,7 +133,9 @@ static int watchdog_measure_reset_time(struct reserve_test *test)
 	char script[256];
 	uint64_t begin;
 
-	/* The cluster fences a failed node only if it was in a group, so make it join one. */
+	/*
+	 * The cluster fences a failed node only if it was in a group, so have the target join one.
+	 */
 	snprintf(script, sizeof(script),
 		 "vcsctl run -g fence-test %s -- sleep %d </dev/null >/dev/null 2>&1 & kill -USR1 $(pidof vcs-watchdogd)",
 		 test->cluster, RESET_TIMEOUT_S);
@@ -147,17 +149,17 @@ static int watchdog_measure_reset_time(struct reserve_test *test)
 		if (!target_responds_to_ping(test))
 			return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "FAILED: %s is still running after %d s: neither its watchdog nor vcs-watchdogd has reset it; see \"journalctl -u vcs-watchdogd\" on that node, and reboot it",
+			   "FAILED: %s is still running after %d s: neither its watchdog nor vcs-watchdogd has reset it. Check \"journalctl -u vcs-watchdogd\" on that node, then reboot the node",
 			   test->label, RESET_TIMEOUT_S);
 }
 
-static int watchdog_fail_too_slow(const struct reserve_test *test)
+static int report_slow_watchdog(const struct reserve_test *test)
 {
 	char finding[400];
 
 	/*
-	 * Allow 1 s, because the measurement begins when ssh has exited, slightly after the last
-	 * ping of the watchdog.
+	 * Allow a margin of 1 s: the measurement starts when ssh exits, which is slightly after the
+	 * watchdog's last keepalive.
 	 */
 	if (test->reset_ms > WATCHDOG_DEAD_MS - 1000)
 		snprintf(finding, sizeof(finding),
@@ -178,10 +180,10 @@ static int watchdog_check_reset_time(const struct reserve_test *test)
 
 	if (test->reset_ms < RESET_MIN_MS)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "FAILED: %s went down after %.1f s, but its watchdog's timeout is %d s; disable the watchdog's pretimeout, or look for another cause, and repeat the test",
+				   "FAILED: %s went down after %.1f s, but its watchdog's timeout is %d s. If the watchdog has a pretimeout, disable it; otherwise, find out what reset the node. Then repeat the test",
 				   test->label, seconds, VCS_RESERVE_WATCHDOG_S);
 	if (test->reset_ms > WATCHDOG_LIMIT_MS)
-		return watchdog_fail_too_slow(test);
+		return report_slow_watchdog(test);
 	printf("the watchdog reset %s after %.1f s; the limit is %d s\n", test->label, seconds,
 	       WATCHDOG_LIMIT_MS / 1000);
 	return VCSCTL_OK;
@@ -214,10 +216,10 @@ static json_t *target_wait_fenced(const struct reserve_test *test, bool storage_
 }
 
 /*
- * The fence list does not always show "reserve" as the method. The method "lease" also implies
- * reservations, because a lease expires only after a preempt. A storage fence with the method
- * "before-removal" implies them too, because only reservations can storage-fence a node before it
- * is removed from the view of a two-node cluster.
+ * Returns true if @fence was carried out with reservations. The method is not always shown as
+ * "reserve". It can be "lease", because a lease expires only after a preempt. It can also be
+ * "before-removal" with the state "storage-fenced": only reservations can storage-fence a node that
+ * is still in the view of a two-node cluster.
  */
 static bool fence_used_reservations(const json_t *fence)
 {
@@ -264,7 +266,7 @@ static int verify_lease_expiry(const struct reserve_test *test)
 	return VCSCTL_OK;
 }
 
-static int verify_other_members(const struct reserve_test *test)
+static int verify_other_members_survived(const struct reserve_test *test)
 {
 	json_t *before, *now;
 	uint32_t nodeid;
@@ -313,9 +315,9 @@ static int verify_watchdog_is_trusted(const struct reserve_test *test)
 		sleep(SSH_RETRY_S);
 	if (status == 1)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "FAILED: %s has found its watchdog too slow, and will rejoin without it; see vcs-watchdogd(8)",
+				   "FAILED: %s has measured its watchdog as too slow, and will rejoin without a watchdog; see vcs-watchdogd(8)",
 				   test->label);
-	return status ? vcsctl_fail(VCSCTL_TIMEOUT, "cannot run commands on %s since its reset",
+	return status ? vcsctl_fail(VCSCTL_TIMEOUT, "cannot reach %s by ssh after its reset",
 				    test->label) : VCSCTL_OK;
 }
 
@@ -327,9 +329,10 @@ static int test_with_watchdog(struct reserve_test *test)
 		return ret;
 	/* Verify the fence even if the watchdog has failed the test, because the node is down. */
 	watchdog_ret = watchdog_check_reset_time(test);
-	ret = verify_preempt(test) ?: verify_lease_expiry(test) ?: verify_other_members(test) ?:
-	      watchdog_ret ?: target_wait_for_boot(test) ?: verify_watchdog_is_trusted(test) ?:
-	      pass_record_add(test->cluster, test->node->nodeid, RESERVE_DIGEST);
+	ret = verify_preempt(test) ?: verify_lease_expiry(test) ?:
+	      verify_other_members_survived(test) ?: watchdog_ret ?: target_wait_for_boot(test) ?:
+	      verify_watchdog_is_trusted(test) ?:
+	      passed_test_save(test->cluster, test->node->nodeid, RESERVE_DIGEST);
 	if (!ret)
 		printf("%s: %s is up again; the fence test passed and was recorded\n",
 		       test->cluster, test->label);
@@ -343,8 +346,8 @@ static int test_without_watchdog(struct reserve_test *test)
 	printf("%s has no watchdog, so only the storage fence is tested\n", test->label);
 	ret = send_fence_request(test->ctl, test->cluster, test->node->nodeid, test->member,
 				 "fence test") ?:
-	      verify_preempt(test) ?: verify_other_members(test) ?:
-	      pass_record_add(test->cluster, test->node->nodeid, RESERVE_DIGEST);
+	      verify_preempt(test) ?: verify_other_members_survived(test) ?:
+	      passed_test_save(test->cluster, test->node->nodeid, RESERVE_DIGEST);
 	if (!ret)
 		printf("%s: %s is storage-fenced; the fence test passed and was recorded\n"
 		       "When the node has rebooted, run \"vcsctl fence confirm\" to let it rejoin.\n",
@@ -362,12 +365,12 @@ int reserve_test_run(struct vcsctl *ctl, const char *cluster, const struct conf_
 	int ret = yes ? VCSCTL_OK : reserve_test_prompt(&test);
 
 	/* Recheck quorum after the unmount, which can take minutes. */
-	ret = ret ?: fence_test_take_lock() ?: target_inspect(&test) ?:
+	ret = ret ?: fence_test_acquire_lock() ?: check_target_prerequisites(&test) ?:
 	      check_quorum_without_target(ctl, cluster, node->nodeid) ?:
 	      target_unmount(ctl, cluster, node) ?:
 	      check_quorum_without_target(ctl, cluster, node->nodeid);
 	if (!ret) {
-		pass_record_remove(cluster, node->nodeid, RESERVE_DIGEST);
+		passed_test_delete(cluster, node->nodeid, RESERVE_DIGEST);
 		ret = test.has_watchdog ? test_with_watchdog(&test) : test_without_watchdog(&test);
 	}
 	json_decref(test.member);

@@ -93,11 +93,11 @@ int target_unmount(struct vcsctl *ctl, const char *cluster, const struct conf_no
 	if (!remote_run(node, false, UNMOUNT))
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "%s cannot unmount its filesystems, or ssh to it failed; on that node, run \"systemctl stop vcs-guestd@%s\" to move its guests away, then stop the other processes that use GFS2",
+			   "%s cannot unmount its filesystems, or ssh to it failed. On that node, run \"systemctl stop vcs-guestd@%s\" to move its guests away, then stop the other processes that use GFS2",
 			   label, cluster);
 }
 
-int fence_test_take_lock(void)
+int fence_test_acquire_lock(void)
 {
 	int fd = open(FENCE_TEST_LOCK, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 
@@ -110,44 +110,44 @@ int fence_test_take_lock(void)
 }
 
 /*
- * The time of the last passed test is stored as the mtime of an empty file, so the record cannot be
- * partially written. The file name includes a digest of the device settings, so changing the
- * settings invalidates the record.
+ * The time of the last passed test is stored as the mtime of an empty file, so it cannot be
+ * partially written. The file name includes a digest of the device settings, so a device is
+ * considered untested again after its settings change.
  */
 
 #define STAMP_DIR STATE_DIR "/fence-tests"
 
-static void pass_record_format_path(char *path, size_t len, const char *cluster,
+static void passed_test_format_path(char *path, size_t len, const char *cluster,
 				    uint32_t nodeid, uint64_t digest)
 {
 	snprintf(path, len, STAMP_DIR "/%s.%u.%016" PRIx64, cluster, nodeid, digest);
 }
 
-time_t pass_record_time(const char *cluster, uint32_t nodeid, uint64_t digest)
+time_t passed_test_get_time(const char *cluster, uint32_t nodeid, uint64_t digest)
 {
 	char path[128];
 	struct stat st;
 
-	pass_record_format_path(path, sizeof(path), cluster, nodeid, digest);
+	passed_test_format_path(path, sizeof(path), cluster, nodeid, digest);
 	return stat(path, &st) ? 0 : st.st_mtime;
 }
 
-void pass_record_remove(const char *cluster, uint32_t nodeid, uint64_t digest)
+void passed_test_delete(const char *cluster, uint32_t nodeid, uint64_t digest)
 {
 	char path[128];
 
-	pass_record_format_path(path, sizeof(path), cluster, nodeid, digest);
+	passed_test_format_path(path, sizeof(path), cluster, nodeid, digest);
 	unlink(path);
 }
 
-int pass_record_add(const char *cluster, uint32_t nodeid, uint64_t digest)
+int passed_test_save(const char *cluster, uint32_t nodeid, uint64_t digest)
 {
 	char path[128];
 	int fd;
 
 	mkdir(STATE_DIR, 0755);
 	mkdir(STAMP_DIR, 0700);
-	pass_record_format_path(path, sizeof(path), cluster, nodeid, digest);
+	passed_test_format_path(path, sizeof(path), cluster, nodeid, digest);
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0 || futimens(fd, NULL))
 		return vcsctl_fail(VCSCTL_ERROR, "cannot record the test result: %s: %s",

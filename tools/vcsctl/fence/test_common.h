@@ -14,20 +14,20 @@
 int remote_run(const struct conf_node *node, bool is_local, const char *command);
 
 /*
- * Returns the time of the last passed test that this node ran on @nodeid with the device settings
- * @digest, or 0 if there is none.
+ * Returns the time at which @nodeid last passed a fence test run from this node, or 0 if never.
+ * @digest identifies the settings of the tested device.
  */
-time_t pass_record_time(const char *cluster, uint32_t nodeid, uint64_t digest);
-void pass_record_remove(const char *cluster, uint32_t nodeid, uint64_t digest);
+time_t passed_test_get_time(const char *cluster, uint32_t nodeid, uint64_t digest);
+void passed_test_delete(const char *cluster, uint32_t nodeid, uint64_t digest);
 
 /* The remaining functions return an exit code. */
 
-int pass_record_add(const char *cluster, uint32_t nodeid, uint64_t digest);
+int passed_test_save(const char *cluster, uint32_t nodeid, uint64_t digest);
 /* Fail unless the cluster is quorate, and will remain so without the target. */
 int check_quorum_without_target(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* Unmount GFS2 on the target, but keep it a member: leaving would deactivate its shared LVs. */
 int target_unmount(struct vcsctl *ctl, const char *cluster, const struct conf_node *node);
 /* Lock out other fence tests until this process exits; they would distort the results. */
-int fence_test_take_lock(void);
+int fence_test_acquire_lock(void);
 
 #endif

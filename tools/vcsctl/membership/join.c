@@ -156,10 +156,10 @@ static int unfence_run_agents(struct vcsctl *ctl, const struct join_request *joi
 	else
 		ret = unfence_all_devices(join, vcs_json_int(cluster, "local_node"));
 	if (!ret) {
-		vcsctl_begin(ctl, VCS_CMD_UNFENCE_DONE);
+		vcsctl_begin_request(ctl, VCS_CMD_UNFENCE_DONE);
 		vcsctl_put(ctl, VCS_A_CLUSTER, join->cluster);
 		vcsctl_put_incarnation(ctl, cluster);
-		ret = vcsctl_call(ctl);
+		ret = vcsctl_send_request(ctl);
 	}
 	json_decref(cluster);
 	return ret;
@@ -373,7 +373,7 @@ static int report_join_error(const struct join_request *join, const struct vcs_e
 	}
 	if (e->err == EEXIST && join->conf)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s is already joined with settings that differ from %s or its key file; restore the previous files. To apply the new settings instead, run \"vcsctl cluster down %s\" on every node and then \"vcsctl cluster up %s\" on every node",
+				   "%s is already joined with settings that differ from %s or its key file. To keep the running settings, restore the previous files. To apply the new settings instead, run \"vcsctl cluster down %s\" on every node and then \"vcsctl cluster up %s\" on every node",
 				   join->cluster, join->conf->path,
 				   join->cluster, join->cluster);
 	if (is_config_error(join, e->err))
@@ -393,7 +393,7 @@ static int send_join(struct vcsctl *ctl, const struct join_request *join, bool *
 		ret = vcsctl_read_key(join->key_file, key);
 	if (ret)
 		return ret;
-	vcsctl_begin(ctl, VCS_CMD_JOIN);
+	vcsctl_begin_request(ctl, VCS_CMD_JOIN);
 	vcsctl_put(ctl, VCS_A_CLUSTER, join->cluster);
 	vcsctl_put(ctl, VCS_A_PROVIDER, join->provider);
 	if (join->options[0])
@@ -506,7 +506,7 @@ int check_omitted_nodes(const char *cluster, const char *source,
 			   source, omitted.nodeid, omitted.address, cluster);
 }
 
-/* Refuse a nodelist that omits nodes that may be running, since it could cause a split brain. */
+/* Refuse a nodelist that omits a possibly running node, because that could cause a split brain. */
 static int verify_initial_nodelist(struct vcsctl *ctl, const struct join_request *join)
 {
 	struct bootstrap_nodes peers = parse_peers_option(join);

@@ -32,7 +32,7 @@ static int check_forced_leave_complete(const json_t *update, const void *arg)
 		check_leave_complete(update, arg) : VCSCTL_OK;
 }
 
-static bool fence_daemon_is_announcing_distrust(struct vcsctl *ctl, const char *cluster)
+static bool fence_daemon_is_in_distrust_group(struct vcsctl *ctl, const char *cluster)
 {
 	struct vcs_error e;
 	json_t *listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER, cluster, &e), *listener;
@@ -48,7 +48,7 @@ static bool fence_daemon_is_announcing_distrust(struct vcsctl *ctl, const char *
 
 static int send_leave(struct vcsctl *ctl, const char *cluster, bool force)
 {
-	vcsctl_begin(ctl, VCS_CMD_LEAVE);
+	vcsctl_begin_request(ctl, VCS_CMD_LEAVE);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
 	if (force)
 		vcs_client_put_data(ctl->client, VCS_A_FORCE, NULL, 0);
@@ -56,9 +56,10 @@ static int send_leave(struct vcsctl *ctl, const char *cluster, bool force)
 }
 
 /*
- * Send the leave request. vcs-fenced briefly joins a group to announce a distrusted fence device,
- * which makes a leave fail, so retry until the announcement is over. Always retry at least once,
- * because the announcement may have ended just after the failed request.
+ * Send the leave request. A leave fails while any local listener is in a group, and vcs-fenced
+ * briefly joins a group to tell the other nodes about a distrusted fence device. Retry until it has
+ * left that group. Always retry at least once, because it may have left just after the request
+ * failed.
  */
 static int send_leave_with_retry(struct vcsctl *ctl, const char *cluster, bool force)
 {
@@ -66,7 +67,7 @@ static int send_leave_with_retry(struct vcsctl *ctl, const char *cluster, bool f
 	int ret = send_leave(ctl, cluster, force);
 
 	while ((ret == -EBUSY || ret == -EAGAIN) && retries--) {
-		if (fence_daemon_is_announcing_distrust(ctl, cluster))
+		if (fence_daemon_is_in_distrust_group(ctl, cluster))
 			sleep(1);
 		else
 			retries = 0;
@@ -198,7 +199,7 @@ static int leave_if_joined(struct vcsctl *ctl, const struct leave_args *args, co
 	return VCSCTL_OK;
 }
 
-/* Returns true if leaving would cost the cluster its quorum while other nodes are in groups. */
+/* Returns true if leaving would cost the cluster its quorum while other nodes still use it. */
 static bool quorum_needs_local_vote(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;
@@ -222,7 +223,7 @@ static bool quorum_needs_local_vote(struct vcsctl *ctl, const char *name)
 
 /*
  * Delay the leave while other nodes need this node's vote: during a cluster-wide shutdown, they
- * need quorum to unmount. Wait at most VOTE_HOLD_S, because they may not be shutting down at all.
+ * need quorum to unmount. Wait at most VOTE_HOLD_S, in case the other nodes are staying up.
  */
 int vcsctl_leave(struct vcsctl *ctl, const char *cluster)
 {

@@ -15,9 +15,9 @@
 
 /*
  * Bootstrap tracking. A new cluster waits for all nodes before it forms, so that a node that is
- * still being installed is not fenced. Once all nodes have been members at the same time, the
- * bootstrap record notes that, and from this host's next boot on, a majority is enough to form the
- * cluster.
+ * still being installed is not fenced. Once all nodes have been members at the same time, they are
+ * saved in a file, the bootstrap record. From this host's next boot on, a majority is then enough
+ * to form the cluster.
  *
  * If the bootstrap record is missing or lacks a node, the join waits for all nodes. Safety does not
  * depend on this wait: absent nodes are always fenced before any I/O starts.
@@ -30,7 +30,7 @@ static bool bootstrapped_in_earlier_boot(const struct conf *conf)
 	return bootstrap_record_predates_boot(conf->cluster, &list);
 }
 
-static void bootstrap_record_if_all_joined(const struct conf *conf, const json_t *cluster)
+static void save_bootstrap_if_all_joined(const struct conf *conf, const json_t *cluster)
 {
 	struct bootstrap_nodes list = conf_to_bootstrap_nodes(conf);
 
@@ -38,7 +38,7 @@ static void bootstrap_record_if_all_joined(const struct conf *conf, const json_t
 	    !bootstrap_record_update(conf->cluster, &list))
 		fprintf(stderr,
 			BOOTSTRAP_RECORD_PATH
-			": %m; this record of the cluster members was not updated, so the next boot will wait for all nodes to join\n",
+			": %m; cannot save the list of cluster members, so the next boot will wait for all nodes to join\n",
 			conf->cluster);
 }
 
@@ -107,7 +107,7 @@ static int service_check_membership(const json_t *update, const void *arg)
 		return vcsctl_fail(VCSCTL_ERROR, "%s: this node is no longer a member: %s",
 				   cluster, reason);
 	if (join->conf && join->conf->nr_nodes)
-		bootstrap_record_if_all_joined(join->conf, update);
+		save_bootstrap_if_all_joined(join->conf, update);
 	if (*state && strcmp(state, "member"))
 		service_set_status(state, reason);
 	else if (json_object_get(update, "quorate"))
@@ -131,7 +131,7 @@ static void service_leave_after_removal(struct vcsctl *ctl, const char *cluster)
 	logged = true;
 	service_set_status("removed",
 			   "unmount the cluster filesystems so that this node can leave");
-	vcsctl_begin(ctl, VCS_CMD_LEAVE);
+	vcsctl_begin_request(ctl, VCS_CMD_LEAVE);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
 	vcs_client_call(ctl->client, NULL, NULL);
 }
@@ -139,7 +139,7 @@ static void service_leave_after_removal(struct vcsctl *ctl, const char *cluster)
 static bool service_store_nodelist(struct vcsctl *ctl, const void *arg)
 {
 	const struct join_request *join = arg;
-	enum store_result result = store_sync(ctl, join->conf);
+	enum store_result result = store_nodelist_if_new(ctl, join->conf);
 
 	if (result == STORE_FAILED)
 		service_set_status("cannot store the nodelist", get_last_store_error());
@@ -223,7 +223,7 @@ static int up_load_conf_and_join(struct vcsctl *ctl, struct join_request *join, 
 	if (!ret && conf.nr_nodes) {
 		self = conf_local_node(&conf);
 		ret = !self ? VCSCTL_ERROR :
-		      bootstrap_check_omitted_nodes(&conf) ?: nodeid_check_and_record(&conf, self);
+		      bootstrap_check_omitted_nodes(&conf) ?: check_and_save_nodeid(&conf, self);
 	}
 	if (!ret) {
 		join_request_init_from_conf(ctl, join, &conf, self);

@@ -135,7 +135,7 @@ static int add_node_to_nodelist(struct change *change, struct nodelist *nodelist
 	       set_new_node_links(change, nodelist, node, &args->host);
 }
 
-static void print_steps_for_new_node(struct change *change, const struct add_args *args)
+static void print_new_node_instructions(struct change *change, const struct add_args *args)
 {
 	const char *cluster = change->conf.cluster;
 	const char *host = *args->host.name ? args->host.name : args->host.address;
@@ -194,7 +194,7 @@ static int add_node(struct change *change, struct add_args *args)
 		ret = journals_ensure_count(change->conf.cluster,
 					    count_other_storage_nodes(change, args->nodeid) + 1);
 	if (!ret)
-		print_steps_for_new_node(change, args);
+		print_new_node_instructions(change, args);
 	json_decref(args->fence);
 	return ret;
 }
@@ -237,10 +237,10 @@ const struct vcsctl_cmd cmd_node_add = {
 };
 
 /*
- * vcsctl node remove takes two steps (safety.rst, T3). First the node loses its vote and is sent a
- * removal notice. Once the node has left, its entry becomes a tombstone, and the cluster will never
- * fence it again. With --powered-off, the administrator asserts that the node is off, so the first
- * step is forced: it needs no quorum.
+ * vcsctl node remove takes two steps (safety.rst, T3). First the node loses its vote and is told to
+ * leave. Once it has left, its nodelist entry becomes a tombstone, and the cluster never fences it
+ * again. With --powered-off, the administrator asserts that the node is off, and the first step
+ * needs no quorum.
  */
 
 enum { OPT_OFF = 256 };
@@ -251,7 +251,7 @@ struct remove_args {
 	/* For each of @nodeids, whether to confirm its fence once the removal has been forced. */
 	bool to_confirm[VCS_NODELIST_MAX_NODES];
 	bool powered_off;
-	bool may_be_outdated;	/* a node may not know that it has lost its vote */
+	bool may_be_outdated;	/* an offline node may not know that it lost its vote */
 };
 
 static int revoke_votes_in_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
@@ -285,7 +285,7 @@ static bool confirm_removed_node_fence(struct change *change, uint32_t nodeid)
 	json_decref(pending);
 	if (!nr)
 		return false;
-	vcsctl_begin(change->ctl, VCS_CMD_FENCE_CONFIRM);
+	vcsctl_begin_request(change->ctl, VCS_CMD_FENCE_CONFIRM);
 	vcsctl_put(change->ctl, VCS_A_CLUSTER, change->conf.cluster);
 	vcs_client_put_u32(change->ctl->client, VCS_A_NODEID, nodeid);
 	return !vcs_client_call(change->ctl->client, NULL, NULL);
@@ -304,7 +304,7 @@ static int set_tombstones_in_nodelist(struct change *change, struct nodelist *no
 		nodeid = args->nodeids[i];
 		if (node_is_in_view(change, nodeid)) {
 			snprintf(change->wait_reason, sizeof(change->wait_reason),
-				 "as the first step of its removal, %s has lost its vote; unmount its cluster filesystems and stop its cluster services so that it can leave",
+				 "%s has lost its vote, but has not left yet; unmount its cluster filesystems and stop its cluster services so that it can leave",
 				 get_node_label(change, nodeid));
 			return CHANGE_RETRY;
 		}
@@ -362,7 +362,7 @@ static int prompt_for_forced_removal(struct change *change, const struct remove_
 {
 	vcsctl_require_terminal(change->ctl);
 	print_forced_removal_warning(change, args);
-	return change_prompt_others_are_off();
+	return confirm_missing_nodes_are_off();
 }
 
 static int verify_removed_nodes_off(struct change *change, const struct remove_args *args)
@@ -406,7 +406,7 @@ static int prompt_for_removal(struct change *change, const struct remove_args *a
 	return ret;
 }
 
-static void print_steps_after_removal(const struct change *change, const struct remove_args *args)
+static void print_removal_instructions(const struct change *change, const struct remove_args *args)
 {
 	const char *cluster = change->conf.cluster;
 	size_t i;
@@ -443,7 +443,7 @@ static void print_incomplete_removals(const struct change *change, const struct 
 	nodelist_for_each(node, &change->nodelist)
 		if (node->state == VCS_NODELIST_REMOVED && args_include_node(args, node->nodeid))
 			fprintf(stderr,
-				"The first step of removing %s has already taken effect: the node has no vote and cannot rejoin.\n"
+				"The removal of %s is incomplete: the node has no vote and cannot rejoin.\n"
 				"Run this command again to finish removing the node from the nodelist.\n",
 				get_node_label(change, node->nodeid));
 }
@@ -466,7 +466,7 @@ static int remove_nodes(struct change *change, struct remove_args *args, bool ye
 	change->force = false;
 	ret = ret ?: change_apply(change, set_tombstones_in_nodelist, args);
 	if (!ret)
-		print_steps_after_removal(change, args);
+		print_removal_instructions(change, args);
 	else
 		print_incomplete_removals(change, args);
 	return ret;
@@ -540,10 +540,10 @@ struct set_args {
 };
 
 /*
- * Refuse to change a fence device while a node is outdated (it was missing when quorum was forced).
- * If the outdated nodes formed their own cluster, they would still use the previous device, which
- * may control another host by then (safety.rst, T5). The device of an outdated node is no
- * exception, because it can share sections with the devices of other nodes.
+ * Refuse to change any fence device while a node that was missing when quorum was forced has not
+ * rejoined. If such outdated nodes formed their own cluster, they would still use the previous
+ * device, which may control another host by then (safety.rst, T5). This also applies to the device
+ * of an outdated node, because it can share fence.conf sections with the devices of other nodes.
  */
 static int check_no_node_is_outdated(struct change *change, const struct nodelist *nodelist)
 {
@@ -622,7 +622,7 @@ static int load_fence_sections(const struct change *change, struct set_args *arg
 	return ret;
 }
 
-/* Print the fence settings that were sent to all nodes, so that a stale value gets noticed. */
+/* Print the fence settings that were sent to all nodes, so that the user can spot stale values. */
 static void print_fence_devices(struct change *change, uint32_t nodeid)
 {
 	char error[CONFIG_ERROR_MAX];
@@ -716,7 +716,7 @@ static int nodelist_edit_add_key(struct change *change, struct nodelist *nodelis
 	const struct nodelist_entry *node;
 
 	(void)unused;
-	/* Refuse while a node is being removed, because it could still receive the new key. */
+	/* Refuse during a node removal: the removed node could still receive the new key. */
 	nodelist_for_each(node, nodelist)
 		if (node->state == VCS_NODELIST_REMOVED)
 			return vcsctl_fail(VCSCTL_ERROR,
@@ -766,9 +766,8 @@ static int key_rotate_main(struct vcsctl *ctl, int argc, char **argv)
 							 "cluster \"%s\" not found in %s",
 							 argv[optind], CONF_DIR));
 	/*
-	 * Complete any unfinished key rotation, then start a new one. Completing the unfinished
-	 * rotation is not enough, because a node that was removed in the meantime may know that
-	 * rotation's key.
+	 * Complete any interrupted key rotation, then start a new one. The key of the interrupted
+	 * rotation cannot be kept, because a node that has since been removed may know it.
 	 */
 	ret = change_apply(&change, nodelist_edit_drop_key, &force) ?:
 	      change_apply(&change, nodelist_edit_add_key, NULL) ?:

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Distribution of changes to the disk list. The user data is validated like any untrusted input. */
+/* Distribution of changes to the disk list. Received changes are untrusted, and are validated. */
 #include <stdio.h>
 #include "../../../include/vcs_disk_list.h"
 #include "../../../include/vcs_fnv.h"
@@ -39,7 +39,8 @@ static json_int_t disk_list_digest(const struct conf *conf)
 	return digest;
 }
 
-void disk_record_set(json_t *user_data, const struct conf *conf, const char *name, int state)
+void user_data_set_disk_state(json_t *user_data, const struct conf *conf, const char *name,
+			      int state)
 {
 	json_int_t digest = disk_list_digest(conf) ^
 			    disk_line_digest(name, conf_disk_state(conf, name)) ^
@@ -51,13 +52,13 @@ void disk_record_set(json_t *user_data, const struct conf *conf, const char *nam
 	json_object_set_new(user_data, KEY_DIGEST, json_integer(digest));
 }
 
-void disk_record_copy_digest(json_t *pruned, const json_t *user_data)
+void user_data_copy_disk_digest(json_t *pruned, const json_t *user_data)
 {
-	if (disk_record_exists(user_data))
+	if (user_data_has_disk_digest(user_data))
 		json_object_set(pruned, KEY_DIGEST, json_object_get(user_data, KEY_DIGEST));
 }
 
-void disk_record_apply(const json_t *user_data, char **text)
+void user_data_apply_disk_changes(const json_t *user_data, char **text)
 {
 	const char *name, *suffix;
 	json_t *state;
@@ -70,14 +71,14 @@ void disk_record_apply(const json_t *user_data, char **text)
 	}
 }
 
-bool disk_record_exists(const json_t *user_data)
+bool user_data_has_disk_digest(const json_t *user_data)
 {
 	return json_object_get(user_data, KEY_DIGEST);
 }
 
-bool disk_record_matches(const json_t *user_data, const struct conf *conf)
+bool disk_digest_matches(const json_t *user_data, const struct conf *conf)
 {
-	return !disk_record_exists(user_data) ||
+	return !user_data_has_disk_digest(user_data) ||
 	       (vcs_disk_list_is_valid(conf->disks) &&
 		json_integer_value(json_object_get(user_data, KEY_DIGEST)) ==
 		disk_list_digest(conf));

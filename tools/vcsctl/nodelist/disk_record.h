@@ -18,17 +18,18 @@
 
 /* Returns the enum vcs_disk_state of the disk @name in @conf, or DISK_UNLISTED. */
 int conf_disk_state(const struct conf *conf, const char *name);
-/* Record that the disk @name gets @state, and that the rest of the list is as in @conf. */
-void disk_record_set(json_t *user_data, const struct conf *conf, const char *name, int state);
+/* Add "disk @name changes to @state" to @user_data, with the digest of the resulting list. */
+void user_data_set_disk_state(json_t *user_data, const struct conf *conf, const char *name,
+			      int state);
 /* Copy "disk_digest", which must survive the pruning of @user_data, to @pruned. */
-void disk_record_copy_digest(json_t *pruned, const json_t *user_data);
-/* Apply the recorded changes to @text, the contents of NAME.conf. */
-void disk_record_apply(const json_t *user_data, char **text);
-bool disk_record_exists(const json_t *user_data);
+void user_data_copy_disk_digest(json_t *pruned, const json_t *user_data);
+/* Apply the "disk_changes" in @user_data to @text, the contents of NAME.conf. */
+void user_data_apply_disk_changes(const json_t *user_data, char **text);
+bool user_data_has_disk_digest(const json_t *user_data);
 /*
- * Returns true if the disk list in @conf is valid and has the recorded digest, or if there is no
- * record.
+ * Returns true if the disk list in @conf is valid and matches "disk_digest", or if @user_data has
+ * no "disk_digest".
  */
-bool disk_record_matches(const json_t *user_data, const struct conf *conf);
+bool disk_digest_matches(const json_t *user_data, const struct conf *conf);
 
 #endif

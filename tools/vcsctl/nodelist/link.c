@@ -36,8 +36,8 @@ static int count_matching_addresses(struct nodelist *nodelist, const struct link
 }
 
 /*
- * Add the addresses to the lowest link number that the nodes do not use. If an interrupted run of
- * this command has already added them to a link, use that link again.
+ * Assign the addresses to the lowest link number that none of the named nodes uses. If an
+ * interrupted run of this command has already assigned them to a link, reuse that link.
  */
 static int add_link_to_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
 {
@@ -162,13 +162,14 @@ static bool link_is_last_working(const struct nodelist_entry *node, unsigned int
 static int refuse_last_link(struct change *change, uint32_t nodeid, unsigned int link)
 {
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "refused: link %u is the only working link to %s, so removing it would cause a fence; see \"vcsctl link list\" on both nodes",
+			   "refused: link %u is the only working link to %s, so removing it would get a node fenced; see \"vcsctl link list\" on both nodes",
 			   link, get_node_label(change, nodeid));
 }
 
 /*
- * The link states describe only the packets that arrive here, so also ping the links. That can take
- * seconds, so do it once, and not in every attempt of the change.
+ * Fail if @link is the only link on which a node replies to ping. The link states alone are not
+ * enough, because they cover only inbound packets. Pinging can take seconds, so it is done once,
+ * outside the retry loop of change_apply().
  */
 static int check_other_link_replies(struct change *change, unsigned int link)
 {
@@ -290,7 +291,7 @@ static int cluster_set_main(struct vcsctl *ctl, int argc, char **argv)
 		ret = change_apply(&change, set_timeout_in_nodelist, &timeout_ms);
 	if (!ret && timeout_ms)
 		change_printf(&change,
-			      "A node of %s now counts as failed after %u ms of silence.\n",
+			      "The failure timeout of %s is now %u ms.\n",
 			      change.conf.cluster, timeout_ms);
 	else if (!ret)
 		change_printf(&change, "%s now uses the timing from %s.\n", change.conf.cluster,

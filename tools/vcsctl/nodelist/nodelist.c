@@ -75,7 +75,7 @@ int nodelist_get(struct vcsctl *ctl, const char *cluster, struct nodelist *nodel
 
 	memset(nodelist, 0, sizeof(*nodelist));
 	nodelist->stored_version = -1;
-	vcsctl_begin(ctl, VCS_CMD_GET_NODELIST);
+	vcsctl_begin_request(ctl, VCS_CMD_GET_NODELIST);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
 	ret = vcs_client_call(ctl->client, nodelist_parse, nodelist);
 	if (!json_is_object(nodelist->user_data)) {
@@ -121,9 +121,9 @@ static int nodelist_set(struct vcsctl *ctl, const char *cluster, const struct no
 
 	if (len > sizeof(user_data))
 		exit(vcsctl_fail(VCSCTL_ERROR,
-				 "the node names, disks and fence.conf sections awaiting distribution need %zu bytes, but the limit is %zu; start the offline nodes so that they receive the pending sections, or shorten the new fence.conf sections",
+				 "the node names, disks and fence.conf sections awaiting distribution need %zu bytes, but the limit is %zu. Start the offline nodes so that they receive the pending sections, or shorten the new fence.conf sections",
 				 len, sizeof(user_data)));
-	vcsctl_begin(ctl, VCS_CMD_SET_NODELIST);
+	vcsctl_begin_request(ctl, VCS_CMD_SET_NODELIST);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
 	vcs_client_put_u64(ctl->client, VCS_A_CONFIG_VERSION, nodelist->config_version);
 	vcs_client_put_u32(ctl->client, VCS_A_NR_KEYS, nodelist->nr_keys);
@@ -195,7 +195,7 @@ json_t *nodelist_make_pruned_user_data(const struct nodelist *nodelist)
 			last = at;
 	}
 	pruned = last ? json_pack("{sI}", "dropped", last) : json_object();
-	disk_record_copy_digest(pruned, nodelist->user_data);
+	user_data_copy_disk_digest(pruned, nodelist->user_data);
 	return pruned;
 }
 
@@ -229,9 +229,9 @@ static bool arg_is_cluster(const char *arg)
 }
 
 /*
- * Check the initial nodelist against the bootstrap record, because a join through the module
- * parameter join= skips that check. The check must precede the first nodelist change. Afterwards, a
- * hand-edited address cannot be distinguished from one that the cluster has agreed on.
+ * Check that the initial nodelist omits no former member, because a join through the module
+ * parameter join= skips this check. The check must precede the first nodelist change: afterwards, a
+ * hand-edited address cannot be distinguished from an address that the cluster has agreed on.
  */
 static int change_check_initial_nodelist(const struct change *change)
 {
@@ -317,13 +317,15 @@ void change_attach_fence_sections(const struct change *change, struct nodelist *
 		return;
 	nodelist_user_data_set(nodelist, nodeid, "fence", json_incref(sections));
 	/*
-	 * Tag the sections with the even config_version that will complete this change. The odd
-	 * version in between is unsuitable, because it may be reused after a power failure.
+	 * Tag the sections with the config_version at which this change will be complete, which is
+	 * even. The odd, in-progress version is unsuitable, because a different change may reuse it
+	 * after a power failure.
 	 */
 	nodelist_user_data_set(nodelist, nodeid, "at", json_integer(nodelist->config_version + 2));
 }
 
-static struct link_addr entry_link_addr(const struct nodelist_entry *node, unsigned int link)
+static struct link_addr nodelist_entry_link_addr(const struct nodelist_entry *node,
+						 unsigned int link)
 {
 	return link ? node->links.addr[link] : (struct link_addr){ node->family, node->addr };
 }
@@ -332,7 +334,7 @@ static struct link_addr entry_link_addr(const struct nodelist_entry *node, unsig
 static int change_check_address_is_unique(struct change *change, const struct nodelist *nodelist,
 					  const struct nodelist_entry *node, unsigned int link)
 {
-	const struct link_addr addr = entry_link_addr(node, link);
+	const struct link_addr addr = nodelist_entry_link_addr(node, link);
 	const struct nodelist_entry *other;
 	char text[INET6_ADDRSTRLEN];
 
@@ -340,7 +342,7 @@ static int change_check_address_is_unique(struct change *change, const struct no
 		if (other->state == VCS_NODELIST_TOMBSTONE || other->port != node->port)
 			continue;
 		for (unsigned int i = 0; i < VCS_LINKS_MAX; i++) {
-			const struct link_addr used = entry_link_addr(other, i);
+			const struct link_addr used = nodelist_entry_link_addr(other, i);
 
 			if ((other != node || i != link) && link_addr_equal(&used, &addr))
 				return vcsctl_fail(VCSCTL_USAGE, "address %s is already used by %s",
@@ -370,7 +372,7 @@ int change_set_link(struct change *change, struct nodelist *nodelist, struct nod
 	return change_check_address_is_unique(change, nodelist, node, link);
 }
 
-int change_prompt_others_are_off(void)
+int confirm_missing_nodes_are_off(void)
 {
 	char line[64];
 	const char *input = vcsctl_prompt("\nType \"all others are off\" to continue: ", line,
@@ -434,7 +436,7 @@ static bool nodelist_equal(const struct nodelist *a, const struct nodelist *b)
 	       !memcmp(a->nodes, b->nodes, sizeof(a->nodes));
 }
 
-static int change_check_members_stored(struct change *change)
+static int check_members_stored_nodelist(struct change *change)
 {
 	const struct nodelist_entry *node;
 
@@ -470,13 +472,13 @@ static int change_submit(struct change *change, struct nodelist *next)
 	case ESTALE:
 		return CHANGE_RETRY;
 	case EPROTONOSUPPORT:
-		/* Retry: a member that just joined may not have announced nodelist support yet. */
+		/* Retry: a new member may not have advertised support for nodelist changes yet. */
 		vcsctl_translate_error(e->text, change->wait_reason, sizeof(change->wait_reason));
 		return CHANGE_RETRY;
 	case EBUSY:
 	case EAGAIN:
 		vcsctl_translate_error(e->text, change->wait_reason, sizeof(change->wait_reason));
-		change_check_members_stored(change);
+		check_members_stored_nodelist(change);
 		return CHANGE_RETRY;
 	case ENOTCONN:
 		if (now_ms() - change->start_ms < CHANGE_QUORUM_WAIT_MS)
@@ -488,7 +490,7 @@ static int change_submit(struct change *change, struct nodelist *next)
 		if (!change->force)
 			return vcsctl_fail_error(e);
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "cannot force quorum while a node is being added, because the missing nodes could form a cluster without fencing the new node; start the missing nodes, or remove them with \"vcsctl node remove --powered-off\"");
+				   "cannot force quorum while a node is being added, because the missing nodes could form a cluster without fencing the new node. Start the missing nodes, or remove them with \"vcsctl node remove --powered-off\"");
 	case ENOLINK:
 		if (change->force)
 			return vcsctl_fail(VCSCTL_ERROR,
@@ -514,7 +516,7 @@ static int change_try_apply(struct change *change, change_edit_fn edit, void *ar
 		 "the members have not agreed on the nodelist change; see \"vcsctl status %s\"",
 		 change->conf.cluster);
 	if (cur->config_version % 2 && !change->force) {
-		change_check_members_stored(change);
+		check_members_stored_nodelist(change);
 		return CHANGE_RETRY;
 	}
 	next = *cur;
@@ -525,7 +527,7 @@ static int change_try_apply(struct change *change, change_edit_fn edit, void *ar
 	 * change is unfinished (odd config_version), submit even an unchanged nodelist.
 	 */
 	if (!ret && nodelist_equal(&next, cur) && cur->config_version % 2 == 0) {
-		ret = change_check_members_stored(change);
+		ret = check_members_stored_nodelist(change);
 	} else if (!ret && change->expected_version &&
 		   cur->config_version > change->expected_version) {
 		/*
@@ -536,7 +538,7 @@ static int change_try_apply(struct change *change, change_edit_fn edit, void *ar
 		poll(NULL, 0, CHANGE_BACKOFF_MS);
 		ret = CHANGE_RETRY;
 	} else if (!ret) {
-		/* Once every node has stored the old user data, prune it and redo the edit. */
+		/* If all nodes have stored the old user data, drop it and redo the edit. */
 		if (nodelist_is_stored_by_all(cur)) {
 			nodelist_free(&next);
 			next = *cur;

@@ -25,7 +25,7 @@ struct nodelist_entry {
 	enum vcs_nodelist_state state;
 	int family;
 	struct in6_addr addr;
-	struct node_links links;	/* link 0 is read-only; see @addr */
+	struct node_links links;	/* to change link 0, set @addr instead */
 	uint16_t port;
 	bool has_stored;
 	bool outdated;			/* was missing when quorum was forced */
@@ -124,7 +124,7 @@ int change_set_address(struct change *change, struct nodelist *nodelist,
 int change_set_link(struct change *change, struct nodelist *nodelist, struct nodelist_entry *node,
 		    unsigned int link, const struct link_addr *addr);
 /* Ask the administrator to assert that all missing nodes are off. Returns an exit code. */
-int change_prompt_others_are_off(void);
+int confirm_missing_nodes_are_off(void);
 /* Like printf(), but silent with --json. */
 void change_printf(const struct change *change, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));

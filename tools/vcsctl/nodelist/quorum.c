@@ -2,10 +2,10 @@
 /*
  * vcsctl quorum force: continue without a majority, after the missing nodes have been powered off.
  *
- * The command forces a nodelist in which those nodes have no votes. Unlike removed nodes, they can
- * rejoin. If they come back in a partition of their own, their old nodelist still lists the
- * remaining nodes. They fence those before they write, and a fenced node does not rejoin while the
- * missing nodes could run a cluster (safety.rst, T5).
+ * The command forces a nodelist in which the missing nodes have no votes. Unlike removed nodes,
+ * they can rejoin. If the missing nodes come back as a separate partition, their old nodelist still
+ * lists the surviving nodes, so they fence the survivors before they write. A fenced survivor does
+ * not rejoin while the missing nodes could be running a cluster (safety.rst, T5).
  */
 #include <poll.h>
 #include <string.h>
@@ -36,7 +36,7 @@ static bool is_declared_off(const struct missing_nodes *missing, uint32_t nodeid
 	return false;
 }
 
-static bool sends_heartbeats(const struct nodelist_entry *node)
+static bool node_sends_heartbeats(const struct nodelist_entry *node)
 {
 	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
 		if (node->links.state[link] != VCS_LINK_UNKNOWN)
@@ -48,17 +48,17 @@ static bool sends_heartbeats(const struct nodelist_entry *node)
  * Fail unless the command names every node that sends no heartbeats. Even a node without a vote may
  * be writing to the shared storage, so each such node must be verified to be off.
  */
-static int check_all_silent_nodes_are_named(struct change *change,
-					    const struct missing_nodes *missing)
+static int check_all_missing_nodes_listed(struct change *change,
+					  const struct missing_nodes *missing)
 {
 	const struct nodelist_entry *node;
 
 	nodelist_for_each(node, &change->nodelist)
-		if (node->state != VCS_NODELIST_TOMBSTONE && !sends_heartbeats(node) &&
+		if (node->state != VCS_NODELIST_TOMBSTONE && !node_sends_heartbeats(node) &&
 		    node->nodeid != change->nodelist.self &&
 		    !is_declared_off(missing, node->nodeid))
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "%s sends no heartbeats either; start it, or power it off and name it too",
+					   "%s sends no heartbeats either, but is not on the command line. Start that node, or power it off and add it to the command",
 					   get_node_label(change, node->nodeid));
 	return VCSCTL_OK;
 }
@@ -80,7 +80,7 @@ static int prompt_to_force_quorum(struct change *change, const struct missing_no
 		"\nIf one of the missing nodes keeps running, data will be LOST OR CORRUPTED.\n"
 		"If nodes were added to the cluster while this host was down, they are missing\n"
 		"from the list above. They must also be off.\n");
-	return change_prompt_others_are_off();
+	return confirm_missing_nodes_are_off();
 }
 
 static int revoke_missing_node_votes(struct change *change, struct nodelist *nodelist,
@@ -97,9 +97,9 @@ static int revoke_missing_node_votes(struct change *change, struct nodelist *nod
 		votes += node->votes;
 	}
 	/*
-	 * The remaining nodes may have lost their own votes in an earlier "vcsctl quorum force".
-	 * Then give one vote to the node with the lowest ID. If the command runs on several nodes
-	 * at once, they all choose the same node this way.
+	 * If no votes are left, as can happen after an earlier "vcsctl quorum force", give one vote
+	 * to the remaining node with the lowest ID. Concurrent runs of this command on several
+	 * nodes then all choose the same node.
 	 */
 	if (!votes)
 		lowest->votes = 1;
@@ -112,7 +112,7 @@ static int revoke_missing_node_votes(struct change *change, struct nodelist *nod
  */
 static void confirm_fence(struct change *change, uint32_t nodeid, const json_t *incarnation)
 {
-	vcsctl_begin(change->ctl, VCS_CMD_FENCE_CONFIRM);
+	vcsctl_begin_request(change->ctl, VCS_CMD_FENCE_CONFIRM);
 	vcsctl_put(change->ctl, VCS_A_CLUSTER, change->conf.cluster);
 	vcs_client_put_u32(change->ctl->client, VCS_A_NODEID, nodeid);
 	if (incarnation)
@@ -131,7 +131,7 @@ static bool view_has_incarnation(struct change *change, const json_t *entry)
 	return found;
 }
 
-static bool is_quorate_without_missing(struct change *change, const struct missing_nodes *missing)
+static bool is_quorate_without_nodes(struct change *change, const struct missing_nodes *missing)
 {
 	const json_t *entry;
 	size_t i;
@@ -156,7 +156,7 @@ static int confirm_missing_node_fences(struct change *change, const struct missi
 	/* If there is no view yet, confirm each fence now, so that the cluster can form. */
 	for (i = 0; i < missing->nr && !json_array_size(missing->incarnations); i++)
 		confirm_fence(change, missing->nodeids[i], NULL);
-	while (!is_quorate_without_missing(change, missing)) {
+	while (!is_quorate_without_nodes(change, missing)) {
 		if (now_ms() > deadline_ms)
 			return vcsctl_fail(VCSCTL_TIMEOUT,
 					   "the missing nodes have lost their votes, but %s has not formed a quorate membership without them yet; see \"vcsctl status\"",
@@ -169,14 +169,14 @@ static int confirm_missing_node_fences(struct change *change, const struct missi
 	return VCSCTL_OK;
 }
 
-static void print_steps_after_force(const struct change *change,
-				    const struct missing_nodes *missing)
+static void print_rejoin_instructions(const struct change *change,
+				      const struct missing_nodes *missing)
 {
 	const char *cluster = change->conf.cluster;
 
 	change_printf(change,
 		      "%s is quorate again. The missing nodes can rejoin, but have no votes.\n"
-		      "Start them only when they can reach this node, or they may fence it.\n"
+		      "Start them only when they can reach this node; otherwise they may fence it.\n"
 		      "When they are members again, give them their votes back:\n", cluster);
 	for (size_t i = 0; i < missing->nr; i++) {
 		const char *name = node_name(change->ctl, change->conf.path, missing->nodeids[i]);
@@ -208,9 +208,9 @@ static int force_quorum(struct change *change, struct missing_nodes *missing, bo
 	 */
 	if (change->conf.disks)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s fences with reservations, so the missing nodes could not safely rejoin; see \"vcsctl node remove -h\"",
+				   "cannot force quorum: %s fences with reservations, so the missing nodes could not safely rejoin; to remove them instead, see \"vcsctl node remove -h\"",
 				   cluster);
-	ret = check_all_silent_nodes_are_named(change, missing);
+	ret = check_all_missing_nodes_listed(change, missing);
 	if (!ret && !yes)
 		ret = prompt_to_force_quorum(change, missing);
 	if (ret)
@@ -224,7 +224,7 @@ static int force_quorum(struct change *change, struct missing_nodes *missing, bo
 	      change_apply(change, revoke_missing_node_votes, missing) ?:
 	      confirm_missing_node_fences(change, missing);
 	if (!ret)
-		print_steps_after_force(change, missing);
+		print_rejoin_instructions(change, missing);
 	json_decref(missing->incarnations);
 	return ret;
 }

@@ -214,21 +214,21 @@ static int conf_reload_from_text(struct conf *conf, char *text)
 }
 
 /*
- * Apply the recorded disk changes to the "disk =" lines in @text. If the result does not have the
- * recorded digest, the local lines have been replaced by hand, so leave @text unchanged.
+ * Apply the disk changes in @nodelist to the "disk =" lines in @text. If the result does not match
+ * the digest in @nodelist, the local lines were edited by hand, so leave @text unchanged.
  */
 static void edit_disk_lines(char **text, struct conf *conf, const struct nodelist *nodelist)
 {
 	char *edited;
 
-	if (!conf->disks || disk_record_matches(nodelist->user_data, conf))
+	if (!conf->disks || disk_digest_matches(nodelist->user_data, conf))
 		return;
 	edited = strdup(*text);
 	if (!edited)
 		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
-	disk_record_apply(nodelist->user_data, &edited);
+	user_data_apply_disk_changes(nodelist->user_data, &edited);
 	if (conf_reload_from_text(conf, edited) ||
-	    !disk_record_matches(nodelist->user_data, conf)) {
+	    !disk_digest_matches(nodelist->user_data, conf)) {
 		free(edited);
 		return;
 	}
@@ -264,9 +264,9 @@ static bool local_node_is_removed(struct nodelist *nodelist)
 /*
  * Returns true if this node has missed a fence.conf update, as after a restore from backup. Its
  * fence.conf could then power off the wrong host. The caller therefore does not store the nodelist,
- * and vcs-fenced does not fence until the nodelist is stored. Returns false if the nodelist file is
- * already current. Also returns false on a tombstoned node, which never fences and must be able to
- * store its own removal (safety.rst, T3).
+ * which keeps vcs-fenced from fencing. Returns false if the nodelist file is already current. Also
+ * returns false if this node's removal is complete: it never fences again, and must be able to
+ * store that removal (safety.rst, T3).
  */
 static bool local_files_are_stale(const struct conf *conf, struct nodelist *nodelist)
 {
@@ -280,7 +280,7 @@ static bool local_files_are_stale(const struct conf *conf, struct nodelist *node
 	return true;
 }
 
-int store_files(struct conf *conf, struct nodelist *nodelist)
+int store_nodelist_files(struct conf *conf, struct nodelist *nodelist)
 {
 	if (local_files_are_stale(conf, nodelist) || store_fence_sections(conf, nodelist))
 		return -1;
@@ -297,20 +297,20 @@ int store_files(struct conf *conf, struct nodelist *nodelist)
 }
 
 /*
- * Pass the disk list to the kernel, but only if it matches the nodelist. Until the kernel gets this
- * attribute, it does not unfence a joining node, and a member keeps its old list.
+ * Pass the disk list to the kernel, but only if it matches the nodelist. Without this attribute, a
+ * joining node is not unfenced, and a member keeps its old list.
  */
 static void store_put_disk_list_attr(struct vcsctl *ctl, const struct conf *conf,
 				     const struct nodelist *nodelist)
 {
 	if (!conf->disks || nodelist->config_version % 2)
 		return;
-	if (disk_record_matches(nodelist->user_data, conf))
+	if (disk_digest_matches(nodelist->user_data, conf))
 		vcsctl_put(ctl, VCS_A_DISKS,
-			   disk_record_exists(nodelist->user_data) ? conf->disks : "");
+			   user_data_has_disk_digest(nodelist->user_data) ? conf->disks : "");
 	else
 		fprintf(stderr,
-			"%s: the disk lines in %s are not the cluster's; copy them from another node, and restart vcs@%s\n",
+			"%s: the disk lines in %s differ from the cluster's disk list; copy them from another node, and restart vcs@%s\n",
 			conf->cluster, conf->path, conf->cluster);
 }
 
@@ -320,7 +320,7 @@ static enum store_result store_and_acknowledge(struct vcsctl *ctl, struct conf *
 	static char logged_error[sizeof(last_error)];
 	int err;
 
-	if (nodelist->config_version && store_files(conf, nodelist)) {
+	if (nodelist->config_version && store_nodelist_files(conf, nodelist)) {
 		if (strcmp(logged_error, last_error))
 			fprintf(stderr, "%s: cannot store the nodelist: %s\n", conf->cluster,
 				last_error);
@@ -328,7 +328,7 @@ static enum store_result store_and_acknowledge(struct vcsctl *ctl, struct conf *
 		return STORE_FAILED;
 	}
 	*logged_error = '\0';
-	vcsctl_begin(ctl, VCS_CMD_NODELIST_STORED);
+	vcsctl_begin_request(ctl, VCS_CMD_NODELIST_STORED);
 	vcsctl_put(ctl, VCS_A_CLUSTER, conf->cluster);
 	vcs_client_put_u64(ctl->client, VCS_A_CONFIG_VERSION, nodelist->config_version);
 	store_put_disk_list_attr(ctl, conf, nodelist);
@@ -343,7 +343,7 @@ static enum store_result store_and_acknowledge(struct vcsctl *ctl, struct conf *
 	return STORE_FAILED;
 }
 
-enum store_result store_sync(struct vcsctl *ctl, struct conf *conf)
+enum store_result store_nodelist_if_new(struct vcsctl *ctl, struct conf *conf)
 {
 	/* The first call always writes the files, to regenerate NAME.key and NAME.conf. */
 	static bool stored_once;

@@ -7,7 +7,7 @@
  * NAME.conf, NAME.key and fence.conf are updated to match. The following order is safe against a
  * power failure at any point:
  *
- * 1. Write fence.conf first, because after step 2 the fence.conf updates count as applied.
+ * 1. Write fence.conf first, because its updates are not applied again after step 2.
  * 2. Write NAME.nodelist.
  * 3. Write NAME.key and NAME.conf, which are also regenerated at every startup.
  * 4. Notify the kernel.
@@ -26,13 +26,13 @@ enum store_result {
 /*
  * Add the stored nodelist to a join request. Returns an exit code.
  *
- * @will_store: the caller will store future nodelists with store_sync().
+ * @will_store: the caller will store future nodelists with store_nodelist_if_new().
  */
 int store_put_nodelist_attr(struct vcsctl *ctl, const struct conf *conf, bool will_store);
 /* Store the kernel's nodelist if it is new, and update @conf to match. */
-enum store_result store_sync(struct vcsctl *ctl, struct conf *conf);
+enum store_result store_nodelist_if_new(struct vcsctl *ctl, struct conf *conf);
 /* Write @nodelist and the files derived from it. Returns 0, or -1; see get_last_store_error(). */
-int store_files(struct conf *conf, struct nodelist *nodelist);
+int store_nodelist_files(struct conf *conf, struct nodelist *nodelist);
 const char *get_last_store_error(void);
 
 #endif

@@ -65,7 +65,7 @@ static json_t *group_member_ids(const json_t *groups, const char *group)
 	return ids;
 }
 
-void cluster_add_direct_io(struct vcsctl *ctl, json_t *cluster)
+void cluster_add_direct_io_status(struct vcsctl *ctl, json_t *cluster)
 {
 	struct direct_io_state state = { 0 };
 	json_t *groups, *member, *unfixed;
@@ -75,8 +75,9 @@ void cluster_add_direct_io(struct vcsctl *ctl, json_t *cluster)
 	size_t i;
 
 	/*
-	 * Report nothing if vcs_dlm is loaded. It requires a DLM that has the direct I/O fix, but
-	 * only vcs-dlmd joins DLM_FIX_GROUP, so the nodes would wrongly appear to lack the fix.
+	 * Report nothing if vcs_dlm is loaded, because that module always has a DLM with the direct
+	 * I/O fix. Only vcs-dlmd advertises the fix by joining DLM_FIX_GROUP, so vcs_dlm nodes
+	 * would appear to lack it.
 	 */
 	if (!cluster_in_state(cluster, "member") || vcs_dlm_is_loaded())
 		return;
@@ -91,11 +92,11 @@ void cluster_add_direct_io(struct vcsctl *ctl, json_t *cluster)
 	if (!has_lockspace || state.overflow)
 		return;
 	/*
-	 * List the nodes that lack the fix. A node that has not joined a lockspace yet does not
-	 * count, because its mount may still be refused.
+	 * List the nodes that lack the fix. Skip a node that has not joined a lockspace yet,
+	 * because its mount may still be refused.
 	 */
 	unfixed = json_array();
-	while ((nodeid = direct_io_next_unfixed(&state, IN_LOCKSPACE, nodeid)))
+	while ((nodeid = direct_io_next_unfixed_node(&state, IN_LOCKSPACE, nodeid)))
 		json_array_append_new(unfixed, json_integer(nodeid));
 	json_object_set_new(cluster, "direct_io",
 			    json_pack("{s:b, s:b, s:o}", "safe", !json_array_size(unfixed),
@@ -120,7 +121,7 @@ static void filesystems_add_gfs2(json_t *filesystems, const char *dir)
 	json_array_foreach(filesystems, i, other)
 		if (!strcmp(vcs_json_str(other, "name"), name))
 			fs = other;
-	/* A withdrawn filesystem has left its lockspace, so it has no entry yet. */
+	/* A withdrawn filesystem has left its lockspace, so it is not in @filesystems yet. */
 	if (!fs) {
 		fs = filesystem_new(name, "gfs2", "inactive", json_array());
 		json_array_append_new(filesystems, fs);

@@ -93,7 +93,7 @@ static void listeners_print(struct vcsctl *ctl, const char *cluster, const json_
 	table_free(table);
 }
 
-static json_t *listeners_of_cluster(struct vcsctl *ctl, const char *name)
+static json_t *get_listeners_with_members(struct vcsctl *ctl, const char *name)
 {
 	json_t *listeners = vcsctl_dump(ctl, VCS_CMD_GET_LISTENER, name);
 	json_t *groups = vcsctl_dump(ctl, VCS_CMD_GET_GROUP, name);
@@ -134,7 +134,7 @@ static int listener_list_main(struct vcsctl *ctl, int argc, char **argv)
 		listeners = json_array();
 	} else {
 		name = vcsctl_cluster_arg(ctl, argc, argv, 0);
-		listeners = listeners_of_cluster(ctl, name);
+		listeners = get_listeners_with_members(ctl, name);
 	}
 	json_array_extend(listeners, waiting);
 	if (ctl->json)

@@ -197,7 +197,7 @@ static void locks_collect_glocks(struct locks *locks)
 
 enum { DLM_STATUS_GRANTED = 2 };	/* any other lock status means waiting */
 
-/* Find the entry in @locks for a line like "rsb 00000000a4c87603 0 0 0 0 0 0 24 str RESOURCE". */
+/* Find the contended lock for a line like "rsb 00000000a4c87603 0 0 0 0 0 0 24 str RESOURCE". */
 static json_t *find_lock_for_rsb(const struct locks *locks, const char *lockspace, char *line)
 {
 	const char *resource = strstr(line, " str ");
@@ -344,7 +344,7 @@ static void locks_collect_posix(const struct locks *locks)
 			dlmd_socket_address.sun_path);
 		return;
 	}
-	/* A timeout can truncate the last line. */
+	/* Ignore an incomplete last line, which a timeout can cause. */
 	while (fgets(line, sizeof(line), reply) && strchr(line, '\n'))
 		posix_parse_line(locks->all, line);
 	if (ferror(reply))
@@ -527,8 +527,8 @@ static void format_processes(const json_t *processes, int64_t local, char *text,
 }
 
 /*
- * Format the holders of @lock. If no holder is known, name the local kernel or the DLM master
- * instead.
+ * Format the holders of @lock. If none is known, print "this node's kernel" when a remote node is
+ * waiting, or else name the DLM master.
  */
 static void format_holders(const json_t *lock, int64_t local, char *text, size_t size)
 {
@@ -606,7 +606,7 @@ static void locks_print(const struct locks *locks)
 		puts("\nTo identify a remote holder, run \"vcsctl lock list\" on its node.");
 }
 
-static json_t *listeners_keep_lockspaces(json_t *listeners)
+static json_t *filter_lockspace_listeners(json_t *listeners)
 {
 	size_t i;
 
@@ -652,8 +652,8 @@ static int lock_list_main(struct vcsctl *ctl, int argc, char **argv)
 		return vcsctl_fail_error(&e);
 	locks.local = vcs_json_int(cluster, "local_node");
 	json_decref(cluster);
-	locks.lockspaces = listeners_keep_lockspaces(vcsctl_dump(ctl, VCS_CMD_GET_LISTENER,
-								 locks.cluster));
+	locks.lockspaces = filter_lockspace_listeners(vcsctl_dump(ctl, VCS_CMD_GET_LISTENER,
+								  locks.cluster));
 	if (!ctl->json && print_recovering_lockspaces(&locks))
 		return VCSCTL_OK;
 	locks_collect_glocks(&locks);

@@ -59,12 +59,12 @@ bool log_parse_since(const char *text, time_t now, time_t *since)
 	return parse_relative_time(text, now, since);
 }
 
-static time_t entry_time(const json_t *entry)
+static time_t log_entry_time(const json_t *entry)
 {
 	return vcs_json_int(entry, "time_ns") / 1000000000;
 }
 
-static const char *entry_node_label(const struct log_reader *reader, const json_t *entry)
+static const char *log_entry_node_label(const struct log_reader *reader, const json_t *entry)
 {
 	uint32_t nodeid = vcs_json_int(entry, "nodeid");
 
@@ -79,7 +79,7 @@ static json_t *log_filter_unread(const struct log_reader *reader, const json_t *
 	json_array_foreach(log, i, entry) {
 		if ((reader->last_seq && vcs_json_int(entry, "log_seq") <= reader->last_seq) ||
 		    (reader->nodeid && vcs_json_int(entry, "nodeid") != reader->nodeid) ||
-		    entry_time(entry) < reader->since)
+		    log_entry_time(entry) < reader->since)
 			continue;
 		node_set_json_name(reader->ctl, reader->cluster, entry, "nodeid", "name");
 		json_array_append(matches, entry);
@@ -105,16 +105,16 @@ static void log_print_table(struct log_reader *reader, const json_t *entries)
 	if (!has_titles)
 		reader->node_width = strlen("NODE");
 	json_array_foreach(entries, i, entry) {
-		reader->show_date |= !is_same_day(entry_time(entry), reader->today);
-		if ((int)strlen(entry_node_label(reader, entry)) > reader->node_width)
-			reader->node_width = strlen(entry_node_label(reader, entry));
+		reader->show_date |= !is_same_day(log_entry_time(entry), reader->today);
+		if ((int)strlen(log_entry_node_label(reader, entry)) > reader->node_width)
+			reader->node_width = strlen(log_entry_node_label(reader, entry));
 	}
 	if (!has_titles)
 		log_print_row(reader, "TIME", "NODE", "EVENT", "MESSAGE");
 	json_array_foreach(entries, i, entry) {
 		time_text(vcs_json_int(entry, "time_ns"), when, sizeof(when));
 		log_print_row(reader, reader->show_date ? when : strchr(when, ' ') + 1,
-			      entry_node_label(reader, entry), vcs_json_str(entry, "log_code"),
+			      log_entry_node_label(reader, entry), vcs_json_str(entry, "log_code"),
 			      vcs_json_str(entry, "text"));
 	}
 }

@@ -242,7 +242,7 @@ static void metrics_print(struct vcsctl *ctl, FILE *out)
 	if (!clusters)
 		clusters = json_array();
 	json_array_foreach(clusters, i, cluster)
-		cluster_add_direct_io(ctl, cluster);
+		cluster_add_direct_io_status(ctl, cluster);
 	add_configured_clusters(clusters);
 	for (i = 0; i < sizeof(metrics) / sizeof(*metrics); i++)
 		print_metric(out, ctl, &metrics[i], clusters);

@@ -89,8 +89,8 @@ static void print_event(const struct monitor *m, json_t *event)
 	/* Reload the node names if an unnamed node joins, because it may be new in the nodelist. */
 	if (!strcmp(vcs_json_str(event, "event"), "node-joined") &&
 	    !node_name(m->ctl, cluster, nodeid))
-		node_names_forget(m->ctl);
-	node_expand_message(m->ctl, cluster, event);
+		node_name_cache_clear(m->ctl);
+	node_expand_all_references(m->ctl, cluster, event);
 	reason = cluster_reason(event);
 	text = vcs_json_str(event, "text");
 	if (m->ctl->json) {
@@ -124,7 +124,7 @@ static int64_t monitor_last_log_seq(const struct monitor *m, const char *cluster
  * monitor_replay_log() has printed them or is about to. A log_seq of 1 is never a duplicate,
  * because numbering restarts when the kernel discards a cluster's log.
  */
-static bool monitor_accept_event(struct monitor *m, const json_t *event)
+static bool monitor_filter_event(struct monitor *m, const json_t *event)
 {
 	const char *cluster = vcs_json_str(event, "cluster");
 	int64_t seq = vcs_json_int(event, "log_seq");
@@ -151,7 +151,7 @@ static void monitor_on_event(const struct vcs_message *message, void *arg)
 		m->resync_reason = RESYNC_LOST;
 	m->seq = seq;
 	if (monitor_covers_cluster(m, vcs_json_str(event, "cluster")) &&
-	    monitor_accept_event(m, event))
+	    monitor_filter_event(m, event))
 		print_event(m, event);
 	json_decref(event);
 }
@@ -293,7 +293,7 @@ static void monitor_on_module_load(struct monitor *m)
 		exit(vcsctl_fail_error(&e));
 }
 
-static void monitor_handle_module_events(struct monitor *m)
+static void monitor_check_module_reload(struct monitor *m)
 {
 	int ret = vcs_watch_dispatch(m->watch);
 
@@ -319,7 +319,7 @@ static void monitor_resync(struct monitor *m)
 		json_decref(clusters);
 		return;
 	}
-	monitor_handle_module_events(m);
+	monitor_check_module_reload(m);
 	if (m->ctl->client)
 		exit(vcsctl_fail_error(&e));
 }
@@ -339,7 +339,7 @@ static int monitor_loop(struct monitor *m)
 					   strerror(errno));
 		if (monitor_dispatch(m))
 			return vcsctl_fail(VCSCTL_ERROR, "cannot receive events from the kernel");
-		monitor_handle_module_events(m);
+		monitor_check_module_reload(m);
 		if (m->resync_reason)
 			monitor_resync(m);
 		/* Exit if stdout was closed. SIGPIPE may be ignored, so do not rely on it. */

@@ -47,7 +47,7 @@ static void nodes_add_configured(json_t *nodes, uint32_t nodeid, uint32_t votes,
 	json_t *node = nodes_find_or_add(nodes, nodeid);
 	char address[INET6_ADDRSTRLEN];
 
-	/* Keep a member's address from the view: a changed address applies only after a rejoin. */
+	/* Keep a member's address from the view, because a new one applies only after a rejoin. */
 	if (json_object_get(node, "votes"))
 		return;
 	json_object_set_new(node, "votes", json_integer(votes));
@@ -143,9 +143,9 @@ static bool log_entry_starts_join(const json_t *entry)
 }
 
 /*
- * Return the last log entry that says why @nodeid is not a member, or NULL. A refusal from an
- * earlier join is ignored, because the configuration may have been corrected since. Entries from
- * before the node last joined are ignored too.
+ * Return the last log entry that says why @nodeid is not a member, or NULL. A refusal that predates
+ * this node's latest join is ignored, because the configuration may have been corrected since.
+ * Entries from before @nodeid last joined are ignored too.
  */
 static const json_t *log_find_absence_reason(const json_t *log, uint32_t nodeid)
 {
@@ -165,7 +165,7 @@ static const json_t *log_find_absence_reason(const json_t *log, uint32_t nodeid)
 	return last;
 }
 
-void refusal_format(const char *cause, int64_t time_ns, char *text, size_t len)
+void format_join_refusal(const char *cause, int64_t time_ns, char *text, size_t len)
 {
 	int64_t age_s = time(NULL) - time_ns / 1000000000;
 	char age[32];
@@ -175,9 +175,9 @@ void refusal_format(const char *cause, int64_t time_ns, char *text, size_t len)
 }
 
 /*
- * Returns true if the incarnation in the log entry @failure has been fenced. Use the fence list,
- * because the log has no later "fence-complete" entry for a pre-quorum fence, which completes
- * before the failure is logged.
+ * Returns true if the incarnation in the log entry @failure has been fenced. Consult the fence list
+ * rather than the log: a pre-quorum fence completes before the failure is logged, so no
+ * "fence-complete" entry follows @failure.
  */
 static bool incarnation_is_fenced(const json_t *fences, const json_t *failure)
 {
@@ -234,7 +234,7 @@ static void node_set_absent_state(json_t *node, const json_t *cluster, const jso
 	else if (vcs_json_true(node, "local"))
 		state = "offline";
 	json_object_set_new(node, "node_state", json_string(state));
-	/* Without a view, a logged departure may be stale, so show only why a node was refused. */
+	/* Without a view, a logged leave or failure may be stale, so show only refused joins. */
 	if (!entry || (!cluster_has_view(cluster) && !log_entry_is(entry, "refused")))
 		return;
 	json_object_set(node, "reason", json_object_get(entry, "text"));
@@ -300,7 +300,8 @@ static bool host_has_address(const struct conf_node *node)
 
 /*
  * Set the address of @target to that of @node. Returns false if @node has none, or is this host.
- * The address is compared because the kernel does not report the local ID before the first view.
+ * This host is recognized by its address, because the kernel does not report the local node ID
+ * before the first view.
  */
 static bool ping_target_init(struct conf_node *target, const json_t *node)
 {
@@ -375,8 +376,8 @@ void nodes_walk_absent(struct vcsctl *ctl, const json_t *cluster,
 			continue;
 		}
 		if (log_entry_is(entry, "refused"))
-			refusal_format(vcs_json_str(entry, "text"), vcs_json_int(entry, "time_ns"),
-				       reason, sizeof(reason));
+			format_join_refusal(vcs_json_str(entry, "text"),
+					    vcs_json_int(entry, "time_ns"), reason, sizeof(reason));
 		else
 			snprintf(reason, sizeof(reason), "%s (%s)%s", vcs_json_str(entry, "text"),
 				 time_text(vcs_json_int(entry, "time_ns"), since, sizeof(since)),
@@ -389,12 +390,12 @@ void nodes_walk_absent(struct vcsctl *ctl, const json_t *cluster,
 	json_decref(log);
 }
 
-static const char *string_cell(const json_t *node, const char *key)
+static const char *format_string_cell(const json_t *node, const char *key)
 {
 	return *vcs_json_str(node, key) ? vcs_json_str(node, key) : "-";
 }
 
-static const char *number_cell(const json_t *node, const char *key, char text[24])
+static const char *format_number_cell(const json_t *node, const char *key, char text[24])
 {
 	snprintf(text, 24, "%" PRId64, vcs_json_int(node, key));
 	return json_object_get(node, key) ? text : "-";
@@ -418,11 +419,13 @@ static void nodes_print(const json_t *nodes, bool verbose)
 	json_array_foreach(nodes, i, node) {
 		mark = vcs_json_true(node, "local") ? "this node" : "";
 		table_add_row(table, (const char *[]) {
-			number_cell(node, "nodeid", nodeid), string_cell(node, "name"),
+			format_number_cell(node, "nodeid", nodeid),
+			format_string_cell(node, "name"),
 			node_is_online(node) ? "online" : vcs_json_str(node, "node_state"),
-			string_cell(node, "address"), number_cell(node, "votes", votes),
-			verbose ? number_cell(node, "joined_generation", since) : mark,
-			string_cell(node, "incarnation"), mark,
+			format_string_cell(node, "address"),
+			format_number_cell(node, "votes", votes),
+			verbose ? format_number_cell(node, "joined_generation", since) : mark,
+			format_string_cell(node, "incarnation"), mark,
 		});
 	}
 	table_print(table, stdout);

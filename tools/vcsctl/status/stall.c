@@ -27,7 +27,8 @@
 
 /*
  * The explanation of each wait cause; the first match is used. A @cause that ends with a colon
- * matches as a prefix. {node} expands to the node after the colon, {arg} to its bare name or ID.
+ * matches as a prefix. For the node ID after the colon, {node} expands to a label such as "node 3",
+ * and {arg} to a command argument such as "3". Both expand to the node's name if it has one.
  */
 static const struct explanation {
 	const char *cause, *meaning, *remedy;
@@ -69,10 +70,10 @@ static const struct explanation {
 	  "wait; if this persists, check the storage paths of {node}", true },
 	{ "no-replay:",
 	  "GFS2 could skip a failed node's journal, and vcs-dlmd on {node} cannot replay it",
-	  "correct the error in the log of vcs-dlmd on {node}; the daemon keeps retrying. If you cannot, keep one node that has the filesystem mounted read-write, and run \"vcsctl fence node\" for all others that have it mounted. If the cause remains after that, only a new mount can replay the journal, so fence that node too",
+	  "correct the error in the log of vcs-dlmd on {node}; the daemon keeps retrying. If the error cannot be corrected, keep one node that has the filesystem mounted read-write, and run \"vcsctl fence node\" for all others that have it mounted. If the wait persists, fence the remaining node too: only a new mount can then replay the journal",
 	  true },
 	{ "departure:",
-	  "{node} is still recovering a lockspace from the failure or unmount of this node, so mounts on this node wait",
+	  "mounts on this node must wait until {node} has finished DLM recovery for this node's earlier failure or unmount",
 	  ASK_NODE, false },
 	{ "unmount:",
 	  "the DLM on {node} is closing its connections after the last unmount; that unmount and any new mount wait for the other nodes to respond",
@@ -244,9 +245,9 @@ static void set_cause_from_local_fault(struct vcsctl *ctl, json_t *cluster)
 }
 
 /*
- * If @cluster is waiting for a recovery and any listener reports a fault or a pending fence, make
- * that the wait cause. The kernel reports only the first waiting listener, whose wait may be just a
- * symptom.
+ * If @cluster is waiting for a recovery and any listener reports a fault or a pending fence, copy
+ * that listener's "waiting_for" to @cluster. The kernel reports only the first waiting listener,
+ * whose wait may be just a symptom.
  */
 static void set_cause_from_listener_fault(struct vcsctl *ctl, json_t *cluster)
 {
@@ -275,7 +276,7 @@ void stall_find_cause(struct vcsctl *ctl, json_t *cluster)
 }
 
 /* Returns the time since the node became suspect, or -1 if the cluster log no longer shows it. */
-static int64_t suspicion_age_ms(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
+static int64_t node_suspect_time_ms(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
 	struct vcs_error e;
 	json_t *log = vcsctl_try_dump(ctl, VCS_CMD_GET_LOG, cluster, &e), *entry;
@@ -306,7 +307,7 @@ int64_t stall_age_ms(struct vcsctl *ctl, const json_t *cluster)
 	if (!*cause || strcmp(vcs_json_str(cluster, "state"), "member"))
 		return -1;
 	if (sscanf(cause, "heartbeat:%u", &nodeid) == 1)
-		return suspicion_age_ms(ctl, name, nodeid);
+		return node_suspect_time_ms(ctl, name, nodeid);
 	listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER, name, &e);
 	json_array_foreach(listeners, i, listener)
 		if (!strcmp(vcs_json_str(listener, "waiting_for"), cause) &&

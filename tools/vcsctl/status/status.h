@@ -69,7 +69,7 @@ json_t *nodes_find(const json_t *nodes, uint32_t nodeid);
  * not set if the ping cannot be sent, for example without root. Takes a second if a node is silent.
  */
 void nodes_ping_missing(json_t *nodes);
-/* Returns the entries of "links" of all @nodes, each with the "nodeid" and "name" of its node. */
+/* Returns the links of all @nodes as one array, each with the "nodeid" and "name" of its node. */
 json_t *links_collect(const json_t *nodes);
 
 static inline bool link_is_in_state(const json_t *link, const char *state)
@@ -89,7 +89,7 @@ const char *absent_node_state(const json_t *log, const json_t *fences, uint32_t 
 json_t *filesystems_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *listeners);
 
 /* Set "direct_io" in @cluster as in "vcsctl status --json", unless no node has a lockspace. */
-void cluster_add_direct_io(struct vcsctl *ctl, json_t *cluster);
+void cluster_add_direct_io_status(struct vcsctl *ctl, json_t *cluster);
 
 bool fence_daemon_is_running(void);
 
@@ -106,10 +106,10 @@ bool fence_daemon_is_running(void);
 bool dlmd_is_missing(const json_t *cluster);
 
 /*
- * Describe a logged refusal of a join in the past tense, with its age, because the log does not
- * show whether @cause still applies.
+ * Format a refused join as "was refused AGE ago". The past tense is deliberate, because the log
+ * does not show whether @cause still applies.
  */
-void refusal_format(const char *cause, int64_t time_ns, char *text, size_t len);
+void format_join_refusal(const char *cause, int64_t time_ns, char *text, size_t len);
 
 /* @reason says why @node is absent, and @code is its cluster log code. Both are NULL if unknown. */
 typedef void (*absent_node_fn)(void *arg, const struct conf_node *node,
@@ -148,7 +148,7 @@ const char *stall_explain(struct vcsctl *ctl, const char *cluster, const char *c
 /* Write the remedy for @cause to @text, or "" if none is known. Returns @text. */
 const char *stall_remedy(struct vcsctl *ctl, const char *cluster, const char *cause,
 			 char text[STALL_TEXT_MAX]);
-/* Write the commands that return this node to service after a leave to @text. Returns @text. */
+/* Write the commands for rejoining after a leave to @text. Returns @text. */
 const char *rejoin_remedy(const char *cluster, char text[STALL_TEXT_MAX]);
 /* Like stall_explain(), but also appends the remedy. */
 const char *stall_describe(struct vcsctl *ctl, const char *cluster, const char *cause,

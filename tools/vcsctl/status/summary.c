@@ -104,7 +104,7 @@ static bool lacks_votes_for_quorum(const json_t *c)
 	       vcs_json_int(c, "present_votes") < vcs_json_int(c, "quorum");
 }
 
-/* A requested leave is the only way in which a membership ends without an error code. */
+/* Whether the node was asked to leave. Any other end of its membership sets an error code. */
 static bool left_on_request(const json_t *cluster)
 {
 	return (cluster_in_state(cluster, "leaving") || cluster_in_state(cluster, "left")) &&
@@ -225,7 +225,7 @@ static void print_node_problem(const struct summary *s, const char *label, const
 	if (node_in_state(node, "suspect"))
 		text_append(text, "not responding");
 	else if (!strcmp(vcs_json_str(node, "log_code"), "refused"))
-		refusal_format(reason, vcs_json_int(node, "time_ns"), text, sizeof(text));
+		format_join_refusal(reason, vcs_json_int(node, "time_ns"), text, sizeof(text));
 	else if (*reason)
 		text_append(text, "%s (%s)", reason, format_event_time(node, when));
 	else
@@ -387,7 +387,7 @@ static const char *fence_method_status_text(const struct summary *s, const json_
 	return strcmp(state, "degraded") ? "ready" : "degraded";
 }
 
-/* Without quorum, only a pre-quorum fence runs, and the actor of any other fence is idle. */
+/* Append who is fencing the node. Without quorum, only a pre-quorum fence is in progress. */
 static void append_fence_activity(const struct summary *s, char *text, const json_t *fence)
 {
 	uint32_t actor = vcs_json_int(fence, "actor");
@@ -412,7 +412,7 @@ static void print_pending_fence(const struct summary *s, const json_t *fence)
 	print_field(s, "", "%s", text);
 }
 
-/* To save lines, only the first fence that has been attempted is shown with its outcome. */
+/* Unless verbose, print the result of the last attempt for only one fence, to save lines. */
 static void print_pending_fences(const struct summary *s)
 {
 	const json_t *fence, *outcome = NULL;
@@ -668,9 +668,9 @@ static bool advise_on_running_nodes(const struct summary *s, char *text)
 }
 
 /*
- * Returns the override that would let the cluster form once the nodes in @silent are powered off,
- * or NULL if one of them seems to be running. A node whose join was refused has sent packets, so it
- * may be behind a firewall that drops ping.
+ * Returns the vcsctl command that lets the cluster form without the nodes in @silent, which do not
+ * respond to ping. Returns NULL if any of them may be running: a node whose join was refused has
+ * sent packets, so it may be behind a firewall that drops ping.
  */
 static const char *suggest_override_command(const struct summary *s, const json_t *silent)
 {
@@ -689,7 +689,7 @@ static const char *suggest_override_command(const struct summary *s, const json_
 	return margin > 0 || json_array_size(s->nodes) == 2 ? "fence confirm" : "quorum force";
 }
 
-static bool advise_on_silent_nodes(const struct summary *s, char *text)
+static bool advise_on_unreachable_nodes(const struct summary *s, char *text)
 {
 	json_t *ids = nodes_by_ping_result(s, false);
 	const char *override = suggest_override_command(s, ids);
@@ -701,23 +701,23 @@ static bool advise_on_silent_nodes(const struct summary *s, char *text)
 			    nr == 1 ? "does" : "do", nr == 1 ? "it" : "them");
 	if (nr && override)
 		text_append(text,
-			    "; to start without a node that is powered off, see \"vcsctl %s -h\"",
+			    ". To start without a node that is powered off, see \"vcsctl %s -h\"",
 			    override);
 	json_decref(ids);
 	return nr;
 }
 
 /*
- * A fence may be all that an inquorate cluster is waiting for. This is the case if it has two
- * nodes, or if the nodes that are waiting to join would restore its quorum.
+ * Write advice for an inquorate member. Completing a pending fence can be enough to regain quorum:
+ * in a two-node cluster, or if the nodes that are waiting to join have enough votes.
  */
 static void advise_on_quorum(const struct summary *s, char *text)
 {
 	const char *provider = vcs_json_str(s->cluster, "provider");
 
 	/*
-	 * If two nodes are partitioned, each of them advises powering off the other, so also
-	 * suggest repairing the network.
+	 * In a two-node partition, each node would advise powering off its peer, so also suggest
+	 * repairing the network.
 	 */
 	if (!lacks_votes_for_quorum(s->cluster) && advise_on_pending_fence(s, false, text)) {
 		text_append(text, "; if only the network has failed, repair the network instead");
@@ -784,7 +784,7 @@ static void advise_next_step(const struct summary *s, char *text)
 	if (advise_rejoin(s, text) || advise_on_confirmed_fences(s, text))
 		return;
 	if (cluster_in_state(c, "joining") &&
-	    (advise_on_silent_nodes(s, text) || advise_on_running_nodes(s, text)))
+	    (advise_on_unreachable_nodes(s, text) || advise_on_running_nodes(s, text)))
 		return;
 	if (is_inquorate_member(c))
 		advise_on_quorum(s, text);

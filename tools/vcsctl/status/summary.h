@@ -27,14 +27,14 @@ struct summary {
 	int64_t waited_ms;	/* age of the current wait; -1 if unknown */
 	bool configured;	/* this host has a configuration file for the cluster */
 	bool module_missing;	/* vcs.ko is not installed for the running kernel */
-	bool unprivileged;	/* only root may read the nodelist, which has the link states */
+	bool unprivileged;	/* not root, so the link states cannot be read */
 	bool verbose;
 	unsigned int width;	/* column at which lines are wrapped; 0 for no wrapping */
 	FILE *out;
 };
 
 void summary_print(const struct summary *s);
-/* Print the state, the quorum and the wait cause. Of the JSON values, only @s->cluster is used. */
+/* Print state, quorum and "waiting for". Of the JSON values, only @s->cluster is used. */
 void summary_print_brief(const struct summary *s);
 
 #endif

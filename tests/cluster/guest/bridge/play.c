@@ -280,7 +280,7 @@ static int do_send(struct sim_daemon *sim, const struct step *step, verb_fn fn,
 	const char *wrong = NULL;
 	bool compare = step->err && !step->changes;
 
-	/* Snapshots are slow, so two consecutive refused steps share the snapshot between them. */
+	/* Snapshots are slow, so reuse the one taken after the previous refused step. */
 	if (sim == after_sim && step->line == after_line + 1 && !step->wait_ms)
 		before = after;
 	else if (compare)

@@ -99,7 +99,7 @@ static struct vcs_bridge *open_bridge(void)
 	exit(1);
 }
 
-/* Waits until *@what is nonzero, and pings meanwhile to remain the owner. */
+/* Waits until *@what is nonzero. Pings meanwhile, so that the kernel's deadline does not expire. */
 static void wait_for(struct vcs_bridge *bridge, const uint64_t *what)
 {
 	struct pollfd fd = { .fd = vcs_bridge_fd(bridge), .events = POLLIN };

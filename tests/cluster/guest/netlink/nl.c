@@ -31,7 +31,7 @@ static void set_option(struct nl_sock *sock, int option)
 {
 	int one = 1;
 
-	/* A failure only makes error messages less detailed. */
+	/* Ignore a failure, which only makes error messages less detailed. */
 	setsockopt(nl_socket_get_fd(sock), SOL_NETLINK, option, &one, sizeof(one));
 }
 

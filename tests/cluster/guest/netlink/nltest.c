@@ -232,7 +232,7 @@ static const struct test malformed[] = {
 	{ "unknown command", 200, 0, EOPNOTSUPP, "", { OK_CLUSTER } },
 };
 
-/* Sent from a socket that has not accepted any fence request. */
+/* A FENCE_DONE from a socket that has not accepted any fence request. */
 static const struct test not_accepting_daemon =
 	DO(FENCE_DONE, "from another socket", EPERM, "COOKIE: does not match",
 	   OK_CLUSTER, OK_REQUEST, OK_COOKIE, OK_RESULT);
@@ -429,8 +429,8 @@ static bool is_listed(int cmd, const struct test *tests, size_t nr)
 }
 
 /*
- * Every command must be refused, unless it is listed as harmless or is a notification that cannot
- * be sent. A new command fails this test until it is added to one of the lists above.
+ * Every command must be refused, except those listed as harmless and the notifications, which only
+ * the kernel sends. A new command fails this test until it is added to one of the lists above.
  */
 static void try_every_command(int flags)
 {
@@ -480,7 +480,7 @@ static void test_as_root_of_userns(void)
 	subscribe("fence requests of another namespace", VCS_GENL_GROUP_FENCE, EPERM);
 }
 
-/* The owner of a network namespace may observe it, but not change anything. */
+/* Root in its own user and network namespace may query that namespace, but change nothing. */
 static void test_as_root_of_netns(void)
 {
 	if (unshare(CLONE_NEWUSER | CLONE_NEWNET))
@@ -489,7 +489,7 @@ static void test_as_root_of_netns(void)
 	subscribe("fence requests of its own namespace", VCS_GENL_GROUP_FENCE, 0);
 }
 
-/* A socket that root has opened must not confer root's privileges. */
+/* An unprivileged process must gain no privileges from a socket that root has opened. */
 static void test_with_inherited_socket(void)
 {
 	reopen();

@@ -168,7 +168,7 @@ void store_close(uint32_t guest, uint32_t conn)
 	pthread_mutex_unlock(&lock);
 }
 
-/* Flushes are never delayed, because the writes that they cover may already be on the disk. */
+/* Never delay a flush, because the writes that it covers may already be on the disk. */
 static bool is_held(const struct guest *guest, const struct request *req)
 {
 	if (!guest->held || req->type == NBDLOG_READ ||
@@ -266,8 +266,8 @@ uint32_t store_connections(uint32_t guest)
 }
 
 /*
- * Returns the number of delayed writes. Every request increments the counter, but only a delayed
- * request drops the lock before it decrements the counter again.
+ * Returns the number of delayed writes. Every request increments @waiting, but only a delayed
+ * request drops the lock before decrementing it, so the other requests are never seen here.
  */
 uint32_t store_waiting(uint32_t guest)
 {
