@@ -435,19 +435,21 @@ int minigfs_recover(struct minigfs *fs)
 static int minigfs_return_adopted_ranges(struct minigfs *fs)
 {
 	const struct minigfs_identity *home;
-	int err = 0;
+	int err;
 	u32 i;
 
-	for (i = 0; i < fs->nr_journals && !err; i++) {
+	for (i = 0; i < fs->nr_journals; i++) {
 		home = minigfs_find_member(fs, fs->nodeids[i]);
 		if (i == fs->jid || !home || !minigfs_owner_is_self(fs, &fs->ranges[i].range.owner))
 			continue;
 		err = minigfs_range_set_owner(fs, i, home);
+		if (err)
+			return err;
 		atomic64_inc(&fs->stats.returned);
 		pr_info("minigfs: node %u returned adopted slots to node %u, which has rejoined\n",
 			fs->self.nodeid, home->nodeid);
 	}
-	return err;
+	return 0;
 }
 
 /* Fail with -EUCLEAN if a loaded range has changed owner, which only corruption can cause. */

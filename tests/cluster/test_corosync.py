@@ -136,7 +136,7 @@ def test_join_is_refused_if_corosync_could_lower_quorum(lab):
     node.prepare()
     join = 'cluster join lab --wait 30 -p userbridge -o grace=10'
     # two_node and the node ID come from corosync.conf, so join options cannot change them.
-    node.vcsctl_must_fail(f'{join},two_node=1', 'unknown option "two_node=1"')
+    node.vcsctl_must_fail(f'{join},two_node=1', 'invalid option "two_node=1"')
     node.vcsctl_must_fail(f'{join},nodeid=2', "corosync's node ID 1")
     for option, reason in (
             ('last_man_standing: 1', 'last_man_standing can lower the quorum'),

@@ -111,7 +111,7 @@ static bool parse_option(struct cman_config *config, const char *opt, size_t len
 		return true;
 	}
 	scnprintf(error, CONFIG_ERROR_MAX,
-		  "unknown option \"%.*s\"; valid: nodeid=, fence_delay=MS, join_wait=SECONDS, reboot_fences=0|1",
+		  "invalid option \"%.*s\"; valid: nodeid=, fence_delay=MS, join_wait=SECONDS, reboot_fences=0|1",
 		  (int)min_t(size_t, len, 24), opt);
 	return false;
 }

@@ -89,11 +89,11 @@ static void invalid_configuration_is_refused(void **state)
 	none.reload_failed = true;
 	assert_refused(&none, "", "last reload failed");
 	assert_refused(&conf, "nodeid=8", "nodeid=8 differs from corosync's node ID 7");
-	assert_refused(&conf, "two_node=1", "unknown option \"two_node=1\"");
-	assert_refused(&conf, "fence_delay=60001", "unknown option");
-	assert_refused(&conf, "fence_delay=", "unknown option");
-	assert_refused(&conf, "fence_delay=1x", "unknown option");
-	assert_refused(&conf, "reboot_fences=2", "unknown option");
+	assert_refused(&conf, "two_node=1", "invalid option \"two_node=1\"");
+	assert_refused(&conf, "fence_delay=60001", "invalid option");
+	assert_refused(&conf, "fence_delay=", "invalid option");
+	assert_refused(&conf, "fence_delay=1x", "invalid option");
+	assert_refused(&conf, "reboot_fences=2", "invalid option");
 	conf.expected_votes = 4;
 	assert_true(config_build(&config, &conf, "", GRACE_MS, reason));
 	conf.expected_votes = 3;

@@ -32,7 +32,7 @@
 #include "journal_activity.h"
 #include "override.h"
 
-#define RUNNING_NODE_REMEDY \
+#define ACTIVE_WRITER_REMEDY \
 	"Repair the network, or power off the missing nodes. Do not repeat this command until the nodes are off: a hung node can pass the checks and resume writing later"
 /*
  * The suggested lvchange command bypasses LVM's locking. A shared logical volume cannot be
@@ -572,7 +572,7 @@ static int check_no_journal_activity(const struct override *override, unsigned i
 	};
 	struct journal_activity activity;
 
-	if (check_no_unknown_writer(override, &watch, &activity, RUNNING_NODE_REMEDY))
+	if (check_no_unknown_writer(override, &watch, &activity, ACTIVE_WRITER_REMEDY))
 		return VCSCTL_ERROR;
 	/* Refuse if a disk is unreadable, because a running node's writes would go unnoticed. */
 	if (activity.unreadable[0])

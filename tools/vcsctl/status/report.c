@@ -168,7 +168,7 @@ static void print_command_output(const char *command, FILE *to)
 	snprintf(buf, sizeof(buf), "exec 2>&1\n%s", command);
 	from = popen(buf, "re");
 	if (!from)
-		exit(vcsctl_fail(VCSCTL_ERROR, "out of memory"));
+		exit(vcsctl_fail(VCSCTL_ERROR, "cannot start a shell: %m"));
 	while ((len = fread(buf, 1, sizeof(buf), from)) > 0)
 		fwrite(buf, 1, len, to);
 	pclose(from);

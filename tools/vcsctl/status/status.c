@@ -301,7 +301,8 @@ const struct vcsctl_cmd cmd_status = {
 	.summary = "show quorum, nodes, fencing, filesystems and guests",
 	.options =
 "Also shows what this node is waiting for, and what to do next.\n"
-"Exits with status 6 unless this node is a quorate member of each cluster.\n"
+"Exits with status 6 unless this node is a quorate member of each cluster, and\n"
+"with status 3 if it has joined no cluster.\n"
 "Without CLUSTER, clusters that this node has left are listed too, but do not\n"
 "affect the exit status.\n"
 "\n"
