@@ -104,6 +104,7 @@ def test_forced_quorum_lets_the_other_half_continue(lab):
     boot_and_start_unit(cluster, 1, 2)
     for nodeid in 1, 2:
         configuration.wait_members(lab.hosts[nodeid], [1, 2, 3, 4])
+        assert f'members without a vote: node{nodeid}' in cluster[3].vcsctl('status')[1]
         lab.hosts[3].run(f'exec vcsctl node set lab node{nodeid} votes=1')
     assert cluster[1].query('status')['tie_breaker'] == 1
     lab.hosts[3].run('exec vcsctl node set lab node4 fence')

@@ -176,19 +176,31 @@ static void print_quorum(const struct summary *s)
 		print_field(s, "quorum", "not reached: %s", cluster_reason(c));
 }
 
-static void print_forced_quorum(const struct summary *s)
+static bool node_missed_forced_quorum(const json_t *node)
+{
+	return vcs_json_true(node, "outdated") && !vcs_json_true(node, "in_view");
+}
+
+static bool node_is_member_without_vote(const json_t *node)
+{
+	return vcs_json_true(node, "in_view") && !vcs_json_int(node, "votes");
+}
+
+/* Continue the quorum field with @text and the nodes that satisfy @match, if there are any. */
+static void print_quorum_nodes(const struct summary *s, const char *text,
+			       bool (*match)(const json_t *node))
 {
 	json_t *ids = json_array(), *node;
 	char names[FIELD_MAX] = "";
 	size_t i;
 
 	json_array_foreach(s->nodes, i, node)
-		if (vcs_json_true(node, "outdated") && !vcs_json_true(node, "in_view"))
+		if (match(node))
 			json_array_append(ids, json_object_get(node, "nodeid"));
 	append_node_names(s, names, ids);
 	json_decref(ids);
 	if (*names && cluster_in_state(s->cluster, "member"))
-		print_field(s, "", "quorum was forced without %s", names);
+		print_field(s, "", "%s %s", text, names);
 }
 
 static bool node_in_state(const json_t *node, const char *state)
@@ -810,7 +822,8 @@ void summary_print(const struct summary *s)
 	if (s->verbose)
 		print_verbose_fields(s);
 	print_quorum(s);
-	print_forced_quorum(s);
+	print_quorum_nodes(s, "quorum was forced without", node_missed_forced_quorum);
+	print_quorum_nodes(s, "members without a vote:", node_is_member_without_vote);
 	print_nodes(s);
 	print_links(s);
 	print_fencing(s);
