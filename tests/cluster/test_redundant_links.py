@@ -301,19 +301,22 @@ def test_dlm_leaves_link_0_if_only_its_port_is_blocked(lab, rules):
 
 
 @pytest.mark.slow
-@pytest.mark.lab(links=1, software=nft.SOFTWARE)
+@pytest.mark.lab(software=nft.SOFTWARE)
 def test_node_that_drops_only_new_connections_is_not_evicted(lab):
-    cluster = Cluster(lab)
-    cluster.form()
-    filesystem = mount_and_write(cluster)
+    filesystem = start_cluster_and_writers(lab)
     since = lab.cursor()
     # Retransmissions make vcs-dlmd test the port.
     nft.add_firewall(lab.hosts[2], 'input', 'tcp dport 21064 drop')
     lab.wait_for('waiting for TCP port 21064 of node 2', since=since)
     nft.remove_firewall(lab.hosts[2])
     nft.add_firewall(lab.hosts[2], 'input', 'tcp dport 21064 tcp flags syn drop')
+    lab.wait_for('TCP port 21064 of node 2 .* is reachable again', since=since)
+    since = lab.cursor()
+    # Wait longer than the eviction timeout.
     lab.sleep(45)
     filesystem.write_on_all()
+    assert not lab.events.find('has moved from link', source='dlmd', since=since)
+    assert not any(node.query('status').get('waiting_for') for node in filesystem.cluster)
 
 
 @pytest.mark.slow

@@ -33,6 +33,8 @@
 #define LOG_INTERVAL_MS	10000
 /* Rounds to wait after a link switch before testing TCP, so that the peer has switched too. */
 #define TCP_TEST_ROUNDS	10
+/* Rounds to wait before repeating a failed test, in case the peer was only paused. */
+#define TCP_RETEST_ROUNDS	4
 #define TCP_TEST_MS	100
 
 struct peer {
@@ -42,7 +44,8 @@ struct peer {
 	unsigned int unroutable;	/* bitmap of links through which the kernel cannot route */
 	/* counts the rounds in which another link was usable too; reset by a link switch */
 	unsigned int rounds_on_link;
-	bool is_stalled;		/* failover_report_stall() was called in this round */
+	bool is_stalled;		/* failover_report_stall() has requested a TCP test */
+	bool is_retest_due;		/* the last TCP test failed, and is to be repeated */
 	bool is_applied;		/* the route for @choice was set since the last refresh */
 	uint64_t logged_ms;
 };
@@ -101,26 +104,40 @@ static int peer_route_over_chosen_link(const struct peer *peer)
 	return 0;
 }
 
-/*
- * Test that the chosen link carries TCP, and switch to another link if it does not. A firewall may
- * pass the pings on a link but drop the DLM's packets. The test runs once after each link switch,
- * and whenever the DLM's connection to the peer is stalled.
- */
-static void peer_test_tcp(struct peer *peer)
+static bool peer_tcp_probe_fails(const struct peer *peer)
 {
 	struct reach_node node = { .addr = link_addr_to_socket(&peer->links.addr[0]) };
 	struct sockaddr_storage from = link_addr_to_socket(&local.addr[0]);
-	unsigned int others = peer->replied & ~peer->unroutable & ~(1U << peer->choice.link);
 
-	if (!others || ++peer->rounds_on_link < TCP_TEST_ROUNDS)
+	if (reach_probe(&from, &node, 1, TCP_TEST_MS) || node.reach == REACH_ALL)
+		return false;
+	/* A refusal is normal for a node without a lockspace, and shows that the link works. */
+	return !node.refused || peer->is_stalled;
+}
+
+/*
+ * Test that the chosen link carries TCP, and switch to another link if it does not. A firewall may
+ * pass the pings on a link but drop the DLM's packets. The test runs after each link switch, and
+ * whenever the DLM's connection to the peer is stalled.
+ */
+static void peer_test_tcp(struct peer *peer)
+{
+	unsigned int others = peer->replied & ~peer->unroutable & ~(1U << peer->choice.link);
+	bool failed;
+
+	if (others && ++peer->rounds_on_link < TCP_TEST_ROUNDS)
 		return;
 	/* Unless the DLM is waiting, do not alternate between links that are all blocked. */
 	if (!peer->is_stalled)
 		others &= peer->rounds_on_link == TCP_TEST_ROUNDS ? ~peer->choice.rejected : 0;
-	if (!others || reach_probe(&from, &node, 1, TCP_TEST_MS) || node.reach == REACH_ALL)
+	failed = others && peer_tcp_probe_fails(peer);
+	peer->is_retest_due = failed && !peer->is_retest_due;
+	if (peer->is_retest_due) {
+		peer->rounds_on_link = TCP_TEST_ROUNDS - TCP_RETEST_ROUNDS;
 		return;
-	/* A node without a lockspace refuses connections, which shows that the link works. */
-	if (node.refused && !peer->is_stalled)
+	}
+	peer->is_stalled = false;
+	if (!failed)
 		return;
 	log_text(LOG_WARNING,
 		 "link %u does not carry the DLM's traffic to node %u; check the link's MTU, and that its firewalls allow TCP port %d",
@@ -134,14 +151,15 @@ static void peer_end_round(struct peer *peer)
 	int ret;
 
 	peer_test_tcp(peer);
-	peer->is_stalled = false;
 	if (!usable)
 		return;
 	failover_choice_update(&peer->choice, usable);
-	if (peer->choice.link != old)
+	if (peer->choice.link != old) {
 		peer->rounds_on_link = 0;
-	else if (peer->is_applied)
+		peer->is_retest_due = false;
+	} else if (peer->is_applied) {
 		return;
+	}
 	ret = peer_route_over_chosen_link(peer);
 	peer->is_applied = !ret;
 	if (!ret && peer->choice.link != old)
@@ -298,7 +316,9 @@ bool failover_start(const char *name)
 
 void failover_report_stall(uint32_t nodeid)
 {
-	pthread_mutex_lock(&lock);
+	/* The failover thread may be blocked in the kernel. The caller repeats its report. */
+	if (pthread_mutex_trylock(&lock))
+		return;
 	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++)
 		peers[i].is_stalled |= peers[i].links.nodeid == nodeid;
 	pthread_mutex_unlock(&lock);

@@ -782,7 +782,7 @@ static void run_health_check(void)
 	}
 	stalled = links_find_stalled(links, nr_links) & ~BIT(local);
 	for (size_t i = 0; i < nr_links; i++)
-		if (links[i].is_needed && ((stalled & BIT(i)) || links[i].fault))
+		if (links[i].is_needed && (stalled & BIT(i)))
 			failover_report_stall(links[i].nodeid);
 	if ((stalled || any_link_is_broken()) && !check_links(&own))
 		return;

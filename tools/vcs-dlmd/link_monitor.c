@@ -252,8 +252,11 @@ void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_
 		if (link == &links[local] || link->addr_is_stale)
 			continue;
 		link->zero_window = false;
-		reason = link->reach == REACH_NONE ? link_describe_probe_error(link) :
-						     link_diagnose_stall(link, nr_conns);
+		/* A firewall that drops only new connections does not delay the DLM. */
+		if (link->reach == REACH_NONE && !link_has_working_conn(link, nr_conns))
+			reason = link_describe_probe_error(link);
+		else
+			reason = link_diagnose_stall(link, nr_conns);
 		link->delayed_by_loss = severe &&
 					(reason || link_is_retransmitting(link, nr_conns));
 		/*
@@ -262,9 +265,6 @@ void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_
 		 */
 		link_update_state(link, link->delayed_by_loss || (severe && loss_delays_dlm) ?
 					link_describe_probe_error(link) : reason);
-		/* Do not evict a node only because a firewall drops new connections. */
-		if (link->reach == REACH_NONE && link_has_working_conn(link, nr_conns))
-			link->since_ms = link->last_ms;
 		if (reason || !link_is_stalled_or_unconnected(link, nr_conns))
 			link->missed = 0;
 		else if (link_count_missing_conn(link))

@@ -140,6 +140,7 @@ static void check_links_from_node(struct check *check, const json_t *node)
 {
 	const char *name = check_get_node_label(check, vcs_json_int(node, "nodeid"));
 	const json_t *links = json_object_get(node, "links"), *link;
+	bool is_witness = conf_is_witness(check->conf, vcs_json_int(node, "nodeid"));
 	unsigned int nr_up = 0, nr_faulty = 0;
 	int mtu = link0_mtu(check);
 	size_t i;
@@ -168,7 +169,7 @@ static void check_links_from_node(struct check *check, const json_t *node)
 			check_report(check, CHECK_WARN, name,
 				     "link %d (%s) does not carry packets of %d bytes, the MTU of link 0, so the DLM may be unable to use it; set the same MTU on all links",
 				     number, vcs_json_str(link, "address"), mtu);
-		else if (number && link_drops_dlm_port(check, link, number))
+		else if (number && !is_witness && link_drops_dlm_port(check, link, number))
 			check_report(check, CHECK_WARN, name,
 				     "link %d (%s) drops packets to TCP port %d, so the DLM may be unable to use it; open that port in the firewalls of the link",
 				     number, vcs_json_str(link, "address"), REACH_PORT);
