@@ -39,7 +39,7 @@ def parse_arguments():
     return options
 
 
-def run_part(name, options):
+def run_benchmark(name, options):
     part = PARTS[name]
     if not options.report_only:
         results.DIRECTORY.mkdir(parents=True, exist_ok=True)
@@ -63,7 +63,7 @@ def main():
     options = parse_arguments()
     try:
         for name in options.parts or comparison.PARTS:
-            run_part(name, options)
+            run_benchmark(name, options)
     except (CheckFailed, LabError, support.CommandFailed) as error:
         sys.exit(f'bench: {error}')
 

@@ -9,7 +9,7 @@ COLORS = {'vcs': '#1a7f37', 'corosync': '#8a8f98'}
 INK = '#1f2328'
 
 
-def draw(title, groups):
+def draw_medians(title, groups):
     """Draw a bar for each median and a dot for each run.
 
     groups is a list of lists of (label, stack, values).
@@ -25,7 +25,7 @@ def draw(title, groups):
     return _render_svg(parts, y)
 
 
-def draw_steps(title, steps):
+def draw_recovery_steps(title, steps):
     """Draw (label, first, last) for each step.
 
     A pale bar shows the wait since the previous step. A dark bar spans the step, from its first to

@@ -64,7 +64,7 @@ class Corosync(CorosyncNode):
 class RealtimeCorosync(Corosync):
     """corosync with its default real-time priority.
 
-    This works on a single-CPU host only because no corosync client needs the CPU here.
+    Real-time corosync can starve its clients on a single CPU, so use it only without clients.
     """
 
     def corosync_conf(self):
@@ -80,7 +80,7 @@ class Stack(typing.NamedTuple):
 
 
 def wait_for_view(cluster, members, since):
-    """Return the time by which all these nodes had seen a view with exactly these members."""
+    """Wait until all members have seen a view of exactly those members, and return that time."""
     def time_seen_by_all():
         times = [next((time for time, view in node.views(since) if view == list(members)), None)
                  for node in cluster.select(members)]
@@ -107,7 +107,7 @@ def make_filesystems(cluster, count, journal, image=None):
     """Create the filesystems and save them in the file image, or restore them if it exists.
 
     All stacks use the same image because mkfs.gfs2 puts each journal head at a random position.
-    The varying time to find the head would hide smaller differences between the stacks.
+    Recovery must search for the head, and the varying search time would distort the comparison.
     """
     cluster.parallel(lambda node: node.start_lock_daemon())
     cluster.parallel(lambda node: gfs2.check_loaded_dlm(node.host))
@@ -133,7 +133,7 @@ def mount_in_node_order(mounts):
             job.result(600)
 
 
-def measure_failure(cluster, count, journal, image):
+def measure_node_failure(cluster, count, journal, image):
     """Measure the recovery from the failure of a node that is writing to each filesystem.
 
     If count is 1, first measure how long that node takes to leave and to rejoin. Nothing is mounted
@@ -155,7 +155,7 @@ def measure_failure(cluster, count, journal, image):
     def wait_lines(nodeid, number, lines=1):
         return lab.wait_for('^synced', nodeid, f'lines {number}', timeout=180, count=lines).time
 
-    def time_of_last(message):
+    def time_of_last_log(message):
         return max(event.time for event in lab.events.find(message, None, 'kernel', since))
 
     start_writers(VICTIM)
@@ -171,11 +171,11 @@ def measure_failure(cluster, count, journal, image):
         found = lab.hosts[SURVIVORS[0]].run(f'cat /mnt/{number}/file').splitlines()
         synced = lab.events.find(r'^synced (\d+)', VICTIM, f'lines {number}')
         assert {f'node{VICTIM} {event.match[1]}' for event in synced} <= set(found), number
-    lookups = recovery_timeline.head_lookups(cluster.select(SURVIVORS), since)
+    lookups = recovery_timeline.summarize_journal_head_lookups(cluster.select(SURVIVORS), since)
     return result | {'view': wait_for_view(cluster, SURVIVORS, since) - failure,
                      'fence': cluster.wait_fenced(VICTIM, since).time - failure,
-                     'locks': time_of_last(recovery_timeline.DLM_RECOVERED) - failure,
-                     'replay': time_of_last(recovery_timeline.JOURNAL_REPLAYED) - failure,
+                     'locks': time_of_last_log(recovery_timeline.DLM_RECOVERED) - failure,
+                     'replay': time_of_last_log(recovery_timeline.JOURNAL_REPLAYED) - failure,
                      'search': lookups['search'],
                      'write': max(map(min, writes)) - failure,
                      'write on all': max(map(max, writes)) - failure}
@@ -192,37 +192,37 @@ def measure_normal_use(cluster):
                              'wc -l </run/synced')
     result['lines'] = sum(int(text.split()[-1]) for text in outputs.values()) / WRITE_SECONDS
     start = lab.now()
-    # With dlm_controld, this can take three minutes while the DLM waits for its peers.
+    # With dlm_controld, unmounting can take three minutes while the DLM waits for its peers.
     mounts.unmount()
     return result | {'unmount': lab.now() - start}
 
 
-def measure_locks(cluster):
+def measure_posix_locks(cluster):
     form_cluster(cluster)
     mount_in_node_order(make_filesystems(cluster, 1, 8))
     return {'locks only': ping_pong.measure_lock_rate(cluster, False),
             'locks and data': ping_pong.measure_lock_rate(cluster, True)}
 
 
-def measure_idle(cluster):
-    """Return the cost of membership for one idle node: bytes sent per second, and percent CPU."""
+def measure_idle_overhead(cluster):
+    """Return the bytes per second and the CPU percentage that membership costs an idle node."""
     lab = cluster.lab
 
-    def read_totals():
+    def read_tx_bytes_and_cpu_time():
         hosts = lab.running_hosts()
         return (sum(int(host.read('/sys/class/net/eth0/statistics/tx_bytes')) for host in hosts),
                 sum(100 * host.cpu_seconds() for host in hosts))
 
-    def measure_rates():
+    def measure_tx_and_cpu_rates():
         lab.sleep(SETTLE_SECONDS)
-        before = read_totals()
+        before = read_tx_bytes_and_cpu_time()
         lab.sleep(IDLE_SECONDS)
         return [(end - start) / IDLE_SECONDS / len(lab.nodeids)
-                for start, end in zip(before, read_totals())]
+                for start, end in zip(before, read_tx_bytes_and_cpu_time())]
 
-    _, baseline = measure_rates()
+    _, baseline = measure_tx_and_cpu_rates()
     form_cluster(cluster)
-    sent, cpu = measure_rates()
+    sent, cpu = measure_tx_and_cpu_rates()
     return {'bytes': sent, 'processor': cpu - baseline}
 
 
@@ -263,7 +263,7 @@ def measure_starvation(cluster, load):
             'removed': any(victim.nodeid not in view for _, view in observer.views(since))}
 
 
-def measure_realtime(options):
+def measure_realtime_load(options):
     """Apply real-time load to a node that is installed as in the tutorial and uses GFS2."""
     for number in range(options.rounds or 1):
         with Lab(Needs(mode='qemu', debian=True, memory=768, disk_size=512)) as lab:
@@ -282,7 +282,7 @@ def measure_realtime(options):
                     break
 
 
-def measure_stack(stack, needs, function, *arguments):
+def measure_on_new_cluster(stack, needs, function, *arguments):
     """Run function(cluster, *arguments) on new hosts. Return its result and the test setup."""
     with Lab(dataclasses.replace(needs, patched=('dlm',) if stack.dlm == 'patched' else ())) as lab:
         lab.boot()
@@ -296,7 +296,7 @@ def measure_stack(stack, needs, function, *arguments):
                 'host_load': os.getloadavg()[0], **function(cluster, *arguments)}
 
 
-def make_measure(function, stacks, rounds, cases=((),), nodes=3, count=None):
+def make_runner(function, stacks, rounds, cases=((),), nodes=3, count=None):
     """Return a Part.measure that calls function(cluster, *case) for each stack in turn.
 
     If count is given, call function(cluster, count, journal, image, *case) instead. The extra
@@ -311,7 +311,7 @@ def make_measure(function, stacks, rounds, cases=((),), nodes=3, count=None):
                 arguments = (count, options.journal, image) if count else ()
                 for case, stack in itertools.product(cases, stacks):
                     yield {'round': number + 1,
-                           **measure_stack(stack, needs, function, *arguments, *case)}
+                           **measure_on_new_cluster(stack, needs, function, *arguments, *case)}
     return measure
 
 
@@ -347,77 +347,78 @@ def median(rows, key):
     return statistics.median(row[key] for row in rows)
 
 
-def seconds_table(heading, stacks, columns):
-    return results.table([heading, *columns.values()], [
+def format_seconds_table(heading, stacks, columns):
+    return results.rst_table([heading, *columns.values()], [
         [name, *(f'{median(runs, key):.2f}' for key in columns)] for name, runs in stacks.items()])
 
 
-def failure_tables(rows):
+def format_failure_tables(rows):
     stacks = group_by_stack(rows, with_dlm=True)
     sections = ['Median time since the failure, in seconds:\n',
-                seconds_table('stack, timeout, DLM', stacks, FAILURE_COLUMNS)]
+                format_seconds_table('stack, timeout, DLM', stacks, FAILURE_COLUMNS)]
     ratios = [[name, baseline, *(f'{median(stacks[name], key) / median(stacks[baseline], key):.2f}'
                                  for key in ('write', 'write on all'))]
               for name, baseline in RATIOS if name in stacks and baseline in stacks]
     if ratios:
         sections += ['Ratios of these medians:\n',
-                     results.table(['time of', 'divided by time of', 'first', 'last'], ratios)]
+                     results.rst_table(['time of', 'divided by time of', 'first', 'last'], ratios)]
     if 'leave' in rows[0]:
         sections += ['Median time until all members see a planned change, in seconds:\n',
-                     seconds_table('stack, timeout', group_by_stack(rows), MEMBERSHIP_COLUMNS)]
+                     format_seconds_table('stack, timeout', group_by_stack(rows),
+                                          MEMBERSHIP_COLUMNS)]
     return '\n'.join(sections)
 
 
-def locks_table(rows):
+def format_lock_rate_table(rows):
     sides = [[row for row in rows if row['side'] == node.NAME] for node in (Vcs, Corosync)]
     body = []
     for key, text in LOCK_ROWS:
         ours, theirs = (median(runs, key) for runs in sides)
         body.append([text, f'{ours:.0f}', f'{theirs:.0f}', f'{ours / theirs:.2f}'])
-    return results.table(['median locks per second', 'vcs-dlmd', 'dlm_controld', 'ratio'], body)
+    return results.rst_table(['median locks per second', 'vcs-dlmd', 'dlm_controld', 'ratio'], body)
 
 
-def starvation_table(rows):
+def format_starvation_table(rows):
     stacks = group_by_stack(rows)
 
     def format_evictions(runs, load):
         removed = [run['removed'] for run in runs if run['load'] == load]
         return f'{sum(removed)} of {len(removed)}'
-    return results.table(['load', *stacks], [
+    return results.rst_table(['load', *stacks], [
         [load, *(format_evictions(runs, load) for runs in stacks.values())] for load in LOADS])
 
 
-def realtime_table(rows):
+def format_realtime_table(rows):
     def count(load, outcome):
         outcomes = [row['outcome'] for row in rows if row['load'] == load]
         return f'{outcomes.count(outcome)} of {len(outcomes)}'
-    return results.table(['real-time tasks on all CPUs', *realtime.OUTCOMES], [
+    return results.rst_table(['real-time tasks on all CPUs', *realtime.OUTCOMES], [
         [load, *(count(load, outcome) for outcome in realtime.OUTCOMES)]
         for load in realtime.LOADS])
 
 
-def make_median_table(keys):
-    return lambda rows: results.table(['median', *group_by_stack(rows)], [
+def median_table_formatter(keys):
+    return lambda rows: results.rst_table(['median', *group_by_stack(rows)], [
         [text, *(format(median(runs, key), spec) for runs in group_by_stack(rows).values())]
         for key, text, spec in keys])
 
 
-def draw_chart():
+def draw_recovery_chart():
     groups = [[(f'{name} DLM, {text}', runs[0]['side'], [run['write'] for run in runs])
                for name, runs in group_by_stack(results.load(part), with_dlm=True).items()]
               for part, text in (('deaths', 'one GFS2'), ('ten', 'ten'))]
     if all(groups):
-        results.DOCUMENT.with_suffix('.svg').write_text(charts.draw(
+        results.DOCUMENT.with_suffix('.svg').write_text(charts.draw_medians(
             "From a node's failure to a survivor's first write to its file", groups))
 
 
-def make_part(name, summary, measure, make_table, chart=None):
+def make_benchmark(name, summary, measure, make_table, chart=None):
     def report(rows):
         loads = [row['host_load'] for row in rows]
         # Count the runs instead of using the round numbers, which repeat after --append.
         runs = collections.Counter(tuple(map(row.get, ('side', 'detects', 'dlm', 'load')))
                                    for row in rows)
-        rounds = results.span(runs.values())
+        rounds = results.format_range(runs.values())
         method = textwrap.fill(
             f'Measured by ``make bench PARTS={name}`` in {rounds} '
             f'{"rounds" if rounds != "1" else "round"}, with kernel {rows[0]["kernel"]} in '
@@ -434,30 +435,34 @@ LONG_TIMEOUTS = Stack(Vcs, 'virtual'), Stack(Corosync, 'default')
 MEMBERSHIP_ONLY = Stack(Vcs, 'default'), Stack(RealtimeCorosync, 'default')
 
 PARTS = dict((
-    make_part('deaths', 'One of three nodes fails, with one GFS2 filesystem',
-              make_measure(measure_failure, (*BOTH_DLMS, *LONG_TIMEOUTS), rounds=5, count=1),
-              failure_tables, draw_chart),
-    make_part('ten',
-              'One of three nodes fails, with ten GFS2 filesystems (slowest filesystem shown)',
-              make_measure(measure_failure, BOTH_DLMS, rounds=3, count=10),
-              failure_tables, draw_chart),
+    make_benchmark('deaths', 'One of three nodes fails, with one GFS2 filesystem',
+                   make_runner(measure_node_failure, (*BOTH_DLMS, *LONG_TIMEOUTS),
+                               rounds=5, count=1),
+                   format_failure_tables, draw_recovery_chart),
+    make_benchmark('ten',
+                   'One of three nodes fails, with ten GFS2 filesystems (slowest filesystem shown)',
+                   make_runner(measure_node_failure, BOTH_DLMS, rounds=3, count=10),
+                   format_failure_tables, draw_recovery_chart),
     # VCS only: the corosync stack had not recovered all fifty filesystems after three minutes.
-    make_part('fifty', 'One of three nodes fails, with fifty GFS2 filesystems (VCS only)',
-              make_measure(measure_failure, EQUAL_TIMEOUTS[:1], rounds=1, count=50),
-              failure_tables),
-    make_part('use', 'Normal use of one GFS2 filesystem, without a failure',
-              make_measure(measure_normal_use, EQUAL_TIMEOUTS, rounds=3),
-              make_median_table(USE_ROWS)),
-    make_part('locks', "POSIX locks on GFS2, with Samba's ping_pong on three nodes",
-              make_measure(measure_locks, EQUAL_TIMEOUTS, rounds=3), locks_table),
-    make_part('starved', f'Runs in which {LOAD_SECONDS} seconds of load got a healthy node evicted',
-              make_measure(measure_starvation, MEMBERSHIP_ONLY, rounds=1, nodes=4,
-                           cases=[(load,) for load in LOADS]), starvation_table),
-    make_part('idle', 'Network traffic and CPU use of an idle node in a cluster of three',
-              make_measure(measure_idle, MEMBERSHIP_ONLY, rounds=3), make_median_table(IDLE_ROWS)),
+    make_benchmark('fifty', 'One of three nodes fails, with fifty GFS2 filesystems (VCS only)',
+                   make_runner(measure_node_failure, EQUAL_TIMEOUTS[:1], rounds=1, count=50),
+                   format_failure_tables),
+    make_benchmark('use', 'Normal use of one GFS2 filesystem, without a failure',
+                   make_runner(measure_normal_use, EQUAL_TIMEOUTS, rounds=3),
+                   median_table_formatter(USE_ROWS)),
+    make_benchmark('locks', "POSIX locks on GFS2, with Samba's ping_pong on three nodes",
+                   make_runner(measure_posix_locks, EQUAL_TIMEOUTS, rounds=3),
+                   format_lock_rate_table),
+    make_benchmark('starved',
+                   f'Runs in which {LOAD_SECONDS} seconds of load got a healthy node evicted',
+                   make_runner(measure_starvation, MEMBERSHIP_ONLY, rounds=1, nodes=4,
+                               cases=[(load,) for load in LOADS]), format_starvation_table),
+    make_benchmark('idle', 'Network traffic and CPU use of an idle node in a cluster of three',
+                   make_runner(measure_idle_overhead, MEMBERSHIP_ONLY, rounds=3),
+                   median_table_formatter(IDLE_ROWS)),
 ))
 # These benchmarks run only on request, because they build an image of an installed Debian.
 INSTALLED_PARTS = dict((
-    make_part('realtime', f'An installed node with GFS2 under {LOAD_SECONDS} seconds of load',
-              measure_realtime, realtime_table),
+    make_benchmark('realtime', f'An installed node with GFS2 under {LOAD_SECONDS} seconds of load',
+                   measure_realtime_load, format_realtime_table),
 ))

@@ -18,9 +18,9 @@ VIEW_CHANGES = 10000
 # For each node: the number of agreed messages, their size, and how many are in flight.
 MESSAGES, SIZE, WINDOW = 2000, 64, 16
 
-# VIEW, QUORATE, SUBMIT and DELIVER.
+# Netlink messages per view change: VIEW, QUORATE, SUBMIT and DELIVER.
 MESSAGES_PER_VIEW = 4
-# The columns of viewbench.
+# The columns of viewbench's output.
 VIEW_STEPS = {
     'family': 'round trip of CTRL_GETFAMILY',
     'notified': 'cluster_changed() is called',
@@ -31,7 +31,7 @@ VIEW_STEPS = {
 }
 
 
-def add_programs(archive):
+def add_bench_programs(archive):
     support.make('bench/programs')
     for name in 'viewbench', 'cpgbench':
         archive.add_program(support.BUILD / 'bench' / name)
@@ -44,7 +44,8 @@ def add_programs(archive):
 
 @contextlib.contextmanager
 def booted_lab(provider):
-    with Lab(Needs(NODES, 'qemu', memory=512, software=(add_programs,)), provider=provider) as lab:
+    with Lab(Needs(NODES, 'qemu', memory=512, software=(add_bench_programs,)),
+             provider=provider) as lab:
         lab.boot()
         lab.run_on_all('depmod')
         yield lab
@@ -72,7 +73,7 @@ def measure_message_rate(lab, command):
     return NODES * (MESSAGES - 1) / max(end - start for start, end in spans) * 1e9
 
 
-def measure_bridge(options):
+def measure_userbridge(options):
     with booted_lab(UserbridgeNode) as lab:
         result = {'views': measure_view_changes(lab.hosts[1]), 'cpg': [], 'vcs': []}
         cluster = Cluster(lab)
@@ -88,19 +89,19 @@ def measure_bridge(options):
     yield result
 
 
-def bridge_report(rows):
+def format_userbridge_report(rows):
     views = rows[0]['views']
     cpg, vcs = (statistics.median(rows[0][name]) for name in ('cpg', 'vcs'))
     steps = [[VIEW_STEPS[step], *(f'{time:.1f}' for time in views[step])]
              for step in sorted(views, key=views.get)]
     round_trips = views['deliver'][0] / MESSAGES_PER_VIEW / views['family'][0]
-    return (results.table(['microseconds since VIEW was sent', 'median', 'p99'], steps) +
+    return (results.rst_table(['microseconds since VIEW was sent', 'median', 'p99'], steps) +
             f'\nEach of the {MESSAGES_PER_VIEW} messages takes {round_trips:.2f} netlink round '
             f'trips (goal: at most 3).\nMessages per second: {vcs:.0f} through VCS, {cpg:.0f} '
             f'through libcpg alone; the ratio is {vcs / cpg:.2f} (goal: at least 0.7).\n')
 
 
-def measure_groups(options):
+def measure_group_recovery(options):
     with booted_lab(CmanNode) as lab:
         cluster = Cluster(lab)
         cluster.form()
@@ -118,13 +119,14 @@ def measure_groups(options):
                 host.unload('bench_groups')
 
 
-def groups_report(rows):
-    return results.table(['milliseconds', 'median', 'maximum'], [
+def format_group_report(rows):
+    return results.rst_table(['milliseconds', 'median', 'maximum'], [
         [row['name'], f'{row["median"]:.1f}', f'{row["maximum"]:.1f}'] for row in rows])
 
 
 PARTS = {
     'bridge': results.Part('View changes and agreed messages through vcs_userbridge',
-                           measure_bridge, bridge_report),
-    'groups': results.Part('The recovery of groups, with vcs_cman', measure_groups, groups_report),
+                           measure_userbridge, format_userbridge_report),
+    'groups': results.Part('The recovery of groups, with vcs_cman',
+                           measure_group_recovery, format_group_report),
 }

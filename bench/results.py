@@ -12,7 +12,7 @@ DOCUMENT = support.TOP / 'Documentation/reference/performance.rst'
 
 
 class Part(typing.NamedTuple):
-    """measure(options) yields results; report(results) returns text."""
+    """One benchmark. measure(options) yields its results, and report(results) formats them."""
 
     summary: str
     measure: typing.Callable
@@ -25,12 +25,12 @@ def load(part):
     return [json.loads(line) for line in path.read_text().splitlines()] if path.exists() else []
 
 
-def span(numbers):
+def format_range(numbers):
     """Return "3" if all numbers are 3, or a range such as "1 to 3"."""
     return ' to '.join(map(str, sorted({min(numbers), max(numbers)})))
 
 
-def table(headings, rows):
+def rst_table(headings, rows):
     """Return a simple table in reStructuredText."""
     rows = [headings, *rows]
     widths = [max(map(len, column)) for column in zip(*rows)]

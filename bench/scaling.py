@@ -41,25 +41,26 @@ def measure_recovery(mode, default_nodes, default_rounds, options, patched=()):
         yield result
 
 
-def cluster_size(row):
+def nodes_and_filesystems(row):
     return row['nodes'], row['filesystems']
 
 
-def recovery_report(rows):
+def format_recovery_report(rows):
     lines, counts = [], []
-    for size, runs in itertools.groupby(sorted(rows, key=cluster_size), cluster_size):
+    for size, runs in itertools.groupby(sorted(rows, key=nodes_and_filesystems),
+                                        nodes_and_filesystems):
         runs = list(runs)
         counts.append(len(runs))
         lines.append([*map(str, size), *(f'{statistics.median(run[key] for run in runs):.2f}'
                                          for key in COLUMNS)])
-    method = f'median of {results.span(counts)} runs' if max(counts) > 1 else 'one run'
+    method = f'median of {results.format_range(counts)} runs' if max(counts) > 1 else 'one run'
     return (f'Times in seconds ({method}), with GFS2 journals of {rows[0]["journal"]} MiB:\n\n' +
-            results.table(['nodes', 'filesystems', *COLUMNS], lines))
+            results.rst_table(['nodes', 'filesystems', *COLUMNS], lines))
 
 
 def draw_timeline():
-    largest = max(results.load('scale'), key=cluster_size)
-    results.DOCUMENT.with_name('timeline.svg').write_text(charts.draw_steps(
+    largest = max(results.load('scale'), key=nodes_and_filesystems)
+    results.DOCUMENT.with_name('timeline.svg').write_text(charts.draw_recovery_steps(
         f'One of {largest["nodes"]} nodes with {largest["filesystems"]} filesystems fails: '
         'seconds since then, in virtual time',
         [(f'{name} ({cause})', step['first'], step['last'])
@@ -70,7 +71,7 @@ def add_gnu_split(archive):
     archive.add_program('/usr/bin/split')
 
 
-def measure_journal(lab, journal, room):
+def time_journal_workloads(lab, journal, room):
     """Time each workload with one journal size.
 
     Computation takes no virtual time, so this measures only waits, such as for journal space.
@@ -96,32 +97,33 @@ def measure_journal(lab, journal, room):
     return seconds
 
 
-def measure_journals(_):
+def measure_journal_sizes(_):
     for journal in JOURNAL_SIZES:
         room = JOURNAL_DISK_SIZE - filesystems.size_for(3, journal, 0)
         needs = Needs(memory=700, software=(add_gnu_split,),
                       **filesystems.needs(1, 3, journal, room))
         with Lab(needs, provider=CmanNode) as lab:
-            yield {'journal': journal, 'seconds': measure_journal(lab, journal, room)}
+            yield {'journal': journal, 'seconds': time_journal_workloads(lab, journal, room)}
 
 
-def journals_report(rows):
-    return results.table(['seconds, with journals of', *(f'{row["journal"]} MiB' for row in rows)],
-                         [[name, *(f'{row["seconds"][name]:.2f}' for row in rows)]
-                          for name in rows[0]['seconds']])
+def format_journal_size_report(rows):
+    return results.rst_table(['seconds, with journals of',
+                              *(f'{row["journal"]} MiB' for row in rows)],
+                             [[name, *(f'{row["seconds"][name]:.2f}' for row in rows)]
+                              for name in rows[0]['seconds']])
 
 
 PARTS = {
     'scale': results.Part('Recovery of 3 to 16 nodes with 1 to 50 filesystems, in virtual time',
                           functools.partial(measure_recovery, 'virtual', (3, 8, 16), 1),
-                          recovery_report, draw_timeline),
+                          format_recovery_report, draw_timeline),
     'patched': results.Part('The same with the patched DLM',
                             functools.partial(measure_recovery, 'virtual', (3, 8, 16), 1,
                                               patched=('dlm',)),
-                            recovery_report),
+                            format_recovery_report),
     'native': results.Part('The same with 3 nodes and the stock DLM, in real time',
                            functools.partial(measure_recovery, 'realtime', (3,), 3),
-                           recovery_report),
+                           format_recovery_report),
     'journals': results.Part('The cost of small journals in daily use, in virtual time',
-                             measure_journals, journals_report),
+                             measure_journal_sizes, format_journal_size_report),
 }

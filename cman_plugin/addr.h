@@ -52,8 +52,8 @@ static inline void cman_addrs_to_wire(struct cman_node *node, const union cman_a
 }
 
 /* Convert the addresses of a nodelist entry. Returns false if one of them is not unicast. */
-static inline bool cman_addrs_from_entry(union cman_addr *addrs,
-					 const struct vcs_nodelist_entry *entry)
+static inline bool cman_addrs_from_nodelist_entry(union cman_addr *addrs,
+						  const struct vcs_nodelist_entry *entry)
 {
 	bool valid = true;
 	u32 link;

@@ -116,7 +116,7 @@ static int autojoin_for_each(join_fn fn)
 	return err;
 }
 
-int __init cman_autojoin_check(void)
+int __init cman_autojoin_validate_param(void)
 {
 	return autojoin_for_each(autojoin_check_cluster);
 }

@@ -5,7 +5,7 @@
 
 #include <linux/init.h>
 
-int __init cman_autojoin_check(void);	/* validate "join" and log any invalid value */
+int __init cman_autojoin_validate_param(void);	/* logs an invalid "join" parameter */
 void __init cman_autojoin_start(void);
 void cman_autojoin_stop(void);
 

@@ -63,7 +63,7 @@ const char *cman_key_parse(struct cman_key *key, const void *data, size_t len)
 	return cman_key_is_usable(key) ? NULL : "contains only zeros";
 }
 
-u64 cman_cluster_digest(const char *name)
+u64 cman_cluster_name_digest(const char *name)
 {
 	/* The hash key is all zeros: the digest only identifies a cluster and is not secret. */
 	static const siphash_key_t digest_key;
@@ -93,10 +93,10 @@ u64 cman_removal_notice_mac(const struct cman_key *key, u64 cluster, u32 nodeid,
 	return le64_to_cpu(mac);
 }
 
-/* Like cman_seal(), but the caller supplies the random seed in @outer->nonce. */
-VISIBLE_IF_KUNIT void cman_seal_with_seed(const struct cman_key *key,
-					  struct cman_outer *outer, u8 *packet,
-					  size_t len)
+/* Like cman_encrypt_packet(), but the caller supplies the random seed in @outer->nonce. */
+VISIBLE_IF_KUNIT void cman_encrypt_with_seed(const struct cman_key *key,
+					     struct cman_outer *outer, u8 *packet,
+					     size_t len)
 {
 	static const char purpose[] = "vcs cman: nonces";
 	u8 *message = packet + CMAN_OUTER_LEN;
@@ -104,25 +104,25 @@ VISIBLE_IF_KUNIT void cman_seal_with_seed(const struct cman_key *key,
 
 	keyed_hash(key->bytes, purpose, sizeof(purpose), nonce_key,
 		   sizeof(nonce_key));
-	cman_outer_encode(outer, packet);
+	cman_packet_header_encode(outer, packet);
 	keyed_hash(nonce_key, packet, CMAN_OUTER_LEN + len, outer->nonce,
 		   sizeof(outer->nonce));
 	memzero_explicit(nonce_key, sizeof(nonce_key));
-	cman_outer_encode(outer, packet);
+	cman_packet_header_encode(outer, packet);
 	xchacha20poly1305_encrypt(message, message, len, packet, CMAN_OUTER_LEN,
 				  outer->nonce, key->bytes);
 }
 
-void cman_seal(const struct cman_key *key, struct cman_outer *outer,
-	       u8 *packet, size_t len)
+void cman_encrypt_packet(const struct cman_key *key, struct cman_outer *outer,
+			 u8 *packet, size_t len)
 {
 	get_random_bytes(outer->nonce, sizeof(outer->nonce));
-	cman_seal_with_seed(key, outer, packet, len);
+	cman_encrypt_with_seed(key, outer, packet, len);
 }
 
-enum cman_drop cman_unseal(const struct cman_key *key,
-			   const struct cman_outer *outer, u8 *packet,
-			   size_t packet_len, size_t *len)
+enum cman_drop cman_decrypt_packet(const struct cman_key *key,
+				   const struct cman_outer *outer, u8 *packet,
+				   size_t packet_len, size_t *len)
 {
 	u8 *message = packet + CMAN_OUTER_LEN;
 
@@ -164,7 +164,7 @@ void cman_keys_switch_tx_key(struct cman_keys *keys)
 	write_sequnlock(&keys->lock);
 }
 
-void cman_keys_seal(struct cman_keys *keys, struct cman_outer *outer, u8 *packet, size_t len)
+void cman_keys_encrypt(struct cman_keys *keys, struct cman_outer *outer, u8 *packet, size_t len)
 {
 	struct cman_key key;
 	unsigned int seq;
@@ -173,7 +173,7 @@ void cman_keys_seal(struct cman_keys *keys, struct cman_outer *outer, u8 *packet
 		seq = read_seqbegin(&keys->lock);
 		key = keys->key[keys->tx_index];
 	} while (read_seqretry(&keys->lock, seq));
-	cman_seal(&key, outer, packet, len);
+	cman_encrypt_packet(&key, outer, packet, len);
 	cman_key_wipe(&key);
 }
 
@@ -189,24 +189,24 @@ static unsigned int copy_keys(struct cman_keys *keys, struct cman_key *copy)
 	return nr;
 }
 
-enum cman_drop cman_keys_unseal(struct cman_keys *keys, const struct cman_outer *outer, u8 *packet,
-				size_t packet_len, size_t *len, bool *next)
+enum cman_drop cman_keys_decrypt(struct cman_keys *keys, const struct cman_outer *outer, u8 *packet,
+				 size_t packet_len, size_t *len, bool *next)
 {
 	struct cman_key key[ARRAY_SIZE(keys->key)];
 	unsigned int nr = copy_keys(keys, key);
 	enum cman_drop drop;
 
 	/* Try each key in turn. A failed decryption leaves the packet unmodified. */
-	drop = cman_unseal(&key[0], outer, packet, packet_len, len);
+	drop = cman_decrypt_packet(&key[0], outer, packet, packet_len, len);
 	*next = drop && nr > 1;
 	if (*next)
-		drop = cman_unseal(&key[1], outer, packet, packet_len, len);
+		drop = cman_decrypt_packet(&key[1], outer, packet, packet_len, len);
 	memzero_explicit(key, sizeof(key));
 	return drop;
 }
 
-bool cman_keys_verify_notice(struct cman_keys *keys, u64 cluster, u32 nodeid,
-			     const struct cman_removal_notice *notice)
+bool cman_verify_removal_notice(struct cman_keys *keys, u64 cluster, u32 nodeid,
+				const struct cman_removal_notice *notice)
 {
 	struct cman_key key[ARRAY_SIZE(keys->key)];
 	unsigned int nr = copy_keys(keys, key);
@@ -226,7 +226,7 @@ static DEFINE_MUTEX(key_lock);
  * read-only, as for a compressed file, so write through a separate mapping. Built-in firmware is
  * left alone.
  */
-static void firmware_wipe(const struct firmware *file)
+static void wipe_key_file_buffer(const struct firmware *file)
 {
 	const u8 *data = file->data, *end = file->data + file->size;
 	size_t len;
@@ -260,7 +260,7 @@ int cman_key_load(const char *cluster, struct cman_key *key, const char **reason
 	err = firmware_request_nowarn(&file, name, NULL);
 	if (!err) {
 		*reason = cman_key_parse(key, file->data, file->size);
-		firmware_wipe(file);
+		wipe_key_file_buffer(file);
 		release_firmware(file);
 	}
 	mutex_unlock(&key_lock);

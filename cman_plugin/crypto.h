@@ -31,21 +31,21 @@ const char *cman_key_parse(struct cman_key *key, const void *data, size_t len);
 bool cman_key_is_usable(const struct cman_key *key);
 
 /* Return the hash of cluster name @name. Every packet header carries this hash. */
-u64 cman_cluster_digest(const char *name);
+u64 cman_cluster_name_digest(const char *name);
 
 /*
  * Encrypt the @len bytes at @packet + CMAN_OUTER_LEN, write the header in front of them and append
  * the tag. The buffer must have CMAN_TAG_LEN spare bytes for the tag. Sets @outer->nonce.
  */
-void cman_seal(const struct cman_key *key, struct cman_outer *outer,
-	       u8 *packet, size_t len);
+void cman_encrypt_packet(const struct cman_key *key, struct cman_outer *outer,
+			 u8 *packet, size_t len);
 
 /* Authenticate and decrypt @packet. The message is then the *@len bytes after the header. */
-enum cman_drop cman_unseal(const struct cman_key *key,
-			   const struct cman_outer *outer, u8 *packet,
-			   size_t packet_len, size_t *len);
+enum cman_drop cman_decrypt_packet(const struct cman_key *key,
+				   const struct cman_outer *outer, u8 *packet,
+				   size_t packet_len, size_t *len);
 
-/* Compute the MAC for the removal notice of @nodeid. @cluster is from cman_cluster_identity(). */
+/* Compute the MAC for the removal notice of @nodeid. @cluster is cman_cluster_identity_hash(). */
 u64 cman_removal_notice_mac(const struct cman_key *key, u64 cluster, u32 nodeid,
 			    u64 config_version);
 
@@ -76,12 +76,12 @@ void cman_keys_update(struct cman_keys *keys, const struct cman_nodelist *nodes,
 		      u64 quiet_until_ms);
 void cman_keys_switch_tx_key(struct cman_keys *keys);
 /* Encrypt or decrypt with the current keys. *@next is set if decryption tried the new key. */
-void cman_keys_seal(struct cman_keys *keys, struct cman_outer *outer, u8 *packet, size_t len);
-enum cman_drop cman_keys_unseal(struct cman_keys *keys, const struct cman_outer *outer, u8 *packet,
-				size_t packet_len, size_t *len, bool *next);
+void cman_keys_encrypt(struct cman_keys *keys, struct cman_outer *outer, u8 *packet, size_t len);
+enum cman_drop cman_keys_decrypt(struct cman_keys *keys, const struct cman_outer *outer, u8 *packet,
+				 size_t packet_len, size_t *len, bool *next);
 /* Return true if the removal notice is for @nodeid and is authenticated by a current key. */
-bool cman_keys_verify_notice(struct cman_keys *keys, u64 cluster, u32 nodeid,
-			     const struct cman_removal_notice *notice);
+bool cman_verify_removal_notice(struct cman_keys *keys, u64 cluster, u32 nodeid,
+				const struct cman_removal_notice *notice);
 
 /*
  * Load the firmware file vcs/@cluster.key. May sleep. Returns 0, an error from the firmware loader,
@@ -90,8 +90,8 @@ bool cman_keys_verify_notice(struct cman_keys *keys, u64 cluster, u32 nodeid,
 int cman_key_load(const char *cluster, struct cman_key *key, const char **reason);
 
 #if IS_ENABLED(CONFIG_KUNIT)
-void cman_seal_with_seed(const struct cman_key *key, struct cman_outer *outer,
-			 u8 *packet, size_t len);
+void cman_encrypt_with_seed(const struct cman_key *key, struct cman_outer *outer,
+			    u8 *packet, size_t len);
 #endif
 
 #endif /* _CMAN_CRYPTO_H */

@@ -40,7 +40,7 @@ static size_t action_get_payload(const struct cman_action *action, const void **
 }
 
 /* Stop the engine after an action queue overflow, rather than continue with an action lost. */
-static void engine_stop_on_overflow_locked(struct cman_engine *engine)
+static void engine_stop_on_queue_overflow_locked(struct cman_engine *engine)
 {
 	engine->running = false;
 	engine->broken = true;
@@ -53,7 +53,7 @@ static void queue_action_locked(struct cman_engine *engine,
 	size_t len = action_get_payload(action, &data);
 
 	if (kfifo_avail(&engine->queue) < sizeof(*action) + len) {
-		engine_stop_on_overflow_locked(engine);
+		engine_stop_on_queue_overflow_locked(engine);
 		return;
 	}
 	kfifo_in(&engine->queue, (const u8 *)action, sizeof(*action));
@@ -70,7 +70,7 @@ static void queue_log_locked(struct cman_engine *engine,
 		queue_action_locked(engine, action);
 }
 
-static void engine_step_locked(struct cman_engine *engine, struct cman_event *event)
+static void engine_run_state_machine_locked(struct cman_engine *engine, struct cman_event *event)
 {
 	struct cman_actions *actions = engine->actions;
 	const struct cman_action *action;
@@ -81,7 +81,7 @@ static void engine_step_locked(struct cman_engine *engine, struct cman_event *ev
 	event->random = get_random_u64();
 	cman_sm_step(engine->sm, event, actions);
 	if (actions->overflow)
-		engine_stop_on_overflow_locked(engine);
+		engine_stop_on_queue_overflow_locked(engine);
 	cman_engine_apply_nodelist_locked(engine);
 
 	for (action = actions->list; action < actions->list + actions->nr;
@@ -113,7 +113,7 @@ static bool engine_handle_event(struct cman_engine *engine, struct cman_event *e
 	spin_lock(&engine->lock);
 	running = engine->running;
 	if (running) {
-		engine_step_locked(engine, event);
+		engine_run_state_machine_locked(engine, event);
 		if (result)
 			*result = engine->actions->result;
 	}
@@ -146,7 +146,7 @@ void cman_engine_handle_fence_result(struct cman_engine *engine, u64 cookie, boo
 }
 
 /* Pass the core's reply to the admission query @cookie to the state machine. */
-void cman_engine_handle_admit_result(struct cman_engine *engine, u64 cookie, bool allowed)
+void cman_engine_handle_join_permission(struct cman_engine *engine, u64 cookie, bool allowed)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_ADMIT,
@@ -161,7 +161,7 @@ void cman_engine_handle_admit_result(struct cman_engine *engine, u64 cookie, boo
  * until a cluster has formed. Returns 0, -EINVAL for the local node, -ENOENT if the node is not in
  * the nodelist, or -EADDRINUSE if authenticated packets still arrive from the node.
  */
-int cman_engine_confirm_off(struct cman_engine *engine, u32 nodeid)
+int cman_engine_confirm_powered_off(struct cman_engine *engine, u32 nodeid)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_CONFIRM_OFF,
@@ -184,7 +184,7 @@ int cman_engine_set_nodelist(struct cman_engine *engine, const struct vcs_nodeli
 		.type = CMAN_EV_RECONFIG,
 		.reconfig = { .nodes = &engine->proposed, .force = force },
 	};
-	int result = cman_engine_prepare_nodelist(engine, nodelist);
+	int result = cman_engine_build_proposed_nodelist(engine, nodelist);
 
 	if (!result && !engine_handle_event(engine, &event, &result))
 		result = -ENOTCONN;
@@ -235,13 +235,13 @@ void cman_engine_tick(struct cman_ticker *ticker, u32 late_ms)
 		.type = CMAN_EV_TICK,
 		.tick = {
 			.late_ms = late_ms,
-			.progress_age_ms = cman_sched_check_poll_age_ms(),
+			.progress_age_ms = cman_stall_detector_poll_ms(),
 		},
 	};
 
 	engine_handle_event(engine, &event, NULL);
-	if (cman_transport_needs_refill(&engine->transport) ||
-	    (!READ_ONCE(engine->degraded_logged) && cman_timer_degraded_reason()))
+	if (cman_transport_pool_needs_refill(&engine->transport) ||
+	    (!READ_ONCE(engine->degraded_logged) && cman_feature_delaying_heartbeats()))
 		queue_work(cman_wq, &engine->maintenance);
 }
 
@@ -303,17 +303,17 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 		cman_links_mark_rx_locked(remote, packet->from);
 		break;
 	case CMAN_REPLAY_PROBE:
-		cman_remote_probe_locked(engine, packet);
+		cman_remote_send_probe_locked(engine, packet);
 		return CMAN_DROP_REPLAY;
 	default:
 		if (cman_remote_nr_links(remote) == 1 ||
-		    !cman_replay_is_recent(&remote->replay, &packet->outer, cman_now_ms(),
-					   cman_max_packet_delay_ms(engine)))
+		    !cman_replay_packet_is_recent(&remote->replay, &packet->outer, cman_now_ms(),
+						  cman_max_packet_delay_ms(engine)))
 			return CMAN_DROP_REPLAY;
 		/* Credit only known addresses, or a replay could make link 0 look healthy. */
 		if (cman_remote_source_is_known_locked(engine, packet))
 			cman_links_mark_rx_locked(remote, packet->from);
-		cman_remote_check_dup_source_locked(engine, packet);
+		cman_check_dup_packet_source_locked(engine, packet);
 		return CMAN_DROP_DUPLICATE;
 	}
 	if (packet->outer.nodeid == engine->config.nodeid && !outside)
@@ -322,7 +322,7 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 	event.packet.data = reassemble_message_locked(engine, packet, &event.packet.len);
 	if (!event.packet.data)
 		return CMAN_DROP_NONE;
-	engine_step_locked(engine, &event);
+	engine_run_state_machine_locked(engine, &event);
 	if (type == CMAN_MSG_HELLO && (outside || !(engine->sm->all & cman_bit(packet->index))))
 		cman_tx_hello_reply_locked(engine, packet);
 	return engine->actions->drop;
@@ -357,7 +357,7 @@ static enum cman_drop receive_from_peer(struct cman_engine *engine,
 	bool is_duplicate;
 
 	if (packet->data[0] == CMAN_CTL_MISMATCH)
-		return cman_mismatch_recv(engine, packet);
+		return cman_mismatch_recv_report(engine, packet);
 	spin_lock(&engine->lock);
 	drop = receive_packet_locked(engine, packet);
 	is_duplicate = (drop == CMAN_DROP_SENDER &&
@@ -387,13 +387,13 @@ static enum cman_drop receive_removal_notice(struct cman_engine *engine,
 	bool had_notice;
 
 	/* Ignore a forged notice, or a notice for another node that used to have this address. */
-	if (!cman_keys_verify_notice(&engine->keys, cman_cluster_identity(engine), config->nodeid,
-				     notice))
+	if (!cman_verify_removal_notice(&engine->keys, cman_cluster_identity_hash(engine),
+					config->nodeid, notice))
 		return CMAN_DROP_STALE;
 	spin_lock(&engine->lock);
 	had_notice = cman_has_removal_notice(engine->sm);
 	if (engine->running) {
-		engine_step_locked(engine, &event);
+		engine_run_state_machine_locked(engine, &event);
 		drop = engine->actions->drop;
 	}
 	if (!drop)
@@ -407,15 +407,15 @@ static enum cman_drop receive_removal_notice(struct cman_engine *engine,
 	return drop;
 }
 
-static void count_packet(struct cman_engine *engine, enum cman_drop drop)
+static void count_rx_packet(struct cman_engine *engine, enum cman_drop drop)
 {
 	atomic_long_inc(drop ? &engine->stats.dropped[drop] : &engine->stats.received);
 }
 
 /* Return the configuration mismatch, if any, that explains why @packet was rejected. */
-static enum cman_mismatch classify_mismatch(const struct cman_engine *engine,
-					    const struct cman_packet *packet,
-					    enum cman_drop drop)
+static enum cman_mismatch classify_config_mismatch(const struct cman_engine *engine,
+						   const struct cman_packet *packet,
+						   enum cman_drop drop)
 {
 	switch (drop) {
 	case CMAN_DROP_VERSION:
@@ -476,16 +476,16 @@ void cman_engine_receive(struct cman_transport *transport,
 	if (!READ_ONCE(engine->applied_digest))
 		return;
 	if (cman_removal_notice_decode(&notice, data, len)) {
-		count_packet(engine, receive_removal_notice(engine, &packet, &notice));
+		count_rx_packet(engine, receive_removal_notice(engine, &packet, &notice));
 		return;
 	}
-	drop = cman_outer_decode(&packet.outer, engine->digest, data, len);
+	drop = cman_packet_header_decode(&packet.outer, engine->digest, data, len);
 	packet.foreign = drop == CMAN_DROP_CLUSTER;
 	if (!drop)
 		packet.index = remote_index_by_nodeid(engine, packet.outer.nodeid);
 	if (!drop || packet.foreign)
-		auth_drop = cman_keys_unseal(&engine->keys, &packet.outer, data, len, &packet.len,
-					     &packet.next_key);
+		auth_drop = cman_keys_decrypt(&engine->keys, &packet.outer, data, len, &packet.len,
+					      &packet.next_key);
 	packet.authentic = !auth_drop;
 	drop = drop ?: auth_drop;
 	if (is_authentic_peer_packet(engine, &packet) && packet.index != CMAN_NO_INDEX) {
@@ -493,18 +493,18 @@ void cman_engine_receive(struct cman_transport *transport,
 	} else {
 		if (is_authentic_peer_packet(engine, &packet))
 			receive_from_unknown_node(engine, &packet);
-		mismatch = classify_mismatch(engine, &packet, drop);
+		mismatch = classify_config_mismatch(engine, &packet, drop);
 		if (mismatch)
 			cman_mismatch_report(engine, mismatch, &packet);
 		if (!drop || (drop == CMAN_DROP_AUTH &&
 			      packet.index == CMAN_NO_INDEX))
 			drop = CMAN_DROP_SENDER;
 	}
-	count_packet(engine, drop);
+	count_rx_packet(engine, drop);
 }
 
 void cman_engine_count_drop(struct cman_transport *transport,
 			    enum cman_drop drop)
 {
-	count_packet(container_of(transport, struct cman_engine, transport), drop);
+	count_rx_packet(container_of(transport, struct cman_engine, transport), drop);
 }

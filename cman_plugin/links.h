@@ -20,7 +20,8 @@ static inline u32 cman_remote_find_link(const struct cman_remote *remote,
  * Return true if @addr is the current or previous nodelist address of link 1, 2 or 3. Such an
  * address must never be mistaken for a new address of link 0.
  */
-static inline bool cman_is_extra_link(const struct cman_remote *remote, const union cman_addr *addr)
+static inline bool cman_is_secondary_link_addr(const struct cman_remote *remote,
+					       const union cman_addr *addr)
 {
 	u32 link = cman_remote_find_link(remote, addr);
 

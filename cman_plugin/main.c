@@ -29,13 +29,13 @@ static void engine_maintenance_workfn(struct work_struct *work)
 {
 	struct cman_engine *engine = container_of(work, struct cman_engine,
 						  maintenance);
-	const char *degraded = cman_timer_degraded_reason();
+	const char *degraded = cman_feature_delaying_heartbeats();
 
-	cman_transport_refill(&engine->transport);
+	cman_transport_refill_pool(&engine->transport);
 	if (degraded && !engine->degraded_logged) {
 		WRITE_ONCE(engine->degraded_logged, true);
 		vcs_log(engine->cluster, VCS_LOG_PROVIDER, 0, 0,
-			"degraded: with %s, a busy CPU can block heartbeats",
+			"degraded: this kernel uses %s, so a busy CPU can delay heartbeats",
 			degraded);
 	}
 }
@@ -162,7 +162,7 @@ static struct cman_engine *cman_engine_new(struct vcs_cluster *cluster,
 		return ERR_PTR(-ENOMEM);
 	engine->cluster = cluster;
 	cman_keys_init(&engine->keys, key);
-	engine->digest = cman_cluster_digest(vcs_cluster_name(cluster));
+	engine->digest = cman_cluster_name_digest(vcs_cluster_name(cluster));
 	engine->incarnation = vcs_cluster_incarnation(cluster);
 	err = -EINVAL;
 	*reason = engine_fill_config(&engine->config, opts);
@@ -174,7 +174,7 @@ static struct cman_engine *cman_engine_new(struct vcs_cluster *cluster,
 	spin_lock_init(&engine->mismatches.lock);
 	get_random_bytes(&engine->probe_key, sizeof(engine->probe_key));
 	skb_queue_head_init(&engine->outgoing);
-	INIT_WORK(&engine->upcalls, cman_upcalls_run);
+	INIT_WORK(&engine->upcalls, cman_upcalls_workfn);
 	INIT_WORK(&engine->maintenance, engine_maintenance_workfn);
 	init_completion(&engine->left);
 	engine->transport.receive = cman_engine_receive;
@@ -200,7 +200,7 @@ static int cman_engine_start(struct cman_engine *engine, const struct cman_join_
 {
 	int err;
 
-	cman_sched_check_touch();
+	cman_stall_detector_touch();
 	err = cman_transport_open(&engine->transport,
 				  vcs_cluster_net(engine->cluster), opts);
 	if (err)
@@ -315,7 +315,7 @@ static void show_stats(struct cman_engine *engine, struct seq_file *seq)
 /* Print the state and counters for debugfs as "key: value" lines. */
 static void cman_engine_show(struct cman_engine *engine, struct seq_file *seq)
 {
-	const char *degraded = cman_timer_degraded_reason();
+	const char *degraded = cman_feature_delaying_heartbeats();
 
 	show_status(engine, seq);
 	seq_printf(seq, "heartbeat_ms: %u\n", engine->config.heartbeat_ms);
@@ -382,11 +382,11 @@ static int join_report_start_error(struct vcs_cluster *cluster,
 	switch (err) {
 	case -EADDRINUSE:
 		return join_fail(cluster, err,
-				 "UDP port %u is in use; choose another with port= or in peers=",
+				 "UDP port %u is in use; choose another port with port= or in peers=",
 				 opts->port);
 	case -EBUSY:
 		return join_fail(cluster, err,
-				 "this node is still doing I/O in another network namespace; unmount its filesystems in that namespace");
+				 "this node still uses the cluster in another network namespace; unmount its filesystems in that namespace");
 	case -EADDRNOTAVAIL:
 		return join_fail(cluster, err,
 				 "bind= is not an address of this host; correct it or remove the option");
@@ -422,7 +422,7 @@ static int join_start_engine(struct vcs_cluster *cluster,
 	 * but its nodelist could never be changed.
 	 */
 	if (!engine->config.nodes.version &&
-	    !cman_reconfig_nodelist_fits(engine->sm, &engine->config.nodes)) {
+	    !cman_nodelist_is_within_size_limit(engine->sm, &engine->config.nodes)) {
 		cman_engine_free(engine);
 		return join_fail(cluster, -E2BIG,
 				 "the nodelist is too large; use fewer links, or IPv4 links");
@@ -477,16 +477,16 @@ static int cman_op_submit(struct vcs_cluster *cluster, const void *data,
 	return cman_engine_submit(vcs_provider_data(cluster), data, len);
 }
 
-static void cman_op_fenced(struct vcs_cluster *cluster, u64 cookie,
-			   enum vcs_fence_result result)
+static void cman_op_fence_result(struct vcs_cluster *cluster, u64 cookie,
+				 enum vcs_fence_result result)
 {
 	cman_engine_handle_fence_result(vcs_provider_data(cluster), cookie,
 					result == VCS_FENCE_SUCCESS);
 }
 
-static int cman_op_confirm_off(struct vcs_cluster *cluster, u32 nodeid)
+static int cman_op_confirm_powered_off(struct vcs_cluster *cluster, u32 nodeid)
 {
-	return cman_engine_confirm_off(vcs_provider_data(cluster), nodeid);
+	return cman_engine_confirm_powered_off(vcs_provider_data(cluster), nodeid);
 }
 
 static void cman_op_get_nodelist(struct vcs_cluster *cluster, struct vcs_nodelist *nodelist)
@@ -514,8 +514,8 @@ static const struct vcs_provider_ops cman_ops = {
 	.join = cman_op_join,
 	.leave = cman_op_leave,
 	.submit = cman_op_submit,
-	.fenced = cman_op_fenced,
-	.confirm_off = cman_op_confirm_off,
+	.fenced = cman_op_fence_result,
+	.confirm_off = cman_op_confirm_powered_off,
 	.show = cman_op_show,
 };
 
@@ -538,7 +538,7 @@ static int __init cman_init(void)
 {
 	int err;
 
-	err = cman_autojoin_check();
+	err = cman_autojoin_validate_param();
 	if (err)
 		return err;
 	cman_wq = alloc_workqueue("cman", WQ_UNBOUND | WQ_MEM_RECLAIM |
@@ -565,7 +565,7 @@ static void __exit cman_exit(void)
 {
 	cman_autojoin_stop();
 	vcs_unregister_provider(&cman_provider);
-	cman_sched_check_stop();
+	cman_stall_detector_stop();
 	cman_transport_exit();
 	destroy_workqueue(cman_wq);
 }

@@ -39,7 +39,7 @@ static const struct {
 	},
 	[CMAN_MISMATCH_UNKNOWN_NODE] = {
 		"is not in the local nodelist; if this persists, copy /etc/vcs from a member",
-		"lacks this node in its nodelist; if this persists, copy /etc/vcs from a member",
+		"does not have the local node in its nodelist; if this persists, copy /etc/vcs from a member",
 	},
 	[CMAN_MISMATCH_DUPLICATE] = {
 		"has the same node ID as another running host; assign unique node IDs",
@@ -159,7 +159,7 @@ static bool mismatch_is_more_relevant(const struct cman_mismatch_entry *a,
 }
 
 /* Copy the most relevant recent mismatch with @nodeid (0: any) to @best. Return false if none. */
-static bool mismatch_find_active(struct cman_engine *engine, u32 nodeid,
+static bool mismatch_find_recent(struct cman_engine *engine, u32 nodeid,
 				 struct cman_mismatch_entry *best)
 {
 	const struct cman_mismatch_entry *entry = engine->mismatches.list;
@@ -176,11 +176,11 @@ static bool mismatch_find_active(struct cman_engine *engine, u32 nodeid,
 	return best->type;
 }
 
-bool cman_mismatch_format_active(struct cman_engine *engine, u32 nodeid, char *text, size_t len)
+bool cman_mismatch_format_recent(struct cman_engine *engine, u32 nodeid, char *text, size_t len)
 {
 	struct cman_mismatch_entry best;
 
-	if (!mismatch_find_active(engine, nodeid, &best))
+	if (!mismatch_find_recent(engine, nodeid, &best))
 		return false;
 	mismatch_format(&best, best.nodeid, text, len);
 	return true;
@@ -216,17 +216,17 @@ void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 		return;
 	spin_lock(&engine->lock);
 	if (engine->running)
-		cman_tx_ctl_locked(engine, packet->from, &ctl);
+		cman_tx_control_to_addr_locked(engine, packet->from, &ctl);
 	spin_unlock(&engine->lock);
 	cman_tx_flush(engine);
 }
 
 /* Handle an authenticated mismatch report from another node. Returns the drop reason. */
-enum cman_drop cman_mismatch_recv(struct cman_engine *engine,
-				  const struct cman_packet *packet)
+enum cman_drop cman_mismatch_recv_report(struct cman_engine *engine,
+					 const struct cman_packet *packet)
 {
 	struct cman_ctl ctl;
-	enum cman_drop drop = cman_ctl_decode(&ctl, packet->data, packet->len);
+	enum cman_drop drop = cman_control_msg_decode(&ctl, packet->data, packet->len);
 
 	if (drop)
 		return drop;

@@ -32,7 +32,7 @@ static_assert((int)CMAN_NODE_TOMBSTONE == VCS_NODELIST_TOMBSTONE);
  * Reassign @remote to node @nodeid. An entry that is in use can be reassigned only while the local
  * node is not a member yet.
  */
-static void remote_reset(struct cman_remote *remote, u32 nodeid)
+static void remote_reassign_nodeid(struct cman_remote *remote, u32 nodeid)
 {
 	u32 i;
 
@@ -55,12 +55,12 @@ void cman_engine_apply_nodelist_locked(struct cman_engine *engine)
 	if (engine->applied_digest == sm->config.nodelist_digest)
 		return;
 	WRITE_ONCE(engine->applied_digest, sm->config.nodelist_digest);
-	WRITE_ONCE(engine->detection_ms, cman_config_detection_ms(&sm->config));
+	WRITE_ONCE(engine->detection_ms, cman_config_failure_timeout_ms(&sm->config));
 	vcs_set_detection_time(engine->cluster, engine->detection_ms);
 	for (i = 0; i < CMAN_NODES_MAX; i++) {
 		remote = &engine->remotes[i];
 		if (remote->nodeid != nodes->node[i].nodeid)
-			remote_reset(remote, nodes->node[i].nodeid);
+			remote_reassign_nodeid(remote, nodes->node[i].nodeid);
 		cman_addr_from_wire(&conf_addr, &nodes->node[i].addr[0]);
 		/*
 		 * Do not change the local node's own address while it is a member, because its
@@ -85,20 +85,20 @@ void cman_engine_request_nodelist_store_locked(struct cman_engine *engine)
 	engine->store_version = engine->sm->config.nodes.version;
 }
 
-static u64 blob_checksum(const u8 *data, size_t len)
+static u64 nodelist_blob_checksum(const u8 *data, size_t len)
 {
 	static const siphash_key_t no_secret;
 
 	return siphash(data, len, &no_secret);
 }
 
-static u32 blob_encode(const struct cman_nodelist *nodes, u8 *blob)
+static u32 nodelist_blob_encode(const struct cman_nodelist *nodes, u8 *blob)
 {
 	struct cman_writer w = { .p = blob, .max = VCS_NODELIST_BLOB_MAX };
 
 	cman_put_u8(&w, BLOB_FORMAT);
 	cman_nodelist_encode(&w, nodes);
-	cman_put_u64(&w, blob_checksum(blob, w.len));
+	cman_put_u64(&w, nodelist_blob_checksum(blob, w.len));
 	return w.error ? 0 : w.len;
 }
 
@@ -107,7 +107,8 @@ bool cman_nodelist_blob_decode(struct cman_nodelist *nodes, const u8 *blob, size
 	struct cman_reader r = { .p = blob, .len = len };
 
 	return cman_get_u8(&r) == BLOB_FORMAT && cman_nodelist_decode(&r, nodes) &&
-	       r.len == sizeof(u64) && cman_get_u64(&r) == blob_checksum(blob, len - sizeof(u64));
+	       r.len == sizeof(u64) &&
+	       cman_get_u64(&r) == nodelist_blob_checksum(blob, len - sizeof(u64));
 }
 
 static void export_nodes_locked(const struct cman_engine *engine,
@@ -119,7 +120,7 @@ static void export_nodes_locked(const struct cman_engine *engine,
 	u32 link, i;
 
 	nodelist->nr_nodes = nodes->nr;
-	cman_for_each(i, cman_set_below(nodes->nr)) {
+	cman_for_each(i, cman_indexes_below(nodes->nr)) {
 		struct vcs_nodelist_entry *node = &nodelist->nodes[i];
 
 		for (link = 0; link < VCS_LINKS_MAX; link++) {
@@ -154,17 +155,17 @@ void cman_engine_get_nodelist(struct cman_engine *engine, struct vcs_nodelist *n
 	nodelist->local.has_key = nodes->nr_keys;
 	memcpy(nodelist->local.key, nodes->keys[0], VCS_KEY_LEN);
 	if (nodes->version && engine->store_digest == config->nodelist_digest)
-		nodelist->local.blob_len = blob_encode(nodes, nodelist->local.blob);
+		nodelist->local.blob_len = nodelist_blob_encode(nodes, nodelist->local.blob);
 	spin_unlock_bh(&engine->lock);
 }
 
 /* Return true if some node had an address of @family on link 0 when this node joined. */
-static bool link0_has_family(const struct cman_engine *engine, sa_family_t family)
+static bool link0_uses_addr_family(const struct cman_engine *engine, sa_family_t family)
 {
 	union cman_addr addr;
 	u32 i;
 
-	cman_for_each(i, cman_set_below(engine->config.nodes.nr)) {
+	cman_for_each(i, cman_indexes_below(engine->config.nodes.nr)) {
 		cman_addr_from_wire(&addr, &engine->config.nodes.node[i].addr[0]);
 		if (addr.sa.sa_family == family)
 			return true;
@@ -195,18 +196,19 @@ static bool addrs_are_usable(const struct cman_engine *engine, const union cman_
 		    (link && transport->bind.sa.sa_family))
 			return false;
 	}
-	return addrs[0].in.sin_port && link0_has_family(engine, addrs[0].sa.sa_family);
+	return addrs[0].in.sin_port && link0_uses_addr_family(engine, addrs[0].sa.sa_family);
 }
 
-static int proposal_set_nodes(struct cman_engine *engine, const struct vcs_nodelist *nodelist)
+static int proposed_nodelist_set_nodes(struct cman_engine *engine,
+				       const struct vcs_nodelist *nodelist)
 {
 	struct cman_nodelist *proposed = &engine->proposed;
 	union cman_addr addrs[VCS_LINKS_MAX];
 	u32 i;
 
 	proposed->nr = nodelist->nr_nodes;
-	cman_for_each(i, cman_set_below(proposed->nr)) {
-		bool is_unicast = cman_addrs_from_entry(addrs, &nodelist->nodes[i]);
+	cman_for_each(i, cman_indexes_below(proposed->nr)) {
+		bool is_unicast = cman_addrs_from_nodelist_entry(addrs, &nodelist->nodes[i]);
 		struct cman_node *node = &proposed->node[i];
 
 		node->nodeid = nodelist->nodes[i].nodeid;
@@ -229,7 +231,7 @@ static int proposal_set_nodes(struct cman_engine *engine, const struct vcs_nodel
  * and going from two to one drops the old key. If the current nodelist changes after its keys were
  * copied, the state machine rejects the proposal as stale.
  */
-static int proposal_set_keys_locked(struct cman_engine *engine, u32 nr)
+static int proposed_nodelist_set_keys_locked(struct cman_engine *engine, u32 nr)
 {
 	const struct cman_keys *keys = &engine->keys;
 	struct cman_nodelist *proposed = &engine->proposed;
@@ -251,12 +253,12 @@ static int proposal_set_keys_locked(struct cman_engine *engine, u32 nr)
  * Create a removal notice for each new tombstone. The MAC uses key[0], the older key during a key
  * rotation, so that a node that has been down for a long time can still verify the notice.
  */
-static void proposal_set_removal_notices_locked(struct cman_engine *engine)
+static void add_removal_notices_locked(struct cman_engine *engine)
 {
 	struct cman_nodelist *proposed = &engine->proposed;
 	u32 i;
 
-	cman_for_each(i, cman_set_below(proposed->nr)) {
+	cman_for_each(i, cman_indexes_below(proposed->nr)) {
 		const struct cman_node *old = &engine->sm->config.nodes.node[i];
 		struct cman_node *node = &proposed->node[i];
 
@@ -265,12 +267,13 @@ static void proposal_set_removal_notices_locked(struct cman_engine *engine)
 			continue;
 		node->notice.version = proposed->version;
 		node->notice.proof = cman_removal_notice_mac(&engine->keys.key[0],
-							     cman_cluster_identity(engine),
+							     cman_cluster_identity_hash(engine),
 							     node->nodeid, proposed->version);
 	}
 }
 
-int cman_engine_prepare_nodelist(struct cman_engine *engine, const struct vcs_nodelist *nodelist)
+int cman_engine_build_proposed_nodelist(struct cman_engine *engine,
+					const struct vcs_nodelist *nodelist)
 {
 	struct cman_nodelist *proposed = &engine->proposed;
 	int err;
@@ -285,12 +288,12 @@ int cman_engine_prepare_nodelist(struct cman_engine *engine, const struct vcs_no
 	proposed->fence_delay_ms = nodelist->fence_delay_ms;
 	proposed->user_data_len = nodelist->user_data_len;
 	memcpy(proposed->user_data, nodelist->user_data, nodelist->user_data_len);
-	err = proposal_set_nodes(engine, nodelist);
+	err = proposed_nodelist_set_nodes(engine, nodelist);
 	if (err)
 		return err;
 	spin_lock_bh(&engine->lock);
-	proposal_set_removal_notices_locked(engine);
-	err = proposal_set_keys_locked(engine, nodelist->nr_keys);
+	add_removal_notices_locked(engine);
+	err = proposed_nodelist_set_keys_locked(engine, nodelist->nr_keys);
 	spin_unlock_bh(&engine->lock);
 	return err;
 }

@@ -12,7 +12,8 @@ void cman_engine_request_nodelist_store_locked(struct cman_engine *engine);
 
 void cman_engine_get_nodelist(struct cman_engine *engine, struct vcs_nodelist *nodelist);
 /* Convert @nodelist into engine->proposed. Errors are as for vcs_nodelist_ops.set. */
-int cman_engine_prepare_nodelist(struct cman_engine *engine, const struct vcs_nodelist *nodelist);
+int cman_engine_build_proposed_nodelist(struct cman_engine *engine,
+					const struct vcs_nodelist *nodelist);
 /* Decode a blob from cman_engine_get_nodelist(). Returns false if it is corrupt. */
 bool cman_nodelist_blob_decode(struct cman_nodelist *nodes, const u8 *blob, size_t len);
 

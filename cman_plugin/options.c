@@ -83,7 +83,7 @@ struct cman_parser {
 };
 
 __printf(2, 3)
-static int parse_error(struct cman_parser *p, const char *fmt, ...)
+static int set_parse_error(struct cman_parser *p, const char *fmt, ...)
 {
 	va_list args;
 
@@ -100,8 +100,8 @@ static int parse_number(struct cman_parser *p, enum cman_opt opt,
 	u32 number;
 
 	if (kstrtou32(value, 10, &number) || number < min || number > max)
-		return parse_error(p, "\"%s\": must be a number from %u to %u",
-				   text, min, max);
+		return set_parse_error(p, "\"%s\": must be a number from %u to %u",
+				       text, min, max);
 	*(u32 *)((u8 *)p->opts + cman_numeric_opts[opt].offset) = number;
 	return 0;
 }
@@ -139,8 +139,8 @@ static void peer_set_port(struct cman_peer_option *peer, u32 port)
 }
 
 /* Parse a number that ends at any character in @stop, and advance *@text past the number. */
-static int parse_u32_until(const char **text, const char *stop, u32 min, u32 max,
-			   u32 *number)
+static int parse_u32_until_delim(const char **text, const char *stop, u32 min, u32 max,
+				 u32 *number)
 {
 	size_t len = strcspn(*text, stop);
 	char digits[12];
@@ -163,10 +163,11 @@ static int parse_peer(struct cman_parser *p, const char *text)
 	u32 port = 0, link = 0;
 
 	if (opts->nr_peers == CMAN_NODES_MAX)
-		return parse_error(p, "\"peers=\": at most %u nodes are supported", CMAN_NODES_MAX);
+		return set_parse_error(p, "\"peers=\": at most %u nodes are supported",
+				       CMAN_NODES_MAX);
 	memset(peer, 0, sizeof(*peer));
 	peer->votes = 1;
-	if (parse_u32_until(&rest, "@", 1, U32_MAX, &peer->nodeid) || *rest != '@')
+	if (parse_u32_until_delim(&rest, "@", 1, U32_MAX, &peer->nodeid) || *rest != '@')
 		goto bad;
 	do {
 		rest++;
@@ -175,13 +176,13 @@ static int parse_peer(struct cman_parser *p, const char *text)
 	} while (*rest == '/');
 	if (*rest == ':') {
 		rest++;
-		if (parse_u32_until(&rest, "*", 1, U16_MAX, &port))
+		if (parse_u32_until_delim(&rest, "*", 1, U16_MAX, &port))
 			goto bad;
 	}
 	peer_set_port(peer, port);
 	if (*rest == '*') {
 		rest++;
-		if (parse_u32_until(&rest, "", 0, CMAN_VOTES_MAX, &peer->votes))
+		if (parse_u32_until_delim(&rest, "", 0, CMAN_VOTES_MAX, &peer->votes))
 			goto bad;
 	}
 	if (*rest)
@@ -190,9 +191,9 @@ static int parse_peer(struct cman_parser *p, const char *text)
 	return 0;
 
 bad:
-	return parse_error(p,
-			   "peer \"%s\": expected ID@ADDRESS[/...][:PORT][*VOTES] with unicast addresses (IPv6: in brackets, not link-local)",
-			   text);
+	return set_parse_error(p,
+			       "peer \"%s\": expected ID@ADDRESS[/...][:PORT][*VOTES] with unicast addresses (IPv6: in brackets, not link-local)",
+			       text);
 }
 
 static int parse_peers(struct cman_parser *p, char *value)
@@ -216,23 +217,23 @@ static int copy_peers_from_nodelist(struct cman_parser *p, const struct vcs_join
 	u32 i;
 
 	if (args->nr_nodes && p->seen & BIT(OPT_PEERS))
-		return parse_error(p,
-				   "\"peers=\": conflicts with the nodelist; specify only one of them");
+		return set_parse_error(p,
+				       "\"peers=\": conflicts with the nodelist; specify only one of them");
 	if (args->nr_nodes > CMAN_NODES_MAX)
-		return parse_error(p, "the nodelist has %u nodes; at most %u are supported",
-				   args->nr_nodes, CMAN_NODES_MAX);
+		return set_parse_error(p, "the nodelist has %u nodes; at most %u are supported",
+				       args->nr_nodes, CMAN_NODES_MAX);
 	for (i = 0; i < args->nr_nodes; i++) {
 		node = &args->nodes[i];
 		peer = &p->opts->peers[i];
 		peer->nodeid = node->nodeid;
 		peer->votes = node->votes;
-		if (!cman_addrs_from_entry(peer->addr, node))
-			return parse_error(p,
-					   "node %u: the address must be unicast and not IPv6 link-local",
-					   peer->nodeid);
+		if (!cman_addrs_from_nodelist_entry(peer->addr, node))
+			return set_parse_error(p,
+					       "node %u: the address must be unicast and not IPv6 link-local",
+					       peer->nodeid);
 		if (peer->votes > CMAN_VOTES_MAX)
-			return parse_error(p, "node %u: at most %u votes are allowed",
-					   peer->nodeid, CMAN_VOTES_MAX);
+			return set_parse_error(p, "node %u: at most %u votes are allowed",
+					       peer->nodeid, CMAN_VOTES_MAX);
 		p->opts->nr_peers++;
 	}
 	return 0;
@@ -249,8 +250,8 @@ static int parse_profile(struct cman_parser *p, const char *text,
 	if (!strcmp(value, "default"))
 		profile = cman_profiles;
 	if (profile == end)
-		return parse_error(p, "\"%s\": expected profile=real, virtual or fast",
-				   text);
+		return set_parse_error(p, "\"%s\": expected profile=real, virtual or fast",
+				       text);
 	if (!(p->seen & BIT(OPT_HEARTBEAT)))
 		p->opts->heartbeat_ms = profile->heartbeat_ms;
 	if (!(p->seen & BIT(OPT_DEAD_THRESHOLD)))
@@ -263,7 +264,7 @@ static int parse_auth(struct cman_parser *p, const char *text,
 {
 	p->opts->no_auth = !strcmp(value, "none");
 	if (!p->opts->no_auth && strcmp(value, "key"))
-		return parse_error(p, "\"%s\": expected auth=key or auth=none", text);
+		return set_parse_error(p, "\"%s\": expected auth=key or auth=none", text);
 	return 0;
 }
 
@@ -271,9 +272,9 @@ static int parse_bind(struct cman_parser *p, const char *text,
 		      const char *value)
 {
 	if (parse_address(&value, &p->opts->bind) || *value)
-		return parse_error(p,
-				   "\"%s\": expected bind=ADDRESS; enclose an IPv6 address in brackets",
-				   text);
+		return set_parse_error(p,
+				       "\"%s\": expected bind=ADDRESS; enclose an IPv6 address in brackets",
+				       text);
 	return 0;
 }
 
@@ -302,9 +303,9 @@ static int parse_option(struct cman_parser *p, char *text)
 
 	opt = match_token(text, cman_tokens, args);
 	if (opt == OPT_UNKNOWN)
-		return parse_error(p, "\"%s\": unknown option or missing value", text);
+		return set_parse_error(p, "\"%s\": unknown option or missing value", text);
 	if (p->seen & BIT(opt))
-		return parse_error(p, "\"%s\": option is specified twice", text);
+		return set_parse_error(p, "\"%s\": option is specified twice", text);
 	p->seen |= BIT(opt);
 	value = args[0].from;	/* already NUL-terminated, as it ends @text */
 	if (opt < NR_NUMERIC_OPTS)
@@ -335,19 +336,19 @@ static int check_duplicate_peers(struct cman_parser *p)
 	for (i = 0; i < opts->nr_peers; i++) {
 		for (j = 0; j < i; j++) {
 			if (peers[i].nodeid == peers[j].nodeid)
-				return parse_error(p, "\"peers=\": duplicate node ID %u",
-						   peers[i].nodeid);
+				return set_parse_error(p, "\"peers=\": duplicate node ID %u",
+						       peers[i].nodeid);
 			if (address_is_set_and_equal(&peers[i].addr[0], &peers[j].addr[0]))
-				return parse_error(p,
-						   "\"peers=\": entries %u and %u have the same address",
-						   j + 1, i + 1);
+				return set_parse_error(p,
+						       "\"peers=\": entries %u and %u have the same address",
+						       j + 1, i + 1);
 		}
 	}
 	return 0;
 }
 
 /* bind= opens only one socket, so reject links 1 to 3 and peers of another address family. */
-static int check_bind(struct cman_parser *p)
+static int check_bind_option(struct cman_parser *p)
 {
 	const struct cman_join_opts *opts = p->opts;
 	u32 i;
@@ -356,11 +357,12 @@ static int check_bind(struct cman_parser *p)
 		const union cman_addr *addr = opts->peers[i].addr;
 
 		if (memchr_inv(&addr[1], 0, (VCS_LINKS_MAX - 1) * sizeof(*addr)))
-			return parse_error(p, "\"bind=\": cannot be used with more than one link");
+			return set_parse_error(p,
+					       "\"bind=\": cannot be used with more than one link");
 		if (addr[0].sa.sa_family != opts->bind.sa.sa_family)
-			return parse_error(p,
-					   "\"bind=\": node %u in peers= has a different address family",
-					   opts->peers[i].nodeid);
+			return set_parse_error(p,
+					       "\"bind=\": node %u in peers= has a different address family",
+					       opts->peers[i].nodeid);
 	}
 	return 0;
 }
@@ -381,7 +383,8 @@ static int find_or_add_local_node(struct cman_parser *p)
 		return 0;
 	}
 	if (opts->nr_peers == CMAN_NODES_MAX)
-		return parse_error(p, "\"peers=\": at most %u nodes are supported", CMAN_NODES_MAX);
+		return set_parse_error(p, "\"peers=\": at most %u nodes are supported",
+				       CMAN_NODES_MAX);
 	memset(&opts->peers[i], 0, sizeof(opts->peers[i]));
 	opts->peers[i].nodeid = opts->nodeid;
 	opts->peers[i].votes = 1;
@@ -397,10 +400,10 @@ static int check_votes_and_sort_peers(struct cman_parser *p)
 	for (i = 0; i < opts->nr_peers; i++)
 		votes += opts->peers[i].votes;
 	if (!votes)
-		return parse_error(p, "\"peers=\": no node has a vote");
+		return set_parse_error(p, "\"peers=\": no node has a vote");
 	if (opts->two_node && (opts->nr_peers != 2 || votes != 2))
-		return parse_error(p,
-				   "\"two_node=1\": requires two nodes in peers= with one vote each");
+		return set_parse_error(p,
+				       "\"two_node=1\": requires two nodes in peers= with one vote each");
 	sort(opts->peers, opts->nr_peers, sizeof(opts->peers[0]),
 	     compare_peers, NULL);
 	return 0;
@@ -413,17 +416,17 @@ static int validate_and_complete_options(struct cman_parser *p)
 	int err;
 
 	if (!opts->nodeid)
-		return parse_error(p, "\"nodeid=\" is missing: specify the ID of this node");
+		return set_parse_error(p, "\"nodeid=\" is missing: specify the ID of this node");
 	if (!opts->nr_peers)
-		return parse_error(p,
-				   "\"peers=\" is missing: list the other nodes as ID@ADDRESS+..., or use a configuration file with vcsctl cluster up");
+		return set_parse_error(p,
+				       "\"peers=\" is missing: list the other nodes as ID@ADDRESS+..., or use a configuration file with vcsctl cluster up");
 	for (i = 0; i < opts->nr_peers; i++) {
 		if (!opts->peers[i].addr[0].in.sin_port)
 			peer_set_port(&opts->peers[i], opts->port);
 	}
 	err = check_duplicate_peers(p);
 	if (!err)
-		err = check_bind(p);
+		err = check_bind_option(p);
 	if (!err)
 		err = find_or_add_local_node(p);
 	if (!err)

@@ -28,11 +28,11 @@
 #define RATELIMIT_MS	5	/* minimum interval between identical probes or replies */
 
 /* Compute the MAC of a probe, over all fields between the type and the MAC itself. */
-static u64 probe_mac(const struct cman_engine *engine, const struct cman_ctl *ctl)
+static u64 compute_probe_auth_tag(const struct cman_engine *engine, const struct cman_ctl *ctl)
 {
 	u8 buf[CMAN_CTL_LEN];
 
-	cman_ctl_encode(ctl, buf);
+	cman_control_msg_encode(ctl, buf);
 	return siphash(buf + sizeof(ctl->type),
 		       CMAN_CTL_LEN - sizeof(ctl->type) - sizeof(ctl->mac),
 		       &engine->probe_key);
@@ -64,13 +64,13 @@ static bool is_from_nodelist_addr(const struct cman_engine *engine,
  * Send @ctl in response to @packet. If @packet came from one of the sender's nodelist addresses,
  * send @ctl on all links to that node. Otherwise, send it to @addr.
  */
-static void ctl_send(struct cman_engine *engine, const struct cman_packet *packet,
-		     const union cman_addr *addr, const struct cman_ctl *ctl)
+static void send_control_reply(struct cman_engine *engine, const struct cman_packet *packet,
+			       const union cman_addr *addr, const struct cman_ctl *ctl)
 {
 	if (is_from_nodelist_addr(engine, packet))
-		cman_tx_ctl_to_node_locked(engine, packet->index, ctl);
+		cman_tx_control_to_node_locked(engine, packet->index, ctl);
 	else
-		cman_tx_ctl_locked(engine, addr, ctl);
+		cman_tx_control_to_addr_locked(engine, addr, ctl);
 }
 
 static void probe_send(struct cman_engine *engine, const struct cman_packet *packet,
@@ -84,16 +84,16 @@ static void probe_send(struct cman_engine *engine, const struct cman_packet *pac
 	if (include_addr)
 		cman_addr_to_wire(&ctl.addr, addr);
 	if (ratelimit_test_and_set(include_addr ? &engine->other_probes : &engine->conf_probes,
-				   probe_mac(engine, &ctl)))
+				   compute_probe_auth_tag(engine, &ctl)))
 		return;
 	ctl.time_ms = (u32)cman_now_ms();
-	ctl.mac = probe_mac(engine, &ctl);
-	ctl_send(engine, packet, addr, &ctl);
+	ctl.mac = compute_probe_auth_tag(engine, &ctl);
+	send_control_reply(engine, packet, addr, &ctl);
 }
 
 /* Probe the sender of @packet, because the source address is new or @packet may be a replay. */
-void cman_remote_probe_locked(struct cman_engine *engine,
-			      const struct cman_packet *packet)
+void cman_remote_send_probe_locked(struct cman_engine *engine,
+				   const struct cman_packet *packet)
 {
 	const union cman_addr *conf_addr = &engine->remotes[packet->index].links[0].addr;
 
@@ -133,10 +133,10 @@ void cman_remote_check_source_locked(struct cman_engine *engine,
 	struct cman_remote *remote = &engine->remotes[packet->index];
 	struct cman_verified_addr *verified = find_verified_addr(remote, packet->outer.incarnation);
 
-	if (cman_is_extra_link(remote, packet->from))
+	if (cman_is_secondary_link_addr(remote, packet->from))
 		return;
 	if (!cman_addr_equal(packet->from, verified ? &verified->addr : &remote->links[0].addr))
-		cman_remote_probe_locked(engine, packet);
+		cman_remote_send_probe_locked(engine, packet);
 	else if (verified)
 		WRITE_ONCE(verified->path.rx_seen, true);
 }
@@ -146,7 +146,7 @@ void cman_remote_check_source_locked(struct cman_engine *engine,
  * attacker can resend a packet from another of the sender's addresses. An unknown source address is
  * therefore probed, and so may become the address of link 0, only while link 0 is down.
  */
-void cman_remote_check_dup_source_locked(struct cman_engine *engine,
+void cman_check_dup_packet_source_locked(struct cman_engine *engine,
 					 const struct cman_packet *packet)
 {
 	if (engine->remotes[packet->index].links[0].health.state == VCS_LINK_DOWN ||
@@ -213,12 +213,12 @@ static enum cman_drop probe_recv(struct cman_engine *engine,
 	cman_addr_to_wire(&local, packet->to);
 	if (memcmp(&ctl->addr, &no_addr, sizeof(no_addr)) &&
 	    (memcmp(&ctl->addr, &local, sizeof(local)) ||
-	     cman_is_extra_link(&engine->remotes[engine->sm->self], packet->to)))
+	     cman_is_secondary_link_addr(&engine->remotes[engine->sm->self], packet->to)))
 		return CMAN_DROP_STATE;
 	if (ratelimit_test_and_set(&engine->probe_replies, ctl->mac))
 		return CMAN_DROP_REPLAY;
 	ctl->type = CMAN_CTL_PROBE_REPLY;
-	ctl_send(engine, packet, packet->from, ctl);
+	send_control_reply(engine, packet, packet->from, ctl);
 	/* The probing peer has dropped our last HELLO as unverified, so resend it. */
 	if (packet->index != CMAN_NO_INDEX)
 		cman_tx_resend_hello_locked(engine, cman_bit(packet->index));
@@ -237,7 +237,7 @@ static enum cman_drop probe_recv_reply(struct cman_engine *engine,
 	u32 i;
 
 	if (ctl->incarnation != packet->outer.incarnation ||
-	    ctl->mac != probe_mac(engine, ctl) ||
+	    ctl->mac != compute_probe_auth_tag(engine, ctl) ||
 	    (u32)now_ms - ctl->time_ms > cman_max_packet_delay_ms(engine))
 		return CMAN_DROP_STALE;
 	i = cman_replay_add_sender(&remote->replay,
@@ -267,7 +267,7 @@ enum cman_drop cman_remote_recv_probe_locked(struct cman_engine *engine,
 					     const struct cman_packet *packet)
 {
 	struct cman_ctl ctl;
-	enum cman_drop drop = cman_ctl_decode(&ctl, packet->data, packet->len);
+	enum cman_drop drop = cman_control_msg_decode(&ctl, packet->data, packet->len);
 
 	if (drop)
 		return drop;

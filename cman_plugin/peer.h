@@ -27,15 +27,15 @@ struct cman_ratelimit {
 	u32 at_ms[256];
 };
 
-void cman_remote_probe_locked(struct cman_engine *engine,
-			      const struct cman_packet *packet);
+void cman_remote_send_probe_locked(struct cman_engine *engine,
+				   const struct cman_packet *packet);
 void cman_remote_set_addr_locked(struct cman_engine *engine, struct cman_remote *remote,
 				 const union cman_addr *conf_addr);
 const union cman_addr *cman_member_addr_locked(struct cman_engine *engine,
 					       u32 nodeid, u64 incarnation);
 bool cman_remote_source_is_known_locked(struct cman_engine *engine,
 					const struct cman_packet *packet);
-void cman_remote_check_dup_source_locked(struct cman_engine *engine,
+void cman_check_dup_packet_source_locked(struct cman_engine *engine,
 					 const struct cman_packet *packet);
 void cman_remote_check_source_locked(struct cman_engine *engine,
 				     const struct cman_packet *packet);

@@ -57,8 +57,8 @@ static void send_on_path(struct cman_engine *engine, struct cman_path *path,
 static struct sk_buff *copy_packet(struct cman_engine *engine,
 				   const struct sk_buff *skb, bool heartbeat)
 {
-	struct sk_buff *copy = cman_transport_alloc(&engine->transport, skb->len,
-						    heartbeat);
+	struct sk_buff *copy = cman_transport_alloc_skb(&engine->transport, skb->len,
+							heartbeat);
 
 	if (copy)
 		skb_put_data(copy, skb->data, skb->len);
@@ -66,8 +66,8 @@ static struct sk_buff *copy_packet(struct cman_engine *engine,
 }
 
 /* Remove one destination from @to and return its path, or NULL if there are none left. */
-static struct cman_path *targets_pop_path(struct cman_engine *engine,
-					  struct cman_targets *to)
+static struct cman_path *pop_next_destination_path(struct cman_engine *engine,
+						   struct cman_targets *to)
 {
 	u32 i, node;
 
@@ -86,8 +86,8 @@ static struct cman_path *targets_pop_path(struct cman_engine *engine,
 	return NULL;
 }
 
-static void send_on_extra_links(struct cman_engine *engine, const struct cman_targets *to,
-				const struct sk_buff *skb, bool heartbeat)
+static void send_on_secondary_links(struct cman_engine *engine, const struct cman_targets *to,
+				    const struct sk_buff *skb, bool heartbeat)
 {
 	cman_set nodes = to->conf_addr;
 	struct cman_path *path;
@@ -111,9 +111,9 @@ static void send_to_nodes(struct cman_engine *engine, struct sk_buff *skb)
 	bool heartbeat = tx_cb(skb)->heartbeat;
 	struct cman_path *path, *next;
 
-	send_on_extra_links(engine, &to, skb, heartbeat);
-	for (path = targets_pop_path(engine, &to); path; path = next) {
-		next = targets_pop_path(engine, &to);
+	send_on_secondary_links(engine, &to, skb, heartbeat);
+	for (path = pop_next_destination_path(engine, &to); path; path = next) {
+		next = pop_next_destination_path(engine, &to);
 		send_on_path(engine, path,
 			     next ? copy_packet(engine, skb, heartbeat) : skb);
 	}
@@ -134,7 +134,7 @@ static void send_packet(struct cman_engine *engine, struct sk_buff *skb)
 	if (tx_cb(skb)->notice) {
 		skb_pull(skb, CMAN_OUTER_LEN);
 	} else {
-		cman_keys_seal(&engine->keys, &outer, skb->data, skb->len - CMAN_OUTER_LEN);
+		cman_keys_encrypt(&engine->keys, &outer, skb->data, skb->len - CMAN_OUTER_LEN);
 		skb_put(skb, CMAN_TAG_LEN);
 	}
 	if (tx_cb(skb)->to_addr) {
@@ -153,7 +153,7 @@ static void update_link_path(struct cman_link *link, u32 number)
 	 * may have changed.
 	 */
 	if (link->addr.sa.sa_family)
-		cman_path_set(&link->path, &link->addr, GFP_ATOMIC);
+		cman_path_set_dest(&link->path, &link->addr, GFP_ATOMIC);
 	else
 		link->path.addr = link->addr;
 }
@@ -167,15 +167,15 @@ static void update_stale_paths(struct cman_engine *engine)
 	spin_lock(&engine->lock);
 	for (j = 0; j < VCS_LINKS_MAX; j++)
 		engine->transport.conf_addr[j] = engine->remotes[engine->sm->self].links[j].addr;
-	cman_for_each(i, cman_set_below(engine->sm->config.nodes.nr)) {
+	cman_for_each(i, cman_indexes_below(engine->sm->config.nodes.nr)) {
 		remote = &engine->remotes[i];
 		for (j = 0; j < VCS_LINKS_MAX; j++)
 			update_link_path(&remote->links[j], j);
 		for (j = 0; j < CMAN_SENDERS; j++) {
 			verified = &remote->verified[j];
 			if (verified->addr_changed)
-				cman_path_set(&verified->path, &verified->addr,
-					      GFP_ATOMIC);
+				cman_path_set_dest(&verified->path, &verified->addr,
+						   GFP_ATOMIC);
 			verified->addr_changed = false;
 		}
 	}
@@ -226,8 +226,8 @@ static struct sk_buff *new_packet_locked(struct cman_engine *engine,
 	lockdep_assert_held(&engine->lock);
 	engine->seq++;
 	if (skb_queue_len_lockless(&engine->outgoing) < limit)
-		skb = cman_transport_alloc(&engine->transport, CMAN_PACKET_MAX,
-					   heartbeat);
+		skb = cman_transport_alloc_skb(&engine->transport, CMAN_PACKET_MAX,
+					       heartbeat);
 	if (!skb) {
 		atomic_long_inc(&engine->stats.no_buffer);
 		return NULL;
@@ -352,7 +352,8 @@ void cman_tx_resend_hello_locked(struct cman_engine *engine, cman_set nodes)
 	queue_message_locked(engine, nodes, engine->hello, engine->hello_len);
 }
 
-static struct sk_buff *new_ctl_packet_locked(struct cman_engine *engine, const struct cman_ctl *ctl)
+static struct sk_buff *new_control_packet_locked(struct cman_engine *engine,
+						 const struct cman_ctl *ctl)
 {
 	struct sk_buff *skb = new_packet_locked(engine, false);
 
@@ -360,15 +361,15 @@ static struct sk_buff *new_ctl_packet_locked(struct cman_engine *engine, const s
 		return NULL;
 	if (ctl->type == CMAN_CTL_MISMATCH)
 		tx_cb(skb)->flags = CMAN_OUTER_MISMATCH;
-	cman_ctl_encode(ctl, skb_put(skb, CMAN_CTL_LEN));
+	cman_control_msg_encode(ctl, skb_put(skb, CMAN_CTL_LEN));
 	return skb;
 }
 
 /* Queue a control message (a probe, a probe reply or a mismatch report) for a single address. */
-void cman_tx_ctl_locked(struct cman_engine *engine, const union cman_addr *addr,
-			const struct cman_ctl *ctl)
+void cman_tx_control_to_addr_locked(struct cman_engine *engine, const union cman_addr *addr,
+				    const struct cman_ctl *ctl)
 {
-	struct sk_buff *skb = new_ctl_packet_locked(engine, ctl);
+	struct sk_buff *skb = new_control_packet_locked(engine, ctl);
 
 	if (!skb)
 		return;
@@ -378,9 +379,10 @@ void cman_tx_ctl_locked(struct cman_engine *engine, const union cman_addr *addr,
 }
 
 /* Queue a control message for all nodelist addresses of node @index. */
-void cman_tx_ctl_to_node_locked(struct cman_engine *engine, u32 index, const struct cman_ctl *ctl)
+void cman_tx_control_to_node_locked(struct cman_engine *engine, u32 index,
+				    const struct cman_ctl *ctl)
 {
-	struct sk_buff *skb = new_ctl_packet_locked(engine, ctl);
+	struct sk_buff *skb = new_control_packet_locked(engine, ctl);
 
 	if (!skb)
 		return;
@@ -402,7 +404,7 @@ void cman_tx_removal_notices_locked(struct cman_engine *engine)
 	if (cman_now_ms() - engine->notices_ms < cman_max_packet_delay_ms(engine) / 2)
 		return;
 	engine->notices_ms = cman_now_ms();
-	cman_for_each(i, cman_set_below(nodes->nr) & ~engine->sm->all) {
+	cman_for_each(i, cman_indexes_below(nodes->nr) & ~engine->sm->all) {
 		if (!nodes->node[i].notice.version)
 			continue;
 		skb = new_packet_locked(engine, false);

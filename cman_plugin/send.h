@@ -7,9 +7,10 @@
 
 void cman_tx_message_locked(struct cman_engine *engine,
 			    const struct cman_action *action);
-void cman_tx_ctl_locked(struct cman_engine *engine, const union cman_addr *addr,
-			const struct cman_ctl *ctl);
-void cman_tx_ctl_to_node_locked(struct cman_engine *engine, u32 index, const struct cman_ctl *ctl);
+void cman_tx_control_to_addr_locked(struct cman_engine *engine, const union cman_addr *addr,
+				    const struct cman_ctl *ctl);
+void cman_tx_control_to_node_locked(struct cman_engine *engine, u32 index,
+				    const struct cman_ctl *ctl);
 void cman_tx_hello_reply_locked(struct cman_engine *engine,
 				const struct cman_packet *packet);
 void cman_tx_resend_hello_locked(struct cman_engine *engine, cman_set nodes);

@@ -216,7 +216,7 @@ void cman_ticker_del(struct cman_ticker *ticker)
 	synchronize_rcu();
 }
 
-const char *cman_timer_degraded_reason(void)
+const char *cman_feature_delaying_heartbeats(void)
 {
 	if (IS_ENABLED(CONFIG_PREEMPT_RT))
 		return "PREEMPT_RT";
@@ -232,19 +232,19 @@ const char *cman_timer_degraded_reason(void)
  */
 static atomic64_t progress_ns;
 
-void cman_sched_check_touch(void)
+void cman_stall_detector_touch(void)
 {
 	atomic64_set(&progress_ns, ktime_get_ns());
 }
 
-static void progress_workfn(struct work_struct *work)
+static void stall_detector_workfn(struct work_struct *work)
 {
-	cman_sched_check_touch();
+	cman_stall_detector_touch();
 }
 
-static DECLARE_WORK(progress_work, progress_workfn);
+static DECLARE_WORK(progress_work, stall_detector_workfn);
 
-u32 cman_sched_check_poll_age_ms(void)
+u32 cman_stall_detector_poll_ms(void)
 {
 	s64 age = ktime_get_ns() - atomic64_read(&progress_ns);
 
@@ -253,7 +253,7 @@ u32 cman_sched_check_poll_age_ms(void)
 }
 
 /* Cancel the work item that checks process scheduling. Call after the last ticker is removed. */
-void cman_sched_check_stop(void)
+void cman_stall_detector_stop(void)
 {
 	cancel_work_sync(&progress_work);
 }

@@ -195,7 +195,7 @@ int cman_transport_open(struct cman_transport *transport, struct net *net,
 			       sizeof(transport->conf_addr));
 	transport->nr_paths = opts->nr_peers;
 	skb_queue_head_init(&transport->pool);
-	cman_transport_refill(transport);
+	cman_transport_refill_pool(transport);
 
 	/*
 	 * Open a socket for both address families, because a link of either family may be added
@@ -230,7 +230,7 @@ static struct sk_buff *new_skb(size_t len, gfp_t gfp)
 	return skb;
 }
 
-void cman_transport_refill(struct cman_transport *transport)
+void cman_transport_refill_pool(struct cman_transport *transport)
 {
 	struct sk_buff *skb;
 
@@ -243,7 +243,7 @@ void cman_transport_refill(struct cman_transport *transport)
 	}
 }
 
-bool cman_transport_needs_refill(const struct cman_transport *transport)
+bool cman_transport_pool_needs_refill(const struct cman_transport *transport)
 {
 	return skb_queue_len_lockless(&transport->pool) <
 	       (POOL_PER_PATH - 1) * READ_ONCE(transport->nr_paths);
@@ -261,8 +261,8 @@ cman_transport_pool_get(struct cman_transport *transport, bool heartbeat)
 }
 
 /* Allocate an skb for @len bytes, falling back to the pool. Call with BHs disabled. */
-struct sk_buff *cman_transport_alloc(struct cman_transport *transport,
-				     size_t len, bool heartbeat)
+struct sk_buff *cman_transport_alloc_skb(struct cman_transport *transport,
+					 size_t len, bool heartbeat)
 {
 	gfp_t gfp = heartbeat ? GFP_ATOMIC | __GFP_MEMALLOC : GFP_ATOMIC;
 	struct sk_buff *skb = new_skb(len, gfp);
@@ -359,7 +359,7 @@ static int xmit_ipv6(struct cman_transport *transport, struct cman_path *path,
 #endif
 
 /*
- * Send one datagram and consume @skb, which is from cman_transport_alloc(). Returns 0 once the
+ * Send one datagram and consume @skb, which is from cman_transport_alloc_skb(). Returns 0 once the
  * packet is passed to IP, -EAFNOSUPPORT if there is no socket for the peer's address family, or a
  * routing error.
  */
@@ -386,8 +386,8 @@ int cman_transport_send(struct cman_transport *transport,
  * Set the destination of @path. The caller must zero @path before the first call. If the route
  * cache cannot be allocated with @gfp, every packet needs a route lookup.
  */
-void cman_path_set(struct cman_path *path, const union cman_addr *addr,
-		   gfp_t gfp)
+void cman_path_set_dest(struct cman_path *path, const union cman_addr *addr,
+			gfp_t gfp)
 {
 	if (!path->cache.cache && dst_cache_init(&path->cache, gfp))
 		path->cache.cache = NULL;

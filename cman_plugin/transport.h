@@ -49,16 +49,16 @@ void cman_transport_exit(void);
 int cman_transport_open(struct cman_transport *transport, struct net *net,
 			const struct cman_join_opts *opts);
 void cman_transport_close(struct cman_transport *transport);
-void cman_transport_refill(struct cman_transport *transport);
+void cman_transport_refill_pool(struct cman_transport *transport);
 
-struct sk_buff *cman_transport_alloc(struct cman_transport *transport,
-				     size_t len, bool heartbeat);
-bool cman_transport_needs_refill(const struct cman_transport *transport);
+struct sk_buff *cman_transport_alloc_skb(struct cman_transport *transport,
+					 size_t len, bool heartbeat);
+bool cman_transport_pool_needs_refill(const struct cman_transport *transport);
 int cman_transport_send(struct cman_transport *transport,
 			struct cman_path *path, struct sk_buff *skb);
 
-void cman_path_set(struct cman_path *path, const union cman_addr *addr,
-		   gfp_t gfp);
+void cman_path_set_dest(struct cman_path *path, const union cman_addr *addr,
+			gfp_t gfp);
 void cman_path_clear(struct cman_path *path);
 
 #if IS_ENABLED(CONFIG_KUNIT)

@@ -33,7 +33,7 @@ static bool dequeue_action(struct cman_engine *engine)
  * the heartbeats stop and treat this node as failed. If this node is a member, tell the core that
  * quorum is lost and that the provider has failed. If this node is still joining, fail the join.
  */
-static void engine_halt(struct cman_engine *engine, const char *reason, int err)
+static void engine_stop_on_fatal_error(struct cman_engine *engine, const char *reason, int err)
 {
 	spin_lock_bh(&engine->lock);
 	engine->running = false;
@@ -92,7 +92,7 @@ static void publish_view(struct cman_engine *engine)
 	} else if (err != -ESHUTDOWN) {
 		scnprintf(text, sizeof(text), "the core rejected a view: %s",
 			  reason);
-		engine_halt(engine, text, err);
+		engine_stop_on_fatal_error(engine, text, err);
 	}
 }
 
@@ -127,7 +127,7 @@ static void report_quorum_state(struct cman_engine *engine)
 			      action->quorate.generation,
 			      action->quorate.quorate, reason);
 	if (err && err != -ESHUTDOWN)
-		engine_halt(engine, "the core rejected a quorum change", err);
+		engine_stop_on_fatal_error(engine, "the core rejected a quorum change", err);
 }
 
 static void request_fence(struct cman_engine *engine)
@@ -140,14 +140,14 @@ static void request_fence(struct cman_engine *engine)
 		cman_engine_handle_fence_result(engine, action->fence.cookie, false);
 }
 
-static void answer_admit_query(struct cman_engine *engine)
+static void query_join_permission(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;
 
-	cman_engine_handle_admit_result(engine, action->query_admit.cookie,
-					!vcs_may_join(engine->cluster,
-						      action->query_admit.nodeid,
-						      action->query_admit.prev_fenced));
+	cman_engine_handle_join_permission(engine, action->query_admit.cookie,
+					   !vcs_may_join(engine->cluster,
+							 action->query_admit.nodeid,
+							 action->query_admit.prev_fenced));
 }
 
 static void report_evicted(struct cman_engine *engine)
@@ -176,7 +176,7 @@ static bool format_mismatch(struct cman_engine *engine, char *text, size_t len)
 	u32 unknown_nodeid = action->wait.unknown_nodeid;
 	char mismatch[VCS_TEXT_MAX + 1], missing[128] = "no cluster yet";
 
-	if (!cman_mismatch_format_active(engine, unknown_nodeid, mismatch, sizeof(mismatch)))
+	if (!cman_mismatch_format_recent(engine, unknown_nodeid, mismatch, sizeof(mismatch)))
 		return false;
 	spin_lock_bh(&engine->lock);
 	if (!unknown_nodeid)
@@ -188,7 +188,7 @@ static bool format_mismatch(struct cman_engine *engine, char *text, size_t len)
 	return true;
 }
 
-static void report_waiting(struct cman_engine *engine)
+static void report_join_wait_reason(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;
 	char reason[VCS_REASON_MAX + 1];
@@ -242,12 +242,12 @@ static void perform_action(struct cman_engine *engine)
 		request_fence(engine);
 		break;
 	case CMAN_ACT_QUERY_ADMIT:
-		answer_admit_query(engine);
+		query_join_permission(engine);
 		break;
 	case CMAN_ACT_SUSPECT:
 		vcs_report_suspect(engine->cluster, action->suspect.nodeid,
 				   action->suspect.suspect,
-				   cman_suspect_text(action->suspect.reason));
+				   cman_suspect_reason_text(action->suspect.reason));
 		break;
 	case CMAN_ACT_EVICTED:
 		report_evicted(engine);
@@ -264,7 +264,7 @@ static void perform_action(struct cman_engine *engine)
 		vcs_submit_ready(engine->cluster);
 		break;
 	case CMAN_ACT_WAITING:
-		report_waiting(engine);
+		report_join_wait_reason(engine);
 		break;
 	case CMAN_ACT_LOG:
 		write_log(engine);
@@ -275,7 +275,7 @@ static void perform_action(struct cman_engine *engine)
 	}
 }
 
-void cman_upcalls_run(struct work_struct *work)
+void cman_upcalls_workfn(struct work_struct *work)
 {
 	struct cman_engine *engine = container_of(work, struct cman_engine,
 						  upcalls);
@@ -284,7 +284,7 @@ void cman_upcalls_run(struct work_struct *work)
 		perform_action(engine);
 	if (READ_ONCE(engine->broken) && !engine->broken_reported) {
 		engine->broken_reported = true;
-		engine_halt(engine, "internal error: action queue overflow",
-			    -EOVERFLOW);
+		engine_stop_on_fatal_error(engine, "internal error: action queue overflow",
+					   -EOVERFLOW);
 	}
 }

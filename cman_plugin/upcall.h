@@ -5,6 +5,6 @@
 
 struct work_struct;
 
-void cman_upcalls_run(struct work_struct *work);
+void cman_upcalls_workfn(struct work_struct *work);
 
 #endif /* _CMAN_UPCALL_H */

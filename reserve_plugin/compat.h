@@ -19,7 +19,7 @@ struct reserve_handle {
 };
 
 /* Open a device for reading. With a @holder, the open is exclusive and may fail with -EBUSY. */
-static inline int reserve_handle_open(struct reserve_handle *handle, dev_t dev, void *holder)
+static inline int reserve_bdev_open(struct reserve_handle *handle, dev_t dev, void *holder)
 {
 #ifdef VCS_HAVE_BDEV_FILE
 	struct file *opened = bdev_file_open_by_dev(dev, BLK_OPEN_READ, holder, NULL);
@@ -45,7 +45,7 @@ static inline int reserve_handle_open(struct reserve_handle *handle, dev_t dev, 
 	return PTR_ERR_OR_ZERO(opened);
 }
 
-static inline void reserve_handle_close(struct reserve_handle *handle)
+static inline void reserve_bdev_close(struct reserve_handle *handle)
 {
 	if (!handle->bdev)
 		return;

@@ -200,7 +200,7 @@ void reserve_unfence_end(struct vcs_unfence *unfence, enum vcs_unfence_end how)
 	mutex_unlock(&reserve_lock);
 	if (keep_lease) {
 		vcs_log(unfence->cluster, VCS_LOG_LEAVE, 0, 0,
-			"lease still enforced: this node will reboot if another node fences it before it rejoins");
+			"the lease is still enforced: this node will reboot if it is fenced before it rejoins");
 		return;
 	}
 	/*

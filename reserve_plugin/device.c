@@ -39,7 +39,7 @@ static bool text_is_valid(const char *text)
  * Return the disk with the lowest ID that is at least @id, or NULL. Disks are hidden from user
  * space until the local reservation key is final.
  */
-static struct reserve_disk *disk_find_min_id_locked(u64 id)
+static struct reserve_disk *disk_find_from_id_locked(u64 id)
 {
 	struct reserve_disk *disk, *lowest = NULL;
 	struct reserve_ctx *ctx;
@@ -54,7 +54,7 @@ static struct reserve_disk *disk_find_min_id_locked(u64 id)
 
 static struct reserve_disk *disk_find_locked(u64 id)
 {
-	struct reserve_disk *disk = disk_find_min_id_locked(id);
+	struct reserve_disk *disk = disk_find_from_id_locked(id);
 
 	return disk && disk->id == id ? disk : NULL;
 }
@@ -76,9 +76,10 @@ static int set_watchdog_status_locked(const struct vcs_reserve_watchdog *arg)
 	return 0;
 }
 
-static int get_disk_locked(struct vcs_reserve_disk *arg)
+static int ioctl_get_next_disk_locked(struct vcs_reserve_disk *arg)
 {
-	const struct reserve_disk *disk = arg->id + 1 ? disk_find_min_id_locked(arg->id + 1) : NULL;
+	const struct reserve_disk *disk =
+		arg->id + 1 ? disk_find_from_id_locked(arg->id + 1) : NULL;
 
 	if (!disk)
 		return -ENOENT;
@@ -168,7 +169,7 @@ static int path_ioctl_relock(unsigned int command, const struct vcs_reserve_path
 						      reserve_end_unfence_locked(path);
 }
 
-static int set_disk_problem_locked(const struct vcs_reserve_problem *arg)
+static int set_disk_error_text_locked(const struct vcs_reserve_problem *arg)
 {
 	struct reserve_disk *disk = disk_find_locked(arg->disk_id);
 
@@ -188,13 +189,13 @@ static int dispatch_ioctl_relock(unsigned int command, union ioctl_arg *arg)
 	case VCS_RESERVE_SET_WATCHDOG:
 		return set_watchdog_status_locked(&arg->watchdog);
 	case VCS_RESERVE_GET_DISK:
-		return get_disk_locked(&arg->disk);
+		return ioctl_get_next_disk_locked(&arg->disk);
 	case VCS_RESERVE_ADD_PATH:
 	case VCS_RESERVE_BEGIN_UNFENCE:
 	case VCS_RESERVE_END_UNFENCE:
 		return path_ioctl_relock(command, &arg->path);
 	case VCS_RESERVE_SET_PROBLEM:
-		return set_disk_problem_locked(&arg->problem);
+		return set_disk_error_text_locked(&arg->problem);
 	default:
 		return -ENOTTY;
 	}

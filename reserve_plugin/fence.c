@@ -37,7 +37,7 @@ static struct reserve_ctx *ctx_find_locked(const struct vcs_cluster *cluster)
 	return NULL;
 }
 
-static bool fence_has_request(const struct reserve_fence *fence, u64 id)
+static bool fence_matches_request_id(const struct reserve_fence *fence, u64 id)
 {
 	return fence->request && fence->request->id == id;
 }
@@ -66,12 +66,12 @@ int reserve_try_preempt_relock(struct reserve_worker *worker)
 
 	reserve_for_each_fence(fence, ctx) {
 		if (!fence->request || reserve_now_ms() < fence->start_ms ||
-		    !reserve_preempt_needs_read(&fence->preempt, disk))
+		    !reserve_preempt_needs_read_keys(&fence->preempt, disk))
 			continue;
 		request = fence->request->id;
 		nr_preempts = fence->preempt.disks[disk].nr_preempts;
 		fence->users++;
-		err = reserve_read_keys_or_reboot_relock(worker);
+		err = reserve_read_keys_reboot_if_fenced_relock(worker);
 		key = err ? 0 : reserve_find_node_key(worker->keys->keys, worker->keys->nr,
 						      ctx->key, fence->nodeid,
 						      fence->incarnation);
@@ -79,7 +79,7 @@ int reserve_try_preempt_relock(struct reserve_worker *worker)
 		 * The lock was dropped during READ KEYS. Discard the result if the request has
 		 * ended or another worker has sent a preempt in the meantime.
 		 */
-		if (!err && fence_has_request(fence, request) &&
+		if (!err && fence_matches_request_id(fence, request) &&
 		    nr_preempts == fence->preempt.disks[disk].nr_preempts &&
 		    reserve_preempt_record_key(&fence->preempt, disk, key)) {
 			bool was_aborted = fence->preempt.disks[disk].aborted;
@@ -90,7 +90,7 @@ int reserve_try_preempt_relock(struct reserve_worker *worker)
 			 * The disk does not support the command, so a retry cannot succeed. Fail
 			 * now, so that the core tries the next fence method.
 			 */
-			if (err == -EOPNOTSUPP && fence_has_request(fence, request))
+			if (err == -EOPNOTSUPP && fence_matches_request_id(fence, request))
 				fence_complete(fence, VCS_FENCE_FAILED,
 					       "%s does not support PREEMPT AND ABORT",
 					       path->disk->name);
@@ -127,7 +127,7 @@ static void fence_report_failure_locked(struct reserve_ctx *ctx, struct reserve_
  */
 static void fence_complete_after_preempt_locked(struct reserve_fence *fence, u64 now)
 {
-	u64 key = reserve_preempt_victim_key(&fence->preempt);
+	u64 key = reserve_preempt_get_victim_key(&fence->preempt);
 
 	fence->preempted_ms = fence->preempted_ms ?: now;
 	if (!(key & VCS_RESERVE_KEY_LEASE)) {
@@ -154,14 +154,14 @@ static u64 fence_poll_locked(struct reserve_ctx *ctx, struct reserve_fence *fenc
 		return fence->request ? fence->preempted_ms + RESERVE_OFF_MS : 0;
 	}
 	if (reserve_preempt_has_failed(&fence->preempt) ||
-	    (!reserve_preempt_victim_key(&fence->preempt) &&
+	    (!reserve_preempt_get_victim_key(&fence->preempt) &&
 	     now >= fence->start_ms + READ_KEYS_TIMEOUT_MS)) {
 		fence_report_failure_locked(ctx, fence);
 		return 0;
 	}
 	reserve_for_each_disk(disk, ctx)
-		if (reserve_preempt_needs_read(&fence->preempt, disk - ctx->disks))
-			reserve_disk_wake_locked(disk);
+		if (reserve_preempt_needs_read_keys(&fence->preempt, disk - ctx->disks))
+			reserve_disk_kick_workers_locked(disk);
 	return now + POLL_MAX_MS;
 }
 
@@ -225,8 +225,9 @@ static void fence_select_disks_locked(const struct reserve_ctx *ctx, struct rese
 	const struct reserve_disk *disk, *first = NULL;
 
 	for (disk = ctx->disks; disk < ctx->disks + VCS_DISKS_MAX; disk++) {
-		reserve_preempt_restart(op, disk - ctx->disks, reserve_disk_is_covered(disk));
-		if (!reserve_disk_is_covered(disk) ||
+		reserve_preempt_reset_disk(op, disk - ctx->disks,
+					   reserve_disk_is_used_for_fencing(disk));
+		if (!reserve_disk_is_used_for_fencing(disk) ||
 		    (first && strcmp(first->name, disk->name) < 0))
 			continue;
 		first = disk;
@@ -269,7 +270,7 @@ void reserve_fence_cancel(struct vcs_fence_request *request)
 	mutex_unlock(&reserve_lock);
 }
 
-bool reserve_fence_ready(struct vcs_cluster *cluster)
+bool reserve_fence_is_ready(struct vcs_cluster *cluster)
 {
 	struct reserve_ctx *ctx;
 	bool ready;

@@ -11,7 +11,7 @@ extern struct delayed_work reserve_fence_work;
 /* Callbacks of struct vcs_fence_method. */
 int reserve_fence_begin(struct vcs_fence_request *request);
 void reserve_fence_cancel(struct vcs_fence_request *request);
-bool reserve_fence_ready(struct vcs_cluster *cluster);
+bool reserve_fence_is_ready(struct vcs_cluster *cluster);
 
 /*
  * Send the next commands of a pending fence request on the worker's path, which must be usable.

@@ -85,7 +85,7 @@ static void ctx_prune_and_retry_paths_locked(struct reserve_ctx *ctx)
 			if (!disk_live(path->handle.bdev->bd_disk))
 				reserve_path_remove_locked(path);
 			else if (!reserve_path_is_usable(path) || path->probe_failed)
-				reserve_path_wake_locked(path);
+				reserve_path_kick_worker_locked(path);
 		}
 	}
 }

@@ -47,14 +47,14 @@ const struct reserve_disk *reserve_find_unresponsive_disk_locked(const struct re
 	const struct reserve_disk *disk, *longest = NULL;
 
 	reserve_for_each_disk(disk, ctx)
-		if (reserve_disk_is_covered(disk) && disk->probe_pending_ms &&
+		if (reserve_disk_is_used_for_fencing(disk) && disk->probe_pending_ms &&
 		    reserve_now_ms() - disk->probe_pending_ms >= ms &&
 		    (!longest || disk->probe_pending_ms < longest->probe_pending_ms))
 			longest = disk;
 	return longest;
 }
 
-void reserve_path_wake_locked(struct reserve_path *path)
+void reserve_path_kick_worker_locked(struct reserve_path *path)
 {
 	unsigned long idle = find_first_zero_bit(&path->active_workers, BITS_PER_LONG);
 
@@ -65,12 +65,12 @@ void reserve_path_wake_locked(struct reserve_path *path)
 	queue_work(reserve_wq, &path->workers[idle].work);
 }
 
-void reserve_disk_wake_locked(struct reserve_disk *disk)
+void reserve_disk_kick_workers_locked(struct reserve_disk *disk)
 {
 	struct reserve_path *path;
 
 	list_for_each_entry(path, &disk->paths, node)
-		reserve_path_wake_locked(path);
+		reserve_path_kick_worker_locked(path);
 }
 
 void reserve_disk_probe_locked(struct reserve_disk *disk)
@@ -81,7 +81,7 @@ void reserve_disk_probe_locked(struct reserve_disk *disk)
 		disk->probe_pending_ms = reserve_now_ms();
 	list_for_each_entry(path, &disk->paths, node)
 		path->probe_needed = true;
-	reserve_disk_wake_locked(disk);
+	reserve_disk_kick_workers_locked(disk);
 }
 
 void reserve_path_set_state_locked(struct reserve_path *path, enum vcs_reserve_path_state state)
@@ -91,7 +91,7 @@ void reserve_path_set_state_locked(struct reserve_path *path, enum vcs_reserve_p
 	path->state = state;
 }
 
-bool reserve_path_shares_port_locked(const struct reserve_path *path)
+bool reserve_target_port_is_shared_locked(const struct reserve_path *path)
 {
 	const struct reserve_path *other;
 
@@ -111,7 +111,7 @@ bool reserve_disk_has_usable_path_locked(const struct reserve_disk *disk)
 	return false;
 }
 
-int reserve_read_keys_or_reboot_relock(struct reserve_worker *worker)
+int reserve_read_keys_reboot_if_fenced_relock(struct reserve_worker *worker)
 {
 	struct reserve_disk *disk = worker->path->disk;
 	int err = reserve_command_relock(worker->path, read_keys, worker->keys);
@@ -133,7 +133,7 @@ int reserve_read_keys_or_reboot_relock(struct reserve_worker *worker)
 	 * disk's state makes it part of every fence. On other disks, a missing key does not imply a
 	 * fence: the node that removed the key may then have lost the fence race.
 	 */
-	if (reserve_disk_is_covered(disk))
+	if (reserve_disk_is_used_for_fencing(disk))
 		reserve_reboot(disk->ctx, "this node was fenced: its key was removed from ",
 			       disk->name);
 	return -ESHUTDOWN;

@@ -38,18 +38,18 @@ const struct reserve_disk *reserve_find_unresponsive_disk_locked(const struct re
 								 u64 ms);
 
 /* Queue an idle worker of @path, or of every path to @disk, to send any pending commands. */
-void reserve_path_wake_locked(struct reserve_path *path);
-void reserve_disk_wake_locked(struct reserve_disk *disk);
+void reserve_path_kick_worker_locked(struct reserve_path *path);
+void reserve_disk_kick_workers_locked(struct reserve_disk *disk);
 /* Probe @disk: check on every usable path that the local key is still registered. */
 void reserve_disk_probe_locked(struct reserve_disk *disk);
 void reserve_path_set_state_locked(struct reserve_path *path, enum vcs_reserve_path_state state);
 bool reserve_disk_has_usable_path_locked(const struct reserve_disk *disk);
 /* Return true if another path to the same disk leads to the same target port. */
-bool reserve_path_shares_port_locked(const struct reserve_path *path);
+bool reserve_target_port_is_shared_locked(const struct reserve_path *path);
 /*
  * Send READ KEYS, and store the result in @worker->keys. Reboots if this node has been fenced, that
- * is, if no usable path shows the local key and reserve_disk_is_covered() is true.
+ * is, if no usable path shows the local key and reserve_disk_is_used_for_fencing() is true.
  */
-int reserve_read_keys_or_reboot_relock(struct reserve_worker *worker);
+int reserve_read_keys_reboot_if_fenced_relock(struct reserve_worker *worker);
 
 #endif

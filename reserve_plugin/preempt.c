@@ -24,7 +24,7 @@ u64 reserve_find_node_key(const u64 *keys, u32 nr, u64 own, u32 nodeid, u64 inca
 	return has_incarnation ? found : 0;
 }
 
-void reserve_preempt_restart(struct reserve_preempt *op, u32 index, bool covered)
+void reserve_preempt_reset_disk(struct reserve_preempt *op, u32 index, bool covered)
 {
 	struct reserve_preempt_disk *disk = &op->disks[index];
 
@@ -37,7 +37,7 @@ void reserve_preempt_restart(struct reserve_preempt *op, u32 index, bool covered
 		disk->state = covered ? RESERVE_PREEMPT_UNREAD : RESERVE_PREEMPT_SKIP;
 }
 
-u64 reserve_preempt_victim_key(const struct reserve_preempt *op)
+u64 reserve_preempt_get_victim_key(const struct reserve_preempt *op)
 {
 	const struct reserve_preempt_disk *disk;
 	u64 key = op->disks[op->first].key;
@@ -55,11 +55,11 @@ static bool may_preempt_on_disk(const struct reserve_preempt *op,
 	const struct reserve_preempt_disk *first = &op->disks[op->first];
 
 	/* Start with disk op->first, so that a fence race has one winner (reserve.rst, R4). */
-	return disk->state == RESERVE_PREEMPT_FOUND && reserve_preempt_victim_key(op) &&
+	return disk->state == RESERVE_PREEMPT_FOUND && reserve_preempt_get_victim_key(op) &&
 	       (first == disk || first->state == RESERVE_PREEMPT_DONE);
 }
 
-bool reserve_preempt_needs_read(const struct reserve_preempt *op, u32 index)
+bool reserve_preempt_needs_read_keys(const struct reserve_preempt *op, u32 index)
 {
 	const struct reserve_preempt_disk *disk = &op->disks[index];
 
@@ -99,7 +99,7 @@ bool reserve_preempt_is_done(const struct reserve_preempt *op)
 	for_each_disk(disk, op)
 		if (disk->state != RESERVE_PREEMPT_SKIP && disk->state != RESERVE_PREEMPT_DONE)
 			return false;
-	return reserve_preempt_victim_key(op);
+	return reserve_preempt_get_victim_key(op);
 }
 
 bool reserve_preempt_has_failed(const struct reserve_preempt *op)
@@ -109,5 +109,5 @@ bool reserve_preempt_has_failed(const struct reserve_preempt *op)
 	for_each_disk(disk, op)
 		if (disk->state == RESERVE_PREEMPT_UNREAD)
 			return false;
-	return !reserve_preempt_victim_key(op);
+	return !reserve_preempt_get_victim_key(op);
 }

@@ -57,11 +57,11 @@ u64 reserve_find_node_key(const u64 *keys, u32 nr, u64 own, u32 nodeid, u64 inca
  * Call this for each disk at the start of a fence attempt. The disk's keys will be read again, but
  * a preempt that succeeded in an earlier attempt need not be repeated.
  */
-void reserve_preempt_restart(struct reserve_preempt *op, u32 disk, bool covered);
+void reserve_preempt_reset_disk(struct reserve_preempt *op, u32 disk, bool covered);
 /* Return the victim's key if it was found on every disk that is part of the fence, otherwise 0. */
-u64 reserve_preempt_victim_key(const struct reserve_preempt *op);
+u64 reserve_preempt_get_victim_key(const struct reserve_preempt *op);
 /* Return true if READ KEYS should be sent to this disk now. */
-bool reserve_preempt_needs_read(const struct reserve_preempt *op, u32 disk);
+bool reserve_preempt_needs_read_keys(const struct reserve_preempt *op, u32 disk);
 /*
  * Record the result of READ KEYS. @key is the victim's key, or 0 if it has none. If this returns
  * true, the caller must preempt the key and then call reserve_preempt_cmd_done().

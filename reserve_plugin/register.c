@@ -97,7 +97,7 @@ static void path_try_open_exclusive_relock(struct reserve_path *path)
 	dev_t dev = path->handle.bdev->bd_dev;
 
 	path->out_of_use = claim.bdev ||
-			   reserve_call_unlocked(reserve_handle_open(&claim, dev, path)) != -EBUSY;
+			   reserve_call_unlocked(reserve_bdev_open(&claim, dev, path)) != -EBUSY;
 	path->claim = claim;
 }
 
@@ -106,7 +106,7 @@ static int register_path_relock(struct reserve_worker *worker)
 	struct reserve_path *path = worker->path;
 	struct reserve_ctx *ctx = path->disk->ctx;
 	u64 generation = reserve_view_generation_locked(ctx);
-	int err = reserve_read_keys_or_reboot_relock(worker);
+	int err = reserve_read_keys_reboot_if_fenced_relock(worker);
 	bool was_sent;
 
 	if (err == -ENOKEY)
@@ -122,10 +122,10 @@ static int register_path_relock(struct reserve_worker *worker)
 	 * The next two checks keep a delayed REGISTER from undoing a fence. They are needed only
 	 * once this node may write to the disk.
 	 */
-	if (reserve_disk_may_be_written(path->disk) && reserve_path_shares_port_locked(path)) {
+	if (reserve_disk_may_be_written(path->disk) && reserve_target_port_is_shared_locked(path)) {
 		path->retry_at_ms = reserve_now_ms() + RETRY_REFUSED_MS;
 		return path_set_unusable(path,
-					 "it may share its key with another path to the same target port; rejoin to use it");
+					 "it might share its registration with another path to the same target port; rejoin to use it");
 	}
 	if (reserve_disk_may_be_written(path->disk) && !path->claim.bdev)
 		return path_set_unusable(path, "the key is not registered on this path yet");
@@ -155,7 +155,7 @@ static int register_and_verify_relock(struct reserve_worker *worker)
 		      reserve_command_relock(path, test_identity, path->disk->name, worker->keys);
 		if (err)
 			return path_set_unusable(path, err == RESERVE_UNMAPPED ?
-						 "the LUN is unmapped or leads to another disk" :
+						 "the LUN is unmapped or now maps to a different disk" :
 						 "the disk does not respond on this path");
 		/*
 		 * Treat any error as "not registered": the Linux SCSI target (LIO) does not always
@@ -177,7 +177,7 @@ static int register_and_verify_relock(struct reserve_worker *worker)
 	claim = path->claim;
 	path->claim.bdev = NULL;
 	mutex_unlock(&reserve_lock);
-	reserve_handle_close(&claim);
+	reserve_bdev_close(&claim);
 	mutex_lock(&reserve_lock);
 	path->key_seen_ns = 0;
 	path->problem = path->problem && path->out_of_use ?
@@ -201,7 +201,8 @@ int reserve_try_register_relock(struct reserve_worker *worker)
 	return register_and_verify_relock(worker);
 }
 
-static bool path_is_unverified_on_sdev(const struct reserve_path *path, const struct device *sdev)
+static bool sdev_is_path_with_unverified_key(const struct reserve_path *path,
+					     const struct device *sdev)
 {
 	return disk_to_dev(path->handle.bdev->bd_disk)->parent == sdev &&
 	       path->register_sent && reserve_disk_may_be_written(path->disk);
@@ -212,7 +213,7 @@ static bool path_is_unverified_on_sdev(const struct reserve_path *path, const st
  * but the path stays registered. If the device were discovered again, multipath could write through
  * it before this module opens it, even though this node may have been fenced.
  */
-static void reboot_if_deleted_path_unverified(RESERVE_CLASS_INTERFACE_ARGS)
+static void reboot_if_unverified_path_deleted(RESERVE_CLASS_INTERFACE_ARGS)
 {
 	static const char reason[] = "a path with an unverified key was deleted from ";
 	const struct reserve_disk *disk;
@@ -223,11 +224,11 @@ static void reboot_if_deleted_path_unverified(RESERVE_CLASS_INTERFACE_ARGS)
 	list_for_each_entry(ctx, &reserve_contexts, node)
 		reserve_for_each_disk(disk, ctx)
 			list_for_each_entry(path, &disk->paths, node)
-				if (path_is_unverified_on_sdev(path, dev->parent))
+				if (sdev_is_path_with_unverified_key(path, dev->parent))
 					reserve_reboot(ctx, reason, disk->name);
 	mutex_unlock(&reserve_lock);
 }
 
 struct class_interface reserve_scsi_interface = {
-	.remove_dev = reboot_if_deleted_path_unverified,
+	.remove_dev = reboot_if_unverified_path_deleted,
 };

@@ -153,14 +153,14 @@ static inline bool reserve_disk_is_active(const struct reserve_disk *disk)
  * Return true if a fence must preempt its victim's key on @disk. Every node therefore has to be
  * registered on such a disk (reserve.rst, R3).
  */
-static inline bool reserve_disk_is_covered(const struct reserve_disk *disk)
+static inline bool reserve_disk_is_used_for_fencing(const struct reserve_disk *disk)
 {
 	return disk->id && vcs_disk_state_needs_fencing(disk->state);
 }
 
 static inline bool reserve_disk_may_be_written(const struct reserve_disk *disk)
 {
-	return disk->ctx->unfenced && reserve_disk_is_covered(disk);
+	return disk->ctx->unfenced && reserve_disk_is_used_for_fencing(disk);
 }
 
 static inline bool reserve_path_is_usable(const struct reserve_path *path)

@@ -22,7 +22,7 @@ static bool path_prevents_unfence_locked(const struct reserve_path *path)
 	if (reserve_path_is_usable(path))
 		return false;
 	if (path->register_sent)
-		return !path->claim.bdev || reserve_path_shares_port_locked(path);
+		return !path->claim.bdev || reserve_target_port_is_shared_locked(path);
 	return !path->out_of_use;
 }
 
@@ -66,15 +66,16 @@ static bool ctx_unfence_is_pending_locked(const struct reserve_ctx *ctx, char *t
 	if (!ctx->key_is_final)
 		return scnprintf(text, size, "waiting for vcs-watchdogd; check that it is running");
 	reserve_for_each_disk(disk, ctx)
-		if (reserve_disk_is_covered(disk) && disk_prevents_unfence_locked(disk, text, size))
+		if (reserve_disk_is_used_for_fencing(disk) &&
+		    disk_prevents_unfence_locked(disk, text, size))
 			return true;
 	return !ctx->unfenced && reserve_now_ms() - ctx->disk_renewed_ms > RESERVE_FRESH_MS &&
-	       scnprintf(text, size, "waiting for an active disk to confirm the registration");
+	       scnprintf(text, size, "waiting for an active disk to confirm that this node's key is registered");
 }
 
 /* Describe the most serious problem of an unfenced node in @text, and return the state. */
-static enum vcs_unfence_state ctx_format_problem_locked(const struct reserve_ctx *ctx, char *text,
-							size_t size)
+static enum vcs_unfence_state ctx_format_worst_error_locked(const struct reserve_ctx *ctx,
+							    char *text, size_t size)
 {
 	const struct reserve_disk *disk;
 	const struct reserve_path *path;
@@ -129,7 +130,7 @@ static void ctx_report_unfenced_locked(struct reserve_ctx *ctx)
 	}
 	len = scnprintf(text, sizeof(text), "key %#llx on %u disk%s through %u path%s", ctx->key,
 			nr_disks, nr_disks == 1 ? "" : "s", nr_paths, nr_paths == 1 ? "" : "s");
-	state = ctx_format_problem_locked(ctx, text + len, sizeof(text) - len);
+	state = ctx_format_worst_error_locked(ctx, text + len, sizeof(text) - len);
 	vcs_unfence_report(ctx->unfence, state, text);
 }
 

@@ -53,7 +53,7 @@ struct reserve_transport {
 };
 
 /* Return the SCSI or NVMe transport if it supports @bdev, otherwise NULL. */
-const struct reserve_transport *reserve_scsi_transport(struct block_device *bdev);
-const struct reserve_transport *reserve_nvme_transport(struct block_device *bdev);
+const struct reserve_transport *reserve_get_scsi_transport(struct block_device *bdev);
+const struct reserve_transport *reserve_get_nvme_transport(struct block_device *bdev);
 
 #endif

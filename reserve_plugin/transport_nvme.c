@@ -70,7 +70,8 @@ static int nvme_path_register(struct block_device *bdev, u64 old, u64 new)
  * Test the registration with a single command. The round-robin policy spreads commands over all
  * controllers, so a test with several commands would always hit a failed controller.
  */
-static int nvme_path_test_key(struct block_device *bdev, u64 key, struct reserve_keys *keys)
+static int nvme_path_test_registration(struct block_device *bdev, u64 key,
+				       struct reserve_keys *keys)
 {
 	return nvme_path_read_keys(bdev, keys) ?:
 	       reserve_keys_contain(keys, key) ? 0 : RESERVE_CONFLICT;
@@ -93,14 +94,14 @@ static const struct reserve_transport nvme_transport = {
 	.nr_workers = 16,
 	.read_keys = nvme_path_read_keys,
 	.register_key = nvme_path_register,
-	.test_key = nvme_path_test_key,
+	.test_key = nvme_path_test_registration,
 	.preempt = nvme_path_preempt,
 };
 
 #endif
 
 /* Accept only NVMe namespaces: the pr_ops of device mapper ignore a preempt's abort flag. */
-const struct reserve_transport *reserve_nvme_transport(struct block_device *bdev)
+const struct reserve_transport *reserve_get_nvme_transport(struct block_device *bdev)
 {
 #ifdef VCS_HAVE_PR_READ_KEYS
 	if (str_has_prefix(bdev->bd_disk->disk_name, "nvme") && pr_ops_of(bdev) &&

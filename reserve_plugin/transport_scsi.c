@@ -116,8 +116,8 @@ static int scsi_path_register(struct block_device *bdev, u64 old, u64 new)
  * Check with INQUIRY that the path still leads to the disk @id. The WWID in sysfs dates from the
  * last scan, and the array may have reassigned the LUN since.
  */
-static int scsi_path_test_identity(struct block_device *bdev, const char *id,
-				   struct reserve_keys *buffer)
+static int scsi_path_verify_wwid(struct block_device *bdev, const char *id,
+				 struct reserve_keys *buffer)
 {
 	static const u8 cdb[6] = { INQUIRY, 1, VPD_DEVICE_ID, SZ_1K >> 8 };
 	size_t prefix = str_has_prefix(id, "naa.") ?: str_has_prefix(id, "eui.");
@@ -141,7 +141,8 @@ static int scsi_path_test_identity(struct block_device *bdev, const char *id,
  * Test the registration with RESERVE, which succeeds only on a registered path. READ KEYS would not
  * show which path a key belongs to.
  */
-static int scsi_path_test_key(struct block_device *bdev, u64 key, struct reserve_keys *keys)
+static int scsi_path_test_registration(struct block_device *bdev, u64 key,
+				       struct reserve_keys *keys)
 {
 	return pr_out(bdev, RESERVE_ACTION, WRITE_EXCLUSIVE_ALL, key, 0, 0);
 }
@@ -150,7 +151,7 @@ static int scsi_path_test_key(struct block_device *bdev, u64 key, struct reserve
  * A path in the ALUA state "standby" accepts reservation commands but no reads or writes, so check
  * the path with TEST UNIT READY.
  */
-static int scsi_path_test_ready(struct block_device *bdev)
+static int scsi_path_test_unit_ready(struct block_device *bdev)
 {
 	static const u8 cdb[6] = { TEST_UNIT_READY };
 
@@ -164,7 +165,7 @@ static int scsi_path_test_ready(struct block_device *bdev)
  */
 static int scsi_path_preempt(struct block_device *bdev, u64 key, u64 victim)
 {
-	return scsi_path_test_key(bdev, key, NULL) ?:
+	return scsi_path_test_registration(bdev, key, NULL) ?:
 	       pr_out(bdev, PREEMPT_AND_ABORT, WRITE_EXCLUSIVE_ALL, key, victim, 0);
 }
 
@@ -182,13 +183,13 @@ static const struct reserve_transport scsi_transport = {
 	.target_port = scsi_path_target_port,
 	.read_keys = scsi_path_read_keys,
 	.register_key = scsi_path_register,
-	.test_identity = scsi_path_test_identity,
-	.test_key = scsi_path_test_key,
-	.test_ready = scsi_path_test_ready,
+	.test_identity = scsi_path_verify_wwid,
+	.test_key = scsi_path_test_registration,
+	.test_ready = scsi_path_test_unit_ready,
 	.preempt = scsi_path_preempt,
 };
 
-const struct reserve_transport *reserve_scsi_transport(struct block_device *bdev)
+const struct reserve_transport *reserve_get_scsi_transport(struct block_device *bdev)
 {
 	struct device *parent = disk_to_dev(bdev->bd_disk)->parent;
 

@@ -84,7 +84,7 @@ static void probe_disk_relock(struct reserve_worker *worker)
 	 * reservation may not report a conflict.
 	 */
 	if (err) {
-		reserve_read_keys_or_reboot_relock(worker);
+		reserve_read_keys_reboot_if_fenced_relock(worker);
 		return;
 	}
 	disk->register_generation = max(disk->register_generation, generation);
@@ -92,7 +92,7 @@ static void probe_disk_relock(struct reserve_worker *worker)
 	renew_lease_locked(disk, div_u64(sent_ns, NSEC_PER_MSEC));
 	list_for_each_entry(other, &disk->paths, node)
 		if (other->key_seen_ns)
-			reserve_path_wake_locked(other);
+			reserve_path_kick_worker_locked(other);
 	if (path->problem ||
 	    (path->transport->test_ready && reserve_command_relock(path, test_ready)))
 		return;
@@ -136,8 +136,8 @@ void reserve_path_free(struct reserve_path *path)
 {
 	for (u32 i = 0; i < path->transport->nr_workers; i++)
 		kfree(path->workers[i].keys);
-	reserve_handle_close(&path->claim);
-	reserve_handle_close(&path->handle);
+	reserve_bdev_close(&path->claim);
+	reserve_bdev_close(&path->handle);
 	kfree(path);
 }
 
@@ -175,14 +175,15 @@ struct reserve_path *reserve_path_alloc(dev_t dev)
 	struct reserve_path *path;
 	int err;
 
-	err = reserve_handle_open(&handle, dev, NULL);
+	err = reserve_bdev_open(&handle, dev, NULL);
 	if (err)
 		return ERR_PTR(err);
-	transport = reserve_scsi_transport(handle.bdev) ?: reserve_nvme_transport(handle.bdev);
+	transport = reserve_get_scsi_transport(handle.bdev) ?:
+		    reserve_get_nvme_transport(handle.bdev);
 	err = !transport || bdev_is_partition(handle.bdev) ? -ENOTBLK : 0;
 	path = err ? NULL : kzalloc(struct_size(path, workers, transport->nr_workers), GFP_NOIO);
 	if (!path) {
-		reserve_handle_close(&handle);
+		reserve_bdev_close(&handle);
 		return ERR_PTR(err ?: -ENOMEM);
 	}
 	path->transport = transport;
@@ -205,7 +206,7 @@ void reserve_path_add_locked(struct reserve_path *path, struct reserve_disk *dis
 	kref_get(&disk->ctx->ref);
 	path->disk = disk;
 	list_add_tail(&path->node, &disk->paths);
-	reserve_path_wake_locked(path);
+	reserve_path_kick_worker_locked(path);
 }
 
 void reserve_path_remove_locked(struct reserve_path *path)
@@ -213,5 +214,5 @@ void reserve_path_remove_locked(struct reserve_path *path)
 	lockdep_assert_held(&reserve_lock);
 	list_del_init(&path->node);
 	atomic_inc(&path->disk->ctx->nr_removed_paths);
-	reserve_path_wake_locked(path);
+	reserve_path_kick_worker_locked(path);
 }

@@ -42,8 +42,8 @@ metapackage_target()
 	dpkg-query -W -f '${Depends}' "$1" 2>/dev/null | sed 's/[ ,].*//'
 }
 
-# need COMMAND SET: exit if COMMAND is missing, and suggest "scripts/deps SET".
-need()
+# require_command COMMAND SET: exit if COMMAND is missing, and suggest "scripts/deps SET".
+require_command()
 {
 	command -v "$1" >/dev/null || die "$1 is not installed: run scripts/deps $2"
 }

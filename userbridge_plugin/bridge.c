@@ -101,7 +101,7 @@ void ub_schedule_tick_locked(struct ub_bridge *bridge)
 			 next > now ? msecs_to_jiffies(next - now) + 1 : 0);
 }
 
-static int fill_fenced_request(struct sk_buff *skb, const struct ub_request *request)
+static int fill_fence_result_attrs(struct sk_buff *skb, const struct ub_request *request)
 {
 	if (nla_put_u32(skb, VCS_UB_A_NODEID, request->nodeid) ||
 	    ub_put_u64(skb, VCS_UB_A_INCARNATION, request->incarnation) ||
@@ -144,7 +144,7 @@ static int fill_request(struct sk_buff *skb, struct ub_bridge *bridge,
 	case VCS_UB_CMD_SUBMIT:
 		return fill_submit_request(skb, request);
 	default:
-		return fill_fenced_request(skb, request);
+		return fill_fence_result_attrs(skb, request);
 	}
 }
 
@@ -211,7 +211,7 @@ void ub_bridge_disconnect_locked(struct ub_bridge *bridge, const char *reason)
 }
 
 /* Disconnect a lost daemon, and stop waiting for the daemon to acknowledge a pending LEAVE. */
-static void bridge_drop_lost_daemon_locked(struct ub_bridge *bridge, const char *reason)
+static void bridge_disconnect_lost_daemon_locked(struct ub_bridge *bridge, const char *reason)
 {
 	ub_bridge_disconnect_locked(bridge, reason);
 	if (ub_leave_is_pending(&bridge->state))
@@ -254,7 +254,7 @@ void ub_bridge_process_timeouts(struct ub_bridge *bridge)
 	mutex_lock(&bridge->lock);
 	events = ub_check_deadlines(&bridge->state, ub_now_ms());
 	if (events & UB_STALLED) {
-		bridge_drop_lost_daemon_locked(bridge, "the daemon timed out");
+		bridge_disconnect_lost_daemon_locked(bridge, "the daemon timed out");
 		/* If the daemon's timeout was noticed late, the grace period may be over too. */
 		events |= ub_check_deadlines(&bridge->state, ub_now_ms());
 	}
@@ -284,7 +284,7 @@ static void bridge_tick_work(struct work_struct *work)
 	mutex_unlock(&bridge->cmd_lock);
 }
 
-void ub_bridges_drop_closed_sockets(struct net *net)
+void ub_bridges_disconnect_closed_sockets(struct net *net)
 {
 	struct ub_bridge *bridge;
 
@@ -294,7 +294,7 @@ void ub_bridges_drop_closed_sockets(struct net *net)
 			continue;
 		mutex_lock(&bridge->lock);
 		if (bridge->sk && sock_flag(bridge->sk, SOCK_DEAD)) {
-			bridge_drop_lost_daemon_locked(bridge, "the daemon has disconnected");
+			bridge_disconnect_lost_daemon_locked(bridge, "the daemon has disconnected");
 			ub_schedule_tick_locked(bridge);
 		}
 		mutex_unlock(&bridge->lock);
@@ -375,7 +375,7 @@ static int bridge_set_local_nodeid_unknown(struct vcs_cluster *cluster)
 
 	if (err)
 		vcs_join_failed(cluster, err,
-				"this host is still doing cluster I/O in another network namespace; unmount the filesystems in that namespace");
+				"this host still uses the cluster in another network namespace; unmount the filesystems in that namespace");
 	return err;
 }
 

@@ -41,7 +41,7 @@ static int bridge_submit_msg(struct vcs_cluster *cluster, const void *data,
 	int err;
 
 	mutex_lock(&bridge->lock);
-	err = ub_queue_submit(&bridge->state, data, len);
+	err = ub_queue_submit_request(&bridge->state, data, len);
 	ub_send_requests_locked(bridge);
 	mutex_unlock(&bridge->lock);
 	return err;
@@ -95,7 +95,7 @@ static int bridge_netlink_notify(struct notifier_block *nb, unsigned long event,
 	const struct netlink_notify *notify = data;
 
 	if (event == NETLINK_URELEASE && notify->protocol == NETLINK_GENERIC)
-		ub_bridges_drop_closed_sockets(notify->net);
+		ub_bridges_disconnect_closed_sockets(notify->net);
 	return NOTIFY_DONE;
 }
 

@@ -67,8 +67,8 @@ static const char *const missing_attr_text[VCS_UB_A_MAX + 1] = {
 	[VCS_UB_A_STATE] = "STATE is missing: specify the data to store",
 };
 
-static int ub_set_extack_at(struct genl_info *info, const struct nlattr *attr, int err,
-			    const char *text)
+static int ub_set_extack_for_attr(struct genl_info *info, const struct nlattr *attr, int err,
+				  const char *text)
 {
 	if (info->extack) {
 		info->extack->_msg = text;
@@ -79,7 +79,7 @@ static int ub_set_extack_at(struct genl_info *info, const struct nlattr *attr, i
 
 static int ub_nl_error(struct genl_info *info, enum vcs_ub_attr attr, int err, const char *text)
 {
-	return ub_set_extack_at(info, info->attrs[attr], err, text);
+	return ub_set_extack_for_attr(info, info->attrs[attr], err, text);
 }
 
 static int ub_require_attr(struct genl_info *info, enum vcs_ub_attr attr)
@@ -91,14 +91,14 @@ static int ub_require_attr(struct genl_info *info, enum vcs_ub_attr attr)
 			   "a required attribute is missing");
 }
 
-static int ub_extack_state_error(struct genl_info *info, int err, const struct ub_error *error)
+static int ub_report_state_error(struct genl_info *info, int err, const struct ub_error *error)
 {
 	return error->text ? ub_nl_error(info, error->attr, err,
 					 error->text) : err;
 }
 
 /* Set the extended ack for an error from the core. If @err is -ESTALE, the ack points at @attr. */
-static int ub_extack_core_error(struct genl_info *info, enum vcs_ub_attr attr, int err)
+static int ub_report_core_error(struct genl_info *info, enum vcs_ub_attr attr, int err)
 {
 	switch (err) {
 	case -ESTALE:
@@ -141,7 +141,7 @@ static u64 ub_owner_id(const struct sock *sk)
 }
 
 /* Send pending requests and schedule the tick work for the next deadline. */
-static void ub_command_finish(struct ub_bridge *bridge)
+static void ub_flush_after_command(struct ub_bridge *bridge)
 {
 	bool unblocked;
 
@@ -352,11 +352,11 @@ static int bridge_set_owner_locked(struct ub_bridge *bridge, struct sk_buff *skb
 	int err;
 
 	lockdep_assert_held(&bridge->lock);
-	err = ub_claim(&bridge->state, ub_owner_id(sk), get_random_u64(),
-		       ub_attr_u32(info, VCS_UB_A_DEADLINE_MS), ub_now_ms(),
-		       &error);
+	err = ub_claim_ownership(&bridge->state, ub_owner_id(sk), get_random_u64(),
+				 ub_attr_u32(info, VCS_UB_A_DEADLINE_MS), ub_now_ms(),
+				 &error);
 	if (err)
-		return ub_extack_state_error(info, err, &error);
+		return ub_report_state_error(info, err, &error);
 	sock_hold(sk);
 	bridge->sk = sk;
 	bridge->portid = info->snd_portid;
@@ -464,7 +464,7 @@ int vcs_userbridge_nl_claim_doit(struct sk_buff *skb, struct genl_info *info)
 	disconnect_sender_if_owner(bridge, skb);
 	ub_bridge_process_timeouts(bridge);
 	err = bridge_set_owner_and_reply(bridge, skb, info);
-	ub_command_finish(bridge);
+	ub_flush_after_command(bridge);
 	bridge_unlock_and_put(bridge);
 	return err;
 }
@@ -490,9 +490,9 @@ static int parse_node_attr(struct nlattr **tb, const struct nlattr *attr, u32 re
 		return err;
 	for (i = VCS_UB_NODE_A_NODEID; i <= VCS_UB_NODE_A_MAX; i++) {
 		if (required & BIT(i) && !tb[i])
-			return ub_set_extack_at(info, attr, -EINVAL, error_text);
+			return ub_set_extack_for_attr(info, attr, -EINVAL, error_text);
 		if (tb[i] && !((required | optional) & BIT(i)))
-			return ub_set_extack_at(info, tb[i], -EINVAL, error_text);
+			return ub_set_extack_for_attr(info, tb[i], -EINVAL, error_text);
 	}
 	return 0;
 }
@@ -557,8 +557,8 @@ static int view_count_node_attrs(struct ub_view *view, struct genl_info *info)
 		else
 			continue;
 		if (++*nr > VCS_MEMBERS_MAX)
-			return ub_set_extack_at(info, attr, -EINVAL,
-						"MEMBER, DEPARTED, FENCED: too many attributes; a view has at most 1024 of each");
+			return ub_set_extack_for_attr(info, attr, -EINVAL,
+						      "MEMBER, DEPARTED, FENCED: too many attributes; a view has at most 1024 of each");
 	}
 	return 0;
 }
@@ -632,24 +632,24 @@ static int ub_cmd_resume(struct ub_bridge *bridge, struct genl_info *info)
 	int err;
 
 	mutex_lock(&bridge->lock);
-	err = ub_check_resume(&bridge->state, ub_attr_uuid(info),
-			      ub_attr_u64(info, VCS_UB_A_GENERATION), &error);
+	err = ub_validate_resume_cmd(&bridge->state, ub_attr_uuid(info),
+				     ub_attr_u64(info, VCS_UB_A_GENERATION), &error);
 	mutex_unlock(&bridge->lock);
 	if (err)
-		return ub_extack_state_error(info, err, &error);
+		return ub_report_state_error(info, err, &error);
 	/* Set the quorum state first, or the core would resume with the previous daemon's value. */
 	err = vcs_set_quorate(bridge->cluster, ub_attr_uuid(info),
 			      ub_attr_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
 			      ub_attr_reason(info));
 	if (err)
-		return ub_extack_core_error(info, VCS_UB_A_GENERATION, err);
+		return ub_report_core_error(info, VCS_UB_A_GENERATION, err);
 	/*
 	 * Mark the bridge as resumed before notifying the core, so that losing the daemon between
 	 * the two steps suspends the cluster again.
 	 */
 	mutex_lock(&bridge->lock);
-	ub_set_resumed(&bridge->state);
+	ub_clear_suspended(&bridge->state);
 	mutex_unlock(&bridge->lock);
 	vcs_provider_recovered(bridge->cluster);
 	return 0;
@@ -668,7 +668,7 @@ static enum vcs_ub_attr view_errno_to_attr(int err)
 	}
 }
 
-static int ub_cmd_view(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_publish_view(struct ub_bridge *bridge, struct genl_info *info)
 {
 	const char *reason = NULL;
 	struct ub_view view;
@@ -691,7 +691,7 @@ free_view:
 	return err;
 }
 
-static int ub_cmd_quorate(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_set_quorate(struct ub_bridge *bridge, struct genl_info *info)
 {
 	int err;
 
@@ -699,7 +699,7 @@ static int ub_cmd_quorate(struct ub_bridge *bridge, struct genl_info *info)
 			      ub_attr_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
 			      ub_attr_reason(info));
-	return err ? ub_extack_core_error(info, VCS_UB_A_GENERATION, err) : 0;
+	return err ? ub_report_core_error(info, VCS_UB_A_GENERATION, err) : 0;
 }
 
 static int ub_cmd_join_failed(struct ub_bridge *bridge, struct genl_info *info)
@@ -718,7 +718,7 @@ static int ub_cmd_join_failed(struct ub_bridge *bridge, struct genl_info *info)
 	return 0;
 }
 
-static int ub_cmd_evicted(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_report_evicted(struct ub_bridge *bridge, struct genl_info *info)
 {
 	vcs_report_evicted(bridge->cluster,
 			   ub_attr_u32(info, VCS_UB_A_LEAVE_REASON),
@@ -726,7 +726,7 @@ static int ub_cmd_evicted(struct ub_bridge *bridge, struct genl_info *info)
 	return 0;
 }
 
-static int ub_cmd_suspect(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_report_suspect(struct ub_bridge *bridge, struct genl_info *info)
 {
 	if (!vcs_cluster_is_member(bridge->cluster, ub_attr_u32(info, VCS_UB_A_NODEID)))
 		return ub_nl_error(info, VCS_UB_A_NODEID, -ENOENT,
@@ -767,16 +767,16 @@ static int check_deliver_cmd(struct ub_bridge *bridge, struct genl_info *info,
 	if (err)
 		return err;
 	mutex_lock(&bridge->lock);
-	err = ub_check_deliver(state, ub_attr_u64(info, VCS_UB_A_GENERATION),
-			       ub_attr_u64(info, VCS_UB_A_POSITION), &error);
+	err = ub_check_delivery_order(state, ub_attr_u64(info, VCS_UB_A_GENERATION),
+				      ub_attr_u64(info, VCS_UB_A_POSITION), &error);
 	if (!err && info->attrs[VCS_UB_A_SEQ])
-		err = ub_check_own_msg(state, *seq, nla_data(data), nla_len(data),
-				       &error);
+		err = ub_check_msg_matches_submit(state, *seq, nla_data(data), nla_len(data),
+						  &error);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_extack_state_error(info, err, &error) : 0;
+	return err ? ub_report_state_error(info, err, &error) : 0;
 }
 
-static int ub_cmd_deliver(struct ub_bridge *bridge, struct genl_info *info)
+static int ub_cmd_deliver_msg(struct ub_bridge *bridge, struct genl_info *info)
 {
 	const struct nlattr *data = info->attrs[VCS_UB_A_DATA];
 	u64 seq;
@@ -794,7 +794,7 @@ static int ub_cmd_deliver(struct ub_bridge *bridge, struct genl_info *info)
 			      nla_len(data));
 	/* Treat an unparsable message (-EPROTO) as delivered, since all nodes ignore it. */
 	if (err && err != -EPROTO)
-		return ub_extack_core_error(info, VCS_UB_A_GENERATION, err);
+		return ub_report_core_error(info, VCS_UB_A_GENERATION, err);
 	mutex_lock(&bridge->lock);
 	ub_record_delivery(&bridge->state, seq);
 	mutex_unlock(&bridge->lock);
@@ -813,10 +813,10 @@ static int ub_cmd_ack_request(struct ub_bridge *bridge, struct genl_info *info)
 	if (!err && cmd == VCS_UB_CMD_LEAVE)
 		complete_all(&bridge->leave_done);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_extack_state_error(info, err, &error) : 0;
+	return err ? ub_report_state_error(info, err, &error) : 0;
 }
 
-static int ub_extack_fence_error(struct genl_info *info, int err)
+static int ub_report_fence_error(struct genl_info *info, int err)
 {
 	switch (err) {
 	case -EINVAL:
@@ -829,7 +829,7 @@ static int ub_extack_fence_error(struct genl_info *info, int err)
 		return ub_nl_error(info, VCS_UB_A_FENCE_COOKIE, err,
 				   "FENCE_COOKIE: too many fences in progress; retry later");
 	default:
-		return ub_extack_core_error(info, VCS_UB_A_CLUSTER, err);
+		return ub_report_core_error(info, VCS_UB_A_CLUSTER, err);
 	}
 }
 
@@ -844,19 +844,19 @@ static int ub_cmd_fence(struct ub_bridge *bridge, struct genl_info *info)
 
 	/* Reserve the FENCED request first: the result may arrive during vcs_provider_fence(). */
 	mutex_lock(&bridge->lock);
-	err = ub_prealloc_fenced_request(&bridge->state, nodeid, incarnation, cookie,
-					 &error);
+	err = ub_prealloc_fence_result(&bridge->state, nodeid, incarnation, cookie,
+				       &error);
 	mutex_unlock(&bridge->lock);
 	if (err)
-		return ub_extack_state_error(info, err, &error);
+		return ub_report_state_error(info, err, &error);
 	err = vcs_provider_fence(bridge->cluster, nodeid, incarnation, cookie,
 				 delay ? nla_get_u32(delay) : 0);
 	if (!err)
 		return 0;
 	mutex_lock(&bridge->lock);
-	ub_cancel_fenced_request(&bridge->state, cookie);
+	ub_free_fence_result(&bridge->state, cookie);
 	mutex_unlock(&bridge->lock);
-	return ub_extack_fence_error(info, err);
+	return ub_report_fence_error(info, err);
 }
 
 static int ub_cmd_may_join(struct ub_bridge *bridge, struct genl_info *info)
@@ -866,7 +866,7 @@ static int ub_cmd_may_join(struct ub_bridge *bridge, struct genl_info *info)
 	err = vcs_may_join(bridge->cluster, ub_attr_u32(info, VCS_UB_A_NODEID),
 			   nla_get_flag(info->attrs[VCS_UB_A_PREV_FENCED]));
 	if (err != -EAGAIN)
-		return err ? ub_extack_core_error(info, VCS_UB_A_CLUSTER, err) : 0;
+		return err ? ub_report_core_error(info, VCS_UB_A_CLUSTER, err) : 0;
 	return ub_nl_error(info, VCS_UB_A_NODEID, -EBUSY,
 			   "NODEID: the joining node has a pending fence; delay its join and retry");
 }
@@ -898,9 +898,9 @@ static int check_owner(struct ub_bridge *bridge, struct sk_buff *skb,
 			     ub_attr_u64(info, VCS_UB_A_COOKIE), ub_now_ms(),
 			     &error);
 	if (!err && !before_resume)
-		err = ub_check_operational(&bridge->state, &error);
+		err = ub_check_not_leaving_or_suspended(&bridge->state, &error);
 	mutex_unlock(&bridge->lock);
-	return err ? ub_extack_state_error(info, err, &error) : 0;
+	return err ? ub_report_state_error(info, err, &error) : 0;
 }
 
 /*
@@ -925,7 +925,7 @@ static int owner_cmd_doit(struct sk_buff *skb, struct genl_info *info, u64 requi
 	err = check_owner(bridge, skb, info, before_resume);
 	if (!err) {
 		err = run(bridge, info);
-		ub_command_finish(bridge);
+		ub_flush_after_command(bridge);
 	}
 	bridge_unlock_and_put(bridge);
 	return err;
@@ -940,15 +940,16 @@ int vcs_userbridge_nl_##op##_doit(struct sk_buff *skb, struct genl_info *info)	\
 #define VIEW_ID		(UB_A(UUID) | UB_A(GENERATION))
 
 OWNER_DOIT(resume, VIEW_ID | UB_A(QUORATE), true, ub_cmd_resume)
-OWNER_DOIT(view, VIEW_ID | UB_A(EXPECTED_VOTES) | UB_A(QUORUM) | UB_A(MEMBER), false, ub_cmd_view)
-OWNER_DOIT(quorate, VIEW_ID | UB_A(QUORATE), false, ub_cmd_quorate)
-OWNER_DOIT(deliver, VIEW_ID | UB_A(POSITION) | UB_A(FROM) | UB_A(DATA), false, ub_cmd_deliver)
+OWNER_DOIT(view, VIEW_ID | UB_A(EXPECTED_VOTES) | UB_A(QUORUM) | UB_A(MEMBER), false,
+	   ub_cmd_publish_view)
+OWNER_DOIT(quorate, VIEW_ID | UB_A(QUORATE), false, ub_cmd_set_quorate)
+OWNER_DOIT(deliver, VIEW_ID | UB_A(POSITION) | UB_A(FROM) | UB_A(DATA), false, ub_cmd_deliver_msg)
 OWNER_DOIT(result, UB_A(SEQ), true, ub_cmd_ack_request)
 OWNER_DOIT(fence, UB_A(NODEID) | UB_A(INCARNATION) | UB_A(FENCE_COOKIE), false, ub_cmd_fence)
 OWNER_DOIT(may_join, UB_A(NODEID), false, ub_cmd_may_join)
 OWNER_DOIT(join_failed, UB_A(ERROR), true, ub_cmd_join_failed)
-OWNER_DOIT(evicted, UB_A(LEAVE_REASON), true, ub_cmd_evicted)
-OWNER_DOIT(suspect, UB_A(NODEID) | UB_A(SUSPECT), false, ub_cmd_suspect)
+OWNER_DOIT(evicted, UB_A(LEAVE_REASON), true, ub_cmd_report_evicted)
+OWNER_DOIT(suspect, UB_A(NODEID) | UB_A(SUSPECT), false, ub_cmd_report_suspect)
 OWNER_DOIT(store, UB_A(STATE), true, ub_cmd_store_state)
 OWNER_DOIT(ping, 0, true, ub_cmd_ping)
 

@@ -34,8 +34,8 @@ static int ub_set_error(struct ub_error *error, enum vcs_ub_attr attr, int err, 
 	return err;
 }
 
-int ub_claim(struct ub_state *state, u64 owner, u64 cookie, u32 deadline_ms,
-	     u64 now, struct ub_error *error)
+int ub_claim_ownership(struct ub_state *state, u64 owner, u64 cookie, u32 deadline_ms,
+		       u64 now, struct ub_error *error)
 {
 	if (state->owner)
 		return ub_set_error(error, VCS_UB_A_CLUSTER, -EBUSY,
@@ -52,7 +52,7 @@ int ub_check_owner(struct ub_state *state, u64 owner, u64 cookie, u64 now,
 {
 	if (!state->owner || state->owner != owner)
 		return ub_set_error(error, VCS_UB_A_CLUSTER, -EPERM,
-				    "CLUSTER: this socket is not the owner, or has timed out; send CLAIM");
+				    "CLUSTER: this socket does not own the cluster, or has timed out; send CLAIM");
 	if (state->cookie != cookie)
 		return ub_set_error(error, VCS_UB_A_COOKIE, -EPERM,
 				    "COOKIE: does not match the cookie returned by the last CLAIM");
@@ -60,7 +60,7 @@ int ub_check_owner(struct ub_state *state, u64 owner, u64 cookie, u64 now,
 	return 0;
 }
 
-int ub_check_operational(const struct ub_state *state, struct ub_error *error)
+int ub_check_not_leaving_or_suspended(const struct ub_state *state, struct ub_error *error)
 {
 	if (state->leaving)
 		return ub_set_error(error, VCS_UB_A_CLUSTER, -ESHUTDOWN,
@@ -71,7 +71,7 @@ int ub_check_operational(const struct ub_state *state, struct ub_error *error)
 			    "CLUSTER: suspended because the daemon disconnected or timed out; send RESUME first");
 }
 
-static u64 owner_deadline(const struct ub_state *state)
+static u64 daemon_deadline_ms(const struct ub_state *state)
 {
 	return state->owner ? state->last_rx_ms + state->deadline_ms : U64_MAX;
 }
@@ -79,7 +79,7 @@ static u64 owner_deadline(const struct ub_state *state)
 bool ub_drop_owner(struct ub_state *state, u64 now)
 {
 	/* If the daemon has already timed out, the grace period starts at the missed deadline. */
-	u64 lost_ms = min(now, owner_deadline(state));
+	u64 lost_ms = min(now, daemon_deadline_ms(state));
 	u32 i;
 
 	state->owner = 0;
@@ -93,9 +93,9 @@ bool ub_drop_owner(struct ub_state *state, u64 now)
 	return true;
 }
 
-int ub_check_resume(const struct ub_state *state,
-		    const struct vcs_uuid *uuid, u64 generation,
-		    struct ub_error *error)
+int ub_validate_resume_cmd(const struct ub_state *state,
+			   const struct vcs_uuid *uuid, u64 generation,
+			   struct ub_error *error)
 {
 	if (!state->suspended)
 		return ub_set_error(error, VCS_UB_A_CLUSTER, -EINVAL,
@@ -109,13 +109,13 @@ int ub_check_resume(const struct ub_state *state,
 	return 0;
 }
 
-void ub_set_resumed(struct ub_state *state)
+void ub_clear_suspended(struct ub_state *state)
 {
 	state->suspended = false;
 	state->grace_expired = false;
 }
 
-static u64 grace_deadline(const struct ub_state *state)
+static u64 grace_period_end_ms(const struct ub_state *state)
 {
 	return state->suspended && !state->grace_expired ?
 		state->suspended_ms + state->grace_ms : U64_MAX;
@@ -125,9 +125,9 @@ unsigned int ub_check_deadlines(struct ub_state *state, u64 now)
 {
 	unsigned int events = 0;
 
-	if (now >= owner_deadline(state))
+	if (now >= daemon_deadline_ms(state))
 		events |= UB_STALLED;
-	if (now >= grace_deadline(state)) {
+	if (now >= grace_period_end_ms(state)) {
 		events |= UB_GRACE_OVER;
 		state->grace_expired = true;
 	}
@@ -136,7 +136,7 @@ unsigned int ub_check_deadlines(struct ub_state *state, u64 now)
 
 u64 ub_next_deadline(const struct ub_state *state)
 {
-	return min(owner_deadline(state), grace_deadline(state));
+	return min(daemon_deadline_ms(state), grace_period_end_ms(state));
 }
 
 u64 ub_grace_left_ms(const struct ub_state *state, u64 now)
@@ -229,7 +229,7 @@ bool ub_leave_is_pending(const struct ub_state *state)
 	return request_find_oldest(state, VCS_UB_CMD_LEAVE);
 }
 
-int ub_queue_submit(struct ub_state *state, const void *data, size_t len)
+int ub_queue_submit_request(struct ub_state *state, const void *data, size_t len)
 {
 	struct ub_request *request;
 
@@ -275,8 +275,8 @@ static struct ub_request *request_find_fence(const struct ub_state *state,
 	return NULL;
 }
 
-int ub_prealloc_fenced_request(struct ub_state *state, u32 nodeid, u64 incarnation,
-			       u64 fence_cookie, struct ub_error *error)
+int ub_prealloc_fence_result(struct ub_state *state, u32 nodeid, u64 incarnation,
+			     u64 fence_cookie, struct ub_error *error)
 {
 	struct ub_request *request;
 
@@ -295,7 +295,7 @@ int ub_prealloc_fenced_request(struct ub_state *state, u32 nodeid, u64 incarnati
 	return 0;
 }
 
-void ub_cancel_fenced_request(struct ub_state *state, u64 fence_cookie)
+void ub_free_fence_result(struct ub_state *state, u64 fence_cookie)
 {
 	struct ub_request *request = request_find_fence(state, fence_cookie);
 
@@ -321,7 +321,7 @@ int ub_request_complete(struct ub_state *state, u64 seq, enum vcs_ub_cmd *cmd,
 
 	if (seq > state->last_seq || !seq || (request && !request->sent))
 		return ub_set_error(error, VCS_UB_A_SEQ, -ENOENT,
-				    "SEQ: no such request was sent to this owner");
+				    "SEQ: no such request was sent to this daemon");
 	if (!request)
 		return ub_set_error(error, VCS_UB_A_SEQ, -ESTALE,
 				    "SEQ: the request was already answered or has been discarded");
@@ -366,7 +366,7 @@ void ub_view_publish_begin(struct ub_state *state, u64 generation)
 	state->proposed = generation;
 }
 
-static void discard_or_reassign_submits(struct ub_state *state, bool accepted)
+static void update_submits_after_publish(struct ub_state *state, bool accepted)
 {
 	struct ub_request *request;
 	u32 i;
@@ -385,7 +385,7 @@ static void discard_or_reassign_submits(struct ub_state *state, bool accepted)
 void ub_view_publish_end(struct ub_state *state, const struct vcs_uuid *uuid,
 			 bool accepted)
 {
-	discard_or_reassign_submits(state, accepted);
+	update_submits_after_publish(state, accepted);
 	if (accepted) {
 		state->uuid = *uuid;
 		state->generation = state->proposed;
@@ -395,8 +395,8 @@ void ub_view_publish_end(struct ub_state *state, const struct vcs_uuid *uuid,
 	state->proposed = 0;
 }
 
-int ub_check_deliver(const struct ub_state *state, u64 generation, u64 position,
-		     struct ub_error *error)
+int ub_check_delivery_order(const struct ub_state *state, u64 generation, u64 position,
+			    struct ub_error *error)
 {
 	if (!state->generation || generation != state->generation)
 		return ub_set_error(error, VCS_UB_A_GENERATION, -ESTALE,
@@ -410,8 +410,8 @@ int ub_check_deliver(const struct ub_state *state, u64 generation, u64 position,
 	return 0;
 }
 
-int ub_check_own_msg(const struct ub_state *state, u64 seq, const void *data,
-		     u32 len, struct ub_error *error)
+int ub_check_msg_matches_submit(const struct ub_state *state, u64 seq, const void *data,
+				u32 len, struct ub_error *error)
 {
 	const struct ub_request *request = seq ? ub_request_find(state, seq) : NULL;
 

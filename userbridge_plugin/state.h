@@ -68,18 +68,18 @@ struct ub_state {
 #define UB_GRACE_OVER	(1U << 1)
 
 void ub_state_init(struct ub_state *state, u32 grace_ms);
-int ub_claim(struct ub_state *state, u64 owner, u64 cookie, u32 deadline_ms,
-	     u64 now, struct ub_error *error);
+int ub_claim_ownership(struct ub_state *state, u64 owner, u64 cookie, u32 deadline_ms,
+		       u64 now, struct ub_error *error);
 /* Check that a command comes from the owner. If it does, reset the owner's deadline. */
 int ub_check_owner(struct ub_state *state, u64 owner, u64 cookie, u64 now,
 		   struct ub_error *error);
-int ub_check_operational(const struct ub_state *state, struct ub_error *error);
+int ub_check_not_leaving_or_suspended(const struct ub_state *state, struct ub_error *error);
 /* Remove the owning daemon. Returns true if the cluster becomes suspended as a result. */
 bool ub_drop_owner(struct ub_state *state, u64 now);
-int ub_check_resume(const struct ub_state *state,
-		    const struct vcs_uuid *uuid, u64 generation,
-		    struct ub_error *error);
-void ub_set_resumed(struct ub_state *state);
+int ub_validate_resume_cmd(const struct ub_state *state,
+			   const struct vcs_uuid *uuid, u64 generation,
+			   struct ub_error *error);
+void ub_clear_suspended(struct ub_state *state);
 /* Return a flag for each expired deadline. UB_GRACE_OVER is returned once per suspension. */
 unsigned int ub_check_deadlines(struct ub_state *state, u64 now);
 /*
@@ -93,16 +93,16 @@ int ub_queue_request(struct ub_state *state, enum vcs_ub_cmd cmd, u32 value);
 /* Discard pending JOIN and SUBMIT requests and queue a LEAVE. @how is an enum vcs_ub_how. */
 void ub_queue_leave(struct ub_state *state, u32 how);
 bool ub_leave_is_pending(const struct ub_state *state);
-int ub_queue_submit(struct ub_state *state, const void *data, size_t len);
+int ub_queue_submit_request(struct ub_state *state, const void *data, size_t len);
 /*
  * Clear @submit_blocked once at least half the SUBMIT slots are free. Returns true if this call
  * cleared the flag; the caller must then call vcs_submit_ready().
  */
 bool ub_try_unblock_submit(struct ub_state *state);
-int ub_prealloc_fenced_request(struct ub_state *state, u32 nodeid, u64 incarnation,
-			       u64 fence_cookie, struct ub_error *error);
-/* Undo ub_prealloc_fenced_request() after the core has rejected the fence. */
-void ub_cancel_fenced_request(struct ub_state *state, u64 fence_cookie);
+int ub_prealloc_fence_result(struct ub_state *state, u32 nodeid, u64 incarnation,
+			     u64 fence_cookie, struct ub_error *error);
+/* Undo ub_prealloc_fence_result() after the core has rejected the fence. */
+void ub_free_fence_result(struct ub_state *state, u64 fence_cookie);
 bool ub_fence_set_result(struct ub_state *state, u64 fence_cookie, u32 result);
 /* Handle a RESULT command. Sets *@cmd to the type of the request that was acknowledged. */
 int ub_request_complete(struct ub_state *state, u64 seq, enum vcs_ub_cmd *cmd,
@@ -115,11 +115,11 @@ u32 ub_nr_pending_requests(const struct ub_state *state);
 void ub_view_publish_begin(struct ub_state *state, u64 generation);
 void ub_view_publish_end(struct ub_state *state, const struct vcs_uuid *uuid,
 			 bool accepted);
-int ub_check_deliver(const struct ub_state *state, u64 generation, u64 position,
-		     struct ub_error *error);
+int ub_check_delivery_order(const struct ub_state *state, u64 generation, u64 position,
+			    struct ub_error *error);
 /* Check that a delivered message from this node matches the oldest pending SUBMIT request. */
-int ub_check_own_msg(const struct ub_state *state, u64 seq, const void *data,
-		     u32 len, struct ub_error *error);
+int ub_check_msg_matches_submit(const struct ub_state *state, u64 seq, const void *data,
+				u32 len, struct ub_error *error);
 /* Advance the delivery position and free SUBMIT request @seq (0 for another node's message). */
 void ub_record_delivery(struct ub_state *state, u64 seq);
 

@@ -87,7 +87,7 @@ static struct lockspace *to_lockspace(struct vcs_listener *listener)
 	return container_of(listener, struct lockspace, listener);
 }
 
-static struct vcs_recovery_id recovery_id(u64 cookie)
+static struct vcs_recovery_id cookie_to_recovery_id(u64 cookie)
 {
 	return (struct vcs_recovery_id){ .seq = cookie };
 }
@@ -99,7 +99,7 @@ static void lockspace_stop_locked(struct lockspace *ls)
 	ls->state = LS_STOPPED;
 }
 
-static void lockspace_report_join_locked(struct lockspace *ls, int error)
+static void lockspace_report_join_result_locked(struct lockspace *ls, int error)
 {
 	if (!ls->join_reported && !ls->leaving)
 		dlm_manager_join_done(ls->dlm, error);
@@ -182,14 +182,14 @@ static void lockspace_fail_if_joining_locked(struct lockspace *ls, int error)
 		lockspace_fail_start_locked(ls, error);
 }
 
-static int lockspace_send_locked(struct lockspace *ls, enum ls_message_type type)
+static int lockspace_send_msg_locked(struct lockspace *ls, enum ls_message_type type)
 {
 	struct ls_message_header header;
 	int err;
 
 	ls_message_set_header(&header, type);
-	while ((err = vcs_listener_send(&ls->listener, recovery_id(ls->change.cookie), &header,
-					sizeof(header))) == -ENOMEM)
+	while ((err = vcs_listener_send(&ls->listener, cookie_to_recovery_id(ls->change.cookie),
+					&header, sizeof(header))) == -ENOMEM)
 		memalloc_retry_wait(GFP_NOIO);
 	return err;
 }
@@ -198,12 +198,12 @@ static int lockspace_send_locked(struct lockspace *ls, enum ls_message_type type
  * Send the POSIX lock snapshot and LS_MSG_READY. If sending fails with -EAGAIN, this function is
  * called again when one of the local node's messages is delivered.
  */
-static void lockspace_send_plocks_and_ready_locked(struct lockspace *ls)
+static void lockspace_send_recovery_msgs_locked(struct lockspace *ls)
 {
 	if (ls->state != LS_SENDING || ls->leaving)
 		return;
-	if (plocks_send_snapshot(&ls->plocks, recovery_id(ls->change.cookie)) ||
-	    lockspace_send_locked(ls, LS_MSG_READY))
+	if (plocks_send_snapshot(&ls->plocks, cookie_to_recovery_id(ls->change.cookie)) ||
+	    lockspace_send_msg_locked(ls, LS_MSG_READY))
 		return;
 	ls->state = LS_WAIT_READY;
 	WRITE_ONCE(ls->may_be_queried, true);
@@ -215,7 +215,7 @@ static void copy_member(struct dlm_manager_member *to, const struct vcs_group_me
 	to->instance = from->joined_seq;
 }
 
-static void lockspace_save_change_locked(struct lockspace *ls, const struct vcs_change *change)
+static void lockspace_save_membership_locked(struct lockspace *ls, const struct vcs_change *change)
 {
 	u32 i;
 
@@ -247,7 +247,7 @@ static void lockspace_save_change_locked(struct lockspace *ls, const struct vcs_
  */
 static void lockspace_refuse_new_members_locked(struct lockspace *ls)
 {
-	int err = lockspace_send_locked(ls, LS_MSG_REFUSE);
+	int err = lockspace_send_msg_locked(ls, LS_MSG_REFUSE);
 
 	if (err)
 		lockspace_fail_start_locked(ls, err);
@@ -260,16 +260,16 @@ static void lockspace_begin_recovery_locked(struct lockspace *ls, const struct v
 
 	for (i = 0; i < change->nr_members && !err; i++)
 		if (&change->members[i] != change->local)
-			err = nodes_add(&change->members[i]);
+			err = nodes_register_with_dlm(&change->members[i]);
 	if (err == -EAFNOSUPPORT)
 		lockspace_refuse_new_members_locked(ls);
 	else if (err)
 		lockspace_fail_start_locked(ls, err);
 	if (err)
 		return;
-	plocks_start(&ls->plocks, change);
+	plocks_begin_recovery(&ls->plocks, change);
 	ls->state = LS_SENDING;
-	lockspace_send_plocks_and_ready_locked(ls);
+	lockspace_send_recovery_msgs_locked(ls);
 }
 
 static void lockspace_on_start(struct vcs_listener *listener, const struct vcs_change *change)
@@ -283,7 +283,7 @@ static void lockspace_on_start(struct vcs_listener *listener, const struct vcs_c
 
 	mutex_lock(&ls->lock);
 	lockspace_wake_leave_waiter_locked(ls);
-	lockspace_save_change_locked(ls, change);
+	lockspace_save_membership_locked(ls, change);
 	/*
 	 * If a member has left the cluster meanwhile, skip this recovery: the core is about to call
 	 * stop().
@@ -296,7 +296,7 @@ static void lockspace_on_start(struct vcs_listener *listener, const struct vcs_c
 	mutex_unlock(&lockspaces_lock);
 }
 
-static void lockspace_recv_ready_locked(struct lockspace *ls)
+static void lockspace_recv_ready_msg_locked(struct lockspace *ls)
 {
 	int err;
 
@@ -314,7 +314,7 @@ static void lockspace_on_message(struct vcs_listener *listener, u32 nodeid, cons
 				 size_t len)
 {
 	struct lockspace *ls = to_lockspace(listener);
-	int type = plocks_receive(&ls->plocks, nodeid, data, len);
+	int type = plocks_receive_msg(&ls->plocks, nodeid, data, len);
 
 	if (type >= LS_MSG_LOCK)
 		return;
@@ -327,10 +327,10 @@ static void lockspace_on_message(struct vcs_listener *listener, u32 nodeid, cons
 	} else if (type == LS_MSG_REFUSE) {
 		lockspace_fail_if_joining_locked(ls, -EAFNOSUPPORT);
 	} else if (type == LS_MSG_READY) {
-		lockspace_recv_ready_locked(ls);
+		lockspace_recv_ready_msg_locked(ls);
 	}
 	if (nodeid == ls->local_nodeid)
-		lockspace_send_plocks_and_ready_locked(ls);
+		lockspace_send_recovery_msgs_locked(ls);
 	mutex_unlock(&ls->lock);
 }
 
@@ -346,7 +346,7 @@ void lockspace_on_recovered(void *data, u64 cookie, int error)
 	 */
 	if (error == -EPROTO && READ_ONCE(ls->join_reported))
 		return;
-	vcs_listener_done(&ls->listener, recovery_id(cookie), error);
+	vcs_listener_done(&ls->listener, cookie_to_recovery_id(cookie), error);
 }
 
 /*
@@ -358,12 +358,12 @@ static void lockspace_on_finish(struct vcs_listener *listener)
 {
 	struct lockspace *ls = to_lockspace(listener);
 
-	plocks_finish(&ls->plocks);
+	plocks_finish_recovery(&ls->plocks);
 	mutex_lock(&ls->lock);
 	if (ls->state == LS_RECOVERING)
 		ls->state = LS_RUNNING;
 	lockspace_wake_leave_waiter_locked(ls);
-	lockspace_report_join_locked(ls, 0);
+	lockspace_report_join_result_locked(ls, 0);
 	if (ls->withdrawing && !ls->leaving)
 		mod_delayed_work(system_long_wq, &ls->withdraw_timeout, WITHDRAW_TIMEOUT);
 	mutex_unlock(&ls->lock);
@@ -376,7 +376,7 @@ static void lockspace_on_stop(struct vcs_listener *listener)
 	mutex_lock(&ls->lock);
 	lockspace_stop_locked(ls);
 	mutex_unlock(&ls->lock);
-	plocks_stop(&ls->plocks);
+	plocks_suspend(&ls->plocks);
 	vcs_listener_stopped(listener);
 }
 
@@ -415,7 +415,7 @@ static void lockspace_on_ended(struct vcs_listener *listener, int error)
 	if (!ls->join_reported && !ls->leaving)
 		log_failed_join(ls, error);
 	/* mount(8) would report -EINVAL as a bad superblock. */
-	lockspace_report_join_locked(ls, error == -EINVAL ? -EPROTO : error);
+	lockspace_report_join_result_locked(ls, error == -EINVAL ? -EPROTO : error);
 	mutex_unlock(&ls->lock);
 }
 
@@ -448,7 +448,7 @@ static void lockspace_withdraw_timeout_work(struct work_struct *work)
 	mutex_unlock(&ls->lock);
 }
 
-void lockspace_set_user_state(void *data, enum dlm_user_state state)
+void lockspace_on_fs_state_change(void *data, enum dlm_user_state state)
 {
 	struct lockspace *ls = data;
 	char cause[VCS_NAME_MAX + 1] = "";

@@ -13,7 +13,7 @@ void lockspace_release(void *data);
 void lockspace_on_recovered(void *data, u64 cookie, int error);
 int lockspace_posix_lock(void *data, u64 number, struct file *file, int cmd,
 			 struct file_lock *fl);
-void lockspace_set_user_state(void *data, enum dlm_user_state state);
+void lockspace_on_fs_state_change(void *data, enum dlm_user_state state);
 
 /*
  * Disconnect from the nodes that are not in the view of @listener, or from all nodes if @listener

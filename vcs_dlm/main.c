@@ -109,7 +109,7 @@ static const struct dlm_manager_ops vcs_dlm_ops = {
 	.release = lockspace_release,
 	.recovered = lockspace_on_recovered,
 	.plock = lockspace_posix_lock,
-	.user_state = lockspace_set_user_state,
+	.user_state = lockspace_on_fs_state_change,
 };
 
 static int __init vcs_dlm_init(void)

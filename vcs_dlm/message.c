@@ -54,7 +54,7 @@ static bool lock_is_valid(const void *data, unsigned int index)
 	       !(le32_to_cpu(wire.flags) & ~LS_LOCK_EXCLUSIVE);
 }
 
-static bool type_is_valid(u32 type, bool in_recovery, unsigned int nr_locks)
+static bool msg_type_is_valid(u32 type, bool in_recovery, unsigned int nr_locks)
 {
 	switch (type) {
 	case LS_MSG_SNAPSHOT:
@@ -84,7 +84,7 @@ int ls_message_parse(const void *data, size_t len, bool in_recovery, unsigned in
 	*nr_locks = (len - sizeof(header)) / sizeof(struct ls_message_lock);
 	if (le32_to_cpu(header.version) != LS_MESSAGE_VERSION ||
 	    len != ls_message_size(*nr_locks) ||
-	    !type_is_valid(le32_to_cpu(header.type), in_recovery, *nr_locks))
+	    !msg_type_is_valid(le32_to_cpu(header.type), in_recovery, *nr_locks))
 		return -EPROTO;
 	for (i = 0; i < *nr_locks; i++)
 		if (!lock_is_valid(data, i))

@@ -41,7 +41,7 @@ static int node_add_address(const struct vcs_group_member *member)
 	return err;
 }
 
-int nodes_add(const struct vcs_group_member *member)
+int nodes_register_with_dlm(const struct vcs_group_member *member)
 {
 	struct known_node *known;
 	int err;

@@ -18,7 +18,7 @@ static inline bool view_has_incarnation(const struct vcs_view *view, u32 nodeid,
  * incarnation of the node must have been removed. Returns -EAFNOSUPPORT if the DLM cannot use the
  * address. Waits for memory if necessary.
  */
-int nodes_add(const struct vcs_group_member *member);
+int nodes_register_with_dlm(const struct vcs_group_member *member);
 /* Stop the DLM from waiting for nodes outside @view to close their connections. Does not block. */
 void nodes_cancel_shutdown_waits(const struct vcs_view *view);
 /*

@@ -229,7 +229,7 @@ static void apply_request_locked(struct plocks *plocks, enum ls_message_type typ
 	}
 }
 
-int plocks_receive(struct plocks *plocks, u32 nodeid, const void *data, size_t len)
+int plocks_receive_msg(struct plocks *plocks, u32 nodeid, const void *data, size_t len)
 {
 	unsigned int nr_locks, i;
 	struct plock lock;
@@ -250,9 +250,12 @@ int plocks_receive(struct plocks *plocks, u32 nodeid, const void *data, size_t l
 	return type;
 }
 
-/* Recovery. The table of an existing member changes only in plocks_stop() and plocks_start(). */
+/*
+ * During recovery, the table of an existing member changes only in plocks_suspend() and
+ * plocks_begin_recovery().
+ */
 
-void plocks_stop(struct plocks *plocks)
+void plocks_suspend(struct plocks *plocks)
 {
 	struct plock_request *request, *next;
 
@@ -270,7 +273,7 @@ void plocks_stop(struct plocks *plocks)
 	mutex_unlock(&plocks->lock);
 }
 
-void plocks_start(struct plocks *plocks, const struct vcs_change *change)
+void plocks_begin_recovery(struct plocks *plocks, const struct vcs_change *change)
 {
 	bool has_new_member = false;
 	u32 i;
@@ -285,7 +288,8 @@ void plocks_start(struct plocks *plocks, const struct vcs_change *change)
 		plock_table_remove_node(&plocks->table, change->failed[i].nodeid);
 	for (i = 0; i < change->nr_members; i++)
 		has_new_member |= change->members[i].joined;
-	plocks->snapshot = has_new_member ? plock_table_next_local(&plocks->table, NULL) : NULL;
+	plocks->snapshot = has_new_member ?
+			   plock_table_next_local_lock(&plocks->table, NULL) : NULL;
 	mutex_unlock(&plocks->lock);
 }
 
@@ -301,7 +305,7 @@ int plocks_send_snapshot(struct plocks *plocks, struct vcs_recovery_id id)
 		lock = plocks->snapshot;
 		for (nr = 0; lock && nr < LS_MESSAGE_LOCKS_MAX; nr++) {
 			ls_message_set_lock(&plocks->message, nr, lock);
-			lock = plock_table_next_local(&plocks->table, lock);
+			lock = plock_table_next_local_lock(&plocks->table, lock);
 		}
 		err = send_message_locked(plocks, id, nr);
 		if (!err)
@@ -311,7 +315,7 @@ int plocks_send_snapshot(struct plocks *plocks, struct vcs_recovery_id id)
 	return err;
 }
 
-void plocks_finish(struct plocks *plocks)
+void plocks_finish_recovery(struct plocks *plocks)
 {
 	mutex_lock(&plocks->lock);
 	plocks->running = true;
@@ -344,7 +348,7 @@ static bool request_can_be_undone_locked(struct plocks *plocks, const struct plo
 		if (other->lock.id != request->lock.id &&
 		    plock_same_file_and_owner(&other->lock, &request->lock))
 			return false;
-	return !plock_table_find_owned(&plocks->table, &request->lock);
+	return !plock_table_find_owner_lock(&plocks->table, &request->lock);
 }
 
 /*
@@ -352,7 +356,7 @@ static bool request_can_be_undone_locked(struct plocks *plocks, const struct plo
  * may be blocked until a fence completes. The lock owner may outlive the task, so detaching must
  * not add or remove any lock of that owner. Returns true if the task no longer owns the request.
  */
-static bool request_detach_locked(struct plocks *plocks, struct plock_request *request)
+static bool request_detach_killed_task_locked(struct plocks *plocks, struct plock_request *request)
 {
 	if (request->state == REQUEST_DONE)
 		return false;
@@ -382,7 +386,7 @@ static int request_wait(struct plocks *plocks, struct plock_request *request)
 	}
 	if (wait_for_completion_killable(&request->done)) {
 		mutex_lock(&plocks->lock);
-		detached = request_detach_locked(plocks, request);
+		detached = request_detach_killed_task_locked(plocks, request);
 		mutex_unlock(&plocks->lock);
 		if (detached)
 			return -EINTR;
@@ -406,10 +410,10 @@ static bool plock_limit_reached_locked(const struct plocks *plocks)
  * Unlock @range in the VFS. Returns 1 if the unlock must also be sent to the group, 0 if not, or a
  * negative errno.
  */
-static int prepare_unlock_locked(struct plocks *plocks, const struct plock *range,
-				 struct file *file, struct file_lock *fl)
+static int unlock_in_vfs_locked(struct plocks *plocks, const struct plock *range,
+				struct file *file, struct file_lock *fl)
 {
-	const struct plock *lock = plock_table_find_owned(&plocks->table, range);
+	const struct plock *lock = plock_table_find_owner_lock(&plocks->table, range);
 
 	if (!lock)
 		return 0;
@@ -419,7 +423,7 @@ static int prepare_unlock_locked(struct plocks *plocks, const struct plock *rang
 	return !set_vfs_lock(file, fl, range, F_UNLCK) && !plocks->shut_down;
 }
 
-static enum ls_message_type request_type(int cmd, const struct file_lock *fl)
+static enum ls_message_type fcntl_to_msg_type(int cmd, const struct file_lock *fl)
 {
 	if (IS_GETLK(cmd))
 		return LS_MSG_GET;
@@ -431,7 +435,7 @@ static enum ls_message_type request_type(int cmd, const struct file_lock *fl)
 int plocks_fcntl(struct plocks *plocks, u64 number, struct file *file, int cmd,
 		 struct file_lock *fl)
 {
-	enum ls_message_type type = request_type(cmd, fl);
+	enum ls_message_type type = fcntl_to_msg_type(cmd, fl);
 	struct plock_request *request;
 	struct plock lock = {
 		.number = number,
@@ -446,7 +450,7 @@ int plocks_fcntl(struct plocks *plocks, u64 number, struct file *file, int cmd,
 
 	mutex_lock(&plocks->lock);
 	if (type == LS_MSG_UNLOCK)
-		ret = prepare_unlock_locked(plocks, &lock, file, fl);
+		ret = unlock_in_vfs_locked(plocks, &lock, file, fl);
 	else if (plocks->shut_down)
 		ret = -EIO;
 	else if (type != LS_MSG_GET && plock_limit_reached_locked(plocks))

@@ -40,15 +40,15 @@ int plocks_fcntl(struct plocks *plocks, u64 number, struct file *file, int cmd,
 		 struct file_lock *fl);
 
 /* For the listener's callbacks: */
-void plocks_stop(struct plocks *plocks);
-void plocks_start(struct plocks *plocks, const struct vcs_change *change);
+void plocks_suspend(struct plocks *plocks);
+void plocks_begin_recovery(struct plocks *plocks, const struct vcs_change *change);
 /*
  * Send the local node's locks to the new members. Returns 0 once all locks are sent, or an error
  * from vcs_listener_send(). Retries internally on -ENOMEM.
  */
 int plocks_send_snapshot(struct plocks *plocks, struct vcs_recovery_id id);
-void plocks_finish(struct plocks *plocks);
+void plocks_finish_recovery(struct plocks *plocks);
 /* Validate a group message, and apply its locks to the table. Returns its type, or -EPROTO. */
-int plocks_receive(struct plocks *plocks, u32 nodeid, const void *data, size_t len);
+int plocks_receive_msg(struct plocks *plocks, u32 nodeid, const void *data, size_t len);
 
 #endif

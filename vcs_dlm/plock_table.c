@@ -27,7 +27,7 @@ static bool ranges_overlap(const struct plock *a, const struct plock *b)
 	return a->start <= b->end && b->start <= a->end;
 }
 
-static bool ranges_touch(const struct plock *a, const struct plock *b)
+static bool ranges_overlap_or_adjoin(const struct plock *a, const struct plock *b)
 {
 	return a->start <= b->end + 1 && b->start <= a->end + 1;
 }
@@ -74,7 +74,8 @@ const struct plock *plock_table_find_conflict(struct plock_table *table,
 	return NULL;
 }
 
-const struct plock *plock_table_find_owned(struct plock_table *table, const struct plock *range)
+const struct plock *plock_table_find_owner_lock(struct plock_table *table,
+						const struct plock *range)
 {
 	struct plock_entry *entry;
 
@@ -85,7 +86,7 @@ const struct plock *plock_table_find_owned(struct plock_table *table, const stru
 	return NULL;
 }
 
-const struct plock *plock_table_next_local(struct plock_table *table, const struct plock *prev)
+const struct plock *plock_table_next_local_lock(struct plock_table *table, const struct plock *prev)
 {
 	struct plock_bucket *bucket = prev ? bucket_of(table, prev) : table->buckets;
 	const struct list_head *pos = &bucket->locks;
@@ -108,7 +109,7 @@ const struct plock *plock_table_next_local(struct plock_table *table, const stru
 }
 
 /* Unlock @range for range->owner: trim, split or remove each of that owner's overlapping locks. */
-static void clear_range(struct plock_table *table, const struct plock *range)
+static void unlock_owner_range(struct plock_table *table, const struct plock *range)
 {
 	struct plock_entry *entry, *next;
 
@@ -140,13 +141,14 @@ static void grant_request(struct plock_table *table, const struct plock *request
 	list_for_each_entry(entry, &bucket_of(table, request)->locks, node) {
 		const struct plock *lock = &entry->lock;
 
-		if (plock_same_file_and_owner(lock, request) && ranges_touch(lock, request) &&
+		if (plock_same_file_and_owner(lock, request) &&
+		    ranges_overlap_or_adjoin(lock, request) &&
 		    lock->exclusive == request->exclusive) {
 			merged.start = min(merged.start, lock->start);
 			merged.end = max(merged.end, lock->end);
 		}
 	}
-	clear_range(table, &merged);
+	unlock_owner_range(table, &merged);
 	plock_table_insert(table, &merged);
 	table->granted(table, request);
 }
@@ -193,7 +195,7 @@ int plock_table_lock(struct plock_table *table, const struct plock *request, boo
 
 void plock_table_unlock(struct plock_table *table, const struct plock *range)
 {
-	clear_range(table, range);
+	unlock_owner_range(table, range);
 	grant_waiters(table, range);
 }
 

@@ -44,12 +44,14 @@ void plock_table_clear(struct plock_table *table);
 const struct plock *plock_table_find_conflict(struct plock_table *table,
 					      const struct plock *request);
 /* Return a lock that the owner of @range holds in that range, or NULL. */
-const struct plock *plock_table_find_owned(struct plock_table *table, const struct plock *range);
+const struct plock *plock_table_find_owner_lock(struct plock_table *table,
+						const struct plock *range);
 /*
  * Iterate over the local node's locks: return the lock after @prev, or the first lock if @prev is
  * NULL. Returns NULL after the last lock.
  */
-const struct plock *plock_table_next_local(struct plock_table *table, const struct plock *prev);
+const struct plock *plock_table_next_local_lock(struct plock_table *table,
+						const struct plock *prev);
 
 /*
  * Try to grant @request. Returns 0 if the lock is granted, or -EAGAIN on a conflict.

@@ -33,7 +33,7 @@ static unsigned int times = 20;
 module_param(times, uint, 0444);
 MODULE_PARM_DESC(times, "number of joins per read");
 
-/* Time for the other nodes to finish the recoveries that the leave has caused. */
+/* Pause after leaving the groups, so that the other nodes can finish their recoveries. */
 #define PAUSE_MS	200
 
 struct bench_group {
@@ -42,7 +42,7 @@ struct bench_group {
 	bool finished;		/* finish() was called since the last registration */
 };
 
-/* The timings of the first listener. */
+/* Recovery times, measured on the listener of the first group. */
 static u64 stopped_ns, recoveries[1000];
 static unsigned int nr_recoveries;
 
@@ -103,13 +103,13 @@ static const struct vcs_listener_ops bench_ops = {
 	.ended = bench_ended,
 };
 
-static void leave_all(unsigned int nr)
+static void unregister_listeners(unsigned int nr)
 {
 	while (nr--)
 		vcs_unregister_listener(&all[nr].listener);
 }
 
-static int join_all(void)
+static int register_all_listeners(void)
 {
 	unsigned int i;
 	int err;
@@ -119,7 +119,7 @@ static int join_all(void)
 		all[i].finished = false;
 		err = vcs_register_listener(&all[i].listener);
 		if (err) {
-			leave_all(i);
+			unregister_listeners(i);
 			return err;
 		}
 	}
@@ -134,10 +134,10 @@ static int groups_show(struct seq_file *seq, void *data)
 
 	mutex_lock(&reader);
 	for (i = 0; i < times && !err; i++) {
-		leave_all(groups);
+		unregister_listeners(groups);
 		msleep(PAUSE_MS);
 		begin = ktime_get_ns();
-		err = join_all();
+		err = register_all_listeners();
 		if (!err)
 			err = wait_event_interruptible(waiters, !atomic_read(&unfinished) ||
 						       READ_ONCE(ended_error));
@@ -180,7 +180,7 @@ static int __init bench_init(void)
 			.ops = &bench_ops,
 		};
 	}
-	err = join_all();
+	err = register_all_listeners();
 	if (err) {
 		kvfree(all);
 		return err;
@@ -196,7 +196,7 @@ static void __exit bench_exit(void)
 {
 	debugfs_remove(file);
 	debugfs_remove(recoveries_file);
-	leave_all(groups);
+	unregister_listeners(groups);
 	kvfree(all);
 }
 module_exit(bench_exit);

@@ -41,7 +41,7 @@ static void bench_cluster_changed(struct vcs_listener *listener, bool quorate)
 	wake_up_interruptible(&changed);
 }
 
-/* Empty, because viewbench learns from the bridge that the node has left the cluster. */
+/* Nothing to do: the bridge already notifies viewbench when the node leaves the cluster. */
 static void bench_ended(struct vcs_listener *listener, int error)
 {
 }

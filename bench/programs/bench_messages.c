@@ -56,7 +56,7 @@ static struct vcs_cluster *cluster;
 static struct tracepoint *point;
 static struct dentry *file;
 
-static bool may_submit(void)
+static bool window_allows_submit(void)
 {
 	bool may;
 
@@ -82,7 +82,7 @@ static void submit_messages(struct work_struct *work)
 	u8 data[SIZE_MIN + VCS_REASON_MAX];
 
 	build_message(data);
-	while (!submit_error && may_submit()) {
+	while (!submit_error && window_allows_submit()) {
 		submit_error = cluster->provider->ops->submit(cluster, data,
 							      size);
 		submitted += !submit_error;
@@ -93,12 +93,12 @@ static void submit_messages(struct work_struct *work)
 
 static DECLARE_WORK(submitter, submit_messages);
 
-static void on_message(void *data, const char *name, u32 from, const char *kind,
-		       u32 format, size_t len, int error)
+static void probe_vcs_msg(void *data, const char *name, u32 from, const char *kind,
+			  u32 format, size_t len, int error)
 {
 	bool own, all;
 
-	/* Skip submissions, the core's own messages and other clusters. */
+	/* Count only deliveries of the benchmark's own messages in this cluster. */
 	if (!from || error || len != size || strcmp(name, cluster_name))
 		return;
 	own = from == vcs_cluster_local_nodeid(cluster);
@@ -118,7 +118,7 @@ static void on_message(void *data, const char *name, u32 from, const char *kind,
 		wake_up_interruptible(&delivered);
 }
 
-static bool is_finished(void)
+static bool benchmark_is_finished(void)
 {
 	bool over;
 
@@ -137,7 +137,7 @@ static ssize_t messages_read(struct file *f, char __user *buf, size_t len,
 	if (*pos)
 		return 0;
 	queue_work(system_unbound_wq, &submitter);
-	if (wait_event_interruptible(delivered, is_finished()))
+	if (wait_event_interruptible(delivered, benchmark_is_finished()))
 		return -EINTR;
 	if (submit_error)
 		return submit_error;
@@ -169,8 +169,8 @@ static int find_tracepoint(struct notifier_block *nb, unsigned long action,
 }
 
 /*
- * The notifier is called for every loaded module. The tracepoint that it finds stays valid, because
- * this module depends on vcs.ko.
+ * Registering this notifier calls it for every loaded module. The vcs_msg tracepoint stays valid
+ * afterwards, because this module keeps vcs.ko loaded.
  */
 static struct notifier_block finder = {
 	.notifier_call = find_tracepoint,
@@ -183,7 +183,7 @@ static int probe_register(void)
 	if (err)
 		return err;
 	unregister_tracepoint_module_notifier(&finder);
-	return point ? tracepoint_probe_register(point, on_message, NULL) :
+	return point ? tracepoint_probe_register(point, probe_vcs_msg, NULL) :
 		       -ENOENT;
 }
 
@@ -233,7 +233,7 @@ module_init(bench_init);
 static void __exit bench_exit(void)
 {
 	debugfs_remove(file);
-	tracepoint_probe_unregister(point, on_message, NULL);
+	tracepoint_probe_unregister(point, probe_vcs_msg, NULL);
 	tracepoint_synchronize_unregister();
 	cancel_work_sync(&submitter);
 	vcs_unregister_listener(&observer);

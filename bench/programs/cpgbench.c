@@ -65,7 +65,7 @@ static void on_confchg(cpg_handle_t handle, const struct cpg_name *group,
 	members = nr_members;
 }
 
-static void check_result(cs_error_t result, const char *what)
+static void exit_on_error(cs_error_t result, const char *what)
 {
 	if (result != CS_OK)
 		errx(1, "%s: %s", what, cs_strerror(result));
@@ -79,12 +79,12 @@ static void join_group(void)
 	};
 	struct cpg_name name = { .length = 8, .value = "cpgbench" };
 
-	check_result(cpg_initialize(&cpg, &callbacks), "cpg_initialize");
-	check_result(cpg_local_get(cpg, &self), "cpg_local_get");
-	check_result(cpg_join(cpg, &name), "cpg_join");
+	exit_on_error(cpg_initialize(&cpg, &callbacks), "cpg_initialize");
+	exit_on_error(cpg_local_get(cpg, &self), "cpg_local_get");
+	exit_on_error(cpg_join(cpg, &name), "cpg_join");
 }
 
-static bool may_send(unsigned long sent)
+static bool window_allows_send(unsigned long sent)
 {
 	if (sent == count)
 		return false;
@@ -99,11 +99,11 @@ static bool send_messages(const char *data, unsigned long *sent)
 	struct iovec iov = { .iov_base = (void *)data, .iov_len = size };
 	cs_error_t result;
 
-	while (may_send(*sent)) {
+	while (window_allows_send(*sent)) {
 		result = cpg_mcast_joined(cpg, CPG_TYPE_AGREED, &iov, 1);
 		if (result == CS_ERR_TRY_AGAIN)
 			return true;
-		check_result(result, "cpg_mcast_joined");
+		exit_on_error(result, "cpg_mcast_joined");
 		++*sent;
 	}
 	return false;
@@ -115,12 +115,12 @@ static void run_benchmark(const char *data)
 	unsigned long sent = 0;
 	bool full;
 
-	check_result(cpg_fd_get(cpg, &poller.fd), "cpg_fd_get");
+	exit_on_error(cpg_fd_get(cpg, &poller.fd), "cpg_fd_get");
 	while (nr_all < nodes * count) {
 		full = send_messages(data, &sent);
 		if (poll(&poller, 1, full ? RETRY_MS : -1) < 0 && errno != EINTR)
 			err(1, "poll");
-		check_result(cpg_dispatch(cpg, CS_DISPATCH_ALL), "cpg_dispatch");
+		exit_on_error(cpg_dispatch(cpg, CS_DISPATCH_ALL), "cpg_dispatch");
 	}
 }
 

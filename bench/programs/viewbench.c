@@ -40,7 +40,7 @@ struct times {
 static struct vcs_bridge *bridge;
 static uint64_t incarnation;		/* of this node */
 static uint64_t generation, begin;
-static uint64_t other_joined;		/* the second node's joined generation, or 0 */
+static uint64_t other_joined;		/* generation in which node 2 joined; 0: absent */
 static uint64_t position;
 static size_t nr_others;		/* additional members that never leave */
 static struct times times;
@@ -53,14 +53,14 @@ static uint64_t now_ns(void)
 	return ts.tv_sec * 1000000000ULL + ts.tv_nsec;
 }
 
-static void check_result(int ret)
+static void exit_on_error(int ret)
 {
 	if (ret)
 		errx(1, "bridge request failed: %s", vcs_bridge_error(bridge)->text);
 }
 
 /* Publishes the next view, in which the second node joins (if @other is true) or leaves. */
-static void report_view(bool other)
+static void publish_next_view(bool other)
 {
 	struct vcs_bridge_member members[MEMBERS_MAX] = {
 		{ .nodeid = SELF, .incarnation = incarnation,
@@ -89,12 +89,12 @@ static void report_view(bool other)
 			.joined_generation = 1, .votes = 1,
 		};
 	begin = now_ns();
-	check_result(vcs_bridge_publish_view(bridge, &view));
+	exit_on_error(vcs_bridge_publish_view(bridge, &view));
 	times.view = now_ns() - begin;
 	generation = view.generation;
 	other_joined = other ? generation : 0;
 	position = 0;
-	check_result(vcs_bridge_set_quorate(bridge, view.uuid, generation, true, NULL));
+	exit_on_error(vcs_bridge_set_quorate(bridge, view.uuid, generation, true, NULL));
 	times.quorate = now_ns() - begin;
 }
 
@@ -106,7 +106,7 @@ static void on_join(struct vcs_bridge *b, uint64_t seq, uint64_t self,
 	(void)options;
 	(void)arg;
 	incarnation = self;
-	report_view(false);
+	publish_next_view(false);
 }
 
 static void on_submit(struct vcs_bridge *b, uint64_t seq, uint64_t submit_generation,
@@ -120,7 +120,7 @@ static void on_submit(struct vcs_bridge *b, uint64_t seq, uint64_t submit_genera
 
 	(void)arg;
 	times.submit = now_ns() - begin;
-	check_result(vcs_bridge_deliver(b, &delivery));
+	exit_on_error(vcs_bridge_deliver(b, &delivery));
 	times.deliver = now_ns() - begin;
 	position++;
 }
@@ -130,7 +130,7 @@ static void on_leave(struct vcs_bridge *b, uint64_t seq, enum vcs_ub_how how,
 {
 	(void)how;
 	(void)arg;
-	check_result(vcs_bridge_result(b, seq));
+	exit_on_error(vcs_bridge_result(b, seq));
 	errx(1, "the node left the cluster before the benchmark finished");
 }
 
@@ -146,7 +146,7 @@ static void dispatch_until_synced(void)
 	while (!generation || (other_joined && !position)) {
 		if (poll(&poller, 1, -1) < 0 && errno != EINTR)
 			err(1, "poll");
-		check_result(vcs_bridge_dispatch(bridge));
+		exit_on_error(vcs_bridge_dispatch(bridge));
 	}
 }
 
@@ -177,7 +177,7 @@ static uint64_t time_getfamily(struct nl_sock *nl)
 	return elapsed;
 }
 
-static void wait_for_listener(int changes)
+static void read_listener_timestamp(int changes)
 {
 	struct bench_change change;
 
@@ -190,7 +190,7 @@ static void wait_for_listener(int changes)
 	times.notified = change.notified_ns - begin;
 }
 
-static int load_listener(const char *cluster)
+static int load_listener_module(const char *cluster)
 {
 	char command[128];
 	int fd;
@@ -208,25 +208,25 @@ static int load_listener(const char *cluster)
 static void measure_join(struct nl_sock *nl, int changes, struct times *to)
 {
 	times.family = time_getfamily(nl);
-	report_view(true);
+	publish_next_view(true);
 	dispatch_until_synced();
-	wait_for_listener(changes);
+	read_listener_timestamp(changes);
 	*to = times;
-	report_view(false);
-	wait_for_listener(changes);
+	publish_next_view(false);
+	read_listener_timestamp(changes);
 }
 
-static struct times *measure_all(const char *cluster, size_t count)
+static struct times *measure_all_joins(const char *cluster, size_t count)
 {
 	struct times *all = calloc(count, sizeof(*all));
 	struct nl_sock *nl = nl_socket_alloc();
-	int changes = load_listener(cluster);
+	int changes = load_listener_module(cluster);
 	size_t i;
 
 	if (!all || !nl || nl_connect(nl, NETLINK_GENERIC))
 		errx(1, "out of memory");
 	/* Skip the listener's notification of the existing view. */
-	wait_for_listener(changes);
+	read_listener_timestamp(changes);
 	for (i = 0; i < count; i++)
 		measure_join(nl, changes, &all[i]);
 	close(changes);
@@ -258,9 +258,9 @@ int main(int argc, char **argv)
 		errx(2, "usage: viewbench CLUSTER COUNT [MEMBERS]");
 	if (vcs_bridge_open(&bridge, argv[1], &ops, NULL, &e))
 		errx(1, "%s", e.text);
-	check_result(vcs_bridge_claim(bridge, DEADLINE_MS, NULL));
+	exit_on_error(vcs_bridge_claim(bridge, DEADLINE_MS, NULL));
 	dispatch_until_synced();
-	all = measure_all(argv[1], count);
+	all = measure_all_joins(argv[1], count);
 	vcs_bridge_close(bridge);
 	for (i = 0; i < count; i++)
 		print_times(&all[i]);

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include "sim.h"
 
-#define NODES 3		/* in the disturbance tests */
+#define NODES 3		/* cluster size in the fault tests */
 #define RUNS 1000
 #define RUN_MS 15000	/* simulated time after each disturbance */
 
@@ -17,7 +17,7 @@ struct node {
 	u64 last_tick;
 	u64 paused_until;	/* the node is paused until this time */
 	u64 clock_lag;		/* clock lag caused by pauses */
-	u64 link_down_until;	/* its link is down until this time */
+	u64 link_down_until;	/* the node has no network until this time */
 	bool up;
 	u32 nr_members;		/* members in the node's latest view */
 };
@@ -60,7 +60,7 @@ static bool link_is_down(const struct node *node)
 	return node->link_down_until > bench->sim.now;
 }
 
-static void transmit(u32 from, const struct cman_action *action)
+static void transmit_packet(u32 from, const struct cman_action *action)
 {
 	struct sim *sim = &bench->sim;
 	u64 dst;
@@ -97,7 +97,7 @@ static void node_install_view(struct node *node, const struct cman_view *view)
 			bench->detected_ms = bench->sim.now;
 }
 
-static void node_step(u32 n, struct cman_event *in)
+static void node_feed_event(u32 n, struct cman_event *in)
 {
 	struct cman_actions *actions = &bench->sim.actions;
 	struct node *node = &bench->nodes[n];
@@ -112,7 +112,7 @@ static void node_step(u32 n, struct cman_event *in)
 
 		switch (action->type) {
 		case CMAN_ACT_SEND:
-			transmit(n, action);
+			transmit_packet(n, action);
 			break;
 		case CMAN_ACT_VIEW:
 			node_install_view(node, action->view);
@@ -140,7 +140,7 @@ static void node_step(u32 n, struct cman_event *in)
 	}
 }
 
-static void node_submit(u32 n)
+static void node_submit_until_full(u32 n)
 {
 	u8 data[64] = { 1 };
 	struct cman_event in = {
@@ -149,7 +149,7 @@ static void node_submit(u32 n)
 	};
 
 	do
-		node_step(n, &in);
+		node_feed_event(n, &in);
 	while (!bench->sim.actions.result);
 }
 
@@ -164,9 +164,9 @@ static void node_tick(u32 n)
 		in.tick.late_ms = (u32)(now - node->last_tick - beat);
 	node->last_tick = now;
 	sim_post(&bench->sim, SIM_TICK, bench->sim.now + beat)->node = n;
-	node_step(n, &in);
+	node_feed_event(n, &in);
 	if (bench->load && node->nr_members)
-		node_submit(n);
+		node_submit_until_full(n);
 }
 
 static void deliver_event(const struct sim_event *event)
@@ -179,18 +179,18 @@ static void deliver_event(const struct sim_event *event)
 	if (event->type == SIM_TICK) {
 		node_tick(event->node);
 	} else if (event->type == SIM_SUBMIT) {
-		node_submit(event->node);
+		node_submit_until_full(event->node);
 	} else if (event->type == SIM_ADMIT) {
 		in.type = CMAN_EV_ADMIT;
 		in.admit.cookie = event->a;
 		in.admit.granted = true;
-		node_step(event->node, &in);
+		node_feed_event(event->node, &in);
 	} else {
 		in.packet.nodeid = bench->config.nodes.node[event->from].nodeid;
 		in.packet.incarnation = event->incarnation;
 		in.packet.data = event->data;
 		in.packet.len = event->len;
-		node_step(event->node, &in);
+		node_feed_event(event->node, &in);
 	}
 }
 
@@ -201,7 +201,7 @@ static void run_until(u64 until)
 	struct sim_event event;
 
 	while (sim->heap.nr && sim->heap.events[0].at < until &&
-	       sim_pop(sim, &event)) {
+	       sim_pop_event(sim, &event)) {
 		u64 stopped = bench->nodes[event.node].paused_until;
 
 		sim->now = event.at;
@@ -243,7 +243,7 @@ static u64 form_cluster(u64 seed, u32 nr, u32 heartbeat_ms, u32 dead_threshold)
 	memset(bench, 0, sizeof(*bench));
 	memset(nodes, 0, nr * sizeof(*nodes));
 	bench->nodes = nodes;
-	bench->sim.rng = sim_mix(seed);
+	bench->sim.rng = sim_hash64(seed);
 	bench->sim.now = 1;
 	config = &bench->config;
 	config->nodes.nr = nr;
@@ -267,7 +267,7 @@ static u64 form_cluster(u64 seed, u32 nr, u32 heartbeat_ms, u32 dead_threshold)
 }
 
 /* Prints the decisions per second while all nodes have messages to send. */
-static void measure_decisions(u32 nr, u32 delay_min, u32 delay_max)
+static void measure_decision_rate(u32 nr, u32 delay_min, u32 delay_max)
 {
 	u64 slot;
 
@@ -290,12 +290,12 @@ static void node_pause(u32 n, u32 ms, bool clock_runs)
 		bench->nodes[n].clock_lag += ms;
 }
 
-static void pause_one(void)
+static void pause_one_node(void)
 {
 	node_pause(sim_below(&bench->sim, NODES), 2000, false);
 }
 
-static void pause_all(void)
+static void pause_all_nodes(void)
 {
 	u32 first = sim_below(&bench->sim, NODES), i;
 
@@ -314,8 +314,8 @@ static void starve_cpus(void)
 	}
 }
 
-/* Takes all links down. They return up to 1 s apart, as with neighbour discovery retries. */
-static void drop_links(void)
+/* Takes all links down. They come back up to 1 s apart, like neighbour discovery retries. */
+static void take_links_down(void)
 {
 	u32 i;
 
@@ -335,10 +335,10 @@ static const struct {
 	const char *what;
 	void (*inject)(void);
 } faults[] = {
-	{ "one node paused for 2 s", pause_one },
-	{ "all paused for 3 s, resumed 1.5 s apart", pause_all },
+	{ "one node paused for 2 s", pause_one_node },
+	{ "all paused for 3 s, resumed 1.5 s apart", pause_all_nodes },
 	{ "CPU stalls of up to 0.8 s, for 10 s", starve_cpus },
-	{ "network down for 1.6 s", drop_links },
+	{ "network down for 1.6 s", take_links_down },
 	{ "30 % packet loss for 10 s", lose_packets },
 };
 
@@ -369,7 +369,7 @@ static int compare_u64(const void *a, const void *b)
 }
 
 /* Measures the time from the start of all nodes until all are members. */
-static void measure_formation(const struct profile *profile, u64 *ms)
+static void measure_formation_time(const struct profile *profile, u64 *ms)
 {
 	u32 i;
 
@@ -378,7 +378,7 @@ static void measure_formation(const struct profile *profile, u64 *ms)
 }
 
 /* Measures the time from a node failure until the first view without the node. */
-static void measure_detection(const struct profile *profile, u64 *ms)
+static void measure_detection_time(const struct profile *profile, u64 *ms)
 {
 	u32 i;
 
@@ -409,15 +409,15 @@ static void print_times(const char *what, const struct profile *list, u32 nr,
 	}
 }
 
-static void print_profiles(const struct profile *list, u32 nr)
+static void compare_timing_profiles(const struct profile *list, u32 nr)
 {
 	u32 i, k;
 
 	printf("%-40s", "heartbeat x dead_threshold");
 	for (i = 0; i < nr; i++)
 		printf("%7u x %-2u", list[i].heartbeat_ms, list[i].dead_threshold);
-	print_times("cluster formation, ms", list, nr, measure_formation);
-	print_times("failure detection, ms", list, nr, measure_detection);
+	print_times("cluster formation, ms", list, nr, measure_formation_time);
+	print_times("failure detection, ms", list, nr, measure_detection_time);
 	for (k = 0; k < ARRAY_SIZE(faults); k++) {
 		printf("\n%-40s", faults[k].what);
 		for (i = 0; i < nr; i++)
@@ -441,12 +441,12 @@ int main(int argc, char **argv)
 		return 1;
 	if (argc == 2 && !strcmp(argv[1], "decisions")) {
 		puts("   nodes  packets, ms  decisions/s");
-		measure_decisions(3, 5, 5);
-		measure_decisions(3, 0, 10);
-		measure_decisions(64, 5, 5);
-		measure_decisions(64, 0, 10);
+		measure_decision_rate(3, 5, 5);
+		measure_decision_rate(3, 0, 10);
+		measure_decision_rate(64, 5, 5);
+		measure_decision_rate(64, 0, 10);
 	} else if (argc == 2 && !strcmp(argv[1], "profiles")) {
-		print_profiles(list, ARRAY_SIZE(list));
+		compare_timing_profiles(list, ARRAY_SIZE(list));
 	} else {
 		fputs("usage: protocol decisions | profiles\n", stderr);
 		return 2;

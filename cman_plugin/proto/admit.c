@@ -8,7 +8,7 @@
 #include "emit.h"
 #include "liveness.h"
 
-cman_set cman_joiners_verified(const struct cman_sm *sm)
+cman_set cman_joiners_answered_any_challenge(const struct cman_sm *sm)
 {
 	cman_set answered = 0;
 	u32 i;
@@ -17,40 +17,40 @@ cman_set cman_joiners_verified(const struct cman_sm *sm)
 		const struct cman_joiner *joiner = &sm->admit.joiners[i];
 
 		if (joiner->answered && joiner->incarnation &&
-		    sm->now - joiner->last_rx_ms < cman_detection_ms(sm))
+		    sm->now - joiner->last_rx_ms < cman_failure_timeout_ms(sm))
 			answered |= cman_bit(i);
 	}
 	return answered;
 }
 
-cman_set cman_joiners_present(const struct cman_sm *sm)
+cman_set cman_joiners_answered_last_challenge(const struct cman_sm *sm)
 {
 	cman_set present = 0;
 	u32 i;
 
-	cman_for_each(i, cman_joiners_verified(sm))
+	cman_for_each(i, cman_joiners_answered_any_challenge(sm))
 		if (sm->admit.joiners[i].fresh)
 			present |= cman_bit(i);
 	return present;
 }
 
-cman_set cman_joiners_that_answered_us_last(const struct cman_sm *sm)
+cman_set cman_joiners_promised_to_this_node(const struct cman_sm *sm)
 {
 	cman_set bound = 0;
 	u32 i;
 
-	cman_for_each(i, cman_joiners_verified(sm))
+	cman_for_each(i, cman_joiners_answered_any_challenge(sm))
 		if (sm->admit.joiners[i].bound)
 			bound |= cman_bit(i);
 	return bound;
 }
 
-cman_set cman_joiners_blocked(const struct cman_sm *sm)
+cman_set cman_joiners_awaiting_fence(const struct cman_sm *sm)
 {
 	cman_set blocked = 0;
 	u32 i;
 
-	cman_for_each(i, cman_joiners_verified(sm))
+	cman_for_each(i, cman_joiners_answered_any_challenge(sm))
 		if (sm->admit.joiners[i].blocked)
 			blocked |= cman_bit(i);
 	return blocked;
@@ -114,8 +114,8 @@ static bool join_info_lists_prev_incarnation(const struct vcs_join_info *join_in
  * - reboot_fences is set and the host has rebooted: the joiner has a new load ID but the same
  *   machine ID, which is known and is not shared with another member.
  */
-static bool prev_incarnation_cannot_do_io(const struct cman_sm *sm, u32 index, u64 incarnation,
-					  u64 load_id, const u8 *machine_id)
+static bool join_info_shows_io_ended(const struct cman_sm *sm, u32 index, u64 incarnation,
+				     u64 load_id, const u8 *machine_id)
 {
 	const struct vcs_join_info *info = &sm->admit.joiners[index].join_info;
 	static const u8 unknown[VCS_MACHINE_ID_LEN];
@@ -144,36 +144,36 @@ const struct cman_former_member *cman_find_former_member(const struct cman_sm *s
  * If the joiner was never a member, the view has no previous incarnation to check. Return true in
  * that case if no stateful listener, such as a mounted filesystem, remains on the joiner's host.
  */
-bool cman_joiner_prev_cannot_do_io(const struct cman_sm *sm, u32 index)
+bool cman_prev_incarnation_cannot_do_io(const struct cman_sm *sm, u32 index)
 {
 	const struct cman_former_member *former;
 	const struct cman_entry *entry;
 
 	if (sm->members & cman_bit(index)) {
 		entry = &sm->state.members[sm->entry_of[index]];
-		return prev_incarnation_cannot_do_io(sm, index, entry->incarnation, entry->load_id,
-						     entry->machine_id);
+		return join_info_shows_io_ended(sm, index, entry->incarnation, entry->load_id,
+						entry->machine_id);
 	}
 	former = cman_find_former_member(sm, cman_nodeid(sm, index));
 	if (!former)
 		return sm->admit.joiners[index].join_info.drained;
 	return !former->clean &&
-	       prev_incarnation_cannot_do_io(sm, index, former->incarnation, former->load_id,
-					     former->machine_id);
+	       join_info_shows_io_ended(sm, index, former->incarnation, former->load_id,
+					former->machine_id);
 }
 
-bool cman_joiner_prev_is_fenced(const struct cman_sm *sm, u32 index)
+bool cman_prev_incarnation_is_fenced(const struct cman_sm *sm, u32 index)
 {
 	if (sm->recover.fenced & cman_bit(index))
 		return true;
-	return cman_joiner_prev_cannot_do_io(sm, index) &&
+	return cman_prev_incarnation_cannot_do_io(sm, index) &&
 	       cman_prev_incarnation_is_silent(sm, index);
 }
 
-/* The backoff in admit_back_off() is at most 2^BACKOFF_SHIFT_MAX detection times. */
+/* The backoff in admit_delay_next_challenge() is at most 2^BACKOFF_SHIFT_MAX detection times. */
 #define BACKOFF_SHIFT_MAX	6
 
-static void admit_query_core(struct cman_sm *sm, u32 index);
+static void request_join_permission(struct cman_sm *sm, u32 index);
 
 /*
  * Return true if this node may send challenges to joiners. It must be an active member and the
@@ -182,7 +182,7 @@ static void admit_query_core(struct cman_sm *sm, u32 index);
  */
 static bool may_challenge_joiners(const struct cman_sm *sm)
 {
-	cman_set excluded = sm->detect.unreachable | cman_fenced_or_restarted(sm);
+	cman_set excluded = sm->detect.unreachable | cman_fenced_or_restarted_members(sm);
 
 	if (sm->role != CMAN_ROLE_MEMBER || sm->leave.lingering ||
 	    cman_coordinator(sm) != sm->self)
@@ -208,7 +208,7 @@ void cman_admit_view_changed(struct cman_sm *sm)
 	}
 }
 
-void cman_admit_rechallenge(struct cman_sm *sm, cman_set set)
+void cman_admit_require_new_challenge(struct cman_sm *sm, cman_set set)
 {
 	u32 i;
 
@@ -239,7 +239,7 @@ static void admit_send_refused(struct cman_sm *sm, const struct cman_from *from,
 	struct cman_msg msg;
 
 	cman_log(sm, CMAN_LOG_REFUSED, from->index, option,
-		 cman_pack_timing(&sm->detect.peers[from->index].other));
+		 cman_pack_heartbeat_options(&sm->detect.peers[from->index].other));
 	cman_msg_init(sm, &msg, CMAN_MSG_REFUSED);
 	msg.incarnation = from->incarnation;
 	msg.code = (u8)option;
@@ -292,7 +292,7 @@ static bool nodeid_is_in_use(const struct cman_sm *sm, u32 index)
 {
 	return (sm->members & cman_bit(index)) &&
 	       sm->detect.peers[index].member.last_rx_ms >
-		       sm->admit.joiners[index].since_ms + cman_detection_ms(sm);
+		       sm->admit.joiners[index].since_ms + cman_failure_timeout_ms(sm);
 }
 
 /*
@@ -300,11 +300,11 @@ static bool nodeid_is_in_use(const struct cman_sm *sm, u32 index)
  * finish admitting the joiner. Without the delay, two coordinators that cannot reach each other
  * would keep invalidating each other's challenges, and neither would make progress.
  */
-static void admit_back_off(struct cman_sm *sm, struct cman_joiner *joiner)
+static void admit_delay_next_challenge(struct cman_sm *sm, struct cman_joiner *joiner)
 {
 	u64 times = 1 + (sm->random & (BIT_ULL(joiner->lost) - 1));
 
-	joiner->wait_ms = sm->now + times * cman_detection_ms(sm);
+	joiner->wait_ms = sm->now + times * cman_failure_timeout_ms(sm);
 	if (joiner->lost < BACKOFF_SHIFT_MAX)
 		joiner->lost++;
 }
@@ -314,8 +314,8 @@ static void admit_back_off(struct cman_sm *sm, struct cman_joiner *joiner)
  * new response count, but none of our nonces. That coordinator may now admit the joiner, so discard
  * the joiner's responses to our challenges.
  */
-static void admit_check_other_coordinator(struct cman_sm *sm, const struct cman_from *from,
-					  const struct cman_msg *msg)
+static void admit_detect_competing_coordinator(struct cman_sm *sm, const struct cman_from *from,
+					       const struct cman_msg *msg)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[from->index];
 
@@ -326,7 +326,7 @@ static void admit_check_other_coordinator(struct cman_sm *sm, const struct cman_
 			   msg->nonce == joiner->prev_nonce))
 		return;
 	if (joiner->bound && msg->nonce)
-		admit_back_off(sm, joiner);
+		admit_delay_next_challenge(sm, joiner);
 	joiner->bound = false;
 	joiner->fresh = false;
 	joiner->nonce = 0;
@@ -335,8 +335,8 @@ static void admit_check_other_coordinator(struct cman_sm *sm, const struct cman_
 }
 
 /* Record the joiner's response to the latest challenge. */
-static void admit_accept_response(struct cman_sm *sm, u32 index,
-				  const struct vcs_join_info *join_info)
+static void admit_accept_challenge_response(struct cman_sm *sm, u32 index,
+					    const struct vcs_join_info *join_info)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];
 
@@ -363,16 +363,17 @@ static enum cman_drop admit_process_join(struct cman_sm *sm, const struct cman_f
 	if (!joiner)
 		return CMAN_DROP_STALE;
 	joiner->last_rx_ms = sm->now;
-	admit_check_other_coordinator(sm, from, msg);
+	admit_detect_competing_coordinator(sm, from, msg);
 	if (peer->other.incarnation != from->incarnation)
 		return CMAN_DROP_STATE;
 	/* Defer the join until the joiner has the cluster's nodelist (safety.rst, T2). */
 	if (peer->other.mismatch == CMAN_OPT_NODELIST &&
 	    cman_has_same_initial_nodelist(sm, &peer->other)) {
-		if (sm->now - joiner->since_ms >= 2 * cman_detection_ms(sm) &&
+		if (sm->now - joiner->since_ms >= 2 * cman_failure_timeout_ms(sm) &&
 		    !joiner->nodelist_logged)
 			cman_log(sm, CMAN_LOG_JOIN_NODELIST, from->index, peer->other.version, 0);
-		joiner->nodelist_logged = sm->now - joiner->since_ms >= 2 * cman_detection_ms(sm);
+		joiner->nodelist_logged = sm->now - joiner->since_ms >=
+					  2 * cman_failure_timeout_ms(sm);
 		joiner->fresh = false;
 		return CMAN_DROP_STATE;
 	}
@@ -388,8 +389,8 @@ static enum cman_drop admit_process_join(struct cman_sm *sm, const struct cman_f
 			admit_send_challenge(sm, from, joiner, msg->nr_responses);
 		return CMAN_DROP_NONE;
 	}
-	admit_accept_response(sm, from->index, &msg->join_info);
-	admit_query_core(sm, from->index);
+	admit_accept_challenge_response(sm, from->index, &msg->join_info);
+	request_join_permission(sm, from->index);
 	return CMAN_DROP_NONE;
 }
 
@@ -403,7 +404,7 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 	if (joiner->incarnation == from->incarnation) {
 		if (msg->nr_responses < joiner->nr_responses)
 			return CMAN_DROP_STALE;
-		admit_check_other_coordinator(sm, from, msg);
+		admit_detect_competing_coordinator(sm, from, msg);
 	}
 	if (!may_challenge_joiners(sm)) {
 		/* Discard the joiner's response, because this node may not admit joiners now. */
@@ -415,7 +416,7 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 		return CMAN_DROP_NONE;
 	}
 	if (sender_is_former_member(sm, from)) {
-		cman_send_evicted(sm, from);
+		cman_send_evicted_msg(sm, from);
 		return CMAN_DROP_STALE;
 	}
 	return admit_process_join(sm, from, msg);
@@ -459,7 +460,7 @@ static bool joiner_check_broken_links(struct cman_sm *sm, u32 index)
 	if (!members) {
 		joiner->partition_logged = false;
 	} else if (!joiner->partition_logged &&
-		   sm->now - joiner->since_ms >= cman_detection_ms(sm)) {
+		   sm->now - joiner->since_ms >= cman_failure_timeout_ms(sm)) {
 		joiner->partition_logged = true;
 		cman_log(sm, CMAN_LOG_JOIN_PARTITIONED, index, cman_set_to_u64(members), 0);
 	}
@@ -473,14 +474,14 @@ static bool joiner_check_broken_links(struct cman_sm *sm, u32 index)
  *  - the JOIN shows that the previous incarnations can do no I/O, so they will need no fence once
  *    their heartbeats have timed out.
  */
-static bool admit_may_query_core(struct cman_sm *sm, u32 index)
+static bool may_request_join_permission(struct cman_sm *sm, u32 index)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];
 	bool in_view = sm->members & ~sm->recover.ended & cman_bit(index);
 
-	if (cman_joiner_prev_is_fenced(sm, index))
+	if (cman_prev_incarnation_is_fenced(sm, index))
 		return true;
-	if (!in_view && !cman_joiner_prev_cannot_do_io(sm, index))
+	if (!in_view && !cman_prev_incarnation_cannot_do_io(sm, index))
 		return true;
 	if (!joiner->duplicate_logged && !cman_prev_incarnation_is_silent(sm, index) &&
 	    sm->now - joiner->since_ms >= 2 * cman_heartbeat_timeout_ms(sm)) {
@@ -494,7 +495,7 @@ static bool admit_may_query_core(struct cman_sm *sm, u32 index)
  * Request the core's permission to admit the joiner. The core refuses while a fence against the
  * joiner is pending.
  */
-static void admit_query_core(struct cman_sm *sm, u32 index)
+static void request_join_permission(struct cman_sm *sm, u32 index)
 {
 	struct cman_joiner *joiner = &sm->admit.joiners[index];
 	struct cman_action *action;
@@ -508,14 +509,14 @@ static void admit_query_core(struct cman_sm *sm, u32 index)
 	if (cman_joiner_is_admitted(sm, index) ||
 	    (!joiner->admitted && sm->now < joiner->next_query_ms))
 		return;
-	if (!admit_may_query_core(sm, index)) {
+	if (!may_request_join_permission(sm, index)) {
 		joiner->admitted = false;
 		return;
 	}
-	action = cman_emit(sm, CMAN_ACT_QUERY_ADMIT);
+	action = cman_emit_action(sm, CMAN_ACT_QUERY_ADMIT);
 	if (!action)
 		return;
-	joiner->prev_fenced = cman_joiner_prev_is_fenced(sm, index);
+	joiner->prev_fenced = cman_prev_incarnation_is_fenced(sm, index);
 	joiner->admit_cookie = ++sm->cookie;
 	joiner->query_slot = sm->paxos.slot;
 	joiner->query_quorate_seq = sm->quorate.seq;
@@ -531,11 +532,11 @@ void cman_admit_tick(struct cman_sm *sm)
 
 	if (!may_challenge_joiners(sm))
 		return;
-	cman_for_each(i, cman_joiners_present(sm))
-		admit_query_core(sm, i);
+	cman_for_each(i, cman_joiners_answered_last_challenge(sm))
+		request_join_permission(sm, i);
 }
 
-void cman_admit_handle_core_reply(struct cman_sm *sm, u64 cookie, bool granted)
+void cman_admit_record_join_permission(struct cman_sm *sm, u64 cookie, bool granted)
 {
 	u32 i;
 

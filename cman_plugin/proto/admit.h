@@ -7,28 +7,28 @@
 
 /*
  * These functions return subsets of the joiners that are still sending JOINs:
- *  - verified: the joiner has responded to at least one challenge from this node;
- *  - present: the joiner has responded to the latest challenge from this node;
- *  - bound_to_self: the joiner's latest response went to this node, not to another coordinator.
+ *  - verified joiners, which have responded to at least one challenge from this node;
+ *  - present joiners, which have responded to the latest challenge from this node;
+ *  - joiners whose latest response went to this node, not to another coordinator.
  */
-cman_set cman_joiners_verified(const struct cman_sm *sm);
-cman_set cman_joiners_present(const struct cman_sm *sm);
-cman_set cman_joiners_that_answered_us_last(const struct cman_sm *sm);
+cman_set cman_joiners_answered_any_challenge(const struct cman_sm *sm);
+cman_set cman_joiners_answered_last_challenge(const struct cman_sm *sm);
+cman_set cman_joiners_promised_to_this_node(const struct cman_sm *sm);
 /* Return the joiners that the core refuses to admit until a fence has completed. */
-cman_set cman_joiners_blocked(const struct cman_sm *sm);
+cman_set cman_joiners_awaiting_fence(const struct cman_sm *sm);
 
 /* Return the last incarnation of former member @nodeid, or NULL if none is recorded. */
 const struct cman_former_member *cman_find_former_member(const struct cman_sm *sm, u32 nodeid);
 /* True if the core has permitted the joiner to join, and that permission is still valid. */
 bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index);
 /* True if the joiner's JOIN shows that its previous incarnations can no longer do I/O. */
-bool cman_joiner_prev_cannot_do_io(const struct cman_sm *sm, u32 index);
+bool cman_prev_incarnation_cannot_do_io(const struct cman_sm *sm, u32 index);
 /*
  * True if the joiner's previous incarnations need no further fencing (safety.rst, S5). Either a
  * pre-quorum fence has succeeded, or their heartbeats have stopped and the JOIN shows that they can
  * no longer do I/O.
  */
-bool cman_joiner_prev_is_fenced(const struct cman_sm *sm, u32 index);
+bool cman_prev_incarnation_is_fenced(const struct cman_sm *sm, u32 index);
 
 /*
  * Handle a JOIN. On return, sm->admit.unbound contains the sender if another coordinator may have
@@ -39,9 +39,9 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 				    const struct cman_msg *msg);
 void cman_admit_tick(struct cman_sm *sm);
 /* Record whether the core permits the join. @cookie identifies the CMAN_ACT_QUERY_ADMIT. */
-void cman_admit_handle_core_reply(struct cman_sm *sm, u64 cookie, bool granted);
+void cman_admit_record_join_permission(struct cman_sm *sm, u64 cookie, bool granted);
 /* Require the joiners in @set to prove their presence by responding to a new challenge. */
-void cman_admit_rechallenge(struct cman_sm *sm, cman_set set);
+void cman_admit_require_new_challenge(struct cman_sm *sm, cman_set set);
 void cman_admit_forget_joiners(struct cman_sm *sm, cman_set set);
 void cman_admit_view_changed(struct cman_sm *sm);
 

@@ -84,7 +84,7 @@ void cman_agreed_tick(struct cman_sm *sm)
 {
 	agreed_send_pending(sm);
 	if (sm->agreed.submit_full && sm->agreed.nr_submits < CMAN_SUBMIT_MAX &&
-	    cman_emit(sm, CMAN_ACT_SUBMIT_READY))
+	    cman_emit_action(sm, CMAN_ACT_SUBMIT_READY))
 		sm->agreed.submit_full = false;
 }
 
@@ -108,8 +108,8 @@ void cman_agreed_view_changed(struct cman_sm *sm)
 }
 
 /* Move the queued messages of sender @index into the batch in @buf, in sequence order. */
-static void agreed_append_from_sender(struct cman_sm *sm, u32 index, u8 *buf, size_t *len,
-				      size_t max)
+static void agreed_batch_add_sender_msgs(struct cman_sm *sm, u32 index, u8 *buf, size_t *len,
+					 size_t max)
 {
 	struct cman_batch *batch = &sm->agreed.batches[index];
 	u64 seq = cman_member_entry(sm, index)->msg_seq;
@@ -126,10 +126,10 @@ static void agreed_append_from_sender(struct cman_sm *sm, u32 index, u8 *buf, si
 	batch->len = 0;
 }
 
-u32 cman_agreed_next_batch(struct cman_sm *sm, u8 *buf, size_t max)
+u32 cman_agreed_build_next_batch(struct cman_sm *sm, u8 *buf, size_t max)
 {
 	size_t len = cman_batch_start(buf), empty = len;
-	cman_set first = ~cman_set_below((u32)sm->paxos.slot % sm->config.nodes.nr);
+	cman_set first = ~cman_indexes_below((u32)sm->paxos.slot % sm->config.nodes.nr);
 	u32 i;
 
 	/* Propose nothing while @max is too small for the largest possible message. */
@@ -139,15 +139,15 @@ u32 cman_agreed_next_batch(struct cman_sm *sm, u8 *buf, size_t max)
 							    CMAN_BATCH_MAX);
 	/* For fairness, start with a different sender in each Paxos slot. */
 	cman_for_each(i, sm->members & first)
-		agreed_append_from_sender(sm, i, buf, &len, max);
+		agreed_batch_add_sender_msgs(sm, i, buf, &len, max);
 	cman_for_each(i, sm->members & ~first)
-		agreed_append_from_sender(sm, i, buf, &len, max);
+		agreed_batch_add_sender_msgs(sm, i, buf, &len, max);
 	return len > empty ? (u32)len : 0;
 }
 
 static void agreed_deliver_msg(struct cman_sm *sm, const struct cman_agreed_msg *amsg)
 {
-	struct cman_action *action = cman_emit(sm, CMAN_ACT_DELIVER);
+	struct cman_action *action = cman_emit_action(sm, CMAN_ACT_DELIVER);
 
 	if (!action)
 		return;
@@ -158,7 +158,7 @@ static void agreed_deliver_msg(struct cman_sm *sm, const struct cman_agreed_msg 
 }
 
 /* Remove the delivered local messages, up to sequence number @seq, from the pending queue. */
-static void agreed_release_delivered(struct cman_sm *sm, u64 seq)
+static void agreed_free_delivered_msgs(struct cman_sm *sm, u64 seq)
 {
 	struct cman_agreed *own = &sm->agreed;
 
@@ -191,7 +191,7 @@ void cman_agreed_deliver_batch(struct cman_sm *sm, const u8 *value, u32 len)
 		entry->msg_seq = amsg.seq;
 		agreed_deliver_msg(sm, &amsg);
 		if (index == sm->self) {
-			agreed_release_delivered(sm, amsg.seq);
+			agreed_free_delivered_msgs(sm, amsg.seq);
 			own = true;
 		}
 	}

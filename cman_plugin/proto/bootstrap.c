@@ -61,7 +61,7 @@ static bool node_is_discovering(const struct cman_sm *sm, u32 index)
 		return true;
 	return other->last_rx_ms && other->role == CMAN_ROLE_DISCOVERING &&
 	       !other->mismatch && !(other->unreachable & cman_self_bit(sm)) &&
-	       sm->now - other->last_rx_ms < cman_detection_ms(sm);
+	       sm->now - other->last_rx_ms < cman_failure_timeout_ms(sm);
 }
 
 /*
@@ -98,7 +98,7 @@ static bool initial_nodelist_is_single_node(const struct cman_sm *sm)
 }
 
 /* Return the nodes that may become members but are neither in @set nor confirmed powered off. */
-static cman_set missing_nodes(const struct cman_sm *sm, cman_set set)
+static cman_set nodes_missing_from_set(const struct cman_sm *sm, cman_set set)
 {
 	return sm->eligible & ~set & ~sm->bootstrap.powered_off;
 }
@@ -112,7 +112,7 @@ static cman_set missing_nodes(const struct cman_sm *sm, cman_set set)
  */
 static bool may_form_without_waiting(const struct cman_sm *sm, cman_set set)
 {
-	return !missing_nodes(sm, set) && !initial_nodelist_is_single_node(sm) &&
+	return !nodes_missing_from_set(sm, set) && !initial_nodelist_is_single_node(sm) &&
 	       !nodes_unreachable_by_peers(sm, set) && cman_has_enough_votes(sm, set);
 }
 
@@ -124,7 +124,7 @@ static bool has_joint_nodelist_conflict(const struct cman_sm *sm)
 {
 	u32 i;
 
-	cman_for_each(i, cman_is_joint(&sm->config.nodes) ? cman_monitored_nodes(sm) : 0) {
+	cman_for_each(i, cman_is_joint_config(&sm->config.nodes) ? cman_monitored_nodes(sm) : 0) {
 		const struct cman_track *other = &sm->detect.peers[i].other;
 
 		if (cman_rx_is_recent(sm, other->last_rx_ms) &&
@@ -142,10 +142,10 @@ static bool has_joint_nodelist_conflict(const struct cman_sm *sm)
  * nodes) may still have a majority under their old nodelist. If each side formed a cluster without
  * the other, the two clusters would keep fencing each other (safety.rst, T5).
  */
-static bool must_wait_for_all(const struct cman_sm *sm)
+static bool must_wait_for_all_nodes(const struct cman_sm *sm)
 {
 	return sm->config.wait_for_all || sm->config.two_node ||
-	       cman_outdated_nodes(&sm->config.nodes);
+	       cman_nodes_with_outdated_nodelist(&sm->config.nodes);
 }
 
 static enum cman_form_wait bootstrap_wait_reason(const struct cman_sm *sm, cman_set set)
@@ -156,9 +156,9 @@ static enum cman_form_wait bootstrap_wait_reason(const struct cman_sm *sm, cman_
 		return CMAN_FORM_SINGLE_NODE;
 	if (!cman_is_majority(sm, set) && has_joint_nodelist_conflict(sm))
 		return CMAN_FORM_TIE;
-	if (!missing_nodes(sm, set) && nodes_unreachable_by_peers(sm, set))
+	if (!nodes_missing_from_set(sm, set) && nodes_unreachable_by_peers(sm, set))
 		return CMAN_FORM_PARTITIONED;
-	if (must_wait_for_all(sm))
+	if (must_wait_for_all_nodes(sm))
 		return CMAN_FORM_ALL;
 	return cman_is_majority(sm, set) ? CMAN_FORM_LATE : CMAN_FORM_VOTES;
 }
@@ -169,26 +169,26 @@ static u64 join_wait_deadline(const struct cman_sm *sm)
 }
 
 /* Return true if a wait for @reason ends when join_wait expires. Other waits are indefinite. */
-static bool wait_has_timeout(const struct cman_sm *sm, enum cman_form_wait reason)
+static bool wait_reason_has_timeout(const struct cman_sm *sm, enum cman_form_wait reason)
 {
 	return reason == CMAN_FORM_LATE || reason == CMAN_FORM_SINGLE_NODE ||
-	       (reason == CMAN_FORM_PARTITIONED && !must_wait_for_all(sm));
+	       (reason == CMAN_FORM_PARTITIONED && !must_wait_for_all_nodes(sm));
 }
 
 /*
  * Return true if the nodes in @set may form a cluster now. Absent nodes will be fenced, so a
  * majority first waits up to join_wait for nodes that boot late, or indefinitely if
- * must_wait_for_all() applies. This node must be eligible for membership. No cluster may form while
- * a node that is not in our nodelist sends heartbeats, because the first view could not list that
- * node for fencing (safety.rst, P9).
+ * must_wait_for_all_nodes() applies. This node must be eligible for membership. No cluster may form
+ * while a node that is not in our nodelist sends heartbeats, because the first view could not list
+ * that node for fencing (safety.rst, P9).
  */
-static bool bootstrap_may_form(const struct cman_sm *sm, cman_set set)
+static bool bootstrap_may_form_cluster(const struct cman_sm *sm, cman_set set)
 {
 	if (cman_find_any_unknown_node(sm) || !(sm->eligible & cman_self_bit(sm)))
 		return false;
 	return may_form_without_waiting(sm, set) ||
-	       (wait_has_timeout(sm, bootstrap_wait_reason(sm, set)) && sm->bootstrap.majority_ms &&
-		sm->now >= join_wait_deadline(sm));
+	       (wait_reason_has_timeout(sm, bootstrap_wait_reason(sm, set)) &&
+		sm->bootstrap.majority_ms && sm->now >= join_wait_deadline(sm));
 }
 
 static void bootstrap_send_request(struct cman_sm *sm, cman_set dst, u8 type)
@@ -228,7 +228,7 @@ static struct cman_form_ballot own_ballot(const struct cman_sm *sm)
 	};
 }
 
-static void bootstrap_prepare(struct cman_sm *sm)
+static void bootstrap_start_prepare_phase(struct cman_sm *sm)
 {
 	struct cman_bootstrap *form = &sm->bootstrap;
 	struct cman_form_ballot ballot;
@@ -294,8 +294,8 @@ static void bootstrap_build_view(struct cman_sm *sm)
 		departed->reason = sm->bootstrap.powered_off & cman_bit(i) ? VCS_LEAVE_POWERED_OFF :
 							       VCS_LEAVE_ABSENT;
 	}
-	sm->bootstrap.proposal_len = (u32)cman_state_encode(&sm->next, sm->bootstrap.proposal,
-							    CMAN_VALUE_MAX);
+	sm->bootstrap.proposal_len = (u32)cman_view_encode(&sm->next, sm->bootstrap.proposal,
+							   CMAN_VALUE_MAX);
 }
 
 /* True if this incarnation is a member of the proposed first view in sm->next. */
@@ -334,7 +334,8 @@ static cman_set first_view_members_that_promised(const struct cman_sm *sm)
 static bool bootstrap_can_repropose(struct cman_sm *sm)
 {
 	if (!sm->bootstrap.best.ballot ||
-	    cman_value_check(sm, 0, sm->bootstrap.proposal, sm->bootstrap.proposal_len) ||
+	    cman_value_decode_and_validate(sm, 0, sm->bootstrap.proposal,
+					   sm->bootstrap.proposal_len) ||
 	    !cman_next_view_has_our_nodelist(sm))
 		return false;
 	return cman_is_majority(sm, first_view_members_that_promised(sm));
@@ -369,13 +370,13 @@ static void bootstrap_decide(struct cman_sm *sm, struct cman_msg *msg)
 	msg->value_len = sm->bootstrap.proposal_len;
 	cman_send(sm, sm->all, msg);
 	sm->bootstrap.phase = CMAN_IDLE;
-	sm->bootstrap.not_before_ms = sm->now + cman_detection_ms(sm);
+	sm->bootstrap.not_before_ms = sm->now + cman_failure_timeout_ms(sm);
 }
 
 /* Abandon the ballot and retry later. To avoid livelock, nodes with a lower index retry sooner. */
 static void bootstrap_back_off(struct cman_sm *sm)
 {
-	u32 rank = cman_set_weight(first_view_candidates(sm) & cman_set_below(sm->self));
+	u32 rank = cman_set_weight(first_view_candidates(sm) & cman_indexes_below(sm->self));
 
 	sm->bootstrap.phase = CMAN_IDLE;
 	sm->bootstrap.not_before_ms = sm->now + (1 + (u32)(sm->random & 7)) *
@@ -388,7 +389,7 @@ bool cman_bootstrap_advance(struct cman_sm *sm, struct cman_msg *decision)
 	cman_set missing = first_view_candidates(sm) & ~form->answered;
 	u64 age = sm->now - form->started_ms;
 
-	if (form->phase == CMAN_PREPARING && bootstrap_may_form(sm, form->answered) &&
+	if (form->phase == CMAN_PREPARING && bootstrap_may_form_cluster(sm, form->answered) &&
 	    (!missing || age > 3 * sm->config.heartbeat_ms))
 		bootstrap_propose(sm);
 	if (form->phase != CMAN_LEADING)
@@ -422,11 +423,11 @@ static struct cman_wait_status bootstrap_wait_status(const struct cman_sm *sm, c
 {
 	struct cman_wait_status wait = { .unknown_nodeid = cman_find_any_unknown_node(sm) };
 
-	if (cman_is_removed(sm) || cman_has_removal_notice(sm))
+	if (cman_self_is_removed(sm) || cman_has_removal_notice(sm))
 		return (struct cman_wait_status){ .reason = CMAN_FORM_REMOVED };
-	if (cman_join_cluster_is_alive(sm) && cman_join_blocking_nodes(sm))
+	if (cman_join_sees_running_cluster(sm) && cman_nodes_blocking_join(sm))
 		return (struct cman_wait_status){ .reason = CMAN_FORM_OUTDATED,
-						  .missing = cman_join_blocking_nodes(sm) };
+						  .missing = cman_nodes_blocking_join(sm) };
 	wait.reason = wait.unknown_nodeid ? CMAN_FORM_UNKNOWN_NODE :
 		      sm->join.no_reply ? CMAN_FORM_NO_REPLY : bootstrap_wait_reason(sm, found);
 	if (wait.reason == CMAN_FORM_NO_REPLY)
@@ -434,10 +435,10 @@ static struct cman_wait_status bootstrap_wait_status(const struct cman_sm *sm, c
 	else if (wait.reason == CMAN_FORM_PARTITIONED)
 		wait.missing = nodes_unreachable_by_peers(sm, found);
 	else if (wait.reason == CMAN_FORM_ALL)
-		wait.missing = missing_nodes(sm, found);
+		wait.missing = nodes_missing_from_set(sm, found);
 	else if (!wait.unknown_nodeid)
 		wait.missing = sm->all & ~found;
-	if (wait_has_timeout(sm, wait.reason) && join_wait_deadline(sm) > sm->now)
+	if (wait_reason_has_timeout(sm, wait.reason) && join_wait_deadline(sm) > sm->now)
 		wait.left_ms = (u32)(join_wait_deadline(sm) - sm->now);
 	return wait;
 }
@@ -451,7 +452,7 @@ static void bootstrap_report_wait(struct cman_sm *sm, cman_set found)
 		       reported->unknown_nodeid != wait.unknown_nodeid;
 	struct cman_action *action;
 
-	if (bootstrap_may_form(sm, found) ||
+	if (bootstrap_may_form_cluster(sm, found) ||
 	    (!changed && sm->now - sm->bootstrap.reported_ms < REPORT_INTERVAL_MS))
 		return;
 	*reported = wait;
@@ -459,12 +460,12 @@ static void bootstrap_report_wait(struct cman_sm *sm, cman_set found)
 	if (changed)
 		cman_log(sm, CMAN_LOG_FORM_WAITING, sm->self,
 			 wait.unknown_nodeid ?: cman_set_to_u64(wait.missing), wait.reason);
-	action = cman_emit(sm, CMAN_ACT_WAITING);
+	action = cman_emit_action(sm, CMAN_ACT_WAITING);
 	if (action)
 		action->wait = wait;
 }
 
-static void track_time_since_true(u64 *since_ms, bool cond, u64 now)
+static void update_condition_start_time(u64 *since_ms, bool cond, u64 now)
 {
 	if (!cond)
 		*since_ms = 0;
@@ -479,7 +480,7 @@ static void track_time_since_true(u64 *since_ms, bool cond, u64 now)
  */
 static u64 discovery_time_ms(const struct cman_sm *sm, cman_set found)
 {
-	return found == sm->all ? cman_detection_ms(sm) :
+	return found == sm->all ? cman_failure_timeout_ms(sm) :
 				  cman_formation_wait_ms(sm);
 }
 
@@ -501,14 +502,14 @@ static bool bootstrap_may_propose(const struct cman_sm *sm, cman_set found)
 	 */
 	if (sm->bootstrap.powered_off)
 		return true;
-	cman_for_each(i, found & cman_set_below(sm->self))
+	cman_for_each(i, found & cman_indexes_below(sm->self))
 		if (sm->now - sm->detect.peers[i].other.since_ms >=
 		    discovery_time_ms(sm, found))
 			rank++;
-	return sm->now - since >= rank * cman_detection_ms(sm);
+	return sm->now - since >= rank * cman_failure_timeout_ms(sm);
 }
 
-int cman_bootstrap_confirm_off(struct cman_sm *sm, u32 nodeid)
+int cman_bootstrap_confirm_powered_off(struct cman_sm *sm, u32 nodeid)
 {
 	u32 index = cman_node_index(&sm->config.nodes, nodeid);
 
@@ -533,12 +534,12 @@ void cman_bootstrap_reset(struct cman_sm *sm, cman_set off)
 	sm->bootstrap.all_ms = 0;
 }
 
-void cman_bootstrap_cancel_off_confirmation(struct cman_sm *sm, u32 index)
+void cman_bootstrap_clear_powered_off(struct cman_sm *sm, u32 index)
 {
 	sm->bootstrap.powered_off &= ~cman_bit(index);
 }
 
-void cman_bootstrap_compensate_pause(struct cman_sm *sm, u32 late_ms)
+void cman_bootstrap_extend_timeouts(struct cman_sm *sm, u32 late_ms)
 {
 	sm->bootstrap.majority_ms = cman_shift_timestamp(sm, sm->bootstrap.majority_ms, late_ms);
 	sm->bootstrap.all_ms = cman_shift_timestamp(sm, sm->bootstrap.all_ms, late_ms);
@@ -555,10 +556,10 @@ void cman_bootstrap_tick(struct cman_sm *sm)
 	found = first_view_candidates(sm);
 	/* An unknown node prevents bootstrap, so do not run the join_wait timer meanwhile. */
 	enough = cman_is_majority(sm, found) && !cman_find_any_unknown_node(sm);
-	track_time_since_true(&form->majority_ms, enough, sm->now);
-	track_time_since_true(&form->all_ms, may_form_without_waiting(sm, found), sm->now);
+	update_condition_start_time(&form->majority_ms, enough, sm->now);
+	update_condition_start_time(&form->all_ms, may_form_without_waiting(sm, found), sm->now);
 	if (form->phase != CMAN_IDLE) {
-		if (sm->now - form->started_ms > cman_detection_ms(sm))
+		if (sm->now - form->started_ms > cman_failure_timeout_ms(sm))
 			bootstrap_back_off(sm);
 		else if (form->phase == CMAN_PREPARING)
 			bootstrap_send_request(sm, sm->all & ~form->answered,
@@ -571,8 +572,8 @@ void cman_bootstrap_tick(struct cman_sm *sm)
 	if (sm->now < form->not_before_ms ||
 	    sm->now - sm->join.discovery_start_ms < discovery_time_ms(sm, found))
 		return;
-	if (bootstrap_may_form(sm, found) && bootstrap_may_propose(sm, found))
-		bootstrap_prepare(sm);
+	if (bootstrap_may_form_cluster(sm, found) && bootstrap_may_propose(sm, found))
+		bootstrap_start_prepare_phase(sm);
 	else
 		bootstrap_report_wait(sm, found);
 }
@@ -615,7 +616,7 @@ static enum cman_drop bootstrap_recv_request(struct cman_sm *sm, const struct cm
 	if (is_prepare) {
 		ok = bootstrap_promise(sm, ballot);
 	} else {
-		drop = cman_value_check(sm, 0, msg->value, msg->value_len);
+		drop = cman_value_decode_and_validate(sm, 0, msg->value, msg->value_len);
 		if (drop || msg->value[0] != CMAN_VALUE_VIEW)
 			return drop ? drop : CMAN_DROP_RANGE;
 		if (!self_is_in_first_view(sm) || !cman_next_view_has_our_nodelist(sm))
@@ -646,7 +647,7 @@ static enum cman_drop bootstrap_recv_promise(struct cman_sm *sm,
 	if (form->phase != CMAN_PREPARING)
 		return CMAN_DROP_STALE;
 	if (msg->accepted && bootstrap_ballot_cmp(&accepted, &form->best) > 0) {
-		drop = cman_value_check(sm, 0, msg->value, msg->value_len);
+		drop = cman_value_decode_and_validate(sm, 0, msg->value, msg->value_len);
 		if (drop || msg->value[0] != CMAN_VALUE_VIEW)
 			return drop ? drop : CMAN_DROP_RANGE;
 		form->best = accepted;

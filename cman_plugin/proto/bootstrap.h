@@ -6,7 +6,7 @@
 #include "state.h"
 
 void cman_bootstrap_tick(struct cman_sm *sm);
-void cman_bootstrap_compensate_pause(struct cman_sm *sm, u32 late_ms);
+void cman_bootstrap_extend_timeouts(struct cman_sm *sm, u32 late_ms);
 /*
  * Advance this node's proposal for the first view. Once that view is decided, fill in @decision and
  * return true.
@@ -18,10 +18,10 @@ enum cman_drop cman_bootstrap_recv(struct cman_sm *sm,
 /* Abandon the current ballot, for example because an existing cluster was found. */
 void cman_bootstrap_abort(struct cman_sm *sm);
 /* Record that the administrator confirmed @nodeid as powered off. Return 0 or a negative errno. */
-int cman_bootstrap_confirm_off(struct cman_sm *sm, u32 nodeid);
+int cman_bootstrap_confirm_powered_off(struct cman_sm *sm, u32 nodeid);
 /* Restart the bootstrap after a nodelist change. @off: the nodes confirmed as powered off. */
 void cman_bootstrap_reset(struct cman_sm *sm, cman_set off);
 /* Node @index has sent a heartbeat, so cancel any confirmation that it is powered off. */
-void cman_bootstrap_cancel_off_confirmation(struct cman_sm *sm, u32 index);
+void cman_bootstrap_clear_powered_off(struct cman_sm *sm, u32 index);
 
 #endif /* _CMAN_PROTO_BOOTSTRAP_H */

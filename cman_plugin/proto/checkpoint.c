@@ -82,7 +82,7 @@ static void encode_value(struct cman_writer *w, const u8 *value, u32 len)
 	cman_put_bytes(w, value, len);
 }
 
-static void save_non_member_state(struct cman_writer *w, const struct cman_sm *sm)
+static void save_pre_join_state(struct cman_writer *w, const struct cman_sm *sm)
 {
 	const struct cman_bootstrap *form = &sm->bootstrap;
 
@@ -100,7 +100,7 @@ static void save_non_member_state(struct cman_writer *w, const struct cman_sm *s
  * the oldest slot from which a lagging member can still catch up. The checkpoint includes all
  * batches that were decided after this slot.
  */
-static u64 checkpoint_base_slot(const struct cman_sm *sm)
+static u64 checkpoint_first_slot(const struct cman_sm *sm)
 {
 	size_t used = 0;
 	u64 slot;
@@ -152,11 +152,11 @@ static void rewind_state_to_slot(struct cman_sm *sm, u64 base)
 
 static void encode_view(struct cman_writer *w, const struct cman_state *state)
 {
-	u8 *len = cman_put_reserve(w, 2);
+	u8 *len = cman_writer_reserve(w, 2);
 	size_t view = 0;
 
 	if (len)
-		view = cman_state_encode(state, w->p + w->len, w->max - w->len);
+		view = cman_view_encode(state, w->p + w->len, w->max - w->len);
 	if (!view) {
 		w->error = true;
 		return;
@@ -169,7 +169,7 @@ static void save_member_state(struct cman_writer *w, struct cman_sm *sm)
 {
 	const struct cman_acceptor *acceptor = &sm->paxos.acceptor;
 	const struct cman_decision *batch;
-	u64 slot = checkpoint_base_slot(sm);
+	u64 slot = checkpoint_first_slot(sm);
 
 	rewind_state_to_slot(sm, slot);
 	encode_view(w, &sm->next);
@@ -199,7 +199,7 @@ size_t cman_checkpoint_save(struct cman_sm *sm, u8 *buf, size_t max)
 	if (local_node_is_member(sm))
 		save_member_state(&w, sm);
 	else
-		save_non_member_state(&w, sm);
+		save_pre_join_state(&w, sm);
 	return w.error ? 0 : w.len;
 }
 
@@ -208,7 +208,7 @@ static const u8 *decode_value(struct cman_reader *r, u32 *len)
 	*len = cman_get_u16(r);
 	if (*len > CMAN_VALUE_MAX)
 		r->error = true;
-	return cman_get_ptr(r, *len);
+	return cman_reader_consume(r, *len);
 }
 
 /*
@@ -231,7 +231,7 @@ static bool restore_accepted_value(struct cman_sm *sm, struct cman_reader *r, u6
 	return true;
 }
 
-static enum cman_drop restore_non_member_state(struct cman_sm *sm, struct cman_reader *r)
+static enum cman_drop restore_pre_join_state(struct cman_sm *sm, struct cman_reader *r)
 {
 	struct cman_bootstrap *form = &sm->bootstrap;
 
@@ -253,7 +253,7 @@ static enum cman_drop restore_non_member_state(struct cman_sm *sm, struct cman_r
 /* If the current view is the latest decision, put that decision back into the Paxos ring. */
 static void restore_view_decision(struct cman_sm *sm)
 {
-	size_t len = cman_state_encode(&sm->state, sm->buf, CMAN_VALUE_MAX);
+	size_t len = cman_view_encode(&sm->state, sm->buf, CMAN_VALUE_MAX);
 
 	if (sm->paxos.slot == sm->view_slot)
 		cman_paxos_learn(&sm->paxos, sm->view_slot,
@@ -317,8 +317,8 @@ static enum cman_drop restore_view(struct cman_sm *sm, struct cman_reader *r)
 	view = decode_value(r, &len);
 	if (!view)
 		return CMAN_DROP_SHORT;
-	if (cman_state_decode(&sm->next, view, len) || !restore_nodelist(sm) ||
-	    !cman_view_fits_nodelist(&sm->next, &sm->config.nodes))
+	if (cman_view_decode(&sm->next, view, len) || !restore_nodelist(sm) ||
+	    !cman_view_matches_nodelist(&sm->next, &sm->config.nodes))
 		return CMAN_DROP_RANGE;
 	cman_members_install_view(sm);
 	if (!cman_is_member(sm, sm->self, sm->incarnation))
@@ -379,7 +379,7 @@ enum cman_drop cman_checkpoint_restore(struct cman_sm *sm, const u8 *buf, size_t
 	sm->cookie = random;
 	sm->role = role;
 	drop = role == CMAN_ROLE_MEMBER ? restore_member_state(sm, &r) :
-					  restore_non_member_state(sm, &r);
+					  restore_pre_join_state(sm, &r);
 	if (drop)
 		return drop;
 	if (r.error)

@@ -26,7 +26,7 @@ static void consensus_send_request(struct cman_sm *sm, cman_set dst, u8 type)
 	cman_send(sm, dst, &msg);
 }
 
-static void consensus_prepare(struct cman_sm *sm)
+static void consensus_start_prepare_phase(struct cman_sm *sm)
 {
 	if (!cman_paxos_prepare(&sm->paxos))
 		return;
@@ -55,14 +55,14 @@ static void consensus_become_leader(struct cman_sm *sm)
 	cman_consensus_propose(sm);
 }
 
-void cman_consensus_try_lead(struct cman_sm *sm)
+void cman_consensus_try_become_leader(struct cman_sm *sm)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 
 	if (leader->phase == CMAN_IDLE && cman_coordinator(sm) == sm->self &&
 	    sm->now >= sm->consensus.not_before_ms)
-		consensus_prepare(sm);
-	if (leader->phase == CMAN_PREPARING && cman_quorum_reached(sm, leader->answered))
+		consensus_start_prepare_phase(sm);
+	if (leader->phase == CMAN_PREPARING && cman_paxos_quorum_reached(sm, leader->answered))
 		consensus_become_leader(sm);
 }
 
@@ -96,7 +96,7 @@ size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
  * batch is decided as soon as the second node accepts it. Early delivery is disabled once an
  * acceptor was fenced or restarted, because only the proposer can then evaluate the quorum.
  */
-static bool can_deliver_early_with_node(const struct cman_sm *sm, u32 index, const u8 *value)
+static bool can_skip_decide_msg_for_node(const struct cman_sm *sm, u32 index, const u8 *value)
 {
 	cman_set both = cman_self_bit(sm) | cman_bit(index);
 
@@ -107,7 +107,7 @@ static bool can_deliver_early_with_node(const struct cman_sm *sm, u32 index, con
 }
 
 /* Return the nodes that cannot infer the decision themselves and need a DECIDE. */
-static cman_set nodes_needing_decide(const struct cman_sm *sm)
+static cman_set nodes_needing_decide_msg(const struct cman_sm *sm)
 {
 	const u8 *value = sm->paxos.leader.value;
 	cman_set recipients = 0;
@@ -117,7 +117,7 @@ static cman_set nodes_needing_decide(const struct cman_sm *sm)
 	if (value[0] == CMAN_VALUE_VIEW)
 		return sm->all;
 	cman_for_each(i, sm->members)
-		if (!can_deliver_early_with_node(sm, i, value))
+		if (!can_skip_decide_msg_for_node(sm, i, value))
 			recipients |= cman_bit(i);
 	return recipients;
 }
@@ -129,9 +129,9 @@ bool cman_consensus_try_decide(struct cman_sm *sm)
 	cman_set recipients;
 
 	if (leader->phase != CMAN_LEADING || !leader->proposing ||
-	    !cman_quorum_reached(sm, leader->answered))
+	    !cman_paxos_quorum_reached(sm, leader->answered))
 		return false;
-	recipients = nodes_needing_decide(sm);
+	recipients = nodes_needing_decide_msg(sm);
 	cman_msg_init(sm, &msg, CMAN_MSG_DECIDE);
 	msg.slot = sm->paxos.slot + 1;
 	msg.value = leader->value;
@@ -142,7 +142,7 @@ bool cman_consensus_try_decide(struct cman_sm *sm)
 	return true;
 }
 
-void cman_consensus_send_deferred_decide(struct cman_sm *sm)
+void cman_consensus_flush_decide_msg(struct cman_sm *sm)
 {
 	if (sm->consensus.unnotified && !sm->paxos.leader.proposing)
 		cman_send_decisions(sm, sm->consensus.unnotified, sm->paxos.slot - 1);
@@ -207,7 +207,8 @@ static enum cman_drop consensus_recv_accept(struct cman_sm *sm,
 					    const struct cman_from *from,
 					    const struct cman_msg *in)
 {
-	enum cman_drop drop = cman_value_check(sm, in->generation, in->value, in->value_len);
+	enum cman_drop drop = cman_value_decode_and_validate(sm, in->generation, in->value,
+							     in->value_len);
 	struct cman_msg msg;
 
 	if (drop)
@@ -229,7 +230,7 @@ static enum cman_drop consensus_recv_promise(struct cman_sm *sm,
 	enum cman_drop drop = CMAN_DROP_NONE;
 
 	if (in->accepted)
-		drop = cman_value_check(sm, in->generation, in->value, in->value_len);
+		drop = cman_value_decode_and_validate(sm, in->generation, in->value, in->value_len);
 	if (drop)
 		return drop;
 	return cman_paxos_recv_promise(&sm->paxos, from->index, in->ballot,
@@ -250,7 +251,7 @@ static enum cman_drop consensus_check_slot(struct cman_sm *sm,
 		if (is_request && from->member)
 			cman_send_decisions(sm, cman_bit(from->index), msg->slot - 1);
 		else if (is_request)
-			cman_send_evicted(sm, from);
+			cman_send_evicted_msg(sm, from);
 		return CMAN_DROP_STALE;
 	}
 	if (msg->slot > sm->paxos.slot + 1 || msg->generation > sm->state.generation) {
@@ -258,7 +259,7 @@ static enum cman_drop consensus_check_slot(struct cman_sm *sm,
 		return CMAN_DROP_STALE;
 	}
 	if (!from->member || msg->generation != sm->state.generation ||
-	    cman_quorum_rejects_msg(sm, from, msg))
+	    cman_must_ignore_paxos_msg(sm, from, msg))
 		return CMAN_DROP_STALE;
 	if (is_request && (u32)msg->ballot != cman_nodeid(sm, from->index))
 		return CMAN_DROP_RANGE;
@@ -319,17 +320,17 @@ enum cman_drop cman_consensus_recv(struct cman_sm *sm,
  * An ACCEPT may overtake the DECIDE for the previous slot. Each ACCEPT therefore includes the last
  * slot decided under its ballot, and the receiver applies the same checks to it as to a DECIDE.
  */
-bool cman_consensus_implies_decision(const struct cman_sm *sm,
-				     const struct cman_from *from,
-				     const struct cman_msg *msg)
+bool cman_accept_implies_prev_decision(const struct cman_sm *sm,
+				       const struct cman_from *from,
+				       const struct cman_msg *msg)
 {
 	if (msg->type != CMAN_MSG_ACCEPT || !sender_is_in_same_view(sm, from, msg) ||
-	    !cman_paxos_implies_decision(&sm->paxos, msg->ballot, msg->decided) ||
+	    !cman_paxos_accepted_value_is_decided(&sm->paxos, msg->ballot, msg->decided) ||
 	    (u32)msg->ballot != cman_nodeid(sm, from->index))
 		return false;
 	/* Only a batch can be learned this way, because a new view starts a new ballot. */
 	return sm->paxos.acceptor.value[0] == CMAN_VALUE_BATCH &&
-	       !cman_quorum_rejects_msg(sm, from, msg) && !sm->busy &&
+	       !cman_must_ignore_paxos_msg(sm, from, msg) && !sm->busy &&
 	       !sm->config.single_decision;
 }
 
@@ -339,13 +340,13 @@ bool cman_consensus_implies_decision(const struct cman_sm *sm,
  * used, because the slowest member always replies after the decision and would otherwise appear
  * stuck.
  */
-bool cman_msg_proves_sender_progress(const struct cman_sm *sm,
-				     const struct cman_from *from,
-				     const struct cman_msg *msg)
+bool cman_msg_implies_sender_learned_slot(const struct cman_sm *sm,
+					  const struct cman_from *from,
+					  const struct cman_msg *msg)
 {
 	const struct cman_leader *leader = &sm->paxos.leader;
 
-	if (!sender_is_in_same_view(sm, from, msg) || cman_quorum_rejects_msg(sm, from, msg))
+	if (!sender_is_in_same_view(sm, from, msg) || cman_must_ignore_paxos_msg(sm, from, msg))
 		return false;
 	if (msg->slot <= sm->paxos.slot)
 		return msg->type == CMAN_MSG_ACCEPTED &&
@@ -354,22 +355,22 @@ bool cman_msg_proves_sender_progress(const struct cman_sm *sm,
 	return msg->slot == sm->paxos.slot + 1;
 }
 
-bool cman_consensus_can_deliver_early(const struct cman_sm *sm,
-				      const struct cman_from *from,
-				      const struct cman_msg *msg)
+bool cman_can_deliver_before_decide(const struct cman_sm *sm,
+				    const struct cman_from *from,
+				    const struct cman_msg *msg)
 {
 	return msg->type == CMAN_MSG_ACCEPT && !sm->busy &&
-	       can_deliver_early_with_node(sm, from->index, msg->value);
+	       can_skip_decide_msg_for_node(sm, from->index, msg->value);
 }
 
-void cman_consensus_mark_ended(struct cman_sm *sm, cman_set members)
+void cman_consensus_exclude_acceptors(struct cman_sm *sm, cman_set members)
 {
 	sm->consensus.ended |= members;
 }
 
 void cman_consensus_view_changed(struct cman_sm *sm)
 {
-	cman_paxos_new_generation(&sm->paxos);
+	cman_paxos_reset_ballots(&sm->paxos);
 	sm->consensus.not_before_ms = 0;
 	sm->consensus.ended = 0;
 }
@@ -400,7 +401,7 @@ static void resend_view_to_joiner(struct cman_sm *sm, const struct cman_from *fr
 bool cman_consensus_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 			       const struct cman_msg *msg)
 {
-	cman_set ended = cman_fenced_or_restarted(sm);
+	cman_set ended = cman_fenced_or_restarted_members(sm);
 	bool in_generation = msg->generation == sm->state.generation;
 
 	if (msg->role != CMAN_ROLE_MEMBER) {
@@ -416,17 +417,17 @@ bool cman_consensus_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 		 * incarnation.
 		 */
 		if (sm->quorate.is_quorate && !(msg->flags & CMAN_HELLO_QUORATE))
-			cman_send_evicted(sm, from);
+			cman_send_evicted_msg(sm, from);
 	} else if (is_mutually_fenced(sm, from, msg)) {
-		cman_send_evicted(sm, from);
+		cman_send_evicted_msg(sm, from);
 		return true;
 	} else if (from->member && (ended & cman_bit(from->index))) {
 		/* The member was fenced but is still running. Notify it that it is evicted. */
-		cman_send_evicted(sm, from);
+		cman_send_evicted_msg(sm, from);
 	} else if (msg->slot > sm->paxos.slot) {
 		cman_request_decisions(sm, from->index);
 	} else if (!from->member) {
-		cman_send_evicted(sm, from);
+		cman_send_evicted_msg(sm, from);
 	} else if (in_generation && sm->paxos.leader.phase == CMAN_LEADING &&
 		   msg->ballot > sm->paxos.leader.ballot) {
 		/* The peer has promised a higher ballot than ours, so stop leading. */
@@ -446,7 +447,7 @@ enum cman_drop cman_consensus_recv_learn(struct cman_sm *sm,
 	if (from->member)
 		cman_send_decisions(sm, cman_bit(from->index), msg->slot);
 	else if (msg->slot < sm->paxos.slot)
-		cman_send_evicted(sm, from);
+		cman_send_evicted_msg(sm, from);
 	return CMAN_DROP_NONE;
 }
 
@@ -503,9 +504,9 @@ enum cman_drop cman_consensus_check_decision(struct cman_sm *sm,
 		cman_request_decisions(sm, from->index);
 	if (msg->slot != sm->paxos.slot + 1 ||
 	    msg->generation != sm->state.generation ||
-	    cman_quorum_rejects_msg(sm, from, msg))
+	    cman_must_ignore_paxos_msg(sm, from, msg))
 		return CMAN_DROP_STALE;
-	drop = cman_value_check(sm, msg->generation, msg->value, msg->value_len);
+	drop = cman_value_decode_and_validate(sm, msg->generation, msg->value, msg->value_len);
 	if (drop)
 		return drop;
 	return decision_is_valid_for_view(sm, from, msg) ? CMAN_DROP_NONE : CMAN_DROP_STALE;

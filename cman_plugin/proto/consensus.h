@@ -6,7 +6,7 @@
 #include "state.h"
 
 /* On the coordinator, start Paxos phase 1, and become leader once a quorum has promised. */
-void cman_consensus_try_lead(struct cman_sm *sm);
+void cman_consensus_try_become_leader(struct cman_sm *sm);
 /* True if this node is both the coordinator and the leader, and has no proposal in progress. */
 bool cman_consensus_can_propose(const struct cman_sm *sm);
 /*
@@ -22,7 +22,7 @@ bool cman_consensus_try_decide(struct cman_sm *sm);
  * Send the last decision to the members that were sent no DECIDE because they can deliver early. Do
  * nothing if a new proposal is in progress, because its ACCEPT tells them of that decision.
  */
-void cman_consensus_send_deferred_decide(struct cman_sm *sm);
+void cman_consensus_flush_decide_msg(struct cman_sm *sm);
 void cman_consensus_tick(struct cman_sm *sm);
 
 /* Handle PREPARE, PROMISE, NACK, ACCEPT or ACCEPTED. */
@@ -34,25 +34,25 @@ enum cman_drop cman_consensus_recv(struct cman_sm *sm,
  * batch that this node accepted. Always false while sm->busy or single_decision is set. Call before
  * cman_consensus_recv().
  */
-bool cman_consensus_implies_decision(const struct cman_sm *sm,
-				     const struct cman_from *from,
-				     const struct cman_msg *msg);
+bool cman_accept_implies_prev_decision(const struct cman_sm *sm,
+				       const struct cman_from *from,
+				       const struct cman_msg *msg);
 /* True if @msg proves that the sender has learned all slots before msg->slot. */
-bool cman_msg_proves_sender_progress(const struct cman_sm *sm,
-				     const struct cman_from *from,
-				     const struct cman_msg *msg);
+bool cman_msg_implies_sender_learned_slot(const struct cman_sm *sm,
+					  const struct cman_from *from,
+					  const struct cman_msg *msg);
 /*
  * True if this node may deliver the batch in the ACCEPT @msg without waiting for a DECIDE: early
  * delivery is enabled, sm->busy is clear, and the proposer and this node together are a majority.
  * Call after cman_consensus_recv().
  */
-bool cman_consensus_can_deliver_early(const struct cman_sm *sm,
-				      const struct cman_from *from,
-				      const struct cman_msg *msg);
+bool cman_can_deliver_before_decide(const struct cman_sm *sm,
+				    const struct cman_from *from,
+				    const struct cman_msg *msg);
 
 void cman_consensus_view_changed(struct cman_sm *sm);
 /* Record that @members were fenced or restarted, and ignore their further Paxos messages. */
-void cman_consensus_mark_ended(struct cman_sm *sm, cman_set members);
+void cman_consensus_exclude_acceptors(struct cman_sm *sm, cman_set members);
 
 /*
  * Compare a peer's HELLO with the local state, and request missed decisions or send EVICTED as

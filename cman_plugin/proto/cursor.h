@@ -23,7 +23,7 @@ struct cman_reader {
 	bool out_of_range;	/* @error was caused by an invalid varint */
 };
 
-static inline u8 *cman_put_reserve(struct cman_writer *w, size_t n)
+static inline u8 *cman_writer_reserve(struct cman_writer *w, size_t n)
 {
 	u8 *p;
 
@@ -38,7 +38,7 @@ static inline u8 *cman_put_reserve(struct cman_writer *w, size_t n)
 
 static inline void cman_put_bytes(struct cman_writer *w, const void *data, size_t n)
 {
-	u8 *p = cman_put_reserve(w, n);
+	u8 *p = cman_writer_reserve(w, n);
 
 	if (p && n)
 		memcpy(p, data, n);
@@ -51,7 +51,7 @@ static inline void cman_put_u8(struct cman_writer *w, u8 v)
 
 static inline void cman_put_u16(struct cman_writer *w, u16 v)
 {
-	u8 *p = cman_put_reserve(w, 2);
+	u8 *p = cman_writer_reserve(w, 2);
 
 	if (p)
 		put_unaligned_le16(v, p);
@@ -59,7 +59,7 @@ static inline void cman_put_u16(struct cman_writer *w, u16 v)
 
 static inline void cman_put_u32(struct cman_writer *w, u32 v)
 {
-	u8 *p = cman_put_reserve(w, 4);
+	u8 *p = cman_writer_reserve(w, 4);
 
 	if (p)
 		put_unaligned_le32(v, p);
@@ -67,7 +67,7 @@ static inline void cman_put_u32(struct cman_writer *w, u32 v)
 
 static inline void cman_put_u64(struct cman_writer *w, u64 v)
 {
-	u8 *p = cman_put_reserve(w, 8);
+	u8 *p = cman_writer_reserve(w, 8);
 
 	if (p)
 		put_unaligned_le64(v, p);
@@ -81,7 +81,7 @@ static inline void cman_put_varint(struct cman_writer *w, u64 v)
 	cman_put_u8(w, (u8)v);
 }
 
-static inline const u8 *cman_get_ptr(struct cman_reader *r, size_t n)
+static inline const u8 *cman_reader_consume(struct cman_reader *r, size_t n)
 {
 	const u8 *p = r->p;
 
@@ -96,7 +96,7 @@ static inline const u8 *cman_get_ptr(struct cman_reader *r, size_t n)
 
 static inline void cman_get_bytes(struct cman_reader *r, void *data, size_t n)
 {
-	const u8 *p = cman_get_ptr(r, n);
+	const u8 *p = cman_reader_consume(r, n);
 
 	if (p)
 		memcpy(data, p, n);
@@ -106,28 +106,28 @@ static inline void cman_get_bytes(struct cman_reader *r, void *data, size_t n)
 
 static inline u8 cman_get_u8(struct cman_reader *r)
 {
-	const u8 *p = cman_get_ptr(r, 1);
+	const u8 *p = cman_reader_consume(r, 1);
 
 	return p ? *p : 0;
 }
 
 static inline u16 cman_get_u16(struct cman_reader *r)
 {
-	const u8 *p = cman_get_ptr(r, 2);
+	const u8 *p = cman_reader_consume(r, 2);
 
 	return p ? get_unaligned_le16(p) : 0;
 }
 
 static inline u32 cman_get_u32(struct cman_reader *r)
 {
-	const u8 *p = cman_get_ptr(r, 4);
+	const u8 *p = cman_reader_consume(r, 4);
 
 	return p ? get_unaligned_le32(p) : 0;
 }
 
 static inline u64 cman_get_u64(struct cman_reader *r)
 {
-	const u8 *p = cman_get_ptr(r, 8);
+	const u8 *p = cman_reader_consume(r, 8);
 
 	return p ? get_unaligned_le64(p) : 0;
 }

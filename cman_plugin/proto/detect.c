@@ -71,7 +71,7 @@ static bool find_broken_link(const cman_set *links, cman_set nodes, u32 *a, u32 
 static bool is_cheaper_to_evict(const struct cman_nodelist *nodelist, cman_set a, cman_set b)
 {
 	u32 na = cman_set_weight(a), nb = cman_set_weight(b);
-	u32 va = cman_votes(nodelist, a), vb = cman_votes(nodelist, b);
+	u32 va = cman_sum_votes(nodelist, a), vb = cman_sum_votes(nodelist, b);
 
 	if (na != nb)
 		return na < nb;
@@ -180,7 +180,7 @@ static void update_peer_from_hello(struct cman_sm *sm, u32 index, struct cman_tr
 	track->version = msg->version;
 	track->stored = msg->stored;
 	track->nodelist_format = msg->nodelist_format;
-	mismatch = cman_options_compare(&sm->options, &msg->options);
+	mismatch = cman_options_find_mismatch(&sm->options, &msg->options);
 	/*
 	 * During a nodelist change, it is normal for a peer to have another version of our
 	 * nodelist, so do not log the mismatch. Node indexes are the same in all versions, so the
@@ -191,7 +191,7 @@ static void update_peer_from_hello(struct cman_sm *sm, u32 index, struct cman_tr
 		return;
 	}
 	if (mismatch && mismatch != track->mismatch)
-		cman_log(sm, CMAN_LOG_REFUSED, index, mismatch, cman_pack_timing(track));
+		cman_log(sm, CMAN_LOG_REFUSED, index, mismatch, cman_pack_heartbeat_options(track));
 	track->mismatch = mismatch;
 	/* The peer's node bitmaps use the indexes of an unrelated nodelist, so discard them. */
 	if (mismatch == CMAN_OPT_NODELIST) {
@@ -232,7 +232,7 @@ void cman_detect_add_unknown_node(struct cman_sm *sm, u32 nodeid, enum cman_role
 	record_unknown_node(sm, nodeid, role);
 }
 
-void cman_detect_recv_tombstoned_hello(struct cman_sm *sm, u32 nodeid, enum cman_role role)
+void cman_detect_recv_deleted_node_hello(struct cman_sm *sm, u32 nodeid, enum cman_role role)
 {
 	if (role == CMAN_ROLE_MEMBER)
 		cman_detect_add_unknown_node(sm, nodeid, role);
@@ -240,7 +240,7 @@ void cman_detect_recv_tombstoned_hello(struct cman_sm *sm, u32 nodeid, enum cman
 		forget_unknown_node(&sm->detect.unknown, nodeid);
 }
 
-int cman_detect_confirm_off(struct cman_sm *sm, u32 nodeid)
+int cman_detect_confirm_powered_off(struct cman_sm *sm, u32 nodeid)
 {
 	if (cman_rx_is_recent(sm, sm->detect.unknown.unlisted_ms))
 		return -EADDRINUSE;
@@ -254,10 +254,11 @@ static void update_unknown_node_status(struct cman_sm *sm, u32 index, const stru
 	u32 nodeid = cman_nodeid(sm, index);
 	const struct cman_nodelist *own = &sm->config.nodes;
 	/* A conflict arises if two different nodelists were forced with the same version. */
-	bool conflict = msg->version == own->version && !cman_is_joint(own) &&
+	bool conflict = msg->version == own->version && !cman_is_joint_config(own) &&
 			msg->options.nodelist_digest != sm->options.nodelist_digest;
 
-	if (msg->origin != cman_initial_digest(sm) || msg->version > own->version || conflict)
+	if (msg->origin != cman_initial_nodelist_digest(sm) || msg->version > own->version ||
+	    conflict)
 		record_unknown_node(sm, nodeid, msg->role);
 	else
 		forget_unknown_node(&sm->detect.unknown, nodeid);
@@ -292,7 +293,7 @@ void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
 	cman_for_each(i, renumbered)
 		memset(&sm->detect.peers[i], 0, sizeof(sm->detect.peers[i]));
 	sm->detect.unreachable = (sm->detect.unreachable | renumbered) & cman_monitored_nodes(sm);
-	cman_for_each(i, cman_set_below(sm->config.nodes.nr)) {
+	cman_for_each(i, cman_indexes_below(sm->config.nodes.nr)) {
 		struct cman_track *other = &sm->detect.peers[i].other;
 
 		/* Assume that the peer's nodelist differs until its next HELLO shows otherwise. */
@@ -344,7 +345,7 @@ void cman_detect_view_changed(struct cman_sm *sm)
 	sm->detect.evict = 0;
 }
 
-void cman_detect_mark_lost(struct cman_sm *sm, cman_set nodes)
+void cman_detect_mark_disconnected(struct cman_sm *sm, cman_set nodes)
 {
 	u32 i;
 
@@ -365,9 +366,9 @@ void cman_detect_mark_lost(struct cman_sm *sm, cman_set nodes)
  * pauses, only the first restarts the removal timers. Otherwise, an overloaded node could never
  * remove dead members.
  */
-void cman_detect_compensate_pause(struct cman_sm *sm, u32 late_ms)
+void cman_detect_extend_timeouts(struct cman_sm *sm, u32 late_ms)
 {
-	bool first = sm->now - sm->detect.starved_ms > cman_detection_ms(sm);
+	bool first = sm->now - sm->detect.starved_ms > cman_failure_timeout_ms(sm);
 	u32 i;
 
 	cman_for_each(i, cman_monitored_nodes(sm)) {
@@ -429,7 +430,7 @@ static void report_suspects(struct cman_sm *sm)
 		if (suspect == peer->suspect &&
 		    !(peer->unreported && peer->member.last_rx_ms))
 			continue;
-		action = cman_emit(sm, CMAN_ACT_SUSPECT);
+		action = cman_emit_action(sm, CMAN_ACT_SUSPECT);
 		if (!action)
 			return;
 		peer->suspect = suspect;
@@ -475,7 +476,7 @@ static bool majority_is_reachable(const struct cman_sm *sm)
 static bool quorum_regained_within(const struct cman_sm *sm, u64 ms)
 {
 	return sm->detect.regained_ms &&
-	       sm->now - sm->detect.regained_ms < max_t(u64, ms, cman_detection_ms(sm));
+	       sm->now - sm->detect.regained_ms < max_t(u64, ms, cman_failure_timeout_ms(sm));
 }
 
 /*
@@ -503,7 +504,8 @@ static cman_set members_in_grace_period(const struct cman_sm *sm)
 		if (!cman_rx_is_recent(sm, sm->detect.peers[i].other.last_rx_ms))
 			found |= cman_bit(i);
 	/* An administrator who has forced quorum does not expect the missing nodes back. */
-	return found & ~cman_fenced_or_restarted(sm) & ~cman_outdated_nodes(&sm->config.nodes);
+	return found & ~cman_fenced_or_restarted_members(sm) &
+	       ~cman_nodes_with_outdated_nodelist(&sm->config.nodes);
 }
 
 /* Start the grace period when quorum is regained. Restart it whenever a missing member returns. */
@@ -527,7 +529,7 @@ static void update_grace_period(struct cman_sm *sm)
 		return;
 	if (!detect->in_grace && members_in_grace_period(sm))
 		cman_log(sm, CMAN_LOG_GRACE_PERIOD, sm->self,
-			 max_t(u64, detect->grace_ms, cman_detection_ms(sm)) / 1000,
+			 max_t(u64, detect->grace_ms, cman_failure_timeout_ms(sm)) / 1000,
 			 cman_set_to_u64(members_in_grace_period(sm)));
 	detect->in_grace = members_in_grace_period(sm);
 }
@@ -536,7 +538,7 @@ static void update_grace_period(struct cman_sm *sm)
  * Return the members that are in a grace period according to this node or any reachable member. The
  * local state alone is not enough, because this node may have missed the outage.
  */
-static cman_set members_reported_in_grace(const struct cman_sm *sm)
+static cman_set members_in_grace_on_any_node(const struct cman_sm *sm)
 {
 	cman_set in_grace = sm->detect.in_grace;
 	u32 i;
@@ -552,7 +554,7 @@ static cman_set members_reported_in_grace(const struct cman_sm *sm)
 	return in_grace;
 }
 
-static cman_set reporters_unable_to_reach(const struct cman_evidence *evidence, u32 i)
+static cman_set members_unable_to_reach(const struct cman_evidence *evidence, u32 i)
 {
 	cman_set set = 0;
 	u32 k;
@@ -576,7 +578,7 @@ static void log_failed_member(struct cman_sm *sm, u32 i, bool silent,
 		return;
 	if (silent)
 		cman_log(sm, CMAN_LOG_DEAD, i,
-			 cman_set_to_u64(reporters_unable_to_reach(evidence, i)), 0);
+			 cman_set_to_u64(members_unable_to_reach(evidence, i)), 0);
 	else if ((sm->detect.evict & cman_bit(i)) &&
 		 sm->now - peer->failed_since_ms >= 2 * sm->config.heartbeat_ms)
 		cman_log(sm, CMAN_LOG_EVICT, i, cman_set_to_u64(sm->detect.unreachable), 0);
@@ -588,7 +590,7 @@ static void log_failed_member(struct cman_sm *sm, u32 i, bool silent,
 static void update_failed_members(struct cman_sm *sm)
 {
 	struct cman_detect *detect = &sm->detect;
-	cman_set ended = cman_fenced_or_restarted(sm);
+	cman_set ended = cman_fenced_or_restarted_members(sm);
 	cman_set failed, silent, was_dead = detect->dead;
 	struct cman_evidence evidence;
 	u32 i;
@@ -602,7 +604,7 @@ static void update_failed_members(struct cman_sm *sm)
 	 * evictions.
 	 */
 	detect->evict = cman_choose_evictions(&sm->config.nodes, &evidence,
-					      detect->dead | members_reported_in_grace(sm));
+					      detect->dead | members_in_grace_on_any_node(sm));
 	failed = detect->dead | detect->evict;
 	cman_for_each(i, sm->members) {
 		struct cman_peer *peer = &detect->peers[i];
@@ -631,7 +633,7 @@ void cman_detect_tick(struct cman_sm *sm)
 	update_failed_members(sm);
 }
 
-static bool any_member_has_failed_for(const struct cman_sm *sm, cman_set set, u64 age_ms)
+static bool any_failure_is_older_than(const struct cman_sm *sm, cman_set set, u64 age_ms)
 {
 	u32 i;
 
@@ -655,16 +657,16 @@ cman_set cman_detect_members_to_remove(const struct cman_sm *sm)
 {
 	const struct cman_detect *detect = &sm->detect;
 	u32 heartbeat_ms = sm->config.heartbeat_ms;
-	u32 dead_threshold = cman_config_detection_ms(&sm->config) / heartbeat_ms;
+	u32 dead_threshold = cman_config_failure_timeout_ms(&sm->config) / heartbeat_ms;
 	u64 link_ms = (u64)heartbeat_ms * (dead_threshold / 2 + 3);
-	cman_set dead = detect->dead & ~members_reported_in_grace(sm), remove = 0;
+	cman_set dead = detect->dead & ~members_in_grace_on_any_node(sm), remove = 0;
 
 	if (majority_is_reachable(sm) &&
 	    (sm->link_unstable || quorum_regained_within(sm, QUORUM_HOLDOFF_MS)))
 		return 0;
-	if (any_member_has_failed_for(sm, dead, heartbeat_ms))
+	if (any_failure_is_older_than(sm, dead, heartbeat_ms))
 		remove |= dead;
-	if (any_member_has_failed_for(sm, detect->evict, link_ms))
+	if (any_failure_is_older_than(sm, detect->evict, link_ms))
 		remove |= detect->evict;
 	return remove;
 }

@@ -34,18 +34,18 @@ void cman_detect_add_unknown_node(struct cman_sm *sm, u32 nodeid, enum cman_role
  * Handle a HELLO from a node that was deleted from the nodelist but still runs with an older
  * nodelist.
  */
-void cman_detect_recv_tombstoned_hello(struct cman_sm *sm, u32 nodeid, enum cman_role role);
+void cman_detect_recv_deleted_node_hello(struct cman_sm *sm, u32 nodeid, enum cman_role role);
 /*
  * Record that @nodeid, which was deleted from the nodelist, is powered off. Return -EADDRINUSE if
  * any node that is not in the nodelist has sent a HELLO recently.
  */
-int cman_detect_confirm_off(struct cman_sm *sm, u32 nodeid);
+int cman_detect_confirm_powered_off(struct cman_sm *sm, u32 nodeid);
 /* Record that member @index has learned all decisions up to @slot. */
 void cman_detect_set_learned_slot(struct cman_sm *sm, u32 index, u64 slot);
 /* Mark @nodes as disconnected by the transport, and discard their earlier heartbeats. */
-void cman_detect_mark_lost(struct cman_sm *sm, cman_set nodes);
+void cman_detect_mark_disconnected(struct cman_sm *sm, cman_set nodes);
 /* Extend the peers' timeouts after this node was paused for @late_ms. */
-void cman_detect_compensate_pause(struct cman_sm *sm, u32 late_ms);
+void cman_detect_extend_timeouts(struct cman_sm *sm, u32 late_ms);
 void cman_detect_tick(struct cman_sm *sm);
 /* Give every member of the new view a full timeout for its next heartbeat. */
 void cman_detect_view_changed(struct cman_sm *sm);

@@ -3,7 +3,7 @@
 #include "emit.h"
 #include "members.h"
 
-struct cman_action *cman_emit(struct cman_sm *sm, enum cman_action_type type)
+struct cman_action *cman_emit_action(struct cman_sm *sm, enum cman_action_type type)
 {
 	struct cman_actions *out = sm->out;
 	struct cman_action *action;
@@ -24,7 +24,7 @@ struct cman_action *cman_emit(struct cman_sm *sm, enum cman_action_type type)
 
 void cman_log(struct cman_sm *sm, enum cman_log_code code, u32 index, u64 a, u64 b)
 {
-	struct cman_action *action = cman_emit(sm, CMAN_ACT_LOG);
+	struct cman_action *action = cman_emit_action(sm, CMAN_ACT_LOG);
 
 	if (!action)
 		return;
@@ -68,7 +68,7 @@ void cman_send(struct cman_sm *sm, cman_set dst, const struct cman_msg *msg)
 		out->overflow = true;
 		return;
 	}
-	action = cman_emit(sm, CMAN_ACT_SEND);
+	action = cman_emit_action(sm, CMAN_ACT_SEND);
 	if (!action)
 		return;
 	action->send.dst = dst;
@@ -77,9 +77,9 @@ void cman_send(struct cman_sm *sm, cman_set dst, const struct cman_msg *msg)
 	out->used += len;
 }
 
-void cman_terminate(struct cman_sm *sm, enum cman_action_type type, enum vcs_leave_reason reason)
+void cman_sm_terminate(struct cman_sm *sm, enum cman_action_type type, enum vcs_leave_reason reason)
 {
-	struct cman_action *action = cman_emit(sm, type);
+	struct cman_action *action = cman_emit_action(sm, type);
 
 	if (!action)
 		return;
@@ -92,16 +92,17 @@ void cman_terminate(struct cman_sm *sm, enum cman_action_type type, enum vcs_lea
 	sm->quorate.is_quorate = false;
 }
 
-void cman_terminate_refused(struct cman_sm *sm, enum cman_option option, u32 index)
+void cman_sm_terminate_join_refused(struct cman_sm *sm, enum cman_option option, u32 index)
 {
-	struct cman_action *action = cman_emit(sm, CMAN_ACT_JOIN_REFUSED);
+	struct cman_action *action = cman_emit_action(sm, CMAN_ACT_JOIN_REFUSED);
 
 	if (!action)
 		return;
 	action->refused.option = option;
 	if (index != CMAN_NO_INDEX) {
 		action->refused.by = cman_nodeid(sm, index);
-		action->refused.timing = cman_pack_timing(&sm->detect.peers[index].other);
+		action->refused.timing =
+			cman_pack_heartbeat_options(&sm->detect.peers[index].other);
 	}
 	sm->role = CMAN_ROLE_ENDED;
 }
@@ -139,7 +140,7 @@ void cman_send_decisions(struct cman_sm *sm, cman_set dst, u64 slot)
 	}
 }
 
-void cman_send_evicted(struct cman_sm *sm, const struct cman_from *from)
+void cman_send_evicted_msg(struct cman_sm *sm, const struct cman_from *from)
 {
 	u32 nodeid = cman_nodeid(sm, from->index), i;
 	struct cman_msg msg;

@@ -7,7 +7,7 @@
 #include "invariants.h"
 #include "liveness.h"
 
-static const char *check_ended_acceptors(const struct cman_sm *sm)
+static const char *check_acceptor_invariants(const struct cman_sm *sm)
 {
 	const struct cman_recover *recover = &sm->recover;
 	cman_set others = sm->members & ~cman_self_bit(sm);
@@ -21,7 +21,7 @@ static const char *check_ended_acceptors(const struct cman_sm *sm)
 	return NULL;
 }
 
-static const char *check_fenced_nodes(const struct cman_sm *sm)
+static const char *check_fence_invariants(const struct cman_sm *sm)
 {
 	const struct cman_recover *recover = &sm->recover;
 	u32 i;
@@ -38,16 +38,16 @@ static const char *check_fenced_nodes(const struct cman_sm *sm)
 	return NULL;
 }
 
-static const char *check_present_joiners(const struct cman_sm *sm)
+static const char *check_joiner_invariants(const struct cman_sm *sm)
 {
-	cman_set set = cman_joiners_present(sm);
+	cman_set set = cman_joiners_answered_last_challenge(sm);
 	u32 i;
 
-	if (set & ~cman_joiners_that_answered_us_last(sm))
-		return "a present joiner has since responded to another coordinator";
+	if (set & ~cman_joiners_promised_to_this_node(sm))
+		return "a joiner counted as present has since responded to another coordinator";
 	cman_for_each(i, set)
 		if (!sm->admit.joiners[i].nonce)
-			return "a present joiner has no valid challenge";
+			return "a joiner counted as present has no challenge nonce";
 	return NULL;
 }
 
@@ -57,8 +57,8 @@ const char *cman_check_invariants(const struct cman_sm *sm)
 
 	if (sm->role != CMAN_ROLE_MEMBER || sm->leave.lingering)
 		return NULL;
-	violation = check_ended_acceptors(sm);
+	violation = check_acceptor_invariants(sm);
 	if (!violation)
-		violation = check_fenced_nodes(sm);
-	return violation ? violation : check_present_joiners(sm);
+		violation = check_fence_invariants(sm);
+	return violation ? violation : check_joiner_invariants(sm);
 }

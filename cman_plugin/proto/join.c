@@ -9,7 +9,7 @@
 
 static void join_start(struct cman_sm *sm, u32 index)
 {
-	struct cman_action *action = cman_emit(sm, CMAN_ACT_WAITING);
+	struct cman_action *action = cman_emit_action(sm, CMAN_ACT_WAITING);
 
 	if (action) {
 		action->wait.reason = CMAN_FORM_JOINING;
@@ -26,10 +26,10 @@ static void join_start(struct cman_sm *sm, u32 index)
  * cluster, which fences our cluster's nodes one at a time. If each fenced node rejoined after its
  * reboot, our cluster would survive, and both clusters would write (safety.rst, T5).
  */
-cman_set cman_join_blocking_nodes(const struct cman_sm *sm)
+cman_set cman_nodes_blocking_join(const struct cman_sm *sm)
 {
 	const struct cman_nodelist *nodes = &sm->config.nodes;
-	cman_set missing = cman_outdated_nodes(nodes) & cman_monitored_nodes(sm) &
+	cman_set missing = cman_nodes_with_outdated_nodelist(nodes) & cman_monitored_nodes(sm) &
 			   ~sm->bootstrap.powered_off;
 	u32 i;
 
@@ -40,22 +40,23 @@ cman_set cman_join_blocking_nodes(const struct cman_sm *sm)
 		    other->nodelist_digest == sm->options.nodelist_digest)
 			missing &= ~cman_bit(i);
 	}
-	if (!missing || sm->join.survivor || !cman_has_base_majority(nodes, missing))
+	if (!missing || sm->join.survivor ||
+	    !cman_had_majority_before_forced_quorum(nodes, missing))
 		return 0;
 	return missing;
 }
 
-bool cman_join_cluster_is_alive(const struct cman_sm *sm)
+bool cman_join_sees_running_cluster(const struct cman_sm *sm)
 {
 	return sm->join.cluster_rx_ms &&
-	       sm->now - sm->join.cluster_rx_ms < 2 * cman_detection_ms(sm);
+	       sm->now - sm->join.cluster_rx_ms < 2 * cman_failure_timeout_ms(sm);
 }
 
 void cman_join_start_or_continue(struct cman_sm *sm, u32 index)
 {
 	sm->join.cluster_rx_ms = sm->now;
 	if (sm->role == CMAN_ROLE_DISCOVERING && !sm->join.no_reply &&
-	    !cman_join_blocking_nodes(sm))
+	    !cman_nodes_blocking_join(sm))
 		join_start(sm, index);
 }
 
@@ -92,14 +93,14 @@ static void join_restart_discovery(struct cman_sm *sm)
 
 void cman_join_tick(struct cman_sm *sm)
 {
-	bool cluster_alive = cman_join_cluster_is_alive(sm);
+	bool cluster_alive = cman_join_sees_running_cluster(sm);
 
 	if (sm->leave.requested) {
-		cman_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
+		cman_sm_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 		return;
 	}
 	/* This node may have started to join before it learned that quorum was forced. */
-	if (!sm->join.bound && cman_join_blocking_nodes(sm)) {
+	if (!sm->join.bound && cman_nodes_blocking_join(sm)) {
 		if (sm->role == CMAN_ROLE_JOINING)
 			join_restart_discovery(sm);
 		sm->join.no_reply = false;
@@ -129,7 +130,7 @@ static enum cman_drop join_recv_challenge(struct cman_sm *sm,
 	if (sm->role != CMAN_ROLE_JOINING &&
 	    !(sm->role == CMAN_ROLE_DISCOVERING && sm->join.no_reply))
 		return CMAN_DROP_STATE;
-	if (cman_join_blocking_nodes(sm))
+	if (cman_nodes_blocking_join(sm))
 		return CMAN_DROP_STATE;
 	if (!msg->nonce)
 		return CMAN_DROP_RANGE;
@@ -155,7 +156,7 @@ enum cman_drop cman_join_recv(struct cman_sm *sm,
 		return CMAN_DROP_STATE;
 	if (!msg->code || msg->code >= CMAN_OPT_COUNT)
 		return CMAN_DROP_RANGE;
-	cman_terminate_refused(sm, msg->code, from->index);
+	cman_sm_terminate_join_refused(sm, msg->code, from->index);
 	return CMAN_DROP_NONE;
 }
 
@@ -180,9 +181,10 @@ static const struct cman_entry *find_own_member_entry(const struct cman_sm *sm,
  * the challenge (safety.rst, P5). Also reject the view if its nodelist is older than ours
  * (safety.rst, T2).
  */
-enum cman_drop cman_join_check_admitting_view(struct cman_sm *sm, const struct cman_msg *msg)
+enum cman_drop cman_join_validate_first_view(struct cman_sm *sm, const struct cman_msg *msg)
 {
-	enum cman_drop drop = cman_value_check(sm, msg->generation, msg->value, msg->value_len);
+	enum cman_drop drop = cman_value_decode_and_validate(sm, msg->generation, msg->value,
+							     msg->value_len);
 	const struct cman_entry *entry;
 
 	if (drop || msg->value[0] != CMAN_VALUE_VIEW)
@@ -192,7 +194,7 @@ enum cman_drop cman_join_check_admitting_view(struct cman_sm *sm, const struct c
 		return CMAN_DROP_STATE;
 	if (entry->nonce != sm->join.bound || (sm->next.nodes.version <= sm->config.nodes.version &&
 					       !cman_next_view_has_our_nodelist(sm))) {
-		cman_terminate_refused(sm, CMAN_OPT_INCARNATION_ENDED, CMAN_NO_INDEX);
+		cman_sm_terminate_join_refused(sm, CMAN_OPT_INCARNATION_ENDED, CMAN_NO_INDEX);
 		return CMAN_DROP_STALE;
 	}
 	return CMAN_DROP_NONE;

@@ -9,9 +9,9 @@
  * Return the nodes that keep this node from joining, or the empty set if it may join. These nodes
  * were missing when quorum was forced, and could be running a second cluster.
  */
-cman_set cman_join_blocking_nodes(const struct cman_sm *sm);
+cman_set cman_nodes_blocking_join(const struct cman_sm *sm);
 /* Return true if this node has recently received a HELLO from a member of a cluster. */
-bool cman_join_cluster_is_alive(const struct cman_sm *sm);
+bool cman_join_sees_running_cluster(const struct cman_sm *sm);
 /* Start or continue joining, because a HELLO shows that node @index is in a cluster. */
 void cman_join_start_or_continue(struct cman_sm *sm, u32 index);
 void cman_join_tick(struct cman_sm *sm);
@@ -20,6 +20,6 @@ enum cman_drop cman_join_recv(struct cman_sm *sm,
 			      const struct cman_from *from,
 			      const struct cman_msg *msg);
 /* Check that @msg is a valid view that admits this node. The view is decoded into sm->next. */
-enum cman_drop cman_join_check_admitting_view(struct cman_sm *sm, const struct cman_msg *msg);
+enum cman_drop cman_join_validate_first_view(struct cman_sm *sm, const struct cman_msg *msg);
 
 #endif /* _CMAN_PROTO_JOIN_H */

@@ -17,7 +17,7 @@ void cman_leave_start(struct cman_sm *sm)
 	if (sm->role == CMAN_ROLE_MEMBER)
 		cman_leave_tick(sm);
 	else
-		cman_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
+		cman_sm_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 }
 
 /* If this node is leaving, send or resend LEAVE to the coordinator. */
@@ -29,7 +29,7 @@ void cman_leave_tick(struct cman_sm *sm)
 	if (!sm->leave.requested || sm->leave.lingering)
 		return;
 	if (sm->members == cman_self_bit(sm)) {
-		cman_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
+		cman_sm_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 	} else if (coordinator == sm->self) {
 		cman_leave_recv_request(sm, sm->self);
 	} else if (coordinator != CMAN_NO_INDEX) {
@@ -50,10 +50,10 @@ void cman_leave_recv_request(struct cman_sm *sm, u32 index)
 static enum cman_drop leave_unless_recently_quorate(struct cman_sm *sm)
 {
 	if (sm->quorate.is_quorate ||
-	    sm->now - sm->quorate.last_ms < 2 * cman_detection_ms(sm))
+	    sm->now - sm->quorate.last_ms < 2 * cman_failure_timeout_ms(sm))
 		return CMAN_DROP_UUID;
 	cman_log(sm, CMAN_LOG_SELF_EVICT, sm->self, 0, 0);
-	cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
+	cman_sm_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
 	return CMAN_DROP_NONE;
 }
 
@@ -65,7 +65,7 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 	if (msg->code > VCS_LEAVE_POWERED_OFF)
 		return CMAN_DROP_RANGE;
 	if (sm->role != CMAN_ROLE_MEMBER) {
-		cman_terminate_refused(sm, CMAN_OPT_INCARNATION_ENDED, from->index);
+		cman_sm_terminate_join_refused(sm, CMAN_OPT_INCARNATION_ENDED, from->index);
 		return CMAN_DROP_NONE;
 	}
 	sm->leave.evicted_by = cman_nodeid(sm, from->index);
@@ -85,9 +85,9 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 	if (msg->generation < sm->state.generation)
 		return CMAN_DROP_STALE;
 	if (sm->leave.requested && msg->code == VCS_LEAVE_CLEAN)
-		cman_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
+		cman_sm_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 	else
-		cman_terminate(sm, CMAN_ACT_EVICTED, msg->code);
+		cman_sm_terminate(sm, CMAN_ACT_EVICTED, msg->code);
 	return CMAN_DROP_NONE;
 }
 
@@ -135,10 +135,10 @@ void cman_leave_check_cluster_conflict(struct cman_sm *sm, const struct cman_msg
 	if (sm->now - leave->stronger_since_ms < 2 * cman_heartbeat_timeout_ms(sm))
 		return;
 	cman_log(sm, CMAN_LOG_SELF_EVICT, sm->self, 0, 0);
-	cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
+	cman_sm_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
 }
 
-void cman_leave_handle_removal(struct cman_sm *sm)
+void cman_leave_after_removal_from_view(struct cman_sm *sm)
 {
 	enum vcs_leave_reason reason = VCS_LEAVE_FAILED;
 	u32 i;
@@ -149,10 +149,10 @@ void cman_leave_handle_removal(struct cman_sm *sm)
 	if (sm->leave.requested && reason == VCS_LEAVE_CLEAN) {
 		sm->leave.lingering = true;
 		sm->leave.until_ms = sm->now +
-			min_t(u64, cman_detection_ms(sm), LINGER_MS);
+			min_t(u64, cman_failure_timeout_ms(sm), LINGER_MS);
 		return;
 	}
-	cman_terminate(sm, CMAN_ACT_EVICTED, reason);
+	cman_sm_terminate(sm, CMAN_ACT_EVICTED, reason);
 }
 
 void cman_leave_resend_final_view(struct cman_sm *sm)
@@ -164,7 +164,7 @@ void cman_leave_resend_final_view(struct cman_sm *sm)
 		if (sm->detect.peers[i].member.slot < sm->paxos.slot)
 			behind |= cman_bit(i);
 	if (!behind || sm->now >= sm->leave.until_ms) {
-		cman_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
+		cman_sm_terminate(sm, CMAN_ACT_LEFT, VCS_LEAVE_CLEAN);
 		return;
 	}
 	cman_send_decisions(sm, behind, sm->paxos.slot - 1);

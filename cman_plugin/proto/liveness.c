@@ -89,7 +89,7 @@ u32 cman_find_unknown_node_seen_locally(const struct cman_sm *sm)
 	 * If this node has received a removal notice, report its own ID as an unknown node. This
 	 * keeps this node, and any peer that still has the old nodelist, from forming a cluster.
 	 */
-	if (cman_has_removal_notice(sm) && !cman_is_removed(sm))
+	if (cman_has_removal_notice(sm) && !cman_self_is_removed(sm))
 		return sm->config.nodeid;
 	if (unknown->nr_members)
 		return unknown->members[unknown->nr_members - 1];
@@ -147,7 +147,7 @@ u64 cman_member_learned_slot(const struct cman_sm *sm, u32 index)
 static cman_set silent_members(const struct cman_sm *sm)
 {
 	cman_set found = 0;
-	u64 grace = cman_heartbeat_timeout_ms(sm) - cman_detection_ms(sm);
+	u64 grace = cman_heartbeat_timeout_ms(sm) - cman_failure_timeout_ms(sm);
 	u32 i;
 
 	if (!grace)

@@ -6,9 +6,9 @@
 #include "members.h"
 
 /* Return the failure detection time. A node that is silent for this long becomes suspect. */
-static inline u64 cman_detection_ms(const struct cman_sm *sm)
+static inline u64 cman_failure_timeout_ms(const struct cman_sm *sm)
 {
-	return cman_config_detection_ms(&sm->config);
+	return cman_config_failure_timeout_ms(&sm->config);
 }
 
 /*
@@ -20,13 +20,13 @@ static inline u64 cman_formation_wait_ms(const struct cman_sm *sm)
 	const struct cman_config *config = &sm->config;
 
 	return config->formation_wait_ms - config->heartbeat_ms * config->dead_threshold +
-	       cman_detection_ms(sm);
+	       cman_failure_timeout_ms(sm);
 }
 
 /* Return the heartbeat timeout: the failure detection time, or config.hold_ms if longer. */
 static inline u64 cman_heartbeat_timeout_ms(const struct cman_sm *sm)
 {
-	return max_t(u64, sm->config.hold_ms, cman_detection_ms(sm));
+	return max_t(u64, sm->config.hold_ms, cman_failure_timeout_ms(sm));
 }
 
 /* True if the packet received at @last_rx_ms is younger than the heartbeat timeout. */
@@ -57,7 +57,7 @@ static inline cman_set cman_reachable_members(const struct cman_sm *sm)
 static inline bool cman_has_same_initial_nodelist(const struct cman_sm *sm,
 						  const struct cman_track *track)
 {
-	return track->origin == cman_initial_digest(sm);
+	return track->origin == cman_initial_nodelist_digest(sm);
 }
 
 bool cman_is_in_other_cluster(const struct cman_sm *sm, const struct cman_track *track);

@@ -25,13 +25,13 @@ void cman_members_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *n
 	config->nodes = *nodes;
 	if (nodes->version) {
 		config->nodelist_digest = cman_nodelist_digest(nodes, nodes->origin);
-		config->two_node = nodes->two_node && !cman_is_joint(nodes);
+		config->two_node = nodes->two_node && !cman_is_joint_config(nodes);
 	}
 	cman_options_from_config(&sm->options, config);
 	sm->self = cman_node_index(nodes, config->nodeid);
 	sm->paxos.self = sm->self;
 	sm->all = cman_configured_nodes(nodes);
-	sm->eligible = cman_eligible_nodes(nodes);
+	sm->eligible = cman_nodes_eligible_to_join(nodes);
 }
 
 bool cman_next_view_has_our_nodelist(const struct cman_sm *sm)
@@ -64,7 +64,7 @@ void cman_view_fill(const struct cman_sm *sm, struct cman_view *view)
 
 	view->uuid = state->uuid;
 	view->generation = state->generation;
-	view->expected_votes = cman_votes(&sm->config.nodes, sm->all);
+	view->expected_votes = cman_sum_votes(&sm->config.nodes, sm->all);
 	view->quorum = cman_votes_needed(sm);
 	view->tie_breaker = sm->config.tie_breaker ? cman_tie_breaker(&sm->config.nodes) : 0;
 	view->nr_members = state->nr_members;
@@ -94,13 +94,13 @@ enum cman_drop cman_value_decode(struct cman_sm *sm, u64 generation, const u8 *v
 
 	if (value[0] == CMAN_VALUE_BATCH)
 		return cman_batch_check(value, len);
-	drop = cman_state_decode(&sm->next, value, len);
+	drop = cman_view_decode(&sm->next, value, len);
 	if (drop)
 		return drop;
 	return sm->next.generation == generation + 1 ? CMAN_DROP_NONE : CMAN_DROP_RANGE;
 }
 
-bool cman_view_fits_nodelist(const struct cman_state *view, const struct cman_nodelist *nodes)
+bool cman_view_matches_nodelist(const struct cman_state *view, const struct cman_nodelist *nodes)
 {
 	cman_set allowed = cman_configured_nodes(nodes) & ~view->fenced;
 	u32 i;
@@ -109,7 +109,7 @@ bool cman_view_fits_nodelist(const struct cman_state *view, const struct cman_no
 	 * Allow tombstones in view->fenced: a nodelist that was forced after the view was proposed
 	 * may have deleted a fenced node.
 	 */
-	if (view->fenced & ~cman_set_below(nodes->nr))
+	if (view->fenced & ~cman_indexes_below(nodes->nr))
 		return false;
 	for (i = 0; i < view->nr_members; i++) {
 		u32 index = cman_node_index(nodes, view->members[i].nodeid);
@@ -127,16 +127,17 @@ static bool next_view_is_valid(const struct cman_sm *sm)
 	if (sm->next.nodes.version > nodes->version) {
 		nodes = &sm->next.nodes;
 		/* Reject the new nodelist if it is incompatible or this node cannot store it. */
-		if (!sm->reconfig.stored || nodes->origin != cman_initial_digest(sm) ||
+		if (!sm->reconfig.stored || nodes->origin != cman_initial_nodelist_digest(sm) ||
 		    cman_node_index(nodes, sm->config.nodeid) == CMAN_NO_INDEX ||
 		    (sm->role == CMAN_ROLE_MEMBER &&
-		     !cman_preserves_indexes(nodes, &sm->config.nodes)))
+		     !cman_nodelist_preserves_indexes(nodes, &sm->config.nodes)))
 			return false;
 	}
-	return cman_view_fits_nodelist(&sm->next, nodes);
+	return cman_view_matches_nodelist(&sm->next, nodes);
 }
 
-enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation, const u8 *value, size_t len)
+enum cman_drop cman_value_decode_and_validate(struct cman_sm *sm, u64 generation, const u8 *value,
+					      size_t len)
 {
 	enum cman_drop drop = cman_value_decode(sm, generation, value, len);
 

@@ -16,22 +16,22 @@ static inline u32 cman_nodeid(const struct cman_sm *sm, u32 index)
 }
 
 /* Return the digest of the initial nodelist (version 0), which the administrator wrote. */
-static inline u64 cman_config_initial_digest(const struct cman_config *config)
+static inline u64 cman_config_initial_nodelist_digest(const struct cman_config *config)
 {
 	return config->nodes.version ? config->nodes.origin : config->nodelist_digest;
 }
 
-static inline u64 cman_initial_digest(const struct cman_sm *sm)
+static inline u64 cman_initial_nodelist_digest(const struct cman_sm *sm)
 {
-	return cman_config_initial_digest(&sm->config);
+	return cman_config_initial_nodelist_digest(&sm->config);
 }
 
 /* True if a completed nodelist change has removed this node (safety.rst, T3). */
-static inline bool cman_is_removed(const struct cman_sm *sm)
+static inline bool cman_self_is_removed(const struct cman_sm *sm)
 {
 	const struct cman_nodelist *nodes = &sm->config.nodes;
 
-	return !cman_is_joint(nodes) && nodes->node[sm->self].state != CMAN_NODE_ACTIVE;
+	return !cman_is_joint_config(nodes) && nodes->node[sm->self].state != CMAN_NODE_ACTIVE;
 }
 
 /*
@@ -55,7 +55,7 @@ static inline bool cman_is_majority(const struct cman_sm *sm, cman_set set)
 static inline bool cman_config_has_enough_votes(const struct cman_config *config, cman_set set)
 {
 	if (config->two_node)
-		return cman_votes(&config->nodes, set);
+		return cman_sum_votes(&config->nodes, set);
 	return cman_has_majority(&config->nodes, set, config->tie_breaker);
 }
 
@@ -69,14 +69,14 @@ static inline bool cman_has_enough_votes(const struct cman_sm *sm, cman_set set)
  */
 static inline u32 cman_votes_needed(const struct cman_sm *sm)
 {
-	return sm->config.two_node ? 1 : cman_votes(&sm->config.nodes, sm->all) / 2 + 1;
+	return sm->config.two_node ? 1 : cman_sum_votes(&sm->config.nodes, sm->all) / 2 + 1;
 }
 
 /*
  * Return the members that were fenced or have restarted. Either this node found that out as
  * coordinator (recover.c), or a proposal that it accepted listed those members.
  */
-static inline cman_set cman_fenced_or_restarted(const struct cman_sm *sm)
+static inline cman_set cman_fenced_or_restarted_members(const struct cman_sm *sm)
 {
 	return sm->recover.ended | sm->consensus.ended;
 }
@@ -99,12 +99,13 @@ u64 cman_member_incarnation(const struct cman_sm *sm, u32 nodeid);
 /* Check the format of a Paxos value proposed in @generation. A view is decoded into sm->next. */
 enum cman_drop cman_value_decode(struct cman_sm *sm, u64 generation, const u8 *value, size_t len);
 /* Like cman_value_decode(), but also validate a view against the current nodelist. */
-enum cman_drop cman_value_check(struct cman_sm *sm, u64 generation, const u8 *value, size_t len);
+enum cman_drop cman_value_decode_and_validate(struct cman_sm *sm, u64 generation, const u8 *value,
+					      size_t len);
 /*
  * Return true if all members and fenced nodes of @view are in @nodes, and no member is listed as
  * fenced or was deleted from @nodes.
  */
-bool cman_view_fits_nodelist(const struct cman_state *view, const struct cman_nodelist *nodes);
+bool cman_view_matches_nodelist(const struct cman_state *view, const struct cman_nodelist *nodes);
 /* Install @nodes, which must contain this node, as the current nodelist. */
 void cman_members_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *nodes);
 bool cman_next_view_has_our_nodelist(const struct cman_sm *sm);

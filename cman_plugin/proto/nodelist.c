@@ -42,8 +42,8 @@ static const char *check_node(const struct cman_nodelist *nodes, u32 i)
 	if (cman_node_index(nodes, node->nodeid) != i ||
 	    (!nodes->version && i && node->nodeid < node[-1].nodeid))
 		return "nodes: duplicate or unsorted node IDs";
-	if (!cman_is_joint(nodes) && (node->old_votes || node->old_state))
-		return "nodes: old votes or states are valid only in a joint configuration";
+	if (!cman_is_joint_config(nodes) && (node->old_votes || node->old_state))
+		return "nodes: previous votes and states may be set only in a joint configuration";
 	return check_votes(node->votes, node->state) ?:
 	       check_votes(node->old_votes, node->old_state);
 }
@@ -52,11 +52,11 @@ static const char *check_node(const struct cman_nodelist *nodes, u32 i)
  * Return NULL if @nodes allows two_node, or an error message. The old votes of a joint nodelist are
  * ignored.
  */
-const char *cman_two_node_check(const struct cman_nodelist *nodes)
+const char *cman_validate_two_node(const struct cman_nodelist *nodes)
 {
 	u32 nr = 0, ones = 0, i;
 
-	cman_for_each(i, cman_set_below(nodes->nr)) {
+	cman_for_each(i, cman_indexes_below(nodes->nr)) {
 		nr += nodes->node[i].state != CMAN_NODE_TOMBSTONE;
 		ones += nodes->node[i].votes == 1;
 	}
@@ -71,7 +71,7 @@ const char *cman_nodelist_check(const struct cman_nodelist *nodes)
 
 	if (!nodes->nr || nodes->nr > CMAN_NODES_MAX)
 		return "nodes: 1 to 64 nodes are required";
-	cman_for_each(i, cman_set_below(nodes->nr)) {
+	cman_for_each(i, cman_indexes_below(nodes->nr)) {
 		err = check_node(nodes, i);
 		if (err)
 			return err;
@@ -81,8 +81,8 @@ const char *cman_nodelist_check(const struct cman_nodelist *nodes)
 	if (nodes->failure_timeout_ms > VCS_FAILURE_TIMEOUT_MAX_MS)
 		return "failure_timeout: must not exceed 60 s";
 	if (nodes->two_node)
-		return cman_two_node_check(nodes);
-	return cman_votes(nodes, cman_configured_nodes(nodes)) ?
+		return cman_validate_two_node(nodes);
+	return cman_sum_votes(nodes, cman_configured_nodes(nodes)) ?
 		       NULL :
 		       "votes: at least one node must have a vote";
 }
@@ -213,7 +213,7 @@ static u8 node_flags(const struct cman_node *node)
 	return node->outdated ? flags | IS_OUTDATED : flags;
 }
 
-cman_set cman_outdated_nodes(const struct cman_nodelist *nodes)
+cman_set cman_nodes_with_outdated_nodelist(const struct cman_nodelist *nodes)
 {
 	cman_set set = 0;
 	u32 i;
@@ -224,12 +224,13 @@ cman_set cman_outdated_nodes(const struct cman_nodelist *nodes)
 	return set;
 }
 
-u64 cman_base_version(const struct cman_nodelist *nodes)
+u64 cman_version_before_forced_quorum(const struct cman_nodelist *nodes)
 {
-	return cman_outdated_nodes(nodes) ? nodes->base_version : nodes->version;
+	return cman_nodes_with_outdated_nodelist(nodes) ? nodes->base_version : nodes->version;
 }
 
-static void base_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nodes)
+static void encode_votes_before_forced_quorum(struct cman_writer *w,
+					      const struct cman_nodelist *nodes)
 {
 	u32 i;
 
@@ -238,7 +239,7 @@ static void base_nodelist_encode(struct cman_writer *w, const struct cman_nodeli
 		cman_put_varint(w, nodes->node[i].base_votes);
 }
 
-static void base_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes)
+static void decode_votes_before_forced_quorum(struct cman_reader *r, struct cman_nodelist *nodes)
 {
 	u32 i;
 
@@ -280,8 +281,8 @@ void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nod
 		cman_put_varint(w, node->notice.version);
 		cman_put_u64(w, node->notice.proof);
 	}
-	if (cman_outdated_nodes(nodes))
-		base_nodelist_encode(w, nodes);
+	if (cman_nodes_with_outdated_nodelist(nodes))
+		encode_votes_before_forced_quorum(w, nodes);
 	cman_put_varint(w, nodes->nr_keys);
 	cman_put_bytes(w, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
 	cman_put_varint(w, nodes->user_data_len);
@@ -321,8 +322,8 @@ bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes)
 		node->notice.proof = cman_get_u64(r);
 		r->error |= !node->notice.version;
 	}
-	if (cman_outdated_nodes(nodes))
-		base_nodelist_decode(r, nodes);
+	if (cman_nodes_with_outdated_nodelist(nodes))
+		decode_votes_before_forced_quorum(r, nodes);
 	nodes->nr_keys = cman_get_varint(r, ARRAY_SIZE(nodes->keys));
 	cman_get_bytes(r, nodes->keys, nodes->nr_keys * VCS_KEY_LEN);
 	nodes->user_data_len = cman_get_varint(r, VCS_USER_DATA_MAX);
@@ -334,7 +335,7 @@ u32 cman_node_index(const struct cman_nodelist *nodes, u32 nodeid)
 {
 	u32 i;
 
-	cman_for_each(i, cman_set_below(nodes->nr))
+	cman_for_each(i, cman_indexes_below(nodes->nr))
 		if (nodes->node[i].nodeid == nodeid)
 			return i;
 	return CMAN_NO_INDEX;
@@ -345,45 +346,47 @@ cman_set cman_configured_nodes(const struct cman_nodelist *nodes)
 	cman_set all = 0;
 	u32 i;
 
-	cman_for_each(i, cman_set_below(nodes->nr))
+	cman_for_each(i, cman_indexes_below(nodes->nr))
 		if (nodes->node[i].state != CMAN_NODE_TOMBSTONE ||
-		    (cman_is_joint(nodes) && nodes->node[i].old_state != CMAN_NODE_TOMBSTONE))
+		    (cman_is_joint_config(nodes) &&
+		     nodes->node[i].old_state != CMAN_NODE_TOMBSTONE))
 			all |= cman_bit(i);
 	return all;
 }
 
-bool cman_is_tombstone(const struct cman_nodelist *nodes, u32 nodeid)
+bool cman_nodeid_is_deleted(const struct cman_nodelist *nodes, u32 nodeid)
 {
 	u32 index = cman_node_index(nodes, nodeid);
 
 	return index != CMAN_NO_INDEX && !(cman_configured_nodes(nodes) & cman_bit(index));
 }
 
-cman_set cman_eligible_nodes(const struct cman_nodelist *nodes)
+cman_set cman_nodes_eligible_to_join(const struct cman_nodelist *nodes)
 {
-	bool joint = cman_is_joint(nodes);
+	bool joint = cman_is_joint_config(nodes);
 	cman_set eligible = 0;
 	u32 i;
 
-	cman_for_each(i, cman_set_below(nodes->nr))
+	cman_for_each(i, cman_indexes_below(nodes->nr))
 		if ((joint ? nodes->node[i].old_state : nodes->node[i].state) == CMAN_NODE_ACTIVE)
 			eligible |= cman_bit(i);
 	return eligible;
 }
 
-bool cman_preserves_indexes(const struct cman_nodelist *next, const struct cman_nodelist *nodes)
+bool cman_nodelist_preserves_indexes(const struct cman_nodelist *next,
+				     const struct cman_nodelist *nodes)
 {
 	u32 i;
 
 	if (next->nr < nodes->nr)
 		return false;
-	cman_for_each(i, cman_set_below(nodes->nr))
+	cman_for_each(i, cman_indexes_below(nodes->nr))
 		if (next->node[i].nodeid != nodes->node[i].nodeid)
 			return false;
 	return true;
 }
 
-u32 cman_lowest_id_index(const struct cman_nodelist *nodes, cman_set set)
+u32 cman_index_of_lowest_nodeid(const struct cman_nodelist *nodes, cman_set set)
 {
 	u32 lowest = cman_set_first(set), i;
 
@@ -393,7 +396,7 @@ u32 cman_lowest_id_index(const struct cman_nodelist *nodes, cman_set set)
 	return lowest;
 }
 
-u32 cman_votes(const struct cman_nodelist *nodes, cman_set set)
+u32 cman_sum_votes(const struct cman_nodelist *nodes, cman_set set)
 {
 	u32 votes = 0, i;
 
@@ -419,13 +422,14 @@ static cman_set find_tie_breaker(const struct cman_nodelist *nodes, enum vote_ki
 	cman_set voters = 0;
 	u32 total = 0, i;
 
-	cman_for_each(i, cman_set_below(nodes->nr)) {
+	cman_for_each(i, cman_indexes_below(nodes->nr)) {
 		total += node_votes(nodes, i, kind);
 		if (node_votes(nodes, i, kind))
 			voters |= cman_bit(i);
 	}
 	/* With two votes, a tie-breaker would make one of two equal nodes indispensable. */
-	return total > 2 && total % 2 == 0 ? cman_bit(cman_lowest_id_index(nodes, voters)) : 0;
+	return total > 2 && total % 2 == 0 ?
+	       cman_bit(cman_index_of_lowest_nodeid(nodes, voters)) : 0;
 }
 
 u32 cman_tie_breaker(const struct cman_nodelist *nodes)
@@ -440,7 +444,7 @@ static bool has_vote_majority(const struct cman_nodelist *nodes, cman_set set, b
 {
 	u32 inside = 0, outside = 0, i;
 
-	cman_for_each(i, cman_set_below(nodes->nr)) {
+	cman_for_each(i, cman_indexes_below(nodes->nr)) {
 		if (set & cman_bit(i))
 			inside += node_votes(nodes, i, kind);
 		else
@@ -453,7 +457,7 @@ static bool has_vote_majority(const struct cman_nodelist *nodes, cman_set set, b
 
 bool cman_has_majority(const struct cman_nodelist *nodes, cman_set set, bool tie_breaker)
 {
-	if (cman_is_joint(nodes) && !has_vote_majority(nodes, set, tie_breaker, OLD_VOTES))
+	if (cman_is_joint_config(nodes) && !has_vote_majority(nodes, set, tie_breaker, OLD_VOTES))
 		return false;
 	return has_vote_majority(nodes, set, tie_breaker, CURRENT_VOTES);
 }
@@ -463,7 +467,7 @@ bool cman_has_majority(const struct cman_nodelist *nodes, cman_set set, bool tie
  * does not. If the base nodelist is joint, those nodes may use either its old or its new votes, so
  * assume that they have a majority.
  */
-bool cman_has_base_majority(const struct cman_nodelist *nodes, cman_set set)
+bool cman_had_majority_before_forced_quorum(const struct cman_nodelist *nodes, cman_set set)
 {
 	return (nodes->base_version & 1) || has_vote_majority(nodes, set, true, BASE_VOTES);
 }

@@ -94,7 +94,7 @@ struct cman_nodelist {
 	u8 user_data[VCS_USER_DATA_MAX];
 };
 
-static inline bool cman_is_joint(const struct cman_nodelist *nodes)
+static inline bool cman_is_joint_config(const struct cman_nodelist *nodes)
 {
 	return nodes->version & 1;
 }
@@ -103,7 +103,7 @@ static inline bool cman_is_joint(const struct cman_nodelist *nodes)
 bool cman_nodelist_add(struct cman_nodelist *nodes, u32 nodeid, u32 votes);
 /* Return NULL if the nodelist is valid, otherwise an error in the form "option: problem". */
 const char *cman_nodelist_check(const struct cman_nodelist *nodes);
-const char *cman_two_node_check(const struct cman_nodelist *nodes);
+const char *cman_validate_two_node(const struct cman_nodelist *nodes);
 /* Return true if two links of nodes that are not tombstones have the same address and port. */
 bool cman_nodelist_has_duplicate_addr(const struct cman_nodelist *nodes);
 /*
@@ -123,25 +123,26 @@ bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes);
 
 /* Return the index of @nodeid, which may be a tombstone, or CMAN_NO_INDEX. */
 u32 cman_node_index(const struct cman_nodelist *nodes, u32 nodeid);
-bool cman_is_tombstone(const struct cman_nodelist *nodes, u32 nodeid);
+bool cman_nodeid_is_deleted(const struct cman_nodelist *nodes, u32 nodeid);
 /* Return all nodes except tombstones. */
 cman_set cman_configured_nodes(const struct cman_nodelist *nodes);
 /* Return the nodes that may become members. In a joint nodelist, the old node states apply. */
-cman_set cman_eligible_nodes(const struct cman_nodelist *nodes);
+cman_set cman_nodes_eligible_to_join(const struct cman_nodelist *nodes);
 /* True if every node in @nodes has the same index in @next (safety.rst, T4). */
-bool cman_preserves_indexes(const struct cman_nodelist *next, const struct cman_nodelist *nodes);
+bool cman_nodelist_preserves_indexes(const struct cman_nodelist *next,
+				     const struct cman_nodelist *nodes);
 /* Return the index of the node with the lowest ID in @set, which must not be empty. */
-u32 cman_lowest_id_index(const struct cman_nodelist *nodes, cman_set set);
+u32 cman_index_of_lowest_nodeid(const struct cman_nodelist *nodes, cman_set set);
 
-cman_set cman_outdated_nodes(const struct cman_nodelist *nodes);
+cman_set cman_nodes_with_outdated_nodelist(const struct cman_nodelist *nodes);
 /* Return the version of the last nodelist without outdated nodes, which may be @nodes itself. */
-u64 cman_base_version(const struct cman_nodelist *nodes);
+u64 cman_version_before_forced_quorum(const struct cman_nodelist *nodes);
 /*
  * Return true if @set could form a cluster with the nodelist from before quorum was forced. @nodes
  * must have an outdated node.
  */
-bool cman_has_base_majority(const struct cman_nodelist *nodes, cman_set set);
-u32 cman_votes(const struct cman_nodelist *nodes, cman_set set);
+bool cman_had_majority_before_forced_quorum(const struct cman_nodelist *nodes, cman_set set);
+u32 cman_sum_votes(const struct cman_nodelist *nodes, cman_set set);
 /*
  * Return the ID of the tie-breaker node: the lowest ID that has a vote, if the total of the votes
  * is even and above two. Otherwise, return 0.
@@ -157,9 +158,9 @@ u32 cman_tie_breaker(const struct cman_nodelist *nodes);
 bool cman_has_majority(const struct cman_nodelist *nodes, cman_set set, bool tie_breaker);
 
 /* Like cman_for_each(), but in order of node ID. */
-#define cman_for_each_by_nodeid(index, nodes, set)				\
-	for (cman_set index##_left = (set);					\
-	     index##_left && (index = cman_lowest_id_index(nodes, index##_left), true); \
+#define cman_for_each_by_nodeid(index, nodes, set)						\
+	for (cman_set index##_left = (set);							\
+	     index##_left && (index = cman_index_of_lowest_nodeid(nodes, index##_left), true);	\
 	     index##_left &= ~cman_bit(index))
 
 #endif /* _CMAN_PROTO_NODELIST_H */

@@ -28,7 +28,7 @@ bool cman_paxos_accept(struct cman_paxos *paxos, u64 ballot, const u8 *value, u3
  * There is no need to compare the accepted value with the decided value, because only one value is
  * proposed per ballot and slot.
  */
-bool cman_paxos_implies_decision(const struct cman_paxos *paxos, u64 ballot, u64 slot)
+bool cman_paxos_accepted_value_is_decided(const struct cman_paxos *paxos, u64 ballot, u64 slot)
 {
 	return slot == paxos->slot + 1 && ballot == paxos->acceptor.ballot;
 }
@@ -165,7 +165,7 @@ const struct cman_decision *cman_paxos_learn(struct cman_paxos *paxos, u64 slot,
 	return decided;
 }
 
-void cman_paxos_new_generation(struct cman_paxos *paxos)
+void cman_paxos_reset_ballots(struct cman_paxos *paxos)
 {
 	cman_paxos_step_down(paxos);
 	paxos->acceptor.promised = 0;

@@ -72,7 +72,7 @@ struct cman_paxos {
 bool cman_paxos_promise(struct cman_paxos *paxos, u64 ballot);
 bool cman_paxos_accept(struct cman_paxos *paxos, u64 ballot, const u8 *value, u32 len);
 /* Return true if the value we accepted is the one that was decided for @slot under @ballot. */
-bool cman_paxos_implies_decision(const struct cman_paxos *paxos, u64 ballot, u64 slot);
+bool cman_paxos_accepted_value_is_decided(const struct cman_paxos *paxos, u64 ballot, u64 slot);
 
 /* Proposer side. These functions return false if the ballot or the reply is stale. */
 bool cman_paxos_prepare(struct cman_paxos *paxos);
@@ -101,6 +101,6 @@ const struct cman_decision *cman_paxos_learn(struct cman_paxos *paxos, u64 slot,
 					     u64 generation, const u8 *value,
 					     u32 len);
 /* Discard all promises and ballots, because the set of acceptors has changed. */
-void cman_paxos_new_generation(struct cman_paxos *paxos);
+void cman_paxos_reset_ballots(struct cman_paxos *paxos);
 
 #endif /* _CMAN_PROTO_PAXOS_H */

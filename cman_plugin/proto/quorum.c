@@ -23,7 +23,8 @@
  * With two_node there is no third node, and one vote is enough. For the proof, see
  * Documentation/internals/protocol.rst.
  */
-bool cman_may_decide(const struct cman_config *config, const struct cman_vote_count *count)
+bool cman_acceptors_may_decide(const struct cman_config *config,
+			       const struct cman_vote_count *count)
 {
 	cman_set answered = count->answered & count->acceptors;
 	cman_set silent = count->acceptors & ~answered;
@@ -42,19 +43,19 @@ bool cman_may_decide(const struct cman_config *config, const struct cman_vote_co
 	return cman_config_has_enough_votes(config, present);
 }
 
-bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered)
+bool cman_paxos_quorum_reached(const struct cman_sm *sm, cman_set answered)
 {
 	struct cman_vote_count count = {
 		.all = sm->all,
 		.acceptors = sm->members,
 		.answered = answered,
 		.ended = sm->recover.ended,
-		.present = cman_joiners_present(sm),
+		.present = cman_joiners_answered_last_challenge(sm),
 		.fenced_all = sm->recover.fenced_all,
 		.base = sm->recover.base,
 	};
 
-	return cman_may_decide(&sm->config, &count);
+	return cman_acceptors_may_decide(&sm->config, &count);
 }
 
 /*
@@ -63,8 +64,8 @@ bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered)
  * admitted nodes that are not in our view. Therefore reject messages from non-members too, unless
  * the message carries the value that this node accepted.
  */
-bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *from,
-			     const struct cman_msg *msg)
+bool cman_must_ignore_paxos_msg(const struct cman_sm *sm, const struct cman_from *from,
+				const struct cman_msg *msg)
 {
 	const struct cman_acceptor *acceptor = &sm->paxos.acceptor;
 
@@ -84,7 +85,7 @@ static bool is_live_member(const struct cman_sm *sm, const struct cman_track *tr
 }
 
 /* Return the members that are alive, are not stalled, and advertise themselves as members. */
-static cman_set present_members(const struct cman_sm *sm)
+static cman_set responsive_members(const struct cman_sm *sm)
 {
 	cman_set present = cman_self_bit(sm);
 	u32 i;
@@ -126,7 +127,7 @@ static enum cman_quorum_reason quorum_reason(const struct cman_sm *sm, cman_set 
 
 bool cman_is_quorate(const struct cman_sm *sm)
 {
-	return quorum_reason(sm, present_members(sm)) == CMAN_Q_OK;
+	return quorum_reason(sm, responsive_members(sm)) == CMAN_Q_OK;
 }
 
 static void report_quorum_change(struct cman_sm *sm, enum cman_quorum_reason reason,
@@ -137,7 +138,7 @@ static void report_quorum_change(struct cman_sm *sm, enum cman_quorum_reason rea
 
 	if (sm->quorate.reason == reason && sm->quorate.generation == sm->state.generation)
 		return;
-	action = cman_emit(sm, CMAN_ACT_QUORATE);
+	action = cman_emit_action(sm, CMAN_ACT_QUORATE);
 	if (!action)
 		return;
 	sm->quorate.is_quorate = reason == CMAN_Q_OK;
@@ -147,7 +148,7 @@ static void report_quorum_change(struct cman_sm *sm, enum cman_quorum_reason rea
 	action->quorate.quorate = sm->quorate.is_quorate;
 	action->quorate.reason = reason;
 	action->quorate.generation = sm->state.generation;
-	action->quorate.have = cman_votes(&sm->config.nodes, present);
+	action->quorate.have = cman_sum_votes(&sm->config.nodes, present);
 	action->quorate.need = cman_votes_needed(sm);
 	action->quorate.silent = missing;
 	if (reason == CMAN_Q_WAIT_FENCE && missing)
@@ -156,9 +157,9 @@ static void report_quorum_change(struct cman_sm *sm, enum cman_quorum_reason rea
 
 void cman_update_quorum_state(struct cman_sm *sm)
 {
-	cman_set present = present_members(sm);
+	cman_set present = responsive_members(sm);
 
-	sm->quorate.votes = cman_votes(&sm->config.nodes, present);
+	sm->quorate.votes = cman_sum_votes(&sm->config.nodes, present);
 	report_quorum_change(sm, quorum_reason(sm, present), present);
 	if (sm->quorate.is_quorate)
 		sm->quorate.last_ms = sm->now;
@@ -169,7 +170,7 @@ void cman_invalidate_join_permissions(struct cman_sm *sm)
 	sm->quorate.seq++;
 }
 
-void cman_quorum_compensate_pause(struct cman_sm *sm, u32 late_ms)
+void cman_quorum_extend_timeouts(struct cman_sm *sm, u32 late_ms)
 {
 	sm->quorate.last_ms = cman_shift_timestamp(sm, sm->quorate.last_ms, late_ms);
 }

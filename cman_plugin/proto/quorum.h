@@ -6,7 +6,7 @@
 #include "state.h"
 
 /**
- * struct cman_vote_count - input to cman_may_decide()
+ * struct cman_vote_count - input to cman_acceptors_may_decide()
  * @all: the configured nodes
  * @acceptors: members of the current view
  * @answered: acceptors that replied to this ballot
@@ -27,13 +27,14 @@ struct cman_vote_count {
 	cman_set base;
 };
 
-bool cman_may_decide(const struct cman_config *config, const struct cman_vote_count *count);
+bool cman_acceptors_may_decide(const struct cman_config *config,
+			       const struct cman_vote_count *count);
 
 /* True if the acceptors in @answered are enough to decide a value (safety.rst, P2 and P7). */
-bool cman_quorum_reached(const struct cman_sm *sm, cman_set answered);
+bool cman_paxos_quorum_reached(const struct cman_sm *sm, cman_set answered);
 /* True if @msg must be ignored because it may originate from a fenced or restarted acceptor. */
-bool cman_quorum_rejects_msg(const struct cman_sm *sm, const struct cman_from *from,
-			     const struct cman_msg *msg);
+bool cman_must_ignore_paxos_msg(const struct cman_sm *sm, const struct cman_from *from,
+				const struct cman_msg *msg);
 
 /*
  * Emit CMAN_ACT_QUORATE if the quorum state has changed. The reported state may already be out of
@@ -45,7 +46,7 @@ void cman_update_quorum_state(struct cman_sm *sm);
  * reporting a quorum change to the core.
  */
 void cman_invalidate_join_permissions(struct cman_sm *sm);
-void cman_quorum_compensate_pause(struct cman_sm *sm, u32 late_ms);
+void cman_quorum_extend_timeouts(struct cman_sm *sm, u32 late_ms);
 /* Return true if this node is quorate now, regardless of what was last reported. */
 bool cman_is_quorate(const struct cman_sm *sm);
 /* True if a live peer has a newer view. */

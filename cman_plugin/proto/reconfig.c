@@ -76,7 +76,7 @@ static bool joint_nodelist_has_quorum(const struct cman_sm *sm, const struct cma
 		if (cman_rx_is_recent(sm, other->last_rx_ms) && other->nodelist_digest == digest)
 			present |= cman_bit(i);
 	}
-	return cman_has_majority(joint, present & cman_eligible_nodes(joint),
+	return cman_has_majority(joint, present & cman_nodes_eligible_to_join(joint),
 				 sm->config.tie_breaker);
 }
 
@@ -88,17 +88,17 @@ static bool is_valid_next_nodelist(const struct cman_sm *sm, const struct cman_n
 {
 	cman_set dropped = sm->all & ~cman_configured_nodes(next);
 
-	return cman_preserves_indexes(next, &sm->config.nodes) &&
+	return cman_nodelist_preserves_indexes(next, &sm->config.nodes) &&
 	       !(dropped & (sm->members | sm->eligible));
 }
 
-static void nodelist_make_non_joint(struct cman_nodelist *nodes, u64 version)
+static void nodelist_leave_joint_config(struct cman_nodelist *nodes, u64 version)
 {
 	u32 i;
 
 	nodes->version = version;
 	nodes->forced = false;
-	cman_for_each(i, cman_set_below(nodes->nr)) {
+	cman_for_each(i, cman_indexes_below(nodes->nr)) {
 		nodes->node[i].old_votes = 0;
 		nodes->node[i].old_state = 0;
 	}
@@ -114,12 +114,13 @@ static u8 node_state_by_index(const struct cman_nodelist *nodes, u32 index)
 	return index < nodes->nr ? nodes->node[index].state : CMAN_NODE_TOMBSTONE;
 }
 
-static void nodelist_make_joint(struct cman_nodelist *nodes, const struct cman_nodelist *old)
+static void nodelist_enter_joint_config(struct cman_nodelist *nodes,
+					const struct cman_nodelist *old)
 {
 	u32 i;
 
 	nodes->version = old->version + 1;
-	cman_for_each(i, cman_set_below(nodes->nr)) {
+	cman_for_each(i, cman_indexes_below(nodes->nr)) {
 		nodes->node[i].old_votes = node_votes_by_index(old, i);
 		nodes->node[i].old_state = node_state_by_index(old, i);
 	}
@@ -142,17 +143,17 @@ static void reconfig_send_nodelist(struct cman_sm *sm, u32 index, u8 type,
 static void reconfig_record_request(struct cman_sm *sm, const struct cman_nodelist *joint)
 {
 	sm->reconfig.requested = *joint;
-	sm->reconfig.until_ms = sm->now + cman_detection_ms(sm);
+	sm->reconfig.until_ms = sm->now + cman_failure_timeout_ms(sm);
 }
 
 /*
  * Carry the outdated flags over to @next. A node that was missing when quorum was forced stays
  * outdated until it has stored the current nodelist, or is removed.
  */
-static void inherit_outdated_nodes(const struct cman_sm *sm, struct cman_nodelist *next)
+static void carry_over_outdated_flags(const struct cman_sm *sm, struct cman_nodelist *next)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
-	cman_set outdated = cman_outdated_nodes(own) &
+	cman_set outdated = cman_nodes_with_outdated_nodelist(own) &
 			    ~cman_members_with_stored_version(sm, own->version);
 	u32 i;
 
@@ -162,20 +163,20 @@ static void inherit_outdated_nodes(const struct cman_sm *sm, struct cman_nodelis
 }
 
 /* If @next has outdated nodes, save in it the version and votes from before quorum was forced. */
-static void record_base_nodelist(const struct cman_sm *sm, struct cman_nodelist *next)
+static void save_votes_before_forced_quorum(const struct cman_sm *sm, struct cman_nodelist *next)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
-	bool has_base = cman_outdated_nodes(next);
+	bool has_base = cman_nodes_with_outdated_nodelist(next);
 	u32 i;
 
-	next->base_version = has_base ? cman_base_version(own) : 0;
+	next->base_version = has_base ? cman_version_before_forced_quorum(own) : 0;
 	for (i = 0; i < next->nr; i++) {
 		const struct cman_node *node = &own->node[i];
 		u32 *votes = &next->node[i].base_votes;
 
 		if (!has_base || i >= own->nr)
 			*votes = 0;
-		else if (cman_outdated_nodes(own))
+		else if (cman_nodes_with_outdated_nodelist(own))
 			*votes = node->base_votes;
 		else
 			*votes = node->votes;
@@ -198,16 +199,16 @@ static int reconfig_start(struct cman_sm *sm, struct cman_nodelist *next)
 		return -EPROTONOSUPPORT;
 	if (!cman_is_majority(sm, sm->members))
 		return -ENOLINK;
-	if (cman_is_joint(own) || !nodelist_is_stored_by_majority(sm) ||
+	if (cman_is_joint_config(own) || !nodelist_is_stored_by_majority(sm) ||
 	    coordinator == CMAN_NO_INDEX)
 		return -EBUSY;
 	/*
 	 * Add no node while any node is outdated. If the outdated nodes formed a cluster with their
 	 * old nodelist, they would not fence the added node (safety.rst, T5).
 	 */
-	if (cman_outdated_nodes(next) && added_nodes(sm, next))
+	if (cman_nodes_with_outdated_nodelist(next) && added_nodes(sm, next))
 		return -EHOSTDOWN;
-	nodelist_make_joint(next, own);
+	nodelist_enter_joint_config(next, own);
 	if (!joint_nodelist_has_quorum(sm, next))
 		return -ENOLINK;
 	if (coordinator == sm->self)
@@ -228,10 +229,11 @@ static bool discovery_time_has_elapsed(const struct cman_sm *sm)
 }
 
 /* Return the nodes that must be running: those that forcing @next does not declare powered off. */
-static cman_set nodes_not_declared_off(const struct cman_sm *sm, const struct cman_nodelist *next,
-				       cman_set live)
+static cman_set nodes_required_to_be_running(const struct cman_sm *sm,
+					     const struct cman_nodelist *next, cman_set live)
 {
-	cman_set eligible = cman_eligible_nodes(next), staying = eligible & added_nodes(sm, next);
+	cman_set eligible = cman_nodes_eligible_to_join(next);
+	cman_set staying = eligible & added_nodes(sm, next);
 	u32 i;
 
 	/*
@@ -253,9 +255,9 @@ static cman_set nodes_not_declared_off(const struct cman_sm *sm, const struct cm
  * administrator asserts that those nodes are powered off. Every other node must be alive, and must
  * not have a later decision or nodelist than this node, so that no decision is lost.
  */
-static int reconfig_prepare_forced(struct cman_sm *sm, struct cman_nodelist *next)
+static int reconfig_prepare_forced_nodelist(struct cman_sm *sm, struct cman_nodelist *next)
 {
-	cman_set live = cman_live_nodes(sm), staying = nodes_not_declared_off(sm, next, live);
+	cman_set live = cman_live_nodes(sm), staying = nodes_required_to_be_running(sm, next, live);
 	u64 version = sm->config.nodes.version;
 	u32 i;
 
@@ -282,17 +284,18 @@ static int reconfig_prepare_forced(struct cman_sm *sm, struct cman_nodelist *nex
 		    peer->member.slot > sm->paxos.slot)
 			return -EBUSY;
 	}
-	cman_for_each(i, cman_eligible_nodes(next) & ~staying)
+	cman_for_each(i, cman_nodes_eligible_to_join(next) & ~staying)
 		next->node[i].outdated = true;
-	record_base_nodelist(sm, next);
-	if (!cman_reconfig_nodelist_fits(sm, next))
+	save_votes_before_forced_quorum(sm, next);
+	if (!cman_nodelist_is_within_size_limit(sm, next))
 		return -E2BIG;
 	/*
 	 * As in reconfig_start(), add no node while any node is outdated. This includes completing
 	 * an interrupted change that adds a node, because the outdated nodes may not have stored
 	 * that change (safety.rst, T5).
 	 */
-	if (cman_outdated_nodes(next) && (cman_eligible_nodes(next) & ~sm->eligible))
+	if (cman_nodes_with_outdated_nodelist(next) &&
+	    (cman_nodes_eligible_to_join(next) & ~sm->eligible))
 		return -EHOSTDOWN;
 	if (!members_can_decode_nodelist(sm, sm->members & staying, next))
 		return -EPROTONOSUPPORT;
@@ -301,7 +304,7 @@ static int reconfig_prepare_forced(struct cman_sm *sm, struct cman_nodelist *nex
 	return 0;
 }
 
-bool cman_reconfig_nodelist_fits(struct cman_sm *sm, const struct cman_nodelist *nodes)
+bool cman_nodelist_is_within_size_limit(struct cman_sm *sm, const struct cman_nodelist *nodes)
 {
 	u32 nr = cman_set_weight(sm->all | cman_configured_nodes(nodes));
 	u32 max_len = min_t(u32, CMAN_VALUE_MAX - CMAN_VIEW_MAX(nr, nodes->nr - nr),
@@ -313,8 +316,9 @@ bool cman_reconfig_nodelist_fits(struct cman_sm *sm, const struct cman_nodelist 
 	return !w.error;
 }
 
-const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
-						  const struct cman_nodelist *requested, bool force)
+const struct cman_nodelist *cman_reconfig_handle_request(struct cman_sm *sm,
+							 const struct cman_nodelist *requested,
+							 bool force)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
 	struct cman_nodelist *next = &sm->reconfig.scratch;
@@ -325,18 +329,19 @@ const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
 		return NULL;
 	}
 	*next = *requested;
-	nodelist_make_non_joint(next, 2);
-	inherit_outdated_nodes(sm, next);
-	record_base_nodelist(sm, next);
-	next->origin = cman_initial_digest(sm);
+	nodelist_leave_joint_config(next, 2);
+	carry_over_outdated_flags(sm, next);
+	save_votes_before_forced_quorum(sm, next);
+	next->origin = cman_initial_nodelist_digest(sm);
 	if (requested->version != own->version)
 		*result = -ESTALE;
 	else if (cman_nodelist_check(next) || !is_valid_next_nodelist(sm, next))
 		*result = -EINVAL;
-	else if (!cman_reconfig_nodelist_fits(sm, next))
+	else if (!cman_nodelist_is_within_size_limit(sm, next))
 		*result = -E2BIG;
 	else
-		*result = force ? reconfig_prepare_forced(sm, next) : reconfig_start(sm, next);
+		*result = force ? reconfig_prepare_forced_nodelist(sm, next) :
+				  reconfig_start(sm, next);
 	return force && !*result ? next : NULL;
 }
 
@@ -363,7 +368,7 @@ void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_m
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
 
-	if (msg->origin != cman_initial_digest(sm) || msg->version >= own->version)
+	if (msg->origin != cman_initial_nodelist_digest(sm) || msg->version >= own->version)
 		return;
 	/*
 	 * During a key rotation, the nodelist contains the new cluster key. Do not disclose that
@@ -386,9 +391,9 @@ static bool joint_nodelist_is_successor(const struct cman_nodelist *joint,
 {
 	u32 i;
 
-	if (joint->version != own->version + 1 || !cman_is_joint(joint))
+	if (joint->version != own->version + 1 || !cman_is_joint_config(joint))
 		return false;
-	cman_for_each(i, cman_set_below(joint->nr))
+	cman_for_each(i, cman_indexes_below(joint->nr))
 		if (joint->node[i].old_votes != node_votes_by_index(own, i) ||
 		    joint->node[i].old_state != node_state_by_index(own, i))
 			return false;
@@ -400,7 +405,7 @@ static bool nodelist_is_adding_node(const struct cman_nodelist *nodes)
 {
 	u32 i;
 
-	cman_for_each(i, cman_set_below(nodes->nr) & ~cman_eligible_nodes(nodes))
+	cman_for_each(i, cman_indexes_below(nodes->nr) & ~cman_nodes_eligible_to_join(nodes))
 		if (nodes->node[i].state == CMAN_NODE_ACTIVE)
 			return true;
 	return false;
@@ -412,14 +417,15 @@ static bool nodelist_is_adding_node(const struct cman_nodelist *nodes)
  * version. Quorum is never forced while a node is being added, so if our joint nodelist adds a
  * node, @next cannot derive from it.
  */
-static bool forced_nodelist_lacks_local_change(const struct cman_sm *sm,
-					       const struct cman_nodelist *next)
+static bool forced_nodelist_has_older_base(const struct cman_sm *sm,
+					   const struct cman_nodelist *next)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
 
-	if (cman_outdated_nodes(own))
-		return own->base_version > cman_base_version(next);
-	return own->version + nodelist_is_adding_node(own) > cman_base_version(next);
+	if (cman_nodes_with_outdated_nodelist(own))
+		return own->base_version > cman_version_before_forced_quorum(next);
+	return own->version + nodelist_is_adding_node(own) >
+	       cman_version_before_forced_quorum(next);
 }
 
 /*
@@ -438,7 +444,7 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 		return CMAN_DROP_STATE;
 	if (!cman_nodelist_decode(&r, next) || r.len)
 		return CMAN_DROP_RANGE;
-	if (next->origin != cman_initial_digest(sm) ||
+	if (next->origin != cman_initial_nodelist_digest(sm) ||
 	    cman_node_index(next, sm->config.nodeid) == CMAN_NO_INDEX)
 		return CMAN_DROP_OPTIONS;
 	if (next->version <= own->version)
@@ -455,7 +461,7 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 	 * node, which would then never be fenced, or moved a node to another fence device
 	 * (safety.rst, T5).
 	 */
-	if (forced_nodelist_lacks_local_change(sm, next)) {
+	if (forced_nodelist_has_older_base(sm, next)) {
 		cman_log(sm, CMAN_LOG_FORCE_INCOMPLETE, sm->self, next->version, 0);
 		return CMAN_DROP_STATE;
 	}
@@ -475,11 +481,11 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
 
 	if (own->forced && own->version != sm->state.nodes.version)
 		return own;
-	if (cman_is_joint(own)) {
+	if (cman_is_joint_config(own)) {
 		if (!nodelist_is_stored_by_majority(sm))
 			return NULL;
 		reconfig->scratch = *own;
-		nodelist_make_non_joint(&reconfig->scratch, own->version + 1);
+		nodelist_leave_joint_config(&reconfig->scratch, own->version + 1);
 		return &reconfig->scratch;
 	}
 	if (sm->now >= reconfig->until_ms || reconfig->requested.version != own->version + 1 ||

@@ -9,9 +9,9 @@
  * Start a nodelist change and set sm->out->result. Returns the new nodelist if the change was
  * forced and succeeded, otherwise NULL.
  */
-const struct cman_nodelist *cman_reconfig_request(struct cman_sm *sm,
-						  const struct cman_nodelist *requested,
-						  bool force);
+const struct cman_nodelist *cman_reconfig_handle_request(struct cman_sm *sm,
+							 const struct cman_nodelist *requested,
+							 bool force);
 /* If the HELLO from node @index shows an older nodelist, send our nodelist to that node. */
 void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_msg *msg);
 /* Handle a NODELIST or RECONFIG message, even from a node that is not in the local nodelist. */
@@ -29,6 +29,6 @@ cman_set cman_members_with_stored_version(const struct cman_sm *sm, u64 version)
 bool cman_nodelist_mismatch_blocks_quorum(const struct cman_sm *sm);
 
 /* Return true if @nodes, once encoded, fits both in a worst-case view and in the on-disk format. */
-bool cman_reconfig_nodelist_fits(struct cman_sm *sm, const struct cman_nodelist *nodes);
+bool cman_nodelist_is_within_size_limit(struct cman_sm *sm, const struct cman_nodelist *nodes);
 
 #endif /* _CMAN_PROTO_RECONFIG_H */

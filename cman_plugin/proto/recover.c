@@ -12,15 +12,15 @@
 
 static bool member_is_replaced_by_restart(struct cman_sm *sm, u32 index)
 {
-	return (cman_joiners_verified(sm) & cman_bit(index)) &&
-	       cman_joiner_prev_is_fenced(sm, index);
+	return (cman_joiners_answered_any_challenge(sm) & cman_bit(index)) &&
+	       cman_prev_incarnation_is_fenced(sm, index);
 }
 
 /*
  * Forget which nodes had all their incarnations fenced, since those nodes may have rebooted and
  * joined another partition.
  */
-static void invalidate_fenced_all(struct cman_sm *sm)
+static void forget_all_incarnation_fences(struct cman_sm *sm)
 {
 	u32 i;
 
@@ -38,10 +38,10 @@ static void reset_prequorum_fences(struct cman_sm *sm)
 		struct cman_prequorum_fence *fence = &sm->recover.fences[i];
 
 		if (fence->cookie)
-			fence->retry_ms = sm->now + 2 * cman_detection_ms(sm);
+			fence->retry_ms = sm->now + 2 * cman_failure_timeout_ms(sm);
 		fence->cookie = 0;
 	}
-	invalidate_fenced_all(sm);
+	forget_all_incarnation_fences(sm);
 	/* Remember which unreachable members were fenced, because the next view must list them. */
 	sm->recover.fenced &= sm->recover.ended;
 	sm->recover.base = 0;
@@ -67,7 +67,7 @@ static bool fence_all_incarnations_was_requested(const struct cman_sm *sm)
 static void update_continuously_present_nodes(struct cman_sm *sm, cman_set silent)
 {
 	struct cman_recover *recover = &sm->recover;
-	cman_set present = (sm->members & ~silent) | cman_joiners_that_answered_us_last(sm);
+	cman_set present = (sm->members & ~silent) | cman_joiners_promised_to_this_node(sm);
 
 	if (sm->config.two_node) {
 		recover->base = sm->all;
@@ -75,7 +75,7 @@ static void update_continuously_present_nodes(struct cman_sm *sm, cman_set silen
 	}
 	recover->base &= present;
 	if (!cman_has_enough_votes(sm, recover->base))
-		invalidate_fenced_all(sm);
+		forget_all_incarnation_fences(sm);
 	/*
 	 * Add nodes to recover.base only if no fence of all incarnations is pending or complete.
 	 * Such a fence relies on the nodes that were present when it was requested.
@@ -92,7 +92,7 @@ static void update_continuously_present_nodes(struct cman_sm *sm, cman_set silen
  * acceptor may have admitted other nodes, so every non-member must prove again that it was not
  * admitted, or be fenced again.
  */
-static cman_set update_ended_acceptors(struct cman_sm *sm, cman_set silent)
+static cman_set update_excluded_acceptors(struct cman_sm *sm, cman_set silent)
 {
 	struct cman_recover *recover = &sm->recover;
 	cman_set newly_ended = 0;
@@ -113,7 +113,7 @@ static cman_set update_ended_acceptors(struct cman_sm *sm, cman_set silent)
 	/* Restart a proposal in progress, because its list of ended acceptors is outdated. */
 	if (sm->paxos.leader.proposing)
 		cman_paxos_step_down(&sm->paxos);
-	invalidate_fenced_all(sm);
+	forget_all_incarnation_fences(sm);
 	return sm->all;
 }
 
@@ -124,7 +124,8 @@ static cman_set update_ended_acceptors(struct cman_sm *sm, cman_set silent)
  */
 static u32 fence_race_delay_ms(const struct cman_sm *sm)
 {
-	if (!sm->config.two_node || cman_lowest_id_index(&sm->config.nodes, sm->all) == sm->self)
+	if (!sm->config.two_node ||
+	    cman_index_of_lowest_nodeid(&sm->config.nodes, sm->all) == sm->self)
 		return 0;
 	return sm->config.nodes.fence_delay_ms ?: sm->config.fence_delay_ms;
 }
@@ -139,7 +140,7 @@ static void request_prequorum_fence(struct cman_sm *sm, u32 index, u64 incarnati
 	fence->incarnation = incarnation;
 	if (fence->cookie || sm->now < fence->retry_ms)
 		return;
-	action = cman_emit(sm, CMAN_ACT_FENCE);
+	action = cman_emit_action(sm, CMAN_ACT_FENCE);
 	if (!action)
 		return;
 	fence->covers_all = !incarnation;
@@ -159,7 +160,7 @@ static void request_prequorum_fence(struct cman_sm *sm, u32 index, u64 incarnati
 static bool may_start_fencing(const struct cman_sm *sm)
 {
 	return sm->config.two_node ||
-	       sm->now - sm->recover.lost_since_ms >= 2 * cman_detection_ms(sm);
+	       sm->now - sm->recover.lost_since_ms >= 2 * cman_failure_timeout_ms(sm);
 }
 
 static void fence_members(struct cman_sm *sm, cman_set set)
@@ -184,7 +185,7 @@ static void fence_all_incarnations(struct cman_sm *sm, cman_set set)
  */
 static cman_set blocked_joiners_needed_for_quorum(const struct cman_sm *sm, cman_set present)
 {
-	cman_set blocked = cman_joiners_blocked(sm) & sm->eligible;
+	cman_set blocked = cman_joiners_awaiting_fence(sm) & sm->eligible;
 
 	if (cman_has_enough_votes(sm, present & (sm->members | sm->eligible) & ~blocked))
 		return 0;
@@ -203,7 +204,7 @@ static cman_set blocked_joiners_needed_for_quorum(const struct cman_sm *sm, cman
  */
 static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 {
-	cman_set answered = cman_joiners_verified(sm);
+	cman_set answered = cman_joiners_answered_any_challenge(sm);
 	cman_set present = (sm->members & ~silent) | answered;
 	cman_set set = silent & ~sm->recover.ended;
 	cman_set blocked;
@@ -224,15 +225,16 @@ static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 	 * nodes after a delay.
 	 */
 	if (silent && !sm->config.two_node &&
-	    sm->now - sm->recover.ended_ms >= 2 * cman_detection_ms(sm))
+	    sm->now - sm->recover.ended_ms >= 2 * cman_failure_timeout_ms(sm))
 		fence_all_incarnations(sm, sm->all & ~present & ~sm->recover.fenced_all);
 }
 
 cman_set cman_recover_tick(struct cman_sm *sm)
 {
 	struct cman_recover *recover = &sm->recover;
-	cman_set silent = sm->members & (sm->detect.unreachable | cman_fenced_or_restarted(sm)),
-		 rechallenge;
+	cman_set silent = sm->members &
+			  (sm->detect.unreachable | cman_fenced_or_restarted_members(sm));
+	cman_set rechallenge;
 
 	if (cman_coordinator(sm) != sm->self ||
 	    (sm->config.two_node && !silent) ||
@@ -251,7 +253,7 @@ cman_set cman_recover_tick(struct cman_sm *sm)
 		recover->lost_since_ms = sm->now;
 		cman_log(sm, CMAN_LOG_QUORUM_LOST, sm->self, cman_set_to_u64(silent), 0);
 	}
-	rechallenge = update_ended_acceptors(sm, silent);
+	rechallenge = update_excluded_acceptors(sm, silent);
 	update_continuously_present_nodes(sm, silent);
 	if (recover->base)
 		request_needed_fences(sm, silent);
@@ -270,7 +272,7 @@ cman_set cman_recover_handle_fence_result(struct cman_sm *sm, u64 cookie, bool s
 			continue;
 		fence->cookie = 0;
 		fence->retry_ms = sm->now +
-				  (success ? 2 : 5) * cman_detection_ms(sm);
+				  (success ? 2 : 5) * cman_failure_timeout_ms(sm);
 		if (!success)
 			continue;
 		/* If the fenced node comes back, it must answer a new join challenge. */
@@ -288,19 +290,19 @@ cman_set cman_recover_handle_fence_result(struct cman_sm *sm, u64 cookie, bool s
 	return rechallenge;
 }
 
-void cman_recover_remove_from_base(struct cman_sm *sm, cman_set set)
+void cman_recover_clear_continuously_present(struct cman_sm *sm, cman_set set)
 {
 	sm->recover.base &= ~set;
 }
 
-void cman_recover_mark_ended(struct cman_sm *sm, cman_set members)
+void cman_recover_exclude_acceptors(struct cman_sm *sm, cman_set members)
 {
 	sm->recover.ended |= members;
 	if (members && sm->paxos.leader.proposing)
 		cman_paxos_step_down(&sm->paxos);
 }
 
-void cman_recover_compensate_pause(struct cman_sm *sm, u32 late_ms)
+void cman_recover_extend_timeouts(struct cman_sm *sm, u32 late_ms)
 {
 	struct cman_recover *recover = &sm->recover;
 
@@ -312,11 +314,11 @@ void cman_recover_compensate_pause(struct cman_sm *sm, u32 late_ms)
  * A member that still sends messages is no longer considered fenced. The administrator may have
  * confirmed the fence by mistake, or a storage-fenced node may be about to register its reservation
  * key again. The exception is a member that is already excluded from voting
- * (cman_fenced_or_restarted()).
+ * (cman_fenced_or_restarted_members()).
  */
-void cman_recover_clear_fenced(struct cman_sm *sm, u32 index)
+void cman_recover_clear_fenced_flag(struct cman_sm *sm, u32 index)
 {
-	sm->recover.fenced &= ~cman_bit(index) | cman_fenced_or_restarted(sm);
+	sm->recover.fenced &= ~cman_bit(index) | cman_fenced_or_restarted_members(sm);
 	sm->recover.fenced_all &= sm->recover.fenced;
 }
 

@@ -9,12 +9,12 @@
 cman_set cman_recover_tick(struct cman_sm *sm);
 cman_set cman_recover_handle_fence_result(struct cman_sm *sm, u64 cookie, bool success);
 /* Call for each message from member @index: a member that still sends is not fenced. */
-void cman_recover_clear_fenced(struct cman_sm *sm, u32 index);
+void cman_recover_clear_fenced_flag(struct cman_sm *sm, u32 index);
 /* Remove @set from recover.base, the nodes that have been present throughout pre-quorum fencing. */
-void cman_recover_remove_from_base(struct cman_sm *sm, cman_set set);
-void cman_recover_compensate_pause(struct cman_sm *sm, u32 late_ms);
+void cman_recover_clear_continuously_present(struct cman_sm *sm, cman_set set);
+void cman_recover_extend_timeouts(struct cman_sm *sm, u32 late_ms);
 void cman_recover_view_changed(struct cman_sm *sm);
 /* Record that @members can never vote again: the administrator has declared them powered off. */
-void cman_recover_mark_ended(struct cman_sm *sm, cman_set members);
+void cman_recover_exclude_acceptors(struct cman_sm *sm, cman_set members);
 
 #endif /* _CMAN_PROTO_RECOVER_H */

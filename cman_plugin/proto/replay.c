@@ -59,8 +59,8 @@ static struct cman_sender *replay_find_sender(struct cman_replay *replay, u64 in
  * @late_ms. Otherwise, update the estimate of the sender's clock offset. The estimate follows clock
  * drift of up to 1 ms per packet; the next probe corrects larger drift.
  */
-static bool test_delayed_and_update_offset(struct cman_sender *sender, u32 sent_ms, u64 now_ms,
-					   u32 late_ms)
+static bool check_delay_and_update_clock_offset(struct cman_sender *sender, u32 sent_ms, u64 now_ms,
+						u32 late_ms)
 {
 	u32 offset = (u32)now_ms - sent_ms;
 	s32 delay = (s32)(offset - sender->clock_offset_ms);
@@ -94,7 +94,7 @@ enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
 
 		if (outer->seq < *latest)
 			return CMAN_REPLAY_DROP;
-		if (test_delayed_and_update_offset(sender, outer->sent_ms, now_ms, late_ms))
+		if (check_delay_and_update_clock_offset(sender, outer->sent_ms, now_ms, late_ms))
 			return CMAN_REPLAY_PROBE;
 		*latest = outer->seq;
 	}
@@ -102,8 +102,8 @@ enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
 	return CMAN_REPLAY_ACCEPT;
 }
 
-bool cman_replay_is_recent(struct cman_replay *replay, const struct cman_outer *outer, u64 now_ms,
-			   u32 late_ms)
+bool cman_replay_packet_is_recent(struct cman_replay *replay, const struct cman_outer *outer,
+				  u64 now_ms, u32 late_ms)
 {
 	const struct cman_sender *sender = replay_find_sender(replay, outer->incarnation);
 

@@ -62,8 +62,8 @@ enum cman_replay_verdict cman_replay_check(struct cman_replay *replay,
  * Return true if a rejected packet is recent enough to be a duplicate that arrived on another link,
  * as opposed to a replay by an attacker.
  */
-bool cman_replay_is_recent(struct cman_replay *replay, const struct cman_outer *outer, u64 now_ms,
-			   u32 late_ms);
+bool cman_replay_packet_is_recent(struct cman_replay *replay, const struct cman_outer *outer,
+				  u64 now_ms, u32 late_ms);
 
 /**
  * cman_replay_add_sender() - record a valid probe reply

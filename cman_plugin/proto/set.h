@@ -29,7 +29,7 @@ static inline cman_set cman_bit(u32 index)
 }
 
 /* Return the set of all indexes below @index, which may be CMAN_NODES_MAX. */
-static inline cman_set cman_set_below(u32 index)
+static inline cman_set cman_indexes_below(u32 index)
 {
 	return cman_set_from_u64(index < CMAN_NODES_MAX ? BIT_ULL(index) - 1 : U64_MAX);
 }

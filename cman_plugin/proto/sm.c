@@ -58,7 +58,7 @@ static bool is_active_member(const struct cman_sm *sm)
 
 static void sm_publish_view(struct cman_sm *sm)
 {
-	struct cman_action *action = cman_emit(sm, CMAN_ACT_VIEW);
+	struct cman_action *action = cman_emit_action(sm, CMAN_ACT_VIEW);
 	struct cman_view *view;
 
 	if (!action || sm->out->nr_views == CMAN_VIEWS_PER_EVENT) {
@@ -96,7 +96,7 @@ static void sm_set_nodelist(struct cman_sm *sm, const struct cman_nodelist *node
 
 static void sm_request_nodelist_store(struct cman_sm *sm)
 {
-	struct cman_action *action = cman_emit(sm, CMAN_ACT_STORE_NODELIST);
+	struct cman_action *action = cman_emit_action(sm, CMAN_ACT_STORE_NODELIST);
 
 	if (action)
 		action->nodelist = &sm->config.nodes;
@@ -115,16 +115,16 @@ static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist
 
 	if (!nodes)
 		return 0;
-	off = sm->eligible & ~cman_eligible_nodes(nodes);
+	off = sm->eligible & ~cman_nodes_eligible_to_join(nodes);
 	sm_set_nodelist(sm, nodes);
 	/*
 	 * Ignore any decisions still in flight from the members that were excluded, or that were
 	 * missing when quorum was forced (safety.rst, P7).
 	 */
-	ended = off | (cman_outdated_nodes(nodes) & ~cman_live_nodes(sm));
+	ended = off | (cman_nodes_with_outdated_nodelist(nodes) & ~cman_live_nodes(sm));
 	ended &= sm->members & ~cman_self_bit(sm);
-	cman_recover_mark_ended(sm, ended);
-	cman_consensus_mark_ended(sm, ended);
+	cman_recover_exclude_acceptors(sm, ended);
+	cman_consensus_exclude_acceptors(sm, ended);
 	/*
 	 * Determine whether this incarnation was running when quorum was forced. Adopting the
 	 * nodelist does not prove that, because a rebooted node adopts it too. This node must also
@@ -132,11 +132,11 @@ static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist
 	 */
 	if (nodes->forced)
 		sm->join.survivor = !nodes->node[sm->self].outdated &&
-				    (sm->join.met & ~cman_outdated_nodes(nodes));
-	if (nodes->forced || cman_is_removed(sm))
+				    (sm->join.met & ~cman_nodes_with_outdated_nodelist(nodes));
+	if (nodes->forced || cman_self_is_removed(sm))
 		sm_request_nodelist_store(sm);
-	if (cman_is_removed(sm) && sm->role == CMAN_ROLE_MEMBER)
-		cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_REMOVED);
+	if (cman_self_is_removed(sm) && sm->role == CMAN_ROLE_MEMBER)
+		cman_sm_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_REMOVED);
 	return off;
 }
 
@@ -148,7 +148,7 @@ static void sm_handle_reconfig(struct cman_sm *sm, const struct cman_event *even
 		sm->out->result = -EBUSY;
 		return;
 	}
-	forced = cman_reconfig_request(sm, event->reconfig.nodes, event->reconfig.force);
+	forced = cman_reconfig_handle_request(sm, event->reconfig.nodes, event->reconfig.force);
 	if (forced)
 		cman_bootstrap_reset(sm, sm_adopt_nodelist(sm, forced));
 }
@@ -173,7 +173,7 @@ static void sm_install_view(struct cman_sm *sm)
 	if (cman_is_member(sm, sm->self, sm->incarnation))
 		sm_publish_view(sm);
 	else
-		cman_leave_handle_removal(sm);
+		cman_leave_after_removal_from_view(sm);
 }
 
 /* Apply the decision for the next slot, which is a batch of messages or a view. */
@@ -181,10 +181,11 @@ static void sm_apply_decision(struct cman_sm *sm, const struct cman_decision *de
 {
 	if (decided->value[0] == CMAN_VALUE_BATCH)
 		cman_agreed_deliver_batch(sm, decided->value, decided->len);
-	else if (!cman_value_check(sm, decided->generation, decided->value, decided->len))
+	else if (!cman_value_decode_and_validate(sm, decided->generation, decided->value,
+						 decided->len))
 		sm_install_view(sm);
 	else	/* The view has a node that is not in our forced nodelist, so leave the cluster. */
-		cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
+		cman_sm_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
 }
 
 static void sm_learn_value(struct cman_sm *sm, const u8 *value, size_t len)
@@ -197,7 +198,7 @@ static void sm_learn_value(struct cman_sm *sm, const u8 *value, size_t len)
 static enum cman_drop sm_become_member(struct cman_sm *sm, const struct cman_msg *msg)
 {
 	enum cman_drop drop = cman_has_removal_notice(sm) ? CMAN_DROP_STATE :
-							    cman_join_check_admitting_view(sm, msg);
+							    cman_join_validate_first_view(sm, msg);
 
 	if (drop)
 		return drop;
@@ -213,12 +214,12 @@ static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *
 				    const struct cman_msg *msg)
 {
 	cman_detect_recv_hello(sm, from, msg);
-	cman_bootstrap_cancel_off_confirmation(sm, from->index);
+	cman_bootstrap_clear_powered_off(sm, from->index);
 	cman_paxos_observe_ballot(&sm->paxos, msg->ballot);
 	if (sm->role != CMAN_ROLE_MEMBER) {
 		if (msg->version <= sm->config.nodes.version)
 			sm->join.met |= cman_bit(from->index);
-		if (msg->role == CMAN_ROLE_MEMBER && !cman_is_removed(sm) &&
+		if (msg->role == CMAN_ROLE_MEMBER && !cman_self_is_removed(sm) &&
 		    !cman_has_removal_notice(sm))
 			cman_join_start_or_continue(sm, from->index);
 	} else if (cman_consensus_recv_hello(sm, from, msg)) {
@@ -230,8 +231,8 @@ static enum cman_drop sm_recv_hello(struct cman_sm *sm, const struct cman_from *
 }
 
 /* Record a HELLO from a node that is not in the nodelist, and drop any other message. */
-static enum cman_drop sm_recv_from_unknown(struct cman_sm *sm, u32 nodeid,
-					   const struct cman_msg *msg)
+static enum cman_drop sm_recv_from_unknown_node(struct cman_sm *sm, u32 nodeid,
+						const struct cman_msg *msg)
 {
 	if (msg->type == CMAN_MSG_HELLO) {
 		cman_detect_add_unknown_node(sm, nodeid, msg->role);
@@ -245,17 +246,17 @@ static enum cman_drop sm_recv_from_unknown(struct cman_sm *sm, u32 nodeid,
  * Unless the sender can adopt our nodelist, it is therefore recorded as an unknown node, which
  * keeps this node from forming a cluster (safety.rst, P9).
  */
-static enum cman_drop sm_recv_from_tombstone(struct cman_sm *sm, const struct cman_from *from,
-					     const struct cman_msg *msg)
+static enum cman_drop sm_recv_from_deleted_node(struct cman_sm *sm, const struct cman_from *from,
+						const struct cman_msg *msg)
 {
 	u32 nodeid = cman_nodeid(sm, from->index);
 
-	if (msg->type != CMAN_MSG_HELLO || msg->origin != cman_initial_digest(sm) ||
+	if (msg->type != CMAN_MSG_HELLO || msg->origin != cman_initial_nodelist_digest(sm) ||
 	    msg->version > sm->config.nodes.version)
-		return sm_recv_from_unknown(sm, nodeid, msg);
-	cman_detect_recv_tombstoned_hello(sm, nodeid, msg->role);
+		return sm_recv_from_unknown_node(sm, nodeid, msg);
+	cman_detect_recv_deleted_node_hello(sm, nodeid, msg->role);
 	if (msg->role == CMAN_ROLE_MEMBER && sm->quorate.is_quorate)
-		cman_send_evicted(sm, from);
+		cman_send_evicted_msg(sm, from);
 	return CMAN_DROP_SENDER;
 }
 
@@ -264,10 +265,10 @@ static enum cman_drop sm_recv_removal_notice(struct cman_sm *sm,
 					     const struct cman_removal_notice *notice)
 {
 	sm->reconfig.removed_in = max_t(u64, sm->reconfig.removed_in, notice->version);
-	if (!cman_has_removal_notice(sm) || cman_is_removed(sm))
+	if (!cman_has_removal_notice(sm) || cman_self_is_removed(sm))
 		return CMAN_DROP_STALE;
 	if (is_active_member(sm))
-		cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_REMOVED);
+		cman_sm_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_REMOVED);
 	return CMAN_DROP_NONE;
 }
 
@@ -287,12 +288,12 @@ static enum cman_drop sm_recv_paxos(struct cman_sm *sm,
 	const struct cman_acceptor *acceptor = &sm->paxos.acceptor;
 	enum cman_drop drop;
 
-	if (cman_consensus_implies_decision(sm, from, msg))
+	if (cman_accept_implies_prev_decision(sm, from, msg))
 		sm_learn_value(sm, acceptor->value, acceptor->len);
-	if (cman_msg_proves_sender_progress(sm, from, msg))
+	if (cman_msg_implies_sender_learned_slot(sm, from, msg))
 		cman_detect_set_learned_slot(sm, from->index, msg->slot - 1);
 	drop = cman_consensus_recv(sm, from, msg);
-	if (!drop && cman_consensus_can_deliver_early(sm, from, msg))
+	if (!drop && cman_can_deliver_before_decide(sm, from, msg))
 		sm_learn_value(sm, msg->value, msg->value_len);
 	return drop;
 }
@@ -316,7 +317,7 @@ static enum cman_drop sm_recv_join(struct cman_sm *sm, const struct cman_from *f
 {
 	enum cman_drop drop = cman_admit_recv_join(sm, from, msg);
 
-	cman_recover_remove_from_base(sm, sm->admit.unbound);
+	cman_recover_clear_continuously_present(sm, sm->admit.unbound);
 	return drop;
 }
 
@@ -387,29 +388,29 @@ static enum cman_drop sm_handle_packet(struct cman_sm *sm, const struct cman_eve
 	if (msg.type == CMAN_MSG_NODELIST || msg.type == CMAN_MSG_RECONFIG)
 		return sm_recv_nodelist(sm, &msg);
 	if (from.index == CMAN_NO_INDEX)
-		return sm_recv_from_unknown(sm, event->packet.nodeid, &msg);
+		return sm_recv_from_unknown_node(sm, event->packet.nodeid, &msg);
 	if (msg.type == CMAN_MSG_HELLO)
 		cman_reconfig_recv_hello(sm, from.index, &msg);
 	if (!(sm->all & cman_bit(from.index)))
-		return sm_recv_from_tombstone(sm, &from, &msg);
+		return sm_recv_from_deleted_node(sm, &from, &msg);
 	from.member = sm->role == CMAN_ROLE_MEMBER &&
 		      cman_is_member(sm, from.index, from.incarnation);
 	if (sm->leave.lingering && msg.type != CMAN_MSG_HELLO)
 		return CMAN_DROP_STATE;
 	if (from.member)
-		cman_recover_clear_fenced(sm, from.index);
+		cman_recover_clear_fenced_flag(sm, from.index);
 	return sm_dispatch_msg(sm, &from, &msg);
 }
 
 /* Extend all timeouts by the time for which this node was paused. */
-static void sm_compensate_pause(struct cman_sm *sm, u32 late_ms)
+static void sm_extend_timeouts_after_pause(struct cman_sm *sm, u32 late_ms)
 {
 	if (late_ms <= 2 * sm->config.heartbeat_ms)
 		return;
-	cman_detect_compensate_pause(sm, late_ms);
-	cman_recover_compensate_pause(sm, late_ms);
-	cman_quorum_compensate_pause(sm, late_ms);
-	cman_bootstrap_compensate_pause(sm, late_ms);
+	cman_detect_extend_timeouts(sm, late_ms);
+	cman_recover_extend_timeouts(sm, late_ms);
+	cman_quorum_extend_timeouts(sm, late_ms);
+	cman_bootstrap_extend_timeouts(sm, late_ms);
 }
 
 /*
@@ -434,17 +435,17 @@ static void sm_handle_tick(struct cman_sm *sm, const struct cman_event *event)
 		cman_leave_resend_final_view(sm);
 		return;
 	}
-	sm_compensate_pause(sm, late_ms);
+	sm_extend_timeouts_after_pause(sm, late_ms);
 	cman_detect_tick(sm);
 	if (sm->role == CMAN_ROLE_MEMBER) {
-		cman_admit_rechallenge(sm, cman_recover_tick(sm));
+		cman_admit_require_new_challenge(sm, cman_recover_tick(sm));
 		cman_admit_tick(sm);
 		cman_consensus_tick(sm);
 		cman_agreed_tick(sm);
 		cman_leave_tick(sm);
 		if (cman_nodelist_mismatch_blocks_quorum(sm)) {
 			cman_log(sm, CMAN_LOG_OUTDATED, sm->self, 0, 0);
-			cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
+			cman_sm_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_INCONSISTENT);
 		}
 	} else {
 		cman_join_tick(sm);
@@ -454,9 +455,9 @@ static void sm_handle_tick(struct cman_sm *sm, const struct cman_event *event)
 
 static void sm_handle_fence_result(struct cman_sm *sm, u64 cookie, bool success)
 {
-	cman_admit_rechallenge(sm, cman_recover_handle_fence_result(sm, cookie, success));
+	cman_admit_require_new_challenge(sm, cman_recover_handle_fence_result(sm, cookie, success));
 	if (is_active_member(sm))
-		cman_admit_rechallenge(sm, cman_recover_tick(sm));
+		cman_admit_require_new_challenge(sm, cman_recover_tick(sm));
 }
 
 static void sm_handle_event(struct cman_sm *sm, const struct cman_event *event)
@@ -478,16 +479,17 @@ static void sm_handle_event(struct cman_sm *sm, const struct cman_event *event)
 		sm_handle_fence_result(sm, event->fenced.cookie, event->fenced.success);
 		break;
 	case CMAN_EV_ADMIT:
-		cman_admit_handle_core_reply(sm, event->admit.cookie, event->admit.granted);
+		cman_admit_record_join_permission(sm, event->admit.cookie, event->admit.granted);
 		break;
 	case CMAN_EV_LOST:
-		cman_detect_mark_lost(sm, event->lost.nodes);
+		cman_detect_mark_disconnected(sm, event->lost.nodes);
 		cman_admit_forget_joiners(sm, event->lost.nodes);
 		break;
 	case CMAN_EV_CONFIRM_OFF:
-		sm->out->result = cman_is_tombstone(&sm->config.nodes, event->powered_off.nodeid) ?
-				  cman_detect_confirm_off(sm, event->powered_off.nodeid) :
-				  cman_bootstrap_confirm_off(sm, event->powered_off.nodeid);
+		sm->out->result =
+			cman_nodeid_is_deleted(&sm->config.nodes, event->powered_off.nodeid) ?
+				cman_detect_confirm_powered_off(sm, event->powered_off.nodeid) :
+				cman_bootstrap_confirm_powered_off(sm, event->powered_off.nodeid);
 		break;
 	case CMAN_EV_RECONFIG:
 		sm_handle_reconfig(sm, event);
@@ -502,7 +504,7 @@ static void sm_handle_event(struct cman_sm *sm, const struct cman_event *event)
 }
 
 /* Propose a view if a change is pending, and otherwise a batch of agreed messages. */
-static void sm_propose_next(struct cman_sm *sm)
+static void sm_propose_next_value(struct cman_sm *sm)
 {
 	struct cman_leader *leader = &sm->paxos.leader;
 	bool view_pending = false;
@@ -511,8 +513,8 @@ static void sm_propose_next(struct cman_sm *sm)
 				  cman_reconfig_next_nodelist(sm), &view_pending)) {
 		if (view_pending)
 			return;
-		leader->len = cman_agreed_next_batch(sm, leader->value,
-						     cman_consensus_max_batch_len(sm));
+		leader->len = cman_agreed_build_next_batch(sm, leader->value,
+							   cman_consensus_max_batch_len(sm));
 		if (!leader->len)
 			return;
 	}
@@ -521,9 +523,9 @@ static void sm_propose_next(struct cman_sm *sm)
 
 static void sm_run_consensus(struct cman_sm *sm)
 {
-	cman_consensus_try_lead(sm);
+	cman_consensus_try_become_leader(sm);
 	if (cman_consensus_can_propose(sm) && !sm->more_events)
-		sm_propose_next(sm);
+		sm_propose_next_value(sm);
 	if (cman_consensus_try_decide(sm))
 		sm_apply_decision(sm, cman_paxos_decide_proposal(&sm->paxos,
 								 sm->state.generation));
@@ -534,7 +536,7 @@ static void sm_update_quorate(struct cman_sm *sm)
 	if (!is_active_member(sm))
 		return;
 	if (sm->leave.mutually_fenced)
-		cman_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_FAILED);
+		cman_sm_terminate(sm, CMAN_ACT_EVICTED, VCS_LEAVE_FAILED);
 	else
 		cman_update_quorum_state(sm);
 }
@@ -562,7 +564,7 @@ static void sm_propose_and_decide(struct cman_sm *sm, u64 start_slot)
 		if (sm->paxos.slot == slot || sm->out->nr_views == CMAN_VIEWS_PER_EVENT)
 			break;
 	}
-	cman_consensus_send_deferred_decide(sm);
+	cman_consensus_flush_decide_msg(sm);
 	sm_update_quorate(sm);
 }
 
@@ -585,7 +587,7 @@ static void sm_send_hello(struct cman_sm *sm)
 	msg.options = sm->options;
 	msg.stored = sm->reconfig.stored;
 	msg.version = sm->config.nodes.version;
-	msg.origin = cman_initial_digest(sm);
+	msg.origin = cman_initial_nodelist_digest(sm);
 	msg.nodelist_format = CMAN_NODELIST_FORMAT_LINKS;
 	cman_send(sm, sm->all, &msg);
 }
@@ -637,7 +639,7 @@ void cman_sm_status(const struct cman_sm *sm, struct cman_status *status)
 	status->members = sm->members;
 	status->unreachable = sm->detect.unreachable;
 	status->live = cman_live_nodes(sm);
-	status->joining = cman_joiners_verified(sm);
+	status->joining = cman_joiners_answered_any_challenge(sm);
 }
 
 const char *cman_config_check(const struct cman_config *config)
@@ -657,5 +659,5 @@ const char *cman_config_check(const struct cman_config *config)
 		return "stall_timeout: must be at least one heartbeat interval";
 	if (config->formation_wait_ms / config->dead_threshold < config->heartbeat_ms)
 		return "formation_wait: must be at least heartbeat * dead_threshold";
-	return config->two_node && !nodes->version ? cman_two_node_check(nodes) : NULL;
+	return config->two_node && !nodes->version ? cman_validate_two_node(nodes) : NULL;
 }

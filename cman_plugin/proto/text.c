@@ -7,7 +7,7 @@
 #include "profile.h"
 #include "text.h"
 
-const char *cman_suspect_text(enum cman_suspect_reason reason)
+const char *cman_suspect_reason_text(enum cman_suspect_reason reason)
 {
 	switch (reason) {
 	case CMAN_SUSPECT_NONE:
@@ -161,7 +161,7 @@ void cman_format_wait_status(const struct cman_config *config,
 			  set);
 		break;
 	case CMAN_FORM_UNKNOWN_NODE:
-		if (cman_is_tombstone(&config->nodes, wait->unknown_nodeid))
+		if (cman_nodeid_is_deleted(&config->nodes, wait->unknown_nodeid))
 			scnprintf(text, len,
 				  "no cluster yet: removed {node %u} may be running its own cluster; power it off, then run \"vcsctl fence confirm\"",
 				  wait->unknown_nodeid);
@@ -172,12 +172,12 @@ void cman_format_wait_status(const struct cman_config *config,
 		break;
 	case CMAN_FORM_OUTDATED:
 		scnprintf(text, len,
-			  "not joining: quorum was forced, and missing nodes may run a second cluster; start or fence %s",
+			  "not joining: quorum was forced, and the missing nodes might be running a second cluster; start or fence %s",
 			  set);
 		break;
 	case CMAN_FORM_TIE:
 		scnprintf(text, len,
-			  "no cluster yet: two interrupted changes left the nodes with conflicting nodelists; force one of the nodelists");
+			  "no cluster yet: two interrupted nodelist changes left conflicting nodelists; force one of the nodelists");
 		break;
 	case CMAN_FORM_REMOVED:
 		scnprintf(text, len,
@@ -216,10 +216,10 @@ static const char *option_text(enum cman_option option)
 }
 
 /*
- * Format a peer's @timing (see cman_pack_timing()) as join options. Return false if the timing is
- * unknown, or if @option is not a timing option.
+ * Format a peer's @timing (see cman_pack_heartbeat_options()) as join options. Return false if the
+ * timing is unknown, or if @option is not a timing option.
  */
-static bool format_timing(enum cman_option option, u64 timing, char *text, size_t len)
+static bool format_heartbeat_option(enum cman_option option, u64 timing, char *text, size_t len)
 {
 	u32 heartbeat_ms = timing >> 32, dead = (u32)timing, i;
 
@@ -256,12 +256,12 @@ int cman_format_refusal(const struct cman_action *action, char *text, size_t len
 		return -EADDRINUSE;
 	case CMAN_OPT_INCARNATION_ENDED:
 		scnprintf(text, len,
-			  "the cluster has continued without this node, so this join attempt is stale (reported by {node %u}); join again",
+			  "the cluster continued without this node before it had finished joining (reported by {node %u}); join again",
 			  action->refused.by);
 		return -ESTALE;
 	default:
-		if (format_timing(action->refused.option, action->refused.timing, timing,
-				  sizeof(timing)))
+		if (format_heartbeat_option(action->refused.option, action->refused.timing, timing,
+					    sizeof(timing)))
 			scnprintf(text, len,
 				  "%s differs: {node %u} has %s; use the same setting on all nodes",
 				  option_text(action->refused.option),
@@ -290,7 +290,7 @@ static void format_quorum_lost(const struct cman_config *config, cman_set silent
 		  set);
 }
 
-static void format_refused_log(const struct cman_action *action, char *text, size_t len)
+static void format_join_refused_log(const struct cman_action *action, char *text, size_t len)
 {
 	u32 nodeid = action->log.nodeid;
 	u64 option = action->log.a;
@@ -300,7 +300,7 @@ static void format_refused_log(const struct cman_action *action, char *text, siz
 		scnprintf(text, len,
 			  "refused a second host as {node %u}: the node ID is in use; give each host a unique nodeid=",
 			  nodeid);
-	else if (format_timing(option, action->log.b, timing, sizeof(timing)))
+	else if (format_heartbeat_option(option, action->log.b, timing, sizeof(timing)))
 		scnprintf(text, len,
 			  "refused {node %u}: %s differs (that node has %s); use the same setting on all nodes",
 			  nodeid, option_text(option), timing);
@@ -320,7 +320,7 @@ static const char * const log_lines[] = {
 		"found an existing cluster on $n; requesting to join",
 	[CMAN_LOG_FORM_PROPOSE] = "proposing a new cluster with $A, $b",
 	[CMAN_LOG_FORM_RECOVERED] =
-		"proposing the new cluster's first view again, as accepted under $b",
+		"re-proposing the new cluster's first view, which was accepted under $b",
 	[CMAN_LOG_PREPARE] = "starting as coordinator of generation $a, $b",
 	[CMAN_LOG_RECOVERED] =
 		"recovered the proposal for consensus slot $a, accepted under $b",
@@ -330,16 +330,16 @@ static const char * const log_lines[] = {
 	[CMAN_LOG_GRACE_PERIOD] =
 		"quorum regained; waiting up to $a s for $B to return",
 	[CMAN_LOG_EVICT] =
-		"evicting $n because it has lost its link to some members (unreachable from this node: $A)",
+		"evicting $n because it has lost its link to some members (the local node cannot reach: $A)",
 	[CMAN_LOG_PREQUORUM_FENCE] =
 		"requesting a pre-quorum fence of $n",
 	[CMAN_LOG_SUPERSEDED] = "$n has restarted; its previous incarnation needs no further fencing",
 	[CMAN_LOG_JOIN_BLOCKED] =
-		"$n may not join yet: it may have to be fenced first",
+		"$n cannot join yet: it might have to be fenced first",
 	[CMAN_LOG_JOIN_PARTITIONED] =
-		"$n may not join yet: it has no link to $A",
+		"$n cannot join yet: it has no link to $A",
 	[CMAN_LOG_JOIN_DUPLICATE] =
-		"$n may not join yet: another host or a previous incarnation is still using its node ID",
+		"$n cannot join yet: another host or a previous incarnation is still using its node ID",
 	[CMAN_LOG_JOIN_READY] = "$n responded to the join challenge",
 	[CMAN_LOG_STARVED] = "heartbeat timer ran $a ms late; extending the timeouts of all peers",
 	[CMAN_LOG_JOIN_NO_REPLY] =
@@ -348,7 +348,7 @@ static const char * const log_lines[] = {
 		"found a conflicting cluster that takes precedence; leaving the current cluster",
 	[CMAN_LOG_NODELIST] = "adopted nodelist version $a; active nodes: $B",
 	[CMAN_LOG_JOIN_NODELIST] =
-		"$n may not join yet: its nodelist (version $a) differs from the cluster's",
+		"$n cannot join yet: its nodelist (version $a) differs from the cluster's",
 	[CMAN_LOG_FORCE_IGNORED] =
 		"ignoring forced nodelist version $a because this cluster is quorate; power off the node where it was forced",
 	[CMAN_LOG_FORCE_INCOMPLETE] =
@@ -408,7 +408,7 @@ void cman_format_log_entry(const struct cman_config *config,
 		return;
 	}
 	if (code == CMAN_LOG_REFUSED) {
-		format_refused_log(action, text, len);
+		format_join_refused_log(action, text, len);
 		return;
 	}
 	if (code < ARRAY_SIZE(log_lines) && log_lines[code])

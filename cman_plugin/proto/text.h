@@ -5,7 +5,7 @@
 
 #include "wire.h"
 
-const char *cman_suspect_text(enum cman_suspect_reason reason);
+const char *cman_suspect_reason_text(enum cman_suspect_reason reason);
 const char *cman_role_text(enum cman_role role);
 const char *cman_drop_reason_text(enum cman_drop drop);
 void cman_format_quorum(const struct cman_config *config,

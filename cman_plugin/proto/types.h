@@ -79,7 +79,7 @@ struct cman_config {
 /* Minimum failure detection time, in heartbeat intervals. */
 #define CMAN_DEAD_THRESHOLD_MIN	3
 
-static inline u32 cman_config_detection_ms(const struct cman_config *config)
+static inline u32 cman_config_failure_timeout_ms(const struct cman_config *config)
 {
 	/* The nodelist may have been stored while the cluster had a shorter heartbeat interval. */
 	if (config->nodes.failure_timeout_ms)
@@ -251,7 +251,7 @@ enum cman_log_code {
 	CMAN_LOG_JOIN_PARTITIONED,	/* nodeid: the joiner, a: members with no link to it */
 	CMAN_LOG_JOIN_DUPLICATE,	/* nodeid: the joining node */
 	CMAN_LOG_JOIN_READY,		/* nodeid: the joining node */
-	CMAN_LOG_REFUSED,		/* nodeid: joiner, a: option, b: cman_pack_timing() */
+	CMAN_LOG_REFUSED,		/* nodeid: joiner, a: option, b: packed heartbeat options */
 	CMAN_LOG_STARVED,		/* a: how late the heartbeat timer ran, in ms */
 	CMAN_LOG_JOIN_NO_REPLY,
 	CMAN_LOG_SELF_EVICT,
@@ -363,7 +363,7 @@ struct cman_action {
 		struct {
 			enum cman_option option;
 			u32 by;		/* ID of the refusing node */
-			u64 timing;	/* that node's timing; see cman_pack_timing() */
+			u64 timing;	/* that node's timing; see cman_pack_heartbeat_options() */
 		} refused;
 		struct cman_wait_status wait;
 		struct {
@@ -397,7 +397,7 @@ enum cman_drop {
 	CMAN_DROP_STALE,	/* an old generation, ballot or incarnation */
 	CMAN_DROP_STATE,	/* the message is unexpected in this node's current state */
 	CMAN_DROP_OPTIONS,	/* the sender's options do not match */
-	/* Detected by cman_outer_decode(): */
+	/* Detected by cman_packet_header_decode(): */
 	CMAN_DROP_MAGIC,
 	CMAN_DROP_VERSION,
 	CMAN_DROP_CLUSTER,

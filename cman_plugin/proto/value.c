@@ -55,7 +55,7 @@ static bool decode_former_member(struct cman_reader *r, struct cman_former_membe
 	return former->nodeid && former->incarnation && clean <= 1;
 }
 
-size_t cman_state_encode(const struct cman_state *state, u8 *buf, size_t max)
+size_t cman_view_encode(const struct cman_state *state, u8 *buf, size_t max)
 {
 	struct cman_writer w = { .p = buf, .max = max };
 	u32 i;
@@ -110,7 +110,7 @@ static bool decode_view_node_lists(struct cman_reader *r, struct cman_state *sta
 	return true;
 }
 
-enum cman_drop cman_state_decode(struct cman_state *state, const u8 *buf, size_t len)
+enum cman_drop cman_view_decode(struct cman_state *state, const u8 *buf, size_t len)
 {
 	struct cman_reader r = { .p = buf, .len = len };
 	bool ok;
@@ -176,7 +176,7 @@ bool cman_batch_next(const u8 *buf, size_t len, size_t *pos, struct cman_agreed_
 	amsg->nodeid = cman_get_u32(&r);
 	amsg->seq = cman_get_u64(&r);
 	amsg->len = cman_get_u16(&r);
-	amsg->data = cman_get_ptr(&r, amsg->len);
+	amsg->data = cman_reader_consume(&r, amsg->len);
 	if (r.error)
 		return false;
 	*pos = len - r.len;

@@ -61,8 +61,8 @@ struct cman_state {
 	struct cman_nodelist nodes;
 };
 
-size_t cman_state_encode(const struct cman_state *state, u8 *buf, size_t max);
-enum cman_drop cman_state_decode(struct cman_state *state, const u8 *buf, size_t len);
+size_t cman_view_encode(const struct cman_state *state, u8 *buf, size_t max);
+enum cman_drop cman_view_decode(struct cman_state *state, const u8 *buf, size_t len);
 
 struct cman_agreed_msg {
 	u32 nodeid;		/* the sender */

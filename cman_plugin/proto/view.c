@@ -26,12 +26,12 @@ static cman_set admitted_joiners(const struct cman_sm *sm)
 	cman_set ready = 0;
 	u32 i;
 
-	cman_for_each(i, cman_joiners_present(sm) & sm->eligible) {
+	cman_for_each(i, cman_joiners_answered_last_challenge(sm) & sm->eligible) {
 		const struct cman_joiner *joiner = &sm->admit.joiners[i];
 
 		if (cman_joiner_is_admitted(sm, i) &&
 		    joiner->last_rx_ms > joiner->admit_ms &&
-		    (!joiner->prev_fenced || cman_joiner_prev_is_fenced(sm, i)))
+		    (!joiner->prev_fenced || cman_prev_incarnation_is_fenced(sm, i)))
 			ready |= cman_bit(i);
 	}
 	return ready;
@@ -45,7 +45,7 @@ static bool has_admitted_joiner(const struct cman_sm *sm)
 {
 	u32 i;
 
-	cman_for_each(i, cman_joiners_present(sm) & sm->eligible)
+	cman_for_each(i, cman_joiners_answered_last_challenge(sm) & sm->eligible)
 		if (sm->admit.joiners[i].admitted)
 			return true;
 	return false;
@@ -77,12 +77,12 @@ static cman_set restarted_failed_members(const struct cman_sm *sm)
 	cman_set set, back = 0;
 	u32 i;
 
-	set = cman_joiners_present(sm) & sm->members;
+	set = cman_joiners_answered_last_challenge(sm) & sm->members;
 	cman_for_each(i, set) {
 		u64 since = sm->detect.peers[i].failed_since_ms;
 
-		if (!sm->admit.joiners[i].blocked && cman_joiner_prev_cannot_do_io(sm, i) &&
-		    sm->now - since < cman_detection_ms(sm))
+		if (!sm->admit.joiners[i].blocked && cman_prev_incarnation_cannot_do_io(sm, i) &&
+		    sm->now - since < cman_failure_timeout_ms(sm))
 			back |= cman_bit(i);
 	}
 	return back;
@@ -137,7 +137,7 @@ static void add_joiner(struct cman_sm *sm, u32 index)
 	memcpy(entry->machine_id, joiner->join_info.machine_id, VCS_MACHINE_ID_LEN);
 }
 
-static void add_departed(struct cman_sm *sm, u32 index)
+static void add_departed_member(struct cman_sm *sm, u32 index)
 {
 	struct vcs_departed *departed = &sm->next.departed[sm->next.nr_departed++];
 
@@ -184,12 +184,12 @@ static void build_next_view(struct cman_sm *sm, cman_set kept, cman_set join,
 	 * Include deleted nodes, so that they stay listed as former members and their last
 	 * incarnations cannot rejoin (safety.rst, P5).
 	 */
-	cman_for_each_by_nodeid(i, nodes, cman_set_below(sm->config.nodes.nr)) {
+	cman_for_each_by_nodeid(i, nodes, cman_indexes_below(sm->config.nodes.nr)) {
 		cman_set bit = cman_bit(i);
 		bool departs = sm->members & ~kept & bit;
 
 		if (departs)
-			add_departed(sm, i);
+			add_departed_member(sm, i);
 		if (join & bit)
 			add_joiner(sm, i);
 		else if (kept & bit)
@@ -211,7 +211,7 @@ static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_s
 
 	if (!forced)
 		return true;
-	return cman_quorum_reached(sm, responders) &&
+	return cman_paxos_quorum_reached(sm, responders) &&
 	       cman_has_enough_votes(sm, (sm->members & ~remove) | join);
 }
 
@@ -219,7 +219,7 @@ static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_s
  * Return the members to remove in the next view. If the @failed members may not be removed yet and
  * a majority is reachable, they stay in the view, so that joins and leaves can still proceed.
  */
-static cman_set choose_removals(const struct cman_sm *sm, cman_set failed, cman_set join)
+static cman_set choose_members_to_remove(const struct cman_sm *sm, cman_set failed, cman_set join)
 {
 	cman_set remove = removal_candidates(sm, failed & ~restarted_failed_members(sm));
 	cman_set reachable = sm->members & ~sm->detect.unreachable;
@@ -233,7 +233,7 @@ bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman
 			  bool *pending)
 {
 	struct cman_leader *leader = &sm->paxos.leader;
-	cman_set join = joiners_to_add(sm), remove = choose_removals(sm, failed, join);
+	cman_set join = joiners_to_add(sm), remove = choose_members_to_remove(sm, failed, join);
 	cman_set kept = sm->members & ~remove;
 
 	/*
@@ -248,7 +248,7 @@ bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman
 	if (!removal_is_allowed(sm, remove, join) || !members_have_caught_up(sm, kept))
 		return false;
 	build_next_view(sm, kept, join, nodelist ?: &sm->config.nodes);
-	leader->len = (u32)cman_state_encode(&sm->next, leader->value, CMAN_VALUE_MAX);
+	leader->len = (u32)cman_view_encode(&sm->next, leader->value, CMAN_VALUE_MAX);
 	cman_log(sm, CMAN_LOG_PROPOSE_VIEW, sm->self, sm->next.generation,
 		 cman_set_to_u64(remove));
 	return leader->len;

@@ -57,7 +57,7 @@ static const u16 msg_fields[CMAN_MSG_END] = {
 	[CMAN_MSG_RECONFIG] = F_VALUE,
 };
 
-void cman_outer_encode(const struct cman_outer *outer, u8 *buf)
+void cman_packet_header_encode(const struct cman_outer *outer, u8 *buf)
 {
 	struct cman_writer w = { .p = buf, .max = CMAN_OUTER_LEN };
 
@@ -73,7 +73,8 @@ void cman_outer_encode(const struct cman_outer *outer, u8 *buf)
 	cman_put_bytes(&w, outer->nonce, CMAN_NONCE_LEN);
 }
 
-enum cman_drop cman_outer_decode(struct cman_outer *outer, u64 cluster, const u8 *buf, size_t len)
+enum cman_drop cman_packet_header_decode(struct cman_outer *outer, u64 cluster, const u8 *buf,
+					 size_t len)
 {
 	struct cman_reader r = { .p = buf, .len = len };
 	u16 reserved;
@@ -116,7 +117,8 @@ void cman_options_from_config(struct cman_options *options, const struct cman_co
 			 (config->reboot_fences ? CMAN_OPTF_REBOOT_FENCES : 0);
 }
 
-enum cman_option cman_options_compare(const struct cman_options *a, const struct cman_options *b)
+enum cman_option cman_options_find_mismatch(const struct cman_options *a,
+					    const struct cman_options *b)
 {
 	u32 flags = a->flags ^ b->flags;
 
@@ -297,7 +299,7 @@ static void decode_msg_fields(struct cman_reader *r, u16 fields, struct cman_msg
 		msg->decided = cman_get_varint(r, U64_MAX);
 	if (fields & F_VALUE) {
 		msg->value_len = cman_get_varint(r, U32_MAX);
-		msg->value = cman_get_ptr(r, msg->value_len);
+		msg->value = cman_reader_consume(r, msg->value_len);
 	}
 }
 
@@ -363,7 +365,7 @@ enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len)
 	return msg_is_out_of_range(fields, msg) ? CMAN_DROP_RANGE : CMAN_DROP_NONE;
 }
 
-void cman_ctl_encode(const struct cman_ctl *ctl, u8 *buf)
+void cman_control_msg_encode(const struct cman_ctl *ctl, u8 *buf)
 {
 	struct cman_writer w = { .p = buf, .max = CMAN_CTL_LEN };
 
@@ -376,7 +378,7 @@ void cman_ctl_encode(const struct cman_ctl *ctl, u8 *buf)
 	cman_put_u64(&w, ctl->mac);
 }
 
-enum cman_drop cman_ctl_decode(struct cman_ctl *ctl, const u8 *buf, size_t len)
+enum cman_drop cman_control_msg_decode(struct cman_ctl *ctl, const u8 *buf, size_t len)
 {
 	struct cman_reader r = { .p = buf, .len = len };
 

@@ -52,12 +52,13 @@ struct cman_outer {
 #define CMAN_OUTER_MISMATCH	(1U << 0)
 
 /* Write the header (CMAN_OUTER_LEN bytes) to @buf. The version is always CMAN_VERSION. */
-void cman_outer_encode(const struct cman_outer *outer, u8 *buf);
+void cman_packet_header_encode(const struct cman_outer *outer, u8 *buf);
 /*
  * Decode the header and check it against @cluster. After CMAN_DROP_VERSION or CMAN_DROP_CLUSTER,
  * @outer still identifies the unauthenticated sender.
  */
-enum cman_drop cman_outer_decode(struct cman_outer *outer, u64 cluster, const u8 *buf, size_t len);
+enum cman_drop cman_packet_header_decode(struct cman_outer *outer, u64 cluster, const u8 *buf,
+					 size_t len);
 
 /* The highest valid ballot number, chosen so that incrementing it cannot wrap. */
 #define CMAN_BALLOT_MAX		0x7fffffffU
@@ -132,7 +133,8 @@ struct cman_options {
 
 void cman_options_from_config(struct cman_options *options, const struct cman_config *config);
 /* Return the first option that differs, or CMAN_OPT_NONE. */
-enum cman_option cman_options_compare(const struct cman_options *a, const struct cman_options *b);
+enum cman_option cman_options_find_mismatch(const struct cman_options *a,
+					    const struct cman_options *b);
 
 /**
  * struct cman_msg - a decoded protocol message
@@ -236,8 +238,8 @@ struct cman_ctl {
 };
 
 /* Encode or decode a control message of CMAN_CTL_LEN bytes. */
-void cman_ctl_encode(const struct cman_ctl *ctl, u8 *buf);
-enum cman_drop cman_ctl_decode(struct cman_ctl *ctl, const u8 *buf, size_t len);
+void cman_control_msg_encode(const struct cman_ctl *ctl, u8 *buf);
+enum cman_drop cman_control_msg_decode(struct cman_ctl *ctl, const u8 *buf, size_t len);
 /* Encode or decode a removal notice. Decoding returns false if the packet is not such a notice. */
 void cman_removal_notice_encode(const struct cman_removal_notice *notice, u8 *buf);
 bool cman_removal_notice_decode(struct cman_removal_notice *notice, const u8 *buf, size_t len);

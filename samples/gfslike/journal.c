@@ -226,7 +226,7 @@ static int minigfs_writeback(struct minigfs *fs)
 }
 
 /* Choose the next slot, round-robin over the ranges that this node owns. */
-static u32 minigfs_next_slot(struct minigfs *fs)
+static u32 minigfs_pick_next_data_slot(struct minigfs *fs)
 {
 	u32 slots = fs->nr_journals * fs->range_slots;
 	u32 slot = fs->next_slot;
@@ -247,7 +247,7 @@ int minigfs_commit_transaction(struct minigfs *fs)
 	struct minigfs_cached_slot *cached;
 	int err;
 
-	entry->slot = minigfs_next_slot(fs);
+	entry->slot = minigfs_pick_next_data_slot(fs);
 	cached = &fs->slot_cache[entry->slot];
 	entry->seq = fs->head + 1;
 	entry->count = cached->count + 1;
@@ -269,7 +269,7 @@ int minigfs_commit_transaction(struct minigfs *fs)
 	return ++fs->nr_pending < fs->batch ? 0 : minigfs_writeback(fs);
 }
 
-static int minigfs_load_range(struct minigfs *fs, u32 index)
+static int minigfs_load_slot_range(struct minigfs *fs, u32 index)
 {
 	union minigfs_block block;
 	u32 slot;
@@ -310,7 +310,7 @@ static int minigfs_range_set_owner(struct minigfs *fs, u32 index,
  * Load the slot ranges that this node owns. If the range that mkfs assigned to this node is free,
  * take ownership of it first.
  */
-int minigfs_load_ranges(struct minigfs *fs)
+int minigfs_load_slot_ranges(struct minigfs *fs)
 {
 	union minigfs_block *block;
 	int err = 0;
@@ -325,9 +325,9 @@ int minigfs_load_ranges(struct minigfs *fs)
 			err = minigfs_range_set_owner(fs, i, &fs->self);
 		if (err || !minigfs_owner_is_self(fs, &block->range.owner))
 			continue;
-		err = minigfs_load_range(fs, i);
+		err = minigfs_load_slot_range(fs, i);
 		if (!err)
-			pr_info("minigfs: node %u writes slots %u to %u\n",
+			pr_info("minigfs: node %u now owns slots %u to %u\n",
 				fs->self.nodeid, i * fs->range_slots,
 				(i + 1) * fs->range_slots - 1);
 	}
@@ -392,7 +392,7 @@ static int minigfs_reassign_range(struct minigfs *fs, u32 index)
 			fs->self.nodeid, home->nodeid);
 	} else {
 		atomic64_inc(&fs->stats.adopted);
-		pr_info("minigfs: node %u adopts the slots of node %u\n",
+		pr_info("minigfs: node %u has adopted the slots of node %u\n",
 			fs->self.nodeid, fs->nodeids[index]);
 	}
 	return 0;
@@ -432,7 +432,7 @@ int minigfs_recover(struct minigfs *fs)
 }
 
 /* Give each range taken over from a failed node back to that node, if it has rejoined. */
-static int minigfs_return_adopted_ranges(struct minigfs *fs)
+static int minigfs_return_ranges_to_rejoined_nodes(struct minigfs *fs)
 {
 	const struct minigfs_identity *home;
 	int err;
@@ -476,6 +476,6 @@ int minigfs_open_journal_and_ranges(struct minigfs *fs)
 	if (!err && !fs->mounted)
 		err = minigfs_journal_open(fs);
 	if (!err)
-		err = minigfs_return_adopted_ranges(fs);
-	return err ?: minigfs_load_ranges(fs);
+		err = minigfs_return_ranges_to_rejoined_nodes(fs);
+	return err ?: minigfs_load_slot_ranges(fs);
 }

@@ -120,7 +120,7 @@ extern struct minigfs *minigfs_mounted;
 /* stats.c */
 int minigfs_sysfs_add(struct minigfs *fs);
 void minigfs_sysfs_del(struct minigfs *fs);
-void minigfs_notify_phase(struct minigfs *fs);
+void minigfs_sysfs_notify_phase(struct minigfs *fs);
 
 /* listener.c */
 extern const struct vcs_listener_ops minigfs_listener_ops;
@@ -169,7 +169,7 @@ static inline u64 minigfs_total_blocks(const struct minigfs *fs)
 /* journal.c */
 int minigfs_journal_close(struct minigfs *fs);
 int minigfs_commit_transaction(struct minigfs *fs);
-int minigfs_load_ranges(struct minigfs *fs);
+int minigfs_load_slot_ranges(struct minigfs *fs);
 /* Between start() and finish(): recover the journals and ranges of departed members. */
 int minigfs_recover(struct minigfs *fs);
 /* After finish(): open the local journal and load the local ranges. */

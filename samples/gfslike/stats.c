@@ -94,7 +94,7 @@ void minigfs_sysfs_del(struct minigfs *fs)
 	sysfs_remove_group(&THIS_MODULE->mkobj.kobj, &minigfs_group);
 }
 
-void minigfs_notify_phase(struct minigfs *fs)
+void minigfs_sysfs_notify_phase(struct minigfs *fs)
 {
 	if (phase_file)
 		sysfs_notify_dirent(phase_file);

@@ -56,7 +56,7 @@ static void template_cluster_changed(struct vcs_listener *listener,
 static void template_ended(struct vcs_listener *listener, int error)
 {
 	/* End all I/O and discard cached state before unregistering. */
-	pr_warn("ended with error %d\n", error);
+	pr_warn("listener ended with error %d\n", error);
 	vcs_unregister_listener(listener);
 
 	/* After an eviction, register again; the listener waits until this node has rejoined. */

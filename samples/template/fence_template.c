@@ -17,7 +17,7 @@
 
 static int template_begin(struct vcs_fence_request *request)
 {
-	vcs_fence_done(request, VCS_FENCE_FAILED, "this template has no power switch");
+	vcs_fence_done(request, VCS_FENCE_FAILED, "this template does not implement fencing");
 	return 0;
 }
 

@@ -21,7 +21,7 @@ from stack.providers import PROVIDERS, external_provider
 PATCHED_DLM = {'patched': ('dlm',)}
 # In some scenarios the stock GFS2 has a use after free, which KASAN would report.
 PATCHED_DLM_AND_GFS2 = {'patched': ('dlm', 'gfs2')}
-# The DLM that is built for vcs_dlm already includes all patches.
+# No module needs patching: the DLM that is built for vcs_dlm already includes all patches.
 KERNEL_DLM = {'kernel_dlm': True, 'patched': ()}
 
 # Other kernels and machines that a test can be repeated on.
@@ -86,7 +86,7 @@ def pytest_configure(config):
                                 'tests/run')
 
 
-def merged_marker(node, name):
+def merge_markers(node, name):
     """Merge the arguments of all markers; the one closest to the test wins."""
     arguments = {}
     for marker in reversed(list(node.iter_markers(name))):
@@ -102,7 +102,8 @@ def apply_variant(needs, variant, any_dlm, any_manager):
         if not (any_manager or needs.kernel_dlm):
             return None
     elif changes.get('patched'):
-        # Skip a test that names its patched hosts, or that needs a patch which some would lack.
+        # Skip the variant if the test chooses its own patched hosts, or if it needs a patch on all
+        # hosts and the variant patches only some.
         if (not (needs.dlm and any_dlm) or needs.kernel_dlm or needs.patched_on or
                 (needs.patched and 'patched_on' in changes)):
             return None
@@ -111,7 +112,7 @@ def apply_variant(needs, variant, any_dlm, any_manager):
         return None
     if variant.startswith(('debug', 'realtime')) and needs.mode == 'qemu':
         return None
-    # A test that asks for the newest kernel needs a feature that older kernels lack.
+    # A test that asks for sid needs a feature of the newest kernel, so never give it an older one.
     if needs.kernel == 'sid' and changes.get('kernel') == 'x86-debug' and needs.dlm:
         changes['kernel'] = 'sid-debug'
     elif needs.kernel == 'sid' and changes.get('kernel', 'sid') != 'sid':
@@ -123,13 +124,13 @@ def apply_variant(needs, variant, any_dlm, any_manager):
 
 def configurations(node):
     """Yield (ID, Configuration) for each provider and variant of a test."""
-    arguments = merged_marker(node, 'lab')
+    arguments = merge_markers(node, 'lab')
     providers = arguments.pop('providers', list(PROVIDERS)) or [None]
     portable = arguments.pop('portable', True)
     any_dlm = arguments.pop('any_dlm', True)
     any_manager = arguments.pop('any_manager', False)
     needs = Needs(**arguments)
-    tiers = {name: tier for tier, names in merged_marker(node, 'also').items() for name in names}
+    tiers = {name: tier for tier, names in merge_markers(node, 'also').items() for name in names}
     for provider in providers:
         released = []
         for variant in None, *VARIANTS:
@@ -167,10 +168,10 @@ def pytest_generate_tests(metafunc):
     metafunc.parametrize('variant', parameters)
 
 
-def is_wanted(item, config):
+def is_selected_by_command_line(item, config):
     """Return whether the command line selects this test's provider and variant.
 
-    Outside of a tier, variants run only with --variant or when named by ID.
+    Unless a tier is selected, a variant runs only with --variant or if its test ID is given.
     """
     variant = item.callspec.params.get('variant') if hasattr(item, 'callspec') else None
     if not isinstance(variant, Configuration):
@@ -185,14 +186,14 @@ def is_wanted(item, config):
 
 
 def pytest_collection_modifyitems(config, items):
-    items[:] = [item for item in items if is_wanted(item, config)]
+    items[:] = [item for item in items if is_selected_by_command_line(item, config)]
 
 
 def log_directory(kind, name):
     return process.BUILD / kind / re.sub(r'\W+', '-', name).strip('-')
 
 
-def failure_report(lab, name):
+def format_failure_report(lab, name):
     lines = []
     for host in lab.hosts.values():
         lines += [f'--- console of {host.name} ({host.state})', host.console_tail(25)]
@@ -213,7 +214,7 @@ def pytest_runtest_makereport(item, call):
     running = getattr(item, 'funcargs', {}).get('lab')
     if call.when == 'call' and report.failed and running:
         try:
-            text = failure_report(running, item.name)
+            text = format_failure_report(running, item.name)
         except Exception:
             # An exception in this hook would end the run and hide the test's failure.
             text = f'cannot describe the state of the lab:\n{traceback.format_exc()}'
@@ -222,7 +223,7 @@ def pytest_runtest_makereport(item, call):
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_pyfunc_call(pyfuncitem):
-    """Boot the hosts and check their kernel logs as part of the test, not of the fixture."""
+    """Boot the hosts and check their logs within the test, so that errors are test failures."""
     running = pyfuncitem.funcargs.get('lab')
     if not running:
         return None

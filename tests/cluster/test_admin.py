@@ -14,7 +14,7 @@ from stack.namespaces import Namespaces
 from stack.node import Node
 from support import TOP
 
-# The core with the template provider, which needs no peers.
+# For tests of vcs.ko with the template provider, which needs no second host.
 single_host = pytest.mark.lab(hosts=1, providers=[])
 
 TRACING = '/sys/kernel/tracing'
@@ -47,7 +47,7 @@ SYSFS_VALUES = {
 }
 
 
-def join_alpha(lab):
+def form_single_node_cluster(lab):
     """Form the one-node cluster "alpha" with the template provider, and return its node."""
     lab.hosts[1].run('modprobe vcs && exec vcsctl cluster join alpha -p template -o nodeid=7')
     return Cluster(lab, name='alpha', node_class=Node)[1]
@@ -59,7 +59,7 @@ def test_invalid_netlink_requests_get_an_errno_and_a_message(lab):
 
 
 @single_host
-def test_cluster_up_passes_the_nodelist_and_an_optional_key(lab):
+def test_cluster_up_passes_nodelist_and_optional_key_to_the_provider(lab):
     def write_conf(provider):
         host.put(configuration.CONF,
                  f'[cluster]\nprovider = {provider}\n[node 7]\naddress = {host.address}\n')
@@ -69,7 +69,7 @@ def test_cluster_up_passes_the_nodelist_and_an_optional_key(lab):
     write_conf('template')
     host.run('modprobe vcs && exec vcsctl cluster up lab')
     assert node.members() == [7]
-    # The kernel compares the key of a repeated join request with the key of the first join.
+    # A repeated join request is refused if its key differs from that of the first join.
     host.put(configuration.KEY, bytes(range(32)), 0o600)
     node.vcsctl_must_fail('cluster up lab', 'already joined with settings that differ')
     host.run('vcsctl cluster leave lab && vcsctl cluster up lab && vcsctl cluster leave lab')
@@ -82,7 +82,7 @@ def test_cluster_up_passes_the_nodelist_and_an_optional_key(lab):
 
 
 @single_host
-def test_templates_run_on_one_machine_as_documented(lab):
+def test_sample_provider_and_consumer_run_on_one_host_as_documented(lab):
     provider, = debian.guide('api/provider.rst', 'The template')
     _, join, load, clean_up = debian.guide('api/consumer.rst', 'Trying a consumer on one machine')
     host = lab.hosts[1]
@@ -135,7 +135,7 @@ def test_join_and_leave_are_monitored_and_traced(lab):
 
 @single_host
 def test_vcsctl_and_sysfs_show_the_cluster(lab):
-    node = join_alpha(lab)
+    node = form_single_node_cluster(lab)
     for arguments, expected_status, text in VCSCTL_RESULTS:
         status, output = node.vcsctl(arguments)
         assert status == expected_status and text in output, (arguments, output)
@@ -175,7 +175,7 @@ def test_every_sysfs_file_is_documented_and_has_one_line(lab):
 
 @single_host
 def test_cluster_names_are_private_to_a_network_namespace(lab):
-    node = join_alpha(lab)
+    node = form_single_node_cluster(lab)
     host, inside, in_use = node.host, 'ip netns exec far', '/sys/cluster/providers/template/in_use'
     assert host.read(in_use) == '1'
     host.run('ip netns add far')
@@ -193,7 +193,7 @@ def test_cluster_names_are_private_to_a_network_namespace(lab):
 # Only cman can run a node in each network namespace; a host has only one corosync.
 @pytest.mark.lab(hosts=1, providers=['cman'])
 @pytest.mark.slow
-def test_sixteen_nodes_in_network_namespaces(lab):
+def test_sixteen_nodes_in_network_namespaces_form_one_cluster(lab):
     host = lab.hosts[1]
     nodes = Namespaces(host, 16)
     nodes.join('many', 'heartbeat=500,dead_threshold=12,wait_for_all=1')
@@ -204,7 +204,7 @@ def test_sixteen_nodes_in_network_namespaces(lab):
     status, output = nodes.vcsctl(16, 'cluster leave many')
     assert status == 0, output
     nodes.wait_members('many', nodes.nodeids[:-1])
-    # This namespace is deleted while its node is a member.
+    # Delete a network namespace while its node is still a member.
     host.run('ip netns del n15')
     nodes.wait_members('many', nodes.nodeids[:-2])
 
@@ -216,7 +216,7 @@ def test_sixteen_nodes_in_network_namespaces(lab):
 
 @single_host
 def test_monitor_resynchronises_after_lost_events_and_a_module_reload(lab):
-    node = join_alpha(lab)
+    node = form_single_node_cluster(lab)
     host = node.host
     # Shrink the monitor's receive buffer, so that it holds the events of only one or two joins.
     host.put('/proc/sys/net/core/rmem_max', '24576')
@@ -259,14 +259,14 @@ def test_invalid_packets_are_dropped_and_counted_by_reason(lab):
     port, count = 5440, 200
     cluster = Cluster(lab)
     cluster.form()
-    # Send the packets to the coordinator, because it also processes join requests.
+    # Send the packets to the coordinator, because they include a join request.
     node = cluster[1]
 
-    def counters():
+    def read_packet_counters():
         text = node.host.read('/sys/kernel/debug/vcs/*')
         return {key: int(value) for key, value in re.findall(r'^(.*): (\d+)$', text, re.M)}
 
-    since, before = lab.cursor(), counters()
+    since, before = lab.cursor(), read_packet_counters()
     reasons = node.host.run(f'exec badpackets {port} {count} /etc/vcs/key').split()
     # badpackets must trigger every drop reason except two: no packet can make the kernel run out of
     # memory, and duplicates need a second link.
@@ -274,13 +274,14 @@ def test_invalid_packets_are_dropped_and_counted_by_reason(lab):
         {key for key in before if key.startswith('dropped_')}
     for reason, kinds in collections.Counter(reasons).items():
         key = f'dropped_{reason}'
-        lab.poll(lambda key=key, kinds=kinds: counters()[key] >= before[key] + kinds * count,
+        lab.poll(lambda key=key, kinds=kinds:
+                 read_packet_counters()[key] >= before[key] + kinds * count,
                  what=f'{key} to rise by {kinds * count}')
     assert len(node.find_kernel('vcs', since)) <= 32, 'the messages are not rate-limited'
 
     # Heartbeats must still go to the peers, not to the source address of the invalid packets.
-    goal = counters()['sent'] + 2 * 3 * before['dead_after']
-    lab.poll(lambda: counters()['sent'] > goal, what='more heartbeats')
+    goal = read_packet_counters()['sent'] + 2 * 3 * before['dead_after']
+    lab.poll(lambda: read_packet_counters()['sent'] > goal, what='more heartbeats')
     for node in cluster:
         assert not node.find_events('view', since) and not node.find_events('suspect', since)
 
@@ -322,7 +323,7 @@ def test_node_joins_by_module_parameter_alone(lab):
 
 
 @pytest.mark.lab(hosts=2)
-def test_modules_unload_only_after_leaving_and_leave_nothing_behind(lab):
+def test_modules_unload_cleanly_only_after_the_node_has_left(lab):
     cluster = Cluster(lab).start()
     for module in cluster[2].MODULE, 'vcs':
         status, output = lab.hosts[2].try_run(f'rmmod {module}')
@@ -354,7 +355,7 @@ def test_new_message_format_is_used_only_after_all_nodes_are_upgraded(lab):
         cluster.mount(node.nodeid)
         cluster.wait_commits()
 
-    def formats_sent(node):
+    def read_sent_message_formats(node):
         """Return the formats of the agreed messages that the node sent since the last call."""
         trace = node.host.run(f'cat {TRACING}/trace; echo >{TRACING}/trace')
         return {re.search(r'format=(\S+)', line)[1] for line in trace.splitlines()
@@ -362,26 +363,26 @@ def test_new_message_format_is_used_only_after_all_nodes_are_upgraded(lab):
 
     for node in cluster.select([3, 2]):
         upgrade_modules(node)
-        assert formats_sent(node) == {'2'}
+        assert read_sent_message_formats(node) == {'2'}
 
     # Cause a recovery, because it uses every type of agreed message.
     since = lab.cursor()
     lab.hosts[3].kill()
     cluster.wait_recovered(3, since)
-    assert formats_sent(cluster[2]) == {'2'}
+    assert read_sent_message_formats(cluster[2]) == {'2'}
 
     # Node 3 boots with the old release. Rejoin it before the next upgrade, which restarts corosync:
     # a restarted corosync waits for all nodes.
     cluster.rejoin(3)
     for node in cluster.select([3, 1]):
         upgrade_modules(node)
-    assert '3' in formats_sent(cluster[1])
+    assert '3' in read_sent_message_formats(cluster[1])
     cluster.finish()
 
 
 @pytest.mark.lab(hosts=2, mode='qemu')
 @pytest.mark.slow
-def test_suspend_and_restore_are_refused_only_while_mounted(lab):
+def test_suspend_and_hibernation_restore_are_refused_only_while_mounted(lab):
     # With pm_test, a suspend that is not refused resumes by itself.
     suspend = ('echo 1 >/sys/module/suspend/parameters/pm_test_delay; '
                'echo freezer >/sys/power/pm_test; echo freeze >/sys/power/state')

@@ -20,7 +20,7 @@ def fence_conf_with_password(password, plugs=(1, 2, 3)):
     return fence_conf(*plugs).replace('retries', f'option.password = {password}\nretries')
 
 
-def assert_comparison(hosts, *beginnings):
+def assert_check_prints(hosts, *beginnings):
     """Assert that on each host, the comparison prints one line for each prefix in beginnings."""
     for host, job in [(host, host.start('exec vcsctl check lab')) for host in hosts]:
         job.wait(60)
@@ -32,7 +32,7 @@ def assert_comparison(hosts, *beginnings):
         assert job.status == bool(re.search('^FAIL ', report, re.M)), report
 
 
-def install_files(lab):
+def install_config_files(lab):
     """Configure the cluster on all hosts without starting it, and return its files."""
     files = configuration.create(lab) | {FENCE_CONF: fence_conf_with_password('secret')}
     for host in lab.hosts.values():
@@ -48,53 +48,55 @@ def start_units(lab):
 
 
 @pytest.mark.lab(providers=['cman'])
-def test_file_edited_after_the_join_is_found_from_every_node(lab):
-    files = install_files(lab)
+def test_check_on_any_node_reports_a_config_file_edited_after_the_join(lab):
+    files = install_config_files(lab)
     first, second, _ = hosts = list(lab.hosts.values())
     start_units(lab)
     second.run(f"sed -i '1i# Comments do not count.' {CONF} {FENCE_CONF}")
-    assert_comparison(hosts, SAME + 'node1, node2, node3')
+    assert_check_prints(hosts, SAME + 'node1, node2, node3')
 
     second.put(FENCE_CONF, fence_conf_with_password('secret', (3, 2, 1)), 0o600)
-    assert_comparison(hosts, f'FAIL  node2     {FENCE_CONF} has different fence devices or '
-                      'settings than the copy on node1, node3; copy it from node1 to node2')
+    assert_check_prints(hosts, f'FAIL  node2     {FENCE_CONF} has different fence devices or '
+                        'settings than the copy on node1, node3; copy it from node1 to node2')
     second.put(FENCE_CONF, fence_conf_with_password('other'), 0o600)
-    assert_comparison([first], f'WARN  node2     {FENCE_CONF} has different passwords')
+    assert_check_prints([first], f'WARN  node2     {FENCE_CONF} has different passwords')
     configuration.install(second, files)
 
     first.run(configuration.add_setting_command('fence_timeout = 77000'))
-    assert_comparison(hosts, f'FAIL  node1     {CONF} has different [cluster] options '
-                      'than the copy on node2, node3; copy it from node2 to node1')
+    assert_check_prints(hosts, f'FAIL  node1     {CONF} has different [cluster] options '
+                        'than the copy on node2, node3; copy it from node2 to node1')
     configuration.install(first, files)
 
-    # Node 2 still replies to node 1, although its lab.conf has another address for node 1.
+    # Node 2 must still reply to node 1's check, although its lab.conf has a wrong address for node
+    # 1.
     second.run(f"sed -i 's/{first.address}$/10.77.0.9/' {CONF}")
     second.put(KEY, 'a1' * 32, 0o600)
-    assert_comparison([first], f'FAIL  node2     {CONF} has different [node] sections',
-                      f'FAIL  node2     {KEY} has a different key')
+    assert_check_prints([first], f'FAIL  node2     {CONF} has different [node] sections',
+                        f'FAIL  node2     {KEY} has a different key')
     configuration.install(second, files)
     second.run(f'echo "[" >>{CONF}; rm {FENCE_CONF}')
-    assert_comparison([first], f'FAIL  node2     {CONF} is missing or invalid; copy it from node1',
-                      f'FAIL  node2     {FENCE_CONF} is missing or invalid; copy it from node1')
+    assert_check_prints([first],
+                        f'FAIL  node2     {CONF} is missing or invalid; copy it from node1',
+                        f'FAIL  node2     {FENCE_CONF} is missing or invalid; copy it from node1')
 
 
 @pytest.mark.slow
 @pytest.mark.lab(providers=['cman'])
-def test_node_that_does_not_reply_is_a_warning_and_blocks_nothing(lab):
-    files = install_files(lab)
+def test_check_only_warns_about_a_node_that_does_not_reply(lab):
+    files = install_config_files(lab)
     first, second, third = lab.hosts.values()
     silent = 'WARN  config    could not compare with '
-    assert_comparison([first], silent + 'node2, node3: no reply')
+    assert_check_prints([first], silent + 'node2, node3: no reply')
 
-    # Node 2 replies to the comparison while its join waits for the other nodes. There are only two
-    # copies, so no majority shows which file is correct.
+    # Node 2 replies to the check even while its join is pending. With only two copies of fence.conf
+    # to compare, there is no majority to show which one is correct.
     second.run('exec modprobe vcs')
     unit = configuration.start_unit(second)
     configuration.wait_output(second, 'status lab', 'joining')
     first.put(FENCE_CONF, fence_conf(1, 3, 2), 0o600)
-    assert_comparison([first], f'FAIL  node2     {FENCE_CONF} has different fence devices or '
-                      'settings than the copy on node1; decide which file is correct',
-                      silent + 'node3:')
+    assert_check_prints([first], f'FAIL  node2     {FENCE_CONF} has different fence devices or '
+                        'settings than the copy on node1; decide which file is correct',
+                        silent + 'node3:')
     configuration.install(first, files)
 
     for host in first, third:
@@ -102,7 +104,7 @@ def test_node_that_does_not_reply_is_a_warning_and_blocks_nothing(lab):
     for nodeid in lab.nodeids:
         lab.wait_for('lab: member, quorate', nodeid, 'unit', timeout=60)
     unit.kill(signal.SIGSTOP)
-    assert_comparison([first], SAME + 'node1, node3', silent + 'node2:')
+    assert_check_prints([first], SAME + 'node1, node3', silent + 'node2:')
     configuration.wait_members(first, [1, 2, 3])
     second.run('exec vcsctl cluster leave lab')
     configuration.wait_members(first, [1, 3])
@@ -112,14 +114,14 @@ def test_node_that_does_not_reply_is_a_warning_and_blocks_nothing(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(providers=['userbridge'])
-def test_members_are_compared_without_a_nodelist_or_a_key(lab):
+def test_check_compares_member_configs_without_a_nodelist_or_key(lab):
     first, second, _ = hosts = list(lab.hosts.values())
     for host in hosts:
         configuration.install(host, {CONF: '[cluster]\nprovider = userbridge\n',
                                      FENCE_CONF: fence_conf_with_password(host.name)})
-    assert_comparison([first], 'WARN  config    not compared with the other nodes, which are unknown')
+    assert_check_prints([first], 'WARN  config    not compared with the other nodes, because they')
     Cluster(lab).prepare()
     start_units(lab)
-    assert_comparison([first], SAME + 'node1, node2, node3; without a cluster key')
+    assert_check_prints([first], SAME + 'node1, node2, node3; without a cluster key')
     second.put(FENCE_CONF, fence_conf(3, 2, 1), 0o600)
-    assert_comparison(hosts, f'FAIL  node2     {FENCE_CONF} has different fence devices')
+    assert_check_prints(hosts, f'FAIL  node2     {FENCE_CONF} has different fence devices')

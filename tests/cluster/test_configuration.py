@@ -33,7 +33,7 @@ FILE_ERRORS = {
 }
 
 
-def test_one_file_and_one_key_form_a_cluster(lab):
+def test_cluster_up_joins_with_valid_files_and_reports_invalid_ones(lab):
     def must_fail(command, message):
         """Run a command on node 3 that must fail, and then restore the node's files."""
         status, output = third.try_run(command)
@@ -59,7 +59,8 @@ def test_one_file_and_one_key_form_a_cluster(lab):
     assert 'lab: member' in third.run('vcsctl cluster up lab')
     assert must_fail(f'{add_setting_command("stall_timeout = 20000")} && vcsctl cluster up lab',
                      'already joined with settings that differ') == 1
-    # A second cluster of the same name is refused, although its port would differ.
+    # Creating a second cluster with the same name is refused, even though it would use another
+    # port.
     recreate = f'rm {CONF} {KEY}; {configuration.create_command(lab)}'
     assert must_fail(recreate, 'would create a second cluster') == 1
 
@@ -96,7 +97,7 @@ def test_one_file_and_one_key_form_a_cluster(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=1)
-def test_wrong_join_option_is_reported_once_on_both_sides(lab):
+def test_wrong_join_option_is_reported_to_the_joiner_and_logged_once_by_members(lab):
     def join(host, nodeid, wait, cluster='alpha', key=namespaces.KEY, peers=(1, 2, 3)):
         return nodes.vcsctl(host, f'cluster join {cluster} {wait} -K {key} -o nodeid={nodeid},'
                                      f'{nodes.peers(*peers)},{OPTIONS},wait_for_all=1')
@@ -125,11 +126,12 @@ def test_wrong_join_option_is_reported_once_on_both_sides(lab):
     for cluster, key, error, message in (
             ('alpha', '/etc/vcs/other', 'use a different key', 'use a different key'),
             ('beta', namespaces.KEY, other_name, other_name),
-            ('alpha', namespaces.KEY, 'lacks this node in its nodelist',
+            ('alpha', namespaces.KEY, 'does not have the local node',
              'is not in the local nodelist')):
         status, output = join(4, 4, '--wait 6', cluster, key, (1, 2, 3, 4))
         assert status and error in output
-        # A reply proves that node 1 is running only if it has this cluster's key and name.
+        # Node 1's replies prove that it is running only if both hosts use the same key and cluster
+        # name.
         if (cluster, key) == ('alpha', namespaces.KEY):
             status, output = nodes.vcsctl(4, 'fence confirm alpha 1 --yes')
             assert status and 'node 1 is still running' in output
@@ -154,7 +156,7 @@ def test_different_nodelists_do_not_form_two_clusters(lab):
         join(nodeid, nodes.nodeids)
     nodes.wait_members('alpha', [1, 2, 3])
 
-    # Node 1 does not form a cluster while the others are reachable.
+    # With its short nodelist, node 1 must not form a cluster while the other nodes are reachable.
     leave(1)
     nodes.wait_members('alpha', [2, 3])
     status, output = join(1, [1], '--wait 10')
@@ -198,7 +200,7 @@ def test_different_nodelists_do_not_form_two_clusters(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=1)
-def test_file_with_64_ipv6_nodes(lab):
+def test_cluster_forms_from_a_config_file_with_64_ipv6_nodes(lab):
     """Only three nodes run. They are a majority because the other 61 have no votes."""
     address = 'fd00:db8:1234:5678:9abc:def0:1234:10{:02}'
     nodes = Namespaces(lab.hosts[1], 3, address, prefix=64)

@@ -40,16 +40,16 @@ FAULTS = {
 
 
 @pytest.mark.parametrize('scenario', conformance.SCENARIOS, ids=lambda scenario: scenario.__name__)
-def test_provider(lab, scenario):
+def test_provider_passes_conformance_scenario(lab, scenario):
     scenario(lab)
 
 
 @pytest.mark.lab(**gfs2.NEEDS, any_dlm=False)
-def test_provider_with_gfs2(lab):
+def test_provider_supports_gfs2_recovery(lab):
     conformance.gfs2_survives_a_failure(lab)
 
 
-def expect_failure(lab, scenario, message):
+def assert_scenario_fails(lab, scenario, message):
     with pytest.raises(CheckFailed, match=message):
         scenario(lab)
     # The other nodes may have noticed the same fault. Any other kernel warning is a bug.
@@ -73,7 +73,7 @@ def test_broken_provider_fails(lab, fault):
             self.host.put('/sys/module/vcs_cman/parameters/fault', fault)
 
     lab.provider = BrokenNode
-    expect_failure(lab, *FAULTS[fault])
+    assert_scenario_fails(lab, *FAULTS[fault])
     if fault == 'swap':
         # The nodes have diverged, so every node must report the order violation.
         for nodeid in lab.nodeids:
@@ -87,7 +87,7 @@ def test_broken_provider_fails(lab, fault):
 
 @pytest.mark.lab(providers=[], portable=False)
 def test_external_provider_is_built_and_loaded(lab):
-    """The template supports only one node, so it does not conform."""
+    """The template provider supports only one node, so forming a cluster of three must fail."""
     lab.provider = external_provider('template', support.TOP / 'samples/template', '')
     with pytest.raises(CheckFailed, match='ended: the template supports only one node'):
         conformance.form_cluster(lab)

@@ -17,21 +17,21 @@ pytestmark = pytest.mark.lab(providers=['userbridge'])
 PF_MEMALLOC_NOIO = 0x00080000  # from the kernel's linux/sched.h
 
 
-def others(cluster, nodeid):
+def other_nodeids(cluster, nodeid):
     return [other for other in cluster.nodeids if other != nodeid]
 
 
-def daemon_stat(node):
+def read_corosyncd_proc_stat(node):
     """Return the fields of the daemon's /proc/PID/stat that follow its name."""
     return node.host.run('cat /proc/$(pidof vcs-corosyncd)/stat').rpartition(')')[2].split()
 
 
-def page_faults(node):
+def count_corosyncd_page_faults(node):
     """Return the daemon's (minor, major) page faults.
 
     This needs QEMU: User-mode Linux takes a fault for the first access to a locked page.
     """
-    fields = daemon_stat(node)
+    fields = read_corosyncd_proc_stat(node)
     return int(fields[7]), int(fields[9])
 
 
@@ -45,7 +45,7 @@ def kill_corosync(node):
     node.corosync.wait()
 
 
-def replace_daemon(node):
+def restart_corosyncd(node):
     """Kill and restart vcs-corosyncd, and verify that the node stays in the same view."""
     since, generation = node.lab.cursor(), node.sysfs('generation')
     node.kill_daemon()
@@ -70,7 +70,7 @@ def exchange_messages(cluster):
 
 def recover_and_rejoin(cluster, nodeid, since):
     """Repair the power switch, wait until the node is fenced and recovered, and rejoin it."""
-    survivors = others(cluster, nodeid)
+    survivors = other_nodeids(cluster, nodeid)
     cluster.lab.power.set_mode('normal')
     assert cluster.wait_recovered(nodeid, since, 120) in survivors
     cluster.wait_members(survivors)
@@ -82,7 +82,7 @@ def recover_and_rejoin(cluster, nodeid, since):
 # Set-up and reconfiguration
 
 
-def fake_systemctl():
+def make_fake_systemctl_script():
     """Return a systemctl substitute that starts services from the unit files in packaging/."""
     script = '#!/bin/sh\n[ "$1 $2" = "enable --now" ] || exit 1\nshift 2\n'
     script += 'for unit; do case $unit in\n'
@@ -108,7 +108,7 @@ def test_five_documented_commands_form_a_cluster(lab):
     for node in cluster:
         node.host.put('/etc/vcs/fence.conf',
                       FENCE_CONF.format(name='alpha', timeout=5, retries=1), 0o600)
-        node.host.put('/usr/sbin/systemctl', fake_systemctl(), 0o755)
+        node.host.put('/usr/sbin/systemctl', make_fake_systemctl_script(), 0o755)
         node.start_corosync()
     for outputs in cluster.parallel(lambda node: [node.host.run(line) for line in commands]):
         assert 'alpha: member, quorate' in outputs[-1]
@@ -182,7 +182,7 @@ def test_reloaded_nodelist_adds_and_removes_a_node(lab):
             node.write_conf()
         lab.hosts[1].run('corosync-cfgtool -R')
 
-    def wait_nodelist(number, votes):
+    def wait_nodelist_version(number, votes):
         for node in cluster.select(three):
             lab.wait_for(rf'stored nodelist version {number}\b', node.nodeid, 'corosyncd',
                          timeout=60)
@@ -201,10 +201,10 @@ def test_reloaded_nodelist_adds_and_removes_a_node(lab):
     lab.wait_for('waiting for node 3 to load', 1, 'corosyncd')
     assert cluster[1].sysfs('expected_votes') == '3'
     reload([3], four)
-    wait_nodelist(2, votes=4)
+    wait_nodelist_version(2, votes=4)
     cluster.rejoin(4)
     cluster.wait_members(four)
-    replace_daemon(cluster[2])
+    restart_corosyncd(cluster[2])
     cluster.wait_commits()
 
     # When node 4 joins again, it starts from the nodelist that it has stored.
@@ -217,7 +217,7 @@ def test_reloaded_nodelist_adds_and_removes_a_node(lab):
     cluster.leave(4)
     cluster[4].stop_provider()
     reload(three, three)
-    wait_nodelist(6, votes=3)
+    wait_nodelist_version(6, votes=3)
     assert not lab.events.find('off', source='power')
 
     # Two of the three nodes are a quorum again.
@@ -236,14 +236,14 @@ def check_leave_and_rejoin(lab, cluster):
         since = lab.cursor()
         cluster.leave(3)
         cluster.wait_members([1, 2])
-        lab.wait_for('the kernel has left', 3, 'corosyncd', since)
+        lab.wait_for('this node has left the cluster', 3, 'corosyncd', since)
         since = lab.cursor()
         cluster.join(3)
         cluster.wait_members([1, 2, 3])
         cluster[3].wait_event('quorum', since, quorate=True)
 
 
-def check_short_stall_goes_unnoticed(lab, cluster):
+def check_short_corosync_stall_causes_no_event(lab, cluster):
     exchange_messages(cluster)
 
     since = lab.cursor()
@@ -282,14 +282,14 @@ def check_removed_node_is_evicted(lab, cluster):
         since = lab.cursor()
         begin()
         node.wait_event('quorum', since, quorate=False)
-        for other in cluster.select(others(cluster, node.nodeid)):
+        for other in cluster.select(other_nodeids(cluster, node.nodeid)):
             other.wait_event('node-failed', since, 60, nodeid=node.nodeid)
             wait_quorate([other])
-        cluster.wait_members(others(cluster, node.nodeid))
+        cluster.wait_members(other_nodeids(cluster, node.nodeid))
         since = lab.cursor()
         end()
         assert 'evicted' in node.wait_event('state', since, 60, state='left').match['reason']
-        lab.wait_for('the kernel has left', node.nodeid, 'corosyncd', since)
+        lab.wait_for('this node has left the cluster', node.nodeid, 'corosyncd', since)
         assert not node.find_events('quorum', since, quorate=True)
         assert not node.find_events('view', since)
         cluster.join(node.nodeid)
@@ -306,8 +306,8 @@ def check_removed_node_is_evicted(lab, cluster):
     check_eviction_and_rejoin(node, lambda: kill_corosync(node), node.start_corosync)
 
 
-def check_restart_within_one_ring_change(lab, cluster):
-    """Restart corosync at once. The node must either continue, or be evicted and then rejoin."""
+def check_quick_corosync_restart(lab, cluster):
+    """Kill and at once restart corosync. The node must stay a member, or be evicted and rejoin."""
     wait_quorate(cluster)
     node = cluster[2]
 
@@ -326,14 +326,14 @@ def check_restart_within_one_ring_change(lab, cluster):
 
 
 @pytest.mark.slow
-def test_one_daemon_serves_through_leaves_reloads_and_evictions(lab):
+def test_daemon_keeps_working_across_leaves_reloads_and_evictions(lab):
     cluster = Cluster(lab)
     cluster.form()
     check_leave_and_rejoin(lab, cluster)
-    check_short_stall_goes_unnoticed(lab, cluster)
+    check_short_corosync_stall_causes_no_event(lab, cluster)
     check_failed_reload_is_ignored(lab, cluster)
     check_removed_node_is_evicted(lab, cluster)
-    check_restart_within_one_ring_change(lab, cluster)
+    check_quick_corosync_restart(lab, cluster)
 
 
 # Faults on a node that is writing to the shared disk
@@ -341,22 +341,23 @@ def test_one_daemon_serves_through_leaves_reloads_and_evictions(lab):
 
 @pytest.mark.release
 @pytest.mark.lab(mode='qemu')
-def test_daemon_touches_its_memory_in_advance(lab):
+def test_daemon_takes_no_page_fault_while_running(lab):
     cluster = Cluster(lab).start()
-    faults = cluster.parallel(page_faults)
+    faults = cluster.parallel(count_corosyncd_page_faults)
     cluster.wait_commits(count=100)
-    assert cluster.parallel(page_faults) == faults
+    assert cluster.parallel(count_corosyncd_page_faults) == faults
     cluster.finish()
 
 
 @pytest.mark.slow
-def test_daemon_is_replaced_unnoticed(lab):
+def test_daemon_restart_causes_no_view_change_or_recovery(lab):
     cluster = Cluster(lab).start()
     for replaced in cluster:
         since = lab.cursor()
-        replace_daemon(replaced)
+        restart_corosyncd(replaced)
         for node in cluster:
-            # A node whose vcs-corosyncd is down reports a loss of quorum, but calls no listener.
+            # The node whose vcs-corosyncd is down reports a loss of quorum, but its listeners keep
+            # running.
             for name in ['view', 'listener'] + ([] if node is replaced else ['quorum', 'suspect']):
                 assert not node.find_events(name, since), f'node {node.nodeid}'
     cluster.finish()
@@ -364,7 +365,7 @@ def test_daemon_is_replaced_unnoticed(lab):
 
 @pytest.mark.slow
 def test_node_without_corosync_or_daemon_is_fenced(lab):
-    def grace_left():
+    def read_grace_left_ms():
         return json.loads(cluster[1].vcsctl('status -j lab')[1])['grace_left_ms']
 
     cluster = Cluster(lab).start()
@@ -376,16 +377,16 @@ def test_node_without_corosync_or_daemon_is_fenced(lab):
     # The leader's vcs-corosyncd stays down for longer than the grace period.
     since = lab.cursor()
     cluster[1].kill_daemon()
-    first = grace_left()
+    first = read_grace_left_ms()
     lab.sleep(0.1)
-    assert first > grace_left() > 0
+    assert first > read_grace_left_ms() > 0
     cluster.wait_commits(2, 3)
     recover_and_rejoin(cluster, 1, since)
     cluster.finish()
 
 
 @pytest.mark.lab(hosts=2)
-def test_of_two_nodes_the_one_without_corosync_is_fenced(lab):
+def test_two_node_cluster_fences_the_node_whose_corosync_died(lab):
     """corosync is killed on node 1, which would win the fence race after a partition."""
     cluster = Cluster(lab, two_node=True).start()
     since = lab.cursor()
@@ -404,10 +405,10 @@ def test_witness_does_not_fence_the_only_other_node(lab):
     since = lab.cursor()
     lab.network.partition([1], [2])
     result = lab.wait_for('node 2: (success|failed): (.*)', 1, 'fenced', since, timeout=60)
-    assert 'a witness does not fence' in result.match[2], 'the witness fenced the storage node'
+    assert 'a witness must not fence' in result.match[2], 'the witness fenced the storage node'
 
 
-def remove_unfenced(cluster, nodeid, fault):
+def remove_node_while_fencing_fails(cluster, nodeid, fault):
     """Inject a fault, and wait until the others have removed the node and failed to fence it.
 
     Returns an event cursor from before the fault.
@@ -418,14 +419,15 @@ def remove_unfenced(cluster, nodeid, fault):
     fault()
     cluster[nodeid].wait_event('quorum', since, 120, quorate=False)
     lab.wait_for(f'off {nodeid} replied error', source='power', since=since, timeout=120)
-    cluster.wait_members(others(cluster, nodeid))
+    cluster.wait_members(other_nodeids(cluster, nodeid))
     return since
 
 
-def test_merged_node_is_not_admitted_before_its_fence(lab):
+def test_node_returning_from_a_partition_is_not_admitted_before_it_is_fenced(lab):
     def partition_and_heal(nodeid):
-        since = remove_unfenced(
-            cluster, nodeid, lambda: lab.network.partition([nodeid], others(cluster, nodeid)))
+        since = remove_node_while_fencing_fails(
+            cluster, nodeid,
+            lambda: lab.network.partition([nodeid], other_nodeids(cluster, nodeid)))
         lab.network.heal()
         cluster.wait_evicted_unfenced(nodeid, since)
         return since
@@ -438,7 +440,7 @@ def test_merged_node_is_not_admitted_before_its_fence(lab):
     cluster.unmount(3)
     cluster[3].wait_event('state', since, state='left')
     cluster[3].join()
-    lab.wait_for('node 3 may not join yet', source='corosyncd', since=since, timeout=60)
+    lab.wait_for('node 3 cannot join yet', source='corosyncd', since=since, timeout=60)
     assert cluster[1].members() == [1, 2]
     assert not lab.events.find('replays the journal', source='kernel', since=since)
     recover_and_rejoin(cluster, 3, since)
@@ -447,13 +449,13 @@ def test_merged_node_is_not_admitted_before_its_fence(lab):
 
 @pytest.mark.slow
 def test_suspended_node_writes_until_its_restarted_daemon_reports_the_eviction(lab):
-    def kill_both():
+    def kill_corosync_and_corosyncd():
         node.corosync.kill()
         node.kill_daemon()
 
     cluster = Cluster(lab, options='grace=300').start()
     node = cluster[2]
-    since = remove_unfenced(cluster, 2, kill_both)
+    since = remove_node_while_fencing_fails(cluster, 2, kill_corosync_and_corosyncd)
     node.wait_commits(5)
     node.start_corosync()
     node.start_daemon()
@@ -465,7 +467,7 @@ def test_suspended_node_writes_until_its_restarted_daemon_reports_the_eviction(l
 @pytest.mark.slow
 def test_node_is_evicted_after_its_corosync_or_daemon_stalls(lab):
     def stall_until_evicted(nodeid, job):
-        since = remove_unfenced(cluster, nodeid, lambda: job.kill(signal.SIGSTOP))
+        since = remove_node_while_fencing_fails(cluster, nodeid, lambda: job.kill(signal.SIGSTOP))
         job.kill(signal.SIGCONT)
         cluster.wait_evicted_unfenced(nodeid, since)
         recover_and_rejoin(cluster, nodeid, since)
@@ -478,7 +480,7 @@ def test_node_is_evicted_after_its_corosync_or_daemon_stalls(lab):
 
 
 @pytest.mark.slow
-def test_corosync_shutdown_is_vetoed_and_a_reboot_leaves_first(lab):
+def test_member_vetoes_corosync_shutdown_and_leaves_before_a_reboot(lab):
     def reboot():
         since = lab.cursor()
         node.host.expect_exit()
@@ -497,7 +499,7 @@ def test_corosync_shutdown_is_vetoed_and_a_reboot_leaves_first(lab):
     since = lab.cursor()
     cluster.leave(3)
     cluster.wait_members([1, 2])
-    lab.wait_for('the kernel has left', 3, 'corosyncd', since)
+    lab.wait_for('this node has left the cluster', 3, 'corosyncd', since)
     since = lab.cursor()
     node.host.run('corosync-cfgtool -H')
     lab.wait_for('exiting normally', 3, 'corosync', since)
@@ -523,7 +525,7 @@ def test_corosync_shutdown_is_vetoed_and_a_reboot_leaves_first(lab):
 
 
 @pytest.mark.slow
-def test_nobody_is_fenced_when_a_total_partition_heals_in_stages(lab):
+def test_no_node_is_fenced_when_a_total_partition_heals_in_stages(lab):
     """Simulate a network switch restart. With wait_for_all, two nodes wait for the third."""
     cluster = Cluster(lab).start()
     start = lab.cursor()
@@ -549,14 +551,14 @@ def test_nobody_is_fenced_when_a_total_partition_heals_in_stages(lab):
 
 
 def start_memory_pressure(host):
-    """Fill most of the memory with tmpfs, and keep reading more data than the rest can cache."""
+    """Fill most of the memory with tmpfs, then keep reading the disk to force page reclaim."""
     available = int(re.search(r'MemAvailable: +(\d+)', host.read('/proc/meminfo'))[1]) >> 10
     host.run('mount -t tmpfs -o size=100% hog /mnt && '
              f'dd if=/dev/zero of=/mnt/hog bs=1M count={available - 24}', timeout=120)
     host.start('while cat /dev/shared >/dev/null; do sleep 1; done')
 
 
-def reclaimed_pages(host):
+def count_reclaimed_pages(host):
     return sum(map(int, re.findall(r'^pgsteal_(?:kswapd|direct) (\d+)',
                                    host.read('/proc/vmstat'), re.M)))
 
@@ -568,8 +570,8 @@ def test_daemon_takes_no_page_fault_under_memory_pressure(lab):
     before = {}
     for node in cluster.select([1, 2]):
         start_memory_pressure(node.host)
-        before[node] = reclaimed_pages(node.host), page_faults(node)
-        assert int(daemon_stat(node)[6]) & PF_MEMALLOC_NOIO
+        before[node] = count_reclaimed_pages(node.host), count_corosyncd_page_faults(node)
+        assert int(read_corosyncd_proc_stat(node)[6]) & PF_MEMALLOC_NOIO
 
     for _ in range(3):
         cluster.unmount(3)
@@ -586,9 +588,9 @@ def test_daemon_takes_no_page_fault_under_memory_pressure(lab):
     cluster.wait_commits(1, 2)
 
     for node, (pages, faults) in before.items():
-        assert reclaimed_pages(node.host) - pages > 1000
-        assert page_faults(node) == faults
+        assert count_reclaimed_pages(node.host) - pages > 1000
+        assert count_corosyncd_page_faults(node) == faults
     for node in before:
-        replace_daemon(node)
+        restart_corosyncd(node)
     cluster.wait_commits(1, 2)
     cluster.finish(1, 2)

@@ -17,7 +17,7 @@ pytestmark = [pytest.mark.release, pytest.mark.lab(
     mode='qemu', debian=True, memory=768, disk_size=512, dlm=True, providers=['cman'])]
 
 EXPORTER_DIRECTORY = '/var/lib/prometheus/node-exporter'
-# DKMS copies the modules from here; see scripts/guest-disk.
+# In the lab, DKMS copies prebuilt modules from here instead of compiling; see scripts/guest-disk.
 PREBUILT_MODULES = '/opt/built/next'
 NESTED_QEMU_TIMEOUT = 600
 
@@ -26,7 +26,8 @@ WRITTEN_FILES = {'own file': '/srv/of{}', 'shared file': '-s /srv/shared'}
 WRITE_PAUSE_MS = 250
 STALL_GOAL_SECONDS = 1
 
-# A network namespace stands in for the guest, which is only a boot sector.
+# Attach a network namespace to libvirt's bridge. The real guest is a boot sector without
+# networking.
 ATTACH_TO_GUEST_NETWORK = '''set -e
 ip netns add guest
 ip link add to-guest up master virbr0 type veth peer name eth0 netns guest
@@ -49,7 +50,7 @@ socket.create_connection(('10.77.0.2', 22), 10)
 SAME_CONFIGURATION = 'same configuration and VCS version on node1, node2, node3'
 
 
-def succeeds(host, command, timeout=60):
+def command_succeeds(host, command, timeout=60):
     return host.try_run(command, timeout)[0] == 0
 
 
@@ -63,7 +64,7 @@ def wait_filesystem_active(host, names='node1, node2, node3'):
                   120, f'/srv to be active on {names}')
 
 
-def append_node_ids(lab, nodeids, path='/srv/written'):
+def append_node_ids_to_file(lab, nodeids, path='/srv/written'):
     for nodeid in nodeids:
         lab.hosts[nodeid].run(f'echo {nodeid} >>{path} && sync {path}', 120)
 
@@ -74,14 +75,14 @@ def kill_jobs(*jobs):
         job.wait()
 
 
-def cut_power(lab):
+def power_off_all_hosts(lab):
     for host in lab.running_hosts():
         host.run('sync')
     for host in lab.running_hosts():
         host.kill()
 
 
-def check_fence_tests(lab):
+def check_storage_and_power_fence_tests(lab):
     """Test a storage fence and then a power fence of node 3, which must recover unattended."""
     first, target = lab.hosts[1], lab.hosts[3]
     command = 'vcsctl fence test node3 --yes'
@@ -104,7 +105,7 @@ def check_fence_tests(lab):
     assert 'last tested on' in run_vcsctl_check(first)
 
 
-def check_drain_and_return(host):
+def check_drain_and_rejoin(host):
     _, (drain,), _ = guide('admin/maintenance.rst', 'Rebooting a node')
     rejoin, _ = guide('admin/maintenance.rst',
                       'Returning a drained node to service without a reboot')
@@ -120,20 +121,21 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     start = lab.now()
     debian.create_gfs2(lab)
     lab.note(f'from apt-get to a mounted filesystem: {lab.now() - start:.0f} s')
-    append_node_ids(lab, lab.nodeids)
+    append_node_ids_to_file(lab, lab.nodeids)
     enter(first, 'getent hosts node1 node2 node3', 'cat /etc/vcs/alpha.conf',
           'findmnt -t gfs2 /srv')
     wait_filesystem_active(first)
 
     first.run(f'mkdir -p {EXPORTER_DIRECTORY} && systemctl start vcs-metrics.timer')
-    lab.poll(lambda: succeeds(first, f'grep alpha {EXPORTER_DIRECTORY}/vcs.prom'), 120, 'metrics')
+    lab.poll(lambda: command_succeeds(first, f'grep alpha {EXPORTER_DIRECTORY}/vcs.prom'), 120,
+             'metrics')
     first.run(f'systemctl stop vcs-metrics.timer && rm -r {EXPORTER_DIRECTORY}')
     assert 'to and from every member' in run_vcsctl_check(first)
 
     load_rules, list_rules = guide('admin/security.rst', 'The DLM port')
     assert 'reject' in enter(first, 'nft flush ruleset', *load_rules, *list_rules)
 
-    check_drain_and_return(third)
+    check_drain_and_rejoin(third)
 
     # During a shutdown, a node unmounts GFS2, leaves and is not fenced, even if it has already
     # tried to leave with GFS2 mounted.
@@ -142,29 +144,30 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     debian.start_poweroff(third)
     lab.wait_for('member-left, node 3', 1, 'kernel', since, timeout=120)
     third.wait_exit(120)
-    append_node_ids(lab, [1, 2])
+    append_node_ids_to_file(lab, [1, 2])
     assert not lab.events.find('^off', source='power')
 
     # After a power failure, the first node to boot waits for the others but allows logins.
-    cut_power(lab)
+    power_off_all_hosts(lab)
     lab.boot(1)
-    lab.poll(lambda: succeeds(first, 'systemctl is-active getty.target'), 120, 'logins on node 1')
+    lab.poll(lambda: command_succeeds(first, 'systemctl is-active getty.target'), 120,
+             'logins on node 1')
     assert first.try_run('systemctl is-active vcs@alpha')[1] == 'activating'
     lab.boot(2, 3)
     debian.wait_started(lab)
     lab.run_on_all('mountpoint -q /srv || '
                    '{ systemctl --no-pager status srv.mount vcs-dlmd@alpha; exit 1; }')
-    append_node_ids(lab, lab.nodeids)
+    append_node_ids_to_file(lab, lab.nodeids)
     assert len(second.run('cat /srv/written').splitlines()) == 8
 
-    check_fence_tests(lab)
+    check_storage_and_power_fence_tests(lab)
 
     # Two nodes start unattended if the third stays down after a power failure.
-    cut_power(lab)
+    power_off_all_hosts(lab)
     lab.boot(1, 2)
-    lab.poll(lambda: all(succeeds(host, 'mountpoint -q /srv') for host in (first, second)),
+    lab.poll(lambda: all(command_succeeds(host, 'mountpoint -q /srv') for host in (first, second)),
              400, '/srv to be mounted on nodes 1 and 2')
-    append_node_ids(lab, [1, 2])
+    append_node_ids_to_file(lab, [1, 2])
     lab.boot(3)
     debian.wait_started(lab)
 
@@ -177,24 +180,24 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
     enter(third, purge, timeout=600)
     assert not third.try_run('ls -d /etc/vcs /var/lib/vcs /sys/cluster/alpha '
                              '/etc/systemd/system/*.wants/vcs* 2>/dev/null')[1]
-    append_node_ids(lab, [1, 2])
+    append_node_ids_to_file(lab, [1, 2])
 
     # The filesystem records the name of its cluster, which can be changed.
     *_, (rename,) = guide('installation/migrating.rst', 'Migrating to VCS')
     lab.run_on_all('umount /srv', [1, 2], 120)
     enter(first, rename.replace('alpha', 'another'))
-    assert not succeeds(first, 'mount /srv', 120)
+    assert not command_succeeds(first, 'mount /srv', 120)
     enter(first, rename)
     # Sync explicitly: while udev has the disk open, close() does not flush the new name.
     first.run('sync')
     lab.run_on_all('mount /srv', [1, 2], 120)
-    append_node_ids(lab, [1, 2])
+    append_node_ids_to_file(lab, [1, 2])
 
     enable, = guide('admin/maintenance.rst', 'Leaving cleanly at shutdown after a manual join')
     enter(first, *enable, 'systemctl is-enabled vcs-leave', 'systemctl is-active vcs-leave')
 
 
-def test_quick_start_in_the_readme(lab):
+def test_readme_quick_start_mounts_gfs2_on_all_nodes(lab):
     first = lab.hosts[1]
     (*install, install_agents), configure, start = debian.readme('Quick start')
     debian.prepare(lab)
@@ -203,19 +206,19 @@ def test_quick_start_in_the_readme(lab):
     enter_on_all(lab, install)
     enter(first, *configure)
     enter_on_all(lab, [*start, 'findmnt -t gfs2 /srv'])
-    append_node_ids(lab, lab.nodeids)
+    append_node_ids_to_file(lab, lab.nodeids)
     assert enter(first, 'cat /srv/written').split() == ['1', '2', '3']
     assert '3 of 3 votes present' in enter(first, 'vcsctl status')
 
 
 def check_guest_network(host):
     def network_works():
-        return succeeds(host, 'ip netns exec guest python3 /root/use_network.py')
+        return command_succeeds(host, 'ip netns exec guest python3 /root/use_network.py')
 
     host.run(ATTACH_TO_GUEST_NETWORK)
     host.put('/root/use_network.py', USE_GUEST_NETWORK)
     host.lab.poll(network_works, 120, 'the guest network')
-    # As the manual says, a reload deletes libvirt's rules until libvirtd restarts.
+    # As the manual says, reloading nftables deletes libvirt's rules until libvirtd restarts.
     enter(host, 'systemctl reload nftables')
     assert not network_works()
     enter(host, 'systemctl restart libvirtd')
@@ -244,7 +247,7 @@ def create_first_guest(lab):
     lab.run_on_all('rm -f /dev/kvm')
     enter_on_all(lab, install + enable, timeout=NESTED_QEMU_TIMEOUT)
     for host in lab.hosts.values():
-        wait_accepts_guests(host)
+        wait_until_host_accepts_guests(host)
     enter(first, list_hosts)
 
     enter(first, *mkdir)
@@ -267,7 +270,7 @@ def create_first_guest(lab):
 
 
 @pytest.mark.lab(hosts=2, memory=1280)
-def test_two_node_tutorial(lab):
+def test_two_node_tutorial_works_as_documented(lab):
     first, second = lab.hosts.values()
     steps = debian.tutorial(debian.TWO_NODES)
     debian.prepare(lab)
@@ -299,12 +302,13 @@ def test_two_node_tutorial(lab):
     enter(first, show_log)
 
     (confirm,), = guide('installation/two-nodes.rst', 'Starting with only one node')
-    cut_power(lab)
+    power_off_all_hosts(lab)
     lab.boot(1)
     lab.poll(lambda: 'all nodes are required' in first.try_run(steps.status)[1], 300,
              'node 1 to wait for node 2')
     enter(first, f'{confirm} --yes </dev/null')
-    lab.poll(lambda: succeeds(first, 'mountpoint -q /srv'), 300, '/srv to be mounted on node 1')
+    lab.poll(lambda: command_succeeds(first, 'mountpoint -q /srv'), 300,
+             '/srv to be mounted on node 1')
     debian.boot(lab, 2)
     assert enter(second, steps.read).split() == ['node1', 'node2', 'recovered']
 
@@ -312,7 +316,7 @@ def test_two_node_tutorial(lab):
 
 
 @contextlib.contextmanager
-def writes_continue(lab, step):
+def assert_writes_continue(lab, step):
     """Verify that nodes 1 and 2 write before and after a step, and print their longest stall."""
     def wait_writes():
         since = lab.cursor()
@@ -340,12 +344,12 @@ def recreate_nodelist(lab, nodeids):
     enter_on_all(lab, unmount + leave + delete, nodeids)
     enter(first, *create)
     enter_on_all(lab, join, nodeids)
-    append_node_ids(lab, nodeids)
+    append_node_ids_to_file(lab, nodeids)
     assert SAME_CONFIGURATION in run_vcsctl_check(first)
 
 
 @pytest.mark.lab(hosts=4)
-def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
+def test_nodelist_and_key_changes_do_not_interrupt_gfs2_writes(lab):
     first, _, third, fourth = lab.hosts.values()
     founders = 1, 2, 3
     debian.prepare(lab)
@@ -354,26 +358,26 @@ def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
         lab.hosts[nodeid].spawn(
             f'exec /usr/local/bin/lines {path.format(nodeid)} of{nodeid} {WRITE_PAUSE_MS}', file)
         for (file, path), nodeid in itertools.product(WRITTEN_FILES.items(), (1, 2))]
-    with writes_continue(lab, 'no change'):
+    with assert_writes_continue(lab, 'no change'):
         lab.wait_for('^synced ', 1, 'own file', timeout=300, count=51)
 
     (add,), enable, *_ = guide('admin/nodes.rst', 'Adding a node')
     first.run("printf '[node 4]\\noption.rack = 4\\n' >>/etc/vcs/fence.conf")
-    with writes_continue(lab, 'vcsctl node add'):
+    with assert_writes_continue(lab, 'vcsctl node add'):
         output = enter(first, add)
     assert all(command in output for command in enable), output
-    with writes_continue(lab, 'node 4 joins'):
+    with assert_writes_continue(lab, 'node 4 joins'):
         enter(first, *enable)
     assert re.search(r'node4 +online', enter(first, 'vcsctl node list'))
-    with writes_continue(lab, 'node 4 mounts'):
+    with assert_writes_continue(lab, 'node 4 mounts'):
         enter_on_all(lab, mount, [4])
-        append_node_ids(lab, [4], '/srv/fourth')
+        append_node_ids_to_file(lab, [4], '/srv/fourth')
     lab.run_on_all('grep "option.rack = 4" /etc/vcs/fence.conf && grep node4 /etc/vcs/alpha.conf')
 
     drain, (remove,), disable = guide('admin/nodes.rst', 'Removing a node')
-    with writes_continue(lab, 'node 4 leaves'):
+    with assert_writes_continue(lab, 'node 4 leaves'):
         enter(fourth, *drain)
-    with writes_continue(lab, 'vcsctl node remove'):
+    with assert_writes_continue(lab, 'vcsctl node remove'):
         output = enter(first, f'{remove} --yes')
     assert all(command in output for command in disable), output
     enter(fourth, *disable)
@@ -382,14 +386,14 @@ def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
 
     (change_key,), = guide('admin/security.rst', 'Rotating the cluster key')
     old_key = first.run('cat /etc/vcs/alpha.key')
-    with writes_continue(lab, 'vcsctl key rotate'):
+    with assert_writes_continue(lab, 'vcsctl key rotate'):
         enter(first, change_key)
     keys = set(lab.run_on_all('cat /etc/vcs/alpha.key', founders).values())
     assert len(keys) == 1 and old_key not in keys
     assert SAME_CONFIGURATION in run_vcsctl_check(first)
 
     (set_address,), leave, rejoin = guide('admin/nodes.rst', "Changing a node's address")
-    with writes_continue(lab, 'vcsctl node set, and node 3 moves'):
+    with assert_writes_continue(lab, 'vcsctl node set, and node 3 moves'):
         enter(first, set_address)
         enter(third, *leave)
         third.run('ip address del 10.77.0.3/24 dev eth0 && ip address add 10.77.0.33/24 dev eth0')
@@ -405,8 +409,8 @@ def test_nodes_key_and_address_change_while_gfs2_is_in_use(lab):
 
 
 @pytest.mark.lab(upgrades=True, any_dlm=False)
-def test_one_node_upgrades_its_packages_and_kernel(lab):
-    """Node 3 is upgraded. Nodes 1 and 2 write throughout, and node 3 while it has GFS2 mounted."""
+def test_package_and_kernel_upgrade_on_one_node_does_not_interrupt_the_others(lab):
+    """Upgrade node 3. Nodes 1 and 2 write throughout; node 3 writes while it has GFS2 mounted."""
     def start_writer(nodeid):
         return lab.hosts[nodeid].spawn(f'exec /usr/local/bin/lines /srv/of{nodeid} line 500',
                                        'writer')
@@ -444,7 +448,7 @@ def test_one_node_upgrades_its_packages_and_kernel(lab):
     writer = start_writer(3)
     wait_writes(1, 2, 3)
 
-    # apt installs a kernel although the modules do not build for it.
+    # apt must be able to install a new kernel even if the VCS modules fail to build for it.
     release, = set(host.run(f'ls {PREBUILT_MODULES}').split()) - {host.run('uname -r')}
     host.run(f'mv {PREBUILT_MODULES}/{release} /opt/later')
     install_headers = f'apt-get install linux-headers-{release}'
@@ -456,7 +460,7 @@ def test_one_node_upgrades_its_packages_and_kernel(lab):
     assert f'vcs-dkms: no modules for {release}' in enter(host, *rebuild, timeout=1200)
     wait_writes(1, 2, 3)
 
-    # After it boots that kernel, the node stays out of the cluster until the modules are built.
+    # After booting the new kernel, the node stays out of the cluster until the modules are built.
     kill_jobs(writer)
     debian.reboot(host, kernel.DebianKernel(f'debian-{release}', None, release))
     wait_writes(1, 2)
@@ -478,19 +482,19 @@ def start_libvirt(lab, *nodeids):
                    'systemctl enable --now libvirtd libvirt-guests', nodeids, NESTED_QEMU_TIMEOUT)
 
 
-def wait_accepts_guests(host):
+def wait_until_host_accepts_guests(host):
     host.run(f'until vcsctl guest list | grep -q "node{host.nodeid} has .* available"; '
              'do sleep 5; done', NESTED_QEMU_TIMEOUT)
 
 
-def wait_guest_runs(lab, observer, boots):
+def wait_until_guest_runs(lab, observer, boots):
     """Wait until the guest runs and has booted this many times. Return its host."""
-    def current_host():
+    def find_running_guest_host():
         guest, = json.loads(lab.hosts[observer].run('vcsctl guest list -j', 120))['guests']
         running = guest['state'] == 'running' and lab.hosts[guest['host']].state != 'off'
         return running and lab.hosts[guest['host']]
 
-    host = lab.poll(current_host, NESTED_QEMU_TIMEOUT, 'the guest to run')
+    host = lab.poll(find_running_guest_host, NESTED_QEMU_TIMEOUT, 'the guest to run')
     lines = host.run('tail -F -n 0 /run/serial/web 2>/dev/null | head -n 2', NESTED_QEMU_TIMEOUT)
     nodeid, boot, _, _, ran_twice = (int(field, 16) for field in lines.splitlines()[-1].split())
     assert (nodeid, boot, ran_twice) == (host.nodeid, boots, 0)
@@ -504,7 +508,7 @@ def test_guest_survives_maintenance_and_restarts_after_a_host_failure(lab):
     def reboot(host):
         debian.reboot(host, timeout=NESTED_QEMU_TIMEOUT)
         start_libvirt(lab, host.nodeid)
-        wait_accepts_guests(host)
+        wait_until_host_accepts_guests(host)
 
     first = lab.hosts[1]
     debian.prepare(lab)
@@ -514,28 +518,28 @@ def test_guest_survives_maintenance_and_restarts_after_a_host_failure(lab):
     enter_on_all(lab, install)
     enter(first, try_ssh)
     for host in lab.hosts.values():
-        wait_accepts_guests(host)
+        wait_until_host_accepts_guests(host)
 
     disk = '/srv/web.img'
     first.put(disk, (process.BUILD / 'counter.img').read_bytes().ljust(4096, b'\0'), 0o600)
     first.put('/root/web.xml', libvirt.DOMAIN.format(name='web', mib=16, disk=disk), 0o600)
     first.run('virsh define /root/web.xml && virsh start web', NESTED_QEMU_TIMEOUT)
     enter(first, *add)
-    host = wait_guest_runs(lab, observer=2, boots=1)
+    host = wait_until_guest_runs(lab, observer=2, boots=1)
 
     enter(host, 'apt-get install --reinstall vcs-guestd', timeout=NESTED_QEMU_TIMEOUT)
-    assert wait_guest_runs(lab, observer=2, boots=1) is host
+    assert wait_until_guest_runs(lab, observer=2, boots=1) is host
 
     # Drain the host before its first reboot, but not before the second.
     (drain,), = guide('admin/guests.rst', 'Draining a host')
     enter(host, drain, timeout=NESTED_QEMU_TIMEOUT)
     for _ in range(2):
         reboot(host)
-        host = wait_guest_runs(lab, observer=1, boots=1)
+        host = wait_until_guest_runs(lab, observer=1, boots=1)
     assert not lab.events.find('^off', source='power')
 
     host.kill()
-    survivor = wait_guest_runs(lab, observer=host.nodeid % 3 + 1, boots=2)
+    survivor = wait_until_guest_runs(lab, observer=host.nodeid % 3 + 1, boots=2)
     assert 'power-fenced' in enter(survivor, f'vcsctl log --node {host.name}')
 
     add_drop_in, = guide('admin/guests.rst', 'Unmanaged guests')
@@ -556,7 +560,7 @@ def check_volume_grows(lab):
     lab.poll(lambda: gfs2_size() > old_gfs2_size, 120, 'the filesystem to grow')
 
 
-def check_activation_without_lock(host):
+def check_volume_activation_without_lvmlockd(host):
     stop_lockspace, = guide('admin/lvm.rst', 'Leaving the cluster')
     activate, lock = guide('admin/lvm.rst', 'Confirming a fence while a volume is inactive')
     assert 'lvm_pool' not in enter(host, *stop_lockspace, 'vcsctl listener list')
@@ -595,19 +599,19 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     for host in lab.hosts.values():
         gfs2.check_loaded_dlm(host)
     for file in files:
-        append_node_ids(lab, lab.nodeids, file)
+        append_node_ids_to_file(lab, lab.nodeids, file)
 
     third.run('sync')
     third.kill()
     for file in files:
-        append_node_ids(lab, [1, 2], file)
+        append_node_ids_to_file(lab, [1, 2], file)
     for file in files:
         assert second.run(f'cat {file}').split() == ['1', '2', '3', '1', '2'], file
 
     check_volume_grows(lab)
 
-    # Node 2 shuts down while a program has a file open. The cluster loses quorum when node 2
-    # leaves, so node 2 first gives node 1 two minutes to unmount.
+    # Node 2 shuts down while a program has a file open. Its leave costs the cluster its quorum, so
+    # node 2 first waits up to two minutes for node 1 to unmount.
     since = lab.cursor()
     second.run('umount /mnt', 120)
     second.run('systemd-run -p RequiresMountsFor=/srv sh -c "exec sleep 3600 </srv/file"')
@@ -618,11 +622,11 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
     lab.run_on_all('cat /srv/file', timeout=120)
     assert not lab.events.find('^off 2', source='power')
 
-    check_activation_without_lock(third)
+    check_volume_activation_without_lvmlockd(third)
 
 
 @pytest.mark.lab(hosts=1, dlm=False)
-def test_daemons_for_reservations_start_with_their_module(lab):
+def test_pathd_and_watchdogd_start_when_vcs_reserve_loads(lab):
     host = lab.hosts[1]
     debian.prepare(lab)
     enter(host, *debian.tutorial(debian.THREE_NODES).install, timeout=600)

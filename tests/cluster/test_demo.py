@@ -10,7 +10,7 @@ from demo import failover
 
 @pytest.mark.lab(**failover.Gfs2Demo.NEEDS)
 @pytest.mark.also(slow=['cman-qemu'])
-def test_gfs2_demo(lab, capsys):
+def test_gfs2_demo_loses_no_synced_write(lab, capsys):
     failover.Gfs2Demo(lab).run()
     output = capsys.readouterr().out
     print(output)
@@ -19,7 +19,7 @@ def test_gfs2_demo(lab, capsys):
 
 @pytest.mark.release
 @pytest.mark.lab(**failover.KernelDlmDemo.NEEDS)
-def test_kernel_dlm_demo(lab, capsys):
+def test_kernel_dlm_demo_recovers_without_vcs_dlmd(lab, capsys):
     failover.KernelDlmDemo(lab).run()
     output = capsys.readouterr().out
     print(output)

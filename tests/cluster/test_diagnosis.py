@@ -66,7 +66,7 @@ def form_cluster(lab):
     return files
 
 
-def check_dlm_port(lab):
+def check_blocked_dlm_port_is_reported(lab):
     first = lab.hosts[1]
     first.run('exec modprobe dlm')
     # The port check passes even though nothing listens on the port.
@@ -99,8 +99,8 @@ def run_fence_tests(lab, files):
         'WARN  state     member, quorate, but one more node failure loses quorum')
     third.wait_up()
 
-    # An unusable fence device must not prevent a test of the device "board". That test is refused
-    # only because quorum now depends on node 2.
+    # A misconfigured fence device must not prevent a test of the device "board". The test of
+    # "board" is refused for another reason: the cluster would lose quorum without node 2.
     first.put(FENCE_CONF, STORAGE_AND_POWER, 0o600)
     for device, error in ('', 'requires 1 to'), ('-d board', 'not be quorate'), \
                          ('-d other', 'no fence device named other'):
@@ -117,7 +117,8 @@ def run_fence_tests(lab, files):
     configuration.install(first, files)
     second.wait_up()
 
-    # Node 2 was powered off as a member. Once quorum returns, it is fenced and stays off.
+    # The test powered node 2 off while it was a member. Once node 3 restores quorum, node 2 is
+    # fenced and stays off.
     rejoin(third, [1, 3])
     second.wait_exit()
     lab.boot(2)
@@ -126,10 +127,10 @@ def run_fence_tests(lab, files):
 
 @pytest.mark.slow
 @pytest.mark.lab(software=nft.SOFTWARE)
-def test_check_and_fence_test_name_each_fault(lab):
+def test_vcsctl_check_and_fence_test_report_each_injected_fault(lab):
     first, second, third = lab.hosts.values()
     files = form_cluster(lab)
-    check_dlm_port(lab)
+    check_blocked_dlm_port_is_reported(lab)
     run_fence_tests(lab, files)
 
     # Inject three faults: an unknown plug, a wrong clock and a full disk.
@@ -173,7 +174,7 @@ def test_check_and_fence_test_name_each_fault(lab):
 @pytest.mark.lab(hosts=2, **gfs2.NEEDS | {'software': [
     *gfs2.NEEDS['software'], initramfs.project_programs('vcs-guestd')]})
 def test_fence_test_drains_a_node_that_runs_guestd(lab):
-    """vcs-guestd prevents its node from leaving, even without libvirt and guests."""
+    """A running vcs-guestd keeps its node from leaving, so the fence test must drain the node."""
     first, second = lab.hosts.values()
     cluster = Cluster(lab)
     files = configuration.create(lab) | {FENCE_CONF: fence_conf(1, 2)}
@@ -194,7 +195,7 @@ def test_fence_test_drains_a_node_that_runs_guestd(lab):
     second.start(configuration.SSHD)
 
     first.spawn('exec vcsctl fence test lab node2 --yes', 'fence-test')
-    outcome = lab.wait_for('could not be made to leave|the fence test passed', 1, 'fence-test',
+    outcome = lab.wait_for('Cannot make the node leave|the fence test passed', 1, 'fence-test',
                            timeout=300)
     assert 'passed' in outcome.text
     assert not lab.events.find('member-failed', source='kernel')

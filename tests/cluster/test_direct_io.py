@@ -18,7 +18,7 @@ pytestmark = pytest.mark.lab(**gfs2.NEEDS, patched=('dlm',), patched_on=(1, 2))
 DISK_MARKER_OFFSET = 60 * 1024
 
 
-def assert_reported(node, text, unfixed, claimed=False):
+def assert_direct_io_status(node, text, unfixed, claimed=False):
     gfs2.wait_reported(node, 'status', f'\n  direct I/O   {text}\n')
     assert node.query('status')['direct_io'] == {
         'safe': not unfixed, 'claimed': claimed, 'nodes_without_fix': unfixed}
@@ -34,12 +34,12 @@ def assert_mount_is_refused(filesystem, nodeid, options=None):
 
 
 @pytest.mark.also(slow=['userbridge'])
-def test_node_without_the_fix_cannot_mount_during_a_claim(lab):
+def test_unpatched_node_cannot_mount_while_direct_io_is_in_use(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
-    assert_reported(cluster[3], 'safe', [])
+    assert_direct_io_status(cluster[3], 'safe', [])
     filesystem.mount(3)
-    assert_reported(cluster[1], r'unsafe; needs vcs-dlm-dkms on node ?3', [3])
+    assert_direct_io_status(cluster[1], r'unsafe; needs vcs-dlm-dkms on node ?3', [3])
     filesystem.unmount(3)
 
     since = lab.cursor()
@@ -50,7 +50,7 @@ def test_node_without_the_fix_cannot_mount_during_a_claim(lab):
     since = lab.cursor()
     gfs2.reload_dlmd(cluster[2])
     cluster[2].wait_kernel(r'gfs: dlm_recover \d+ generation \d+ done', since)
-    assert_reported(cluster[3], 'safe; used by guests, .*', [], claimed=True)
+    assert_direct_io_status(cluster[3], 'safe; guests use direct I/O, .*', [], claimed=True)
     filesystem.unmount(2)
     filesystem.mount(2)
 
@@ -64,9 +64,9 @@ def test_node_without_the_fix_cannot_mount_during_a_claim(lab):
     assert_mount_is_refused(filesystem, 2)
 
     claim.command('leave')
-    assert_reported(cluster[2], 'safe', [])
+    assert_direct_io_status(cluster[2], 'safe', [])
     filesystem.mount(2)
-    assert_reported(cluster[3], r'unsafe; needs vcs-dlm-dkms on node ?2', [2])
+    assert_direct_io_status(cluster[3], r'unsafe; needs vcs-dlm-dkms on node ?2', [2])
     filesystem.finish(1, 2)
 
 
@@ -82,17 +82,18 @@ def stall_mount_in_disk_check(filesystem):
 
 
 @pytest.mark.lab(providers=['cman'], portable=False)
-def test_waiting_mount_notices_a_claim_that_its_stalled_daemon_missed(lab):
-    """Node 1 joins the group "direct-io" while vcs-dlmd on node 3 is stalled.
+def test_unpatched_mount_fails_if_direct_io_began_while_dlmd_was_stalled(lab):
+    """Node 1 joins the group "direct-io" while vcs-dlmd on the unpatched node 3 is stalled.
 
-    The core has removed that daemon from the group "dlm", so the check for the fix misses node 3.
+    vcs.ko has removed the stalled daemon from the group "dlm", so node 1 does not see the unpatched
+    node.
     """
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
     since = lab.cursor()
     mount = stall_mount_in_disk_check(filesystem)
     filesystem.mount(2)
-    assert_reported(cluster[1], 'safe', [])
+    assert_direct_io_status(cluster[1], 'safe', [])
 
     claim = Member(cluster[1], 'direct-io')
     claim.wait_recovery('members 1 ', since)
@@ -100,15 +101,15 @@ def test_waiting_mount_notices_a_claim_that_its_stalled_daemon_missed(lab):
     assert mount.wait(), 'a node without the fix has mounted'
     lab.wait_for('gfs: cannot mount: guests use direct I/O', 3, 'kernel', since)
     claim.command('leave')
-    # The unmounts must not wait for node 3, although the DLMs of nodes 1 and 2 contacted its DLM
-    # before that DLM stopped.
+    # Nodes 1 and 2 opened DLM connections to node 3 before its DLM stopped. Their unmounts must not
+    # wait for those connections.
     filesystem.unmount(1, 2, timeout=2)
     cluster.leave(1, 2)
 
 
 @pytest.mark.lab(providers=['cman'], portable=False)
-def test_mount_notices_a_claim_that_is_made_during_its_join(lab):
-    """Node 2 joins "direct-io" after node 3's mount has checked it, but before the DLM starts."""
+def test_unpatched_mount_fails_if_direct_io_begins_during_lockspace_join(lab):
+    """Node 2 joins "direct-io" after node 3 has found it empty, but before node 3's DLM starts."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
     since = lab.cursor()

@@ -37,10 +37,10 @@ READ_LOOPS, READ_PAUSE_MS, WRITE_PAUSE_MS = 2, 25, 150
 
 
 class Round:
-    """One or two node failures, with new files whose lock masters are the victims.
+    """One or two node failures, with new files whose locks are mastered by the victims.
 
-    During the failures, all nodes read the common files, and each overwrites
-    its own files, which the others have cached.
+    During the failures, all nodes read the common files. Each node also overwrites its own files,
+    which the other nodes have cached.
     """
 
     PHASES = 'create', 'cache', 'load', 'verify', 'rewrite', 'verify again'
@@ -73,7 +73,7 @@ class Round:
                 for direct in self.rng.sample((False, True), 2)]
 
     def phases(self, nodeid):
-        """Return the steps of a node in each of PHASES, until it fails."""
+        """Return a node's fio steps for each of PHASES. A victim has none after "load"."""
         # The node that first locks a file becomes the master of its lock.
         create = [[self.job('write', self.files[index::len(self.victims)], self.created)]
                   for index, victim in enumerate(self.victims) if victim == nodeid]
@@ -123,7 +123,7 @@ class Round:
                 process.wait()
 
 
-def phases_until_failure(nodeid, rounds):
+def fio_phases_until_node_fails(nodeid, rounds):
     """Yield the fio steps of a node for each phase, until the round in which the node fails.
 
     If the node never fails, the last step expects a generation that was never written, to prove
@@ -158,7 +158,7 @@ def run_rounds(lab, victims_by_round):
             if index:
                 filesystem.rejoin(nodeid)
             processes[nodeid] = fio.Fio(lab.hosts[nodeid],
-                                        phases_until_failure(nodeid, rounds[index:]))
+                                        fio_phases_until_node_fails(nodeid, rounds[index:]))
         for nodeid in starting:
             gfs2.check_loaded_dlm(lab.hosts[nodeid])
             processes[nodeid].wait()
@@ -173,7 +173,7 @@ def run_rounds(lab, victims_by_round):
     filesystem.unmount(*processes)
 
 
-def random_victims(lab, failures):
+def pick_random_victims(lab, failures):
     """Yield the victims of each round."""
     while failures:
         if failures > 1 and lab.rng.random() < SECOND_FAILURE_PROBABILITY:
@@ -192,7 +192,7 @@ def test_three_failures_cause_no_stale_read(lab):
 @pytest.mark.release
 @pytest.mark.also(release=['cman-trixie-patched-dlm', 'cman-sid-unpatched'])
 @pytest.mark.parametrize('batch', range(0, ROUNDS, BATCH))
-def test_soak(lab, batch):
+def test_soak_causes_no_stale_read(lab, batch):
     """Run ROUNDS node failures, with a new filesystem for each batch."""
     lab.rng.seed(lab.seed + batch)
-    run_rounds(lab, random_victims(lab, min(BATCH, ROUNDS - batch)))
+    run_rounds(lab, pick_random_victims(lab, min(BATCH, ROUNDS - batch)))

@@ -36,27 +36,27 @@ nft add rule ip hypervisor out ip saddr 10.99.0.0/24 oifname eth0 masquerade
 '''
 
 
-def drop_outgoing(host, selector):
+def drop_outgoing_tcp(host, selector):
     host.run(f'ip rule add pref 5 ipproto 6 {selector} blackhole && ip route flush cache')
 
 
-def stop_dropping_outgoing(host):
+def stop_dropping_outgoing_tcp(host):
     host.run('while ip rule del pref 5 2>/dev/null; do :; done; ip route flush cache')
 
 
-def dlm_connections(host):
+def list_dlm_connections(host):
     """Return (local port, remote port) for each TCP connection of the DLM."""
     ports = ([int(end.split(':')[1], 16) for end in line.split()[1:3]]
              for line in host.read('/proc/net/tcp').splitlines()[1:])
     return [(local, remote) for local, remote in ports if remote and DLM_PORT in (local, remote)]
 
 
-def test_blocked_port_refuses_a_mount_or_evicts_the_node(lab):
+def test_blocked_dlm_port_fails_a_new_mount_and_evicts_a_mounted_node(lab):
     cluster, host = Cluster(lab, options=f'callback_timeout={CALLBACK_TIMEOUT}'), lab.hosts[3]
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
 
     # The DLM port of node 3 is unreachable when that node mounts.
-    drop_outgoing(host, f'sport {DLM_PORT}')
+    drop_outgoing_tcp(host, f'sport {DLM_PORT}')
     since = lab.cursor()
     mount = filesystem.start_mount(3)
     assert mount.wait() and 'No route to host' in mount.text()
@@ -64,26 +64,26 @@ def test_blocked_port_refuses_a_mount_or_evicts_the_node(lab):
         lab.wait_for(rf'node \d cannot connect to TCP port {DLM_PORT} of 10\.77\.0\.3',
                      3, source, since)
     filesystem.write_on_all([1, 2])
-    stop_dropping_outgoing(host)
+    stop_dropping_outgoing_tcp(host)
     filesystem.mount(3)
     filesystem.write_on_all()
 
     # A stateful firewall loses the state of the open connections. No node may be fenced for that.
     since = lab.cursor()
-    connections = dlm_connections(host)
+    connections = list_dlm_connections(host)
     assert connections
     for local, remote in connections:
-        drop_outgoing(host, f'sport {local} dport {remote}')
+        drop_outgoing_tcp(host, f'sport {local} dport {remote}')
     filesystem.write_on_all()
     lab.wait_for('the connection has stalled; reconnecting', source='dlmd', since=since)
     filesystem.write_on_all()
     assert not lab.events.find('^off', source='power', since=since)
-    stop_dropping_outgoing(host)
+    stop_dropping_outgoing_tcp(host)
 
     # All DLM traffic from node 3 to the other nodes is dropped.
     since = lab.cursor()
     lab.network.block_port(DLM_PORT, (3, 1), (3, 2))
-    successor = filesystem.start_successor(1, 'shared')
+    successor = filesystem.start_takeover_writer(1, 'shared')
     lab.poll(lambda: any('tcp:' in node.vcsctl('status')[1] for node in cluster), CALLBACK_TIMEOUT,
              '"vcsctl status" to name the port')
     cluster.wait_fenced(3, since)
@@ -95,8 +95,8 @@ def test_blocked_port_refuses_a_mount_or_evicts_the_node(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(software=nft.SOFTWARE)
-def test_firewall_that_prevents_retransmissions_evicts_the_node(lab):
-    """A reset or a dropped output stalls the DLM without raising TCP's retransmission count."""
+def test_node_is_evicted_if_a_firewall_resets_or_locally_drops_dlm_traffic(lab):
+    """TCP resets and locally dropped packets stall the DLM, but cause no TCP retransmissions."""
     def reject_input(victim):
         for nodeid, host in lab.hosts.items():
             peer = '' if nodeid == victim else f'ip saddr {lab.hosts[victim].address}'
@@ -128,8 +128,8 @@ def test_firewall_that_prevents_retransmissions_evicts_the_node(lab):
 
 
 @pytest.mark.lab(software=nft.SOFTWARE)
-def test_users_guests_and_non_members_cannot_reach_the_port(lab):
-    """The DLM would mistake a connection from a user or guest for one from the node itself.
+def test_users_guests_and_non_members_cannot_reach_the_dlm_port(lab):
+    """The DLM identifies peers by address, so it would trust a user or guest on a member's host.
 
     Connections from non-members would fill the DLM's queue.
     """
@@ -158,7 +158,7 @@ def test_users_guests_and_non_members_cannot_reach_the_port(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(software=nft.SOFTWARE, providers=['cman'])
-def test_stalled_connection_of_a_user_evicts_nobody(lab):
+def test_stalled_user_connection_to_the_dlm_port_causes_no_eviction(lab):
     """A user connects to the DLM port of node 3, and the SYN is never answered."""
     filesystem, host = gfs2.Gfs2(Cluster(lab)).start(), lab.hosts[1]
     nft.add_firewall(host, 'output', 'meta skuid 65534 drop')
@@ -174,8 +174,8 @@ def test_stalled_connection_of_a_user_evicts_nobody(lab):
 # This test does not depend on the provider.
 @pytest.mark.lab(providers=['cman'])
 @pytest.mark.parametrize('peer', ['running', 'reloading'])
-def test_node_mounts_again_after_its_dlm_shutdown_was_lost(lab, peer):
-    """The last unmount waits up to three minutes for the DLM's connections to close."""
+def test_node_can_remount_after_its_dlm_shutdown_messages_were_dropped(lab, peer):
+    """The unmount of node 3 waits three minutes for DLM connections that cannot close."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.write_on_all()
@@ -191,7 +191,7 @@ def test_node_mounts_again_after_its_dlm_shutdown_was_lost(lab, peer):
     cluster[3].dlmd.kill(signal.SIGCONT)
     filesystem.write_on_all([1, 2])
     unmount.result(240)
-    cluster[3].wait_kernel(f'unmount is waiting for TCP port {DLM_PORT}', since, timeout=30)
+    cluster[3].wait_kernel(f'the other nodes on TCP port {DLM_PORT}', since, timeout=30)
 
     lab.network.heal()
     if peer == 'reloading':
@@ -218,7 +218,7 @@ def test_dlm_reconnects_after_an_outage_without_routes(lab):
     since = lab.cursor()
     lab.network.partition([1], [2], [3])
     lab.run_on_all('ip link set eth0 down')
-    # Some of these new locks have their master on another node.
+    # Create directories to cause DLM traffic: some of the new locks are mastered on other nodes.
     for nodeid, host in lab.hosts.items():
         host.start(f'for i in $(seq 20); do mkdir {gfs2.MOUNT_POINT}/{nodeid}.$i & done; wait')
     for node in cluster:
@@ -256,7 +256,7 @@ def test_node_that_loses_its_dlm_address_is_evicted(lab):
 
     since = lab.cursor()
     lab.hosts[3].run('ip address del 10.77.0.103/24 dev eth0')
-    successor = filesystem.start_successor(1, 'shared')
+    successor = filesystem.start_takeover_writer(1, 'shared')
     lab.wait_for('this node no longer has the address that its DLM uses', 3, 'dlmd', since)
     cluster.wait_fenced(3, since)
     successor.result()

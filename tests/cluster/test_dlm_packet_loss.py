@@ -16,25 +16,25 @@ REPORT_SECONDS = 5
 CALLBACK_TIMEOUT, STALL_SECONDS = 30, 35
 
 
-def lose_frames(lab, nodeid, share=LOSS, sent=True, received=True):
+def set_packet_loss(lab, nodeid, share=LOSS, sent=True, received=True):
     lab.note(f'the link of node {nodeid} loses {share:.0%}')
     others = [other for other in lab.nodeids if other != nodeid]
     lab.network.set_loss({(nodeid, other): share for other in others if sent} |
                          {(other, nodeid): share for other in others if received})
 
 
-def powered_off(lab):
+def fence_targets(lab):
     return {int(event.match[1]) for event in lab.events.find(r'^off (\d+)', source='power')}
 
 
-def check_eviction(filesystem, victim, mounted, expected=None, **directions):
+def check_packet_loss_causes_eviction(filesystem, victim, mounted, expected=None, **directions):
     cluster, lab = filesystem.cluster, filesystem.lab
     expected = expected or victim
     survivors = [nodeid for nodeid in mounted if nodeid != expected]
     filesystem.start_shared_writers(*mounted)
 
     since, start = lab.cursor(), lab.now()
-    lose_frames(lab, victim, **directions)
+    set_packet_loss(lab, victim, **directions)
     if expected == victim:
         gfs2.wait_fault_reported(cluster.select(mounted), f'tcp:{victim}', start + REPORT_SECONDS)
     lab.wait_for(r'^off \d+ replied ok', None, 'power', since, timeout=4 * CALLBACK_TIMEOUT)
@@ -43,22 +43,22 @@ def check_eviction(filesystem, victim, mounted, expected=None, **directions):
         stall = filesystem.longest_stall(f'sharer{nodeid}', start)
         lab.note(f'longest stall of node {nodeid}: {stall:.1f} s')
         assert stall <= STALL_SECONDS
-    assert powered_off(lab) == {expected}
+    assert fence_targets(lab) == {expected}
     gfs2.wait_reported(cluster[survivors[0]], 'status', 'waiting for +nothing', REPORT_SECONDS)
     filesystem.stop_writers(*survivors)
     filesystem.verify_synced_writes(survivors[0])
 
 
 def test_node_with_a_lossy_link_is_reported_and_evicted(lab):
-    """Node 1 has the lossy link. It would win a tie, and would normally carry out the eviction."""
+    """Node 1 has the lossy link. As the lowest ID, it would normally be the one to evict others."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
-    check_eviction(filesystem, 1, [1, 2, 3])
+    check_packet_loss_causes_eviction(filesystem, 1, [1, 2, 3])
 
     # While its link is lossy, node 1 must not be able to mount, which would stall the others again.
     lab.network.heal()
     filesystem.rejoin(1, mount=False)
     since = lab.cursor()
-    lose_frames(lab, 1)
+    set_packet_loss(lab, 1)
     assert filesystem.start_mount(1).wait(120)
     lab.wait_for('cannot mount: .*TCP port', 1, 'dlmd', since)
     lab.network.heal()
@@ -69,36 +69,37 @@ def test_node_with_a_lossy_link_is_reported_and_evicted(lab):
 
 @pytest.mark.parametrize('direction', [pytest.param('sent', marks=pytest.mark.slow),
                                        pytest.param('received', marks=pytest.mark.release)])
-def test_loss_in_one_direction(lab, direction):
-    check_eviction(gfs2.Gfs2(Cluster(lab)).start(), 2, [1, 2, 3],
-                   sent=direction == 'sent', received=direction == 'received')
+def test_one_way_packet_loss_evicts_the_affected_node(lab, direction):
+    check_packet_loss_causes_eviction(gfs2.Gfs2(Cluster(lab)).start(), 2, [1, 2, 3],
+                                      sent=direction == 'sent', received=direction == 'received')
 
 
 @pytest.mark.slow
-def test_member_without_a_filesystem_shows_which_link_is_lossy(lab):
-    check_eviction(gfs2.Gfs2(Cluster(lab)).start(1, 2), 1, [1, 2])
+def test_member_without_a_mount_helps_identify_the_node_with_packet_loss(lab):
+    check_packet_loss_causes_eviction(gfs2.Gfs2(Cluster(lab)).start(1, 2), 1, [1, 2])
 
 
 @pytest.mark.release
 @pytest.mark.lab(hosts=2)
-def test_higher_node_id_is_evicted_from_a_two_node_cluster(lab):
-    """With two nodes, there is no way to determine which node has the lossy link."""
-    check_eviction(gfs2.Gfs2(Cluster(lab, two_node=True)).start(), 1, [1, 2], expected=2)
+def test_packet_loss_in_a_two_node_cluster_evicts_the_higher_node_id(lab):
+    """Two nodes cannot tell whose link is lossy, so node 2 is evicted for node 1's link."""
+    check_packet_loss_causes_eviction(gfs2.Gfs2(Cluster(lab, two_node=True)).start(), 1, [1, 2],
+                                      expected=2)
 
 
 @pytest.mark.slow
-def test_brief_or_slight_loss_evicts_nobody(lab):
+def test_brief_or_slight_packet_loss_causes_no_eviction(lab):
     timeout = 12
     cluster = Cluster(lab, options=f'callback_timeout={timeout}')
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.start_shared_writers()
     for share, seconds in (0.01, timeout + 3), (LOSS, timeout / 4), (0, timeout):
-        lose_frames(lab, 1, share)
+        set_packet_loss(lab, 1, share)
         lab.sleep(seconds)
     for node in cluster:
         filesystem.wait_writes(f'sharer{node.nodeid}', 3)
         gfs2.wait_reported(node, 'status', 'waiting for +nothing')
-    assert not powered_off(lab)
+    assert not fence_targets(lab)
     filesystem.finish()
 
 
@@ -108,7 +109,7 @@ def test_writes_continue_if_quorum_needs_the_node_with_the_lossy_link(lab):
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.start_shared_writers()
     start = lab.now()
-    lose_frames(lab, 1)
+    set_packet_loss(lab, 1)
     gfs2.wait_fault_reported(cluster.select(), 'tcp:1', start + REPORT_SECONDS)
     lab.sleep(4 * CALLBACK_TIMEOUT)
     lab.network.heal()
@@ -117,7 +118,7 @@ def test_writes_continue_if_quorum_needs_the_node_with_the_lossy_link(lab):
         filesystem.wait_writes(f'sharer{nodeid}', 3)
         stall = filesystem.longest_stall(f'sharer{nodeid}', start)
         lab.note(f'longest stall of node {nodeid}: {stall:.1f} s')
-    assert not powered_off(lab)
+    assert not fence_targets(lab)
 
 
 @pytest.mark.slow

@@ -11,14 +11,15 @@ from stack.cluster import Cluster
 pytestmark = pytest.mark.lab(**gfs2.NEEDS)
 
 UNIT = 'vcs-dlmd@lab'
-# More than twice the unit's TimeoutStopSec, the time after which systemd would give up a stop.
+# In seconds. This exceeds twice the unit's TimeoutStopSec, after which systemd would abandon a
+# stop.
 UNMOUNT_DELAY = 9
 
 
-def test_reload_during_writes_mounts_and_failures(lab):
+def test_reload_does_not_disturb_writes_mounts_or_recovery(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
-    filesystem.start_own_writers(1)
+    filesystem.start_per_node_writers(1)
     gfs2.reload_dlmd(cluster[1])
     filesystem.wait_writes('own1')
     # The new vcs-dlmd must have closed the memfd through which its predecessor passed its state.
@@ -56,7 +57,7 @@ def test_node_reboots_if_the_daemon_is_killed(lab):
     # The daemon keeps nothing in /run, which may be full or get emptied.
     host.run('mount -t tmpfs -o size=64k tmpfs /run && ! dd if=/dev/zero of=/run/full')
     filesystem = gfs2.Gfs2(cluster).start()
-    filesystem.start_own_writers(3)
+    filesystem.start_per_node_writers(3)
     host.run('rm -r /run/*')
     gfs2.reload_dlmd(cluster[3])
     filesystem.write_on_all()
@@ -68,7 +69,7 @@ def test_node_reboots_if_the_daemon_is_killed(lab):
     status, output = host.try_run(f'exec vcs-dlmd -f {cluster.name}')
     assert status == 1 and 'this node will reboot' in output
     host.wait_exit()
-    successor = filesystem.start_successor(1, 'own3')
+    successor = filesystem.start_takeover_writer(1, 'own3')
     cluster.wait_fenced(3, since)
     successor.result()
     filesystem.write_on_all([1, 2])
@@ -110,7 +111,7 @@ def test_systemd_restarts_the_daemon_while_mounted(lab):
     def unit_state():
         return systemd.systemctl(host, f'is-active {UNIT}')[1]
 
-    def control_unit(arguments):
+    def run_systemctl_on_unit(arguments):
         status, output = systemd.systemctl(host, f'{arguments} {UNIT}')
         assert status == 0, output
 
@@ -120,24 +121,24 @@ def test_systemd_restarts_the_daemon_while_mounted(lab):
     systemd.boot(host)
     lab.poll(lambda: systemd.systemctl(host, 'is-system-running')[1] in ('running', 'degraded'),
              60, 'systemd to start')
-    control_unit('start --no-block')
+    run_systemctl_on_unit('start --no-block')
     lab.poll(lambda: unit_state() == 'active', 60, 'the unit to start')
     filesystem.mount(1)
-    filesystem.start_own_writers(1)
+    filesystem.start_per_node_writers(1)
 
-    # A restart must find the running daemon although its socket file is gone, even after a
-    # handover.
+    # A restart must find the running daemon even if its socket file was deleted. The second pass
+    # checks the same for a daemon that was started by a handover.
     for _ in range(2):
         host.run('nsenter --target "$(pidof systemd)" --mount rm -f /run/vcs-dlmd.socket')
-        control_unit('restart')
+        run_systemctl_on_unit('restart')
         assert unit_state() == 'active'
         filesystem.write_on_all()
     # A reload works only if systemd knows the PID of the new main process.
-    control_unit('reload')
+    run_systemctl_on_unit('reload')
     filesystem.write_on_all()
 
     filesystem.stop_writers()
-    control_unit('stop --no-block')
+    run_systemctl_on_unit('stop --no-block')
     lab.sleep(UNMOUNT_DELAY)
     assert unit_state() == 'deactivating'
     filesystem.unmount()

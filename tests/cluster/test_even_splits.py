@@ -11,7 +11,7 @@ pytestmark = pytest.mark.lab(hosts=4, providers=['cman'], portable=False)
 FORCE = 'quorum force lab node1 node2 --yes'
 
 
-def test_half_with_the_tie_breaker_continues(lab):
+def test_half_with_the_tie_breaker_keeps_quorum(lab):
     cluster = Cluster(lab).start()
     since = lab.cursor()
     lab.network.partition([1, 4], [2, 3])
@@ -28,8 +28,8 @@ def test_half_with_the_tie_breaker_continues(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=2)
-def test_quorum_is_not_forced_with_two_node(lab):
-    """The survivor may still be fencing the other node, which may be running."""
+def test_quorum_force_is_refused_in_a_two_node_cluster(lab):
+    """With two nodes, the missing node may be running, so only a fence can restore quorum."""
     cluster = configuration.start_cluster(lab)
     lab.power.set_mode('failing')
     since = lab.cursor()
@@ -39,7 +39,7 @@ def test_quorum_is_not_forced_with_two_node(lab):
 
 
 @pytest.mark.slow
-def test_tie_breaker_can_be_turned_off(lab):
+def test_even_split_loses_quorum_if_the_tie_breaker_is_disabled(lab):
     cluster = Cluster(lab, options='tie_breaker=0').start()
     since = lab.cursor()
     lab.network.partition([1, 4], [2, 3])
@@ -52,16 +52,17 @@ def test_tie_breaker_can_be_turned_off(lab):
 
 @pytest.mark.slow
 @pytest.mark.parametrize('setting', [1, 0])
-def test_override_does_not_power_off_the_half_with_the_tie_breaker(lab, setting):
-    """Nodes 3 and 4 are in no group, so nodes 1 and 2 have not fenced them.
+def test_quorum_force_does_not_fence_the_half_with_the_tie_breaker(lab, setting):
+    """Nodes 3 and 4 are partitioned but not fenced, because they are in no group.
 
-    Node 3 cannot infer from its own tie_breaker setting whether nodes 1 and 2 have quorum.
+    Node 3 must refuse to force quorum whatever its own tie_breaker setting is, because nodes 1 and
+    2 may have another setting.
     """
     cluster = configuration.start_cluster(lab, local_settings={3: f'tie_breaker = {setting}'})
     since = lab.cursor()
     lab.network.partition([1, 2], [3, 4])
     cluster.wait_members([1, 2])
-    cluster[3].vcsctl_must_fail(FORCE, 'the missing nodes may have quorum')
+    cluster[3].vcsctl_must_fail(FORCE, 'the missing nodes might have quorum')
     assert not lab.events.find('^off', source='power', since=since)
 
 
@@ -74,8 +75,8 @@ def boot_and_start_unit(cluster, *nodeids):
 
 @pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, persistent=True)
-def test_forced_quorum_lets_the_other_half_continue(lab):
-    """The fence devices have failed together with their nodes."""
+def test_forced_quorum_lets_the_half_without_the_tie_breaker_continue(lab):
+    """Nodes 1 and 2 fail together with their fence devices, and node 3 forces quorum."""
     cluster = configuration.start_cluster(lab)
     gfs2.start_dlmd(cluster)
     filesystem = gfs2.Gfs2(cluster)
@@ -88,7 +89,7 @@ def test_forced_quorum_lets_the_other_half_continue(lab):
     for nodeid in 1, 2:
         lab.hosts[nodeid].kill()
     configuration.wait_output(lab.hosts[3], 'status', 'vcsctl quorum force -h')
-    cluster[3].vcsctl_must_fail('quorum force lab node1 --yes', 'node2 sends no heartbeats either')
+    cluster[3].vcsctl_must_fail('quorum force lab node1 --yes', 'node2 is also missing')
     assert 'vcsctl node set lab node2 votes=1' in lab.hosts[3].run(f'exec vcsctl {FORCE}', 120)
     filesystem.write_on_all([3, 4])
     assert 'has been missing since quorum was forced' in cluster[3].vcsctl('check', 120)[1]
@@ -129,7 +130,7 @@ def test_forced_quorum_forms_a_cluster_after_a_power_failure(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=6, persistent=True)
-def test_fenced_node_does_not_rejoin_the_forced_cluster(lab):
+def test_fenced_node_does_not_rejoin_a_cluster_with_forced_quorum(lab):
     """Nodes 1 to 3 return behind a partition, and fence nodes 4 to 6 at long intervals.
 
     If each fenced node rejoined before the next fence, both clusters would end up quorate.
@@ -148,4 +149,4 @@ def test_fenced_node_does_not_rejoin_the_forced_cluster(lab):
     configuration.wait_members(lab.hosts[5], [5, 6])
     boot_and_start_unit(cluster, 4)
     configuration.wait_output(lab.hosts[4], 'status',
-                              'not joining: quorum was forced, and missing nodes')
+                              'not joining: quorum was forced, and the missing nodes')

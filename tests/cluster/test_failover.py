@@ -12,14 +12,14 @@ from stack import gfs2
 from stack.cluster import Cluster
 
 
-def slot_range(lab, nodeid):
+def slot_byte_range(lab, nodeid):
     """Return (offset, length) of a node's minigfs slots on the disk."""
     disk = layout.Layout(layout.decode(lab.disk.read(0, layout.BLOCK), layout.SUPER, 0))
     first = disk.block_number(layout.SLOT, (nodeid - 1) * disk.slots)
     return first * layout.BLOCK, disk.slots * layout.BLOCK
 
 
-def offsets_written(lab, nodeid, mark):
+def offsets_written_after_mark(lab, nodeid, mark):
     """Return the offsets of a node's writes after the first mark that begins with this text."""
     records = lab.disk.records()
     start = next(record.seq for record in records if record.text.startswith(mark))
@@ -67,7 +67,7 @@ def test_stalled_node_stops_writing_when_it_resumes(lab):
     cluster.finish()
 
 
-def test_eviction_waits_for_the_write_in_flight_and_sends_no_other(lab):
+def test_evicted_node_completes_its_pending_write_and_issues_no_more(lab):
     message = 'minigfs: node 3 was evicted'
     cluster = Cluster(lab).start()
 
@@ -87,7 +87,7 @@ def test_eviction_waits_for_the_write_in_flight_and_sends_no_other(lab):
     assert not cluster.replays(since)
     lab.power.set_mode('normal')
     assert cluster.wait_recovered(3, since) == 1
-    assert not offsets_written(lab, 3, 'evicted')
+    assert not offsets_written_after_mark(lab, 3, 'evicted')
     cluster.wait_commits(1, 2)
     cluster.rejoin(3)
     cluster.finish()
@@ -121,9 +121,9 @@ def test_evicted_node_reboots_or_panics_and_is_still_fenced(lab):
     cluster.finish()
 
 
-# Only cman: corosync notices a restart before the new incarnation can ask to join.
+# Only cman: corosync detects the reboot before the new incarnation can ask to join.
 @pytest.mark.lab(providers=['cman'])
-def test_reboot_before_detection_counts_as_the_fence(lab):
+def test_quickly_rebooted_node_is_not_fenced_if_reboot_fences_is_set(lab):
     cluster = Cluster(lab, detection='slow', options='reboot_fences=1').start()
 
     since = lab.cursor()
@@ -160,8 +160,8 @@ def test_each_journal_is_replayed_once_after_a_total_power_failure(lab):
 # The fault is injected in vcs_cman. A unit test covers the same scenario for vcs-corosyncd.
 @pytest.mark.lab(providers=['cman'])
 @pytest.mark.slow
-def test_accepted_value_survives_the_coordinator(lab):
-    """Node 1 fails between ACCEPT and DECIDE of a request to fence itself."""
+def test_accepted_fence_request_survives_a_coordinator_failure(lab):
+    """The coordinator fails between the Paxos ACCEPT and DECIDE of a request to fence it."""
     for host in lab.hosts.values():
         host.use_patched_modules('tests/cluster/patches/fault-injection.patch')
     cluster = Cluster(lab).start()
@@ -184,15 +184,15 @@ def test_accepted_value_survives_the_coordinator(lab):
 def test_interrupted_replay_is_finished_by_the_next_node(lab):
     """Node 1 fails while it replays node 3's journal; node 2 is quorate alone."""
     cluster = Cluster(lab, votes={2: 3}).start(batch=32)
-    start, length = slot_range(lab, 3)
+    start, length = slot_byte_range(lab, 3)
 
     def has_replayed(nodeid):
         return any(start <= offset < start + length
-                   for offset in offsets_written(lab, nodeid, 'off 3'))
+                   for offset in offsets_written_after_mark(lab, nodeid, 'off 3'))
 
     lab.disk.hold(1, start + length // 2, length // 2)
     since = lab.cursor()
-    cluster[3].wait_unapplied(24)
+    cluster[3].wait_unapplied_transactions(24)
     lab.hosts[3].kill()
     cluster.wait_fenced(3, since)
     lab.poll(lambda: lab.disk.held_writes(1), what='the replay to begin')
@@ -214,12 +214,12 @@ def test_adopted_slots_are_released_by_an_unmount_during_recovery(lab):
     cluster = Cluster(lab).start(batch=32)
     lab.power.set_mode('failing')
     since = lab.cursor()
-    cluster[3].wait_unapplied(8)
+    cluster[3].wait_unapplied_transactions(8)
     lab.hosts[3].kill()
     cluster[2].wait_event('listener', since, waiting_for='fence:3')
 
     # All listeners have stopped. Delay the writes of node 2, so that its start() cannot complete.
-    lab.disk.hold(2, *slot_range(lab, 2))
+    lab.disk.hold(2, *slot_byte_range(lab, 2))
     lab.power.set_mode('normal')
     assert cluster.wait_recovered(3, since) == 1
     cluster.unmount(1)
@@ -232,9 +232,9 @@ def test_adopted_slots_are_released_by_an_unmount_during_recovery(lab):
 def test_recovering_node_withdraws_on_a_disk_error_and_is_not_fenced(lab):
     cluster = Cluster(lab).start(batch=32)
 
-    lab.disk.hold(1, *slot_range(lab, 3))
+    lab.disk.hold(1, *slot_byte_range(lab, 3))
     since = lab.cursor()
-    cluster[3].wait_unapplied(24)
+    cluster[3].wait_unapplied_transactions(24)
     lab.hosts[3].kill()
     cluster.wait_fenced(3, since)
     lab.poll(lambda: lab.disk.held_writes(1), what='the replay to begin')
@@ -325,12 +325,12 @@ def run_random_failures(lab, victims):
 
 @pytest.mark.slow
 @pytest.mark.usefixtures('seed')
-def test_three_random_failures(lab):
+def test_minigfs_stays_consistent_through_three_random_node_failures(lab):
     run_random_failures(lab, lab.rng.choices(lab.nodeids, k=3))
 
 
 @pytest.mark.release
-def test_minigfs_soak(lab):
+def test_soak_minigfs_stays_consistent_through_random_node_failures(lab):
     """Run ROUNDS random node failures. Every third one hits the coordinator, node 1."""
     run_random_failures(lab, [lab.rng.choice(lab.nodeids) if number % 3 else 1
                               for number in range(int(os.environ.get('ROUNDS') or 20))])
@@ -345,7 +345,7 @@ def test_gfs2_keeps_synced_writes_of_a_failed_node(lab):
         filesystem.start_writer(nodeid, f'own{nodeid}')
     for nodeid in cluster.nodeids:
         filesystem.wait_writes(f'own{nodeid}')
-    filesystem.leave_entry_in_journal(3)
+    filesystem.create_file_only_in_journal(3)
 
     since = lab.cursor()
     lab.hosts[3].kill()

@@ -33,7 +33,7 @@ case $input in action=off*) exit 1 ;; esac
 '''
 
 
-def start_with_plug_of_spare(lab, spare_is_off):
+def start_cluster_with_wrong_plug(lab, spare_is_off):
     """Start a cluster whose fence.conf wrongly gives node 3 the plug of the spare host."""
     if spare_is_off:
         lab.hosts[SPARE].kill()
@@ -48,19 +48,19 @@ def start_with_plug_of_spare(lab, spare_is_off):
     return cluster
 
 
-def stop_fenced(node):
+def stop_fence_daemon(node):
     node.fenced.kill()
     node.fenced.wait()
 
 
-def spawn_fenced(node):
+def start_fence_daemon(node):
     """Start vcs-fenced without rewriting fence.conf. It queries all devices on startup."""
     since = node.lab.cursor()
     node.fenced = node.host.spawn('exec vcs-fenced -f', 'fenced')
     node.lab.wait_for('listening for fence requests', node.nodeid, 'fenced', since)
 
 
-def assert_refuses(lab, nodeid, since):
+def assert_node_refuses_distrusted_device(lab, nodeid, since):
     answer = lab.wait_for('node 3: (success|failed): (.*)', nodeid, 'fenced', since)
     assert DISTRUSTED in answer.match[2], 'a device that was off was accepted as proof'
 
@@ -69,9 +69,9 @@ def assert_fence_is_refused(cluster):
     lab, since = cluster.lab, cluster.lab.cursor()
     lab.network.partition([3], [1, 2])
     for nodeid in 1, 2:
-        assert_refuses(lab, nodeid, since)
+        assert_node_refuses_distrusted_device(lab, nodeid, since)
     assert cluster[1].waiting_for() == cluster[2].waiting_for() == 'fence:3'
-    # Both nodes try to join the group "distrust:...", and the second one is still waiting for that.
+    # Both nodes try to join the group "distrust:...", and the second node's join is still waiting.
     # "vcsctl status" must nevertheless report the fence as the wait cause.
     for node in cluster.select([1, 2]):
         assert node.query('status')['waiting_for'] == 'fence:3'
@@ -80,16 +80,16 @@ def assert_fence_is_refused(cluster):
 
 @pytest.mark.lab(hosts=4, portable=False)
 @pytest.mark.also(slow=['userbridge'])
-def test_device_that_is_off_when_its_node_joins_is_no_proof(lab):
-    cluster = start_with_plug_of_spare(lab, spare_is_off=True)
+def test_device_that_reports_off_when_its_node_joins_is_distrusted(lab):
+    cluster = start_cluster_with_wrong_plug(lab, spare_is_off=True)
     for nodeid in 1, 2:
         lab.wait_for(DISTRUSTED, nodeid, 'fenced', since=0)
 
     # The device stays distrusted after a restart of vcs-fenced, a change of unrelated options, and
     # a boot of the spare host.
     lab.hosts[1].run(f'echo "option.power_timeout = 40" >>{configuration.FENCE_CONF}')
-    stop_fenced(cluster[1])
-    spawn_fenced(cluster[1])
+    stop_fence_daemon(cluster[1])
+    start_fence_daemon(cluster[1])
     lab.boot(SPARE)
     lab.power.set_mode('unexpected', SPARE)
     lab.sleep(4)
@@ -107,8 +107,8 @@ def test_device_that_is_off_when_its_node_joins_is_no_proof(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4, providers=['cman'], portable=False)
-def test_device_that_goes_off_later_is_no_proof_even_after_its_node_rejoins(lab):
-    cluster = start_with_plug_of_spare(lab, spare_is_off=False)
+def test_device_that_later_reports_off_stays_distrusted_after_its_node_rejoins(lab):
+    cluster = start_cluster_with_wrong_plug(lab, spare_is_off=False)
     for nodeid in 1, 2:
         lab.wait_for(f'status {SPARE} replied ok on', nodeid, 'power status')
     cluster.unmount()
@@ -135,27 +135,27 @@ def test_device_that_goes_off_later_is_no_proof_even_after_its_node_rejoins(lab)
 
 @pytest.mark.slow
 @pytest.mark.lab(providers=['cman'], portable=False)
-def test_passed_fence_test_clears_the_distrust_on_every_host(lab):
+def test_successful_fence_test_makes_every_host_trust_the_device_again(lab):
     files = configuration.create(lab)
     cluster = Cluster(lab).start()
     first, second, third = cluster.select([1, 2, 3])
 
-    def report_off_once():
+    def make_device_report_off_once():
         since = lab.cursor()
-        stop_fenced(first)
+        stop_fence_daemon(first)
         first.host.run('mount --bind /tmp/agent /usr/sbin/fence_lab')
-        spawn_fenced(first)
+        start_fence_daemon(first)
         for nodeid in 1, 2:
             lab.wait_for(f'node 3: .*{DISTRUSTED}', nodeid, 'fenced', since)
         first.host.run('umount -l /usr/sbin/fence_lab')
 
     first.host.run('cp /usr/sbin/fence_lab /tmp')
     first.host.put('/tmp/agent', AGENT_THAT_REPORTS_NODE_3_OFF, 0o755)
-    report_off_once()
+    make_device_report_off_once()
 
     # vcs-fenced on node 2 is down during the fence test, so it still distrusts the device when it
     # restarts.
-    stop_fenced(second)
+    stop_fence_daemon(second)
     cluster.unmount()
     cluster.leave(3)
     configuration.install(first.host, files)
@@ -164,17 +164,17 @@ def test_passed_fence_test_clears_the_distrust_on_every_host(lab):
     cluster.prepare(3)
     cluster.join(3)
     since = lab.cursor()
-    spawn_fenced(second)
+    start_fence_daemon(second)
     lab.wait_for('node 3: .* is trusted again', 2, 'fenced', since)
     lab.poll(lambda: not any('distrust:' in node.host.run('vcsctl listener list lab')
                              for node in (first, second)), what='the announcements to end')
     assert not lab.events.find(DISTRUSTED, source='fenced', since=since)
 
-    # After the passed fence test, another wrong "off" must make the device distrusted again.
-    report_off_once()
+    # After the successful fence test, another wrong "off" must cause distrust again.
+    make_device_report_off_once()
 
 
-def start_and_leave_on_node_3(lab):
+def start_cluster_and_make_node_3_leave(lab):
     files = configuration.create(lab, [1, 2, 3])
     cluster = Cluster(lab, [1, 2, 3]).start()
     for node in cluster.select([1, 2]):
@@ -186,8 +186,8 @@ def start_and_leave_on_node_3(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4, providers=['cman'], portable=False)
-def test_device_that_failed_its_test_can_pass_on_another_host(lab):
-    cluster = start_and_leave_on_node_3(lab)
+def test_failed_device_is_trusted_again_after_passing_a_test_from_another_host(lab):
+    cluster = start_cluster_and_make_node_3_leave(lab)
     first, second, third, _ = lab.hosts.values()
     first.put('/tmp/agent', AGENT_WITH_CABLE_TO_SPARE, 0o755)
     first.run('cp /usr/sbin/fence_lab /tmp; mount --bind /tmp/agent /usr/sbin/fence_lab')
@@ -207,7 +207,7 @@ def test_device_that_failed_its_test_can_pass_on_another_host(lab):
 @pytest.mark.slow
 @pytest.mark.lab(providers=['cman'], portable=False)
 def test_agent_that_fails_after_powering_off_the_wrong_host_is_distrusted(lab):
-    first = start_and_leave_on_node_3(lab)[1].host
+    first = start_cluster_and_make_node_3_leave(lab)[1].host
     first.put('/usr/sbin/fence_slow', AGENT_THAT_FAILS_AFTER_OFF, 0o755)
     first.put(configuration.FENCE_CONF,
               configuration.fence_conf(1, 3, 2).replace('fence_lab', 'fence_slow'), 0o600)
@@ -217,13 +217,13 @@ def test_agent_that_fails_after_powering_off_the_wrong_host_is_distrusted(lab):
 
 
 @pytest.mark.lab(providers=['cman'], portable=False)
-def test_node_that_loses_power_is_recovered_although_its_device_is_off(lab):
-    """The devices are queried before the cluster has noticed the failure."""
+def test_device_that_reports_off_after_a_real_power_loss_stays_trusted(lab):
+    """vcs-fenced sees the status "off" before the cluster has detected the node's failure."""
     cluster = Cluster(lab, detection='slow').start()
     since = lab.cursor()
     lab.hosts[3].kill()
     for node in cluster.select([1, 2]):
-        stop_fenced(node)
+        stop_fence_daemon(node)
         node.start_fenced()
     for nodeid in 1, 2:
         lab.wait_for('status 3 replied ok off', nodeid, 'power status', since)
@@ -232,17 +232,17 @@ def test_node_that_loses_power_is_recovered_although_its_device_is_off(lab):
     cluster.finish(1, 2)
 
 
-def announces_distrust(host):
+def is_in_distrust_group(host):
     """Return True if the host is in a group that marks a fence device of node 3 as distrusted."""
     return 'distrust:3:' in host.run('vcsctl listener list lab')
 
 
-def start_and_lose_spare(lab):
+def start_with_wrong_plug_and_power_off_spare(lab):
     """Start with the spare host's plug for node 3, then power off the spare host.
 
     Nodes 1 and 2 have seen the device report "on", and will not query it again for a minute.
     """
-    cluster = start_with_plug_of_spare(lab, spare_is_off=False)
+    cluster = start_cluster_with_wrong_plug(lab, spare_is_off=False)
     for nodeid in 1, 2:
         lab.wait_for(f'status {SPARE} replied ok on', nodeid, 'power status')
     lab.hosts[SPARE].kill()
@@ -251,54 +251,55 @@ def start_and_lose_spare(lab):
 
 @pytest.mark.lab(hosts=4, portable=False)
 @pytest.mark.parametrize('observer', [2, pytest.param(1, marks=pytest.mark.slow)])
-def test_distrust_of_one_host_counts_for_the_cluster(lab, observer):
-    """Only the observer sees the wrong "off". Node 1 tries to fence first, then node 2."""
-    cluster = start_and_lose_spare(lab)
+def test_device_distrusted_by_one_host_is_refused_by_all_hosts(lab, observer):
+    """Only the node `observer` sees the wrong "off". Node 1 tries to fence first, then node 2."""
+    cluster = start_with_wrong_plug_and_power_off_spare(lab)
     since = lab.cursor()
-    stop_fenced(cluster[observer])
-    # The device must be distrusted even if the second query, to confirm the wrong "off", fails.
+    stop_fence_daemon(cluster[observer])
+    # vcs-fenced repeats the status query after a wrong "off". It must distrust the device even if
+    # that second query fails.
     lab.hosts[observer].put('/tmp/agent', AGENT_THAT_FAILS_AFTER_MONITOR, 0o755)
     lab.hosts[observer].run('cp /usr/sbin/fence_lab /tmp && '
                             'mount --bind /tmp/agent /usr/sbin/fence_lab')
-    spawn_fenced(cluster[observer])
+    start_fence_daemon(cluster[observer])
     lab.wait_for(DISTRUSTED, observer, 'fenced', since)
     cluster[observer].wait_kernel('listener distrust:3:.* registered', since)
-    lab.poll(lambda: not announces_distrust(lab.hosts[observer]), what='the announcement to end')
+    lab.poll(lambda: not is_in_distrust_group(lab.hosts[observer]), what='the announcement to end')
     assert_fence_is_refused(cluster)
     assert not lab.events.find(f'status {SPARE}', 3 - observer, 'power status', since)
 
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4, providers=['cman'], portable=False)
-def test_distrust_reaches_a_daemon_that_starts_while_the_fence_is_pending(lab):
-    cluster = start_and_lose_spare(lab)
+def test_daemon_started_during_a_pending_fence_learns_of_the_distrusted_device(lab):
+    cluster = start_with_wrong_plug_and_power_off_spare(lab)
     for node in cluster.select([1, 2]):
-        stop_fenced(node)
+        stop_fence_daemon(node)
     # Node 2 cannot record on disk that the device is distrusted.
     lab.hosts[2].run('for d in /run/vcs /var/lib/vcs; do '
                      'mkdir -p $d && mount -t tmpfs -o ro none $d || exit; done')
-    spawn_fenced(cluster[2])
+    start_fence_daemon(cluster[2])
     lab.wait_for('cannot create /var/lib/vcs/.*: Read-only file system', 2, 'fenced')
     lab.network.partition([3], [1, 2])
     lab.wait_for(f'node 3: failed: .*{DISTRUSTED}', 2, 'fenced')
     lab.sleep(10)
 
     since = lab.cursor()
-    spawn_fenced(cluster[1])
-    assert_refuses(lab, 1, since)
+    start_fence_daemon(cluster[1])
+    assert_node_refuses_distrusted_device(lab, 1, since)
     # Node 1 keeps distrusting the device after vcs-fenced on node 2 has exited.
-    stop_fenced(cluster[2])
-    assert_refuses(lab, 1, lab.cursor())
+    stop_fence_daemon(cluster[2])
+    assert_node_refuses_distrusted_device(lab, 1, lab.cursor())
 
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4, providers=['cman'], portable=False)
-def test_host_that_announces_a_distrusted_device_leaves_cleanly(lab):
-    cluster = start_with_plug_of_spare(lab, spare_is_off=True)
+def test_host_in_a_distrust_group_can_leave_cleanly(lab):
+    cluster = start_cluster_with_wrong_plug(lab, spare_is_off=True)
     lab.wait_for(DISTRUSTED, 1, 'fenced')
     cluster.unmount()
-    stop_fenced(cluster[1])
-    spawn_fenced(cluster[1])
-    lab.poll(lambda: announces_distrust(lab.hosts[1]), what='an announcement')
+    stop_fence_daemon(cluster[1])
+    start_fence_daemon(cluster[1])
+    lab.poll(lambda: is_in_distrust_group(lab.hosts[1]), what='an announcement')
     lab.power.set_mode('unexpected')
     cluster.leave()

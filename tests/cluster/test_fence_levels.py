@@ -31,7 +31,7 @@ exec /usr/sbin/fence_lab
 
 
 def test_second_level_may_take_longer_than_fence_timeout(lab):
-    def long_attempts():
+    def find_long_fence_attempts():
         return [fence for node in survivors for fence in node.query('fence list')
                 if fence['time_left_ms'] and fence['since_ms'] > 2000]
 
@@ -44,7 +44,8 @@ def test_second_level_may_take_longer_than_fence_timeout(lab):
 
     since = lab.cursor()
     lab.hosts[3].kill()
-    attempt = lab.poll(long_attempts, 60, 'an attempt to last twice the fence_timeout')[0]
+    attempt = lab.poll(find_long_fence_attempts, 60,
+                       'an attempt to last twice the fence_timeout')[0]
     assert attempt['time_left_ms'] > 60000
     for node in survivors:
         node.host.put('/run/proceed', '')

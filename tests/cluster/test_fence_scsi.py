@@ -75,7 +75,7 @@ def run_fence_tests(lab, cluster, filesystem):
         node.host.allow('reservation conflict|critical nexus error|I/O error')
         node.host.start(configuration.SSHD)
     filesystem.unmount(2)
-    # The agent reports success for a key that no node has.
+    # The fence agent reports success even for a key that no node has registered.
     expect_failure('FAILED: node ?3 can still write to 1 of 1 disks', key='a9')
     lab.hosts[3].run(f'! mountpoint {gfs2.MOUNT_POINT}')
     expect_failure('FAILED: node ?2 lost write access', key='a2')

@@ -88,8 +88,8 @@ def test_exactly_one_of_two_partitioned_nodes_survives(lab):
     lab.network.heal()
     for nodeid in 1, 2:
         lab.wait_for('no longer needs to be fenced', nodeid, 'fenced', healed, timeout=60)
-        # Send a status query. Once it is answered, the power switch has also processed any last
-        # request of the killed agent, and can safely be made to work again.
+        # Send a status query to flush the power switch's queue. After the reply, no request of the
+        # killed fence agent is pending, so the switch can safely be repaired.
         lab.hosts[nodeid].run(f"printf 'action=status\\nplug={3 - nodeid}\\n' | fence_lab")
     lab.power.set_mode('normal')
     cluster.wait_commits()
@@ -114,7 +114,7 @@ def test_exactly_one_of_two_partitioned_nodes_survives(lab):
     cluster.finish()
 
 
-def test_broken_fence_agent_never_counts_as_success(lab):
+def test_broken_fence_agent_never_completes_a_fence(lab):
     cluster = Cluster(lab, agent_timeout=2, agent_retries=0).start()
 
     since = lab.cursor()
@@ -177,21 +177,21 @@ def test_fence_daemon_uses_its_current_configuration(lab):
     cluster.finish()
 
 
-def test_hung_agent_does_not_fence_a_node_that_was_confirmed_and_is_back(lab):
+def test_hung_agent_does_not_fence_a_node_that_rejoined_after_fence_confirm(lab):
     cluster = Cluster(lab, agent_timeout=60).start()
     for node in cluster.select([1, 2]):
         node.host.run(f'mv {AGENT} /usr/sbin/fence_real')
         node.host.put(AGENT, HANGING_AGENT, 0o700)
 
-    def running_agents(node):
+    def running_fence_agent_pids(node):
         return node.host.try_run('exec pidof fence_lab fence_real')[1].split()
 
     since = lab.cursor()
     lab.hosts[3].kill()
     fencer = cluster[lab.wait_for('fence_lab: hangs', source='kernel', since=since).nodeid]
-    assert running_agents(fencer)
+    assert running_fence_agent_pids(fencer)
     assert fencer.waiting_for() == 'fence:3'
-    # Tell the checker that node 3 is off, as the administrator confirms below.
+    # Tell the checker that node 3 is off, to match the "fence confirm" below.
     lab.disk.mark(f'off 3 by {fencer.nodeid}')
     configuration.make_fence_device_unreachable(fencer.host)
     fencer.host.run('vcsctl fence confirm lab 3 --yes')
@@ -201,7 +201,7 @@ def test_hung_agent_does_not_fence_a_node_that_was_confirmed_and_is_back(lab):
     # Let the agents continue. An agent that was not killed would now power off node 3.
     for node in cluster.select([1, 2]):
         node.host.put('/run/continue', '')
-        lab.poll(lambda node=node: not running_agents(node), what='the agents to exit')
+        lab.poll(lambda node=node: not running_fence_agent_pids(node), what='the agents to exit')
     assert not lab.events.find('off 3 requested', source='power', since=since)
     cluster.wait_commits()
     cluster.finish()
@@ -272,8 +272,8 @@ def test_node_is_fenced_only_once_when_it_returns_without_quorum(lab, nodeid):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4, providers=['cman'], portable=False)
-def test_earlier_confirmation_does_not_replace_the_fence(lab):
-    """Node 2 is confirmed off, but rejoins the majority. Its clone then joins the minority."""
+def test_node_is_fenced_despite_an_earlier_confirmation(lab):
+    """Node 2 is confirmed off, but rejoins the majority. Then its clone joins the minority."""
     cluster = Cluster(lab, [1, 2, 3], wait_for_all=False)
     cluster.mkfs()
     cluster.form()
@@ -323,7 +323,7 @@ def test_lost_majority_requires_fencing_every_incarnation(lab):
     lab.hosts[rebooted].kill()
     boot_and_request_join(cluster[rebooted])
 
-    # Of the five members, two reply and one has rebooted. The other two must be fenced.
+    # Of the five members, two respond and one has rebooted. Nodes 4 and 5 must be fenced.
     cluster.wait_fenced(isolated, since)
     boot_and_request_join(cluster[isolated])
     assert_no_progress()
@@ -332,14 +332,14 @@ def test_lost_majority_requires_fencing_every_incarnation(lab):
     cluster.wait_fenced(stalled, second)
     lab.power.set_mode('failing', target=stalled)
 
-    # All old incarnations have ended. The nodes are now fenced a second time, to end any new
-    # incarnations that the old ones may have admitted.
+    # All old incarnations have ended. Nodes 4 and 5 are now fenced a second time, to end any new
+    # incarnations that the old members may have admitted.
     cluster.wait_fenced(isolated, second)
     assert lab.hosts[isolated].state == 'off'
     wait_fence_error(lab, stalled, second)
     assert_no_progress()
 
-    # Another reboot of node 3 invalidates these fences, so they are repeated.
+    # Another reboot of node 3 invalidates the second round of fences, so that round is repeated.
     boot_and_request_join(cluster[isolated])
     lab.hosts[rebooted].kill()
     lab.power.set_mode('normal')
@@ -374,7 +374,7 @@ def test_checker_detects_a_write_after_a_false_fence_report(lab):
 
 
 @pytest.mark.slow
-def test_checker_detects_modules_that_recover_before_the_fence(lab):
+def test_checker_detects_recovery_before_the_fence(lab):
     for host in lab.hosts.values():
         host.use_patched_modules('tests/mutants/recover-before-fence.patch')
     cluster = Cluster(lab).start()

@@ -6,7 +6,7 @@ import pytest
 from stack import gfs2
 from stack.cluster import Cluster
 
-# Small, because the copy is kept in the memory of a host.
+# Use a small disk, because the copy is kept in the memory of a host.
 pytestmark = pytest.mark.lab(**{**gfs2.NEEDS, 'disk_size': 64})
 
 COPY = '/dev/loop0'
@@ -19,7 +19,7 @@ def copy_disk(filesystem, nodeid):
     return gfs2.Gfs2(filesystem.cluster, device=COPY)
 
 
-def expect_refusal(filesystem, nodeid, members, options=None):
+def assert_mount_is_refused_as_wrong_disk(filesystem, nodeid, members, options=None):
     lab = filesystem.lab
     since = lab.cursor()
     assert filesystem.start_mount(nodeid, options).wait(), 'the mount of another disk succeeded'
@@ -30,7 +30,7 @@ def expect_refusal(filesystem, nodeid, members, options=None):
     assert not lab.events.find('dlm: gfs: dlm_recover', source='kernel', since=since)
 
 
-def test_copy_is_refused(lab):
+def test_mount_of_a_disk_copy_is_refused(lab):
     cluster, host = Cluster(lab), lab.hosts[3]
     original = gfs2.Gfs2(cluster).start(1, 2)
     original.write_on_all([1, 2])
@@ -38,8 +38,8 @@ def test_copy_is_refused(lab):
     lab.run_on_all('sync', [1, 2])
     copy = copy_disk(original, 3)
     writes = f'awk "{{print \\$5}}" /sys/block/{COPY.removeprefix("/dev/")}/stat'
-    expect_refusal(copy, 3, '[12]')
-    expect_refusal(copy, 3, '[12]', 'spectator')
+    assert_mount_is_refused_as_wrong_disk(copy, 3, '[12]')
+    assert_mount_is_refused_as_wrong_disk(copy, 3, '[12]', 'spectator')
     assert int(host.run(writes)) == 0
     original.mount(3)
     original.write_on_all()
@@ -47,12 +47,12 @@ def test_copy_is_refused(lab):
     original.unmount()
     original.fsck()
 
-    # The first mount makes the copy the valid disk, even after a reload of vcs-dlmd.
+    # If the copy is mounted first, the original is refused, even after a reload of vcs-dlmd.
     copy.mount(3)
     since = lab.cursor()
     gfs2.reload_dlmd(cluster[3])
     cluster[3].wait_kernel(r'gfs: dlm_recover \d+ generation 2 done', since)
-    expect_refusal(original, 1, 3)
+    assert_mount_is_refused_as_wrong_disk(original, 1, 3)
     copy.unmount(3)
 
     mounts = {1: original.start_mount(1), 3: copy.start_mount(3)}
@@ -61,7 +61,7 @@ def test_copy_is_refused(lab):
 
 
 @pytest.mark.release
-def test_shared_disk_is_not_refused_if_members_cannot_write(lab):
+def test_mount_is_not_refused_if_members_cannot_write_the_disk_marker(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
 

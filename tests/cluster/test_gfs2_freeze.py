@@ -34,16 +34,17 @@ def start_filesystem(lab, *nodeids, votes=None):
     return gfs2.Gfs2(create_cluster(lab, votes)).start(*nodeids)
 
 
-def powered_off(lab):
+def fence_targets(lab):
     return {int(event.match[1]) for event in lab.events.find(r'^off (\d+)', source='power')}
 
 
 def fail_node_3(filesystem, survivors=(1, 2)):
     """Kill node 3 while its journal is dirty.
 
-    The survivors first cache the lock of the mount point, so that they can still open it.
+    The survivors first cache the mount point's lock, so that fsfreeze can open it before the
+    recovery.
     """
-    filesystem.leave_entry_in_journal(3)
+    filesystem.create_file_only_in_journal(3)
     filesystem.lab.run_on_all(f'ls {gfs2.MOUNT_POINT}', survivors)
     filesystem.lab.hosts[3].kill()
 
@@ -55,7 +56,7 @@ def freeze_does_not_spin(lab):
         pytest.skip('this kernel spins when a freeze overlaps a recovery; see kernel-bugs.rst')
 
 
-def wait_replayer(lab, since):
+def wait_for_replaying_node(lab, since):
     return lab.wait_for('Looking at journal', None, 'kernel', since).nodeid
 
 
@@ -63,7 +64,7 @@ def wait_replayer(lab, since):
                                      pytest.param([1, 2, 3], id='two-survivors',
                                                   marks=pytest.mark.slow)])
 @pytest.mark.usefixtures('freeze_does_not_spin')
-def test_freeze_between_failure_and_recovery_costs_no_node(lab, mounted):
+def test_freeze_between_node_failure_and_recovery_causes_no_eviction(lab, mounted):
     """GFS2 would deadlock if the freezing node replayed the journal."""
     filesystem = start_filesystem(lab, *mounted)
     filesystem.start_shared_writers(*mounted)
@@ -74,7 +75,7 @@ def test_freeze_between_failure_and_recovery_costs_no_node(lab, mounted):
     for nodeid in mounted[:-1]:
         filesystem.wait_writes(f'sharer{nodeid}', 3)
     filesystem.verify_synced_writes(1)
-    assert powered_off(lab) == {3}
+    assert fence_targets(lab) == {3}
     filesystem.stop_writers(1, 2)
     filesystem.unmount(*mounted[:-1])
     filesystem.fsck()
@@ -82,8 +83,8 @@ def test_freeze_between_failure_and_recovery_costs_no_node(lab, mounted):
 
 @pytest.mark.release
 @pytest.mark.lab(mode='qemu', cpus=2)
-def test_freeze_that_spins_after_recovery_is_reported_and_evicted(lab):
-    """The spinning node still sends heartbeats from its other CPU."""
+def test_node_whose_freeze_spins_after_recovery_is_reported_and_evicted(lab):
+    """GFS2 spins on one CPU of node 1, while the other CPU keeps sending heartbeats."""
     if not gfs2.spins_in_freeze_after_recovery(lab.hosts[1]):
         pytest.skip('this kernel completes the freeze')
     # Node 2 has enough votes to keep quorum on its own.
@@ -94,13 +95,13 @@ def test_freeze_that_spins_after_recovery_is_reported_and_evicted(lab):
     since = lab.cursor()
     fail_node_3(filesystem)
     lab.hosts[1].start(FREEZE)
-    if wait_replayer(lab, since) != 1:
+    if wait_for_replaying_node(lab, since) != 1:
         pytest.skip('node 2 recovered the journal first, so the freeze completes')
     gfs2.wait_fault_reported(filesystem.cluster.select([2]), 'deadlock:1', lab.now() + 30)
     filesystem.cluster.wait_fenced(1, since)
     filesystem.wait_writes('sharer2', 3)
     filesystem.verify_synced_writes(2)
-    assert powered_off(lab) == {1, 3}
+    assert fence_targets(lab) == {1, 3}
 
 
 @pytest.mark.slow
@@ -120,7 +121,7 @@ def test_filesystem_frozen_before_a_failure_is_reported_and_stays_frozen(lab):
     for nodeid in 1, 2:
         filesystem.wait_writes(f'sharer{nodeid}', 3)
         gfs2.wait_reported(cluster[nodeid], 'status', 'waiting for +nothing', REPORT_SECONDS)
-    assert powered_off(lab) == {3}
+    assert fence_targets(lab) == {3}
     filesystem.finish(1, 2)
 
 
@@ -132,7 +133,7 @@ def freeze_during_replay(filesystem):
     cluster, lab = filesystem.cluster, filesystem.lab
     since = lab.cursor()
     fail_node_3(filesystem)
-    replayer = wait_replayer(lab, since)
+    replayer = wait_for_replaying_node(lab, since)
     lab.hosts[replayer].start(FREEZE)
     # wait_fault_reported() runs "vcsctl check" on the first node in the list. Put the other
     # survivor first, because the replayer may be fenced during the check.
@@ -154,18 +155,18 @@ def test_node_that_freezes_during_its_replay_is_evicted(lab):
     filesystem.write_on_all([survivor])
     assert lab.now() - began <= CALLBACK_TIMEOUT + REPORT_SECONDS
     filesystem.verify_synced_writes(survivor)
-    assert powered_off(lab) == {3, replayer}
+    assert fence_targets(lab) == {3, replayer}
     assert 'fsfreeze' in filesystem.cluster[survivor].vcsctl('fence list -a')[1]
 
 
 @pytest.mark.release
 @pytest.mark.usefixtures('freeze_does_not_spin')
-def test_deadlocked_node_reboots_if_no_other_uses_the_dlm(lab):
+def test_deadlocked_node_reboots_itself_if_no_other_node_uses_the_dlm(lab):
     # Node 2 has enough votes to keep quorum on its own.
     filesystem = start_filesystem(lab, 1, 3, votes={2: 3})
     since = lab.cursor()
     fail_node_3(filesystem, [1])
-    wait_replayer(lab, since)
+    wait_for_replaying_node(lab, since)
     lab.hosts[1].expect_exit()
     lab.hosts[1].start(FREEZE)
     lab.wait_for('fsfreeze has deadlocked', 1, 'dlmd', since,
@@ -183,7 +184,7 @@ def test_deadlocked_node_is_evicted_once_quorum_allows_it(lab):
     since = lab.cursor()
     replayer, survivor = freeze_during_replay(filesystem)
     lab.sleep(2 * CALLBACK_TIMEOUT)
-    assert powered_off(lab) == {3}
+    assert fence_targets(lab) == {3}
 
     filesystem.rejoin(3, mount=False)
     filesystem.cluster.wait_fenced(replayer, since, REPORT_SECONDS)
@@ -193,14 +194,14 @@ def test_deadlocked_node_is_evicted_once_quorum_allows_it(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4)
-def test_replay_on_a_hung_disk_is_reported_and_evicts_nobody(lab):
-    """The disk may hang on all nodes, so an eviction might not help."""
+def test_replay_on_a_hung_disk_is_reported_and_causes_no_eviction(lab):
+    """The disk might be hung for all nodes, so evicting the replaying node might not help."""
     filesystem = start_filesystem(lab, 1, 2, 3, votes={4: 3})
     since = lab.cursor()
     fail_node_3(filesystem)
     for nodeid in 1, 2:
         lab.disk.hold(nodeid)
-    replayer = wait_replayer(lab, since)
+    replayer = wait_for_replaying_node(lab, since)
     gfs2.wait_fault_reported(filesystem.cluster.select([1, 2]), f'disk:{replayer}',
                              lab.now() + REPORT_SECONDS)
     lab.sleep(2 * CALLBACK_TIMEOUT)
@@ -208,12 +209,12 @@ def test_replay_on_a_hung_disk_is_reported_and_evicts_nobody(lab):
         lab.disk.release(nodeid)
     filesystem.write_on_all([1, 2])
     filesystem.verify_synced_writes(1)
-    assert powered_off(lab) == {3}
+    assert fence_targets(lab) == {3}
 
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=5)
-def test_replay_by_the_daemon_on_a_hung_disk_evicts_nobody(lab):
+def test_replay_by_dlmd_on_a_hung_disk_causes_no_eviction(lab):
     """After the second node failure, vcs-dlmd replays the journals itself and hangs on the disk.
 
     The daemon therefore cannot stop the lockspace when a third node fails.
@@ -228,7 +229,7 @@ def test_replay_by_the_daemon_on_a_hung_disk_evicts_nobody(lab):
     for nodeid in 1, 2:
         lab.disk.hold(nodeid)
     lab.wait_for('Replaying journal', None, 'kernel', since)
-    replayer = wait_replayer(lab, since)
+    replayer = wait_for_replaying_node(lab, since)
     lab.hosts[4].kill()
     lab.poll(lambda: lab.disk.held_writes(3 - replayer), what='a daemon to replay the journal')
     lab.hosts[5].kill()
@@ -239,14 +240,14 @@ def test_replay_by_the_daemon_on_a_hung_disk_evicts_nobody(lab):
         lab.disk.release(nodeid)
     filesystem.write_on_all([1, 2])
     filesystem.verify_synced_writes(1)
-    assert powered_off(lab) == {3, 4, 5}
+    assert fence_targets(lab) == {3, 4, 5}
 
 
 def statfs_offset(filesystem):
     """Return the disk offset of the statfs inode.
 
-    Only a replay by GFS2 writes this inode, so holding writes to it blocks GFS2 but lets vcs-dlmd
-    finish its own replay.
+    GFS2 writes this inode during a journal replay, but vcs-dlmd does not. Delaying writes to it
+    therefore blocks only GFS2's replay.
     """
     return BLOCK_BYTES * int(filesystem.lab.hosts[1].run(
         f'set -e; mkdir /tmp/meta; mount -t gfs2meta {filesystem.mount_point} /tmp/meta; '
@@ -255,8 +256,11 @@ def statfs_offset(filesystem):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4)
-def test_second_failure_waits_for_the_replay_that_gfs2_has_begun(lab):
-    """A DLM restart now could make GFS2 forget the journal, and later overwrite newer changes."""
+def test_second_dlm_recovery_waits_for_a_running_gfs2_replay(lab):
+    """Restarting the DLM during GFS2's replay could make GFS2 lose track of the journal.
+
+    A later replay of that journal would then overwrite newer changes.
+    """
     filesystem = gfs2.Gfs2(Cluster(lab, votes={1: 2, 2: 2})).start(1, 2, 3, journals=4)
     # Node 4 mounts read-only, so it cannot replay the journal.
     filesystem.start_mount(4, 'ro').result(120)
@@ -282,13 +286,13 @@ def test_second_failure_waits_for_the_replay_that_gfs2_has_begun(lab):
     filesystem.write_on_all([1, 2])
     filesystem.verify_synced_writes(1)
     gfs2.wait_reported(filesystem.cluster[3 - replayer], 'status', 'waiting for +nothing')
-    assert powered_off(lab) == {3, 4}
+    assert fence_targets(lab) == {3, 4}
 
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4)
 @pytest.mark.usefixtures('freeze_does_not_spin')
-def test_freeze_during_the_slow_replay_of_another_filesystem_evicts_nobody(lab):
+def test_freeze_during_a_slow_replay_of_another_filesystem_causes_no_eviction(lab):
     """A freeze that waits for the replay of another filesystem looks like a deadlock.
 
     In both cases, the disk of the frozen filesystem is idle.
@@ -298,7 +302,7 @@ def test_freeze_during_the_slow_replay_of_another_filesystem_evicts_nobody(lab):
     frozen.mount(*lab.nodeids)
     slow.mount(1, 3)
     statfs = lab.disk.size // 2 + statfs_offset(slow)
-    slow.leave_entry_in_journal(3)
+    slow.create_file_only_in_journal(3)
 
     since = lab.cursor()
     fail_node_3(frozen)
@@ -314,14 +318,14 @@ def test_freeze_during_the_slow_replay_of_another_filesystem_evicts_nobody(lab):
     freeze.result()
     lab.hosts[1].run(THAW)
     assert frozen.verify_synced_writes(2) == slow.verify_synced_writes(1) == 1
-    assert powered_off(lab) == {3, 4}
+    assert fence_targets(lab) == {3, 4}
 
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=5)
 @pytest.mark.usefixtures('freeze_does_not_spin')
 def test_io_on_another_filesystem_does_not_hide_a_deadlock(lab):
-    """After a second failure, vcs-dlmd waits for the deadlocked replay to end."""
+    """After a second node failure, vcs-dlmd waits for a replay that fsfreeze has deadlocked."""
     # Node 5 keeps quorum on its own. Node 4 mounts read-only, so it cannot replay the journal.
     frozen, busy = gfs2.make_two_filesystems(start_cluster(lab, votes={5: 5}))
     frozen.mount(1, 2, 3)
@@ -329,7 +333,7 @@ def test_io_on_another_filesystem_does_not_hide_a_deadlock(lab):
     busy.mount(1, 2)
     since = lab.cursor()
     fail_node_3(frozen)
-    replayer = wait_replayer(lab, since)
+    replayer = wait_for_replaying_node(lab, since)
     survivor = 3 - replayer
     lab.hosts[replayer].start(FREEZE)
     # Keep a write pending on the busy filesystem, in its first block, which GFS2 does not use.
@@ -344,17 +348,17 @@ def test_io_on_another_filesystem_does_not_hide_a_deadlock(lab):
     lab.disk.release(replayer)
     frozen.write_on_all([survivor])
     frozen.verify_synced_writes(survivor)
-    assert powered_off(lab) == {3, 4, replayer}
+    assert fence_targets(lab) == {3, 4, replayer}
 
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4)
 @pytest.mark.parametrize('peer_can_replay', [True, False])
-def test_node_that_has_resumed_ends_the_wait_of_a_daemon_that_cannot_replay(lab, peer_can_replay):
-    """At the second failure, only the replayer's vcs-dlmd still waits for the first recovery.
+def test_dlmd_that_cannot_replay_stops_waiting_once_gfs2_resumed_on_a_peer(lab, peer_can_replay):
+    """At the second node failure, only the replaying node's vcs-dlmd still waits for the first one.
 
-    The other daemons have already noticed that GFS2 has resumed, because a message woke them before
-    the stop() callback.
+    The other daemons already know that GFS2 has resumed, because a message woke them before the
+    stop() callback.
     """
     cluster = Cluster(lab, votes={1: 2, 2: 2, 4: 2})
     filesystem = gfs2.Gfs2(cluster).start(journals=4)
@@ -363,7 +367,7 @@ def test_node_that_has_resumed_ends_the_wait_of_a_daemon_that_cannot_replay(lab,
     fail_node_3(filesystem)
     for nodeid in survivors:
         lab.disk.hold(nodeid)
-    replayer = wait_replayer(lab, since)
+    replayer = wait_for_replaying_node(lab, since)
     peer, victim = (nodeid for nodeid in survivors if nodeid != replayer)
     gfs2.wait_reported(cluster[replayer], 'listener list', 'journals')
     cluster[replayer].dlmd.kill(signal.SIGSTOP)
@@ -371,7 +375,7 @@ def test_node_that_has_resumed_ends_the_wait_of_a_daemon_that_cannot_replay(lab,
         lab.disk.release(nodeid)
     gfs2.wait_reported(cluster[peer], 'status', 'waiting for +nothing')
     filesystem.hide_device(replayer, *([] if peer_can_replay else [peer]))
-    filesystem.leave_entry_in_journal(victim)
+    filesystem.create_file_only_in_journal(victim)
 
     since = lab.cursor()
     lab.hosts[victim].kill()
@@ -383,4 +387,4 @@ def test_node_that_has_resumed_ends_the_wait_of_a_daemon_that_cannot_replay(lab,
     gfs2.wait_reported(cluster[replayer], 'status', 'waiting for +nothing')
     filesystem.write_on_all([replayer, peer])
     filesystem.verify_synced_writes(replayer)
-    assert powered_off(lab) == {3, victim}
+    assert fence_targets(lab) == {3, victim}

@@ -23,11 +23,14 @@ def start_cluster(lab, quorate_alone=1):
     return cluster
 
 
-def lose_journal_id(filesystem):
-    """Kill node 4, then kill node 3 during the DLM's recovery, while no daemon can replay."""
+def make_dlm_lose_journal_id(filesystem):
+    """Make the DLM lose node 3's journal ID, while no vcs-dlmd can replay that journal.
+
+    Kill node 4, and then kill node 3 during the resulting DLM recovery.
+    """
     cluster, lab = filesystem.cluster, filesystem.lab
     filesystem.mount(1, 2, 3, 4)
-    filesystem.leave_entry_in_journal(3)
+    filesystem.create_file_only_in_journal(3)
     filesystem.hide_device(1, 2)
     since = lab.cursor()
     lab.network.block_port(gfs2.DLM_PORT, (3, 1), (3, 2))
@@ -40,14 +43,14 @@ def lose_journal_id(filesystem):
     gfs2.wait_fault_reported(cluster.select([1, 2]), 'no-replay:1', lab.now() + REPORT_SECONDS)
 
 
-def mount_after_reboot(filesystem):
+def rejoin_node_3_and_start_mount(filesystem):
     """Rejoin node 3, start a mount there, and return the job.
 
     The mount waits for as long as the survivors keep node 3's DLM address configured.
     """
     lab = filesystem.lab
     filesystem.rejoin(3, mount=False)
-    gfs2.halve_disk(lab, 3)
+    gfs2.split_disk_in_two(lab, 3)
     mount = filesystem.start_mount(3)
     gfs2.wait_fault_reported([filesystem.cluster[3]], 'no-replay:1', lab.now() + REPORT_SECONDS)
     return mount
@@ -57,7 +60,7 @@ def test_survivors_wait_for_a_journal_whose_id_the_dlm_has_lost(lab):
     cluster = start_cluster(lab)
     filesystem = gfs2.Gfs2(cluster)
     filesystem.mkfs(4)
-    lose_journal_id(filesystem)
+    make_dlm_lose_journal_id(filesystem)
 
     # Even a sole survivor must wait, and vcs-dlmd must remember the pending replay across a reload.
     lab.hosts[2].expect_exit()
@@ -72,24 +75,24 @@ def test_survivors_wait_for_a_journal_whose_id_the_dlm_has_lost(lab):
 
 @pytest.mark.lab(software=[*gfs2.NEEDS['software'],
                            initramfs.packaged_programs('dlm', 'dlm_tool')])
-def test_other_lockspaces_of_the_failed_node_continue(lab):
+def test_blocked_lockspace_does_not_block_recovery_of_other_lockspaces(lab):
     """The blocked lockspace keeps node 3's DLM address configured, even after node 3 reboots."""
     cluster = start_cluster(lab)
     filesystem, other = gfs2.make_two_filesystems(cluster)
     other.mount(1, 2, 3)
-    other.leave_entry_in_journal(3)
+    other.create_file_only_in_journal(3)
     lab.run_on_all('mkdir /dev/misc; ln -s /dev/dlm-control /dev/dlm_lvm_pool /dev/misc; '
                    'dlm_tool join lvm_pool', [1, 2, 3])
     since = lab.cursor()
-    lose_journal_id(filesystem)
+    make_dlm_lose_journal_id(filesystem)
     assert other.verify_synced_writes(2) == 1
     other.write_on_all([1, 2])
     cluster[2].wait_kernel('node 3: listener dlm:lvm_pool has recovered', since)
 
-    # Let TCP back off, so that the connections to the failed node outlive its reboot.
+    # Let TCP's retransmission timer back off, so that the connections to node 3 outlast its reboot.
     lab.sleep(9)
     since = lab.cursor()
-    mount = mount_after_reboot(other)
+    mount = rejoin_node_3_and_start_mount(other)
     # Cause a TCP retransmission on one DLM connection, which makes vcs-dlmd examine all of them.
     lab.network.block_port(gfs2.DLM_PORT, (1, 2))
     writer = other.start_writer(1, 'delayed', 'shared', count=3)
@@ -119,12 +122,12 @@ def test_other_lockspaces_of_the_failed_node_continue(lab):
 
 
 @pytest.mark.lab(hosts=5)
-def test_waiting_mount_replays_the_journal_after_the_last_survivor_has_gone(lab):
+def test_waiting_mount_replays_the_journal_after_all_survivors_fail(lab):
     """Tests the last-resort remedy in wait-causes.rst. Node 5 only provides quorum."""
     cluster = start_cluster(lab, quorate_alone=5)
     filesystem, _ = gfs2.make_two_filesystems(cluster)
-    lose_journal_id(filesystem)
-    mount = mount_after_reboot(filesystem)
+    make_dlm_lose_journal_id(filesystem)
+    mount = rejoin_node_3_and_start_mount(filesystem)
     for nodeid in 1, 2:
         lab.hosts[nodeid].kill()
     mount.result(60)
@@ -148,8 +151,8 @@ def evict_mounting_node(cluster, mount):
 def test_mount_that_waits_for_a_recovery_fails_after_an_eviction(lab):
     cluster = start_cluster(lab)
     filesystem, other = gfs2.make_two_filesystems(cluster)
-    lose_journal_id(filesystem)
-    evict_mounting_node(cluster, mount_after_reboot(other))
+    make_dlm_lose_journal_id(filesystem)
+    evict_mounting_node(cluster, rejoin_node_3_and_start_mount(other))
 
 
 def test_mount_that_waits_for_the_disk_check_fails_after_an_eviction(lab):
@@ -172,15 +175,15 @@ def test_mount_that_waits_for_the_disk_check_fails_after_an_eviction(lab):
     filesystem.write_on_all([1, 3])
 
 
-def test_gfs2_replays_the_other_filesystem_once_the_address_is_released(lab):
-    """vcs-dlmd cannot replay the second filesystem either, so that one waits for the first."""
+def test_second_filesystem_is_replayed_once_the_failed_nodes_dlm_address_is_removed(lab):
+    """vcs-dlmd can replay neither filesystem, so the second waits until the first is replayed."""
     cluster = start_cluster(lab)
     filesystem, other = gfs2.make_two_filesystems(cluster)
     other.mount(1, 2, 3)
-    other.leave_entry_in_journal(3)
+    other.create_file_only_in_journal(3)
     other.hide_device(1, 2)
     since = lab.cursor()
-    lose_journal_id(filesystem)
+    make_dlm_lose_journal_id(filesystem)
     for nodeid in 1, 2:
         lab.wait_for('other: cannot replay the journals', nodeid, 'dlmd', since)
     lab.hosts[1].run('mv /dev/ubda1.hidden /dev/ubda1')
@@ -198,7 +201,7 @@ def unmount_during_replay(filesystem, other):
     filesystem.mount(1, 3, 4)
     filesystem.start_mount(2, 'spectator').result(120)
     other.mount(1, 3)
-    filesystem.leave_entry_in_journal(4)
+    filesystem.create_file_only_in_journal(4)
     filesystem.hide_device(1, 3)
 
     since = lab.cursor()
@@ -217,7 +220,7 @@ def unmount_during_replay(filesystem, other):
 
 @pytest.mark.parametrize('reload', [False, True], ids=['running', 'reloading'])
 def test_node_mounts_again_after_its_unmount_has_timed_out(lab, reload):
-    """Node 2 has reset its DLM sequence numbers, so the other nodes must do the same."""
+    """Node 2 resets its DLM sequence numbers after the timeout, so its peers must reset theirs."""
     cluster = start_cluster(lab)
     filesystem, other = gfs2.make_two_filesystems(cluster)
     # The filesystem stays blocked for minutes, which a debug kernel reports on every node.
@@ -236,14 +239,15 @@ def test_node_mounts_again_after_its_unmount_has_timed_out(lab, reload):
         gfs2.start_slow_reload(cluster[2])
     filesystem.restore_device(1)
     if reload:
-        # Node 1 replays at once, so the recovery finishes while node 2 has no daemon.
+        # The reload makes node 1 replay at once, so the recovery finishes while node 2's daemon is
+        # down.
         gfs2.reload_dlmd(cluster[1])
     mount.result(30)
     other.write_on_all([1, 2, 3])
     assert filesystem.verify_synced_writes(3) == 1
 
 
-def test_delayed_unmount_and_mounts_name_their_cause(lab):
+def test_status_reports_why_an_unmount_and_mounts_are_blocked(lab):
     cluster = start_cluster(lab)
     filesystem, other = gfs2.make_two_filesystems(cluster)
     since = lab.cursor()
@@ -254,7 +258,7 @@ def test_delayed_unmount_and_mounts_name_their_cause(lab):
     gfs2.wait_fault_reported(cluster.select([1, 3]), 'no-replay:1', lab.now() + REPORT_SECONDS)
     gfs2.wait_reported(cluster[2], 'status', 'waiting for +unmount:2', REPORT_SECONDS)
     filesystem.rejoin(4, mount=False)
-    gfs2.halve_disk(lab, 4)
+    gfs2.split_disk_in_two(lab, 4)
     mount = filesystem.start_mount(4)
     gfs2.wait_fault_reported([cluster[4]], 'no-replay:1', lab.now() + REPORT_SECONDS)
     other.write_on_all([1, 3])

@@ -23,7 +23,7 @@ def kill_and_wait_fenced(cluster, nodeid):
     cluster.wait_fenced(nodeid, since)
 
 
-def wait_cause_reported(node, cause):
+def wait_until_cause_is_reported(node, cause):
     for command in 'listener list', 'status':
         gfs2.wait_reported(node, command, cause)
 
@@ -31,15 +31,15 @@ def wait_cause_reported(node, cause):
 def test_recovery_waits_for_the_fence_and_reports_why(lab):
     cluster = Cluster(lab, agent_timeout=2)
     filesystem = gfs2.Gfs2(cluster).start()
-    filesystem.start_own_writers(3)
+    filesystem.start_per_node_writers(3)
 
     # As long as the fence fails, no node may start recovery or write to a file that node 3 locked.
     since = lab.cursor()
     lab.power.set_mode('failing', target=3)
     lab.hosts[3].kill()
-    successor = filesystem.start_successor(1, 'own3')
+    successor = filesystem.start_takeover_writer(1, 'own3')
     for nodeid in 1, 2:
-        wait_cause_reported(cluster[nodeid], 'fence:3')
+        wait_until_cause_is_reported(cluster[nodeid], 'fence:3')
     lab.wait_for('^off 3 replied error', source='power', since=lab.cursor())
     assert not successor.text()
     assert not lab.events.find('remove member 3', source='kernel', since=since)
@@ -53,7 +53,7 @@ def test_recovery_waits_for_the_fence_and_reports_why(lab):
     filesystem.rejoin(3, mount=False)
     gfs2.stall_recovery(cluster[2])
     mount = filesystem.start_mount(3)
-    wait_cause_reported(cluster[1], gfs2.stalled_cause(cluster[2]))
+    wait_until_cause_is_reported(cluster[1], gfs2.stall_cause_pattern(cluster[2]))
     lab.hosts[2].kill()
     mount.result(120)
     filesystem.write_on_all([1, 3])
@@ -61,16 +61,16 @@ def test_recovery_waits_for_the_fence_and_reports_why(lab):
     filesystem.finish(1, 3)
 
 
-def test_two_of_three_nodes_fail_in_succession(lab):
+def test_no_synced_write_is_lost_when_two_of_three_nodes_fail_in_succession(lab):
     cluster = Cluster(lab, wait_for_all=False, options='reboot_fences=1')
     filesystem = gfs2.Gfs2(cluster).start()
-    filesystem.start_own_writers()
+    filesystem.start_per_node_writers()
     for nodeid in 2, 3:
-        filesystem.leave_entry_in_journal(nodeid)
+        filesystem.create_file_only_in_journal(nodeid)
 
     kill_and_wait_fenced(cluster, 3)
     lab.hosts[2].kill()
-    successors = [filesystem.start_successor(1, file) for file in ('own2', 'own3')]
+    successors = [filesystem.start_takeover_writer(1, file) for file in ('own2', 'own3')]
     cluster.rejoin(2, mount=False)
     for successor in successors:
         successor.result(120)
@@ -86,13 +86,13 @@ def test_two_of_three_nodes_fail_in_succession(lab):
 
 
 @pytest.mark.lab(hosts=6)
-def test_failure_during_dlm_recovery_costs_no_other_node(lab):
+def test_node_failure_during_dlm_recovery_evicts_no_other_node(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(journals=6)
-    filesystem.start_own_writers(1)
+    filesystem.start_per_node_writers(1)
 
     def fail_during_recovery(victim, trigger):
-        filesystem.leave_entry_in_journal(victim)
+        filesystem.create_file_only_in_journal(victim)
         since = lab.cursor()
         trigger()
         cluster[1].wait_kernel(r'dlm: gfs: dlm_recover \d+$', since, timeout=30)
@@ -114,7 +114,7 @@ def test_failure_during_dlm_recovery_costs_no_other_node(lab):
 
 @pytest.mark.slow
 def test_mount_completes_when_another_node_fails(lab):
-    """In round one, node 2 can replay the journal; in round two, only the mounting node can."""
+    """Node 1 fails twice. First node 2 can replay its journal; then only the mounting node can."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     for others in [2], []:
@@ -136,11 +136,11 @@ def test_mount_completes_when_another_node_fails(lab):
 
 @pytest.mark.slow
 def test_read_only_survivor_reports_that_it_cannot_replay(lab):
-    """A read-write mount can complete only after the node with the read-only mount is gone."""
+    """A new read-write mount completes only after node 3, mounted read-only, has failed."""
     cluster = Cluster(lab, votes={3: 3}, options='reboot_fences=1')
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     filesystem.start_mount(3, 'noatime,ro').result(120)
-    filesystem.leave_entry_in_journal(2)
+    filesystem.create_file_only_in_journal(2)
 
     since = lab.cursor()
     for nodeid in 1, 2:
@@ -177,14 +177,14 @@ def test_replay_that_waits_for_its_lock_does_not_delay_a_second_recovery(lab):
     # Read-only mounts leave the journal of node 3 dirty.
     for nodeid in 1, 2:
         filesystem.start_mount(nodeid, 'ro').result(120)
-    filesystem.leave_entry_in_journal(3)
+    filesystem.create_file_only_in_journal(3)
     since = lab.cursor()
     lab.hosts[3].kill()
     cluster[1].wait_kernel('recover jid 0 result busy', since)
 
     lab.power.set_mode('failing', target=2)
     lab.hosts[2].kill()
-    wait_cause_reported(cluster[1], 'fenc')
+    wait_until_cause_is_reported(cluster[1], 'fenc')
     # Request the replay of journal 0. The request fails if GFS2 is already retrying that replay.
     lab.hosts[1].try_run('echo 0 >/sys/fs/gfs2/lab:gfs/lock_module/recover')
     lab.poll(lambda: not lab.hosts[1].try_run('grep -qs gfs2_recover_func /proc/*/stack')[0],
@@ -228,7 +228,7 @@ def test_journal_is_replayed_although_the_dlm_forgot_its_slot(lab):
     """Node 1 fails during a DLM recovery, while the other nodes are querying its slot."""
     cluster = Cluster(lab, wait_for_all=False, options='reboot_fences=1')
     filesystem = gfs2.Gfs2(cluster).start()
-    filesystem.leave_entry_in_journal(1)
+    filesystem.create_file_only_in_journal(1)
 
     cluster[2].dlmd.kill(signal.SIGSTOP)
     unmount = filesystem.start_unmount(3)
@@ -248,36 +248,37 @@ def test_journal_is_replayed_although_the_dlm_forgot_its_slot(lab):
     filesystem.finish(2, 3)
 
 
-def test_recovery_of_a_journal_that_the_survivors_do_not_know(lab):
+def test_survivors_recover_a_journal_that_was_added_after_they_mounted(lab):
     """Node 3 fails as a spectator, and later with a journal added after the others mounted."""
     cluster = Cluster(lab, options='reboot_fences=1')
     filesystem = gfs2.Gfs2(cluster).start(1, 2, journals=2)
 
-    def fail_and_return(survivors):
+    def fail_and_rejoin_node_3(survivors):
         kill_and_wait_fenced(cluster, 3)
         filesystem.write_on_all(survivors)
         filesystem.verify_synced_writes(survivors[0])
         filesystem.rejoin(3, mount=False)
 
-    # Node 1 mounts again after node 2 has unmounted, so it never sees more members than journals.
+    # Node 1 mounts again after node 2 has unmounted, so node 1 never sees more members than
+    # journals.
     filesystem.start_mount(3, 'spectator').result(120)
     filesystem.unmount(2, 1)
     filesystem.mount(1)
-    fail_and_return([1])
+    fail_and_rejoin_node_3([1])
 
     filesystem.mount(2)
     refused = filesystem.start_mount(3)
     assert refused.wait(120) and 'Too many users' in refused.text()
     lab.hosts[1].run(f'gfs2_jadd -j 1 -J 32 {gfs2.MOUNT_POINT}', 120)
     filesystem.mount(3)
-    filesystem.leave_entry_in_journal(3)
-    fail_and_return([1, 2])
+    filesystem.create_file_only_in_journal(3)
+    fail_and_rejoin_node_3([1, 2])
     filesystem.mount(3)
     filesystem.write_on_all()
 
-    # The others also replay the added journal when its owner withdraws.
+    # The other nodes must also replay the added journal when node 3 withdraws.
     lab.hosts[3].run(f'rm -r {gfs2.MOUNT_POINT}/of3')
-    filesystem.leave_entry_in_journal(3)
+    filesystem.create_file_only_in_journal(3)
     lab.hosts[3].allow('I/O error')
     if gfs2.crashes_after_withdrawal(lab.hosts[3]):
         lab.hosts[3].expect_exit(ignore_after='File system withdrawn')

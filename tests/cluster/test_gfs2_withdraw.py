@@ -23,7 +23,7 @@ def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
     cluster.form()
     gfs2.start_dlmd(cluster)
     bad, good = (gfs2.Gfs2(cluster, name, device, f'/mnt/{name}', NO_STATFS_SYNC)
-                 for name, device in zip(('bad', 'good'), gfs2.halve_disk(lab)))
+                 for name, device in zip(('bad', 'good'), gfs2.split_disk_in_two(lab)))
 
     def start_writer(filesystem, nodeid):
         filesystem.start_writer(nodeid, f'{filesystem.name}{nodeid}')
@@ -37,7 +37,7 @@ def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
     since = lab.cursor()
     start_withdrawal(lab.hosts[3], 'bad').result(120)
     cluster[3].wait_kernel('lab:bad.*[Ff]ile system withdrawn', since)
-    bad.start_successor(1, 'bad3').result()
+    bad.start_takeover_writer(1, 'bad3').result()
     bad.write_on_all([1, 2])
     bad.verify_synced_writes(2)
     good.wait_writes('good3')
@@ -45,8 +45,8 @@ def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
     listeners = cluster[3].vcsctl('listener list')[1]
     assert 'dlm:good' in listeners and 'dlm:bad' not in listeners
 
-    # Now disk errors cause withdrawals on two nodes at once. This is the second withdrawal from the
-    # filesystem "bad", and GFS2 on the other nodes is not notified of it.
+    # Now disk errors cause withdrawals on two nodes at once. For the filesystem "bad", this is the
+    # second withdrawal, which GFS2 does not report to the other nodes.
     for filesystem in bad, good:
         start_writer(filesystem, 2)
     since = lab.cursor()
@@ -59,7 +59,8 @@ def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
         cluster[1].wait_kernel('bad: remove member 2', since, timeout=60)
         gfs2.wait_reported(cluster[1], 'listener list', 'dlm:bad .*journals')
     else:
-        # Node 1 cannot replay the journal yet. A reloaded daemon must keep waiting.
+        # Node 1 cannot replay the journal yet, so node 2 must stay in the lockspace, even after a
+        # reload of its vcs-dlmd.
         cluster[2].wait_kernel('bad: leaving the lockspace group', since)
         reloaded = lab.cursor()
         gfs2.reload_dlmd(cluster[2])
@@ -67,8 +68,8 @@ def test_withdrawal_affects_only_one_filesystem_on_one_node(lab):
         assert not cluster[1].find_kernel('bad: remove member 2', since)
 
     lab.disk.release(1)
-    for successor in (bad.start_successor(1, 'bad2'), good.start_successor(1, 'good2'),
-                      good.start_successor(1, 'good3')):
+    for successor in (bad.start_takeover_writer(1, 'bad2'), good.start_takeover_writer(1, 'good2'),
+                      good.start_takeover_writer(1, 'good3')):
         successor.result(120)
     bad.verify_synced_writes(1)
     good.verify_synced_writes(1)
@@ -86,7 +87,7 @@ def test_node_reboots_if_its_withdrawal_hangs(lab):
     filesystem = gfs2.Gfs2(cluster).start()
     host = lab.hosts[3]
     host.allow('blocked for more than')
-    filesystem.start_own_writers(3)
+    filesystem.start_per_node_writers(3)
 
     # The withdrawal waits for gfs2_logd, which waits for the disk.
     lab.disk.hold(3)
@@ -95,13 +96,14 @@ def test_node_reboots_if_its_withdrawal_hangs(lab):
     since = lab.cursor()
     host.expect_exit()
     start_withdrawal(host)
-    successor = filesystem.start_successor(1, 'own3')
+    successor = filesystem.start_takeover_writer(1, 'own3')
     cluster[1].wait_kernel('member-failed, node 3', since, timeout=100)
     message = 'gfs: GFS2 is hung in a withdrawal'
-    # With vcs_dlm, the node reboots before a program can read the message.
+    # With vcs_dlm, the node reboots before the lab's agent can forward the message, so read the
+    # console.
     assert (message in host.console_tail() if lab.needs.kernel_dlm else
             lab.events.find(message, 3, 'dlmd', since))
-    # The power switch replies only when no write of the node is in flight.
+    # Release the delayed writes, because the fence completes only when none is in flight.
     lab.disk.release(3)
     cluster.wait_fenced(3, since)
 
@@ -112,10 +114,10 @@ def test_node_reboots_if_its_withdrawal_hangs(lab):
 
 
 @pytest.mark.slow
-def test_withdrawal_while_another_node_replays_a_journal(lab):
+def test_withdrawal_during_another_nodes_journal_replay_loses_no_write(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
-    filesystem.start_own_writers()
+    filesystem.start_per_node_writers()
 
     # Make the replay wait for the disk.
     since = lab.cursor()
@@ -132,7 +134,7 @@ def test_withdrawal_while_another_node_replays_a_journal(lab):
     withdrawal.result()
 
     for nodeid in other, 3:
-        filesystem.start_successor(replayer, f'own{nodeid}').result()
+        filesystem.start_takeover_writer(replayer, f'own{nodeid}').result()
     filesystem.wait_writes(f'own{replayer}')
     filesystem.verify_synced_writes(replayer)
     filesystem.stop_writers(replayer)
@@ -141,15 +143,15 @@ def test_withdrawal_while_another_node_replays_a_journal(lab):
 
 
 @pytest.mark.slow
-def test_withdrawal_while_another_node_mounts(lab):
+def test_withdrawal_during_another_nodes_mount_loses_no_write(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
-    filesystem.start_own_writers(1, 2)
+    filesystem.start_per_node_writers(1, 2)
 
     # Node 2 stops its lockspace for the mount, and waits for node 1.
     resume = gfs2.stall_recovery(cluster[1])
     mount = filesystem.start_mount(3)
-    gfs2.wait_reported(cluster[2], 'listener list', gfs2.stalled_cause(cluster[1]))
+    gfs2.wait_reported(cluster[2], 'listener list', gfs2.stall_cause_pattern(cluster[1]))
     since = lab.cursor()
     withdrawal = start_withdrawal(lab.hosts[2])
     cluster[2].wait_kernel('about to withdraw', since)
@@ -157,7 +159,7 @@ def test_withdrawal_while_another_node_mounts(lab):
     mount.result(120)
     withdrawal.result()
 
-    filesystem.start_successor(3, 'own2').result()
+    filesystem.start_takeover_writer(3, 'own2').result()
     filesystem.wait_writes('own1')
     filesystem.write_on_all([1, 3])
     filesystem.verify_synced_writes(3)

@@ -57,12 +57,12 @@ class Round:
             self.lab.run_on_all(EMPTY_RUN)
         self.filesystem.verify_synced_writes(self.rng.choice(self.cluster.nodeids), self.since)
         self.filesystem.stop_writers()
-        assert self.fenced_nodes() <= self.expected_fences, 'a healthy node was fenced'
+        assert self.nodes_fenced_this_round() <= self.expected_fences, 'a healthy node was fenced'
 
     def own_file(self, nodeid):
         return f'{self.seed}.{nodeid}'
 
-    def fenced_nodes(self):
+    def nodes_fenced_this_round(self):
         return {int(event.match[1]) for event in self.lab.events.find(
             r'^off (\d+) replied ok', source='power', since=self.since)}
 
@@ -72,7 +72,7 @@ class Round:
     def recover_victim(self):
         """Continue the victim's file on another node, wait for the fence, and rejoin the victim."""
         self.expected_fences.add(self.victim)
-        successor = self.filesystem.start_successor(self.third, self.own_file(self.victim))
+        successor = self.filesystem.start_takeover_writer(self.third, self.own_file(self.victim))
         self.cluster.wait_fenced(self.victim, self.since)
         successor.result()
         self.lab.network.heal()
@@ -136,7 +136,7 @@ class Round:
         self.lab.network.heal()
 
     def blocked_connection(self):
-        """Block a DLM connection until either end is fenced, or both turn out not to need it."""
+        """Block a DLM connection until one end is fenced, or both keep writing without it."""
         self.block_connection()
         names = {nodeid: f'{self.seed}.shared{nodeid}' for nodeid in (self.victim, self.other)}
         for nodeid, name in names.items():
@@ -145,16 +145,16 @@ class Round:
         # use. Only writes after 60 s therefore show that neither node needs the connection.
         settled = self.lab.now() + 60
 
-        def both_write():
+        def both_nodes_are_writing():
             return all(sum(event.time > settled for event in
                            self.filesystem.synced_writes(name, self.since)) >= 10
                        for name in names.values())
 
-        self.lab.poll(lambda: self.fenced_nodes() or both_write(), 150,
+        self.lab.poll(lambda: self.nodes_fenced_this_round() or both_nodes_are_writing(), 150,
                       'a fence, or writes on both nodes')
-        if self.fenced_nodes() == {self.other}:
+        if self.nodes_fenced_this_round() == {self.other}:
             self.victim, self.other = self.other, self.victim
-        if self.fenced_nodes():
+        if self.nodes_fenced_this_round():
             self.recover_victim()
         self.lab.network.heal()
 
@@ -201,7 +201,7 @@ def test_each_complex_fault_loses_no_synced_write(lab):
 
 
 @pytest.mark.release
-def test_soak_with_random_faults(lab, seed):
+def test_soak_random_faults_lose_no_synced_write(lab, seed):
     """Run $ROUNDS rounds. To begin with a round that failed, pass its seed as --seed."""
     run_rounds(lab, seed, [SIMPLE_FAULTS + COMPLEX_FAULTS] * int(os.environ.get('ROUNDS', 100)))
 
@@ -212,7 +212,7 @@ FIO = ('fio --name=check --bs=4k --size=1m --rw=write --verify=crc32c --fsync=32
 PROGRAMS = {
     'fio': f'{FIO}$NODEID',
     'dbench': f'dbench -t 2 -c /usr/share/dbench/client.txt -D {MOUNT_POINT}/$NODEID 1',
-    # By default, stress-ng allocates as much memory as the build machine has L3 cache.
+    # Set --cache-level, or stress-ng would allocate memory to match the build machine's L3 cache.
     'stress-ng': f'stress-ng --temp-path {MOUNT_POINT}/$NODEID --verify --timeout 2 --dir 1 '
                  '--hdd 1 --hdd-bytes 1m --link 1 --rename 1 --seek 1 --seek-size 1m '
                  '--cache-level 1',
@@ -230,26 +230,26 @@ done
 '''
 
 
-def add_programs(archive):
+def add_workload_programs(archive):
     initramfs.packaged_programs('programs', 'fio', 'dbench', 'stress-ng', 'sqlite3')(archive)
     archive.copy_tree('usr/share/dbench', initramfs.package_root('programs') / 'usr/share/dbench')
     archive.add_program(process.which('flock'))
 
 
-def wait_passes(lab, jobs, count):
+def wait_for_program_runs(lab, jobs, count):
     """Wait until each job has run its program count more times. Fail if a job exits."""
     goals = {job: job.text().count('passed') + count for job in jobs}
 
-    def have_passed():
+    def all_runs_completed():
         for job in jobs:
             assert job.running, f'{job.source} failed: {job.text()}'
         return all(job.text().count('passed') >= goal for job, goal in goals.items())
-    lab.wait_until(have_passed, 600, f'{count} passes of each program')
+    lab.wait_until(all_runs_completed, 600, f'{count} passes of each program')
 
 
 @pytest.mark.release
 # dbench and stress-ng keep the CPU busy until a deadline, so this test cannot use virtual time.
-@pytest.mark.lab(mode='realtime', software=[add_programs])
+@pytest.mark.lab(mode='realtime', software=[add_workload_programs])
 def test_standard_programs_survive_a_node_failure(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
     lab.hosts[1].run(f'cd {MOUNT_POINT} && mkdir 1 2 3 && '
@@ -257,11 +257,11 @@ def test_standard_programs_survive_a_node_failure(lab):
     jobs = {nodeid: [host.spawn(REPEAT.format(nodeid=nodeid, command=command), name)
                      for name, command in PROGRAMS.items()] for nodeid, host in lab.hosts.items()}
     survivors = jobs[1] + jobs[2]
-    wait_passes(lab, survivors + jobs[3], 1)
+    wait_for_program_runs(lab, survivors + jobs[3], 1)
 
     lab.hosts[3].kill()
     # Wait for two passes, so that at least one has begun after the failure.
-    wait_passes(lab, survivors, 2)
+    wait_for_program_runs(lab, survivors, 2)
     lab.run_on_all('touch /tmp/stop')
     for job in survivors:
         job.result(300)

@@ -17,7 +17,7 @@ HOLD_ADDRESS = f'exec address lab {ADDRESS}/32 lo'
 with_address = pytest.mark.lab(software=[initramfs.project_programs('address')])
 
 
-def wait_blocked(node, reason):
+def wait_until_listener_blocked(node, reason):
     """Wait until a listener on the node reports this wait cause, such as "stop:3"."""
     node.lab.poll(lambda: reason in node.vcsctl('listener list')[1],
                   what=f'node {node.nodeid} to wait for {reason}')
@@ -42,19 +42,19 @@ def restart_client(members, nodeid, previous):
     members[nodeid].wait_for('^stop', since)
 
 
-def restart_while_running(lab, members):
+def restart_client_while_running(lab, members):
     since = lab.cursor()
     restart_client(members, 1, '1,2,3')
     wait_joined(members, 1, since)
 
 
-def restart_while_stopping(lab, members):
-    """Restart a client while a recovery waits for it, and verify that the recovery continues."""
+def restart_client_while_stopping(lab, members):
+    """Restart a client that has not acknowledged stop(), and verify that the recovery continues."""
     members[2].command('hand')
     since = lab.cursor()
     members[1].command('withdraw')
     members[2].wait_for('^stop', since)
-    wait_blocked(members[3].node, 'stop:2')
+    wait_until_listener_blocked(members[3].node, 'stop:2')
     restart_client(members, 2, '1,2,3')
     members[3].wait_for('start .* joined 2 left - failed 1', since)
     members[1].wait_for('^ended 0', since)
@@ -63,7 +63,7 @@ def restart_while_stopping(lab, members):
     wait_joined(members, 1, since)
 
 
-def restart_while_starting(lab, members):
+def restart_client_while_starting(lab, members):
     members[3].command('hand')
     since = lab.cursor()
     members[2].command('leave')
@@ -130,9 +130,9 @@ def test_killed_client_is_replaced_and_stalled_one_is_fenced(lab):
     since = lab.cursor()
     status, output = lab.hosts[1].try_run('member lab g </dev/null')
     assert status == 1 and 'in use by another client' in output, output
-    restart_while_running(lab, members)
-    restart_while_stopping(lab, members)
-    restart_while_starting(lab, members)
+    restart_client_while_running(lab, members)
+    restart_client_while_stopping(lab, members)
+    restart_client_while_starting(lab, members)
     assert not bystanders[1].find(since=since)
 
     since = lab.cursor()
@@ -156,7 +156,7 @@ def received_messages(member, since):
     return {int(number): text for number, text in messages.items()}
 
 
-def test_messages_have_one_order_across_recoveries(lab):
+def test_members_receive_messages_in_the_same_order_across_recoveries(lab):
     """A joining member receives the message count, so that it numbers later messages correctly."""
     count = 200
     cluster = Cluster(lab)
@@ -194,7 +194,7 @@ def test_messages_have_one_order_across_recoveries(lab):
 
 
 @pytest.mark.lab(hosts=4)
-def test_late_client_gets_no_message_of_an_aborted_recovery(lab):
+def test_slow_client_receives_no_message_from_an_aborted_recovery(lab):
     cluster = Cluster(lab)
     cluster.form()
     members = form_group(cluster, manual=[2, 3])
@@ -204,7 +204,7 @@ def test_late_client_gets_no_message_of_an_aborted_recovery(lab):
     for nodeid in 2, 3:
         members[nodeid].wait_for('^stop', since)
     members[2].command('stopped')
-    wait_blocked(cluster[1], 'stop:3')
+    wait_until_listener_blocked(cluster[1], 'stop:3')
     members[2].job.kill(signal.SIGSTOP)
     members[3].command('stopped')
     # In each recovery, node 1 sends the number of messages so far.
@@ -223,7 +223,7 @@ def test_late_client_gets_no_message_of_an_aborted_recovery(lab):
 
 
 def begin_recovery(cluster, manual):
-    """Form a group, and make node 2 leave it. Node manual does not acknowledge stop()."""
+    """Form a group, and make node 2 leave it. The node `manual` does not acknowledge stop()."""
     members = form_group(cluster, [manual])
     since = cluster.lab.cursor()
     members[2].command('leave')
@@ -235,8 +235,8 @@ def test_member_that_blocks_a_recovery_is_fenced(lab):
     """The blocking member is first cut off by a partition; in a second round, it times out."""
     cluster = Cluster(lab, options='callback_timeout=6,timeout_policy=fence').start()
     members, _ = begin_recovery(cluster, manual=3)
-    wait_blocked(cluster[1], 'stop:3')
-    # minigfs is another group, and is not affected.
+    wait_until_listener_blocked(cluster[1], 'stop:3')
+    # minigfs uses a different group, so it must keep writing.
     cluster.wait_commits()
     since = lab.cursor()
     lab.network.partition([1, 2], [3])
@@ -249,7 +249,7 @@ def test_member_that_blocks_a_recovery_is_fenced(lab):
     cluster.options = 'callback_timeout=600'
     cluster.rejoin(3)
     members, since = begin_recovery(cluster, manual=3)
-    wait_blocked(cluster[1], 'stop:3')
+    wait_until_listener_blocked(cluster[1], 'stop:3')
     cluster.wait_fenced(3, since)
     members[1].wait_recovery('members 1 .* left 2 failed 3', since)
     cluster[1].wait_kernel('fence requested by node 1: blocking the recovery of g', since)
@@ -294,7 +294,7 @@ def test_recovery_restarts_only_after_a_failed_member_is_fenced(lab):
     kill_node_3(members[1], since)
 
     members, since = begin_recovery(cluster, manual=1)
-    wait_blocked(cluster[3], 'stop:1')
+    wait_until_listener_blocked(cluster[3], 'stop:1')
     kill_node_3(members[1], since)
 
     members, since = begin_recovery(cluster, manual=3)
@@ -304,13 +304,13 @@ def test_recovery_restarts_only_after_a_failed_member_is_fenced(lab):
     cluster.finish(1, 2)
 
 
-def address_holders(lab):
+def nodes_with_floating_address(lab):
     return [nodeid for nodeid, output in lab.run_on_all('exec ip address show lo').items()
             if ADDRESS in output]
 
 
-def start_in_order(lab, nodeids, command, source):
-    """Start a service on one node after another, so that it is active on the first node."""
+def start_service_on_nodes_in_order(lab, nodeids, command, source):
+    """Start an exclusive service on each node in turn, so that it is active on the first node."""
     jobs = {}
     for nodeid in nodeids:
         since = lab.cursor()
@@ -324,12 +324,12 @@ def test_exclusive_service_moves_after_release_or_fence(lab):
     """The services are a command of "vcsctl run" and a floating IP address."""
     cluster = Cluster(lab)
     cluster.form()
-    jobs = start_in_order(lab, lab.nodeids, 'exec vcsctl run --group job lab -- '
-                          'sh -c "echo begins; sleep 1000 & wait"', 'job')
-    addresses = start_in_order(lab, lab.nodeids, HOLD_ADDRESS, 'address')
+    jobs = start_service_on_nodes_in_order(lab, lab.nodeids, 'exec vcsctl run --group job lab -- '
+                                           'sh -c "echo begins; sleep 1000 & wait"', 'job')
+    addresses = start_service_on_nodes_in_order(lab, lab.nodeids, HOLD_ADDRESS, 'address')
     lab.wait_for('begins', 1, 'job')
     assert [event.nodeid for event in lab.events.find('begins', source='job')] == [1]
-    assert address_holders(lab) == [1]
+    assert nodes_with_floating_address(lab) == [1]
 
     # When vcsctl is killed, all processes of its command must be killed too.
     since = lab.cursor()
@@ -342,13 +342,13 @@ def test_exclusive_service_moves_after_release_or_fence(lab):
     addresses[1].kill()
     cluster[1].wait_kernel('listener address:.*: client exited', since)
     lab.sleep(1)
-    assert address_holders(lab) == [1]
+    assert nodes_with_floating_address(lab) == [1]
     addresses[1] = lab.hosts[1].spawn(HOLD_ADDRESS, 'address')
     lab.wait_for('acquired', 1, 'address', since)
     since = lab.cursor()
     addresses[1].kill(signal.SIGTERM)
     lab.wait_for('acquired', 2, 'address', since)
-    assert address_holders(lab) == [2]
+    assert nodes_with_floating_address(lab) == [2]
 
     since = lab.cursor()
     lab.hosts[2].kill()
@@ -366,8 +366,8 @@ def test_exclusive_service_moves_after_release_or_fence(lab):
 
 def test_detached_process_of_a_command_ends_when_its_subreaper_is_killed(lab):
     Cluster(lab).form()
-    start_in_order(lab, [1, 2], 'exec vcsctl run --group job lab -- '
-                   'sh -c "setsid sleep 1000 & wait"', 'job')
+    start_service_on_nodes_in_order(lab, [1, 2], 'exec vcsctl run --group job lab -- '
+                                    'sh -c "setsid sleep 1000 & wait"', 'job')
     first, second = lab.hosts[1], lab.hosts[2]
     lab.poll(lambda: first.try_run('pidof sleep')[1], what='the command to start')
     first.run('kill -9 $(grep -lx vcs-subreaper /proc/[0-9]*/comm | cut -d/ -f3)')
@@ -376,14 +376,14 @@ def test_detached_process_of_a_command_ends_when_its_subreaper_is_killed(lab):
 
 
 @with_address
-def test_storage_fence_recovers_the_filesystem_but_moves_no_address(lab):
+def test_storage_fence_allows_recovery_but_not_ip_failover(lab):
     def configure_fencing(extra=''):
         for nodeid in 1, 2:
             lab.hosts[nodeid].put('/etc/vcs/fence.conf', FENCE_CONF.format(
                 name=cluster.name, timeout=5, retries=0) + extra, 0o600)
 
     cluster = Cluster(lab).start()
-    addresses = start_in_order(lab, [3, 1], HOLD_ADDRESS, 'address')
+    addresses = start_service_on_nodes_in_order(lab, [3, 1], HOLD_ADDRESS, 'address')
     configure_fencing('type = storage\n')
 
     since = lab.cursor()
@@ -395,8 +395,8 @@ def test_storage_fence_recovers_the_filesystem_but_moves_no_address(lab):
     cluster[3].wait_event('state', since, state='evicted')
     cluster.wait_members([1, 2])
     cluster[1].wait_kernel('the node must be powered off', since)
-    wait_blocked(cluster[1], 'fence:3')
-    assert 1 not in address_holders(lab)
+    wait_until_listener_blocked(cluster[1], 'fence:3')
+    assert 1 not in nodes_with_floating_address(lab)
 
     lab.power.set_mode('normal')
     configure_fencing()
@@ -409,13 +409,13 @@ def test_storage_fence_recovers_the_filesystem_but_moves_no_address(lab):
     cluster.finish()
 
 
-def wait_template(cluster, message, since):
+def wait_for_template_consumer_message(cluster, message, since):
     """Wait until samples/template/consumer_template.c logs this on all nodes."""
     for node in cluster:
         node.wait_kernel(f'consumer_template: {message}', since)
 
 
-def wait_template_slots(cluster, since):
+def wait_for_template_consumer_slots(cluster, since):
     """Wait for a recovery with all nodes. Verify that they agree on slots and node names."""
     def recovered_slots(node):
         lines = [event.text for event in node.find_kernel('consumer_template: ', since)]
@@ -433,11 +433,11 @@ def wait_template_slots(cluster, since):
 
 # Only cman keeps its view during a partition; corosync installs a new one at once.
 @pytest.mark.lab(providers=['cman'])
-def test_kernel_consumer_waits_for_its_cluster_and_follows_quorum(lab):
+def test_kernel_consumer_waits_for_the_join_and_is_notified_of_quorum_changes(lab):
     def lose_quorum():
         since = lab.cursor()
         lab.network.partition([1], [2], [3])
-        wait_template(cluster, 'the cluster is not quorate', since)
+        wait_for_template_consumer_message(cluster, 'the cluster is not quorate', since)
 
     cluster = Cluster(lab)
     cluster.prepare()
@@ -446,27 +446,28 @@ def test_kernel_consumer_waits_for_its_cluster_and_follows_quorum(lab):
     for command in 'vcsctl listener list', 'vcsctl listener list lab':
         assert re.search('template .* blocked .* cluster:lab ', cluster[1].host.run(command))
     cluster.join()
-    wait_template_slots(cluster, 0)
+    wait_for_template_consumer_slots(cluster, 0)
     assert 'cluster:' not in cluster[1].host.run('vcsctl listener list')
 
     running = lab.cursor()
     lose_quorum()
     since = lab.cursor()
     lab.network.heal()
-    wait_template(cluster, 'the cluster is quorate', since)
+    wait_for_template_consumer_message(cluster, 'the cluster is quorate', since)
     assert not lab.events.find('consumer_template: stopped', source='kernel', since=running)
 
-    # Without quorum, a forced leave causes no fence. The consumers then join the next cluster.
+    # Without quorum, a forced leave causes no fence. The consumers must register again when a new
+    # cluster forms.
     lose_quorum()
     since = lab.cursor()
     for node in cluster:
         node.leave(force=True)
         node.wait_event('state', since, state='left')
-    wait_template(cluster, f'ended with error -{errno.ECONNABORTED}', since)
+    wait_for_template_consumer_message(cluster, f'ended with error -{errno.ECONNABORTED}', since)
     lab.network.heal()
     cluster.join()
     lab.wait_for('consumer_template: new group', source='kernel', since=since)
-    wait_template_slots(cluster, since)
+    wait_for_template_consumer_slots(cluster, since)
 
     for node in cluster:
         node.host.unload('consumer_template')

@@ -27,7 +27,7 @@ def run_cases(lab, tally, *cases):
         tally.cases({f'guests: {case.__name__}': 'passed'})
 
 
-def crash(hosts, nodeid, name):
+def kill_guest_qemu(hosts, nodeid, name):
     hosts.run(nodeid, f'kill -9 $(cat /run/libvirt/qemu/{name}.pid)')
 
 
@@ -42,15 +42,15 @@ def force_guest_file_rewrite(hosts, nodeid, name):
 
 def wait_failover(hosts, name, failed):
     """Wait until another host runs the guest or fails to start it. Return the status message."""
-    def settled_entry():
+    def find_failover_result():
         entry = hosts.guests(1)[name]
         return (entry['host'] != failed and (entry['has_error'] or entry['state'] == 'running') and
                 entry)
-    return hosts.lab.poll(settled_entry, libvirt.TIMEOUT, f'guest "{name}" to fail over',
+    return hosts.lab.poll(find_failover_result, libvirt.TIMEOUT, f'guest "{name}" to fail over',
                           max_interval=0.1)['message']
 
 
-def guest_check_lines(hosts, nodeid):
+def run_vcsctl_check_for_guests(hosts, nodeid):
     """Return the lines of "vcsctl check" about guests.
 
     The other checks fail, because the nodes joined without a configuration file.
@@ -133,7 +133,7 @@ def guest_destroyed_while_starting_stays_stopped(lab, hosts):
 def hosts_are_named(lab, hosts):
     """Verify that the guest commands accept and show node names.
 
-    Only node 1 has the node names, so wait_state() would find that the hosts disagree.
+    Only node 1 knows the names, so the hosts' outputs differ and wait_state() cannot be used.
     """
     lab.hosts[1].put(configuration.CONF, ''.join(
         f'[node {n}]\nname = node{n}\naddress = 10.77.0.{n}\n' for n in (1, 2, 3)), 0o600)
@@ -152,8 +152,8 @@ def hosts_are_named(lab, hosts):
 def failover_keeps_a_snapshot_overlay(lab, hosts):
     """Give the guest a snapshot overlay, as backup programs do, and then kill its host.
 
-    Before the failure, apply the definition from before the snapshot again, and hot-plug another
-    disk. If the overlay were lost, the guest's counter would go back.
+    Before the failure, restore the pre-snapshot domain XML and hot-plug another disk. If the
+    failover lost the overlay, the guest's counter would go backwards.
     """
     hosts.add(3, 'backup')
     hosts.run(3, '''set -e
@@ -181,7 +181,7 @@ def unrecorded_snapshot_blocks_the_restart(lab, hosts):
     hosts.wait_count('late', [3], count=3)
     lab.hosts[3].kill()
     hosts.wait_state('late', 'waiting', 'late.overlay is a newer overlay')
-    assert 'FAIL  guests    late: ' in guest_check_lines(hosts, 1)
+    assert 'FAIL  guests    late: ' in run_vcsctl_check_for_guests(hosts, 1)
     # Wait until each host has tried once to start the guest.
     lab.sleep(3)
     host = hosts.guests(1)['late']['host']
@@ -198,7 +198,8 @@ def unrecorded_snapshot_blocks_the_restart(lab, hosts):
 def unrecorded_switch_to_local_images_blocks_the_restart(lab, hosts):
     """Switch guests to local images while vcs-guestd is down, and then kill their host.
 
-    GFS2 has no trace of the new images. Only the locks of the failed host reveal them.
+    The new images are not on GFS2. Only the failed host's image locks show that the old images were
+    no longer in use.
     """
     for name in 'snap', 'pivot', 'same':
         hosts.add(3, name)
@@ -264,7 +265,7 @@ def restart_uses_the_disks_of_the_running_guest(lab, hosts):
     hosts.start_guestd(*lab.nodeids)
     hosts.wait_state('unseen', 'running')
     hosts.wait_count('unseen', count=3)
-    crash(hosts, 1, 'unseen')
+    kill_guest_qemu(hosts, 1, 'unseen')
     hosts.wait_count('unseen', run=2)
     hosts.remove('unseen')
 
@@ -291,12 +292,12 @@ def virsh_commands_are_followed(lab, hosts):
 def crashed_guest_is_restarted_three_times(_, hosts):
     hosts.add(2, 'frail')
     for run in 2, 3, 4:
-        crash(hosts, 2, 'frail')
+        kill_guest_qemu(hosts, 2, 'frail')
         hosts.wait_count('frail', run=run)
         hosts.wait_state('frail', 'running')
-    crash(hosts, 2, 'frail')
+    kill_guest_qemu(hosts, 2, 'frail')
     hosts.wait_state('frail', 'crashed', 'crashed 4 times')
-    assert 'FAIL  guests    frail: crashed 4 times' in guest_check_lines(hosts, 1)
+    assert 'FAIL  guests    frail: crashed 4 times' in run_vcsctl_check_for_guests(hosts, 1)
     hosts.run(2, 'virsh start frail')
     hosts.wait_state('frail', 'running')
     hosts.remove('frail')
@@ -326,7 +327,7 @@ def unsafe_definitions_are_refused(lab, hosts):
     hosts.run(1, 'truncate -s 1M /run/more; virsh attach-disk --config twice /run/more hdb')
     hosts.wait_state('twice', 'running', '/run/more is not on a GFS2')
     hosts.migrate('twice', 1, 2)
-    crash(hosts, 2, 'twice')
+    kill_guest_qemu(hosts, 2, 'twice')
     hosts.wait_state('twice', 'waiting', '/run/more is not on a GFS2')
     # Wait until each host has tried once to start the guest.
     lab.sleep(3)
@@ -343,7 +344,7 @@ def host_without_the_hook_accepts_no_guests(_, hosts):
     hosts.run(3, 'mv /etc/libvirt/hooks /run')
     restart_libvirtd()
     hosts.wait_output(1, 'vcsctl guest list', 'node 3 cannot host guests: libvirt does not call')
-    assert 'node 3 cannot host guests' in guest_check_lines(hosts, 1)
+    assert 'node 3 cannot host guests' in run_vcsctl_check_for_guests(hosts, 1)
     hosts.run(3, 'mv /run/hooks /etc/libvirt')
     restart_libvirtd()
     hosts.wait_accepting_guests(3)
@@ -396,7 +397,7 @@ def drain_without_migration_needs_force(_, hosts):
     hosts.remove('fixed', 'large')
 
 
-def add_script(archive):
+def add_script_utility(archive):
     archive.add_program(process.which('script'))
 
 
@@ -430,55 +431,55 @@ def drain_asks_before_it_shuts_a_guest_down(lab, hosts):
     assert hosts.wait_count('mobile', [2, 3]).run == 1
 
 
-def test_failover(lab, tally):
+def test_failover_keeps_snapshot_overlay_and_commands_use_node_names(lab, tally):
     run_cases(lab, tally, hosts_are_named, failover_keeps_a_snapshot_overlay)
 
 
 @pytest.mark.slow
-def test_changes_through_virsh(lab, tally):
+def test_guestd_tracks_changes_made_with_virsh(lab, tally):
     run_cases(lab, tally, virsh_commands_are_followed, restart_uses_the_disks_of_the_running_guest)
 
 
 @pytest.mark.release
-# Direct I/O is refused only on the stock DLM.
+# Use only the stock DLM: a case expects direct I/O to be refused, and the patched DLM allows it.
 @pytest.mark.lab(any_dlm=False)
-def test_errors_and_restarts(lab, tally):
+def test_guests_are_restarted_and_unsafe_setups_are_refused(lab, tally):
     run_cases(lab, tally, guest_restarts_on_its_preferred_host,
               crashed_guest_is_restarted_three_times, unsafe_definitions_are_refused,
               host_without_the_hook_accepts_no_guests)
 
 
 @pytest.mark.release
-def test_destroy_after_failover(lab, tally):
+def test_guest_destroyed_after_failover_is_not_restarted(lab, tally):
     run_cases(lab, tally, guest_destroyed_after_a_failover_stays_stopped)
 
 
 @pytest.mark.release
-def test_destroy_while_starting(lab, tally):
+def test_guest_destroyed_while_starting_is_not_restarted(lab, tally):
     run_cases(lab, tally, guest_destroyed_while_starting_stays_stopped)
 
 
 @pytest.mark.release
-def test_maintenance(lab, tally):
+def test_guests_survive_daemon_restarts_and_host_drains(lab, tally):
     run_cases(lab, tally, daemon_may_restart_but_not_stay_down,
               guests_survive_a_rolling_reboot, drain_without_migration_needs_force)
 
 
 @pytest.mark.release
-def test_uncertain_disks(lab, tally):
+def test_guest_is_not_restarted_if_its_current_disk_image_is_unknown(lab, tally):
     run_cases(lab, tally, unrecorded_snapshot_blocks_the_restart,
               unrecorded_switch_to_local_images_blocks_the_restart,
               unfinished_block_job_blocks_the_restart)
 
 
 @pytest.mark.release
-def test_paused_guests(lab, tally):
+def test_paused_guest_is_restarted_on_another_host(lab, tally):
     run_cases(lab, tally, paused_guest_fails_over)
 
 
 @pytest.mark.release
-@pytest.mark.lab(software=(libvirt.add_libvirt, add_script))
-def test_drain_asks(lab, tally):
+@pytest.mark.lab(software=(libvirt.add_libvirt, add_script_utility))
+def test_drain_prompts_before_shutting_down_a_guest(lab, tally):
     run_cases(lab, tally, drain_asks_before_it_shuts_a_guest_down)
 
 
@@ -503,7 +504,7 @@ def direct_io_guest_migrates_and_fails_over(lab, hosts):
     assert_opened_with_o_direct(hosts, 1, 'fast')
     hosts.migrate('fast', 1, 3)
     assert_opened_with_o_direct(hosts, 3, 'fast')
-    hosts.wait_output(2, 'vcsctl status', 'safe; used by guests')
+    hosts.wait_output(2, 'vcsctl status', 'safe; guests use direct I/O')
 
     # Stop libvirtd, so that vcs-guestd cannot restart the guest yet.
     lab.run_on_all('killall -STOP libvirtd', [1, 2])
@@ -550,10 +551,10 @@ def direct_io_is_refused_beside_a_stock_dlm(lab, hosts):
                     f'virsh attach-disk fast {SHARED}/more vdb --cache none --config --live')
     hosts.wait_output(3 - host, 'vcsctl guest list', unsafe)
     hosts.wait_output(host, 'virsh domstate fast', 'paused')
-    assert 'FAIL  guests    fast: direct I/O is unsafe' in guest_check_lines(hosts, 1)
+    assert 'FAIL  guests    fast: direct I/O is unsafe' in run_vcsctl_check_for_guests(hosts, 1)
     hosts.wait_output(3, 'vcsctl status', 'UNSAFE and in use')
     # After a crash, the guest waits until node 3 has unmounted.
-    crash(hosts, host, 'fast')
+    kill_guest_qemu(hosts, host, 'fast')
     lab.poll(lambda: hosts.guests(1)['fast']['state'] == 'waiting', libvirt.TIMEOUT,
              'guest "fast" to enter the state "waiting"')
     hosts.wait_output(3, 'vcsctl status', 'direct I/O   unsafe;')
@@ -561,12 +562,12 @@ def direct_io_is_refused_beside_a_stock_dlm(lab, hosts):
     hosts.wait_count('fast', run=run + 1)
 
 
-def hot_plug(hosts, name, target, options):
+def hot_plug_disk(hosts, name, target, options):
     image = f'{SHARED}/{name}-{target}.img'
     hosts.run(1, f'truncate -s 1M {image} && virsh attach-disk {name} {image} {target} {options}')
 
 
-def wait_paused(hosts, name):
+def wait_until_guest_paused(hosts, name):
     hosts.wait_output(1, f'virsh domstate {name}', 'paused')
     hosts.wait_state(name, 'paused', 'node 3 lacks the DLM fix.*resumes when direct I/O is safe')
 
@@ -574,10 +575,10 @@ def wait_paused(hosts, name):
 def unsafe_hot_plug_pauses_the_guest(lab, hosts):
     hosts.add(1, 'plug')
     run = hosts.wait_count('plug').run
-    hot_plug(hosts, 'plug', 'vdb', '--cache none')
-    wait_paused(hosts, 'plug')
+    hot_plug_disk(hosts, 'plug', 'vdb', '--cache none')
+    wait_until_guest_paused(hosts, 'plug')
     hosts.run(1, 'virsh resume plug')
-    wait_paused(hosts, 'plug')
+    wait_until_guest_paused(hosts, 'plug')
 
     # The restarted vcs-guestd must know that its predecessor, not an administrator, paused the
     # guest.
@@ -598,9 +599,9 @@ def safe_hot_plug_takes_the_claim(lab, hosts):
     assert not hosts.cluster[3].query('status')['direct_io']['claimed']
     since = lab.cursor()
     hosts.stop_guestd(1, signal='KILL')
-    hot_plug(hosts, 'plug', 'vdc', '--mode shareable')
+    hot_plug_disk(hosts, 'plug', 'vdc', '--mode shareable')
     hosts.start_guestd(1)
-    hosts.wait_output(3, 'vcsctl status', 'safe; used by guests')
+    hosts.wait_output(3, 'vcsctl status', 'safe; guests use direct I/O')
     assert_mount_is_refused(lab, hosts)
     hosts.wait_count('plug', [1])
     assert not lab.events.find('plug: paused', source='guestd', since=since)
@@ -608,13 +609,13 @@ def safe_hot_plug_takes_the_claim(lab, hosts):
 
 @pytest.mark.slow
 @pytest.mark.lab(patched=('dlm',), patched_on=(1, 2))
-def test_direct_io_hot_plug(lab, tally):
+def test_hot_plugged_direct_io_disk_pauses_the_guest_only_if_unsafe(lab, tally):
     run_cases(lab, tally, unsafe_hot_plug_pauses_the_guest, safe_hot_plug_takes_the_claim)
 
 
 @pytest.mark.slow
 @pytest.mark.lab(patched=('dlm',))
-def test_direct_io(lab, tally):
+def test_direct_io_guest_runs_only_with_the_patched_dlm(lab, tally):
     run_cases(lab, tally, direct_io_guest_migrates_and_fails_over,
               claim_lasts_as_long_as_the_guest_runs, direct_io_is_refused_beside_a_stock_dlm)
 
@@ -633,7 +634,7 @@ class MappedFilesystem(filesystems.Filesystems):
                             f'"0 {self.sectors} linear {self.partition} 0" && dmsetup mknodes',
                             nodeids)
 
-    def lose_paths(self, nodeid):
+    def fail_all_paths(self, nodeid):
         self.lab.hosts[nodeid].run(
             f'dmsetup --noudevsync reload san1 --table "0 {self.sectors} error" && '
             'dmsetup --noudevsync --noflush --nolockfs resume san1')
@@ -642,7 +643,7 @@ class MappedFilesystem(filesystems.Filesystems):
 def check_storage_failure(lab, hosts, fault):
     hosts.add(3, 'web')
     hosts.wait_state('web', 'running')
-    assert 'FAIL' not in guest_check_lines(hosts, 1)
+    assert 'FAIL' not in run_vcsctl_check_for_guests(hosts, 1)
     for host in lab.hosts.values():
         host.allow('withdraw')
     lab.hosts[3].allow('I/O error|gfs2')
@@ -653,7 +654,7 @@ def check_storage_failure(lab, hosts, fault):
     else:
         # On Linux 6.1, the withdrawal after an I/O error may hang, and the host then reboots.
         hosts.filesystems.expect_failure(3)
-        hosts.filesystems.lose_paths(3)
+        hosts.filesystems.fail_all_paths(3)
     # A reboot of the host would also cause a failover, so check that the host stops the guest while
     # it is still up.
     lab.poll(lambda: (entry := hosts.guests(1)['web'])['host'] != 3 or entry['state'] != 'running',
@@ -663,7 +664,7 @@ def check_storage_failure(lab, hosts, fault):
     assert hosts.wait_state('web', 'running', '^$')['host'] != 3
     if fault == 'withdrawal':
         assert not hosts.run(3, 'virsh -q list').strip()
-        assert 'FAIL  guests    node 3 cannot host guests' in guest_check_lines(hosts, 3)
+        assert 'FAIL  guests    node 3 cannot host guests' in run_vcsctl_check_for_guests(hosts, 3)
     assert ('FAIL  guests    node 3 cannot host guests' in
             lab.hosts[1].try_run('vcsctl check lab')[1] or lab.hosts[3].state != 'up')
     assert hosts.wait_count('web', count=8).run == 2
@@ -673,7 +674,7 @@ def check_storage_failure(lab, hosts, fault):
 @pytest.mark.release
 @pytest.mark.lab(software=(libvirt.add_libvirt, initramfs.packaged_programs('iscsi', 'dmsetup')))
 @pytest.mark.parametrize('fault', ['withdrawal', 'lost disk'])
-def test_guest_leaves_a_host_whose_storage_failed(lab, fault):
+def test_guest_fails_over_when_its_host_loses_storage(lab, fault):
     if gfs2.crashes_after_withdrawal(lab.hosts[3]):
         pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
     check_storage_failure(lab, Hypervisors(lab, MappedFilesystem), fault)
@@ -681,8 +682,8 @@ def test_guest_leaves_a_host_whose_storage_failed(lab, fault):
 
 @pytest.mark.release
 @pytest.mark.lab(**uefi_guest.NEEDS)
-def test_uefi_variables_and_tpm_state_follow_the_guest(lab):
-    def wait_replicated(nodeid):
+def test_uefi_variables_and_tpm_state_survive_migration_and_failover(lab):
+    def wait_until_nvram_and_tpm_replicated(nodeid):
         hosts.run(nodeid, f'''
             until cmp /var/lib/libvirt/qemu/nvram/real_VARS.fd {SHARED}/vcs-guests/*.nvram &&
                   cmp /var/lib/libvirt/swtpm/*/tpm2/*.permall {SHARED}/vcs-guests/*.tpm; do
@@ -691,7 +692,7 @@ def test_uefi_variables_and_tpm_state_follow_the_guest(lab):
 
     hosts = Hypervisors(lab)
     guest = uefi_guest.UefiGuest(hosts, 1, 'real')
-    assert guest.wait_next_report() == 'boot: disk=0 uefi=0 tpm=0'
+    assert guest.wait_next_counter_line() == 'boot: disk=0 uefi=0 tpm=0'
     hosts.run(1, 'vcsctl guest add real --prefer 2')
     assert guest.increment(1) == 'step: disk=1 uefi=1 tpm=1'
 
@@ -699,10 +700,10 @@ def test_uefi_variables_and_tpm_state_follow_the_guest(lab):
     assert guest.increment(2) == 'step: disk=2 uefi=2 tpm=2'
     hosts.reboot(1)
     hosts.run(2, 'vcsctl guest set real --prefer 3')
-    wait_replicated(2)
+    wait_until_nvram_and_tpm_replicated(2)
 
     lab.hosts[2].kill()
-    assert guest.wait_next_report() == 'boot: disk=2 uefi=2 tpm=2'
+    assert guest.wait_next_counter_line() == 'boot: disk=2 uefi=2 tpm=2'
     assert hosts.wait_state('real', 'running', '^$')['host'] == 3
 
 
@@ -782,8 +783,8 @@ class Faults:
 
 @pytest.mark.release
 @pytest.mark.parametrize('batch', range(0, int(os.environ.get('ROUNDS') or 10), 10))
-def test_soak(lab, batch):
-    """Run ROUNDS random faults, in batches of ten on new hosts. Each batch has every kind."""
+def test_soak_random_faults_never_run_a_guest_twice(lab, batch):
+    """Run ROUNDS random faults, in batches of ten on new hosts. Each batch has every fault type."""
     lab.rng.seed(lab.seed + batch)
     faults = Faults(lab)
     kinds = lab.rng.sample(Faults.KINDS, len(Faults.KINDS))

@@ -33,7 +33,7 @@ def kill_and_wait_fenced(cluster, nodeid):
     cluster.wait_fenced(nodeid, since)
 
 
-def spawn_until(host, command, text):
+def spawn_and_wait_for_output(host, command, text):
     job = host.spawn(f'exec {command}', 'locks')
     host.lab.wait_until(lambda: text in job.text(), 120, f'"{text}" from {command}')
     return job
@@ -72,7 +72,7 @@ def test_mount_without_a_cluster_fails_and_the_module_unloads(lab):
     host.run('rmmod vcs_dlm gfs2 dlm')
 
 
-def test_mount_is_refused_if_the_node_may_not_reboot(lab):
+def test_mount_is_refused_if_the_eviction_policy_forbids_a_reboot(lab):
     cluster = Cluster(lab, options='on_eviction=stop')
     filesystem = gfs2.Gfs2(cluster)
     cluster.form()
@@ -192,7 +192,7 @@ def test_waiting_mount_is_reported_and_can_be_killed(lab):
 
 @pytest.mark.release
 def test_waiting_unmount_is_reported(lab):
-    """Node 3 masters none of node 1's locks, but the unmount waits for its connection to close."""
+    """Node 1's unmount needs no lock from the stalled node 3, but waits to disconnect from it."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     filesystem.start_mount(3, 'spectator').result(120)
@@ -221,11 +221,11 @@ def test_journal_of_a_withdrawn_member_is_recovered(lab):
     if gfs2.crashes_after_withdrawal(lab.hosts[3]):
         pytest.skip('this kernel crashes after a withdrawal; see kernel-bugs.rst')
     filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 3)
-    filesystem.leave_entry_in_journal(3)
+    filesystem.create_file_only_in_journal(3)
     since = lab.cursor()
     lab.hosts[3].run('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw', 120)
-    # Wait for the replay that vcs_dlm requests. GFS2 also requests a replay itself, but does not
-    # keep the withdrawn node's locks blocked meanwhile.
+    # Wait for the replay that vcs_dlm requests. GFS2 requests a replay too, but during that one the
+    # withdrawn node's locks do not stay blocked.
     filesystem.cluster[1].wait_kernel(r'recover generation \d+ jid 1', since)
     assert filesystem.verify_synced_writes(1) == 1
     filesystem.unmount(1)
@@ -240,7 +240,7 @@ def test_journal_is_replayed_only_after_a_power_fence(lab):
 
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 3)
-    filesystem.leave_entry_in_journal(3)
+    filesystem.create_file_only_in_journal(3)
     configure_fencing('type = storage\n')
     lab.power.set_mode('storage', target=3)
     since = lab.cursor()
@@ -264,9 +264,9 @@ def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
     """
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(3, 1, 2)
-    # Free journal 0, or the next mount on node 3 would take over and replay that of node 1.
+    # Free journal 0. Otherwise the next mount on node 3 would take node 1's journal and replay it.
     filesystem.unmount(3)
-    filesystem.leave_entry_in_journal(1)
+    filesystem.create_file_only_in_journal(1)
 
     lab.network.block_port(gfs2.DLM_PORT, (1, 3), (3, 1))
     since = lab.cursor()
@@ -279,7 +279,7 @@ def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
 
 
 @pytest.mark.release
-def test_node_fails_before_it_has_a_journal(lab):
+def test_no_replay_for_a_node_that_fails_before_it_has_a_journal(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     resume, since = gfs2.stall_recovery(cluster[3]), lab.cursor()
@@ -301,7 +301,7 @@ def test_spectator_in_the_first_slot_resumes_after_a_failure(lab):
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.unmount(1)
     filesystem.start_mount(1, 'spectator').result(120)
-    filesystem.leave_entry_in_journal(3)
+    filesystem.create_file_only_in_journal(3)
 
     # Delay the replay on node 2, so that the spectator finds the journal still dirty.
     since = lab.cursor()
@@ -314,11 +314,11 @@ def test_spectator_in_the_first_slot_resumes_after_a_failure(lab):
 
 
 @pytest.mark.slow
-def test_mounting_node_replays_before_it_uses_a_lock(lab):
+def test_mounting_node_replays_a_dirty_journal_before_it_uses_a_lock(lab):
     """The mounting node is the only survivor, and the journal is dirty (safety.rst, S8)."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
-    filesystem.leave_entry_in_journal(1)
+    filesystem.create_file_only_in_journal(1)
     since = lab.cursor()
     mount = filesystem.start_mount(3)
     cluster[3].wait_kernel('Joined cluster. Now mounting FS', since)
@@ -335,7 +335,7 @@ def test_mounting_spectator_lets_a_writer_mount_and_replay(lab):
     """The only writer fails during the spectator's mount, which then waits for the replay."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
-    filesystem.leave_entry_in_journal(1)
+    filesystem.create_file_only_in_journal(1)
     since = lab.cursor()
     spectator = filesystem.start_mount(3, 'spectator')
     cluster[3].wait_kernel('Joined cluster. Now mounting FS', since)
@@ -359,7 +359,7 @@ def test_node_unmounts_after_replaying_a_journal_that_it_added(lab):
     filesystem = gfs2.Gfs2(cluster).start(1, journals=1)
     lab.hosts[1].run(f'gfs2_jadd -j 1 -J 32 {MOUNT_POINT}', 120)
     filesystem.mount(2)
-    filesystem.leave_entry_in_journal(2)
+    filesystem.create_file_only_in_journal(2)
     kill_and_wait_fenced(cluster, 2)
     assert filesystem.verify_synced_writes(1) == 1
     filesystem.finish(1)
@@ -367,14 +367,14 @@ def test_node_unmounts_after_replaying_a_journal_that_it_added(lab):
 
 @pytest.mark.release
 @pytest.mark.lab(providers=['cman'], portable=False)
-def test_unmounting_node_does_not_take_an_added_journal_for_a_missing_one(lab):
-    """Node 1 must not report success, or the other nodes would assume the journal was replayed."""
+def test_unmounting_node_does_not_report_an_added_journal_as_replayed(lab):
+    """Node 1 must not report a successful replay, or no other node would replay the journal."""
     cluster, host = Cluster(lab), lab.hosts[1]
     host.use_kernel_patch('gfs2', 'emptied-journal-list')
     filesystem = gfs2.Gfs2(cluster).start(1, journals=1)
     host.run(f'gfs2_jadd -j 1 -J 32 {MOUNT_POINT}', 120)
     filesystem.mount(2)
-    filesystem.leave_entry_in_journal(2)
+    filesystem.create_file_only_in_journal(2)
 
     # A read-only filesystem can be unmounted while its locks are blocked.
     host.run(f'mount -o remount,ro {MOUNT_POINT}')
@@ -419,7 +419,7 @@ def test_recovery_does_not_wait_for_a_journal_that_is_being_added(lab):
     first, second, _ = lab.hosts.values()
     first.run(f'gfs2_jadd -j 1 -J 32 {MOUNT_POINT}', 120)
     filesystem.mount(2)
-    filesystem.leave_entry_in_journal(2)
+    filesystem.create_file_only_in_journal(2)
     for host in first, second:
         host.run(f'mkdir /mnt/meta && mount -t gfs2meta {MOUNT_POINT} /mnt/meta')
 
@@ -462,7 +462,7 @@ def test_recovery_does_not_wait_for_a_connection_to_the_failed_node(lab):
 
 # POSIX locks
 
-def test_posix_locks(lab):
+def test_posix_locks_work_across_mounts_and_failures(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 3)
     first, second, third = lab.hosts.values()
@@ -470,8 +470,8 @@ def test_posix_locks(lab):
 
     # A new member must receive all POSIX locks, even if that takes more messages than may be in
     # flight at one time.
-    holders = [spawn_until(first, f'plocks hold {MOUNT_POINT}/many 200', 'holds 200'),
-               spawn_until(third, f'plocks hold {FILE} 1', 'holds 1')]
+    holders = [spawn_and_wait_for_output(first, f'plocks hold {MOUNT_POINT}/many 200', 'holds 200'),
+               spawn_and_wait_for_output(third, f'plocks hold {FILE} 1', 'holds 1')]
     filesystem.mount(2)
     pid = first.run('pidof plocks')
     assert first.run(f'exec plocks count {MOUNT_POINT}/many 201') == f'200 {pid}'
@@ -479,15 +479,16 @@ def test_posix_locks(lab):
 
     # An interrupted waiter must not be granted the lock later. Other waiters keep waiting through a
     # recovery.
-    interrupted = spawn_until(first, f'plocks alarm {FILE}', 'Interrupted system call')
-    waiter = start_waiter(second)
+    interrupted = spawn_and_wait_for_output(first, f'plocks alarm {FILE}',
+                                            'Interrupted system call')
+    waiter = start_lock_waiter(second)
     kill_and_wait_fenced(cluster, 3)
     lab.wait_until(lambda: 'locked' in waiter.text(), what="the failed node's lock")
 
     kill_jobs(waiter, holders[0])
     lab.poll(lambda: second.run(f'exec plocks count {MOUNT_POINT}/many 200') == '0 0',
              what='the release of the locks of a closed file')
-    kill_jobs(spawn_until(second, f'plocks hold {FILE} 1', 'holds 1'), interrupted)
+    kill_jobs(spawn_and_wait_for_output(second, f'plocks hold {FILE} 1', 'holds 1'), interrupted)
     filesystem.finish(1, 2)
 
 
@@ -499,17 +500,18 @@ def test_posix_locks_are_the_same_everywhere_after_an_aborted_recovery(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     first, second, third = lab.hosts.values()
-    kept = spawn_until(first, f'plocks hold {MOUNT_POINT}/kept 200', 'holds 200')
-    released = spawn_until(first, f'plocks hold {FILE} 1', 'holds 1')
-    spawn_until(second, f'plocks hold {MOUNT_POINT}/lost 1', 'holds 1')
-    start_waiter(second)
+    kept = spawn_and_wait_for_output(first, f'plocks hold {MOUNT_POINT}/kept 200', 'holds 200')
+    released = spawn_and_wait_for_output(first, f'plocks hold {FILE} 1', 'holds 1')
+    spawn_and_wait_for_output(second, f'plocks hold {MOUNT_POINT}/lost 1', 'holds 1')
+    start_lock_waiter(second)
 
     resume, since = gfs2.stall_recovery(cluster[3]), lab.cursor()
     mount = filesystem.start_mount(3)
     cluster[3].wait_kernel('add member 3', since)
-    # The wait cause must not be "journals", because the lockspace is not yet handed to GFS2
-    # (kernel-dlm.rst, K2).
-    gfs2.wait_reported(cluster[3], 'listener list', f'dlm:gfs .*{gfs2.stalled_cause(cluster[3])}')
+    # The wait cause must not be "journals", because vcs_dlm has not yet handed the lockspace to
+    # GFS2 (kernel-dlm.rst, K2).
+    gfs2.wait_reported(cluster[3], 'listener list',
+                       f'dlm:gfs .*{gfs2.stall_cause_pattern(cluster[3])}')
     released.kill()
     kill_and_wait_fenced(cluster, 2)
     resume()
@@ -524,7 +526,7 @@ def test_posix_locks_are_the_same_everywhere_after_an_aborted_recovery(lab):
     filesystem.finish(1, 3)
 
 
-def start_waiter(host):
+def start_lock_waiter(host):
     """Start a job that locks the second byte of FILE and waits for the first. Return the job."""
     waiter = host.spawn(f'exec holder posix {FILE}', 'holder')
     host.lab.poll(lambda: 'READ' in host.read('/proc/locks'), what='the lock on the second byte')
@@ -534,12 +536,12 @@ def start_waiter(host):
 
 
 @pytest.mark.release
-def test_killed_waiters_leave_at_once_and_their_owners_keep_other_locks(lab):
+def test_killed_lock_waiter_exits_at_once_and_its_process_keeps_other_locks(lab):
     cluster = Cluster(lab, agent_timeout=2)
     filesystem = gfs2.Gfs2(cluster).start()
     first, second, third = lab.hosts.values()
-    holder = spawn_until(first, f'plocks hold {FILE} 1', 'holds 1')
-    waiter = start_waiter(second)
+    holder = spawn_and_wait_for_output(first, f'plocks hold {FILE} 1', 'holds 1')
+    waiter = start_lock_waiter(second)
 
     # execve() kills the waiting thread. The thread must exit at once, although its cancel request
     # cannot be delivered without quorum.
@@ -548,7 +550,7 @@ def test_killed_waiters_leave_at_once_and_their_owners_keep_other_locks(lab):
     lab.wait_until(lambda: 'replaced' in waiter.text(), 0.5, 'the waiting thread to exit')
     lab.network.heal()
     kill_jobs(holder)
-    kill_jobs(spawn_until(third, f'holder posix {FILE}', 'locked'))
+    kill_jobs(spawn_and_wait_for_output(third, f'holder posix {FILE}', 'locked'))
     assert third.try_run(f'exec holder second {FILE}')[0], 'the owner has lost its other lock'
 
     kill_jobs(waiter)
@@ -562,17 +564,17 @@ def test_number_of_posix_locks_is_limited_for_each_node(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
     first, second = lab.hosts.values()
     # Spread the locks over many files, which is faster than taking them all on one.
-    holders = [spawn_until(first, f'plocks hold {FILE}{number} 1000', 'holds')
+    holders = [spawn_and_wait_for_output(first, f'plocks hold {FILE}{number} 1000', 'holds')
                for number in range(17)]
     assert holders[-1].text() == 'holds 384: No locks available'
-    kill_jobs(spawn_until(second, f'plocks hold {FILE} 10', 'holds 10'), *holders)
-    kill_jobs(spawn_until(first, f'plocks hold {FILE}0 10', 'holds 10'))
+    kill_jobs(spawn_and_wait_for_output(second, f'plocks hold {FILE} 10', 'holds 10'), *holders)
+    kill_jobs(spawn_and_wait_for_output(first, f'plocks hold {FILE}0 10', 'holds 10'))
     filesystem.finish()
 
 
 @pytest.mark.release
 @pytest.mark.lab(**filesystems.needs(1), software=[ping_pong.SOFTWARE])
-def test_ping_pong(lab):
+def test_ping_pong_finds_coherent_data(lab):
     cluster = Cluster(lab)
     mounts = Filesystems(cluster, 1).mkfs()
     mounts.join()
@@ -598,8 +600,9 @@ def fail_random_nodes(mounts):
         mounts.unmount(busy)
     since = lab.cursor()
 
-    def change_mounts():
-        # Start late: a mount or an unmount is shorter than the one-second failure timeout.
+    def mount_or_unmount_busy_node():
+        # Delay the mount or unmount, or it would finish before the one-second failure timeout
+        # expires.
         lab.sleep(rng.uniform(0, 1.5))
         if action != 'write':
             getattr(mounts, action)(busy)
@@ -611,7 +614,7 @@ def fail_random_nodes(mounts):
         for victim in victims:
             cluster.wait_fenced(victim, since)
 
-    lab.loop.parallel([change_mounts, kill_victims])
+    lab.loop.parallel([mount_or_unmount_busy_node, kill_victims])
     survivors = [nodeid for nodeid in cluster.nodeids if nodeid not in (busy, *victims)]
     mounts.wait_lines(survivors)
     # Verify now: a later mount would replay a missed journal, and so hide the bug.
@@ -625,7 +628,7 @@ def fail_random_nodes(mounts):
 @pytest.mark.lab(**filesystems.needs(2, nodes=5) | {'disk_log': True}, providers=['cman'],
                  portable=False)
 @pytest.mark.parametrize('batch', range(0, FAILURES, FAILURES_PER_BATCH))
-def test_soak(lab, batch):
+def test_soak_node_failures_lose_no_synced_write(lab, batch):
     """Run $FAILURES node failures, in batches with new filesystems. No synced write may be lost."""
     lab.rng.seed(lab.seed + batch)
     cluster = Cluster(lab)

@@ -14,16 +14,16 @@ from stack.debian import guide
 pytestmark = pytest.mark.slow
 
 with_vcs_dlmd = pytest.mark.lab(**gfs2.NEEDS, providers=['cman'])
-# For kernel bugs that vcs-dlmd works around, and that only show with dlm_controld.
+# For kernel bugs that show only with dlm_controld, because vcs-dlmd works around them.
 with_dlm_controld = pytest.mark.lab(
     **gfs2.NEEDS | {'software': (*gfs2.NEEDS['software'], *CorosyncNode.SOFTWARE)}, providers=[])
 # For the use-after-free bugs in GFS2.
 with_kasan = pytest.mark.lab(kernel='uml-debug', patched=('gfs2',), portable=False,
                              any_manager=True)
-# Device-mapper and LIO are modules only in Debian's kernels.
+# Use QEMU: device-mapper and LIO are replaceable modules only in Debian's kernels.
 with_san = pytest.mark.lab(**san.needs(nodes=1), providers=[], mode='qemu')
 
-# Large enough for direct I/O, which GFS2 does not use for data inside the inode.
+# Large enough to need a data block. GFS2 uses no direct I/O for data stored in the inode.
 FILE_BYTES = 4096
 LOCK_STATUS_COLUMN, DLM_LKSTS_CONVERT = 7, '3'
 CMAN_PORT, COROSYNC_PORT = 5440, 5405
@@ -39,7 +39,7 @@ def start_dlm_controld(cluster):
     cluster.parallel(CorosyncNode.start_dlm_controld)
 
 
-def start_on_dlm_controld(lab, *nodeids):
+def mount_gfs2_with_dlm_controld(lab, *nodeids):
     """Mount a new filesystem on these nodes, in this order."""
     cluster = Cluster(lab, node_class=CorosyncNode)
     start_dlm_controld(cluster)
@@ -60,7 +60,7 @@ def start_read(host, name, direct=False):
                       f'{"iflag=direct" if direct else ""}')
 
 
-def read_letters(host, names, direct=False):
+def read_first_letters(host, names, direct=False):
     """Return the first letter of each file."""
     return ''.join(start_read(host, name, direct).result()[0] for name in names)
 
@@ -69,7 +69,7 @@ def read_letters(host, names, direct=False):
 @pytest.mark.lab(patched=('dlm',))
 @pytest.mark.parametrize('new_master', ['reader', 'either survivor'])
 @pytest.mark.lab(any_manager=True)
-def test_lock_conversion_for_direct_io_survives_its_master(lab, new_master):
+def test_direct_io_lock_conversion_survives_a_failure_of_the_lock_master(lab, new_master):
     """Node 3 is the master of all locks, and fails before node 1 converts its locks."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
     reader, other, master = lab.hosts.values()
@@ -78,19 +78,19 @@ def test_lock_conversion_for_direct_io_survives_its_master(lab, new_master):
     fill_files(master, names, 'a')
     if new_master != 'reader':
         # Only a node that has a lock on a file can become its master.
-        read_letters(other, names)
+        read_first_letters(other, names)
         fill_files(master, names, 'a')
-    read_letters(reader, to_direct)
-    read_letters(reader, to_buffered, direct=True)
+    read_first_letters(reader, to_direct)
+    read_first_letters(reader, to_buffered, direct=True)
 
     master.kill()
     for read in [start_read(reader, name, name in to_direct) for name in names]:
         assert read.result() == 'a' * FILE_BYTES
 
     fill_files(other, names, 'b')
-    assert read_letters(reader, names) == 'b' * len(names)
+    assert read_first_letters(reader, names) == 'b' * len(names)
     fill_files(reader, names, 'c')
-    assert read_letters(other, names, direct=True) == 'c' * len(names)
+    assert read_first_letters(other, names, direct=True) == 'c' * len(names)
     filesystem.finish(1, 2)
 
 
@@ -121,16 +121,17 @@ def prepare_truncation(host, names):
 
 
 def fail_master_of_queued_conversions(lab, names):
-    """Kill node 4 while nodes 1 and 2 wait for node 3. Returns the jobs of nodes 1 and 2.
+    """Kill the lock master, node 4, while conversions of nodes 1 and 2 wait for node 3's lock.
 
-    If node 1 becomes the new master of a lock, its own conversion is first in the rebuilt queue.
+    Returns the jobs of nodes 1 and 2. If node 1 becomes the new master of a lock, its own
+    conversion is first in the rebuilt queue.
     """
     second, first, holder, master = lab.hosts.values()
     fill_files(master, names, 'a')
     truncations = {host.nodeid: prepare_truncation(host, names) for host in (first, second)}
     fill_files(master, names, 'a')
     for host in holder, first:
-        read_letters(host, names)
+        read_first_letters(host, names)
 
     # Block the master's callbacks to the holder, so that the holder keeps its lock. The conversions
     # from PR to EX and from NL to EX then stay queued.
@@ -185,21 +186,21 @@ def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
     truncation, start_truncation = prepare_truncation(writer, names)
     fill_files(master, names, 'a')
     for host in holder, converter:
-        read_letters(host, names)
+        read_first_letters(host, names)
 
-    # The conversion from PR to CW waits for the holder. Its grant is then lost.
+    # The conversion from PR to CW waits for the holder. Then drop the master's grant message.
     lab.network.block_port(gfs2.DLM_PORT, (master.nodeid, holder.nodeid))
     reads = [start_read(converter, name, direct=True) for name in names]
     wait_conversions_queued(converter, len(names))
     lab.network.block_port(gfs2.DLM_PORT, (master.nodeid, converter.nodeid))
     lab.network.block_port(0, (master.nodeid, holder.nodeid))
-    read_letters(holder, names, direct=True)
+    read_first_letters(holder, names, direct=True)
 
     # The holder now has CW, and the writer waits for EX.
     lab.network.block_port(gfs2.DLM_PORT, (master.nodeid, holder.nodeid))
     start_truncation()
 
-    # The holder decides to release its locks while the lockspace is stopped.
+    # Make the holder release its locks, by dropping its caches, while the lockspace is stopped.
     lab.power.set_mode('failing', target=master.nodeid)
     since = lab.cursor()
     master.kill()
@@ -208,9 +209,9 @@ def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
     lab.sleep(1)
     lab.power.set_mode('normal')
 
-    # Keep the writer at the last recovery barrier until the holder's releases reach it. Node 1
-    # polls the members in order, so it has polled the writer by the time it waits for the
-    # converter.
+    # Keep the writer at the last recovery barrier until the holder's unlock requests reach it. Node
+    # 1 polls the members in order, so block the converter first: node 1 has then already polled the
+    # writer.
     lab.wait_for(r'dlm_recover_rsbs \d+ done', writer.nodeid, 'kernel', since)
     lab.network.block_port(gfs2.DLM_PORT, (1, converter.nodeid))
     lab.sleep(0.5)
@@ -230,12 +231,13 @@ def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
 @with_dlm_controld
 @pytest.mark.lab(patched=('dlm',))
 def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
-    # Free journal 0, or the next mount on node 3 would take over and replay that of node 1.
-    filesystem = start_on_dlm_controld(lab, 3, 1, 2)
+    # Free journal 0. Otherwise the next mount on node 3 would take node 1's journal and replay it.
+    filesystem = mount_gfs2_with_dlm_controld(lab, 3, 1, 2)
     filesystem.unmount(3)
-    filesystem.leave_entry_in_journal(1)
+    filesystem.create_file_only_in_journal(1)
 
-    # The recovery that adds node 3 cannot pass its first barrier, at which node 2 waits for slots.
+    # Stall the recovery that adds node 3 at its first barrier, where node 2 waits for the slot
+    # numbers.
     lab.network.block_port(gfs2.DLM_PORT, (1, 3), (3, 1))
     since = lab.cursor()
     mount = filesystem.start_mount(3)
@@ -248,9 +250,9 @@ def test_journal_of_a_node_that_fails_during_a_recovery_is_replayed(lab):
 
 @with_dlm_controld
 @pytest.mark.lab(patched=('dlm',))
-def test_node_that_fails_before_it_has_a_slot_is_reported_without_one(lab):
+def test_dlm_reports_no_slot_for_a_node_that_fails_before_it_has_one(lab):
     """GFS2 rejects slot -1 (jid -2). If the DLM reported slot 0, GFS2 would write out of bounds."""
-    filesystem = start_on_dlm_controld(lab, 1)
+    filesystem = mount_gfs2_with_dlm_controld(lab, 1)
 
     lab.network.block_port(gfs2.DLM_PORT, (1, 3), (3, 1))
     since = lab.cursor()
@@ -313,7 +315,7 @@ def switch_dlm(filesystem, nodeid, module):
 
 @with_vcs_dlmd
 @pytest.mark.lab(any_dlm=False, portable=False)
-def test_nodes_switch_their_dlm_one_at_a_time(lab):
+def test_rolling_switch_to_the_patched_dlm_does_not_interrupt_writes(lab):
     """Each node switches to the patched DLM, and one switches back, while the others write."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
     modules = {'vcs2': patched.build(lab.kernel, 'dlm'),
@@ -341,8 +343,8 @@ def test_nodes_switch_their_dlm_one_at_a_time(lab):
 @with_dlm_controld
 @pytest.mark.lab(patched=('gfs2',), portable=False)
 def test_survivor_resumes_soon_after_another_has_replayed_the_journal(lab):
-    filesystem = start_on_dlm_controld(lab)
-    filesystem.leave_entry_in_journal(3)
+    filesystem = mount_gfs2_with_dlm_controld(lab)
+    filesystem.create_file_only_in_journal(3)
 
     # Hold the writes, so that one survivor is still replaying when the other finds the journal
     # busy.
@@ -360,14 +362,14 @@ def test_survivor_resumes_soon_after_another_has_replayed_the_journal(lab):
     assert filesystem.verify_synced_writes(busy.nodeid) == 1
 
 
-def outdate_copy_of_control_lock(cluster, journals=4, mkfs_options=''):
+def make_control_lock_value_stale(cluster, journals=4, mkfs_options=''):
     """Fail node 4, and return the filesystem halfway between two replay attempts of node 1.
 
     Node 2 is the master of the control lock. Node 3 has the only copy of the lock's value that the
     DLM would restore, and that copy does not list the journal of node 4.
     """
-    # The filesystem's name determines which node vcs-dlmd lets replay without a delay. With this
-    # name, that is not node 3.
+    # The filesystem's name determines the node on which vcs-dlmd starts the replay without a delay.
+    # With the name "fs", that node is not node 3.
     lab, filesystem = cluster.lab, gfs2.Gfs2(cluster, 'fs')
     filesystem.mkfs(journals, mkfs_options)
     # The first node to mount is the master of the control lock. Read-only mounts record that a
@@ -375,21 +377,21 @@ def outdate_copy_of_control_lock(cluster, journals=4, mkfs_options=''):
     for nodeid in 2, 1:
         filesystem.start_mount(nodeid, 'ro').result(120)
     filesystem.mount(3, 4)
-    filesystem.leave_entry_in_journal(4)
+    filesystem.create_file_only_in_journal(4)
 
-    # Delay the end of the recovery, which the patched DLM would reach before the lab can react.
-    # vcs-dlmd sets a delay of its own.
+    # Delay the end of the DLM recovery, because the patched DLM would finish before the lab can
+    # react. This is only for dlm_controld: vcs-dlmd sets its own delay.
     lab.hosts[3].try_run(f'echo 50 >/sys/kernel/dlm/{filesystem.name}/recover_done_delay_ms')
 
     # Drop node 3's next request to node 2. Block the port only after node 3 has recovered its
-    # locks, because it needs only node 1 for the rest of the DLM's recovery.
+    # locks. For the rest of the DLM recovery, node 3 talks only to node 1.
     since = lab.cursor()
     lab.hosts[4].kill()
     cluster[3].wait_kernel(r'dlm_recover_locks \d+ in', since)
     lab.network.block_port(gfs2.DLM_PORT, (3, 2))
 
-    # Wait until node 1 has backed off to one replay attempt per second, then stop between two
-    # attempts.
+    # Wait until node 1 has backed off to one replay attempt per second, then return midway between
+    # two attempts.
     cluster[1].wait_kernel('recover jid 3 result busy', since)
     lab.sleep(1)
     cluster[1].wait_kernel('recover jid 3 result busy', lab.cursor())
@@ -418,7 +420,7 @@ def test_gfs2_remembers_a_journal_although_the_master_of_the_control_lock_fails(
     # Nodes 1 and 3 keep quorum on their own.
     cluster = Cluster(lab, node_class=CorosyncNode, votes={3: 2})
     start_dlm_controld(cluster)
-    filesystem = outdate_copy_of_control_lock(cluster)
+    filesystem = make_control_lock_value_stale(cluster)
     evict_master_of_control_lock(cluster, COROSYNC_PORT)
     assert filesystem.verify_synced_writes(1) == 1
 
@@ -426,11 +428,11 @@ def test_gfs2_remembers_a_journal_although_the_master_of_the_control_lock_fails(
 @with_vcs_dlmd
 @pytest.mark.lab(hosts=4, portable=False, any_manager=True)
 def test_journal_is_replayed_although_the_master_of_the_control_lock_fails(lab):
-    """vcs-dlmd works around this bug in the stock GFS2. With vcs_dlm, GFS2 is patched instead."""
+    """vcs-dlmd works around the stock GFS2 forgetting the journal. vcs_dlm has a patched GFS2."""
     cluster = Cluster(lab, votes={3: 2}, agent_timeout=2)
     cluster.form()
     gfs2.start_dlmd(cluster)
-    filesystem = outdate_copy_of_control_lock(cluster)
+    filesystem = make_control_lock_value_stale(cluster)
     evict_master_of_control_lock(cluster, CMAN_PORT)
     assert filesystem.verify_synced_writes(1) == 1
     filesystem.finish(1, 3)
@@ -442,7 +444,7 @@ def test_journal_is_replayed_although_the_master_of_the_control_lock_unmounts(la
     cluster = Cluster(lab)
     cluster.form()
     gfs2.start_dlmd(cluster)
-    filesystem = outdate_copy_of_control_lock(cluster)
+    filesystem = make_control_lock_value_stale(cluster)
 
     # Let node 1's retry timer expire during the recovery, so that node 1 acts first afterwards.
     resume = gfs2.stall_recovery(cluster[3])
@@ -455,7 +457,7 @@ def test_journal_is_replayed_although_the_master_of_the_control_lock_unmounts(la
     filesystem.finish(1, 3)
 
 
-def fail_master_without_replay_on(lab, *nodeids, **layout):
+def fail_lock_master_while_daemons_cannot_replay(lab, *nodeids, **layout):
     """Evict the master of the control lock while the daemons of these nodes cannot open the disk.
 
     Node 3 has enough votes to keep quorum on its own. Returns the filesystem.
@@ -464,7 +466,7 @@ def fail_master_without_replay_on(lab, *nodeids, **layout):
                       options=f'callback_timeout={CALLBACK_TIMEOUT}')
     cluster.form()
     gfs2.start_dlmd(cluster)
-    filesystem = outdate_copy_of_control_lock(cluster, **layout)
+    filesystem = make_control_lock_value_stale(cluster, **layout)
     filesystem.hide_device(*nodeids)
     since = lab.cursor()
     evict_master_of_control_lock(cluster, CMAN_PORT)
@@ -475,17 +477,18 @@ def fail_master_without_replay_on(lab, *nodeids, **layout):
 
 @with_vcs_dlmd
 @pytest.mark.lab(hosts=4, portable=False)
-def test_one_daemon_suffices_to_replay_a_forgotten_journal(lab):
-    filesystem = fail_master_without_replay_on(lab, 3)
+def test_one_dlmd_suffices_to_replay_a_journal_that_gfs2_lost_track_of(lab):
+    filesystem = fail_lock_master_while_daemons_cannot_replay(lab, 3)
     assert filesystem.verify_synced_writes(1) == 1
     filesystem.write_on_all([3])
 
 
 @with_vcs_dlmd
 @pytest.mark.lab(hosts=4, portable=False)
-def test_daemon_retries_the_replay_of_a_forgotten_journal_with_small_blocks(lab):
+def test_dlmd_retries_a_failed_journal_replay_on_a_filesystem_with_small_blocks(lab):
     """With small blocks, the journal index is a hashed directory with several leaves."""
-    filesystem = fail_master_without_replay_on(lab, 1, 3, journals=9, mkfs_options='-b 512 -r 32')
+    filesystem = fail_lock_master_while_daemons_cannot_replay(lab, 1, 3, journals=9,
+                                                              mkfs_options='-b 512 -r 32')
     since = lab.cursor()
     filesystem.restore_device(3)
     lab.wait_for(r'replayed 1 journals of failed nodes \([1-9]', 3, 'dlmd', since)
@@ -496,8 +499,8 @@ def test_daemon_retries_the_replay_of_a_forgotten_journal_with_small_blocks(lab)
 
 @with_vcs_dlmd
 @pytest.mark.lab(hosts=4, portable=False)
-def test_recovery_waits_if_no_daemon_can_replay_a_forgotten_journal(lab):
-    filesystem = fail_master_without_replay_on(lab, 1, 3)
+def test_recovery_waits_if_no_dlmd_can_replay_a_journal_that_gfs2_lost_track_of(lab):
+    filesystem = fail_lock_master_while_daemons_cannot_replay(lab, 1, 3)
     survivors = filesystem.cluster.select([1, 3])
     # Neither node may be evicted, even if the wait exceeds the callback timeout.
     lab.sleep(2 * CALLBACK_TIMEOUT)
@@ -522,7 +525,7 @@ def test_unmount_waits_for_a_journal_recovery_that_began_later(lab):
     lab.hosts[1].run(f'gfs2_jadd -j 1 -J 96 {gfs2.MOUNT_POINT}', 120)
     filesystem.unmount(1)
     filesystem.mount(1, 2)
-    filesystem.leave_entry_in_journal(2)
+    filesystem.create_file_only_in_journal(2)
 
     lab.disk.hold(1)
     unmount = filesystem.start_unmount(1)
@@ -542,14 +545,14 @@ def test_unmount_waits_for_a_journal_recovery_that_began_later(lab):
 @with_kasan
 def test_withdrawal_does_not_use_the_freed_lock_of_its_journal(lab):
     filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 2)
-    filesystem.leave_entry_in_journal(2)
+    filesystem.create_file_only_in_journal(2)
     lab.hosts[2].run('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw', 120)
     assert filesystem.verify_synced_writes(1) == 1
     filesystem.unmount(1)
 
 
 def connect_two_initiators(lab, holder_key):
-    """Register a key on each of the two paths of host 1, so that they act as two initiators.
+    """Register a key on each of host 1's two paths, so that the paths act as two initiators.
 
     Returns the SAN.
     """
@@ -571,7 +574,7 @@ def write_command(key):
     return f'exec dd if=/dev/zero of={PATH_OF_KEY[key]} bs=4096 count=1 oflag=direct'
 
 
-def start_held_write(storage, key):
+def start_delayed_write(storage, key):
     """Start a write that the target's backing disk delays, and return its job."""
     lab, target = storage.lab, storage.target.nodeid
     lab.disk.hold(target)
@@ -599,13 +602,13 @@ def check_preemption_waits_for_write(storage, device='/dev/sda'):
 @with_san
 @pytest.mark.release
 @pytest.mark.lab(patched=('dm-mod',), patched_on=(1,))
-def test_preemption_through_device_mapper_aborts(lab):
+def test_preemption_through_device_mapper_aborts_the_victims_writes(lab):
     """The victim holds the reservation, so even an unpatched LIO finds the write to abort."""
     storage = connect_two_initiators(lab, holder_key=VICTIM_KEY)
     lab.hosts[1].run(f'''dmsetup --noudevsync create disk1 --table \
         "0 {san.DISK_MIB << 11} multipath 0 0 1 1 round-robin 0 2 1 /dev/sda 1 /dev/sdb 1" &&
         dmsetup mknodes''')
-    start_held_write(storage, VICTIM_KEY)
+    start_delayed_write(storage, VICTIM_KEY)
     check_preemption_waits_for_write(storage, '/dev/mapper/disk1')
 
 
@@ -615,16 +618,16 @@ def with_patched_lio(test):
 
 
 @with_patched_lio
-def test_lio_aborts_for_a_registrant_that_is_not_the_holder(lab):
+def test_lio_aborts_the_writes_of_a_victim_that_is_not_the_reservation_holder(lab):
     storage = connect_two_initiators(lab, holder_key=FENCER_KEY)
-    start_held_write(storage, VICTIM_KEY)
+    start_delayed_write(storage, VICTIM_KEY)
     check_preemption_waits_for_write(storage)
 
 
 @with_patched_lio
 def test_lio_aborts_a_write_from_before_the_reservation(lab):
     storage = connect_two_initiators(lab, holder_key=None)
-    start_held_write(storage, VICTIM_KEY)
+    start_delayed_write(storage, VICTIM_KEY)
     reserve_disk(lab.hosts[1], FENCER_KEY)
     check_preemption_waits_for_write(storage)
 
@@ -632,7 +635,7 @@ def test_lio_aborts_a_write_from_before_the_reservation(lab):
 @with_patched_lio
 def test_lio_waits_for_a_write_whose_connection_is_closing(lab):
     storage, since = connect_two_initiators(lab, holder_key=VICTIM_KEY), lab.cursor()
-    start_held_write(storage, VICTIM_KEY)
+    start_delayed_write(storage, VICTIM_KEY)
     storage.target.start(f'echo 0 >{san.CONFIGFS}/iscsi/{san.IQN}:disks/tpgt_{san.PATHS[1]}/enable')
     lab.wait_for('detected conn error', 1, 'kernel', since)
     check_preemption_waits_for_write(storage)
@@ -642,7 +645,7 @@ def test_lio_waits_for_a_write_whose_connection_is_closing(lab):
 def test_lio_waits_for_a_write_that_its_initiator_is_aborting(lab):
     storage, since = connect_two_initiators(lab, holder_key=VICTIM_KEY), lab.cursor()
     lab.hosts[1].run('echo 1 >/sys/block/sdb/device/timeout')
-    start_held_write(storage, VICTIM_KEY)
+    start_delayed_write(storage, VICTIM_KEY)
     lab.wait_for('ABORT_TASK: Found referenced', storage.target.nodeid, 'kernel', since, 120)
     check_preemption_waits_for_write(storage)
 
@@ -650,7 +653,7 @@ def test_lio_waits_for_a_write_that_its_initiator_is_aborting(lab):
 @with_patched_lio
 def test_lio_does_not_abort_the_commands_of_the_preemptor(lab):
     storage = connect_two_initiators(lab, holder_key=VICTIM_KEY)
-    write = start_held_write(storage, FENCER_KEY)
+    write = start_delayed_write(storage, FENCER_KEY)
     preemption = start_preemption(storage)
     lab.wait_until(lambda: not preemption.running, 15,
                    "the preemption to complete while the preemptor's write is held")
@@ -663,7 +666,7 @@ def test_lio_does_not_abort_the_commands_of_the_preemptor(lab):
 def test_lio_survives_the_preemption_of_a_waiting_preemptor(lab):
     storage, host = connect_two_initiators(lab, holder_key=VICTIM_KEY), lab.hosts[1]
     new_key, path = VICTIM_KEY + 1, PATH_OF_KEY[VICTIM_KEY]
-    start_held_write(storage, VICTIM_KEY)
+    start_delayed_write(storage, VICTIM_KEY)
     first = start_preemption(storage)
     # Clear the unit attention with which the next command reports the lost registration.
     host.try_run(f'exec sg_persist --in --read-keys {path}')
@@ -676,7 +679,7 @@ def test_lio_survives_the_preemption_of_a_waiting_preemptor(lab):
 
 
 @with_patched_lio
-def test_lio_does_not_lock_out_a_session_with_the_key_of_an_earlier_one(lab):
+def test_lio_lets_a_new_session_write_after_preempting_its_earlier_sessions_key(lab):
     storage, host = connect_two_initiators(lab, holder_key=FENCER_KEY), lab.hosts[1]
     new_key, path = VICTIM_KEY + 1, PATH_OF_KEY[VICTIM_KEY]
     storage.log_out(1, san.PATHS[1])
@@ -689,8 +692,8 @@ def test_lio_does_not_lock_out_a_session_with_the_key_of_an_earlier_one(lab):
 
 @with_patched_lio
 @pytest.mark.lab(disk_size=2 * san.DISK_MIB)
-def test_lio_passes_the_reservation_on_when_its_holder_is_unmapped(lab):
-    """The reservation holder's port has a second registration, which is next in LIO's list."""
+def test_lio_moves_the_reservation_to_another_port_when_its_holder_is_unmapped(lab):
+    """The holder's port has a second registration, which LIO would pick as the next holder."""
     storage, host = san.San(lab), lab.hosts[1]
     storage.connect()
 

@@ -34,11 +34,11 @@ def run_fence_agent(host, action, plug, seconds=60):
     return host.try_run(f'printf "action={action}\\nplug={plug}\\n" | timeout {seconds} fence_lab')
 
 
-def last_seq(lab, condition):
+def last_matching_log_seq(lab, condition):
     return max(record.seq for record in lab.disk.records() if condition(record))
 
 
-def test_network_faults(lab):
+def test_injected_network_faults_take_effect(lab):
     network = lab.network
     for sender in lab.nodeids:
         for receiver in lab.nodeids:
@@ -50,7 +50,7 @@ def test_network_faults(lab):
     network.heal()
     assert can_ping(lab, 1, 2)
 
-    # The request reaches node 2, but the reply is lost.
+    # With a one-way cut, the ping reaches node 2, but the reply is lost.
     network.cut(2, 1)
     passed, _ = network.count(1, 2)
     assert not can_ping(lab, 1, 2)
@@ -112,7 +112,7 @@ def test_disk_is_shared_and_logged(lab):
 
 
 @pytest.mark.lab(hosts=2)
-def test_power_switch(lab):
+def test_power_switch_behaves_as_each_mode_specifies(lab):
     one, two = lab.hosts.values()
     lab.power.set_mode('failing', target=2)
     status, output = run_fence_agent(one, 'off', 2)
@@ -125,15 +125,15 @@ def test_power_switch(lab):
     assert run_fence_agent(one, 'off', 2, seconds=1)[0] in TIMED_OUT
     assert run_fence_agent(one, 'off', 9)[0] == 1
 
-    def mark_seq():
-        return last_seq(lab, lambda record: record.text == 'off 2 by 1')
+    def off_mark_seq():
+        return last_matching_log_seq(lab, lambda record: record.text == 'off 2 by 1')
 
     lab.power.set_mode('lying', target=2)
     assert run_fence_agent(one, 'off', 2)[0] == 0
     assert two.state == 'up'
     write_block(two, 0, 'ghost').result()
-    assert last_seq(lab, lambda record: (record.type, record.guest) == (nbdlog.WRITE, 2)) > \
-        mark_seq()
+    assert last_matching_log_seq(
+        lab, lambda record: (record.type, record.guest) == (nbdlog.WRITE, 2)) > off_mark_seq()
 
     lab.power.set_mode('normal')
     assert run_fence_agent(one, 'off', 2)[0] == 0
@@ -147,7 +147,7 @@ def test_power_switch(lab):
     assert can_ping(lab, 1, 2)
 
 
-def test_held_write_reaches_the_disk_before_the_fence_completes(lab):
+def test_delayed_write_reaches_the_disk_before_the_fence_completes(lab):
     one, two, three = lab.hosts.values()
     lab.disk.hold(2)
     job = write_block(two, 4, 'delayed')
@@ -167,16 +167,16 @@ def test_held_write_reaches_the_disk_before_the_fence_completes(lab):
     assert run_fence_agent(two, 'status', 3)[0] == 0
     lab.disk.release(3)
     lab.wait_for('off 3 replied ok', source='power')
-    assert last_seq(lab, lambda record: record.data.startswith(b'late')) < \
-        last_seq(lab, lambda record: record.text == 'off 3 by 1')
+    assert last_matching_log_seq(lab, lambda record: record.data.startswith(b'late')) < \
+        last_matching_log_seq(lab, lambda record: record.text == 'off 3 by 1')
 
-    # The reply "ok" was for the fence agent that timed out, and must not reach the next agent.
+    # The late "ok" belongs to the fence agent that timed out, and must not reach the next agent.
     lab.power.set_mode('failing', target=3)
     assert run_fence_agent(one, 'off', 3)[0] == 1
 
 
 @pytest.mark.lab(hosts=2)
-def test_paused_host_is_silent_and_its_events_keep_lab_time(lab):
+def test_paused_host_does_not_respond_and_its_later_events_have_correct_times(lab):
     host = lab.hosts[2]
     # The kernel log of User-mode Linux has a resolution of one tick, 4 ms.
     error = 0.005 if lab.mode == 'realtime' else 0.001
@@ -255,7 +255,7 @@ def test_persistent_files_survive_a_power_failure(lab):
     assert host.try_run('[ -e /root/file ]')[0] == 1
 
 
-def test_connection_to_a_restored_host_may_begin_inside_a_message():
+def test_agent_connection_skips_a_partial_message_from_a_restored_host():
     host = types.SimpleNamespace(name='node1', AGENT_WINDOW=4096, wake=lambda: None)
     lab_end, host_end = agent.channel()
     with lab_end, host_end, contextlib.closing(Loop()) as loop:
@@ -265,10 +265,10 @@ def test_connection_to_a_restored_host_may_begin_inside_a_message():
 
 
 def test_guest_disk_is_not_rebuilt_after_waiting_for_another_build(tmp_path):
-    """The image backs the disks of running hosts, so replacing it would corrupt them."""
+    """A rebuild would corrupt the disks of running hosts, which use the image as backing file."""
     image = tmp_path / 'image'
     with support.locked(tmp_path / 'image.lock'):
-        # Without debootstrap in PATH, an attempt to build fails at once.
+        # debootstrap is not in this PATH, so an attempt to build the image would fail at once.
         script = subprocess.Popen([support.SCRIPTS / 'guest-disk', 'none', image], text=True,
                                   stderr=subprocess.PIPE, env={'PATH': '/usr/bin:/bin'})
         message = script.stderr.readline()

@@ -6,7 +6,7 @@ import pytest
 from stack.cluster import Cluster
 
 
-def test_cluster_forms_and_ends_without_recovery(lab):
+def test_clean_startup_and_shutdown_replay_no_journal(lab):
     cluster = Cluster(lab).start()
     assert len({(node.sysfs('uuid'), node.sysfs('generation'), tuple(node.members()))
                 for node in cluster}) == 1
@@ -22,7 +22,7 @@ def test_cluster_forms_and_ends_without_recovery(lab):
     assert not verdict.recovered, verdict.report()
 
 
-def test_clean_leave_needs_an_unmount_and_no_fence(lab):
+def test_clean_leave_requires_an_unmount_and_causes_no_fence(lab):
     cluster = Cluster(lab).start()
 
     since = lab.cursor()
@@ -59,12 +59,12 @@ def test_forced_leave_while_mounted_is_fenced(lab):
     cluster.wait_commits(1, 2)
     # The method's module was loaded on demand.
     assert 'fence_template' in lab.hosts[1].read('/proc/modules')
-    assert any('has no power switch' in entry['text'] for entry in cluster[1].query('log'))
+    assert any('does not implement' in entry['text'] for entry in cluster[1].query('log'))
     cluster.finish()
 
 
-def reboot(host):
-    """Reboot while the lab's real-time agent is busy. The agent must not delay the shutdown."""
+def reboot_host(host):
+    """Reboot a host while its real-time lab agent is busy, which must not delay the shutdown."""
     since, console_size = host.lab.cursor(), host.console.stat().st_size
     host.expect_exit()
     host.start('while usleep 1000; do echo "going down" >/dev/kmsg; done')
@@ -83,7 +83,7 @@ def test_reboot_is_a_clean_leave_unless_mounted(lab):
     cluster.form()
 
     since = lab.cursor()
-    reboot(lab.hosts[3])
+    reboot_host(lab.hosts[3])
     assert cluster[1].wait_event('node-left', since, nodeid=3).match['reason'] == 'clean'
     cluster.wait_members([1, 2])
     assert not lab.events.find('off 3', source='power', since=since)
@@ -92,7 +92,7 @@ def test_reboot_is_a_clean_leave_unless_mounted(lab):
     cluster.mount()
     cluster.wait_commits(3, count=5)
     since = lab.cursor()
-    reboot(lab.hosts[3])
+    reboot_host(lab.hosts[3])
     assert cluster.wait_recovered(3, since) == 1
     cluster.wait_commits(1, 2)
     cluster.finish()

@@ -40,8 +40,8 @@ def wait_knet_links(lab):
     for host in lab.hosts.values():
         lab.poll(lambda: 'disconnected' not in host.run('exec corosync-cfgtool -s'), 60,
                  f'all knet links of {host.name} to connect')
-    # At first, knet takes longer than the token timeout to declare a link down. No event marks
-    # the end of that period.
+    # For a while after it starts, knet takes longer than the token timeout to declare a link down.
+    # No event marks the end of that period, so sleep.
     lab.sleep(KNET_SETTLE_SECONDS)
 
 
@@ -59,7 +59,7 @@ def measure_link_fault(filesystem, fault, stack):
     return not fenced and stall < FAULT_SECONDS
 
 
-def test_vcs(lab, fault):
+def test_vcs_survives_a_link_fault(lab, fault):
     link_faults.add_bridges(lab)
     cluster = Cluster(lab, node_class=ActiveLinksNode if lab.provider is UserbridgeNode else None)
     cluster.form()
@@ -68,7 +68,7 @@ def test_vcs(lab, fault):
 
 
 @pytest.mark.lab(providers=[], software=CorosyncNode.SOFTWARE)
-def test_dlm_controld_with_sctp(lab, fault):
+def test_measure_link_fault_stall_of_dlm_controld_with_sctp(lab, fault):
     link_faults.add_bridges(lab)
     lab.run_on_all('exec modprobe sctp', lab.nodeids)
     cluster = Cluster(lab, node_class=CorosyncNode)

@@ -21,7 +21,7 @@ ip -n n3 link set eth1 up
 
 
 @pytest.mark.slow
-def test_link_that_comes_up_late_gets_no_node_fenced(lab):
+def test_link_that_comes_up_late_causes_no_fence(lab):
     cluster = Cluster(lab)
     cluster.mkfs()
     cluster.prepare()
@@ -59,7 +59,7 @@ def test_node_rejoins_from_a_new_address(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=1, memory=640)
-def test_large_view_crosses_a_small_mtu_without_fragments(lab):
+def test_large_view_is_sent_over_a_small_mtu_without_ip_fragmentation(lab):
     """The nodes use jumbo frames, but the switch silently drops what exceeds its MTU."""
     host = lab.hosts[1]
     nodes = Namespaces(host, 24, mtu=9000)
@@ -78,7 +78,7 @@ def test_large_view_crosses_a_small_mtu_without_fragments(lab):
 
 
 @pytest.mark.lab(hosts=1)
-def test_replayed_packets_get_no_healthy_node_removed(lab):
+def test_replayed_packets_do_not_evict_a_healthy_node(lab):
     """The attacker has no key, and sees the packets to and from node 2."""
     def start_recorder(arguments):
         since = lab.cursor()
@@ -89,7 +89,7 @@ def test_replayed_packets_get_no_healthy_node_removed(lab):
     def wait_packets(sender, count):
         lab.wait_for(f'from 10.78.0.{sender}$', 1, 'recorder', lab.cursor(), count=count)
 
-    def logged_nodes(nodeid, code):
+    def nodeids_with_log_code(nodeid, code):
         return [entry['nodeid'] for entry in nodes.query(nodeid, 'log alpha')
                 if entry['log_code'] == code]
 
@@ -107,7 +107,7 @@ def test_replayed_packets_get_no_healthy_node_removed(lab):
     recorder.kill()
     recorder.wait()
     host.run('tc qdisc del dev v3 root')
-    assert not logged_nodes(1, 'suspect')
+    assert not nodeids_with_log_code(1, 'suspect')
     assert nodes.members(1, 'alpha') == [1, 2, 3]
 
     # Record heartbeats of node 2 that node 1 does not receive. The first five are too few for node
@@ -121,8 +121,9 @@ def test_replayed_packets_get_no_healthy_node_removed(lab):
     host.run('ip -n n2 link set eth0 down; ip link set v1 master br0')
     recorder.kill()
     recorder.wait()
-    # Node 2 is dead, but its replayed packets would make it appear alive to node 1 alone.
+    # Node 2 is down. If node 1 accepted the replayed heartbeats, it alone would consider node 2
+    # alive.
     host.run('exec recorder play /tmp/packets 5440 10.78.0.2 10.78.0.1 10.78.0.99 100')
     nodes.wait_members('alpha', [1, 3])
     for nodeid in 1, 3:
-        assert logged_nodes(nodeid, 'member-failed') == [2]
+        assert nodeids_with_log_code(nodeid, 'member-failed') == [2]

@@ -12,7 +12,7 @@ from stack.cluster import Cluster
 from stack.filesystems import Filesystems
 
 JOURNAL = filesystems.recommended_journal()
-# The time limits and the intervals between failures are those of cman.
+# Only cman: the time limits and the intervals between failures assume its failure timeout.
 CMAN_ONLY = {'providers': ['cman'], 'portable': False}
 FIVE_NODES = pytest.mark.lab(**filesystems.needs(10, nodes=5), **CMAN_ONLY, any_manager=True)
 ROUNDS = int(os.environ.get('ROUNDS') or 20)
@@ -29,8 +29,8 @@ def test_ten_filesystems_recover_within_the_time_limit(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(**filesystems.needs(5), patched=('dlm',), **CMAN_ONLY)
-def test_survivors_share_the_replay(lab):
-    """Node 1 is the preferred replayer of filesystems 4 and 5, but mounts the latter read-only."""
+def test_journal_replays_are_spread_over_the_survivors(lab):
+    """Node 1 is the preferred replayer of filesystems 4 and 5, but has 5 mounted read-only."""
     mounts = Filesystems(Cluster(lab), 5).mkfs()
     mounts.join()
     mounts.mount()
@@ -49,19 +49,19 @@ def test_survivors_share_the_replay(lab):
 
 
 def dlmd_wakeups_per_second(node):
-    def total():
+    def count_wakeups():
         status = node.host.run('cat /proc/$(pidof vcs-dlmd)/task/*/status')
         return sum(map(int, re.findall(r'^voluntary_ctxt_switches:\s+(\d+)', status, re.M)))
 
-    before = total()
+    before = count_wakeups()
     node.host.lab.sleep(2)
-    return (total() - before) / 2
+    return (count_wakeups() - before) / 2
 
 
 @pytest.mark.slow
 @pytest.mark.lab(**filesystems.needs(10) | {'disk_log': True}, **CMAN_ONLY)
-def test_waiting_filesystems_do_not_keep_the_daemon_busy(lab):
-    """The daemon has the highest priority, so its polling could starve the kernel's recovery."""
+def test_blocked_filesystems_do_not_make_dlmd_busy_poll(lab):
+    """vcs-dlmd has the highest priority, so busy polling could starve the kernel's recovery."""
     cluster = Cluster(lab)
     mounts = Filesystems(cluster, 10).mkfs()
     mounts.join()
@@ -120,7 +120,8 @@ def kill_random_nodes(lab, failures):
         victims = lab.rng.sample(cluster.nodeids, lab.rng.choice((1, 2)))
         since = lab.cursor()
         for victim in victims:
-            # A second failure is detected during the first recovery, or just after it.
+            # Time the second failure so that it is detected during the first recovery, or just
+            # after it.
             lab.sleep(lab.rng.uniform(0, 0.5))
             lab.hosts[victim].kill()
         for victim in victims:
@@ -141,7 +142,7 @@ def test_random_failures_lose_no_synced_write(lab):
 @FIVE_NODES
 @pytest.mark.release
 @pytest.mark.parametrize('batch', range(0, ROUNDS, 20))
-def test_soak(lab, batch):
+def test_soak_node_failures_lose_no_synced_write(lab, batch):
     """Run ROUNDS node failures, with new filesystems after every twenty."""
     lab.rng.seed(lab.seed + batch)
     kill_random_nodes(lab, 20)
@@ -152,7 +153,7 @@ SECOND_FAULTS = [('early kill', 0), ('hung disk', 1), ('kill', 2), (None, 4), ('
                  (None, 1)]
 
 
-def disturb_recovery(cluster, fault, nr_reloads):
+def inject_faults_during_recovery(cluster, fault, nr_reloads):
     """Kill a node, and cause further faults during its recovery. Returns the killed nodes."""
     lab, rng = cluster.lab, cluster.lab.rng
     first, second, *others = rng.sample(cluster.nodeids, len(cluster.nodeids))
@@ -191,7 +192,7 @@ def disturb_recovery(cluster, fault, nr_reloads):
                  software=gfs2.NEEDS['software'], patched=('dlm',), patched_on=(1, 2, 3, 5),
                  any_dlm=False)
 @pytest.mark.parametrize('batch', range(0, ROUNDS, 20))
-def test_soak_with_faults_during_recovery(lab, batch):
+def test_soak_faults_during_recovery_lose_no_synced_write(lab, batch):
     """Run ROUNDS recoveries on a changing mix of DLMs, with new filesystems after every twenty."""
     lab.rng.seed(lab.seed + batch)
     cluster = Cluster(lab)
@@ -201,7 +202,7 @@ def test_soak_with_faults_during_recovery(lab, batch):
         mounts.join(*victims)
         mounts.mount(*victims)
         mounts.start_writers(lines=100, pause_ms=700)
-        victims = disturb_recovery(cluster, *SECOND_FAULTS[index % len(SECOND_FAULTS)])
+        victims = inject_faults_during_recovery(cluster, *SECOND_FAULTS[index % len(SECOND_FAULTS)])
         survivors = [host.nodeid for host in lab.running_hosts()]
         mounts.wait_lines(survivors)
         # Verify now: the victims' mounts would replay a missed journal, and so hide the bug.

@@ -7,7 +7,7 @@ from stack.cluster import Cluster
 
 
 @pytest.mark.lab(hosts=4)
-def test_view_that_only_the_leader_installed_is_installed_by_the_rest(lab):
+def test_survivors_install_a_view_that_only_the_isolated_leader_had_installed(lab):
     """The leader is cut off right after it has installed the view that admits node 4."""
     def wait_view(node):
         event = node.wait_event('view', since, 60, generation=generation)
@@ -27,13 +27,13 @@ def test_view_that_only_the_leader_installed_is_installed_by_the_rest(lab):
     since = lab.cursor()
     lab.boot(4)
     cluster.prepare(4)
-    # Corosync would be slow to admit node 4 once the leader's frames are delayed.
+    # Let corosync admit node 4 now. That would be slow once the leader's frames are delayed.
     cluster[4].wait_reachable(1, since)
     uuid = leader.sysfs('uuid')
     generation = int(leader.sysfs('generation')) + 1
 
-    # The delay leaves time to drop the frames that carry the new view. It must stay below half the
-    # failure timeout, or the other nodes would suspect the leader.
+    # Delay the leader's frames, so that the partition can drop those that carry the new view. The
+    # delay must stay below half the failure timeout, or the other nodes would suspect the leader.
     leader.host.run('tc qdisc add dev eth0 root netem delay 350ms limit 10000')
     since = lab.cursor()
     cluster[4].join()
@@ -54,7 +54,7 @@ def test_view_that_only_the_leader_installed_is_installed_by_the_rest(lab):
     cluster.finish(2, 3)
 
 
-def test_evicted_leader_rejoins_unfenced_after_it_has_unmounted(lab):
+def test_evicted_leader_rejoins_without_a_fence_after_it_has_unmounted(lab):
     # Disable agent retries, because a rejoin does not cancel a fence that is in progress.
     cluster = Cluster(lab, agent_retries=0).start()
     node = cluster[1]
@@ -90,7 +90,7 @@ def test_unacknowledged_leave_completes_with_a_warning(lab):
     since = lab.cursor()
     lab.network.partition([3], [1, 2])
     status, output = cluster[3].leave()
-    assert status == 0 and 'will see this node fail' in output, output
+    assert status == 0 and 'will treat this node as failed' in output, output
     left = cluster[3].wait_event('state', since, state='left')
     assert 'no member acknowledged the leave' in left.match['reason']
     cluster[1].wait_event('node-failed', since, nodeid=3)

@@ -13,7 +13,7 @@ from stack.namespaces import Namespaces
 pytestmark = pytest.mark.lab(hosts=1, providers=['cman'])
 
 SETTINGS = r'heartbeat = 100\ndead_threshold = 20\nfence = manual\njoin_wait = 1\nwait_for_all = 0'
-# Namespaces have no power switch.
+# The fence agent always fails, because nodes in network namespaces have no power switch.
 FENCE_CONF = '[default]\nagent = /bin/false\n' + ''.join(
     f'\n# In rack {nodeid}.\n[node {nodeid}]\nplug = {nodeid}\n' for nodeid in (1, 2, 3))
 
@@ -45,7 +45,7 @@ class Nodes(Namespaces):
     def restore_backup(self, nodeid):
         self.run(f'rm /tmp/{nodeid}/*; cp -p /tmp/first/* /tmp/{nodeid}')
 
-    def add_plug(self, on, nodeid, plug=None):
+    def add_fence_plug(self, on, nodeid, plug=None):
         self.run(f"printf '[node {nodeid}]\\nplug = {plug or nodeid}\\n' >>/tmp/{on}/fence.conf")
 
     def file(self, nodeid, name):
@@ -65,10 +65,11 @@ class Nodes(Namespaces):
         assert bool(job.wait()) == bool(error) and (error or '') in job.text(), job.text()
         return job.text()
 
-    def remove_silent(self, nodeid, names):
+    def remove_unresponsive_nodes(self, nodeid, names):
         """Remove unresponsive nodes, retrying until the command succeeds.
 
-        Quorum may be lost shortly before those nodes are suspected.
+        The command fails in the short time after quorum is lost and before those nodes are
+        suspected.
         """
         self.lab.poll(lambda: self.spawn(nodeid, 'node remove',
                                          f'{names} --powered-off --yes').wait() == 0,
@@ -104,7 +105,7 @@ class Nodes(Namespaces):
 def add_fourth_node(nodes):
     nodes.command(1, 'node add', 'four=10.78.0.4', error='add a section [node 4]')
     nodes.command(1, 'node add', 'four=10.78.0.3', error='three already exists')
-    nodes.add_plug(1, 4, plug=3)
+    nodes.add_fence_plug(1, 4, plug=3)
     nodes.command(1, 'node add', 'four=10.78.0.4', error='[node 3] (three) has the same fence')
     nodes.run("sed -i '$s/3/4/' /tmp/1/fence.conf")
     nodes.command(1, 'node add', 'four=2001:db8::4', error='in the same family as the other nodes')
@@ -121,17 +122,17 @@ def add_fourth_node(nodes):
     assert b'# In rack 3.\n[node 3]\nplug = 3\n\n[node 4]\nplug = 4' in nodes.file(2, 'fence.conf')
 
 
-def catch_up_after_absence(nodes):
-    """Change the nodelist three times while node 3 is down. It then reaches only a new node."""
+def check_offline_node_catches_up(nodes):
+    """Change the nodelist three times while node 3 is down, then let it reach only node 5."""
     nodes.stop(3)
-    nodes.add_plug(2, 5)
+    nodes.add_fence_plug(2, 5)
     assert 'three is offline' in nodes.command(2, 'node add', 'five=10.78.0.5')
     nodes.copy_files(2, 5)
     nodes.start(5)
     nodes.wait_quorate(1, 2, 4, 5)
     nodes.command(5, 'node set', 'one votes=2')
     old_key = nodes.file(1, 'alpha.key')
-    nodes.command(4, 'key rotate', error='three is offline, so the old key is still accepted')
+    nodes.command(4, 'key rotate', error='three is offline, so the cluster still accepts')
     nodes.run('for n in 1 2 4; do ip -n n$n route add blackhole 10.78.0.3; done')
     since = nodes.lab.cursor()
     nodes.start(3)
@@ -146,7 +147,7 @@ def catch_up_after_absence(nodes):
     assert b'plug = 5' in nodes.file(3, 'fence.conf')
 
 
-def change_waits_for_unwritable_disk(nodes):
+def check_nodelist_change_waits_for_read_only_node(nodes):
     since = nodes.lab.cursor()
     nodes.run('mount -o remount,ro /tmp/2')
     change = nodes.spawn(1, 'node set', 'one votes=1')
@@ -158,7 +159,7 @@ def change_waits_for_unwritable_disk(nodes):
     change.result()
 
 
-def change_plug_and_address(nodes):
+def change_fence_plug_and_node_address(nodes):
     nodes.run("sed -i 's/plug = 2/plug = 22/' /tmp/5/fence.conf")
     assert 'plug=22' in nodes.command(5, 'node set', 'two fence')
     assert b'plug = 22' in nodes.file(1, 'fence.conf')
@@ -173,10 +174,11 @@ def change_plug_and_address(nodes):
     assert '10.78.0.44 ' in nodes.vcsctl(2, 'node list alpha')[1]
 
 
-def return_from_backup(nodes):
+def rejoin_node_restored_from_backup(nodes):
     """Restore node 3 from a backup that lacks the new plug of node 2.
 
-    The current nodelist no longer includes that change, so fence.conf must be copied by hand.
+    The current nodelist no longer carries the change of the plug, so fence.conf must be copied by
+    hand.
     """
     nodes.stop(3)
     nodes.restore_backup(3)
@@ -226,7 +228,7 @@ def remove_two_nodes(nodes):
     assert b'node 4' not in nodes.file(3, 'alpha.conf') + nodes.file(3, 'fence.conf')
 
 
-def keep_new_key_from_removed_nodes(nodes):
+def check_removed_nodes_do_not_get_new_key(nodes):
     old_key = nodes.file(1, 'alpha.key')
     nodes.stop(3)
     nodes.command(1, 'key rotate', error='three is offline')
@@ -254,7 +256,7 @@ def restart_from_stored_nodelist(nodes):
     nodes.wait_same_files(1, 2, 3)
 
 
-def remove_majority(nodes):
+def force_removal_of_lost_majority(nodes):
     nodes.command(1, 'node remove', 'two three --powered-off --yes', error='it is a member')
     nodes.run('ip link set v2 down; ip link set v3 down')
     nodes.wait_status(1, 'NOT quorate')
@@ -265,7 +267,7 @@ def remove_majority(nodes):
     nodes.command(1, 'node remove', 'two', error='two (ID 2) is not responding')
     assert 'cannot restore quorum' in nodes.vcsctl(1, 'fence confirm alpha 2 --yes')[1]
     nodes.command(1, 'node remove', 'two --powered-off --yes', error='name all lost nodes')
-    nodes.remove_silent(1, 'two three')
+    nodes.remove_unresponsive_nodes(1, 'two three')
     nodes.wait_quorate(1)
     for nodeid in 2, 3:
         nodes.vcsctl(nodeid, 'cluster leave --force alpha')
@@ -275,7 +277,7 @@ def remove_majority(nodes):
 
 def grow_to_two_nodes(nodes, nodeid):
     """Add host 2 to the cluster again, under a new node ID."""
-    nodes.add_plug(1, nodeid)
+    nodes.add_fence_plug(1, nodeid)
     assert 'votes=1' in nodes.command(1, 'node add', 'two=10.78.0.2')
     nodes.copy_files(1, 2)
     nodes.start(2)
@@ -284,16 +286,16 @@ def grow_to_two_nodes(nodes, nodeid):
     assert b'two_node = 1' in nodes.file(2, 'alpha.conf')
 
 
-def remove_absent_one_of_two(nodes):
+def remove_offline_node_from_two_node_cluster(nodes):
     """Stop and remove one of two nodes. The remaining node has quorum, but no majority."""
     nodes.stop(2)
     nodes.command(1, 'node remove', 'two --yes', error='both nodes of alpha are needed')
     nodes.command(1, 'node remove', 'two --powered-off --yes', error='10.78.0.2 replies to ping')
     with nodes.unplugged(2):
-        nodes.remove_silent(1, 'two')
+        nodes.remove_unresponsive_nodes(1, 'two')
 
 
-def force_stuck_removal(nodes):
+def force_incomplete_node_removal(nodes):
     """Force the removal of a node that could not store its own removal and then failed."""
     nodes.run('mount -o remount,ro /tmp/2')
     since = nodes.lab.cursor()
@@ -303,7 +305,7 @@ def force_stuck_removal(nodes):
     nodes.run('ip link set v2 down')
     nodes.vcsctl(2, 'cluster leave --force alpha')
     nodes.wait_status(1, 'NOT quorate')
-    nodes.remove_silent(1, 'two')
+    nodes.remove_unresponsive_nodes(1, 'two')
     nodes.wait_quorate(1)
     nodes.stop(1)
 
@@ -314,21 +316,21 @@ def test_cluster_grows_to_five_nodes_and_shrinks_to_one(lab):
     nodes.start(1, 2, 3)
     nodes.wait_quorate(1, 2, 3)
     add_fourth_node(nodes)
-    catch_up_after_absence(nodes)
-    change_waits_for_unwritable_disk(nodes)
-    change_plug_and_address(nodes)
-    return_from_backup(nodes)
+    check_offline_node_catches_up(nodes)
+    check_nodelist_change_waits_for_read_only_node(nodes)
+    change_fence_plug_and_node_address(nodes)
+    rejoin_node_restored_from_backup(nodes)
     remove_two_nodes(nodes)
-    keep_new_key_from_removed_nodes(nodes)
+    check_removed_nodes_do_not_get_new_key(nodes)
     assert not lab.events.find('member-failed(?!, node 4: absent)|running host|another host',
                                source='kernel')
 
     restart_from_stored_nodelist(nodes)
-    remove_majority(nodes)
+    force_removal_of_lost_majority(nodes)
     grow_to_two_nodes(nodes, 6)
-    remove_absent_one_of_two(nodes)
+    remove_offline_node_from_two_node_cluster(nodes)
     grow_to_two_nodes(nodes, 7)
-    force_stuck_removal(nodes)
+    force_incomplete_node_removal(nodes)
 
 
 def replay_removal_notices(nodes):
@@ -353,7 +355,8 @@ def test_removed_nodes_with_old_files_are_notified_of_their_removal(lab):
     def start_from_backup():
         for nodeid in 2, 3:
             nodes.restore_backup(nodeid)
-        # The nodes share one host, whose alpha.bootstrapped has the new address of node 1.
+        # Delete alpha.bootstrapped: all nodes share that file, and it has the new address of node
+        # 1.
         nodes.host.run('rm -f /var/lib/vcs/alpha.bootstrapped')
         nodes.start(2, 3)
         for nodeid in 2, 3:
@@ -392,8 +395,8 @@ def test_removed_nodes_with_old_files_are_notified_of_their_removal(lab):
         assert nodes.units[nodeid].wait() != 0
     nodes.wait_quorate(1)
 
-    # A cluster with a forced nodelist also shuts down, although its nodelist version is higher than
-    # that in the removal notice.
+    # Node 2 forces a nodelist of its own and forms a cluster. That cluster must shut down too,
+    # although its nodelist version is higher than the version in the removal notice.
     with nodes.unplugged(1, 3):
         nodes.start(2)
         nodes.wait_status(2, 'joining')
@@ -404,7 +407,7 @@ def test_removed_nodes_with_old_files_are_notified_of_their_removal(lab):
 @pytest.mark.lab(hosts=4, **gfs2.NEEDS)
 @pytest.mark.lab(any_manager=True)
 def test_gfs2_stays_mounted_while_nodes_are_added_and_removed(lab):
-    """A fourth node gets a journal, joins and fails. Then two more are lost permanently."""
+    """A fourth node gets a journal, joins and fails. Then nodes 2 and 3 are lost permanently."""
     def start_units(*nodeids):
         files = {path: first.read_bytes(path) for path in first.run('ls /etc/vcs/lab.*').split()}
         for nodeid in nodeids:
@@ -435,7 +438,7 @@ def test_gfs2_stays_mounted_while_nodes_are_added_and_removed(lab):
     filesystem.write_on_all()
 
     since = lab.cursor()
-    filesystem.leave_entry_in_journal(4)
+    filesystem.create_file_only_in_journal(4)
     lab.hosts[4].kill()
     cluster.wait_fenced(4, since)
     first.run('vcsctl node remove lab node4 --yes && vcsctl key rotate lab')

@@ -21,10 +21,10 @@ def assert_no_node_failed(cluster, since):
 @pytest.mark.lab(**gfs2.NEEDS, providers=['cman', 'userbridge'], portable=False)
 @pytest.mark.lab(any_manager=True)
 def test_node_that_fails_during_a_short_outage_is_recovered_promptly(lab):
-    """Node 3 and a switch lose power together. The other nodes' bonds fail over in 2 s."""
+    """Node 3 and a switch lose power together. Bonding reconnects the other nodes after 2 s."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
-    filesystem.start_own_writers(3)
+    filesystem.start_per_node_writers(3)
 
     since, failure = lab.cursor(), lab.now()
     lab.hosts[3].kill()
@@ -47,7 +47,7 @@ def test_node_that_fails_during_a_short_outage_is_recovered_promptly(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
-def test_gfs2_survives_a_switch_that_returns_port_by_port(lab):
+def test_gfs2_survives_a_switch_restart_with_ports_coming_up_one_by_one(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.write_on_all()
@@ -56,7 +56,8 @@ def test_gfs2_survives_a_switch_that_returns_port_by_port(lab):
     lab.network.partition([1], [2], [3])
     for node in cluster:
         node.wait_event('quorum', since, 60, quorate=False)
-    # The worst case: quorum returns after 90 s, and the last switch port comes up 60 s after that.
+    # The worst case: nodes 1 and 2 regain quorum after 90 s, and node 3's switch port comes up 60 s
+    # later.
     lab.sleep(90)
     lab.network.set_loss({(1, 2): 0, (2, 1): 0})
     last_port = lab.now() + 60
@@ -109,7 +110,7 @@ def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
         for nodeid in nodeids:
             nodes.vcsctl(nodeid, 'cluster leave lab')
 
-    def assert_waits_for_third():
+    def assert_join_waits_for_node_3():
         # Wait longer than join_wait.
         lab.sleep(5)
         nodes.wait_status(1, 'all nodes are required, missing: node 3')
@@ -122,7 +123,7 @@ def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
     host.put(configuration.KEY, bytes(range(32)), 0o600)
 
     start(1, 2)
-    assert_waits_for_third()
+    assert_join_waits_for_node_3()
     start(3)
     nodes.wait_members('lab', [1, 2, 3])
     lab.poll(lambda: host.try_run(f'test -s {marker}')[0] == 0, 60, marker)
@@ -139,5 +140,5 @@ def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
     # The .bootstrapped file is ignored if the nodelist has a node that the file lacks.
     host.run(f'sed -i "/^3 /d" {marker}')
     start(1, 2)
-    assert_waits_for_third()
+    assert_join_waits_for_node_3()
     leave_cluster(1, 2)

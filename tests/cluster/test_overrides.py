@@ -16,7 +16,7 @@ REBOOTING_FENCE_CONF = '[default]\nagent = /usr/sbin/fence_lab\nretries = 0\nact
 MEMBERSHIP_PORT = {'cman': 5440, 'userbridge': 5405}
 
 
-def fail_fence(lab, nodeid, fault):
+def inject_fault_while_fencing_fails(lab, nodeid, fault):
     """Inject a fault while the power switch is broken, and wait until the fence has failed."""
     lab.power.set_mode('failing')
     since = lab.cursor()
@@ -24,15 +24,15 @@ def fail_fence(lab, nodeid, fault):
     lab.wait_for(f'off {nodeid} replied error', source='power', since=since)
 
 
-def join_spare_group(host):
-    """Make the node join a group, so that it cannot leave and is fenced when it fails."""
+def join_dummy_group(host):
+    """Make the node join a group. A group member cannot leave, and is fenced when it fails."""
     since = host.lab.cursor()
     host.spawn('exec vcsctl run --group spare lab -- sleep 1000', 'spare')
     host.lab.wait_for('running on this node', host.nodeid, 'spare', since)
 
 
 def kill_unfenceable_node(lab, nodeid):
-    fail_fence(lab, nodeid, lab.hosts[nodeid].kill)
+    inject_fault_while_fencing_fails(lab, nodeid, lab.hosts[nodeid].kill)
 
 
 def cut_off_unfenceable_node(lab):
@@ -40,7 +40,7 @@ def cut_off_unfenceable_node(lab):
 
     Node 3 keeps running, and node 1 cannot even query its power state.
     """
-    fail_fence(lab, 3, lambda: lab.network.partition([1, 2], [3]))
+    inject_fault_while_fencing_fails(lab, 3, lambda: lab.network.partition([1, 2], [3]))
     configuration.make_fence_device_unreachable(lab.hosts[1])
 
 
@@ -49,9 +49,9 @@ def read_disk_heartbeats(lab):
 
 
 def prevent_disk_heartbeats(host):
-    """Write other data to the disk heartbeat block, which disables disk heartbeats.
+    """Write foreign data to the disk heartbeat block, so that no node writes heartbeats there.
 
-    A test can then reach the checks that come after the disk heartbeat check.
+    A test can then reach the safety checks that come after the disk heartbeat check.
     """
     host.run('echo boot loader | dd of=/dev/shared bs=1k seek=56 conv=fsync')
 
@@ -60,7 +60,7 @@ def has_disk_open(host):
     return not host.try_run('ls -l /proc/[0-9]*/fd | grep -q "$(readlink -f /dev/shared)$"')[0]
 
 
-def start_isolated_node(lab):
+def start_cluster_and_isolate_node_1(lab):
     """Start three nodes, mount GFS2 on nodes 2 and 3, and partition node 1 from them.
 
     Fencing is made to fail, so node 1 stays up.
@@ -82,13 +82,13 @@ def start_isolated_node(lab):
 
 @pytest.mark.lab(**gfs2.NEEDS)
 def test_isolated_node_cannot_remove_a_running_majority(lab):
-    cluster, filesystem = start_isolated_node(lab)
+    cluster, filesystem = start_cluster_and_isolate_node_1(lab)
     isolated = cluster[1]
 
     # The override must not power off the majority, whether those nodes are idle or writing.
     for nodeid in 2, 3:
         lab.power.set_mode('unexpected', nodeid)
-    isolated.vcsctl_must_fail(REMOVE_OTHERS, 'is not quorate and the missing nodes may have')
+    isolated.vcsctl_must_fail(REMOVE_OTHERS, 'is not quorate and the missing nodes might have')
     filesystem.start_writer(2, 'majority', pause_ms=500)
     isolated.vcsctl_must_fail(REMOVE_OTHERS, 'is writing to GFS2 filesystem lab:gfs')
     isolated.vcsctl_must_fail('status', 'NOT quorate')
@@ -110,7 +110,7 @@ def test_isolated_node_cannot_remove_a_running_majority(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, portable=False)
-def test_shortened_nodelist_forms_no_cluster_beside_idle_nodes(lab):
+def test_shortened_nodelist_cannot_form_a_cluster_while_omitted_nodes_are_running(lab):
     cluster = configuration.start_cluster(lab)
     first, state = cluster[1], '/var/lib/vcs/lab.bootstrapped'
     gfs2.start_dlmd(cluster, 2, 3)
@@ -158,7 +158,7 @@ def isolate_former_member(lab):
 
 
 @pytest.mark.lab(**gfs2.NEEDS, portable=False)
-def test_shortened_peers_option_is_refused(lab):
+def test_peers_option_that_omits_a_known_node_is_refused(lab):
     first, _ = isolate_former_member(lab)
     join = 'cluster join lab --no-wait -K /etc/vcs/key -o nodeid=1,peers=1@10.77.0.1'
     first.vcsctl_must_fail(f'{join},join_wait=0', 'peers= omits the node with ID 2 (10.77.0.2)')
@@ -167,10 +167,10 @@ def test_shortened_peers_option_is_refused(lab):
     first.join()
 
 
-def mount_in_a_second_cluster(lab, refusal):
+def assert_second_cluster_cannot_mount(lab, refusal):
     """Form a second cluster on node 1, and verify that its mount is refused.
 
-    The cluster does form, because the kernel has no record of the other nodes.
+    The join itself succeeds: it uses a module parameter, so vcsctl cannot check the nodelist.
     """
     first, filesystem = isolate_former_member(lab)
     first.host.run('rmmod vcs_cman && modprobe vcs_cman '
@@ -183,8 +183,8 @@ def mount_in_a_second_cluster(lab, refusal):
 
 
 @pytest.mark.lab(**gfs2.NEEDS, portable=False)
-def test_shortened_module_parameter_mounts_nothing(lab):
-    first = mount_in_a_second_cluster(
+def test_mount_is_refused_if_the_join_module_parameter_omits_a_node(lab):
+    first = assert_second_cluster_cannot_mount(
         lab, r'cannot mount: the nodelist omits node 2 \(10.77.0.2\)')
     first.host.put(configuration.CONF, '[node 1]\naddress = 10.77.0.1\n')
     first.vcsctl_must_fail('node add lab node4=10.77.0.4', 'nodelist omits the node with ID 2')
@@ -192,13 +192,13 @@ def test_shortened_module_parameter_mounts_nothing(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, providers=['cman'], portable=False, kernel_dlm=True)
-def test_shortened_module_parameter_mounts_nothing_with_vcs_dlm(lab):
-    mount_in_a_second_cluster(lab, 'which skips the nodelist checks; rejoin with vcsctl')
+def test_vcs_dlm_refuses_a_mount_after_a_join_by_module_parameter(lab):
+    assert_second_cluster_cannot_mount(lab, 'which skips the nodelist checks; rejoin with vcsctl')
 
 
 @pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, providers=['userbridge'], portable=False)
-def test_shortened_corosync_conf_forms_no_cluster(lab):
+def test_corosync_conf_that_omits_known_nodes_cannot_form_a_cluster(lab):
     first, _ = isolate_former_member(lab)
     first.stop_provider()
     first.nodelist = [1]
@@ -215,11 +215,11 @@ def test_shortened_corosync_conf_forms_no_cluster(lab):
 @pytest.mark.slow
 @pytest.mark.lab(portable=False)
 def test_fence_does_not_power_on_a_removed_node(lab):
-    """The other members can learn of the removal only from the nodelist."""
+    """vcs-fenced on the other members can learn of the removal only from the nodelist."""
     cluster = configuration.start_cluster(lab)
     for node in cluster.select([1, 2]):
         node.host.put(configuration.FENCE_CONF, REBOOTING_FENCE_CONF, 0o600)
-    join_spare_group(lab.hosts[3])
+    join_dummy_group(lab.hosts[3])
     since = lab.cursor()
     removal = lab.hosts[2].spawn('exec vcsctl node remove lab node3 --yes', 'remove')
     lab.wait_for('has lost its vote', 2, 'remove', since)
@@ -231,7 +231,7 @@ def test_fence_does_not_power_on_a_removed_node(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(portable=False)
-def test_fence_does_not_power_on_a_confirmed_node(lab):
+def test_fence_does_not_power_on_a_node_that_was_confirmed_off(lab):
     cluster = Cluster(lab, wait_for_all=False, join_wait=3).start()
     first, record = cluster[1], '/var/lib/vcs/lab.3.off'
     first.host.put(configuration.FENCE_CONF, REBOOTING_FENCE_CONF, 0o600)
@@ -279,7 +279,7 @@ def test_confirm_is_refused_while_the_node_is_on_the_network(lab):
 
 @pytest.mark.lab(**gfs2.NEEDS, hosts=2, providers=['cman', 'userbridge'], portable=False)
 def test_confirm_is_refused_while_an_idle_peer_has_gfs2_mounted(lab):
-    """Neither the network, a fence device nor a journal shows that node 2 is running."""
+    """Only disk heartbeats show that node 2 is running: it is idle, cut off and unfenceable."""
     cluster = Cluster(lab, two_node=True)
     filesystem = gfs2.Gfs2(cluster).start(journals=2)
     first, confirm = cluster[1], 'fence confirm lab 2 --yes'
@@ -287,7 +287,7 @@ def test_confirm_is_refused_while_an_idle_peer_has_gfs2_mounted(lab):
     lab.sleep(5)
     assert not any(read_disk_heartbeats(lab)), 'disk heartbeats were written in a healthy cluster'
 
-    fail_fence(lab, 2, lambda: lab.network.partition([1], [2]))
+    inject_fault_while_fencing_fails(lab, 2, lambda: lab.network.partition([1], [2]))
     configuration.make_fence_device_unreachable(first.host)
     first.vcsctl_must_fail(confirm, evidence)
 
@@ -304,7 +304,7 @@ def test_confirm_is_refused_while_an_idle_peer_has_gfs2_mounted(lab):
     lab.wait_for('filesystems can be mounted', 2, 'dlmd', since)
     first.vcsctl_must_fail(confirm, evidence)
 
-    # Failing writes, as after a storage fence, are logged once and do not disturb GFS2.
+    # Failed heartbeat writes, as after a storage fence, are logged once and do not disturb GFS2.
     since = lab.cursor()
     lab.disk.block(2)
     lab.hosts[2].allow('I/O error|Other side returned error')
@@ -322,7 +322,7 @@ def test_confirm_is_refused_while_an_idle_peer_has_gfs2_mounted(lab):
 
 
 @pytest.mark.lab(**gfs2.NEEDS, hosts=2, portable=False)
-def test_fenced_node_cannot_confirm_the_idle_peer_that_fenced_it(lab):
+def test_fenced_node_cannot_confirm_its_idle_running_peer_as_off(lab):
     """Node 2 boots without a network. Node 1 is quorate and idle, with no fence pending."""
     cluster = Cluster(lab, two_node=True)
     filesystem = gfs2.Gfs2(cluster).start(journals=2)
@@ -351,7 +351,7 @@ def test_quorate_nodes_that_wait_for_a_fence_are_not_removed(lab):
     filesystem = gfs2.Gfs2(cluster)
     filesystem.mkfs()
     filesystem.mount()
-    fail_fence(lab, 1, lambda: lab.network.partition([1], [2, 3]))
+    inject_fault_while_fencing_fails(lab, 1, lambda: lab.network.partition([1], [2, 3]))
     configuration.make_fence_device_unreachable(lab.hosts[1])
     lab.poll(lambda: [node['node_state'] for node in cluster[1].view()] ==
              ['member', 'suspect', 'suspect'], what='node 1 to suspect the others')
@@ -359,10 +359,10 @@ def test_quorate_nodes_that_wait_for_a_fence_are_not_removed(lab):
 
 
 @pytest.mark.lab(**gfs2.NEEDS)
-def test_journals_of_live_members_do_not_refuse_a_confirmation(lab):
+def test_confirm_succeeds_while_live_members_write_to_their_journals(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
-    join_spare_group(lab.hosts[3])
+    join_dummy_group(lab.hosts[3])
     for nodeid in 1, 2:
         filesystem.start_writer(nodeid, f'own{nodeid}', pause_ms=200)
     kill_unfenceable_node(lab, 3)
@@ -370,14 +370,14 @@ def test_journals_of_live_members_do_not_refuse_a_confirmation(lab):
 
 
 @pytest.mark.lab(**gfs2.NEEDS, portable=False)
-def test_peer_that_waits_for_the_fence_does_not_hide_a_writer(lab):
-    """Node 3 is cut off but keeps writing. Node 2 is blocked on one of its locks."""
+def test_confirm_detects_a_writing_node_although_a_peer_is_blocked(lab):
+    """Node 3 is cut off but keeps writing. Node 2 is blocked on a lock that node 3 holds."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.start_writer(3, 'absent', pause_ms=500)
     filesystem.wait_writes('absent', 2)
     cut_off_unfenceable_node(lab)
-    blocked = filesystem.start_successor(2, 'absent')
+    blocked = filesystem.start_takeover_writer(2, 'absent')
     cluster[1].vcsctl_must_fail('fence confirm lab 3 --yes',
                                 'is writing to GFS2 filesystem lab:gfs')
     assert blocked.running
@@ -385,7 +385,7 @@ def test_peer_that_waits_for_the_fence_does_not_hide_a_writer(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, portable=False)
-def test_mount_that_waits_for_the_fence_does_not_hide_a_writer(lab):
+def test_confirm_detects_a_writing_node_although_a_local_mount_is_pending(lab):
     """Node 3 uses journal 0, and sysfs also shows jid 0 for a mount that has no journal yet."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(3)
@@ -400,7 +400,7 @@ def test_mount_that_waits_for_the_fence_does_not_hide_a_writer(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, hosts=4, portable=False)
-def test_dead_node_is_confirmed_while_its_peers_write(lab):
+def test_confirm_of_a_dead_node_succeeds_while_its_peers_write(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(2, 3, 4)
     for nodeid in 2, 3, 4:
@@ -411,15 +411,15 @@ def test_dead_node_is_confirmed_while_its_peers_write(lab):
     # Without a mount, node 1 does not know which journals the others use.
     cluster[1].vcsctl_must_fail('fence confirm lab 4 --yes', 'Run this command on node 2')
 
-    # Node 3 mounted after node 2. It must know node 2's journal even after a reload, although no
-    # message is delivered until the fence.
+    # Node 3 mounted after node 2. Its vcs-dlmd must remember node 2's journal ID across a reload,
+    # because it can receive no group message until the fence completes.
     gfs2.reload_dlmd(cluster[3])
     configuration.make_fence_device_unreachable(lab.hosts[3])
     confirm = lab.hosts[3].start('exec vcsctl fence confirm lab 4 --yes')
     filesystem.wait_writes('own2', 10)
     assert confirm.running
     assert 'cannot check whether' not in confirm.result(120)
-    filesystem.start_successor(2, 'own4').result()
+    filesystem.start_takeover_writer(2, 'own4').result()
     filesystem.verify_synced_writes(3)
 
 
@@ -490,7 +490,7 @@ def test_single_node_with_an_inactive_volume_starts_only_if_the_others_are_off(l
     first.host.run('vcsctl cluster up lab --no-wait')
 
 
-def test_mistyped_node_is_neither_fenced_nor_removed(lab):
+def test_healthy_member_named_by_mistake_is_neither_fenced_nor_removed(lab):
     first = configuration.start_cluster(lab)[1]
     lab.power.set_mode('unexpected')
     first.vcsctl_must_fail('node remove lab node3 --powered-off --yes',
@@ -512,7 +512,7 @@ def test_confirm_does_not_use_a_plug_that_two_nodes_share(lab):
     assert 'another node has the same device' in output
 
 
-def test_restart_after_a_storage_fence_can_be_confirmed(lab):
+def test_confirm_accepts_a_storage_fenced_node_that_has_rebooted(lab):
     cluster = Cluster(lab).start()
     for node in cluster.select([1, 2]):
         node.host.run(f'echo "type = storage" >>{configuration.FENCE_CONF}')
@@ -564,7 +564,7 @@ def test_concurrent_drains_keep_quorum(lab):
 
     host = lab.hosts[drained]
     assert 'FAIL  state     this node has left' in host.try_run('exec vcsctl check lab')[1]
-    first.vcsctl_must_fail(f'node remove lab node{drained}', 'may only be rebooting')
+    first.vcsctl_must_fail(f'node remove lab node{drained}', 'might just be rebooting')
 
     configuration.start_unit(host)
     configuration.wait_members(first.host, [1, 2, 3])
@@ -579,7 +579,7 @@ def test_concurrent_drains_keep_quorum(lab):
 @pytest.mark.parametrize('nodes', ['10.77.0.1 10.77.0.2 10.77.0.3',
                                    'a=10.77.0.1 b=10.77.0.2 c=10.77.0.3'],
                          ids=['addresses', 'aliases'])
-def test_host_keeps_its_node_id_if_the_nodelist_lacks_its_name(lab, nodes):
+def test_host_cannot_take_another_node_id_by_changing_its_address(lab, nodes):
     host = lab.hosts[2]
     lab.hosts[3].kill()
     host.run(f'vcsctl cluster create lab {nodes} && vcsctl cluster up lab --no-wait && '
@@ -599,9 +599,9 @@ def test_host_keeps_its_node_id_if_the_nodelist_lacks_its_name(lab, nodes):
 
 @pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS, portable=False)
-def test_writer_that_never_syncs_is_detected(lab):
+def test_forced_removal_detects_a_node_that_writes_without_syncing(lab):
     """GFS2 commits the writer's changes to the journal only every 30 seconds."""
-    cluster, filesystem = start_isolated_node(lab)
+    cluster, filesystem = start_cluster_and_isolate_node_1(lab)
     configuration.make_fence_device_unreachable(lab.hosts[1])
     filesystem.start_writer(2, 'first', count=1).result()
     lab.hosts[2].start(f'while sleep 1; do touch {gfs2.MOUNT_POINT}/first; done')
@@ -611,7 +611,7 @@ def test_writer_that_never_syncs_is_detected(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(**gfs2.NEEDS)
-def test_peer_without_a_mount_does_not_hide_a_writer(lab):
+def test_overrides_detect_a_writing_node_although_no_peer_has_a_mount(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(3)
     filesystem.start_writer(3, 'absent', pause_ms=500)

@@ -22,7 +22,7 @@ def find_lock(node, kind, **process):
                 None)
 
 
-def wait_listed(node, kind, **process):
+def wait_lock_listed(node, kind, **process):
     lock = node.lab.poll(lambda: find_lock(node, kind, **process), 60,
                          f'"vcsctl lock list" on {node.host.name} to list {process}')
     node.lab.note(node.host.run('exec vcsctl lock list'))
@@ -33,18 +33,18 @@ def wait_output(lab, job, text):
     lab.wait_until(lambda: text in job.text(), what=f'"{text}" from {job.command}')
 
 
-def start_holder(node, kind):
+def start_lock_holder(node, kind):
     holder = node.host.spawn(f'exec holder {kind} {FILE}', 'holder')
     wait_output(node.lab, holder, 'locked')
     return holder
 
 
-def start_waiter(node, kind):
+def start_lock_waiter(node, kind):
     """Start the program "holder" on a lock that is already taken, and return the waiting job."""
     waiter = node.host.spawn(f'exec holder {kind} {FILE}', 'holder')
     # vcsctl finds flock() waiters through /proc/PID/syscall, which User-mode Linux lacks.
     named = kind == 'posix' or node.lab.mode == 'qemu'
-    wait_listed(node, kind, nodeid=node.nodeid, **({'command': 'holder'} if named else {}))
+    wait_lock_listed(node, kind, nodeid=node.nodeid, **({'command': 'holder'} if named else {}))
     return waiter
 
 
@@ -55,50 +55,53 @@ def kill_jobs(*jobs):
 
 
 def check_posix_waiters(lab, cluster):
-    """Verify that a wait survives another thread's close(), and a killed waiter leaves no lock."""
-    holder = start_holder(cluster[1], 'posix')
-    closer, killed = start_waiter(cluster[2], 'posix'), start_waiter(cluster[3], 'posix')
-    assert wait_listed(cluster[1], 'posix', nodeid=1, command='holder')['path'] == FILE
+    """Verify that a lock wait survives a close() in another thread of the process.
+
+    Also verify that a killed waiter leaves no lock behind.
+    """
+    holder = start_lock_holder(cluster[1], 'posix')
+    closer, killed = start_lock_waiter(cluster[2], 'posix'), start_lock_waiter(cluster[3], 'posix')
+    assert wait_lock_listed(cluster[1], 'posix', nodeid=1, command='holder')['path'] == FILE
 
     closer.kill(signal.SIGUSR1)
     wait_output(lab, closer, 'closed')
     kill_jobs(killed, holder)
     wait_output(lab, closer, 'locked')
     kill_jobs(closer)
-    kill_jobs(start_holder(cluster[3], 'posix'))
+    kill_jobs(start_lock_holder(cluster[3], 'posix'))
 
 
-def check_killed_thread(lab, cluster):
+def check_killed_waiter_thread_keeps_other_lock(lab, cluster):
     """Verify that a process keeps its other lock if only its waiting thread is killed."""
     def second_byte_is_free():
         return lab.hosts[3].try_run(f'exec holder second {FILE}')[0] == 0
 
-    holder = start_holder(cluster[1], 'posix')
-    waiter = start_waiter(cluster[2], 'posix')
+    holder = start_lock_holder(cluster[1], 'posix')
+    waiter = start_lock_waiter(cluster[2], 'posix')
     waiter.kill(signal.SIGUSR2)
     wait_output(lab, waiter, 'replaced')
     lab.poll(lambda: not find_lock(cluster[3], 'posix', nodeid=2), 30, 'the wait to end')
     kill_jobs(holder)
-    kill_jobs(start_holder(cluster[3], 'posix'))
+    kill_jobs(start_lock_holder(cluster[3], 'posix'))
     assert not second_byte_is_free()
     kill_jobs(waiter)
     lab.poll(second_byte_is_free, 30, 'the second byte to be unlocked')
 
 
-def check_flock(cluster):
-    holder = start_holder(cluster[1], 'flock')
-    waiter = start_waiter(cluster[2], 'flock')
-    assert wait_listed(cluster[1], 'flock', nodeid=1, command='holder')['path'] == FILE
+def check_flock_is_listed(cluster):
+    holder = start_lock_holder(cluster[1], 'flock')
+    waiter = start_lock_waiter(cluster[2], 'flock')
+    assert wait_lock_listed(cluster[1], 'flock', nodeid=1, command='holder')['path'] == FILE
     kill_jobs(holder, waiter)
 
 
-def check_inode_lock(lab, filesystem):
-    """Delay the writeback of a file that node 2 reads, and verify that the wait is listed."""
-    filesystem.start_own_writers(1)
+def check_inode_lock_wait_is_listed(lab, filesystem):
+    """Delay node 1's writeback of a file that node 2 reads, and verify that the wait is listed."""
+    filesystem.start_per_node_writers(1)
     lab.disk.hold(1)
     reader = lab.hosts[2].start(f'exec cat {gfs2.MOUNT_POINT}/own1')
-    wait_listed(filesystem.cluster[2], 'inode', nodeid=2, command='cat')
-    wait_listed(filesystem.cluster[1], 'inode')
+    wait_lock_listed(filesystem.cluster[2], 'inode', nodeid=2, command='cat')
+    wait_lock_listed(filesystem.cluster[1], 'inode')
     lab.disk.release(1)
     reader.result()
     filesystem.stop_writers()
@@ -108,9 +111,9 @@ def test_holders_and_waiters_are_tracked_and_listed(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
     check_posix_waiters(lab, cluster)
-    check_killed_thread(lab, cluster)
-    check_flock(cluster)
-    check_inode_lock(lab, filesystem)
+    check_killed_waiter_thread_keeps_other_lock(lab, cluster)
+    check_flock_is_listed(cluster)
+    check_inode_lock_wait_is_listed(lab, filesystem)
     assert 'No process is waiting' in lab.hosts[1].run('exec vcsctl lock list')
     cluster[1].dlmd.kill(signal.SIGSTOP)
     assert 'vcs-dlmd does not respond' in lab.hosts[1].run('exec vcsctl lock list')

@@ -18,30 +18,30 @@ pytestmark = [pytest.mark.release,
 RCOM_LOOKUP, RCOM_LOCK = 3, 4
 
 
-def install_module(lab, name, patch):
+def install_patched_module(lab, name, patch):
     for host in lab.hosts.values():
         host.use_kernel_patch(name, patch)
 
 
-def set_faults(lab, *nodeids, **parameters):
+def set_dlm_fault_parameters(lab, *nodeids, **parameters):
     for nodeid in nodeids:
         lab.hosts[nodeid].run('; '.join(f'echo {value} >/sys/module/dlm/parameters/fault_{name}'
                                         for name, value in parameters.items()))
 
 
-def share_locks_of(filesystem, master):
+def create_locks_mastered_by(filesystem, master):
     """Make this node the master of locks that node 1 holds. Node 2 shares some of the locks."""
     hosts = filesystem.lab.hosts
     hosts[master].run(f'cd {MOUNT_POINT}; for i in $(seq 40); do echo $i >a$i; echo $i >b$i; done')
     hosts[1].run(f'cat {MOUNT_POINT}/[ab]*')
     hosts[2].run(f'cat {MOUNT_POINT}/a*')
-    filesystem.leave_entry_in_journal(master)
+    filesystem.create_file_only_in_journal(master)
 
 
 def start_with_faulty_dlm(lab, master, *others, patch='recovery-without-memory'):
-    install_module(lab, 'dlm', patch)
+    install_patched_module(lab, 'dlm', patch)
     filesystem = gfs2.Gfs2(Cluster(lab)).start(master, *others, journals=1 + len(others))
-    share_locks_of(filesystem, master)
+    create_locks_mastered_by(filesystem, master)
     return filesystem
 
 
@@ -66,13 +66,13 @@ def assert_files_coherent(filesystem):
 
 
 def test_recovery_survives_a_failed_allocation_in_each_step(lab):
-    install_module(lab, 'dlm', 'recovery-without-memory')
+    install_patched_module(lab, 'dlm', 'recovery-without-memory')
     filesystem = gfs2.Gfs2(Cluster(lab)).start(3, 1)
-    set_faults(lab, 1, 2, 3, round=1)
+    set_dlm_fault_parameters(lab, 1, 2, 3, round=1)
     filesystem.start_mount(2).result(300)
-    share_locks_of(filesystem, 3)
+    create_locks_mastered_by(filesystem, 3)
 
-    set_faults(lab, 1, 2, round=2)
+    set_dlm_fault_parameters(lab, 1, 2, round=2)
     since = lab.cursor()
     lab.hosts[3].kill()
     assert_locks_recovered(filesystem, since)
@@ -80,7 +80,7 @@ def test_recovery_survives_a_failed_allocation_in_each_step(lab):
     for place in (*(f'step {step}' for step in range(9)), *(f'message {n}' for n in range(1, 5))):
         assert lab.events.find(f'fault in .*, {place}$', since=since), f'no fault in {place}'
     # Stop the faults, or the DLM would wait three minutes for its peer's shutdown message.
-    set_faults(lab, 1, 2, round=0)
+    set_dlm_fault_parameters(lab, 1, 2, round=0)
     filesystem.finish(1, 2)
 
 
@@ -98,31 +98,31 @@ def test_recovery_ignores_duplicate_replies(lab):
 def test_recovery_resends_a_lock_for_which_an_unpatched_master_had_no_memory(lab):
     """Node 1 passes each recovery barrier first, and so becomes the master of the shared locks."""
     filesystem = start_with_faulty_dlm(lab, 3, 1, 2)
-    set_faults(lab, 1, message=RCOM_LOCK, round=-1)
+    set_dlm_fault_parameters(lab, 1, message=RCOM_LOCK, round=-1)
     since = lab.cursor()
     lab.hosts[3].kill()
     filesystem.cluster[1].wait_kernel('dlm_recover_master_copy .* error -12', since, 120)
-    set_faults(lab, 1, round=0)
+    set_dlm_fault_parameters(lab, 1, round=0)
     assert_locks_recovered(filesystem, since)
     filesystem.finish(1, 2)
 
 
 @pytest.mark.lab(patched_on=(1, 3), any_manager=False)
 @pytest.mark.parametrize('message, request_name', [(RCOM_LOOKUP, 'lookup'), (RCOM_LOCK, 'lock')])
-def test_unpatched_node_waits_if_a_patched_one_had_no_memory_to_reply(lab, message, request_name):
+def test_unpatched_node_waits_if_patched_node_cannot_allocate_reply(lab, message, request_name):
     """The unpatched node 2 would misinterpret an error reply, so node 1 sends no reply.
 
     Node 2 does not resend its request, so it waits until node 1 is fenced.
     """
-    install_module(lab, 'dlm', 'recovery-without-memory')
+    install_patched_module(lab, 'dlm', 'recovery-without-memory')
     cluster = Cluster(lab, votes={2: 3})
     filesystem = gfs2.Gfs2(cluster).start(3, 1, 2)
-    share_locks_of(filesystem, 3)
-    set_faults(lab, 1, message=message, round=-1)
+    create_locks_mastered_by(filesystem, 3)
+    set_dlm_fault_parameters(lab, 1, message=message, round=-1)
     since = lab.cursor()
     lab.hosts[3].kill()
     cluster[1].wait_kernel(rf'waiting for memory \({request_name} from 2\)', since, 120)
-    set_faults(lab, 1, round=0)
+    set_dlm_fault_parameters(lab, 1, round=0)
     cluster[2].wait_kernel('listener dlm:gfs has been starting for more than', since, 300)
     gfs2.wait_reported(cluster[2], 'status', r'waiting for +start\b')
     assert not lab.events.find(r'recover generation \d+ done', since=since)
@@ -143,10 +143,10 @@ def test_unpatched_node_waits_if_a_patched_one_had_no_memory_to_reply(lab, messa
     ('message', RCOM_LOOKUP, 'dlm_recover_masters'),
     ('message', RCOM_LOCK, 'dlm_recover_locks'),
 ])
-def test_second_failure_aborts_each_wait_for_memory(lab, place, number, function):
+def test_second_node_failure_aborts_a_recovery_that_waits_for_memory(lab, place, number, function):
     filesystem = start_with_faulty_dlm(lab, 4, 1, 2, 3)
     cluster = filesystem.cluster
-    set_faults(lab, 1, 2, **{place: number}, round=-1)
+    set_dlm_fault_parameters(lab, 1, 2, **{place: number}, round=-1)
     since = lab.cursor()
     lab.hosts[4].kill()
     lab.wait_until(lambda: lab.events.find('gfs: recovery is waiting for memory', since=since),
@@ -158,7 +158,7 @@ def test_second_failure_aborts_each_wait_for_memory(lab, place, number, function
     assert lab.events.find(f'{function} error -4', since=since)
     assert not lab.events.find(r'recover generation \d+ done', since=since)
 
-    set_faults(lab, 1, 2, round=0)
+    set_dlm_fault_parameters(lab, 1, 2, round=0)
     for nodeid in 1, 2:
         cluster[nodeid].wait_kernel(r'recover generation \d+ done', since, 300)
     assert_files_coherent(filesystem)
@@ -166,10 +166,10 @@ def test_second_failure_aborts_each_wait_for_memory(lab, place, number, function
 
 
 @pytest.mark.lab(patched=('gfs2',))
-def test_journal_of_a_node_that_joined_during_a_lack_of_memory_is_replayed(lab):
-    install_module(lab, 'gfs2', 'journal-arrays-without-memory')
+def test_journal_is_replayed_although_allocations_failed_when_its_node_joined(lab):
+    install_patched_module(lab, 'gfs2', 'journal-arrays-without-memory')
     filesystem = gfs2.Gfs2(Cluster(lab)).start(1, 2)
-    filesystem.leave_entry_in_journal(2)
+    filesystem.create_file_only_in_journal(2)
     since = lab.cursor()
     lab.hosts[2].kill()
     filesystem.cluster[1].wait_kernel('jid=1: Replayed', since, 120)
@@ -178,10 +178,10 @@ def test_journal_of_a_node_that_joined_during_a_lack_of_memory_is_replayed(lab):
 
 
 def test_recovery_that_waits_for_memory_is_reported_and_can_be_aborted(lab):
-    install_module(lab, 'dlm', 'recovery-without-memory')
+    install_patched_module(lab, 'dlm', 'recovery-without-memory')
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
-    set_faults(lab, 1, round=-1)
+    set_dlm_fault_parameters(lab, 1, round=-1)
     since, began = lab.cursor(), lab.now()
     filesystem.start_mount(3)
     cluster[1].wait_kernel('gfs: recovery is waiting for memory', since)
@@ -193,6 +193,6 @@ def test_recovery_that_waits_for_memory_is_reported_and_can_be_aborted(lab):
 
     lab.hosts[3].kill()
     cluster[1].wait_kernel('remove member 3', since)
-    set_faults(lab, 1, round=0)
+    set_dlm_fault_parameters(lab, 1, round=0)
     filesystem.write_on_all([1, 2])
     filesystem.finish(1, 2)

@@ -59,14 +59,14 @@ def link_states(node):
             for link in node.query('link list') if not link['local']}
 
 
-def wait_repaired(lab, link):
+def wait_until_link_works(lab, link):
     """Wait until each host can ping all others over the link, so that ARP has completed."""
     for host in lab.hosts.values():
         host.run(' && '.join(f'until ping -c 1 -W 1 {peer.addresses[link]}; do usleep 100000; done'
                              for peer in lab.hosts.values()))
 
 
-def run_faults(filesystem, faults):
+def check_link_fault_stalls(filesystem, faults):
     """Inject each fault, and verify that no stall exceeds STALL_LIMIT.
 
     Alternate between the links, so that each fault hits the one that the DLM uses.
@@ -76,7 +76,7 @@ def run_faults(filesystem, faults):
         link = index % 2
         stalls.append((measure_stall(filesystem, fault, lab.rng.choice(lab.nodeids), link),
                        fault.__name__))
-        wait_repaired(lab, link)
+        wait_until_link_works(lab, link)
     for name in sorted({name for _, name in stalls}):
         own = sorted(stall for stall, fault in stalls if fault == name)
         print(f'{name}: {len(own)} faults, longest stall {own[-1]:.2f} s, '
@@ -91,11 +91,11 @@ def run_faults(filesystem, faults):
 def test_dlm_fails_over_with_strict_rp_filter(lab):
     lab.run_on_all('echo 1 >/proc/sys/net/ipv4/conf/all/rp_filter', lab.nodeids)
     filesystem = start_cluster_and_writers(lab)
-    # Corosync loses its token before it notices the link failure, and needs time to resend the
-    # token.
+    # Allow corosync more time: it loses its token before it notices the link failure, and must
+    # resend the token.
     limit = STALL_LIMIT if lab.provider.PROVIDER == 'cman' else 2
     assert measure_stall(filesystem, link_faults.silent, 2, 0) <= limit
-    wait_repaired(lab, 0)
+    wait_until_link_works(lab, 0)
     # The reload moves only node 1 back to link 0, so the two directions use different links.
     gfs2.reload_dlmd(filesystem.cluster[1])
     start_time = lab.now()
@@ -120,23 +120,23 @@ def test_check_recommends_the_active_link_mode_of_corosync(lab):
 
 
 @pytest.mark.slow
-def test_each_fault_of_one_link_is_survived(lab):
-    run_faults(start_cluster_and_writers(lab),
-               [fault for fault in link_faults.FAULTS for _ in range(2)])
+def test_no_single_link_fault_stalls_gfs2(lab):
+    check_link_fault_stalls(start_cluster_and_writers(lab),
+                            [fault for fault in link_faults.FAULTS for _ in range(2)])
 
 
 @pytest.mark.release
 @pytest.mark.lab(disk_log=False)
 @pytest.mark.parametrize('batch', range(0, ROUNDS, BATCH))
-def test_soak(lab, batch):
+def test_soak_random_link_faults_do_not_stall_gfs2(lab, batch):
     """Run ROUNDS link faults, with a new cluster for each batch."""
     lab.rng.seed(lab.seed + batch)
-    run_faults(start_cluster_and_writers(lab),
-               lab.rng.choices(link_faults.FAULTS, k=min(BATCH, ROUNDS - batch)))
+    check_link_fault_stalls(start_cluster_and_writers(lab),
+                            lab.rng.choices(link_faults.FAULTS, k=min(BATCH, ROUNDS - batch)))
 
 
 @pytest.mark.slow
-def test_flapping_link_moves_the_dlm_once_and_it_returns(lab):
+def test_flapping_link_causes_one_dlm_failover_and_one_failback(lab):
     filesystem = start_cluster_and_writers(lab)
     since = lab.cursor()
     for _ in range(4):
@@ -147,7 +147,7 @@ def test_flapping_link_moves_the_dlm_once_and_it_returns(lab):
 
 
 @pytest.mark.slow
-def test_node_joins_reloads_and_fails_with_one_link_left(lab):
+def test_join_reload_and_recovery_work_while_one_link_is_down(lab):
     filesystem = start_cluster_and_writers(lab)
     cluster = filesystem.cluster
     with link_faults.whole_switch(lab, None, 0), link_faults.ifdown(lab, 1, 0):
@@ -246,7 +246,7 @@ def test_node_add_reports_a_missing_link(lab):
 
 @pytest.mark.slow
 def test_address_of_a_removed_link_does_not_replace_link_0(lab):
-    """Packets of the removed link arrive late, while link 0 is down and cannot correct them."""
+    """Late packets of a removed link arrive while link 0 is down and cannot reset the address."""
     cluster = configuration.start_cluster(lab)
     lab.run_on_all('exec ip address add 10.89.0.$NODEID/24 dev eth1')
     lab.hosts[3].run('exec tc qdisc add dev eth1 root netem delay 3ms 2ms')
@@ -260,7 +260,7 @@ def test_address_of_a_removed_link_does_not_replace_link_0(lab):
 
 
 @pytest.mark.slow
-def test_member_with_a_new_address_still_fails_over(lab):
+def test_dlm_link_failover_works_after_a_members_address_is_changed(lab):
     """The DLM keeps the old address until the node rejoins."""
     filesystem = mount_and_write(configuration.start_cluster(lab))
     lab.hosts[1].run('exec vcsctl node set node2 address=10.77.0.42')
@@ -271,7 +271,7 @@ def test_member_with_a_new_address_still_fails_over(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(software=nft.SOFTWARE)
-def test_dlm_returns_from_a_link_whose_firewall_drops_it(lab):
+def test_dlm_fails_back_if_a_firewall_blocks_it_on_the_backup_link(lab):
     filesystem = start_cluster_and_writers(lab)
     nft.add_firewall(lab.hosts[2], 'input', 'iifname br1 tcp dport 21064 drop')
     since, start_time = lab.cursor(), lab.now()
@@ -288,13 +288,13 @@ def test_dlm_returns_from_a_link_whose_firewall_drops_it(lab):
     ['iifname br0 tcp dport 21064 drop'],
     ['iifname br0 tcp dport 21064 drop', 'iifname br0 tcp sport 21064 drop'],
 ], ids=['inbound', 'both-ports'])
-def test_dlm_leaves_link_0_if_only_its_port_is_blocked(lab, rules):
+def test_dlm_fails_over_if_only_the_dlm_port_is_blocked_on_link_0(lab, rules):
     filesystem = start_cluster_and_writers(lab)
     since, start_time = lab.cursor(), lab.now()
     nft.add_firewall(lab.hosts[2], 'input', *rules)
     lab.wait_for("link 0 does not carry the DLM's traffic to node 2", 1, 'dlmd', since)
     filesystem.write_on_all()
-    # Wait longer than the eviction timeout, and than the delay before a failback.
+    # Wait longer than both the eviction timeout and the failback delay.
     lab.sleep(65)
     assert longest_stall(filesystem, start_time) < 5
     assert len(lab.events.find('traffic to node 2 has moved', 1, 'dlmd', since)) == 1
@@ -305,7 +305,7 @@ def test_dlm_leaves_link_0_if_only_its_port_is_blocked(lab, rules):
 def test_node_that_drops_only_new_connections_is_not_evicted(lab):
     filesystem = start_cluster_and_writers(lab)
     since = lab.cursor()
-    # Retransmissions make vcs-dlmd test the port.
+    # Block the DLM port. The resulting retransmissions make vcs-dlmd probe the port.
     nft.add_firewall(lab.hosts[2], 'input', 'tcp dport 21064 drop')
     lab.wait_for('waiting for TCP port 21064 of node 2', since=since)
     nft.remove_firewall(lab.hosts[2])
@@ -333,7 +333,7 @@ def test_confirm_is_refused_while_the_node_sends_on_link_1(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(dlm=False)
-def test_opposite_concurrent_commands_both_finish(lab):
+def test_conflicting_concurrent_cluster_set_commands_both_finish(lab):
     cluster = configuration.start_cluster(lab)
     commands = []
     for nodeid, timeout in (1, 2000), (2, 3000):
@@ -347,7 +347,7 @@ def test_opposite_concurrent_commands_both_finish(lab):
 
 @pytest.mark.release
 @pytest.mark.lab(**libvirt.NEEDS)
-def test_migration_uses_its_own_link(lab):
+def test_guest_migration_uses_the_configured_link(lab):
     def received_bytes():
         return sum(int(lab.hosts[nodeid].read('/sys/class/net/eth1/statistics/rx_bytes'))
                    for nodeid in (2, 3))
@@ -364,7 +364,7 @@ def test_migration_uses_its_own_link(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(links=1, dlm=False, persistent=True)
-def test_failure_timeout_changes_online(lab):
+def test_failure_timeout_can_be_changed_online(lab):
     def time_to_suspect(observer, nodeid):
         since, start_time = lab.cursor(), lab.now()
         lab.hosts[nodeid].kill()

@@ -10,7 +10,8 @@ import signal
 import pytest
 
 from stack import reserve
-from stack.reserve import PATH_TIMEOUT, RESET, WATCHDOG, ReserveCluster, fenced_entry, off_entry
+from stack.reserve import (PATH_TIMEOUT, RESET, WATCHDOG, ReserveCluster, powered_off_log_pattern,
+                           storage_fenced_log_pattern)
 from stack.san import CLUSTER_NETWORK, DISK_MIB, IQN, PATHS
 
 pytestmark = pytest.mark.lab(**reserve.NEEDS)
@@ -21,7 +22,7 @@ FRAME_DELAY = 0.0001
 COMPLETED_COMMANDS = '/sys/block/sd*/device/iodone_cnt'
 
 
-def fence_behind_held_write(lab, cluster, seconds):
+def fence_node_with_delayed_write(lab, cluster, seconds):
     """Isolate node 3 while the target holds one of its writes. Return the start time."""
     san = cluster.san
     cluster.write()
@@ -43,7 +44,7 @@ def fence_behind_held_write(lab, cluster, seconds):
 
 @one_disk
 def test_fence_waits_for_a_write_in_the_target(lab):
-    """R2: the fence completes only after a write that the target has accepted is finished."""
+    """R2: the fence completes only after the target has finished the victim's accepted writes."""
     cluster = ReserveCluster(lab).start()
     # Log in again, as after SAN maintenance, so that the target sees new sessions.
     for path in PATHS:
@@ -51,13 +52,13 @@ def test_fence_waits_for_a_write_in_the_target(lab):
         cluster.san.log_in([3], path)
         cluster.wait_unfence([3], '^complete.*through 2 paths$')
         cluster.wait_all_paths(3)
-    start = fence_behind_held_write(lab, cluster, 4)
+    start = fence_node_with_delayed_write(lab, cluster, 4)
     cluster.wait_lines([1, 2])
     cluster.check_fenced(3, start)
 
 
 @pytest.mark.release
-def test_preemption_without_a_reply_is_not_a_fence(lab):
+def test_preemption_without_a_reply_does_not_complete_the_fence(lab):
     """R2: the survivor loses its paths while its preemption waits for a write."""
     cluster = ReserveCluster(lab).start()
     since = lab.cursor()
@@ -69,7 +70,7 @@ def test_preemption_without_a_reply_is_not_a_fence(lab):
         lab.network.disconnect(1)
 
     lab.loop.spawn(interrupt_preemption)
-    start = fence_behind_held_write(lab, cluster, 2 * PATH_TIMEOUT)
+    start = fence_node_with_delayed_write(lab, cluster, 2 * PATH_TIMEOUT)
     cluster.wait_logged(1, 'fence-result 3 .*writes may still be in flight', start)
     lab.sleep(10)
     assert not cluster.log_time(1, 'fence-complete 3', start)
@@ -83,14 +84,14 @@ def test_exactly_one_of_two_nodes_survives_a_partition(lab):
     """R4: if two nodes fence each other, at most one succeeds."""
     cluster = ReserveCluster(lab).start(options='two_node = 1')
     cluster.write()
-    # The second time, the node with the shorter fence delay has lost its disks, but
-    # can still reach a power switch.
+    # In the second round, the node with the shorter fence delay has lost its disks, but can still
+    # reach a power switch.
     for winner, loser, paths in (1, 2, ()), (2, 1, PATHS):
         cluster.cluster[loser].start_fenced()
         cluster.scribble(loser)
         start = cluster.isolate(loser, *paths)
         exited = lab.hosts[loser].wait_exit(10)
-        off = cluster.wait_logged(winner, off_entry(loser), start)
+        off = cluster.wait_logged(winner, powered_off_log_pattern(loser), start)
         fenced = cluster.check_fenced(loser, start)
         requested = cluster.log_time(winner, 'provider .*(fenced|pre-quorum fence)', start)
         assert cluster.wait_lines_after([winner], fenced) - requested <= reserve.WRITES_AFTER_VIEW
@@ -124,7 +125,7 @@ def test_survivor_with_one_path_keeps_its_lease_during_a_slow_preempt(lab):
 
 @pytest.mark.slow
 @one_disk
-def test_nodes_that_restart_fence_the_missing_one(lab):
+def test_restarted_nodes_fence_the_absent_node(lab):
     cluster = ReserveCluster(lab).start()
     cluster.write()
     for nodeid in 1, 2:
@@ -134,7 +135,7 @@ def test_nodes_that_restart_fence_the_missing_one(lab):
     cluster.join(1, 2, options='wait_for_all = 0')
     cluster.write(1, 2)
     cluster.check_fenced(3, start)
-    cluster.wait_logged(1, off_entry(3), start)
+    cluster.wait_logged(1, powered_off_log_pattern(3), start)
     assert len(cluster.san.keys()) == 4, 'keys of earlier incarnations are still registered'
 
 
@@ -169,7 +170,7 @@ def test_node_is_fenced_with_corosync(lab):
     cluster.write(1, 3)
     cluster.scribble(3)
     start = cluster.isolate(3)
-    cluster.wait_logged(1, fenced_entry(3), start)
+    cluster.wait_logged(1, storage_fenced_log_pattern(3), start)
     cluster.check_fenced(3, start)
     cluster.wait_lines([1])
     cluster.verify_synced_writes(1)
@@ -180,7 +181,7 @@ def fence_on_fifty_disks(lab):
     cluster = ReserveCluster(lab).start()
     cluster.mount()
     start = cluster.isolate(3)
-    after_view = (cluster.wait_logged(1, fenced_entry(3), 0) -
+    after_view = (cluster.wait_logged(1, storage_fenced_log_pattern(3), 0) -
                   cluster.log_time(1, 'member-failed 3', 0))
     preemptions = cluster.san.preemptions(3, 0)
     assert len(preemptions) == 50
@@ -210,7 +211,7 @@ def test_fifty_disks_are_fenced_in_real_time(lab):
 
 @pytest.mark.slow
 @one_disk
-def test_outage_of_either_network_reboots_no_node(lab):
+def test_outage_of_cluster_network_or_san_reboots_no_node(lab):
     cluster = ReserveCluster(lab).start()
     cluster.mount()
     cluster.start_writers(pause_ms=2000)
@@ -236,10 +237,10 @@ def test_node_without_a_watchdog_is_never_declared_off(lab):
     cluster.wait_logged(1, 'fence-result 3 .*the node has no watchdog', start)
     cluster.wait_lines([1, 2])
     lab.sleep(30)
-    assert not cluster.log_time(1, off_entry(3), start)
+    assert not cluster.log_time(1, powered_off_log_pattern(3), start)
     assert lab.hosts[3].state == 'up'
 
-    # Node 3 is still running, so the others keep the reservation when they leave.
+    # Node 3 is still running, so the other nodes must not release the reservation when they leave.
     lab.run_on_all('killall writers; until umount -a -t gfs2; do usleep 100000; done', [1, 2])
     cluster.down(1, 2)
     cluster.scribble(3)
@@ -251,7 +252,7 @@ def test_node_without_a_watchdog_is_never_declared_off(lab):
 
 @pytest.mark.lab(dlm=False, disk_size=DISK_MIB)
 def test_watchdog_is_not_fed_without_the_lease(lab):
-    """R6: the kernel reboots itself before softdog fires, so check softdog's remaining time."""
+    """R6: the kernel would reboot before softdog fires, so check softdog's remaining time."""
     cluster = ReserveCluster(lab)
     cluster.connect()
     cluster.up()
@@ -268,14 +269,14 @@ def test_watchdog_is_not_fed_without_the_lease(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(dlm=False, disk_size=DISK_MIB)
-def test_watchdog_daemon_may_restart_but_not_stay_away(lab):
+def test_watchdog_resets_the_node_unless_watchdogd_restarts_in_time(lab):
     """R6: the watchdog resets the node unless vcs-watchdogd is restarted in time."""
     cluster, host = ReserveCluster(lab), lab.hosts[3]
     cluster.connect()
     cluster.up()
     cluster.wait_unfence([3], '^complete')
     cluster.watchdogd[3].kill(signal.SIGTERM)
-    lab.wait_for('waiting until it has left', 3, 'watchdogd')
+    lab.wait_for('not exiting until this node has left', 3, 'watchdogd')
     lab.sleep(2 * WATCHDOG)
     reserve.stop(cluster.watchdogd[3])
     lab.sleep(WATCHDOG / 2)
@@ -294,7 +295,7 @@ def test_watchdog_daemon_may_restart_but_not_stay_away(lab):
 
 @pytest.mark.slow
 @one_disk
-def test_slowest_accepted_failure_detection_fits_the_lease(lab):
+def test_longest_allowed_failure_timeout_does_not_expire_the_survivors_leases(lab):
     """The coordinator fails while the array stalls. A longer failure timeout must be refused."""
     cluster = ReserveCluster(lab)
     cluster.connect()
@@ -317,7 +318,7 @@ def test_slowest_accepted_failure_detection_fits_the_lease(lab):
 
 @pytest.mark.release
 @one_disk
-def test_lease_runs_from_the_request_and_not_from_its_reply(lab):
+def test_lease_starts_when_the_probe_is_sent_not_when_it_completes(lab):
     """R6: the target stalls for 4 s. Node 3 gets the late replies, but can send no new request."""
     cluster = ReserveCluster(lab).start()
     for nodeid in 1, 2:
@@ -347,11 +348,11 @@ def test_exclusive_service_moves_only_when_its_node_is_off(lab):
     lab.hosts[3].start('vcsctl cluster leave lab --force --yes')
     lab.wait_for('^runs$', 1, 'run', since)
     assert lab.hosts[3].state == 'off'
-    cluster.check_off(1, 3, start)
+    cluster.check_declared_off(1, 3, start)
 
 
 @one_disk
-def test_fence_without_quorum_waits_for_the_lease(lab):
+def test_fence_without_quorum_waits_for_the_lease_to_expire(lab):
     """Nodes 2 and 3 fail, and node 2 returns. Node 3 must be off before a view can exclude it."""
     cluster = ReserveCluster(lab).start()
     start = lab.now()
@@ -364,19 +365,19 @@ def test_fence_without_quorum_waits_for_the_lease(lab):
 
 
 @pytest.mark.lab(hosts=6, disk_size=DISK_MIB)
-def test_lease_is_timed_after_the_fencing_node_fails(lab):
+def test_victim_is_declared_off_although_the_fencing_node_fails(lab):
     """R6: node 1 preempts node 3's key and then fails. Node 2 must still declare node 3 off."""
     cluster = ReserveCluster(lab).start()
     cluster.mount()
     start = cluster.isolate(3)
     cluster.wait_logged(2, 'fence-result 3 node ?1 .*preempted', start)
     lab.hosts[1].kill()
-    cluster.check_off(2, 3, start)
+    cluster.check_declared_off(2, 3, start)
 
 
 @pytest.mark.slow
 @one_disk
-def test_leaving_ends_the_lease(lab):
+def test_node_that_has_left_is_not_reset_by_its_watchdog(lab):
     cluster = ReserveCluster(lab).start()
     lab.hosts[3].run('vcsctl cluster down lab && vcsctl cluster up lab')
     cluster.wait_unfence([3], '^complete.*through 2 paths$')

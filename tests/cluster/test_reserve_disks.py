@@ -17,7 +17,7 @@ pytestmark = pytest.mark.lab(**reserve.NEEDS)
 DISK_2 = '/dev/mapper/disk2'
 
 
-def start_services(cluster, *nodeids):
+def start_vcs_services(cluster, *nodeids):
     """Join with the command of vcs@.service, the only process that stores a new disk list."""
     for node in cluster.cluster.select(nodeids):
         node.host.spawn('exec vcsctl cluster up --foreground lab', 'vcs')
@@ -27,7 +27,7 @@ def start_with_disks(lab, disks, filesystems=1):
     cluster = ReserveCluster(lab, filesystems)
     cluster.connect()
     cluster.configure(cluster.nodeids, disks=disks)
-    start_services(cluster, *cluster.nodeids)
+    start_vcs_services(cluster, *cluster.nodeids)
     cluster.wait_unfence(cluster.nodeids, '^complete')
     return cluster
 
@@ -39,7 +39,7 @@ def listed_disks(host):
 
 @pytest.mark.slow
 @pytest.mark.lab(dlm=False)
-def test_quorum_is_not_forced(lab):
+def test_quorum_force_is_refused_with_reservation_fencing(lab):
     """R6: a lease is safe only if any two majorities intersect."""
     start_with_disks(lab, [1])
     for nodeid in 2, 3:
@@ -50,7 +50,7 @@ def test_quorum_is_not_forced(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(dlm=False)
-def test_failure_timeout_cannot_outlast_the_lease(lab):
+def test_failure_timeout_too_long_for_the_lease_is_refused(lab):
     """The survivors of a failure must install a new view before their leases expire."""
     node = start_with_disks(lab, [1]).cluster[1]
     node.vcsctl_must_fail('cluster set failure_timeout=4001', 'specify at most 4000 ms')
@@ -58,7 +58,7 @@ def test_failure_timeout_cannot_outlast_the_lease(lab):
     assert node.query('status')['failure_timeout_ms'] == 4000
 
 
-def test_added_disk_is_mounted_and_fenced(lab):
+def test_added_disk_can_be_mounted_and_is_included_in_fences(lab):
     """R1, R3: a disk can be mounted only after it is added, and fences then include it."""
     cluster, host = start_with_disks(lab, [1], filesystems=2), lab.hosts[1]
     cluster.start_dlmd()
@@ -70,24 +70,24 @@ def test_added_disk_is_mounted_and_fenced(lab):
     cluster.write()
     cluster.scribble(3)
     start = cluster.isolate(3)
-    cluster.check_off(1, 3, start)
+    cluster.check_declared_off(1, 3, start)
     cluster.wait_lines([1, 2])
 
 
 @pytest.mark.slow
 @pytest.mark.lab(dlm=False)
-def test_node_that_missed_a_change_is_not_unfenced_with_its_old_list(lab):
+def test_node_is_not_unfenced_with_an_outdated_disk_list(lab):
     """R3: a node that was offline during a change must register with the current disk list."""
     cluster, host = start_with_disks(lab, [1]), lab.hosts[3]
     cluster.down(3)
     assert 'is offline' in lab.hosts[1].run(f'exec vcsctl disk add {DISK_2}', 40)
-    start_services(cluster, 3)
-    # The key encodes the length of the disk list with which the node began to register.
+    start_vcs_services(cluster, 3)
+    # The key encodes the number of disks in the list that the node had when it began to register.
     cluster.wait_unfence([3], '^complete: key 0x....000382.* on 2 disks')
 
     cluster.down(3)
     host.run(f'sed -i /{cluster.san.wwid(1)}/d /etc/vcs/lab.conf')
-    start_services(cluster, 3)
+    start_vcs_services(cluster, 3)
     lab.wait_for("the disk lines in .* differ from the cluster's", 3, 'vcs')
     cluster.wait_unfence([3], '^pending: waiting for the current disk list')
     lab.sleep(2)
@@ -96,7 +96,7 @@ def test_node_that_missed_a_change_is_not_unfenced_with_its_old_list(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(dlm=False)
-def test_change_that_a_member_cannot_follow_is_undone(lab):
+def test_disk_list_change_is_rolled_back_if_a_member_cannot_apply_it(lab):
     """R3: a change of the disk list is rolled back unless every member can apply it."""
     cluster, host = start_with_disks(lab, [1, 2]), lab.hosts[1]
     first, second = ((cluster.san.wwid(disk), 'active') for disk in (1, 2))
@@ -121,7 +121,7 @@ def test_change_that_a_member_cannot_follow_is_undone(lab):
 
 @pytest.mark.release
 @pytest.mark.lab(dlm=False)
-def test_disk_that_is_gone_can_be_removed(lab):
+def test_unreachable_disk_can_be_removed(lab):
     cluster = start_with_disks(lab, [1, 2])
     for path in PATHS:
         cluster.san.set_mapped(path, False)
@@ -142,7 +142,7 @@ def test_mounted_disk_is_not_removed(lab):
     cluster.connect(1, 3)
     cluster.connect(2, paths=PATHS[:1])
     lab.hosts[2].run('exec multipathd del path sdb')
-    start_services(cluster, *cluster.nodeids)
+    start_vcs_services(cluster, *cluster.nodeids)
     cluster.wait_unfence(cluster.nodeids, '^complete')
     cluster.start_dlmd()
     for nodeid, device in (1, DISK_2), (2, '/dev/sdb'):
@@ -155,7 +155,7 @@ def test_mounted_disk_is_not_removed(lab):
 
 @pytest.mark.release
 @pytest.mark.lab(dlm=False)
-def test_node_with_a_shorter_list_is_refused(lab):
+def test_node_with_a_shorter_disk_list_is_not_unfenced(lab):
     """R3: a node does not register if the keys on the disk encode another number of disks."""
     cluster = ReserveCluster(lab)
     cluster.connect()

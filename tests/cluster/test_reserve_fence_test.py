@@ -15,14 +15,14 @@ TOO_SLOW = '/var/lib/vcs/watchdog-too-slow'
 PASSED = 'the fence test passed and was recorded'
 
 
-def replace_watchdog(cluster, nodeid, factor):
+def simulate_slow_watchdog(cluster, nodeid, factor):
     """Simulate a watchdog that fires after factor times its timeout. Call this before the join."""
     reserve.stop(cluster.watchdogd[nodeid])
     cluster.lab.hosts[nodeid].spawn(
         f'WATCHDOG_FACTOR={factor} LD_PRELOAD={reserve.PRELOAD} exec vcs-watchdogd -f', 'watchdogd')
 
 
-def join_with_ssh(cluster):
+def join_cluster_and_set_up_ssh(cluster):
     cluster.up()
     cluster.wait_unfence(cluster.nodeids, '^(complete|degraded)')
     cluster.lab.hosts[1].put('/usr/bin/ssh', configuration.SSH, 0o755)
@@ -36,7 +36,7 @@ def start_fence_test(cluster, nodeid, options=''):
                                       'fence-test')
 
 
-def pass_fence_test(cluster, nodeid, options=''):
+def assert_fence_test_passes(cluster, nodeid, options=''):
     lab, start, since = cluster.lab, cluster.lab.now(), cluster.lab.cursor()
     job = start_fence_test(cluster, nodeid, options)
     last_ping = lab.wait_for('waiting for the watchdog', nodeid, 'watchdogd', since).time
@@ -51,10 +51,10 @@ def pass_fence_test(cluster, nodeid, options=''):
     assert PASSED in output
     measured = float(re.search(r'the watchdog reset .* after (\S+) s', output)[1])
     assert measured == pytest.approx(reset - last_ping, abs=0.35)
-    assert cluster.check_off(1, nodeid, start)[0] > reset
+    assert cluster.check_declared_off(1, nodeid, start)[0] > reset
 
 
-def assert_fails(job, pattern):
+def assert_fence_test_fails(job, pattern):
     assert job.wait(120) == 1, job.text()
     assert re.search(f'FAILED: {pattern}', job.text()), job.text()
     assert PASSED not in job.text()
@@ -66,37 +66,38 @@ def has_passed_fence_test(lab, nodeid):
 
 
 @pytest.mark.slow
-def test_watchdog_passes_unless_it_counts_twice(lab):
+def test_fence_test_fails_if_the_watchdog_takes_twice_its_timeout(lab):
     """R6: the fence test fails if the watchdog takes twice its timeout to reset the node."""
     cluster, host = ReserveCluster(lab), lab.hosts[3]
     cluster.connect()
-    join_with_ssh(cluster)
+    join_cluster_and_set_up_ssh(cluster)
     assert not has_passed_fence_test(lab, 3)
-    pass_fence_test(cluster, 3)
+    assert_fence_test_passes(cluster, 3)
     assert has_passed_fence_test(lab, 3)
 
     cluster.connect(3)
-    replace_watchdog(cluster, 3, factor=2)
+    simulate_slow_watchdog(cluster, 3, factor=2)
     cluster.up(3)
     cluster.wait_unfence([3], '^complete')
     job = start_fence_test(cluster, 3)
     lab.wait_for('the watchdog is too slow', 3, 'watchdogd')
     host.run(f'test -e {TOO_SLOW}')
-    assert_fails(job, rf'the watchdog reset .* after {2 * WATCHDOG}\.\d s.* delete {TOO_SLOW}')
+    assert_fence_test_fails(
+        job, rf'the watchdog reset .* after {2 * WATCHDOG}\.\d s.* delete {TOO_SLOW}')
     assert not has_passed_fence_test(lab, 3)
 
 
 @pytest.mark.release
-def test_verdict_of_the_node_overrides_the_measurement(lab):
+def test_fence_test_fails_if_the_node_itself_found_its_watchdog_too_slow(lab):
     cluster = ReserveCluster(lab)
     cluster.connect()
-    join_with_ssh(cluster)
+    join_cluster_and_set_up_ssh(cluster)
     job = start_fence_test(cluster, 3)
     lab.wait_for('to respond to ping again', 1, 'fence-test', timeout=60)
     cluster.boot(3)
     lab.hosts[3].run(f'mkdir -p /var/lib/vcs; touch {TOO_SLOW}')
     lab.hosts[3].start(configuration.SSHD)
-    assert_fails(job, '.* has measured its watchdog as too slow')
+    assert_fence_test_fails(job, '.* found that its watchdog is too slow')
 
 
 @pytest.mark.release
@@ -104,13 +105,13 @@ def test_node_with_a_dead_watchdog_reboots_and_rejoins_without_it(lab):
     """R6: a watchdog that has failed a fence test is not used after the next join."""
     cluster, host = ReserveCluster(lab), lab.hosts[3]
     cluster.connect()
-    replace_watchdog(cluster, 3, factor=100)
-    join_with_ssh(cluster)
+    simulate_slow_watchdog(cluster, 3, factor=100)
+    join_cluster_and_set_up_ssh(cluster)
     start, job = lab.now(), start_fence_test(cluster, 3)
     lab.wait_for('the watchdog is too slow', 3, 'watchdogd')
     host.run(f'test -e {TOO_SLOW}')
-    assert_fails(job, 'the watchdog did not reset')
-    cluster.check_off(1, 3, start)
+    assert_fence_test_fails(job, 'the watchdog did not reset')
+    cluster.check_declared_off(1, 3, start)
 
     # The lab's hosts lose their files when they reboot, so recreate the TOO_SLOW file.
     cluster.connect(3)
@@ -123,7 +124,7 @@ def test_node_with_a_dead_watchdog_reboots_and_rejoins_without_it(lab):
 def test_node_without_a_watchdog_is_only_storage_fenced(lab):
     cluster = ReserveCluster(lab)
     cluster.connect(watchdog=False)
-    join_with_ssh(cluster)
+    join_cluster_and_set_up_ssh(cluster)
     start = lab.now()
     output = start_fence_test(cluster, 3).result(120)
     assert 'has no watchdog' in output and PASSED in output and 'fence confirm' in output
@@ -137,43 +138,43 @@ def test_node_without_a_watchdog_is_only_storage_fenced(lab):
 
 @pytest.mark.release
 @pytest.mark.lab(hosts=3, dlm=True)
-def test_two_nodes_with_gfs2_and_power_devices(lab):
+def test_fence_test_passes_on_two_nodes_with_gfs2_and_power_fence_devices(lab):
     cluster = ReserveCluster(lab)
     cluster.connect()
     cluster.configure(cluster.nodeids, 'two_node = 1')
-    join_with_ssh(cluster)
+    join_cluster_and_set_up_ssh(cluster)
     cluster.start_dlmd()
     cluster.mount()
     cluster.start_writers(1, lines=2000)
     lab.hosts[1].put(configuration.FENCE_CONF, configuration.fence_conf(1, 2), 0o600)
-    pass_fence_test(cluster, 2, '--device reserve')
+    assert_fence_test_passes(cluster, 2, '--device reserve')
     cluster.wait_lines([1])
 
 
 @pytest.mark.release
-def test_fence_by_the_fallback_is_a_failure(lab):
+def test_fence_test_fails_if_a_fallback_method_fences_the_node(lab):
     cluster = ReserveCluster(lab)
     cluster.connect()
-    join_with_ssh(cluster)
+    join_cluster_and_set_up_ssh(cluster)
     for node in cluster.cluster.select([1, 2]):
         node.start_fenced()
     job = start_fence_test(cluster, 3, '-d reserve')
     lab.wait_for('waiting for the watchdog', 3, 'watchdogd')
     lab.sleep(WATCHDOG - 1)
     cluster.san.target.pause(keep_frames=True)
-    assert_fails(job, 'node ?3 was fenced by "upcall"')
+    assert_fence_test_fails(job, 'node ?3 was fenced by "upcall"')
 
 
 @pytest.mark.release
-def test_early_reset_and_loss_of_another_node_are_failures(lab):
+def test_fence_test_fails_on_an_early_reset_or_the_loss_of_another_node(lab):
     cluster = ReserveCluster(lab)
     cluster.connect()
-    join_with_ssh(cluster)
+    join_cluster_and_set_up_ssh(cluster)
     job = start_fence_test(cluster, 3)
     lab.wait_for('waiting for the watchdog', 3, 'watchdogd')
     lab.sleep(2)
     lab.hosts[3].kill()
     lab.wait_for('considers node ?3 powered off', 1, 'fence-test')
     cluster.down(2)
-    assert_fails(job, 'node ?3 went down after 2')
-    assert_fails(job, 'node ?2 dropped out')
+    assert_fence_test_fails(job, 'node ?3 went down after 2')
+    assert_fence_test_fails(job, 'node ?2 dropped out')

@@ -11,24 +11,24 @@ import pytest
 from lab import process
 from stack import reserve
 from stack import reserve_soak as soak
-from stack.reserve import ReserveCluster, fenced_entry, off_entry
+from stack.reserve import ReserveCluster, powered_off_log_pattern, storage_fenced_log_pattern
 from stack.san import CLUSTER_NETWORK, DISK_MIB, PATHS
 
 PRELOAD = '/usr/lib/lab/stop_pathd.so'
 STEPS = 'begin', 'register', 'preempt', 'reserve', 'end'
 
 
-def add_preload(archive):
+def add_stop_pathd_preload(archive):
     archive.copy(PRELOAD, process.BUILD / 'stop_pathd.so')
 
 
 pytestmark = pytest.mark.lab(**{**reserve.NEEDS,
-                                'software': (*reserve.NEEDS['software'], add_preload)})
+                                'software': (*reserve.NEEDS['software'], add_stop_pathd_preload)})
 
 one_disk = pytest.mark.lab(disk_size=DISK_MIB)
 
 
-def start_stopping_pathd(host, step, skip):
+def start_pathd_with_breakpoint(host, step, skip):
     return host.spawn(f'export LD_PRELOAD={PRELOAD} STOP_BEFORE={step} STOP_SKIP={skip}; '
                       'exec vcs-pathd -f --trust-lio', 'pathd')
 
@@ -37,20 +37,20 @@ def replace_pathd(cluster, nodeid, step='none', skip=0):
     """Kill vcs-pathd, and start one that stops before a step. Returns a cursor."""
     reserve.stop(cluster.pathd[nodeid])
     since = cluster.lab.cursor()
-    cluster.pathd[nodeid] = start_stopping_pathd(cluster.lab.hosts[nodeid], step, skip)
+    cluster.pathd[nodeid] = start_pathd_with_breakpoint(cluster.lab.hosts[nodeid], step, skip)
     return since
 
 
-def wait_stopped(cluster, nodeid, since):
+def wait_until_pathd_stopped(cluster, nodeid, since):
     cluster.lab.wait_for('^stopped before', nodeid, 'pathd', since)
     cluster.lab.sleep(0.1)
 
 
-def join_until(cluster, nodeid, step, skip=0):
+def join_and_stop_pathd_before(cluster, nodeid, step, skip=0):
     """Join all nodes. vcs-pathd on this node stops before the step, and the other nodes write."""
     since = replace_pathd(cluster, nodeid, step, skip)
     cluster.up()
-    wait_stopped(cluster, nodeid, since)
+    wait_until_pathd_stopped(cluster, nodeid, since)
     others = [other for other in cluster.nodeids if other != nodeid]
     cluster.wait_unfence(others, '^(complete|degraded)')
     cluster.start_dlmd(*others)
@@ -68,7 +68,7 @@ def isolate_and_fence(cluster, nodeid, *paths):
 
 
 @pytest.mark.release
-def test_pathd_may_be_killed_at_each_step(lab):
+def test_unfencing_completes_after_pathd_is_killed_at_any_step(lab):
     """R1: vcs-pathd is killed at each step for the second disk.
 
     After that, the node can still be fenced normally.
@@ -80,14 +80,14 @@ def test_pathd_may_be_killed_at_each_step(lab):
         assert not cluster.keys_of(3, 1) + cluster.keys_of(3, 2)
         since = replace_pathd(cluster, 3, step, skip=1)
         cluster.up(3)
-        wait_stopped(cluster, 3, since)
+        wait_until_pathd_stopped(cluster, 3, since)
         cluster.wait_unfence([3], '^pending: .*waiting for vcs-pathd')
         replace_pathd(cluster, 3)
         cluster.wait_unfence([3], '^complete.*through 4 paths$')
     cluster.start_dlmd(3)
     cluster.write(3)
     cluster.scribble(3)
-    cluster.check_off(1, 3, cluster.isolate(3))
+    cluster.check_declared_off(1, 3, cluster.isolate(3))
     cluster.wait_lines([1, 2])
     cluster.verify_synced_writes(1)
 
@@ -99,10 +99,10 @@ def test_node_that_is_fenced_while_pathd_stalls_cannot_write(lab, step):
     """R5: the key is already on the disk, registered by an earlier vcs-pathd process."""
     cluster = ReserveCluster(lab)
     cluster.connect()
-    join_until(cluster, 3, 'end')
-    wait_stopped(cluster, 3, replace_pathd(cluster, 3, step))
+    join_and_stop_pathd_before(cluster, 3, 'end')
+    wait_until_pathd_stopped(cluster, 3, replace_pathd(cluster, 3, step))
     start = isolate_and_fence(cluster, 3)
-    off = cluster.wait_logged(1, off_entry(3), start)
+    off = cluster.wait_logged(1, powered_off_log_pattern(3), start)
     assert not cluster.keys_of(3)
     cluster.scribble(3)
     cluster.pathd[3].kill(signal.SIGCONT)
@@ -115,16 +115,16 @@ def test_node_that_is_fenced_while_pathd_stalls_cannot_write(lab, step):
 
 @pytest.mark.release
 @pytest.mark.lab(hosts=3, disk_size=DISK_MIB)
-def test_late_register_does_not_let_the_loser_fence_the_winner(lab):
+def test_late_register_does_not_let_the_fenced_node_fence_the_survivor(lab):
     """R4, R5: node 2 sends a delayed REGISTER after it has lost the fence race."""
     cluster = ReserveCluster(lab)
     cluster.connect()
     cluster.configure(cluster.nodeids, 'two_node = 1')
     since = replace_pathd(cluster, 2, 'end')
     cluster.up()
-    wait_stopped(cluster, 2, since)
+    wait_until_pathd_stopped(cluster, 2, since)
     cluster.wait_unfence([1], '^complete')
-    wait_stopped(cluster, 2, replace_pathd(cluster, 2, 'register'))
+    wait_until_pathd_stopped(cluster, 2, replace_pathd(cluster, 2, 'register'))
     start = cluster.isolate(2)
     fenced = cluster.wait_logged(1, 'fence-result 2 .*storage-fenced', start)
     lab.sleep(reserve.OFF_AFTER_FENCE)
@@ -153,17 +153,18 @@ def test_node_that_registers_again_after_a_pre_quorum_fence_is_fenced_again(lab)
     cluster.configure(cluster.nodeids, 'two_node = 1')
     since = replace_pathd(cluster, 2, 'end')
     cluster.up()
-    wait_stopped(cluster, 2, since)
+    wait_until_pathd_stopped(cluster, 2, since)
     cluster.wait_unfence([1], '^complete')
     cluster.start_dlmd(1)
     cluster.mount(1)
     cluster.start_writers(1, lines=2000, pause_ms=100, shared=False)
-    # A held write of node 2 delays the completion of the preempt; it has no other purpose.
+    # Delay a write of node 2, only so that the preempt cannot complete yet.
     cluster.san.hold(2)
     lab.hosts[2].start('exec dd if=/dev/zero of=/dev/sda bs=4k count=1 oflag=direct '
                        f'seek={DISK_MIB * 256 - 1}')
     lab.sleep(0.2)
-    # The link goes down twice. Its return cancels the first fence, but not the second.
+    # The link goes down twice. The first fence is cancelled when the link returns; the second is
+    # not.
     for seconds_up in 6, 1:
         cluster.isolate(2)
         lab.sleep(1.5)
@@ -189,7 +190,7 @@ def test_node_that_registers_again_after_a_pre_quorum_fence_is_fenced_again(lab)
 
 @pytest.mark.release
 @one_disk
-def test_node_is_not_fenced_while_a_path_has_its_earlier_key(lab):
+def test_fence_does_not_complete_while_a_path_has_the_nodes_previous_key(lab):
     """R3: node 3 rejoins, and has replaced its earlier key on only one of two paths."""
     cluster = ReserveCluster(lab).start()
     cluster.write(1, 2)
@@ -201,25 +202,25 @@ def test_node_is_not_fenced_while_a_path_has_its_earlier_key(lab):
     lab.network.heal()
     since = replace_pathd(cluster, 3, 'preempt')
     cluster.up(3)
-    wait_stopped(cluster, 3, since)
+    wait_until_pathd_stopped(cluster, 3, since)
     assert len(set(cluster.keys_of(3))) == 2
     start = isolate_and_fence(cluster, 3)
     cluster.wait_logged(1, '.* 3 .*(two different keys|storage-fenced)', start)
-    assert not cluster.log_time(1, fenced_entry(3), start)
+    assert not cluster.log_time(1, storage_fenced_log_pattern(3), start)
     cluster.wait_lines([1, 2])
     cluster.verify_synced_writes(1)
 
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=3, disk_size=DISK_MIB, dlm=False)
-def test_node_that_is_paused_while_it_unfences_stays_fenced(lab):
+def test_node_that_is_paused_during_unfencing_stays_fenced(lab):
     """R4, R5: a paused virtual machine resumes and assumes that it still has quorum."""
     cluster, host = ReserveCluster(lab), lab.hosts[2]
     cluster.connect(watchdog=False)
     cluster.configure(cluster.nodeids, 'two_node = 1')
     since = replace_pathd(cluster, 2, 'reserve')
     cluster.up()
-    wait_stopped(cluster, 2, since)
+    wait_until_pathd_stopped(cluster, 2, since)
     cluster.wait_unfence([1], '^degraded')
     start = cluster.isolate(2)
     host.pause()
@@ -234,10 +235,10 @@ def test_node_that_is_paused_while_it_unfences_stays_fenced(lab):
 @pytest.mark.release
 @one_disk
 @pytest.mark.lab(dlm=False)
-def test_abandoned_unfencing_keeps_the_reservation(lab):
+def test_leave_during_unfencing_keeps_the_reservation(lab):
     """Node 3 is storage-fenced but still running.
 
-    The other nodes rejoin, and leave again before their unfencing has finished.
+    Nodes 1 and 2 rejoin, and leave again before their unfencing has finished.
     """
     cluster = ReserveCluster(lab)
     cluster.connect(watchdog=False)
@@ -254,7 +255,7 @@ def test_abandoned_unfencing_keeps_the_reservation(lab):
     cursors = {nodeid: replace_pathd(cluster, nodeid, 'end') for nodeid in (1, 2)}
     cluster.up(1, 2)
     for nodeid, since in cursors.items():
-        wait_stopped(cluster, nodeid, since)
+        wait_until_pathd_stopped(cluster, nodeid, since)
     lab.sleep(1)
     cluster.down(1, 2)
     for nodeid in 1, 2:
@@ -268,11 +269,11 @@ def test_abandoned_unfencing_keeps_the_reservation(lab):
 
 
 @pytest.mark.release
-def test_node_that_dies_half_unfenced_blocks_no_other_node(lab):
+def test_node_that_fails_during_unfencing_blocks_no_other_node(lab):
     """R1: node 3 has a key only on the first disk, but is in no group, so it needs no fence."""
     cluster = ReserveCluster(lab, filesystems=2)
     cluster.connect()
-    join_until(cluster, 3, 'register', skip=1)
+    join_and_stop_pathd_before(cluster, 3, 'register', skip=1)
     lab.hosts[3].kill()
     lab.sleep(3)
     cluster.wait_lines([1, 2], timeout=5)
@@ -284,8 +285,8 @@ def test_node_that_dies_half_unfenced_blocks_no_other_node(lab):
 
 
 @pytest.mark.release
-def test_disk_add_waits_for_a_node_that_registers_after_its_fence(lab):
-    """R3, R5: the fence does not yet cover the new disk, so a late REGISTER there succeeds."""
+def test_disk_add_does_not_complete_if_a_fenced_node_registers_on_the_new_disk(lab):
+    """R3, R5: node 3's fence does not include the new disk, so its late REGISTER there succeeds."""
     cluster, host = ReserveCluster(lab), lab.hosts[1]
     cluster.connect(watchdog=False)
     cluster.configure(cluster.nodeids, disks=[1])
@@ -296,11 +297,11 @@ def test_disk_add_waits_for_a_node_that_registers_after_its_fence(lab):
     cluster.write()
     since = replace_pathd(cluster, 3, 'register')
     job = host.start('exec vcsctl disk add /dev/mapper/disk2 2>&1')
-    wait_stopped(cluster, 3, since)
+    wait_until_pathd_stopped(cluster, 3, since)
     # Take the paths to the first disk offline, so that node 3 cannot detect its fence.
     lab.hosts[3].run('for path in sda sdc; do echo offline >/sys/block/$path/device/state; done')
     start = cluster.isolate(3)
-    fenced = cluster.wait_logged(1, fenced_entry(3), start)
+    fenced = cluster.wait_logged(1, storage_fenced_log_pattern(3), start)
     cluster.pathd[3].kill(signal.SIGCONT)
     lab.sleep(1)
     status = job.wait(120)
@@ -319,10 +320,10 @@ class DaemonKiller:
         self.kills = {'pathd': 0, 'watchdogd': 0, 'at a step': 0}
         self.running = True
         for nodeid in cluster.nodeids:
-            self.lab.loop.spawn(lambda nodeid=nodeid: self._keep_killing(nodeid, 'pathd'))
-            self.lab.loop.spawn(lambda nodeid=nodeid: self._keep_killing(nodeid, 'watchdogd'))
+            self.lab.loop.spawn(lambda nodeid=nodeid: self._kill_repeatedly(nodeid, 'pathd'))
+            self.lab.loop.spawn(lambda nodeid=nodeid: self._kill_repeatedly(nodeid, 'watchdogd'))
 
-    def _keep_killing(self, nodeid, name):
+    def _kill_repeatedly(self, nodeid, name):
         lab, host, jobs = self.lab, self.lab.hosts[nodeid], getattr(self.cluster, name)
         while self.running:
             lab.sleep(lab.rng.uniform(0.3, 6))
@@ -338,8 +339,9 @@ class DaemonKiller:
             if host.state != 'up' or host.agent is not agent or jobs[nodeid] is not job:
                 continue
             jobs[nodeid] = (reserve.start_watchdogd(host) if name == 'watchdogd' else
-                            start_stopping_pathd(host, lab.rng.choice((*STEPS, 'none', 'none')),
-                                                 lab.rng.randrange(2)))
+                            start_pathd_with_breakpoint(
+                                host, lab.rng.choice((*STEPS, 'none', 'none')),
+                                lab.rng.randrange(2)))
 
 
 class DaemonSoak(soak.IscsiSoak):
@@ -356,7 +358,7 @@ class DaemonSoak(soak.IscsiSoak):
 
 
 @pytest.mark.release
-def test_daemons_are_killed_at_random(lab):
+def test_fencing_works_while_daemons_are_killed_at_random(lab):
     """Run five rounds of test_reserve_soak.py while daemons are killed at random."""
     run, rng = DaemonSoak(lab, 'lio'), lab.rng
     killer = DaemonKiller(run.cluster)

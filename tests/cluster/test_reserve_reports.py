@@ -10,7 +10,8 @@ import re
 import pytest
 
 from stack import multipath, reserve, san
-from stack.reserve import PATH_TIMEOUT, RESET, WATCHDOG, ReserveCluster, fenced_entry, off_entry
+from stack.reserve import (PATH_TIMEOUT, RESET, WATCHDOG, ReserveCluster, powered_off_log_pattern,
+                           storage_fenced_log_pattern)
 from stack.san import CONFIGFS, DISK_MIB, FIRST_DISK, IQN, PATHS
 
 pytestmark = [pytest.mark.release, pytest.mark.lab(**{**reserve.NEEDS, 'disk_size': DISK_MIB})]
@@ -37,7 +38,7 @@ def restart_multipathd(host):
     host.spawn('exec multipathd -d -s', 'multipathd')
 
 
-def read_start(host, disk):
+def read_start_of_disk(host, disk):
     """Return the text at the start of a disk, as read through the first portal."""
     return host.run(f'cd /sys/class/scsi_disk/0:0:0:{disk - 1}/device/block; '
                     r"dd if=/dev/$(echo sd*) bs=64k count=1 iflag=direct | tr -d '\0'")
@@ -57,7 +58,7 @@ def remap_luns(cluster, path, disks):
 
 
 @pytest.mark.parametrize('cause', ['login-order', 'earlier-login'])
-def test_nodes_return_from_a_power_failure_with_other_sessions(lab, cause):
+def test_nodes_replace_their_keys_after_a_power_failure_changes_their_isids(lab, cause):
     """All nodes lose power, and return with other ISIDs than those of their old registrations.
 
     The ISIDs differ because the nodes log in to the portals in the opposite order, or because they
@@ -85,13 +86,13 @@ def test_nodes_return_from_a_power_failure_with_other_sessions(lab, cause):
     cluster.write()
     cluster.scribble(3)
     start = cluster.isolate(3)
-    cluster.check_off(1, 3, start)
+    cluster.check_declared_off(1, 3, start)
     cluster.wait_lines([1, 2])
 
 
 @two_nodes
 @two_disks
-def test_fence_race_does_not_split_the_disks(lab):
+def test_fence_race_has_the_same_winner_on_all_disks(lab):
     """R4: two nodes list their disks in opposite orders, and lose contact.
 
     With fence_scsi, each node won the race on some of the disks.
@@ -113,13 +114,13 @@ def test_fence_race_does_not_split_the_disks(lab):
     cluster.san.target.resume()
     lab.wait_until(lambda: 'off' in (lab.hosts[1].state, lab.hosts[2].state), RESET, 'a reboot')
     winner, loser = (1, 2) if lab.hosts[1].state == 'up' else (2, 1)
-    cluster.wait_logged(winner, off_entry(loser), start)
+    cluster.wait_logged(winner, powered_off_log_pattern(loser), start)
     for disk in cluster.san.disks:
         assert len(cluster.keys_of(winner, disk)) == 2 and not cluster.keys_of(loser, disk)
 
 
 @pytest.mark.lab(disk_size=4 * DISK_MIB)
-def test_fence_holds_on_a_disk_whose_reservation_was_released(lab):
+def test_fence_blocks_writes_to_a_disk_whose_reservation_was_released(lab):
     """R2: the disks have all keys but no reservation when a node fails.
 
     Removing a key from such a disk stops no write. Here, a script has released the reservations.
@@ -133,7 +134,7 @@ def test_fence_holds_on_a_disk_whose_reservation_was_released(lab):
     lab.hosts[2].run(f'''set -e; for disk in /dev/sd[a-d]; do
         sg_persist -n -o -L -T 7 -K {cluster.keys_of(2)[0]:x} $disk; done''')
     assert not cluster.san.preemptions(3, start), 'node 3 was preempted before the release'
-    fenced = cluster.wait_logged(1, fenced_entry(3), start)
+    fenced = cluster.wait_logged(1, storage_fenced_log_pattern(3), start)
     lab.hosts[3].wait_exit(RESET)
     late = cluster.san.writes(3, fenced)
     assert not late, (f'{len(late)} writes of node 3 reached a disk after its fence, '
@@ -198,9 +199,9 @@ def test_path_that_now_leads_to_another_disk_is_not_used(lab):
     host.put('/run/blocks', 'meant for disk 2'.ljust(4096, '\0') * 8)
     host.run('exec dd if=/run/blocks of=/dev/mapper/disk2 bs=4k oflag=direct')
     detail = host.read(reserve.UNFENCE_DETAIL)
-    found = [read_start(host, disk).count('meant') for disk in (2, 3)]
+    found = [read_start_of_disk(host, disk).count('meant') for disk in (2, 3)]
     assert found == [8, 0], f'disks 2 and 3 have {found} writes; the node reports "{detail}"'
-    assert re.search('path sd[ef] is not used: .*another disk', detail), detail
+    assert re.search('path sd[ef] is not used: .*different disk', detail), detail
 
 
 @pytest.mark.lab(disk_size=3 * DISK_MIB)
@@ -215,10 +216,10 @@ def test_node_does_not_join_through_a_path_to_another_disk(lab):
     remap_luns(cluster, PATHS[1], {1: 3, 2: 2})
     lab.sleep(PATH_CHECKS)
     cluster.up()
-    cluster.wait_unfence(cluster.nodeids, 'path sd[ef] is not used: .*another disk', 10)
+    cluster.wait_unfence(cluster.nodeids, 'path sd[ef] is not used: .*different disk', 10)
 
 
-def test_all_ports_are_in_transition_during_a_failover(lab):
+def test_no_node_is_fenced_while_all_alua_ports_are_transitioning(lab):
     """Both ports report the ALUA state "transitioning" for longer than the lease.
 
     https://github.com/opensvc/multipath-tools/pull/60
@@ -236,7 +237,7 @@ def test_all_ports_are_in_transition_during_a_failover(lab):
 
 
 @two_nodes
-def test_survivor_of_two_nodes_outlasts_a_restart_of_the_portals(lab):
+def test_last_of_two_nodes_survives_a_restart_of_the_iscsi_portals(lab):
     """One of two nodes loses power. Later, the portal groups are disabled and enabled again.
 
     With SBD, the survivor rebooted. With LIO, the disks did not work afterwards.
@@ -249,7 +250,7 @@ def test_survivor_of_two_nodes_outlasts_a_restart_of_the_portals(lab):
     cluster.write()
     start = lab.now()
     lab.hosts[2].kill()
-    cluster.wait_logged(1, off_entry(2), start)
+    cluster.wait_logged(1, powered_off_log_pattern(2), start)
     cluster.wait_lines([1])
     cluster.san.target.run(enable.format(0))
     cluster.wait_unfence([1], '^no-storage')
@@ -260,7 +261,7 @@ def test_survivor_of_two_nodes_outlasts_a_restart_of_the_portals(lab):
     cluster.verify_synced_writes(1)
 
 
-def test_cluster_returns_after_the_target_has_lost_all_keys(lab):
+def test_cluster_restarts_after_the_target_has_lost_all_keys(lab):
     """The target reboots and does not restore the reservations, although it accepted APTPL.
 
     All nodes reboot, as the manual says. They must then start unattended, and have lost no data.
@@ -283,7 +284,7 @@ def test_cluster_returns_after_the_target_has_lost_all_keys(lab):
 # The daemons of the initiator
 
 
-def test_multipathd_restarts_during_an_outage_of_the_san(lab):
+def test_multipathd_restart_during_a_san_outage_fails_no_write(lab):
     """multipathd is restarted while no path works, as by an upgrade or an administrator.
 
     By default it turns queueing off when it exits, which fails the writes that are waiting.
@@ -301,7 +302,7 @@ def test_multipathd_restarts_during_an_outage_of_the_san(lab):
     cluster.wait_lines(cluster.nodeids)
 
 
-def test_multipathd_is_reconfigured_while_a_path_has_no_key(lab):
+def test_path_without_a_key_returns_after_multipathd_is_reconfigured(lab):
     """multipathd is reconfigured while a port is unavailable, and its path is kept out of use.
 
     On XenServer, multipathd then forgot the path. Here it finds a path that it cannot open.
@@ -327,7 +328,7 @@ def test_multipathd_is_reconfigured_while_a_path_has_no_key(lab):
     cluster.wait_all_paths(3)
 
 
-def test_path_fails_while_iscsid_is_dead(lab):
+def test_writes_continue_if_a_path_fails_while_iscsid_is_dead(lab):
     """iscsid has died on one node, and one of that node's paths fails.
 
     Commands on such a path used to hang. All nodes must write again without iscsid, and the path

@@ -48,20 +48,20 @@ def test_node_is_fenced_in_time_during_a_storage_fault(lab, target):
 
 
 @pytest.mark.release
-def test_stall_has_a_cause_while_multipath_queues(lab):
+def test_status_reports_a_wait_cause_while_multipath_queues_io(lab):
     IscsiSoak(lab, 'lio').play_rounds([Round(soak.array_unreachable, 2 * PATH_TIMEOUT)] * 2)
 
 
 @pytest.mark.release
 @pytest.mark.lab(**nvmet.NEEDS)
-def test_stall_has_a_cause_while_nvme_queues(lab):
+def test_status_reports_a_wait_cause_while_nvme_queues_io(lab):
     NvmeSoak(lab).play_rounds([Round(soak.array_unreachable, 20)])
 
 
 @pytest.mark.release
 @pytest.mark.parametrize('first', range(0, ROUNDS, BATCH))
 @pytest.mark.parametrize('target', SAMPLE_ROUNDS)
-def test_soak(lab, target, first):
+def test_soak_fencing_survives_random_iscsi_faults(lab, target, first):
     """One batch of rounds, on a new cluster."""
     IscsiSoak(lab, target).play_rounds(plan_batch(lab, target, first))
 
@@ -69,5 +69,5 @@ def test_soak(lab, target, first):
 @pytest.mark.release
 @pytest.mark.lab(**nvmet.NEEDS)
 @pytest.mark.parametrize('first', range(0, ROUNDS, BATCH))
-def test_nvme_soak(lab, first):
+def test_nvme_soak_fencing_survives_random_faults(lab, first):
     NvmeSoak(lab).play_rounds(plan_batch(lab, 'nvmet', first))

@@ -17,7 +17,7 @@ in_qemu = pytest.mark.lab(mode='qemu', memory=512)
 without_dlm = pytest.mark.lab(dlm=False)
 
 
-def check_refused(cluster, nodeid, reason):
+def assert_unfence_refused(cluster, nodeid, reason):
     """Verify that the node reports why it cannot be unfenced, and cannot join a group."""
     host = cluster.lab.hosts[nodeid]
     cluster.wait_unfence([nodeid], f'^pending: {cluster.san.wwid(1)}: {reason}')
@@ -31,13 +31,14 @@ def check_refused(cluster, nodeid, reason):
 
 @without_dlm
 @pytest.mark.lab(software=[san.TGT])
-def test_tgt_is_refused_because_it_cannot_abort(lab):
+def test_tgt_is_refused_because_it_lacks_preempt_and_abort(lab):
     cluster = ReserveCluster(lab, target='tgt')
     cluster.connect(1, 2)
     cluster.connect(3, watchdog=False)
     cluster.up()
-    check_refused(cluster, 1, 'the target does not support PREEMPT AND ABORT')
-    check_refused(cluster, 3, 'a power loss erases its reservation .* no watchdog')
+    assert_unfence_refused(cluster, 1, 'the target does not support PREEMPT AND ABORT')
+    assert_unfence_refused(cluster, 3,
+                           'the disk loses its reservation on power loss .* no watchdog')
     lab.hosts[2].run('dd if=/dev/zero of=/dev/mapper/disk1 bs=4k count=2 oflag=direct')
 
 
@@ -49,7 +50,7 @@ def test_stock_lio_is_refused(lab, target):
     cluster = ReserveCluster(lab, target=target)
     cluster.connect(trust_lio=False)
     cluster.up()
-    check_refused(cluster, 1, 'LIO targets do not abort')
+    assert_unfence_refused(cluster, 1, 'LIO targets do not abort')
     assert not cluster.san.keys()
 
 
@@ -59,27 +60,28 @@ def test_unsafe_settings_are_refused_until_they_are_corrected(lab):
     cluster, host = ReserveCluster(lab), lab.hosts[3]
     cluster.connect(trust_lio=False)
     cluster.up()
-    check_refused(cluster, 3, 'LIO targets do not abort')
+    assert_unfence_refused(cluster, 3, 'LIO targets do not abort')
     reserve.stop(cluster.pathd[3])
     multipath.configure(cluster.san, 3, 'no_path_retry 12')
     host.run('multipathd reconfigure')
     reserve.start_pathd(host)
-    check_refused(cluster, 3, 'set "no_path_retry queue"')
+    assert_unfence_refused(cluster, 3, 'set "no_path_retry queue"')
     host.run(r"sed -i '/^defaults/a reservation_key 0x1' /etc/multipath.conf; "
              "sed -i 's/no_path_retry 12/no_path_retry queue/' /etc/multipath.conf; "
              'multipathd reconfigure')
-    check_refused(cluster, 3, 'remove "reservation_key"')
+    assert_unfence_refused(cluster, 3, 'remove "reservation_key"')
     multipath.configure(cluster.san, 3, f'{multipath.QUEUE}\nflush_on_last_del yes')
     host.run('multipathd reconfigure')
-    check_refused(cluster, 3, 'set "flush_on_last_del no"')
+    assert_unfence_refused(cluster, 3, 'set "flush_on_last_del no"')
     multipath.configure(cluster.san, 3)
     host.run('sed -i /queue_without_daemon/d /etc/multipath.conf; multipathd reconfigure')
-    check_refused(cluster, 3, 'set "queue_without_daemon yes"')
+    assert_unfence_refused(cluster, 3, 'set "queue_without_daemon yes"')
     assert not cluster.san.keys()
     multipath.configure(cluster.san, 3)
     host.run('mkdir -p /etc/udev/rules.d; ln -s /dev/null /etc/udev/rules.d/61-vcs-reserve.rules; '
              'multipathd reconfigure')
-    check_refused(cluster, 3, 'multipath could use a new path that has no key; install or unmask')
+    assert_unfence_refused(cluster, 3,
+                           'multipath could use a new path before it has a reservation key')
     assert 'another vcs-pathd is running' in host.run('! vcs-pathd -f 2>&1')
     host.run('rm /etc/udev/rules.d/61-vcs-reserve.rules')
     cluster.wait_unfence([3], '^complete')
@@ -87,8 +89,8 @@ def test_unsafe_settings_are_refused_until_they_are_corrected(lab):
 
 @pytest.mark.slow
 @without_dlm
-def test_cloned_initiator_name_does_not_take_a_key(lab):
-    """Node 3 uses node 2's initiator name. Disconnect node 2, as a name allows one session."""
+def test_node_with_a_duplicate_initiator_name_does_not_replace_the_owners_key(lab):
+    """Node 3 uses node 2's initiator name. Node 2 is disconnected: one name allows one session."""
     cluster = ReserveCluster(lab)
     cluster.connect(1, 2)
     cluster.configure([1, 2], 'wait_for_all = 0')
@@ -99,7 +101,7 @@ def test_cloned_initiator_name_does_not_take_a_key(lab):
     cluster.connect(3, initiator=2)
     cluster.configure([3], 'wait_for_all = 0')
     cluster.up(3)
-    check_refused(cluster, 3, "another node has this host's iSCSI initiator name")
+    assert_unfence_refused(cluster, 3, "another node has this host's iSCSI initiator name")
     assert cluster.san.keys() == keys
 
 
@@ -128,11 +130,11 @@ def check_panicked_node_is_reset_before_it_is_declared_off(lab, cluster):
 @pytest.mark.release
 @in_qemu
 @pytest.mark.lab(patched=('target_core_mod',), patched_on=(4,), disk_size=2 * san.DISK_MIB)
-def test_hardware_watchdog_with_patched_lio(lab):
+def test_hardware_watchdog_resets_a_panicked_node_on_patched_lio(lab):
     cluster = ReserveCluster(lab).start()
     cluster.wait_unfence(cluster.nodeids, '^complete')
     cluster.write()
-    # Only QEMU's kernel tells udev about a failed path.
+    # Test a failed path here, because only the kernel of the QEMU hosts reports one to udev.
     cluster.san.set_mapped(san.PATHS[1], False)
     cluster.wait_unfence(cluster.nodeids, '^degraded.*through 3 paths;')
     cluster.san.set_mapped(san.PATHS[1], True)

@@ -10,7 +10,7 @@ import re
 import pytest
 
 from stack import multipath, reserve
-from stack.reserve import PATH_TIMEOUT, ReserveCluster, fenced_entry
+from stack.reserve import PATH_TIMEOUT, ReserveCluster, storage_fenced_log_pattern
 from stack.san import CLUSTER_NETWORK, DISK_MIB, FIRST_DISK, PATHS
 
 pytestmark = pytest.mark.lab(**reserve.NEEDS)
@@ -31,7 +31,7 @@ def join_with_one_path(lab, watchdog=True, target='lio'):
     return cluster
 
 
-def join_with_a_silent_path(lab):
+def join_with_an_unresponsive_path(lab):
     """Disconnect the second path of node 3, and then start the cluster."""
     cluster = ReserveCluster(lab)
     cluster.connect()
@@ -56,7 +56,7 @@ def test_disk_with_a_foreign_key_is_refused(lab):
     assert not cluster.san.keys()
     for key, reason in ((0xa1, 'another cluster has registered key 0xa1'),
                         (own ^ 0x1000, 'duplicate node ID: another host is also node 3 of lab'),
-                        (own ^ 4 << 32, 'node ID 7 of another cluster named lab')):
+                        (own ^ 4 << 32, 'node ID 7 of another cluster that is also named lab')):
         lab.hosts[1].run(register.format(key))
         lab.run_on_all('vcsctl cluster join lab -K /etc/vcs/lab.key --no-wait -o nodeid=$NODEID,'
                        'profile=real,peers=1@10.77.0.1+2@10.77.0.2+3@10.77.0.3,wait_for_all=1',
@@ -67,7 +67,8 @@ def test_disk_with_a_foreign_key_is_refused(lab):
         assert re.search(f'^FAIL.*{cluster.san.wwid(2)}: {reason}', report, re.M), report
         lab.hosts[3].run('timeout 3 vcsctl run --group g -- touch /run/ran; [ ! -e /run/ran ]')
         lab.hosts[1].run(register.format(0))
-        # Nodes 1 and 2 have no keys. They do not block node 3, because they did not join before it.
+        # Nodes 1 and 2 are members without keys. They do not block node 3's unfencing, because they
+        # did not join before node 3.
         cluster.wait_unfence([3], '^(complete|degraded|no-storage)')
         cluster.down()
 
@@ -88,12 +89,12 @@ def test_node_without_quorum_registers_no_key(lab):
 
 
 @pytest.mark.release
-def test_disks_are_not_reserved_against_a_member_without_a_key(lab):
+def test_disks_are_not_reserved_while_a_member_has_no_key(lab):
     cluster = ReserveCluster(lab).start()
     cluster.down(1, 2)
     lab.hosts[1].run('sed -i /^disk/d /etc/vcs/lab.conf; vcsctl cluster up lab')
     lab.hosts[1].run('! mount -t gfs2 /dev/mapper/disk1 /mnt')
-    lab.wait_for('is reserved, but this node lists no disks', 1, 'dlmd')
+    lab.wait_for('configuration lists no disks', 1, 'dlmd')
     cluster.down(3)
     cluster.up(2)
     cluster.wait_unfence([2], '^pending.*node 1 has no reservation key')
@@ -115,13 +116,13 @@ def test_disk_list_survives_a_nodelist_change_and_keys_persist(lab):
 @one_disk
 def test_lease_applies_as_soon_as_a_key_is_registered(lab):
     """R6: the lease applies although the node's unfencing is still pending."""
-    start = join_with_a_silent_path(lab).isolate(3, *PATHS)
+    start = join_with_an_unresponsive_path(lab).isolate(3, *PATHS)
     assert lab.hosts[3].wait_exit(10) - start <= reserve.RESET
 
 
 @pytest.mark.slow
-def test_node_is_unfenced_when_a_silent_path_goes_offline(lab):
-    cluster = join_with_a_silent_path(lab)
+def test_node_is_unfenced_when_an_unresponsive_path_goes_offline(lab):
+    cluster = join_with_an_unresponsive_path(lab)
     lab.hosts[3].run(SET_OFFLINE.format('1:*'))
     cluster.wait_unfence([3], '^degraded.* through 2 paths; but path sd. is not used')
     assert len(multipath.active_paths(lab.hosts[3])) == 2
@@ -131,7 +132,7 @@ def test_node_is_unfenced_when_a_silent_path_goes_offline(lab):
 
 
 @pytest.mark.slow
-def test_late_paths_get_the_key_before_they_are_used(lab):
+def test_paths_added_after_the_join_are_registered_before_use(lab):
     cluster = ReserveCluster(lab, filesystems=2)
     cluster.connect(1, 2)
     cluster.connect(3, paths=PATHS[:1])
@@ -141,7 +142,8 @@ def test_late_paths_get_the_key_before_they_are_used(lab):
     cluster.start_dlmd()
     cluster.wait_unfence([2], '^(complete|degraded).* through 2 paths')
     cluster.write()
-    # A write on a path without the key would fail, and GFS2 would withdraw.
+    # Add the paths while the writers run. A write on a path without the key would fail, and GFS2
+    # would withdraw.
     cluster.san.log_in([3], PATHS[1])
     lab.network.heal()
     cluster.wait_all_paths()
@@ -214,7 +216,7 @@ def test_path_that_loses_its_key_is_registered_again(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(dlm=False)
-def test_path_in_use_is_not_registered(lab):
+def test_path_that_lost_its_key_is_not_registered_while_multipath_uses_it(lab):
     """R5: without vcs-pathd, a path that has lost its key stays in multipath.
 
     The node reports this, and its unfencing becomes pending again.
@@ -236,7 +238,7 @@ def test_path_in_use_is_not_registered(lab):
 
 @pytest.mark.slow
 @one_disk
-def test_node_with_only_a_standby_path_has_lost_the_disk(lab):
+def test_node_with_only_a_standby_path_is_fenced(lab):
     cluster = ReserveCluster(lab)
     cluster.san.separate_alua_group()
     cluster.start().write()
@@ -260,18 +262,18 @@ def test_fenced_node_cannot_write_on_a_new_path(lab):
     cluster, host = join_with_one_path(lab), lab.hosts[3]
     cluster.mount()
     start = cluster.isolate(3, PATHS[0])
-    cluster.wait_logged(1, fenced_entry(3), start)
+    cluster.wait_logged(1, storage_fenced_log_pattern(3), start)
     host.start('exec scribble /dev/sdc /dev/sdd')
     host.start(cluster.san.login_command(PATHS[1]))
     host.wait_exit(reserve.RESET)
     cluster.check_fenced(3, start)
 
 
-def fence_invisibly(lab):
-    """Have node 2 leave, preempt the key of node 3, and then register the same key value.
+def preempt_key_undetectably(lab):
+    """Remove node 3's key in a way that node 3 cannot detect by reading the keys.
 
-    A new path of node 3 then reads the same keys as just before the fence.
-    Returns the cluster, the key and the start time.
+    Node 2 leaves, preempts the key, and registers the same value itself. Returns the cluster, the
+    key and the start time.
     """
     cluster = join_with_one_path(lab, watchdog=False)
     key = max(cluster.keys_of(3))
@@ -287,7 +289,7 @@ def fence_invisibly(lab):
 
 
 def test_key_registered_after_the_fence_is_not_used(lab):
-    (cluster, key, start), host = fence_invisibly(lab), lab.hosts[3]
+    (cluster, key, start), host = preempt_key_undetectably(lab), lab.hosts[3]
     cluster.scribble(3)
     # Stop vcs-pathd, so that only the kernel protects the disks.
     reserve.stop(cluster.pathd[3])
@@ -295,8 +297,8 @@ def test_key_registered_after_the_fence_is_not_used(lab):
     lab.sleep(PATH_TIMEOUT)
     assert cluster.san.keys().count(key) == 2, 'the new path has not registered'
     host.try_run('multipathd add path sdc')
-    # The old path returns. It has no key, so it cannot be used to verify the registration of the
-    # new path.
+    # The old path returns. Its key was preempted, so node 3 cannot use it to verify the
+    # registration on the new path.
     lab.network.disconnect(3, CLUSTER_NETWORK)
     cluster.wait_unfence([3], '^pending.*path sd[ab] is in use without a key', 60)
     lab.sleep(5)
@@ -311,17 +313,17 @@ def test_key_registered_after_the_fence_is_not_used(lab):
     assert host.state == 'off'
 
 
-def test_no_late_register_where_paths_share_a_registration(lab):
+def test_new_path_is_not_registered_if_paths_share_one_registration(lab):
     """With one portal group, a REGISTER on the new path would also re-enable the old path."""
     cluster, host = join_with_one_path(lab, target='lio-one-group'), lab.hosts[3]
     cluster.wait_unfence([1, 2], '^complete.*through 4 paths$')
     cluster.write()
     key = max(cluster.keys_of(3))
     cluster.san.log_in([3], PATHS[1])
-    cluster.wait_unfence([3], '^degraded.* 2 paths; but path sd. is not used: it may share its key')
+    cluster.wait_unfence([3], '^degraded.* 2 paths; but path sd. is not used: it might share its')
     lab.sleep(10)
     assert cluster.san.keys().count(key) == 1
     assert len(multipath.active_paths(host)) == 2
     cluster.scribble(3)
     start = cluster.isolate(3)
-    cluster.check_off(1, 3, start)
+    cluster.check_declared_off(1, 3, start)

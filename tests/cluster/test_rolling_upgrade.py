@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""A cluster is upgraded from the baseline to this tree, one node at a time, while GFS2 is in use.
+"""A cluster is upgraded from the baseline version to this tree while GFS2 is in use.
 
-The steps are those of "Upgrading VCS" in maintenance.rst, without the packages.
+The steps are those of "Upgrading VCS" in maintenance.rst: one node at a time, but without packages.
 """
 
 import pathlib
@@ -28,7 +28,7 @@ def install_tools(node, tree):
         node.host.run(f'exec mv /usr/sbin/new /usr/sbin/{name}')
 
 
-def install_baseline(node):
+def install_baseline_version(node):
     host_kernel = node.host.kernel
     built = support.run(baseline.tree() / 'scripts/module-build', host_kernel.flavour,
                         host_kernel.tree)
@@ -56,13 +56,13 @@ def upgrade_modules(filesystem, node):
     filesystem.cluster.join(node.nodeid)
     gfs2.start_dlmd(filesystem.cluster, node.nodeid)
     filesystem.mount(node.nodeid)
-    filesystem.start_own_writers(node.nodeid)
+    filesystem.start_per_node_writers(node.nodeid)
 
 
 def fail_and_rejoin(filesystem, nodeid):
     """Kill a node, verify the synced writes, and rejoin the node with this tree's version."""
     cluster, since = filesystem.cluster, filesystem.lab.cursor()
-    filesystem.leave_entry_in_journal(nodeid)
+    filesystem.create_file_only_in_journal(nodeid)
     filesystem.lab.hosts[nodeid].kill()
     cluster.wait_fenced(nodeid, since)
     survivors = [other for other in cluster.nodeids if other != nodeid]
@@ -71,10 +71,10 @@ def fail_and_rejoin(filesystem, nodeid):
     filesystem.rejoin(nodeid)
 
 
-def test_rolling_upgrade(lab):
+def test_rolling_upgrade_keeps_gfs2_available(lab):
     cluster = Cluster(lab)
     for node in cluster:
-        install_baseline(node)
+        install_baseline_version(node)
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.start_shared_writers(1, 2)
 

@@ -5,7 +5,7 @@ import pytest
 
 from stack.cluster import Cluster
 
-# One provider suffices: the core detects a restore by itself, and corosync rejects clones itself.
+# One provider suffices: vcs.ko detects a restore with any provider, and corosync rejects clones.
 pytestmark = pytest.mark.lab(providers=['cman'])
 
 
@@ -76,7 +76,7 @@ def test_evicted_node_with_a_mount_reboots_when_it_is_restored(lab):
 
 @pytest.mark.release
 @pytest.mark.lab(hosts=4, mode='qemu')
-def test_memory_clone_from_before_the_join_does_not_replace_a_fence(lab):
+def test_clone_from_a_pre_join_snapshot_cannot_join_until_the_original_is_fenced(lab):
     """Node 3 is cut off with a write in flight and cannot be fenced; its clone joins."""
     original, clone = lab.hosts[3], lab.hosts[4]
     snapshot = lab.directory / 'snapshot.img'
@@ -103,7 +103,7 @@ def test_memory_clone_from_before_the_join_does_not_replace_a_fence(lab):
     clone.run(f'ip link set eth0 down && ip link set eth0 address {clone.mac} up')
     clone.put('/etc/vcs/key', cluster.key, 0o600)
     clone.run(f'exec vcsctl cluster join lab --no-wait {cluster[3].join_arguments()}')
-    lab.wait_for('node 3 may not join yet', source='kernel', since=since)
+    lab.wait_for('node 3 cannot join yet', source='kernel', since=since)
     assert not lab.events.find('replays the journal', source='kernel', since=since)
     lab.disk.release(3)
     verdict = cluster.verdict()

@@ -41,7 +41,7 @@ def fault(causes, tier='slow', providers=('cman', 'userbridge'), seconds=8, stal
 
 
 class Site:
-    """Three nodes that write to GFS2, and the checks for their stalled writers."""
+    """Three nodes that write to GFS2. Checks that vcsctl reports a cause when a writer stalls."""
 
     def __init__(self, lab, **cluster_arguments):
         self.lab = lab
@@ -53,7 +53,7 @@ class Site:
         # commands as (command, node ID, stalled writer, time of its last write, job).
         self.asked, self.queries = {}, []
         self.causes = set()
-        lab.events.listeners.append(self._note_write)
+        lab.events.listeners.append(self._record_write_time)
         for node in self.cluster:
             node.host.expect_exit()
             node.host.allow('I/O error')
@@ -64,7 +64,7 @@ class Site:
             lab.wait_for('^synced ', source=source, count=2)
 
     def _configure(self, node):
-        """Add the files without which "vcsctl check" would always fail."""
+        """Install lab.conf and lab.key, without which "vcsctl check" would always fail."""
         text = '[cluster]\nprovider = userbridge\n'
         if node.PROVIDER == 'cman':
             text = '[cluster]\n' + ''.join(f'[node {host.nodeid}]\naddress = {host.address}\n'
@@ -78,7 +78,7 @@ class Site:
         self.writers[source] = nodeid, self.lab.hosts[nodeid].spawn(
             f'{setup} exec lines {option} {gfs2.MOUNT_POINT}/{file} {nodeid} {pause_ms}', source)
 
-    def _note_write(self, event):
+    def _record_write_time(self, event):
         if event.source in self.last_write:
             self.last_write[event.source] = event.time
 
@@ -109,7 +109,7 @@ class Site:
             return
         cause = re.search(r'^  waiting for +([\w:-]+)', job.text(), re.M)
         assert cause and cause[1] != 'nothing', f'{stall} without a cause:\n{job.text()}'
-        self.causes.add(gfs2.causes_with_ids(cause[1]))
+        self.causes.add(gfs2.node_names_to_ids(cause[1]))
 
     def check_stall_reports(self, seconds):
         """Check the stall reports for this many seconds, then wait for pending vcsctl commands."""

@@ -11,7 +11,8 @@ from stack import configuration, gfs2
 from stack.cluster import Cluster
 from stack.debian import guide
 
-# Long enough for the reported age of a wait to reach two digits of seconds.
+# After this long, the reported age of a wait has two digits, which distinguishes it from a new
+# wait.
 OLD_WAIT_SECONDS = 10
 
 
@@ -37,16 +38,16 @@ def node_states(node):
     return dict(re.findall(r'^ +\d+  (node\d) +(\S+)', run_vcsctl(node, 'node list'), re.M))
 
 
-def wait_states(node, *states):
+def wait_for_node_states(node, *states):
     node.lab.poll(lambda: tuple(entry['node_state'] for entry in node.query('node list')) == states,
                   what=f'the node states {states}')
 
 
 @pytest.mark.lab(**gfs2.NEEDS, providers=['cman'])
 @pytest.mark.slow
-def test_status_from_a_failure_to_the_loss_of_quorum(lab):
+def test_status_reports_each_stage_from_node_failure_to_loss_of_quorum(lab):
     cluster = Cluster(lab)
-    configuration.name_nodes(lab)
+    configuration.write_node_names_conf(lab)
     gfs2.Gfs2(cluster).start()
     first = cluster[1]
     gfs2.wait_reported(first, 'status', 'waiting for +nothing')
@@ -83,14 +84,14 @@ def test_status_from_a_failure_to_the_loss_of_quorum(lab):
     lab.network.heal()
 
     lab.power.set_mode('normal')
-    wait_states(first, 'member', 'member', 'fenced')
+    wait_for_node_states(first, 'member', 'member', 'fenced')
     gfs2.wait_reported(first, 'status', 'waiting for +nothing')
     assert_status(first, 'node3 (fenced)', '(gfs): active; mounted on node1, node2 ',
                   'next step boot node3')
     assert re.search(r' node3 +fence-complete ', run_vcsctl(first, 'log -n node3'))
 
     lab.hosts[2].kill()
-    wait_states(first, 'member', 'suspect', 'fenced')
+    wait_for_node_states(first, 'member', 'suspect', 'fenced')
     gfs2.wait_reported(first, 'status', 'NOT quorate')
     assert_status(first, 'lab: member, NOT quorate', '1 of 3 votes present, 2 needed',
                   '1 online: node1 node2 (suspect)', 'bring the missing nodes back',
@@ -99,13 +100,13 @@ def test_status_from_a_failure_to_the_loss_of_quorum(lab):
 
 
 @pytest.mark.lab(providers=['cman'])
-def test_status_and_log_while_a_node_leaves_and_rejoins(lab):
-    def followed_entries():
+def test_status_and_log_report_a_node_leaving_and_rejoining(lab):
+    def entries_printed_by_log_follow():
         return [json.loads(event.text) for event in lab.events.find('^{', 1, 'follower')]
 
     cluster = Cluster(lab)
     first, third = cluster[1], cluster[3]
-    configuration.name_nodes(lab)
+    configuration.write_node_names_conf(lab)
     for arguments in 'status', 'status lab':
         assert run_vcsctl(third, arguments, 3).startswith('lab: not joined\n')
     assert_status(third, '"systemctl start vcs@lab"', expected_status=3)
@@ -138,7 +139,7 @@ def test_status_and_log_while_a_node_leaves_and_rejoins(lab):
     cluster.join(3)
     cluster.wait_members([1, 2, 3])
     follower.kill(signal.SIGCONT)
-    lab.poll(lambda: followed_entries() == first.query('log'),
+    lab.poll(lambda: entries_printed_by_log_follow() == first.query('log'),
              what='"log -f" to print the whole log')
 
     first.fenced.kill()
@@ -147,10 +148,10 @@ def test_status_and_log_while_a_node_leaves_and_rejoins(lab):
 
 
 @pytest.mark.lab(hosts=2, providers=['cman'], portable=False)
-def test_only_a_silent_node_may_be_declared_off(lab):
+def test_status_suggests_fence_confirm_only_for_an_unreachable_node(lab):
     cluster = Cluster(lab, two_node=True)
     first = cluster[1]
-    configuration.name_nodes(lab)
+    configuration.write_node_names_conf(lab)
     lab.network.block_port(5440)
     cluster.prepare()
     cluster.parallel(lambda node: node.join())
@@ -185,9 +186,9 @@ def test_only_a_silent_node_may_be_declared_off(lab):
 
 
 @pytest.mark.lab(hosts=2, providers=['cman'])
-def test_run_and_drain_name_the_other_node(lab):
+def test_vcsctl_run_and_drain_print_the_name_of_the_blocking_node(lab):
     Cluster(lab).form()
-    configuration.name_nodes(lab)
+    configuration.write_node_names_conf(lab)
     first, second = lab.hosts.values()
     # Simulate a drain in progress: drains exclude each other through the group "drain".
     first.spawn('exec vcsctl run --group drain -- sleep 1000', 'run')
@@ -204,8 +205,8 @@ BARE_ID = re.compile(r'(?<!\[)\bnodes? \d+\b(?! online)|(: |from |members |lab )
                      r'[a-z]:[1-9]\b|[{}]', re.M)
 
 
-def assert_no_bare_ids(node, *refused):
-    """Assert that the status commands and the refused commands print node names, not IDs."""
+def assert_output_uses_node_names(node, *refused):
+    """Assert that the status commands, and the failing commands in `refused`, print no node IDs."""
     for arguments in ('status -v lab', 'log lab', 'check lab', 'node list lab', 'fence list lab',
                       'listener list lab', *refused):
         status, output = node.vcsctl(arguments, 120)
@@ -215,11 +216,11 @@ def assert_no_bare_ids(node, *refused):
 
 
 @pytest.mark.lab(providers=['cman', 'userbridge'])
-def test_nodes_are_named_in_every_fault(lab):
+def test_output_uses_node_names_during_failures(lab):
     cluster = Cluster(lab)
     first = cluster[1]
     if first.PROVIDER == 'cman':
-        configuration.name_nodes(lab)
+        configuration.write_node_names_conf(lab)
     else:
         first.host.put(configuration.CONF, '[cluster]\nprovider = userbridge\n')
     cluster.start()
@@ -227,20 +228,20 @@ def test_nodes_are_named_in_every_fault(lab):
     lab.power.set_mode('failing')
     lab.hosts[3].kill()
     gfs2.wait_reported(first, 'status', 'last attempt')
-    assert_no_bare_ids(first, 'fence confirm node2 --yes', 'fence confirm node1 --yes')
+    assert_output_uses_node_names(first, 'fence confirm node2 --yes', 'fence confirm node1 --yes')
 
     lab.power.set_mode('normal')
-    wait_states(first, 'member', 'member', 'fenced')
-    assert_no_bare_ids(first, 'fence node node3 --yes')
+    wait_for_node_states(first, 'member', 'member', 'fenced')
+    assert_output_uses_node_names(first, 'fence node node3 --yes')
 
     lab.hosts[2].kill()
     gfs2.wait_reported(first, 'status', 'NOT quorate')
-    assert_no_bare_ids(first, 'fence confirm node2 --yes')
+    assert_output_uses_node_names(first, 'fence confirm node2 --yes')
     assert '{' not in first.sysfs('quorum_reason')
 
 
 @pytest.mark.lab(hosts=2, providers=['cman'])
-def test_nodes_are_named_while_a_node_cannot_join(lab):
+def test_output_uses_node_names_while_a_node_cannot_join(lab):
     first, second = Cluster(lab)
     files = configuration.create(lab)
     for node in first, second:
@@ -248,11 +249,11 @@ def test_nodes_are_named_while_a_node_cannot_join(lab):
         node.prepare()
     first.host.run('vcsctl cluster up lab --no-wait')
     gfs2.wait_reported(first, 'status', 'missing: node2')
-    assert_no_bare_ids(first, 'cluster up lab --wait 1')
+    assert_output_uses_node_names(first, 'cluster up lab --wait 1')
     first.vcsctl_must_fail('fence confirm node1 --yes', 'node1 is the local host')
 
     second.host.run(configuration.add_setting_command('heartbeat = 333'))
     second.vcsctl('cluster up lab --wait 3')
     gfs2.wait_reported(first, 'log', 'refused node2')
-    assert_no_bare_ids(first)
-    assert_no_bare_ids(second)
+    assert_output_uses_node_names(first)
+    assert_output_uses_node_names(second)

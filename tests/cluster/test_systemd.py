@@ -21,13 +21,13 @@ address = 10.77.0.2
 '''
 
 
-def wait_unit(host, state, status):
+def wait_for_unit_state(host, state, status):
     """Return the properties of vcs@lab once it has this state and status text."""
-    def reached():
+    def unit_has_state():
         lines = systemd.systemctl(host, 'show -p ActiveState,StatusText,NRestarts vcs@lab')[1]
         unit = dict(line.partition('=')[::2] for line in lines.splitlines())
         return unit.get('ActiveState') == state and status in unit['StatusText'] and unit
-    return host.lab.poll(reached, 60, f'vcs@lab to be {state} with the status "{status}"')
+    return host.lab.poll(unit_has_state, 60, f'vcs@lab to be {state} with the status "{status}"')
 
 
 # Only cman: with userbridge, the nodelist belongs to corosync.
@@ -41,14 +41,15 @@ def test_unit_state_follows_the_membership(lab):
                                    KEY: first.read_bytes(KEY)})
     second.run('exec systemctl enable vcs@lab vcs-leave')
     init = systemd.boot(second)
-    wait_unit(second, 'failed', 'lab.conf:3: ')
+    wait_for_unit_state(second, 'failed', 'lab.conf:3: ')
 
     second.put(CONF, CLUSTER_CONF)
     systemd.systemctl(second, 'start --no-block vcs@lab')
-    wait_unit(second, 'activating', 'missing: node 1')
+    wait_for_unit_state(second, 'activating', 'missing: node 1')
     first.run('exec vcsctl cluster up lab --no-wait')
-    wait_unit(second, 'active', 'member, quorate')
-    # Other members' DLMs trust this address, so the port rules are needed even without vcs-dlmd.
+    wait_for_unit_state(second, 'active', 'member, quorate')
+    # The other members' DLMs trust this node's address, so the node needs the firewall rules for
+    # the DLM port even without vcs-dlmd.
     assert systemd.systemctl(second, 'is-active vcs-dlm-port')[0] == 0
 
     # After an eviction the unit restarts and joins again.
@@ -56,10 +57,11 @@ def test_unit_state_follows_the_membership(lab):
     lab.network.partition([1], [2])
     lab.wait_for('member-failed, node 2', 1, 'kernel', since)
     lab.network.heal()
-    wait_unit(second, 'activating', 'this node is no longer a member')
-    # Ignore a failure: node 2 needs no fence if it has already reported that it had nothing in use.
+    wait_for_unit_state(second, 'activating', 'this node is no longer a member')
+    # Ignore a failure of this command: node 2 needs no fence if it has already reported that it had
+    # no consumers.
     first.try_run('exec vcsctl fence confirm lab 2 --yes')
-    assert wait_unit(second, 'active', 'member, quorate')['NRestarts'] != '0'
+    assert wait_for_unit_state(second, 'active', 'member, quorate')['NRestarts'] != '0'
 
     since = lab.cursor()
     systemd.systemctl(second, 'poweroff')

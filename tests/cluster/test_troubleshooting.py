@@ -18,7 +18,7 @@ pytestmark = [pytest.mark.slow, pytest.mark.lab(providers=['cman'], portable=Fal
 NO_JOIN = 'A node does not join'
 NO_MOUNT = 'A mount fails'
 HANG = 'A filesystem or a mount hangs'
-# The page mounts GFS2 here.
+# The mount point that the commands in symptoms.rst use.
 MOUNT_POINT = '/srv'
 
 AGENT_WITH_LOGIN = '''\
@@ -33,14 +33,14 @@ echo "$input" | /usr/sbin/fence_lab
 
 
 def wait_diagnosis(host, symptom, cause):
-    """Repeat the first command for a symptom until its output matches a pattern."""
-    def names_cause():
+    """Repeat the first command that symptoms.rst gives for a symptom until it prints the cause."""
+    def output_names_cause():
         output = host.try_run(f'export COLUMNS=77; {command}', 120)[1]
         host.lab.note(f'{host.name}# {command}\n{output}')
         return re.search(cause, ' '.join(output.split()))
 
     command, = guide('troubleshooting/symptoms.rst', symptom)[0]
-    host.lab.poll(names_cause, 30, f'"{command}" on {host.name} to report /{cause}/')
+    host.lab.poll(output_names_cause, 30, f'"{command}" on {host.name} to report /{cause}/')
 
 
 def fence_conf(password):
@@ -77,8 +77,8 @@ def start_filesystem(lab):
     return filesystem
 
 
-def test_node_does_not_join(lab):
-    def stop_third():
+def test_documented_command_diagnoses_a_failed_join(lab):
+    def stop_node_3():
         third.run('exec vcsctl cluster down lab')
         cluster[3].unit.wait()
         configuration.install(third, files)
@@ -91,7 +91,7 @@ def test_node_does_not_join(lab):
         if misleading:
             output = third.try_run('vcsctl check; vcsctl status', 120)[1]
             assert not re.search(misleading, output), output
-        stop_third()
+        stop_node_3()
 
     cluster, files = start_cluster(lab)
     first, second, third = lab.hosts.values()
@@ -101,7 +101,7 @@ def test_node_does_not_join(lab):
     configuration.install(second, files)
     second.run('date -s @$(($(date +%s) + 3630))')
     wait_diagnosis(first, 'A clock is wrong', 'FAIL clock the clock of node2 is 1 h 0 min ahead')
-    stop_third()
+    stop_node_3()
 
     third.put(KEY, 'a1' * 32, 0o600)
     assert_join_fails('different key', f'FAIL node3 {KEY} has a different key')
@@ -122,7 +122,7 @@ def test_node_does_not_join(lab):
 
 
 @pytest.mark.lab(hosts=1)
-def test_modules_are_missing(lab):
+def test_documented_command_diagnoses_missing_modules(lab):
     host = lab.hosts[1]
     host.run('vcsctl cluster create lab node1=10.77.0.1 node2=10.77.0.2 node3=10.77.0.3')
     host.run('find /lib/modules /usr/lib/lab -name "vcs*.ko" -exec rm {} +')
@@ -131,7 +131,7 @@ def test_modules_are_missing(lab):
 
 
 @pytest.mark.lab(**gfs2.NEEDS)
-def test_mount_fails(lab):
+def test_documented_command_diagnoses_a_failed_mount(lab):
     cluster, _ = start_cluster(lab)
     first, second, third = lab.hosts.values()
     gfs2.start_dlmd(cluster, 1, 2)
@@ -158,7 +158,7 @@ def test_mount_fails(lab):
 
 
 @pytest.mark.lab(**gfs2.NEEDS)
-def test_filesystem_hangs(lab):
+def test_documented_command_diagnoses_a_hung_filesystem(lab):
     def wait_healthy():
         for host in lab.hosts.values():
             if host.state == 'up':
@@ -202,7 +202,7 @@ def test_filesystem_hangs(lab):
 
 
 @pytest.mark.lab(**gfs2.NEEDS, any_manager=True)
-def test_filesystem_has_withdrawn(lab):
+def test_documented_command_diagnoses_a_gfs2_withdrawal(lab):
     third = lab.hosts[3]
     if gfs2.crashes_after_withdrawal(third):
         pytest.skip('this kernel crashes after a withdrawal')
@@ -212,7 +212,7 @@ def test_filesystem_has_withdrawn(lab):
     wait_diagnosis(third, 'GFS2 has withdrawn', 'node3 has withdrawn from a GFS2 filesystem')
 
 
-def recovery_commands(heading):
+def read_recovery_commands(heading):
     return [[command.replace('alpha', 'lab') for command in block]
             for block in guide('troubleshooting/disaster-recovery.rst', heading) if block]
 
@@ -223,19 +223,19 @@ def test_last_node_recovers_from_the_loss_of_quorum(lab):
     for nodeid in 2, 3:
         lab.hosts[nodeid].kill()
     wait_diagnosis(first, 'The cluster is not quorate', r'node2 \(suspect\).* node3 \(suspect\)')
-    (remove,), (status,), _ = recovery_commands('Recovering from loss of quorum')
+    (remove,), (status,), _ = read_recovery_commands('Recovering from loss of quorum')
     first.run(f'{remove} --yes', 120)
     lab.poll(lambda: 'member, quorate' in first.try_run(status)[1], what='quorum')
 
 
-def test_lost_configuration_is_created_again(lab):
+def test_documented_commands_recreate_a_lost_configuration(lab):
     cluster, _ = start_cluster(lab)
     first = lab.hosts[1]
     lab.run_on_all(f'rm {CONF} {KEY}')
     for node in cluster:
         node.host.run('exec vcsctl cluster leave --yes lab', 180)
         node.unit.wait()
-    _, (delete,), (create,), *_ = recovery_commands('All nodes have lost the configuration')
+    _, (delete,), (create,), *_ = read_recovery_commands('All nodes have lost the configuration')
     lab.run_on_all(delete)
     first.run(create)
     files = {path: first.read_bytes(path) for path in (CONF, KEY)}

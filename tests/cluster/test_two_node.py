@@ -8,7 +8,8 @@ from stack.cluster import Cluster
 
 pytestmark = pytest.mark.lab(hosts=2)
 
-# Perl exits with 2 if a module is missing, and a fence agent uses 2 to report the status "off".
+# An agent that crashes with exit status 2, as Perl does if a module is missing. In reply to
+# "status", a fence agent uses the same exit status for "off".
 BROKEN_AGENT = '''\
 #!/bin/sh
 echo "cannot find my module" >&2
@@ -38,7 +39,7 @@ exit 0
 def test_single_node_keeps_quorum(lab):
     cluster = Cluster(lab, join_wait=0).start()
     since = lab.cursor()
-    # After this long without a reply, a node with peers would consider itself cut off.
+    # Wait long enough that a node with peers would consider itself cut off.
     lab.sleep(10)
     cluster.wait_commits()
     assert not cluster[1].find_events('quorum', since)
@@ -81,7 +82,7 @@ def test_node_starts_alone_once_its_peer_is_confirmed_off(lab):
     cluster.finish()
 
 
-def test_agent_exit_status_2_is_not_a_fence(lab):
+def test_agent_exit_status_2_does_not_complete_a_fence(lab):
     cluster = Cluster(lab, two_node=True).start()
     for host in lab.hosts.values():
         host.put('/usr/sbin/fence_lab', BROKEN_AGENT, 0o755)
@@ -170,8 +171,8 @@ def test_fence_test_shortens_the_fence_delay(lab):
     lab.wait_for('waiting for node2 to rejoin', 1, 'fence-test', timeout=300)
     second.wait_up()
     prepare_host(second)
-    # Node 2 is a member for a while before node 1 learns that its vcs@ service can store a
-    # nodelist. The fence test must wait for that.
+    # Join node 2 without vcs@lab, so that it is a member but cannot store a nodelist yet. The fence
+    # test must wait until it can.
     second.run('exec vcsctl cluster up lab', 90)
     lab.wait_for('^waiting up to .* cannot save this nodelist', 1, 'fence-test')
     unit = configuration.start_unit(second)

@@ -42,7 +42,8 @@ agent = /usr/sbin/agent_go
 timeout = 60
 retries = 1
 '''
-# kmemleak reports only objects that are five seconds old and were scanned twice.
+# Wait and scan twice: kmemleak reports only objects that are five seconds old and were seen in two
+# scans.
 LEAK_SCAN = '''
 leaks=/sys/kernel/debug/kmemleak
 [ -e $leaks ] || exit 0
@@ -62,7 +63,7 @@ pytestmark = pytest.mark.lab(hosts=1, providers=[], software=[
     add_timelines, initramfs.project_programs('lone')])
 
 
-def start_lone(lab, nodeid=1, prefix=''):
+def start_example_daemon(lab, nodeid=1, prefix=''):
     """Start the one-node example daemon, and wait until its cluster is quorate."""
     host = lab.hosts[1]
     daemon = host.spawn(f'exec {prefix}lone alpha {nodeid}', 'lone')
@@ -70,14 +71,14 @@ def start_lone(lab, nodeid=1, prefix=''):
     return daemon
 
 
-def test_one_node_cluster_outlives_its_daemon(lab):
+def test_one_node_cluster_survives_a_restart_of_its_daemon(lab):
     def join_and_mount():
         since = lab.cursor()
-        # The join loads the bridge, and stays pending without a daemon.
+        # The join loads vcs_userbridge, and stays pending until a daemon runs.
         node.vcsctl_must_fail('cluster join alpha --wait 1 -p userbridge -o grace=60',
                               'the membership daemon is not running')
         node.wait_event('state', since, state='joining')
-        daemon = start_lone(lab)
+        daemon = start_example_daemon(lab)
         node.wait_event('state', since, state='member')
         node.wait_event('quorum', since, quorate=True)
         assert [(entry['nodeid'], entry['node_state'])
@@ -105,24 +106,24 @@ def test_one_node_cluster_outlives_its_daemon(lab):
     node.wait_event('state', since, state='suspended')
     assert node.sysfs('quorate') == '0'
     node.wait_commits(20)
-    daemon = start_lone(lab)
+    daemon = start_example_daemon(lab)
     node.wait_event('state', since, state='member')
     assert node.sysfs('quorate') == node.sysfs('generation') == '1'
     node.wait_commits(20)
     assert not node.find_events('listener', since)
     leave(daemon)
 
-    # A mounted filesystem keeps a deleted network namespace alive. Until the unmount, no other
-    # incarnation of that node may join.
+    # A mounted filesystem keeps its deleted network namespace alive. Until the unmount, no other
+    # incarnation of the node may join.
     host.run(f'ip netns add other && {IN_NAMESPACE}vcsctl cluster join alpha '
              '--no-wait -p userbridge')
-    daemon = start_lone(lab, prefix=IN_NAMESPACE)
+    daemon = start_example_daemon(lab, prefix=IN_NAMESPACE)
     host.run(f'{IN_NAMESPACE}modprobe minigfs cluster=alpha device=/dev/shared')
     node.wait_commits(20)
     host.run('ip netns del other')
     for provider in 'userbridge', 'cman -o nodeid=1,auth=none,peers=1@10.77.0.1':
         node.vcsctl_must_fail(f'cluster join alpha -p {provider}',
-                              'I/O in another network namespace')
+                              'uses the cluster in another network namespace')
     node.wait_commits(20)
     node.unmount()
     daemon.kill(signal.SIGTERM)
@@ -133,12 +134,12 @@ def test_one_node_cluster_outlives_its_daemon(lab):
         host.unload(module)
 
 
-def test_libvcs_bridge_interface(lab):
-    """guest/netlink/bridgetest.c has the cases."""
+def test_libvcs_bridge_api_works_against_the_kernel(lab):
+    """The test cases are in guest/netlink/bridgetest.c."""
     lab.hosts[1].run('modprobe vcs && bridgetest && rmmod vcs', timeout=120)
 
 
-def load_bridge(lab):
+def load_userbridge(lab):
     host = lab.hosts[1]
     host.put('/etc/vcs/fence.conf', FENCE_CONF, 0o600)
     host.run('modprobe vcs_userbridge')
@@ -147,7 +148,7 @@ def load_bridge(lab):
     return host
 
 
-def unload_bridge(lab):
+def unload_userbridge_and_check_leaks(lab):
     """Leave and unload, whatever the state of the daemon, and check for memory leaks."""
     host = lab.hosts[1]
     host.try_run('vcsctl cluster leave alpha')
@@ -168,31 +169,31 @@ def play_timeline(host, timeline, prefix=''):
     pytest.param(path.name, marks=[pytest.mark.slow] if path.name in SLOW_TIMELINES else [])
     for path in sorted(TIMELINES.iterdir()) if path.name not in SPECIAL_TIMELINES])
 def test_faulty_daemon_is_refused_without_side_effects(lab, timeline):
-    play_timeline(load_bridge(lab), timeline)
-    unload_bridge(lab)
+    play_timeline(load_userbridge(lab), timeline)
+    unload_userbridge_and_check_leaks(lab)
 
 
 @pytest.mark.slow
 @pytest.mark.lab(mode='qemu')
 def test_suspend_is_refused_while_a_consumer_is_mounted(lab):
-    play_timeline(load_bridge(lab), 'suspend')
-    unload_bridge(lab)
+    play_timeline(load_userbridge(lab), 'suspend')
+    unload_userbridge_and_check_leaks(lab)
 
 
 def test_timeline_player_reports_an_unexpected_result(lab):
-    status, output = load_bridge(lab).try_run('scripted alpha /timelines/wrong')
+    status, output = load_userbridge(lab).try_run('scripted alpha /timelines/wrong')
     assert status == 1 and 'FAIL line 6: view: errno 0' in output, output
-    unload_bridge(lab)
+    unload_userbridge_and_check_leaks(lab)
 
 
 @pytest.mark.slow
 @pytest.mark.lab(kmemleak=True)
 def test_cluster_has_one_owner_and_is_isolated_from_other_namespaces(lab):
-    def visible_state():
+    def read_cluster_state():
         return host.run('for what in status node listener fence log; do '
                         'vcsctl $what -j alpha; done | grep -v since_ms')
 
-    host = load_bridge(lab)
+    host = load_userbridge(lab)
     host.run('ip netns add other && vcsctl cluster join alpha --no-wait -p userbridge -o grace=60')
     # Eight daemons send CLAIM for the same cluster at the same moment.
     daemons = [host.start('until [ -e /tmp/now ]; do usleep 1000; done; exec lone alpha 1')
@@ -206,18 +207,18 @@ def test_cluster_has_one_owner_and_is_isolated_from_other_namespaces(lab):
     lab.poll(lambda: host.try_run('vcsctl log alpha | grep -q quorate && '
                                   'vcsctl status alpha')[0] == 0, what='quorum')
 
-    before = visible_state()
+    before = read_cluster_state()
     play_timeline(host, 'other_netns', IN_NAMESPACE)
     play_timeline(host, 'unprivileged', 'unshare -U -r ')
     play_timeline(host, 'unprivileged', 'unshare -U -r -n ')
     # Another namespace can have a cluster of the same name.
     host.run(f'{IN_NAMESPACE}vcsctl cluster join alpha --no-wait -p userbridge')
-    other = start_lone(lab, 9, IN_NAMESPACE)
+    other = start_example_daemon(lab, 9, IN_NAMESPACE)
     assert json.loads(host.run(f'{IN_NAMESPACE}vcsctl node list -j alpha'))[0]['nodeid'] == 9
     host.run(f'{IN_NAMESPACE}vcsctl cluster leave alpha')
     assert other.wait(10) == 0, other.text()
-    assert visible_state() == before
+    assert read_cluster_state() == before
 
     host.run('vcsctl cluster leave alpha && ip netns del other')
     assert owner.wait(10) == 0, owner.text()
-    unload_bridge(lab)
+    unload_userbridge_and_check_leaks(lab)

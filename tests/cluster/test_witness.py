@@ -57,7 +57,7 @@ def fence_attempts(lab, nodeid):
 
 
 @pytest.mark.slow
-def test_either_the_witness_or_a_storage_node_may_fail(lab):
+def test_cluster_survives_a_failure_of_the_witness_or_of_a_storage_node(lab):
     cluster, filesystem = start_with_witness(lab)
     for node in cluster:
         assert 'is a witness, and needs no fence device' in node.vcsctl('check', 120)[1]
@@ -71,8 +71,8 @@ def test_either_the_witness_or_a_storage_node_may_fail(lab):
     boot_and_start_unit(cluster, WITNESS)
     cluster.wait_members(lab.nodeids)
 
-    # Without a witness, the node with the lower ID would win although it is the isolated one.
-    filesystem.leave_entry_in_journal(1)
+    # Isolate node 1. Without the witness, node 1 would win the fence race because of its lower ID.
+    filesystem.create_file_only_in_journal(1)
     since = lab.cursor()
     lab.network.partition([1], [2, WITNESS])
     cluster.wait_fenced(1, since)
@@ -103,7 +103,7 @@ def test_witness_that_distrusts_a_fence_device_needs_no_fence(lab):
 
 @pytest.mark.slow
 def test_witness_that_mounts_is_never_assumed_to_be_off(lab):
-    """A node that mounts is not really a witness, so recovery must wait and report why."""
+    """A witness that has mounted could write, so recovery must wait for it and report why."""
     cluster, filesystem = start_with_witness(lab)
     filesystem.unmount(2)
     gfs2.start_dlmd(cluster, WITNESS)
@@ -148,7 +148,7 @@ def test_witness_is_confirmed_off_after_a_second_failure(lab):
     lab.hosts[2].kill()
     since = lab.cursor()
     boot_and_start_unit(cluster, 2)
-    # The reboot of node 2 does not replace its fence.
+    # Node 2 has rebooted, but must still be fenced.
     cluster.wait_fenced(2, since)
     boot_and_start_unit(cluster, 2)
     configuration.wait_output(lab.hosts[1], 'status', 'vcsctl fence confirm node3')
@@ -158,7 +158,7 @@ def test_witness_is_confirmed_off_after_a_second_failure(lab):
 
 
 @pytest.mark.slow
-def test_witness_and_a_storage_node_fail_together(lab):
+def test_cluster_recovers_after_the_witness_and_a_storage_node_fail_together(lab):
     cluster, filesystem = start_with_witness(lab)
     since = lab.cursor()
     for nodeid in 2, WITNESS:
@@ -183,8 +183,8 @@ def test_witness_and_a_storage_node_fail_together(lab):
 
 
 @pytest.mark.slow
-def test_witness_refuses_overrides(lab):
-    """The lab's witness has a disk, unlike a real one, so verify the reason for each refusal."""
+def test_witness_refuses_quorum_and_fencing_overrides(lab):
+    """Verify that each refusal is due to the witness role, not to the disk that the lab adds."""
     cluster, filesystem = start_with_witness(lab)
     lab.hosts[WITNESS].kill()
     lab.network.partition(STORAGE_NODES, [WITNESS])
@@ -202,7 +202,7 @@ def test_witness_does_not_fence_the_last_storage_node(lab):
     cluster, filesystem = start_with_witness(lab)
     filesystem.unmount(2)
     lab.hosts[1].run('exec vcsctl node remove lab node2 --yes', 120)
-    cluster[1].vcsctl_must_fail('check', 'is a witness for only one other node')
+    cluster[1].vcsctl_must_fail('check', 'is a voting witness in a two-node cluster')
 
     since = lab.cursor()
     lab.network.partition([1], [WITNESS])
@@ -220,11 +220,11 @@ def test_witness_does_not_fence_the_last_storage_node(lab):
 
 @pytest.mark.lab(hosts=2)
 @pytest.mark.slow
-def test_witness_does_not_fence_with_two_node(lab):
+def test_witness_does_not_fence_its_peer_in_two_node_mode(lab):
     """A new cluster of two nodes uses two_node, even if one of them is declared a witness."""
     cluster = configuration.start_cluster(lab)
     lab.run_on_all(f"printf '[node 2]\\nwitness = 1\\n' >>{configuration.FENCE_CONF}")
     lab.network.partition([1], [2])
-    configuration.wait_output(lab.hosts[2], 'status', 'a witness does not fence the only other')
+    configuration.wait_output(lab.hosts[2], 'status', 'a witness must not fence in a two-node')
     assert not fence_attempts(lab, 1)
-    cluster[1].vcsctl_must_fail('check', 'is a witness for only one other node')
+    cluster[1].vcsctl_must_fail('check', 'is a voting witness in a two-node cluster')

@@ -58,7 +58,7 @@ static void expect_change(struct kunit *test, const struct vcs_change *change, c
 }
 
 /* Members of the view that are not in the group are omitted from the change. */
-static void change_from_group_test(struct kunit *test)
+static void change_lists_only_group_members_test(struct kunit *test)
 {
 	struct vcs_view *view = make_view(test, 5, (const u8[]){ 7, 2, 3, 4 });
 	struct vcs_hostnames *hostnames = test_alloc(test, sizeof(*hostnames));
@@ -107,7 +107,7 @@ static void full_hostname_table_drops_oldest_test(struct kunit *test)
  * User-space clients on two nodes cannot use up the groups that are reserved for kernel listeners,
  * even though each node stays within its own limit on the number of groups.
  */
-static void groups_reserved_for_kernel_test(struct kunit *test)
+static void user_space_cannot_use_up_all_groups_test(struct kunit *test)
 {
 	struct vcs_groups *groups = kvzalloc(sizeof(*groups), GFP_KERNEL);
 	char name[16];
@@ -126,7 +126,7 @@ static void groups_reserved_for_kernel_test(struct kunit *test)
  * S1: a member may report "stopped" or "done" only in that order, from its current incarnation, and
  * for the current recovery.
  */
-static void stale_steps_rejected_test(struct kunit *test)
+static void stale_recovery_progress_is_rejected_test(struct kunit *test)
 {
 	struct vcs_groups *all = kvzalloc(sizeof(*all), GFP_KERNEL);
 	struct vcs_group *group;
@@ -137,24 +137,27 @@ static void stale_steps_rejected_test(struct kunit *test)
 	group->recovery_seq = 9;
 	group->slots[0] = (struct vcs_slot) { 10, 1, 1, VCS_SLOT_MEMBER, VCS_STEP_STOPPED };
 	group->slots[1] = (struct vcs_slot) { 20, 2, 1, VCS_SLOT_MEMBER, VCS_STEP_NONE };
-	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_groups_record_progress(all, 8, 2, 20, VCS_STEP_STOPPED));
-	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_groups_record_progress(all, 9, 2, 21, VCS_STEP_STOPPED));
-	KUNIT_EXPECT_EQ(test, -EPROTO, vcs_groups_record_progress(all, 9, 1, 10, VCS_STEP_DONE));
+	KUNIT_EXPECT_EQ(test, -ESTALE,
+			vcs_groups_set_recovery_step(all, 8, 2, 20, VCS_STEP_STOPPED));
+	KUNIT_EXPECT_EQ(test, -ENOENT,
+			vcs_groups_set_recovery_step(all, 9, 2, 21, VCS_STEP_STOPPED));
+	KUNIT_EXPECT_EQ(test, -EPROTO, vcs_groups_set_recovery_step(all, 9, 1, 10, VCS_STEP_DONE));
 	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_group_count_message(group, 8));
 	KUNIT_EXPECT_EQ(test, -ENOENT, vcs_groups_leave(all, 2, 20, 2, VCS_SLOT_LEFT));
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_groups_join(all, "a", group->level, true, 3, 30, 1));
 	KUNIT_EXPECT_EQ(test, VCS_STEP_NONE,
-			vcs_member_unreported_progress(VCS_PHASE_STOPPING, 7, group,
-						       &group->slots[1]));
+			vcs_member_unreported_recovery_step(VCS_PHASE_STOPPING, 7, group,
+							    &group->slots[1]));
 	KUNIT_EXPECT_EQ(test, VCS_STEP_NONE,
-			vcs_member_unreported_progress(VCS_PHASE_DONE, 8, group, &group->slots[0]));
+			vcs_member_unreported_recovery_step(VCS_PHASE_DONE, 8, group,
+							    &group->slots[0]));
 	kvfree(all);
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(groups_reserved_for_kernel_test),
-	KUNIT_CASE(stale_steps_rejected_test),
-	KUNIT_CASE(change_from_group_test),
+	KUNIT_CASE(user_space_cannot_use_up_all_groups_test),
+	KUNIT_CASE(stale_recovery_progress_is_rejected_test),
+	KUNIT_CASE(change_lists_only_group_members_test),
 	KUNIT_CASE(full_hostname_table_drops_oldest_test),
 	{}
 };

@@ -15,7 +15,7 @@ static int join_cluster(const char *name, const char *provider, const char *opti
 	return vcs_join_cluster(&init_net, name, provider, options, NULL);
 }
 
-static void invalid_names_test(struct kunit *test)
+static void join_rejects_invalid_names_test(struct kunit *test)
 {
 	static const char * const bad[] = {
 		"", ".", "..", "providers", "a/b", "a b", "\xc3\xa9",
@@ -32,7 +32,7 @@ static void invalid_names_test(struct kunit *test)
 	KUNIT_EXPECT_NULL(test, vcs_cluster_get(&init_net, "a"));
 }
 
-static void join_test(struct kunit *test)
+static void join_passes_options_and_key_to_provider_test(struct kunit *test)
 {
 	static const u8 key[VCS_KEY_LEN] = "a secret of thirty-two bytes...";
 	struct vcs_cluster *cluster;
@@ -63,7 +63,7 @@ static void join_test(struct kunit *test)
 	fake_add_and_publish(test, 1);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 	KUNIT_EXPECT_EQ(test, vcs_cluster_local_nodeid(cluster), 1);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	KUNIT_EXPECT_NULL(test, vcs_cluster_get(&init_net, FAKE_CLUSTER));
 	KUNIT_EXPECT_EQ(test, fake.leaves, 1);
 }
@@ -82,7 +82,7 @@ static void expect_join_error(struct kunit *test, const char *provider, int err)
 	vcs_cluster_put(cluster);
 }
 
-static void failed_join_test(struct kunit *test)
+static void provider_error_fails_join_test(struct kunit *test)
 {
 	expect_join_error(test, "nosuch", -ENOENT);
 	fake.join_error = -EADDRINUSE;
@@ -94,7 +94,7 @@ static void failed_join_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, fake.joins, 2);
 }
 
-static void async_join_failure_test(struct kunit *test)
+static void async_join_failure_sets_error_and_reason_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_begin_join(test, NULL);
 
@@ -103,17 +103,17 @@ static void async_join_failure_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cluster->error, -EPROTO);
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason, "no");
 	KUNIT_EXPECT_EQ(test, fake.leaves, 1);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 
 	/* Once the node is a member, vcs_join_failed() has no effect. */
 	cluster = fake_join_as_member(test, NULL);
 	vcs_join_failed(cluster, -EPROTO, "no");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* Returns true if a kernel log line about the fake cluster contains @text. */
-static bool in_kernel_log(const char *text)
+static bool kernel_log_contains(const char *text)
 {
 	struct kmsg_dump_iter iter;
 	char line[256], *match;
@@ -145,7 +145,7 @@ static const char *first_missing_log_line(void)
 	int i;
 
 	for (i = 0; i < ARRAY_SIZE(lines); i++)
-		if (!in_kernel_log(lines[i]))
+		if (!kernel_log_contains(lines[i]))
 			return lines[i];
 	return NULL;
 }
@@ -157,34 +157,34 @@ static struct vcs_cluster *join_next_incarnation(struct kunit *test)
 	return fake_join_as_member(test, NULL);
 }
 
-static void run_life_cycle(struct kunit *test)
+static void run_join_and_leave_scenarios(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_next_incarnation(test);
 
 	fake_add_and_publish(test, 77);
 	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
-	fake_remove(77, VCS_LEAVE_FAILED);
+	fake_remove_node(77, VCS_LEAVE_FAILED);
 	fake_publish_quorate(test);
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 
 	cluster = join_next_incarnation(test);
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 
 	cluster = fake_begin_join(test, NULL);
 	vcs_join_failed(cluster, -EPROTO, "no, for a test");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
-/* The kernel log is rate limited, so repeat the life cycle until every line has appeared. */
-static void kernel_log_test(struct kunit *test)
+/* The kernel log is rate limited, so repeat the scenarios until every line has appeared. */
+static void membership_events_reach_kernel_log_test(struct kunit *test)
 {
 	unsigned long end = jiffies + 30 * HZ;
 	const char *missing;
 
 	do {
-		run_life_cycle(test);
+		run_join_and_leave_scenarios(test);
 		missing = first_missing_log_line();
 	} while (missing && time_before(jiffies, end));
 	KUNIT_EXPECT_NULL_MSG(test, missing, "not in the kernel log: %s", missing);
@@ -194,7 +194,7 @@ static void kernel_log_test(struct kunit *test)
  * While one incarnation of a node is a member, a new incarnation may join only if the old one was
  * fenced.
  */
-static void may_join_test(struct kunit *test)
+static void rejoin_waits_until_old_incarnation_is_fenced_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
@@ -202,10 +202,10 @@ static void may_join_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EAGAIN, vcs_may_join(cluster, 2, false));
 	KUNIT_EXPECT_EQ(test, 0, vcs_may_join(cluster, 2, true));
 	KUNIT_EXPECT_EQ(test, 0, vcs_may_join(cluster, 3, false));
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
-static void clean_leave_test(struct kunit *test)
+static void upcalls_fail_after_clean_leave_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct vcs_view_update update = { .nr_members = 1 };
@@ -228,7 +228,7 @@ static void clean_leave_test(struct kunit *test)
 	vcs_cluster_put(cluster);
 }
 
-static void evicted_without_listeners_test(struct kunit *test)
+static void evicted_node_without_listeners_leaves_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
@@ -239,66 +239,67 @@ static void evicted_without_listeners_test(struct kunit *test)
 	vcs_cluster_put(cluster);
 }
 
-static void expect_refused(struct kunit *test, struct vcs_cluster *cluster,
-			   const char *text)
+static void expect_refusal_logged(struct kunit *test, struct vcs_cluster *cluster,
+				  const char *text)
 {
 	fake_expect_log(test, cluster, VCS_LOG_REFUSED, text);
 }
 
 /* An upcall in the wrong state is refused and logged, and changes nothing. */
-static void upcall_in_wrong_state_test(struct kunit *test)
+static void upcall_in_wrong_state_is_refused_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_begin_join(test, NULL);
 
 	vcs_provider_lost(cluster, 0, "test");
-	expect_refused(test, cluster, "vcs_provider_lost(): not a member (-22)");
+	expect_refusal_logged(test, cluster, "vcs_provider_lost(): not a member (-22)");
 	vcs_provider_recovered(cluster);
-	expect_refused(test, cluster,
-		       "vcs_provider_recovered(): the cluster is not suspended (-22)");
+	expect_refusal_logged(test, cluster,
+			      "vcs_provider_recovered(): the cluster is not suspended (-22)");
 	KUNIT_EXPECT_EQ(test, -ESTALE, fake_set_quorate(true));
-	expect_refused(test, cluster, "quorum: not for the current view (-116)");
+	expect_refusal_logged(test, cluster, "quorum: reported for a different view (-116)");
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			vcs_deliver_msg(cluster, &fake.uuid, 0, 1, "", 1));
-	expect_refused(test, cluster, "message: not for the current view (-116)");
+	expect_refusal_logged(test, cluster, "message: sent in a different view (-116)");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_JOINING);
 
 	fake_add_and_publish(test, 1);
 	vcs_join_failed(cluster, -EPERM, "test");
-	expect_refused(test, cluster, "vcs_join_failed(): no join in progress (-1)");
+	expect_refusal_logged(test, cluster, "vcs_join_failed(): no join in progress (-1)");
 	vcs_provider_recovered(cluster);
-	expect_refused(test, cluster,
-		       "vcs_provider_recovered(): the cluster is not suspended (-22)");
+	expect_refusal_logged(test, cluster,
+			      "vcs_provider_recovered(): the cluster is not suspended (-22)");
 	fake_add_and_publish(test, 3);
 	fake_expect_log(test, cluster, VCS_LOG_SYNC,
 			"state transfer for generation 2 from {node 1} is complete");
 	vcs_report_unacked_leave(cluster);
-	expect_refused(test, cluster,
-		       "vcs_report_unacked_leave(): no clean leave in progress (-22)");
+	expect_refusal_logged(test, cluster,
+			      "vcs_report_unacked_leave(): no clean leave in progress (-22)");
 	KUNIT_EXPECT_EQ(test, cluster->error, 0);
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason, "");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 
 	vcs_provider_lost(cluster, 60000, "first");
 	vcs_provider_lost(cluster, 0, "second");
-	expect_refused(test, cluster,
-		       "vcs_provider_lost(): the cluster is already suspended (-22)");
+	expect_refusal_logged(test, cluster,
+			      "vcs_provider_lost(): the cluster is already suspended (-22)");
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason, "first");
 	KUNIT_EXPECT_GE(test, cluster->grace_ends_ms, 60000);
 	KUNIT_EXPECT_EQ(test, -EINVAL,
 			vcs_deliver_msg(cluster, &fake.uuid, 2, 1, "", 1));
-	expect_refused(test, cluster, "message: the provider is disconnected (-22)");
-	fake_add(2);
-	KUNIT_EXPECT_EQ(test, -EINVAL, fake_publish());
-	expect_refused(test, cluster, "view: the provider is disconnected (-22)");
+	expect_refusal_logged(test, cluster, "message: the provider is disconnected (-22)");
+	fake_add_node(2);
+	KUNIT_EXPECT_EQ(test, -EINVAL, fake_publish_view());
+	expect_refusal_logged(test, cluster, "view: the provider is disconnected (-22)");
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_member(cluster, 2));
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP,
 			vcs_provider_fence(cluster, 2, 0, 1, 0));
-	expect_refused(test, cluster, "fence: provider lacks the pre-quorum-fence feature (-95)");
+	expect_refusal_logged(test, cluster,
+			      "fence: provider lacks the pre-quorum-fence feature (-95)");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_SUSPENDED);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
-static void without_agreed_msgs_test(struct kunit *test)
+static void message_upcalls_need_agreed_msg_feature_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 
@@ -307,14 +308,14 @@ static void without_agreed_msgs_test(struct kunit *test)
 	cluster = fake_join_as_member(test, NULL);
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP,
 			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, "", 1));
-	expect_refused(test, cluster, "message: provider lacks agreed messages (-95)");
+	expect_refusal_logged(test, cluster, "message: provider lacks agreed messages (-95)");
 	vcs_submit_ready(cluster);
-	expect_refused(test, cluster,
-		       "vcs_submit_ready(): provider lacks agreed messages (-95)");
-	fake_end(test, cluster);
+	expect_refusal_logged(test, cluster,
+			      "vcs_submit_ready(): provider lacks agreed messages (-95)");
+	fake_end_cluster(test, cluster);
 }
 
-static void invalid_upcalls_test(struct kunit *test)
+static void upcall_with_invalid_arguments_is_refused_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct vcs_uuid other = { .id = { 1 } };
@@ -323,7 +324,7 @@ static void invalid_upcalls_test(struct kunit *test)
 
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			vcs_set_quorate(cluster, &other, 1, false, NULL));
-	expect_refused(test, cluster, "quorum: not for the current view (-116)");
+	expect_refusal_logged(test, cluster, "quorum: reported for a different view (-116)");
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			vcs_set_quorate(cluster, &fake.uuid, 2, false,
 					NULL));
@@ -334,46 +335,46 @@ static void invalid_upcalls_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EPROTO,
 			vcs_deliver_msg(cluster, &fake.uuid, 1, 2, data,
 					1));
-	expect_refused(test, cluster, "message: sender is not a member (-71)");
+	expect_refusal_logged(test, cluster, "message: sender is not a member (-71)");
 	KUNIT_EXPECT_EQ(test, -EMSGSIZE,
 			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, data,
 					0));
 	KUNIT_EXPECT_EQ(test, -EMSGSIZE,
 			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, data,
 					sizeof(data)));
-	expect_refused(test, cluster, "message: invalid message length (-90)");
+	expect_refusal_logged(test, cluster, "message: invalid message length (-90)");
 	KUNIT_EXPECT_EQ(test, -EPROTO,
 			vcs_deliver_msg(cluster, &fake.uuid, 1, 1, data,
 					1));
-	expect_refused(test, cluster, "message: malformed (-71)");
+	expect_refusal_logged(test, cluster, "message: malformed (-71)");
 
 	/* A view that skips a generation changes nothing. */
 	fake.generation++;
-	fake_add(2);
-	KUNIT_EXPECT_EQ(test, -EPROTO, fake_publish());
-	expect_refused(test, cluster,
-		       "view: generation skipped: each view must increment it by 1 (-71)");
+	fake_add_node(2);
+	KUNIT_EXPECT_EQ(test, -EPROTO, fake_publish_view());
+	expect_refusal_logged(test, cluster,
+			      "view: generation skipped: each view must increment it by 1 (-71)");
 	view = vcs_cluster_view_get(cluster);
 	KUNIT_EXPECT_EQ(test, view->generation, 1);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 1);
 	vcs_view_put(view);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* A departed incarnation cannot rejoin, even several views later. */
-static void departed_cannot_rejoin_test(struct kunit *test)
+static void departed_incarnation_cannot_rejoin_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
 	fake_add_and_publish(test, 2);
-	fake_remove(2, VCS_LEAVE_CLEAN);
+	fake_remove_node(2, VCS_LEAVE_CLEAN);
 	fake_publish_quorate(test);
 	fake_publish_quorate(test);
 	fake.last_incarnation--;
-	fake_add(2);
-	KUNIT_EXPECT_EQ(test, -EPROTO, fake_publish());
-	expect_refused(test, cluster, "view: departed incarnation cannot rejoin (-71)");
-	fake_end(test, cluster);
+	fake_add_node(2);
+	KUNIT_EXPECT_EQ(test, -EPROTO, fake_publish_view());
+	expect_refusal_logged(test, cluster, "view: departed incarnation cannot rejoin (-71)");
+	fake_end_cluster(test, cluster);
 }
 
 struct full_view {
@@ -399,7 +400,7 @@ static int publish_full_view(struct full_view *full, bool others)
 }
 
 /* The core remembers every departed incarnation, however many depart in a single view. */
-static void mass_departure_test(struct kunit *test)
+static void mass_departure_records_every_incarnation_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct full_view *full = kvzalloc(sizeof(*full), GFP_KERNEL);
@@ -422,20 +423,20 @@ static void mass_departure_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, publish_full_view(full, true));
 	KUNIT_EXPECT_EQ(test, 0, publish_full_view(full, false));
 	fake.last_incarnation = 1000;
-	fake_add(2);
-	KUNIT_EXPECT_EQ(test, -EPROTO, fake_publish());
-	expect_refused(test, cluster, "view: departed incarnation cannot rejoin (-71)");
-	fake_end(test, cluster);
+	fake_add_node(2);
+	KUNIT_EXPECT_EQ(test, -EPROTO, fake_publish_view());
+	expect_refusal_logged(test, cluster, "view: departed incarnation cannot rejoin (-71)");
+	fake_end_cluster(test, cluster);
 	kvfree(full);
 }
 
 /* A node that was absent at formation has no incarnation, so it is not recorded as departed. */
-static void absent_not_departed_test(struct kunit *test)
+static void absent_node_is_not_recorded_as_departed_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_begin_join(test, NULL);
 	unsigned int i;
 
-	fake_add(1);
+	fake_add_node(1);
 	for (i = 0; i < FAKE_MEMBERS; i++)
 		fake.departed[i] = (struct vcs_departed) {
 			.nodeid = 10 + i,
@@ -444,18 +445,18 @@ static void absent_not_departed_test(struct kunit *test)
 	fake.nr_departed = FAKE_MEMBERS;
 	fake_publish_quorate(test);
 	KUNIT_EXPECT_EQ(test, cluster->nr_departed, 0);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
-static void member_lookup_test(struct kunit *test)
+static void member_lookup_follows_current_view_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	const struct vcs_view *view;
 	u32 sum = 0;
 	const struct vcs_member *m;
 
-	fake_add(5);
-	fake_add(3);
+	fake_add_node(5);
+	fake_add_node(3);
 	fake_publish_quorate(test);
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_member(cluster, 3));
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_member(cluster, 4));
@@ -468,48 +469,48 @@ static void member_lookup_test(struct kunit *test)
 	KUNIT_EXPECT_NOT_NULL(test, vcs_view_member(view, 3));
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_member(cluster, 3));
 	vcs_view_put(view);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* A member that is marked suspect keeps that mark in the next view. */
-static void suspect_across_views_test(struct kunit *test)
+static void suspect_flag_survives_view_change_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
-	fake_add(2);
-	fake_add(3);
+	fake_add_node(2);
+	fake_add_node(3);
 	fake_publish_quorate(test);
 	vcs_report_suspect(cluster, 2, true, "quiet");
 	vcs_report_suspect(cluster, 3, true, "quiet");
 	vcs_report_suspect(cluster, 9, true, "nobody");
 	KUNIT_EXPECT_TRUE(test, test_bit(1, cluster->suspects));
 	KUNIT_EXPECT_TRUE(test, test_bit(2, cluster->suspects));
-	fake_remove(2, VCS_LEAVE_CLEAN);
+	fake_remove_node(2, VCS_LEAVE_CLEAN);
 	fake_publish_quorate(test);
 	KUNIT_EXPECT_FALSE(test, test_bit(0, cluster->suspects));
 	KUNIT_EXPECT_TRUE(test, test_bit(1, cluster->suspects));
 	vcs_report_suspect(cluster, 3, false, NULL);
 	KUNIT_EXPECT_FALSE(test, test_bit(1, cluster->suspects));
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(invalid_names_test),
-	KUNIT_CASE(join_test),
-	KUNIT_CASE(failed_join_test),
-	KUNIT_CASE(async_join_failure_test),
-	KUNIT_CASE(kernel_log_test),
-	KUNIT_CASE(may_join_test),
-	KUNIT_CASE(clean_leave_test),
-	KUNIT_CASE(evicted_without_listeners_test),
-	KUNIT_CASE(upcall_in_wrong_state_test),
-	KUNIT_CASE(without_agreed_msgs_test),
-	KUNIT_CASE(invalid_upcalls_test),
-	KUNIT_CASE(departed_cannot_rejoin_test),
-	KUNIT_CASE(mass_departure_test),
-	KUNIT_CASE(absent_not_departed_test),
-	KUNIT_CASE(member_lookup_test),
-	KUNIT_CASE(suspect_across_views_test),
+	KUNIT_CASE(join_rejects_invalid_names_test),
+	KUNIT_CASE(join_passes_options_and_key_to_provider_test),
+	KUNIT_CASE(provider_error_fails_join_test),
+	KUNIT_CASE(async_join_failure_sets_error_and_reason_test),
+	KUNIT_CASE(membership_events_reach_kernel_log_test),
+	KUNIT_CASE(rejoin_waits_until_old_incarnation_is_fenced_test),
+	KUNIT_CASE(upcalls_fail_after_clean_leave_test),
+	KUNIT_CASE(evicted_node_without_listeners_leaves_test),
+	KUNIT_CASE(upcall_in_wrong_state_is_refused_test),
+	KUNIT_CASE(message_upcalls_need_agreed_msg_feature_test),
+	KUNIT_CASE(upcall_with_invalid_arguments_is_refused_test),
+	KUNIT_CASE(departed_incarnation_cannot_rejoin_test),
+	KUNIT_CASE(mass_departure_records_every_incarnation_test),
+	KUNIT_CASE(absent_node_is_not_recorded_as_departed_test),
+	KUNIT_CASE(member_lookup_follows_current_view_test),
+	KUNIT_CASE(suspect_flag_survives_view_change_test),
 	{}
 };
 

@@ -3,35 +3,36 @@
 #include "sm_world.h"
 #include "suite.h"
 
-static void total_order_test(struct kunit *test)
+static void all_nodes_deliver_in_same_order_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 i, n;
 
 	for (i = 0; i < 12; i++)
 		sm_submit(w, i % 3, 'a' + i, 0);
-	sm_flush(w);
+	sm_flush_packets(w);
 	sm_run_ticks(w, 3);
 	for (i = 0; i < 12; i++) {
-		const struct sm_seen *first = sm_find(&w->nodes[0], CMAN_ACT_DELIVER, i);
+		const struct sm_seen *first = sm_find_action(&w->nodes[0], CMAN_ACT_DELIVER, i);
 
 		KUNIT_ASSERT_NOT_NULL(test, first);
 		for (n = 1; n < 3; n++) {
-			const struct sm_seen *other = sm_find(&w->nodes[n], CMAN_ACT_DELIVER, i);
+			const struct sm_seen *other = sm_find_action(&w->nodes[n], CMAN_ACT_DELIVER,
+								     i);
 
 			KUNIT_ASSERT_NOT_NULL(test, other);
 			KUNIT_EXPECT_EQ(test, first->byte, other->byte);
 			KUNIT_EXPECT_EQ(test, first->action.agreed.from, other->action.agreed.from);
 		}
 	}
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_DELIVER, 12));
+	KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[2], CMAN_ACT_DELIVER, 12));
 }
 
 /*
  * If a DECIDE is lost, the acceptors infer the decision from the next proposal. They deliver the
  * message without waiting for a tick.
  */
-static void proposal_implies_decision_test(struct kunit *test)
+static void next_proposal_replaces_lost_decide_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 i, n;
@@ -39,14 +40,14 @@ static void proposal_implies_decision_test(struct kunit *test)
 	w->drop_type = CMAN_MSG_DECIDE;
 	for (i = 0; i < 5; i++) {
 		sm_submit(w, 0, 'a' + i, 0);
-		sm_flush(w);
+		sm_flush_packets(w);
 	}
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 4));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_DELIVER, 4));
 	for (n = 1; n < 3; n++)
-		KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_DELIVER, 3));
+		KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[n], CMAN_ACT_DELIVER, 3));
 }
 
-static void submit_queue_full_test(struct kunit *test)
+static void full_submit_queue_returns_eagain_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_event none = { .type = CMAN_EV_SUBMIT };
@@ -56,11 +57,12 @@ static void submit_queue_full_test(struct kunit *test)
 	for (i = 0; i < CMAN_SUBMIT_MAX; i++)
 		sm_submit(w, 1, i, 0);
 	sm_submit(w, 1, 99, -EAGAIN);
-	sm_flush(w);
+	sm_flush_packets(w);
 	w->cut[1] = 0;
 	sm_run_ticks(w, 5);
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_SUBMIT_READY, 0));
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, CMAN_SUBMIT_MAX - 1));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[1], CMAN_ACT_SUBMIT_READY, 0));
+	KUNIT_EXPECT_NOT_NULL(test,
+			      sm_find_action(&w->nodes[0], CMAN_ACT_DELIVER, CMAN_SUBMIT_MAX - 1));
 	sm_send_event(w, 1, &none);
 	KUNIT_EXPECT_EQ(test, w->actions.result, -EMSGSIZE);
 }
@@ -69,7 +71,7 @@ static void submit_queue_full_test(struct kunit *test)
  * If a message submitted before a daemon restart is decided after the restart, the next message
  * must not reuse its sequence number.
  */
-static void sequence_after_restart_test(struct kunit *test)
+static void sequence_number_is_not_reused_after_restart_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_sm *sm = w->nodes[1].sm;
@@ -78,12 +80,12 @@ static void sequence_after_restart_test(struct kunit *test)
 	sm_submit(w, 1, 'a', 0);
 	sm->agreed.nr_submits = 0;
 	sm->agreed.next_seq--;
-	sm_flush(w);
+	sm_flush_packets(w);
 	sm_submit(w, 1, 'b', 0);
-	sm_flush(w);
+	sm_flush_packets(w);
 	sm_run_ticks(w, 2);
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_DELIVER, 0));
-	second = sm_require(test, &w->nodes[1], CMAN_ACT_DELIVER, 1);
+	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[1], CMAN_ACT_DELIVER, 0));
+	second = sm_require_action(test, &w->nodes[1], CMAN_ACT_DELIVER, 1);
 	KUNIT_EXPECT_EQ(test, second->byte, 'b');
 }
 
@@ -92,18 +94,18 @@ static void sequence_after_restart_test(struct kunit *test)
  * reply must still tell the coordinator that the third node has learned the earlier decisions.
  * Otherwise, the coordinator would have to wait for that node's next HELLO.
  */
-static void late_reply_shows_progress_test(struct kunit *test)
+static void late_reply_updates_peer_slot_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 n;
 
 	for (n = 0; n < 3 * CMAN_RING; n++) {
 		sm_submit(w, 0, n, 0);
-		sm_flush(w);
+		sm_flush_packets(w);
 	}
 	for (n = 0; n < 3; n++)
-		KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_DELIVER,
-						    3 * CMAN_RING - 1));
+		KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[n], CMAN_ACT_DELIVER,
+							   3 * CMAN_RING - 1));
 }
 
 /*
@@ -119,7 +121,7 @@ static u64 inject_late_reply(struct sm_world *w, const struct cman_msg *msg, u64
 }
 
 /* A late reply is ignored unless its incarnation, ballot, generation and type all match. */
-static void invalid_late_reply_test(struct kunit *test)
+static void invalid_late_reply_is_ignored_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u64 incarnation = w->nodes[2].incarnation, before;
@@ -131,7 +133,7 @@ static void invalid_late_reply_test(struct kunit *test)
 	before = sm->detect.peers[2].member.slot;
 	for (n = 0; n < 4; n++) {
 		sm_submit(w, 0, n, 0);
-		sm_flush(w);
+		sm_flush_packets(w);
 	}
 	msg = (struct cman_msg){
 		.type = CMAN_MSG_ACCEPTED,
@@ -155,48 +157,48 @@ static void invalid_late_reply_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, inject_late_reply(w, &msg, incarnation), sm->paxos.slot - 1);
 }
 
-static void busy_defers_delivery_test(struct kunit *test)
+static void full_action_queue_defers_delivery_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
 	w->nodes[2].busy = true;
 	sm_submit(w, 0, 'x', 0);
-	sm_flush(w);
+	sm_flush_packets(w);
 	sm_run_ticks(w, 3);
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0));
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_DELIVER, 0));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_DELIVER, 0));
+	KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[2], CMAN_ACT_DELIVER, 0));
 	w->nodes[2].busy = false;
 	sm_run_ticks(w, 3);
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_DELIVER, 0));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[2], CMAN_ACT_DELIVER, 0));
 }
 
-static void value_is_recovered_test(struct kunit *test)
+static void accepted_message_survives_coordinator_failure_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
 	/* All nodes accept the value, but the coordinator fails before it decides. */
 	w->drop_type = CMAN_MSG_ACCEPTED;
 	sm_submit(w, 0, 'x', 0);
-	sm_flush(w);
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0));
+	sm_flush_packets(w);
+	KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_DELIVER, 0));
 	w->drop_type = 0;
-	sm_crash(w, 0, 30);
+	sm_crash_node(w, 0, 30);
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[1], CMAN_LOG_RECOVERED));
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[1], CMAN_ACT_DELIVER, 0));
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_DELIVER, 0));
-	KUNIT_EXPECT_TRUE(test, sm_find(&w->nodes[2], CMAN_ACT_DELIVER, 0) <
-				sm_find(&w->nodes[2], CMAN_ACT_VIEW, 0));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[1], CMAN_ACT_DELIVER, 0));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[2], CMAN_ACT_DELIVER, 0));
+	KUNIT_EXPECT_TRUE(test, sm_find_action(&w->nodes[2], CMAN_ACT_DELIVER, 0) <
+				sm_find_action(&w->nodes[2], CMAN_ACT_VIEW, 0));
 }
 
 static struct kunit_case cman_agreed_cases[] = {
-	KUNIT_CASE(total_order_test),
-	KUNIT_CASE(proposal_implies_decision_test),
-	KUNIT_CASE(submit_queue_full_test),
-	KUNIT_CASE(sequence_after_restart_test),
-	KUNIT_CASE(late_reply_shows_progress_test),
-	KUNIT_CASE(invalid_late_reply_test),
-	KUNIT_CASE(busy_defers_delivery_test),
-	KUNIT_CASE(value_is_recovered_test),
+	KUNIT_CASE(all_nodes_deliver_in_same_order_test),
+	KUNIT_CASE(next_proposal_replaces_lost_decide_test),
+	KUNIT_CASE(full_submit_queue_returns_eagain_test),
+	KUNIT_CASE(sequence_number_is_not_reused_after_restart_test),
+	KUNIT_CASE(late_reply_updates_peer_slot_test),
+	KUNIT_CASE(invalid_late_reply_is_ignored_test),
+	KUNIT_CASE(full_action_queue_defers_delivery_test),
+	KUNIT_CASE(accepted_message_survives_coordinator_failure_test),
 	{}
 };
 

@@ -36,7 +36,7 @@ static enum cman_drop restore_checkpoint(struct sm_world *w, u32 n, u64 incarnat
 	return cman_checkpoint_restore(w->nodes[n].sm, bytes, len, w->now, 4711);
 }
 
-static void restart_is_transparent_test(struct kunit *test)
+static void restart_from_checkpoint_keeps_membership_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct sm_node *node = &w->nodes[0];
@@ -60,21 +60,21 @@ static void restart_is_transparent_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(node).generation, 1);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(node).quorate);
 	/*
-	 * The new daemon reports the state of both peers, because the previous daemon may have
-	 * reported them as suspect.
+	 * The restarted daemon reports for both peers whether they are suspect, to replace any
+	 * outdated report from before the restart.
 	 */
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(node, CMAN_ACT_SUSPECT, 1));
-	KUNIT_ASSERT_NOT_NULL(test, sm_find(node, CMAN_ACT_DELIVER, 0));
-	KUNIT_EXPECT_EQ(test, sm_find(node, CMAN_ACT_DELIVER, 0)->byte, 'y');
+	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(node, CMAN_ACT_SUSPECT, 1));
+	KUNIT_ASSERT_NOT_NULL(test, sm_find_action(node, CMAN_ACT_DELIVER, 0));
+	KUNIT_EXPECT_EQ(test, sm_find_action(node, CMAN_ACT_DELIVER, 0)->byte, 'y');
 }
 
 /*
  * P1: expect that changing only @field requires a new checkpoint, and that the new value survives a
  * restart of node 2.
  */
-#define EXPECT_STORED(w, field) expect_stored(w, (u8 *)&(field), #field)
+#define EXPECT_STORED(w, field) expect_field_is_checkpointed(w, (u8 *)&(field), #field)
 
-static void expect_stored(struct sm_world *w, u8 *field, const char *name)
+static void expect_field_is_checkpointed(struct sm_world *w, u8 *field, const char *name)
 {
 	struct sm_node *node = &w->nodes[1];
 	struct cman_checkpoint_mark mark;
@@ -91,7 +91,7 @@ static void expect_stored(struct sm_world *w, u8 *field, const char *name)
 }
 
 /* Promises and accepted values survive a restart. */
-static void acceptor_state_test(struct kunit *test)
+static void acceptor_state_survives_restart_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_acceptor *now = &w->nodes[1].sm->paxos.acceptor;
@@ -121,7 +121,7 @@ static void acceptor_state_test(struct kunit *test)
  * A forced nodelist turns node 4 into a tombstone. The current view still lists node 4 as fenced,
  * and an accepted view lists it as a member. Restoring the checkpoint must still succeed.
  */
-static void forced_nodelist_test(struct kunit *test)
+static void restore_succeeds_with_forced_nodelist_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_sm *sm = w->nodes[1].sm;
@@ -129,7 +129,7 @@ static void forced_nodelist_test(struct kunit *test)
 	struct cman_nodelist *forced = &sm->config.nodes;
 	struct checkpoint saved;
 
-	forced->origin = cman_initial_digest(sm);
+	forced->origin = cman_initial_nodelist_digest(sm);
 	forced->version = 2;
 	forced->forced = true;
 	forced->node[3] = forced->node[2];
@@ -140,16 +140,17 @@ static void forced_nodelist_test(struct kunit *test)
 	sm->state.fenced = cman_bit(3);
 	sm->next = sm->state;
 	sm->next.generation++;
-	acceptor->len = cman_state_encode(&sm->next, acceptor->value, CMAN_VALUE_MAX);
+	acceptor->len = cman_view_encode(&sm->next, acceptor->value, CMAN_VALUE_MAX);
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_NONE,
-			cman_value_check(sm, sm->state.generation, acceptor->value, acceptor->len));
+			cman_value_decode_and_validate(sm, sm->state.generation, acceptor->value,
+						       acceptor->len));
 
 	sm->next.fenced = 0;
 	sm->next.members[3] = sm->next.members[2];
 	sm->next.members[3].nodeid = 4;
 	sm->next.members[3].incarnation++;
 	sm->next.nr_members = 4;
-	acceptor->len = cman_state_encode(&sm->next, acceptor->value, CMAN_VALUE_MAX);
+	acceptor->len = cman_view_encode(&sm->next, acceptor->value, CMAN_VALUE_MAX);
 	acceptor->promised = 1ULL << 32 | 1;
 	acceptor->ballot = acceptor->promised;
 
@@ -160,7 +161,7 @@ static void forced_nodelist_test(struct kunit *test)
 	KUNIT_EXPECT_NE(test, acceptor->len, 0);
 }
 
-static void formation_state_test(struct kunit *test)
+static void formation_state_survives_restart_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 2, false);
 	struct cman_sm *sm = w->nodes[1].sm;
@@ -197,7 +198,7 @@ static void field_change_needs_checkpoint_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, cman_checkpoint_is_needed(sm, &mark));
 }
 
-static void invalid_checkpoint_test(struct kunit *test)
+static void invalid_checkpoint_is_rejected_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct checkpoint saved = save_checkpoint(w, 0);
@@ -218,12 +219,12 @@ static void invalid_checkpoint_test(struct kunit *test)
 }
 
 static struct kunit_case cman_checkpoint_cases[] = {
-	KUNIT_CASE(restart_is_transparent_test),
-	KUNIT_CASE(acceptor_state_test),
-	KUNIT_CASE(forced_nodelist_test),
-	KUNIT_CASE(formation_state_test),
+	KUNIT_CASE(restart_from_checkpoint_keeps_membership_test),
+	KUNIT_CASE(acceptor_state_survives_restart_test),
+	KUNIT_CASE(restore_succeeds_with_forced_nodelist_test),
+	KUNIT_CASE(formation_state_survives_restart_test),
 	KUNIT_CASE(field_change_needs_checkpoint_test),
-	KUNIT_CASE(invalid_checkpoint_test),
+	KUNIT_CASE(invalid_checkpoint_is_rejected_test),
 	{}
 };
 

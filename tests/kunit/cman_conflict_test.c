@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests conflicts between two clusters with different UUIDs or diverging histories: which cluster
- * ends. A single HELLO may be a replay, and never ends a cluster.
+ * Tests which cluster shuts down when two clusters with different UUIDs or diverged views meet. A
+ * single HELLO never shuts a cluster down, because it could be a replay.
  */
 #include "sm_world.h"
 #include "suite.h"
@@ -11,7 +11,7 @@
 
 static const struct vcs_uuid other_uuid = { .id = { 99 } };
 
-static void inject_foreign(struct sm_world *w, u32 n, const struct cman_msg *msg)
+static void inject_from_other_cluster(struct sm_world *w, u32 n, const struct cman_msg *msg)
 {
 	sm_inject_as(w, 2, OTHER_INCARNATION, n, msg);
 }
@@ -32,7 +32,7 @@ static void inject_hello(struct sm_world *w, const struct vcs_uuid *uuid,
 	};
 
 	cman_options_from_config(&hello.options, config);
-	inject_foreign(w, 0, &hello);
+	inject_from_other_cluster(w, 0, &hello);
 }
 
 /* Notify node 1 that its @incarnation has been evicted. */
@@ -47,11 +47,11 @@ static void inject_evicted(struct sm_world *w, const struct vcs_uuid *uuid, u64 
 		.code = VCS_LEAVE_FAILED,
 	};
 
-	inject_foreign(w, 0, &evicted);
+	inject_from_other_cluster(w, 0, &evicted);
 }
 
 /* Deliver all queued packets. Returns true if one was an EVICTED for OTHER_INCARNATION. */
-static bool flush_and_find_evicted(struct sm_world *w)
+static bool flush_and_check_evicted_sent(struct sm_world *w)
 {
 	struct cman_msg msg;
 	bool sent = false;
@@ -62,13 +62,13 @@ static bool flush_and_find_evicted(struct sm_world *w)
 		    msg.type == CMAN_MSG_EVICTED &&
 		    msg.incarnation == OTHER_INCARNATION)
 			sent = w->wire[i].dst == BIT_ULL(2);
-	sm_flush(w);
+	sm_flush_packets(w);
 	return sent;
 }
 
-static void expect_member(struct sm_world *w)
+static void expect_still_member(struct sm_world *w)
 {
-	KUNIT_EXPECT_NULL(w->test, sm_find(&w->nodes[0], CMAN_ACT_EVICTED, 0));
+	KUNIT_EXPECT_NULL(w->test, sm_find_action(&w->nodes[0], CMAN_ACT_EVICTED, 0));
 	KUNIT_EXPECT_EQ(w->test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_MEMBER);
 }
 
@@ -86,7 +86,7 @@ static struct sm_world *create_inquorate_world(struct kunit *test)
 	return w;
 }
 
-static void inquorate_node_is_evicted_test(struct kunit *test)
+static void other_cluster_evicts_inquorate_node_test(struct kunit *test)
 {
 	struct sm_world *w = create_inquorate_world(test);
 	const struct sm_seen *evicted;
@@ -94,7 +94,7 @@ static void inquorate_node_is_evicted_test(struct kunit *test)
 	sm_run_ticks(w, 30);
 	inject_evicted(w, &other_uuid, w->nodes[0].incarnation);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_NONE);
-	evicted = sm_require(test, &w->nodes[0], CMAN_ACT_EVICTED, 0);
+	evicted = sm_require_action(test, &w->nodes[0], CMAN_ACT_EVICTED, 0);
 	KUNIT_EXPECT_EQ(test, evicted->action.evicted.reason, VCS_LEAVE_INCONSISTENT);
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[0], CMAN_LOG_SELF_EVICT));
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_ENDED);
@@ -108,12 +108,12 @@ static void stale_eviction_is_ignored_test(struct kunit *test)
 	sm_run_ticks(w, 30);
 	inject_evicted(w, &other_uuid, w->nodes[0].incarnation - 1);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_STALE);
-	expect_member(w);
+	expect_still_member(w);
 }
 
 /*
- * A node that is quorate, or was until recently, ignores an EVICTED message from another cluster.
- * That other cluster may be the one that has to end.
+ * A node that is quorate, or was until recently, ignores an EVICTED message from another cluster,
+ * because the sender's cluster may be the one that has to shut down.
  */
 static void quorate_node_ignores_eviction_test(struct kunit *test)
 {
@@ -121,83 +121,83 @@ static void quorate_node_ignores_eviction_test(struct kunit *test)
 
 	inject_evicted(w, &other_uuid, w->nodes[0].incarnation);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_UUID);
-	expect_member(w);
+	expect_still_member(w);
 
 	w = create_inquorate_world(test);
 	inject_evicted(w, &other_uuid, w->nodes[0].incarnation);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_UUID);
-	expect_member(w);
+	expect_still_member(w);
 }
 
 /* EVICTED is sent only by a quorate node, and only to an inquorate one. */
-static void only_quorate_node_evicts_test(struct kunit *test)
+static void only_quorate_node_sends_evicted_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
 	inject_hello(w, &other_uuid, &w->config, true);
-	KUNIT_EXPECT_FALSE(test, flush_and_find_evicted(w));
+	KUNIT_EXPECT_FALSE(test, flush_and_check_evicted_sent(w));
 	inject_hello(w, &other_uuid, &w->config, false);
-	KUNIT_EXPECT_TRUE(test, flush_and_find_evicted(w));
+	KUNIT_EXPECT_TRUE(test, flush_and_check_evicted_sent(w));
 
 	w = create_inquorate_world(test);
 	inject_hello(w, &other_uuid, &w->config, false);
-	KUNIT_EXPECT_FALSE(test, flush_and_find_evicted(w));
+	KUNIT_EXPECT_FALSE(test, flush_and_check_evicted_sent(w));
 }
 
 /* A single replayed HELLO from an earlier cluster does not evict a node that lacks quorum. */
-static void replayed_hello_test(struct kunit *test)
+static void replayed_hello_does_not_evict_test(struct kunit *test)
 {
 	struct sm_world *w = create_inquorate_world(test);
 
 	sm_run_ticks(w, 30);
 	inject_hello(w, &other_uuid, &w->config, true);
-	expect_member(w);
+	expect_still_member(w);
 }
 
 /* A single replayed HELLO with outdated options does not make a join fail. */
-static void replayed_options_test(struct kunit *test)
+static void replayed_hello_does_not_fail_join_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
 	struct cman_config *before = &w->nodes[2].sm->config;
 
 	*before = w->config;
 	before->heartbeat_ms = 200;
-	sm_start(w, 0, 100);
+	sm_start_node(w, 0, 100);
 	sm_run_ticks(w, 5);
 	inject_hello(w, &other_uuid, before, true);
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_JOIN_REFUSED, 0));
+	KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_JOIN_REFUSED, 0));
 }
 
 /*
  * Two partitions have fenced each other, so two different views have the same UUID and generation.
  * Only a node that lacks quorum accepts the eviction.
  */
-static void forked_generation_test(struct kunit *test)
+static void diverged_view_evicts_only_inquorate_node_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct vcs_uuid own = w->nodes[0].sm->state.uuid;
 	u64 incarnation = w->nodes[0].incarnation;
 
 	inject_hello(w, &own, &w->config, false);
-	KUNIT_EXPECT_TRUE(test, flush_and_find_evicted(w));
+	KUNIT_EXPECT_TRUE(test, flush_and_check_evicted_sent(w));
 	inject_evicted(w, &own, incarnation);
-	expect_member(w);
+	expect_still_member(w);
 
 	w = create_inquorate_world(test);
 	own = w->nodes[0].sm->state.uuid;
 	incarnation = w->nodes[0].incarnation;
 	sm_run_ticks(w, 30);
 	inject_hello(w, &own, &w->config, false);
-	KUNIT_EXPECT_FALSE(test, flush_and_find_evicted(w));
+	KUNIT_EXPECT_FALSE(test, flush_and_check_evicted_sent(w));
 	inject_evicted(w, &own, incarnation);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_ENDED);
 }
 
 /*
- * The generation number of a view whose members have all stopped has been reused for a different
- * view. Decisions from the old view must be rejected, whichever node forwards them.
+ * The members of a view have all stopped, and a different view now has the same generation number.
+ * Decisions from the old view must be rejected, whichever node forwards them.
  */
-static void forked_decisions_test(struct kunit *test)
+static void decision_from_diverged_view_is_dropped_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct cman_sm *sm = w->nodes[0].sm;
@@ -217,18 +217,18 @@ static void forked_decisions_test(struct kunit *test)
 
 	next = test_alloc(test, sizeof(*next));
 	KUNIT_ASSERT_TRUE(test, cman_batch_add(value, &decide.value_len, sizeof(value), &agreed));
-	inject_foreign(w, 0, &decide);
+	inject_from_other_cluster(w, 0, &decide);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_STALE);
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0));
+	KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_DELIVER, 0));
 
 	/* A view that omits a current member without listing it as departed. */
 	*next = sm->state;
 	next->generation = 2;
 	next->nr_departed = 0;
 	next->nr_members = 2;
-	decide.value_len = cman_state_encode(next, value, sizeof(value));
+	decide.value_len = cman_view_encode(next, value, sizeof(value));
 	KUNIT_ASSERT_NE(test, decide.value_len, 0);
-	inject_foreign(w, 0, &decide);
+	inject_from_other_cluster(w, 0, &decide);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_STALE);
 
 	/* A view with an incarnation that is not in the current view. */
@@ -236,11 +236,11 @@ static void forked_decisions_test(struct kunit *test)
 	next->generation = 2;
 	next->nr_departed = 0;
 	next->members[2].incarnation = OTHER_INCARNATION;
-	decide.value_len = cman_state_encode(next, value, sizeof(value));
+	decide.value_len = cman_view_encode(next, value, sizeof(value));
 	KUNIT_ASSERT_NE(test, decide.value_len, 0);
-	inject_foreign(w, 0, &decide);
+	inject_from_other_cluster(w, 0, &decide);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_STALE);
-	expect_member(w);
+	expect_still_member(w);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 }
 
@@ -258,46 +258,46 @@ static void inject_heartbeats(struct sm_world *w, u32 votes, u8 uuid, u32 ticks)
 	};
 
 	while (ticks--) {
-		inject_foreign(w, 0, &hello);
+		inject_from_other_cluster(w, 0, &hello);
 		sm_run_ticks(w, 1);
 	}
 }
 
 /*
- * P10: of two separately formed quorate clusters, the one with fewer votes must end. The cluster
- * UUID breaks a tie.
+ * P10: of two separately formed quorate clusters, the one with fewer votes must shut down. The
+ * cluster UUID breaks a tie.
  */
-static void weaker_cluster_ends_test(struct kunit *test)
+static void cluster_with_fewer_votes_shuts_down_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u8 own = w->nodes[0].sm->state.uuid.id[0];
 
 	inject_heartbeats(w, 2, 0, 40);
 	inject_heartbeats(w, 3, 0xff, 40);
-	expect_member(w);
+	expect_still_member(w);
 	/*
-	 * A short run of heartbeats is not enough: the sender may just have resumed from a pause,
-	 * and still report an outdated quorum state.
+	 * A few heartbeats from the larger cluster do not evict node 1. Their sender may just have
+	 * resumed from a pause, and still report an outdated quorum state.
 	 */
 	inject_heartbeats(w, 4, 0xff, 19);
-	expect_member(w);
+	expect_still_member(w);
 	sm_run_ticks(w, 15);
 	inject_heartbeats(w, 4, 0xff, 19);
-	expect_member(w);
+	expect_still_member(w);
 	inject_heartbeats(w, 4, 0xff, 3);
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_EVICTED, 0));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_EVICTED, 0));
 
 	w = sm_world_create_formed(test, 3, false);
 	KUNIT_ASSERT_GT(test, own, 0);
 	inject_heartbeats(w, 3, 0, 22);
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_EVICTED, 0));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_EVICTED, 0));
 }
 
 /*
  * Some members of the first view restarted and formed a second cluster. Neither cluster can become
- * quorate. Once they can communicate, exactly one of them must end.
+ * quorate. Once they can communicate, exactly one of them must shut down.
  */
-static void two_inquorate_clusters_test(struct kunit *test)
+static void one_of_two_inquorate_clusters_shuts_down_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 5, false);
 	u32 n;
@@ -309,18 +309,18 @@ static void two_inquorate_clusters_test(struct kunit *test)
 	w->cut[1] = ~3ULL;
 	for (n = 2; n < 5; n++) {
 		w->cut[n] = 3;
-		sm_start(w, n, n + 10);
+		sm_start_node(w, n, n + 10);
 	}
 	sm_run_ticks(w, 60);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[2]).members, 0x1c);
-	sm_crash(w, 4, 30);
+	sm_crash_node(w, 4, 30);
 	KUNIT_ASSERT_FALSE(test, sm_status_of(&w->nodes[0]).quorate);
 	KUNIT_ASSERT_FALSE(test, sm_status_of(&w->nodes[2]).quorate);
 	memset(w->cut, 0, sizeof(w->cut));
 	sm_run_ticks(w, 30);
 	for (n = 0; n < 2; n++)
-		KUNIT_EXPECT_NE(test, !sm_find(&w->nodes[n], CMAN_ACT_EVICTED, 0),
-				!sm_find(&w->nodes[n + 2], CMAN_ACT_EVICTED, 0));
+		KUNIT_EXPECT_NE(test, !sm_find_action(&w->nodes[n], CMAN_ACT_EVICTED, 0),
+				!sm_find_action(&w->nodes[n + 2], CMAN_ACT_EVICTED, 0));
 }
 
 /*
@@ -337,10 +337,10 @@ static void outdated_view_is_not_quorate_test(struct kunit *test)
 
 	sm_inject(w, 1, 0, &hello);
 	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[0]).quorate);
-	sm_flush(w);
+	sm_flush_packets(w);
 }
 
-static void stalled_members_give_no_quorum_test(struct kunit *test)
+static void stalled_members_do_not_count_for_quorum_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
@@ -350,8 +350,8 @@ static void stalled_members_give_no_quorum_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[0]).quorate);
 }
 
-/* P10: the smaller cluster ends even if the larger one's members are not in its nodelist. */
-static void larger_foreign_cluster_test(struct kunit *test)
+/* P10: the smaller cluster shuts down even if its nodelist lacks the larger one's members. */
+static void larger_cluster_of_unknown_nodes_evicts_node_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_msg hello = {
@@ -364,11 +364,11 @@ static void larger_foreign_cluster_test(struct kunit *test)
 		sm_inject(w, 3, 0, &hello);
 		sm_run_ticks(w, 1);
 	}
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_EVICTED, 0));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_EVICTED, 0));
 }
 
 /* P2, P5: only the members of this cluster take part in a ballot. */
-static void foreign_ballot_test(struct kunit *test)
+static void prepare_from_non_member_is_dropped_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_msg msg = {
@@ -382,17 +382,14 @@ static void foreign_ballot_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_STALE);
 	w->nodes[2].incarnation--;
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_NONE);
-	sm_flush(w);
-	/*
-	 * P7: a member is also ignored if an accepted proposal lists it as ended (fenced or
-	 * restarted).
-	 */
+	sm_flush_packets(w);
+	/* P7: a member is also ignored if an accepted proposal lists it as fenced or restarted. */
 	w->nodes[1].sm->consensus.ended = BIT_ULL(2);
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_STALE);
 }
 
 /* G6: a clean leave avoids fencing, so only the member's current incarnation may send LEAVE. */
-static void foreign_leave_test(struct kunit *test)
+static void leave_from_other_incarnation_is_dropped_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_msg msg = { .type = CMAN_MSG_LEAVE, .generation = 1 };
@@ -403,7 +400,7 @@ static void foreign_leave_test(struct kunit *test)
 }
 
 /* P2, P4: a delayed reply to an earlier ballot is not counted in the current ballot. */
-static void reply_to_earlier_ballot_test(struct kunit *test)
+static void reply_to_earlier_ballot_is_ignored_test(struct kunit *test)
 {
 	struct cman_paxos *paxos = &sm_world_create_formed(test, 3, false)->nodes[0].sm->paxos;
 	u64 earlier = paxos->leader.ballot;
@@ -419,22 +416,22 @@ static void reply_to_earlier_ballot_test(struct kunit *test)
 }
 
 static struct kunit_case cman_conflict_cases[] = {
-	KUNIT_CASE(inquorate_node_is_evicted_test),
+	KUNIT_CASE(other_cluster_evicts_inquorate_node_test),
 	KUNIT_CASE(stale_eviction_is_ignored_test),
 	KUNIT_CASE(quorate_node_ignores_eviction_test),
-	KUNIT_CASE(only_quorate_node_evicts_test),
-	KUNIT_CASE(replayed_hello_test),
-	KUNIT_CASE(replayed_options_test),
-	KUNIT_CASE(forked_generation_test),
-	KUNIT_CASE(forked_decisions_test),
-	KUNIT_CASE(weaker_cluster_ends_test),
-	KUNIT_CASE(two_inquorate_clusters_test),
+	KUNIT_CASE(only_quorate_node_sends_evicted_test),
+	KUNIT_CASE(replayed_hello_does_not_evict_test),
+	KUNIT_CASE(replayed_hello_does_not_fail_join_test),
+	KUNIT_CASE(diverged_view_evicts_only_inquorate_node_test),
+	KUNIT_CASE(decision_from_diverged_view_is_dropped_test),
+	KUNIT_CASE(cluster_with_fewer_votes_shuts_down_test),
+	KUNIT_CASE(one_of_two_inquorate_clusters_shuts_down_test),
 	KUNIT_CASE(outdated_view_is_not_quorate_test),
-	KUNIT_CASE(stalled_members_give_no_quorum_test),
-	KUNIT_CASE(larger_foreign_cluster_test),
-	KUNIT_CASE(foreign_ballot_test),
-	KUNIT_CASE(foreign_leave_test),
-	KUNIT_CASE(reply_to_earlier_ballot_test),
+	KUNIT_CASE(stalled_members_do_not_count_for_quorum_test),
+	KUNIT_CASE(larger_cluster_of_unknown_nodes_evicts_node_test),
+	KUNIT_CASE(prepare_from_non_member_is_dropped_test),
+	KUNIT_CASE(leave_from_other_incarnation_is_dropped_test),
+	KUNIT_CASE(reply_to_earlier_ballot_is_ignored_test),
 	{}
 };
 

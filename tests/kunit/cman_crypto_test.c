@@ -25,19 +25,19 @@ static void seal_packet(const struct cman_key *key, u8 *packet)
 
 	memset(packet, 0, PACKET_LEN);
 	memcpy(packet + CMAN_OUTER_LEN, MESSAGE, MESSAGE_LEN);
-	cman_seal(key, &outer, packet, MESSAGE_LEN);
+	cman_encrypt_packet(key, &outer, packet, MESSAGE_LEN);
 }
 
-static enum cman_drop open_packet(const struct cman_key *key, u8 *packet,
-				  size_t packet_len, struct cman_outer *outer,
-				  size_t *len)
+static enum cman_drop unseal_packet(const struct cman_key *key, u8 *packet,
+				    size_t packet_len, struct cman_outer *outer,
+				    size_t *len)
 {
-	enum cman_drop drop = cman_outer_decode(outer, sent.cluster, packet, packet_len);
+	enum cman_drop drop = cman_packet_header_decode(outer, sent.cluster, packet, packet_len);
 
-	return drop ?: cman_unseal(key, outer, packet, packet_len, len);
+	return drop ?: cman_decrypt_packet(key, outer, packet, packet_len, len);
 }
 
-static void round_trip_test(struct kunit *test)
+static void unseal_restores_sealed_packet_test(struct kunit *test)
 {
 	struct cman_outer outer;
 	u8 packet[PACKET_LEN];
@@ -46,7 +46,7 @@ static void round_trip_test(struct kunit *test)
 	seal_packet(&key_a, packet);
 	KUNIT_EXPECT_NE(test, 0, memcmp(packet + CMAN_OUTER_LEN, MESSAGE, MESSAGE_LEN));
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_NONE,
-			open_packet(&key_a, packet, PACKET_LEN, &outer, &len));
+			unseal_packet(&key_a, packet, PACKET_LEN, &outer, &len));
 	KUNIT_EXPECT_EQ(test, len, MESSAGE_LEN);
 	KUNIT_EXPECT_EQ(test, 0, memcmp(packet + CMAN_OUTER_LEN, MESSAGE, len));
 	KUNIT_EXPECT_EQ(test, outer.nodeid, sent.nodeid);
@@ -55,20 +55,20 @@ static void round_trip_test(struct kunit *test)
 }
 
 /* An empty message is rejected, because every message contains at least its type. */
-static void empty_message_test(struct kunit *test)
+static void empty_message_is_rejected_test(struct kunit *test)
 {
 	u8 packet[CMAN_OUTER_LEN + CMAN_TAG_LEN] = {};
 	struct cman_outer outer = sent;
 	size_t len;
 
-	cman_seal(&key_a, &outer, packet, 0);
+	cman_encrypt_packet(&key_a, &outer, packet, 0);
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_SHORT,
-			open_packet(&key_a, packet, sizeof(packet), &outer,
-				    &len));
+			unseal_packet(&key_a, packet, sizeof(packet), &outer,
+				      &len));
 }
 
 /* Flipping any bit of the header, the message or the tag makes the packet invalid. */
-static void tampered_test(struct kunit *test)
+static void tampered_packet_is_rejected_test(struct kunit *test)
 {
 	u8 packet[PACKET_LEN], changed[PACKET_LEN];
 	struct cman_outer outer;
@@ -81,15 +81,15 @@ static void tampered_test(struct kunit *test)
 			memcpy(changed, packet, PACKET_LEN);
 			changed[i] ^= BIT(bit);
 			KUNIT_EXPECT_NE_MSG(test, CMAN_DROP_NONE,
-					    open_packet(&key_a, changed,
-							PACKET_LEN, &outer,
-							&len),
+					    unseal_packet(&key_a, changed,
+							  PACKET_LEN, &outer,
+							  &len),
 					    "bit %d of byte %zu", bit, i);
 		}
 	}
 }
 
-static void truncated_test(struct kunit *test)
+static void truncated_packet_is_rejected_test(struct kunit *test)
 {
 	u8 packet[PACKET_LEN], truncated[PACKET_LEN];
 	struct cman_outer outer;
@@ -99,12 +99,12 @@ static void truncated_test(struct kunit *test)
 	for (i = 0; i < PACKET_LEN; i++) {
 		memcpy(truncated, packet, PACKET_LEN);
 		KUNIT_EXPECT_NE_MSG(test, CMAN_DROP_NONE,
-				    open_packet(&key_a, truncated, i, &outer, &len),
+				    unseal_packet(&key_a, truncated, i, &outer, &len),
 				    "truncated to %zu of %zu bytes", i, PACKET_LEN);
 	}
 }
 
-static void wrong_key_test(struct kunit *test)
+static void wrong_key_fails_authentication_test(struct kunit *test)
 {
 	struct cman_outer outer;
 	u8 packet[PACKET_LEN];
@@ -112,18 +112,18 @@ static void wrong_key_test(struct kunit *test)
 
 	seal_packet(&key_a, packet);
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_AUTH,
-			open_packet(&key_b, packet, PACKET_LEN, &outer, &len));
+			unseal_packet(&key_b, packet, PACKET_LEN, &outer, &len));
 	seal_packet(&cman_no_key, packet);
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_AUTH,
-			open_packet(&key_a, packet, PACKET_LEN, &outer, &len));
+			unseal_packet(&key_a, packet, PACKET_LEN, &outer, &len));
 	seal_packet(&key_a, packet);
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_AUTH,
-			open_packet(&cman_no_key, packet, PACKET_LEN, &outer,
-				    &len));
+			unseal_packet(&cman_no_key, packet, PACKET_LEN, &outer,
+				      &len));
 }
 
 /* Sealing the same message twice yields different nonces and ciphertexts. */
-static void fresh_nonce_test(struct kunit *test)
+static void each_packet_gets_fresh_nonce_test(struct kunit *test)
 {
 	u8 one[PACKET_LEN], two[PACKET_LEN];
 	struct cman_outer a, b;
@@ -132,8 +132,8 @@ static void fresh_nonce_test(struct kunit *test)
 	seal_packet(&key_a, one);
 	seal_packet(&key_a, two);
 	KUNIT_EXPECT_NE(test, 0, memcmp(one + CMAN_OUTER_LEN, two + CMAN_OUTER_LEN, MESSAGE_LEN));
-	KUNIT_ASSERT_EQ(test, CMAN_DROP_NONE, open_packet(&key_a, one, PACKET_LEN, &a, &len));
-	KUNIT_ASSERT_EQ(test, CMAN_DROP_NONE, open_packet(&key_a, two, PACKET_LEN, &b, &len));
+	KUNIT_ASSERT_EQ(test, CMAN_DROP_NONE, unseal_packet(&key_a, one, PACKET_LEN, &a, &len));
+	KUNIT_ASSERT_EQ(test, CMAN_DROP_NONE, unseal_packet(&key_a, two, PACKET_LEN, &b, &len));
 	KUNIT_EXPECT_NE(test, 0, memcmp(a.nonce, b.nonce, sizeof(a.nonce)));
 }
 
@@ -145,12 +145,12 @@ static void seal_and_get_nonce(const struct cman_outer *outer, const char *messa
 	/* Two virtual machines that resume from one snapshot draw the same random seed. */
 	memset(copy.nonce, 0x55, sizeof(copy.nonce));
 	memcpy(packet + CMAN_OUTER_LEN, message, MESSAGE_LEN);
-	cman_seal_with_seed(&key_a, &copy, packet, MESSAGE_LEN);
+	cman_encrypt_with_seed(&key_a, &copy, packet, MESSAGE_LEN);
 	memcpy(nonce, copy.nonce, sizeof(copy.nonce));
 }
 
 /* Even with the same random seed, packets that differ in any way get different nonces. */
-static void same_random_seed_test(struct kunit *test)
+static void nonces_differ_despite_same_seed_test(struct kunit *test)
 {
 	u8 nonce[CMAN_NONCE_LEN], other[CMAN_NONCE_LEN];
 	char message[] = MESSAGE;
@@ -175,35 +175,35 @@ static void same_random_seed_test(struct kunit *test)
 }
 
 /* The sender's node ID is decoded even if the version or the cluster does not match. */
-static void foreign_header_test(struct kunit *test)
+static void rejected_header_still_yields_nodeid_test(struct kunit *test)
 {
 	struct cman_outer outer = { };
 	u8 packet[PACKET_LEN];
 
 	seal_packet(&key_a, packet);
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_CLUSTER,
-			cman_outer_decode(&outer, sent.cluster + 1, packet,
-					  PACKET_LEN));
+			cman_packet_header_decode(&outer, sent.cluster + 1, packet,
+						  PACKET_LEN));
 	KUNIT_EXPECT_EQ(test, outer.nodeid, sent.nodeid);
 	outer.nodeid = 0;
 	packet[4]++;
 	KUNIT_EXPECT_EQ(test, CMAN_DROP_VERSION,
-			cman_outer_decode(&outer, sent.cluster, packet,
-					  PACKET_LEN));
+			cman_packet_header_decode(&outer, sent.cluster, packet,
+						  PACKET_LEN));
 	KUNIT_EXPECT_EQ(test, outer.nodeid, sent.nodeid);
 }
 
-static void digest_test(struct kunit *test)
+static void cluster_digest_depends_on_name_test(struct kunit *test)
 {
 	/* The digest depends only on the cluster name. */
-	KUNIT_EXPECT_EQ(test, cman_cluster_digest("alpha"), cman_cluster_digest("alpha"));
-	KUNIT_EXPECT_NE(test, cman_cluster_digest("alpha"), cman_cluster_digest("alphb"));
-	KUNIT_EXPECT_NE(test, cman_cluster_digest("alpha"), cman_cluster_digest("alph"));
+	KUNIT_EXPECT_EQ(test, cman_cluster_name_digest("alpha"), cman_cluster_name_digest("alpha"));
+	KUNIT_EXPECT_NE(test, cman_cluster_name_digest("alpha"), cman_cluster_name_digest("alphb"));
+	KUNIT_EXPECT_NE(test, cman_cluster_name_digest("alpha"), cman_cluster_name_digest("alph"));
 }
 
 #define HEX_KEY "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1eFf"
 
-static void key_file_test(struct kunit *test)
+static void raw_and_hex_key_files_are_parsed_test(struct kunit *test)
 {
 	struct cman_key key, raw;
 
@@ -227,7 +227,7 @@ static void expect_key_error(struct kunit *test, const char *data, size_t len, c
 	KUNIT_EXPECT_FALSE(test, cman_key_is_usable(&key));
 }
 
-static void bad_key_file_test(struct kunit *test)
+static void invalid_key_file_is_rejected_test(struct kunit *test)
 {
 	static const char zeros[64] = {};
 
@@ -241,7 +241,7 @@ static void bad_key_file_test(struct kunit *test)
 	expect_key_error(test, zeros, 32, "zeros");
 }
 
-/* Returns true if @to can open a packet from @from. @to switches to its next key if needed. */
+/* Returns true if @to can decrypt a packet from @from. @to may switch to its next key. */
 static bool can_decrypt(struct cman_keys *from, struct cman_keys *to)
 {
 	struct cman_outer outer = sent;
@@ -251,8 +251,8 @@ static bool can_decrypt(struct cman_keys *from, struct cman_keys *to)
 	bool next;
 
 	local_bh_disable();
-	cman_keys_seal(from, &outer, packet, MESSAGE_LEN);
-	drop = cman_keys_unseal(to, &outer, packet, PACKET_LEN, &len, &next);
+	cman_keys_encrypt(from, &outer, packet, MESSAGE_LEN);
+	drop = cman_keys_decrypt(to, &outer, packet, PACKET_LEN, &len, &next);
 	if (!drop && next)
 		cman_keys_switch_tx_key(to);
 	local_bh_enable();
@@ -273,7 +273,7 @@ static void load_keys(struct kunit *test, struct cman_keys *keys, const struct c
 	local_bh_enable();
 }
 
-static void next_key_test(struct kunit *test)
+static void key_rotation_accepts_old_and_new_key_test(struct kunit *test)
 {
 	struct cman_keys old, both, new;
 
@@ -288,7 +288,7 @@ static void next_key_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, can_decrypt(&both, &new));
 }
 
-static void removal_notice_test(struct kunit *test)
+static void removal_notice_needs_valid_mac_test(struct kunit *test)
 {
 	struct cman_removal_notice notice = { .version = 4,
 					      .proof = cman_removal_notice_mac(&key_a, 9, 3, 4) };
@@ -296,31 +296,31 @@ static void removal_notice_test(struct kunit *test)
 
 	cman_keys_init(&keys, &key_b);
 	keys.key[1] = key_a;
-	KUNIT_EXPECT_FALSE(test, cman_keys_verify_notice(&keys, 9, 3, &notice));
+	KUNIT_EXPECT_FALSE(test, cman_verify_removal_notice(&keys, 9, 3, &notice));
 	keys.nr = 2;
-	KUNIT_EXPECT_TRUE(test, cman_keys_verify_notice(&keys, 9, 3, &notice));
+	KUNIT_EXPECT_TRUE(test, cman_verify_removal_notice(&keys, 9, 3, &notice));
 	swap(keys.key[0], keys.key[1]);
-	KUNIT_EXPECT_TRUE(test, cman_keys_verify_notice(&keys, 9, 3, &notice));
-	KUNIT_EXPECT_FALSE(test, cman_keys_verify_notice(&keys, 8, 3, &notice));
-	KUNIT_EXPECT_FALSE(test, cman_keys_verify_notice(&keys, 9, 2, &notice));
+	KUNIT_EXPECT_TRUE(test, cman_verify_removal_notice(&keys, 9, 3, &notice));
+	KUNIT_EXPECT_FALSE(test, cman_verify_removal_notice(&keys, 8, 3, &notice));
+	KUNIT_EXPECT_FALSE(test, cman_verify_removal_notice(&keys, 9, 2, &notice));
 	notice.version = 6;
-	KUNIT_EXPECT_FALSE(test, cman_keys_verify_notice(&keys, 9, 3, &notice));
+	KUNIT_EXPECT_FALSE(test, cman_verify_removal_notice(&keys, 9, 3, &notice));
 }
 
 static struct kunit_case cman_crypto_cases[] = {
-	KUNIT_CASE(round_trip_test),
-	KUNIT_CASE(empty_message_test),
-	KUNIT_CASE(tampered_test),
-	KUNIT_CASE(truncated_test),
-	KUNIT_CASE(wrong_key_test),
-	KUNIT_CASE(fresh_nonce_test),
-	KUNIT_CASE(same_random_seed_test),
-	KUNIT_CASE(foreign_header_test),
-	KUNIT_CASE(next_key_test),
-	KUNIT_CASE(removal_notice_test),
-	KUNIT_CASE(digest_test),
-	KUNIT_CASE(key_file_test),
-	KUNIT_CASE(bad_key_file_test),
+	KUNIT_CASE(unseal_restores_sealed_packet_test),
+	KUNIT_CASE(empty_message_is_rejected_test),
+	KUNIT_CASE(tampered_packet_is_rejected_test),
+	KUNIT_CASE(truncated_packet_is_rejected_test),
+	KUNIT_CASE(wrong_key_fails_authentication_test),
+	KUNIT_CASE(each_packet_gets_fresh_nonce_test),
+	KUNIT_CASE(nonces_differ_despite_same_seed_test),
+	KUNIT_CASE(rejected_header_still_yields_nodeid_test),
+	KUNIT_CASE(key_rotation_accepts_old_and_new_key_test),
+	KUNIT_CASE(removal_notice_needs_valid_mac_test),
+	KUNIT_CASE(cluster_digest_depends_on_name_test),
+	KUNIT_CASE(raw_and_hex_key_files_are_parsed_test),
+	KUNIT_CASE(invalid_key_file_is_rejected_test),
 	{}
 };
 

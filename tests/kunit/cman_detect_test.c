@@ -10,9 +10,9 @@ static void dead_node_is_removed_test(struct kunit *test)
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *view, *suspect;
 
-	sm_crash(w, 0, 20);
-	suspect = sm_find(&w->nodes[1], CMAN_ACT_SUSPECT, 0);
-	view = sm_find(&w->nodes[1], CMAN_ACT_VIEW, 0);
+	sm_crash_node(w, 0, 20);
+	suspect = sm_find_action(&w->nodes[1], CMAN_ACT_SUSPECT, 0);
+	view = sm_find_action(&w->nodes[1], CMAN_ACT_VIEW, 0);
 	KUNIT_ASSERT_NOT_NULL(test, suspect);
 	KUNIT_ASSERT_NOT_NULL(test, view);
 	KUNIT_EXPECT_TRUE(test, suspect < view);
@@ -27,7 +27,7 @@ static void removal_needs_majority_test(struct kunit *test)
 	struct sm_world *w;
 
 	w = sm_world_create_formed(test, 4, false);
-	sm_crash(w, 0, 30);
+	sm_crash_node(w, 0, 30);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).generation, 2);
 	/* Three of the four nodes are left. After two more failures, there is no majority. */
 	w->nodes[1].off = true;
@@ -38,7 +38,7 @@ static void removal_needs_majority_test(struct kunit *test)
 }
 
 /* An admitted node never received its first view, and formed another cluster instead. */
-static void member_in_other_cluster_test(struct kunit *test)
+static void member_that_forms_other_cluster_is_removed_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 4, false);
 	struct cman_msg hello = {
@@ -58,7 +58,7 @@ static void member_in_other_cluster_test(struct kunit *test)
 	for (beat = 0; beat < 5; beat++) {
 		for (n = 0; n < 3; n++) {
 			sm_inject(w, 3, n, &hello);
-			sm_flush(w);
+			sm_flush_packets(w);
 		}
 		KUNIT_EXPECT_LT(test, sm->detect.peers[3].member.slot, 1000);
 		sm_run_ticks(w, 1);
@@ -68,7 +68,7 @@ static void member_in_other_cluster_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
 }
 
-static void pause_is_not_a_failure_test(struct kunit *test)
+static void paused_node_does_not_suspect_peers_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 n;
@@ -76,7 +76,7 @@ static void pause_is_not_a_failure_test(struct kunit *test)
 	/*
 	 * Node 3 is paused for about two seconds. When it resumes, it must not suspect its peers.
 	 */
-	sm_crash(w, 2, 9);
+	sm_crash_node(w, 2, 9);
 	w->nodes[2].off = false;
 	w->now += 900;
 	w->nodes[0].late_ms = 900;
@@ -96,7 +96,7 @@ static void pause_is_not_a_failure_test(struct kunit *test)
 	w->nodes[2].progress_age_ms = 0;
 	sm_run_ticks(w, 20);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_SUSPECT, 0));
+	KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[2], CMAN_ACT_SUSPECT, 0));
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[2], CMAN_LOG_STARVED));
 }
 
@@ -108,11 +108,11 @@ static void stalled_node_is_evicted_test(struct kunit *test)
 	w->nodes[0].progress_age_ms = 1001;
 	sm_run_ticks(w, 10);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).generation, 2);
-	evicted = sm_require(test, &w->nodes[0], CMAN_ACT_EVICTED, 0);
+	evicted = sm_require_action(test, &w->nodes[0], CMAN_ACT_EVICTED, 0);
 	KUNIT_EXPECT_EQ(test, evicted->action.evicted.reason, VCS_LEAVE_FAILED);
 }
 
-static void broken_link_test(struct kunit *test)
+static void broken_link_evicts_one_node_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *evicted;
@@ -121,7 +121,7 @@ static void broken_link_test(struct kunit *test)
 	sm_run_ticks(w, 40);
 	w->cut[0] = 0;
 	sm_run_ticks(w, 2);
-	evicted = sm_require(test, &w->nodes[2], CMAN_ACT_EVICTED, 0);
+	evicted = sm_require_action(test, &w->nodes[2], CMAN_ACT_EVICTED, 0);
 	KUNIT_EXPECT_EQ(test, evicted->action.evicted.reason, VCS_LEAVE_REMOVED);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, 3);
 }
@@ -136,7 +136,7 @@ static u32 count_delivered(const struct sm_node *node)
 {
 	u32 nr = 0;
 
-	while (sm_find(node, CMAN_ACT_DELIVER, nr))
+	while (sm_find_action(node, CMAN_ACT_DELIVER, nr))
 		nr++;
 	return nr;
 }
@@ -146,7 +146,7 @@ static u32 count_delivered(const struct sm_node *node)
  * Message delivery must continue on all four nodes, for more slots than the decision ring holds.
  * The coordinator cannot reach one node, so it learns that node's progress from the other members.
  */
-static void eviction_must_keep_quorum_test(struct kunit *test)
+static void no_eviction_if_quorum_would_be_lost_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 4, false);
 	u32 n;
@@ -158,7 +158,7 @@ static void eviction_must_keep_quorum_test(struct kunit *test)
 		w->nodes[n].nr_seen = 0;
 	for (n = 0; n < 3 * CMAN_RING; n++) {
 		sm_submit(w, n % 4 == 1 ? 0 : n % 4, n, 0);
-		sm_flush(w);
+		sm_flush_packets(w);
 		sm_run_ticks(w, 2);
 	}
 	for (n = 0; n < 4; n++)
@@ -167,8 +167,8 @@ static void eviction_must_keep_quorum_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 }
 
-/* With the same two broken links, the evictions proceed once a fifth node adds its vote. */
-static void join_enables_eviction_test(struct kunit *test)
+/* Two broken links defer the evictions until a fifth node joins and provides a majority. */
+static void deferred_eviction_runs_after_join_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 5, false);
 	const struct sm_seen *view;
@@ -181,9 +181,9 @@ static void join_enables_eviction_test(struct kunit *test)
 	sm_run_ticks(w, 60);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 	w->nodes[0].nr_seen = 0;
-	sm_start(w, 4, 104);
+	sm_start_node(w, 4, 104);
 	sm_run_ticks(w, 60);
-	view = sm_require(test, &w->nodes[0], CMAN_ACT_VIEW, 0);
+	view = sm_require_action(test, &w->nodes[0], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 5);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 21);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[4]).quorate);
@@ -197,14 +197,14 @@ static void minority_removes_no_node_test(struct kunit *test)
 	w->cut[0] = 4;
 	w->cut[1] = 4;
 	sm_run_ticks(w, 100);
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_VIEW, 0));
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_FENCE, 0));
+	KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[2], CMAN_ACT_VIEW, 0));
+	KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[2], CMAN_ACT_FENCE, 0));
 	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[2]).quorate);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
 
 /* If the nodes are paused, the timeout of a pending eviction restarts. */
-static void pause_restarts_eviction_test(struct kunit *test)
+static void pause_restarts_eviction_timeout_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 n;
@@ -234,7 +234,7 @@ static void pause_restarts_eviction_test(struct kunit *test)
 }
 
 /* After a complete outage, a node that returns just after the others is not declared dead. */
-static void late_return_after_outage_test(struct kunit *test)
+static void node_returning_late_from_outage_stays_member_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 late, n;
@@ -269,7 +269,7 @@ static void late_return_after_outage_test(struct kunit *test)
 /*
  * When links recover one by one, the last link also gets the full timeout before a node is evicted.
  */
-static void links_recover_one_by_one_test(struct kunit *test)
+static void staggered_link_recovery_evicts_no_node_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 n;
@@ -316,7 +316,7 @@ static struct sm_world *create_world_after_outage(struct kunit *test, u32 ticks)
 }
 
 /* Expect node 3 to stay a member for about @ticks, and to be removed within another second. */
-static void expect_grace(struct kunit *test, struct sm_world *w, u32 ticks)
+static void expect_grace_period(struct kunit *test, struct sm_world *w, u32 ticks)
 {
 	sm_run_ticks(w, ticks - 3);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
@@ -329,38 +329,38 @@ static void expect_grace(struct kunit *test, struct sm_world *w, u32 ticks)
 }
 
 /* The grace period grows with the outage, not counting the 10 ticks needed to detect it. */
-static void grace_grows_with_outage_test(struct kunit *test)
+static void grace_period_grows_with_outage_test(struct kunit *test)
 {
-	expect_grace(test, create_world_after_outage(test, 20), 30);
-	expect_grace(test, create_world_after_outage(test, 50), 80);
+	expect_grace_period(test, create_world_after_outage(test, 20), 30);
+	expect_grace_period(test, create_world_after_outage(test, 50), 80);
 	/* The longest grace period is join_wait plus three seconds. */
-	expect_grace(test, create_world_after_outage(test, 300), 130);
+	expect_grace_period(test, create_world_after_outage(test, 300), 130);
 }
 
 /*
  * A short recovery during an outage does not shorten the grace period. A network switch may forward
  * packets briefly while it boots.
  */
-static void interrupted_outage_test(struct kunit *test)
+static void brief_reconnect_keeps_grace_period_test(struct kunit *test)
 {
 	struct sm_world *w = create_world_after_outage(test, 300);
 
 	sm_run_ticks(w, 20);
 	simulate_outage(w, 20);
-	expect_grace(test, w, 130);
+	expect_grace_period(test, w, 130);
 }
 
-static void earlier_outage_does_not_count_test(struct kunit *test)
+static void earlier_outage_does_not_extend_grace_period_test(struct kunit *test)
 {
 	struct sm_world *w = create_world_after_outage(test, 300);
 
 	memset(w->cut, 0, sizeof(w->cut));
 	sm_run_ticks(w, 140);
 	simulate_outage(w, 20);
-	expect_grace(test, w, 30);
+	expect_grace_period(test, w, 30);
 }
 
-static void return_within_grace_period_test(struct kunit *test)
+static void node_returning_in_grace_period_stays_member_test(struct kunit *test)
 {
 	struct sm_world *w = create_world_after_outage(test, 100);
 
@@ -378,7 +378,7 @@ static void restart_ends_grace_period_test(struct kunit *test)
 
 	sm_run_ticks(w, 5);
 	memset(w->cut, 0, sizeof(w->cut));
-	sm_start(w, 2, 200);
+	sm_start_node(w, 2, 200);
 	sm_run_ticks(w, 60);
 	KUNIT_EXPECT_GT(test, sm_status_of(&w->nodes[0]).generation, 1);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).members, 7);
@@ -387,20 +387,20 @@ static void restart_ends_grace_period_test(struct kunit *test)
 static struct kunit_case cman_detect_cases[] = {
 	KUNIT_CASE(dead_node_is_removed_test),
 	KUNIT_CASE(removal_needs_majority_test),
-	KUNIT_CASE(member_in_other_cluster_test),
-	KUNIT_CASE(pause_is_not_a_failure_test),
+	KUNIT_CASE(member_that_forms_other_cluster_is_removed_test),
+	KUNIT_CASE(paused_node_does_not_suspect_peers_test),
 	KUNIT_CASE(stalled_node_is_evicted_test),
-	KUNIT_CASE(broken_link_test),
-	KUNIT_CASE(eviction_must_keep_quorum_test),
-	KUNIT_CASE(join_enables_eviction_test),
+	KUNIT_CASE(broken_link_evicts_one_node_test),
+	KUNIT_CASE(no_eviction_if_quorum_would_be_lost_test),
+	KUNIT_CASE(deferred_eviction_runs_after_join_test),
 	KUNIT_CASE(minority_removes_no_node_test),
-	KUNIT_CASE(pause_restarts_eviction_test),
-	KUNIT_CASE(late_return_after_outage_test),
-	KUNIT_CASE(links_recover_one_by_one_test),
-	KUNIT_CASE(grace_grows_with_outage_test),
-	KUNIT_CASE(interrupted_outage_test),
-	KUNIT_CASE(earlier_outage_does_not_count_test),
-	KUNIT_CASE(return_within_grace_period_test),
+	KUNIT_CASE(pause_restarts_eviction_timeout_test),
+	KUNIT_CASE(node_returning_late_from_outage_stays_member_test),
+	KUNIT_CASE(staggered_link_recovery_evicts_no_node_test),
+	KUNIT_CASE(grace_period_grows_with_outage_test),
+	KUNIT_CASE(brief_reconnect_keeps_grace_period_test),
+	KUNIT_CASE(earlier_outage_does_not_extend_grace_period_test),
+	KUNIT_CASE(node_returning_in_grace_period_stays_member_test),
 	KUNIT_CASE(restart_ends_grace_period_test),
 	{}
 };

@@ -7,9 +7,9 @@
  * A forced change confirms as powered off only the nodes that it removes. Node 4 was removed by an
  * earlier change, so it is not confirmed and must be fenced.
  */
-static void force_confirms_named_nodes_test(struct kunit *test)
+static void force_confirms_off_only_nodes_it_removes_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 4);
+	struct sm_world *w = create_reconfig_world(test, 4);
 	const struct cman_state *state = &w->nodes[0].sm->state;
 
 	commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
@@ -25,7 +25,7 @@ static void force_confirms_named_nodes_test(struct kunit *test)
 }
 
 /* With two_node, the remaining member stays quorate while it forces the removal of its peer. */
-static void force_with_two_node_test(struct kunit *test)
+static void two_node_stays_quorate_during_forced_removal_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 2, true);
 	struct cman_event leave = { .type = CMAN_EV_LEAVE };
@@ -41,13 +41,13 @@ static void force_with_two_node_test(struct kunit *test)
 	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(1), CMAN_NODE_REMOVED, true), 0);
 	KUNIT_EXPECT_TRUE(test, sm->quorate.is_quorate);
 	run_ticks(w, 2);
-	KUNIT_EXPECT_EQ(test, sm->state.nodes.version, version_of(w, 0));
+	KUNIT_EXPECT_EQ(test, sm->state.nodes.version, nodelist_version(w, 0));
 	commit_node_state(w, BIT(1), CMAN_NODE_TOMBSTONE);
 }
 
-static void quorate_cluster_ignores_force_test(struct kunit *test)
+static void quorate_cluster_ignores_forced_nodelist_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 3);
+	struct sm_world *w = create_reconfig_world(test, 3);
 
 	partition_nodes(w, BIT(0));
 	reboot_node(w, 0);
@@ -55,7 +55,7 @@ static void quorate_cluster_ignores_force_test(struct kunit *test)
 	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), 0);
 	partition_nodes(w, 0);
 	run_ticks(w, 5);
-	KUNIT_EXPECT_EQ(test, version_of(w, 1), 0);
+	KUNIT_EXPECT_EQ(test, nodelist_version(w, 1), 0);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[1]).quorate);
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[1], CMAN_LOG_FORCE_IGNORED));
 }
@@ -72,7 +72,7 @@ static int set_votes(struct sm_world *w, u64 set, u32 votes, bool force)
 }
 
 /* Nodes 2 and 3 fail, and node 1 forces quorum by setting their votes to 0. */
-static void force_quorum_in(struct sm_world *w)
+static void fail_peers_and_force_quorum(struct sm_world *w)
 {
 	struct kunit *test = w->test;
 
@@ -83,15 +83,15 @@ static void force_quorum_in(struct sm_world *w)
 	KUNIT_ASSERT_EQ(test, set_votes(w, BIT(1) | BIT(2), 0, true), 0);
 	run_ticks(w, WAIT);
 	KUNIT_ASSERT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
-	/* No grace period applies, although the outage was long. */
+	/* Nodes 2 and 3 are removed without a grace period, although the outage was long. */
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, BIT(0));
 }
 
-static struct sm_world *force_quorum(struct kunit *test)
+static struct sm_world *create_forced_quorum_world(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 3);
+	struct sm_world *w = create_reconfig_world(test, 3);
 
-	force_quorum_in(w);
+	fail_peers_and_force_quorum(w);
 	return w;
 }
 
@@ -99,9 +99,9 @@ static struct sm_world *force_quorum(struct kunit *test)
  * T5: node 4 cannot be added until nodes 2 and 3 have stored the forced nodelist. With their old
  * nodelist, they could form a cluster without fencing node 4.
  */
-static void no_node_is_added_after_forced_quorum_test(struct kunit *test)
+static void outdated_nodes_block_adding_a_node_test(struct kunit *test)
 {
-	struct sm_world *w = force_quorum(test);
+	struct sm_world *w = create_forced_quorum_world(test);
 	struct cman_nodelist *nodes = edit_nodelist(w, 0, BIT(3), CMAN_NODE_ACTIVE);
 
 	nodes->node[3].votes = 0;
@@ -113,14 +113,14 @@ static void no_node_is_added_after_forced_quorum_test(struct kunit *test)
 	run_ticks(w, WAIT);
 	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
 	run_ticks(w, WAIT);
-	KUNIT_EXPECT_EQ(test, cman_outdated_nodes(&w->nodes[0].sm->config.nodes), 0);
+	KUNIT_EXPECT_EQ(test, cman_nodes_with_outdated_nodelist(&w->nodes[0].sm->config.nodes), 0);
 }
 
 /* T5: a rejoined node stays marked as outdated until it has stored the current nodelist. */
-static void rejoined_node_is_outdated_until_it_stores_test(struct kunit *test)
+static void node_is_outdated_until_nodelist_is_stored_test(struct kunit *test)
 {
 	struct cman_event stored = { .type = CMAN_EV_STORED, .stored.version = 0 };
-	struct sm_world *w = force_quorum(test);
+	struct sm_world *w = create_forced_quorum_world(test);
 	struct cman_nodelist *nodes = edit_nodelist(w, 0, BIT(3), CMAN_NODE_ACTIVE);
 	u32 n;
 
@@ -138,13 +138,13 @@ static void rejoined_node_is_outdated_until_it_stores_test(struct kunit *test)
  * T5: quorum cannot be forced while node 4 is being added, because nodes 2 and 3 failed before they
  * stored the nodelist that contains node 4.
  */
-static void quorum_is_not_forced_during_an_addition_test(struct kunit *test)
+static void forced_quorum_is_refused_while_adding_node_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 3);
+	struct sm_world *w = create_reconfig_world(test, 3);
 
 	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
 	sm_run_ticks(w, WAIT);
-	KUNIT_ASSERT_EQ(test, version_of(w, 0), 1);
+	KUNIT_ASSERT_EQ(test, nodelist_version(w, 0), 1);
 	w->nodes[1].off = true;
 	w->nodes[2].off = true;
 	run_ticks(w, 2 * WAIT);
@@ -155,12 +155,12 @@ static void quorum_is_not_forced_during_an_addition_test(struct kunit *test)
 }
 
 /*
- * After forcing quorum and rebooting, node 1 waits for all nodes. It cannot know whether its reboot
- * was a fence by a cluster that the other nodes have formed.
+ * Node 1 forces quorum and then reboots. It must wait for all nodes before it forms a cluster,
+ * because the other nodes may have formed their own cluster and caused the reboot by fencing it.
  */
 static void formation_after_forced_quorum_waits_for_all_test(struct kunit *test)
 {
-	struct sm_world *w = force_quorum(test);
+	struct sm_world *w = create_forced_quorum_world(test);
 
 	/* An unrelated nodelist change does not end the wait for all nodes. */
 	commit_node_state(w, BIT(0), CMAN_NODE_ACTIVE);
@@ -170,23 +170,23 @@ static void formation_after_forced_quorum_waits_for_all_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->bootstrap.reported.reason, CMAN_FORM_ALL);
 }
 
-static void force_refuses_live_node_test(struct kunit *test)
+static void forced_removal_of_live_node_is_refused_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 5);
+	struct sm_world *w = create_reconfig_world(test, 5);
 
 	partition_nodes(w, BIT(0) | BIT(1));
 	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_EQ(test, set_state(w, 0, 0x1e, CMAN_NODE_REMOVED, true), -EADDRINUSE);
-	KUNIT_EXPECT_EQ(test, version_of(w, 0), 0);
+	KUNIT_EXPECT_EQ(test, nodelist_version(w, 0), 0);
 }
 
 /*
  * Node 4 was added while node 1 was isolated, so node 1 does not know it. Node 1 refuses a forced
  * change while it receives heartbeats from node 4.
  */
-static void force_with_unknown_node(struct kunit *test, enum cman_role role)
+static void expect_unknown_node_blocks_force(struct kunit *test, enum cman_role role)
 {
-	struct sm_world *w = formed_world(test, 3);
+	struct sm_world *w = create_reconfig_world(test, 3);
 	struct cman_msg msg = { .type = CMAN_MSG_HELLO, .role = role, .version = 2 };
 
 	partition_nodes(w, BIT(0));
@@ -203,16 +203,16 @@ static void force_with_unknown_node(struct kunit *test, enum cman_role role)
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 }
 
-static void force_refuses_unknown_node_test(struct kunit *test)
+static void live_unknown_node_blocks_forced_change_test(struct kunit *test)
 {
-	force_with_unknown_node(test, CMAN_ROLE_DISCOVERING);
-	force_with_unknown_node(test, CMAN_ROLE_MEMBER);
+	expect_unknown_node_blocks_force(test, CMAN_ROLE_DISCOVERING);
+	expect_unknown_node_blocks_force(test, CMAN_ROLE_MEMBER);
 }
 
-/* P9: if a member from outside the nodelist goes silent, only the administrator ends the wait. */
-static void silent_unknown_node_test(struct kunit *test)
+/* P9: a member from outside the nodelist blocks formation even after it has gone silent. */
+static void silent_unknown_member_blocks_formation_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 3);
+	struct sm_world *w = create_reconfig_world(test, 3);
 	struct cman_msg msg = { .type = CMAN_MSG_HELLO, .role = CMAN_ROLE_MEMBER };
 
 	partition_nodes(w, BIT(2));
@@ -225,15 +225,15 @@ static void silent_unknown_node_test(struct kunit *test)
 	reboot_node(w, 1);
 	partition_nodes(w, 0);
 	run_ticks(w, 2 * WAIT);
-	KUNIT_EXPECT_EQ(test, version_of(w, 2), 2);
+	KUNIT_EXPECT_EQ(test, nodelist_version(w, 2), 2);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_DISCOVERING);
 	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->bootstrap.reported.reason, CMAN_FORM_UNKNOWN_NODE);
 }
 
 /* Node 2 cannot force a change yet: node 1 has reported a decision that node 2 has not learned. */
-static void force_needs_latest_decision_test(struct kunit *test)
+static void forced_change_needs_latest_decision_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 5);
+	struct sm_world *w = create_reconfig_world(test, 5);
 
 	partition_nodes(w, 3);
 	run_ticks(w, 2 * WAIT);
@@ -242,9 +242,9 @@ static void force_needs_latest_decision_test(struct kunit *test)
 }
 
 /* A decision by the powered-off nodes that arrives after the forced change is dropped. */
-static void late_decision_test(struct kunit *test)
+static void decision_after_forced_removal_is_dropped_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 5);
+	struct sm_world *w = create_reconfig_world(test, 5);
 	struct cman_agreed_msg agreed = { .nodeid = 3,
 					  .seq = 1,
 					  .data = (const u8 *)"x",
@@ -275,9 +275,9 @@ static void late_decision_test(struct kunit *test)
  * Node 2 accepts a view that lists node 4, either as a member (@as_member) or as fenced. A forced
  * nodelist then turns node 4 into a tombstone.
  */
-static struct sm_world *force_after_accepted_view(struct kunit *test, bool as_member)
+static struct sm_world *accept_view_then_force_nodelist(struct kunit *test, bool as_member)
 {
-	struct sm_world *w = formed_world(test, 4);
+	struct sm_world *w = create_reconfig_world(test, 4);
 	struct cman_sm *sm = w->nodes[1].sm;
 	struct cman_msg msg = { .type = CMAN_MSG_ACCEPT, .uuid = sm->state.uuid };
 	u8 *value = test_alloc(test, CMAN_VALUE_MAX);
@@ -300,7 +300,7 @@ static struct sm_world *force_after_accepted_view(struct kunit *test, bool as_me
 	msg.slot = sm->paxos.slot + 1;
 	msg.ballot = w->nodes[0].sm->paxos.leader.ballot;
 	msg.value = value;
-	msg.value_len = cman_state_encode(&sm->next, value, CMAN_VALUE_MAX);
+	msg.value_len = cman_view_encode(&sm->next, value, CMAN_VALUE_MAX);
 	sm_inject(w, 0, 1, &msg);
 	KUNIT_ASSERT_EQ(test, w->actions.drop, CMAN_DROP_NONE);
 	run_ticks(w, 2 * WAIT);
@@ -311,22 +311,22 @@ static struct sm_world *force_after_accepted_view(struct kunit *test, bool as_me
 	return w;
 }
 
-static void tombstone_in_accepted_view_test(struct kunit *test)
+static void accepted_view_with_deleted_member_evicts_node_test(struct kunit *test)
 {
-	struct sm_node *node = &force_after_accepted_view(test, true)->nodes[1];
-	const struct sm_seen *evicted = sm_require(test, node, CMAN_ACT_EVICTED, 0);
+	struct sm_node *node = &accept_view_then_force_nodelist(test, true)->nodes[1];
+	const struct sm_seen *evicted = sm_require_action(test, node, CMAN_ACT_EVICTED, 0);
 
 	KUNIT_EXPECT_EQ(test, evicted->action.evicted.reason, VCS_LEAVE_INCONSISTENT);
 	KUNIT_EXPECT_EQ(test, node->sm->state.nr_members, 3);
 }
 
-static void fenced_tombstone_in_accepted_view_test(struct kunit *test)
+static void accepted_view_may_list_deleted_node_as_fenced_test(struct kunit *test)
 {
-	struct sm_world *w = force_after_accepted_view(test, false);
+	struct sm_world *w = accept_view_then_force_nodelist(test, false);
 	struct sm_node *node = &w->nodes[1];
 
 	run_ticks(w, 3 * WAIT);
-	KUNIT_EXPECT_NULL(test, sm_find(node, CMAN_ACT_EVICTED, 0));
+	KUNIT_EXPECT_NULL(test, sm_find_action(node, CMAN_ACT_EVICTED, 0));
 	KUNIT_EXPECT_TRUE(test, sm_status_of(node).quorate);
 	KUNIT_EXPECT_EQ(test, sm_status_of(node).members, BIT(1));
 }
@@ -335,7 +335,7 @@ static void fenced_tombstone_in_accepted_view_test(struct kunit *test)
  * After two power failures, nodes 1 and 2 have stored different joint nodelists with the same
  * version, and node 3 is lost. The nodes form a cluster only after a forced change.
  */
-static void conflicting_joint_nodelists_test(struct kunit *test)
+static void conflicting_joint_nodelists_block_formation_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
 	struct cman_nodelist *nodes = &w->config.nodes;
@@ -346,7 +346,7 @@ static void conflicting_joint_nodelists_test(struct kunit *test)
 		nodes->node[n].old_votes = 1;
 	for (n = 0; n < 2; n++) {
 		nodes->node[2].addr[0].port = n;
-		sm_start(w, n, 0);
+		sm_start_node(w, n, 0);
 	}
 	run_ticks(w, 3 * WAIT);
 	for (n = 0; n < 2; n++) {
@@ -363,18 +363,18 @@ static void conflicting_joint_nodelists_test(struct kunit *test)
  * Nodes 1 and 2 each forced a nodelist while the other was unreachable. The two nodelists have the
  * same version, and neither node may form a cluster once it sees the other.
  */
-static void forced_twice_test(struct kunit *test)
+static void conflicting_forced_nodelists_block_formation_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
 	u32 n;
 
 	partition_nodes(w, BIT(0));
 	for (n = 0; n < 2; n++)
-		sm_start(w, n, 0);
+		sm_start_node(w, n, 0);
 	run_ticks(w, WAIT);
 	for (n = 0; n < 2; n++)
 		KUNIT_ASSERT_EQ(test, set_state(w, n, 7 & ~BIT(n), CMAN_NODE_REMOVED, true), 0);
-	sm_flush(w);
+	sm_flush_packets(w);
 	partition_nodes(w, 0);
 	for (n = 0; n < 2; n++)
 		reboot_node(w, n);
@@ -384,11 +384,11 @@ static void forced_twice_test(struct kunit *test)
 				CMAN_FORM_UNKNOWN_NODE);
 }
 
-/* Like late_decision_test(), but the missing nodes only lose their votes. */
-static void late_decision_after_forced_quorum_test(struct kunit *test)
+/* A late decision is also dropped if the forced change only sets the missing nodes' votes to 0. */
+static void decision_after_forced_quorum_is_dropped_test(struct kunit *test)
 {
 	struct cman_agreed_msg agreed = { .nodeid = 3, .seq = 1, .data = (u8 *)"x", .len = 1 };
-	struct sm_world *w = formed_world(test, 5);
+	struct sm_world *w = create_reconfig_world(test, 5);
 	struct cman_sm *sm = w->nodes[1].sm;
 	u8 value[32];
 	struct cman_msg msg = {
@@ -414,10 +414,11 @@ static void late_decision_after_forced_quorum_test(struct kunit *test)
 }
 
 /*
- * T5: while node 1 is down, the outdated nodes form a cluster and add node 4. They must then refuse
- * node 1's forced nodelist, or they would form the next cluster without fencing node 4.
+ * T5: while node 1 is down, nodes 2 and 3 form a cluster with their outdated nodelist and add node
+ * 4. They must then refuse node 1's forced nodelist, which lacks node 4. Otherwise, they would form
+ * the next cluster without fencing node 4.
  */
-static void expect_added_node_is_not_forgotten(struct sm_world *w)
+static void add_node_and_expect_force_refused(struct sm_world *w)
 {
 	struct kunit *test = w->test;
 	struct cman_nodelist *nodes;
@@ -433,7 +434,7 @@ static void expect_added_node_is_not_forgotten(struct sm_world *w)
 	KUNIT_ASSERT_EQ(test, set_nodelist(w, 1, nodes, false), 0);
 	run_ticks(w, WAIT);
 	w->config.nodes = w->nodes[1].sm->config.nodes;
-	sm_start(w, 3, 0);
+	sm_start_node(w, 3, 0);
 	run_ticks(w, WAIT);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[3]).members, BIT(1) | BIT(2) | BIT(3));
 
@@ -446,9 +447,9 @@ static void expect_added_node_is_not_forgotten(struct sm_world *w)
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[1], CMAN_LOG_FORCE_INCOMPLETE));
 }
 
-static void forced_nodelist_forgets_no_node_test(struct kunit *test)
+static void forced_nodelist_without_added_node_is_refused_test(struct kunit *test)
 {
-	expect_added_node_is_not_forgotten(force_quorum(test));
+	add_node_and_expect_force_refused(create_forced_quorum_world(test));
 }
 
 /* Remove the powered-off node @n, and replace its entry with a tombstone and a removal notice. */
@@ -465,21 +466,21 @@ static void delete_node(struct sm_world *w, u32 n)
 }
 
 /* Node 4 is deleted and added again, while the forced nodelist still has its tombstone. */
-static void forced_nodelist_forgets_no_readded_node_test(struct kunit *test)
+static void forced_nodelist_without_readded_node_is_refused_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 4);
+	struct sm_world *w = create_reconfig_world(test, 4);
 
 	w->nodes[3].off = true;
 	run_ticks(w, WAIT);
 	delete_node(w, 3);
-	force_quorum_in(w);
-	expect_added_node_is_not_forgotten(w);
+	fail_peers_and_force_quorum(w);
+	add_node_and_expect_force_refused(w);
 }
 
-/* Deleting one outdated node after a forced quorum does not keep the other from rejoining. */
+/* After a forced quorum, node 3 is deleted. Node 2 can still rejoin with its old nodelist. */
 static void outdated_node_rejoins_after_a_deletion_test(struct kunit *test)
 {
-	struct sm_world *w = force_quorum(test);
+	struct sm_world *w = create_forced_quorum_world(test);
 
 	delete_node(w, 2);
 	reboot_node(w, 1);
@@ -487,30 +488,30 @@ static void outdated_node_rejoins_after_a_deletion_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, BIT(0) | BIT(1));
 }
 
-/* Node 2 has stored only the joint nodelist of a deletion. That must not block its rejoin. */
-static void outdated_node_rejoins_from_a_half_done_deletion_test(struct kunit *test)
+/* Node 2 failed halfway through a node deletion, with the joint nodelist stored. It can rejoin. */
+static void outdated_node_with_joint_nodelist_rejoins_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 4);
+	struct sm_world *w = create_reconfig_world(test, 4);
 	u32 i;
 
 	w->nodes[3].off = true;
 	run_ticks(w, WAIT);
 	delete_node(w, 3);
-	force_quorum_in(w);
+	fail_peers_and_force_quorum(w);
 	w->config.nodes = w->nodes[1].sm->config.nodes;
 	w->config.nodes.version--;
 	for (i = 0; i < 3; i++)
 		w->config.nodes.node[i].old_votes = 1;
 	w->config.nodes.node[3].old_state = CMAN_NODE_REMOVED;
-	sm_start(w, 1, 0);
+	sm_start_node(w, 1, 0);
 	run_ticks(w, 3 * WAIT);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, BIT(0) | BIT(1));
 }
 
 /* T5: node 2 refuses a forced nodelist that lacks a change made while node 1 was down. */
-static void forced_nodelist_forgets_no_change_test(struct kunit *test)
+static void forced_nodelist_missing_a_change_is_refused_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 3);
+	struct sm_world *w = create_reconfig_world(test, 3);
 	struct cman_nodelist *nodes;
 
 	w->nodes[0].off = true;
@@ -519,7 +520,7 @@ static void forced_nodelist_forgets_no_change_test(struct kunit *test)
 	nodes->user_data_len = 1;
 	KUNIT_ASSERT_EQ(test, set_nodelist(w, 1, nodes, false), 0);
 	run_ticks(w, WAIT);
-	KUNIT_ASSERT_EQ(test, version_of(w, 1), 2);
+	KUNIT_ASSERT_EQ(test, nodelist_version(w, 1), 2);
 	reboot_node(w, 0);
 	w->nodes[1].off = true;
 	w->nodes[2].off = true;
@@ -527,7 +528,7 @@ static void forced_nodelist_forgets_no_change_test(struct kunit *test)
 	KUNIT_ASSERT_EQ(test, set_votes(w, BIT(1) | BIT(2), 0, true), 0);
 	reboot_node(w, 1);
 	run_ticks(w, 3 * WAIT);
-	KUNIT_EXPECT_EQ(test, version_of(w, 1), 2);
+	KUNIT_EXPECT_EQ(test, nodelist_version(w, 1), 2);
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[1], CMAN_LOG_FORCE_INCOMPLETE));
 }
 
@@ -535,9 +536,9 @@ static void forced_nodelist_forgets_no_change_test(struct kunit *test)
  * Nodes 2 to 4 of five fail. If @reboot is set, node 5 reboots before node 1 forces quorum. Node 1
  * gets two votes, so that it is quorate without node 5.
  */
-static struct sm_world *force_quorum_of_two(struct kunit *test, bool reboot)
+static struct sm_world *force_quorum_with_two_survivors(struct kunit *test, bool reboot)
 {
-	struct sm_world *w = formed_world(test, 5);
+	struct sm_world *w = create_reconfig_world(test, 5);
 	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
 	u32 i;
 
@@ -556,9 +557,9 @@ static struct sm_world *force_quorum_of_two(struct kunit *test, bool reboot)
 }
 
 /* T5: node 5 waits after a reboot, because a cluster of the missing nodes may have fenced it. */
-static void rebooted_node_waits_for_the_missing_majority_test(struct kunit *test)
+static void rebooted_node_waits_for_missing_majority_test(struct kunit *test)
 {
-	struct sm_world *w = force_quorum_of_two(test, false);
+	struct sm_world *w = force_quorum_with_two_survivors(test, false);
 	const struct cman_wait_status *wait;
 
 	/* A later change must still record the votes from before quorum was forced. */
@@ -576,33 +577,39 @@ static void rebooted_node_waits_for_the_missing_majority_test(struct kunit *test
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).members, BIT(0) | BIT(1) | BIT(4));
 }
 
-/* Node 5 failed to store the forced nodelist. It must wait after adopting it again. */
+/* Node 5 restarts with the old nodelist. It adopts the forced one again, and waits to join. */
 static void rebooted_node_with_the_old_nodelist_waits_test(struct kunit *test)
 {
-	struct sm_world *w = force_quorum_of_two(test, false);
+	struct sm_world *w = force_quorum_with_two_survivors(test, false);
 
 	w->config.nodes = w->nodes[1].sm->config.nodes;
-	sm_start(w, 4, 0);
+	sm_start_node(w, 4, 0);
 	run_ticks(w, 3 * WAIT);
-	KUNIT_EXPECT_EQ(test, version_of(w, 4), version_of(w, 0));
+	KUNIT_EXPECT_EQ(test, nodelist_version(w, 4), nodelist_version(w, 0));
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).role, CMAN_ROLE_DISCOVERING);
 }
 
-/* If quorum was forced during a nodelist change, any one outdated node may have a majority. */
-static void any_node_may_have_a_majority_of_a_joint_base_test(struct kunit *test)
+/*
+ * If quorum was forced during a nodelist change, even a single outdated node is assumed to have a
+ * majority under its old nodelist.
+ */
+static void force_during_change_assumes_outdated_majority_test(struct kunit *test)
 {
-	struct sm_world *w = force_quorum_of_two(test, false);
+	struct sm_world *w = force_quorum_with_two_survivors(test, false);
 	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
 
-	KUNIT_EXPECT_FALSE(test, cman_has_base_majority(nodes, BIT(1)));
+	KUNIT_EXPECT_FALSE(test, cman_had_majority_before_forced_quorum(nodes, BIT(1)));
 	nodes->base_version++;
-	KUNIT_EXPECT_TRUE(test, cman_has_base_majority(nodes, BIT(1)));
+	KUNIT_EXPECT_TRUE(test, cman_had_majority_before_forced_quorum(nodes, BIT(1)));
 }
 
-/* T5: the outdated nodes form their own cluster, change its nodelist, and then lose quorum. */
-static void inquorate_member_forgets_no_change_test(struct kunit *test)
+/*
+ * T5: nodes 2 and 3 form their own cluster, change its nodelist, and then lose quorum. Node 2 must
+ * keep that change when node 1 returns with its forced nodelist.
+ */
+static void inquorate_member_refuses_stale_forced_nodelist_test(struct kunit *test)
 {
-	struct sm_world *w = force_quorum(test);
+	struct sm_world *w = create_forced_quorum_world(test);
 	struct cman_nodelist *nodes;
 
 	w->nodes[0].off = true;
@@ -617,13 +624,13 @@ static void inquorate_member_forgets_no_change_test(struct kunit *test)
 	run_ticks(w, 2 * WAIT);
 	reboot_node(w, 0);
 	run_ticks(w, 3 * WAIT);
-	KUNIT_EXPECT_EQ(test, version_of(w, 1), 2);
+	KUNIT_EXPECT_EQ(test, nodelist_version(w, 1), 2);
 }
 
-static void confirmation_lets_the_rebooted_node_join_test(struct kunit *test)
+static void confirm_off_lets_rebooted_node_join_test(struct kunit *test)
 {
 	struct cman_event off = { .type = CMAN_EV_CONFIRM_OFF, .powered_off.nodeid = 2 };
-	struct sm_world *w = force_quorum_of_two(test, false);
+	struct sm_world *w = force_quorum_with_two_survivors(test, false);
 
 	reboot_node(w, 4);
 	run_ticks(w, WAIT);
@@ -633,40 +640,40 @@ static void confirmation_lets_the_rebooted_node_join_test(struct kunit *test)
 }
 
 /* Node 5 rebooted before the administrator forced quorum, so it joins without waiting. */
-static void survivor_joins_the_forced_cluster_test(struct kunit *test)
+static void node_rebooted_before_forced_quorum_joins_test(struct kunit *test)
 {
-	force_quorum_of_two(test, true);
+	force_quorum_with_two_survivors(test, true);
 }
 
 static struct kunit_case cman_force_cases[] = {
-	KUNIT_CASE(force_confirms_named_nodes_test),
-	KUNIT_CASE(force_with_two_node_test),
-	KUNIT_CASE(quorate_cluster_ignores_force_test),
-	KUNIT_CASE(no_node_is_added_after_forced_quorum_test),
-	KUNIT_CASE(rejoined_node_is_outdated_until_it_stores_test),
-	KUNIT_CASE(quorum_is_not_forced_during_an_addition_test),
+	KUNIT_CASE(force_confirms_off_only_nodes_it_removes_test),
+	KUNIT_CASE(two_node_stays_quorate_during_forced_removal_test),
+	KUNIT_CASE(quorate_cluster_ignores_forced_nodelist_test),
+	KUNIT_CASE(outdated_nodes_block_adding_a_node_test),
+	KUNIT_CASE(node_is_outdated_until_nodelist_is_stored_test),
+	KUNIT_CASE(forced_quorum_is_refused_while_adding_node_test),
 	KUNIT_CASE(formation_after_forced_quorum_waits_for_all_test),
-	KUNIT_CASE(force_refuses_live_node_test),
-	KUNIT_CASE(force_refuses_unknown_node_test),
-	KUNIT_CASE(silent_unknown_node_test),
-	KUNIT_CASE(force_needs_latest_decision_test),
-	KUNIT_CASE(late_decision_test),
-	KUNIT_CASE(tombstone_in_accepted_view_test),
-	KUNIT_CASE(fenced_tombstone_in_accepted_view_test),
-	KUNIT_CASE(conflicting_joint_nodelists_test),
-	KUNIT_CASE(forced_twice_test),
-	KUNIT_CASE(late_decision_after_forced_quorum_test),
-	KUNIT_CASE(forced_nodelist_forgets_no_node_test),
-	KUNIT_CASE(forced_nodelist_forgets_no_readded_node_test),
+	KUNIT_CASE(forced_removal_of_live_node_is_refused_test),
+	KUNIT_CASE(live_unknown_node_blocks_forced_change_test),
+	KUNIT_CASE(silent_unknown_member_blocks_formation_test),
+	KUNIT_CASE(forced_change_needs_latest_decision_test),
+	KUNIT_CASE(decision_after_forced_removal_is_dropped_test),
+	KUNIT_CASE(accepted_view_with_deleted_member_evicts_node_test),
+	KUNIT_CASE(accepted_view_may_list_deleted_node_as_fenced_test),
+	KUNIT_CASE(conflicting_joint_nodelists_block_formation_test),
+	KUNIT_CASE(conflicting_forced_nodelists_block_formation_test),
+	KUNIT_CASE(decision_after_forced_quorum_is_dropped_test),
+	KUNIT_CASE(forced_nodelist_without_added_node_is_refused_test),
+	KUNIT_CASE(forced_nodelist_without_readded_node_is_refused_test),
 	KUNIT_CASE(outdated_node_rejoins_after_a_deletion_test),
-	KUNIT_CASE(outdated_node_rejoins_from_a_half_done_deletion_test),
-	KUNIT_CASE(forced_nodelist_forgets_no_change_test),
-	KUNIT_CASE(rebooted_node_waits_for_the_missing_majority_test),
+	KUNIT_CASE(outdated_node_with_joint_nodelist_rejoins_test),
+	KUNIT_CASE(forced_nodelist_missing_a_change_is_refused_test),
+	KUNIT_CASE(rebooted_node_waits_for_missing_majority_test),
 	KUNIT_CASE(rebooted_node_with_the_old_nodelist_waits_test),
-	KUNIT_CASE(any_node_may_have_a_majority_of_a_joint_base_test),
-	KUNIT_CASE(inquorate_member_forgets_no_change_test),
-	KUNIT_CASE(confirmation_lets_the_rebooted_node_join_test),
-	KUNIT_CASE(survivor_joins_the_forced_cluster_test),
+	KUNIT_CASE(force_during_change_assumes_outdated_majority_test),
+	KUNIT_CASE(inquorate_member_refuses_stale_forced_nodelist_test),
+	KUNIT_CASE(confirm_off_lets_rebooted_node_join_test),
+	KUNIT_CASE(node_rebooted_before_forced_quorum_joins_test),
 	{}
 };
 

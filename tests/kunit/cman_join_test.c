@@ -5,7 +5,7 @@
 #include "sm_world.h"
 #include "suite.h"
 
-static void clean_leave_test(struct kunit *test)
+static void all_nodes_can_leave_cleanly_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_event leave = { .type = CMAN_EV_LEAVE };
@@ -14,45 +14,45 @@ static void clean_leave_test(struct kunit *test)
 
 	for (n = 0; n < 3; n++) {
 		sm_send_event(w, n, &leave);
-		sm_flush(w);
+		sm_flush_packets(w);
 		sm_run_ticks(w, 5);
 		KUNIT_EXPECT_NOT_NULL_MSG(test,
-					  sm_find(&w->nodes[n], CMAN_ACT_LEFT, 0),
+					  sm_find_action(&w->nodes[n], CMAN_ACT_LEFT, 0),
 					  "node %u", n + 1);
-		KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[n], CMAN_ACT_EVICTED, 0));
+		KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[n], CMAN_ACT_EVICTED, 0));
 		w->nodes[n].off = true;
 	}
-	view = sm_require(test, &w->nodes[2], CMAN_ACT_VIEW, 0);
+	view = sm_require_action(test, &w->nodes[2], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->first_reason, VCS_LEAVE_CLEAN);
 	sm_submit(w, 2, 'x', -ENOTCONN);
 }
 
-static void rejoin_counts_as_fenced_test(struct kunit *test)
+static void drained_node_rejoins_without_fence_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *query;
 
 	/* A node that rejoins without a reboot needs no fence if its I/O has drained. */
-	sm_start(w, 2, 102);
+	sm_start_node(w, 2, 102);
 	sm_run_ticks(w, 30);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_MEMBER);
-	query = sm_require(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
+	query = sm_require_action(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
 	KUNIT_EXPECT_TRUE(test, query->action.query_admit.prev_fenced);
 	w->nodes[0].nr_seen = 0;
 
 	/* Without reboot_fences, I/O from before a reboot may still be in flight. */
-	sm_start(w, 2, 555);
+	sm_start_node(w, 2, 555);
 	sm_run_ticks(w, 30);
-	query = sm_require(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
+	query = sm_require_action(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
 	KUNIT_EXPECT_FALSE(test, query->action.query_admit.prev_fenced);
 }
 
-static void denied_join_is_blocked_test(struct kunit *test)
+static void join_waits_for_admission_by_core_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
 	w->nodes[0].deny_joins = true;
-	sm_start(w, 2, 555);
+	sm_start_node(w, 2, 555);
 	sm_run_ticks(w, 60);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_JOINING);
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[0], CMAN_LOG_JOIN_BLOCKED));
@@ -71,7 +71,7 @@ static u32 count_admit_queries(const struct sm_node *node)
 {
 	u32 nr = 0;
 
-	while (sm_find(node, CMAN_ACT_QUERY_ADMIT, nr))
+	while (sm_find_action(node, CMAN_ACT_QUERY_ADMIT, nr))
 		nr++;
 	return nr;
 }
@@ -80,22 +80,22 @@ static u32 count_admit_queries(const struct sm_node *node)
  * An agreed message may start a fence of the joining node, so its delivery invalidates an earlier
  * admission. The coordinator must ask the core again.
  */
-static void decision_voids_admission_test(struct kunit *test)
+static void agreed_message_invalidates_admission_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 before;
 
-	sm_crash(w, 2, 20);
+	sm_crash_node(w, 2, 20);
 	w->drop_type = CMAN_MSG_ACCEPT;
 	sm_submit(w, 0, 'x', 0);
-	sm_start(w, 2, 555);
+	sm_start_node(w, 2, 555);
 	sm_run_ticks(w, 5);
 	before = count_admit_queries(&w->nodes[0]);
 	KUNIT_EXPECT_GT(test, before, 0);
 	w->nodes[0].deny_joins = true;
 	w->drop_type = 0;
 	sm_run_ticks(w, 20);
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_DELIVER, 0));
 	KUNIT_EXPECT_GT(test, count_admit_queries(&w->nodes[0]), before);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_JOINING);
 
@@ -113,21 +113,21 @@ static void decision_voids_admission_test(struct kunit *test)
  * An admission that the core granted without quorum becomes invalid as soon as quorum returns. It
  * must not be used even while the event that restores quorum is being handled.
  */
-static void quorum_voids_admission_test(struct kunit *test)
+static void regained_quorum_invalidates_admission_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 n;
 
-	sm_crash(w, 2, 20);
+	sm_crash_node(w, 2, 20);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 	/* Node 2 receives this message, but is cut off from node 1 before its next heartbeat. */
 	sm_submit(w, 0, 'x', 0);
-	sm_flush(w);
+	sm_flush_packets(w);
 	w->cut[1] = BIT_ULL(0);
-	w->nodes[0].late_ms = 900;	/* defers failure detection */
+	w->nodes[0].late_ms = 900;	/* a late tick postpones failure detection */
 	sm_run_ticks(w, 1);
 	w->nodes[0].late_ms = 0;
-	sm_start(w, 2, 555);
+	sm_start_node(w, 2, 555);
 	for (n = 0; n < 14 && sm_status_of(&w->nodes[0]).quorate; n++)
 		sm_run_ticks(w, 1);
 	KUNIT_ASSERT_LT(test, n, 14);
@@ -144,8 +144,8 @@ static void quorum_voids_admission_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_MEMBER);
 }
 
-/* S5: a clone has all the IDs of the original, which may still be writing. */
-static void clone_is_refused_test(struct kunit *test)
+/* S5: a cloned host is refused. It has the same IDs as the original, which may still write. */
+static void clone_of_live_member_cannot_join_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
 	const struct sm_seen *refused;
@@ -157,7 +157,7 @@ static void clone_is_refused_test(struct kunit *test)
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
 	sm_start_clone(w, 2, 555);
 	sm_run_ticks(w, 30);
-	refused = sm_require(test, &w->nodes[SM_CLONE], CMAN_ACT_JOIN_REFUSED, 0);
+	refused = sm_require_action(test, &w->nodes[SM_CLONE], CMAN_ACT_JOIN_REFUSED, 0);
 	KUNIT_EXPECT_EQ(test, refused->action.refused.option, CMAN_OPT_NODEID_IN_USE);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_MEMBER);
@@ -180,16 +180,16 @@ static void clone_is_refused_test(struct kunit *test)
  * nothing mounted. The original may still be writing, so it must be fenced even though the clone
  * asks to join.
  */
-static void memory_clone_needs_fence_test(struct kunit *test)
+static void snapshot_clone_does_not_replace_fence_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *query;
 
-	sm_crash(w, 2, 20);
+	sm_crash_node(w, 2, 20);
 	w->nodes[0].nr_seen = 0;
 	sm_start_clone(w, 2, 102);
 	sm_run_ticks(w, 20);
-	query = sm_require(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
+	query = sm_require_action(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
 	KUNIT_EXPECT_FALSE(test, query->action.query_admit.prev_fenced);
 }
 
@@ -199,19 +199,19 @@ static void quick_restart_needs_no_fence_test(struct kunit *test)
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *view;
 
-	sm_crash(w, 1, 2);
-	sm_start(w, 1, 101);
+	sm_crash_node(w, 1, 2);
+	sm_start_node(w, 1, 101);
 	sm_run_ticks(w, 5);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 	sm_run_ticks(w, 12);
-	view = sm_require(test, &w->nodes[0], CMAN_ACT_VIEW, 0);
+	view = sm_require_action(test, &w->nodes[0], CMAN_ACT_VIEW, 0);
 	KUNIT_EXPECT_EQ(test, view->nr_members, 3);
 	KUNIT_EXPECT_EQ(test, view->flags, VCS_MEMBER_PREV_FENCED);
 	KUNIT_EXPECT_EQ(test, view->first_reason, VCS_LEAVE_FAILED);
 }
 
 /* If several hosts share a machine ID, a reboot of one of them is no substitute for a fence. */
-static void shared_machine_id_test(struct kunit *test)
+static void reboot_with_shared_machine_id_needs_fence_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
 	const struct sm_seen *query;
@@ -220,50 +220,50 @@ static void shared_machine_id_test(struct kunit *test)
 	w->same_machine_id = true;
 	sm_start_nodes(w, 3, 100);
 	sm_run_ticks(w, 30);
-	sm_start(w, 2, 555);
+	sm_start_node(w, 2, 555);
 	sm_run_ticks(w, 30);
-	query = sm_require(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
+	query = sm_require_action(test, &w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0);
 	KUNIT_EXPECT_FALSE(test, query->action.query_admit.prev_fenced);
 }
 
-static void option_mismatch_test(struct kunit *test)
+static void option_mismatch_refuses_join_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *refused;
 
-	sm_crash(w, 2, 20);
+	sm_crash_node(w, 2, 20);
 	w->config.reboot_fences = true;
-	sm_start(w, 2, 102);
+	sm_start_node(w, 2, 102);
 	sm_run_ticks(w, 20);
-	refused = sm_require(test, &w->nodes[2], CMAN_ACT_JOIN_REFUSED, 0);
+	refused = sm_require_action(test, &w->nodes[2], CMAN_ACT_JOIN_REFUSED, 0);
 	KUNIT_EXPECT_EQ(test, refused->action.refused.option, CMAN_OPT_REBOOT_FENCES);
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[0], CMAN_LOG_REFUSED));
 }
 
-static void replayed_join_test(struct kunit *test)
+static void replayed_join_is_ignored_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_msg msg = { .type = CMAN_MSG_JOIN };
 
-	sm_crash(w, 2, 30);
+	sm_crash_node(w, 2, 30);
 	for (msg.nonce = 0; msg.nonce < 50; msg.nonce++) {
 		sm_inject_as(w, 2, 4711, 0, &msg);
-		sm_flush(w);
+		sm_flush_packets(w);
 		sm_run_ticks(w, 1);
 	}
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0));
+	KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_QUERY_ADMIT, 0));
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
 
 /* The coordinator ignores a JOIN that predates the joiner's latest challenge response. */
-static void old_join_test(struct kunit *test)
+static void outdated_join_is_dropped_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_msg msg = { .type = CMAN_MSG_JOIN };
 
-	sm_crash(w, 2, 20);
+	sm_crash_node(w, 2, 20);
 	w->nodes[0].deny_joins = true;
-	sm_start(w, 2, 555);
+	sm_start_node(w, 2, 555);
 	sm_run_ticks(w, 20);
 	KUNIT_ASSERT_EQ(test, w->nodes[2].sm->join.nr_responses, 1);
 
@@ -272,16 +272,16 @@ static void old_join_test(struct kunit *test)
 }
 
 /* A joining node ignores a challenge that is older than the last one it has answered. */
-static void old_challenge_test(struct kunit *test)
+static void outdated_challenge_is_dropped_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_msg msg = { .type = CMAN_MSG_CHALLENGE, .nonce = 4711 };
 	const struct cman_sm *sm = w->nodes[2].sm;
 	u64 first;
 
-	sm_crash(w, 2, 20);
+	sm_crash_node(w, 2, 20);
 	w->nodes[0].deny_joins = true;
-	sm_start(w, 2, 555);
+	sm_start_node(w, 2, 555);
 	sm_run_ticks(w, 20);
 	KUNIT_ASSERT_EQ(test, sm->role, CMAN_ROLE_JOINING);
 	KUNIT_ASSERT_EQ(test, sm->join.nr_responses, 1);
@@ -290,14 +290,14 @@ static void old_challenge_test(struct kunit *test)
 	/* A delayed challenge arrives. It was created before the node's first response. */
 	msg.incarnation = w->nodes[2].incarnation;
 	sm_inject(w, 1, 2, &msg);
-	sm_flush(w);
+	sm_flush_packets(w);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_STALE);
 	KUNIT_EXPECT_EQ(test, sm->join.bound, first);
 
 	/* A current challenge is accepted. Later the coordinator issues a new one. */
 	msg.nr_responses = 1;
 	sm_inject(w, 1, 2, &msg);
-	sm_flush(w);
+	sm_flush_packets(w);
 	KUNIT_EXPECT_EQ(test, sm->join.bound, 4711);
 	sm_run_ticks(w, 15);
 	KUNIT_EXPECT_EQ(test, sm->join.nr_responses, 3);
@@ -318,10 +318,10 @@ static void broken_link_blocks_join_test(struct kunit *test)
 	struct sm_world *w = sm_world_create_formed(test, 4, false);
 	u64 generation;
 
-	sm_crash(w, 3, 20);
+	sm_crash_node(w, 3, 20);
 	generation = sm_status_of(&w->nodes[0]).generation;
 	w->cut[3] = BIT_ULL(1);
-	sm_start(w, 3, 103);
+	sm_start_node(w, 3, 103);
 	sm_run_ticks(w, 60);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[3]).role, CMAN_ROLE_JOINING);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, generation);
@@ -330,7 +330,7 @@ static void broken_link_blocks_join_test(struct kunit *test)
 	/* The blocked join does not delay messages. */
 	sm_submit(w, 1, 'x', 0);
 	sm_run_ticks(w, 1);
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[0], CMAN_ACT_DELIVER, 0));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_DELIVER, 0));
 
 	w->cut[3] = 0;
 	sm_run_ticks(w, 10);
@@ -338,7 +338,7 @@ static void broken_link_blocks_join_test(struct kunit *test)
 }
 
 /* A joining node is admitted despite a broken link if its vote restores quorum. */
-static void quorum_overrides_broken_link_test(struct kunit *test)
+static void join_that_restores_quorum_ignores_broken_link_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 5, false);
 	u32 n;
@@ -348,7 +348,7 @@ static void quorum_overrides_broken_link_test(struct kunit *test)
 	sm_run_ticks(w, 20);
 	KUNIT_ASSERT_FALSE(test, sm_status_of(&w->nodes[0]).quorate);
 	for (n = 2; n < 5; n++)
-		sm_start(w, n, n + 100);
+		sm_start_node(w, n, n + 100);
 	w->cut[2] = BIT_ULL(1);
 	sm_run_ticks(w, 60);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
@@ -356,13 +356,13 @@ static void quorum_overrides_broken_link_test(struct kunit *test)
 }
 
 /* A node whose JOIN messages are lost logs that it got no reply, and joins once the link is up. */
-static void join_without_reply_test(struct kunit *test)
+static void unanswered_join_is_logged_and_retried_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
-	sm_crash(w, 2, 20);
+	sm_crash_node(w, 2, 20);
 	w->cut[2] = BIT_ULL(0) | BIT_ULL(1);
-	sm_start(w, 2, 102);
+	sm_start_node(w, 2, 102);
 	sm_run_ticks(w, 80);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_DISCOVERING);
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[2], CMAN_LOG_JOIN_NO_REPLY));
@@ -373,10 +373,10 @@ static void join_without_reply_test(struct kunit *test)
 }
 
 /*
- * S5: when a joining node may declare that its earlier incarnations can no longer do I/O. The
- * earlier incarnation of node 3 has load ID 102 and machine ID 3.
+ * S5: the conditions under which a joining node's earlier incarnations are known to do no more I/O.
+ * The earlier incarnation of node 3 has load ID 102 and machine ID 3.
  */
-static void no_io_conditions_test(struct kunit *test)
+static void skipping_fence_needs_drain_or_reboot_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_sm *sm = w->nodes[0].sm;
@@ -385,29 +385,29 @@ static void no_io_conditions_test(struct kunit *test)
 	/* The node rejoins without a reboot, with and without a mounted filesystem. */
 	*info = (struct vcs_join_info){ .load_id = 102,
 					.prev_incarnations = { w->nodes[2].incarnation } };
-	KUNIT_EXPECT_FALSE(test, cman_joiner_prev_cannot_do_io(sm, 2));
+	KUNIT_EXPECT_FALSE(test, cman_prev_incarnation_cannot_do_io(sm, 2));
 	info->drained = 1;
-	KUNIT_EXPECT_TRUE(test, cman_joiner_prev_cannot_do_io(sm, 2));
+	KUNIT_EXPECT_TRUE(test, cman_prev_incarnation_cannot_do_io(sm, 2));
 
 	/* After a reboot: the same host, a different host, and two hosts without an ID. */
 	sm->config.reboot_fences = true;
 	*info = (struct vcs_join_info){ .load_id = 555, .machine_id = { 3 } };
-	KUNIT_EXPECT_TRUE(test, cman_joiner_prev_cannot_do_io(sm, 2));
+	KUNIT_EXPECT_TRUE(test, cman_prev_incarnation_cannot_do_io(sm, 2));
 	info->machine_id[0] = 9;
-	KUNIT_EXPECT_FALSE(test, cman_joiner_prev_cannot_do_io(sm, 2));
+	KUNIT_EXPECT_FALSE(test, cman_prev_incarnation_cannot_do_io(sm, 2));
 	info->machine_id[0] = 0;
 	cman_member_entry(sm, 2)->machine_id[0] = 0;
-	KUNIT_EXPECT_FALSE(test, cman_joiner_prev_cannot_do_io(sm, 2));
+	KUNIT_EXPECT_FALSE(test, cman_prev_incarnation_cannot_do_io(sm, 2));
 
 	/* A node that has never been a member of this cluster. */
 	sm->members &= ~BIT(2);
-	KUNIT_EXPECT_FALSE(test, cman_joiner_prev_cannot_do_io(sm, 2));
+	KUNIT_EXPECT_FALSE(test, cman_prev_incarnation_cannot_do_io(sm, 2));
 	info->drained = 1;
-	KUNIT_EXPECT_TRUE(test, cman_joiner_prev_cannot_do_io(sm, 2));
+	KUNIT_EXPECT_TRUE(test, cman_prev_incarnation_cannot_do_io(sm, 2));
 }
 
 /* S5: an incarnation is considered alive as long as any member receives its heartbeats. */
-static void alive_on_another_member_test(struct kunit *test)
+static void node_heard_by_any_member_is_not_silent_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
@@ -422,13 +422,13 @@ static void alive_on_another_member_test(struct kunit *test)
  * S5: an admission is revoked if the node's previous incarnation sends a heartbeat before the new
  * view is proposed.
  */
-static void alive_after_admission_test(struct kunit *test)
+static void old_incarnation_heartbeat_revokes_admission_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	struct cman_sm *sm = w->nodes[0].sm;
 	u32 i;
 
-	sm_start(w, 2, 102);
+	sm_start_node(w, 2, 102);
 	for (i = 0; i < 30 && !sm->admit.joiners[2].admitted; i++)
 		sm_run_ticks(w, 1);
 	KUNIT_ASSERT_TRUE(test, sm->admit.joiners[2].prev_fenced);
@@ -443,34 +443,34 @@ static void departed_incarnation_is_refused_test(struct kunit *test)
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u64 departed = w->nodes[2].incarnation;
 
-	sm_crash(w, 2, 30);
-	sm_start(w, 2, 102);
+	sm_crash_node(w, 2, 30);
+	sm_start_node(w, 2, 102);
 	w->nodes[2].incarnation = departed;
 	w->nodes[2].sm->incarnation = departed;
 	sm_run_ticks(w, 30);
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_VIEW, 0));
+	KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[2], CMAN_ACT_VIEW, 0));
 }
 
 static struct kunit_case cman_join_cases[] = {
-	KUNIT_CASE(clean_leave_test),
-	KUNIT_CASE(rejoin_counts_as_fenced_test),
-	KUNIT_CASE(denied_join_is_blocked_test),
-	KUNIT_CASE(decision_voids_admission_test),
-	KUNIT_CASE(quorum_voids_admission_test),
-	KUNIT_CASE(clone_is_refused_test),
-	KUNIT_CASE(memory_clone_needs_fence_test),
+	KUNIT_CASE(all_nodes_can_leave_cleanly_test),
+	KUNIT_CASE(drained_node_rejoins_without_fence_test),
+	KUNIT_CASE(join_waits_for_admission_by_core_test),
+	KUNIT_CASE(agreed_message_invalidates_admission_test),
+	KUNIT_CASE(regained_quorum_invalidates_admission_test),
+	KUNIT_CASE(clone_of_live_member_cannot_join_test),
+	KUNIT_CASE(snapshot_clone_does_not_replace_fence_test),
 	KUNIT_CASE(quick_restart_needs_no_fence_test),
-	KUNIT_CASE(shared_machine_id_test),
-	KUNIT_CASE(option_mismatch_test),
-	KUNIT_CASE(replayed_join_test),
-	KUNIT_CASE(old_join_test),
-	KUNIT_CASE(old_challenge_test),
+	KUNIT_CASE(reboot_with_shared_machine_id_needs_fence_test),
+	KUNIT_CASE(option_mismatch_refuses_join_test),
+	KUNIT_CASE(replayed_join_is_ignored_test),
+	KUNIT_CASE(outdated_join_is_dropped_test),
+	KUNIT_CASE(outdated_challenge_is_dropped_test),
 	KUNIT_CASE(broken_link_blocks_join_test),
-	KUNIT_CASE(quorum_overrides_broken_link_test),
-	KUNIT_CASE(join_without_reply_test),
-	KUNIT_CASE(no_io_conditions_test),
-	KUNIT_CASE(alive_on_another_member_test),
-	KUNIT_CASE(alive_after_admission_test),
+	KUNIT_CASE(join_that_restores_quorum_ignores_broken_link_test),
+	KUNIT_CASE(unanswered_join_is_logged_and_retried_test),
+	KUNIT_CASE(skipping_fence_needs_drain_or_reboot_test),
+	KUNIT_CASE(node_heard_by_any_member_is_not_silent_test),
+	KUNIT_CASE(old_incarnation_heartbeat_revokes_admission_test),
 	KUNIT_CASE(departed_incarnation_is_refused_test),
 	{}
 };

@@ -5,7 +5,7 @@
 #include "suite.h"
 
 /* Record @rounds heartbeat rounds. Returns how many link faults and recoveries would be logged. */
-static u32 run_rounds(struct cman_link_health *health, bool delivered, u32 rounds)
+static u32 run_heartbeats(struct cman_link_health *health, bool delivered, u32 rounds)
 {
 	u32 logged = 0;
 
@@ -14,17 +14,18 @@ static u32 run_rounds(struct cman_link_health *health, bool delivered, u32 round
 	return logged;
 }
 
-static void failure_and_recovery_test(struct kunit *test)
+static void link_failure_and_recovery_are_logged_test(struct kunit *test)
 {
 	struct cman_link_health health = { };
 
-	KUNIT_EXPECT_EQ(test, run_rounds(&health, true, 1) + run_rounds(&health, false, 2), 0);
+	KUNIT_EXPECT_EQ(test, run_heartbeats(&health, true, 1) + run_heartbeats(&health, false, 2),
+			0);
 	KUNIT_EXPECT_EQ(test, health.state, VCS_LINK_UP);
-	KUNIT_EXPECT_EQ(test, run_rounds(&health, false, 100), 1);
+	KUNIT_EXPECT_EQ(test, run_heartbeats(&health, false, 100), 1);
 	KUNIT_EXPECT_EQ(test, health.state, VCS_LINK_DOWN);
-	KUNIT_EXPECT_EQ(test, run_rounds(&health, true, 63), 0);
+	KUNIT_EXPECT_EQ(test, run_heartbeats(&health, true, 63), 0);
 	KUNIT_EXPECT_EQ(test, health.state, VCS_LINK_UNSTABLE);
-	KUNIT_EXPECT_EQ(test, run_rounds(&health, true, 1), 1);
+	KUNIT_EXPECT_EQ(test, run_heartbeats(&health, true, 1), 1);
 	KUNIT_EXPECT_EQ(test, health.state, VCS_LINK_UP);
 }
 
@@ -34,19 +35,19 @@ static void flapping_is_logged_once_test(struct kunit *test)
 	u32 logged = 0, i;
 
 	for (i = 0; i < 100; i++)
-		logged += run_rounds(&health, true, 20) + run_rounds(&health, false, 5);
+		logged += run_heartbeats(&health, true, 20) + run_heartbeats(&health, false, 5);
 	KUNIT_EXPECT_EQ(test, logged, 1);
 }
 
-static void packet_loss_test(struct kunit *test)
+static void packet_loss_marks_link_unstable_test(struct kunit *test)
 {
 	struct cman_link_health health = { };
 	u32 i;
 
 	for (i = 0; i < 4; i++) {
-		run_rounds(&health, true, 3);
+		run_heartbeats(&health, true, 3);
 		KUNIT_EXPECT_EQ(test, health.state, VCS_LINK_UP);
-		run_rounds(&health, false, 1);
+		run_heartbeats(&health, false, 1);
 	}
 	KUNIT_EXPECT_EQ(test, health.state, VCS_LINK_UNSTABLE);
 }
@@ -64,7 +65,7 @@ static struct cman_nodelist *make_single_link_nodelist(struct kunit *test)
 	return nodes;
 }
 
-static void round_trip_test(struct kunit *test)
+static void multi_link_nodelist_round_trip_test(struct kunit *test)
 {
 	struct cman_nodelist *in = make_single_link_nodelist(test);
 	struct cman_nodelist *out = test_alloc(test, sizeof(*out));
@@ -87,7 +88,7 @@ static void round_trip_test(struct kunit *test)
 	}
 }
 
-static void new_fields_change_digest_and_format_test(struct kunit *test)
+static void links_and_timeout_change_digest_and_format_test(struct kunit *test)
 {
 	struct cman_nodelist *nodes = make_single_link_nodelist(test);
 	u64 digest = cman_nodelist_digest(nodes, 0);
@@ -102,7 +103,7 @@ static void new_fields_change_digest_and_format_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cman_nodelist_format(nodes), CMAN_NODELIST_FORMAT_LINKS);
 }
 
-static void duplicate_address_test(struct kunit *test)
+static void duplicate_address_is_detected_test(struct kunit *test)
 {
 	struct cman_nodelist *nodes = make_single_link_nodelist(test);
 
@@ -112,12 +113,12 @@ static void duplicate_address_test(struct kunit *test)
 }
 
 static struct kunit_case cman_links_cases[] = {
-	KUNIT_CASE(failure_and_recovery_test),
+	KUNIT_CASE(link_failure_and_recovery_are_logged_test),
 	KUNIT_CASE(flapping_is_logged_once_test),
-	KUNIT_CASE(packet_loss_test),
-	KUNIT_CASE(round_trip_test),
-	KUNIT_CASE(new_fields_change_digest_and_format_test),
-	KUNIT_CASE(duplicate_address_test),
+	KUNIT_CASE(packet_loss_marks_link_unstable_test),
+	KUNIT_CASE(multi_link_nodelist_round_trip_test),
+	KUNIT_CASE(links_and_timeout_change_digest_and_format_test),
+	KUNIT_CASE(duplicate_address_is_detected_test),
 	{}
 };
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests the loaded vcs_cman module. A single-node cluster tests the errors of a failed join and the
- * release of resources. Two instances on the loopback device test keys, replay protection and
- * fencing.
+ * Tests the loaded vcs_cman module. Join errors and the release of resources are tested with a
+ * single node. Keys, replay protection and fencing are tested with two nodes on loopback.
  */
 #include <linux/delay.h>
 #include <linux/in.h>
@@ -38,7 +37,7 @@ static void await_state(struct kunit *test, struct vcs_cluster *cluster,
 		   cluster->state_reason);
 }
 
-static void await_end(struct kunit *test, const char *name)
+static void await_cluster_removal(struct kunit *test, const char *name)
 {
 	struct vcs_cluster *cluster;
 	int ms;
@@ -66,14 +65,14 @@ static void expect_join_error(struct kunit *test, const char *name,
 	struct vcs_cluster *cluster = join_cluster(test, name, options);
 
 	KUNIT_ASSERT_NOT_NULL(test, cluster);
-	await_end(test, name);
+	await_cluster_removal(test, name);
 	await_state(test, cluster, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_EQ(test, cluster->error, err);
 	KUNIT_EXPECT_NOT_NULL(test, strstr(cluster->state_reason, reason));
 	vcs_cluster_put(cluster);
 }
 
-static void form_and_leave_test(struct kunit *test)
+static void single_node_forms_cluster_and_leaves_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_cluster(test, "one", OPTIONS);
 
@@ -94,7 +93,7 @@ static void leave_while_joining_test(struct kunit *test)
 }
 
 /* Simulate a namespace exit on init_net, while the timer runs and packets are in flight. */
-static void namespace_exit_test(struct kunit *test)
+static void netns_exit_leaves_cluster_and_frees_port_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_cluster(test, "one", OPTIONS);
 	struct vcs_net *vn = vcs_net(&init_net);
@@ -115,19 +114,19 @@ static void namespace_exit_test(struct kunit *test)
 	leave_cluster(test, cluster);
 }
 
-static void port_in_use_test(struct kunit *test)
+static void port_in_use_fails_join_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_cluster(test, "one", OPTIONS);
 
 	KUNIT_ASSERT_NOT_NULL(test, cluster);
 	await_state(test, cluster, VCS_CLUSTER_MEMBER);
 	expect_join_error(test, "two", OPTIONS, -EADDRINUSE,
-			  "UDP port 45441 is in use; choose another with port=");
+			  "UDP port 45441 is in use; choose another port with port=");
 	leave_cluster(test, cluster);
 }
 
 /* An unauthenticated packet from a node's address does not prove that the node is running. */
-static void forged_packet_test(struct kunit *test)
+static void forged_packet_does_not_block_confirm_off_test(struct kunit *test)
 {
 	struct sockaddr_in dead = {
 		.sin_family = AF_INET, .sin_port = htons(45441),
@@ -162,17 +161,17 @@ static void forged_packet_test(struct kunit *test)
 }
 
 /* The error message must name the bind= option, not port=. */
-static void nonlocal_bind_address_test(struct kunit *test)
+static void nonlocal_bind_address_fails_join_test(struct kunit *test)
 {
 	expect_join_error(test, "one", OPTIONS ",bind=192.0.2.77", -EADDRNOTAVAIL, "bind=");
 }
 
-static void unknown_option_test(struct kunit *test)
+static void unknown_option_fails_join_test(struct kunit *test)
 {
 	expect_join_error(test, "one", OPTIONS ",color=red", -EINVAL, "color=red");
 }
 
-static void missing_key_test(struct kunit *test)
+static void missing_key_fails_join_test(struct kunit *test)
 {
 	expect_join_error(test, "one", "nodeid=1,port=45441,peers=1@127.0.0.1", -ENOKEY, "no key");
 }
@@ -194,7 +193,7 @@ static struct vcs_cluster *pair[2];
  * Start two nodes of one cluster. A network namespace cannot have two clusters with the same name,
  * so the second node joins under another name and is then given the first node's name digest.
  */
-static void start_pair(struct kunit *test, struct cman_engine **node, const u8 *second_key)
+static void start_two_nodes(struct kunit *test, struct cman_engine **node, const u8 *second_key)
 {
 	static const char * const names[] = { "one", "two" };
 	static const char * const options[] = {
@@ -215,7 +214,7 @@ static void start_pair(struct kunit *test, struct cman_engine **node, const u8 *
 		EXPECT_EVENTUALLY(test, READ_ONCE(pair[i]->quorate));
 }
 
-static void stop_pair(struct kunit *test)
+static void stop_two_nodes(struct kunit *test)
 {
 	leave_cluster(test, pair[1]);
 	leave_cluster(test, pair[0]);
@@ -226,14 +225,14 @@ static long drop_count(struct cman_engine *engine, enum cman_drop reason)
 	return atomic_long_read(&engine->stats.dropped[reason]);
 }
 
-static void wrong_key_is_ignored_test(struct kunit *test)
+static void packet_with_wrong_key_is_dropped_test(struct kunit *test)
 {
 	struct cman_engine *node[2];
 
-	start_pair(test, node, key_b);
+	start_two_nodes(test, node, key_b);
 	EXPECT_EVENTUALLY(test, drop_count(node[0], CMAN_DROP_AUTH) > 20);
 	KUNIT_EXPECT_EQ(test, atomic_long_read(&node[0]->stats.received), 0);
-	stop_pair(test);
+	stop_two_nodes(test);
 }
 
 static typeof(cman_engine_receive) *engine_receive;
@@ -259,44 +258,44 @@ static void replayed_packet_is_dropped_test(struct kunit *test)
 	union cman_addr addr = { .in.sin_family = AF_INET };
 	struct cman_engine *node[2];
 
-	start_pair(test, node, key_a);
+	start_two_nodes(test, node, key_a);
 	engine_receive = node[0]->transport.receive;
 	WRITE_ONCE(node[0]->transport.receive, receive_twice);
 	EXPECT_EVENTUALLY(test, drop_count(node[0], CMAN_DROP_REPLAY) > 20);
 	WRITE_ONCE(node[0]->transport.receive, engine_receive);
-	stop_pair(test);
+	stop_two_nodes(test);
 
 	/* A later incarnation of the receiver must reject the replayed packet too. */
-	start_pair(test, node, key_a);
+	start_two_nodes(test, node, key_a);
 	local_bh_disable();
 	engine_receive(&node[0]->transport, &addr, &addr, recorded, recorded_len);
 	local_bh_enable();
 	KUNIT_EXPECT_EQ(test, node[0]->sm->detect.peers[1].other.incarnation, 0);
-	stop_pair(test);
+	stop_two_nodes(test);
 }
 
 /* T3: a removal notice is not encrypted, so anybody can send one. A forged notice is ignored. */
-static void forged_notice_is_ignored_test(struct kunit *test)
+static void forged_removal_notice_is_ignored_test(struct kunit *test)
 {
 	union cman_addr addr = { .in.sin_family = AF_INET };
 	struct cman_engine *node[2];
 	u8 packet[CMAN_REMOVAL_NOTICE_LEN];
 
-	start_pair(test, node, key_a);
+	start_two_nodes(test, node, key_a);
 	cman_removal_notice_encode(&(struct cman_removal_notice){ .version = 2, .proof = 1 },
 				   packet);
 	local_bh_disable();
 	node[0]->transport.receive(&node[0]->transport, &addr, &addr, packet, sizeof(packet));
 	local_bh_enable();
 	KUNIT_EXPECT_EQ(test, node[0]->sm->role, CMAN_ROLE_MEMBER);
-	stop_pair(test);
+	stop_two_nodes(test);
 }
 
 /*
  * Report on both nodes that the nodelist is stored, as vcsctl does. Returns true if both have
  * stored @version.
  */
-static bool store_nodelists(struct cman_engine **node, u64 version)
+static bool report_nodelists_stored(struct cman_engine **node, u64 version)
 {
 	int i;
 
@@ -305,32 +304,33 @@ static bool store_nodelists(struct cman_engine **node, u64 version)
 	return node[0]->sm->reconfig.stored > version && node[1]->sm->reconfig.stored > version;
 }
 
-static void key_rotation_test(struct kunit *test)
+static void key_rotation_replaces_key_on_both_nodes_test(struct kunit *test)
 {
 	struct vcs_nodelist *nodelist = test_alloc(test, sizeof(*nodelist));
 	const struct vcs_nodelist_ops *ops;
 	struct cman_engine *node[2];
 	int nr_keys;
 
-	start_pair(test, node, key_a);
+	start_two_nodes(test, node, key_a);
 	ops = pair[0]->provider->nodelist_ops;
 	/* S5, T2: by default, reboot_fences is off and no nodelist is marked as stored. */
 	KUNIT_EXPECT_FALSE(test, node[0]->sm->config.reboot_fences);
 	KUNIT_EXPECT_EQ(test, node[0]->sm->reconfig.stored, 0);
 	/* T2: reporting a future nodelist version as stored is refused. */
 	KUNIT_EXPECT_EQ(test, ops->stored(pair[0], 1), -ESTALE);
-	EXPECT_EVENTUALLY(test, store_nodelists(node, 0));
+	EXPECT_EVENTUALLY(test, report_nodelists_stored(node, 0));
 	for (nr_keys = 2; nr_keys; nr_keys--) {
 		ops->get(pair[0], nodelist);
 		nodelist->nr_keys = nr_keys;
 		EXPECT_EVENTUALLY(test, !ops->set(pair[0], nodelist, false));
-		EXPECT_EVENTUALLY(test, store_nodelists(node, nodelist->config_version + 2));
+		EXPECT_EVENTUALLY(test,
+				  report_nodelists_stored(node, nodelist->config_version + 2));
 	}
 	KUNIT_EXPECT_EQ(test, node[1]->keys.nr, 1);
 	KUNIT_EXPECT_NE(test, 0, memcmp(node[1]->keys.key, key_a, VCS_KEY_LEN));
 	KUNIT_EXPECT_NOT_NULL(test, memchr_inv(node[1]->keys.key, 0, VCS_KEY_LEN));
 	KUNIT_EXPECT_EQ(test, 0, memcmp(node[1]->keys.key, node[0]->keys.key, VCS_KEY_LEN));
-	stop_pair(test);
+	stop_two_nodes(test);
 }
 
 /*
@@ -346,7 +346,7 @@ static void evicted_peer_needs_fence_test(struct kunit *test)
 	u64 *cookie;
 	int i;
 
-	start_pair(test, node, key_a);
+	start_two_nodes(test, node, key_a);
 	cookie = &node[0]->sm->recover.fences[1].cookie;
 	vcs_report_evicted(pair[1], VCS_LEAVE_FAILED, NULL);
 	for (i = 0; i < ARRAY_SIZE(results); i++) {
@@ -355,24 +355,24 @@ static void evicted_peer_needs_fence_test(struct kunit *test)
 		pair[0]->provider->ops->fenced(pair[0], *cookie, results[i]);
 	}
 	EXPECT_EVENTUALLY(test, READ_ONCE(node[0]->sm->members) == 1);
-	await_end(test, "two");
+	await_cluster_removal(test, "two");
 	vcs_cluster_put(pair[1]);
 	leave_cluster(test, pair[0]);
 }
 
 static struct kunit_case cman_module_cases[] = {
-	KUNIT_CASE(form_and_leave_test),
+	KUNIT_CASE(single_node_forms_cluster_and_leaves_test),
 	KUNIT_CASE(leave_while_joining_test),
-	KUNIT_CASE(namespace_exit_test),
-	KUNIT_CASE(port_in_use_test),
-	KUNIT_CASE(forged_packet_test),
-	KUNIT_CASE(nonlocal_bind_address_test),
-	KUNIT_CASE(unknown_option_test),
-	KUNIT_CASE(missing_key_test),
-	KUNIT_CASE(wrong_key_is_ignored_test),
+	KUNIT_CASE(netns_exit_leaves_cluster_and_frees_port_test),
+	KUNIT_CASE(port_in_use_fails_join_test),
+	KUNIT_CASE(forged_packet_does_not_block_confirm_off_test),
+	KUNIT_CASE(nonlocal_bind_address_fails_join_test),
+	KUNIT_CASE(unknown_option_fails_join_test),
+	KUNIT_CASE(missing_key_fails_join_test),
+	KUNIT_CASE(packet_with_wrong_key_is_dropped_test),
 	KUNIT_CASE(replayed_packet_is_dropped_test),
-	KUNIT_CASE(forged_notice_is_ignored_test),
-	KUNIT_CASE(key_rotation_test),
+	KUNIT_CASE(forged_removal_notice_is_ignored_test),
+	KUNIT_CASE(key_rotation_replaces_key_on_both_nodes_test),
 	KUNIT_CASE(evicted_peer_needs_fence_test),
 	{ }
 };

@@ -7,29 +7,29 @@
 #include "cman_plugin/options.h"
 #include "suite.h"
 
-static int parse_text(struct cman_join_opts *join, const char *text, char *errbuf,
-		      size_t errbuf_len)
+static int parse_options(struct cman_join_opts *join, const char *text, char *errbuf,
+			 size_t errbuf_len)
 {
 	const struct vcs_join_args args = { .options = text };
 
 	return cman_join_opts_parse(join, &args, errbuf, errbuf_len);
 }
 
-static struct cman_join_opts *parse_valid(struct kunit *test, const char *text)
+static struct cman_join_opts *parse_valid_options(struct kunit *test, const char *text)
 {
 	struct cman_join_opts *join;
 	char errbuf[256];
 
 	join = test_alloc(test, sizeof(*join));
 	KUNIT_ASSERT_EQ_MSG(test, 0,
-			    parse_text(join, text, errbuf, sizeof(errbuf)),
+			    parse_options(join, text, errbuf, sizeof(errbuf)),
 			    "%s: %s", text, errbuf);
 	KUNIT_EXPECT_STREQ(test, errbuf, "");
 	return join;
 }
 
-static void expect_v4(struct kunit *test, const struct cman_peer_option *peer,
-		      u32 nodeid, const char *address, u16 port, u32 votes)
+static void expect_ipv4_peer(struct kunit *test, const struct cman_peer_option *peer,
+			     u32 nodeid, const char *address, u16 port, u32 votes)
 {
 	KUNIT_EXPECT_EQ(test, peer->nodeid, nodeid);
 	KUNIT_EXPECT_EQ(test, peer->addr[0].in.sin_family, AF_INET);
@@ -41,46 +41,47 @@ static void expect_v4(struct kunit *test, const struct cman_peer_option *peer,
 static void peers_are_sorted_test(struct kunit *test)
 {
 	struct cman_join_opts *join =
-		parse_valid(test, "nodeid=7,peers=9@10.0.0.9*3+3@10.0.0.3:99+7@10.0.0.7");
+		parse_valid_options(test, "nodeid=7,peers=9@10.0.0.9*3+3@10.0.0.3:99+7@10.0.0.7");
 
 	KUNIT_EXPECT_EQ(test, join->nodeid, 7);
 	KUNIT_ASSERT_EQ(test, join->nr_peers, 3);
-	expect_v4(test, &join->peers[0], 3, "10.0.0.3", 99, 1);
-	expect_v4(test, &join->peers[1], 7, "10.0.0.7", CMAN_PORT_DEFAULT, 1);
-	expect_v4(test, &join->peers[2], 9, "10.0.0.9", CMAN_PORT_DEFAULT, 3);
+	expect_ipv4_peer(test, &join->peers[0], 3, "10.0.0.3", 99, 1);
+	expect_ipv4_peer(test, &join->peers[1], 7, "10.0.0.7", CMAN_PORT_DEFAULT, 1);
+	expect_ipv4_peer(test, &join->peers[2], 9, "10.0.0.9", CMAN_PORT_DEFAULT, 3);
 }
 
-static void local_node_is_added_test(struct kunit *test)
+static void local_node_is_added_to_peers_test(struct kunit *test)
 {
 	struct cman_join_opts *join =
-		parse_valid(test, "peers=1@10.0.0.1+3@10.0.0.3,nodeid=2,port=7000");
+		parse_valid_options(test, "peers=1@10.0.0.1+3@10.0.0.3,nodeid=2,port=7000");
 
 	KUNIT_ASSERT_EQ(test, join->nr_peers, 3);
-	expect_v4(test, &join->peers[0], 1, "10.0.0.1", 7000, 1);
+	expect_ipv4_peer(test, &join->peers[0], 1, "10.0.0.1", 7000, 1);
 	KUNIT_EXPECT_EQ(test, join->peers[1].nodeid, 2);
 	KUNIT_EXPECT_EQ(test, join->peers[1].votes, 1);
 	KUNIT_EXPECT_EQ(test, join->peers[1].addr[0].sa.sa_family, 0);
-	expect_v4(test, &join->peers[2], 3, "10.0.0.3", 7000, 1);
+	expect_ipv4_peer(test, &join->peers[2], 3, "10.0.0.3", 7000, 1);
 }
 
 /* A node listens on the port in its own peers= entry, which overrides port=. */
-static void own_port_test(struct kunit *test)
+static void own_peer_entry_overrides_port_option_test(struct kunit *test)
 {
 	struct cman_join_opts *join =
-		parse_valid(test, "nodeid=1,peers=1@10.0.0.1:99+2@10.0.0.2,port=7000");
+		parse_valid_options(test, "nodeid=1,peers=1@10.0.0.1:99+2@10.0.0.2,port=7000");
 
 	KUNIT_EXPECT_EQ(test, join->port, 99);
-	expect_v4(test, &join->peers[1], 2, "10.0.0.2", 7000, 1);
-	join = parse_valid(test, "nodeid=2,peers=1@10.0.0.1:99+2@10.0.0.2,port=7000");
+	expect_ipv4_peer(test, &join->peers[1], 2, "10.0.0.2", 7000, 1);
+	join = parse_valid_options(test, "nodeid=2,peers=1@10.0.0.1:99+2@10.0.0.2,port=7000");
 	KUNIT_EXPECT_EQ(test, join->port, 7000);
-	join = parse_valid(test, "nodeid=1,peers=1@[fd00::1]:99+2@[fd00::2]");
+	join = parse_valid_options(test, "nodeid=1,peers=1@[fd00::1]:99+2@[fd00::2]");
 	KUNIT_EXPECT_EQ(test, join->port, 99);
 }
 
-static void ipv6_test(struct kunit *test)
+static void ipv6_addresses_are_parsed_test(struct kunit *test)
 {
 	struct cman_join_opts *join =
-		parse_valid(test, "nodeid=1,peers=2@[fd00::2]:77*2+1@[fd00::1],bind=[fd00::1]");
+		parse_valid_options(test,
+				    "nodeid=1,peers=2@[fd00::2]:77*2+1@[fd00::1],bind=[fd00::1]");
 	struct in6_addr addr;
 
 	KUNIT_ASSERT_EQ(test, join->nr_peers, 2);
@@ -92,10 +93,10 @@ static void ipv6_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, join->bind.in6.sin6_family, AF_INET6);
 }
 
-static void links_test(struct kunit *test)
+static void multiple_links_per_peer_are_parsed_test(struct kunit *test)
 {
 	struct cman_join_opts *join =
-		parse_valid(test, "nodeid=1,peers=1@10.0.0.1/[fd00::1]/10.1.0.1:77*2");
+		parse_valid_options(test, "nodeid=1,peers=1@10.0.0.1/[fd00::1]/10.1.0.1:77*2");
 	const union cman_addr *addr = join->peers[0].addr;
 
 	KUNIT_EXPECT_EQ(test, addr[1].sa.sa_family, AF_INET6);
@@ -105,9 +106,9 @@ static void links_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, join->peers[0].votes, 2);
 }
 
-static void defaults_test(struct kunit *test)
+static void omitted_options_get_defaults_test(struct kunit *test)
 {
-	struct cman_join_opts *join = parse_valid(test, "nodeid=1,peers=2@10.0.0.2");
+	struct cman_join_opts *join = parse_valid_options(test, "nodeid=1,peers=2@10.0.0.2");
 
 	KUNIT_EXPECT_EQ(test, join->port, CMAN_PORT_DEFAULT);
 	KUNIT_EXPECT_EQ(test, join->heartbeat_ms, 100);
@@ -120,20 +121,20 @@ static void defaults_test(struct kunit *test)
 }
 
 /* Explicit options override the profile, regardless of their order. */
-static void profile_test(struct kunit *test)
+static void explicit_options_override_profile_test(struct kunit *test)
 {
 	struct cman_join_opts *join;
 
-	join = parse_valid(test, "nodeid=1,peers=2@10.0.0.2,profile=fast");
+	join = parse_valid_options(test, "nodeid=1,peers=2@10.0.0.2,profile=fast");
 	KUNIT_EXPECT_EQ(test, join->heartbeat_ms, 20);
 	KUNIT_EXPECT_EQ(test, join->dead_threshold, 12);
-	join = parse_valid(test, "nodeid=1,peers=2@10.0.0.2,profile=virtual");
+	join = parse_valid_options(test, "nodeid=1,peers=2@10.0.0.2,profile=virtual");
 	/* A snapshot can pause a virtual machine for two seconds. */
 	KUNIT_EXPECT_GT(test, join->heartbeat_ms * join->dead_threshold, 2500);
-	join = parse_valid(test, "nodeid=1,peers=2@10.0.0.2,profile=fast,dead_threshold=5");
+	join = parse_valid_options(test, "nodeid=1,peers=2@10.0.0.2,profile=fast,dead_threshold=5");
 	KUNIT_EXPECT_EQ(test, join->heartbeat_ms, 20);
 	KUNIT_EXPECT_EQ(test, join->dead_threshold, 5);
-	join = parse_valid(test, "nodeid=1,heartbeat=50,peers=2@10.0.0.2,profile=fast");
+	join = parse_valid_options(test, "nodeid=1,heartbeat=50,peers=2@10.0.0.2,profile=fast");
 	KUNIT_EXPECT_EQ(test, join->heartbeat_ms, 50);
 	KUNIT_EXPECT_EQ(test, join->dead_threshold, 12);
 }
@@ -142,10 +143,10 @@ static void two_node_implies_wait_for_all_test(struct kunit *test)
 {
 	struct cman_join_opts *join;
 
-	join = parse_valid(test, "nodeid=1,peers=2@10.0.0.2,two_node=1");
+	join = parse_valid_options(test, "nodeid=1,peers=2@10.0.0.2,two_node=1");
 	KUNIT_EXPECT_EQ(test, join->two_node, 1);
 	KUNIT_EXPECT_EQ(test, join->wait_for_all, 1);
-	join = parse_valid(test, "nodeid=1,peers=2@10.0.0.2,two_node=1,wait_for_all=0");
+	join = parse_valid_options(test, "nodeid=1,peers=2@10.0.0.2,two_node=1,wait_for_all=0");
 	KUNIT_EXPECT_EQ(test, join->wait_for_all, 0);
 }
 
@@ -210,26 +211,26 @@ static const struct bad_texts {
 	{ "nodeid=1,peers=2@10.0.0.2*2,two_node=1", "two_node=1" },
 };
 
-static void bad_to_desc(const struct bad_texts *bad, char *desc)
+static void describe_invalid_option(const struct bad_texts *bad, char *desc)
 {
 	strscpy(desc, *bad->text ? bad->text : "(nothing)", KUNIT_PARAM_DESC_SIZE);
 }
 
-KUNIT_ARRAY_PARAM(bad, bad_texts, bad_to_desc);
+KUNIT_ARRAY_PARAM(bad, bad_texts, describe_invalid_option);
 
-static void invalid_option_test(struct kunit *test)
+static void invalid_option_is_named_in_error_test(struct kunit *test)
 {
 	const struct bad_texts *bad = test->param_value;
 	struct cman_join_opts *join;
 	char errbuf[160];
 
 	join = test_alloc(test, sizeof(*join));
-	KUNIT_EXPECT_EQ(test, -EINVAL, parse_text(join, bad->text, errbuf, sizeof(errbuf)));
+	KUNIT_EXPECT_EQ(test, -EINVAL, parse_options(join, bad->text, errbuf, sizeof(errbuf)));
 	KUNIT_EXPECT_NOT_NULL_MSG(test, strstr(errbuf, bad->expected),
 				  "\"%s\" does not contain \"%s\"", errbuf, bad->expected);
 }
 
-static void too_many_peers_test(struct kunit *test)
+static void too_many_peers_are_rejected_test(struct kunit *test)
 {
 	struct cman_join_opts *join;
 	char errbuf[160];
@@ -243,10 +244,10 @@ static void too_many_peers_test(struct kunit *test)
 	len = scnprintf(text, size, "nodeid=1,peers=1@10.0.0.1");
 	for (i = 2; i <= CMAN_NODES_MAX; i++)
 		len += scnprintf(text + len, size - len, "+%d@10.0.0.%d", i, i);
-	KUNIT_EXPECT_EQ(test, 0, parse_text(join, text, errbuf, sizeof(errbuf)));
+	KUNIT_EXPECT_EQ(test, 0, parse_options(join, text, errbuf, sizeof(errbuf)));
 	KUNIT_EXPECT_EQ(test, join->nr_peers, CMAN_NODES_MAX);
 	scnprintf(text + len, size - len, "+%d@10.0.0.%d", i, i);
-	KUNIT_EXPECT_EQ(test, -EINVAL, parse_text(join, text, errbuf, sizeof(errbuf)));
+	KUNIT_EXPECT_EQ(test, -EINVAL, parse_options(join, text, errbuf, sizeof(errbuf)));
 	KUNIT_EXPECT_NOT_NULL(test, strstr(errbuf, "peers="));
 
 	/* The limit on the number of nodes includes the local node, even if peers= omits it. */
@@ -254,10 +255,10 @@ static void too_many_peers_test(struct kunit *test)
 	text[len] = '\0';
 	memmove(text + 8 + 1, text + 8, len - 8 + 1);
 	text[8] = '9';
-	KUNIT_EXPECT_EQ(test, -EINVAL, parse_text(join, text, errbuf, sizeof(errbuf)));
+	KUNIT_EXPECT_EQ(test, -EINVAL, parse_options(join, text, errbuf, sizeof(errbuf)));
 }
 
-static void fill_node(struct vcs_nodelist_entry *node, u32 nodeid, const char *address)
+static void fill_nodelist_entry(struct vcs_nodelist_entry *node, u32 nodeid, const char *address)
 {
 	struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)&node->addr[0];
 
@@ -269,7 +270,7 @@ static void fill_node(struct vcs_nodelist_entry *node, u32 nodeid, const char *a
 }
 
 /* A nodelist of 64 nodes with full-length addresses, followed by invalid nodelists. */
-static void nodelist_argument_test(struct kunit *test)
+static void nodelist_argument_is_validated_test(struct kunit *test)
 {
 	struct vcs_join_args args = { .options = "nodeid=64,port=7000" };
 	struct vcs_nodelist_entry *nodes;
@@ -281,7 +282,7 @@ static void nodelist_argument_test(struct kunit *test)
 	nodes = test_alloc(test, (CMAN_NODES_MAX + 1) * sizeof(*nodes));
 	for (i = 0; i <= CMAN_NODES_MAX; i++) {
 		scnprintf(text, sizeof(text), "2001:db8:1234:5678:9abc:def0:1234:%x", 0x1001 + i);
-		fill_node(&nodes[i], i + 1, text);
+		fill_nodelist_entry(&nodes[i], i + 1, text);
 	}
 	args.nodes = nodes;
 	args.nr_nodes = CMAN_NODES_MAX;
@@ -305,7 +306,7 @@ static void nodelist_argument_test(struct kunit *test)
 	nodes[1].votes = CMAN_VOTES_MAX + 1;
 	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, errbuf, sizeof(errbuf)));
 	KUNIT_EXPECT_NOT_NULL(test, strstr(errbuf, "node 2"));
-	fill_node(&nodes[1], 2, "fe80::2");
+	fill_nodelist_entry(&nodes[1], 2, "fe80::2");
 	KUNIT_EXPECT_EQ(test, -EINVAL, cman_join_opts_parse(join, &args, errbuf, sizeof(errbuf)));
 	KUNIT_EXPECT_NOT_NULL(test, strstr(errbuf, "node 2"));
 	nodes[1] = nodes[0];
@@ -314,16 +315,16 @@ static void nodelist_argument_test(struct kunit *test)
 
 static struct kunit_case cman_options_cases[] = {
 	KUNIT_CASE(peers_are_sorted_test),
-	KUNIT_CASE(nodelist_argument_test),
-	KUNIT_CASE(local_node_is_added_test),
-	KUNIT_CASE(own_port_test),
-	KUNIT_CASE(ipv6_test),
-	KUNIT_CASE(links_test),
-	KUNIT_CASE(defaults_test),
-	KUNIT_CASE(profile_test),
+	KUNIT_CASE(nodelist_argument_is_validated_test),
+	KUNIT_CASE(local_node_is_added_to_peers_test),
+	KUNIT_CASE(own_peer_entry_overrides_port_option_test),
+	KUNIT_CASE(ipv6_addresses_are_parsed_test),
+	KUNIT_CASE(multiple_links_per_peer_are_parsed_test),
+	KUNIT_CASE(omitted_options_get_defaults_test),
+	KUNIT_CASE(explicit_options_override_profile_test),
 	KUNIT_CASE(two_node_implies_wait_for_all_test),
-	KUNIT_CASE_PARAM(invalid_option_test, bad_gen_params),
-	KUNIT_CASE(too_many_peers_test),
+	KUNIT_CASE_PARAM(invalid_option_is_named_in_error_test, bad_gen_params),
+	KUNIT_CASE(too_many_peers_are_rejected_test),
 	{}
 };
 

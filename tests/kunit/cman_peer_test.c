@@ -24,15 +24,16 @@ static struct {
 	struct cman_ctl ctl;
 } tx;
 
-void cman_tx_ctl_to_node_locked(struct cman_engine *engine, u32 index, const struct cman_ctl *ctl)
+void cman_tx_control_to_node_locked(struct cman_engine *engine, u32 index,
+				    const struct cman_ctl *ctl)
 {
 	tx.to_peer++;
 	tx.on_all_links++;
 	tx.ctl = *ctl;
 }
 
-void cman_tx_ctl_locked(struct cman_engine *engine, const union cman_addr *addr,
-			const struct cman_ctl *ctl)
+void cman_tx_control_to_addr_locked(struct cman_engine *engine, const union cman_addr *addr,
+				    const struct cman_ctl *ctl)
 {
 	if (addr->in.sin_addr.s_addr == htonl(PEER_IP))
 		tx.to_peer++;
@@ -85,7 +86,7 @@ static void peer_test_exit(struct kunit *test)
 }
 
 /* Receive a packet from @ip that claims to be from an unverified incarnation of node 2. */
-static void receive_unverified(struct cman_engine *engine, u64 incarnation, u32 ip)
+static void receive_unverified_packet(struct cman_engine *engine, u64 incarnation, u32 ip)
 {
 	union cman_addr from = ipv4_addr(ip);
 	struct cman_packet packet = {
@@ -93,7 +94,7 @@ static void receive_unverified(struct cman_engine *engine, u64 incarnation, u32 
 		.outer = { .nodeid = 2, .incarnation = incarnation },
 	};
 
-	cman_remote_probe_locked(engine, &packet);
+	cman_remote_send_probe_locked(engine, &packet);
 }
 
 /* A flood from other addresses must not keep the real peer from being probed. */
@@ -103,20 +104,20 @@ static void probes_are_rate_limited_test(struct kunit *test)
 	u32 i;
 
 	for (i = 0; i < FLOOD_COUNT; i++)
-		receive_unverified(engine, 5, OTHER_IP + i);
+		receive_unverified_packet(engine, 5, OTHER_IP + i);
 	KUNIT_EXPECT_LT(test, tx.to_peer, FLOOD_COUNT / 2);
 	KUNIT_EXPECT_LT(test, tx.to_others, FLOOD_COUNT / 2);
-	receive_unverified(engine, 6, PEER_IP);
+	receive_unverified_packet(engine, 6, PEER_IP);
 	KUNIT_EXPECT_EQ(test, tx.ctl.incarnation, 6);
 	/* The peer's next heartbeat causes another probe. */
 	tx.ctl.incarnation = 0;
 	usleep_range(10000, 20000);
-	receive_unverified(engine, 6, PEER_IP);
+	receive_unverified_packet(engine, 6, PEER_IP);
 	KUNIT_EXPECT_EQ(test, tx.ctl.incarnation, 6);
 }
 
-static enum cman_drop receive_ctl(struct cman_engine *engine, const struct cman_ctl *ctl,
-				  u64 incarnation)
+static enum cman_drop receive_control_packet(struct cman_engine *engine, const struct cman_ctl *ctl,
+					     u64 incarnation)
 {
 	union cman_addr from = ipv4_addr(PEER_IP), to = ipv4_addr(LOCAL_IP);
 	u8 data[CMAN_CTL_LEN];
@@ -125,7 +126,7 @@ static enum cman_drop receive_ctl(struct cman_engine *engine, const struct cman_
 		.outer = { .nodeid = 2, .incarnation = incarnation, .seq = 1 },
 	};
 
-	cman_ctl_encode(ctl, data);
+	cman_control_msg_encode(ctl, data);
 	return cman_remote_recv_probe_locked(engine, &packet);
 }
 
@@ -133,10 +134,10 @@ static enum cman_drop receive_probe(struct cman_engine *engine, u64 mac)
 {
 	struct cman_ctl ctl = { .type = CMAN_CTL_PROBE, .incarnation = 77, .mac = mac };
 
-	return receive_ctl(engine, &ctl, 5);
+	return receive_control_packet(engine, &ctl, 5);
 }
 
-static void replies_are_rate_limited_test(struct kunit *test)
+static void probe_replies_are_rate_limited_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 	u32 i;
@@ -149,36 +150,36 @@ static void replies_are_rate_limited_test(struct kunit *test)
 }
 
 /* A probe for another incarnation or address is dropped: it was replayed or forwarded. */
-static void misdirected_probe_test(struct kunit *test)
+static void misdirected_probe_is_dropped_test(struct kunit *test)
 {
 	struct cman_ctl ctl = { .type = CMAN_CTL_PROBE, .incarnation = 76 };
 	union cman_addr elsewhere = ipv4_addr(OTHER_IP);
 
-	KUNIT_EXPECT_EQ(test, receive_ctl(test->priv, &ctl, 5), CMAN_DROP_STALE);
+	KUNIT_EXPECT_EQ(test, receive_control_packet(test->priv, &ctl, 5), CMAN_DROP_STALE);
 	ctl.incarnation = 77;
 	cman_addr_to_wire(&ctl.addr, &elsewhere);
-	KUNIT_EXPECT_EQ(test, receive_ctl(test->priv, &ctl, 5), CMAN_DROP_STATE);
+	KUNIT_EXPECT_EQ(test, receive_control_packet(test->priv, &ctl, 5), CMAN_DROP_STATE);
 }
 
 /*
  * A probe that names this node's address on link 1 must be dropped. It comes from a peer whose
  * nodelist lacks that link, and a reply would make the peer use the address for link 0.
  */
-static void probe_of_extra_link_test(struct kunit *test)
+static void probe_for_link1_address_is_dropped_test(struct kunit *test)
 {
 	struct cman_ctl ctl = { .type = CMAN_CTL_PROBE, .incarnation = 77 };
 	union cman_addr local = ipv4_addr(LOCAL_IP);
 	struct cman_engine *engine = test->priv;
 
 	cman_addr_to_wire(&ctl.addr, &local);
-	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &ctl, 5), CMAN_DROP_NONE);
+	KUNIT_EXPECT_EQ(test, receive_control_packet(engine, &ctl, 5), CMAN_DROP_NONE);
 	engine->remotes[engine->sm->self].links[1].addr = local;
 	ctl.mac++;
-	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &ctl, 5), CMAN_DROP_STATE);
+	KUNIT_EXPECT_EQ(test, receive_control_packet(engine, &ctl, 5), CMAN_DROP_STATE);
 	/* Link 1 has been removed from the nodelist, but the host still has its address. */
 	engine->remotes[engine->sm->self].links[1] = (struct cman_link){ .prev_addr = local };
 	ctl.mac++;
-	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &ctl, 5), CMAN_DROP_STATE);
+	KUNIT_EXPECT_EQ(test, receive_control_packet(engine, &ctl, 5), CMAN_DROP_STATE);
 }
 
 /* Probes and replies use all links, because the incoming link may work in one direction only. */
@@ -187,7 +188,7 @@ static void probes_use_all_links_test(struct kunit *test)
 	struct cman_engine *engine = test->priv;
 
 	engine->remotes[0].links[1].addr = ipv4_addr(OTHER_IP);
-	receive_unverified(engine, 5, OTHER_IP);
+	receive_unverified_packet(engine, 5, OTHER_IP);
 	KUNIT_EXPECT_EQ(test, tx.on_all_links, 1);
 	receive_probe(engine, 1);
 	KUNIT_EXPECT_EQ(test, tx.on_all_links, 2);
@@ -198,7 +199,7 @@ static void probes_use_all_links_test(struct kunit *test)
  * A member still uses its old address on link 0, and replies to a probe over link 1. That reply
  * must not replace the verified address of link 0.
  */
-static void reply_over_extra_link_keeps_address_test(struct kunit *test)
+static void reply_over_link1_keeps_link0_address_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 	struct cman_remote *remote = &engine->remotes[0];
@@ -210,14 +211,14 @@ static void reply_over_extra_link_keeps_address_test(struct kunit *test)
 	remote->links[1].addr = ipv4_addr(PEER_IP);
 	remote->replay.senders[0].incarnation = 5;
 	remote->verified[0].addr = old;
-	receive_unverified(engine, 5, PEER_IP);
+	receive_unverified_packet(engine, 5, PEER_IP);
 	reply = tx.ctl;
 	reply.type = CMAN_CTL_PROBE_REPLY;
-	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &reply, 5), CMAN_DROP_NONE);
+	KUNIT_EXPECT_EQ(test, receive_control_packet(engine, &reply, 5), CMAN_DROP_NONE);
 	KUNIT_EXPECT_TRUE(test, cman_addr_equal(&remote->verified[0].addr, &old));
 }
 
-static void known_source_test(struct kunit *test)
+static void known_source_needs_listed_or_verified_address_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 	union cman_addr from = ipv4_addr(PEER_IP);
@@ -233,49 +234,49 @@ static void known_source_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, cman_remote_source_is_known_locked(engine, &packet));
 }
 
-static void duplicate_moves_only_a_failed_link_test(struct kunit *test)
+static void duplicate_packet_probes_only_if_link_is_down_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 	union cman_addr from = ipv4_addr(OTHER_IP);
 	struct cman_packet packet = { .from = &from, .outer = { .nodeid = 2, .incarnation = 5 } };
 
-	cman_remote_check_dup_source_locked(engine, &packet);
+	cman_check_dup_packet_source_locked(engine, &packet);
 	KUNIT_EXPECT_EQ(test, tx.to_others, 0);
 	engine->remotes[0].links[0].health.state = VCS_LINK_DOWN;
-	cman_remote_check_dup_source_locked(engine, &packet);
+	cman_check_dup_packet_source_locked(engine, &packet);
 	KUNIT_EXPECT_EQ(test, tx.to_others, 1);
 }
 
 /* Only a timely reply to this node's own probe proves that a peer is alive. */
-static void replayed_reply_test(struct kunit *test)
+static void replayed_probe_reply_is_dropped_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 	struct cman_ctl reply;
 
 	engine->detection_ms = 10000;
-	receive_unverified(engine, 5, PEER_IP);
+	receive_unverified_packet(engine, 5, PEER_IP);
 	reply = tx.ctl;
 	reply.type = CMAN_CTL_PROBE_REPLY;
-	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &reply, 6), CMAN_DROP_STALE);
+	KUNIT_EXPECT_EQ(test, receive_control_packet(engine, &reply, 6), CMAN_DROP_STALE);
 	reply.mac++;
-	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &reply, 5), CMAN_DROP_STALE);
+	KUNIT_EXPECT_EQ(test, receive_control_packet(engine, &reply, 5), CMAN_DROP_STALE);
 	reply.mac--;
-	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &reply, 5), CMAN_DROP_NONE);
+	KUNIT_EXPECT_EQ(test, receive_control_packet(engine, &reply, 5), CMAN_DROP_NONE);
 	engine->detection_ms = 10;
 	usleep_range(10000, 20000);
-	KUNIT_EXPECT_EQ(test, receive_ctl(engine, &reply, 5), CMAN_DROP_STALE);
+	KUNIT_EXPECT_EQ(test, receive_control_packet(engine, &reply, 5), CMAN_DROP_STALE);
 }
 
 static struct kunit_case cman_peer_cases[] = {
 	KUNIT_CASE(probes_are_rate_limited_test),
-	KUNIT_CASE(replies_are_rate_limited_test),
-	KUNIT_CASE(misdirected_probe_test),
-	KUNIT_CASE(probe_of_extra_link_test),
+	KUNIT_CASE(probe_replies_are_rate_limited_test),
+	KUNIT_CASE(misdirected_probe_is_dropped_test),
+	KUNIT_CASE(probe_for_link1_address_is_dropped_test),
 	KUNIT_CASE(probes_use_all_links_test),
-	KUNIT_CASE(reply_over_extra_link_keeps_address_test),
-	KUNIT_CASE(known_source_test),
-	KUNIT_CASE(duplicate_moves_only_a_failed_link_test),
-	KUNIT_CASE(replayed_reply_test),
+	KUNIT_CASE(reply_over_link1_keeps_link0_address_test),
+	KUNIT_CASE(known_source_needs_listed_or_verified_address_test),
+	KUNIT_CASE(duplicate_packet_probes_only_if_link_is_down_test),
+	KUNIT_CASE(replayed_probe_reply_is_dropped_test),
 	{ }
 };
 

@@ -4,7 +4,7 @@
 #include "../../cman_plugin/proto/quorum.h"
 #include "suite.h"
 
-/* Returns nodes 1, 2, ..., each with the votes of one digit in @votes. */
+/* Returns a configuration with one node for each digit in @votes. The digit is its votes. */
 static struct cman_config *make_config(struct kunit *test, const char *votes)
 {
 	struct cman_config *config;
@@ -15,18 +15,18 @@ static struct cman_config *make_config(struct kunit *test, const char *votes)
 	return config;
 }
 
-static void majority_test(struct kunit *test)
+static void majority_counts_weighted_votes_test(struct kunit *test)
 {
 	const struct cman_nodelist *nodes = &make_config(test, "1203")->nodes;
 
 	KUNIT_EXPECT_TRUE(test, cman_has_majority(nodes, 0x9, false));
 	KUNIT_EXPECT_FALSE(test, cman_has_majority(nodes, 0x3, false));
-	KUNIT_EXPECT_EQ(test, cman_votes(nodes, cman_configured_nodes(nodes)), 6);
-	KUNIT_EXPECT_EQ(test, cman_votes(nodes, 0xa), 5);
-	KUNIT_EXPECT_EQ(test, cman_votes(nodes, 0), 0);
+	KUNIT_EXPECT_EQ(test, cman_sum_votes(nodes, cman_configured_nodes(nodes)), 6);
+	KUNIT_EXPECT_EQ(test, cman_sum_votes(nodes, 0xa), 5);
+	KUNIT_EXPECT_EQ(test, cman_sum_votes(nodes, 0), 0);
 }
 
-static void tie_breaker_test(struct kunit *test)
+static void tie_breaker_is_lowest_voting_nodeid_test(struct kunit *test)
 {
 	struct cman_nodelist *nodes = &make_config(test, "01111")->nodes;
 
@@ -48,7 +48,7 @@ static void tie_breaker_test(struct kunit *test)
  * of neither the old nor the new nodelist. Checks all vote changes for four nodes with 0 to 2 votes
  * each, and all sets of those nodes.
  */
-static void majorities_intersect_test(struct kunit *test)
+static void joint_majority_overlaps_old_and_new_majority_test(struct kunit *test)
 {
 	struct cman_nodelist *old = &make_config(test, "1111")->nodes;
 	struct cman_nodelist *new = &make_config(test, "1111")->nodes;
@@ -77,7 +77,7 @@ static void majorities_intersect_test(struct kunit *test)
 	}
 }
 
-static void full_nodelist_test(struct kunit *test)
+static void full_nodelist_rejects_another_node_test(struct kunit *test)
 {
 	struct cman_nodelist *nodes = &make_config(test, "")->nodes;
 	u32 nodeid;
@@ -92,7 +92,7 @@ static void full_nodelist_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cman_node_index(nodes, 1), CMAN_NO_INDEX);
 }
 
-static void digest_test(struct kunit *test)
+static void nodelist_digest_covers_ids_and_votes_test(struct kunit *test)
 {
 	struct cman_nodelist *nodes = &make_config(test, "121")->nodes;
 	u64 digest = cman_nodelist_digest(nodes, 0);
@@ -142,7 +142,7 @@ static const struct decide_case decide_cases[] = {
 	{ "two_node, both present", "11", 3, 3, 0, 0, 0, true, true },
 };
 
-static void may_decide_test(struct kunit *test)
+static void decision_needs_majority_or_fenced_nodes_test(struct kunit *test)
 {
 	const struct decide_case *c = decide_cases;
 
@@ -161,7 +161,7 @@ static void may_decide_test(struct kunit *test)
 
 		config->two_node = c->two_node;
 		KUNIT_EXPECT_EQ_MSG(test, c->may_decide,
-				    cman_may_decide(config, &count), "%s",
+				    cman_acceptors_may_decide(config, &count), "%s",
 				    c->name);
 	}
 }
@@ -170,7 +170,7 @@ static void may_decide_test(struct kunit *test)
  * P7: the base (the nodes that have been continuously present) must be a majority. If two nodes
  * restarted while this node was isolated, another partition may have admitted them.
  */
-static void base_needs_majority_test(struct kunit *test)
+static void continuously_present_nodes_need_majority_test(struct kunit *test)
 {
 	struct cman_config *config = make_config(test, "11111");
 	struct cman_vote_count count = {
@@ -183,17 +183,17 @@ static void base_needs_majority_test(struct kunit *test)
 		.base = 0x16,
 	};
 
-	KUNIT_EXPECT_TRUE(test, cman_may_decide(config, &count));
+	KUNIT_EXPECT_TRUE(test, cman_acceptors_may_decide(config, &count));
 	count.base = 0x06;
-	KUNIT_EXPECT_FALSE(test, cman_may_decide(config, &count));
+	KUNIT_EXPECT_FALSE(test, cman_acceptors_may_decide(config, &count));
 	/* A node that is not present now does not count towards the base. */
 	count.base = 0x0d;
-	KUNIT_EXPECT_FALSE(test, cman_may_decide(config, &count));
+	KUNIT_EXPECT_FALSE(test, cman_acceptors_may_decide(config, &count));
 	/* The base needs no majority if all acceptors have replied. */
 	count.base = 0;
 	count.acceptors = 0x04;
 	count.ended = 0;
-	KUNIT_EXPECT_TRUE(test, cman_may_decide(config, &count));
+	KUNIT_EXPECT_TRUE(test, cman_acceptors_may_decide(config, &count));
 }
 
 struct evict_case {
@@ -221,7 +221,7 @@ static const struct evict_case evict_cases[] = {
 	  { 0x1c, 0x1c }, 0x1c, 0 },
 };
 
-static void evict_test(struct kunit *test)
+static void dead_and_evicted_nodes_match_reports_test(struct kunit *test)
 {
 	const struct evict_case *c = evict_cases;
 
@@ -246,7 +246,7 @@ static void evict_test(struct kunit *test)
  * With too many broken links for an exact search, the nodes that are not evicted must still all
  * reach each other.
  */
-static void evict_many_test(struct kunit *test)
+static void evictions_resolve_many_broken_links_test(struct kunit *test)
 {
 	struct cman_config *config = make_config(test, "");
 	struct cman_evidence evidence = {
@@ -269,15 +269,15 @@ static void evict_many_test(struct kunit *test)
 }
 
 static struct kunit_case cman_quorum_cases[] = {
-	KUNIT_CASE(majority_test),
-	KUNIT_CASE(tie_breaker_test),
-	KUNIT_CASE(majorities_intersect_test),
-	KUNIT_CASE(full_nodelist_test),
-	KUNIT_CASE(digest_test),
-	KUNIT_CASE(may_decide_test),
-	KUNIT_CASE(base_needs_majority_test),
-	KUNIT_CASE(evict_test),
-	KUNIT_CASE(evict_many_test),
+	KUNIT_CASE(majority_counts_weighted_votes_test),
+	KUNIT_CASE(tie_breaker_is_lowest_voting_nodeid_test),
+	KUNIT_CASE(joint_majority_overlaps_old_and_new_majority_test),
+	KUNIT_CASE(full_nodelist_rejects_another_node_test),
+	KUNIT_CASE(nodelist_digest_covers_ids_and_votes_test),
+	KUNIT_CASE(decision_needs_majority_or_fenced_nodes_test),
+	KUNIT_CASE(continuously_present_nodes_need_majority_test),
+	KUNIT_CASE(dead_and_evicted_nodes_match_reports_test),
+	KUNIT_CASE(evictions_resolve_many_broken_links_test),
 	{}
 };
 

@@ -4,7 +4,7 @@
 #include "reconfig_world.h"
 #include "suite.h"
 
-static void invalid_change_test(struct kunit *test)
+static void invalid_nodelist_change_is_refused_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
@@ -21,39 +21,39 @@ static void invalid_change_test(struct kunit *test)
 	run_ticks(w, WAIT);
 	KUNIT_EXPECT_EQ(test, set_state(w, 1, BIT(3), CMAN_NODE_ACTIVE, false), -ENOTCONN);
 	KUNIT_EXPECT_EQ(test, set_state(w, 1, BIT(2), CMAN_NODE_REMOVED, true), -ENOLINK);
-	KUNIT_EXPECT_EQ(test, version_of(w, 1), 0);
+	KUNIT_EXPECT_EQ(test, nodelist_version(w, 1), 0);
 }
 
 /* Two administrators edit the same nodelist version. The second change must not undo the first. */
-static void concurrent_change_test(struct kunit *test)
+static void concurrent_nodelist_change_is_refused_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 4);
+	struct sm_world *w = create_reconfig_world(test, 4);
 	struct cman_nodelist *second = edit_nodelist(w, 1, BIT(2), CMAN_NODE_REMOVED);
 
 	commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
 	KUNIT_EXPECT_EQ(test, set_nodelist(w, 1, second, false), -ESTALE);
 	run_ticks(w, WAIT);
-	KUNIT_EXPECT_EQ(test, version_of(w, 1), 2);
+	KUNIT_EXPECT_EQ(test, nodelist_version(w, 1), 2);
 }
 
 /*
- * A node whose caller does not store nodelists must not adopt a new nodelist. That caller has sized
- * its arrays for the nodelist that the node joined with.
+ * A node must not adopt a new nodelist if the program that runs its state machine does not store
+ * nodelists. Such a program has sized its arrays for the nodelist that the node joined with.
  */
-static void caller_without_storage_test(struct kunit *test)
+static void node_that_cannot_store_nodelist_keeps_old_one_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 3);
+	struct sm_world *w = create_reconfig_world(test, 3);
 
 	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
 	w->nodes[2].sm->reconfig.stored = 0;
 	sm_run_ticks(w, 3);
-	KUNIT_EXPECT_EQ(test, version_of(w, 1), 1);
-	KUNIT_EXPECT_EQ(test, version_of(w, 2), 0);
+	KUNIT_EXPECT_EQ(test, nodelist_version(w, 1), 1);
+	KUNIT_EXPECT_EQ(test, nodelist_version(w, 2), 0);
 }
 
-static void older_member_prevents_new_fields_test(struct kunit *test)
+static void old_format_member_blocks_new_nodelist_fields_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 3);
+	struct sm_world *w = create_reconfig_world(test, 3);
 	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
 
 	nodes->failure_timeout_ms = 2000;
@@ -66,9 +66,9 @@ static void older_member_prevents_new_fields_test(struct kunit *test)
 }
 
 /* S5: a longer failure timeout also prolongs the search for an existing cluster. */
-static void discovery_follows_the_failure_timeout_test(struct kunit *test)
+static void longer_failure_timeout_extends_discovery_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 3);
+	struct sm_world *w = create_reconfig_world(test, 3);
 	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
 
 	nodes->failure_timeout_ms = VCS_FAILURE_TIMEOUT_MAX_MS;
@@ -77,10 +77,10 @@ static void discovery_follows_the_failure_timeout_test(struct kunit *test)
 	KUNIT_EXPECT_GT(test, cman_formation_wait_ms(w->nodes[2].sm), VCS_FAILURE_TIMEOUT_MAX_MS);
 }
 
-/* T1: the old votes of a joint nodelist must match the current ones, whatever its version. */
+/* T1: a joint nodelist is dropped if its old votes differ from the receiver's current votes. */
 static void joint_old_votes_must_match_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 3);
+	struct sm_world *w = create_reconfig_world(test, 3);
 	struct cman_nodelist *joint = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
 	u8 value[256];
 	struct cman_writer put = { .p = value, .max = sizeof(value) };
@@ -94,16 +94,16 @@ static void joint_old_votes_must_match_test(struct kunit *test)
 	sm_inject(w, 1, 0, &msg);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_STATE);
 	run_ticks(w, WAIT);
-	KUNIT_EXPECT_EQ(test, version_of(w, 0), 0);
+	KUNIT_EXPECT_EQ(test, nodelist_version(w, 0), 0);
 }
 
 /*
  * A member that has lost contact with the other members does not leave merely because a non-member
  * has a newer nodelist.
  */
-static void outdated_member_leaves_test(struct kunit *test)
+static void member_leaves_if_peer_has_newer_nodelist_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 5);
+	struct sm_world *w = create_reconfig_world(test, 5);
 	struct cman_nodelist *nodes = &w->config.nodes;
 
 	w->nodes[4].off = true;
@@ -111,19 +111,19 @@ static void outdated_member_leaves_test(struct kunit *test)
 	partition_nodes(w, BIT(0) | BIT(4));
 	nodes->version = 2;
 	nodes->origin = w->config.nodelist_digest;
-	sm_start(w, 4, 0);
+	sm_start_node(w, 4, 0);
 	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_MEMBER);
 	/* Node 1 does leave when one of the silent members returns with the newer nodelist. */
 	partition_nodes(w, BIT(0) | BIT(1) | BIT(4));
-	sm_start(w, 1, 0);
+	sm_start_node(w, 1, 0);
 	run_ticks(w, WAIT);
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[0], CMAN_LOG_OUTDATED));
 }
 
 static void tombstoned_node_is_notified_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 4);
+	struct sm_world *w = create_reconfig_world(test, 4);
 
 	partition_nodes(w, BIT(3));
 	run_ticks(w, WAIT);
@@ -131,17 +131,17 @@ static void tombstoned_node_is_notified_test(struct kunit *test)
 	commit_node_state(w, BIT(3), CMAN_NODE_TOMBSTONE);
 	partition_nodes(w, 0);
 	run_ticks(w, 3);
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[3], CMAN_ACT_EVICTED, 0));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[3], CMAN_ACT_EVICTED, 0));
 	reboot_node(w, 3);
 	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_EQ(test, w->nodes[3].sm->bootstrap.reported.reason, CMAN_FORM_REMOVED);
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[3], CMAN_ACT_STORE_NODELIST, 0));
+	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[3], CMAN_ACT_STORE_NODELIST, 0));
 }
 
-static void tombstone_reply_rate_limit_test(struct kunit *test)
+static void replies_to_deleted_node_are_rate_limited_test(struct kunit *test)
 {
 	struct cman_msg hello = { .type = CMAN_MSG_HELLO, .role = CMAN_ROLE_DISCOVERING };
-	struct sm_world *w = formed_world(test, 4);
+	struct sm_world *w = create_reconfig_world(test, 4);
 	u32 i;
 
 	w->nodes[3].off = true;
@@ -155,22 +155,22 @@ static void tombstone_reply_rate_limit_test(struct kunit *test)
 	run_ticks(w, 1);
 	sm_inject(w, 3, 0, &hello);
 	KUNIT_EXPECT_EQ(test, w->nr_wire, 1);
-	sm_flush(w);
+	sm_flush_packets(w);
 }
 
 /*
  * P9: nodes 2 and 3 were removed while powered off, and have since formed a cluster with nodelist
  * version 0. Node 1 must not form a second cluster.
  */
-static void tombstoned_nodes_in_cluster_test(struct kunit *test)
+static void cluster_of_deleted_nodes_blocks_formation_test(struct kunit *test)
 {
 	struct cman_event off = { .type = CMAN_EV_CONFIRM_OFF, .powered_off.nodeid = 3 };
-	struct sm_world *w = formed_world(test, 3);
+	struct sm_world *w = create_reconfig_world(test, 3);
 
 	w->config.nodes = *edit_nodelist(w, 0, BIT(1) | BIT(2), CMAN_NODE_TOMBSTONE);
 	w->config.nodes.version = 4;
 	w->config.nodes.origin = w->config.nodelist_digest;
-	sm_start(w, 0, 0);
+	sm_start_node(w, 0, 0);
 	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_DISCOVERING);
 	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->bootstrap.reported.reason, CMAN_FORM_UNKNOWN_NODE);
@@ -184,20 +184,20 @@ static void tombstoned_nodes_in_cluster_test(struct kunit *test)
 	/* Restarting node 2 with a newer nodelist does not end the wait for node 3. */
 	w->config.nodes = w->nodes[0].sm->config.nodes;
 	w->config.nodes.version = 6;
-	sm_start(w, 1, 0);
+	sm_start_node(w, 1, 0);
 	sm_inject(w, 0, 1, &(struct cman_msg){
 		.type = CMAN_MSG_HELLO, .options = w->nodes[0].sm->options,
 		.stored = 5, .version = 4, .origin = w->config.nodes.origin,
 	});
 	run_ticks(w, 2 * WAIT);
-	KUNIT_EXPECT_EQ(test, version_of(w, 0), 6);
+	KUNIT_EXPECT_EQ(test, nodelist_version(w, 0), 6);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_DISCOVERING);
 	sm_send_event(w, 0, &off);
 	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 }
 
-static enum cman_drop send_notice(struct sm_world *w, u32 n, u64 removed_in)
+static enum cman_drop send_removal_notice(struct sm_world *w, u32 n, u64 removed_in)
 {
 	struct cman_event event = { .type = CMAN_EV_REMOVAL_NOTICE, .notice.version = removed_in };
 
@@ -209,10 +209,10 @@ static enum cman_drop send_notice(struct sm_world *w, u32 n, u64 removed_in)
  * Node 3 was removed in version 2 and added again, so it ignores a removal notice for version 2. A
  * notice for version 4 evicts it.
  */
-static void notice_ends_member_test(struct kunit *test)
+static void removal_notice_evicts_member_test(struct kunit *test)
 {
 	const struct cman_removal_notice old = { .version = 2, .proof = U64_MAX };
-	struct sm_world *w = formed_world(test, 3);
+	struct sm_world *w = create_reconfig_world(test, 3);
 	struct cman_nodelist *nodes;
 
 	commit_node_state(w, BIT(3), CMAN_NODE_ACTIVE);
@@ -222,20 +222,20 @@ static void notice_ends_member_test(struct kunit *test)
 	KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
 	run_ticks(w, WAIT);
 	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->config.nodes.node[2].notice.proof, old.proof);
-	KUNIT_EXPECT_EQ(test, send_notice(w, 2, 2), CMAN_DROP_STALE);
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_EVICTED, 0));
-	send_notice(w, 2, 4);
-	KUNIT_EXPECT_NOT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_EVICTED, 0));
+	KUNIT_EXPECT_EQ(test, send_removal_notice(w, 2, 2), CMAN_DROP_STALE);
+	KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[2], CMAN_ACT_EVICTED, 0));
+	send_removal_notice(w, 2, 4);
+	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[2], CMAN_ACT_EVICTED, 0));
 	reboot_node(w, 2);
-	send_notice(w, 2, 4);
+	send_removal_notice(w, 2, 4);
 	run_ticks(w, 2 * WAIT);
 	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->bootstrap.reported.reason, CMAN_FORM_REMOVED);
 }
 
 /* A removal notice that arrives while the node is being admitted stops the join. */
-static void notice_stops_joining_test(struct kunit *test)
+static void removal_notice_aborts_join_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 3);
+	struct sm_world *w = create_reconfig_world(test, 3);
 
 	w->nodes[2].off = true;
 	run_ticks(w, WAIT);
@@ -243,24 +243,24 @@ static void notice_stops_joining_test(struct kunit *test)
 	w->drop_type = CMAN_MSG_CHALLENGE;
 	run_ticks(w, 3);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_JOINING);
-	send_notice(w, 2, 2);
+	send_removal_notice(w, 2, 2);
 	w->drop_type = 0;
 	run_ticks(w, WAIT);
-	KUNIT_EXPECT_NULL(test, sm_find(&w->nodes[2], CMAN_ACT_VIEW, 0));
+	KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[2], CMAN_ACT_VIEW, 0));
 }
 
 /*
  * If one node has received a removal notice, no cluster forms, and that node cannot force a
  * nodelist change.
  */
-static void notice_stops_forming_test(struct kunit *test)
+static void removal_notice_blocks_formation_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 3);
+	struct sm_world *w = create_reconfig_world(test, 3);
 	u32 n;
 
 	for (n = 0; n < 3; n++)
 		reboot_node(w, n);
-	send_notice(w, 2, 2);
+	send_removal_notice(w, 2, 2);
 	run_ticks(w, 4 * WAIT);
 	for (n = 0; n < 2; n++) {
 		KUNIT_EXPECT_EQ(test, w->nodes[n].sm->bootstrap.reported.reason,
@@ -275,10 +275,10 @@ static void notice_stops_forming_test(struct kunit *test)
  * Check that the largest accepted nodelist can be encoded, both alone and in a view. It has 64
  * nodes, of which the last @tombstones are tombstones.
  */
-static void expect_fits(struct kunit *test, u32 tombstones)
+static void expect_largest_nodelist_fits(struct kunit *test, u32 tombstones)
 {
 	struct cman_state *view = test_alloc(test, sizeof(*view));
-	struct sm_world *w = formed_world(test, 3);
+	struct sm_world *w = create_reconfig_world(test, 3);
 	struct cman_writer blob = { .p = w->nodes[1].sm->buf, .max = CMAN_NODELIST_MAX };
 	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
 
@@ -301,16 +301,16 @@ static void expect_fits(struct kunit *test, u32 tombstones)
 	view->nr_former = tombstones;
 	view->nodes = *nodes;
 	view->nodes.version = 2;
-	KUNIT_EXPECT_GT(test, cman_state_encode(view, blob.p, CMAN_VALUE_MAX), 0);
+	KUNIT_EXPECT_GT(test, cman_view_encode(view, blob.p, CMAN_VALUE_MAX), 0);
 	cman_nodelist_encode(&blob, nodes);
 	KUNIT_EXPECT_FALSE(test, blob.error);
-	sm_flush(w);
+	sm_flush_packets(w);
 }
 
-static void largest_nodelist_test(struct kunit *test)
+static void largest_nodelist_can_be_encoded_test(struct kunit *test)
 {
-	expect_fits(test, 0);
-	expect_fits(test, 61);
+	expect_largest_nodelist_fits(test, 0);
+	expect_largest_nodelist_fits(test, 61);
 }
 
 /*
@@ -323,7 +323,7 @@ static void removed_node_gets_no_key_test(struct kunit *test)
 	enum cman_node_state state;
 
 	for (state = CMAN_NODE_REMOVED; state <= CMAN_NODE_TOMBSTONE; state++) {
-		struct sm_world *w = formed_world(test, 4);
+		struct sm_world *w = create_reconfig_world(test, 4);
 		struct cman_nodelist *nodes;
 
 		w->nodes[3].off = true;
@@ -340,7 +340,7 @@ static void removed_node_gets_no_key_test(struct kunit *test)
 		sm_inject(w, 2, 0, &hello);
 		KUNIT_ASSERT_GT(test, w->nr_wire, 0);
 		KUNIT_EXPECT_EQ(test, w->wire[0].data[0], CMAN_MSG_NODELIST);
-		sm_flush(w);
+		sm_flush_packets(w);
 	}
 }
 
@@ -348,23 +348,23 @@ static void removed_node_gets_no_key_test(struct kunit *test)
  * T2: a change waits until a majority has stored the joint nodelist, and the next change waits
  * likewise for the final nodelist. Unlike run_ticks(), sm_run_ticks() stores nothing.
  */
-static void change_waits_until_stored_test(struct kunit *test)
+static void change_waits_until_nodelist_is_stored_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 3);
+	struct sm_world *w = create_reconfig_world(test, 3);
 
 	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
 	sm_run_ticks(w, WAIT);
-	KUNIT_EXPECT_EQ(test, version_of(w, 0), 1);
+	KUNIT_EXPECT_EQ(test, nodelist_version(w, 0), 1);
 	run_ticks(w, 1);
 	sm_run_ticks(w, WAIT);
-	KUNIT_EXPECT_EQ(test, version_of(w, 0), 2);
+	KUNIT_EXPECT_EQ(test, nodelist_version(w, 0), 2);
 	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_REMOVED, false), -EBUSY);
 }
 
 /* T3: a node becomes a tombstone only after it was removed and has left the view. */
-static void tombstone_needs_removal_test(struct kunit *test)
+static void node_must_be_removed_before_tombstone_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 5);
+	struct sm_world *w = create_reconfig_world(test, 5);
 
 	w->nodes[4].off = true;
 	run_ticks(w, WAIT);
@@ -374,9 +374,9 @@ static void tombstone_needs_removal_test(struct kunit *test)
 }
 
 /* T1: a single vote gives no quorum until the change to two_node is complete. */
-static void two_node_waits_for_commit_test(struct kunit *test)
+static void two_node_applies_only_after_commit_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 2);
+	struct sm_world *w = create_reconfig_world(test, 2);
 	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
 
 	nodes->two_node = true;
@@ -388,9 +388,9 @@ static void two_node_waits_for_commit_test(struct kunit *test)
 }
 
 /* T2: a node refuses the nodelist of another cluster, and a view with an older nodelist. */
-static void unrelated_nodelist_test(struct kunit *test)
+static void foreign_or_older_nodelist_is_dropped_test(struct kunit *test)
 {
-	struct sm_world *w = formed_world(test, 3);
+	struct sm_world *w = create_reconfig_world(test, 3);
 	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
 	struct cman_writer put = { .p = w->nodes[0].sm->buf, .max = CMAN_VALUE_MAX };
 	struct cman_msg msg = { .type = CMAN_MSG_NODELIST, .value = put.p };
@@ -409,31 +409,31 @@ static void unrelated_nodelist_test(struct kunit *test)
 	view->members[2].incarnation = w->nodes[2].incarnation;
 	msg.type = CMAN_MSG_DECIDE;
 	msg.slot = 1;
-	msg.value_len = cman_state_encode(view, put.p, CMAN_VALUE_MAX);
+	msg.value_len = cman_view_encode(view, put.p, CMAN_VALUE_MAX);
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 0, 2, &msg), CMAN_DROP_STALE);
-	sm_flush(w);
+	sm_flush_packets(w);
 }
 
 static struct kunit_case cman_reconfig_cases[] = {
-	KUNIT_CASE(invalid_change_test),
-	KUNIT_CASE(concurrent_change_test),
-	KUNIT_CASE(caller_without_storage_test),
-	KUNIT_CASE(older_member_prevents_new_fields_test),
-	KUNIT_CASE(discovery_follows_the_failure_timeout_test),
+	KUNIT_CASE(invalid_nodelist_change_is_refused_test),
+	KUNIT_CASE(concurrent_nodelist_change_is_refused_test),
+	KUNIT_CASE(node_that_cannot_store_nodelist_keeps_old_one_test),
+	KUNIT_CASE(old_format_member_blocks_new_nodelist_fields_test),
+	KUNIT_CASE(longer_failure_timeout_extends_discovery_test),
 	KUNIT_CASE(joint_old_votes_must_match_test),
-	KUNIT_CASE(outdated_member_leaves_test),
+	KUNIT_CASE(member_leaves_if_peer_has_newer_nodelist_test),
 	KUNIT_CASE(tombstoned_node_is_notified_test),
-	KUNIT_CASE(tombstone_reply_rate_limit_test),
-	KUNIT_CASE(tombstoned_nodes_in_cluster_test),
-	KUNIT_CASE(notice_ends_member_test),
-	KUNIT_CASE(notice_stops_joining_test),
-	KUNIT_CASE(notice_stops_forming_test),
-	KUNIT_CASE(largest_nodelist_test),
+	KUNIT_CASE(replies_to_deleted_node_are_rate_limited_test),
+	KUNIT_CASE(cluster_of_deleted_nodes_blocks_formation_test),
+	KUNIT_CASE(removal_notice_evicts_member_test),
+	KUNIT_CASE(removal_notice_aborts_join_test),
+	KUNIT_CASE(removal_notice_blocks_formation_test),
+	KUNIT_CASE(largest_nodelist_can_be_encoded_test),
 	KUNIT_CASE(removed_node_gets_no_key_test),
-	KUNIT_CASE(change_waits_until_stored_test),
-	KUNIT_CASE(tombstone_needs_removal_test),
-	KUNIT_CASE(two_node_waits_for_commit_test),
-	KUNIT_CASE(unrelated_nodelist_test),
+	KUNIT_CASE(change_waits_until_nodelist_is_stored_test),
+	KUNIT_CASE(node_must_be_removed_before_tombstone_test),
+	KUNIT_CASE(two_node_applies_only_after_commit_test),
+	KUNIT_CASE(foreign_or_older_nodelist_is_dropped_test),
 	{}
 };
 

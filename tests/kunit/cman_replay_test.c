@@ -22,7 +22,7 @@ static enum cman_replay_verdict check_packet(struct cman_replay *r, u64 incarnat
 	return cman_replay_check(r, &outer, type, now_ms, LATE);
 }
 
-static void verify_sender(struct cman_replay *r, u64 member, u64 incarnation, u64 seq, u64 now_ms)
+static void mark_verified(struct cman_replay *r, u64 member, u64 incarnation, u64 seq, u64 now_ms)
 {
 	struct cman_outer outer = {
 		.incarnation = incarnation,
@@ -39,31 +39,31 @@ static enum cman_replay_verdict check_seq(struct cman_replay *r, u64 incarnation
 }
 
 /* A recorded packet that is replayed later must not make a dead link look healthy. */
-static void recent_copy_test(struct kunit *test)
+static void old_duplicate_packet_is_not_recent_test(struct kunit *test)
 {
 	struct cman_outer outer = { .incarnation = INCARNATION, .seq = 2, .sent_ms = BEAT - 12345 };
 	struct cman_replay r = { };
 
-	verify_sender(&r, 0, INCARNATION, 1, BEAT);
+	mark_verified(&r, 0, INCARNATION, 1, BEAT);
 	KUNIT_ASSERT_EQ(test, check_packet(&r, INCARNATION, 2, HELLO, BEAT, BEAT + 2),
 			CMAN_REPLAY_ACCEPT);
-	KUNIT_EXPECT_TRUE(test, cman_replay_is_recent(&r, &outer, BEAT + LATE, LATE));
-	KUNIT_EXPECT_FALSE(test, cman_replay_is_recent(&r, &outer, BEAT + 2 * LATE, LATE));
+	KUNIT_EXPECT_TRUE(test, cman_replay_packet_is_recent(&r, &outer, BEAT + LATE, LATE));
+	KUNIT_EXPECT_FALSE(test, cman_replay_packet_is_recent(&r, &outer, BEAT + 2 * LATE, LATE));
 	/*
 	 * The timestamp wraps around after 49 days, so it cannot prove that a packet outside the
 	 * sequence window is recent.
 	 */
 	check_seq(&r, INCARNATION, 2 + CMAN_REPLAY_BITS);
-	KUNIT_EXPECT_FALSE(test, cman_replay_is_recent(&r, &outer, BEAT + LATE, LATE));
+	KUNIT_EXPECT_FALSE(test, cman_replay_packet_is_recent(&r, &outer, BEAT + LATE, LATE));
 }
 
-static void window_test(struct kunit *test)
+static void replay_window_accepts_each_seq_once_test(struct kunit *test)
 {
 	struct cman_replay r = { };
 	u64 seq;
 
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE, check_seq(&r, INCARNATION, 1));
-	verify_sender(&r, 0, INCARNATION, 1, BEAT);
+	mark_verified(&r, 0, INCARNATION, 1, BEAT);
 	for (seq = 2; seq < 1000; seq += 3) {
 		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, check_seq(&r, INCARNATION, seq));
 		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, check_seq(&r, INCARNATION, seq));
@@ -79,12 +79,12 @@ static void window_test(struct kunit *test)
 }
 
 /* A delayed heartbeat is dropped once a newer one has been received. */
-static void missed_heartbeat_test(struct kunit *test)
+static void heartbeat_older_than_latest_is_dropped_test(struct kunit *test)
 {
 	struct cman_replay r = { };
 	u64 now = 10000;
 
-	verify_sender(&r, INCARNATION, INCARNATION, 1, now);
+	mark_verified(&r, INCARNATION, INCARNATION, 1, now);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
 			check_packet(&r, INCARNATION, 2, HELLO, now, now + 2));
 	/* Packets 3 to 6 are delayed. */
@@ -98,12 +98,12 @@ static void missed_heartbeat_test(struct kunit *test)
 }
 
 /* A JOIN is accepted even if a newer heartbeat has overtaken it, and vice versa. */
-static void overtaken_by_heartbeat_test(struct kunit *test)
+static void reordered_join_and_heartbeat_are_accepted_test(struct kunit *test)
 {
 	struct cman_replay r = { };
 	u64 now = 10000;
 
-	verify_sender(&r, 0, INCARNATION, 1, now);
+	mark_verified(&r, 0, INCARNATION, 1, now);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
 			check_packet(&r, INCARNATION, 4, HELLO, now, now + 2));
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
@@ -120,26 +120,26 @@ static void overtaken_by_heartbeat_test(struct kunit *test)
 }
 
 /* A probe reply that arrives after a newer JOIN must not make an older JOIN acceptable again. */
-static void probe_reply_overtaken_by_join_test(struct kunit *test)
+static void late_probe_reply_does_not_allow_older_join_test(struct kunit *test)
 {
 	struct cman_replay r = { };
 	u64 now = 10000;
 
-	verify_sender(&r, 0, INCARNATION, 1, now);
+	mark_verified(&r, 0, INCARNATION, 1, now);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
 			check_packet(&r, INCARNATION, 4, CMAN_MSG_JOIN, now, now + 2));
-	verify_sender(&r, 0, INCARNATION, 2, now);
+	mark_verified(&r, 0, INCARNATION, 2, now);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
 			check_packet(&r, INCARNATION, 3, CMAN_MSG_JOIN, now, now + 3));
 }
 
 /* A delayed REFUSED is dropped: it would abort a join that has since been admitted. */
-static void outdated_refusal_test(struct kunit *test)
+static void delayed_refusal_is_dropped_test(struct kunit *test)
 {
 	struct cman_replay r = { };
 	u64 now = 10000;
 
-	verify_sender(&r, 0, INCARNATION, 1, now);
+	mark_verified(&r, 0, INCARNATION, 1, now);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
 			check_packet(&r, INCARNATION, 4, HELLO, now + BEAT, now + BEAT + 2));
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
@@ -152,7 +152,7 @@ static void outdated_refusal_test(struct kunit *test)
  * An attacker holds back a packet while its sender is paused with a stopped clock. The next probe
  * reply resets the clock offset, so only the sequence number still shows that the packet is old.
  */
-static void withheld_during_pause_test(struct kunit *test)
+static void packet_withheld_during_pause_is_dropped_test(struct kunit *test)
 {
 	static const u8 types[] = { HELLO, CMAN_MSG_JOIN, CMAN_MSG_REFUSED, CMAN_MSG_EVICTED };
 	u64 now = 10000, resumed = now + 3600000;
@@ -161,20 +161,20 @@ static void withheld_during_pause_test(struct kunit *test)
 	for (i = 0; i < ARRAY_SIZE(types); i++) {
 		struct cman_replay r = { };
 
-		verify_sender(&r, 0, INCARNATION, 1, now);
-		verify_sender(&r, 0, INCARNATION, 3, resumed);
+		mark_verified(&r, 0, INCARNATION, 1, now);
+		mark_verified(&r, 0, INCARNATION, 3, resumed);
 		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
 				check_packet(&r, INCARNATION, 2, types[i], resumed, resumed + 2));
 	}
 }
 
 /* Replaying the last heartbeats of a dead node only triggers probes of that node. */
-static void late_heartbeat_test(struct kunit *test)
+static void late_heartbeat_triggers_probe_test(struct kunit *test)
 {
 	struct cman_replay r = { };
 	u64 now = 10000, seq;
 
-	verify_sender(&r, INCARNATION, INCARNATION, 1, now);
+	mark_verified(&r, INCARNATION, INCARNATION, 1, now);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
 			check_packet(&r, INCARNATION, 2, HELLO, now, now + 2));
 	for (seq = 3; seq < 8; seq++)
@@ -183,40 +183,40 @@ static void late_heartbeat_test(struct kunit *test)
 					     now + seq * BEAT + LATE + 10));
 	/* If the node was only paused, it replies to the probe and is accepted again. */
 	now += 5000;
-	verify_sender(&r, INCARNATION, INCARNATION, 10, now + 1000);
+	mark_verified(&r, INCARNATION, INCARNATION, 10, now + 1000);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
 			check_packet(&r, INCARNATION, 11, HELLO, now + 1098, now + 1100));
 	/* Replaying that reply has no effect. */
-	verify_sender(&r, INCARNATION, INCARNATION, 10, now + 3000);
+	mark_verified(&r, INCARNATION, INCARNATION, 10, now + 3000);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE,
 			check_packet(&r, INCARNATION, 12, HELLO, now + 1198, now + 3000));
 }
 
 /* A clock drift of 0.1% does not cause a probe. */
-static void drift_test(struct kunit *test)
+static void small_clock_drift_is_tolerated_test(struct kunit *test)
 {
 	struct cman_replay r = { };
 	u64 now = 10000, beat;
 
-	verify_sender(&r, INCARNATION, INCARNATION, 1, now);
+	mark_verified(&r, INCARNATION, INCARNATION, 1, now);
 	for (beat = 1; beat < 36000; beat++)
 		KUNIT_ASSERT_EQ(test, CMAN_REPLAY_ACCEPT,
 				check_packet(&r, INCARNATION, 1 + beat, HELLO, now + beat * BEAT,
 					     now + beat * BEAT + 2 + beat / 10));
 }
 
-static void incarnations_test(struct kunit *test)
+static void other_incarnations_do_not_reset_member_window_test(struct kunit *test)
 {
 	struct cman_replay r = { };
 	u64 other;
 
-	verify_sender(&r, 0, INCARNATION, 5, 1000);
+	mark_verified(&r, 0, INCARNATION, 5, 1000);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, check_seq(&r, INCARNATION, 6));
 	/* A packet from before the probe reply may be a replay. */
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, check_seq(&r, INCARNATION, 4));
 	/* Packets from other incarnations never displace the member's replay window. */
 	for (other = 100; other < 110; other++) {
-		verify_sender(&r, INCARNATION, other, 1, 1000);
+		mark_verified(&r, INCARNATION, other, 1, 1000);
 		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, check_seq(&r, other, 2));
 	}
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, check_seq(&r, INCARNATION, 6));
@@ -224,19 +224,19 @@ static void incarnations_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE, check_seq(&r, 100, 3));
 }
 
-static void duplicate_nodeid_test(struct kunit *test)
+static void two_live_incarnations_mean_duplicate_nodeid_test(struct kunit *test)
 {
 	struct cman_replay r = { };
 	u64 now = 10000;
 
 	/* A restarted node is not reported as a duplicate node ID. */
-	verify_sender(&r, 0, 1, 1, now);
+	mark_verified(&r, 0, 1, 1, now);
 	check_packet(&r, 1, 2, HELLO, now + 3000, now + 3000);
-	verify_sender(&r, 0, 2, 1, now + 9000);
+	mark_verified(&r, 0, 2, 1, now + 9000);
 	check_packet(&r, 2, 2, HELLO, now + 12000, now + 12000);
 	KUNIT_EXPECT_FALSE(test, cman_replay_is_duplicate_nodeid(&r, now + 12000, 1000));
 	/* A duplicate is reported for as long as the first incarnation keeps sending. */
-	verify_sender(&r, 0, 1, 3, now + 12000);
+	mark_verified(&r, 0, 1, 3, now + 12000);
 	KUNIT_EXPECT_TRUE(test, cman_replay_is_duplicate_nodeid(&r, now + 12500, 1000));
 	KUNIT_EXPECT_FALSE(test, cman_replay_is_duplicate_nodeid(&r, now + 13000, 1000));
 }
@@ -267,7 +267,7 @@ static struct frag_test *frag_test_create(struct kunit *test)
 }
 
 /* Messages of all lengths, with their fragments in reverse order. */
-static void reassembly_test(struct kunit *test)
+static void reversed_fragments_are_reassembled_test(struct kunit *test)
 {
 	struct frag_test *w = frag_test_create(test);
 	const u8 *message = NULL;
@@ -287,7 +287,7 @@ static void reassembly_test(struct kunit *test)
 }
 
 /* Two messages are reassembled concurrently, and displace older incomplete ones. */
-static void interleaved_fragments_test(struct kunit *test)
+static void interleaved_fragments_are_reassembled_test(struct kunit *test)
 {
 	struct frag_test *w = frag_test_create(test);
 	size_t msg_len;
@@ -301,7 +301,7 @@ static void interleaved_fragments_test(struct kunit *test)
 	KUNIT_EXPECT_NULL(test, add_fragment(w, 1, 800, 1, &msg_len));
 }
 
-static void invalid_fragments_test(struct kunit *test)
+static void invalid_fragments_are_dropped_test(struct kunit *test)
 {
 	struct frag_test *w = frag_test_create(test);
 	struct cman_outer outer = { .incarnation = INCARNATION, .seq = 100 };
@@ -336,20 +336,20 @@ static void invalid_fragments_test(struct kunit *test)
 }
 
 static struct kunit_case cman_replay_cases[] = {
-	KUNIT_CASE(recent_copy_test),
-	KUNIT_CASE(window_test),
-	KUNIT_CASE(missed_heartbeat_test),
-	KUNIT_CASE(overtaken_by_heartbeat_test),
-	KUNIT_CASE(probe_reply_overtaken_by_join_test),
-	KUNIT_CASE(outdated_refusal_test),
-	KUNIT_CASE(withheld_during_pause_test),
-	KUNIT_CASE(late_heartbeat_test),
-	KUNIT_CASE(drift_test),
-	KUNIT_CASE(incarnations_test),
-	KUNIT_CASE(duplicate_nodeid_test),
-	KUNIT_CASE(reassembly_test),
-	KUNIT_CASE(interleaved_fragments_test),
-	KUNIT_CASE(invalid_fragments_test),
+	KUNIT_CASE(old_duplicate_packet_is_not_recent_test),
+	KUNIT_CASE(replay_window_accepts_each_seq_once_test),
+	KUNIT_CASE(heartbeat_older_than_latest_is_dropped_test),
+	KUNIT_CASE(reordered_join_and_heartbeat_are_accepted_test),
+	KUNIT_CASE(late_probe_reply_does_not_allow_older_join_test),
+	KUNIT_CASE(delayed_refusal_is_dropped_test),
+	KUNIT_CASE(packet_withheld_during_pause_is_dropped_test),
+	KUNIT_CASE(late_heartbeat_triggers_probe_test),
+	KUNIT_CASE(small_clock_drift_is_tolerated_test),
+	KUNIT_CASE(other_incarnations_do_not_reset_member_window_test),
+	KUNIT_CASE(two_live_incarnations_mean_duplicate_nodeid_test),
+	KUNIT_CASE(reversed_fragments_are_reassembled_test),
+	KUNIT_CASE(interleaved_fragments_are_reassembled_test),
+	KUNIT_CASE(invalid_fragments_are_dropped_test),
 	{ }
 };
 

@@ -5,7 +5,7 @@
 #include "sm_world.h"
 #include "suite.h"
 
-#define INCARNATION(n) (7000 + (n))	/* of node ID n */
+#define INCARNATION(n) (7000 + (n))	/* n is a node ID */
 
 enum state { DISCOVERING, JOINING, MEMBER, LINGERING, HAS_ENDED, NR_STATES };
 
@@ -90,7 +90,7 @@ static void fill_msg(struct test_node *s, u8 type)
 	cman_options_from_config(&msg->options, &s->config);
 	fill_view(s, type >= CMAN_MSG_FORM_PREPARE ? 1 : 2, true);
 	msg->value = s->value;
-	msg->value_len = cman_state_encode(&s->view, s->value, sizeof(s->value));
+	msg->value_len = cman_view_encode(&s->view, s->value, sizeof(s->value));
 	if (type == CMAN_MSG_PROMISE || type == CMAN_MSG_FORM_PROMISE)
 		msg->value_len = 0;
 }
@@ -101,7 +101,7 @@ static void receive_decision(struct test_node *s, u64 slot, bool with_self)
 	fill_view(s, slot, with_self);
 	s->msg.generation = slot - 1;
 	s->msg.slot = slot;
-	s->msg.value_len = cman_state_encode(&s->view, s->value, sizeof(s->value));
+	s->msg.value_len = cman_view_encode(&s->view, s->value, sizeof(s->value));
 	receive_msg(s, 1);
 }
 
@@ -151,7 +151,7 @@ static struct test_node *test_node_create(struct kunit *test, u32 nodes)
 	return s;
 }
 
-static enum state state_of(const struct test_node *s)
+static enum state get_node_state(const struct test_node *s)
 {
 	struct cman_status status;
 
@@ -205,7 +205,7 @@ static const struct {
 	ROW(RECONFIG, ALL(STATE), ALL(STATE), ALL(STATE), ALL(STATE)),
 };
 
-static void packets_test(struct kunit *test)
+static void every_message_type_in_every_state_test(struct kunit *test)
 {
 	struct test_node *s = test_node_create(test, 3);
 	enum state state, next;
@@ -216,7 +216,7 @@ static void packets_test(struct kunit *test)
 		for (state = 0; state < NR_STATES; state++) {
 			next = packets[i].in[state].next;
 			enter_state(s, state);
-			KUNIT_EXPECT_EQ(test, state, state_of(s));
+			KUNIT_EXPECT_EQ(test, state, get_node_state(s));
 			fill_msg(s, packets[i].type);
 			receive_msg(s, 1);
 			KUNIT_EXPECT_EQ_MSG(test, packets[i].in[state].drop,
@@ -224,7 +224,7 @@ static void packets_test(struct kunit *test)
 					    packets[i].type,
 					    state_names[state]);
 			KUNIT_EXPECT_EQ_MSG(test, next == UNCHANGED ? state : next,
-					    state_of(s), "message type %u in state %s",
+					    get_node_state(s), "message type %u in state %s",
 					    packets[i].type,
 					    state_names[state]);
 		}
@@ -243,7 +243,7 @@ static const struct {
 	{ CMAN_EV_ADMIT, { DISCOVERING, JOINING, MEMBER, LINGERING, HAS_ENDED }, 0 },
 };
 
-static void events_test(struct kunit *test)
+static void every_event_in_every_state_test(struct kunit *test)
 {
 	struct test_node *s = test_node_create(test, 3);
 	enum state state;
@@ -260,7 +260,7 @@ static void events_test(struct kunit *test)
 			}
 			send_event(s, &event);
 			KUNIT_EXPECT_EQ_MSG(test, events[i].next[state],
-					    state_of(s), "event %u in state %s",
+					    get_node_state(s), "event %u in state %s",
 					    event.type, state_names[state]);
 			KUNIT_EXPECT_EQ(test, s->actions.result,
 					state == MEMBER ? 0 : events[i].result);
@@ -271,14 +271,14 @@ static void events_test(struct kunit *test)
  * A node that lingers after leaving sends the view to all members with a single send action, even
  * in a cluster of the maximum size.
  */
-static void linger_in_largest_cluster_test(struct kunit *test)
+static void leaving_node_sends_view_in_one_action_test(struct kunit *test)
 {
 	struct test_node *s = test_node_create(test, CMAN_NODES_MAX);
 	struct cman_event tick = { .type = CMAN_EV_TICK };
 	u32 i, sends = 0;
 
 	enter_state(s, LINGERING);
-	KUNIT_ASSERT_EQ(test, state_of(s), LINGERING);
+	KUNIT_ASSERT_EQ(test, get_node_state(s), LINGERING);
 	send_event(s, &tick);
 	for (i = 0; i < s->actions.nr; i++)
 		if (s->actions.list[i].type == CMAN_ACT_SEND)
@@ -287,9 +287,9 @@ static void linger_in_largest_cluster_test(struct kunit *test)
 }
 
 static struct kunit_case cman_states_cases[] = {
-	KUNIT_CASE(packets_test),
-	KUNIT_CASE(events_test),
-	KUNIT_CASE(linger_in_largest_cluster_test),
+	KUNIT_CASE(every_message_type_in_every_state_test),
+	KUNIT_CASE(every_event_in_every_state_test),
+	KUNIT_CASE(leaving_node_sends_view_in_one_action_test),
 	{}
 };
 

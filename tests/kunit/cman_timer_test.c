@@ -12,8 +12,8 @@ struct test_clock {
 	struct cman_ticker ticker;
 	struct completion ticked;
 	u32 calls;
-	u32 late_ms;		/* as passed to the last call */
-	u64 first_ns;		/* time of the first call */
+	u32 late_ms;		/* argument of the last tick callback */
+	u64 first_ns;		/* time of the first tick callback */
 };
 
 static void test_clock_tick(struct cman_ticker *ticker, u32 late_ms)
@@ -42,7 +42,7 @@ static void test_clock_init_running(struct test_clock *clock, u64 period_ns)
 	atomic64_set(&clock->ticker.due_ns, 1000 * MS + period_ns);
 }
 
-static void fires_when_due_test(struct kunit *test)
+static void tick_runs_when_due_test(struct kunit *test)
 {
 	struct test_clock clock;
 
@@ -78,7 +78,7 @@ static void missed_ticks_are_skipped_test(struct kunit *test)
  * The hypervisor pauses a CPU that is about to run a tick. Meanwhile, another CPU runs the next
  * tick. The delayed tick must not be reported as late.
  */
-static void out_of_order_tick_test(struct kunit *test)
+static void out_of_order_tick_is_not_reported_late_test(struct kunit *test)
 {
 	struct test_clock clock;
 
@@ -90,7 +90,7 @@ static void out_of_order_tick_test(struct kunit *test)
 }
 
 /* An existing ticker with a long period does not delay a new one with a short period. */
-static void fast_after_slow_test(struct kunit *test)
+static void slow_ticker_does_not_delay_fast_ticker_test(struct kunit *test)
 {
 	struct test_clock slow, fast;
 	u64 start;
@@ -124,14 +124,14 @@ static void deleted_ticker_stops_test(struct kunit *test)
 	KUNIT_EXPECT_NE(test, 0, wait_for_completion_timeout(&other.ticked, HZ));
 	cman_ticker_del(&other.ticker);
 	KUNIT_EXPECT_EQ(test, clock.calls, calls);
-	KUNIT_EXPECT_NULL(test, cman_timer_degraded_reason());
+	KUNIT_EXPECT_NULL(test, cman_feature_delaying_heartbeats());
 }
 
 static struct kunit_case cman_timer_cases[] = {
-	KUNIT_CASE(fires_when_due_test),
+	KUNIT_CASE(tick_runs_when_due_test),
 	KUNIT_CASE(missed_ticks_are_skipped_test),
-	KUNIT_CASE(out_of_order_tick_test),
-	KUNIT_CASE(fast_after_slow_test),
+	KUNIT_CASE(out_of_order_tick_is_not_reported_late_test),
+	KUNIT_CASE(slow_ticker_does_not_delay_fast_ticker_test),
 	KUNIT_CASE(deleted_ticker_stops_test),
 	{}
 };

@@ -65,7 +65,7 @@ static u32 drain_pool(struct cman_transport *transport, bool heartbeat)
 }
 
 /* Buffers for heartbeats to 63 peers remain after other packets have drained the pool. */
-static void large_cluster_test(struct kunit *test)
+static void pool_reserves_buffers_for_heartbeats_test(struct kunit *test)
 {
 	struct transport_test *w = test->priv;
 	u32 nr;
@@ -75,26 +75,26 @@ static void large_cluster_test(struct kunit *test)
 	KUNIT_EXPECT_GE(test, nr, CMAN_NODES_MAX);
 	nr = drain_pool(&w->transport, true);
 	KUNIT_EXPECT_GE(test, nr, 2 * CMAN_NODES_MAX);
-	cman_transport_refill(&w->transport);
-	KUNIT_EXPECT_FALSE(test, cman_transport_needs_refill(&w->transport));
+	cman_transport_refill_pool(&w->transport);
+	KUNIT_EXPECT_FALSE(test, cman_transport_pool_needs_refill(&w->transport));
 }
 
 /* The pool needs a refill once more buffers were taken than one round of heartbeats uses. */
-static void refill_threshold_test(struct kunit *test)
+static void pool_needs_refill_after_one_heartbeat_round_test(struct kunit *test)
 {
 	struct transport_test *w = test->priv;
 	u32 i;
 
 	open_transport(test, 5);
-	KUNIT_EXPECT_FALSE(test, cman_transport_needs_refill(&w->transport));
+	KUNIT_EXPECT_FALSE(test, cman_transport_pool_needs_refill(&w->transport));
 	for (i = 0; i < 5; i++)
 		kfree_skb(cman_transport_pool_get(&w->transport, true));
-	KUNIT_EXPECT_FALSE(test, cman_transport_needs_refill(&w->transport));
+	KUNIT_EXPECT_FALSE(test, cman_transport_pool_needs_refill(&w->transport));
 	kfree_skb(cman_transport_pool_get(&w->transport, true));
-	KUNIT_EXPECT_TRUE(test, cman_transport_needs_refill(&w->transport));
+	KUNIT_EXPECT_TRUE(test, cman_transport_pool_needs_refill(&w->transport));
 }
 
-static void port_in_use_test(struct kunit *test)
+static void open_fails_if_port_is_in_use_test(struct kunit *test)
 {
 	struct transport_test *w = test->priv;
 	struct cman_transport other = { };
@@ -105,9 +105,9 @@ static void port_in_use_test(struct kunit *test)
 }
 
 /* Context: softirq. */
-static void record_source(struct cman_transport *transport,
-			  const union cman_addr *from, const union cman_addr *to,
-			  u8 *data, size_t len)
+static void record_source_address(struct cman_transport *transport,
+				  const union cman_addr *from, const union cman_addr *to,
+				  u8 *data, size_t len)
 {
 	struct transport_test *w = container_of(transport, struct transport_test, transport);
 
@@ -115,7 +115,7 @@ static void record_source(struct cman_transport *transport,
 	complete(&w->received);
 }
 
-static __be32 send_and_get_source(struct kunit *test, const char *own_addr)
+static __be32 send_and_get_source_address(struct kunit *test, const char *own_addr)
 {
 	struct transport_test *w = test->priv;
 	union cman_addr to = { .in = {
@@ -131,11 +131,11 @@ static __be32 send_and_get_source(struct kunit *test, const char *own_addr)
 	w->join.nodeid = 1;
 	w->join.peers[0].nodeid = 1;
 	w->join.peers[0].addr[0].in.sin_addr.s_addr = in_aton(own_addr);
-	w->transport.receive = record_source;
+	w->transport.receive = record_source_address;
 	open_transport(test, 1);
-	cman_path_set(&path, &to, GFP_KERNEL);
+	cman_path_set_dest(&path, &to, GFP_KERNEL);
 	local_bh_disable();
-	skb = cman_transport_alloc(&w->transport, 1, false);
+	skb = cman_transport_alloc_skb(&w->transport, 1, false);
 	skb_put_zero(skb, 1);
 	KUNIT_EXPECT_EQ(test, cman_transport_send(&w->transport, &path, skb), 0);
 	local_bh_enable();
@@ -146,17 +146,17 @@ static __be32 send_and_get_source(struct kunit *test, const char *own_addr)
 }
 
 /* Packets are sent from this node's address in the nodelist, if the host has that address. */
-static void source_address_test(struct kunit *test)
+static void packets_are_sent_from_nodelist_address_test(struct kunit *test)
 {
-	KUNIT_EXPECT_EQ(test, send_and_get_source(test, "127.0.0.9"), in_aton("127.0.0.9"));
-	KUNIT_EXPECT_EQ(test, send_and_get_source(test, "192.0.2.1"), in_aton("127.0.0.1"));
+	KUNIT_EXPECT_EQ(test, send_and_get_source_address(test, "127.0.0.9"), in_aton("127.0.0.9"));
+	KUNIT_EXPECT_EQ(test, send_and_get_source_address(test, "192.0.2.1"), in_aton("127.0.0.1"));
 }
 
 static struct kunit_case cman_transport_cases[] = {
-	KUNIT_CASE(large_cluster_test),
-	KUNIT_CASE(refill_threshold_test),
-	KUNIT_CASE(port_in_use_test),
-	KUNIT_CASE(source_address_test),
+	KUNIT_CASE(pool_reserves_buffers_for_heartbeats_test),
+	KUNIT_CASE(pool_needs_refill_after_one_heartbeat_round_test),
+	KUNIT_CASE(open_fails_if_port_is_in_use_test),
+	KUNIT_CASE(packets_are_sent_from_nodelist_address_test),
 	{ }
 };
 

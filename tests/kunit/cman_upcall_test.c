@@ -16,12 +16,12 @@ static struct core {
 	u32 views;
 	struct sockaddr_in addr;	/* address of the first member */
 	u32 quorate_calls;
-	u64 quorate_generation;		/* from the last call */
+	u64 quorate_generation;		/* from the last vcs_set_quorate() call */
 	u8 quorate_uuid;		/* first byte of the UUID */
 	bool quorate;
 	int quorate_error;
 	int request_error;		/* result of fence and admission requests */
-	int granted, refused;		/* replies to the state machine */
+	int granted, refused;		/* fence and admission results passed to the engine */
 	char lost[VCS_REASON_MAX + 1];	/* reason passed to vcs_provider_lost() */
 	char failed[VCS_REASON_MAX + 1];	/* reason passed to vcs_join_failed() */
 	int failed_error;
@@ -74,7 +74,7 @@ const union cman_addr *cman_member_addr_locked(struct cman_engine *engine,
 	return &addr;
 }
 
-bool cman_mismatch_format_active(struct cman_engine *engine, u32 nodeid, char *text, size_t len)
+bool cman_mismatch_format_recent(struct cman_engine *engine, u32 nodeid, char *text, size_t len)
 {
 	return false;
 }
@@ -126,7 +126,7 @@ void cman_engine_handle_fence_result(struct cman_engine *engine, u64 cookie, boo
 	core.refused += !success;
 }
 
-void cman_engine_handle_admit_result(struct cman_engine *engine, u64 cookie, bool granted)
+void cman_engine_handle_join_permission(struct cman_engine *engine, u64 cookie, bool granted)
 {
 	core.granted += granted;
 	core.refused += !granted;
@@ -143,7 +143,7 @@ static int upcall_init(struct kunit *test)
 	engine->sm = &sm;
 	spin_lock_init(&engine->lock);
 	init_completion(&engine->left);
-	INIT_WORK(&engine->upcalls, cman_upcalls_run);
+	INIT_WORK(&engine->upcalls, cman_upcalls_workfn);
 	engine->running = true;
 	memset(&core, 0, sizeof(core));
 	return kfifo_alloc(&engine->queue, CMAN_QUEUE_SIZE, GFP_KERNEL);
@@ -181,22 +181,22 @@ static void queue_view(struct cman_engine *engine, u64 generation)
 
 static void run_upcalls(struct cman_engine *engine)
 {
-	cman_upcalls_run(&engine->upcalls);
+	cman_upcalls_workfn(&engine->upcalls);
 }
 
-static void member_address_test(struct kunit *test)
+static void view_has_member_address_without_port_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 
 	queue_view(engine, 1);
-	cman_upcalls_run(&engine->upcalls);
+	cman_upcalls_workfn(&engine->upcalls);
 	KUNIT_EXPECT_EQ(test, core.addr.sin_family, AF_INET);
 	KUNIT_EXPECT_EQ(test, core.addr.sin_addr.s_addr, 7);
 	KUNIT_EXPECT_EQ(test, core.addr.sin_port, 0);
 }
 
 /* If the core rejects the first view, the join must fail; otherwise it would never complete. */
-static void refused_first_view_test(struct kunit *test)
+static void rejected_first_view_fails_join_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 
@@ -212,7 +212,7 @@ static void refused_first_view_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, completion_done(&engine->left));
 }
 
-static void refused_later_view_test(struct kunit *test)
+static void rejected_later_view_reports_provider_lost_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 
@@ -228,7 +228,7 @@ static void refused_later_view_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, completion_done(&engine->left));
 }
 
-static void queue_quorate(struct cman_engine *engine, u64 generation)
+static void queue_quorate_action(struct cman_engine *engine, u64 generation)
 {
 	struct cman_action action = {
 		.type = CMAN_ACT_QUORATE,
@@ -242,13 +242,13 @@ static void queue_quorate(struct cman_engine *engine, u64 generation)
  * If the core rejects a later view, cman reports loss of quorum. The peers will remove this node,
  * so local consumers must stop.
  */
-static void refused_view_clears_quorum_test(struct kunit *test)
+static void rejected_view_clears_quorum_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 
 	core.view_errors[1] = -EPROTO;
 	queue_view(engine, 1);
-	queue_quorate(engine, 1);
+	queue_quorate_action(engine, 1);
 	run_upcalls(engine);
 	KUNIT_EXPECT_TRUE(test, core.quorate);
 	queue_view(engine, 2);
@@ -259,14 +259,14 @@ static void refused_view_clears_quorum_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, core.quorate);
 }
 
-static void refused_quorum_test(struct kunit *test)
+static void rejected_quorum_change_reports_provider_lost_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 
 	queue_view(engine, 1);
 	run_upcalls(engine);
 	core.quorate_error = -ESTALE;
-	queue_quorate(engine, 2);
+	queue_quorate_action(engine, 2);
 	run_upcalls(engine);
 	KUNIT_EXPECT_EQ(test, core.quorate_generation, 1);
 	KUNIT_EXPECT_FALSE(test, core.quorate);
@@ -274,7 +274,7 @@ static void refused_quorum_test(struct kunit *test)
 }
 
 /* -ESHUTDOWN is not an error, because the core is already leaving. */
-static void view_during_shutdown_test(struct kunit *test)
+static void view_rejected_during_shutdown_is_not_an_error_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 
@@ -286,7 +286,7 @@ static void view_during_shutdown_test(struct kunit *test)
 	KUNIT_EXPECT_STREQ(test, core.lost, "");
 }
 
-static void overflow_before_join_test(struct kunit *test)
+static void queue_overflow_fails_join_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 
@@ -307,7 +307,7 @@ static struct cman_action make_log_action(enum cman_log_code code, u32 nodeid, u
 }
 
 /* Alternating log entries are rate-limited like a single repeated entry. */
-static void alternating_lines_test(struct kunit *test)
+static void alternating_log_entries_are_rate_limited_test(struct kunit *test)
 {
 	struct cman_action blocked = make_log_action(CMAN_LOG_JOIN_BLOCKED, 3, 0, 0);
 	struct cman_engine *engine = test->priv;
@@ -328,7 +328,7 @@ static void alternating_lines_test(struct kunit *test)
 			   "starting as coordinator of generation 7, ballot 0 of {node 63} (64 times)");
 }
 
-static void different_lines_test(struct kunit *test)
+static void distinct_log_entries_are_not_rate_limited_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 	u32 i;
@@ -342,7 +342,7 @@ static void different_lines_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, core.lines, 20);
 }
 
-static void repeat_count_expires_test(struct kunit *test)
+static void log_repeat_count_expires_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 	struct cman_action line = make_log_action(CMAN_LOG_JOIN_BLOCKED, 3, 0, 0);
@@ -356,7 +356,7 @@ static void repeat_count_expires_test(struct kunit *test)
 }
 
 /* When the table of repeat counts is full, its least recently used entry is replaced. */
-static void repeat_table_full_test(struct kunit *test)
+static void full_repeat_table_replaces_lru_entry_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 	struct cman_action line;
@@ -374,7 +374,7 @@ static void repeat_table_full_test(struct kunit *test)
 }
 
 /* Ballots and empty sets are formatted for human readers. */
-static void log_text_test(struct kunit *test)
+static void log_formats_ballots_and_empty_sets_test(struct kunit *test)
 {
 	static const struct {
 		struct cman_action action;
@@ -399,7 +399,7 @@ static void log_text_test(struct kunit *test)
 }
 
 /* S3, P6: if the core rejects a fence or admission request, cman treats it as failed. */
-static void rejected_request_test(struct kunit *test)
+static void rejected_fence_or_admit_request_fails_test(struct kunit *test)
 {
 	core.request_error = -EBUSY;
 	queue_action(test->priv, &(struct cman_action){ .type = CMAN_ACT_FENCE });
@@ -411,7 +411,7 @@ static void rejected_request_test(struct kunit *test)
 
 static void quorum_loss_is_reported_test(struct kunit *test)
 {
-	queue_quorate(test->priv, 1);
+	queue_quorate_action(test->priv, 1);
 	queue_action(test->priv, &(struct cman_action){ .type = CMAN_ACT_QUORATE });
 	run_upcalls(test->priv);
 	KUNIT_EXPECT_EQ(test, core.quorate_calls, 2);
@@ -419,19 +419,19 @@ static void quorum_loss_is_reported_test(struct kunit *test)
 }
 
 static struct kunit_case cman_upcall_cases[] = {
-	KUNIT_CASE(member_address_test),
-	KUNIT_CASE(refused_first_view_test),
-	KUNIT_CASE(refused_later_view_test),
-	KUNIT_CASE(refused_view_clears_quorum_test),
-	KUNIT_CASE(refused_quorum_test),
-	KUNIT_CASE(view_during_shutdown_test),
-	KUNIT_CASE(overflow_before_join_test),
-	KUNIT_CASE(alternating_lines_test),
-	KUNIT_CASE(different_lines_test),
-	KUNIT_CASE(repeat_count_expires_test),
-	KUNIT_CASE(repeat_table_full_test),
-	KUNIT_CASE(log_text_test),
-	KUNIT_CASE(rejected_request_test),
+	KUNIT_CASE(view_has_member_address_without_port_test),
+	KUNIT_CASE(rejected_first_view_fails_join_test),
+	KUNIT_CASE(rejected_later_view_reports_provider_lost_test),
+	KUNIT_CASE(rejected_view_clears_quorum_test),
+	KUNIT_CASE(rejected_quorum_change_reports_provider_lost_test),
+	KUNIT_CASE(view_rejected_during_shutdown_is_not_an_error_test),
+	KUNIT_CASE(queue_overflow_fails_join_test),
+	KUNIT_CASE(alternating_log_entries_are_rate_limited_test),
+	KUNIT_CASE(distinct_log_entries_are_not_rate_limited_test),
+	KUNIT_CASE(log_repeat_count_expires_test),
+	KUNIT_CASE(full_repeat_table_replaces_lru_entry_test),
+	KUNIT_CASE(log_formats_ballots_and_empty_sets_test),
+	KUNIT_CASE(rejected_fence_or_admit_request_fails_test),
 	KUNIT_CASE(quorum_loss_is_reported_test),
 	{ }
 };

@@ -20,7 +20,7 @@ static bool varint_is_rejected(const u8 *buf, size_t len, u64 max)
 }
 
 /* The values lie on both sides of the points at which a varint grows by one byte. */
-static void varint_test(struct kunit *test)
+static void varint_round_trip_test(struct kunit *test)
 {
 	static const struct {
 		u64 v;
@@ -48,7 +48,7 @@ static void varint_test(struct kunit *test)
 	}
 }
 
-static bool may_have_no_value(u8 type)
+static bool msg_value_is_optional(u8 type)
 {
 	return type == CMAN_MSG_PROMISE || type == CMAN_MSG_FORM_PROMISE;
 }
@@ -86,7 +86,7 @@ static void fill_msg(struct cman_msg *msg, u8 type)
 	msg->value_len = sizeof(some_bytes);
 }
 
-static void round_trip_test(struct kunit *test)
+static void every_message_type_round_trip_test(struct kunit *test)
 {
 	u8 type, buf[256], again[256];
 	struct cman_msg in, out;
@@ -130,7 +130,7 @@ static u32 check_u32_fields(struct kunit *test, u8 *buf, size_t len)
 }
 
 /* Every message type with the largest numbers and the longest value. */
-static void longest_message_test(struct kunit *test)
+static void longest_message_round_trip_test(struct kunit *test)
 {
 	struct longest *l = test_alloc(test, sizeof(*l));
 	struct cman_msg in, out;
@@ -155,8 +155,9 @@ static void longest_message_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, len, cman_msg_encode(&out, l->again, sizeof(l->again)));
 		KUNIT_EXPECT_EQ(test, 0, memcmp(l->buf, l->again, len));
 		/*
-		 * A HELLO is never fragmented. It is also no larger than the removal notice to
-		 * which it may reply, so forged notices cannot be used for traffic amplification.
+		 * A HELLO is never fragmented. A node may send one in reply to a removal notice, so
+		 * a HELLO must not be larger than a notice, or forged notices could amplify
+		 * traffic.
 		 */
 		if (type == CMAN_MSG_HELLO)
 			KUNIT_EXPECT_LE(test, CMAN_OUTER_LEN + len + CMAN_TAG_LEN,
@@ -167,7 +168,7 @@ static void longest_message_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, found, 11);
 }
 
-static void truncated_test(struct kunit *test)
+static void truncated_message_is_rejected_test(struct kunit *test)
 {
 	struct cman_msg in, out;
 	u8 type, buf[256] = { 0 };
@@ -193,7 +194,7 @@ static void truncated_test(struct kunit *test)
 }
 
 /* A HELLO from an earlier release lacks the trailing fields. */
-static void earlier_release_test(struct kunit *test)
+static void hello_from_earlier_release_is_decoded_test(struct kunit *test)
 {
 	struct cman_msg in, out;
 	u8 buf[256];
@@ -209,7 +210,7 @@ static void earlier_release_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cman_msg_decode(&out, buf, len - 4), CMAN_DROP_SHORT);
 }
 
-static void unknown_type_test(struct kunit *test)
+static void unknown_message_type_is_rejected_test(struct kunit *test)
 {
 	u8 buf[64] = { 0 };
 	struct cman_msg msg;
@@ -231,7 +232,7 @@ static enum cman_drop encode_decode(const struct cman_msg *in)
 	return cman_msg_decode(&out, buf, cman_msg_encode(in, buf, 256));
 }
 
-static void out_of_range_test(struct kunit *test)
+static void out_of_range_field_is_rejected_test(struct kunit *test)
 {
 	struct cman_msg msg;
 	u8 type;
@@ -247,7 +248,7 @@ static void out_of_range_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_RANGE);
 	for (type = CMAN_MSG_PREPARE; type < CMAN_MSG_END; type++) {
 		fill_msg(&msg, type);
-		if (may_have_no_value(type)) {
+		if (msg_value_is_optional(type)) {
 			msg.accepted = 0;
 			KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_RANGE);
 			msg.value_len = 0;
@@ -261,18 +262,18 @@ static void out_of_range_test(struct kunit *test)
 	}
 }
 
-static bool has_slot(u8 type)
+static bool msg_type_has_slot(u8 type)
 {
 	return type >= CMAN_MSG_HELLO && type <= CMAN_MSG_LEARN;
 }
 
-static bool has_ballot(u8 type)
+static bool msg_type_has_ballot(u8 type)
 {
 	return (type >= CMAN_MSG_HELLO && type <= CMAN_MSG_ACCEPTED) ||
 	       (type >= CMAN_MSG_FORM_PREPARE && type <= CMAN_MSG_FORM_NACK);
 }
 
-static void slot_zero_test(struct kunit *test)
+static void slot_zero_is_valid_only_in_hello_test(struct kunit *test)
 {
 	struct cman_msg msg;
 	u8 type;
@@ -281,14 +282,14 @@ static void slot_zero_test(struct kunit *test)
 		fill_msg(&msg, type);
 		msg.slot = 0;
 		KUNIT_EXPECT_EQ_MSG(test, encode_decode(&msg),
-				    has_slot(type) && type != CMAN_MSG_HELLO ?
+				    msg_type_has_slot(type) && type != CMAN_MSG_HELLO ?
 				    CMAN_DROP_RANGE : CMAN_DROP_NONE,
 				    "type %u", type);
 	}
 }
 
 /* Ballots with node ID 0, with number 0, or with a number that could overflow. */
-static void bad_ballot_test(struct kunit *test)
+static void invalid_ballot_is_rejected_test(struct kunit *test)
 {
 	static const u64 bad[] = { 0x1300000000ULL, 1, 0x8000000000000001ULL,
 				   ~0ULL };
@@ -301,10 +302,10 @@ static void bad_ballot_test(struct kunit *test)
 			fill_msg(&msg, type);
 			msg.ballot = bad[i];
 			KUNIT_EXPECT_EQ_MSG(test, encode_decode(&msg),
-					    has_ballot(type) ? CMAN_DROP_RANGE :
+					    msg_type_has_ballot(type) ? CMAN_DROP_RANGE :
 					    CMAN_DROP_NONE, "type %u, ballot %#llx",
 					    type, bad[i]);
-			if (!may_have_no_value(type))
+			if (!msg_value_is_optional(type))
 				continue;
 			fill_msg(&msg, type);
 			msg.accepted = bad[i];
@@ -316,13 +317,13 @@ static void bad_ballot_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_NONE);
 		msg.ballot = 0;
 		KUNIT_EXPECT_EQ_MSG(test, encode_decode(&msg),
-				    has_ballot(type) && type != CMAN_MSG_HELLO ?
+				    msg_type_has_ballot(type) && type != CMAN_MSG_HELLO ?
 				    CMAN_DROP_RANGE : CMAN_DROP_NONE,
 				    "type %u", type);
 	}
 }
 
-static void value_too_long_test(struct kunit *test)
+static void oversized_value_is_rejected_test(struct kunit *test)
 {
 	u8 *buf = test_alloc(test, CMAN_VALUE_MAX + 256);
 	u8 *value = test_alloc(test, CMAN_VALUE_MAX + 1);
@@ -340,32 +341,32 @@ static void value_too_long_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cman_msg_decode(&out, buf, len), CMAN_DROP_RANGE);
 }
 
-static void options_test(struct kunit *test)
+static void options_compare_reports_first_mismatch_test(struct kunit *test)
 {
 	struct cman_options a = { 0 }, b = { 0 };
 
-	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_NONE);
+	KUNIT_EXPECT_EQ(test, cman_options_find_mismatch(&a, &b), CMAN_OPT_NONE);
 	b.flags = CMAN_OPTF_REBOOT_FENCES;
-	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_REBOOT_FENCES);
+	KUNIT_EXPECT_EQ(test, cman_options_find_mismatch(&a, &b), CMAN_OPT_REBOOT_FENCES);
 	b.flags |= CMAN_OPTF_WAIT_FOR_ALL;
-	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_REBOOT_FENCES);
+	KUNIT_EXPECT_EQ(test, cman_options_find_mismatch(&a, &b), CMAN_OPT_REBOOT_FENCES);
 	b.flags |= CMAN_OPTF_TWO_NODE;
-	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_TWO_NODE);
+	KUNIT_EXPECT_EQ(test, cman_options_find_mismatch(&a, &b), CMAN_OPT_TWO_NODE);
 	b.formation_wait_ms = 1;
-	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_FORMATION_WAIT);
+	KUNIT_EXPECT_EQ(test, cman_options_find_mismatch(&a, &b), CMAN_OPT_FORMATION_WAIT);
 	b.stall_ms = 1;
-	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_STALL);
+	KUNIT_EXPECT_EQ(test, cman_options_find_mismatch(&a, &b), CMAN_OPT_STALL);
 	b.dead_threshold = 1;
-	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_DEAD_THRESHOLD);
+	KUNIT_EXPECT_EQ(test, cman_options_find_mismatch(&a, &b), CMAN_OPT_DEAD_THRESHOLD);
 	b.heartbeat_ms = 1;
-	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_HEARTBEAT);
+	KUNIT_EXPECT_EQ(test, cman_options_find_mismatch(&a, &b), CMAN_OPT_HEARTBEAT);
 	b.nodelist_digest = 1;
-	KUNIT_EXPECT_EQ(test, cman_options_compare(&a, &b), CMAN_OPT_NODELIST);
+	KUNIT_EXPECT_EQ(test, cman_options_find_mismatch(&a, &b), CMAN_OPT_NODELIST);
 }
 
 #define PACKET_MIN (CMAN_OUTER_LEN + CMAN_TAG_LEN + 1)
 
-static void outer_header_test(struct kunit *test)
+static void outer_header_is_validated_test(struct kunit *test)
 {
 	struct cman_outer in = {
 		.cluster = 1, .nodeid = 2, .incarnation = 3, .seq = 4,
@@ -375,25 +376,28 @@ static void outer_header_test(struct kunit *test)
 	u8 buf[PACKET_MIN] = { 0 };
 	u32 i;
 
-	cman_outer_encode(&in, buf);
-	KUNIT_EXPECT_EQ(test, cman_outer_decode(&out, 1, buf, PACKET_MIN), CMAN_DROP_NONE);
+	cman_packet_header_encode(&in, buf);
+	KUNIT_EXPECT_EQ(test, cman_packet_header_decode(&out, 1, buf, PACKET_MIN), CMAN_DROP_NONE);
 	KUNIT_EXPECT_EQ(test, out.nodeid, 2);
 	KUNIT_EXPECT_EQ(test, out.incarnation, 3);
 	KUNIT_EXPECT_EQ(test, out.seq, 4);
 	KUNIT_EXPECT_EQ(test, 0, memcmp(in.nonce, out.nonce, CMAN_NONCE_LEN));
-	KUNIT_EXPECT_EQ(test, cman_outer_decode(&out, 9, buf, PACKET_MIN), CMAN_DROP_CLUSTER);
+	KUNIT_EXPECT_EQ(test, cman_packet_header_decode(&out, 9, buf, PACKET_MIN),
+			CMAN_DROP_CLUSTER);
 	for (i = 0; i < PACKET_MIN; i++)
-		KUNIT_EXPECT_EQ(test, cman_outer_decode(&out, 1, buf, i), CMAN_DROP_SHORT);
-	KUNIT_EXPECT_EQ(test, cman_outer_decode(&out, 1, buf, CMAN_PACKET_MAX + 1), CMAN_DROP_LONG);
+		KUNIT_EXPECT_EQ(test, cman_packet_header_decode(&out, 1, buf, i), CMAN_DROP_SHORT);
+	KUNIT_EXPECT_EQ(test, cman_packet_header_decode(&out, 1, buf, CMAN_PACKET_MAX + 1),
+			CMAN_DROP_LONG);
 	/* A corrupt magic number, version, flag or reserved byte makes the header invalid. */
 	for (i = 0; i < ARRAY_SIZE(fixed); i++) {
 		buf[fixed[i]] ^= 0x40;
-		KUNIT_EXPECT_NE(test, CMAN_DROP_NONE, cman_outer_decode(&out, 1, buf, PACKET_MIN));
+		KUNIT_EXPECT_NE(test, CMAN_DROP_NONE,
+				cman_packet_header_decode(&out, 1, buf, PACKET_MIN));
 		buf[fixed[i]] ^= 0x40;
 	}
 	in.seq = 0;
-	cman_outer_encode(&in, buf);
-	KUNIT_EXPECT_EQ(test, cman_outer_decode(&out, 1, buf, PACKET_MIN), CMAN_DROP_RANGE);
+	cman_packet_header_encode(&in, buf);
+	KUNIT_EXPECT_EQ(test, cman_packet_header_decode(&out, 1, buf, PACKET_MIN), CMAN_DROP_RANGE);
 }
 
 struct states {
@@ -426,7 +430,7 @@ static void fill_state(struct cman_state *state, u32 nr)
 	}
 }
 
-static void state_test(struct kunit *test)
+static void view_state_round_trip_test(struct kunit *test)
 {
 	struct states *s = test_alloc(test, sizeof(*s));
 	size_t len, cut;
@@ -434,25 +438,25 @@ static void state_test(struct kunit *test)
 
 	for (nr = 1; nr <= CMAN_NODES_MAX; nr += 21) {
 		fill_state(&s->a, nr);
-		len = cman_state_encode(&s->a, s->buf, sizeof(s->buf));
+		len = cman_view_encode(&s->a, s->buf, sizeof(s->buf));
 		KUNIT_ASSERT_GT_MSG(test, len, 0, "%u members", nr);
-		KUNIT_EXPECT_EQ(test, cman_state_decode(&s->b, s->buf, len), CMAN_DROP_NONE);
-		KUNIT_EXPECT_EQ(test, len, cman_state_encode(&s->b, s->again, sizeof(s->again)));
+		KUNIT_EXPECT_EQ(test, cman_view_decode(&s->b, s->buf, len), CMAN_DROP_NONE);
+		KUNIT_EXPECT_EQ(test, len, cman_view_encode(&s->b, s->again, sizeof(s->again)));
 		KUNIT_EXPECT_EQ(test, 0, memcmp(s->buf, s->again, len));
 		for (cut = 0; cut < len; cut += 13)
 			KUNIT_EXPECT_NE(test, CMAN_DROP_NONE,
-					cman_state_decode(&s->b, s->buf, cut));
+					cman_view_decode(&s->b, s->buf, cut));
 	}
 }
 
 static enum cman_drop state_encode_decode(struct states *s)
 {
-	size_t len = cman_state_encode(&s->a, s->buf, sizeof(s->buf));
+	size_t len = cman_view_encode(&s->a, s->buf, sizeof(s->buf));
 
-	return cman_state_decode(&s->b, s->buf, len);
+	return cman_view_decode(&s->b, s->buf, len);
 }
 
-static void bad_state_test(struct kunit *test)
+static void invalid_view_state_is_rejected_test(struct kunit *test)
 {
 	struct states *s = test_alloc(test, sizeof(*s));
 
@@ -482,12 +486,12 @@ static void bad_state_test(struct kunit *test)
 	fill_state(&s->a, 4);
 	state_encode_decode(s);
 	s->buf[33] = 5;
-	KUNIT_EXPECT_NE(test, CMAN_DROP_NONE, cman_state_decode(&s->b, s->buf, sizeof(s->buf)));
+	KUNIT_EXPECT_NE(test, CMAN_DROP_NONE, cman_view_decode(&s->b, s->buf, sizeof(s->buf)));
 	s->buf[33] = 255;
-	KUNIT_EXPECT_EQ(test, CMAN_DROP_RANGE, cman_state_decode(&s->b, s->buf, sizeof(s->buf)));
+	KUNIT_EXPECT_EQ(test, CMAN_DROP_RANGE, cman_view_decode(&s->b, s->buf, sizeof(s->buf)));
 }
 
-static void batch_test(struct kunit *test)
+static void batch_holds_messages_up_to_limit_test(struct kunit *test)
 {
 	u8 *buf = test_alloc(test, CMAN_BATCH_MAX);
 	u8 *data = test_alloc(test, VCS_MSG_MAX);
@@ -519,7 +523,7 @@ static void batch_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, n, CMAN_BATCH_MAX_MSGS);
 }
 
-static void bad_batch_test(struct kunit *test)
+static void malformed_batch_is_rejected_test(struct kunit *test)
 {
 	struct cman_agreed_msg agreed = {
 		.nodeid = 1, .seq = 1, .data = some_bytes, .len = 5,
@@ -547,22 +551,22 @@ static void bad_batch_test(struct kunit *test)
 }
 
 static struct kunit_case cman_wire_cases[] = {
-	KUNIT_CASE(varint_test),
-	KUNIT_CASE(round_trip_test),
-	KUNIT_CASE(longest_message_test),
-	KUNIT_CASE(truncated_test),
-	KUNIT_CASE(earlier_release_test),
-	KUNIT_CASE(unknown_type_test),
-	KUNIT_CASE(out_of_range_test),
-	KUNIT_CASE(slot_zero_test),
-	KUNIT_CASE(bad_ballot_test),
-	KUNIT_CASE(value_too_long_test),
-	KUNIT_CASE(options_test),
-	KUNIT_CASE(outer_header_test),
-	KUNIT_CASE(state_test),
-	KUNIT_CASE(bad_state_test),
-	KUNIT_CASE(batch_test),
-	KUNIT_CASE(bad_batch_test),
+	KUNIT_CASE(varint_round_trip_test),
+	KUNIT_CASE(every_message_type_round_trip_test),
+	KUNIT_CASE(longest_message_round_trip_test),
+	KUNIT_CASE(truncated_message_is_rejected_test),
+	KUNIT_CASE(hello_from_earlier_release_is_decoded_test),
+	KUNIT_CASE(unknown_message_type_is_rejected_test),
+	KUNIT_CASE(out_of_range_field_is_rejected_test),
+	KUNIT_CASE(slot_zero_is_valid_only_in_hello_test),
+	KUNIT_CASE(invalid_ballot_is_rejected_test),
+	KUNIT_CASE(oversized_value_is_rejected_test),
+	KUNIT_CASE(options_compare_reports_first_mismatch_test),
+	KUNIT_CASE(outer_header_is_validated_test),
+	KUNIT_CASE(view_state_round_trip_test),
+	KUNIT_CASE(invalid_view_state_is_rejected_test),
+	KUNIT_CASE(batch_holds_messages_up_to_limit_test),
+	KUNIT_CASE(malformed_batch_is_rejected_test),
 	{}
 };
 

@@ -27,7 +27,7 @@ static struct vcs_cluster *cluster;
 static struct spy *a, *b;
 static struct completion callback_done;
 
-static int init(struct kunit *test)
+static int consumer_test_init(struct kunit *test)
 {
 	cluster = NULL;
 	a = test_alloc(test, 2 * sizeof(*a));
@@ -39,13 +39,13 @@ static int init(struct kunit *test)
 	return fake_provider_register();
 }
 
-static void exit(struct kunit *test)
+static void consumer_test_exit(struct kunit *test)
 {
 	complete_all(&fake.unblock);
 	vcs_unregister_listener(&a->listener);
 	vcs_unregister_listener(&b->listener);
 	if (cluster)
-		fake_end(test, cluster);
+		fake_end_cluster(test, cluster);
 	fake_provider_unregister();
 	vcs_unregister_fence_method(&fake_method);
 }
@@ -65,8 +65,8 @@ static void await_callback_done(struct kunit *test)
 static void form_cluster(struct kunit *test, const char *options)
 {
 	cluster = fake_join_as_member(test, options);
-	fake_add(2);
-	fake_add(3);
+	fake_add_node(2);
+	fake_add_node(3);
 	fake_add_and_publish(test, 4);
 }
 
@@ -79,7 +79,7 @@ static void peers_report_step(enum vcs_slot_step step)
 		fake_peer_report_step(nodeid, "a", step);
 }
 
-static void peers_recover(void)
+static void peers_complete_recovery(void)
 {
 	peers_report_step(VCS_STEP_STOPPED);
 	peers_report_step(VCS_STEP_DONE);
@@ -102,7 +102,7 @@ static void join_running_group(struct kunit *test)
 {
 	form_cluster(test, NULL);
 	fake_peer_join(2, "a", VCS_LEVEL_FS);
-	peers_recover();
+	peers_complete_recovery();
 	register_spy(test, a);
 	spy_expect(test, a, "");
 	peers_report_step(VCS_STEP_STOPPED);
@@ -129,13 +129,13 @@ static void failed_first_start_withdraws_test(struct kunit *test)
 	a->start_error = -ENOMEM;
 	join_running_group(test);
 	KUNIT_EXPECT_EQ(test, first_group()->slots[1].state, VCS_SLOT_WITHDRAWN);
-	peers_recover();
+	peers_complete_recovery();
 	spy_expect(test, a, SPY_ENDED(ENOMEM));
 	KUNIT_EXPECT_EQ(test, first_group()->finished_seq, FAKE_SEQ(2, 3));
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 }
 
-static void failed_first_start_never_looks_like_eviction_test(struct kunit *test)
+static void first_start_error_is_not_reported_as_eviction_test(struct kunit *test)
 {
 	cluster = fake_join_as_member(test, NULL);
 	a->start_error = -ECONNABORTED;
@@ -147,7 +147,7 @@ static void failed_first_start_never_looks_like_eviction_test(struct kunit *test
  * G8: a listener whose start fails after an earlier successful one may still be using shared
  * resources, so the other members must fence this node.
  */
-static void failed_later_start_evicts_test(struct kunit *test)
+static void failed_later_start_evicts_node_test(struct kunit *test)
 {
 	form_group(test, NULL);
 	a->start_error = -ENOMEM;
@@ -159,9 +159,8 @@ static void failed_later_start_evicts_test(struct kunit *test)
 }
 
 /*
- * The core rejected the first successful start as stale, but a later failed start still evicts the
- * node. The consumer need not check the result of vcs_listener_done(), so it may have resumed its
- * work.
+ * A failed start evicts the node even if the only earlier successful start was rejected as stale.
+ * The consumer may have resumed work, because it need not check vcs_listener_done()'s result.
  */
 static void failed_start_after_stale_success_evicts_test(struct kunit *test)
 {
@@ -207,7 +206,7 @@ static void failed_later_start_never_leaves_cleanly_test(struct kunit *test)
 }
 
 /* G1: if a stop exceeds the callback timeout, the core logs that and keeps waiting for it. */
-static void incomplete_stop_is_reported_and_does_not_count_test(struct kunit *test)
+static void stop_timeout_is_logged_and_recovery_waits_test(struct kunit *test)
 {
 	form_group(test, "callback_timeout=2,timeout_policy=report");
 	a->defer_stop = true;
@@ -221,7 +220,7 @@ static void incomplete_stop_is_reported_and_does_not_count_test(struct kunit *te
 	spy_expect(test, a, "start 2.3 -2;finish 2.3;");
 }
 
-static void set_waiting_for_is_shown_test(struct kunit *test)
+static void waiting_for_text_appears_in_listener_info_test(struct kunit *test)
 {
 	a->defer_start = true;
 	join_running_group(test);
@@ -244,7 +243,7 @@ static void set_waiting_for_is_shown_test(struct kunit *test)
  * A rejected listener is still registered, but must not time out, delay a leave, or have ended()
  * called a second time.
  */
-static void expect_rejected_listener_inert(struct kunit *test)
+static void expect_rejected_listener_is_inactive(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, -ENOTCONN, vcs_listener_send(&a->listener, VCS_NO_RECOVERY, "x", 1));
 	msleep(2 * TIMEOUT_MS);
@@ -254,7 +253,7 @@ static void expect_rejected_listener_inert(struct kunit *test)
 	spy_expect(test, a, "");
 }
 
-static void rejection_by_full_group_ends_listener_test(struct kunit *test)
+static void full_group_rejects_listener_test(struct kunit *test)
 {
 	u32 i;
 
@@ -272,11 +271,11 @@ static void rejection_by_full_group_ends_listener_test(struct kunit *test)
 	spy_expect(test, a, SPY_ENDED(ENOSPC));
 	fake_expect_log(test, cluster, VCS_LOG_LISTENER,
 			"listener a rejected: there are too many groups, or its group is full");
-	expect_rejected_listener_inert(test);
+	expect_rejected_listener_is_inactive(test);
 }
 
 /* Another node creates the group while the local request to join is in flight. */
-static void rejection_for_different_level_ends_listener_test(struct kunit *test)
+static void group_of_different_level_rejects_listener_test(struct kunit *test)
 {
 	form_cluster(test, EVICT_ON_TIMEOUT);
 	spy_expect(test, a, "");
@@ -286,10 +285,10 @@ static void rejection_for_different_level_ends_listener_test(struct kunit *test)
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	fake_release_msgs();
 	spy_expect(test, a, SPY_ENDED(EINVAL));
-	expect_rejected_listener_inert(test);
+	expect_rejected_listener_is_inactive(test);
 }
 
-static void rejection_for_duplicate_name_ends_listener_test(struct kunit *test)
+static void listener_with_duplicate_name_is_rejected_test(struct kunit *test)
 {
 	spy_init(b, "a", VCS_LEVEL_FS);
 	register_spy(test, b);
@@ -298,10 +297,10 @@ static void rejection_for_duplicate_name_ends_listener_test(struct kunit *test)
 	spy_expect(test, a, SPY_ENDED(EEXIST));
 	spy_expect(test, b, "start 1.1* +1;finish 1.1;");
 	vcs_unregister_listener(&b->listener);
-	expect_rejected_listener_inert(test);
+	expect_rejected_listener_is_inactive(test);
 }
 
-static void rejection_of_self_fence_ends_listener_test(struct kunit *test)
+static void self_fence_listener_needs_reboot_permission_test(struct kunit *test)
 {
 	a->listener.self_fence = true;
 	register_spy(test, a);
@@ -318,10 +317,10 @@ static void rejection_of_self_fence_ends_listener_test(struct kunit *test)
 	cluster->may_reboot = false;
 	register_spy(test, a);
 	spy_expect(test, a, SPY_ENDED(EPERM));
-	expect_rejected_listener_inert(test);
+	expect_rejected_listener_is_inactive(test);
 }
 
-static void rejection_by_observers_only_provider_ends_listener_test(struct kunit *test)
+static void observer_only_provider_rejects_group_listener_test(struct kunit *test)
 {
 	fake_provider_unregister();
 	KUNIT_ASSERT_EQ(test, 0, fake_provider_register_with(0));
@@ -331,7 +330,7 @@ static void rejection_by_observers_only_provider_ends_listener_test(struct kunit
 	register_spy(test, b);
 	spy_expect(test, b, "view 1;");
 	KUNIT_EXPECT_EQ(test, -EOPNOTSUPP, vcs_fence_node(&b->listener, 2, 1, NULL));
-	expect_rejected_listener_inert(test);
+	expect_rejected_listener_is_inactive(test);
 	spy_expect(test, b, "evicted;");
 }
 
@@ -437,13 +436,13 @@ static void fence_result_arrives_in_start_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_fence_node(&a->listener, 2, 99, NULL));
 	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_fence_node(&a->listener, 0, 1, NULL));
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 1, NULL));
-	request = fake_method_await(test);
+	request = fake_method_await_request(test);
 	spy_expect(test, a, "");
 	vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
 	spy_expect(test, a, "stop;start 2.3 !2;finish 2.3;");
 }
 
-static void fence_request_delays_neither_caller_nor_unregistration_test(struct kunit *test)
+static void fence_request_is_asynchronous_test(struct kunit *test)
 {
 	struct vcs_fence_request *request;
 
@@ -453,7 +452,7 @@ static void fence_request_delays_neither_caller_nor_unregistration_test(struct k
 	vcs_unregister_listener(&a->listener);
 	/* The fence request stays pending after the listener has unregistered. */
 	fake_release_msgs();
-	request = fake_method_await(test);
+	request = fake_method_await_request(test);
 	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
 	vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
 	fake_await_fenced(test, cluster, 2, 1);
@@ -481,7 +480,7 @@ static_assert(__same_type(vcs_listener_done, done_fn));
 static_assert(__same_type(vcs_listener_send, send_fn));
 static_assert(!__same_type(((struct vcs_view *)NULL)->generation, struct vcs_recovery_id));
 
-static void expect_id_refused(struct kunit *test, u64 seq)
+static void expect_recovery_id_refused(struct kunit *test, u64 seq)
 {
 	struct vcs_recovery_id id = { seq };
 
@@ -496,17 +495,17 @@ static void generation_or_stale_recovery_id_is_refused_test(struct kunit *test)
 	a->defer_start = true;
 	fake_peer_leave(2, "a");
 	spy_expect(test, a, "stop;start 2.3 -2;");
-	expect_id_refused(test, fake.generation);
-	expect_id_refused(test, FAKE_SEQ(2, 2));
+	expect_recovery_id_refused(test, fake.generation);
+	expect_recovery_id_refused(test, FAKE_SEQ(2, 2));
 	spy_expect(test, a, "");
 	KUNIT_EXPECT_EQ(test, 0, vcs_listener_done(&a->listener, a->change->id, 0));
-	expect_id_refused(test, a->seq);
+	expect_recovery_id_refused(test, a->seq);
 	spy_expect(test, a, "finish 2.3;");
 }
 
 /* Registration and unregistration */
 
-static void registration_before_cluster_exists_test(struct kunit *test)
+static void listener_can_register_before_cluster_exists_test(struct kunit *test)
 {
 	b->listener.cluster = "other";
 	register_spy(test, a);
@@ -523,7 +522,7 @@ static void registration_before_cluster_exists_test(struct kunit *test)
 	spy_expect(test, b, "");
 }
 
-static void registration_on_member_has_view_at_once_test(struct kunit *test)
+static void view_is_available_right_after_registration_test(struct kunit *test)
 {
 	const struct vcs_view *view;
 
@@ -542,12 +541,12 @@ static void registration_survives_failed_join_test(struct kunit *test)
 	vcs_join_failed(cluster, -ETIMEDOUT, "test");
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	spy_expect(test, a, "");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	cluster = fake_join_as_member(test, NULL);
 	spy_expect(test, a, "start 1.1* +1;finish 1.1;");
 }
 
-static void register_again(struct vcs_listener *listener, int error)
+static void reregister_in_ended(struct vcs_listener *listener, int error)
 {
 	vcs_unregister_listener(listener);
 	if (!vcs_register_listener(listener))
@@ -556,19 +555,19 @@ static void register_again(struct vcs_listener *listener, int error)
 
 static void registration_from_ended_waits_for_next_cluster_test(struct kunit *test)
 {
-	a->ops.ended = register_again;
+	a->ops.ended = reregister_in_ended;
 	register_spy(test, a);
 	cluster = fake_join_as_member(test, NULL);
 	spy_expect(test, a, "start 1.1* +1;finish 1.1;");
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
 	await_callback_done(test);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	fake.nr_members = 0;
 	cluster = fake_join_as_member(test, NULL);
 	spy_expect(test, a, "start 2.1* +1;finish 2.1;");
 }
 
-static void unregistration_while_waiting_test(struct kunit *test)
+static void listener_can_unregister_before_cluster_exists_test(struct kunit *test)
 {
 	register_spy(test, a);
 	vcs_unregister_listener(&a->listener);
@@ -578,7 +577,7 @@ static void unregistration_while_waiting_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, vcs_has_stateful_listeners(cluster));
 }
 
-static void withdrawal_while_waiting_test(struct kunit *test)
+static void listener_can_withdraw_before_cluster_exists_test(struct kunit *test)
 {
 	register_spy(test, a);
 	vcs_listener_withdraw(&a->listener);
@@ -587,7 +586,7 @@ static void withdrawal_while_waiting_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, vcs_has_stateful_listeners(cluster));
 }
 
-static void free_in_start(struct vcs_listener *listener, const struct vcs_change *change)
+static void free_listener_in_start(struct vcs_listener *listener, const struct vcs_change *change)
 {
 	vcs_listener_done(listener, change->id, 0);
 	vcs_unregister_listener(listener);
@@ -601,7 +600,7 @@ static void callback_may_unregister_and_free_listener_test(struct kunit *test)
 	struct vcs_listener *listener = kmemdup(&a->listener, sizeof(*listener), GFP_KERNEL);
 
 	KUNIT_ASSERT_NOT_NULL(test, listener);
-	a->ops.start = free_in_start;
+	a->ops.start = free_listener_in_start;
 	cluster = fake_join_as_member(test, NULL);
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_listener(listener));
 	await_callback_done(test);
@@ -610,13 +609,13 @@ static void callback_may_unregister_and_free_listener_test(struct kunit *test)
 	KUNIT_EXPECT_STREQ(test, first_group()->name, "");
 }
 
-static void withdrawal_ends_exactly_once_test(struct kunit *test)
+static void withdrawal_calls_ended_exactly_once_test(struct kunit *test)
 {
 	form_group(test, NULL);
 	vcs_listener_withdraw(&a->listener);
 	KUNIT_EXPECT_EQ(test, -ENOTCONN, vcs_listener_send(&a->listener, VCS_NO_RECOVERY, "x", 1));
 	spy_expect(test, a, "");
-	peers_recover();
+	peers_complete_recovery();
 	spy_expect(test, a, "ended 0;");
 	vcs_listener_withdraw(&a->listener);
 	fake_add_and_publish(test, 5);
@@ -629,7 +628,7 @@ static void withdrawal_ends_exactly_once_test(struct kunit *test)
  * A listener sends no join request while an earlier listener of the same name is still leaving the
  * group. The group would ignore the request, and the core would repeat it forever.
  */
-static void no_join_request_while_predecessor_leaves_test(struct kunit *test)
+static void group_join_waits_for_old_listener_to_leave_test(struct kunit *test)
 {
 	cluster = fake_join_as_member(test, NULL);
 	register_spy(test, a);
@@ -662,7 +661,7 @@ static void no_join_request_while_local_fence_is_pending_test(struct kunit *test
 	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "group");
 }
 
-/* Slots and host names. In these cases, the listener defers each start. */
+/* Slots and host names. In these tests, the listener defers each start. */
 
 static void append_slots(char *text, size_t size, const char *prefix,
 			 const struct vcs_group_member *members, u32 nr)
@@ -726,8 +725,8 @@ static void joiner_moves_down_to_freed_slot_test(struct kunit *test)
 }
 
 /*
- * G9: a listener can join a group whose members have all departed before their state has been
- * recovered. The new member must not get a departed member's slot.
+ * G9: all members of a group depart, and a listener joins before their state is recovered. The new
+ * member must not get a departed member's slot.
  */
 static void slot_is_not_reused_before_recovery_finishes_test(struct kunit *test)
 {
@@ -749,7 +748,7 @@ static void slots_survive_state_transfer_test(struct kunit *test)
 	vcs_unregister_listener(&a->listener);
 	a->change = NULL;
 	spy_expect(test, a, "");
-	peers_recover();
+	peers_complete_recovery();
 	fake.hold_msgs = true;
 	fake_add_and_publish(test, 5);
 	spy_expect(test, a, "");
@@ -773,33 +772,33 @@ static void members_have_host_names_test(struct kunit *test)
 
 static struct kunit_case cases[] = {
 	KUNIT_CASE(failed_first_start_withdraws_test),
-	KUNIT_CASE(failed_first_start_never_looks_like_eviction_test),
-	KUNIT_CASE(failed_later_start_evicts_test),
+	KUNIT_CASE(first_start_error_is_not_reported_as_eviction_test),
+	KUNIT_CASE(failed_later_start_evicts_node_test),
 	KUNIT_CASE(failed_start_after_stale_success_evicts_test),
 	KUNIT_CASE(failed_later_start_never_leaves_cleanly_test),
-	KUNIT_CASE(incomplete_stop_is_reported_and_does_not_count_test),
-	KUNIT_CASE(set_waiting_for_is_shown_test),
-	KUNIT_CASE(rejection_by_full_group_ends_listener_test),
-	KUNIT_CASE(rejection_for_different_level_ends_listener_test),
-	KUNIT_CASE(rejection_for_duplicate_name_ends_listener_test),
-	KUNIT_CASE(rejection_of_self_fence_ends_listener_test),
-	KUNIT_CASE(rejection_by_observers_only_provider_ends_listener_test),
+	KUNIT_CASE(stop_timeout_is_logged_and_recovery_waits_test),
+	KUNIT_CASE(waiting_for_text_appears_in_listener_info_test),
+	KUNIT_CASE(full_group_rejects_listener_test),
+	KUNIT_CASE(group_of_different_level_rejects_listener_test),
+	KUNIT_CASE(listener_with_duplicate_name_is_rejected_test),
+	KUNIT_CASE(self_fence_listener_needs_reboot_permission_test),
+	KUNIT_CASE(observer_only_provider_rejects_group_listener_test),
 	KUNIT_CASE(quorum_changes_reach_group_member_test),
 	KUNIT_CASE(quorum_changes_reach_observer_test),
 	KUNIT_CASE(quorum_changes_reach_user_space_client_test),
 	KUNIT_CASE(fence_result_arrives_in_start_test),
-	KUNIT_CASE(fence_request_delays_neither_caller_nor_unregistration_test),
+	KUNIT_CASE(fence_request_is_asynchronous_test),
 	KUNIT_CASE(fencing_local_node_evicts_test),
 	KUNIT_CASE(generation_or_stale_recovery_id_is_refused_test),
-	KUNIT_CASE(registration_before_cluster_exists_test),
-	KUNIT_CASE(registration_on_member_has_view_at_once_test),
+	KUNIT_CASE(listener_can_register_before_cluster_exists_test),
+	KUNIT_CASE(view_is_available_right_after_registration_test),
 	KUNIT_CASE(registration_survives_failed_join_test),
 	KUNIT_CASE(registration_from_ended_waits_for_next_cluster_test),
-	KUNIT_CASE(unregistration_while_waiting_test),
-	KUNIT_CASE(withdrawal_while_waiting_test),
+	KUNIT_CASE(listener_can_unregister_before_cluster_exists_test),
+	KUNIT_CASE(listener_can_withdraw_before_cluster_exists_test),
 	KUNIT_CASE(callback_may_unregister_and_free_listener_test),
-	KUNIT_CASE(withdrawal_ends_exactly_once_test),
-	KUNIT_CASE(no_join_request_while_predecessor_leaves_test),
+	KUNIT_CASE(withdrawal_calls_ended_exactly_once_test),
+	KUNIT_CASE(group_join_waits_for_old_listener_to_leave_test),
 	KUNIT_CASE(no_join_request_while_local_fence_is_pending_test),
 	KUNIT_CASE(slots_are_stable_and_lowest_free_is_used_test),
 	KUNIT_CASE(joiner_moves_down_to_freed_slot_test),
@@ -809,4 +808,4 @@ static struct kunit_case cases[] = {
 	{}
 };
 
-VCS_TEST_SUITE(consumer, cases, .init = init, .exit = exit);
+VCS_TEST_SUITE(consumer, cases, .init = consumer_test_init, .exit = consumer_test_exit);

@@ -10,7 +10,7 @@
 #include "vcs/core/cluster.h"
 #include "suite.h"
 
-static struct file *open_file(void)
+static struct file *open_debugfs_file(void)
 {
 	char path[96];
 
@@ -19,7 +19,7 @@ static struct file *open_file(void)
 	return filp_open(path, O_RDONLY, 0);
 }
 
-static ssize_t read_file(struct file *file, char *text, size_t size)
+static ssize_t read_debugfs_file(struct file *file, char *text, size_t size)
 {
 	struct kvec vec = { .iov_base = text, .iov_len = size - 1 };
 	struct iov_iter iter;
@@ -33,10 +33,10 @@ static ssize_t read_file(struct file *file, char *text, size_t size)
 	return len;
 }
 
-static void show_output_test(struct kunit *test)
+static void read_calls_show_until_cluster_ends_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
-	struct file *file = open_file();
+	struct file *file = open_debugfs_file();
 	char text[64];
 
 	KUNIT_ASSERT_FALSE(test, IS_ERR(file));
@@ -45,15 +45,15 @@ static void show_output_test(struct kunit *test)
 	 * is blocked in a page fault.
 	 */
 	KUNIT_EXPECT_PTR_EQ(test, file->f_op->read, &seq_read);
-	KUNIT_EXPECT_GT(test, read_file(file, text, sizeof(text)), 0);
+	KUNIT_EXPECT_GT(test, read_debugfs_file(file, text, sizeof(text)), 0);
 	KUNIT_EXPECT_STREQ(test, text, "generation: 1\n");
 	KUNIT_EXPECT_EQ(test, fake.shows, 1);
-	fake_end(test, cluster);
-	/* Reading fails even if the file was already open. */
-	KUNIT_EXPECT_EQ(test, read_file(file, text, sizeof(text)), -EIO);
+	fake_end_cluster(test, cluster);
+	/* After the leave, reading fails even though the file is still open. */
+	KUNIT_EXPECT_EQ(test, read_debugfs_file(file, text, sizeof(text)), -EIO);
 	KUNIT_EXPECT_EQ(test, fake.shows, 1);
 	filp_close(file, NULL);
-	file = open_file();
+	file = open_debugfs_file();
 	KUNIT_EXPECT_TRUE(test, IS_ERR(file));
 }
 
@@ -70,7 +70,7 @@ static void no_file_after_failed_join_test(struct kunit *test)
 		fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 		vcs_cluster_put(cluster);
 	}
-	file = open_file();
+	file = open_debugfs_file();
 	KUNIT_EXPECT_TRUE(test, IS_ERR(file));
 }
 
@@ -79,13 +79,13 @@ static int reader_thread(void *data)
 	struct file *file = data;
 	char text[64];
 
-	return read_file(file, text, sizeof(text)) > 0;
+	return read_debugfs_file(file, text, sizeof(text)) > 0;
 }
 
 static void leave_waits_for_show_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
-	struct file *file = open_file();
+	struct file *file = open_debugfs_file();
 	struct task_struct *task;
 
 	KUNIT_ASSERT_FALSE(test, IS_ERR(file));
@@ -109,7 +109,7 @@ static void leave_waits_for_show_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(show_output_test),
+	KUNIT_CASE(read_calls_show_until_cluster_ends_test),
 	KUNIT_CASE(no_file_after_failed_join_test),
 	KUNIT_CASE(leave_waits_for_show_test),
 	{}

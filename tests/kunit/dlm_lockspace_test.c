@@ -29,7 +29,7 @@ static struct world {
 	char trace[128];
 } *world;
 
-static __printf(1, 2) void trace_call(const char *fmt, ...)
+static __printf(1, 2) void record_call(const char *fmt, ...)
 {
 	size_t len = strlen(world->trace);
 	va_list args;
@@ -50,7 +50,7 @@ static bool should_fail_allocation(void)
 	return world->short_of_memory && ++world->nr_allocations % 2;
 }
 
-/* The core */
+/* Stubs for the core */
 
 int vcs_register_listener(struct vcs_listener *listener)
 {
@@ -65,13 +65,13 @@ void vcs_unregister_listener(struct vcs_listener *listener)
 
 int vcs_listener_stopped(struct vcs_listener *listener)
 {
-	trace_call("stopped;");
+	record_call("stopped;");
 	return 0;
 }
 
 int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, int error)
 {
-	trace_call("done %d;", error);
+	record_call("done %d;", error);
 	return 0;
 }
 
@@ -86,7 +86,7 @@ int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, 
 
 	if (should_fail_allocation())
 		return -ENOMEM;
-	trace_call("%s;", names[le32_to_cpu(header->type)]);
+	record_call("%s;", names[le32_to_cpu(header->type)]);
 	return 0;
 }
 
@@ -99,9 +99,9 @@ void vcs_view_put(const struct vcs_view *view)
 {
 }
 
-/* The DLM */
+/* Stubs for the DLM */
 
-/* As in Linux 6.12, the address stays stored even if the last allocation fails. */
+/* Like Linux 6.12, keep the node's address even when returning -ENOMEM. */
 int dlm_manager_add_node(const struct dlm_manager_node *node)
 {
 	if (world->address_error)
@@ -111,7 +111,7 @@ int dlm_manager_add_node(const struct dlm_manager_node *node)
 	world->has_address = true;
 	if (should_fail_allocation())
 		return -ENOMEM;
-	trace_call("add %d;", node->nodeid);
+	record_call("add %d;", node->nodeid);
 	return 0;
 }
 
@@ -132,16 +132,16 @@ int dlm_manager_start(dlm_lockspace_t *lockspace, const struct dlm_manager_chang
 {
 	if (should_fail_allocation())
 		return -ENOMEM;
-	trace_call("start;");
+	record_call("start;");
 	return 0;
 }
 
 void dlm_manager_join_done(dlm_lockspace_t *lockspace, int error)
 {
-	trace_call("joined %d;", error);
+	record_call("joined %d;", error);
 }
 
-/* The steps of a recovery */
+/* Helpers that drive a recovery */
 
 /* Prepare a change with the nodes 1 to @nr_members, of which the last one is new. */
 static const struct vcs_change *prepare_change(u32 nr_members)
@@ -155,12 +155,12 @@ static const struct vcs_change *prepare_change(u32 nr_members)
 	return &world->change;
 }
 
-static void call_start(u32 nr_members)
+static void call_listener_start(u32 nr_members)
 {
 	world->listener->ops->start(world->listener, prepare_change(nr_members));
 }
 
-static void deliver_ready_of_all_members(void)
+static void deliver_ready_from_all_members(void)
 {
 	struct ls_message_header ready;
 	u32 nodeid;
@@ -188,10 +188,10 @@ static struct ls_message *make_lock_message(struct kunit *test, enum ls_message_
  * Make the local node the only member, give it a POSIX lock, and then call stop() as if a new
  * member were joining.
  */
-static void establish_and_stop(struct kunit *test)
+static void join_lockspace_and_stop(struct kunit *test)
 {
-	call_start(1);
-	deliver_ready_of_all_members();
+	call_listener_start(1);
+	deliver_ready_from_all_members();
 	end_dlm_recovery(0);
 	world->listener->ops->finish(world->listener);
 	world->listener->ops->message(world->listener, LOCAL, make_lock_message(test, LS_MSG_LOCK),
@@ -230,61 +230,60 @@ static void world_exit(struct kunit *test)
 	nodes_remove_departed(NULL);
 }
 
-static void start_survives_lack_of_memory_test(struct kunit *test)
+static void start_retries_after_enomem_test(struct kunit *test)
 {
-	establish_and_stop(test);
+	join_lockspace_and_stop(test);
 	world->short_of_memory = true;
-	call_start(2);
+	call_listener_start(2);
 	expect_calls(test, "add 2;snapshot;ready;");
-	deliver_ready_of_all_members();
+	deliver_ready_from_all_members();
 	expect_calls(test, "start;");
 }
 
-static void refusal_survives_lack_of_memory_test(struct kunit *test)
+static void refuse_message_is_resent_after_enomem_test(struct kunit *test)
 {
-	establish_and_stop(test);
+	join_lockspace_and_stop(test);
 	world->short_of_memory = true;
 	world->address_error = -EINVAL;
-	call_start(2);
+	call_listener_start(2);
 	expect_calls(test, "refuse;");
 }
 
 static void incompatible_new_member_fails_its_start_test(struct kunit *test)
 {
-	call_start(1);
-	deliver_ready_of_all_members();
+	call_listener_start(1);
+	deliver_ready_from_all_members();
 	end_dlm_recovery(-EPROTO);
 	expect_calls(test, "ready;start;done -" __stringify(EPROTO) ";");
 }
 
 /*
- * An established member ignores -EPROTO from an incompatible new member, because failing its own
- * start would reboot its node. Any other error must fail the start, or the group would wait
- * forever.
+ * An existing member ignores the -EPROTO that an incompatible new member causes, because a failed
+ * start would reboot its node. Any other error must fail the start, or the group would hang.
  */
 static void established_member_ignores_incompatible_member_test(struct kunit *test)
 {
-	establish_and_stop(test);
-	call_start(2);
-	deliver_ready_of_all_members();
+	join_lockspace_and_stop(test);
+	call_listener_start(2);
+	deliver_ready_from_all_members();
 	end_dlm_recovery(-EPROTO);
 	expect_calls(test, "add 2;snapshot;ready;start;");
 
 	world->listener->ops->stop(world->listener);
-	call_start(2);
-	deliver_ready_of_all_members();
+	call_listener_start(2);
+	deliver_ready_from_all_members();
 	end_dlm_recovery(-EIO);
 	expect_calls(test, "stopped;snapshot;ready;start;done -" __stringify(EIO) ";");
 }
 
-static void waiting_leave_delays_no_recovery_test(struct kunit *test)
+static void pending_leave_does_not_block_recovery_test(struct kunit *test)
 {
 	struct vcs_listener *listener = world->listener;
 	unsigned long begin;
 
-	establish_and_stop(test);
-	call_start(2);
-	deliver_ready_of_all_members();
+	join_lockspace_and_stop(test);
+	call_listener_start(2);
+	deliver_ready_from_all_members();
 	expect_calls(test, "add 2;snapshot;ready;start;");
 
 	begin = jiffies;
@@ -299,32 +298,32 @@ static void waiting_leave_delays_no_recovery_test(struct kunit *test)
 }
 
 /*
- * A start that is about to be aborted skips plocks_start(), but can still receive snapshots of
- * POSIX locks. A node that is already in the lockspace must ignore these snapshots.
+ * A start that is about to be aborted skips plocks_begin_recovery(), but can still receive
+ * snapshots of POSIX locks. A node that is already in the lockspace must ignore these snapshots.
  */
-static void snapshot_after_the_join_is_ignored_test(struct kunit *test)
+static void plock_snapshot_after_join_is_ignored_test(struct kunit *test)
 {
 	struct ls_message *snapshot = make_lock_message(test, LS_MSG_SNAPSHOT);
 	struct plocks *plocks = test_alloc(test, sizeof(*plocks));
 
 	plocks_init(plocks, world->listener, LOCAL);
-	plocks_start(plocks, prepare_change(1));
-	plocks_receive(plocks, REMOTE, snapshot, ls_message_size(1));
-	plocks_finish(plocks);
-	plocks_stop(plocks);
-	KUNIT_EXPECT_EQ(test, plocks_receive(plocks, REMOTE, snapshot, ls_message_size(1)),
+	plocks_begin_recovery(plocks, prepare_change(1));
+	plocks_receive_msg(plocks, REMOTE, snapshot, ls_message_size(1));
+	plocks_finish_recovery(plocks);
+	plocks_suspend(plocks);
+	KUNIT_EXPECT_EQ(test, plocks_receive_msg(plocks, REMOTE, snapshot, ls_message_size(1)),
 			LS_MSG_SNAPSHOT);
 	KUNIT_EXPECT_TRUE(test, list_is_singular(&plocks->table.buckets[0].locks));
 	plocks_destroy(plocks);
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(start_survives_lack_of_memory_test),
-	KUNIT_CASE(refusal_survives_lack_of_memory_test),
+	KUNIT_CASE(start_retries_after_enomem_test),
+	KUNIT_CASE(refuse_message_is_resent_after_enomem_test),
 	KUNIT_CASE(incompatible_new_member_fails_its_start_test),
 	KUNIT_CASE(established_member_ignores_incompatible_member_test),
-	KUNIT_CASE(waiting_leave_delays_no_recovery_test),
-	KUNIT_CASE(snapshot_after_the_join_is_ignored_test),
+	KUNIT_CASE(pending_leave_does_not_block_recovery_test),
+	KUNIT_CASE(plock_snapshot_after_join_is_ignored_test),
 	{}
 };
 

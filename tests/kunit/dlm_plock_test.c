@@ -12,11 +12,11 @@
 struct fixture {
 	struct plock_table table;
 	u64 last_id;
-	u64 granted[GRANTS_MAX];	/* the owners, in order */
+	u64 granted[GRANTS_MAX];	/* owners of the granted locks, in order */
 	unsigned int nr_granted;
 };
 
-static void note_grant(struct plock_table *table, const struct plock *request)
+static void record_grant(struct plock_table *table, const struct plock *request)
 {
 	struct fixture *f = container_of(table, struct fixture, table);
 
@@ -27,7 +27,7 @@ static int fixture_init(struct kunit *test)
 {
 	struct fixture *f = test_alloc(test, sizeof(*f));
 
-	plock_table_init(&f->table, LOCAL, note_grant);
+	plock_table_init(&f->table, LOCAL, record_grant);
 	test->priv = f;
 	return 0;
 }
@@ -39,7 +39,7 @@ static void fixture_exit(struct kunit *test)
 	plock_table_clear(&f->table);
 }
 
-/* A request of the local node. @mode is 'r' or 'w'. */
+/* Returns a lock request of the local node. @mode is 'r' or 'w'. */
 static struct plock make_lock(struct fixture *f, u64 owner, char mode, u64 start, u64 end)
 {
 	return (struct plock) {
@@ -83,7 +83,7 @@ static void expect_locks(struct kunit *test, u64 owner, const char *bytes, u32 n
 
 	for (i = 0; bytes[i]; i++) {
 		struct plock byte = make_lock(f, owner, 'r', i, i);
-		const struct plock *lock = plock_table_find_owned(&f->table, &byte);
+		const struct plock *lock = plock_table_find_owner_lock(&f->table, &byte);
 
 		found[i] = !lock ? '.' : lock->exclusive ? 'w' : 'r';
 	}
@@ -91,7 +91,7 @@ static void expect_locks(struct kunit *test, u64 owner, const char *bytes, u32 n
 	KUNIT_EXPECT_EQ(test, f->table.nr_local, nr_locks);
 }
 
-static void conflict_test(struct kunit *test)
+static void overlapping_locks_conflict_unless_shared_test(struct kunit *test)
 {
 	struct fixture *f = test->priv;
 	struct plock other = make_lock(f, 1, 'w', 5, 5);
@@ -110,7 +110,7 @@ static void conflict_test(struct kunit *test)
 	KUNIT_EXPECT_NULL(test, plock_table_find_conflict(&f->table, &other));
 }
 
-static void split_and_merge_test(struct kunit *test)
+static void lock_ranges_split_and_merge_test(struct kunit *test)
 {
 	struct fixture *f = test->priv;
 
@@ -128,7 +128,7 @@ static void split_and_merge_test(struct kunit *test)
 	expect_locks(test, 1, "..........", 0);
 }
 
-static void waiter_order_test(struct kunit *test)
+static void waiters_are_granted_in_fifo_order_test(struct kunit *test)
 {
 	struct fixture *f = test->priv;
 	u64 owner;
@@ -162,7 +162,7 @@ static void downgrade_grants_waiters_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, f->granted[4], 3);
 }
 
-static void cancel_test(struct kunit *test)
+static void cancel_removes_only_matching_waiter_test(struct kunit *test)
 {
 	struct fixture *f = test->priv;
 	struct plock waiter, remote;
@@ -179,7 +179,7 @@ static void cancel_test(struct kunit *test)
 	expect_locks(test, 3, "w", 1);
 }
 
-static void recovery_test(struct kunit *test)
+static void recovery_drops_waiters_and_failed_node_locks_test(struct kunit *test)
 {
 	struct fixture *f = test->priv;
 	struct plock remote = make_lock(f, 1, 'w', 0, 0);
@@ -203,13 +203,13 @@ static void snapshot_has_each_local_lock_once_test(struct kunit *test)
 	const struct plock *next = NULL;
 	u64 expected = 0;
 
-	KUNIT_EXPECT_NULL(test, plock_table_next_local(&f->table, NULL));
+	KUNIT_EXPECT_NULL(test, plock_table_next_local_lock(&f->table, NULL));
 	for (lock.number = 1; lock.number <= 3 * PLOCK_BUCKETS; lock.number++) {
 		lock.nodeid = lock.number % 4 ? LOCAL : REMOTE;
 		expected += lock.nodeid == LOCAL ? lock.number : 0;
 		plock_table_insert(&f->table, &lock);
 	}
-	while ((next = plock_table_next_local(&f->table, next)))
+	while ((next = plock_table_next_local_lock(&f->table, next)))
 		expected -= next->number;
 	KUNIT_EXPECT_EQ(test, expected, 0);
 }
@@ -235,14 +235,14 @@ static void message_round_trip_test(struct kunit *test)
 			  received.pid == -1 && received.exclusive);
 }
 
-static bool is_accepted(const struct ls_message *message, size_t len, bool in_recovery)
+static bool message_is_valid(const struct ls_message *message, size_t len, bool in_recovery)
 {
 	unsigned int nr_locks;
 
 	return ls_message_parse(message, len, in_recovery, &nr_locks) > 0;
 }
 
-static void message_header_validation_test(struct kunit *test)
+static void invalid_message_header_is_rejected_test(struct kunit *test)
 {
 	struct ls_message *message = test_alloc(test, sizeof(*message));
 	u32 type;
@@ -256,19 +256,19 @@ static void message_header_validation_test(struct kunit *test)
 		for (len = 0; len <= ls_message_size(2); len++) {
 			bool has_locks = len == ls_message_size(1) || len == ls_message_size(2);
 
-			KUNIT_EXPECT_EQ(test, is_accepted(message, len, false),
+			KUNIT_EXPECT_EQ(test, message_is_valid(message, len, false),
 					is_request && len == ls_message_size(1));
-			KUNIT_EXPECT_EQ(test, is_accepted(message, len, true),
+			KUNIT_EXPECT_EQ(test, message_is_valid(message, len, true),
 					(type == LS_MSG_SNAPSHOT && has_locks) ||
 					(is_header_only && len == ls_message_size(0)));
 		}
 	}
 	ls_message_set_header(&message->header, LS_MSG_READY);
 	message->header.version = cpu_to_le32(LS_MESSAGE_VERSION + 1);
-	KUNIT_EXPECT_FALSE(test, is_accepted(message, ls_message_size(0), true));
+	KUNIT_EXPECT_FALSE(test, message_is_valid(message, ls_message_size(0), true));
 }
 
-static void message_lock_validation_test(struct kunit *test)
+static void message_with_invalid_lock_is_rejected_test(struct kunit *test)
 {
 	const struct ls_message_lock invalid[] = {
 		{ .start = cpu_to_le64(1) },
@@ -282,21 +282,21 @@ static void message_lock_validation_test(struct kunit *test)
 	ls_message_set_header(&message->header, LS_MSG_SNAPSHOT);
 	for (i = 0; i < ARRAY_SIZE(invalid); i++) {
 		message->locks[1] = invalid[i];
-		KUNIT_EXPECT_FALSE(test, is_accepted(message, ls_message_size(2), true));
+		KUNIT_EXPECT_FALSE(test, message_is_valid(message, ls_message_size(2), true));
 	}
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(conflict_test),
-	KUNIT_CASE(split_and_merge_test),
-	KUNIT_CASE(waiter_order_test),
+	KUNIT_CASE(overlapping_locks_conflict_unless_shared_test),
+	KUNIT_CASE(lock_ranges_split_and_merge_test),
+	KUNIT_CASE(waiters_are_granted_in_fifo_order_test),
 	KUNIT_CASE(downgrade_grants_waiters_test),
-	KUNIT_CASE(cancel_test),
-	KUNIT_CASE(recovery_test),
+	KUNIT_CASE(cancel_removes_only_matching_waiter_test),
+	KUNIT_CASE(recovery_drops_waiters_and_failed_node_locks_test),
 	KUNIT_CASE(snapshot_has_each_local_lock_once_test),
 	KUNIT_CASE(message_round_trip_test),
-	KUNIT_CASE(message_header_validation_test),
-	KUNIT_CASE(message_lock_validation_test),
+	KUNIT_CASE(invalid_message_header_is_rejected_test),
+	KUNIT_CASE(message_with_invalid_lock_is_rejected_test),
 	{}
 };
 

@@ -13,18 +13,18 @@ static struct {
 	char reason[VCS_REASON_MAX + 1];
 } shown;
 
-static void save_cluster(struct nl *nl, void *data)
+static void save_cluster_reply(struct nl *nl, void *data)
 {
 	shown.state = nla_get_u32(nl->attrs[VCS_A_STATE]);
 	nla_strscpy(shown.reason, nl->attrs[VCS_A_REASON],
 		    sizeof(shown.reason));
 }
 
-static int get_cluster(void)
+static int query_cluster(void)
 {
 	memset(&shown, 0, sizeof(shown));
 	nl_begin(&nl, VCS_CMD_GET_CLUSTER, 0, FAKE_CLUSTER);
-	return nl_call(&nl, save_cluster, NULL);
+	return nl_call(&nl, save_cluster_reply, NULL);
 }
 
 static struct vcs_cluster *join_again(struct kunit *test)
@@ -34,14 +34,14 @@ static struct vcs_cluster *join_again(struct kunit *test)
 	return fake_join_as_member(test, NULL);
 }
 
-static void evict_and_end(struct kunit *test, struct vcs_cluster *cluster)
+static void evict_and_end_cluster(struct kunit *test, struct vcs_cluster *cluster)
 {
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* Increments args[1] for each log entry that contains the text args[0]. */
-static void count_matches(struct nl *nl, void *data)
+static void count_matching_log_entry(struct nl *nl, void *data)
 {
 	const char **args = data;
 
@@ -54,7 +54,7 @@ static long count_in_log(const char *name, const char *text)
 	const char *args[2] = { text, NULL };
 
 	nl_begin(&nl, VCS_CMD_GET_LOG, NLM_F_DUMP, name);
-	if (nl_call(&nl, count_matches, args))
+	if (nl_call(&nl, count_matching_log_entry, args))
 		return -1;
 	return (long)args[1];
 }
@@ -64,10 +64,10 @@ static void eviction_reason_is_kept_test(struct kunit *test)
 	struct vcs_cluster *cluster = join_again(test);
 
 	KUNIT_EXPECT_EQ(test, 0, count_in_log(FAKE_CLUSTER, "evicted by the cluster"));
-	evict_and_end(test, cluster);
+	evict_and_end_cluster(test, cluster);
 
 	KUNIT_EXPECT_NULL(test, vcs_cluster_get(&init_net, FAKE_CLUSTER));
-	KUNIT_EXPECT_EQ(test, 0, get_cluster());
+	KUNIT_EXPECT_EQ(test, 0, query_cluster());
 	KUNIT_EXPECT_EQ(test, shown.state, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_STREQ(test, shown.reason,
 			   "evicted by the cluster: removed after a link failure or nodelist change");
@@ -84,10 +84,10 @@ static void log_survives_rejoin_test(struct kunit *test)
 	struct vcs_cluster *cluster = join_again(test);
 	u64 last;
 
-	evict_and_end(test, cluster);
+	evict_and_end_cluster(test, cluster);
 	cluster = fake_begin_join(test, NULL);
 	vcs_join_failed(cluster, -EPROTO, "no");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 
 	cluster = join_again(test);
 	KUNIT_EXPECT_GT(test, count_in_log(FAKE_CLUSTER, "evicted by the cluster"), 0);
@@ -95,9 +95,9 @@ static void log_survives_rejoin_test(struct kunit *test)
 	fake_await_events(cluster);
 	last = cluster->notify.log_sent;
 	KUNIT_EXPECT_GT(test, last, 10);
-	KUNIT_EXPECT_EQ(test, 0, get_cluster());
+	KUNIT_EXPECT_EQ(test, 0, query_cluster());
 	KUNIT_EXPECT_EQ(test, shown.state, VCS_CLUSTER_MEMBER);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 static void count_clusters(struct nl *nl, void *data)
@@ -130,7 +130,7 @@ static void fail_to_join(struct kunit *test, const char *name)
 }
 
 /* The core keeps only a limited number of ended clusters, to bound its memory use. */
-static void oldest_is_dropped_test(struct kunit *test)
+static void oldest_ended_cluster_is_dropped_test(struct kunit *test)
 {
 	static const char *const names[] = { "a", "b", "c", "d", "e", "f" };
 	u32 i;
@@ -165,7 +165,7 @@ static void test_exit(struct kunit *test)
 static struct kunit_case cases[] = {
 	KUNIT_CASE(eviction_reason_is_kept_test),
 	KUNIT_CASE(log_survives_rejoin_test),
-	KUNIT_CASE(oldest_is_dropped_test),
+	KUNIT_CASE(oldest_ended_cluster_is_dropped_test),
 	{}
 };
 

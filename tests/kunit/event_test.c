@@ -63,7 +63,7 @@ static void await_event(struct kunit *test, enum vcs_event_kind kind)
 	memset(nl.attrs, 0, sizeof(nl.attrs));
 }
 
-static void state_events_test(struct kunit *test)
+static void cluster_state_changes_send_events_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	int ms;
@@ -89,31 +89,31 @@ static void state_events_test(struct kunit *test)
 	fake_await_events(cluster);
 	while (nl_recv_multicast(&nl) >= 0)
 		KUNIT_EXPECT_STRNEQ(test, get_string(VCS_A_TEXT), "too late");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
-static void expect_node(struct kunit *test, enum vcs_event_kind kind, u32 nodeid,
-			u64 incarnation)
+static void expect_node_event(struct kunit *test, enum vcs_event_kind kind, u32 nodeid,
+			      u64 incarnation)
 {
 	await_event(test, kind);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_NODEID), nodeid);
 	KUNIT_EXPECT_EQ(test, get_u64(VCS_A_INCARNATION), incarnation);
 }
 
-static void view_events_test(struct kunit *test)
+static void view_and_quorum_changes_send_events_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
-	expect_node(test, VCS_EVENT_NODE_JOINED, 1,
-		    vcs_cluster_incarnation(cluster));
+	expect_node_event(test, VCS_EVENT_NODE_JOINED, 1,
+			  vcs_cluster_incarnation(cluster));
 	await_event(test, VCS_EVENT_QUORUM);
 	KUNIT_EXPECT_EQ(test, nla_get_u8(nl.attrs[VCS_A_QUORATE]), 1);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_QUORUM_REASON), "test");
-	fake_add(2);
-	fake_add(3);
+	fake_add_node(2);
+	fake_add_node(3);
 	fake_publish_quorate(test);
-	expect_node(test, VCS_EVENT_NODE_JOINED, 2, 1);
-	expect_node(test, VCS_EVENT_NODE_JOINED, 3, 2);
+	expect_node_event(test, VCS_EVENT_NODE_JOINED, 2, 1);
+	expect_node_event(test, VCS_EVENT_NODE_JOINED, 3, 2);
 	await_event(test, VCS_EVENT_VIEW);
 	KUNIT_EXPECT_EQ(test, get_u64(VCS_A_GENERATION), 2);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_NR_MEMBERS), 3);
@@ -124,19 +124,19 @@ static void view_events_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_NODEID), 3);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_NODE_STATE), VCS_NODE_SUSPECT);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_TEXT), "silent");
-	fake_remove(2, VCS_LEAVE_CLEAN);
+	fake_remove_node(2, VCS_LEAVE_CLEAN);
 	fake_fail_and_publish(test, 3);
-	expect_node(test, VCS_EVENT_NODE_LEFT, 2, 1);
+	expect_node_event(test, VCS_EVENT_NODE_LEFT, 2, 1);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_REASON), "clean");
-	expect_node(test, VCS_EVENT_NODE_FAILED, 3, 2);
+	expect_node_event(test, VCS_EVENT_NODE_FAILED, 3, 2);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_REASON), "failed");
 	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
 	await_event(test, VCS_EVENT_QUORUM);
 	KUNIT_EXPECT_EQ(test, nla_get_u8(nl.attrs[VCS_A_QUORATE]), 0);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
-static void fence_events_test(struct kunit *test)
+static void fence_state_changes_send_events_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 
@@ -145,16 +145,16 @@ static void fence_events_test(struct kunit *test)
 	fake_method_await_capable(test, cluster);
 	fake_add_and_publish(test, 2);
 	fake_fail_and_publish(test, 2);
-	expect_node(test, VCS_EVENT_FENCE, 2, 1);
+	expect_node_event(test, VCS_EVENT_FENCE, 2, 1);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_FENCE_STATE), VCS_FENCE_PENDING);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_ACTOR), 1);
-	vcs_fence_done(fake_method_await(test), VCS_FENCE_SUCCESS, "off");
-	expect_node(test, VCS_EVENT_FENCE, 2, 1);
+	vcs_fence_done(fake_method_await_request(test), VCS_FENCE_SUCCESS, "off");
+	expect_node_event(test, VCS_EVENT_FENCE, 2, 1);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_FENCE_STATE), VCS_FENCE_CLAIMED);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_ACTOR), 1);
-	expect_node(test, VCS_EVENT_FENCE, 2, 1);
+	expect_node_event(test, VCS_EVENT_FENCE, 2, 1);
 	KUNIT_EXPECT_EQ(test, get_u32(VCS_A_FENCE_STATE), VCS_FENCE_FENCED);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	vcs_unregister_fence_method(&fake_method);
 }
 
@@ -169,7 +169,7 @@ static int await_multicast(void)
 	return cmd;
 }
 
-static void read_ticket(struct nl *reply, void *data)
+static void parse_fence_accept_reply(struct nl *reply, void *data)
 {
 	struct vcs_fence_ticket *ticket = data;
 
@@ -178,7 +178,7 @@ static void read_ticket(struct nl *reply, void *data)
 }
 
 /* Waits for the netlink notification of a fence request for node 2, and accepts the request. */
-static struct vcs_fence_ticket accept_fence(struct kunit *test)
+static struct vcs_fence_ticket accept_fence_request(struct kunit *test)
 {
 	struct vcs_fence_ticket ticket = {};
 
@@ -188,12 +188,12 @@ static struct vcs_fence_ticket accept_fence(struct kunit *test)
 	ticket.id = get_u64(VCS_A_REQUEST);
 	nl_begin(&nl, VCS_CMD_FENCE_ACCEPT, 0, FAKE_CLUSTER);
 	nla_put(nl.out, VCS_A_REQUEST, sizeof(ticket.id), &ticket.id);
-	KUNIT_EXPECT_EQ(test, 0, nl_call(&nl, read_ticket, &ticket));
+	KUNIT_EXPECT_EQ(test, 0, nl_call(&nl, parse_fence_accept_reply, &ticket));
 	return ticket;
 }
 
 /* Fence requests go to the multicast group of the fence daemons, and events do not. */
-static void fence_group_test(struct kunit *test)
+static void fence_requests_use_own_multicast_group_test(struct kunit *test)
 {
 	struct vcs_fence_ticket ticket;
 	struct vcs_cluster *cluster;
@@ -203,10 +203,10 @@ static void fence_group_test(struct kunit *test)
 	cluster = fake_join_as_member(test, "fence=upcall");
 	fake_add_and_publish(test, 2);
 	fake_fail_and_publish(test, 2);
-	ticket = accept_fence(test);
+	ticket = accept_fence_request(test);
 	KUNIT_EXPECT_FALSE(test, ticket.need_power_off);
 	/* The end of the cluster cancels the fence request. */
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	KUNIT_ASSERT_EQ(test, await_multicast(), VCS_CMD_FENCE_CANCELLED);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_CLUSTER), FAKE_CLUSTER);
 	KUNIT_EXPECT_EQ(test, get_u64(VCS_A_REQUEST), ticket.id);
@@ -217,7 +217,7 @@ static void fence_group_test(struct kunit *test)
  * S4: the reply to FENCE_ACCEPT states that a power fence is required, and gives the remaining
  * fence delay.
  */
-static void provider_fence_test(struct kunit *test)
+static void prequorum_request_has_power_flag_and_delay_test(struct kunit *test)
 {
 	struct vcs_fence_ticket ticket;
 	struct vcs_cluster *cluster;
@@ -226,13 +226,13 @@ static void provider_fence_test(struct kunit *test)
 	nl_subscribe(test, &nl, nl.fence, true);
 	cluster = fake_join_as_member(test, "fence=upcall");
 	KUNIT_EXPECT_EQ(test, 0, vcs_provider_fence(cluster, 2, 0, 1, 9000));
-	ticket = accept_fence(test);
+	ticket = accept_fence_request(test);
 	KUNIT_EXPECT_TRUE(test, ticket.need_power_off);
 	KUNIT_EXPECT_TRUE(test, ticket.delay_ms > 5000 && ticket.delay_ms <= 9000);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
-static void listener_events_test(struct kunit *test)
+static void listener_phase_changes_send_events_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct spy *spy = test_alloc(test, sizeof(*spy));
@@ -247,11 +247,11 @@ static void listener_events_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, get_u64(VCS_A_RECOVERY_SEQ), FAKE_SEQ(1, 1));
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_WAITING_FOR), "");
 	vcs_unregister_listener(&spy->listener);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* Each log entry is sent once, in order. */
-static void log_events_test(struct kunit *test)
+static void log_entries_are_sent_once_in_order_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	u64 seq = 0;
@@ -270,11 +270,11 @@ static void log_events_test(struct kunit *test)
 	await_event(test, VCS_EVENT_LOG);
 	KUNIT_EXPECT_EQ(test, get_u64(VCS_A_LOG_SEQ), ++seq);
 	KUNIT_EXPECT_STREQ(test, get_string(VCS_A_TEXT), "two");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* Events use up no sequence numbers while there is no subscriber. */
-static void no_gap_without_subscriber_test(struct kunit *test)
+static void unsubscribed_period_leaves_no_seq_gap_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
@@ -289,11 +289,11 @@ static void no_gap_without_subscriber_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	await_event(test, VCS_EVENT_QUORUM);
 	KUNIT_EXPECT_EQ(test, nla_get_u8(nl.attrs[VCS_A_QUORATE]), 1);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* Log entries that are overwritten before they are sent leave a gap in the event sequence. */
-static void log_overrun_leaves_gap_test(struct kunit *test)
+static void log_overrun_leaves_seq_gap_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	int i;
@@ -311,7 +311,7 @@ static void log_overrun_leaves_gap_test(struct kunit *test)
 	KUNIT_ASSERT_EQ(test, await_multicast(), VCS_CMD_EVENT);
 	KUNIT_ASSERT_EQ(test, await_multicast(), VCS_CMD_EVENT);
 	KUNIT_EXPECT_EQ(test, get_u64(VCS_A_EVENT_SEQ), last_seq + 3);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 static int test_init(struct kunit *test)
@@ -329,15 +329,15 @@ static void test_exit(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(state_events_test),
-	KUNIT_CASE(view_events_test),
-	KUNIT_CASE(fence_events_test),
-	KUNIT_CASE(fence_group_test),
-	KUNIT_CASE(provider_fence_test),
-	KUNIT_CASE(listener_events_test),
-	KUNIT_CASE(log_events_test),
-	KUNIT_CASE(no_gap_without_subscriber_test),
-	KUNIT_CASE(log_overrun_leaves_gap_test),
+	KUNIT_CASE(cluster_state_changes_send_events_test),
+	KUNIT_CASE(view_and_quorum_changes_send_events_test),
+	KUNIT_CASE(fence_state_changes_send_events_test),
+	KUNIT_CASE(fence_requests_use_own_multicast_group_test),
+	KUNIT_CASE(prequorum_request_has_power_flag_and_delay_test),
+	KUNIT_CASE(listener_phase_changes_send_events_test),
+	KUNIT_CASE(log_entries_are_sent_once_in_order_test),
+	KUNIT_CASE(unsubscribed_period_leaves_no_seq_gap_test),
+	KUNIT_CASE(log_overrun_leaves_seq_gap_test),
 	{}
 };
 

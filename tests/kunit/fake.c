@@ -63,7 +63,7 @@ static void deliver_work(struct work_struct *work)
 }
 
 /* Makes the messages that are queued now appear to come from @nodeid. */
-static void set_sender(u32 nodeid)
+static void set_sender_of_queued_msgs(u32 nodeid)
 {
 	struct queued_msg *msg;
 
@@ -227,9 +227,9 @@ static struct vcs_listener *find_test_listener(struct vcs_cluster *cluster)
 }
 
 /*
- * Clean up after a failed assertion, which ends a test case before it calls fake_end(). Otherwise,
- * vcs_unregister_provider() would wait forever for the case's cluster to end. The cluster reference
- * that the case held is leaked.
+ * Clean up after a failed assertion, which ends a test case before it calls fake_end_cluster().
+ * Otherwise, vcs_unregister_provider() would wait forever for the case's cluster to end. The
+ * cluster reference that the case held is leaked.
  */
 static void end_abandoned_cluster(void)
 {
@@ -279,7 +279,7 @@ static void add_member(u32 nodeid, u64 incarnation, u32 flags)
 	};
 }
 
-void fake_add(u32 nodeid)
+void fake_add_node(u32 nodeid)
 {
 	add_member(nodeid, nodeid == 1 ? vcs_cluster_incarnation(fake.cluster) :
 			   ++fake.last_incarnation, 0);
@@ -290,7 +290,7 @@ void fake_add_prev_fenced(u32 nodeid)
 	add_member(nodeid, ++fake.last_incarnation, VCS_MEMBER_PREV_FENCED);
 }
 
-void fake_remove(u32 nodeid, enum vcs_leave_reason reason)
+void fake_remove_node(u32 nodeid, enum vcs_leave_reason reason)
 {
 	u32 i;
 
@@ -320,7 +320,7 @@ static void fill_next_view(struct vcs_view_update *update)
 	};
 }
 
-int fake_publish(void)
+int fake_publish_view(void)
 {
 	struct vcs_view_update update;
 
@@ -352,7 +352,7 @@ int fake_set_quorate(bool quorate)
 
 void fake_publish_quorate(struct kunit *test)
 {
-	KUNIT_ASSERT_EQ(test, fake_publish(), 0);
+	KUNIT_ASSERT_EQ(test, fake_publish_view(), 0);
 	KUNIT_ASSERT_EQ(test, fake_set_quorate(true), 0);
 }
 
@@ -401,12 +401,12 @@ struct vcs_cluster *fake_join_as_member(struct kunit *test, const char *options)
 {
 	struct vcs_cluster *cluster = fake_begin_join(test, options);
 
-	fake_add(1);
+	fake_add_node(1);
 	fake_publish_quorate(test);
 	return cluster;
 }
 
-void fake_end(struct kunit *test, struct vcs_cluster *cluster)
+void fake_end_cluster(struct kunit *test, struct vcs_cluster *cluster)
 {
 	vcs_cluster_leave(cluster, true);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
@@ -421,12 +421,12 @@ struct vcs_cluster *fake_rejoin_with_state(struct kunit *test, struct vcs_cluste
 	struct list_head msgs;
 
 	list_replace_init(&fake.msgs, &msgs);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	cluster = fake_begin_join(test, options);
 	fake.members[0].incarnation = cluster->incarnation;
 	fake.members[0].joined_generation = fake.generation--;
 	list_replace_init(&msgs, &fake.msgs);
-	set_sender(2);
+	set_sender_of_queued_msgs(2);
 	fake_publish_quorate(test);
 	fake_release_msgs();
 	flush_work(&fake.deliver);
@@ -760,7 +760,7 @@ void fake_peer_send(u32 nodeid, const char *name, bool in_recovery,
 	peer_deliver(nodeid, &msg, name);
 }
 
-void fake_peer_read(u32 nodeid, const char *name, u64 messages)
+void fake_peer_report_read(u32 nodeid, const char *name, u64 messages)
 {
 	struct vcs_msg msg = {
 		.type = VCS_MSG_GROUP_READ,
@@ -770,21 +770,21 @@ void fake_peer_read(u32 nodeid, const char *name, u64 messages)
 	peer_deliver(nodeid, &msg, name);
 }
 
-void fake_fail(u32 nodeid)
+void fake_fail_node(u32 nodeid)
 {
 	fake_peer_join(nodeid, "state", VCS_LEVEL_USER);
-	fake_remove(nodeid, VCS_LEAVE_FAILED);
+	fake_remove_node(nodeid, VCS_LEAVE_FAILED);
 }
 
 void fake_add_and_publish(struct kunit *test, u32 nodeid)
 {
-	fake_add(nodeid);
+	fake_add_node(nodeid);
 	fake_publish_quorate(test);
 }
 
 void fake_fail_and_publish(struct kunit *test, u32 nodeid)
 {
-	fake_fail(nodeid);
+	fake_fail_node(nodeid);
 	fake_publish_quorate(test);
 }
 
@@ -808,7 +808,7 @@ struct vcs_fence_method fake_method = {
 	.cancel = fake_method_cancel,
 };
 
-struct vcs_fence_request *fake_method_await(struct kunit *test)
+struct vcs_fence_request *fake_method_await_request(struct kunit *test)
 {
 	struct vcs_fence_request *request;
 	int ms;

@@ -27,7 +27,7 @@ struct kunit;
 
 /* The provider. It delivers agreed messages back to the local node in submission order. */
 struct fake {
-	struct vcs_cluster *cluster;	/* from join to leave */
+	struct vcs_cluster *cluster;	/* set from join() until leave() */
 	struct vcs_uuid uuid;
 	u64 generation;			/* of the last view published */
 	struct vcs_member members[FAKE_MEMBERS];
@@ -53,7 +53,7 @@ struct fake {
 	struct completion in_show;
 	bool show_after_leave;
 	unsigned int cancels;		/* calls of fake_method.cancel() */
-	enum vcs_fence_result fence_result;	/* of the last vcs_provider_fence() */
+	enum vcs_fence_result fence_result;	/* result of the last vcs_provider_fence() */
 	/*
 	 * A completion for the hold_* fields to point to. Unlike a completion on the stack, it
 	 * stays valid after a failed assertion has ended the test case.
@@ -69,18 +69,18 @@ extern struct fake fake;
 
 int fake_provider_register(void);
 int fake_provider_register_with(u32 features);
-/* Also ends the cluster and its listeners, if a failed assertion has skipped fake_end(). */
+/* Also ends the cluster and its listeners, if a failed assertion has skipped fake_end_cluster(). */
 void fake_provider_unregister(void);
 /* Wrappers for use as the init and exit functions of a suite. */
 int fake_init(struct kunit *test);
 void fake_exit(struct kunit *test);
-/* Edit the next view, which fake_publish() then publishes. */
-void fake_add(u32 nodeid);
+/* Edit the next view, which fake_publish_view() then publishes. */
+void fake_add_node(u32 nodeid);
 void fake_add_prev_fenced(u32 nodeid);
-void fake_remove(u32 nodeid, enum vcs_leave_reason reason);
+void fake_remove_node(u32 nodeid, enum vcs_leave_reason reason);
 /* Gives @nodeid a stateful listener and removes the node as failed, so that it must be fenced. */
-void fake_fail(u32 nodeid);
-int fake_publish(void);
+void fake_fail_node(u32 nodeid);
+int fake_publish_view(void);
 /* Does not wait for memory. After -ENOMEM, the next call publishes the same view again. */
 int fake_try_publish(const char **reason);
 int fake_set_quorate(bool quorate);
@@ -103,7 +103,7 @@ void fake_await_join(struct kunit *test);
 struct vcs_cluster *fake_join_as_member(struct kunit *test, const char *options);
 struct vcs_cluster *fake_begin_join(struct kunit *test, const char *options);
 /* Forces a leave, waits until the cluster has ended, and drops the reference. */
-void fake_end(struct kunit *test, struct vcs_cluster *cluster);
+void fake_end_cluster(struct kunit *test, struct vcs_cluster *cluster);
 /*
  * Simulates receiving a state transfer. @cluster must have no listeners, and its own state transfer
  * must still be queued in fake.msgs. Ends @cluster, joins the same view as a new member, and
@@ -151,7 +151,7 @@ struct spy {
 	bool unregister_in_stop, unregister_in_ended;
 	struct completion *hold_start;	/* blocks start() */
 	struct completion in_start;
-	u64 seq;			/* of the last start() */
+	u64 seq;			/* recovery of the last start() */
 	const struct vcs_change *change;	/* valid until the last start() completes */
 	struct spy_trace *trace, own_trace;
 };
@@ -159,14 +159,14 @@ struct spy {
 /* The trace of ended() with -@code, such as SPY_ENDED(EIO). */
 #define SPY_ENDED(code)	"ended -" __stringify(code) ";"
 
-/* The cluster_changed() callback. By default, only a spy that is an observer has it. */
+/* The cluster_changed() callback. spy_init() installs it only for observers. */
 void spy_cluster_changed(struct vcs_listener *listener, bool quorate);
 void spy_init(struct spy *spy, const char *name, enum vcs_level level);
 /* Makes @spy append to the trace of @with. */
 void spy_share_trace(struct spy *spy, struct spy *with);
 void spy_register(struct kunit *test, struct vcs_cluster *cluster,
 		  struct spy *spy);
-/* spy_init() and spy_register(). */
+/* Initializes @spy and registers it with @cluster. */
 void spy_join(struct kunit *test, struct vcs_cluster *cluster, struct spy *spy,
 	      const char *name, enum vcs_level level);
 /* Completes the start of recovery @seq successfully. */
@@ -184,17 +184,17 @@ void fake_expect_waiting(struct kunit *test, const char *name, enum vcs_phase ph
  */
 void fake_peer_join(u32 nodeid, const char *name, enum vcs_level level);
 void fake_peer_leave(u32 nodeid, const char *name);
-/* The peer has reached @step of the current recovery. */
+/* Injects a peer's report that it has reached @step of the current recovery. */
 void fake_peer_report_step(u32 nodeid, const char *name, enum vcs_slot_step step);
-/* The peer sends a group message, as part of the current recovery if @in_recovery. */
+/* Injects a peer's group message, as part of the current recovery if @in_recovery. */
 void fake_peer_send(u32 nodeid, const char *name, bool in_recovery,
 		    const char *text);
-/* The peer reports that it has read @messages group messages. */
-void fake_peer_read(u32 nodeid, const char *name, u64 messages);
+/* Injects a peer's report that it has read @messages group messages. */
+void fake_peer_report_read(u32 nodeid, const char *name, u64 messages);
 
 /* The fence method "kunit". The test completes its requests with vcs_fence_done(). */
 extern struct vcs_fence_method fake_method;
-struct vcs_fence_request *fake_method_await(struct kunit *test);
+struct vcs_fence_request *fake_method_await_request(struct kunit *test);
 /* Waits until the fence state lists this node as able to fence. */
 void fake_method_await_capable(struct kunit *test, struct vcs_cluster *cluster);
 /*

@@ -34,7 +34,8 @@ static struct vcs_view *make_view(struct kunit *test, u64 generation,
 	return view;
 }
 
-static void add_pending(struct vcs_fence_list *list, u32 nodeid, u64 incarnation, u64 generation)
+static void add_pending_fence(struct vcs_fence_list *list, u32 nodeid, u64 incarnation,
+			      u64 generation)
 {
 	vcs_fence_list_add(list, nodeid, incarnation, vcs_fence_sort_key(generation, false),
 			   "failed");
@@ -50,11 +51,11 @@ static void set_members(struct kunit *test, struct vcs_fence_list *list)
 	};
 
 	vcs_fence_list_apply_view(list, make_view(test, GENERATION, members, ARRAY_SIZE(members)));
-	vcs_fence_list_set_capable(list, ACTOR, true);
-	vcs_fence_list_set_capable(list, 2, true);
+	vcs_fence_list_set_can_fence(list, ACTOR, true);
+	vcs_fence_list_set_can_fence(list, 2, true);
 }
 
-/* transitions_test() applies each event to an entry in each state. */
+/* The states and events of a fence entry. Each event is tested in each state. */
 enum state { ABSENT, PENDING, CLAIMED, FENCED };
 
 enum event {
@@ -77,7 +78,7 @@ enum event {
 
 struct transition {
 	enum event event;
-	enum state to[4];	/* from ABSENT, PENDING, CLAIMED, FENCED */
+	enum state to[4];	/* next state from ABSENT, PENDING, CLAIMED, FENCED */
 	u32 actor;		/* expected actor, unless the entry is absent or fenced */
 };
 
@@ -99,12 +100,12 @@ static const struct transition transitions[] = {
 	{ VIEW_WITH_RESTARTED_ACTOR, { ABSENT, PENDING, PENDING, FENCED }, 2 },
 };
 
-static void set_up_state(struct kunit *test, struct vcs_fence_list *list, enum state state)
+static void set_up_entry_state(struct kunit *test, struct vcs_fence_list *list, enum state state)
 {
 	set_members(test, list);
 	if (state == ABSENT)
 		return;
-	add_pending(list, TARGET, INCARNATION, GENERATION);
+	add_pending_fence(list, TARGET, INCARNATION, GENERATION);
 	if (state >= CLAIMED)
 		vcs_fence_list_begin_attempt(list, TARGET, INCARNATION, 1, ACTOR, 5);
 	if (state == FENCED)
@@ -129,7 +130,7 @@ static void apply_event(struct kunit *test, struct vcs_fence_list *list, enum ev
 {
 	switch (event) {
 	case ADD:
-		add_pending(list, TARGET, INCARNATION, GENERATION);
+		add_pending_fence(list, TARGET, INCARNATION, GENERATION);
 		break;
 	case CLAIM_BY_ACTOR:
 		vcs_fence_list_begin_attempt(list, TARGET, INCARNATION, 1, ACTOR, 7);
@@ -159,10 +160,10 @@ static void apply_event(struct kunit *test, struct vcs_fence_list *list, enum ev
 		vcs_fence_list_mark_node_fenced(list, TARGET, INCARNATION, "test");
 		break;
 	case ACTOR_INCAPABLE:
-		vcs_fence_list_set_capable(list, ACTOR, false);
+		vcs_fence_list_set_can_fence(list, ACTOR, false);
 		break;
 	case OTHER_INCAPABLE:
-		vcs_fence_list_set_capable(list, 2, false);
+		vcs_fence_list_set_can_fence(list, 2, false);
 		break;
 	default:
 		apply_view_event(test, list, event);
@@ -170,7 +171,7 @@ static void apply_event(struct kunit *test, struct vcs_fence_list *list, enum ev
 	}
 }
 
-static enum state target_state(struct vcs_fence_list *list)
+static enum state get_target_fence_state(struct vcs_fence_list *list)
 {
 	struct vcs_fence_entry *entry;
 
@@ -192,9 +193,9 @@ static void expect_transition(struct kunit *test, const struct transition *t, en
 	struct vcs_fence_list *list = make_list(test, 4);
 	enum state to;
 
-	set_up_state(test, list, from);
+	set_up_entry_state(test, list, from);
 	apply_event(test, list, t->event);
-	to = target_state(list);
+	to = get_target_fence_state(list);
 	KUNIT_EXPECT_EQ_MSG(test, t->to[from], to, "event %d in state %d", t->event, from);
 	KUNIT_EXPECT_EQ_MSG(test, vcs_fence_list_node_is_fenced(list, TARGET, INCARNATION, false),
 			    to == ABSENT || to == FENCED,
@@ -206,7 +207,7 @@ static void expect_transition(struct kunit *test, const struct transition *t, en
 				    "event %d in state %d", t->event, from);
 }
 
-static void transitions_test(struct kunit *test)
+static void every_event_in_every_fence_state_test(struct kunit *test)
 {
 	enum state from;
 	u32 i;
@@ -220,7 +221,7 @@ static void transitions_test(struct kunit *test)
  * The role of actor rotates among the members that can fence. A member that becomes able to fence
  * does not take over the current attempt.
  */
-static void actor_rotation_test(struct kunit *test)
+static void actor_rotates_after_failed_attempt_test(struct kunit *test)
 {
 	struct vcs_fence_list *list = make_list(test, 4);
 	static const u32 actors[] = { 2, 4, 2, 4, 1, 2, 4 };
@@ -228,15 +229,15 @@ static void actor_rotation_test(struct kunit *test)
 	u32 i;
 
 	set_members(test, list);
-	vcs_fence_list_set_capable(list, ACTOR, false);
-	vcs_fence_list_set_capable(list, 4, true);
-	add_pending(list, TARGET, INCARNATION, GENERATION);
+	vcs_fence_list_set_can_fence(list, ACTOR, false);
+	vcs_fence_list_set_can_fence(list, 4, true);
+	add_pending_fence(list, TARGET, INCARNATION, GENERATION);
 	entry = vcs_fence_list_find(list, TARGET, INCARNATION);
 	for (i = 0; i < ARRAY_SIZE(actors); i++) {
 		KUNIT_EXPECT_EQ_MSG(test, entry->actor, actors[i], "attempt %u", entry->attempt);
 		KUNIT_EXPECT_EQ(test, entry->attempt, i + 1);
 		if (i == 3)
-			vcs_fence_list_set_capable(list, ACTOR, true);
+			vcs_fence_list_set_can_fence(list, ACTOR, true);
 		KUNIT_EXPECT_EQ(test, entry->actor, actors[i]);
 		KUNIT_EXPECT_EQ(test, entry->failures, i);
 		if (i + 1 < ARRAY_SIZE(actors))
@@ -253,10 +254,10 @@ static void actor_rotation_test(struct kunit *test)
 	 * If the actor can no longer fence, the next attempt begins without incrementing the
 	 * failure count.
 	 */
-	vcs_fence_list_set_capable(list, entry->actor, false);
+	vcs_fence_list_set_can_fence(list, entry->actor, false);
 	KUNIT_EXPECT_EQ(test, entry->attempt, i + 2);
 	KUNIT_EXPECT_EQ(test, entry->failures, i);
-	vcs_fence_list_set_capable(list, 2, false);
+	vcs_fence_list_set_can_fence(list, 2, false);
 	KUNIT_EXPECT_PTR_EQ(test, vcs_fence_list_next_actor(list, entry), NULL);
 }
 
@@ -264,27 +265,27 @@ static void actor_rotation_test(struct kunit *test)
  * The target is never the actor. If an entry has no actor, the first member that becomes able to
  * fence is chosen.
  */
-static void no_capable_member_test(struct kunit *test)
+static void first_capable_member_becomes_actor_test(struct kunit *test)
 {
 	struct vcs_fence_list *list = make_list(test, 4);
 	struct vcs_fence_entry *entry;
 
 	set_members(test, list);
-	vcs_fence_list_set_capable(list, 2, false);
-	add_pending(list, ACTOR, ACTOR_INCARNATION, GENERATION);
+	vcs_fence_list_set_can_fence(list, 2, false);
+	add_pending_fence(list, ACTOR, ACTOR_INCARNATION, GENERATION);
 	entry = vcs_fence_list_find(list, ACTOR, ACTOR_INCARNATION);
 	KUNIT_EXPECT_EQ(test, entry->actor, 0);
 	KUNIT_EXPECT_FALSE(test, vcs_fence_list_begin_attempt(list, ACTOR, ACTOR_INCARNATION, 1,
 							      ACTOR, 5));
-	vcs_fence_list_set_capable(list, 4, true);
+	vcs_fence_list_set_can_fence(list, 4, true);
 	KUNIT_EXPECT_EQ(test, entry->actor, 4);
 	/* A non-member does not become the actor, even if it can fence. */
-	vcs_fence_list_set_capable(list, 9, true);
+	vcs_fence_list_set_can_fence(list, 9, true);
 	KUNIT_EXPECT_EQ(test, entry->actor, 4);
 }
 
 /* Fencing an incarnation of a node also completes the fences of its earlier incarnations. */
-static void complete_covers_earlier_only_test(struct kunit *test)
+static void fence_completes_only_earlier_incarnations_test(struct kunit *test)
 {
 	struct vcs_fence_list *list;
 	u64 incarnation, fenced;
@@ -293,11 +294,11 @@ static void complete_covers_earlier_only_test(struct kunit *test)
 		list = make_list(test, 8);
 		set_members(test, list);
 		/* Add the entries out of order. */
-		add_pending(list, TARGET, 3, 30);
-		add_pending(list, TARGET, 1, 10);
-		add_pending(list, TARGET, 4, 40);
-		add_pending(list, TARGET, 2, 20);
-		add_pending(list, 7, 9, 5);
+		add_pending_fence(list, TARGET, 3, 30);
+		add_pending_fence(list, TARGET, 1, 10);
+		add_pending_fence(list, TARGET, 4, 40);
+		add_pending_fence(list, TARGET, 2, 20);
+		add_pending_fence(list, 7, 9, 5);
 		KUNIT_EXPECT_EQ(test, fenced,
 				vcs_fence_list_mark_fenced(list, TARGET, fenced,
 							   "test"));
@@ -314,13 +315,13 @@ static void complete_covers_earlier_only_test(struct kunit *test)
 }
 
 /* A fence is not complete while an earlier incarnation of the node is still pending. */
-static void earlier_incarnation_pending_test(struct kunit *test)
+static void pending_earlier_incarnation_blocks_completion_test(struct kunit *test)
 {
 	struct vcs_fence_list *list = make_list(test, 8);
 
 	set_members(test, list);
-	add_pending(list, TARGET, 1, 10);
-	add_pending(list, TARGET, 2, 20);
+	add_pending_fence(list, TARGET, 1, 10);
+	add_pending_fence(list, TARGET, 2, 20);
 	vcs_fence_list_find(list, TARGET, 2)->state = VCS_FENCE_FENCED;
 	KUNIT_EXPECT_FALSE(test, vcs_fence_list_node_is_fenced(list, TARGET, 2, false));
 	/* An unlisted incarnation may be newer than the pending one, so it is not fenced. */
@@ -331,7 +332,7 @@ static void earlier_incarnation_pending_test(struct kunit *test)
 }
 
 /* A fence request is ordered after the departures of the same generation. */
-static void request_order_test(struct kunit *test)
+static void request_sorts_after_departure_in_same_view_test(struct kunit *test)
 {
 	struct vcs_fence_list *list = make_list(test, 8);
 
@@ -343,22 +344,22 @@ static void request_order_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, vcs_fence_list_node_is_fenced(list, TARGET, 2, false));
 }
 
-static void overflow_test(struct kunit *test)
+static void overflowed_list_reports_no_node_as_fenced_test(struct kunit *test)
 {
 	struct vcs_fence_list *list = make_list(test, 4);
 	u64 incarnation;
 
 	set_members(test, list);
 	for (incarnation = 1; incarnation <= 4; incarnation++)
-		add_pending(list, incarnation, incarnation, incarnation);
+		add_pending_fence(list, incarnation, incarnation, incarnation);
 	vcs_fence_list_mark_fenced(list, 2, 2, "test");
 	/* The new entry replaces the completed one. */
-	add_pending(list, 5, 5, 5);
+	add_pending_fence(list, 5, 5, 5);
 	KUNIT_EXPECT_FALSE(test, list->overflow);
 	KUNIT_EXPECT_NULL(test, vcs_fence_list_find(list, 2, 2));
 	KUNIT_EXPECT_TRUE(test, vcs_fence_list_node_is_fenced(list, 2, 2, false));
 
-	add_pending(list, 6, 6, 6);
+	add_pending_fence(list, 6, 6, 6);
 	KUNIT_EXPECT_TRUE(test, list->overflow);
 	KUNIT_EXPECT_EQ(test, list->nr, 4);
 	for (incarnation = 1; incarnation <= 6; incarnation++)
@@ -370,14 +371,14 @@ static void overflow_test(struct kunit *test)
 				       "node %llu", incarnation);
 }
 
-static void trim_keeps_pending_test(struct kunit *test)
+static void history_trim_keeps_pending_fences_test(struct kunit *test)
 {
 	u32 i, nr = VCS_FENCE_HISTORY + 10;
 	struct vcs_fence_list *list = make_list(test, nr);
 
 	set_members(test, list);
 	for (i = 1; i <= nr; i++) {
-		add_pending(list, i, i, i);
+		add_pending_fence(list, i, i, i);
 		if (i == 3)
 			vcs_fence_list_set_storage_fenced(list, i, i, 1, "test");
 		else if (i != 2)
@@ -394,7 +395,7 @@ static void trim_keeps_pending_test(struct kunit *test)
 }
 
 /* An imported entry replaces the existing one, except for the node-local fields in entry->local. */
-static void import_test(struct kunit *test)
+static void import_replaces_entry_but_keeps_local_fields_test(struct kunit *test)
 {
 	struct vcs_fence_list *list = make_list(test, 4);
 	struct vcs_fence_entry *entry, sent = {
@@ -404,10 +405,10 @@ static void import_test(struct kunit *test)
 	};
 
 	set_members(test, list);
-	add_pending(list, 9, 9, GENERATION);
-	add_pending(list, TARGET, INCARNATION, GENERATION + 5);
+	add_pending_fence(list, 9, 9, GENERATION);
+	add_pending_fence(list, TARGET, INCARNATION, GENERATION + 5);
 	vcs_fence_list_find(list, TARGET, INCARNATION)->local.attempts = 7;
-	KUNIT_ASSERT_TRUE(test, vcs_fence_list_import(list, &sent));
+	KUNIT_ASSERT_TRUE(test, vcs_fence_list_import_entry(list, &sent));
 	KUNIT_EXPECT_EQ(test, list->nr, 2);
 	entry = vcs_fence_list_find(list, TARGET, INCARNATION);
 	KUNIT_ASSERT_NOT_NULL(test, entry);
@@ -419,33 +420,33 @@ static void import_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, entry->local.attempts, 7);
 }
 
-static void next_changed_test(struct kunit *test)
+static void pop_changed_returns_each_change_once_test(struct kunit *test)
 {
 	struct vcs_fence_list *list = make_list(test, 4);
 	struct vcs_fence_entry *entry;
 
 	set_members(test, list);
-	add_pending(list, TARGET, INCARNATION, GENERATION);
-	entry = vcs_fence_list_pop_changed(list);
+	add_pending_fence(list, TARGET, INCARNATION, GENERATION);
+	entry = vcs_fence_list_pop_changed_entry(list);
 	KUNIT_ASSERT_NOT_NULL(test, entry);
 	KUNIT_EXPECT_EQ(test, entry->nodeid, TARGET);
-	KUNIT_EXPECT_NULL(test, vcs_fence_list_pop_changed(list));
-	add_pending(list, TARGET, INCARNATION, GENERATION);
-	KUNIT_EXPECT_NULL(test, vcs_fence_list_pop_changed(list));
+	KUNIT_EXPECT_NULL(test, vcs_fence_list_pop_changed_entry(list));
+	add_pending_fence(list, TARGET, INCARNATION, GENERATION);
+	KUNIT_EXPECT_NULL(test, vcs_fence_list_pop_changed_entry(list));
 	vcs_fence_list_begin_attempt(list, TARGET, INCARNATION, 1, ACTOR, 5);
-	KUNIT_EXPECT_NOT_NULL(test, vcs_fence_list_pop_changed(list));
+	KUNIT_EXPECT_NOT_NULL(test, vcs_fence_list_pop_changed_entry(list));
 	/* Extending the attempt's time limit is not reported as a change to the list. */
 	vcs_fence_list_begin_attempt(list, TARGET, INCARNATION, 1, ACTOR, 9);
-	KUNIT_EXPECT_NULL(test, vcs_fence_list_pop_changed(list));
+	KUNIT_EXPECT_NULL(test, vcs_fence_list_pop_changed_entry(list));
 	vcs_fence_list_mark_fenced(list, TARGET, INCARNATION, "test");
 	vcs_fence_list_mark_fenced(list, TARGET, INCARNATION, "again");
-	KUNIT_EXPECT_NOT_NULL(test, vcs_fence_list_pop_changed(list));
-	KUNIT_EXPECT_NULL(test, vcs_fence_list_pop_changed(list));
+	KUNIT_EXPECT_NOT_NULL(test, vcs_fence_list_pop_changed_entry(list));
+	KUNIT_EXPECT_NULL(test, vcs_fence_list_pop_changed_entry(list));
 	KUNIT_EXPECT_STREQ(test, entry->method, "test");
 }
 
-static void expect_complete(struct kunit *test, struct vcs_fence_list *list,
-			    bool storage, bool powered_off)
+static void expect_fenced(struct kunit *test, struct vcs_fence_list *list,
+			  bool storage, bool powered_off)
 {
 	KUNIT_EXPECT_EQ(test, storage,
 			vcs_fence_list_node_is_fenced(list, TARGET, INCARNATION,
@@ -456,48 +457,48 @@ static void expect_complete(struct kunit *test, struct vcs_fence_list *list,
 }
 
 /* S4: a storage-fenced node is not considered powered off. */
-static void storage_fence_test(struct kunit *test)
+static void storage_fence_is_not_power_off_test(struct kunit *test)
 {
 	struct vcs_fence_list *list = make_list(test, 4);
 	struct vcs_fence_entry *entry;
 
 	set_members(test, list);
-	add_pending(list, TARGET, INCARNATION, GENERATION);
-	add_pending(list, TARGET, NEXT_INCARNATION, GENERATION + 1);
-	add_pending(list, TARGET + 1, INCARNATION, GENERATION - 1);
-	expect_complete(test, list, false, false);
+	add_pending_fence(list, TARGET, INCARNATION, GENERATION);
+	add_pending_fence(list, TARGET, NEXT_INCARNATION, GENERATION + 1);
+	add_pending_fence(list, TARGET + 1, INCARNATION, GENERATION - 1);
+	expect_fenced(test, list, false, false);
 	KUNIT_EXPECT_TRUE(test, vcs_fence_list_set_storage_fenced(list, TARGET, INCARNATION,
 								  1, "test"));
-	expect_complete(test, list, true, false);
+	expect_fenced(test, list, true, false);
 	entry = vcs_fence_list_find(list, TARGET, INCARNATION);
 	KUNIT_EXPECT_EQ(test, entry->state, VCS_FENCE_FENCED);
 	KUNIT_EXPECT_EQ(test, entry[1].state, VCS_FENCE_PENDING);
 	KUNIT_EXPECT_EQ(test, entry[-1].state, VCS_FENCE_PENDING);
 
 	/* Once a power fence is required, another storage fence is treated as a failed attempt. */
-	vcs_fence_list_reopen_entry(list, entry);
+	vcs_fence_list_require_power_off(list, entry);
 	KUNIT_EXPECT_EQ(test, entry->state, VCS_FENCE_PENDING);
 	KUNIT_EXPECT_TRUE(test, vcs_fence_list_set_storage_fenced(list, TARGET, INCARNATION,
 								  entry->attempt, "test"));
 	KUNIT_EXPECT_EQ(test, entry->state, VCS_FENCE_PENDING);
 	KUNIT_EXPECT_EQ(test, entry->failures, 1);
-	expect_complete(test, list, true, false);
+	expect_fenced(test, list, true, false);
 	KUNIT_EXPECT_EQ(test, 1, vcs_fence_list_mark_fenced(list, TARGET, INCARNATION, "off"));
-	expect_complete(test, list, true, true);
+	expect_fenced(test, list, true, true);
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(transitions_test),
-	KUNIT_CASE(actor_rotation_test),
-	KUNIT_CASE(no_capable_member_test),
-	KUNIT_CASE(complete_covers_earlier_only_test),
-	KUNIT_CASE(earlier_incarnation_pending_test),
-	KUNIT_CASE(request_order_test),
-	KUNIT_CASE(overflow_test),
-	KUNIT_CASE(trim_keeps_pending_test),
-	KUNIT_CASE(import_test),
-	KUNIT_CASE(next_changed_test),
-	KUNIT_CASE(storage_fence_test),
+	KUNIT_CASE(every_event_in_every_fence_state_test),
+	KUNIT_CASE(actor_rotates_after_failed_attempt_test),
+	KUNIT_CASE(first_capable_member_becomes_actor_test),
+	KUNIT_CASE(fence_completes_only_earlier_incarnations_test),
+	KUNIT_CASE(pending_earlier_incarnation_blocks_completion_test),
+	KUNIT_CASE(request_sorts_after_departure_in_same_view_test),
+	KUNIT_CASE(overflowed_list_reports_no_node_as_fenced_test),
+	KUNIT_CASE(history_trim_keeps_pending_fences_test),
+	KUNIT_CASE(import_replaces_entry_but_keeps_local_fields_test),
+	KUNIT_CASE(pop_changed_returns_each_change_once_test),
+	KUNIT_CASE(storage_fence_is_not_power_off_test),
 	{}
 };
 

@@ -25,7 +25,7 @@ static int unregister_thread(void *data)
 }
 
 /* Start a fence attempt against node 2, then unregister the method from another thread. */
-static int init(struct kunit *test)
+static int fence_method_test_init(struct kunit *test)
 {
 	int err = fake_provider_register();
 
@@ -35,7 +35,7 @@ static int init(struct kunit *test)
 	cluster = fake_join_as_member(test, "fence=kunit,fence_timeout=5");
 	fake_add_and_publish(test, 2);
 	fake_fail_and_publish(test, 2);
-	request = fake_method_await(test);
+	request = fake_method_await_request(test);
 	init_completion(&unregistered);
 	kthread_run(unregister_thread, NULL, "unregister");
 	msleep(SHORT_MS);
@@ -49,7 +49,7 @@ static void unregister_waits_for_result_test(struct kunit *test)
 	wait_for_completion(&unregistered);
 	fake_await_fenced(test, cluster, 2, 1);
 	KUNIT_EXPECT_EQ(test, fake.cancels, 0);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* The attempt times out and is not retried, because the method is gone. */
@@ -60,12 +60,12 @@ static void unregister_waits_for_timeout_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
 	msleep(20 * SHORT_MS);
 	KUNIT_EXPECT_EQ(test, fake.cancels, 1);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 static void leave_cancels_attempt_test(struct kunit *test)
 {
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	wait_for_completion(&unregistered);
 	KUNIT_EXPECT_EQ(test, fake.cancels, 1);
 }
@@ -77,4 +77,4 @@ static struct kunit_case cases[] = {
 	{}
 };
 
-VCS_TEST_SUITE(fence_method, cases, .init = init, .exit = fake_exit);
+VCS_TEST_SUITE(fence_method, cases, .init = fence_method_test_init, .exit = fake_exit);

@@ -28,7 +28,7 @@ static int confirm_fence_on(struct world_node *node, u32 nodeid, u64 incarnation
 	return confirm_fence(&node->cluster, nodeid, &incarnation);
 }
 
-static void expect_result(struct world *world, u32 nr_results, u64 cookie, bool success)
+static void expect_fence_result(struct world *world, u32 nr_results, u64 cookie, bool success)
 {
 	struct world_node *node = world_node(world, 1);
 
@@ -41,7 +41,7 @@ static void expect_result(struct world *world, u32 nr_results, u64 cookie, bool 
 static void report_alive(struct world_node *node)
 {
 	mutex_lock(&node->cluster.lock);
-	vcs_prequorum_mark_alive_locked(&node->cluster, 2, WORLD_INCARNATION(2));
+	vcs_prequorum_mark_node_alive_locked(&node->cluster, 2, WORLD_INCARNATION(2));
 	mutex_unlock(&node->cluster.lock);
 }
 
@@ -49,20 +49,20 @@ static void report_alive(struct world_node *node)
  * Repeated requests to fence a member run the agent only once per view. In contrast, every request
  * to fence a node's earlier incarnations runs the agent.
  */
-static void success_reused_for_member_test(struct kunit *test)
+static void member_is_fenced_only_once_per_view_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
 	form_view(world, N1 | N2);
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 5));
-	expect_result(world, 1, 5, true);
+	expect_fence_result(world, 1, 5, true);
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 6));
-	expect_result(world, 2, 6, true);
+	expect_fence_result(world, 2, 6, true);
 	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 1);
 	KUNIT_EXPECT_EQ(test, 0, fence_old_incarnations(world, 7));
-	expect_result(world, 3, 7, true);
+	expect_fence_result(world, 3, 7, true);
 	KUNIT_EXPECT_EQ(test, 0, fence_old_incarnations(world, 8));
-	expect_result(world, 4, 8, true);
+	expect_fence_result(world, 4, 8, true);
 	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 3);
 }
 
@@ -74,14 +74,14 @@ static void live_member_fenced_again_test(struct kunit *test)
 
 	form_view(world, N1 | N2);
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 5));
-	expect_result(world, 1, 5, true);
+	expect_fence_result(world, 1, 5, true);
 	report_alive(node);
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 6));
-	expect_result(world, 2, 6, true);
+	expect_fence_result(world, 2, 6, true);
 	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 2);
 }
 
-static void failure_reported_test(struct kunit *test)
+static void agent_failure_is_reported_to_provider_test(struct kunit *test)
 {
 	static const enum agent agents[] = {
 		AGENT_FAILS, AGENT_GARBAGE, AGENT_HANGS, AGENT_NONE,
@@ -93,18 +93,18 @@ static void failure_reported_test(struct kunit *test)
 	for (i = 0; i < ARRAY_SIZE(agents); i++) {
 		world_node(world, 1)->agent = agents[i];
 		KUNIT_EXPECT_EQ(test, 0, fence_member(world, i));
-		expect_result(world, i + 1, i, false);
+		expect_fence_result(world, i + 1, i, false);
 	}
 	world_node(world, 1)->cluster.options.methods[0][0] = '?';
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, i));
-	expect_result(world, i + 1, i, false);
+	expect_fence_result(world, i + 1, i, false);
 }
 
 /*
  * S4: a storage fence can restore quorum only in a two-node cluster, and only if the method lets at
  * most one node win a fence race.
  */
-static void storage_fence_test(struct kunit *test)
+static void storage_fence_suffices_only_for_two_nodes_test(struct kunit *test)
 {
 	static const struct {
 		u32 members, quorum;
@@ -121,7 +121,7 @@ static void storage_fence_test(struct kunit *test)
 	struct world_node *node = world_node(world, 1);
 	u32 i;
 
-	hang_agent(node);
+	make_agent_hang(node);
 	for (i = 0; i < ARRAY_SIZE(table); i++) {
 		form_view(world, table[i].members);
 		node->view->expected_votes = 2;
@@ -131,7 +131,7 @@ static void storage_fence_test(struct kunit *test)
 		KUNIT_ASSERT_TRUE(test, world_run_until(world, READ_ONCE(node->attempt)));
 		node->attempt->lease_ms = 2000;
 		world_complete_attempt(node, VCS_FENCE_STORAGE);
-		expect_result(world, i + 1, i, table[i].success);
+		expect_fence_result(world, i + 1, i, table[i].success);
 	}
 	/* No new incarnation may join until the fenced one has been removed from the view. */
 	KUNIT_EXPECT_TRUE(test,
@@ -151,7 +151,7 @@ static void start_storage_fence(struct world *world, u64 cookie)
 {
 	struct world_node *node = world_node(world, 1);
 
-	hang_agent(node);
+	make_agent_hang(node);
 	node->view->expected_votes = 2;
 	node->view->quorum = 1;
 	vcs_fence_method_get("agent", false)->resolves_race = true;
@@ -167,17 +167,17 @@ static void storage_fence_is_repeated_test(struct kunit *test)
 	form_view(world, N1 | N2);
 	start_storage_fence(world, 1);
 	world_complete_attempt(world_node(world, 1), VCS_FENCE_STORAGE);
-	expect_result(world, 1, 1, true);
+	expect_fence_result(world, 1, 1, true);
 	start_storage_fence(world, 2);
 	world_complete_attempt(world_node(world, 1), VCS_FENCE_FAILED);
-	expect_result(world, 2, 2, false);
+	expect_fence_result(world, 2, 2, false);
 }
 
 /*
  * R5, R6: once a majority has confirmed a node's membership, any fence of that node that was
  * already running must fail.
  */
-static void confirmed_member_cancels_fence_test(struct kunit *test)
+static void confirmed_membership_fails_running_fence_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct vcs_unfence unfence = { .cluster = &world_node(world, 2)->cluster };
@@ -188,11 +188,14 @@ static void confirmed_member_cancels_fence_test(struct kunit *test)
 	EXPECT_UNTIL(world, vcs_fence_renew_lease(&unfence, 0));
 	msleep(100);
 	KUNIT_EXPECT_EQ(test, READ_ONCE(world_node(world, 1)->nr_results), 1);
-	expect_result(world, 1, 1, false);
+	expect_fence_result(world, 1, 1, false);
 }
 
-/* A node whose disks do not respond may itself have been fenced, so it tries no other method. */
-static void unresponsive_disk_test(struct kunit *test)
+/*
+ * If the local node's disks do not respond, it may itself have been fenced. It therefore does not
+ * fall back to the next fence method.
+ */
+static void unresponsive_disk_prevents_fallback_method_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
@@ -208,13 +211,13 @@ static void unresponsive_disk_test(struct kunit *test)
 		node->attempts = 0;
 		vcs_fence_renew_lease(&unfence, stalled * 500);
 		KUNIT_EXPECT_EQ(test, 0, fence_member(world, stalled));
-		expect_result(world, stalled + 1, stalled, false);
+		expect_fence_result(world, stalled + 1, stalled, false);
 		KUNIT_EXPECT_EQ(test, node->attempts, stalled ? 1 : 2);
 	}
 }
 
 /* The core applies the two-node fence delay itself if the method does not handle delays. */
-static void fence_delay_test(struct kunit *test)
+static void core_applies_fence_delay_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct vcs_cluster *cluster = &world_node(world, 1)->cluster;
@@ -223,10 +226,10 @@ static void fence_delay_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, vcs_provider_fence(cluster, 2, WORLD_INCARNATION(2), 1, 5000));
 	msleep(4000);
 	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 0);
-	expect_result(world, 1, 1, true);
+	expect_fence_result(world, 1, 1, true);
 }
 
-static void invalid_arguments_test(struct kunit *test)
+static void invalid_fence_target_is_rejected_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct vcs_cluster *cluster = &world_node(world, 1)->cluster;
@@ -241,23 +244,23 @@ static void invalid_arguments_test(struct kunit *test)
 	KUNIT_EXPECT_NE(test, 0, world_count_log(cluster, "fence: target is not a member"));
 }
 
-static void duplicate_request_test(struct kunit *test)
+static void duplicate_request_is_rejected_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
 
 	form_view(world, N1 | N2);
-	hang_agent(node);
+	make_agent_hang(node);
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	KUNIT_EXPECT_EQ(test, -EALREADY, fence_member(world, 1));
 	KUNIT_EXPECT_EQ(test, -EAGAIN, fence_member(world, 2));
 	world_complete_attempt(node, VCS_FENCE_SUCCESS);
-	expect_result(world, 1, 1, true);
+	expect_fence_result(world, 1, 1, true);
 }
 
 /* Like a real provider, retry from the fenced() callback until the fence succeeds. */
-static void retry_from_callback_test(struct kunit *test)
+static void provider_can_retry_from_fenced_callback_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
@@ -266,12 +269,12 @@ static void retry_from_callback_test(struct kunit *test)
 	node->agent = AGENT_FAILS;
 	node->retries = 3;
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
-	expect_result(world, 4, 4, true);
+	expect_fence_result(world, 4, 4, true);
 	KUNIT_EXPECT_EQ(test, node->attempts, 4);
 }
 
 /* Run more fences, one after another, than there are slots for pre-quorum fences. */
-static void slot_reuse_test(struct kunit *test)
+static void reused_slot_forgets_previous_result_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	u32 i;
@@ -281,11 +284,11 @@ static void slot_reuse_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, 0,
 				vcs_provider_fence(&world_node(world, 1)->cluster,
 						   100 + i, 0, i, 0));
-		expect_result(world, i + 1, i, true);
+		expect_fence_result(world, i + 1, i, true);
 	}
 	/* A reused slot must not inherit the success of its previous fence. */
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, i));
-	expect_result(world, i + 1, i, true);
+	expect_fence_result(world, i + 1, i, true);
 	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), i + 1);
 }
 
@@ -295,25 +298,25 @@ static void set_suspect(struct world_node *node, u32 nodeid, bool suspect)
 	const struct vcs_view *view;
 
 	mutex_lock(&cluster->lock);
-	view = vcs_view_locked(cluster);
+	view = vcs_current_view_locked(cluster);
 	__assign_bit(vcs_view_member(view, nodeid) - view->members, cluster->suspects, suspect);
-	vcs_subsys_notify_locked(cluster);
+	vcs_subsys_notify_change_locked(cluster);
 	mutex_unlock(&cluster->lock);
 }
 
 /* The link recovers before the agent has powered the node off, so the fence is cancelled. */
-static void reachable_target_cancels_test(struct kunit *test)
+static void reachable_target_cancels_fence_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
 
 	form_view(world, N1 | N2);
-	hang_agent(node);
+	make_agent_hang(node);
 	set_suspect(node, 2, true);
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	set_suspect(node, 2, false);
-	expect_result(world, 1, 1, false);
+	expect_fence_result(world, 1, 1, false);
 	KUNIT_EXPECT_EQ(test, node->cancelled, 1);
 	/* If the link keeps flapping, the fence is not cancelled a second time. */
 	set_suspect(node, 2, true);
@@ -323,10 +326,10 @@ static void reachable_target_cancels_test(struct kunit *test)
 	flush_workqueue(vcs_fence_wq);
 	KUNIT_EXPECT_EQ(test, node->cancelled, 1);
 	world_complete_attempt(node, VCS_FENCE_SUCCESS);
-	expect_result(world, 2, 2, true);
+	expect_fence_result(world, 2, 2, true);
 }
 
-/* A new view makes the fence fail, because it may contain an incarnation that was not fenced. */
+/* A new view fails a running fence, because it may contain a new incarnation of the target. */
 static void new_view_fails_fence_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -334,11 +337,11 @@ static void new_view_fails_fence_test(struct kunit *test)
 	struct vcs_prequorum *pq;
 
 	form_view(world, N1 | N2);
-	hang_agent(node);
+	make_agent_hang(node);
 	KUNIT_EXPECT_EQ(test, 0, fence_old_incarnations(world, 1));
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	form_view(world, N1 | N2 | N3);
-	expect_result(world, 1, 1, false);
+	expect_fence_result(world, 1, 1, false);
 	KUNIT_EXPECT_EQ(test, node->cancelled, 1);
 
 	/*
@@ -357,13 +360,13 @@ static void new_view_fails_fence_test(struct kunit *test)
 }
 
 /* Shutdown cancels the request without calling fenced(). */
-static void shutdown_cancels_test(struct kunit *test)
+static void shutdown_cancels_fence_without_callback_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
 
 	form_view(world, N1 | N2);
-	hang_agent(node);
+	make_agent_hang(node);
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	world_crash(world, 1);
@@ -380,29 +383,29 @@ static void confirm_completes_request_test(struct kunit *test)
 	struct world_node *node = world_node(world, 1);
 
 	form_view(world, N1 | N2);
-	hang_agent(node);
+	make_agent_hang(node);
 	KUNIT_EXPECT_EQ(test, -ENOENT, confirm_fence_on(node, 2, WORLD_INCARNATION(2)));
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	KUNIT_EXPECT_EQ(test, -ESTALE, confirm_fence_on(node, 2, 1));
 	KUNIT_EXPECT_EQ(test, 0, confirm_fence_on(node, 2, WORLD_INCARNATION(2)));
-	expect_result(world, 1, 1, true);
+	expect_fence_result(world, 1, 1, true);
 	KUNIT_EXPECT_EQ(test, node->cancelled, 1);
 
 	node->agent = AGENT_FAILS;
 	report_alive(node);
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 2));
-	expect_result(world, 2, 2, false);
+	expect_fence_result(world, 2, 2, false);
 	KUNIT_EXPECT_EQ(test, 0, confirm_fence_on(node, 2, WORLD_INCARNATION(2)));
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 3));
-	expect_result(world, 3, 3, true);
+	expect_fence_result(world, 3, 3, true);
 	report_alive(node);
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 4));
-	expect_result(world, 4, 4, false);
+	expect_fence_result(world, 4, 4, false);
 }
 
 /* S3: a manual confirmation applies to one node, one request and one view. */
-static void confirm_scope_test(struct kunit *test)
+static void confirmation_applies_to_one_request_and_view_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
@@ -418,11 +421,11 @@ static void confirm_scope_test(struct kunit *test)
 		if (i == 4)
 			form_view(world, N1 | N2);
 		KUNIT_EXPECT_EQ(test, 0, fence_old_incarnations(world, i));
-		expect_result(world, i, i, i == 2);
+		expect_fence_result(world, i, i, i == 2);
 	}
 }
 
-static void confirm_discarded_if_alive_test(struct kunit *test)
+static void confirmation_is_discarded_if_node_is_alive_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
@@ -430,18 +433,18 @@ static void confirm_discarded_if_alive_test(struct kunit *test)
 	form_view(world, N1 | N2);
 	node->agent = AGENT_FAILS;
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
-	expect_result(world, 1, 1, false);
+	expect_fence_result(world, 1, 1, false);
 	KUNIT_EXPECT_EQ(test, 0, confirm_fence_on(node, 2, WORLD_INCARNATION(2)));
 	report_alive(node);
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 2));
-	expect_result(world, 2, 2, false);
+	expect_fence_result(world, 2, 2, false);
 	KUNIT_EXPECT_EQ(test, 1, world_count_log(&node->cluster,
 						 "discarded: the node is reachable"));
 }
 
 /* Return the number of listed fences of this incarnation, and copy the last one to @to. */
-static u32 count_listed(struct world_node *node, u32 nodeid, u64 incarnation,
-			struct vcs_fence_info *to)
+static u32 count_listed_fences(struct world_node *node, u32 nodeid, u64 incarnation,
+			       struct vcs_fence_info *to)
 {
 	struct vcs_fence_info info;
 	u32 i, nr = 0;
@@ -458,7 +461,7 @@ static u32 count_listed(struct world_node *node, u32 nodeid, u64 incarnation,
 }
 
 /* A node that was fenced before and must be fenced again is listed with the new fence's state. */
-static void repeated_fence_listed_test(struct kunit *test)
+static void repeated_fence_is_listed_with_new_state_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
@@ -466,18 +469,18 @@ static void repeated_fence_listed_test(struct kunit *test)
 
 	world_install_first_view(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
 	EXPECT_UNTIL(world, world_fence_is_complete(world, 3, 0));
-	KUNIT_EXPECT_EQ(test, 1, count_listed(node, 3, 0, &info));
+	KUNIT_EXPECT_EQ(test, 1, count_listed_fences(node, 3, 0, &info));
 	KUNIT_EXPECT_EQ(test, info.state, VCS_FENCE_FENCED);
 	world_set_quorate(world, false);
-	hang_agent(node);
+	make_agent_hang(node);
 	KUNIT_EXPECT_EQ(test, 0, fence_old_incarnations(world, 1));
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
-	KUNIT_EXPECT_EQ(test, 1, count_listed(node, 3, 0, &info));
+	KUNIT_EXPECT_EQ(test, 1, count_listed_fences(node, 3, 0, &info));
 	KUNIT_EXPECT_EQ(test, info.state, VCS_FENCE_CLAIMED);
 	KUNIT_EXPECT_NE(test, info.request, 0);
 	world_complete_attempt(node, VCS_FENCE_FAILED);
-	expect_result(world, 1, 1, false);
-	KUNIT_EXPECT_EQ(test, 1, count_listed(node, 3, 0, &info));
+	expect_fence_result(world, 1, 1, false);
+	KUNIT_EXPECT_EQ(test, 1, count_listed_fences(node, 3, 0, &info));
 	KUNIT_EXPECT_EQ(test, info.state, VCS_FENCE_PENDING);
 }
 
@@ -485,7 +488,7 @@ static void repeated_fence_listed_test(struct kunit *test)
  * A retry must not reset the age of a fence, because the alert for a fence that keeps failing is
  * based on that age.
  */
-static void retry_keeps_age_test(struct kunit *test)
+static void retry_keeps_fence_age_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
@@ -495,10 +498,10 @@ static void retry_keeps_age_test(struct kunit *test)
 	form_view(world, N1 | N2);
 	node->agent = AGENT_FAILS;
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
-	expect_result(world, 1, 1, false);
+	expect_fence_result(world, 1, 1, false);
 	msleep(pause_ms);
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 2));
-	KUNIT_EXPECT_EQ(test, 1, count_listed(node, 2, WORLD_INCARNATION(2), &info));
+	KUNIT_EXPECT_EQ(test, 1, count_listed_fences(node, 2, WORLD_INCARNATION(2), &info));
 	KUNIT_EXPECT_GE(test, info.since_ms, pause_ms);
 	KUNIT_EXPECT_TRUE(test, info.prequorum);
 }
@@ -513,37 +516,37 @@ static void failed_fence_expires_test(struct kunit *test)
 	form_view(world, N1 | N2);
 	node->agent = AGENT_FAILS;
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
-	expect_result(world, 1, 1, false);
-	KUNIT_EXPECT_EQ(test, 1, count_listed(node, 2, WORLD_INCARNATION(2), &info));
+	expect_fence_result(world, 1, 1, false);
+	KUNIT_EXPECT_EQ(test, 1, count_listed_fences(node, 2, WORLD_INCARNATION(2), &info));
 	KUNIT_EXPECT_EQ(test, 0, confirm_fence_on(node, 2, WORLD_INCARNATION(2)));
 	msleep(10000);
 	EXPECT_UNTIL(world, world_count_log(&node->cluster,
 					    "discarded: the provider did not request"));
-	KUNIT_EXPECT_EQ(test, 0, count_listed(node, 2, WORLD_INCARNATION(2), &info));
+	KUNIT_EXPECT_EQ(test, 0, count_listed_fences(node, 2, WORLD_INCARNATION(2), &info));
 	KUNIT_EXPECT_EQ(test, -ENOENT, confirm_fence_on(node, 2, WORLD_INCARNATION(2)));
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(success_reused_for_member_test),
+	KUNIT_CASE(member_is_fenced_only_once_per_view_test),
 	KUNIT_CASE(live_member_fenced_again_test),
-	KUNIT_CASE(failure_reported_test),
-	KUNIT_CASE(storage_fence_test),
+	KUNIT_CASE(agent_failure_is_reported_to_provider_test),
+	KUNIT_CASE(storage_fence_suffices_only_for_two_nodes_test),
 	KUNIT_CASE(storage_fence_is_repeated_test),
-	KUNIT_CASE(confirmed_member_cancels_fence_test),
-	KUNIT_CASE(unresponsive_disk_test),
-	KUNIT_CASE(fence_delay_test),
-	KUNIT_CASE(invalid_arguments_test),
-	KUNIT_CASE(duplicate_request_test),
-	KUNIT_CASE(retry_from_callback_test),
-	KUNIT_CASE(slot_reuse_test),
-	KUNIT_CASE(reachable_target_cancels_test),
+	KUNIT_CASE(confirmed_membership_fails_running_fence_test),
+	KUNIT_CASE(unresponsive_disk_prevents_fallback_method_test),
+	KUNIT_CASE(core_applies_fence_delay_test),
+	KUNIT_CASE(invalid_fence_target_is_rejected_test),
+	KUNIT_CASE(duplicate_request_is_rejected_test),
+	KUNIT_CASE(provider_can_retry_from_fenced_callback_test),
+	KUNIT_CASE(reused_slot_forgets_previous_result_test),
+	KUNIT_CASE(reachable_target_cancels_fence_test),
 	KUNIT_CASE(new_view_fails_fence_test),
-	KUNIT_CASE(shutdown_cancels_test),
+	KUNIT_CASE(shutdown_cancels_fence_without_callback_test),
 	KUNIT_CASE(confirm_completes_request_test),
-	KUNIT_CASE(confirm_scope_test),
-	KUNIT_CASE(confirm_discarded_if_alive_test),
-	KUNIT_CASE(repeated_fence_listed_test),
-	KUNIT_CASE(retry_keeps_age_test),
+	KUNIT_CASE(confirmation_applies_to_one_request_and_view_test),
+	KUNIT_CASE(confirmation_is_discarded_if_node_is_alive_test),
+	KUNIT_CASE(repeated_fence_is_listed_with_new_state_test),
+	KUNIT_CASE(retry_keeps_fence_age_test),
 	KUNIT_CASE(failed_fence_expires_test),
 	{}
 };

@@ -4,7 +4,7 @@
 #include "vcs/fence/request.h"
 #include "suite.h"
 
-static void request_fences_once_test(struct kunit *test)
+static void repeated_request_fences_only_once_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct vcs_cluster *cluster = &world_node(world, 2)->cluster;
@@ -54,7 +54,7 @@ static void confirm_completes_fence_test(struct kunit *test)
  * A manual confirmation is logged when it is queued, and again if a fence agent makes it
  * unnecessary.
  */
-static void confirm_log_test(struct kunit *test)
+static void queued_confirmation_is_logged_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct vcs_cluster *cluster = &world_node(world, 2)->cluster;
@@ -99,7 +99,7 @@ static void confirm_fails_when_evicted_test(struct kunit *test)
 }
 
 /* Without agreed messages, the members cannot agree on a fence. */
-static void no_agreed_msgs_test(struct kunit *test)
+static void fence_request_needs_agreed_messages_test(struct kunit *test)
 {
 	static const struct vcs_provider plain = { .name = "plain" };
 	struct world *world = test->priv;
@@ -115,11 +115,11 @@ static void no_agreed_msgs_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(request_fences_once_test),
+	KUNIT_CASE(repeated_request_fences_only_once_test),
 	KUNIT_CASE(confirm_completes_fence_test),
-	KUNIT_CASE(confirm_log_test),
+	KUNIT_CASE(queued_confirmation_is_logged_test),
 	KUNIT_CASE(confirm_fails_when_evicted_test),
-	KUNIT_CASE(no_agreed_msgs_test),
+	KUNIT_CASE(fence_request_needs_agreed_messages_test),
 	{}
 };
 

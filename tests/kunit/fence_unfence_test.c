@@ -28,7 +28,7 @@ static void method_unfence_end(struct vcs_unfence *ctx, enum vcs_unfence_end how
 	WRITE_ONCE(unfence_end, how);
 }
 
-static int init(struct kunit *test)
+static int unfence_test_init(struct kunit *test)
 {
 	spy = test_alloc(test, sizeof(*spy));
 	spy_init(spy, "a", VCS_LEVEL_FS);
@@ -41,7 +41,7 @@ static int init(struct kunit *test)
 	return fake_provider_register();
 }
 
-static void exit(struct kunit *test)
+static void unfence_test_exit(struct kunit *test)
 {
 	fake_provider_unregister();
 	vcs_unregister_fence_method(&method);
@@ -65,8 +65,8 @@ static void start_waits_for_unfence_test(struct kunit *test)
 	spy_register(test, cluster, spy);
 	msleep(WAIT_MS);
 	KUNIT_EXPECT_NULL(test, unfence);
-	fake_add(1);
-	KUNIT_EXPECT_EQ(test, 0, fake_publish());
+	fake_add_node(1);
+	KUNIT_EXPECT_EQ(test, 0, fake_publish_view());
 	msleep(WAIT_MS);
 	KUNIT_EXPECT_NULL(test, unfence);
 	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
@@ -80,7 +80,7 @@ static void start_waits_for_unfence_test(struct kunit *test)
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	vcs_cluster_leave(cluster, true);
 	vcs_unregister_listener(&spy->listener);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	KUNIT_EXPECT_EQ(test, unfence_end, VCS_UNFENCE_END_FAILED);
 }
 
@@ -91,7 +91,7 @@ static void expect_start_blocked(struct kunit *test, const char *options)
 	spy_register(test, cluster, spy);
 	spy_expect(test, spy, "");
 	vcs_unregister_listener(&spy->listener);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 static void missing_method_blocks_start_test(struct kunit *test)
@@ -104,9 +104,9 @@ static void unfence_agent_blocks_start_test(struct kunit *test)
 	expect_start_blocked(test, "unfence_agent=1");
 }
 
-static void clean_leave_ends_unfence_test(struct kunit *test)
+static void clean_leave_gives_up_storage_access_test(struct kunit *test)
 {
-	fake_end(test, join_and_unfence(test));
+	fake_end_cluster(test, join_and_unfence(test));
 	KUNIT_EXPECT_EQ(test, unfence_end, VCS_UNFENCE_END_LEFT);
 }
 
@@ -114,7 +114,7 @@ static void clean_leave_ends_unfence_test(struct kunit *test)
  * After an unacknowledged leave, the node keeps its storage access and its lease. The other members
  * will treat it as failed, and wait for that lease to expire.
  */
-static void unacked_leave_keeps_unfence_test(struct kunit *test)
+static void unacked_leave_keeps_storage_access_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_and_unfence(test);
 
@@ -123,7 +123,7 @@ static void unacked_leave_keeps_unfence_test(struct kunit *test)
 	vcs_cluster_leave(cluster, true);
 	vcs_report_unacked_leave(cluster);
 	complete(&fake.unblock);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	KUNIT_EXPECT_EQ(test, unfence_end, VCS_UNFENCE_END_KEEP);
 }
 
@@ -133,18 +133,18 @@ static void storage_fence_node_2(struct kunit *test, u32 lease_ms)
 
 	fake_add_and_publish(test, 2);
 	fake_fail_and_publish(test, 2);
-	request = fake_method_await(test);
+	request = fake_method_await_request(test);
 	request->lease_ms = lease_ms;
 	vcs_fence_done(request, VCS_FENCE_STORAGE, "cut");
 	msleep(WAIT_MS);
 }
 
-static void storage_fenced_peer_keeps_unfence_test(struct kunit *test)
+static void leave_keeps_access_if_peer_is_storage_fenced_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_and_unfence(test);
 
 	storage_fence_node_2(test, 0);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	KUNIT_EXPECT_EQ(test, unfence_end, VCS_UNFENCE_END_KEEP);
 }
 
@@ -156,7 +156,7 @@ static void lease_expiry_completes_fence_test(struct kunit *test)
 	msleep(1000);
 	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
 	fake_await_fenced(test, cluster, 2, 1);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	KUNIT_EXPECT_EQ(test, unfence_end, VCS_UNFENCE_END_LEFT);
 }
 
@@ -164,21 +164,21 @@ static void lease_expiry_completes_fence_test(struct kunit *test)
  * R6: the wait for the lease to expire starts when the storage fence completes, because the target
  * can renew its lease until then.
  */
-static void lease_counts_from_storage_fence_test(struct kunit *test)
+static void lease_wait_starts_when_storage_fence_completes_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_and_unfence(test);
 	struct vcs_fence_request *request;
 
 	fake_add_and_publish(test, 2);
 	fake_fail_and_publish(test, 2);
-	request = fake_method_await(test);
+	request = fake_method_await_request(test);
 	msleep(2500);
 	request->lease_ms = 2000;
 	vcs_fence_done(request, VCS_FENCE_STORAGE, "cut");
 	msleep(1000);
 	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
 	fake_await_fenced(test, cluster, 2, 1);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* A node that was absent at formation must be fenced, because it may still use the storage. */
@@ -186,16 +186,16 @@ static void absent_node_needs_fence_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_begin_join(test, "fence=manual");
 
-	fake_add(1);
+	fake_add_node(1);
 	fake.departed[0] = (struct vcs_departed) { .nodeid = 2, .reason = VCS_LEAVE_ABSENT };
 	fake.nr_departed = 1;
 	fake_publish_quorate(test);
 	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 0));
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* R6: a renewed lease runs from the time of the request, however late the reply arrives. */
-static void renewal_counts_from_request_test(struct kunit *test)
+static void renewed_lease_starts_at_request_time_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_and_unfence(test);
 	u64 request_ms;
@@ -209,14 +209,14 @@ static void renewal_counts_from_request_test(struct kunit *test)
 	fake_release_msgs();
 	msleep(WAIT_MS);
 	KUNIT_EXPECT_LT(test, vcs_fence_renew_lease(unfence, 0) - request_ms, 1000);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /*
  * R5: vcs_fence_confirm_membership() does not report a storage fault. Only a lease renewal that is
  * requested for an unresponsive disk does.
  */
-static void membership_is_confirmed_test(struct kunit *test)
+static void membership_check_reports_no_disk_fault_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_and_unfence(test);
 	u64 request_ms;
@@ -227,14 +227,14 @@ static void membership_is_confirmed_test(struct kunit *test)
 	msleep(2000);
 	KUNIT_EXPECT_LT(test, vcs_fence_confirm_membership(unfence) - request_ms, 1000);
 	KUNIT_EXPECT_FALSE(test, cluster->fences->unfencing.disk_unresponsive);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /*
  * R5, R6: without quorum, a delivered message neither confirms membership nor renews the lease. The
  * provider may deliver messages in a minority while the majority fences this node.
  */
-static void minority_confirms_nothing_test(struct kunit *test)
+static void inquorate_node_cannot_renew_lease_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_and_unfence(test);
 
@@ -244,10 +244,10 @@ static void minority_confirms_nothing_test(struct kunit *test)
 	vcs_fence_renew_lease(unfence, 500);
 	msleep(WAIT_MS);
 	KUNIT_EXPECT_EQ(test, vcs_fence_renew_lease(unfence, 0), 0);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
-static void fence_target_cannot_renew_test(struct kunit *test)
+static void fence_target_cannot_renew_lease_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_and_unfence(test);
 	const struct vcs_msg request = {
@@ -260,22 +260,22 @@ static void fence_target_cannot_renew_test(struct kunit *test)
 	vcs_fence_renew_lease(unfence, 500);
 	msleep(WAIT_MS);
 	KUNIT_EXPECT_EQ(test, vcs_fence_renew_lease(unfence, 0), 0);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* R6: without a lease, a storage-fenced node is never considered powered off. */
-static void no_lease_never_powered_off_test(struct kunit *test)
+static void storage_fence_without_lease_stays_pending_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_and_unfence(test);
 
 	storage_fence_node_2(test, 0);
 	msleep(20000);
 	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* R6: a message from an earlier incarnation does not renew the lease of the current one. */
-static void old_incarnation_cannot_renew_test(struct kunit *test)
+static void old_incarnation_cannot_renew_lease_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_and_unfence(test);
 	const struct vcs_msg alive = {
@@ -286,22 +286,22 @@ static void old_incarnation_cannot_renew_test(struct kunit *test)
 	vcs_msg_dispatch_locked(cluster, 1, &alive);
 	mutex_unlock(&cluster->lock);
 	KUNIT_EXPECT_EQ(test, vcs_fence_renew_lease(unfence, 0), 0);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* R6: with on_eviction=stop, the fence method is told that it must not reboot the node. */
-static void method_inputs_test(struct kunit *test)
+static void on_eviction_stop_forbids_reboot_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
 		fake_join_as_member(test, "fence=kunit,disks=a,on_eviction=stop");
 
 	msleep(WAIT_MS);
 	KUNIT_EXPECT_TRUE(test, unfence && !unfence->may_reboot);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* R6: the method must not reboot the node if the joining process lacked permission to reboot. */
-static void unprivileged_join_test(struct kunit *test)
+static void unprivileged_join_forbids_reboot_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
 		fake_begin_join(test, "fence=kunit,disks=a,on_eviction=reboot");
@@ -310,28 +310,28 @@ static void unprivileged_join_test(struct kunit *test)
 	fake_add_and_publish(test, 1);
 	msleep(WAIT_MS);
 	KUNIT_EXPECT_TRUE(test, unfence && !unfence->may_reboot);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 static struct kunit_case cases[] = {
 	KUNIT_CASE(start_waits_for_unfence_test),
 	KUNIT_CASE(missing_method_blocks_start_test),
 	KUNIT_CASE(unfence_agent_blocks_start_test),
-	KUNIT_CASE(clean_leave_ends_unfence_test),
-	KUNIT_CASE(unacked_leave_keeps_unfence_test),
-	KUNIT_CASE(storage_fenced_peer_keeps_unfence_test),
+	KUNIT_CASE(clean_leave_gives_up_storage_access_test),
+	KUNIT_CASE(unacked_leave_keeps_storage_access_test),
+	KUNIT_CASE(leave_keeps_access_if_peer_is_storage_fenced_test),
 	KUNIT_CASE(lease_expiry_completes_fence_test),
-	KUNIT_CASE(lease_counts_from_storage_fence_test),
+	KUNIT_CASE(lease_wait_starts_when_storage_fence_completes_test),
 	KUNIT_CASE(absent_node_needs_fence_test),
-	KUNIT_CASE(renewal_counts_from_request_test),
-	KUNIT_CASE(membership_is_confirmed_test),
-	KUNIT_CASE(minority_confirms_nothing_test),
-	KUNIT_CASE(fence_target_cannot_renew_test),
-	KUNIT_CASE(no_lease_never_powered_off_test),
-	KUNIT_CASE(old_incarnation_cannot_renew_test),
-	KUNIT_CASE(method_inputs_test),
-	KUNIT_CASE(unprivileged_join_test),
+	KUNIT_CASE(renewed_lease_starts_at_request_time_test),
+	KUNIT_CASE(membership_check_reports_no_disk_fault_test),
+	KUNIT_CASE(inquorate_node_cannot_renew_lease_test),
+	KUNIT_CASE(fence_target_cannot_renew_lease_test),
+	KUNIT_CASE(storage_fence_without_lease_stays_pending_test),
+	KUNIT_CASE(old_incarnation_cannot_renew_lease_test),
+	KUNIT_CASE(on_eviction_stop_forbids_reboot_test),
+	KUNIT_CASE(unprivileged_join_forbids_reboot_test),
 	{}
 };
 
-VCS_TEST_SUITE(fence_unfence, cases, .init = init, .exit = exit);
+VCS_TEST_SUITE(fence_unfence, cases, .init = unfence_test_init, .exit = unfence_test_exit);

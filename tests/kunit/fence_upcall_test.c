@@ -91,12 +91,12 @@ static struct vcs_fence_request *begin_request(struct kunit *test, u64 id)
 	return request;
 }
 
-static int accept_as(u64 id, u32 owner, struct vcs_fence_ticket *ticket)
+static int accept_request_as(u64 id, u32 owner, struct vcs_fence_ticket *ticket)
 {
 	return vcs_fence_upcall_accept(&init_net, "alpha", id, owner, 0, ticket);
 }
 
-static int done_as(u64 id, u64 cookie, u32 owner)
+static int complete_request_as(u64 id, u64 cookie, u32 owner)
 {
 	return vcs_fence_upcall_done(&init_net, "alpha", id, cookie, owner,
 				     VCS_FENCE_SUCCESS, "off");
@@ -123,7 +123,7 @@ static void upcall_exit(struct kunit *test)
 	vcs_fence_upcall_exit();
 }
 
-static void no_daemon_test(struct kunit *test)
+static void begin_fails_without_daemon_test(struct kunit *test)
 {
 	struct vcs_fence_request request = { .cluster = &cluster, .id = 1 };
 
@@ -134,7 +134,7 @@ static void no_daemon_test(struct kunit *test)
 }
 
 /* When it accepts a request, the daemon can extend the timeout but not shorten it. */
-static void extend_timeout_test(struct kunit *test)
+static void accept_can_only_extend_timeout_test(struct kunit *test)
 {
 	struct vcs_fence_request *first = begin_request(test, 1);
 	struct vcs_fence_ticket ticket;
@@ -150,18 +150,18 @@ static void extend_timeout_test(struct kunit *test)
 						300000, &ticket));
 	KUNIT_EXPECT_GT(test, ticket.timeout_ms, 290000);
 	KUNIT_EXPECT_EQ(test, seen.extended_ms, 300000);
-	KUNIT_EXPECT_EQ(test, 0, done_as(2, ticket.cookie, 7));
+	KUNIT_EXPECT_EQ(test, 0, complete_request_as(2, ticket.cookie, 7));
 	vcs_fence_upcall.cancel(first);
 }
 
-static void accept_and_done_test(struct kunit *test)
+static void only_accepting_socket_can_complete_request_test(struct kunit *test)
 {
 	struct vcs_fence_request *request = begin_request(test, 1);
 	struct vcs_fence_ticket ticket, other;
 
 	KUNIT_EXPECT_EQ(test, seen.ready, 1);
 	KUNIT_EXPECT_EQ(test, seen.ready_id, 1);
-	KUNIT_EXPECT_EQ(test, 0, accept_as(1, 7, &ticket));
+	KUNIT_EXPECT_EQ(test, 0, accept_request_as(1, 7, &ticket));
 	KUNIT_EXPECT_EQ(test, ticket.id, 1);
 	KUNIT_EXPECT_EQ(test, ticket.nodeid, NODE);
 	KUNIT_EXPECT_EQ(test, ticket.incarnation, INCARNATION);
@@ -170,46 +170,46 @@ static void accept_and_done_test(struct kunit *test)
 	KUNIT_EXPECT_GT(test, ticket.timeout_ms, 1000);
 	KUNIT_EXPECT_STREQ(test, ticket.reason, "failed");
 
-	KUNIT_EXPECT_EQ(test, -EBUSY, accept_as(1, 8, &other));
-	KUNIT_EXPECT_EQ(test, -EBUSY, accept_as(1, 7, &other));
-	KUNIT_EXPECT_EQ(test, -EPERM, done_as(1, ticket.cookie, 8));
-	KUNIT_EXPECT_EQ(test, -EPERM, done_as(1, ticket.cookie + 1, 7));
+	KUNIT_EXPECT_EQ(test, -EBUSY, accept_request_as(1, 8, &other));
+	KUNIT_EXPECT_EQ(test, -EBUSY, accept_request_as(1, 7, &other));
+	KUNIT_EXPECT_EQ(test, -EPERM, complete_request_as(1, ticket.cookie, 8));
+	KUNIT_EXPECT_EQ(test, -EPERM, complete_request_as(1, ticket.cookie + 1, 7));
 	KUNIT_EXPECT_EQ(test, -EPERM, get_target_as(1, ticket.cookie, 8));
 	KUNIT_EXPECT_EQ(test, 0, get_target_as(1, ticket.cookie, 7));
 	KUNIT_EXPECT_EQ(test, seen.done, 0);
-	KUNIT_EXPECT_EQ(test, 0, done_as(1, ticket.cookie, 7));
+	KUNIT_EXPECT_EQ(test, 0, complete_request_as(1, ticket.cookie, 7));
 	KUNIT_EXPECT_EQ(test, seen.done, 1);
 	KUNIT_EXPECT_EQ(test, seen.result, VCS_FENCE_SUCCESS);
 	KUNIT_EXPECT_PTR_EQ(test, seen.request, request);
-	KUNIT_EXPECT_EQ(test, -ESTALE, done_as(1, ticket.cookie, 7));
-	KUNIT_EXPECT_EQ(test, -ENOENT, accept_as(1, 7, &other));
+	KUNIT_EXPECT_EQ(test, -ESTALE, complete_request_as(1, ticket.cookie, 7));
+	KUNIT_EXPECT_EQ(test, -ENOENT, accept_request_as(1, 7, &other));
 	KUNIT_EXPECT_EQ(test, seen.done, 1);
 }
 
 /* A request that was not accepted cannot be completed with any cookie. */
-static void done_without_accept_test(struct kunit *test)
+static void unaccepted_request_cannot_be_completed_test(struct kunit *test)
 {
 	struct vcs_fence_request *request = begin_request(test, 1);
 
-	KUNIT_EXPECT_EQ(test, -EPERM, done_as(1, 0, 0));
-	KUNIT_EXPECT_EQ(test, -EPERM, done_as(1, 0, 7));
+	KUNIT_EXPECT_EQ(test, -EPERM, complete_request_as(1, 0, 0));
+	KUNIT_EXPECT_EQ(test, -EPERM, complete_request_as(1, 0, 7));
 	KUNIT_EXPECT_EQ(test, seen.done, 0);
 	vcs_fence_upcall.cancel(request);
 }
 
-static void wrong_cluster_or_netns_test(struct kunit *test)
+static void wrong_cluster_or_netns_is_rejected_test(struct kunit *test)
 {
 	struct vcs_fence_request *request = begin_request(test, 1);
 	struct vcs_fence_ticket ticket;
 
-	KUNIT_EXPECT_EQ(test, -ENOENT, accept_as(2, 7, &ticket));
+	KUNIT_EXPECT_EQ(test, -ENOENT, accept_request_as(2, 7, &ticket));
 	KUNIT_EXPECT_EQ(test, -ENOENT,
 			vcs_fence_upcall_accept(&init_net, "beta", 1, 7, 0,
 						&ticket));
 	KUNIT_EXPECT_EQ(test, -ENOENT,
 			vcs_fence_upcall_accept(OTHER_NET, "alpha", 1, 7, 0,
 						&ticket));
-	KUNIT_EXPECT_EQ(test, 0, accept_as(1, 7, &ticket));
+	KUNIT_EXPECT_EQ(test, 0, accept_request_as(1, 7, &ticket));
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			vcs_fence_upcall_done(OTHER_NET, "alpha", 1,
 					      ticket.cookie, 7,
@@ -218,24 +218,24 @@ static void wrong_cluster_or_netns_test(struct kunit *test)
 	vcs_fence_upcall.cancel(request);
 }
 
-static void cancel_test(struct kunit *test)
+static void cancel_notifies_daemon_once_test(struct kunit *test)
 {
 	struct vcs_fence_request *request = begin_request(test, 1);
 	struct vcs_fence_ticket ticket;
 
-	KUNIT_EXPECT_EQ(test, 0, accept_as(1, 7, &ticket));
+	KUNIT_EXPECT_EQ(test, 0, accept_request_as(1, 7, &ticket));
 	KUNIT_EXPECT_EQ(test, seen.cancelled, 0);
 	vcs_fence_upcall.cancel(request);
 	KUNIT_EXPECT_EQ(test, seen.cancelled, 1);
 	KUNIT_EXPECT_EQ(test, seen.cancelled_id, 1);
-	KUNIT_EXPECT_EQ(test, -ESTALE, done_as(1, ticket.cookie, 7));
+	KUNIT_EXPECT_EQ(test, -ESTALE, complete_request_as(1, ticket.cookie, 7));
 	KUNIT_EXPECT_EQ(test, seen.done, 0);
 	/* A second cancel is harmless and sends no event. */
 	vcs_fence_upcall.cancel(request);
 	KUNIT_EXPECT_EQ(test, seen.cancelled, 1);
 }
 
-static bool take_cancelled(u64 id, u64 cookie, u32 owner, struct net *net)
+static bool pop_cancelled_request(u64 id, u64 cookie, u32 owner, struct net *net)
 {
 	u64 incarnation;
 	u32 nodeid;
@@ -246,51 +246,51 @@ static bool take_cancelled(u64 id, u64 cookie, u32 owner, struct net *net)
 }
 
 /* The daemon that accepted a cancelled request may still report one result. */
-static void late_result_test(struct kunit *test)
+static void cancelled_request_accepts_one_late_result_test(struct kunit *test)
 {
 	struct vcs_fence_request *request = begin_request(test, 20);
 	struct vcs_fence_ticket ticket, other;
 	u64 id;
 
-	KUNIT_EXPECT_EQ(test, 0, accept_as(20, 7, &ticket));
-	KUNIT_EXPECT_FALSE(test, take_cancelled(20, ticket.cookie, 7, &init_net));
+	KUNIT_EXPECT_EQ(test, 0, accept_request_as(20, 7, &ticket));
+	KUNIT_EXPECT_FALSE(test, pop_cancelled_request(20, ticket.cookie, 7, &init_net));
 	vcs_fence_upcall.cancel(request);
-	KUNIT_EXPECT_FALSE(test, take_cancelled(21, ticket.cookie, 7, &init_net));
-	KUNIT_EXPECT_FALSE(test, take_cancelled(20, ticket.cookie + 1, 7, &init_net));
-	KUNIT_EXPECT_FALSE(test, take_cancelled(20, ticket.cookie, 8, &init_net));
-	KUNIT_EXPECT_FALSE(test, take_cancelled(20, ticket.cookie, 7, OTHER_NET));
-	KUNIT_EXPECT_TRUE(test, take_cancelled(20, ticket.cookie, 7, &init_net));
-	KUNIT_EXPECT_FALSE(test, take_cancelled(20, ticket.cookie, 7, &init_net));
+	KUNIT_EXPECT_FALSE(test, pop_cancelled_request(21, ticket.cookie, 7, &init_net));
+	KUNIT_EXPECT_FALSE(test, pop_cancelled_request(20, ticket.cookie + 1, 7, &init_net));
+	KUNIT_EXPECT_FALSE(test, pop_cancelled_request(20, ticket.cookie, 8, &init_net));
+	KUNIT_EXPECT_FALSE(test, pop_cancelled_request(20, ticket.cookie, 7, OTHER_NET));
+	KUNIT_EXPECT_TRUE(test, pop_cancelled_request(20, ticket.cookie, 7, &init_net));
+	KUNIT_EXPECT_FALSE(test, pop_cancelled_request(20, ticket.cookie, 7, &init_net));
 
 	/* A late result is refused if the request was already completed or never accepted. */
 	begin_request(test, 22);
-	KUNIT_EXPECT_EQ(test, 0, accept_as(22, 7, &ticket));
-	KUNIT_EXPECT_EQ(test, 0, done_as(22, ticket.cookie, 7));
-	KUNIT_EXPECT_FALSE(test, take_cancelled(22, ticket.cookie, 7, &init_net));
+	KUNIT_EXPECT_EQ(test, 0, accept_request_as(22, 7, &ticket));
+	KUNIT_EXPECT_EQ(test, 0, complete_request_as(22, ticket.cookie, 7));
+	KUNIT_EXPECT_FALSE(test, pop_cancelled_request(22, ticket.cookie, 7, &init_net));
 	vcs_fence_upcall.cancel(begin_request(test, 23));
-	KUNIT_EXPECT_FALSE(test, take_cancelled(23, 0, 0, &init_net));
-	KUNIT_EXPECT_FALSE(test, take_cancelled(0, 0, 0, NULL));
+	KUNIT_EXPECT_FALSE(test, pop_cancelled_request(23, 0, 0, &init_net));
+	KUNIT_EXPECT_FALSE(test, pop_cancelled_request(0, 0, 0, NULL));
 
 	/* The oldest cancelled requests are forgotten first. */
 	for (id = 30; id < 60; id++) {
 		request = begin_request(test, id);
-		KUNIT_EXPECT_EQ(test, 0, accept_as(id, 7, &other));
+		KUNIT_EXPECT_EQ(test, 0, accept_request_as(id, 7, &other));
 		if (id == 30)
 			ticket = other;
 		vcs_fence_upcall.cancel(request);
 	}
-	KUNIT_EXPECT_FALSE(test, take_cancelled(30, ticket.cookie, 7, &init_net));
-	KUNIT_EXPECT_TRUE(test, take_cancelled(59, other.cookie, 7, &init_net));
+	KUNIT_EXPECT_FALSE(test, pop_cancelled_request(30, ticket.cookie, 7, &init_net));
+	KUNIT_EXPECT_TRUE(test, pop_cancelled_request(59, other.cookie, 7, &init_net));
 }
 
-static void closed_socket_requeues_test(struct kunit *test)
+static void closing_socket_requeues_its_requests_test(struct kunit *test)
 {
 	struct vcs_fence_request *first = begin_request(test, 1);
 	struct vcs_fence_request *second = begin_request(test, 2);
 	struct vcs_fence_ticket ticket, other;
 
-	KUNIT_EXPECT_EQ(test, 0, accept_as(1, 7, &ticket));
-	KUNIT_EXPECT_EQ(test, 0, accept_as(2, 8, &other));
+	KUNIT_EXPECT_EQ(test, 0, accept_request_as(1, 7, &ticket));
+	KUNIT_EXPECT_EQ(test, 0, accept_request_as(2, 8, &other));
 	seen.ready = 0;
 	vcs_fence_upcall_requeue_accepted(OTHER_NET, 7);
 	KUNIT_EXPECT_EQ(test, seen.ready, 0);
@@ -298,31 +298,31 @@ static void closed_socket_requeues_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, seen.ready, 1);
 	KUNIT_EXPECT_EQ(test, seen.ready_id, 1);
 	/* Neither the old nor the new owner can use the old cookie. */
-	KUNIT_EXPECT_EQ(test, -EPERM, done_as(1, ticket.cookie, 7));
-	KUNIT_EXPECT_EQ(test, 0, accept_as(1, 9, &other));
-	KUNIT_EXPECT_EQ(test, -EPERM, done_as(1, ticket.cookie, 9));
+	KUNIT_EXPECT_EQ(test, -EPERM, complete_request_as(1, ticket.cookie, 7));
+	KUNIT_EXPECT_EQ(test, 0, accept_request_as(1, 9, &other));
+	KUNIT_EXPECT_EQ(test, -EPERM, complete_request_as(1, ticket.cookie, 9));
 	KUNIT_EXPECT_EQ(test, seen.done, 0);
-	KUNIT_EXPECT_EQ(test, 0, done_as(1, other.cookie, 9));
+	KUNIT_EXPECT_EQ(test, 0, complete_request_as(1, other.cookie, 9));
 	KUNIT_EXPECT_PTR_EQ(test, seen.request, first);
 	vcs_fence_upcall.cancel(second);
 }
 
 /* When the last daemon exits, the request ends immediately with an unknown result. */
-static void last_daemon_exits_test(struct kunit *test)
+static void last_daemon_exit_gives_unknown_result_test(struct kunit *test)
 {
 	struct vcs_fence_ticket ticket;
 
 	begin_request(test, 1);
-	KUNIT_EXPECT_EQ(test, 0, accept_as(1, 7, &ticket));
+	KUNIT_EXPECT_EQ(test, 0, accept_request_as(1, 7, &ticket));
 	seen.has_daemon = false;
 	vcs_fence_upcall_requeue_accepted(&init_net, 7);
 	KUNIT_EXPECT_EQ(test, seen.done, 1);
 	KUNIT_EXPECT_EQ(test, seen.result, VCS_FENCE_UNKNOWN);
-	KUNIT_EXPECT_EQ(test, -ENOENT, accept_as(1, 8, &ticket));
+	KUNIT_EXPECT_EQ(test, -ENOENT, accept_request_as(1, 8, &ticket));
 }
 
 /* The last daemon is killed while an attempt begins. */
-static void daemon_exits_in_begin_test(struct kunit *test)
+static void daemon_exit_during_begin_fails_request_test(struct kunit *test)
 {
 	struct vcs_fence_request request = {
 		.cluster = &cluster, .id = 1, .nodeid = NODE,
@@ -337,7 +337,7 @@ static void daemon_exits_in_begin_test(struct kunit *test)
 	vcs_fence_upcall.cancel(&request);
 }
 
-static void next_unclaimed_test(struct kunit *test)
+static void unaccepted_requests_are_listed_in_id_order_test(struct kunit *test)
 {
 	struct vcs_fence_request *requests[3];
 	struct vcs_fence_ticket ticket;
@@ -349,7 +349,7 @@ static void next_unclaimed_test(struct kunit *test)
 	requests[0] = begin_request(test, 12);
 	requests[1] = begin_request(test, 10);
 	requests[2] = begin_request(test, 11);
-	KUNIT_EXPECT_EQ(test, 0, accept_as(11, 7, &ticket));
+	KUNIT_EXPECT_EQ(test, 0, accept_request_as(11, 7, &ticket));
 	KUNIT_ASSERT_TRUE(test, vcs_fence_upcall_next_unaccepted(&init_net, 0, name, &id, &nodeid));
 	KUNIT_EXPECT_EQ(test, id, 10);
 	KUNIT_EXPECT_STREQ(test, name, "alpha");
@@ -367,17 +367,17 @@ static void next_unclaimed_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(no_daemon_test),
-	KUNIT_CASE(accept_and_done_test),
-	KUNIT_CASE(extend_timeout_test),
-	KUNIT_CASE(done_without_accept_test),
-	KUNIT_CASE(wrong_cluster_or_netns_test),
-	KUNIT_CASE(cancel_test),
-	KUNIT_CASE(late_result_test),
-	KUNIT_CASE(closed_socket_requeues_test),
-	KUNIT_CASE(last_daemon_exits_test),
-	KUNIT_CASE(daemon_exits_in_begin_test),
-	KUNIT_CASE(next_unclaimed_test),
+	KUNIT_CASE(begin_fails_without_daemon_test),
+	KUNIT_CASE(only_accepting_socket_can_complete_request_test),
+	KUNIT_CASE(accept_can_only_extend_timeout_test),
+	KUNIT_CASE(unaccepted_request_cannot_be_completed_test),
+	KUNIT_CASE(wrong_cluster_or_netns_is_rejected_test),
+	KUNIT_CASE(cancel_notifies_daemon_once_test),
+	KUNIT_CASE(cancelled_request_accepts_one_late_result_test),
+	KUNIT_CASE(closing_socket_requeues_its_requests_test),
+	KUNIT_CASE(last_daemon_exit_gives_unknown_result_test),
+	KUNIT_CASE(daemon_exit_during_begin_fails_request_test),
+	KUNIT_CASE(unaccepted_requests_are_listed_in_id_order_test),
 	{}
 };
 

@@ -12,7 +12,7 @@
 #include "vcs/msg/codec.h"
 #include "suite.h"
 
-static void single_actor_test(struct kunit *test)
+static void only_one_member_runs_fence_agent_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
@@ -57,7 +57,7 @@ static void unclean_leave_needs_fence_test(struct kunit *test)
 }
 
 /* The fence stays pending until an agent explicitly reports success. */
-static void only_success_completes_test(struct kunit *test)
+static void only_agent_success_completes_fence_test(struct kunit *test)
 {
 	static const enum agent agents[] = {
 		AGENT_FAILS, AGENT_GARBAGE, AGENT_HANGS,
@@ -81,7 +81,7 @@ static void only_success_completes_test(struct kunit *test)
 	}
 }
 
-static void no_agent_test(struct kunit *test)
+static void fence_stays_pending_without_agent_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
@@ -95,12 +95,12 @@ static void no_agent_test(struct kunit *test)
 	 */
 	world_run_until(world, false && world_is_synced(world));
 	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 3));
-	KUNIT_EXPECT_EQ(test, world_actor(world, 3), 0);
+	KUNIT_EXPECT_EQ(test, world_fence_actor(world, 3), 0);
 	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 0);
 }
 
 /* A member without a fence agent is not chosen as the actor. */
-static void agent_elsewhere_test(struct kunit *test)
+static void member_without_agent_is_not_actor_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
@@ -112,7 +112,7 @@ static void agent_elsewhere_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->attempts, 1);
 }
 
-static void failed_actor_test(struct kunit *test)
+static void next_member_retries_failed_attempt_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
@@ -124,15 +124,15 @@ static void failed_actor_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->attempts, 1);
 }
 
-static void dead_actor_test(struct kunit *test)
+static void dead_actor_is_replaced_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
 	form_view(world, N1 | N2 | N3 | N4);
-	hang_agent(world_node(world, 1));
+	make_agent_hang(world_node(world, 1));
 	fail_node(world, 4);
 	EXPECT_UNTIL(world, world_node(world, 1)->attempts);
-	KUNIT_EXPECT_EQ(test, world_actor(world, 4), 1);
+	KUNIT_EXPECT_EQ(test, world_fence_actor(world, 4), 1);
 	fail_node(world, 1);
 	EXPECT_UNTIL(world, fence_is_complete(world, 4) && fence_is_complete(world, 1));
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->attempts, 2);
@@ -140,7 +140,7 @@ static void dead_actor_test(struct kunit *test)
 }
 
 /* If an actor starts an attempt and never reports a result, the next member takes over. */
-static void actor_timeout_test(struct kunit *test)
+static void timed_out_actor_is_replaced_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
@@ -159,7 +159,7 @@ static void actor_timeout_test(struct kunit *test)
  * If the actor's fence daemon exits, another member becomes the actor. It remains the actor when
  * that daemon returns.
  */
-static void incapable_actor_replaced_test(struct kunit *test)
+static void actor_without_daemon_is_replaced_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
@@ -174,8 +174,8 @@ static void incapable_actor_replaced_test(struct kunit *test)
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 2)->attempt));
 	EXPECT_UNTIL(world, world_node(world, 1)->cancelled == 1);
 	world_node(world, 1)->agent = AGENT_SUCCESS;
-	EXPECT_UNTIL(world, world_capable_is_synced(world));
-	KUNIT_EXPECT_EQ(test, world_actor(world, 3), 2);
+	EXPECT_UNTIL(world, world_capable_nodes_agree(world));
+	KUNIT_EXPECT_EQ(test, world_fence_actor(world, 3), 2);
 	world_complete_attempt(world_node(world, 2), VCS_FENCE_SUCCESS);
 	EXPECT_UNTIL(world, fence_is_complete(world, 3));
 	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 2);
@@ -185,7 +185,7 @@ static void incapable_actor_replaced_test(struct kunit *test)
  * A node's fence daemon exits, so the node announces that it cannot fence. The daemon returns
  * before that message is delivered.
  */
-static void daemon_returns_quickly_test(struct kunit *test)
+static void node_can_fence_after_quick_daemon_restart_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
@@ -196,14 +196,14 @@ static void daemon_returns_quickly_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, list_empty(&world->in_flight));
 	node->agent = AGENT_SUCCESS;
 	mutex_lock(&node->cluster.lock);
-	vcs_subsys_notify_locked(&node->cluster);
+	vcs_subsys_notify_change_locked(&node->cluster);
 	mutex_unlock(&node->cluster.lock);
 	flush_workqueue(vcs_fence_wq);
-	EXPECT_UNTIL(world, list_empty(&world->in_flight) && world_capable_is_synced(world));
+	EXPECT_UNTIL(world, list_empty(&world->in_flight) && world_capable_nodes_agree(world));
 }
 
 /* A node that the view reports as fenced is not fenced again. */
-static void fenced_in_view_test(struct kunit *test)
+static void node_fenced_by_provider_is_not_fenced_again_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
@@ -222,7 +222,7 @@ static void fenced_in_view_test(struct kunit *test)
 }
 
 /* A state transfer is needed only if the view has a new member. */
-static void no_transfer_test(struct kunit *test)
+static void state_transfer_runs_only_for_new_member_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
@@ -235,13 +235,13 @@ static void no_transfer_test(struct kunit *test)
 }
 
 /* The view changes twice while the fence result is in flight. */
-static void lost_result_resent_test(struct kunit *test)
+static void lost_fence_result_is_resent_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	u32 lost;
 
 	form_view(world, N1 | N2 | N3);
-	hang_agent(world_node(world, 1));
+	make_agent_hang(world_node(world, 1));
 	fail_node(world, 3);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
 	world_complete_attempt(world_node(world, 1), VCS_FENCE_SUCCESS);
@@ -257,12 +257,12 @@ static void lost_result_resent_test(struct kunit *test)
 	world_expect_same_fence_lists(world);
 }
 
-static void new_member_gets_list_test(struct kunit *test)
+static void new_member_gets_fence_list_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
 	form_view(world, N2 | N3);
-	hang_agent(world_node(world, 2));
+	make_agent_hang(world_node(world, 2));
 	fail_node(world, 3);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 2)->attempt));
 	/* Node 1 has the lowest node ID, but only node 2 has the fence list. */
@@ -270,7 +270,7 @@ static void new_member_gets_list_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 3));
 	EXPECT_UNTIL(world, world_is_synced(world));
 	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 3));
-	KUNIT_EXPECT_EQ(test, world_actor(world, 3), 2);
+	KUNIT_EXPECT_EQ(test, world_fence_actor(world, 3), 2);
 	world_expect_same_fence_lists(world);
 	/* The view change did not cancel the attempt. */
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->cancelled, 0);
@@ -283,7 +283,7 @@ static void new_member_gets_list_test(struct kunit *test)
  * All members ignore a fence result that precedes SYNC_END, because a new member could not apply
  * the result yet.
  */
-static void result_before_sync_end_test(struct kunit *test)
+static void result_during_state_transfer_is_ignored_test(struct kunit *test)
 {
 	struct vcs_msg result = {
 		.type = VCS_MSG_FENCE_RESULT, .nodeid = 3,
@@ -300,7 +300,7 @@ static void result_before_sync_end_test(struct kunit *test)
 	actor->options.fence_timeout_ms = 60000;
 	fail_node(world, 3);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 2)->attempt));
-	KUNIT_EXPECT_EQ(test, world_actor(world, 3), 2);
+	KUNIT_EXPECT_EQ(test, world_fence_actor(world, 3), 2);
 
 	world_node(world, 1)->submit_blocked = true;
 	world_install_view(world, N1 | N2 | N4, VCS_LEAVE_FAILED);
@@ -323,7 +323,7 @@ static void result_before_sync_end_test(struct kunit *test)
  * The member that sends the state fails during the transfer. The transfer restarts in the next
  * view.
  */
-static void sync_sender_fails_test(struct kunit *test)
+static void state_transfer_restarts_if_sender_fails_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
@@ -355,7 +355,7 @@ static bool is_self_evicting(struct world *world, u32 nodeid)
 }
 
 /* All members that have the fence list fail before they have transferred it. */
-static void lost_fence_list_evicts_test(struct kunit *test)
+static void lost_fence_list_evicts_new_members_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
@@ -376,7 +376,7 @@ static void lost_fence_list_evicts_test(struct kunit *test)
 }
 
 /* Messages that the provider temporarily rejects are retried. */
-static void busy_provider_test(struct kunit *test)
+static void messages_are_retried_if_provider_is_busy_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
@@ -415,7 +415,7 @@ static void pending_fence_blocks_join_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, join_is_blocked(world, 1, 4, false));
 	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 1, 3, false));
 
-	hang_agent(world_node(world, 1));
+	make_agent_hang(world_node(world, 1));
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
 	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 2, 3, true));
 	world_complete_attempt(world_node(world, 1), VCS_FENCE_SUCCESS);
@@ -424,7 +424,7 @@ static void pending_fence_blocks_join_test(struct kunit *test)
 }
 
 /* G4: if the sender's fence list has overflowed, no member trusts the transferred state. */
-static void overflow_transfer_test(struct kunit *test)
+static void overflowed_fence_list_evicts_new_member_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
@@ -446,8 +446,8 @@ static void fenced_node_self_evicts_test(struct kunit *test)
 }
 
 /*
- * A fence attempt by any member blocks the target from joining, because the attempt would fence the
- * new incarnation.
+ * While any member is fencing a node, that node cannot join. Otherwise, the running attempt would
+ * hit its new incarnation.
  */
 static void any_attempt_blocks_join_test(struct kunit *test)
 {
@@ -456,7 +456,7 @@ static void any_attempt_blocks_join_test(struct kunit *test)
 
 	form_view(world, N1 | N2 | N3 | N4);
 	set_all_agents(world, AGENT_NONE);
-	hang_agent(world_node(world, 2));
+	make_agent_hang(world_node(world, 2));
 	world_install_view(world, N1 | N2 | N3, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 2)->attempt));
 	for (nodeid = 1; nodeid <= 3; nodeid++)
@@ -494,20 +494,20 @@ static void local_attempt_blocks_join_test(struct kunit *test)
 	struct world_node *node = world_node(world, 1);
 
 	form_view(world, N1 | N2 | N3);
-	hang_agent(node);
+	make_agent_hang(node);
 	world_install_view(world, N1 | N2, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	mutex_lock(&node->cluster.lock);
 	node->cluster.quorate = false;
-	KUNIT_EXPECT_TRUE(test, vcs_fence_is_active_locked(&node->cluster, 3));
-	vcs_subsys_notify_locked(&node->cluster);
+	KUNIT_EXPECT_TRUE(test, vcs_node_is_being_fenced_locked(&node->cluster, 3));
+	vcs_subsys_notify_change_locked(&node->cluster);
 	mutex_unlock(&node->cluster.lock);
 	EXPECT_UNTIL(world, !join_is_blocked(world, 1, 3, true));
 	KUNIT_EXPECT_EQ(test, node->cancelled, 1);
 }
 
 /* An agent may need more time than the fence_timeout option allows. */
-static void extend_timeout_test(struct kunit *test)
+static void agent_can_extend_fence_timeout_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
@@ -539,7 +539,7 @@ static void prequorum_fence_blocks_join_test(struct kunit *test)
 	struct world_node *node = world_node(world, 1);
 
 	form_view(world, N1 | N2);
-	hang_agent(node);
+	make_agent_hang(node);
 	KUNIT_EXPECT_EQ(test, 0, vcs_provider_fence(&node->cluster, 2, WORLD_INCARNATION(2), 1, 0));
 	KUNIT_EXPECT_EQ(test, 0, vcs_provider_fence(&node->cluster, 3, 0, 2, 0));
 	world_set_quorate(world, false);
@@ -549,7 +549,7 @@ static void prequorum_fence_blocks_join_test(struct kunit *test)
 }
 
 /* A FENCE_BEGIN that arrives after a view has completed the fence is ignored. */
-static void late_begin_ignored_test(struct kunit *test)
+static void begin_message_for_completed_fence_is_ignored_test(struct kunit *test)
 {
 	struct vcs_msg begin = {
 		.type = VCS_MSG_FENCE_BEGIN, .nodeid = 3,
@@ -582,14 +582,14 @@ static void late_begin_ignored_test(struct kunit *test)
 }
 
 /* S4: the fence of a node that was absent at formation does not apply to a later incarnation. */
-static void absent_fence_excludes_later_test(struct kunit *test)
+static void fence_of_absent_node_omits_later_incarnation_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 3);
 	struct vcs_fence_request *first;
 
 	set_all_agents(world, AGENT_NONE);
-	hang_agent(world_node(world, 1));
+	make_agent_hang(world_node(world, 1));
 	world_install_first_view(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
 	first = world_node(world, 1)->attempt;
@@ -605,14 +605,14 @@ static void absent_fence_excludes_later_test(struct kunit *test)
 }
 
 /* A new member receives the results of earlier fences only through the state transfer. */
-static void earlier_results_transferred_test(struct kunit *test)
+static void new_member_gets_earlier_fence_results_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
 
 	form_view(world, N1 | N2 | N3 | N5);
 	set_all_agents(world, AGENT_NONE);
-	hang_agent(node);
+	make_agent_hang(node);
 	world_install_view(world, N1 | N2 | N5, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	world_complete_attempt(node, VCS_FENCE_SUCCESS);
@@ -621,7 +621,7 @@ static void earlier_results_transferred_test(struct kunit *test)
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
 	node->agent = AGENT_NONE;
 	world_complete_attempt(node, VCS_FENCE_FAILED);
-	EXPECT_UNTIL(world, world_actor(world, 5) == 0);
+	EXPECT_UNTIL(world, world_fence_actor(world, 5) == 0);
 	/* One success and one failure were delivered before node 4 joined. */
 	world_install_view(world, N1 | N2 | N4, VCS_LEAVE_FAILED);
 	KUNIT_EXPECT_TRUE(test, fence_is_pending(world, 3));
@@ -631,12 +631,12 @@ static void earlier_results_transferred_test(struct kunit *test)
 	world_expect_same_fence_lists(world);
 }
 
-static void absent_at_formation_test(struct kunit *test)
+static void node_absent_at_formation_is_fenced_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
 	set_all_agents(world, AGENT_NONE);
-	hang_agent(world_node(world, 1));
+	make_agent_hang(world_node(world, 1));
 	world_install_first_view(world, N1 | N2, N3, VCS_LEAVE_ABSENT);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
 	KUNIT_EXPECT_TRUE(test, world_fence_is_pending(world, 3, 0));
@@ -648,7 +648,7 @@ static void absent_at_formation_test(struct kunit *test)
 }
 
 /* A node is not fenced if the administrator confirmed before formation that it is powered off. */
-static void powered_off_at_formation_test(struct kunit *test)
+static void node_confirmed_off_at_formation_is_not_fenced_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
@@ -666,7 +666,7 @@ static void rejoin_cancels_attempt_test(struct kunit *test)
 	struct world_node *node = world_node(world, 3);
 
 	form_view(world, N1 | N2 | N3);
-	hang_agent(world_node(world, 1));
+	make_agent_hang(world_node(world, 1));
 	world_install_view(world, N1 | N2, VCS_LEAVE_FAILED);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
 	node->cluster.incarnation = 0x99;
@@ -683,7 +683,7 @@ static void quorum_loss_cancels_attempt_test(struct kunit *test)
 	struct world *world = test->priv;
 
 	form_view(world, N1 | N2 | N3);
-	hang_agent(world_node(world, 1));
+	make_agent_hang(world_node(world, 1));
 	fail_node(world, 3);
 	EXPECT_UNTIL(world, READ_ONCE(world_node(world, 1)->attempt));
 	world_set_quorate(world, false);
@@ -719,37 +719,37 @@ static void no_timeout_without_quorum_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(single_actor_test),
+	KUNIT_CASE(only_one_member_runs_fence_agent_test),
 	KUNIT_CASE(clean_leave_needs_no_fence_test),
 	KUNIT_CASE(unclean_leave_needs_fence_test),
-	KUNIT_CASE(only_success_completes_test),
-	KUNIT_CASE(no_agent_test),
-	KUNIT_CASE(agent_elsewhere_test),
-	KUNIT_CASE(failed_actor_test),
-	KUNIT_CASE(dead_actor_test),
-	KUNIT_CASE(actor_timeout_test),
-	KUNIT_CASE(incapable_actor_replaced_test),
-	KUNIT_CASE(daemon_returns_quickly_test),
-	KUNIT_CASE(fenced_in_view_test),
-	KUNIT_CASE(no_transfer_test),
-	KUNIT_CASE(lost_result_resent_test),
-	KUNIT_CASE(new_member_gets_list_test),
-	KUNIT_CASE(result_before_sync_end_test),
-	KUNIT_CASE(sync_sender_fails_test),
-	KUNIT_CASE(lost_fence_list_evicts_test),
-	KUNIT_CASE(busy_provider_test),
+	KUNIT_CASE(only_agent_success_completes_fence_test),
+	KUNIT_CASE(fence_stays_pending_without_agent_test),
+	KUNIT_CASE(member_without_agent_is_not_actor_test),
+	KUNIT_CASE(next_member_retries_failed_attempt_test),
+	KUNIT_CASE(dead_actor_is_replaced_test),
+	KUNIT_CASE(timed_out_actor_is_replaced_test),
+	KUNIT_CASE(actor_without_daemon_is_replaced_test),
+	KUNIT_CASE(node_can_fence_after_quick_daemon_restart_test),
+	KUNIT_CASE(node_fenced_by_provider_is_not_fenced_again_test),
+	KUNIT_CASE(state_transfer_runs_only_for_new_member_test),
+	KUNIT_CASE(lost_fence_result_is_resent_test),
+	KUNIT_CASE(new_member_gets_fence_list_test),
+	KUNIT_CASE(result_during_state_transfer_is_ignored_test),
+	KUNIT_CASE(state_transfer_restarts_if_sender_fails_test),
+	KUNIT_CASE(lost_fence_list_evicts_new_members_test),
+	KUNIT_CASE(messages_are_retried_if_provider_is_busy_test),
 	KUNIT_CASE(pending_fence_blocks_join_test),
-	KUNIT_CASE(overflow_transfer_test),
+	KUNIT_CASE(overflowed_fence_list_evicts_new_member_test),
 	KUNIT_CASE(fenced_node_self_evicts_test),
 	KUNIT_CASE(any_attempt_blocks_join_test),
 	KUNIT_CASE(local_attempt_blocks_join_test),
-	KUNIT_CASE(extend_timeout_test),
+	KUNIT_CASE(agent_can_extend_fence_timeout_test),
 	KUNIT_CASE(prequorum_fence_blocks_join_test),
-	KUNIT_CASE(late_begin_ignored_test),
-	KUNIT_CASE(absent_fence_excludes_later_test),
-	KUNIT_CASE(earlier_results_transferred_test),
-	KUNIT_CASE(absent_at_formation_test),
-	KUNIT_CASE(powered_off_at_formation_test),
+	KUNIT_CASE(begin_message_for_completed_fence_is_ignored_test),
+	KUNIT_CASE(fence_of_absent_node_omits_later_incarnation_test),
+	KUNIT_CASE(new_member_gets_earlier_fence_results_test),
+	KUNIT_CASE(node_absent_at_formation_is_fenced_test),
+	KUNIT_CASE(node_confirmed_off_at_formation_is_not_fenced_test),
 	KUNIT_CASE(rejoin_cancels_attempt_test),
 	KUNIT_CASE(quorum_loss_cancels_attempt_test),
 	KUNIT_CASE(no_timeout_without_quorum_test),

@@ -24,7 +24,7 @@ struct message {
 
 struct workqueue_struct *vcs_wq;
 
-static struct world_node *node_of(const struct vcs_cluster *cluster)
+static struct world_node *cluster_to_world_node(const struct vcs_cluster *cluster)
 {
 	return container_of(cluster, struct world_node, cluster);
 }
@@ -37,7 +37,7 @@ static void world_wake(struct world *world)
 
 /* Stubs for the rest of the core. */
 
-struct vcs_view *vcs_view_locked(struct vcs_cluster *cluster)
+struct vcs_view *vcs_current_view_locked(struct vcs_cluster *cluster)
 {
 	return rcu_dereference_protected(cluster->view, lockdep_is_held(&cluster->lock));
 }
@@ -64,7 +64,7 @@ struct net *vcs_cluster_net(const struct vcs_cluster *cluster)
 
 static void world_changed_locked(struct vcs_cluster *cluster)
 {
-	world_wake(node_of(cluster)->world);
+	world_wake(cluster_to_world_node(cluster)->world);
 }
 
 static const struct vcs_subsys world_subsys = {
@@ -112,7 +112,7 @@ void world_complete_attempt(struct world_node *node, enum vcs_fence_result resul
 
 static int agent_begin(struct vcs_fence_request *request)
 {
-	struct world_node *node = node_of(request->cluster);
+	struct world_node *node = cluster_to_world_node(request->cluster);
 	unsigned long flags;
 	int err = 0;
 
@@ -146,7 +146,7 @@ static int agent_begin(struct vcs_fence_request *request)
 
 static void agent_cancel(struct vcs_fence_request *request)
 {
-	struct world_node *node = node_of(request->cluster);
+	struct world_node *node = cluster_to_world_node(request->cluster);
 	unsigned long flags;
 
 	spin_lock_irqsave(&node->lock, flags);
@@ -159,7 +159,7 @@ static void agent_cancel(struct vcs_fence_request *request)
 
 static bool agent_ready(struct vcs_cluster *cluster)
 {
-	return node_of(cluster)->agent != AGENT_NONE;
+	return cluster_to_world_node(cluster)->agent != AGENT_NONE;
 }
 
 static struct vcs_fence_method agent = {
@@ -191,7 +191,7 @@ void vcs_unregister_fence_method(struct vcs_fence_method *method)
 
 static int world_submit(struct vcs_cluster *cluster, const void *data, size_t len)
 {
-	struct world_node *node = node_of(cluster);
+	struct world_node *node = cluster_to_world_node(cluster);
 	struct world *world = node->world;
 	struct message *message;
 
@@ -219,7 +219,7 @@ static int world_submit(struct vcs_cluster *cluster, const void *data, size_t le
 static void record_fence_result(struct vcs_cluster *cluster, u64 cookie,
 				enum vcs_fence_result result)
 {
-	struct world_node *node = node_of(cluster);
+	struct world_node *node = cluster_to_world_node(cluster);
 
 	if (result != VCS_FENCE_SUCCESS && node->retries) {
 		if (!--node->retries)
@@ -243,7 +243,7 @@ static struct vcs_provider world_provider = {
 	.ops = &world_ops,
 };
 
-static struct message *take_message(struct world *world)
+static struct message *dequeue_message(struct world *world)
 {
 	struct message *message;
 
@@ -279,7 +279,7 @@ void world_deliver(struct world *world)
 	struct message *message;
 	struct world_node *n;
 
-	while ((message = take_message(world))) {
+	while ((message = dequeue_message(world))) {
 		for_each_member(n, world) {
 			if (!(world->members & BIT(message->from)))
 				break;
@@ -297,7 +297,7 @@ static void drop_messages(struct world *world)
 {
 	struct message *message;
 
-	while ((message = take_message(world))) {
+	while ((message = dequeue_message(world))) {
 		world->lost++;
 		kfree(message);
 	}
@@ -412,7 +412,7 @@ void world_set_quorate(struct world *world, bool quorate)
 		mutex_lock(&n->cluster.lock);
 		n->cluster.quorate = quorate;
 		n->cluster.quorate_generation = world->generation;
-		vcs_subsys_notify_locked(&n->cluster);
+		vcs_subsys_notify_change_locked(&n->cluster);
 		mutex_unlock(&n->cluster.lock);
 	}
 }
@@ -459,7 +459,7 @@ static void setup_node(struct world *world, u32 nodeid)
 	KUNIT_ASSERT_NOT_NULL(test, cluster->suspects);
 	KUNIT_ASSERT_EQ(test, 0, vcs_log_setup(cluster));
 	KUNIT_ASSERT_EQ(test, 0, vcs_outbox_setup(cluster));
-	KUNIT_ASSERT_EQ(test, 0, vcs_sync_setup(cluster));
+	KUNIT_ASSERT_EQ(test, 0, vcs_state_sync_setup(cluster));
 	KUNIT_ASSERT_EQ(test, 0, vcs_fence_setup(cluster));
 	vcs_subsys_add(cluster, &world_subsys);
 	node->alive = true;
@@ -527,7 +527,7 @@ static bool capable_matches_agents(const struct world *world, const struct vcs_f
 	return true;
 }
 
-bool world_capable_is_synced(struct world *world)
+bool world_capable_nodes_agree(struct world *world)
 {
 	struct world_node *n;
 	bool synced = true;
@@ -598,7 +598,7 @@ u32 world_count_log(struct vcs_cluster *cluster, const char *text)
  * Return the actor for @target as seen by the member with the lowest node ID, or 0 if no member can
  * fence.
  */
-u32 world_actor(struct world *world, u32 target)
+u32 world_fence_actor(struct world *world, u32 target)
 {
 	struct vcs_fence_entry *entry;
 	struct world_node *n;

@@ -89,13 +89,13 @@ void world_complete_attempt(struct world_node *node, enum vcs_fence_result resul
 
 bool world_is_synced(struct world *world);
 /* True if all members have an up-to-date list of which members can fence. */
-bool world_capable_is_synced(struct world *world);
+bool world_capable_nodes_agree(struct world *world);
 bool world_fence_is_complete(struct world *world, u32 nodeid, u64 incarnation);
 bool world_fence_is_pending(struct world *world, u32 nodeid, u64 incarnation);
 u32 world_nr_attempts(struct world *world);
 /* Return the number of entries in the cluster log that contain @text. */
 u32 world_count_log(struct vcs_cluster *cluster, const char *text);
-u32 world_actor(struct world *world, u32 target);
+u32 world_fence_actor(struct world *world, u32 target);
 void world_expect_same_fence_lists(struct world *world);
 
 /* Deliver messages until @condition is true, for at most 30 seconds. */
@@ -126,7 +126,7 @@ void world_expect_same_fence_lists(struct world *world);
 static inline void form_view(struct world *world, u32 members)
 {
 	world_install_view(world, members, VCS_LEAVE_CLEAN);
-	EXPECT_UNTIL(world, world_is_synced(world) && world_capable_is_synced(world));
+	EXPECT_UNTIL(world, world_is_synced(world) && world_capable_nodes_agree(world));
 }
 
 /* Check on all members whether the fence of a node's first incarnation is complete or pending. */
@@ -140,7 +140,7 @@ static inline bool fence_is_pending(struct world *world, u32 nodeid)
 	return world_fence_is_pending(world, nodeid, WORLD_INCARNATION(nodeid));
 }
 
-/* The node crashes, and the next view removes it. */
+/* Crash the node and install a view without it. */
 static inline void fail_node(struct world *world, u32 nodeid)
 {
 	world_crash(world, nodeid);
@@ -152,7 +152,7 @@ static inline int request_fence(struct vcs_cluster *cluster, u32 nodeid, u64 inc
 	int err;
 
 	mutex_lock(&cluster->lock);
-	err = vcs_fence_request_locked(cluster, nodeid, incarnation, "test");
+	err = vcs_request_fence_locked(cluster, nodeid, incarnation, "test");
 	mutex_unlock(&cluster->lock);
 	return err;
 }
@@ -177,14 +177,14 @@ static inline bool join_is_blocked(struct world *world, u32 by, u32 nodeid, bool
 	bool blocked;
 
 	mutex_lock(&cluster->lock);
-	blocked = prev_fenced ? vcs_fence_is_active_locked(cluster, nodeid) :
+	blocked = prev_fenced ? vcs_node_is_being_fenced_locked(cluster, nodeid) :
 				vcs_fence_blocks_join_locked(cluster, nodeid);
 	mutex_unlock(&cluster->lock);
 	return blocked;
 }
 
-/* The agent finishes only when the test calls world_complete_attempt(). */
-static inline void hang_agent(struct world_node *node)
+/* Make the node's agent run until the test calls world_complete_attempt(). */
+static inline void make_agent_hang(struct world_node *node)
 {
 	node->agent = AGENT_HANGS;
 	node->cluster.options.fence_timeout_ms = 60000;

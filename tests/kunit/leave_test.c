@@ -37,7 +37,7 @@ static struct vcs_cluster *begin_delayed_leave(struct kunit *test)
 	return cluster;
 }
 
-static void expect_left(struct kunit *test, struct vcs_cluster *cluster)
+static void expect_clean_leave(struct kunit *test, struct vcs_cluster *cluster)
 {
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_EQ(test, cluster->error, 0);
@@ -46,7 +46,7 @@ static void expect_left(struct kunit *test, struct vcs_cluster *cluster)
 	vcs_cluster_put(cluster);
 }
 
-static void leave_waits_for_sync_test(struct kunit *test)
+static void leave_waits_for_state_transfer_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = begin_delayed_leave(test);
 
@@ -62,25 +62,25 @@ static void leave_waits_for_sync_test(struct kunit *test)
 	fake_add_and_publish(test, 4);
 	KUNIT_EXPECT_FALSE(test, fake_left_within(100));
 	fake_release_msgs();
-	expect_left(test, cluster);
+	expect_clean_leave(test, cluster);
 }
 
 /* The leave completes even if the state transfer is never delivered. */
-static void sync_timeout_test(struct kunit *test)
+static void leave_completes_after_transfer_timeout_test(struct kunit *test)
 {
-	expect_left(test, begin_delayed_leave(test));
+	expect_clean_leave(test, begin_delayed_leave(test));
 }
 
-static void force_ends_wait_test(struct kunit *test)
+static void forced_leave_does_not_wait_for_transfer_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = begin_delayed_leave(test);
 
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, true));
 	KUNIT_EXPECT_TRUE(test, fake_left_within(100));
-	expect_left(test, cluster);
+	expect_clean_leave(test, cluster);
 }
 
-static void eviction_ends_wait_test(struct kunit *test)
+static void eviction_aborts_pending_leave_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = begin_delayed_leave(test);
 
@@ -91,8 +91,8 @@ static void eviction_ends_wait_test(struct kunit *test)
 	vcs_cluster_put(cluster);
 }
 
-/* The remaining members received the state transfer in an earlier view. */
-static void no_wait_without_joiner_test(struct kunit *test)
+/* The leave does not wait, because the other member received the state in an earlier view. */
+static void leave_is_immediate_if_all_have_state_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = add_unsynced_node(test);
 
@@ -103,11 +103,11 @@ static void no_wait_without_joiner_test(struct kunit *test)
 	fake_publish_quorate(test);
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
 	KUNIT_EXPECT_TRUE(test, fake_left_within(100));
-	expect_left(test, cluster);
+	expect_clean_leave(test, cluster);
 }
 
 /* A listener has withdrawn, and the message that reports this is not delivered yet. */
-static struct vcs_cluster *begin_withdrawn_leave(struct kunit *test)
+static struct vcs_cluster *withdraw_and_begin_leave(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
@@ -124,16 +124,16 @@ static struct vcs_cluster *begin_withdrawn_leave(struct kunit *test)
 
 static void leave_waits_for_withdraw_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = begin_withdrawn_leave(test);
+	struct vcs_cluster *cluster = withdraw_and_begin_leave(test);
 
 	fake_release_msgs();
-	expect_left(test, cluster);
+	expect_clean_leave(test, cluster);
 }
 
 /* If the withdrawal is never delivered, the node must leave as failed, not cleanly. */
-static void withdraw_timeout_test(struct kunit *test)
+static void undelivered_withdrawal_makes_leave_unclean_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = begin_withdrawn_leave(test);
+	struct vcs_cluster *cluster = withdraw_and_begin_leave(test);
 
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_FAIL);
@@ -141,13 +141,13 @@ static void withdraw_timeout_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(leave_waits_for_sync_test),
-	KUNIT_CASE(sync_timeout_test),
-	KUNIT_CASE(force_ends_wait_test),
-	KUNIT_CASE(eviction_ends_wait_test),
-	KUNIT_CASE(no_wait_without_joiner_test),
+	KUNIT_CASE(leave_waits_for_state_transfer_test),
+	KUNIT_CASE(leave_completes_after_transfer_timeout_test),
+	KUNIT_CASE(forced_leave_does_not_wait_for_transfer_test),
+	KUNIT_CASE(eviction_aborts_pending_leave_test),
+	KUNIT_CASE(leave_is_immediate_if_all_have_state_test),
 	KUNIT_CASE(leave_waits_for_withdraw_test),
-	KUNIT_CASE(withdraw_timeout_test),
+	KUNIT_CASE(undelivered_withdrawal_makes_leave_unclean_test),
 	{}
 };
 

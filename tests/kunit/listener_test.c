@@ -13,7 +13,7 @@
 
 static struct spy *spy, *other;
 
-static int init(struct kunit *test)
+static int listener_test_init(struct kunit *test)
 {
 	spy = test_alloc(test, 2 * sizeof(*spy));
 	other = spy + 1;
@@ -24,20 +24,20 @@ static int init(struct kunit *test)
  * Register a listener as the netlink interface does. If the core can reject the listener
  * immediately, it returns the error instead of passing it to ended().
  */
-static int try_attach(struct vcs_cluster *cluster, const char *name, enum vcs_level level)
+static int try_register(struct vcs_cluster *cluster, const char *name, enum vcs_level level)
 {
 	spy_init(spy, name, level);
 	return vcs_listener_register_with(cluster, &spy->listener);
 }
 
-static void expect_invalid(struct kunit *test, const char *what)
+static void expect_registration_invalid(struct kunit *test, const char *what)
 {
 	KUNIT_EXPECT_EQ_MSG(test, -EINVAL, vcs_register_listener(&spy->listener), "%s", what);
 	vcs_unregister_listener(&spy->listener);
 	spy_init(spy, "a", VCS_LEVEL_FS);
 }
 
-static void invalid_registration_test(struct kunit *test)
+static void invalid_listener_is_rejected_test(struct kunit *test)
 {
 	static char too_long[VCS_LISTENER_NAME_MAX + 2];
 	static const struct {
@@ -55,47 +55,47 @@ static void invalid_registration_test(struct kunit *test)
 	memset(too_long, 'a', sizeof(too_long) - 1);
 	for (i = 0; i < ARRAY_SIZE(bad); i++) {
 		spy_init(spy, bad[i].name, bad[i].level);
-		expect_invalid(test, bad[i].name);
+		expect_registration_invalid(test, bad[i].name);
 	}
 	spy->ops.ended = NULL;
-	expect_invalid(test, "no ended()");
+	expect_registration_invalid(test, "no ended()");
 	spy->ops.stop = NULL;
-	expect_invalid(test, "no stop()");
+	expect_registration_invalid(test, "no stop()");
 	spy->ops.start = NULL;
-	expect_invalid(test, "no start()");
+	expect_registration_invalid(test, "no start()");
 	spy->listener.level = VCS_LEVEL_OBSERVER;
-	expect_invalid(test, "an observer with start()");
+	expect_registration_invalid(test, "an observer with start()");
 	spy->listener.net = NULL;
-	expect_invalid(test, "no namespace");
+	expect_registration_invalid(test, "no namespace");
 	spy->listener.cluster = "a/b";
-	expect_invalid(test, "invalid cluster name");
+	expect_registration_invalid(test, "invalid cluster name");
 	KUNIT_EXPECT_EQ(test, 0, vcs_register_listener(&spy->listener));
 	KUNIT_EXPECT_EQ(test, -EBUSY, vcs_register_listener(&spy->listener));
 	vcs_unregister_listener(&spy->listener);
 }
 
-static void attach_conflict_test(struct kunit *test)
+static void conflicting_name_or_level_is_rejected_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
 	spy_join(test, cluster, other, "a", VCS_LEVEL_FS);
-	KUNIT_EXPECT_EQ(test, -EEXIST, try_attach(cluster, "a", VCS_LEVEL_LOCK));
+	KUNIT_EXPECT_EQ(test, -EEXIST, try_register(cluster, "a", VCS_LEVEL_LOCK));
 	KUNIT_EXPECT_NULL(test, spy->listener.state);
 	vcs_unregister_listener(&other->listener);
 	/* The group's other members use a different level. */
 	fake_add_and_publish(test, 2);
 	fake_peer_join(2, "dlm:b", VCS_LEVEL_LOCK);
-	KUNIT_EXPECT_EQ(test, -EINVAL, try_attach(cluster, "dlm:b", VCS_LEVEL_FS));
-	fake_end(test, cluster);
+	KUNIT_EXPECT_EQ(test, -EINVAL, try_register(cluster, "dlm:b", VCS_LEVEL_FS));
+	fake_end_cluster(test, cluster);
 }
 
-/* A listener that is attached during the join starts once the node is a member. */
-static void attach_while_joining_test(struct kunit *test)
+/* A listener that registers during the join starts once the node is a member. */
+static void listener_starts_once_join_completes_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_begin_join(test, NULL);
 	struct vcs_join_info info;
 
-	KUNIT_EXPECT_EQ(test, 0, try_attach(cluster, "a", VCS_LEVEL_FS));
+	KUNIT_EXPECT_EQ(test, 0, try_register(cluster, "a", VCS_LEVEL_FS));
 	spy_expect(test, spy, "");
 	/* The listener has not started, so it cannot have done any I/O. */
 	vcs_cluster_join_info(cluster, &info);
@@ -104,11 +104,11 @@ static void attach_while_joining_test(struct kunit *test)
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	vcs_unregister_listener(&spy->listener);
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
-	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, try_attach(cluster, "a", VCS_LEVEL_FS));
-	fake_end(test, cluster);
+	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, try_register(cluster, "a", VCS_LEVEL_FS));
+	fake_end_cluster(test, cluster);
 }
 
-static void unregister_test(struct kunit *test)
+static void unregistered_listener_gets_no_callbacks_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
@@ -122,7 +122,7 @@ static void unregister_test(struct kunit *test)
 	spy_expect(test, spy, "start 2.1* +1;finish 2.1;");
 	vcs_unregister_listener(&spy->listener);
 	spy_expect(test, spy, "");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 static int unregister_thread(void *data)
@@ -135,7 +135,7 @@ static int unregister_thread(void *data)
 }
 
 /* Unregistering from another task waits for the running callback. */
-static void unregister_waits_test(struct kunit *test)
+static void unregister_waits_for_running_callback_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	static DECLARE_COMPLETION(done);
@@ -154,7 +154,7 @@ static void unregister_waits_test(struct kunit *test)
 	complete(&fake.unblock);
 	wait_for_completion(&done);
 	spy_expect(test, spy, "");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* The listener's module is pinned only while a callback runs. */
@@ -172,11 +172,11 @@ static void callback_pins_module_test(struct kunit *test)
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	KUNIT_EXPECT_EQ(test, module_refcount(THIS_MODULE), before);
 	vcs_unregister_listener(&spy->listener);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* On eviction, the running callback finishes first and ended() is called next. */
-static void evicted_during_callback_test(struct kunit *test)
+static void ended_is_called_after_running_callback_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
@@ -192,11 +192,11 @@ static void evicted_during_callback_test(struct kunit *test)
 	complete(&fake.unblock);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	spy_expect(test, spy, "evicted;");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* Unregistering from within a callback does not wait for that callback. */
-static void unregister_in_callback_test(struct kunit *test)
+static void unregister_in_callback_does_not_deadlock_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
@@ -207,7 +207,7 @@ static void unregister_in_callback_test(struct kunit *test)
 	fake_peer_join(2, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "stop;");
 	KUNIT_EXPECT_NULL(test, spy->listener.state);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* A stateful listener prevents a clean leave. A forced leave evicts the listener. */
@@ -241,18 +241,18 @@ static void listener_blocks_leave_test(struct kunit *test)
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	spy_expect(test, other, "");
 	vcs_unregister_listener(&other->listener);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 
 	memset(&fake.members, 0, sizeof(fake.members));
 	fake.nr_members = 0;
 	cluster = fake_join_as_member(test, NULL);
 	KUNIT_EXPECT_EQ(test, fake.leaves, 1);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	KUNIT_EXPECT_EQ(test, fake.leaves, 2);
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_CLEAN);
 }
 
-static void evicted_test(struct kunit *test)
+static void evicted_node_is_drained_after_unregister_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct vcs_join_info info;
@@ -274,14 +274,14 @@ static void evicted_test(struct kunit *test)
 	vcs_cluster_join_info(cluster, &info);
 	KUNIT_EXPECT_TRUE(test, info.drained);
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_FAIL);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /*
  * Two incarnations of one node run on the same host, as they can in two network namespaces. The
  * test simulates this by giving the second cluster the name of the first.
  */
-static void two_incarnations_test(struct kunit *test)
+static void only_one_incarnation_may_have_listeners_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL), *duplicate;
 	struct vcs_join_info info;
@@ -310,12 +310,12 @@ static void two_incarnations_test(struct kunit *test)
 	vcs_unregister_listener(&spy->listener);
 
 	strscpy(duplicate->name, "other", sizeof(duplicate->name));
-	fake_end(test, duplicate);
-	fake_end(test, cluster);
+	fake_end_cluster(test, duplicate);
+	fake_end_cluster(test, cluster);
 }
 
 /* Unregistering from ended() is enough to complete the leave. */
-static void unregister_in_ended_test(struct kunit *test)
+static void unregister_in_ended_completes_leave_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
@@ -325,11 +325,11 @@ static void unregister_in_ended_test(struct kunit *test)
 	vcs_report_evicted(cluster, VCS_LEAVE_REMOVED, NULL);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	spy_expect(test, spy, "evicted;");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* The provider's join() fails after it has already published a view. */
-static void join_fails_late_test(struct kunit *test)
+static void join_failure_after_first_view_evicts_listener_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 
@@ -345,7 +345,7 @@ static void join_fails_late_test(struct kunit *test)
 	vcs_unregister_listener(&spy->listener);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_EQ(test, fake.leaves, 0);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* Record self-fencing instead of rebooting the test kernel. */
@@ -389,10 +389,10 @@ static void finish_eviction(struct kunit *test, struct vcs_cluster *cluster)
 	spy_expect(test, spy, "evicted;");
 	vcs_unregister_listener(&spy->listener);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
-static void eviction_policy_test(struct kunit *test)
+static void eviction_follows_on_eviction_option_test(struct kunit *test)
 {
 	static const struct {
 		const char *options;
@@ -420,7 +420,7 @@ static void eviction_policy_test(struct kunit *test)
 }
 
 /* An evicted node reboots if one of its listeners has self_fence set. */
-static void self_fence_listener_test(struct kunit *test)
+static void self_fence_listener_reboots_evicted_node_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 
@@ -440,7 +440,7 @@ static void self_fence_listener_test(struct kunit *test)
 }
 
 /* The node does not self-fence without a stateful listener, or after a forced leave. */
-static void no_needless_self_fence_test(struct kunit *test)
+static void no_self_fence_if_idle_or_leave_is_forced_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 
@@ -448,7 +448,7 @@ static void no_needless_self_fence_test(struct kunit *test)
 	cluster = fake_join_as_member(test, "on_eviction=panic");
 	vcs_report_evicted(cluster, VCS_LEAVE_FAILED, NULL);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 
 	fake.generation = 0;
 	cluster = join_with_listener(test, "on_eviction=panic");
@@ -459,7 +459,7 @@ static void no_needless_self_fence_test(struct kunit *test)
 }
 
 /* Self-fencing requires CAP_SYS_BOOT and the initial network namespace. */
-static void self_fence_permission_test(struct kunit *test)
+static void self_fence_needs_cap_sys_boot_and_init_net_test(struct kunit *test)
 {
 	struct net *other_net = test_alloc(test, sizeof(*other_net));
 	const struct cred *old;
@@ -480,7 +480,7 @@ static void self_fence_permission_test(struct kunit *test)
 	KUNIT_EXPECT_NULL(test, vcs_cluster_get(&init_net, FAKE_CLUSTER));
 }
 
-static void timeout_evicts_test(struct kunit *test)
+static void stop_timeout_evicts_node_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
 		fake_join_as_member(test,
@@ -498,11 +498,11 @@ static void timeout_evicts_test(struct kunit *test)
 	spy_expect(test, spy, "evicted;");
 	mock_self_fence(test, false);
 	KUNIT_EXPECT_EQ(test, self_fences, 1);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* A timeout of start() is only logged, because start() may be waiting for another node. */
-static void timeout_only_logs_test(struct kunit *test)
+static void start_timeout_is_only_logged_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
 		fake_join_as_member(test, "callback_timeout=2,timeout_policy=evict");
@@ -515,7 +515,7 @@ static void timeout_only_logs_test(struct kunit *test)
 			"listener b has been starting for more than 2 s");
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 	vcs_unregister_listener(&other->listener);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* Node 3 joins the group of nodes 1 and 2, and node 2 fails to stop. */
@@ -526,8 +526,8 @@ static struct vcs_cluster *block_recovery(struct kunit *test)
 
 	spy_join(test, cluster, spy, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
-	fake_add(2);
-	fake_add(3);
+	fake_add_node(2);
+	fake_add_node(3);
 	fake_publish_quorate(test);
 	fake_peer_join(2, "a", VCS_LEVEL_FS);
 	spy_expect(test, spy, "stop;start 2.1 +2;");
@@ -551,11 +551,11 @@ static void timeout_restarts_per_recovery_test(struct kunit *test)
 			"fence required: blocking the recovery of a");
 	KUNIT_EXPECT_GE(test, ktime_ms_delta(ktime_get(), start), 2000LL);
 	vcs_unregister_listener(&spy->listener);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* The timeout is suspended without quorum, because members cannot report "stopped" then. */
-static void timeout_needs_quorum_test(struct kunit *test)
+static void stop_timeout_is_suspended_without_quorum_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = block_recovery(test);
 	ktime_t start;
@@ -568,11 +568,11 @@ static void timeout_needs_quorum_test(struct kunit *test)
 			"fence required: blocking the recovery of a");
 	KUNIT_EXPECT_GE(test, ktime_ms_delta(ktime_get(), start), 2000LL);
 	vcs_unregister_listener(&spy->listener);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* Two members block the recovery one after the other, and both are fenced. */
-static void timeout_fences_each_member_test(struct kunit *test)
+static void timeout_fences_each_blocking_member_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = block_recovery(test);
 
@@ -582,33 +582,33 @@ static void timeout_fences_each_member_test(struct kunit *test)
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
 			"fence required: blocking the recovery of a");
 	vcs_unregister_listener(&spy->listener);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(invalid_registration_test),
-	KUNIT_CASE(attach_conflict_test),
-	KUNIT_CASE(attach_while_joining_test),
-	KUNIT_CASE(unregister_test),
-	KUNIT_CASE(unregister_waits_test),
+	KUNIT_CASE(invalid_listener_is_rejected_test),
+	KUNIT_CASE(conflicting_name_or_level_is_rejected_test),
+	KUNIT_CASE(listener_starts_once_join_completes_test),
+	KUNIT_CASE(unregistered_listener_gets_no_callbacks_test),
+	KUNIT_CASE(unregister_waits_for_running_callback_test),
 	KUNIT_CASE(callback_pins_module_test),
-	KUNIT_CASE(evicted_during_callback_test),
-	KUNIT_CASE(unregister_in_callback_test),
+	KUNIT_CASE(ended_is_called_after_running_callback_test),
+	KUNIT_CASE(unregister_in_callback_does_not_deadlock_test),
 	KUNIT_CASE(listener_blocks_leave_test),
-	KUNIT_CASE(evicted_test),
-	KUNIT_CASE(two_incarnations_test),
-	KUNIT_CASE(unregister_in_ended_test),
-	KUNIT_CASE(join_fails_late_test),
-	KUNIT_CASE(eviction_policy_test),
-	KUNIT_CASE(self_fence_listener_test),
-	KUNIT_CASE(no_needless_self_fence_test),
-	KUNIT_CASE(self_fence_permission_test),
-	KUNIT_CASE(timeout_evicts_test),
-	KUNIT_CASE(timeout_only_logs_test),
+	KUNIT_CASE(evicted_node_is_drained_after_unregister_test),
+	KUNIT_CASE(only_one_incarnation_may_have_listeners_test),
+	KUNIT_CASE(unregister_in_ended_completes_leave_test),
+	KUNIT_CASE(join_failure_after_first_view_evicts_listener_test),
+	KUNIT_CASE(eviction_follows_on_eviction_option_test),
+	KUNIT_CASE(self_fence_listener_reboots_evicted_node_test),
+	KUNIT_CASE(no_self_fence_if_idle_or_leave_is_forced_test),
+	KUNIT_CASE(self_fence_needs_cap_sys_boot_and_init_net_test),
+	KUNIT_CASE(stop_timeout_evicts_node_test),
+	KUNIT_CASE(start_timeout_is_only_logged_test),
 	KUNIT_CASE(timeout_restarts_per_recovery_test),
-	KUNIT_CASE(timeout_needs_quorum_test),
-	KUNIT_CASE(timeout_fences_each_member_test),
+	KUNIT_CASE(stop_timeout_is_suspended_without_quorum_test),
+	KUNIT_CASE(timeout_fences_each_blocking_member_test),
 	{}
 };
 
-VCS_TEST_SUITE(listener, cases, .init = init, .exit = fake_exit);
+VCS_TEST_SUITE(listener, cases, .init = listener_test_init, .exit = fake_exit);

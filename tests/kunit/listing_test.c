@@ -18,7 +18,7 @@ static const char * const names[NR_SPIES] = {
 	"l", "a", "k", "b", "j", "c", "i", "d", "h", "e", "g", "f",
 };
 
-static void listeners_test(struct kunit *test)
+static void listener_snapshot_is_sorted_by_name_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct vcs_listener_info *infos;
@@ -43,10 +43,10 @@ static void listeners_test(struct kunit *test)
 	kvfree(infos);
 	for (i = 0; i < NR_SPIES; i++)
 		vcs_unregister_listener(&spies[i].listener);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
-static void fences_test(struct kunit *test)
+static void fence_snapshot_lists_failed_node_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, "fence=manual");
 	struct vcs_fence_info *infos;
@@ -66,10 +66,10 @@ static void fences_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, infos[0].incarnation, fake.last_incarnation);
 	KUNIT_EXPECT_STREQ(test, infos[0].reason, "failed");
 	kvfree(infos);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
-static void providers_test(struct kunit *test)
+static void provider_snapshot_lists_registered_provider_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct vcs_provider_info *infos;
@@ -85,13 +85,13 @@ static void providers_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, infos[i].features, VCS_FEATURE_AGREED_MSGS);
 	KUNIT_EXPECT_EQ(test, infos[i].in_use, 1);
 	kvfree(infos);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(listeners_test),
-	KUNIT_CASE(fences_test),
-	KUNIT_CASE(providers_test),
+	KUNIT_CASE(listener_snapshot_is_sorted_by_name_test),
+	KUNIT_CASE(fence_snapshot_lists_failed_node_test),
+	KUNIT_CASE(provider_snapshot_lists_registered_provider_test),
 	{}
 };
 

@@ -32,7 +32,7 @@ static void add_entries(struct vcs_cluster *cluster, u32 nr)
 struct read_case {
 	u32 added;
 	u64 seq;
-	u64 found;	/* 0: none */
+	u64 found;	/* expected sequence number, or 0 for no entry */
 };
 
 static const struct read_case read_cases[] = {
@@ -52,7 +52,7 @@ static const struct read_case read_cases[] = {
 	{ VCS_LOG_ENTRIES * 3 + 5, U64_MAX - VCS_LOG_ENTRIES, 0 },
 };
 
-static void read_by_seq_test(struct kunit *test)
+static void read_returns_first_entry_at_or_after_seq_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = test->priv;
 	const struct read_case *c;
@@ -74,7 +74,7 @@ static void read_by_seq_test(struct kunit *test)
 	}
 }
 
-static void read_after_wrap_test(struct kunit *test)
+static void read_after_wrap_has_no_gaps_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = test->priv;
 	struct vcs_log_entry entry;
@@ -93,7 +93,7 @@ static void read_after_wrap_test(struct kunit *test)
 }
 
 /* A flood of repeated log entries must not overwrite the reason why a node was fenced. */
-static void flood_spares_other_categories_test(struct kunit *test)
+static void flood_does_not_overwrite_other_categories_test(struct kunit *test)
 {
 	static const enum vcs_log_code repeating[] = {
 		VCS_LOG_REFUSED, VCS_LOG_FENCE_CLAIM, VCS_LOG_FENCE_ATTEMPT,
@@ -122,8 +122,8 @@ static void flood_spares_other_categories_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, seq, 2 + VCS_LOG_ENTRIES * ARRAY_SIZE(repeating));
 }
 
-static u32 add_and_count(struct kunit *test, enum vcs_log_code code, const char *text,
-			 u64 minute)
+static u32 add_and_get_count(struct kunit *test, enum vcs_log_code code, const char *text,
+			     u64 minute)
 {
 	struct vcs_log_entry entry = {
 		.code = code,
@@ -137,31 +137,31 @@ static u32 add_and_count(struct kunit *test, enum vcs_log_code code, const char 
 }
 
 /* Repetitions are counted so that the kernel log can omit most of them. */
-static void repeat_count_test(struct kunit *test)
+static void repeated_entries_are_counted_test(struct kunit *test)
 {
 	const enum vcs_log_code fence = VCS_LOG_FENCE_ATTEMPT;
 
-	KUNIT_EXPECT_EQ(test, 1, add_and_count(test, fence, "no route", 20));
-	KUNIT_EXPECT_EQ(test, 1, add_and_count(test, fence, "timed out", 20));
-	KUNIT_EXPECT_EQ(test, 2, add_and_count(test, fence, "no route", 21));
-	KUNIT_EXPECT_EQ(test, 3, add_and_count(test, fence, "no route", 30));
-	KUNIT_EXPECT_EQ(test, 1, add_and_count(test, VCS_LOG_REFUSED, "no route", 30));
+	KUNIT_EXPECT_EQ(test, 1, add_and_get_count(test, fence, "no route", 20));
+	KUNIT_EXPECT_EQ(test, 1, add_and_get_count(test, fence, "timed out", 20));
+	KUNIT_EXPECT_EQ(test, 2, add_and_get_count(test, fence, "no route", 21));
+	KUNIT_EXPECT_EQ(test, 3, add_and_get_count(test, fence, "no route", 30));
+	KUNIT_EXPECT_EQ(test, 1, add_and_get_count(test, VCS_LOG_REFUSED, "no route", 30));
 	/*
 	 * The repeat count restarts after a long gap between entries, and after the clock was set
 	 * back.
 	 */
-	KUNIT_EXPECT_EQ(test, 1, add_and_count(test, fence, "no route", 40));
-	KUNIT_EXPECT_EQ(test, 1, add_and_count(test, fence, "no route", 1));
+	KUNIT_EXPECT_EQ(test, 1, add_and_get_count(test, fence, "no route", 40));
+	KUNIT_EXPECT_EQ(test, 1, add_and_get_count(test, fence, "no route", 1));
 	/* Membership changes are never treated as repetitions. */
-	KUNIT_EXPECT_EQ(test, 1, add_and_count(test, VCS_LOG_MEMBER_FAILED, "gone", 20));
-	KUNIT_EXPECT_EQ(test, 1, add_and_count(test, VCS_LOG_MEMBER_FAILED, "gone", 20));
+	KUNIT_EXPECT_EQ(test, 1, add_and_get_count(test, VCS_LOG_MEMBER_FAILED, "gone", 20));
+	KUNIT_EXPECT_EQ(test, 1, add_and_get_count(test, VCS_LOG_MEMBER_FAILED, "gone", 20));
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(flood_spares_other_categories_test),
-	KUNIT_CASE(repeat_count_test),
-	KUNIT_CASE(read_by_seq_test),
-	KUNIT_CASE(read_after_wrap_test),
+	KUNIT_CASE(flood_does_not_overwrite_other_categories_test),
+	KUNIT_CASE(repeated_entries_are_counted_test),
+	KUNIT_CASE(read_returns_first_entry_at_or_after_seq_test),
+	KUNIT_CASE(read_after_wrap_has_no_gaps_test),
 	{}
 };
 

@@ -30,7 +30,7 @@ static int test_init(struct kunit *test)
 
 static DECLARE_COMPLETION(failures_stopped);
 
-static int stop_failures_later(void *data)
+static int stop_alloc_failures_after_delay(void *data)
 {
 	struct task_struct *task = data;
 
@@ -50,11 +50,11 @@ static void publish_waits_for_memory_test(struct kunit *test)
 	spy_expect(test, spy, "view 1;");
 	fake_set_failslab(test, 100);
 
-	fake_add(2);
+	fake_add_node(2);
 	current->make_it_fail = 1;
 	KUNIT_EXPECT_NULL(test, kmalloc(32, GFP_KERNEL));
 	/* This view must use the preallocated memory, because all allocations in this task fail. */
-	err = fake_publish();
+	err = fake_publish_view();
 	current->make_it_fail = 0;
 	KUNIT_EXPECT_EQ(test, err, 0);
 	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
@@ -67,11 +67,11 @@ static void publish_waits_for_memory_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, err, -ENOMEM);
 	KUNIT_EXPECT_NULL(test, other->listener.state);
 
-	fake_remove(2, VCS_LEAVE_CLEAN);
-	kthread_run(stop_failures_later, current, "rich_again");
+	fake_remove_node(2, VCS_LEAVE_CLEAN);
+	kthread_run(stop_alloc_failures_after_delay, current, "rich_again");
 	current->make_it_fail = 1;
 	begin = jiffies;
-	err = fake_publish();
+	err = fake_publish_view();
 	wait_for_completion(&failures_stopped);
 	KUNIT_EXPECT_EQ(test, err, 0);
 	KUNIT_EXPECT_GE(test, jiffies_to_msecs(jiffies - begin), FAIL_MS / 2);
@@ -80,11 +80,11 @@ static void publish_waits_for_memory_test(struct kunit *test)
 
 	fake_set_failslab(test, 0);
 	vcs_unregister_listener(&spy->listener);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* vcs_try_publish_view() fails immediately, and the caller may retry the same view. */
-static void try_publish_fails_test(struct kunit *test)
+static void try_publish_returns_enomem_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	const char *reason = "";
@@ -93,10 +93,10 @@ static void try_publish_fails_test(struct kunit *test)
 	spy_join(test, cluster, spy, "a", VCS_LEVEL_OBSERVER);
 	spy_expect(test, spy, "view 1;");
 	fake_set_failslab(test, 100);
-	fake_add(2);
+	fake_add_node(2);
 	current->make_it_fail = 1;
 	err[0] = fake_try_publish(&reason);
-	fake_add(3);
+	fake_add_node(3);
 	err[1] = fake_try_publish(&reason);
 	current->make_it_fail = 0;
 	KUNIT_EXPECT_EQ(test, err[0], 0);
@@ -114,7 +114,7 @@ static void try_publish_fails_test(struct kunit *test)
 	spy_expect(test, spy, "view 3;");
 	fake_set_failslab(test, 0);
 	vcs_unregister_listener(&spy->listener);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /*
@@ -135,7 +135,7 @@ static void delivery_waits_for_memory_test(struct kunit *test)
 
 	/* Run the work function in this task, whose allocations fail. */
 	fake.hold_msgs = false;
-	kthread_run(stop_failures_later, current, "rich_again");
+	kthread_run(stop_alloc_failures_after_delay, current, "rich_again");
 	current->make_it_fail = 1;
 	begin = jiffies;
 	fake.deliver.func(&fake.deliver);
@@ -145,11 +145,11 @@ static void delivery_waits_for_memory_test(struct kunit *test)
 
 	fake_set_failslab(test, 0);
 	vcs_unregister_listener(&spy->listener);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
-/* A lost event leaves a gap in the sequence numbers, so the subscriber can query the state. */
-static void lost_event_leaves_gap_test(struct kunit *test)
+/* A lost event leaves a gap in the sequence numbers, which tells the subscriber to resync. */
+static void lost_event_leaves_seq_gap_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct delayed_work *dwork = &cluster->notify.work;
@@ -179,11 +179,11 @@ static void lost_event_leaves_gap_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, lost, 2);
 	fake_set_failslab(test, 0);
 	nl_close(&nl);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* If a notification is lost, the fence daemon gets ENOBUFS and must dump all requests. */
-static void lost_fence_event_test(struct kunit *test)
+static void lost_fence_event_reports_enobufs_test(struct kunit *test)
 {
 	struct nl nl;
 
@@ -209,17 +209,17 @@ static void delivery_waits_for_memory_test(struct kunit *test)
 	kunit_skip(test, "requires CONFIG_FAILSLAB");
 }
 
-static void lost_fence_event_test(struct kunit *test)
+static void lost_fence_event_reports_enobufs_test(struct kunit *test)
 {
 	kunit_skip(test, "requires CONFIG_FAILSLAB");
 }
 
-static void try_publish_fails_test(struct kunit *test)
+static void try_publish_returns_enomem_test(struct kunit *test)
 {
 	kunit_skip(test, "requires CONFIG_FAILSLAB");
 }
 
-static void lost_event_leaves_gap_test(struct kunit *test)
+static void lost_event_leaves_seq_gap_test(struct kunit *test)
 {
 	kunit_skip(test, "requires CONFIG_FAILSLAB");
 }
@@ -233,10 +233,10 @@ static void publish_waits_for_memory_test(struct kunit *test)
 
 static struct kunit_case cases[] = {
 	KUNIT_CASE(publish_waits_for_memory_test),
-	KUNIT_CASE(try_publish_fails_test),
+	KUNIT_CASE(try_publish_returns_enomem_test),
 	KUNIT_CASE(delivery_waits_for_memory_test),
-	KUNIT_CASE(lost_event_leaves_gap_test),
-	KUNIT_CASE(lost_fence_event_test),
+	KUNIT_CASE(lost_event_leaves_seq_gap_test),
+	KUNIT_CASE(lost_fence_event_reports_enobufs_test),
 	{}
 };
 

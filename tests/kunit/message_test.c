@@ -14,7 +14,7 @@ static struct vcs_cluster *cluster;
 static struct spy *a;
 
 /* Set up a running group of the local node and node 2. */
-static int init(struct kunit *test)
+static int message_test_init(struct kunit *test)
 {
 	a = test_alloc(test, sizeof(*a));
 	KUNIT_ASSERT_EQ(test, 0, fake_provider_register());
@@ -30,10 +30,10 @@ static int init(struct kunit *test)
 	return 0;
 }
 
-static void exit(struct kunit *test)
+static void message_test_exit(struct kunit *test)
 {
 	vcs_unregister_listener(&a->listener);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	fake_provider_unregister();
 }
 
@@ -47,7 +47,7 @@ static int send_text(const char *text)
 	return send_in_recovery(0, text);
 }
 
-static void send_and_receive_test(struct kunit *test)
+static void group_messages_are_delivered_in_order_test(struct kunit *test)
 {
 	static const char long_text[VCS_GROUP_MESSAGE_MAX + 1];
 
@@ -67,7 +67,7 @@ static void send_and_receive_test(struct kunit *test)
 }
 
 /* During a recovery only that recovery's messages are delivered, all of them before finish(). */
-static void recovery_messages_test(struct kunit *test)
+static void recovery_defers_ordinary_messages_test(struct kunit *test)
 {
 	a->defer_start = true;
 	fake_peer_leave(2, "a");
@@ -98,7 +98,7 @@ static void recovery_messages_test(struct kunit *test)
 }
 
 /* A member stops for a recovery only after it has read all earlier messages. */
-static void stop_waits_for_unread_test(struct kunit *test)
+static void stop_waits_for_unread_messages_test(struct kunit *test)
 {
 	a->hold_messages = true;
 	fake_peer_send(2, "a", false, "one");
@@ -112,7 +112,7 @@ static void stop_waits_for_unread_test(struct kunit *test)
 }
 
 /* All members drop the messages of a recovery that has been superseded. */
-static void superseded_recovery_test(struct kunit *test)
+static void messages_of_superseded_recovery_are_dropped_test(struct kunit *test)
 {
 	a->defer_start = true;
 	fake_add_and_publish(test, 3);
@@ -130,7 +130,7 @@ static void superseded_recovery_test(struct kunit *test)
 }
 
 /* A message that waits for a recovery to finish is dropped if its sender leaves meanwhile. */
-static void departed_sender_test(struct kunit *test)
+static void deferred_message_of_departed_sender_is_dropped_test(struct kunit *test)
 {
 	a->defer_start = true;
 	fake_add_and_publish(test, 3);
@@ -148,10 +148,10 @@ static void departed_sender_test(struct kunit *test)
 }
 
 /*
- * Nodes 1 and 2 leave and rejoin before a recovery finishes, so they are both departed and members.
- * Node 2 starts first, and its message waits for the local start().
+ * Nodes 1 and 2 leave and rejoin during one recovery, so the change lists them both as departed and
+ * as members. Node 2 starts first, and its message waits for the local start().
  */
-static void rejoined_sender_test(struct kunit *test)
+static void message_of_rejoined_sender_waits_for_start_test(struct kunit *test)
 {
 	a->defer_start = true;
 	fake_add_and_publish(test, 3);
@@ -191,7 +191,7 @@ static void lost_messages_resent_test(struct kunit *test)
  * If the provider delivers a message in a later view than the one it was sent in, the core drops
  * the message, because the sender resends it in the new view.
  */
-static void previous_view_message_test(struct kunit *test)
+static void message_from_previous_view_is_dropped_test(struct kunit *test)
 {
 	fake.hold_msgs = true;
 	KUNIT_EXPECT_EQ(test, 0, send_text("once"));
@@ -223,20 +223,20 @@ static int deliver_stamped(struct vcs_order_stamp stamp, u8 capable)
 }
 
 /* G7: a node that receives an agreed message twice evicts itself. */
-static void duplicate_evicts_the_node_test(struct kunit *test)
+static void duplicate_message_evicts_node_test(struct kunit *test)
 {
 	fake.deliver_twice = true;
 	KUNIT_EXPECT_EQ(test, 0, send_text("once"));
 	expect_eviction(test, "provider " FAKE_PROVIDER " delivered a message twice");
 }
 
-static void gap_evicts_the_node_test(struct kunit *test)
+static void sequence_gap_evicts_node_test(struct kunit *test)
 {
 	deliver_stamped((struct vcs_order_stamp){ .seq = cpu_to_le32(1) }, 0);
 	expect_eviction(test, "provider " FAKE_PROVIDER " lost or reordered a message");
 }
 
-static void early_message_evicts_the_node_test(struct kunit *test)
+static void message_from_future_view_evicts_node_test(struct kunit *test)
 {
 	struct vcs_order_stamp stamp = { .generation = cpu_to_le32(fake.generation + 1) };
 
@@ -264,7 +264,7 @@ static void malformed_message_causes_no_gap_test(struct kunit *test)
  * A node that detects a different message order tries to report the divergence to the other members
  * before it evicts itself. In the meantime, it ignores all messages.
  */
-static void divergence_evicts_the_node_test(struct kunit *test)
+static void different_delivery_order_evicts_node_test(struct kunit *test)
 {
 	fake.hold_msgs = true;
 	KUNIT_EXPECT_EQ(test, 0, send_text("ignored"));
@@ -294,7 +294,7 @@ static void divergence_evicts_even_if_the_report_is_lost_test(struct kunit *test
 }
 
 /* A "done" report that is resent in the next view must not overtake earlier messages. */
-static void done_follows_messages_test(struct kunit *test)
+static void done_report_does_not_overtake_messages_test(struct kunit *test)
 {
 	a->defer_start = true;
 	fake_peer_leave(2, "a");
@@ -303,7 +303,7 @@ static void done_follows_messages_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, send_in_recovery(FAKE_SEQ(2, 3), "state"));
 	KUNIT_EXPECT_EQ(test, 0, spy_complete_start(a, FAKE_SEQ(2, 3)));
 	spy_expect(test, a, "");
-	fake_remove(2, VCS_LEAVE_CLEAN);
+	fake_remove_node(2, VCS_LEAVE_CLEAN);
 	fake_publish_quorate(test);
 	fake_release_msgs();
 	spy_expect(test, a, "1:state;finish 2.3;");
@@ -312,7 +312,7 @@ static void done_follows_messages_test(struct kunit *test)
 /*
  * After a resync, the listener restarts and gets the same deferred messages as the other members.
  */
-static void resync_test(struct kunit *test)
+static void resync_preserves_deferred_messages_test(struct kunit *test)
 {
 	a->defer_start = true;
 	fake_add_and_publish(test, 3);
@@ -338,7 +338,7 @@ static void resync_test(struct kunit *test)
 }
 
 /* A member that does not read its messages throttles the senders, so memory use is bounded. */
-static void slow_reader_test(struct kunit *test)
+static void slow_reader_throttles_senders_test(struct kunit *test)
 {
 	const struct vcs_group *group = &cluster->groups->groups[0];
 	int i, ms;
@@ -347,7 +347,7 @@ static void slow_reader_test(struct kunit *test)
 	for (i = 0; i < VCS_GROUP_UNREAD_MAX; i++)
 		fake_peer_send(2, "a", false, "x");
 	KUNIT_EXPECT_EQ(test, 0, send_text("mine"));
-	fake_peer_read(2, "a", VCS_GROUP_UNREAD_MAX);
+	fake_peer_report_read(2, "a", VCS_GROUP_UNREAD_MAX);
 	spy_expect(test, a, "2:x;");
 	KUNIT_EXPECT_TRUE(test, group->messages == VCS_GROUP_UNREAD_MAX);
 	a->hold_messages = false;
@@ -358,25 +358,25 @@ static void slow_reader_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(send_and_receive_test),
-	KUNIT_CASE(recovery_messages_test),
-	KUNIT_CASE(stop_waits_for_unread_test),
-	KUNIT_CASE(superseded_recovery_test),
-	KUNIT_CASE(departed_sender_test),
-	KUNIT_CASE(rejoined_sender_test),
+	KUNIT_CASE(group_messages_are_delivered_in_order_test),
+	KUNIT_CASE(recovery_defers_ordinary_messages_test),
+	KUNIT_CASE(stop_waits_for_unread_messages_test),
+	KUNIT_CASE(messages_of_superseded_recovery_are_dropped_test),
+	KUNIT_CASE(deferred_message_of_departed_sender_is_dropped_test),
+	KUNIT_CASE(message_of_rejoined_sender_waits_for_start_test),
 	KUNIT_CASE(lost_messages_resent_test),
-	KUNIT_CASE(previous_view_message_test),
-	KUNIT_CASE(duplicate_evicts_the_node_test),
-	KUNIT_CASE(gap_evicts_the_node_test),
-	KUNIT_CASE(early_message_evicts_the_node_test),
+	KUNIT_CASE(message_from_previous_view_is_dropped_test),
+	KUNIT_CASE(duplicate_message_evicts_node_test),
+	KUNIT_CASE(sequence_gap_evicts_node_test),
+	KUNIT_CASE(message_from_future_view_evicts_node_test),
 	KUNIT_CASE(message_rejected_as_too_large_evicts_the_node_test),
 	KUNIT_CASE(malformed_message_causes_no_gap_test),
-	KUNIT_CASE(divergence_evicts_the_node_test),
+	KUNIT_CASE(different_delivery_order_evicts_node_test),
 	KUNIT_CASE(divergence_evicts_even_if_the_report_is_lost_test),
-	KUNIT_CASE(done_follows_messages_test),
-	KUNIT_CASE(resync_test),
-	KUNIT_CASE(slow_reader_test),
+	KUNIT_CASE(done_report_does_not_overtake_messages_test),
+	KUNIT_CASE(resync_preserves_deferred_messages_test),
+	KUNIT_CASE(slow_reader_throttles_senders_test),
 	{}
 };
 
-VCS_TEST_SUITE(message, cases, .init = init, .exit = exit);
+VCS_TEST_SUITE(message, cases, .init = message_test_init, .exit = message_test_exit);

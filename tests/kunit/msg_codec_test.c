@@ -52,10 +52,10 @@ static const struct vcs_msg msgs[] = {
 	},
 };
 
-/* The number of types that end with a variable-length payload; see payload_test(). */
+/* The number of message types that end with a variable-length payload. msgs[] omits them. */
 #define PAYLOAD_TYPES	5
 
-static int encode(struct kunit *test, const struct vcs_msg *msg, u8 *data, size_t size)
+static int encode_msg(struct kunit *test, const struct vcs_msg *msg, u8 *data, size_t size)
 {
 	int len = vcs_msg_encode(msg, VCS_FORMAT_FIRST, data, size);
 
@@ -65,7 +65,7 @@ static int encode(struct kunit *test, const struct vcs_msg *msg, u8 *data, size_
 	return len;
 }
 
-static void round_trip_test(struct kunit *test)
+static void every_message_type_round_trip_test(struct kunit *test)
 {
 	struct vcs_msg decoded;
 	u8 data[512];
@@ -73,7 +73,7 @@ static void round_trip_test(struct kunit *test)
 
 	KUNIT_ASSERT_EQ(test, ARRAY_SIZE(msgs), VCS_MSG_NR_TYPES - 1 - PAYLOAD_TYPES);
 	for (i = 0; i < ARRAY_SIZE(msgs); i++) {
-		int len = encode(test, &msgs[i], data, sizeof(data));
+		int len = encode_msg(test, &msgs[i], data, sizeof(data));
 
 		KUNIT_EXPECT_EQ(test, 0, vcs_msg_decode(&decoded, data, len));
 		KUNIT_EXPECT_EQ(test, decoded.format, VCS_FORMAT_FIRST);
@@ -86,7 +86,7 @@ static void round_trip_test(struct kunit *test)
 	}
 }
 
-static void payload_test(struct kunit *test)
+static void variable_length_payload_round_trip_test(struct kunit *test)
 {
 	static const u8 steps[] = { 1, 0, 0, 0, 2, 0, 0, 0, 1 };
 	struct vcs_msg msg = {
@@ -97,7 +97,7 @@ static void payload_test(struct kunit *test)
 	u8 data[64];
 	int len;
 
-	len = encode(test, &msg, data, sizeof(data));
+	len = encode_msg(test, &msg, data, sizeof(data));
 	KUNIT_EXPECT_EQ(test, 0, vcs_msg_decode(&decoded, data, len));
 	KUNIT_EXPECT_EQ(test, decoded.index, 3);
 	KUNIT_EXPECT_EQ(test, len - sizeof(steps), VCS_SYNC_SLOTS_HEADER_LEN);
@@ -106,14 +106,14 @@ static void payload_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EMSGSIZE, vcs_msg_encode(&msg, VCS_FORMAT_FIRST, data, len - 1));
 	msg.type = VCS_MSG_GROUP_STEPS;
 	strscpy(msg.hostname, "node1", sizeof(msg.hostname));
-	len = encode(test, &msg, data, sizeof(data));
+	len = encode_msg(test, &msg, data, sizeof(data));
 	KUNIT_EXPECT_EQ(test, 0, vcs_msg_decode(&decoded, data, len));
 	KUNIT_EXPECT_EQ(test, decoded.bytes.len, sizeof(steps));
 	KUNIT_EXPECT_STREQ(test, decoded.hostname, "node1");
 }
 
 /* The wire format must stay compatible with other versions. */
-static void wire_format_test(struct kunit *test)
+static void encoding_matches_reference_bytes_test(struct kunit *test)
 {
 	static const u8 expected[] = {
 		VCS_MSG_FENCE_RESULT, 2, 2, 3, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0,
@@ -122,12 +122,13 @@ static void wire_format_test(struct kunit *test)
 	};
 	u8 data[64];
 
-	KUNIT_ASSERT_EQ(test, (int)sizeof(expected), encode(test, &msgs[2], data, sizeof(data)));
+	KUNIT_ASSERT_EQ(test, (int)sizeof(expected),
+			encode_msg(test, &msgs[2], data, sizeof(data)));
 	KUNIT_EXPECT_EQ(test, 0, memcmp(data, expected, sizeof(expected)));
 }
 
 /* Truncated and overlong messages are rejected without reading out of bounds. */
-static void wrong_length_test(struct kunit *test)
+static void wrong_length_is_rejected_test(struct kunit *test)
 {
 	struct vcs_msg decoded;
 	u8 data[513];
@@ -136,7 +137,7 @@ static void wrong_length_test(struct kunit *test)
 	u32 i;
 
 	for (i = 0; i < ARRAY_SIZE(msgs); i++) {
-		len = encode(test, &msgs[i], data, sizeof(data) - 1);
+		len = encode_msg(test, &msgs[i], data, sizeof(data) - 1);
 		for (short_len = 0; short_len < len; short_len++) {
 			exact = kmemdup(data, max(short_len, 1), GFP_KERNEL);
 			KUNIT_ASSERT_NOT_NULL(test, exact);
@@ -149,7 +150,7 @@ static void wrong_length_test(struct kunit *test)
 						       VCS_FORMAT_FIRST,
 						       data, short_len));
 			kfree(exact);
-			len = encode(test, &msgs[i], data, sizeof(data) - 1);
+			len = encode_msg(test, &msgs[i], data, sizeof(data) - 1);
 		}
 		data[len] = 0;
 		KUNIT_EXPECT_EQ(test, -EPROTO, vcs_msg_decode(&decoded, data, len + 1));
@@ -180,7 +181,7 @@ static const struct corruption corruptions[] = {
 	{ "capable is not a boolean", 6, 3, 2 },
 };
 
-static void corrupt_field_test(struct kunit *test)
+static void corrupt_field_is_rejected_test(struct kunit *test)
 {
 	struct vcs_msg decoded;
 	u8 data[512];
@@ -188,7 +189,7 @@ static void corrupt_field_test(struct kunit *test)
 
 	for (i = 0; i < ARRAY_SIZE(corruptions); i++) {
 		const struct corruption *d = &corruptions[i];
-		int len = encode(test, &msgs[d->msg], data, sizeof(data));
+		int len = encode_msg(test, &msgs[d->msg], data, sizeof(data));
 
 		KUNIT_ASSERT_LT(test, d->offset, (u32)len);
 		KUNIT_ASSERT_EQ_MSG(test, 0, vcs_msg_decode(&decoded, data, len), "%s", d->name);
@@ -199,7 +200,7 @@ static void corrupt_field_test(struct kunit *test)
 	}
 }
 
-static void longest_strings_test(struct kunit *test)
+static void longest_strings_round_trip_test(struct kunit *test)
 {
 	struct vcs_msg msg = msgs[4], decoded;
 	u8 *data = test_alloc(test, VCS_MSG_MAX);
@@ -207,7 +208,7 @@ static void longest_strings_test(struct kunit *test)
 
 	memset(msg.method, 'm', VCS_NAME_MAX);
 	memset(msg.reason, 'r', VCS_REASON_MAX);
-	len = encode(test, &msg, data, VCS_MSG_MAX);
+	len = encode_msg(test, &msg, data, VCS_MSG_MAX);
 	KUNIT_EXPECT_LE(test, len, 512);
 	KUNIT_EXPECT_EQ(test, 0, vcs_msg_decode(&decoded, data, len));
 	KUNIT_EXPECT_STREQ(test, decoded.reason, msg.reason);
@@ -215,7 +216,7 @@ static void longest_strings_test(struct kunit *test)
 }
 
 /* Control characters from another node must not reach a terminal. */
-static void control_characters_test(struct kunit *test)
+static void control_characters_are_replaced_test(struct kunit *test)
 {
 	struct vcs_msg msg = {
 		.type = VCS_MSG_FENCE_REQUEST, .nodeid = 1,
@@ -225,12 +226,12 @@ static void control_characters_test(struct kunit *test)
 	u8 data[64];
 	int len;
 
-	len = encode(test, &msg, data, sizeof(data));
+	len = encode_msg(test, &msg, data, sizeof(data));
 	KUNIT_EXPECT_EQ(test, 0, vcs_msg_decode(&decoded, data, len));
 	KUNIT_EXPECT_STREQ(test, decoded.reason, "a?[2J??z");
 }
 
-static void unknown_type_test(struct kunit *test)
+static void unknown_type_cannot_be_encoded_test(struct kunit *test)
 {
 	struct vcs_msg msg = { .type = VCS_MSG_NONE };
 	u8 data[64];
@@ -242,14 +243,14 @@ static void unknown_type_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(round_trip_test),
-	KUNIT_CASE(payload_test),
-	KUNIT_CASE(wire_format_test),
-	KUNIT_CASE(wrong_length_test),
-	KUNIT_CASE(corrupt_field_test),
-	KUNIT_CASE(longest_strings_test),
-	KUNIT_CASE(control_characters_test),
-	KUNIT_CASE(unknown_type_test),
+	KUNIT_CASE(every_message_type_round_trip_test),
+	KUNIT_CASE(variable_length_payload_round_trip_test),
+	KUNIT_CASE(encoding_matches_reference_bytes_test),
+	KUNIT_CASE(wrong_length_is_rejected_test),
+	KUNIT_CASE(corrupt_field_is_rejected_test),
+	KUNIT_CASE(longest_strings_round_trip_test),
+	KUNIT_CASE(control_characters_are_replaced_test),
+	KUNIT_CASE(unknown_type_cannot_be_encoded_test),
 	{}
 };
 

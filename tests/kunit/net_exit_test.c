@@ -37,7 +37,7 @@ static void blocking_cluster_changed(struct vcs_listener *listener, bool quorate
 	wait_for_completion(&fake.unblock);
 }
 
-static void exit_during_callback_test(struct kunit *test)
+static void exit_does_not_wait_for_callback_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct vcs_net *vn = vcs_net(&init_net);
@@ -107,7 +107,7 @@ static void exit_cancels_fence_test(struct kunit *test)
 	cluster = fake_join_as_member(test, "fence=kunit");
 	fake_add_and_publish(test, 2);
 	fake_fail_and_publish(test, 2);
-	fake_method_await(test);
+	fake_method_await_request(test);
 	KUNIT_EXPECT_EQ(test, fake.cancels, 0);
 	vcs_clusters_net_pre_exit(vn);
 	vcs_clusters_net_exit(vn);
@@ -121,7 +121,7 @@ static void exit_cancels_fence_test(struct kunit *test)
 }
 
 /* The exit waits for the provider's join() to return, and then calls leave(). */
-static void exit_while_joining_test(struct kunit *test)
+static void exit_waits_for_provider_join_test(struct kunit *test)
 {
 	struct vcs_net *vn = vcs_net(&init_net);
 	struct vcs_cluster *cluster;
@@ -142,7 +142,7 @@ static void exit_while_joining_test(struct kunit *test)
 }
 
 /* The join has not begun, so the provider is never called. */
-static void exit_while_loading_test(struct kunit *test)
+static void exit_while_loading_provider_skips_join_test(struct kunit *test)
 {
 	struct vcs_net *vn = vcs_net(&init_net);
 	struct vcs_cluster *cluster;
@@ -160,11 +160,11 @@ static void exit_while_loading_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(exit_during_callback_test),
+	KUNIT_CASE(exit_does_not_wait_for_callback_test),
 	KUNIT_CASE(exit_evicts_stateful_node_test),
 	KUNIT_CASE(exit_cancels_fence_test),
-	KUNIT_CASE(exit_while_joining_test),
-	KUNIT_CASE(exit_while_loading_test),
+	KUNIT_CASE(exit_waits_for_provider_join_test),
+	KUNIT_CASE(exit_while_loading_provider_skips_join_test),
 	{}
 };
 

@@ -32,7 +32,7 @@ static void count_reply(struct nl *nl, void *data)
 	seen.messages++;
 }
 
-static int query(int cmd, int flags, const char *name, nl_fn fn)
+static int send_get_request(int cmd, int flags, const char *name, nl_fn fn)
 {
 	struct kunit *test = seen.test;
 
@@ -44,58 +44,58 @@ static int query(int cmd, int flags, const char *name, nl_fn fn)
 
 static int dump_cluster(int cmd, nl_fn fn)
 {
-	return query(cmd, NLM_F_DUMP, FAKE_CLUSTER, fn);
+	return send_get_request(cmd, NLM_F_DUMP, FAKE_CLUSTER, fn);
 }
 
-static u32 u32_of(enum vcs_attr attr)
+static u32 get_u32_attr(enum vcs_attr attr)
 {
 	return nl.attrs[attr] ? nla_get_u32(nl.attrs[attr]) : 0xdeadbeef;
 }
 
-static u64 u64_of(enum vcs_attr attr)
+static u64 get_u64_attr(enum vcs_attr attr)
 {
 	return nl.attrs[attr] ? nla_get_u64(nl.attrs[attr]) : 0xdeadbeef;
 }
 
-static const char *string_of(enum vcs_attr attr)
+static const char *get_string_attr(enum vcs_attr attr)
 {
 	return nl.attrs[attr] ? nla_data(nl.attrs[attr]) : "(none)";
 }
 
 static void check_provider(struct nl *nl, void *data)
 {
-	if (strcmp(string_of(VCS_A_PROVIDER), FAKE_PROVIDER))
+	if (strcmp(get_string_attr(VCS_A_PROVIDER), FAKE_PROVIDER))
 		return;
 	seen.found = true;
-	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_FEATURES), VCS_FEATURE_AGREED_MSGS);
-	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_IN_USE), 1);
-	KUNIT_EXPECT_STREQ(seen.test, string_of(VCS_A_OWNER), "kernel");
+	KUNIT_EXPECT_EQ(seen.test, get_u32_attr(VCS_A_FEATURES), VCS_FEATURE_AGREED_MSGS);
+	KUNIT_EXPECT_EQ(seen.test, get_u32_attr(VCS_A_IN_USE), 1);
+	KUNIT_EXPECT_STREQ(seen.test, get_string_attr(VCS_A_OWNER), "kernel");
 }
 
-static void providers_test(struct kunit *test)
+static void provider_dump_lists_fake_provider_test(struct kunit *test)
 {
-	KUNIT_EXPECT_EQ(test, 0, query(VCS_CMD_GET_PROVIDER, NLM_F_DUMP, NULL,
-				       check_provider));
+	KUNIT_EXPECT_EQ(test, 0, send_get_request(VCS_CMD_GET_PROVIDER, NLM_F_DUMP, NULL,
+						  check_provider));
 	KUNIT_EXPECT_TRUE(test, seen.found);
 }
 
 static void check_cluster(struct nl *nl, void *data)
 {
 	seen.messages++;
-	KUNIT_EXPECT_STREQ(seen.test, string_of(VCS_A_CLUSTER), FAKE_CLUSTER);
-	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_STATE), VCS_CLUSTER_MEMBER);
-	KUNIT_EXPECT_EQ(seen.test, u64_of(VCS_A_GENERATION), 1);
-	KUNIT_EXPECT_EQ(seen.test, u64_of(VCS_A_INCARNATION),
+	KUNIT_EXPECT_STREQ(seen.test, get_string_attr(VCS_A_CLUSTER), FAKE_CLUSTER);
+	KUNIT_EXPECT_EQ(seen.test, get_u32_attr(VCS_A_STATE), VCS_CLUSTER_MEMBER);
+	KUNIT_EXPECT_EQ(seen.test, get_u64_attr(VCS_A_GENERATION), 1);
+	KUNIT_EXPECT_EQ(seen.test, get_u64_attr(VCS_A_INCARNATION),
 			cluster->incarnation);
 }
 
-static void clusters_test(struct kunit *test)
+static void get_cluster_works_by_name_and_as_dump_test(struct kunit *test)
 {
-	KUNIT_EXPECT_EQ(test, 0, query(VCS_CMD_GET_CLUSTER, 0, FAKE_CLUSTER,
-				       check_cluster));
+	KUNIT_EXPECT_EQ(test, 0, send_get_request(VCS_CMD_GET_CLUSTER, 0, FAKE_CLUSTER,
+						  check_cluster));
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
-	KUNIT_EXPECT_EQ(test, 0, query(VCS_CMD_GET_CLUSTER, NLM_F_DUMP, NULL,
-				       check_cluster));
+	KUNIT_EXPECT_EQ(test, 0, send_get_request(VCS_CMD_GET_CLUSTER, NLM_F_DUMP, NULL,
+						  check_cluster));
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
 	KUNIT_EXPECT_EQ(test, -EINVAL, dump_cluster(VCS_CMD_GET_CLUSTER, check_cluster));
 	KUNIT_EXPECT_STREQ(test, nl.extack,
@@ -148,21 +148,21 @@ static void publish_large_view(struct kunit *test, bool others)
 
 static void check_node_and_replace_view(struct nl *nl, void *data)
 {
-	u32 nodeid = u32_of(VCS_A_NODEID);
+	u32 nodeid = get_u32_attr(VCS_A_NODEID);
 
 	if (!seen.messages++)
 		publish_large_view(seen.test, false);
 	KUNIT_EXPECT_EQ(seen.test, nodeid, ++seen.last);
 	if (nodeid > 1) {
-		KUNIT_EXPECT_EQ(seen.test, u64_of(VCS_A_INCARNATION),
+		KUNIT_EXPECT_EQ(seen.test, get_u64_attr(VCS_A_INCARNATION),
 				999 + nodeid);
-		KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_VOTES), nodeid - 1);
-		KUNIT_EXPECT_EQ(seen.test, u64_of(VCS_A_JOINED_GENERATION), 2);
+		KUNIT_EXPECT_EQ(seen.test, get_u32_attr(VCS_A_VOTES), nodeid - 1);
+		KUNIT_EXPECT_EQ(seen.test, get_u64_attr(VCS_A_JOINED_GENERATION), 2);
 		KUNIT_ASSERT_NOT_NULL(seen.test, nl->attrs[VCS_A_ADDRESS]);
 		KUNIT_EXPECT_EQ(seen.test, nla_len(nl->attrs[VCS_A_ADDRESS]),
 				nodeid % 2 ? 16 : 4);
 	}
-	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_NODE_STATE),
+	KUNIT_EXPECT_EQ(seen.test, get_u32_attr(VCS_A_NODE_STATE),
 			nodeid == 200 ? VCS_NODE_SUSPECT : VCS_NODE_MEMBER);
 }
 
@@ -181,15 +181,15 @@ static void node_dump_is_consistent_test(struct kunit *test)
 static void check_listener(struct nl *nl, void *data)
 {
 	seen.messages++;
-	KUNIT_EXPECT_STREQ(seen.test, string_of(VCS_A_LISTENER), "gfs");
-	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_LEVEL), VCS_LEVEL_FS);
-	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_PHASE), VCS_PHASE_RUNNING);
-	KUNIT_EXPECT_STREQ(seen.test, string_of(VCS_A_WAITING_FOR), "");
-	KUNIT_EXPECT_EQ(seen.test, u64_of(VCS_A_RECOVERY_SEQ), FAKE_SEQ(1, 1));
+	KUNIT_EXPECT_STREQ(seen.test, get_string_attr(VCS_A_LISTENER), "gfs");
+	KUNIT_EXPECT_EQ(seen.test, get_u32_attr(VCS_A_LEVEL), VCS_LEVEL_FS);
+	KUNIT_EXPECT_EQ(seen.test, get_u32_attr(VCS_A_PHASE), VCS_PHASE_RUNNING);
+	KUNIT_EXPECT_STREQ(seen.test, get_string_attr(VCS_A_WAITING_FOR), "");
+	KUNIT_EXPECT_EQ(seen.test, get_u64_attr(VCS_A_RECOVERY_SEQ), FAKE_SEQ(1, 1));
 	KUNIT_EXPECT_NOT_NULL(seen.test, nl->attrs[VCS_A_SINCE_MS]);
 }
 
-static void listeners_test(struct kunit *test)
+static void listener_dump_shows_running_listener_test(struct kunit *test)
 {
 	struct spy *spy = test_alloc(test, sizeof(*spy));
 
@@ -205,14 +205,14 @@ static void listeners_test(struct kunit *test)
 static void check_waiting_listener(struct nl *nl, void *data)
 {
 	seen.messages++;
-	KUNIT_EXPECT_STREQ(seen.test, string_of(VCS_A_LISTENER), "gfs");
-	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_LEVEL), VCS_LEVEL_FS);
-	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_PHASE), VCS_PHASE_BLOCKED);
-	KUNIT_EXPECT_STREQ(seen.test, string_of(VCS_A_WAITING_FOR), "cluster:other");
-	KUNIT_EXPECT_LT(seen.test, u64_of(VCS_A_SINCE_MS), MSEC_PER_SEC);
+	KUNIT_EXPECT_STREQ(seen.test, get_string_attr(VCS_A_LISTENER), "gfs");
+	KUNIT_EXPECT_EQ(seen.test, get_u32_attr(VCS_A_LEVEL), VCS_LEVEL_FS);
+	KUNIT_EXPECT_EQ(seen.test, get_u32_attr(VCS_A_PHASE), VCS_PHASE_BLOCKED);
+	KUNIT_EXPECT_STREQ(seen.test, get_string_attr(VCS_A_WAITING_FOR), "cluster:other");
+	KUNIT_EXPECT_LT(seen.test, get_u64_attr(VCS_A_SINCE_MS), MSEC_PER_SEC);
 }
 
-static void waiting_listeners_test(struct kunit *test)
+static void listener_dump_shows_wait_for_cluster_test(struct kunit *test)
 {
 	struct spy *spy = test_alloc(test, sizeof(*spy));
 
@@ -220,36 +220,37 @@ static void waiting_listeners_test(struct kunit *test)
 	spy->listener.cluster = "other";
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_listener(&spy->listener));
 	KUNIT_EXPECT_EQ(test, 0,
-			query(VCS_CMD_GET_LISTENER, NLM_F_DUMP, NULL, check_waiting_listener));
+			send_get_request(VCS_CMD_GET_LISTENER, NLM_F_DUMP, NULL,
+					 check_waiting_listener));
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
 	vcs_unregister_listener(&spy->listener);
-	KUNIT_EXPECT_EQ(test, 0, query(VCS_CMD_GET_LISTENER, NLM_F_DUMP, NULL, NULL));
+	KUNIT_EXPECT_EQ(test, 0, send_get_request(VCS_CMD_GET_LISTENER, NLM_F_DUMP, NULL, NULL));
 	KUNIT_EXPECT_EQ(test, seen.messages, 0);
 }
 
 static void check_fence(struct nl *nl, void *data)
 {
 	seen.messages++;
-	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_NODEID), 2);
-	KUNIT_EXPECT_EQ(seen.test, u64_of(VCS_A_INCARNATION), 1);
-	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_FENCE_STATE),
+	KUNIT_EXPECT_EQ(seen.test, get_u32_attr(VCS_A_NODEID), 2);
+	KUNIT_EXPECT_EQ(seen.test, get_u64_attr(VCS_A_INCARNATION), 1);
+	KUNIT_EXPECT_EQ(seen.test, get_u32_attr(VCS_A_FENCE_STATE),
 			VCS_FENCE_PENDING);
-	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_ACTOR), 0);
-	KUNIT_EXPECT_STREQ(seen.test, string_of(VCS_A_METHOD), "");
-	KUNIT_EXPECT_STREQ(seen.test, string_of(VCS_A_REASON), "failed");
-	KUNIT_EXPECT_EQ(seen.test, u32_of(VCS_A_ATTEMPTS), 0);
-	KUNIT_EXPECT_EQ(seen.test, u64_of(VCS_A_REQUEST), 0);
+	KUNIT_EXPECT_EQ(seen.test, get_u32_attr(VCS_A_ACTOR), 0);
+	KUNIT_EXPECT_STREQ(seen.test, get_string_attr(VCS_A_METHOD), "");
+	KUNIT_EXPECT_STREQ(seen.test, get_string_attr(VCS_A_REASON), "failed");
+	KUNIT_EXPECT_EQ(seen.test, get_u32_attr(VCS_A_ATTEMPTS), 0);
+	KUNIT_EXPECT_EQ(seen.test, get_u64_attr(VCS_A_REQUEST), 0);
 	KUNIT_EXPECT_NOT_NULL(seen.test, nl->attrs[VCS_A_SINCE_MS]);
 }
 
 /* The fence has no actor, because no daemon serves the method "upcall". */
-static void fences_test(struct kunit *test)
+static void fence_dump_shows_pending_fence_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_FENCE, NULL));
 	KUNIT_EXPECT_EQ(test, seen.messages, 0);
 	fake_add_and_publish(test, 2);
-	fake_fail(2);
-	KUNIT_EXPECT_EQ(test, 0, fake_publish());
+	fake_fail_node(2);
+	KUNIT_EXPECT_EQ(test, 0, fake_publish_view());
 	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_FENCE, check_fence));
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
 }
@@ -258,17 +259,17 @@ static void check_log_and_append(struct nl *nl, void *data)
 {
 	if (!seen.messages++)
 		vcs_log(cluster, VCS_LOG_PROVIDER, 0, 0, "meanwhile");
-	KUNIT_EXPECT_EQ(seen.test, u64_of(VCS_A_LOG_SEQ), ++seen.last_seq);
-	KUNIT_EXPECT_STRNEQ(seen.test, string_of(VCS_A_TEXT), "meanwhile");
-	seen.found |= !strcmp(string_of(VCS_A_TEXT), "entry 199") &&
-		      u32_of(VCS_A_NODEID) == 7 &&
-		      u64_of(VCS_A_INCARNATION) == 77 &&
-		      u64_of(VCS_A_GENERATION) == 1 &&
-		      u32_of(VCS_A_LOG_CODE) == VCS_LOG_PROVIDER;
+	KUNIT_EXPECT_EQ(seen.test, get_u64_attr(VCS_A_LOG_SEQ), ++seen.last_seq);
+	KUNIT_EXPECT_STRNEQ(seen.test, get_string_attr(VCS_A_TEXT), "meanwhile");
+	seen.found |= !strcmp(get_string_attr(VCS_A_TEXT), "entry 199") &&
+		      get_u32_attr(VCS_A_NODEID) == 7 &&
+		      get_u64_attr(VCS_A_INCARNATION) == 77 &&
+		      get_u64_attr(VCS_A_GENERATION) == 1 &&
+		      get_u32_attr(VCS_A_LOG_CODE) == VCS_LOG_PROVIDER;
 }
 
-/* The dump is in order, and ends with the entry that was the newest when it began. */
-static void log_dump_is_bounded_test(struct kunit *test)
+/* The log dump is in order, and ends with the entry that was the newest when the dump began. */
+static void log_dump_omits_entries_added_meanwhile_test(struct kunit *test)
 {
 	u64 end;
 	int i;
@@ -281,7 +282,7 @@ static void log_dump_is_bounded_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, seen.found);
 }
 
-static void missing_or_unknown_cluster_test(struct kunit *test)
+static void missing_or_unknown_cluster_is_rejected_test(struct kunit *test)
 {
 	static const int cmds[] = {
 		VCS_CMD_GET_NODE, VCS_CMD_GET_GROUP, VCS_CMD_GET_FENCE,
@@ -291,24 +292,24 @@ static void missing_or_unknown_cluster_test(struct kunit *test)
 
 	for (i = 0; i < ARRAY_SIZE(cmds); i++) {
 		KUNIT_EXPECT_EQ(test, -EINVAL,
-				query(cmds[i], NLM_F_DUMP, NULL, NULL));
+				send_get_request(cmds[i], NLM_F_DUMP, NULL, NULL));
 		KUNIT_EXPECT_STREQ(test, nl.extack,
 				   "CLUSTER is missing: specify the cluster name");
 		KUNIT_EXPECT_EQ(test, -ENOENT,
-				query(cmds[i], NLM_F_DUMP, "other", NULL));
+				send_get_request(cmds[i], NLM_F_DUMP, "other", NULL));
 		KUNIT_EXPECT_NOT_NULL(test, strstr(nl.extack,
 						   "no such cluster in this network namespace"));
 		KUNIT_EXPECT_EQ(test, seen.messages, 0);
 	}
 	KUNIT_EXPECT_EQ(test, -ENOENT,
-			query(VCS_CMD_GET_CLUSTER, 0, "other", NULL));
+			send_get_request(VCS_CMD_GET_CLUSTER, 0, "other", NULL));
 	KUNIT_EXPECT_NOT_NULL(test, strstr(nl.extack, "no such cluster in this network namespace"));
 }
 
 /* Before the first view, the dump is empty and succeeds. */
-static void no_view_test(struct kunit *test)
+static void node_dump_is_empty_before_first_view_test(struct kunit *test)
 {
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	memset(&fake.members, 0, sizeof(fake.members));
 	cluster = fake_begin_join(test, NULL);
 	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_NODE, NULL));
@@ -329,21 +330,21 @@ static int test_init(struct kunit *test)
 
 static void test_exit(struct kunit *test)
 {
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	nl_close(&nl);
 	fake_provider_unregister();
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(providers_test),
-	KUNIT_CASE(clusters_test),
+	KUNIT_CASE(provider_dump_lists_fake_provider_test),
+	KUNIT_CASE(get_cluster_works_by_name_and_as_dump_test),
 	KUNIT_CASE(node_dump_is_consistent_test),
-	KUNIT_CASE(listeners_test),
-	KUNIT_CASE(waiting_listeners_test),
-	KUNIT_CASE(fences_test),
-	KUNIT_CASE(log_dump_is_bounded_test),
-	KUNIT_CASE(missing_or_unknown_cluster_test),
-	KUNIT_CASE(no_view_test),
+	KUNIT_CASE(listener_dump_shows_running_listener_test),
+	KUNIT_CASE(listener_dump_shows_wait_for_cluster_test),
+	KUNIT_CASE(fence_dump_shows_pending_fence_test),
+	KUNIT_CASE(log_dump_omits_entries_added_meanwhile_test),
+	KUNIT_CASE(missing_or_unknown_cluster_is_rejected_test),
+	KUNIT_CASE(node_dump_is_empty_before_first_view_test),
 	{}
 };
 

@@ -128,7 +128,7 @@ static void call_put_attr(struct call *call, struct nlattr *attr, enum vcs_attr 
 	call->attrs[type] = attr;
 }
 
-static struct call *call_new(struct kunit *test)
+static struct call *alloc_call(struct kunit *test)
 {
 	struct call *call = test_alloc(test, sizeof(*call));
 	static const char name[] = "alpha";
@@ -157,9 +157,9 @@ static void call_put_result(struct call *call)
 }
 
 /* If the reply to FENCE_ACCEPT is lost, the daemon runs no agent, so the attempt ends at once. */
-static void lost_reply_test(struct kunit *test)
+static void lost_accept_reply_ends_attempt_test(struct kunit *test)
 {
-	struct call *call = call_new(test);
+	struct call *call = alloc_call(test);
 
 	KUNIT_EXPECT_LT(test, vcs_nl_fence_accept_doit(call->skb, &call->info), 0);
 	KUNIT_EXPECT_EQ(test, seen.accepts, 1);
@@ -171,10 +171,10 @@ static void lost_reply_test(struct kunit *test)
 	kfree_skb(call->skb);
 }
 
-static void accept_refused_test(struct kunit *test)
+static void refused_accept_sets_extack_test(struct kunit *test)
 {
 	static const int errors[] = { -ENOENT, -EBUSY };
-	struct call *call = call_new(test);
+	struct call *call = alloc_call(test);
 	int i;
 
 	for (i = 0; i < ARRAY_SIZE(errors); i++) {
@@ -191,9 +191,9 @@ static void accept_refused_test(struct kunit *test)
 	kfree_skb(call->skb);
 }
 
-static void done_without_accept_test(struct kunit *test)
+static void done_without_accept_is_rejected_test(struct kunit *test)
 {
-	struct call *call = call_new(test);
+	struct call *call = alloc_call(test);
 
 	call_put_result(call);
 	KUNIT_EXPECT_EQ(test, -EPERM,
@@ -204,9 +204,9 @@ static void done_without_accept_test(struct kunit *test)
 }
 
 /* A socket keeps its owner ID across FENCE_ACCEPT commands, so it can report the result. */
-static void owner_is_stable_test(struct kunit *test)
+static void socket_keeps_owner_id_across_commands_test(struct kunit *test)
 {
-	struct call *call = call_new(test);
+	struct call *call = alloc_call(test);
 	u32 owner;
 
 	seen.accept_ret = -EBUSY;
@@ -226,7 +226,7 @@ static void owner_is_stable_test(struct kunit *test)
 /* A late fence result is ignored, but it is logged to explain why the node was powered off. */
 static void late_result_is_logged_test(struct kunit *test)
 {
-	struct call *call = call_new(test);
+	struct call *call = alloc_call(test);
 
 	seen.accept_ret = -EBUSY;
 	vcs_nl_fence_accept_doit(call->skb, &call->info);
@@ -246,9 +246,9 @@ static void late_result_is_logged_test(struct kunit *test)
 }
 
 /* TEXT without RESULT is logged immediately, and does not complete the request. */
-static void progress_is_logged_test(struct kunit *test)
+static void text_without_result_is_only_logged_test(struct kunit *test)
 {
-	struct call *call = call_new(test);
+	struct call *call = alloc_call(test);
 
 	seen.accept_ret = -EBUSY;
 	vcs_nl_fence_accept_doit(call->skb, &call->info);
@@ -280,12 +280,12 @@ static void netlink_fence_exit(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(lost_reply_test),
-	KUNIT_CASE(accept_refused_test),
-	KUNIT_CASE(done_without_accept_test),
-	KUNIT_CASE(owner_is_stable_test),
+	KUNIT_CASE(lost_accept_reply_ends_attempt_test),
+	KUNIT_CASE(refused_accept_sets_extack_test),
+	KUNIT_CASE(done_without_accept_is_rejected_test),
+	KUNIT_CASE(socket_keeps_owner_id_across_commands_test),
 	KUNIT_CASE(late_result_is_logged_test),
-	KUNIT_CASE(progress_is_logged_test),
+	KUNIT_CASE(text_without_result_is_only_logged_test),
 	{}
 };
 

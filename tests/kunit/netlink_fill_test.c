@@ -20,7 +20,7 @@ static struct {
 static struct vcs_cluster *cluster;
 static struct sk_buff *skb;
 
-struct vcs_view *vcs_view_locked(struct vcs_cluster *cluster)
+struct vcs_view *vcs_current_view_locked(struct vcs_cluster *cluster)
 {
 	return rcu_dereference_protected(cluster->view, true);
 }
@@ -30,7 +30,7 @@ u32 vcs_listeners_nr_stateful_locked(struct vcs_cluster *cluster)
 	return core.stateful;
 }
 
-u64 vcs_grace_remaining_ms_locked(const struct vcs_cluster *cluster)
+u64 vcs_provider_grace_left_ms_locked(const struct vcs_cluster *cluster)
 {
 	return core.grace_left;
 }
@@ -50,7 +50,7 @@ bool vcs_needs_agent_unfence_locked(const struct vcs_cluster *cluster)
 	return false;
 }
 
-const char *vcs_unfence_find_pending_locked(struct vcs_cluster *cluster)
+const char *vcs_unfence_pending_method_locked(struct vcs_cluster *cluster)
 {
 	return NULL;
 }
@@ -67,7 +67,7 @@ int vcs_listener_info_locked(struct vcs_cluster *cluster, u32 index,
 	return 0;
 }
 
-static struct nlattr *filled_attr(enum vcs_attr type)
+static struct nlattr *find_attr(enum vcs_attr type)
 {
 	struct nlattr *attr = nla_find((struct nlattr *)skb->data, skb->len,
 				       type);
@@ -75,28 +75,28 @@ static struct nlattr *filled_attr(enum vcs_attr type)
 	return attr;
 }
 
-static const char *filled_string(enum vcs_attr type)
+static const char *get_string_attr(enum vcs_attr type)
 {
-	return filled_attr(type) ? nla_data(filled_attr(type)) : "(none)";
+	return find_attr(type) ? nla_data(find_attr(type)) : "(none)";
 }
 
-static u64 filled_u64(enum vcs_attr type)
+static u64 get_u64_attr(enum vcs_attr type)
 {
-	return filled_attr(type) ? nla_get_u64(filled_attr(type)) : 0xdeadbeef;
+	return find_attr(type) ? nla_get_u64(find_attr(type)) : 0xdeadbeef;
 }
 
-static u32 filled_u32(enum vcs_attr type)
+static u32 get_u32_attr(enum vcs_attr type)
 {
-	return filled_attr(type) ? nla_get_u32(filled_attr(type)) : 0xdeadbeef;
+	return find_attr(type) ? nla_get_u32(find_attr(type)) : 0xdeadbeef;
 }
 
-static void refill_cluster(struct kunit *test)
+static void rebuild_cluster_msg(struct kunit *test)
 {
 	skb_trim(skb, 0);
 	KUNIT_EXPECT_EQ(test, 0, vcs_nl_fill_cluster_locked(skb, cluster));
 }
 
-static void waiting_for_test(struct kunit *test)
+static void waiting_for_attr_matches_cluster_state_test(struct kunit *test)
 {
 	static const struct {
 		enum vcs_cluster_state state;
@@ -125,22 +125,22 @@ static void waiting_for_test(struct kunit *test)
 		core.synced = table[i].synced;
 		core.stateful = table[i].stateful;
 		core.listener_wait = table[i].listener_wait;
-		refill_cluster(test);
-		KUNIT_EXPECT_STREQ_MSG(test, filled_string(VCS_A_WAITING_FOR),
+		rebuild_cluster_msg(test);
+		KUNIT_EXPECT_STREQ_MSG(test, get_string_attr(VCS_A_WAITING_FOR),
 				       table[i].text, "row %d", i);
 	}
 }
 
-static void reason_test(struct kunit *test)
+static void state_and_quorum_reasons_are_reported_test(struct kunit *test)
 {
 	strscpy(cluster->quorum_reason, "two of three",
 		sizeof(cluster->quorum_reason));
 	strscpy(cluster->state_reason, "forced leave",
 		sizeof(cluster->state_reason));
 	cluster->state = VCS_CLUSTER_MEMBER;
-	refill_cluster(test);
-	KUNIT_EXPECT_STREQ(test, filled_string(VCS_A_QUORUM_REASON), "two of three");
-	KUNIT_EXPECT_STREQ(test, filled_string(VCS_A_REASON), "forced leave");
+	rebuild_cluster_msg(test);
+	KUNIT_EXPECT_STREQ(test, get_string_attr(VCS_A_QUORUM_REASON), "two of three");
+	KUNIT_EXPECT_STREQ(test, get_string_attr(VCS_A_REASON), "forced leave");
 }
 
 static struct vcs_view *make_view(struct kunit *test)
@@ -158,7 +158,7 @@ static struct vcs_view *make_view(struct kunit *test)
 	return view;
 }
 
-static void cluster_attrs_test(struct kunit *test)
+static void cluster_attrs_match_cluster_test(struct kunit *test)
 {
 	struct vcs_view *view = make_view(test);
 
@@ -166,32 +166,32 @@ static void cluster_attrs_test(struct kunit *test)
 	cluster->options.callback_timeout_ms = 30000;
 	cluster->local_nodeid = 7;
 	cluster->incarnation = 0x8877665544332211;
-	refill_cluster(test);
-	KUNIT_EXPECT_NULL(test, filled_attr(VCS_A_GENERATION));
-	KUNIT_EXPECT_NULL(test, filled_attr(VCS_A_UUID));
-	KUNIT_EXPECT_NULL(test, filled_attr(VCS_A_GRACE_LEFT_MS));
+	rebuild_cluster_msg(test);
+	KUNIT_EXPECT_NULL(test, find_attr(VCS_A_GENERATION));
+	KUNIT_EXPECT_NULL(test, find_attr(VCS_A_UUID));
+	KUNIT_EXPECT_NULL(test, find_attr(VCS_A_GRACE_LEFT_MS));
 	core.grace_left = 7300;
 	rcu_assign_pointer(cluster->view, view);
-	refill_cluster(test);
-	KUNIT_EXPECT_STREQ(test, filled_string(VCS_A_CLUSTER), "alpha");
-	KUNIT_EXPECT_STREQ(test, filled_string(VCS_A_PROVIDER), "maker");
-	KUNIT_EXPECT_EQ(test, (s32)filled_u32(VCS_A_ERROR), -ECANCELED);
-	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_CALLBACK_TIMEOUT_MS), 30000);
-	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_LOCAL_NODE), 7);
-	KUNIT_EXPECT_EQ(test, filled_u64(VCS_A_INCARNATION),
+	rebuild_cluster_msg(test);
+	KUNIT_EXPECT_STREQ(test, get_string_attr(VCS_A_CLUSTER), "alpha");
+	KUNIT_EXPECT_STREQ(test, get_string_attr(VCS_A_PROVIDER), "maker");
+	KUNIT_EXPECT_EQ(test, (s32)get_u32_attr(VCS_A_ERROR), -ECANCELED);
+	KUNIT_EXPECT_EQ(test, get_u32_attr(VCS_A_CALLBACK_TIMEOUT_MS), 30000);
+	KUNIT_EXPECT_EQ(test, get_u32_attr(VCS_A_LOCAL_NODE), 7);
+	KUNIT_EXPECT_EQ(test, get_u64_attr(VCS_A_INCARNATION),
 			0x8877665544332211);
-	KUNIT_EXPECT_EQ(test, filled_u64(VCS_A_GENERATION),
+	KUNIT_EXPECT_EQ(test, get_u64_attr(VCS_A_GENERATION),
 			0x1122334455667788);
-	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_TOTAL_VOTES), 7);
-	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_EXPECTED_VOTES), 9);
-	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_QUORUM), 5);
-	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_NR_MEMBERS), 2);
-	KUNIT_EXPECT_EQ(test, filled_u64(VCS_A_GRACE_LEFT_MS), 7300);
-	KUNIT_EXPECT_EQ(test, 0, memcmp(nla_data(filled_attr(VCS_A_UUID)),
+	KUNIT_EXPECT_EQ(test, get_u32_attr(VCS_A_TOTAL_VOTES), 7);
+	KUNIT_EXPECT_EQ(test, get_u32_attr(VCS_A_EXPECTED_VOTES), 9);
+	KUNIT_EXPECT_EQ(test, get_u32_attr(VCS_A_QUORUM), 5);
+	KUNIT_EXPECT_EQ(test, get_u32_attr(VCS_A_NR_MEMBERS), 2);
+	KUNIT_EXPECT_EQ(test, get_u64_attr(VCS_A_GRACE_LEFT_MS), 7300);
+	KUNIT_EXPECT_EQ(test, 0, memcmp(nla_data(find_attr(VCS_A_UUID)),
 					&view->uuid, VCS_UUID_LEN));
 }
 
-static void log_attrs_test(struct kunit *test)
+static void log_attrs_match_entry_test(struct kunit *test)
 {
 	struct vcs_log_entry *entry;
 
@@ -201,13 +201,13 @@ static void log_attrs_test(struct kunit *test)
 		.nodeid = 5, .code = VCS_LOG_SYNC, .text = "words",
 	};
 	KUNIT_EXPECT_EQ(test, 0, vcs_nl_fill_log(skb, entry));
-	KUNIT_EXPECT_EQ(test, filled_u64(VCS_A_LOG_SEQ), 1);
-	KUNIT_EXPECT_EQ(test, filled_u64(VCS_A_TIME_NS), 2);
-	KUNIT_EXPECT_EQ(test, filled_u64(VCS_A_INCARNATION), 3);
-	KUNIT_EXPECT_EQ(test, filled_u64(VCS_A_GENERATION), 4);
-	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_NODEID), 5);
-	KUNIT_EXPECT_EQ(test, filled_u32(VCS_A_LOG_CODE), VCS_LOG_SYNC);
-	KUNIT_EXPECT_STREQ(test, filled_string(VCS_A_TEXT), "words");
+	KUNIT_EXPECT_EQ(test, get_u64_attr(VCS_A_LOG_SEQ), 1);
+	KUNIT_EXPECT_EQ(test, get_u64_attr(VCS_A_TIME_NS), 2);
+	KUNIT_EXPECT_EQ(test, get_u64_attr(VCS_A_INCARNATION), 3);
+	KUNIT_EXPECT_EQ(test, get_u64_attr(VCS_A_GENERATION), 4);
+	KUNIT_EXPECT_EQ(test, get_u32_attr(VCS_A_NODEID), 5);
+	KUNIT_EXPECT_EQ(test, get_u32_attr(VCS_A_LOG_CODE), VCS_LOG_SYNC);
+	KUNIT_EXPECT_STREQ(test, get_string_attr(VCS_A_TEXT), "words");
 }
 
 static int fill_cluster(const struct vcs_log_entry *entry)
@@ -241,7 +241,7 @@ static void expect_emsgsize(struct kunit *test,
 	}
 }
 
-static void buffer_too_small_test(struct kunit *test)
+static void small_buffer_returns_emsgsize_test(struct kunit *test)
 {
 	struct vcs_log_entry *entry;
 
@@ -270,11 +270,11 @@ static void test_exit(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(waiting_for_test),
-	KUNIT_CASE(reason_test),
-	KUNIT_CASE(cluster_attrs_test),
-	KUNIT_CASE(log_attrs_test),
-	KUNIT_CASE(buffer_too_small_test),
+	KUNIT_CASE(waiting_for_attr_matches_cluster_state_test),
+	KUNIT_CASE(state_and_quorum_reasons_are_reported_test),
+	KUNIT_CASE(cluster_attrs_match_cluster_test),
+	KUNIT_CASE(log_attrs_match_entry_test),
+	KUNIT_CASE(small_buffer_returns_emsgsize_test),
 	{}
 };
 

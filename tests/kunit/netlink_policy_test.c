@@ -30,8 +30,8 @@ static int parse_attrs(const struct nla_policy *policy)
 }
 
 /* Parses a message that consists of one attribute. */
-static int parse_one(const struct nla_policy *policy, enum vcs_attr type,
-		     const void *data, size_t len)
+static int parse_one_attr(const struct nla_policy *policy, enum vcs_attr type,
+			  const void *data, size_t len)
 {
 	skb_trim(skb, 0);
 	if (nla_put(skb, type, len, data))
@@ -89,13 +89,13 @@ static const struct string_case string_cases[] = {
 	  "TEXT: control characters are not allowed" },
 };
 
-static void string_attrs_test(struct kunit *test)
+static void invalid_string_attr_is_rejected_test(struct kunit *test)
 {
 	const struct string_case *t;
 	int err;
 
 	for (t = string_cases; t < string_cases + ARRAY_SIZE(string_cases); t++) {
-		err = parse_one(t->policy, t->type, t->text, strlen(t->text) + 1);
+		err = parse_one_attr(t->policy, t->type, t->text, strlen(t->text) + 1);
 		KUNIT_EXPECT_EQ_MSG(test, err, t->error ? -EINVAL : 0,
 				    "'%s'", t->text);
 		if (t->error) {
@@ -108,7 +108,7 @@ static void string_attrs_test(struct kunit *test)
 }
 
 /* Strings without a NUL, with two NULs, and one character too long. */
-static void nul_termination_test(struct kunit *test)
+static void unterminated_or_long_string_is_rejected_test(struct kunit *test)
 {
 	static const struct {
 		enum vcs_attr type;
@@ -131,44 +131,44 @@ static void nul_termination_test(struct kunit *test)
 
 		max = longest[i].max;
 		memset(text, 'a', VCS_OPTIONS_MAX + 2);
-		KUNIT_EXPECT_EQ(test, -EINVAL, parse_one(policy, type, text, 1));
-		KUNIT_EXPECT_EQ(test, -EINVAL, parse_one(policy, type, text, max));
+		KUNIT_EXPECT_EQ(test, -EINVAL, parse_one_attr(policy, type, text, 1));
+		KUNIT_EXPECT_EQ(test, -EINVAL, parse_one_attr(policy, type, text, max));
 		text[max + 1] = '\0';
 		KUNIT_EXPECT_EQ(test, -EINVAL,
-				parse_one(policy, type, text, max + 2));
+				parse_one_attr(policy, type, text, max + 2));
 		text[max] = '\0';
-		KUNIT_EXPECT_EQ(test, 0, parse_one(policy, type, text, max + 1));
+		KUNIT_EXPECT_EQ(test, 0, parse_one_attr(policy, type, text, max + 1));
 		KUNIT_EXPECT_EQ(test, -EINVAL,
-				parse_one(policy, type, text, max + 2));
-		KUNIT_EXPECT_NE(test, 0, parse_one(policy, type, text, 0));
+				parse_one_attr(policy, type, text, max + 2));
+		KUNIT_EXPECT_NE(test, 0, parse_one_attr(policy, type, text, 0));
 	}
 }
 
-static void key_length_test(struct kunit *test)
+static void wrong_key_length_is_rejected_test(struct kunit *test)
 {
 	static const u8 key[VCS_KEY_LEN + 1];
 	int len;
 
 	for (len = 0; len <= VCS_KEY_LEN + 1; len++)
 		KUNIT_EXPECT_EQ_MSG(test, len == VCS_KEY_LEN ? 0 : -ERANGE,
-				    parse_one(vcs_join_nl_policy, VCS_A_KEY, key, len),
+				    parse_one_attr(vcs_join_nl_policy, VCS_A_KEY, key, len),
 				    "%d bytes", len);
 	KUNIT_EXPECT_STREQ(test, extack._msg ?: "", "binary attribute size out of range");
 }
 
-static void address_length_test(struct kunit *test)
+static void address_must_be_4_or_16_bytes_test(struct kunit *test)
 {
 	static const u8 address[17];
 	int len;
 
 	for (len = 0; len <= sizeof(address); len++)
 		KUNIT_EXPECT_EQ_MSG(test, len == 4 || len == 16 ? 0 : -EINVAL,
-				    parse_one(vcs_nodelist_entry_nl_policy, VCS_A_ADDRESS,
-					      address, len), "%d bytes", len);
+				    parse_one_attr(vcs_nodelist_entry_nl_policy, VCS_A_ADDRESS,
+						   address, len), "%d bytes", len);
 }
 
 /* The policy of JOIN also validates the nested nodelist entries. */
-static void nested_node_test(struct kunit *test)
+static void nested_node_attrs_are_validated_test(struct kunit *test)
 {
 	struct nlattr *nest;
 	u16 port;
@@ -186,10 +186,10 @@ static void nested_node_test(struct kunit *test)
 
 static int parse_u32(const struct nla_policy *policy, enum vcs_attr type, u32 value)
 {
-	return parse_one(policy, type, &value, sizeof(value));
+	return parse_one_attr(policy, type, &value, sizeof(value));
 }
 
-static void integer_ranges_test(struct kunit *test)
+static void out_of_range_integer_is_rejected_test(struct kunit *test)
 {
 	static const struct attr_range {
 		const struct nla_policy *policy;
@@ -216,21 +216,22 @@ static void integer_ranges_test(struct kunit *test)
 			KUNIT_EXPECT_EQ(test, -ERANGE, parse_u32(r->policy, r->type, r->min - 1));
 		if (r->max < U32_MAX)
 			KUNIT_EXPECT_EQ(test, -ERANGE, parse_u32(r->policy, r->type, r->max + 1));
-		KUNIT_EXPECT_NE(test, 0, parse_one(r->policy, r->type, &r->max, sizeof(u32) - 1));
+		KUNIT_EXPECT_NE(test, 0,
+				parse_one_attr(r->policy, r->type, &r->max, sizeof(u32) - 1));
 	}
-	KUNIT_EXPECT_EQ(test, 0, parse_one(accept, VCS_A_REQUEST, &id, sizeof(id)));
-	KUNIT_EXPECT_NE(test, 0, parse_one(accept, VCS_A_REQUEST, &id, sizeof(u32)));
+	KUNIT_EXPECT_EQ(test, 0, parse_one_attr(accept, VCS_A_REQUEST, &id, sizeof(id)));
+	KUNIT_EXPECT_NE(test, 0, parse_one_attr(accept, VCS_A_REQUEST, &id, sizeof(u32)));
 	for (dirty = 0; dirty <= 2; dirty++)
 		KUNIT_EXPECT_EQ(test, dirty <= 1 ? 0 : -ERANGE,
-				parse_one(vcs_listen_nl_policy, VCS_A_DIRTY, &dirty, 1));
-	KUNIT_EXPECT_EQ(test, 0, parse_one(vcs_leave_nl_policy, VCS_A_FORCE, NULL, 0));
-	KUNIT_EXPECT_NE(test, 0, parse_one(vcs_leave_nl_policy, VCS_A_FORCE, &id, 1));
+				parse_one_attr(vcs_listen_nl_policy, VCS_A_DIRTY, &dirty, 1));
+	KUNIT_EXPECT_EQ(test, 0, parse_one_attr(vcs_leave_nl_policy, VCS_A_FORCE, NULL, 0));
+	KUNIT_EXPECT_NE(test, 0, parse_one_attr(vcs_leave_nl_policy, VCS_A_FORCE, &id, 1));
 }
 
 #define A(name) VCS_A_##name
 
 /* A command accepts only the attributes that are listed for it. */
-static void unlisted_attr_test(struct kunit *test)
+static void unlisted_attr_is_rejected_test(struct kunit *test)
 {
 	static const struct {
 		const struct nla_policy *policy;
@@ -267,15 +268,15 @@ static void unlisted_attr_test(struct kunit *test)
 					    "policy %d, attribute %d", i, type);
 			if (!listed)
 				KUNIT_EXPECT_EQ(test, -EINVAL,
-						parse_one(table[i].policy, type,
-							  "a", 2));
+						parse_one_attr(table[i].policy, type,
+							       "a", 2));
 		}
-		KUNIT_EXPECT_EQ(test, -EINVAL, parse_one(table[i].policy,
-							 VCS_A_MAX + 1, "a", 2));
+		KUNIT_EXPECT_EQ(test, -EINVAL, parse_one_attr(table[i].policy,
+							      VCS_A_MAX + 1, "a", 2));
 	}
 }
 
-static void missing_attr_test(struct kunit *test)
+static void missing_attr_is_named_in_extack_test(struct kunit *test)
 {
 	static const struct {
 		enum vcs_attr type;
@@ -302,14 +303,14 @@ static void missing_attr_test(struct kunit *test)
 			vcs_nl_require_attr(NULL, &extack, VCS_A_CLUSTER));
 }
 
-static void cluster_lookup_test(struct kunit *test)
+static void failed_cluster_lookup_sets_extack_test(struct kunit *test)
 {
 	looked_up = NULL;
 	KUNIT_EXPECT_EQ(test, -EINVAL,
 			PTR_ERR(vcs_nl_lookup_cluster(&init_net, attrs, &extack)));
 	KUNIT_EXPECT_NULL(test, looked_up);
-	KUNIT_ASSERT_EQ(test, 0, parse_one(vcs_get_node_nl_policy, VCS_A_CLUSTER, "a",
-					   2));
+	KUNIT_ASSERT_EQ(test, 0, parse_one_attr(vcs_get_node_nl_policy, VCS_A_CLUSTER, "a",
+						2));
 	KUNIT_EXPECT_EQ(test, -ENOENT,
 			PTR_ERR(vcs_nl_lookup_cluster(&init_net, attrs, &extack)));
 	KUNIT_EXPECT_STREQ(test, looked_up, "a");
@@ -331,15 +332,15 @@ static void test_exit(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(string_attrs_test),
-	KUNIT_CASE(nul_termination_test),
-	KUNIT_CASE(key_length_test),
-	KUNIT_CASE(address_length_test),
-	KUNIT_CASE(nested_node_test),
-	KUNIT_CASE(integer_ranges_test),
-	KUNIT_CASE(unlisted_attr_test),
-	KUNIT_CASE(missing_attr_test),
-	KUNIT_CASE(cluster_lookup_test),
+	KUNIT_CASE(invalid_string_attr_is_rejected_test),
+	KUNIT_CASE(unterminated_or_long_string_is_rejected_test),
+	KUNIT_CASE(wrong_key_length_is_rejected_test),
+	KUNIT_CASE(address_must_be_4_or_16_bytes_test),
+	KUNIT_CASE(nested_node_attrs_are_validated_test),
+	KUNIT_CASE(out_of_range_integer_is_rejected_test),
+	KUNIT_CASE(unlisted_attr_is_rejected_test),
+	KUNIT_CASE(missing_attr_is_named_in_extack_test),
+	KUNIT_CASE(failed_cluster_lookup_sets_extack_test),
 	{}
 };
 

@@ -58,10 +58,10 @@ static void end_cluster(struct kunit *test)
 
 	cluster = vcs_cluster_get(&init_net, FAKE_CLUSTER);
 	if (cluster)
-		fake_end(test, cluster);
+		fake_end_cluster(test, cluster);
 }
 
-static void join_test(struct kunit *test)
+static void join_validates_and_passes_on_attrs_test(struct kunit *test)
 {
 	static const u8 key[VCS_KEY_LEN] = "a secret of thirty-two bytes...";
 
@@ -83,7 +83,7 @@ static void join_test(struct kunit *test)
 	end_cluster(test);
 }
 
-static void leave_test(struct kunit *test)
+static void leave_errors_set_extack_test(struct kunit *test)
 {
 	struct spy *spy = test_alloc(test, sizeof(*spy));
 	struct vcs_cluster *cluster;
@@ -94,7 +94,7 @@ static void leave_test(struct kunit *test)
 	spy_join(test, cluster, spy, "fs", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
 	KUNIT_EXPECT_EQ(test, -EBUSY, send_leave(false));
-	expect_extack(test, "or use FORCE");
+	expect_extack(test, "With FORCE");
 	vcs_unregister_listener(&spy->listener);
 	fake.hold_leave = &fake.unblock;
 	KUNIT_EXPECT_EQ(test, 0, send_leave(true));
@@ -103,11 +103,11 @@ static void leave_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, send_node_cmd(VCS_CMD_FENCE, 1));
 	expect_extack(test, "CLUSTER: this node is leaving; run the command on another member");
 	complete(&fake.unblock);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* After a forced leave, the cluster ends only when the stateful listener unregisters. */
-static void leave_while_evicted_test(struct kunit *test)
+static void leave_while_evicted_returns_ebusy_test(struct kunit *test)
 {
 	struct spy *spy = test_alloc(test, sizeof(*spy));
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
@@ -120,13 +120,13 @@ static void leave_while_evicted_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EBUSY, send_leave(false));
 	expect_extack(test, "was evicted, but the cluster is still in use");
 	vcs_unregister_listener(&spy->listener);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 #define NR_NODES	34	/* VCS_FENCE_REQUESTS_MAX + 1 targets, and this node */
 
 /* No fence request is delivered, so the requests accumulate until the limit is reached. */
-static void too_many_fence_requests_test(struct kunit *test)
+static void too_many_fence_requests_return_eagain_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, "fence=manual");
 	struct vcs_view_update update = {
@@ -154,17 +154,17 @@ static void too_many_fence_requests_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, 0, send_node_cmd(VCS_CMD_FENCE, 1 + i));
 	KUNIT_EXPECT_EQ(test, -EAGAIN, send_node_cmd(VCS_CMD_FENCE, NR_NODES));
 	expect_extack(test, "NODEID: too many fence requests in progress");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
-static void fence_test(struct kunit *test)
+static void fence_commands_validate_target_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_begin_join(test, "fence=manual");
 
 	KUNIT_EXPECT_EQ(test, -ENOTCONN, send_node_cmd(VCS_CMD_FENCE, 2));
 	expect_extack(test, "CLUSTER: this node is not a member");
-	fake_add(1);
-	fake_add(2);
+	fake_add_node(1);
+	fake_add_node(2);
 	fake_publish_quorate(test);
 	KUNIT_EXPECT_EQ(test, -ENOENT, send_node_cmd(VCS_CMD_FENCE, 3));
 	expect_extack(test, "NODEID: no such member");
@@ -176,17 +176,17 @@ static void fence_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
 	KUNIT_EXPECT_EQ(test, 0, send_node_cmd(VCS_CMD_FENCE_CONFIRM, 2));
 	fake_await_fenced(test, cluster, 2, 1);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* A command with an INCARNATION applies only to that incarnation. */
-static void fence_by_incarnation_test(struct kunit *test)
+static void fence_commands_reject_wrong_incarnation_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_begin_join(test, "fence=manual");
 
-	fake_add(1);
-	fake_add(2);
-	fake_add(3);
+	fake_add_node(1);
+	fake_add_node(2);
+	fake_add_node(3);
 	fake_publish_quorate(test);
 	KUNIT_EXPECT_EQ(test, -ENOENT, send_incarnation_cmd(VCS_CMD_FENCE, 4, 1));
 	expect_extack(test, "NODEID: no such member");
@@ -203,7 +203,7 @@ static void fence_by_incarnation_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(cluster, 2, 1));
 	KUNIT_EXPECT_EQ(test, 0, send_incarnation_cmd(VCS_CMD_FENCE_CONFIRM, 2, 1));
 	fake_await_fenced(test, cluster, 2, 1);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 static bool try_provider_fence(struct kunit *test, u64 incarnation)
@@ -217,7 +217,7 @@ static bool try_provider_fence(struct kunit *test, u64 incarnation)
  * S3: a manual fence confirmation is dropped when the confirmed node tries to join or becomes
  * reachable again.
  */
-static void stale_confirmation_test(struct kunit *test)
+static void confirmation_is_dropped_if_node_returns_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, "fence=missing");
 
@@ -233,14 +233,14 @@ static void stale_confirmation_test(struct kunit *test)
 			vcs_may_join(cluster, 2, true);
 		KUNIT_EXPECT_FALSE(test, try_provider_fence(test, incarnation));
 	}
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /*
  * With on_eviction=stop, SELF_FENCE is refused, because an eviction would not reboot the node as
  * the client expects.
  */
-static void self_fence_needs_reboot_test(struct kunit *test)
+static void self_fence_is_refused_with_on_eviction_stop_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, "on_eviction=stop");
 
@@ -249,18 +249,18 @@ static void self_fence_needs_reboot_test(struct kunit *test)
 	nla_put_flag(nl.out, VCS_A_SELF_FENCE);
 	KUNIT_EXPECT_EQ(test, -EPERM, nl_call(&nl, NULL, NULL));
 	expect_extack(test, "SELF_FENCE");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* R1: a fence agent that ran for an earlier incarnation does not unfence this one. */
-static void stale_unfence_done_test(struct kunit *test)
+static void unfence_done_for_old_incarnation_is_refused_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, "unfence_agent=1");
 
 	nl_begin(&nl, VCS_CMD_UNFENCE_DONE, 0, FAKE_CLUSTER);
 	nla_put(nl.out, VCS_A_INCARNATION, sizeof(u64), &(u64){ ~cluster->incarnation });
 	KUNIT_EXPECT_EQ(test, -ESTALE, nl_call(&nl, NULL, NULL));
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* Sends @cmd without attributes. This suffices because capabilities are checked first. */
@@ -286,7 +286,7 @@ static struct cred *drop_capability(struct kunit *test, int cap,
  * Both the opener of the socket and the sender need the capability, because a socket can be passed
  * to a more privileged process.
  */
-static void expect_capability(struct kunit *test, int cap, int cmd, int expected)
+static void expect_error_without_capability(struct kunit *test, int cap, int cmd, int expected)
 {
 	const struct cred *old;
 	struct cred *cred;
@@ -312,7 +312,7 @@ static void expect_capability(struct kunit *test, int cap, int cmd, int expected
 	nl_open(test, &nl);
 }
 
-static void capabilities_test(struct kunit *test)
+static void commands_require_admin_capabilities_test(struct kunit *test)
 {
 	static const int privileged[] = {
 		VCS_CMD_JOIN,	       VCS_CMD_LEAVE,	      VCS_CMD_FENCE,
@@ -324,10 +324,10 @@ static void capabilities_test(struct kunit *test)
 	int i;
 
 	for (i = 0; i < ARRAY_SIZE(privileged); i++) {
-		expect_capability(test, CAP_NET_ADMIN, privileged[i], -EPERM);
-		expect_capability(test, CAP_SYS_ADMIN, privileged[i], -EPERM);
+		expect_error_without_capability(test, CAP_NET_ADMIN, privileged[i], -EPERM);
+		expect_error_without_capability(test, CAP_SYS_ADMIN, privileged[i], -EPERM);
 	}
-	expect_capability(test, CAP_SYS_BOOT, VCS_CMD_JOIN, -EINVAL);
+	expect_error_without_capability(test, CAP_SYS_BOOT, VCS_CMD_JOIN, -EINVAL);
 	KUNIT_EXPECT_NULL(test, vcs_cluster_get(&init_net, FAKE_CLUSTER));
 	KUNIT_EXPECT_EQ(test, 0, send_join(FAKE_PROVIDER, "on_eviction=reboot"));
 	end_cluster(test);
@@ -346,16 +346,16 @@ static void test_exit(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(join_test),
-	KUNIT_CASE(leave_test),
-	KUNIT_CASE(leave_while_evicted_test),
-	KUNIT_CASE(too_many_fence_requests_test),
-	KUNIT_CASE(fence_test),
-	KUNIT_CASE(fence_by_incarnation_test),
-	KUNIT_CASE(stale_confirmation_test),
-	KUNIT_CASE(self_fence_needs_reboot_test),
-	KUNIT_CASE(stale_unfence_done_test),
-	KUNIT_CASE(capabilities_test),
+	KUNIT_CASE(join_validates_and_passes_on_attrs_test),
+	KUNIT_CASE(leave_errors_set_extack_test),
+	KUNIT_CASE(leave_while_evicted_returns_ebusy_test),
+	KUNIT_CASE(too_many_fence_requests_return_eagain_test),
+	KUNIT_CASE(fence_commands_validate_target_test),
+	KUNIT_CASE(fence_commands_reject_wrong_incarnation_test),
+	KUNIT_CASE(confirmation_is_dropped_if_node_returns_test),
+	KUNIT_CASE(self_fence_is_refused_with_on_eviction_stop_test),
+	KUNIT_CASE(unfence_done_for_old_incarnation_is_refused_test),
+	KUNIT_CASE(commands_require_admin_capabilities_test),
 	{}
 };
 

@@ -21,7 +21,7 @@ struct nl {
 	struct sk_buff *out;	/* a request under construction */
 	int family;
 	u32 events, fence;	/* multicast group IDs */
-	struct nlattr *attrs[VCS_A_MAX + 1];	/* of the last message */
+	struct nlattr *attrs[VCS_A_MAX + 1];	/* attributes of the last message */
 	int error;
 	char extack[128];	/* text of the last extended ACK */
 };

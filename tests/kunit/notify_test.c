@@ -33,7 +33,7 @@ static const char *recv_uevent(void)
 }
 
 /* Returns the value of the variable @name in the last uevent, or NULL. */
-static const char *uevent_var(const char *name)
+static const char *get_uevent_var(const char *name)
 {
 	size_t len = strlen(name);
 	const char *var;
@@ -53,8 +53,8 @@ static bool await_uevent(const char *event)
 		if (!*recv_uevent()) {
 			usleep_range(900, 1100);
 			ms++;
-		} else if (uevent_var("VCS_EVENT") &&
-			   !strcmp(uevent_var("VCS_EVENT"), event)) {
+		} else if (get_uevent_var("VCS_EVENT") &&
+			   !strcmp(get_uevent_var("VCS_EVENT"), event)) {
 			return true;
 		}
 	}
@@ -70,12 +70,12 @@ static void expect_uevent(struct kunit *test, const char *event, const char *nam
 	if (!received)
 		return;
 	KUNIT_EXPECT_EQ(test, 0, strncmp(buffer, "change@", 7));
-	KUNIT_EXPECT_NOT_NULL(test, uevent_var("VCS_CLUSTER"));
-	KUNIT_EXPECT_STREQ(test, uevent_var("VCS_CLUSTER") ?: "", FAKE_CLUSTER);
-	KUNIT_EXPECT_STREQ(test, uevent_var(name) ?: "", value);
+	KUNIT_EXPECT_NOT_NULL(test, get_uevent_var("VCS_CLUSTER"));
+	KUNIT_EXPECT_STREQ(test, get_uevent_var("VCS_CLUSTER") ?: "", FAKE_CLUSTER);
+	KUNIT_EXPECT_STREQ(test, get_uevent_var(name) ?: "", value);
 }
 
-static void uevents_test(struct kunit *test)
+static void cluster_changes_send_uevents_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_begin_join(test, NULL);
 
@@ -86,11 +86,11 @@ static void uevents_test(struct kunit *test)
 	expect_uevent(test, "quorum", "VCS_QUORATE", "1");
 	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
 	expect_uevent(test, "quorum", "VCS_QUORATE", "0");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* The work item reads the current state when it runs, so the last change is never lost. */
-static void coalesce_test(struct kunit *test)
+static void view_uevents_are_coalesced_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	const char *generation = "";
@@ -103,15 +103,15 @@ static void coalesce_test(struct kunit *test)
 		if (!await_uevent("view"))
 			break;
 		received++;
-		generation = uevent_var("VCS_GENERATION") ?: "";
+		generation = get_uevent_var("VCS_GENERATION") ?: "";
 	}
 	KUNIT_EXPECT_STREQ(test, generation, "6");
 	KUNIT_EXPECT_LT(test, received, STEPS);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* The last uevents report the state "left" and the removal of the sysfs directory. */
-static void silent_after_end_test(struct kunit *test)
+static void no_uevents_after_cluster_ends_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	bool left = false, removed = false;
@@ -128,8 +128,8 @@ static void silent_after_end_test(struct kunit *test)
 	while (*recv_uevent()) {
 		KUNIT_EXPECT_FALSE_MSG(test, removed, "uevent after removal: %s",
 				       buffer);
-		left |= uevent_var("VCS_STATE") &&
-			!strcmp(uevent_var("VCS_STATE"), "left");
+		left |= get_uevent_var("VCS_STATE") &&
+			!strcmp(get_uevent_var("VCS_STATE"), "left");
 		removed |= !strcmp(buffer, "remove@/cluster/" FAKE_CLUSTER);
 	}
 	KUNIT_EXPECT_TRUE(test, left);
@@ -159,9 +159,9 @@ static void test_exit(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(uevents_test),
-	KUNIT_CASE(coalesce_test),
-	KUNIT_CASE(silent_after_end_test),
+	KUNIT_CASE(cluster_changes_send_uevents_test),
+	KUNIT_CASE(view_uevents_are_coalesced_test),
+	KUNIT_CASE(no_uevents_after_cluster_ends_test),
 	{}
 };
 

@@ -5,7 +5,7 @@
 #include "vcs/core/cluster.h"
 #include "suite.h"
 
-static void defaults_test(struct kunit *test)
+static void omitted_options_get_defaults_test(struct kunit *test)
 {
 	struct vcs_options options;
 	char *rest, bad[32];
@@ -23,7 +23,7 @@ static void defaults_test(struct kunit *test)
 	kfree(rest);
 }
 
-static void valid_options_test(struct kunit *test)
+static void valid_options_are_parsed_test(struct kunit *test)
 {
 	static const u8 id[VCS_MACHINE_ID_LEN] = {
 		0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 0xff,
@@ -79,7 +79,7 @@ static const char * const bad_options[] = {
 	"machine_id=000102030405060708090a0b0c0d0e0f00",
 };
 
-static void invalid_options_test(struct kunit *test)
+static void invalid_options_are_rejected_test(struct kunit *test)
 {
 	struct vcs_options options;
 	char *rest, text[128], bad[64];
@@ -96,7 +96,7 @@ static void invalid_options_test(struct kunit *test)
 	}
 }
 
-static void max_length_test(struct kunit *test)
+static void overlong_option_string_is_rejected_test(struct kunit *test)
 {
 	char *text = test_alloc(test, VCS_OPTIONS_MAX + 2);
 	struct vcs_options options;
@@ -113,10 +113,10 @@ static void max_length_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(defaults_test),
-	KUNIT_CASE(valid_options_test),
-	KUNIT_CASE(invalid_options_test),
-	KUNIT_CASE(max_length_test),
+	KUNIT_CASE(omitted_options_get_defaults_test),
+	KUNIT_CASE(valid_options_are_parsed_test),
+	KUNIT_CASE(invalid_options_are_rejected_test),
+	KUNIT_CASE(overlong_option_string_is_rejected_test),
 	{}
 };
 

@@ -22,7 +22,7 @@ struct phase_fixture {
 
 static struct phase_fixture *env;
 
-static int init(struct kunit *test)
+static int phase_test_init(struct kunit *test)
 {
 	env = test_alloc(test, sizeof(*env));
 	KUNIT_ASSERT_EQ(test, 0, fake_provider_register());
@@ -31,14 +31,14 @@ static int init(struct kunit *test)
 	return 0;
 }
 
-static void exit(struct kunit *test)
+static void phase_test_exit(struct kunit *test)
 {
 	/* After a failed assertion, a callback may still be blocked. */
 	complete_all(&fake.unblock);
 	vcs_unregister_listener(&env->a.listener);
 	vcs_unregister_listener(&env->b.listener);
 	vcs_unregister_listener(&env->c.listener);
-	fake_end(test, env->cluster);
+	fake_end_cluster(test, env->cluster);
 	vcs_unregister_fence_method(&fake_method);
 	fake_provider_unregister();
 }
@@ -71,7 +71,7 @@ static struct spy *start_spy_with_peer(struct kunit *test)
 }
 
 /* S1: no member starts before all have stopped, and none finishes before all are done. */
-static void recovery_barriers_test(struct kunit *test)
+static void start_and_finish_wait_for_all_members_test(struct kunit *test)
 {
 	struct spy *a = start_spy_alone(test);
 
@@ -103,7 +103,7 @@ static void recovery_barriers_test(struct kunit *test)
 }
 
 /* Changes to nodes outside the group do not affect the group. */
-static void non_members_ignored_test(struct kunit *test)
+static void changes_outside_group_are_ignored_test(struct kunit *test)
 {
 	struct spy *a = start_spy_alone(test), *b = &env->b;
 
@@ -112,15 +112,15 @@ static void non_members_ignored_test(struct kunit *test)
 	fake_peer_join(2, "c", VCS_LEVEL_LOCK);
 	fake_add_and_publish(test, 3);
 	spy_expect(test, b, "view 3;");
-	fake_remove(2, VCS_LEAVE_FAILED);
-	fake_remove(3, VCS_LEAVE_CLEAN);
+	fake_remove_node(2, VCS_LEAVE_FAILED);
+	fake_remove_node(3, VCS_LEAVE_CLEAN);
 	fake_publish_quorate(test);
 	spy_expect(test, b, "view 4;");
 	spy_expect(test, a, "");
 }
 
 /* A node that joins during a recovery waits until that recovery has finished. */
-static void join_during_recovery_test(struct kunit *test)
+static void join_waits_for_running_recovery_test(struct kunit *test)
 {
 	struct spy *a = start_spy_alone(test);
 
@@ -136,7 +136,7 @@ static void join_during_recovery_test(struct kunit *test)
 	spy_expect(test, a, "start 3.2 +3;");
 }
 
-static void slow_stop_test(struct kunit *test)
+static void change_during_stop_causes_no_second_stop_test(struct kunit *test)
 {
 	struct spy *a = start_spy_alone(test);
 
@@ -154,7 +154,7 @@ static void slow_stop_test(struct kunit *test)
 	spy_expect(test, a, "start 2.3 -2;finish 2.3;");
 }
 
-static void superseded_start_test(struct kunit *test)
+static void superseded_start_cannot_be_completed_test(struct kunit *test)
 {
 	struct spy *a = start_spy_alone(test);
 
@@ -173,7 +173,7 @@ static void superseded_start_test(struct kunit *test)
 }
 
 /* G5: the changes of an unfinished recovery are reported again, even if some members were done. */
-static void unfinished_change_repeated_test(struct kunit *test)
+static void unfinished_change_is_reported_again_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);
 
@@ -195,7 +195,7 @@ static void unfinished_change_repeated_test(struct kunit *test)
 }
 
 /* If a new recovery begins while start() is running, the result of that start() is ignored. */
-static void blocked_start_test(struct kunit *test)
+static void result_of_interrupted_start_is_ignored_test(struct kunit *test)
 {
 	struct spy *a = &env->a;
 
@@ -219,7 +219,7 @@ static void blocked_start_test(struct kunit *test)
 }
 
 /* After a node failure, the group at the lower level finishes its recovery first. */
-static void levels_test(struct kunit *test)
+static void lower_level_group_recovers_first_test(struct kunit *test)
 {
 	struct vcs_fence_request *request;
 	struct spy *a = start_spy_with_peer(test), *fs = &env->b, *c = &env->c;
@@ -237,9 +237,9 @@ static void levels_test(struct kunit *test)
 	spy_expect(test, c, "start 2.5* +1;finish 2.5;");
 
 	a->defer_start = true;
-	fake_remove(2, VCS_LEAVE_FAILED);
+	fake_remove_node(2, VCS_LEAVE_FAILED);
 	fake_publish_quorate(test);
-	request = fake_method_await(test);
+	request = fake_method_await_request(test);
 	vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
 	spy_expect(test, a, "stop;start 3.1 !2;");
 	spy_expect(test, fs, "stop;");
@@ -265,8 +265,8 @@ static void start_waits_for_quorum_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	spy_expect(test, b, "start 2.2* +1;finish 2.2;");
 	/* Quorum that was reported for the previous view does not apply to the new view. */
-	fake_add(3);
-	KUNIT_EXPECT_EQ(test, 0, fake_publish());
+	fake_add_node(3);
+	KUNIT_EXPECT_EQ(test, 0, fake_publish_view());
 	fake_expect_log(test, env->cluster, VCS_LOG_SYNC,
 			"state transfer for generation 3 from {node 1} is complete");
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
@@ -283,9 +283,9 @@ static void start_waits_for_fence_test(struct kunit *test)
 	struct vcs_fence_request *request;
 	struct spy *a = start_spy_with_peer(test);
 
-	fake_remove(2, VCS_LEAVE_FAILED);
+	fake_remove_node(2, VCS_LEAVE_FAILED);
 	fake_publish_quorate(test);
-	request = fake_method_await(test);
+	request = fake_method_await_request(test);
 	KUNIT_EXPECT_EQ(test, request->nodeid, 2);
 	spy_expect(test, a, "stop;");
 	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
@@ -294,9 +294,9 @@ static void start_waits_for_fence_test(struct kunit *test)
 	vcs_fence_done(request, VCS_FENCE_FAILED, "no");
 	spy_expect(test, a, "");
 	KUNIT_EXPECT_EQ(test, -EAGAIN, vcs_may_join(env->cluster, 2, false));
-	request = fake_method_await(test);
+	request = fake_method_await_request(test);
 	vcs_fence_done(request, VCS_FENCE_UNKNOWN, "eh");
-	request = fake_method_await(test);
+	request = fake_method_await_request(test);
 	spy_expect(test, a, "");
 	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
 	vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
@@ -304,14 +304,14 @@ static void start_waits_for_fence_test(struct kunit *test)
 }
 
 /* since_ms restarts when the listener waits for something else, even within the same phase. */
-static void new_wait_cause_restarts_the_age_test(struct kunit *test)
+static void new_wait_reason_resets_since_ms_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);
 	struct vcs_listener_info info;
 
-	fake_remove(2, VCS_LEAVE_FAILED);
+	fake_remove_node(2, VCS_LEAVE_FAILED);
 	fake_publish_quorate(test);
-	fake_method_await(test);
+	fake_method_await_request(test);
 	spy_expect(test, a, "stop;");
 	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
 	msleep(2 * MSEC_PER_SEC);
@@ -325,19 +325,19 @@ static void new_wait_cause_restarts_the_age_test(struct kunit *test)
 }
 
 /* S2, S5: if one view replaces an incarnation, the old one has failed and must be fenced. */
-static void replaced_incarnation_test(struct kunit *test)
+static void replaced_incarnation_is_fenced_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);
 
-	fake_remove(2, VCS_LEAVE_REMOVED);
-	fake_add(2);
-	KUNIT_EXPECT_EQ(test, 0, fake_publish());
+	fake_remove_node(2, VCS_LEAVE_REMOVED);
+	fake_add_node(2);
+	KUNIT_EXPECT_EQ(test, 0, fake_publish_view());
 	spy_expect(test, a, "stop;");
 	/* No fence begins before this view is quorate. */
 	KUNIT_EXPECT_EQ(test, 0, vcs_may_join(env->cluster, 2, true));
 	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
 	spy_expect(test, a, "");
-	vcs_fence_done(fake_method_await(test), VCS_FENCE_SUCCESS, "off");
+	vcs_fence_done(fake_method_await_request(test), VCS_FENCE_SUCCESS, "off");
 	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 }
 
@@ -345,35 +345,35 @@ static void replaced_incarnation_test(struct kunit *test)
  * S3: a node that is removed while a fence request for it is in flight may still be running, so it
  * must still be fenced.
  */
-static void removed_during_request_test(struct kunit *test)
+static void node_removed_during_request_is_still_fenced_test(struct kunit *test)
 {
 	struct spy *a = start_spy_alone(test);
 
 	fake.hold_msgs = true;
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 1, "test"));
-	fake_remove(2, VCS_LEAVE_REMOVED);
+	fake_remove_node(2, VCS_LEAVE_REMOVED);
 	fake_publish_quorate(test);
 	fake_release_msgs();
-	KUNIT_EXPECT_EQ(test, fake_method_await(test)->nodeid, 2);
+	KUNIT_EXPECT_EQ(test, fake_method_await_request(test)->nodeid, 2);
 }
 
 /*
  * S4: this group needs a power fence. A storage fence does not start its recovery, either before or
  * after the target is removed from the view.
  */
-static void storage_fence_test(struct kunit *test)
+static void storage_fence_does_not_replace_power_fence_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);
 	struct vcs_fence_request *request;
 
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 1, "test"));
-	request = fake_method_await(test);
+	request = fake_method_await_request(test);
 	request->lease_ms = 600000;
 	vcs_fence_done(request, VCS_FENCE_STORAGE, "cut");
 	spy_expect(test, a, "");
-	fake_remove(2, VCS_LEAVE_FAILED);
+	fake_remove_node(2, VCS_LEAVE_FAILED);
 	fake_publish_quorate(test);
-	request = fake_method_await(test);
+	request = fake_method_await_request(test);
 	KUNIT_EXPECT_TRUE(test, request->need_power_off);
 	KUNIT_EXPECT_EQ(test, request->lease_ms, 0);
 	spy_expect(test, a, "stop;");
@@ -382,13 +382,13 @@ static void storage_fence_test(struct kunit *test)
 }
 
 /* A fenced node is treated as failed while it is still in the view, and cannot rejoin the group. */
-static void fenced_member_test(struct kunit *test)
+static void fenced_member_is_treated_as_failed_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);
 
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 1, "test"));
 	spy_expect(test, a, "");
-	vcs_fence_done(fake_method_await(test), VCS_FENCE_SUCCESS, "off");
+	vcs_fence_done(fake_method_await_request(test), VCS_FENCE_SUCCESS, "off");
 	spy_expect(test, a, "stop;start 2.3 !2;finish 2.3;");
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "");
@@ -397,7 +397,7 @@ static void fenced_member_test(struct kunit *test)
 /*
  * G4: after the fence list has overflowed, the pending fences are unknown, so no listener starts.
  */
-static void fence_overflow_test(struct kunit *test)
+static void fence_list_overflow_blocks_start_test(struct kunit *test)
 {
 	env->cluster->fences->list.overflow = true;
 	add_spy(test, &env->a, "a", VCS_LEVEL_FS);
@@ -410,7 +410,7 @@ static void stateless_node_needs_no_fence_test(struct kunit *test)
 	struct spy *a = &env->a;
 
 	fake_add_and_publish(test, 2);
-	fake_remove(2, VCS_LEAVE_FAILED);
+	fake_remove_node(2, VCS_LEAVE_FAILED);
 	fake_publish_quorate(test);
 	add_spy(test, a, "a", VCS_LEVEL_FS);
 	spy_expect(test, a, "start 3.1* +1;finish 3.1;");
@@ -425,12 +425,12 @@ static void first_start_waits_for_fences_test(struct kunit *test)
 
 	fake_add_and_publish(test, 2);
 	fake_fail_and_publish(test, 2);
-	request = fake_method_await(test);
+	request = fake_method_await_request(test);
 	add_spy(test, a, "a", VCS_LEVEL_FS);
 	spy_expect(test, a, "");
 	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "fence:2");
 	vcs_fence_done(request, VCS_FENCE_STORAGE, "cut");
-	request = fake_method_await(test);
+	request = fake_method_await_request(test);
 	spy_expect(test, a, "");
 	vcs_fence_done(request, VCS_FENCE_SUCCESS, "off");
 	spy_expect(test, a, "start 3.1* +1;finish 3.1;");
@@ -440,7 +440,7 @@ static void first_start_waits_for_fences_test(struct kunit *test)
  * A withdrawal is ignored during system shutdown, because an I/O error at that time does not prove
  * that the listener's I/O has ended.
  */
-static void withdraw_during_shutdown_test(struct kunit *test)
+static void withdrawal_is_ignored_during_shutdown_test(struct kunit *test)
 {
 	const struct vcs_slot *slot = env->cluster->groups->groups[0].slots;
 	struct spy *a = start_spy_with_peer(test);
@@ -453,8 +453,8 @@ static void withdraw_during_shutdown_test(struct kunit *test)
 	system_state = SYSTEM_RUNNING;
 }
 
-/* The other members recover the state of a withdrawn listener. Its ended() is then called. */
-static void withdraw_test(struct kunit *test)
+/* A withdrawn listener's ended() is called once the other members have recovered its state. */
+static void withdrawn_listener_ends_after_recovery_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);
 
@@ -476,7 +476,7 @@ static void rejoin_completes_fence_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);
 
-	fake_remove(2, VCS_LEAVE_FAILED);
+	fake_remove_node(2, VCS_LEAVE_FAILED);
 	fake_publish_quorate(test);
 	spy_expect(test, a, "stop;");
 	fake_add_prev_fenced(2);
@@ -490,15 +490,15 @@ static void rejoin_completes_fence_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(env->cluster, 2, 2));
 }
 
-static void start_waits_for_sync_test(struct kunit *test)
+static void start_waits_for_state_transfer_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test), *b = &env->b;
 
 	add_spy(test, b, "b", VCS_LEVEL_OBSERVER);
 	spy_expect(test, b, "view 2;");
 	fake.hold_msgs = true;
-	fake_remove(2, VCS_LEAVE_CLEAN);
-	fake_add(3);
+	fake_remove_node(2, VCS_LEAVE_CLEAN);
+	fake_add_node(3);
 	fake_publish_quorate(test);
 	spy_expect(test, a, "stop;");
 	spy_expect(test, b, "view 3;");
@@ -508,18 +508,18 @@ static void start_waits_for_sync_test(struct kunit *test)
 }
 
 /* G4: node 1 sends its state, rejoins, and receives the same messages as if from node 2. */
-static void state_transfer_test(struct kunit *test)
+static void state_transfer_restores_groups_and_fences_test(struct kunit *test)
 {
 	struct vcs_group *sent = test_alloc(test, sizeof(*sent));
 	struct spy *a;
 
-	fake_add(3);
+	fake_add_node(3);
 	a = start_spy_with_peer(test);
 	fake_peer_join(3, "a", VCS_LEVEL_LOCK);
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 2, "test"));
-	vcs_fence_done(fake_method_await(test), VCS_FENCE_STORAGE, "cut");
+	vcs_fence_done(fake_method_await_request(test), VCS_FENCE_STORAGE, "cut");
 	spy_expect(test, &env->a, "stop;");
-	fake_remove(3, VCS_LEAVE_FAILED);
+	fake_remove_node(3, VCS_LEAVE_FAILED);
 	fake_publish_quorate(test);
 	fake_peer_send(2, "a", false, "held");
 	fake.hold_msgs = true;
@@ -533,7 +533,7 @@ static void state_transfer_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, fake_fence_is_pending(env->cluster, 3, 1));
 }
 
-static void suspend_blocks_start_test(struct kunit *test)
+static void lost_provider_blocks_start_test(struct kunit *test)
 {
 	struct spy *a = start_spy_alone(test), *b = &env->b;
 
@@ -581,7 +581,7 @@ static void begin_blocking_stop(struct kunit *test, struct completion *go)
 }
 
 /* Return a listener whose start() is blocked on @go. */
-static struct spy *begin_held_start(struct kunit *test, struct completion *go)
+static struct spy *begin_blocking_start(struct kunit *test, struct completion *go)
 {
 	struct spy *a = start_spy_alone(test);
 
@@ -594,9 +594,9 @@ static struct spy *begin_held_start(struct kunit *test, struct completion *go)
 }
 
 /* G1: a listener cannot complete a stop before its stop() has been called. */
-static void stopped_too_early_test(struct kunit *test)
+static void stopped_before_stop_callback_is_refused_test(struct kunit *test)
 {
-	struct spy *a = begin_held_start(test, &fake.unblock);
+	struct spy *a = begin_blocking_start(test, &fake.unblock);
 
 	vcs_listener_resync(&a->listener);
 	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_listener_stopped(&a->listener));
@@ -614,7 +614,7 @@ static void withdraw_and_wait(struct vcs_listener *listener)
  * The other members are not told of a withdrawal while a callback runs. The callback may still
  * start I/O, so they must not recover yet.
  */
-static void withdraw_in_callback_test(struct kunit *test)
+static void withdrawal_waits_for_running_callback_test(struct kunit *test)
 {
 	const struct vcs_slot *slot = env->cluster->groups->groups[0].slots;
 	struct spy *a = start_spy_alone(test);
@@ -631,37 +631,37 @@ static void withdraw_in_callback_test(struct kunit *test)
 }
 
 /* G2: a start() that has not been called yet is cancelled if its preconditions no longer hold. */
-static void expect_start_revoked(struct kunit *test, struct completion *go, const char *wait_cond)
+static void expect_start_cancelled(struct kunit *test, struct completion *go, const char *wait_cond)
 {
 	complete_all(go);
 	spy_expect(test, &env->a, "");
 	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, wait_cond);
 }
 
-static void suspend_revokes_start_test(struct kunit *test)
+static void lost_provider_cancels_queued_start_test(struct kunit *test)
 {
 	begin_blocking_stop(test, &fake.unblock);
 	vcs_provider_lost(env->cluster, 0, "test");
-	expect_start_revoked(test, &fake.unblock, "provider");
+	expect_start_cancelled(test, &fake.unblock, "provider");
 	vcs_provider_recovered(env->cluster);
 	spy_expect(test, &env->a, "start 2.2 +2;");
 }
 
-static void quorum_loss_revokes_start_test(struct kunit *test)
+static void quorum_loss_cancels_queued_start_test(struct kunit *test)
 {
 	begin_blocking_stop(test, &fake.unblock);
 	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
-	expect_start_revoked(test, &fake.unblock, "quorum");
+	expect_start_cancelled(test, &fake.unblock, "quorum");
 }
 
-static void new_view_revokes_start_test(struct kunit *test)
+static void new_view_cancels_queued_start_test(struct kunit *test)
 {
 	begin_blocking_stop(test, &fake.unblock);
-	KUNIT_EXPECT_EQ(test, 0, fake_publish());
-	expect_start_revoked(test, &fake.unblock, "quorum");
+	KUNIT_EXPECT_EQ(test, 0, fake_publish_view());
+	expect_start_cancelled(test, &fake.unblock, "quorum");
 }
 
-static void leave_revokes_start_test(struct kunit *test)
+static void leave_cancels_queued_start_test(struct kunit *test)
 {
 	struct spy *a = &env->a;
 
@@ -671,7 +671,7 @@ static void leave_revokes_start_test(struct kunit *test)
 	spy_expect(test, a, "evicted;");
 }
 
-static void slow_start_not_evicted_test(struct kunit *test)
+static void slow_start_does_not_evict_node_test(struct kunit *test)
 {
 	struct vcs_listener_info info;
 	struct spy *a = &env->a;
@@ -691,38 +691,38 @@ static void slow_start_not_evicted_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(recovery_barriers_test),
-	KUNIT_CASE(non_members_ignored_test),
-	KUNIT_CASE(join_during_recovery_test),
-	KUNIT_CASE(slow_stop_test),
-	KUNIT_CASE(superseded_start_test),
-	KUNIT_CASE(unfinished_change_repeated_test),
-	KUNIT_CASE(blocked_start_test),
-	KUNIT_CASE(levels_test),
+	KUNIT_CASE(start_and_finish_wait_for_all_members_test),
+	KUNIT_CASE(changes_outside_group_are_ignored_test),
+	KUNIT_CASE(join_waits_for_running_recovery_test),
+	KUNIT_CASE(change_during_stop_causes_no_second_stop_test),
+	KUNIT_CASE(superseded_start_cannot_be_completed_test),
+	KUNIT_CASE(unfinished_change_is_reported_again_test),
+	KUNIT_CASE(result_of_interrupted_start_is_ignored_test),
+	KUNIT_CASE(lower_level_group_recovers_first_test),
 	KUNIT_CASE(start_waits_for_quorum_test),
 	KUNIT_CASE(start_waits_for_fence_test),
-	KUNIT_CASE(new_wait_cause_restarts_the_age_test),
-	KUNIT_CASE(replaced_incarnation_test),
-	KUNIT_CASE(removed_during_request_test),
-	KUNIT_CASE(storage_fence_test),
-	KUNIT_CASE(fenced_member_test),
-	KUNIT_CASE(fence_overflow_test),
+	KUNIT_CASE(new_wait_reason_resets_since_ms_test),
+	KUNIT_CASE(replaced_incarnation_is_fenced_test),
+	KUNIT_CASE(node_removed_during_request_is_still_fenced_test),
+	KUNIT_CASE(storage_fence_does_not_replace_power_fence_test),
+	KUNIT_CASE(fenced_member_is_treated_as_failed_test),
+	KUNIT_CASE(fence_list_overflow_blocks_start_test),
 	KUNIT_CASE(stateless_node_needs_no_fence_test),
 	KUNIT_CASE(first_start_waits_for_fences_test),
-	KUNIT_CASE(withdraw_during_shutdown_test),
-	KUNIT_CASE(withdraw_test),
+	KUNIT_CASE(withdrawal_is_ignored_during_shutdown_test),
+	KUNIT_CASE(withdrawn_listener_ends_after_recovery_test),
 	KUNIT_CASE(rejoin_completes_fence_test),
-	KUNIT_CASE(start_waits_for_sync_test),
-	KUNIT_CASE(state_transfer_test),
-	KUNIT_CASE(suspend_blocks_start_test),
-	KUNIT_CASE(stopped_too_early_test),
-	KUNIT_CASE(withdraw_in_callback_test),
-	KUNIT_CASE(suspend_revokes_start_test),
-	KUNIT_CASE(quorum_loss_revokes_start_test),
-	KUNIT_CASE(new_view_revokes_start_test),
-	KUNIT_CASE(leave_revokes_start_test),
-	KUNIT_CASE(slow_start_not_evicted_test),
+	KUNIT_CASE(start_waits_for_state_transfer_test),
+	KUNIT_CASE(state_transfer_restores_groups_and_fences_test),
+	KUNIT_CASE(lost_provider_blocks_start_test),
+	KUNIT_CASE(stopped_before_stop_callback_is_refused_test),
+	KUNIT_CASE(withdrawal_waits_for_running_callback_test),
+	KUNIT_CASE(lost_provider_cancels_queued_start_test),
+	KUNIT_CASE(quorum_loss_cancels_queued_start_test),
+	KUNIT_CASE(new_view_cancels_queued_start_test),
+	KUNIT_CASE(leave_cancels_queued_start_test),
+	KUNIT_CASE(slow_start_does_not_evict_node_test),
 	{}
 };
 
-VCS_TEST_SUITE(phase, cases, .init = init, .exit = exit);
+VCS_TEST_SUITE(phase, cases, .init = phase_test_init, .exit = phase_test_exit);

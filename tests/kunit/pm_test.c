@@ -51,14 +51,14 @@ static void unregister_and_end(struct kunit *test, struct vcs_cluster *cluster)
 {
 	vcs_unregister_listener(&spy->listener);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /*
  * On reboot, a node leaves cleanly only if it has no stateful listener. A stateful listener may
  * still do I/O, so the other members must treat the node as failed.
  */
-static void reboot_leaves_only_if_stateless_test(struct kunit *test)
+static void reboot_leaves_cleanly_only_if_stateless_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_with_listener(test, NULL);
 
@@ -68,7 +68,7 @@ static void reboot_leaves_only_if_stateless_test(struct kunit *test)
 	call_notifier(&vcs_reboot_notifier, 0);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_CLEAN);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 static void stateful_listener_vetoes_suspend_test(struct kunit *test)
@@ -86,10 +86,10 @@ static void stateful_listener_vetoes_suspend_test(struct kunit *test)
 	KUNIT_EXPECT_NE(test, refused,
 			call_notifier(&vcs_suspend_notifier, PM_SUSPEND_PREPARE));
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
-/* S6 and S7: the node evicts itself, and reboots unless on_eviction= selects another policy. */
+/* S6, S7: a restored VM evicts itself, and reboots unless on_eviction= selects another policy. */
 static void vm_restore_self_fences_test(struct kunit *test)
 {
 	static const struct {
@@ -112,7 +112,7 @@ static void vm_restore_self_fences_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, self_fence.how, cases[i].how);
 		spy_expect(test, spy, "evicted;");
 		unregister_and_end(test, cluster);
-		/* The other members would mistake a clean leave for one by the original VM. */
+		/* The other members would attribute a clean leave to the original VM. */
 		KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_FAIL);
 	}
 }
@@ -121,7 +121,7 @@ static void vm_restore_self_fences_test(struct kunit *test)
  * S7: a restored node reboots even if it was evicted before the snapshot was taken, because it
  * still has its caches.
  */
-static void vm_restore_after_eviction_test(struct kunit *test)
+static void vm_restore_reboots_evicted_node_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_with_listener(test, NULL);
 
@@ -153,12 +153,12 @@ static void vm_restore_forgets_incarnations_test(struct kunit *test)
 			call_notifier(&vcs_vmfork_notifier, 0);
 			expected = 0;
 		}
-		fake_end(test, cluster);
+		fake_end_cluster(test, cluster);
 	}
 }
 
 /* Without stateful listeners the node does not reboot. The next join has a new load ID. */
-static void vm_restore_stateless_test(struct kunit *test)
+static void vm_restore_does_not_reboot_stateless_node_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_begin_join(test, NULL);
 	struct vcs_join_info before, after;
@@ -166,7 +166,7 @@ static void vm_restore_stateless_test(struct kunit *test)
 	vcs_cluster_join_info(cluster, &before);
 	call_notifier(&vcs_vmfork_notifier, 0);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	KUNIT_EXPECT_EQ(test, self_fence.calls, 0);
 
 	fake.nr_members = 0;
@@ -174,7 +174,7 @@ static void vm_restore_stateless_test(struct kunit *test)
 	vcs_cluster_join_info(cluster, &after);
 	KUNIT_EXPECT_NE(test, before.load_id, after.load_id);
 	KUNIT_EXPECT_NE(test, 0, after.load_id);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 static int test_init(struct kunit *test)
@@ -184,12 +184,12 @@ static int test_init(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(reboot_leaves_only_if_stateless_test),
+	KUNIT_CASE(reboot_leaves_cleanly_only_if_stateless_test),
 	KUNIT_CASE(stateful_listener_vetoes_suspend_test),
 	KUNIT_CASE(vm_restore_self_fences_test),
-	KUNIT_CASE(vm_restore_after_eviction_test),
+	KUNIT_CASE(vm_restore_reboots_evicted_node_test),
 	KUNIT_CASE(vm_restore_forgets_incarnations_test),
-	KUNIT_CASE(vm_restore_stateless_test),
+	KUNIT_CASE(vm_restore_does_not_reboot_stateless_node_test),
 	{}
 };
 

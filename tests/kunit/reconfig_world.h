@@ -26,7 +26,7 @@ static inline void run_ticks(struct sm_world *w, u32 nr)
 	}
 }
 
-static inline struct sm_world *formed_world(struct kunit *test, u32 nr)
+static inline struct sm_world *create_reconfig_world(struct kunit *test, u32 nr)
 {
 	struct sm_world *w = sm_world_create_formed(test, nr, false);
 
@@ -34,7 +34,7 @@ static inline struct sm_world *formed_world(struct kunit *test, u32 nr)
 	return w;
 }
 
-static inline u64 version_of(const struct sm_world *w, u32 n)
+static inline u64 nodelist_version(const struct sm_world *w, u32 n)
 {
 	return w->nodes[n].sm->config.nodes.version;
 }
@@ -75,11 +75,11 @@ static inline int set_state(struct sm_world *w, u32 n, u64 set, enum cman_node_s
 
 static inline void commit_node_state(struct sm_world *w, u64 set, enum cman_node_state state)
 {
-	u64 before = version_of(w, 0);
+	u64 before = nodelist_version(w, 0);
 
 	KUNIT_ASSERT_EQ(w->test, set_state(w, 0, set, state, false), 0);
 	run_ticks(w, WAIT);
-	KUNIT_ASSERT_EQ(w->test, version_of(w, 0), before + 2);
+	KUNIT_ASSERT_EQ(w->test, nodelist_version(w, 0), before + 2);
 }
 
 /* Cut all links between @side and the other nodes. A @side of 0 restores all links. */
@@ -91,11 +91,11 @@ static inline void partition_nodes(struct sm_world *w, u64 side)
 		w->cut[n] = side & BIT(n) ? ~side : side;
 }
 
-/* The node boots with its latest nodelist. */
+/* Reboot node @n, which keeps its current nodelist. */
 static inline void reboot_node(struct sm_world *w, u32 n)
 {
 	w->config.nodes = w->nodes[n].sm->config.nodes;
-	sm_start(w, n, 0);
+	sm_start_node(w, n, 0);
 }
 
 #endif /* _RECONFIG_WORLD_H */

@@ -7,17 +7,17 @@
 #include "vcs/core/registry.h"
 #include "suite.h"
 
-static int join_op(struct vcs_cluster *cluster,
-		   const struct vcs_join_args *args)
+static int stub_join(struct vcs_cluster *cluster,
+		     const struct vcs_join_args *args)
 {
 	return 0;
 }
 
-static void leave_op(struct vcs_cluster *cluster, enum vcs_leave_how how)
+static void stub_leave(struct vcs_cluster *cluster, enum vcs_leave_how how)
 {
 }
 
-static int submit_op(struct vcs_cluster *cluster, const void *data, size_t len)
+static int stub_submit(struct vcs_cluster *cluster, const void *data, size_t len)
 {
 	return 0;
 }
@@ -26,31 +26,31 @@ static struct vcs_provider_ops ops;
 static struct vcs_provider provider;
 static struct vcs_fence_method method;
 
-static int begin_op(struct vcs_fence_request *request)
+static int stub_fence_begin(struct vcs_fence_request *request)
 {
 	return 0;
 }
 
-static void cancel_op(struct vcs_fence_request *request)
+static void stub_fence_cancel(struct vcs_fence_request *request)
 {
 }
 
 static int test_init(struct kunit *test)
 {
-	ops = (struct vcs_provider_ops) { .join = join_op, .leave = leave_op };
+	ops = (struct vcs_provider_ops) { .join = stub_join, .leave = stub_leave };
 	provider = (struct vcs_provider) {
 		.name = "kunit-a",
 		.ops = &ops,
 	};
 	method = (struct vcs_fence_method) {
 		.name = "kunit-a",
-		.begin = begin_op,
-		.cancel = cancel_op,
+		.begin = stub_fence_begin,
+		.cancel = stub_fence_cancel,
 	};
 	return 0;
 }
 
-static void invalid_provider_test(struct kunit *test)
+static void invalid_provider_is_rejected_test(struct kunit *test)
 {
 	static const char * const names[] = {
 		NULL, "", "A", "a.b", "a/b", "a b",
@@ -73,7 +73,7 @@ static void invalid_provider_test(struct kunit *test)
 	provider.features = 0;
 	ops.join = NULL;
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_provider(&provider));
-	ops.join = join_op;
+	ops.join = stub_join;
 	ops.leave = NULL;
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_provider(&provider));
 	provider.ops = NULL;
@@ -96,11 +96,11 @@ static u32 nr_users_plus_one(void)
 	return users;
 }
 
-static void provider_lookup_test(struct kunit *test)
+static void provider_is_found_only_while_registered_test(struct kunit *test)
 {
 	struct vcs_provider copy = provider, *found;
 
-	ops.submit = submit_op;
+	ops.submit = stub_submit;
 	provider.features = VCS_FEATURE_AGREED_MSGS;
 	KUNIT_ASSERT_EQ(test, 0, vcs_register_provider(&provider));
 	KUNIT_EXPECT_EQ(test, -EEXIST, vcs_register_provider(&copy));
@@ -113,7 +113,7 @@ static void provider_lookup_test(struct kunit *test)
 	vcs_unregister_provider(&provider);
 	KUNIT_EXPECT_EQ(test, nr_users_plus_one(), 0);
 	KUNIT_EXPECT_NULL(test, vcs_provider_get("kunit-a", false));
-	/* This requests a module, which does not exist. */
+	/* The lookup also tries to load the provider's module, which does not exist. */
 	KUNIT_EXPECT_NULL(test, vcs_provider_get("kunit-a", true));
 }
 
@@ -144,7 +144,7 @@ static int unregister_thread(void *data)
 }
 
 /* Unregistering waits for the existing users, and lookups fail in the meantime. */
-static void unregister_waits_test(struct kunit *test)
+static void unregister_waits_for_provider_users_test(struct kunit *test)
 {
 	DECLARE_COMPLETION_ONSTACK(done);
 	struct vcs_provider *found;
@@ -160,7 +160,7 @@ static void unregister_waits_test(struct kunit *test)
 	wait_for_completion(&done);
 }
 
-static void method_lookup_test(struct kunit *test)
+static void fence_method_is_found_only_while_registered_test(struct kunit *test)
 {
 	struct vcs_fence_method copy = method, *found;
 
@@ -169,10 +169,10 @@ static void method_lookup_test(struct kunit *test)
 	copy.name = "kunit-b";
 	copy.begin = NULL;
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_fence_method(&copy));
-	copy.begin = begin_op;
+	copy.begin = stub_fence_begin;
 	copy.cancel = NULL;
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_fence_method(&copy));
-	copy.cancel = cancel_op;
+	copy.cancel = stub_fence_cancel;
 	found = vcs_fence_method_get("kunit-a", false);
 	KUNIT_EXPECT_PTR_EQ(test, found, &method);
 	vcs_fence_method_put(found);
@@ -181,11 +181,11 @@ static void method_lookup_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(invalid_provider_test),
-	KUNIT_CASE(provider_lookup_test),
+	KUNIT_CASE(invalid_provider_is_rejected_test),
+	KUNIT_CASE(provider_is_found_only_while_registered_test),
 	KUNIT_CASE(lookup_pins_module_test),
-	KUNIT_CASE(unregister_waits_test),
-	KUNIT_CASE(method_lookup_test),
+	KUNIT_CASE(unregister_waits_for_provider_users_test),
+	KUNIT_CASE(fence_method_is_found_only_while_registered_test),
 	{}
 };
 

@@ -10,7 +10,7 @@ static u64 make_key(u64 cluster, u64 nodeid, u32 machine, u32 incarnation, u32 n
 	return cluster << 48 | nodeid << 32 | nr_disks << 24 | machine << 12 | incarnation;
 }
 
-static void keys_find_test(struct kunit *test)
+static void find_node_key_matches_node_and_incarnation_test(struct kunit *test)
 {
 	const u64 keys[] = {
 		make_key(BETA, 3, 3, 7, 1), make_key(ALPHA, 2, 2, 7, 1),
@@ -23,7 +23,7 @@ static void keys_find_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, reserve_find_node_key(keys, 3, own, 3, 0), keys[2]);
 	KUNIT_EXPECT_EQ(test, reserve_find_node_key(keys, 3, own, 4, 0), 0);
 	KUNIT_EXPECT_EQ(test, reserve_find_node_key(keys, 4, own, 3, 0), RESERVE_KEY_MULTIPLE);
-	/* R3: the node could still write through a path that has its earlier key. */
+	/* R3: two keys match, because the target could still write with its earlier key. */
 	KUNIT_EXPECT_EQ(test, reserve_find_node_key(keys, 4, own, 3, 7), RESERVE_KEY_MULTIPLE);
 }
 
@@ -32,7 +32,7 @@ static struct reserve_preempt *alloc_preempt(struct kunit *test, u32 nr_disks)
 	struct reserve_preempt *op = test_alloc(test, sizeof(*op));
 
 	for (u32 i = 0; i < nr_disks; i++)
-		reserve_preempt_restart(op, i, true);
+		reserve_preempt_reset_disk(op, i, true);
 	return op;
 }
 
@@ -43,7 +43,7 @@ static void preempt_disk(struct kunit *test, struct reserve_preempt *op, u32 dis
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, disk, 0));
 	reserve_preempt_cmd_done(op, disk, true);
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
-	KUNIT_EXPECT_TRUE(test, reserve_preempt_needs_read(op, disk));
+	KUNIT_EXPECT_TRUE(test, reserve_preempt_needs_read_keys(op, disk));
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, disk, 0));
 }
 
@@ -51,29 +51,29 @@ static void preempt_disk(struct kunit *test, struct reserve_preempt *op, u32 dis
  * R3, R4: the fence skips disk 0. It must preempt the target's key on disk 2 (op->first) before it
  * preempts on disk 1.
  */
-static void preempt_order_test(struct kunit *test)
+static void first_disk_is_preempted_before_others_test(struct kunit *test)
 {
 	struct reserve_preempt *op = alloc_preempt(test, 3);
 	u64 key = make_key(ALPHA, 3, 3, 7, 2);
 
-	reserve_preempt_restart(op, 0, false);
+	reserve_preempt_reset_disk(op, 0, false);
 	op->first = 2;
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_needs_read(op, 0));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_needs_read_keys(op, 0));
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 2, key));
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 1, key));
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_needs_read(op, 1));
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_needs_read_keys(op, 1));
 	preempt_disk(test, op, 2, key);
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
-	/* A successful PREEMPT AND ABORT remains valid in the next attempt. */
-	reserve_preempt_restart(op, 1, true);
-	reserve_preempt_restart(op, 2, true);
+	/* A successful PREEMPT AND ABORT remains valid in the next fence attempt. */
+	reserve_preempt_reset_disk(op, 1, true);
+	reserve_preempt_reset_disk(op, 2, true);
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 1, key));
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 2, 0));
 	preempt_disk(test, op, 1, key);
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_is_done(op));
 }
 
-static void key_on_too_few_disks_test(struct kunit *test)
+static void key_missing_from_one_disk_fails_fence_test(struct kunit *test)
 {
 	struct reserve_preempt *op = alloc_preempt(test, 2);
 
@@ -88,7 +88,7 @@ static void key_on_too_few_disks_test(struct kunit *test)
  * The fence fails if the disks hold different keys of the target. Here, an earlier incarnation left
  * its key on the first disk, and the current one uses the second disk.
  */
-static void stale_key_test(struct kunit *test)
+static void different_target_keys_fail_fence_test(struct kunit *test)
 {
 	struct reserve_preempt *op = alloc_preempt(test, 2);
 
@@ -98,7 +98,7 @@ static void stale_key_test(struct kunit *test)
 }
 
 /* R2: a missing key does not prove that the target's writes were aborted. */
-static void lost_preempt_reply_test(struct kunit *test)
+static void lost_preempt_reply_fails_fence_test(struct kunit *test)
 {
 	struct reserve_preempt *op = alloc_preempt(test, 1);
 
@@ -124,29 +124,29 @@ static void surviving_key_preempted_again_test(struct kunit *test)
 }
 
 /*
- * R2, R3: a disk was removed between two attempts, and a new disk has taken its index. The new disk
- * needs a preempt of its own.
+ * R2, R3: a disk was removed between two fence attempts, and a new disk has taken its index. The
+ * new disk needs a preempt of its own.
  */
-static void abort_on_a_removed_disk_test(struct kunit *test)
+static void replacement_disk_needs_own_preempt_test(struct kunit *test)
 {
 	struct reserve_preempt *op = alloc_preempt(test, 1);
 
 	preempt_disk(test, op, 0, make_key(ALPHA, 3, 3, 7, 1));
-	reserve_preempt_restart(op, 0, false);
-	KUNIT_EXPECT_FALSE(test, reserve_preempt_needs_read(op, 0));
-	reserve_preempt_restart(op, 0, true);
+	reserve_preempt_reset_disk(op, 0, false);
+	KUNIT_EXPECT_FALSE(test, reserve_preempt_needs_read_keys(op, 0));
+	reserve_preempt_reset_disk(op, 0, true);
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_record_key(op, 0, 0));
 	KUNIT_EXPECT_FALSE(test, reserve_preempt_is_done(op));
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(keys_find_test),
-	KUNIT_CASE(preempt_order_test),
-	KUNIT_CASE(key_on_too_few_disks_test),
-	KUNIT_CASE(stale_key_test),
-	KUNIT_CASE(lost_preempt_reply_test),
+	KUNIT_CASE(find_node_key_matches_node_and_incarnation_test),
+	KUNIT_CASE(first_disk_is_preempted_before_others_test),
+	KUNIT_CASE(key_missing_from_one_disk_fails_fence_test),
+	KUNIT_CASE(different_target_keys_fail_fence_test),
+	KUNIT_CASE(lost_preempt_reply_fails_fence_test),
 	KUNIT_CASE(surviving_key_preempted_again_test),
-	KUNIT_CASE(abort_on_a_removed_disk_test),
+	KUNIT_CASE(replacement_disk_needs_own_preempt_test),
 	{}
 };
 

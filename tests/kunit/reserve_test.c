@@ -10,17 +10,17 @@ static void r1_unfence_needs_all_disks(struct kunit *test)
 	path_b.broken = true;
 	join_cluster();
 	KUNIT_EXPECT_FALSE(test, world.unfenced);
-	KUNIT_EXPECT_FALSE(test, reserve_fence_ready(NULL));
+	KUNIT_EXPECT_FALSE(test, reserve_fence_is_ready(NULL));
 	KUNIT_EXPECT_EQ(test, reserve_fence_begin(&world.request), -EOPNOTSUPP);
 	path_b.broken = false;
 	run_pathd(NULL);
 	run_for(PING_MS);
 	KUNIT_EXPECT_TRUE(test, world.unfenced);
-	/* The format must not change, because keys stay on the disks across an upgrade. */
+	/* The key format must not change, because keys stay on the disks across an upgrade. */
 	KUNIT_EXPECT_EQ(test, *path_b.key, 0x302000010206c007ULL);
 }
 
-static void r1_path_counts_only_after_a_good_reply(struct kunit *test)
+static void r1_unfence_waits_for_good_status_on_path(struct kunit *test)
 {
 	new_path.present = true;
 	new_path.in_multipath = true;
@@ -88,7 +88,7 @@ static void problem_text_must_be_printable(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, call_ioctl(VCS_RESERVE_SET_PROBLEM, &arg), -EINVAL);
 }
 
-static void r5_pathd_may_not_register_on_an_unfenced_disk(struct kunit *test)
+static void r5_pathd_cannot_unfence_a_disk_twice(struct kunit *test)
 {
 	struct vcs_reserve_disk disk = join_without_unfencing(test);
 
@@ -98,11 +98,11 @@ static void r5_pathd_may_not_register_on_an_unfenced_disk(struct kunit *test)
 }
 
 /*
- * A REGISTER on one path timed out, so vcs-pathd unfenced the disk through another path. If that
- * REGISTER takes effect after a fence, the module must keep the path claimed, so that multipath
- * cannot use it.
+ * A REGISTER on one path timed out, so vcs-pathd unfenced the disk through another path. That
+ * REGISTER may still take effect after this node has been fenced. The module must then keep the
+ * path open exclusively (claimed), so that multipath cannot use it.
  */
-static void r5_late_register_of_pathd_is_not_used(struct kunit *test)
+static void r5_path_with_late_register_stays_claimed(struct kunit *test)
 {
 	union ioctl_arg arg = { .disk.id = 0 };
 
@@ -126,7 +126,7 @@ static void r5_late_register_of_pathd_is_not_used(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, new_path.claimed);
 }
 
-static void r1_unfence_waits_until_a_path_without_key_is_out_of_use(struct kunit *test)
+static void r1_unregistered_path_in_multipath_blocks_unfence(struct kunit *test)
 {
 	new_path.present = true;
 	new_path.in_multipath = true;
@@ -156,7 +156,7 @@ static void r2_unsupported_preempt_fails_at_once(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, fence_peer(test, INCARNATION, 50), VCS_FENCE_FAILED);
 }
 
-static void r2_fence_waits_for_the_abort(struct kunit *test)
+static void r2_fence_waits_for_preempt_and_abort(struct kunit *test)
 {
 	join_cluster();
 	world.b.abort_ms = WAIT_MS;
@@ -174,7 +174,7 @@ static void r2_fence_waits_for_the_abort(struct kunit *test)
  * The reply to the preempt is lost. The key is gone, but nothing proves that the target's writes
  * were aborted, so the fence fails.
  */
-static void r2_failed_preempt_proves_nothing(struct kunit *test)
+static void r2_lost_preempt_reply_fails_fence(struct kunit *test)
 {
 	join_cluster();
 	path_b.loses_replies = BIT(PREEMPT_AND_ABORT);
@@ -187,7 +187,7 @@ static void r2_failed_preempt_proves_nothing(struct kunit *test)
  * The first fence was abandoned, and the target has registered the same key again. The second fence
  * must therefore preempt the key again.
  */
-static void r2_earlier_preempt_does_not_cover_a_new_registration(struct kunit *test)
+static void r2_reregistered_key_is_preempted_again(struct kunit *test)
 {
 	join_cluster();
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_STORAGE);
@@ -200,7 +200,7 @@ static void r2_earlier_preempt_does_not_cover_a_new_registration(struct kunit *t
  * A key list that was read before the preempt must not cause a second preempt. That preempt would
  * find no key, and the fence could then never succeed.
  */
-static void r2_keys_from_before_the_preempt_are_ignored(struct kunit *test)
+static void r2_stale_read_keys_reply_is_ignored(struct kunit *test)
 {
 	join_with_one_disk(test, "a");
 	add_new_path();
@@ -259,7 +259,7 @@ static void r2_next_request_reads_the_keys_again(struct kunit *test)
  * The slot of a cancelled fence is not reused while its preempt is still running. Otherwise, that
  * preempt could complete the fence of another incarnation.
  */
-static void r3_running_preempt_keeps_its_slot(struct kunit *test)
+static void r3_fence_slot_is_not_reused_during_preempt(struct kunit *test)
 {
 	join_cluster();
 	world.a.abort_ms = WAIT_MS;
@@ -300,7 +300,7 @@ static void r3_disk_count_in_the_key_does_not_affect_a_fence(struct kunit *test)
 	EXPECT_FENCE(test, INCARNATION, VCS_FENCE_STORAGE);
 }
 
-static void r3_fence_covers_a_new_disk_once_it_is_activating(struct kunit *test)
+static void r3_fence_includes_new_disk_once_activating(struct kunit *test)
 {
 	join_with_one_disk(test, "b");
 	path_a.broken = true;
@@ -322,7 +322,7 @@ static void r3_fence_covers_a_new_disk_once_it_is_activating(struct kunit *test)
 	KUNIT_EXPECT_GE(test, world.b.aborted_ms, world.a.aborted_ms);
 }
 
-static void r3_fence_covers_a_disk_until_it_is_removed(struct kunit *test)
+static void r3_fence_includes_disk_until_it_is_removed(struct kunit *test)
 {
 	join_cluster();
 	update_disks("b+a@removing");
@@ -358,7 +358,7 @@ static void r3_unknown_incarnation_with_two_keys_fails(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world.a.aborted_ms, 0);
 }
 
-static void r3_proof_counts_for_one_incarnation(struct kunit *test)
+static void r3_fence_success_applies_to_one_incarnation(struct kunit *test)
 {
 	join_cluster();
 	EXPECT_FENCE(test, INCARNATION + 1, VCS_FENCE_FAILED);
@@ -380,7 +380,7 @@ static void r4_first_disk_is_preempted_first(struct kunit *test)
 	KUNIT_EXPECT_GE(test, world.b.aborted_ms, world.a.aborted_ms);
 }
 
-static void r4_loser_reboots_without_reporting_success(struct kunit *test)
+static void r4_fence_race_loser_reboots_without_success(struct kunit *test)
 {
 	join_cluster();
 	world.a.abort_ms = 400;
@@ -392,7 +392,7 @@ static void r4_loser_reboots_without_reporting_success(struct kunit *test)
 	KUNIT_EXPECT_NE(test, world.b.keys[PEER], 0);
 }
 
-static void r5_no_key_without_quorum(struct kunit *test)
+static void r5_no_key_is_registered_without_quorum(struct kunit *test)
 {
 	world.quorate = false;
 	join_cluster();
@@ -400,11 +400,11 @@ static void r5_no_key_without_quorum(struct kunit *test)
 }
 
 /*
- * BEGIN_UNFENCE and END_UNFENCE each need a majority to confirm the node's membership anew. The
- * node may have been fenced just before vcs-pathd read the keys, or just before it registered the
- * node's key.
+ * BEGIN_UNFENCE and END_UNFENCE each need a fresh confirmation by a majority that the node is still
+ * a member. Another node may have fenced it just before vcs-pathd read the keys, or just before
+ * vcs-pathd registered its key.
  */
-static void r5_first_key_needs_the_majority(struct kunit *test)
+static void r5_unfence_needs_confirmed_membership(struct kunit *test)
 {
 	static const unsigned int steps[] = { VCS_RESERVE_BEGIN_UNFENCE, VCS_RESERVE_END_UNFENCE };
 	struct vcs_reserve_disk disk = join_without_unfencing(test);
@@ -433,8 +433,8 @@ static void r5_new_path_stays_claimed_until_an_old_path_replies(struct kunit *te
 }
 
 /*
- * No REGISTER is sent while another command is outstanding on the path. That command could be a
- * preempt, which the new registration would allow to succeed.
+ * No REGISTER is sent while another command is outstanding on the path. If that command were a
+ * preempt from this already fenced node, the new registration would let it succeed.
  */
 static void r5_path_is_not_registered_during_another_command(struct kunit *test)
 {
@@ -451,7 +451,7 @@ static void r5_path_is_not_registered_during_another_command(struct kunit *test)
 	KUNIT_EXPECT_NE(test, *path_a.key, 0);
 }
 
-static void r5_new_path_waits_for_the_majority(struct kunit *test)
+static void r5_confirmed_membership_releases_new_path(struct kunit *test)
 {
 	join_cluster();
 	path_a.broken = true;
@@ -476,10 +476,10 @@ static void r5_renewal_before_register_keeps_path_claimed(struct kunit *test)
 }
 
 /*
- * A confirmation of membership in a later view does not release a new path to multipath. The node
+ * A new path is not released to multipath if membership is confirmed only in a later view. The node
  * may have been fenced, and then have become quorate by powering off the other nodes.
  */
-static void r5_majority_of_a_later_view_releases_no_path(struct kunit *test)
+static void r5_view_change_keeps_new_path_claimed(struct kunit *test)
 {
 	join_cluster();
 	path_a.broken = true;
@@ -490,7 +490,7 @@ static void r5_majority_of_a_later_view_releases_no_path(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, *new_path.key && !new_path.released);
 }
 
-static void r5_keys_from_an_earlier_view_allow_no_register(struct kunit *test)
+static void r5_no_register_if_view_changed_since_read_keys(struct kunit *test)
 {
 	join_cluster();
 	path_a.broken = true;
@@ -506,7 +506,7 @@ static void r5_keys_from_an_earlier_view_allow_no_register(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, *new_path.key, 0);
 }
 
-static void r5_key_from_after_the_fence_is_not_used(struct kunit *test)
+static void r5_path_registered_after_fence_stays_claimed(struct kunit *test)
 {
 	join_cluster();
 	/* A reply from before the fence is still in flight. */
@@ -529,8 +529,8 @@ static void r5_path_stays_claimed_after_lost_register_reply(struct kunit *test)
 }
 
 /*
- * Deleting a path whose key is unverified reboots the node. Otherwise, the path could be discovered
- * again and be used before the module has claimed it.
+ * The node reboots if a path is deleted before its newly registered key has been verified.
+ * Otherwise, the path could reappear and be used for I/O before the module opens it exclusively.
  */
 static void r5_deleting_a_path_with_an_unverified_key_reboots(struct kunit *test)
 {
@@ -541,7 +541,7 @@ static void r5_deleting_a_path_with_an_unverified_key_reboots(struct kunit *test
 	KUNIT_EXPECT_NE(test, world.rebooted_ms, 0);
 }
 
-static void deleting_another_path_is_harmless(struct kunit *test)
+static void deleting_a_verified_path_does_not_reboot(struct kunit *test)
 {
 	join_cluster();
 	add_new_path();
@@ -563,7 +563,7 @@ static void r5_lost_key_is_registered_only_on_a_claimed_path(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, *new_path.key && !new_path.claimed && world.unfenced);
 }
 
-static void r5_no_late_register_on_a_port_that_has_another_path(struct kunit *test)
+static void r5_path_on_shared_port_registers_only_at_join(struct kunit *test)
 {
 	new_path.port = path_a.port;
 	join_cluster();
@@ -588,14 +588,14 @@ static void r5_no_late_register_on_a_port_that_has_another_path(struct kunit *te
 	KUNIT_EXPECT_TRUE(test, world.unfenced && *new_path.key);
 }
 
-static void path_that_kept_its_key_needs_no_majority(struct kunit *test)
+static void path_that_kept_its_key_is_usable_after_errors(struct kunit *test)
 {
 	join_cluster();
 	path_a.sense_key = ILLEGAL_REQUEST;
 	run_for(2 * WAIT_MS);
 	path_a.sense_key = 0;
 	run_for(3 * WAIT_MS);
-	KUNIT_EXPECT_TRUE(test, reserve_fence_ready(NULL));
+	KUNIT_EXPECT_TRUE(test, reserve_fence_is_ready(NULL));
 
 	path_a.sense_key = ILLEGAL_REQUEST;
 	path_a.in_multipath = false;
@@ -606,10 +606,10 @@ static void path_that_kept_its_key_needs_no_majority(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world.state, VCS_UNFENCE_NO_STORAGE);
 	KUNIT_EXPECT_EQ(test, run_pathd(&path_a), VCS_RESERVE_PATH_USABLE);
 	run_for(2 * WAIT_MS);
-	KUNIT_EXPECT_TRUE(test, reserve_fence_ready(NULL));
+	KUNIT_EXPECT_TRUE(test, reserve_fence_is_ready(NULL));
 }
 
-static void missing_key_on_another_disk_causes_no_reboot(struct kunit *test)
+static void missing_key_on_foreign_disk_causes_no_reboot(struct kunit *test)
 {
 	static struct fake_disk other;
 
@@ -630,7 +630,7 @@ static void missing_key_on_another_disk_causes_no_reboot(struct kunit *test)
  * A path that leads to another disk of the cluster is not used. A preempt through that path would
  * leave the target's key on the intended disk.
  */
-static void r3_path_to_another_disk_of_the_cluster_is_not_used(struct kunit *test)
+static void r3_path_to_wrong_cluster_disk_is_not_used(struct kunit *test)
 {
 	world.a.name = "naa.500000000000000A";
 	world.a.designator = cpu_to_be64(0x500000000000000a);
@@ -667,19 +667,19 @@ static void slow_probes_do_not_starve_a_fence(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, fence_peer(test, INCARNATION, OFF_MS), VCS_FENCE_STORAGE);
 }
 
-static void return_of_a_disk_is_reported_at_once(struct kunit *test)
+static void disk_recovery_is_reported_immediately(struct kunit *test)
 {
 	join_with_watchdog(test);
 	path_a.reply_ms = 3 * WAIT_MS + PING_MS;
 	run_for(3 * WAIT_MS);
 	path_a.reply_ms = 0;
 	KUNIT_EXPECT_EQ(test, world.state, VCS_UNFENCE_NO_STORAGE);
-	for (int i = 0; i < 2 * WAIT_MS && !reserve_fence_ready(NULL); i++)
+	for (int i = 0; i < 2 * WAIT_MS && !reserve_fence_is_ready(NULL); i++)
 		run_for(1);
 	KUNIT_EXPECT_EQ(test, world.state, VCS_UNFENCE_COMPLETE);
 }
 
-static void standby_path_renews_the_lease_but_the_disk_is_lost(struct kunit *test)
+static void standby_path_renews_lease_but_reports_no_storage(struct kunit *test)
 {
 	join_with_watchdog(test);
 	path_a.standby = true;
@@ -691,7 +691,7 @@ static void standby_path_renews_the_lease_but_the_disk_is_lost(struct kunit *tes
 	KUNIT_EXPECT_EQ(test, world.state, VCS_UNFENCE_NO_STORAGE);
 }
 
-static void r6_node_without_watchdog_never_counts_as_off(struct kunit *test)
+static void r6_node_without_watchdog_is_only_storage_fenced(struct kunit *test)
 {
 	set_peer_key(make_key(2, INCARNATION, 2) & ~VCS_RESERVE_KEY_LEASE);
 	join_cluster();
@@ -702,7 +702,7 @@ static void r6_node_without_watchdog_never_counts_as_off(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, fence_peer(test, INCARNATION, 2 * OFF_MS), VCS_FENCE_STORAGE);
 }
 
-static void r6_each_request_waits_out_the_lease(struct kunit *test)
+static void r6_each_power_fence_waits_for_lease_expiry(struct kunit *test)
 {
 	join_cluster();
 	world.b.abort_ms = WAIT_MS / 2;
@@ -723,7 +723,7 @@ static void expect_lease_expires(struct kunit *test, u64 start_ms)
 	KUNIT_EXPECT_LE(test, world.rebooted_ms, start_ms + REBOOT_MS + WAIT_MS);
 }
 
-static void r6_lease_needs_a_disk_or_the_majority(struct kunit *test)
+static void r6_lease_expires_without_disk_or_quorum(struct kunit *test)
 {
 	join_with_watchdog(test);
 	KUNIT_EXPECT_TRUE(test, *path_a.key & VCS_RESERVE_KEY_LEASE);
@@ -740,7 +740,7 @@ static void r6_lease_needs_a_disk_or_the_majority(struct kunit *test)
  * A disk that is being added or removed does not renew the lease, because another node may skip
  * that disk when it fences this node.
  */
-static void r6_disk_in_transition_does_not_renew_the_lease(struct kunit *test)
+static void r6_disk_being_removed_does_not_renew_lease(struct kunit *test)
 {
 	join_with_watchdog(test);
 	update_disks("b+a@removing");
@@ -752,7 +752,7 @@ static void r6_disk_in_transition_does_not_renew_the_lease(struct kunit *test)
  * The cluster has restarted without its only disk, and the administrator replaces that disk. The
  * node, which is still waiting to be unfenced, must not reboot.
  */
-static void lease_of_a_pending_node_begins_with_the_new_disk(struct kunit *test)
+static void disk_replacement_before_unfence_does_not_reboot(struct kunit *test)
 {
 	world.has_watchdog = true;
 	world.unfence.disks = "b";
@@ -770,7 +770,7 @@ static void lease_of_a_pending_node_begins_with_the_new_disk(struct kunit *test)
  * A node's lease has begun, but the node is not unfenced yet. If no active disk remains to renew
  * the lease, the lease must end without a reboot.
  */
-static void lease_of_a_pending_node_ends_with_its_disk(struct kunit *test)
+static void disk_removal_before_unfence_does_not_reboot(struct kunit *test)
 {
 	world.has_watchdog = true;
 	path_a.broken = true;
@@ -796,7 +796,7 @@ static void lease_does_not_begin_with_a_slow_reply(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, world.unfenced && !world.rebooted_ms);
 }
 
-static void r4_loser_does_not_reboot_the_winner_through_a_new_disk(struct kunit *test)
+static void r4_key_lost_on_registering_disk_causes_no_reboot(struct kunit *test)
 {
 	join_with_one_disk(test, "b");
 	update_disks("b+a@registering");
@@ -817,7 +817,7 @@ static void r6_lease_runs_from_probe_send_time(struct kunit *test)
 	KUNIT_EXPECT_LE(test, world.pinged_ms, start_ms + WAIT_MS + LAST_PING_MS);
 }
 
-static void r6_lease_outlives_a_failed_membership(struct kunit *test)
+static void r6_lease_stays_active_after_unclean_leave(struct kunit *test)
 {
 	join_with_watchdog(test);
 	leave_cluster(VCS_UNFENCE_END_FAILED);
@@ -869,7 +869,7 @@ static void r6_lease_needs_a_known_detection_time(struct kunit *test)
  * A new path to a disk that is being removed is registered only if the module can open the path
  * exclusively, because a filesystem may still be mounted on the disk.
  */
-static void r5_path_of_a_disk_in_removal_needs_a_claim(struct kunit *test)
+static void r5_disk_being_removed_registers_only_claimed_path(struct kunit *test)
 {
 	join_cluster();
 	update_disks("b+a@removing");
@@ -879,11 +879,11 @@ static void r5_path_of_a_disk_in_removal_needs_a_claim(struct kunit *test)
 }
 
 /*
- * A confirmation of membership releases a new path to multipath only if the view has not changed
- * since the path's first REGISTER. The view of a repeated REGISTER is irrelevant: the key that
- * allowed the repetition may have been put on the disk by the first REGISTER.
+ * A new path is released to multipath only if membership is confirmed in the view of the path's
+ * first REGISTER. Repeating the REGISTER in a later view does not help: the first REGISTER may have
+ * put a key on the disk after a fence, and that key would let the second one succeed.
  */
-static void r5_repeated_register_keeps_the_view_of_the_first(struct kunit *test)
+static void r5_register_retry_in_new_view_keeps_path_claimed(struct kunit *test)
 {
 	join_cluster();
 	path_a.broken = true;
@@ -898,8 +898,8 @@ static void r5_repeated_register_keeps_the_view_of_the_first(struct kunit *test)
 }
 
 /*
- * A node is not unfenced before its lease has begun. Otherwise, its key would indicate that it has
- * a watchdog, but nothing would stop the node after a fence.
+ * A node is not unfenced before its lease has begun. Its key tells the other nodes that a watchdog
+ * will reset it after a fence, and that is true only while the lease runs.
  */
 static void r6_node_is_not_unfenced_before_its_lease_begins(struct kunit *test)
 {
@@ -913,70 +913,70 @@ static void r6_node_is_not_unfenced_before_its_lease_begins(struct kunit *test)
 
 static struct kunit_case cases[] = {
 	KUNIT_CASE(r1_unfence_needs_all_disks),
-	KUNIT_CASE(r1_path_counts_only_after_a_good_reply),
+	KUNIT_CASE(r1_unfence_waits_for_good_status_on_path),
 	KUNIT_CASE(r1_unfence_needs_reboot_permission),
 	KUNIT_CASE(r1_only_pathd_unfences_a_disk),
 	KUNIT_CASE(problem_text_must_be_printable),
-	KUNIT_CASE(r5_pathd_may_not_register_on_an_unfenced_disk),
-	KUNIT_CASE(r5_late_register_of_pathd_is_not_used),
-	KUNIT_CASE(r1_unfence_waits_until_a_path_without_key_is_out_of_use),
+	KUNIT_CASE(r5_pathd_cannot_unfence_a_disk_twice),
+	KUNIT_CASE(r5_path_with_late_register_stays_claimed),
+	KUNIT_CASE(r1_unregistered_path_in_multipath_blocks_unfence),
 	KUNIT_CASE(r1_only_clean_leave_unregisters_key),
 	KUNIT_CASE(r2_unsupported_preempt_fails_at_once),
-	KUNIT_CASE(r2_fence_waits_for_the_abort),
-	KUNIT_CASE(r2_failed_preempt_proves_nothing),
-	KUNIT_CASE(r2_earlier_preempt_does_not_cover_a_new_registration),
-	KUNIT_CASE(r2_keys_from_before_the_preempt_are_ignored),
+	KUNIT_CASE(r2_fence_waits_for_preempt_and_abort),
+	KUNIT_CASE(r2_lost_preempt_reply_fails_fence),
+	KUNIT_CASE(r2_reregistered_key_is_preempted_again),
+	KUNIT_CASE(r2_stale_read_keys_reply_is_ignored),
 	KUNIT_CASE(r2_key_removal_is_verified),
 	KUNIT_CASE(r2_cancelled_request_preempts_nothing),
 	KUNIT_CASE(r2_next_request_reads_the_keys_again),
-	KUNIT_CASE(r3_running_preempt_keeps_its_slot),
+	KUNIT_CASE(r3_fence_slot_is_not_reused_during_preempt),
 	KUNIT_CASE(r3_key_must_be_found_on_all_disks),
 	KUNIT_CASE(r3_disk_count_in_the_key_does_not_affect_a_fence),
-	KUNIT_CASE(r3_fence_covers_a_new_disk_once_it_is_activating),
-	KUNIT_CASE(r3_fence_covers_a_disk_until_it_is_removed),
+	KUNIT_CASE(r3_fence_includes_new_disk_once_activating),
+	KUNIT_CASE(r3_fence_includes_disk_until_it_is_removed),
 	KUNIT_CASE(disk_that_is_added_again_keeps_its_new_key),
 	KUNIT_CASE(r3_unknown_incarnation_with_two_keys_fails),
-	KUNIT_CASE(r3_proof_counts_for_one_incarnation),
+	KUNIT_CASE(r3_fence_success_applies_to_one_incarnation),
 	KUNIT_CASE(r4_first_disk_is_preempted_first),
-	KUNIT_CASE(r4_loser_reboots_without_reporting_success),
-	KUNIT_CASE(r5_no_key_without_quorum),
-	KUNIT_CASE(r5_first_key_needs_the_majority),
+	KUNIT_CASE(r4_fence_race_loser_reboots_without_success),
+	KUNIT_CASE(r5_no_key_is_registered_without_quorum),
+	KUNIT_CASE(r5_unfence_needs_confirmed_membership),
 	KUNIT_CASE(r5_new_path_stays_claimed_until_an_old_path_replies),
 	KUNIT_CASE(r5_path_is_not_registered_during_another_command),
-	KUNIT_CASE(r5_new_path_waits_for_the_majority),
+	KUNIT_CASE(r5_confirmed_membership_releases_new_path),
 	KUNIT_CASE(r5_renewal_before_register_keeps_path_claimed),
-	KUNIT_CASE(r5_majority_of_a_later_view_releases_no_path),
-	KUNIT_CASE(r5_keys_from_an_earlier_view_allow_no_register),
-	KUNIT_CASE(r5_key_from_after_the_fence_is_not_used),
+	KUNIT_CASE(r5_view_change_keeps_new_path_claimed),
+	KUNIT_CASE(r5_no_register_if_view_changed_since_read_keys),
+	KUNIT_CASE(r5_path_registered_after_fence_stays_claimed),
 	KUNIT_CASE(r5_path_stays_claimed_after_lost_register_reply),
 	KUNIT_CASE(r5_deleting_a_path_with_an_unverified_key_reboots),
-	KUNIT_CASE(deleting_another_path_is_harmless),
+	KUNIT_CASE(deleting_a_verified_path_does_not_reboot),
 	KUNIT_CASE(r5_lost_key_is_registered_only_on_a_claimed_path),
-	KUNIT_CASE(r5_no_late_register_on_a_port_that_has_another_path),
-	KUNIT_CASE(path_that_kept_its_key_needs_no_majority),
-	KUNIT_CASE(missing_key_on_another_disk_causes_no_reboot),
-	KUNIT_CASE(r3_path_to_another_disk_of_the_cluster_is_not_used),
+	KUNIT_CASE(r5_path_on_shared_port_registers_only_at_join),
+	KUNIT_CASE(path_that_kept_its_key_is_usable_after_errors),
+	KUNIT_CASE(missing_key_on_foreign_disk_causes_no_reboot),
+	KUNIT_CASE(r3_path_to_wrong_cluster_disk_is_not_used),
 	KUNIT_CASE(r2_fence_restores_a_released_reservation),
 	KUNIT_CASE(slow_probes_do_not_starve_a_fence),
-	KUNIT_CASE(return_of_a_disk_is_reported_at_once),
-	KUNIT_CASE(standby_path_renews_the_lease_but_the_disk_is_lost),
-	KUNIT_CASE(r6_node_without_watchdog_never_counts_as_off),
-	KUNIT_CASE(r6_each_request_waits_out_the_lease),
-	KUNIT_CASE(r6_lease_needs_a_disk_or_the_majority),
-	KUNIT_CASE(r6_disk_in_transition_does_not_renew_the_lease),
-	KUNIT_CASE(lease_of_a_pending_node_begins_with_the_new_disk),
-	KUNIT_CASE(lease_of_a_pending_node_ends_with_its_disk),
+	KUNIT_CASE(disk_recovery_is_reported_immediately),
+	KUNIT_CASE(standby_path_renews_lease_but_reports_no_storage),
+	KUNIT_CASE(r6_node_without_watchdog_is_only_storage_fenced),
+	KUNIT_CASE(r6_each_power_fence_waits_for_lease_expiry),
+	KUNIT_CASE(r6_lease_expires_without_disk_or_quorum),
+	KUNIT_CASE(r6_disk_being_removed_does_not_renew_lease),
+	KUNIT_CASE(disk_replacement_before_unfence_does_not_reboot),
+	KUNIT_CASE(disk_removal_before_unfence_does_not_reboot),
 	KUNIT_CASE(lease_does_not_begin_with_a_slow_reply),
-	KUNIT_CASE(r4_loser_does_not_reboot_the_winner_through_a_new_disk),
+	KUNIT_CASE(r4_key_lost_on_registering_disk_causes_no_reboot),
 	KUNIT_CASE(r6_lease_runs_from_probe_send_time),
-	KUNIT_CASE(r6_lease_outlives_a_failed_membership),
+	KUNIT_CASE(r6_lease_stays_active_after_unclean_leave),
 	KUNIT_CASE(r6_lease_is_independent_of_another_cluster),
 	KUNIT_CASE(r6_fenced_node_reboots),
 	KUNIT_CASE(r6_lease_needs_a_known_detection_time),
-	KUNIT_CASE(r5_path_of_a_disk_in_removal_needs_a_claim),
-	KUNIT_CASE(r5_repeated_register_keeps_the_view_of_the_first),
+	KUNIT_CASE(r5_disk_being_removed_registers_only_claimed_path),
+	KUNIT_CASE(r5_register_retry_in_new_view_keeps_path_claimed),
 	KUNIT_CASE(r6_node_is_not_unfenced_before_its_lease_begins),
 	{}
 };
 
-VCS_TEST_SUITE(reserve, cases, .init = init, .exit = exit);
+VCS_TEST_SUITE(reserve, cases, .init = reserve_test_init, .exit = reserve_test_exit);

@@ -14,8 +14,7 @@
 #include "suite.h"
 
 /*
- * Replace these wrappers rather than the kernel functions that they call, because those differ
- * between kernel versions.
+ * Stub out the module's wrappers. The kernel functions behind them differ between kernel versions.
  */
 static int array_execute(struct scsi_device *sdev, const u8 *cdb, bool writes, void *data,
 			 size_t len, struct scsi_sense_hdr *sense, int timeout, int *resid);
@@ -23,8 +22,8 @@ static int fake_open(struct reserve_handle *handle, dev_t dev, void *holder);
 static void fake_close(struct reserve_handle *handle);
 static bool fake_is_live(struct gendisk *gendisk);
 #define reserve_scsi_execute array_execute
-#define reserve_handle_open fake_open
-#define reserve_handle_close fake_close
+#define reserve_bdev_open fake_open
+#define reserve_bdev_close fake_close
 #define disk_live fake_is_live
 #include "reserve_plugin/transport_scsi.c"
 #include "reserve_plugin/register.c"
@@ -50,7 +49,7 @@ struct fake_disk {
 	__be64 designator;	/* in VPD page 0x83 */
 	u64 keys[NR_SLOTS];
 	bool reserved;
-	bool persists;		/* the last registration had APTPL */
+	bool persists;		/* the last REGISTER set APTPL */
 	bool keeps_keys;	/* acknowledges a preempt without carrying it out */
 	bool cannot_abort;	/* rejects PREEMPT AND ABORT as an illegal request */
 	bool truncates;		/* omits the last key from the data of READ KEYS */
@@ -237,7 +236,7 @@ static int call_ioctl(unsigned int command, void *arg)
 	return ret;
 }
 
-static void watchdogd(struct work_struct *work)
+static void simulate_watchdogd(struct work_struct *work)
 {
 	union ioctl_arg arg = { .watchdog.problem = "none" };
 	int lease = call_ioctl(VCS_RESERVE_GET_LEASE, NULL);
@@ -251,7 +250,7 @@ static void watchdogd(struct work_struct *work)
 	queue_delayed_work(reserve_wq, to_delayed_work(work), msecs_to_jiffies(PING_MS));
 }
 
-static DECLARE_DELAYED_WORK(watchdogd_work, watchdogd);
+static DECLARE_DELAYED_WORK(watchdogd_work, simulate_watchdogd);
 
 static int call_path_ioctl(unsigned int command, u64 disk_id, const struct fake_path *path)
 {
@@ -275,7 +274,7 @@ static void unfence_through_path(const struct vcs_reserve_disk *disk, struct fak
 	call_path_ioctl(VCS_RESERVE_END_UNFENCE, disk->id, path);
 }
 
-/* One pass of vcs-pathd. Returns the state of @wanted. */
+/* Simulate one pass of vcs-pathd over all paths. Returns the state of the path @wanted. */
 static int run_pathd(const struct fake_path *wanted)
 {
 	union ioctl_arg arg = { .disk.id = 0 };
@@ -477,7 +476,7 @@ static void init_path(dev_t dev, struct fake_disk *disk, u32 slot)
 	path->gendisk.part0 = &path->bdev;
 }
 
-static int init(struct kunit *test)
+static int reserve_test_init(struct kunit *test)
 {
 	memset(&world, 0, sizeof(world));
 	world.a.name = "a";
@@ -500,7 +499,7 @@ static int init(struct kunit *test)
 	return 0;
 }
 
-static void exit(struct kunit *test)
+static void reserve_test_exit(struct kunit *test)
 {
 	/*
 	 * If the case ended with VCS_UNFENCE_END_FAILED, the module still has a context for the

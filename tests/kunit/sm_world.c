@@ -114,7 +114,7 @@ static void sm_deliver_packet(struct sm_world *w, const struct sm_packet *packet
 }
 
 /* Deliver packets until none is in flight. */
-void sm_flush(struct sm_world *w)
+void sm_flush_packets(struct sm_world *w)
 {
 	u32 i;
 
@@ -143,13 +143,13 @@ void sm_run_ticks(struct sm_world *w, u32 nr)
 			event.tick.progress_age_ms = node->progress_age_ms;
 			if (!node->off)
 				sm_send_event(w, n, &event);
-			sm_flush(w);
+			sm_flush_packets(w);
 		}
 	}
 }
 
 /* Start a new incarnation of node @n. If @load_id is 0, the node reports no machine ID either. */
-void sm_start(struct sm_world *w, u32 n, u64 load_id)
+void sm_start_node(struct sm_world *w, u32 n, u64 load_id)
 {
 	struct vcs_join_info info = { .load_id = load_id, .drained = 1 };
 	struct vcs_uuid uuid = { .id = { n + 1 } };
@@ -171,10 +171,10 @@ void sm_start(struct sm_world *w, u32 n, u64 load_id)
 void sm_start_nodes(struct sm_world *w, u32 nr, u64 load_id)
 {
 	for (u32 n = 0; n < nr; n++)
-		sm_start(w, n, load_id + n);
+		sm_start_node(w, n, load_id + n);
 }
 
-void sm_crash(struct sm_world *w, u32 n, u32 ticks)
+void sm_crash_node(struct sm_world *w, u32 n, u32 ticks)
 {
 	w->nodes[n].off = true;
 	sm_run_ticks(w, ticks);
@@ -183,7 +183,7 @@ void sm_crash(struct sm_world *w, u32 n, u32 ticks)
 void sm_start_clone(struct sm_world *w, u32 n, u64 load_id)
 {
 	w->cloned = n;
-	sm_start(w, SM_CLONE, load_id);
+	sm_start_node(w, SM_CLONE, load_id);
 }
 
 struct sm_world *sm_world_create(struct kunit *test, u32 nr, bool two_node)
@@ -237,7 +237,8 @@ struct sm_world *sm_world_create_formed(struct kunit *test, u32 nr, bool two_nod
 }
 
 /* Returns the @nth recorded action of @type, counted from 0, or NULL. */
-const struct sm_seen *sm_find(const struct sm_node *node, enum cman_action_type type, u32 nth)
+const struct sm_seen *sm_find_action(const struct sm_node *node, enum cman_action_type type,
+				     u32 nth)
 {
 	u32 i;
 

@@ -64,37 +64,38 @@ struct sm_world {
 	struct cman_actions actions;
 };
 
-/* Pass @event to node @n. The packets that it sends stay queued until sm_flush(). */
+/* Pass @event to node @n. The packets that it sends stay queued until sm_flush_packets(). */
 void sm_send_event(struct sm_world *w, u32 n, struct cman_event *event);
 /* Deliver @msg to node @to as if node @from had sent it. Returns the drop reason. */
 enum cman_drop sm_inject(struct sm_world *w, u32 from, u32 to, const struct cman_msg *msg);
 /* Like sm_inject(), but from a given incarnation of node @from. */
 enum cman_drop sm_inject_as(struct sm_world *w, u32 from, u64 incarnation, u32 to,
 			    const struct cman_msg *msg);
-void sm_flush(struct sm_world *w);
+void sm_flush_packets(struct sm_world *w);
 /* Advance by @nr heartbeat intervals, and deliver all resulting packets. */
 void sm_run_ticks(struct sm_world *w, u32 nr);
-void sm_start(struct sm_world *w, u32 n, u64 load_id);
+void sm_start_node(struct sm_world *w, u32 n, u64 load_id);
 /* Start the first @nr nodes, with consecutive load IDs from @load_id. */
 void sm_start_nodes(struct sm_world *w, u32 nr, u64 load_id);
 /* Power off node @n, then advance by @ticks heartbeat intervals. */
-void sm_crash(struct sm_world *w, u32 n, u32 ticks);
+void sm_crash_node(struct sm_world *w, u32 n, u32 ticks);
 /* Start a clone of node @n, with the same node ID and machine ID. */
 void sm_start_clone(struct sm_world *w, u32 n, u64 load_id);
 struct sm_world *sm_world_create(struct kunit *test, u32 nr, bool two_node);
 struct sm_world *sm_world_create_formed(struct kunit *test, u32 nr, bool two_node);
-const struct sm_seen *sm_find(const struct sm_node *node, enum cman_action_type type, u32 nth);
+const struct sm_seen *sm_find_action(const struct sm_node *node, enum cman_action_type type,
+				     u32 nth);
 bool sm_has_logged(const struct sm_node *node, enum cman_log_code code);
 struct cman_status sm_status_of(const struct sm_node *node);
 void sm_submit(struct sm_world *w, u32 n, u8 byte, int result);
 
-/* Like sm_find(), but aborts the test if there is no such action. */
-#define sm_require(test, node, type, nth)				\
-({									\
-	const struct sm_seen *__action = sm_find(node, type, nth);	\
-									\
-	KUNIT_ASSERT_NOT_NULL(test, __action);				\
-	__action;							\
+/* Like sm_find_action(), but aborts the test if there is no such action. */
+#define sm_require_action(test, node, type, nth)				\
+({										\
+	const struct sm_seen *__action = sm_find_action(node, type, nth);	\
+										\
+	KUNIT_ASSERT_NOT_NULL(test, __action);					\
+	__action;								\
 })
 
 #endif /* _SM_WORLD_H */

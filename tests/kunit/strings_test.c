@@ -13,15 +13,15 @@ static const char *_function##_u32(u32 value)				\
 }									\
 static const u32 _function##_last = (_end)
 
-DEFINE_WRAPPER(vcs_state_str, VCS_CLUSTER_LEFT);
-DEFINE_WRAPPER(vcs_phase_str, VCS_PHASE_WITHDRAWN);
-DEFINE_WRAPPER(vcs_level_str, VCS_LEVEL_OBSERVER);
+DEFINE_WRAPPER(vcs_cluster_state_str, VCS_CLUSTER_LEFT);
+DEFINE_WRAPPER(vcs_listener_phase_str, VCS_PHASE_WITHDRAWN);
+DEFINE_WRAPPER(vcs_listener_level_str, VCS_LEVEL_OBSERVER);
 DEFINE_WRAPPER(vcs_leave_reason_str, VCS_LEAVE_POWERED_OFF);
 DEFINE_WRAPPER(vcs_fence_state_str, VCS_FENCE_STORAGE_FENCED);
 DEFINE_WRAPPER(vcs_log_code_str, VCS_LOG_SYNC);
 
-static void check_names(struct kunit *test, const char *(*name)(u32 value),
-			u32 last)
+static void check_enum_names(struct kunit *test, const char *(*name)(u32 value),
+			     u32 last)
 {
 	u32 i, j;
 
@@ -35,20 +35,20 @@ static void check_names(struct kunit *test, const char *(*name)(u32 value),
 }
 
 #define CHECK_NAMES(_function) \
-	check_names(test, _function##_u32, _function##_last)
+	check_enum_names(test, _function##_u32, _function##_last)
 
-static void unique_names_test(struct kunit *test)
+static void enum_names_are_unique_test(struct kunit *test)
 {
-	CHECK_NAMES(vcs_state_str);
-	CHECK_NAMES(vcs_phase_str);
-	CHECK_NAMES(vcs_level_str);
+	CHECK_NAMES(vcs_cluster_state_str);
+	CHECK_NAMES(vcs_listener_phase_str);
+	CHECK_NAMES(vcs_listener_level_str);
 	CHECK_NAMES(vcs_leave_reason_str);
 	CHECK_NAMES(vcs_fence_state_str);
 	CHECK_NAMES(vcs_log_code_str);
 }
 
 /* "unknown" is both a valid fence result and the name of invalid values. */
-static void fence_result_names_test(struct kunit *test)
+static void invalid_fence_result_is_named_unknown_test(struct kunit *test)
 {
 	KUNIT_EXPECT_STREQ(test, "unknown",
 			   vcs_fence_result_str(VCS_FENCE_UNKNOWN));
@@ -61,8 +61,8 @@ static void fence_result_names_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(unique_names_test),
-	KUNIT_CASE(fence_result_names_test),
+	KUNIT_CASE(enum_names_are_unique_test),
+	KUNIT_CASE(invalid_fence_result_is_named_unknown_test),
 	{}
 };
 

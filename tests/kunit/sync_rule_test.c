@@ -43,7 +43,7 @@ static struct vcs_view *alloc_view(struct kunit *test)
 	return view;
 }
 
-static void sender_selection_test(struct kunit *test)
+static void oldest_member_sends_state_test(struct kunit *test)
 {
 	struct vcs_view *view = alloc_view(test);
 	const struct sender_case *c;
@@ -114,7 +114,7 @@ static const struct receive_case receive_cases[] = {
 	  true },
 };
 
-static void receive_verdict_test(struct kunit *test)
+static void only_current_senders_state_is_accepted_test(struct kunit *test)
 {
 	const struct receive_case *c;
 	struct vcs_msg msg = {};
@@ -130,8 +130,8 @@ static void receive_verdict_test(struct kunit *test)
 		msg.generation = c->generation;
 		msg.flags = c->flags;
 		KUNIT_EXPECT_EQ_MSG(test, c->verdict,
-				    vcs_sync_rule_receive(&rule, c->from,
-							  &msg),
+				    vcs_sync_rule_classify_msg(&rule, c->from,
+							       &msg),
 				    "%s", c->name);
 		KUNIT_EXPECT_EQ_MSG(test, c->done_after, rule.done, "%s", c->name);
 		KUNIT_EXPECT_EQ_MSG(test, rule.have_state,
@@ -180,14 +180,14 @@ static void transfer_delays_leave_test(struct kunit *test)
 				    "%s", c->name);
 		rule.done = c->done;
 		KUNIT_EXPECT_EQ_MSG(test, c->delays_leave,
-				    vcs_sync_rule_delays_leave(&rule, view),
+				    vcs_sync_rule_blocks_leave(&rule, view),
 				    "%s", c->name);
 	}
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(sender_selection_test),
-	KUNIT_CASE(receive_verdict_test),
+	KUNIT_CASE(oldest_member_sends_state_test),
+	KUNIT_CASE(only_current_senders_state_is_accepted_test),
 	KUNIT_CASE(transfer_delays_leave_test),
 	{}
 };

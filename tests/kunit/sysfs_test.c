@@ -62,7 +62,7 @@ static void expect_attr(struct kunit *test, const char *name, const char *value)
 	expect_attr_in(test, "/sys/cluster/" FAKE_CLUSTER, name, value);
 }
 
-static void cluster_test(struct kunit *test)
+static void cluster_attrs_follow_cluster_state_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_begin_join(test, NULL);
 
@@ -72,9 +72,9 @@ static void cluster_test(struct kunit *test)
 	expect_attr(test, "generation", "0\n");
 	expect_attr(test, "local_node", "0\n");
 	expect_attr(test, "quorum_reason", "not a member yet\n");
-	fake_add(1);
-	fake_add(2);
-	KUNIT_EXPECT_EQ(test, 0, fake_publish());
+	fake_add_node(1);
+	fake_add_node(2);
+	KUNIT_EXPECT_EQ(test, 0, fake_publish_view());
 	expect_attr(test, "quorum_reason",
 		    "the provider has not yet reported quorum for this view\n");
 	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(true));
@@ -90,7 +90,7 @@ static void cluster_test(struct kunit *test)
 	expect_attr(test, "quorum_reason", "its daemon is gone\n");
 	vcs_provider_recovered(cluster);
 	expect_attr(test, "quorum_reason", "test\n");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	expect_attr(test, "state", "");
 }
 
@@ -109,7 +109,7 @@ static u32 count_in_log(struct vcs_cluster *cluster, const char *text)
 }
 
 /* An unregistered fence method is reported at join time, before a fence needs it. */
-static void fence_methods_test(struct kunit *test)
+static void fence_method_attrs_show_registration_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 
@@ -128,34 +128,34 @@ static void fence_methods_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, vcs_register_fence_method(&fake_method));
 	expect_attr(test, "fence_methods/kunit/registered", "1\n");
 	vcs_unregister_fence_method(&fake_method);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
-static void unfence_test(struct kunit *test)
+static void unfence_attrs_show_pending_state_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
 		fake_join_as_member(test, "fence=ups+manual,disks=a,unfence_agent=1");
 
 	expect_attr(test, "agent_unfence_pending", "1\n");
 	expect_attr(test, "fence_methods/ups/unfence_detail",
-		    "the method's module is not loaded\n");
+		    "the fence method's module is not loaded\n");
 	expect_attr(test, "fence_methods/ups/unfence_state", "pending\n");
 	expect_attr(test, "fence_methods/manual/unfence_state", "none\n");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
-static void disks_test(struct kunit *test)
+static void disks_directory_lists_active_disks_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_begin_join(test, "disks=naa.b+naa.c@removing+t10.A/1");
 
 	expect_attr(test, "disks/0", "naa.b\n");
 	expect_attr(test, "disks/1", "t10.A/1\n");
 	expect_attr(test, "disks/2", "");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	expect_attr(test, "disks/0", "");
 }
 
-static void nodes_test(struct kunit *test)
+static void node_directories_follow_view_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 
@@ -168,13 +168,13 @@ static void nodes_test(struct kunit *test)
 	vcs_report_suspect(cluster, 2, true, "silent");
 	expect_attr(test, "nodes/2/state", "suspect\n");
 	expect_attr(test, "nodes/1/state", "member\n");
-	fake_remove(2, VCS_LEAVE_CLEAN);
+	fake_remove_node(2, VCS_LEAVE_CLEAN);
 	fake_publish_quorate(test);
 	expect_attr(test, "nodes/2/state", "");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
-static void listeners_test(struct kunit *test)
+static void listener_directory_exists_while_registered_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, NULL);
 	struct spy *spy = test_alloc(test, sizeof(*spy));
@@ -185,11 +185,11 @@ static void listeners_test(struct kunit *test)
 	expect_attr(test, "listeners/gfs.data/waiting_for", "\n");
 	vcs_unregister_listener(&spy->listener);
 	expect_attr(test, "listeners/gfs.data/level", "");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 }
 
 /* Each fence has a directory that shows its state and its actor. */
-static void fence_test(struct kunit *test)
+static void fence_directory_shows_state_and_actor_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
 
@@ -197,16 +197,16 @@ static void fence_test(struct kunit *test)
 	cluster = fake_join_as_member(test, "fence=kunit");
 	fake_add_and_publish(test, 2);
 	fake_fail_and_publish(test, 2);
-	vcs_fence_done(fake_method_await(test), VCS_FENCE_SUCCESS, "off");
+	vcs_fence_done(fake_method_await_request(test), VCS_FENCE_SUCCESS, "off");
 	expect_attr(test, "fence/2.0000000000000001/state", "fenced\n");
 	expect_attr(test, "fence/2.0000000000000001/actor", "1\n");
 	expect_attr(test, "fence/3.0000000000000001/state", "");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	expect_attr(test, "fence/2.0000000000000001/state", "");
 	vcs_unregister_fence_method(&fake_method);
 }
 
-static void provider_test(struct kunit *test)
+static void provider_attrs_show_use_count_test(struct kunit *test)
 {
 	static const char dir[] =
 		"/sys/cluster/providers/" FAKE_PROVIDER;
@@ -216,7 +216,7 @@ static void provider_test(struct kunit *test)
 	expect_attr_in(test, dir, "features", "0x1\n");
 	cluster = fake_join_as_member(test, NULL);
 	expect_attr_in(test, dir, "in_use", "1\n");
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	expect_attr_in(test, dir, "in_use", "0\n");
 }
 
@@ -227,14 +227,14 @@ static void test_exit(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(cluster_test),
-	KUNIT_CASE(fence_methods_test),
-	KUNIT_CASE(unfence_test),
-	KUNIT_CASE(disks_test),
-	KUNIT_CASE(nodes_test),
-	KUNIT_CASE(listeners_test),
-	KUNIT_CASE(fence_test),
-	KUNIT_CASE(provider_test),
+	KUNIT_CASE(cluster_attrs_follow_cluster_state_test),
+	KUNIT_CASE(fence_method_attrs_show_registration_test),
+	KUNIT_CASE(unfence_attrs_show_pending_state_test),
+	KUNIT_CASE(disks_directory_lists_active_disks_test),
+	KUNIT_CASE(node_directories_follow_view_test),
+	KUNIT_CASE(listener_directory_exists_while_registered_test),
+	KUNIT_CASE(fence_directory_shows_state_and_actor_test),
+	KUNIT_CASE(provider_attrs_show_use_count_test),
 	{}
 };
 

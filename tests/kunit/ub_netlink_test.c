@@ -6,7 +6,7 @@
 #include "vcs/membership/leave.h"
 #include "suite.h"
 
-static void second_claim_rejected_test(struct kunit *test)
+static void second_daemon_cannot_claim_cluster_test(struct kunit *test)
 {
 	daemon_await_claim(test, &one, 60000);
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), -EBUSY);
@@ -21,7 +21,7 @@ static void second_claim_rejected_test(struct kunit *test)
 }
 
 /* Commands need CAP_SYS_ADMIN, because the daemon can declare a node fenced. */
-static void permissions_test(struct kunit *test)
+static void commands_require_cap_sys_admin_test(struct kunit *test)
 {
 	struct cred *unprivileged = prepare_creds();
 	const struct cred *old;
@@ -41,7 +41,7 @@ static void permissions_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&one, VCS_UB_CMD_PING), 0);
 }
 
-static void expect_unchanged(struct kunit *test, u64 generation, u32 members)
+static void expect_view_unchanged(struct kunit *test, u64 generation, u32 members)
 {
 	const struct vcs_view *now = vcs_cluster_view_get(bridged);
 
@@ -52,7 +52,7 @@ static void expect_unchanged(struct kunit *test, u64 generation, u32 members)
 	vcs_view_put(now);
 }
 
-static void invalid_views_test(struct kunit *test)
+static void invalid_views_are_rejected_test(struct kunit *test)
 {
 	struct nlattr *nest;
 	u32 i;
@@ -74,7 +74,7 @@ static void invalid_views_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
 	daemon_begin(&one, VCS_UB_CMD_VIEW);
 	nla_put(daemon_out, VCS_UB_A_UUID, VCS_UUID_LEN, "a different one.");
-	daemon_put64(VCS_UB_A_GENERATION, 2);
+	daemon_put_u64(VCS_UB_A_GENERATION, 2);
 	nla_put_u32(daemon_out, VCS_UB_A_EXPECTED_VOTES, 2);
 	nla_put_u32(daemon_out, VCS_UB_A_QUORUM, 1);
 	daemon_put_member(1, world_incarnation(), 1);
@@ -107,15 +107,15 @@ static void invalid_views_test(struct kunit *test)
 	nla_put_u32(daemon_out, VCS_UB_A_MEMBER, 1);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
 	daemon_begin(&one, VCS_UB_CMD_PING);
-	daemon_put64(VCS_UB_A_GENERATION, 1);
+	daemon_put_u64(VCS_UB_A_GENERATION, 1);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
 	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&one, VCS_UB_CMD_QUORATE), -EINVAL);
 	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&one, VCS_UB_CMD_QUORATE, 2, true), -ESTALE);
-	expect_unchanged(test, 1, 1);
+	expect_view_unchanged(test, 1, 1);
 	KUNIT_EXPECT_EQ(test, daemon_send_view(&one, 2, 2), 0);
 }
 
-static void invalid_deliveries_test(struct kunit *test)
+static void invalid_deliveries_are_rejected_test(struct kunit *test)
 {
 	struct daemon *d = &one;
 	u8 first;
@@ -129,30 +129,30 @@ static void invalid_deliveries_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, daemon_deliver(d, 1, 2), -ENOENT);
 	KUNIT_EXPECT_EQ(test, daemon_send_view(d, 2, 0), 0);
 	KUNIT_EXPECT_EQ(test, world_submit(1), 0);
-	daemon_await(test, d, VCS_UB_CMD_SUBMIT);
+	daemon_await_request(test, d, VCS_UB_CMD_SUBMIT);
 	first = d->data[0];
 	d->data[0] ^= 1;
 	KUNIT_EXPECT_EQ(test, daemon_deliver(d, 2, 1), -EPROTO);
 	d->data[0] = first;
 	KUNIT_EXPECT_EQ(test, daemon_deliver(d, 2, 1), 0);
 	daemon_begin(d, VCS_UB_CMD_RESULT);
-	daemon_put64(VCS_UB_A_SEQ, d->seq);
+	daemon_put_u64(VCS_UB_A_SEQ, d->seq);
 	KUNIT_EXPECT_EQ(test, daemon_send(d), -ESTALE);
 	daemon_begin(d, VCS_UB_CMD_RESULT);
-	daemon_put64(VCS_UB_A_SEQ, d->seq + 100);
+	daemon_put_u64(VCS_UB_A_SEQ, d->seq + 100);
 	KUNIT_EXPECT_EQ(test, daemon_send(d), -ENOENT);
 }
 
-static void join_failed_too_late_test(struct kunit *test)
+static void join_failed_is_rejected_once_member_test(struct kunit *test)
 {
 	world_become_member(test, 60000);
 	daemon_begin(&one, VCS_UB_CMD_JOIN_FAILED);
 	nla_put_s32(daemon_out, VCS_UB_A_ERROR, -EHOSTUNREACH);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
-	expect_unchanged(test, 1, 1);
+	expect_view_unchanged(test, 1, 1);
 }
 
-static void evicted_test(struct kunit *test)
+static void evicted_command_ends_cluster_test(struct kunit *test)
 {
 	world_become_member(test, 60000);
 	daemon_begin(&one, VCS_UB_CMD_EVICTED);
@@ -166,27 +166,27 @@ static int request_fence(u64 incarnation, u64 cookie)
 {
 	daemon_begin(&one, VCS_UB_CMD_FENCE);
 	nla_put_u32(daemon_out, VCS_UB_A_NODEID, 2);
-	daemon_put64(VCS_UB_A_INCARNATION, incarnation);
-	daemon_put64(VCS_UB_A_FENCE_COOKIE, cookie);
+	daemon_put_u64(VCS_UB_A_INCARNATION, incarnation);
+	daemon_put_u64(VCS_UB_A_FENCE_COOKIE, cookie);
 	nla_put_u32(daemon_out, VCS_UB_A_DELAY_MS, 9000);
 	return daemon_send(&one);
 }
 
-static void fence_test(struct kunit *test)
+static void fence_result_is_returned_to_daemon_test(struct kunit *test)
 {
 	world_become_member(test, 60000);
 	KUNIT_EXPECT_EQ(test, daemon_send_view(&one, 2, 2), 0);
 	KUNIT_EXPECT_EQ(test, request_fence(NEXT_INCARNATION + 1, 7), -ENOENT);
 	fake_method.handles_delay = true;
 	KUNIT_EXPECT_EQ(test, request_fence(NEXT_INCARNATION, 7), 0);
-	KUNIT_EXPECT_GT(test, fake_method_await(test)->delay_ms, 5000);
+	KUNIT_EXPECT_GT(test, fake_method_await_request(test)->delay_ms, 5000);
 	fake_method.handles_delay = false;
 	/* Incarnation 0 requests a fence of all incarnations of the member. */
 	KUNIT_EXPECT_EQ(test, request_fence(0, 8), 0);
 
 	/* S3: the daemon receives the core's result with the cookie of the matching request. */
 	bridged->provider->ops->fenced(bridged, 8, VCS_FENCE_FAILED);
-	daemon_await(test, &one, VCS_UB_CMD_FENCED);
+	daemon_await_request(test, &one, VCS_UB_CMD_FENCED);
 	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_FENCE_COOKIE], 8);
 	KUNIT_EXPECT_EQ(test, one.attrs[VCS_UB_A_FENCE_RESULT], VCS_FENCE_FAILED);
 }
@@ -204,7 +204,7 @@ static int send_may_join(u32 nodeid, bool prev_fenced)
  * S5: a new incarnation of a member may not join unless the daemon knows that the previous
  * incarnation has ended.
  */
-static void may_join_test(struct kunit *test)
+static void may_join_refuses_unfenced_member_test(struct kunit *test)
 {
 	world_become_member(test, 60000);
 	KUNIT_EXPECT_EQ(test, send_may_join(2, false), 0);
@@ -214,7 +214,7 @@ static void may_join_test(struct kunit *test)
 }
 
 /* CLAIM returns the join information. The daemon may not act on the cluster until RESUME. */
-static void claim_test(struct kunit *test)
+static void claim_returns_join_info_and_requires_resume_test(struct kunit *test)
 {
 	struct vcs_join_info info;
 
@@ -237,7 +237,7 @@ static void claim_test(struct kunit *test)
 }
 
 /* S2, S5, G2: the core gets flags, reasons and quorum exactly as the daemon sent them. */
-static void view_is_passed_on_test(struct kunit *test)
+static void view_reaches_core_unchanged_test(struct kunit *test)
 {
 	const struct vcs_view *view;
 	struct nlattr *nest;
@@ -254,7 +254,7 @@ static void view_is_passed_on_test(struct kunit *test)
 	daemon_put_member(1, world_incarnation(), 1);
 	nest = nla_nest_start(daemon_out, VCS_UB_A_DEPARTED);
 	nla_put_u32(daemon_out, VCS_UB_NODE_A_NODEID, 2);
-	daemon_put64(VCS_UB_NODE_A_INCARNATION, NEXT_INCARNATION);
+	daemon_put_u64(VCS_UB_NODE_A_INCARNATION, NEXT_INCARNATION);
 	nla_put_u32(daemon_out, VCS_UB_NODE_A_REASON, VCS_LEAVE_FAILED);
 	nla_nest_end(daemon_out, nest);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), 0);
@@ -265,11 +265,11 @@ static void view_is_passed_on_test(struct kunit *test)
  * An unacknowledged leave is reported as an error. The other members will fence the node, so it
  * must keep its reservation keys.
  */
-static void unacked_leave_test(struct kunit *test)
+static void unacked_leave_reports_timeout_test(struct kunit *test)
 {
 	world_become_member(test, 60000);
 	KUNIT_EXPECT_EQ(test, daemon_send_view(&one, 2, 2), 0);
-	daemon_await(test, &one, VCS_UB_CMD_SUBMIT);
+	daemon_await_request(test, &one, VCS_UB_CMD_SUBMIT);
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&one, 2, 1), 0);
 	KUNIT_EXPECT_EQ(test, vcs_cluster_leave(bridged, false), 0);
 	fake_await_state(test, bridged, VCS_CLUSTER_LEFT);
@@ -277,14 +277,14 @@ static void unacked_leave_test(struct kunit *test)
 }
 
 /* A leave completes in bounded time even if the daemon does not reply. */
-static void leave_is_bounded_test(struct kunit *test)
+static void leave_times_out_if_daemon_is_silent_test(struct kunit *test)
 {
 	u64 start;
 
 	world_become_member(test, 60000);
 	start = ktime_get_ns();
 	KUNIT_EXPECT_EQ(test, vcs_cluster_leave(bridged, false), 0);
-	daemon_await(test, &one, VCS_UB_CMD_LEAVE);
+	daemon_await_request(test, &one, VCS_UB_CMD_LEAVE);
 	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&one, VCS_UB_CMD_QUORATE, 1, true), -ESHUTDOWN);
 	/* The error must not be -EALREADY or -ESTALE, because those indicate a daemon bug. */
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&one, 1, 2), -ESHUTDOWN);
@@ -293,41 +293,41 @@ static void leave_is_bounded_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&one, VCS_UB_CMD_PING), -ENOENT);
 }
 
-static void acked_leave_test(struct kunit *test)
+static void acked_leave_completes_promptly_test(struct kunit *test)
 {
 	u64 start;
 
 	world_become_member(test, 60000);
 	start = ktime_get_ns();
 	KUNIT_EXPECT_EQ(test, vcs_cluster_leave(bridged, false), 0);
-	daemon_await(test, &one, VCS_UB_CMD_LEAVE);
+	daemon_await_request(test, &one, VCS_UB_CMD_LEAVE);
 	daemon_begin(&one, VCS_UB_CMD_RESULT);
-	daemon_put64(VCS_UB_A_SEQ, one.seq);
+	daemon_put_u64(VCS_UB_A_SEQ, one.seq);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), 0);
 	fake_await_state(test, bridged, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_LE(test, ktime_get_ns() - start, NSEC_PER_SEC);
 }
 
 /* A daemon that sends CLAIM during a leave receives the LEAVE request again. */
-static void leave_outlives_a_claim_test(struct kunit *test)
+static void leave_request_is_resent_after_claim_test(struct kunit *test)
 {
 	world_become_member(test, 60000);
 	KUNIT_EXPECT_EQ(test, daemon_send_view(&one, 2, 2), 0);
-	daemon_await(test, &one, VCS_UB_CMD_SUBMIT);
+	daemon_await_request(test, &one, VCS_UB_CMD_SUBMIT);
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&one, 2, 1), 0);
 	KUNIT_EXPECT_EQ(test, vcs_cluster_leave(bridged, false), 0);
-	daemon_await(test, &one, VCS_UB_CMD_LEAVE);
+	daemon_await_request(test, &one, VCS_UB_CMD_LEAVE);
 	KUNIT_EXPECT_EQ(test, daemon_claim(&one, 60000), 0);
-	daemon_await(test, &one, VCS_UB_CMD_LEAVE);
+	daemon_await_request(test, &one, VCS_UB_CMD_LEAVE);
 	KUNIT_EXPECT_EQ(test, READ_ONCE(bridged->state), VCS_CLUSTER_LEAVING);
 	daemon_begin(&one, VCS_UB_CMD_RESULT);
-	daemon_put64(VCS_UB_A_SEQ, one.seq);
+	daemon_put_u64(VCS_UB_A_SEQ, one.seq);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), 0);
 	fake_await_state(test, bridged, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_EQ(test, bridged->error, 0);
 }
 
-static void dump_test(struct kunit *test)
+static void dump_lists_all_bridged_clusters_test(struct kunit *test)
 {
 	struct vcs_cluster *first = bridged;
 	int ms;
@@ -343,12 +343,12 @@ static void dump_test(struct kunit *test)
 	for (ms = 0; ms < MAX_WAIT_MS && daemon_count_clusters(&two) != 2; ms++)
 		usleep_range(900, 1100);
 	KUNIT_EXPECT_EQ(test, two.nr_dumped, 2);
-	fake_end(test, bridged);
+	fake_end_cluster(test, bridged);
 	bridged = first;
 	KUNIT_EXPECT_EQ(test, daemon_count_clusters(&two), 1);
 }
 
-static void suspect_test(struct kunit *test)
+static void suspect_command_marks_only_members_test(struct kunit *test)
 {
 	world_become_member(test, 60000);
 	daemon_begin(&one, VCS_UB_CMD_SUSPECT);
@@ -363,7 +363,7 @@ static void suspect_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, test_bit(1, bridged->suspects));
 }
 
-static void join_failed_test(struct kunit *test)
+static void join_failed_command_sets_cluster_error_test(struct kunit *test)
 {
 	daemon_await_claim(test, &one, 60000);
 	daemon_begin(&one, VCS_UB_CMD_JOIN_FAILED);
@@ -379,23 +379,23 @@ static void join_failed_test(struct kunit *test)
 }
 
 static struct kunit_case netlink_cases[] = {
-	KUNIT_CASE(second_claim_rejected_test),
-	KUNIT_CASE(permissions_test),
-	KUNIT_CASE(invalid_views_test),
-	KUNIT_CASE(invalid_deliveries_test),
-	KUNIT_CASE(join_failed_too_late_test),
-	KUNIT_CASE(evicted_test),
-	KUNIT_CASE(fence_test),
-	KUNIT_CASE(may_join_test),
-	KUNIT_CASE(claim_test),
-	KUNIT_CASE(view_is_passed_on_test),
-	KUNIT_CASE(unacked_leave_test),
-	KUNIT_CASE(leave_is_bounded_test),
-	KUNIT_CASE(acked_leave_test),
-	KUNIT_CASE(leave_outlives_a_claim_test),
-	KUNIT_CASE(join_failed_test),
-	KUNIT_CASE(dump_test),
-	KUNIT_CASE(suspect_test),
+	KUNIT_CASE(second_daemon_cannot_claim_cluster_test),
+	KUNIT_CASE(commands_require_cap_sys_admin_test),
+	KUNIT_CASE(invalid_views_are_rejected_test),
+	KUNIT_CASE(invalid_deliveries_are_rejected_test),
+	KUNIT_CASE(join_failed_is_rejected_once_member_test),
+	KUNIT_CASE(evicted_command_ends_cluster_test),
+	KUNIT_CASE(fence_result_is_returned_to_daemon_test),
+	KUNIT_CASE(may_join_refuses_unfenced_member_test),
+	KUNIT_CASE(claim_returns_join_info_and_requires_resume_test),
+	KUNIT_CASE(view_reaches_core_unchanged_test),
+	KUNIT_CASE(unacked_leave_reports_timeout_test),
+	KUNIT_CASE(leave_times_out_if_daemon_is_silent_test),
+	KUNIT_CASE(acked_leave_completes_promptly_test),
+	KUNIT_CASE(leave_request_is_resent_after_claim_test),
+	KUNIT_CASE(join_failed_command_sets_cluster_error_test),
+	KUNIT_CASE(dump_lists_all_bridged_clusters_test),
+	KUNIT_CASE(suspect_command_marks_only_members_test),
 	{}
 };
 

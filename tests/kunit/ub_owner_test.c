@@ -10,7 +10,7 @@
 #include "vcs/membership/leave.h"
 #include "suite.h"
 
-static void daemon_exits_during_join_test(struct kunit *test)
+static void join_request_is_resent_to_next_daemon_test(struct kunit *test)
 {
 	u64 seq;
 
@@ -18,7 +18,7 @@ static void daemon_exits_during_join_test(struct kunit *test)
 	seq = one.seq;
 	daemon_close(&one);
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), 0);
-	daemon_await(test, &two, VCS_UB_CMD_JOIN);
+	daemon_await_request(test, &two, VCS_UB_CMD_JOIN);
 	KUNIT_EXPECT_EQ(test, two.seq, seq);
 	KUNIT_EXPECT_EQ(test, two.generation, 0);
 	KUNIT_EXPECT_EQ(test, daemon_send_view(&two, 1, 0), 0);
@@ -26,7 +26,7 @@ static void daemon_exits_during_join_test(struct kunit *test)
 }
 
 /* If a new daemon resumes within the grace period, listeners see only a brief loss of quorum. */
-static void resume_within_grace_test(struct kunit *test)
+static void resume_within_grace_period_restores_quorum_test(struct kunit *test)
 {
 	struct spy spy;
 
@@ -54,7 +54,7 @@ static void resume_within_grace_test(struct kunit *test)
 	vcs_unregister_listener(&spy.listener);
 }
 
-static void resume_after_grace_test(struct kunit *test)
+static void resume_after_grace_period_restores_quorum_test(struct kunit *test)
 {
 	struct spy spy;
 
@@ -74,7 +74,7 @@ static void resume_after_grace_test(struct kunit *test)
 	vcs_unregister_listener(&spy.listener);
 }
 
-static void stalled_daemon_test(struct kunit *test)
+static void stalled_daemon_loses_ownership_test(struct kunit *test)
 {
 	world_become_member(test, 200);
 	msleep(100);
@@ -94,26 +94,29 @@ static void stalled_daemon_test(struct kunit *test)
 }
 
 /* A pending SUBMIT is resent to the next daemon with the same sequence number. */
-static void submit_survives_daemon_test(struct kunit *test)
+static void submit_is_resent_to_next_daemon_test(struct kunit *test)
 {
 	u64 seq;
 
 	world_become_member(test, 60000);
 	KUNIT_EXPECT_EQ(test, daemon_send_view(&one, 2, 0), 0);
 	KUNIT_EXPECT_EQ(test, world_submit(1), 0);
-	daemon_await(test, &one, VCS_UB_CMD_SUBMIT);
+	daemon_await_request(test, &one, VCS_UB_CMD_SUBMIT);
 	seq = one.seq;
 	daemon_close(&one);
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), 0);
 	KUNIT_EXPECT_EQ(test, two.nr_members, 1);
-	daemon_await(test, &two, VCS_UB_CMD_SUBMIT);
+	daemon_await_request(test, &two, VCS_UB_CMD_SUBMIT);
 	KUNIT_EXPECT_EQ(test, two.seq, seq);
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&two, 2, 1), -EAGAIN);
 	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&two, VCS_UB_CMD_RESUME, 2, true), 0);
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&two, 2, 1), 0);
 }
 
-/* For a test that reuses the owner's port ID before the bridge learns that its socket closed. */
+/*
+ * State for the test in which a new socket reuses the owner's port ID before the userbridge has
+ * learned that the owner's socket was closed.
+ */
 static struct port_race {
 	struct kunit *test;
 	u32 portid;
@@ -129,7 +132,7 @@ static int reuse_released_port(struct notifier_block *nb, unsigned long event, v
 	    race.triggered)
 		return NOTIFY_DONE;
 	race.triggered = true;
-	daemon_open_at(test, &two, race.portid);
+	daemon_open_at_port(test, &two, race.portid);
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), -EBUSY);
 	two.cookie = one.cookie;
 	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&two, VCS_UB_CMD_PING), -EPERM);
@@ -145,7 +148,7 @@ static struct notifier_block race_notifier = {
 	.priority = 1,
 };
 
-static void port_reuse_test(struct kunit *test)
+static void reused_port_id_does_not_inherit_ownership_test(struct kunit *test)
 {
 	world_become_member(test, 60000);
 	daemon_close(&two);
@@ -158,13 +161,13 @@ static void port_reuse_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(bridged));
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), 0);
 	KUNIT_EXPECT_NE(test, two.cookie, one.cookie);
-	daemon_await(test, &two, VCS_UB_CMD_SUBMIT);
+	daemon_await_request(test, &two, VCS_UB_CMD_SUBMIT);
 	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&two, VCS_UB_CMD_RESUME, 1, true), 0);
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(bridged));
 }
 
 /* Each request arrives once and in order, however small the daemon's receive buffer is. */
-static void full_socket_test(struct kunit *test)
+static void full_receive_buffer_loses_no_requests_test(struct kunit *test)
 {
 	u64 seq;
 	u8 i;
@@ -198,7 +201,7 @@ static void full_socket_test(struct kunit *test)
 #if IS_ENABLED(CONFIG_FAILSLAB)
 
 /* If memory is short, a request is sent later and the caller does not block. */
-static void no_memory_test(struct kunit *test)
+static void request_is_retried_after_enomem_test(struct kunit *test)
 {
 	struct ub_bridge *bridge;
 	u64 start;
@@ -218,14 +221,14 @@ static void no_memory_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, one.nr_requests, 0);
 	mutex_unlock(&bridge->cmd_lock);
 	fake_set_failslab(test, 0);
-	daemon_await(test, &one, VCS_UB_CMD_SUBMIT);
+	daemon_await_request(test, &one, VCS_UB_CMD_SUBMIT);
 	KUNIT_EXPECT_EQ(test, one.nr_requests, 1);
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&one, 1, 2), 0);
 }
 
 #else
 
-static void no_memory_test(struct kunit *test)
+static void request_is_retried_after_enomem_test(struct kunit *test)
 {
 	kunit_skip(test, "requires CONFIG_FAILSLAB");
 }
@@ -233,13 +236,13 @@ static void no_memory_test(struct kunit *test)
 #endif
 
 /* A second CLAIM invalidates the old cookie, and pending requests are resent. */
-static void repeated_claim_test(struct kunit *test)
+static void repeated_claim_replaces_cookie_test(struct kunit *test)
 {
 	u64 cookie;
 
 	world_become_member(test, 60000);
 	KUNIT_EXPECT_EQ(test, world_submit(1), 0);
-	daemon_await(test, &one, VCS_UB_CMD_SUBMIT);
+	daemon_await_request(test, &one, VCS_UB_CMD_SUBMIT);
 	cookie = one.cookie;
 	one.nr_requests = 0;
 	KUNIT_EXPECT_EQ(test, daemon_claim(&one, 60000), 0);
@@ -247,7 +250,7 @@ static void repeated_claim_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, one.suspended);
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_quorate(bridged));
 	KUNIT_EXPECT_EQ(test, daemon_claim(&two, 60000), -EBUSY);
-	daemon_await(test, &one, VCS_UB_CMD_SUBMIT);
+	daemon_await_request(test, &one, VCS_UB_CMD_SUBMIT);
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&one, 1, 1), -EAGAIN);
 	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&one, VCS_UB_CMD_RESUME, 1, true), 0);
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(bridged));
@@ -258,7 +261,7 @@ static void repeated_claim_test(struct kunit *test)
 }
 
 /* A flood of invalid and unauthorized commands leaves the state unchanged. */
-static void flood_test(struct kunit *test)
+static void invalid_command_flood_changes_nothing_test(struct kunit *test)
 {
 	u32 i, wrong = 0;
 
@@ -270,38 +273,38 @@ static void flood_test(struct kunit *test)
 		wrong += daemon_send_cmd(&one, VCS_UB_CMD_PING) != 0;
 	}
 	KUNIT_EXPECT_EQ(test, wrong, 0);
-	KUNIT_EXPECT_EQ(test, daemon_get(&two), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_get(&two), 0);
 	KUNIT_EXPECT_EQ(test, two.owner, daemon_port(test, &one));
 	KUNIT_EXPECT_EQ(test, two.generation, 1);
 	KUNIT_EXPECT_EQ(test, two.pending, 0);
 	KUNIT_EXPECT_TRUE(test, vcs_cluster_is_quorate(bridged));
 }
 
-static void grace_countdown_test(struct kunit *test)
+static void get_reports_remaining_grace_period_test(struct kunit *test)
 {
 	u64 left;
 
 	world_become_member(test, 60000);
 	daemon_close(&one);
 	fake_await_state(test, bridged, VCS_CLUSTER_SUSPENDED);
-	KUNIT_EXPECT_EQ(test, daemon_get(&two), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_get(&two), 0);
 	KUNIT_EXPECT_TRUE(test, two.suspended);
 	KUNIT_EXPECT_EQ(test, two.owner, 0);
 	left = two.grace_left_ms;
 	KUNIT_EXPECT_LE(test, left, 2000);
 	KUNIT_EXPECT_GT(test, left, 1000);
 	msleep(500);
-	KUNIT_EXPECT_EQ(test, daemon_get(&two), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_get(&two), 0);
 	KUNIT_EXPECT_LE(test, two.grace_left_ms, left - 500);
 	KUNIT_EXPECT_GT(test, two.grace_left_ms, 0);
 	msleep(2000);
-	KUNIT_EXPECT_EQ(test, daemon_get(&two), 0);
+	KUNIT_EXPECT_EQ(test, daemon_send_get(&two), 0);
 	KUNIT_EXPECT_TRUE(test, two.suspended);
 	KUNIT_EXPECT_EQ(test, two.grace_left_ms, 0);
 }
 
 /* When the namespace is destroyed, its daemon receives a LEAVE request. */
-static void net_exit_test(struct kunit *test)
+static void netns_exit_sends_leave_request_test(struct kunit *test)
 {
 	struct vcs_net *vn = vcs_net(&init_net);
 	u64 start;
@@ -311,7 +314,7 @@ static void net_exit_test(struct kunit *test)
 	vcs_clusters_net_pre_exit(vn);
 	KUNIT_EXPECT_EQ(test, daemon_send_view(&one, 2, 2), -ESHUTDOWN);
 	KUNIT_EXPECT_STREQ(test, one.extack, "this node is leaving the cluster");
-	daemon_await(test, &one, VCS_UB_CMD_LEAVE);
+	daemon_await_request(test, &one, VCS_UB_CMD_LEAVE);
 	vcs_clusters_net_exit(vn);
 	mutex_lock(&vn->lock);
 	vn->dead = false;
@@ -323,7 +326,7 @@ static void net_exit_test(struct kunit *test)
 }
 
 /* The cluster pins the userbridge module, but the daemon does not. */
-static void module_refcount_test(struct kunit *test)
+static void only_cluster_pins_userbridge_module_test(struct kunit *test)
 {
 	struct module *owner;
 
@@ -338,19 +341,19 @@ static void module_refcount_test(struct kunit *test)
 }
 
 static struct kunit_case owner_cases[] = {
-	KUNIT_CASE(daemon_exits_during_join_test),
-	KUNIT_CASE(resume_within_grace_test),
-	KUNIT_CASE(resume_after_grace_test),
-	KUNIT_CASE(stalled_daemon_test),
-	KUNIT_CASE(submit_survives_daemon_test),
-	KUNIT_CASE(port_reuse_test),
-	KUNIT_CASE(full_socket_test),
-	KUNIT_CASE(no_memory_test),
-	KUNIT_CASE(repeated_claim_test),
-	KUNIT_CASE(flood_test),
-	KUNIT_CASE(grace_countdown_test),
-	KUNIT_CASE(net_exit_test),
-	KUNIT_CASE(module_refcount_test),
+	KUNIT_CASE(join_request_is_resent_to_next_daemon_test),
+	KUNIT_CASE(resume_within_grace_period_restores_quorum_test),
+	KUNIT_CASE(resume_after_grace_period_restores_quorum_test),
+	KUNIT_CASE(stalled_daemon_loses_ownership_test),
+	KUNIT_CASE(submit_is_resent_to_next_daemon_test),
+	KUNIT_CASE(reused_port_id_does_not_inherit_ownership_test),
+	KUNIT_CASE(full_receive_buffer_loses_no_requests_test),
+	KUNIT_CASE(request_is_retried_after_enomem_test),
+	KUNIT_CASE(repeated_claim_replaces_cookie_test),
+	KUNIT_CASE(invalid_command_flood_changes_nothing_test),
+	KUNIT_CASE(get_reports_remaining_grace_period_test),
+	KUNIT_CASE(netns_exit_sends_leave_request_test),
+	KUNIT_CASE(only_cluster_pins_userbridge_module_test),
 	{}
 };
 

@@ -24,7 +24,7 @@ static int state_init(struct kunit *test)
 
 static int claim_as(u64 owner, u64 now)
 {
-	return ub_claim(state, owner, COOKIE, 1000, now, &error);
+	return ub_claim_ownership(state, owner, COOKIE, 1000, now, &error);
 }
 
 static void publish_view(u64 generation, bool accepted)
@@ -48,7 +48,7 @@ static u32 mark_all_sent(u64 *seq)
 	return nr;
 }
 
-static void one_owner_test(struct kunit *test)
+static void only_one_daemon_can_own_cluster_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, claim_as(OWNER, 0), 0);
 	KUNIT_EXPECT_EQ(test, claim_as(OTHER, 1), -EBUSY);
@@ -62,7 +62,7 @@ static void one_owner_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, claim_as(OTHER, 4), 0);
 }
 
-static void deadline_test(struct kunit *test)
+static void only_owner_commands_extend_deadline_test(struct kunit *test)
 {
 	claim_as(OWNER, 100);
 	KUNIT_EXPECT_EQ(test, ub_next_deadline(state), 1100);
@@ -76,7 +76,7 @@ static void deadline_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_next_deadline(state), 2050);
 }
 
-static void grace_test(struct kunit *test)
+static void grace_period_expires_without_resume_test(struct kunit *test)
 {
 	claim_as(OWNER, 0);
 	publish_view(1, true);
@@ -85,7 +85,7 @@ static void grace_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_next_deadline(state), 500 + GRACE);
 	/* A daemon that sends CLAIM and exits without RESUME does not extend the grace period. */
 	claim_as(OTHER, 5000);
-	KUNIT_EXPECT_EQ(test, ub_check_operational(state, &error), -EAGAIN);
+	KUNIT_EXPECT_EQ(test, ub_check_not_leaving_or_suspended(state, &error), -EAGAIN);
 	KUNIT_EXPECT_FALSE(test, ub_drop_owner(state, 5500));
 	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 499 + GRACE), 0);
 	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 500 + GRACE), UB_GRACE_OVER);
@@ -95,7 +95,7 @@ static void grace_test(struct kunit *test)
 }
 
 /* The grace period starts at the missed deadline, even if the stall is noticed later. */
-static void late_grace_test(struct kunit *test)
+static void grace_period_starts_at_missed_deadline_test(struct kunit *test)
 {
 	claim_as(OWNER, 0);
 	publish_view(1, true);
@@ -105,29 +105,29 @@ static void late_grace_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 1000 + GRACE), UB_GRACE_OVER);
 }
 
-static void resume_test(struct kunit *test)
+static void resume_needs_matching_uuid_and_generation_test(struct kunit *test)
 {
 	const struct vcs_uuid other = { .id = "another" };
 
 	claim_as(OWNER, 0);
 	publish_view(7, true);
-	KUNIT_EXPECT_EQ(test, ub_check_resume(state, &uuid, 7, &error), -EINVAL);
+	KUNIT_EXPECT_EQ(test, ub_validate_resume_cmd(state, &uuid, 7, &error), -EINVAL);
 	ub_drop_owner(state, 1);
 	claim_as(OTHER, 2);
-	KUNIT_EXPECT_EQ(test, ub_check_resume(state, &other, 7, &error), -ESTALE);
+	KUNIT_EXPECT_EQ(test, ub_validate_resume_cmd(state, &other, 7, &error), -ESTALE);
 	KUNIT_EXPECT_EQ(test, error.attr, VCS_UB_A_UUID);
-	KUNIT_EXPECT_EQ(test, ub_check_resume(state, &uuid, 8, &error), -ESTALE);
+	KUNIT_EXPECT_EQ(test, ub_validate_resume_cmd(state, &uuid, 8, &error), -ESTALE);
 	KUNIT_EXPECT_EQ(test, error.attr, VCS_UB_A_GENERATION);
-	KUNIT_EXPECT_EQ(test, ub_check_resume(state, &uuid, 7, &error), 0);
+	KUNIT_EXPECT_EQ(test, ub_validate_resume_cmd(state, &uuid, 7, &error), 0);
 	ub_check_deadlines(state, 1 + GRACE);
-	ub_set_resumed(state);
-	KUNIT_EXPECT_EQ(test, ub_check_operational(state, &error), 0);
+	ub_clear_suspended(state);
+	KUNIT_EXPECT_EQ(test, ub_check_not_leaving_or_suspended(state, &error), 0);
 	/* The next loss of the owner starts a new grace period. */
 	KUNIT_EXPECT_TRUE(test, ub_drop_owner(state, 900));
 	KUNIT_EXPECT_EQ(test, ub_grace_left_ms(state, 900), GRACE);
 }
 
-static void requests_are_resent_test(struct kunit *test)
+static void requests_are_resent_to_new_owner_test(struct kunit *test)
 {
 	u64 first = 0, again = 0;
 
@@ -145,24 +145,25 @@ static void requests_are_resent_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, mark_all_sent(NULL), 0);
 }
 
-static void queue_is_bounded_test(struct kunit *test)
+static void submit_queue_is_bounded_test(struct kunit *test)
 {
 	u64 seq;
 	int i;
 
-	KUNIT_EXPECT_EQ(test, ub_queue_submit(state, "x", 1), -ENOTCONN);
+	KUNIT_EXPECT_EQ(test, ub_queue_submit_request(state, "x", 1), -ENOTCONN);
 	claim_as(OWNER, 0);
 	publish_view(1, true);
-	KUNIT_EXPECT_EQ(test, ub_queue_submit(state, "x", 0), -EMSGSIZE);
-	KUNIT_EXPECT_EQ(test, ub_queue_submit(state, "x", VCS_USERBRIDGE_DATA_MAX + 1), -EMSGSIZE);
+	KUNIT_EXPECT_EQ(test, ub_queue_submit_request(state, "x", 0), -EMSGSIZE);
+	KUNIT_EXPECT_EQ(test, ub_queue_submit_request(state, "x", VCS_USERBRIDGE_DATA_MAX + 1),
+			-EMSGSIZE);
 	for (i = 0; i < UB_SUBMITS_MAX; i++)
-		KUNIT_EXPECT_EQ(test, ub_queue_submit(state, "x", 1), 0);
+		KUNIT_EXPECT_EQ(test, ub_queue_submit_request(state, "x", 1), 0);
 	KUNIT_EXPECT_FALSE(test, ub_try_unblock_submit(state));
-	KUNIT_EXPECT_EQ(test, ub_queue_submit(state, "x", 1), -EAGAIN);
+	KUNIT_EXPECT_EQ(test, ub_queue_submit_request(state, "x", 1), -EAGAIN);
 	seq = state->last_seq - UB_SUBMITS_MAX + 1;
 	for (i = 0; i < UB_SUBMITS_MAX / 2; i++) {
 		KUNIT_EXPECT_FALSE(test, ub_try_unblock_submit(state));
-		KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq, "x", 1, &error), 0);
+		KUNIT_EXPECT_EQ(test, ub_check_msg_matches_submit(state, seq, "x", 1, &error), 0);
 		ub_record_delivery(state, seq++);
 	}
 	KUNIT_EXPECT_TRUE(test, ub_try_unblock_submit(state));
@@ -170,54 +171,57 @@ static void queue_is_bounded_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, state->position, UB_SUBMITS_MAX / 2);
 }
 
-static void own_msgs_test(struct kunit *test)
+static void local_message_must_match_oldest_submit_test(struct kunit *test)
 {
 	u64 seq;
 
 	claim_as(OWNER, 0);
 	publish_view(1, true);
-	ub_queue_submit(state, "ab", 2);
-	ub_queue_submit(state, "cd", 2);
+	ub_queue_submit_request(state, "ab", 2);
+	ub_queue_submit_request(state, "cd", 2);
 	mark_all_sent(&seq);
-	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, 0, "ab", 2, &error), -ENOENT);
-	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq + 1, "ab", 2, &error), -ENOENT);
-	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq, "cd", 2, &error), -EPROTO);
+	KUNIT_EXPECT_EQ(test, ub_check_msg_matches_submit(state, 0, "ab", 2, &error), -ENOENT);
+	KUNIT_EXPECT_EQ(test, ub_check_msg_matches_submit(state, seq + 1, "ab", 2, &error),
+			-ENOENT);
+	KUNIT_EXPECT_EQ(test, ub_check_msg_matches_submit(state, seq, "cd", 2, &error), -EPROTO);
 	KUNIT_EXPECT_EQ(test, error.attr, VCS_UB_A_SEQ);
-	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq - 1, "ax", 2, &error), -EPROTO);
+	KUNIT_EXPECT_EQ(test, ub_check_msg_matches_submit(state, seq - 1, "ax", 2, &error),
+			-EPROTO);
 	KUNIT_EXPECT_EQ(test, error.attr, VCS_UB_A_DATA);
-	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq - 1, "ab", 2, &error), 0);
+	KUNIT_EXPECT_EQ(test, ub_check_msg_matches_submit(state, seq - 1, "ab", 2, &error), 0);
 	ub_record_delivery(state, seq - 1);
-	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq - 1, "ab", 2, &error), -ESTALE);
-	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, seq, "cd", 2, &error), 0);
+	KUNIT_EXPECT_EQ(test, ub_check_msg_matches_submit(state, seq - 1, "ab", 2, &error),
+			-ESTALE);
+	KUNIT_EXPECT_EQ(test, ub_check_msg_matches_submit(state, seq, "cd", 2, &error), 0);
 }
 
-static void positions_test(struct kunit *test)
+static void delivery_positions_must_be_consecutive_test(struct kunit *test)
 {
-	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 0, 1, &error), -ESTALE);
+	KUNIT_EXPECT_EQ(test, ub_check_delivery_order(state, 0, 1, &error), -ESTALE);
 	claim_as(OWNER, 0);
 	publish_view(5, true);
-	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 4, 1, &error), -ESTALE);
-	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 6, 1, &error), -ESTALE);
-	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 5, 0, &error), -EALREADY);
-	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 5, 2, &error), -EPROTO);
-	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 5, 1, &error), 0);
+	KUNIT_EXPECT_EQ(test, ub_check_delivery_order(state, 4, 1, &error), -ESTALE);
+	KUNIT_EXPECT_EQ(test, ub_check_delivery_order(state, 6, 1, &error), -ESTALE);
+	KUNIT_EXPECT_EQ(test, ub_check_delivery_order(state, 5, 0, &error), -EALREADY);
+	KUNIT_EXPECT_EQ(test, ub_check_delivery_order(state, 5, 2, &error), -EPROTO);
+	KUNIT_EXPECT_EQ(test, ub_check_delivery_order(state, 5, 1, &error), 0);
 	ub_record_delivery(state, 0);
-	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 5, 1, &error), -EALREADY);
+	KUNIT_EXPECT_EQ(test, ub_check_delivery_order(state, 5, 1, &error), -EALREADY);
 	publish_view(6, true);
-	KUNIT_EXPECT_EQ(test, ub_check_deliver(state, 6, 1, &error), 0);
+	KUNIT_EXPECT_EQ(test, ub_check_delivery_order(state, 6, 1, &error), 0);
 }
 
 /* A message that is submitted while a view is being published belongs to that view. */
-static void submit_during_view_test(struct kunit *test)
+static void submit_during_publish_belongs_to_new_view_test(struct kunit *test)
 {
 	u64 old, new;
 
 	claim_as(OWNER, 0);
 	publish_view(1, true);
-	ub_queue_submit(state, "old", 3);
+	ub_queue_submit_request(state, "old", 3);
 	old = state->last_seq;
 	ub_view_publish_begin(state, 2);
-	ub_queue_submit(state, "new", 3);
+	ub_queue_submit_request(state, "new", 3);
 	new = state->last_seq;
 	/* No request is sent while the view may still be rejected. */
 	KUNIT_EXPECT_EQ(test, mark_all_sent(NULL), 0);
@@ -227,16 +231,16 @@ static void submit_during_view_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_request_find(state, new)->generation, 1);
 
 	ub_view_publish_begin(state, 2);
-	ub_queue_submit(state, "newer", 5);
+	ub_queue_submit_request(state, "newer", 5);
 	ub_view_publish_end(state, &uuid, true);
 	KUNIT_EXPECT_NULL(test, ub_request_find(state, old));
 	KUNIT_EXPECT_NULL(test, ub_request_find(state, new));
-	KUNIT_EXPECT_EQ(test, ub_check_own_msg(state, new, "new", 3, &error), -ESTALE);
+	KUNIT_EXPECT_EQ(test, ub_check_msg_matches_submit(state, new, "new", 3, &error), -ESTALE);
 	KUNIT_ASSERT_NOT_NULL(test, ub_request_find(state, state->last_seq));
 	KUNIT_EXPECT_EQ(test, ub_request_find(state, state->last_seq)->generation, 2);
 }
 
-static void fence_requests_test(struct kunit *test)
+static void fence_result_is_queued_until_acked_test(struct kunit *test)
 {
 	enum vcs_ub_cmd cmd;
 	u64 seq;
@@ -245,9 +249,9 @@ static void fence_requests_test(struct kunit *test)
 	claim_as(OWNER, 0);
 	publish_view(1, true);
 	for (i = 1; i <= UB_FENCES_MAX; i++)
-		KUNIT_EXPECT_EQ(test, ub_prealloc_fenced_request(state, 3, 0x3a, i, &error), 0);
-	KUNIT_EXPECT_EQ(test, ub_prealloc_fenced_request(state, 3, 0x3a, 99, &error), -EAGAIN);
-	KUNIT_EXPECT_EQ(test, ub_prealloc_fenced_request(state, 3, 0x3a, 1, &error), -EALREADY);
+		KUNIT_EXPECT_EQ(test, ub_prealloc_fence_result(state, 3, 0x3a, i, &error), 0);
+	KUNIT_EXPECT_EQ(test, ub_prealloc_fence_result(state, 3, 0x3a, 99, &error), -EAGAIN);
+	KUNIT_EXPECT_EQ(test, ub_prealloc_fence_result(state, 3, 0x3a, 1, &error), -EALREADY);
 	/* Nothing is sent before the fence has a result, and only its first result counts. */
 	KUNIT_EXPECT_EQ(test, mark_all_sent(NULL), 0);
 	KUNIT_EXPECT_FALSE(test, ub_fence_set_result(state, 99, VCS_FENCE_SUCCESS));
@@ -264,11 +268,11 @@ static void fence_requests_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), 0);
 	KUNIT_EXPECT_EQ(test, cmd, VCS_UB_CMD_FENCED);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), -ESTALE);
-	ub_cancel_fenced_request(state, 6);
-	KUNIT_EXPECT_EQ(test, ub_prealloc_fenced_request(state, 3, 0x3a, 6, &error), 0);
+	ub_free_fence_result(state, 6);
+	KUNIT_EXPECT_EQ(test, ub_prealloc_fence_result(state, 3, 0x3a, 6, &error), 0);
 }
 
-static void request_complete_test(struct kunit *test)
+static void result_for_wrong_request_is_rejected_test(struct kunit *test)
 {
 	enum vcs_ub_cmd cmd;
 	u64 seq;
@@ -280,7 +284,7 @@ static void request_complete_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq + 1, &cmd, &error), -ENOENT);
 	publish_view(1, true);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), -ESTALE);
-	ub_queue_submit(state, "x", 1);
+	ub_queue_submit_request(state, "x", 1);
 	mark_all_sent(&seq);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), -EINVAL);
 	ub_queue_request(state, VCS_UB_CMD_LEAVE, VCS_UB_HOW_CLEAN);
@@ -291,18 +295,18 @@ static void request_complete_test(struct kunit *test)
 }
 
 static struct kunit_case state_cases[] = {
-	KUNIT_CASE(one_owner_test),
-	KUNIT_CASE(deadline_test),
-	KUNIT_CASE(grace_test),
-	KUNIT_CASE(late_grace_test),
-	KUNIT_CASE(resume_test),
-	KUNIT_CASE(requests_are_resent_test),
-	KUNIT_CASE(queue_is_bounded_test),
-	KUNIT_CASE(own_msgs_test),
-	KUNIT_CASE(positions_test),
-	KUNIT_CASE(submit_during_view_test),
-	KUNIT_CASE(fence_requests_test),
-	KUNIT_CASE(request_complete_test),
+	KUNIT_CASE(only_one_daemon_can_own_cluster_test),
+	KUNIT_CASE(only_owner_commands_extend_deadline_test),
+	KUNIT_CASE(grace_period_expires_without_resume_test),
+	KUNIT_CASE(grace_period_starts_at_missed_deadline_test),
+	KUNIT_CASE(resume_needs_matching_uuid_and_generation_test),
+	KUNIT_CASE(requests_are_resent_to_new_owner_test),
+	KUNIT_CASE(submit_queue_is_bounded_test),
+	KUNIT_CASE(local_message_must_match_oldest_submit_test),
+	KUNIT_CASE(delivery_positions_must_be_consecutive_test),
+	KUNIT_CASE(submit_during_publish_belongs_to_new_view_test),
+	KUNIT_CASE(fence_result_is_queued_until_acked_test),
+	KUNIT_CASE(result_for_wrong_request_is_rejected_test),
 	{}
 };
 

@@ -20,7 +20,7 @@ static u8 *buffer;
 static u16 family;
 static const struct vcs_uuid uuid = { .id = "history" };
 
-void daemon_open_at(struct kunit *test, struct daemon *d, u32 portid)
+void daemon_open_at_port(struct kunit *test, struct daemon *d, u32 portid)
 {
 	struct sockaddr_nl any = { .nl_family = AF_NETLINK, .nl_pid = portid };
 	int on = 1;
@@ -40,7 +40,7 @@ void daemon_open_at(struct kunit *test, struct daemon *d, u32 portid)
 
 void daemon_open(struct kunit *test, struct daemon *d)
 {
-	daemon_open_at(test, d, 0);
+	daemon_open_at_port(test, d, 0);
 }
 
 u32 daemon_port(struct kunit *test, struct daemon *d)
@@ -76,7 +76,7 @@ static void begin_msg(int type, int cmd)
 }
 
 /* Add a 64-bit attribute without a padding attribute, as user space does. */
-void daemon_put64(int attr, u64 value)
+void daemon_put_u64(int attr, u64 value)
 {
 	nla_put(daemon_out, attr, sizeof(value), &value);
 }
@@ -86,7 +86,7 @@ void daemon_begin(struct daemon *d, int cmd)
 	begin_msg(family, cmd);
 	nla_put_string(daemon_out, VCS_UB_A_CLUSTER, BRIDGED);
 	if (cmd != VCS_UB_CMD_CLAIM && cmd != VCS_UB_CMD_GET)
-		daemon_put64(VCS_UB_A_COOKIE, d->cookie);
+		daemon_put_u64(VCS_UB_A_COOKIE, d->cookie);
 }
 
 static void parse_attrs(struct daemon *d, struct nlmsghdr *nlh)
@@ -229,7 +229,7 @@ int daemon_claim(struct daemon *d, u32 deadline_ms)
 	return daemon_send(d);
 }
 
-int daemon_get(struct daemon *d)
+int daemon_send_get(struct daemon *d)
 {
 	d->suspended = false;
 	d->grace_left_ms = 0;
@@ -259,7 +259,7 @@ void daemon_drain(struct daemon *d)
 void daemon_put_view_id(u64 generation)
 {
 	nla_put(daemon_out, VCS_UB_A_UUID, VCS_UUID_LEN, uuid.id);
-	daemon_put64(VCS_UB_A_GENERATION, generation);
+	daemon_put_u64(VCS_UB_A_GENERATION, generation);
 }
 
 void daemon_put_member(u32 nodeid, u64 incarnation, u64 joined)
@@ -267,8 +267,8 @@ void daemon_put_member(u32 nodeid, u64 incarnation, u64 joined)
 	struct nlattr *nest = nla_nest_start(daemon_out, VCS_UB_A_MEMBER);
 
 	nla_put_u32(daemon_out, VCS_UB_NODE_A_NODEID, nodeid);
-	daemon_put64(VCS_UB_NODE_A_INCARNATION, incarnation);
-	daemon_put64(VCS_UB_NODE_A_JOINED_GENERATION, joined);
+	daemon_put_u64(VCS_UB_NODE_A_INCARNATION, incarnation);
+	daemon_put_u64(VCS_UB_NODE_A_JOINED_GENERATION, joined);
 	nla_put_u32(daemon_out, VCS_UB_NODE_A_VOTES, 1);
 	nla_nest_end(daemon_out, nest);
 }
@@ -313,14 +313,14 @@ int daemon_deliver(struct daemon *d, u64 generation, u64 position)
 {
 	daemon_begin(d, VCS_UB_CMD_DELIVER);
 	daemon_put_view_id(generation);
-	daemon_put64(VCS_UB_A_POSITION, position);
+	daemon_put_u64(VCS_UB_A_POSITION, position);
 	nla_put_u32(daemon_out, VCS_UB_A_FROM, 1);
-	daemon_put64(VCS_UB_A_SEQ, d->seq);
+	daemon_put_u64(VCS_UB_A_SEQ, d->seq);
 	nla_put(daemon_out, VCS_UB_A_DATA, d->len, d->data);
 	return daemon_send(d);
 }
 
-void daemon_await(struct kunit *test, struct daemon *d, int cmd)
+void daemon_await_request(struct kunit *test, struct daemon *d, int cmd)
 {
 	int ms;
 
@@ -349,7 +349,7 @@ void daemon_await_claim(struct kunit *test, struct daemon *d, u32 deadline_ms)
 		usleep_range(900, 1100);
 	}
 	KUNIT_ASSERT_EQ(test, err, 0);
-	daemon_await(test, d, VCS_UB_CMD_JOIN);
+	daemon_await_request(test, d, VCS_UB_CMD_JOIN);
 }
 
 /* The core first submits a message announcing that this node can fence, so deliver that too. */
@@ -357,7 +357,7 @@ void world_become_member(struct kunit *test, u32 deadline_ms)
 {
 	daemon_await_claim(test, &one, deadline_ms);
 	KUNIT_ASSERT_EQ(test, daemon_send_view(&one, 1, 0), 0);
-	daemon_await(test, &one, VCS_UB_CMD_SUBMIT);
+	daemon_await_request(test, &one, VCS_UB_CMD_SUBMIT);
 	KUNIT_ASSERT_EQ(test, daemon_deliver(&one, 1, 1), 0);
 	KUNIT_ASSERT_EQ(test, daemon_send_quorate(&one, VCS_UB_CMD_QUORATE, 1, true), 0);
 	KUNIT_ASSERT_EQ(test, READ_ONCE(bridged->state), VCS_CLUSTER_MEMBER);
@@ -413,7 +413,7 @@ int world_init(struct kunit *test)
 
 void world_exit(struct kunit *test)
 {
-	fake_end(test, bridged);
+	fake_end_cluster(test, bridged);
 	vcs_unregister_fence_method(&fake_method);
 	daemon_close(&one);
 	daemon_close(&two);

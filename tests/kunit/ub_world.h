@@ -26,7 +26,7 @@ struct daemon {
 	struct file *file;
 	struct socket *sock;
 	u64 cookie;
-	u64 seq;		/* of the last request */
+	u64 seq;		/* sequence number of the last request */
 	int last_cmd;		/* command of the last request */
 	u8 data[VCS_USERBRIDGE_DATA_MAX];
 	u32 len;		/* length of @data */
@@ -35,7 +35,7 @@ struct daemon {
 	u32 nr_members, state_len;
 	bool out_of_order;	/* a sequence number did not increase */
 	u32 nr_requests, nr_dumped, overruns;
-	u32 owner, pending;	/* these and @grace_left_ms: from the last GET reply */
+	u32 owner, pending;	/* from the last GET reply, like @grace_left_ms */
 	u64 grace_left_ms;
 	u64 attrs[VCS_UB_A_MAX + 1];	/* first 8 bytes of each attribute; 1 for a flag */
 	char extack[128];	/* text of the last extended ack */
@@ -55,12 +55,12 @@ int world_submit(u8 number);
 u64 world_incarnation(void);
 
 void daemon_open(struct kunit *test, struct daemon *d);
-void daemon_open_at(struct kunit *test, struct daemon *d, u32 portid);
+void daemon_open_at_port(struct kunit *test, struct daemon *d, u32 portid);
 u32 daemon_port(struct kunit *test, struct daemon *d);
 void daemon_close(struct daemon *d);
 
 void daemon_begin(struct daemon *d, int cmd);
-void daemon_put64(int attr, u64 value);
+void daemon_put_u64(int attr, u64 value);
 void daemon_put_view_id(u64 generation);
 void daemon_put_member(u32 nodeid, u64 incarnation, u64 joined);
 void daemon_begin_view(struct daemon *d, u64 generation);
@@ -70,13 +70,13 @@ int daemon_send(struct daemon *d);
 /* These build and send a complete command, and return the error code of the reply. */
 int daemon_claim(struct daemon *d, u32 deadline_ms);
 /*
- * The view contains the local node. Unless @node2_joined is 0, it also contains node 2, which
- * joined in generation @node2_joined.
+ * Send a view that contains the local node. Unless @node2_joined is 0, the view also contains node
+ * 2, which joined in generation @node2_joined.
  */
 int daemon_send_view(struct daemon *d, u64 generation, u64 node2_joined);
 int daemon_send_quorate(struct daemon *d, int cmd, u64 generation, bool quorate);
 int daemon_send_cmd(struct daemon *d, int cmd);
-int daemon_get(struct daemon *d);
+int daemon_send_get(struct daemon *d);
 /* Return the number of bridged clusters. */
 u32 daemon_count_clusters(struct daemon *d);
 /* Deliver the message of the last SUBMIT. */
@@ -84,7 +84,7 @@ int daemon_deliver(struct daemon *d, u64 generation, u64 position);
 
 /* Read everything from the socket, and record the last request. */
 void daemon_drain(struct daemon *d);
-void daemon_await(struct kunit *test, struct daemon *d, int cmd);
+void daemon_await_request(struct kunit *test, struct daemon *d, int cmd);
 /* Retry CLAIM until the provider's join() has returned, then wait for the JOIN request. */
 void daemon_await_claim(struct kunit *test, struct daemon *d, u32 deadline_ms);
 

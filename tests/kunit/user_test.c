@@ -15,14 +15,14 @@
 #include "suite.h"
 
 #define MAX_WAIT_MS	5000
-#define TIMEOUT_MS	3000	/* time until an unresponsive client counts as stalled */
+#define TIMEOUT_MS	3000	/* time until an unresponsive client is declared stalled */
 
 struct client {
 	struct socket *sock;
 	u64 cookie;
 	enum vcs_listener_cb call;	/* the last callback */
 	u64 number;			/* number of the last callback */
-	u64 seq;			/* of the last start */
+	u64 seq;			/* recovery of the last start callback */
 	struct vcs_user_last_start last_start;
 	bool manual;			/* do not complete stop and start automatically */
 	int start_error;
@@ -102,7 +102,7 @@ static int record_callback(const struct vcs_user_call *call, void *arg)
 }
 
 /* Acknowledge the last callback and fetch the next one. Return false if none is pending. */
-static bool client_fetch(struct client *c)
+static bool client_fetch_callback(struct client *c)
 {
 	if (vcs_user_next_callback(c->cookie, c->number, record_callback, c))
 		return false;
@@ -119,7 +119,7 @@ static void expect_trace(struct kunit *test, struct client *c, const char *text)
 	int ms;
 
 	for (ms = 0; ms < MAX_WAIT_MS && strcmp(c->trace, text); ms++)
-		if (!client_fetch(c))
+		if (!client_fetch_callback(c))
 			usleep_range(900, 1100);
 	KUNIT_EXPECT_STREQ(test, c->trace, text);
 	c->trace[0] = '\0';
@@ -160,14 +160,14 @@ static void expect_start(struct kunit *test)
 }
 
 /* Set up a running group of the local client and nodes 2 and 3. */
-static int init(struct kunit *test)
+static int user_test_init(struct kunit *test)
 {
 	client = test_alloc(test, 2 * sizeof(*client));
 	other = client + 1;
 	KUNIT_ASSERT_EQ(test, 0, fake_provider_register());
 	cluster = fake_join_as_member(test, NULL);
-	fake_add(2);
-	fake_add(3);
+	fake_add_node(2);
+	fake_add_node(3);
 	fake_publish_quorate(test);
 	KUNIT_ASSERT_EQ(test, 0, client_join(test, client, true));
 	KUNIT_EXPECT_EQ(test, 0, client->last_start.recovery_seq);
@@ -186,13 +186,13 @@ static int init(struct kunit *test)
 	return 0;
 }
 
-static void exit(struct kunit *test)
+static void user_test_exit(struct kunit *test)
 {
 	vcs_user_leave(client->cookie);
 	vcs_user_leave(other->cookie);
 	client_close(client);
 	client_close(other);
-	fake_end(test, cluster);
+	fake_end_cluster(test, cluster);
 	fake_provider_unregister();
 }
 
@@ -201,7 +201,7 @@ static void exit(struct kunit *test)
  * message of that recovery. The recovery is superseded before the client acknowledges the message.
  * That acknowledgment must not consume the next message.
  */
-static void superseded_message_test(struct kunit *test)
+static void ack_of_superseded_message_keeps_next_message_test(struct kunit *test)
 {
 	fake_peer_leave(2, "a");
 	client->manual = true;
@@ -221,7 +221,7 @@ static void superseded_message_test(struct kunit *test)
 	expect_trace(test, client, "finish;1:next;");
 }
 
-static void client_wait_condition_test(struct kunit *test)
+static void client_waiting_for_text_is_reported_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_waiting_for(client->cookie, "tcp:2"));
 	expect_waiting(test, "tcp:2");
@@ -243,8 +243,8 @@ static void client_wait_condition_test(struct kunit *test)
 	expect_waiting(test, "stop");
 }
 
-/* A client with a pending callback is considered stalled after its timeout of inactivity. */
-static void stalled_client_evicts_test(struct kunit *test)
+/* A client is declared stalled if it has a pending callback and stays inactive for its timeout. */
+static void stalled_client_evicts_node_test(struct kunit *test)
 {
 	client->manual = true;
 	fake_peer_leave(2, "a");
@@ -259,9 +259,9 @@ static void stalled_client_evicts_test(struct kunit *test)
 }
 
 /* A client without pending callbacks never times out. */
-static void idle_client_no_timeout_test(struct kunit *test)
+static void idle_client_does_not_time_out_test(struct kunit *test)
 {
-	client_fetch(client);
+	client_fetch_callback(client);
 	msleep(10 * TIMEOUT_MS);
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 	fake_peer_send(2, "a", false, "hello");
@@ -272,7 +272,7 @@ static void idle_client_no_timeout_test(struct kunit *test)
  * A stalled client that is clean (has no state to recover) is unregistered, and the node is not
  * evicted.
  */
-static void stalled_clean_client_test(struct kunit *test)
+static void stalled_clean_client_is_unregistered_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_dirty(client->cookie, false));
 	fake_peer_send(2, "a", false, "hello");
@@ -285,7 +285,7 @@ static void stalled_clean_client_test(struct kunit *test)
  * If a client with state to recover (a dirty client) exits and no other client takes over, the node
  * is evicted.
  */
-static void dirty_client_exit_evicts_test(struct kunit *test)
+static void dirty_client_exit_evicts_node_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_dirty(client->cookie, false));
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_set_dirty(client->cookie, true));
@@ -299,7 +299,7 @@ static void dirty_client_exit_evicts_test(struct kunit *test)
 }
 
 /* S5: after a forced leave abandons a listener, the incarnation is not reported as drained. */
-static void abandoned_listener_test(struct kunit *test)
+static void abandoned_listener_is_not_reported_as_drained_test(struct kunit *test)
 {
 	struct vcs_join_info info;
 
@@ -311,7 +311,7 @@ static void abandoned_listener_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, info.prev_incarnations[0] | info.prev_incarnations[1], 0);
 }
 
-static void client_takeover_test(struct kunit *test)
+static void new_client_takes_over_listener_test(struct kunit *test)
 {
 	const struct vcs_user_options another_level = {
 		.level = VCS_LEVEL_FS, .timeout_ms = TIMEOUT_MS,
@@ -350,7 +350,7 @@ static void client_takeover_test(struct kunit *test)
  * dequeued but before it runs. The new client took no part in that recovery, so it must not receive
  * that finish().
  */
-static void takeover_during_finish_test(struct kunit *test)
+static void new_client_gets_no_stale_finish_test(struct kunit *test)
 {
 	struct vcs_listener_state *st = first_listener();
 
@@ -358,7 +358,7 @@ static void takeover_during_finish_test(struct kunit *test)
 	KUNIT_ASSERT_EQ(test, 0, client_join(test, other, true));
 	st->ops->finish(st->listener);
 	expect_trace(test, other, "stop;");
-	KUNIT_EXPECT_FALSE(test, client_fetch(other));
+	KUNIT_EXPECT_FALSE(test, client_fetch_callback(other));
 	expect_waiting(test, "stop:2");
 	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	fake_peer_report_step(3, "a", VCS_STEP_STOPPED);
@@ -372,7 +372,7 @@ static void takeover_during_finish_test(struct kunit *test)
  * Callbacks stay in order however late they are fetched. A client cannot complete a stop that it
  * has not fetched.
  */
-static void late_fetch_test(struct kunit *test)
+static void callbacks_fetched_late_stay_in_order_test(struct kunit *test)
 {
 	fake_peer_send(2, "a", false, "before");
 	fake_peer_leave(2, "a");
@@ -386,7 +386,7 @@ static void late_fetch_test(struct kunit *test)
 }
 
 /* A client that has withdrawn no longer times out while the other members recover its state. */
-static void withdraw_test(struct kunit *test)
+static void withdrawn_client_does_not_time_out_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_withdraw(client->cookie));
 	fake_peer_send(2, "a", false, "for the others");
@@ -402,7 +402,7 @@ static void withdraw_test(struct kunit *test)
  * A client whose first start fails has no state to recover. It withdraws, and its exit evicts no
  * node.
  */
-static void failed_first_start_test(struct kunit *test)
+static void failed_first_start_withdraws_client_test(struct kunit *test)
 {
 	fake_peer_leave(2, "a");
 	fake_peer_leave(3, "a");
@@ -415,7 +415,7 @@ static void failed_first_start_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 }
 
-static void failed_later_start_test(struct kunit *test)
+static void failed_later_start_evicts_node_test(struct kunit *test)
 {
 	client->start_error = -EIO;
 	fake_peer_leave(2, "a");
@@ -427,17 +427,17 @@ static void failed_later_start_test(struct kunit *test)
  * Return the reference count of vcs.ko while no callback runs, because a running callback also
  * holds a reference. msleep() suffices: the virtual clock advances only when all work has run.
  */
-static int idle_core_refcount(void)
+static int core_refcount_when_idle(void)
 {
 	msleep(50);
 	return module_refcount(first_listener()->owner);
 }
 
 /* A rejected listener can outlive its cluster, so it must hold its own reference to vcs.ko. */
-static void rejected_client_test(struct kunit *test)
+static void rejected_listener_pins_core_module_test(struct kunit *test)
 {
 	const struct vcs_user_options options = { .level = VCS_LEVEL_FS, .timeout_ms = TIMEOUT_MS };
-	int before = idle_core_refcount();
+	int before = core_refcount_when_idle();
 
 	KUNIT_ASSERT_EQ(test, -EBUSY, client_join(test, other, true));
 	fake.hold_msgs = true;
@@ -446,13 +446,13 @@ static void rejected_client_test(struct kunit *test)
 	fake_peer_join(2, "b", VCS_LEVEL_LOCK);
 	fake_release_msgs();
 	expect_trace(test, other, SPY_ENDED(EINVAL));
-	KUNIT_EXPECT_GT(test, idle_core_refcount(), before);
+	KUNIT_EXPECT_GT(test, core_refcount_when_idle(), before);
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_leave(other->cookie));
-	KUNIT_EXPECT_EQ(test, idle_core_refcount(), before);
+	KUNIT_EXPECT_EQ(test, core_refcount_when_idle(), before);
 }
 
 /* A client that never started has no state, so its exit does not evict the node. */
-static void never_started_test(struct kunit *test)
+static void exit_of_unstarted_client_does_not_evict_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, vcs_user_leave(client->cookie));
 	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
@@ -463,7 +463,7 @@ static void never_started_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 }
 
-static void group_limit_test(struct kunit *test)
+static void user_groups_are_limited_to_half_test(struct kunit *test)
 {
 	struct vcs_user_options options = { .level = VCS_LEVEL_USER, .timeout_ms = TIMEOUT_MS };
 	char name[16];
@@ -483,23 +483,23 @@ static void group_limit_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(group_limit_test),
-	KUNIT_CASE(never_started_test),
-	KUNIT_CASE(late_fetch_test),
-	KUNIT_CASE(withdraw_test),
-	KUNIT_CASE(failed_first_start_test),
-	KUNIT_CASE(failed_later_start_test),
-	KUNIT_CASE(rejected_client_test),
-	KUNIT_CASE(dirty_client_exit_evicts_test),
-	KUNIT_CASE(abandoned_listener_test),
-	KUNIT_CASE(client_takeover_test),
-	KUNIT_CASE(takeover_during_finish_test),
-	KUNIT_CASE(superseded_message_test),
-	KUNIT_CASE(client_wait_condition_test),
-	KUNIT_CASE(stalled_client_evicts_test),
-	KUNIT_CASE(idle_client_no_timeout_test),
-	KUNIT_CASE(stalled_clean_client_test),
+	KUNIT_CASE(user_groups_are_limited_to_half_test),
+	KUNIT_CASE(exit_of_unstarted_client_does_not_evict_test),
+	KUNIT_CASE(callbacks_fetched_late_stay_in_order_test),
+	KUNIT_CASE(withdrawn_client_does_not_time_out_test),
+	KUNIT_CASE(failed_first_start_withdraws_client_test),
+	KUNIT_CASE(failed_later_start_evicts_node_test),
+	KUNIT_CASE(rejected_listener_pins_core_module_test),
+	KUNIT_CASE(dirty_client_exit_evicts_node_test),
+	KUNIT_CASE(abandoned_listener_is_not_reported_as_drained_test),
+	KUNIT_CASE(new_client_takes_over_listener_test),
+	KUNIT_CASE(new_client_gets_no_stale_finish_test),
+	KUNIT_CASE(ack_of_superseded_message_keeps_next_message_test),
+	KUNIT_CASE(client_waiting_for_text_is_reported_test),
+	KUNIT_CASE(stalled_client_evicts_node_test),
+	KUNIT_CASE(idle_client_does_not_time_out_test),
+	KUNIT_CASE(stalled_clean_client_is_unregistered_test),
 	{}
 };
 
-VCS_TEST_SUITE(user, cases, .init = init, .exit = exit);
+VCS_TEST_SUITE(user, cases, .init = user_test_init, .exit = user_test_exit);

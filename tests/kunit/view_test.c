@@ -71,7 +71,7 @@ static void test_exit(struct kunit *test)
 	vcs_view_put(old);
 }
 
-static void valid_view_test(struct kunit *test)
+static void valid_view_is_accepted_test(struct kunit *test)
 {
 	struct draft draft;
 	const char *reason;
@@ -82,7 +82,7 @@ static void valid_view_test(struct kunit *test)
 }
 
 /* A node's first view is not checked against a previous view. */
-static void first_view_test(struct kunit *test)
+static void first_view_is_validated_on_its_own_test(struct kunit *test)
 {
 	struct draft draft;
 	const char *reason;
@@ -297,7 +297,7 @@ static const struct {
 	{ list_absent_node, -EPROTO },
 };
 
-static void invalid_views_test(struct kunit *test)
+static void invalid_views_are_rejected_test(struct kunit *test)
 {
 	struct draft draft;
 	const char *reason;
@@ -316,7 +316,7 @@ static void invalid_views_test(struct kunit *test)
 }
 
 /* Publishing the previous view again is refused as stale. */
-static void old_generation_test(struct kunit *test)
+static void repeated_generation_is_stale_test(struct kunit *test)
 {
 	struct vcs_view_update update = {
 		.generation = 7,
@@ -330,7 +330,7 @@ static void old_generation_test(struct kunit *test)
 }
 
 /* The node IDs have gaps before, between and after the members. */
-static void member_lookup_test(struct kunit *test)
+static void member_lookup_handles_sparse_nodeids_test(struct kunit *test)
 {
 	static const u32 nodeids[] = { 3, 4, 7, 8, 9, 200, U32_MAX };
 	struct vcs_view *view = vcs_view_alloc(ARRAY_SIZE(nodeids));
@@ -353,11 +353,11 @@ static void member_lookup_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(member_lookup_test),
-	KUNIT_CASE(valid_view_test),
-	KUNIT_CASE(first_view_test),
-	KUNIT_CASE(invalid_views_test),
-	KUNIT_CASE(old_generation_test),
+	KUNIT_CASE(member_lookup_handles_sparse_nodeids_test),
+	KUNIT_CASE(valid_view_is_accepted_test),
+	KUNIT_CASE(first_view_is_validated_on_its_own_test),
+	KUNIT_CASE(invalid_views_are_rejected_test),
+	KUNIT_CASE(repeated_generation_is_stale_test),
 	{}
 };
 

@@ -41,7 +41,7 @@ static struct {
 	bool cases, keep_going, require_coverage;
 } args = { .from = 1, .seeds = 100 };
 
-static void print_line(const char *prefix, const char *fmt, va_list ap)
+static void print_timestamped_line(const char *prefix, const char *fmt, va_list ap)
 {
 	if (model->now_ns)
 		printf("[%11.6f] ", model->now_ns() / 1e9);
@@ -57,7 +57,7 @@ void model_log(const char *fmt, ...)
 	if (!model_verbose)
 		return;
 	va_start(ap, fmt);
-	print_line("", fmt, ap);
+	print_timestamped_line("", fmt, ap);
 	va_end(ap);
 }
 
@@ -66,12 +66,12 @@ void model_fail(const char *fmt, ...)
 	va_list ap;
 
 	va_start(ap, fmt);
-	print_line("FAILED: ", fmt, ap);
+	print_timestamped_line("FAILED: ", fmt, ap);
 	va_end(ap);
 	_exit(EXIT_FAILURE);
 }
 
-static struct counter *find_counter(const char *event)
+static struct counter *find_or_add_counter(const char *event)
 {
 	struct counter *counter;
 
@@ -86,12 +86,12 @@ static struct counter *find_counter(const char *event)
 
 void model_cover(const char *event, uint64_t count)
 {
-	find_counter(event)->count += count;
+	find_or_add_counter(event)->count += count;
 }
 
 void model_require(const char *event)
 {
-	find_counter(event)->required = true;
+	find_or_add_counter(event)->required = true;
 }
 
 /* Returns false if required coverage is missing. */

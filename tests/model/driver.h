@@ -40,7 +40,7 @@ struct model {
 };
 
 extern bool model_verbose;
-/* The running case, for cases that share one function. */
+/* The current case. Lets several cases share one function. */
 extern const struct model_case *model_current_case;
 
 /* Returns the exit status for main(). */

@@ -10,7 +10,7 @@ import support
 
 
 class Model:
-    """A built model. The options of its methods go to the program."""
+    """A built model. Its methods pass their options to the program as arguments."""
 
     def __init__(self, program, tally):
         self._program = program
@@ -25,7 +25,7 @@ class Model:
     @staticmethod
     def _require_success(result):
         if result.returncode:
-            # The cases that passed must not push a failure out of the excerpt.
+            # Only the end of the output is shown, so drop the lines of passed cases.
             output = re.sub(r'^ok \S+\n', '', result.stdout, flags=re.MULTILINE)
             pytest.fail(output[-8000:], pytrace=False)
 

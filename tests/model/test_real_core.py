@@ -6,7 +6,7 @@ import math
 import pytest
 
 
-def runs(*rows):
+def parametrize_tiers(*rows):
     """Parametrise a test with rows of (tier, build variant, number of seeds).
 
     The seeds of each row follow those of the previous row, so no seed runs twice.
@@ -29,8 +29,8 @@ def build(model):
 def run_seeds(request, build, seed, fresh_seed, variant):
     kind, offset, count = variant
     fresh = seed == fresh_seed
-    # Fresh seeds can expose unrelated bugs. Run fewer of them outside the release
-    # tier, so that a failure there is usually caused by the change under test.
+    # Fresh seeds can expose old bugs that are unrelated to the change under test.
+    # Outside the release tier, run only a quarter as many.
     if fresh and not request.node.get_closest_marker('release'):
         count = math.ceil(count / 4)
     # Require coverage only of 50 or more fixed seeds: other runs may miss a rare event.
@@ -38,14 +38,14 @@ def run_seeds(request, build, seed, fresh_seed, variant):
                                                     coverage=count >= 50 and not fresh)
 
 
-@runs(('quick', 'asan', 8), ('check', 'fast', 50), ('slow', 'tsan', 15),
-      ('release', 'asan', 1000), ('release', 'tsan', 200))
-def test_listeners(run_seeds):
+@parametrize_tiers(('quick', 'asan', 8), ('check', 'fast', 50), ('slow', 'tsan', 15),
+                   ('release', 'asan', 1000), ('release', 'tsan', 200))
+def test_listeners_survive_random_faults(run_seeds):
     run_seeds('listeners')
 
 
-@runs(('quick', 'asan', 2), ('check', 'fast', 70), ('slow', 'fast', 60),
-      ('release', 'fast', 2000), ('release', 'asan', 100))
+@parametrize_tiers(('quick', 'asan', 2), ('check', 'fast', 70), ('slow', 'fast', 60),
+                   ('release', 'fast', 2000), ('release', 'asan', 100))
 def test_dlmd(run_seeds):
     run_seeds('dlmd')
 
@@ -55,8 +55,8 @@ def test_dlmd_cases(build, seed):
     build('dlmd', 'asan').run_cases('model/dlmd', seed)
 
 
-@runs(('quick', 'asan', 3), ('check', 'fast', 90), ('slow', 'fast', 80),
-      ('release', 'fast', 3000), ('release', 'asan', 200))
+@parametrize_tiers(('quick', 'asan', 3), ('check', 'fast', 90), ('slow', 'fast', 80),
+                   ('release', 'fast', 3000), ('release', 'asan', 200))
 def test_guestd(run_seeds):
     run_seeds('guestd')
 

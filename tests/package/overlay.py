@@ -57,18 +57,18 @@ class Overlay:
         (self.root / name).parent.mkdir(parents=True, exist_ok=True)
         (self.root / name).write_text(text)
 
-    def new_files(self):
+    def list_new_files(self):
         # Skip character devices, which overlayfs uses as whiteouts for removed files.
         names = support.run('find', '!', '-type', 'd', '!', '-type', 'c', '-printf', '%P\n',
                             cwd=self.root.with_name('upper'))
         return {name for name in names.splitlines() if not BOOKKEEPING.match(name)}
 
 
-def stock_release():
+def stock_kernel_release():
     return pathlib.Path(support.run(support.SCRIPTS / 'kernel-headers', '-d')).parent.name
 
 
-def add_repository(machine):
+def add_apt_repository(machine):
     machine.write('etc/apt/sources.list.d/vcs.list', 'deb [trusted=yes] file:/mnt ./\n')
     machine.run(f'{APT} update -o Dir::Etc::sourcelist=sources.list.d/vcs.list '
                 '-o Dir::Etc::sourceparts=- -o APT::Get::List-Cleanup=0')
@@ -90,7 +90,7 @@ def add_dkms_module(machine, name, files):
     machine.run(f'dkms add {name}/1.0')
 
 
-def vcsctl_findings(machine, subject, release):
+def vcsctl_check_output(machine, subject, release):
     """Return what "vcsctl check" reports about a kernel that is newer than the running one."""
     output = machine.run("unshare --net sh -c 'ip address add 192.0.2.1 dev lo; "
                          "setarch --uname-2.6 vcsctl check' || true")

@@ -103,7 +103,7 @@ class Console:
         self.run('mokutil --timeout -1; '
                  '(echo secret; echo secret) | mokutil --import /var/lib/dkms/mok.pub')
         self.type('reboot -f\n')
-        # Each pattern is the last text of a screen.
+        # Each pattern matches the end of one MokManager screen.
         for pattern, keys in (('Enroll MOK.*Enroll hash from disk', DOWN + ENTER),
                               ('View key 0.*Continue', DOWN + ENTER),
                               (r'Enroll the key\(s\)\?.*Yes', DOWN + ENTER),

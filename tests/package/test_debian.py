@@ -7,8 +7,8 @@ import re
 import pytest
 
 import support
-from package.overlay import (APT, add_dkms_module, add_repository, install_dkms, stock_release,
-                             vcsctl_findings)
+from package.overlay import (APT, add_apt_repository, add_dkms_module, install_dkms,
+                             stock_kernel_release, vcsctl_check_output)
 from stack.debian import guide
 
 # Run on one worker, so that the first test compiles the modules and the others hit ccache.
@@ -33,12 +33,12 @@ MODULE_LICENSE("GPL");
 '''
 
 
-def test_lintian():
+def test_packages_pass_lintian():
     support.run('lintian', '--allow-root', '--fail-on', 'error,warning',
                 *support.debian_packages().glob('*.changes'))
 
 
-def check_kernel_without_headers(machine):
+def check_missing_headers_advice(machine):
     """Verify that vcsctl advises installing the headers if the running kernel lacks them."""
     running = os.uname().release
     machine.run(f'mkdir -p /lib/modules/{running}/kernel; {HEADER_HOOKS} {running}')
@@ -80,22 +80,22 @@ def check_failed_module_build_is_not_fatal(machine, release):
 
 
 def test_install_upgrade_and_purge(machine):
-    """These steps share one test, because each installation makes DKMS compile the modules."""
-    release = stock_release()
+    """Install, upgrade and purge in one test, so that DKMS compiles the modules only once."""
+    release = stock_kernel_release()
     packages = machine.run("sed -n 's/^Package: //p' /mnt/Packages | xargs")
-    add_repository(machine)
+    add_apt_repository(machine)
     # DKMS 3.2 runs depmod only for a kernel that already has a module index, so create one.
     machine.run(f'depmod {release}')
     # Install the dependencies before recording the file list, because the purge keeps them.
     machine.run(f'{APT} install corosync dkms nftables')
-    before = machine.new_files()
+    before = machine.list_new_files()
 
     machine.run(f'{APT} install {packages}')
     machine.run(f'modinfo -k {release} vcs vcs_cman vcs_userbridge vcs_reserve; vcsctl --version')
     # The manual's scripts and fonts are links to the files of other packages.
     assert not machine.run('cd /usr/share/doc/vcs-doc/html; test -s index.html; find -xtype l')
     if os.uname().release != release:
-        check_kernel_without_headers(machine)
+        check_missing_headers_advice(machine)
     check_secure_boot_advice(machine)
     check_report_has_no_secrets(machine)
     # Skip vcs-dkms, whose upgrade would only compile the modules again.
@@ -103,10 +103,10 @@ def test_install_upgrade_and_purge(machine):
     check_failed_module_build_is_not_fatal(machine, release)
 
     machine.run(f'{APT} purge {packages}')
-    assert machine.new_files() == before
+    assert machine.list_new_files() == before
 
 
-def prepare_own_module(machine, release):
+def prepare_external_module(machine, release):
     """Create /tmp/my as the manual describes, and return the command that builds it."""
     kbuild, (command,) = guide(BUILDING, 'Building a module')
     machine.write('tmp/my/Kbuild', '\n'.join([*kbuild, '']))
@@ -115,7 +115,7 @@ def prepare_own_module(machine, release):
 
 
 def check_out_of_tree_builds(machine, release):
-    build = prepare_own_module(machine, release)
+    build = prepare_external_module(machine, release)
     machine.run('cp -r /tmp/my /tmp/nested; echo obj-m += sub/ >>/tmp/nested/Kbuild')
     machine.write('tmp/nested/sub/Kbuild', 'obj-m += inner.o\n')
     machine.write('tmp/nested/sub/inner.c', CONSUMER)
@@ -133,14 +133,14 @@ def check_out_of_tree_builds(machine, release):
 @pytest.mark.parametrize('suite', [
     pytest.param(None, id='own'),
     *(pytest.param(suite, marks=pytest.mark.release) for suite in ('bookworm', 'trixie'))])
-def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
+def test_new_kernel_gets_modules_despite_broken_dkms_module(machine, suite):
     """A new kernel gets the VCS modules although an unrelated DKMS module fails to build.
 
     A third DKMS module depends on VCS, as building.rst describes, and must be built as well.
     """
-    release = stock_release()
+    release = stock_kernel_release()
     modules = f'/lib/modules/{release}'
-    add_repository(machine)
+    add_apt_repository(machine)
     install_dkms(machine, suite)
     machine.run(f'mv {modules} /tmp/modules')
     machine.run(f'{APT} install vcs-dkms vcs-tools libvcs-dev')
@@ -154,15 +154,16 @@ def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
 
     # Simulate a kernel installation that was interrupted after unpacking, before any hook ran.
     machine.run(f'mv /tmp/modules {modules}; mkdir -p {modules}/kernel; depmod {release}')
-    report = vcsctl_findings(machine, 'module', release)
-    assert 'VCS is not built for Linux' in machine.run(f'! {prepare_own_module(machine, release)}')
+    report = vcsctl_check_output(machine, 'module', release)
+    assert 'VCS is not built for Linux' in machine.run(
+        f'! {prepare_external_module(machine, release)}')
 
     assert 'broken' in machine.run(f'! {HEADER_HOOKS} {release}')
     machine.run(f'modinfo -k {release} vcs vcs_cman vcs_userbridge vcs_reserve')
     for module in 'vcs_template', 'consumer_template':
         assert machine.run(f'modinfo -k {release} -F depends {module}') == 'vcs'
     assert re.match('FAIL .*/usr/lib/vcs/dkms-build', report)
-    assert not vcsctl_findings(machine, 'module', release)
+    assert not vcsctl_check_output(machine, 'module', release)
 
     check_out_of_tree_builds(machine, release)
 
@@ -170,4 +171,4 @@ def test_new_kernel_gets_modules_beside_other_dkms_modules(machine, suite):
     machine.run("echo '$(error broken)' >>$(echo /usr/src/vcs-[0-9]*/Kbuild); "
                 f': >$(modinfo -k {release} -n vcs)')
     assert 'the build failed' in machine.run(f'! {IMAGE_HOOKS} {release}')
-    assert re.match('FAIL .*the build failed', vcsctl_findings(machine, 'module', release))
+    assert re.match('FAIL .*the build failed', vcsctl_check_output(machine, 'module', release))

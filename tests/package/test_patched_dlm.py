@@ -8,14 +8,14 @@ import pytest
 
 import support
 from package import secure_boot
-from package.overlay import (APT, add_dkms_module, add_repository, install_dkms, stock_release,
-                             vcsctl_findings)
+from package.overlay import (APT, add_apt_repository, add_dkms_module, install_dkms,
+                             stock_kernel_release, vcsctl_check_output)
 
 pytestmark = pytest.mark.xdist_group('packages')
 
 INSTALL = f'INITRD=No {APT} --allow-downgrades --allow-change-held-packages install'
 SIGNATURE_MARK = b'~Module signature appended~\n'
-# struct module_signature, which ends with the length of the signature.
+# The size of struct module_signature, whose last field is the length of the signature.
 SIGNATURE_INFO_BYTES = 12
 BUILDING = 'vcs-dlm-dkms: building'
 
@@ -25,11 +25,11 @@ class Kernel:
 
     def __init__(self, machine, dkms_suite=None):
         self.machine = machine
-        self.release = stock_release()
+        self.release = stock_kernel_release()
         self.image = f'linux-image-{self.release}'
         self.source = 'linux-source-' + re.match(r'\d+\.\d+', self.release)[0]
         self.version = machine.run(f"dpkg-query -Wf '${{Version}}' linux-headers-{self.release}")
-        add_repository(machine)
+        add_apt_repository(machine)
         install_dkms(machine, dkms_suite)
         machine.run(f'dpkg --purge --force-all linux-source {self.source} linux-image-amd64 '
                     f'{self.image}; depmod {self.release}')
@@ -38,18 +38,18 @@ class Kernel:
     def modinfo(self, field, module='dlm'):
         return self.machine.run(f'modinfo -k {self.release} -F {field} {module}')
 
-    def findings(self):
-        return vcsctl_findings(self.machine, 'DLM', self.release)
+    def dlm_warnings(self):
+        return vcsctl_check_output(self.machine, 'DLM', self.release)
 
-    def assert_patched(self):
+    def assert_patched_dlm(self):
         assert '/updates/dkms/' in self.modinfo('filename')
         assert self.modinfo('version') == 'vcs2'
-        assert not self.findings()
+        assert not self.dlm_warnings()
 
-    def assert_stock(self, cause=None):
+    def assert_stock_dlm(self, cause=None):
         assert '/kernel/fs/dlm/' in self.modinfo('filename')
         assert not self.modinfo('version')
-        assert re.fullmatch(f'WARN .*{re.escape(cause)}.*' if cause else '', self.findings())
+        assert re.fullmatch(f'WARN .*{re.escape(cause)}.*' if cause else '', self.dlm_warnings())
 
     def build_package(self, name, version, commands):
         """Build a package from the files that the commands create, and return its path."""
@@ -84,7 +84,7 @@ class Kernel:
         return self.build_package(self.source, version, f'mkdir -p usr/src; mv /{tarball} usr/src')
 
 
-def check_signature(kernel):
+def check_module_signature(kernel):
     """Verify the module against the certificate that the administrator enrolls for Secure Boot."""
     machine, path = kernel.machine, kernel.modinfo('filename')
     machine.run(f'cp {path} /tmp/module')
@@ -107,7 +107,7 @@ def symbol_versions(kernel, option, module):
     return {name: int(crc, 16) for crc, name in re.findall(r'^(0x\w+)\s+(dlm_\w+)', output, re.M)}
 
 
-def check_gfs2_can_use_the_module(kernel):
+def check_gfs2_links_to_patched_dlm(kernel):
     """Verify that the patched DLM exports the symbol versions that the stock gfs2.ko needs."""
     needed = symbol_versions(kernel, '--show-modversions', 'gfs2')
     assert 'dlm_lock' in needed
@@ -144,25 +144,25 @@ def check_secure_boot(machine, release, directory):
 
 
 @pytest.mark.release
-def test_debian_kernel_gets_a_module_that_loads_with_secure_boot(machine, tmp_path):
+def test_patched_dlm_loads_with_secure_boot(machine, tmp_path):
     """Use Debian's real kernel image and source, and an initramfs that loads the DLM."""
     kernel = Kernel(machine)
     machine.run(f'{INSTALL} {kernel.image} vcs-dlm-dkms')
-    kernel.assert_stock(f'apt-get install {kernel.source}={kernel.version}')
+    kernel.assert_stock_dlm(f'apt-get install {kernel.source}={kernel.version}')
     machine.write('etc/initramfs-tools/conf.d/small', 'MODULES=list\nCOMPRESS=gzip\n')
     machine.write('etc/initramfs-tools/modules', 'dlm\n')
     machine.run(f'update-initramfs -c -k {kernel.release}')
     in_initramfs = f'lsinitramfs /boot/initrd.img-{kernel.release} | grep /dlm.ko'
 
     machine.run(f'{INSTALL} {kernel.source}={kernel.version}')
-    kernel.assert_patched()
-    check_signature(kernel)
-    check_gfs2_can_use_the_module(kernel)
+    kernel.assert_patched_dlm()
+    check_module_signature(kernel)
+    check_gfs2_links_to_patched_dlm(kernel)
     assert '/updates/dkms/' in machine.run(in_initramfs)
     check_secure_boot(machine, kernel.release, tmp_path)
 
     machine.run(f'{APT} remove vcs-dlm-dkms')
-    kernel.assert_stock()
+    kernel.assert_stock_dlm()
     assert '/updates/dkms/' not in machine.run(in_initramfs)
     assert not machine.run(f'dpkg --verify {kernel.image}')
 
@@ -170,56 +170,56 @@ def test_debian_kernel_gets_a_module_that_loads_with_secure_boot(machine, tmp_pa
 @pytest.mark.parametrize('dkms_suite', [
     pytest.param(None, id='own', marks=pytest.mark.slow),
     pytest.param('trixie', marks=pytest.mark.release)])
-def test_module_follows_the_versions_of_the_kernel_packages(machine, dkms_suite):
+def test_dlm_is_patched_only_if_kernel_package_versions_match(machine, dkms_suite):
     kernel = Kernel(machine, dkms_suite)
     version, newer = kernel.version, f'{kernel.version}+1'
     image, source = kernel.build_stub_image(version), kernel.build_stub_source(version)
     newer_image, newer_source = kernel.build_stub_image(newer), kernel.build_stub_source(newer)
     machine.run(f'{INSTALL} {newer_image} {newer_source}')
-    before = machine.new_files()
+    before = machine.list_new_files()
 
     machine.run(f'{INSTALL} {image} vcs-dlm-dkms')
-    kernel.assert_stock(f'apt-get install {kernel.source}={version}')
+    kernel.assert_stock_dlm(f'apt-get install {kernel.source}={version}')
 
     assert BUILDING in machine.run(f'{INSTALL} {source}')
-    kernel.assert_patched()
-    check_signature(kernel)
+    kernel.assert_patched_dlm()
+    check_module_signature(kernel)
 
     assert BUILDING not in machine.run(f'{INSTALL} {newer_source}')
-    kernel.assert_patched()
+    kernel.assert_patched_dlm()
 
-    # The newer image has the same kernel release. DKMS must not restore the stock module that it
-    # saved from the old image.
+    # Upgrade the image without changing the kernel release. The stock dlm.ko must then be that
+    # of the new image, not the copy that DKMS saved from the old image.
     machine.run(f'{INSTALL} {newer_image}')
-    kernel.assert_stock('the kernel headers do not have')
+    kernel.assert_stock_dlm('the kernel headers do not have')
     assert kernel.modinfo('description') == newer
 
     machine.run(f'{APT} purge vcs-dlm-dkms')
-    assert machine.new_files() == before
+    assert machine.list_new_files() == before
     machine.run('! ls -d /var/lib/vcs/dlm && ! ls -d /var/lib/dkms/vcs-dlm')
 
 
 @pytest.mark.release
-def test_failures_leave_the_stock_module(machine):
+def test_build_failure_keeps_stock_dlm(machine):
     kernel = Kernel(machine)
     build = '/usr/lib/vcs/dlm-dkms-build'
     source = kernel.build_stub_source(kernel.version)
     machine.run(f'{INSTALL} {source} vcs-dlm-dkms '
                 f'{kernel.build_stub_image("6.5.1-1", "6.5.0-1-amd64")}')
-    assert 'no patches for Linux 6.5' in vcsctl_findings(machine, 'DLM', '6.5.0-1-amd64')
+    assert 'no patches for Linux 6.5' in vcsctl_check_output(machine, 'DLM', '6.5.0-1-amd64')
     machine.run(f'{APT} purge linux-image-6.5.0-1-amd64; rm -rf /lib/modules/6.5.0-1-amd64')
 
     machine.run(f'echo >>/usr/src/{kernel.source}.tar.xz')
     machine.run(f'{INSTALL} {kernel.build_stub_image(kernel.version)}')
-    kernel.assert_stock('cannot unpack')
+    kernel.assert_stock_dlm('cannot unpack')
 
     machine.run('for series in /usr/src/vcs-dlm-*/patches/linux/*; do '
                 'echo broken >$series/9999-dlm-broken.patch; done')
     machine.run(f'{INSTALL} --reinstall {source}')
-    kernel.assert_stock('the build failed')
+    kernel.assert_stock_dlm('the build failed')
     assert 'does not apply' in machine.run(f'cat /var/lib/vcs/dlm/log/{kernel.release}')
     assert not machine.run('dpkg --audit')
-    assert vcsctl_findings(machine, 'module', kernel.release) == ''
+    assert vcsctl_check_output(machine, 'module', kernel.release) == ''
 
     # The build works even after the source package of an installed kernel has been purged. It also
     # works if another DKMS module fails and thereby aborts the installation of the headers.
@@ -229,14 +229,14 @@ def test_failures_leave_the_stock_module(machine):
         'dkms.conf': 'PACKAGE_NAME=broken\nPACKAGE_VERSION=1.0\nAUTOINSTALL=yes\n'
                      'BUILT_MODULE_NAME[0]=broken\nDEST_MODULE_LOCATION[0]=/updates/dkms\n'})
     machine.run(f'! {INSTALL} --reinstall linux-headers-{kernel.release}')
-    kernel.assert_patched()
+    kernel.assert_patched_dlm()
     machine.run('dkms remove broken/1.0 --all; dpkg --configure --pending')
 
     # Simulate a power failure that has left the module file empty.
     machine.run(f': >{kernel.modinfo("filename")}')
-    assert build in kernel.findings()
+    assert build in kernel.dlm_warnings()
     machine.run(build)
-    kernel.assert_patched()
+    kernel.assert_patched_dlm()
 
     machine.run(f'{APT} purge {kernel.image}')
     assert not machine.run('find /var/lib/vcs/dlm ! -type d')

@@ -26,7 +26,7 @@ def read(tree, name):
     return (tree / name).read_text(errors='replace')
 
 
-def scripts(tree, interpreter):
+def find_scripts(tree, interpreter):
     return [name for name in tracked(tree)
             if re.match(rf'#!.*[/ ]{interpreter}\s', read(tree, name))]
 

@@ -15,7 +15,7 @@ pytestmark = pytest.mark.release
 UAPI = 'include/uapi/linux/*.h'
 # Sentinels such as VCS_A_MAX may grow. They have no trailing comma, so this pattern skips them.
 ENUMERATOR = re.compile(r'^\t(VCS_\w+)(?: = \d+)?,', re.M)
-# The number of an ioctl includes the size of its argument.
+# An ioctl number encodes the size of its argument, so comparing numbers detects size changes.
 IOCTL = re.compile(r'^#define (VCS_\w+)\s+_IO', re.M)
 MACRO = re.compile(r'^#define (VCS_\w+)\s+(?!_IO|.*__VCS)(.+)', re.M)
 

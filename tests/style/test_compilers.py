@@ -28,20 +28,20 @@ def build_with_checks(tree, *command):
     """
     log = run_checkers(tree, [*command, '-k', 'W=1', 'C=2', 'CF=-D__CHECK_ENDIAN__',
                               'KCFLAGS=-Werror'])
-    # Debian may have updated gcc since it built the kernel.
+    # Ignore the warning about a different compiler: Debian updates gcc after building a kernel.
     expect_none(line for line in log if 'the compiler differs from' not in line and
                 re.search(r'(warning|error|WARNING|ERROR)[: ]|^[\w-]+-build: ', line))
     assert any(line.startswith('  CHECK ') for line in log), 'sparse did not run'
 
 
-def test_vcs_dlm_with_gcc_and_sparse():
+def test_vcs_dlm_passes_gcc_and_sparse():
     """vcs_dlm needs the patched headers. It is compiled, but not linked against the DLM."""
     kdir = support.run(support.SCRIPTS / 'kernel-headers', '-d')
     build_with_checks(TOP, 'scripts/kernel-dlm-build', '-s', kernel_source(), 'style', kdir,
                       'vcs_dlm/')
 
 
-def test_modules_with_gcc_and_sparse(tree=TOP):
+def test_modules_pass_gcc_and_sparse(tree=TOP):
     kdir = support.run(support.SCRIPTS / 'kernel-headers')
     separate = [os.path.dirname(name) for name in
                 tracked(tree, 'tests/*Kbuild', 'bench/*Kbuild', ':!tests/kunit')]
@@ -52,7 +52,7 @@ def test_modules_with_gcc_and_sparse(tree=TOP):
     assert all('GCC:' in support.run('readelf', '-p', '.comment', path) for path in modules)
 
 
-def test_consumer_in_the_readme_builds(tmp_path):
+def test_readme_example_module_builds(tmp_path):
     source, = re.findall(r'^```c\n(.*?)^```', (TOP / 'README.md').read_text(), re.M | re.S)
     (tmp_path / 'my.c').write_text(source)
     (tmp_path / 'Kbuild').write_text(f'obj-m += my.o\nccflags-y += -I{TOP}/include\n')
@@ -64,7 +64,7 @@ def test_consumer_in_the_readme_builds(tmp_path):
     assert b'depends=vcs\0' in (tmp_path / 'my.ko').read_bytes()
 
 
-def model_flags():
+def model_compiler_flags():
     """Map the files that tests/model compiles against its kernel shim to their flags."""
     out = support.BUILD / 'style-model'
     support.make('tests/model', f'out={out}', out / 'include/.made')
@@ -74,11 +74,11 @@ def model_flags():
                                           commands, re.MULTILINE)}
 
 
-def test_userspace_with_clang(tree=TOP):
-    """This also covers cman's protocol code, which the simulator compiles for user space."""
+def test_userspace_has_no_clang_warnings(tree=TOP):
+    """Also check cman's protocol code, which the simulator compiles for user space."""
     default = ['-D_GNU_SOURCE=', *(f'-I{path}' for path in INCLUDES),
                *support.run('pkg-config', '--cflags', *LIBRARIES).split()]
-    special = model_flags()
+    special = model_compiler_flags()
     for flags in special.values():
         if '-D__KERNEL__' in flags:
             flags += KERNEL_EXEMPTIONS
@@ -106,18 +106,18 @@ def run_or_skip(script, *arguments):
 @pytest.mark.parametrize('suite', [
     suite for suite in ('bookworm', 'trixie', 'sid')
     if suite != platform.freedesktop_os_release().get('VERSION_CODENAME')])
-def test_modules_for_another_debian_kernel(suite):
+def test_modules_build_for_other_debian_kernels(suite):
     run_or_skip('newer-modules', suite)
 
 
-def test_modules_and_tools_for_arm64():
+def test_modules_and_tools_build_for_arm64():
     modules, tools = map(pathlib.Path, run_or_skip('arm64-build').split()[-2:])
     for path in (modules / 'vcs/vcs.ko', modules / 'reserve_plugin/vcs_reserve.ko',
                  tools / 'vcsctl', tools / 'vcs-corosyncd', tools / 'vcs-guestd'):
         assert 'AArch64' in support.run('readelf', '-h', path)
 
 
-def test_tools_need_no_function_of_glibc_2_36():
+def test_libc_compat_covers_new_glibc_functions():
     """libc_compat.c replaces exactly those imported functions that need glibc 2.36 or later.
 
     No Debian release has glibc 2.35, so the tools cannot simply be built against that version.

@@ -21,7 +21,7 @@ FOREIGN_REFERENCES = (':!LICENSES', ':!scripts/netlink-generate', ':!tests/kerne
                       ':!tests/style/test_patches.py')
 
 
-def rst_prose(text):
+def rst_prose_lines(text):
     """Yield the number and text of each line outside of literal blocks and tables."""
     literal_indent, in_table = None, False
     lines = text.expandtabs().splitlines()
@@ -41,7 +41,7 @@ def rst_prose(text):
             literal_indent = re.match(r' *(([-*]|\d+\.|#\.) +)?', line).end()
 
 
-def markdown_prose(text):
+def markdown_prose_lines(text):
     """Yield the number and text of each line outside of code and tables, without link targets."""
     in_fence = False
     for number, line in enumerate(text.splitlines(), 1):
@@ -60,7 +60,7 @@ def test_manual_builds_without_warnings(tree=TOP):
 def test_prose_is_wrapped(tree=TOP):
     """A line that consists of one long word, such as a path, is exempt: it cannot be wrapped."""
     expect_none(f'{name}:{number}: longer than {COLUMNS} columns'
-                for pattern, prose in (('*.rst', rst_prose), ('*.md', markdown_prose))
+                for pattern, prose in (('*.rst', rst_prose_lines), ('*.md', markdown_prose_lines))
                 for name in tracked(tree, pattern)
                 for number, line in prose(read(tree, name))
                 if len(line) > COLUMNS and len(line.split()) > 1)

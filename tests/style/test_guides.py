@@ -24,7 +24,7 @@ def test_readme_is_short():
     assert len(read(TOP, 'README.md').splitlines()) <= README_LINES
 
 
-def test_quick_start_is_part_of_the_tutorial():
+def test_quick_start_commands_are_in_tutorial():
     tutorial = read(TOP, f'Documentation/{debian.THREE_NODES}').replace('192.0.2.', '10.77.0.')
     commands = [command for block in debian.readme('Quick start') for command in block]
     assert commands
@@ -37,7 +37,7 @@ def test_tutorial_has_the_expected_steps(page):
     assert all(vars(debian.tutorial(page)).values())
 
 
-def reader_name(node):
+def called_doc_reader(node):
     """Return "guide" or "readme" if the node calls that function with constant arguments."""
     if isinstance(node, ast.Call) and all(isinstance(arg, ast.Constant) for arg in node.args):
         name = ast.unparse(node.func).removeprefix('debian.')
@@ -55,17 +55,17 @@ def unpacking_statement(tree, call):
     return 'pass'
 
 
-def test_callers_find_their_blocks():
+def test_doc_sections_used_by_tests_exist():
     findings, calls = [], 0
     for name in tracked(TOP, 'tests/*.py', 'bench/*.py'):
         text = read(TOP, name)
         if not any(f'{reader}(' in text for reader in READERS):
             continue
         tree = ast.parse(text)
-        for call in filter(reader_name, ast.walk(tree)):
+        for call in filter(called_doc_reader, ast.walk(tree)):
             calls += 1
             try:
-                blocks = READERS[reader_name(call)](*(arg.value for arg in call.args))
+                blocks = READERS[called_doc_reader(call)](*(arg.value for arg in call.args))
                 if not blocks:
                     raise ValueError('the section has no commands')
                 exec(unpacking_statement(tree, call), {'blocks': blocks})

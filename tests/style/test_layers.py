@@ -72,7 +72,7 @@ def layer_violations(tree, module):
                 if layer(defined_in.get(name, path)) > layer(path):
                     yield f'{place}: calls {name}() from a higher layer, {defined_in[name]}'
 
-def test_layers(tree=TOP):
+def test_no_upward_dependencies(tree=TOP):
     expect_none(text for module in LAYERS for text in layer_violations(tree, module))
 
 
@@ -101,11 +101,11 @@ def test_no_call_cycles(tree=TOP):
     expect_none(text for directory in directories for text in find_call_cycle(tree, directory))
 
 
-def test_tools_are_independent(tree=TOP):
-    """Check only the includes, since tools/Makefile links no objects of other programs."""
+def test_tools_do_not_include_each_other(tree=TOP):
+    """Checking includes is enough: tools/Makefile links no program with another's objects."""
     files = tracked(tree, 'tools/*.[ch]')
 
-    def foreign_includes(path):
+    def includes_of_other_tools(path):
         allowed = (path.split('/')[1], *TOOL_LIBRARIES)
         for name in re.findall(r'^#include ["<](.+)[">]', read(tree, path), re.MULTILINE):
             for directory in os.path.dirname(path), 'tools':
@@ -113,4 +113,4 @@ def test_tools_are_independent(tree=TOP):
                 if header in files and header.split('/')[1] not in allowed:
                     yield f'{path}: includes {header}: move shared code to tools/lib'
 
-    expect_none(text for path in files for text in foreign_includes(path))
+    expect_none(text for path in files for text in includes_of_other_tools(path))

@@ -46,7 +46,7 @@ def run_or_skip(script, *arguments):
         raise
 
 
-def test_every_series_has_a_suite():
+def test_every_patch_series_has_a_debian_suite():
     for parent in patched.PATCHES, RFC:
         assert {path.name for path in parent.iterdir()
                 if path.is_dir() and path != RFC} == set(SUITES)
@@ -59,7 +59,7 @@ def test_patches_apply_to_the_installed_source(tmp_path):
 
 @pytest.mark.release
 @pytest.mark.parametrize('name', SUITES)
-def test_patches_apply_to_the_source_of_their_suite(name, tmp_path):
+def test_patches_apply_to_each_debian_kernel(name, tmp_path):
     source = pathlib.Path(run_or_skip('suite-source', SUITES[name]))
     apply_series(patched.PATCHES / name, source, tmp_path)
 
@@ -88,7 +88,7 @@ def test_patches_pass_checkpatch(tmp_path):
          *patches_in(parent / name)] for parent in (patched.PATCHES, RFC) for name in SUITES)))
 
 
-def test_kernel_doc_of_the_rfc_series(tmp_path):
+def test_rfc_series_passes_kernel_doc(tmp_path):
     source = kernel_source()
     apply_series(patched.series(source.name.removeprefix('linux-')), source, tmp_path)
     expect_none(run_checkers(tmp_path, ['perl', source / 'scripts/kernel-doc', '-none', '-Werror',

@@ -38,19 +38,23 @@ def plant(tmp_path):
 
 
 ERRORS = [
-    (test_sources.test_spdx, {'notes.rst': 'Notes'}, 'notes.rst:1: no SPDX'),
-    (test_sources.test_no_unfinished_work, {'notes.rst': 'fixme'.upper()}, 'notes.rst:1: FIX'),
-    (test_sources.test_vocabulary, {'bad.c': 'int dlm_ros' + 'ter_size;'}, 'use: member list'),
-    (test_sources.test_vocabulary, {'bad.c': '/* The decision\n * log */'}, 'use: cluster log'),
-    (test_sources.test_shell, {'bad.sh': 'if true; do'}, 'syntax error'),
-    (test_sources.test_shell, {'bad': '#!/bin/bash\nrm -rf "$nothing"/'}, 'SC2154'),
+    (test_sources.test_files_have_spdx_identifier, {'notes.rst': 'Notes'}, 'notes.rst:1: no SPDX'),
+    (test_sources.test_no_todo_markers, {'notes.rst': 'fixme'.upper()}, 'notes.rst:1: FIX'),
+    (test_sources.test_no_retired_terms, {'bad.c': 'int dlm_ros' + 'ter_size;'},
+     'use: member list'),
+    (test_sources.test_no_retired_terms, {'bad.c': '/* The decision\n * log */'},
+     'use: cluster log'),
+    (test_sources.test_shell_scripts_pass_shellcheck, {'bad.sh': 'if true; do'}, 'syntax error'),
+    (test_sources.test_shell_scripts_pass_shellcheck, {'bad': '#!/bin/bash\nrm -rf "$nothing"/'},
+     'SC2154'),
     (test_sources.test_maintainers_patterns_match_files, {'MAINTAINERS': 'F:\tmodules/'},
      'no file matches modules/'),
-    (test_sources.test_python, {'bad.py': 'def f(:'}, 'bad.py:1:'),
-    (test_sources.test_python, {'bad.py': 'print(typo)'}, 'undefined name'),
-    (test_sources.test_python, {'bad.py': r'print("\d")'}, 'invalid escape'),
-    (test_sources.test_checkpatch, {'tools/bad.c': 'int a; \t'}, 'TRAILING_WHITESPACE'),
-    (test_sources.test_kernel_doc,
+    (test_sources.test_python_has_no_warnings, {'bad.py': 'def f(:'}, 'bad.py:1:'),
+    (test_sources.test_python_has_no_warnings, {'bad.py': 'print(typo)'}, 'undefined name'),
+    (test_sources.test_python_has_no_warnings, {'bad.py': r'print("\d")'}, 'invalid escape'),
+    (test_sources.test_sources_pass_checkpatch, {'tools/bad.c': 'int a; \t'},
+     'TRAILING_WHITESPACE'),
+    (test_sources.test_kernel_doc_is_valid,
      {'include/bad.h': '/**\n * bad() - takes a number\n */\nint bad(int b);'}, 'not described'),
     (test_sources.test_exports_are_gpl_and_documented, {'bad.c': 'EXPORT_SYMBOL(bad);'},
      'use EXPORT_SYMBOL_GPL'),
@@ -68,21 +72,24 @@ ERRORS = [
      'Documentation/bad/ does not exist'),
     (test_documentation.test_mentioned_pages_exist, {'bad.c': '/* api/safety.rst */'},
      'no page api/safety.rst'),
-    (test_layers.test_layers, {**HIGH_LAYER, 'vcs/core/low.c': '#include "admin/high.h"'},
+    (test_layers.test_no_upward_dependencies,
+     {**HIGH_LAYER, 'vcs/core/low.c': '#include "admin/high.h"'},
      'low.c:1: includes vcs/admin/high.h'),
-    (test_layers.test_layers, {**HIGH_LAYER, 'vcs/core/low.c': 'int low(void)\n{\n\thigh();\n}'},
+    (test_layers.test_no_upward_dependencies,
+     {**HIGH_LAYER, 'vcs/core/low.c': 'int low(void)\n{\n\thigh();\n}'},
      'low.c:3: calls high'),
-    (test_layers.test_layers, {**HIGH_LAYER, 'vcs/admin/other.h': 'int high(void);'},
+    (test_layers.test_no_upward_dependencies,
+     {**HIGH_LAYER, 'vcs/admin/other.h': 'int high(void);'},
      'is in vcs/admin/high.c'),
-    (test_layers.test_tools_are_independent,
+    (test_layers.test_tools_do_not_include_each_other,
      {'tools/one/one.c': '#include "two/two.h"', 'tools/two/two.h': ''},
      'includes tools/two/two.h'),
-    (test_compilers.test_modules_with_gcc_and_sparse, module_files('int bad(void) { return 1; }'),
+    (test_compilers.test_modules_pass_gcc_and_sparse, module_files('int bad(void) { return 1; }'),
      'no previous prototype'),
-    (test_compilers.test_modules_with_gcc_and_sparse,
+    (test_compilers.test_modules_pass_gcc_and_sparse,
      module_files('static __maybe_unused __le32 bad(u32 a) { return a; }'),
      'incorrect type in return'),
-    (test_compilers.test_userspace_with_clang,
+    (test_compilers.test_userspace_has_no_clang_warnings,
      {'tools/bad.c': 'int main(void) { int unused; return 0; }'}, 'unused variable'),
     (test_netlink.test_generated_code_is_current,
      {'tools/libvcs/names.c': ''.join(
@@ -111,12 +118,12 @@ def edited_spec(old, new):
     ('- cluster\n            - force', '- key', 'genl_policy.c: differs'),
     ('\nprotocol:', '\nunknown: 1\nprotocol:', "Failed validating 'additionalProperties'"),
 ])
-def test_spec_that_differs_from_the_code_is_found(plant, old, new, message):
+def test_netlink_spec_mismatch_is_detected(plant, old, new, message):
     with pytest.raises(pytest.fail.Exception, match=message):
         test_netlink.test_generated_code_is_current(plant(edited_spec(old, new)))
 
 
-def test_unprivileged_command_is_found(plant):
+def test_missing_admin_perm_is_detected(plant):
     with pytest.raises(pytest.fail.Exception, match='join is not a get, but lacks admin-perm'):
         test_netlink.test_only_get_commands_are_unprivileged(
             plant(edited_spec('flags: [admin-perm]', 'flags: []')))

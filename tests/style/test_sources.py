@@ -18,7 +18,7 @@ from support import TOP
 
 pytestmark = pytest.mark.slow
 
-# The licences themselves, and formats that have no comments.
+# Files that need no SPDX line: the licence texts, and formats without comments.
 WITHOUT_SPDX = re.compile(r'LICENSES/|.*\.(json|png|svg)$|patches/linux/.*\.patch$|'
                           r'debian/(changelog|copyright|source/format|.*\.doc-base)$')
 
@@ -58,19 +58,19 @@ def grep(tree, regex, *patterns):
             yield f'{name}:{line}', match
 
 
-def test_spdx(tree=TOP):
+def test_files_have_spdx_identifier(tree=TOP):
     expect_none(f'{name}:1: no SPDX-License-Identifier in the first three lines'
                 for name in tracked(tree) if not WITHOUT_SPDX.match(name) and
                 not re.match(r'(.*\n){0,2}.*SPDX-License-Identifier: ', read(tree, name)))
 
 
-def test_no_unfinished_work(tree=TOP):
-    # The brackets keep this line from matching itself.
+def test_no_todo_markers(tree=TOP):
+    # The brackets keep the pattern from matching its own source text.
     expect_none(f'{place}: {match[0]}' for place, match in
                 grep(tree, r'\b(TO[D]O|FIX[M]E|X[X]X|HA[C]K)\b', ':!LICENSES'))
 
 
-def test_vocabulary(tree=TOP):
+def test_no_retired_terms(tree=TOP):
     """Also find a retired term inside an identifier or a file name, or split over two lines."""
     regex = re.compile('(?<![a-z])(?:%s)' % '|'.join(
         f'(?P<term{index}>{term})'.replace(' ', r'[-_\s*#]+')
@@ -118,7 +118,7 @@ def test_consumer_api_is_small(tree=TOP):
                 if not 0 < len(names) <= limit)
 
 
-def test_kernel_doc(tree=TOP):
+def test_kernel_doc_is_valid(tree=TOP):
     files = [name for name in tracked(tree, '*.[ch]') if name.startswith('include/') or
              re.search(r'^/\*\*$|EXPORT_SYMBOL', read(tree, name), re.MULTILINE)]
     assert files
@@ -126,16 +126,16 @@ def test_kernel_doc(tree=TOP):
         tree, ['perl', kernel_source() / 'scripts/kernel-doc', '-none', '-Werror', *files]))
 
 
-def test_shell(tree=TOP):
-    bash, sh = scripts(tree, 'bash') + tracked(tree, '*.sh'), scripts(tree, 'sh')
+def test_shell_scripts_pass_shellcheck(tree=TOP):
+    bash, sh = find_scripts(tree, 'bash') + tracked(tree, '*.sh'), find_scripts(tree, 'sh')
     # SC3043: POSIX has no "local", but dash and busybox do.
     expect_none(run_checkers(
         tree, *(['bash', '-n', name] for name in bash), *(['sh', '-n', name] for name in sh),
         ['shellcheck', '-fgcc', '-Swarning', '-eSC3043', '-x', '-PSCRIPTDIR', *bash, *sh]))
 
 
-def test_python(tree=TOP):
-    files = sorted({*tracked(tree, '*.py'), *scripts(tree, 'python3')})
+def test_python_has_no_warnings(tree=TOP):
+    files = sorted({*tracked(tree, '*.py'), *find_scripts(tree, 'python3')})
     expect_none(run_checkers(tree, [sys.executable, '-m', 'pyflakes', *files]))
     # Also compile each file, because pyflakes does not report the compiler's warnings.
     with warnings.catch_warnings(record=True) as caught:
@@ -152,7 +152,7 @@ def checkpatch_exceptions(tree, name):
                     glob == 'USERSPACE' and is_userspace(tree, name))
 
 
-def test_checkpatch(tree=TOP):
+def test_sources_pass_checkpatch(tree=TOP):
     """checkpatch is slow, so files that have passed are remembered in the cache."""
     checkpatch = kernel_source() / 'scripts/checkpatch.pl'
     cache = support.cache_dir() / (

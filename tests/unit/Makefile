@@ -63,7 +63,7 @@ $(unit)/fenced/device_monitor_test: mocked += agent_start_background distrust_lo
 	target_free file_read_line
 $(unit)/fenced/distrust_share_test: mocked += log_text
 $(unit)/fenced/distrust_test: mocked += file_sync
-$(unit)/fenced/request_test: mocked += syslog distrust_exchange
+$(unit)/fenced/request_test: mocked += syslog distrust_sync_with_peers
 $(unit)/vcsctl/exchange_test: mocked += tagged_ping_send
 $(unit)/vcsctl/host_test: mocked += stat mkdir file_read_line file_replace
 $(unit)/vcsctl/interface_test: mocked += file_read_line glob globfree
@@ -84,10 +84,10 @@ $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodel
 	icmp_find_reachable packet_listen poll journal_activity_find distrust_lookup agent_run \
 	declared_off_add declared_off_is_recorded declared_off_remove
 $(command_tests): mocked += isatty icmp_probe_nodes conf_locate \
-	override_verify_off override_verify_single_node next_kernel_without_modules
+	override_verify_nodes_off override_verify_single_node_join next_kernel_without_modules
 $(unit)/vcsctl/patched_dlm_test: mocked += geteuid glob uname
-$(unit)/vcsctl/quorum_test: mocked += change_open change_find_node change_apply change_close \
-	get_node_label node_name override_verify_off vcsctl_is_quorate vcsctl_dump \
+$(unit)/vcsctl/quorum_test: mocked += change_begin change_find_node change_apply change_end \
+	get_node_label node_name override_verify_nodes_off vcsctl_is_quorate vcsctl_dump \
 	vcsctl_pending_fences vcsctl_get_member vcsctl_begin_request vcsctl_put \
 	vcsctl_put_incarnation vcs_client_put_u32 vcs_client_call
 $(unit)/vcsctl/status_test: mocked += vcsctl_get_cluster vcsctl_try_dump vcsctl_print_json \
@@ -102,7 +102,7 @@ $(unit)/dlmd/fs_health_test: mocked += clock_gettime dlm_walk_lockspaces sysfs_r
 	file_read_line disk_get_activity
 $(unit)/dlmd/admission_test: mocked += comms_reset_node group_members_walk log_kmsg_error \
 	vcs_listener_send vcs_listener_done vcs_listener_set_waiting_for links_probe \
-	links_test_connect
+	links_test_tcp_connect
 $(unit)/dlmd/disk_check_test: mocked += pthread_create
 $(unit)/dlmd/disk_list_test: mocked += access fopen realpath open ioctl
 $(unit)/dlmd/disk_test: mocked += fopen open fdatasync
@@ -112,11 +112,11 @@ $(unit)/dlmd/heartbeat_test: mocked += file_read_line gfs2_is_spectator gfs2_get
 	disk_open disk_close
 $(unit)/dlmd/lock_deadlock_test: mocked += read
 $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_recovery_stage gfs2_get_device \
-	disks_are_listed \
+	device_disks_are_listed \
 	dlm_add_comm port_filter_attach orphans_read_journal_count orphans_replay comms_sync_if_needed \
 	vcs_listener_done vcs_listener_error vcs_register_listener log_kmsg_error \
-	disk_check_poll nodelist_check_and_record dlm_fix_is_loaded \
-	dlm_fix_check_not_needed gfs2_exists gfs2_is_writable \
+	disk_check_poll nodelist_check_bootstrap_record dlm_fix_is_loaded \
+	refuse_mount_if_dlm_fix_needed gfs2_exists gfs2_is_writable \
 	dlm_ls_set_done_delay dlm_ls_start gfs2_poll_and_unblock_if_withdrawn \
 	dlm_del_comm tcp_may_be_connected tcp_abort_connects \
 	dlm_ls_exists vcs_listener_dispatch

@@ -37,7 +37,7 @@ static union {
 	char bytes[SENT_MAX];
 } sent;
 
-static void put_group(struct nl_msg *msg, const char *name)
+static void put_mcast_group(struct nl_msg *msg, const char *name)
 {
 	struct nlattr *group = nla_nest_start(msg, 1);
 
@@ -61,8 +61,8 @@ static void ctrl_reply_add_family(const char *name)
 	nla_put_string(msg, CTRL_ATTR_FAMILY_NAME, name);
 	nla_put_u16(msg, CTRL_ATTR_FAMILY_ID, family);
 	groups = nla_nest_start(msg, CTRL_ATTR_MCAST_GROUPS);
-	put_group(msg, "events");
-	put_group(msg, "notify");
+	put_mcast_group(msg, "events");
+	put_mcast_group(msg, "notify");
 	nla_nest_end(msg, groups);
 	ctrl_reply_append(msg);
 	nlmsg_free(msg);

@@ -27,7 +27,7 @@ const struct nlmsghdr *fake_sent(void);
 int fake_sent_cmd(void);
 struct nlattr *fake_sent_attr(int type);
 unsigned int fake_nr_sent(void);
-/* The number of family lookups by name, each of which would load the module. */
+/* The number of family lookups by name. In a real kernel, such a lookup autoloads the module. */
 unsigned int fake_nr_loads(void);
 
 /* Sets a function that is called after each request to queue the reply. @fn may be NULL. */
@@ -48,8 +48,9 @@ void fake_push_done(void);
 void fake_push_errno(int err);			/* makes recvfrom() fail */
 
 /*
- * For a responder: accepts a listener, and then ends it with @error. Returns false and queues no
- * reply if the last request is not a listener command.
+ * For use in a responder. Accepts a listener's registration, and then sends the listener an ENDED
+ * callback with @error. Returns false and queues no reply if the last request is not a listener
+ * command.
  */
 bool fake_reply_with_rejection(int error);
 

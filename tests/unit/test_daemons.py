@@ -61,11 +61,11 @@ def bind_datagram_socket(address):
     ('vcs-corosyncd x', 2, 'is an unexpected argument'),
     ('vcs-corosyncd -n $(printf %0100d 0)', 2, 'is not a valid cluster name'),
 ])
-def test_arguments(shell, command, status, message):
+def test_command_line_gives_expected_status_and_message(shell, command, status, message):
     assert message in shell(command, status)
 
 
-def test_fenced_notifies_systemd(tools, write, tmp_path):
+def test_fenced_notifies_systemd_of_start_and_stop(tools, write, tmp_path):
     address = f'{tmp_path}/notify'
     with bind_datagram_socket(address) as systemd, run_daemon(
             tools / 'vcs-fenced', '-f', '-c', write('fence.conf', FENCE_CONF),

@@ -38,7 +38,7 @@ def read_sections(name):
     return dict(zip(parts[1::2], parts[2::2]))
 
 
-def table_rows(heading):
+def read_option_table_rows(heading):
     rows = read_sections('reference/options')[heading].split('\n   * - ')
     return [row.split('\n     - ') for row in rows if row.startswith('``')]
 
@@ -49,7 +49,7 @@ def test_every_option_is_documented(files, pattern, heading, manual_page):
     names = {name for path in support.TOP.glob(files)
              for name in re.findall(pattern, path.read_text())}
     assert names, f'the pattern no longer matches {files}'
-    assert names <= {word for row in table_rows(heading)
+    assert names <= {word for row in read_option_table_rows(heading)
                      for word in re.findall(r'\w[\w-]*', row[0])}
     if manual_page:
         assert names <= set(re.findall(r'^``(\w+)', read_page(f'man/{manual_page}'), re.MULTILINE))
@@ -57,8 +57,8 @@ def test_every_option_is_documented(files, pattern, heading, manual_page):
 
 @pytest.mark.parametrize('heading, manual_page',
                          sorted({option[2:] for option in OPTIONS if option[3]}))
-def test_reference_and_manual_pages_have_the_same_numbers(heading, manual_page):
-    for name, default, limits, *_ in table_rows(heading):
+def test_reference_and_man_pages_agree_on_defaults_and_limits(heading, manual_page):
+    for name, default, limits, *_ in read_option_table_rows(heading):
         entries = re.findall(rf'^``{name.strip("`")}\b.*\n((?:   .*\n|\n)+)',
                              read_page(f'man/{manual_page}'), re.MULTILINE)
         text = ' '.join(' '.join(entries).split())

@@ -89,7 +89,7 @@ void agent_output_sanitize(struct agent_output *output, const struct device *dev
 	redact_secrets(output->text, device);
 	while ((line = strsep(&rest, "\r\n"))) {
 		line = trim_whitespace(skip_timestamp(trim_whitespace(line)));
-		text_clean(line);
+		text_sanitize(line);
 		if (!*line || !strcmp(line, last))
 			continue;
 		i = strlen(line) + 1;

@@ -58,8 +58,8 @@ static bool list_has_node(const struct bootstrap_nodes *list, const struct boots
 }
 
 /* Returns the first of @nodes that is not in @list, or NULL. */
-static const struct bootstrap_node *list_find_missing(const struct bootstrap_nodes *list,
-						      const struct bootstrap_nodes *nodes)
+static const struct bootstrap_node *find_node_missing_from_list(const struct bootstrap_nodes *list,
+								const struct bootstrap_nodes *nodes)
 {
 	const struct bootstrap_node *node;
 
@@ -126,7 +126,7 @@ bool bootstrap_record_update(const char *cluster, const struct bootstrap_nodes *
 	bool written;
 	int dir;
 
-	if (record_read(cluster, &record) && !list_find_missing(&record.list, list))
+	if (record_read(cluster, &record) && !find_node_missing_from_list(&record.list, list))
 		return true;
 	mkdir(BOOTSTRAP_RECORD_DIR, 0755);
 	dir = open(BOOTSTRAP_RECORD_DIR, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -147,7 +147,7 @@ bool bootstrap_record_predates_boot(const char *cluster, const struct bootstrap_
 	struct record record;
 
 	file_read_line(boot_id, sizeof(boot_id), BOOT_ID_PATH);
-	return record_read(cluster, &record) && !list_find_missing(&record.list, list) &&
+	return record_read(cluster, &record) && !find_node_missing_from_list(&record.list, list) &&
 	       strcmp(record.boot_id, boot_id);
 }
 
@@ -160,7 +160,7 @@ enum bootstrap_result bootstrap_record_check(const char *cluster,
 
 	if (!record_read(cluster, &record))
 		return BOOTSTRAP_RECORD_DAMAGED;
-	missing = list_find_missing(list, &record.list);
+	missing = find_node_missing_from_list(list, &record.list);
 	if (!missing)
 		return BOOTSTRAP_OK;
 	*omitted = *missing;

@@ -46,7 +46,7 @@ static bool raise_priority(void)
 	       !setpriority(PRIO_PROCESS, 0, PRIO_MIN);
 }
 
-void daemon_protect(void)
+void daemon_protect_from_starvation(void)
 {
 	int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 
@@ -93,7 +93,7 @@ bool fd_is_journal(int fd)
 	return !strcmp(stream, name);
 }
 
-static int watchdog_socket_open(void)
+static int systemd_notify_socket_open(void)
 {
 	struct sockaddr_un to = { .sun_family = AF_UNIX };
 	const char *path = getenv("NOTIFY_SOCKET");
@@ -122,7 +122,7 @@ static int watchdog_socket_open(void)
  * stalls and its queue fills up, which would halt locking and recovery. It also looks up the socket
  * path on each call, so it fails once /run has been emptied, and systemd would kill the daemon.
  */
-void notify_watchdog(uint64_t now_ms)
+void notify_systemd_watchdog(uint64_t now_ms)
 {
 	static const char text[] = "WATCHDOG=1";
 	static uint64_t next_ms;
@@ -133,7 +133,7 @@ void notify_watchdog(uint64_t now_ms)
 		return;
 	next_ms = now_ms + limit_us / 6000;
 	if (fd < 0)
-		fd = watchdog_socket_open();
+		fd = systemd_notify_socket_open();
 	/* Errors are not logged, because systemd itself reports a missing message. */
 	if (fd < 0 || send(fd, text, strlen(text), MSG_NOSIGNAL) >= 0 || errno == EAGAIN)
 		return;

@@ -14,7 +14,7 @@ void daemon_init(const char *name, bool foreground);
  * OOM killer and set nice -20. Failures are logged. New threads and child processes inherit the
  * nice value, so they must set their own priority before running another program.
  */
-void daemon_protect(void);
+void daemon_protect_from_starvation(void);
 
 /*
  * Returns a signalfd for SIGINT, SIGTERM and (if @hangup) SIGHUP. Also ignores SIGPIPE. Exits on
@@ -23,7 +23,7 @@ void daemon_protect(void);
 int daemon_open_signalfd(bool hangup);
 
 /* Pings the systemd watchdog, at most six times per WatchdogSec=. Call it from the main loop. */
-void notify_watchdog(uint64_t now_ms);
+void notify_systemd_watchdog(uint64_t now_ms);
 /* Returns true if @fd is connected to the systemd journal. */
 bool fd_is_journal(int fd);
 

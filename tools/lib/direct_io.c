@@ -16,18 +16,18 @@ bool dlm_fix_is_in_version(const char *version)
 	return sscanf(version, "vcs%u", &patch_level) == 1 && patch_level >= FIXED_PATCH_LEVEL;
 }
 
-static unsigned int group_to_flag(const char *group)
+static unsigned int group_name_to_flag(const char *group)
 {
 	if (!strcmp(group, DLM_HEALTH_GROUP))
 		return IN_HEALTH_GROUP;
 	if (!strcmp(group, DLM_FIX_GROUP))
 		return IN_FIX_GROUP;
-	return dlm_group_lockspace(group) ? IN_LOCKSPACE : 0;
+	return dlm_group_lockspace_name(group) ? IN_LOCKSPACE : 0;
 }
 
 void direct_io_add_member(struct direct_io_state *state, const char *group, uint32_t nodeid)
 {
-	unsigned int flag = group_to_flag(group);
+	unsigned int flag = group_name_to_flag(group);
 	size_t i = 0;
 
 	if (!strcmp(group, DIRECT_IO_GROUP))
@@ -59,8 +59,8 @@ int direct_io_query(const char *cluster, struct direct_io_state *state)
 	return !err && state->overflow ? -E2BIG : err;
 }
 
-uint32_t direct_io_next_unfixed_node(const struct direct_io_state *state, unsigned int groups,
-				     uint32_t after)
+uint32_t direct_io_next_node_without_fix(const struct direct_io_state *state, unsigned int groups,
+					 uint32_t after)
 {
 	const struct direct_io_node *node;
 	uint32_t next = 0;

@@ -47,7 +47,7 @@ int direct_io_query(const char *cluster, struct direct_io_state *state);
  * Iterates over the nodes that are in one of @groups and lack the DLM fix. Returns the lowest such
  * node ID above @after, or 0.
  */
-uint32_t direct_io_next_unfixed_node(const struct direct_io_state *state, unsigned int groups,
-				     uint32_t after);
+uint32_t direct_io_next_node_without_fix(const struct direct_io_state *state, unsigned int groups,
+					 uint32_t after);
 
 #endif

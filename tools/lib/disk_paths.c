@@ -10,7 +10,7 @@
 
 #define NVME_PREFIX	"nvme-"
 
-bool path_read(struct path *path, const char *name)
+bool path_init_from_sysfs(struct path *path, const char *name)
 {
 	char file[64 + PATH_NAME_SIZE];
 	size_t len;
@@ -22,7 +22,7 @@ bool path_read(struct path *path, const char *name)
 	len = stpcpy(path->wwid, path->is_nvme ? NVME_PREFIX : "") - path->wwid;
 	/* The hidden per-controller devices of native NVMe multipathing have no device number. */
 	snprintf(file, sizeof(file), "/sys/block/%s/dev", name);
-	return file_read_device(&path->device, file) &&
+	return file_read_devno(&path->device, file) &&
 	       file_read_line(path->wwid + len, sizeof(path->wwid) - len, "/sys/block/%s/%s", name,
 			      path->is_nvme ? "wwid" : "device/wwid");
 }
@@ -31,7 +31,7 @@ bool path_is_unchanged(const struct path *path)
 {
 	struct path current;
 
-	return path_read(&current, path->name) && current.device == path->device &&
+	return path_init_from_sysfs(&current, path->name) && current.device == path->device &&
 	       !strcmp(current.wwid, path->wwid);
 }
 
@@ -51,14 +51,15 @@ bool path_list_read(struct path_list *list)
 	list->paths = err && err != GLOB_NOMATCH ? NULL :
 		      calloc(found.gl_pathc + 1, sizeof(*list->paths));
 	for (size_t i = 0; list->paths && i < found.gl_pathc; i++)
-		list->nr += path_read(&list->paths[list->nr], basename(found.gl_pathv[i]));
+		list->nr += path_init_from_sysfs(&list->paths[list->nr],
+						 basename(found.gl_pathv[i]));
 	globfree(&found);
 	if (list->paths)
 		qsort(list->paths, list->nr, sizeof(*list->paths), path_cmp_wwid);
 	return list->paths;
 }
 
-struct path_list path_list_select(const struct path_list *list, const char *wwid)
+struct path_list path_list_select_wwid(const struct path_list *list, const char *wwid)
 {
 	struct path_list part = { list->paths, 0 };
 	struct path *path;
@@ -69,7 +70,7 @@ struct path_list path_list_select(const struct path_list *list, const char *wwid
 	return part;
 }
 
-bool path_find_map(const struct path *path, char map[PATH_NAME_SIZE])
+bool path_find_multipath_map(const struct path *path, char map[PATH_NAME_SIZE])
 {
 	char pattern[64 + PATH_NAME_SIZE], uuid[sizeof(MAP_UUID_PREFIX)];
 	glob_t holders;

@@ -27,7 +27,7 @@ struct path_list {
 	for ((path) = (list)->paths; (path) < (list)->paths + (list)->nr; (path)++)
 
 /* Fills in @path from sysfs. Fails unless @name is a SCSI disk or NVMe namespace with a WWID. */
-bool path_read(struct path *path, const char *name);
+bool path_init_from_sysfs(struct path *path, const char *name);
 /*
  * Returns true if the name of @path still has the same device number and WWID. Returns false if the
  * device was deleted, even if another disk has taken its name since.
@@ -36,8 +36,8 @@ bool path_is_unchanged(const struct path *path);
 /* List all paths, sorted by WWID. The caller frees @list->paths. Returns false on failure. */
 bool path_list_read(struct path_list *list);
 /* Return the sublist of @list that contains the paths to the disk @wwid. */
-struct path_list path_list_select(const struct path_list *list, const char *wwid);
+struct path_list path_list_select_wwid(const struct path_list *list, const char *wwid);
 /* If a multipath device uses @path, copy its name, such as "dm-0", to @map. */
-bool path_find_map(const struct path *path, char map[PATH_NAME_SIZE]);
+bool path_find_multipath_map(const struct path *path, char map[PATH_NAME_SIZE]);
 
 #endif

@@ -11,7 +11,7 @@
 #define DLM_GROUP_PREFIX	"dlm:"
 
 /* Returns the name of the lockspace, or NULL if @group does not belong to a lockspace. */
-static inline const char *dlm_group_lockspace(const char *group)
+static inline const char *dlm_group_lockspace_name(const char *group)
 {
 	size_t len = strlen(DLM_GROUP_PREFIX);
 

@@ -101,7 +101,7 @@ static bool device_has_all_options_of(const struct device *a, const struct devic
 	return true;
 }
 
-bool same_agent_and_options(const struct device *a, const struct device *b)
+bool have_same_agent_and_options(const struct device *a, const struct device *b)
 {
 	return strings_equal(a->agent, b->agent) && device_has_all_options_of(a, b) &&
 	       device_has_all_options_of(b, a);
@@ -150,7 +150,7 @@ static bool devices_control_same_host(const struct device *a, const struct devic
 	return (a->plug || device_get_option(a, "ip") || device_get_option(a, "ipaddr") ||
 		device_get_option(a, "key")) &&
 	       strings_equal(a->name, b->name) && strings_equal(a->plug, b->plug) &&
-	       same_agent_and_options(a, b);
+	       have_same_agent_and_options(a, b);
 }
 
 /* Returns true if a device in section @a controls the same host as a device in section @b. */
@@ -451,7 +451,7 @@ static bool check_no_unnamed_device(const struct section *section, struct build_
 				  "agent and level cannot be combined: give each device a [device NAME] section");
 	if (own->plug || own->nr_options)
 		return build_fail(error, own->line,
-				  "ambiguous setting: with levels, prefix the device name, as in NAME.option.ip or NAME.plug");
+				  "ambiguous setting: a node with levels must name the device, as in NAME.option.ip or NAME.plug");
 	return true;
 }
 
@@ -563,7 +563,7 @@ bool target_level_is_storage(const struct target *target, size_t device)
 	return true;
 }
 
-const char *target_action(const struct target *target, size_t i)
+const char *target_fence_action(const struct target *target, size_t i)
 {
 	return device_is_reboot_only(&target->devices[i]) ? "reboot" : "off";
 }
@@ -631,7 +631,7 @@ static const char *check_owner_and_mode(const struct stat *st)
 }
 
 /* Prepends the target of a symlink to the remaining path. */
-static bool walk_follow_symlink(struct walk *walk, const char *link)
+static bool path_walk_follow_symlink(struct walk *walk, const char *link)
 {
 	char target[PATH_MAX], rest[PATH_MAX];
 	ssize_t len = readlink(link, target, sizeof(target) - 1);
@@ -649,7 +649,7 @@ static bool walk_follow_symlink(struct walk *walk, const char *link)
 }
 
 /* Removes the next component from the remaining path. Returns false if there is none. */
-static bool walk_next_component(struct walk *walk, char *component)
+static bool path_walk_next_component(struct walk *walk, char *component)
 {
 	const char *start = walk->rest + strspn(walk->rest, "/");
 	size_t len = strcspn(start, "/");
@@ -662,7 +662,7 @@ static bool walk_next_component(struct walk *walk, char *component)
 }
 
 /* Appends a component to the resolved path. Returns false if the result is too long. */
-static bool walk_append_component(struct walk *walk, const char *component)
+static bool path_walk_append_component(struct walk *walk, const char *component)
 {
 	size_t len = strlen(walk->done);
 
@@ -683,7 +683,7 @@ bool path_is_root_only(const char *path, char *reason, size_t len)
 
 	snprintf(walk.rest, sizeof(walk.rest), "%s", path);
 	do {
-		if (!walk_append_component(&walk, component) ||
+		if (!path_walk_append_component(&walk, component) ||
 		    lstat(*walk.done ? walk.done : "/", &st))
 			return true;
 		problem = check_owner_and_mode(&st);
@@ -696,10 +696,10 @@ bool path_is_root_only(const char *path, char *reason, size_t len)
 
 			strcpy(link, walk.done);
 			*strrchr(walk.done, '/') = '\0';
-			if (!walk_follow_symlink(&walk, link))
+			if (!path_walk_follow_symlink(&walk, link))
 				return true;
 		}
-	} while (walk_next_component(&walk, component));
+	} while (path_walk_next_component(&walk, component));
 	return true;
 }
 

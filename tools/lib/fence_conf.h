@@ -117,11 +117,11 @@ void target_free(struct target *target);
  * reboot-only agent. The caller implements action=reboot as "off" and a later "on". This way,
  * redundant power supplies are all off at once, and recovery does not wait for the power-on.
  */
-const char *target_action(const struct target *target, size_t device);
+const char *target_fence_action(const struct target *target, size_t device);
 /* Returns true if @option is secret. "key" is exempt, because it is a SCSI reservation key. */
 bool option_is_password(const struct option_pair *option);
 /* Returns true if @a and @b have the same agent and options. Ignores plugs and passwords. */
-bool same_agent_and_options(const struct device *a, const struct device *b);
+bool have_same_agent_and_options(const struct device *a, const struct device *b);
 /* Returns a hash that identifies a device and its plug, regardless of passwords. */
 uint64_t device_digest(const struct device *device);
 /* Like device_digest(), but hashes only the agent, the plug and the address options. */

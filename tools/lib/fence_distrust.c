@@ -52,8 +52,8 @@ static void format_clearance_path(char *path, const char *directory, const char 
 }
 
 /* Returns the link that points to the device's in-memory record, or to NULL if there is none. */
-static struct unsaved_record **find_unsaved_record(const char *cluster, uint32_t nodeid,
-						   const struct device *device)
+static struct unsaved_record **find_in_memory_record(const char *cluster, uint32_t nodeid,
+						     const struct device *device)
 {
 	struct unsaved_record **link = &unsaved_records;
 	char path[PATH_LEN];
@@ -64,9 +64,10 @@ static struct unsaved_record **find_unsaved_record(const char *cluster, uint32_t
 	return link;
 }
 
-static void remove_unsaved_record(const char *cluster, uint32_t nodeid, const struct device *device)
+static void remove_in_memory_record(const char *cluster, uint32_t nodeid,
+				    const struct device *device)
 {
-	struct unsaved_record **link = find_unsaved_record(cluster, nodeid, device),
+	struct unsaved_record **link = find_in_memory_record(cluster, nodeid, device),
 			      *unsaved = *link;
 
 	if (unsaved) {
@@ -77,7 +78,8 @@ static void remove_unsaved_record(const char *cluster, uint32_t nodeid, const st
 
 const char *distrust_lookup(const char *cluster, uint32_t nodeid, const struct device *device)
 {
-	const struct unsaved_record *unsaved = *find_unsaved_record(cluster ?: "*", nodeid, device);
+	const struct unsaved_record *unsaved = *find_in_memory_record(cluster ?: "*", nodeid,
+								      device);
 	static char incarnation[DISTRUST_INCARNATION_SIZE];
 	char path[PATH_LEN];
 	ssize_t len = -1;
@@ -127,7 +129,7 @@ void distrust_add(const char *cluster, uint32_t nodeid, const struct device *dev
 	bool saved = false;
 	size_t i;
 
-	remove_unsaved_record(cluster, nodeid, device);
+	remove_in_memory_record(cluster, nodeid, device);
 	for (i = 0; i < NR_RECORD_DIRS; i++) {
 		mkdir(record_dirs[i], 0755);
 		format_record_path(path, record_dirs[i], cluster, nodeid, device);
@@ -156,15 +158,15 @@ void distrust_remove(const char *cluster, uint32_t nodeid, const struct device *
 	char path[PATH_LEN];
 	size_t i;
 
-	remove_unsaved_record(cluster, nodeid, device);
+	remove_in_memory_record(cluster, nodeid, device);
 	for (i = 0; i < NR_RECORD_DIRS; i++) {
 		format_record_path(path, record_dirs[i], cluster, nodeid, device);
 		unlink(path);
 	}
 }
 
-void distrust_grant_clearance(const char *cluster, uint32_t nodeid, const struct device *device,
-			      const char *incarnation)
+void distrust_mark_cleared(const char *cluster, uint32_t nodeid, const struct device *device,
+			   const char *incarnation)
 {
 	char path[PATH_LEN];
 	const char *known;

@@ -6,7 +6,7 @@
 #include "fence_conf.h"
 
 #define DISTRUST_REASON	"failed a fence test or reported \"off\" while the node was running"
-#define DISTRUST_REMEDY	"correct fence.conf, or check the cabling and pass vcsctl fence test"
+#define DISTRUST_REMEDY	"correct fence.conf, or fix the cabling and run vcsctl fence test"
 
 #define DISTRUST_INCARNATION_SIZE	32
 
@@ -37,8 +37,8 @@ void distrust_remove(const char *cluster, uint32_t nodeid, const struct device *
  * Deletes the distrust record for @incarnation after a passed fence test. Also creates a clearance
  * file, so that the record is not imported again from another host that still has it.
  */
-void distrust_grant_clearance(const char *cluster, uint32_t nodeid, const struct device *device,
-			      const char *incarnation);
+void distrust_mark_cleared(const char *cluster, uint32_t nodeid, const struct device *device,
+			   const char *incarnation);
 bool distrust_is_cleared(const char *cluster, uint32_t nodeid, const struct device *device,
 			 const char *incarnation);
 

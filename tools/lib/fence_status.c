@@ -52,7 +52,7 @@ static bool device_can_be_queried_now(const struct query_batch *batch, const str
 	for (i = batch->nr_reported; i < batch->nr; i++) {
 		if (batch->list[i].state != QUERY_RUNNING)
 			continue;
-		if (same_agent_and_options(batch->list[i].device, device))
+		if (have_same_agent_and_options(batch->list[i].device, device))
 			return false;
 		running++;
 	}
@@ -63,7 +63,7 @@ static bool device_can_be_queried_now(const struct query_batch *batch, const str
  * Returns true if the node is a member and not suspect, which shows that it has power. If @target
  * names no cluster, all clusters are checked.
  */
-static bool node_is_reachable(const struct target *target)
+static bool target_is_live_member(const struct target *target)
 {
 	char path[128], state[16];
 	bool reachable = false;
@@ -92,7 +92,7 @@ static const char *query_find_misconfig(const struct query *q)
 			 section_label(target->duplicate_nodeid, target->duplicate_name).text);
 		return text;
 	}
-	if (!q->ok_text || strcmp(q->ok_text, STATUS_OFF) || !node_is_reachable(target))
+	if (!q->ok_text || strcmp(q->ok_text, STATUS_OFF) || !target_is_live_member(target))
 		return distrust_lookup(target->cluster, target->nodeid, q->device) ?
 		       "WRONG: not used, because it " DISTRUST_REASON "; " DISTRUST_REMEDY : NULL;
 	if (q->device->storage)
@@ -165,7 +165,7 @@ static void on_recheck_timer_expired(struct watch *timer)
  * "monitor" to rule out a broken agent: Python, for example, also exits with 2 if it cannot read
  * the script.
  */
-static void on_followup_run_done(void *arg, const struct agent_result *result)
+static void on_second_agent_run_done(void *arg, const struct agent_result *result)
 {
 	struct query *q = arg;
 	const char *ok_text = NULL;
@@ -175,7 +175,7 @@ static void on_followup_run_done(void *arg, const struct agent_result *result)
 	else if (agent_exited_with(result, 0))
 		ok_text = q->device->verify ? "ok, the node is on" :
 					      "ok, but the agent cannot report the power status";
-	if (q->is_off && ok_text && node_is_reachable(q->target))
+	if (q->is_off && ok_text && target_is_live_member(q->target))
 		loop_start_timer(q->batch->loop, &q->recheck_timer, POWER_LOSS_DETECT_MS,
 				 on_recheck_timer_expired);
 	else
@@ -193,7 +193,7 @@ static void on_status_run_done(void *arg, const struct agent_result *result)
 	q->is_off = agent_exited_with(result, 2);
 	agent_start(q->batch->loop, device_with_verbose_options(q->device, &q->verbose),
 		    q->device->verify && !q->is_off ? "status" : "monitor",
-		    q->device->timeout * 1000ULL, on_followup_run_done, q);
+		    q->device->timeout * 1000ULL, on_second_agent_run_done, q);
 }
 
 static void query_start(struct query *q)

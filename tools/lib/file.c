@@ -40,7 +40,7 @@ bool file_read_line(char *line, size_t size, const char *format, ...)
 	return file_read_value(line, size, path, "");
 }
 
-bool file_read_device(dev_t *device, const char *path)
+bool file_read_devno(dev_t *device, const char *path)
 {
 	unsigned int major, minor;
 	char line[32];

@@ -13,7 +13,7 @@ bool file_read_line(char *line, size_t size, const char *format, ...);
 /* Find the first line that begins with @key, and copy the rest of that line to @value. */
 bool file_read_value(char *value, size_t size, const char *path, const char *key);
 /* Read a device number, "MAJOR:MINOR". */
-bool file_read_device(dev_t *device, const char *path);
+bool file_read_devno(dev_t *device, const char *path);
 
 /* Create or replace a file, and sync it. On failure, returns false and sets errno. */
 bool file_write_new(const char *path, mode_t mode, const void *data, size_t len);

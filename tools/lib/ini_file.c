@@ -61,7 +61,8 @@ uint32_t ini_file_section_nodeid(const char *title)
 }
 
 /* inih callback; returns 0 on error. */
-static int handle_key(void *arg, const char *section, const char *key, const char *value)
+static int validate_and_dispatch_key(void *arg, const char *section, const char *key,
+				     const char *value)
 {
 	struct ini_file *ini = arg;
 	const char *c;
@@ -124,7 +125,7 @@ int ini_file_read(struct ini_file *ini)
 	ini->line = 0;
 	ini->failed = false;
 	ini->section[0] = '\0';
-	bad = ini_parse_stream(read_line, ini, handle_key, ini);
+	bad = ini_parse_stream(read_line, ini, validate_and_dispatch_key, ini);
 	if (bad > 0 && !ini->failed) {
 		ini->line = bad;
 		ini_file_fail(ini, "expected [section] or key = value");

@@ -50,7 +50,7 @@ static json_t *text_to_json(const char *string)
 	size_t i;
 
 	snprintf(text, sizeof(text), "%s", string);
-	text_clean(text);
+	text_sanitize(text);
 	value = json_string(text);
 	if (value)
 		return value;

@@ -71,7 +71,7 @@ void log_text(int priority, const char *fmt, ...)
 	va_start(args, fmt);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
-	text_strip_node_braces(text);
+	text_unwrap_node_references(text);
 	pthread_mutex_lock(&lock);
 	write_to_terminal(text);
 	if (out.lost) {

@@ -40,7 +40,7 @@ static void copy_corosync_name_if_matches(void *arg, const struct corosync_node 
 		copy_name_if_node_matches(arg, node->nodeid, node->name);
 }
 
-static int search_on_key(struct ini_file *ini, const char *key, const char *value)
+static int copy_name_from_ini_key(struct ini_file *ini, const char *key, const char *value)
 {
 	if (!strcmp(key, "name"))
 		copy_name_if_node_matches(ini, ini_file_section_nodeid(ini->section), value);
@@ -71,7 +71,7 @@ void node_name_read(const char *dir, const char *cluster, uint32_t nodeid,
 	char path[PATH_MAX];
 	size_t nr_files = find_cluster_files(dir, cluster, path);
 	struct name_search search = {
-		.ini = { .name = path, .sections = "", .on_key = search_on_key },
+		.ini = { .name = path, .sections = "", .on_key = copy_name_from_ini_key },
 		.nodeid = nodeid,
 		.name = name,
 	};
@@ -91,5 +91,5 @@ void node_name_read(const char *dir, const char *cluster, uint32_t nodeid,
 	else
 		corosync_conf_walk_nodes(search.ini.file, copy_corosync_name_if_matches, &search);
 	fclose(search.ini.file);
-	text_clean(name);
+	text_sanitize(name);
 }

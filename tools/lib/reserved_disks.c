@@ -77,7 +77,7 @@ static bool disk_is_listed_or_exempt(const struct walk *walk, const char *sysfs_
 			 device, walk->cluster, name);
 	else
 		snprintf(walk->reason, DISK_REASON_MAX,
-			 "%.40s is reserved, but this node lists no disks: copy /etc/vcs/%.32s.conf from another node, and rejoin",
+			 "%.40s has a persistent reservation, but this node's configuration lists no disks: copy /etc/vcs/%.32s.conf from another node, and rejoin",
 			 device, walk->cluster);
 	return false;
 }
@@ -105,7 +105,7 @@ static bool underlying_disks_are_listed(const struct walk *walk, const char *pat
 	return all;
 }
 
-bool disks_are_listed(const char *cluster, dev_t device, char *reason)
+bool device_disks_are_listed(const char *cluster, dev_t device, char *reason)
 {
 	struct walk walk = { .cluster = cluster, .reason = reason };
 	char path[64], first[2];

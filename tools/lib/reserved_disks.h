@@ -17,6 +17,6 @@
  * that cannot be checked. If this node lists no disks, only a SCSI disk with a reservation is
  * rejected. Returns true if the node has left @cluster.
  */
-bool disks_are_listed(const char *cluster, dev_t device, char *reason);
+bool device_disks_are_listed(const char *cluster, dev_t device, char *reason);
 
 #endif

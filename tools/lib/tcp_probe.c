@@ -168,7 +168,7 @@ static uint16_t parse_mss_option(const struct tcphdr *header, size_t len)
 	return MSS_DEFAULT;
 }
 
-static void handle_syn_reply(struct prober *prober, const struct sockaddr_storage *from,
+static void record_syn_reply(struct prober *prober, const struct sockaddr_storage *from,
 			     const struct tcphdr *header, size_t len)
 {
 	struct reach_node *node;
@@ -345,8 +345,8 @@ static void await_syn_replies(struct prober *prober, unsigned int ms)
 	} while (now < until && !all_node_probes_are_done(prober));
 }
 
-int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
-		size_t nr, unsigned int ms)
+int tcp_probe_reachability(const struct sockaddr_storage *from, struct reach_node *nodes,
+			   size_t nr, unsigned int ms)
 {
 	struct prober prober = {
 		.from = from,
@@ -354,7 +354,7 @@ int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
 		.nr = nr < REACH_MAX ? nr : REACH_MAX,
 		.raw_fd = -1,
 		.port_fds = { -1, -1 },
-		.on_packet = handle_syn_reply,
+		.on_packet = record_syn_reply,
 	};
 	unsigned int wait = RETRY_MIN_MS;
 	int err = prober_open(&prober);
@@ -404,8 +404,8 @@ static void send_loss_probe(const struct prober *prober, size_t i, unsigned int 
 	       sizeof(to));
 }
 
-static void handle_loss_reply(struct prober *prober, const struct sockaddr_storage *from,
-			      const struct tcphdr *header, size_t len)
+static void record_loss_probe_reply(struct prober *prober, const struct sockaddr_storage *from,
+				    const struct tcphdr *header, size_t len)
 {
 	unsigned int probe;
 
@@ -455,8 +455,8 @@ static int loss_percent(uint64_t replies)
 	return 100 * (span - __builtin_popcountll(replies)) / LOSS_PROBES;
 }
 
-void reach_measure_loss(const struct sockaddr_storage *from, struct reach_node *nodes,
-			size_t nr, unsigned int late_ms)
+void tcp_probe_packet_loss(const struct sockaddr_storage *from, struct reach_node *nodes,
+			   size_t nr, unsigned int late_ms)
 {
 	struct prober prober = {
 		.from = from,
@@ -464,7 +464,7 @@ void reach_measure_loss(const struct sockaddr_storage *from, struct reach_node *
 		.nr = nr < REACH_MAX ? nr : REACH_MAX,
 		.port_fds = { -1, -1 },
 		.nonce = htonl(now_ms()),
-		.on_packet = handle_loss_reply,
+		.on_packet = record_loss_probe_reply,
 	};
 
 	if (!open_raw_socket(&prober) &&

@@ -24,10 +24,10 @@ enum reach {
 
 struct reach_node {
 	struct sockaddr_storage addr;
-	/* Set by reach_probe(): */
+	/* Set by tcp_probe_reachability(): */
 	enum reach reach;
 	bool refused;		/* the node sent a RST, so its port is closed */
-	/* Set by reach_measure_loss(): */
+	/* Set by tcp_probe_packet_loss(): */
 	int loss;		/* percentage of probes lost, or REACH_LOSS_UNKNOWN */
 };
 
@@ -37,14 +37,14 @@ bool ip_address_equal(const struct sockaddr_storage *a, const struct sockaddr_st
  * Probes @nodes for up to @ms from the local DLM address @from. A node with that address counts as
  * reachable. Returns 0 or a negative errno, such as -EADDRNOTAVAIL if @from is not local.
  */
-int reach_probe(const struct sockaddr_storage *from, struct reach_node *nodes,
-		size_t nr, unsigned int ms);
+int tcp_probe_reachability(const struct sockaddr_storage *from, struct reach_node *nodes,
+			   size_t nr, unsigned int ms);
 /*
  * Measure the packet loss to each node, whether or not its DLM listens. This takes 64 round trips
  * if nothing is lost, and otherwise up to 0.3 s plus @late_ms, the time allowed for late replies.
  * The loss is unknown if there is no reply at all, or if the probes cannot be sent.
  */
-void reach_measure_loss(const struct sockaddr_storage *from, struct reach_node *nodes,
-			size_t nr, unsigned int late_ms);
+void tcp_probe_packet_loss(const struct sockaddr_storage *from, struct reach_node *nodes,
+			   size_t nr, unsigned int late_ms);
 
 #endif

@@ -23,7 +23,7 @@ static size_t utf8_length(const unsigned char *c)
 	return len;
 }
 
-void text_clean(char *text)
+void text_sanitize(char *text)
 {
 	unsigned char *c = (unsigned char *)text;
 	size_t len;
@@ -54,7 +54,7 @@ bool text_parse_u32(const char *text, uint32_t min, uint32_t max, uint32_t *numb
 	return true;
 }
 
-void text_strip_node_braces(char *text)
+void text_unwrap_node_references(char *text)
 {
 	bool in_reference = false;
 	const char *from;

@@ -200,7 +200,7 @@ int vcsi_bridge_call(struct vcs_bridge *bridge, vcsi_msg_fn fn, void *arg)
 	return ret;
 }
 
-static void bridge_reset_ownership(struct vcs_bridge *bridge)
+static void bridge_clear_owner_state(struct vcs_bridge *bridge)
 {
 	bridge->cookie = 0;
 	bridge->generation = 0;
@@ -421,7 +421,7 @@ int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
 	};
 	int ret;
 
-	bridge_reset_ownership(bridge);
+	bridge_clear_owner_state(bridge);
 	/* Resolve the family ID again, because it changes when the module is reloaded. */
 	ret = vcsi_resolve_family(&bridge->socket, false);
 	if (ret)

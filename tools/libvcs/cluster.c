@@ -27,7 +27,7 @@ struct member_dump {
 	size_t nr_received;	/* may exceed the size of @view */
 };
 
-static int cluster_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
+static int call_and_translate_errno(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 {
 	int ret = vcsi_call(s, fn, arg);
 
@@ -65,7 +65,7 @@ bool vcs_is_quorate(struct vcs_listener *listener)
 	struct vcsi_socket *s = vcsi_listener_begin_cluster_msg(listener, VCS_CMD_GET_CLUSTER);
 	struct cluster_status status = { 0 };
 
-	return !cluster_call(s, cluster_parse_status, &status) && status.quorate;
+	return !call_and_translate_errno(s, cluster_parse_status, &status) && status.quorate;
 }
 
 /*
@@ -116,17 +116,17 @@ static int view_fetch_members(struct vcs_listener *listener, struct vcs_view *vi
 	int ret;
 
 	vcsi_set_dump(s);
-	ret = cluster_call(s, view_parse_member, &dump);
+	ret = call_and_translate_errno(s, view_parse_member, &dump);
 	if (ret)
 		return ret;
 	vcsi_listener_begin_cluster_msg(listener, VCS_CMD_GET_CLUSTER);
-	ret = cluster_call(s, cluster_parse_status, &status);
+	ret = call_and_translate_errno(s, cluster_parse_status, &status);
 	if (ret)
 		return ret;
 	if (status.generation != view->generation || memcmp(status.uuid, view->uuid, VCS_UUID_LEN))
 		return vcsi_fail(s, EAGAIN, "the view changed while it was being read");
 	if (dump.nr_received != view->nr_members)
-		return vcsi_fail(s, EPROTO, "the node dump and the view differ in member count");
+		return vcsi_fail(s, EPROTO, "the kernel listed a different number of members than the view has");
 	return 0;
 }
 
@@ -135,7 +135,7 @@ static int view_fetch(struct vcs_listener *listener, struct vcs_view **view)
 {
 	struct vcsi_socket *s = vcsi_listener_begin_cluster_msg(listener, VCS_CMD_GET_CLUSTER);
 	struct cluster_status status = { 0 };
-	int ret = cluster_call(s, cluster_parse_status, &status);
+	int ret = call_and_translate_errno(s, cluster_parse_status, &status);
 
 	if (ret)
 		return ret;
@@ -195,5 +195,5 @@ int vcs_fence_node(struct vcs_listener *listener, uint32_t nodeid, uint64_t inca
 	vcsi_put_u32(s, VCS_A_NODEID, nodeid);
 	vcsi_put_u64(s, VCS_A_INCARNATION, incarnation);
 	vcsi_put_string(s, VCS_A_REASON, text);
-	return cluster_call(s, NULL, NULL);
+	return call_and_translate_errno(s, NULL, NULL);
 }

@@ -436,7 +436,7 @@ static int socket_send(struct vcsi_socket *s)
 	return 0;
 }
 
-static int socket_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
+static int socket_send_and_receive(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 {
 	struct call_state call = { .s = s, .fn = fn, .arg = arg };
 	int ret;
@@ -471,7 +471,7 @@ static int socket_fail_family_missing(struct vcsi_socket *s)
 int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg)
 {
 	int family = s->family;
-	int ret = family ? socket_call(s, fn, arg) : 0;
+	int ret = family ? socket_send_and_receive(s, fn, arg) : 0;
 
 	s->batch_len = 0;
 	if (!family)
@@ -537,7 +537,7 @@ static int socket_query_family_id(struct vcsi_socket *s, bool load)
 		vcsi_put_string(s, CTRL_ATTR_FAMILY_NAME, s->names->family);
 	else
 		vcsi_set_dump(s);
-	return socket_call(s, family_parse_reply, s);
+	return socket_send_and_receive(s, family_parse_reply, s);
 }
 
 int vcsi_resolve_family(struct vcsi_socket *s, bool load)

@@ -16,7 +16,7 @@ void node_log(struct node *node, const char *fmt, ...)
 	node->env.log(node->env.arg, text);
 }
 
-void node_give_up_bridge(struct node *node, const char *what)
+void node_schedule_bridge_reconnect(struct node *node, const char *what)
 {
 	const struct vcs_error *e = vcs_bridge_error(node->bridge);
 
@@ -41,7 +41,7 @@ static bool cluster_is_gone(const struct node *node, int ret)
 		!strcmp(vcs_bridge_error(node->bridge)->attr, "CLUSTER"));
 }
 
-bool node_check_bridge_call(struct node *node, int ret, const char *what)
+bool node_check_bridge_result(struct node *node, int ret, const char *what)
 {
 	if (!ret)
 		return true;
@@ -51,11 +51,11 @@ bool node_check_bridge_call(struct node *node, int ret, const char *what)
 		return true;
 	}
 	if (cluster_is_gone(node, ret)) {
-		node_log(node, "the kernel has left the cluster on this node");
+		node_log(node, "the kernel reports that this node has left the cluster");
 		node->reclaiming = false;
 		node->phase = NODE_UNCLAIMED;
 	} else {
-		node_give_up_bridge(node, what);
+		node_schedule_bridge_reconnect(node, what);
 	}
 	return false;
 }
@@ -64,22 +64,23 @@ bool node_check_bridge_call(struct node *node, int ret, const char *what)
 static void node_defer_event(struct node *node, const struct cman_event *event)
 {
 	if (node->nr_deferred == NODE_DEFERRED_MAX)
-		node_give_up_bridge(node, "too many deferred events");
+		node_schedule_bridge_reconnect(node, "too many deferred events");
 	else
 		node->deferred[node->nr_deferred++] = *event;
 }
 
-void node_evict(struct node *node, enum vcs_leave_reason reason, const char *why)
+void node_evict_self(struct node *node, enum vcs_leave_reason reason, const char *why)
 {
 	node_log(node, "this node has been evicted: %s", why);
 	node->phase = NODE_ENDED;
-	node_check_bridge_call(node, vcs_bridge_evicted(node->bridge, reason, why), "EVICTED");
+	node_check_bridge_result(node, vcs_bridge_evicted(node->bridge, reason, why), "EVICTED");
 }
 
 /* Drop the messages that were submitted in an earlier view. */
-static void drop_old_view_submits(struct node *node)
+static void drop_msgs_from_old_views(struct node *node)
 {
-	while (node->nr_submits && node_submit_at(node, 0)->generation < node->generation) {
+	while (node->nr_submits &&
+	       node_get_submit_request(node, 0)->generation < node->generation) {
 		node->first_submit = (node->first_submit + 1) % NODE_SUBMITS_MAX;
 		node->nr_submits--;
 	}
@@ -106,9 +107,9 @@ static void drop_stale_addresses(struct node *node)
 		memset(&node->addrs[i], 0, sizeof(node->addrs[i]));
 }
 
-static void fill_view(struct node *node, struct vcs_bridge_view *to,
-		      const struct cman_view *from, struct vcs_bridge_member *members,
-		      struct vcs_bridge_departed *departed)
+static void fill_bridge_view(struct node *node, struct vcs_bridge_view *to,
+			     const struct cman_view *from, struct vcs_bridge_member *members,
+			     struct vcs_bridge_departed *departed)
 {
 	u32 i;
 
@@ -139,27 +140,27 @@ static void fill_view(struct node *node, struct vcs_bridge_view *to,
 		};
 }
 
-void node_report_view(struct node *node, const struct cman_view *from)
+void node_publish_view(struct node *node, const struct cman_view *from)
 {
 	struct vcs_bridge_member members[CMAN_NODES_MAX];
 	struct vcs_bridge_departed departed[CMAN_NODES_MAX];
 	struct vcs_bridge_view view = { 0 };
 
-	fill_view(node, &view, from, members, departed);
+	fill_bridge_view(node, &view, from, members, departed);
 	if (!node->closing &&
-	    !node_check_bridge_call(node, vcs_bridge_publish_view(node->bridge, &view), "VIEW"))
+	    !node_check_bridge_result(node, vcs_bridge_publish_view(node->bridge, &view), "VIEW"))
 		return;
 	node->uuid = from->uuid;
 	node->generation = from->generation;
 	node->position = 0;
-	drop_old_view_submits(node);
+	drop_msgs_from_old_views(node);
 	node_log(node, "view %llu: %u members", node->generation, from->nr_members);
 }
 
 /* If @from is this node, dequeue the oldest submit request and return its seq; else return 0. */
-static u64 pop_submit_if_local(struct node *node, u32 from)
+static u64 dequeue_msg_if_local(struct node *node, u32 from)
 {
-	u64 seq = node_submit_at(node, 0)->seq;
+	u64 seq = node_get_submit_request(node, 0)->seq;
 
 	if (from != node->sm.config.nodeid)
 		return 0;
@@ -184,7 +185,8 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 		return;
 	}
 	if (from == node->sm.config.nodeid && !node->nr_submits) {
-		node_give_up_bridge(node, "local agreed message matches no submit request");
+		node_schedule_bridge_reconnect(node,
+					       "received an agreed message from this node with no pending submit request");
 		return;
 	}
 	if (node->nr_msgs == ARRAY_SIZE(node->msgs))
@@ -193,7 +195,7 @@ void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len)
 	*msg = (struct vcs_bridge_msg){
 		.generation = node->generation,
 		.position = ++node->position,
-		.seq = pop_submit_if_local(node, from),
+		.seq = dequeue_msg_if_local(node, from),
 		.from = from,
 		.data = data,
 		.len = len,
@@ -247,16 +249,16 @@ void node_deliver_msgs(struct node *node)
 		node_set_batch_wait(node);
 	node->nr_msgs = 0;
 	if (nr && node->phase == NODE_ACTIVE && !node->closing)
-		node_check_bridge_call(node, vcs_bridge_deliver_all(node->bridge,
-								    node->msgs, nr),
-				       "DELIVER");
+		node_check_bridge_result(node, vcs_bridge_deliver_all(node->bridge,
+								      node->msgs, nr),
+					 "DELIVER");
 }
 
 /*
  * Report a changed quorum state or reason to the kernel. The node is reported as quorate only if
  * both the protocol and corosync are quorate.
  */
-void node_report_quorate(struct node *node)
+void node_report_quorum_state(struct node *node)
 {
 	bool quorate = node->quorate && node->corosync_quorate;
 	const char *reason = node->reason;
@@ -274,16 +276,16 @@ void node_report_quorate(struct node *node)
 	node->reported_generation = node->generation;
 	node->reported_quorate = quorate;
 	scnprintf(node->reported_reason, sizeof(node->reported_reason), "%s", reason);
-	node_check_bridge_call(node, vcs_bridge_set_quorate(node->bridge, node->uuid.id,
-							    node->generation, quorate, reason),
-			       "QUORATE");
+	node_check_bridge_result(node, vcs_bridge_set_quorate(node->bridge, node->uuid.id,
+							      node->generation, quorate, reason),
+				 "QUORATE");
 }
 
 static void update_protocol_quorum(struct node *node, const struct cman_action *action)
 {
 	node->quorate = action->quorate.quorate;
 	cman_format_quorum(&node->sm.config, action, node->reason, sizeof(node->reason));
-	node_report_quorate(node);
+	node_report_quorum_state(node);
 }
 
 static void request_fence(struct node *node, const struct cman_action *action)
@@ -297,12 +299,12 @@ static void request_fence(struct node *node, const struct cman_action *action)
 				   action->fence.delay_ms);
 
 	if (ret == -EPERM)
-		node_give_up_bridge(node, "FENCE");
+		node_schedule_bridge_reconnect(node, "FENCE");
 	else if (ret)
 		node_defer_event(node, &event);
 }
 
-static void query_may_join(struct node *node, const struct cman_action *action)
+static void ask_kernel_if_node_may_join(struct node *node, const struct cman_action *action)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_ADMIT,
@@ -313,7 +315,7 @@ static void query_may_join(struct node *node, const struct cman_action *action)
 
 	/* -EBUSY and -ESHUTDOWN (this node is leaving) only mean that admission is refused. */
 	if (ret && ret != -EBUSY && ret != -ESHUTDOWN) {
-		node_check_bridge_call(node, ret, "MAY_JOIN");
+		node_check_bridge_result(node, ret, "MAY_JOIN");
 		return;
 	}
 	event.admit.granted = !ret;
@@ -324,8 +326,8 @@ void node_fail_join(struct node *node, int err, const char *reason)
 {
 	node_log(node, "cannot join: %s", reason);
 	node->phase = NODE_ENDED;
-	node_check_bridge_call(node, vcs_bridge_join_failed(node->bridge, err, reason),
-			       "JOIN_FAILED");
+	node_check_bridge_result(node, vcs_bridge_join_failed(node->bridge, err, reason),
+				 "JOIN_FAILED");
 }
 
 static void fail_refused_join(struct node *node, const struct cman_action *action)
@@ -341,22 +343,22 @@ static void complete_leave(struct node *node)
 	node_log(node, "left the cluster");
 	node->phase = NODE_ENDED;
 	if (node->leave_seq)
-		node_check_bridge_call(node, vcs_bridge_result(node->bridge, node->leave_seq),
-				       "RESULT");
+		node_check_bridge_result(node, vcs_bridge_result(node->bridge, node->leave_seq),
+					 "RESULT");
 }
 
 /*
  * Report a suspect node to the kernel. Errors are ignored, except -EPERM, which means that the
  * daemon no longer owns the bridge.
  */
-static void report_suspect(struct node *node, const struct cman_action *action)
+static void report_suspect_node(struct node *node, const struct cman_action *action)
 {
 	int ret = vcs_bridge_suspect(node->bridge, action->suspect.nodeid,
 				     action->suspect.suspect,
-				     cman_suspect_text(action->suspect.reason));
+				     cman_suspect_reason_text(action->suspect.reason));
 
 	if (ret == -EPERM)
-		node_give_up_bridge(node, "SUSPECT");
+		node_schedule_bridge_reconnect(node, "SUSPECT");
 }
 
 /* Log the text of a CMAN_ACT_LOG action, unless it repeats the previous such action. */
@@ -380,7 +382,7 @@ static void log_protocol_event(struct node *node, const struct cman_action *acti
 }
 
 /*
- * Send a packet. A SUBMIT packet is only buffered here; node_send_buffered_submit() sends it. Each
+ * Send a packet. A SUBMIT packet is only buffered here; node_send_buffered_packet() sends it. Each
  * SUBMIT contains all undelivered messages, so it replaces any SUBMIT that is already buffered.
  */
 static void send_or_buffer_packet(struct node *node, const struct cman_action *action)
@@ -395,7 +397,7 @@ static void send_or_buffer_packet(struct node *node, const struct cman_action *a
 	memcpy(node->submit_buf, action->send.data, action->send.len);
 }
 
-void node_send_buffered_submit(struct node *node)
+void node_send_buffered_packet(struct node *node)
 {
 	if (!node->sm.agreed.nr_submits)
 		node->submit_len = 0;
@@ -411,17 +413,17 @@ static void report_eviction(struct node *node, const struct cman_action *action)
 	char reason[VCS_REASON_MAX + 1];
 
 	cman_format_eviction(action, reason, sizeof(reason));
-	node_evict(node, action->evicted.reason, reason);
+	node_evict_self(node, action->evicted.reason, reason);
 }
 
-static void run_action(struct node *node, const struct cman_action *action)
+static void run_protocol_action(struct node *node, const struct cman_action *action)
 {
 	switch (action->type) {
 	case CMAN_ACT_SEND:
 		send_or_buffer_packet(node, action);
 		break;
 	case CMAN_ACT_VIEW:
-		node_report_view(node, action->view);
+		node_publish_view(node, action->view);
 		break;
 	case CMAN_ACT_DELIVER:
 		node_queue_msg(node, action->agreed.from, action->agreed.data, action->agreed.len);
@@ -433,10 +435,10 @@ static void run_action(struct node *node, const struct cman_action *action)
 		request_fence(node, action);
 		break;
 	case CMAN_ACT_QUERY_ADMIT:
-		query_may_join(node, action);
+		ask_kernel_if_node_may_join(node, action);
 		break;
 	case CMAN_ACT_SUSPECT:
-		report_suspect(node, action);
+		report_suspect_node(node, action);
 		break;
 	case CMAN_ACT_EVICTED:
 		report_eviction(node, action);
@@ -458,7 +460,7 @@ static void run_action(struct node *node, const struct cman_action *action)
 		/* Nothing to do: CMAN_ACT_LOG reports the same information. */
 		break;
 	case CMAN_ACT_SUBMIT_READY:
-		/* Nothing to do: node_flush() resubmits the queued messages. */
+		/* Nothing to do: node_flush_messages() resubmits the queued messages. */
 		break;
 	}
 }
@@ -473,7 +475,7 @@ void node_run_actions(struct node *node)
 		if (action->type != CMAN_ACT_DELIVER)
 			node_deliver_msgs(node);
 		if (node->phase == NODE_ACTIVE)
-			run_action(node, action);
+			run_protocol_action(node, action);
 	}
 	node_deliver_msgs(node);
 }

@@ -53,15 +53,15 @@ bool node_store_checkpoint(struct node *node, u64 position)
 	encode_checkpoint_header(&w, node, position);
 	len = cman_checkpoint_save(&node->sm, w.p + w.len, w.max - w.len);
 	if (w.error || !len) {
-		node_give_up_bridge(node, "checkpoint too large");
+		node_schedule_bridge_reconnect(node, "checkpoint too large");
 		return false;
 	}
 	/*
 	 * Callers send no packet if the store fails, so the peers never see protocol state that a
 	 * restarted daemon would not have.
 	 */
-	return node_check_bridge_call(node, vcs_bridge_store(node->bridge, node->checkpoint,
-							     w.len + len), "STORE") &&
+	return node_check_bridge_result(node, vcs_bridge_store(node->bridge, node->checkpoint,
+							       w.len + len), "STORE") &&
 	       node->phase == NODE_ACTIVE;
 }
 
@@ -88,13 +88,13 @@ static bool decode_checkpoint_header(struct cman_reader *r, struct cman_config *
 		config->nodes.node[i].votes = cman_get_u32(r);
 	}
 	*position = cman_get_u64(r);
-	config_set_derived(config, grace_ms);
+	config_set_protocol_params(config, grace_ms);
 	config->hold_ms = hold_ms;
 	/* If the header lists no nodes, the nodelist is restored later with the protocol state. */
 	return !r->error && (!config->nodes.nr || !cman_config_check(config));
 }
 
-static u32 count_msgs(const u8 *batch, u32 len)
+static u32 count_msgs_in_batch(const u8 *batch, u32 len)
 {
 	struct cman_agreed_msg record;
 	size_t pos = 0;
@@ -127,13 +127,13 @@ static bool find_undelivered_view_or_msgs(struct node *node, u64 position)
 		       node->generation + 1 == state->generation;
 	}
 	if (node->generation != state->generation || position < node->position ||
-	    position - node->position > count_msgs(last, len))
+	    position - node->position > count_msgs_in_batch(last, len))
 		return false;
 	node->nr_missing_msgs = position - node->position;
 	return true;
 }
 
-void node_init_sm(struct node *node, const struct cman_config *config)
+void node_init_state_machine(struct node *node, const struct cman_config *config)
 {
 	struct vcs_uuid uuid;
 	u32 i;
@@ -153,7 +153,7 @@ static bool restore_checkpoint(struct node *node, const u8 *data, size_t len)
 
 	if (!decode_checkpoint_header(&r, &config, node->grace_ms, &position, &has_stored))
 		return false;
-	node_init_sm(node, &config);
+	node_init_state_machine(node, &config);
 	/*
 	 * The checkpoint shows only whether a nodelist file exists. The stored version is set after
 	 * the file is next written.
@@ -208,8 +208,8 @@ static void restore_state_or_evict(struct node *node, const struct vcs_bridge_sn
 							      snapshot->state_len);
 
 	if (!restored && (node->generation || snapshot->state)) {
-		node_evict(node, VCS_LEAVE_INCONSISTENT,
-			   "the previous daemon's checkpoint is missing or invalid");
+		node_evict_self(node, VCS_LEAVE_INCONSISTENT,
+				"the previous daemon's checkpoint is missing or invalid");
 		return;
 	}
 	node->phase = restored ? NODE_ACTIVE : NODE_IDLE;
@@ -221,7 +221,7 @@ static void restore_state_or_evict(struct node *node, const struct vcs_bridge_sn
 		node_resume(node);
 }
 
-void node_claim_bridge(struct node *node)
+void node_take_bridge_ownership(struct node *node)
 {
 	struct vcs_bridge_snapshot snapshot;
 	int ret = vcs_bridge_claim(node->bridge, BRIDGE_DEADLINE_MS, &snapshot);
@@ -252,7 +252,7 @@ static void deliver_missing_msgs(struct node *node)
 
 	if (!node->nr_missing_msgs)
 		return;
-	skip = count_msgs(last, len) - node->nr_missing_msgs;
+	skip = count_msgs_in_batch(last, len) - node->nr_missing_msgs;
 	while (node->phase == NODE_ACTIVE && cman_batch_next(last, len, &pos, &record)) {
 		if (skip)
 			skip--;
@@ -273,13 +273,13 @@ void node_resume(struct node *node)
 		node->suspended = false;
 		node->reported_generation = node->generation;
 		node->reported_quorate = quorate;
-		if (!node_check_bridge_call(node,
-					    vcs_bridge_resume(node->bridge, node->uuid.id,
-							      node->generation, quorate,
-							      quorate ?
-							      "enough votes are reachable" :
-							      node->reason),
-					    "RESUME"))
+		if (!node_check_bridge_result(node,
+					      vcs_bridge_resume(node->bridge, node->uuid.id,
+								node->generation, quorate,
+								quorate ?
+								"enough votes are reachable" :
+								node->reason),
+					      "RESUME"))
 			return;
 		node_log(node, "resumed view %llu, %squorate", node->generation,
 			 quorate ? "" : "not ");
@@ -287,7 +287,7 @@ void node_resume(struct node *node)
 	if (node->missing_view) {
 		node->missing_view = false;
 		cman_checkpoint_get_view(&node->sm, &node->view);
-		node_report_view(node, &node->view);
+		node_publish_view(node, &node->view);
 	}
 	deliver_missing_msgs(node);
 }

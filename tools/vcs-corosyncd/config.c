@@ -20,7 +20,7 @@ void conf_add_node(struct corosync_conf *conf, u32 nodeid, u32 votes)
 		conf->too_many_nodes = true;
 }
 
-void config_set_derived(struct cman_config *config, u32 grace_ms)
+void config_set_protocol_params(struct cman_config *config, u32 grace_ms)
 {
 	config->heartbeat_ms = HEARTBEAT_MS;
 	config->dead_threshold = DEAD_THRESHOLD;
@@ -38,7 +38,7 @@ void config_set_derived(struct cman_config *config, u32 grace_ms)
 
 bool conf_check(const struct corosync_conf *conf, char *error)
 {
-	u32 votes = cman_votes(&conf->nodes, cman_configured_nodes(&conf->nodes));
+	u32 votes = cman_sum_votes(&conf->nodes, cman_configured_nodes(&conf->nodes));
 
 	if (conf->reload_failed)
 		scnprintf(error, CONFIG_ERROR_MAX,
@@ -135,7 +135,7 @@ bool config_build(struct cman_config *config,
 		if (!parse_option(config, options, end - options, error))
 			return false;
 	}
-	config_set_derived(config, grace_ms);
+	config_set_protocol_params(config, grace_ms);
 	config->hold_ms = max_t(u32, config->hold_ms, conf->ring_ms + STOP_MARGIN_MS);
 	bad = cman_config_check(config);
 	if (bad)
@@ -148,11 +148,12 @@ u64 conf_digest(const struct corosync_conf *conf)
 	return cman_nodelist_digest(&conf->nodes, conf->two_node);
 }
 
-bool nodelist_lacks_nodes(const struct cman_nodelist *nodes, const struct corosync_conf *conf)
+bool nodelist_lacks_corosync_nodes(const struct cman_nodelist *nodes,
+				   const struct corosync_conf *conf)
 {
 	u32 i, index;
 
-	cman_for_each(i, cman_set_below(conf->nodes.nr)) {
+	cman_for_each(i, cman_indexes_below(conf->nodes.nr)) {
 		index = cman_node_index(nodes, conf->nodes.node[i].nodeid);
 		if (index == CMAN_NO_INDEX || nodes->node[index].state != CMAN_NODE_ACTIVE)
 			return true;
@@ -171,7 +172,7 @@ bool nodelist_compute_next(struct cman_nodelist *next, const struct cman_nodelis
 								CMAN_NODE_REMOVED;
 		next->node[i].votes = 0;
 	}
-	cman_for_each(i, cman_set_below(conf->nodes.nr)) {
+	cman_for_each(i, cman_indexes_below(conf->nodes.nr)) {
 		index = cman_node_index(next, conf->nodes.node[i].nodeid);
 		if (index == CMAN_NO_INDEX && next->nr == CMAN_NODES_MAX)
 			return false;
@@ -180,15 +181,16 @@ bool nodelist_compute_next(struct cman_nodelist *next, const struct cman_nodelis
 		next->node[index] = conf->nodes.node[i];
 	}
 	/* Enable two_node only once all removed nodes have left and need no fence (tombstones). */
-	next->two_node = conf->two_node && cman_configured_nodes(next) == cman_eligible_nodes(next);
+	next->two_node = conf->two_node &&
+			 cman_configured_nodes(next) == cman_nodes_eligible_to_join(next);
 	return true;
 }
 
-void nodelist_only_add_nonvoting(struct cman_nodelist *next, const struct cman_nodelist *cur)
+void nodelist_keep_only_nonvoting_adds(struct cman_nodelist *next, const struct cman_nodelist *cur)
 {
 	u32 i;
 
-	cman_for_each(i, cman_set_below(next->nr)) {
+	cman_for_each(i, cman_indexes_below(next->nr)) {
 		if (i < cur->nr && cur->node[i].state == CMAN_NODE_ACTIVE)
 			next->node[i] = cur->node[i];
 		else
@@ -202,7 +204,7 @@ bool nodelist_differs(const struct cman_nodelist *next, const struct cman_config
 	const struct cman_nodelist *cur = &config->nodes;
 	u32 i;
 
-	cman_for_each(i, cman_set_below(cur->nr))
+	cman_for_each(i, cman_indexes_below(cur->nr))
 		if (next->node[i].state != cur->node[i].state ||
 		    next->node[i].votes != cur->node[i].votes)
 			return true;

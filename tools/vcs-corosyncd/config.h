@@ -63,7 +63,8 @@ bool conf_check(const struct corosync_conf *conf, char *error);
 /* Return a digest of the nodelist that @conf specifies, for comparison between nodes. */
 u64 conf_digest(const struct corosync_conf *conf);
 /* Return true if a node that is listed in @conf is missing from @nodes or is not active there. */
-bool nodelist_lacks_nodes(const struct cman_nodelist *nodes, const struct corosync_conf *conf);
+bool nodelist_lacks_corosync_nodes(const struct cman_nodelist *nodes,
+				   const struct corosync_conf *conf);
 
 /**
  * nodelist_compute_next() - compute the next nodelist on the way to matching corosync.conf
@@ -77,7 +78,7 @@ bool nodelist_lacks_nodes(const struct cman_nodelist *nodes, const struct corosy
 bool nodelist_compute_next(struct cman_nodelist *next, const struct cman_nodelist *cur,
 			   const struct corosync_conf *conf, cman_set removable);
 /* Modify @next so that its only change from @cur is to add the new nodes, with zero votes. */
-void nodelist_only_add_nonvoting(struct cman_nodelist *next, const struct cman_nodelist *cur);
+void nodelist_keep_only_nonvoting_adds(struct cman_nodelist *next, const struct cman_nodelist *cur);
 bool nodelist_differs(const struct cman_nodelist *next, const struct cman_config *config);
 
 /* Serialize the nodelist of @config into at most NODELIST_FILE_MAX bytes; return the length. */
@@ -86,6 +87,6 @@ size_t nodelist_encode(const struct cman_config *config, u8 *buf);
 bool nodelist_decode(struct cman_config *config, const u8 *buf, size_t len, u32 grace_ms);
 
 /* Set the timeouts, protocol flags and nodelist digest, which must be identical on all nodes. */
-void config_set_derived(struct cman_config *config, u32 grace_ms);
+void config_set_protocol_params(struct cman_config *config, u32 grace_ms);
 
 #endif

@@ -70,7 +70,7 @@ static bool conf_is_set(cmap_handle_t cmap, const char *key)
 	return conf_get_number(cmap, key, &value) && value;
 }
 
-static bool conf_has_prefix(cmap_handle_t cmap, const char *prefix)
+static bool conf_has_key_with_prefix(cmap_handle_t cmap, const char *prefix)
 {
 	char key[CMAP_KEYNAME_MAXLEN + 1];
 	cmap_value_types_t type;
@@ -95,7 +95,7 @@ static void conf_read_nodes(cmap_handle_t cmap, struct corosync_conf *conf)
 		u32 nodeid = 0, votes = 1;
 
 		snprintf(key, sizeof(key), "nodelist.node.%u.", i);
-		if (!conf_has_prefix(cmap, key))
+		if (!conf_has_key_with_prefix(cmap, key))
 			continue;
 		snprintf(key, sizeof(key), "nodelist.node.%u.nodeid", i);
 		conf_get_number(cmap, key, &nodeid);
@@ -112,7 +112,7 @@ static void conf_read_quorum(cmap_handle_t cmap, struct corosync_conf *conf)
 	for (i = 0; i < ARRAY_SIZE(unsupported_options); i++)
 		if (conf_is_set(cmap, unsupported_options[i].key))
 			conf->unsupported_option = unsupported_options[i].name;
-	if (conf_has_prefix(cmap, "quorum.device."))
+	if (conf_has_key_with_prefix(cmap, "quorum.device."))
 		conf->unsupported_option = "quorum device";
 	conf_get_number(cmap, "quorum.expected_votes", &conf->expected_votes);
 	conf->two_node = conf_is_set(cmap, "quorum.two_node");
@@ -147,18 +147,18 @@ bool corosync_read_conf(struct corosync *corosync, struct corosync_conf *conf)
 	 * Fail if corosync has exited while the keys were being read, because @conf may then be
 	 * incomplete.
 	 */
-	return conf_has_prefix(cmap, "runtime.config.");
+	return conf_has_key_with_prefix(cmap, "runtime.config.");
 }
 
 /* Set when a tracked cmap key changes. Global, because there is only one cmap connection. */
 static bool cmap_changed;
 
-static void on_cmap_change(cmap_handle_t cmap, cmap_track_handle_t track_prefix, int32_t event,
+static void on_cmap_change(cmap_handle_t cmap, cmap_track_handle_t track_cmap_prefix, int32_t event,
 			   const char *key, struct cmap_notify_value now,
 			   struct cmap_notify_value before, void *arg)
 {
 	(void)cmap;
-	(void)track_prefix;
+	(void)track_cmap_prefix;
 	(void)event;
 	(void)key;
 	(void)now;
@@ -167,7 +167,7 @@ static void on_cmap_change(cmap_handle_t cmap, cmap_track_handle_t track_prefix,
 	cmap_changed = true;
 }
 
-static bool track_prefix(cmap_handle_t cmap, const char *prefix)
+static bool track_cmap_prefix(cmap_handle_t cmap, const char *prefix)
 {
 	int32_t all = CMAP_TRACK_ADD | CMAP_TRACK_DELETE | CMAP_TRACK_MODIFY | CMAP_TRACK_PREFIX;
 	cmap_track_handle_t handle;
@@ -179,8 +179,9 @@ static bool cmap_connect(struct corosync *corosync)
 {
 	corosync->cmap_connected = cmap_initialize(&corosync->cmap) == CS_OK;
 	cmap_changed = true;
-	return corosync->cmap_connected && track_prefix(corosync->cmap, "nodelist.") &&
-	       track_prefix(corosync->cmap, "quorum.") && track_prefix(corosync->cmap, "config.");
+	return corosync->cmap_connected && track_cmap_prefix(corosync->cmap, "nodelist.") &&
+	       track_cmap_prefix(corosync->cmap, "quorum.") &&
+	       track_cmap_prefix(corosync->cmap, "config.");
 }
 
 static void cmap_disconnect(struct corosync *corosync)
@@ -300,20 +301,20 @@ static void report_nodes_outside_ring(struct corosync *corosync)
 		return;
 	corosync->ring_reported = true;
 	node_report_peers_lost(corosync->node,
-			       ring_absent_nodes(&corosync->node->sm.config, corosync->ring,
-						 corosync->nr_ring));
+			       nodes_outside_ring(&corosync->node->sm.config, corosync->ring,
+						  corosync->nr_ring));
 }
 
 static void report_all_peers_lost(struct corosync *corosync)
 {
 	node_set_corosync_quorate(corosync->node, false);
 	node_report_peers_lost(corosync->node,
-			       ring_absent_nodes(&corosync->node->sm.config, NULL, 0));
+			       nodes_outside_ring(&corosync->node->sm.config, NULL, 0));
 }
 
-static void on_loopback(struct corosync *corosync)
+static void on_loopback_message(struct corosync *corosync)
 {
-	if (!loopback_count_received(&corosync->loopback))
+	if (!loopback_record_receipt(&corosync->loopback))
 		return;
 	corosync->log("corosync is delivering messages again");
 	corosync->ring_reported = false;
@@ -332,7 +333,7 @@ static void on_deliver(cpg_handle_t handle, const struct cpg_name *group,
 		return;
 	corosync = context;
 	if (nodeid == corosync->nodeid && pid == corosync->pid)
-		on_loopback(corosync);
+		on_loopback_message(corosync);
 	if (loopback_is_past_barrier(&corosync->loopback))
 		node_receive_packet(corosync->node, nodeid, msg, len);
 }
@@ -376,8 +377,8 @@ static void on_confchg(cpg_handle_t handle, const struct cpg_name *group,
 			.reason = map_leave_reason(left[i].reason),
 		};
 	node_report_peers_lost(corosync->node,
-			       ring_lost_nodes(&corosync->node->sm.config, nodeids, nr_members,
-					       departed, nr_left));
+			       nodes_lost_from_cpg(&corosync->node->sm.config, nodeids, nr_members,
+						   departed, nr_left));
 }
 
 static void on_totem_confchg(cpg_handle_t handle, struct cpg_ring_id id, uint32_t nr,

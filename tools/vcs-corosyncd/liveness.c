@@ -12,7 +12,7 @@ static bool list_contains(u32 nodeid, const u32 *list, size_t nr)
 	return false;
 }
 
-cman_set ring_absent_nodes(const struct cman_config *config, const u32 *ring, size_t nr)
+cman_set nodes_outside_ring(const struct cman_config *config, const u32 *ring, size_t nr)
 {
 	cman_set absent = 0;
 	u32 i;
@@ -25,8 +25,9 @@ cman_set ring_absent_nodes(const struct cman_config *config, const u32 *ring, si
 }
 
 /* A node is not reported as lost while another process on that node is still in the CPG group. */
-cman_set ring_lost_nodes(const struct cman_config *config, const u32 *members, size_t nr_members,
-			 const struct ring_departure *departed, size_t nr_departed)
+cman_set nodes_lost_from_cpg(const struct cman_config *config, const u32 *members,
+			     size_t nr_members, const struct ring_departure *departed,
+			     size_t nr_departed)
 {
 	cman_set lost = 0;
 	size_t n;
@@ -54,7 +55,7 @@ void loopback_set_barrier(struct loopback *lb)
 	lb->barrier = lb->sent + 1;
 }
 
-bool loopback_count_received(struct loopback *lb)
+bool loopback_record_receipt(struct loopback *lb)
 {
 	bool was_stalled = loopback_is_stalled(lb);
 

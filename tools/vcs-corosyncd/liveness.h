@@ -23,11 +23,12 @@ struct ring_departure {
 };
 
 /* Return the configured nodes, other than the local node, that are not in the ring. */
-cman_set ring_absent_nodes(const struct cman_config *config, const u32 *ring, size_t nr);
+cman_set nodes_outside_ring(const struct cman_config *config, const u32 *ring, size_t nr);
 
 /* Return the nodes that are lost in a CPG membership change. @members is the new membership. */
-cman_set ring_lost_nodes(const struct cman_config *config, const u32 *members, size_t nr_members,
-			 const struct ring_departure *departed, size_t nr_departed);
+cman_set nodes_lost_from_cpg(const struct cman_config *config, const u32 *members,
+			     size_t nr_members, const struct ring_departure *departed,
+			     size_t nr_departed);
 
 /*
  * Corosync delivers a node's own messages back to that node, in total order with all other
@@ -48,7 +49,7 @@ void loopback_init(struct loopback *lb, u32 limit);
 /* Treat all messages sent so far, by any node, as stale. */
 void loopback_set_barrier(struct loopback *lb);
 /* Count a looped-back message. Returns true if corosync was stalled and has now recovered. */
-bool loopback_count_received(struct loopback *lb);
+bool loopback_record_receipt(struct loopback *lb);
 /* Call on every heartbeat. Returns true when a stall is first detected. */
 bool loopback_tick(struct loopback *lb);
 bool loopback_is_stalled(const struct loopback *lb);

@@ -69,25 +69,26 @@ static void corosync_log(const char *text)
 	log_text(LOG_NOTICE, "%s", text);
 }
 
-static void env_log(void *arg, const char *text)
+static void log_node_message(void *arg, const char *text)
 {
 	(void)arg;
 	log_text(LOG_NOTICE, "%s", text);
 }
 
-static void env_send(void *arg, const struct node *from, cman_set dst, const u8 *data, size_t len)
+static void send_packet_via_corosync(void *arg, const struct node *from, cman_set dst,
+				     const u8 *data, size_t len)
 {
 	(void)arg;
 	corosync_send(&corosync, from, dst, data, len);
 }
 
-static bool env_read_conf(void *arg, struct corosync_conf *conf)
+static bool read_conf_from_corosync(void *arg, struct corosync_conf *conf)
 {
 	(void)arg;
 	return corosync_read_conf(&corosync, conf);
 }
 
-static void env_get_address(void *arg, u32 nodeid, struct sockaddr_storage *addr)
+static void get_address_from_corosync(void *arg, u32 nodeid, struct sockaddr_storage *addr)
 {
 	(void)arg;
 	corosync_get_address(&corosync, nodeid, addr);
@@ -159,7 +160,7 @@ static void on_timer(int fd)
 
 	if (read(fd, &expirations, sizeof(expirations)) != sizeof(expirations))
 		return;
-	notify_watchdog(now);
+	notify_systemd_watchdog(now);
 	corosync_tick(&corosync);
 	node_tick(&node, deadline && now > deadline ? (u32)(now - deadline) : 0);
 	deadline = now + HEARTBEAT_MS;
@@ -184,7 +185,7 @@ static void main_loop(void)
 			corosync_dispatch_cfg(&corosync);
 		if (fds[FD_TIMER].revents)
 			on_timer(fds[FD_TIMER].fd);
-		wait_ms = node_flush(&node);
+		wait_ms = node_flush_messages(&node);
 		fds[FD_BRIDGE].fd = vcs_bridge_fd(node.bridge);
 		fds[FD_CPG].fd = corosync.cpg_fd;
 		fds[FD_QUORUM].fd = corosync.quorum_fd;
@@ -219,16 +220,16 @@ static void wait_for_cluster_name(char *name, size_t size)
 static int run_daemon(const char *name_arg, bool foreground)
 {
 	const struct node_env env = {
-		.send = env_send,
+		.send = send_packet_via_corosync,
 		.now_ms = get_time_ms,
 		.random = get_random,
-		.conf = env_read_conf,
-		.address = env_get_address,
+		.conf = read_conf_from_corosync,
+		.address = get_address_from_corosync,
 		.load = load_nodelist,
 		.save = save_nodelist,
 		.saved = get_nodelist_save_result,
 		.file = nodelist_file.path,
-		.log = env_log,
+		.log = log_node_message,
 		.claimed = on_bridge_claimed,
 	};
 	char name[VCS_NAME_MAX + 1];
@@ -251,7 +252,7 @@ static int run_daemon(const char *name_arg, bool foreground)
 		return 1;
 	}
 	corosync_init(&corosync, &node, name, corosync_log);
-	daemon_protect();
+	daemon_protect_from_starvation();
 	prefault_heap();
 	prefault_stack();
 	log_text(LOG_NOTICE, "serving cluster %s", name);

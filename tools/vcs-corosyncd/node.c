@@ -34,7 +34,7 @@ void node_report_peers_lost(struct node *node, cman_set nodes)
 		return;
 	cman_format_node_ids(&node->sm.config, nodes, text, sizeof(text));
 	node_log(node, "nodes unreachable through corosync: %s", text);
-	node_step(node, &event);
+	node_process_event(node, &event);
 }
 
 void node_receive_packet(struct node *node, u32 nodeid, const void *data, size_t len)
@@ -54,15 +54,16 @@ void node_receive_packet(struct node *node, u32 nodeid, const void *data, size_t
 		node_receive_conf_digest(node, nodeid, &frame);
 		return;
 	}
-	compatible = frame_is_compatible(&frame, cman_initial_digest(&node->sm), node->grace_ms);
+	compatible = frame_is_compatible(&frame, cman_initial_nodelist_digest(&node->sm),
+					 node->grace_ms);
 	if (!frame_is_for_node(&frame, node->sm.self, compatible) ||
-	    !node_filter_packet(node, nodeid, &frame, compatible))
+	    !node_check_packet_nodelist(node, nodeid, &frame, compatible))
 		return;
 	event.packet.nodeid = nodeid;
 	event.packet.incarnation = frame.incarnation;
 	event.packet.data = frame.data;
 	event.packet.len = frame.len;
-	node_step(node, &event);
+	node_process_event(node, &event);
 }
 
 void node_set_corosync_quorate(struct node *node, bool quorate)
@@ -71,7 +72,7 @@ void node_set_corosync_quorate(struct node *node, bool quorate)
 		node->may_fence_ms = node->env.now_ms(node->env.arg) + REJOIN_MS;
 	node->corosync_quorate = quorate;
 	if (node->phase == NODE_ACTIVE && !node->suspended)
-		node_report_quorate(node);
+		node_report_quorum_state(node);
 }
 
 void node_dispatch(struct node *node)
@@ -79,7 +80,7 @@ void node_dispatch(struct node *node)
 	int ret = vcs_bridge_dispatch(node->bridge);
 
 	if (ret && node->phase != NODE_UNCLAIMED)
-		node_give_up_bridge(node, "cannot read the kernel's requests");
+		node_schedule_bridge_reconnect(node, "cannot read the kernel's requests");
 }
 
 /* Start the protocol once the kernel has requested a join and corosync responds. */
@@ -112,14 +113,14 @@ void node_tick(struct node *node, u32 late_ms)
 	};
 
 	if (node->phase == NODE_UNCLAIMED) {
-		node_claim_bridge(node);
+		node_take_bridge_ownership(node);
 		/*
 		 * After CLAIM, the kernel resends its pending submit requests. Read them now, so
 		 * that they can be matched to the undelivered messages.
 		 */
 		if (node->phase == NODE_ACTIVE)
 			node_dispatch(node);
-	} else if (!node_check_bridge_call(node, vcs_bridge_ping(node->bridge), "PING")) {
+	} else if (!node_check_bridge_result(node, vcs_bridge_ping(node->bridge), "PING")) {
 		/* Send nothing: the daemon has lost the bridge, for example by a timeout. */
 		return;
 	}
@@ -127,7 +128,7 @@ void node_tick(struct node *node, u32 late_ms)
 	/* Allow a new SUBMIT packet to be sent, in case the packet in flight was lost. */
 	node->submit_in_flight = false;
 	node_save_nodelist(node);
-	node_step(node, &event);
+	node_process_event(node, &event);
 	node_sync_nodelist(node);
 }
 
@@ -158,7 +159,7 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how ho
 	node->leave_seq = seq;
 	node->closing = true;
 	if (node->phase == NODE_ACTIVE && how == VCS_UB_HOW_CLEAN) {
-		node_step(node, &event);
+		node_process_event(node, &event);
 		return;
 	}
 	/* Do not reply if the peers could not be notified, or the leave would look clean. */
@@ -172,7 +173,7 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how ho
 			 "forced leave: leaving the cluster without notifying the other nodes");
 	if (node->phase != NODE_UNCLAIMED)
 		node->phase = NODE_ENDED;
-	node_check_bridge_call(node, vcs_bridge_result(bridge, seq), "RESULT");
+	node_check_bridge_result(node, vcs_bridge_result(bridge, seq), "RESULT");
 }
 
 static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
@@ -185,18 +186,18 @@ static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 	if (node->phase != NODE_ACTIVE || generation < node->generation)
 		return;
 	if (node->nr_submits == NODE_SUBMITS_MAX) {
-		node_give_up_bridge(node, "too many pending submit requests");
+		node_schedule_bridge_reconnect(node, "too many pending submit requests");
 		return;
 	}
-	submit = node_submit_at(node, node->nr_submits++);
+	submit = node_get_submit_request(node, node->nr_submits++);
 	submit->seq = seq;
 	submit->generation = generation;
 	submit->len = (u32)len;
 	memcpy(submit->data, data, len);
 }
 
-static void on_fenced(struct vcs_bridge *bridge, uint64_t seq,
-		      const struct vcs_bridge_fenced *fenced, void *arg)
+static void on_fence_result(struct vcs_bridge *bridge, uint64_t seq,
+			    const struct vcs_bridge_fenced *fenced, void *arg)
 {
 	struct cman_event event = {
 		.type = CMAN_EV_FENCED,
@@ -207,8 +208,8 @@ static void on_fenced(struct vcs_bridge *bridge, uint64_t seq,
 	};
 	struct node *node = arg;
 
-	node_step(node, &event);
-	node_check_bridge_call(node, vcs_bridge_result(bridge, seq), "RESULT");
+	node_process_event(node, &event);
+	node_check_bridge_result(node, vcs_bridge_result(bridge, seq), "RESULT");
 }
 
 const struct vcs_bridge_ops node_ops = {
@@ -216,5 +217,5 @@ const struct vcs_bridge_ops node_ops = {
 	.join = on_join,
 	.leave = on_leave,
 	.submit = on_submit,
-	.fenced = on_fenced,
+	.fenced = on_fence_result,
 };

@@ -179,7 +179,7 @@ void node_report_peers_lost(struct node *node, cman_set nodes);
  * processed, so that messages are batched. Returns the time in ms until the next call is needed, or
  * -1 if there is nothing to do until the next event.
  */
-int node_flush(struct node *node);
+int node_flush_messages(struct node *node);
 /* Notify the node that corosync has reloaded its configuration. */
 void node_on_conf_reload(struct node *node);
 void node_set_corosync_quorate(struct node *node, bool quorate);

@@ -8,7 +8,7 @@
 #include "frame.h"
 #include "node.h"
 
-static inline struct node_submit *node_submit_at(struct node *node, u32 n)
+static inline struct node_submit *node_get_submit_request(struct node *node, u32 n)
 {
 	return &node->submits[(node->first_submit + n) % NODE_SUBMITS_MAX];
 }
@@ -17,35 +17,36 @@ static inline struct node_submit *node_submit_at(struct node *node, u32 n)
 __attribute__((format(printf, 2, 3)))
 void node_log(struct node *node, const char *fmt, ...);
 /* Log the failure @what and give up the bridge. node_tick() then calls vcs_bridge_claim() again. */
-void node_give_up_bridge(struct node *node, const char *what);
+void node_schedule_bridge_reconnect(struct node *node, const char *what);
 /* Check the result @ret of a bridge call. Returns false if the daemon has lost the bridge. */
-bool node_check_bridge_call(struct node *node, int ret, const char *what);
-void node_evict(struct node *node, enum vcs_leave_reason reason, const char *why);
+bool node_check_bridge_result(struct node *node, int ret, const char *what);
+void node_evict_self(struct node *node, enum vcs_leave_reason reason, const char *why);
 void node_fail_join(struct node *node, int err, const char *reason);
-void node_report_view(struct node *node, const struct cman_view *view);
-void node_report_quorate(struct node *node);
+void node_publish_view(struct node *node, const struct cman_view *view);
+void node_report_quorum_state(struct node *node);
 void node_queue_msg(struct node *node, u32 from, const u8 *data, size_t len);
 void node_deliver_msgs(struct node *node);
 /* Return how many ms the leader should wait to batch more messages, or 0 to propose them now. */
 int node_batch_wait_ms(const struct node *node);
-void node_send_buffered_submit(struct node *node);
+void node_send_buffered_packet(struct node *node);
 void node_run_actions(struct node *node);
 
 /* checkpoint.c */
-void node_init_sm(struct node *node, const struct cman_config *config);
+void node_init_state_machine(struct node *node, const struct cman_config *config);
 bool node_store_checkpoint(struct node *node, u64 position);
-void node_claim_bridge(struct node *node);
+void node_take_bridge_ownership(struct node *node);
 void node_resume(struct node *node);
 
 /* step.c */
 void node_on_loopback(struct node *node);
-int node_step(struct node *node, struct cman_event *event);
+int node_process_event(struct node *node, struct cman_event *event);
 
 /* nodelist.c */
 bool node_load_nodelist(struct node *node, struct cman_config *config);
 void node_save_nodelist(struct node *node);
 /* Check a packet for a nodelist mismatch. Returns false if the packet must be dropped. */
-bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame, bool compatible);
+bool node_check_packet_nodelist(struct node *node, u32 nodeid, const struct frame *frame,
+				bool compatible);
 void node_sync_nodelist(struct node *node);
 void node_receive_conf_digest(struct node *node, u32 nodeid, const struct frame *frame);
 

@@ -39,10 +39,10 @@ static void report_nodelist_stored(struct node *node, u64 version)
 {
 	struct cman_event event = { .type = CMAN_EV_STORED, .stored.version = version };
 
-	node_step(node, &event);
+	node_process_event(node, &event);
 }
 
-static bool fail_join_bad_file(struct node *node, int err, const char *what)
+static bool fail_join_on_file_error(struct node *node, int err, const char *what)
 {
 	char reason[VCS_REASON_MAX + 1];
 
@@ -58,16 +58,16 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 	int len = node->env.load(node->env.arg, file, sizeof(file));
 
 	if (len == -ENOENT) {
-		node_init_sm(node, config);
+		node_init_state_machine(node, config);
 		return true;
 	}
 	if (len < 0)
-		return fail_join_bad_file(node, -EIO, strerror(-len));
+		return fail_join_on_file_error(node, -EIO, strerror(-len));
 	if (!nodelist_decode(config, file, len, node->grace_ms))
-		return fail_join_bad_file(node, -EINVAL, "file is corrupt");
+		return fail_join_on_file_error(node, -EINVAL, "file is corrupt");
 	if (cman_node_index(&config->nodes, config->nodeid) == CMAN_NO_INDEX)
-		return fail_join_bad_file(node, -EINVAL, "the local node ID is not listed");
-	node_init_sm(node, config);
+		return fail_join_on_file_error(node, -EINVAL, "the local node ID is not listed");
+	node_init_state_machine(node, config);
 	/*
 	 * Mark the nodelist as stored, but do not trust the file's version: the last write may not
 	 * have reached the disk.
@@ -114,8 +114,8 @@ void node_save_nodelist(struct node *node)
 			return;
 		complete_nodelist_save(node, err);
 	}
-	if ((sm->role != CMAN_ROLE_MEMBER && !cman_is_removed(sm)) || sm->now < save->retry_ms ||
-	    (save->done && save->digest == sm->config.nodelist_digest))
+	if ((sm->role != CMAN_ROLE_MEMBER && !cman_self_is_removed(sm)) ||
+	    sm->now < save->retry_ms || (save->done && save->digest == sm->config.nodelist_digest))
 		return;
 	save->in_progress = true;
 	save->digest = sm->config.nodelist_digest;
@@ -147,7 +147,7 @@ static bool may_adopt_nodelist(struct node *node, u32 nodeid, const struct cman_
 	if (cman_node_index(nodes, node->sm.config.nodeid) == CMAN_NO_INDEX)
 		return false;
 	if ((node->sync.quorate & nodeid_bit(node, nodeid)) ||
-	    !nodelist_lacks_nodes(nodes, &node->sync.conf))
+	    !nodelist_lacks_corosync_nodes(nodes, &node->sync.conf))
 		return true;
 	node_log_status(node, "the nodelist of node %u lacks nodes from corosync.conf: %s", nodeid,
 			"run \"vcsctl cluster leave\" on this node, and rejoin once the other nodes have formed a cluster");
@@ -167,14 +167,14 @@ static void adopt_nodelist(struct node *node, u32 nodeid, const struct cman_msg 
 	if (!cman_nodelist_decode(&r, &config.nodes) ||
 	    !may_adopt_nodelist(node, nodeid, &config.nodes))
 		return;
-	if (config.nodes.origin != cman_initial_digest(&node->sm)) {
+	if (config.nodes.origin != cman_initial_nodelist_digest(&node->sm)) {
 		/*
 		 * A node that has answered a join challenge must not reinitialize its protocol
 		 * state (safety.rst, P5).
 		 */
 		if (node->sm.join.nr_responses)
 			return;
-		node_init_sm(node, &config);
+		node_init_state_machine(node, &config);
 		node_log(node, "adopting nodelist version %llu from node %u", config.nodes.version,
 			 nodeid);
 	}
@@ -209,7 +209,8 @@ static bool offer_nodelist_to_new_node(struct node *node, u32 nodeid)
 	if (nodes->version)
 		send_nodelist(node);
 	/* A member must drop the packet; otherwise the protocol would refuse the sender's join. */
-	return node->sm.role != CMAN_ROLE_MEMBER && (cman_eligible_nodes(nodes) & cman_bit(index));
+	return node->sm.role != CMAN_ROLE_MEMBER &&
+	       (cman_nodes_eligible_to_join(nodes) & cman_bit(index));
 }
 
 /* Fail this node's join once its nodelist has differed from a quorate peer's for REFUSE_MS. */
@@ -238,7 +239,7 @@ static void fail_join_if_mismatch_persists(struct node *node, u32 nodeid)
  * packet. Otherwise, the protocol would consider the peer reachable, and Paxos ballots would wait
  * for it.
  */
-static bool reject_grace_mismatch(struct node *node, u32 nodeid)
+static bool reject_grace_period_mismatch(struct node *node, u32 nodeid)
 {
 	if (!node->grace_mismatch_logged)
 		node_log_status(node,
@@ -249,7 +250,8 @@ static bool reject_grace_mismatch(struct node *node, u32 nodeid)
 }
 
 /* Check a received packet for nodelist mismatches that the protocol cannot detect by itself. */
-bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame, bool compatible)
+bool node_check_packet_nodelist(struct node *node, u32 nodeid, const struct frame *frame,
+				bool compatible)
 {
 	bool member = node->sm.role == CMAN_ROLE_MEMBER, is_new = !node->sm.reconfig.stored;
 	bool is_nodelist = frame->data[0] == CMAN_MSG_NODELIST;
@@ -268,8 +270,8 @@ bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame
 		return offer_nodelist_to_new_node(node, nodeid);
 	else if (!member && (msg.flags & CMAN_HELLO_QUORATE))
 		fail_join_if_mismatch_persists(node, nodeid);
-	else if (!member && msg.origin == cman_initial_digest(&node->sm))
-		return reject_grace_mismatch(node, nodeid);
+	else if (!member && msg.origin == cman_initial_nodelist_digest(&node->sm))
+		return reject_grace_period_mismatch(node, nodeid);
 	else if (!member && is_new && msg.stored && !msg.version)
 		node_log_status(node,
 				"other nodes have stored a nodelist that differs from corosync.conf: %s",
@@ -284,7 +286,7 @@ bool node_filter_packet(struct node *node, u32 nodeid, const struct frame *frame
  */
 
 /* Log that the nodelist change is waiting for @nodes. Returns false if @nodes is empty. */
-static bool log_if_change_waits_for(struct node *node, cman_set nodes, const char *what)
+static bool log_if_change_is_blocked(struct node *node, cman_set nodes, const char *what)
 {
 	char set[128];
 
@@ -359,7 +361,7 @@ static cman_set members_lacking_version(const struct cman_sm *sm, u64 version)
 
 static cman_set removed_nodes(const struct cman_sm *sm)
 {
-	return sm->all & ~cman_eligible_nodes(&sm->config.nodes);
+	return sm->all & ~cman_nodes_eligible_to_join(&sm->config.nodes);
 }
 
 /* Return the removed nodes that have left and have no pending fence (safety.rst, T3). */
@@ -379,7 +381,7 @@ static int propose_nodelist(struct node *node, const struct cman_nodelist *next)
 {
 	struct cman_event event = { .type = CMAN_EV_RECONFIG, .reconfig.nodes = next };
 
-	return node_step(node, &event);
+	return node_process_event(node, &event);
 }
 
 static void log_proposal_result(struct node *node, int err)
@@ -390,11 +392,12 @@ static void log_proposal_result(struct node *node, int err)
 		node_log_status(node, "proposing nodelist version %llu to match corosync.conf",
 				(sm->config.nodes.version | 1) + 1);
 	else if (err == -EPROTONOSUPPORT)
-		log_if_change_waits_for(node, members_lacking_version(sm, 0),
-					"to store the nodelist: check that node's disk and VCS version");
+		log_if_change_is_blocked(node, members_lacking_version(sm, 0),
+					 "to store the nodelist: check that node's disk and VCS version");
 	else if (err == -EBUSY)
-		log_if_change_waits_for(node, members_lacking_version(sm, sm->config.nodes.version),
-					"to store the nodelist");
+		log_if_change_is_blocked(node,
+					 members_lacking_version(sm, sm->config.nodes.version),
+					 "to store the nodelist");
 	else if (err == -ENOLINK && sm->config.two_node && cman_set_weight(sm->members) == 1)
 		node_log_status(node, "nodelist change is waiting for the second node; %s",
 				"if that node is permanently gone, see FILES in vcs-corosyncd(8)");
@@ -416,16 +419,16 @@ static void start_nodelist_change(struct node *node)
 	nodelist_compute_next(&next, &sm->config.nodes, &node->sync.conf,
 			      nodes_ready_for_tombstone(node));
 	if (!nodelist_differs(&next, &sm->config)) {
-		if (!log_if_change_waits_for(node, removed_nodes(sm) & sm->members,
-					     "to leave: it was removed from corosync.conf"))
-			log_if_change_waits_for(node, removed_nodes(sm),
-						"to be fenced: it was removed from corosync.conf");
+		if (!log_if_change_is_blocked(node, removed_nodes(sm) & sm->members,
+					      "to leave: it was removed from corosync.conf"))
+			log_if_change_is_blocked(node, removed_nodes(sm),
+						 "to be fenced: it was removed from corosync.conf");
 		return;
 	}
 	err = propose_nodelist(node, &next);
 	/* If the members would not be a majority of @next, first add the new nodes with 0 votes. */
-	if (err == -ENOLINK && nodelist_lacks_nodes(&sm->config.nodes, &node->sync.conf)) {
-		nodelist_only_add_nonvoting(&next, &sm->config.nodes);
+	if (err == -ENOLINK && nodelist_lacks_corosync_nodes(&sm->config.nodes, &node->sync.conf)) {
+		nodelist_keep_only_nonvoting_adds(&next, &sm->config.nodes);
 		err = propose_nodelist(node, &next);
 	}
 	log_proposal_result(node, err);
@@ -447,7 +450,7 @@ static bool nodelist_needs_change(struct node *node)
 		node_log_status(node,
 				"keeping the current nodelist: a cluster can use at most %u node IDs %s",
 				CMAN_NODES_MAX, "over its lifetime");
-	else if (cman_is_joint(&config->nodes) || nodelist_differs(&next, config))
+	else if (cman_is_joint_config(&config->nodes) || nodelist_differs(&next, config))
 		return true;
 	else if (node->last_status[0])
 		node_log_status(node, "nodelist version %llu matches corosync.conf",
@@ -457,17 +460,18 @@ static bool nodelist_needs_change(struct node *node)
 
 static void try_nodelist_change(struct node *node)
 {
-	const char *conf_wait = "to load the same corosync.conf; if it has, check its disk space";
+	const char *conf_wait = "to load the same corosync.conf; if it already has, check its free disk space";
 	const struct cman_sm *sm = &node->sm;
 
 	if (!sm->quorate.is_quorate)
 		node_log_status(node, "nodelist change is waiting for quorum");
-	else if (cman_is_joint(&sm->config.nodes))
-		log_if_change_waits_for(node, members_lacking_version(sm, sm->config.nodes.version),
-					"to store the nodelist");
+	else if (cman_is_joint_config(&sm->config.nodes))
+		log_if_change_is_blocked(node,
+					 members_lacking_version(sm, sm->config.nodes.version),
+					 "to store the nodelist");
 	else if (!node->save.done)
-		log_if_change_waits_for(node, cman_self_bit(sm), "to store the nodelist");
-	else if (!log_if_change_waits_for(node, members_with_different_conf(node), conf_wait))
+		log_if_change_is_blocked(node, cman_self_bit(sm), "to store the nodelist");
+	else if (!log_if_change_is_blocked(node, members_with_different_conf(node), conf_wait))
 		start_nodelist_change(node);
 }
 
@@ -486,7 +490,7 @@ void node_sync_nodelist(struct node *node)
 	if (!list->known || node->sm.role != CMAN_ROLE_MEMBER || node->closing ||
 	    !nodelist_needs_change(node))
 		return;
-	if (node->save.done || cman_is_joint(&node->sm.config.nodes))
+	if (node->save.done || cman_is_joint_config(&node->sm.config.nodes))
 		send_conf_digest(node);
 	if (node->suspended || now < list->next_ms)
 		return;

@@ -29,7 +29,7 @@ static bool loopback_timed_out(const struct node *node, u64 now)
  * Return true if this node may be isolated: corosync is inquorate, stopped or stalled, or has only
  * just recovered. An isolated node must not fence its peers, because they may be healthy.
  */
-static bool may_be_isolated(const struct node *node, u64 now)
+static bool node_may_be_isolated(const struct node *node, u64 now)
 {
 	return !node->corosync_quorate || loopback_timed_out(node, now) || now < node->may_fence_ms;
 }
@@ -55,11 +55,11 @@ static int run_protocol_step(struct node *node, struct cman_event *event)
 	event->now_ms = node->env.now_ms(node->env.arg);
 	event->random = node->env.random(node->env.arg);
 	event->busy = node->suspended;
-	event->link_unstable = may_be_isolated(node, event->now_ms);
+	event->link_unstable = node_may_be_isolated(node, event->now_ms);
 	cman_checkpoint_summarize_state(&node->sm, &mark);
 	cman_sm_step(&node->sm, event, &node->actions);
 	if (node->actions.overflow) {
-		node_give_up_bridge(node, "action list overflow");
+		node_schedule_bridge_reconnect(node, "action list overflow");
 		return -EOVERFLOW;
 	}
 	if (cman_checkpoint_is_needed(&node->sm, &mark) &&
@@ -73,7 +73,7 @@ static int run_protocol_step(struct node *node, struct cman_event *event)
  * Resume a suspended cluster once it is quorate, its view is stale, or the wait for quorum has
  * timed out.
  */
-static void resume_if_ready(struct node *node)
+static void resume_cluster_if_ready(struct node *node)
 {
 	if (!node->suspended)
 		return;
@@ -83,8 +83,8 @@ static void resume_if_ready(struct node *node)
 		node_resume(node);
 }
 
-/* Process @event, then any deferred events. Pass @more if node_flush() will follow. */
-static int process_event_and_deferred(struct node *node, struct cman_event *event, bool more)
+/* Process @event, then any deferred events. Pass @more if node_flush_messages() will follow. */
+static int run_event_then_deferred_events(struct node *node, struct cman_event *event, bool more)
 {
 	int result;
 	u32 i;
@@ -101,13 +101,13 @@ static int process_event_and_deferred(struct node *node, struct cman_event *even
 	}
 	node->nr_deferred = 0;
 	if (node->phase == NODE_ACTIVE)
-		resume_if_ready(node);
+		resume_cluster_if_ready(node);
 	return result;
 }
 
-int node_step(struct node *node, struct cman_event *event)
+int node_process_event(struct node *node, struct cman_event *event)
 {
-	return process_event_and_deferred(node, event, true);
+	return run_event_then_deferred_events(node, event, true);
 }
 
 /* Submit the kernel's queued messages to the protocol, until the protocol refuses a message. */
@@ -118,22 +118,22 @@ static void submit_msgs(struct node *node)
 
 	while (node->phase == NODE_ACTIVE && !node->suspended &&
 	       node->nr_given < node->nr_submits) {
-		submit = node_submit_at(node, node->nr_given);
+		submit = node_get_submit_request(node, node->nr_given);
 		event.submit.data = submit->data;
 		event.submit.len = submit->len;
 		/*
-		 * Increment nr_given first, because node_step() may deliver the message, which
-		 * decrements nr_given.
+		 * Increment nr_given first, because node_process_event() may deliver the message,
+		 * which decrements nr_given.
 		 */
 		node->nr_given++;
-		if (node_step(node, &event)) {
+		if (node_process_event(node, &event)) {
 			node->nr_given--;
 			break;
 		}
 	}
 }
 
-int node_flush(struct node *node)
+int node_flush_messages(struct node *node)
 {
 	struct cman_event event = { .type = CMAN_EV_LOST };
 	int wait_ms;
@@ -148,8 +148,8 @@ int node_flush(struct node *node)
 	do {
 		slot = node->sm.paxos.slot;
 		submit_msgs(node);
-		process_event_and_deferred(node, &event, false);
+		run_event_then_deferred_events(node, &event, false);
 	} while (node->phase == NODE_ACTIVE && node->sm.paxos.slot != slot);
-	node_send_buffered_submit(node);
+	node_send_buffered_packet(node);
 	return -1;
 }

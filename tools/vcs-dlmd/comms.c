@@ -84,7 +84,7 @@ static void parse_node_reply(const struct vcs_message *message, void *arg)
 		view->members[view->nr++] = member;
 }
 
-static int query_core(enum vcs_cmd cmd, vcs_message_fn fn, struct view *view)
+static int query_kernel(enum vcs_cmd cmd, vcs_message_fn fn, struct view *view)
 {
 	vcs_client_begin(client, cmd);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);
@@ -95,7 +95,7 @@ static int query_core(enum vcs_cmd cmd, vcs_message_fn fn, struct view *view)
 /* Read the current view from the core. Returns false, leaving @view unusable, on failure. */
 static bool get_view(struct view *view)
 {
-	int ret = query_core(VCS_CMD_GET_CLUSTER, parse_cluster_reply, view);
+	int ret = query_kernel(VCS_CMD_GET_CLUSTER, parse_cluster_reply, view);
 
 	if (ret == -ENOENT) {
 		view->state = VCS_CLUSTER_LEFT;
@@ -105,7 +105,7 @@ static bool get_view(struct view *view)
 	if (!ret && view->state == VCS_CLUSTER_LEFT)
 		return true;
 	if (!ret)
-		ret = query_core(VCS_CMD_GET_NODE, parse_node_reply, view);
+		ret = query_kernel(VCS_CMD_GET_NODE, parse_node_reply, view);
 	if (ret)
 		log_text(LOG_ERR, "%s: cannot read the cluster membership: %s", cluster,
 			 vcs_client_error(client)->text);
@@ -312,7 +312,7 @@ bool comms_reset_node(uint32_t nodeid, uint64_t incarnation,
 	return is_free;
 }
 
-void comms_reset_disconnected(bool (*is_listed)(uint64_t incarnation))
+void comms_reset_disconnected_nodes(bool (*is_listed)(uint64_t incarnation))
 {
 	struct member *m = comms;
 

@@ -35,7 +35,7 @@ bool comms_reset_node(uint32_t nodeid, uint64_t incarnation,
  * just before the local DLM shuts down. At any other time the reset is unsafe, because a peer that
  * has merely lost its connection still uses the old DLM sequence numbers.
  */
-void comms_reset_disconnected(bool (*is_listed)(uint64_t incarnation));
+void comms_reset_disconnected_nodes(bool (*is_listed)(uint64_t incarnation));
 
 /* Block all address changes until comms_resume(). Used during a handover and at exit. */
 void comms_pause(void);

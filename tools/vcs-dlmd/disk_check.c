@@ -137,7 +137,8 @@ static struct {
 
 /* Evaluation of the answers */
 
-static void answers_add(struct answers *answers, size_t member, uint32_t nodeid, enum msg_type type)
+static void record_member_answer(struct answers *answers, size_t member, uint32_t nodeid,
+				 enum msg_type type)
 {
 	answers->missing &= ~BIT(member);
 	if (type > answers->best) {
@@ -148,7 +149,7 @@ static void answers_add(struct answers *answers, size_t member, uint32_t nodeid,
 		answers->cannot_write[member] = nodeid;
 }
 
-static bool node_cannot_write(const struct answers *answers, uint32_t nodeid)
+static bool node_cannot_write_marker(const struct answers *answers, uint32_t nodeid)
 {
 	for (size_t i = 0; i < GROUP_NODES_MAX; i++)
 		if (answers->cannot_write[i] == nodeid)
@@ -160,7 +161,7 @@ static bool node_cannot_write(const struct answers *answers, uint32_t nodeid)
  * A marker from a single node is enough to compare the disks. A node with a hung disk therefore
  * delays a mount only if no other node can write the marker.
  */
-static enum verdict answers_decide_next_action(const struct answers *answers)
+static enum verdict decide_action_from_answers(const struct answers *answers)
 {
 	if (answers->best == MSG_WRITTEN)
 		return VERDICT_COMPARE;
@@ -195,7 +196,7 @@ static void *marker_write_thread(void *arg)
 	disk_io_end();
 	if (error)
 		log_text(LOG_NOTICE,
-			 "%s: cannot write the disk marker for another node's mount: %s",
+			 "%s: cannot write the disk marker that a mounting node requested: %s",
 			 job->msg.ls_name, error);
 	pthread_mutex_lock(&lock);
 	if (request->state == REQUEST_WRITING && is_same_request(&request->msg, &job->msg))
@@ -212,7 +213,7 @@ static void *marker_write_thread(void *arg)
  * Start a thread that writes the marker. If that fails for lack of memory, @request keeps its
  * state, and disk_check_send_pending() tries again.
  */
-static void request_start_write_locked(struct request *request, dev_t device)
+static void start_marker_write_locked(struct request *request, dev_t device)
 {
 	struct write_job *job = malloc(sizeof(*job));
 
@@ -228,14 +229,14 @@ static void request_start_write_locked(struct request *request, dev_t device)
 		writes_progress_ms = now_ms();
 }
 
-static void request_serve_locked(struct request *request)
+static void serve_marker_request_locked(struct request *request)
 {
 	const struct lockspace_disk *disk = admitted_disks;
 
 	while (disk && strcmp(disk->ls_name, request->msg.ls_name))
 		disk = disk->next;
 	if (disk && disk->device)
-		request_start_write_locked(request, disk->device);
+		start_marker_write_locked(request, disk->device);
 	else
 		request_set_answer_locked(request, disk ? MSG_CANNOT_WRITE : MSG_NOT_MOUNTED);
 }
@@ -266,7 +267,7 @@ void disk_check_receive(size_t member, const void *data, size_t len)
 		if (msg.recovery_seq == recovery_seq && msg.requester == member)
 			receive_request_locked(&msg);
 	} else if (check.state == CHECK_DELIVERED && is_same_request(&msg, &check.request)) {
-		answers_add(&check.answers, member, nodeids[member], msg.type);
+		record_member_answer(&check.answers, member, nodeids[member], msg.type);
 	}
 	pthread_mutex_unlock(&lock);
 }
@@ -282,7 +283,7 @@ bool disk_check_send_pending(struct vcs_listener *listener)
 	all_sent = check.state != CHECK_UNSENT;
 	for (struct request *request = requests; request < requests + nr_members; request++) {
 		if (request->state == REQUEST_RECEIVED)
-			request_serve_locked(request);
+			serve_marker_request_locked(request);
 		if (request->state == REQUEST_ANSWERED &&
 		    !vcs_listener_send(listener, VCS_NO_RECOVERY, &request->msg,
 				       sizeof(request->msg)))
@@ -341,7 +342,7 @@ struct member_query {
 
 static void find_marker_writer_cb(const struct group_member *member, void *arg)
 {
-	const char *ls_name = dlm_group_lockspace(member->group);
+	const char *ls_name = dlm_group_lockspace_name(member->group);
 	struct member_query *query = arg;
 
 	/*
@@ -351,7 +352,7 @@ static void find_marker_writer_cb(const struct group_member *member, void *arg)
 	if (member->level != VCS_LEVEL_LOCK)
 		return;
 	if (ls_name && !strcmp(ls_name, query->ls_name) && member->nodeid != query->local_nodeid &&
-	    !node_cannot_write(query->answers, member->nodeid))
+	    !node_cannot_write_marker(query->answers, member->nodeid))
 		query->found_nodeid = member->nodeid;
 }
 
@@ -417,7 +418,7 @@ static int verify_marker_is_on_disk(const struct lockspace_disk *disk, uint32_t 
 	return -EMEDIUMTYPE;
 }
 
-static void admit_disk_locked(struct lockspace_disk *disk)
+static void add_admitted_disk_locked(struct lockspace_disk *disk)
 {
 	disk->admitted = true;
 	disk->next = admitted_disks;
@@ -432,13 +433,13 @@ static void admit_disk_locked(struct lockspace_disk *disk)
  * recovery, another node may have joined the health group, received MSG_NOT_MOUNTED, and mounted
  * another disk.
  */
-static int local_check_finish(struct lockspace_disk *disk, int result)
+static int local_check_finish_or_retry(struct lockspace_disk *disk, int result)
 {
 	pthread_mutex_lock(&lock);
 	if (!result && check.state != CHECK_DELIVERED)
 		result = -EAGAIN;
 	if (!result)
-		admit_disk_locked(disk);
+		add_admitted_disk_locked(disk);
 	if (result != -EAGAIN)
 		check.disk = NULL;
 	check.state = CHECK_IDLE;
@@ -455,7 +456,7 @@ static int local_check_send_request(struct lockspace_disk *disk)
 	if (now_ms() < check.request_at_ms)
 		return -EAGAIN;
 	if (!disk_marker_read(disk->device, &check.before))
-		return local_check_finish(disk, log_disk_read_error(disk));
+		return local_check_finish_or_retry(disk, log_disk_read_error(disk));
 	pthread_mutex_lock(&lock);
 	check.request = (struct check_msg){
 		.recovery_seq = recovery_seq,
@@ -475,21 +476,22 @@ static int local_check_send_request(struct lockspace_disk *disk)
 static int local_check_evaluate_answers(struct lockspace_disk *disk, const struct answers *answers,
 					uint32_t local_nodeid)
 {
-	enum verdict verdict = answers_decide_next_action(answers);
+	enum verdict verdict = decide_action_from_answers(answers);
 
 	if (verdict == VERDICT_WAIT)
 		return -EAGAIN;
 	if (verdict == VERDICT_COMPARE)
-		return local_check_finish(disk, verify_marker_is_on_disk(disk, answers->nodeid));
+		return local_check_finish_or_retry(disk,
+						   verify_marker_is_on_disk(disk, answers->nodeid));
 	if (!no_peer_can_write_marker(disk->ls_name, answers, local_nodeid)) {
 		check.request_at_ms = now_ms() + REPEAT_MS;
-		return local_check_finish(disk, -EAGAIN);
+		return local_check_finish_or_retry(disk, -EAGAIN);
 	}
 	if (verdict == VERDICT_UNVERIFIED)
 		log_text(LOG_WARNING,
 			 "%s: mounting without verifying that the disk is not a copy: node %u cannot write the disk marker",
 			 disk->ls_name, answers->nodeid);
-	return local_check_finish(disk, 0);
+	return local_check_finish_or_retry(disk, 0);
 }
 
 int disk_check_poll(struct lockspace_disk *disk)
@@ -500,7 +502,7 @@ int disk_check_poll(struct lockspace_disk *disk)
 	bool may_proceed;
 
 	if (!disk->device) {
-		disk_check_admit(disk);
+		disk_check_add_admitted_disk(disk);
 		return 0;
 	}
 	pthread_mutex_lock(&lock);
@@ -526,14 +528,14 @@ int disk_check_poll(struct lockspace_disk *disk)
 				     local_check_evaluate_answers(disk, &answers, local_nodeid);
 }
 
-void disk_check_admit(struct lockspace_disk *disk)
+void disk_check_add_admitted_disk(struct lockspace_disk *disk)
 {
 	pthread_mutex_lock(&lock);
-	admit_disk_locked(disk);
+	add_admitted_disk_locked(disk);
 	pthread_mutex_unlock(&lock);
 }
 
-void disk_check_remove(struct lockspace_disk *disk)
+void disk_check_remove_disk(struct lockspace_disk *disk)
 {
 	struct lockspace_disk **pos = &admitted_disks;
 

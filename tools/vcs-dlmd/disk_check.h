@@ -37,9 +37,9 @@ void disk_check_init(const char *cluster, void (*wake)(void));
  */
 int disk_check_poll(struct lockspace_disk *disk);
 /* Admit @disk without a check, because the previous daemon has admitted it. */
-void disk_check_admit(struct lockspace_disk *disk);
+void disk_check_add_admitted_disk(struct lockspace_disk *disk);
 /* Forget @disk, which need not have been admitted. */
-void disk_check_remove(struct lockspace_disk *disk);
+void disk_check_remove_disk(struct lockspace_disk *disk);
 
 /* For the health thread */
 

@@ -17,20 +17,20 @@ bool dlm_fix_is_loaded(void)
 	return dlm_fix_is_in_version(version);
 }
 
-int dlm_fix_check_not_needed(const char *cluster, const char *ls_name)
+int refuse_mount_if_dlm_fix_needed(const char *cluster, const char *ls_name)
 {
 	struct direct_io_state state;
 	int err = direct_io_query(cluster, &state);
 
 	if (err) {
 		if (!is_transient_error(err))
-			log_kmsg_error("%s: cannot mount: cannot check for direct I/O guests: %s",
+			log_kmsg_error("%s: cannot mount: cannot check whether guests use direct I/O: %s",
 				       ls_name, strerror(-err));
 		return err;
 	}
 	if (!state.claimant) /* safety.rst, D5 */
 		return 0;
-	log_kmsg_error("%s: cannot mount: guests use direct I/O, but this node lacks the fix; %s",
+	log_kmsg_error("%s: cannot mount: guests use direct I/O, but this node lacks the DLM fix; %s",
 		       ls_name, "install " DLM_FIX_PACKAGE " and reboot, or stop those guests");
 	return -EPERM;
 }

@@ -15,6 +15,6 @@ bool dlm_fix_is_loaded(void);
  * can still be started until this node has joined the lockspace's group, so repeat the check after
  * the join. Returns 0, a transient error, or an error (already logged) that must fail the mount.
  */
-int dlm_fix_check_not_needed(const char *cluster, const char *ls_name);
+int refuse_mount_if_dlm_fix_needed(const char *cluster, const char *ls_name);
 
 #endif

@@ -171,8 +171,9 @@ static void fence_victims_if_first_survivor(const struct view *view, size_t loca
 			request_fence(&view->nodes[i], reason);
 }
 
-void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const uint64_t *broken,
-		       const uint64_t *expired, uint64_t suspects, uint64_t lossy)
+void evict_partitioned_nodes(const struct link *nodes, size_t nr, size_t local,
+			     const uint64_t *broken, const uint64_t *expired, uint64_t suspects,
+			     uint64_t lossy)
 {
 	struct view view = { .nodes = nodes, .nr = nr, .suspects = suspects, .lossy = lossy };
 	static uint64_t next_log_ms;
@@ -201,7 +202,7 @@ void evict_partitioned(const struct link *nodes, size_t nr, size_t local, const 
 	fence_victims_if_first_survivor(&view, local, victims, reason);
 }
 
-void evict_deadlocked(const struct link *nodes, size_t nr, size_t local, size_t index)
+void evict_deadlocked_node(const struct link *nodes, size_t nr, size_t local, size_t index)
 {
 	static const char reason[] = "fsfreeze has deadlocked its journal replay";
 	struct view view = { .nodes = nodes, .nr = nr };

@@ -44,7 +44,7 @@ struct peer {
 	unsigned int unroutable;	/* bitmap of links through which the kernel cannot route */
 	/* counts the rounds in which another link was usable too; reset by a link switch */
 	unsigned int rounds_on_link;
-	bool is_stalled;		/* failover_report_stall() has requested a TCP test */
+	bool is_stalled;		/* failover_mark_peer_stalled() has requested a TCP test */
 	bool is_retest_due;		/* the last TCP test failed, and is to be repeated */
 	bool is_applied;		/* the route for @choice was set since the last refresh */
 	uint64_t logged_ms;
@@ -75,7 +75,7 @@ static void ping_round_begin(void)
 	}
 }
 
-static void record_replies(unsigned int link)
+static void record_ping_replies(unsigned int link)
 {
 	uint64_t replied = ping_receive(&sockets[link], round_id);
 
@@ -109,7 +109,7 @@ static bool peer_tcp_probe_fails(const struct peer *peer)
 	struct reach_node node = { .addr = link_addr_to_socket(&peer->links.addr[0]) };
 	struct sockaddr_storage from = link_addr_to_socket(&local.addr[0]);
 
-	if (reach_probe(&from, &node, 1, TCP_TEST_MS) || node.reach == REACH_ALL)
+	if (tcp_probe_reachability(&from, &node, 1, TCP_TEST_MS) || node.reach == REACH_ALL)
 		return false;
 	/* A refusal is normal for a node without a lockspace, and shows that the link works. */
 	return !node.refused || peer->is_stalled;
@@ -120,7 +120,7 @@ static bool peer_tcp_probe_fails(const struct peer *peer)
  * pass the pings on a link but drop the DLM's packets. The test runs after each link switch, and
  * whenever the DLM's connection to the peer is stalled.
  */
-static void peer_test_tcp(struct peer *peer)
+static void peer_switch_link_if_tcp_fails(struct peer *peer)
 {
 	unsigned int others = peer->replied & ~peer->unroutable & ~(1U << peer->choice.link);
 	bool failed;
@@ -142,18 +142,18 @@ static void peer_test_tcp(struct peer *peer)
 	log_text(LOG_WARNING,
 		 "link %u does not carry the DLM's traffic to node %u; check the link's MTU, and that its firewalls allow TCP port %d",
 		 peer->choice.link, peer->links.nodeid, REACH_PORT);
-	failover_choice_reject(&peer->choice, others);
+	failover_reject_current_link(&peer->choice, others);
 }
 
-static void peer_end_round(struct peer *peer)
+static void peer_end_ping_round(struct peer *peer)
 {
 	unsigned int usable = peer->replied & ~peer->unroutable, old = peer->choice.link;
 	int ret;
 
-	peer_test_tcp(peer);
+	peer_switch_link_if_tcp_fails(peer);
 	if (!usable)
 		return;
-	failover_choice_update(&peer->choice, usable);
+	failover_choose_link(&peer->choice, usable);
 	if (peer->choice.link != old) {
 		peer->rounds_on_link = 0;
 		peer->is_retest_due = false;
@@ -163,7 +163,7 @@ static void peer_end_round(struct peer *peer)
 	ret = peer_route_over_chosen_link(peer);
 	peer->is_applied = !ret;
 	if (!ret && peer->choice.link != old)
-		failover_drop_queued(&local.addr[old], &peer->links.addr[old]);
+		failover_drop_queued_packets(&local.addr[old], &peer->links.addr[old]);
 	if (ret)
 		peer->unroutable |= 1U << peer->choice.link;
 	if (ret && peer_log_ratelimit(peer))
@@ -179,9 +179,9 @@ static void peer_end_round(struct peer *peer)
 static void ping_round_end(void)
 {
 	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
-		record_replies(link);
+		record_ping_replies(link);
 	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++)
-		peer_end_round(&peers[i]);
+		peer_end_ping_round(&peers[i]);
 }
 
 /* Configuration */
@@ -190,7 +190,8 @@ static void ping_round_end(void)
  * Returns the links that @node shares with @self. The result is empty unless the two nodes share
  * link 0 and at least one other link.
  */
-static struct node_links shared_links(const struct node_links *self, const struct node_links *node)
+static struct node_links links_shared_with_peer(const struct node_links *self,
+						const struct node_links *node)
 {
 	struct node_links shared = { 0 };
 
@@ -224,7 +225,7 @@ static void clear_route_if_obsolete(const struct link_addr *addr)
 	failover_route_clear(addr);
 }
 
-static void local_set_link(unsigned int link, const struct link_addr *addr)
+static void set_local_link_address(unsigned int link, const struct link_addr *addr)
 {
 	if (!link_addr_equal(addr, &local.addr[link])) {
 		ping_socket_close(&sockets[link]);
@@ -251,14 +252,14 @@ static void apply_config(void)
 
 	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++) {
 		const struct node_links *node = i < config.nr ? &config.nodes[i] : NULL;
-		struct node_links links = shared_links(self, node);
+		struct node_links links = links_shared_with_peer(self, node);
 
 		peer_set_links(&peers[i], &links);
 		if (links.nodeid)
 			needed = self;
 	}
 	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
-		local_set_link(link, &needed->addr[link]);
+		set_local_link_address(link, &needed->addr[link]);
 	/* Ask the kernel what is obsolete, because a previous daemon may have left it behind. */
 	failover_route_for_each(clear_route_if_obsolete);
 	if (self && needed == &none)
@@ -314,7 +315,7 @@ bool failover_start(const char *name)
 	return !err;
 }
 
-void failover_report_stall(uint32_t nodeid)
+void failover_mark_peer_stalled(uint32_t nodeid)
 {
 	/* The failover thread may be blocked in the kernel. The caller repeats its report. */
 	if (pthread_mutex_trylock(&lock))

@@ -12,7 +12,7 @@ bool failover_start(const char *cluster);
  * Report that the DLM's connection to @nodeid, a member of a local lockspace, is stalled. The
  * traffic then moves to another link if the current one does not carry TCP.
  */
-void failover_report_stall(uint32_t nodeid);
+void failover_mark_peer_stalled(uint32_t nodeid);
 /* Undo all changes to the network configuration, and stop making any. Call this before exiting. */
 void failover_stop(void);
 

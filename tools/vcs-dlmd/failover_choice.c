@@ -16,7 +16,7 @@ static unsigned int best_link(const struct failover_choice *choice, unsigned int
 	return best;
 }
 
-void failover_choice_update(struct failover_choice *choice, unsigned int replied)
+void failover_choose_link(struct failover_choice *choice, unsigned int replied)
 {
 	unsigned int best;
 
@@ -43,7 +43,7 @@ void failover_choice_update(struct failover_choice *choice, unsigned int replied
 	}
 }
 
-void failover_choice_reject(struct failover_choice *choice, unsigned int others)
+void failover_reject_current_link(struct failover_choice *choice, unsigned int others)
 {
 	choice->rejected |= 1U << choice->link;
 	choice->penalty[choice->link] = FAILBACK_ROUNDS;

@@ -30,8 +30,8 @@ struct failover_choice {
  * Record a round of probes, and switch links if necessary. @replied is a bitmap of the links on
  * which the peer has replied.
  */
-void failover_choice_update(struct failover_choice *choice, unsigned int replied);
+void failover_choose_link(struct failover_choice *choice, unsigned int replied);
 /* Move to one of the links in @others, because the chosen link replies but does not carry TCP. */
-void failover_choice_reject(struct failover_choice *choice, unsigned int others);
+void failover_reject_current_link(struct failover_choice *choice, unsigned int others);
 
 #endif

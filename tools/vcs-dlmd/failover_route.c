@@ -148,7 +148,7 @@ void failover_route_clear(const struct link_addr *peer)
 	change_rule(RTM_DELRULE, 0, peer);
 }
 
-static int report_own_rule(struct nl_msg *msg, void *arg)
+static int call_for_failover_rule(struct nl_msg *msg, void *arg)
 {
 	void (**fn)(const struct link_addr *peer) = arg;
 	const struct fib_rule_hdr *rule = nlmsg_data(nlmsg_hdr(msg));
@@ -169,7 +169,7 @@ void failover_route_for_each(void (*fn)(const struct link_addr *peer))
 	struct nl_sock *socket = nl_socket_alloc();
 
 	if (socket && !nl_connect(socket, NETLINK_ROUTE) &&
-	    !nl_socket_modify_cb(socket, NL_CB_VALID, NL_CB_CUSTOM, report_own_rule, &fn) &&
+	    !nl_socket_modify_cb(socket, NL_CB_VALID, NL_CB_CUSTOM, call_for_failover_rule, &fn) &&
 	    nl_send_simple(socket, RTM_GETRULE, NLM_F_DUMP, &rule, sizeof(rule)) >= 0)
 		nl_recvmsgs_default(socket);
 	nl_socket_free(socket);
@@ -194,7 +194,7 @@ static int send_neighbour_request(int type, const char *interface, const struct 
  * TCP does not retransmit a segment that is still queued on this host, even if its route has
  * changed.
  */
-void failover_drop_queued(const struct link_addr *local, const struct link_addr *peer)
+void failover_drop_queued_packets(const struct link_addr *local, const struct link_addr *peer)
 {
 	struct link_interface interface;
 

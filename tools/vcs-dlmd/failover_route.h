@@ -17,7 +17,7 @@ void failover_route_for_each(void (*fn)(const struct link_addr *peer));
  * Discard the packets that wait for ARP or neighbour discovery to resolve @peer, on the interface
  * that has the address @local.
  */
-void failover_drop_queued(const struct link_addr *local, const struct link_addr *peer);
+void failover_drop_queued_packets(const struct link_addr *local, const struct link_addr *peer);
 
 /*
  * Copy the local address @addr to the loopback interface, so that the DLM's connections survive

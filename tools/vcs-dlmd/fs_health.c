@@ -65,8 +65,8 @@ static void raise_stall_severity(enum stall stall)
 		current.stall = stall;
 }
 
-static bool io_update_and_test_hung(struct io_progress *io, uint64_t completed, bool pending,
-				    uint64_t now)
+static bool detect_hung_io(struct io_progress *io, uint64_t completed, bool pending,
+			   uint64_t now)
 {
 	if (!pending)
 		io->pending_since_ms = 0;
@@ -163,7 +163,7 @@ static bool nvme_has_no_path(const struct disk_state *disk)
 }
 
 /* Check for a hung disk. Reads and writes are checked separately, since either can hang alone. */
-static void sample_disk(struct disk_state *disk, const char *gfs2)
+static void check_disk_for_hung_io(struct disk_state *disk, const char *gfs2)
 {
 	struct disk_activity counters;
 	uint64_t now = now_ms();
@@ -171,14 +171,14 @@ static void sample_disk(struct disk_state *disk, const char *gfs2)
 
 	if (!disk_get_activity(makedev(disk->major, disk->minor), &counters))
 		return;
-	hung = io_update_and_test_hung(&disk->io[READS], counters.reads_completed,
-				       counters.reads_in_flight, now);
-	hung |= io_update_and_test_hung(&disk->io[WRITES], counters.writes_completed,
-					counters.writes_in_flight, now);
+	hung = detect_hung_io(&disk->io[READS], counters.reads_completed,
+			      counters.reads_in_flight, now);
+	hung |= detect_hung_io(&disk->io[WRITES], counters.writes_completed,
+			       counters.writes_in_flight, now);
 	/* The counters omit I/O that multipath has queued, so also check for a hung log flush. */
-	hung |= io_update_and_test_hung(&disk->io[LOG_FLUSH],
-					counters.reads_completed + counters.writes_completed,
-					gfs2 && gfs2_log_is_locked(gfs2), now);
+	hung |= detect_hung_io(&disk->io[LOG_FLUSH],
+			       counters.reads_completed + counters.writes_completed,
+			       gfs2 && gfs2_log_is_locked(gfs2), now);
 	/*
 	 * Reads and data writes that are queued for lack of a usable path appear in no counter. So
 	 * treat a blocked or missing path as a hang, even if no request is known to be waiting.
@@ -206,7 +206,7 @@ static void sample_device_stack(const char *number, const char *gfs2)
 	for (size_t i = 0; i < previous.nr_disks; i++)
 		if (previous.disks[i].major == disk.major && previous.disks[i].minor == disk.minor)
 			disk = previous.disks[i];
-	sample_disk(&disk, gfs2);
+	check_disk_for_hung_io(&disk, gfs2);
 	current.disks[current.nr_disks++] = disk;
 
 	snprintf(pattern, sizeof(pattern), "/sys/dev/block/%u:%u/slaves/*", disk.major, disk.minor);

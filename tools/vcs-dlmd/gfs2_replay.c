@@ -43,7 +43,7 @@ struct replay_ctx {
 };
 
 /* Allocate memory and fault in all of its pages, so that a lack of memory is detected now. */
-static void *alloc_populated(size_t size)
+static void *alloc_prefaulted(size_t size)
 {
 	void *memory = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
@@ -66,7 +66,7 @@ static bool flush_writes(struct replay_ctx *ctx)
 }
 
 /* Fill ctx->window from journal block @blk. Stop at @max bytes or at the end of the extent. */
-static bool read_window(struct replay_ctx *ctx, uint32_t blk, size_t max)
+static bool read_journal_window(struct replay_ctx *ctx, uint32_t blk, size_t max)
 {
 	uint32_t size = ctx->layout.block_size;
 	uint64_t first = layout_map_block(&ctx->journal, blk);
@@ -89,7 +89,7 @@ static bool read_window(struct replay_ctx *ctx, uint32_t blk, size_t max)
 /* Return the data of journal block @blk, valid until the next call, or NULL on an I/O error. */
 static void *get_block(struct replay_ctx *ctx, uint32_t blk, size_t max)
 {
-	if (blk - ctx->first >= ctx->nr && !read_window(ctx, blk, max))
+	if (blk - ctx->first >= ctx->nr && !read_journal_window(ctx, blk, max))
 		return NULL;
 	return ctx->window + (size_t)(blk - ctx->first) * ctx->layout.block_size;
 }
@@ -210,7 +210,7 @@ static bool alloc_block_table(struct replay_ctx *ctx, uint32_t max)
 {
 	for (ctx->copies_bits = 1; (uint32_t)1 << ctx->copies_bits < 2 * max;)
 		ctx->copies_bits++;
-	ctx->copies = alloc_populated(sizeof(*ctx->copies) << ctx->copies_bits);
+	ctx->copies = alloc_prefaulted(sizeof(*ctx->copies) << ctx->copies_bits);
 	return ctx->copies;
 }
 
@@ -442,7 +442,7 @@ static const char *replay_journal(struct replay_ctx *ctx, unsigned int jid)
 const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
 					struct replay_stats *stats)
 {
-	struct replay_ctx *ctx = alloc_populated(sizeof(*ctx));
+	struct replay_ctx *ctx = alloc_prefaulted(sizeof(*ctx));
 	const char *error;
 	unsigned int i;
 

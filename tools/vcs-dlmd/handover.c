@@ -66,7 +66,7 @@ void handover_open_load(struct handover *h, int fd)
 	h->failed = !h->file || fseek(h->file, 0, SEEK_SET);
 }
 
-bool handover_is_complete(struct handover *h)
+bool handover_is_fully_read(struct handover *h)
 {
 	return !h->failed && fgetc(h->file) == EOF && feof(h->file);
 }

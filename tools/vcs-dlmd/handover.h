@@ -37,6 +37,6 @@ void handover_exec(struct handover *h, const char *cluster, const int *fds, size
 /* Prepare to load the state from @fd, which the previous daemon passed on the command line. */
 void handover_open_load(struct handover *h, int fd);
 /* Return true if every field was loaded and no data is left over. */
-bool handover_is_complete(struct handover *h);
+bool handover_is_fully_read(struct handover *h);
 
 #endif

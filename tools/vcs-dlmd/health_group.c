@@ -126,7 +126,7 @@ static enum {
 	PHASE_RUNNING,
 } phase;
 
-static void set_is_member(bool value)
+static void set_group_member_flag(bool value)
 {
 	pthread_mutex_lock(&lock);
 	is_member = value;
@@ -158,7 +158,7 @@ static void link_init(struct link *link, const struct vcs_group_member *m, const
 	for (i = 0; i < GROUP_NODES_MAX; i++) {
 		if (old[i].incarnation == m->incarnation) {
 			*link = old[i];
-			token_start_recovery(&link->token);
+			reset_token_start_recovery(&link->token);
 			return;
 		}
 	}
@@ -247,7 +247,7 @@ static void reset_new_node_conns(void)
  * Called when all members have sent their report. Reject the new nodes that have a broken link, and
  * begin to reset the DLM connections to the new nodes.
  */
-static void reject_or_reset_new_nodes(void)
+static void reject_or_reconnect_new_nodes(void)
 {
 	uint64_t broken[GROUP_NODES_MAX], new_nodes = 0, older_daemons = 0, rejected;
 	size_t i;
@@ -315,26 +315,26 @@ static void evict_for_broken_links(void)
 	for (size_t i = 0; i < nr_links; i++)
 		if (reports[i].lossy)
 			lossy |= reports[i].lossy | BIT(i);
-	evict_partitioned(links, nr_links, local, impaired, expired, suspects, lossy);
+	evict_partitioned_nodes(links, nr_links, local, impaired, expired, suspects, lossy);
 }
 
 /* Evict only the deadlocked node with the lowest index, so that no two nodes fence each other. */
-static void evict_first_deadlocked(void)
+static void evict_first_deadlocked_node(void)
 {
 	size_t i = 0;
 
 	while (!reports[i].stall_expired)
 		i++;
-	evict_deadlocked(links, nr_links, local, i);
+	evict_deadlocked_node(links, nr_links, local, i);
 }
 
-static void update_reset_tokens(void)
+static void update_conn_reset_tokens(void)
 {
 	size_t i;
 
 	for (i = 0; i < nr_links; i++)
-		token_update(&links[i].token, reports[local].claims & BIT(i),
-			     reports[i].claims & BIT(local));
+		reset_token_update(&links[i].token, reports[local].claims & BIT(i),
+				   reports[i].claims & BIT(local));
 }
 
 static void on_message(struct vcs_listener *l, uint32_t nodeid, const void *data,
@@ -355,17 +355,17 @@ static void on_message(struct vcs_listener *l, uint32_t nodeid, const void *data
 	reports[i] = new;
 	reports_changed = true;
 	if (!(unreported & ~BIT(i)))
-		update_reset_tokens();
+		update_conn_reset_tokens();
 	if (phase == PHASE_RUNNING && new.expired)
 		evict_for_broken_links();
 	if (phase == PHASE_RUNNING && new.stall_expired)
-		evict_first_deadlocked();
+		evict_first_deadlocked_node();
 	if (!(unreported & BIT(i)))
 		return;
 	unreported &= ~BIT(i);
 	if (unreported)
 		return;
-	reject_or_reset_new_nodes();
+	reject_or_reconnect_new_nodes();
 	phase = PHASE_SEND_DONE;
 }
 
@@ -421,7 +421,7 @@ static void leave_group(void)
 	listener = NULL;
 	is_rejected = false;
 	phase = PHASE_STOPPED;
-	set_is_member(false);
+	set_group_member_flag(false);
 }
 
 static void join_group(bool admitted)
@@ -435,11 +435,11 @@ static void join_group(bool admitted)
 	 */
 	if (!admitted)
 		lock_deadlock_reset();
-	set_is_member(true);
+	set_group_member_flag(true);
 	ret = vcs_register_listener(&listener, cluster, DLM_HEALTH_GROUP, &options, &ops, NULL, &e);
 	if (!ret)
 		return;
-	set_is_member(false);
+	set_group_member_flag(false);
 	if (!is_transient_error(ret) && !admitted)
 		fail_waiting_mounts(ret, e.text);
 }
@@ -472,7 +472,7 @@ static void dispatch_group_events(void)
 }
 
 /* Send @own to the health group. Returns false if the caller must retry later. */
-static bool send_report(const struct health_report *own, struct vcs_recovery_id id)
+static bool send_health_report(const struct health_report *own, struct vcs_recovery_id id)
 {
 	if (is_transient_error(vcs_listener_send(listener, id, own, sizeof(*own))))
 		return false;
@@ -480,13 +480,13 @@ static bool send_report(const struct health_report *own, struct vcs_recovery_id 
 	return true;
 }
 
-static uint64_t local_reset_token_mask(void)
+static uint64_t claimed_reset_tokens_mask(void)
 {
 	uint64_t claims = 0;
 	size_t i;
 
 	for (i = 0; i < nr_links; i++)
-		if (token_is_claimed(&links[i].token, now_ms()))
+		if (reset_token_is_claimed(&links[i].token, now_ms()))
 			claims |= BIT(i);
 	return claims;
 }
@@ -505,14 +505,14 @@ static void probe_peers_in_recovery(void)
 	}
 	for (size_t i = 0; i < nr_links; i++)
 		links[i].loss = REACH_LOSS_UNKNOWN;
-	links_test_connect(links, nr_links, local, ~BIT(local));
+	links_test_tcp_connect(links, nr_links, local, ~BIT(local));
 }
 
 static void advance_recovery(void)
 {
 	struct health_report own = {
 		.recovery_seq = recovery.seq,
-		.claims = local_reset_token_mask(),
+		.claims = claimed_reset_tokens_mask(),
 		.stall = local_report.stall,	/* a recovery does not end a stall */
 		.resets_pending = ~BIT(local),	/* not yet known which peers are new */
 	};
@@ -534,7 +534,7 @@ static void advance_recovery(void)
 	 * Send no report while this node is leaving the group. A report would make the peers reset
 	 * connections that the DLM is closing.
 	 */
-	if (phase == PHASE_SEND_REPORT && !leaving && send_report(&own, recovery))
+	if (phase == PHASE_SEND_REPORT && !leaving && send_health_report(&own, recovery))
 		phase = PHASE_WAIT_REPORTS;
 	if (phase == PHASE_SEND_DONE &&
 	    !is_transient_error(vcs_listener_done(listener, recovery, 0)))
@@ -551,7 +551,8 @@ static bool continue_conn_resets(void)
 
 	reset_new_node_conns();
 	own.resets_pending = resets_pending;
-	if (resets_pending != local_report.resets_pending && !send_report(&own, VCS_NO_RECOVERY))
+	if (resets_pending != local_report.resets_pending &&
+	    !send_health_report(&own, VCS_NO_RECOVERY))
 		return false;
 	local_report = own;
 	return !resets_pending;
@@ -569,7 +570,7 @@ static uint32_t find_node_with_pending_reset(void)
 /* Set *@nodeid if @member belongs to a lockspace of vcs-dlmd, but not to the health group. */
 static void find_missing_daemon_cb(const struct group_member *member, void *nodeid)
 {
-	if (!dlm_group_lockspace(member->group) || member->level != VCS_LEVEL_LOCK)
+	if (!dlm_group_lockspace_name(member->group) || member->level != VCS_LEVEL_LOCK)
 		return;
 	for (size_t i = 0; i < nr_links; i++)
 		if (links[i].nodeid == member->nodeid)
@@ -728,7 +729,7 @@ static bool check_links(struct health_report *own)
 	}
 	if (any_link_is_broken()) {
 		own->lossy = links_find_lossy(links, nr_links, local);
-		own->suspects = links_find_suspects(links, nr_links, local, &ref_nodes);
+		own->suspects = links_find_suspect_nodes(links, nr_links, local, &ref_nodes);
 	}
 	return true;
 }
@@ -783,11 +784,11 @@ static void run_health_check(void)
 	stalled = links_find_stalled(links, nr_links) & ~BIT(local);
 	for (size_t i = 0; i < nr_links; i++)
 		if (links[i].is_needed && (stalled & BIT(i)))
-			failover_report_stall(links[i].nodeid);
+			failover_mark_peer_stalled(links[i].nodeid);
 	if ((stalled || any_link_is_broken()) && !check_links(&own))
 		return;
 	check_filesystems(&own);
-	own.claims = local_reset_token_mask();
+	own.claims = claimed_reset_tokens_mask();
 	local_report = own;
 	publish_stall_cause();
 	/*
@@ -796,7 +797,7 @@ static void run_health_check(void)
 	 */
 	if (memcmp(&own, &reports[local], sizeof(own)) || own.stall_expired ||
 	    (own.expired && now_ms() - last_report_ms >= evict_get_timeout_ms()))
-		send_report(&own, VCS_NO_RECOVERY);
+		send_health_report(&own, VCS_NO_RECOVERY);
 }
 
 /* Return true during the last unmount, while the DLM is closing its connections. */
@@ -816,7 +817,7 @@ static void warn_if_dlm_shutdown_is_slow(void)
 
 	nr_checks = dlm_is_shutting_down() ? nr_checks + 1 : 0;
 	if (nr_checks == SHUTDOWN_WARN_CHECKS)
-		log_kmsg_error("unmount is waiting for TCP port %d (up to 3 minutes for each peer)",
+		log_kmsg_error("unmount is waiting for the other nodes on TCP port %d (up to 3 minutes per node)",
 			       REACH_PORT);
 }
 

@@ -182,7 +182,7 @@ bool orphans_read_journal_count(struct orphans *orphans)
 		orphans->journals = layout.nr_journals;
 	else if (!layout.unreadable)
 		log_text(LOG_WARNING,
-			 "%s: vcs-dlmd cannot replay the journals and leaves that to GFS2: %s; after adding journals, unmount and mount again on this node",
+			 "%s: vcs-dlmd cannot replay the journals (%s), so GFS2 must replay them; if journals were added, unmount and mount again on this node",
 			 orphans->ls_name, error);
 	return !layout.unreadable;
 }
@@ -263,7 +263,7 @@ bool orphans_need_peer_replay(const struct orphans *orphans)
 	       (orphans->nr_missing_results || !orphans->any_succeeded);
 }
 
-bool orphans_any_gfs2_resumed(const struct orphans *orphans)
+bool orphans_gfs2_resumed_on_any_node(const struct orphans *orphans)
 {
 	return !orphans->nr_missing_results && orphans->any_resumed;
 }

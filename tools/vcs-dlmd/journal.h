@@ -151,7 +151,7 @@ void orphans_replay(struct orphans *orphans);
  */
 bool orphans_need_peer_replay(const struct orphans *orphans);
 /* Return true if all replay results have arrived, and GFS2 has resumed locking on any member. */
-bool orphans_any_gfs2_resumed(const struct orphans *orphans);
+bool orphans_gfs2_resumed_on_any_node(const struct orphans *orphans);
 /*
  * Ask all members to replay the orphaned journals. The caller must keep the DLM stopped while
  * orphans_results_are_pending() returns true.

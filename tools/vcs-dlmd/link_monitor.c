@@ -22,7 +22,7 @@
 static bool has_address = true;
 static struct tcp_conn conns[TCP_CONNS_MAX];
 
-void links_test_connect(struct link *links, size_t nr, size_t local, uint64_t targets)
+void links_test_tcp_connect(struct link *links, size_t nr, size_t local, uint64_t targets)
 {
 	struct reach_node nodes[REACH_MAX];
 	size_t i, nr_tried = 0;
@@ -31,7 +31,7 @@ void links_test_connect(struct link *links, size_t nr, size_t local, uint64_t ta
 	for (i = 0; i < nr; i++)
 		if (targets & BIT(i))
 			nodes[nr_tried++].addr = links[i].addr;
-	err = reach_probe(&links[local].addr, nodes, nr_tried, CONNECT_TIMEOUT_MS);
+	err = tcp_probe_reachability(&links[local].addr, nodes, nr_tried, CONNECT_TIMEOUT_MS);
 	has_address = err != -EADDRNOTAVAIL;
 	for (i = 0, nr_tried = 0; i < nr; i++)
 		if (targets & BIT(i))
@@ -56,8 +56,8 @@ void links_probe(struct link *links, size_t nr, size_t local, struct reference_n
 	if (ref_nodes->nr > REACH_MAX - nr)
 		ref_nodes->nr = REACH_MAX - nr;
 	memcpy(node, ref_nodes->nodes, ref_nodes->nr * sizeof(*node));
-	reach_measure_loss(&links[local].addr, nodes, nr - 1 + ref_nodes->nr,
-			   thorough ? LATE_THOROUGH_MS : LATE_MS);
+	tcp_probe_packet_loss(&links[local].addr, nodes, nr - 1 + ref_nodes->nr,
+			      thorough ? LATE_THOROUGH_MS : LATE_MS);
 	memcpy(ref_nodes->nodes, node, ref_nodes->nr * sizeof(*node));
 
 	for (i = 0, node = nodes; i < nr; i++) {
@@ -70,7 +70,7 @@ void links_probe(struct link *links, size_t nr, size_t local, struct reference_n
 		else
 			to_try |= BIT(i);
 	}
-	links_test_connect(links, nr, local, to_try);
+	links_test_tcp_connect(links, nr, local, to_try);
 }
 
 const char *link_describe_probe_error(const struct link *link)
@@ -175,7 +175,7 @@ static const char *link_diagnose_stall(struct link *link, int nr_conns)
 		if (link->zero_window)
 			return "the DLM on that node is not reading its messages";
 		if (!conns[j].sndbuf_full)
-			token_request(&link->token);
+			reset_token_request(&link->token);
 		reason = "the connection has stalled; reconnecting";
 	}
 	return reason;
@@ -231,7 +231,7 @@ static bool link_conn_is_missing(const struct link *link)
  * attempts back off exponentially, because a missing connection can be normal: newer kernels
  * connect only when they have data to send.
  */
-static bool link_count_missing_conn(struct link *link)
+static bool link_record_missing_conn(struct link *link)
 {
 	if (++link->missed == 2)
 		log_text(LOG_NOTICE,
@@ -267,8 +267,8 @@ void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_
 					link_describe_probe_error(link) : reason);
 		if (reason || !link_is_stalled_or_unconnected(link, nr_conns))
 			link->missed = 0;
-		else if (link_count_missing_conn(link))
-			token_request(&link->token);
+		else if (link_record_missing_conn(link))
+			reset_token_request(&link->token);
 	}
 }
 
@@ -291,8 +291,8 @@ uint64_t links_find_lossy(const struct link *links, size_t nr, size_t local)
  * If at least one link works, blame the peers on the faulty links. If there are several links and
  * all are faulty, blame the local node. Always blame a peer that advertises a zero TCP window.
  */
-uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
-			     const struct reference_nodes *ref_nodes)
+uint64_t links_find_suspect_nodes(const struct link *links, size_t nr, size_t local,
+				  const struct reference_nodes *ref_nodes)
 {
 	uint64_t faulty = 0, not_reading = 0;
 	unsigned int good = 0, bad = 0;
@@ -346,7 +346,7 @@ void links_reconnect(struct link *links, size_t nr, size_t local)
 	int nr_conns;
 
 	for (link = links; link < links + nr; link++) {
-		if (!token_try_use(&link->token, now_ms()))
+		if (!reset_token_try_use(&link->token, now_ms()))
 			continue;
 		link->token_used = true;
 		/* Check again, because a reset by the peer may have repaired the link. */

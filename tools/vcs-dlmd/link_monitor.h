@@ -27,14 +27,14 @@ struct reset_token {
 	uint64_t used_ms;
 };
 
-static inline void token_request(struct reset_token *token)
+static inline void reset_token_request(struct reset_token *token)
 {
 	if (token->state == TOKEN_NONE)
 		token->state = TOKEN_REQUESTED;
 }
 
 /* Return true if the local node has requested or holds the reset token. */
-static inline bool token_is_claimed(const struct reset_token *token, uint64_t now_ms)
+static inline bool reset_token_is_claimed(const struct reset_token *token, uint64_t now_ms)
 {
 	if (token->state == TOKEN_USED)
 		return now_ms - token->used_ms < TOKEN_HOLD_MS;
@@ -42,7 +42,7 @@ static inline bool token_is_claimed(const struct reset_token *token, uint64_t no
 }
 
 /* Update the token after a health report. @own: this node requests it; @other: the peer does. */
-static inline void token_update(struct reset_token *token, bool own, bool other)
+static inline void reset_token_update(struct reset_token *token, bool own, bool other)
 {
 	if (token->state == TOKEN_REQUESTED && own && !other)
 		token->state = TOKEN_GRANTED;
@@ -51,14 +51,14 @@ static inline void token_update(struct reset_token *token, bool own, bool other)
 }
 
 /* When a recovery starts, give up the link's reset token, unless it has already been used. */
-static inline void token_start_recovery(struct reset_token *token)
+static inline void reset_token_start_recovery(struct reset_token *token)
 {
 	if (token->state != TOKEN_USED)
 		token->state = TOKEN_NONE;
 }
 
 /* Use the token if it has been granted. Returns true if the caller may now reset connections. */
-static inline bool token_try_use(struct reset_token *token, uint64_t now_ms)
+static inline bool reset_token_try_use(struct reset_token *token, uint64_t now_ms)
 {
 	if (token->state != TOKEN_GRANTED)
 		return false;
@@ -97,7 +97,7 @@ struct reference_nodes {
 };
 
 /* Test TCP connectivity to the peers in @targets. Takes two seconds if a peer does not respond. */
-void links_test_connect(struct link *links, size_t nr, size_t local, uint64_t targets);
+void links_test_tcp_connect(struct link *links, size_t nr, size_t local, uint64_t targets);
 /*
  * Measure the packet loss to all peers and reference nodes. Then test TCP connectivity to each peer
  * that has no severe loss.
@@ -127,8 +127,8 @@ uint64_t links_find_lossy(const struct link *links, size_t nr, size_t local);
  * Return the nodes that probably cause the link faults, judging by the last probe. The result may
  * include the local node.
  */
-uint64_t links_find_suspects(const struct link *links, size_t nr, size_t local,
-			     const struct reference_nodes *ref_nodes);
+uint64_t links_find_suspect_nodes(const struct link *links, size_t nr, size_t local,
+				  const struct reference_nodes *ref_nodes);
 /* Make the DLM reconnect on each link whose reset token this node holds. May take a second. */
 void links_reconnect(struct link *links, size_t nr, size_t local);
 

@@ -49,12 +49,12 @@ bool lockspaces_need_node_addr(uint64_t incarnation)
 	return any_lockspace_has_node(member_list_needs_addr, incarnation);
 }
 
-bool lockspaces_have_member(uint64_t incarnation)
+bool node_is_in_any_dlm_member_list(uint64_t incarnation)
 {
 	return any_lockspace_has_node(member_list_contains, incarnation);
 }
 
-bool lockspaces_have_group_member(uint64_t incarnation)
+bool node_is_in_any_lockspace_group(uint64_t incarnation)
 {
 	bool any = false;
 
@@ -84,7 +84,7 @@ static void ls_reset_peers_on_last_unmount(const struct lockspace *ls)
 	pthread_mutex_unlock(&lockspaces_lock);
 	/* A lockspace that was never started does not even list the local node. */
 	if (is_last && ls->member_list.nr_members)
-		comms_reset_disconnected(lockspaces_have_member);
+		comms_reset_disconnected_nodes(node_is_in_any_dlm_member_list);
 }
 
 static void ls_join_locked(const char *name);
@@ -106,7 +106,7 @@ static void *ls_thread(void *arg)
 		ls_reset_peers_on_last_unmount(ls);
 		comms_sync();
 	}
-	disk_check_remove(&ls->disk);
+	disk_check_remove_disk(&ls->disk);
 	heartbeat_remove_disk(ls->name);
 	/*
 	 * Once event_done is written, a new mount may reuse the name. Hold the lock until @ls is
@@ -284,11 +284,11 @@ void lockspaces_show(FILE *out)
 	for (ls = lockspaces; ls; ls = ls->next)
 		plock_sync_show(&ls->plocks, out);
 	for (ls = lockspaces; ls; ls = ls->next)
-		plock_sync_show_failed(&ls->plocks, out);
+		plock_sync_show_failed_nodes(&ls->plocks, out);
 	pthread_mutex_unlock(&lockspaces_lock);
 }
 
-void lockspaces_publish_replay_wait(void)
+void lockspaces_report_replay_wait(void)
 {
 	struct lockspace *ls;
 
@@ -416,7 +416,7 @@ static void ls_load(struct handover *h)
 		return;
 	ls_save_or_restore(ls, h);
 	if (ls->disk.admitted)
-		disk_check_admit(&ls->disk);
+		disk_check_add_admitted_disk(&ls->disk);
 	if (ls->disk.admitted && ls->disk.device)
 		heartbeat_add_disk(ls->name);
 	/* The peers' DLMs will send status queries to the local DLM in the next recovery. */

@@ -35,14 +35,14 @@ bool lockspaces_need_node_addr(uint64_t incarnation);
  * Return true if @incarnation is, or is about to become, a member of any local lockspace, whether
  * running or stopped. This includes a departed member that the DLM may still list.
  */
-bool lockspaces_have_member(uint64_t incarnation);
-/* Like lockspaces_have_member(), but ignore a departed member that a stopped DLM still lists. */
-bool lockspaces_have_group_member(uint64_t incarnation);
+bool node_is_in_any_dlm_member_list(uint64_t incarnation);
+/* Like node_is_in_any_dlm_member_list(), but ignore departed members that a stopped DLM lists. */
+bool node_is_in_any_lockspace_group(uint64_t incarnation);
 /*
  * For each lockspace whose thread is replaying journals, report "journals" as the wait cause, so
  * that the core does not regard the daemon as stalled. Call once a second.
  */
-void lockspaces_publish_replay_wait(void);
+void lockspaces_report_replay_wait(void);
 /* Return the most severe stall cause among the local filesystems. */
 enum stall lockspaces_get_stall(void);
 /* Read the pending POSIX lock requests. Call when /dev/dlm_plock is readable. */

@@ -19,7 +19,7 @@
 #include "nodelist_check.h"
 
 #define POLL_MAX_MS	400
-#define POLL_AGE_RATIO	32		/* see ls_urgent_poll_limit_ms() */
+#define POLL_AGE_RATIO	32		/* see ls_recovery_poll_limit_ms() */
 #define SLOW_MOUNT_MS	5000		/* log a wait for admission that lasts this long */
 #define PEER_STOP_MS	500		/* time allowed for peers to stop their DLMs */
 
@@ -82,7 +82,7 @@ static int ls_wait_for_admission(struct lockspace *ls)
 }
 
 /* Check that the disk is not a copy (safety.rst, D4). Returns 0, or an error to fail the mount. */
-static int ls_check_disk(struct lockspace *ls)
+static int ls_verify_disk_is_shared(struct lockspace *ls)
 {
 	/* One disk is checked at a time. The other mounts sleep here instead of polling. */
 	static pthread_mutex_t queue = PTHREAD_MUTEX_INITIALIZER;
@@ -116,7 +116,7 @@ static int ls_check_dlm_fix(struct lockspace *ls)
 
 	if (dlm_fix_is_loaded())
 		return 0;
-	while (is_transient_error(ret = dlm_fix_check_not_needed(ls->cluster, ls->name)))
+	while (is_transient_error(ret = refuse_mount_if_dlm_fix_needed(ls->cluster, ls->name)))
 		ls_wait(ls, RETRY_MS);
 	return ret;
 }
@@ -137,13 +137,14 @@ int ls_join_group(struct lockspace *ls)
 		ret = ls_wait_for_admission(ls);
 		if (ret)
 			return ret;
-		while (is_transient_error(ret = nodelist_check_and_record(ls->cluster, ls->name)))
+		while (is_transient_error(ret = nodelist_check_bootstrap_record(ls->cluster,
+										ls->name)))
 			ls_wait(ls, RETRY_MS);
 		if (ret)
 			return ret;
 		ls->plocks.device = gfs2_get_device(ls->cluster, ls->name);
 		if (ls->plocks.device &&
-		    !disks_are_listed(ls->cluster, ls->plocks.device, reason)) {
+		    !device_disks_are_listed(ls->cluster, ls->plocks.device, reason)) {
 			log_kmsg_error("%s: cannot mount: %s", ls->name, reason);
 			return -EPERM;
 		}
@@ -159,7 +160,7 @@ int ls_join_group(struct lockspace *ls)
 	 */
 	ret = ls->has_joined ? 0 : ls_check_dlm_fix(ls);
 	if (!ret)
-		ret = ls_check_disk(ls);
+		ret = ls_verify_disk_is_shared(ls);
 	if (ret)
 		return ret;
 	snprintf(name, sizeof(name), DLM_GROUP_PREFIX "%s", ls->name);
@@ -201,7 +202,7 @@ static void ls_leave_group(struct lockspace *ls)
  * always true if the DLM supports release_recover. Otherwise, it requires that the recovery has
  * finished, a member has sent MSG_EXCESS_MEMBERS, and the local replay requests have timed out.
  */
-static bool ls_can_leave_as_failed(const struct lockspace *ls)
+static bool ls_can_leave_as_failed_member(const struct lockspace *ls)
 {
 	return dlm_has_release_recover(ls->name, ls->plocks.local) ||
 	       (ls_recovery_is_finished(ls) && ls->orphans.excess_members &&
@@ -213,7 +214,7 @@ static bool ls_can_leave_as_failed(const struct lockspace *ls)
  * wait, this node could rejoin in the same recovery, and the DLM would regard the journal as in
  * use.
  */
-static void ls_leave_as_failed(struct lockspace *ls)
+static void ls_leave_as_failed_member(struct lockspace *ls)
 {
 	int ret;
 
@@ -238,11 +239,11 @@ static void ls_wait_for_peers_to_stop(const struct lockspace *ls)
 
 static void ls_leave(struct lockspace *ls)
 {
-	bool as_failed = ls->withdraw != WITHDRAW_NONE && ls_can_leave_as_failed(ls);
+	bool as_failed = ls->withdraw != WITHDRAW_NONE && ls_can_leave_as_failed_member(ls);
 
 	ls_stop(ls);
 	if (as_failed)
-		ls_leave_as_failed(ls);
+		ls_leave_as_failed_member(ls);
 	health_group_put();
 	/* Clear configfs first, so that after a crash the next daemon sees an unused lockspace. */
 	dlm_ls_clear_members(ls->name);
@@ -258,7 +259,7 @@ static bool ls_prepare_to_leave(struct lockspace *ls)
 {
 	if (ls->withdraw == WITHDRAW_NONE || ls->member_list.nr_members == 1)
 		return true;
-	return ls_can_leave_as_failed(ls) ||
+	return ls_can_leave_as_failed_member(ls) ||
 	       journal_request_and_poll_replay(&ls->journal, ls->member_list.nr_members);
 }
 
@@ -274,7 +275,7 @@ static int ms_until(uint64_t at_ms)
  * grows with the duration of the recovery. A fixed rate could starve the kernel's recovery threads
  * on a slow host with many lockspaces, because the daemon has a higher scheduling priority.
  */
-static int ls_urgent_poll_limit_ms(const struct lockspace *ls)
+static int ls_recovery_poll_limit_ms(const struct lockspace *ls)
 {
 	uint64_t ms = (now_ms() - ls->started_ms) / POLL_AGE_RATIO;
 
@@ -292,7 +293,7 @@ static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
 	bool sampling = stall_is_suspected(&ls->monitor, now_ms());
 	bool urgent = sampling || ls->state == LS_PREPARING || ls->state == LS_RECOVERING ||
 		      (ls->state == LS_WAIT_JOURNALS && ls->journal.has_waiters);
-	int max_ms = sampling ? RETRY_MS : urgent ? ls_urgent_poll_limit_ms(ls) : POLL_MAX_MS;
+	int max_ms = sampling ? RETRY_MS : urgent ? ls_recovery_poll_limit_ms(ls) : POLL_MAX_MS;
 	int ms = ls->poll_ms < max_ms ? ls->poll_ms : max_ms;
 
 	if (!urgent && !idle)

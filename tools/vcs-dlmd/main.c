@@ -241,8 +241,8 @@ static void main_loop(int signals)
 			query_socket_reply(fds[FD_QUERY].fd);
 		if (handover_requested)
 			try_handover();
-		lockspaces_publish_replay_wait();
-		notify_watchdog(now_ms());
+		lockspaces_report_replay_wait();
+		notify_systemd_watchdog(now_ms());
 	}
 }
 
@@ -288,7 +288,7 @@ static bool setup_dlm(void)
 {
 	if (vcs_dlm_is_loaded()) {
 		log_text(LOG_ERR,
-			 "the module vcs_dlm manages the DLM: unmount GFS2, and run \"rmmod vcs_dlm\"");
+			 "the module vcs_dlm already manages the DLM: unmount GFS2, and run \"rmmod vcs_dlm\"");
 		return false;
 	}
 	lockspaces_exit_if_in_use();
@@ -309,7 +309,7 @@ static bool load_state(int fd)
 
 	handover_open_load(&h, fd);
 	save_or_restore_state(&h);
-	complete = handover_is_complete(&h);
+	complete = handover_is_fully_read(&h);
 	if (h.file)
 		fclose(h.file);
 	return complete;
@@ -350,9 +350,10 @@ static int run_daemon(bool foreground, int state)
 		return 1;
 	/* Use one malloc arena for all threads, because each arena would be locked in memory. */
 	mallopt(M_ARENA_MAX, 1);
-	daemon_protect();
-	if (!health_group_init(cluster, lockspaces_have_member, lockspaces_have_group_member,
-			       lockspaces_get_stall) || !failover_start(cluster))
+	daemon_protect_from_starvation();
+	if (!health_group_init(cluster, node_is_in_any_dlm_member_list,
+			       node_is_in_any_lockspace_group, lockspaces_get_stall) ||
+	    !failover_start(cluster))
 		return 1;
 	plock_sync_set_device(kernel.plocks);
 	if (state >= 0)

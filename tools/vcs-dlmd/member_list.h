@@ -29,7 +29,7 @@ bool member_list_jid_is_lost(const struct member_list *list, uint64_t incarnatio
 /* Count the members from the DLM's last start that neither leave nor rejoin in @change. */
 size_t member_list_count_survivors(const struct member_list *list, const struct vcs_change *change);
 /* Record that the DLM is started with the members of @change. Fails if @list->departed is full. */
-bool member_list_mark_started(struct member_list *list, const struct vcs_change *change,
-			      bool has_journals);
+bool member_list_record_dlm_start(struct member_list *list, const struct vcs_change *change,
+				  bool has_journals);
 
 #endif

@@ -4,6 +4,6 @@
 #define DLMD_NODELIST_CHECK_H
 
 /* Returns 0, a transient error, or an error (already logged) that must fail the mount. */
-int nodelist_check_and_record(const char *cluster, const char *ls_name);
+int nodelist_check_bootstrap_record(const char *cluster, const char *ls_name);
 
 #endif

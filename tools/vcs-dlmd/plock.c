@@ -310,7 +310,7 @@ static struct plock_file *file_find_or_add(struct plock_table *table, uint64_t n
 }
 
 /* Update the table's lock count after a change, and free the file if it is unused. */
-static void file_recount_or_free(struct plock_table *table, struct plock_file *file)
+static void file_update_count_and_release(struct plock_table *table, struct plock_file *file)
 {
 	table->nr_held += file->held.nr - file->counted;
 	file->counted = file->held.nr;
@@ -416,7 +416,7 @@ bool plock_table_insert(struct plock_table *table, const struct dlm_plock_info *
 	bool ok = file && lock_set_add(&file->held, request);
 
 	if (file)
-		file_recount_or_free(table, file);
+		file_update_count_and_release(table, file);
 	return ok;
 }
 
@@ -426,7 +426,7 @@ bool plock_table_release(struct plock_table *table, const struct dlm_plock_info 
 	bool ok = !file || lock_set_unlock(&file->held, range);
 
 	if (file)
-		file_recount_or_free(table, file);
+		file_update_count_and_release(table, file);
 	return ok;
 }
 
@@ -466,7 +466,7 @@ bool plock_table_apply(struct plock_table *table, const struct dlm_plock_info *r
 		file->held.freed = false;
 		ok = grant_waiters(table, file);
 	}
-	file_recount_or_free(table, file);
+	file_update_count_and_release(table, file);
 	return ok;
 }
 

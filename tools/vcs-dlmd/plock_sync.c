@@ -220,7 +220,7 @@ static struct account *account_find_or_add(void **root, __u64 id)
 	return NULL;
 }
 
-static void account_adjust(void **root, struct account *account, ssize_t delta)
+static void account_adjust_lock_count(void **root, struct account *account, ssize_t delta)
 {
 	account->nr += delta;
 	if (account->nr)
@@ -230,8 +230,8 @@ static void account_adjust(void **root, struct account *account, ssize_t delta)
 }
 
 /* Add @delta to the lock counts of @request's owner and UID. Returns false if out of memory. */
-static bool accounts_charge(struct accounts *accounts, const struct dlm_plock_info *request,
-			    ssize_t delta)
+static bool accounts_charge_locks(struct accounts *accounts, const struct dlm_plock_info *request,
+				  ssize_t delta)
 {
 	struct account *owner;
 
@@ -242,8 +242,8 @@ static bool accounts_charge(struct accounts *accounts, const struct dlm_plock_in
 		owner->user = account_find_or_add(&accounts->users, proc_get_uid(request->pid));
 	if (!owner || !owner->user)
 		return false;
-	account_adjust(&accounts->users, owner->user, delta);
-	account_adjust(&accounts->owners, owner, delta);
+	account_adjust_lock_count(&accounts->users, owner->user, delta);
+	account_adjust_lock_count(&accounts->owners, owner, delta);
 	return true;
 }
 
@@ -267,7 +267,7 @@ static void local_plock_insert_locked(struct plock_sync *ps, const struct dlm_pl
 	size_t held = ps->own.nr_held;
 
 	exit_unless_allocated(plock_table_insert(&ps->own, info));
-	exit_unless_allocated(accounts_charge(&ps->accounts, info, ps->own.nr_held - held));
+	exit_unless_allocated(accounts_charge_locks(&ps->accounts, info, ps->own.nr_held - held));
 }
 
 static void local_plock_release_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
@@ -275,7 +275,7 @@ static void local_plock_release_locked(struct plock_sync *ps, const struct dlm_p
 	size_t held = ps->own.nr_held;
 
 	exit_unless_allocated(plock_table_release(&ps->own, info));
-	exit_unless_allocated(accounts_charge(&ps->accounts, info, ps->own.nr_held - held));
+	exit_unless_allocated(accounts_charge_locks(&ps->accounts, info, ps->own.nr_held - held));
 }
 
 static struct plock_op *add_request_locked(struct plock_sync *ps, const struct dlm_plock_info *info)
@@ -283,8 +283,8 @@ static struct plock_op *add_request_locked(struct plock_sync *ps, const struct d
 	struct plock_op *request = op_queue_add(&ps->ops, info);
 
 	exit_unless_allocated(request);
-	exit_unless_allocated(accounts_charge(&ps->accounts, info,
-					      info->optype == DLM_PLOCK_OP_LOCK));
+	exit_unless_allocated(accounts_charge_locks(&ps->accounts, info,
+						    info->optype == DLM_PLOCK_OP_LOCK));
 	return request;
 }
 
@@ -302,8 +302,8 @@ static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
 		local_plock_insert_locked(ps, &info);
 	if (!rv && info.optype == DLM_PLOCK_OP_UNLOCK)
 		local_plock_release_locked(ps, &info);
-	exit_unless_allocated(accounts_charge(&ps->accounts, &info,
-					      -(info.optype == DLM_PLOCK_OP_LOCK)));
+	exit_unless_allocated(accounts_charge_locks(&ps->accounts, &info,
+						    -(info.optype == DLM_PLOCK_OP_LOCK)));
 	if (other) {
 		info.ex = other->ex;
 		info.pid = other->pid;
@@ -484,7 +484,7 @@ static bool owner_has_plocks_locked(const struct plock_sync *ps, const struct dl
 	if (yes + no >= 2 && (yes < no || !others.shared))
 		return yes >= no;
 	log_text(LOG_WARNING,
-		 "%s: process %u may keep POSIX locks on inode %llu after closing the file: /proc/locks %s",
+		 "%s: process %u might still hold POSIX locks on inode %llu after closing the file: /proc/locks %s",
 		 ps->ls_name, close->pid, close->number,
 		 yes + no >= 2 ? "does not distinguish the holders of shared locks" :
 				 "cannot be read in time");
@@ -819,7 +819,7 @@ void plock_sync_show(struct plock_sync *ps, FILE *out)
 	pthread_mutex_unlock(&plock_mutex);
 }
 
-static void show_failed_lock(const struct dlm_plock_info *lock, void *arg)
+static void show_failed_node_lock(const struct dlm_plock_info *lock, void *arg)
 {
 	const struct show_ctx *ctx = arg;
 
@@ -828,14 +828,14 @@ static void show_failed_lock(const struct dlm_plock_info *lock, void *arg)
 			lock->number, lock->start, lock->end);
 }
 
-void plock_sync_show_failed(struct plock_sync *ps, FILE *out)
+void plock_sync_show_failed_nodes(struct plock_sync *ps, FILE *out)
 {
 	struct show_ctx ctx = { .ps = ps, .out = out };
 
 	pthread_mutex_lock(&plock_mutex);
 	for (size_t i = 0; i < ps->nr_failed; i++) {
 		ctx.nodeid = ps->failed[i];
-		plock_table_walk(&ps->previous, show_failed_lock, &ctx);
+		plock_table_walk(&ps->previous, show_failed_node_lock, &ctx);
 		/* Omit the end marker if lines were dropped because the socket was full. */
 		if (!fflush(out) && !ferror(out))
 			fprintf(out, DLMD_FAILED_END "\n", (uintmax_t)ps->device, ctx.nodeid);

@@ -125,6 +125,6 @@ bool plock_sync_read_device(struct plock_sync *(*find)(uint32_t id));
  */
 void plock_sync_show(struct plock_sync *ps, FILE *out);
 /* Write DLMD_FAILED_LOCK and DLMD_FAILED_END lines for the failed nodes of the latest recovery. */
-void plock_sync_show_failed(struct plock_sync *ps, FILE *out);
+void plock_sync_show_failed_nodes(struct plock_sync *ps, FILE *out);
 
 #endif

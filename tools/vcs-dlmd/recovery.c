@@ -14,7 +14,9 @@
 
 /* How long after a recovery the peers' DLMs may still send status queries to the local DLM. */
 #define STATUS_QUERY_MS	2500
-/* How long to wait for the removal of a failed node's address; see ls_prepare_failed_members(). */
+/*
+ * How long to wait for the removal of a failed node's address; see ls_prepare_journal_recovery().
+ */
 #define ADDR_WAIT_MS	2000
 #define THAW_MS		1000		/* delay before gfs2_thaw_glocks() */
 #define CHECK_MS	5000		/* interval between checks for a withdrawal */
@@ -39,7 +41,7 @@ static bool ls_waits_for_peer_replay(const struct lockspace *ls)
 	if (ls->orphans.need == REPLAY_REQUIRED || ls->unblock == UNBLOCK_NEEDED ||
 	    ls->will_miss_failure || orphans_results_are_pending(&ls->orphans))
 		return true;
-	return ls->may_forget_journal && !orphans_any_gfs2_resumed(&ls->orphans) &&
+	return ls->may_forget_journal && !orphans_gfs2_resumed_on_any_node(&ls->orphans) &&
 	       member_list_count_survivors(&ls->member_list, &ls->saved.change) > 1;
 }
 
@@ -85,7 +87,7 @@ static void on_stop(struct vcs_listener *listener, void *arg)
  * skip a member whose journal ID the DLM has lost, because reporting that member would make GFS2
  * write out of bounds.
  */
-static bool ls_remove_failed_addrs(const struct lockspace *ls)
+static bool ls_remove_failed_node_addrs(const struct lockspace *ls)
 {
 	const struct vcs_change *change = &ls->saved.change;
 	const struct vcs_group_member *m;
@@ -108,10 +110,10 @@ static bool ls_remove_failed_addrs(const struct lockspace *ls)
  * daemon replays its journals (safety.rst, S8), or if it belongs to lvmlockd. An lvmlockd lockspace
  * is recognized by its name, because the kernel does not show who uses a lockspace.
  */
-static bool ls_prepare_failed_members(struct lockspace *ls)
+static bool ls_prepare_journal_recovery(struct lockspace *ls)
 {
 	ls->will_miss_failure = false;
-	if (ls_remove_failed_addrs(ls))
+	if (ls_remove_failed_node_addrs(ls))
 		return true;
 	if (now_ms() < ls->started_ms + ADDR_WAIT_MS)
 		return false;
@@ -140,7 +142,7 @@ static void ls_start_dlm(struct lockspace *ls)
 	ls->has_resumed &= !change->nr_failed;
 	memcpy(old, list->members, sizeof(old));
 	pthread_mutex_lock(&lockspaces_lock);
-	fits = member_list_mark_started(list, change, has_journals);
+	fits = member_list_record_dlm_start(list, change, has_journals);
 	ls->state = LS_RECOVERING;
 	pthread_mutex_unlock(&lockspaces_lock);
 	if (!fits || !dlm_ls_start(ls->name, &before, change))
@@ -156,7 +158,7 @@ static void ls_start_dlm(struct lockspace *ls)
 /*
  * Mark the start or end of a journal replay. During a replay, the main thread takes over
  * @ls->listener and @ls->wait_reported, and reports the wait to the core in
- * lockspaces_publish_replay_wait().
+ * lockspaces_report_replay_wait().
  *
  * A replay can wait for the disk indefinitely, and the lockspace's thread must not acknowledge a
  * stop meanwhile. Without the reports of the main thread, the core would regard the daemon as
@@ -180,7 +182,7 @@ static void ls_run_journal_replay(struct lockspace *ls)
  * Replay the orphaned journals if necessary (safety.rst, S8). Returns false while some members have
  * not yet sent their journal IDs.
  */
-static bool ls_replay_orphans(struct lockspace *ls)
+static bool ls_replay_orphan_journals(struct lockspace *ls)
 {
 	bool is_due = orphans_should_replay(&ls->orphans);
 
@@ -206,8 +208,8 @@ static void ls_try_start_dlm(struct lockspace *ls)
 
 	if (ls->state != LS_PREPARING)
 		return;
-	may_start = ls_prepare_failed_members(ls);
-	if (!ls_replay_orphans(ls))
+	may_start = ls_prepare_journal_recovery(ls);
+	if (!ls_replay_orphan_journals(ls))
 		return;
 	if (ls_waits_for_peer_replay(ls)) {
 		orphans_request_peer_replay(&ls->orphans);
@@ -232,11 +234,11 @@ static void ls_try_start_dlm(struct lockspace *ls)
 static void ls_replay_for_peer(struct lockspace *ls)
 {
 	if (ls->state == LS_RECOVERING)
-		ls_replay_orphans(ls);
+		ls_replay_orphan_journals(ls);
 }
 
 /* Forget the departed members once the DLM has removed them from its own member list. */
-static void ls_forget_departed(struct lockspace *ls)
+static void ls_forget_departed_members(struct lockspace *ls)
 {
 	if (!ls->member_list.nr_departed || !ls->member_list.started ||
 	    dlm_ls_recovery_stage(ls->name) == DLM_PINGING_MEMBERS)
@@ -454,7 +456,7 @@ static bool ls_send_local_jid(struct lockspace *ls)
 				    gfs2_get_jid(ls->cluster, ls->name));
 }
 
-static void ls_sample_replay(struct lockspace *ls, const struct disk_activity *disk)
+static void ls_sample_replay_progress(struct lockspace *ls, const struct disk_activity *disk)
 {
 	struct stall_sample sample = {
 		.now_ms = now_ms(),
@@ -495,7 +497,7 @@ static void ls_update_replay_stall(struct lockspace *ls)
 	/* Skip a disk without I/O statistics, which would seem idle during a replay. */
 	if (may_stall && gfs2_is_ready_to_replay(ls->cluster, ls->name) &&
 	    disk_get_activity(ls->plocks.device, &disk) && disk.reads_completed)
-		ls_sample_replay(ls, &disk);
+		ls_sample_replay_progress(ls, &disk);
 	else
 		ls->monitor = (struct stall_monitor){ .freeze_seen = freeze_pending };
 	stall = ls->monitor.stall;
@@ -533,7 +535,7 @@ bool ls_advance_recovery(struct lockspace *ls, bool leaving)
 
 	ls_try_start_dlm(ls);
 	ls_replay_for_peer(ls);
-	ls_forget_departed(ls);
+	ls_forget_departed_members(ls);
 	ls_update_journal_wait(ls);
 	ls_update_replay_stall(ls);
 	if (!leaving)

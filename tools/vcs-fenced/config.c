@@ -30,7 +30,7 @@ static void log_section_problems(const struct fenced *f, const struct section *s
 	target_free(target);
 }
 
-void fenced_warn_config(const struct fenced *f)
+void fenced_log_config_warnings(const struct fenced *f)
 {
 	char last[CONFIG_ERROR_MAX] = "";	/* last reason logged, to suppress repeats */
 	size_t i;

@@ -91,7 +91,7 @@ static size_t count_sysfs_nodes(void)
 }
 
 /* Reads a member from sysfs. Returns false for the local node, or a node that has just left. */
-static bool read_member(const char *path, struct member *member)
+static bool read_member_from_sysfs(const char *path, struct member *member)
 {
 	const struct member *old;
 	char local[16];
@@ -121,7 +121,7 @@ static void read_members(void)
 	if (!members)
 		err(1, "cannot allocate the device monitor's member list");
 	for (i = 0; i < paths.gl_pathc; i++)
-		nr += read_member(paths.gl_pathv[i], &members[nr]);
+		nr += read_member_from_sysfs(paths.gl_pathv[i], &members[nr]);
 	globfree(&paths);
 	free(monitor.members);
 	monitor.members = members;
@@ -147,10 +147,11 @@ static void status_recheck_done(void *arg, const struct agent_result *result)
 	(void)arg;
 	monitor.agent = NULL;
 	/* If the device now reports "on", trust it again: the node may just have booted. */
-	if (result_of_status(result) == VCS_FENCE_FAILED) {
+	if (fence_result_from_status(result) == VCS_FENCE_FAILED) {
 		distrust_remove(monitor.member.cluster, monitor.member.nodeid, monitor.device);
 	} else {
-		distrust_announce(monitor.fenced, monitor.member.cluster, monitor.member.nodeid);
+		distrust_publish_for_node(monitor.fenced, monitor.member.cluster,
+					  monitor.member.nodeid);
 		log_device_message(LOG_ERR,
 				   DISTRUST_REASON " and will not be used: " DISTRUST_REMEDY);
 	}
@@ -206,7 +207,7 @@ static void monitor_action_done(void *arg, const struct agent_result *result)
 {
 	(void)arg;
 	monitor.agent = NULL;
-	if (result_of_status(result) == VCS_FENCE_SUCCESS)
+	if (fence_result_from_status(result) == VCS_FENCE_SUCCESS)
 		check_next_device();
 	else
 		loop_start_timer(monitor.fenced->loop, &monitor.timer, IN_FLIGHT_MS,
@@ -223,11 +224,11 @@ static bool device_needs_status_query(const struct member *member, const struct 
 	return !device->storage && !distrust_lookup(member->cluster, member->nodeid, device);
 }
 
-static void initial_status_done(void *arg, const struct agent_result *result)
+static void initial_status_query_done(void *arg, const struct agent_result *result)
 {
 	(void)arg;
 	monitor.agent = NULL;
-	if (result_of_status(result) == VCS_FENCE_SUCCESS)
+	if (fence_result_from_status(result) == VCS_FENCE_SUCCESS)
 		query_device("monitor", monitor_action_done);
 	else
 		check_next_device();
@@ -240,7 +241,7 @@ static void check_next_device(void)
 	monitor.device = monitor.device ? monitor.device + 1 : monitor.target->devices;
 	for (; monitor.device < end; monitor.device++) {
 		if (device_needs_status_query(&monitor.member, monitor.device)) {
-			query_device("status", initial_status_done);
+			query_device("status", initial_status_query_done);
 			return;
 		}
 	}
@@ -303,9 +304,9 @@ static void on_tick(struct watch *tick)
 		read_members();
 		/* Publish the distrust records again, in case a node has missed them. */
 		for (i = 0; i < monitor.nr_members; i++)
-			distrust_announce(monitor.fenced, monitor.members[i].cluster,
-					  monitor.members[i].nodeid);
-		distrust_announce_stored(monitor.fenced);
+			distrust_publish_for_node(monitor.fenced, monitor.members[i].cluster,
+						  monitor.members[i].nodeid);
+		distrust_publish_all_records(monitor.fenced);
 	}
 	monitor.generations = generations;
 	monitor.nr_listed = nr_listed;

@@ -125,7 +125,7 @@ static void join_group(struct announcement *announcement)
 	dispatch_group(&announcement->watch);
 }
 
-static void start_or_extend_announcement(struct loop *loop, const char *cluster, const char *name)
+static void publish_or_renew_distrust(struct loop *loop, const char *cluster, const char *name)
 {
 	struct announcement *announcement;
 
@@ -150,7 +150,7 @@ static void start_or_extend_announcement(struct loop *loop, const char *cluster,
 		join_group(announcement);
 }
 
-static void end_expired_announcements(uint64_t expired_by_ms)
+static void unpublish_expired_distrust(uint64_t expired_by_ms)
 {
 	struct announcement **link = &announcements, *announcement;
 
@@ -165,9 +165,9 @@ static void end_expired_announcements(uint64_t expired_by_ms)
 	}
 }
 
-static void announce_distrust_record(struct fenced *f, const char *cluster, uint32_t nodeid,
-				     const struct device *device, const char *incarnation,
-				     bool cleared)
+static void publish_distrust_record(struct fenced *f, const char *cluster, uint32_t nodeid,
+				    const struct device *device, const char *incarnation,
+				    bool cleared)
 {
 	char name[VCS_LISTENER_NAME_MAX + 1];
 
@@ -176,10 +176,10 @@ static void announce_distrust_record(struct fenced *f, const char *cluster, uint
 		return;
 	snprintf(name, sizeof(name), DISTRUST_GROUP_PREFIX "%u:%016" PRIx64 ":%s%s", nodeid,
 		 device_address_digest(device), incarnation, cleared ? CLEARED_SUFFIX : "");
-	start_or_extend_announcement(f->loop, cluster, name);
+	publish_or_renew_distrust(f->loop, cluster, name);
 }
 
-void distrust_announce(struct fenced *f, const char *cluster, uint32_t nodeid)
+void distrust_publish_for_node(struct fenced *f, const char *cluster, uint32_t nodeid)
 {
 	struct target *target = fenced_load_target(f, cluster, nodeid);
 	const char *incarnation;
@@ -188,8 +188,8 @@ void distrust_announce(struct fenced *f, const char *cluster, uint32_t nodeid)
 	for (i = 0; target && i < target->nr_devices; i++) {
 		incarnation = distrust_lookup(cluster, nodeid, &target->devices[i]);
 		if (incarnation)
-			announce_distrust_record(f, cluster, nodeid, &target->devices[i],
-						 incarnation, false);
+			publish_distrust_record(f, cluster, nodeid, &target->devices[i],
+						incarnation, false);
 	}
 	target_free(target);
 }
@@ -204,14 +204,14 @@ static bool fence_test_is_running(void)
 	return locked;
 }
 
-static void announce_node_distrust(uint32_t nodeid, void *arg)
+static void publish_node_distrust_cb(uint32_t nodeid, void *arg)
 {
 	const struct exchange *exchange = arg;
 
-	distrust_announce(exchange->fenced, exchange->cluster, nodeid);
+	distrust_publish_for_node(exchange->fenced, exchange->cluster, nodeid);
 }
 
-void distrust_announce_stored(struct fenced *f)
+void distrust_publish_all_records(struct fenced *f)
 {
 	struct exchange exchange = { .fenced = f };
 	glob_t clusters;
@@ -220,7 +220,7 @@ void distrust_announce_stored(struct fenced *f)
 		return;
 	for (size_t i = 0; i < clusters.gl_pathc; i++) {
 		exchange.cluster = strrchr(clusters.gl_pathv[i], '/') + 1;
-		distrust_walk_nodes(exchange.cluster, announce_node_distrust, &exchange);
+		distrust_walk_nodes(exchange.cluster, publish_node_distrust_cb, &exchange);
 	}
 	globfree(&clusters);
 }
@@ -238,8 +238,8 @@ static void import_distrust_record(const struct exchange *exchange, uint32_t sen
 	const char *cluster = exchange->cluster;
 
 	if (distrust_is_cleared(cluster, nodeid, device, incarnation)) {
-		announce_distrust_record(exchange->fenced, cluster, nodeid, device, incarnation,
-					 true);
+		publish_distrust_record(exchange->fenced, cluster, nodeid, device, incarnation,
+					true);
 	} else if (!distrust_lookup(cluster, nodeid, device)) {
 		distrust_add(cluster, nodeid, device, incarnation);
 		log_text(LOG_ERR,
@@ -249,19 +249,19 @@ static void import_distrust_record(const struct exchange *exchange, uint32_t sen
 	}
 }
 
-static void import_clearance(const char *cluster, uint32_t sender, uint32_t nodeid,
-			     const struct device *device, const char *incarnation)
+static void import_cleared_distrust(const char *cluster, uint32_t sender, uint32_t nodeid,
+				    const struct device *device, const char *incarnation)
 {
 	bool was_distrusted = distrust_lookup(cluster, nodeid, device);
 
-	distrust_grant_clearance(cluster, nodeid, device, incarnation);
+	distrust_mark_cleared(cluster, nodeid, device, incarnation);
 	if (was_distrusted && !distrust_lookup(cluster, nodeid, device))
 		log_text(LOG_NOTICE,
 			 "%s: node %u: the fence device %s (plug %s) is trusted again: according to node %u, it has passed a fence test",
 			 cluster, nodeid, device->name ?: device->agent, device->plug, sender);
 }
 
-static void import_distrust_announcement(const struct vcs_message *member, void *arg)
+static void import_distrust_from_peer(const struct vcs_message *member, void *arg)
 {
 	const char *name = vcs_message_string(member, VCS_A_LISTENER);
 	uint32_t sender = vcs_message_u32(member, VCS_A_NODEID), nodeid;
@@ -286,7 +286,7 @@ static void import_distrust_announcement(const struct vcs_message *member, void 
 		if (strcmp(name + end, CLEARED_SUFFIX))
 			import_distrust_record(exchange, sender, nodeid, device, incarnation);
 		else
-			import_clearance(cluster, sender, nodeid, device, incarnation);
+			import_cleared_distrust(cluster, sender, nodeid, device, incarnation);
 	}
 	target_free(target);
 }
@@ -295,14 +295,14 @@ static void import_distrust_announcement(const struct vcs_message *member, void 
  * While @fence is pending, keeps publishing its target's distrust records, because any member may
  * become the fence actor and must not use those devices.
  */
-static void announce_if_fence_pending(const struct vcs_message *fence, void *arg)
+static void publish_distrust_if_fence_pending(const struct vcs_message *fence, void *arg)
 {
 	uint32_t state = vcs_message_u32(fence, VCS_A_FENCE_STATE);
 	const struct exchange *exchange = arg;
 
 	if (state == VCS_FENCE_PENDING || state == VCS_FENCE_CLAIMED)
-		distrust_announce(exchange->fenced, exchange->cluster,
-				  vcs_message_u32(fence, VCS_A_NODEID));
+		distrust_publish_for_node(exchange->fenced, exchange->cluster,
+					  vcs_message_u32(fence, VCS_A_NODEID));
 }
 
 /* Passes each object of a dump to @callback. Errors are ignored, because the next poll retries. */
@@ -316,12 +316,12 @@ static void dump_cluster_objects(struct exchange *exchange, enum vcs_cmd cmd,
 	vcs_client_dump(client, callback, exchange);
 }
 
-void distrust_exchange(struct fenced *f, const char *cluster)
+void distrust_sync_with_peers(struct fenced *f, const char *cluster)
 {
 	struct exchange exchange = { .fenced = f, .cluster = cluster };
 
-	dump_cluster_objects(&exchange, VCS_CMD_GET_GROUP, import_distrust_announcement);
-	dump_cluster_objects(&exchange, VCS_CMD_GET_FENCE, announce_if_fence_pending);
+	dump_cluster_objects(&exchange, VCS_CMD_GET_GROUP, import_distrust_from_peer);
+	dump_cluster_objects(&exchange, VCS_CMD_GET_FENCE, publish_distrust_if_fence_pending);
 }
 
 void distrust_share_poll(struct fenced *f)
@@ -332,12 +332,12 @@ void distrust_share_poll(struct fenced *f)
 	if (f->client)
 		glob("/sys/cluster/*", GLOB_NOSORT, NULL, &clusters);
 	for (i = 0; i < clusters.gl_pathc; i++)
-		distrust_exchange(f, strrchr(clusters.gl_pathv[i], '/') + 1);
+		distrust_sync_with_peers(f, strrchr(clusters.gl_pathv[i], '/') + 1);
 	globfree(&clusters);
-	end_expired_announcements(now_ms());
+	unpublish_expired_distrust(now_ms());
 }
 
 void distrust_share_stop(void)
 {
-	end_expired_announcements(UINT64_MAX);
+	unpublish_expired_distrust(UINT64_MAX);
 }

@@ -40,8 +40,8 @@ void job_abort(struct job *job);
  * Map an agent's exit code to a fence result. An action succeeds with exit code 0, and "status"
  * with exit code 2 (off).
  */
-enum vcs_fence_result result_of_action(const struct agent_result *result);
-enum vcs_fence_result result_of_status(const struct agent_result *result);
+enum vcs_fence_result fence_result_from_action(const struct agent_result *result);
+enum vcs_fence_result fence_result_from_status(const struct agent_result *result);
 
 struct fence_op {
 	struct fenced *fenced;
@@ -89,7 +89,7 @@ bool fenced_load_config(struct fenced *f);
 /* Reloads fence.conf and rescans the fence requests. Called on SIGHUP. */
 void fenced_reload(struct fenced *f);
 /* Logs the non-fatal problems of the configuration. */
-void fenced_warn_config(const struct fenced *f);
+void fenced_log_config_warnings(const struct fenced *f);
 /* Rereads fence.conf. Returns the node's fence configuration, which the caller frees, or NULL. */
 struct target *fenced_load_target(const struct fenced *f, const char *cluster, uint32_t nodeid);
 /* Returns the number in /sys/cluster/@cluster/@attr, or 0 if the file cannot be read. */
@@ -98,15 +98,15 @@ uint32_t cluster_attr_read_u32(const char *cluster, const char *attr);
 bool local_node_is_witness(const struct fenced *f, const char *cluster);
 
 /* Publishes the distrust records for the devices of node @nodeid to the other members. */
-void distrust_announce(struct fenced *f, const char *cluster, uint32_t nodeid);
+void distrust_publish_for_node(struct fenced *f, const char *cluster, uint32_t nodeid);
 /*
  * Publishes all stored distrust records, even for nodes that are not members, such as a node whose
  * fence test has failed. A fence test on another host can clear only the records that it has seen.
  */
-void distrust_announce_stored(struct fenced *f);
+void distrust_publish_all_records(struct fenced *f);
 /* Imports distrust records from other nodes, and publishes the records of nodes being fenced. */
-void distrust_exchange(struct fenced *f, const char *cluster);
-/* Call every second. Runs distrust_exchange() for all clusters, and leaves expired groups. */
+void distrust_sync_with_peers(struct fenced *f, const char *cluster);
+/* Call every second. Runs distrust_sync_with_peers() for each cluster and leaves expired groups. */
 void distrust_share_poll(struct fenced *f);
 void distrust_share_stop(void);
 

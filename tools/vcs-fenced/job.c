@@ -43,14 +43,14 @@ struct job {
 	void *arg;
 };
 
-enum vcs_fence_result result_of_action(const struct agent_result *result)
+enum vcs_fence_result fence_result_from_action(const struct agent_result *result)
 {
 	if (result->end != AGENT_EXITED)
 		return VCS_FENCE_UNKNOWN;
 	return result->code ? VCS_FENCE_FAILED : VCS_FENCE_SUCCESS;
 }
 
-enum vcs_fence_result result_of_status(const struct agent_result *result)
+enum vcs_fence_result fence_result_from_status(const struct agent_result *result)
 {
 	if (result->end != AGENT_EXITED)
 		return VCS_FENCE_UNKNOWN;
@@ -162,7 +162,7 @@ static void job_run_agent(struct job *job, const char *action, agent_done done)
 	job_run_agent_with_timeout(job, action, UINT64_MAX, done);
 }
 
-static void attempt_begin_with_delay(struct watch *timer);
+static void job_begin_delayed_attempt(struct watch *timer);
 
 /*
  * Finishes a cancelled job without restoring power. Another node may be fencing the same target. An
@@ -194,7 +194,7 @@ static void job_retry_or_finish(struct job *job, enum vcs_fence_result result)
 		job_finish(job, result);
 	} else {
 		job->ops->attempt_failed(job->arg, job->text);
-		loop_start_timer(job->loop, &job->timer, delay, attempt_begin_with_delay);
+		loop_start_timer(job->loop, &job->timer, delay, job_begin_delayed_attempt);
 	}
 }
 
@@ -202,7 +202,7 @@ static void job_retry_or_finish(struct job *job, enum vcs_fence_result result)
  * Moves *@at past storage fence levels if a power-off is required. Returns false if no level is
  * left.
  */
-static bool skip_storage_levels(struct job *job, size_t *at)
+static bool skip_storage_fence_levels(struct job *job, size_t *at)
 {
 	while (*at < job->target->nr_devices && job->req.need_power_off &&
 	       target_level_is_storage(job->target, *at))
@@ -214,7 +214,7 @@ static bool skip_storage_levels(struct job *job, size_t *at)
  * Advances to the next device in this level if @same_level, or else to the next level. Returns
  * false if there is no such device or level.
  */
-static bool job_advance_device(struct job *job, bool same_level)
+static bool job_select_next_device(struct job *job, bool same_level)
 {
 	const struct target *target = job->target;
 	unsigned int level = target->devices[job->cur].level;
@@ -224,7 +224,7 @@ static bool job_advance_device(struct job *job, bool same_level)
 		at++;
 	if (at == target->nr_devices ||
 	    (same_level && target->devices[at].level != level) ||
-	    (!same_level && !skip_storage_levels(job, &at)))
+	    (!same_level && !skip_storage_fence_levels(job, &at)))
 		return false;
 	job->cur = at;
 	return true;
@@ -238,14 +238,14 @@ static void power_on_done(void *arg, const struct agent_result *run_result)
 	char buf[AGENT_TEXT_MAX + 1];
 
 	job->agent = NULL;
-	if (result_of_action(run_result) != VCS_FENCE_SUCCESS) {
+	if (fence_result_from_action(run_result) != VCS_FENCE_SUCCESS) {
 		log_text(LOG_WARNING,
 			 "%s: node %u is fenced, but must be powered on manually: %s failed: %s",
 			 job->req.cluster, job->req.nodeid, job->target->devices[job->cur].agent,
 			 agent_describe_result(run_result, buf, sizeof(buf)));
 		job_log_agent_output(job, run_result);
 		job_destroy(job);
-	} else if (job_advance_device(job, true)) {
+	} else if (job_select_next_device(job, true)) {
 		job_power_on(job);
 	} else {
 		job_destroy(job);
@@ -270,7 +270,7 @@ static void job_power_on(struct job *job)
 			job_run_agent(job, "on", power_on_done);
 			return;
 		}
-	} while (job_advance_device(job, true));
+	} while (job_select_next_device(job, true));
 	job_destroy(job);
 }
 
@@ -319,11 +319,11 @@ static void job_continue_after_device(struct job *job, enum vcs_fence_result res
 	}
 	job->timed_out |= run_result->end == AGENT_TIMEOUT;
 	if (result != VCS_FENCE_SUCCESS) {
-		if (!job->cancelled && job_advance_device(job, false))
+		if (!job->cancelled && job_select_next_device(job, false))
 			job_fence_with_current_device(job);
 		else
 			job_retry_or_finish(job, result);
-	} else if (!job_advance_device(job, true)) {
+	} else if (!job_select_next_device(job, true)) {
 		job_complete_level(job);
 	} else if (job->cancelled) {
 		/* Not all devices of this level have run, so the node may still have power. */
@@ -333,10 +333,10 @@ static void job_continue_after_device(struct job *job, enum vcs_fence_result res
 	}
 }
 
-static void verify_status_done(void *arg, const struct agent_result *run_result)
+static void power_off_check_done(void *arg, const struct agent_result *run_result)
 {
 	struct job *job = arg;
-	enum vcs_fence_result result = result_of_status(run_result);
+	enum vcs_fence_result result = fence_result_from_status(run_result);
 
 	job->agent = NULL;
 	job_record_result(job, result, result == VCS_FENCE_SUCCESS ? "verified off:" :
@@ -348,7 +348,7 @@ static void verify_status_done(void *arg, const struct agent_result *run_result)
 static void fence_action_done(void *arg, const struct agent_result *run_result)
 {
 	struct job *job = arg;
-	enum vcs_fence_result result = result_of_action(run_result);
+	enum vcs_fence_result result = fence_result_from_action(run_result);
 	bool verify = job->target->devices[job->cur].verify;
 
 	job->agent = NULL;
@@ -360,10 +360,10 @@ static void fence_action_done(void *arg, const struct agent_result *run_result)
 		if (job->cancelled)
 			job_finish_cancelled(job, VCS_FENCE_UNKNOWN);
 		else
-			job_run_agent(job, "status", verify_status_done);
+			job_run_agent(job, "status", power_off_check_done);
 		return;
 	}
-	job_record_result(job, result, target_action(job->target, job->cur), run_result);
+	job_record_result(job, result, target_fence_action(job->target, job->cur), run_result);
 	job_continue_after_device(job, result, run_result);
 }
 
@@ -381,10 +381,10 @@ static void job_fence_with_current_device(struct job *job)
 	if (current_device_is_distrusted(job))
 		skip_distrusted_device(job);
 	else
-		job_run_agent(job, target_action(job->target, job->cur), fence_action_done);
+		job_run_agent(job, target_fence_action(job->target, job->cur), fence_action_done);
 }
 
-static void attempt_run(struct watch *timer)
+static void job_run_fence_attempt(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);
 
@@ -392,7 +392,7 @@ static void attempt_run(struct watch *timer)
 	job->cur = 0;
 	job->maybe_off = false;
 	job->text[0] = '\0';
-	if (skip_storage_levels(job, &job->cur)) {
+	if (skip_storage_fence_levels(job, &job->cur)) {
 		job_fence_with_current_device(job);
 		return;
 	}
@@ -407,7 +407,7 @@ static void fence_delay_start_timer(struct job *job)
 	uint64_t elapsed = now_ms() - job->start_ms, delay = job->req.delay_ms;
 
 	loop_start_timer(job->loop, &job->timer, delay > elapsed ? delay - elapsed : 0,
-			 attempt_run);
+			 job_run_fence_attempt);
 }
 
 static void fence_delay_query_status(struct watch *timer);
@@ -415,7 +415,7 @@ static void fence_delay_query_status(struct watch *timer);
 static void on_fence_delay_status(void *arg, const struct agent_result *run_result)
 {
 	struct job *job = arg;
-	enum vcs_fence_result result = result_of_status(run_result);
+	enum vcs_fence_result result = fence_result_from_status(run_result);
 
 	job->agent = NULL;
 	if (job->cancelled) {
@@ -427,10 +427,10 @@ static void on_fence_delay_status(void *arg, const struct agent_result *run_resu
 			job->text[0] = '\0';
 		job->reported_off = true;
 		job_record_result(job, result, "status is off:", run_result);
-		if (job_advance_device(job, true))
+		if (job_select_next_device(job, true))
 			fence_delay_query_status(&job->timer);
 		else
-			loop_start_timer(job->loop, &job->timer, 0, attempt_run);
+			loop_start_timer(job->loop, &job->timer, 0, job_run_fence_attempt);
 	}
 }
 
@@ -446,7 +446,7 @@ static void fence_delay_query_status(struct watch *timer)
  * Starts a fence attempt. The fence delay also applies to retries, because the target may still be
  * trying to fence this node.
  */
-static void attempt_begin_with_delay(struct watch *timer)
+static void job_begin_delayed_attempt(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);
 
@@ -457,10 +457,10 @@ static void attempt_begin_with_delay(struct watch *timer)
 	job->start_ms = now_ms();
 	job->cur = 0;
 	job->reported_off = false;
-	if (job->req.delay_ms && skip_storage_levels(job, &job->cur))
+	if (job->req.delay_ms && skip_storage_fence_levels(job, &job->cur))
 		fence_delay_query_status(timer);
 	else
-		attempt_run(timer);
+		job_run_fence_attempt(timer);
 }
 
 static void job_finish_deferred_cancel(struct watch *timer)
@@ -485,7 +485,7 @@ struct job *job_start(struct loop *loop, const struct vcs_fence_request *req,
 	snprintf(job->text, sizeof(job->text), "cancelled before it started");
 	job->ops = ops;
 	job->arg = arg;
-	loop_start_timer(loop, &job->timer, 0, attempt_begin_with_delay);
+	loop_start_timer(loop, &job->timer, 0, job_begin_delayed_attempt);
 	return job;
 }
 

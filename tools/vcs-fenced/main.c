@@ -158,7 +158,7 @@ static void add_test_targets_from_file(struct test_targets *list, const char *pa
 	if (!file.ini.file)
 		return;
 	if (ini_file_read(&file.ini)) {
-		warnx("%s; nodes in this file may not be tested", file.ini.error);
+		warnx("%s; some nodes in this file might be skipped", file.ini.error);
 		list->incomplete = true;
 	}
 	fclose(file.ini.file);
@@ -185,7 +185,7 @@ static void warn_if_default_cannot_fence(const struct config *config)
 	struct target *other = config_build_target(config, NULL, UINT32_MAX);
 
 	if (target && !other)
-		printf("other nodes: cannot be fenced without a [node N] section and a plug\n");
+		printf("other nodes: cannot be fenced until they have a [node N] section that sets plug\n");
 	target_free(target);
 	target_free(other);
 }
@@ -241,8 +241,8 @@ static void on_signal(struct watch *watch)
 static int run_daemon(bool foreground)
 {
 	daemon_init("vcs-fenced", foreground);
-	daemon_protect();
-	fenced_warn_config(&fenced);
+	daemon_protect_from_starvation();
+	fenced_log_config_warnings(&fenced);
 	fenced.loop = loop_new();
 	loop_watch(fenced.loop, &signals, daemon_open_signalfd(true), on_signal);
 	if (netlink_start(&fenced))

@@ -88,15 +88,15 @@ static bool is_transient_error(int err)
 	return err == -ENOBUFS || err == -EAGAIN || err == -ENOMEM;
 }
 
-static void fence_op_resend(struct watch *watch);
+static void fence_op_resend_result(struct watch *watch);
 
-static void fence_op_report(struct fence_op *op)
+static void fence_op_send_result(struct fence_op *op)
 {
 	struct fenced *f = op->fenced;
 	int ret = send_result(f, &op->req, op->result, op->text);
 
 	if (is_transient_error(ret) && op->resends++ < RESENDS)
-		loop_start_timer(f->loop, &op->resend, RESEND_MS, fence_op_resend);
+		loop_start_timer(f->loop, &op->resend, RESEND_MS, fence_op_resend_result);
 	else
 		op->reported = true;
 }
@@ -118,13 +118,13 @@ static void resume_deferred_requests(struct fenced *f)
 	netlink_scan_requests(f);
 }
 
-static void fence_op_resend(struct watch *watch)
+static void fence_op_resend_result(struct watch *watch)
 {
 	struct fence_op *op = watch_owner(watch, struct fence_op, resend);
 	struct fenced *f = op->fenced;
 
 	watch_stop(watch);
-	fence_op_report(op);
+	fence_op_send_result(op);
 	if (fence_op_free_if_done(op))
 		resume_deferred_requests(f);
 }
@@ -160,7 +160,7 @@ static void on_job_result(void *arg, enum vcs_fence_result result, const char *t
 	struct fence_op *op = arg;
 
 	fence_op_set_result(op, result, text);
-	fence_op_report(op);
+	fence_op_send_result(op);
 }
 
 static void on_job_destroyed(void *arg)
@@ -174,14 +174,14 @@ static void on_job_destroyed(void *arg)
 }
 
 /* Accepts a fence request. Returns -EBUSY if another client accepted it, -ENOENT if it ended. */
-static int accept_request(struct fenced *f, const char *cluster,
-			  uint64_t request, const struct target *target,
-			  struct vcs_fence_request *req)
+static int accept_fence_request(struct fenced *f, const char *cluster,
+				uint64_t request, const struct target *target,
+				struct vcs_fence_request *req)
 {
 	int ret = vcs_client_fence_accept_timeout(f->client, cluster, request,
 						  target ? job_timeout_ms(target) : 0, req);
 
-	text_clean(req->reason);
+	text_sanitize(req->reason);
 	if (ret && ret != -EBUSY && ret != -ENOENT)
 		log_text(LOG_ERR, "%s: cannot accept a fence request: %s", cluster,
 			 vcs_client_error(f->client)->text);
@@ -208,7 +208,7 @@ struct search {
 	bool found;
 };
 
-static void match_request(const struct vcs_message *message, void *arg)
+static void match_request_id(const struct vcs_message *message, void *arg)
 {
 	struct search *search = arg;
 
@@ -217,22 +217,22 @@ static void match_request(const struct vcs_message *message, void *arg)
 }
 
 /* Returns true if the kernel no longer lists @request. Returns false if the query fails. */
-static bool request_is_gone(struct fenced *f, const char *cluster, uint64_t request)
+static bool fence_request_is_gone(struct fenced *f, const char *cluster, uint64_t request)
 {
 	struct search search = { .request = request };
 	int ret;
 
 	vcs_client_begin(f->client, VCS_CMD_GET_FENCE);
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, cluster);
-	ret = vcs_client_dump(f->client, match_request, &search);
+	ret = vcs_client_dump(f->client, match_request_id, &search);
 	return ret == -ENOENT || (!ret && !search.found);
 }
 
-static bool request_is_pending(void *arg, const struct vcs_fence_request *req)
+static bool fence_request_is_pending(void *arg, const struct vcs_fence_request *req)
 {
 	struct fence_op *op = arg;
 
-	if (!request_is_gone(op->fenced, req->cluster, req->request))
+	if (!fence_request_is_gone(op->fenced, req->cluster, req->request))
 		return true;
 	log_text(LOG_NOTICE, "%s: node %u: no longer needs to be fenced",
 		 req->cluster, req->nodeid);
@@ -263,7 +263,7 @@ static void cancel_stale_ops(struct fenced *f)
 	struct fence_op *op;
 
 	for (op = f->fence_ops; op; op = op->next)
-		if (request_is_gone(f, op->req.cluster, op->req.request))
+		if (fence_request_is_gone(f, op->req.cluster, op->req.request))
 			fence_op_cancel(op);
 }
 
@@ -334,7 +334,7 @@ static const char *load_config_for_cluster(struct fenced *f, const char *cluster
 	 * storage.
 	 */
 	if (cluster_attr_read_u32(cluster, "quorum") == 1 && local_node_is_witness(f, cluster))
-		return "a witness does not fence the only other node: see vcsctl check";
+		return "a witness must not fence in a two-node cluster: see vcsctl check";
 	return NULL;
 }
 
@@ -345,9 +345,9 @@ static const char *reason_cannot_fence(struct fenced *f, const char *cluster, ui
 	if (config_is_witness(f->config, cluster, nodeid))
 		return "a witness cannot be fenced: power it off and run \"vcsctl fence confirm\"";
 	if (!target)
-		return "no agent is configured for this node in fence.conf";
+		return "no agent is configured for the target in fence.conf";
 	if (target->duplicate_nodeid)
-		return "fence.conf assigns this node's device to another node: see vcs-fenced -t";
+		return "fence.conf gives the target and another node the same device: see vcs-fenced -t";
 	if (!target_try_bind_to_cluster(f, target, cluster))
 		return "fence.conf does not name the cluster: use [node CLUSTER/N] or clusters=";
 	return NULL;
@@ -373,7 +373,7 @@ static void search_nodelist_for_removed_node(const struct vcs_message *message, 
 }
 
 /* Returns NULL, or the reason why the node must not be powered on. */
-static const char *reason_to_stay_off(struct fenced *f, const struct vcs_fence_request *req)
+static const char *reason_to_keep_node_off(struct fenced *f, const struct vcs_fence_request *req)
 {
 	struct removal_search search = { .nodeid = req->nodeid };
 
@@ -394,7 +394,7 @@ static const char *reason_to_stay_off(struct fenced *f, const struct vcs_fence_r
 static bool node_must_stay_off(void *arg, const struct vcs_fence_request *req)
 {
 	struct fence_op *op = arg;
-	const char *reason = reason_to_stay_off(op->fenced, req);
+	const char *reason = reason_to_keep_node_off(op->fenced, req);
 
 	if (reason)
 		log_text(LOG_NOTICE, "%s: node %u stays powered off: %s", req->cluster, req->nodeid,
@@ -403,7 +403,7 @@ static bool node_must_stay_off(void *arg, const struct vcs_fence_request *req)
 }
 
 static const struct job_ops job_ops = {
-	.is_pending = request_is_pending,
+	.is_pending = fence_request_is_pending,
 	.attempt_failed = on_attempt_failed,
 	.report = on_job_result,
 	.must_stay_off = node_must_stay_off,
@@ -429,12 +429,12 @@ static void fence_op_start(struct fenced *f, const struct vcs_fence_request *req
 	if (reason) {
 		target_free(target);
 		fence_op_set_result(op, VCS_FENCE_FAILED, reason);
-		fence_op_report(op);
+		fence_op_send_result(op);
 		fence_op_free_if_done(op);
 		return;
 	}
 	/* Import the other nodes' records of distrusted devices before fencing. */
-	distrust_exchange(f, req->cluster);
+	distrust_sync_with_peers(f, req->cluster);
 	op->job = job_start(f->loop, req, target, &job_ops, op);
 }
 
@@ -461,7 +461,8 @@ static void schedule_rescan(struct fenced *f)
  * Accepts and starts a fence request. The request is deferred if too many operations are running,
  * or if the agent of a timed-out request for the same node has not exited yet.
  */
-static void handle_request(struct fenced *f, const char *cluster, uint64_t request, uint32_t nodeid)
+static void start_or_defer_fence_request(struct fenced *f, const char *cluster, uint64_t request,
+					 uint32_t nodeid)
 {
 	struct vcs_fence_request req;
 	struct target *target;
@@ -483,7 +484,7 @@ static void handle_request(struct fenced *f, const char *cluster, uint64_t reque
 		return;
 	}
 	target = config_build_target(f->config, cluster, nodeid);
-	ret = accept_request(f, cluster, request, target, &req);
+	ret = accept_fence_request(f, cluster, request, target, &req);
 	if (!ret) {
 		fence_op_start(f, &req, target, config_error);
 		return;
@@ -496,9 +497,9 @@ static void handle_request(struct fenced *f, const char *cluster, uint64_t reque
 static void on_message(const struct vcs_message *message, void *arg)
 {
 	if (vcs_message_cmd(message) == VCS_CMD_FENCE_READY)
-		handle_request(arg, vcs_message_string(message, VCS_A_CLUSTER),
-			       vcs_message_u64(message, VCS_A_REQUEST),
-			       vcs_message_u32(message, VCS_A_NODEID));
+		start_or_defer_fence_request(arg, vcs_message_string(message, VCS_A_CLUSTER),
+					     vcs_message_u64(message, VCS_A_REQUEST),
+					     vcs_message_u32(message, VCS_A_NODEID));
 	else if (vcs_message_cmd(message) == VCS_CMD_FENCE_CANCELLED)
 		on_request_cancelled(arg, vcs_message_string(message, VCS_A_CLUSTER),
 				     vcs_message_u64(message, VCS_A_REQUEST));
@@ -574,7 +575,8 @@ static void scan_cluster_requests(struct fenced *f, struct scan *scan, const cha
 		schedule_rescan(f);
 	}
 	for (i = 0; i < scan->nr_requests; i++)
-		handle_request(f, cluster, scan->requests[i].id, scan->requests[i].nodeid);
+		start_or_defer_fence_request(f, cluster, scan->requests[i].id,
+					     scan->requests[i].nodeid);
 }
 
 void netlink_scan_requests(struct fenced *f)
@@ -676,7 +678,7 @@ static int connect_to_kernel(struct fenced *f)
 	return 0;
 }
 
-static void on_family_event(struct watch *watch)
+static void on_genl_family_event(struct watch *watch)
 {
 	struct fenced *f = watch_owner(watch, struct fenced, family_watch);
 	int ret = vcs_watch_dispatch(f->family);
@@ -701,7 +703,7 @@ int netlink_start(struct fenced *f)
 		log_text(LOG_ERR, "%s", e.text);
 		return -1;
 	}
-	loop_watch(f->loop, &f->family_watch, vcs_watch_fd(f->family), on_family_event);
+	loop_watch(f->loop, &f->family_watch, vcs_watch_fd(f->family), on_genl_family_event);
 	return connect_to_kernel(f);
 }
 
@@ -717,7 +719,7 @@ void fenced_reload(struct fenced *f)
 {
 	if (fenced_load_config(f)) {
 		log_text(LOG_INFO, "%s: reloaded", f->path);
-		fenced_warn_config(f);
+		fenced_log_config_warnings(f);
 	}
 	/* Rescan the fence requests, because fence.conf may now list more clusters. */
 	netlink_scan_requests(f);

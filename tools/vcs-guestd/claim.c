@@ -53,7 +53,7 @@ bool check_all_nodes_have_dlm_fix(const char *cluster, char *error)
 	 * Check the nodes in the health group too. They may already have found DIRECT_IO_GROUP
 	 * empty, and be about to join a lockspace.
 	 */
-	nodeid = direct_io_next_unfixed_node(&state, IN_HEALTH_GROUP | IN_LOCKSPACE, 0);
+	nodeid = direct_io_next_node_without_fix(&state, IN_HEALTH_GROUP | IN_LOCKSPACE, 0);
 	return !nodeid ||
 	       set_error(error,
 			 "direct I/O is unsafe because " GUESTD_NODE " lacks the DLM fix: install "
@@ -98,7 +98,7 @@ static void direct_io_group_join(struct node *node, const char *cluster, bool ke
 void direct_io_group_update(struct node *node, const char *cluster)
 {
 	enum direct_io_need need = node_direct_io_need(node);
-	bool may_be_in_use = claim.handle && !node_knows_running_guests(node);
+	bool may_be_in_use = claim.handle && !node_guest_states_are_known(node);
 
 	marker_group_dispatch(&claim);
 	*node->direct_io_error = '\0';

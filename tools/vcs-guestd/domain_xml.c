@@ -53,7 +53,7 @@ char *xml_string(void *node, const char *xpath)
 	return text;
 }
 
-char *xml_query(const char *text, const char *xpath)
+char *xml_parse_and_query(const char *text, const char *xpath)
 {
 	xmlDoc *doc = xml_parse(text);
 	char *value = xml_string(doc, xpath);
@@ -81,8 +81,8 @@ char *xml_query(const char *text, const char *xpath)
 #define IMAGE_NAME	"concat(@file, @dev, @dir, @volume, @name)"
 #define IDENTITY	"concat(target/@dev, ' ', source/@file, ' ', mirror/source/@file)"
 
-static const char *source_shared_mount_point(const struct shared_mounts *shared, xmlNode *source,
-					     char *error)
+static const char *disk_source_gfs2_mount_point(const struct shared_mounts *shared, xmlNode *source,
+						char *error)
 {
 	char *path = xml_string(source, SOURCE_PATH), *name = xml_string(source, SOURCE_NAME);
 	const char *root = path ? shared_mount_point_of(shared, path) : NULL;
@@ -108,7 +108,7 @@ static bool check_disk_sources(const struct shared_mounts *shared, xmlDoc *doc, 
 
 	*root = NULL;
 	for (i = 0; (source = xml_node(doc, SOURCES, i)); i++) {
-		const char *own_root = source_shared_mount_point(shared, source, error);
+		const char *own_root = disk_source_gfs2_mount_point(shared, source, error);
 
 		*root = *root ?: own_root;
 		all_shared &= !!own_root;
@@ -296,7 +296,7 @@ static bool merge_disk(xmlDoc *doc, xmlNode *live_disk, bool for_failover)
 	       (replace_xml_nodes(disk, live_disk, "mirror") && mark_disk_if_open(disk, live_disk));
 }
 
-char *disks_merge(const char *xml, const char *live, bool for_failover)
+char *disks_merge_from_live_xml(const char *xml, const char *live, bool for_failover)
 {
 	xmlDoc *doc = xml_parse(xml), *live_doc = xml_parse(live);
 	bool merged = doc && live_doc;
@@ -311,9 +311,9 @@ char *disks_merge(const char *xml, const char *live, bool for_failover)
 	return text;
 }
 
-bool disks_check_block_jobs(const char *xml, char *error)
+bool disks_check_no_block_job(const char *xml, char *error)
 {
-	char *target = xml_query(xml, WRITABLE_DISKS "/mirror/source/@file");
+	char *target = xml_parse_and_query(xml, WRITABLE_DISKS "/mirror/source/@file");
 
 	if (!target)
 		return true;

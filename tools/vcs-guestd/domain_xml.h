@@ -18,7 +18,7 @@ xmlNode *xml_node(void *node, const char *xpath, int index);
 /* Returns the string value of @xpath, which the caller frees, or NULL if it is empty. */
 char *xml_string(void *node, const char *xpath);
 /* Like xml_string(), for XML that has not been parsed yet. */
-char *xml_query(const char *text, const char *xpath);
+char *xml_parse_and_query(const char *text, const char *xpath);
 
 /*
  * Below, @live is the XML of the running domain, which describes the images that QEMU has open. The
@@ -52,9 +52,9 @@ bool disks_differ(const char *xml, const char *live);
  * @for_failover: also include hot-plugged disks, the targets of running block jobs and, if the
  * domain is running, each disk's OPEN_MARK.
  */
-char *disks_merge(const char *xml, const char *live, bool for_failover);
+char *disks_merge_from_live_xml(const char *xml, const char *live, bool for_failover);
 /* Fails if @xml records a running block job, which may have switched the guest to a new image. */
-bool disks_check_block_jobs(const char *xml, char *error);
+bool disks_check_no_block_job(const char *xml, char *error);
 /* A hash of the writable disks, their images and their block jobs; never 0. */
 uint32_t disks_fingerprint(const char *xml);
 

@@ -102,7 +102,7 @@ void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, co
  * Posts an event if @file has changed. The events are rate-limited: each event triggers a new
  * JOB_SAVE, and continuous saves would delay a drain and other work on the guest.
  */
-static void poll_firmware(struct firmware_file *file, uint64_t now)
+static void poll_firmware_file(struct firmware_file *file, uint64_t now)
 {
 	char path[PATH_MAX], guest[NAME_SIZE];
 	struct stat status;
@@ -133,7 +133,7 @@ static void poll_firmware_files(int timer, void *arg)
 	(void)arg;
 	for (int slot = 0; slot < GUESTS_MAX; slot++)
 		for (int kind = 0; kind < FIRMWARE_KINDS; kind++)
-			poll_firmware(&firmware_files[slot][kind], now);
+			poll_firmware_file(&firmware_files[slot][kind], now);
 }
 
 static void ignore_libvirt_error(void *arg, virErrorPtr error)
@@ -143,7 +143,7 @@ static void ignore_libvirt_error(void *arg, virErrorPtr error)
 }
 
 /* Tests that libvirtd calls the vcs-guestd hook. libvirtd loads hooks only at startup. */
-static bool verify_hook(virConnectPtr libvirt, char *error)
+static bool verify_libvirt_calls_hook(virConnectPtr libvirt, char *error)
 {
 	const unsigned int flags = VIR_DOMAIN_START_PAUSED | VIR_DOMAIN_START_AUTODESTROY;
 	virDomainPtr domain = virDomainCreateXML(libvirt, PROBE, flags);
@@ -180,7 +180,8 @@ static void monitor_connection(virConnectPtr libvirt, char *error)
 	}
 	while (virConnectIsAlive(libvirt) == 1) {
 		if (now_ms() >= probe_ms) {
-			probe_ms = verify_hook(libvirt, error) ? UINT64_MAX : now_ms() + PROBE_MS;
+			probe_ms = verify_libvirt_calls_hook(libvirt, error) ?
+				   UINT64_MAX : now_ms() + PROBE_MS;
 			post_event(EVENT_LIBVIRT_STATUS, error);
 		}
 		virEventRunDefaultImpl();

@@ -73,7 +73,7 @@ bool guest_may_start(const struct guest *guest, uint32_t nodeid)
 	       !guest->peer && !guest->unchecked;
 }
 
-bool node_may_claim_guest(const struct guest *guest, uint32_t nodeid)
+bool node_may_run_or_receive_guest(const struct guest *guest, uint32_t nodeid)
 {
 	if (guest->peer == nodeid || guest->host == nodeid)
 		return true;
@@ -111,7 +111,7 @@ static void guest_pass_to_migration_peer(struct guest *guest, enum move_reason r
 	guest->peer = 0;
 }
 
-static void guest_clear_peer_and_unchecked(struct guest *guest, uint32_t nodeid, uint64_t bit)
+static void guest_clear_host_references(struct guest *guest, uint32_t nodeid, uint64_t bit)
 {
 	guest->unchecked &= ~bit;
 	if (guest->peer == nodeid) {
@@ -167,7 +167,7 @@ static void apply_host_status(struct guest_list *list, struct host *host,
 			guest->failed_on &= ~host_bit(list, host->nodeid);
 }
 
-static bool apply_start(struct guest *guest, uint32_t nodeid, uint64_t time)
+static bool apply_guest_start(struct guest *guest, uint32_t nodeid, uint64_t time)
 {
 	if (!guest_may_start(guest, nodeid))
 		return false;
@@ -188,9 +188,10 @@ static bool apply_start(struct guest *guest, uint32_t nodeid, uint64_t time)
 	return true;
 }
 
-static bool apply_claim(struct guest *guest, uint32_t nodeid, uint64_t bit, uint64_t time)
+static bool register_host_or_migration_peer(struct guest *guest, uint32_t nodeid, uint64_t bit,
+					    uint64_t time)
 {
-	if (!node_may_claim_guest(guest, nodeid))
+	if (!node_may_run_or_receive_guest(guest, nodeid))
 		return false;
 	guest->unchecked &= ~bit;
 	if (!guest->host || guest->host == nodeid) {
@@ -284,7 +285,7 @@ static void apply_domain_state_msg(struct guest_list *list, struct guest *guest,
 	}
 }
 
-bool guest_list_apply(struct guest_list *list, uint32_t nodeid, const struct guest_msg *msg)
+bool guest_list_apply_msg(struct guest_list *list, uint32_t nodeid, const struct guest_msg *msg)
 {
 	uint64_t bit = host_bit(list, nodeid);
 	struct guest *guest;
@@ -309,8 +310,8 @@ bool guest_list_apply(struct guest_list *list, uint32_t nodeid, const struct gue
 		return true;
 	case GMSG_START:
 	case GMSG_CLAIM:
-		if (msg->kind == GMSG_START ? !apply_start(guest, nodeid, msg->time) :
-					      !apply_claim(guest, nodeid, bit, msg->time))
+		if (msg->kind == GMSG_START ? !apply_guest_start(guest, nodeid, msg->time) :
+		    !register_host_or_migration_peer(guest, nodeid, bit, msg->time))
 			return false;
 		guest->direct_io |= !!msg->guest.direct_io;
 		return true;
@@ -318,7 +319,7 @@ bool guest_list_apply(struct guest_list *list, uint32_t nodeid, const struct gue
 	if (msg->guest.seq != guest->seq)
 		return false;
 	if (msg->kind == GMSG_RELEASE)
-		guest_clear_peer_and_unchecked(guest, nodeid, bit);
+		guest_clear_host_references(guest, nodeid, bit);
 	else if (guest->host == nodeid)
 		apply_domain_state_msg(list, guest, msg);
 	return true;
@@ -333,7 +334,7 @@ void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_
 	if (!host)
 		return;
 	for_each_guest(guest, list) {
-		guest_clear_peer_and_unchecked(guest, nodeid, host_bit(list, nodeid));
+		guest_clear_host_references(guest, nodeid, host_bit(list, nodeid));
 		/*
 		 * Let all hosts try to start the guest again: the departed host may have caused the
 		 * earlier start failures.
@@ -436,7 +437,7 @@ enum direct_io_need guest_direct_io_need(const struct guest *guest)
 }
 
 /* Returns the reason to record if the guest leaves its current host. */
-static enum move_reason reason_to_move(const struct guest_list *list, const struct guest *guest)
+static enum move_reason guest_move_reason(const struct guest_list *list, const struct guest *guest)
 {
 	const struct host *host = host_lookup(list, guest->host);
 
@@ -445,12 +446,13 @@ static enum move_reason reason_to_move(const struct guest_list *list, const stru
 	return guest->failed_on & host_bit(list, guest->host) ? MOVE_START_FAILED : MOVE_NO_MEMORY;
 }
 
-static void guest_assign(struct guest_list *list, struct guest *guest, uint32_t host, uint64_t time)
+static void guest_assign_host(struct guest_list *list, struct guest *guest, uint32_t host,
+			      uint64_t time)
 {
 	if (host == guest->host)
 		return;
 	if (guest->host) {
-		guest->reason = reason_to_move(list, guest);
+		guest->reason = guest_move_reason(list, guest);
 		guest->from = guest->host;
 	}
 	guest_set_state(guest, host, host ? GUEST_ASSIGNED : GUEST_UNASSIGNED, time);
@@ -466,7 +468,7 @@ static void schedule_runnable_guest(struct guest_list *list, int64_t *free_mib, 
 	host = pick_best_host(list, free_mib, guest, guest->failed_on, guest->memory_mib);
 	if (!host)
 		return;
-	guest_assign(list, guest, host, time);
+	guest_assign_host(list, guest, host, time);
 	guest->reserved = true;
 	deduct_free_mib(list, free_mib, host, guest->memory_mib);
 }
@@ -474,7 +476,7 @@ static void schedule_runnable_guest(struct guest_list *list, int64_t *free_mib, 
 static void assign_host_to_idle_guest(struct guest_list *list, int64_t *free_mib,
 				      struct guest *guest, uint64_t time)
 {
-	enum move_reason reason = reason_to_move(list, guest);
+	enum move_reason reason = guest_move_reason(list, guest);
 	uint32_t host;
 
 	if (guest->host && reason == MOVE_NO_MEMORY)
@@ -482,7 +484,7 @@ static void assign_host_to_idle_guest(struct guest_list *list, int64_t *free_mib
 	host = pick_best_host(list, free_mib, guest, guest->failed_on, INT64_MIN);
 	/* Move a stopped guest that is already defined only if its host is draining. */
 	if (guest->state != GUEST_STOPPED || (host && reason == MOVE_DRAINED))
-		guest_assign(list, guest, host, time);
+		guest_assign_host(list, guest, host, time);
 }
 
 void schedule_guests(struct guest_list *list, uint64_t time)
@@ -492,7 +494,7 @@ void schedule_guests(struct guest_list *list, uint64_t time)
 
 	for_each_guest(guest, list)
 		if (guest_has_no_qemu(guest) &&
-		    (!guest_should_run(guest) || reason_to_move(list, guest) != MOVE_NO_MEMORY))
+		    (!guest_should_run(guest) || guest_move_reason(list, guest) != MOVE_NO_MEMORY))
 			guest->reserved = false;
 	hosts_get_free_mib(list, free_mib);
 	/* Schedule guests that have a preferred host first, before other guests fill that host. */
@@ -560,13 +562,14 @@ void recovery_build_next_msg(struct recovery *rec, const struct guest_list *list
 	}
 }
 
-void recovery_advance_sync(struct recovery *rec, const struct guest_msg *msg)
+void recovery_mark_sync_msg_sent(struct recovery *rec, const struct guest_msg *msg)
 {
 	rec->slot++;
 	rec->sending = msg->kind != GMSG_SYNC_END;
 }
 
-bool recovery_receive(struct recovery *rec, struct guest_list *list, const struct guest_msg *msg)
+bool recovery_receive_sync_msg(struct recovery *rec, struct guest_list *list,
+			       const struct guest_msg *msg)
 {
 	if (msg->tag != rec->number)
 		return false;

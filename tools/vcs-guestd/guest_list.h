@@ -179,10 +179,10 @@ enum direct_io_need {
 enum direct_io_need guest_direct_io_need(const struct guest *guest);
 /* These return true if GMSG_START or GMSG_CLAIM, respectively, would be accepted from @nodeid. */
 bool guest_may_start(const struct guest *guest, uint32_t nodeid);
-bool node_may_claim_guest(const struct guest *guest, uint32_t nodeid);
+bool node_may_run_or_receive_guest(const struct guest *guest, uint32_t nodeid);
 
 /* Applies @msg from @nodeid. Returns false and changes nothing if @msg is stale or not allowed. */
-bool guest_list_apply(struct guest_list *list, uint32_t nodeid, const struct guest_msg *msg);
+bool guest_list_apply_msg(struct guest_list *list, uint32_t nodeid, const struct guest_msg *msg);
 /* Removes a host and unassigns its guests. @reason is MOVE_HOST_FAILED or MOVE_HOST_LEFT. */
 void guest_list_remove_host(struct guest_list *list, uint32_t nodeid, enum move_reason reason,
 			    uint64_t time);
@@ -218,12 +218,13 @@ struct recovery {
 
 void recovery_start(struct recovery *rec, struct guest_list *list,
 		    const struct vcs_change *change);
-/* Builds the next GMSG_SYNC_* message. After sending it, call recovery_advance_sync(). */
+/* Builds the next GMSG_SYNC_* message. After sending it, call recovery_mark_sync_msg_sent(). */
 void recovery_build_next_msg(struct recovery *rec, const struct guest_list *list,
 			     struct guest_msg *msg);
-void recovery_advance_sync(struct recovery *rec, const struct guest_msg *msg);
+void recovery_mark_sync_msg_sent(struct recovery *rec, const struct guest_msg *msg);
 /* Handles a GMSG_SYNC_* message. Returns true once the whole guest list has been received. */
-bool recovery_receive(struct recovery *rec, struct guest_list *list, const struct guest_msg *msg);
+bool recovery_receive_sync_msg(struct recovery *rec, struct guest_list *list,
+			       const struct guest_msg *msg);
 void recovery_finish(struct recovery *rec, struct guest_list *list);
 
 #endif

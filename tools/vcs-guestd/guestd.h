@@ -84,7 +84,7 @@ int server_open(void);
 /* Handles one socket event. @ctx is the template for new jobs. */
 void server_dispatch(struct node *node, const struct job_context *ctx);
 /* Replies to the client whose job has finished. */
-void server_handle_job_done(struct node *node, const struct job_context *ctx);
+void server_reply_with_job_result(struct node *node, const struct job_context *ctx);
 /* Sends the reply to the client @id, and closes its socket. */
 void server_reply(struct node *node, int id, enum reply_code code, const char *text);
 

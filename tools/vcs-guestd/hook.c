@@ -17,7 +17,7 @@
 #define RETRY_US	200000
 
 #define NOT_LISTED	"the guest is managed, but not in the guest list: see \"vcsctl guest list\""
-#define NO_DAEMON	"this managed guest may be running on another host: start vcs-guestd"
+#define NO_DAEMON	"cannot check whether this managed guest is running on another host: start vcs-guestd"
 
 static bool guest_file_exists(const char *name)
 {
@@ -68,13 +68,13 @@ static bool run_preboot_checks(const char *name, const char *xml, char *error)
 	bool safe;
 
 	shared_mounts_find(&shared, "*");
-	safe = images_check_boot(&shared, name, xml, error);
+	safe = images_check_before_boot(&shared, name, xml, error);
 	shared_mounts_free(&shared);
 	return safe;
 }
 
 /* Asks the daemon for permission to run the domain @xml. Returns the hook's exit status. */
-static int hook_ask_daemon(const char *command, const char *name, const char *xml)
+static int hook_request_permission(const char *command, const char *name, const char *xml)
 {
 	bool direct_io = disks_use_direct_io(xml);
 	uint64_t end_ms = now_ms() + TIMEOUT_MS;
@@ -117,7 +117,8 @@ int hook_run(const char *name, const char *operation)
 	if (!strcmp(name, HOOK_PROBE))
 		return hook_reject(HOOK_PROBE_TOKEN);
 	/* libvirt passes the definition on standard input. */
-	status = hook_ask_daemon(command, name, getdelim(&xml, &size, '\0', stdin) > 0 ? xml : "");
+	status = hook_request_permission(command, name,
+					 getdelim(&xml, &size, '\0', stdin) > 0 ? xml : "");
 	free(xml);
 	return status;
 }

@@ -49,7 +49,7 @@ static int lock_image_of_paused_guest(xmlNode *disk)
 	return -1;
 }
 
-void pause_locks_acquire(uint32_t slot, const char *live)
+void lock_paused_guest_images(uint32_t slot, const char *live)
 {
 	struct pause_locks locks = { 0 };
 	xmlDoc *doc = xml_parse(live);
@@ -66,11 +66,11 @@ void pause_locks_acquire(uint32_t slot, const char *live)
 	}
 	xmlFreeDoc(doc);
 	/* Release the previous locks last, so that an image is never unlocked in between. */
-	pause_locks_release(slot);
+	unlock_paused_guest_images(slot);
 	pause_locks[slot] = locks;
 }
 
-void pause_locks_release(uint32_t slot)
+void unlock_paused_guest_images(uint32_t slot)
 {
 	struct pause_locks *locks = &pause_locks[slot];
 
@@ -104,7 +104,7 @@ static void parse_lock_line(const char *line, const struct stat *image, uint32_t
 	locks->pause |= start <= PAUSE_BYTE && end >= PAUSE_BYTE;
 }
 
-enum image_lock image_get_lock_at_failure(const char *path, uint32_t host)
+enum image_lock image_lock_state_of_failed_host(const char *path, uint32_t host)
 {
 	struct failed_locks locks = { 0 };
 	struct stat image;

@@ -21,7 +21,7 @@
 #define CHAIN_MAX	200	/* maximum length of a backing chain, as in libvirt */
 /*
  * XPath for the disks that QEMU had open. It omits disks with a <mirror>, because
- * disks_check_block_jobs() already rejects those.
+ * disks_check_no_block_job() already rejects those.
  */
 #define OPEN_DISKS	WRITABLE_DISKS "[@" OPEN_MARK " and not(mirror)]"
 
@@ -80,7 +80,7 @@ static bool qcow2_get_backing_path(char *path)
 	return true;
 }
 
-static bool chain_set_image(struct chain *chain, xmlNode *element)
+static bool backing_chain_set_image(struct chain *chain, xmlNode *element)
 {
 	char *path = xml_string(element, "source/@file");
 
@@ -91,25 +91,27 @@ static bool chain_set_image(struct chain *chain, xmlNode *element)
 }
 
 /* Advances to the next backing file. As in libvirt, <backingStore> overrides the qcow2 header. */
-static bool chain_next(struct chain *chain)
+static bool backing_chain_next(struct chain *chain)
 {
 	xmlNode *backing = xml_node(chain->element, "backingStore", 0);
 
 	if (++chain->depth > CHAIN_MAX)
 		return false;
 	if (backing)
-		return chain_set_image(chain, backing);
+		return backing_chain_set_image(chain, backing);
 	if (chain->element && !xml_node(chain->element, "(driver | format)[@type = 'qcow2']", 0))
 		return false;
 	chain->element = NULL;
 	return qcow2_get_backing_path(chain->path);
 }
 
-static bool chain_check_on_gfs2(const struct shared_mounts *shared, xmlNode *disk, char *error)
+static bool backing_chain_check_on_gfs2(const struct shared_mounts *shared, xmlNode *disk,
+					char *error)
 {
 	struct chain chain = { 0 };
 
-	for (bool more = chain_set_image(&chain, disk); more; more = chain_next(&chain))
+	for (bool more = backing_chain_set_image(&chain, disk); more;
+	     more = backing_chain_next(&chain))
 		if (!shared_mount_point_of(shared, chain.path))
 			return set_error(error,
 					 "backing file %s is not on a GFS2 filesystem of the cluster: move it there, and run \"qemu-img rebase -u\"",
@@ -124,7 +126,7 @@ bool images_check_on_gfs2(const struct shared_mounts *shared, const char *xml, c
 	xmlNode *disk;
 
 	for (int i = 0; all_shared && (disk = xml_node(doc, "/domain/devices/disk", i)); i++)
-		all_shared = chain_check_on_gfs2(shared, disk, error);
+		all_shared = backing_chain_check_on_gfs2(shared, disk, error);
 	xmlFreeDoc(doc);
 	return all_shared;
 }
@@ -150,7 +152,8 @@ static bool domain_uses_image(xmlDoc *user, xmlNode *written, const char *path)
 		if (xml_node(disk, "shareable", 0) && xml_node(written, "shareable", 0))
 			continue;
 		chain.depth = 0;
-		for (bool more = chain_set_image(&chain, disk); more; more = chain_next(&chain))
+		for (bool more = backing_chain_set_image(&chain, disk); more;
+		     more = backing_chain_next(&chain))
 			if (is_same_file(chain.path, path))
 				return true;
 	}
@@ -163,7 +166,7 @@ static bool check_write_conflicts(xmlDoc *writer, xmlDoc *user, const char *list
 	xmlNode *disk;
 
 	for (int i = 0; (disk = xml_node(writer, WRITABLE_DISKS, i)); i++)
-		if (chain_set_image(&top, disk) && domain_uses_image(user, disk, top.path))
+		if (backing_chain_set_image(&top, disk) && domain_uses_image(user, disk, top.path))
 			return set_error(error,
 					 "guest %s also uses the writable disk %s: copy the image, or mark it <shareable/> in both guests",
 					 listed ?: "without a name", top.path);
@@ -221,7 +224,7 @@ static bool is_newer_file(const char *path, const struct stat *image)
 /* Returns true if a backing file is newer than @image, and leaves @chain at that file. */
 static bool find_newer_backing_file(struct chain *chain, const struct stat *image)
 {
-	while (chain_next(chain))
+	while (backing_chain_next(chain))
 		if (is_newer_file(chain->path, image))
 			return true;
 	return false;
@@ -233,14 +236,14 @@ static bool is_overlay_of(const char *path, const struct stat *image)
 	struct stat status;
 
 	strcpy(chain.path, path);
-	while (chain_next(&chain))
+	while (backing_chain_next(&chain))
 		if (!stat(chain.path, &status) && status.st_dev == image->st_dev &&
 		    status.st_ino == image->st_ino)
 			return true;
 	return false;
 }
 
-static bool path_is_in_definitions(const char *definitions, const char *path)
+static bool path_is_in_guest_definitions(const char *definitions, const char *path)
 {
 	char attribute[PATH_MAX + 2];
 
@@ -248,12 +251,12 @@ static bool path_is_in_definitions(const char *definitions, const char *path)
 	return strstr(definitions, attribute);
 }
 
-static bool check_entry_for_overlay(struct search *search, const char *path, char *error)
+static bool check_dirent_for_overlay(struct search *search, const char *path, char *error)
 {
 	struct stat status;
 
 	/* Skip the disks of other guests: stat() would revoke the GFS2 locks of their hosts. */
-	if (path_is_in_definitions(search->others, path))
+	if (path_is_in_guest_definitions(search->others, path))
 		return true;
 	search->budget--;
 	/* Follow symlinks only in the disk's own directory. */
@@ -284,7 +287,7 @@ static bool check_dir_for_overlays(struct search *search, const char *directory,
 		if (strcmp(entry->d_name, ".") && strcmp(entry->d_name, "..") &&
 		    strcmp(entry->d_name, STORE_DIR) &&
 		    snprintf(path, PATH_MAX, "%s/%s", directory, entry->d_name) < PATH_MAX)
-			current = check_entry_for_overlay(search, path, error);
+			current = check_dirent_for_overlay(search, path, error);
 	closedir(dir);
 	return current;
 }
@@ -335,7 +338,7 @@ static bool disk_check_not_stale(const struct shared_mounts *shared, xmlNode *di
 	struct stat image;
 
 	/* Leave it to libvirt to report a missing image. */
-	if (!chain_set_image(&top, disk) || stat(top.path, &image))
+	if (!backing_chain_set_image(&top, disk) || stat(top.path, &image))
 		return true;
 	backing = top;
 	if (find_newer_backing_file(&backing, &image))
@@ -345,8 +348,8 @@ static bool disk_check_not_stale(const struct shared_mounts *shared, xmlNode *di
 	return check_no_newer_overlay(shared, top.path, &image, others, error);
 }
 
-bool images_check_boot(const struct shared_mounts *shared, const char *name, const char *xml,
-		       char *error)
+bool images_check_before_boot(const struct shared_mounts *shared, const char *name, const char *xml,
+			      char *error)
 {
 	bool all_current = true;
 	const char *root;
@@ -381,14 +384,14 @@ static bool image_was_replaced(const struct shared_mounts *shared, const char *n
 	struct chain top;
 	bool looks_current;
 
-	chain_set_image(&top, disk);
+	backing_chain_set_image(&top, disk);
 	lock = shared->has_local_locks ? IMAGE_LOCK_UNKNOWN :
-					 image_get_lock_at_failure(top.path, host);
+					 image_lock_state_of_failed_host(top.path, host);
 	if (lock == IMAGE_LOCKED)
 		return false;
 	if (lock == IMAGE_LOCK_UNKNOWN) {
 		log_text(LOG_NOTICE,
-			 "%s: the image locks of failed node %u are unknown; using only modification times to check that %s is current",
+			 "%s: cannot tell which images failed node %u had locked; using only modification times to check that %s is not stale",
 			 name, host, top.path);
 		return false;
 	}
@@ -414,8 +417,8 @@ bool images_were_replaced(const struct shared_mounts *shared, const char *name, 
 }
 
 /*
- * Implements images_mark_current() for one disk. Errors are ignored: at worst, a later start of the
- * guest is refused.
+ * Implements images_update_mtimes() for one disk. Errors are ignored: at worst, a later start of
+ * the guest is refused.
  */
 static void update_image_mtime(xmlNode *disk, const struct timespec *time, bool changed)
 {
@@ -423,7 +426,7 @@ static void update_image_mtime(xmlNode *disk, const struct timespec *time, bool 
 	struct chain top = { 0 }, backing;
 	struct stat image;
 
-	if (!chain_set_image(&top, disk) || stat(top.path, &image) ||
+	if (!backing_chain_set_image(&top, disk) || stat(top.path, &image) ||
 	    !timespec_is_before(&image.st_mtim, time))
 		return;
 	backing = top;
@@ -431,7 +434,7 @@ static void update_image_mtime(xmlNode *disk, const struct timespec *time, bool 
 		utimensat(AT_FDCWD, top.path, times, 0);
 }
 
-void images_mark_current(const char *live, const struct timespec *time, bool changed)
+void images_update_mtimes(const char *live, const struct timespec *time, bool changed)
 {
 	xmlDoc *doc = xml_parse(live);
 	xmlNode *disk;

@@ -105,17 +105,17 @@ static bool domain_is_paused(virDomainPtr domain)
 	       (state == VIR_DOMAIN_PAUSED || state == VIR_DOMAIN_CRASHED);
 }
 
-static bool has_pause_mark(const char *xml)
+static bool was_paused_by_daemon(const char *xml)
 {
-	char *mark = xml_query(xml, "name(/domain/metadata/*[namespace-uri() = '"
-				    PAUSE_MARK_URI "'])");
+	char *mark = xml_parse_and_query(xml, "name(/domain/metadata/*[namespace-uri() = '"
+					      PAUSE_MARK_URI "'])");
 	bool found = mark;
 
 	free(mark);
 	return found;
 }
 
-static bool job_query(struct worker *w)
+static bool job_query_domain(struct worker *w)
 {
 	int state, reason;
 	char *xml;
@@ -132,7 +132,7 @@ static bool job_query(struct worker *w)
 		.memory_mib = domain_memory_mib(w->domain),
 		.direct_io = disks_use_direct_io(xml),
 		.paused = state == VIR_DOMAIN_PAUSED,
-		.has_pause_mark = has_pause_mark(xml),
+		.has_pause_mark = was_paused_by_daemon(xml),
 		.disks_lost = disks_are_on_failed_fs(w, xml),
 	};
 	free(xml);
@@ -159,7 +159,7 @@ static bool define_domain(struct worker *w, const char *xml)
 
 static bool define_with_live_images(struct worker *w, const char *xml, const char *live)
 {
-	char *merged = disks_merge(xml, live, false);
+	char *merged = disks_merge_from_live_xml(xml, live, false);
 	bool done = define_domain(w, merged);
 
 	free(merged);
@@ -183,7 +183,7 @@ static bool read_definitions(struct worker *w, struct definitions *xml)
 	xml->live = xml->persistent ? virDomainGetXMLDesc(w->domain, VIR_DOMAIN_XML_SECURE) : NULL;
 	if (!xml->live)
 		return set_virt_error(w->error);
-	id = xml_query(xml->live, "/domain/@id");
+	id = xml_parse_and_query(xml->live, "/domain/@id");
 	xml->running = id;
 	free(id);
 	if (!xml->running) {
@@ -208,7 +208,7 @@ static bool check_can_fail_over(struct worker *w, const struct definitions *xml,
 }
 
 /* Refuses to add a guest that needs direct I/O while direct I/O is unsafe in this cluster. */
-static bool check_direct_io(struct worker *w, const struct definitions *xml)
+static bool check_direct_io_is_allowed(struct worker *w, const struct definitions *xml)
 {
 	const char *error = w->ctx->direct_io_error;
 
@@ -268,11 +268,14 @@ static void write_guest_files(struct worker *w, const struct definitions *xml, c
 		if (is_new)
 			return;
 	}
-	changed = !store_is_current(directory, guest, next);
-	/* Set the image mtimes first, so that the fsync in store_write() commits them too. */
+	changed = !store_guest_file_is_current(directory, guest, next);
+	/*
+	 * Set the image mtimes first, so that the fsync in store_write_guest_file() commits them
+	 * too.
+	 */
 	if (xml->running)
-		images_mark_current(xml->live, &xml->time, changed);
-	if (!changed || store_write(directory, guest, next, is_new, w->error) || is_new)
+		images_update_mtimes(xml->live, &xml->time, changed);
+	if (!changed || store_write_guest_file(directory, guest, next, is_new, w->error) || is_new)
 		return;
 	guest->unsaved = guest->unsaved ?: fingerprint;
 	store_update_header(&w->shared, guest);
@@ -284,7 +287,7 @@ static void write_guest_files(struct worker *w, const struct definitions *xml, c
  */
 static void save_definitions(struct worker *w, const struct definitions *xml)
 {
-	char *next = disks_merge(xml->persistent, xml->live, true);
+	char *next = disks_merge_from_live_xml(xml->persistent, xml->live, true);
 	bool is_listed = w->job->kind != JOB_ADD, is_safe;
 	const char *root;
 
@@ -293,13 +296,13 @@ static void save_definitions(struct worker *w, const struct definitions *xml)
 		return;
 	}
 	if (is_listed && domain_is_paused(w->domain))
-		pause_locks_acquire(w->job->slot, xml->live);
+		lock_paused_guest_images(w->job->slot, xml->live);
 	is_safe = check_can_fail_over(w, xml, next, &root);
 	if (is_listed) {
 		events_watch_firmware(&w->shared, w->job->slot, w->guest->name, xml->live);
 		write_guest_files(w, xml, next, root);
 		update_persistent_disks(w, xml);
-	} else if (is_safe && check_direct_io(w, xml) &&
+	} else if (is_safe && check_direct_io_is_allowed(w, xml) &&
 		   images_check_exclusive(&w->shared, w->guest->name, next, w->error) &&
 		   update_persistent_disks(w, xml)) {
 		write_guest_files(w, xml, next, root);
@@ -320,14 +323,14 @@ static bool job_save_definition(struct worker *w)
 	return !*w->error;
 }
 
-static bool job_add(struct worker *w)
+static bool job_add_guest(struct worker *w)
 {
 	if (!w->domain)
 		return set_error(w->error,
 				 "no such domain on this host: run this command where \"virsh list --all\" shows the guest");
 	if (virDomainHasManagedSaveImage(w->domain, 0) == 1)
 		return set_error(w->error,
-				 "the guest has a managed save image on this host: start it first");
+				 "the guest has a managed save image on this host: start the guest first");
 	w->guest->want_running = virDomainIsActive(w->domain) == 1;
 	if (!job_save_definition(w))
 		return false;
@@ -391,7 +394,7 @@ static bool reject_stale_guest_file(struct worker *w, const char *file, const st
 	if (!matches_disk_fingerprint(&last, file))
 		store_update_header(&w->shared, &last);
 	return set_error(w->error,
-			 "the last host did not save the guest's current disks or firmware state: bring that host back, or see \"Stale disks\" in guests.rst");
+			 "the guest's previous host did not save its current disk configuration or firmware state: bring that host back, or see \"Stale disks\" in guests.rst");
 }
 
 static bool define_stopped_guest(struct worker *w, const char *xml, const char *file,
@@ -402,7 +405,7 @@ static bool define_stopped_guest(struct worker *w, const char *xml, const char *
 	if (!xml)
 		return reject_stale_guest_file(w, file, header);
 	/* Fail if @file records a block job and @xml still has the images from before that job. */
-	if (!disks_differ(xml, file) && !disks_check_block_jobs(file, w->error))
+	if (!disks_differ(xml, file) && !disks_check_no_block_job(file, w->error))
 		return false;
 	if ((!is_last && !define_domain(w, xml)) ||
 	    !restore_firmware(w, FIRMWARE_NVRAM, !is_last) ||
@@ -423,7 +426,7 @@ static bool define_stopped_guest(struct worker *w, const char *xml, const char *
 	 */
 	return header->want_running ||
 	       (store_get_directory(&w->shared, NULL, w->guest->name, false, directory, w->error) &&
-		store_write(directory, w->guest, xml, false, w->error));
+		store_write_guest_file(directory, w->guest, xml, false, w->error));
 }
 
 /*
@@ -468,14 +471,14 @@ static bool last_host_replaced_images(struct worker *w, const char *file,
  * After a host failure, the definition with the latest snapshot may thus be left in that file.
  * Defines the guest from the file if it is complete, and updates *@own.
  */
-static bool recover_unrenamed_definition(struct worker *w, char **own)
+static bool recover_libvirt_temp_definition(struct worker *w, char **own)
 {
 	char path[PATH_MAX], *xml, *uuid;
 	bool done = true;
 
 	snprintf(path, sizeof(path), VIRT_CONFIG_DIR "/%s.xml.new", w->guest->name);
 	xml = store_read_file(path, &(struct stat){ 0 });
-	uuid = xml ? xml_query(xml, "/domain/uuid") : NULL;
+	uuid = xml ? xml_parse_and_query(xml, "/domain/uuid") : NULL;
 	if (uuid && !strcmp(uuid, w->guest->uuid)) {
 		log_text(LOG_WARNING, "%s: recovering its latest definition from %s",
 			 w->guest->name, path);
@@ -490,10 +493,10 @@ static bool recover_unrenamed_definition(struct worker *w, char **own)
 }
 
 /* Defines the guest in the local libvirt. Fails rather than define it with stale disks. */
-static bool job_define(struct worker *w)
+static bool job_define_guest(struct worker *w)
 {
 	struct guest header = { 0 };
-	char *file = store_read(&w->shared, w->guest->name, &header, w->error);
+	char *file = store_read_guest_file(&w->shared, w->guest->name, &header, w->error);
 	char *own = w->domain ? get_persistent_xml(w->domain) : NULL;
 	/* On the guest's last host, libvirt's definition is at least as new as the guest file. */
 	bool is_last = own && (w->guest->last_host ?: header.host) == w->guest->host;
@@ -509,7 +512,7 @@ static bool job_define(struct worker *w)
 	else if (running)
 		done = define_running_guest(w, xml) && (is_last || restore_nvram_if_paused(w));
 	else if (is_last)
-		done = file && recover_unrenamed_definition(w, &own) &&
+		done = file && recover_libvirt_temp_definition(w, &own) &&
 		       define_stopped_guest(w, own, file, &header, true);
 	else
 		done = file && define_stopped_guest(w, xml, file, &header, false);
@@ -522,11 +525,11 @@ static bool job_define(struct worker *w)
  * Starts the guest. Runs the hook's checks first to get the full error message, which libvirt would
  * truncate if it came from the hook.
  */
-static bool job_start(struct worker *w)
+static bool job_start_guest(struct worker *w)
 {
 	char *xml = get_persistent_xml(w->domain);
 
-	if (!xml || (images_check_boot(&w->shared, w->guest->name, xml, w->error) &&
+	if (!xml || (images_check_before_boot(&w->shared, w->guest->name, xml, w->error) &&
 		     virDomainCreate(w->domain)))
 		set_virt_error(w->error);
 	free(xml);
@@ -538,7 +541,7 @@ static bool job_start(struct worker *w)
  * daemon never resumes a guest, because an administrator may have paused it. libvirt's live
  * metadata survives a restart of the daemon, but disappears with the QEMU process.
  */
-static bool set_pause_mark(struct worker *w, bool marked)
+static bool set_paused_by_daemon(struct worker *w, bool marked)
 {
 	return !virDomainSetMetadata(w->domain, VIR_DOMAIN_METADATA_ELEMENT,
 				     marked ? "<paused/>" : NULL, "vcs", PAUSE_MARK_URI,
@@ -546,9 +549,9 @@ static bool set_pause_mark(struct worker *w, bool marked)
 	       set_virt_error(w->error);
 }
 
-static bool job_pause(struct worker *w)
+static bool job_pause_guest(struct worker *w)
 {
-	bool marked = set_pause_mark(w, true);
+	bool marked = set_paused_by_daemon(w, true);
 
 	/*
 	 * Pause the guest even if the mark could not be set. An administrator must then resume it
@@ -557,11 +560,11 @@ static bool job_pause(struct worker *w)
 	return virDomainSuspend(w->domain) ? set_virt_error(w->error) : marked;
 }
 
-static bool job_resume(struct worker *w)
+static bool job_resume_guest(struct worker *w)
 {
 	if (domain_is_paused(w->domain) && virDomainResume(w->domain))
 		return set_virt_error(w->error);
-	return set_pause_mark(w, false);
+	return set_paused_by_daemon(w, false);
 }
 
 /* Live-migrates the guest. @scheme is the URI scheme of the migration data stream. */
@@ -591,7 +594,7 @@ static bool job_check_migration(struct worker *w)
 	if (virDomainIsActive(w->domain) != 1)
 		return virDomainHasManagedSaveImage(w->domain, 0) != 1 ||
 		       set_error(w->error,
-				 "its managed save image cannot migrate and would be discarded: start it first");
+				 "its managed save image cannot migrate and would be discarded: start the guest first");
 	migrate_domain(w, DRY_RUN_SCHEME);
 	if (virGetLastErrorCode() == VIR_ERR_ARGUMENT_UNSUPPORTED)
 		*w->error = '\0';
@@ -688,11 +691,11 @@ static bool run_domain_job(struct worker *w)
 	case JOB_UNDEFINE:
 		return !virDomainUndefineFlags(w->domain, keep) || set_virt_error(w->error);
 	case JOB_START:
-		return job_start(w);
+		return job_start_guest(w);
 	case JOB_PAUSE:
-		return job_pause(w);
+		return job_pause_guest(w);
 	case JOB_RESUME:
-		return job_resume(w);
+		return job_resume_guest(w);
 	case JOB_SHUT_DOWN:
 		return !virDomainShutdown(w->domain) || set_virt_error(w->error);
 	default:
@@ -709,17 +712,17 @@ static bool run_libvirt_job(struct worker *w)
 	case JOB_SCAN:
 		return measure_memory_capacity(w);
 	case JOB_DEFINE:
-		return find_domain(w) && job_define(w);
+		return find_domain(w) && job_define_guest(w);
 	case JOB_QUERY:
-		return find_domain(w) && job_query(w);
+		return find_domain(w) && job_query_domain(w);
 	case JOB_ADD:
-		return find_domain(w) && job_add(w);
+		return find_domain(w) && job_add_guest(w);
 	default:
 		return find_domain(w) && run_domain_job(w);
 	}
 }
 
-static void job_scan(struct worker *w)
+static void job_scan_host(struct worker *w)
 {
 	struct host_scan *scan = &w->job->scan;
 
@@ -746,9 +749,9 @@ void job_run(struct job_context *ctx)
 	if (job->kind != JOB_QUERY || job->storage_failed)
 		shared_mounts_find(&w.shared, ctx->cluster);
 	if (job->kind == JOB_SCAN)
-		job_scan(&w);
+		job_scan_host(&w);
 	else if (job->kind == JOB_ERASE)
-		store_mark_removed(&w.shared, job->guest.name, job->error);
+		store_mark_guest_removed(&w.shared, job->guest.name, job->error);
 	else
 		run_libvirt_job(&w);
 	/*
@@ -756,7 +759,7 @@ void job_run(struct job_context *ctx)
 	 * the domain is followed by a JOB_QUERY, so no other job needs this check.
 	 */
 	if (job->kind == JOB_ERASE || (job->kind == JOB_QUERY && !domain_is_paused(w.domain)))
-		pause_locks_release(job->slot);
+		unlock_paused_guest_images(job->slot);
 	if (w.domain)
 		virDomainFree(w.domain);
 	if (w.libvirt)

@@ -162,7 +162,7 @@ static void report_recovery_done(void)
 		done_seq = 0;
 }
 
-static void handle_signals(int fd)
+static void read_pending_signals(int fd)
 {
 	struct signalfd_siginfo info;
 
@@ -175,12 +175,12 @@ static void handle_signals(int fd)
 	}
 }
 
-static void handle_job_done(struct job_context *ctx)
+static void dispatch_job_result(struct job_context *ctx)
 {
 	const struct job *job = &ctx->job;
 
 	if (job->kind >= JOB_ADD) {
-		server_handle_job_done(&node, ctx);
+		server_reply_with_job_result(&node, ctx);
 		return;
 	}
 	/* Log a failed undefine; the errors of all other jobs appear in the guest list. */
@@ -192,24 +192,24 @@ static void handle_job_done(struct job_context *ctx)
 		log_text(LOG_ERR, "%s", job->scan.load_error);
 	if (job->scan.storage_failed && strcmp(job->error, node.scan_error))
 		log_text(LOG_ERR, "stopping the guests whose storage has failed: %s", job->error);
-	node_handle_job_done(&node, job);
+	node_apply_job_result(&node, job);
 }
 
-static void handle_events(int fd)
+static void dispatch_thread_events(int fd)
 {
 	struct event event;
 
 	while (read(fd, &event, sizeof(event)) == sizeof(event)) {
 		if (event.kind == EVENT_JOB_DONE) {
-			handle_job_done(event.ctx);
+			dispatch_job_result(event.ctx);
 			free(event.ctx);
 		} else if (event.kind == EVENT_LIFECYCLE) {
-			node_invalidate_domain(&node, event.text);
+			node_invalidate_domain_info(&node, event.text);
 		} else if (event.kind == EVENT_STARTED || event.kind == EVENT_TERMINATED) {
-			node_set_terminated(&node, event.text, event.kind == EVENT_TERMINATED);
+			node_set_qemu_terminated(&node, event.text, event.kind == EVENT_TERMINATED);
 		} else if (event.kind == EVENT_LIVE_CHANGE) {
 			if (guest_lookup(&node.list, event.text))
-				node_invalidate_domain(&node, event.text);
+				node_invalidate_domain_info(&node, event.text);
 		} else if (strcmp(event.text, node.libvirt)) {
 			log_text(*event.text ? LOG_ERR : LOG_NOTICE, "%s",
 				 *event.text ? event.text :
@@ -226,7 +226,7 @@ static void handle_events(int fd)
 static bool try_finish_drain(void)
 {
 	static char last_status[NAME_SIZE + 64];
-	const char *guest = node_drain_waits_for(&node);
+	const char *guest = node_find_guest_blocking_drain(&node);
 	char text[sizeof(last_status)];
 
 	if (!guest)
@@ -248,17 +248,17 @@ static int main_loop(struct pollfd *fds)
 		fds[FD_CLAIM].fd = direct_io_group_fd();
 		poll(fds, FD_COUNT, wait_ms);
 		if (fds[FD_SIGNALS].revents)
-			handle_signals(fds[FD_SIGNALS].fd);
+			read_pending_signals(fds[FD_SIGNALS].fd);
 		if (!dispatch_group())
 			return 1;
 		if (fds[FD_EVENTS].revents)
-			handle_events(fds[FD_EVENTS].fd);
+			dispatch_thread_events(fds[FD_EVENTS].fd);
 		if (fds[FD_CLIENTS].revents)
 			server_dispatch(&node, &job_template);
 		direct_io_group_update(&node, job_template.cluster);
-		wait_ms = node_run(&node, now_ms(), time(NULL));
+		wait_ms = node_run_pending_work(&node, now_ms(), time(NULL));
 		report_recovery_done();
-		notify_watchdog(now_ms());
+		notify_systemd_watchdog(now_ms());
 	}
 	log_text(LOG_NOTICE, "drain complete: no guests remain on this host");
 	return 0;
@@ -278,7 +278,7 @@ static int run_daemon(bool foreground)
 		return 1;
 	/* Use a single malloc arena, because each additional arena would be locked into RAM. */
 	mallopt(M_ARENA_MAX, 1);
-	daemon_protect();
+	daemon_protect_from_starvation();
 	if (!events_start()) {
 		log_text(LOG_ERR, "cannot start monitoring libvirt events: %m");
 		return 1;

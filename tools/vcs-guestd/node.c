@@ -66,8 +66,8 @@ static bool node_queue_job(struct node *node, const struct job *job)
 #define REQUEST_TIMEOUT_MS	30000
 #define INCOMING_MS		10000
 
-static void request_reply(struct node *node, struct request *req, enum reply_code code,
-			  const char *text)
+static void request_send_reply(struct node *node, struct request *req, enum reply_code code,
+			       const char *text)
 {
 	int id = req->id;
 
@@ -84,7 +84,7 @@ static void request_fail(struct node *node, struct request *req, const char *fmt
 	va_start(args, fmt);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
-	request_reply(node, req, REPLY_ERROR, text);
+	request_send_reply(node, req, REPLY_ERROR, text);
 }
 
 enum reply_code node_expect_migration(struct node *node, const char *name)
@@ -138,16 +138,16 @@ static bool msg_would_be_accepted(const struct guest *guest, uint32_t nodeid,
 {
 	if (kind == GMSG_START)
 		return guest_may_start(guest, nodeid);
-	return kind != GMSG_CLAIM || node_may_claim_guest(guest, nodeid);
+	return kind != GMSG_CLAIM || node_may_run_or_receive_guest(guest, nodeid);
 }
 
 static void request_fail_if_direct_io_denied(struct node *node, struct request *req)
 {
 	if (*node->direct_io_error && node->now_ms - req->start_ms >= DIRECT_IO_WAIT_MS)
-		request_reply(node, req, REPLY_ERROR, node->direct_io_error);
+		request_send_reply(node, req, REPLY_ERROR, node->direct_io_error);
 }
 
-static void request_process(struct node *node, struct request *req)
+static void request_submit_or_reject(struct node *node, struct request *req)
 {
 	const struct guest *guest = guest_lookup(&node->list, req->msg.guest.name);
 	enum guest_msg_kind kind = req->msg.kind;
@@ -159,7 +159,7 @@ static void request_process(struct node *node, struct request *req)
 	else if (req->tag)
 		return;
 	else if (!guest)
-		request_reply(node, req, REPLY_NO_GUEST, "");
+		request_send_reply(node, req, REPLY_NO_GUEST, "");
 	else if (kind >= GMSG_START && node->self.draining)
 		request_fail(node, req, "the host is draining and accepts no guests");
 	else if (kind == GMSG_START && guest->host && guest->host != nodeid)
@@ -183,7 +183,7 @@ static void process_all_requests(struct node *node)
 
 	for (req = node->requests; req < node->requests + REQUESTS_MAX; req++)
 		if (req->id)
-			request_process(node, req);
+			request_submit_or_reject(node, req);
 }
 
 static void request_reply_if_accepted(struct node *node, uint64_t tag, bool accepted)
@@ -195,7 +195,7 @@ static void request_reply_if_accepted(struct node *node, uint64_t tag, bool acce
 			continue;
 		req->tag = 0;
 		if (accepted)
-			request_reply(node, req, REPLY_OK, "");
+			request_send_reply(node, req, REPLY_OK, "");
 	}
 }
 
@@ -206,8 +206,8 @@ static bool node_is_host_or_migration_peer(const struct node *node, const struct
 	return guest->host == node->self.nodeid || guest->peer == node->self.nodeid;
 }
 
-static void sync_local_guest(struct node *node, struct local_guest *local,
-			     const struct guest *guest)
+static void update_local_guest_state(struct node *node, struct local_guest *local,
+				     const struct guest *guest)
 {
 	const struct guest *old = &local->last_seen;
 	uint64_t bit = host_bit(&node->list, node->self.nodeid);
@@ -236,7 +236,7 @@ static void sync_local_guest(struct node *node, struct local_guest *local,
 		*status = (struct local_status){ .info = status->info, .unsaved = guest->unsaved };
 }
 
-static void sync_local_guests(struct node *node, bool log_changes)
+static void update_local_guest_states(struct node *node, bool log_changes)
 {
 	uint32_t i;
 
@@ -246,7 +246,7 @@ static void sync_local_guests(struct node *node, bool log_changes)
 
 		if (!memcmp(&local->last_seen, guest, sizeof(*guest)))
 			continue;
-		sync_local_guest(node, local, guest);
+		update_local_guest_state(node, local, guest);
 		if (log_changes)
 			node->ops->guest_changed(node, &local->last_seen, guest);
 		local->last_seen = *guest;
@@ -272,7 +272,7 @@ void node_recovery_finish(struct node *node)
 	if (!node->recovery.number)
 		return;
 	recovery_finish(&node->recovery, &node->list);
-	sync_local_guests(node, node->has_list);
+	update_local_guest_states(node, node->has_list);
 	node->has_list = true;
 	node->is_stopped = false;
 	node->next_scan_ms = 0;
@@ -290,13 +290,13 @@ bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t l
 	if (!guest_msg_is_valid(&msg))
 		return false;
 	if (msg.kind <= GMSG_SYNC_END) {
-		if (recovery_receive(&node->recovery, &node->list, &msg))
+		if (recovery_receive_sync_msg(&node->recovery, &node->list, &msg))
 			node->ops->recovery_done(node, node->recovery.number);
 		return true;
 	}
-	accepted = guest_list_apply(&node->list, nodeid, &msg);
+	accepted = guest_list_apply_msg(&node->list, nodeid, &msg);
 	schedule_guests(&node->list, msg.time);
-	sync_local_guests(node, true);
+	update_local_guest_states(node, true);
 	/* The code below applies only to messages that this daemon process sent. */
 	if (nodeid != node->self.nodeid || msg.tag != node->delivered_tag + 1)
 		return true;
@@ -410,7 +410,7 @@ static void broadcast_discovered_guests(struct node *node)
 
 /* Guests */
 
-void node_invalidate_domain(struct node *node, const char *name)
+void node_invalidate_domain_info(struct node *node, const char *name)
 {
 	const struct guest *guest;
 	struct local_guest *local;
@@ -429,13 +429,13 @@ void node_invalidate_domain(struct node *node, const char *name)
 		node->next_scan_ms = 0;
 }
 
-void node_set_terminated(struct node *node, const char *name, bool terminated)
+void node_set_qemu_terminated(struct node *node, const char *name, bool terminated)
 {
 	const struct guest *guest = guest_lookup(&node->list, name);
 
 	if (guest)
 		node_local_guest(node, guest)->status.terminated = terminated;
-	node_invalidate_domain(node, name);
+	node_invalidate_domain_info(node, name);
 }
 
 void node_set_libvirt_error(struct node *node, const char *error)
@@ -443,7 +443,7 @@ void node_set_libvirt_error(struct node *node, const char *error)
 	uint32_t i;
 
 	strcpy(node->libvirt, error);
-	node_invalidate_domain(node, NULL);
+	node_invalidate_domain_info(node, NULL);
 	for (i = 0; i < node->list.nr_guests; i++)
 		node->locals[i].status.failed &= ~JOB_BIT(JOB_QUERY);
 }
@@ -490,7 +490,7 @@ static void apply_query_result(struct node *node, struct local_guest *local,
 		local->recheck_ms = node->now_ms + TRANSITION_MS;
 }
 
-void node_handle_job_done(struct node *node, const struct job *job)
+void node_apply_job_result(struct node *node, const struct job *job)
 {
 	struct local_guest *local = &node->locals[job->slot];
 	struct local_status *status = &local->status;
@@ -582,7 +582,7 @@ static void update_guest_timers(struct node *node, const struct guest *guest,
 	local->status.age_ms = node->now_ms - local->seq_ms;
 }
 
-static void process_guest(struct node *node, const struct guest *guest)
+static void run_guest_reconciliation(struct node *node, const struct guest *guest)
 {
 	struct local_guest *local = node_local_guest(node, guest);
 
@@ -606,11 +606,11 @@ static void send_guest_list_sync(struct node *node)
 		recovery_build_next_msg(&node->recovery, &node->list, &msg);
 		if (!send_msg(node, node->recovery.number, &msg))
 			return;
-		recovery_advance_sync(&node->recovery, &msg);
+		recovery_mark_sync_msg_sent(&node->recovery, &msg);
 	}
 }
 
-int node_run(struct node *node, uint64_t now_ms, uint64_t time)
+int node_run_pending_work(struct node *node, uint64_t now_ms, uint64_t time)
 {
 	const struct guest *guest;
 
@@ -625,7 +625,7 @@ int node_run(struct node *node, uint64_t now_ms, uint64_t time)
 	if (node->has_scanned && publish_host_status(node)) {
 		broadcast_discovered_guests(node);
 		for_each_guest(guest, &node->list)
-			process_guest(node, guest);
+			run_guest_reconciliation(node, guest);
 	}
 	return node->send_blocked ? BLOCKED_MS : TICK_MS;
 }
@@ -647,7 +647,7 @@ enum direct_io_need node_direct_io_need(const struct node *node)
 	return need;
 }
 
-bool node_knows_running_guests(const struct node *node)
+bool node_guest_states_are_known(const struct node *node)
 {
 	uint64_t bit = host_bit(&node->list, node->self.nodeid);
 	const struct guest *guest;
@@ -690,7 +690,7 @@ static bool guest_delays_drain(const struct node *node, const struct guest *gues
 	       node->now_ms - local->seq_ms < HANDOVER_MS;
 }
 
-const char *node_drain_waits_for(const struct node *node)
+const char *node_find_guest_blocking_drain(const struct node *node)
 {
 	const struct guest *guest;
 

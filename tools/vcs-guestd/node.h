@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * The control logic of vcs-guestd. It does no I/O and never blocks, so that tests/model can run
- * several nodes in one process. The node_*() functions record events. node_run() then acts on the
- * events by calling the functions in struct node_ops.
+ * several nodes in one process. The node_*() functions record events. node_run_pending_work() then
+ * acts on the events by calling the functions in struct node_ops.
  */
 #ifndef GUESTD_NODE_H
 #define GUESTD_NODE_H
@@ -75,7 +75,7 @@ struct node_ops {
 	int (*send_msg)(struct node *node, uint64_t seq, const struct guest_msg *msg);
 	void (*recovery_done)(struct node *node, uint64_t seq);
 	/*
-	 * Runs a copy of @job asynchronously. If this returns true, node_handle_job_done() must be
+	 * Runs a copy of @job asynchronously. If this returns true, node_apply_job_result() must be
 	 * called when the job has finished.
 	 */
 	bool (*queue_job)(struct node *node, const struct job *job);
@@ -123,7 +123,7 @@ struct node {
 /* Initializes a zeroed @node. @tag must exceed all message tags that this host has used before. */
 void node_init(struct node *node, const struct node_ops *ops, uint64_t tag, uint64_t now_ms);
 /* Performs pending work. Call after every event, and again within the returned number of ms. */
-int node_run(struct node *node, uint64_t now_ms, uint64_t time);
+int node_run_pending_work(struct node *node, uint64_t now_ms, uint64_t time);
 
 /* Group callbacks. */
 void node_recovery_stop(struct node *node);
@@ -133,15 +133,15 @@ void node_recovery_finish(struct node *node);
 bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t len);
 
 /* Records the result of a job that was started by node_ops.queue_job(). */
-void node_handle_job_done(struct node *node, const struct job *job);
+void node_apply_job_result(struct node *node, const struct job *job);
 /* Records that domain @name, or every domain if @name is NULL, has changed in libvirt. */
-void node_invalidate_domain(struct node *node, const char *name);
+void node_invalidate_domain_info(struct node *node, const char *name);
 /*
- * Like node_invalidate_domain(), but also records what happened to QEMU.
+ * Like node_invalidate_domain_info(), but also records what happened to QEMU.
  *
  * @terminated: true if a signal has terminated QEMU, false if QEMU has just started.
  */
-void node_set_terminated(struct node *node, const char *name, bool terminated);
+void node_set_qemu_terminated(struct node *node, const char *name, bool terminated);
 void node_set_libvirt_error(struct node *node, const char *error);
 /* Triggers a scan for guest files, and ends the startup wait for other hosts. */
 void node_rescan_now(struct node *node);
@@ -155,7 +155,7 @@ void node_drain(struct node *node, bool forced);
  * Returns NULL if the drain is complete. Otherwise, returns the name of a guest that the drain is
  * waiting for, or "" if it is waiting for something else.
  */
-const char *node_drain_waits_for(const struct node *node);
+const char *node_find_guest_blocking_drain(const struct node *node);
 
 /*
  * Returns the most urgent need for direct I/O, considering the guests of all hosts and the local
@@ -163,7 +163,7 @@ const char *node_drain_waits_for(const struct node *node);
  */
 enum direct_io_need node_direct_io_need(const struct node *node);
 /* Returns true once the guest list includes every managed guest that is running on this host. */
-bool node_knows_running_guests(const struct node *node);
+bool node_guest_states_are_known(const struct node *node);
 
 struct local_guest *node_local_guest(struct node *node, const struct guest *guest);
 

@@ -45,7 +45,7 @@ static struct step reconcile_remote_guest(const struct guest *guest,
 	 * running only in the initial check after the guest was discovered (@unchecked).
 	 */
 	if (status->info.state == DOMAIN_RUNNING || (has_qemu_process(status) && unchecked))
-		return node_may_claim_guest(guest, nodeid) ? SEND(GMSG_CLAIM) : NO_STEP;
+		return node_may_run_or_receive_guest(guest, nodeid) ? SEND(GMSG_CLAIM) : NO_STEP;
 	if (unchecked)
 		return SEND(GMSG_RELEASE);
 	/* Another host has defined the guest. Undefine our copy, so that nobody edits it. */
@@ -65,8 +65,8 @@ static bool migration_is_orphaned(const struct guest *guest, const struct local_
 	       !guest->peer && status->age_ms >= STRANDED_MS;
 }
 
-static struct step reconcile_guest_to_define(const struct guest *guest,
-					     const struct local_status *status)
+static struct step reconcile_arriving_guest(const struct guest *guest,
+					    const struct local_status *status)
 {
 	bool defined = job_is_done(status, JOB_DEFINE);
 
@@ -138,7 +138,7 @@ static struct step reconcile_drain(const struct guest_list *list, const struct g
  * host gets the final firmware state. The save is skipped if the guest is migrating, has lost its
  * disks, or if the save has already failed.
  */
-static bool needs_final_save(const struct guest *guest, const struct local_status *status)
+static bool needs_final_firmware_save(const struct guest *guest, const struct local_status *status)
 {
 	return (status->info.state == DOMAIN_SHUT_DOWN || status->info.state == DOMAIN_CRASHED) &&
 	       !guest->peer && !status->info.disks_lost && job_needs_to_run(status, JOB_SAVE);
@@ -153,8 +153,8 @@ static struct step reconcile_running_guest(const struct guest_list *list, const 
 	if (state == DOMAIN_CRASHED && job_has_failed(status, JOB_START) && !guest->peer)
 		return SEND(GMSG_FAILED);
 	if (!has_qemu_process(status))
-		return needs_final_save(guest, status) ? pick_job_if_needed(status, JOB_SAVE) :
-							 SEND_EXITED(state);
+		return needs_final_firmware_save(guest, status) ?
+		       pick_job_if_needed(status, JOB_SAVE) : SEND_EXITED(state);
 	if (state == DOMAIN_TRANSITION && guest->state == GUEST_STOPPING)
 		return pick_job_if_needed(status, JOB_DESTROY);
 	if (state == DOMAIN_TRANSITION)
@@ -181,7 +181,7 @@ static struct step reconcile_local_guest(const struct guest_list *list, const st
 		return job_is_done(status, JOB_ERASE) ? SEND(GMSG_ERASED) :
 							pick_job_if_needed(status, JOB_ERASE);
 	if (guest->state < GUEST_STOPPED)
-		return reconcile_guest_to_define(guest, status);
+		return reconcile_arriving_guest(guest, status);
 	if (guest->state == GUEST_STOPPED)
 		return reconcile_stopped_guest(guest, status, self);
 	return reconcile_running_guest(list, guest, status, self);
@@ -208,8 +208,9 @@ bool guest_is_paused_for_direct_io(const struct local_status *status)
  * libvirt has no hook that could refuse a hot-plugged disk, so pause a guest while its direct I/O
  * is unsafe (safety.rst, D5). Detaching the disk instead would need the guest's cooperation.
  */
-static enum job_kind pick_direct_io_job(const struct guest *guest, const struct domain_info *info,
-					const struct self *self)
+static enum job_kind pick_pause_or_resume_job(const struct guest *guest,
+					      const struct domain_info *info,
+					      const struct self *self)
 {
 	/*
 	 * A migrating guest needs no pause: the target host has already checked its disks, and they
@@ -224,7 +225,8 @@ static enum job_kind pick_direct_io_job(const struct guest *guest, const struct 
 	return info->has_pause_mark ? JOB_RESUME : JOB_NONE;
 }
 
-static bool needs_update_msg(const struct guest *guest, const struct local_status *status)
+static bool guest_status_needs_broadcast(const struct guest *guest,
+					 const struct local_status *status)
 {
 	if (status->info.memory_mib && status->info.memory_mib != guest->memory_mib)
 		return true;
@@ -255,9 +257,10 @@ struct step reconcile_guest(const struct guest_list *list, const struct guest *g
 	 * Run the pause or resume job even if status->done shows that it has run before, because an
 	 * administrator may resume the guest at any time.
 	 */
-	job = pick_direct_io_job(guest, &status->info, self);
+	job = pick_pause_or_resume_job(guest, &status->info, self);
 	if (job && !job_has_failed(status, job))
 		return (struct step){ .job = job };
 	step = reconcile_local_guest(list, guest, status, self);
-	return !step.job && !step.msg && needs_update_msg(guest, status) ? SEND(GMSG_UPDATE) : step;
+	return !step.job && !step.msg && guest_status_needs_broadcast(guest, status) ?
+	       SEND(GMSG_UPDATE) : step;
 }

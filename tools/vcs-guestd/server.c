@@ -34,7 +34,7 @@ static const char *const shown_state_names[] = {
 	[SHOWN_REMOVING] = "removing",
 };
 
-static enum shown_state guest_shown_state(const struct guest *guest)
+static enum shown_state guest_display_state(const struct guest *guest)
 {
 	if (guest->removed)
 		return SHOWN_REMOVING;
@@ -75,7 +75,7 @@ static bool any_host_available(const struct guest_list *list)
 static void format_guest_message(const struct guest_list *list, const struct guest *guest,
 				 char *text)
 {
-	bool waiting = guest_shown_state(guest) == SHOWN_WAITING;
+	bool waiting = guest_display_state(guest) == SHOWN_WAITING;
 
 	*text = '\0';
 	if (guest->unchecked)
@@ -86,7 +86,7 @@ static void format_guest_message(const struct guest_list *list, const struct gue
 		set_error(text, GUESTD_NODE " also has a QEMU process for the guest", guest->peer);
 	else if (*guest->error)
 		set_error(text, "%s", guest->error);
-	else if (guest_shown_state(guest) == SHOWN_PAUSED)
+	else if (guest_display_state(guest) == SHOWN_PAUSED)
 		set_error(text, RESUMES_WHEN);
 	else if (waiting && !any_host_available(list))
 		set_error(text, "waiting for an available host");
@@ -136,7 +136,7 @@ static json_t *guest_json(const struct guest_list *list, const struct guest *gue
 	enum direct_io_need denied =
 		*direct_io_error ? guest_direct_io_need(guest) : DIRECT_IO_UNUSED;
 	enum shown_state state =
-		denied == DIRECT_IO_WANTED ? SHOWN_WAITING : guest_shown_state(guest);
+		denied == DIRECT_IO_WANTED ? SHOWN_WAITING : guest_display_state(guest);
 	char reason[TEXT_SIZE], message[TEXT_SIZE];
 
 	format_move_reason(guest, reason);
@@ -213,7 +213,7 @@ void log_guest_change(struct node *node, const struct guest *before, const struc
 		return;
 	}
 	if (guest->unchecked || (!before->unchecked && guest->host == before->host &&
-				 guest_shown_state(guest) == guest_shown_state(before) &&
+				 guest_display_state(guest) == guest_display_state(before) &&
 				 !strcmp(guest->error, before->error)))
 		return;
 	format_move_reason(guest, reason);
@@ -221,7 +221,7 @@ void log_guest_change(struct node *node, const struct guest *before, const struc
 	snprintf(text, sizeof(text), "(%s)%s%s", reason, *message ? ": " : "", message);
 	if (guest->host)
 		log_text(LOG_NOTICE, "%s: %s on node %u %s", guest->name,
-			 shown_state_names[guest_shown_state(guest)], guest->host, text);
+			 shown_state_names[guest_display_state(guest)], guest->host, text);
 	else
 		log_text(LOG_WARNING, "%s: not assigned to a host %s", guest->name, text);
 }
@@ -347,7 +347,7 @@ static void start_add_guest_job(struct node *node, struct job_context ctx, const
 		send_error(ctx.client, "out of memory");
 }
 
-void server_handle_job_done(struct node *node, const struct job_context *ctx)
+void server_reply_with_job_result(struct node *node, const struct job_context *ctx)
 {
 	if (*ctx->job.error) {
 		send_error(ctx->client, ctx->job.error);
@@ -394,7 +394,8 @@ static bool start_is_cold_boot(struct node *node, const struct guest *guest)
 	       node->now_ms >= node_local_guest(node, guest)->incoming_ms;
 }
 
-static void handle_request(struct node *node, struct job_context ctx, const json_t *request)
+static void dispatch_client_request(struct node *node, struct job_context ctx,
+				    const json_t *request)
 {
 	const char *command = vcs_json_str(request, "command"),
 		   *name = vcs_json_str(request, "guest");
@@ -435,21 +436,21 @@ static void handle_request(struct node *node, struct job_context ctx, const json
 		server_reply(node, client, guest ? REPLY_OK : REPLY_NO_GUEST, "");
 	} else if (!strcmp(command, "expect")) {
 		server_reply(node, client, node_expect_migration(node, name),
-			     "a cluster guest can migrate only while it is running: start it first");
+			     "a managed guest can migrate only while it is running: start it first");
 	} else {
 		send_error(client,
 			   "unknown command: restart vcs-guestd to load the installed version");
 	}
 }
 
-static void read_request(struct node *node, struct job_context ctx)
+static void read_and_dispatch_request(struct node *node, struct job_context ctx)
 {
 	char text[1024];
 	ssize_t len = recv(ctx.client, text, sizeof(text), 0);
 	json_t *request = len > 0 ? json_loadb(text, len, 0, NULL) : NULL;
 
 	epoll_ctl(poller, EPOLL_CTL_DEL, ctx.client, NULL);
-	handle_request(node, ctx, request);
+	dispatch_client_request(node, ctx, request);
 	json_decref(request);
 }
 
@@ -462,7 +463,7 @@ void server_dispatch(struct node *node, const struct job_context *ctx)
 		return;
 	if (event.data.fd != listener) {
 		client_ctx.client = event.data.fd;
-		read_request(node, client_ctx);
+		read_and_dispatch_request(node, client_ctx);
 		return;
 	}
 	client_ctx.client = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);

@@ -51,8 +51,8 @@ int store_find_guest_file(const struct shared_mounts *shared, const char *name, 
 /* Fills in @scan->files and @scan->load_error. Returns false if a directory is unreadable. */
 bool store_scan(const struct shared_mounts *shared, struct host_scan *scan, char *error);
 /* Reads a guest file. Fills in @header, and returns the XML (to be freed) or NULL on failure. */
-char *store_read(const struct shared_mounts *shared, const char *name, struct guest *header,
-		 char *error);
+char *store_read_guest_file(const struct shared_mounts *shared, const char *name,
+			    struct guest *header, char *error);
 /* Returns all guest files except that of @name as one string to be freed; NULL if out of memory. */
 char *store_read_other_guests(const struct shared_mounts *shared, const char *name);
 /*
@@ -63,10 +63,10 @@ char *store_read_other_guests(const struct shared_mounts *shared, const char *na
  */
 bool store_get_directory(const struct shared_mounts *shared, const char *root, const char *name,
 			 bool is_new, char *directory, char *error);
-/* Returns true if store_write() would change nothing. */
-bool store_is_current(const char *directory, const struct guest *guest, const char *xml);
-bool store_write(const char *directory, const struct guest *guest, const char *xml, bool is_new,
-		 char *error);
+/* Returns true if store_write_guest_file() would change nothing. */
+bool store_guest_file_is_current(const char *directory, const struct guest *guest, const char *xml);
+bool store_write_guest_file(const char *directory, const struct guest *guest, const char *xml,
+			    bool is_new, char *error);
 /*
  * Overwrites the header of the guest file in place, which works even on a full filesystem. Errors
  * are ignored, because the caller is already reporting a failed job, which will be retried.
@@ -78,7 +78,7 @@ void store_fsync_libvirt_dir(void);
  * Renames the guest file to NAME.xml.removed. It is not deleted, because it may be the guest's only
  * definition.
  */
-bool store_mark_removed(const struct shared_mounts *shared, const char *name, char *error);
+bool store_mark_guest_removed(const struct shared_mounts *shared, const char *name, char *error);
 
 /* Returns the NUL-terminated contents of a file, to be freed, or NULL with errno set. */
 char *store_read_file(const char *path, struct stat *status);
@@ -127,7 +127,7 @@ bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 enum image_lock { IMAGE_LOCK_UNKNOWN, IMAGE_LOCKED, IMAGE_UNLOCKED };
 
 /* Determines whether a guest on @host had the image @path locked when @host failed. */
-enum image_lock image_get_lock_at_failure(const char *path, uint32_t host);
+enum image_lock image_lock_state_of_failed_host(const char *path, uint32_t host);
 /*
  * Pause locks: the daemon's own POSIX lock on each writable image of a paused guest. QEMU unlocks
  * all images after it has written the guest's memory to another host or to a file, and relocks them
@@ -136,8 +136,8 @@ enum image_lock image_get_lock_at_failure(const char *path, uint32_t host);
  * @slot is the guest's index in the guest list. Errors are ignored: at worst, a failover is
  * refused.
  */
-void pause_locks_acquire(uint32_t slot, const char *live);
-void pause_locks_release(uint32_t slot);
+void lock_paused_guest_images(uint32_t slot, const char *live);
+void unlock_paused_guest_images(uint32_t slot);
 
 /* Maximum number of directory entries per filesystem to search for overlays. */
 #define IMAGES_SEARCH_MAX	10000
@@ -155,8 +155,8 @@ bool images_check_exclusive(const struct shared_mounts *shared, const char *name
  * guest @name boots. Also fails if a writable image has a newer backing file, or a newer overlay
  * on a shared filesystem.
  */
-bool images_check_boot(const struct shared_mounts *shared, const char *name, const char *xml,
-		       char *error);
+bool images_check_before_boot(const struct shared_mounts *shared, const char *name, const char *xml,
+			      char *error);
 /*
  * Returns true if the failed @host was no longer writing to an image that its guest file @xml marks
  * as open. Ignores the disks that other checks reject, because the error messages of those checks
@@ -171,6 +171,6 @@ bool images_were_replaced(const struct shared_mounts *shared, const char *name, 
  * @changed: the definition has changed, so update all writable images. A block commit may have left
  * a newer overlay behind.
  */
-void images_mark_current(const char *live, const struct timespec *time, bool changed);
+void images_update_mtimes(const char *live, const struct timespec *time, bool changed);
 
 #endif

@@ -46,7 +46,7 @@ int store_find_guest_file(const struct shared_mounts *shared, const char *name, 
 static bool guest_file_is_duplicate(int found, const char *path, char *error)
 {
 	return found > 1 &&
-	       !set_error(error, "%s exists on %d filesystems: delete the wrong copies", path,
+	       !set_error(error, "guest file %s exists on %d filesystems: keep only the correct copy", path,
 			  found);
 }
 
@@ -180,8 +180,8 @@ bool store_scan(const struct shared_mounts *shared, struct host_scan *scan, char
 			    set_error(error, "no GFS2 filesystem of the cluster is mounted");
 }
 
-char *store_read(const struct shared_mounts *shared, const char *name, struct guest *header,
-		 char *error)
+char *store_read_guest_file(const struct shared_mounts *shared, const char *name,
+			    struct guest *header, char *error)
 {
 	char path[PATH_MAX], *text;
 	int found = store_find_guest_file(shared, name, path);
@@ -310,7 +310,7 @@ static char *format_guest_file(const char *directory, const struct guest *guest,
 	return asprintf(&text, "%.*s%s", HEADER_SIZE, header, xml) < 0 ? NULL : text;
 }
 
-bool store_is_current(const char *directory, const struct guest *guest, const char *xml)
+bool store_guest_file_is_current(const char *directory, const struct guest *guest, const char *xml)
 {
 	char path[PATH_MAX], *text = format_guest_file(directory, guest, xml, path);
 	bool current = text && store_file_equals(path, text, strlen(text));
@@ -319,8 +319,8 @@ bool store_is_current(const char *directory, const struct guest *guest, const ch
 	return current;
 }
 
-bool store_write(const char *directory, const struct guest *guest, const char *xml, bool is_new,
-		 char *error)
+bool store_write_guest_file(const char *directory, const struct guest *guest, const char *xml,
+			    bool is_new, char *error)
 {
 	char path[PATH_MAX], *text = format_guest_file(directory, guest, xml, path);
 	bool done;
@@ -353,7 +353,7 @@ void store_update_header(const struct shared_mounts *shared, const struct guest 
 	close(fd);
 }
 
-bool store_mark_removed(const struct shared_mounts *shared, const char *name, char *error)
+bool store_mark_guest_removed(const struct shared_mounts *shared, const char *name, char *error)
 {
 	char path[PATH_MAX], new_path[PATH_MAX + 8];
 	int left = store_find_guest_file(shared, name, path);

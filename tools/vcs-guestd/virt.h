@@ -19,7 +19,7 @@ static inline bool set_error(char *error, const char *fmt, ...)
 	va_start(args, fmt);
 	vsnprintf(error, TEXT_SIZE, fmt, args);
 	va_end(args);
-	text_clean(error);
+	text_sanitize(error);
 	return false;
 }
 

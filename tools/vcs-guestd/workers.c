@@ -38,7 +38,7 @@ static void format_uri_address(char *text, uint32_t nodeid)
  * Chooses the target's address for the migration data stream. Falls back to link 0 if the
  * configured link is missing or down, so that a drain does not fail for that reason.
  */
-static void choose_data_address(struct job_context *ctx)
+static void choose_migration_address(struct job_context *ctx)
 {
 	const struct node_links *self = NULL, *target = NULL;
 	struct cluster_links links = { 0 };
@@ -75,7 +75,7 @@ static void *worker_main(void *ctx)
 	/* Reset this thread's priority: libvirt may start ssh, which must not inherit nice -20. */
 	setpriority(PRIO_PROCESS, 0, 0);
 	if (job_needs_address(ctx))
-		choose_data_address(ctx);
+		choose_migration_address(ctx);
 	job_run(ctx);
 	threads_post_event(&(struct event){ .kind = EVENT_JOB_DONE, .ctx = ctx });
 	return NULL;

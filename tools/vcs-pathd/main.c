@@ -116,20 +116,20 @@ static const char *update_paths(const struct vcs_reserve_disk *disk, const struc
 	int state;
 
 	for_each_path(path, paths) {
-		state = add_path(disk, path,
-				 multipath_is_held(path) ? 0 : VCS_RESERVE_PATH_IN_SERVICE);
+		state = add_path(disk, path, multipath_path_is_excluded(path) ?
+				 0 : VCS_RESERVE_PATH_IN_SERVICE);
 		if (state == -ENOTBLK)
 			problem = "NVMe reservations require Linux 6.5 or later";
 		else if (state == VCS_RESERVE_PATH_UNUSABLE)
-			multipath_remove_and_hold(path);
+			multipath_exclude_path(path);
 		/* vcs_reserve cannot open an offline path, so it cannot register the key there. */
-		else if (state < 0 && state != -ENOENT && !multipath_remove_and_hold(path))
-			problem = "multipathd did not release an offline path; is it running?";
+		else if (state < 0 && state != -ENOENT && !multipath_exclude_path(path))
+			problem = "multipathd did not remove an offline path; is multipathd running?";
 	}
 	return problem;
 }
 
-static void report_problem(const struct vcs_reserve_problem *problem)
+static void report_disk_problem(const struct vcs_reserve_problem *problem)
 {
 	if (ioctl(device, VCS_RESERVE_SET_PROBLEM, problem) && errno != ENOENT)
 		log_text(LOG_ERR, "cannot report a disk's setup status to vcs_reserve: %m");
@@ -139,8 +139,8 @@ static void report_problem(const struct vcs_reserve_problem *problem)
  * Report a warning for an unfenced disk. The text is @refusal, a setup error that was found after
  * unfencing, or else the result of setup_find_warning().
  */
-static void report_warning(const struct vcs_reserve_disk *disk, const struct path_list *paths,
-			   const char *refusal)
+static void report_disk_warning(const struct vcs_reserve_disk *disk, const struct path_list *paths,
+				const char *refusal)
 {
 	const char *text = refusal ?: setup_find_warning(disk, paths);
 	struct vcs_reserve_problem problem = { .disk_id = disk->id };
@@ -149,7 +149,7 @@ static void report_warning(const struct vcs_reserve_disk *disk, const struct pat
 	if (text)
 		snprintf(problem.text, sizeof(problem.text), "%s%s%s",
 			 paths->nr ? paths->paths->name : "", paths->nr ? ": " : "", text);
-	report_problem(&problem);
+	report_disk_problem(&problem);
 }
 
 static bool cluster_has_unfenced_disk(const char *cluster)
@@ -176,9 +176,9 @@ static enum unfence_result try_to_unfence(const struct vcs_reserve_disk *disk,
 		result = disk_unfence(device, disk, paths,
 				      !cluster_has_unfenced_disk(disk->cluster), problem.text);
 	if (result == UNFENCE_DONE)
-		report_warning(disk, paths, NULL);
+		report_disk_warning(disk, paths, NULL);
 	else
-		report_problem(&problem);
+		report_disk_problem(&problem);
 	return result;
 }
 
@@ -200,7 +200,7 @@ static int update_all_disks(void)
 	if (recheck)
 		recheck_ms = now_ms() + RECHECK_MS;
 	for_each_disk(&disk) {
-		paths = path_list_select(&all, disk.wwid);
+		paths = path_list_select_wwid(&all, disk.wwid);
 		if (!disk_is_unfenced(&disk)) {
 			if (try_to_unfence(&disk, &paths) != UNFENCE_FAILED)
 				wait_ms = JOINING_MS;
@@ -208,8 +208,8 @@ static int update_all_disks(void)
 		}
 		problem = update_paths(&disk, &paths);
 		if (recheck)
-			report_warning(&disk, &paths,
-				       problem ?: setup_find_error(&disk, &paths, trust_lio));
+			report_disk_warning(&disk, &paths,
+					    problem ?: setup_find_error(&disk, &paths, trust_lio));
 	}
 	free(all.paths);
 	return wait_ms;
@@ -228,7 +228,7 @@ static void wait_for_key_on_new_path(const char *number)
 	int state;
 
 	snprintf(link, sizeof(link), "/sys/dev/block/%s", number);
-	if (!realpath(link, directory) || !path_read(&path, basename(directory)))
+	if (!realpath(link, directory) || !path_init_from_sysfs(&path, basename(directory)))
 		return;
 	state = path_add_and_get_state(&path, VCS_RESERVE_PATH_PROBE);
 	while ((state == VCS_RESERVE_PATH_PENDING || state < 0) && now_ms() < deadline) {
@@ -236,7 +236,7 @@ static void wait_for_key_on_new_path(const char *number)
 		state = path_add_and_get_state(&path, 0);
 	}
 	if (state != VCS_RESERVE_PATH_USABLE)
-		multipath_mark_held(&path);
+		multipath_mark_path_excluded(&path);
 }
 
 int main(int argc, char **argv)
@@ -274,7 +274,7 @@ int main(int argc, char **argv)
 		wait_for_key_on_new_path(udev_device);
 		return 0;
 	}
-	daemon_protect();
+	daemon_protect_from_starvation();
 	signals = daemon_open_signalfd(false);
 	sd_notify(0, "READY=1");
 	while (reserve_device_wait(device, signals, update_all_disks()))

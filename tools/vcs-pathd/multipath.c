@@ -62,7 +62,7 @@ const char *multipath_check_settings(const char *map)
 
 	snprintf(prefix, sizeof(prefix), "%s:", map);
 	if (!multipathd_query(prefix, value, "show maps raw format %%d:%%Q"))
-		return "multipathd is not monitoring this disk; start it";
+		return "multipathd is not monitoring this disk; start multipathd";
 	/* An array stall would otherwise fail I/O, and GFS2 would withdraw on all nodes. */
 	if (strcmp(value, "on"))
 		return "set \"no_path_retry queue\" in /etc/multipath.conf";
@@ -89,7 +89,7 @@ const char *multipath_check_settings(const char *map)
 	return NULL;
 }
 
-void multipath_mark_held(const struct path *path)
+void multipath_mark_path_excluded(const struct path *path)
 {
 	char file[sizeof(HELD_DIR) + PATH_NAME_SIZE];
 	int fd;
@@ -100,13 +100,13 @@ void multipath_mark_held(const struct path *path)
 	fd = open(file, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
 	if (fd < 0)
 		log_text(LOG_ERR,
-			 "cannot create %s: %m; the path may not be added to multipath again",
+			 "cannot create %s: %m; the path might not be added back to multipath",
 			 file);
 	else
 		close(fd);
 }
 
-bool multipath_is_held(const struct path *path)
+bool multipath_path_is_excluded(const struct path *path)
 {
 	char file[sizeof(HELD_DIR) + PATH_NAME_SIZE];
 
@@ -114,20 +114,20 @@ bool multipath_is_held(const struct path *path)
 	return !access(file, F_OK);
 }
 
-bool multipath_remove_and_hold(const struct path *path)
+bool multipath_exclude_path(const struct path *path)
 {
 	char prefix[PATH_NAME_SIZE + 1], rest[LINE_SIZE], map[PATH_NAME_SIZE];
 
 	/* Remove the path even if it is in no map, or each map reload would try to add it. */
 	snprintf(prefix, sizeof(prefix), "%s:", path->name);
 	if (multipathd_query(prefix, rest, "show paths raw format %%d:")) {
-		multipath_mark_held(path);
+		multipath_mark_path_excluded(path);
 		if (multipathd_query("ok", rest, "del path %s", path->name))
 			log_text(LOG_WARNING,
 				 "%s: removed from multipath until the path has a reservation key",
 				 path->name);
 	}
-	if (!path_find_map(path, map))
+	if (!path_find_multipath_map(path, map))
 		return true;
 	log_text(LOG_ERR, "%s: multipathd did not remove the path from %s; is it running?",
 		 path->name, map);
@@ -156,7 +156,7 @@ void multipath_restore_paths(bool (*must_stay)(const struct path *path))
 	if (glob(HELD_DIR "/*", 0, NULL, &files))
 		return;
 	for (size_t i = 0; i < files.gl_pathc; i++) {
-		if (path_read(&path, basename(files.gl_pathv[i]))) {
+		if (path_init_from_sysfs(&path, basename(files.gl_pathv[i]))) {
 			if (must_stay(&path))
 				continue;
 			if (!add_to_multipath(&path)) {

@@ -20,23 +20,23 @@
 #define UDEV_RULES	"61-vcs-reserve.rules"
 
 /*
- * Size of the cache in disk_query_persistence(), which is indexed by disk ID. Collisions are rare,
- * because a cluster has fewer disks and their IDs are mostly consecutive.
+ * Size of the cache in disk_query_key_persistence(), which is indexed by disk ID. Collisions are
+ * rare, because a cluster has fewer disks and their IDs are mostly consecutive.
  */
 #define CACHE_SIZE	128
 
 #define PROBLEM_IOPOLICY \
 	"one failed path could stop lease renewal; set the iopolicy of its NVMe subsystem to round-robin"
 #define PROBLEM_UDEV \
-	"multipath could use a new path that has no key; install or unmask udev's " UDEV_RULES
+	"multipath could use a new path before it has a reservation key; install or unmask udev's " UDEV_RULES
 #define PROBLEM_VOLATILE \
-	"a power loss erases its reservation (no APTPL), and this node has no watchdog, so it could write after a fence"
+	"the disk loses its reservation on power loss (no APTPL), so this node, which has no watchdog, could write after being fenced"
 
 /*
  * Returns 1 if the keys on the disk behind @path survive a power loss, 0 if they do not, or a
  * negative errno.
  */
-static int path_query_persistence(const struct path *path)
+static int path_query_key_persistence(const struct path *path)
 {
 	const struct transport *transport = path_transport(path);
 	int ret, fd = transport->open(path->name);
@@ -49,10 +49,10 @@ static int path_query_persistence(const struct path *path)
 }
 
 /*
- * Like path_query_persistence(), for the disk @id. A command on an unresponsive path blocks the
+ * Like path_query_key_persistence(), for the disk @id. A command on an unresponsive path blocks the
  * daemon, so the disk's answer is cached until this node joins the cluster again.
  */
-static int disk_query_persistence(uint64_t id, const struct path_list *paths)
+static int disk_query_key_persistence(uint64_t id, const struct path_list *paths)
 {
 	static struct {
 		uint64_t id;
@@ -66,7 +66,7 @@ static int disk_query_persistence(uint64_t id, const struct path_list *paths)
 	entry->id = id;
 	for_each_path(path, paths)
 		if (entry->persistence < 0 && entry->persistence != -EOPNOTSUPP)
-			entry->persistence = path_query_persistence(path);
+			entry->persistence = path_query_key_persistence(path);
 	return entry->persistence;
 }
 
@@ -85,7 +85,7 @@ static bool udev_rules_are_enabled(void)
 	return false;
 }
 
-static bool is_lio(const struct path *path)
+static bool path_is_on_lio_target(const struct path *path)
 {
 	char vendor[sizeof(LIO_VENDOR)];
 
@@ -107,10 +107,10 @@ static const char *find_multipathing_problem(const struct path_list *paths)
 			   paths->paths->name) && strcmp(policy, "round-robin"))
 		return PROBLEM_IOPOLICY;
 	for_each_path(path, paths)
-		if (path_find_map(path, map))
+		if (path_find_multipath_map(path, map))
 			return udev_rules_are_enabled() ? multipath_check_settings(map) :
 							  PROBLEM_UDEV;
-	return paths->nr > 1 ? "it has several paths but no multipath device; see multipath -ll" :
+	return paths->nr > 1 ? "the disk has several paths but no multipath device; see multipath -ll" :
 			       NULL;
 }
 
@@ -129,12 +129,12 @@ const char *setup_find_error(const struct vcs_reserve_disk *disk, const struct p
 	}
 	if (!paths->nr)
 		return "disk not found on this host; check the login to the storage target";
-	if (is_lio(paths->paths) && !trust_lio)
+	if (path_is_on_lio_target(paths->paths) && !trust_lio)
 		return "LIO targets do not abort the writes of a fenced node; see vcs-pathd(8)";
 	problem = find_multipathing_problem(paths);
 	if (problem)
 		return problem;
-	switch (disk_query_persistence(disk->id, paths)) {
+	switch (disk_query_key_persistence(disk->id, paths)) {
 	case -EBADE:
 		return "another host holds a SCSI-2 reservation on the disk; release it there";
 	case -EOPNOTSUPP:
@@ -156,8 +156,8 @@ const char *setup_find_warning(const struct vcs_reserve_disk *disk, const struct
 {
 	char votes[16];
 
-	if (!disk_query_persistence(disk->id, paths))
-		return "a power loss erases its keys (no APTPL), which reboots all nodes";
+	if (!disk_query_key_persistence(disk->id, paths))
+		return "the disk loses its keys on power loss (no APTPL), which would reboot all nodes";
 	/*
 	 * With two nodes and one SCSI path, the lease is not renewed during a fence. The
 	 * outstanding PREEMPT keeps vcs_reserve from probing the only path, and the surviving node
@@ -166,6 +166,6 @@ const char *setup_find_warning(const struct vcs_reserve_disk *disk, const struct
 	file_read_line(votes, sizeof(votes), "/sys/cluster/%s/expected_votes", disk->cluster);
 	if (!strcmp(votes, "2") && disk->key & VCS_RESERVE_KEY_LEASE && paths->nr == 1 &&
 	    !paths->paths->is_nvme)
-		return "with two nodes and one path, a slow fence reboots both nodes; add a path";
+		return "with two nodes and one path, a slow PREEMPT lets the survivor's lease expire, so both nodes reboot; add a path";
 	return NULL;
 }

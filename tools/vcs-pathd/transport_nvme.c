@@ -73,7 +73,7 @@ static int status_to_errno(int status)
 	return status ? -EIO : 0;
 }
 
-static int nvme_can_persist(int fd)
+static int nvme_supports_ptpl(int fd)
 {
 	uint8_t reply[IDENTIFY_LEN];
 	struct nvme_passthru_cmd command = {
@@ -174,7 +174,7 @@ static int nvme_preempt(int fd, uint64_t key, uint64_t victim)
 
 const struct transport nvme_transport = {
 	.open = nvme_open,
-	.can_persist = nvme_can_persist,
+	.can_persist = nvme_supports_ptpl,
 	.read_keys = nvme_read_keys,
 	.register_key = nvme_register_key,
 	.reserve = nvme_reserve,

@@ -25,7 +25,7 @@ struct read_keys_reply {
  * identifier and so cannot be checked. The WWID in sysfs is from the last scan, and the array may
  * have reassigned the LUN since then.
  */
-static bool scsi_path_leads_to_disk(int fd, const char *wwid)
+static bool scsi_path_matches_wwid(int fd, const char *wwid)
 {
 	uint8_t page[VPD_PAGE_LEN], designator[16];
 	size_t len = 0;
@@ -43,7 +43,7 @@ static bool scsi_path_leads_to_disk(int fd, const char *wwid)
 	return memmem(page, sizeof(page), designator, len);
 }
 
-static int scsi_can_persist(int fd)
+static int scsi_supports_aptpl(int fd)
 {
 	uint8_t reply[CAPABILITIES_LEN];
 	int len = scsi_pr_in(fd, SCSI_PR_REPORT_CAPABILITIES, reply, sizeof(reply));
@@ -101,8 +101,8 @@ static int scsi_preempt(int fd, uint64_t key, uint64_t victim)
 
 const struct transport scsi_transport = {
 	.open = scsi_pr_open,
-	.leads_to = scsi_path_leads_to_disk,
-	.can_persist = scsi_can_persist,
+	.leads_to = scsi_path_matches_wwid,
+	.can_persist = scsi_supports_aptpl,
 	.read_keys = scsi_read_keys,
 	.register_key = scsi_register_key,
 	.reserve = scsi_reserve,

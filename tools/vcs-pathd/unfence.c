@@ -75,7 +75,7 @@ static bool check_command_result(struct attempt *attempt, int err)
 		return attempt_fail(attempt,
 				    "the array has no room for another registration; use fewer paths");
 	case -E2BIG:
-		return attempt_fail(attempt, "the disk has more than %d keys; remove some paths",
+		return attempt_fail(attempt, "the disk has more than %d registered keys; remove some paths",
 				    VCS_RESERVE_KEYS_MAX);
 	default:
 		return attempt_fail(attempt, "a reservation command failed on %s; retrying",
@@ -123,7 +123,7 @@ static bool check_key_owner(struct attempt *attempt, uint64_t key)
 				    nodeid, disk->cluster, (unsigned long long)key);
 	if (attempt->nodes.has_nodelist && !find_node(&attempt->nodes, nodeid))
 		return attempt_fail(attempt,
-				    "node ID %u of another cluster named %s has registered key %#llx",
+				    "node ID %u of another cluster that is also named %s has registered key %#llx",
 				    nodeid, disk->cluster, (unsigned long long)key);
 	/* The disk counts must match, or one node would fence on only some of the disks (R3). */
 	if (!(disk->flags & VCS_RESERVE_DISK_LIST_AGREED) && diff & VCS_RESERVE_KEY_DISKS)
@@ -137,7 +137,7 @@ static bool check_key_owner(struct attempt *attempt, uint64_t key)
  * Check all keys in @attempt->list. The nodes are queried after the keys have been read, so that
  * the key of a node that has just joined is recognized.
  */
-static bool check_keys(struct attempt *attempt)
+static bool check_all_key_owners(struct attempt *attempt)
 {
 	int err = query_node_set(&attempt->nodes, attempt->disk->cluster);
 
@@ -161,7 +161,7 @@ static bool node_has_key(const struct attempt *attempt, uint32_t nodeid)
  * Fail if a member that joined before this node has no key on the disk, because taking the
  * reservation would block that member's writes.
  */
-static bool check_older_member_keys(struct attempt *attempt)
+static bool check_older_members_have_keys(struct attempt *attempt)
 {
 	const struct node_set *set = &attempt->nodes;
 	const struct node *node, *self = find_node(set, key_nodeid(attempt->disk->key));
@@ -207,7 +207,7 @@ static bool wait_for_majority_confirmation(struct attempt *attempt, int device,
 	if (errno == ENOLINK)
 		return attempt_fail(attempt, "waiting for quorum");
 	if (errno == EBUSY)
-		return attempt_fail(attempt, "waiting for commands on a removed path to time out");
+		return attempt_fail(attempt, "waiting for outstanding commands on a removed disk path to time out");
 	return attempt_fail(attempt, "vcs_reserve cannot use %s: %m; retrying",
 			    attempt->path->name);
 }
@@ -262,7 +262,7 @@ static bool check_path_has_key(struct attempt *attempt)
 	if (attempt->result == UNFENCE_FAILED)
 		return false;
 	return attempt_fail(attempt,
-			    "an interrupted attempt left the key on another path; restore that path, or leave the cluster and join again");
+			    "unfencing was interrupted after it registered this node's reservation key on another path; restore that path, or leave and rejoin the cluster");
 }
 
 /*
@@ -312,7 +312,7 @@ static bool preempt_stale_keys(struct attempt *attempt)
 	return true;
 }
 
-static bool reserve_disk(struct attempt *attempt)
+static bool send_reserve_command(struct attempt *attempt)
 {
 	return check_command_result(attempt,
 				    attempt->transport->reserve(attempt->fd, attempt->disk->key));
@@ -324,21 +324,23 @@ static bool reserve_disk(struct attempt *attempt)
  */
 static bool take_reservation(struct attempt *attempt)
 {
-	if (!read_keys(attempt) || !check_keys(attempt) || !check_preempt_supported(attempt) ||
-	    !reserve_disk(attempt))
+	if (!read_keys(attempt) || !check_all_key_owners(attempt) ||
+	    !check_preempt_supported(attempt) || !send_reserve_command(attempt))
 		return false;
 	/*
 	 * Repeat RESERVE after preempting stale keys, to verify that this path still has access. An
 	 * unpatched LIO target revokes the access when it removes the key of an earlier session.
 	 */
-	return !find_stale_key(attempt) || (preempt_stale_keys(attempt) && reserve_disk(attempt));
+	return !find_stale_key(attempt) ||
+	       (preempt_stale_keys(attempt) && send_reserve_command(attempt));
 }
 
 static void unfence_through_path(struct attempt *attempt, int device, bool is_first_disk)
 {
 	bool has_key;
 
-	if (!check_keys(attempt) || (is_first_disk && !check_older_member_keys(attempt)) ||
+	if (!check_all_key_owners(attempt) ||
+	    (is_first_disk && !check_older_members_have_keys(attempt)) ||
 	    !wait_for_majority_confirmation(attempt, device, VCS_RESERVE_BEGIN_UNFENCE))
 		return;
 	attempt->key_is_new = false;
@@ -366,12 +368,12 @@ static bool check_path_identity(struct attempt *attempt)
 	if (path_is_unchanged(path) &&
 	    (!transport->leads_to || transport->leads_to(attempt->fd, path->wwid)))
 		return true;
-	return attempt_fail(attempt, "%s does not respond, or now leads to another disk",
+	return attempt_fail(attempt, "%s does not respond, or now maps to a different disk",
 			    path->name);
 }
 
 /* Open @path and read the keys through it. */
-static bool attempt_open_path(struct attempt *attempt, const struct path *path)
+static bool open_path_and_read_keys(struct attempt *attempt, const struct path *path)
 {
 	attempt->path = path;
 	attempt->transport = path_transport(path);
@@ -394,7 +396,7 @@ enum unfence_result disk_unfence(int device, const struct vcs_reserve_disk *disk
 	attempt_fail(&attempt, "the disk does not respond");
 	/* Try all paths, because one may report the keys but reject the other commands. */
 	for_each_path(path, paths) {
-		if (!attempt_open_path(&attempt, path))
+		if (!open_path_and_read_keys(&attempt, path))
 			continue;
 		unfence_through_path(&attempt, device, is_first_disk);
 		close(attempt.fd);

@@ -46,7 +46,7 @@ static atomic_bool test_requested;
 /* Returns "" if the watchdog is running, otherwise the reason why it is not. */
 static const char *ensure_watchdog_running(void)
 {
-	const char *problem = "a virtual watchdog is paused along with its virtual machine";
+	const char *problem = "this host is a virtual machine, and pausing it would also pause its watchdog";
 
 	if (watchdog < 0 && !is_virtual)
 		watchdog = watchdog_start(&problem);
@@ -68,7 +68,7 @@ static void answer_watchdog_request(int device)
  * The other nodes rely on the watchdog to reset this node when its lease expires, so this node must
  * not keep running without a watchdog.
  */
-static void ping_or_reboot(void)
+static void ping_watchdog_or_reboot(void)
 {
 	if (!*ensure_watchdog_running() && !ioctl(watchdog, WDIOC_KEEPALIVE, 0))
 		return;
@@ -117,7 +117,7 @@ static void run_watchdog_loop(int device, int signals)
 		/* Do not sleep between this check and the ping, or the lease could expire. */
 		lease = ioctl(device, VCS_RESERVE_GET_LEASE);
 		if (lease == VCS_RESERVE_LEASE_FRESH) {
-			ping_or_reboot();
+			ping_watchdog_or_reboot();
 			if (testing)
 				test_watchdog();
 		} else if (lease == VCS_RESERVE_LEASE_REQUESTED) {
@@ -137,7 +137,7 @@ static void run_watchdog_loop(int device, int signals)
 		stopping = true;
 		if (lease != VCS_RESERVE_LEASE_NONE)
 			log_text(LOG_WARNING,
-				 "exiting would reset this node; waiting until it has left the cluster");
+				 "not exiting until this node has left the cluster, because the watchdog would reset the node");
 	}
 }
 
@@ -163,7 +163,7 @@ int main(int argc, char **argv)
 		errx(1, "another vcs-watchdogd is running");
 	is_virtual = host_is_virtual(type, sizeof(type));
 	daemon_init("vcs-watchdogd", foreground);
-	daemon_protect();
+	daemon_protect_from_starvation();
 	signal(SIGUSR1, on_test_signal);
 	sd_notify(0, "READY=1");
 	run_watchdog_loop(device, daemon_open_signalfd(false));

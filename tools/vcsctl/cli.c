@@ -51,7 +51,7 @@ int vcsctl_fail(enum vcsctl_exit code, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	text_clean(text);
+	text_sanitize(text);
 	print_error(code, NULL, text);
 	return code;
 }
@@ -119,7 +119,7 @@ void vcsctl_usage(const struct vcsctl *ctl, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	text_clean(text);
+	text_sanitize(text);
 	print_error(VCSCTL_USAGE, ctl->cmd->name, text);
 	fprintf(stderr, "usage: vcsctl %s%s%s\n", ctl->cmd->name,
 		*ctl->cmd->args ? " " : "", ctl->cmd->args);

@@ -10,7 +10,7 @@ static json_t *expand_node_names(struct vcsctl *ctl, const char *cluster, json_t
 	size_t i;
 
 	json_array_foreach(messages, i, message)
-		node_expand_all_references(ctl, cluster, message);
+		node_expand_names_in_message(ctl, cluster, message);
 	return messages;
 }
 
@@ -45,6 +45,6 @@ json_t *vcsctl_get_cluster(struct vcsctl *ctl, const char *cluster, struct vcs_e
 	json_t *object = vcsctl_get_cluster_raw(ctl, cluster, e);
 
 	if (object)
-		node_expand_all_references(ctl, cluster, object);
+		node_expand_names_in_message(ctl, cluster, object);
 	return object;
 }

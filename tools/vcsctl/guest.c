@@ -25,7 +25,7 @@ static const char *guest_error_text(struct vcsctl *ctl, json_t *response)
 	const char *cluster = vcs_json_str(guest_list, "cluster");
 
 	if (*cluster)
-		node_expand_references(ctl, cluster, response, "error");
+		node_expand_names_in_field(ctl, cluster, response, "error");
 	json_decref(guest_list);
 	return vcs_json_str(response, "error");
 }
@@ -87,8 +87,8 @@ void guest_list_add_host_names(struct vcsctl *ctl, json_t *guest_list)
 	json_array_foreach(json_object_get(guest_list, "guests"), i, object) {
 		node_set_json_name(ctl, cluster, object, "host", "host_name");
 		node_set_json_name(ctl, cluster, object, "prefer", "prefer_name");
-		node_expand_references(ctl, cluster, object, "placement_reason");
-		node_expand_references(ctl, cluster, object, "message");
+		node_expand_names_in_field(ctl, cluster, object, "placement_reason");
+		node_expand_names_in_field(ctl, cluster, object, "message");
 	}
 	json_array_foreach(json_object_get(guest_list, "hosts"), i, object)
 		node_set_json_name(ctl, cluster, object, "nodeid", "name");
@@ -415,7 +415,7 @@ static void print_drain_progress(struct vcsctl *ctl, const json_t *first, const 
 			guest_print(ctl, now, cur);
 	}
 	if (vcs_json_true(now, "recovering") && json_field_differs(before, now, "recovering"))
-		puts("waiting for a host to join or leave; see \"vcsctl listener list\"");
+		puts("waiting for a membership change to complete; see \"vcsctl listener list\"");
 }
 
 static const char *local_host_unavailable_reason(const json_t *guest_list)
@@ -460,7 +460,8 @@ static int find_unmigratable_guests(struct vcsctl *ctl, json_t *immobile)
 			continue;
 		name = vcs_json_str(guest, "guest");
 		reply = guestd_request("check-migration", name, 0);
-		node_expand_references(ctl, vcs_json_str(guest_list, "cluster"), reply, "error");
+		node_expand_names_in_field(ctl, vcs_json_str(guest_list, "cluster"), reply,
+					   "error");
 		if (!reply)
 			ret = vcsctl_fail(VCSCTL_ERROR,
 					  "not drained: vcs-guestd could not check whether %s can migrate: %m",
@@ -559,7 +560,7 @@ static int check_quorum_after_leave(struct vcsctl *ctl, const char *name)
 	json_t *cluster = vcsctl_get_cluster(ctl, name, &e);
 	json_t *self = cluster ? vcsctl_get_member(ctl, name, vcs_json_int(cluster, "local_node")) :
 				 NULL;
-	int64_t remaining = self ? vcsctl_votes_if_quorum_lost(ctl, cluster, self) : -1;
+	int64_t remaining = self ? vcsctl_votes_left_if_quorum_lost(ctl, cluster, self) : -1;
 	int ret = VCSCTL_OK;
 
 	if (remaining >= 0)
@@ -592,8 +593,8 @@ static int check_next_kernel_has_modules(bool forced)
  * The cluster-wide lock serializes drains. Otherwise, two nodes could each pass the quorum check,
  * and the cluster could lose quorum when both leave.
  */
-static int lock_drain_and_check_quorum(struct vcsctl *ctl, const char *cluster,
-				       struct cluster_lock *lock)
+static int take_drain_lock_and_check_quorum(struct vcsctl *ctl, const char *cluster,
+					    struct cluster_lock *lock)
 {
 	int ret;
 
@@ -650,7 +651,7 @@ static int drain_main(struct vcsctl *ctl, int argc, char **argv)
 	cluster = vcsctl_cluster_arg(ctl, argc, argv, 0);
 	ret = check_next_kernel_has_modules(forced);
 	if (!ret && !forced)
-		ret = lock_drain_and_check_quorum(ctl, cluster, &lock);
+		ret = take_drain_lock_and_check_quorum(ctl, cluster, &lock);
 	ret = ret ?: drain_host(ctl, cluster, forced);
 	release_drain_lock(ctl, cluster, &lock);
 	ret = ret ?: vcsctl_leave(ctl, cluster);

@@ -12,7 +12,7 @@ void vcsctl_put(struct vcsctl *ctl, enum vcs_attr attr, const char *text)
 	vcs_client_put_string(ctl->client, attr, text);
 }
 
-void vcsctl_put_node(struct vcsctl *ctl, uint32_t nodeid, const char *label)
+void vcsctl_put_nodeid(struct vcsctl *ctl, uint32_t nodeid, const char *label)
 {
 	vcsctl_save_attr_text(VCS_A_NODEID, label);
 	vcs_client_put_u32(ctl->client, VCS_A_NODEID, nodeid);

@@ -38,7 +38,7 @@ void vcsctl_save_attr_text(enum vcs_attr attr, const char *text)
 	attr_texts[attr] = text;
 }
 
-const char *vcsctl_attr_text(enum vcs_attr attr)
+const char *vcsctl_saved_attr_text(enum vcs_attr attr)
 {
 	return attr_texts[attr] ?: "";
 }
@@ -53,7 +53,7 @@ static size_t translate_attr_prefix(const char *text, char *buf, size_t len)
 		n = strlen(uapi_subjects[i].kernel);
 		if (strncmp(text, uapi_subjects[i].kernel, n) || (text[n] != ':' && text[n] != ' '))
 			continue;
-		value = vcsctl_attr_text(uapi_subjects[i].attr);
+		value = vcsctl_saved_attr_text(uapi_subjects[i].attr);
 		if (*value && uapi_subjects[i].attr == VCS_A_NODEID)
 			snprintf(buf, len, "%.128s", value);
 		else

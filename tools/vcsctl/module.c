@@ -171,7 +171,7 @@ const char *dlm_installed_version(const char *release)
 	return version;
 }
 
-const char *dlm_build_error(const char *release)
+const char *dlm_build_error_text(const char *release)
 {
 	static char error[400];
 

@@ -34,6 +34,6 @@ bool dlm_package_is_installed(void);
 const char *dlm_loaded_version(void);
 const char *dlm_installed_version(const char *release);
 /* Explain why the patched DLM is not installed for @release, and how to fix that. */
-const char *dlm_build_error(const char *release);
+const char *dlm_build_error_text(const char *release);
 
 #endif

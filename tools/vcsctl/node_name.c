@@ -66,13 +66,13 @@ static void known_node_set_name(struct known_node *node, const char *name)
 	if (!name || !*name)
 		return;
 	snprintf(node->name, sizeof(node->name), "%s", name);
-	text_clean(node->name);
+	text_sanitize(node->name);
 	strcpy(node->label, node->name);
 	snprintf(node->label_with_id, sizeof(node->label_with_id), "%s (ID %u)", node->name,
 		 node->nodeid);
 }
 
-static void directory_add_conf(struct node_directory *dir, const struct conf *conf)
+static void name_cache_add_conf(struct node_directory *dir, const struct conf *conf)
 {
 	const struct conf_node *from;
 	struct known_node *node;
@@ -103,8 +103,8 @@ static uint32_t find_conflicting_id(const struct nodelist *nodelist, const struc
 	return other;
 }
 
-static void directory_add_nodelist(struct node_directory *dir, const struct nodelist *nodelist,
-				   const struct conf *conf)
+static void name_cache_add_nodelist(struct node_directory *dir, const struct nodelist *nodelist,
+				    const struct conf *conf)
 {
 	const struct nodelist_entry *from;
 	struct known_node *node;
@@ -123,7 +123,7 @@ static void directory_add_nodelist(struct node_directory *dir, const struct node
 			find_conflicting_id(nodelist, &conf->nodes[i]);
 }
 
-static void directory_add_corosync_node(void *dir, const struct corosync_node *section)
+static void name_cache_add_corosync_node(void *dir, const struct corosync_node *section)
 {
 	struct known_node *node =
 		*section->name ? known_node_get_or_add(dir, section->nodeid) : NULL;
@@ -136,7 +136,7 @@ static void directory_add_corosync_node(void *dir, const struct corosync_node *s
  * Take node names from corosync.conf only with the userbridge provider. With any other provider,
  * the file is left over from a migration from corosync, and its node IDs may be wrong.
  */
-static void directory_add_corosync_conf(struct vcsctl *ctl, struct node_directory *dir)
+static void name_cache_add_corosync_conf(struct vcsctl *ctl, struct node_directory *dir)
 {
 	FILE *file = fopen(COROSYNC_CONF_PATH, "re");
 	struct vcs_error e;
@@ -146,12 +146,12 @@ static void directory_add_corosync_conf(struct vcsctl *ctl, struct node_director
 		return;
 	cluster = vcsctl_get_cluster_raw(ctl, dir->cluster, &e);
 	if (!strcmp(vcs_json_str(cluster, "provider"), "userbridge"))
-		corosync_conf_walk_nodes(file, directory_add_corosync_node, dir);
+		corosync_conf_walk_nodes(file, name_cache_add_corosync_node, dir);
 	json_decref(cluster);
 	fclose(file);
 }
 
-static void directory_load(struct vcsctl *ctl, struct node_directory *dir)
+static void name_cache_load(struct vcsctl *ctl, struct node_directory *dir)
 {
 	char error[INI_FILE_ERROR_MAX];
 	struct nodelist nodelist;
@@ -164,17 +164,17 @@ static void directory_load(struct vcsctl *ctl, struct node_directory *dir)
 			conf_free(&conf);
 	}
 	snprintf(dir->cluster, sizeof(dir->cluster), "%s", *conf.cluster ? conf.cluster : dir->key);
-	directory_add_conf(dir, &conf);
+	name_cache_add_conf(dir, &conf);
 	if (!vcsctl_connect(ctl, &e)) {
 		if (!nodelist_get(ctl, dir->cluster, &nodelist))
-			directory_add_nodelist(dir, &nodelist, &conf);
+			name_cache_add_nodelist(dir, &nodelist, &conf);
 		nodelist_free(&nodelist);
-		directory_add_corosync_conf(ctl, dir);
+		name_cache_add_corosync_conf(ctl, dir);
 	}
 	conf_free(&conf);
 }
 
-static struct node_directory *node_directory_get(struct vcsctl *ctl, const char *cluster)
+static struct node_directory *name_cache_get(struct vcsctl *ctl, const char *cluster)
 {
 	struct node_directory *dir;
 
@@ -185,25 +185,25 @@ static struct node_directory *node_directory_get(struct vcsctl *ctl, const char 
 	dir->key = exit_if_out_of_memory(strdup(cluster));
 	dir->next = ctl->node_directories;
 	ctl->node_directories = dir;
-	directory_load(ctl, dir);
+	name_cache_load(ctl, dir);
 	return dir;
 }
 
 const char *node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
-	const char *name = known_node_get_or_add(node_directory_get(ctl, cluster), nodeid)->name;
+	const char *name = known_node_get_or_add(name_cache_get(ctl, cluster), nodeid)->name;
 
 	return *name ? name : NULL;
 }
 
 const char *node_label(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
-	return known_node_get_or_add(node_directory_get(ctl, cluster), nodeid)->label;
+	return known_node_get_or_add(name_cache_get(ctl, cluster), nodeid)->label;
 }
 
 const char *node_label_with_id(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
-	return known_node_get_or_add(node_directory_get(ctl, cluster), nodeid)->label_with_id;
+	return known_node_get_or_add(name_cache_get(ctl, cluster), nodeid)->label_with_id;
 }
 
 void node_set_json_name(struct vcsctl *ctl, const char *cluster, json_t *object,
@@ -231,8 +231,8 @@ void node_set_json_names(struct vcsctl *ctl, const char *cluster, json_t *array,
  * closing brace. If the list is truncated, its last ID may have lost digits and denote the wrong
  * node, so print "..." instead.
  */
-static const char *print_referenced_nodes(struct vcsctl *ctl, const char *cluster, const char *ids,
-					  FILE *out)
+static const char *print_names_for_node_ids(struct vcsctl *ctl, const char *cluster,
+					    const char *ids, FILE *out)
 {
 	unsigned long nodeid;
 	char *end;
@@ -252,8 +252,8 @@ static const char *print_referenced_nodes(struct vcsctl *ctl, const char *cluste
 	return ids;
 }
 
-void node_expand_references(struct vcsctl *ctl, const char *cluster, json_t *object,
-			    const char *key)
+void node_expand_names_in_field(struct vcsctl *ctl, const char *cluster, json_t *object,
+				const char *key)
 {
 	const char *text = vcs_json_str(object, key), *reference;
 	char *expanded;
@@ -265,8 +265,8 @@ void node_expand_references(struct vcsctl *ctl, const char *cluster, json_t *obj
 	out = exit_if_out_of_memory(open_memstream(&expanded, &size));
 	while ((reference = strstr(text, REFERENCE_PREFIX))) {
 		fwrite(text, 1, reference - text, out);
-		text = print_referenced_nodes(ctl, cluster, reference + strlen(REFERENCE_PREFIX),
-					      out);
+		text = print_names_for_node_ids(ctl, cluster, reference + strlen(REFERENCE_PREFIX),
+						out);
 	}
 	fputs(text, out);
 	fclose(out);
@@ -274,12 +274,12 @@ void node_expand_references(struct vcsctl *ctl, const char *cluster, json_t *obj
 	free(expanded);
 }
 
-void node_expand_all_references(struct vcsctl *ctl, const char *cluster, json_t *message)
+void node_expand_names_in_message(struct vcsctl *ctl, const char *cluster, json_t *message)
 {
 	cluster = cluster ?: vcs_json_str(message, "cluster");
-	node_expand_references(ctl, cluster, message, "reason");
-	node_expand_references(ctl, cluster, message, "quorum_reason");
-	node_expand_references(ctl, cluster, message, "text");
+	node_expand_names_in_field(ctl, cluster, message, "reason");
+	node_expand_names_in_field(ctl, cluster, message, "quorum_reason");
+	node_expand_names_in_field(ctl, cluster, message, "text");
 }
 
 void node_name_cache_clear(struct vcsctl *ctl)
@@ -303,7 +303,7 @@ struct matches {
 	uint32_t first, second;
 };
 
-static void matches_add(struct matches *matches, uint32_t nodeid)
+static void record_matching_node(struct matches *matches, uint32_t nodeid)
 {
 	if (!matches->first)
 		matches->first = nodeid;
@@ -333,11 +333,11 @@ static void match_nodes_by_address(struct vcsctl *ctl, const struct node_directo
 
 	for (node = dir->nodes; node; node = node->next)
 		if (!node->is_tombstone && !strcmp(node->address, address))
-			matches_add(matches, node->nodeid);
+			record_matching_node(matches, node->nodeid);
 	json_array_foreach(members, i, member)
 		if (normalize_address(vcs_json_str(member, "address"), other) &&
 		    !strcmp(other, address))
-			matches_add(matches, vcs_json_int(member, "nodeid"));
+			record_matching_node(matches, vcs_json_int(member, "nodeid"));
 	json_decref(members);
 }
 
@@ -358,22 +358,22 @@ static void match_nodes_by_name(const struct node_directory *dir, const char *te
 	for (node = dir->nodes; node; node = node->next) {
 		if (node->is_tombstone || !known_node_has_name(node, text))
 			continue;
-		matches_add(matches, node->nodeid);
+		record_matching_node(matches, node->nodeid);
 		/* The name is ambiguous if NAME.conf and the nodelist disagree on the ID. */
 		if (node->conflicting_id)
-			matches_add(matches, node->conflicting_id);
+			record_matching_node(matches, node->conflicting_id);
 	}
 }
 
 int node_resolve(struct vcsctl *ctl, const char *cluster, const char *text, uint32_t *nodeid)
 {
-	struct node_directory *dir = node_directory_get(ctl, cluster);
+	struct node_directory *dir = name_cache_get(ctl, cluster);
 	struct matches matches = { 0 };
 	char address[INET6_ADDRSTRLEN];
 	uint32_t number;
 
 	if (text_parse_u32(text, 1, UINT32_MAX, &number))
-		matches_add(&matches, number);
+		record_matching_node(&matches, number);
 	if (normalize_address(text, address))
 		match_nodes_by_address(ctl, dir, address, &matches);
 	else
@@ -390,10 +390,10 @@ int node_resolve(struct vcsctl *ctl, const char *cluster, const char *text, uint
 	return VCSCTL_OK;
 }
 
-int node_prompt_confirm(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *verb,
-			const char *done)
+int prompt_to_confirm_node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
+				const char *verb, const char *done)
 {
-	const struct known_node *node = known_node_get_or_add(node_directory_get(ctl, cluster),
+	const struct known_node *node = known_node_get_or_add(name_cache_get(ctl, cluster),
 							      nodeid);
 	char line[NAME_SIZE + 2], prompt[64], id[16];
 	const char *input;

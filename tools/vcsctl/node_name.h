@@ -29,13 +29,13 @@ void node_set_json_names(struct vcsctl *ctl, const char *cluster, json_t *array,
  * The kernel and the daemons know only node IDs, so their texts refer to nodes as "{node 2}" or
  * "{node 2,3}". Replace these references in the string @object[@key] with node_label().
  */
-void node_expand_references(struct vcsctl *ctl, const char *cluster, json_t *object,
-			    const char *key);
+void node_expand_names_in_field(struct vcsctl *ctl, const char *cluster, json_t *object,
+				const char *key);
 /*
- * Apply node_expand_references() to all texts in a message from the kernel. @cluster may be NULL if
- * @message contains the cluster name.
+ * Apply node_expand_names_in_field() to all texts in a message from the kernel. @cluster may be
+ * NULL if @message contains the cluster name.
  */
-void node_expand_all_references(struct vcsctl *ctl, const char *cluster, json_t *message);
+void node_expand_names_in_message(struct vcsctl *ctl, const char *cluster, json_t *message);
 /* Clear the name cache, so that new nodes are found. This frees all strings returned so far. */
 void node_name_cache_clear(struct vcsctl *ctl);
 
@@ -50,7 +50,7 @@ int node_resolve(struct vcsctl *ctl, const char *cluster, const char *text, uint
  * Ask the user to confirm an action by typing the node's name or ID. @verb and @done describe the
  * action in messages, for example "fence it" and "fenced". Returns an exit code.
  */
-int node_prompt_confirm(struct vcsctl *ctl, const char *cluster, uint32_t nodeid, const char *verb,
-			const char *done);
+int prompt_to_confirm_node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
+				const char *verb, const char *done);
 
 #endif

@@ -283,7 +283,7 @@ int icmp_find_reachable(const struct conf_node *nodes, size_t nr)
 	return err;
 }
 
-bool icmp_address_replies(const struct link_addr *addr, int size)
+bool address_responds_to_ping(const struct link_addr *addr, int size)
 {
 	struct conf_node node = { .family = addr->family, .addr = addr->addr };
 	const struct conf target = { .nodes = &node, .nr_nodes = 1 };
@@ -502,7 +502,7 @@ static void dlm_responder_send_syn(int fd, const char *cluster)
 	vcs_client_close(client);
 	for (i = 0; i < probe.nr; i++)
 		if (ip_address_equal(&probe.nodes[i].addr, &from) &&
-		    !reach_probe(&probe.local_addr, &probe.nodes[i], 1, 1))
+		    !tcp_probe_reachability(&probe.local_addr, &probe.nodes[i], 1, 1))
 			tagged_ping_send(&probe.local_addr, &probe.nodes[i].addr, PING_SYN_SENT,
 					 NULL, 0);
 }

@@ -29,7 +29,7 @@ int icmp_probe_nodes(const struct conf *conf, struct icmp_probe *nodes);
  */
 int icmp_find_reachable(const struct conf_node *nodes, size_t nr);
 /* Returns true if @addr replies to an unfragmented ping of @size bytes, including headers. */
-bool icmp_address_replies(const struct link_addr *addr, int size);
+bool address_responds_to_ping(const struct link_addr *addr, int size);
 
 /*
  * Listen for one second for heartbeats sent to this host, which show that a running cluster lists

@@ -60,7 +60,7 @@ const char *vcsctl_cluster_arg(struct vcsctl *ctl, int argc, char **argv, int nr
 	return parse_cluster_arg(ctl, argc, argv, nr_other_args, false);
 }
 
-const char *vcsctl_cluster_arg_or_ended(struct vcsctl *ctl, int argc, char **argv)
+const char *vcsctl_cluster_arg_allow_left(struct vcsctl *ctl, int argc, char **argv)
 {
 	return parse_cluster_arg(ctl, argc, argv, 0, true);
 }
@@ -166,7 +166,8 @@ bool votes_reach_quorum(const json_t *cluster, int64_t votes, bool with_tie_brea
 	       (with_tie_breaker && 2 * votes == vcs_json_int(cluster, "expected_votes"));
 }
 
-int64_t vcsctl_votes_if_quorum_lost(struct vcsctl *ctl, const json_t *cluster, const json_t *node)
+int64_t vcsctl_votes_left_if_quorum_lost(struct vcsctl *ctl, const json_t *cluster,
+					 const json_t *node)
 {
 	int64_t remaining = vcs_json_int(cluster, "total_votes") - vcs_json_int(node, "votes");
 	uint32_t tie_breaker = vcs_json_int(cluster, "tie_breaker");

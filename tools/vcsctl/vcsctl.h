@@ -85,11 +85,11 @@ void vcsctl_put(struct vcsctl *ctl, enum vcs_attr attr, const char *text);
  * Add a node ID to the request, and remember @label for error messages. Get @label from
  * node_label() before calling vcsctl_begin_request(), because the lookup may send its own request.
  */
-void vcsctl_put_node(struct vcsctl *ctl, uint32_t nodeid, const char *label);
+void vcsctl_put_nodeid(struct vcsctl *ctl, uint32_t nodeid, const char *label);
 /* Record @text as the value to show when a kernel error names @attr. @text is not copied. */
 void vcsctl_save_attr_text(enum vcs_attr attr, const char *text);
 /* Returns the recorded value of @attr, or "". */
-const char *vcsctl_attr_text(enum vcs_attr attr);
+const char *vcsctl_saved_attr_text(enum vcs_attr attr);
 /* Send the request. Returns an exit code. */
 int vcsctl_send_request(struct vcsctl *ctl);
 void vcsctl_print_json(const json_t *value);
@@ -101,7 +101,7 @@ void vcsctl_print_json(const json_t *value);
  */
 const char *vcsctl_cluster_arg(struct vcsctl *ctl, int argc, char **argv, int nr_other_args);
 /* Like vcsctl_cluster_arg(), but if no cluster is joined, default to a cluster that was left. */
-const char *vcsctl_cluster_arg_or_ended(struct vcsctl *ctl, int argc, char **argv);
+const char *vcsctl_cluster_arg_allow_left(struct vcsctl *ctl, int argc, char **argv);
 
 /* Returns a netlink dump as a JSON array, or NULL with @e set. vcsctl_dump() exits on failure. */
 json_t *vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
@@ -139,7 +139,8 @@ json_t *vcsctl_get_member(struct vcsctl *ctl, const char *cluster, uint32_t node
 void vcsctl_put_incarnation(struct vcsctl *ctl, const json_t *object);
 const char *vcsctl_incarnation_text(const json_t *object);
 /* If quorum would be lost without @node, returns the remaining votes. Otherwise, returns -1. */
-int64_t vcsctl_votes_if_quorum_lost(struct vcsctl *ctl, const json_t *cluster, const json_t *node);
+int64_t vcsctl_votes_left_if_quorum_lost(struct vcsctl *ctl, const json_t *cluster,
+					 const json_t *node);
 /*
  * Whether a set of nodes with @votes would be quorate. @with_tie_breaker means that the set
  * includes the tie-breaker node.
@@ -205,7 +206,7 @@ static inline bool cluster_in_state(const json_t *cluster, const char *state)
 }
 
 /* Returns the "reason" of a cluster status or event. A member prefers "quorum_reason", if set. */
-static inline const char *cluster_reason(const json_t *update)
+static inline const char *cluster_state_reason(const json_t *update)
 {
 	const char *quorum_reason = vcs_json_str(update, "quorum_reason");
 

@@ -97,14 +97,14 @@ static void wait_on_message(const struct vcs_message *message, void *arg)
 		wait->gap = true;
 	wait->seq = seq;
 	if (!strcmp(vcs_json_str(event, "cluster"), wait->spec->cluster)) {
-		node_expand_all_references(wait->ctl, NULL, event);
+		node_expand_names_in_message(wait->ctl, NULL, event);
 		wait_dispatch_event(wait, event);
 	}
 	json_decref(event);
 }
 
 /* Pass the current cluster state to check(). A nonexistent cluster is reported as "left". */
-static void wait_poll_state(struct wait_state *wait)
+static void wait_check_cluster_state(struct wait_state *wait)
 {
 	struct vcs_error e;
 	json_t *cluster = vcsctl_get_cluster(wait->ctl, wait->spec->cluster, &e);
@@ -174,7 +174,7 @@ int vcsctl_wait(struct vcsctl *ctl, const struct vcsctl_wait_spec *spec)
 			wait.gap = true;
 		if (wait.code < 0 && wait.gap) {
 			wait.gap = false;
-			wait_poll_state(&wait);
+			wait_check_cluster_state(&wait);
 		}
 	} while (wait.code < 0 && wait_for_event(&wait, end));
 	return wait.code < 0 ? wait_fail_timeout(&wait) : wait.code;

@@ -18,7 +18,7 @@
 
 static struct dentry *debugfs_root;
 
-static int provider_show(struct seq_file *seq, void *unused)
+static int provider_status_show(struct seq_file *seq, void *unused)
 {
 	struct dentry *file = seq->file->f_path.dentry;
 	struct vcs_cluster *cluster = seq->private;
@@ -31,7 +31,7 @@ static int provider_show(struct seq_file *seq, void *unused)
 	debugfs_file_put(file);
 	return 0;
 }
-DEFINE_SHOW_ATTRIBUTE(provider);
+DEFINE_SHOW_ATTRIBUTE(provider_status);
 
 void vcs_debugfs_add(struct vcs_cluster *cluster)
 {
@@ -42,7 +42,7 @@ void vcs_debugfs_add(struct vcs_cluster *cluster)
 	scnprintf(name, sizeof(name), "%s@%u", cluster->name,
 		  vcs_cluster_net(cluster)->ns.inum);
 	cluster->debug = debugfs_create_file_unsafe(name, 0400, debugfs_root, cluster,
-						    &provider_fops);
+						    &provider_status_fops);
 }
 
 void vcs_debugfs_del(struct vcs_cluster *cluster)

@@ -107,7 +107,7 @@ static u32 copy_nodes(struct vcs_cluster *cluster, void *rows, u32 capacity)
 	u32 nr, i;
 
 	mutex_lock(&cluster->lock);
-	view = vcs_view_locked(cluster);
+	view = vcs_current_view_locked(cluster);
 	nr = view ? view->nr_members : 0;
 	for (i = 0; i < min(nr, capacity); i++) {
 		to[i].member = view->members[i];
@@ -182,7 +182,7 @@ const struct vcs_listing vcs_listener_listing = {
 };
 EXPORT_SYMBOL_IF_KUNIT(vcs_listener_listing);
 
-static u32 copy_groups(struct vcs_cluster *cluster, void *rows, u32 capacity)
+static u32 copy_group_members(struct vcs_cluster *cluster, void *rows, u32 capacity)
 {
 	u32 nr;
 
@@ -204,7 +204,7 @@ static const struct vcs_column group_columns[] = {
 
 const struct vcs_listing vcs_group_listing = {
 	.row_size = sizeof(struct vcs_group_info),
-	.copy = copy_groups,
+	.copy = copy_group_members,
 	.columns = group_columns,
 };
 

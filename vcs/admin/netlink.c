@@ -92,7 +92,7 @@ static int join_parse_nodes(struct genl_info *info, struct vcs_join_request *req
 	return count < 0 ? count : 0;
 }
 
-static int join_parse_and_submit(struct sk_buff *skb, struct genl_info *info)
+static int parse_request_and_join(struct sk_buff *skb, struct genl_info *info)
 {
 	struct vcs_join_request request = { 0 };
 	struct nlattr **attrs = info->attrs;
@@ -119,7 +119,7 @@ static int join_parse_and_submit(struct sk_buff *skb, struct genl_info *info)
 
 	err = join_parse_nodes(info, &request);
 	if (!err) {
-		err = vcs_cluster_join(genl_info_net(info), &request, bad_opt, sizeof(bad_opt));
+		err = __vcs_join_cluster(genl_info_net(info), &request, bad_opt, sizeof(bad_opt));
 		err = report_join_error(info, err, bad_opt);
 	}
 	kvfree(request.nodes);
@@ -144,7 +144,7 @@ int vcs_nl_join_doit(struct sk_buff *skb, struct genl_info *info)
 				    info->attrs, VCS_A_MAX, vcs_join_nl_policy,
 				    info->extack);
 	if (!err)
-		err = join_parse_and_submit(skb, info);
+		err = parse_request_and_join(skb, info);
 	memzero_explicit(genlmsg_data(info->genlhdr),
 			 nlmsg_len(info->nlhdr) - GENL_HDRLEN);
 	return err;
@@ -160,7 +160,7 @@ static int report_leave_error(struct genl_info *info, int err, bool evicted)
 			return vcs_nl_error(info->extack, cluster, err,
 					    "CLUSTER: this node was evicted, but the cluster is still in use; unmount its filesystems and stop its services");
 		return vcs_nl_error(info->extack, cluster, err,
-				    "CLUSTER: in use; unmount or stop its users (see vcsctl listener list), or use FORCE, which gets this node fenced");
+				    "CLUSTER: in use; unmount or stop its users (see vcsctl listener list). With FORCE, this node will be fenced");
 	case -EAGAIN:
 		return vcs_nl_error(info->extack, cluster, err,
 				    "CLUSTER: recovery in progress; try again later, or use FORCE");
@@ -245,10 +245,10 @@ int vcs_nl_fence_doit(struct sk_buff *skb, struct genl_info *info)
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	mutex_lock(&cluster->lock);
-	err = vcs_fence_request_for_member_locked(cluster,
-						  nla_get_u32(info->attrs[VCS_A_NODEID]),
-						  get_optional_incarnation(info, &incarnation),
-						  reason ? nla_data(reason) :
+	err = vcs_request_member_fence_locked(cluster,
+					      nla_get_u32(info->attrs[VCS_A_NODEID]),
+					      get_optional_incarnation(info, &incarnation),
+					      reason ? nla_data(reason) :
 							   "requested by an administrator");
 	mutex_unlock(&cluster->lock);
 	vcs_cluster_put(cluster);
@@ -320,7 +320,7 @@ int vcs_nl_unfence_done_doit(struct sk_buff *skb, struct genl_info *info)
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	mutex_lock(&cluster->lock);
-	err = vcs_record_agent_unfence_locked(cluster, nla_get_u64(attrs[VCS_A_INCARNATION]));
+	err = vcs_mark_unfenced_by_agent_locked(cluster, nla_get_u64(attrs[VCS_A_INCARNATION]));
 	mutex_unlock(&cluster->lock);
 	vcs_cluster_put(cluster);
 	if (err)

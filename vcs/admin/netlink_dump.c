@@ -58,7 +58,7 @@ int vcs_nl_dump_done(struct netlink_callback *cb)
 	return 0;
 }
 
-static enum vcs_cmd dump_cmd(const struct netlink_callback *cb)
+static enum vcs_cmd dump_genl_cmd(const struct netlink_callback *cb)
 {
 	return ((const struct genlmsghdr *)nlmsg_data(cb->nlh))->cmd;
 }
@@ -81,7 +81,7 @@ static struct dump *dump_ctx_alloc_for_cluster(struct netlink_callback *cb)
 	if (IS_ERR(dump))
 		return dump;
 	cluster = vcs_nl_lookup_cluster_incl_ended(sock_net(cb->skb->sk),
-						   vcs_dump_attrs(cb), &extack);
+						   vcs_genl_dump_attrs(cb), &extack);
 	if (!IS_ERR(cluster)) {
 		dump->cluster = cluster;
 		return dump;
@@ -117,7 +117,7 @@ static int dump_put_message(struct sk_buff *skb, struct netlink_callback *cb, fi
 	int err;
 
 	hdr = genlmsg_put(skb, NETLINK_CB(cb->skb).portid, cb->nlh->nlmsg_seq,
-			  &vcs_genl_family, NLM_F_MULTI, dump_cmd(cb));
+			  &vcs_genl_family, NLM_F_MULTI, dump_genl_cmd(cb));
 	if (!hdr)
 		return -EMSGSIZE;
 	err = fill(skb, dump_ctx(cb), index);
@@ -128,7 +128,7 @@ static int dump_put_message(struct sk_buff *skb, struct netlink_callback *cb, fi
 	return err;
 }
 
-static int dump_put_remaining(struct sk_buff *skb, struct netlink_callback *cb, fill_fn fill)
+static int dump_put_remaining_msgs(struct sk_buff *skb, struct netlink_callback *cb, fill_fn fill)
 {
 	struct dump *dump = dump_ctx(cb);
 	int err;
@@ -154,26 +154,26 @@ static const struct vcs_listing *const listings[] = {
 	[VCS_CMD_GET_FENCE_METHOD] = &vcs_fence_method_listing,
 };
 
-static bool dump_is_for_waiting_listeners(struct netlink_callback *cb)
+static bool dump_lists_unattached_listeners(struct netlink_callback *cb)
 {
-	struct nlattr **attrs = vcs_dump_attrs(cb);
+	struct nlattr **attrs = vcs_genl_dump_attrs(cb);
 
-	return dump_cmd(cb) == VCS_CMD_GET_LISTENER && !(attrs && attrs[VCS_A_CLUSTER]);
+	return dump_genl_cmd(cb) == VCS_CMD_GET_LISTENER && !(attrs && attrs[VCS_A_CLUSTER]);
 }
 
 int vcs_nl_listing_dump_start(struct netlink_callback *cb)
 {
-	bool waiting = dump_is_for_waiting_listeners(cb);
-	struct dump *dump = waiting || dump_cmd(cb) == VCS_CMD_GET_PROVIDER ?
+	bool waiting = dump_lists_unattached_listeners(cb);
+	struct dump *dump = waiting || dump_genl_cmd(cb) == VCS_CMD_GET_PROVIDER ?
 			    dump_ctx_alloc(cb) : dump_ctx_alloc_for_cluster(cb);
 
 	if (IS_ERR(dump))
 		return PTR_ERR(dump);
 	if (dump->err)
 		return 0;
-	dump->listing = listings[dump_cmd(cb)];
+	dump->listing = listings[dump_genl_cmd(cb)];
 	if (waiting)
-		dump->rows = vcs_listeners_list_waiting(sock_net(cb->skb->sk), &dump->nr);
+		dump->rows = vcs_listeners_list_unattached(sock_net(cb->skb->sk), &dump->nr);
 	else
 		dump->rows = vcs_listing_snapshot(dump->listing, dump->cluster, &dump->nr);
 	return dump_free_if_alloc_failed(cb, dump->rows);
@@ -218,7 +218,7 @@ static int fill_row(struct sk_buff *skb, struct dump *dump, u32 index)
 #define LISTING_DUMPIT(op)							\
 int vcs_nl_##op##_dumpit(struct sk_buff *skb, struct netlink_callback *cb)	\
 {										\
-	return dump_put_remaining(skb, cb, fill_row);				\
+	return dump_put_remaining_msgs(skb, cb, fill_row);			\
 }
 
 LISTING_DUMPIT(get_provider)
@@ -280,7 +280,7 @@ static u32 count_clusters(struct vcs_net *vn, struct list_head *list)
 int vcs_nl_cluster_dump_start(struct netlink_callback *cb)
 {
 	struct vcs_net *vn = vcs_net(sock_net(cb->skb->sk));
-	struct nlattr **attrs = vcs_dump_attrs(cb);
+	struct nlattr **attrs = vcs_genl_dump_attrs(cb);
 	struct list_head *list = &vn->clusters;
 	struct vcs_cluster *cluster;
 	struct dump *dump;
@@ -322,7 +322,7 @@ static int fill_cluster(struct sk_buff *skb, struct dump *dump, u32 index)
 
 int vcs_nl_get_cluster_dumpit(struct sk_buff *skb, struct netlink_callback *cb)
 {
-	return dump_put_remaining(skb, cb, fill_cluster);
+	return dump_put_remaining_msgs(skb, cb, fill_cluster);
 }
 
 /* Cluster log */

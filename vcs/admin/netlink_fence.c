@@ -32,7 +32,7 @@ static DEFINE_MUTEX(fence_daemons_lock);
 static LIST_HEAD(fence_daemons);
 static u32 last_owner;
 
-static u32 owner_id_find_locked(const struct sock *sk)
+static u32 fence_daemon_id_locked(const struct sock *sk)
 {
 	struct fence_daemon *daemon;
 
@@ -43,17 +43,17 @@ static u32 owner_id_find_locked(const struct sock *sk)
 	return 0;
 }
 
-static u32 owner_id_find(const struct sock *sk)
+static u32 fence_daemon_id(const struct sock *sk)
 {
 	u32 owner;
 
 	mutex_lock(&fence_daemons_lock);
-	owner = owner_id_find_locked(sk);
+	owner = fence_daemon_id_locked(sk);
 	mutex_unlock(&fence_daemons_lock);
 	return owner;
 }
 
-static bool owner_id_is_in_use_locked(u32 owner)
+static bool daemon_id_is_in_use_locked(u32 owner)
 {
 	struct fence_daemon *daemon;
 
@@ -65,7 +65,7 @@ static bool owner_id_is_in_use_locked(u32 owner)
 }
 
 /* Returns the owner ID of @sk, which is assigned on the first call. Returns 0 if out of memory. */
-static u32 owner_id_get_or_assign(struct sock *sk)
+static u32 fence_daemon_get_or_assign_id(struct sock *sk)
 {
 	struct fence_daemon *new = kzalloc(sizeof(*new), GFP_KERNEL);
 	u32 owner;
@@ -73,11 +73,11 @@ static u32 owner_id_get_or_assign(struct sock *sk)
 	if (!new)
 		return 0;
 	mutex_lock(&fence_daemons_lock);
-	owner = owner_id_find_locked(sk);
+	owner = fence_daemon_id_locked(sk);
 	if (!owner) {
 		do {
 			owner = ++last_owner;
-		} while (owner_id_is_in_use_locked(owner));
+		} while (daemon_id_is_in_use_locked(owner));
 		sock_hold(sk);
 		new->sk = sk;
 		new->owner = owner;
@@ -171,7 +171,7 @@ int vcs_nl_fence_accept_doit(struct sk_buff *skb, struct genl_info *info)
 
 	/* Allocate the reply first, so that no allocation can fail after accepting the request. */
 	reply = genlmsg_new(GENLMSG_DEFAULT_SIZE, GFP_KERNEL);
-	owner = owner_id_get_or_assign(NETLINK_CB(skb).sk);
+	owner = fence_daemon_get_or_assign_id(NETLINK_CB(skb).sk);
 	err = -ENOMEM;
 	if (!reply || !owner)
 		goto free_reply;
@@ -277,7 +277,7 @@ int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info)
 		VCS_A_CLUSTER, VCS_A_REQUEST, VCS_A_COOKIE,
 	};
 	struct nlattr **attrs = info->attrs;
-	u32 owner = owner_id_find(NETLINK_CB(skb).sk);
+	u32 owner = fence_daemon_id(NETLINK_CB(skb).sk);
 	const char *text = "";
 	int i, err;
 
@@ -303,7 +303,7 @@ int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info)
 }
 
 /* Unlinks and returns a fence daemon in @net whose socket is closed, or NULL if there is none. */
-static struct fence_daemon *fence_daemon_unlink_closed(struct net *net)
+static struct fence_daemon *pop_disconnected_fence_daemon(struct net *net)
 {
 	struct fence_daemon *daemon;
 
@@ -334,7 +334,7 @@ static int fence_netlink_notify(struct notifier_block *nb, unsigned long event,
 
 	if (event != NETLINK_URELEASE || notify->protocol != NETLINK_GENERIC)
 		return NOTIFY_DONE;
-	while ((daemon = fence_daemon_unlink_closed(notify->net))) {
+	while ((daemon = pop_disconnected_fence_daemon(notify->net))) {
 		vcs_fence_upcall_requeue_accepted(notify->net, daemon->owner);
 		fence_daemon_free(daemon);
 	}

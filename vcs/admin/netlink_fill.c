@@ -14,7 +14,7 @@
 
 #define WAITING_LEN (VCS_LISTENER_NAME_MAX + 16)
 
-static void get_listener_wait_cause(struct vcs_cluster *cluster, char *text)
+static void get_listener_wait_reason(struct vcs_cluster *cluster, char *text)
 {
 	struct vcs_listener_info info;
 	u32 i;
@@ -30,7 +30,7 @@ static void get_listener_wait_cause(struct vcs_cluster *cluster, char *text)
 /* Returns the lowest node ID among the suspect members, or 0 if no member is suspect. */
 static u32 first_suspect_nodeid_locked(struct vcs_cluster *cluster)
 {
-	const struct vcs_view *view = vcs_view_locked(cluster);
+	const struct vcs_view *view = vcs_current_view_locked(cluster);
 	unsigned long index;
 
 	if (!view || !cluster->suspects)
@@ -40,7 +40,7 @@ static u32 first_suspect_nodeid_locked(struct vcs_cluster *cluster)
 }
 
 /* Writes the cluster's WAITING_FOR value, such as "quorum", to @text; "" if it is not waiting. */
-static void get_cluster_wait_cause_locked(struct vcs_cluster *cluster, char *text)
+static void get_cluster_wait_reason_locked(struct vcs_cluster *cluster, char *text)
 {
 	u32 suspect = first_suspect_nodeid_locked(cluster);
 
@@ -68,11 +68,11 @@ static void get_cluster_wait_cause_locked(struct vcs_cluster *cluster, char *tex
 			snprintf(text, WAITING_LEN, "heartbeat:%u", suspect);
 		else if (!vcs_sync_is_done_locked(cluster))
 			strscpy(text, "sync", WAITING_LEN);
-		else if (vcs_unfence_find_pending_locked(cluster))
+		else if (vcs_unfence_pending_method_locked(cluster))
 			snprintf(text, WAITING_LEN, "unfence:%s",
-				 vcs_unfence_find_pending_locked(cluster));
+				 vcs_unfence_pending_method_locked(cluster));
 		else
-			get_listener_wait_cause(cluster, text);
+			get_listener_wait_reason(cluster, text);
 		break;
 	case VCS_CLUSTER_LEFT:
 		break;
@@ -83,7 +83,7 @@ static int fill_view(struct sk_buff *skb, const struct vcs_view *view)
 {
 	if (nla_put(skb, VCS_A_UUID, VCS_UUID_LEN, view->uuid.id) ||
 	    vcs_nl_put_u64(skb, VCS_A_GENERATION, view->generation) ||
-	    nla_put_u32(skb, VCS_A_TOTAL_VOTES, vcs_view_votes(view)) ||
+	    nla_put_u32(skb, VCS_A_TOTAL_VOTES, vcs_view_sum_votes(view)) ||
 	    nla_put_u32(skb, VCS_A_EXPECTED_VOTES, view->expected_votes) ||
 	    nla_put_u32(skb, VCS_A_QUORUM, view->quorum) ||
 	    (view->tie_breaker && nla_put_u32(skb, VCS_A_TIE_BREAKER, view->tie_breaker)) ||
@@ -94,11 +94,11 @@ static int fill_view(struct sk_buff *skb, const struct vcs_view *view)
 
 int vcs_nl_fill_cluster_locked(struct sk_buff *skb, struct vcs_cluster *cluster)
 {
-	const struct vcs_view *view = vcs_view_locked(cluster);
-	u64 left = vcs_grace_remaining_ms_locked(cluster);
+	const struct vcs_view *view = vcs_current_view_locked(cluster);
+	u64 left = vcs_provider_grace_left_ms_locked(cluster);
 	char waiting[WAITING_LEN];
 
-	get_cluster_wait_cause_locked(cluster, waiting);
+	get_cluster_wait_reason_locked(cluster, waiting);
 	if (nla_put_string(skb, VCS_A_CLUSTER, cluster->name) ||
 	    nla_put_string(skb, VCS_A_PROVIDER, cluster->provider_name) ||
 	    nla_put_u32(skb, VCS_A_STATE, cluster->state) ||

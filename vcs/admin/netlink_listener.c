@@ -106,7 +106,7 @@ static int report_listen_error(struct genl_info *info, int err)
 	}
 }
 
-static u32 attr_u32_default(struct genl_info *info, enum vcs_attr type, u32 def)
+static u32 attr_get_u32_or_default(struct genl_info *info, enum vcs_attr type, u32 def)
 {
 	return info->attrs[type] ? nla_get_u32(info->attrs[type]) : def;
 }
@@ -116,13 +116,13 @@ static int listener_attach(struct vcs_cluster *cluster, struct sk_buff *skb,
 			   struct vcs_user_last_start *last)
 {
 	const struct vcs_user_options options = {
-		.level = attr_u32_default(info, VCS_A_LEVEL, VCS_LEVEL_USER),
+		.level = attr_get_u32_or_default(info, VCS_A_LEVEL, VCS_LEVEL_USER),
 		.storage_fence_ok = nla_get_flag(info->attrs[VCS_A_STORAGE_FENCE_OK]),
 		.self_fence = nla_get_flag(info->attrs[VCS_A_SELF_FENCE]),
 		.notify_changes = nla_get_flag(info->attrs[VCS_A_NOTIFY_CHANGES]),
 		.dirty = !info->attrs[VCS_A_DIRTY] || nla_get_u8(info->attrs[VCS_A_DIRTY]),
-		.timeout_ms = attr_u32_default(info, VCS_A_CLIENT_TIMEOUT_MS,
-					       DEFAULT_CLIENT_TIMEOUT_MS),
+		.timeout_ms = attr_get_u32_or_default(info, VCS_A_CLIENT_TIMEOUT_MS,
+						      DEFAULT_CLIENT_TIMEOUT_MS),
 	};
 	u64 cookie;
 	int err;
@@ -220,7 +220,7 @@ static int reply_with_next_callback(struct genl_info *info, u64 cookie, size_t s
 	genlmsg_end(reply, hdr);
 	err = genlmsg_reply(reply, info);
 	if (err)
-		vcs_user_renotify(cookie);
+		vcs_user_retry_notify(cookie);
 	return err;
 }
 

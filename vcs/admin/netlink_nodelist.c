@@ -276,8 +276,8 @@ static int nodelist_parse_attrs(struct genl_info *info, struct vcs_nodelist *nod
  * Returns true if @nodelist marks a node as a tombstone (permanently removed) while its fence is
  * pending. If the cluster then restarted, the node would never be fenced (safety.rst, T3).
  */
-static bool would_lose_pending_fence_locked(struct vcs_cluster *cluster,
-					    const struct vcs_nodelist *nodelist)
+static bool removes_node_awaiting_fence_locked(struct vcs_cluster *cluster,
+					       const struct vcs_nodelist *nodelist)
 {
 	const struct vcs_nodelist_entry *node;
 
@@ -300,7 +300,7 @@ static int nodelist_set(struct genl_info *info, struct vcs_nodelist *nodelist)
 	cluster = cluster_get_and_lock(info);
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
-	if (!force && would_lose_pending_fence_locked(cluster, nodelist))
+	if (!force && removes_node_awaiting_fence_locked(cluster, nodelist))
 		err = -EAGAIN;
 	else
 		err = cluster->provider->nodelist_ops->set(cluster, nodelist, force);
@@ -353,7 +353,7 @@ static char *copy_disk_list(struct genl_info *info)
 				    "DISKS: has an invalid or duplicate entry, or no active disk"));
 }
 
-static int nodelist_record_stored(struct genl_info *info, char **disks)
+static int nodelist_mark_stored(struct genl_info *info, char **disks)
 {
 	u64 version = nla_get_u64(info->attrs[VCS_A_CONFIG_VERSION]);
 	struct vcs_cluster *cluster = cluster_get_and_lock(info);
@@ -381,7 +381,7 @@ int vcs_nl_nodelist_stored_doit(struct sk_buff *skb, struct genl_info *info)
 	disks = copy_disk_list(info);
 	if (IS_ERR(disks))
 		return PTR_ERR(disks);
-	err = nodelist_record_stored(info, &disks);
+	err = nodelist_mark_stored(info, &disks);
 	kfree(disks);
 	return err;
 }

@@ -67,7 +67,7 @@ static void log_entry_print(const struct vcs_cluster *cluster, const struct vcs_
 	if (entry->count > 1)
 		scnprintf(repeats, sizeof(repeats), " (%u times)", entry->count);
 	strscpy(text, entry->text, sizeof(text));
-	vcs_text_strip_node_braces(text);
+	vcs_strip_node_ref_braces(text);
 	if (log_code_is_warning(entry->code))
 		pr_warn("%s: %s%s: %s%s\n", cluster->name,
 			vcs_log_code_str(entry->code), node, text, repeats);
@@ -88,7 +88,7 @@ struct event {
 	int err;	/* first error from adding an attribute, or 0 */
 };
 
-static void skip_event_seq(struct vcs_net *vn, u64 nr)
+static void skip_event_seq_numbers(struct vcs_net *vn, u64 nr)
 {
 	mutex_lock(&vn->event_lock);
 	vn->event_seq += nr;
@@ -123,8 +123,8 @@ static bool events_have_subscribers(struct vcs_cluster *cluster)
 }
 
 /* Starts an event message. Returns false if there are no subscribers or allocation fails. */
-static bool event_begin(struct event *event, struct vcs_cluster *cluster,
-			enum vcs_event_kind kind, u64 time_ns)
+static bool event_msg_begin(struct event *event, struct vcs_cluster *cluster,
+			    enum vcs_event_kind kind, u64 time_ns)
 {
 	if (!events_have_subscribers(cluster))
 		return false;
@@ -132,7 +132,7 @@ static bool event_begin(struct event *event, struct vcs_cluster *cluster,
 	event->vn = vcs_net(event->net);
 	event->skb = genlmsg_new(GENLMSG_DEFAULT_SIZE, EVENT_GFP);
 	if (!event->skb) {
-		skip_event_seq(event->vn, 1);
+		skip_event_seq_numbers(event->vn, 1);
 		return false;
 	}
 	event->err = event_put_header(event, cluster, kind, time_ns);
@@ -145,7 +145,7 @@ static void event_send(struct event *event)
 
 	if (event->err) {
 		nlmsg_free(event->skb);
-		skip_event_seq(event->vn, 1);
+		skip_event_seq_numbers(event->vn, 1);
 		return;
 	}
 	genlmsg_end(event->skb, event->hdr);
@@ -244,10 +244,10 @@ static unsigned long send_queued_events(struct vcs_cluster *cluster)
 
 	while (vcs_event_dequeue(cluster, &ev, &lost)) {
 		if (lost && events_have_subscribers(cluster))
-			skip_event_seq(vcs_net(read_pnet(&cluster->net)), lost);
+			skip_event_seq_numbers(vcs_net(read_pnet(&cluster->net)), lost);
 		/* The types of lost events are unknown, so assume that all types occurred. */
 		kinds |= lost ? ~0UL : BIT(ev.kind);
-		if (!event_begin(&event, cluster, ev.kind, ev.time_ns))
+		if (!event_msg_begin(&event, cluster, ev.kind, ev.time_ns))
 			continue;
 		event_put_payload(&event, &ev);
 		event_send(&event);
@@ -259,7 +259,7 @@ static void send_log_entry(struct vcs_cluster *cluster, const struct vcs_log_ent
 {
 	struct event event;
 
-	if (!event_begin(&event, cluster, VCS_EVENT_LOG, entry->time_ns))
+	if (!event_msg_begin(&event, cluster, VCS_EVENT_LOG, entry->time_ns))
 		return;
 	event_put_u64(&event, VCS_A_LOG_SEQ, entry->seq);
 	event_put_u32(&event, VCS_A_LOG_CODE, entry->code);
@@ -278,7 +278,7 @@ static void send_new_log_entries(struct vcs_cluster *cluster)
 	while (vcs_log_read(cluster, *sent + 1, &entry)) {
 		/* If log entries were overwritten, skip an event number to signal the loss. */
 		if (entry.seq != *sent + 1 && events_have_subscribers(cluster))
-			skip_event_seq(vcs_net(read_pnet(&cluster->net)), 1);
+			skip_event_seq_numbers(vcs_net(read_pnet(&cluster->net)), 1);
 		send_log_entry(cluster, &entry);
 		log_entry_print(cluster, &entry);
 		*sent = entry.seq;
@@ -344,8 +344,8 @@ static void send_uevents(struct vcs_cluster *cluster, unsigned long kinds)
 	const struct vcs_view *view;
 
 	mutex_lock(&cluster->lock);
-	view = vcs_view_locked(cluster);
-	snprintf(state, sizeof(state), "VCS_STATE=%s", vcs_state_str(cluster->state));
+	view = vcs_current_view_locked(cluster);
+	snprintf(state, sizeof(state), "VCS_STATE=%s", vcs_cluster_state_str(cluster->state));
 	if (view)
 		snprintf(generation, sizeof(generation), "VCS_GENERATION=%llu",
 			 view->generation);

@@ -43,7 +43,7 @@ struct row_dir {
 	bool present;
 };
 
-static ssize_t column_emit(const struct vcs_column *column, const void *row, char *buf)
+static ssize_t column_sysfs_emit(const struct vcs_column *column, const void *row, char *buf)
 {
 	const void *value = row + column->offset;
 
@@ -57,9 +57,9 @@ static ssize_t column_emit(const struct vcs_column *column, const void *row, cha
 	case VCS_FORMAT_NODE_STATE:
 		return sysfs_emit(buf, "%s\n", vcs_node_state_str(*(const u32 *)value));
 	case VCS_FORMAT_LEVEL:
-		return sysfs_emit(buf, "%s\n", vcs_level_str(*(const u32 *)value));
+		return sysfs_emit(buf, "%s\n", vcs_listener_level_str(*(const u32 *)value));
 	case VCS_FORMAT_PHASE:
-		return sysfs_emit(buf, "%s\n", vcs_phase_str(*(const u32 *)value));
+		return sysfs_emit(buf, "%s\n", vcs_listener_phase_str(*(const u32 *)value));
 	case VCS_FORMAT_FENCE_STATE:
 		return sysfs_emit(buf, "%s\n", vcs_fence_state_str(*(const u32 *)value));
 	case VCS_FORMAT_UNFENCE_STATE:
@@ -70,7 +70,7 @@ static ssize_t column_emit(const struct vcs_column *column, const void *row, cha
 		return sysfs_emit(buf, "%016llx\n", *(const u64 *)value);
 	case VCS_FORMAT_TEXT:
 		sysfs_emit(buf, "%s\n", (const char *)value);
-		return vcs_text_strip_node_braces(buf);
+		return vcs_strip_node_ref_braces(buf);
 	case VCS_FORMAT_ADDRESS:
 		if (((const struct sockaddr_storage *)value)->ss_family)
 			return sysfs_emit(buf, "%pISc\n", value);
@@ -100,7 +100,7 @@ static ssize_t row_dir_show(struct kobject *kobj, struct attribute *attr, char *
 	for (row = rows; len < 0 && nr--; row += item->listing->row_size) {
 		item->listing->name(row, name);
 		if (!strcmp(name, kobject_name(kobj)))
-			len = column_emit(column, row, buf);
+			len = column_sysfs_emit(column, row, buf);
 	}
 	kvfree(rows);
 	return len;
@@ -156,7 +156,7 @@ static void row_dir_ensure_present(struct listing_dir *dir, const void *row)
 	row_dir_add(dir, name);
 }
 
-static void listing_dir_update(struct listing_dir *dir, const void *row, u32 nr)
+static void listing_dir_apply_rows(struct listing_dir *dir, const void *row, u32 nr)
 {
 	struct row_dir *item, *next;
 
@@ -182,13 +182,13 @@ static void listing_dir_sync(struct listing_dir *dir)
 		return;
 	rows = vcs_listing_snapshot(dir->listing, dir->cluster, &nr);
 	if (rows)
-		listing_dir_update(dir, rows, nr);
+		listing_dir_apply_rows(dir, rows, nr);
 	kvfree(rows);
 }
 
 static void listing_dir_del(struct listing_dir *dir)
 {
-	listing_dir_update(dir, NULL, 0);
+	listing_dir_apply_rows(dir, NULL, 0);
 	kobject_del(dir->kobj);
 	kobject_put(dir->kobj);
 }
@@ -328,21 +328,21 @@ static const struct vcs_view *view_or_empty_locked(struct vcs_cluster *cluster)
 {
 	static const struct vcs_view empty;
 
-	return vcs_view_locked(cluster) ?: &empty;
+	return vcs_current_view_locked(cluster) ?: &empty;
 }
 
 static ssize_t quorum_reason_show(struct vcs_cluster *cluster, char *buf)
 {
 	sysfs_emit(buf, "%s\n", vcs_quorum_reason_locked(cluster));
-	return vcs_text_strip_node_braces(buf);
+	return vcs_strip_node_ref_braces(buf);
 }
 
 CLUSTER_ATTR(quorum_reason);
 CLUSTER_VALUE(provider, "%s", cluster->provider_name);
-CLUSTER_VALUE(state, "%s", vcs_state_str(cluster->state));
+CLUSTER_VALUE(state, "%s", vcs_cluster_state_str(cluster->state));
 CLUSTER_VALUE(generation, "%llu", view_or_empty_locked(cluster)->generation);
 CLUSTER_VALUE(quorate, "%d", cluster->quorate);
-CLUSTER_VALUE(votes, "%u", vcs_view_votes(view_or_empty_locked(cluster)));
+CLUSTER_VALUE(votes, "%u", vcs_view_sum_votes(view_or_empty_locked(cluster)));
 CLUSTER_VALUE(expected_votes, "%u", view_or_empty_locked(cluster)->expected_votes);
 CLUSTER_VALUE(quorum, "%u", view_or_empty_locked(cluster)->quorum);
 CLUSTER_VALUE(tie_breaker, "%u", view_or_empty_locked(cluster)->tie_breaker);
@@ -351,7 +351,7 @@ CLUSTER_VALUE(incarnation, "%016llx", cluster->incarnation);
 
 static ssize_t uuid_show(struct vcs_cluster *cluster, char *buf)
 {
-	const struct vcs_view *view = vcs_view_locked(cluster);
+	const struct vcs_view *view = vcs_current_view_locked(cluster);
 
 	if (!view)
 		return sysfs_emit(buf, "\n");
@@ -435,7 +435,7 @@ static void cluster_dirs_add(struct vcs_cluster *cluster)
 }
 
 /* Copies the @index-th active disk, counting from 0, to @disk. Returns false if there is none. */
-static bool get_active_disk(struct vcs_cluster *cluster, u32 index, struct vcs_disk *disk)
+static bool get_nth_active_disk(struct vcs_cluster *cluster, u32 index, struct vcs_disk *disk)
 {
 	bool found = false;
 
@@ -454,7 +454,7 @@ static ssize_t disk_attr_show(struct kobject *kobj, struct kobj_attribute *attr,
 	const struct disk_attr *file = container_of(attr, struct disk_attr, attr);
 	struct vcs_disk disk;
 
-	if (!get_active_disk(file->cluster, file->index, &disk))
+	if (!get_nth_active_disk(file->cluster, file->index, &disk))
 		return -ENODEV;
 	return sysfs_emit(buf, "%s\n", disk.name);
 }
@@ -473,9 +473,9 @@ static int disks_dir_sync(struct vcs_cluster *cluster, struct vcs_sysfs *sysfs)
 	struct vcs_disk disk;
 	int err;
 
-	while (sysfs->nr_disks && !get_active_disk(cluster, sysfs->nr_disks - 1, &disk))
+	while (sysfs->nr_disks && !get_nth_active_disk(cluster, sysfs->nr_disks - 1, &disk))
 		sysfs_remove_file(sysfs->disks_dir, &sysfs->disks[--sysfs->nr_disks].attr.attr);
-	for (; get_active_disk(cluster, sysfs->nr_disks, &disk); sysfs->nr_disks++) {
+	for (; get_nth_active_disk(cluster, sysfs->nr_disks, &disk); sysfs->nr_disks++) {
 		file = &sysfs->disks[sysfs->nr_disks];
 		file->cluster = cluster;
 		file->index = sysfs->nr_disks;

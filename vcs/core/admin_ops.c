@@ -12,7 +12,7 @@ void vcs_admin_ops_set(const struct vcs_admin_ops *ops)
 	admin_ops = ops;
 }
 
-const struct vcs_admin_ops *vcs_admin_ops(void)
+const struct vcs_admin_ops *vcs_get_admin_ops(void)
 {
 	return admin_ops;
 }

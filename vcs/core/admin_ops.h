@@ -42,7 +42,7 @@ struct vcs_admin_ops {
 };
 
 void vcs_admin_ops_set(const struct vcs_admin_ops *ops);
-const struct vcs_admin_ops *vcs_admin_ops(void);
+const struct vcs_admin_ops *vcs_get_admin_ops(void);
 
 /* Notifies the fence daemons of a new fence request. Process context, no lock held. */
 void vcs_notify_fence_ready(struct net *net, const char *cluster, u64 request, u32 nodeid);

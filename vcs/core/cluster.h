@@ -192,10 +192,10 @@ static inline bool vcs_cluster_name_is_reserved(const char *name)
 static inline bool vcs_view_is_quorate_locked(struct vcs_cluster *cluster)
 {
 	return cluster->quorate &&
-	       cluster->quorate_generation == vcs_view_locked(cluster)->generation;
+	       cluster->quorate_generation == vcs_current_view_locked(cluster)->generation;
 }
 
-static inline bool vcs_has_agreed_msgs(const struct vcs_cluster *cluster)
+static inline bool vcs_supports_agreed_msgs(const struct vcs_cluster *cluster)
 {
 	return cluster->provider &&
 	       (cluster->provider->features & VCS_FEATURE_AGREED_MSGS);

@@ -30,7 +30,7 @@ static inline vcs_kobj_ns_ptr vcs_kobj_ns(struct net *net)
 }
 
 /* Since 6.6 the attributes of a dump are in an embedded struct genl_info. */
-static inline struct nlattr **vcs_dump_attrs(struct netlink_callback *cb)
+static inline struct nlattr **vcs_genl_dump_attrs(struct netlink_callback *cb)
 {
 #ifndef VCS_HAVE_GENL_INFO_DUMP
 	return genl_dumpit_info(cb)->attrs;

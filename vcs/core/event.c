@@ -37,8 +37,8 @@ int vcs_events_setup(struct vcs_cluster *cluster)
 	return 0;
 }
 
-static void notify_schedule(struct vcs_cluster *cluster, enum vcs_pending what,
-			    const struct vcs_queued_event *ev)
+static void schedule_notify_work(struct vcs_cluster *cluster, enum vcs_pending what,
+				 const struct vcs_queued_event *ev)
 {
 	struct vcs_notify *notify = &cluster->notify;
 	bool queued = false;
@@ -62,12 +62,12 @@ static void notify_schedule(struct vcs_cluster *cluster, enum vcs_pending what,
 
 void vcs_schedule_log_notify(struct vcs_cluster *cluster)
 {
-	notify_schedule(cluster, VCS_PENDING_LOG, NULL);
+	schedule_notify_work(cluster, VCS_PENDING_LOG, NULL);
 }
 
 void vcs_schedule_sysfs_sync(struct vcs_cluster *cluster)
 {
-	notify_schedule(cluster, VCS_PENDING_SYSFS, NULL);
+	schedule_notify_work(cluster, VCS_PENDING_SYSFS, NULL);
 }
 
 unsigned long vcs_events_read_and_clear_pending(struct vcs_cluster *cluster)
@@ -106,10 +106,10 @@ static void event_enqueue(struct vcs_cluster *cluster, struct vcs_queued_event *
 	lockdep_assert_held(&cluster->lock);
 	ev->time_ns = ktime_get_real_ns();
 	strscpy(ev->text, text ?: "", sizeof(ev->text));
-	notify_schedule(cluster, VCS_PENDING_EVENTS, ev);
+	schedule_notify_work(cluster, VCS_PENDING_EVENTS, ev);
 }
 
-void vcs_event_post_state(struct vcs_cluster *cluster)
+void vcs_event_post_cluster_state(struct vcs_cluster *cluster)
 {
 	struct vcs_queued_event ev = {
 		.kind = VCS_EVENT_CLUSTER_STATE,
@@ -201,9 +201,9 @@ void vcs_event_post_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnati
 	event_enqueue(cluster, &ev, text);
 }
 
-void vcs_event_post_listener(struct vcs_cluster *cluster, const char *name,
-			     enum vcs_level level, enum vcs_phase phase,
-			     u64 recovery_seq, const char *waiting_for)
+void vcs_event_post_listener_phase(struct vcs_cluster *cluster, const char *name,
+				   enum vcs_level level, enum vcs_phase phase,
+				   u64 recovery_seq, const char *waiting_for)
 {
 	struct vcs_queued_event ev = {
 		.kind = VCS_EVENT_LISTENER,

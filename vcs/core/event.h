@@ -43,7 +43,7 @@ struct vcs_queued_event {
 };
 
 /* The vcs_event_post_*() functions queue an event for user space. The caller holds cluster.lock. */
-void vcs_event_post_state(struct vcs_cluster *cluster);
+void vcs_event_post_cluster_state(struct vcs_cluster *cluster);
 void vcs_event_post_view(struct vcs_cluster *cluster, const struct vcs_view *view);
 void vcs_event_post_quorum(struct vcs_cluster *cluster, const char *reason);
 /* Posts a membership event; @kind is one of VCS_EVENT_NODE_*. */
@@ -53,9 +53,9 @@ void vcs_event_post_suspect(struct vcs_cluster *cluster, u32 nodeid,
 			    u64 incarnation, bool suspect, const char *reason);
 void vcs_event_post_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 			  enum vcs_fence_state fence, u32 actor, const char *text);
-void vcs_event_post_listener(struct vcs_cluster *cluster, const char *name,
-			     enum vcs_level level, enum vcs_phase phase,
-			     u64 recovery_seq, const char *waiting_for);
+void vcs_event_post_listener_phase(struct vcs_cluster *cluster, const char *name,
+				   enum vcs_level level, enum vcs_phase phase,
+				   u64 recovery_seq, const char *waiting_for);
 
 /* Queues work to send new log entries to user space. Any context; needs a cluster reference. */
 void vcs_schedule_log_notify(struct vcs_cluster *cluster);

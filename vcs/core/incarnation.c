@@ -84,8 +84,8 @@ void vcs_incarnation_mark_joined(struct vcs_cluster *cluster)
  * Returns true if @other and @cluster are different incarnations of the same node. An unknown node
  * ID (0) matches any node.
  */
-static bool is_other_incarnation(const struct vcs_cluster *other,
-				 const struct vcs_cluster *cluster)
+static bool is_other_incarnation_of_node(const struct vcs_cluster *other,
+					 const struct vcs_cluster *cluster)
 {
 	return other != cluster && !strcmp(other->name, cluster->name) &&
 	       (!other->local.nodeid || !cluster->local.nodeid ||
@@ -101,17 +101,17 @@ static bool other_incarnation_has_io_locked(const struct vcs_cluster *cluster)
 	const struct vcs_cluster *other;
 
 	list_for_each_entry(other, &incarnations, local.node)
-		if (other->local.may_do_io && is_other_incarnation(other, cluster))
+		if (other->local.may_do_io && is_other_incarnation_of_node(other, cluster))
 			return true;
 	return false;
 }
 
-static void mark_others_superseded_locked(const struct vcs_cluster *cluster)
+static void supersede_other_incarnations_locked(const struct vcs_cluster *cluster)
 {
 	struct vcs_cluster *other;
 
 	list_for_each_entry(other, &incarnations, local.node)
-		if (is_other_incarnation(other, cluster))
+		if (is_other_incarnation_of_node(other, cluster))
 			other->local.superseded = true;
 }
 
@@ -124,7 +124,7 @@ int vcs_set_local_node(struct vcs_cluster *cluster, u32 nodeid)
 	if (other_incarnation_has_io_locked(cluster)) {
 		err = -EBUSY;
 	} else {
-		mark_others_superseded_locked(cluster);
+		supersede_other_incarnations_locked(cluster);
 		history_record_join_attempt_locked(cluster);
 		list_move(&cluster->local.node, &incarnations);
 	}

@@ -46,8 +46,8 @@ void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid,
 }
 EXPORT_SYMBOL_GPL(vcs_log);
 
-int vcs_upcall_reject(struct vcs_cluster *cluster, const char *upcall,
-		      const char *reason, int err)
+int vcs_log_rejected_call(struct vcs_cluster *cluster, const char *upcall,
+			  const char *reason, int err)
 {
 	vcs_log(cluster, VCS_LOG_REFUSED, 0, 0, "%s: %s (%d)", upcall, reason, err);
 	return err;

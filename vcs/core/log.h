@@ -43,13 +43,13 @@ struct vcs_log_ring {
 };
 
 /* Logs that the core rejected the provider's call of @upcall, and returns @err. */
-int vcs_upcall_reject(struct vcs_cluster *cluster, const char *upcall,
-		      const char *reason, int err);
+int vcs_log_rejected_call(struct vcs_cluster *cluster, const char *upcall,
+			  const char *reason, int err);
 
 /* log_ring.c */
 int vcs_log_setup(struct vcs_cluster *cluster);
 /* Makes the new @cluster continue the log of @prev, an ended cluster with the same name. */
-void vcs_log_inherit(struct vcs_cluster *cluster, const struct vcs_cluster *prev);
+void vcs_log_inherit_ring(struct vcs_cluster *cluster, const struct vcs_cluster *prev);
 void vcs_log_destroy(struct vcs_cluster *cluster);
 enum vcs_log_category vcs_log_code_category(enum vcs_log_code code);
 /* Appends @entry to the log, after setting entry->seq and entry->count. */

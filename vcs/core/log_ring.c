@@ -42,7 +42,7 @@ void vcs_log_destroy(struct vcs_cluster *cluster)
 	cluster->log = NULL;
 }
 
-void vcs_log_inherit(struct vcs_cluster *cluster, const struct vcs_cluster *prev)
+void vcs_log_inherit_ring(struct vcs_cluster *cluster, const struct vcs_cluster *prev)
 {
 	struct vcs_log_ring *ring = prev->log;
 
@@ -97,8 +97,8 @@ static bool entry_is_repeat(const struct vcs_log_entry *prev,
 }
 
 /* Counts the recent duplicates of @entry; 0 unless it is a fence attempt or a rejection. */
-static u32 repeat_count_locked(struct vcs_log_ring *ring, enum vcs_log_category category,
-			       const struct vcs_log_entry *entry)
+static u32 log_repeat_count_locked(struct vcs_log_ring *ring, enum vcs_log_category category,
+				   const struct vcs_log_entry *entry)
 {
 	const struct vcs_log_entry *prev;
 	u64 nr = ring->nr[category], back;
@@ -121,14 +121,14 @@ void vcs_log_add(struct vcs_cluster *cluster, struct vcs_log_entry *entry)
 
 	spin_lock_irqsave(&ring->lock, flags);
 	entry->seq = ring->next++;
-	entry->count = 1 + repeat_count_locked(ring, category, entry);
+	entry->count = 1 + log_repeat_count_locked(ring, category, entry);
 	*log_entry_at(ring, category, ring->nr[category]++) = *entry;
 	spin_unlock_irqrestore(&ring->lock, flags);
 }
 
 /* Returns the oldest entry in @category with seq >= @seq, or NULL. */
-static const struct vcs_log_entry *entry_find_locked(struct vcs_log_ring *ring,
-						     int category, u64 seq)
+static const struct vcs_log_entry *log_find_from_seq_locked(struct vcs_log_ring *ring,
+							    int category, u64 seq)
 {
 	u64 end = ring->nr[category], high = end, middle;
 	u64 low = end > VCS_LOG_ENTRIES ? end - VCS_LOG_ENTRIES : 0;
@@ -152,7 +152,7 @@ bool vcs_log_read(struct vcs_cluster *cluster, u64 seq, struct vcs_log_entry *en
 
 	spin_lock_irqsave(&ring->lock, flags);
 	for (category = 0; category < VCS_LOG_CATEGORIES; category++) {
-		found = entry_find_locked(ring, category, seq);
+		found = log_find_from_seq_locked(ring, category, seq);
 		if (found && (!first || found->seq < first->seq))
 			first = found;
 	}

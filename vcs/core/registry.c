@@ -116,7 +116,7 @@ static void registry_put(struct vcs_registration *r)
 	module_put(owner);
 }
 
-static int provider_check(const struct vcs_provider *provider)
+static int provider_validate(const struct vcs_provider *provider)
 {
 	const struct vcs_provider_ops *ops = provider->ops;
 
@@ -136,13 +136,13 @@ static int provider_check(const struct vcs_provider *provider)
 
 int vcs_register_provider(struct vcs_provider *provider)
 {
-	int err = provider_check(provider);
+	int err = provider_validate(provider);
 
 	if (!err)
 		err = registry_add(&providers, &provider->registration, provider->name,
 				   provider->owner);
 	if (!err)
-		vcs_admin_ops()->providers_changed();
+		vcs_get_admin_ops()->providers_changed();
 	return err;
 }
 EXPORT_SYMBOL_GPL(vcs_register_provider);
@@ -150,7 +150,7 @@ EXPORT_SYMBOL_GPL(vcs_register_provider);
 void vcs_unregister_provider(struct vcs_provider *provider)
 {
 	registry_remove(&provider->registration);
-	vcs_admin_ops()->providers_changed();
+	vcs_get_admin_ops()->providers_changed();
 }
 EXPORT_SYMBOL_GPL(vcs_unregister_provider);
 

@@ -16,7 +16,7 @@ static const char *enum_name(const char *const *names, size_t nr, u32 value)
 
 #define ENUM_NAME(names, value) enum_name(names, ARRAY_SIZE(names), value)
 
-const char *vcs_state_str(enum vcs_cluster_state state)
+const char *vcs_cluster_state_str(enum vcs_cluster_state state)
 {
 	static const char *const names[] = { VCS_STATE_NAMES };
 
@@ -37,14 +37,14 @@ const char *vcs_unfence_state_str(enum vcs_unfence_state state)
 	return ENUM_NAME(names, state);
 }
 
-const char *vcs_phase_str(enum vcs_phase phase)
+const char *vcs_listener_phase_str(enum vcs_phase phase)
 {
 	static const char *const names[] = { VCS_PHASE_NAMES };
 
 	return ENUM_NAME(names, phase);
 }
 
-const char *vcs_level_str(enum vcs_level level)
+const char *vcs_listener_level_str(enum vcs_level level)
 {
 	static const char *const names[] = { VCS_LEVEL_NAMES };
 
@@ -112,7 +112,7 @@ const char *vcs_log_code_str(enum vcs_log_code code)
 	return ENUM_NAME(names, code);
 }
 
-size_t vcs_text_strip_node_braces(char *text)
+size_t vcs_strip_node_ref_braces(char *text)
 {
 	bool in_reference = false;
 	const char *from;

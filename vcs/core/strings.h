@@ -8,11 +8,11 @@
 
 #include <linux/vcs.h>
 
-const char *vcs_state_str(enum vcs_cluster_state state);
+const char *vcs_cluster_state_str(enum vcs_cluster_state state);
 const char *vcs_node_state_str(enum vcs_node_state state);
 const char *vcs_unfence_state_str(enum vcs_unfence_state state);
-const char *vcs_phase_str(enum vcs_phase phase);
-const char *vcs_level_str(enum vcs_level level);
+const char *vcs_listener_phase_str(enum vcs_phase phase);
+const char *vcs_listener_level_str(enum vcs_level level);
 const char *vcs_leave_reason_str(enum vcs_leave_reason reason);
 /* Returns a description of @reason for log messages. */
 const char *vcs_leave_reason_text(enum vcs_leave_reason reason);
@@ -23,6 +23,6 @@ const char *vcs_fence_result_text(enum vcs_fence_result result);
 const char *vcs_log_code_str(enum vcs_log_code code);
 
 /* Turn each node reference in @text, such as "{node 2}", into "node 2". Returns the new length. */
-size_t vcs_text_strip_node_braces(char *text);
+size_t vcs_strip_node_ref_braces(char *text);
 
 #endif /* _VCS_STRINGS_H */

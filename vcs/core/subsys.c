@@ -23,7 +23,7 @@ void vcs_subsys_destroy_all(struct vcs_cluster *cluster)
 	}
 }
 
-void vcs_subsys_notify_locked(struct vcs_cluster *cluster)
+void vcs_subsys_notify_change_locked(struct vcs_cluster *cluster)
 {
 	const struct vcs_subsys *subsys;
 	u32 i;

@@ -24,6 +24,6 @@ struct vcs_subsys {
 void vcs_subsys_add(struct vcs_cluster *cluster, const struct vcs_subsys *subsys);
 void vcs_subsys_destroy_all(struct vcs_cluster *cluster);
 /* Calls changed_locked() of every subsystem. The caller holds cluster.lock. */
-void vcs_subsys_notify_locked(struct vcs_cluster *cluster);
+void vcs_subsys_notify_change_locked(struct vcs_cluster *cluster);
 
 #endif /* _VCS_SUBSYS_H */

@@ -114,14 +114,14 @@ TRACE_EVENT(vcs_listener_phase,
 	TP_STRUCT__entry(
 		__string(cluster, cluster)
 		__string(listener, listener)
-		__string(phase, vcs_phase_str(phase))
+		__string(phase, vcs_listener_phase_str(phase))
 		__string(waiting_for, waiting_for)
 		__field(u64, recovery_seq)
 	),
 	TP_fast_assign(
 		vcs_trace_assign(cluster, cluster);
 		vcs_trace_assign(listener, listener);
-		vcs_trace_assign(phase, vcs_phase_str(phase));
+		vcs_trace_assign(phase, vcs_listener_phase_str(phase));
 		vcs_trace_assign(waiting_for, waiting_for);
 		__entry->recovery_seq = recovery_seq;
 	),

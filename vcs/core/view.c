@@ -34,7 +34,7 @@ static void view_release(struct kref *ref)
 	kvfree_rcu(view, rcu);
 }
 
-struct vcs_view *vcs_view_locked(struct vcs_cluster *cluster)
+struct vcs_view *vcs_current_view_locked(struct vcs_cluster *cluster)
 {
 	return rcu_dereference_protected(cluster->view, lockdep_is_held(&cluster->lock));
 }
@@ -43,7 +43,7 @@ bool vcs_view_is_current_locked(struct vcs_cluster *cluster,
 				const struct vcs_uuid *uuid,
 				u64 generation)
 {
-	const struct vcs_view *view = vcs_view_locked(cluster);
+	const struct vcs_view *view = vcs_current_view_locked(cluster);
 
 	return view && view->generation == generation &&
 	       !memcmp(&view->uuid, uuid, sizeof(*uuid));
@@ -190,9 +190,9 @@ static bool incarnation_is_duplicate(const struct vcs_view_update *update, u32 i
  * Checks the members of @update against @old. An existing member must keep its joined_generation. A
  * new member must have an unused incarnation, and must join in the generation of @update.
  */
-static int check_member_continuity(const struct vcs_view *old,
-				   const struct vcs_view_update *update,
-				   const char **reason)
+static int check_members_against_old_view(const struct vcs_view *old,
+					  const struct vcs_view_update *update,
+					  const char **reason)
 {
 	const struct vcs_member *m, *old_member;
 	u32 i;
@@ -223,7 +223,7 @@ static int check_member_continuity(const struct vcs_view *old,
 	return 0;
 }
 
-static bool departed_is_duplicate(const struct vcs_view_update *update, u32 index)
+static bool departed_entry_is_duplicate(const struct vcs_view_update *update, u32 index)
 {
 	const struct vcs_departed *d = &update->departed[index];
 	u32 i;
@@ -277,7 +277,7 @@ static int check_departed_list(const struct vcs_view *old,
 		err = check_departed_entry(old, update, &update->departed[i], reason);
 		if (err)
 			return err;
-		if (departed_is_duplicate(update, i))
+		if (departed_entry_is_duplicate(update, i))
 			return view_reject(reason, "duplicate departed node", -EINVAL);
 	}
 	if (!old)
@@ -328,9 +328,9 @@ static int check_uuid_and_generation(const struct vcs_view *old,
 }
 
 /* Checks that the local node is in the view, with an unchanged node ID. */
-static int check_local_node(const struct vcs_view *old,
-			    const struct vcs_view_update *update, u64 incarnation,
-			    const char **reason)
+static int check_local_node_in_view(const struct vcs_view *old,
+				    const struct vcs_view_update *update, u64 incarnation,
+				    const char **reason)
 {
 	const struct vcs_member *old_member;
 	u32 i;
@@ -356,9 +356,9 @@ int vcs_view_check(const struct vcs_view *old,
 	if (!err)
 		err = check_uuid_and_generation(old, update, reason);
 	if (!err)
-		err = check_local_node(old, update, incarnation, reason);
+		err = check_local_node_in_view(old, update, incarnation, reason);
 	if (!err)
-		err = check_member_continuity(old, update, reason);
+		err = check_members_against_old_view(old, update, reason);
 	if (!err)
 		err = check_departed_list(old, update, reason);
 	if (!err)

@@ -25,7 +25,7 @@ const struct vcs_member *vcs_view_find_incarnation(const struct vcs_view *view,
 /* Returns true if @view has a member with both this @nodeid and this @incarnation. */
 bool vcs_view_has(const struct vcs_view *view, u32 nodeid, u64 incarnation);
 
-static inline u32 vcs_view_votes(const struct vcs_view *view)
+static inline u32 vcs_view_sum_votes(const struct vcs_view *view)
 {
 	const struct vcs_member *m;
 	u32 votes = 0;
@@ -35,7 +35,7 @@ static inline u32 vcs_view_votes(const struct vcs_view *view)
 	return votes;
 }
 
-struct vcs_view *vcs_view_locked(struct vcs_cluster *cluster);
+struct vcs_view *vcs_current_view_locked(struct vcs_cluster *cluster);
 /* Returns true if @uuid and @generation identify the current view. */
 bool vcs_view_is_current_locked(struct vcs_cluster *cluster,
 				const struct vcs_uuid *uuid,

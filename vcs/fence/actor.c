@@ -73,8 +73,8 @@ static bool local_node_is_actor(struct vcs_cluster *cluster, const struct vcs_fe
 }
 
 /* Return the fence list entry for @op, or NULL if a later attempt or result has superseded @op. */
-static struct vcs_fence_entry *fence_op_find_entry(struct vcs_fencing *fencing,
-						   const struct vcs_fence_op *op)
+static struct vcs_fence_entry *fence_op_find_list_entry(struct vcs_fencing *fencing,
+							const struct vcs_fence_op *op)
 {
 	struct vcs_fence_entry *entry;
 
@@ -102,7 +102,7 @@ static bool fence_op_is_needed_locked(struct vcs_fence_job *job)
 	struct vcs_fence_op *op = container_of(job, struct vcs_fence_op, job);
 	struct vcs_cluster *cluster = job->cluster;
 
-	return fence_op_find_entry(cluster->fences, op) && cluster->quorate &&
+	return fence_op_find_list_entry(cluster->fences, op) && cluster->quorate &&
 	       cluster->state == VCS_CLUSTER_MEMBER;
 }
 
@@ -129,7 +129,7 @@ static void fence_op_record_result_locked(struct vcs_fence_job *job)
 	op->sent_generation = 0;
 	strscpy(op->method, job->method_name, sizeof(op->method));
 	strscpy(op->text, job->text, sizeof(op->text));
-	vcs_subsys_notify_locked(job->cluster);
+	vcs_subsys_notify_change_locked(job->cluster);
 }
 
 static const struct vcs_fence_job_ops fence_op_job_ops = {
@@ -153,9 +153,9 @@ static int fence_op_send_lease_time_locked(struct vcs_fencing *fencing,
 }
 
 /* Send a message of @type for @op, unless it has already been sent in the current view. */
-static void fence_op_send_locked(struct vcs_fencing *fencing,
-				 struct vcs_fence_op *op,
-				 enum vcs_msg_type type)
+static void fence_op_send_msg_locked(struct vcs_fencing *fencing,
+				     struct vcs_fence_op *op,
+				     enum vcs_msg_type type)
 {
 	u64 generation = vcs_view_generation_locked(fencing->cluster);
 	struct vcs_msg msg = {
@@ -188,12 +188,12 @@ static void fence_op_extend_timeout_locked(struct vcs_fencing *fencing,
 		op->sent_generation = 0;
 	}
 	if (op->time_ms > entry->time_ms)
-		fence_op_send_locked(fencing, op, VCS_MSG_FENCE_BEGIN);
+		fence_op_send_msg_locked(fencing, op, VCS_MSG_FENCE_BEGIN);
 }
 
 static void fence_op_advance_locked(struct vcs_fencing *fencing, struct vcs_fence_op *op)
 {
-	struct vcs_fence_entry *entry = fence_op_find_entry(fencing, op);
+	struct vcs_fence_entry *entry = fence_op_find_list_entry(fencing, op);
 
 	switch (op->state) {
 	case VCS_FENCE_OP_FREE:
@@ -208,7 +208,7 @@ static void fence_op_advance_locked(struct vcs_fencing *fencing, struct vcs_fenc
 						   entry->storage_fenced,
 						   entry->reason);
 		} else {
-			fence_op_send_locked(fencing, op, VCS_MSG_FENCE_BEGIN);
+			fence_op_send_msg_locked(fencing, op, VCS_MSG_FENCE_BEGIN);
 		}
 		return;
 	case VCS_FENCE_OP_RUNNING:
@@ -222,7 +222,7 @@ static void fence_op_advance_locked(struct vcs_fencing *fencing, struct vcs_fenc
 						    op->nodeid,
 						    op->incarnation);
 		if (entry && entry->state != VCS_FENCE_FENCED)
-			fence_op_send_locked(fencing, op, VCS_MSG_FENCE_RESULT);
+			fence_op_send_msg_locked(fencing, op, VCS_MSG_FENCE_RESULT);
 		else
 			op->state = VCS_FENCE_OP_FREE;
 		return;
@@ -315,7 +315,7 @@ static u64 attempt_report_if_timed_out_locked(struct vcs_fencing *fencing,
 	return POLL_MS;
 }
 
-static void warn_no_actor(struct vcs_fencing *fencing, struct vcs_fence_entry *entry)
+static void warn_no_member_can_fence(struct vcs_fencing *fencing, struct vcs_fence_entry *entry)
 {
 	u64 now = vcs_fence_now_ms();
 
@@ -336,7 +336,7 @@ static u64 actor_advance_fence_locked(struct vcs_fencing *fencing,
 				      struct vcs_fence_entry *entry)
 {
 	if (!entry->actor) {
-		warn_no_actor(fencing, entry);
+		warn_no_member_can_fence(fencing, entry);
 		return POLL_MS;
 	}
 	if (!local_node_is_actor(fencing->cluster, entry))
@@ -347,7 +347,7 @@ static u64 actor_advance_fence_locked(struct vcs_fencing *fencing,
 }
 
 /* Advertise whether this node can fence, so that an actor can be chosen when a node fails. */
-static void actor_advertise_capability_locked(struct vcs_fencing *fencing, bool capable)
+static void advertise_can_fence_locked(struct vcs_fencing *fencing, bool capable)
 {
 	struct vcs_cluster *cluster = fencing->cluster;
 	const struct vcs_fence_list *list = &fencing->list;
@@ -386,7 +386,7 @@ static u64 actor_advance_all_fences_locked(struct vcs_fencing *fencing, bool cap
 	u64 next = POLL_IDLE_MS;
 	u32 i;
 
-	if (fencing->stopped || !vcs_has_agreed_msgs(cluster))
+	if (fencing->stopped || !vcs_supports_agreed_msgs(cluster))
 		return 0;
 	if (!actor_may_fence_locked(cluster))
 		fencing->may_act_since_ms = 0;
@@ -402,7 +402,7 @@ static u64 actor_advance_all_fences_locked(struct vcs_fencing *fencing, bool cap
 			vcs_fence_job_kick_locked(&op->job);
 	if (!vcs_sync_is_done_locked(cluster))
 		return 0;
-	actor_advertise_capability_locked(fencing, capable);
+	advertise_can_fence_locked(fencing, capable);
 	for (i = 0; i < list->nr; i++)
 		next = min_not_zero(next, vcs_fence_check_lease_expiry_locked(fencing,
 									      &list->entries[i]));

@@ -27,7 +27,7 @@ static void fence_cluster_changed_locked(struct vcs_cluster *cluster)
 	vcs_prequorum_cancel_obsolete_locked(fencing);
 }
 
-static void fence_destroy(struct vcs_cluster *cluster)
+static void fence_subsys_destroy(struct vcs_cluster *cluster)
 {
 	kfree(cluster->fences->unfencing.disks);
 	kfree(cluster->fences->unfencing.next_disks);
@@ -38,7 +38,7 @@ static void fence_destroy(struct vcs_cluster *cluster)
 
 static const struct vcs_subsys fence_subsys = {
 	.changed_locked = fence_cluster_changed_locked,
-	.destroy = fence_destroy,
+	.destroy = fence_subsys_destroy,
 };
 
 static enum vcs_fence_state fence_entry_public_state(const struct vcs_fence_entry *entry)
@@ -91,11 +91,11 @@ static void fence_notify_changes_locked(struct vcs_cluster *cluster)
 	struct vcs_fence_list *list = &cluster->fences->list;
 	struct vcs_fence_entry *entry;
 
-	while ((entry = vcs_fence_list_pop_changed(list)))
+	while ((entry = vcs_fence_list_pop_changed_entry(list)))
 		fence_entry_notify_locked(cluster, entry);
 	vcs_fence_list_trim_history(list);
 	vcs_schedule_sysfs_sync(cluster);
-	vcs_subsys_notify_locked(cluster);
+	vcs_subsys_notify_change_locked(cluster);
 }
 
 static void fence_list_mark_incomplete_locked(struct vcs_cluster *cluster, const char *reason)
@@ -111,8 +111,8 @@ bool vcs_fence_list_is_incomplete_locked(struct vcs_cluster *cluster)
 	return cluster->fences->list.overflow;
 }
 
-static void fence_add_locked(struct vcs_cluster *cluster, u32 nodeid,
-			     u64 incarnation, u64 order, const char *reason)
+static void fence_add_pending_locked(struct vcs_cluster *cluster, u32 nodeid,
+				     u64 incarnation, u64 order, const char *reason)
 {
 	struct vcs_fence_list *list = &cluster->fences->list;
 
@@ -133,8 +133,8 @@ static void fence_add_failed_members_locked(struct vcs_cluster *cluster,
 		if (d->reason == VCS_LEAVE_CLEAN ||
 		    !test_bit(d - update->departed, stateful))
 			continue;
-		fence_add_locked(cluster, d->nodeid, d->incarnation, order,
-				 vcs_leave_reason_str(d->reason));
+		fence_add_pending_locked(cluster, d->nodeid, d->incarnation, order,
+					 vcs_leave_reason_str(d->reason));
 		if (d->reason == VCS_LEAVE_POWERED_OFF)
 			vcs_fence_list_mark_fenced(list, d->nodeid,
 						   d->incarnation, "confirmed");
@@ -160,9 +160,9 @@ static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 node
  * power fence is local knowledge. The fence list still stays identical on all members, because a
  * pre-quorum storage fence is accepted only in a two-node cluster, where no other member remains.
  */
-static void fence_apply_prequorum_locked(struct vcs_fencing *fencing, u32 nodeid)
+static void record_prequorum_fence_locked(struct vcs_fencing *fencing, u32 nodeid)
 {
-	const struct vcs_prequorum *fenced = vcs_prequorum_find_storage_fenced(fencing, nodeid);
+	const struct vcs_prequorum *fenced = vcs_prequorum_find_storage_fence(fencing, nodeid);
 
 	if (!fenced) {
 		vcs_fence_list_mark_node_fenced(&fencing->list, nodeid, 0, "before-removal");
@@ -184,13 +184,13 @@ void vcs_fence_apply_view_locked(struct vcs_cluster *cluster,
 
 	lockdep_assert_held(&cluster->lock);
 	vcs_fence_list_apply_view(list, new);
-	if (!vcs_has_agreed_msgs(cluster)) {
-		vcs_subsys_notify_locked(cluster);
+	if (!vcs_supports_agreed_msgs(cluster)) {
+		vcs_subsys_notify_change_locked(cluster);
 		return;
 	}
 	fence_add_failed_members_locked(cluster, update, stateful);
 	for (i = 0; i < update->nr_fenced; i++)
-		fence_apply_prequorum_locked(cluster->fences, update->fenced[i]);
+		record_prequorum_fence_locked(cluster->fences, update->fenced[i]);
 	vcs_view_for_each(m, new)
 		if (m->flags & VCS_MEMBER_PREV_FENCED)
 			vcs_fence_list_mark_node_fenced(list, m->nodeid,
@@ -201,7 +201,7 @@ void vcs_fence_apply_view_locked(struct vcs_cluster *cluster,
 static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
 					 const struct vcs_msg *msg)
 {
-	const struct vcs_view *view = vcs_view_locked(cluster);
+	const struct vcs_view *view = vcs_current_view_locked(cluster);
 	u64 order = vcs_fence_sort_key(view->generation, true);
 	struct vcs_fence_entry *entry;
 	const struct vcs_member *m;
@@ -223,7 +223,7 @@ static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
 	vcs_log(cluster, VCS_LOG_FENCE_REQUEST, msg->nodeid,
 		msg->incarnation, "fence requested by {node %u}: %s", from,
 		msg->reason);
-	fence_add_locked(cluster, msg->nodeid, msg->incarnation, order, msg->reason);
+	fence_add_pending_locked(cluster, msg->nodeid, msg->incarnation, order, msg->reason);
 }
 
 /* Apply a FENCE_RESULT. Only an explicit success completes the fence (safety.rst, S3). */
@@ -280,7 +280,7 @@ static int fence_dispatch_msg_locked(struct vcs_cluster *cluster, u32 from,
 		receive_fence_request_locked(cluster, from, msg);
 		break;
 	case VCS_MSG_FENCE_CAPABLE:
-		vcs_fence_list_set_capable(list, from, msg->capable);
+		vcs_fence_list_set_can_fence(list, from, msg->capable);
 		break;
 	case VCS_MSG_FENCE_BEGIN:
 		vcs_fence_list_begin_attempt(list, msg->nodeid,
@@ -302,7 +302,7 @@ static int fence_dispatch_msg_locked(struct vcs_cluster *cluster, u32 from,
 		break;
 	case VCS_MSG_FENCE_ALIVE:
 		vcs_prequorum_invalidate_locked(cluster->fences, from);
-		vcs_fence_receive_alive_locked(cluster, from, msg);
+		vcs_fence_receive_alive_msg_locked(cluster, from, msg);
 		return 0;
 	default:
 		return 0;
@@ -315,7 +315,7 @@ static int fence_dispatch_msg_locked(struct vcs_cluster *cluster, u32 from,
 	return 0;
 }
 
-static int sync_send_capability_locked(struct vcs_cluster *cluster, u64 generation, u32 index)
+static int sync_send_can_fence_locked(struct vcs_cluster *cluster, u64 generation, u32 index)
 {
 	const struct vcs_fence_list *list = &cluster->fences->list;
 	struct vcs_msg msg = {
@@ -328,8 +328,8 @@ static int sync_send_capability_locked(struct vcs_cluster *cluster, u64 generati
 	       vcs_outbox_send_locked(cluster, &msg) : 0;
 }
 
-static int sync_send_entry_locked(struct vcs_cluster *cluster, u64 generation,
-				  const struct vcs_fence_entry *entry)
+static int sync_send_fence_entry_locked(struct vcs_cluster *cluster, u64 generation,
+					const struct vcs_fence_entry *entry)
 {
 	struct vcs_msg msg = {
 		.type = VCS_MSG_SYNC_FENCE,
@@ -356,7 +356,7 @@ static int sync_send_entry_locked(struct vcs_cluster *cluster, u64 generation,
  * Send the fence list to the new members. The SYNC_CAPABLE messages go first, because applying them
  * after the entries could assign a different actor to an entry on the receiver.
  */
-static int fence_sync_send_locked(struct vcs_cluster *cluster, u64 generation, u32 *cursor)
+static int fence_send_state_locked(struct vcs_cluster *cluster, u64 generation, u32 *cursor)
 {
 	const struct vcs_fence_list *list = &cluster->fences->list;
 	u32 capable = list->view->nr_members;
@@ -364,17 +364,17 @@ static int fence_sync_send_locked(struct vcs_cluster *cluster, u64 generation, u
 
 	for (; *cursor < capable + list->nr; (*cursor)++) {
 		if (*cursor < capable)
-			err = sync_send_capability_locked(cluster, generation, *cursor);
+			err = sync_send_can_fence_locked(cluster, generation, *cursor);
 		else
-			err = sync_send_entry_locked(cluster, generation,
-						     list->entries + *cursor - capable);
+			err = sync_send_fence_entry_locked(cluster, generation,
+							   list->entries + *cursor - capable);
 		if (err)
 			return err;
 	}
 	return 0;
 }
 
-static void fence_sync_apply_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg)
+static void fence_apply_state_msg_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg)
 {
 	struct vcs_fence_list *list = &cluster->fences->list;
 	struct vcs_fence_entry entry = {
@@ -392,12 +392,12 @@ static void fence_sync_apply_locked(struct vcs_cluster *cluster, const struct vc
 	};
 
 	if (msg->type == VCS_MSG_SYNC_CAPABLE) {
-		vcs_fence_list_set_capable(list, msg->nodeid, true);
+		vcs_fence_list_set_can_fence(list, msg->nodeid, true);
 		return;
 	}
 	strscpy(entry.method, msg->method, sizeof(entry.method));
 	strscpy(entry.reason, msg->reason, sizeof(entry.reason));
-	if (!vcs_fence_list_import(list, &entry))
+	if (!vcs_fence_list_import_entry(list, &entry))
 		fence_list_mark_incomplete_locked(cluster, "too many entries in the fence list");
 	fence_notify_changes_locked(cluster);
 }
@@ -413,8 +413,8 @@ static const struct vcs_msg_handler fence_msg_handler = {
 		 BIT_ULL(VCS_MSG_FENCE_LEASE) |
 		 BIT_ULL(VCS_MSG_SYNC_CAPABLE) | BIT_ULL(VCS_MSG_SYNC_FENCE),
 	.deliver_locked = fence_dispatch_msg_locked,
-	.sync_send_locked = fence_sync_send_locked,
-	.sync_apply_locked = fence_sync_apply_locked,
+	.sync_send_locked = fence_send_state_locked,
+	.sync_apply_locked = fence_apply_state_msg_locked,
 	.set_incomplete_locked = fence_list_mark_incomplete_locked,
 	.is_incomplete_locked = vcs_fence_list_is_incomplete_locked,
 };
@@ -476,15 +476,15 @@ void vcs_fence_require_power_off_locked(struct vcs_cluster *cluster, struct vcs_
 	vcs_log(cluster, VCS_LOG_FENCE_REQUEST, entry->nodeid,
 		entry->incarnation,
 		"storage fencing is not sufficient; the node must be powered off");
-	vcs_fence_list_reopen_entry(&cluster->fences->list, entry);
+	vcs_fence_list_require_power_off(&cluster->fences->list, entry);
 	fence_notify_changes_locked(cluster);
 }
 
-static bool local_fence_blocks_join_locked(struct vcs_fencing *fencing, u32 nodeid)
+static bool own_fence_op_blocks_join_locked(struct vcs_fencing *fencing, u32 nodeid)
 {
 	return vcs_fence_op_is_running(fencing, nodeid) ||
 	       vcs_prequorum_is_running(fencing, nodeid) ||
-	       vcs_prequorum_find_storage_fenced(fencing, nodeid);
+	       vcs_prequorum_find_storage_fence(fencing, nodeid);
 }
 
 /*
@@ -497,11 +497,11 @@ bool vcs_fence_blocks_join_locked(struct vcs_cluster *cluster, u32 nodeid)
 	struct vcs_fencing *fencing = cluster->fences;
 
 	lockdep_assert_held(&cluster->lock);
-	if (vcs_view_locked(cluster) && !vcs_sync_has_state_locked(cluster))
+	if (vcs_current_view_locked(cluster) && !vcs_has_replicated_state_locked(cluster))
 		return true;
 	return fencing->list.overflow ||
 	       vcs_fence_list_last_pending(&fencing->list, nodeid) ||
-	       local_fence_blocks_join_locked(fencing, nodeid);
+	       own_fence_op_blocks_join_locked(fencing, nodeid);
 }
 
 /* True if the provider has reported that the current view is not quorate. */
@@ -516,16 +516,16 @@ static bool quorum_is_lost_locked(struct vcs_cluster *cluster)
  * quorum, but cannot update the fence list until quorum returns. Its stale attempt would otherwise
  * block the join of a node whose vote is needed for quorum.
  */
-bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid)
+bool vcs_node_is_being_fenced_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
 	struct vcs_fencing *fencing = cluster->fences;
 
 	lockdep_assert_held(&cluster->lock);
-	if (local_fence_blocks_join_locked(fencing, nodeid))
+	if (own_fence_op_blocks_join_locked(fencing, nodeid))
 		return true;
-	if (!vcs_view_locked(cluster) || quorum_is_lost_locked(cluster))
+	if (!vcs_current_view_locked(cluster) || quorum_is_lost_locked(cluster))
 		return false;
-	return !vcs_sync_has_state_locked(cluster) ||
+	return !vcs_has_replicated_state_locked(cluster) ||
 	       vcs_fence_list_has_running_attempt(&fencing->list, nodeid);
 }
 

@@ -11,7 +11,7 @@
 struct vcs_fence_list;
 struct vcs_fence_entry;
 
-/* Call after vcs_sync_setup() and before the cluster is published. Returns 0 or -ENOMEM. */
+/* Call after vcs_state_sync_setup() and before the cluster is published. Returns 0 or -ENOMEM. */
 int vcs_fence_setup(struct vcs_cluster *cluster);
 /* Cancel all fence operations. Call before the provider's leave(), with no lock held. May sleep. */
 void vcs_fence_shutdown(struct vcs_cluster *cluster);
@@ -42,7 +42,7 @@ bool vcs_fence_blocks_join_locked(struct vcs_cluster *cluster, u32 nodeid);
  * storage-fenced @nodeid. The node must not join yet, even if its earlier incarnations are fenced,
  * because the agent could power off the new incarnation.
  */
-bool vcs_fence_is_active_locked(struct vcs_cluster *cluster, u32 nodeid);
+bool vcs_node_is_being_fenced_locked(struct vcs_cluster *cluster, u32 nodeid);
 
 struct vcs_fence_info {
 	u64 incarnation;

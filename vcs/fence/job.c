@@ -86,7 +86,7 @@ static void job_record_result(struct vcs_fence_job *job, enum vcs_fence_result r
 }
 
 /* Stop accepting replies from the fence method. Returns true if a reply has already arrived. */
-static bool job_disable_replies(struct vcs_fence_job *job)
+static bool job_stop_accepting_replies(struct vcs_fence_job *job)
 {
 	bool replied;
 
@@ -97,7 +97,7 @@ static bool job_disable_replies(struct vcs_fence_job *job)
 	return replied;
 }
 
-static bool job_has_reply(struct vcs_fence_job *job)
+static bool job_method_has_replied(struct vcs_fence_job *job)
 {
 	bool replied;
 
@@ -115,9 +115,9 @@ static void job_end_method_call(struct vcs_fence_job *job, const char *reason)
 	 * Keep accepting replies until cancel() returns. Until then, the fence daemon can still
 	 * report a result and get an acknowledgment, so that result must not be dropped.
 	 */
-	if (!job_has_reply(job))
+	if (!job_method_has_replied(job))
 		method->cancel(&job->request);
-	if (job_disable_replies(job))
+	if (job_stop_accepting_replies(job))
 		job_record_result(job, job->reply, job->reply_text);
 	else
 		job_record_result(job, VCS_FENCE_UNKNOWN, reason);
@@ -240,11 +240,11 @@ static bool job_begin_method(struct vcs_fence_job *job)
 
 	err = method->begin(&job->request);
 	if (err) {
-		job_disable_replies(job);
+		job_stop_accepting_replies(job);
 		vcs_fence_method_put(method);
 		job_record_result(job, VCS_FENCE_UNKNOWN,
 				  err == -ESRCH ? "no fence daemon is running" :
-						  "the method rejected the request");
+						  "the fence method rejected the request");
 		return false;
 	}
 	job->method = method;
@@ -340,7 +340,7 @@ void vcs_fence_job_stop(struct vcs_fence_job *job)
 {
 	cancel_delayed_work_sync(&job->work);
 	/* A late reply may have requeued the work. Disable replies, then cancel the work again. */
-	job_disable_replies(job);
+	job_stop_accepting_replies(job);
 	cancel_delayed_work_sync(&job->work);
 	if (job->method)
 		job_end_method_call(job, "cancelled because this node is leaving the cluster");

@@ -86,8 +86,8 @@ static bool incarnation_is_member(const struct vcs_fence_list *list, u32 nodeid,
 
 /* Return the next member after @nodeid that can fence. Wraps around; skips the fence target. */
 static const struct vcs_member *
-next_capable_member(const struct vcs_fence_list *list,
-		    const struct vcs_fence_entry *entry, u32 nodeid)
+next_member_able_to_fence(const struct vcs_fence_list *list,
+			  const struct vcs_fence_entry *entry, u32 nodeid)
 {
 	const struct vcs_member *m, *lowest = NULL;
 
@@ -107,7 +107,7 @@ const struct vcs_member *
 vcs_fence_list_next_actor(const struct vcs_fence_list *list,
 			  const struct vcs_fence_entry *entry)
 {
-	const struct vcs_member *m = next_capable_member(list, entry, entry->actor);
+	const struct vcs_member *m = next_member_able_to_fence(list, entry, entry->actor);
 
 	return m && m->nodeid != entry->actor ? m : NULL;
 }
@@ -115,7 +115,7 @@ vcs_fence_list_next_actor(const struct vcs_fence_list *list,
 static void entry_assign_next_attempt(const struct vcs_fence_list *list,
 				      struct vcs_fence_entry *entry)
 {
-	const struct vcs_member *m = next_capable_member(list, entry, entry->last_actor);
+	const struct vcs_member *m = next_member_able_to_fence(list, entry, entry->last_actor);
 
 	entry->state = VCS_FENCE_PENDING;
 	entry->actor = m ? m->nodeid : 0;
@@ -133,7 +133,7 @@ static void entry_move_to_next_actor(const struct vcs_fence_list *list,
 }
 
 /* Reindex list->capable, the bitmap of members that can fence, for the new view. */
-static void remap_capable_bitmap(struct vcs_fence_list *list, const struct vcs_view *view)
+static void remap_can_fence_bitmap(struct vcs_fence_list *list, const struct vcs_view *view)
 {
 	DECLARE_BITMAP(capable, VCS_MEMBERS_MAX) = { 0 };
 	const struct vcs_member *m, *old;
@@ -152,7 +152,7 @@ void vcs_fence_list_apply_view(struct vcs_fence_list *list, const struct vcs_vie
 {
 	struct vcs_fence_entry *entry;
 
-	remap_capable_bitmap(list, view);
+	remap_can_fence_bitmap(list, view);
 	list->view = view;
 	for_each_entry(entry, list)
 		if (!entry_is_fenced(entry) && entry->actor &&
@@ -222,7 +222,7 @@ struct vcs_fence_entry *vcs_fence_list_add(struct vcs_fence_list *list,
 	return entry;
 }
 
-void vcs_fence_list_set_capable(struct vcs_fence_list *list, u32 nodeid, bool capable)
+void vcs_fence_list_set_can_fence(struct vcs_fence_list *list, u32 nodeid, bool capable)
 {
 	const struct vcs_member *m = vcs_view_member(list->view, nodeid);
 	struct vcs_fence_entry *entry;
@@ -328,7 +328,7 @@ bool vcs_fence_list_set_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
 	return changed;
 }
 
-void vcs_fence_list_reopen_entry(struct vcs_fence_list *list, struct vcs_fence_entry *entry)
+void vcs_fence_list_require_power_off(struct vcs_fence_list *list, struct vcs_fence_entry *entry)
 {
 	entry_assign_next_attempt(list, entry);
 }
@@ -345,7 +345,7 @@ void vcs_fence_list_mark_node_fenced(struct vcs_fence_list *list, u32 nodeid,
 			entry_set_fenced(entry, method);
 }
 
-bool vcs_fence_list_import(struct vcs_fence_list *list, const struct vcs_fence_entry *from)
+bool vcs_fence_list_import_entry(struct vcs_fence_list *list, const struct vcs_fence_entry *from)
 {
 	struct vcs_fence_local local = { 0 };
 	struct vcs_fence_entry *entry;
@@ -376,7 +376,7 @@ void vcs_fence_list_trim_history(struct vcs_fence_list *list)
 }
 
 struct vcs_fence_entry *
-vcs_fence_list_pop_changed(struct vcs_fence_list *list)
+vcs_fence_list_pop_changed_entry(struct vcs_fence_list *list)
 {
 	struct vcs_fence_entry *entry;
 

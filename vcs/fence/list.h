@@ -98,7 +98,7 @@ void vcs_fence_list_apply_view(struct vcs_fence_list *list, const struct vcs_vie
 struct vcs_fence_entry *vcs_fence_list_add(struct vcs_fence_list *list,
 					   u32 nodeid, u64 incarnation,
 					   u64 order, const char *reason);
-void vcs_fence_list_set_capable(struct vcs_fence_list *list, u32 nodeid, bool capable);
+void vcs_fence_list_set_can_fence(struct vcs_fence_list *list, u32 nodeid, bool capable);
 /*
  * Record that actor @from began or extended @attempt. Returns false if @from is not the entry's
  * actor or @attempt is not its current attempt.
@@ -126,16 +126,16 @@ u32 vcs_fence_list_mark_fenced(struct vcs_fence_list *list, u32 nodeid,
 bool vcs_fence_list_set_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
 				       u64 incarnation, u32 attempt, const char *method);
 /* Make the fence of a storage-fenced node pending again, so that the node is also powered off. */
-void vcs_fence_list_reopen_entry(struct vcs_fence_list *list, struct vcs_fence_entry *entry);
+void vcs_fence_list_require_power_off(struct vcs_fence_list *list, struct vcs_fence_entry *entry);
 /* Mark all entries of @nodeid as fenced. If @except is nonzero, skip that incarnation. */
 void vcs_fence_list_mark_node_fenced(struct vcs_fence_list *list, u32 nodeid,
 				     u64 except, const char *method);
 
 /* Add or replace an entry during state transfer. Returns false on overflow. */
-bool vcs_fence_list_import(struct vcs_fence_list *list, const struct vcs_fence_entry *from);
+bool vcs_fence_list_import_entry(struct vcs_fence_list *list, const struct vcs_fence_entry *from);
 void vcs_fence_list_trim_history(struct vcs_fence_list *list);
 /* Return an entry that has @changed set, and clear the flag. Returns NULL if there is none. */
 struct vcs_fence_entry *
-vcs_fence_list_pop_changed(struct vcs_fence_list *list);
+vcs_fence_list_pop_changed_entry(struct vcs_fence_list *list);
 
 #endif /* _VCS_FENCE_LIST_H */

@@ -14,7 +14,7 @@
 
 #define MANUAL_TIMEOUT_MS	1000
 
-static int manual_begin(struct vcs_fence_request *request)
+static int manual_fence_begin(struct vcs_fence_request *request)
 {
 	vcs_log(request->cluster, VCS_LOG_FENCE_ATTEMPT, request->nodeid,
 		request->incarnation,
@@ -23,7 +23,7 @@ static int manual_begin(struct vcs_fence_request *request)
 	return 0;
 }
 
-static void manual_cancel(struct vcs_fence_request *request)
+static void manual_fence_cancel(struct vcs_fence_request *request)
 {
 }
 
@@ -36,8 +36,8 @@ static bool manual_method_is_ready(struct vcs_cluster *cluster)
 struct vcs_fence_method vcs_fence_manual = {
 	.name = "manual",
 	.owner = THIS_MODULE,
-	.begin = manual_begin,
-	.cancel = manual_cancel,
+	.begin = manual_fence_begin,
+	.cancel = manual_fence_cancel,
 	.ready = manual_method_is_ready,
 	.handles_delay = true,
 };

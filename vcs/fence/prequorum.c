@@ -33,7 +33,7 @@
 /* The method name that is recorded for a manual confirmation. */
 #define CONFIRMED	"confirmed"
 
-static u64 expiry_left_ms(u64 since_ms)
+static u64 ms_until_expiry(u64 since_ms)
 {
 	u64 age = vcs_fence_now_ms() - since_ms;
 
@@ -42,7 +42,7 @@ static u64 expiry_left_ms(u64 since_ms)
 
 static const struct vcs_member *find_member(struct vcs_cluster *cluster, u32 nodeid)
 {
-	const struct vcs_view *view = vcs_view_locked(cluster);
+	const struct vcs_view *view = vcs_current_view_locked(cluster);
 
 	return view ? vcs_view_member(view, nodeid) : NULL;
 }
@@ -60,7 +60,7 @@ static bool target_is_member(const struct vcs_prequorum *pq)
  */
 static bool fence_race_is_possible(struct vcs_cluster *cluster, u64 incarnation)
 {
-	const struct vcs_view *view = vcs_view_locked(cluster);
+	const struct vcs_view *view = vcs_current_view_locked(cluster);
 
 	return incarnation && view->nr_members == 2 && 2 * view->quorum <= view->expected_votes;
 }
@@ -69,7 +69,7 @@ static bool node_is_suspect(struct vcs_cluster *cluster, u32 nodeid)
 {
 	const struct vcs_member *m = find_member(cluster, nodeid);
 
-	return m && test_bit(m - vcs_view_locked(cluster)->members, cluster->suspects);
+	return m && test_bit(m - vcs_current_view_locked(cluster)->members, cluster->suspects);
 }
 
 static bool target_is_reachable_again(const struct vcs_prequorum *pq)
@@ -79,7 +79,7 @@ static bool target_is_reachable_again(const struct vcs_prequorum *pq)
 }
 
 /* True if the view has not changed since the pre-quorum fence @pq was requested. */
-static bool prequorum_view_is_current(const struct vcs_prequorum *pq)
+static bool prequorum_is_for_current_view(const struct vcs_prequorum *pq)
 {
 	return pq->generation ==
 	       vcs_view_generation_locked(pq->job.cluster);
@@ -90,7 +90,7 @@ static bool prequorum_is_needed_locked(struct vcs_fence_job *job)
 	struct vcs_prequorum *pq =
 		container_of(job, struct vcs_prequorum, job);
 
-	return !pq->fenced_by && prequorum_view_is_current(pq) &&
+	return !pq->fenced_by && prequorum_is_for_current_view(pq) &&
 	       !target_is_reachable_again(pq);
 }
 
@@ -122,11 +122,11 @@ static void prequorum_record_result_locked(struct vcs_fence_job *job)
 	}
 	pq->fenced_by = NULL;
 	/* Discard the result after a view change: the target may have rejoined since. */
-	pq->reply = prequorum_view_is_current(pq) ? job->result :
+	pq->reply = prequorum_is_for_current_view(pq) ? job->result :
 						    VCS_FENCE_UNKNOWN;
 	if (pq->reply == VCS_FENCE_SUCCESS && !strcmp(job->method_name, CONFIRMED))
 		vcs_log(cluster, VCS_LOG_FENCE_RESULT, job->nodeid, job->incarnation,
-			"treated as powered off on an administrator's confirmation");
+			"treated as powered off, as confirmed by an administrator");
 	else
 		vcs_log(cluster, VCS_LOG_FENCE_RESULT, job->nodeid, job->incarnation,
 			"{node %u} %s: %s", cluster->local_nodeid,
@@ -136,7 +136,7 @@ static void prequorum_record_result_locked(struct vcs_fence_job *job)
 			     VCS_FENCE_FENCED : VCS_FENCE_PENDING,
 			     cluster->local_nodeid, job->text);
 	vcs_schedule_sysfs_sync(cluster);
-	if (pq->storage_only && prequorum_view_is_current(pq))
+	if (pq->storage_only && prequorum_is_for_current_view(pq))
 		pq->reply = VCS_FENCE_SUCCESS;
 }
 
@@ -178,8 +178,8 @@ static bool prequorum_is_pending(const struct vcs_prequorum *pq)
 	if (pq->reply_pending)
 		return true;
 	return pq->nodeid && pq->reply != VCS_FENCE_SUCCESS &&
-	       prequorum_view_is_current(pq) && !target_is_reachable_again(pq) &&
-	       expiry_left_ms(pq->requested_ms);
+	       prequorum_is_for_current_view(pq) && !target_is_reachable_again(pq) &&
+	       ms_until_expiry(pq->requested_ms);
 }
 
 struct vcs_prequorum *
@@ -205,8 +205,8 @@ bool vcs_prequorum_is_running(struct vcs_fencing *fencing, u32 nodeid)
 	return false;
 }
 
-const struct vcs_prequorum *vcs_prequorum_find_storage_fenced(struct vcs_fencing *fencing,
-							      u32 nodeid)
+const struct vcs_prequorum *vcs_prequorum_find_storage_fence(struct vcs_fencing *fencing,
+							     u32 nodeid)
 {
 	struct vcs_prequorum *pq;
 
@@ -216,7 +216,7 @@ const struct vcs_prequorum *vcs_prequorum_find_storage_fenced(struct vcs_fencing
 	return NULL;
 }
 
-static const char *prequorum_reason(const struct vcs_prequorum *pq)
+static const char *prequorum_reason_text(const struct vcs_prequorum *pq)
 {
 	return pq->incarnation ? "fence needed to remove the node from the cluster" :
 				 "fence needed for the remaining members to continue";
@@ -244,10 +244,10 @@ void vcs_prequorum_get_info_locked(struct vcs_prequorum *pq, struct vcs_fence_in
 	 */
 	strscpy(info->method, pq->confirmed_ms ? CONFIRMED : pq->fenced_by ?: job->method_name,
 		sizeof(info->method));
-	strscpy(info->reason, prequorum_reason(pq), sizeof(info->reason));
+	strscpy(info->reason, prequorum_reason_text(pq), sizeof(info->reason));
 }
 
-static void discard_confirmation_locked(struct vcs_prequorum *pq, const char *reason)
+static void discard_manual_confirm_locked(struct vcs_prequorum *pq, const char *reason)
 {
 	const char *fenced_by = pq->fenced_by;
 
@@ -260,7 +260,7 @@ static void discard_confirmation_locked(struct vcs_prequorum *pq, const char *re
 		"manual confirmation discarded: %s", reason);
 }
 
-static void schedule_expiry_locked(struct vcs_fencing *fencing, u64 ms)
+static void schedule_expiry_work_locked(struct vcs_fencing *fencing, u64 ms)
 {
 	if (!fencing->stopped)
 		queue_delayed_work(vcs_fence_wq, &fencing->expiry,
@@ -281,14 +281,14 @@ static void prequorum_expiry_work(struct work_struct *work)
 
 	mutex_lock(&fencing->cluster->lock);
 	vcs_prequorum_for_each(pq, fencing) {
-		if (pq->confirmed_ms && !expiry_left_ms(pq->confirmed_ms))
-			discard_confirmation_locked(pq,
-						    "the provider did not request the fence again");
-		next = min_not_zero(next, expiry_left_ms(pq->requested_ms));
-		next = min_not_zero(next, expiry_left_ms(pq->confirmed_ms));
+		if (pq->confirmed_ms && !ms_until_expiry(pq->confirmed_ms))
+			discard_manual_confirm_locked(pq,
+						      "the provider did not request the fence again");
+		next = min_not_zero(next, ms_until_expiry(pq->requested_ms));
+		next = min_not_zero(next, ms_until_expiry(pq->confirmed_ms));
 	}
 	if (next)
-		schedule_expiry_locked(fencing, next);
+		schedule_expiry_work_locked(fencing, next);
 	vcs_schedule_sysfs_sync(fencing->cluster);
 	mutex_unlock(&fencing->cluster->lock);
 	memalloc_noio_restore(noio);
@@ -309,8 +309,8 @@ void vcs_prequorum_cancel_obsolete_locked(struct vcs_fencing *fencing)
 
 	vcs_prequorum_for_each(pq, fencing) {
 		vcs_fence_job_kick_locked(&pq->job);
-		if (!prequorum_view_is_current(pq))
-			discard_confirmation_locked(pq, "the view has changed");
+		if (!prequorum_is_for_current_view(pq))
+			discard_manual_confirm_locked(pq, "the view has changed");
 		if (!target_is_member(pq))
 			pq->storage_only = false;
 	}
@@ -335,7 +335,7 @@ static struct vcs_prequorum *prequorum_find_or_recycle_slot(struct vcs_fencing *
 	}
 	if (!oldest)
 		return NULL;
-	discard_confirmation_locked(oldest, "too many pre-quorum fences");
+	discard_manual_confirm_locked(oldest, "too many pre-quorum fences");
 	oldest->nodeid = nodeid;
 	oldest->incarnation = incarnation;
 	oldest->requested_ms = 0;
@@ -346,16 +346,16 @@ static struct vcs_prequorum *prequorum_find_or_recycle_slot(struct vcs_fencing *
 }
 
 /* If the target is already known to be fenced, return the method name; otherwise NULL. */
-static const char *prequorum_prior_fence_method(const struct vcs_prequorum *pq)
+static const char *prequorum_already_fenced_by(const struct vcs_prequorum *pq)
 {
-	if (expiry_left_ms(pq->confirmed_ms))
+	if (ms_until_expiry(pq->confirmed_ms))
 		return CONFIRMED;
 	/*
 	 * Reuse the result of an earlier power fence in this view; otherwise a rebooted node would
 	 * be powered off again. A storage fence is always repeated, because the node may have
 	 * registered its key again.
 	 */
-	if (pq->incarnation && prequorum_view_is_current(pq) &&
+	if (pq->incarnation && prequorum_is_for_current_view(pq) &&
 	    pq->reply == VCS_FENCE_SUCCESS && !pq->storage_only)
 		return "fenced-before";
 	return NULL;
@@ -373,7 +373,7 @@ static int prequorum_start_locked(struct vcs_cluster *cluster, u32 nodeid, u64 i
 		return pq->cookie == cookie ? -EALREADY : -EAGAIN;
 	if (!prequorum_is_pending(pq))
 		pq->pending_since_ms = vcs_fence_now_ms();
-	pq->fenced_by = prequorum_prior_fence_method(pq);
+	pq->fenced_by = prequorum_already_fenced_by(pq);
 	pq->confirmed_ms = 0;
 	pq->reply_pending = true;
 	pq->cookie = cookie;
@@ -381,12 +381,12 @@ static int prequorum_start_locked(struct vcs_cluster *cluster, u32 nodeid, u64 i
 	pq->requested_ms = vcs_fence_now_ms();
 	pq->reply = VCS_FENCE_UNKNOWN;
 	pq->cancel_if_alive = incarnation && node_is_suspect(cluster, nodeid) &&
-			      !expiry_left_ms(pq->cancelled_ms);
-	schedule_expiry_locked(fencing, PREQUORUM_EXPIRY_MS);
+			      !ms_until_expiry(pq->cancelled_ms);
+	schedule_expiry_work_locked(fencing, PREQUORUM_EXPIRY_MS);
 	pq->job.not_before_ms = vcs_fence_now_ms() + delay_ms;
 	pq->job.fence_race = fence_race_is_possible(cluster, incarnation);
 	vcs_fence_job_start_locked(&pq->job, nodeid, incarnation, true,
-				   prequorum_reason(pq));
+				   prequorum_reason_text(pq));
 	vcs_schedule_sysfs_sync(cluster);
 	return 0;
 }
@@ -402,17 +402,17 @@ static int prequorum_validate_request_locked(struct vcs_cluster *cluster, u32 no
 		return -ESHUTDOWN;
 	if (!cluster->provider ||
 	    !(cluster->provider->features & VCS_FEATURE_PREQUORUM_FENCE))
-		return vcs_upcall_reject(cluster, "fence",
-					 "provider lacks the pre-quorum-fence feature",
-					 -EOPNOTSUPP);
-	if (!vcs_view_locked(cluster))
-		return vcs_upcall_reject(cluster, "fence", "no view has been published yet",
-					 -ENOENT);
+		return vcs_log_rejected_call(cluster, "fence",
+					     "provider lacks the pre-quorum-fence feature",
+					     -EOPNOTSUPP);
+	if (!vcs_current_view_locked(cluster))
+		return vcs_log_rejected_call(cluster, "fence", "no view has been published yet",
+					     -ENOENT);
 	if (!nodeid || nodeid == cluster->local_nodeid)
-		return vcs_upcall_reject(cluster, "fence",
-					 "the target is the local node or has ID 0", -EINVAL);
+		return vcs_log_rejected_call(cluster, "fence",
+					     "the target is the local node or has ID 0", -EINVAL);
 	if (incarnation && (!m || m->incarnation != incarnation))
-		return vcs_upcall_reject(cluster, "fence", "target is not a member", -ENOENT);
+		return vcs_log_rejected_call(cluster, "fence", "target is not a member", -ENOENT);
 	return 0;
 }
 
@@ -435,7 +435,7 @@ EXPORT_SYMBOL_GPL(vcs_provider_fence);
  * Apply a manual confirmation to the running job. If no job is running, keep the confirmation for
  * the provider's next request, for up to PREQUORUM_EXPIRY_MS.
  */
-static void prequorum_confirm_one_locked(struct vcs_prequorum *pq)
+static void prequorum_apply_manual_confirm_locked(struct vcs_prequorum *pq)
 {
 	struct vcs_cluster *cluster = pq->job.cluster;
 
@@ -447,12 +447,12 @@ static void prequorum_confirm_one_locked(struct vcs_prequorum *pq)
 		vcs_fence_job_kick_locked(&pq->job);
 	} else {
 		pq->confirmed_ms = vcs_fence_now_ms();
-		schedule_expiry_locked(cluster->fences, PREQUORUM_EXPIRY_MS);
+		schedule_expiry_work_locked(cluster->fences, PREQUORUM_EXPIRY_MS);
 	}
 }
 
-u32 vcs_prequorum_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
-				 const u64 *incarnation, bool *pending)
+u32 vcs_prequorum_manual_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
+					const u64 *incarnation, bool *pending)
 {
 	struct vcs_prequorum *pq;
 	u32 nr = 0;
@@ -464,14 +464,14 @@ u32 vcs_prequorum_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
 		*pending = true;
 		if (incarnation && *incarnation != pq->incarnation)
 			continue;
-		prequorum_confirm_one_locked(pq);
+		prequorum_apply_manual_confirm_locked(pq);
 		nr++;
 	}
 	return nr;
 }
 
-void vcs_prequorum_mark_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
-				     u64 incarnation)
+void vcs_prequorum_mark_node_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
+					  u64 incarnation)
 {
 	struct vcs_prequorum *pq;
 
@@ -480,7 +480,7 @@ void vcs_prequorum_mark_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
 		if (pq->nodeid != nodeid ||
 		    pq->incarnation != incarnation)
 			continue;
-		discard_confirmation_locked(pq, "the node is reachable again");
+		discard_manual_confirm_locked(pq, "the node is reachable again");
 		/* The member is alive, so an earlier successful fence must not be reused. */
 		if (incarnation && !pq->reply_pending)
 			pq->generation = 0;
@@ -495,7 +495,7 @@ void vcs_prequorum_invalidate_locked(struct vcs_fencing *fencing, u32 nodeid)
 	vcs_prequorum_for_each(pq, fencing) {
 		if (pq->nodeid != nodeid)
 			continue;
-		discard_confirmation_locked(pq, "the node is reachable again");
+		discard_manual_confirm_locked(pq, "the node is reachable again");
 		pq->generation = 0;
 		vcs_fence_job_kick_locked(&pq->job);
 	}

@@ -16,22 +16,22 @@ void vcs_prequorum_cancel_obsolete_locked(struct vcs_fencing *fencing);
 /* True if a pre-quorum fence job is running against @nodeid. */
 bool vcs_prequorum_is_running(struct vcs_fencing *fencing, u32 nodeid);
 /* Return the pre-quorum fence that storage-fenced @nodeid without powering it off, or NULL. */
-const struct vcs_prequorum *vcs_prequorum_find_storage_fenced(struct vcs_fencing *fencing,
-							      u32 nodeid);
+const struct vcs_prequorum *vcs_prequorum_find_storage_fence(struct vcs_fencing *fencing,
+							     u32 nodeid);
 /*
  * Manually confirm the pending pre-quorum fences of @nodeid; if @incarnation is not NULL, confirm
  * only the fence of that incarnation. Returns the number of fences confirmed. Sets *@pending if
  * @nodeid has any pending fence.
  */
-u32 vcs_prequorum_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
-				 const u64 *incarnation, bool *pending);
+u32 vcs_prequorum_manual_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
+					const u64 *incarnation, bool *pending);
 /*
  * Record that a node is alive, and discard any manual confirmation that it is powered off. The
  * confirmation was either wrong or meant for an earlier incarnation. @incarnation is 0 for a
  * joining node.
  */
-void vcs_prequorum_mark_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
-				     u64 incarnation);
+void vcs_prequorum_mark_node_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
+					  u64 incarnation);
 /*
  * Cancel all pre-quorum fences of @nodeid, and forget their results. Call this when a FENCE_ALIVE
  * message from that node is delivered. After that delivery, the node may register its reservation

@@ -84,7 +84,7 @@ struct vcs_fencing {
 
 static inline u64 vcs_view_generation_locked(struct vcs_cluster *cluster)
 {
-	struct vcs_view *view = vcs_view_locked(cluster);
+	struct vcs_view *view = vcs_current_view_locked(cluster);
 
 	return view ? view->generation : 0;
 }

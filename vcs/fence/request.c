@@ -44,13 +44,13 @@ static int request_enqueue(struct vcs_fencing *fencing, enum vcs_msg_type type, 
 	req->nodeid = nodeid;
 	req->incarnation = incarnation;
 	strscpy(req->reason, reason, sizeof(req->reason));
-	vcs_subsys_notify_locked(fencing->cluster);
+	vcs_subsys_notify_change_locked(fencing->cluster);
 	return 0;
 }
 
 static bool incarnation_is_member(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation)
 {
-	const struct vcs_view *view = vcs_view_locked(cluster);
+	const struct vcs_view *view = vcs_current_view_locked(cluster);
 	const struct vcs_member *m;
 
 	m = view ? vcs_view_member(view, nodeid) : NULL;
@@ -65,7 +65,7 @@ static bool incarnation_has_failed(struct vcs_cluster *cluster, u32 nodeid, u64 
 {
 	u32 i, nr = min(cluster->nr_departed, VCS_DEPARTED_MAX);
 
-	if (vcs_view_member(vcs_view_locked(cluster), nodeid))
+	if (vcs_view_member(vcs_current_view_locked(cluster), nodeid))
 		return false;
 	for (i = 0; i < nr; i++)
 		if (cluster->departed[i].incarnation == incarnation)
@@ -113,8 +113,8 @@ static void request_send_locked(struct vcs_fencing *fencing, struct vcs_queued_r
 }
 
 /* Log a message if @req is a manual confirmation that had no effect. */
-static void log_if_confirmation_unused_locked(struct vcs_fencing *fencing,
-					      const struct vcs_queued_request *req)
+static void log_redundant_manual_confirm_locked(struct vcs_fencing *fencing,
+						const struct vcs_queued_request *req)
 {
 	struct vcs_fence_entry *entry;
 
@@ -137,7 +137,7 @@ void vcs_fence_send_requests_locked(struct vcs_fencing *fencing)
 		if (!req->used)
 			continue;
 		if (request_is_done_or_obsolete(fencing, req)) {
-			log_if_confirmation_unused_locked(fencing, req);
+			log_redundant_manual_confirm_locked(fencing, req);
 			req->used = false;
 		} else {
 			request_send_locked(fencing, req);
@@ -160,14 +160,14 @@ static int check_can_request_fence_locked(struct vcs_cluster *cluster)
 	    cluster->state == VCS_CLUSTER_LEAVING ||
 	    cluster->state == VCS_CLUSTER_LEFT)
 		return -ESHUTDOWN;
-	if (!vcs_view_locked(cluster) ||
+	if (!vcs_current_view_locked(cluster) ||
 	    (cluster->state != VCS_CLUSTER_MEMBER &&
 	     cluster->state != VCS_CLUSTER_SUSPENDED))
 		return -ENOTCONN;
-	return vcs_has_agreed_msgs(cluster) ? 0 : -EOPNOTSUPP;
+	return vcs_supports_agreed_msgs(cluster) ? 0 : -EOPNOTSUPP;
 }
 
-int vcs_fence_request_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
+int vcs_request_fence_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 			     const char *reason)
 {
 	struct vcs_fencing *fencing = cluster->fences;
@@ -189,10 +189,10 @@ int vcs_fence_request_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarn
 			       reason ?: "no reason given");
 }
 
-int vcs_fence_request_for_member_locked(struct vcs_cluster *cluster, u32 nodeid,
-					const u64 *incarnation, const char *reason)
+int vcs_request_member_fence_locked(struct vcs_cluster *cluster, u32 nodeid,
+				    const u64 *incarnation, const char *reason)
 {
-	const struct vcs_view *view = vcs_view_locked(cluster);
+	const struct vcs_view *view = vcs_current_view_locked(cluster);
 	const struct vcs_member *m;
 
 	if (!view)
@@ -202,13 +202,13 @@ int vcs_fence_request_for_member_locked(struct vcs_cluster *cluster, u32 nodeid,
 		return -ENOENT;
 	if (incarnation && *incarnation != m->incarnation)
 		return -ESTALE;
-	return vcs_fence_request_locked(cluster, nodeid, m->incarnation, reason);
+	return vcs_request_fence_locked(cluster, nodeid, m->incarnation, reason);
 }
 
 /* Count the votes of all members except @nodeid and those with a pending or requested fence. */
 bool vcs_is_quorate_without_node_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
-	const struct vcs_view *view = vcs_view_locked(cluster);
+	const struct vcs_view *view = vcs_current_view_locked(cluster);
 	struct vcs_fencing *fencing = cluster->fences;
 	const struct vcs_member *m;
 	bool has_tie_breaker = false;
@@ -239,8 +239,8 @@ u64 vcs_fence_check_lease_expiry_locked(struct vcs_fencing *fencing,
 	return 0;
 }
 
-static int queue_confirmation_locked(struct vcs_fencing *fencing, u32 nodeid,
-				     u64 incarnation)
+static int queue_manual_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
+				       u64 incarnation)
 {
 	struct vcs_cluster *cluster = fencing->cluster;
 	bool duplicate = request_find(fencing, VCS_MSG_FENCE_CONFIRM, nodeid, incarnation);
@@ -283,14 +283,14 @@ int vcs_fence_confirm_locked(struct vcs_cluster *cluster, u32 nodeid,
 		return -ENOTCONN;
 	if (cluster->state == VCS_CLUSTER_JOINING)
 		return confirm_powered_off_while_joining_locked(cluster, nodeid);
-	nr = vcs_prequorum_confirm_locked(fencing, nodeid, incarnation, &pending);
+	nr = vcs_prequorum_manual_confirm_locked(fencing, nodeid, incarnation, &pending);
 	entry = vcs_fence_list_last_pending(&fencing->list, nodeid);
 	if (entry)
 		pending = true;
 	if (entry && incarnation)
 		entry = vcs_fence_list_find(&fencing->list, nodeid, *incarnation);
 	if (entry && !vcs_fence_entry_is_complete(entry, false))
-		return queue_confirmation_locked(fencing, nodeid, entry->incarnation);
+		return queue_manual_confirm_locked(fencing, nodeid, entry->incarnation);
 	if (nr)
 		return 0;
 	return pending ? -ESTALE : -ENOENT;

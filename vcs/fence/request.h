@@ -20,14 +20,14 @@ u64 vcs_fence_check_lease_expiry_locked(struct vcs_fencing *fencing,
  * -ENOTCONN or -ESHUTDOWN if this node is not a member yet or is leaving, or -EOPNOTSUPP if the
  * provider lacks agreed messages.
  */
-int vcs_fence_request_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
+int vcs_request_fence_locked(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
 			     const char *reason);
 /*
- * Like vcs_fence_request_locked(), but for the incarnation of @nodeid that is currently a member.
+ * Like vcs_request_fence_locked(), but for the incarnation of @nodeid that is currently a member.
  * Returns -ESTALE if @incarnation is not NULL and differs from the member's incarnation.
  */
-int vcs_fence_request_for_member_locked(struct vcs_cluster *cluster, u32 nodeid,
-					const u64 *incarnation, const char *reason);
+int vcs_request_member_fence_locked(struct vcs_cluster *cluster, u32 nodeid,
+				    const u64 *incarnation, const char *reason);
 /* True if the cluster would remain quorate after @nodeid is fenced. */
 bool vcs_is_quorate_without_node_locked(struct vcs_cluster *cluster, u32 nodeid);
 /*

@@ -51,7 +51,7 @@ static void unfence_set_state_locked(struct vcs_cluster *cluster, u32 index,
 		vcs_log(cluster, unfenced ? VCS_LOG_JOIN : VCS_LOG_REFUSED, 0, 0,
 			"%s: unfencing %s: %s", cluster->options.methods[index],
 			unfenced ? "complete" : "pending", text);
-	vcs_subsys_notify_locked(cluster);
+	vcs_subsys_notify_change_locked(cluster);
 }
 
 const char *vcs_disk_list_locked(const struct vcs_cluster *cluster)
@@ -70,7 +70,7 @@ void vcs_disk_list_set_locked(struct vcs_cluster *cluster, u64 config_version, c
 		unfencing->disks_version = config_version;
 		if (*disks)
 			swap(unfencing->next_disks, disks);
-		vcs_subsys_notify_locked(cluster);
+		vcs_subsys_notify_change_locked(cluster);
 	}
 	kfree(disks);
 }
@@ -96,7 +96,7 @@ static bool disk_list_is_outdated(struct vcs_cluster *cluster)
 }
 
 /* Put the latest disk list from user space into effect. Returns false if there is no new list. */
-static bool disk_list_apply_next(struct vcs_cluster *cluster)
+static bool disk_list_apply_pending(struct vcs_cluster *cluster)
 {
 	struct vcs_unfencing *unfencing = &cluster->fences->unfencing;
 	bool changed;
@@ -146,7 +146,7 @@ static void unfence_start_method(struct vcs_cluster *cluster, u32 index)
 	} else if (cluster->options.disks) {
 		unfence_set_state_locked(cluster, index,
 					 method ? VCS_UNFENCE_NONE : VCS_UNFENCE_PENDING,
-					 method ? "" : "the method's module is not loaded");
+					 method ? "" : "the fence method's module is not loaded");
 	}
 	mutex_unlock(&cluster->lock);
 	if (um->method)
@@ -157,7 +157,7 @@ static void unfence_start_method(struct vcs_cluster *cluster, u32 index)
 
 void vcs_unfence_start(struct vcs_cluster *cluster)
 {
-	bool disks_changed = disk_list_apply_next(cluster);
+	bool disks_changed = disk_list_apply_pending(cluster);
 	struct vcs_unfence_method *um;
 	u32 i;
 
@@ -226,7 +226,7 @@ bool vcs_needs_agent_unfence_locked(const struct vcs_cluster *cluster)
 	return cluster->options.unfence_agent && !cluster->fences->unfencing.agent_unfenced;
 }
 
-const char *vcs_unfence_find_pending_locked(struct vcs_cluster *cluster)
+const char *vcs_unfence_pending_method_locked(struct vcs_cluster *cluster)
 {
 	u32 i;
 
@@ -253,15 +253,16 @@ void vcs_fence_method_get_info_locked(struct vcs_cluster *cluster, u32 index,
 	vcs_fence_method_put(method);
 }
 
-int vcs_record_agent_unfence_locked(struct vcs_cluster *cluster, u64 incarnation)
+int vcs_mark_unfenced_by_agent_locked(struct vcs_cluster *cluster, u64 incarnation)
 {
 	lockdep_assert_held(&cluster->lock);
-	if (incarnation != cluster->incarnation || !vcs_view_locked(cluster) || cluster->leaving)
+	if (incarnation != cluster->incarnation || !vcs_current_view_locked(cluster) ||
+	    cluster->leaving)
 		return -ESTALE;
 	if (vcs_needs_agent_unfence_locked(cluster))
 		vcs_log(cluster, VCS_LOG_JOIN, 0, 0, "agent: unfencing complete");
 	cluster->fences->unfencing.agent_unfenced = true;
-	vcs_subsys_notify_locked(cluster);
+	vcs_subsys_notify_change_locked(cluster);
 	return 0;
 }
 
@@ -282,7 +283,7 @@ EXPORT_SYMBOL_GPL(vcs_unfence_report);
  * The send time is stored in msg.order. Errors are ignored, because the fence method retries
  * periodically.
  */
-static void send_fence_alive_locked(struct vcs_cluster *cluster, u64 silent_ms)
+static void send_fence_alive_msg_locked(struct vcs_cluster *cluster, u64 silent_ms)
 {
 	const struct vcs_msg msg = {
 		.type = VCS_MSG_FENCE_ALIVE,
@@ -301,7 +302,7 @@ u64 vcs_fence_confirm_membership(struct vcs_unfence *shared)
 	u64 confirmed_ms;
 
 	mutex_lock(&cluster->lock);
-	send_fence_alive_locked(cluster, 0);
+	send_fence_alive_msg_locked(cluster, 0);
 	confirmed_ms = cluster->fences->unfencing.lease_renewed_ms;
 	mutex_unlock(&cluster->lock);
 	return confirmed_ms;
@@ -318,7 +319,7 @@ u64 vcs_fence_renew_lease(struct vcs_unfence *shared, u64 silent_ms)
 	unfencing->disk_unresponsive = silent_ms;
 	if (silent_ms) {
 		unfencing->disks_ok_since_ms = 0;
-		send_fence_alive_locked(cluster, silent_ms);
+		send_fence_alive_msg_locked(cluster, silent_ms);
 	} else if (!unfencing->disks_ok_since_ms) {
 		unfencing->disks_ok_since_ms = boottime_ms();
 	}
@@ -333,27 +334,27 @@ EXPORT_SYMBOL_GPL(vcs_fence_renew_lease);
  * block the other members forever. Request the fence only if this node's own disks have been
  * responding for DISKS_LOST_MS, so that an outage of the whole array fences no node.
  */
-static void fence_if_disk_lost_locked(struct vcs_cluster *cluster, u32 nodeid,
-				      const struct vcs_msg *msg)
+static void fence_peer_if_disk_lost_locked(struct vcs_cluster *cluster, u32 nodeid,
+					   const struct vcs_msg *msg)
 {
 	u64 since_ms = cluster->fences->unfencing.disks_ok_since_ms;
 
 	if (msg->time_ms >= DISKS_LOST_MS && since_ms &&
 	    boottime_ms() - since_ms >= DISKS_LOST_MS &&
 	    vcs_is_quorate_without_node_locked(cluster, nodeid))
-		vcs_fence_request_for_member_locked(cluster, nodeid, &msg->incarnation,
-						    "lost access to a disk that other members can still access");
+		vcs_request_member_fence_locked(cluster, nodeid, &msg->incarnation,
+						"lost access to a disk that other members can still access");
 }
 
-void vcs_fence_receive_alive_locked(struct vcs_cluster *cluster, u32 from,
-				    const struct vcs_msg *msg)
+void vcs_fence_receive_alive_msg_locked(struct vcs_cluster *cluster, u32 from,
+					const struct vcs_msg *msg)
 {
 	struct vcs_fencing *fencing = cluster->fences;
 
 	if (vcs_fence_list_find(&fencing->list, from, msg->incarnation))
 		return;
 	if (from != cluster->local_nodeid)
-		fence_if_disk_lost_locked(cluster, from, msg);
+		fence_peer_if_disk_lost_locked(cluster, from, msg);
 	else if (msg->incarnation == cluster->incarnation)
 		fencing->unfencing.lease_renewed_ms = max(fencing->unfencing.lease_renewed_ms,
 							  msg->order);

@@ -57,7 +57,7 @@ void vcs_unfence_stop(struct vcs_cluster *cluster);
  * "agent" while unfencing by a fence agent (join option unfence_agent) is pending, and otherwise
  * NULL.
  */
-const char *vcs_unfence_find_pending_locked(struct vcs_cluster *cluster);
+const char *vcs_unfence_pending_method_locked(struct vcs_cluster *cluster);
 /* Describe the method at @index, which must be less than options.nr_methods. */
 void vcs_fence_method_get_info_locked(struct vcs_cluster *cluster, u32 index,
 				      struct vcs_fence_method_info *info);
@@ -67,13 +67,13 @@ void vcs_fence_method_get_info_locked(struct vcs_cluster *cluster, u32 index,
  */
 bool vcs_needs_agent_unfence_locked(const struct vcs_cluster *cluster);
 /* Record that an agent has unfenced this node. -ESTALE unless @incarnation is the local member. */
-int vcs_record_agent_unfence_locked(struct vcs_cluster *cluster, u64 incarnation);
+int vcs_mark_unfenced_by_agent_locked(struct vcs_cluster *cluster, u64 incarnation);
 /*
  * Apply a FENCE_ALIVE message; ignore it if the sender has a pending or completed fence. This
  * node's own message renews the local lease. If another member reports that it has lost a disk,
  * this node may request that member's fence.
  */
-void vcs_fence_receive_alive_locked(struct vcs_cluster *cluster, u32 from,
-				    const struct vcs_msg *msg);
+void vcs_fence_receive_alive_msg_locked(struct vcs_cluster *cluster, u32 from,
+					const struct vcs_msg *msg);
 
 #endif /* _VCS_FENCE_UNFENCE_H */

@@ -136,7 +136,7 @@ static int upcall_begin(struct vcs_fence_request *request)
 	return 0;
 }
 
-static void upcall_save_cancelled_locked(const struct upcall *upcall)
+static void upcall_record_cancellation_locked(const struct upcall *upcall)
 {
 	lockdep_assert_held(&upcalls_lock);
 	if (!upcall->owner)
@@ -161,7 +161,7 @@ static void upcall_cancel(struct vcs_fence_request *request)
 			found = upcall;
 	if (found) {
 		list_del(&found->node);
-		upcall_save_cancelled_locked(found);
+		upcall_record_cancellation_locked(found);
 	}
 	spin_unlock_bh(&upcalls_lock);
 	if (!found)
@@ -244,8 +244,8 @@ unlock:
 }
 
 /* Return the request if @owner has accepted it with @cookie, or an ERR_PTR(). */
-static struct upcall *find_accepted_locked(struct net *net, const char *cluster,
-					   u64 id, u64 cookie, u32 owner)
+static struct upcall *upcall_find_accepted_locked(struct net *net, const char *cluster,
+						  u64 id, u64 cookie, u32 owner)
 {
 	struct upcall *upcall = upcall_find_locked(net, cluster, id);
 
@@ -263,7 +263,7 @@ int vcs_fence_upcall_done(struct net *net, const char *cluster, u64 id,
 	struct upcall *upcall;
 
 	spin_lock_bh(&upcalls_lock);
-	upcall = find_accepted_locked(net, cluster, id, cookie, owner);
+	upcall = upcall_find_accepted_locked(net, cluster, id, cookie, owner);
 	if (!IS_ERR(upcall)) {
 		list_del(&upcall->node);
 		vcs_fence_done(upcall->request, result, text);
@@ -281,7 +281,7 @@ int vcs_fence_upcall_get_target(struct net *net, const char *cluster, u64 id,
 	struct upcall *upcall;
 
 	spin_lock_bh(&upcalls_lock);
-	upcall = find_accepted_locked(net, cluster, id, cookie, owner);
+	upcall = upcall_find_accepted_locked(net, cluster, id, cookie, owner);
 	if (!IS_ERR(upcall)) {
 		*nodeid = upcall->request->nodeid;
 		*incarnation = upcall->request->incarnation;

@@ -24,7 +24,7 @@ int vcs_listener_stopped(struct vcs_listener *listener)
 	mutex_lock(&cluster->lock);
 	if (st->phase == VCS_PHASE_STOPPING && st->call != VCS_CALL_STOP) {
 		vcs_listener_set_phase_locked(st, VCS_PHASE_BLOCKED);
-		vcs_subsys_notify_locked(cluster);
+		vcs_subsys_notify_change_locked(cluster);
 		err = 0;
 	}
 	mutex_unlock(&cluster->lock);
@@ -51,7 +51,7 @@ static void listener_withdraw_locked(struct vcs_listener_state *st, int error)
  * this node. The other members recover a withdrawn listener's state without a fence, which is safe
  * only if the consumer holds no shared resources that may still be in use (safety.rst, G8).
  */
-static void listener_fail_start_locked(struct vcs_listener_state *st, int error)
+static void withdraw_or_evict_on_start_error_locked(struct vcs_listener_state *st, int error)
 {
 	vcs_log(st->cluster, VCS_LOG_LISTENER, 0, 0, "listener %s failed to recover: error %d",
 		st->name, error);
@@ -79,10 +79,10 @@ int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, 
 	if (st->phase == VCS_PHASE_STARTING && st->call != VCS_CALL_START &&
 	    st->recovery_seq == id.seq && !cluster->self_evict_reason) {
 		if (error)
-			listener_fail_start_locked(st, error);
+			withdraw_or_evict_on_start_error_locked(st, error);
 		else
 			vcs_listener_set_phase_locked(st, VCS_PHASE_DONE);
-		vcs_subsys_notify_locked(cluster);
+		vcs_subsys_notify_change_locked(cluster);
 		err = 0;
 	}
 	mutex_unlock(&cluster->lock);
@@ -95,13 +95,13 @@ void vcs_listener_withdraw(struct vcs_listener *listener)
 	struct vcs_listener_state *st = listener->state;
 	struct vcs_cluster *cluster;
 
-	if (!st || vcs_listener_unlink_if_waiting(st))
+	if (!st || vcs_listener_unlink_if_unattached(st))
 		return;
 	cluster = st->cluster;
 	mutex_lock(&cluster->lock);
 	if (!vcs_is_observer(st) && !vcs_listener_is_inactive(st)) {
 		listener_withdraw_locked(st, 0);
-		vcs_subsys_notify_locked(cluster);
+		vcs_subsys_notify_change_locked(cluster);
 	}
 	/* ended() may unregister the listener while this function waits. */
 	kref_get(&st->ref);
@@ -143,7 +143,7 @@ static int request_self_eviction_locked(struct vcs_listener_state *st, u64 incar
 	vcs_log(cluster, VCS_LOG_LISTENER, 0, 0, "listener %s requests this node's eviction: %s",
 		st->name, reason ?: "no reason given");
 	cluster->self_evict_reason = "a listener requested this node's eviction";
-	vcs_subsys_notify_locked(cluster);
+	vcs_subsys_notify_change_locked(cluster);
 	return 0;
 }
 
@@ -155,12 +155,12 @@ int vcs_fence_node(struct vcs_listener *listener, u32 nodeid, u64 incarnation, c
 	if (!cluster)
 		return -ENOTCONN;
 	mutex_lock(&cluster->lock);
-	if (cluster->leaving || !vcs_view_locked(cluster))
+	if (cluster->leaving || !vcs_current_view_locked(cluster))
 		err = -ENOTCONN;
 	else if (nodeid == cluster->local_nodeid)
 		err = request_self_eviction_locked(listener->state, incarnation, reason);
 	else
-		err = vcs_fence_request_locked(cluster, nodeid, incarnation, reason);
+		err = vcs_request_fence_locked(cluster, nodeid, incarnation, reason);
 	mutex_unlock(&cluster->lock);
 	return err == -ENOENT || err == -EINVAL ? -ESTALE : err;
 }

@@ -34,7 +34,7 @@ static int listener_validate(const struct vcs_listener *listener)
 	if (listener->state)
 		return -EBUSY;
 	if (!listener->net || !listener->cluster || vcs_check_name(listener->cluster) ||
-	    !listener->name || !vcs_listener_name_valid(listener->name) || !ops || !ops->ended)
+	    !listener->name || !vcs_listener_name_is_valid(listener->name) || !ops || !ops->ended)
 		return -EINVAL;
 	if (listener->level == VCS_LEVEL_OBSERVER)
 		return ops->stop || ops->start || listener->self_fence ? -EINVAL : 0;
@@ -42,7 +42,7 @@ static int listener_validate(const struct vcs_listener *listener)
 	       0 : -EINVAL;
 }
 
-static int listener_create_state(struct vcs_listener *listener)
+static int listener_alloc_private_state(struct vcs_listener *listener)
 {
 	int err = listener_validate(listener);
 
@@ -55,7 +55,7 @@ static int listener_create_state(struct vcs_listener *listener)
 	return 0;
 }
 
-static void listener_destroy_state(struct vcs_listener *listener)
+static void listener_free_private_state(struct vcs_listener *listener)
 {
 	struct vcs_listener_state *st = listener->state;
 
@@ -75,7 +75,7 @@ static int listener_check_can_attach_locked(struct vcs_listener_state *st)
 			return -EEXIST;
 	if (vcs_is_observer(st))
 		return 0;
-	if (cluster->provider && !vcs_has_agreed_msgs(cluster))
+	if (cluster->provider && !vcs_supports_agreed_msgs(cluster))
 		return -EOPNOTSUPP;
 	if (st->self_fence &&
 	    (cluster->options.on_eviction == VCS_ON_EVICTION_STOP || !cluster->may_reboot))
@@ -117,11 +117,11 @@ static int listener_attach_locked(struct vcs_listener_state *st, struct vcs_clus
 	st->number = ++cluster->listeners->nr_registered;
 	listener_insert_locked(st);
 	vcs_log(cluster, VCS_LOG_LISTENER, 0, 0, "listener %s registered at level %s", st->name,
-		vcs_level_str(st->level));
+		vcs_listener_level_str(st->level));
 	vcs_listener_set_phase_locked(st, vcs_is_observer(st) ? VCS_PHASE_RUNNING :
 								VCS_PHASE_BLOCKED);
 	vcs_schedule_sysfs_sync(cluster);
-	vcs_subsys_notify_locked(cluster);
+	vcs_subsys_notify_change_locked(cluster);
 	return 0;
 }
 
@@ -133,17 +133,17 @@ static bool cluster_is_leaving_locked(const struct vcs_cluster *cluster)
 static bool listener_can_attach_now_locked(const struct vcs_listener_state *st,
 					   struct vcs_cluster *cluster)
 {
-	return vcs_view_locked(cluster) && !cluster_is_leaving_locked(cluster) &&
+	return vcs_current_view_locked(cluster) && !cluster_is_leaving_locked(cluster) &&
 	       net_eq(st->net, vcs_cluster_net(cluster)) &&
 	       !strcmp(st->cluster_name, cluster->name);
 }
 
-bool vcs_listeners_are_waiting(void)
+bool vcs_have_unattached_listeners(void)
 {
 	return !list_empty(&waiting_listeners);
 }
 
-struct vcs_listener_info *vcs_listeners_list_waiting(const struct net *net, u32 *nr)
+struct vcs_listener_info *vcs_listeners_list_unattached(const struct net *net, u32 *nr)
 {
 	struct vcs_listener_info *infos, *info;
 	struct vcs_listener_state *st;
@@ -206,7 +206,7 @@ static void attach_waiting_listeners(struct vcs_cluster *cluster)
 
 void vcs_listeners_attach_waiting(struct vcs_cluster *cluster)
 {
-	if (vcs_listeners_are_waiting())
+	if (vcs_have_unattached_listeners())
 		attach_waiting_listeners(cluster);
 }
 
@@ -218,7 +218,7 @@ int vcs_register_listener(struct vcs_listener *listener)
 	struct net *net;
 	int err;
 
-	err = listener_create_state(listener);
+	err = listener_alloc_private_state(listener);
 	if (err)
 		return err;
 	/*
@@ -258,7 +258,7 @@ int vcs_listener_register_with(struct vcs_cluster *cluster, struct vcs_listener 
 	unsigned int noio;
 	int err;
 
-	err = listener_create_state(listener);
+	err = listener_alloc_private_state(listener);
 	if (err)
 		return err;
 	noio = memalloc_noio_save();
@@ -268,12 +268,12 @@ int vcs_listener_register_with(struct vcs_cluster *cluster, struct vcs_listener 
 	mutex_unlock(&cluster->lock);
 	memalloc_noio_restore(noio);
 	if (err)
-		listener_destroy_state(listener);
+		listener_free_private_state(listener);
 	return err;
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_listener_register_with);
 
-bool vcs_listener_unlink_if_waiting(struct vcs_listener_state *st)
+bool vcs_listener_unlink_if_unattached(struct vcs_listener_state *st)
 {
 	bool waiting;
 
@@ -313,7 +313,7 @@ void vcs_unregister_listener(struct vcs_listener *listener)
 
 	if (!st)
 		return;
-	if (!vcs_listener_unlink_if_waiting(st)) {
+	if (!vcs_listener_unlink_if_unattached(st)) {
 		if (!listener_begin_unregistration(st))
 			return;
 		listener_wait_for_callbacks(st);
@@ -324,6 +324,6 @@ void vcs_unregister_listener(struct vcs_listener *listener)
 		vcs_listener_detach_locked(st);
 		mutex_unlock(&st->cluster->lock);
 	}
-	listener_destroy_state(listener);
+	listener_free_private_state(listener);
 }
 EXPORT_SYMBOL_GPL(vcs_unregister_listener);

@@ -6,16 +6,16 @@
 #include "state.h"
 
 /* True if any listener is waiting for this node to join a cluster. Takes no lock. */
-bool vcs_listeners_are_waiting(void);
+bool vcs_have_unattached_listeners(void);
 /* Return the *@nr waiting listeners in @net, to be freed with kfree(), or NULL if out of memory. */
-struct vcs_listener_info *vcs_listeners_list_waiting(const struct net *net, u32 *nr);
+struct vcs_listener_info *vcs_listeners_list_unattached(const struct net *net, u32 *nr);
 /*
  * If this node is a member of @cluster, attach the listeners that are waiting for that cluster.
  * Call with no lock held.
  */
 void vcs_listeners_attach_waiting(struct vcs_cluster *cluster);
 /* Take @st off the waiting list. Returns false if it was already attached or rejected. */
-bool vcs_listener_unlink_if_waiting(struct vcs_listener_state *st);
+bool vcs_listener_unlink_if_unattached(struct vcs_listener_state *st);
 /*
  * Like vcs_register_listener(), but attach @listener to @cluster at once, even while this node is
  * still joining. If the listener can be rejected at once, the error is returned instead of being

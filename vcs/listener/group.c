@@ -83,7 +83,7 @@ static struct vcs_slot *group_first_free_slot(struct vcs_group *group)
 }
 
 /* Move a joining listener to a lower slot if one became free while the listener was waiting. */
-static void group_move_to_lowest_slot(struct vcs_group *group, struct vcs_slot *slot)
+static void move_joiner_to_lowest_slot(struct vcs_group *group, struct vcs_slot *slot)
 {
 	struct vcs_slot *lowest = group_first_free_slot(group);
 
@@ -106,7 +106,7 @@ static bool group_admit_joiners(struct vcs_group *group)
 		slot->state = VCS_SLOT_MEMBER;
 		slot->is_new = true;
 		slot->read = group->messages;
-		group_move_to_lowest_slot(group, slot);
+		move_joiner_to_lowest_slot(group, slot);
 		found = true;
 	}
 	return found;
@@ -120,7 +120,7 @@ static bool group_admit_joiners(struct vcs_group *group)
  * members. If no listener is joining either, destroy the group. This forgets the failed members,
  * which is safe because a new group of the same name waits for all pending fences.
  */
-static void group_advance(struct vcs_groups *groups, struct vcs_group *group, bool restart)
+static void group_advance_recovery(struct vcs_groups *groups, struct vcs_group *group, bool restart)
 {
 	bool empty = !group_count_slots(group, VCS_SLOT_MEMBER);
 
@@ -240,12 +240,12 @@ int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
 	slot->incarnation = incarnation;
 	slot->listener = listener;
 	slot->state = VCS_SLOT_JOINING;
-	group_advance(groups, group, false);
+	group_advance_recovery(groups, group, false);
 	return 0;
 }
 
 /* Mark a member as departed and return true, or free a joining listener's slot and return false. */
-static bool slot_depart_or_free(struct vcs_slot *slot, enum vcs_slot_state how)
+static bool slot_vacate(struct vcs_slot *slot, enum vcs_slot_state how)
 {
 	bool was_member = slot->state == VCS_SLOT_MEMBER;
 
@@ -266,7 +266,7 @@ int vcs_groups_leave(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
 		slot = vcs_group_find_slot(group, nodeid, incarnation);
 		if (!slot || slot->listener != listener)
 			continue;
-		group_advance(groups, group, slot_depart_or_free(slot, how));
+		group_advance_recovery(groups, group, slot_vacate(slot, how));
 		return 0;
 	}
 	return -ENOENT;
@@ -282,8 +282,8 @@ static struct vcs_group *find_recovering_group(struct vcs_groups *groups, u64 se
 	return NULL;
 }
 
-int vcs_groups_record_progress(struct vcs_groups *groups, u64 seq, u32 nodeid,
-			       u64 incarnation, enum vcs_slot_step step)
+int vcs_groups_set_recovery_step(struct vcs_groups *groups, u64 seq, u32 nodeid,
+				 u64 incarnation, enum vcs_slot_step step)
 {
 	struct vcs_group *group = find_recovering_group(groups, seq);
 	struct vcs_slot *slot;
@@ -300,7 +300,7 @@ int vcs_groups_record_progress(struct vcs_groups *groups, u64 seq, u32 nodeid,
 	    (step == VCS_STEP_DONE && vcs_group_find_lagging_member(group, VCS_STEP_STOPPED)))
 		return -EPROTO;
 	slot->step = step;
-	group_advance(groups, group, false);
+	group_advance_recovery(groups, group, false);
 	return 0;
 }
 
@@ -308,7 +308,7 @@ void vcs_group_resync_member(struct vcs_groups *groups, struct vcs_group *group,
 			     struct vcs_slot *slot)
 {
 	slot->is_new = true;
-	group_advance(groups, group, true);
+	group_advance_recovery(groups, group, true);
 }
 
 bool vcs_groups_need_power_off(const struct vcs_groups *groups, u32 nodeid, u64 incarnation)
@@ -331,8 +331,8 @@ bool vcs_groups_need_power_off(const struct vcs_groups *groups, u32 nodeid, u64 
 	return false;
 }
 
-void vcs_groups_remove_fenced(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
-			      bool storage_only)
+void vcs_groups_remove_fenced_node(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
+				   bool storage_only)
 {
 	struct vcs_group *group;
 	struct vcs_slot *slot;
@@ -342,7 +342,7 @@ void vcs_groups_remove_fenced(struct vcs_groups *groups, u32 nodeid, u64 incarna
 			continue;
 		slot = vcs_group_find_slot(group, nodeid, incarnation);
 		if (slot)
-			group_advance(groups, group, slot_depart_or_free(slot, VCS_SLOT_FAILED));
+			group_advance_recovery(groups, group, slot_vacate(slot, VCS_SLOT_FAILED));
 	}
 }
 
@@ -379,16 +379,15 @@ void vcs_groups_apply_view(struct vcs_groups *groups, u64 generation,
 	struct vcs_slot *slot;
 	bool restart;
 
-	groups->last_seq = max(groups->last_seq, vcs_recovery_seq_base(generation));
+	groups->last_seq = max(groups->last_seq, vcs_view_recovery_seq_base(generation));
 	vcs_groups_for_each(group, groups) {
 		restart = false;
 		vcs_group_for_each(slot, group)
 			if (slot_is_member_or_joining(slot) &&
 			    !slot_is_in_view(members, nr_members, slot))
-				restart |= slot_depart_or_free(slot,
-							       slot_departure_state(slot, departed,
-										    nr_departed));
-		group_advance(groups, group, restart);
+				restart |= slot_vacate(slot, slot_departure_state(slot, departed,
+										  nr_departed));
+		group_advance_recovery(groups, group, restart);
 	}
 }
 
@@ -422,7 +421,7 @@ int vcs_group_count_message(struct vcs_group *group, u64 seq)
 	return 0;
 }
 
-void vcs_group_set_consumed_count(const struct vcs_group *group, struct vcs_slot *slot, u64 read)
+void vcs_group_set_nr_msgs_read(const struct vcs_group *group, struct vcs_slot *slot, u64 read)
 {
 	if (read > slot->read && read <= group->messages)
 		slot->read = read;
@@ -484,10 +483,10 @@ static bool group_waits_for_lower_level(const struct vcs_group *group,
 	return false;
 }
 
-enum vcs_wait_cond vcs_group_find_wait_cond(const struct vcs_groups *groups,
-					    const struct vcs_group *group,
-					    struct vcs_fence_list *fences,
-					    u32 *nodeid, const char **lower)
+enum vcs_wait_cond vcs_group_get_wait_reason(const struct vcs_groups *groups,
+					     const struct vcs_group *group,
+					     struct vcs_fence_list *fences,
+					     u32 *nodeid, const char **lower)
 {
 	const struct vcs_slot *slot = vcs_group_find_lagging_member(group, VCS_STEP_STOPPED);
 	const struct vcs_group *other;
@@ -507,9 +506,9 @@ enum vcs_wait_cond vcs_group_find_wait_cond(const struct vcs_groups *groups,
 	return VCS_WAIT_NONE;
 }
 
-enum vcs_next_cb vcs_member_next_cb(enum vcs_phase phase, u64 seq,
-				    const struct vcs_group *group,
-				    const struct vcs_slot *slot)
+enum vcs_next_cb vcs_member_next_callback(enum vcs_phase phase, u64 seq,
+					  const struct vcs_group *group,
+					  const struct vcs_slot *slot)
 {
 	if (slot->state != VCS_SLOT_MEMBER)
 		return VCS_NEXT_NONE;
@@ -528,9 +527,9 @@ enum vcs_next_cb vcs_member_next_cb(enum vcs_phase phase, u64 seq,
 	}
 }
 
-enum vcs_slot_step vcs_member_unreported_progress(enum vcs_phase phase, u64 seq,
-						  const struct vcs_group *group,
-						  const struct vcs_slot *slot)
+enum vcs_slot_step vcs_member_unreported_recovery_step(enum vcs_phase phase, u64 seq,
+						       const struct vcs_group *group,
+						       const struct vcs_slot *slot)
 {
 	if (slot->state != VCS_SLOT_MEMBER || vcs_group_is_running(group))
 		return VCS_STEP_NONE;

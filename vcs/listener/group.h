@@ -83,7 +83,7 @@ struct vcs_groups {
 };
 
 /* Recoveries that begin in the view with @generation are numbered upwards from this value. */
-static inline u64 vcs_recovery_seq_base(u64 generation)
+static inline u64 vcs_view_recovery_seq_base(u64 generation)
 {
 	return generation << 32;
 }
@@ -130,8 +130,8 @@ int vcs_groups_join(struct vcs_groups *groups, const char *name, u32 level,
 int vcs_groups_leave(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
 		     u32 listener, enum vcs_slot_state how);
 /* Record that a member is STOPPED or DONE. Returns -ESTALE unless recovery @seq is in progress. */
-int vcs_groups_record_progress(struct vcs_groups *groups, u64 seq, u32 nodeid,
-			       u64 incarnation, enum vcs_slot_step step);
+int vcs_groups_set_recovery_step(struct vcs_groups *groups, u64 seq, u32 nodeid,
+				 u64 incarnation, enum vcs_slot_step step);
 /*
  * Begin a recovery that reports @slot as a new member. Used when a new user-space client has taken
  * over the slot's listener.
@@ -142,8 +142,8 @@ void vcs_group_resync_member(struct vcs_groups *groups, struct vcs_group *group,
  * Remove a fenced incarnation from its groups, even if it is still in the view.
  * @storage_only: remove it only from the groups for which storage fencing is sufficient
  */
-void vcs_groups_remove_fenced(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
-			      bool storage_only);
+void vcs_groups_remove_fenced_node(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
+				   bool storage_only);
 /* True if any group requires this incarnation to be powered off, not just storage-fenced. */
 bool vcs_groups_need_power_off(const struct vcs_groups *groups, u32 nodeid,
 			       u64 incarnation);
@@ -163,7 +163,7 @@ bool vcs_group_may_send(const struct vcs_group *group, u64 seq);
 /* Count a delivered group message. Returns -ESTALE if its recovery @seq has ended. */
 int vcs_group_count_message(struct vcs_group *group, u64 seq);
 /* Record that the member in @slot has read a total of @read group messages. */
-void vcs_group_set_consumed_count(const struct vcs_group *group, struct vcs_slot *slot, u64 read);
+void vcs_group_set_nr_msgs_read(const struct vcs_group *group, struct vcs_slot *slot, u64 read);
 
 enum vcs_wait_cond {
 	VCS_WAIT_NONE,
@@ -176,10 +176,10 @@ enum vcs_wait_cond {
  * Return the condition that delays the start() of the members of @group. Sets *@nodeid to the node
  * that @group waits for (0 if unknown), or *@lower to the name of the lower-level group.
  */
-enum vcs_wait_cond vcs_group_find_wait_cond(const struct vcs_groups *groups,
-					    const struct vcs_group *group,
-					    struct vcs_fence_list *fences,
-					    u32 *nodeid, const char **lower);
+enum vcs_wait_cond vcs_group_get_wait_reason(const struct vcs_groups *groups,
+					     const struct vcs_group *group,
+					     struct vcs_fence_list *fences,
+					     u32 *nodeid, const char **lower);
 
 enum vcs_next_cb {
 	VCS_NEXT_NONE,
@@ -192,12 +192,12 @@ enum vcs_next_cb {
  * Return the next callback for the listener in @slot. @phase is the listener's phase, and @seq is
  * the recovery of its last start(). The finish() of one recovery precedes the stop() of the next.
  */
-enum vcs_next_cb vcs_member_next_cb(enum vcs_phase phase, u64 seq,
-				    const struct vcs_group *group,
-				    const struct vcs_slot *slot);
+enum vcs_next_cb vcs_member_next_callback(enum vcs_phase phase, u64 seq,
+					  const struct vcs_group *group,
+					  const struct vcs_slot *slot);
 /* Return the progress (STOPPED or DONE) that the listener has yet to report, or VCS_STEP_NONE. */
-enum vcs_slot_step vcs_member_unreported_progress(enum vcs_phase phase, u64 seq,
-						  const struct vcs_group *group,
-						  const struct vcs_slot *slot);
+enum vcs_slot_step vcs_member_unreported_recovery_step(enum vcs_phase phase, u64 seq,
+						       const struct vcs_group *group,
+						       const struct vcs_slot *slot);
 
 #endif /* _VCS_LISTENER_GROUP_H */

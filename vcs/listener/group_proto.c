@@ -69,9 +69,9 @@ bool vcs_groups_have_pending_withdrawal_locked(struct vcs_cluster *cluster)
 	return false;
 }
 
-void vcs_find_stateful_departed_locked(struct vcs_cluster *cluster,
-				       const struct vcs_view_update *update,
-				       unsigned long *stateful)
+void vcs_find_departed_with_state_locked(struct vcs_cluster *cluster,
+					 const struct vcs_view_update *update,
+					 unsigned long *stateful)
 {
 	const struct vcs_departed *d;
 	u32 i;
@@ -90,7 +90,7 @@ void vcs_find_stateful_departed_locked(struct vcs_cluster *cluster,
  * Remove fenced incarnations from the groups (safety.rst, S4); a fenced node may still be in the
  * view. If a node is only storage-fenced but a group needs it powered off, request a power fence.
  */
-static void groups_apply_fences_locked(struct vcs_cluster *cluster)
+static void groups_remove_fenced_nodes_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_fence_list *fences = vcs_cluster_fence_list_locked(cluster);
 	struct vcs_fence_entry *entry;
@@ -99,11 +99,11 @@ static void groups_apply_fences_locked(struct vcs_cluster *cluster)
 	for (i = 0; i < fences->nr; i++) {
 		entry = &fences->entries[i];
 		if (vcs_fence_entry_is_complete(entry, true) &&
-		    vcs_view_has(vcs_view_locked(cluster), entry->nodeid,
+		    vcs_view_has(vcs_current_view_locked(cluster), entry->nodeid,
 				 entry->incarnation))
-			vcs_groups_remove_fenced(cluster->groups, entry->nodeid,
-						 entry->incarnation,
-						 entry->storage_fenced);
+			vcs_groups_remove_fenced_node(cluster->groups, entry->nodeid,
+						      entry->incarnation,
+						      entry->storage_fenced);
 		if (vcs_fence_entry_is_storage_only(entry) &&
 		    vcs_groups_need_power_off(cluster->groups, entry->nodeid,
 					      entry->incarnation))
@@ -119,12 +119,12 @@ void vcs_groups_apply_view_locked(struct vcs_cluster *cluster,
 				  const struct vcs_view_update *update)
 {
 	lockdep_assert_held(&cluster->lock);
-	if (!vcs_sync_has_state_locked(cluster))
+	if (!vcs_has_replicated_state_locked(cluster))
 		memset(cluster->groups, 0, sizeof(*cluster->groups));
 	vcs_groups_apply_view(cluster->groups, update->generation, update->members,
 			      update->nr_members, update->departed,
 			      update->nr_departed);
-	groups_apply_fences_locked(cluster);
+	groups_remove_fenced_nodes_locked(cluster);
 }
 
 static enum vcs_group_phase slot_to_group_phase(const struct vcs_group *group,
@@ -213,7 +213,7 @@ static void receive_joins_locked(struct vcs_cluster *cluster,
 			return;
 		memcpy(name, bytes->data + pos + head, wire.name_len);
 		name[wire.name_len] = '\0';
-		if (vcs_listener_name_valid(name) &&
+		if (vcs_listener_name_is_valid(name) &&
 		    wire.level < VCS_LEVEL_OBSERVER)
 			apply_join_locked(cluster, from, name, &wire);
 	}
@@ -245,8 +245,8 @@ static void receive_progress_reports_locked(struct vcs_cluster *cluster,
 
 	for (pos = 0; pos + sizeof(wire) <= bytes->len; pos += sizeof(wire)) {
 		memcpy(&wire, bytes->data + pos, sizeof(wire));
-		vcs_groups_record_progress(cluster->groups, le64_to_cpu(wire.recovery_seq),
-					   from->nodeid, from->incarnation, wire.step);
+		vcs_groups_set_recovery_step(cluster->groups, le64_to_cpu(wire.recovery_seq),
+					     from->nodeid, from->incarnation, wire.step);
 	}
 }
 
@@ -266,8 +266,8 @@ static void complete_resync_locked(struct vcs_cluster *cluster, u32 listener)
 }
 
 /* If the delivered batch came from this node, allow the next batch of that type to be sent. */
-static void batch_clear_in_flight_locked(const struct vcs_cluster *cluster, u32 nodeid,
-					 u64 *generation)
+static void allow_next_batch_if_own_locked(const struct vcs_cluster *cluster, u32 nodeid,
+					   u64 *generation)
 {
 	if (nodeid == cluster->local_nodeid)
 		*generation = 0;
@@ -276,7 +276,7 @@ static void batch_clear_in_flight_locked(const struct vcs_cluster *cluster, u32 
 static int groups_dispatch_msg_locked(struct vcs_cluster *cluster, u32 nodeid,
 				      const struct vcs_msg *msg)
 {
-	const struct vcs_member *from = vcs_view_member(vcs_view_locked(cluster), nodeid);
+	const struct vcs_member *from = vcs_view_member(vcs_current_view_locked(cluster), nodeid);
 	struct vcs_group *group;
 	struct vcs_slot *member;
 	int err = 0;
@@ -287,19 +287,19 @@ static int groups_dispatch_msg_locked(struct vcs_cluster *cluster, u32 nodeid,
 	case VCS_MSG_GROUP_JOIN:
 		vcs_hostname_record(&cluster->listeners->hostnames, nodeid, msg->hostname);
 		receive_joins_locked(cluster, from, &msg->bytes);
-		batch_clear_in_flight_locked(cluster, nodeid,
-					     &cluster->listeners->joins_generation);
+		allow_next_batch_if_own_locked(cluster, nodeid,
+					       &cluster->listeners->joins_generation);
 		break;
 	case VCS_MSG_GROUP_LEAVE:
 		receive_leaves_locked(cluster, from, &msg->bytes);
-		batch_clear_in_flight_locked(cluster, nodeid,
-					     &cluster->listeners->leaves_generation);
+		allow_next_batch_if_own_locked(cluster, nodeid,
+					       &cluster->listeners->leaves_generation);
 		break;
 	case VCS_MSG_GROUP_STEPS:
 		vcs_hostname_record(&cluster->listeners->hostnames, nodeid, msg->hostname);
 		receive_progress_reports_locked(cluster, from, &msg->bytes);
-		batch_clear_in_flight_locked(cluster, nodeid,
-					     &cluster->listeners->steps_generation);
+		allow_next_batch_if_own_locked(cluster, nodeid,
+					       &cluster->listeners->steps_generation);
 		break;
 	case VCS_MSG_GROUP_RESYNC:
 		if (member)
@@ -313,12 +313,12 @@ static int groups_dispatch_msg_locked(struct vcs_cluster *cluster, u32 nodeid,
 		break;
 	case VCS_MSG_GROUP_READ:
 		if (member)
-			vcs_group_set_consumed_count(group, member, msg->messages);
+			vcs_group_set_nr_msgs_read(group, member, msg->messages);
 		break;
 	default:
 		return 0;
 	}
-	vcs_subsys_notify_locked(cluster);
+	vcs_subsys_notify_change_locked(cluster);
 	return err;
 }
 
@@ -452,7 +452,7 @@ static const struct vcs_msg_handler groups_msg_handler = {
 		 BIT_ULL(VCS_MSG_GROUP_READ) |
 		 BIT_ULL(VCS_MSG_SYNC_GROUP) | BIT_ULL(VCS_MSG_SYNC_SLOTS),
 	.deliver_locked = groups_dispatch_msg_locked,
-	.post_deliver_locked = groups_apply_fences_locked,
+	.post_deliver_locked = groups_remove_fenced_nodes_locked,
 	.sync_send_locked = groups_send_state_locked,
 	.sync_apply_locked = groups_apply_state_msg_locked,
 };
@@ -498,7 +498,7 @@ static noinline int send_resync_locked(struct vcs_cluster *cluster, u32 listener
 	return vcs_outbox_send_locked(cluster, &msg);
 }
 
-static noinline int send_consumed_count_locked(struct vcs_cluster *cluster, u32 listener, u64 read)
+static noinline int send_nr_msgs_read_locked(struct vcs_cluster *cluster, u32 listener, u64 read)
 {
 	struct vcs_msg msg = {
 		.type = VCS_MSG_GROUP_READ,
@@ -583,8 +583,8 @@ static void maybe_add_progress_report_locked(struct vcs_listener_state *st,
 					     const struct vcs_slot *slot,
 					     struct group_batch *steps)
 {
-	enum vcs_slot_step step = vcs_member_unreported_progress(st->phase, st->recovery_seq, group,
-								 slot);
+	enum vcs_slot_step step = vcs_member_unreported_recovery_step(st->phase, st->recovery_seq,
+								      group, slot);
 
 	if (step != VCS_STEP_NONE &&
 	    (step != VCS_STEP_DONE || !vcs_recovery_msg_in_flight_locked(st)))
@@ -595,17 +595,17 @@ static void maybe_add_progress_report_locked(struct vcs_listener_state *st,
  * Send GROUP_READ whenever the listener has read another VCS_GROUP_UNREAD_MAX / 2 group messages,
  * so that flow control rarely blocks the senders.
  */
-static void maybe_report_consumed_count_locked(struct vcs_listener_state *st, u64 generation,
-					       const struct vcs_group *group,
-					       const struct vcs_slot *slot)
+static void maybe_report_nr_msgs_read_locked(struct vcs_listener_state *st, u64 generation,
+					     const struct vcs_group *group,
+					     const struct vcs_slot *slot)
 {
-	u64 read = vcs_messages_nr_consumed_locked(st, group);
+	u64 read = vcs_messages_nr_read_locked(st, group);
 	u64 known = slot->read;
 
 	if (st->reported_read_generation == generation)
 		known = max(known, st->reported_read);
 	if (read - known < VCS_GROUP_UNREAD_MAX / 2 ||
-	    send_consumed_count_locked(st->cluster, st->number, read))
+	    send_nr_msgs_read_locked(st->cluster, st->number, read))
 		return;
 	st->reported_read = read;
 	st->reported_read_generation = generation;
@@ -622,7 +622,7 @@ static void member_send_pending_msgs_locked(struct vcs_listener_state *st, u64 g
 	if (slot->state != VCS_SLOT_MEMBER)
 		return;
 	vcs_messages_submit_locked(st, group);
-	maybe_report_consumed_count_locked(st, generation, group, slot);
+	maybe_report_nr_msgs_read_locked(st, generation, group, slot);
 	maybe_add_progress_report_locked(st, group, slot, steps);
 }
 
@@ -646,7 +646,7 @@ static void listeners_send_pending_msgs_locked(struct vcs_cluster *cluster, u64 
 			member_send_pending_msgs_locked(st, generation, group, slot, &steps);
 		else if (listeners->joins_generation != generation &&
 			 may_request_join_locked(cluster, group) &&
-			 !vcs_unfence_find_pending_locked(cluster))
+			 !vcs_unfence_pending_method_locked(cluster))
 			batch_add_join(&joins, st->name, st->level, st->storage_fence_ok,
 				       st->number);
 	}
@@ -698,15 +698,15 @@ static void send_group_leaves_locked(struct vcs_cluster *cluster, u64 generation
 		cluster->listeners->leaves_generation = generation;
 }
 
-void vcs_groups_send_pending_locked(struct vcs_cluster *cluster)
+void vcs_groups_send_pending_msgs_locked(struct vcs_cluster *cluster)
 {
 	u64 generation;
 
 	lockdep_assert_held(&cluster->lock);
-	if (cluster->state != VCS_CLUSTER_MEMBER || !vcs_has_agreed_msgs(cluster) ||
+	if (cluster->state != VCS_CLUSTER_MEMBER || !vcs_supports_agreed_msgs(cluster) ||
 	    !vcs_sync_is_done_locked(cluster))
 		return;
-	generation = vcs_view_locked(cluster)->generation;
+	generation = vcs_current_view_locked(cluster)->generation;
 	send_group_leaves_locked(cluster, generation);
 	listeners_send_pending_msgs_locked(cluster, generation);
 }

@@ -6,7 +6,7 @@
 #include "core/cluster.h"
 #include "group.h"
 
-/* Allocate the group state. Call after vcs_sync_setup() and before the cluster is published. */
+/* Allocate the group state. Call after vcs_state_sync_setup(), before @cluster is published. */
 int vcs_groups_setup(struct vcs_cluster *cluster);
 
 /*
@@ -14,9 +14,9 @@ int vcs_groups_setup(struct vcs_cluster *cluster);
  * @stateful. These are the group members and the nodes that were absent when the cluster formed.
  * Call before vcs_groups_apply_view_locked().
  */
-void vcs_find_stateful_departed_locked(struct vcs_cluster *cluster,
-				       const struct vcs_view_update *update,
-				       unsigned long *stateful);
+void vcs_find_departed_with_state_locked(struct vcs_cluster *cluster,
+					 const struct vcs_view_update *update,
+					 unsigned long *stateful);
 /* Apply a new view. Call before vcs_sync_apply_view_locked(). */
 void vcs_groups_apply_view_locked(struct vcs_cluster *cluster,
 				  const struct vcs_view_update *update);
@@ -38,6 +38,6 @@ u32 vcs_groups_list_members_locked(struct vcs_cluster *cluster,
 				   struct vcs_group_info *infos, u32 max_infos);
 
 /* Send any outstanding joins, leaves, progress reports and messages of the local listeners. */
-void vcs_groups_send_pending_locked(struct vcs_cluster *cluster);
+void vcs_groups_send_pending_msgs_locked(struct vcs_cluster *cluster);
 
 #endif /* _VCS_LISTENER_GROUP_PROTO_H */

@@ -19,8 +19,8 @@ bool vcs_recovery_msg_in_flight_locked(const struct vcs_listener_state *st);
 /* Return the next message that @st may receive in its current phase, or NULL. */
 struct vcs_group_message *vcs_inbox_peek_locked(const struct vcs_listener_state *st);
 /* Return the number of group messages that the listener has read. */
-u64 vcs_messages_nr_consumed_locked(const struct vcs_listener_state *st,
-				    const struct vcs_group *group);
+u64 vcs_messages_nr_read_locked(const struct vcs_listener_state *st,
+				const struct vcs_group *group);
 /* Queue a received message for the local member of @group. On -ENOMEM, nothing is changed. */
 int vcs_group_message_receive_locked(struct vcs_cluster *cluster,
 				     const struct vcs_member *from,

@@ -27,16 +27,16 @@
 #include "message.h"
 #include "recovery.h"
 
-static void format_start_wait_cond_locked(struct vcs_cluster *cluster,
-					  const struct vcs_group *group, char *wait_cond,
-					  size_t size)
+static void format_start_wait_reason_locked(struct vcs_cluster *cluster,
+					    const struct vcs_group *group, char *wait_cond,
+					    size_t size)
 {
 	const char *lower;
 	u32 nodeid;
 
-	switch (vcs_group_find_wait_cond(vcs_cluster_groups_locked(cluster), group,
-					 vcs_cluster_fence_list_locked(cluster), &nodeid,
-					 &lower)) {
+	switch (vcs_group_get_wait_reason(vcs_cluster_groups_locked(cluster), group,
+					  vcs_cluster_fence_list_locked(cluster), &nodeid,
+					  &lower)) {
 	case VCS_WAIT_NONE:
 		break;
 	case VCS_WAIT_STOP:
@@ -51,7 +51,7 @@ static void format_start_wait_cond_locked(struct vcs_cluster *cluster,
 	}
 }
 
-static void format_finish_wait_cond(const struct vcs_group *group, char *wait_cond, size_t size)
+static void format_finish_wait_reason(const struct vcs_group *group, char *wait_cond, size_t size)
 {
 	const struct vcs_slot *slot = vcs_group_find_lagging_member(group, VCS_STEP_DONE);
 
@@ -62,7 +62,7 @@ static void format_finish_wait_cond(const struct vcs_group *group, char *wait_co
 /*
  * Return true if an external condition prevents the listener from starting or finishing, and store
  * the first such condition in @wait_cond. The conditions are re-evaluated after
- * vcs_subsys_notify_locked().
+ * vcs_subsys_notify_change_locked().
  *
  *	join		this node is not a member yet
  *	provider	the provider is disconnected, or this node is leaving
@@ -79,7 +79,7 @@ static void format_finish_wait_cond(const struct vcs_group *group, char *wait_co
 static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char *wait_cond,
 				       size_t size)
 {
-	const char *not_unfenced = vcs_unfence_find_pending_locked(st->cluster);
+	const char *not_unfenced = vcs_unfence_pending_method_locked(st->cluster);
 	struct vcs_cluster *cluster = st->cluster;
 	const struct vcs_slot *slot;
 	struct vcs_group *group;
@@ -87,7 +87,7 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
 	lockdep_assert_held(&cluster->lock);
 	*wait_cond = '\0';
 	slot = vcs_find_local_slot_locked(cluster, st->name, st->number, &group);
-	if (!vcs_view_locked(cluster))
+	if (!vcs_current_view_locked(cluster))
 		strscpy(wait_cond, "join", size);
 	else if (cluster->state != VCS_CLUSTER_MEMBER)
 		strscpy(wait_cond, "provider", size);
@@ -102,9 +102,9 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
 	else if (slot->state == VCS_SLOT_JOINING)
 		strscpy(wait_cond, "recovery", size);
 	else if (st->phase == VCS_PHASE_DONE)
-		format_finish_wait_cond(group, wait_cond, size);
+		format_finish_wait_reason(group, wait_cond, size);
 	else
-		format_start_wait_cond_locked(cluster, group, wait_cond, size);
+		format_start_wait_reason_locked(cluster, group, wait_cond, size);
 	return *wait_cond;
 }
 
@@ -137,7 +137,7 @@ static bool listener_can_time_out_locked(const struct vcs_listener_state *st)
 
 /* Return the first member that has not stopped for the current recovery, or NULL. */
 static const struct vcs_slot *
-find_unstopped_member_locked(const struct vcs_listener_state *st)
+find_member_not_yet_stopped_locked(const struct vcs_listener_state *st)
 {
 	struct vcs_group *group;
 
@@ -148,18 +148,18 @@ find_unstopped_member_locked(const struct vcs_listener_state *st)
 	return vcs_group_find_lagging_member(group, VCS_STEP_STOPPED);
 }
 
-static void fence_unstopped_member_locked(struct vcs_listener_state *st)
+static void fence_member_not_yet_stopped_locked(struct vcs_listener_state *st)
 {
 	struct vcs_cluster *cluster = st->cluster;
-	const struct vcs_slot *slot = find_unstopped_member_locked(st);
+	const struct vcs_slot *slot = find_member_not_yet_stopped_locked(st);
 	char reason[VCS_REASON_MAX + 1];
 
 	if (!slot || slot->nodeid == cluster->local_nodeid || !cluster->quorate)
 		return;
 	snprintf(reason, sizeof(reason), "blocking the recovery of %s", st->name);
 	if (vcs_is_quorate_without_node_locked(cluster, slot->nodeid)) {
-		st->timed_out = !vcs_fence_request_for_member_locked(cluster, slot->nodeid,
-								     &slot->incarnation, reason);
+		st->timed_out = !vcs_request_member_fence_locked(cluster, slot->nodeid,
+								 &slot->incarnation, reason);
 		return;
 	}
 	st->timed_out = true;
@@ -212,7 +212,7 @@ static void listener_report_timeout_locked(struct vcs_listener_state *st)
 	st->timed_out = true;
 	vcs_log(cluster, VCS_LOG_TIMEOUT, 0, 0,
 		"listener %s has been %s for more than %u s", st->name,
-		vcs_phase_str(st->phase), cluster->options.callback_timeout_ms / 1000);
+		vcs_listener_phase_str(st->phase), cluster->options.callback_timeout_ms / 1000);
 	vcs_listener_post_event_locked(st);
 }
 
@@ -239,7 +239,7 @@ static s64 listeners_check_timeouts_locked(struct vcs_cluster *cluster, bool *bl
 			continue;
 		left = timeout_remaining_ms(st);
 		if (left <= 0 && !listener_is_waiting_for_consumer(st)) {
-			fence_unstopped_member_locked(st);
+			fence_member_not_yet_stopped_locked(st);
 			left = TIMEOUT_RECHECK_MS;
 		} else if (left <= 0) {
 			listener_report_timeout_locked(st);
@@ -265,7 +265,7 @@ void vcs_listeners_timeout_work(struct work_struct *work)
 		next = listeners_check_timeouts_locked(cluster, &blocks_group);
 	if (blocks_group && cluster->options.timeout_policy != VCS_TIMEOUT_POLICY_REPORT) {
 		cluster->self_evict_reason = "a listener callback timed out";
-		vcs_subsys_notify_locked(cluster);
+		vcs_subsys_notify_change_locked(cluster);
 	}
 	if (next)
 		reschedule_timeout_work_locked(cluster, next);
@@ -273,7 +273,7 @@ void vcs_listeners_timeout_work(struct work_struct *work)
 	vcs_cluster_put(cluster);
 }
 
-static void listener_set_wait_cond_locked(struct vcs_listener_state *st, const char *wait_cond)
+static void listener_set_wait_reason_locked(struct vcs_listener_state *st, const char *wait_cond)
 {
 	if (!strcmp(st->waiting_for, wait_cond))
 		return;
@@ -282,7 +282,7 @@ static void listener_set_wait_cond_locked(struct vcs_listener_state *st, const c
 	vcs_listener_post_event_locked(st);
 }
 
-static const char *phase_to_wait_cond(enum vcs_phase phase)
+static const char *phase_to_wait_reason(enum vcs_phase phase)
 {
 	switch (phase) {
 	case VCS_PHASE_STOPPING:
@@ -303,7 +303,7 @@ void vcs_listener_set_phase_locked(struct vcs_listener_state *st, enum vcs_phase
 	st->since = ktime_get();
 	st->waiting_since = st->since;
 	st->timed_out = false;
-	strscpy(st->waiting_for, phase_to_wait_cond(phase), sizeof(st->waiting_for));
+	strscpy(st->waiting_for, phase_to_wait_reason(phase), sizeof(st->waiting_for));
 	if (listener_can_time_out_locked(st))
 		schedule_timeout_work_locked(st->cluster);
 	vcs_listener_post_event_locked(st);
@@ -329,7 +329,7 @@ static void listener_queue_stop_locked(struct vcs_listener_state *st)
 {
 	if (st->call == VCS_CALL_START) {
 		vcs_listener_cancel_start_locked(st);
-		vcs_subsys_notify_locked(st->cluster);
+		vcs_subsys_notify_change_locked(st->cluster);
 		return;
 	}
 	vcs_listener_set_phase_locked(st, VCS_PHASE_STOPPING);
@@ -342,7 +342,7 @@ void vcs_listener_evict_locked(struct vcs_listener_state *st)
 	if (st->phase == VCS_PHASE_EVICTED)
 		return;
 	vcs_listener_set_phase_locked(st, VCS_PHASE_EVICTED);
-	vcs_listener_end_locked(st, -ECONNABORTED);
+	vcs_listener_queue_ended_cb_locked(st, -ECONNABORTED);
 }
 
 /* For each failed node, log that recovery has ended, to show how long the group was blocked. */
@@ -376,7 +376,7 @@ static bool must_deliver_message_first_locked(const struct vcs_listener_state *s
 
 static bool cluster_change_is_pending_locked(const struct vcs_listener_state *st)
 {
-	const struct vcs_view *view = vcs_view_locked(st->cluster);
+	const struct vcs_view *view = vcs_current_view_locked(st->cluster);
 
 	return st->ops->cluster_changed && view && !st->ended &&
 	       (st->notified_generation != view->generation ||
@@ -391,7 +391,7 @@ static enum vcs_call listener_dequeue_callback_locked(struct vcs_listener_state 
 	if (st->unregistering)
 		return VCS_CALL_NONE;
 	if (cluster_change_is_pending_locked(st)) {
-		st->notified_generation = vcs_view_locked(st->cluster)->generation;
+		st->notified_generation = vcs_current_view_locked(st->cluster)->generation;
 		st->notified_quorate = st->cluster->quorate;
 		return VCS_CALL_CLUSTER_CHANGED;
 	}
@@ -426,7 +426,7 @@ void vcs_listener_resync(struct vcs_listener *listener)
 		vcs_inbox_purge_for_resync_locked(st, group);
 		vcs_listener_set_phase_locked(st, VCS_PHASE_STOPPING);
 		listener_queue_callback_locked(st, VCS_CALL_STOP);
-		vcs_subsys_notify_locked(st->cluster);
+		vcs_subsys_notify_change_locked(st->cluster);
 	}
 	mutex_unlock(&st->cluster->lock);
 }
@@ -496,7 +496,7 @@ static void listener_run_callbacks(struct vcs_listener_state *st)
 			kfree(st->reading);
 			st->reading = NULL;
 		}
-		vcs_subsys_notify_locked(cluster);
+		vcs_subsys_notify_change_locked(cluster);
 	}
 	mutex_unlock(&cluster->lock);
 	memalloc_noio_restore(noio);
@@ -535,7 +535,7 @@ static void listener_queue_start_locked(struct vcs_listener_state *st)
 	const struct vcs_group *group;
 
 	group = vcs_groups_find(vcs_cluster_groups_locked(cluster), st->name);
-	vcs_change_fill_from_group(st->change, group, vcs_view_locked(cluster),
+	vcs_change_fill_from_group(st->change, group, vcs_current_view_locked(cluster),
 				   &cluster->listeners->hostnames);
 	st->recovery_seq = group->recovery_seq;
 	vcs_messages_drop_stale_locked(st, group);
@@ -562,11 +562,11 @@ static enum vcs_next_cb listener_next_cb_locked(struct vcs_listener_state *st)
 			schedule_timeout_work_locked(cluster);
 		}
 	}
-	return vcs_member_next_cb(st->phase, st->recovery_seq, group, slot);
+	return vcs_member_next_callback(st->phase, st->recovery_seq, group, slot);
 }
 
 /* Queue ended() for a withdrawn listener once the other members have recovered its state. */
-static void maybe_end_withdrawal_locked(struct vcs_listener_state *st)
+static void maybe_complete_withdrawal_locked(struct vcs_listener_state *st)
 {
 	struct vcs_cluster *cluster = st->cluster;
 	const struct vcs_slot *slot;
@@ -580,7 +580,7 @@ static void maybe_end_withdrawal_locked(struct vcs_listener_state *st)
 			    slot->nodeid == cluster->local_nodeid &&
 			    slot->incarnation == cluster->incarnation)
 				return;
-	vcs_listener_end_locked(st, st->error);
+	vcs_listener_queue_ended_cb_locked(st, st->error);
 }
 
 static void listener_advance_recovery_locked(struct vcs_listener_state *st)
@@ -598,11 +598,11 @@ static void listener_advance_recovery_locked(struct vcs_listener_state *st)
 		    next_cb == VCS_NEXT_START && !st->needs_resync)
 			listener_queue_start_locked(st);
 		else
-			listener_set_wait_cond_locked(st, wait_cond);
+			listener_set_wait_reason_locked(st, wait_cond);
 	}
 }
 
-void vcs_listeners_advance_locked(struct vcs_cluster *cluster)
+void vcs_listeners_advance_recovery_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_listener_state *st;
 
@@ -620,9 +620,9 @@ void vcs_listeners_advance_locked(struct vcs_cluster *cluster)
 		if (cluster_change_is_pending_locked(st))
 			vcs_listener_queue_work_locked(st);
 		if (st->phase == VCS_PHASE_WITHDRAWN)
-			maybe_end_withdrawal_locked(st);
+			maybe_complete_withdrawal_locked(st);
 		else if (!vcs_is_observer(st))
 			listener_advance_recovery_locked(st);
 	}
-	vcs_groups_send_pending_locked(cluster);
+	vcs_groups_send_pending_msgs_locked(cluster);
 }

@@ -15,7 +15,7 @@ void vcs_listener_cancel_start_locked(struct vcs_listener_state *st);
 void vcs_listener_evict_locked(struct vcs_listener_state *st);
 void vcs_listener_set_phase_locked(struct vcs_listener_state *st, enum vcs_phase phase);
 /* Queue each listener's next callback and send progress reports. */
-void vcs_listeners_advance_locked(struct vcs_cluster *cluster);
+void vcs_listeners_advance_recovery_locked(struct vcs_cluster *cluster);
 void vcs_listeners_timeout_work(struct work_struct *work);
 
 #endif /* _VCS_LISTENER_RECOVERY_H */

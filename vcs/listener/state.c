@@ -15,7 +15,7 @@
 /* Status shows "read:N" once node N's unread messages have blocked sending for this long. */
 #define BLOCKED_MS	1000
 
-bool vcs_listener_name_valid(const char *name)
+bool vcs_listener_name_is_valid(const char *name)
 {
 	static const char allowed[] =
 		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-:";
@@ -128,7 +128,7 @@ struct vcs_slot *vcs_find_local_slot_locked(struct vcs_cluster *cluster,
  * True if status output should show the string from vcs_listener_set_waiting_for(). If the core
  * itself is blocking the listener, the core's wait condition is shown instead.
  */
-static bool should_show_consumer_wait(const struct vcs_listener_state *st)
+static bool should_show_consumer_wait_reason(const struct vcs_listener_state *st)
 {
 	bool blocked = st->phase == VCS_PHASE_BLOCKED ||
 			st->phase == VCS_PHASE_DONE;
@@ -136,16 +136,16 @@ static bool should_show_consumer_wait(const struct vcs_listener_state *st)
 	return *st->consumer_wait && !(blocked && *st->waiting_for);
 }
 
-static const char *listener_wait_cond(const struct vcs_listener_state *st)
+static const char *listener_wait_reason(const struct vcs_listener_state *st)
 {
-	return should_show_consumer_wait(st) ? st->consumer_wait : st->waiting_for;
+	return should_show_consumer_wait_reason(st) ? st->consumer_wait : st->waiting_for;
 }
 
 /*
  * Return the ID of the node whose unread messages have blocked the outbox of @st for at least
  * BLOCKED_MS, or 0. Sets *@since to the time at which the oldest message in the outbox was queued.
  */
-static u32 find_blocking_reader_locked(const struct vcs_listener_state *st, ktime_t *since)
+static u32 find_slow_reader_locked(const struct vcs_listener_state *st, ktime_t *since)
 {
 	const struct vcs_slot *reader;
 	struct vcs_group *group;
@@ -172,12 +172,12 @@ void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 	info->level = st->level;
 	info->phase = st->phase;
 	info->recovery_seq = st->recovery_seq;
-	info->since_ms = ktime_ms_delta(ktime_get(), should_show_consumer_wait(st) ?
+	info->since_ms = ktime_ms_delta(ktime_get(), should_show_consumer_wait_reason(st) ?
 					st->consumer_wait_since : st->waiting_since);
-	strscpy(info->waiting_for, listener_wait_cond(st), sizeof(info->waiting_for));
+	strscpy(info->waiting_for, listener_wait_reason(st), sizeof(info->waiting_for));
 	if (*info->waiting_for || st->phase != VCS_PHASE_RUNNING)
 		return;
-	reader = find_blocking_reader_locked(st, &since);
+	reader = find_slow_reader_locked(st, &since);
 	if (reader) {
 		snprintf(info->waiting_for, sizeof(info->waiting_for), "read:%u", reader);
 		info->since_ms = ktime_ms_delta(ktime_get(), since);
@@ -187,8 +187,8 @@ void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 void vcs_listener_post_event_locked(struct vcs_listener_state *st)
 {
 	if (st->cluster->state != VCS_CLUSTER_LEFT)
-		vcs_event_post_listener(st->cluster, st->name, st->level, st->phase,
-					st->recovery_seq, listener_wait_cond(st));
+		vcs_event_post_listener_phase(st->cluster, st->name, st->level, st->phase,
+					      st->recovery_seq, listener_wait_reason(st));
 }
 
 void vcs_listener_detach_locked(struct vcs_listener_state *st)
@@ -203,10 +203,10 @@ void vcs_listener_detach_locked(struct vcs_listener_state *st)
 		vcs_incarnation_io_end(cluster);
 	if (cluster->state != VCS_CLUSTER_LEFT)
 		vcs_schedule_sysfs_sync(cluster);
-	vcs_subsys_notify_locked(cluster);
+	vcs_subsys_notify_change_locked(cluster);
 }
 
-void vcs_listener_end_locked(struct vcs_listener_state *st, int error)
+void vcs_listener_queue_ended_cb_locked(struct vcs_listener_state *st, int error)
 {
 	lockdep_assert_held(&st->cluster->lock);
 	if (st->ended)
@@ -227,7 +227,7 @@ static const char *rejection_reason(int error)
 	case -ENOSPC:
 		return "there are too many groups, or its group is full";
 	case -EPERM:
-		return "self_fence is set, but on_eviction=stop or missing privileges forbid a reboot";
+		return "self_fence is set, but this node joined with on_eviction=stop or without permission to reboot";
 	case -EACCES:
 		return "self_fence is not allowed after a join by module parameter; join with vcsctl";
 	case -EOPNOTSUPP:
@@ -243,5 +243,5 @@ void vcs_listener_reject_locked(struct vcs_listener_state *st, int error)
 		rejection_reason(error));
 	vcs_listener_detach_locked(st);
 	st->phase = VCS_PHASE_EVICTED;
-	vcs_listener_end_locked(st, error);
+	vcs_listener_queue_ended_cb_locked(st, error);
 }

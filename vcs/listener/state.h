@@ -141,7 +141,7 @@ static inline struct vcs_cluster *vcs_listener_cluster(const struct vcs_listener
 	return listener->state ? smp_load_acquire(&listener->state->cluster) : NULL;
 }
 
-bool vcs_listener_name_valid(const char *name);
+bool vcs_listener_name_is_valid(const char *name);
 struct vcs_listener_state *vcs_listener_alloc(struct vcs_listener *listener, work_func_t fn);
 void vcs_listener_state_put(struct vcs_listener_state *st);
 /* Look up a listener by registration number. Returns NULL if it has unregistered. */
@@ -157,7 +157,7 @@ void vcs_listener_queue_work_locked(struct vcs_listener_state *st);
 /* Remove the listener from its cluster's list. The consumer must not do any more I/O. */
 void vcs_listener_detach_locked(struct vcs_listener_state *st);
 /* Queue ended() with @error, unless the listener has already ended. */
-void vcs_listener_end_locked(struct vcs_listener_state *st, int error);
+void vcs_listener_queue_ended_cb_locked(struct vcs_listener_state *st, int error);
 /* Log why a listener that has never started cannot join its group, detach it, and end it. */
 void vcs_listener_reject_locked(struct vcs_listener_state *st, int error);
 void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,

@@ -80,7 +80,7 @@ struct vcs_user {
 static DEFINE_MUTEX(users_lock);
 static LIST_HEAD(users);
 
-static void user_free(struct kref *ref)
+static void user_listener_free(struct kref *ref)
 {
 	struct vcs_user *user = container_of(ref, struct vcs_user, ref);
 
@@ -90,16 +90,16 @@ static void user_free(struct kref *ref)
 	kfree(user);
 }
 
-static void user_put(struct vcs_user *user)
+static void user_listener_put(struct vcs_user *user)
 {
-	kref_put(&user->ref, user_free);
+	kref_put(&user->ref, user_listener_free);
 }
 
 static void user_queue_work(struct vcs_user *user, struct delayed_work *work, u32 ms)
 {
 	kref_get(&user->ref);
 	if (!queue_delayed_work(vcs_wq, work, msecs_to_jiffies(ms)))
-		user_put(user);
+		user_listener_put(user);
 }
 
 static void user_notify_work(struct work_struct *work)
@@ -121,10 +121,10 @@ static void user_notify_work(struct work_struct *work)
 	if (err && err != -ECONNREFUSED)
 		user_queue_work(user, &user->notify_work, NOTIFY_RETRY_MS);
 	mutex_unlock(&user->lock);
-	user_put(user);
+	user_listener_put(user);
 }
 
-static void user_renotify_locked(struct vcs_user *user)
+static void user_retry_notify_locked(struct vcs_user *user)
 {
 	lockdep_assert_held(&user->lock);
 	user->notified = false;
@@ -145,14 +145,14 @@ static void user_queue_callback_locked(struct vcs_user *user, enum vcs_listener_
 	user_start_watchdog_locked(user);
 }
 
-static struct vcs_user *to_user(struct vcs_listener *listener)
+static struct vcs_user *to_user_listener(struct vcs_listener *listener)
 {
 	return container_of(listener, struct vcs_user, listener);
 }
 
 static void user_stop_cb(struct vcs_listener *listener)
 {
-	struct vcs_user *user = to_user(listener);
+	struct vcs_user *user = to_user_listener(listener);
 	bool stopped, stale;
 
 	mutex_lock(&user->lock);
@@ -177,7 +177,7 @@ static void user_stop_cb(struct vcs_listener *listener)
 
 static void user_start_cb(struct vcs_listener *listener, const struct vcs_change *change)
 {
-	struct vcs_user *user = to_user(listener);
+	struct vcs_user *user = to_user_listener(listener);
 
 	mutex_lock(&user->lock);
 	if (!user->withdrawn) {
@@ -194,7 +194,7 @@ static void user_start_cb(struct vcs_listener *listener, const struct vcs_change
  */
 static void user_finish_cb(struct vcs_listener *listener)
 {
-	struct vcs_user *user = to_user(listener);
+	struct vcs_user *user = to_user_listener(listener);
 
 	mutex_lock(&user->lock);
 	if (user->sk && user->client_state != CLIENT_NEW && !user->withdrawn)
@@ -205,7 +205,7 @@ static void user_finish_cb(struct vcs_listener *listener)
 static void user_message_cb(struct vcs_listener *listener, u32 nodeid,
 			    const void *data, size_t len)
 {
-	struct vcs_user *user = to_user(listener);
+	struct vcs_user *user = to_user_listener(listener);
 	bool deliver;
 
 	/* Hold the message before queuing it, because the client may acknowledge it at once. */
@@ -235,7 +235,7 @@ static void user_queue_cluster_changed_locked(struct vcs_user *user)
 
 static void user_cluster_changed_cb(struct vcs_listener *listener, bool quorate)
 {
-	struct vcs_user *user = to_user(listener);
+	struct vcs_user *user = to_user_listener(listener);
 
 	mutex_lock(&user->lock);
 	user->quorate = quorate;
@@ -245,7 +245,7 @@ static void user_cluster_changed_cb(struct vcs_listener *listener, bool quorate)
 
 static void user_ended_cb(struct vcs_listener *listener, int error)
 {
-	struct vcs_user *user = to_user(listener);
+	struct vcs_user *user = to_user_listener(listener);
 
 	mutex_lock(&user->lock);
 	user->ended = true;
@@ -265,7 +265,7 @@ static const struct vcs_listener_ops user_ops = {
 	.ended = user_ended_cb,
 };
 
-static bool user_unlink(struct vcs_user *user)
+static bool user_listener_unlink(struct vcs_user *user)
 {
 	bool linked;
 
@@ -279,7 +279,7 @@ static bool user_unlink(struct vcs_user *user)
 static void user_listener_unregister(struct vcs_user *user)
 {
 	lockdep_assert_held(&user->client_lock);
-	if (!user_unlink(user))
+	if (!user_listener_unlink(user))
 		return;
 	vcs_unregister_listener(&user->listener);
 	mutex_lock(&user->lock);
@@ -287,10 +287,10 @@ static void user_listener_unregister(struct vcs_user *user)
 	mutex_unlock(&user->lock);
 	/* Cancel the delayed work, because the module may be unloaded once the listener is gone. */
 	if (cancel_delayed_work(&user->notify_work))
-		user_put(user);
+		user_listener_put(user);
 	if (cancel_delayed_work(&user->watchdog_work))
-		user_put(user);
-	user_put(user);
+		user_listener_put(user);
+	user_listener_put(user);
 	module_put(THIS_MODULE);
 }
 
@@ -332,7 +332,7 @@ static void user_unregister_or_evict_on_timeout(struct vcs_user *user)
 	cluster->self_evict_reason = orphan ?
 		"a listener's client exited and was not replaced" :
 		"a listener's client stalled";
-	vcs_subsys_notify_locked(cluster);
+	vcs_subsys_notify_change_locked(cluster);
 	mutex_unlock(&cluster->lock);
 }
 
@@ -359,18 +359,19 @@ static void user_watchdog_work(struct work_struct *work)
 	timed_out = user->idle_ticks > WATCHDOG_TICKS;
 	if (waiting && !timed_out) {
 		/* Notify the client again, in case its fetch failed for lack of memory. */
-		user_renotify_locked(user);
+		user_retry_notify_locked(user);
 		user_start_watchdog_locked(user);
 	}
 	mutex_unlock(&user->lock);
 	if (timed_out)
 		user_unregister_or_evict_on_timeout(user);
 	mutex_unlock(&user->client_lock);
-	user_put(user);
+	user_listener_put(user);
 }
 
-static struct vcs_user *user_alloc(struct net *net, struct vcs_cluster *cluster, const char *name,
-				   const struct vcs_user_options *options)
+static struct vcs_user *user_listener_alloc(struct net *net, struct vcs_cluster *cluster,
+					    const char *name,
+					    const struct vcs_user_options *options)
 {
 	struct vcs_user *user = kzalloc(sizeof(*user), GFP_KERNEL);
 
@@ -446,9 +447,9 @@ static void user_attach_replacement_client(struct vcs_user *user,
 }
 
 /* Return the first listener for which @match_locked is true, with a reference held, or NULL. */
-static struct vcs_user *user_find_get(bool (*match_locked)(const struct vcs_user *user,
-							   const void *arg),
-				      const void *arg)
+static struct vcs_user *user_listener_find_get(bool (*match_locked)(const struct vcs_user *user,
+								    const void *arg),
+					       const void *arg)
 {
 	struct vcs_user *user, *found = NULL;
 
@@ -520,13 +521,13 @@ static int user_listener_register(struct vcs_cluster *cluster, const char *name,
 
 	if (!cluster_can_add_user_listener(cluster, options->level))
 		return -ENOSPC;
-	user = user_alloc(sock_net(sk), cluster, name, options);
+	user = user_listener_alloc(sock_net(sk), cluster, name, options);
 	if (!user)
 		return -ENOMEM;
 	user_attach_client(user, sk, port, CLIENT_STOPPED, cookie);
 	err = vcs_listener_register_with(cluster, &user->listener);
 	if (err) {
-		user_put(user);
+		user_listener_put(user);
 		return err;
 	}
 	/*
@@ -545,7 +546,7 @@ int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 		    u32 port, u64 *cookie, struct vcs_user_last_start *last_start)
 {
 	const struct user_key key = { .cluster = cluster, .name = name };
-	struct vcs_user *user = user_find_get(match_name_locked, &key);
+	struct vcs_user *user = user_listener_find_get(match_name_locked, &key);
 	int err = 0;
 
 	last_start->recovery_seq = 0;
@@ -565,15 +566,15 @@ int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 		user_attach_replacement_client(user, options, sk, port, cookie, last_start);
 	}
 	mutex_unlock(&user->client_lock);
-	user_put(user);
+	user_listener_put(user);
 	return err;
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_listen);
 
 /* Find the listener for @cookie, take a reference and lock its client_lock. NULL if not found. */
-static struct vcs_user *client_op_begin(u64 cookie)
+static struct vcs_user *client_get_and_lock(u64 cookie)
 {
-	struct vcs_user *found = user_find_get(match_cookie_locked, &cookie);
+	struct vcs_user *found = user_listener_find_get(match_cookie_locked, &cookie);
 
 	if (!found)
 		return NULL;
@@ -584,14 +585,14 @@ static struct vcs_user *client_op_begin(u64 cookie)
 		return found;
 	}
 	mutex_unlock(&found->client_lock);
-	user_put(found);
+	user_listener_put(found);
 	return NULL;
 }
 
-static int client_op_end(struct vcs_user *user, int err)
+static int client_unlock_and_put(struct vcs_user *user, int err)
 {
 	mutex_unlock(&user->client_lock);
-	user_put(user);
+	user_listener_put(user);
 	return err;
 }
 
@@ -601,7 +602,7 @@ static const enum vcs_listener_cb callback_order[] = {
 	VCS_LISTENER_CB_FINISH, VCS_LISTENER_CB_MESSAGE, VCS_LISTENER_CB_STOP,
 };
 
-static enum vcs_listener_cb user_next_cb_locked(const struct vcs_user *user)
+static enum vcs_listener_cb user_next_pending_cb_locked(const struct vcs_user *user)
 {
 	int i;
 
@@ -634,7 +635,7 @@ static int user_fetch_callback_locked(struct vcs_user *user,
 				      void *arg)
 {
 	struct vcs_user_call call = {
-		.call = user_next_cb_locked(user),
+		.call = user_next_pending_cb_locked(user),
 		.number = user->number + 1,
 		.change = user->change,
 		.nodeid = user->from,
@@ -648,7 +649,7 @@ static int user_fetch_callback_locked(struct vcs_user *user,
 	lockdep_assert_held(&user->lock);
 	err = fill(&call, arg);
 	if (err) {
-		user_renotify_locked(user);
+		user_retry_notify_locked(user);
 		return err;
 	}
 	user->notified = false;
@@ -674,7 +675,7 @@ int vcs_user_next_callback(u64 cookie, u64 received,
 			   int (*fill)(const struct vcs_user_call *call, void *arg),
 			   void *arg)
 {
-	struct vcs_user *user = client_op_begin(cookie);
+	struct vcs_user *user = client_get_and_lock(cookie);
 	bool read = false;
 	int err;
 
@@ -691,25 +692,25 @@ int vcs_user_next_callback(u64 cookie, u64 received,
 	mutex_lock(&user->lock);
 	err = user_fetch_callback_locked(user, fill, arg);
 	mutex_unlock(&user->lock);
-	return client_op_end(user, err);
+	return client_unlock_and_put(user, err);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_next_callback);
 
-void vcs_user_renotify(u64 cookie)
+void vcs_user_retry_notify(u64 cookie)
 {
-	struct vcs_user *user = client_op_begin(cookie);
+	struct vcs_user *user = client_get_and_lock(cookie);
 
 	if (!user)
 		return;
 	mutex_lock(&user->lock);
-	user_renotify_locked(user);
+	user_retry_notify_locked(user);
 	mutex_unlock(&user->lock);
-	client_op_end(user, 0);
+	client_unlock_and_put(user, 0);
 }
 
 int vcs_user_complete_stop(u64 cookie)
 {
-	struct vcs_user *user = client_op_begin(cookie);
+	struct vcs_user *user = client_get_and_lock(cookie);
 	bool stopped;
 
 	if (!user)
@@ -724,8 +725,8 @@ int vcs_user_complete_stop(u64 cookie)
 		user->client_state = CLIENT_STOPPED;
 	mutex_unlock(&user->lock);
 	if (!stopped || vcs_listener_stopped(&user->listener))
-		return client_op_end(user, -EINVAL);
-	return client_op_end(user, 0);
+		return client_unlock_and_put(user, -EINVAL);
+	return client_unlock_and_put(user, 0);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_complete_stop);
 
@@ -743,7 +744,7 @@ static void user_mark_withdrawn(struct vcs_user *user)
 
 int vcs_user_complete_start(u64 cookie, u64 seq, int error)
 {
-	struct vcs_user *user = client_op_begin(cookie);
+	struct vcs_user *user = client_get_and_lock(cookie);
 	int err;
 
 	if (!user)
@@ -757,63 +758,63 @@ int vcs_user_complete_start(u64 cookie, u64 seq, int error)
 	err = vcs_listener_done(&user->listener, (struct vcs_recovery_id){ seq }, error);
 	if (error && vcs_listener_has_withdrawn(&user->listener))
 		user_mark_withdrawn(user);
-	return client_op_end(user, err);
+	return client_unlock_and_put(user, err);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_complete_start);
 
 int vcs_user_send(u64 cookie, u64 seq, const void *data, size_t len)
 {
-	struct vcs_user *user = client_op_begin(cookie);
+	struct vcs_user *user = client_get_and_lock(cookie);
 	struct vcs_recovery_id id = { seq };
 
 	if (!user)
 		return -ESTALE;
-	return client_op_end(user, vcs_listener_send(&user->listener, id, data, len));
+	return client_unlock_and_put(user, vcs_listener_send(&user->listener, id, data, len));
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_send);
 
 int vcs_user_set_dirty(u64 cookie, bool dirty)
 {
-	struct vcs_user *user = client_op_begin(cookie);
+	struct vcs_user *user = client_get_and_lock(cookie);
 
 	if (!user)
 		return -ESTALE;
 	user->dirty = dirty;
-	return client_op_end(user, 0);
+	return client_unlock_and_put(user, 0);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_set_dirty);
 
 int vcs_user_set_waiting_for(u64 cookie, const char *cause)
 {
-	struct vcs_user *user = client_op_begin(cookie);
+	struct vcs_user *user = client_get_and_lock(cookie);
 
 	if (!user)
 		return -ESTALE;
 	vcs_listener_set_waiting_for(&user->listener, cause);
-	return client_op_end(user, 0);
+	return client_unlock_and_put(user, 0);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_set_waiting_for);
 
 int vcs_user_withdraw(u64 cookie)
 {
-	struct vcs_user *user = client_op_begin(cookie);
+	struct vcs_user *user = client_get_and_lock(cookie);
 
 	if (!user)
 		return -ESTALE;
 	user_mark_withdrawn(user);
 	vcs_listener_withdraw(&user->listener);
-	return client_op_end(user, 0);
+	return client_unlock_and_put(user, 0);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_withdraw);
 
 int vcs_user_leave(u64 cookie)
 {
-	struct vcs_user *user = client_op_begin(cookie);
+	struct vcs_user *user = client_get_and_lock(cookie);
 
 	if (!user)
 		return -ESTALE;
 	user_listener_unregister(user);
-	return client_op_end(user, 0);
+	return client_unlock_and_put(user, 0);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_user_leave);
 
@@ -853,9 +854,9 @@ void vcs_users_detach_closed_clients(void)
 {
 	struct vcs_user *user;
 
-	while ((user = user_find_get(match_closed_socket_locked, NULL))) {
+	while ((user = user_listener_find_get(match_closed_socket_locked, NULL))) {
 		user_detach_closed_client(user);
-		user_put(user);
+		user_listener_put(user);
 	}
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_users_detach_closed_clients);
@@ -865,7 +866,7 @@ u32 vcs_users_release_orphans(struct vcs_cluster *cluster)
 	struct vcs_user *user;
 	u32 nr = 0;
 
-	while ((user = user_find_get(match_no_client_locked, cluster))) {
+	while ((user = user_listener_find_get(match_no_client_locked, cluster))) {
 		mutex_lock(&user->client_lock);
 		if (user_has_no_client(user)) {
 			/*
@@ -877,7 +878,7 @@ u32 vcs_users_release_orphans(struct vcs_cluster *cluster)
 			nr++;
 		}
 		mutex_unlock(&user->client_lock);
-		user_put(user);
+		user_listener_put(user);
 	}
 	return nr;
 }

@@ -39,8 +39,8 @@ static bool join_try_enter_joining_state(struct vcs_cluster *cluster, struct vcs
 	mutex_lock(&cluster->lock);
 	proceed = cluster->state == VCS_CLUSTER_LOADING;
 	if (proceed && !provider) {
-		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, -ENOENT,
-					    "no such provider");
+		vcs_cluster_begin_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, -ENOENT,
+						  "no such provider");
 		proceed = false;
 	} else if (proceed) {
 		cluster->provider = provider;
@@ -59,8 +59,8 @@ static void join_record_result(struct vcs_cluster *cluster, int err)
 	if (cluster->leaving)
 		vcs_cluster_queue_leave(cluster);
 	else if (err)
-		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, err,
-					    "the provider rejected the join");
+		vcs_cluster_begin_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, err,
+						  "the provider rejected the join");
 	mutex_unlock(&cluster->lock);
 }
 
@@ -74,7 +74,7 @@ static int call_provider_join(struct vcs_cluster *cluster, const struct vcs_join
 				"this provider does not accept a nodelist; join without one");
 		return -EOPNOTSUPP;
 	}
-	if (!vcs_has_agreed_msgs(cluster) && vcs_has_stateful_listeners(cluster)) {
+	if (!vcs_supports_agreed_msgs(cluster) && vcs_has_stateful_listeners(cluster)) {
 		vcs_join_failed(cluster, -EOPNOTSUPP,
 				"a stateful listener is registered, but this provider does not support agreed messages");
 		return -EOPNOTSUPP;
@@ -133,7 +133,7 @@ static void join_work(struct work_struct *work)
 		err = call_provider_join(cluster, &args);
 		/* No race with leave(), which is called only after join_record_result(). */
 		if (!err)
-			vcs_admin_ops()->provider_joined(cluster);
+			vcs_get_admin_ops()->provider_joined(cluster);
 		join_record_result(cluster, err);
 	}
 	kfree_sensitive(cluster->key);
@@ -157,7 +157,7 @@ static int cluster_setup_subsys(struct vcs_cluster *cluster)
 	if (!err)
 		err = vcs_outbox_setup(cluster);
 	if (!err)
-		err = vcs_sync_setup(cluster);
+		err = vcs_state_sync_setup(cluster);
 	if (!err)
 		err = vcs_fence_setup(cluster);
 	if (!err)
@@ -176,14 +176,14 @@ static struct vcs_cluster *cluster_alloc(struct net *net, const char *name,
 
 	if (!cluster)
 		return NULL;
-	vcs_admin_ops()->cluster_init(cluster);
+	vcs_get_admin_ops()->cluster_init(cluster);
 	INIT_WORK(&cluster->join_work, join_work);
 	INIT_WORK(&cluster->leave_work, vcs_cluster_leave_work);
 	cluster->may_load = capable(CAP_NET_ADMIN);
 	return cluster;
 }
 
-static int init_may_reboot_and_check_policy(struct vcs_cluster *cluster, bool cap_sys_boot,
+static int check_eviction_reboot_permission(struct vcs_cluster *cluster, bool cap_sys_boot,
 					    char *bad_opt, size_t bad_opt_len)
 {
 	enum vcs_on_eviction policy = cluster->options.on_eviction;
@@ -202,7 +202,7 @@ static int init_may_reboot_and_check_policy(struct vcs_cluster *cluster, bool ca
  * Returns a hash of @request, which is used to detect a repeated identical join request. The input
  * includes the cluster key, so a keyed hash is used and the result is never shown to user space.
  */
-static u64 request_digest(const struct vcs_join_request *request)
+static u64 join_request_digest(const struct vcs_join_request *request)
 {
 	static siphash_key_t secret;
 	const char *options = request->options ?: "";
@@ -242,7 +242,7 @@ static int cluster_configure(struct vcs_cluster *cluster,
 				&cluster->join_options, bad_opt, bad_opt_len);
 	if (err)
 		return err;
-	err = init_may_reboot_and_check_policy(cluster, request->cap_sys_boot,
+	err = check_eviction_reboot_permission(cluster, request->cap_sys_boot,
 					       bad_opt, bad_opt_len);
 	if (err)
 		return err;
@@ -261,7 +261,7 @@ static int cluster_configure(struct vcs_cluster *cluster,
 	if (err)
 		return err;
 	cluster->joined_by_module = request->by_module;
-	cluster->request_digest = request_digest(request);
+	cluster->request_digest = join_request_digest(request);
 	return cluster_setup_subsys(cluster);
 }
 
@@ -293,16 +293,16 @@ static int cluster_register_locked(struct vcs_net *vn, struct vcs_cluster *clust
 		return name_conflict_errno(cluster, other);
 	if (!try_module_get(THIS_MODULE))
 		return -ESHUTDOWN;
-	ended = vcs_ended_list_find_locked(vn, cluster->name);
+	ended = vcs_find_ended_cluster_locked(vn, cluster->name);
 	if (ended)
-		vcs_log_inherit(cluster, ended);
-	err = vcs_admin_ops()->cluster_add(cluster);
+		vcs_log_inherit_ring(cluster, ended);
+	err = vcs_get_admin_ops()->cluster_add(cluster);
 	if (err) {
 		module_put(THIS_MODULE);
 		return err;
 	}
 	if (ended)
-		vcs_ended_list_del_locked(vn, ended);
+		vcs_del_ended_cluster_locked(vn, ended);
 	vcs_log(cluster, VCS_LOG_JOIN, 0, cluster->incarnation,
 		"joining with provider %s", cluster->provider_name);
 	list_add_tail(&vcs_cluster_hold(cluster)->node, &vn->clusters);
@@ -311,8 +311,8 @@ static int cluster_register_locked(struct vcs_net *vn, struct vcs_cluster *clust
 	return 0;
 }
 
-int vcs_cluster_join(struct net *net, const struct vcs_join_request *request,
-		     char *bad_opt, size_t bad_opt_len)
+int __vcs_join_cluster(struct net *net, const struct vcs_join_request *request,
+		       char *bad_opt, size_t bad_opt_len)
 {
 	const char *provider = request->provider, *name = request->name;
 	struct vcs_net *vn = vcs_net(net);
@@ -340,7 +340,7 @@ int vcs_cluster_join(struct net *net, const struct vcs_join_request *request,
 		memalloc_noio_restore(noio);
 	}
 	if (err)
-		vcs_admin_ops()->cluster_del(cluster);
+		vcs_get_admin_ops()->cluster_del(cluster);
 	vcs_cluster_put(cluster);
 	return err;
 }
@@ -357,6 +357,6 @@ int vcs_join_cluster(struct net *net, const char *name, const char *provider,
 		.by_module = true,
 	};
 
-	return vcs_cluster_join(net, &request, NULL, 0);
+	return __vcs_join_cluster(net, &request, NULL, 0);
 }
 EXPORT_SYMBOL_GPL(vcs_join_cluster);

@@ -20,7 +20,7 @@ struct vcs_join_request {
 };
 
 /* Like vcs_join_cluster(). If an option is invalid, also copies that option to @bad_opt. */
-int vcs_cluster_join(struct net *net, const struct vcs_join_request *request,
-		     char *bad_opt, size_t bad_opt_len);
+int __vcs_join_cluster(struct net *net, const struct vcs_join_request *request,
+		       char *bad_opt, size_t bad_opt_len);
 
 #endif /* _VCS_JOIN_H */

@@ -2,12 +2,12 @@
 /*
  * Cluster teardown: clean leave, forced leave, failed join, eviction and namespace exit.
  *
- * All of these take the same path. vcs_cluster_teardown_locked() blocks upcalls and new listeners,
- * atomically with the check for stateful listeners. leave_work then shuts down the subsystems,
- * calls the provider's leave() and releases the provider. Once no stateful listener remains, the
- * cluster becomes VCS_CLUSTER_LEFT and is removed from the namespace's list and from sysfs. If
- * there are stateful listeners, the provider leaves first, so that the other members see this node
- * fail, and the cluster name stays in use until those listeners have unregistered.
+ * All of these take the same path. vcs_cluster_begin_teardown_locked() blocks upcalls and new
+ * listeners, atomically with the check for stateful listeners. leave_work then shuts down the
+ * subsystems, calls the provider's leave() and releases the provider. Once no stateful listener
+ * remains, the cluster becomes VCS_CLUSTER_LEFT and is removed from the namespace's list and from
+ * sysfs. If there are stateful listeners, the provider leaves first, so that the other members see
+ * this node fail, and the cluster name stays in use until those listeners have unregistered.
  *
  * A clean leave is deferred by up to LEAVE_SYNC_MS while a state transfer to a new member is in
  * progress, or while the GROUP_LEAVE of a withdrawn listener has not been delivered. Meanwhile this
@@ -53,7 +53,7 @@
 static atomic_t nr_reboot_waiting;
 static DECLARE_WAIT_QUEUE_HEAD(reboot_waitq);
 
-struct vcs_cluster *vcs_ended_list_find_locked(struct vcs_net *vn, const char *name)
+struct vcs_cluster *vcs_find_ended_cluster_locked(struct vcs_net *vn, const char *name)
 {
 	struct vcs_cluster *cluster;
 
@@ -64,7 +64,7 @@ struct vcs_cluster *vcs_ended_list_find_locked(struct vcs_net *vn, const char *n
 	return NULL;
 }
 
-void vcs_ended_list_del_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
+void vcs_del_ended_cluster_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&vn->lock);
 	list_del_init(&cluster->node);
@@ -72,14 +72,14 @@ void vcs_ended_list_del_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
 	vcs_cluster_put(cluster);
 }
 
-static void ended_list_add_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
+static void add_ended_cluster_locked(struct vcs_net *vn, struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&vn->lock);
 	list_add_tail(&cluster->node, &vn->ended);
 	if (++vn->nr_ended > ENDED_MAX)
-		vcs_ended_list_del_locked(vn, list_first_entry(&vn->ended,
-							       struct vcs_cluster,
-							       node));
+		vcs_del_ended_cluster_locked(vn, list_first_entry(&vn->ended,
+								  struct vcs_cluster,
+								  node));
 }
 
 struct vcs_cluster *vcs_cluster_get_active_or_ended(struct net *net, const char *name)
@@ -89,7 +89,7 @@ struct vcs_cluster *vcs_cluster_get_active_or_ended(struct net *net, const char 
 
 	mutex_lock(&vn->lock);
 	cluster = vcs_cluster_find_locked(vn, name) ?:
-		  vcs_ended_list_find_locked(vn, name);
+		  vcs_find_ended_cluster_locked(vn, name);
 	if (cluster)
 		vcs_cluster_hold(cluster);
 	mutex_unlock(&vn->lock);
@@ -103,12 +103,12 @@ void vcs_ended_list_clear(struct vcs_net *vn)
 
 	mutex_lock(&vn->lock);
 	list_for_each_entry_safe(cluster, next, &vn->ended, node)
-		vcs_ended_list_del_locked(vn, cluster);
+		vcs_del_ended_cluster_locked(vn, cluster);
 	mutex_unlock(&vn->lock);
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_ended_list_clear);
 
-bool vcs_reboot_wait_add(struct vcs_cluster *cluster)
+bool vcs_reboot_blocker_add(struct vcs_cluster *cluster)
 {
 	if (atomic_xchg(&cluster->reboot_waiting, 1))
 		return false;
@@ -116,14 +116,14 @@ bool vcs_reboot_wait_add(struct vcs_cluster *cluster)
 	return true;
 }
 
-void vcs_reboot_wait_del(struct vcs_cluster *cluster)
+void vcs_reboot_blocker_del(struct vcs_cluster *cluster)
 {
 	if (atomic_xchg(&cluster->reboot_waiting, 0) &&
 	    atomic_dec_and_test(&nr_reboot_waiting))
 		wake_up_all(&reboot_waitq);
 }
 
-void vcs_reboot_wait(unsigned int timeout_ms)
+void vcs_wait_for_reboot_blockers(unsigned int timeout_ms)
 {
 	wait_event_killable_timeout(reboot_waitq, !atomic_read(&nr_reboot_waiting),
 				    msecs_to_jiffies(timeout_ms));
@@ -140,13 +140,13 @@ void vcs_cluster_queue_leave(struct vcs_cluster *cluster)
 /* Returns true if a state transfer or a withdrawn listener's GROUP_LEAVE is still outstanding. */
 static bool leave_must_wait_locked(struct vcs_cluster *cluster)
 {
-	return vcs_sync_delays_leave_locked(cluster) ||
+	return vcs_state_sync_blocks_leave_locked(cluster) ||
 	       vcs_groups_have_pending_withdrawal_locked(cluster);
 }
 
-void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
-				 enum vcs_leave_how how, int error,
-				 const char *reason)
+void vcs_cluster_begin_teardown_locked(struct vcs_cluster *cluster,
+				       enum vcs_leave_how how, int error,
+				       const char *reason)
 {
 	bool stateful = vcs_listeners_nr_stateful_locked(cluster);
 
@@ -181,13 +181,13 @@ static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
 	if (!force && !cluster->joining &&
 	    cluster->state == VCS_CLUSTER_MEMBER && leave_must_wait_locked(cluster)) {
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
-			"leave requested; waiting for the other members to receive this node's state");
+			"leave requested; waiting for the state transfer to the other members");
 		cluster->leave_deferred = true;
 		vcs_cluster_queue_leave(cluster);
 		return;
 	}
 	vcs_log(cluster, VCS_LOG_LEAVE, 0, 0, "leave requested");
-	vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, 0, "leave");
+	vcs_cluster_begin_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, 0, "leave");
 }
 
 /*
@@ -232,8 +232,8 @@ int vcs_cluster_leave(struct vcs_cluster *cluster, bool force)
 	} else if (stateful) {
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
 			"forced leave with %u stateful listeners still registered", stateful);
-		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_FAIL, -ECANCELED,
-					    "forced leave");
+		vcs_cluster_begin_teardown_locked(cluster, VCS_LEAVE_HOW_FAIL, -ECANCELED,
+						  "forced leave");
 	} else {
 		leave_cleanly_locked(cluster, force);
 	}
@@ -284,7 +284,7 @@ static void evict_with_policy_locked(struct vcs_cluster *cluster, const char *re
 	vcs_log(cluster, VCS_LOG_EVICTED, cluster->local_nodeid,
 		cluster->incarnation, "%s, with %u stateful listeners still registered", reason,
 		stateful);
-	vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_FAIL, -ECANCELED, reason);
+	vcs_cluster_begin_teardown_locked(cluster, VCS_LEAVE_HOW_FAIL, -ECANCELED, reason);
 	if (stateful && policy != VCS_ON_EVICTION_STOP)
 		vcs_self_fence(policy, cluster->name, reason);
 }
@@ -335,7 +335,7 @@ static void teardown_subsystems_and_provider(struct vcs_cluster *cluster)
 	vcs_fence_shutdown(cluster);
 	vcs_outbox_shutdown(cluster);
 	if (joined) {
-		vcs_admin_ops()->provider_leaving(cluster);
+		vcs_get_admin_ops()->provider_leaving(cluster);
 		provider->ops->leave(cluster, cluster->leave_how);
 	}
 	vcs_unfence_stop(cluster);
@@ -384,14 +384,14 @@ static void cluster_unregister(struct vcs_net *vn, struct vcs_cluster *cluster,
 	left = cluster_try_enter_left_state(cluster, net_exiting);
 	if (left) {
 		vcs_listeners_shutdown(cluster);
-		vcs_admin_ops()->cluster_del(cluster);
+		vcs_get_admin_ops()->cluster_del(cluster);
 		list_del_init(&cluster->node);
 		vcs_incarnation_del(cluster);
 		mutex_lock(&cluster->lock);
 		write_pnet(&cluster->net, NULL);
 		mutex_unlock(&cluster->lock);
-		vcs_reboot_wait_del(cluster);
-		ended_list_add_locked(vn, cluster);
+		vcs_reboot_blocker_del(cluster);
+		add_ended_cluster_locked(vn, cluster);
 	}
 	mutex_unlock(&vn->lock);
 	memalloc_noio_restore(noio);
@@ -415,9 +415,9 @@ static bool teardown_try_begin_locked(struct vcs_cluster *cluster, bool timed_ou
 		return false;
 	if (unsent)
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
-			"the other members did not receive this node's state within %u ms; leaving anyway",
+			"the state transfer to the other members did not finish within %u ms; leaving anyway",
 			LEAVE_SYNC_MS);
-	vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, 0, "leave");
+	vcs_cluster_begin_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, 0, "leave");
 	return true;
 }
 
@@ -436,7 +436,7 @@ static void teardown_begin_when_ready(struct vcs_cluster *cluster)
 	}
 }
 
-static void teardown_run(struct vcs_cluster *cluster)
+static void teardown_complete(struct vcs_cluster *cluster)
 {
 	struct vcs_net *vn = NULL;
 
@@ -469,7 +469,7 @@ void vcs_cluster_leave_work(struct work_struct *work)
 	if (!leaving)
 		teardown_begin_when_ready(cluster);
 	else if (!joining) /* otherwise join_record_result() queues this work again */
-		teardown_run(cluster);
+		teardown_complete(cluster);
 	vcs_cluster_put(cluster);
 }
 
@@ -481,8 +481,8 @@ void vcs_clusters_net_pre_exit(struct vcs_net *vn)
 	vn->dead = true;
 	list_for_each_entry(cluster, &vn->clusters, node) {
 		mutex_lock(&cluster->lock);
-		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, -ENETDOWN,
-					    "the network namespace is being destroyed");
+		vcs_cluster_begin_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, -ENETDOWN,
+						  "the network namespace is being destroyed");
 		mutex_unlock(&cluster->lock);
 	}
 	mutex_unlock(&vn->lock);

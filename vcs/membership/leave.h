@@ -6,17 +6,17 @@
 #include "core/cluster.h"
 
 /* Returns the ended cluster named @name, or NULL. Takes no reference. */
-struct vcs_cluster *vcs_ended_list_find_locked(struct vcs_net *vn, const char *name);
-void vcs_ended_list_del_locked(struct vcs_net *vn, struct vcs_cluster *cluster);
+struct vcs_cluster *vcs_find_ended_cluster_locked(struct vcs_net *vn, const char *name);
+void vcs_del_ended_cluster_locked(struct vcs_net *vn, struct vcs_cluster *cluster);
 /* Like vcs_cluster_get(), but also finds a cluster that has ended. */
 struct vcs_cluster *vcs_cluster_get_active_or_ended(struct net *net, const char *name);
 void vcs_ended_list_clear(struct vcs_net *vn);
 
-/* Makes vcs_reboot_wait() wait until @cluster has ended. Returns false if already added. */
-bool vcs_reboot_wait_add(struct vcs_cluster *cluster);
-/* Undoes vcs_reboot_wait_add(). Called when @cluster has ended, or when its leave was refused. */
-void vcs_reboot_wait_del(struct vcs_cluster *cluster);
-void vcs_reboot_wait(unsigned int timeout_ms);
+/* Makes vcs_wait_for_reboot_blockers() wait for @cluster to end. False if already added. */
+bool vcs_reboot_blocker_add(struct vcs_cluster *cluster);
+/* Undoes vcs_reboot_blocker_add(). Called when @cluster has ended or its leave was refused. */
+void vcs_reboot_blocker_del(struct vcs_cluster *cluster);
+void vcs_wait_for_reboot_blockers(unsigned int timeout_ms);
 
 void vcs_leave_setup(struct vcs_cluster *cluster);
 /*
@@ -32,9 +32,9 @@ int vcs_cluster_leave(struct vcs_cluster *cluster, bool force);
  * see this node fail, regardless of @how. Otherwise the state becomes LEAVING. Does nothing if
  * teardown has begun.
  */
-void vcs_cluster_teardown_locked(struct vcs_cluster *cluster,
-				 enum vcs_leave_how how, int error,
-				 const char *reason);
+void vcs_cluster_begin_teardown_locked(struct vcs_cluster *cluster,
+				       enum vcs_leave_how how, int error,
+				       const char *reason);
 /* The function that reboots or panics this host. It is a pointer so that tests can replace it. */
 #if IS_ENABLED(CONFIG_KUNIT)
 extern void (*vcs_self_fence)(enum vcs_on_eviction policy,

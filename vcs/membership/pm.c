@@ -47,11 +47,11 @@ static void leave_for_reboot(struct vcs_cluster *cluster, void *arg)
 {
 	int err;
 
-	if (!vcs_reboot_wait_add(cluster))
+	if (!vcs_reboot_blocker_add(cluster))
 		return;
 	err = vcs_cluster_leave(cluster, false);
 	if (err && err != -ESHUTDOWN)
-		vcs_reboot_wait_del(cluster);
+		vcs_reboot_blocker_del(cluster);
 }
 
 /*
@@ -62,7 +62,7 @@ static void leave_for_reboot(struct vcs_cluster *cluster, void *arg)
 static int reboot_notify(struct notifier_block *nb, unsigned long action, void *data)
 {
 	for_all_clusters(leave_for_reboot, NULL);
-	vcs_reboot_wait(REBOOT_LEAVE_TIMEOUT_MS);
+	vcs_wait_for_reboot_blockers(REBOOT_LEAVE_TIMEOUT_MS);
 	return NOTIFY_DONE;
 }
 

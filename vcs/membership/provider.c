@@ -96,8 +96,8 @@ static void notify_members_departed_locked(struct vcs_cluster *cluster,
 	}
 }
 
-static void record_departed_locked(struct vcs_cluster *cluster,
-				   const struct vcs_view_update *update)
+static void record_departed_nodes_locked(struct vcs_cluster *cluster,
+					 const struct vcs_view_update *update)
 {
 	u32 i;
 
@@ -129,11 +129,11 @@ static bool view_readmits_departed_locked(struct vcs_cluster *cluster,
 static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new,
 			       const struct vcs_view_update *update)
 {
-	struct vcs_view *old = vcs_view_locked(cluster);
+	struct vcs_view *old = vcs_current_view_locked(cluster);
 	DECLARE_BITMAP(stateful, VCS_MEMBERS_MAX) = { 0 };
 
 	remap_suspects_locked(cluster, old, new);
-	record_departed_locked(cluster, update);
+	record_departed_nodes_locked(cluster, update);
 	vcs_view_replace_locked(cluster, new);
 	log_view_locked(cluster, new);
 	notify_members_departed_locked(cluster, update);
@@ -142,7 +142,7 @@ static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new
 
 	vcs_outbox_apply_view_locked(cluster);
 	vcs_listeners_cancel_starts_locked(cluster);
-	vcs_find_stateful_departed_locked(cluster, update, stateful);
+	vcs_find_departed_with_state_locked(cluster, update, stateful);
 	vcs_fence_apply_view_locked(cluster, new, update, stateful);
 	vcs_groups_apply_view_locked(cluster, update);
 	vcs_sync_apply_view_locked(cluster, new);
@@ -155,7 +155,7 @@ static void view_commit_locked(struct vcs_cluster *cluster, struct vcs_view *new
 		vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_MEMBER, 0, NULL);
 	}
 	vcs_schedule_sysfs_sync(cluster);
-	vcs_subsys_notify_locked(cluster);
+	vcs_subsys_notify_change_locked(cluster);
 	vcs_view_put(old);
 }
 
@@ -184,7 +184,7 @@ static int view_publish_locked(struct vcs_cluster *cluster,
 			       const struct vcs_view_update *update,
 			       struct vcs_view **fresh, const char **reason)
 {
-	struct vcs_view *old = vcs_view_locked(cluster), *new;
+	struct vcs_view *old = vcs_current_view_locked(cluster), *new;
 	int err;
 
 	lockdep_assert_held(&cluster->lock);
@@ -192,7 +192,7 @@ static int view_publish_locked(struct vcs_cluster *cluster,
 		return -ESHUTDOWN;
 	err = view_validate_locked(cluster, old, update, reason);
 	if (err)
-		return vcs_upcall_reject(cluster, "view", *reason, err);
+		return vcs_log_rejected_call(cluster, "view", *reason, err);
 	new = vcs_view_build_locked(cluster, update, fresh);
 	if (!new)
 		return -ENOMEM;
@@ -245,23 +245,24 @@ static int msg_deliver_locked(struct vcs_cluster *cluster,
 
 	if (cluster->upcalls_closed)
 		return -ESHUTDOWN;
-	if (!vcs_has_agreed_msgs(cluster))
-		return vcs_upcall_reject(cluster, "message", "provider lacks agreed messages",
-					 -EOPNOTSUPP);
+	if (!vcs_supports_agreed_msgs(cluster))
+		return vcs_log_rejected_call(cluster, "message", "provider lacks agreed messages",
+					     -EOPNOTSUPP);
 	if (cluster->state == VCS_CLUSTER_SUSPENDED)
-		return vcs_upcall_reject(cluster, "message", "the provider is disconnected",
-					 -EINVAL);
+		return vcs_log_rejected_call(cluster, "message", "the provider is disconnected",
+					     -EINVAL);
 	if (!vcs_view_is_current_locked(cluster, uuid, generation))
-		return vcs_upcall_reject(cluster, "message", "not for the current view",
-					 -ESTALE);
+		return vcs_log_rejected_call(cluster, "message", "sent in a different view",
+					     -ESTALE);
 	if (!len || len > VCS_MSG_MAX)
-		return vcs_upcall_reject(cluster, "message", "invalid message length", -EMSGSIZE);
-	if (!vcs_view_member(vcs_view_locked(cluster), from))
-		return vcs_upcall_reject(cluster, "message", "sender is not a member",
-					 -EPROTO);
+		return vcs_log_rejected_call(cluster, "message", "invalid message length",
+					     -EMSGSIZE);
+	if (!vcs_view_member(vcs_current_view_locked(cluster), from))
+		return vcs_log_rejected_call(cluster, "message", "sender is not a member",
+					     -EPROTO);
 	err = vcs_msg_deliver_locked(cluster, from, data, len);
 	if (err && err != -ENOMEM)
-		return vcs_upcall_reject(cluster, "message", "malformed", err);
+		return vcs_log_rejected_call(cluster, "message", "malformed", err);
 	return err;
 }
 
@@ -289,11 +290,11 @@ void vcs_submit_ready(struct vcs_cluster *cluster)
 {
 	mutex_lock(&cluster->lock);
 	if (!cluster->upcalls_closed) {
-		if (vcs_has_agreed_msgs(cluster))
+		if (vcs_supports_agreed_msgs(cluster))
 			vcs_outbox_kick(cluster);
 		else
-			vcs_upcall_reject(cluster, "vcs_submit_ready()",
-					  "provider lacks agreed messages", -EOPNOTSUPP);
+			vcs_log_rejected_call(cluster, "vcs_submit_ready()",
+					      "provider lacks agreed messages", -EOPNOTSUPP);
 	}
 	mutex_unlock(&cluster->lock);
 }
@@ -301,7 +302,7 @@ EXPORT_SYMBOL_GPL(vcs_submit_ready);
 
 static bool is_member_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
-	const struct vcs_view *view = vcs_view_locked(cluster);
+	const struct vcs_view *view = vcs_current_view_locked(cluster);
 
 	return view && vcs_view_member(view, nodeid);
 }
@@ -311,12 +312,12 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced)
 	int err = 0;
 
 	mutex_lock(&cluster->lock);
-	vcs_prequorum_mark_alive_locked(cluster, nodeid, 0);
+	vcs_prequorum_mark_node_alive_locked(cluster, nodeid, 0);
 	if (cluster->upcalls_closed || cluster->leave_deferred)
 		err = -ESHUTDOWN;
 	else if (!prev_fenced && is_member_locked(cluster, nodeid))
 		err = -EAGAIN;
-	else if (prev_fenced ? vcs_fence_is_active_locked(cluster, nodeid) :
+	else if (prev_fenced ? vcs_node_is_being_fenced_locked(cluster, nodeid) :
 			       vcs_fence_blocks_join_locked(cluster, nodeid))
 		err = -EAGAIN;
 	mutex_unlock(&cluster->lock);
@@ -327,7 +328,7 @@ EXPORT_SYMBOL_GPL(vcs_may_join);
 static void set_suspect_locked(struct vcs_cluster *cluster, u32 nodeid,
 			       bool suspect, const char *reason)
 {
-	const struct vcs_view *view = vcs_view_locked(cluster);
+	const struct vcs_view *view = vcs_current_view_locked(cluster);
 	const struct vcs_member *m;
 	unsigned int index;
 
@@ -343,8 +344,8 @@ static void set_suspect_locked(struct vcs_cluster *cluster, u32 nodeid,
 	vcs_event_post_suspect(cluster, nodeid, m->incarnation, suspect, reason);
 	vcs_schedule_sysfs_sync(cluster);
 	if (!suspect)
-		vcs_prequorum_mark_alive_locked(cluster, nodeid, m->incarnation);
-	vcs_subsys_notify_locked(cluster);
+		vcs_prequorum_mark_node_alive_locked(cluster, nodeid, m->incarnation);
+	vcs_subsys_notify_change_locked(cluster);
 }
 
 void vcs_report_suspect(struct vcs_cluster *cluster, u32 nodeid, bool suspect,
@@ -374,9 +375,9 @@ void vcs_join_failed(struct vcs_cluster *cluster, int error, const char *reason)
 	if (cluster->upcalls_closed)
 		goto unlock;
 	if (cluster->state == VCS_CLUSTER_JOINING)
-		vcs_cluster_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, error, reason);
+		vcs_cluster_begin_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, error, reason);
 	else
-		vcs_upcall_reject(cluster, "vcs_join_failed()", "no join in progress", error);
+		vcs_log_rejected_call(cluster, "vcs_join_failed()", "no join in progress", error);
 unlock:
 	mutex_unlock(&cluster->lock);
 }
@@ -397,19 +398,19 @@ EXPORT_SYMBOL_GPL(vcs_report_evicted);
 
 static void record_unacked_leave_locked(struct vcs_cluster *cluster)
 {
-	const struct vcs_view *view = vcs_view_locked(cluster);
+	const struct vcs_view *view = vcs_current_view_locked(cluster);
 
 	if (cluster->state != VCS_CLUSTER_LEAVING ||
 	    cluster->leave_how != VCS_LEAVE_HOW_CLEAN) {
-		vcs_upcall_reject(cluster, "vcs_report_unacked_leave()",
-				  "no clean leave in progress", -EINVAL);
+		vcs_log_rejected_call(cluster, "vcs_report_unacked_leave()",
+				      "no clean leave in progress", -EINVAL);
 		return;
 	}
 	if (!view || view->nr_members < 2)
 		return;
 	cluster->error = -ETIMEDOUT;
 	strscpy(cluster->state_reason,
-		"no member acknowledged the leave in time; the other members will see this node fail",
+		"no member acknowledged the leave in time; the other members will treat this node as failed",
 		sizeof(cluster->state_reason));
 }
 

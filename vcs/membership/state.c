@@ -12,9 +12,9 @@
 #include "listener/listener.h"
 #include "state.h"
 
-static void log_state_locked(struct vcs_cluster *cluster)
+static void log_cluster_state_locked(struct vcs_cluster *cluster)
 {
-	const char *state = vcs_state_str(cluster->state);
+	const char *state = vcs_cluster_state_str(cluster->state);
 	const char *reason = cluster->state_reason;
 
 	if (cluster->error)
@@ -36,8 +36,8 @@ void vcs_cluster_set_state_locked(struct vcs_cluster *cluster,
 	if (reason != cluster->state_reason)
 		strscpy(cluster->state_reason, reason ? reason : "",
 			sizeof(cluster->state_reason));
-	log_state_locked(cluster);
-	vcs_event_post_state(cluster);
+	log_cluster_state_locked(cluster);
+	vcs_event_post_cluster_state(cluster);
 	vcs_schedule_sysfs_sync(cluster);
 }
 
@@ -75,7 +75,7 @@ static void update_quorate_locked(struct vcs_cluster *cluster)
 		vcs_event_post_quorum(cluster, reason);
 		vcs_schedule_sysfs_sync(cluster);
 	}
-	vcs_subsys_notify_locked(cluster);
+	vcs_subsys_notify_change_locked(cluster);
 }
 
 int vcs_set_quorate(struct vcs_cluster *cluster,
@@ -88,8 +88,8 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
 	if (cluster->upcalls_closed) {
 		err = -ESHUTDOWN;
 	} else if (!vcs_view_is_current_locked(cluster, uuid, generation)) {
-		err = vcs_upcall_reject(cluster, "quorum", "not for the current view",
-					-ESTALE);
+		err = vcs_log_rejected_call(cluster, "quorum", "reported for a different view",
+					    -ESTALE);
 	} else {
 		if (cluster->state == VCS_CLUSTER_SUSPENDED &&
 		    cluster->provider_quorate && !quorate)
@@ -115,7 +115,7 @@ static u64 now_ms(void)
 	return ktime_to_ms(ktime_get_boottime());
 }
 
-u64 vcs_grace_remaining_ms_locked(const struct vcs_cluster *cluster)
+u64 vcs_provider_grace_left_ms_locked(const struct vcs_cluster *cluster)
 {
 	u64 now = now_ms();
 
@@ -132,9 +132,9 @@ static void cluster_suspend_locked(struct vcs_cluster *cluster, u64 grace_ms,
 	if (cluster->upcalls_closed)
 		return;
 	if (cluster->state != VCS_CLUSTER_MEMBER) {
-		vcs_upcall_reject(cluster, "vcs_provider_lost()",
-				  cluster->state == VCS_CLUSTER_SUSPENDED ?
-				  "the cluster is already suspended" : "not a member", -EINVAL);
+		vcs_log_rejected_call(cluster, "vcs_provider_lost()",
+				      cluster->state == VCS_CLUSTER_SUSPENDED ?
+				      "the cluster is already suspended" : "not a member", -EINVAL);
 		return;
 	}
 	cluster->grace_ends_ms = grace_ms ? now_ms() + grace_ms : 0;
@@ -156,8 +156,8 @@ static void cluster_resume_locked(struct vcs_cluster *cluster)
 	if (cluster->upcalls_closed)
 		return;
 	if (cluster->state != VCS_CLUSTER_SUSPENDED) {
-		vcs_upcall_reject(cluster, "vcs_provider_recovered()",
-				  "the cluster is not suspended", -EINVAL);
+		vcs_log_rejected_call(cluster, "vcs_provider_recovered()",
+				      "the cluster is not suspended", -EINVAL);
 		return;
 	}
 	vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_MEMBER, 0, NULL);

@@ -11,7 +11,7 @@ void vcs_cluster_set_state_locked(struct vcs_cluster *cluster,
 				  const char *reason);
 
 /* Returns the time in ms left for the provider to reconnect, or 0 if expired or unknown. */
-u64 vcs_grace_remaining_ms_locked(const struct vcs_cluster *cluster);
+u64 vcs_provider_grace_left_ms_locked(const struct vcs_cluster *cluster);
 /* Returns why the cluster is or is not quorate. The string is valid while cluster.lock is held. */
 const char *vcs_quorum_reason_locked(const struct vcs_cluster *cluster);
 

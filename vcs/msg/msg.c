@@ -103,19 +103,19 @@ static void record_provider_violation_locked(struct vcs_outbox *outbox, const ch
 			 outbox->cluster->provider_name, violation);
 }
 
-static void evict_for_violation_locked(struct vcs_outbox *outbox)
+static void self_evict_on_provider_violation_locked(struct vcs_outbox *outbox)
 {
 	outbox->cluster->self_evict_reason = outbox->violation;
-	vcs_subsys_notify_locked(outbox->cluster);
+	vcs_subsys_notify_change_locked(outbox->cluster);
 }
 
-static void outbox_evict_work(struct work_struct *work)
+static void outbox_self_evict_work(struct work_struct *work)
 {
 	struct vcs_outbox *outbox = container_of(to_delayed_work(work), struct vcs_outbox,
 						 evict_work);
 
 	mutex_lock(&outbox->cluster->lock);
-	evict_for_violation_locked(outbox);
+	self_evict_on_provider_violation_locked(outbox);
 	mutex_unlock(&outbox->cluster->lock);
 }
 
@@ -144,7 +144,7 @@ static struct outbox_item *outbox_dequeue(struct vcs_outbox *outbox,
 		outbox->nr--;
 	} else if (outbox->needs_wakeup) {
 		outbox->needs_wakeup = false;
-		vcs_subsys_notify_locked(cluster);
+		vcs_subsys_notify_change_locked(cluster);
 	}
 	*provider = cluster->provider;
 	*generation = outbox->order.generation;
@@ -186,7 +186,7 @@ static void outbox_submit_all(struct vcs_outbox *outbox)
 		if (err) {
 			mutex_lock(&cluster->lock);
 			record_provider_violation_locked(outbox, "rejected a message as too large");
-			evict_for_violation_locked(outbox);
+			self_evict_on_provider_violation_locked(outbox);
 			mutex_unlock(&cluster->lock);
 		}
 		mempool_free(item, outbox->pool);
@@ -218,7 +218,7 @@ static void outbox_destroy(struct vcs_cluster *cluster)
  * state. If only this node were evicted, a member with the wrong state could later transfer that
  * state to the nodes that rejoin.
  */
-static void report_divergence_locked(struct vcs_cluster *cluster)
+static void send_diverged_msg_locked(struct vcs_cluster *cluster)
 {
 	struct vcs_outbox *outbox = cluster->outbox;
 	struct vcs_msg msg = { .type = VCS_MSG_DIVERGED };
@@ -230,7 +230,7 @@ static void report_divergence_locked(struct vcs_cluster *cluster)
 }
 
 static const struct vcs_subsys outbox_subsys = {
-	.changed_locked = report_divergence_locked,
+	.changed_locked = send_diverged_msg_locked,
 	.destroy = outbox_destroy,
 };
 
@@ -250,7 +250,7 @@ int vcs_outbox_setup(struct vcs_cluster *cluster)
 	INIT_LIST_HEAD(&outbox->queue);
 	spin_lock_init(&outbox->lock);
 	INIT_DELAYED_WORK(&outbox->work, outbox_work);
-	INIT_DELAYED_WORK(&outbox->evict_work, outbox_evict_work);
+	INIT_DELAYED_WORK(&outbox->evict_work, outbox_self_evict_work);
 	cluster->outbox = outbox;
 	vcs_subsys_add(cluster, &outbox_subsys);
 	return 0;
@@ -280,7 +280,7 @@ static int outbox_schedule_retry(struct vcs_outbox *outbox, int err)
  */
 static u8 common_wire_format_locked(struct vcs_cluster *cluster)
 {
-	const struct vcs_view *view = vcs_view_locked(cluster);
+	const struct vcs_view *view = vcs_current_view_locked(cluster);
 	u8 format = VCS_FORMAT_LAST;
 	u32 i;
 
@@ -301,11 +301,11 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 	lockdep_assert_held(&cluster->lock);
 	/* Do not require cluster->provider_joined: the first view may arrive during join(). */
 	if (!cluster->provider || cluster->upcalls_closed ||
-	    !vcs_view_locked(cluster))
+	    !vcs_current_view_locked(cluster))
 		return -ENOTCONN;
 	if (*outbox->violation && msg->type != VCS_MSG_DIVERGED)
 		return -ENOTCONN;
-	if (!vcs_has_agreed_msgs(cluster))
+	if (!vcs_supports_agreed_msgs(cluster))
 		return -EOPNOTSUPP;
 	if (outbox->nr >= max)
 		return outbox_schedule_retry(outbox, -EAGAIN);
@@ -319,7 +319,7 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 		mempool_free(item, outbox->pool);
 		return len;
 	}
-	stamp = vcs_order_next_stamp(&outbox->order);
+	stamp = vcs_order_stamp_next_msg(&outbox->order);
 	memcpy(item->data + len, &stamp, sizeof(stamp));
 	item->len = len + sizeof(stamp);
 	list_add_tail(&item->node, &outbox->queue);
@@ -331,7 +331,7 @@ int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *ms
 void vcs_outbox_apply_view_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
-	vcs_order_apply_view(&cluster->outbox->order, vcs_view_locked(cluster));
+	vcs_order_apply_view(&cluster->outbox->order, vcs_current_view_locked(cluster));
 	cluster->outbox->divergence_reported = false;
 	memset(cluster->outbox->max_format, 0, sizeof(cluster->outbox->max_format));
 	outbox_purge_locked(cluster->outbox);
@@ -384,7 +384,7 @@ static void sync_send_state_locked(struct vcs_cluster *cluster)
 
 	/* Send nothing until vcs_sync_apply_view_locked() has been called for the current view. */
 	if (!sync->sending ||
-	    sync->rule.generation != vcs_view_locked(cluster)->generation)
+	    sync->rule.generation != vcs_current_view_locked(cluster)->generation)
 		return;
 	for (; sync->next_handler < sync->nr_handlers; sync->next_handler++, sync->cursor = 0)
 		if (sync->handlers[sync->next_handler]->sync_send_locked(cluster,
@@ -395,7 +395,7 @@ static void sync_send_state_locked(struct vcs_cluster *cluster)
 		sync->sending = false;
 }
 
-static void sync_destroy(struct vcs_cluster *cluster)
+static void sync_subsys_destroy(struct vcs_cluster *cluster)
 {
 	kfree(cluster->sync);
 	cluster->sync = NULL;
@@ -403,10 +403,10 @@ static void sync_destroy(struct vcs_cluster *cluster)
 
 static const struct vcs_subsys sync_subsys = {
 	.changed_locked = sync_send_state_locked,
-	.destroy = sync_destroy,
+	.destroy = sync_subsys_destroy,
 };
 
-int vcs_sync_setup(struct vcs_cluster *cluster)
+int vcs_state_sync_setup(struct vcs_cluster *cluster)
 {
 	cluster->sync = kzalloc(sizeof(*cluster->sync), GFP_KERNEL);
 	if (!cluster->sync)
@@ -430,7 +430,7 @@ void vcs_sync_apply_view_locked(struct vcs_cluster *cluster, const struct vcs_vi
 
 	lockdep_assert_held(&cluster->lock);
 	vcs_sync_rule_apply_view(&sync->rule, new);
-	if (!vcs_has_agreed_msgs(cluster))
+	if (!vcs_supports_agreed_msgs(cluster))
 		sync->rule.done = true;
 	sync->next_handler = 0;
 	sync->cursor = 0;
@@ -454,7 +454,7 @@ static void sync_complete_transfer_locked(struct vcs_cluster *cluster, const str
 			"state transfer for generation %llu from {node %u} is complete",
 			sync->rule.generation, sync->rule.sender);
 	}
-	vcs_subsys_notify_locked(cluster);
+	vcs_subsys_notify_change_locked(cluster);
 }
 
 static int msg_call_handler_locked(struct vcs_cluster *cluster, u32 from,
@@ -465,7 +465,7 @@ static int msg_call_handler_locked(struct vcs_cluster *cluster, u32 from,
 	int err;
 
 	if (!vcs_sync_is_done_locked(cluster) ||
-	    !vcs_view_member(vcs_view_locked(cluster), from))
+	    !vcs_view_member(vcs_current_view_locked(cluster), from))
 		return 0;
 	err = msg_find_handler(sync, msg)->deliver_locked(cluster, from, msg);
 	if (err)
@@ -484,7 +484,7 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 	lockdep_assert_held(&cluster->lock);
 	if (msg->type < VCS_MSG_SYNC_CAPABLE || msg->type > VCS_MSG_SYNC_END)
 		return msg_call_handler_locked(cluster, from, msg);
-	switch (vcs_sync_rule_receive(&sync->rule, from, msg)) {
+	switch (vcs_sync_rule_classify_msg(&sync->rule, from, msg)) {
 	case VCS_SYNC_IGNORE:
 		vcs_log(cluster, VCS_LOG_REFUSED, from, 0,
 			"ignored %s for generation %llu from {node %u}; expected generation %llu from {node %u}",
@@ -501,20 +501,20 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 		break;
 	case VCS_SYNC_STATE_LOST:
 		cluster->self_evict_reason =
-			"no member has the list of pending fences; the cluster must form again";
-		vcs_subsys_notify_locked(cluster);
+			"the list of pending fences was lost on all members; the cluster must form again";
+		vcs_subsys_notify_change_locked(cluster);
 		break;
 	}
 	return 0;
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_msg_dispatch_locked);
 
-static void begin_eviction_for_violation_locked(struct vcs_outbox *outbox,
-						enum vcs_order_verdict verdict)
+static void self_evict_on_order_violation_locked(struct vcs_outbox *outbox,
+						 enum vcs_order_verdict verdict)
 {
 	record_provider_violation_locked(outbox, vcs_order_violation_text(verdict));
 	if (verdict != VCS_ORDER_DIVERGED && verdict != VCS_ORDER_HISTORY_DIVERGED) {
-		evict_for_violation_locked(outbox);
+		self_evict_on_provider_violation_locked(outbox);
 		return;
 	}
 	/*
@@ -523,7 +523,7 @@ static void begin_eviction_for_violation_locked(struct vcs_outbox *outbox,
 	 */
 	outbox_purge_locked(outbox);
 	outbox->diverged = true;
-	report_divergence_locked(outbox->cluster);
+	send_diverged_msg_locked(outbox->cluster);
 	queue_delayed_work(vcs_wq, &outbox->evict_work, msecs_to_jiffies(DIVERGED_REPORT_MS));
 }
 
@@ -537,7 +537,7 @@ static int reject_malformed_msg(struct vcs_cluster *cluster, u32 from, size_t le
 int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 			   const void *data, size_t len)
 {
-	const struct vcs_view *view = vcs_view_locked(cluster);
+	const struct vcs_view *view = vcs_current_view_locked(cluster);
 	u32 sender = vcs_view_member(view, from) - view->members;
 	struct vcs_outbox *outbox = cluster->outbox;
 	enum vcs_order_verdict verdict;
@@ -551,7 +551,7 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 		return reject_malformed_msg(cluster, from, len);
 	body_len = len - sizeof(stamp);
 	memcpy(&stamp, (const u8 *)data + body_len, sizeof(stamp));
-	verdict = vcs_order_check(&outbox->order, sender, &stamp);
+	verdict = vcs_order_check_msg(&outbox->order, sender, &stamp);
 	err = vcs_msg_decode(&msg, data, body_len);
 	trace_vcs_msg(cluster->name, from, vcs_msg_type_str(msg.type),
 		      msg.format, len, err);
@@ -559,7 +559,7 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 	if (!err && msg.type == VCS_MSG_DIVERGED) {
 		strscpy(outbox->violation, *msg.reason ? msg.reason : "message order has diverged",
 			sizeof(outbox->violation));
-		evict_for_violation_locked(outbox);
+		self_evict_on_provider_violation_locked(outbox);
 		return 0;
 	}
 	/*
@@ -578,7 +578,7 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 		return reject_malformed_msg(cluster, from, len);
 	}
 	if (verdict != VCS_ORDER_NEXT) {
-		begin_eviction_for_violation_locked(outbox, verdict);
+		self_evict_on_order_violation_locked(outbox, verdict);
 		return 0;
 	}
 
@@ -592,7 +592,7 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 
 bool vcs_sync_is_done_locked(struct vcs_cluster *cluster)
 {
-	const struct vcs_view *view = vcs_view_locked(cluster);
+	const struct vcs_view *view = vcs_current_view_locked(cluster);
 	const struct vcs_sync_rule *rule = &cluster->sync->rule;
 
 	lockdep_assert_held(&cluster->lock);
@@ -602,17 +602,17 @@ bool vcs_sync_is_done_locked(struct vcs_cluster *cluster)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_sync_is_done_locked);
 
-bool vcs_sync_delays_leave_locked(struct vcs_cluster *cluster)
+bool vcs_state_sync_blocks_leave_locked(struct vcs_cluster *cluster)
 {
-	const struct vcs_view *view = vcs_view_locked(cluster);
+	const struct vcs_view *view = vcs_current_view_locked(cluster);
 
 	lockdep_assert_held(&cluster->lock);
-	return view && vcs_sync_rule_delays_leave(&cluster->sync->rule, view);
+	return view && vcs_sync_rule_blocks_leave(&cluster->sync->rule, view);
 }
 
-bool vcs_sync_has_state_locked(struct vcs_cluster *cluster)
+bool vcs_has_replicated_state_locked(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
-	return !vcs_has_agreed_msgs(cluster) ||
+	return !vcs_supports_agreed_msgs(cluster) ||
 	       (cluster->sync->rule.have_state && !*cluster->outbox->violation);
 }

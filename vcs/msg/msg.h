@@ -17,7 +17,7 @@ void vcs_outbox_shutdown(struct vcs_cluster *cluster);
 /*
  * Queue a message. Returns 0, -EOPNOTSUPP if the provider lacks agreed messages, -ENOTCONN if there
  * is no view yet or the provider is gone or faulty, or -ENOMEM or -EAGAIN on a temporary failure.
- * After a temporary failure, vcs_subsys_notify_locked() is called when a retry may succeed.
+ * After a temporary failure, vcs_subsys_notify_change_locked() is called when a retry may succeed.
  */
 int vcs_outbox_send_locked(struct vcs_cluster *cluster, const struct vcs_msg *msg);
 /* Empty the outbox. Call before the fencing and state transfer code sees a new view. */
@@ -52,13 +52,13 @@ struct vcs_msg_handler {
 };
 
 /*
- * Register @handler, after vcs_sync_setup() and before @cluster is published. State is transferred
- * in the order of registration.
+ * Register @handler, after vcs_state_sync_setup() and before @cluster is published. State is
+ * transferred in the order of registration.
  */
 void vcs_msg_register_handler(struct vcs_cluster *cluster,
 			      const struct vcs_msg_handler *handler);
 
-int vcs_sync_setup(struct vcs_cluster *cluster);
+int vcs_state_sync_setup(struct vcs_cluster *cluster);
 /*
  * Start a state transfer if view @new needs one. Call after vcs_outbox_apply_view_locked(), and
  * after the handlers have processed the view.
@@ -72,13 +72,13 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
  * True if this node has the fence list and the groups, even if other members do not yet. Like
  * vcs_sync_is_done_locked(), returns false once the provider has violated the agreed order.
  */
-bool vcs_sync_has_state_locked(struct vcs_cluster *cluster);
+bool vcs_has_replicated_state_locked(struct vcs_cluster *cluster);
 /*
  * True if all members have the replicated state; no listener starts until then. If the provider
  * does not support agreed messages, this is true as soon as there is a view.
  */
 bool vcs_sync_is_done_locked(struct vcs_cluster *cluster);
 /* True if this node must not leave yet, because a state transfer to new members is in progress. */
-bool vcs_sync_delays_leave_locked(struct vcs_cluster *cluster);
+bool vcs_state_sync_blocks_leave_locked(struct vcs_cluster *cluster);
 
 #endif /* _VCS_MSG_H */

@@ -28,7 +28,7 @@
 
 #include "order.h"
 
-static u32 digest_at(const struct vcs_order *order, u32 position)
+static u32 digest_at_position(const struct vcs_order *order, u32 position)
 {
 	return order->digests[position % VCS_ORDER_DIGESTS];
 }
@@ -55,7 +55,7 @@ void vcs_order_apply_view(struct vcs_order *order, const struct vcs_view *view)
 	u32 history = order->history;
 
 	if (history) /* must not become 0, which means unknown */
-		history = digest_add(history, digest_at(order, order->position)) ?: 1;
+		history = digest_add(history, digest_at_position(order, order->position)) ?: 1;
 	else if (view_has_only_new_members(view))
 		history = FNV32_BASIS;
 	memset(order, 0, sizeof(*order));
@@ -64,19 +64,19 @@ void vcs_order_apply_view(struct vcs_order *order, const struct vcs_view *view)
 	order->digests[0] = FNV32_BASIS;
 }
 
-struct vcs_order_stamp vcs_order_next_stamp(struct vcs_order *order)
+struct vcs_order_stamp vcs_order_stamp_next_msg(struct vcs_order *order)
 {
 	return (struct vcs_order_stamp) {
 		.generation = cpu_to_le32(order->generation),
 		.seq = cpu_to_le32(order->sent++),
 		.position = cpu_to_le32(order->position),
-		.digest = cpu_to_le32(digest_at(order, order->position)),
+		.digest = cpu_to_le32(digest_at_position(order, order->position)),
 		.history = cpu_to_le32(order->history),
 	};
 }
 
-enum vcs_order_verdict vcs_order_check(const struct vcs_order *order, u32 sender,
-				       const struct vcs_order_stamp *stamp)
+enum vcs_order_verdict vcs_order_check_msg(const struct vcs_order *order, u32 sender,
+					   const struct vcs_order_stamp *stamp)
 {
 	u32 generation = le32_to_cpu(stamp->generation);
 	u32 history = le32_to_cpu(stamp->history);
@@ -93,8 +93,8 @@ enum vcs_order_verdict vcs_order_check(const struct vcs_order *order, u32 sender
 		return skipped < 0 ? VCS_ORDER_DUPLICATE : VCS_ORDER_GAP;
 	if (history && order->history && history != order->history)
 		return VCS_ORDER_HISTORY_DIVERGED;
-	if (age < 0 ||
-	    (age < VCS_ORDER_DIGESTS && le32_to_cpu(stamp->digest) != digest_at(order, position)))
+	if (age < 0 || (age < VCS_ORDER_DIGESTS &&
+			le32_to_cpu(stamp->digest) != digest_at_position(order, position)))
 		return VCS_ORDER_DIVERGED;
 	return VCS_ORDER_NEXT;
 }
@@ -102,7 +102,7 @@ enum vcs_order_verdict vcs_order_check(const struct vcs_order *order, u32 sender
 void vcs_order_record_delivery(struct vcs_order *order, u32 sender,
 			       const struct vcs_order_stamp *stamp, const void *body, size_t len)
 {
-	u32 digest = digest_add(digest_at(order, order->position), sender);
+	u32 digest = digest_add(digest_at_position(order, order->position), sender);
 
 	order->digests[++order->position % VCS_ORDER_DIGESTS] = fnv1a_32(digest, body, len);
 	order->delivered[sender]++;

@@ -43,14 +43,14 @@ enum vcs_order_verdict {
 
 void vcs_order_apply_view(struct vcs_order *order, const struct vcs_view *view);
 /* Return the trailer for the next message. Uses up a sequence number, so the caller must send. */
-struct vcs_order_stamp vcs_order_next_stamp(struct vcs_order *order);
+struct vcs_order_stamp vcs_order_stamp_next_msg(struct vcs_order *order);
 /*
  * Check that a message with @stamp is the next one expected from @sender, which is an index into
  * view->members.
  */
-enum vcs_order_verdict vcs_order_check(const struct vcs_order *order, u32 sender,
-				       const struct vcs_order_stamp *stamp);
-/* Record the delivery of a message for which vcs_order_check() returned VCS_ORDER_NEXT. */
+enum vcs_order_verdict vcs_order_check_msg(const struct vcs_order *order, u32 sender,
+					   const struct vcs_order_stamp *stamp);
+/* Record the delivery of a message for which vcs_order_check_msg() returned VCS_ORDER_NEXT. */
 void vcs_order_record_delivery(struct vcs_order *order, u32 sender,
 			       const struct vcs_order_stamp *stamp, const void *body, size_t len);
 /* Return a description of the violation, or NULL if @verdict is not a violation. */

@@ -55,8 +55,8 @@ void vcs_sync_rule_apply_view(struct vcs_sync_rule *rule, const struct vcs_view 
 }
 
 /* Decide how to handle a SYNC message. Updates @rule if the result is VCS_SYNC_ENDED. */
-enum vcs_sync_verdict vcs_sync_rule_receive(struct vcs_sync_rule *rule, u32 from,
-					    const struct vcs_msg *msg)
+enum vcs_sync_verdict vcs_sync_rule_classify_msg(struct vcs_sync_rule *rule, u32 from,
+						 const struct vcs_msg *msg)
 {
 	if (rule->done || from != rule->sender ||
 	    msg->generation != rule->generation)
@@ -77,7 +77,7 @@ enum vcs_sync_verdict vcs_sync_rule_receive(struct vcs_sync_rule *rule, u32 from
  * A node that has the replicated state does not leave until the new members have received it. This
  * applies even if another node is the sender, because the sender may fail.
  */
-bool vcs_sync_rule_delays_leave(const struct vcs_sync_rule *rule,
+bool vcs_sync_rule_blocks_leave(const struct vcs_sync_rule *rule,
 				const struct vcs_view *view)
 {
 	return rule->have_state && !rule->done && view_has_unsynced_member(rule, view);

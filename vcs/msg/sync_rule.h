@@ -24,9 +24,9 @@ enum vcs_sync_verdict {
 };
 
 void vcs_sync_rule_apply_view(struct vcs_sync_rule *rule, const struct vcs_view *view);
-enum vcs_sync_verdict vcs_sync_rule_receive(struct vcs_sync_rule *rule, u32 from,
-					    const struct vcs_msg *msg);
-bool vcs_sync_rule_delays_leave(const struct vcs_sync_rule *rule,
+enum vcs_sync_verdict vcs_sync_rule_classify_msg(struct vcs_sync_rule *rule, u32 from,
+						 const struct vcs_msg *msg);
+bool vcs_sync_rule_blocks_leave(const struct vcs_sync_rule *rule,
 				const struct vcs_view *view);
 
 #endif /* _VCS_MSG_SYNC_RULE_H */

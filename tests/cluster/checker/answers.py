@@ -54,11 +54,11 @@ class Answers:
                 sector, (checksum, record.seq, record.guest))
             if checksum != last:
                 self.faults.append(f'{record}: byte {sector * SECTOR} differs from record '
-                                   f'{seq}, node{host}{self._describe_origin(checksum)}')
+                                   f'{seq}, node{host}{self._describe_matching_sector(checksum)}')
                 return
 
-    def _describe_origin(self, checksum):
-        """Describe a sector whose contents match the wrong data, and may thus be its source."""
+    def _describe_matching_sector(self, checksum):
+        """Name another sector with this checksum, from which the wrong data may have been read."""
         for sector, (last, seq, host) in self._last.items():
             if last == checksum:
                 return f', but matches byte {sector * SECTOR} of record {seq}, node{host}'

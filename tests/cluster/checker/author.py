@@ -41,7 +41,7 @@ class Author:
                 image[record.offset:record.offset + record.length] = record.data
         return bytes(image)
 
-    # The log
+    # Adding raw log records
 
     def add(self, kind, host=0, offset=0, data=b'', flags=0):
         fields = (nbdlog.MAGIC, kind, flags, len(self.records) + 1, 0, host,

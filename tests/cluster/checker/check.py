@@ -18,7 +18,7 @@ from .history import RULES, History
 
 
 class Verdict:
-    """The result of checking a history.
+    """The result of checking a disk log.
 
     committed is the number of committed transactions of each node. leftovers is the number of
     transactions that are in a journal but not yet in the slot table. recovered lists pairs of
@@ -70,7 +70,7 @@ class Verdict:
 
 
 def replay(records):
-    """Return the History of a list of log records."""
+    """Process a list of disk log records, and return the resulting History."""
     history = History()
     for record in records:
         if record.type == nbdlog.MARK:
@@ -91,10 +91,10 @@ def replay(records):
     return history
 
 
-def count_leftovers(history):
-    """Return how many committed transactions are only in a journal.
+def count_unapplied_transactions(history):
+    """Return how many committed transactions are in a journal but not yet in the slot table.
 
-    If such a transaction can no longer be applied to the slot table, report it as lost.
+    If one of them can no longer be replayed, add a "lost" violation instead of counting it.
     """
     count = 0
     for (slot, number), entry in history.transactions.items():
@@ -128,13 +128,13 @@ def judge(history, disk=None):
     if history.layout is None:
         history.add_violation('format', 'the log has no mark "formatted"')
         return Verdict(history, 0)
-    left = count_leftovers(history)
+    left = count_unapplied_transactions(history)
     if disk:
         compare_image_with_log(history, disk)
     return Verdict(history, left)
 
 
-def judge_log_file(log_path, disk_path=None):
+def check_log_file(log_path, disk_path=None):
     """Check a log file, and the disk image if one is given. Return the result as a Verdict."""
     history = replay(nbdlog.read(log_path))
     if not disk_path:
@@ -149,7 +149,7 @@ def main():
     parser.add_argument('log')
     parser.add_argument('disk', nargs='?')
     arguments = parser.parse_args()
-    verdict = judge_log_file(arguments.log, arguments.disk)
+    verdict = check_log_file(arguments.log, arguments.disk)
     print(verdict.report())
     return 0 if verdict.passed else 1
 

@@ -51,7 +51,7 @@ class HostState:
 
 
 class Seen:
-    """When an incarnation first wrote or was given slots: its host's boot and the log position."""
+    """The host's boot count and the log position when an incarnation first wrote or got slots."""
 
     def __init__(self, boot, seq):
         self.boot = boot
@@ -73,20 +73,20 @@ class History:
 
     def _start(self):
         self.owners = {}
-        self.latest = {}  # nodeid: its last incarnation that wrote
-        self.past = set()  # earlier incarnations
+        self.latest = {}  # nodeid: its latest incarnation to write
+        self.past = set()  # incarnations that a later one has replaced
         self.transactions = {}  # (slot, count): Transaction
         self.by_journal = collections.defaultdict(list)
-        self.committed = collections.Counter()  # slot: last count
+        self.committed = collections.Counter()  # slot: last committed count
         self.volatile = collections.defaultdict(list)  # host: unflushed transactions
         self.applied = self.replayed = 0
-        self.recovered = []  # (journal, recoverer)
+        self.recovered = []  # (failed node, recovering node)
         self.adopted = self.handed = 0
 
     # Log records
 
     def start_checking(self):
-        """Read the filesystem that mkfs has written, and apply the rules from here on."""
+        """Parse the filesystem that mkfs has written, and start checking writes to it."""
         superblock = lay.decode(self.disk[0], lay.SUPER, 0)
         self.layout = lay.Layout(superblock)
         self.blocks = {}
@@ -170,7 +170,7 @@ class History:
         for at in range(0, len(data), BLOCK):
             self.disk[(offset + at) // BLOCK] = bytes(data[at:at + BLOCK])
 
-    def is_settled(self, owner):
+    def incarnation_has_ended(self, owner):
         """Return whether the log so far proves that this incarnation has ended."""
         seen = self.owners.get(owner)
         if seen is None:
@@ -180,7 +180,7 @@ class History:
                 host.released > seen.seq)
 
     def _check_writer(self, host, owner, what):
-        """Verify that a block was sent by the incarnation that the block names as its writer."""
+        """Verify that the block names the sending host's current incarnation as its writer."""
         if owner.nodeid != host:
             self.add_violation('journal', f'node {host} writes {what} in the name of '
                                f'node {owner.nodeid}')
@@ -261,7 +261,8 @@ class History:
             self.add_violation('journal', f'node {host} writes {name}')
         self._check_writer(host, new.owner, name)
         if new.state == DIRTY and old.state != DIRTY:
-            # A new mount begins. An earlier "unmounted" mark does not prove that it has ended.
+            # A new mount begins. Restart the tracking of its owner, so that the "unmounted" mark of
+            # an earlier mount is not taken for the end of this one.
             self.owners[new.owner] = Seen(self.hosts[host].boot, self.seq)
         if old.state == DIRTY and old.owner != new.owner:
             self.add_violation('lost', f'{_owner_name(new.owner)} takes {name} over before '
@@ -276,7 +277,7 @@ class History:
         if old.state != DIRTY:
             self.add_violation('twice', f'node {host} recovers the journal of node '
                                f'{old.nodeid}, which is not dirty')
-        if not self.is_settled(old.owner):
+        if not self.incarnation_has_ended(old.owner):
             self.add_violation('early', f'node {host} recovers the journal of '
                                f'{_owner_name(old.owner)}, which was not reported fenced')
         last = self._last_committed_seq(index, new.tail)
@@ -322,7 +323,7 @@ class History:
             self.handed += 1
 
     def _check_adoption(self, host, index, old):
-        if not self.is_settled(old.owner):
+        if not self.incarnation_has_ended(old.owner):
             self.add_violation('early', f'node {host} adopts slots of '
                                f'{_owner_name(old.owner)}, which was not reported fenced')
         for other in range(self.layout.journals):
@@ -400,7 +401,7 @@ class History:
                                    f'{new.count} before the transaction was committed durably')
             return
         self.replayed += 1
-        if not self.is_settled(entry.owner):
+        if not self.incarnation_has_ended(entry.owner):
             self.add_violation('early', f'node {host} replays transaction {new.seq} of '
                                f'{_owner_name(entry.owner)}, which was not reported fenced')
         if (self.dirty_journal_owner(entry.journal) or NOBODY) != entry.owner:

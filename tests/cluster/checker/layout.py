@@ -88,7 +88,7 @@ class Layout:
         self.end = self.first_slot + self.journals * self.slots
 
     def identify_block(self, block):
-        """Return a block's (kind, index, position). Only journal records have a position."""
+        """Return a block's (kind, index, position). position is 0 except for journal records."""
         if block == 0:
             return SUPER, 0, 0
         if block < self.first_record:

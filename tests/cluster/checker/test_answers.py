@@ -26,14 +26,14 @@ class Log:
              count * SECTOR, len(data), 0), data))
 
     def write(self, sector, text, host=1):
-        self.add(nbdlog.WRITE, host, sector, len(text), sectors(text))
+        self.add(nbdlog.WRITE, host, sector, len(text), make_sectors(text))
 
     def read(self, sector, text, host=2):
-        sums = [zlib.crc32(sectors(char)) for char in text]
+        sums = [zlib.crc32(make_sectors(char)) for char in text]
         self.add(nbdlog.READ, host, sector, len(text), struct.pack(f'<{len(sums)}I', *sums))
 
 
-def sectors(text):
+def make_sectors(text):
     """Return one sector per character of text, filled with that character; "0" means zeroes."""
     return b''.join((b'\0' if char == '0' else char.encode()) * SECTOR for char in text)
 
@@ -51,7 +51,7 @@ def assert_one_fault(log, *texts):
         assert text in fault
 
 
-def test_correct_reads(log):
+def test_correct_reads_are_accepted(log):
     log.read(9, 'bc')
     log.write(9, 'x', host=2)
     log.read(8, 'axcd')
@@ -60,18 +60,18 @@ def test_correct_reads(log):
     assert not Answers(log.records).faults
 
 
-def test_stale_data(log):
+def test_read_of_stale_data_is_reported(log):
     log.write(9, 'x')
     log.read(8, 'abcd')
     assert_one_fault(log, 'byte 4608 differs from record 2, node1')
 
 
-def test_data_of_another_sector(log):
+def test_read_of_another_sectors_data_is_reported_with_its_source(log):
     log.read(10, 'b')
     assert_one_fault(log, 'byte 5120 differs from record 1', 'but matches byte 4608 of record 1')
 
 
-def test_unwritten_sector(log):
+def test_first_read_of_an_unwritten_sector_sets_its_expected_data(log):
     log.read(0, 'k')
     log.read(0, 'k')
     assert not Answers(log.records).faults
@@ -79,8 +79,8 @@ def test_unwritten_sector(log):
     assert_one_fault(log, 'record 2, node2')
 
 
-def test_errors(log):
-    """A failed write leaves unknown data, and a failed read has no checksums."""
+def test_failed_requests_are_not_reported_as_wrong_reads(log):
+    """After a failed write, any data is accepted. A failed read has no checksums to compare."""
     log.write(8, 'x')
     log.add(nbdlog.FAILED)
     log.read(8, 'a')
@@ -88,15 +88,15 @@ def test_errors(log):
     assert not Answers(log.records).faults
 
 
-def test_reset(log):
+def test_disk_reset_clears_the_expected_data(log):
     log.add(nbdlog.RESET)
     log.read(8, 'made')
     assert not Answers(log.records).faults
 
 
-def test_byte_history(log):
+def test_byte_history_lists_only_requests_that_cover_the_byte(log):
     log.write(20, 'y')
     log.read(8, 'abcd')
     lines = list(byte_history(log.records, 9 * SECTOR + 5))
     assert len(lines) == 2
-    assert all(line.endswith(f'{zlib.crc32(sectors("b")):08x}') for line in lines)
+    assert all(line.endswith(f'{zlib.crc32(make_sectors("b")):08x}') for line in lines)

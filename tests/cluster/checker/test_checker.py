@@ -50,7 +50,7 @@ def assert_violates(author, rule, text=''):
 
 
 class TestValidHistory:
-    def test_clean_unmount(self, author):
+    def test_clean_unmount_is_valid(self, author):
         for who in (ONE, TWO, THREE):
             author.writeback(who)
             author.unmount(who)
@@ -58,10 +58,10 @@ class TestValidHistory:
         assert verdict.history.applied == 18
         assert verdict.leftovers == 0
 
-    def test_committed_only(self, author):
+    def test_unapplied_transactions_in_mounted_journals_are_valid(self, author):
         assert assert_valid(author).leftovers == 18
 
-    def test_recovery(self, author):
+    def test_recovery_after_a_fence_is_valid(self, author):
         author.apply(THREE, 2, 2)
         author.mark('kill 3')
         author.mark('off 3 by 1')
@@ -74,7 +74,7 @@ class TestValidHistory:
         assert verdict.history.replayed == 4
         assert 'verdict: PASS' in verdict.report()
 
-    def test_interrupted_replay(self, author):
+    def test_replay_finished_by_a_second_node_is_valid(self, author):
         author.mark('off 3 by 1')
         author.apply(ONE, 2, 3)
         author.mark('off 1 by 2')
@@ -82,7 +82,7 @@ class TestValidHistory:
         author.recover(TWO, THREE)
         assert_valid(author)
 
-    def test_adopter_dies(self, author):
+    def test_second_adoption_after_the_adopter_fails_is_valid(self, author):
         author.mark('off 3 by 1')
         author.recover(ONE, THREE)
         author.commit(ONE, 2 * SLOTS)
@@ -92,7 +92,7 @@ class TestValidHistory:
         author.commit(TWO, 0)
         assert assert_valid(author).history.adopted == 3
 
-    def test_handover(self, author):
+    def test_slot_handover_to_a_rebooted_node_is_valid(self, author):
         author.mark('off 3 by 1')
         author.recover(ONE, THREE)
         author.commit(ONE, 2 * SLOTS)
@@ -105,18 +105,18 @@ class TestValidHistory:
         author.writeback(back)
         assert assert_valid(author).history.handed == 1
 
-    def test_restart_faster_than_detection(self, author):
+    def test_recovery_of_a_rebooted_node_without_a_fence_is_valid(self, author):
         author.mark('kill 3')
         author.mark('boot 3')
         author.recover(ONE, THREE)
         assert_valid(author)
 
-    def test_recovery_after_unmount_mark(self, author):
+    def test_recovery_after_an_unmounted_mark_is_valid(self, author):
         author.mark('unmounted 3')
         author.recover(ONE, THREE)
         assert_valid(author)
 
-    def test_full_journal(self):
+    def test_journal_wraparound_is_valid(self):
         author = Author()
         author.mount(ONE)
         for number in range(4 * BLOCKS):
@@ -125,47 +125,47 @@ class TestValidHistory:
                 author.writeback(ONE)
         assert_valid(author)
 
-    def test_formatted_again(self, author):
+    def test_reformatting_discards_earlier_transactions(self, author):
         again = Author()
         author.records += again.records
         assert assert_valid(author).leftovers == 0
 
 
 class TestFencedRule:
-    def test_record_after_fence(self, author):
+    def test_journal_write_after_the_fence_is_detected(self, author):
         author.mark('off 3 by 1')
         author.commit(THREE, 2 * SLOTS)
         assert_violates(author, 'fenced')
 
-    def test_table_after_fence(self, author):
+    def test_slot_table_write_after_the_fence_is_detected(self, author):
         author.mark('off 3 by 1')
         author.apply(THREE, 2, 1)
         assert_violates(author, 'fenced')
 
-    def test_garbage_after_fence(self, author):
+    def test_write_outside_the_filesystem_after_the_fence_is_detected(self, author):
         author.mark('off 3 by 1')
         author.add(nbdlog.WRITE, 3, 1 << 20, bytes(BLOCK))
         assert_violates(author, 'fenced')
 
-    def test_discard_after_fence(self, author):
+    def test_discard_after_the_fence_is_detected(self, author):
         author.mark('off 3 by 1')
         author.add(nbdlog.TRIM, 3, 0, b'')
         assert_violates(author, 'fenced')
 
-    def test_write_after_fence_during_mkfs(self, author):
+    def test_write_after_the_fence_is_detected_even_during_mkfs(self, author):
         author.mark('off 3 by 1')
         author.mark('formatting')
         author.add(nbdlog.WRITE, 3, 0, bytes(BLOCK))
         history = checks.replay(author.records)
         assert checks.Verdict(history, 0).broken('fenced')
 
-    def test_old_incarnation_after_boot(self, author):
+    def test_write_by_an_old_incarnation_after_a_reboot_is_detected(self, author):
         author.mark('off 3 by 1')
         author.mark('boot 3')
         author.commit(THREE, 2 * SLOTS)
         assert_violates(author, 'journal', 'was ended by a boot')
 
-    def test_old_incarnation_beside_a_new_one(self, author):
+    def test_write_by_a_superseded_incarnation_is_detected(self, author):
         author.unmount(THREE)
         back = owner(3, 2)
         author.mount(back)
@@ -175,21 +175,21 @@ class TestFencedRule:
 
 
 class TestEarlyRule:
-    def test_replay_of_a_running_node(self, author):
+    def test_replay_of_a_running_nodes_journal_is_detected(self, author):
         author.apply(ONE, 2, 1)
         assert_violates(author, 'early')
 
-    def test_killed_but_not_fenced(self, author):
+    def test_recovery_of_a_killed_but_unfenced_node_is_detected(self, author):
         author.mark('kill 3')
         author.recover(ONE, THREE)
         assert_violates(author, 'early')
 
-    def test_nothing_to_replay(self, author):
+    def test_early_recovery_of_an_empty_journal_is_detected(self, author):
         author.writeback(THREE)
         author.recover(ONE, THREE)
         assert_violates(author, 'early', 'recovers the journal')
 
-    def test_new_owner_that_has_not_written(self, author):
+    def test_adoption_from_a_live_owner_that_has_not_written_is_detected(self, author):
         author.mark('off 3 by 1')
         author.recover(ONE, THREE)
         author.mark('boot 3')
@@ -197,7 +197,7 @@ class TestEarlyRule:
         author.own(ONE, 2, ONE)
         assert_violates(author, 'early', 'adopts')
 
-    def test_mutual_recovery_without_fence(self, author):
+    def test_mutual_recovery_without_a_fence_is_detected(self, author):
         author.recover(ONE, TWO)
         author.recover(TWO, ONE)
         for who in (ONE, TWO):
@@ -205,14 +205,14 @@ class TestEarlyRule:
         verdict = assert_violates(author, 'early')
         assert verdict.broken('owner'), verdict.report()
 
-    def test_mutual_recovery_after_false_fences(self, author):
+    def test_write_after_two_false_fence_reports_is_detected(self, author):
         author.mark('off 2 by 1')
         author.mark('off 1 by 2')
         author.recover(ONE, TWO)
         author.commit(TWO, SLOTS)
         assert_violates(author, 'fenced')
 
-    def test_adoption_alone(self, author):
+    def test_early_adoption_without_a_replay_is_detected(self, author):
         author.unmount(THREE)
         author.own(THREE, 2, NOBODY)
         author.mount(THREE)
@@ -220,7 +220,7 @@ class TestEarlyRule:
         author.own(ONE, 2, ONE)
         assert_violates(author, 'early')
 
-    def test_fence_of_an_earlier_incarnation(self, author):
+    def test_fence_of_an_earlier_incarnation_does_not_allow_recovery(self, author):
         author.mark('off 3 by 1')
         author.recover(ONE, THREE)
         author.mark('boot 3')
@@ -232,55 +232,55 @@ class TestEarlyRule:
 
 
 class TestLostRule:
-    def test_recovery_omits_the_last_transaction(self, author):
+    def test_recovery_that_omits_the_last_transaction_is_detected(self, author):
         author.mark('off 3 by 1')
         author.apply(ONE, 2, 5)
         author.header(1, 2, state=RECOVERED, recoverer=ONE, tail=5)
         assert_violates(author, 'lost', 'but it continues to record 6')
         assert_violates(author, 'lost', 'neither in slot')
 
-    def test_recovery_replays_nothing(self, author):
+    def test_recovery_that_replays_nothing_is_detected(self, author):
         author.mark('off 3 by 1')
         author.header(1, 2, state=RECOVERED, recoverer=ONE, tail=6)
         assert_violates(author, 'lost')
 
-    def test_tail_before_table(self, author):
+    def test_journal_tail_advanced_past_unapplied_records_is_detected(self, author):
         author.apply(ONE, 0, 2)
         author.header(1, 0, tail=6)
         assert_violates(author, 'lost', 'claims that record 6 is in the slot table')
 
-    def test_tail_goes_back(self, author):
+    def test_journal_tail_moving_backwards_is_detected(self, author):
         author.writeback(ONE)
         author.header(1, 0, tail=2)
         assert_violates(author, 'lost', 'goes back')
 
-    def test_overwritten_record(self):
+    def test_overwritten_unapplied_record_is_detected(self):
         author = Author()
         author.mount(ONE)
         for number in range(BLOCKS + 1):
             author.commit(ONE, number % SLOTS)
         assert_violates(author, 'lost')
 
-    def test_mount_over_dirty_journal(self, author):
+    def test_mount_over_a_dirty_journal_is_detected(self, author):
         author.mark('off 3 by 1')
         author.mark('boot 3')
         author.header(3, 2, owner=owner(3, 2))
         assert_violates(author, 'lost', 'over before')
 
-    def test_clean_with_transactions(self, author):
+    def test_journal_marked_clean_with_unapplied_records_is_detected(self, author):
         author.header(1, 0, state=CLEAN)
         assert_violates(author, 'lost', 'marked clean')
 
-    def test_adoption_before_replay(self, author):
+    def test_slot_adoption_before_the_replay_is_detected(self, author):
         author.mark('off 3 by 1')
         author.own(ONE, 2, ONE)
         assert_violates(author, 'lost')
 
-    def test_handover_before_writeback(self, author):
+    def test_slot_handover_before_writeback_is_detected(self, author):
         author.own(ONE, 0, NOBODY)
         assert_violates(author, 'lost')
 
-    def test_count_jumps(self, author):
+    def test_skipped_slot_count_is_detected(self, author):
         author.commit(ONE, 0)
         record = author.pending[0][-1]
         author.put(1, SLOT, 0, lay.Slot(ONE, record.new, record.value,
@@ -289,14 +289,14 @@ class TestLostRule:
 
 
 class TestTwiceRule:
-    def test_same_count_again(self, author):
+    def test_transaction_applied_twice_is_detected(self, author):
         record = author.pending[0][0]
         author.apply(ONE, 0, 1)
         author.put(1, SLOT, record.slot, lay.Slot(
             ONE, record.new, record.value, record.seq, 0))
         assert_violates(author, 'twice')
 
-    def test_old_value_over_new(self, author):
+    def test_old_slot_value_written_over_a_newer_one_is_detected(self, author):
         record = author.pending[2][0]
         author.mark('off 3 by 1')
         author.recover(ONE, THREE)
@@ -304,7 +304,7 @@ class TestTwiceRule:
             TWO, record.new, record.value, record.seq, 2))
         assert_violates(author, 'twice')
 
-    def test_replayed_after_recovery(self, author):
+    def test_replay_of_an_already_recovered_journal_is_detected(self, author):
         record = author.pending[2][0]
         author.mark('off 3 by 1')
         author.header(1, 2, state=RECOVERED, recoverer=ONE, tail=0)
@@ -312,7 +312,7 @@ class TestTwiceRule:
             ONE, record.new, record.value, record.seq, 2))
         assert_violates(author, 'twice', 'already recovered')
 
-    def test_recovered_again(self, author):
+    def test_second_recovery_of_a_journal_is_detected(self, author):
         author.mark('off 3 by 1')
         author.recover(ONE, THREE)
         author.header(2, 2, recoverer=TWO)
@@ -320,38 +320,38 @@ class TestTwiceRule:
 
 
 class TestOwnerRule:
-    def test_foreign_slot(self, author):
+    def test_commit_to_another_nodes_slot_is_detected(self, author):
         author.commit(ONE, 2 * SLOTS)
         assert_violates(author, 'owner')
 
-    def test_commit_after_handover(self, author):
+    def test_commit_after_a_slot_handover_is_detected(self, author):
         author.mark('off 3 by 1')
         author.recover(ONE, THREE)
         author.own(ONE, 2, owner(3, 2))
         author.commit(ONE, 2 * SLOTS)
         assert_violates(author, 'owner')
 
-    def test_two_commits_from_the_same_count(self, author):
+    def test_two_commits_from_the_same_slot_count_are_detected(self, author):
         author.commit(ONE, 0, old=0)
         assert_violates(author, 'owner')
 
-    def test_free_slots_of_another_node(self):
+    def test_taking_another_nodes_free_slots_is_detected(self):
         author = Author()
         author.own(ONE, 2, ONE)
         assert_violates(author, 'owner')
 
-    def test_handover_to_a_third_node(self, author):
+    def test_slot_handover_to_the_wrong_node_is_detected(self, author):
         author.writeback(ONE)
         author.own(ONE, 0, TWO)
         assert_violates(author, 'owner')
 
-    def test_two_writers_of_a_header(self, author):
+    def test_journal_header_version_written_twice_is_detected(self, author):
         old = author.headers[0]
         author.header(1, 0, tail=0)
         author.put(1, lay.JOURNAL, 0, old._replace(version=old.version + 1))
         assert_violates(author, 'owner', 'over version')
 
-    def test_two_adopters(self, author):
+    def test_two_nodes_adopting_the_same_slots_are_detected(self, author):
         author.mark('off 3 by 1')
         author.recover(ONE, THREE)
         entry = author.ranges[2]
@@ -360,96 +360,96 @@ class TestOwnerRule:
 
 
 class TestJournalRule:
-    def test_next_record_before_the_flush(self, author):
+    def test_record_after_an_unflushed_record_is_detected(self, author):
         author.commit(ONE, 0, flush=False)
         author.commit(ONE, 1)
         assert_violates(author, 'journal')
 
-    def test_table_before_the_flush(self, author):
+    def test_slot_table_write_before_the_journal_flush_is_detected(self, author):
         author.commit(ONE, 0, flush=False)
         author.add(nbdlog.FLUSH, 2)
         author.apply(ONE, 0)
         assert_violates(author, 'journal')
 
-    def test_fua_needs_no_flush(self, author):
+    def test_record_written_with_fua_needs_no_flush(self, author):
         author.commit(ONE, 0, fua=True, flush=False)
         author.commit(ONE, 1)
         author.writeback(ONE)
         assert_valid(author)
 
-    def test_not_mounted(self):
+    def test_commit_to_an_unmounted_journal_is_detected(self):
         author = Author()
         author.own(ONE, 0, ONE)
         author.commit(ONE, 0)
         assert_violates(author, 'journal')
 
-    def test_gap(self, author):
+    def test_gap_in_journal_sequence_is_detected(self, author):
         author.head[0] += 1
         author.commit(ONE, 0)
         assert_violates(author, 'journal')
 
-    def test_never_committed(self, author):
+    def test_slot_write_without_a_committed_transaction_is_detected(self, author):
         author.put(1, SLOT, 0, lay.Slot(ONE, 1, 12345, 1, 0))
         assert_violates(author, 'journal')
 
-    def test_write_in_the_name_of_another_node(self, author):
+    def test_write_in_the_name_of_another_node_is_detected(self, author):
         author.own(ONE, 0, NOBODY, host=2)
         assert_violates(author, 'journal')
 
-    def test_header_of_another_node(self, author):
+    def test_write_to_another_nodes_journal_header_is_detected(self, author):
         author.header(1, 2, tail=0, owner=ONE)
         assert_violates(author, 'journal', 'node 1 writes the journal header')
 
 
 class TestFormatRule:
-    def test_garbage(self, author):
+    def test_garbage_block_is_detected(self, author):
         author.add(nbdlog.WRITE, 2, 0, b'x' * BLOCK)
         assert_violates(author, 'format')
 
-    def test_half_a_block(self, author):
+    def test_partial_block_write_is_detected(self, author):
         author.add(nbdlog.WRITE, 2, 0, b'x' * (BLOCK // 2))
         assert_violates(author, 'format', 'not whole blocks')
 
-    def test_half_a_block_of_mkfs(self):
+    def test_partial_block_write_during_mkfs_is_detected(self):
         author = Author()
         author.mark('formatting')
         author.add(nbdlog.WRITE, 1, 0, b'x' * (BLOCK // 2))
         history = checks.replay(author.records)
         assert checks.Verdict(history, 0).broken('format')
 
-    def test_superblock(self, author):
+    def test_superblock_overwrite_is_detected(self, author):
         author.put(2, lay.SUPER, 0, lay.Super(1, 3, BLOCKS, SLOTS, bytes(16)))
         assert_violates(author, 'format', 'superblock')
 
-    def test_renamed_journal(self, author):
+    def test_changed_node_id_in_a_journal_header_is_detected(self, author):
         author.header(1, 0, nodeid=2)
         assert_violates(author, 'format', 'renames')
 
-    def test_slot_out_of_range(self, author):
+    def test_commit_to_a_nonexistent_slot_is_detected(self, author):
         author.commit(ONE, 3 * SLOTS, old=0)
         assert_violates(author, 'format', f'is for slot {3 * SLOTS}')
 
-    def test_disk_failed(self, author):
+    def test_backing_disk_failure_invalidates_the_log(self, author):
         author.add(nbdlog.FAILED)
         assert_violates(author, 'format', 'disk itself failed')
 
-    def test_torn_block(self, author):
+    def test_torn_block_is_detected(self, author):
         block = author.records[-2].data
         author.add(nbdlog.WRITE, 3, author.records[-2].offset,
                    block[:60] + bytes(BLOCK - 60))
         assert_violates(author, 'format')
 
-    def test_discard(self, author):
+    def test_discard_inside_the_filesystem_is_detected(self, author):
         author.add(nbdlog.TRIM, 2, 0, b'')
         assert_violates(author, 'format')
 
-    def test_image_differs_from_log(self, author):
+    def test_image_that_differs_from_the_log_is_detected(self, author):
         history = checks.replay(author.records)
         image = bytearray(author.disk())
         image[-1] ^= 1
         checks.compare_image_with_log(history, io.BytesIO(bytes(image)))
         assert checks.Verdict(history, 0).broken('format')
 
-    def test_never_formatted(self):
+    def test_log_without_a_formatted_mark_is_rejected(self):
         verdict = checks.judge(checks.replay([]))
         assert verdict.broken('format'), verdict.report()

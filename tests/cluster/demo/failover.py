@@ -28,7 +28,7 @@ xxd -p "$file" | tr -d '\\n' | grep -q "$id" && sha256sum "$file" | cut -d' ' -f
 
 
 class FailoverDemo:
-    """Subclasses provide the consumer."""
+    """The base class of the failover demos. Each subclass adds a filesystem."""
 
     NEEDS = {}
 
@@ -63,7 +63,7 @@ class FailoverDemo:
         # milliseconds.
         lab.run_on_all('echo 4 >/proc/sys/kernel/printk')
         self.narrator.headline('the cluster forms')
-        configuration.name_nodes(lab)
+        configuration.write_node_names_conf(lab)
         self.cluster.form()
         if self.run_and_require_same_output('ls /sys/cluster/providers') != provider or \
                 self.cluster[1].sysfs('provider') != provider:
@@ -221,7 +221,7 @@ class MinigfsDemo(FailoverDemo):
         for node in self.cluster:
             self.narrator.report(f'node{node.nodeid}',
                                  f'has committed {node.counter("committed")} transactions')
-        self.cluster[VICTIM].wait_unapplied(8)
+        self.cluster[VICTIM].wait_unapplied_transactions(8)
 
     def wait_recovery(self, since):
         replay, recoverer, transactions = self.cluster.wait_replay(VICTIM, since)

@@ -26,7 +26,7 @@ def main():
           'Their guest is a boot sector that increments a counter on its disk.', flush=True)
     with Lab(Needs(**libvirt.NEEDS), provider=CmanNode) as lab:
         hosts = libvirt.Hypervisors(lab)
-        configuration.name_nodes(lab)
+        configuration.write_node_names_conf(lab)
         headline('the hosts are up; node3 starts a guest')
         hosts.define(3, 'web')
         run_and_print(3, 'virsh start web')

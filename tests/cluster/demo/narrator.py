@@ -4,7 +4,8 @@
 import json
 import re
 
-# Events of different hosts arrive slightly out of order.
+# Print events in sorted batches of this length, because those of different hosts arrive slightly
+# out of order.
 REORDER_SECONDS = 0.1
 
 TOKEN_LOST = r'\[TOTEM \] A processor failed, .*: (.*)\.'
@@ -14,10 +15,10 @@ NEW_RING = r'\[QUORUM\] Members\[\d+\]: (\d+ .*)'
 MESSAGES = {
     'kernel': (
         (r'minigfs: node \d+ has mounted', 'mounts the shared disk'),
-        (r'minigfs: node \d+ writes slots (\d+) to (\d+)', 'writes slots {1} to {2}'),
+        (r'minigfs: node \d+ now owns slots (\d+) to (\d+)', 'now owns slots {1} to {2}'),
         (r'minigfs: node \d+ replays the journal of node (\d+): (.*)',
          'replays the journal of node{1}: {2}'),
-        (r'minigfs: node \d+ adopts the slots of node (\d+)', 'adopts the slots of node{1}'),
+        (r'minigfs: node \d+ has adopted the slots of node (\d+)', 'adopts the slots of node{1}'),
         (r'gfs2: fsid=\S+: first mount done', 'is the first to mount GFS2'),
         (r'jid=(\d): Replaying journal', 'replays GFS2 journal {1}'),
         (r'dlm: \S+: dlm_recover \d+ generation \d+ done', 'has completed DLM lock recovery'),
@@ -57,7 +58,7 @@ class Narrator:
     def flush(self):
         events, self._position = self.lab.events.events[self._position:], self.lab.cursor()
         for event in sorted(events, key=lambda event: event.time):
-            if text := describe(event):
+            if text := describe_event(event):
                 self._print(event.time, f'node{event.nodeid}', text)
 
     def _print(self, time, who, text):
@@ -69,7 +70,7 @@ class Narrator:
             self.flush()
 
 
-def describe(event):
+def describe_event(event):
     """Return the text for an event, or None if it is not shown."""
     if event.source == 'monitor' and event.text.startswith('{'):
         return _describe_monitor_event(json.loads(event.text))

@@ -10,7 +10,7 @@ GREY, INK, GOOD, BAD = '#8a8f98', '#1f2328', '#1a7f37', '#cf222e'
 
 
 class Picture:
-    """A timeline from begin to end. Both are in seconds after zero, which is a lab time."""
+    """A timeline from begin to end, which are in seconds relative to the lab time `zero`."""
 
     def __init__(self, zero, begin, end):
         self.zero = zero

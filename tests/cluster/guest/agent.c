@@ -111,7 +111,7 @@ static void send_chunk(const char *type, unsigned long id, ssize_t len)
 	write_all(port, chunk, len);
 }
 
-/* Blocks until input arrives. That is safe, because the lab always completes a message. */
+/* Blocks until input arrives. The lab never sends a partial message, so the wait is short. */
 static char read_byte(void)
 {
 	static unsigned long unacknowledged;
@@ -314,7 +314,7 @@ static void forward_kernel_log(void)
 			send_chunk("kmsg", 0, len);
 }
 
-/* The connection stays open until the lab replies, which it may never do. */
+/* Forwards an "agent -r" request. Its connection stays open until the lab replies, if ever. */
 static void forward_request(void)
 {
 	int fd = accept4(requests, NULL, NULL, SOCK_CLOEXEC);

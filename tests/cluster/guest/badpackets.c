@@ -37,7 +37,7 @@ static u8 buf[65000];
 static u8 key[crypto_aead_xchacha20poly1305_ietf_KEYBYTES];
 static int out = -1;
 static int count;
-static u64 sealed;	/* encrypted packets sent */
+static u64 sealed;	/* number of encrypted packets sent */
 
 static int parse_packet(const u8 *ip, size_t len, int port, struct capture *c)
 {
@@ -54,8 +54,8 @@ static int parse_packet(const u8 *ip, size_t len, int port, struct capture *c)
 	c->to.sin_family = AF_INET;
 	c->to.sin_port = udp->dest;
 	c->to.sin_addr.s_addr = iph->daddr;
-	return !cman_outer_decode(&c->outer, get_unaligned_le64(c->data + 8),
-				  c->data, c->len);
+	return !cman_packet_header_decode(&c->outer, get_unaligned_le64(c->data + 8),
+					  c->data, c->len);
 }
 
 static void capture_packet(struct capture *c, int port)
@@ -73,7 +73,7 @@ static void capture_packet(struct capture *c, int port)
 	close(in);
 }
 
-static void send_copies(const char *counter, const struct capture *c, size_t len)
+static void send_packet_copies(const char *counter, const struct capture *c, size_t len)
 {
 	int i;
 
@@ -92,26 +92,26 @@ static u8 *copy_packet(const struct capture *c)
 static void send_with_header(const char *counter, const struct capture *c,
 			     const struct cman_outer *outer)
 {
-	cman_outer_encode(outer, copy_packet(c));
-	send_copies(counter, c, c->len);
+	cman_packet_header_encode(outer, copy_packet(c));
+	send_packet_copies(counter, c, c->len);
 }
 
-static void send_all_altered(const struct capture *c)
+static void send_altered_packets(const struct capture *c)
 {
 	struct cman_outer outer;
 
 	copy_packet(c);
-	send_copies("replay", c, c->len);
-	send_copies("short", c, 1);
-	send_copies("short", c, CMAN_OUTER_LEN + CMAN_TAG_LEN);
-	send_copies("long", c, CMAN_PACKET_MAX + 1);
-	send_copies("long", c, sizeof(buf));
+	send_packet_copies("replay", c, c->len);
+	send_packet_copies("short", c, 1);
+	send_packet_copies("short", c, CMAN_OUTER_LEN + CMAN_TAG_LEN);
+	send_packet_copies("long", c, CMAN_PACKET_MAX + 1);
+	send_packet_copies("long", c, sizeof(buf));
 	copy_packet(c)[0] ^= 1;
-	send_copies("magic", c, c->len);
+	send_packet_copies("magic", c, c->len);
 	copy_packet(c)[4] ^= 0x80;
-	send_copies("version", c, c->len);
+	send_packet_copies("version", c, c->len);
 	copy_packet(c)[6] ^= 1;
-	send_copies("range", c, c->len);
+	send_packet_copies("range", c, c->len);
 
 	outer = c->outer;
 	outer.cluster ^= 1;
@@ -130,12 +130,12 @@ static void send_all_altered(const struct capture *c)
 	outer.incarnation ^= 1;
 	send_with_header("auth", c, &outer);
 	copy_packet(c)[c->len - 1] ^= 1;
-	send_copies("auth", c, c->len);
+	send_packet_copies("auth", c, c->len);
 	copy_packet(c)[CMAN_OUTER_LEN] ^= 1;
-	send_copies("auth", c, c->len);
+	send_packet_copies("auth", c, c->len);
 	copy_packet(c);
-	send_copies("auth", c, c->len - 1);
-	send_copies("auth", c, c->len + 1);
+	send_packet_copies("auth", c, c->len - 1);
+	send_packet_copies("auth", c, c->len + 1);
 }
 
 static u32 now_ms(void)
@@ -147,7 +147,7 @@ static u32 now_ms(void)
 }
 
 /* Encrypts and sends the message that is in buf at offset CMAN_OUTER_LEN. */
-static void send_sealed(const struct capture *c, size_t len)
+static void encrypt_and_send(const struct capture *c, size_t len)
 {
 	struct cman_outer outer = c->outer;
 	u8 sent[CMAN_PACKET_MAX];
@@ -157,7 +157,7 @@ static void send_sealed(const struct capture *c, size_t len)
 	outer.seq = ++sealed;
 	outer.sent_ms = now_ms();
 	randombytes_buf(outer.nonce, sizeof(outer.nonce));
-	cman_outer_encode(&outer, sent);
+	cman_packet_header_encode(&outer, sent);
 	crypto_aead_xchacha20poly1305_ietf_encrypt(to, NULL, buf + CMAN_OUTER_LEN,
 						   len, sent, CMAN_OUTER_LEN,
 						   NULL, outer.nonce, key);
@@ -176,7 +176,7 @@ static void send_message(const char *counter, const struct capture *c,
 	if (!len)
 		errx(1, "%s: cannot encode the message", counter);
 	for (i = 0; i < count; i++)
-		send_sealed(c, len + extra_len);
+		encrypt_and_send(c, len + extra_len);
 	puts(counter);
 }
 
@@ -186,15 +186,15 @@ static bool parse_probe(struct cman_ctl *ctl, u8 *packet, size_t len)
 	struct cman_outer outer;
 	u8 *message = packet + CMAN_OUTER_LEN;
 
-	if (cman_outer_decode(&outer, get_unaligned_le64(packet + 8), packet,
-			      len) ||
+	if (cman_packet_header_decode(&outer, get_unaligned_le64(packet + 8), packet,
+				      len) ||
 	    crypto_aead_xchacha20poly1305_ietf_decrypt(message, NULL, NULL,
 						       message,
 						       len - CMAN_OUTER_LEN,
 						       packet, CMAN_OUTER_LEN,
 						       outer.nonce, key))
 		return false;
-	return !cman_ctl_decode(ctl, message,
+	return !cman_control_msg_decode(ctl, message,
 				 len - CMAN_OUTER_LEN - CMAN_TAG_LEN) &&
 	       ctl->type == CMAN_CTL_PROBE;
 }
@@ -207,20 +207,20 @@ static void validate_incarnation(const struct capture *c)
 	struct cman_ctl ctl;
 	ssize_t len;
 
-	send_sealed(c, cman_msg_encode(&hello, buf + CMAN_OUTER_LEN,
-				       CMAN_MSG_MAX));
+	encrypt_and_send(c, cman_msg_encode(&hello, buf + CMAN_OUTER_LEN,
+					    CMAN_MSG_MAX));
 	do {
 		len = recv(out, packet, sizeof(packet), 0);
 		if (len < 0)
 			err(1, "no probe received");
 	} while (!parse_probe(&ctl, packet, len));
 	ctl.type = CMAN_CTL_PROBE_REPLY;
-	cman_ctl_encode(&ctl, buf + CMAN_OUTER_LEN);
-	send_sealed(c, CMAN_CTL_LEN);
+	cman_control_msg_encode(&ctl, buf + CMAN_OUTER_LEN);
+	encrypt_and_send(c, CMAN_CTL_LEN);
 }
 
 /* Sends invalid but correctly encrypted messages to the coordinator of a view. */
-static void send_all_sealed(const struct capture *c)
+static void send_invalid_messages(const struct capture *c)
 {
 	struct cman_msg hello = { .type = CMAN_MSG_HELLO };
 	struct cman_msg no_role = { .type = CMAN_MSG_HELLO, .role = 0xff };
@@ -238,7 +238,7 @@ static void send_all_sealed(const struct capture *c)
 	validate_incarnation(c);
 	buf[CMAN_OUTER_LEN] = CMAN_MSG_END;
 	for (i = 0; i < count; i++)
-		send_sealed(c, 1);
+		encrypt_and_send(c, 1);
 	puts("type");
 	send_message("short", c, &hello, -1);
 	send_message("long", c, &prepare, 1);
@@ -249,11 +249,11 @@ static void send_all_sealed(const struct capture *c)
 	send_message("state", c, &form, 0);
 
 	/*
-	 * Announce the joining node with a valid HELLO. Its JOIN is then dropped because its
-	 * options, which are all 0, differ from the cluster's.
+	 * Introduce the joining node with a valid HELLO. The receiver then drops the JOIN, because
+	 * the options in it are all 0 and so differ from the cluster's.
 	 */
-	send_sealed(c, cman_msg_encode(&hello, buf + CMAN_OUTER_LEN,
-				       CMAN_MSG_MAX));
+	encrypt_and_send(c, cman_msg_encode(&hello, buf + CMAN_OUTER_LEN,
+					    CMAN_MSG_MAX));
 	send_message("options", c, &join, 0);
 }
 
@@ -278,7 +278,7 @@ int main(int argc, char **argv)
 	if (out < 0)
 		err(1, "socket");
 	capture_packet(&c, atoi(argv[1]));
-	send_all_altered(&c);
-	send_all_sealed(&c);
+	send_altered_packets(&c);
+	send_invalid_messages(&c);
 	return 0;
 }

@@ -39,7 +39,7 @@ static void disable_rt_throttling(void)
 		err(1, "sched_rt_runtime_us");
 }
 
-/* Since 6.12, the fair server reserves CPU time for normal tasks. */
+/* Since Linux 6.12, the fair server reserves CPU time for normal tasks. */
 static void disable_fair_server(int cpu)
 {
 	char path[64];
@@ -56,7 +56,7 @@ static void disable_fair_server(int cpu)
  * Spin on @cpu. Switch to SCHED_FIFO only after the parent has forked all children and closed @go.
  * Otherwise the first child could starve the parent before the others have started.
  */
-static void hog(int cpu, double until, int go)
+static void spin_on_cpu(int cpu, double until, int go)
 {
 	const struct sched_param fifo = { .sched_priority = 99 };
 	cpu_set_t set;
@@ -91,7 +91,7 @@ int main(int argc, char **argv)
 	for (cpu = 0; cpu < cpus; cpu++)
 		if (!fork()) {
 			close(go[1]);
-			hog(cpu, start + seconds, go[0]);
+			spin_on_cpu(cpu, start + seconds, go[0]);
 		}
 	close(go[1]);
 	while (wait(&status) > 0)

@@ -36,7 +36,7 @@ static struct flock make_flock(short type, off_t start, off_t len)
 	};
 }
 
-/* Return 0 or an errno. A successful query returns the negated type of the lock that it found. */
+/* Return 0 or an errno. For a successful F_GETLK, return the negated type of the lock found. */
 static int lock_request(int fd, int cmd, struct flock lock)
 {
 	if (fcntl(fd, cmd, &lock))

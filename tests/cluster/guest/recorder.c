@@ -46,7 +46,7 @@ static int open_packet_socket(const char *name)
 }
 
 /* Wait for the next UDP packet to @port. */
-static void capture(int fd, int port, struct packet *packet)
+static void capture_udp_packet(int fd, int port, struct packet *packet)
 {
 	unsigned char buf[65536];
 	const struct iphdr *ip = (const void *)buf;
@@ -96,7 +96,7 @@ static int connect_via(const char *via, const char *to, int port)
 	return fd;
 }
 
-static void record(char **args)
+static void record_packets(char **args)
 {
 	int fd = open_packet_socket(args[0]), port = atoi(args[1]);
 	FILE *file = fopen(args[2], "w");
@@ -106,14 +106,14 @@ static void record(char **args)
 		err(1, "%s", args[2]);
 	for (;;) {
 		memset(&packet, 0, sizeof(packet));
-		capture(fd, port, &packet);
+		capture_udp_packet(fd, port, &packet);
 		fwrite(&packet, sizeof(packet), 1, file);
 		fflush(file);
 	}
 }
 
-/* The receiver may be gone, so errors from send() are ignored. */
-static void play(char **args)
+/* Resend the saved packets. Ignore errors from send(), because the receiver may be down. */
+static void replay_packets(char **args)
 {
 	struct sockaddr_in from = to_address(args[2], 0);
 	int fd = connect_via(args[4], args[3], atoi(args[1])), sent = 0;
@@ -140,7 +140,7 @@ static void relay_packets(char **args)
 	struct packet packet;
 
 	for (;;) {
-		capture(in, atoi(args[1]), &packet);
+		capture_udp_packet(in, atoi(args[1]), &packet);
 		if (packet.from.s_addr == from.sin_addr.s_addr)
 			(void)!send(out, packet.data, packet.len, 0);
 	}
@@ -149,9 +149,9 @@ static void relay_packets(char **args)
 int main(int argc, char **argv)
 {
 	if (argc == 5 && !strcmp(argv[1], "record"))
-		record(argv + 2);
+		record_packets(argv + 2);
 	else if (argc == 8 && !strcmp(argv[1], "play"))
-		play(argv + 2);
+		replay_packets(argv + 2);
 	else if (argc == 7 && !strcmp(argv[1], "pass"))
 		relay_packets(argv + 2);
 	else

@@ -52,7 +52,9 @@ static void *write_lines(void *arg)
 		printf("synced %ld %d\n", filesystem, number);
 		usleep(pause_ms * 1000);
 	}
-	/* Keep the thread alive: its exit costs more than a write, and would distort timings. */
+	/*
+	 * Keep the thread alive: exiting takes longer than a write, and would distort the timings.
+	 */
 	pause();
 	return NULL;
 }

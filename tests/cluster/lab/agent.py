@@ -136,7 +136,7 @@ class Agent:
         return self.submit('run', len(body), body, command, source)
 
     def calibrate_clock(self, timeout=60):
-        """Measure the offset of the host's clock. The error is at most half a round-trip time."""
+        """Measure the offset of the host's clock from lab time, to within half a round trip."""
         if self.loop.virtual_clock:
             return
         error = float('inf')

@@ -61,7 +61,7 @@ class Archive:
         For a program from an unpacked package, root is the result of initramfs.package_root().
         """
         self.copy(path or f'usr/sbin/{os.path.basename(source)}', source)
-        for library in _libraries(str(source), str(root)):
+        for library in _list_shared_libraries(str(source), str(root)):
             self.copy(library.removeprefix(str(root)), library)
 
     def to_bytes(self):
@@ -78,7 +78,7 @@ class Archive:
 
 
 @functools.cache
-def _libraries(program, root):
+def _list_shared_libraries(program, root):
     environment = dict(os.environ)
     if root:
         usr = f'{root}/usr/lib/x86_64-linux-gnu'

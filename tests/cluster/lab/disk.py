@@ -35,7 +35,7 @@ class UnloggedDisk:
     def mark(self, text):
         pass
 
-    def mark_drained(self, nodeid, text):
+    def mark_after_last_request(self, nodeid, text):
         pass
 
     def close(self):
@@ -43,7 +43,7 @@ class UnloggedDisk:
 
 
 class Disk(UnloggedDisk):
-    """The disk behind the logging server. path is the image file; log_path is the request log."""
+    """A shared disk served by nbdlog. path is the image file; log_path is the request log."""
 
     def __init__(self, lab, size):
         super().__init__(lab, size)
@@ -77,17 +77,17 @@ class Disk(UnloggedDisk):
     # Faults
 
     def hold(self, nodeid, offset=0, length=0):
-        """Delay a host's writes, or those to a range, until release().
+        """Delay a host's writes (all, or those to a byte range) until release().
 
-        The writes wait in the server, as they would in a slow storage network, and take effect even
-        if the host dies meanwhile. User-mode Linux sends only the first delayed write to the
-        server. In real time, that write also blocks all other I/O of the host.
+        The writes wait in the disk server, as they would in a slow storage network, and take effect
+        even if the host dies meanwhile. User-mode Linux sends only the first delayed write to the
+        server. In real-time mode, that write also blocks all other I/O of the host.
         """
         self.hold_file(nodeid).write_bytes(struct.pack('=QQ', offset, length))
         self._command('hold', nodeid, *([offset, length] if length else []))
 
     def held_writes(self, nodeid):
-        """Return how many writes of a host wait in the server."""
+        """Return the number of this host's writes that hold() is currently delaying."""
         return int(self._command('waiting', nodeid))
 
     def release(self, nodeid):
@@ -102,7 +102,7 @@ class Disk(UnloggedDisk):
     def unblock(self, nodeid):
         self._command('allow', nodeid)
 
-    # For the lab itself
+    # Used by the lab, not by tests
 
     def hold_file(self, nodeid):
         return self._lab.directory / f'node{nodeid}.hold'
@@ -118,7 +118,7 @@ class Disk(UnloggedDisk):
         sock.recv(NBD_EXPORT_INFO_BYTES, socket.MSG_WAITALL)
         return sock
 
-    def mark_drained(self, nodeid, text):
+    def mark_after_last_request(self, nodeid, text):
         """Wait until the last request of a killed host has taken effect, then add a mark."""
         while self.hold_file(nodeid).exists() and int(self._command('connections', nodeid)):
             self._lab.loop.sleep(0.01)

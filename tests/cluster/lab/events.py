@@ -10,7 +10,7 @@ import typing
 
 
 class Event(typing.NamedTuple):
-    """One line of text. nodeid is 0 for the lab itself; time is lab time."""
+    """One line of the event log. nodeid is 0 for the lab itself; time is lab time."""
 
     time: float
     nodeid: int
@@ -24,7 +24,7 @@ class Event(typing.NamedTuple):
 
 
 class EventLog:
-    """A position in the log is an index into events; see Lab.cursor()."""
+    """The lab's event log. A cursor is an index into its list events; see Lab.cursor()."""
 
     def __init__(self, loop, path):
         self.events = []
@@ -52,7 +52,7 @@ class EventLog:
         return self.select(re.compile(pattern).search, nodeid, source, since)
 
     def wait(self, matcher, what, nodeid=None, source=None, since=0, timeout=30, count=1):
-        """Wait until select() finds count events, and return the last of those."""
+        """Wait until count events match, and return the count-th. Filters are as in select()."""
         found = []
 
         def search_new_events():
@@ -67,7 +67,7 @@ class EventLog:
         return found[count - 1]
 
     def tail(self, nodeid, lines=6, sources=8):
-        """Return the last lines of each recent source, so that a noisy one hides no other."""
+        """Return the last lines of each recent event source, so that none crowds out the rest."""
         by_source = {}
         for event in reversed(self.find('', nodeid)):
             by_source.setdefault(event.source, []).append(event)

@@ -26,7 +26,7 @@ class Host:
 
     # Device names in the host.
     LOCAL_DISK = TERMINAL = None
-    # Flow control: the maximum number of unacknowledged bytes sent to the agent.
+    # Flow control: the lab sends at most this many bytes before the agent must acknowledge them.
     AGENT_WINDOW = 1 << 62
 
     def __init__(self, lab, nodeid):
@@ -89,10 +89,10 @@ class Host:
         self._log('killed')
 
     def expect_exit(self, ignore_after=None):
-        """Allow the host to panic or reboot without failing the test. Either leaves it off.
+        """Allow the host to panic or reboot without failing the test. The host then stays off.
 
-        After a kernel message that matches ignore_after, all warnings are
-        accepted until the next boot.
+        After a kernel message that matches ignore_after, all warnings are ignored until the next
+        boot.
         """
         self._ignore_after = ignore_after
         self._exit_expected = True
@@ -206,12 +206,12 @@ class Host:
         self._forbidden.append(re.compile(pattern))
 
     def explain(self, pattern, explanation):
-        """Add an explanation to failures that match the pattern of a known kernel bug."""
+        """Add this explanation to the error if a matching kernel message fails the test."""
         self._explanations[pattern] = explanation
 
     def console_tail(self, lines=40):
-        # Read pending output first: in virtual time, the event loop does not get to read the
-        # console of a host that never sleeps.
+        # Read the pending console output first. In virtual time, the event loop cannot read it
+        # while the host is in a busy loop.
         if self._process and not self._process.stdout.closed:
             self._copy_console()
         return '\n'.join(self.console.read_text(errors='replace').splitlines()[-lines:])
@@ -267,7 +267,7 @@ class Host:
             self._log('exit')
         self.lab.loop.spawn(record_exit)
 
-    # The machine
+    # The process that runs the host: QEMU or User-mode Linux
 
     def _start_machine(self, agent_fd, terminal_fd, snapshot):
         """Start the machine with _start_process(), and return its process."""
@@ -342,7 +342,8 @@ class Host:
         if not self.lab.needs.debian:
             self.put(path, module)
             return
-        # Replace the file atomically: it survives reboots, so systemd may be loading it now.
+        # Replace the module file atomically. The file is on a persistent disk, so systemd may be
+        # loading the copy from the previous boot right now.
         self.put(f'{path}.new', module)
         self.run(f'sync {path}.new && mv {path}.new {path} && sync', BOOT_TIMEOUT)
 
@@ -375,7 +376,7 @@ class Host:
 
     def _power_off(self, mark):
         self.stop_machine()
-        self.lab.disk.mark_drained(self.nodeid, mark)
+        self.lab.disk.mark_after_last_request(self.nodeid, mark)
         if self.state == 'dying':
             self.state = 'off'
             self.exit_time = self.lab.now()

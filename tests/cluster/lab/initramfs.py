@@ -60,7 +60,7 @@ def packaged_programs(name, *programs):
 
 
 def project_programs(*programs):
-    """Return a function for software= that adds further programs from build/tools."""
+    """Return a function for software= that adds these programs from build/tools."""
     def add_programs(archive):
         for program in programs:
             archive.add_program(process.TOOLS / program)

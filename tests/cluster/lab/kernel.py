@@ -49,13 +49,14 @@ def stripped_modules(built):
 
 
 class Kernel:
-    """image is an ELF file; tree is the directory to build modules against."""
+    """A host kernel. image is its ELF file; tree is the directory to build modules against."""
 
     def __init__(self, flavour, tree, release=None):
         self.flavour = flavour
         self.debug = flavour.endswith('-debug')
         self.tree = tree and pathlib.Path(tree)
-        # Debian's kernel.release file differs from the modules' vermagic.
+        # Read the release from utsrelease.h: Debian's kernel.release differs from the modules'
+        # vermagic.
         self.release = release or (
             self.tree / 'include/generated/utsrelease.h').read_text().split('"')[1]
 
@@ -85,7 +86,7 @@ class Kernel:
 
     @functools.cache
     def external_modules(self, source):
-        """Like project_modules(), for the Kbuild directory source. Builds in a temporary copy."""
+        """Like project_modules(), but build a copy of the out-of-tree directory `source`."""
         symbols = self.symbol_versions()
         uml = 'CONFIG_UML=y' in (self.tree / '.config').read_text().splitlines()
         with tempfile.TemporaryDirectory() as temp:
@@ -104,7 +105,7 @@ class Kernel:
 
 
 class SelfBuiltKernel(Kernel):
-    """Everything that hosts need is built in, except for the DLM and GFS2."""
+    """A kernel from tests/kernels. All that hosts need is built in, except the DLM and GFS2."""
 
     def __init__(self, name, tree):
         super().__init__(name, tree)
@@ -160,9 +161,10 @@ class DebianKernel(Kernel):
         return self._directory / 'modules'
 
     def source(self):
-        """Return the source whose version matches the headers.
+        """Return the kernel source whose version matches the headers.
 
-        The versions can differ, because Debian updates the two packages separately.
+        Debian updates the source and header packages separately, so the newest source may not
+        match.
         """
         if not self._suite:
             version = support.run('dpkg-query', '-W', '-f', '${Version}',

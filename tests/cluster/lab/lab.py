@@ -98,10 +98,10 @@ class Lab:
             self.software += (patched.kernel_dlm(self.kernel),)
         self.memory = needs.memory * (DEBUG_MEMORY_FACTOR if self.kernel.debug else 1)
         self.kernel_arguments = ['quiet', 'loglevel=5', 'panic=-1', 'printk.devkmsg=on',
-                                 # Debian's default, which vcs-dlmd needs to replay journals.
+                                 # This is Debian's default. vcs-dlmd needs it to replay journals.
                                  'bdev_allow_write_mounted=1',
                                  'log_buf_len=4M', *([] if needs.kmemleak else ['kmemleak=off'])]
-        # Compile before this process is bound to one CPU or gains priority.
+        # Compile now, before _set_up() binds this process to one CPU or raises its priority.
         initramfs.build(self.kernel, self.software)
         for name in needs.patched:
             patched.build(self.kernel, name)
@@ -208,7 +208,7 @@ class Lab:
             interval = min(interval * 1.5, max_interval)
         return result
 
-    # The end of a test
+    # Checks and cleanup at the end of a test
 
     def check_kernel_logs(self):
         """Fail if a kernel has logged a warning that the test did not allow."""

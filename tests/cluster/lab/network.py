@@ -61,16 +61,16 @@ class Network:
                                 for sender, receiver in pairs or self._pairs()))
 
     def disconnect(self, nodeid, *subnets):
-        """Disconnect a host from these networks, and reconnect it to all others.
+        """Disconnect a host from these subnets, and reconnect it to all other subnets.
 
-        The network 10.X.0.0 is specified as X, from 77 to 84. Powering the host off ends the fault.
+        The subnet 10.X.0.0 is specified as X, from 77 to 84. Powering the host off ends the fault.
         """
         self._lab.note(f'disconnect node{nodeid} from {subnets or "nothing"}')
         self.command('subnets', nodeid,
                      sum(1 << subnet - CLUSTER_SUBNET for subnet in subnets))
 
     def heal(self):
-        """End every fault."""
+        """End all network faults."""
         self._lab.note('heal the network')
         self.set_loss(dict.fromkeys(self._pairs(), 0))
         self.command('block', *(f'{a}>{b}=0' for a, b in self._pairs()))
@@ -78,13 +78,13 @@ class Network:
             self.command('subnets', nodeid, 0)
 
     def count(self, sender, receiver):
-        """Return the numbers of frames (passed, dropped) so far."""
+        """Return (passed, dropped): the numbers of frames from sender to receiver so far."""
         return tuple(self.command('count', f'{sender}>{receiver}'))
 
     def _pairs(self):
         return itertools.permutations(self._lab.nodeids, 2)
 
-    # For the lab itself
+    # Used by the lab, not by tests
 
     def port(self, nodeid, link):
         """Return the number of a switch port, which is also the last byte of its MAC address."""

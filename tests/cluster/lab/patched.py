@@ -34,8 +34,8 @@ def series(release):
     return PATCHES / ('mainline' if int(major) >= 7 else f'{major}.{minor}')
 
 
-def test_patch_path(kernel, name):
-    """Prefer NAME-SERIES.patch, which is specific to one kernel series, over NAME.patch."""
+def find_test_patch(kernel, name):
+    """Return the path of NAME-SERIES.patch for this kernel if it exists, or else of NAME.patch."""
     specific = TEST_PATCHES / f'{name}-{series(kernel.release).name}.patch'
     return specific if specific.exists() else TEST_PATCHES / f'{name}.patch'
 
@@ -54,14 +54,14 @@ def installed_path(kernel, name):
 
 @functools.cache
 def build(kernel, name, with_fixes=True, test_patch=None):
-    """Return the contents of the stripped module. test_patch names a file in TEST_PATCHES."""
+    """Build a patched kernel module and return its contents. test_patch is in TEST_PATCHES."""
     installed_path(kernel, name)
     source = kernel.source()
     patches = sorted(series(kernel.release).glob(f'????-{MODULES[name][1]}-*.patch'))
     if not patches:
         raise LabError(f'{PATCHES} has no patch for {name} in Linux {kernel.release}')
     patches = [*(patches if with_fixes else []),
-               *([test_patch_path(kernel, test_patch)] if test_patch else [])]
+               *([find_test_patch(kernel, test_patch)] if test_patch else [])]
     key = hashlib.sha256(f'{kernel.tree} {source}'.encode())
     for path in DLM_BUILD, *patches:
         key.update(path.read_bytes())
@@ -85,10 +85,13 @@ def build(kernel, name, with_fixes=True, test_patch=None):
 
 
 def kernel_dlm_modules(kernel, patch=None):
-    """Return {file name: stripped contents}. patch names a file in tests/cluster/patches/linux."""
+    """Build vcs_dlm, the DLM and GFS2, and return {file name: stripped contents}.
+
+    patch names an additional patch in TEST_PATCHES.
+    """
     options, flavour = [], kernel.flavour
     if patch:
-        options, flavour = ['-p', test_patch_path(kernel, patch)], f'{flavour}+{patch}'
+        options, flavour = ['-p', find_test_patch(kernel, patch)], f'{flavour}+{patch}'
     return stripped_modules(pathlib.Path(support.run(
         support.SCRIPTS / 'kernel-dlm-build', *options, '-s', kernel.source(),
         '-v', kernel.symbol_versions(), flavour, kernel.tree)))
@@ -107,7 +110,7 @@ def kernel_dlm(kernel):
 
 
 def _compile(kernel, name, source, patches, work):
-    """Return the path of the module."""
+    """Apply the patches to a copy of the module's source, build it, and return the .ko path."""
     directory = MODULES[name][0]
     shutil.copytree(source / directory, work / directory)
     # The DLM's trace header includes fs/dlm/dlm_internal.h by a relative path. Copy the trace

@@ -59,8 +59,9 @@ class PowerSwitch:
             return self._switch(host, action, mark)
         if host.state != 'off':
             return 'ok on'
-        # The requester may take "off" as proof of a fence, so call kill() to add the "off" mark to
-        # the disk's log. Omit the mark in "hanging" mode, in which no fence may complete.
+        # The requesting node may treat the status "off" as a completed fence, so call kill() to add
+        # the "off" mark to the disk's log. Omit the mark in "hanging" mode, in which no fence is
+        # allowed to complete.
         if self._mode(host) != 'hanging':
             host.kill(mark)
         return 'ok off'

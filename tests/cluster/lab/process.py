@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Processes on the build machine.
 
-scripts/isolate runs the lab in a PID namespace, so that none of them survives
-it, even if it is killed.
+scripts/isolate runs the lab in a PID namespace, so these processes end with the lab even if the lab
+is killed.
 """
 
 import contextlib

@@ -25,9 +25,9 @@ TEMPLATE_ATTEMPTS = 5
 
 KERNEL_ARGUMENTS = (
     'console=ttyS0 reboot=t mitigations=off random.trust_cpu=on audit=0 net.ifnames=0',
-    # Disable address randomization: QEMU translates code again for each new address.
+    # Disable address randomization: QEMU would translate the same code again at each new address.
     'nokaslr norandmaps',
-    # Before commit 0d0eff39ceb3, a shutdown can spin in virtnet_poll_cleantx().
+    # Before Linux commit 0d0eff39ceb3, a shutdown can spin in virtnet_poll_cleantx().
     'virtio_net.napi_tx=0',
     # Clearing a huge page that contained code can stall QEMU for a minute.
     'transparent_hugepage=never',
@@ -53,8 +53,8 @@ def accelerator(slowdown=1):
     """
     if has_kvm():
         return ['-accel', 'kvm', '-cpu', 'host'], []
-    # With erms and fsrm, programs copy by "rep movsb", which is emulated bytewise.
-    # With cx16, QEMU 7.2 can corrupt EFLAGS in the "cmpxchg16b" of the slab allocator.
+    # Disable erms and fsrm, or programs would copy with "rep movsb", which is emulated bytewise.
+    # Disable cx16, because QEMU 7.2 can corrupt EFLAGS in the slab allocator's "cmpxchg16b".
     return (['-accel', 'tcg,thread=multi', '-cpu', 'max,-erms,-fsrm,-cx16'],
             ['tsc=reliable', f'tsc_early_khz={int(_tsc_khz()) * slowdown}',
              # See tests/kernels/i6300esb-slowdown.patch.
@@ -89,13 +89,13 @@ class QemuHost(Host):
                               f'server.path={lab.disk.socket_path}')
 
     def save(self, path):
-        """Write a snapshot, as "virsh managedsave" does; then kill() the host."""
+        """Write a snapshot, as "virsh managedsave" does. The caller must then kill() the host."""
         self._require_state('up')
         self._monitor.save(path)
         self._log('saved')
 
     def use_template(self):
-        """Boot from a template from now on. Create the template if there is none."""
+        """Make later boots restore a template, a snapshot of a booted host. Create it if needed."""
         key = hashlib.sha256(repr([self._machine_arguments(), self.lab.disk.size,
                                    self.kernel.image.stat().st_mtime_ns,
                                    process.which('qemu-system-x86_64').stat().st_mtime_ns]
@@ -132,10 +132,10 @@ class QemuHost(Host):
         self.state = 'off'
 
     def _machine_arguments(self):
-        """Return the arguments that a template depends on."""
+        """Return the QEMU arguments that must be the same when a template is saved and restored."""
         lab = self.lab
         cpu, clock = accelerator(lab.loop.slowdown)
-        # microvm's ACPI tables have no VM generation ID.
+        # Use q35 for a VM generation ID, because microvm's ACPI tables have none.
         machine = (['q35', '-device', 'vmgenid,guid=auto'] if lab.needs.vmgenid else
                    ['microvm,rtc=on,acpi=on,pcie=on'])
         cmdline = [*KERNEL_ARGUMENTS, *clock, *lab.kernel_arguments,

@@ -17,8 +17,8 @@ class UmlHost(Host):
 
     LOCAL_DISK = '/dev/ubdb'
     TERMINAL = '/dev/ttyS1'
-    # A tty throttles its driver just below 4096 unread bytes, and the serial
-    # driver of User-mode Linux never enables its interrupt again afterwards.
+    # A tty throttles its driver just below 4096 unread bytes, and the serial driver of User-mode
+    # Linux never recovers from that. Keep the unacknowledged input below this limit.
     AGENT_WINDOW = 3072
 
     def put(self, path, data, mode=0o644):
@@ -44,9 +44,8 @@ class UmlHost(Host):
         # Pin the host to one CPU: each of its system calls switches between processes of the build
         # machine, which is faster on a single CPU.
         cpus = sorted(os.sched_getaffinity(0))
-        # setarch: a randomised heap could end up inside the host's memory.
-        # exec -a: the kernel reboots by executing argv[0]. A nonexistent path makes it exit
-        # instead.
+        # setarch -R: with address randomization, the heap could overlap the host's memory. exec -a:
+        # User-mode Linux reboots by executing argv[0], so a nonexistent path makes a reboot exit.
         args = ['taskset', '-c', cpus[self.nodeid % len(cpus)], 'setarch', '-R', 'bash', '-c',
                 f'ulimit -c 0; LD_PRELOAD={process.BUILD}/uml_preload.so exec -a /reboot "$@"',
                 'bash', self.kernel.image, f'mem={lab.memory}M',
@@ -65,7 +64,7 @@ class UmlHost(Host):
                                    env={'PATH': os.defpath, **environment})
 
     def _wait_for_agent(self, snapshot):
-        """Send nothing until the agent is ready, because the serial port would echo it back."""
+        """Wait for the agent's "ready" first, because the serial port would echo earlier input."""
         connection = self.agent
         self.lab.wait_until(lambda: connection.ready or not connection.connected,
                             BOOT_TIMEOUT, f'the agent of {self.name}')

@@ -81,7 +81,7 @@ struct port {
 	size_t received;		/* bytes of an incomplete frame */
 	uint8_t input[LENGTH_BYTES + MAX_FRAME];
 
-	uint64_t origin_ns;		/* when the host's own clock was zero */
+	uint64_t origin_ns;		/* virtual time at which the host's clock was zero */
 	uint64_t wake_ns;
 	uint64_t paused_ns;
 	bool paused, running, input_waiting;
@@ -208,7 +208,7 @@ static bool uses_tcp_udp_port(const uint8_t *frame, size_t len, uint16_t port)
 	       (!memcmp(ip + header, &wanted, 2) || !memcmp(ip + header + 2, &wanted, 2));
 }
 
-static bool in_subnets(const uint8_t *frame, size_t len, unsigned int mask)
+static bool frame_is_from_subnets(const uint8_t *frame, size_t len, unsigned int mask)
 {
 	unsigned int subnet;
 
@@ -235,7 +235,7 @@ static void forward_frame(struct port *from, const uint8_t *frame, size_t len)
 		path = &paths[from - ports][to - ports];
 		if ((path->loss_ppm && drand48() * PPM < path->loss_ppm) ||
 		    (path->blocked_port && uses_tcp_udp_port(frame, len, path->blocked_port)) ||
-		    in_subnets(frame, len, from->lost_subnets | to->lost_subnets) ||
+		    frame_is_from_subnets(frame, len, from->lost_subnets | to->lost_subnets) ||
 		    !enqueue_frame(to, frame, len))
 			path->dropped++;
 		else
@@ -295,7 +295,9 @@ static bool handle_clock_message(struct port *port)
 
 	if (recv(port->clock, &msg, sizeof(msg), MSG_WAITALL) != sizeof(msg))
 		return false;
-	/* With um-virtual-time.patch, WAIT carries the time to wake up. */
+	/*
+	 * With um-virtual-time.patch, WAIT carries the time at which the host wants to run again.
+	 */
 	if (msg.op == UM_TIMETRAVEL_WAIT) {
 		port->wake_ns = port->origin_ns + msg.time;
 		port->running = false;
@@ -553,7 +555,10 @@ int main(int argc, char **argv)
 	}
 	signal(SIGALRM, report_timeout);
 	setvbuf(stdout, NULL, _IOLBF, 0);
-	/* The lab waits for each reply, so stdio never buffers a second command. */
+	/*
+	 * The lab waits for each reply, so stdio never buffers a second command that poll() would
+	 * miss.
+	 */
 	while (true) {
 		if (!virtual_time)
 			forward_until_command();

@@ -29,8 +29,8 @@ static const char *hold_path;
 static struct stat disk;
 
 /*
- * The state of the single write that the server may be holding. Its NBD handle is 1; all other
- * requests use 0.
+ * The state of the one write that the disk server may be delaying. That write uses NBD handle 1;
+ * all other requests use 0.
  */
 static enum { HELD_NONE, HELD_SENT, HELD_DONE, HELD_FAILED } held_state;
 static off64_t held_offset;
@@ -93,21 +93,21 @@ static bool receive_reply(bool held)
 	return !reply.error;
 }
 
-static ssize_t fail_with(int error)
+static ssize_t fail_with_errno(int error)
 {
 	errno = error;
 	return -1;
 }
 
-static ssize_t run_request(int type, const void *data, size_t len, off64_t offset)
+static ssize_t run_nbd_request(int type, const void *data, size_t len, off64_t offset)
 {
 	if (send_request(type, false, data, len, offset) && receive_reply(false) &&
 	    (type != NBD_CMD_READ || transfer_all(SYS_read, data, len)))
 		return len;
-	return fail_with(EIO);
+	return fail_with_errno(EIO);
 }
 
-static bool is_held(uint64_t offset, size_t len)
+static bool write_is_delayed(uint64_t offset, size_t len)
 {
 	int fd = hold_path ? syscall(SYS_open, hold_path, O_RDONLY) : -1;
 	uint64_t range[2] = { 0 };
@@ -120,34 +120,34 @@ static bool is_held(uint64_t offset, size_t len)
 }
 
 /*
- * Blocking would stop virtual time, so a held write fails with EAGAIN and ubd retries it. The first
- * held write is nevertheless sent to the server. Like a write that is in flight in a storage
- * network, it then reaches the disk even if the host dies meanwhile.
+ * Blocking would stop virtual time, so a delayed write fails with EAGAIN and ubd retries it. The
+ * first delayed write is nevertheless sent to the disk server. Like a write in flight in a storage
+ * network, that write reaches the disk even if the host dies meanwhile.
  */
 static ssize_t write_disk(const void *data, size_t len, off64_t offset)
 {
 	bool failed;
 
-	if (is_held(offset, len)) {
+	if (write_is_delayed(offset, len)) {
 		if (held_state == HELD_NONE) {
 			held_state = HELD_SENT;
 			held_offset = offset;
 			send_request(NBD_CMD_WRITE, true, data, len, offset);
 		}
-		return fail_with(EAGAIN);
+		return fail_with_errno(EAGAIN);
 	}
 	if (held_state == HELD_NONE || offset != held_offset)
-		return run_request(NBD_CMD_WRITE, data, len, offset);
+		return run_nbd_request(NBD_CMD_WRITE, data, len, offset);
 	if (held_state == HELD_SENT)
 		receive_reply(true);
 	failed = held_state != HELD_DONE;
 	held_state = HELD_NONE;
-	return failed ? fail_with(EIO) : (ssize_t)len;
+	return failed ? fail_with_errno(EIO) : (ssize_t)len;
 }
 
 ssize_t pread64(int fd, void *data, size_t len, off64_t offset)
 {
-	return is_logged_disk(fd) ? run_request(NBD_CMD_READ, data, len, offset) :
+	return is_logged_disk(fd) ? run_nbd_request(NBD_CMD_READ, data, len, offset) :
 				    syscall(SYS_pread64, fd, data, len, offset);
 }
 
@@ -157,10 +157,10 @@ ssize_t pwrite64(int fd, const void *data, size_t len, off64_t offset)
 				    syscall(SYS_pwrite64, fd, data, len, offset);
 }
 
-/* Forward flushes of the shared disk. Skip other files: the build machine does not lose power. */
+/* Forward flushes of the shared disk to the disk server. Other files need no flush in the lab. */
 int fdatasync(int fd)
 {
-	return is_logged_disk(fd) ? run_request(NBD_CMD_FLUSH, NULL, 0, 0) : 0;
+	return is_logged_disk(fd) ? run_nbd_request(NBD_CMD_FLUSH, NULL, 0, 0) : 0;
 }
 
 /*

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Hosts behind a Linux bridge, for faults of the path MTU."""
 
-# Below Ethernet's 1500, and above the size that TCP's MTU probing falls back to.
+# Less than Ethernet's 1500 bytes, but more than the size that TCP's MTU probing falls back to.
 PATH_MTU = 1200
 
 # Move the host's address behind a bridge, as on a hypervisor. A bridge silently

@@ -76,7 +76,7 @@ class Cluster:
     # Starting
 
     def mkfs(self):
-        """Create minigfs. The checker's rules apply from here on."""
+        """Format the shared disk with minigfs. The checker verifies all writes after this."""
         self.lab.disk.mark('formatting')
         nodeids = ','.join(map(str, self.nodeids))
         self.select()[0].host.run(f'mkfs.minigfs -n {nodeids} -s {self.SLOTS} /dev/shared')
@@ -93,7 +93,7 @@ class Cluster:
             node.wait_event('state', since, timeout, state='member')
 
     def form(self):
-        """Bring all nodes into one view, without a consumer."""
+        """Join all nodes and wait until they are in one view. Mount nothing."""
         self.prepare()
         self.join()
         self.wait_members(self.nodeids)
@@ -103,7 +103,7 @@ class Cluster:
         since = self.lab.cursor()
         self.parallel(lambda node: node.mount(**parameters), nodeids)
         for node in self.select(nodeids):
-            node.wait_kernel(f'node {node.nodeid} writes slots', since)
+            node.wait_kernel(f'node {node.nodeid} now owns slots', since)
 
     def start(self, **parameters):
         """Form the cluster and have all nodes write to minigfs. Returns self."""
@@ -152,7 +152,7 @@ class Cluster:
         return self.lab.events.find('replays the journal', source='kernel', since=since)
 
     def wait_adoption(self, nodeid, since, timeout=60):
-        return self.lab.wait_for(rf'minigfs: node (\d+) adopts the slots of node {nodeid}\b',
+        return self.lab.wait_for(rf'minigfs: node (\d+) has adopted the slots of node {nodeid}\b',
                                  None, 'kernel', since, timeout)
 
     def wait_recovered(self, nodeid, since, timeout=60):
@@ -190,7 +190,7 @@ class Cluster:
             raise CheckFailed(f'node {nodeid} has committed after its eviction')
 
     def wait_commits(self, *nodeids, count=20):
-        """Wait until each of these nodes has committed more transactions."""
+        """Wait until each of these nodes has committed count more minigfs transactions."""
         self.parallel(lambda node: node.wait_commits(count), nodeids)
 
     # Stopping
@@ -210,7 +210,7 @@ class Cluster:
 
     def verdict(self, at_rest=False):
         """Return the checker's result for the disk log. With at_rest, also check the disk image."""
-        return check.judge_log_file(self.lab.disk.log_path, self.lab.disk.path if at_rest else None)
+        return check.check_log_file(self.lab.disk.log_path, self.lab.disk.path if at_rest else None)
 
     def finish(self, *nodeids):
         """Unmount and leave on all running nodes, and verify that the disk passes the checker."""

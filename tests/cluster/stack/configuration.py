@@ -34,7 +34,7 @@ def create(lab, nodeids=None, setting=None):
     return {path: host.read_bytes(path) for path in (CONF, KEY)}
 
 
-def name_nodes(lab):
+def write_node_names_conf(lab):
     """Write a minimal lab.conf, so that vcsctl shows node names after a "cluster join"."""
     text = '[cluster]\n' + ''.join(
         f'[node {host.nodeid}]\nname = {host.name}\naddress = {host.address}\n'
@@ -67,16 +67,16 @@ def make_fence_device_unreachable(host):
 
 
 def start_unit(host):
-    """Start the command of vcs@lab.service and return its job."""
+    """Run the same command as vcs@lab.service, and return its job."""
     return host.spawn('exec vcsctl cluster up --foreground lab', 'unit')
 
 
 def wait_members(host, members):
-    def reached():
+    def has_expected_members():
         status, text = host.try_run('exec vcsctl node list -j lab')
         return not status and [node['nodeid'] for node in json.loads(text)
                                if node['in_view']] == members
-    host.lab.poll(reached, 90, f'{host.name} to see the members {members}')
+    host.lab.poll(has_expected_members, 90, f'{host.name} to see the members {members}')
 
 
 def wait_output(host, command, text, timeout=60):

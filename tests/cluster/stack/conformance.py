@@ -31,8 +31,8 @@ LEAVE_OVERHEAD = 0.5
 VIEW_FIELDS = 'uuid', 'generation', 'expected_votes', 'quorum'
 MEMBER_FIELDS = 'nodeid', 'incarnation', 'joined_generation', 'votes'
 
-# Patterns for messages of the core. If a message is reworded, test_broken_provider_fails detects
-# that its pattern no longer matches.
+# Patterns for log messages of vcs.ko. If a message is reworded and its pattern is not,
+# test_broken_provider_fails fails.
 ORDER_VIOLATION = r'evicted.*: provider \S+ (delivered|lost) '
 REJECTED_UPCALL = r'vcs: \S+: refused: .* \(-\d+\)'
 NO_QUORUM_REASON = 'no reason given by the provider'
@@ -54,11 +54,11 @@ def must(requirement):
 
 def wait_join_result(node, since, timeout):
     """Wait until the join succeeds or fails, and return the fields of its "state" event."""
-    def is_result(text):
+    def is_join_result(text):
         event = event_matcher('state', {})(text)
         return event and event['state'] in ('member', 'left', 'evicted') and event
 
-    return node.lab.events.wait(is_result, 'the result of the join', node.nodeid, 'monitor',
+    return node.lab.events.wait(is_join_result, 'the result of the join', node.nodeid, 'monitor',
                                 since, timeout).match
 
 
@@ -79,7 +79,7 @@ class CheckedCluster(Cluster):
 
     def join_and_keep_waiting(self, nodeids, seconds, requirement):
         """Start joins, and verify that they stay pending and report what they are waiting for."""
-        def keep_waiting(node):
+        def check_join_stays_pending(node):
             with contextlib.suppress(TimedOut):
                 wait_member(node, since, seconds)
                 require(False, requirement)
@@ -89,7 +89,7 @@ class CheckedCluster(Cluster):
 
         since = self.lab.cursor()
         self.parallel(lambda node: node.join(), nodeids)
-        self.parallel(keep_waiting, nodeids)
+        self.parallel(check_join_stays_pending, nodeids)
 
     def leave(self, *nodeids):
         requirement = f'return from leave() within {LEAVE_SECONDS} s'
@@ -112,7 +112,7 @@ class CheckedCluster(Cluster):
             return super().wait_fenced(nodeid, since, timeout)
 
 
-def watch_core(lab):
+def forbid_provider_violations(lab):
     """Fail the test as soon as the core logs a message order violation or a rejected upcall."""
     for host in lab.hosts.values():
         host.forbid(ORDER_VIOLATION)
@@ -123,7 +123,7 @@ def is_quorate(node):
     return node.sysfs('quorate') == '1'
 
 
-def wait_agreement(cluster, nodeids):
+def wait_for_identical_views(cluster, nodeids):
     """Wait until these nodes are the members, and have identical views."""
     def view(node):
         return ([node.sysfs(name) for name in VIEW_FIELDS],
@@ -154,10 +154,10 @@ def left_cleanly(observer, nodeid, since):
 
 
 def form_cluster(lab):
-    watch_core(lab)
+    forbid_provider_violations(lab)
     cluster = CheckedCluster(lab)
     cluster.form()
-    wait_agreement(cluster, lab.nodeids)
+    wait_for_identical_views(cluster, lab.nodeids)
     return cluster
 
 
@@ -172,12 +172,12 @@ def wait_recovery(members, pattern, since):
             member.wait_recovery(pattern, since)
 
 
-def start_flood(members):
+def start_message_flood(members):
     for member in members.values():
         member.command(f'flood {FLOOD}')
 
 
-def finish_flood(members, since):
+def verify_message_flood(members, since):
     """Verify that every member receives all messages of these members, in the same order."""
     with must('deliver every message to every member'):
         for member, sender in itertools.product(members.values(), members):
@@ -212,7 +212,7 @@ def require_second_incarnation_fails(node):
 
 
 def cluster_forms_with_all_nodes_and_a_new_uuid(lab):
-    watch_core(lab)
+    forbid_provider_violations(lab)
     cluster = CheckedCluster(lab)
     cluster.prepare()
     since = lab.cursor()
@@ -221,11 +221,11 @@ def cluster_forms_with_all_nodes_and_a_new_uuid(lab):
     cluster.join(3)
     with must('admit all nodes that are waiting when the cluster forms'):
         cluster.parallel(lambda node: wait_member(node, since, PATIENCE))
-    wait_agreement(cluster, lab.nodeids)
+    wait_for_identical_views(cluster, lab.nodeids)
     uuid = cluster[1].sysfs('uuid')
     cluster.leave()
     cluster.join()
-    wait_agreement(cluster, lab.nodeids)
+    wait_for_identical_views(cluster, lab.nodeids)
     require(cluster[1].sysfs('uuid') != uuid, 'generate a random UUID whenever a cluster forms')
 
 
@@ -241,8 +241,8 @@ def nodes_have_addresses_and_one_incarnation(lab):
 def messages_have_one_order(lab):
     members = start_group(form_cluster(lab))
     since = lab.cursor()
-    start_flood(members)
-    finish_flood(members, since)
+    start_message_flood(members)
+    verify_message_flood(members, since)
     members[2].command('largest')
     with must('deliver a large message unmodified'):
         for member in members.values():
@@ -254,8 +254,8 @@ def messages_survive_packet_loss(lab):
     since = lab.cursor()
     lab.network.set_loss({(sender, receiver): 0.03 for sender in members for receiver in members
                           if sender != receiver})
-    start_flood(members)
-    finish_flood(members, since)
+    start_message_flood(members)
+    verify_message_flood(members, since)
 
 
 def node_leaves_cleanly_and_unloads_the_module(lab):
@@ -264,11 +264,11 @@ def node_leaves_cleanly_and_unloads_the_module(lab):
         since = lab.cursor()
         others = [node.nodeid for node in cluster if node is not leaver]
         cluster.leave(leaver.nodeid)
-        wait_agreement(cluster, others)
+        wait_for_identical_views(cluster, others)
         require(left_cleanly(cluster[others[0]], leaver.nodeid, since),
                 'report a clean leave with VCS_LEAVE_CLEAN')
         cluster.join(leaver.nodeid)
-        wait_agreement(cluster, lab.nodeids)
+        wait_for_identical_views(cluster, lab.nodeids)
     cluster.leave()
     for node in cluster:
         node.stop_provider()
@@ -280,7 +280,7 @@ def any_node_may_fail_while_messages_are_sent(lab):
     members = start_group(cluster)
     for victim in lab.nodeids:
         since = lab.cursor()
-        start_flood(members)
+        start_message_flood(members)
         failed = members.pop(victim)
         with must('deliver every message to every member'):
             failed.wait_for('^message', since)
@@ -292,7 +292,7 @@ def any_node_may_fail_while_messages_are_sent(lab):
         lab.sleep(0.2)
         lab.hosts[victim].kill()
         lab.network.heal()
-        wait_agreement(cluster, list(members))
+        wait_for_identical_views(cluster, list(members))
         lab.power.set_mode('normal')
         require(not left_cleanly(cluster[min(members)], victim, since),
                 'not report a failure as a clean leave')
@@ -304,11 +304,11 @@ def any_node_may_fail_while_messages_are_sent(lab):
             require(not missing, 'deliver on the remaining members what a failed node has '
                                  f'delivered, but node {nodeid} lacks these messages of the '
                                  f'{len(delivered)} on node {victim}: {sorted(missing)}')
-        finish_flood(members, since)
+        verify_message_flood(members, since)
 
         since = lab.cursor()
         cluster.rejoin(victim, mount=False)
-        wait_agreement(cluster, lab.nodeids)
+        wait_for_identical_views(cluster, lab.nodeids)
         members[victim] = Member(cluster[victim])
         wait_recovery(members, f'joined {victim}', since)
 
@@ -322,7 +322,7 @@ def isolated_node_loses_quorum_and_is_evicted(lab):
     lab.hosts[1].allow('I/O error')
     lab.network.partition([1], [2, 3])
     lab.disk.block(1)
-    wait_agreement(cluster, [2, 3])
+    wait_for_identical_views(cluster, [2, 3])
 
     def is_evicted():
         return members[1].find('^evicted', since)
@@ -342,7 +342,7 @@ def isolated_node_loses_quorum_and_is_evicted(lab):
     lab.disk.unblock(1)
     with must('call vcs_report_evicted() on a node that the others have removed'):
         lab.wait_until(is_evicted, PATIENCE, 'the eviction of node 1')
-    wait_agreement(cluster, [2, 3])
+    wait_for_identical_views(cluster, [2, 3])
 
 
 def node_is_not_admitted_while_its_fence_is_pending(lab):
@@ -363,18 +363,18 @@ def node_is_not_admitted_while_its_fence_is_pending(lab):
     lab.power.set_mode('normal')
     cluster.wait_fenced(3, since)
     cluster.rejoin(3, mount=False)
-    wait_agreement(cluster, lab.nodeids)
+    wait_for_identical_views(cluster, lab.nodeids)
 
 
 def majority_forms_and_fences_the_absent_node(lab):
-    watch_core(lab)
+    forbid_provider_violations(lab)
     cluster = CheckedCluster(lab, wait_for_all=False)
     cluster.prepare(1, 2)
     cluster.join_and_keep_waiting([1], 2 * PATIENCE, 'not form a cluster from a minority')
     cluster.leave(1)
 
     cluster.join(1, 2, timeout=FORMATION_SECONDS)
-    wait_agreement(cluster, [1, 2])
+    wait_for_identical_views(cluster, [1, 2])
     with must('deliver messages, so that the absent node is fenced and a group can start'):
         Member(cluster[1]).wait_for('^start', 0, 2 * PATIENCE)
     require(lab.events.find('off 3 replied ok', source='power'),
@@ -393,10 +393,10 @@ def unknown_option_is_rejected(lab):
 
 
 def gfs2_survives_a_failure(lab):
-    watch_core(lab)
+    forbid_provider_violations(lab)
     with must('meet the requirements in "What GFS2 needs"'):
         fs = Gfs2(CheckedCluster(lab)).start()
-        fs.start_own_writers()
+        fs.start_per_node_writers()
         since = lab.cursor()
         lab.hosts[1].kill()
         fs.cluster.wait_fenced(1, since)

@@ -28,9 +28,10 @@ class CorosyncNode(UserbridgeNode):
         """Do nothing: corosync joins as soon as it starts, so join() starts it."""
 
     def corosync_conf(self):
-        """Return corosync.conf.
+        """Return the text of corosync.conf.
 
-        If the token timeout is 1000 ms, set token_coefficient to 0 to match vcs_cman's timeout.
+        For a 1000 ms token timeout, set token_coefficient to 0, so that corosync detects a failure
+        as fast as vcs_cman.
         """
         return super().corosync_conf().replace('token: 1000\n',
                                                'token: 1000\n    token_coefficient: 0\n')

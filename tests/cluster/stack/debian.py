@@ -77,7 +77,7 @@ def _start_logged(host, command):
 def enter(host, *commands, timeout=300):
     """Run commands, answering yes to every question. Return the output of the last command.
 
-    The commands and their output go to the event log, the source of the manual's sample output.
+    The commands and their output go to the event log. The manual's examples are copied from there.
     """
     for command in commands:
         output = _start_logged(host, command).result(timeout)
@@ -137,20 +137,20 @@ def load_firewall(lab, input_rules, forward_rules=()):
 
 
 def firewall_rules(document, heading):
-    """Return a list of nftables rules for each code block in a section of the manual."""
+    """Return the nftables rules in a section of the manual, as one list per code block."""
     blocks = _guide_section(document, heading).split('.. code-block::')[1:]
     return [re.findall(r'^ +(.+ accept)$', block, re.M) for block in blocks]
 
 
 def readme(heading):
-    """Return a list of commands for each code block in a section of the README."""
+    """Return the commands in a section of README.md, as one list per code block."""
     section = _section('README.md', rf'## {re.escape(heading)}\n', '## ')
     return [[line.strip() for line in block.splitlines()]
             for block in re.findall(r'(?:^    .+\n)+', section, re.M)]
 
 
 def guide(document, heading):
-    """Like readme(), for a file in Documentation."""
+    """Return the commands in a section of a file in Documentation, as one list per code block."""
     # Skip directives such as ".. warning::", which end in two colons but start no literal block.
     blocks = re.split(r'^(?! *\.\. ).*::\n', _guide_section(document, heading), flags=re.M)[1:]
     return [re.findall(r'^\t(.+)$', block, re.M) for block in blocks]

@@ -45,9 +45,9 @@ def disk_device(lab):
 
 
 class Filesystems:
-    """A set of filesystems.
+    """A set of GFS2 filesystems, one per partition.
 
-    numbers lists their numbers. The device of filesystem N is device with N appended.
+    numbers is the range of filesystem numbers. Filesystem N is on the block device f'{device}{N}'.
     """
 
     def __init__(self, cluster, count, journal=8, room=ROOM):
@@ -150,9 +150,9 @@ class Filesystems:
         self.signal_writers(signal.SIGUSR1, *nodeids)
 
     def start_writers(self, *nodeids, lines=1000, pause_ms=500, shared=True):
-        """Start writers on new files, and by default on the shared files too.
+        """Start writers that write new files and, by default, the shared file of each filesystem.
 
-        Wait until they have written their first lines.
+        Wait until they have synced their first lines.
         """
         nodeids = nodeids or self.cluster.nodeids
         first = f'$((({self._rounds * len(self.cluster.nodeids)} + NODEID) * {lines}))'

@@ -93,7 +93,7 @@ class Fio:
         self._job = host.spawn(START.format(preload=preload), 'fio')
 
     def wait(self):
-        """Wait until fio has started, or has completed the most recently released phase."""
+        """Wait until fio has started, or has finished the phase that release() last began."""
         def at_gate():
             return self._job.output.count(b'waiting\n') > self._released
 

@@ -46,8 +46,8 @@ KERNEL_BUGS = {
 }
 
 # The output of fsck.gfs2 for a wrong count of free blocks, a known GFS2 bug. A node that replays a
-# journal adds the failed node's count to the statfs file without locking the file. It later
-# overwrites what other nodes have added meanwhile.
+# journal adds the failed node's count to the statfs file without locking the file. The replaying
+# node later overwrites the counts that other nodes have added meanwhile.
 WRONG_STATFS = re.compile(r'The statfs file is wrong:\n(?:.*\n){,12}?'
                           r'The statfs file was not fixed\.\n?')
 # The output of fsck.gfs2 for an inode that a node had allocated, but not yet written, when it
@@ -76,7 +76,7 @@ def check_loaded_dlm(host):
 
 
 def start_dlmd(cluster, *nodeids):
-    """Start vcs-dlmd on these nodes (default: all), or load vcs_dlm if the lab uses that."""
+    """Start vcs-dlmd on these nodes (default: all). In a kernel_dlm lab, load vcs_dlm instead."""
     (load_vcs_dlm if cluster.lab.needs.kernel_dlm else start_daemon)(cluster, *nodeids)
 
 
@@ -129,19 +129,19 @@ def stall_recovery(node):
     return lab.network.heal
 
 
-def stalled_cause(node):
+def stall_cause_pattern(node):
     """Return a pattern for the wait cause that other nodes report after stall_recovery()."""
     return r'start\b' if node.lab.needs.kernel_dlm else f'stop:{node.nodeid}'
 
 
-def causes_with_ids(output):
+def node_names_to_ids(output):
     """Replace node names with IDs in the wait causes that vcsctl prints: "tcp:node2" -> "tcp:2"."""
     return re.sub(r'(?<=[a-z]):node(\d)', r':\1', output)
 
 
 def wait_reported(node, command, text, timeout=60):
     """Wait until the output of "vcsctl COMMAND" matches a pattern."""
-    node.lab.poll(lambda: re.search(text, causes_with_ids(node.vcsctl(command)[1])), timeout,
+    node.lab.poll(lambda: re.search(text, node_names_to_ids(node.vcsctl(command)[1])), timeout,
                   f'"vcsctl {command}" on {node.host.name} to report /{text}/')
 
 
@@ -153,7 +153,7 @@ def wait_fault_reported(nodes, fault, deadline):
     lab = nodes[0].lab
     for node in nodes:
         lab.poll(lambda node=node: f'waiting for  {fault},' in
-                 causes_with_ids(node.vcsctl('status')[1]),
+                 node_names_to_ids(node.vcsctl('status')[1]),
                  deadline - lab.now(), f'{node.host.name} to report {fault}', max_interval=0.2)
     if lab.now() > deadline:
         raise CheckFailed(f'{fault} was reported {lab.now() - deadline:.1f} s late')
@@ -162,7 +162,8 @@ def wait_fault_reported(nodes, fault, deadline):
     node.host.put(f'/tmp/{node.cluster.name}.conf',
                   f'[cluster]\n[node {node.nodeid}]\naddress = {node.host.address}\n')
     status, report = node.vcsctl(f'check /tmp/{node.cluster.name}.conf')
-    if not status or not re.search(f'^FAIL .* waiting for {fault},', causes_with_ids(report), re.M):
+    if not status or not re.search(f'^FAIL .* waiting for {fault},',
+                                   node_names_to_ids(report), re.M):
         raise CheckFailed(f'"vcsctl check" does not fail on {fault}:\n{report}')
 
 
@@ -190,7 +191,7 @@ def expect_kernel_bugs(host):
 
 
 class Gfs2:
-    """One filesystem for all nodes of a cluster, with writers that can be verified."""
+    """A GFS2 filesystem on a cluster, with writers whose synced data can be verified."""
 
     def __init__(self, cluster, name='gfs', device='/dev/shared', mount_point=MOUNT_POINT,
                  options='noatime'):
@@ -200,7 +201,7 @@ class Gfs2:
         self.device = device
         self.mount_point = mount_point
         self.options = options
-        # {name: (path, cursor at its start)}
+        # {writer name: (file path, event cursor at the writer's start)}
         self.writers = {}
         self._jobs = {nodeid: [] for nodeid in self.lab.nodeids}
         for host in self.lab.hosts.values():
@@ -273,7 +274,7 @@ class Gfs2:
         self._jobs[nodeid].append(job)
         return job
 
-    def start_own_writers(self, *nodeids):
+    def start_per_node_writers(self, *nodeids):
         """Start a writer on each of these nodes for its file "ownN", and wait until it writes."""
         nodeids, since = nodeids or self.cluster.nodeids, self.lab.cursor()
         for nodeid in nodeids:
@@ -281,7 +282,7 @@ class Gfs2:
         for nodeid in nodeids:
             self.wait_writes(f'own{nodeid}', since=since)
 
-    def start_successor(self, nodeid, file):
+    def start_takeover_writer(self, nodeid, file):
         """Start a job that appends 20 synced lines to a file that a failed node was writing."""
         return self.start_writer(nodeid, f'successor{len(self.writers)}', file, count=20)
 
@@ -313,8 +314,8 @@ class Gfs2:
                  self.lab.now()]
         return max(after - before for before, after in zip(times, times[1:]))
 
-    def leave_entry_in_journal(self, nodeid):
-        """Sync a new file, whose directory entry is then only in the node's journal."""
+    def create_file_only_in_journal(self, nodeid):
+        """Create and sync a file, so that its directory entry is only in this node's journal."""
         self.lab.hosts[nodeid].run(f'mkdir {self.mount_point}/of{nodeid}')
         self.start_writer(nodeid, f'last{nodeid}', f'of{nodeid}/last', count=1).result()
 
@@ -375,7 +376,7 @@ class Gfs2:
             raise CheckFailed(f'fsck.gfs2: exit status {status}:\n{output}')
 
 
-def halve_disk(lab, *nodeids):
+def split_disk_in_two(lab, *nodeids):
     """Split the disk into two partitions on these hosts (default: all). Return both devices."""
     outputs = lab.run_on_all(f'partition /dev/shared 2 {lab.disk.size // 2 >> 20} && '
                              'readlink -f /dev/shared', nodeids or lab.nodeids)
@@ -385,7 +386,7 @@ def halve_disk(lab, *nodeids):
 
 def make_two_filesystems(cluster):
     """Return a new, unmounted filesystem for each half of the disk."""
-    first, second = halve_disk(cluster.lab)
+    first, second = split_disk_in_two(cluster.lab)
     filesystems = Gfs2(cluster, device=first), Gfs2(cluster, 'other', second, '/mnt/other')
     for filesystem in filesystems:
         filesystem.mkfs(4, '-r 32')

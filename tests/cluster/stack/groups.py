@@ -3,7 +3,7 @@
 
 
 class Member:
-    """A running "member" program. previous is the group's state before it joined."""
+    """A running "member" program. previous lists the group's members from before it joined."""
 
     def __init__(self, node, group='g'):
         self.node = node

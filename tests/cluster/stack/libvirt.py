@@ -46,7 +46,7 @@ auth_unix_rw = "none"
     'etc/group': 'root:x:0:\nlibvirt-qemu:x:9:\n',
 }
 
-# One line of a guest's output, and the lab time at which it was read.
+# One line of a guest's output (see counter.S), and the lab time at which it was read.
 Count = collections.namedtuple('Count', 'host run count ticks twice time')
 
 
@@ -94,7 +94,7 @@ class Hypervisors:
     # Hosts
 
     def join(self, *nodeids):
-        """Boot if necessary, and wait until these hosts accept guests."""
+        """Boot these hosts if necessary, join and mount, and wait until they accept guests."""
         self.filesystems.join(*nodeids)
         self.filesystems.mount(*nodeids)
         self.lab.run_on_all('''set -e
@@ -182,32 +182,37 @@ class Hypervisors:
                       f'"{text}" from "{command}" on node {nodeid}')
 
     def wait_state(self, name, state, note=''):
-        """Wait until all running hosts list the guest alike, in this state. Return the entry."""
-        def agreed_entry():
+        """Wait until all running hosts report this state for the guest, with identical details.
+
+        note is a pattern for the guest's status message. Return the guest's entry in "vcsctl guest
+        list".
+        """
+        def entry_if_all_hosts_agree():
             first, *others = (self.guests(host.nodeid).get(name, {})
                               for host in self.lab.running_hosts())
             return (first.get('state') == state and re.search(note, first['message']) and
                     all(other == first for other in others) and first)
-        return self.lab.poll(agreed_entry, TIMEOUT, f'{name} to be {state} ({note})')
+        return self.lab.poll(entry_if_all_hosts_agree, TIMEOUT, f'{name} to be {state} ({note})')
 
     def wait_count(self, name, nodeids=None, run=None, count=1):
         """Wait for a guest's next (or count-th) output line and return it.
 
         If given, nodeids and run restrict the lines to these hosts and to this boot of the guest.
         """
-        def matching():
-            self._read_counts()
+        def find_matching_lines():
+            self._read_guest_output()
             return [line for line in self.counts[name][since:] if run in (None, line.run) and
                     (not nodeids or line.host in nodeids)][count - 1:]
 
-        self._read_counts()
+        self._read_guest_output()
         since = len(self.counts[name])
-        return self.lab.poll(matching, TIMEOUT, f'{name} to count on {nodeids or "any node"}',
+        return self.lab.poll(find_matching_lines, TIMEOUT,
+                             f'{name} to count on {nodeids or "any node"}',
                              max_interval=0.02)[0]
 
     # Verification
 
-    def _read_counts(self):
+    def _read_guest_output(self):
         for path in sorted(self.lab.directory.glob('serial*/*')):
             text, newline, _ = path.read_bytes()[self._offsets[path]:].rpartition(b'\n')
             self._offsets[path] += len(text + newline)
@@ -221,7 +226,7 @@ class Hypervisors:
 
         Return the number of writes.
         """
-        self._read_counts()
+        self._read_guest_output()
         for name, counts in self.counts.items():
             counts = sorted(counts, key=lambda line: line.count)
             for before, line in zip(counts, counts[1:]):

@@ -8,8 +8,8 @@ link number, and repairs the link at the end of the block.
 import contextlib
 import itertools
 
-# Put each address on a bridge, as on a hypervisor. This also lets a test simulate a loss of
-# carrier: the emulated network cards cannot lose theirs, but a bridge does when its only port is
+# Put each address on a bridge, as on a hypervisor. The bridge also lets a test simulate a loss of
+# carrier. An emulated network card cannot lose its carrier, but a bridge does when its only port is
 # down.
 ADD_BRIDGE = """
 set -e
@@ -27,7 +27,7 @@ def add_bridges(lab):
             host.run(ADD_BRIDGE.format(link=link, address=address))
 
 
-def pairs_of(lab, nodeid):
+def pairs_with_node(lab, nodeid):
     return [pair for pair in itertools.permutations(lab.nodeids, 2) if nodeid in pair]
 
 
@@ -39,16 +39,17 @@ def lose_frames(lab, pairs, link, share=1):
 
 
 def silent(lab, nodeid, link):
-    return lose_frames(lab, pairs_of(lab, nodeid), link)
+    return lose_frames(lab, pairs_with_node(lab, nodeid), link)
 
 
 def one_way(lab, nodeid, link):
     end = lab.rng.randrange(2)
-    return lose_frames(lab, [pair for pair in pairs_of(lab, nodeid) if pair[end] == nodeid], link)
+    return lose_frames(lab, [pair for pair in pairs_with_node(lab, nodeid) if pair[end] == nodeid],
+                       link)
 
 
 def packet_loss(lab, nodeid, link):
-    return lose_frames(lab, pairs_of(lab, nodeid), link, 0.25)
+    return lose_frames(lab, pairs_with_node(lab, nodeid), link, 0.25)
 
 
 def whole_switch(lab, _nodeid, link):

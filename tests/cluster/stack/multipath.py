@@ -57,7 +57,7 @@ START_UDEV = '''set -e
 NO_BLKID_RULE = 'ENV{UDEV_DISABLE_PERSISTENT_STORAGE_BLKID_FLAG}="1"\n'
 
 
-def _find(root, name):
+def _find_packaged_file(root, name):
     """Find a file in root or, for Debian 13 with its merged /usr, in root/usr."""
     return next(path for path in (root / name, root / 'usr' / name) if path.exists())
 
@@ -65,16 +65,16 @@ def _find(root, name):
 def add_software(archive):
     root = initramfs.package_root('multipath')
     initramfs.packaged_programs('multipath', 'multipathd', 'multipath', 'dmsetup')(archive)
-    archive.add_program(_find(root, 'bin/udevadm'), 'usr/sbin/systemd-udevd', root)
+    archive.add_program(_find_packaged_file(root, 'bin/udevadm'), 'usr/sbin/systemd-udevd', root)
     archive.add_link('usr/sbin/udevadm', 'systemd-udevd')
     for name in 'udev/scsi_id', 'multipath/libchecktur.so', 'multipath/libprioconst.so':
-        archive.add_program(_find(root, f'lib/{name}'), f'usr/lib/{name}', root)
+        archive.add_program(_find_packaged_file(root, f'lib/{name}'), f'usr/lib/{name}', root)
     # glibc loads libgcc_s at run time when multipathd cancels a thread.
     archive.copy('usr/lib/x86_64-linux-gnu/libgcc_s.so.1',
                  '/usr/lib/x86_64-linux-gnu/libgcc_s.so.1')
     for name in DEBIAN_RULES:
         path = f'lib/udev/rules.d/{name}.rules'
-        archive.copy(path, _find(root, path))
+        archive.copy(path, _find_packaged_file(root, path))
     archive.add_file('lib/udev/rules.d/10-lab.rules', NO_BLKID_RULE)
     archive.add_directory('etc/multipath')
     rules = (support.TOP / 'packaging/udev/61-vcs-reserve.rules.in').read_text()
@@ -106,7 +106,7 @@ def start(san, nodeids):
 
 
 def wait_added(san, nodeids, count):
-    """Wait until multipathd has added count paths on each node. This starts no process."""
+    """Wait until multipathd has added count paths on each node. Polls sysfs, without a process."""
     def count_added_paths(host):
         job = host.agent.submit('get', '/sys/block/sd*/holders/*/dev')
         return 0 if job.wait() else len(job.text().split())

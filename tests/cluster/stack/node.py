@@ -36,7 +36,7 @@ class Node:
 
     PROVIDER = None
     MODULE = None
-    # For lab.Needs.software.
+    # What this provider adds to the hosts' initramfs; see lab.Needs.software.
     SOFTWARE = ()
 
     def __init__(self, cluster, nodeid):
@@ -135,7 +135,7 @@ class Node:
         return self.host.read(f'/sys/cluster/{self.cluster.name}/{name}').strip()
 
     def wait_event(self, name, since, timeout=30, **fields):
-        """Wait for a monitor event with these fields. The result's match holds all its fields."""
+        """Wait for a monitor event with these fields. Return it, with all its fields in .match."""
         return self.lab.events.wait(event_matcher(name, fields), f'the event {name} {fields}',
                                     self.nodeid, 'monitor', since, timeout)
 
@@ -173,7 +173,7 @@ class Node:
 
     def wait_own_slots(self, timeout=60):
         first = self.cluster.nodeids.index(self.nodeid) * self.cluster.SLOTS
-        self.wait_kernel(f'node {self.nodeid} writes slots {first} to', timeout=timeout)
+        self.wait_kernel(f'node {self.nodeid} now owns slots {first} to', timeout=timeout)
 
     def wait_commits(self, count, timeout=60):
         """Wait until the node has committed count more transactions."""
@@ -181,8 +181,8 @@ class Node:
         self.lab.poll(lambda: self.counter('committed') >= goal, timeout,
                       f'{count} commits on {self.host.name}')
 
-    def wait_unapplied(self, count, timeout=60):
-        """Wait until the node's journal holds at least count transactions that are not applied."""
+    def wait_unapplied_transactions(self, count, timeout=60):
+        """Wait until count transactions are in the node's journal but not yet in the slot table."""
         self.host.run(f'cd {MINIGFS_STATE}; '
                       'until read -r committed <committed; read -r applied <applied; '
                       f'[ $((committed - applied)) -ge {count} ]; do usleep 5000; done', timeout)

@@ -43,8 +43,8 @@ CONNECT = f'''set -e
     until [ -b {DEVICE} ]; do usleep 20000; done'''
 ROUND_ROBIN = 'echo round-robin >/sys/block/nvme0n1/device/iopolicy'
 WRITE = f'dd if=/dev/zero of={DEVICE} bs=4k seek={san.DISK_MIB * 256 - 1} count=1 oflag=direct'
-# The expected unfence state. It is degraded because nvmet loses its keys with the power.
-READY = '^degraded: key .* through 1 path; but nvme0n1: a power loss erases its keys'
+# The expected unfence state. It is "degraded" because nvmet loses its keys in a power failure.
+READY = '^degraded: key .* through 1 path; but nvme0n1: the disk loses its keys on power loss'
 
 
 def connect(host, host_id):
@@ -101,7 +101,7 @@ class NvmeFilesystem(Filesystems):
         gfs2.start_dlmd(self.cluster, nodeid)
 
     def scribble(self, nodeid):
-        """Write to the last block, without any lock."""
+        """Start a job that keeps writing to the disk's last block without taking any lock."""
         self.lab.hosts[nodeid].start(f'exec scribble {DEVICE}')
 
     def set_exported(self, path, exported):

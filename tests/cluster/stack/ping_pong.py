@@ -24,25 +24,25 @@ def measure_lock_rate(cluster, read_write):
     cluster[1].host.run(f'exec touch {path}')
     jobs = [node.host.start(f'exec ping_pong {options} {path} {nodes + 1}') for node in cluster]
 
-    def reported(pattern):
+    def parse_output_values(pattern):
         return [list(map(int, re.findall(pattern, job.output.decode()))) for job in jobs]
 
     def wait(condition, what):
         lab.wait_until(condition, 60, lambda: f'ping_pong {what}: {[job.text() for job in jobs]}')
 
-    wait(lambda: all(reported(RATE)), 'to run on all nodes')
+    wait(lambda: all(parse_output_values(RATE)), 'to run on all nodes')
     if read_write:
-        wait(lambda: all(values[-1:] == [nodes] for values in reported(INCREMENT)),
+        wait(lambda: all(values[-1:] == [nodes] for values in parse_output_values(INCREMENT)),
              f'to report a data increment of {nodes}')
-    increments = reported(INCREMENT)
+    increments = parse_output_values(INCREMENT)
     # Skip the next rate as well: its one-second interval may have begun before all nodes took part.
-    skipped = max(map(len, reported(RATE))) + 1
-    wait(lambda: min(map(len, reported(RATE))) >= skipped + SAMPLES,
+    skipped = max(map(len, parse_output_values(RATE))) + 1
+    wait(lambda: min(map(len, parse_output_values(RATE))) >= skipped + SAMPLES,
          'to report its rate')
-    if reported(INCREMENT) != increments or any('failed' in job.text() for job in jobs):
+    if parse_output_values(INCREMENT) != increments or any('failed' in job.text() for job in jobs):
         raise CheckFailed(f'ping_pong found incoherent data, or a call failed: '
                           f'{[job.text() for job in jobs]}')
-    rate = sum(statistics.mean(rates[skipped:]) for rates in reported(RATE))
+    rate = sum(statistics.mean(rates[skipped:]) for rates in parse_output_values(RATE))
     for job in jobs:
         job.kill()
     for job in jobs:

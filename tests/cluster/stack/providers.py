@@ -82,7 +82,8 @@ class UserbridgeNode(Node):
     MODULE = 'vcs_userbridge'
     SOFTWARE = (COROSYNC, initramfs.project_programs('vcs-corosyncd'))
     GRACE_SECONDS = 10
-    # Token timeouts. With corosync's default of 3000 ms, a node failure takes eight seconds.
+    # Token timeouts. With corosync's default of 3000 ms, detecting a node failure takes eight
+    # seconds.
     TOKEN_MS = {'test': 1000, 'default': None, 'slow': 5000}
 
     def __init__(self, cluster, nodeid):
@@ -149,9 +150,9 @@ class UserbridgeNode(Node):
 
 
 class ExternalNode(Node):
-    """A provider from outside the source tree, which joins by "vcsctl cluster up".
+    """A node with an out-of-tree membership provider. It joins with "vcsctl cluster up".
 
-    SOURCE is the directory with its Kbuild. OPTIONS are added to those of each test.
+    SOURCE is the directory with the provider's Kbuild file. OPTIONS are extra join options.
     """
 
     SOURCE = None

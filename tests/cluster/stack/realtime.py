@@ -14,9 +14,10 @@ WITH_PATH = 'PATH=$PATH:/usr/local/bin; exec'
 
 
 def apply_load(lab, victim, peer, path, load, seconds):
-    """Occupy all CPUs of the victim while it shares a file with a peer.
+    """Occupy all CPUs of the victim host while it shares a file with a peer.
 
-    Their POSIX locks keep the victim's vcs-dlmd busy. Returns one of OUTCOMES.
+    Both hosts take POSIX locks on the file, which keeps the victim's vcs-dlmd busy. Returns one of
+    OUTCOMES.
     """
     def daemons():
         """Return the daemons' PIDs.
@@ -32,7 +33,7 @@ def apply_load(lab, victim, peer, path, load, seconds):
         for host in writers:
             lab.wait_for('^synced ', host.nodeid, 'load writer', since, timeout=120, count=2)
 
-    def is_lost():
+    def victim_has_failed():
         return victim.state != 'up' or lab.events.find('member-failed', None, 'kernel', since)
 
     since, before = lab.cursor(), daemons()
@@ -44,7 +45,7 @@ def apply_load(lab, victim, peer, path, load, seconds):
     hog = victim.start(f'{WITH_PATH} hog {LOADS[load]} {seconds}')
     lab.wait_until(lambda: not hog.running, seconds + 120, 'the end of the load')
     lab.sleep(SETTLE_SECONDS)
-    if is_lost():
+    if victim_has_failed():
         return 'evicted'
     assert float(hog.result()) >= seconds
     if daemons() != before:
@@ -53,4 +54,4 @@ def apply_load(lab, victim, peer, path, load, seconds):
     for writer in writers.values():
         writer.kill()
         writer.wait()
-    return 'evicted' if is_lost() else 'stays'
+    return 'evicted' if victim_has_failed() else 'stays'

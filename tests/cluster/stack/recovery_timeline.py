@@ -4,8 +4,8 @@
 On each filesystem, the last node writes to one file per survivor, and is then killed. At that
 moment, each survivor starts to write a line to its own file on each filesystem.
 
-The survivors do not share a file: GFS2 lets a node keep a lock for up to 0.2 s,
-so fifteen nodes would need three seconds even without a failure.
+The survivors do not share a file. GFS2 lets a node keep a contended lock for up to 0.2 s, so
+passing one lock among fifteen nodes would take three seconds even without a failure.
 """
 
 import re
@@ -16,8 +16,8 @@ from .cluster import Cluster
 
 DLM_RECOVERED = r'dlm: (\w+): dlm_recover \d+ generation \d+ done'
 JOURNAL_REPLAYED = r'fsid=\w+:(\w+)\.\d+: jid=\d+: Journal replayed'
-# For each step: its name, what it waits for, and a pattern for its cluster log code or kernel
-# message. The pattern's group captures the filesystem's name.
+# For each recovery step: its name, what it waits for, and a pattern for its cluster log code or
+# kernel message. The pattern's group captures the filesystem's name.
 STEPS = (
     ('suspected', 'missed heartbeats', r'^suspect()$'),
     ('new view', 'agreement of all survivors', r'^view()$'),
@@ -35,7 +35,7 @@ def needs(nodes, count, journal):
     return {**filesystems.needs(count, nodes, journal), 'memory': 200 + count * (2 + journal // 8)}
 
 
-def _spread(times):
+def _first_median_last(times):
     return {'first': min(times), 'median': statistics.median(times), 'last': max(times)}
 
 
@@ -50,10 +50,10 @@ def _step_times(survivors, since, failure):
             for name, _, pattern in STEPS:
                 if match := re.search(pattern, text):
                     times[name].setdefault((node.nodeid, match[1]), time - failure)
-    return {name: _spread(found.values()) for name, found in times.items()}
+    return {name: _first_median_last(found.values()) for name, found in times.items()}
 
 
-def head_lookups(survivors, since):
+def summarize_journal_head_lookups(survivors, since):
     """Return statistics of the survivors' journal head lookups.
 
     "search" is the time during which at least one lookup was running. "searched by one" is the
@@ -95,12 +95,13 @@ def measure(lab, count, journal):
     return {'nodes': len(cluster.nodeids), 'filesystems': count, 'journal': journal,
             'virtual': lab.mode == 'virtual', 'first survivor': first,
             'all survivors': max(synced.values()), 'processor': cpu / len(nodes),
-            **head_lookups(nodes, since),
-            'steps': _step_times(nodes, since, failure) | {SYNCED[0]: _spread(synced.values())}}
+            **summarize_journal_head_lookups(nodes, since),
+            'steps': _step_times(nodes, since, failure) |
+                     {SYNCED[0]: _first_median_last(synced.values())}}
 
 
 def steps(result):
-    """Return (name, what it waits for, times) for each step."""
+    """Return (name, what the step waits for, times) for each step of a measure() result."""
     return [(name, cause, result['steps'][name]) for name, cause, *_ in (*STEPS, SYNCED)]
 
 

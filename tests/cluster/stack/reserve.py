@@ -17,7 +17,7 @@ from .filesystems import Filesystems
 
 # The watchdog timeout, in seconds.
 WATCHDOG = 7
-# The watchdog resets a hung host within this time.
+# The watchdog resets a hung host within this many seconds.
 RESET = 8.5
 OFF_AFTER_FENCE = 10
 WRITES_AFTER_VIEW = 1
@@ -30,13 +30,13 @@ UNFENCE_DETAIL = f'{METHOD}/unfence_detail'
 DAEMONS = initramfs.project_programs('vcs-pathd', 'vcs-watchdogd')
 
 
-def add_preload(archive):
+def add_watchdog_preload(archive):
     archive.copy(PRELOAD, process.BUILD / 'hardware_watchdog.so')
 
 
-# For the lab marker. "vcsctl cluster up" configures only cman.
+# Arguments for the lab marker. These tests use "vcsctl cluster up", which supports only cman.
 NEEDS = {**san.needs(disks=2), 'providers': ['cman'], 'portable': False, 'dlm': True,
-         'software': (san.INITIATOR, multipath.add_software, DAEMONS, add_preload)}
+         'software': (san.INITIATOR, multipath.add_software, DAEMONS, add_watchdog_preload)}
 
 
 def start_watchdogd(host, watchdog=True):
@@ -80,16 +80,16 @@ def wait_unfence(hosts, pattern, timeout=30):
             raise CheckFailed(f'{host.name} reports "{status(host)}", not /{pattern}/') from error
 
 
-def fenced_entry(nodeid):
+def storage_fenced_log_pattern(nodeid):
     return f'fence-complete {nodeid} storage-fenced'
 
 
-def off_entry(nodeid):
+def powered_off_log_pattern(nodeid):
     return f'fence-complete {nodeid} fenced'
 
 
 class ReserveCluster(Filesystems):
-    """A cluster on a SAN, with one filesystem on each of the first disks.
+    """A cluster on a SAN, with a GFS2 filesystem on each of the first `filesystems` disks.
 
     The filesystems leave the last MiB of each disk free, for scribble(). pathd and watchdogd map
     node IDs to the jobs of those daemons.
@@ -108,7 +108,7 @@ class ReserveCluster(Filesystems):
     # Starting
 
     def connect(self, *nodeids, paths=san.PATHS, watchdog=True, trust_lio=True, initiator=''):
-        """Boot if necessary, log in, and write the default configuration."""
+        """Boot these nodes if necessary, log in to the target, and write the default lab.conf."""
         nodeids = nodeids or self.nodeids
         self.boot(*nodeids)
         self.san.connect(*nodeids, paths=paths, initiator=initiator)
@@ -167,7 +167,7 @@ class ReserveCluster(Filesystems):
         self.start_writers(*nodeids, lines=2000)
 
     def scribble(self, nodeid):
-        """Write to the free end of the disks, without any lock."""
+        """Start a job that keeps writing to the last block of each disk without taking any lock."""
         devices = ' '.join(f'{self.device}{number}' for number in self.san.disks)
         self.lab.hosts[nodeid].start(f'exec scribble {devices}')
 
@@ -209,19 +209,19 @@ class ReserveCluster(Filesystems):
             f'expected one preemption per disk, found them at the times {preemptions}'
         survivor = next(node.nodeid for node in self.cluster
                         if node.nodeid != victim and node.host.state == 'up')
-        fenced = self.log_time(survivor, fenced_entry(victim), start)
+        fenced = self.log_time(survivor, storage_fenced_log_pattern(victim), start)
         assert fenced and fenced >= max(preemptions), \
             f'declared fenced at time {fenced}, but preempted at the times {preemptions}'
         late = self.san.writes(victim, max(preemptions))
         assert not late, f'{len(late)} writes of node {victim} reached a disk after its fence'
         return fenced
 
-    def check_off(self, survivor, victim, start):
+    def check_declared_off(self, survivor, victim, start):
         """Like check_fenced(); also verify that the victim is declared off when its lease expires.
 
         Returns the times at which the victim was declared storage-fenced and off.
         """
-        off = self.wait_logged(survivor, off_entry(victim), start)
+        off = self.wait_logged(survivor, powered_off_log_pattern(victim), start)
         fenced = self.check_fenced(victim, start)
         assert RESET < off - fenced <= OFF_AFTER_FENCE, \
             f'node {victim} was declared off {off - fenced:.2f} s after its storage fence'

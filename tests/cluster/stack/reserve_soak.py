@@ -18,13 +18,13 @@ from .san import CLUSTER_NETWORK, DISK_MIB, PATHS
 
 BATCH = 20
 NODEIDS = 1, 2, 3
-# A writer is stalled if it has synced no line for five seconds plus its normal pause.
+# A writer is stalled if it has synced no line for this long: five seconds plus its normal pause.
 STALL = 5.5
 # An iSCSI session survives if the target is unresponsive for less than this time.
 SESSION_TIMEOUT = 9
-# The time until a path works again after a longer outage. iscsid may have to wait for a login to
-# time out (15 s) and then pause before it retries (3 s). multipathd detects the path at its next
-# check (5 s).
+# The time until a path works again after an outage that exceeds SESSION_TIMEOUT. iscsid may have to
+# wait for a login to time out (15 s) and then pause before it retries (3 s). multipathd detects the
+# path at its next check (5 s).
 PATH_RETURN = 23
 
 
@@ -99,7 +99,7 @@ def portal_lost(soak, plan):
 def lun_unmapped(soak, plan):
     """Unmap a LUN on one portal, with the writers of the healthy nodes paused.
 
-    LIO would fail a write that is in flight at that instant; see "Limits" in reservations.rst.
+    Without the pause, LIO would fail a write in flight; see "Limits" in reservations.rst.
     """
     healthy = [nodeid for nodeid in NODEIDS if nodeid != plan.victim]
     soak.cluster.signal_writers(signal.SIGSTOP, *healthy)
@@ -157,18 +157,18 @@ PORT_FAULTS = *SCSI_PORT_FAULTS, port_disabled, port_inaccessible
 ARRAY_FAULTS = array_stalls, array_unreachable
 STORAGE_FAULTS = {
     'lio': SCSI_PATH_FAULTS + SCSI_PORT_FAULTS + ARRAY_FAULTS,
-    # Omit lun_unmapped: both portals form one target port, so it would erase all keys.
+    # Omit lun_unmapped: both portals form one target port, so the unmap would erase all keys.
     'lio-one-group': (*SCSI_PATH_FAULTS, portal_lost, *ARRAY_FAULTS),
     'nvmet': (path_silent, controller_reset, portal_lost, port_disabled, port_inaccessible,
               *ARRAY_FAULTS),
 }
 # Ranges of fault durations, chosen to fall on both sides of each threshold: the age up to which a
-# lease is fresh, the length of a lease, the iSCSI timeouts, and the time after which a node without
+# lease is fresh, the lease period, the iSCSI timeouts, and the time after which a node without
 # disks is fenced.
 DURATIONS = (0.1, 1.5), (1.5, 7), (7, 18), (18, 35)
 DURATION_WEIGHTS = 4, 4, 3, 1
-# The minimum time for which a LUN stays unmapped. If a path loses its key and returns between two
-# probes, a write fails; see "Limits" in reservations.rst.
+# The minimum time for which a LUN stays unmapped. A shorter unmap could erase a path's key between
+# two probes, unnoticed, and a write would then fail; see "Limits" in reservations.rst.
 MIN_UNMAPPED = 1.5
 
 
@@ -188,7 +188,7 @@ def disk_loss(soak, victim):
 
 
 def hang(soak, victim):
-    """Hang the host, then reset it as a hardware watchdog would; softdog hangs with the host."""
+    """Hang the host, and then reset it as a hardware watchdog would. softdog would hang too."""
     soak.lab.hosts[victim].pause()
     soak.lab.sleep(WATCHDOG)
     soak.lab.hosts[victim].kill()
@@ -233,7 +233,7 @@ def plan_batch(rng, faults):
 class StallObserver:
     """Checks in the background that "vcsctl status" names a cause for each stalled writer.
 
-    This is the rule of test_stalls.py. causes counts how often each cause was reported. unexplained
+    test_stalls.py checks the same. causes counts how often each cause was reported. unexplained
     describes each stall for which no cause was reported.
     """
 
@@ -243,7 +243,7 @@ class StallObserver:
         self.unexplained = []
         # {node ID: {filesystem: time of the last synced line}}
         self._last_lines = {nodeid: {} for nodeid in NODEIDS}
-        lab.events.listeners.append(self._note_event)
+        lab.events.listeners.append(self._track_writer_event)
         for nodeid in NODEIDS:
             lab.loop.spawn(lambda nodeid=nodeid: self._watch_for_stalls(nodeid))
 
@@ -251,7 +251,7 @@ class StallObserver:
         """Stop tracking a node's writers, because they have exited or cannot run."""
         self._last_lines[nodeid].clear()
 
-    def _note_event(self, event):
+    def _track_writer_event(self, event):
         if event.source == 'writers' and event.text.startswith('synced '):
             self._last_lines[event.nodeid][event.text.split()[1]] = event.time
         elif event.nodeid in NODEIDS and event.source in ('writers', 'lab'):
@@ -288,10 +288,10 @@ class StallObserver:
 
 
 class Soak:
-    """Three nodes that write to a cluster's filesystems. The lab fails the test if one reboots.
+    """The base class of a soak test in which three nodes write. An unplanned reboot fails the test.
 
-    A subclass implements _scribble_until(), _check_failure() and _wait_for_all_paths() for its
-    target.
+    A subclass implements _scribble_until(), _check_failure() and _wait_for_all_paths() for its kind
+    of storage target.
     """
 
     def __init__(self, lab, cluster, target):
@@ -307,7 +307,8 @@ class Soak:
     def _mount_and_write(self, *nodeids):
         """Mount the filesystems and start writers.
 
-        The writers already contend for the directory's lock. A shared file would double their cost.
+        Omit the shared file: it would double the CPU time, and the directory lock is contended
+        anyway.
         """
         self.cluster.mount(*nodeids)
         self.cluster.start_writers(*nodeids, lines=10000, shared=False)
@@ -326,14 +327,14 @@ class Soak:
         self.disconnect(nodeid)
 
     def run_on_node(self, nodeid, command):
-        """Run a command on a node. Do not wait for it on the victim, which may fail at any time."""
+        """Run a command on a node. On the victim, which may fail at any time, only start it."""
         host = self.lab.hosts[nodeid]
         if nodeid != self.victim:
             host.run(command)
         elif host.state == 'up':
             host.start(command)
 
-    # A round
+    # Running a round
 
     def _inject_fault(self, plan, begin):
         self.lab.sleep(begin - self.lab.now())
@@ -395,7 +396,7 @@ class Soak:
 
 
 class IscsiSoak(Soak):
-    """Two filesystems on LIO, whose log has the times of all writes and preemptions."""
+    """A soak test with two filesystems on LIO, which logs the time of each write and preemption."""
 
     def __init__(self, lab, kind):
         cluster = ReserveCluster(lab, filesystems=2, target=kind)
@@ -422,7 +423,7 @@ class IscsiSoak(Soak):
         """
         cluster, victim = self.cluster, plan.victim
         survivors = [nodeid for nodeid in NODEIDS if nodeid != victim]
-        fenced, off = cluster.check_off(survivors[0], victim, start)
+        fenced, off = cluster.check_declared_off(survivors[0], victim, start)
         assert self.san.writes(victim, start - 1), 'the target logged no write of the victim'
         assert self.lab.hosts[victim].exit_time < off or plan.failure is long_pause
         view = cluster.log_time(survivors[0], f'member-failed {victim}', start)
@@ -454,7 +455,7 @@ class IscsiSoak(Soak):
 
 
 class NvmeSoak(Soak):
-    """One filesystem on nvmet. In real time, only the order of events can be checked.
+    """A soak test with one filesystem on nvmet. It runs in real time, so checks only event order.
 
     nvmet logs no writes, but the lab's disk server behind it does. Only a failing node writes to
     the last block, and the server's log gets a mark as soon as a survivor reports the fence.
@@ -479,7 +480,7 @@ class NvmeSoak(Soak):
         self._log_position += sum(nbdlog.HEADER.size + len(record.data) for record in records)
         return records
 
-    def _scribble_seqs(self, records):
+    def _last_block_write_seqs(self, records):
         return [record.seq for record in records
                 if (record.type, record.offset) == (nbdlog.WRITE, self.LAST_BLOCK)]
 
@@ -489,7 +490,7 @@ class NvmeSoak(Soak):
         self._read_new_records()
         if plan.failure:
             self.cluster.scribble(plan.victim)
-            self.lab.poll(lambda: self._scribble_seqs(self._read_new_records()), 60,
+            self.lab.poll(lambda: self._last_block_write_seqs(self._read_new_records()), 60,
                           'a write of the victim')
         super().play_round(plan)
 
@@ -502,7 +503,7 @@ class NvmeSoak(Soak):
         assert lab.hosts[victim].exit_time < off.time or plan.failure is long_pause
         records = self._read_new_records()
         fence = next(record.seq for record in records if record.text == f'fenced {victim}')
-        writes = self._scribble_seqs(records)
+        writes = self._last_block_write_seqs(records)
         assert max(writes, default=0) < fence, f'node {victim} wrote to the disk after its fence'
         print(f'    {len(writes)} writes before the fence, none after it')
 

@@ -70,14 +70,15 @@ LOG_IN = '''set -e
     iscsiadm $portal -o new
     iscsiadm $portal --login
     until count; [ $devices = $goal ]; do usleep 15000; done'''
-# Change to the sysfs directory of a path's session, whose number changes with each login.
+# Change to the sysfs directory of a path's iSCSI session. Look it up, since each login renumbers
+# it.
 ENTER_SESSION = '''set -e
     file=$(grep -l '^10.{network}' /sys/class/iscsi_connection/*/persistent_address)
     cd -P ${{file%/*}}/device/..'''
 ALUA_GROUP = f'{FIRST_DISK}/alua/separate'
 ALUA_STATES = {'active': 0, 'standby': 2, 'unavailable': 3}
-# The portal group of each path. LIO shares one write permission among all sessions that a host has
-# in a portal group. By default, targetcli puts all portals into one group.
+# The portal group of each path. If one of a host's sessions in a portal group is registered, LIO
+# lets all of them write. By default, targetcli puts all portals into one group.
 PORTAL_GROUPS = {
     'lio': {78: 78, 79: 79},
     'lio-one-group': {78: 78, 79: 78},
@@ -133,9 +134,9 @@ class San:
     # Initiators
 
     def connect(self, *nodeids, paths=None, initiator=''):
-        """Log in after a boot. /dev/shared becomes the first disk's first path.
+        """Log these nodes in to the target. /dev/shared becomes a path to the first disk.
 
-        initiator is the node whose initiator name these hosts use, if not their own.
+        If initiator is a node ID, the nodes use that node's initiator name instead of their own.
         """
         nodeids = nodeids or self.nodeids
         self.lab.run_on_all(f'{ADD_ADDRESSES}\nln -sf sda /dev/shared\n'
@@ -168,7 +169,7 @@ class San:
     # The target
 
     def hold(self, nodeid):
-        """Make the target delay this node's writes, instead of any other node's. 0 ends this."""
+        """Make the target delay the writes of this node only. Node ID 0 ends the delay."""
         self.target.put('/sys/module/target_core_iblock/parameters/hold', f'{IQN}:{nodeid}', 0o200)
 
     def separate_alua_group(self):

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""A guest as virt-install makes it, with OVMF and swtpm, that boots Debian's kernel.
+"""A guest that is created by virt-install, uses OVMF and swtpm, and boots Debian's kernel.
 
-Its process 1 is guest/libvirt/uefi-init. virt-install runs from the root
-filesystem of the build machine, against the libvirtd of a host.
+Its process 1 is guest/libvirt/uefi-init. virt-install runs from the root filesystem of the build
+machine, against the libvirtd of a host.
 """
 
 import lzma
@@ -14,7 +14,7 @@ from lab.cpio import Archive
 
 from . import libvirt
 
-# Seconds. QEMU emulates the CPU, inside User-mode Linux.
+# In seconds. The guest is slow: its CPU is emulated by QEMU, which runs inside User-mode Linux.
 BOOT_TIMEOUT = 1200
 # The guest's kernel modules, in dependency order. Some kernels have some of them built in.
 MODULES = ('virtio_ring', 'virtio', 'virtio_pci_legacy_dev', 'virtio_pci_modern_dev',
@@ -30,7 +30,8 @@ def add_software(archive):
         archive.copy(path, path)
     for program in PROGRAMS:
         archive.add_program(process.which(program), f'usr/bin/{program}')
-    # virt-install makes a storage pool of the directory of a disk.
+    # Add libvirt's storage driver, because virt-install turns a disk's directory into a storage
+    # pool.
     root = initramfs.package_root('libvirt')
     for name in 'libvirt_driver_storage.so', 'libvirt_storage_backend_fs.so':
         for path in root.rglob(name):
@@ -59,7 +60,7 @@ def _build_initramfs(kernel_root):
 
 
 class UefiGuest:
-    """Installs and starts the guest on a host of a libvirt.Hypervisors."""
+    """A UEFI guest. The constructor installs and starts it on one of the libvirt.Hypervisors."""
 
     def __init__(self, hosts, nodeid, name):
         self.lab, self.name = hosts.lab, name
@@ -95,7 +96,7 @@ kernel_args="console=ttyS0 quiet" \\
             r'(?:boot|step): disk=\d+ uefi=\d+ tpm=\d+(?=\s)',
             path.read_text(errors='replace'))]
 
-    def wait_next_report(self):
+    def wait_next_counter_line(self):
         """Wait for the next line in which the guest prints its counters, and return that line.
 
         This reads the hosts' logs in order, so the guest must not move back to an earlier host.
@@ -108,11 +109,11 @@ kernel_args="console=ttyS0 quiet" \\
     def increment(self, nodeid):
         """Make the guest increment its counters, and return the line with their new values.
 
-        Keep the pty open until then, because QEMU reads from a pty only while it is open.
+        Keep the guest's console pty open until that line appears, or QEMU would not read the input.
         """
         job = self.lab.hosts[nodeid].start(
             f'exec 3<>$(virsh -q ttyconsole {self.name}) && echo >&3 && exec cat <&3')
-        report = self.wait_next_report()
+        report = self.wait_next_counter_line()
         job.kill()
         job.wait()
         return report

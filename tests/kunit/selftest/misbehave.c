@@ -16,7 +16,7 @@ static DEFINE_SPINLOCK(lock_a);
 static DEFINE_SPINLOCK(lock_b);
 static void *leaked;
 
-static bool module_is(const char *prefix)
+static bool module_name_starts_with(const char *prefix)
 {
 	return strstarts(KBUILD_MODNAME, prefix);
 }
@@ -60,39 +60,39 @@ static void trigger_rcu_warning(void)
 
 static void misbehave(struct kunit *test)
 {
-	if (module_is("fail"))
+	if (module_name_starts_with("fail"))
 		KUNIT_EXPECT_EQ_MSG(test, 1 + 1, 3, "arithmetic holds");
-	else if (module_is("warn"))
+	else if (module_name_starts_with("warn"))
 		WARN(1, "triggered by the selftest");
-	else if (module_is("oops"))
+	else if (module_name_starts_with("oops"))
 		WRITE_ONCE(*(int *)8, 1);
-	else if (module_is("hang"))
+	else if (module_name_starts_with("hang"))
 		for (;;)
 			cpu_relax();
-	else if (module_is("stuck"))
+	else if (module_name_starts_with("stuck"))
 		__module_get(THIS_MODULE);
-	else if (module_is("leak"))
+	else if (module_name_starts_with("leak"))
 		leaked = kmalloc(100, GFP_KERNEL);
-	else if (module_is("kasan"))
+	else if (module_name_starts_with("kasan"))
 		read_after_free();
-	else if (module_is("sleep"))
+	else if (module_name_starts_with("sleep"))
 		sleep_under_lock();
-	else if (module_is("rcu"))
+	else if (module_name_starts_with("rcu"))
 		trigger_rcu_warning();
-	else if (module_is("deadlock"))
+	else if (module_name_starts_with("deadlock"))
 		take_locks_abba();
 	/* Unloading the module removes the only pointer, which makes the allocation a leak. */
 	OPTIMIZER_HIDE_VAR(leaked);
 	KUNIT_SUCCEED(test);
 }
 
-static void behave(struct kunit *test)
+static void always_pass(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 1 + 1, 2);
 }
 
 static struct kunit_case bad_cases[] = {
-	KUNIT_CASE(behave),
+	KUNIT_CASE(always_pass),
 	KUNIT_CASE(misbehave),
 	{}
 };

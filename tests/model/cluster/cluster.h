@@ -19,8 +19,8 @@ struct cluster_node {
 	bool on;
 	bool isolated;			/* cut off from the network; also true while off */
 	uint64_t incarnation;		/* 0: the provider has not joined */
-	uint64_t member;		/* its incarnation in the latest view, or 0 */
-	uint64_t uuid;			/* cluster UUID of the last view that it received */
+	uint64_t member;		/* incarnation listed in the latest view, or 0 */
+	uint64_t uuid;			/* cluster UUID of the node's last view */
 };
 
 struct cluster_config {
@@ -32,7 +32,7 @@ struct cluster_config {
 	uint64_t (*eviction_ns)(void);	/* from removal to eviction of an isolated node */
 	/* Probability, per mille, that a fence is a storage fence if the core allows one. */
 	uint32_t storage_fences;
-	/* Optional. Called when the node has left the cluster, unless the core reboots it. */
+	/* Optional. Called when the node has left the cluster and is not self-fencing. */
 	void (*left)(struct cluster_node *node);
 	/* Called just before the tasks of the node are killed. */
 	void (*powered_off)(struct cluster_node *node);
@@ -54,6 +54,6 @@ void cluster_leave(struct cluster_node *node);
 /* Implemented in libvcs.c and called by provider.c. */
 void libvcs_notify_view(const struct cluster_node *node);
 void libvcs_close_sockets(const struct cluster_node *node);
-void libvcs_check_stalled(const struct cluster_node *node);
+void libvcs_check_no_client_stalled(const struct cluster_node *node);
 
 #endif /* _MODEL_CLUSTER_H */

@@ -3,7 +3,7 @@
  * The libvcs functions that the daemons use. They call the real core of their
  * node directly, in place of libvcs, netlink and vcs/admin.
  */
-/* This file needs both versions of these two structures; see libvcs_names.h. */
+/* The core and libvcs each define these structures. Rename the core's; see libvcs_names.h. */
 #define vcs_change core_change
 #define vcs_group_member core_member
 #include "vcs/core/view.h"
@@ -15,7 +15,7 @@
 
 #include "libvcs_names.h"
 #include "tools/libvcs/libvcs.h"
-/* This file uses only the core's view types, so undo their renaming. */
+/* Undo the renaming of libvcs_names.h: this file uses only the core's view types. */
 #undef vcs_member
 #undef vcs_view
 #undef vcs_view_put
@@ -69,7 +69,7 @@ static void notify_listener(u32 port)
 	file_notify(&listeners[port]->file);
 }
 
-static void reap_sockets(void *unused)
+static void detach_closed_clients(void *unused)
 {
 	vcs_users_detach_closed_clients();
 }
@@ -77,7 +77,7 @@ static void reap_sockets(void *unused)
 static void release_socket(struct file *file)
 {
 	container_of(file, struct vcs_listener, file)->sock.dead = true;
-	task_spawn_kernel("close socket", reap_sockets, NULL);
+	task_spawn_kernel("close socket", detach_closed_clients, NULL);
 }
 
 void libvcs_close_sockets(const struct cluster_node *node)
@@ -89,8 +89,11 @@ void libvcs_close_sockets(const struct cluster_node *node)
 	vcs_users_detach_closed_clients();
 }
 
-/* No injected fault stalls a daemon, so the core must never time out a client. */
-void libvcs_check_stalled(const struct cluster_node *node)
+/*
+ * Fails the run if a daemon of @node has exceeded its listener timeout. The model never stalls a
+ * daemon on purpose, so a timeout is a bug in the daemon.
+ */
+void libvcs_check_no_client_stalled(const struct cluster_node *node)
 {
 	u32 i;
 
@@ -274,7 +277,7 @@ int vcs_listener_dispatch(struct vcs_listener *listener)
 	do {
 		if (random_chance(libvcs_failure_rate)) {
 			/* Notify again, as the kernel does when it fails to send a reply. */
-			listener_call(listener, (vcs_user_renotify(listener->cookie), 0));
+			listener_call(listener, (vcs_user_retry_notify(listener->cookie), 0));
 			err = -ENOBUFS;
 			break;
 		}
@@ -437,7 +440,7 @@ static int request_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnatio
 	int err;
 
 	mutex_lock(&cluster->lock);
-	err = vcs_fence_request_locked(cluster, nodeid, incarnation, NULL);
+	err = vcs_request_fence_locked(cluster, nodeid, incarnation, NULL);
 	mutex_unlock(&cluster->lock);
 	return err;
 }

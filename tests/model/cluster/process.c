@@ -39,7 +39,7 @@ void *xcalloc(size_t nr, size_t size)
 }
 
 /* Loads a copy of the daemon, because dlopen() of the same file would share its globals. */
-static void *load_image(void)
+static void *load_daemon_copy(void)
 {
 	int original, copy = memfd_create("daemon", 0);
 	char path[PATH_MAX];
@@ -61,7 +61,7 @@ static void *load_image(void)
 	return image;
 }
 
-static void run_main(void *arg)
+static void run_daemon_main(void *arg)
 {
 	struct process *process = arg;
 	int (*daemon_main)(int argc, char **argv) = dlsym(process->image, "main");
@@ -83,11 +83,11 @@ struct process *process_start(struct cluster_node *node, char *const *argv,
 
 	process->tasks.parent = &node->tasks;
 	process->node = node;
-	process->image = load_image();
+	process->image = load_daemon_copy();
 	process->on_exit = on_exit;
 	for (i = 0; argv[i]; i++)
 		process->argv[i] = strdup(argv[i]);
-	task_spawn(&process->tasks, run_main, process);
+	task_spawn(&process->tasks, run_daemon_main, process);
 	return process;
 }
 
@@ -141,7 +141,7 @@ int process_install_fd(struct file *file)
 	return FIRST_FD + i;
 }
 
-static struct file *file_of(const struct process *process, int fd)
+static struct file *fd_to_file(const struct process *process, int fd)
 {
 	if (!process->files[fd - FIRST_FD])
 		model_fail("node %u: the daemon uses the closed descriptor %d",
@@ -149,9 +149,9 @@ static struct file *file_of(const struct process *process, int fd)
 	return process->files[fd - FIRST_FD];
 }
 
-static bool is_readable(const struct process *process, int fd)
+static bool fd_is_readable(const struct process *process, int fd)
 {
-	const struct file *file = fd < 0 ? NULL : file_of(process, fd);
+	const struct file *file = fd < 0 ? NULL : fd_to_file(process, fd);
 
 	return file && (file->readable ? file->readable(file) : !!file->queue);
 }
@@ -175,11 +175,11 @@ void file_notify(struct file *file)
 
 ssize_t __wrap_read(int fd, void *data, size_t len)
 {
-	struct file *file = file_of(process_current(), fd);
+	struct file *file = fd_to_file(process_current(), fd);
 	struct datagram *datagram;
 
 	task_delay();
-	if (!is_readable(process_current(), fd)) {
+	if (!fd_is_readable(process_current(), fd)) {
 		errno = EAGAIN;
 		return -1;
 	}
@@ -197,7 +197,7 @@ ssize_t __wrap_read(int fd, void *data, size_t len)
 /* A file without a write operation acts as an eventfd. */
 ssize_t __wrap_write(int fd, const void *data, size_t len)
 {
-	struct file *file = file_of(process_current(), fd);
+	struct file *file = fd_to_file(process_current(), fd);
 
 	if (file->write)
 		file->write(file, data);
@@ -218,13 +218,13 @@ struct poll_set {
 	nfds_t nr;
 };
 
-static bool any_readable(const void *arg)
+static bool any_fd_is_readable(const void *arg)
 {
 	const struct poll_set *set = arg;
 	nfds_t i;
 
 	for (i = 0; i < set->nr; i++)
-		if (is_readable(set->process, set->fds[i].fd))
+		if (fd_is_readable(set->process, set->fds[i].fd))
 			return true;
 	return false;
 }
@@ -235,9 +235,9 @@ int __wrap_poll(struct pollfd *fds, nfds_t nr, int ms)
 	int found = 0;
 	nfds_t i;
 
-	task_await(any_readable, &set, ms < 0 ? FOREVER : ms * MS);
+	task_await(any_fd_is_readable, &set, ms < 0 ? FOREVER : ms * MS);
 	for (i = 0; i < nr; i++) {
-		fds[i].revents = is_readable(set.process, fds[i].fd) ? POLLIN : 0;
+		fds[i].revents = fd_is_readable(set.process, fds[i].fd) ? POLLIN : 0;
 		found += !!fds[i].revents;
 	}
 	return found;
@@ -273,8 +273,8 @@ void log_text(int priority, const char *fmt, ...)
 }
 
 void daemon_init(const char *name, bool foreground) { }
-void notify_watchdog(uint64_t now_ms) { }
-void daemon_protect(void) { }
+void notify_systemd_watchdog(uint64_t now_ms) { }
+void daemon_protect_from_starvation(void) { }
 
 /* libsystemd */
 

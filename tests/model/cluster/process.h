@@ -32,7 +32,7 @@ struct process {
 	struct file *files[FILES_MAX];
 	struct file signals;
 	void (*on_exit)(struct process *process);
-	uint64_t exec_ns;		/* delay before main(); set it right after the start */
+	uint64_t exec_ns;		/* delay before main(); set after process_start() */
 	bool exited;
 	int status;
 	bool may_fail;			/* exit status 1 is expected after a fault */
@@ -80,7 +80,7 @@ struct group_state {
 	bool running;			/* between a finish and the next stop */
 };
 
-/* Returns the state of a group of the current process; all zero if it has not joined. */
+/* Returns the current process's state in group @name, or all zeros if it has not joined. */
 struct group_state libvcs_group_state(const char *name);
 
 #endif /* _MODEL_PROCESS_H */

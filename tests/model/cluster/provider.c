@@ -52,12 +52,12 @@ static DECLARE_WAIT_QUEUE_HEAD(membership_changes);
 #define for_each_node(node) \
 	for ((node) = cluster_nodes; (node) < cluster_nodes + CLUSTER_NODES_MAX; (node)++)
 
-static struct port *port_of(const struct cluster_node *node)
+static struct port *provider_state(const struct cluster_node *node)
 {
 	return &ports[node - cluster_nodes];
 }
 
-static struct cluster_node *node_of(const struct vcs_cluster *cluster)
+static struct cluster_node *cluster_to_node(const struct vcs_cluster *cluster)
 {
 	return &cluster_nodes[container_of(vcs_cluster_net(cluster), struct port, net) - ports];
 }
@@ -95,10 +95,10 @@ static void packet_enqueue(struct queue *queue, const struct packet *header, con
 	task_wake(queue);
 }
 
-static void run_queue(void *arg)
+static void packet_queue_thread(void *arg)
 {
 	struct queue *queue = arg;
-	struct port *port = port_of(queue->node);
+	struct port *port = provider_state(queue->node);
 	struct packet *packet;
 
 	for (;;) {
@@ -123,13 +123,13 @@ static void packet_broadcast(struct cluster_node *sender, const struct packet *p
 		return;
 	for_each_node(node)
 		if (node->member && node->member == node->incarnation)
-			packet_enqueue(&port_of(node)->inbox, packet, packet->data);
+			packet_enqueue(&provider_state(node)->inbox, packet, packet->data);
 }
 
 static void packet_deliver(struct cluster_node *node, const struct packet *packet)
 {
 	const struct vcs_view_update *view = &packet->view;
-	struct port *port = port_of(node);
+	struct port *port = provider_state(node);
 	const char *reason = "";
 	int err = 0;
 
@@ -152,8 +152,8 @@ static void packet_deliver(struct cluster_node *node, const struct packet *packe
 
 static int provider_submit(struct vcs_cluster *cluster, const void *data, size_t len)
 {
-	struct cluster_node *node = node_of(cluster);
-	struct port *port = port_of(node);
+	struct cluster_node *node = cluster_to_node(cluster);
+	struct port *port = provider_state(node);
 	const struct packet msg = {
 		.type = PACKET_MSG, .view = port->view, .sender = node->nodeid, .len = len,
 	};
@@ -168,14 +168,14 @@ static int provider_submit(struct vcs_cluster *cluster, const void *data, size_t
 
 /* Membership */
 
-static struct vcs_member describe_member(const struct cluster_node *node)
+static struct vcs_member node_to_member(const struct cluster_node *node)
 {
-	/* Always set PREV_FENCED: a node joins only after its previous incarnation has stopped. */
+	/* PREV_FENCED is always true: a node joins only after its old incarnation stopped. */
 	struct vcs_member member = {
 		.nodeid = node->nodeid,
 		.incarnation = node->member,
 		.votes = 1,
-		.joined_generation = port_of(node)->joined_generation,
+		.joined_generation = provider_state(node)->joined_generation,
 		.flags = VCS_MEMBER_PREV_FENCED,
 	};
 
@@ -185,7 +185,7 @@ static struct vcs_member describe_member(const struct cluster_node *node)
 	return member;
 }
 
-static void decide_view(void)
+static void broadcast_next_view(void)
 {
 	struct vcs_departed *departed = kcalloc(CLUSTER_NODES_MAX, sizeof(*departed), GFP_KERNEL);
 	struct vcs_member *members = kcalloc(CLUSTER_NODES_MAX, sizeof(*members), GFP_KERNEL);
@@ -214,13 +214,13 @@ static void decide_view(void)
 		else if (!forming && old && old != node->member)
 			departed[view.nr_departed++] = (struct vcs_departed){
 				.nodeid = node->nodeid, .incarnation = old,
-				.reason = old == port_of(node)->left_cleanly ? VCS_LEAVE_CLEAN :
-									       VCS_LEAVE_FAILED,
+				.reason = old == provider_state(node)->left_cleanly ?
+					  VCS_LEAVE_CLEAN : VCS_LEAVE_FAILED,
 			};
 		if (node->member != old)
-			port_of(node)->joined_generation = view.generation;
+			provider_state(node)->joined_generation = view.generation;
 		if (node->member)
-			members[view.nr_members++] = describe_member(node);
+			members[view.nr_members++] = node_to_member(node);
 	}
 	model_log("view %llu with %u members", view.generation, view.nr_members);
 	latest_view = view;
@@ -237,18 +237,18 @@ static bool view_is_outdated(void)
 	return false;
 }
 
-static void run_membership(void *unused)
+static void membership_thread(void *unused)
 {
 	for (;;) {
 		wait_event(membership_changes, view_is_outdated());
 		sleep_until(task_now() + config->detection_ns());
-		decide_view();
+		broadcast_next_view();
 	}
 }
 
-static void set_cluster(struct cluster_node *node, struct vcs_cluster *cluster)
+static void node_set_cluster(struct cluster_node *node, struct vcs_cluster *cluster)
 {
-	struct port *port = port_of(node);
+	struct port *port = provider_state(node);
 
 	mutex_lock(&port->upcalls);
 	port->cluster = cluster;
@@ -259,34 +259,34 @@ static void set_cluster(struct cluster_node *node, struct vcs_cluster *cluster)
 
 static int provider_join(struct vcs_cluster *cluster, const struct vcs_join_args *args)
 {
-	int err = vcs_set_local_node(cluster, node_of(cluster)->nodeid);
+	int err = vcs_set_local_node(cluster, cluster_to_node(cluster)->nodeid);
 
 	if (!err)
-		set_cluster(node_of(cluster), cluster);
+		node_set_cluster(cluster_to_node(cluster), cluster);
 	return err;
 }
 
-static void report_left(void *node)
+static void call_left_hook(void *node)
 {
 	config->left(node);
 }
 
 static void provider_leave(struct vcs_cluster *cluster, enum vcs_leave_how how)
 {
-	struct cluster_node *node = node_of(cluster);
+	struct cluster_node *node = cluster_to_node(cluster);
 
 	if (how == VCS_LEAVE_HOW_CLEAN && !node->isolated)
-		port_of(node)->left_cleanly = node->incarnation;
-	set_cluster(node, NULL);
-	if (config->left && node->on && !port_of(node)->rebooting)
-		task_spawn(&node->tasks, report_left, node);
+		provider_state(node)->left_cleanly = node->incarnation;
+	node_set_cluster(node, NULL);
+	if (config->left && node->on && !provider_state(node)->rebooting)
+		task_spawn(&node->tasks, call_left_hook, node);
 }
 
 void cluster_leave(struct cluster_node *node)
 {
 	task_enter_kernel();
-	if (port_of(node)->cluster)
-		vcs_cluster_leave(port_of(node)->cluster, false);
+	if (provider_state(node)->cluster)
+		vcs_cluster_leave(provider_state(node)->cluster, false);
 	task_leave_kernel();
 }
 
@@ -296,17 +296,17 @@ static void node_disconnect(struct cluster_node *node)
 	wake_up(&membership_changes);
 }
 
-static bool is_removed(const void *node)
+static bool node_is_out_of_view(const void *node)
 {
 	return !((const struct cluster_node *)node)->member;
 }
 
-static void evict_later(void *arg)
+static void evict_node_after_delay(void *arg)
 {
 	struct cluster_node *node = arg;
-	struct port *port = port_of(node);
+	struct port *port = provider_state(node);
 
-	task_await(is_removed, node, FOREVER);
+	task_await(node_is_out_of_view, node, FOREVER);
 	task_sleep(config->eviction_ns());
 	model_cover("eviction", 1);
 	task_enter_kernel();
@@ -321,7 +321,7 @@ void cluster_isolate(struct cluster_node *node)
 {
 	model_log("node %u: isolated", node->nodeid);
 	node_disconnect(node);
-	task_spawn(&node->tasks, evict_later, node);
+	task_spawn(&node->tasks, evict_node_after_delay, node);
 }
 
 /* Power */
@@ -333,7 +333,7 @@ void cluster_power_on(struct cluster_node *node)
 	model_log("node %u: power on", node->nodeid);
 	node->on = true;
 	node->isolated = false;
-	port_of(node)->rebooting = false;
+	provider_state(node)->rebooting = false;
 	task_enter_kernel();
 	err = vcs_join_cluster(node->net, CLUSTER, "model", config->join_options, NULL);
 	task_leave_kernel();
@@ -341,7 +341,10 @@ void cluster_power_on(struct cluster_node *node)
 		model_fail("node %u cannot join the cluster: error %d", node->nodeid, err);
 }
 
-/* The nodes share one core, so the state of a dead node must be torn down explicitly. */
+/*
+ * All simulated nodes share one instance of the core, so a power-off does not erase the state of a
+ * node. Tear that state down explicitly.
+ */
 static void discard_core_state(void *arg)
 {
 	struct cluster_node *node = arg;
@@ -375,12 +378,12 @@ static void node_reboot(void *node)
 
 static void node_self_fence(enum vcs_on_eviction policy, const char *name, const char *reason)
 {
-	struct cluster_node *node = node_of(container_of(name, struct vcs_cluster, name));
+	struct cluster_node *node = cluster_to_node(container_of(name, struct vcs_cluster, name));
 
 	model_log("node %u: evicted: %s", node->nodeid, reason);
 	if (!node->isolated)
-		libvcs_check_stalled(node);
-	port_of(node)->rebooting = true;
+		libvcs_check_no_client_stalled(node);
+	provider_state(node)->rebooting = true;
 	node_disconnect(node);
 	if (node->on)
 		task_spawn(&node->tasks, node_reboot, node);
@@ -390,7 +393,7 @@ static void node_self_fence(enum vcs_on_eviction policy, const char *name, const
 
 struct attempt {
 	struct list_head list;
-	struct vcs_fence_request *request;	/* NULL once it is cancelled */
+	struct vcs_fence_request *request;	/* NULL once completed or cancelled */
 	struct cluster_node *target;
 	u64 incarnation;
 	bool storage_fence_ok;
@@ -399,7 +402,7 @@ struct attempt {
 static DEFINE_MUTEX(attempts_lock);
 static LIST_HEAD(attempts);
 
-static void run_attempt(void *arg)
+static void run_fence_attempt(void *arg)
 {
 	struct attempt *attempt = arg;
 	struct cluster_node *target = attempt->target;
@@ -435,7 +438,7 @@ static int fence_begin(struct vcs_fence_request *request)
 				    random_chance(config->storage_fences),
 	};
 	list_add(&attempt->list, &attempts);
-	task_spawn(NULL, run_attempt, attempt);
+	task_spawn(NULL, run_fence_attempt, attempt);
 	return 0;
 }
 
@@ -450,11 +453,12 @@ static void fence_cancel(struct vcs_fence_request *request)
 	mutex_unlock(&attempts_lock);
 }
 
-static void start_queue(struct queue *queue, struct cluster_node *node,
-			void (*handle)(struct cluster_node *node, const struct packet *packet))
+static void start_packet_queue(struct queue *queue, struct cluster_node *node,
+			       void (*handle)(struct cluster_node *node,
+					      const struct packet *packet))
 {
 	*queue = (struct queue){ LIST_HEAD_INIT(queue->packets), node, handle };
-	task_spawn_kernel("provider queue", run_queue, queue);
+	task_spawn_kernel("provider queue", packet_queue_thread, queue);
 }
 
 void cluster_start(const struct cluster_config *cluster_config, uint64_t seed)
@@ -477,13 +481,13 @@ void cluster_start(const struct cluster_config *cluster_config, uint64_t seed)
 	if (vcs_register_fence_method(&method) || vcs_register_provider(&provider))
 		model_fail("cannot register the provider");
 	for_each_node(node) {
-		struct port *port = port_of(node);
+		struct port *port = provider_state(node);
 
 		*node = (struct cluster_node){ node - cluster_nodes + 1, &port->net };
 		port->net.is_node_init_net = true;
 		core_add_net(&port->net);
-		start_queue(&port->inbox, node, packet_deliver);
-		start_queue(&port->outbox, node, packet_broadcast);
+		start_packet_queue(&port->inbox, node, packet_deliver);
+		start_packet_queue(&port->outbox, node, packet_broadcast);
 	}
-	task_spawn_kernel("membership", run_membership, NULL);
+	task_spawn_kernel("membership", membership_thread, NULL);
 }

@@ -20,7 +20,10 @@ struct node *current_node(void)
 	return &nodes[process_current()->node->nodeid - 1];
 }
 
-/* The new daemon may fail: it exits if it finds lockspaces that its predecessor left behind. */
+/*
+ * Restarts vcs-dlmd after one second. The new daemon exits with an error if it finds lockspaces of
+ * its predecessor, so tolerate that exit.
+ */
 static void restart_daemon(void *arg)
 {
 	struct node *node = arg;
@@ -55,12 +58,12 @@ void daemon_start(struct node *node)
 
 /* Handover */
 
-static bool has_exited(const void *process)
+static bool process_has_exited(const void *process)
 {
 	return ((const struct process *)process)->exited;
 }
 
-static struct process *start_with_state(char *option, struct handover *h)
+static struct process *spawn_with_handover(char *option, struct handover *h)
 {
 	char fd[16];
 
@@ -75,8 +78,8 @@ void __wrap_handover_exec(struct handover *h, const char *cluster, const int *fd
 	struct node *node = current_node();
 
 	fflush(h->file);
-	candidate = start_with_state("--try", h);
-	if (!task_await(has_exited, candidate, TRY_NS) || candidate->status || h->failed)
+	candidate = spawn_with_handover("--try", h);
+	if (!task_await(process_has_exited, candidate, TRY_NS) || candidate->status || h->failed)
 		model_fail("node %u: a new vcs-dlmd cannot read the handover state", node->nodeid);
 	if (!node->exec_ns && random_chance(200)) {
 		node_log(node, "exec() fails, and the old vcs-dlmd continues");
@@ -85,7 +88,7 @@ void __wrap_handover_exec(struct handover *h, const char *cluster, const int *fd
 	}
 	node_log(node, "a new vcs-dlmd takes over");
 	model_cover("handover", 1);
-	node->daemon = start_with_state("--state", h);
+	node->daemon = spawn_with_handover("--state", h);
 	node->daemon->on_exit = handle_daemon_exit;
 	node->daemon->exec_ns = node->exec_ns ?: random_chance(300) ? random_below(SECOND) : 0;
 	for (; nr_fds; nr_fds--, fds++) {
@@ -97,8 +100,8 @@ void __wrap_handover_exec(struct handover *h, const char *cluster, const int *fd
 }
 
 /*
- * S9: once the daemon has cleared its listener's waiting_for text, it may tell its peers that all
- * journals are replayed. So check that GFS2 is no longer blocked at that point.
+ * S9: a daemon that has cleared its listener's waiting_for text is free to report to its peers that
+ * all journals are replayed. GFS2 must therefore be unblocked by the time the text is cleared.
  */
 int __wrap_libvcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what)
 {
@@ -108,7 +111,7 @@ int __wrap_libvcs_listener_set_waiting_for(struct vcs_listener *listener, const 
 	if (libvcs_group_state("dlm").handle == listener)
 		snprintf(node->fault, sizeof(node->fault), "%s", what);
 	for (fs = node->gfs2; fs < node->gfs2 + LOCKSPACES; fs++) {
-		struct group_state state = lockspace_group(fs->number);
+		struct group_state state = lockspace_group_state(fs->number);
 
 		if (!*what && state.handle == listener && state.running &&
 		    fs->state == MOUNTED && fs->blocked)
@@ -118,7 +121,7 @@ int __wrap_libvcs_listener_set_waiting_for(struct vcs_listener *listener, const 
 	return vcs_listener_set_waiting_for(listener, what);
 }
 
-struct group_state lockspace_group(unsigned int ls_index)
+struct group_state lockspace_group_state(unsigned int ls_index)
 {
 	char name[VCS_LISTENER_NAME_MAX + 1];
 
@@ -128,7 +131,7 @@ struct group_state lockspace_group(unsigned int ls_index)
 
 /* Devices and uevents */
 
-static int open_file(struct file template)
+static int open_simulated_file(struct file template)
 {
 	struct file *file = xcalloc(1, sizeof(*file));
 
@@ -137,7 +140,7 @@ static int open_file(struct file template)
 	return process_install_fd(file);
 }
 
-static void release_monitor(struct file *file)
+static void release_dlm_monitor(struct file *file)
 {
 	dlm_close_monitor(file->data);
 }
@@ -146,16 +149,17 @@ int __wrap_open(const char *path, int flags, ...)
 {
 	task_delay();
 	if (!strcmp(path, "/dev/dlm_plock"))
-		return open_file((struct file){
-			.readable = locks_readable, .read = locks_read, .write = locks_write,
+		return open_simulated_file((struct file){
+			.readable = plock_dev_readable, .read = plock_dev_read,
+			.write = plock_dev_write,
 		});
 	current_node()->dlm.has_monitor = true;
-	return open_file((struct file){ .release = release_monitor });
+	return open_simulated_file((struct file){ .release = release_dlm_monitor });
 }
 
 int __wrap_eventfd(unsigned int count, int flags)
 {
-	return open_file((struct file){ 0 });
+	return open_simulated_file((struct file){ 0 });
 }
 
 /* The socket for "vcsctl lock list" is not simulated. */
@@ -225,7 +229,7 @@ int __wrap_pthread_create(pthread_t *id, const pthread_attr_t *attr, void *(*run
 	return 0;
 }
 
-static bool is_unlocked(const void *locked)
+static bool mutex_is_unlocked(const void *locked)
 {
 	return !*(const int *)locked;
 }
@@ -236,7 +240,7 @@ int __wrap_pthread_mutex_lock(int *locked)
 	if (random_chance(100))
 		task_delay();
 	while (*locked)
-		task_await(is_unlocked, locked, FOREVER);
+		task_await(mutex_is_unlocked, locked, FOREVER);
 	*locked = 1;
 	return 0;
 }

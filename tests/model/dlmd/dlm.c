@@ -14,7 +14,7 @@
 #include <string.h>
 #include "dlmd.h"
 
-/* Bits of recover_status. For each stage, the next higher bit means that all members reached it. */
+/* Bits of recover_status, one per stage. ALL(stage) is set once all members reach the stage. */
 enum { AT_NODES = 0x01, AT_DIRECTORY = 0x04, AT_LOCKS = 0x10, AT_END = 0x40 };
 
 #define ALL(status)	((status) << 1)
@@ -34,16 +34,16 @@ uint32_t dlm_comm_seq(const struct node *node, uint32_t nodeid)
 	return 0;
 }
 
-static bool can_reach(const struct node *from, const struct node *to)
+static bool dlm_can_reach(const struct node *from, const struct node *to)
 {
 	return !from->host->isolated && !to->host->isolated && port_is_usable(from, to) &&
 	       from->dlm.addresses[node_index(to)] && to->dlm.addresses[node_index(from)];
 }
 
 /*
- * Returns true if the two DLMs can exchange lock messages, after opening a session if neither has
- * one. Unlike status queries, lock messages have sequence numbers. If only one DLM resets its
- * numbers, the two ignore each other's messages.
+ * Returns true if the two DLMs can exchange lock messages. Opens a session if neither DLM has one.
+ * A session stands for the sequence numbers of the lock messages: if only one DLM resets its
+ * numbers, the two DLMs ignore each other.
  */
 static bool try_establish_session(const struct node *from, const struct node *to)
 {
@@ -51,7 +51,7 @@ static bool try_establish_session(const struct node *from, const struct node *to
 	uint32_t *remote = &nodes[node_index(to)].dlm.sessions[node_index(from)];
 	static uint32_t last_session;
 
-	if (!can_reach(from, to))
+	if (!dlm_can_reach(from, to))
 		return false;
 	if (!*local && !*remote) {
 		*local = ++last_session;
@@ -63,7 +63,7 @@ static bool try_establish_session(const struct node *from, const struct node *to
 /* Recovery */
 
 /* Returns the lockspace of the same name on the node with index @i. */
-static struct lockspace *peer(const struct lockspace *ls, unsigned int i)
+static struct lockspace *peer_ls(const struct lockspace *ls, unsigned int i)
 {
 	return &nodes[i].dlm.lockspaces[ls->number];
 }
@@ -74,31 +74,32 @@ struct status_query {
 	const struct node *node;
 };
 
-static bool query_can_complete(const void *arg)
+static bool status_query_can_complete(const void *arg)
 {
 	const struct status_query *q = arg;
 
 	return q->ls->seq != q->seq || q->ls->node == q->node ||
-	       can_reach(q->ls->node, q->node);
+	       dlm_can_reach(q->ls->node, q->node);
 }
 
 /*
  * Queries the recovery status of member @i, which is 0 if that node does not have the lockspace.
  * Returns false if this recovery was stopped.
  */
-static bool query_status(struct lockspace *ls, uint64_t seq, unsigned int i, unsigned int *status)
+static bool query_member_status(struct lockspace *ls, uint64_t seq, unsigned int i,
+				unsigned int *status)
 {
 	const struct status_query q = { ls, seq, &nodes[i] };
 
-	task_await(query_can_complete, &q, FOREVER);
+	task_await(status_query_can_complete, &q, FOREVER);
 	/*
 	 * Querying a node that has left is a bug: that node's real DLM would cancel its shutdown
 	 * handshake and wait for three minutes.
 	 */
-	if (faults_over && ls->seq == seq && (!peer(ls, i)->exists || peer(ls, i)->has_left))
+	if (faults_over && ls->seq == seq && (!peer_ls(ls, i)->exists || peer_ls(ls, i)->has_left))
 		model_fail("node %u queries node %u, which has left %s", ls->node->nodeid, i + 1,
 			   ls_names[ls->number]);
-	*status = peer(ls, i)->exists ? peer(ls, i)->status : 0;
+	*status = peer_ls(ls, i)->exists ? peer_ls(ls, i)->status : 0;
 	return ls->seq == seq;
 }
 
@@ -107,7 +108,7 @@ static bool poll_member(struct lockspace *ls, uint64_t seq, unsigned int i, unsi
 	unsigned int status, delay = 0;
 
 	for (;;) {
-		if (!query_status(ls, seq, i, &status))
+		if (!query_member_status(ls, seq, i, &status))
 			return false;
 		if (status & wanted)
 			return true;
@@ -116,7 +117,7 @@ static bool poll_member(struct lockspace *ls, uint64_t seq, unsigned int i, unsi
 	}
 }
 
-static unsigned int lowest_member(const struct lockspace *ls)
+static unsigned int lowest_member_index(const struct lockspace *ls)
 {
 	unsigned int i = 0;
 
@@ -139,8 +140,8 @@ static bool poll_all_members(struct lockspace *ls, uint64_t seq, unsigned int wa
 static bool recovery_barrier(struct lockspace *ls, uint64_t seq, unsigned int status)
 {
 	ls->status |= status;
-	if (lowest_member(ls) != node_index(ls->node))
-		return poll_member(ls, seq, lowest_member(ls), ALL(status));
+	if (lowest_member_index(ls) != node_index(ls->node))
+		return poll_member(ls, seq, lowest_member_index(ls), ALL(status));
 	if (!poll_all_members(ls, seq, status))
 		return false;
 	ls->status |= ALL(status);
@@ -163,10 +164,10 @@ static void assign_slots(struct lockspace *ls)
 	for (i = 0, m = ls->members; i < NODES; i++, m++) {
 		if (!m->present)
 			continue;
-		m->slot = peer(ls, i)->slot;
+		m->slot = peer_ls(ls, i)->slot;
 		used[m->slot] = true;
-		if (peer(ls, i)->generation > ls->generation)
-			ls->generation = peer(ls, i)->generation;
+		if (peer_ls(ls, i)->generation > ls->generation)
+			ls->generation = peer_ls(ls, i)->generation;
 	}
 	for (m = ls->members; m < ls->members + NODES; m++) {
 		for (slot = 1; m->present && !m->slot; slot++)
@@ -194,15 +195,15 @@ static bool recover_slots(struct lockspace *ls, uint64_t seq)
 	for (m = ls->members; m < ls->members + NODES; m++)
 		m->slot = -1;
 	ls->status |= AT_NODES;
-	if (lowest_member(ls) == node_index(ls->node)) {
+	if (lowest_member_index(ls) == node_index(ls->node)) {
 		if (!poll_all_members(ls, seq, AT_NODES))
 			return false;
 		assign_slots(ls);
 		ls->status |= ALL(AT_NODES);
 	} else {
-		if (!poll_member(ls, seq, lowest_member(ls), ALL(AT_NODES)))
+		if (!poll_member(ls, seq, lowest_member_index(ls), ALL(AT_NODES)))
 			return false;
-		copy_slots(ls, peer(ls, lowest_member(ls)));
+		copy_slots(ls, peer_ls(ls, lowest_member_index(ls)));
 	}
 	ls->slot = ls->members[node_index(ls->node)].slot;
 	return true;
@@ -216,7 +217,7 @@ static bool recover_slots(struct lockspace *ls, uint64_t seq)
  */
 static void remove_member(struct lockspace *ls, unsigned int i, bool rejoined)
 {
-	const struct lockspace *other = peer(ls, i);
+	const struct lockspace *other = peer_ls(ls, i);
 	struct dlm_member *m = &ls->members[i];
 
 	if (rejoined && nodes[i].host->on && other->exists && other->instance == m->instance &&
@@ -242,7 +243,7 @@ static void update_members(struct lockspace *ls, const struct config_node *confi
 		if (node->exists && !ls->members[i].present)
 			ls->members[i] = (struct dlm_member){
 				.present = true, .comm_seq = node->comm_seq,
-				.instance = peer(ls, i)->instance,
+				.instance = peer_ls(ls, i)->instance,
 			};
 }
 
@@ -253,7 +254,7 @@ static void copy_member_locks(struct lockspace *ls)
 
 	for (i = 0; i < NODES; i++)
 		if (ls->members[i].present && i != node_index(ls->node))
-			memcpy(ls->known[i], peer(ls, i)->held, sizeof(ls->known[i]));
+			memcpy(ls->known[i], peer_ls(ls, i)->held, sizeof(ls->known[i]));
 }
 
 static bool run_recovery(struct lockspace *ls, uint64_t seq, const struct config_node *config)
@@ -262,7 +263,7 @@ static bool run_recovery(struct lockspace *ls, uint64_t seq, const struct config
 
 	update_members(ls, config);
 	for (i = 0; i < NODES; i++)
-		if (ls->members[i].present && !query_status(ls, seq, i, &status))
+		if (ls->members[i].present && !query_member_status(ls, seq, i, &status))
 			return false;
 	if (!recover_slots(ls, seq) || !recovery_barrier(ls, seq, AT_DIRECTORY))
 		return false;
@@ -272,12 +273,12 @@ static bool run_recovery(struct lockspace *ls, uint64_t seq, const struct config
 	       ls->seq == seq;
 }
 
-static bool start_is_pending(const void *arg)
+static bool dlm_start_is_pending(const void *arg)
 {
 	return ((const struct lockspace *)arg)->start.exists;
 }
 
-static bool is_stopped(const void *arg)
+static bool lockspace_is_stopped(const void *arg)
 {
 	return !((const struct lockspace *)arg)->running;
 }
@@ -291,7 +292,7 @@ static void delay_recover_done(struct lockspace *ls)
 	if (!ls->done_delay_ms)
 		return;
 	model_cover("delayed end of a DLM recovery", 1);
-	task_await(is_stopped, ls, ls->done_delay_ms * MS);
+	task_await(lockspace_is_stopped, ls, ls->done_delay_ms * MS);
 }
 
 static void recovery_thread(void *arg)
@@ -300,7 +301,7 @@ static void recovery_thread(void *arg)
 	struct config_node config[NODES];
 
 	for (;;) {
-		task_await(start_is_pending, ls, FOREVER);
+		task_await(dlm_start_is_pending, ls, FOREVER);
 		ls->recovering = true;
 		ls->start.exists = false;
 		memcpy(config, ls->start.nodes, sizeof(config));
@@ -316,7 +317,7 @@ static void recovery_thread(void *arg)
 
 /* Handling of writes to the sysfs file "control" */
 
-static bool is_not_recovering(const void *arg)
+static bool dlm_recovery_is_idle(const void *arg)
 {
 	return !((const struct lockspace *)arg)->recovering;
 }
@@ -327,7 +328,7 @@ void dlm_stop(struct lockspace *ls)
 
 	ls->seq++;
 	ls->running = false;
-	task_await(is_not_recovering, ls, FOREVER);
+	task_await(dlm_recovery_is_idle, ls, FOREVER);
 	if (ls->node->dlm.stop_ns)
 		task_sleep(ls->node->dlm.stop_ns);
 	ls->status = 0;
@@ -337,10 +338,10 @@ void dlm_stop(struct lockspace *ls)
 }
 
 /*
- * S1, S2: when a node starts its lockspace, no node that may still hold a lock may have the
- * lockspace running in a different recovery.
+ * S1, S2: before a node starts its lockspace, all other powered-on nodes must have stopped theirs,
+ * or have started it in the same recovery.
  */
-static void check_start(const struct lockspace *ls)
+static void check_dlm_start_is_safe(const struct lockspace *ls)
 {
 	const struct gfs2 *fs = &ls->node->gfs2[ls->number];
 	const struct lockspace *other;
@@ -351,7 +352,7 @@ static void check_start(const struct lockspace *ls)
 		model_fail("node %u starts the DLM of %s, but GFS2 has not blocked its locks",
 			   ls->node->nodeid, ls_names[ls->number]);
 	for (i = 0; i < NODES; i++) {
-		other = peer(ls, i);
+		other = peer_ls(ls, i);
 		if (other != ls && nodes[i].host->on && other->exists && other->started &&
 		    other->started != ls->started)
 			model_fail("node %u starts the DLM of %s before node %u has stopped",
@@ -372,8 +373,8 @@ void dlm_start(struct lockspace *ls)
 	memcpy(ls->start.nodes, config->nodes, sizeof(config->nodes));
 	for (i = 0; i < NODES; i++)
 		config->nodes[i].is_new = false;
-	ls->started = lockspace_group(ls->number).recovery_seq;
-	check_start(ls);
+	ls->started = lockspace_group_state(ls->number).recovery_seq;
+	check_dlm_start_is_safe(ls);
 }
 
 static void stop_all_lockspaces(void *arg)
@@ -394,7 +395,7 @@ void dlm_close_monitor(struct node *node)
 
 /* Lockspaces */
 
-static bool is_idle(const void *arg)
+static bool lockspace_mutex_is_free(const void *arg)
 {
 	return !((const struct dlm *)arg)->busy;
 }
@@ -403,24 +404,24 @@ static bool is_idle(const void *arg)
 static void acquire_lockspace_mutex(struct dlm *dlm)
 {
 	while (dlm->busy)
-		task_await(is_idle, dlm, FOREVER);
+		task_await(lockspace_mutex_is_free, dlm, FOREVER);
 	dlm->busy = true;
 }
 
-static bool has_event_done(const void *arg)
+static bool event_done_was_written(const void *arg)
 {
 	return ((const struct lockspace *)arg)->event_done;
 }
 
 /*
- * Handles a write to "event_done". An unsolicited write would end the wait for the next uevent
- * prematurely; post_uevent_and_wait() checks for that.
+ * Handles a write to "event_done". A write without a pending uevent would be mistaken for the reply
+ * to the next uevent, so post_uevent_and_wait() fails the run in that case.
  */
 void dlm_write_event_done(struct lockspace *ls, int result)
 {
 	/*
-	 * The daemon must not write again after it has refused the lockspace. Slightly later, such
-	 * a write would reach the lockspace of the next mount.
+	 * After refusing a lockspace, the daemon must not write event_done again. A second write
+	 * could arrive late and hit the lockspace of the next mount.
 	 */
 	if (ls->event_result < 0)
 		model_fail("node %u writes event_done again after refusing lockspace %s",
@@ -436,12 +437,12 @@ static int post_uevent_and_wait(struct lockspace *ls, const char *action)
 			   ls_names[ls->number]);
 	post_uevent(ls->node, "ACTION=%s%cSUBSYSTEM=dlm%cLOCKSPACE=%s", action, 0, 0,
 		    ls_names[ls->number]);
-	task_await(has_event_done, ls, FOREVER);
+	task_await(event_done_was_written, ls, FOREVER);
 	ls->event_done = false;
 	return ls->event_result;
 }
 
-static bool has_recovered(const void *arg)
+static bool lockspace_has_recovered(const void *arg)
 {
 	return ((const struct lockspace *)arg)->recovered;
 }
@@ -480,7 +481,7 @@ static int create_lockspace(struct lockspace *ls)
 		free_lockspace(ls);
 		return err;
 	}
-	task_await(has_recovered, ls, FOREVER);
+	task_await(lockspace_has_recovered, ls, FOREVER);
 	return 0;
 }
 
@@ -504,7 +505,7 @@ static bool is_last_lockspace(const struct lockspace *ls)
 	return true;
 }
 
-#define CLOSE_NS	(30 * SECOND)	/* the real timeout is longer */
+#define CLOSE_NS	(30 * SECOND)	/* shutdown handshake timeout; longer in the real DLM */
 
 static bool can_close_connections(const void *arg)
 {
@@ -523,7 +524,7 @@ static void close_connections(struct lockspace *ls)
 	struct node *other;
 
 	if (!ls->node->dlm.loses_handshake && random_chance(100))
-		port_stall_all(ls->node);
+		stall_node_connections(ls->node);
 	task_await(can_close_connections, ls, CLOSE_NS);
 	for_each_node(other) {
 		if (ls->node->dlm.sessions[node_index(other)] &&
@@ -552,7 +553,7 @@ static bool modes_conflict(enum lock_mode a, enum lock_mode b)
 	return a && b && (a == MODE_EXCLUSIVE || b == MODE_EXCLUSIVE);
 }
 
-/* Returns the lockspace of the master of @lock, or NULL if it is recovering or unreachable. */
+/* Returns the lockspace on the node that masters @lock; NULL if recovering or unreachable. */
 static struct lockspace *lock_master(struct lockspace *ls, unsigned int lock)
 {
 	struct lockspace *master;
@@ -564,7 +565,7 @@ static struct lockspace *lock_master(struct lockspace *ls, unsigned int lock)
 		return NULL;
 	for (k = lock % k, i = 0; !ls->members[i].present || k--; i++)
 		;
-	master = peer(ls, i);
+	master = peer_ls(ls, i);
 	return ls->running && master->exists && master->running &&
 			       master->members[node_index(ls->node)].present &&
 			       (master == ls || try_establish_session(ls->node, master->node)) ?
@@ -587,14 +588,14 @@ static int lock_request_status(struct lockspace *ls, unsigned int lock, enum loc
 	return 0;
 }
 
-/* Checks for a conflict with the locks that nodes really hold, ignoring the master's records. */
-static void check_owners(const struct lockspace *ls, unsigned int lock, enum lock_mode mode)
+/* Fails the run if another node holds @lock in a conflicting mode, whatever the master records. */
+static void check_lock_conflicts(const struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 {
 	const struct lockspace *other;
 	unsigned int i;
 
 	for (i = 0; i < NODES; i++) {
-		other = peer(ls, i);
+		other = peer_ls(ls, i);
 		if (other != ls && nodes[i].host->on && other->exists && !other->is_unused &&
 		    modes_conflict(other->held[lock], mode))
 			model_fail("lock %u of %s has two owners: node %u, and now node %u",
@@ -602,15 +603,15 @@ static void check_owners(const struct lockspace *ls, unsigned int lock, enum loc
 	}
 }
 
-static void set_mode(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
+static void set_lock_mode(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 {
 	unsigned int i;
 
-	check_owners(ls, lock, mode);
+	check_lock_conflicts(ls, lock, mode);
 	ls->held[lock] = mode;
 	for (i = 0; i < NODES; i++)
-		if (peer(ls, i)->members[node_index(ls->node)].present)
-			peer(ls, i)->known[node_index(ls->node)][lock] = mode;
+		if (peer_ls(ls, i)->members[node_index(ls->node)].present)
+			peer_ls(ls, i)->known[node_index(ls->node)][lock] = mode;
 }
 
 struct lock_request {
@@ -619,7 +620,7 @@ struct lock_request {
 	enum lock_mode mode;
 };
 
-static bool is_grantable(const void *arg)
+static bool lock_is_grantable(const void *arg)
 {
 	const struct lock_request *req = arg;
 
@@ -641,7 +642,7 @@ bool dlm_try_lock(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 	while ((ret = lock_request_status(ls, lock, mode)) == -EBUSY)
 		task_await(master_is_available, &req, FOREVER);
 	if (!ret)
-		set_mode(ls, lock, mode);
+		set_lock_mode(ls, lock, mode);
 	return !ret;
 }
 
@@ -651,12 +652,12 @@ void dlm_lock(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 
 	ls->wanted[lock] = mode;
 	while (lock_request_status(ls, lock, mode))
-		task_await(is_grantable, &req, FOREVER);
+		task_await(lock_is_grantable, &req, FOREVER);
 	ls->wanted[lock] = MODE_NONE;
-	set_mode(ls, lock, mode);
+	set_lock_mode(ls, lock, mode);
 }
 
-/* Returns true if another node waits for this lock and it can be released now. */
+/* Returns true if this node holds @lock, another node waits for it, and its master is reachable. */
 bool dlm_lock_has_waiter(struct lockspace *ls, unsigned int lock)
 {
 	unsigned int i;
@@ -664,8 +665,9 @@ bool dlm_lock_has_waiter(struct lockspace *ls, unsigned int lock)
 	if (!ls->held[lock] || !lock_master(ls, lock))
 		return false;
 	for (i = 0; i < NODES; i++)
-		if (peer(ls, i) != ls && peer(ls, i)->exists && peer(ls, i)->wanted[lock] &&
-		    peer(ls, i)->running && peer(ls, i)->members[node_index(ls->node)].present &&
+		if (peer_ls(ls, i) != ls && peer_ls(ls, i)->exists &&
+		    peer_ls(ls, i)->wanted[lock] && peer_ls(ls, i)->running &&
+		    peer_ls(ls, i)->members[node_index(ls->node)].present &&
 		    try_establish_session(&nodes[i], ls->node))
 			return true;
 	return false;

@@ -50,7 +50,7 @@ struct dlm_member {
 	bool present;
 	uint32_t comm_seq;
 	int slot;		/* journal number plus one; -1: reset by a recovery */
-	uint64_t instance;	/* instance of the member's lockspace */
+	uint64_t instance;	/* lockspace.instance on that member */
 };
 
 struct lockspace {
@@ -63,13 +63,13 @@ struct lockspace {
 	bool event_done;
 	int event_result;
 	bool has_left;		/* the daemon has confirmed the leave */
-	bool is_unused;		/* GFS2 no longer relies on its locks */
+	bool is_unused;		/* GFS2 no longer uses this lockspace's locks */
 
 	bool running;		/* the lockspace grants locks */
-	bool recovering;	/* its thread is in a recovery */
-	bool recovered;		/* it has completed at least one recovery */
+	bool recovering;	/* the recovery thread is running a recovery */
+	bool recovered;		/* at least one recovery has completed */
 	uint64_t seq;		/* incremented by each stop and start */
-	uint64_t started;	/* recovery sequence number; 0: stopped */
+	uint64_t started;	/* VCS recovery in which it was started; 0: stopped */
 	struct {
 		bool exists;	/* a start is queued for the recovery thread */
 		uint64_t seq;
@@ -89,14 +89,14 @@ struct lockspace {
 struct dlm {
 	struct comm comms[NODES];
 	uint32_t sessions[NODES];	/* ID of the session with each node; 0: none */
-	bool addresses[NODES];		/* a node's address was set; the DLM never drops it */
+	bool addresses[NODES];		/* per node: an address was ever configured */
 	uint32_t last_seq;
 	struct config_space config[LOCKSPACES];
 	struct lockspace lockspaces[LOCKSPACES];
 	bool busy;		/* a lockspace is being created or released */
 	bool has_monitor;
-	bool patched;		/* its lockspaces have "recover_done_delay_ms" */
-	bool loses_handshake;	/* its shutdown handshake does not reach its peers */
+	bool patched;		/* the DLM supports "recover_done_delay_ms" */
+	bool loses_handshake;	/* the DLM's shutdown handshake never reaches the peers */
 	uint64_t stop_ns;	/* additional duration of each stop of a lockspace */
 };
 
@@ -119,14 +119,14 @@ struct gfs2 {
 
 	/* The DLM generation at mount time, at the last start and at the last stop. */
 	uint32_t mount_gen, start_gen, stop_gen;
-	bool joined;				/* it takes part in journal recovery */
-	bool first;				/* as the first mounter, it replays all journals */
+	bool joined;				/* this mount takes part in journal recovery */
+	bool first;				/* first mounter, which replays all journals */
 	bool blocked;				/* GFS2 must not use its locks */
 	bool frozen;				/* a glock stayed frozen in the last thaw */
-	bool freezing;		/* sysfs shows a freeze, so the daemon replays journals */
-	bool unblocked;				/* the daemon unblocked it, and has not reblocked */
+	bool freezing;		/* appears frozen, so vcs-dlmd replays the journals itself */
+	bool unblocked;				/* unblocked by the daemon, not blocked since */
 	bool work_pending, work_running;	/* state of the control task */
-	uint32_t failed[JOURNALS];	/* DLM generation in which each owner failed */
+	uint32_t failed[JOURNALS];	/* per journal: DLM generation when its owner failed */
 	bool replaying[JOURNALS];	/* a replay is in progress */
 	unsigned int nr_reading;	/* replays that have locked their journal */
 	bool replayed[JOURNALS];
@@ -141,7 +141,7 @@ struct node {
 	struct cluster_node *host;
 	struct process *daemon;		/* NULL: none is running */
 	uint64_t exec_ns;		/* if not 0, each handover succeeds and takes this long */
-	char fault[32];			/* waiting_for of its listener in group "dlm" */
+	char fault[32];			/* waiting_for text of the "dlm" listener */
 	struct file *uevents;
 	struct dlm dlm;
 	struct gfs2 gfs2[LOCKSPACES];
@@ -157,13 +157,13 @@ extern const char *const ls_names[LOCKSPACES];
 
 /* main.c */
 extern bool faults_over;
-extern bool reloads_over;	/* constant reloads would keep a stalled link from being reset */
+extern bool reloads_over;	/* no more SIGHUPs: they would delay link resets forever */
 
 /* daemon.c */
 void daemon_start(struct node *node);
 /* These two functions may be called only from a task of the daemon. */
 struct node *current_node(void);
-struct group_state lockspace_group(unsigned int ls_index);
+struct group_state lockspace_group_state(unsigned int ls_index);
 /* Sends a uevent. The formatted text consists of NUL-separated KEY=VALUE strings. */
 void post_uevent(struct node *node, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
@@ -197,7 +197,7 @@ unsigned int gfs2_nr_journals(const struct gfs2 *fs);
 /* Called when the daemon writes to "lock_module/block". */
 void gfs2_set_blocked(struct gfs2 *fs, bool blocked);
 /* Simulates the daemon's replay of all journals that are not in the bitmap @used. */
-void gfs2_replay_others(struct gfs2 *fs, uint64_t used);
+void gfs2_replay_unused(struct gfs2 *fs, uint64_t used);
 void gfs2_recover_prep(struct lockspace *ls);
 void gfs2_remove_member(struct lockspace *ls, const struct node *node);
 void gfs2_recover_slot(struct lockspace *ls, uint32_t nodeid, int slot);
@@ -207,25 +207,25 @@ void gfs2_recover_done(struct lockspace *ls);
 extern uint32_t replay_failure_rate;	/* failure rate of the daemons' replays, per mille */
 
 /* marker.c */
-/* Call these when a mount begins, and once the daemon has accepted or refused it, respectively. */
-void marker_note_mount(const struct gfs2 *fs);
-void marker_check_result(const struct gfs2 *fs);
+/* Call the first when a mount begins, and the second once vcs-dlmd has accepted or refused it. */
+void marker_record_copy_use(const struct gfs2 *fs);
+void marker_check_mount_result(const struct gfs2 *fs);
 
 /* ports.c */
 /* Returns true if the DLMs of these two nodes can communicate. */
 bool port_is_usable(const struct node *a, const struct node *b);
 bool port_is_stalled(const struct node *a, const struct node *b);
-void port_close(struct node *a, struct node *b);
-void port_stall_all(const struct node *node);
-void ports_open_all(void);
+void port_block(struct node *a, struct node *b);
+void stall_node_connections(const struct node *node);
+void ports_unblock_all(void);
 
 /* locks.c */
-extern uint64_t locks_pause_ns;	/* maximum pause between the locks of a program */
-bool locks_readable(const struct file *device);
-ssize_t locks_read(struct file *device, void *info);
-void locks_write(struct file *device, const void *data);
-void locks_start(struct node *node, unsigned int ls_index, struct task_group *tasks);
-void locks_stop(struct node *node, unsigned int ls_index, bool closes);
-void locks_discard(struct node *node);
+extern uint64_t locks_pause_ns;	/* maximum pause between a program's lock requests */
+bool plock_dev_readable(const struct file *device);
+ssize_t plock_dev_read(struct file *device, void *info);
+void plock_dev_write(struct file *device, const void *data);
+void lock_programs_start(struct node *node, unsigned int ls_index, struct task_group *tasks);
+void lock_programs_stop(struct node *node, unsigned int ls_index, bool closes);
+void discard_node_plocks(struct node *node);
 
 #endif /* _MODEL_DLMD_H */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * A model of GFS2's locking and journals. It follows fs/gfs2/lock_dlm.c, recovery.c and util.c of
- * Linux 6.1. Each block holds a counter. A node that acquires the lock of a block must find the
- * latest value there; otherwise a journal was skipped or replayed too late.
+ * Linux 6.1. Each block holds a counter. A node that acquires the lock of a block must read the
+ * latest value from it. An older value means that a journal replay was skipped or came too late.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +12,7 @@ static struct disk {
 	uint32_t written[BLOCKS];	/* the last value that was synced */
 	uint32_t blocks[BLOCKS];
 	uint32_t journals[JOURNALS][BLOCKS];	/* 0: no entry */
-	unsigned int nr_journals;	/* 0: as many as are ever needed */
+	unsigned int nr_journals;	/* 0: unlimited */
 	struct node *control_master;
 	/* The value block of LOCK_CONTROL: */
 	uint32_t generation;
@@ -91,7 +91,7 @@ static void replay_journal(struct gfs2 *fs, unsigned int journal)
 	    journal >= fs->journals)
 		return;
 	fs->replaying[journal] = true;
-	/* Another node uses or replays the journal: retry later. */
+	/* The journal is locked by its owner or by another replay, so retry later. */
 	if (!dlm_try_lock(ls, LOCK_JOURNAL + journal, MODE_EXCLUSIVE)) {
 		fs->replaying[journal] = false;
 		send_uevent(fs, "change", journal, "Failed");
@@ -125,7 +125,7 @@ static void check_journal_unused(const struct gfs2 *fs, unsigned int journal)
 	}
 }
 
-void gfs2_replay_others(struct gfs2 *fs, uint64_t used)
+void gfs2_replay_unused(struct gfs2 *fs, uint64_t used)
 {
 	unsigned int i;
 
@@ -280,12 +280,15 @@ static void record_failed_journals(struct gfs2 *fs, struct disk *disk)
 	disk->generation = fs->start_gen;
 }
 
-static bool own_journal_is_checked(const void *arg)
+static bool own_journal_is_replayed(const void *arg)
 {
 	return ((const struct gfs2 *)arg)->checked;
 }
 
-/* Locks stay blocked until all journals are replayed, starting with the node's own. */
+/*
+ * Replays the journals of failed nodes, and unblocks GFS2's locks once all are clean. Waits until
+ * the mount has replayed this node's own journal first.
+ */
 static void recover_journals(struct gfs2 *fs)
 {
 	const uint32_t stop_gen = fs->stop_gen, start_gen = fs->start_gen;
@@ -308,7 +311,7 @@ static void recover_journals(struct gfs2 *fs)
 	if (changed)
 		return;
 	if (to_replay)
-		task_await(own_journal_is_checked, fs, FOREVER);
+		task_await(own_journal_is_replayed, fs, FOREVER);
 	for (i = 0; i < JOURNALS; i++)
 		if (to_replay & 1u << i)
 			gfs2_replay(fs, i);
@@ -316,7 +319,7 @@ static void recover_journals(struct gfs2 *fs)
 		thaw_glocks(fs);
 }
 
-static bool control_is_pending(const void *arg)
+static bool control_work_is_pending(const void *arg)
 {
 	return ((const struct gfs2 *)arg)->work_pending;
 }
@@ -326,7 +329,7 @@ static void control_thread(void *arg)
 	struct gfs2 *fs = arg;
 
 	for (;;) {
-		task_await(control_is_pending, fs, FOREVER);
+		task_await(control_work_is_pending, fs, FOREVER);
 		fs->work_pending = false;
 		fs->work_running = true;
 		recover_journals(fs);
@@ -336,7 +339,7 @@ static void control_thread(void *arg)
 
 /* Blocks */
 
-static bool may_use_locks(const void *arg)
+static bool glocks_are_usable(const void *arg)
 {
 	const struct gfs2 *fs = arg;
 
@@ -352,8 +355,8 @@ static void write_block(struct gfs2 *fs, unsigned int i)
 	while (!fs->cached[i]) {
 		if (ls->held[LOCK_BLOCK + i] != MODE_EXCLUSIVE)
 			dlm_lock(ls, LOCK_BLOCK + i, MODE_EXCLUSIVE);
-		else if (!may_use_locks(fs))
-			task_await(may_use_locks, fs, FOREVER);
+		else if (!glocks_are_usable(fs))
+			task_await(glocks_are_usable, fs, FOREVER);
 		else
 			fs->cached[i] = true;
 		if (fs->cached[i] && disk->blocks[i] != disk->written[i])
@@ -365,7 +368,7 @@ static void write_block(struct gfs2 *fs, unsigned int i)
 }
 
 /* Writes block @i in place, and revokes its journal entry. */
-static void write_back(struct gfs2 *fs, unsigned int i)
+static void write_back_block(struct gfs2 *fs, unsigned int i)
 {
 	struct disk *disk = disk_of(fs);
 
@@ -376,7 +379,7 @@ static void write_back(struct gfs2 *fs, unsigned int i)
 	disk->journals[fs->journal][i] = 0;
 }
 
-static void write_files(void *arg)
+static void writer_thread(void *arg)
 {
 	for (;;) {
 		task_sleep(random_below(200 * MS));
@@ -394,7 +397,7 @@ static bool block_lock_has_waiter(const void *arg)
 	return false;
 }
 
-static void demote_locks(void *arg)
+static void demote_thread(void *arg)
 {
 	struct gfs2 *fs = arg;
 	struct lockspace *ls = ls_of(fs);
@@ -405,7 +408,7 @@ static void demote_locks(void *arg)
 		for (i = 0; i < BLOCKS; i++) {
 			if (!dlm_lock_has_waiter(ls, LOCK_BLOCK + i))
 				continue;
-			write_back(fs, i);
+			write_back_block(fs, i);
 			dlm_lock(ls, LOCK_BLOCK + i, MODE_NONE);
 		}
 	}
@@ -414,7 +417,7 @@ static void demote_locks(void *arg)
 /* Mounting */
 
 /* Takes LOCK_MOUNTED, like control_mount() of GFS2. Returns true for the first mounter. */
-static bool join_mounters_and_test_first(struct gfs2 *fs)
+static bool take_mounted_lock(struct gfs2 *fs)
 {
 	struct lockspace *ls = ls_of(fs);
 	struct disk *disk = disk_of(fs);
@@ -457,7 +460,7 @@ static void replay_all_as_first_mounter(struct gfs2 *fs)
 	while (!dlm_has_started(fs))
 		task_await(dlm_has_started, fs, FOREVER);
 	fs->first = false;
-	/* A node that failed meanwhile had not mounted yet, so its journal needs no replay. */
+	/* Nodes that failed during this replay had not mounted yet, so their journals are clean. */
 	memset(fs->failed, 0, sizeof(fs->failed));
 	memset(fs->replayed, 0, sizeof(fs->replayed));
 	disk->control_master = fs->node;
@@ -472,15 +475,15 @@ static void mount_thread(void *arg)
 	struct gfs2 *fs = arg;
 	struct lockspace *ls = ls_of(fs);
 
-	marker_note_mount(fs);
+	marker_record_copy_use(fs);
 	fs->error = dlm_new_lockspace(ls);
-	marker_check_result(fs);
+	marker_check_mount_result(fs);
 	if (fs->error) {
 		fs->state = NOT_MOUNTED;
 		return;
 	}
 	task_spawn(&fs->tasks, control_thread, fs);
-	fs->first = join_mounters_and_test_first(fs);
+	fs->first = take_mounted_lock(fs);
 	memset(fs->failed, 0, sizeof(fs->failed));
 	memset(fs->replayed, 0, sizeof(fs->replayed));
 	fs->joined = true;
@@ -488,10 +491,10 @@ static void mount_thread(void *arg)
 	 * Check the disk marker again: two simultaneous mounts can both pass the first check before
 	 * either of them has set fs->joined.
 	 */
-	marker_check_result(fs);
+	marker_check_mount_result(fs);
 	/* GFS2 needs ordinary locks to look up its journal, so wait until they are usable. */
 	task_sleep(random_below(SECOND));
-	task_await(may_use_locks, fs, FOREVER);
+	task_await(glocks_are_usable, fs, FOREVER);
 	if (fs->journal >= (int)gfs2_nr_journals(fs))
 		disk_of(fs)->nr_journals = fs->journal + 1;
 	fs->journals = gfs2_nr_journals(fs);
@@ -503,9 +506,9 @@ static void mount_thread(void *arg)
 	fs->checked = true;
 	fs->state = MOUNTED;
 	node_log(fs->node, "%s is mounted, with journal %d", ls_names[fs->number], fs->journal);
-	task_spawn(&fs->tasks, demote_locks, fs);
-	task_spawn(&fs->files, write_files, fs);
-	locks_start(fs->node, fs->number, &fs->files);
+	task_spawn(&fs->tasks, demote_thread, fs);
+	task_spawn(&fs->files, writer_thread, fs);
+	lock_programs_start(fs->node, fs->number, &fs->files);
 }
 
 void gfs2_mount(struct gfs2 *fs, bool on_copy)
@@ -550,7 +553,7 @@ static void unmount_thread(void *arg)
 
 	stop_fs_tasks(fs);
 	for (i = 0; i < BLOCKS; i++)
-		write_back(fs, i);
+		write_back_block(fs, i);
 	release_lockspace(fs, NOT_MOUNTED);
 }
 
@@ -559,11 +562,11 @@ void gfs2_unmount(struct gfs2 *fs)
 	node_log(fs->node, "%s is being unmounted", ls_names[fs->number]);
 	fs->state = UNMOUNTING;
 	task_group_kill(&fs->files);
-	locks_stop(fs->node, fs->number, true);
+	lock_programs_stop(fs->node, fs->number, true);
 	task_spawn(&fs->node->host->tasks, unmount_thread, fs);
 }
 
-static bool is_acknowledged(const void *arg)
+static bool withdrawal_is_acknowledged(const void *arg)
 {
 	return ((const struct gfs2 *)arg)->acknowledged;
 }
@@ -575,7 +578,7 @@ static void withdraw_thread(void *arg)
 	stop_fs_tasks(fs);
 	dlm_lock(ls_of(fs), LOCK_JOURNAL + fs->journal, MODE_NONE);
 	send_uevent(fs, "offline", fs->journal, "");
-	task_await(is_acknowledged, fs, FOREVER);
+	task_await(withdrawal_is_acknowledged, fs, FOREVER);
 	release_lockspace(fs, WITHDRAWN);
 }
 
@@ -585,6 +588,6 @@ void gfs2_withdraw(struct gfs2 *fs)
 	node_log(fs->node, "%s withdraws", ls_names[fs->number]);
 	fs->state = WITHDRAWING;
 	task_group_kill(&fs->files);
-	locks_stop(fs->node, fs->number, false);
+	lock_programs_stop(fs->node, fs->number, false);
 	task_spawn(&fs->node->host->tasks, withdraw_thread, fs);
 }

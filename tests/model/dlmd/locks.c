@@ -45,7 +45,7 @@ static struct request **request_queue(const struct node *node)
 	return &requests[node->nodeid - 1];
 }
 
-bool locks_readable(const struct file *device)
+bool plock_dev_readable(const struct file *device)
 {
 	const struct request *request = *request_queue(device->data);
 
@@ -54,7 +54,7 @@ bool locks_readable(const struct file *device)
 	return request;
 }
 
-static void enqueue(struct node *node, struct request *request)
+static void enqueue_request(struct node *node, struct request *request)
 {
 	struct request **pos = request_queue(node);
 
@@ -66,7 +66,7 @@ static void enqueue(struct node *node, struct request *request)
 	*pos = request;
 }
 
-static void dequeue(struct node *node, const struct request *request)
+static void dequeue_request(struct node *node, const struct request *request)
 {
 	struct request **pos = request_queue(node);
 
@@ -76,7 +76,7 @@ static void dequeue(struct node *node, const struct request *request)
 		*pos = request->next;
 }
 
-ssize_t locks_read(struct file *device, void *info)
+ssize_t plock_dev_read(struct file *device, void *info)
 {
 	struct node *node = device->data;
 	struct request *request = *request_queue(node);
@@ -86,7 +86,7 @@ ssize_t locks_read(struct file *device, void *info)
 	memcpy(info, &request->info, sizeof(request->info));
 	request->read = true;
 	if (!request->program) {
-		dequeue(node, request);
+		dequeue_request(node, request);
 		free(request);
 	}
 	return sizeof(struct dlm_plock_info);
@@ -98,7 +98,7 @@ static bool locks_conflict(const struct dlm_plock_info *a, const struct dlm_ploc
 	       (a->ex || b->ex);
 }
 
-static void check_owners(const struct program *program, const struct dlm_plock_info *lock)
+static void check_plock_conflicts(const struct program *program, const struct dlm_plock_info *lock)
 {
 	const struct program *other;
 	const struct node *node;
@@ -123,7 +123,7 @@ static bool reply_matches(const struct dlm_plock_info *info, const struct reques
 		 pending->end == info->end && pending->ex == info->ex));
 }
 
-void locks_write(struct file *device, const void *data)
+void plock_dev_write(struct file *device, const void *data)
 {
 	const struct dlm_plock_info *info = data;
 	struct node *node = device->data;
@@ -137,21 +137,21 @@ void locks_write(struct file *device, const void *data)
 	    request->info.optype != info->optype)
 		model_fail("node %u: a POSIX lock reply matches the wrong request", node->nodeid);
 	if (!info->rv && info->optype == DLM_PLOCK_OP_LOCK) {
-		check_owners(request->program, info);
+		check_plock_conflicts(request->program, info);
 		request->program->has_lock = true;
 		request->program->lock = *info;
 		node->gfs2[request->program->ls_index].locks++;
 	}
 	request->info.rv = info->rv;
 	request->replied = true;
-	dequeue(node, request);
+	dequeue_request(node, request);
 }
 
 /* The programs */
 
 /*
- * Reports no locks: each lock request comes from a new process, so a waiting process never holds
- * another lock.
+ * Reports an empty lock list. Each lock request in the model comes from a new process, so a waiting
+ * process never holds another lock.
  */
 bool proc_walk_locks(dev_t device, uint64_t until_ms,
 		     void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
@@ -169,7 +169,7 @@ uid_t proc_get_uid(unsigned int pid)
 	return pid % 3;
 }
 
-static bool has_reply(const void *arg)
+static bool request_has_reply(const void *arg)
 {
 	return ((const struct request *)arg)->replied;
 }
@@ -186,7 +186,7 @@ static void close_file(struct program *program, const struct dlm_plock_info *loc
 	request->info.wait = 0;
 	request->info.start = 0;
 	request->info.end = INT64_MAX;
-	enqueue(program->node, request);
+	enqueue_request(program->node, request);
 }
 
 /* Returns false if the program was killed while it waited. */
@@ -198,27 +198,25 @@ static bool send_request(struct program *program, const struct dlm_plock_info *i
 	request->info = *info;
 	request->program = program;
 	program->request = request;
-	enqueue(program->node, request);
-	replied = task_await(has_reply, request, info->wait && random_chance(100) ?
+	enqueue_request(program->node, request);
+	replied = task_await(request_has_reply, request, info->wait && random_chance(100) ?
 			 random_below(SECOND) : FOREVER) || request->replied;
 	program->request = NULL;
 	if (!replied) {
-		dequeue(program->node, request);
+		dequeue_request(program->node, request);
 		close_file(program, info);
 	}
 	free(request);
 	return replied;
 }
 
-static void run_program(void *arg)
+static void run_locking_program(void *arg)
 {
 	static uint32_t last_pid;
 	struct program *program = arg;
 	struct dlm_plock_info info = {
 		.fsid = program->node->dlm.lockspaces[program->ls_index].id,
-		/*
-		 * Real owner values are kernel addresses, so different nodes can use equal values.
-		 */
+		/* As with real kernel addresses, owner values repeat across nodes. */
 		.owner = 1 + (program - &programs[program->node->nodeid - 1][program->ls_index][0]),
 	};
 
@@ -245,23 +243,23 @@ static void run_program(void *arg)
 	}
 }
 
-void locks_start(struct node *node, unsigned int ls_index, struct task_group *tasks)
+void lock_programs_start(struct node *node, unsigned int ls_index, struct task_group *tasks)
 {
 	struct program *program;
 
 	for_each_program(program, node, ls_index) {
 		*program = (struct program){ .node = node, .ls_index = ls_index };
-		task_spawn(tasks, run_program, program);
+		task_spawn(tasks, run_locking_program, program);
 	}
 }
 
-void locks_stop(struct node *node, unsigned int ls_index, bool closes)
+void lock_programs_stop(struct node *node, unsigned int ls_index, bool closes)
 {
 	struct program *program;
 
 	for_each_program(program, node, ls_index) {
 		if (program->request)
-			dequeue(node, program->request);
+			dequeue_request(node, program->request);
 		if (closes && program->request)
 			close_file(program, &program->request->info);
 		else if (closes && program->has_lock)
@@ -272,11 +270,11 @@ void locks_stop(struct node *node, unsigned int ls_index, bool closes)
 }
 
 /* Discards the locks and pending requests of a node that was powered off. */
-void locks_discard(struct node *node)
+void discard_node_plocks(struct node *node)
 {
 	unsigned int ls_index;
 
 	for (ls_index = 0; ls_index < LOCKSPACES; ls_index++)
-		locks_stop(node, ls_index, false);
+		lock_programs_stop(node, ls_index, false);
 	*request_queue(node) = NULL;
 }

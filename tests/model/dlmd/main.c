@@ -30,38 +30,38 @@ static void boot_node(struct node *node)
 		node->gfs2[i] = (struct gfs2){ .node = node, .number = i };
 		node->dlm.lockspaces[i] = (struct lockspace){ .node = node, .number = i };
 	}
-	locks_discard(node);
+	discard_node_plocks(node);
 	cluster_power_on(host);
 	daemon_start(node);
 }
 
-static bool is_removed(const void *host)
+static bool node_is_out_of_view(const void *host)
 {
 	return !((const struct cluster_node *)host)->member;
 }
 
-static void reboot_later(void *arg)
+static void reboot_after_removal(void *arg)
 {
 	struct node *node = arg;
 
-	task_await(is_removed, node->host, FOREVER);
+	task_await(node_is_out_of_view, node->host, FOREVER);
 	task_sleep(MS + random_below(7 * SECOND));
 	boot_node(node);
 }
 
-static void handle_power_off(struct cluster_node *host)
+static void schedule_node_reboot(struct cluster_node *host)
 {
 	struct node *node = &nodes[host->nodeid - 1];
 
 	node->daemon = NULL;
-	task_spawn(NULL, reboot_later, node);
+	task_spawn(NULL, reboot_after_removal, node);
 }
 
 /*
  * S7, D2: GFS2 keeps writing under cached locks, so a node with a mounted filesystem must not keep
  * running after its membership has ended.
  */
-static void handle_cluster_left(struct cluster_node *host)
+static void power_off_after_leave(struct cluster_node *host)
 {
 	const struct gfs2 *fs = nodes[host->nodeid - 1].gfs2;
 	unsigned int i;
@@ -74,11 +74,12 @@ static void handle_cluster_left(struct cluster_node *host)
 }
 
 /*
- * Returns a scheduling latency. Most are short, because a race needs one slow task among fast ones.
- * The limit is lower during the final unmounts: several consecutive delays must not exceed the time
- * for which a leaving daemon waits for its peers to stop their DLMs.
+ * Returns a random scheduling latency. Most latencies are short, because races show up when one
+ * task is slow and the others are fast. The maximum is lower during the final unmounts. Otherwise,
+ * several delays in a row could exceed the time that a leaving daemon waits for its peers to stop
+ * their DLMs.
  */
-static uint64_t latency(void)
+static uint64_t random_latency(void)
 {
 	if (random_chance(2))
 		return US + random_below((faults_over ? 75 : 300) * MS);
@@ -87,24 +88,24 @@ static uint64_t latency(void)
 
 static uint64_t network_latency(void)
 {
-	return latency() - US;
+	return random_latency() - US;
 }
 
-static uint64_t up_to_a_second(void)
+static uint64_t random_delay_up_to_1s(void)
 {
 	return random_below(SECOND);
 }
 
-static uint64_t up_to_two_seconds(void)
+static uint64_t random_delay_up_to_2s(void)
 {
 	return random_below(2 * SECOND);
 }
 
 static const struct cluster_config config = {
 	.join_options = "fence=model,callback_timeout=10",
-	.network_ns = network_latency, .detection_ns = up_to_a_second,
-	.fence_ns = up_to_two_seconds, .eviction_ns = up_to_two_seconds,
-	.left = handle_cluster_left, .powered_off = handle_power_off,
+	.network_ns = network_latency, .detection_ns = random_delay_up_to_1s,
+	.fence_ns = random_delay_up_to_2s, .eviction_ns = random_delay_up_to_2s,
+	.left = power_off_after_leave, .powered_off = schedule_node_reboot,
 };
 
 /* Faults */
@@ -121,7 +122,7 @@ static bool any_other_node_is_reachable(const struct node *node)
 
 static void inject_fault(struct node *node, struct gfs2 *fs)
 {
-	/* Favour a withdrawal (fault 3): it needs a mounted filesystem, and few are mounted. */
+	/* Prefer a withdrawal (fault 3) when possible, because few filesystems are mounted. */
 	uint32_t fault = fs->state == MOUNTED && random_chance(300) ? 3 : random_below(6);
 	struct node *other;
 
@@ -137,14 +138,17 @@ static void inject_fault(struct node *node, struct gfs2 *fs)
 		model_cover("withdrawal", 1);
 		gfs2_withdraw(fs);
 	} else if (fault == 4) {
-		port_close(node, &nodes[random_below(NODES)]);
+		port_block(node, &nodes[random_below(NODES)]);
 	} else if (fault == 5) {
 		for_each_node(other)
-			port_close(node, other);
+			port_block(node, other);
 	}
 }
 
-/* Kills the only node that could replay a journal, while another node is still mounting. */
+/*
+ * If exactly one node has finished mounting @fs, power it off. The nodes that are still mounting
+ * are then left without a node that could replay its journal.
+ */
 static void power_off_last_mounted_node(const struct gfs2 *fs)
 {
 	struct node *node, *ready = NULL;
@@ -189,7 +193,7 @@ static struct gfs2 *nth_fs(unsigned int n)
 	return &nodes[n / LOCKSPACES].gfs2[n % LOCKSPACES];
 }
 
-static bool all_filesystems_pass(const void *test)
+static bool all_filesystems_satisfy(const void *test)
 {
 	unsigned int i;
 
@@ -199,7 +203,7 @@ static bool all_filesystems_pass(const void *test)
 	return true;
 }
 
-static void log_state(const struct gfs2 *fs)
+static void log_fs_state(const struct gfs2 *fs)
 {
 	static const char *const states[] = {
 		"not mounted", "mounting", "mounted", "unmounting", "withdrawing", "withdrawn"
@@ -215,14 +219,14 @@ static void log_state(const struct gfs2 *fs)
 		 node->daemon ? "" : "; no vcs-dlmd");
 }
 
-static void wait_until(fs_test_fn test, const char *what)
+static void wait_for_all_fs(fs_test_fn test, const char *what)
 {
 	unsigned int i;
 
-	if (task_await(all_filesystems_pass, &test, TIMEOUT_NS))
+	if (task_await(all_filesystems_satisfy, &test, TIMEOUT_NS))
 		return;
 	for (i = 0; i < NODES * LOCKSPACES; i++)
-		log_state(nth_fs(i));
+		log_fs_state(nth_fs(i));
 	model_fail("not all filesystems are %s after %llu s without faults", what,
 		   TIMEOUT_NS / SECOND);
 }
@@ -231,7 +235,7 @@ static void wait_until(fs_test_fn test, const char *what)
  * Returns true if @fs is mounted, and retries the mount if it was refused. Ignores a mount on a
  * node that is isolated or whose daemon was killed, because that node is about to reboot.
  */
-static bool is_mounted_else_retry(struct gfs2 *fs)
+static bool poll_mounted_and_retry(struct gfs2 *fs)
 {
 	struct node *node = fs->node;
 
@@ -241,7 +245,7 @@ static bool is_mounted_else_retry(struct gfs2 *fs)
 	return !node->host->isolated && node->dlm.has_monitor && fs->state == MOUNTED;
 }
 
-static bool made_progress(struct gfs2 *fs)
+static bool fs_made_progress(struct gfs2 *fs)
 {
 	unsigned int i;
 
@@ -256,12 +260,12 @@ static bool is_unmounted(struct gfs2 *fs)
 	return fs->state == NOT_MOUNTED;
 }
 
-static bool made_progress_or_unmounted(struct gfs2 *fs)
+static bool fs_progressed_or_is_unmounted(struct gfs2 *fs)
 {
-	return fs->state == NOT_MOUNTED || made_progress(fs);
+	return fs->state == NOT_MOUNTED || fs_made_progress(fs);
 }
 
-static void expect_progress(fs_test_fn test)
+static void expect_io_progress(fs_test_fn test)
 {
 	struct gfs2 *fs;
 	unsigned int i;
@@ -271,11 +275,11 @@ static void expect_progress(fs_test_fn test)
 		memset(fs->writes, 0, sizeof(fs->writes));
 		fs->locks = 0;
 	}
-	wait_until(test, "written to and locked");
+	wait_for_all_fs(test, "written to and locked");
 }
 
 /* Blocks a DLM port permanently. At most one node may be evicted; the others must continue. */
-static void close_port_permanently(void)
+static void check_blocked_port_recovery(void)
 {
 	struct node *node = &nodes[random_below(NODES)], *other;
 	uint64_t incarnations[NODES];
@@ -284,28 +288,28 @@ static void close_port_permanently(void)
 	for_each_node(other)
 		incarnations[other - nodes] = other->host->incarnation;
 	if (random_chance(500))
-		port_close(node, &nodes[(node - nodes + 1) % NODES]);
+		port_block(node, &nodes[(node - nodes + 1) % NODES]);
 	else
 		for_each_node(other)
-			port_close(node, other);
-	expect_progress(made_progress_or_unmounted);
+			port_block(node, other);
+	expect_io_progress(fs_progressed_or_is_unmounted);
 	for_each_node(other)
 		nr_evicted += other->host->incarnation != incarnations[other - nodes];
 	if (nr_evicted > 1)
 		model_fail("a port was blocked, and %u nodes were evicted", nr_evicted);
-	ports_open_all();
-	wait_until(is_mounted_else_retry, "mounted");
+	ports_unblock_all();
+	wait_for_all_fs(poll_mounted_and_retry, "mounted");
 }
 
-static bool is_not_mounting_copy(struct gfs2 *fs)
+static bool no_copy_mount_in_progress(struct gfs2 *fs)
 {
 	return !fs->on_copy || !fs->node->host->on || fs->state != MOUNTING;
 }
 
 /* A mounted copy would keep the other nodes from mounting the original. */
-static void unmount_copies(void)
+static void unmount_disk_copies(void)
 {
-	wait_until(is_not_mounting_copy, "mounted or refused");
+	wait_for_all_fs(no_copy_mount_in_progress, "mounted or refused");
 	for (unsigned int i = 0; i < NODES * LOCKSPACES; i++) {
 		struct gfs2 *fs = nth_fs(i);
 
@@ -322,23 +326,23 @@ static void check_liveness(void)
 	reloads_over = true;
 	libvcs_failure_rate = 0;
 	replay_failure_rate = 0;
-	ports_open_all();
+	ports_unblock_all();
 	for (i = 0; i < NODES * LOCKSPACES; i++) {
 		fs = nth_fs(i);
 		if (fs->node->host->on && fs->state >= WITHDRAWING)
 			cluster_power_off(fs->node->host, "a filesystem has withdrawn");
 	}
-	unmount_copies();
-	wait_until(is_mounted_else_retry, "mounted");
-	expect_progress(made_progress);
-	close_port_permanently();
-	expect_progress(made_progress);
+	unmount_disk_copies();
+	wait_for_all_fs(poll_mounted_and_retry, "mounted");
+	expect_io_progress(fs_made_progress);
+	check_blocked_port_recovery();
+	expect_io_progress(fs_made_progress);
 	faults_over = true;
 	for (i = 0; i < NODES * LOCKSPACES; i++) {
 		gfs2_unmount(nth_fs(i));
 		task_sleep(random_below(50 * MS));
 	}
-	wait_until(is_unmounted, "unmounted");
+	wait_for_all_fs(is_unmounted, "unmounted");
 }
 
 static void run_seed(uint64_t seed)
@@ -347,7 +351,7 @@ static void run_seed(uint64_t seed)
 	struct node *node;
 
 	cluster_start(&config, seed);
-	task_latency_ns = latency;
+	task_latency_ns = random_latency;
 	faults = random_below(4) * 30;
 	repairs = random_below(3) * 10;
 	copies = random_chance(250) ? 400 : 0;
@@ -365,7 +369,7 @@ static void run_seed(uint64_t seed)
 		task_sleep(random_below(random_chance(500) ? 20 * MS : SECOND));
 		perform_random_action(&nodes[random_below(NODES)], faults, copies);
 		if (random_chance(repairs))
-			ports_open_all();
+			ports_unblock_all();
 	}
 	locks_pause_ns = 2 * SECOND;
 	check_liveness();
@@ -388,18 +392,18 @@ static void boot_cluster(uint64_t seed)
 	struct node *node;
 
 	cluster_start(&config, seed);
-	task_latency_ns = latency;
+	task_latency_ns = random_latency;
 	locks_pause_ns = 2 * SECOND;
 	for_each_node(node)
 		node->host = &cluster_nodes[node - nodes];
 	for_each_node(node)
 		boot_node(node);
-	wait_until(daemon_is_ready, "served by a daemon");
+	wait_for_all_fs(daemon_is_ready, "served by a daemon");
 }
 
 /*
- * The core rejects the listeners whose name begins with @group. The mount must fail with @error,
- * and must succeed once the core accepts them again.
+ * Makes the core reject all listeners whose name begins with @group, and checks that a mount fails
+ * with @error. Then lifts the rejection, and checks that the mount succeeds.
  */
 static void check_rejected_mount(uint64_t seed, const char *group, int error)
 {
@@ -411,22 +415,22 @@ static void check_rejected_mount(uint64_t seed, const char *group, int error)
 
 	libvcs_rejection = (struct libvcs_rejection){ group, error };
 	gfs2_mount(fs, false);
-	wait_until(is_not_mounting, "mounted or refused");
+	wait_for_all_fs(is_not_mounting, "mounted or refused");
 	if (fs->state != NOT_MOUNTED || fs->node->dlm.lockspaces[0].event_result != error)
 		model_fail("the mount should have failed with error %d", error);
 
 	libvcs_rejection.prefix = NULL;
-	wait_until(is_mounted_else_retry, "mounted");
+	wait_for_all_fs(poll_mounted_and_retry, "mounted");
 	if (fs->node->host->incarnation != incarnation)
 		model_fail("the node rebooted after its mount was rejected");
 }
 
-static void a_lockspace_of_vcs_dlm_fails_the_mount(uint64_t seed)
+static void mount_fails_if_lockspace_uses_vcs_dlm(uint64_t seed)
 {
 	check_rejected_mount(seed, "dlm:", -EINVAL);
 }
 
-static void a_full_health_group_fails_the_mount(uint64_t seed)
+static void mount_fails_if_health_group_is_full(uint64_t seed)
 {
 	check_rejected_mount(seed, "dlm", -ENOSPC);
 }
@@ -435,14 +439,14 @@ static void a_full_health_group_fails_the_mount(uint64_t seed)
  * An idle daemon fetches its callbacks only when it is notified. If its request to fetch them is
  * lost, the core must repeat the notification, or the mount would hang.
  */
-static void the_core_repeats_a_notification(uint64_t seed)
+static void core_renotifies_after_lost_callback_fetch(uint64_t seed)
 {
 	struct gfs2 *fs = nth_fs(0);
 
 	boot_cluster(seed);
 	libvcs_nr_lost_requests = 3;
 	gfs2_mount(fs, false);
-	wait_until(is_not_mounting, "mounted or refused");
+	wait_for_all_fs(is_not_mounting, "mounted or refused");
 	if (fs->state != MOUNTED)
 		model_fail("the mount has failed");
 }
@@ -453,11 +457,11 @@ static bool is_not_withdrawing(struct gfs2 *fs)
 }
 
 /*
- * The third node adds a journal that the other nodes cannot replay. When GFS2 on that node
- * withdraws, its daemon must therefore leave the group as a failed member, and retry if that
- * request fails.
+ * The third node adds a journal that the other nodes cannot replay. When GFS2 withdraws on the
+ * third node, its daemon must leave the group as a failed member. That request fails twice, and the
+ * daemon must retry it.
  */
-static void a_failed_request_to_withdraw_is_repeated(uint64_t seed)
+static void failed_withdraw_request_is_retried(uint64_t seed)
 {
 	struct gfs2 *fs;
 
@@ -466,12 +470,12 @@ static void a_failed_request_to_withdraw_is_repeated(uint64_t seed)
 	for (unsigned int i = 0; i < 3; i++) {
 		fs = nth_fs(i * LOCKSPACES);
 		gfs2_mount(fs, false);
-		wait_until(is_not_mounting, "mounted or refused");
+		wait_for_all_fs(is_not_mounting, "mounted or refused");
 		fs->refuses_replay_requests = true;
 	}
 	libvcs_nr_failing_withdrawals = 2;
 	gfs2_withdraw(fs);
-	wait_until(is_not_withdrawing, "done with their withdrawals");
+	wait_for_all_fs(is_not_withdrawing, "done with their withdrawals");
 	if (fs->state != WITHDRAWN || libvcs_nr_failing_withdrawals)
 		model_fail("vcs-dlmd has not left its group as a failed member");
 }
@@ -483,7 +487,7 @@ static bool has_dirty_journal(const void *arg)
 	return memchr(fs->cached, true, sizeof(fs->cached));
 }
 
-static bool is_replay_running(const void *unused)
+static bool any_replay_is_running(const void *unused)
 {
 	const struct node *node;
 
@@ -508,24 +512,24 @@ static void fail_control_master_during_replay(bool reload)
 	task_await(has_dirty_journal, first->gfs2, FOREVER);
 	delay_next_replay = true;
 	cluster_power_off(first->host, "power failure");
-	task_await(is_replay_running, NULL, TIMEOUT_NS);
+	task_await(any_replay_is_running, NULL, TIMEOUT_NS);
 	task_sleep(random_below(SECOND));
 	for_each_node(node)
 		if (reload && node != first)
 			process_signal(node->daemon, SIGHUP);
 	cluster_power_off(master->host, "power failure");
-	wait_until(is_mounted_else_retry, "mounted");
-	expect_progress(made_progress);
+	wait_for_all_fs(poll_mounted_and_retry, "mounted");
+	expect_io_progress(fs_made_progress);
 	for_each_node(node)
 		if (node != first && node != master &&
 		    node->host->incarnation != incarnations[node - nodes])
 			model_fail("node %u rebooted although it had no fault", node->nodeid);
 }
 
-static void a_journal_outlives_the_master_of_the_control_lock(uint64_t seed)
+static void journal_is_replayed_after_control_lock_master_fails(uint64_t seed)
 {
 	boot_cluster(seed);
-	wait_until(is_mounted_else_retry, "mounted");
+	wait_for_all_fs(poll_mounted_and_retry, "mounted");
 	for (unsigned int i = 0; i < 12; i++)
 		fail_control_master_during_replay(i % 2);
 }
@@ -534,20 +538,20 @@ static void a_journal_outlives_the_master_of_the_control_lock(uint64_t seed)
  * No surviving daemon can write to the disk, so none can replay the journal. The survivors must
  * neither resume nor reboot until the administrator has restored write access on one of them.
  */
-static void a_journal_that_no_daemon_can_replay_is_awaited(uint64_t seed)
+static void gfs2_stays_blocked_until_journal_can_be_replayed(uint64_t seed)
 {
 	struct node *master, *first, *repaired, *node;
 
 	boot_cluster(seed);
-	wait_until(is_mounted_else_retry, "mounted");
+	wait_for_all_fs(poll_mounted_and_retry, "mounted");
 	master = gfs2_control_master(nth_fs(0));
 	first = &nodes[(master - nodes + 1) % NODES];
 	repaired = &nodes[(master - nodes + 2) % NODES];
 	task_await(has_dirty_journal, first->gfs2, FOREVER);
 	delay_next_replay = true;
 	cluster_power_off(first->host, "power failure");
-	task_await(is_replay_running, NULL, TIMEOUT_NS);
-	/* Let the DLM finish its recovery, which restores the master's journal number. */
+	task_await(any_replay_is_running, NULL, TIMEOUT_NS);
+	/* Wait for the DLM recovery to end, so that the master's journal number is valid again. */
 	task_sleep(5 * SECOND);
 	for_each_node(node)
 		node->gfs2[0].daemon_cannot_write = node != first && node != master;
@@ -557,8 +561,8 @@ static void a_journal_that_no_daemon_can_replay_is_awaited(uint64_t seed)
 	if (!repaired->gfs2[0].blocked)
 		model_fail("GFS2 resumed although a journal could not be replayed");
 	repaired->gfs2[0].daemon_cannot_write = false;
-	wait_until(is_mounted_else_retry, "mounted");
-	expect_progress(made_progress);
+	wait_for_all_fs(poll_mounted_and_retry, "mounted");
+	expect_io_progress(fs_made_progress);
 }
 
 static bool is_not_unmounting(struct gfs2 *fs)
@@ -572,10 +576,10 @@ static void unmount_without_handshake(struct node *node)
 	node->dlm.loses_handshake = true;
 	for (unsigned int i = 0; i < LOCKSPACES; i++)
 		gfs2_unmount(&node->gfs2[i]);
-	wait_until(is_not_unmounting, "done with their unmounts");
+	wait_for_all_fs(is_not_unmounting, "done with their unmounts");
 }
 
-static bool reports_fault(const void *node)
+static bool daemon_reports_wait_reason(const void *node)
 {
 	return *((const struct node *)node)->fault;
 }
@@ -585,37 +589,37 @@ static void expect_delayed_mount(struct node *node, const char *fault)
 	/* Clear the waiting_for text from before the unmount: its listener is gone. */
 	*node->fault = '\0';
 	gfs2_mount(node->gfs2, false);
-	task_await(reports_fault, node, TIMEOUT_NS);
+	task_await(daemon_reports_wait_reason, node, TIMEOUT_NS);
 	if (strcmp(node->fault, fault))
 		model_fail("node %u waits for \"%s\", expected \"%s\"", node->nodeid, node->fault,
 			   fault);
-	wait_until(is_mounted_else_retry, "mounted");
-	expect_progress(made_progress);
+	wait_for_all_fs(poll_mounted_and_retry, "mounted");
+	expect_io_progress(fs_made_progress);
 }
 
-static bool is_in_slow_exec(const void *node)
+static bool daemon_is_in_slow_exec(const void *node)
 {
 	return ((const struct node *)node)->daemon->exec_ns;
 }
 
-static void a_mount_waits_for_the_reset_by_a_reloading_daemon(uint64_t seed)
+static void remount_waits_for_reloading_peer_daemon(uint64_t seed)
 {
 	boot_cluster(seed);
-	wait_until(is_mounted_else_retry, "mounted");
-	expect_progress(made_progress);
+	wait_for_all_fs(poll_mounted_and_retry, "mounted");
+	expect_io_progress(fs_made_progress);
 	unmount_without_handshake(&nodes[0]);
 	task_sleep(5 * SECOND);
 	nodes[1].exec_ns = 8 * SECOND;
 	process_signal(nodes[1].daemon, SIGHUP);
-	task_await(is_in_slow_exec, &nodes[1], TIMEOUT_NS);
+	task_await(daemon_is_in_slow_exec, &nodes[1], TIMEOUT_NS);
 	expect_delayed_mount(&nodes[0], "daemon:2");
 }
 
-static void a_mount_waits_for_the_recovery_from_the_unmount(uint64_t seed)
+static void remount_waits_until_peers_recover_from_unmount(uint64_t seed)
 {
 	boot_cluster(seed);
-	wait_until(is_mounted_else_retry, "mounted");
-	expect_progress(made_progress);
+	wait_for_all_fs(poll_mounted_and_retry, "mounted");
+	expect_io_progress(fs_made_progress);
 	nodes[1].dlm.stop_ns = 8 * SECOND;
 	unmount_without_handshake(&nodes[0]);
 	/* Give node 2 time to begin its slow stop before stop_ns is reset. */
@@ -627,18 +631,18 @@ static void a_mount_waits_for_the_recovery_from_the_unmount(uint64_t seed)
 #define CASE(name)	{ #name, name }
 
 static const struct model_case cases[] = {
-	CASE(a_lockspace_of_vcs_dlm_fails_the_mount),
-	CASE(a_full_health_group_fails_the_mount),
-	CASE(the_core_repeats_a_notification),
-	CASE(a_failed_request_to_withdraw_is_repeated),
-	CASE(a_journal_outlives_the_master_of_the_control_lock),
-	CASE(a_journal_that_no_daemon_can_replay_is_awaited),
-	CASE(a_mount_waits_for_the_reset_by_a_reloading_daemon),
-	CASE(a_mount_waits_for_the_recovery_from_the_unmount),
+	CASE(mount_fails_if_lockspace_uses_vcs_dlm),
+	CASE(mount_fails_if_health_group_is_full),
+	CASE(core_renotifies_after_lost_callback_fetch),
+	CASE(failed_withdraw_request_is_retried),
+	CASE(journal_is_replayed_after_control_lock_master_fails),
+	CASE(gfs2_stays_blocked_until_journal_can_be_replayed),
+	CASE(remount_waits_for_reloading_peer_daemon),
+	CASE(remount_waits_until_peers_recover_from_unmount),
 	{ 0 }
 };
 
-static bool setup(void)
+static bool require_coverage(void)
 {
 	model_require("power fence");
 	model_require("eviction");
@@ -655,7 +659,7 @@ static bool setup(void)
 int main(int argc, char **argv)
 {
 	static const struct model model = {
-		.cases = cases, .setup = setup, .run = run_seed, .now_ns = task_now,
+		.cases = cases, .setup = require_coverage, .run = run_seed, .now_ns = task_now,
 	};
 
 	return model_main(&model, argc, argv);

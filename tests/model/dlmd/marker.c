@@ -46,7 +46,7 @@ const char *disk_marker_write(dev_t device, uint64_t recovery_seq, uint32_t posi
 	return NULL;
 }
 
-void marker_note_mount(const struct gfs2 *fs)
+void marker_record_copy_use(const struct gfs2 *fs)
 {
 	copy_was_used[fs->number] |= fs->on_copy;
 }
@@ -55,7 +55,7 @@ void marker_note_mount(const struct gfs2 *fs)
  * D4: the original and the copy must never be mounted at the same time, and a mount may be refused
  * as a copy only if some node has used the copy.
  */
-void marker_check_result(const struct gfs2 *fs)
+void marker_check_mount_result(const struct gfs2 *fs)
 {
 	const struct node *node;
 

@@ -16,9 +16,9 @@
 static struct tcp_path {
 	bool closed;
 	bool stalled;		/* the connection is stalled */
-	bool reset_lost;	/* the reset was lost, so only the peer still sees a stall */
+	bool reset_lost;	/* the TCP reset was lost: only the peer still sees the stall */
 	bool is_missing;	/* there is no connection */
-	const struct node *reset_by;	/* the node that reset it last */
+	const struct node *reset_by;	/* the node that last reset the connection */
 	uint64_t reset_ns;
 } paths[NODES][NODES];
 static bool admitted[NODES][NODES];	/* [a][b]: the firewall of node a admits node b */
@@ -28,7 +28,7 @@ static struct tcp_path *path_between(const struct node *a, const struct node *b)
 	return a < b ? &paths[a - nodes][b - nodes] : &paths[b - nodes][a - nodes];
 }
 
-static struct node *node_at(const struct sockaddr_storage *addr)
+static struct node *node_by_addr(const struct sockaddr_storage *addr)
 {
 	const struct sockaddr_in *in = (const struct sockaddr_in *)addr;
 
@@ -48,7 +48,7 @@ bool port_is_stalled(const struct node *a, const struct node *b)
 	return path_between(a, b)->stalled;
 }
 
-void port_close(struct node *a, struct node *b)
+void port_block(struct node *a, struct node *b)
 {
 	if (a == b)
 		return;
@@ -58,7 +58,7 @@ void port_close(struct node *a, struct node *b)
 }
 
 /* Stalls all connections of @node, as if a firewall had lost its connection tracking state. */
-void port_stall_all(const struct node *node)
+void stall_node_connections(const struct node *node)
 {
 	const struct node *other;
 
@@ -67,7 +67,7 @@ void port_stall_all(const struct node *node)
 			path_between(node, other)->stalled = true;
 }
 
-void ports_open_all(void)
+void ports_unblock_all(void)
 {
 	struct node *a, *b;
 
@@ -76,7 +76,9 @@ void ports_open_all(void)
 			path_between(a, b)->closed = false;
 }
 
-/* Returns true if @node can connect to @other, whose DLM listens while it has a lockspace. */
+/*
+ * Returns true if @node can connect to the DLM of @other. A DLM without lockspaces does not listen.
+ */
 static bool can_connect_to(const struct node *node, const struct node *other)
 {
 	unsigned int i;
@@ -94,7 +96,7 @@ bool failover_start(const char *cluster)
 	return true;
 }
 
-void failover_report_stall(uint32_t nodeid)
+void failover_mark_peer_stalled(uint32_t nodeid)
 {
 }
 
@@ -109,11 +111,11 @@ void port_filter_attach(void)
 
 void port_filter_allow(const struct sockaddr_storage *node)
 {
-	admitted[current_node() - nodes][node_at(node) - nodes] = true;
+	admitted[current_node() - nodes][node_by_addr(node) - nodes] = true;
 }
 
-int reach_probe(const struct sockaddr_storage *from, struct reach_node *to,
-		size_t nr, unsigned int ms)
+int tcp_probe_reachability(const struct sockaddr_storage *from, struct reach_node *to,
+			   size_t nr, unsigned int ms)
 {
 	const struct node *node = current_node();
 	uint64_t end = task_now() + ms * MS;
@@ -122,8 +124,8 @@ int reach_probe(const struct sockaddr_storage *from, struct reach_node *to,
 	do {
 		task_delay();
 		for (i = 0, nr_reached = 0; i < nr; i++) {
-			to[i].reach = node_at(&to[i].addr) == node ||
-				      can_connect_to(node, node_at(&to[i].addr)) ?
+			to[i].reach = node_by_addr(&to[i].addr) == node ||
+				      can_connect_to(node, node_by_addr(&to[i].addr)) ?
 				      REACH_ALL : REACH_NONE;
 			nr_reached += to[i].reach == REACH_ALL;
 		}
@@ -134,21 +136,21 @@ int reach_probe(const struct sockaddr_storage *from, struct reach_node *to,
 }
 
 /* The model has no partial packet loss: a path is either open or closed. */
-void reach_measure_loss(const struct sockaddr_storage *from, struct reach_node *to,
-			size_t nr, unsigned int late_ms)
+void tcp_probe_packet_loss(const struct sockaddr_storage *from, struct reach_node *to,
+			   size_t nr, unsigned int late_ms)
 {
 	task_delay();
 	for (; nr; nr--, to++)
-		to->loss = path_between(current_node(), node_at(&to->addr))->closed ?
+		to->loss = path_between(current_node(), node_by_addr(&to->addr))->closed ?
 			   REACH_LOSS_UNKNOWN : 0;
 }
 
 bool ip_address_equal(const struct sockaddr_storage *a, const struct sockaddr_storage *b)
 {
-	return node_at(a) == node_at(b);
+	return node_by_addr(a) == node_by_addr(b);
 }
 
-static bool share_lockspace(const struct node *a, const struct node *b)
+static bool nodes_share_lockspace(const struct node *a, const struct node *b)
 {
 	unsigned int i;
 
@@ -158,7 +160,7 @@ static bool share_lockspace(const struct node *a, const struct node *b)
 	return false;
 }
 
-static bool is_stalled_at(const struct tcp_path *path, const struct node *node)
+static bool node_sees_stall(const struct tcp_path *path, const struct node *node)
 {
 	return path->stalled && !(path->reset_lost && path->reset_by == node);
 }
@@ -174,12 +176,12 @@ int tcp_conns_dump(const struct sockaddr_storage *peers, size_t nr_peers, struct
 		struct sockaddr_in *in = (struct sockaddr_in *)&conns[nr].peer;
 
 		if (nr == max || path_between(node, other)->is_missing ||
-		    !share_lockspace(node, other))
+		    !nodes_share_lockspace(node, other))
 			continue;
 		conns[nr] = (struct tcp_conn){
 			.peer.ss_family = AF_INET,
 			.used_for_tx = true,
-			.stalled = is_stalled_at(path_between(node, other), node),
+			.stalled = node_sees_stall(path_between(node, other), node),
 		};
 		in->sin_addr.s_addr = htonl(0x0a000000 + other->nodeid);
 		nr++;
@@ -195,7 +197,7 @@ void tcp_abort_connects(const struct sockaddr_storage *peer)
 /* A connection stays open after two nodes stop sharing lockspaces, until either DLM shuts down. */
 bool tcp_may_be_connected(const struct sockaddr_storage *peer)
 {
-	const struct node *node = current_node(), *other = node_at(peer);
+	const struct node *node = current_node(), *other = node_by_addr(peer);
 	uint32_t session;
 
 	task_delay();
@@ -206,7 +208,7 @@ bool tcp_may_be_connected(const struct sockaddr_storage *peer)
 /* The DLM reconnects, and stalls again if the port is still closed. */
 int tcp_conn_reset(const struct tcp_conn *conn)
 {
-	const struct node *node = current_node(), *other = node_at(&conn->peer);
+	const struct node *node = current_node(), *other = node_by_addr(&conn->peer);
 	struct tcp_path *path = path_between(node, other);
 
 	if (path->reset_by == other && task_now() - path->reset_ns < RESET_NS)
@@ -225,6 +227,6 @@ void tcp_trigger_reconnect(const struct sockaddr_storage *from,
 {
 	task_sleep(SECOND);
 	for (; nr; nr--, peers++)
-		if (can_connect_to(node_at(from), node_at(peers)))
-			path_between(node_at(from), node_at(peers))->is_missing = false;
+		if (can_connect_to(node_by_addr(from), node_by_addr(peers)))
+			path_between(node_by_addr(from), node_by_addr(peers))->is_missing = false;
 }

@@ -46,7 +46,7 @@ const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
 	if (random_chance(200))
 		task_sleep(15 * SECOND);
 	model_cover("journal recovery by the daemon", 1);
-	gfs2_replay_others(&current_node()->gfs2[disk->fd], used);
+	gfs2_replay_unused(&current_node()->gfs2[disk->fd], used);
 	return NULL;
 }
 
@@ -61,7 +61,7 @@ bool replay_waits_for_lock(pid_t worker)
 	return false;
 }
 
-/* Like the real function, this does not distinguish filesystems. */
+/* Like the real function, this reports a replay on any filesystem of the node. */
 bool replay_is_in_progress(pid_t *worker)
 {
 	task_delay();

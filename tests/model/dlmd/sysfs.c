@@ -59,7 +59,10 @@ static struct target resolve_path(const char *path)
 	return target;
 }
 
-/* D2: randomly fails an operation that is fatal to the daemon, and permits the daemon to exit. */
+/*
+ * D2: randomly returns true to fail an operation that vcs-dlmd cannot survive. The model then
+ * tolerates the exit of the daemon.
+ */
 static bool maybe_inject_fatal_error(uint32_t weight)
 {
 	bool fails = random_chance(weight * libvcs_failure_rate);
@@ -68,7 +71,8 @@ static bool maybe_inject_fatal_error(uint32_t weight)
 	return fails;
 }
 
-static bool write_comm(struct node *node, struct comm *comm, const char *file, const char *text)
+static bool write_comm_attr(struct node *node, struct comm *comm, const char *file,
+			    const char *text)
 {
 	if (!strcmp(file, "nodeid"))
 		comm->nodeid = strtoul(text, NULL, 10);
@@ -77,7 +81,7 @@ static bool write_comm(struct node *node, struct comm *comm, const char *file, c
 	return comm->exists;
 }
 
-static bool write_lockspace(struct lockspace *ls, const char *file, const char *text)
+static bool write_lockspace_attr(struct lockspace *ls, const char *file, const char *text)
 {
 	if (!ls->exists || (!strcmp(file, "control") && maybe_inject_fatal_error(2)))
 		return false;
@@ -98,7 +102,7 @@ static bool write_lockspace(struct lockspace *ls, const char *file, const char *
 	return true;
 }
 
-static bool write_gfs2(struct gfs2 *fs, const char *file, const char *text)
+static bool write_gfs2_attr(struct gfs2 *fs, const char *file, const char *text)
 {
 	if (!strcmp(file, "lock_module/block") && *text == '1' && maybe_inject_fatal_error(20))
 		return false;
@@ -133,15 +137,15 @@ bool sysfs_write(const void *data, size_t len, const char *fmt, ...)
 	task_delay();
 	target = resolve_path(path);
 	if (target.comm)
-		return write_comm(node, target.comm, target.file, text);
+		return write_comm_attr(node, target.comm, target.file, text);
 	if (target.member) {
 		target.member->nodeid = atoi(text);
 		target.member->comm_seq = dlm_comm_seq(node, target.member->nodeid);
 		return target.member->exists;
 	}
 	if (target.ls)
-		return write_lockspace(target.ls, target.file, text);
-	return !target.fs || write_gfs2(target.fs, target.file, text);
+		return write_lockspace_attr(target.ls, target.file, text);
+	return !target.fs || write_gfs2_attr(target.fs, target.file, text);
 }
 
 bool sysfs_write_str(const char *text, const char *path)
@@ -157,7 +161,7 @@ bool sysfs_write_int(int64_t number, const char *dir, const char *file)
 			   "%s/%s", dir, file);
 }
 
-static void read_gfs2(const struct gfs2 *fs, const char *file, char *text, size_t size)
+static void read_gfs2_attr(const struct gfs2 *fs, const char *file, char *text, size_t size)
 {
 	if (!strcmp(file, "withdraw"))
 		snprintf(text, size, "%d\n", fs->state >= WITHDRAWING);
@@ -190,7 +194,7 @@ void sysfs_read(char *text, size_t size, const char *dir, const char *file)
 		snprintf(text, size, "%x\n", target.ls->status);
 	else if (target.fs && target.fs->state != NOT_MOUNTED &&
 		 !random_chance(10 * libvcs_failure_rate))
-		read_gfs2(target.fs, target.file, text, size);
+		read_gfs2_attr(target.fs, target.file, text, size);
 }
 
 static bool path_exists(const char *path)
@@ -238,8 +242,9 @@ bool configfs_mkdir(const char *path)
 }
 
 /*
- * Removing a comms/ entry resets the local sequence numbers. The daemon must not do that while the
- * peer keeps its own numbers, because the two DLMs would then ignore each other permanently.
+ * Removing a comms/ entry resets the local DLM's message sequence numbers for that peer. If the
+ * peer keeps its own numbers, the two DLMs ignore each other permanently. Fail the run if the
+ * daemon removes the entry in that state.
  */
 static void check_comm_removal(const struct node *node, const struct node *other)
 {
@@ -322,7 +327,7 @@ bool dlm_fix_is_loaded(void)
 	return false;
 }
 
-int dlm_fix_check_not_needed(const char *cluster, const char *ls_name)
+int refuse_mount_if_dlm_fix_needed(const char *cluster, const char *ls_name)
 {
 	return 0;
 }
@@ -344,7 +349,7 @@ void heartbeat_update(const char *cluster)
 }
 
 /* Replaces nodelist_check.c, because the model's provider has no nodelist. */
-int nodelist_check_and_record(const char *cluster, const char *ls_name)
+int nodelist_check_bootstrap_record(const char *cluster, const char *ls_name)
 {
 	return 0;
 }

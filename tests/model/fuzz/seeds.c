@@ -10,7 +10,7 @@
 #include "value.h"
 #include "wire.h"
 
-#define NODE2	2	/* sender byte: the first incarnation of node 2 */
+#define NODE2	2	/* value of the sender byte for node 2, incarnation 1 */
 #define MS	10
 
 static void save_seed(const char *name, int type, u8 target, bool framed, const u8 *data,
@@ -51,10 +51,10 @@ static size_t encode_view(u8 *buf, size_t max)
 		},
 	};
 
-	return cman_state_encode(&state, buf, max);
+	return cman_view_encode(&state, buf, max);
 }
 
-/* A joint nodelist that adds a node to the member's nodelist. */
+/* Encodes a joint nodelist that adds node 4 to the three nodes of wire_fuzz.c. */
 static size_t encode_nodelist(u8 *buf, size_t max)
 {
 	static const struct cman_nodelist nodes = {

@@ -2,7 +2,7 @@
 """libFuzzer on the packet decoders and the state machine.
 
 Inputs that reach new code are kept in build/fuzz/corpus for the next run. To
-repeat a failure, pass the input file that it names to build/fuzz/wire_fuzz.
+repeat a failure, pass the input file from its report to build/fuzz/wire_fuzz.
 """
 
 import re
@@ -15,13 +15,13 @@ import support
 
 @pytest.mark.parametrize('variant', [pytest.param(15, marks=pytest.mark.slow),
                                      pytest.param(600, marks=pytest.mark.release)])
-def test_wire(variant, seed):
+def test_fuzzed_packets_cause_no_crash(variant, seed):
     """The variant is the duration in seconds."""
     support.make('tests/model/fuzz')
     out = support.BUILD / 'fuzz'
     log = support.run(out / 'wire_fuzz', f'-seed={seed}', f'-max_total_time={variant}',
                       '-max_len=4096', '-timeout=10', f'-artifact_prefix={out}/',
                       out / 'corpus', out / 'seeds', stderr=subprocess.STDOUT)
-    # A run in which an entry point rejects every input has tested nothing there.
+    # Each fuzz target must accept some input; otherwise only its error path was tested.
     accepting = re.findall(r'^(\w+): \d+ inputs, [1-9]\d* accepted$', log, re.MULTILINE)
     assert accepting == ['messages', 'values', 'discovering', 'member']

@@ -42,8 +42,8 @@ static void fuzz_message(const u8 *data, size_t len)
 	struct cman_msg msg;
 	size_t encoded;
 
-	cman_outer_decode(&outer, cluster, data, len);
-	cman_ctl_decode(&ctl, data, len);
+	cman_packet_header_decode(&outer, cluster, data, len);
+	cman_control_msg_decode(&ctl, data, len);
 	fuzz_fragment(data, len);
 	if (cman_msg_decode(&msg, data, len))
 		return;
@@ -55,15 +55,15 @@ static void fuzz_message(const u8 *data, size_t len)
 	accepted[MESSAGES]++;
 }
 
-static void fuzz_value(const u8 *data, size_t len)
+static void fuzz_paxos_value(const u8 *data, size_t len)
 {
 	static struct cman_state state;
 	static u8 buf[2 * CMAN_VALUE_MAX];
 	struct cman_agreed_msg agreed;
 	size_t pos = 0, sum = 0;
 
-	if (!cman_state_decode(&state, data, len)) {
-		if (cman_state_encode(&state, buf, sizeof(buf)) != len || memcmp(buf, data, len))
+	if (!cman_view_decode(&state, data, len)) {
+		if (cman_view_encode(&state, buf, sizeof(buf)) != len || memcmp(buf, data, len))
 			abort();
 		accepted[VALUES]++;
 	}
@@ -89,7 +89,7 @@ static enum cman_drop sm_step(struct cman_sm *sm, struct cman_event *event)
 	return actions.drop;
 }
 
-/* Start node 1 of three. With @as_member, it has the votes to form a cluster alone. */
+/* Starts node 1 of three. If @as_member is set, the node gets three votes and forms a cluster. */
 static void sm_start(struct cman_sm *sm, struct cman_config *config, bool as_member)
 {
 	struct vcs_join_info info = { .load_id = 1, .drained = 1 };
@@ -121,8 +121,8 @@ static const struct cman_action *find_action(enum cman_action_type type)
 	abort();
 }
 
-/* The sender is the first incarnation of node 2. */
-static void receive_msg(struct cman_sm *sm, const struct cman_msg *msg)
+/* Feeds @msg to the state machine as a packet from node 2, incarnation 1. */
+static void receive_from_peer(struct cman_sm *sm, const struct cman_msg *msg)
 {
 	static u8 buf[CMAN_MSG_MAX];
 	struct cman_event event = {
@@ -148,20 +148,20 @@ static void admit_peer(struct cman_sm *sm, const struct cman_config *config)
 	struct cman_msg challenge;
 
 	cman_options_from_config(&hello.options, config);
-	receive_msg(sm, &hello);
-	receive_msg(sm, &join);
+	receive_from_peer(sm, &hello);
+	receive_from_peer(sm, &join);
 	sent = find_action(CMAN_ACT_SEND);
 	if (cman_msg_decode(&challenge, sent->send.data, sent->send.len) ||
 	    challenge.type != CMAN_MSG_CHALLENGE)
 		abort();
 	join.nonce = challenge.nonce;
 	join.nr_responses = challenge.nr_responses + 1;
-	receive_msg(sm, &join);
+	receive_from_peer(sm, &join);
 	reply.admit.cookie = find_action(CMAN_ACT_QUERY_ADMIT)->query_admit.cookie;
 	sm_step(sm, &reply);
 	tick.now_ms = sm->now + TICK_MS;
 	sm_step(sm, &tick);
-	receive_msg(sm, &join);
+	receive_from_peer(sm, &join);
 	if (cman_member_incarnation(sm, 2) != 1)
 		abort();
 }
@@ -212,7 +212,7 @@ static void print_statistics(void)
 			inputs[target], accepted[target]);
 }
 
-static void __attribute__((constructor)) register_statistics(void)
+static void __attribute__((constructor)) print_statistics_at_exit(void)
 {
 	atexit(print_statistics);
 }
@@ -230,7 +230,7 @@ int LLVMFuzzerTestOneInput(const u8 *data, size_t len)
 	if (target == MESSAGES)
 		fuzz_message(data + 1, len - 1);
 	else if (target == VALUES)
-		fuzz_value(data + 1, len - 1);
+		fuzz_paxos_value(data + 1, len - 1);
 	else
 		fuzz_state_machine(data + 1, len - 1, target == MEMBER);
 	return 0;

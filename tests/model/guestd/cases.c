@@ -7,7 +7,7 @@
 
 #define NODE(nodeid)	(&world.hosts[(nodeid) - 1])
 
-static void fail_host(struct sim_host *m)
+static void power_off_host(struct sim_host *m)
 {
 	cut_host_power(m);
 	world_run(TICK_MS);
@@ -24,17 +24,17 @@ static struct vm *setup_running_guest(uint64_t seed)
 	return vm;
 }
 
-static unsigned int guest_mib_on(const struct sim_host *m)
+static unsigned int guest_memory_mib_on(const struct sim_host *m)
 {
 	const struct vm *vm;
 	unsigned int mib = 0;
 
 	for_each_vm(vm)
-		mib += runs_on(vm) == m ? vm->memory_mib : 0;
+		mib += running_host(vm) == m ? vm->memory_mib : 0;
 	return mib;
 }
 
-static void fifty_guests_start_in_five_seconds(uint64_t seed)
+static void fifty_guests_fail_over_within_five_seconds(uint64_t seed)
 {
 	uint64_t fenced_ms;
 	int i;
@@ -44,14 +44,14 @@ static void fifty_guests_start_in_five_seconds(uint64_t seed)
 		world_add_guest(NODE(3), 1, 0);
 	world_run(5000);
 	fenced_ms = world.now_ms;
-	fail_host(NODE(3));
-	while (guest_mib_on(NULL) && world.now_ms - fenced_ms <= 5000)
+	power_off_host(NODE(3));
+	while (guest_memory_mib_on(NULL) && world.now_ms - fenced_ms <= 5000)
 		world_run(TICK_MS);
 	model_log("the last guest runs %lu ms after the fence", world.now_ms - fenced_ms);
-	expect(guest_mib_on(NODE(1)) == 25 && guest_mib_on(NODE(2)) == 25);
+	expect(guest_memory_mib_on(NODE(1)) == 25 && guest_memory_mib_on(NODE(2)) == 25);
 }
 
-static void placement_follows_memory_and_preference(uint64_t seed)
+static void failover_respects_free_memory_and_preferred_host(uint64_t seed)
 {
 	struct vm *small, *preferring, *large;
 
@@ -61,23 +61,24 @@ static void placement_follows_memory_and_preference(uint64_t seed)
 	preferring = world_add_guest(NODE(3), 3, 1);
 	large = world_add_guest(NODE(3), 11, 2);
 	world_run(5000);
-	fail_host(NODE(3));
+	power_off_host(NODE(3));
 	world_run(5000);
-	expect(runs_on(preferring) == NODE(1) && runs_on(small) == NODE(2) && !runs_on(large));
+	expect(running_host(preferring) == NODE(1) && running_host(small) == NODE(2) &&
+	       !running_host(large));
 	NODE(3)->capacity_mib = 11;
 	NODE(3)->boot_ms = 1;
 	world_run(10000);
-	expect(runs_on(large) == NODE(3));
+	expect(running_host(large) == NODE(3));
 }
 
 static void crash_guest(struct vm *vm, uint64_t ms)
 {
-	expect(runs_on(vm));
-	virt_exit(runs_on(vm), vm, DOMAIN_CRASHED);
+	expect(running_host(vm));
+	virt_qemu_exit(running_host(vm), vm, DOMAIN_CRASHED);
 	world_run(ms);
 }
 
-static void crashes_are_counted(uint64_t seed)
+static void repeated_crashes_stop_automatic_restarts(uint64_t seed)
 {
 	struct vm *vm;
 	int i;
@@ -89,16 +90,16 @@ static void crashes_are_counted(uint64_t seed)
 		crash_guest(vm, 1000 * HEALTHY_S + 5000);
 	for (i = 0; i <= RESTARTS_MAX; i++)
 		crash_guest(vm, 5000);
-	fail_host(NODE(1));
+	power_off_host(NODE(1));
 	world_run(60000);
-	expect(!runs_on(vm));
+	expect(!running_host(vm));
 	virt_start(NODE(entry_of(vm)->host), vm, true);
 	world_run(5000);
 	crash_guest(vm, 5000);
-	expect(runs_on(vm));
+	expect(running_host(vm));
 }
 
-static void each_host_attempts_a_start_once(uint64_t seed)
+static void failed_start_is_retried_and_not_counted_as_crash(uint64_t seed)
 {
 	struct vm *vm;
 
@@ -106,15 +107,15 @@ static void each_host_attempts_a_start_once(uint64_t seed)
 	vm = world_add_guest(NODE(1), 1, 0);
 	vm->cannot_start = ~0;
 	world_run(5000);
-	fail_host(NODE(1));
+	power_off_host(NODE(1));
 	world_run(60000);
-	expect(!runs_on(vm) && *entry_of(vm)->error && !entry_of(vm)->crashes);
+	expect(!running_host(vm) && *entry_of(vm)->error && !entry_of(vm)->crashes);
 	vm->cannot_start = 0;
 	world_run(20000);
-	expect(runs_on(vm) && !*entry_of(vm)->error);
+	expect(running_host(vm) && !*entry_of(vm)->error);
 }
 
-static void rolling_reboots_restart_no_guest(uint64_t seed)
+static void rolling_host_reboots_do_not_restart_guests(uint64_t seed)
 {
 	struct sim_host *m;
 	struct vm *vm;
@@ -134,7 +135,7 @@ static void rolling_reboots_restart_no_guest(uint64_t seed)
 	check_final_state();
 }
 
-static void a_drain_leaves_no_definition(uint64_t seed)
+static void drain_undefines_all_guests_on_host(uint64_t seed)
 {
 	struct vm *running, *stopped;
 
@@ -142,7 +143,7 @@ static void a_drain_leaves_no_definition(uint64_t seed)
 	running = world_add_guest(NODE(1), 1, 0);
 	stopped = world_add_guest(NODE(1), 1, 0);
 	world_run(5000);
-	virt_exit(NODE(1), stopped, DOMAIN_SHUT_DOWN);
+	virt_qemu_exit(NODE(1), stopped, DOMAIN_SHUT_DOWN);
 	world_run(1000);
 	process_signal(NODE(1)->daemon, SIGTERM);
 	world_run(4000);
@@ -150,7 +151,7 @@ static void a_drain_leaves_no_definition(uint64_t seed)
 	expect(!domain_of(NODE(1), running)->version && !domain_of(NODE(1), stopped)->version);
 }
 
-static void a_power_outage_moves_no_guest(uint64_t seed)
+static void guests_return_to_their_hosts_after_power_outage(uint64_t seed)
 {
 	struct sim_host *m;
 
@@ -168,10 +169,10 @@ static void a_power_outage_moves_no_guest(uint64_t seed)
 	}
 	world_run(25000);
 	for_each_sim_host(m)
-		expect(guest_mib_on(m) == m->nodeid);
+		expect(guest_memory_mib_on(m) == m->nodeid);
 }
 
-static void a_removed_guest_is_left_alone(uint64_t seed)
+static void removed_guest_keeps_running_and_is_not_readded(uint64_t seed)
 {
 	struct guest_msg late = { .magic = GMSG_MAGIC, .kind = GMSG_DISCOVERED };
 	struct vm *vm = setup_running_guest(seed);
@@ -181,17 +182,17 @@ static void a_removed_guest_is_left_alone(uint64_t seed)
 	late.guest = vm->header;
 	expect(!NODE(3)->ops.send_msg(NODE(3)->node, 0, &late));
 	world_run(1000);
-	expect(!entry_of(vm) && !vm->has_file && runs_on(vm) == NODE(1));
+	expect(!entry_of(vm) && !vm->has_file && running_host(vm) == NODE(1));
 	/* The restarted daemon must receive guest_list.removals, or the lists would differ. */
 	daemon_kill(NODE(3), 100);
 	world_run(1000);
 }
 
-static void a_guest_may_leave_the_cluster(uint64_t seed)
+static void guest_migrated_out_of_cluster_is_not_restarted(uint64_t seed)
 {
 	struct vm *vm = setup_running_guest(seed);
 
-	virt_exit(NODE(1), vm, DOMAIN_MIGRATED);
+	virt_qemu_exit(NODE(1), vm, DOMAIN_MIGRATED);
 	vm->expected = EXPECT_DOWN;
 	world_run(20000);
 	check_final_state();
@@ -201,7 +202,7 @@ static void a_guest_may_leave_the_cluster(uint64_t seed)
  * Returns a guest that runs on node 1, its preferred host. The guest runs with version 2 of its
  * definition, but its guest file still has version 1, because the filesystem is full.
  */
-static struct vm *setup_stale_guest(uint64_t seed)
+static struct vm *setup_guest_with_stale_file(uint64_t seed)
 {
 	struct vm *vm;
 
@@ -209,58 +210,61 @@ static struct vm *setup_stale_guest(uint64_t seed)
 	vm = world_add_guest(NODE(1), 1, 1);
 	world_run(5000);
 	vm->is_full = true;
-	/* This save fails, and must not delay the next save. */
+	/*
+	 * Trigger a save that fails. Its retry delay must not postpone the save of the edit below.
+	 */
 	daemon_post_event(NODE(1), EVENT_LIFECYCLE, vm->name);
 	world_run(1000);
-	virt_edit(NODE(1), vm);
+	virt_edit_domain(NODE(1), vm);
 	world_run(1000);
 	expect(entry_of(vm)->unsaved == 2);
 	return vm;
 }
 
-static void a_failed_migration_leaves_the_file_stale(uint64_t seed)
+static void stale_guest_file_blocks_failover_during_migration(uint64_t seed)
 {
-	struct vm *vm = setup_stale_guest(seed);
+	struct vm *vm = setup_guest_with_stale_file(seed);
 
 	virt_migrate(NODE(1), NODE(2), vm, true);
 	world_run(500);
-	fail_host(NODE(1));
+	power_off_host(NODE(1));
 	world_run(90000);
-	expect(!runs_on(vm));
+	expect(!running_host(vm));
 }
 
-static void a_stale_file_waits_for_its_host(uint64_t seed)
+static void guest_with_stale_file_restarts_only_on_last_host(uint64_t seed)
 {
-	struct vm *vm = setup_stale_guest(seed);
+	struct vm *vm = setup_guest_with_stale_file(seed);
 
-	fail_host(NODE(1));
+	power_off_host(NODE(1));
 	vm->is_full = false;
 	NODE(1)->boot_ms = world.now_ms + 60000;
 	/* Other updates of the guest's list entry do not clear the "stale disks" error. */
 	vm->memory_mib++;
 	world_run(50000);
-	expect(!runs_on(vm) && vm->header.host == 1 && !strcmp(entry_of(vm)->error, "stale disks"));
+	expect(!running_host(vm) && vm->header.host == 1 &&
+	       !strcmp(entry_of(vm)->error, "stale disks"));
 	world_run(60000);
-	expect(runs_on(vm) == NODE(1) && vm->version == 2 && !entry_of(vm)->unsaved);
+	expect(running_host(vm) == NODE(1) && vm->version == 2 && !entry_of(vm)->unsaved);
 	expect(!entry_of(vm)->failed_on);
 }
 
-static void a_drain_loses_no_unsaved_definition(uint64_t seed)
+static void drain_keeps_unsaved_definition(uint64_t seed)
 {
-	struct vm *vm = setup_stale_guest(seed);
+	struct vm *vm = setup_guest_with_stale_file(seed);
 
-	virt_exit(NODE(1), vm, DOMAIN_SHUT_DOWN);
+	virt_qemu_exit(NODE(1), vm, DOMAIN_SHUT_DOWN);
 	world_run(1000);
 	process_signal(NODE(1)->daemon, SIGTERM);
 	world_run(2000);
 	expect(!NODE(1)->base->on && domain_of(NODE(1), vm)->version == 2);
 }
 
-static void a_new_daemon_saves_an_unsaved_definition(uint64_t seed)
+static void restarted_daemon_saves_unsaved_definition(uint64_t seed)
 {
-	struct vm *vm = setup_stale_guest(seed);
+	struct vm *vm = setup_guest_with_stale_file(seed);
 
-	virt_exit(NODE(1), vm, DOMAIN_SHUT_DOWN);
+	virt_qemu_exit(NODE(1), vm, DOMAIN_SHUT_DOWN);
 	world_run(1000);
 	daemon_kill(NODE(1), 100);
 	world_run(5000);
@@ -270,7 +274,7 @@ static void a_new_daemon_saves_an_unsaved_definition(uint64_t seed)
 	expect(vm->version == 2 && !vm->header.want_running && !entry_of(vm)->unsaved);
 }
 
-static bool has_just_saved(const struct sim_host *m)
+static bool save_job_is_done(const struct sim_host *m)
 {
 	const struct worker *worker;
 
@@ -280,22 +284,22 @@ static bool has_just_saved(const struct sim_host *m)
 	return false;
 }
 
-static void a_change_during_a_save_is_noticed(uint64_t seed)
+static void definition_edit_during_save_is_detected(uint64_t seed)
 {
-	struct vm *vm = setup_stale_guest(seed);
+	struct vm *vm = setup_guest_with_stale_file(seed);
 	struct worker *worker;
 
 	daemon_post_event(NODE(1), EVENT_LIFECYCLE, vm->name);
-	while (!has_just_saved(NODE(1)))
+	while (!save_job_is_done(NODE(1)))
 		world_run(1);
 	for (worker = NODE(1)->workers; worker < NODE(1)->workers + JOBS_MAX; worker++)
 		worker->due_ms += 500;
-	virt_edit(NODE(1), vm);
+	virt_edit_domain(NODE(1), vm);
 	world_run(2000);
 	expect(entry_of(vm)->unsaved == 3);
 }
 
-static void the_old_definition_waits_for_the_new_one(uint64_t seed)
+static void old_host_undefines_guest_after_new_host_defines_it(uint64_t seed)
 {
 	struct guest guest = { .host = 2, .state = GUEST_ASSIGNED };
 	const struct local_status status = { .info.state = DOMAIN_SHUT_DOWN };
@@ -307,8 +311,8 @@ static void the_old_definition_waits_for_the_new_one(uint64_t seed)
 	expect(reconcile_guest(&list, &guest, &status, &self).job == JOB_UNDEFINE);
 }
 
-/* This case sets up the guest states directly, because few random seeds reach them. */
-static void a_failed_migration_keeps_want_running(uint64_t seed)
+/* Sets up the guest states directly, because random seeds rarely reach them. */
+static void host_failure_during_migration_keeps_want_running(uint64_t seed)
 {
 	static struct guest_list list = {
 		.nr_guests = 1,
@@ -330,7 +334,7 @@ static void a_failed_migration_keeps_want_running(uint64_t seed)
 				 .state = GUEST_MIGRATING,
 				 .want_running = true };
 	expect(reconcile_guest(&list, guest, &status, &self).msg == GMSG_STOPPING);
-	expect(guest_list_apply(&list, 1, &exited) && guest->want_running);
+	expect(guest_list_apply_msg(&list, 1, &exited) && guest->want_running);
 
 	/*
 	 * The source host has failed: the guest stays assigned to the target host, regardless of
@@ -345,10 +349,11 @@ static void a_failed_migration_keeps_want_running(uint64_t seed)
 }
 
 /*
- * The libvirt hook may mistake a migration back to the previous host for a start. That host has no
- * definition of the guest, but the guest must stay in the guest list.
+ * When a guest migrates back to its previous host, the libvirt hook can mistake the migration for a
+ * start. If the migration fails, that host has no definition of the guest. The guest must
+ * nevertheless stay in the guest list.
  */
-static void a_failed_migration_back_does_not_remove_the_guest(uint64_t seed)
+static void failed_migration_to_previous_host_keeps_guest_managed(uint64_t seed)
 {
 	static struct guest_list list = {
 		.nr_guests = 1,
@@ -360,14 +365,14 @@ static void a_failed_migration_back_does_not_remove_the_guest(uint64_t seed)
 	};
 	struct guest_msg msg = { .kind = GMSG_START, .guest.name = "vm0" };
 
-	expect(guest_list_apply(&list, 1, &msg));
+	expect(guest_list_apply_msg(&list, 1, &msg));
 	msg.kind = GMSG_EXITED;
 	msg.number = DOMAIN_ABSENT;
 	msg.guest.seq = list.guests[0].seq;
-	expect(guest_list_apply(&list, 1, &msg) && guest_should_run(list.guests));
+	expect(guest_list_apply_msg(&list, 1, &msg) && guest_should_run(list.guests));
 }
 
-static void a_guest_waits_until_every_host_has_checked(uint64_t seed)
+static void start_waits_until_all_hosts_report_guest_state(uint64_t seed)
 {
 	struct guest guest = { .host = 1, .state = GUEST_STOPPED, .unchecked = 2 };
 
@@ -376,21 +381,22 @@ static void a_guest_waits_until_every_host_has_checked(uint64_t seed)
 	expect(guest_may_start(&guest, 1));
 }
 
-static void a_migration_has_one_target(uint64_t seed)
+static void second_migration_target_is_refused(uint64_t seed)
 {
 	const struct guest guest = { .host = 1, .peer = 2, .state = GUEST_MIGRATING };
 
-	expect(node_may_claim_guest(&guest, 2) && !node_may_claim_guest(&guest, 3));
+	expect(node_may_run_or_receive_guest(&guest, 2) &&
+	       !node_may_run_or_receive_guest(&guest, 3));
 }
 
-static void a_guest_does_not_start_during_its_migration(uint64_t seed)
+static void guest_start_is_refused_during_migration(uint64_t seed)
 {
 	const struct guest guest = { .host = 1, .peer = 2, .state = GUEST_MIGRATING };
 
 	expect(!guest_may_start(&guest, 1) && !guest_may_start(&guest, 2));
 }
 
-static void only_its_host_reports_on_a_guest(uint64_t seed)
+static void guest_update_from_wrong_host_is_ignored(uint64_t seed)
 {
 	struct guest_msg msg = { .magic = GMSG_MAGIC, .number = DOMAIN_SHUT_DOWN };
 	struct vm *vm = setup_running_guest(seed);
@@ -398,16 +404,16 @@ static void only_its_host_reports_on_a_guest(uint64_t seed)
 	msg.guest = *entry_of(vm);
 	for (msg.kind = GMSG_START; msg.kind < GMSG_KINDS; msg.kind++)
 		if (msg.kind != GMSG_CLAIM)
-			guest_list_apply(&NODE(1)->node->list, 2, &msg);
-	/* A report from the host is ignored too if its sequence number is stale. */
+			guest_list_apply_msg(&NODE(1)->node->list, 2, &msg);
+	/* An update from the guest's own host is also ignored if its sequence number is stale. */
 	msg.kind = GMSG_EXITED;
 	msg.guest.seq--;
-	guest_list_apply(&NODE(1)->node->list, 1, &msg);
+	guest_list_apply_msg(&NODE(1)->node->list, 1, &msg);
 	msg.guest.seq++;
 	expect(entry_of(vm) && !memcmp(entry_of(vm), &msg.guest, sizeof(msg.guest)));
 }
 
-static void an_abandoned_migration_permits_no_start(uint64_t seed)
+static void abandoned_migration_does_not_allow_start_on_target(uint64_t seed)
 {
 	struct vm *vm = setup_running_guest(seed);
 
@@ -423,7 +429,7 @@ static void an_abandoned_migration_permits_no_start(uint64_t seed)
 	world_run(5000);
 }
 
-static void a_drain_repeats_the_shutdown_request(uint64_t seed)
+static void drain_repeats_ignored_shutdown_request(uint64_t seed)
 {
 	struct vm *vm;
 
@@ -435,14 +441,14 @@ static void a_drain_repeats_the_shutdown_request(uint64_t seed)
 	world_run(5000);
 	vm->ignores_button = false;
 	world_run(20000);
-	expect(!runs_on(vm) && entry_of(vm)->want_running);
+	expect(!running_host(vm) && entry_of(vm)->want_running);
 }
 
 /*
  * The drain has pressed the guest's power button, and a migration begins before the guest reacts.
  * The shutdown must still be attributed to the drain, so want_running must stay set.
  */
-static void a_migration_does_not_cancel_the_shutdown_of_a_drain(uint64_t seed)
+static void drain_shutdown_during_migration_keeps_want_running(uint64_t seed)
 {
 	struct vm *vm;
 
@@ -455,10 +461,10 @@ static void a_migration_does_not_cancel_the_shutdown_of_a_drain(uint64_t seed)
 	virt_migrate(NODE(1), NODE(2), vm, true);
 	vm->cannot_start = ~0;
 	world_run(20000);
-	expect(!runs_on(vm) && entry_of(vm)->want_running);
+	expect(!running_host(vm) && entry_of(vm)->want_running);
 }
 
-static void invalid_messages_change_nothing(uint64_t seed)
+static void invalid_messages_are_rejected(uint64_t seed)
 {
 	static const struct guest_msg good = {
 		.magic = GMSG_MAGIC, .kind = GMSG_DISCOVERED, .guest.name = "vm0",
@@ -485,7 +491,7 @@ static void invalid_messages_change_nothing(uint64_t seed)
 	expect(node_receive(node, 2, &good, sizeof(good)) && node->list.nr_guests);
 }
 
-static void a_storage_fence_is_not_enough(uint64_t seed)
+static void failover_waits_for_power_fence_after_storage_fence(uint64_t seed)
 {
 	struct vm *vm = setup_running_guest(seed);
 
@@ -494,12 +500,12 @@ static void a_storage_fence_is_not_enough(uint64_t seed)
 	world.eviction_ms = 600000;
 	isolate_host(NODE(1));
 	world_run(35000);
-	expect(runs_on(vm) == NODE(1) && vm->boots == 1);
+	expect(running_host(vm) == NODE(1) && vm->boots == 1);
 	world_run(15000);
-	expect(!NODE(1)->base->on && runs_on(vm));
+	expect(!NODE(1)->base->on && running_host(vm));
 }
 
-static void an_evicted_host_reboots(uint64_t seed)
+static void evicted_host_reboots(uint64_t seed)
 {
 	setup_running_guest(seed);
 	world.fence_ms = 50000;
@@ -509,12 +515,12 @@ static void an_evicted_host_reboots(uint64_t seed)
 	expect(!NODE(1)->base->on);
 }
 
-static void a_rejected_daemon_exits_without_a_reboot(uint64_t seed)
+static void rejected_group_join_exits_daemon_without_reboot(uint64_t seed)
 {
 	struct process *daemon;
 
 	world_boot(seed, 3, 10);
-	fail_host(NODE(3));
+	power_off_host(NODE(3));
 	world_run(10000);
 	libvcs_rejection = (struct libvcs_rejection){ "guests", -ENOSPC };
 	NODE(3)->boot_ms = 1;
@@ -530,31 +536,31 @@ static void a_rejected_daemon_exits_without_a_reboot(uint64_t seed)
 	expect(NODE(3)->node && NODE(3)->node->has_list);
 }
 
-static void a_host_without_a_daemon_reboots_after_30_seconds(uint64_t seed)
+static void host_without_daemon_reboots_after_30_seconds(uint64_t seed)
 {
 	struct vm *vm = setup_running_guest(seed);
 
 	world.fence_ms = 50000;
 	daemon_kill(NODE(1), 0);
 	world_run(29000);
-	expect(runs_on(vm) == NODE(1));
+	expect(running_host(vm) == NODE(1));
 	NODE(1)->may_reboot = true;
 	world_run(6000);
 	expect(!NODE(1)->base->on);
 	world_run(55000);
-	expect(runs_on(vm));
+	expect(running_host(vm));
 }
 
-static void a_restart_of_the_daemon_leaves_guests_alone(uint64_t seed)
+static void daemon_restart_keeps_guests_running(uint64_t seed)
 {
 	struct vm *vm = setup_running_guest(seed);
 
 	process_signal(NODE(1)->daemon, SIGINT);
 	world_run(60000);
-	expect(NODE(1)->node && runs_on(vm) == NODE(1) && vm->boots == 1);
+	expect(NODE(1)->node && running_host(vm) == NODE(1) && vm->boots == 1);
 }
 
-static void an_unreadable_message_restarts_the_daemons(uint64_t seed)
+static void message_with_bad_magic_restarts_all_daemons(uint64_t seed)
 {
 	struct vm *vm = setup_running_guest(seed);
 
@@ -566,21 +572,21 @@ static void an_unreadable_message_restarts_the_daemons(uint64_t seed)
 	expect(entry_of(vm)->host == 1 && vm->boots == 1);
 }
 
-static void a_guest_leaves_failed_storage_once(uint64_t seed)
+static void storage_failure_restarts_guest_once_on_other_host(uint64_t seed)
 {
 	struct vm *vm = setup_running_guest(seed);
 
 	vm->ignores_button = true;
 	NODE(1)->storage_failed = true;
 	world_run(20000);
-	expect(runs_on(vm) && runs_on(vm) != NODE(1) && NODE(1)->base->on);
+	expect(running_host(vm) && running_host(vm) != NODE(1) && NODE(1)->base->on);
 	expect(host_lookup(&NODE(2)->node->list, 1)->storage_failed);
 	world_run(200000);
 	expect(vm->boots == 2 && !entry_of(vm)->crashes);
 	check_final_state();
 }
 
-static void a_drain_waits_for_a_guest_whose_file_is_unreadable(uint64_t seed)
+static void drain_waits_while_guest_file_is_unreadable(uint64_t seed)
 {
 	struct vm *vm = setup_running_guest(seed);
 	struct sim_host *m;
@@ -595,10 +601,10 @@ static void a_drain_waits_for_a_guest_whose_file_is_unreadable(uint64_t seed)
 	for_each_sim_host(m)
 		m->storage_failed = false;
 	world_run(60000);
-	expect(runs_on(vm) && runs_on(vm) != NODE(1) && vm->boots == 1);
+	expect(running_host(vm) && running_host(vm) != NODE(1) && vm->boots == 1);
 }
 
-static void a_drain_shuts_down_only_with_permission(uint64_t seed)
+static void drain_shuts_down_guest_only_if_allowed(uint64_t seed)
 {
 	struct vm *allowed, *other;
 
@@ -609,30 +615,30 @@ static void a_drain_shuts_down_only_with_permission(uint64_t seed)
 	world_run(5000);
 	node_drain(NODE(1)->node, false);
 	world_run(200000);
-	expect(runs_on(allowed) == NODE(1) && runs_on(other) == NODE(1));
+	expect(running_host(allowed) == NODE(1) && running_host(other) == NODE(1));
 	node_local_guest(NODE(1)->node, guest_lookup(&NODE(1)->node->list, allowed->name))
 		->status.may_shut_down = true;
 	world_run(10000);
-	expect(!runs_on(allowed) && runs_on(other) == NODE(1));
+	expect(!running_host(allowed) && running_host(other) == NODE(1));
 	/* A repeated drain tries the migration again. */
 	other->cannot_start = 0;
 	node_drain(NODE(1)->node, false);
 	world_run(4000);
-	expect(runs_on(other) && runs_on(other) != NODE(1) && other->boots == 1);
+	expect(running_host(other) && running_host(other) != NODE(1) && other->boots == 1);
 }
 
 /*
  * A guest writes to its TPM as it shuts down, and the next host starts it immediately. So the drain
  * must save the guest's state after the shutdown, before the guest is reassigned.
  */
-static void a_drain_saves_a_guest_after_its_shutdown(uint64_t seed)
+static void drain_saves_guest_file_after_shutdown(uint64_t seed)
 {
 	struct vm *vm = setup_running_guest(seed);
 	unsigned int saves = 0;
 
 	vm->cannot_start = ~0;
 	process_signal(NODE(1)->daemon, SIGTERM);
-	while (runs_on(vm)) {
+	while (running_host(vm)) {
 		saves = vm->saves;
 		world_run(TICK_MS);
 	}
@@ -641,8 +647,8 @@ static void a_drain_saves_a_guest_after_its_shutdown(uint64_t seed)
 	expect(vm->saves > saves);
 }
 
-/* A migration may take many minutes, during which the guest can write to its TPM. */
-static void a_guest_is_saved_while_a_drain_migrates_it(uint64_t seed)
+/* A migration can take many minutes, so changes to the TPM must be saved while it runs. */
+static void guest_file_is_saved_during_drain_migration(uint64_t seed)
 {
 	struct vm *vm = setup_running_guest(seed);
 	struct domain *source = domain_of(NODE(1), vm);
@@ -656,104 +662,106 @@ static void a_guest_is_saved_while_a_drain_migrates_it(uint64_t seed)
 	saves = vm->saves;
 	daemon_post_event(NODE(1), EVENT_LIVE_CHANGE, vm->name);
 	world_run(100);
-	expect(runs_on(vm) == NODE(1) && vm->saves > saves);
+	expect(running_host(vm) == NODE(1) && vm->saves > saves);
 	world_run(150000);
-	expect(runs_on(vm) != NODE(1) && vm->boots == 1);
+	expect(running_host(vm) != NODE(1) && vm->boots == 1);
 	check_final_state();
 }
 
-static void an_unseen_snapshot_waits_for_its_host(uint64_t seed)
+static void guest_with_unsaved_snapshot_restarts_only_on_last_host(uint64_t seed)
 {
 	struct vm *vm = setup_running_guest(seed);
 
 	daemon_kill(NODE(1), 0);
-	virt_edit(NODE(1), vm);
-	fail_host(NODE(1));
+	virt_edit_domain(NODE(1), vm);
+	power_off_host(NODE(1));
 	world_run(60000);
-	expect(!runs_on(vm));
+	expect(!running_host(vm));
 	NODE(1)->boot_ms = 1;
 	world_run(60000);
-	expect(runs_on(vm) == NODE(1) && vm->version == 2);
+	expect(running_host(vm) == NODE(1) && vm->version == 2);
 	check_final_state();
 }
 
 /*
- * The source of a migration unlocks the disks once it has sent all memory. If the source fails at
- * that point, the missing locks look like an unsaved snapshot, but must not block the failover.
+ * The source of a migration unlocks the disk images once it has sent all memory. Missing image
+ * locks normally indicate an unsaved snapshot, which blocks failover. If the source fails at this
+ * point, the guest must fail over anyway.
  */
-static void a_failure_during_the_handover_is_not_a_snapshot(uint64_t seed)
+static void source_failure_at_end_of_migration_allows_failover(uint64_t seed)
 {
 	struct vm *vm = setup_running_guest(seed);
 
 	virt_migrate(NODE(1), NODE(2), vm, true);
 	while (domain_of(NODE(1), vm)->qemu != QEMU_HAS_SENT)
 		world_run(TICK_MS);
-	virt_exit(NODE(2), vm, DOMAIN_CRASHED);
-	fail_host(NODE(1));
+	virt_qemu_exit(NODE(2), vm, DOMAIN_CRASHED);
+	power_off_host(NODE(1));
 	world_run(60000);
-	expect(runs_on(vm));
+	expect(running_host(vm));
 }
 
 /*
- * Until QEMU runs, libvirt reports "virsh destroy" as a failed start. So the guest list must mark
- * the guest as starting until QEMU runs.
+ * While QEMU is starting, libvirt reports "virsh destroy" as a failed start, not as a shutdown. The
+ * guest list must therefore show the guest as starting until QEMU runs.
  */
-static void a_guest_is_listed_as_running_only_once_it_runs(uint64_t seed)
+static void guest_is_listed_as_starting_until_qemu_runs(uint64_t seed)
 {
 	struct vm *vm = setup_running_guest(seed);
 
-	fail_host(NODE(1));
+	power_off_host(NODE(1));
 	while (entry_of(vm)->host == 1 || entry_of(vm)->state != GUEST_RUNNING)
 		world_run(TICK_MS);
-	expect(entry_of(vm)->starting && !runs_on(vm));
+	expect(entry_of(vm)->starting && !running_host(vm));
 	world_run(5000);
-	expect(!entry_of(vm)->starting && runs_on(vm) && entry_of(vm)->reason == MOVE_HOST_FAILED);
-	virt_exit(runs_on(vm), vm, DOMAIN_SHUT_DOWN);
+	expect(!entry_of(vm)->starting && running_host(vm) &&
+	       entry_of(vm)->reason == MOVE_HOST_FAILED);
+	virt_qemu_exit(running_host(vm), vm, DOMAIN_SHUT_DOWN);
 	world_run(5000);
-	expect(!runs_on(vm) && entry_of(vm)->reason == MOVE_DISCOVERED);
+	expect(!running_host(vm) && entry_of(vm)->reason == MOVE_DISCOVERED);
 }
 
 #define CASE(name)	{ #name, name }
 
 const struct model_case cases[] = {
-	CASE(fifty_guests_start_in_five_seconds),
-	CASE(placement_follows_memory_and_preference),
-	CASE(crashes_are_counted),
-	CASE(each_host_attempts_a_start_once),
-	CASE(rolling_reboots_restart_no_guest),
-	CASE(a_drain_leaves_no_definition),
-	CASE(a_power_outage_moves_no_guest),
-	CASE(a_removed_guest_is_left_alone),
-	CASE(a_guest_may_leave_the_cluster),
-	CASE(a_failed_migration_leaves_the_file_stale),
-	CASE(a_stale_file_waits_for_its_host),
-	CASE(a_drain_loses_no_unsaved_definition),
-	CASE(a_new_daemon_saves_an_unsaved_definition),
-	CASE(a_change_during_a_save_is_noticed),
-	CASE(the_old_definition_waits_for_the_new_one),
-	CASE(a_failed_migration_keeps_want_running),
-	CASE(a_failed_migration_back_does_not_remove_the_guest),
-	CASE(a_guest_waits_until_every_host_has_checked),
-	CASE(a_migration_has_one_target),
-	CASE(a_guest_does_not_start_during_its_migration),
-	CASE(only_its_host_reports_on_a_guest),
-	CASE(an_abandoned_migration_permits_no_start),
-	CASE(a_drain_repeats_the_shutdown_request),
-	CASE(a_migration_does_not_cancel_the_shutdown_of_a_drain),
-	CASE(invalid_messages_change_nothing),
-	CASE(a_storage_fence_is_not_enough),
-	CASE(an_evicted_host_reboots),
-	CASE(a_rejected_daemon_exits_without_a_reboot),
-	CASE(a_host_without_a_daemon_reboots_after_30_seconds),
-	CASE(a_restart_of_the_daemon_leaves_guests_alone),
-	CASE(an_unreadable_message_restarts_the_daemons),
-	CASE(a_guest_leaves_failed_storage_once),
-	CASE(a_drain_waits_for_a_guest_whose_file_is_unreadable),
-	CASE(a_drain_shuts_down_only_with_permission),
-	CASE(a_drain_saves_a_guest_after_its_shutdown),
-	CASE(a_guest_is_saved_while_a_drain_migrates_it),
-	CASE(an_unseen_snapshot_waits_for_its_host),
-	CASE(a_failure_during_the_handover_is_not_a_snapshot),
-	CASE(a_guest_is_listed_as_running_only_once_it_runs),
+	CASE(fifty_guests_fail_over_within_five_seconds),
+	CASE(failover_respects_free_memory_and_preferred_host),
+	CASE(repeated_crashes_stop_automatic_restarts),
+	CASE(failed_start_is_retried_and_not_counted_as_crash),
+	CASE(rolling_host_reboots_do_not_restart_guests),
+	CASE(drain_undefines_all_guests_on_host),
+	CASE(guests_return_to_their_hosts_after_power_outage),
+	CASE(removed_guest_keeps_running_and_is_not_readded),
+	CASE(guest_migrated_out_of_cluster_is_not_restarted),
+	CASE(stale_guest_file_blocks_failover_during_migration),
+	CASE(guest_with_stale_file_restarts_only_on_last_host),
+	CASE(drain_keeps_unsaved_definition),
+	CASE(restarted_daemon_saves_unsaved_definition),
+	CASE(definition_edit_during_save_is_detected),
+	CASE(old_host_undefines_guest_after_new_host_defines_it),
+	CASE(host_failure_during_migration_keeps_want_running),
+	CASE(failed_migration_to_previous_host_keeps_guest_managed),
+	CASE(start_waits_until_all_hosts_report_guest_state),
+	CASE(second_migration_target_is_refused),
+	CASE(guest_start_is_refused_during_migration),
+	CASE(guest_update_from_wrong_host_is_ignored),
+	CASE(abandoned_migration_does_not_allow_start_on_target),
+	CASE(drain_repeats_ignored_shutdown_request),
+	CASE(drain_shutdown_during_migration_keeps_want_running),
+	CASE(invalid_messages_are_rejected),
+	CASE(failover_waits_for_power_fence_after_storage_fence),
+	CASE(evicted_host_reboots),
+	CASE(rejected_group_join_exits_daemon_without_reboot),
+	CASE(host_without_daemon_reboots_after_30_seconds),
+	CASE(daemon_restart_keeps_guests_running),
+	CASE(message_with_bad_magic_restarts_all_daemons),
+	CASE(storage_failure_restarts_guest_once_on_other_host),
+	CASE(drain_waits_while_guest_file_is_unreadable),
+	CASE(drain_shuts_down_guest_only_if_allowed),
+	CASE(drain_saves_guest_file_after_shutdown),
+	CASE(guest_file_is_saved_during_drain_migration),
+	CASE(guest_with_unsaved_snapshot_restarts_only_on_last_host),
+	CASE(source_failure_at_end_of_migration_allows_failover),
+	CASE(guest_is_listed_as_starting_until_qemu_runs),
 	{ 0 }
 };

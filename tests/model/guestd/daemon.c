@@ -21,7 +21,7 @@ static struct sim_host *current_host(void)
 	return &world.hosts[process_current()->node->nodeid - 1];
 }
 
-struct sim_host *host_of(const struct node *node)
+struct sim_host *node_to_sim_host(const struct node *node)
 {
 	struct sim_host *m = world.hosts;
 
@@ -85,7 +85,7 @@ void daemon_post_event(struct sim_host *m, int kind, const char *text)
 	file_post(m->event_pipe, &event, sizeof(event));
 }
 
-/* Posts an incomplete event, which the daemon discards before it calls node_run(). */
+/* Wakes up the main loop by posting a truncated event, which the daemon discards. */
 void daemon_wake(struct sim_host *m)
 {
 	file_notify(m->event_pipe);
@@ -102,7 +102,7 @@ void daemon_submit_request(struct sim_host *m, int id, enum guest_msg_kind kind,
 
 static int count_and_send_msg(struct node *node, uint64_t seq, const struct guest_msg *msg)
 {
-	struct sim_host *m = host_of(node);
+	struct sim_host *m = node_to_sim_host(node);
 	int err = m->daemon_ops->send_msg(node, seq, msg);
 
 	world.nr_messages += !err;
@@ -126,7 +126,7 @@ static bool is_same_position(struct position a, struct position b)
 	return a.recovery == b.recovery && a.messages == b.messages;
 }
 
-bool has_all_messages(const struct sim_host *m)
+bool host_is_caught_up(const struct sim_host *m)
 {
 	return m->sent_tag == m->ordered_tag &&
 	       (!m->node || (!m->node->is_stopped && is_same_position(m->position, latest)));
@@ -147,7 +147,10 @@ static uint64_t list_checksum(const struct guest_list *list)
 	return sum;
 }
 
-/* All guest lists must agree, and only the hosts named in the list may have a QEMU. */
+/*
+ * Checks that all hosts have the same guest list after the same message, and that @m has a QEMU
+ * only for guests that the list permits on @m.
+ */
 static void check_guest_list(struct sim_host *m)
 {
 	const struct guest_list *list = &m->node->list;
@@ -194,13 +197,14 @@ void __wrap_node_recovery_start(struct node *node, const struct vcs_change *chan
 		has_list |= !change->members[i].joined;
 	if (has_list)
 		return;
-	drop_unrecorded_expectations();
+	relax_expected_guest_states();
 	/*
-	 * All members are new, so the guest list was lost. It was the only record that a drain had
-	 * pressed a guest's power button, so such a guest may now end up in either state.
+	 * All members have just joined, so the guest list was lost. Only the list recorded which
+	 * power buttons a drain had pressed. Accept either final state for a guest whose shutdown
+	 * is pending.
 	 */
 	for_each_vm(vm)
-		if (runs_on(vm) && domain_of(runs_on(vm), vm)->off_ms)
+		if (running_host(vm) && domain_of(running_host(vm), vm)->off_ms)
 			vm->expected = EXPECT_ANY;
 }
 
@@ -280,4 +284,4 @@ void direct_io_group_update(struct node *node, const char *cluster) { }
 
 void workers_set_members(const struct vcs_change *change) { }
 void server_dispatch(struct node *node, const struct job_context *ctx) { }
-void server_handle_job_done(struct node *node, const struct job_context *ctx) { }
+void server_reply_with_job_result(struct node *node, const struct job_context *ctx) { }

@@ -19,10 +19,10 @@ enum qemu { QEMU_NONE, QEMU_IN_HOOK, QEMU_BOOTING, QEMU_RECEIVING, QEMU_HAS_SENT
 
 /* A guest in the libvirt of one host. */
 struct domain {
-	int version;		/* version of its definition; 0: undefined */
+	int version;		/* version of the domain definition; 0: undefined */
 	enum qemu qemu;
-	enum domain_state end;	/* how its last QEMU exited */
-	uint64_t due_ms;	/* time of the next step of its QEMU */
+	enum domain_state end;	/* how the last QEMU process exited */
+	uint64_t due_ms;	/* time of QEMU's next state change */
 	uint64_t off_ms;	/* when the guest reacts to the power button, or 0 */
 	uint64_t hook_ms;	/* when the hook times out */
 	bool hook_pending;	/* the hook waits for the daemon */
@@ -50,12 +50,12 @@ struct sim_host {
 	uint32_t capacity_mib;
 	uint64_t boot_ms, daemon_ms, libvirt_ms;	/* start times; 0: no start pending */
 	bool storage_failed;		/* the shared filesystem is unusable */
-	bool may_reboot;		/* a fault justifies self-fencing */
+	bool may_reboot;		/* a fault was injected, so a reboot is expected */
 
 	struct process *daemon;		/* NULL if not running */
-	struct node *node;		/* the state of the daemon, once it is in the group */
+	struct node *node;		/* daemon state; NULL until it joins the group */
 	const struct node_ops *daemon_ops;	/* the operations that main.c passed in */
-	struct node_ops ops;		/* a copy that also counts sent messages */
+	struct node_ops ops;		/* copy of @daemon_ops that counts messages */
 	struct file *event_pipe;	/* the pipe of tools/vcs-guestd/threads.c */
 	struct worker workers[JOBS_MAX];
 	struct domain domains[VMS];
@@ -63,8 +63,8 @@ struct sim_host {
 	int locked[VMS];		/* per guest: definition version running at power-off */
 
 	bool is_member;			/* a daemon has joined the group since boot */
-	bool is_new;			/* its daemon has not finished a recovery yet */
-	uint64_t sent_tag, ordered_tag;	/* tags of its last sent and last delivered message */
+	bool is_new;			/* the daemon has not finished a recovery yet */
+	uint64_t sent_tag, ordered_tag;	/* of the host's last sent/delivered message */
 	struct position position;
 };
 
@@ -73,15 +73,15 @@ enum expectation { EXPECT_ANY, EXPECT_RUNNING, EXPECT_DOWN };
 struct vm {
 	char name[NAME_SIZE];
 	uint32_t memory_mib;
-	uint32_t cannot_start;	/* bitmap of node IDs */
+	uint32_t cannot_start;	/* bitmap of the node IDs on which a start fails */
 	bool ignores_button;
 	bool has_file;
-	bool is_full;		/* the filesystem of its guest file is full */
-	struct guest header;	/* the header of its guest file */
-	int version;		/* version of the definition in its guest file */
-	bool is_open;		/* its guest file marks the disks as open */
+	bool is_full;		/* saves fail because the filesystem is full */
+	struct guest header;	/* header of the guest file */
+	int version;		/* version of the definition in the guest file */
+	bool is_open;		/* the guest file marks the disks as open */
 	unsigned int saves;
-	enum expectation expected;		/* the state that its owner last requested */
+	enum expectation expected;		/* the state that the user last requested */
 	bool is_known;		/* @expected has reached the guest list and guest file */
 	unsigned int boots, crashes;
 };
@@ -91,7 +91,7 @@ struct world {
 	unsigned int nr_hosts, nr_vms;
 	unsigned int lag_ms;	/* maximum delay of a message, event or call */
 	bool is_hostile;	/* migrations fail and hosts reboot at random */
-	uint64_t fence_ms, eviction_ms;	/* durations, used unless @is_hostile */
+	uint64_t fence_ms, eviction_ms;	/* fixed durations; ignored if @is_hostile */
 	unsigned int nr_messages;
 	struct vm vms[VMS];
 	struct sim_host hosts[SIM_HOSTS];
@@ -111,16 +111,16 @@ void world_run(uint64_t ms);
 void cut_host_power(struct sim_host *m);
 void isolate_host(struct sim_host *m);
 void expect_no_qemu(struct sim_host *m, const char *event);
-struct sim_host *runs_on(const struct vm *vm);
+struct sim_host *running_host(const struct vm *vm);
 struct vm *vm_named(const char *name);
 /* Returns the entry of @vm in the guest list of any connected member. */
 const struct guest *entry_of(const struct vm *vm);
 /*
- * Sets EXPECT_ANY for each guest whose last start or shutdown has not reached the guest list yet,
- * because a fault may lose that command.
+ * Called on a fault, which can lose a user's last start or shutdown command. Sets EXPECT_ANY for
+ * each guest whose last command has not reached the guest list yet.
  */
-void drop_unrecorded_expectations(void);
-uint64_t random_due_ms(void);
+void relax_expected_guest_states(void);
+uint64_t random_deadline_ms(void);
 
 #define expect(condition) \
 	((condition) ? (void)0 : model_fail("%s:%d: %s", __FILE__, __LINE__, #condition))
@@ -135,16 +135,16 @@ void daemon_wake(struct sim_host *m);
 /* Submits a request from the hook or, if @id is above VMS, from an administrator. */
 void daemon_submit_request(struct sim_host *m, int id, enum guest_msg_kind kind, struct vm *vm,
 			   uint32_t prefer);
-struct sim_host *host_of(const struct node *node);
+struct sim_host *node_to_sim_host(const struct node *node);
 /* True if all messages from @m have been delivered, and @m has received all other messages. */
-bool has_all_messages(const struct sim_host *m);
+bool host_is_caught_up(const struct sim_host *m);
 
 /* libvirt.c */
 struct domain *domain_of(struct sim_host *m, const struct vm *vm);
 void virt_start(struct sim_host *m, struct vm *vm, bool is_manual);
 void virt_migrate(struct sim_host *from, struct sim_host *to, struct vm *vm, bool persistent);
-void virt_exit(struct sim_host *m, struct vm *vm, enum domain_state end);
-void virt_edit(struct sim_host *m, struct vm *vm);
+void virt_qemu_exit(struct sim_host *m, struct vm *vm, enum domain_state end);
+void virt_edit_domain(struct sim_host *m, struct vm *vm);
 void virt_restart_libvirtd(struct sim_host *m, uint64_t ms);
 void virt_tick(struct sim_host *m);
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The jobs of vcs-guestd, in place of tools/vcs-guestd/job.c. A job takes effect after a random
- * delay, and reports its result after another one.
+ * Simulates the jobs of vcs-guestd, in place of tools/vcs-guestd/job.c. A job takes effect after a
+ * random delay, and reports its result after a second random delay.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +13,7 @@ bool workers_queue_job(const struct job_context *ctx)
 
 	while (worker->phase)
 		worker++;
-	*worker = (struct worker){ xcalloc(1, sizeof(*ctx)), WORKER_QUEUED, random_due_ms() };
+	*worker = (struct worker){ xcalloc(1, sizeof(*ctx)), WORKER_QUEUED, random_deadline_ms() };
 	*worker->ctx = *ctx;
 	return true;
 }
@@ -27,7 +27,7 @@ void write_guest_file(struct vm *vm, const struct guest *guest, int version)
 	vm->saves++;
 }
 
-static void run_scan(const struct sim_host *m, struct job *job)
+static void run_scan_job(const struct sim_host *m, struct job *job)
 {
 	struct host_scan *scan = &job->scan;
 	const struct sim_host *other;
@@ -129,14 +129,14 @@ static void execute_job(struct sim_host *m, struct job *job, struct vm *vm)
 		break;
 	default:
 		if (d->qemu)
-			virt_exit(m, vm, DOMAIN_SHUT_DOWN);
+			virt_qemu_exit(m, vm, DOMAIN_SHUT_DOWN);
 	}
 	if (job->kind != JOB_QUERY)
 		model_log("host %u: ran a job of kind %u for guest %s", m->nodeid, job->kind,
 			  vm->name);
 }
 
-static bool is_in_progress(const struct domain *d, enum job_kind kind)
+static bool job_is_in_progress(const struct domain *d, enum job_kind kind)
 {
 	if (kind == JOB_START)
 		return d->qemu == QEMU_IN_HOOK || d->qemu == QEMU_BOOTING;
@@ -151,7 +151,7 @@ static void advance_job(struct sim_host *m, struct worker *worker)
 
 	if (worker->phase == WORKER_QUEUED) {
 		if (job->kind == JOB_SCAN)
-			run_scan(m, job);
+			run_scan_job(m, job);
 		/* libvirt locks the domain while its hook runs, so the job must wait. */
 		else if (d->qemu == QEMU_IN_HOOK && !m->libvirt_ms)
 			return;
@@ -161,12 +161,12 @@ static void advance_job(struct sim_host *m, struct worker *worker)
 			execute_job(m, job, vm);
 		worker->phase = WORKER_WAITING;
 	}
-	if (is_in_progress(d, job->kind))
+	if (job_is_in_progress(d, job->kind))
 		return;
 	if ((job->kind == JOB_START || job->kind == JOB_MIGRATE) && d->has_failed)
 		strcpy(job->error, "operation failed");
 	worker->phase = WORKER_DONE;
-	worker->due_ms = random_due_ms();
+	worker->due_ms = random_deadline_ms();
 }
 
 void jobs_tick(struct sim_host *m)

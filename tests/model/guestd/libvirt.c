@@ -2,7 +2,7 @@
 /* A simulated libvirt with its hook, its QEMU processes and their migrations. */
 #include "guestd.h"
 
-#define BOOT_MS		1500	/* longer than in the cluster tests */
+#define BOOT_MS		1500	/* QEMU start time; longer than in the cluster tests */
 #define HOOK_MS		10000
 
 struct domain *domain_of(struct sim_host *m, const struct vm *vm)
@@ -10,14 +10,14 @@ struct domain *domain_of(struct sim_host *m, const struct vm *vm)
 	return &m->domains[vm - world.vms];
 }
 
-static void queue_event(struct sim_host *m, const struct vm *vm)
+static void queue_lifecycle_event(struct sim_host *m, const struct vm *vm)
 {
 	uint64_t *due_ms = &m->event_ms[vm - world.vms];
 
-	*due_ms = *due_ms ?: random_due_ms();
+	*due_ms = *due_ms ?: random_deadline_ms();
 }
 
-void virt_exit(struct sim_host *m, struct vm *vm, enum domain_state end)
+void virt_qemu_exit(struct sim_host *m, struct vm *vm, enum domain_state end)
 {
 	struct domain *d = domain_of(m, vm);
 
@@ -25,19 +25,19 @@ void virt_exit(struct sim_host *m, struct vm *vm, enum domain_state end)
 		  end);
 	/* libvirt sends no event for a failed start. */
 	if (d->qemu > QEMU_BOOTING)
-		queue_event(m, vm);
+		queue_lifecycle_event(m, vm);
 	*d = (struct domain){ .version = d->version,
 			      .end = end,
 			      .has_failed = d->qemu != QEMU_RUNNING && end != DOMAIN_MIGRATED };
 }
 
-static void begin_start(struct sim_host *m, struct vm *vm, struct sim_host *source)
+static void begin_domain_start(struct sim_host *m, struct vm *vm, struct sim_host *source)
 {
 	struct domain *d = domain_of(m, vm);
 
 	*d = (struct domain){
 		.version = d->version, .qemu = QEMU_IN_HOOK, .peer = source,
-		.due_ms = random_due_ms(), .hook_ms = world.now_ms + HOOK_MS,
+		.due_ms = random_deadline_ms(), .hook_ms = world.now_ms + HOOK_MS,
 	};
 }
 
@@ -50,11 +50,11 @@ void virt_start(struct sim_host *m, struct vm *vm, bool is_manual)
 		return;
 	model_log("host %u: %s starts guest %s", m->nodeid,
 		  is_manual ? "an administrator" : "the daemon", vm->name);
-	begin_start(m, vm, NULL);
+	begin_domain_start(m, vm, NULL);
 	d->is_manual = is_manual;
 }
 
-static bool is_reachable(const struct sim_host *m)
+static bool libvirt_is_reachable(const struct sim_host *m)
 {
 	return m->base->on && !m->base->isolated && !m->libvirt_ms;
 }
@@ -65,30 +65,30 @@ void virt_migrate(struct sim_host *from, struct sim_host *to, struct vm *vm, boo
 
 	d->has_failed = true;
 	if (d->qemu != QEMU_RUNNING || d->peer || domain_of(to, vm)->qemu ||
-	    !is_reachable(from) || !is_reachable(to) || !to->node ||
+	    !libvirt_is_reachable(from) || !libvirt_is_reachable(to) || !to->node ||
 	    node_expect_migration(to->node, vm->name) != REPLY_OK)
 		return;
 	model_log("host %u: migrates guest %s to host %u", from->nodeid, vm->name, to->nodeid);
 	d->has_failed = false;
 	d->peer = to;
-	begin_start(to, vm, from);
+	begin_domain_start(to, vm, from);
 	domain_of(to, vm)->is_manual = !persistent;
 }
 
-void virt_edit(struct sim_host *m, struct vm *vm)
+void virt_edit_domain(struct sim_host *m, struct vm *vm)
 {
 	model_log("host %u: an administrator edits guest %s", m->nodeid, vm->name);
 	domain_of(m, vm)->version++;
-	queue_event(m, vm);
+	queue_lifecycle_event(m, vm);
 }
 
-/* A restart of libvirtd loses the exit reasons of QEMUs, and kills those that are starting. */
+/* Restarts libvirtd, which forgets why each QEMU exited and kills QEMUs that are starting. */
 void virt_restart_libvirtd(struct sim_host *m, uint64_t ms)
 {
 	struct vm *vm;
 
 	model_log("host %u: libvirtd restarts", m->nodeid);
-	drop_unrecorded_expectations();
+	relax_expected_guest_states();
 	m->libvirt_ms = world.now_ms + ms;
 	for_each_vm(vm) {
 		struct domain *d = domain_of(m, vm);
@@ -102,12 +102,12 @@ void virt_restart_libvirtd(struct sim_host *m, uint64_t ms)
 		daemon_post_event(m, EVENT_LIBVIRT_STATUS, "libvirtd has exited");
 }
 
-static void call_hook(struct sim_host *m, struct vm *vm)
+static void call_libvirt_hook(struct sim_host *m, struct vm *vm)
 {
 	struct domain *d = domain_of(m, vm);
 
 	if (world.now_ms >= d->hook_ms) {
-		virt_exit(m, vm, DOMAIN_CRASHED);
+		virt_qemu_exit(m, vm, DOMAIN_CRASHED);
 	} else if (m->node) {
 		d->hook_pending = true;
 		daemon_submit_request(m, vm - world.vms + 1, GMSG_START, vm, 0);
@@ -116,7 +116,7 @@ static void call_hook(struct sim_host *m, struct vm *vm)
 
 void server_reply(struct node *node, int id, enum reply_code code, const char *text)
 {
-	struct sim_host *m = host_of(node);
+	struct sim_host *m = node_to_sim_host(node);
 	struct domain *d;
 	struct vm *vm;
 
@@ -129,32 +129,32 @@ void server_reply(struct node *node, int id, enum reply_code code, const char *t
 	d->due_ms = world.now_ms + 200;
 	if (code == REPLY_ERROR) {
 		model_log("host %u: the libvirt hook refuses to start QEMU: %s", m->nodeid, text);
-		virt_exit(m, vm, DOMAIN_CRASHED);
+		virt_qemu_exit(m, vm, DOMAIN_CRASHED);
 	} else if (code == REPLY_OK || !vm->has_file) {
 		d->qemu = d->peer ? QEMU_RECEIVING : QEMU_BOOTING;
-		d->due_ms = random_due_ms() + BOOT_MS;
+		d->due_ms = random_deadline_ms() + BOOT_MS;
 	}
 }
 
 /* The target of a migration cannot run before it has received all of the guest's memory. */
-static bool may_run(const struct domain *d)
+static bool qemu_is_able_to_run(const struct domain *d)
 {
 	return d->qemu == QEMU_RECEIVING ? d->has_all_memory : d->qemu > QEMU_IN_HOOK;
 }
 
-static void set_running(struct sim_host *m, struct vm *vm, bool boots)
+static void set_domain_running(struct sim_host *m, struct vm *vm, bool boots)
 {
 	struct domain *d = domain_of(m, vm);
 	struct sim_host *other;
 
 	for_each_sim_host(other)
 		if (other != m && (domain_of(other, vm)->qemu == QEMU_RUNNING ||
-				   (boots && may_run(domain_of(other, vm)))))
+				   (boots && qemu_is_able_to_run(domain_of(other, vm)))))
 			model_fail("%s runs on node %u, but also has a QEMU on node %u", vm->name,
 				   m->nodeid, other->nodeid);
 	model_log("host %u: guest %s is running", m->nodeid, vm->name);
 	d->qemu = QEMU_RUNNING;
-	queue_event(m, vm);
+	queue_lifecycle_event(m, vm);
 }
 
 static void finish_boot(struct sim_host *m, struct vm *vm)
@@ -162,7 +162,7 @@ static void finish_boot(struct sim_host *m, struct vm *vm)
 	struct domain *d = domain_of(m, vm);
 
 	if (vm->cannot_start >> m->nodeid & 1) {
-		virt_exit(m, vm, DOMAIN_CRASHED);
+		virt_qemu_exit(m, vm, DOMAIN_CRASHED);
 		return;
 	}
 	if (d->version < vm->version)
@@ -170,7 +170,7 @@ static void finish_boot(struct sim_host *m, struct vm *vm)
 	if (!d->is_manual && vm->expected == EXPECT_DOWN)
 		model_fail("%s was shut down by its owner, but node %u starts it", vm->name,
 			   m->nodeid);
-	set_running(m, vm, true);
+	set_domain_running(m, vm, true);
 	vm->boots++;
 	if (d->is_manual) {
 		vm->expected = EXPECT_RUNNING;
@@ -188,27 +188,28 @@ static void advance_incoming_migration(struct sim_host *m, struct vm *vm)
 
 	/* If the source is powered off, a virsh on a third host may still finish the migration. */
 	if (d->has_all_memory && !d->peer->base->on && random_below(2)) {
-		set_running(m, vm, false);
+		set_domain_running(m, vm, false);
 		d->peer = NULL;
 	} else if (source->peer != m && random_below(4)) {
 		/* The target takes a while to notice that the source is gone. */
 		d->due_ms = world.now_ms + 10000;
-	} else if (source->peer != m || !is_reachable(m) || !is_reachable(d->peer) ||
+	} else if (source->peer != m || !libvirt_is_reachable(m) ||
+		   !libvirt_is_reachable(d->peer) ||
 		   vm->cannot_start >> m->nodeid & 1 || (world.is_hostile && !random_below(8))) {
 		/* libvirt may report the failed migration as "destroyed". */
-		virt_exit(m, vm, random_below(2) ? DOMAIN_CRASHED : DOMAIN_SHUT_DOWN);
+		virt_qemu_exit(m, vm, random_below(2) ? DOMAIN_CRASHED : DOMAIN_SHUT_DOWN);
 	} else if (source->qemu == QEMU_RUNNING) {
 		source->qemu = QEMU_HAS_SENT;
 		d->has_all_memory = true;
-		queue_event(d->peer, vm);
-		d->due_ms = random_due_ms();
+		queue_lifecycle_event(d->peer, vm);
+		d->due_ms = random_deadline_ms();
 	} else {
-		set_running(m, vm, false);
+		set_domain_running(m, vm, false);
 		if (!d->is_manual)
 			d->version = source->version;
 		d->peer = NULL;
 		source->peer = NULL;
-		source->due_ms = random_due_ms();
+		source->due_ms = random_deadline_ms();
 	}
 }
 
@@ -224,12 +225,12 @@ static void advance_outgoing_migration(struct sim_host *m, struct vm *vm)
 		if (d->qemu == QEMU_HAS_SENT && !random_below(3))
 			d->due_ms = UINT64_MAX;
 		else
-			set_running(m, vm, false);
+			set_domain_running(m, vm, false);
 	} else if (!d->peer && d->qemu == QEMU_HAS_SENT) {
 		/* Sometimes simulate "virsh migrate --undefinesource". */
 		if (world.is_hostile && !random_below(3))
 			d->version = 0;
-		virt_exit(m, vm, DOMAIN_MIGRATED);
+		virt_qemu_exit(m, vm, DOMAIN_MIGRATED);
 	}
 }
 
@@ -240,13 +241,13 @@ static void domain_tick(struct sim_host *m, struct vm *vm)
 	if (d->due_ms > world.now_ms || d->hook_pending)
 		return;
 	if (d->qemu == QEMU_IN_HOOK)
-		call_hook(m, vm);
+		call_libvirt_hook(m, vm);
 	else if (d->qemu == QEMU_BOOTING)
 		finish_boot(m, vm);
 	else if (d->qemu == QEMU_RECEIVING)
 		advance_incoming_migration(m, vm);
 	else if (d->off_ms && d->off_ms <= world.now_ms && !d->peer && d->qemu == QEMU_RUNNING)
-		virt_exit(m, vm, DOMAIN_SHUT_DOWN);
+		virt_qemu_exit(m, vm, DOMAIN_SHUT_DOWN);
 	else if (d->peer || d->qemu == QEMU_HAS_SENT)
 		advance_outgoing_migration(m, vm);
 }

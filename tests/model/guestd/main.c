@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The main program of the vcs-guestd model. It injects random faults and commands, and then checks
- * that every guest is in the state that its owner last requested.
+ * that every guest is in the state that the user last requested.
  */
 #include "guestd.h"
 
 #define EVENTS	60
 
 /* Returns true if @victim is a member, and more than half of the hosts stay up without it. */
-static bool can_lose_host(const struct sim_host *victim)
+static bool majority_survives_loss_of(const struct sim_host *victim)
 {
 	const struct sim_host *m;
 	unsigned int healthy = 0;
@@ -20,24 +20,25 @@ static bool can_lose_host(const struct sim_host *victim)
 
 static void inject_power_loss(struct sim_host *m, struct vm *vm)
 {
-	if (can_lose_host(m))
+	if (majority_survives_loss_of(m))
 		cut_host_power(m);
 }
 
 static void inject_isolation(struct sim_host *m, struct vm *vm)
 {
-	if (can_lose_host(m))
+	if (majority_survives_loss_of(m))
 		isolate_host(m);
 }
 
 /*
- * Makes the shared filesystem fail on @m, unless a definition is unsaved. Only the guest list would
- * then record the unsaved definition, and a later fault may lose the guest list.
+ * Makes the shared filesystem fail on @m. Does nothing while any guest has an unsaved definition:
+ * with the filesystem down, only the guest list would record the change, and a later fault could
+ * lose that list.
  */
 static void inject_storage_loss(struct sim_host *m, struct vm *vm)
 {
 	for_each_vm(vm)
-		if (runs_on(vm) && domain_of(runs_on(vm), vm)->version != vm->version)
+		if (running_host(vm) && domain_of(running_host(vm), vm)->version != vm->version)
 			return;
 	if (!m->node)
 		return;
@@ -53,13 +54,13 @@ static void inject_daemon_kill(struct sim_host *m, struct vm *vm)
 	daemon_kill(m, 10 + random_below(random_below(2) ? 100 : 9000));
 }
 
-static void inject_kill_all(struct sim_host *m, struct vm *vm)
+static void inject_kill_all_daemons(struct sim_host *m, struct vm *vm)
 {
 	for_each_sim_host(m)
 		inject_daemon_kill(m, vm);
 }
 
-static void inject_outage(struct sim_host *m, struct vm *vm)
+static void inject_cluster_outage(struct sim_host *m, struct vm *vm)
 {
 	for_each_sim_host(m)
 		if (m->is_member && !m->base->isolated)
@@ -81,7 +82,7 @@ static void inject_drain(struct sim_host *m, struct vm *vm)
 }
 
 /* Starts the guest manually, either on its own host or on another host. */
-static void inject_start(struct sim_host *m, struct vm *vm)
+static void inject_guest_start(struct sim_host *m, struct vm *vm)
 {
 	const struct guest *guest = entry_of(vm);
 
@@ -89,7 +90,7 @@ static void inject_start(struct sim_host *m, struct vm *vm)
 		m = &world.hosts[guest->host - 1];
 	if (m->base->on && !m->libvirt_ms && !domain_of(m, vm)->qemu)
 		virt_start(m, vm, true);
-	/* If this start fails, libvirt no longer reports the guest's preceding shutdown. */
+	/* A failed start hides the preceding shutdown from vcs-guestd, so accept either state. */
 	if (domain_of(m, vm)->qemu == QEMU_IN_HOOK && !vm->is_known)
 		vm->expected = EXPECT_ANY;
 }
@@ -105,45 +106,45 @@ static bool daemon_would_notice_change(struct sim_host *m, const struct vm *vm)
 	return guest && guest->host == m->nodeid && guest->state == GUEST_RUNNING && !guest->peer &&
 	       domain_of(m, vm)->version && !domain_of(m, vm)->off_ms && !m->libvirt_ms &&
 	       !m->storage_failed &&
-	       !(m->node && m->node->self.draining) && has_all_messages(m) && !m->is_new;
+	       !(m->node && m->node->self.draining) && host_is_caught_up(m) && !m->is_new;
 }
 
-static void inject_shutdown(struct sim_host *m, struct vm *vm)
+static void inject_guest_shutdown(struct sim_host *m, struct vm *vm)
 {
-	m = runs_on(vm);
+	m = running_host(vm);
 	if (!m)
 		return;
 	model_log("host %u: an administrator shuts down guest %s", m->nodeid, vm->name);
 	vm->expected = daemon_would_notice_change(m, vm) ? EXPECT_DOWN : EXPECT_ANY;
 	vm->is_known = false;
-	virt_exit(m, vm, DOMAIN_SHUT_DOWN);
+	virt_qemu_exit(m, vm, DOMAIN_SHUT_DOWN);
 }
 
-static void inject_crash(struct sim_host *m, struct vm *vm)
+static void inject_guest_crash(struct sim_host *m, struct vm *vm)
 {
-	m = runs_on(vm);
+	m = running_host(vm);
 	if (!m)
 		return;
 	vm->crashes++;
 	if (!vm->is_known)
 		vm->expected = EXPECT_ANY;
-	virt_exit(m, vm, DOMAIN_CRASHED);
+	virt_qemu_exit(m, vm, DOMAIN_CRASHED);
 }
 
 static void inject_migration(struct sim_host *m, struct vm *vm)
 {
-	if (runs_on(vm) && !domain_of(runs_on(vm), vm)->off_ms)
-		virt_migrate(runs_on(vm), m, vm, random_below(2));
+	if (running_host(vm) && !domain_of(running_host(vm), vm)->off_ms)
+		virt_migrate(running_host(vm), m, vm, random_below(2));
 }
 
-static void inject_edit(struct sim_host *m, struct vm *vm)
+static void inject_definition_edit(struct sim_host *m, struct vm *vm)
 {
-	m = runs_on(vm);
+	m = running_host(vm);
 	if (m && daemon_would_notice_change(m, vm))
-		virt_edit(m, vm);
+		virt_edit_domain(m, vm);
 }
 
-static void inject_preference(struct sim_host *m, struct vm *vm)
+static void inject_preferred_host_change(struct sim_host *m, struct vm *vm)
 {
 	if (m->node)
 		daemon_submit_request(m, VMS + 1, GMSG_PREFER, vm,
@@ -154,14 +155,16 @@ static const struct {
 	void (*inject)(struct sim_host *m, struct vm *vm);
 	unsigned int weight;
 } kinds[] = {
-	{ inject_power_loss, 10 }, { inject_isolation, 8 },    { inject_daemon_kill, 12 },
-	{ inject_kill_all, 3 },	   { inject_outage, 1 },       { inject_libvirt_restart, 4 },
-	{ inject_drain, 5 },	   { inject_start, 15 },       { inject_shutdown, 8 },
-	{ inject_crash, 5 },	   { inject_migration, 20 },   { inject_edit, 5 },
-	{ inject_preference, 2 },  { inject_storage_loss, 2 },
+	{ inject_power_loss, 10 }, { inject_isolation, 8 },
+	{ inject_daemon_kill, 12 }, { inject_kill_all_daemons, 3 },
+	{ inject_cluster_outage, 1 }, { inject_libvirt_restart, 4 },
+	{ inject_drain, 5 }, { inject_guest_start, 15 },
+	{ inject_guest_shutdown, 8 }, { inject_guest_crash, 5 },
+	{ inject_migration, 20 }, { inject_definition_edit, 5 },
+	{ inject_preferred_host_change, 2 }, { inject_storage_loss, 2 },
 };
 
-static void inject_random(struct sim_host *m, struct vm *vm)
+static void inject_random_event(struct sim_host *m, struct vm *vm)
 {
 	unsigned int i, pick = random_below(100);
 
@@ -170,7 +173,7 @@ static void inject_random(struct sim_host *m, struct vm *vm)
 	kinds[i].inject(m, vm);
 }
 
-static bool fits_somewhere(const struct vm *vm)
+static bool guest_fits_on_any_host(const struct vm *vm)
 {
 	const struct vm *other;
 	struct sim_host *m;
@@ -179,7 +182,7 @@ static bool fits_somewhere(const struct vm *vm)
 	for_each_sim_host(m) {
 		free_mib = m->capacity_mib;
 		for_each_vm(other)
-			free_mib -= runs_on(other) == m ? other->memory_mib : 0;
+			free_mib -= running_host(other) == m ? other->memory_mib : 0;
 		if (free_mib >= vm->memory_mib && !(vm->cannot_start >> m->nodeid & 1))
 			return true;
 	}
@@ -189,7 +192,7 @@ static bool fits_somewhere(const struct vm *vm)
 static void check_final_vm_state(const struct vm *vm)
 {
 	const struct guest *guest = entry_of(vm);
-	struct sim_host *m, *host = runs_on(vm);
+	struct sim_host *m, *host = running_host(vm);
 
 	if (!guest || !guest->host || guest->peer)
 		model_fail("%s does not have exactly one host", vm->name);
@@ -200,7 +203,7 @@ static void check_final_vm_state(const struct vm *vm)
 	    guest->want_running != vm->header.want_running)
 		model_fail("%s: wrong want_running in the guest list or the guest's file",
 			   vm->name);
-	if (!host && guest_should_run(guest) && fits_somewhere(vm))
+	if (!host && guest_should_run(guest) && guest_fits_on_any_host(vm))
 		model_fail("%s should be running, but was not started", vm->name);
 	for_each_sim_host(m)
 		if (domain_of(m, vm)->version != (m->nodeid == guest->host ? vm->version : 0))
@@ -246,8 +249,8 @@ static void run_seed(uint64_t seed)
 	world.is_hostile = true;
 	for (i = 0; i < EVENTS; i++) {
 		/* Direct half of the faults and commands at the same guest. */
-		inject_random(&world.hosts[random_below(world.nr_hosts)],
-			      &world.vms[random_below(2) * random_below(nr_vms)]);
+		inject_random_event(&world.hosts[random_below(world.nr_hosts)],
+				    &world.vms[random_below(2) * random_below(nr_vms)]);
 		world_run(random_below(pauses_ms[random_below(3)]));
 	}
 	model_log("fault injection stops");
@@ -258,7 +261,7 @@ static void run_seed(uint64_t seed)
 	check_final_state();
 }
 
-static bool setup(void)
+static bool require_coverage(void)
 {
 	model_require("power fence");
 	model_require("storage fence");
@@ -270,7 +273,7 @@ static bool setup(void)
 int main(int argc, char **argv)
 {
 	static const struct model model = {
-		.cases = cases, .setup = setup, .run = run_seed, .now_ns = task_now,
+		.cases = cases, .setup = require_coverage, .run = run_seed, .now_ns = task_now,
 	};
 
 	return model_main(&model, argc, argv);

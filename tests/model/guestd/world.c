@@ -7,13 +7,16 @@
 
 struct world world;
 
-/* Returns when the next step runs: usually now, as races need one slow step among fast ones. */
-uint64_t random_due_ms(void)
+/*
+ * Returns the time at which a simulated operation completes. Most operations complete at once,
+ * because races show up when one operation is slow and the others are fast.
+ */
+uint64_t random_deadline_ms(void)
 {
 	return world.now_ms + (random_below(8) ? 0 : random_below(world.lag_ms + 1));
 }
 
-struct sim_host *runs_on(const struct vm *vm)
+struct sim_host *running_host(const struct vm *vm)
 {
 	struct sim_host *m;
 
@@ -49,13 +52,13 @@ static bool expected_state_is_recorded(const struct vm *vm)
 			continue;
 		guest = m->node ? guest_lookup(&m->node->list, vm->name) : NULL;
 		if (!guest || guest->want_running != runs ||
-		    (!runs && guest->state != GUEST_STOPPED) || !has_all_messages(m))
+		    (!runs && guest->state != GUEST_STOPPED) || !host_is_caught_up(m))
 			return false;
 	}
 	return vm->header.want_running == runs;
 }
 
-void drop_unrecorded_expectations(void)
+void relax_expected_guest_states(void)
 {
 	struct vm *vm;
 
@@ -64,14 +67,14 @@ void drop_unrecorded_expectations(void)
 			vm->expected = EXPECT_ANY;
 }
 
-static void handle_power_off(struct cluster_node *base)
+static void reset_host_after_power_off(struct cluster_node *base)
 {
 	struct sim_host *m = &world.hosts[base->nodeid - 1];
 	struct vm *vm;
 
 	if (!m->may_reboot)
 		model_fail("node %u was rebooted or fenced without a fault", m->nodeid);
-	drop_unrecorded_expectations();
+	relax_expected_guest_states();
 	daemon_clear_state(m);
 	m->daemon_ms = 0;
 	m->is_member = false;
@@ -88,10 +91,10 @@ static void handle_power_off(struct cluster_node *base)
 }
 
 /*
- * Reboots a host that has left the cluster after a drain. No QEMU may be left on it. After an
- * eviction, the core must already have rebooted the host (S7).
+ * Reboots a host that has left the cluster after a drain, and checks that it runs no QEMU. The
+ * check also catches an evicted host with guests that the core has failed to reboot (S7).
  */
-static void handle_cluster_left(struct cluster_node *base)
+static void reboot_host_after_leave(struct cluster_node *base)
 {
 	struct sim_host *m = &world.hosts[base->nodeid - 1];
 
@@ -124,7 +127,7 @@ void expect_no_qemu(struct sim_host *m, const char *event)
 
 static uint64_t network_ns(void)
 {
-	return (random_due_ms() - world.now_ms) * MS;
+	return (random_deadline_ms() - world.now_ms) * MS;
 }
 
 static uint64_t detection_ns(void)
@@ -148,7 +151,7 @@ struct cluster_config cluster_config = {
 	.join_options = "fence=model",
 	.network_ns = network_ns, .detection_ns = detection_ns,
 	.fence_ns = fence_ns, .eviction_ns = eviction_ns,
-	.left = handle_cluster_left, .powered_off = handle_power_off,
+	.left = reboot_host_after_leave, .powered_off = reset_host_after_power_off,
 };
 
 static void host_tick(struct sim_host *m)
@@ -156,8 +159,8 @@ static void host_tick(struct sim_host *m)
 	if (!m->base->on && !m->base->member && m->boot_ms && world.now_ms >= m->boot_ms) {
 		m->boot_ms = 0;
 		/*
-		 * G4: if all other members fail before this host has received the list of pending
-		 * fences, the host may reboot.
+		 * G4: allow a reboot. A joining host reboots if all other members fail before they
+		 * have sent it the list of pending fences.
 		 */
 		m->may_reboot = true;
 		m->daemon_ms = m->daemon_ms ?: world.now_ms + 1 + random_below(2000);

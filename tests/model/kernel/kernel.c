@@ -117,7 +117,7 @@ char *strim(char *text)
 	return text;
 }
 
-/* Uninitialised memory is poisoned. */
+/* Fills the allocation with a poison value, unless __GFP_ZERO is set. */
 void *kmalloc(size_t size, gfp_t gfp)
 {
 	return memset(malloc(size), gfp & __GFP_ZERO ? 0 : 0xa5, size);
@@ -175,7 +175,7 @@ void mutex_unlock(struct mutex *mutex)
 	task_preempt();
 }
 
-/* Open read-side critical sections of all tasks. */
+/* Number of RCU read-side critical sections in progress, over all tasks. */
 static int readers;
 
 void rcu_read_lock(void)
@@ -200,7 +200,7 @@ void synchronize_rcu(void)
 	task_tsan_acquire(&readers);
 }
 
-static void free_later(void *p)
+static void rcu_free_task(void *p)
 {
 	synchronize_rcu();
 	kfree(p);
@@ -209,7 +209,7 @@ static void free_later(void *p)
 void free_after_rcu(void *p)
 {
 	if (p)
-		task_spawn_kernel("rcu", free_later, p);
+		task_spawn_kernel("rcu", rcu_free_task, p);
 }
 
 void complete(struct completion *completion)

@@ -587,7 +587,7 @@ enum { SOCK_DEAD };
 
 struct kobject { };
 
-/* Suppress compat.h: there is only one kernel version. */
+/* Define the include guard of compat.h: the shim needs no kernel version compatibility. */
 #define _VCS_COMPAT_H
 
 /* Tracepoints do nothing. */

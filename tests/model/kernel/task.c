@@ -15,8 +15,8 @@
 #include "task.h"
 
 /*
- * These symbols are weak, because a program has at most one of AddressSanitizer and
- * ThreadSanitizer.
+ * The sanitizer functions are weak symbols, because a program links AddressSanitizer,
+ * ThreadSanitizer or neither.
  */
 #pragma weak __asan_unpoison_memory_region
 #pragma weak __sanitizer_start_switch_fiber
@@ -65,9 +65,9 @@ static int nr_free_stacks;
 static uint64_t now, random_state = 1;
 
 /*
- * Disable three checks of AddressSanitizer. Leaks: tasks do not free their memory when a run ends.
- * Use after return: a fake stack for each task would be slow. ODR violations: process.c loads the
- * globals of a daemon many times.
+ * Disable three checks of AddressSanitizer. Leak detection is off because tasks do not free their
+ * memory when a run ends. Use-after-return detection is off because its fake stacks are slow. ODR
+ * checks are off because process.c loads each daemon many times.
  */
 const char *__asan_default_options(void)
 {
@@ -147,7 +147,7 @@ static void free_task(struct task *task)
 	free(task);
 }
 
-static void finish_switch(void)
+static void finish_task_switch(void)
 {
 	if (__sanitizer_finish_switch_fiber)
 		__sanitizer_finish_switch_fiber(NULL, (const void **)&previous->stack,
@@ -186,12 +186,12 @@ static void switch_to(struct task *next)
 	}
 	if (!__builtin_setjmp(previous->context))
 		resume_current();
-	finish_switch();
+	finish_task_switch();
 }
 
 /* Scheduling */
 
-static void remove_from(struct task **array, int *nr, const struct task *task)
+static void task_array_remove(struct task **array, int *nr, const struct task *task)
 {
 	int i;
 
@@ -265,7 +265,7 @@ static void block_current(uint64_t timeout_ns)
 {
 	current->deadline = timeout_ns == FOREVER ? FOREVER : now + timeout_ns;
 	current->waiting = true;
-	remove_from(runnable, &nr_runnable, current);
+	task_array_remove(runnable, &nr_runnable, current);
 	schedule();
 }
 
@@ -340,11 +340,13 @@ bool task_await(bool (*ready)(const void *arg), const void *arg, uint64_t timeou
 
 /* Creation and exit */
 
-/* The current task is still using its stack, so the next task frees it in finish_switch(). */
-static void retire_task(struct task *task)
+/*
+ * Frees @task. The current task cannot free its own stack, so finish_task_switch() frees it later.
+ */
+static void destroy_task(struct task *task)
 {
-	remove_from(tasks, &nr_tasks, task);
-	remove_from(runnable, &nr_runnable, task);
+	task_array_remove(tasks, &nr_tasks, task);
+	task_array_remove(runnable, &nr_runnable, task);
 	if (task == current)
 		exited = task;
 	else
@@ -353,10 +355,10 @@ static void retire_task(struct task *task)
 
 static void task_entry(void)
 {
-	finish_switch();
+	finish_task_switch();
 	task_tsan_acquire(current);
 	current->run(current->arg);
-	retire_task(current);
+	destroy_task(current);
 	schedule();
 }
 
@@ -399,7 +401,7 @@ void task_group_kill(struct task_group *group)
 		for (ancestor = tasks[i]->group; ancestor && ancestor != group;)
 			ancestor = ancestor->parent;
 		if (ancestor)
-			retire_task(tasks[i]);
+			destroy_task(tasks[i]);
 	}
 	if (exited)
 		schedule();

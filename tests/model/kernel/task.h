@@ -34,13 +34,12 @@ void task_spawn(struct task_group *group, void (*run)(void *arg), void *arg);
 void task_group_kill(struct task_group *group);
 struct task_group *task_current_group(void);
 struct task *task_current(void);
-/* One pointer of storage for the current task. */
+/* Returns the address of a per-task pointer, for use as thread-local storage. */
 void **task_data(void);
 
 /*
  * A user task calls these before and after each call into the core. No other user task runs in
- * between. User tasks therefore interleave only where they wait, and none is killed while it holds
- * a lock of the core.
+ * between, so a user task is never killed while it holds a lock of the core.
  */
 void task_enter_kernel(void);
 void task_leave_kernel(void);
@@ -65,7 +64,7 @@ extern uint64_t (*task_latency_ns)(void);
 
 uint64_t task_now(void);
 
-/* The only source of randomness. */
+/* The seeded random number generator. All randomness in a model must come from it. */
 void task_seed(uint64_t seed);
 uint64_t task_random(void);
 uint64_t random_below(uint64_t limit);

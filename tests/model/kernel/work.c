@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Workqueues of the kernel shim. A work item never runs concurrently with
- * itself. It may wait for other items, so the pool always has an idle worker.
+ * Workqueues of the kernel shim. A work item never runs concurrently with itself. Work items can
+ * wait for each other, so the pool always keeps an idle worker to avoid a deadlock.
  */
 #include "kernel.h"
 
@@ -16,7 +16,7 @@ static LIST_HEAD(queue);		/* sorted by expiry time */
 static LIST_HEAD(workers);		/* the workers that are running an item */
 static int nr_idle;
 
-static bool is_running(const struct work_struct *work)
+static bool work_is_running(const struct work_struct *work)
 {
 	const struct worker *worker;
 
@@ -33,7 +33,7 @@ static struct work_struct *dequeue_ready_work(void)
 	list_for_each_entry(work, &queue, node) {
 		if (work->expires > task_now())
 			break;
-		if (is_running(work))
+		if (work_is_running(work))
 			continue;
 		list_del(&work->node);
 		work->pending = false;
@@ -60,7 +60,7 @@ static void run_worker(void *unused)
 	for (nr_idle++;;) {
 		while (!(self.work = dequeue_ready_work()))
 			task_wait(&queue, ns_until_next_expiry());
-		/* Wake another idle worker, which now has to watch the queue and its timers. */
+		/* This worker is now busy, so wake an idle worker to watch the queue. */
 		task_wake_one(&queue);
 		list_add(&self.node, &workers);
 		if (!--nr_idle)
@@ -122,7 +122,7 @@ bool work_cancel(struct work_struct *work, bool sync)
 {
 	bool was_pending = dequeue_work(work);
 
-	while (sync && is_running(work) && current_work() != work) {
+	while (sync && work_is_running(work) && current_work() != work) {
 		task_wait(work, 0);
 		was_pending |= dequeue_work(work);
 	}
@@ -134,7 +134,7 @@ bool flush_work(struct work_struct *work)
 {
 	bool waited = false;
 
-	while (work->pending || is_running(work)) {
+	while (work->pending || work_is_running(work)) {
 		BUG_ON(current_work() == work);
 		task_wait(work, 0);
 		waited = true;

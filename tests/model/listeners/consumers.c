@@ -14,20 +14,20 @@
 /* The state of one registration. */
 struct session {
 	bool is_final;			/* registered after fault injection stopped */
-	bool unregisters_itself;	/* only its callbacks use the listener */
-	bool was_early;			/* it registered before the cluster existed */
+	bool unregisters_itself;	/* unregisters from one of its own callbacks */
+	bool was_early;			/* registered before the cluster existed */
 	bool knows_cluster;		/* cluster_changed() has been called */
 	bool has_started;
 	bool has_recovered;
 	bool running;			/* from start() to stop() */
-	bool leaving;			/* it does no more I/O */
+	bool leaving;			/* the consumer has stopped its I/O */
 	bool withdrawn;
 	bool ended;
 	bool unregistered;
 	int withdrawal_error;		/* what ended() must report after a withdrawal */
 	u64 incarnation;
-	u64 seq;			/* of the last start */
-	u32 nr_members;			/* of the last start */
+	u64 seq;			/* recovery number in the last start() */
+	u32 nr_members;			/* member count in the last start() */
 	u64 finished_seq;
 };
 
@@ -74,8 +74,8 @@ static struct consumer *callback_enter(struct vcs_listener *listener, const char
 }
 
 /*
- * Sometimes unregisters the listener from within its callback. @may_be_last means that no further
- * callback may come, so a session with unregisters_itself set must unregister now.
+ * If the session has unregisters_itself set, unregisters the listener from within its callback at
+ * random. If @may_be_last is set, no further callback is guaranteed, so it always unregisters.
  */
 static void maybe_unregister_in_callback(struct vcs_listener *listener, bool may_be_last)
 {
@@ -91,13 +91,16 @@ static void consumer_stop(struct vcs_listener *listener)
 {
 	struct consumer *c = callback_enter(listener, "stop", true);
 
-	sleep_up_to(5);
+	sleep_random_ms(5);
 	c->session.running = false;
 	vcs_listener_stopped(listener);
 	maybe_unregister_in_callback(listener, false);
 }
 
-/* S1: no consumer may start while a consumer on a live member still runs in another recovery. */
+/*
+ * S1: before a consumer starts, the consumers on all live members must have stopped, or be in the
+ * same recovery.
+ */
 static void check_others_have_stopped(const struct consumer *c)
 {
 	const struct consumer *other;
@@ -150,11 +153,11 @@ static void consumer_start(struct vcs_listener *listener, const struct vcs_chang
 	if (is_live_member(c->node, s->incarnation))
 		check_others_have_stopped(c);
 	slots_check_start(change);
-	sleep_up_to(5);
+	sleep_random_ms(5);
 	if (!faults_over && one_in(s->has_recovered ? 50 : 6)) {
 		consumer_fail_start(listener, s, change->id);
 	} else {
-		slots_note_done(change);
+		slots_record_recovery_done(change);
 		s->has_recovered = true;
 		vcs_listener_done(listener, change->id, 0);
 	}
@@ -175,7 +178,7 @@ static void consumer_cluster_changed(struct vcs_listener *listener, bool quorate
 	maybe_unregister_in_callback(listener, false);
 }
 
-static bool is_valid_end(const struct session *s, int error)
+static bool ended_error_is_valid(const struct session *s, int error)
 {
 	if (error == -ECONNABORTED)
 		return true;
@@ -189,7 +192,7 @@ static void consumer_ended(struct vcs_listener *listener, int error)
 {
 	struct consumer *c = callback_enter(listener, "ended", false);
 
-	if (!is_valid_end(&c->session, error))
+	if (!ended_error_is_valid(&c->session, error))
 		model_fail("node %u: ended() was called with unexpected error %d", c->node->nodeid,
 			   error);
 	model_cover("rejected name", error == -EEXIST);
@@ -230,17 +233,17 @@ static void wait_until_ended(const struct session *s)
 	u64 end = task_now() + random_below(SESSION_MS) * MS;
 
 	while (!s->ended && (s->is_final || task_now() < end))
-		sleep_up_to(200);
+		sleep_random_ms(200);
 }
 
-static void run_session(struct consumer *c)
+static void run_one_registration(struct consumer *c)
 {
 	struct vcs_listener *listener = consumer_register(c);
 	struct session *s = &c->session;
 
 	if (s->unregisters_itself) {
 		while (!s->unregistered)
-			sleep_up_to(200);
+			sleep_random_ms(200);
 		return;
 	}
 	wait_until_ended(s);
@@ -259,8 +262,8 @@ static void run_consumer(void *arg)
 	struct consumer *c = arg;
 
 	while (!faults_over || c->is_primary) {
-		run_session(c);
-		sleep_up_to(c->is_primary ? 1000 : SESSION_MS);
+		run_one_registration(c);
+		sleep_random_ms(c->is_primary ? 1000 : SESSION_MS);
 	}
 }
 

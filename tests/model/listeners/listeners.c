@@ -28,15 +28,15 @@ struct client {
 	enum vcs_listener_cb call;	/* the last callback */
 	u64 number;
 	u64 old_number;			/* number of an earlier callback */
-	bool took_over;			/* took over a listener; no callback since */
+	bool took_over;			/* adopted a listener; no callback yet */
 	bool stop_pending;
-	u64 seq;			/* of the last start */
+	u64 seq;			/* recovery number in the last start callback */
 	bool withdrawn;
 	bool running;			/* from start to stop, even if the client died */
-	u64 incarnation;		/* its node's incarnation at the last start */
+	u64 incarnation;		/* node incarnation at the last start */
 	u64 finished;			/* seq of the last finished recovery */
 	u32 nr_members;			/* number of members in the last recovery */
-	u32 order[MESSAGES];		/* when each message arrived; 0: never */
+	u32 order[MESSAGES];		/* per message: arrival position; 0: none */
 	u32 nr_received;
 };
 
@@ -44,8 +44,11 @@ static struct client clients[NODES][GROUPS];
 static u32 nr_sent;
 bool faults_over;
 
-/* S1: no client may start while a client on a live member still runs in another recovery. */
-static void check_start(const struct client *c)
+/*
+ * S1: before a client starts, the clients on all live members must have stopped, or be in the same
+ * recovery.
+ */
+static void check_other_clients_stopped(const struct client *c)
 {
 	const struct client *other;
 	const struct cluster_node *node;
@@ -99,7 +102,7 @@ static void send_message(struct client *c)
 	vcs_user_send(c->cookie, one_in(2) ? c->seq : 0, &message, sizeof(message));
 }
 
-static void report_stopped(struct client *c)
+static void acknowledge_stop(struct client *c)
 {
 	if (vcs_user_complete_stop(c->cookie))
 		return;
@@ -117,7 +120,7 @@ static void make_invalid_call(struct client *c)
 					one_in(4) ? -EIO : 0);
 		break;
 	case 1:
-		report_stopped(c);
+		acknowledge_stop(c);
 		break;
 	case 2:
 		c->number = c->old_number;
@@ -139,18 +142,18 @@ static bool serve_one_callback(struct client *c)
 	if (vcs_user_next_callback(c->cookie, c->number, receive_callback, c) ||
 	    (faults_over && c->withdrawn))
 		return false;
-	sleep_up_to(c->call == VCS_LISTENER_CB_NONE ? 200 : 5);
+	sleep_random_ms(c->call == VCS_LISTENER_CB_NONE ? 200 : 5);
 	if (!faults_over && c->group == ROGUE && one_in(4))
 		make_invalid_call(c);
 	switch (c->call) {
 	case VCS_LISTENER_CB_STOP:
 		c->running = false;
-		report_stopped(c);
+		acknowledge_stop(c);
 		break;
 	case VCS_LISTENER_CB_START:
 		c->running = true;
 		if (c->group != ROGUE)
-			check_start(c);
+			check_other_clients_stopped(c);
 		if (one_in(3))
 			send_message(c);
 		vcs_user_complete_start(c->cookie, c->seq, 0);
@@ -172,7 +175,7 @@ static void close_socket(struct client *c)
 	sock_put(c->sock);
 }
 
-static void run_session(struct client *c, struct vcs_cluster *cluster)
+static void run_client_session(struct client *c, struct vcs_cluster *cluster)
 {
 	const struct vcs_user_options options = {
 		.level = c->group ? VCS_LEVEL_USER : VCS_LEVEL_LOCK, .dirty = c->group == 1,
@@ -192,9 +195,9 @@ static void run_session(struct client *c, struct vcs_cluster *cluster)
 				continue;
 			if (one_in(2))
 				break;
-			/* The group may continue without a client that has no state. */
+			/* The group need not wait for a stalled client that is not dirty. */
 			c->running &= options.dirty;
-			sleep_up_to(3 * TIMEOUT_MS);
+			sleep_random_ms(3 * TIMEOUT_MS);
 		}
 		if ((faults_over || one_in(2)) && !vcs_user_leave(c->cookie)) {
 			c->running = false;
@@ -213,10 +216,10 @@ static void run_client(void *arg)
 	for (;;) {
 		cluster = vcs_cluster_get(c->node->net, CLUSTER);
 		if (cluster) {
-			run_session(c, cluster);
+			run_client_session(c, cluster);
 			vcs_cluster_put(cluster);
 		}
-		sleep_up_to(1000);
+		sleep_random_ms(1000);
 	}
 }
 
@@ -251,7 +254,7 @@ static bool groups_have_recovered(void)
 	return true;
 }
 
-static void check_same_order(const struct client *a, const struct client *b)
+static void check_same_message_order(const struct client *a, const struct client *b)
 {
 	u32 by_a[MESSAGES] = { 0 }, last = 0, i;
 
@@ -273,9 +276,9 @@ static void check_message_order(void)
 	u32 group;
 
 	for (group = 0; group < GROUPS; group++) {
-		check_same_order(&clients[0][group], &clients[1][group]);
-		check_same_order(&clients[1][group], &clients[2][group]);
-		check_same_order(&clients[0][group], &clients[2][group]);
+		check_same_message_order(&clients[0][group], &clients[1][group]);
+		check_same_message_order(&clients[1][group], &clients[2][group]);
+		check_same_message_order(&clients[0][group], &clients[2][group]);
 	}
 }
 
@@ -288,7 +291,7 @@ static void run_administrator(void *arg)
 	struct cluster_node *node = arg;
 	struct vcs_cluster *cluster;
 
-	for (;; sleep_up_to(1000)) {
+	for (;; sleep_random_ms(1000)) {
 		cluster = vcs_cluster_get(node->net, CLUSTER);
 		if (!cluster) {
 			vcs_join_cluster(node->net, CLUSTER, "model", JOIN_OPTIONS, NULL);
@@ -304,7 +307,7 @@ static void run_administrator(void *arg)
 	}
 }
 
-static bool all_are_members(void)
+static bool all_nodes_are_members(void)
 {
 	const struct cluster_node *node;
 
@@ -315,7 +318,7 @@ static bool all_are_members(void)
 }
 
 /* Returns a delay that is usually zero, so that upcalls race with the clients. */
-static uint64_t short_delay(void)
+static uint64_t random_short_delay(void)
 {
 	return one_in(4) ? random_below(5) * MS : 0;
 }
@@ -323,7 +326,8 @@ static uint64_t short_delay(void)
 static void run_seed(uint64_t seed)
 {
 	static const struct cluster_config config = {
-		.network_ns = short_delay, .detection_ns = short_delay, .fence_ns = short_delay,
+		.network_ns = random_short_delay, .detection_ns = random_short_delay,
+		.fence_ns = random_short_delay,
 	};
 	struct cluster_node *node;
 
@@ -335,7 +339,8 @@ static void run_seed(uint64_t seed)
 	consumers_start();
 	msleep(FAULTS_MS);
 	faults_over = true;
-	while (!groups_have_recovered() || !consumers_have_recovered() || !all_are_members()) {
+	while (!groups_have_recovered() || !consumers_have_recovered() ||
+	       !all_nodes_are_members()) {
 		if (task_now() > (FAULTS_MS + RECOVERY_MS) * MS)
 			model_fail("the groups have not recovered from the faults");
 		msleep(100);

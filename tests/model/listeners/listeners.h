@@ -16,7 +16,7 @@ static inline bool one_in(u32 n)
 	return !random_below(n);
 }
 
-static inline void sleep_up_to(u32 ms)
+static inline void sleep_random_ms(u32 ms)
 {
 	msleep(random_below(ms) + 1);
 }
@@ -37,8 +37,11 @@ void consumers_start(void);
 bool consumers_have_recovered(void);
 
 /* slots.c */
-/* Call slots_check_start() on receiving @change, and slots_note_done() before reporting success. */
+/*
+ * Call slots_check_start() on entry to start(), and slots_record_recovery_done() just before
+ * reporting that the start has succeeded.
+ */
 void slots_check_start(const struct vcs_change *change);
-void slots_note_done(const struct vcs_change *change);
+void slots_record_recovery_done(const struct vcs_change *change);
 
 #endif /* _MODEL_LISTENERS_H */

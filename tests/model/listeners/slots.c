@@ -6,7 +6,7 @@
 #define HISTORIES	64
 
 struct slot_owner {
-	struct vcs_group_member member;	/* its node ID is 0 if the slot is unused */
+	struct vcs_group_member member;	/* nodeid is 0 if the slot is unused */
 	bool has_departed;
 };
 
@@ -18,7 +18,7 @@ struct history {
 	struct slot_owner owners[SLOTS];
 };
 
-static struct history *find_history(const struct vcs_uuid *uuid)
+static struct history *find_or_add_history(const struct vcs_uuid *uuid)
 {
 	static struct history histories[HISTORIES];
 	struct history *history = histories;
@@ -36,8 +36,8 @@ static bool is_same_member(const struct vcs_group_member *a, const struct vcs_gr
 	       a->joined_seq == b->joined_seq;
 }
 
-static void add_owners(struct slot_owner *owners, const struct vcs_group_member *m, u32 nr,
-		       bool have_departed)
+static void add_slot_owners(struct slot_owner *owners, const struct vcs_group_member *m, u32 nr,
+			    bool have_departed)
 {
 	for (; nr; nr--, m++) {
 		if (m->slot >= SLOTS || owners[m->slot].member.nodeid)
@@ -46,7 +46,8 @@ static void add_owners(struct slot_owner *owners, const struct vcs_group_member 
 	}
 }
 
-static void check_new_members(const struct vcs_change *change, const struct slot_owner *owners)
+static void check_lowest_free_slots_used(const struct vcs_change *change,
+					 const struct slot_owner *owners)
 {
 	const struct vcs_group_member *m;
 	u32 i;
@@ -62,8 +63,8 @@ static void check_new_members(const struct vcs_change *change, const struct slot
  * A slot may be released only after all members have completed a recovery that reported the
  * departure of its owner, or when the whole group has ceased to exist.
  */
-static void check_old_owner(const struct history *history, u32 slot,
-			    const struct vcs_change *change, const struct slot_owner *owners)
+static void check_slot_release(const struct history *history, u32 slot,
+			       const struct vcs_change *change, const struct slot_owner *owners)
 {
 	const struct slot_owner *old = &history->owners[slot];
 	u32 i;
@@ -84,7 +85,7 @@ static void check_old_owner(const struct history *history, u32 slot,
 
 void slots_check_start(const struct vcs_change *change)
 {
-	struct history *history = find_history(&change->uuid);
+	struct history *history = find_or_add_history(&change->uuid);
 	static struct slot_owner owners[SLOTS];
 	u32 i;
 
@@ -94,16 +95,16 @@ void slots_check_start(const struct vcs_change *change)
 	 */
 	for (i = 0; i < SLOTS; i++)
 		owners[i] = (struct slot_owner){ 0 };
-	add_owners(owners, change->members, change->nr_members, false);
-	add_owners(owners, change->left, change->nr_left, true);
-	add_owners(owners, change->failed, change->nr_failed, true);
-	check_new_members(change, owners);
+	add_slot_owners(owners, change->members, change->nr_members, false);
+	add_slot_owners(owners, change->left, change->nr_left, true);
+	add_slot_owners(owners, change->failed, change->nr_failed, true);
+	check_lowest_free_slots_used(change, owners);
 	/* A node that is unaware of its removal may still start an old recovery. */
 	if (change->id.seq < history->seq)
 		return;
 	for (i = 0; i < SLOTS; i++)
 		if (change->id.seq > history->seq)
-			check_old_owner(history, i, change, owners);
+			check_slot_release(history, i, change, owners);
 		else if (!is_same_member(&history->owners[i].member, &owners[i].member))
 			model_fail("the members disagree on the owner of slot %u", i);
 	if (change->id.seq == history->seq)
@@ -114,9 +115,9 @@ void slots_check_start(const struct vcs_change *change)
 		history->owners[i] = owners[i];
 }
 
-void slots_note_done(const struct vcs_change *change)
+void slots_record_recovery_done(const struct vcs_change *change)
 {
-	struct history *history = find_history(&change->uuid);
+	struct history *history = find_or_add_history(&change->uuid);
 
 	history->nr_not_done -= change->id.seq == history->seq;
 }

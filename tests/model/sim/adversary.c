@@ -14,18 +14,18 @@
  */
 #include "sim.h"
 
-/* An attack is either a message type, or this value for a view with joiners. */
+/* sim->attack is the message type to attack, or ATTACK_VIEW to attack a view that adds members. */
 #define ATTACK_VIEW 0
 
-static u32 detection_ms(const struct sim *sim)
+static u32 failure_timeout_ms_of(const struct sim *sim)
 {
 	return sim->config.heartbeat_ms * sim->config.dead_threshold;
 }
 
 /*
- * Plans the next attack, which hits the first matching message after a random delay. A short delay
- * lets the attack hit before the nodes have detected the previous one. If the delay is long, also
- * restore all links at a random time.
+ * Plans the next attack, which hits the first matching message after a random delay. With a short
+ * delay, the attack comes before the nodes have detected the previous attack. With a long delay,
+ * all links are also restored at a random time.
  */
 static void schedule_attack(struct sim *sim)
 {
@@ -37,7 +37,7 @@ static void schedule_attack(struct sim *sim)
 	sim->attack = sim_chance(sim, 50) ? ATTACK_VIEW :
 		      kinds[sim_below(sim, ARRAY_SIZE(kinds))];
 	if (sim_chance(sim, 600)) {
-		ms = 3 * detection_ms(sim);
+		ms = 3 * failure_timeout_ms_of(sim);
 		sim_post(sim, SIM_RESTORE_LINKS, sim->now + sim_below(sim, ms));
 	}
 	sim->attack_at = sim->now + sim_below(sim, ms);
@@ -48,7 +48,7 @@ void sim_adversary_setup(struct sim *sim)
 	struct cman_config *config = &sim->config;
 
 	config->dead_threshold = 3 + sim_below(sim, 3);
-	config->formation_wait_ms = detection_ms(sim) +
+	config->formation_wait_ms = failure_timeout_ms_of(sim) +
 				    5 * config->heartbeat_ms;
 	config->reboot_fences = true;
 	sim->chaos_ms = 10000;
@@ -81,7 +81,7 @@ static u64 view_joiners(const struct sim *sim, const struct cman_msg *msg)
 	u32 i;
 
 	if (msg->value[0] != CMAN_VALUE_VIEW ||
-	    cman_state_decode(&next, msg->value, msg->value_len))
+	    cman_view_decode(&next, msg->value, msg->value_len))
 		return 0;
 	for (i = 0; i < next.nr_members; i++)
 		if (next.members[i].joined_generation == next.generation)
@@ -160,11 +160,11 @@ void sim_adversary_inspect_msg(struct sim *sim, u32 from, const u8 *data, size_t
 	     data[0] != CMAN_MSG_DECIDE))
 		return;
 	/*
-	 * Plan the next attack if this one was carried out, or if no matching message has been sent
-	 * for a long time.
+	 * Plan the next attack once the current attack has been carried out, or has found no
+	 * matching message for a long time.
 	 */
 	if ((!cman_msg_decode(&msg, data, len) && try_attack(sim, from, &msg)) ||
-	    sim->now - sim->attack_at > 10 * detection_ms(sim))
+	    sim->now - sim->attack_at > 10 * failure_timeout_ms_of(sim))
 		schedule_attack(sim);
 }
 
@@ -175,5 +175,5 @@ u32 sim_duplicate_delay_ms(struct sim *sim, u8 type)
 	    (type != CMAN_MSG_PROMISE && type != CMAN_MSG_ACCEPTED) ||
 	    !sim_chance(sim, 300))
 		return 0;
-	return 1 + sim_below(sim, 2 * detection_ms(sim));
+	return 1 + sim_below(sim, 2 * failure_timeout_ms_of(sim));
 }

@@ -5,7 +5,7 @@
 #define CONVERGE_MS 90000	/* limit for reaching one view after the faults stop */
 #define DELIVERY_MS 10000	/* limit for message delivery after convergence */
 
-static void choose_nodes(struct sim *sim)
+static void choose_nodelist(struct sim *sim)
 {
 	struct cman_config *config = &sim->config;
 	u32 i;
@@ -14,9 +14,9 @@ static void choose_nodes(struct sim *sim)
 	if (sim_chance(sim, 200))
 		sim->n = 2;
 	sim->adversary = sim->seed / 2 % 2 && !sim_is_scripted_seed(sim) &&
-			 !sim_is_cold_start_seed(sim) && !sim_has_lone_node(sim) &&
+			 !sim_is_cold_start_seed(sim) && !sim_is_lone_node_seed(sim) &&
 			 !sim_is_switch_restart_seed(sim) && !sim->reconfig;
-	/* Prefer five nodes: in smaller clusters, any two majorities are nearly the same set. */
+	/* Prefer five nodes, because in a smaller cluster all majorities are nearly the same. */
 	if (sim->adversary)
 		sim->n = sim_chance(sim, 500) ? 5 : 3 + sim_below(sim, 5);
 	if (sim->force_nodes)
@@ -55,7 +55,7 @@ static void choose_options(struct sim *sim)
 	config->large_batches = sim->daemon;
 }
 
-static void choose_faults(struct sim *sim)
+static void choose_fault_rates(struct sim *sim)
 {
 	sim->loss = sim_chance(sim, 500) ? sim_below(sim, 150) : 0;
 	sim->dup = sim_chance(sim, 500) ? sim_below(sim, 100) : 0;
@@ -69,7 +69,7 @@ static void choose_faults(struct sim *sim)
 	sim->slow_io = sim_below(sim, 80);
 	sim->chaos_ms = 500 + sim_below(sim, 5000);
 	if (sim->storage_fence) {
-		/* Make it likely that the fences of both nodes overlap. */
+		/* Make it likely that two nodes fence each other at the same time. */
 		sim->fence_ms = 3000;
 		sim->chaos_ms = 8000;
 	}
@@ -83,16 +83,16 @@ static void choose_scenario(struct sim *sim)
 	if (sim->adversary)
 		sim_adversary_setup(sim);
 	if (sim_is_cold_start_seed(sim))
-		sim_cold_setup(sim);
-	if (sim_has_lone_node(sim))
-		sim_lone_setup(sim);
+		sim_cold_start_setup(sim);
+	if (sim_is_lone_node_seed(sim))
+		sim_lone_node_setup(sim);
 	if (sim_is_switch_restart_seed(sim))
-		sim_switch_setup(sim);
+		sim_switch_restart_setup(sim);
 	if (sim->reconfig)
 		sim_reconfig_setup(sim);
 }
 
-static void make_machines(struct sim *sim)
+static void init_machines(struct sim *sim)
 {
 	u32 i;
 
@@ -113,11 +113,11 @@ void sim_setup(struct sim *sim)
 {
 	u32 heal_at;
 
-	choose_nodes(sim);
+	choose_nodelist(sim);
 	choose_options(sim);
-	choose_faults(sim);
+	choose_fault_rates(sim);
 	choose_scenario(sim);
-	make_machines(sim);
+	init_machines(sim);
 	heal_at = 15000 + sim_below(sim, 25000);
 	if (!sim->heal_at)
 		sim->heal_at = heal_at;
@@ -158,7 +158,7 @@ static void crash_node(struct sim *sim, u32 node)
 	sim_post(sim, SIM_START, sim->now + off)->node = node;
 }
 
-static void crash_some(struct sim *sim, u32 per_mille)
+static void crash_random_nodes(struct sim *sim, u32 per_mille)
 {
 	u32 i;
 
@@ -173,7 +173,7 @@ static u32 choose_victim(struct sim *sim)
 	return sim_chance(sim, 300) ? 0 : sim_below(sim, sim->n);
 }
 
-static void disturb_node(struct sim *sim, struct sim_inc *inc)
+static void stall_pause_or_leave(struct sim *sim, struct sim_inc *inc)
 {
 	switch (sim_below(sim, 4)) {
 	case 0:
@@ -209,11 +209,11 @@ void sim_inject_next_fault(struct sim *sim)
 		crash_node(sim, node);
 		break;
 	case 3:
-		crash_some(sim, 500);
+		crash_random_nodes(sim, 500);
 		break;
 	case 4:
 		if (sim_chance(sim, 300))
-			crash_some(sim, 1000);
+			crash_random_nodes(sim, 1000);
 		break;
 	case 5:
 	case 6:
@@ -232,7 +232,7 @@ void sim_inject_next_fault(struct sim *sim)
 		break;
 	case 9:
 	case 10:
-		/* Often choose a delay close to the detection time. */
+		/* In half of the cases, delay the packets by about the failure timeout. */
 		sim->slow[node] = sim_chance(sim, 500) ?
 			900 + sim_below(sim, 400) :
 			100 + sim_below(sim, 1500);
@@ -243,12 +243,12 @@ void sim_inject_next_fault(struct sim *sim)
 		break;
 	default:
 		if (inc)
-			disturb_node(sim, inc);
+			stall_pause_or_leave(sim, inc);
 	}
 }
 
 /* Stop injecting faults, and power on every machine. */
-void sim_heal(struct sim *sim)
+void sim_stop_faults(struct sim *sim)
 {
 	u32 i;
 
@@ -262,7 +262,7 @@ void sim_heal(struct sim *sim)
 	for (i = 0; i < sim->n; i++)
 		sim_boot(sim, i);
 	if (sim->lone_node)
-		sim_lone_restart(sim);
+		sim_lone_node_rejoin(sim);
 	sim_post(sim, SIM_CHECK_PROGRESS, sim->now + 500);
 }
 
@@ -279,19 +279,18 @@ static bool has_converged(struct sim *sim)
 	cman_for_each(i, expected_members(sim)) {
 		struct sim_inc *inc = sim_inc_of(sim, i);
 
-		if (!inc || !first || !inc->core->joined ||
-		    !inc->core->writing ||
+		if (!inc || !first || !inc->core->joined || !inc->core->writing ||
 		    inc->core->view.nr_members != hweight64(expected_members(sim)) ||
-		    cman_is_joint(&inc->nodelist) || inc->nodelist.version != sim->newest.version ||
-		    inc->core->view.generation !=
-			    first->core->view.generation ||
+		    cman_is_joint_config(&inc->nodelist) ||
+		    inc->nodelist.version != sim->newest.version ||
+		    inc->core->view.generation != first->core->view.generation ||
 		    inc->uuid != first->uuid)
 			return false;
 	}
 	return true;
 }
 
-static void set_delivery_goal(struct sim *sim)
+static void record_msgs_to_await(struct sim *sim)
 {
 	u32 i;
 
@@ -299,7 +298,7 @@ static void set_delivery_goal(struct sim *sim)
 		sim->goal[i] = sim_inc_of(sim, i)->app_seq + 1;
 }
 
-static bool all_delivered(struct sim *sim)
+static bool all_msgs_delivered(struct sim *sim)
 {
 	u32 i, k;
 
@@ -310,7 +309,7 @@ static bool all_delivered(struct sim *sim)
 	return true;
 }
 
-static void dump_core(struct sim *sim, const struct sim_inc *inc)
+static void trace_core_state(struct sim *sim, const struct sim_inc *inc)
 {
 	const struct sim_core *core = inc->core;
 	u32 i;
@@ -327,7 +326,7 @@ static void dump_core(struct sim *sim, const struct sim_inc *inc)
 
 #define NUM(v) ((unsigned long long)(v))
 
-static void dump_state(struct sim *sim)
+static void trace_cluster_state(struct sim *sim)
 {
 	u32 i;
 
@@ -357,7 +356,7 @@ static void dump_state(struct sim *sim)
 			  NUM(inc->sm->recover.ended));
 		sim_trace(sim, inc, "    nodelist version %llu, stored %llu",
 			  NUM(inc->sm->config.nodes.version), NUM(sim->machines[i].disk.version));
-		dump_core(sim, inc);
+		trace_core_state(sim, inc);
 	}
 }
 
@@ -373,12 +372,12 @@ bool sim_poll_convergence(struct sim *sim)
 		sim->converged = 1;
 		sim->converged_at = sim->now;
 		since = sim->now;
-		set_delivery_goal(sim);
-	} else if (all_delivered(sim)) {
+		record_msgs_to_await(sim);
+	} else if (all_msgs_delivered(sim)) {
 		return true;
 	}
 	if (sim->now - since > (sim->converged ? DELIVERY_MS : CONVERGE_MS)) {
-		dump_state(sim);
+		trace_cluster_state(sim);
 		model_fail(sim->converged ? "messages were not delivered in time" :
 			   "the cluster did not converge in time");
 	}

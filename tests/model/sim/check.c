@@ -67,7 +67,7 @@ static bool view_contains(const struct sim_view *view, u32 node, u64 incarnation
 	return false;
 }
 
-static struct sim_inc *find_inc(struct sim *sim, u32 node, u64 incarnation)
+static struct sim_inc *find_incarnation(struct sim *sim, u32 node, u64 incarnation)
 {
 	u32 i;
 
@@ -83,15 +83,15 @@ static u64 view_digest(const struct cman_view *view)
 	u32 i;
 
 	for (i = 0; i < view->nr_members; i++) {
-		d = sim_mix(d ^ view->members[i].nodeid);
-		d = sim_mix(d ^ view->members[i].incarnation);
-		d = sim_mix(d ^ view->members[i].joined_generation);
-		d = sim_mix(d ^ view->members[i].flags);
+		d = sim_hash64(d ^ view->members[i].nodeid);
+		d = sim_hash64(d ^ view->members[i].incarnation);
+		d = sim_hash64(d ^ view->members[i].joined_generation);
+		d = sim_hash64(d ^ view->members[i].flags);
 	}
 	for (i = 0; i < view->nr_departed; i++) {
-		d = sim_mix(d ^ view->departed[i].nodeid);
-		d = sim_mix(d ^ view->departed[i].incarnation);
-		d = sim_mix(d ^ view->departed[i].reason);
+		d = sim_hash64(d ^ view->departed[i].nodeid);
+		d = sim_hash64(d ^ view->departed[i].incarnation);
+		d = sim_hash64(d ^ view->departed[i].reason);
 	}
 	return d;
 }
@@ -117,9 +117,8 @@ static struct sim_view *find_view(struct sim *sim, u32 uuid, u64 generation)
 }
 
 /*
- * @inc has joined with VCS_MEMBER_PREV_FENCED, so none of its node's previous incarnations may have
- * writes in flight. Only incarnations of cluster @uuid are checked, so a node that forms a new
- * cluster always passes.
+ * Checks that the earlier incarnations of a node that joined with VCS_MEMBER_PREV_FENCED have no
+ * writes in flight. Incarnations of clusters other than @uuid are ignored.
  */
 static void check_prev_fenced(struct sim *sim, const struct sim_inc *inc, u32 uuid)
 {
@@ -136,15 +135,15 @@ static void check_prev_fenced(struct sim *sim, const struct sim_inc *inc, u32 uu
 }
 
 /*
- * An incarnation that was admitted but missed its first view has never acted as a member. It may
- * therefore form another cluster after its removal, but it must not return to the cluster that
- * removed it.
+ * Checks that a removed incarnation does not become a member again. There is one exception: an
+ * incarnation that was removed before it received its first view has never acted as a member, so it
+ * is allowed in a different cluster.
  */
-static void check_member(struct sim *sim, const struct sim_view *now,
-			 const struct vcs_member *member)
+static void check_view_member(struct sim *sim, const struct sim_view *now,
+			      const struct vcs_member *member)
 {
-	struct sim_inc *inc = find_inc(sim, sim_node_index(sim, member->nodeid),
-				       member->incarnation);
+	struct sim_inc *inc = find_incarnation(sim, sim_node_index(sim, member->nodeid),
+					       member->incarnation);
 
 	if (!inc)
 		model_fail("the view contains an unknown incarnation");
@@ -161,10 +160,10 @@ static void check_member(struct sim *sim, const struct sim_view *now,
 }
 
 /* With two_node, a node is removed only if it was fenced, or restarted with no I/O in flight. */
-static void check_removal(struct sim *sim, const struct vcs_departed *departed)
+static void check_two_node_removal(struct sim *sim, const struct vcs_departed *departed)
 {
-	struct sim_inc *inc = find_inc(sim, sim_node_index(sim, departed->nodeid),
-				       departed->incarnation);
+	struct sim_inc *inc = find_incarnation(sim, sim_node_index(sim, departed->nodeid),
+					       departed->incarnation);
 	u32 i;
 
 	if (!inc || inc->fenced || departed->reason == VCS_LEAVE_CLEAN)
@@ -185,10 +184,10 @@ static void check_new_view(struct sim *sim, const struct sim_view *now,
 		if (view->departed[i].reason != VCS_LEAVE_CLEAN)
 			clean = false;
 		if (two_node)
-			check_removal(sim, &view->departed[i]);
+			check_two_node_removal(sim, &view->departed[i]);
 	}
 	for (i = 0; i < now->nr_members; i++)
-		check_member(sim, now, &view->members[i]);
+		check_view_member(sim, now, &view->members[i]);
 	if (view->generation == 1 && now->nr_members != sim->n &&
 	    !sim->reconfig && (two_node || sim->config.wait_for_all))
 		model_fail("the cluster formed with only %u of %u nodes", now->nr_members, sim->n);
@@ -210,7 +209,7 @@ void sim_check_quorate(struct sim *sim, const struct sim_inc *inc)
 	}
 	model_cover("quorate with half of the votes",
 		    published->tie_breaker && votes < published->quorum);
-	/* A majority under a forced nodelist is also enough for the current view. */
+	/* The members also have quorum if they are a majority of a forced nodelist. */
 	if (!sim->config.two_node && !(sim->reconfig && inc->core->view.quorum == 1) &&
 	    !view->is_majority &&
 	    !(inc->nodelist.forced && sim_is_majority(sim, &inc->nodelist, machines)))
@@ -223,8 +222,8 @@ static void mark_departed(struct sim *sim, const struct sim_view *now, const str
 
 	for (i = 0; i < view->nr_departed; i++) {
 		struct sim_inc *inc =
-			find_inc(sim, sim_node_index(sim, view->departed[i].nodeid),
-				 view->departed[i].incarnation);
+			find_incarnation(sim, sim_node_index(sim, view->departed[i].nodeid),
+					 view->departed[i].incarnation);
 
 		if (inc)
 			inc->departed = now;
@@ -273,7 +272,7 @@ static void discard_view(struct sim *sim, const struct sim_view *view)
 }
 
 /* Returns true if every incarnation that published @view has ended or has been fenced. */
-static bool publishers_have_ended(const struct sim *sim, const struct sim_view *view)
+static bool view_members_have_ended(const struct sim *sim, const struct sim_view *view)
 {
 	u32 i;
 
@@ -284,10 +283,10 @@ static bool publishers_have_ended(const struct sim *sim, const struct sim_view *
 }
 
 /*
- * A fenced incarnation may keep running, and publish a view that discard_view() has discarded.
- * Returns the record of that view, or @newest if there is none.
+ * A storage-fenced incarnation keeps running, and can still publish a view that discard_view() has
+ * discarded. Returns the recorded view that matches @view, or @newest if none matches.
  */
-static struct sim_view *find_old_version(struct sim_view *newest, const struct cman_view *view)
+static struct sim_view *find_discarded_view(struct sim_view *newest, const struct cman_view *view)
 {
 	struct sim_view *old;
 
@@ -350,13 +349,13 @@ void sim_check_view(struct sim *sim, struct sim_inc *inc, const struct cman_view
 			  view->departed[i].nodeid,
 			  (unsigned int)view->departed[i].incarnation & 0xffff,
 			  view->departed[i].reason);
-	if (sim->lone_node && view->generation == 1 && !sim_lone_may_form(sim, inc))
+	if (sim->lone_node && view->generation == 1 && !sim_may_form_cluster(sim, inc))
 		model_fail("incarnation %u forms a second cluster", inc->id);
 	check_view_sequence(inc, uuid, view);
 	if (inc->fenced)
-		now = find_old_version(now, view);
+		now = find_discarded_view(now, view);
 	if (now && now->digest != view_digest(view)) {
-		if (!publishers_have_ended(sim, now))
+		if (!view_members_have_ended(sim, now))
 			model_fail("incarnation %u: conflicting view %u.%llu", inc->id,
 				   uuid, (unsigned long long)view->generation);
 		discard_view(sim, now);
@@ -387,8 +386,8 @@ static bool delivered_by_live_node(struct sim *sim, const struct sim_view *view,
 	return false;
 }
 
-/* @digest covers all messages of the view so far, and must be the same on every member. */
-void sim_check_msg(struct sim *sim, struct sim_inc *inc, u64 digest)
+/* Checks that all members deliver the same messages. @digest covers the view's messages so far. */
+void sim_check_msg_order(struct sim *sim, struct sim_inc *inc, u64 digest)
 {
 	struct sim_view *view = inc->core->info;
 	u32 n = inc->core->nr_msgs++;
@@ -419,13 +418,13 @@ static bool view_forbids_writes(const struct sim *sim, const struct sim_view *vi
 		return false;
 	if (view->uuid == inc->uuid)
 		return view->generation > generation;
-	/* Nodes in sim->founders have declared that their old incarnations no longer write. */
+	/* A node in sim->founders declared on joining that its old incarnations no longer write. */
 	return view->uuid > inc->uuid &&
 	       !(sim->founders[view->uuid] & BIT_ULL(inc->node));
 }
 
-/* Two clusters must never write at the same time, regardless of which one is older. */
-static bool in_other_cluster(const struct sim_view *view, const struct sim_inc *inc)
+/* Returns true if @inc belongs to a cluster other than that of @view, whether older or newer. */
+static bool is_in_other_cluster(const struct sim_view *view, const struct sim_inc *inc)
 {
 	return view->uuid != inc->uuid &&
 	       !view_contains(view, inc->node, inc->incarnation);
@@ -441,7 +440,7 @@ void sim_check_fs_start(struct sim *sim, struct sim_inc *inc)
 		const struct sim_inc *other = sim_inc_of(sim, i);
 
 		if (other && !other->fenced && other->core->writing &&
-		    (in_other_cluster(view, other) ||
+		    (is_in_other_cluster(view, other) ||
 		     view_forbids_writes(sim, view, other, other->core->write_generation)))
 			model_fail("incarnation %u starts while incarnation %u is still writing",
 				   inc->id, other->id);
@@ -453,7 +452,7 @@ void sim_check_fs_start(struct sim *sim, struct sim_inc *inc)
 		  (unsigned long long)inc->core->view.generation);
 }
 
-static bool has_node(const struct sim_view *view, u32 node)
+static bool view_has_node(const struct sim_view *view, u32 node)
 {
 	u32 i;
 
@@ -476,7 +475,7 @@ static bool write_postdates_view(const struct sim *sim, const struct sim_view *v
 {
 	u32 i;
 
-	if (!publishers_have_ended(sim, view))
+	if (!view_members_have_ended(sim, view))
 		return false;
 	for (i = 0; i < view->nr_publishers && inc->id < view->started_incs; i++)
 		if (sim->incs[view->publishers[i]]->ended_at >= begun)
@@ -497,7 +496,7 @@ void sim_check_write(struct sim *sim, struct sim_inc *inc, u64 generation, u64 b
 		/* A member of an older cluster started to write after this write was issued. */
 		bool older = view->uuid < inc->uuid &&
 			     view->started_at > begun &&
-			     !has_node(view, inc->node);
+			     !view_has_node(view, inc->node);
 
 		if (!view->started || write_postdates_view(sim, view, inc, begun) ||
 		    (!older && !view_forbids_writes(sim, view, inc, generation)))

@@ -8,13 +8,13 @@
 #define EVERY 40
 #define SPREAD_MS 5000
 
-/* Selects the scenario by seed number, so that the random numbers of other seeds do not change. */
+/* Uses the seed number, not a random draw, to keep the random sequence of other seeds intact. */
 bool sim_is_cold_start_seed(const struct sim *sim)
 {
 	return !sim->force_nodes && !sim->reconfig && sim->seed % EVERY == EVERY - 2;
 }
 
-void sim_cold_setup(struct sim *sim)
+void sim_cold_start_setup(struct sim *sim)
 {
 	struct cman_config *config = &sim->config;
 	u32 i;

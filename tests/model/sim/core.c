@@ -31,8 +31,9 @@ static void add_fence_entry(struct sim_core *core, u32 nodeid, u64 incarnation)
 }
 
 /*
- * Marks a fence as complete, but keeps its entry. A joiner may receive the result before a state
- * transfer that still lists the fence as pending, and must not take it for a new fence.
+ * Marks a fence as complete, but keeps it in the list. A joiner can receive the fence result first,
+ * and then a state transfer that still lists the fence as pending. The kept entry prevents a second
+ * fence.
  */
 static void mark_fenced(struct sim_core *core, u32 nodeid, u64 incarnation)
 {
@@ -157,7 +158,7 @@ void sim_core_install_view(struct sim *sim, struct sim_inc *inc, const struct cm
 		queue_state_transfer(inc);
 	sim_core_submit(sim, inc);
 	if (inc->up)
-		sim_groups_drive(sim, inc);
+		sim_listeners_advance(sim, inc);
 }
 
 void sim_core_set_quorate(struct sim *sim, struct sim_inc *inc, bool quorate)
@@ -166,10 +167,10 @@ void sim_core_set_quorate(struct sim *sim, struct sim_inc *inc, bool quorate)
 	inc->core->quorum_lost = !quorate;
 	if (quorate)
 		sim_check_quorate(sim, inc);
-	sim_groups_drive(sim, inc);
+	sim_listeners_advance(sim, inc);
 }
 
-static bool transfer_lists_fence(const struct sim_fence *fence, struct cman_reader r)
+static bool state_transfer_has_fence(const struct sim_fence *fence, struct cman_reader r)
 {
 	while (r.len) {
 		u32 nodeid = cman_get_u32(&r);
@@ -182,10 +183,10 @@ static bool transfer_lists_fence(const struct sim_fence *fence, struct cman_read
 }
 
 /*
- * G4: all members that had the list of pending fences have failed, so no listener may start. Leave,
- * so that the cluster forms again.
+ * G4: all members that had the list of pending fences have failed, so no listener can start safely.
+ * Make this node leave the cluster, so that the cluster forms again.
  */
-static void leave_without_state(struct sim *sim, struct sim_inc *inc)
+static void leave_on_lost_fence_list(struct sim *sim, struct sim_inc *inc)
 {
 	struct sim_event *event;
 
@@ -208,13 +209,13 @@ static void recv_state_transfer(struct sim *sim, struct sim_inc *inc, const u8 *
 	if (cman_get_u64(&r) != core->view.generation)
 		return;
 	if (!cman_get_u8(&r)) {
-		leave_without_state(sim, inc);
+		leave_on_lost_fence_list(sim, inc);
 		return;
 	}
 	sim_groups_unpack(inc, &r);
-	/* A fence that the first transfer omits had completed before this node joined. */
+	/* A fence missing from the first state transfer was completed before this node joined. */
 	for (i = 0; i < known && !core->ever_synced; i++)
-		if (!core->fences[i].by_this_node && !transfer_lists_fence(&core->fences[i], r))
+		if (!core->fences[i].by_this_node && !state_transfer_has_fence(&core->fences[i], r))
 			core->fences[i].fenced = true;
 	while (r.len) {
 		u32 nodeid = cman_get_u32(&r);
@@ -248,10 +249,10 @@ void sim_core_deliver(struct sim *sim, struct sim_inc *inc, u32 from,
 	if (!core->joined || generation != core->view.generation)
 		model_fail("incarnation %u: unexpected message of generation %llu", inc->id,
 			   (unsigned long long)generation);
-	core->msg_digest = sim_mix(core->msg_digest ^ from);
+	core->msg_digest = sim_hash64(core->msg_digest ^ from);
 	for (i = 0; i < len; i++)
-		core->msg_digest = sim_mix(core->msg_digest ^ data[i]);
-	sim_check_msg(sim, inc, core->msg_digest);
+		core->msg_digest = sim_hash64(core->msg_digest ^ data[i]);
+	sim_check_msg_order(sim, inc, core->msg_digest);
 	if (data[0] == SIM_MSG_APP)
 		recv_app_msg(sim, inc, from, data);
 	else if (data[0] == SIM_MSG_SYNC)
@@ -260,7 +261,7 @@ void sim_core_deliver(struct sim *sim, struct sim_inc *inc, u32 from,
 		sim_groups_deliver(inc, from, data);
 	else
 		mark_fenced(core, get_unaligned_le32(data + 1), get_unaligned_le64(data + 5));
-	sim_groups_drive(sim, inc);
+	sim_listeners_advance(sim, inc);
 }
 
 /* Submit queued messages until the provider's queue is full. */
@@ -311,10 +312,10 @@ bool sim_core_may_join(struct sim *sim, struct sim_inc *inc, u32 nodeid, bool pr
 }
 
 /*
- * A local fence agent succeeded, which completes all pending fences of @nodeid. The result is sent
- * in every view until it has been delivered.
+ * A local fence agent succeeded, which completes all pending fences of @nodeid. Queue the result
+ * for the other members. It is resent after each view change until it has been delivered.
  */
-void sim_core_handle_fence_success(struct sim_inc *inc, u32 nodeid)
+void sim_core_report_fence_success(struct sim_inc *inc, u32 nodeid)
 {
 	struct sim_core *core = inc->core;
 	u32 i;
@@ -349,7 +350,7 @@ void sim_core_poll(struct sim *sim, struct sim_inc *inc)
 	sim_core_submit(sim, inc);
 	if (!inc->up)
 		return;
-	sim_groups_drive(sim, inc);
+	sim_listeners_advance(sim, inc);
 	if (!core->joined || !core->quorate || !core->synced ||
 	    core->agent_busy || sim->now < core->agent_retry)
 		return;

@@ -20,8 +20,8 @@ void sim_daemon_save_checkpoint(struct sim_inc *inc, const struct cman_checkpoin
 }
 
 /* Resubmit the undelivered messages in their original order. */
-static void submit_again(struct sim *sim, struct sim_inc *inc,
-			 const struct cman_submit *submits, u32 nr)
+static void resubmit_messages(struct sim *sim, struct sim_inc *inc,
+			      const struct cman_submit *submits, u32 nr)
 {
 	u32 i;
 
@@ -68,5 +68,5 @@ void sim_daemon_restart(struct sim *sim, struct sim_inc *inc)
 	if (cman_checkpoint_restore(inc->sm, inc->checkpoint, inc->checkpoint_len, sim->now,
 				    random[2]))
 		model_fail("incarnation %u: the checkpoint is invalid", inc->id);
-	submit_again(sim, inc, submits, nr);
+	resubmit_messages(sim, inc, submits, nr);
 }

@@ -45,7 +45,7 @@ static void fence_machine(struct sim *sim, u32 node)
 			 sim_below(sim, sim->rejoin_ms))->node = node;
 }
 
-static void defer_agent(struct sim *sim, const struct sim_event *event, u64 at)
+static void defer_agent_completion(struct sim *sim, const struct sim_event *event, u64 at)
 {
 	struct sim_event *later = sim_post(sim, SIM_AGENT, at);
 
@@ -65,7 +65,7 @@ void sim_agent_complete(struct sim *sim, const struct sim_event *event)
 	bool success;
 
 	if (blocked > sim->now) {
-		defer_agent(sim, event, blocked);
+		defer_agent_completion(sim, event, blocked);
 		return;
 	}
 	inc->core->agents[event->node]--;
@@ -78,10 +78,10 @@ void sim_agent_complete(struct sim *sim, const struct sim_event *event)
 	inc->core->agent_busy = false;
 	if (!success)
 		inc->core->agent_retry = sim->now + 1000;
-	/* Only a pre-quorum fence has a cookie (event->a). The next view reports its result. */
+	/* Only a pre-quorum fence has a cookie (event->a). Other results go to the core. */
 	if (!event->a) {
 		if (success)
-			sim_core_handle_fence_success(inc, nodeid);
+			sim_core_report_fence_success(inc, nodeid);
 		return;
 	}
 	sim->fencing_sides &= ~(1U << inc->node);

@@ -20,13 +20,13 @@ static const struct {
 
 enum group_op { JOIN, LEAVE, STEP };
 
-static bool is_active(const struct sim_listener *listener)
+static bool listener_is_active(const struct sim_listener *listener)
 {
 	return listener->phase != VCS_PHASE_BLOCKED;
 }
 
 /* A leaving node unregisters its listeners, except for "fs" while writes are in flight. */
-static bool is_registered(const struct sim_inc *inc, u32 g)
+static bool listener_is_registered(const struct sim_inc *inc, u32 g)
 {
 	return !inc->leaving || (g == SIM_FS && inc->inflight);
 }
@@ -36,10 +36,10 @@ static bool may_write(const struct sim_inc *inc)
 {
 	const struct sim_listener *fs = &inc->core->listeners[SIM_FS];
 
-	return is_active(fs) && fs->phase != VCS_PHASE_STOPPING && !inc->leaving;
+	return listener_is_active(fs) && fs->phase != VCS_PHASE_STOPPING && !inc->leaving;
 }
 
-static void fill_fences(const struct sim_core *core, struct vcs_fence_list *list)
+static void build_fence_list(const struct sim_core *core, struct vcs_fence_list *list)
 {
 	u32 i;
 
@@ -54,7 +54,7 @@ static void fill_fences(const struct sim_core *core, struct vcs_fence_list *list
 	list->nr = core->nr_fences;
 }
 
-static bool may_start(const struct sim_core *core, const struct vcs_group *group)
+static bool group_may_start(const struct sim_core *core, const struct vcs_group *group)
 {
 	static struct vcs_fence_entry entries[SIM_FENCES];
 	struct vcs_fence_list list = { .entries = entries };
@@ -63,18 +63,21 @@ static bool may_start(const struct sim_core *core, const struct vcs_group *group
 
 	if (!core->quorate || !core->synced)
 		return false;
-	fill_fences(core, &list);
-	return vcs_group_find_wait_cond(&core->groups, group, &list, &nodeid, &below) ==
+	build_fence_list(core, &list);
+	return vcs_group_get_wait_reason(&core->groups, group, &list, &nodeid, &below) ==
 	       VCS_WAIT_NONE;
 }
 
-/* S1, S2: no node that may still write or hold a lock is in a different recovery. */
-static void check_start(struct sim *sim, const struct sim_inc *inc, u32 g)
+/*
+ * S1, S2: before a listener starts, the listeners of all unfenced nodes must have stopped, or be in
+ * the same recovery.
+ */
+static void check_listener_start(struct sim *sim, const struct sim_inc *inc, u32 g)
 {
 	u64 seq = inc->core->listeners[g].recovery_seq;
 	u32 i;
 
-	if (inc->fenced)	/* it keeps running, but cannot do I/O */
+	if (inc->fenced)	/* a storage-fenced node runs, but cannot do I/O */
 		return;
 	for (i = 0; i < sim->n; i++) {
 		const struct sim_inc *other = sim_inc_of(sim, i);
@@ -84,7 +87,8 @@ static void check_start(struct sim *sim, const struct sim_inc *inc, u32 g)
 		    other->uuid != inc->uuid || !other->core->joined)
 			continue;
 		peer = &other->core->listeners[g];
-		if (is_registered(other, g) && is_active(peer) && peer->recovery_seq != seq)
+		if (listener_is_registered(other, g) && listener_is_active(peer) &&
+		    peer->recovery_seq != seq)
 			model_fail("incarnation %u starts %s in recovery %llx, node %u is in %llx",
 				   inc->id, listeners[g].name, seq,
 				   sim->config.nodes.node[i].nodeid, peer->recovery_seq);
@@ -100,14 +104,14 @@ void sim_groups_check_write(struct sim *sim, const struct sim_inc *inc, u64 seq)
 
 		if (other && other != inc && !other->fenced &&
 		    other->core->joined && other->uuid == inc->uuid &&
-		    is_active(&other->core->listeners[SIM_FS]) &&
+		    listener_is_active(&other->core->listeners[SIM_FS]) &&
 		    other->core->listeners[SIM_FS].recovery_seq > seq)
 			model_fail("incarnation %u wrote in recovery %llx, which node %u has left",
 				   inc->id, seq, sim->config.nodes.node[i].nodeid);
 	}
 }
 
-static bool post_group_op(struct sim_inc *inc, enum group_op op, u32 g, u64 seq, u32 step)
+static bool queue_group_msg(struct sim_inc *inc, enum group_op op, u32 g, u64 seq, u32 step)
 {
 	u8 data[12] = { SIM_MSG_GROUP, (u8)op, (u8)g, (u8)step };
 
@@ -125,16 +129,16 @@ static void report_progress(struct sim_inc *inc, u32 g, const struct vcs_group *
 	enum vcs_slot_step step;
 
 	if (slot && !l->registered) {
-		if (l->leave_gen != generation && post_group_op(inc, LEAVE, g, 0, 0))
+		if (l->leave_gen != generation && queue_group_msg(inc, LEAVE, g, 0, 0))
 			l->leave_gen = generation;
 	} else if (!slot && l->registered) {
-		if (l->join_gen != generation && post_group_op(inc, JOIN, g, 0, 0))
+		if (l->join_gen != generation && queue_group_msg(inc, JOIN, g, 0, 0))
 			l->join_gen = generation;
 	} else if (slot) {
-		step = vcs_member_unreported_progress(l->phase, l->recovery_seq, group, slot);
+		step = vcs_member_unreported_recovery_step(l->phase, l->recovery_seq, group, slot);
 		if (step == VCS_STEP_NONE ||
 		    (l->step_gen == generation && l->step_seq == seq &&
-		     l->step_sent == step) || !post_group_op(inc, STEP, g, seq, step))
+		     l->step_sent == step) || !queue_group_msg(inc, STEP, g, seq, step))
 			return;
 		l->step_gen = generation;
 		l->step_seq = seq;
@@ -149,7 +153,7 @@ static void listener_start(struct sim *sim, struct sim_inc *inc, u32 g, u64 seq)
 	l->phase = VCS_PHASE_STARTING;
 	l->recovery_seq = seq;
 	l->until = sim->now + sim_below(sim, 50);
-	check_start(sim, inc, g);
+	check_listener_start(sim, inc, g);
 	if (g != SIM_FS)
 		return;
 	inc->core->writing = true;
@@ -180,11 +184,11 @@ static void listener_advance(struct sim *sim, struct sim_inc *inc, u32 g)
 				    inc->incarnation);
 
 	listener_complete_cb(sim, inc, g);
-	l->registered = is_registered(inc, g);
+	l->registered = listener_is_registered(inc, g);
 	if (!l->registered)
 		l->phase = VCS_PHASE_BLOCKED;
 	else if (slot)
-		switch (vcs_member_next_cb(l->phase, l->recovery_seq, group, slot)) {
+		switch (vcs_member_next_callback(l->phase, l->recovery_seq, group, slot)) {
 		case VCS_NEXT_NONE:
 			break;
 		case VCS_NEXT_STOP:
@@ -192,7 +196,7 @@ static void listener_advance(struct sim *sim, struct sim_inc *inc, u32 g)
 			l->until = sim->now + sim_below(sim, 20);
 			break;
 		case VCS_NEXT_START:
-			if (may_start(core, group))
+			if (group_may_start(core, group))
 				listener_start(sim, inc, g, group->recovery_seq);
 			break;
 		case VCS_NEXT_FINISH:
@@ -204,7 +208,7 @@ static void listener_advance(struct sim *sim, struct sim_inc *inc, u32 g)
 		report_progress(inc, g, group, slot);
 }
 
-void sim_groups_drive(struct sim *sim, struct sim_inc *inc)
+void sim_listeners_advance(struct sim *sim, struct sim_inc *inc)
 {
 	u32 g;
 
@@ -264,8 +268,8 @@ void sim_groups_deliver(struct sim_inc *inc, u32 from, const u8 *data)
 		vcs_groups_leave(groups, from, incarnation, data[2], VCS_SLOT_LEFT);
 		break;
 	case STEP:
-		vcs_groups_record_progress(groups, get_unaligned_le64(data + 4), from,
-					   incarnation, data[3]);
+		vcs_groups_set_recovery_step(groups, get_unaligned_le64(data + 4), from,
+					     incarnation, data[3]);
 		break;
 	}
 }

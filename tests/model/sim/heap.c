@@ -42,7 +42,7 @@ struct sim_event *sim_post(struct sim *sim, enum sim_type type, u64 at)
 	return &heap->events[i];
 }
 
-bool sim_pop(struct sim *sim, struct sim_event *event)
+bool sim_pop_event(struct sim *sim, struct sim_event *event)
 {
 	struct sim_heap *heap = &sim->heap;
 	u32 i = 0;

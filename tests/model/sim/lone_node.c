@@ -1,27 +1,28 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A scenario for rule P9: one machine, the lone node, has a nodelist that contains only itself.
- * Either it leaves the common cluster and returns with that nodelist, or it forms its own cluster
- * before the other machines boot. The side that starts second receives heartbeats from the first
- * side, and must not form another cluster. Finally an administrator corrects the nodelist.
+ * A scenario for rule P9: one machine, the lone node, has a nodelist that contains only itself. In
+ * one variant, the lone node leaves the cluster and returns with that nodelist. In the other, it
+ * forms its own cluster before the other machines boot. Whichever side starts second receives
+ * heartbeats from the running cluster, and must not form a second cluster. Finally, an
+ * administrator corrects the nodelist.
  */
 #include "sim.h"
 
 #define EVERY 40
-#define FIRST_MS 6000	/* when the second side starts */
+#define FIRST_MS 6000	/* start time of the side that starts second */
 
-/* Selects the scenario by seed number, so that the random numbers of other seeds do not change. */
-bool sim_has_lone_node(const struct sim *sim)
+/* Uses the seed number, not a random draw, to keep the random sequence of other seeds intact. */
+bool sim_is_lone_node_seed(const struct sim *sim)
 {
 	return !sim->force_nodes && !sim->reconfig && sim->seed % EVERY == EVERY - 3;
 }
 
-static bool lone_node_is_first(const struct sim *sim)
+static bool lone_node_boots_first(const struct sim *sim)
 {
 	return sim->seed / EVERY % 2;
 }
 
-void sim_lone_setup(struct sim *sim)
+void sim_lone_node_setup(struct sim *sim)
 {
 	struct cman_config *config = &sim->config;
 	u32 i;
@@ -43,9 +44,9 @@ void sim_lone_setup(struct sim *sim)
 	sim->lone_node = BIT_ULL(sim_below(sim, sim->n));
 	for (i = 0; i < sim->n; i++)
 		sim_post(sim, SIM_START, sim_below(sim, 500) +
-			 (lone_node_is_first(sim) && !(sim->lone_node & BIT_ULL(i)) ?
+			 (lone_node_boots_first(sim) && !(sim->lone_node & BIT_ULL(i)) ?
 			  FIRST_MS : 0))->node = i;
-	if (!lone_node_is_first(sim))
+	if (!lone_node_boots_first(sim))
 		sim_post(sim, SIM_LONE_RESTART, FIRST_MS);
 }
 
@@ -63,17 +64,18 @@ static void lone_node_leave(struct sim *sim)
  * Makes the lone node leave and rejoin with a different nodelist: its single-node nodelist during
  * the scenario, and the common nodelist after the faults have stopped.
  */
-void sim_lone_restart(struct sim *sim)
+void sim_lone_node_rejoin(struct sim *sim)
 {
 	lone_node_leave(sim);
 	if (sim->healed)
 		sim->lone_node = 0;
 }
 
-/* Adjust @config to the nodelist with which @node joins now. */
-void sim_lone_adjust_config(const struct sim *sim, u32 node, struct cman_config *config)
+/* If @node is the lone node and its single-node nodelist is in effect, set that list in @config. */
+void sim_lone_node_set_nodelist(const struct sim *sim, u32 node, struct cman_config *config)
 {
-	if (!(sim->lone_node & BIT_ULL(node)) || (!lone_node_is_first(sim) && sim->now < FIRST_MS))
+	if (!(sim->lone_node & BIT_ULL(node)) ||
+	    (!lone_node_boots_first(sim) && sim->now < FIRST_MS))
 		return;
 	config->nodes.nr = 1;
 	config->nodes.node[0] = sim->config.nodes.node[node];
@@ -94,7 +96,7 @@ void sim_reply_to_unknown_node(struct sim *sim, struct sim_inc *inc, const struc
 }
 
 /* Until the nodelist is corrected, only the side that starts first may form a cluster. */
-bool sim_lone_may_form(const struct sim *sim, const struct sim_inc *inc)
+bool sim_may_form_cluster(const struct sim *sim, const struct sim_inc *inc)
 {
-	return sim->healed || lone_node_is_first(sim) == (inc->sm->config.nodes.nr == 1);
+	return sim->healed || lone_node_boots_first(sim) == (inc->sm->config.nodes.nr == 1);
 }

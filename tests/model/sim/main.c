@@ -19,7 +19,7 @@ void sim_rejoin(struct sim *sim, u32 node)
 			sim_post(sim, SIM_REJOIN, sim->now + 50)->node = node;
 			return;
 		}
-	sim_inc_start(sim, node);
+	sim_incarnation_start(sim, node);
 }
 
 /* Stop writing, drain the writes in flight, request to leave, and wait up to two seconds. */
@@ -33,7 +33,7 @@ void sim_leave(struct sim *sim, const struct sim_event *event)
 	inc->core->writing = false;
 	if (event->a) {
 		sim_trace(sim, inc, "leaves without confirmation");
-		sim_inc_end(sim, inc);
+		sim_incarnation_end(sim, inc);
 		sim_post(sim, SIM_REJOIN, sim->now + 500)->node = inc->node;
 		return;
 	}
@@ -44,8 +44,8 @@ void sim_leave(struct sim *sim, const struct sim_event *event)
 		sim_feed_event(sim, inc, &in);
 }
 
-/* Submit a consumer's message, which contains its sequence number. */
-void sim_app_submit(struct sim *sim, struct sim_inc *inc)
+/* Submits a numbered test message, as a consumer would, and schedules the next submission. */
+void sim_submit_consumer_msg(struct sim *sim, struct sim_inc *inc)
 {
 	u8 data[VCS_MSG_MAX] = { 1 };
 	struct cman_event in = { .type = CMAN_EV_SUBMIT };
@@ -63,7 +63,7 @@ void sim_app_submit(struct sim *sim, struct sim_inc *inc)
 		inc->app_seq++;
 }
 
-static void deliver_admission(struct sim *sim, const struct sim_event *event)
+static void deliver_admission_reply(struct sim *sim, const struct sim_event *event)
 {
 	struct cman_event in = { .type = CMAN_EV_ADMIT };
 
@@ -88,10 +88,10 @@ static void dispatch_event(struct sim *sim, struct sim_event *event)
 		sim_receive(sim, event);
 		break;
 	case SIM_WORK:
-		sim_work_run(sim, inc);
+		sim_run_queued_actions(sim, inc);
 		break;
 	case SIM_ADMIT:
-		deliver_admission(sim, event);
+		deliver_admission_reply(sim, event);
 		break;
 	case SIM_AGENT:
 		sim_agent_complete(sim, event);
@@ -109,7 +109,7 @@ static void dispatch_event(struct sim *sim, struct sim_event *event)
 		sim_rejoin(sim, event->node);
 		break;
 	case SIM_SUBMIT:
-		sim_app_submit(sim, inc);
+		sim_submit_consumer_msg(sim, inc);
 		break;
 	case SIM_LEAVE:
 		sim_leave(sim, event);
@@ -124,16 +124,16 @@ static void dispatch_event(struct sim *sim, struct sim_event *event)
 		sim_repartition(sim, event->a, event->b);
 		break;
 	case SIM_HEAL:
-		sim_heal(sim);
+		sim_stop_faults(sim);
 		break;
 	case SIM_LONE_RESTART:
-		sim_lone_restart(sim);
+		sim_lone_node_rejoin(sim);
 		break;
 	case SIM_PORTS:
 		sim_switch_set_ports(sim, event->a);
 		break;
 	case SIM_ADMIN:
-		sim_reconfig_run_admin(sim);
+		sim_reconfig_admin_step(sim);
 		break;
 	case SIM_STORE:
 		sim_nodelist_store(sim, inc);
@@ -152,12 +152,12 @@ static void run_seed(uint64_t seed)
 	bool done = false;
 
 	sim->seed = seed;
-	sim->rng = sim_mix(seed);
+	sim->rng = sim_hash64(seed);
 	sim_setup(sim);
 	sim_trace(sim, NULL, "%u nodes, two_node %d, wait_for_all %d, reboot_fences %d",
 		  sim->n, sim->config.two_node, sim->config.wait_for_all,
 		  sim->config.reboot_fences);
-	while (!done && sim_pop(sim, &event)) {
+	while (!done && sim_pop_event(sim, &event)) {
 		sim->now = event.at;
 		dispatch_event(sim, &event);
 		if (sim->steps > STEPS_MAX)
@@ -170,7 +170,7 @@ static void run_seed(uint64_t seed)
 	model_cover("cold start without a fence", sim_is_cold_start_seed(sim));
 }
 
-/* A run in which one of these events never happens has not tested enough. */
+/* Lists the events that must occur in at least one seed when --require-coverage is given. */
 static void require_coverage(const struct sim *sim)
 {
 	model_require("write");

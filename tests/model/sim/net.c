@@ -30,7 +30,7 @@ static void post_packet(struct sim *sim, const struct sim_packet *packet, u64 at
 	event->data = copy_data(packet->data, packet->len);
 }
 
-static u64 packet_delay(struct sim *sim, u32 from)
+static u64 random_packet_delay(struct sim *sim, u32 from)
 {
 	u64 ms = sim->slow[from] + sim_below(sim, sim->delay_max + 1);
 
@@ -72,9 +72,9 @@ void sim_transmit(struct sim *sim, struct sim_inc *from, u64 dst, const u8 *data
 			capture_packet(sim, &packet);
 			continue;
 		}
-		post_packet(sim, &packet, sim->now + packet_delay(sim, from->node));
+		post_packet(sim, &packet, sim->now + random_packet_delay(sim, from->node));
 		if (sim_chance(sim, sim->dup))
-			post_packet(sim, &packet, sim->now + packet_delay(sim, from->node));
+			post_packet(sim, &packet, sim->now + random_packet_delay(sim, from->node));
 		dup_ms = sim_duplicate_delay_ms(sim, data[0]);
 		if (dup_ms)
 			post_packet(sim, &packet, sim->now + dup_ms);
@@ -83,16 +83,16 @@ void sim_transmit(struct sim *sim, struct sim_inc *from, u64 dst, const u8 *data
 }
 
 /*
- * Applies the module's replay check. The simulator sends no probes: if the check requests one, it
- * treats the packet as if the probe had been answered. The protocol therefore sees replayed packets
- * that the module would drop, and must tolerate them.
+ * Applies the replay check of vcs_cman. Where the module would probe the sender, the simulator
+ * assumes that the probe was answered. The protocol therefore sees some replayed packets that the
+ * module would drop, and must tolerate them.
  */
 static bool passes_replay_check(const struct sim *sim, struct sim_inc *inc,
 				const struct sim_event *event)
 {
 	struct cman_replay *replay = &inc->replay[event->from];
 	u32 nodeid = sim->config.nodes.node[event->from].nodeid;
-	u32 late_ms = cman_config_detection_ms(&inc->sm->config) / 2;
+	u32 late_ms = cman_config_failure_timeout_ms(&inc->sm->config) / 2;
 	u8 type = event->data[0];
 	struct cman_outer outer = {
 		.incarnation = event->incarnation,

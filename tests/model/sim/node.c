@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Drives the cman state machine of each node, as the module does: passes events to it and performs
- * the actions that it returns. Actions whose order matters go through a queue with a random delay.
+ * Drives the cman state machine of each node, as vcs_cman does: feeds it events and performs the
+ * resulting actions. Actions that must stay in order go through a queue with a random delay.
  */
 #include <stdlib.h>
 #include "cman_plugin/proto/invariants.h"
@@ -40,7 +40,7 @@ static void fill_prev_incarnations(const struct sim *sim, u32 node, struct vcs_j
 	}
 }
 
-void sim_inc_start(struct sim *sim, u32 node)
+void sim_incarnation_start(struct sim *sim, u32 node)
 {
 	struct sim_machine *machine = &sim->machines[node];
 	struct vcs_join_info info = {
@@ -72,7 +72,7 @@ void sim_inc_start(struct sim *sim, u32 node)
 	memcpy(info.machine_id, machine->machine_id, VCS_MACHINE_ID_LEN);
 	memcpy(uuid.id, random, VCS_UUID_LEN);
 	config.nodeid = sim->config.nodes.node[node].nodeid;
-	sim_lone_adjust_config(sim, node, &config);
+	sim_lone_node_set_nodelist(sim, node, &config);
 	cman_sm_init(inc->sm, &config, inc->incarnation, &info, &uuid, sim->now);
 	inc->nodelist = config.nodes;
 	inc->join_info = info;
@@ -86,7 +86,7 @@ void sim_inc_start(struct sim *sim, u32 node)
 		sim_nodelist_report_stored(sim, inc);
 }
 
-static void drop_work(struct sim_inc *inc)
+static void discard_queued_actions(struct sim_inc *inc)
 {
 	struct sim_work *work;
 
@@ -99,9 +99,9 @@ static void drop_work(struct sim_inc *inc)
 	inc->nr_work = 0;
 }
 
-void sim_inc_end(struct sim *sim, struct sim_inc *inc)
+void sim_incarnation_end(struct sim *sim, struct sim_inc *inc)
 {
-	drop_work(inc);
+	discard_queued_actions(inc);
 	free(inc->sm);
 	free(inc->core);
 	inc->sm = NULL;
@@ -123,7 +123,7 @@ void sim_crash(struct sim *sim, u32 node)
 		return;
 	if (inc) {
 		sim_trace(sim, inc, "loses power");
-		sim_inc_end(sim, inc);
+		sim_incarnation_end(sim, inc);
 	}
 	machine->powered = false;
 	for (i = 0; i < sim->n; i++)
@@ -168,7 +168,7 @@ void sim_boot(struct sim *sim, u32 node)
 	}
 	machine->powered = true;
 	machine->load_id = sim_random(sim) | 1;
-	sim_inc_start(sim, node);
+	sim_incarnation_start(sim, node);
 }
 
 static void count_log_coverage(struct sim *sim, const struct cman_action *action)
@@ -204,7 +204,7 @@ static void count_log_coverage(struct sim *sim, const struct cman_action *action
 	}
 }
 
-static u64 machines_of(const struct sim *sim, const struct cman_view *view)
+static u64 view_to_machines(const struct sim *sim, const struct cman_view *view)
 {
 	u64 machines = 0;
 	u32 i;
@@ -223,7 +223,7 @@ static void queue_action(struct sim *sim, struct sim_inc *inc, const struct cman
 	if (action->type == CMAN_ACT_VIEW) {
 		work->view = *action->view;
 		work->is_majority = sim_is_majority(sim, &inc->nodelist,
-						    machines_of(sim, action->view));
+						    view_to_machines(sim, action->view));
 	}
 	if (action->type == CMAN_ACT_DELIVER) {
 		work->data = zalloc(action->agreed.len);
@@ -337,11 +337,11 @@ void sim_tick(struct sim *sim, const struct sim_event *event)
 }
 
 /* End the incarnation. The node rejoins without a reboot once its writes have drained. */
-static void end_and_rejoin(struct sim *sim, struct sim_inc *inc, u32 ms)
+static void end_inc_and_rejoin(struct sim *sim, struct sim_inc *inc, u32 ms)
 {
 	u32 node = inc->node;
 
-	sim_inc_end(sim, inc);
+	sim_incarnation_end(sim, inc);
 	sim_post(sim, SIM_REJOIN, sim->now + ms)->node = node;
 }
 
@@ -385,17 +385,17 @@ static void perform_action(struct sim *sim, struct sim_inc *inc, struct sim_work
 			model_fail("incarnation %u is evicted in a fault-free run", inc->id);
 		model_cover("mutual storage fence", inc->fenced && inc->sm->leave.mutually_fenced);
 		sim_trace(sim, inc, "is evicted, reason %u", action->evicted.reason);
-		end_and_rejoin(sim, inc, 50 + sim_below(sim, sim->rejoin_ms));
+		end_inc_and_rejoin(sim, inc, 50 + sim_below(sim, sim->rejoin_ms));
 		break;
 	case CMAN_ACT_LEFT:
 		sim_trace(sim, inc, "has left");
-		end_and_rejoin(sim, inc, 200 + sim_below(sim, 5000));
+		end_inc_and_rejoin(sim, inc, 200 + sim_below(sim, 5000));
 		break;
 	case CMAN_ACT_JOIN_REFUSED:
 		sim_trace(sim, inc, "join is refused because of option %u", action->refused.option);
 		if (action->refused.option < CMAN_OPT_NODEID_IN_USE)
 			model_fail("a join is refused although the options match");
-		end_and_rejoin(sim, inc, 50 + sim_below(sim, 500));
+		end_inc_and_rejoin(sim, inc, 50 + sim_below(sim, 500));
 		break;
 	case CMAN_ACT_SUBMIT_READY:
 		sim_core_submit(sim, inc);
@@ -405,7 +405,7 @@ static void perform_action(struct sim *sim, struct sim_inc *inc, struct sim_work
 	}
 }
 
-void sim_work_run(struct sim *sim, struct sim_inc *inc)
+void sim_run_queued_actions(struct sim *sim, struct sim_inc *inc)
 {
 	u64 blocked = inc->paused_until > inc->stalled_until ?
 		      inc->paused_until : inc->stalled_until;

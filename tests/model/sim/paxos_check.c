@@ -16,13 +16,13 @@
 
 /* A proposal, and the nodes that have accepted it. */
 struct sim_ballot {
-	u64 view;		/* digest of the view whose members decide */
+	u64 view;		/* digest of the view in which it was proposed */
 	u64 slot;
 	u64 ballot;
 	u64 value;		/* digest of the value */
 	u64 acceptors;		/* @acceptors and @accepted are sets of machines */
 	u64 accepted;
-	struct cman_nodelist nodelist;	/* defines the votes */
+	struct cman_nodelist nodelist;	/* gives the acceptors' votes */
 	u64 ended;		/* acceptors that the ACCEPT lists as ended */
 	struct sim_ballot *next;
 };
@@ -32,9 +32,9 @@ static u64 digest_bytes(const u8 *data, size_t len)
 	u64 d = len;
 
 	for (; len >= 8; data += 8, len -= 8)
-		d = sim_mix(d ^ get_unaligned_le64(data));
+		d = sim_hash64(d ^ get_unaligned_le64(data));
 	while (len--)
-		d = sim_mix(d ^ *data++);
+		d = sim_hash64(d ^ *data++);
 	return d;
 }
 
@@ -44,20 +44,20 @@ static struct sim_ballot **ballot_bucket(struct sim *sim, u64 slot)
 }
 
 /* Returns true if a majority of the votes, or every acceptor, has accepted @ballot. */
-static bool is_chosen(const struct sim *sim, const struct sim_ballot *ballot)
+static bool ballot_is_chosen(const struct sim *sim, const struct sim_ballot *ballot)
 {
 	return sim_is_majority(sim, &ballot->nodelist, ballot->accepted) ||
 	       !(ballot->acceptors & ~ballot->accepted);
 }
 
-/* Like is_chosen(), but also true if all acceptors that have not ended have accepted (P7). */
-static bool is_decided(const struct sim *sim, const struct sim_ballot *ballot)
+/* P7: true if @ballot is chosen, or if all acceptors that have not ended have accepted it. */
+static bool ballot_is_decided(const struct sim *sim, const struct sim_ballot *ballot)
 {
-	return is_chosen(sim, ballot) ||
+	return ballot_is_chosen(sim, ballot) ||
 	       !(ballot->acceptors & ~ballot->accepted & ~ballot->ended);
 }
 
-/* An ACCEPT may imply that its ballot has decided an earlier slot. Check that it really has. */
+/* An ACCEPT can also announce the decision of an earlier slot. Check that the slot was decided. */
 static void check_implied_decision(struct sim *sim, const struct sim_inc *inc,
 				   const struct cman_msg *msg)
 {
@@ -67,7 +67,7 @@ static void check_implied_decision(struct sim *sim, const struct sim_inc *inc,
 		return;
 	for (ballot = *ballot_bucket(sim, msg->decided); ballot; ballot = ballot->next)
 		if (ballot->view == inc->view && ballot->slot == msg->decided &&
-		    ballot->ballot == msg->ballot && is_decided(sim, ballot))
+		    ballot->ballot == msg->ballot && ballot_is_decided(sim, ballot))
 			return;
 	model_fail("incarnation %u claims a decision that its ballot has not made", inc->id);
 }
@@ -78,14 +78,14 @@ static void check_later_ballot(struct sim *sim, const struct sim_ballot *first,
 	if (first->view != later->view || first->slot != later->slot ||
 	    first->ballot >= later->ballot || later->ended ||
 	    first->value == later->value || later->nodelist.version != first->nodelist.version ||
-	    !is_chosen(sim, first))
+	    !ballot_is_chosen(sim, first))
 		return;
 	model_fail("slot %llu is already decided, but a conflicting value is proposed",
 		   (unsigned long long)first->slot);
 }
 
 /* P3: the members that stay in the view have received the decisions of all slots before @slot. */
-static void check_caught_up(struct sim *sim, const struct cman_state *next, u64 slot)
+static void check_members_caught_up(struct sim *sim, const struct cman_state *next, u64 slot)
 {
 	u32 i;
 
@@ -102,9 +102,12 @@ static void check_caught_up(struct sim *sim, const struct cman_state *next, u64 
 	}
 }
 
-/* P6: the core was asked to admit each joiner after the last view or message was delivered. */
-static void check_admissions(struct sim *sim, const struct sim_inc *inc,
-			     const struct cman_state *next)
+/*
+ * P6: for each joiner, the admission query to the core must be more recent than the last view or
+ * message that was delivered to the core.
+ */
+static void check_joiners_admitted(struct sim *sim, const struct sim_inc *inc,
+				   const struct cman_state *next)
 {
 	u32 i;
 
@@ -118,7 +121,7 @@ static void check_admissions(struct sim *sim, const struct sim_inc *inc,
 	}
 }
 
-static void on_accept(struct sim *sim, struct sim_inc *inc, const struct cman_msg *msg)
+static void record_proposal(struct sim *sim, struct sim_inc *inc, const struct cman_msg *msg)
 {
 	u64 value = digest_bytes(msg->value, msg->value_len);
 	struct sim_ballot *ballot, *other;
@@ -150,13 +153,13 @@ static void on_accept(struct sim *sim, struct sim_inc *inc, const struct cman_ms
 	*slot = ballot;
 	/* The remaining checks do not apply to a value recovered from another proposer. */
 	if (known || msg->value[0] != CMAN_VALUE_VIEW ||
-	    cman_state_decode(&next, msg->value, msg->value_len))
+	    cman_view_decode(&next, msg->value, msg->value_len))
 		return;
-	check_caught_up(sim, &next, msg->slot);
-	check_admissions(sim, inc, &next);
+	check_members_caught_up(sim, &next, msg->slot);
+	check_joiners_admitted(sim, inc, &next);
 }
 
-static void on_accepted(struct sim *sim, const struct sim_inc *inc, const struct cman_msg *msg)
+static void record_accepted(struct sim *sim, const struct sim_inc *inc, const struct cman_msg *msg)
 {
 	struct sim_ballot *ballot, *other;
 
@@ -175,7 +178,7 @@ static void on_accepted(struct sim *sim, const struct sim_inc *inc, const struct
  * Check that enough acceptors have accepted the announced value. The first view of a cluster is
  * exempt, because bootstrap.c decides it.
  */
-static void on_decide(struct sim *sim, struct sim_inc *inc, const struct cman_msg *msg)
+static void check_decide_msg(struct sim *sim, struct sim_inc *inc, const struct cman_msg *msg)
 {
 	u64 value = digest_bytes(msg->value, msg->value_len);
 	const struct sim_ballot *ballot;
@@ -185,14 +188,15 @@ static void on_decide(struct sim *sim, struct sim_inc *inc, const struct cman_ms
 	inc->announced_slot = msg->slot;
 	/* A single acceptor sends no ACCEPT. */
 	if (inc->acceptors == BIT_ULL(inc->node))
-		on_accept(sim, inc, msg);
+		record_proposal(sim, inc, msg);
 	for (ballot = *ballot_bucket(sim, msg->slot); ballot; ballot = ballot->next)
-		if (ballot->slot == msg->slot && ballot->value == value && is_decided(sim, ballot))
+		if (ballot->slot == msg->slot && ballot->value == value &&
+		    ballot_is_decided(sim, ballot))
 			return;
 	model_fail("incarnation %u announces a decision with too few acceptors", inc->id);
 }
 
-static void check_first_view(const struct sim_inc *inc)
+static void check_first_view_nonce(const struct sim_inc *inc)
 {
 	const struct cman_state *state = &inc->sm->state;
 	u32 i;
@@ -204,22 +208,22 @@ static void check_first_view(const struct sim_inc *inc)
 				   inc->id);
 }
 
-static void on_view(struct sim *sim, struct sim_inc *inc, const struct cman_view *view)
+static void record_current_view(struct sim *sim, struct sim_inc *inc, const struct cman_view *view)
 {
 	u32 i;
 
 	if (!inc->view && view->generation > 1)
-		check_first_view(inc);
+		check_first_view_nonce(inc);
 	inc->view = digest_bytes(view->uuid.id, sizeof(view->uuid.id)) ^
 		     view->generation;
 	inc->acceptors = 0;
 	for (i = 0; i < view->nr_members; i++) {
-		inc->view = sim_mix(inc->view ^ view->members[i].incarnation);
+		inc->view = sim_hash64(inc->view ^ view->members[i].incarnation);
 		inc->acceptors |= BIT_ULL(sim_node_index(sim, view->members[i].nodeid));
 	}
 }
 
-static void on_send(struct sim *sim, struct sim_inc *inc, const struct cman_action *action)
+static void check_sent_msg(struct sim *sim, struct sim_inc *inc, const struct cman_action *action)
 {
 	struct cman_msg msg;
 
@@ -234,25 +238,25 @@ static void on_send(struct sim *sim, struct sim_inc *inc, const struct cman_acti
 	if (cman_msg_decode(&msg, action->send.data, action->send.len))
 		model_fail("incarnation %u sends a malformed message", inc->id);
 	if (msg.type == CMAN_MSG_ACCEPTED) {
-		on_accepted(sim, inc, &msg);
+		record_accepted(sim, inc, &msg);
 	} else if (msg.type == CMAN_MSG_DECIDE) {
-		on_decide(sim, inc, &msg);
+		check_decide_msg(sim, inc, &msg);
 	} else {
-		on_accept(sim, inc, &msg);
+		record_proposal(sim, inc, &msg);
 		check_implied_decision(sim, inc, &msg);
 	}
 }
 
-/* A forced nodelist also applies to the proposals in progress. */
-static void recount_ballots(struct sim *sim, const struct sim_inc *inc,
-			    const struct cman_nodelist *nodelist)
+/* After a nodelist is forced, count the votes of all undecided proposals by that nodelist. */
+static void update_ballot_nodelists(struct sim *sim, const struct sim_inc *inc,
+				    const struct cman_nodelist *nodelist)
 {
 	struct sim_ballot *ballot;
 	u32 i;
 
 	for (i = 0; i < SIM_BALLOTS; i++)
 		for (ballot = sim->ballots[i]; ballot; ballot = ballot->next)
-			if (ballot->view == inc->view && !is_chosen(sim, ballot))
+			if (ballot->view == inc->view && !ballot_is_chosen(sim, ballot))
 				ballot->nodelist = *nodelist;
 }
 
@@ -261,18 +265,18 @@ void sim_check_action(struct sim *sim, struct sim_inc *inc, const struct cman_ac
 {
 	switch (action->type) {
 	case CMAN_ACT_SEND:
-		on_send(sim, inc, action);
+		check_sent_msg(sim, inc, action);
 		break;
 	case CMAN_ACT_STORE_NODELIST:
 		if (action->nodelist->forced)
-			recount_ballots(sim, inc, action->nodelist);
+			update_ballot_nodelists(sim, inc, action->nodelist);
 		sim_check_nodelist(sim, inc, action->nodelist);
 		inc->nodelist = *action->nodelist;
 		break;
 	case CMAN_ACT_VIEW:
 		if (sim->reconfig)
-			sim_check_members(inc, action->view);
-		on_view(sim, inc, action->view);
+			sim_check_view_vs_nodelist(inc, action->view);
+		record_current_view(sim, inc, action->view);
 		inc->nr_upcalls++;
 		break;
 	case CMAN_ACT_DELIVER:

@@ -13,9 +13,9 @@
 #define MANY			15
 #define STARTS			100
 #define FAULT_FREE_EVERY	500
-#define DRAIN_MS		3000	/* all queued writes have completed by then */
+#define DRAIN_MS		3000	/* time for all queued writes to complete */
 
-static bool is_fault_free(const struct sim *sim)
+static bool is_fault_free_seed(const struct sim *sim)
 {
 	return !sim->daemon && sim->seed % FAULT_FREE_EVERY == 0;
 }
@@ -31,42 +31,42 @@ u64 sim_to_machines(const struct sim *sim, const struct cman_nodelist *list, u64
 	u64 machines = 0;
 	u32 i;
 
-	cman_for_each(i, indexes & cman_set_below(list->nr))
+	cman_for_each(i, indexes & cman_indexes_below(list->nr))
 		machines |= BIT_ULL(sim_node_index(sim, list->node[i].nodeid));
 	return machines;
 }
 
 u64 sim_eligible_machines(const struct sim *sim)
 {
-	return sim_to_machines(sim, &sim->newest, cman_eligible_nodes(&sim->newest));
+	return sim_to_machines(sim, &sim->newest, cman_nodes_eligible_to_join(&sim->newest));
 }
 
 void sim_reconfig_setup(struct sim *sim)
 {
 	struct cman_config *config = &sim->config;
 	struct cman_nodelist *first = &sim->newest;
-	u32 nr = is_fault_free(sim) ? MANY : 2 + sim_below(sim, 4), i;
+	u32 nr = is_fault_free_seed(sim) ? MANY : 2 + sim_below(sim, 4), i;
 
-	sim->n = is_fault_free(sim) ? MANY + 1 : MACHINES;
+	sim->n = is_fault_free_seed(sim) ? MANY + 1 : MACHINES;
 	memset(&config->nodes, 0, sizeof(config->nodes));
 	for (i = 0; i < sim->n; i++)
 		cman_nodelist_add(&config->nodes, 1 + i, 1);
 	while (first->nr < nr) {
-		i = 1 + sim_below(sim, is_fault_free(sim) ? MANY : MACHINES);
+		i = 1 + sim_below(sim, is_fault_free_seed(sim) ? MANY : MACHINES);
 		if (cman_node_index(first, i) == CMAN_NO_INDEX)
 			cman_nodelist_add(first, i, 1);
 	}
 	cman_for_each(i, sim_eligible_machines(sim))
 		sim->machines[i].disk = *first;
-	sim_update_majority_stored(sim);
+	sim_update_majority_version(sim);
 	config->two_node = false;
 	config->wait_for_all = false;
-	sim->storage_fence = !is_fault_free(sim) && sim->seed % 5 == 3;
+	sim->storage_fence = !is_fault_free_seed(sim) && sim->seed % 5 == 3;
 	sim->forced_from = ~0ULL;
 	sim->heal_at = 60000;
 	sim->chaos_ms = 1000 + sim_below(sim, 12000);
 	sim_post(sim, SIM_ADMIN, 3000);
-	if (!is_fault_free(sim))
+	if (!is_fault_free_seed(sim))
 		return;
 	sim->fault_free = true;
 	sim->heal_at = 1000000;
@@ -78,9 +78,9 @@ void sim_reconfig_setup(struct sim *sim)
 		sim_post(sim, SIM_START, 0)->node = i;
 }
 
-static bool is_removed(const struct cman_nodelist *list, u32 nodeid)
+static bool node_is_removed(const struct cman_nodelist *list, u32 nodeid)
 {
-	return !cman_is_joint(list) &&
+	return !cman_is_joint_config(list) &&
 	       list->node[cman_node_index(list, nodeid)].state != CMAN_NODE_ACTIVE;
 }
 
@@ -113,7 +113,7 @@ void sim_send_removal_notices(struct sim *sim, struct sim_inc *inc)
 
 	if (inc->last_tick / sim->config.heartbeat_ms % 3)
 		return;
-	cman_for_each(i, cman_set_below(list->nr) & ~inc->sm->all) {
+	cman_for_each(i, cman_indexes_below(list->nr) & ~inc->sm->all) {
 		cman_removal_notice_encode(&list->node[i].notice, packet);
 		sim_transmit(sim, inc, sim_to_machines(sim, list, cman_bit(i)), packet,
 			     sizeof(packet));
@@ -156,10 +156,11 @@ static void record_newest_nodelist(struct sim *sim, const struct sim_inc *inc)
 }
 
 /*
- * Called when the forced nodelist has been stored. If it was derived from an outdated nodelist, the
- * lost machines may have a conflicting nodelist, so wipe their disks and boot them.
+ * Called when a forced nodelist has been stored. If the forced nodelist was based on an outdated
+ * version, the lost machines can hold a conflicting nodelist. In that case, wipe their disks and
+ * boot them.
  */
-static void end_forcing(struct sim *sim)
+static void finish_forced_nodelist(struct sim *sim)
 {
 	u32 i;
 
@@ -173,7 +174,9 @@ static void end_forcing(struct sim *sim)
 		sim_boot(sim, i);
 	}
 	sim->newest.version = 0;
-	/* A survivor may still adopt an older nodelist that the wiped disks had stored. */
+	/*
+	 * A survivor can still adopt an older version, although the disks that held it are wiped.
+	 */
 	sim->majority_stored = min_t(u64, sim->majority_stored, sim->forced);
 	sim->disaster_ms = 0;
 	sim->forced = 0;
@@ -182,11 +185,11 @@ static void end_forcing(struct sim *sim)
 void sim_nodelist_store(struct sim *sim, struct sim_inc *inc)
 {
 	if (sim->forced && inc->nodelist.forced && inc->nodelist.version >= sim->forced)
-		end_forcing(sim);
+		finish_forced_nodelist(sim);
 	sim->machines[inc->node].disk = inc->nodelist;
-	sim_update_majority_stored(sim);
+	sim_update_majority_version(sim);
 	record_newest_nodelist(sim, inc);
-	if (is_removed(&inc->nodelist, nodeid_of(sim, inc->node))) {
+	if (node_is_removed(&inc->nodelist, nodeid_of(sim, inc->node))) {
 		model_cover("removal learned late", !inc->view);
 		if (inc->view && !inc->leaving)
 			sim_post(sim, SIM_LEAVE, sim->now + sim_below(sim, 3000))->inc = inc->id;
@@ -194,8 +197,8 @@ void sim_nodelist_store(struct sim *sim, struct sim_inc *inc)
 	sim_nodelist_report_stored(sim, inc);
 }
 
-static int request_change(struct sim *sim, struct sim_inc *inc, struct cman_nodelist *list,
-			  bool force_nodelist)
+static int request_nodelist_change(struct sim *sim, struct sim_inc *inc, struct cman_nodelist *list,
+				   bool force_nodelist)
 {
 	struct cman_event event = { .type = CMAN_EV_RECONFIG,
 				    .reconfig = { list, force_nodelist } };
@@ -205,7 +208,7 @@ static int request_change(struct sim *sim, struct sim_inc *inc, struct cman_node
 	for (i = 0; i < list->nr; i++)
 		if (list->node[i].state != CMAN_NODE_TOMBSTONE)
 			left |= cman_bit(i);
-	list->two_node = cman_set_weight(left) == 2 && cman_votes(list, left) == 2 &&
+	list->two_node = cman_set_weight(left) == 2 && cman_sum_votes(list, left) == 2 &&
 			 list->node[cman_set_first(left)].votes == 1 && sim->seed % 3;
 	sim_feed_event(sim, inc, &event);
 	return sim->actions.result;
@@ -223,7 +226,7 @@ static void add_node(struct cman_nodelist *list, u32 nodeid, u32 votes)
 }
 
 /* As in the module, a node gets a tombstone only if it has left and needs no fence. */
-static bool may_tombstone(struct sim *sim, struct sim_inc *inc, u32 nodeid)
+static bool node_may_get_tombstone(struct sim *sim, struct sim_inc *inc, u32 nodeid)
 {
 	return !inc->nr_work && inc->core->synced &&
 	       sim_core_may_join(sim, inc, nodeid, false);
@@ -237,7 +240,7 @@ static void edit_nodelist_randomly(struct sim *sim, struct sim_inc *inc, struct 
 	if (i == CMAN_NO_INDEX || node->state == CMAN_NODE_TOMBSTONE) {
 		add_node(list, nodeid, cman_set_weight(cman_configured_nodes(list)) > 1);
 	} else if (node->state == CMAN_NODE_REMOVED) {
-		if (!may_tombstone(sim, inc, nodeid))
+		if (!node_may_get_tombstone(sim, inc, nodeid))
 			return;
 		node->state = CMAN_NODE_TOMBSTONE;
 		node->notice = (struct cman_removal_notice){ .version = list->version,
@@ -302,7 +305,7 @@ static void request_random_change(struct sim *sim, struct sim_inc *inc)
 		list.node[0] = list.node[list.nr - 1];
 		list.node[list.nr - 1] = node;
 	}
-	request_change(sim, inc, &list, false);
+	request_nodelist_change(sim, inc, &list, false);
 }
 
 /* A new host gets a copy of the nodelist once the change is complete. */
@@ -310,13 +313,13 @@ static void provision_new_hosts(struct sim *sim)
 {
 	u32 i;
 
-	if (cman_is_joint(&sim->newest) || sim->disaster_ms)
+	if (cman_is_joint_config(&sim->newest) || sim->disaster_ms)
 		return;
 	cman_for_each(i, sim_eligible_machines(sim)) {
 		if (sim->machines[i].disk.nr)
 			continue;
 		sim->machines[i].disk = sim->newest;
-		sim_update_majority_stored(sim);
+		sim_update_majority_version(sim);
 		sim_rejoin(sim, i);
 	}
 }
@@ -334,7 +337,7 @@ static u64 machines_in_service(const struct sim *sim)
 }
 
 /* Destroy most machines. The survivors may have old nodelists, or may have been removed. */
-static void lose_majority(struct sim *sim)
+static void destroy_majority(struct sim *sim)
 {
 	u64 stay = machines_in_service(sim) & sim_random(sim);
 	u32 i;
@@ -369,7 +372,7 @@ static bool force_nodelist(struct sim *sim, struct sim_inc *inc, u64 stay)
 			node->state = CMAN_NODE_REMOVED;
 		node->votes = node->state == CMAN_NODE_ACTIVE;
 	}
-	return !request_change(sim, inc, &list, true);
+	return !request_nodelist_change(sim, inc, &list, true);
 }
 
 /* Like "vcsctl quorum force": the machines outside @stay lose their votes, but are not removed. */
@@ -380,7 +383,7 @@ static bool force_quorum(struct sim *sim, struct sim_inc *inc, u64 stay)
 
 	cman_for_each(i, inc->sm->eligible)
 		list.node[i].votes = !!(stay & sim_to_machines(sim, &list, cman_bit(i)));
-	if (request_change(sim, inc, &list, true))
+	if (request_nodelist_change(sim, inc, &list, true))
 		return false;
 	model_cover("forced quorum", 1);
 	sim->forced_from = min_t(u64, sim->forced_from, list.version);
@@ -388,14 +391,14 @@ static bool force_quorum(struct sim *sim, struct sim_inc *inc, u64 stay)
 }
 
 /*
- * Returns true if forcing quorum is sufficient. Unlike forcing a nodelist, it cannot reactivate a
- * removed node.
+ * Returns true if forcing quorum is enough for the survivors to continue. It is not enough if a
+ * survivor was removed from the nodelist, because only a forced nodelist can reactivate a node.
  */
-static bool may_force_quorum(const struct sim *sim, const struct sim_inc *inc)
+static bool forcing_quorum_suffices(const struct sim *sim, const struct sim_inc *inc)
 {
 	const struct cman_nodelist *list = &inc->sm->config.nodes;
 
-	return sim->even_splits && !cman_is_joint(list) &&
+	return sim->even_splits && !cman_is_joint_config(list) &&
 	       !(machines_in_service(sim) & ~sim_to_machines(sim, list, inc->sm->eligible));
 }
 
@@ -406,7 +409,7 @@ static bool may_force_quorum(const struct sim *sim, const struct sim_inc *inc)
 static void force_config_for_survivors(struct sim *sim, struct sim_inc *inc)
 {
 	u64 version = inc->sm->config.nodes.version;
-	bool removes = !may_force_quorum(sim, inc);
+	bool removes = !forcing_quorum_suffices(sim, inc);
 
 	if (!(removes ? force_nodelist : force_quorum)(sim, inc, machines_in_service(sim)))
 		return;
@@ -419,11 +422,11 @@ static void force_config_for_survivors(struct sim *sim, struct sim_inc *inc)
 		sim->forced = inc->nodelist.version;
 }
 
-static void break_tie(struct sim *sim, struct sim_inc *inc)
+static void resolve_nodelist_tie(struct sim *sim, struct sim_inc *inc)
 {
 	const struct cman_nodelist *list = &inc->sm->config.nodes;
 
-	if (force_nodelist(sim, inc, sim_to_machines(sim, list, cman_eligible_nodes(list))))
+	if (force_nodelist(sim, inc, sim_to_machines(sim, list, cman_nodes_eligible_to_join(list))))
 		model_cover("tie of joint nodelists", 1);
 }
 
@@ -431,7 +434,7 @@ static void break_tie(struct sim *sim, struct sim_inc *inc)
  * Returns true if the only active node waits for a fence of its own previous incarnation. A node
  * cannot fence itself, so an administrator must reboot it.
  */
-static bool needs_fence_of_itself(const struct sim *sim, const struct sim_inc *inc)
+static bool last_node_awaits_own_fence(const struct sim *sim, const struct sim_inc *inc)
 {
 	const struct sim_core *core = inc->core;
 	u32 i;
@@ -443,9 +446,9 @@ static bool needs_fence_of_itself(const struct sim *sim, const struct sim_inc *i
 }
 
 /*
- * Returns true if @inc has a removal notice, although a forced nodelist or an undone forced quorum
- * has reverted its removal. Until it restarts, such a node does not join, and it keeps the others
- * from forming a cluster.
+ * Returns true if @inc holds a removal notice, but its removal has since been reverted by forcing a
+ * nodelist or by undoing a forced quorum. Until the node restarts, it does not join, and it
+ * prevents the other nodes from forming a cluster.
  */
 static bool has_obsolete_removal_notice(const struct sim *sim, const struct sim_inc *inc)
 {
@@ -456,15 +459,15 @@ static bool has_obsolete_removal_notice(const struct sim *sim, const struct sim_
 }
 
 /*
- * Returns true if @inc waits for a removed node that is no longer running. That node was a member
- * according to its last heartbeat, so @inc asks for "vcsctl fence confirm".
+ * Returns true if @inc waits for a removed node that is no longer running. The last heartbeat of
+ * that node showed it as a cluster member, so @inc needs "vcsctl fence confirm" to continue.
  */
 static bool waits_for_stopped_removed_node(struct sim *sim, const struct sim_inc *inc)
 {
 	u32 nodeid = inc->sm->bootstrap.reported.unknown_nodeid;
 
 	return inc->sm->role == CMAN_ROLE_DISCOVERING &&
-	       cman_is_tombstone(&inc->sm->config.nodes, nodeid) &&
+	       cman_nodeid_is_deleted(&inc->sm->config.nodes, nodeid) &&
 	       !sim_inc_of(sim, sim_node_index(sim, nodeid));
 }
 
@@ -511,7 +514,7 @@ static void undo_forced_quorum(struct sim *sim, struct sim_inc *inc)
 	for (i = 0; i < sim->nr_incs; i++)
 		sim->incs[i]->refused = 0;
 	sim->majority_stored = sim->newest.version;
-	sim_update_majority_stored(sim);
+	sim_update_majority_version(sim);
 	cman_for_each(i, adopters)
 		sim_boot(sim, i);
 }
@@ -528,8 +531,8 @@ static void intervene_manually(struct sim *sim, struct sim_inc *inc)
 
 	if (inc->sm->role == CMAN_ROLE_DISCOVERING &&
 	    inc->sm->bootstrap.reported.reason == CMAN_FORM_TIE) {
-		break_tie(sim, inc);
-	} else if (needs_fence_of_itself(sim, inc)) {
+		resolve_nodelist_tie(sim, inc);
+	} else if (last_node_awaits_own_fence(sim, inc)) {
 		model_cover("last node rebooted manually", 1);
 		sim_crash(sim, node);
 		sim_boot(sim, node);
@@ -554,15 +557,16 @@ static void check_early_force_is_refused(struct sim *sim, struct sim_inc *inc)
 		list.node[i].state = i == inc->sm->self ? CMAN_NODE_ACTIVE : CMAN_NODE_REMOVED;
 		list.node[i].votes = i == inc->sm->self;
 	}
-	if (!request_change(sim, inc, &list, true))
+	if (!request_nodelist_change(sim, inc, &list, true))
 		model_fail("incarnation %u forced a nodelist before the end of discovery", inc->id);
 }
 
 /*
- * Boot the lost machines. A machine whose disk was not wiped receives the current nodelist from the
- * survivors, so wait until all survivors run. See protocol.rst on forcing a nodelist.
+ * Boots the lost machines, but only once all survivors are running. A lost machine can still have
+ * an old nodelist on disk, and must receive the current nodelist from the survivors. See
+ * protocol.rst on forcing a nodelist.
  */
-static void repair_machines(struct sim *sim)
+static void boot_lost_machines(struct sim *sim)
 {
 	u32 i;
 
@@ -582,7 +586,7 @@ static bool is_writing(const struct sim_inc *inc)
 	return inc && inc->core->writing && !inc->leaving;
 }
 
-/* The last of 15 nodes leaves and is powered off. Then a 16th node is added. */
+/* Makes node 15 leave, powers it off, and then adds node 16 to the nodelist. */
 static void add_node_while_last_is_off(struct sim *sim, struct sim_inc *first, struct sim_inc *last)
 {
 	struct cman_nodelist list = first->sm->config.nodes;
@@ -593,10 +597,10 @@ static void add_node_while_last_is_off(struct sim *sim, struct sim_inc *first, s
 		return;
 	sim_crash(sim, MANY - 1);
 	add_node(&list, MANY + 1, 1);
-	request_change(sim, first, &list, false);
+	request_nodelist_change(sim, first, &list, false);
 }
 
-static void start_with_version_0(struct sim *sim, u32 node)
+static void boot_with_initial_nodelist(struct sim *sim, u32 node)
 {
 	struct cman_nodelist *disk = &sim->machines[node].disk;
 	u32 i;
@@ -608,11 +612,11 @@ static void start_with_version_0(struct sim *sim, u32 node)
 	sim_rejoin(sim, node);
 }
 
-/* Restarts the last node repeatedly with the outdated nodelist (version 0). */
-static void restart_outdated(struct sim *sim, struct sim_inc *last)
+/* Restarts node 15 repeatedly with the outdated nodelist (version 0). */
+static void rejoin_with_old_nodelist(struct sim *sim, struct sim_inc *last)
 {
 	if (!last)
-		start_with_version_0(sim, MANY - 1);
+		boot_with_initial_nodelist(sim, MANY - 1);
 	if (!is_writing(last))
 		return;
 	model_cover("late start with an outdated nodelist", 1);
@@ -621,10 +625,10 @@ static void restart_outdated(struct sim *sim, struct sim_inc *last)
 		return;
 	}
 	sim->heal_at = sim->now;
-	sim_heal(sim);
+	sim_stop_faults(sim);
 }
 
-static void run_outdated_node(struct sim *sim)
+static void run_old_nodelist_scenario(struct sim *sim)
 {
 	struct sim_inc *first = sim_inc_of(sim, 0), *last = sim_inc_of(sim, MANY - 1);
 	u64 version = first->sm->config.nodes.version;
@@ -636,21 +640,21 @@ static void run_outdated_node(struct sim *sim)
 	if (!version)
 		add_node_while_last_is_off(sim, first, last);
 	else if (version == 2 && !sim->healed)
-		restart_outdated(sim, last);
+		rejoin_with_old_nodelist(sim, last);
 }
 
-void sim_reconfig_run_admin(struct sim *sim)
+void sim_reconfig_admin_step(struct sim *sim)
 {
 	struct sim_inc *inc = sim_inc_of(sim, sim_below(sim, sim->n));
 
 	sim_post(sim, SIM_ADMIN, sim->now + 10 + sim_below(sim, 100));
 	provision_new_hosts(sim);
 	if (sim->fault_free) {
-		run_outdated_node(sim);
+		run_old_nodelist_scenario(sim);
 		return;
 	}
 	if (sim->healed && sim->now > sim->disaster_ms + DRAIN_MS)
-		repair_machines(sim);
+		boot_lost_machines(sim);
 	if (!inc || !inc->up || inc->paused_until > sim->now)
 		return;
 	if (sim->now < inc->sm->join.discovery_start_ms + 500 &&
@@ -663,7 +667,7 @@ void sim_reconfig_run_admin(struct sim *sim)
 		if (sim->now > sim->disaster_ms + DRAIN_MS)
 			force_config_for_survivors(sim, inc);
 	} else if (sim_chance(sim, 1)) {
-		lose_majority(sim);
+		destroy_majority(sim);
 	} else {
 		request_random_change(sim, inc);
 	}

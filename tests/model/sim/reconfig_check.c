@@ -36,7 +36,7 @@ bool sim_is_majority(const struct sim *sim, const struct cman_nodelist *list, u6
 }
 
 /* Updates sim->majority_stored. Called after each write of a nodelist to a disk. */
-void sim_update_majority_stored(struct sim *sim)
+void sim_update_majority_version(struct sim *sim)
 {
 	u32 i, k;
 
@@ -82,7 +82,7 @@ static bool is_member_or_departed(const struct cman_view *view, u32 nodeid)
 	return false;
 }
 
-void sim_check_members(const struct sim_inc *inc, const struct cman_view *view)
+void sim_check_view_vs_nodelist(const struct sim_inc *inc, const struct cman_view *view)
 {
 	const struct cman_nodelist *list = &inc->nodelist;
 	/* The view may have been proposed before the nodelist was forced. */

@@ -2,7 +2,7 @@
 /* The simulator's only source of randomness. */
 #include "sim.h"
 
-u64 sim_mix(u64 v)
+u64 sim_hash64(u64 v)
 {
 	v += 0x9e3779b97f4a7c15ULL;
 	v = (v ^ v >> 30) * 0xbf58476d1ce4e5b9ULL;
@@ -13,7 +13,7 @@ u64 sim_mix(u64 v)
 u64 sim_random(struct sim *sim)
 {
 	sim->rng += 0x9e3779b97f4a7c15ULL;
-	return sim_mix(sim->rng);
+	return sim_hash64(sim->rng);
 }
 
 u32 sim_below(struct sim *sim, u32 n)

@@ -27,7 +27,7 @@
 #define EVERY 40
 #define POLL_MS 5
 
-/* Selects the scenario by seed number, so that the random numbers of other seeds do not change. */
+/* Uses the seed number, not a random draw, to keep the random sequence of other seeds intact. */
 bool sim_is_scripted_seed(const struct sim *sim)
 {
 	return !sim->daemon && !sim->reconfig && !sim->force_nodes &&
@@ -61,7 +61,7 @@ void sim_script_setup(struct sim *sim)
 	sim->fence_ms = 1 + sim_below(sim, 500);
 }
 
-/* Only nodes in the same set can reach each other. */
+/* Splits the network into the partitions @a and @b. Nodes in neither set are isolated. */
 static void set_partitions(struct sim *sim, u64 a, u64 b)
 {
 	u32 x, y;
@@ -90,7 +90,7 @@ static bool is_in_view(struct sim *sim, u32 n, u32 nr_members)
 }
 
 /* Returns true if @inc is fencing all previous incarnations of node @n. */
-static bool is_fencing_all(const struct sim_inc *inc, u32 n)
+static bool is_fencing_all_incs(const struct sim_inc *inc, u32 n)
 {
 	const struct cman_prequorum_fence *fence =
 		&inc->sm->recover.fences[n - 1];
@@ -99,7 +99,7 @@ static bool is_fencing_all(const struct sim_inc *inc, u32 n)
 	       inc->core->agents[n - 1];
 }
 
-static bool reboot_2_and_5(struct sim *sim)
+static bool reboot_nodes_2_and_5(struct sim *sim)
 {
 	u32 n;
 
@@ -112,17 +112,17 @@ static bool reboot_2_and_5(struct sim *sim)
 	return true;
 }
 
-static bool isolate_all(struct sim *sim)
+static bool isolate_all_nodes(struct sim *sim)
 {
 	struct sim_inc *inc = sim_inc_of(sim, 2);
 
-	if (!inc || !is_fencing_all(inc, 1) || !is_fencing_all(inc, 4))
+	if (!inc || !is_fencing_all_incs(inc, 1) || !is_fencing_all_incs(inc, 4))
 		return false;
 	set_partitions(sim, 0, 0);
 	return true;
 }
 
-static bool form_without_3(struct sim *sim)
+static bool form_cluster_without_node_3(struct sim *sim)
 {
 	struct sim_inc *inc = sim_inc_of(sim, 2);
 
@@ -133,7 +133,7 @@ static bool form_without_3(struct sim *sim)
 	return true;
 }
 
-static bool lose_2_and_5(struct sim *sim)
+static bool reboot_node_2_crash_node_5(struct sim *sim)
 {
 	if (!is_in_view(sim, 1, 4) || !is_in_view(sim, 2, 4) || !is_in_view(sim, 4, 4) ||
 	    !is_in_view(sim, 5, 4))
@@ -144,7 +144,7 @@ static bool lose_2_and_5(struct sim *sim)
 	return true;
 }
 
-static bool return_2_and_5(struct sim *sim)
+static bool connect_nodes_2_and_5_to_3(struct sim *sim)
 {
 	struct sim_inc *inc = sim_inc_of(sim, 0);
 
@@ -160,7 +160,7 @@ static bool return_2_and_5(struct sim *sim)
 	return true;
 }
 
-static bool resume_both_sides(struct sim *sim)
+static bool move_node_2_to_first_partition(struct sim *sim)
 {
 	struct sim_inc *one = sim_inc_of(sim, 0);
 	struct sim_inc *five = sim_inc_of(sim, 4);
@@ -174,7 +174,7 @@ static bool resume_both_sides(struct sim *sim)
 	return true;
 }
 
-static bool crash_5(struct sim *sim)
+static bool crash_node_5(struct sim *sim)
 {
 	u32 n;
 
@@ -185,7 +185,7 @@ static bool crash_5(struct sim *sim)
 	return true;
 }
 
-static bool replace_4_with_5(struct sim *sim)
+static bool isolate_node_4_boot_node_5(struct sim *sim)
 {
 	struct sim_inc *one = sim_inc_of(sim, 0);
 
@@ -197,7 +197,7 @@ static bool replace_4_with_5(struct sim *sim)
 	return true;
 }
 
-static bool reboot_1_to_3(struct sim *sim)
+static bool reboot_nodes_1_to_3(struct sim *sim)
 {
 	if (!is_in_view(sim, 5, 4))
 		return false;
@@ -209,8 +209,8 @@ static bool reboot_1_to_3(struct sim *sim)
 	return true;
 }
 
-/* The generations that node 5 has seen are reused for different views. */
-static bool reuse_generations(struct sim *sim)
+/* Causes a view change, which reuses a generation that node 5 has seen with other members. */
+static bool reboot_node_3(struct sim *sim)
 {
 	if (!is_in_view(sim, 1, 4))
 		return false;
@@ -222,9 +222,10 @@ static bool reuse_generations(struct sim *sim)
 void sim_script_try_next_step(struct sim *sim)
 {
 	static bool (*const scripts[][7])(struct sim *sim) = {
-		{ reboot_2_and_5, isolate_all, form_without_3, lose_2_and_5, return_2_and_5,
-		  resume_both_sides },
-		{ crash_5, replace_4_with_5, reboot_1_to_3, reuse_generations },
+		{ reboot_nodes_2_and_5, isolate_all_nodes, form_cluster_without_node_3,
+		  reboot_node_2_crash_node_5, connect_nodes_2_and_5_to_3,
+		  move_node_2_to_first_partition },
+		{ crash_node_5, isolate_node_4_boot_node_5, reboot_nodes_1_to_3, reboot_node_3 },
 	};
 	bool (*const *steps)(struct sim *sim) = scripts[sim->seed / EVERY % 2];
 

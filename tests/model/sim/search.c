@@ -33,7 +33,7 @@ struct message {
 	u8 value;
 };
 
-/* The relevant state of a node. Each ballot is packed into one byte. */
+/* The Paxos state of a node, in compact form. Each ballot number is packed into one byte. */
 struct node {
 	u8 slot;
 	u8 values[SLOTS];	/* the decided values */
@@ -84,7 +84,7 @@ static u64 unpack_ballot(u8 ballot)
 	return (u64)(ballot >> 3) << 32 | (ballot & 7);
 }
 
-static void load_node(const struct node *node, u32 n)
+static void load_paxos_state(const struct node *node, u32 n)
 {
 	struct cman_leader *leader = &paxos.leader;
 	u32 i;
@@ -109,7 +109,7 @@ static void load_node(const struct node *node, u32 n)
 	leader->value[0] = node->proposed;
 }
 
-static void store_node(struct node *node, bool may_begin)
+static void save_paxos_state(struct node *node, bool may_begin)
 {
 	const struct cman_leader *leader = &paxos.leader;
 	u32 i;
@@ -136,7 +136,7 @@ static void store_node(struct node *node, bool may_begin)
 		node->proposed = leader->value[0];
 }
 
-static void print_path(void)
+static void print_counterexample(void)
 {
 	static const char * const types[] = {
 		"PREPARE", "PROMISE", "ACCEPT", "ACCEPTED", "DECIDE",
@@ -173,7 +173,7 @@ static void send_message(struct state *state, struct message msg)
 }
 
 /* Returns the index of the first sent message at or after @i. */
-static u32 next_sent(const struct state *state, u32 i)
+static u32 next_sent_message(const struct state *state, u32 i)
 {
 	for (; i < nr_messages; i = (i | 63) + 1) {
 		u64 left = state->sent[i / 64] >> i % 64;
@@ -209,7 +209,7 @@ static void send_proposal(struct state *state)
 		});
 }
 
-/* Take every step that the leader can take immediately, as the real protocol does. */
+/* Perform all leader actions that need no further message, as the real protocol does. */
 static void leader_advance(struct state *state)
 {
 	struct cman_leader *leader = &paxos.leader;
@@ -239,7 +239,8 @@ static void receive_message(struct state *state, const struct message *msg)
 	const struct cman_acceptor *acceptor = &paxos.acceptor;
 	u64 ballot = unpack_ballot(msg->ballot);
 
-	if (msg->type == ACCEPT && cman_paxos_implies_decision(&paxos, ballot, msg->decided))
+	if (msg->type == ACCEPT &&
+	    cman_paxos_accepted_value_is_decided(&paxos, ballot, msg->decided))
 		cman_paxos_decide(&paxos, 1, acceptor->value, acceptor->len);
 	if (msg->slot != paxos.slot + 1)
 		return;
@@ -294,7 +295,7 @@ static u64 state_digest(const struct state *state)
 	return d ? d : 1;
 }
 
-static bool seen_insert(u64 d)
+static bool visited_set_insert(u64 d)
 {
 	u64 i = d & (seen_size - 1);
 
@@ -306,7 +307,7 @@ static bool seen_insert(u64 d)
 	return true;
 }
 
-static void seen_grow(void)
+static void visited_set_grow(void)
 {
 	u64 *old = seen, size = seen_size, i;
 
@@ -316,7 +317,7 @@ static void seen_grow(void)
 		abort();
 	for (i = 0; i < size; i++)
 		if (old[i])
-			seen_insert(old[i]);
+			visited_set_insert(old[i]);
 	free(old);
 }
 
@@ -334,7 +335,7 @@ static bool decisions_agree(const struct state *state)
 }
 
 /* Returns true if @msg can no longer affect any node. */
-static bool is_obsolete(const struct state *state, const struct message *msg)
+static bool message_is_obsolete(const struct state *state, const struct message *msg)
 {
 	const struct node *node = state->nodes;
 	u32 n;
@@ -353,8 +354,8 @@ static void normalize_state(struct state *state)
 {
 	u32 i, n;
 
-	for (i = next_sent(state, 0); i < nr_messages; i = next_sent(state, i + 1))
-		if (is_obsolete(state, &messages[i]))
+	for (i = next_sent_message(state, 0); i < nr_messages; i = next_sent_message(state, i + 1))
+		if (message_is_obsolete(state, &messages[i]))
 			state->sent[i / 64] &= ~BIT_ULL(i % 64);
 	for (n = 0; n < NODES && !state->ballots; n++)
 		state->nodes[n].number = 0;
@@ -363,16 +364,16 @@ static void normalize_state(struct state *state)
 static void explore_state(const struct state *state);
 
 /* Complete a step of node @n, check the result, and continue the search from there. */
-static void finish_step(struct state *next, u32 n)
+static void check_step_and_explore(struct state *next, u32 n)
 {
 	leader_advance(next);
-	store_node(&next->nodes[n], next->ballots);
+	save_paxos_state(&next->nodes[n], next->ballots);
 	path[depth].node = n;
 	if (++depth == DEPTH_MAX)
 		abort();
 	if (!decisions_agree(next)) {
 		failed = true;
-		print_path();
+		print_counterexample();
 	}
 	normalize_state(next);
 	explore_state(next);
@@ -384,7 +385,7 @@ static void start_ballot(const struct state *state, u32 n)
 	struct state next = *state;
 
 	next.ballots--;
-	load_node(&state->nodes[n], n);
+	load_paxos_state(&state->nodes[n], n);
 	if (cman_paxos_prepare(&paxos))
 		send_message(&next, (struct message){
 			.type = PREPARE,
@@ -394,7 +395,7 @@ static void start_ballot(const struct state *state, u32 n)
 		});
 	path[depth].message = NULL;
 	path[depth].restarts = false;
-	finish_step(&next, n);
+	check_step_and_explore(&next, n);
 }
 
 static void restart_node(const struct state *state, u32 n)
@@ -402,12 +403,12 @@ static void restart_node(const struct state *state, u32 n)
 	struct state next = *state;
 
 	next.restarts--;
-	load_node(&state->nodes[n], n);
+	load_paxos_state(&state->nodes[n], n);
 	cman_paxos_step_down(&paxos);
 	paxos.leader.ballot_nr = paxos.acceptor.promised >> 32;
 	path[depth].message = NULL;
 	path[depth].restarts = true;
-	finish_step(&next, n);
+	check_step_and_explore(&next, n);
 }
 
 static void explore_state(const struct state *state)
@@ -416,19 +417,20 @@ static void explore_state(const struct state *state)
 	u32 i, n;
 
 	nr_steps++;
-	if (failed || !seen_insert(state_digest(state)))
+	if (failed || !visited_set_insert(state_digest(state)))
 		return;
 	if (++nr_seen * 2 > seen_size)
-		seen_grow();
+		visited_set_grow();
 	for (n = 0; n < NODES; n++) {
-		for (i = next_sent(state, 0); i < nr_messages; i = next_sent(state, i + 1)) {
+		for (i = next_sent_message(state, 0); i < nr_messages;
+		     i = next_sent_message(state, i + 1)) {
 			if (!is_addressed_to(&messages[i], n))
 				continue;
 			next = *state;
-			load_node(&state->nodes[n], n);
+			load_paxos_state(&state->nodes[n], n);
 			receive_message(&next, &messages[i]);
 			path[depth].message = &messages[i];
-			finish_step(&next, n);
+			check_step_and_explore(&next, n);
 		}
 		if (state->ballots && state->nodes[n].slot < SLOTS)
 			start_ballot(state, n);

@@ -35,10 +35,10 @@ enum { SIM_LOCK, SIM_FS, SIM_GROUPS };
 enum sim_type {
 	SIM_TICK,
 	SIM_PACKET,
-	SIM_WORK,		/* perform ordered actions */
+	SIM_WORK,		/* run a node's queued cman actions */
 	SIM_ADMIT,		/* the core replies to an admission query */
 	SIM_AGENT,		/* a fence agent finishes */
-	SIM_WRITE,		/* an incarnation writes, if it may */
+	SIM_WRITE,		/* an incarnation issues a write, if allowed */
 	SIM_WRITE_DONE,		/* a write reaches the disk */
 	SIM_START,		/* a machine boots */
 	SIM_REJOIN,		/* a node rejoins without a reboot */
@@ -76,7 +76,7 @@ struct sim_heap {
 	u64 order;
 };
 
-/* A published view. Two views with the same UUID and generation are a fork. */
+/* A published view. Different views with the same UUID and generation indicate a split brain. */
 struct sim_view {
 	u32 uuid;		/* index into sim->uuids */
 	u64 generation;
@@ -84,10 +84,10 @@ struct sim_view {
 	u32 nodes[SIM_NODES];	/* machine indexes */
 	u64 incarnations[SIM_NODES];
 	u64 digest;
-	bool is_majority;	/* according to the nodelist at that time */
+	bool is_majority;	/* the members had a majority of the votes */
 	bool started;		/* a member started writing in this view */
 	u64 started_at;		/* when a member last started to write */
-	u32 started_incs;	/* sim->nr_incs at that time */
+	u32 started_incs;	/* sim->nr_incs at @started_at */
 	bool has_prev_digest;	/* @msg_digest is valid */
 	u64 msg_digest;		/* digest of the previous view's messages */
 	u64 *log;		/* running digest after each delivered message */
@@ -102,14 +102,14 @@ struct sim_fence {
 	u32 nodeid;
 	u64 incarnation;
 	bool fenced;		/* the result was delivered to all members */
-	bool by_this_node;	/* this node fenced it and must report the result */
+	bool by_this_node;	/* this node's agent succeeded; it must send the result */
 };
 
 /* A listener of one incarnation; see group.c. */
 struct sim_listener {
 	enum vcs_phase phase;
 	u64 recovery_seq;
-	u64 until;		/* when its callback returns */
+	u64 until;		/* when the running callback returns */
 	bool registered;
 	u64 join_gen;		/* *_gen: generation in which the request was last sent */
 	u64 leave_gen;
@@ -161,11 +161,11 @@ struct sim_inc {
 	bool up;
 	u64 ended_at;
 	bool fenced;
-	bool dropped;		/* a reboot discarded its queued I/O */
+	bool dropped;		/* a reboot discarded the queued writes */
 	bool leaving;
-	const struct sim_view *departed;	/* the view that removed it */
+	const struct sim_view *departed;	/* the view that removed this incarnation */
 	u64 paused_until;
-	u64 stalled_until;	/* its process context is stalled */
+	u64 stalled_until;	/* until then, only timers and packets are processed */
 	u64 progress_ms;
 	u64 last_tick;
 	u64 seq;
@@ -178,23 +178,23 @@ struct sim_inc {
 	u8 checkpoint[CMAN_CHECKPOINT_MAX];	/* restored after a daemon restart */
 	size_t checkpoint_len;
 	bool just_saved;	/* the last event saved a checkpoint */
-	u8 hello[512];		/* the last HELLO, for unknown nodes */
+	u8 hello[512];		/* last HELLO sent; resent to unknown nodes */
 	size_t hello_len;
 	u64 hello_sent_ms[SIM_NODES];	/* when @hello was last sent to each node */
 	struct vcs_join_info join_info;
 	struct sim_work *work, **work_tail;
 	u32 nr_work;
 
-	struct cman_nodelist nodelist;	/* the latest nodelist to be stored */
-	u64 refused;		/* version of a forced nodelist that it refused; 0 if none */
+	struct cman_nodelist nodelist;	/* from the last CMAN_ACT_STORE_NODELIST */
+	u64 refused;		/* version of a refused forced nodelist; 0 if none */
 	bool is_majority;	/* the view being published has a majority */
 
 	/* Derived by paxos_check.c from the node's actions. */
 	u64 view;			/* digest of the current view, or 0 */
-	u64 acceptors;			/* members of that view */
+	u64 acceptors;			/* mask of the members of the current view */
 	u64 announced_slot;		/* slot of the last DECIDE sent */
 	u64 nr_upcalls;			/* views and messages passed to the core */
-	u64 query_upcalls[SIM_NODES];	/* @nr_upcalls at the last query */
+	u64 query_upcalls[SIM_NODES];	/* @nr_upcalls at each node's admission query */
 };
 
 struct sim_machine {
@@ -229,12 +229,12 @@ struct sim {
 	bool timeouts;		/* --timeouts: nodelist changes set the failure timeout */
 	bool even_splits;	/* --even-splits: the nodes use the tie-breaker */
 	struct cman_nodelist newest;	/* the newest nodelist on any disk */
-	u64 majority_stored;	/* latest version on a majority of the disks, plus 1 */
+	u64 majority_stored;	/* 1 + newest nodelist version that a majority has stored */
 	u64 disaster_ms;	/* when the majority was lost, or a nodelist last forced */
 	u64 forced;		/* version of a forced nodelist that is not yet stored */
 	u64 forced_from;	/* lowest nodelist version from which quorum was forced */
 	bool forced_quorum_undone;
-	bool must_wipe;		/* the forced nodelist was derived from an outdated one */
+	bool must_wipe;		/* the forced nodelist is based on an outdated version */
 	struct cman_config config;
 	struct sim_heap heap;
 	struct sim_machine machines[SIM_NODES];
@@ -250,7 +250,7 @@ struct sim {
 	/* The network. */
 	bool cut[SIM_NODES][SIM_NODES];
 	u32 slow[SIM_NODES];	/* extra delay in ms, by sender */
-	u32 loss;		/* per mille */
+	u32 loss;		/* packet loss, per mille */
 	u32 dup;
 	u32 reorder;
 	u32 delay_max;
@@ -261,9 +261,9 @@ struct sim {
 	/* Fault injection. */
 	bool healed;
 	u64 heal_at;
-	u32 fence_fail;		/* failure rate, per mille */
+	u32 fence_fail;		/* fence failure rate, per mille */
 	u32 fence_min;		/* minimum duration of a fence, in ms */
-	u32 fence_ms;		/* maximum additional duration */
+	u32 fence_ms;		/* maximum random addition to @fence_min */
 	u64 unfenceable;	/* set of nodes whose fences always fail */
 	bool storage_fence;	/* fences leave machines running */
 	u32 slow_io;		/* delayed writes, per mille */
@@ -271,28 +271,28 @@ struct sim {
 	u32 chaos_ms;
 	bool adversary;
 	u32 attack;		/* the adversary's next attack */
-	u64 attack_at;		/* earliest time of that attack */
+	u64 attack_at;		/* earliest time of the next attack */
 	bool fault_free;	/* nothing fails, so no node may be fenced */
-	u64 lone_node;		/* bit of the machine with its own nodelist */
+	u64 lone_node;		/* mask of the machine whose nodelist lists only itself */
 	bool scripted;
-	u32 step;		/* progress of the script */
+	u32 step;		/* index of the next step of the scenario */
 	u32 fencing_sides;	/* two_node: nodes with a fence in progress */
 	u64 form_proposers;
 	bool all_down;
 	u32 converged;
 	u64 converged_at;
-	u64 goal[SIM_NODES];	/* per sender: the message that must reach all nodes */
+	u64 goal[SIM_NODES];	/* per sender: number of a message that all must receive */
 };
 
 /* rng.c */
-u64 sim_mix(u64 v);
+u64 sim_hash64(u64 v);
 u64 sim_random(struct sim *sim);
 u32 sim_below(struct sim *sim, u32 n);
 bool sim_chance(struct sim *sim, u32 per_mille);
 
 /* heap.c */
 struct sim_event *sim_post(struct sim *sim, enum sim_type type, u64 at);
-bool sim_pop(struct sim *sim, struct sim_event *event);
+bool sim_pop_event(struct sim *sim, struct sim_event *event);
 void sim_heap_free(struct sim *sim);
 
 /* net.c */
@@ -302,16 +302,16 @@ void sim_replay_captured(struct sim *sim);
 
 /* node.c */
 void sim_boot(struct sim *sim, u32 node);
-void sim_inc_start(struct sim *sim, u32 node);
-void sim_inc_end(struct sim *sim, struct sim_inc *inc);
+void sim_incarnation_start(struct sim *sim, u32 node);
+void sim_incarnation_end(struct sim *sim, struct sim_inc *inc);
 void sim_crash(struct sim *sim, u32 node);
 void sim_rejoin(struct sim *sim, u32 node);
 void sim_leave(struct sim *sim, const struct sim_event *event);
-void sim_app_submit(struct sim *sim, struct sim_inc *inc);
+void sim_submit_consumer_msg(struct sim *sim, struct sim_inc *inc);
 struct sim_inc *sim_inc_of(struct sim *sim, u32 node);
 void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *event);
 void sim_tick(struct sim *sim, const struct sim_event *event);
-void sim_work_run(struct sim *sim, struct sim_inc *inc);
+void sim_run_queued_actions(struct sim *sim, struct sim_inc *inc);
 
 /* daemon.c */
 void sim_daemon_save_checkpoint(struct sim_inc *inc, const struct cman_checkpoint_mark *mark);
@@ -326,7 +326,7 @@ void sim_core_submit(struct sim *sim, struct sim_inc *inc);
 bool sim_core_may_join(struct sim *sim, struct sim_inc *inc, u32 nodeid, bool prev_fenced);
 void sim_core_poll(struct sim *sim, struct sim_inc *inc);
 bool sim_core_queue_msg(struct sim_inc *inc, const u8 *data, size_t len);
-void sim_core_handle_fence_success(struct sim_inc *inc, u32 nodeid);
+void sim_core_report_fence_success(struct sim_inc *inc, u32 nodeid);
 
 /* group.c */
 struct cman_writer;
@@ -338,7 +338,7 @@ struct cman_reader;
 u64 sim_departed_in_groups(const struct sim_core *core, const struct cman_view *view);
 void sim_groups_install_view(struct sim_inc *inc, const struct cman_view *view);
 void sim_groups_deliver(struct sim_inc *inc, u32 from, const u8 *data);
-void sim_groups_drive(struct sim *sim, struct sim_inc *inc);
+void sim_listeners_advance(struct sim *sim, struct sim_inc *inc);
 void sim_groups_pack(const struct sim_core *core, struct cman_writer *w);
 void sim_groups_unpack(struct sim_inc *inc, struct cman_reader *r);
 void sim_groups_check_write(struct sim *sim, const struct sim_inc *inc, u64 seq);
@@ -354,7 +354,7 @@ void sim_write_complete(struct sim *sim, const struct sim_event *event);
 __attribute__((format(printf, 3, 4)))
 void sim_trace(struct sim *sim, const struct sim_inc *inc, const char *fmt, ...);
 void sim_check_view(struct sim *sim, struct sim_inc *inc, const struct cman_view *view);
-void sim_check_msg(struct sim *sim, struct sim_inc *inc, u64 digest);
+void sim_check_msg_order(struct sim *sim, struct sim_inc *inc, u64 digest);
 void sim_check_fs_start(struct sim *sim, struct sim_inc *inc);
 void sim_check_quorate(struct sim *sim, const struct sim_inc *inc);
 void sim_check_write(struct sim *sim, struct sim_inc *inc, u64 generation, u64 begun);
@@ -367,7 +367,7 @@ void sim_check_action(struct sim *sim, struct sim_inc *inc, const struct cman_ac
 /* chaos.c */
 void sim_setup(struct sim *sim);
 void sim_inject_next_fault(struct sim *sim);
-void sim_heal(struct sim *sim);
+void sim_stop_faults(struct sim *sim);
 void sim_cut_links(struct sim *sim, u64 from, u64 to);
 void sim_restore_links(struct sim *sim);
 bool sim_poll_convergence(struct sim *sim);
@@ -385,19 +385,19 @@ void sim_script_try_next_step(struct sim *sim);
 
 /* cold_start.c */
 bool sim_is_cold_start_seed(const struct sim *sim);
-void sim_cold_setup(struct sim *sim);
+void sim_cold_start_setup(struct sim *sim);
 
 /* lone_node.c */
-bool sim_has_lone_node(const struct sim *sim);
-void sim_lone_setup(struct sim *sim);
-void sim_lone_restart(struct sim *sim);
-void sim_lone_adjust_config(const struct sim *sim, u32 node, struct cman_config *config);
+bool sim_is_lone_node_seed(const struct sim *sim);
+void sim_lone_node_setup(struct sim *sim);
+void sim_lone_node_rejoin(struct sim *sim);
+void sim_lone_node_set_nodelist(const struct sim *sim, u32 node, struct cman_config *config);
 void sim_reply_to_unknown_node(struct sim *sim, struct sim_inc *inc, const struct sim_event *event);
-bool sim_lone_may_form(const struct sim *sim, const struct sim_inc *inc);
+bool sim_may_form_cluster(const struct sim *sim, const struct sim_inc *inc);
 
 /* switch_restart.c */
 bool sim_is_switch_restart_seed(const struct sim *sim);
-void sim_switch_setup(struct sim *sim);
+void sim_switch_restart_setup(struct sim *sim);
 void sim_switch_set_ports(struct sim *sim, u64 ports);
 
 /* reconfig.c */
@@ -405,7 +405,7 @@ void sim_reconfig_setup(struct sim *sim);
 bool sim_nodelist_load(const struct sim *sim, u32 node, struct cman_config *config);
 void sim_send_removal_notices(struct sim *sim, struct sim_inc *inc);
 bool sim_recv_removal_notice(struct sim *sim, struct sim_inc *inc, const struct sim_event *packet);
-void sim_reconfig_run_admin(struct sim *sim);
+void sim_reconfig_admin_step(struct sim *sim);
 void sim_nodelist_store(struct sim *sim, struct sim_inc *inc);
 void sim_nodelist_report_stored(struct sim *sim, struct sim_inc *inc);
 u64 sim_eligible_machines(const struct sim *sim);
@@ -415,7 +415,7 @@ u64 sim_to_machines(const struct sim *sim, const struct cman_nodelist *nodelist,
 bool sim_is_majority(const struct sim *sim, const struct cman_nodelist *nodelist, u64 machines);
 void sim_check_nodelist(struct sim *sim, const struct sim_inc *inc,
 			const struct cman_nodelist *nodelist);
-void sim_update_majority_stored(struct sim *sim);
-void sim_check_members(const struct sim_inc *inc, const struct cman_view *view);
+void sim_update_majority_version(struct sim *sim);
+void sim_check_view_vs_nodelist(const struct sim_inc *inc, const struct cman_view *view);
 
 #endif /* _SIM_H */

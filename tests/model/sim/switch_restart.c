@@ -10,10 +10,10 @@
 #define FORMED_MS 8000
 #define LATE_MS 8000
 #define MIN_GRACE_MS 3000
-#define NOTICED_MS 3000	/* by then all nodes have lost quorum, so grace periods apply */
+#define NOTICED_MS 3000	/* time for all nodes to lose quorum after the restart */
 
 /*
- * Selects the scenario by seed number, so that the random numbers of other seeds do not change. The
+ * Uses the seed number, not a random draw, to keep the random sequence of other seeds intact. The
  * scenario does not run with --daemon, because checkpoints omit the grace periods.
  */
 bool sim_is_switch_restart_seed(const struct sim *sim)
@@ -22,7 +22,7 @@ bool sim_is_switch_restart_seed(const struct sim *sim)
 	       sim->seed % EVERY == EVERY - 4;
 }
 
-void sim_switch_setup(struct sim *sim)
+void sim_switch_restart_setup(struct sim *sim)
 {
 	struct cman_config *config = &sim->config;
 	u32 i;
@@ -52,7 +52,7 @@ static void enable_ports(struct sim *sim, u64 ports)
 }
 
 /* Returns the current grace period, minus one second to allow for lost or late heartbeats. */
-static u64 longest_gap_ms(const struct sim *sim)
+static u64 max_port_delay_ms(const struct sim *sim)
 {
 	u64 grace_ms = 2 * (sim->now - FORMED_MS - NOTICED_MS);
 
@@ -72,7 +72,7 @@ void sim_switch_set_ports(struct sim *sim, u64 ports)
 	do
 		next = BIT_ULL(sim_below(sim, sim->n));
 	while (next & ports);
-	delay_ms = ports ? sim_below(sim, longest_gap_ms(sim)) :
+	delay_ms = ports ? sim_below(sim, max_port_delay_ms(sim)) :
 			   NOTICED_MS + sim_below(sim, LATE_MS - 1000);
 	sim_post(sim, SIM_PORTS, sim->now + delay_ms)->a = ports | next;
 }

@@ -10,8 +10,8 @@ OPTIONS = {'plain': [], 'daemon': ['--daemon'], 'reconfig': ['--reconfig'],
            'even-splits-reconfig': ['--even-splits', '--reconfig', '--links'],
            'timeouts': ['--even-splits', '--reconfig', '--links', '--timeouts']}
 
-# First seed and count. Each range reaches all required coverage, and together
-# they detect the planted bugs of tests/mutants that name them.
+# First seed and count. Each range reaches all required coverage. Patches in
+# tests/mutants rely on these ranges to detect their planted bugs.
 FIXED_SEEDS = {'plain': (1, 250), 'daemon': (868, 100), 'reconfig': (421, 80),
                'daemon-reconfig': (1, 30), 'even-splits': (1, 250),
                'even-splits-reconfig': (421, 80), 'timeouts': (421, 80)}
@@ -55,7 +55,7 @@ def test_regression_seeds(sim):
 
 
 @pytest.mark.quick
-def test_missing_coverage_fails(sim):
+def test_run_fails_without_required_coverage(sim):
     with pytest.raises(pytest.fail.Exception, match='REQUIRED, but never happened'):
         sim.run_seeds(1, 1, '--reconfig', coverage=True)
 
@@ -70,7 +70,7 @@ def test_seed_is_reproducible(sim, fresh_seed):
     pytest.param('quick', marks=pytest.mark.quick), 'check',
     pytest.param('slow', marks=pytest.mark.slow),
     pytest.param('release', marks=pytest.mark.release)])
-def test_fresh_seeds(sim, workload, variant, fresh_seed):
+def test_fresh_seeds_pass(sim, workload, variant, fresh_seed):
     offset, seconds = {'quick': (0, 1), 'check': (1, 5), 'slow': (6, 10),
                        'release': (16, 300)}[variant]
     rate = SEEDS_PER_SECOND[workload]
@@ -79,6 +79,6 @@ def test_fresh_seeds(sim, workload, variant, fresh_seed):
 
 @pytest.mark.parametrize('workload', OPTIONS)
 @pytest.mark.parametrize('variant', [1, pytest.param(100, marks=pytest.mark.release)])
-def test_with_sanitizers(model, workload, variant, seed):
+def test_seeds_pass_with_sanitizers(model, workload, variant, seed):
     sim = model('tests/model/sim', 'sim-sanitized/sim', 'SANITIZE=1')
     sim.run_seeds(seed, variant * SEEDS_PER_SECOND[workload] // 2, *OPTIONS[workload])

@@ -22,7 +22,8 @@ static struct corosync_conf make_three_node_conf(void)
 static struct cman_config config;
 static char reason[CONFIG_ERROR_MAX];
 
-static void assert_refused(const struct corosync_conf *conf, const char *options, const char *text)
+static void assert_config_is_refused(const struct corosync_conf *conf, const char *options,
+				     const char *text)
 {
 	assert_false(config_build(&config, conf, options, GRACE_MS, reason));
 	if (!strstr(reason, text))
@@ -60,7 +61,7 @@ static void valid_configuration_is_accepted(void **state)
 	assert_true(config.reboot_fences);
 }
 
-static void digest_covers_nodes_and_grace(void **state)
+static void digest_changes_with_nodelist_or_grace_period(void **state)
 {
 	struct corosync_conf conf = make_three_node_conf(), other = make_three_node_conf();
 	u64 digest;
@@ -85,65 +86,65 @@ static void invalid_configuration_is_refused(void **state)
 	struct corosync_conf conf = make_three_node_conf(), none = { .nodeid = 7 };
 	u32 i;
 
-	assert_refused(&none, "", "no nodelist");
+	assert_config_is_refused(&none, "", "no nodelist");
 	none.reload_failed = true;
-	assert_refused(&none, "", "last reload failed");
-	assert_refused(&conf, "nodeid=8", "nodeid=8 differs from corosync's node ID 7");
-	assert_refused(&conf, "two_node=1", "invalid option \"two_node=1\"");
-	assert_refused(&conf, "fence_delay=60001", "invalid option");
-	assert_refused(&conf, "fence_delay=", "invalid option");
-	assert_refused(&conf, "fence_delay=1x", "invalid option");
-	assert_refused(&conf, "reboot_fences=2", "invalid option");
+	assert_config_is_refused(&none, "", "last reload failed");
+	assert_config_is_refused(&conf, "nodeid=8", "nodeid=8 differs from corosync's node ID 7");
+	assert_config_is_refused(&conf, "two_node=1", "invalid option \"two_node=1\"");
+	assert_config_is_refused(&conf, "fence_delay=60001", "invalid option");
+	assert_config_is_refused(&conf, "fence_delay=", "invalid option");
+	assert_config_is_refused(&conf, "fence_delay=1x", "invalid option");
+	assert_config_is_refused(&conf, "reboot_fences=2", "invalid option");
 	conf.expected_votes = 4;
 	assert_true(config_build(&config, &conf, "", GRACE_MS, reason));
 	conf.expected_votes = 3;
-	assert_refused(&conf, "", "expected_votes is 3, but the nodelist has 4 votes");
+	assert_config_is_refused(&conf, "", "expected_votes is 3, but the nodelist has 4 votes");
 	conf.expected_votes = 0;
 	conf.unsupported_option = "last_man_standing";
-	assert_refused(&conf, "", "last_man_standing can lower the quorum");
+	assert_config_is_refused(&conf, "", "last_man_standing can lower the quorum");
 	conf.unsupported_option = NULL;
 	conf.two_node = true;
-	assert_refused(&conf, "", "two_node");
+	assert_config_is_refused(&conf, "", "two_node");
 	conf.two_node = false;
 	conf.nodeid = 8;
-	assert_refused(&conf, "", "nodeid: not in the nodelist");
+	assert_config_is_refused(&conf, "", "nodeid: not in the nodelist");
 	conf.nodeid = 7;
 	conf_add_node(&conf, 7, 1);
-	assert_refused(&conf, "", "duplicate or unsorted node IDs");
+	assert_config_is_refused(&conf, "", "duplicate or unsorted node IDs");
 	conf = make_three_node_conf();
 	conf_add_node(&conf, 0, 1);
-	assert_refused(&conf, "", "has no nodeid");
+	assert_config_is_refused(&conf, "", "has no nodeid");
 	conf = make_three_node_conf();
 	for (i = 0; i < CMAN_NODES_MAX; i++)
 		conf_add_node(&conf, 100 + i, 1);
-	assert_refused(&conf, "", "more than 64 nodes");
+	assert_config_is_refused(&conf, "", "more than 64 nodes");
 }
 
-static void ring_change_yields_lost_nodes(void **state)
+static void cpg_membership_change_identifies_lost_nodes(void **state)
 {
 	struct corosync_conf conf = make_three_node_conf();
 	const u32 all[] = { 3, 7, 9 }, two[] = { 7, 9, 77 };
 	struct ring_departure departure = { .nodeid = 3, .reason = RING_NODE_DOWN };
 
 	assert_true(config_build(&config, &conf, "", GRACE_MS, reason));
-	assert_int_equal(ring_absent_nodes(&config, all, 3), 0);
-	assert_int_equal(ring_absent_nodes(&config, two, 3), 1);
-	assert_int_equal(ring_absent_nodes(&config, NULL, 0), 5);
-	assert_int_equal(ring_lost_nodes(&config, two, 3, &departure, 1), 1);
+	assert_int_equal(nodes_outside_ring(&config, all, 3), 0);
+	assert_int_equal(nodes_outside_ring(&config, two, 3), 1);
+	assert_int_equal(nodes_outside_ring(&config, NULL, 0), 5);
+	assert_int_equal(nodes_lost_from_cpg(&config, two, 3, &departure, 1), 1);
 	/* Only the daemon has died: the incarnation may continue with a new daemon. */
 	departure.reason = RING_PROC_DOWN;
-	assert_int_equal(ring_lost_nodes(&config, two, 3, &departure, 1), 0);
+	assert_int_equal(nodes_lost_from_cpg(&config, two, 3, &departure, 1), 0);
 	departure.reason = RING_LEFT;
-	assert_int_equal(ring_lost_nodes(&config, two, 3, &departure, 1), 1);
-	/* Another daemon of that node is still in the group. */
-	assert_int_equal(ring_lost_nodes(&config, all, 3, &departure, 1), 0);
+	assert_int_equal(nodes_lost_from_cpg(&config, two, 3, &departure, 1), 1);
+	/* The node is not lost while another of its daemons is still in the CPG group. */
+	assert_int_equal(nodes_lost_from_cpg(&config, all, 3, &departure, 1), 0);
 	departure.nodeid = 7;
-	assert_int_equal(ring_lost_nodes(&config, NULL, 0, &departure, 1), 0);
+	assert_int_equal(nodes_lost_from_cpg(&config, NULL, 0, &departure, 1), 0);
 	departure.nodeid = 77;
-	assert_int_equal(ring_lost_nodes(&config, NULL, 0, &departure, 1), 0);
+	assert_int_equal(nodes_lost_from_cpg(&config, NULL, 0, &departure, 1), 0);
 }
 
-static void frame_is_validated(void **state)
+static void invalid_or_misaddressed_frame_is_rejected(void **state)
 {
 	struct frame in = { .dst = 5, .digest = 77, .incarnation = 99 }, out;
 	u8 buf[FRAME_HEADER_LEN + 1];
@@ -157,8 +158,8 @@ static void frame_is_validated(void **state)
 	assert_true(frame_is_for_node(&out, 0, true));
 	assert_false(frame_is_for_node(&out, 1, true));
 	/*
-	 * If the sender has a different nodelist, its destination set cannot be interpreted, so the
-	 * frame is ignored. A HELLO is the exception, because it is addressed to all nodes.
+	 * A frame from a node with a different nodelist is ignored, because its destination bitmap
+	 * refers to that nodelist. A HELLO is still accepted: it is addressed to all nodes.
 	 */
 	assert_false(frame_is_for_node(&out, 0, false));
 	buf[FRAME_HEADER_LEN] = CMAN_MSG_HELLO;
@@ -180,28 +181,28 @@ static void frame_is_validated(void **state)
  * Sends one message per heartbeat; corosync loops each message back @delay heartbeats later.
  * Returns the heartbeat at which a stall is detected, or @nr if none is.
  */
-static u32 run_until_stall(struct loopback *loopback, u32 nr, u32 delay)
+static u32 run_heartbeats_until_stall(struct loopback *loopback, u32 nr, u32 delay)
 {
 	u32 n;
 
 	for (n = 0; n < nr; n++) {
 		loopback->sent++;
 		if (n >= delay)
-			assert_false(loopback_count_received(loopback));
+			assert_false(loopback_record_receipt(loopback));
 		if (loopback_tick(loopback))
 			return n;
 	}
 	return nr;
 }
 
-static void loopback_detects_stall(void **state)
+static void missing_loopback_messages_are_detected_as_stall(void **state)
 {
 	struct loopback loopback;
 	u32 n;
 
 	loopback_init(&loopback, 10);
 	assert_false(loopback_is_past_barrier(&loopback));
-	assert_int_equal(run_until_stall(&loopback, 100, 5), 100);
+	assert_int_equal(run_heartbeats_until_stall(&loopback, 100, 5), 100);
 	assert_true(loopback_is_past_barrier(&loopback));
 	/* corosync stalls. Messages from before the stall are ignored when they finally arrive. */
 	for (n = 1; n < 10; n++)
@@ -210,21 +211,21 @@ static void loopback_detects_stall(void **state)
 	assert_false(loopback_tick(&loopback));
 	loopback.sent += 3;
 	for (n = 0; n < 5; n++) {
-		assert_false(loopback_count_received(&loopback));
+		assert_false(loopback_record_receipt(&loopback));
 		assert_false(loopback_is_past_barrier(&loopback));
 	}
 	assert_true(loopback_is_stalled(&loopback));
-	assert_true(loopback_count_received(&loopback));
+	assert_true(loopback_record_receipt(&loopback));
 	assert_true(loopback_is_past_barrier(&loopback));
 	assert_false(loopback_is_stalled(&loopback));
-	assert_false(loopback_count_received(&loopback));
-	/* A stall is also detected if corosync accepts no messages, since none is looped back. */
+	assert_false(loopback_record_receipt(&loopback));
+	/* A stall is also detected if corosync refuses every message that the daemon sends. */
 	loopback_init(&loopback, 10);
 	for (n = 1; n <= 10; n++)
 		assert_int_equal(loopback_tick(&loopback), n == 10);
 }
 
-static void barrier_skips_all_earlier_messages(void **state)
+static void barrier_is_passed_after_all_earlier_messages_loop_back(void **state)
 {
 	struct loopback loopback;
 	u32 n;
@@ -234,10 +235,10 @@ static void barrier_skips_all_earlier_messages(void **state)
 	loopback_set_barrier(&loopback);
 	loopback.sent++;
 	for (n = 0; n < 300; n++) {
-		loopback_count_received(&loopback);
+		loopback_record_receipt(&loopback);
 		assert_false(loopback_is_past_barrier(&loopback));
 	}
-	loopback_count_received(&loopback);
+	loopback_record_receipt(&loopback);
 	assert_true(loopback_is_past_barrier(&loopback));
 }
 
@@ -245,12 +246,12 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(valid_configuration_is_accepted),
-		cmocka_unit_test(digest_covers_nodes_and_grace),
+		cmocka_unit_test(digest_changes_with_nodelist_or_grace_period),
 		cmocka_unit_test(invalid_configuration_is_refused),
-		cmocka_unit_test(ring_change_yields_lost_nodes),
-		cmocka_unit_test(frame_is_validated),
-		cmocka_unit_test(loopback_detects_stall),
-		cmocka_unit_test(barrier_skips_all_earlier_messages),
+		cmocka_unit_test(cpg_membership_change_identifies_lost_nodes),
+		cmocka_unit_test(invalid_or_misaddressed_frame_is_rejected),
+		cmocka_unit_test(missing_loopback_messages_are_detected_as_stall),
+		cmocka_unit_test(barrier_is_passed_after_all_earlier_messages_loop_back),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

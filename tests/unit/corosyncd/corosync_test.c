@@ -48,7 +48,7 @@ cs_error_t cmap_iter_next(cmap_handle_t handle, cmap_iter_handle_t iter, char *k
 	       CS_OK : CS_ERR_NO_SECTIONS;
 }
 
-static bool option_is_accepted(struct corosync_conf *conf, const char *key)
+static bool corosync_option_is_accepted(struct corosync_conf *conf, const char *key)
 {
 	char reason[CONFIG_ERROR_MAX];
 
@@ -67,11 +67,11 @@ static void options_that_lower_quorum_are_refused(void **state)
 	struct corosync_conf conf;
 
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
-		assert_false(option_is_accepted(&conf, keys[i]));
-	assert_true(option_is_accepted(&conf, "nodelist.node.0.quorum_votes"));
+		assert_false(corosync_option_is_accepted(&conf, keys[i]));
+	assert_true(corosync_option_is_accepted(&conf, "nodelist.node.0.quorum_votes"));
 	assert_int_equal(conf.nodes.node[0].votes, 2);
-	assert_true(option_is_accepted(&conf, "quorum.two_node") && conf.wait_for_all);
-	assert_true(option_is_accepted(&conf, "quorum.wait_for_all") && conf.wait_for_all);
+	assert_true(corosync_option_is_accepted(&conf, "quorum.two_node") && conf.wait_for_all);
+	assert_true(corosync_option_is_accepted(&conf, "quorum.wait_for_all") && conf.wait_for_all);
 	assert_false(conf.two_node);
 }
 
@@ -79,10 +79,10 @@ static void options_that_lower_quorum_are_refused(void **state)
  * Delivers a message, and returns true if it reaches the state machine. Each step of the state
  * machine draws a random number, so a change of world.random shows that it has run.
  */
-static bool try_deliver(u32 sender, cman_set dst, u32 grace)
+static bool message_reaches_state_machine(u32 sender, cman_set dst, u32 grace)
 {
 	const struct frame frame = {
-		.dst = dst, .digest = cman_initial_digest(&connection.node->sm) + grace,
+		.dst = dst, .digest = cman_initial_nodelist_digest(&connection.node->sm) + grace,
 		.incarnation = 1,
 	};
 	u8 data[FRAME_HEADER_LEN + 1] = { [FRAME_HEADER_LEN] = CMAN_MSG_ACCEPTED };
@@ -96,37 +96,37 @@ static bool try_deliver(u32 sender, cman_set dst, u32 grace)
 static void loop_back_own_message(void)
 {
 	connection.loopback.sent++;
-	assert_false(try_deliver(1, 0x7, WORLD_GRACE_MS));
+	assert_false(message_reaches_state_machine(1, 0x7, WORLD_GRACE_MS));
 }
 
 static void messages_for_other_nodes_are_dropped(void **state)
 {
-	assert_true(try_deliver(2, 0x1, WORLD_GRACE_MS));
-	assert_false(try_deliver(2, 0x6, WORLD_GRACE_MS));
+	assert_true(message_reaches_state_machine(2, 0x1, WORLD_GRACE_MS));
+	assert_false(message_reaches_state_machine(2, 0x6, WORLD_GRACE_MS));
 	/* The sender has a different nodelist or grace period. */
-	assert_false(try_deliver(2, 0x1, WORLD_GRACE_MS + 1));
+	assert_false(message_reaches_state_machine(2, 0x1, WORLD_GRACE_MS + 1));
 }
 
 /*
- * After a CLAIM, drop the messages that corosync queued earlier: they could make a dead node look
- * alive.
+ * After the daemon has claimed the bridge, it must drop the messages that corosync queued earlier.
+ * An old message could make a dead node look alive.
  */
-static void messages_from_before_a_claim_are_dropped(void **state)
+static void messages_queued_before_bridge_claim_are_dropped(void **state)
 {
 	corosync_on_bridge_claimed(&connection);
-	assert_false(try_deliver(2, 0x1, WORLD_GRACE_MS));
+	assert_false(message_reaches_state_machine(2, 0x1, WORLD_GRACE_MS));
 	loop_back_own_message();
-	assert_true(try_deliver(2, 0x1, WORLD_GRACE_MS));
+	assert_true(message_reaches_state_machine(2, 0x1, WORLD_GRACE_MS));
 }
 
-static void quorum_needs_a_working_corosync(void **state)
+static void corosync_stall_or_disconnect_clears_quorum(void **state)
 {
 	on_quorum(0, false, 0, 0, NULL);
-	assert_false(kernel(0)->quorate);
+	assert_false(sim_kernel(0)->quorate);
 	on_quorum(0, true, 0, 0, NULL);
 	for (u32 i = 0; i < STALL_BEATS; i++)
 		detect_corosync_stall(&connection);
-	assert_false(kernel(0)->quorate || connection.node->corosync_quorate);
+	assert_false(sim_kernel(0)->quorate || connection.node->corosync_quorate);
 	on_quorum(0, true, 0, 0, NULL);
 	assert_false(connection.node->corosync_quorate);
 	loop_back_own_message();
@@ -139,7 +139,7 @@ static void discard_log(const char *text) { }
 
 static int setup(void **state)
 {
-	world_form(3, false);
+	world_form_cluster(3, false);
 	corosync_init(&connection, world.nodes[0], "alpha", discard_log);
 	connection.nodeid = 1;
 	connection.joined = true;
@@ -153,8 +153,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(options_that_lower_quorum_are_refused),
 		cmocka_unit_test_setup(messages_for_other_nodes_are_dropped, setup),
-		cmocka_unit_test_setup(messages_from_before_a_claim_are_dropped, setup),
-		cmocka_unit_test_setup(quorum_needs_a_working_corosync, setup),
+		cmocka_unit_test_setup(messages_queued_before_bridge_claim_are_dropped, setup),
+		cmocka_unit_test_setup(corosync_stall_or_disconnect_clears_quorum, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,14 +16,14 @@ static struct packet {
 
 static u32 nr_wire;
 
-static u32 index_of(const struct vcs_bridge *kernel)
+static u32 kernel_node_index(const struct vcs_bridge *kernel)
 {
 	return (u32)(kernel - world.kernels);
 }
 
-/* The kernel */
+/* The simulated vcs_userbridge module */
 
-static int set_error(struct vcs_bridge *kernel, int err, const char *cmd)
+static int set_bridge_error(struct vcs_bridge *kernel, int err, const char *cmd)
 {
 	kernel->error.err = -err;
 	snprintf(kernel->error.attr, sizeof(kernel->error.attr), "%s",
@@ -36,28 +36,28 @@ static int set_error(struct vcs_bridge *kernel, int err, const char *cmd)
  * Performs the checks that apply to every command from the daemon that owns the cluster, and
  * injects the faults that the test has requested. Returns 0 or a negative errno.
  */
-static int check_command(struct vcs_bridge *kernel, const char *cmd, bool while_suspended)
+static int check_bridge_command(struct vcs_bridge *kernel, const char *cmd, bool while_suspended)
 {
 	kernel->last_cmd = cmd;
 	if (kernel->no_cluster)
-		return set_error(kernel, -ENOENT, cmd);
+		return set_bridge_error(kernel, -ENOENT, cmd);
 	if (kernel->die_at && !strcmp(kernel->die_at, cmd)) {
 		if (kernel->die_after)
 			kernel->die_after--;
 		else
-			world_kill(index_of(kernel));
+			world_kill_daemon(kernel_node_index(kernel));
 	}
 	if (kernel->fail_at && !strcmp(kernel->fail_at, cmd)) {
 		kernel->fail_at = NULL;
-		return set_error(kernel, kernel->fail_with ?: -ENOMEM, cmd);
+		return set_bridge_error(kernel, kernel->fail_with ?: -ENOMEM, cmd);
 	}
 	if (!kernel->owned)
-		return set_error(kernel, -EPERM, cmd);
+		return set_bridge_error(kernel, -EPERM, cmd);
 	if (kernel->suspended && !while_suspended)
-		return set_error(kernel, -EAGAIN, cmd);
+		return set_bridge_error(kernel, -EAGAIN, cmd);
 	if (kernel->leaving && !while_suspended)
-		return set_error(kernel, -ESHUTDOWN, cmd);
-	return set_error(kernel, 0, "");
+		return set_bridge_error(kernel, -ESHUTDOWN, cmd);
+	return set_bridge_error(kernel, 0, "");
 }
 
 const struct vcs_error *vcs_bridge_error(const struct vcs_bridge *bridge)
@@ -65,9 +65,9 @@ const struct vcs_error *vcs_bridge_error(const struct vcs_bridge *bridge)
 	return &bridge->error;
 }
 
-static void resend_requests(struct vcs_bridge *kernel)
+static void resend_pending_requests(struct vcs_bridge *kernel)
 {
-	struct node *node = world.nodes[index_of(kernel)];
+	struct node *node = world.nodes[kernel_node_index(kernel)];
 	u8 data[2] = { 0 };
 	u32 i;
 
@@ -91,9 +91,9 @@ int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
 {
 	assert_int_equal(deadline_ms, BRIDGE_DEADLINE_MS);
 	if (bridge->no_cluster)
-		return set_error(bridge, -ENOENT, "CLAIM");
-	/* There is only one daemon, so a new CLAIM replaces its own and suspends the cluster. */
-	world_kill(index_of(bridge));
+		return set_bridge_error(bridge, -ENOENT, "CLAIM");
+	/* A CLAIM ends the daemon's previous ownership, which suspends the cluster. */
+	world_kill_daemon(kernel_node_index(bridge));
 	bridge->owned = true;
 	bridge->must_resend = true;
 	memset(snapshot, 0, sizeof(*snapshot));
@@ -108,26 +108,26 @@ int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
 	snapshot->position = bridge->position;
 	snapshot->state = bridge->stored_len ? bridge->stored : NULL;
 	snapshot->state_len = bridge->stored_len;
-	return set_error(bridge, 0, "");
+	return set_bridge_error(bridge, 0, "");
 }
 
 int vcs_bridge_dispatch(struct vcs_bridge *bridge)
 {
-	int err = check_command(bridge, "dispatch", true);
+	int err = check_bridge_command(bridge, "dispatch", true);
 
 	if (!err && bridge->must_resend)
-		resend_requests(bridge);
+		resend_pending_requests(bridge);
 	return err;
 }
 
 int vcs_bridge_ping(struct vcs_bridge *bridge)
 {
-	return check_command(bridge, "PING", true);
+	return check_bridge_command(bridge, "PING", true);
 }
 
-static void set_quorate(struct vcs_bridge *bridge, bool quorate)
+static void verify_and_set_quorate(struct vcs_bridge *bridge, bool quorate)
 {
-	const struct node *node = world.nodes[index_of(bridge)];
+	const struct node *node = world.nodes[kernel_node_index(bridge)];
 
 	/*
 	 * Only the newest view may be quorate, and only if both corosync and the state machine
@@ -144,7 +144,7 @@ static void set_quorate(struct vcs_bridge *bridge, bool quorate)
 int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *uuid,
 		      uint64_t generation, bool quorate, const char *reason)
 {
-	int err = check_command(bridge, "RESUME", true);
+	int err = check_bridge_command(bridge, "RESUME", true);
 
 	if (err)
 		return err;
@@ -153,13 +153,13 @@ int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *uuid,
 	assert_int_equal(generation, bridge->view.generation);
 	bridge->suspended = false;
 	bridge->nr_resumes++;
-	set_quorate(bridge, quorate);
+	verify_and_set_quorate(bridge, quorate);
 	return 0;
 }
 
 int vcs_bridge_publish_view(struct vcs_bridge *bridge, const struct vcs_bridge_view *view)
 {
-	int err = check_command(bridge, "VIEW", false);
+	int err = check_bridge_command(bridge, "VIEW", false);
 	u32 i;
 
 	if (err)
@@ -189,20 +189,20 @@ int vcs_bridge_publish_view(struct vcs_bridge *bridge, const struct vcs_bridge_v
 int vcs_bridge_set_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
 			   uint64_t generation, bool quorate, const char *reason)
 {
-	int err = check_command(bridge, "QUORATE", false);
+	int err = check_bridge_command(bridge, "QUORATE", false);
 
 	if (err)
 		return err;
 	assert_memory_equal(uuid, bridge->view.uuid, VCS_UUID_LEN);
 	assert_int_equal(generation, bridge->view.generation);
-	set_quorate(bridge, quorate);
+	verify_and_set_quorate(bridge, quorate);
 	scnprintf(bridge->quorum_reason, sizeof(bridge->quorum_reason), "%s", reason);
 	return 0;
 }
 
-static int deliver_msg(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msg)
+static int deliver_msg_to_kernel(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msg)
 {
-	int err = check_command(bridge, "DELIVER", false);
+	int err = check_bridge_command(bridge, "DELIVER", false);
 
 	if (err)
 		return err;
@@ -224,8 +224,8 @@ static int deliver_msg(struct vcs_bridge *bridge, const struct vcs_bridge_msg *m
 }
 
 /*
- * The kernel processes the whole batch, but after it has refused one message, the following
- * messages are out of sequence. Returns the first error.
+ * Like the real kernel, continues after a message fails. The remaining messages then have the wrong
+ * position and are not delivered. Returns the first error.
  */
 int vcs_bridge_deliver_all(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msgs, size_t nr)
 {
@@ -235,7 +235,7 @@ int vcs_bridge_deliver_all(struct vcs_bridge *bridge, const struct vcs_bridge_ms
 	for (; nr; nr--, msgs++) {
 		if (first && msgs->position != bridge->position + 1)
 			continue;
-		err = deliver_msg(bridge, msgs);
+		err = deliver_msg_to_kernel(bridge, msgs);
 		first = first ? first : err;
 	}
 	return first;
@@ -243,7 +243,7 @@ int vcs_bridge_deliver_all(struct vcs_bridge *bridge, const struct vcs_bridge_ms
 
 int vcs_bridge_result(struct vcs_bridge *bridge, uint64_t seq)
 {
-	int err = check_command(bridge, "RESULT", true);
+	int err = check_bridge_command(bridge, "RESULT", true);
 
 	if (!err)
 		bridge->results[bridge->nr_results++ % 8] = seq;
@@ -254,7 +254,7 @@ int vcs_bridge_fence(struct vcs_bridge *bridge, uint32_t nodeid,
 		     uint64_t incarnation, uint64_t fence_cookie,
 		     uint32_t delay_ms)
 {
-	int err = check_command(bridge, "FENCE", false);
+	int err = check_bridge_command(bridge, "FENCE", false);
 
 	assert_int_equal(incarnation, bridge->members[nodeid - 1].incarnation);
 	if (err)
@@ -267,16 +267,16 @@ int vcs_bridge_fence(struct vcs_bridge *bridge, uint32_t nodeid,
 
 int vcs_bridge_may_join(struct vcs_bridge *bridge, uint32_t nodeid, bool prev_fenced)
 {
-	int err = check_command(bridge, "MAY_JOIN", false);
+	int err = check_bridge_command(bridge, "MAY_JOIN", false);
 
 	bridge->join_nodeid = nodeid;
 	bridge->join_prev_fenced = prev_fenced;
-	return err ? err : bridge->block_join ? set_error(bridge, -EBUSY, "MAY_JOIN") : 0;
+	return err ? err : bridge->block_join ? set_bridge_error(bridge, -EBUSY, "MAY_JOIN") : 0;
 }
 
 int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err, const char *reason)
 {
-	int ret = check_command(bridge, "JOIN_FAILED", true);
+	int ret = check_bridge_command(bridge, "JOIN_FAILED", true);
 
 	if (ret)
 		return ret;
@@ -288,7 +288,7 @@ int vcs_bridge_join_failed(struct vcs_bridge *bridge, int err, const char *reaso
 
 int vcs_bridge_evicted(struct vcs_bridge *bridge, enum vcs_leave_reason reason, const char *text)
 {
-	int err = check_command(bridge, "EVICTED", true);
+	int err = check_bridge_command(bridge, "EVICTED", true);
 
 	if (!err)
 		bridge->evicted = reason + 1;
@@ -297,12 +297,12 @@ int vcs_bridge_evicted(struct vcs_bridge *bridge, enum vcs_leave_reason reason, 
 
 int vcs_bridge_suspect(struct vcs_bridge *bridge, uint32_t nodeid, bool suspect, const char *reason)
 {
-	return check_command(bridge, "SUSPECT", false);
+	return check_bridge_command(bridge, "SUSPECT", false);
 }
 
 int vcs_bridge_store(struct vcs_bridge *bridge, const void *state, size_t len)
 {
-	int err = check_command(bridge, "STORE", true);
+	int err = check_bridge_command(bridge, "STORE", true);
 
 	if (err)
 		return err;
@@ -312,9 +312,10 @@ int vcs_bridge_store(struct vcs_bridge *bridge, const void *state, size_t len)
 	return 0;
 }
 
-/* The environment of the daemon */
+/* The callbacks of struct node_env, which replace corosync, the clock and the disk */
 
-static void env_send(void *arg, const struct node *node, u64 dst, const u8 *data, size_t len)
+static void fake_send_packet(void *arg, const struct node *node, u64 dst, const u8 *data,
+			     size_t len)
 {
 	struct vcs_bridge *kernel = arg;
 	struct frame frame = {
@@ -327,46 +328,46 @@ static void env_send(void *arg, const struct node *node, u64 dst, const u8 *data
 	assert_true(nr_wire <= WORLD_WIRE);
 	assert_true(kernel->owned);
 	world.nr_sent++;
-	packet->from = index_of(kernel);
+	packet->from = kernel_node_index(kernel);
 	packet->len = FRAME_HEADER_LEN + len;
 	frame_encode_header(&frame, packet->data);
 	memcpy(packet->data + FRAME_HEADER_LEN, data, len);
 }
 
-static u64 env_now(void *arg)
+static u64 fake_now_ms(void *arg)
 {
 	return world.now;
 }
 
-static u64 env_random(void *arg)
+static u64 fake_random(void *arg)
 {
 	return ++world.random * 0x9e3779b97f4a7c15ULL;
 }
 
-static struct world_host *host_of(const struct vcs_bridge *kernel)
+static struct world_host *host_of_kernel(const struct vcs_bridge *kernel)
 {
-	return &world.hosts[index_of(kernel)];
+	return &world.hosts[kernel_node_index(kernel)];
 }
 
-static int env_load(void *arg, u8 *data, size_t max)
+static int fake_load_nodelist_file(void *arg, u8 *data, size_t max)
 {
-	const struct world_host *host = host_of(arg);
+	const struct world_host *host = host_of_kernel(arg);
 
 	memcpy(data, host->file, max);
 	return host->len ? (int)host->len : host->disk_err ?: -ENOENT;
 }
 
-static void env_save(void *arg, const u8 *data, size_t len)
+static void fake_start_nodelist_save(void *arg, const u8 *data, size_t len)
 {
-	struct world_host *host = host_of(arg);
+	struct world_host *host = host_of_kernel(arg);
 
 	memcpy(host->next, data, len);
 	host->next_len = len;
 }
 
-static int env_finish_save(void *arg)
+static int fake_finish_nodelist_save(void *arg)
 {
-	struct world_host *host = host_of(arg);
+	struct world_host *host = host_of_kernel(arg);
 
 	if (host->disk_err)
 		return host->disk_err;
@@ -375,10 +376,10 @@ static int env_finish_save(void *arg)
 	return 0;
 }
 
-static bool env_read_conf(void *arg, struct corosync_conf *conf)
+static bool fake_read_corosync_conf(void *arg, struct corosync_conf *conf)
 {
 	const struct vcs_bridge *kernel = arg;
-	const struct world_host *host = host_of(kernel);
+	const struct world_host *host = host_of_kernel(kernel);
 	u32 n;
 
 	if (world.no_corosync)
@@ -386,12 +387,12 @@ static bool env_read_conf(void *arg, struct corosync_conf *conf)
 	memset(conf, 0, sizeof(*conf));
 	conf->nodeid = kernel->nodeid;
 	conf->two_node = host->nodelist ? host->two_node : world.two_node;
-	cman_for_each(n, host->nodelist ?: cman_set_below(world.nr))
+	cman_for_each(n, host->nodelist ?: cman_indexes_below(world.nr))
 		conf_add_node(conf, n + 1, 1 + host->extra_votes[n]);
 	return true;
 }
 
-static void env_address(void *arg, u32 nodeid, struct sockaddr_storage *addr)
+static void fake_get_node_address(void *arg, u32 nodeid, struct sockaddr_storage *addr)
 {
 	struct sockaddr_in *in = (struct sockaddr_in *)addr;
 
@@ -399,10 +400,10 @@ static void env_address(void *arg, u32 nodeid, struct sockaddr_storage *addr)
 	in->sin_addr.s_addr = nodeid;
 }
 
-static void env_log(void *arg, const char *text)
+static void append_to_host_log(void *arg, const char *text)
 {
 	const struct vcs_bridge *kernel = arg;
-	struct world_host *host = host_of(kernel);
+	struct world_host *host = host_of_kernel(kernel);
 	size_t used = strlen(host->log);
 
 	if (used + NODE_LINE_MAX >= sizeof(host->log))
@@ -412,30 +413,33 @@ static void env_log(void *arg, const char *text)
 		fprintf(stderr, "time %llu, node %u: %s\n", world.now, kernel->nodeid, text);
 }
 
-static void env_count_claim(void *arg)
+static void count_bridge_claim(void *arg)
 {
 	const struct vcs_bridge *kernel = arg;
 
-	world.claimed[index_of(kernel)]++;
+	world.claimed[kernel_node_index(kernel)]++;
 }
 
-/* The network and the test interface */
+/* The simulated network, and the functions that the tests call */
 
-/* Flushes all nodes. Returns the shortest delay that a node requests, or -1 if none does. */
-static int flush_nodes(void)
+/*
+ * Makes each node send its pending messages. Returns the time in ms until a node needs the next
+ * flush, or -1 if no node does.
+ */
+static int flush_all_nodes(void)
 {
 	int first = -1, ms;
 	u32 n;
 
 	for (n = 0; n < world.nr; n++) {
-		ms = world.nodes[n] ? node_flush(world.nodes[n]) : -1;
+		ms = world.nodes[n] ? node_flush_messages(world.nodes[n]) : -1;
 		if (ms >= 0 && (first < 0 || ms < first))
 			first = ms;
 	}
 	return first;
 }
 
-static void receive_packet(const struct packet *packet)
+static void deliver_packet_to_nodes(const struct packet *packet)
 {
 	u32 n;
 
@@ -447,11 +451,14 @@ static void receive_packet(const struct packet *packet)
 					    packet->len);
 }
 
-/* Delivers packets until none is left. A node receives all queued packets before it flushes. */
-void world_drain(void)
+/*
+ * Delivers packets until none is left. Each node receives all queued packets before it sends its
+ * own.
+ */
+void world_deliver_packets(void)
 {
 	static struct packet batch[WORLD_WIRE];
-	int wait = flush_nodes();
+	int wait = flush_all_nodes();
 	u32 nr, i;
 
 	while (nr_wire || wait >= 0) {
@@ -461,12 +468,12 @@ void world_drain(void)
 		memcpy(batch, wire, nr * sizeof(wire[0]));
 		nr_wire = 0;
 		for (i = 0; i < nr; i++)
-			receive_packet(&batch[i]);
-		wait = flush_nodes();
+			deliver_packet_to_nodes(&batch[i]);
+		wait = flush_all_nodes();
 	}
 }
 
-void world_kill(u32 n)
+void world_kill_daemon(u32 n)
 {
 	struct vcs_bridge *kernel = &world.kernels[n];
 
@@ -475,25 +482,25 @@ void world_kill(u32 n)
 		kernel->suspended = true;
 }
 
-void world_start(u32 n)
+void world_start_daemon(u32 n)
 {
 	struct vcs_bridge *kernel = &world.kernels[n];
 	struct node_env env = {
-		.send = env_send,
-		.now_ms = env_now,
-		.random = env_random,
-		.conf = env_read_conf,
-		.address = env_address,
-		.load = env_load,
-		.save = env_save,
-		.saved = env_finish_save,
+		.send = fake_send_packet,
+		.now_ms = fake_now_ms,
+		.random = fake_random,
+		.conf = fake_read_corosync_conf,
+		.address = fake_get_node_address,
+		.load = fake_load_nodelist_file,
+		.save = fake_start_nodelist_save,
+		.saved = fake_finish_nodelist_save,
 		.file = "the file",
-		.log = env_log,
-		.claimed = env_count_claim,
+		.log = append_to_host_log,
+		.claimed = count_bridge_claim,
 		.arg = kernel,
 	};
 
-	world_kill(n);
+	world_kill_daemon(n);
 	kernel->die_at = NULL;
 	kernel->die_after = 0;
 	if (!world.nodes[n])
@@ -504,7 +511,7 @@ void world_start(u32 n)
 	node_set_corosync_quorate(world.nodes[n], true);
 }
 
-void world_run_beats(u32 nr)
+void world_run_heartbeats(u32 nr)
 {
 	u32 n;
 
@@ -517,12 +524,12 @@ void world_run_beats(u32 nr)
 			if (world.kernels[n].must_resend &&
 			    world.nodes[n]->phase != NODE_UNCLAIMED)
 				node_dispatch(world.nodes[n]);
-			world_drain();
+			world_deliver_packets();
 		}
 	}
 }
 
-void world_make(u32 nr, bool two_node)
+void world_create_nodes(u32 nr, bool two_node)
 {
 	u32 n;
 
@@ -538,17 +545,17 @@ void world_make(u32 nr, bool two_node)
 		world.kernels[n].incarnation = 100 + n;
 		world.kernels[n].joining = true;
 		world.kernels[n].last_seq = 1;
-		world_start(n);
+		world_start_daemon(n);
 	}
 }
 
-void world_form(u32 nr, bool two_node)
+void world_form_cluster(u32 nr, bool two_node)
 {
 	u32 n;
 
-	world_make(nr, two_node);
-	/* A node that is alone in its nodelist listens for a minute before it forms a cluster. */
-	world_run_beats(nr > 1 ? 30 : 700);
+	world_create_nodes(nr, two_node);
+	/* The only node of a one-node nodelist waits a minute before it forms a cluster. */
+	world_run_heartbeats(nr > 1 ? 30 : 700);
 	for (n = 0; n < nr; n++) {
 		assert_int_equal(world.kernels[n].view.generation, 1);
 		assert_int_equal(world.kernels[n].view.nr_members, nr);
@@ -558,7 +565,7 @@ void world_form(u32 nr, bool two_node)
 	}
 }
 
-void world_queue(u32 n, u8 byte)
+void world_queue_msg(u32 n, u8 byte)
 {
 	struct vcs_bridge *kernel = &world.kernels[n];
 	struct world_request *request;
@@ -574,13 +581,13 @@ void world_queue(u32 n, u8 byte)
 				sizeof(data), world.nodes[n]);
 }
 
-void world_submit(u32 n, u8 byte)
+void world_submit_msg(u32 n, u8 byte)
 {
-	world_queue(n, byte);
+	world_queue_msg(n, byte);
 	if (!world.kernels[n].owned)
 		return;
 	node_dispatch(world.nodes[n]);
-	node_flush(world.nodes[n]);
+	node_flush_messages(world.nodes[n]);
 }
 
 void world_deliver_fence_result(u32 n, enum vcs_fence_result result)
@@ -594,20 +601,20 @@ void world_deliver_fence_result(u32 n, enum vcs_fence_result result)
 
 	kernel->fence_cookie = 0;
 	node_ops.fenced(kernel, ++kernel->last_seq, &fenced, world.nodes[n]);
-	world_drain();
+	world_deliver_packets();
 }
 
-u64 world_leave(u32 n, enum vcs_ub_how how)
+u64 world_request_leave(u32 n, enum vcs_ub_how how)
 {
 	struct vcs_bridge *kernel = &world.kernels[n];
 	u64 seq = ++kernel->last_seq;
 
 	node_ops.leave(kernel, seq, how, world.nodes[n]);
-	world_drain();
+	world_deliver_packets();
 	return seq;
 }
 
-void world_isolate(u32 n)
+void world_isolate_node(u32 n)
 {
 	u32 other;
 
@@ -620,10 +627,10 @@ void world_isolate(u32 n)
 		if (world.nodes[n])
 			node_report_peers_lost(world.nodes[n], BIT_ULL(other));
 	}
-	world_drain();
+	world_deliver_packets();
 }
 
-void world_rejoin(u32 n, u64 incarnation)
+void world_request_rejoin(u32 n, u64 incarnation)
 {
 	struct vcs_bridge *kernel = &world.kernels[n];
 	u64 previous = kernel->incarnation;

@@ -27,7 +27,7 @@ struct vcs_bridge {
 	u32 nodeid;
 	struct vcs_error error;
 	bool owned;
-	bool joining;		/* JOIN has not been completed */
+	bool joining;		/* a JOIN request is pending */
 	bool no_cluster;
 	u64 incarnation;
 	u64 prev_incarnation;	/* the previous incarnation in this kernel */
@@ -47,19 +47,19 @@ struct vcs_bridge {
 	u32 nr_requests;
 	bool block_join;	/* MAY_JOIN fails: a fence is pending */
 	bool must_resend;	/* resend the pending requests after a new CLAIM */
-	bool leaving;		/* accepts no further view or message */
+	bool leaving;		/* leave begun: refuses views and messages */
 
-	/* Recorded for the tests to check. */
+	/* The following fields record the daemon's commands, for the tests to check. */
 	u8 msgs[WORLD_MSGS];		/* first byte of each message, across all views */
 	u32 nr_msgs;
 	u32 nr_deliveries;	/* batches of one or more messages */
 	u32 nr_views;
 	u32 nr_changes;		/* view and quorum changes */
 	u32 nr_resumes;
-	u64 fence_cookie;	/* of the last FENCE */
+	u64 fence_cookie;	/* from the last FENCE command */
 	u32 fence_nodeid;
 	u32 fence_delay_ms;
-	u32 join_nodeid;	/* of the last MAY_JOIN */
+	u32 join_nodeid;	/* from the last MAY_JOIN command */
 	bool join_prev_fenced;
 	u64 results[8];
 	u32 nr_results;
@@ -68,21 +68,21 @@ struct vcs_bridge {
 	int evicted;		/* enum vcs_leave_reason plus 1; 0: not evicted */
 	const char *last_cmd;
 
-	/* At this command, the daemon loses ownership of the cluster, as if it had died. */
+	/* Name of the bridge command during which the daemon's death is simulated. */
 	const char *die_at;
 	u32 die_after;		/* occurrences of @die_at to skip first */
-	/* This command fails once, with @fail_with or by default -ENOMEM. */
+	/* Name of a bridge command that fails once, with @fail_with (default: -ENOMEM). */
 	const char *fail_at;
 	int fail_with;
 };
 
-/* State that survives a reboot. */
+/* A simulated host's corosync.conf, nodelist file and log, which survive a reboot. */
 struct world_host {
-	u64 nodelist;		/* bit n is node n + 1; 0: all nodes of the world */
+	u64 nodelist;		/* nodes in corosync.conf (bit 0: node 1); 0: all nodes */
 	u32 extra_votes[WORLD_NODES];
 	bool two_node;		/* used only if @nodelist is set */
 	u8 file[NODELIST_FILE_MAX];
-	size_t len;		/* 0: no such file */
+	size_t len;		/* length of @file; 0: no nodelist file */
 	u8 next[NODELIST_FILE_MAX];
 	size_t next_len;
 	int disk_err;		/* -EINPROGRESS: the disk hangs */
@@ -106,29 +106,29 @@ struct world {
 
 extern struct world world;
 
-static inline struct vcs_bridge *kernel(u32 n)
+static inline struct vcs_bridge *sim_kernel(u32 n)
 {
 	return &world.kernels[n];
 }
 
-/* Creates @nr kernels that request a join, and their daemons. */
-void world_make(u32 nr, bool two_node);
-/* Like world_make(), but also runs the nodes until they have formed one quorate view. */
-void world_form(u32 nr, bool two_node);
-void world_run_beats(u32 nr);
+/* Creates @nr nodes, each with a daemon and a kernel that has a pending JOIN request. */
+void world_create_nodes(u32 nr, bool two_node);
+/* Like world_create_nodes(), but also runs the nodes until they have formed one quorate view. */
+void world_form_cluster(u32 nr, bool two_node);
+void world_run_heartbeats(u32 nr);
 /* Starts or restarts the daemon. */
-void world_start(u32 n);
+void world_start_daemon(u32 n);
 /* Kills the daemon, which suspends the cluster in its kernel. */
-void world_kill(u32 n);
-void world_submit(u32 n, u8 byte);
-/* Like world_submit(), but does not dispatch or flush, so the message is not sent yet. */
-void world_queue(u32 n, u8 byte);
+void world_kill_daemon(u32 n);
+void world_submit_msg(u32 n, u8 byte);
+/* Like world_submit_msg(), but does not dispatch or flush, so the message is not sent yet. */
+void world_queue_msg(u32 n, u8 byte);
 void world_deliver_fence_result(u32 n, enum vcs_fence_result result);
-u64 world_leave(u32 n, enum vcs_ub_how how);
+u64 world_request_leave(u32 n, enum vcs_ub_how how);
 /* Partitions node @n from all other nodes. */
-void world_isolate(u32 n);
-/* Gives node @n a new incarnation, which requests a join. */
-void world_rejoin(u32 n, u64 incarnation);
-void world_drain(void);
+void world_isolate_node(u32 n);
+/* Resets the kernel of node @n to a new incarnation with a pending JOIN request. */
+void world_request_rejoin(u32 n, u64 incarnation);
+void world_deliver_packets(void);
 
 #endif

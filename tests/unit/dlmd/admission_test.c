@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests when the health group admits a new node. The test acts as the other member of the group. */
+/*
+ * Tests when a new node is admitted to the health group of vcs-dlmd, which it must join before it
+ * mounts. The test acts as the other member of the group.
+ */
 #include "vcs-dlmd/health_group.c"
 #include "test.h"
 
@@ -52,7 +55,7 @@ int __wrap_vcs_listener_set_waiting_for(struct vcs_listener *l, const char *text
 	return 0;
 }
 
-void __wrap_links_test_connect(struct link *all, size_t nr, size_t own, uint64_t targets)
+void __wrap_links_test_tcp_connect(struct link *all, size_t nr, size_t own, uint64_t targets)
 {
 	all[PEER].reach = REACH_ALL;
 }
@@ -63,14 +66,14 @@ void __wrap_links_probe(struct link *all, size_t nr, size_t own,
 	all[PEER].reach = REACH_ALL;
 }
 
-static void receive_from_peer(struct health_report report, size_t len)
+static void receive_peer_report(struct health_report report, size_t len)
 {
 	report.recovery_seq = recovery.seq;
 	on_message(NULL, PEER_NODE, &report, len, NULL);
 }
 
 /* Run a recovery in which the peer sends the first @len bytes of @report. */
-static void recover(struct health_report report, size_t len)
+static void run_recovery(struct health_report report, size_t len)
 {
 	static const struct vcs_group_member members[] = {
 		{ .incarnation = 10, .nodeid = LOCAL_NODE },
@@ -83,26 +86,26 @@ static void recover(struct health_report report, size_t len)
 	on_start(NULL, &change, NULL);
 	advance_recovery();
 	on_message(NULL, LOCAL_NODE, &sent, sizeof(sent), NULL);
-	receive_from_peer(report, len);
+	receive_peer_report(report, len);
 	advance_recovery();
 	on_finish(NULL, NULL);
 }
 
-static void recover_and_get_reset(void)
+static void recover_and_finish_peer_reset(void)
 {
-	recover((struct health_report){ .admitted = true, .resets_pending = BIT(LOCAL) },
-		sizeof(sent));
-	receive_from_peer((struct health_report){ .admitted = true }, sizeof(sent));
+	run_recovery((struct health_report){ .admitted = true, .resets_pending = BIT(LOCAL) },
+		     sizeof(sent));
+	receive_peer_report((struct health_report){ .admitted = true }, sizeof(sent));
 }
 
-static void postpone_reset(void)
+static void postpone_connection_reset(void)
 {
 	join_status = 0;
 	peer_is_listed = true;
-	recover((struct health_report){ .resets_pending = BIT(LOCAL) }, sizeof(sent));
+	run_recovery((struct health_report){ .resets_pending = BIT(LOCAL) }, sizeof(sent));
 }
 
-static void assert_waits_for(const char *expected)
+static void assert_admission_waits_for(const char *expected)
 {
 	assert_int_equal(health_group_admission_status(), -EAGAIN);
 	finished_ms = now_ms() - BRIEF_STALL_MS;
@@ -122,44 +125,44 @@ static int setup(void **state)
 	return 0;
 }
 
-static void test_new_node_waits_for_the_reset(void **state)
+static void test_new_node_waits_for_dlm_connection_reset(void **state)
 {
-	recover((struct health_report){ .admitted = true, .resets_pending = BIT(LOCAL) },
-		sizeof(sent));
+	run_recovery((struct health_report){ .admitted = true, .resets_pending = BIT(LOCAL) },
+		     sizeof(sent));
 	assert_true(try_admit_local_node());
-	assert_waits_for("departure:2");
-	receive_from_peer((struct health_report){ .admitted = true }, sizeof(sent));
+	assert_admission_waits_for("departure:2");
+	receive_peer_report((struct health_report){ .admitted = true }, sizeof(sent));
 	assert_true(try_admit_local_node());
 	assert_int_equal(health_group_admission_status(), 0);
 	assert_int_equal(nr_resets, 0);
 }
 
-static void test_reset_by_the_first_member_is_awaited(void **state)
+static void test_new_node_waits_for_reset_by_first_member(void **state)
 {
-	recover_and_get_reset();
+	recover_and_finish_peer_reset();
 	local = 1;
 	reports[0].resets_pending = BIT(local);
 	assert_true(try_admit_local_node());
 	assert_int_equal(health_group_admission_status(), -EAGAIN);
 }
 
-static void test_older_daemon_reports_no_reset(void **state)
+static void test_new_node_does_not_wait_for_reset_by_older_daemon(void **state)
 {
-	recover((struct health_report){ .admitted = true },
-		offsetof(struct health_report, resets_pending));
+	run_recovery((struct health_report){ .admitted = true },
+		     offsetof(struct health_report, resets_pending));
 	assert_true(try_admit_local_node());
 	assert_int_equal(health_group_admission_status(), 0);
 }
 
-static void test_new_node_waits_for_a_missing_daemon(void **state)
+static void test_new_node_waits_for_member_whose_dlmd_is_down(void **state)
 {
-	recover_and_get_reset();
+	recover_and_finish_peer_reset();
 	core_member.nodeid = THIRD_NODE;
 	assert_false(try_admit_local_node());
-	assert_waits_for("daemon:3");
+	assert_admission_waits_for("daemon:3");
 }
 
-static void test_nodes_without_a_lockspace_of_the_daemon_are_not_awaited(void **state)
+static void test_new_node_ignores_nodes_that_do_not_use_dlmd(void **state)
 {
 	static const struct group_member others[] = {
 		{ "dlm:data", THIRD_NODE, VCS_LEVEL_FS },	/* vcs_dlm */
@@ -168,16 +171,16 @@ static void test_nodes_without_a_lockspace_of_the_daemon_are_not_awaited(void **
 
 	for (size_t i = 0; i < ARRAY_SIZE(others); i++) {
 		setup(state);
-		recover_and_get_reset();
+		recover_and_finish_peer_reset();
 		core_member = others[i];
 		assert_true(try_admit_local_node());
 		assert_int_equal(health_group_admission_status(), 0);
 	}
 }
 
-static void test_query_is_repeated_or_fails_the_mount(void **state)
+static void test_group_query_error_fails_mount_unless_eintr(void **state)
 {
-	recover_and_get_reset();
+	recover_and_finish_peer_reset();
 	walk_error = -EINTR;
 	assert_false(try_admit_local_node());
 	assert_int_equal(health_group_admission_status(), -EAGAIN);
@@ -187,9 +190,9 @@ static void test_query_is_repeated_or_fails_the_mount(void **state)
 	assert_non_null(strstr(logged, "cannot list the groups"));
 }
 
-static void test_reset_is_postponed_then_done_and_reported_once(void **state)
+static void test_postponed_connection_reset_runs_exactly_once(void **state)
 {
-	postpone_reset();
+	postpone_connection_reset();
 	assert_false(continue_conn_resets());
 	assert_true(sent.resets_pending & BIT(PEER));
 
@@ -204,31 +207,31 @@ static void test_reset_is_postponed_then_done_and_reported_once(void **state)
 }
 
 /*
- * An older vcs-dlmd on the new node does not wait for the reset of its DLM connection: it mounts as
- * soon as the recovery has finished. So the reset must happen before then.
+ * If the new node runs an older vcs-dlmd, it mounts as soon as the recovery has finished. The
+ * members must therefore reset their DLM connections to that node during the recovery.
  */
-static void test_reset_precedes_the_end_of_the_recovery(void **state)
+static void test_connection_is_reset_before_recovery_finishes(void **state)
 {
 	join_status = 0;
-	recover((struct health_report){ 0 }, offsetof(struct health_report, resets_pending));
+	run_recovery((struct health_report){ 0 }, offsetof(struct health_report, resets_pending));
 	assert_int_equal(nr_resets, 1);
 }
 
-static enum stall no_stall(void)
+static enum stall report_no_stall(void)
 {
 	return STALL_NONE;
 }
 
-static bool peer_listed(uint64_t incarnation)
+static bool peer_is_in_a_lockspace(uint64_t incarnation)
 {
 	return peer_is_listed;
 }
 
 static void test_health_check_keeps_reporting_a_pending_reset(void **state)
 {
-	is_listed = peer_listed;
-	local_stall = no_stall;
-	postpone_reset();
+	is_listed = peer_is_in_a_lockspace;
+	local_stall = report_no_stall;
+	postpone_connection_reset();
 	run_health_check();
 	assert_true(sent.resets_pending & BIT(PEER));
 }
@@ -237,11 +240,11 @@ static void test_health_check_keeps_reporting_a_pending_reset(void **state)
  * A recovery cancels pending resets. Afterwards, the same bit of resets_pending may refer to a
  * different node, whose DLM connection is in use and must not be reset.
  */
-static void test_pending_reset_ends_with_the_next_recovery(void **state)
+static void test_next_recovery_cancels_pending_connection_reset(void **state)
 {
-	postpone_reset();
+	postpone_connection_reset();
 	peer_is_listed = false;
-	recover((struct health_report){ .admitted = true }, sizeof(sent));
+	run_recovery((struct health_report){ .admitted = true }, sizeof(sent));
 	assert_true(continue_conn_resets());
 	assert_int_equal(nr_resets, 0);
 }
@@ -250,20 +253,21 @@ static void test_reset_is_not_postponed_for_an_older_daemon(void **state)
 {
 	join_status = 0;
 	peer_is_listed = true;
-	recover((struct health_report){ 0 }, offsetof(struct health_report, resets_pending));
+	run_recovery((struct health_report){ 0 }, offsetof(struct health_report, resets_pending));
 	peer_is_listed = false;
 	assert_true(continue_conn_resets());
 	assert_int_equal(nr_resets, 0);
 }
 
-static void test_rejected_node_is_not_admitted(void **state)
+static void test_node_unreachable_from_a_member_is_not_admitted(void **state)
 {
-	recover((struct health_report){ .admitted = true, .broken = BIT(LOCAL) }, sizeof(sent));
+	run_recovery((struct health_report){ .admitted = true, .broken = BIT(LOCAL) },
+		     sizeof(sent));
 	assert_true(try_admit_local_node());
 	assert_int_equal(health_group_admission_status(), -EHOSTUNREACH);
 }
 
-static void test_waiting_node_is_still_new_after_a_reload(void **state)
+static void test_daemon_reload_does_not_admit_a_waiting_node(void **state)
 {
 	struct handover h;
 
@@ -276,10 +280,10 @@ static void test_waiting_node_is_still_new_after_a_reload(void **state)
 	assert_int_equal(health_group_admission_status(), -EAGAIN);
 }
 
-static void test_recovery_does_not_hide_or_delay_a_stall(void **state)
+static void test_recovery_does_not_hide_or_delay_a_stall_report(void **state)
 {
 	local_report.stall = STALL_DISK;
-	recover_and_get_reset();
+	recover_and_finish_peer_reset();
 	assert_int_equal(reports[LOCAL].stall, STALL_DISK);
 	local_report.stall = STALL_NONE;
 	next_check_ms = now_ms() + 100;
@@ -289,21 +293,21 @@ static void test_recovery_does_not_hide_or_delay_a_stall(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(test_new_node_waits_for_the_reset, setup),
-		cmocka_unit_test_setup(test_reset_by_the_first_member_is_awaited, setup),
-		cmocka_unit_test_setup(test_older_daemon_reports_no_reset, setup),
-		cmocka_unit_test_setup(test_new_node_waits_for_a_missing_daemon, setup),
-		cmocka_unit_test_setup(test_nodes_without_a_lockspace_of_the_daemon_are_not_awaited,
+		cmocka_unit_test_setup(test_new_node_waits_for_dlm_connection_reset, setup),
+		cmocka_unit_test_setup(test_new_node_waits_for_reset_by_first_member, setup),
+		cmocka_unit_test_setup(test_new_node_does_not_wait_for_reset_by_older_daemon,
 				       setup),
-		cmocka_unit_test_setup(test_query_is_repeated_or_fails_the_mount, setup),
-		cmocka_unit_test_setup(test_reset_is_postponed_then_done_and_reported_once, setup),
-		cmocka_unit_test_setup(test_reset_precedes_the_end_of_the_recovery, setup),
+		cmocka_unit_test_setup(test_new_node_waits_for_member_whose_dlmd_is_down, setup),
+		cmocka_unit_test_setup(test_new_node_ignores_nodes_that_do_not_use_dlmd, setup),
+		cmocka_unit_test_setup(test_group_query_error_fails_mount_unless_eintr, setup),
+		cmocka_unit_test_setup(test_postponed_connection_reset_runs_exactly_once, setup),
+		cmocka_unit_test_setup(test_connection_is_reset_before_recovery_finishes, setup),
 		cmocka_unit_test_setup(test_health_check_keeps_reporting_a_pending_reset, setup),
-		cmocka_unit_test_setup(test_pending_reset_ends_with_the_next_recovery, setup),
+		cmocka_unit_test_setup(test_next_recovery_cancels_pending_connection_reset, setup),
 		cmocka_unit_test_setup(test_reset_is_not_postponed_for_an_older_daemon, setup),
-		cmocka_unit_test_setup(test_rejected_node_is_not_admitted, setup),
-		cmocka_unit_test_setup(test_waiting_node_is_still_new_after_a_reload, setup),
-		cmocka_unit_test_setup(test_recovery_does_not_hide_or_delay_a_stall, setup),
+		cmocka_unit_test_setup(test_node_unreachable_from_a_member_is_not_admitted, setup),
+		cmocka_unit_test_setup(test_daemon_reload_does_not_admit_a_waiting_node, setup),
+		cmocka_unit_test_setup(test_recovery_does_not_hide_or_delay_a_stall_report, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -33,10 +33,10 @@
 #define PEER6	"fd09::2"
 
 static int local_ns, peer_ns = -1;
-static bool is_root;		/* real root, which BPF requires */
+static bool is_root;		/* root outside a user namespace, as BPF requires */
 static int dlm = -1;		/* the listening socket of the peer */
 
-static struct sockaddr_storage address(const char *text, int port)
+static struct sockaddr_storage make_addr(const char *text, int port)
 {
 	struct sockaddr_storage addr = { .ss_family = AF_INET };
 	struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)&addr;
@@ -50,24 +50,24 @@ static struct sockaddr_storage address(const char *text, int port)
 	return addr;
 }
 
-static void run_in(int namespace, const char *commands)
+static void run_in_ns(int namespace, const char *commands)
 {
 	assert_int_equal(setns(namespace, CLONE_NEWNET), 0);
 	assert_int_equal(system(commands), 0);
 	assert_int_equal(setns(local_ns, CLONE_NEWNET), 0);
 }
 
-static void await_in(int namespace, const char *condition)
+static void wait_in_ns(int namespace, const char *condition)
 {
 	char command[128];
 
 	snprintf(command, sizeof(command), "timeout 20 sh -c 'until %s; do :; done'", condition);
-	run_in(namespace, command);
+	run_in_ns(namespace, command);
 }
 
 static void listen_on_peer(const char *text)
 {
-	struct sockaddr_storage addr = address(text, REACH_PORT);
+	struct sockaddr_storage addr = make_addr(text, REACH_PORT);
 
 	assert_int_equal(setns(peer_ns, CLONE_NEWNET), 0);
 	dlm = socket(addr.ss_family, SOCK_STREAM | SOCK_NONBLOCK, 0);
@@ -88,20 +88,20 @@ static bool refused;
 
 static enum reach probe_port(const char *from, const char *to)
 {
-	struct reach_node node = { .addr = address(to, 1234) };
-	struct sockaddr_storage local = address(from, 1234);
+	struct reach_node node = { .addr = make_addr(to, 1234) };
+	struct sockaddr_storage local = make_addr(from, 1234);
 
-	assert_int_equal(reach_probe(&local, &node, 1, PROBE_MS), 0);
+	assert_int_equal(tcp_probe_reachability(&local, &node, 1, PROBE_MS), 0);
 	refused = node.refused;
 	return node.reach;
 }
 
-static void test_open_port_is_reached(void **state)
+static void test_probe_reaches_open_dlm_port(void **state)
 {
 	listen_on_peer(PEER);
 	assert_int_equal(probe_port(LOCAL, PEER), REACH_ALL);
 	/* The probe leaves no connection behind on the peer. */
-	await_in(peer_ns, "! ss -Htan | grep -qv LISTEN");
+	wait_in_ns(peer_ns, "! ss -Htan | grep -qv LISTEN");
 	assert_int_equal(accept(dlm, NULL, NULL), -1);
 	assert_int_equal(errno, EAGAIN);
 }
@@ -126,13 +126,13 @@ static void test_probe_tolerates_descheduling(void **state)
 	assert_int_equal(probe_port(LOCAL, PEER), REACH_ALL);
 }
 
-static void test_reached_by_ipv6(void **state)
+static void test_probe_reaches_dlm_port_over_ipv6(void **state)
 {
 	listen_on_peer(PEER6);
 	assert_int_equal(probe_port(LOCAL6, PEER6), REACH_ALL);
 }
 
-static void test_closed_port_is_refused(void **state)
+static void test_probe_reports_closed_port_as_refused(void **state)
 {
 	struct timespec from, to;
 
@@ -148,10 +148,10 @@ static void test_closed_port_is_refused(void **state)
 static void test_dropped_replies_are_detected(void **state)
 {
 	listen_on_peer(PEER);
-	run_in(peer_ns, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
+	run_in_ns(peer_ns, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
 	assert_int_equal(probe_port(LOCAL, PEER), REACH_NONE);
 	assert_false(refused);
-	run_in(peer_ns, "ip rule del pref 5");
+	run_in_ns(peer_ns, "ip rule del pref 5");
 	assert_int_equal(probe_port(LOCAL, PEER), REACH_ALL);
 }
 
@@ -159,10 +159,10 @@ static void test_dropped_replies_are_detected(void **state)
 static void test_path_mtu_fault_is_detected(void **state)
 {
 	listen_on_peer(PEER);
-	run_in(local_ns, "ip link set va mtu 9000");
-	run_in(peer_ns, "ip route change 10.9.0.0/24 dev vb advmss 8960");
+	run_in_ns(local_ns, "ip link set va mtu 9000");
+	run_in_ns(peer_ns, "ip route change 10.9.0.0/24 dev vb advmss 8960");
 	assert_int_equal(probe_port(LOCAL, PEER), REACH_SMALL);
-	run_in(local_ns, "ip link set va mtu 1500");
+	run_in_ns(local_ns, "ip link set va mtu 1500");
 	assert_int_equal(probe_port(LOCAL, PEER), REACH_ALL);
 }
 
@@ -170,37 +170,37 @@ static void test_path_mtu_fault_is_detected(void **state)
 static void test_smaller_peer_mtu_is_respected(void **state)
 {
 	listen_on_peer(PEER);
-	run_in(local_ns, "ip link set va mtu 9000");
-	run_in(peer_ns, "ip route change 10.9.0.0/24 dev vb");
+	run_in_ns(local_ns, "ip link set va mtu 9000");
+	run_in_ns(peer_ns, "ip route change 10.9.0.0/24 dev vb");
 	assert_int_equal(probe_port(LOCAL, PEER), REACH_ALL);
-	run_in(local_ns, "ip link set va mtu 1500");
+	run_in_ns(local_ns, "ip link set va mtu 1500");
 }
 
 static void test_peers_are_probed_in_parallel(void **state)
 {
-	struct sockaddr_storage from = address(LOCAL, 0);
+	struct sockaddr_storage from = make_addr(LOCAL, 0);
 	struct reach_node nodes[REACH_MAX];
 	size_t i;
 
 	for (i = 0; i < REACH_MAX; i++)
-		nodes[i].addr = address(i % 2 ? PEER : "10.9.0.3", 0);
+		nodes[i].addr = make_addr(i % 2 ? PEER : "10.9.0.3", 0);
 	listen_on_peer(PEER);
-	assert_int_equal(reach_probe(&from, nodes, REACH_MAX, PROBE_MS), 0);
+	assert_int_equal(tcp_probe_reachability(&from, nodes, REACH_MAX, PROBE_MS), 0);
 	for (i = 0; i < REACH_MAX; i++)
 		assert_int_equal(nodes[i].reach, i % 2 ? REACH_ALL : REACH_NONE);
 }
 
-static void test_missing_local_address_fails(void **state)
+static void test_probe_fails_if_local_address_is_missing(void **state)
 {
-	struct reach_node node = { .addr = address(PEER, 0) };
-	struct sockaddr_storage from = address("10.9.0.77", 0);
+	struct reach_node node = { .addr = make_addr(PEER, 0) };
+	struct sockaddr_storage from = make_addr("10.9.0.77", 0);
 
-	assert_int_equal(reach_probe(&from, &node, 1, PROBE_MS), -EADDRNOTAVAIL);
+	assert_int_equal(tcp_probe_reachability(&from, &node, 1, PROBE_MS), -EADDRNOTAVAIL);
 }
 
 static int connect_to_peer(void)
 {
-	struct sockaddr_storage to = address(PEER, REACH_PORT);
+	struct sockaddr_storage to = make_addr(PEER, REACH_PORT);
 	int fd = socket(AF_INET, SOCK_STREAM, 0);
 
 	assert_int_equal(connect(fd, (struct sockaddr *)&to, sizeof(to)), 0);
@@ -210,7 +210,7 @@ static int connect_to_peer(void)
 
 static int dump_conns(struct tcp_conn *conns, size_t max)
 {
-	struct sockaddr_storage peers[] = { address(PEER, 0), address(ABSENT, 0) };
+	struct sockaddr_storage peers[] = { make_addr(PEER, 0), make_addr(ABSENT, 0) };
 
 	return tcp_conns_dump(peers, 2, conns, max);
 }
@@ -232,17 +232,17 @@ static int await_stall(struct tcp_conn *conn)
 /* A firewall has lost the state of this connection, but would pass a new one. */
 static void test_stalled_connection_is_reset(void **state)
 {
-	struct sockaddr_storage to = address(PEER, 0);
+	struct sockaddr_storage to = make_addr(PEER, 0);
 	struct tcp_conn conn;
 	int fd;
 
 	listen_on_peer(PEER);
 	fd = connect_to_peer();
 	assert_int_equal(find_stalled_conn(&conn), 0);
-	run_in(peer_ns, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
+	run_in_ns(peer_ns, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
 	assert_int_equal(send(fd, "", 1, 0), 1);
 	assert_in_range(await_stall(&conn), 5, 30);
-	run_in(peer_ns, "ip rule del pref 5");
+	run_in_ns(peer_ns, "ip rule del pref 5");
 	assert_memory_equal(&conn.peer, &to, sizeof(to));
 	assert_false(conn.sndbuf_full);
 	assert_int_equal(tcp_conn_reset(&conn), 0);
@@ -253,7 +253,7 @@ static void test_stalled_connection_is_reset(void **state)
 }
 
 /* With a local firewall or a missing route, nothing is sent, so TCP counts no retransmission. */
-static void test_local_drop_is_a_stall(void **state)
+static void test_locally_dropped_packets_are_detected_as_stall(void **state)
 {
 	struct tcp_conn conn;
 	int fd;
@@ -262,25 +262,28 @@ static void test_local_drop_is_a_stall(void **state)
 	fd = connect_to_peer();
 	assert_int_equal(dump_conns(&conn, 1), 1);
 	assert_true(conn.used_for_tx);
-	run_in(local_ns,
-	       "ip rule add pref 5 ipproto tcp dport 21064 blackhole && ip route flush cache");
+	run_in_ns(local_ns,
+		  "ip rule add pref 5 ipproto tcp dport 21064 blackhole && ip route flush cache");
 	assert_int_equal(send(fd, "", 1, 0), 1);
 	assert_in_range(await_stall(&conn), 5, 49);
-	run_in(local_ns, "ip rule del pref 5");
+	run_in_ns(local_ns, "ip rule del pref 5");
 	assert_int_equal(tcp_conn_reset(&conn), 0);
 	close(fd);
 }
 
-/* If the dump omitted a connection to a member, the link monitor would consider it broken. */
-static void test_other_connections_do_not_displace_the_dlm(void **state)
+/*
+ * Connections to non-members must not use up the dump's buffer. If a connection to a member were
+ * left out, the link monitor would consider the link to that member broken.
+ */
+static void test_connection_dump_skips_non_members(void **state)
 {
-	struct sockaddr_storage non_member = address(LOCAL, REACH_PORT);
+	struct sockaddr_storage non_member = make_addr(LOCAL, REACH_PORT);
 	int listener = socket(AF_INET, SOCK_STREAM, 0), other = socket(AF_INET, SOCK_STREAM, 0);
 	struct linger reset = { .l_onoff = 1 };
 	struct tcp_conn conn;
 	int fds[2];
 
-	run_in(local_ns, "ip link set lo up");
+	run_in_ns(local_ns, "ip link set lo up");
 	assert_int_equal(bind(listener, (struct sockaddr *)&non_member, sizeof(non_member)), 0);
 	assert_int_equal(listen(listener, 1), 0);
 	assert_int_equal(connect(other, (struct sockaddr *)&non_member, sizeof(non_member)), 0);
@@ -296,7 +299,7 @@ static void test_other_connections_do_not_displace_the_dlm(void **state)
 	setsockopt(other, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
 	close(other);
 	close(listener);
-	run_in(local_ns, "ip link set lo down");
+	run_in_ns(local_ns, "ip link set lo down");
 }
 
 static void await_readable(int fd)
@@ -305,7 +308,7 @@ static void await_readable(int fd)
 }
 
 /* The replies to the pings of a second socket simulate an attacker's forged replies. */
-static void assert_unrelated_replies_are_ignored(const char *local_text, const char *peer_text)
+static void assert_unrelated_ping_replies_are_ignored(const char *local_text, const char *peer_text)
 {
 	struct ping_socket sock, attacker;
 	struct link_addr local, peer;
@@ -333,45 +336,46 @@ static void assert_unrelated_replies_are_ignored(const char *local_text, const c
 
 static void test_unrelated_ping_replies_are_ignored(void **state)
 {
-	assert_unrelated_replies_are_ignored(LOCAL, PEER);
-	assert_unrelated_replies_are_ignored(LOCAL6, PEER6);
+	assert_unrelated_ping_replies_are_ignored(LOCAL, PEER);
+	assert_unrelated_ping_replies_are_ignored(LOCAL6, PEER6);
 }
 
-static void assert_only_connects_to_peer_are_aborted(const char *local, const char *peer)
+static void assert_only_pending_connect_is_aborted(const char *local, const char *peer)
 {
-	struct sockaddr_storage to = address(peer, REACH_PORT), other = address(local, 0);
+	struct sockaddr_storage to = make_addr(peer, REACH_PORT), other = make_addr(local, 0);
 	int fd = socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK, 0);
 	int established = socket(to.ss_family, SOCK_STREAM, 0);
 	struct tcp_conn conns[3];
 
 	listen_on_peer(peer);
 	assert_int_equal(connect(established, (struct sockaddr *)&to, sizeof(to)), 0);
-	run_in(peer_ns, "for v in 4 6; do ip -$v rule add pref 5 ipproto tcp blackhole; done");
+	run_in_ns(peer_ns,
+		  "for v in 4 6; do ip -$v rule add pref 5 ipproto tcp blackhole; done");
 	assert_int_equal(connect(fd, (struct sockaddr *)&to, sizeof(to)), -1);
 	tcp_abort_connects(&other);
 	assert_int_equal(tcp_conns_dump(&to, 1, conns, 3), 2);
 	tcp_abort_connects(&to);
 	assert_int_equal(tcp_conns_dump(&to, 1, conns, 3), 1);
 	assert_true(conns[0].used_for_tx);
-	run_in(peer_ns, "ip -4 rule del pref 5 && ip -6 rule del pref 5");
+	run_in_ns(peer_ns, "ip -4 rule del pref 5 && ip -6 rule del pref 5");
 	assert_int_equal(tcp_conn_reset(conns), 0);
 	close(established);
 	close(fd);
 }
 
-static void test_only_connects_to_the_departed_peer_are_aborted(void **state)
+static void test_pending_connects_to_departed_peer_are_aborted(void **state)
 {
-	assert_only_connects_to_peer_are_aborted(LOCAL, PEER);
+	assert_only_pending_connect_is_aborted(LOCAL, PEER);
 }
 
-static void test_ipv6_connects_are_aborted(void **state)
+static void test_pending_ipv6_connects_are_aborted(void **state)
 {
-	assert_only_connects_to_peer_are_aborted(LOCAL6, PEER6);
+	assert_only_pending_connect_is_aborted(LOCAL6, PEER6);
 }
 
-static void test_reconnect_trigger_sends_reset(void **state)
+static void test_triggered_reconnect_sends_tcp_reset_to_peer(void **state)
 {
-	struct sockaddr_storage from = address(LOCAL, 0), to = address(PEER, 0);
+	struct sockaddr_storage from = make_addr(LOCAL, 0), to = make_addr(PEER, 0);
 	char byte;
 	int fd;
 
@@ -387,42 +391,45 @@ static void test_reconnect_trigger_sends_reset(void **state)
  * Returns a connection whose data is not acknowledged until the peer's routing rule with preference
  * 5 is deleted.
  */
-static int connect_unacked(void)
+static int connect_and_drop_acks(void)
 {
 	int fd;
 
 	listen_on_peer(PEER);
 	fd = connect_to_peer();
-	run_in(peer_ns, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
+	run_in_ns(peer_ns, "ip rule add pref 5 ipproto tcp sport 21064 blackhole");
 	return fd;
 }
 
-/* Updates the links and resets faulty connections, assuming that the peer does not reset them. */
-static void update_and_reconnect(struct link links[2])
+/* Updates the link states, grants the reset token to this node, and resets faulty connections. */
+static void update_links_and_reconnect(struct link links[2])
 {
 	links_update(links, 2, 0, false);
-	token_update(&links[1].token, true, false);
+	reset_token_update(&links[1].token, true, false);
 	links_reconnect(links, 2, 0);
 }
 
 /* The send buffer of a stalled connection is full, so the DLM is waiting for buffer space. */
-static void test_full_connection_is_not_reset(void **state)
+static void test_connection_with_full_send_buffer_is_not_reset(void **state)
 {
 	struct link links[] = {
-		{ .addr = address(LOCAL, 0) }, { .addr = address(PEER, 0), .reach = REACH_ALL },
+		{ .addr = make_addr(LOCAL, 0) }, { .addr = make_addr(PEER, 0), .reach = REACH_ALL },
 	};
 	static const char data[4096];
 	struct tcp_conn conn;
 	int fd;
 
-	fd = connect_unacked();
+	fd = connect_and_drop_acks();
 	while (send(fd, data, sizeof(data), MSG_DONTWAIT) > 0)
 		;
 	assert_in_range(await_stall(&conn), 5, 30);
-	run_in(peer_ns, "ip rule del pref 5");
+	run_in_ns(peer_ns, "ip rule del pref 5");
 	assert_true(conn.sndbuf_full);
-	/* Since Linux 6.3, the DLM misses a reset in this state, so keep the connection. */
-	update_and_reconnect(links);
+	/*
+	 * The connection must not be reset: since Linux 6.3, the DLM does not notice a reset while
+	 * it waits for buffer space.
+	 */
+	update_links_and_reconnect(links);
 	assert_non_null(links[1].fault);
 	assert_int_equal(dump_conns(&conn, 1), 1);
 	assert_int_equal(tcp_conn_reset(&conn), 0);
@@ -433,10 +440,10 @@ static void test_full_connection_is_not_reset(void **state)
  * The peer does not read from its socket. This must be detected as a stall, although TCP counts no
  * retransmissions, because the peer acknowledges every zero-window probe.
  */
-static void test_peer_does_not_read(void **state)
+static void test_peer_that_stops_reading_is_detected_as_stall(void **state)
 {
 	struct link links[] = {
-		{ .addr = address(LOCAL, 0) }, { .addr = address(PEER, 0), .reach = REACH_ALL },
+		{ .addr = make_addr(LOCAL, 0) }, { .addr = make_addr(PEER, 0), .reach = REACH_ALL },
 	};
 	static const struct reference_nodes none;
 	static const char data[4096];
@@ -447,11 +454,11 @@ static void test_peer_does_not_read(void **state)
 	fd = connect_to_peer();
 	while (send(fd, data, sizeof(data), MSG_DONTWAIT) > 0)
 		;
-	await_in(local_ns, "ss -Hto | grep -q persist");
+	wait_in_ns(local_ns, "ss -Hto | grep -q persist");
 	assert_in_range(await_stall(&conn), 0, 49);
-	update_and_reconnect(links);
+	update_links_and_reconnect(links);
 	assert_non_null(links[1].fault);
-	assert_int_equal(links_find_suspects(links, 2, 0, &none), 1 << 1);
+	assert_int_equal(links_find_suspect_nodes(links, 2, 0, &none), 1 << 1);
 	assert_int_equal(dump_conns(&conn, 1), 1);
 	assert_int_equal(tcp_conn_reset(&conn), 0);
 	close(fd);
@@ -459,39 +466,39 @@ static void test_peer_does_not_read(void **state)
 
 static int measure_loss(const char *from, const char *to)
 {
-	struct reach_node node = { .addr = address(to, 1234) };
-	struct sockaddr_storage local = address(from, 1234);
+	struct reach_node node = { .addr = make_addr(to, 1234) };
+	struct sockaddr_storage local = make_addr(from, 1234);
 
-	reach_measure_loss(&local, &node, 1, PROBE_MS);
+	tcp_probe_packet_loss(&local, &node, 1, PROBE_MS);
 	return node.loss;
 }
 
 /* Each probe has its own source port, from 960 to 1023. */
-static void test_loss_is_measured(void **state)
+static void test_packet_loss_is_measured(void **state)
 {
 	assert_int_equal(measure_loss(LOCAL, PEER), 0);
 	listen_on_peer(PEER6);
 	assert_int_equal(measure_loss(LOCAL6, PEER6), 0);
 	assert_int_equal(accept(dlm, NULL, NULL), -1);
 
-	run_in(peer_ns, "ip rule add pref 5 ipproto tcp dport 980-995 blackhole");
+	run_in_ns(peer_ns, "ip rule add pref 5 ipproto tcp dport 980-995 blackhole");
 	assert_int_equal(measure_loss(LOCAL, PEER), 25);
 	/* An outage that begins during the measurement is not reported as packet loss. */
-	run_in(peer_ns, "ip rule add pref 5 ipproto tcp dport 996-1023 blackhole");
+	run_in_ns(peer_ns, "ip rule add pref 5 ipproto tcp dport 996-1023 blackhole");
 	assert_int_equal(measure_loss(LOCAL, PEER), 0);
-	run_in(peer_ns, "ip rule add pref 5 ipproto tcp dport 960-979 blackhole");
+	run_in_ns(peer_ns, "ip rule add pref 5 ipproto tcp dport 960-979 blackhole");
 	assert_int_equal(measure_loss(LOCAL, PEER), REACH_LOSS_UNKNOWN);
-	run_in(peer_ns, "for i in 1 2 3; do ip rule del pref 5; done");
+	run_in_ns(peer_ns, "for i in 1 2 3; do ip rule del pref 5; done");
 }
 
-static void test_hung_connect_is_a_stall(void **state)
+static void test_hung_connect_is_detected_as_stall(void **state)
 {
-	struct sockaddr_storage to = address(ABSENT, REACH_PORT);
-	struct sockaddr_storage addr = address(ABSENT, 0);
+	struct sockaddr_storage to = make_addr(ABSENT, REACH_PORT);
+	struct sockaddr_storage addr = make_addr(ABSENT, 0);
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
 	struct tcp_conn conn;
 
-	run_in(local_ns, "ip neigh replace " ABSENT " lladdr 02:00:00:00:00:03 dev va");
+	run_in_ns(local_ns, "ip neigh replace " ABSENT " lladdr 02:00:00:00:00:03 dev va");
 	assert_int_equal(connect(fd, (struct sockaddr *)&to, sizeof(to)), -1);
 	assert_in_range(await_stall(&conn), 5, 30);
 	assert_memory_equal(&conn.peer, &addr, sizeof(addr));
@@ -499,11 +506,11 @@ static void test_hung_connect_is_a_stall(void **state)
 }
 
 /* The peer's DLM has closed its sending connection, but the local DLM's connection remains. */
-static void test_connection_is_missing(void **state)
+static void test_missing_outgoing_connection_is_detected(void **state)
 {
 	struct link links[] = {
-		{ .addr = address(PEER, 0) },
-		{ .addr = address(LOCAL, 0), .reach = REACH_ALL, .is_needed = true },
+		{ .addr = make_addr(PEER, 0) },
+		{ .addr = make_addr(LOCAL, 0), .reach = REACH_ALL, .is_needed = true },
 	};
 	int fd, accepted;
 
@@ -521,52 +528,52 @@ static void test_connection_is_missing(void **state)
 	fd = connect_to_peer();
 	accepted = accept(dlm, NULL, NULL);
 	assert_int_equal(setns(peer_ns, CLONE_NEWNET), 0);
-	update_and_reconnect(links);
-	update_and_reconnect(links);
+	update_links_and_reconnect(links);
+	update_links_and_reconnect(links);
 	assert_int_equal(setns(local_ns, CLONE_NEWNET), 0);
 	assert_int_equal(send(accepted, "", 1, MSG_NOSIGNAL), -1);
 	close(fd);
 	close(accepted);
 }
 
-static void test_only_one_end_holds_the_token(void **state)
+static void test_only_one_end_of_a_link_holds_the_reset_token(void **state)
 {
 	struct reset_token first = { 0 }, second = { 0 };
 
-	token_request(&first);
-	token_request(&second);
-	token_update(&first, true, false);
-	token_update(&second, true, true);
-	assert_false(token_try_use(&second, 0));
-	assert_true(token_try_use(&first, 0));
-	assert_false(token_try_use(&first, 0));
+	reset_token_request(&first);
+	reset_token_request(&second);
+	reset_token_update(&first, true, false);
+	reset_token_update(&second, true, true);
+	assert_false(reset_token_try_use(&second, 0));
+	assert_true(reset_token_try_use(&first, 0));
+	assert_false(reset_token_try_use(&first, 0));
 
-	token_start_recovery(&first);
-	token_start_recovery(&second);
-	assert_true(token_is_claimed(&first, 1500));
-	assert_false(token_is_claimed(&second, 1500));
+	reset_token_start_recovery(&first);
+	reset_token_start_recovery(&second);
+	assert_true(reset_token_is_claimed(&first, 1500));
+	assert_false(reset_token_is_claimed(&second, 1500));
 
-	token_request(&second);
-	assert_false(token_is_claimed(&first, TOKEN_HOLD_MS));
-	token_update(&second, true, false);
-	assert_true(token_try_use(&second, TOKEN_HOLD_MS));
+	reset_token_request(&second);
+	assert_false(reset_token_is_claimed(&first, TOKEN_HOLD_MS));
+	reset_token_update(&second, true, false);
+	assert_true(reset_token_try_use(&second, TOKEN_HOLD_MS));
 }
 
-static void test_token_wait_does_not_time_out(void **state)
+static void test_wait_for_reset_token_is_not_counted_as_fault_time(void **state)
 {
 	struct link links[] = {
-		{ .addr = address(LOCAL, 0) }, { .addr = address(PEER, 0), .reach = REACH_ALL },
+		{ .addr = make_addr(LOCAL, 0) }, { .addr = make_addr(PEER, 0), .reach = REACH_ALL },
 	};
 	struct tcp_conn conn;
 	int fd;
 
-	fd = connect_unacked();
+	fd = connect_and_drop_acks();
 	assert_int_equal(send(fd, "", 1, 0), 1);
 	assert_in_range(await_stall(&conn), 5, 30);
 	links_update(links, 2, 0, false);
 	links[1].since_ms = 0;
-	update_and_reconnect(links);
-	run_in(peer_ns, "ip rule del pref 5");
+	update_links_and_reconnect(links);
+	run_in_ns(peer_ns, "ip rule del pref 5");
 	assert_int_equal(links[1].since_ms, links[1].last_ms);
 	assert_int_equal(dump_conns(&conn, 1), 0);
 	close(fd);
@@ -576,7 +583,8 @@ static void test_token_wait_does_not_time_out(void **state)
 static void test_repaired_link_does_not_time_out(void **state)
 {
 	struct link links[] = {
-		{ .addr = address(LOCAL, 0) }, { .addr = address(PEER, 0), .reach = REACH_NONE },
+		{ .addr = make_addr(LOCAL, 0) },
+		{ .addr = make_addr(PEER, 0), .reach = REACH_NONE },
 	};
 
 	links_update(links, 2, 0, false);
@@ -588,10 +596,10 @@ static void test_repaired_link_does_not_time_out(void **state)
 	assert_int_equal(link_fault_duration_ms(&links[1]), 0);
 }
 
-/* Runs in a child process, because the filter lasts as long as its process. */
-static void test_filter_admits_only_nodes(void **state)
+/* The BPF filter stays attached until its process exits, so a child process attaches it. */
+static void test_dlm_port_filter_admits_only_cluster_nodes(void **state)
 {
-	struct sockaddr_storage node = address(LOCAL, 0);
+	struct sockaddr_storage node = make_addr(LOCAL, 0);
 	int status;
 
 	if (!is_root)
@@ -614,9 +622,9 @@ static void test_filter_admits_only_nodes(void **state)
  * The peer repeatedly sends @text to UDP port 5441 of @to. Returns true if
  * cluster_detect_heartbeat() takes these packets for the heartbeats of a running cluster.
  */
-static bool detects_cluster(const char *to, const char *text, char *from)
+static bool packets_look_like_cluster(const char *to, const char *text, char *from)
 {
-	struct sockaddr_storage addr = address(to, 5441);
+	struct sockaddr_storage addr = make_addr(to, 5441);
 	pid_t pid = fork();
 	bool detected;
 	int fd;
@@ -636,18 +644,18 @@ static bool detects_cluster(const char *to, const char *text, char *from)
 
 static void test_running_cluster_is_detected(void **state)
 {
-	struct sockaddr_storage own = address(LOCAL, 5441);
+	struct sockaddr_storage own = make_addr(LOCAL, 5441);
 	int fd = socket(AF_INET, SOCK_DGRAM, 0);
 	char from[INET6_ADDRSTRLEN];
 
-	assert_true(detects_cluster(LOCAL, "cman and more", from));
+	assert_true(packets_look_like_cluster(LOCAL, "cman and more", from));
 	assert_string_equal(from, PEER);
-	assert_true(detects_cluster(LOCAL6, "cman and more", from));
+	assert_true(packets_look_like_cluster(LOCAL6, "cman and more", from));
 	assert_string_equal(from, PEER6);
-	assert_false(detects_cluster(LOCAL, "something else", from));
-	/* This host is itself a member of that cluster. */
+	assert_false(packets_look_like_cluster(LOCAL, "something else", from));
+	/* If the port is bound locally, this host is in that cluster, so nothing is reported. */
 	assert_int_equal(bind(fd, (struct sockaddr *)&own, sizeof(own)), 0);
-	assert_false(detects_cluster(LOCAL, "cman and more", from));
+	assert_false(packets_look_like_cluster(LOCAL, "cman and more", from));
 	close(fd);
 }
 
@@ -697,51 +705,57 @@ static int setup(void **state)
 	local_ns = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC);
 	pid = create_peer_ns();
 	snprintf(command, sizeof(command), "ip link add va type veth peer name vb netns %d", pid);
-	run_in(local_ns, command);
+	run_in_ns(local_ns, command);
 	kill(pid, SIGKILL);
 	waitpid(pid, NULL, 0);
-	run_in(local_ns, "ip link set va up");
-	run_in(local_ns, "ip address add " LOCAL "/24 dev va");
-	run_in(local_ns, "ip address add " LOCAL6 "/64 dev va nodad");
-	run_in(peer_ns, "ip link set vb up");
-	run_in(peer_ns, "ip address add " PEER "/24 dev vb");
-	run_in(peer_ns, "ip address add " PEER6 "/64 dev vb nodad");
-	/* A link drops packets until a kernel worker has seen its carrier. */
-	await_in(local_ns, "ip -o link show va | grep -q state.UP");
-	await_in(peer_ns, "ip -o link show vb | grep -q state.UP");
+	run_in_ns(local_ns, "ip link set va up");
+	run_in_ns(local_ns, "ip address add " LOCAL "/24 dev va");
+	run_in_ns(local_ns, "ip address add " LOCAL6 "/64 dev va nodad");
+	run_in_ns(peer_ns, "ip link set vb up");
+	run_in_ns(peer_ns, "ip address add " PEER "/24 dev vb");
+	run_in_ns(peer_ns, "ip address add " PEER6 "/64 dev vb nodad");
+	/* A new veth device drops packets until the kernel has processed its carrier change. */
+	wait_in_ns(local_ns, "ip -o link show va | grep -q state.UP");
+	wait_in_ns(peer_ns, "ip -o link show vb | grep -q state.UP");
 	return 0;
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_teardown(test_open_port_is_reached, stop_listening),
+		cmocka_unit_test_teardown(test_probe_reaches_open_dlm_port, stop_listening),
 		cmocka_unit_test_teardown(test_probe_tolerates_descheduling, stop_listening),
-		cmocka_unit_test_teardown(test_reached_by_ipv6, stop_listening),
-		cmocka_unit_test(test_closed_port_is_refused),
+		cmocka_unit_test_teardown(test_probe_reaches_dlm_port_over_ipv6, stop_listening),
+		cmocka_unit_test(test_probe_reports_closed_port_as_refused),
 		cmocka_unit_test_teardown(test_dropped_replies_are_detected, stop_listening),
 		cmocka_unit_test_teardown(test_path_mtu_fault_is_detected, stop_listening),
 		cmocka_unit_test_teardown(test_smaller_peer_mtu_is_respected, stop_listening),
 		cmocka_unit_test_teardown(test_peers_are_probed_in_parallel, stop_listening),
-		cmocka_unit_test(test_missing_local_address_fails),
+		cmocka_unit_test(test_probe_fails_if_local_address_is_missing),
 		cmocka_unit_test_teardown(test_stalled_connection_is_reset, stop_listening),
-		cmocka_unit_test_teardown(test_local_drop_is_a_stall, stop_listening),
-		cmocka_unit_test_teardown(test_other_connections_do_not_displace_the_dlm,
+		cmocka_unit_test_teardown(test_locally_dropped_packets_are_detected_as_stall,
 					  stop_listening),
+		cmocka_unit_test_teardown(test_connection_dump_skips_non_members, stop_listening),
 		cmocka_unit_test(test_unrelated_ping_replies_are_ignored),
-		cmocka_unit_test_teardown(test_only_connects_to_the_departed_peer_are_aborted,
+		cmocka_unit_test_teardown(test_pending_connects_to_departed_peer_are_aborted,
 					  stop_listening),
-		cmocka_unit_test_teardown(test_ipv6_connects_are_aborted, stop_listening),
-		cmocka_unit_test_teardown(test_reconnect_trigger_sends_reset, stop_listening),
-		cmocka_unit_test_teardown(test_full_connection_is_not_reset, stop_listening),
-		cmocka_unit_test_teardown(test_connection_is_missing, stop_listening),
-		cmocka_unit_test_teardown(test_peer_does_not_read, stop_listening),
-		cmocka_unit_test_teardown(test_loss_is_measured, stop_listening),
-		cmocka_unit_test(test_only_one_end_holds_the_token),
-		cmocka_unit_test_teardown(test_token_wait_does_not_time_out, stop_listening),
-		cmocka_unit_test_teardown(test_filter_admits_only_nodes, stop_listening),
+		cmocka_unit_test_teardown(test_pending_ipv6_connects_are_aborted, stop_listening),
+		cmocka_unit_test_teardown(test_triggered_reconnect_sends_tcp_reset_to_peer,
+					  stop_listening),
+		cmocka_unit_test_teardown(test_connection_with_full_send_buffer_is_not_reset,
+					  stop_listening),
+		cmocka_unit_test_teardown(test_missing_outgoing_connection_is_detected,
+					  stop_listening),
+		cmocka_unit_test_teardown(test_peer_that_stops_reading_is_detected_as_stall,
+					  stop_listening),
+		cmocka_unit_test_teardown(test_packet_loss_is_measured, stop_listening),
+		cmocka_unit_test(test_only_one_end_of_a_link_holds_the_reset_token),
+		cmocka_unit_test_teardown(test_wait_for_reset_token_is_not_counted_as_fault_time,
+					  stop_listening),
+		cmocka_unit_test_teardown(test_dlm_port_filter_admits_only_cluster_nodes,
+					  stop_listening),
 		cmocka_unit_test(test_running_cluster_is_detected),
-		cmocka_unit_test(test_hung_connect_is_a_stall),
+		cmocka_unit_test(test_hung_connect_is_detected_as_stall),
 		cmocka_unit_test(test_repaired_link_does_not_time_out),
 	};
 

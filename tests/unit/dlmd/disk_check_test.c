@@ -12,7 +12,7 @@ static struct lockspace_disk disk;
 static struct check_msg sent;		/* the last group message */
 static struct disk_marker marker_on_disk;
 static bool is_readable;
-static enum vcs_group_phase peer_phase;	/* of node 2 in the lockspace's group */
+static enum vcs_group_phase peer_phase;	/* node 2's phase in the lockspace's group */
 static enum vcs_level peer_level;
 static char logged[256];
 static struct write_job *started_write;
@@ -23,7 +23,7 @@ bool disk_marker_read(dev_t device, struct disk_marker *marker)
 	return is_readable;
 }
 
-static void put_marker(uint64_t seq, uint32_t position)
+static void set_marker_on_disk(uint64_t seq, uint32_t position)
 {
 	marker_on_disk.recovery_seq = seq;
 	marker_on_disk.position = position;
@@ -37,7 +37,7 @@ const char *disk_marker_write(dev_t device, uint64_t seq, uint32_t position)
 	 * hung disk.
 	 */
 	assert_false(disk_io_try_pause());
-	put_marker(seq, position);
+	set_marker_on_disk(seq, position);
 	return NULL;
 }
 
@@ -166,7 +166,7 @@ static void receive_request(size_t member)
 
 static int setup(void **state)
 {
-	disk_check_remove(&disk);
+	disk_check_remove_disk(&disk);
 	disk = (struct lockspace_disk){ .ls_name = "data", .device = 1 };
 	check.disk = NULL;
 	check.request_at_ms = 0;
@@ -178,17 +178,17 @@ static int setup(void **state)
 }
 
 /* In this test and the next, member 1 has a hung disk and never answers. */
-static void test_changed_marker_admits(void **state)
+static void test_changed_disk_marker_allows_the_mount(void **state)
 {
 	send_own_request();
-	put_marker(recovery_seq, 1);
+	set_marker_on_disk(recovery_seq, 1);
 	assert_int_equal(disk_check_poll(&disk), -EAGAIN);
 	receive_answer(2, MSG_WRITTEN);
 	assert_int_equal(disk_check_poll(&disk), 0);
 	assert_true(disk.admitted);
 }
 
-static void test_unchanged_marker_refuses(void **state)
+static void test_unchanged_disk_marker_refuses_the_mount(void **state)
 {
 	send_own_request();
 	receive_answer(2, MSG_WRITTEN);
@@ -197,27 +197,27 @@ static void test_unchanged_marker_refuses(void **state)
 	assert_non_null(strstr(logged, "/dev/sdb is not the disk that node 3 has mounted"));
 }
 
-static void test_marker_for_a_later_request_admits(void **state)
+static void test_marker_written_for_later_request_allows_the_mount(void **state)
 {
 	send_own_request();
 	receive_request(1);
-	put_marker(recovery_seq, 2);
+	set_marker_on_disk(recovery_seq, 2);
 	receive_answer(2, MSG_WRITTEN);
 	assert_int_equal(disk_check_poll(&disk), 0);
 }
 
 /*
- * A marker that was written for an earlier request does not prove that the disk is shared. The
- * local disk may be a copy, and the writer may have unmounted that copy since.
+ * A marker that was written for an earlier request does not show that the disk is shared. The local
+ * disk could be a copy, on which a member wrote that marker before it unmounted.
  */
-static void test_marker_for_an_earlier_request_proves_nothing(void **state)
+static void test_marker_written_for_earlier_request_is_not_accepted(void **state)
 {
 	for (int recoveries_ago = 0; recoveries_ago <= 1; recoveries_ago++) {
 		setup(state);
 		receive_request(1);
 		assert_int_equal(deliver_own_message(), MSG_NOT_MOUNTED);
 		send_own_request();
-		put_marker(recovery_seq - recoveries_ago, recoveries_ago ? 9 : 1);
+		set_marker_on_disk(recovery_seq - recoveries_ago, recoveries_ago ? 9 : 1);
 		receive_answer(2, MSG_WRITTEN);
 		assert_int_equal(disk_check_poll(&disk), -EAGAIN);
 		send_own_request();
@@ -226,7 +226,7 @@ static void test_marker_for_an_earlier_request_proves_nothing(void **state)
 	}
 }
 
-static void test_failed_write_does_not_prevent_the_comparison(void **state)
+static void test_marker_is_compared_if_any_member_could_write_it(void **state)
 {
 	send_own_request();
 	receive_answer(1, MSG_WRITTEN);
@@ -234,17 +234,17 @@ static void test_failed_write_does_not_prevent_the_comparison(void **state)
 	assert_int_equal(disk_check_poll(&disk), -EMEDIUMTYPE);
 }
 
-static void test_unreadable_marker_refuses(void **state)
+static void test_unreadable_disk_marker_refuses_the_mount(void **state)
 {
 	send_own_request();
-	put_marker(recovery_seq, 1);
+	set_marker_on_disk(recovery_seq, 1);
 	receive_answer(2, MSG_WRITTEN);
 	is_readable = false;
 	assert_int_equal(disk_check_poll(&disk), -EIO);
 	assert_false(disk.admitted);
 }
 
-static void test_without_a_write_nothing_is_refused(void **state)
+static void test_mount_is_allowed_if_no_member_writes_a_marker(void **state)
 {
 	for (enum msg_type type = MSG_NOT_MOUNTED; type <= MSG_CANNOT_WRITE; type++) {
 		setup(state);
@@ -292,15 +292,15 @@ static void test_answer_to_an_earlier_request_is_ignored(void **state)
 	assert_int_equal(disk_check_poll(&disk), -EAGAIN);
 }
 
-static void test_recovery_during_the_last_read_voids_the_result(void **state)
+static void test_recovery_during_marker_read_restarts_the_check(void **state)
 {
 	send_own_request();
 	start_recovery();
-	assert_int_equal(local_check_finish(&disk, 0), -EAGAIN);
+	assert_int_equal(local_check_finish_or_retry(&disk, 0), -EAGAIN);
 	assert_false(disk.admitted);
 }
 
-static void test_member_without_an_answering_daemon_is_awaited(void **state)
+static void test_check_waits_for_member_whose_dlmd_does_not_answer(void **state)
 {
 	for (enum vcs_group_phase phase = VCS_GROUP_JOINING; phase <= VCS_GROUP_RUNNING; phase++) {
 		setup(state);
@@ -314,7 +314,7 @@ static void test_member_without_an_answering_daemon_is_awaited(void **state)
 	}
 }
 
-static void test_member_with_vcs_dlm_is_not_awaited(void **state)
+static void test_check_does_not_wait_for_member_using_vcs_dlm(void **state)
 {
 	peer_phase = VCS_GROUP_RUNNING;
 	peer_level = VCS_LEVEL_FS;
@@ -328,7 +328,7 @@ static void test_member_with_vcs_dlm_is_not_awaited(void **state)
  * Node 2 has the filesystem mounted. The reply of node 3, a spectator, is no substitute for a reply
  * from node 2.
  */
-static void test_spectator_does_not_answer_for_a_writer(void **state)
+static void test_check_waits_for_writer_despite_spectator_reply(void **state)
 {
 	peer_phase = VCS_GROUP_RUNNING;
 	send_own_request();
@@ -351,7 +351,7 @@ static void test_unknown_answer_is_ignored(void **state)
 	assert_int_equal(disk_check_poll(&disk), -EMEDIUMTYPE);
 }
 
-static void test_later_request_waits_for_the_local_check(void **state)
+static void test_later_peer_request_is_answered_after_local_check(void **state)
 {
 	send_own_request();
 	receive_request(1);
@@ -369,7 +369,7 @@ static void test_later_request_waits_for_the_local_check(void **state)
  * If another member's request precedes the local node's, the local node answers it immediately.
  * Otherwise two nodes that mount at the same time would wait for each other.
  */
-static void test_earlier_request_is_answered_at_once(void **state)
+static void test_earlier_peer_request_is_answered_immediately(void **state)
 {
 	assert_int_equal(disk_check_poll(&disk), -EAGAIN);
 	assert_true(disk_check_send_pending(NULL));
@@ -382,7 +382,7 @@ static void test_abandoned_check_does_not_block_the_next_mount(void **state)
 	struct lockspace_disk abandoned = { .ls_name = "logs", .device = 2 };
 
 	assert_int_equal(disk_check_poll(&abandoned), -EAGAIN);
-	disk_check_remove(&abandoned);
+	disk_check_remove_disk(&abandoned);
 	send_own_request();
 	assert_string_equal(check.request.ls_name, "data");
 }
@@ -390,22 +390,24 @@ static void test_abandoned_check_does_not_block_the_next_mount(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(test_changed_marker_admits, setup),
-		cmocka_unit_test_setup(test_unchanged_marker_refuses, setup),
-		cmocka_unit_test_setup(test_marker_for_a_later_request_admits, setup),
-		cmocka_unit_test(test_marker_for_an_earlier_request_proves_nothing),
-		cmocka_unit_test_setup(test_failed_write_does_not_prevent_the_comparison, setup),
-		cmocka_unit_test_setup(test_unreadable_marker_refuses, setup),
-		cmocka_unit_test(test_without_a_write_nothing_is_refused),
+		cmocka_unit_test_setup(test_changed_disk_marker_allows_the_mount, setup),
+		cmocka_unit_test_setup(test_unchanged_disk_marker_refuses_the_mount, setup),
+		cmocka_unit_test_setup(test_marker_written_for_later_request_allows_the_mount,
+				       setup),
+		cmocka_unit_test(test_marker_written_for_earlier_request_is_not_accepted),
+		cmocka_unit_test_setup(test_marker_is_compared_if_any_member_could_write_it, setup),
+		cmocka_unit_test_setup(test_unreadable_disk_marker_refuses_the_mount, setup),
+		cmocka_unit_test(test_mount_is_allowed_if_no_member_writes_a_marker),
 		cmocka_unit_test_setup(test_answer_from_before_a_recovery_is_ignored, setup),
 		cmocka_unit_test_setup(test_answer_to_an_earlier_request_is_ignored, setup),
-		cmocka_unit_test_setup(test_recovery_during_the_last_read_voids_the_result, setup),
-		cmocka_unit_test(test_member_without_an_answering_daemon_is_awaited),
-		cmocka_unit_test_setup(test_member_with_vcs_dlm_is_not_awaited, setup),
-		cmocka_unit_test_setup(test_spectator_does_not_answer_for_a_writer, setup),
+		cmocka_unit_test_setup(test_recovery_during_marker_read_restarts_the_check, setup),
+		cmocka_unit_test(test_check_waits_for_member_whose_dlmd_does_not_answer),
+		cmocka_unit_test_setup(test_check_does_not_wait_for_member_using_vcs_dlm, setup),
+		cmocka_unit_test_setup(test_check_waits_for_writer_despite_spectator_reply, setup),
 		cmocka_unit_test_setup(test_unknown_answer_is_ignored, setup),
-		cmocka_unit_test_setup(test_later_request_waits_for_the_local_check, setup),
-		cmocka_unit_test_setup(test_earlier_request_is_answered_at_once, setup),
+		cmocka_unit_test_setup(test_later_peer_request_is_answered_after_local_check,
+				       setup),
+		cmocka_unit_test_setup(test_earlier_peer_request_is_answered_immediately, setup),
 		cmocka_unit_test_setup(test_abandoned_check_does_not_block_the_next_mount, setup),
 	};
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests that a filesystem must lie only on disks that are fenced by reservations (rule R1). sysfs
- * is simulated.
+ * Tests that a mount is allowed only if all disks below the filesystem are fenced by reservations
+ * (rule R1). sysfs is simulated.
  */
 #include <fcntl.h>
 #include <scsi/sg.h>
@@ -57,7 +57,7 @@ int __wrap_ioctl(int fd, unsigned long request, struct sg_io_hdr *io)
 	return 0;
 }
 
-static void test_every_disk_must_be_listed(void **state)
+static void test_mount_requires_all_its_disks_in_the_reservation_list(void **state)
 {
 	static const struct {
 		const char *disks;
@@ -79,16 +79,16 @@ static void test_every_disk_must_be_listed(void **state)
 			 "for disk in %s; do echo $disk >disks/$i; i=$((i + 1)); done", c->disks);
 		assert_int_equal(system(text), 0);
 		reserved = c->reserved;
-		if (disks_are_listed("c", c->device, text) != c->allowed)
+		if (device_disks_are_listed("c", c->device, text) != c->allowed)
 			fail_msg("wrong result for device minor %d with the disk list \"%s\"",
 				 (int)c->device, c->disks);
 	}
 	/* An unreadable disk list must fail the mount, and not be treated as an empty list. */
 	reserved = false;
 	assert_int_equal(system("ln -s 0 sys/cluster/c/disks/0"), 0);
-	assert_false(disks_are_listed("c", 1, text));
+	assert_false(device_disks_are_listed("c", 1, text));
 	assert_int_equal(system("cd sys/cluster/c && rm -r disks && ln -s disks ."), 0);
-	assert_false(disks_are_listed("c", 1, text));
+	assert_false(device_disks_are_listed("c", 1, text));
 	snprintf(text, sizeof(text), "rm -r %s", dir);
 	assert_int_equal(system(text), 0);
 }
@@ -96,7 +96,7 @@ static void test_every_disk_must_be_listed(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_every_disk_must_be_listed),
+		cmocka_unit_test(test_mount_requires_all_its_disks_in_the_reservation_list),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests what writing the disk marker may and may not change on a disk. */
+/* Tests that writing the disk marker changes no other data on the disk. */
 #include <endian.h>
 #include <linux/gfs2_ondisk.h>
 #include <string.h>
@@ -75,7 +75,7 @@ static void test_each_write_changes_only_the_marker(void **state)
 	}
 }
 
-static void test_other_data_is_not_overwritten(void **state)
+static void test_marker_write_does_not_overwrite_foreign_data(void **state)
 {
 	static const size_t offsets[] = { MARKER, SUPERBLOCK - 1 };
 
@@ -101,7 +101,7 @@ static void test_disk_without_gfs2_is_not_written(void **state)
  * If a failed write were not reported, the mounting node would find the marker unchanged and
  * conclude that its disk is a copy.
  */
-static void test_failed_write_is_reported(void **state)
+static void test_failed_marker_write_is_reported(void **state)
 {
 	is_read_only = true;
 	assert_non_null(disk_marker_write(1, 7, 2));
@@ -111,9 +111,9 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_each_write_changes_only_the_marker, setup),
-		cmocka_unit_test(test_other_data_is_not_overwritten),
+		cmocka_unit_test(test_marker_write_does_not_overwrite_foreign_data),
 		cmocka_unit_test_setup(test_disk_without_gfs2_is_not_written, setup),
-		cmocka_unit_test_setup(test_failed_write_is_reported, setup),
+		cmocka_unit_test_setup(test_failed_marker_write_is_reported, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

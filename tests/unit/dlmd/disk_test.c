@@ -58,7 +58,7 @@ static void test_page_cache_is_bypassed(void **state)
 	assert_int_equal(disk.size, BLOCKS * DISK_ALIGN);
 }
 
-static void test_failed_write_fails_the_batch(void **state)
+static void test_one_failed_write_fails_the_whole_batch(void **state)
 {
 	static char block[DISK_ALIGN] = "written", read[DISK_ALIGN];
 	const struct disk_write writes[] = {
@@ -81,7 +81,7 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_page_cache_is_bypassed),
-		cmocka_unit_test(test_failed_write_fails_the_batch),
+		cmocka_unit_test(test_one_failed_write_fails_the_whole_batch),
 		cmocka_unit_test(test_sync_error_is_reported),
 	};
 

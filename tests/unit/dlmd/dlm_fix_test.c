@@ -3,18 +3,18 @@
 #include "lib/direct_io.h"
 #include "test.h"
 
-static void patched_module_has_the_fix(void **state)
+static void dlm_version_vcs2_or_later_has_direct_io_fix(void **state)
 {
 	assert_true(dlm_fix_is_in_version("vcs2\n"));
 	assert_true(dlm_fix_is_in_version("vcs10\n"));
 }
 
-static void first_patch_level_lacks_the_fix(void **state)
+static void dlm_version_vcs1_lacks_direct_io_fix(void **state)
 {
 	assert_false(dlm_fix_is_in_version("vcs1\n"));
 }
 
-static void stock_or_unknown_module_lacks_the_fix(void **state)
+static void stock_or_unknown_dlm_lacks_direct_io_fix(void **state)
 {
 	assert_false(dlm_fix_is_in_version(""));
 	assert_false(dlm_fix_is_in_version("vcs\n"));
@@ -24,9 +24,9 @@ static void stock_or_unknown_module_lacks_the_fix(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(patched_module_has_the_fix),
-		cmocka_unit_test(first_patch_level_lacks_the_fix),
-		cmocka_unit_test(stock_or_unknown_module_lacks_the_fix),
+		cmocka_unit_test(dlm_version_vcs2_or_later_has_direct_io_fix),
+		cmocka_unit_test(dlm_version_vcs1_lacks_direct_io_fix),
+		cmocka_unit_test(stock_or_unknown_dlm_lacks_direct_io_fix),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,7 +9,7 @@
 #define NODES	3
 
 struct vcs_message {
-	uint32_t nodeid;	/* also its incarnation */
+	uint32_t nodeid;	/* also used as the node's incarnation */
 };
 
 static uint32_t quorum, fenced, votes_of_first = 1;
@@ -94,64 +94,64 @@ static const struct link nodes[NODES] = {
 };
 
 /* Runs the eviction on every node. Returns the bitmap of the fenced node IDs. */
-static uint32_t evict_on_all(const uint64_t *broken, const uint64_t *expired)
+static uint32_t run_eviction_on_all_nodes(const uint64_t *broken, const uint64_t *expired)
 {
 	size_t local;
 
 	fenced = 0;
 	for (local = 0; local < NODES; local++)
-		evict_partitioned(nodes, NODES, local, broken, expired, 0, lossy);
+		evict_partitioned_nodes(nodes, NODES, local, broken, expired, 0, lossy);
 	return fenced;
 }
 
-static void test_eviction_preserves_quorum(void **state)
+static void test_node_is_evicted_only_if_quorum_remains(void **state)
 {
 	static const uint64_t third[NODES] = { 4, 4, 3 };
 
 	quorum = 2;
-	assert_int_equal(evict_on_all(third, third), 1 << 3);
+	assert_int_equal(run_eviction_on_all_nodes(third, third), 1 << 3);
 	quorum = 3;
-	assert_int_equal(evict_on_all(third, third), 0);
+	assert_int_equal(run_eviction_on_all_nodes(third, third), 0);
 }
 
-static void test_futile_eviction_is_skipped(void **state)
+static void test_no_node_is_evicted_if_all_links_are_broken(void **state)
 {
 	static const uint64_t all[NODES] = { 6, 5, 3 }, first[NODES] = { 2 };
 
 	quorum = 2;
-	assert_int_equal(evict_on_all(all, first), 0);
+	assert_int_equal(run_eviction_on_all_nodes(all, first), 0);
 }
 
-static void test_deadlock_costs_no_quorum(void **state)
+static void test_deadlocked_node_is_evicted_only_if_quorum_remains(void **state)
 {
 	fenced = 0;
 	quorum = 3;
-	evict_deadlocked(nodes, NODES, 0, 2);
-	evict_deadlocked(nodes, 1, 0, 0);
+	evict_deadlocked_node(nodes, NODES, 0, 2);
+	evict_deadlocked_node(nodes, 1, 0, 0);
 	assert_int_equal(fenced, 0);
 	quorum = 2;
-	evict_deadlocked(nodes, NODES, 0, 2);
+	evict_deadlocked_node(nodes, NODES, 0, 2);
 	assert_int_equal(fenced, 1 << 3);
 }
 
-static void test_packet_loss_does_not_evict_all_peers(void **state)
+static void test_peers_of_a_node_with_packet_loss_are_not_evicted(void **state)
 {
 	static const uint64_t first[NODES] = { 6, 1, 1 };
 
 	votes_of_first = 3;
 	quorum = 3;
-	assert_int_equal(evict_on_all(first, first), 1 << 2 | 1 << 3);
+	assert_int_equal(run_eviction_on_all_nodes(first, first), 1 << 2 | 1 << 3);
 	lossy = 7;
-	assert_int_equal(evict_on_all(first, first), 0);
+	assert_int_equal(run_eviction_on_all_nodes(first, first), 0);
 }
 
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_eviction_preserves_quorum),
-		cmocka_unit_test(test_futile_eviction_is_skipped),
-		cmocka_unit_test(test_deadlock_costs_no_quorum),
-		cmocka_unit_test(test_packet_loss_does_not_evict_all_peers),
+		cmocka_unit_test(test_node_is_evicted_only_if_quorum_remains),
+		cmocka_unit_test(test_no_node_is_evicted_if_all_links_are_broken),
+		cmocka_unit_test(test_deadlocked_node_is_evicted_only_if_quorum_remains),
+		cmocka_unit_test(test_peers_of_a_node_with_packet_loss_are_not_evicted),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -16,11 +16,11 @@ static unsigned int run_probe_rounds(struct failover_choice *choice, unsigned in
 				     unsigned int rounds)
 {
 	while (rounds--)
-		failover_choice_update(choice, replied);
+		failover_choose_link(choice, replied);
 	return choice->link;
 }
 
-static void test_failover_after_one_loss_and_delayed_failback(void **state)
+static void test_failover_is_immediate_and_failback_is_delayed(void **state)
 {
 	struct failover_choice choice = { 0 };
 
@@ -40,7 +40,7 @@ static void test_no_failback_to_a_flapping_link(void **state)
 	}
 }
 
-static void test_single_loss_does_not_move_to_a_worse_link(void **state)
+static void test_one_lost_probe_does_not_select_a_worse_link(void **state)
 {
 	struct failover_choice choice = { 0 };
 
@@ -57,7 +57,7 @@ static void test_most_reliable_link_is_chosen(void **state)
 	assert_int_equal(run_probe_rounds(&choice, LINK1 | LINK2, 1), 2);
 }
 
-static void test_silent_peer_changes_nothing(void **state)
+static void test_link_is_kept_if_peer_replies_on_no_link(void **state)
 {
 	struct failover_choice choice = { 0 };
 
@@ -65,23 +65,23 @@ static void test_silent_peer_changes_nothing(void **state)
 	assert_int_equal(choice.penalty[0] + choice.penalty[1], 0);
 }
 
-static void test_link_without_tcp_is_not_chosen_for_a_single_loss(void **state)
+static void test_one_lost_probe_does_not_select_link_that_blocks_tcp(void **state)
 {
 	struct failover_choice choice = { 0 };
 
 	assert_int_equal(run_probe_rounds(&choice, LINK1, 1), 1);
-	failover_choice_reject(&choice, LINK0);
+	failover_reject_current_link(&choice, LINK0);
 	assert_int_equal(run_probe_rounds(&choice, BOTH, 1), 0);
 	assert_int_equal(run_probe_rounds(&choice, LINK1, 1), 0);
 }
 
-static void test_no_failback_to_a_link_without_tcp(void **state)
+static void test_no_failback_to_a_link_that_blocks_tcp(void **state)
 {
 	struct failover_choice choice = { 0 };
 
-	failover_choice_reject(&choice, LINK1);
+	failover_reject_current_link(&choice, LINK1);
 	assert_int_equal(run_probe_rounds(&choice, BOTH, 2 * FAILBACK_ROUNDS), 1);
-	/* The link is tried again when the other one fails, and is then preferred as usual. */
+	/* Link 0 is tried again when link 1 fails. After that, failback to link 0 works again. */
 	assert_int_equal(run_probe_rounds(&choice, LINK0, 1), 0);
 	assert_int_equal(run_probe_rounds(&choice, LINK1, 2), 1);
 	assert_int_equal(run_probe_rounds(&choice, BOTH, 2 * FAILBACK_ROUNDS), 0);
@@ -90,13 +90,13 @@ static void test_no_failback_to_a_link_without_tcp(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_failover_after_one_loss_and_delayed_failback),
+		cmocka_unit_test(test_failover_is_immediate_and_failback_is_delayed),
 		cmocka_unit_test(test_no_failback_to_a_flapping_link),
-		cmocka_unit_test(test_single_loss_does_not_move_to_a_worse_link),
+		cmocka_unit_test(test_one_lost_probe_does_not_select_a_worse_link),
 		cmocka_unit_test(test_most_reliable_link_is_chosen),
-		cmocka_unit_test(test_silent_peer_changes_nothing),
-		cmocka_unit_test(test_link_without_tcp_is_not_chosen_for_a_single_loss),
-		cmocka_unit_test(test_no_failback_to_a_link_without_tcp),
+		cmocka_unit_test(test_link_is_kept_if_peer_replies_on_no_link),
+		cmocka_unit_test(test_one_lost_probe_does_not_select_link_that_blocks_tcp),
+		cmocka_unit_test(test_no_failback_to_a_link_that_blocks_tcp),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -42,7 +42,7 @@ bool __wrap_disk_get_activity(dev_t device, struct disk_activity *activity)
 	return true;
 }
 
-static enum stall sample_after(unsigned int seconds)
+static enum stall sample_health_after_seconds(unsigned int seconds)
 {
 	now_s += seconds;
 	return fs_health_sample("alpha");
@@ -53,47 +53,47 @@ static int setup(void **state)
 	disk = (struct disk_activity){ 0 };
 	scsi_state = "running";
 	unfence_state = "complete";
-	return sample_after(10) != STALL_NONE;
+	return sample_health_after_seconds(10) != STALL_NONE;
 }
 
-static void test_busy_disk_is_not_hung(void **state)
+static void test_busy_disk_is_not_reported_as_hung(void **state)
 {
 	disk.writes_in_flight = 1;
 	for (; disk.writes_completed < 5; disk.writes_completed++)
-		assert_int_equal(sample_after(1), STALL_NONE);
+		assert_int_equal(sample_health_after_seconds(1), STALL_NONE);
 }
 
-static void test_hang_is_reported_soon_and_long_enough(void **state)
+static void test_hung_write_is_reported_until_shortly_after_it_ends(void **state)
 {
 	disk.writes_in_flight = 1;
-	assert_int_equal(sample_after(1), STALL_NONE);
+	assert_int_equal(sample_health_after_seconds(1), STALL_NONE);
 	disk.reads_completed++;
-	assert_int_equal(sample_after(1), STALL_DISK);
+	assert_int_equal(sample_health_after_seconds(1), STALL_DISK);
 	disk.writes_in_flight = 0;
-	assert_int_equal(sample_after(3), STALL_DISK);
-	assert_int_equal(sample_after(1), STALL_NONE);
+	assert_int_equal(sample_health_after_seconds(3), STALL_DISK);
+	assert_int_equal(sample_health_after_seconds(1), STALL_NONE);
 }
 
-static void test_reconnecting_path_is_reported(void **state)
+static void test_blocked_scsi_path_is_reported_as_disk_stall(void **state)
 {
 	scsi_state = "blocked";
-	assert_int_equal(sample_after(1), STALL_DISK);
+	assert_int_equal(sample_health_after_seconds(1), STALL_DISK);
 }
 
-static void test_disk_that_ignores_the_reservation_probes_is_reported(void **state)
+static void test_unanswered_reservation_probe_is_a_disk_stall(void **state)
 {
 	unfence_state = "no-storage";
-	assert_int_equal(sample_after(1), STALL_DISK);
+	assert_int_equal(sample_health_after_seconds(1), STALL_DISK);
 }
 
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(test_busy_disk_is_not_hung, setup),
-		cmocka_unit_test_setup(test_hang_is_reported_soon_and_long_enough, setup),
-		cmocka_unit_test_setup(test_reconnecting_path_is_reported, setup),
-		cmocka_unit_test_setup(test_disk_that_ignores_the_reservation_probes_is_reported,
+		cmocka_unit_test_setup(test_busy_disk_is_not_reported_as_hung, setup),
+		cmocka_unit_test_setup(test_hung_write_is_reported_until_shortly_after_it_ends,
 				       setup),
+		cmocka_unit_test_setup(test_blocked_scsi_path_is_reported_as_disk_stall, setup),
+		cmocka_unit_test_setup(test_unanswered_reservation_probe_is_a_disk_stall, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -88,7 +88,7 @@ static enum gfs2_lock_state poll_lock_state(struct gfs2 state)
 	return gfs2_poll_and_unblock_if_withdrawn("alpha", "data");
 }
 
-static void test_lock_state_follows_sysfs(void **state)
+static void test_gfs2_lock_state_is_derived_from_sysfs(void **state)
 {
 	assert_int_equal(poll_lock_state((struct gfs2){ .checked = true }), GFS2_LOCKS_RECOVERED);
 	assert_int_equal(poll_lock_state((struct gfs2){ .checked = true, .blocked = true }),
@@ -99,7 +99,7 @@ static void test_lock_state_follows_sysfs(void **state)
 	assert_int_equal(poll_lock_state((struct gfs2){ .checked = false }), GFS2_LOCKS_UNBLOCKED);
 }
 
-static void test_only_joined_mount_waits_for_replay(void **state)
+static void test_mount_without_a_journal_does_not_wait_for_replay(void **state)
 {
 	fs = (struct gfs2){ .blocked = true };
 	assert_true(gfs2_waits_for_replay("alpha", "data"));
@@ -109,7 +109,7 @@ static void test_only_joined_mount_waits_for_replay(void **state)
 	assert_false(gfs2_waits_for_replay("alpha", "data"));
 }
 
-static void test_spectator_does_not_replay(void **state)
+static void test_spectator_mount_does_not_replay_journals(void **state)
 {
 	fs = (struct gfs2){ .checked = true };
 	assert_true(gfs2_start_replay("alpha", "data", 1));
@@ -120,7 +120,7 @@ static void test_spectator_does_not_replay(void **state)
 	assert_true(gfs2_in_remote_withdraw("alpha", "data"));
 }
 
-static void test_log_names_unreadable_file(void **state)
+static void test_unreadable_sysfs_file_is_logged_with_its_path(void **state)
 {
 	fs = (struct gfs2){ .withdrawn = true };
 	assert_true(gfs2_is_withdrawn("alpha", "data"));
@@ -134,7 +134,7 @@ static void test_log_names_unreadable_file(void **state)
  * S8: gfs2_get_jid() must be accurate, because the other members replay every journal that no
  * member reports as in use.
  */
-static void test_journal_in_use(void **state)
+static void test_get_jid_returns_journal_id_or_none_or_unknown(void **state)
 {
 	fs = (struct gfs2){ .journal = 12 };
 	assert_int_equal(gfs2_get_jid("alpha", "data"), 12);
@@ -145,7 +145,7 @@ static void test_journal_in_use(void **state)
 }
 
 /* Node 2 stays, 3 has rejoined, 4 has withdrawn (Linux 6.18), and 5 is no longer a member. */
-static void test_member_directories(void **state)
+static void test_lockspace_start_updates_configfs_member_directories(void **state)
 {
 	const struct vcs_group_member old[] = { { .nodeid = 2 }, { .nodeid = 3 }, { .nodeid = 5 } },
 		new[] = { { .nodeid = 2 }, { .nodeid = 3, .joined_seq = 7 } },
@@ -193,8 +193,11 @@ static const char *deliver_uevent(const char *text, uint32_t sender)
 
 #define UEVENT "ACTION=change SUBSYSTEM=gfs2 LOCKPROTO=lock_dlm JID=2 LOCKTABLE="
 
-/* S8: recovery uevents must be exact, because they make a withdrawn node release its locks. */
-static void test_recovery_uevents(void **state)
+/*
+ * S8: a withdrawn node releases its locks when a uevent reports that its journal was replayed. So
+ * uevents from user space or for another cluster must be ignored.
+ */
+static void test_only_kernel_uevents_of_own_cluster_report_a_replay(void **state)
 {
 	assert_string_equal(deliver_uevent(UEVENT "alpha:data RECOVERY=Done", 0), "data 2 1");
 	assert_string_equal(deliver_uevent(UEVENT "alpha:data RECOVERY=Failed", 0), "data 2 0");
@@ -205,13 +208,13 @@ static void test_recovery_uevents(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_lock_state_follows_sysfs),
-		cmocka_unit_test(test_only_joined_mount_waits_for_replay),
-		cmocka_unit_test(test_spectator_does_not_replay),
-		cmocka_unit_test(test_log_names_unreadable_file),
-		cmocka_unit_test(test_journal_in_use),
-		cmocka_unit_test(test_member_directories),
-		cmocka_unit_test(test_recovery_uevents),
+		cmocka_unit_test(test_gfs2_lock_state_is_derived_from_sysfs),
+		cmocka_unit_test(test_mount_without_a_journal_does_not_wait_for_replay),
+		cmocka_unit_test(test_spectator_mount_does_not_replay_journals),
+		cmocka_unit_test(test_unreadable_sysfs_file_is_logged_with_its_path),
+		cmocka_unit_test(test_get_jid_returns_journal_id_or_none_or_unknown),
+		cmocka_unit_test(test_lockspace_start_updates_configfs_member_directories),
+		cmocka_unit_test(test_only_kernel_uevents_of_own_cluster_report_a_replay),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

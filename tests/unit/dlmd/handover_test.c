@@ -23,7 +23,7 @@ void log_text(int priority, const char *fmt, ...)
 {
 }
 
-static void write_state(struct handover *h)
+static void save_test_state(struct handover *h)
 {
 	struct state state = expected;
 
@@ -41,7 +41,7 @@ static bool try_load_state(int fd, struct state *state)
 	handover_open_load(&h, fd);
 	SAVE_OR_RESTORE(&h, state->number);
 	SAVE_OR_RESTORE(&h, state->text);
-	return handover_is_complete(&h);
+	return handover_is_fully_read(&h);
 }
 
 static bool load_and_verify_state(int fd)
@@ -56,7 +56,7 @@ static void complete_state_is_accepted(void **state)
 {
 	struct handover h;
 
-	write_state(&h);
+	save_test_state(&h);
 	assert_true(load_and_verify_state(dup(fileno(h.file))));
 	fclose(h.file);
 }
@@ -66,7 +66,7 @@ static void truncated_state_is_refused(void **state)
 	struct handover h;
 	long len;
 
-	write_state(&h);
+	save_test_state(&h);
 	for (len = ftell(h.file) - 1; len >= 0; len--) {
 		assert_int_equal(ftruncate(fileno(h.file), len), 0);
 		assert_false(load_and_verify_state(dup(fileno(h.file))));
@@ -74,11 +74,11 @@ static void truncated_state_is_refused(void **state)
 	fclose(h.file);
 }
 
-static void trailing_data_is_refused(void **state)
+static void state_with_trailing_data_is_refused(void **state)
 {
 	struct handover h;
 
-	write_state(&h);
+	save_test_state(&h);
 	fputc(0, h.file);
 	fflush(h.file);
 	assert_false(load_and_verify_state(dup(fileno(h.file))));
@@ -86,7 +86,7 @@ static void trailing_data_is_refused(void **state)
 }
 
 /* The state has the right length, but the layout of another release. */
-static void other_layout_is_refused(void **state)
+static void state_with_different_layout_is_refused(void **state)
 {
 	struct state reordered = expected, read;
 	struct handover h;
@@ -100,7 +100,7 @@ static void other_layout_is_refused(void **state)
 }
 
 /* Returns the exit status of a handover in which the "--try" run behaves as @try_mode specifies. */
-static int hand_over(const char *try_mode)
+static int run_handover_in_child(const char *try_mode)
 {
 	int status, fds[1] = { open("/dev/null", O_RDONLY | O_CLOEXEC) };
 	struct handover h;
@@ -109,7 +109,7 @@ static int hand_over(const char *try_mode)
 	if (!pid) {
 		setenv("TRY_MODE", try_mode, 1);
 		handover_init();
-		write_state(&h);
+		save_test_state(&h);
 		handover_exec(&h, "alpha", fds, 1);
 		/* After a failed handover, the descriptors must be close-on-exec again. */
 		_exit(fcntl(fds[0], F_GETFD) == FD_CLOEXEC ? CONTINUED : 1);
@@ -119,16 +119,16 @@ static int hand_over(const char *try_mode)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-static void exec_requires_successful_try(void **state)
+static void new_daemon_is_executed_only_after_successful_trial_run(void **state)
 {
-	assert_int_equal(hand_over("passes"), TOOK_OVER);
-	assert_int_equal(hand_over("fails"), CONTINUED);
-	assert_int_equal(hand_over("crashes"), CONTINUED);
-	assert_int_equal(hand_over("hangs"), CONTINUED);
+	assert_int_equal(run_handover_in_child("passes"), TOOK_OVER);
+	assert_int_equal(run_handover_in_child("fails"), CONTINUED);
+	assert_int_equal(run_handover_in_child("crashes"), CONTINUED);
+	assert_int_equal(run_handover_in_child("hangs"), CONTINUED);
 }
 
 /* Acts as the new daemon when it is run with "--try FD CLUSTER". Returns the exit status. */
-static int try_state(int fd)
+static int check_state_as_new_daemon(int fd)
 {
 	const char *try_mode = getenv("TRY_MODE");
 
@@ -144,13 +144,13 @@ int main(int argc, char **argv)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(complete_state_is_accepted),
 		cmocka_unit_test(truncated_state_is_refused),
-		cmocka_unit_test(trailing_data_is_refused),
-		cmocka_unit_test(other_layout_is_refused),
-		cmocka_unit_test(exec_requires_successful_try),
+		cmocka_unit_test(state_with_trailing_data_is_refused),
+		cmocka_unit_test(state_with_different_layout_is_refused),
+		cmocka_unit_test(new_daemon_is_executed_only_after_successful_trial_run),
 	};
 
 	if (argc == 4 && !strcmp(argv[1], "--try"))
-		return try_state(atoi(argv[2]));
+		return check_state_as_new_daemon(atoi(argv[2]));
 	if (argc == 5 && !strcmp(argv[2], "--state"))
 		return load_and_verify_state(atoi(argv[3])) ? TOOK_OVER : 1;
 	return cmocka_run_group_tests(tests, NULL, NULL);

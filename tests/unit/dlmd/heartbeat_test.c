@@ -107,7 +107,7 @@ static void start_heartbeats(void)
 	}
 }
 
-/* Let one heartbeat be written, and unmount while the second one waits for its read. */
+/* Let one heartbeat be written. Then unmount while the thread reads the block for the next one. */
 static void write_one_heartbeat(void)
 {
 	start_heartbeats();
@@ -124,7 +124,7 @@ static void write_one_heartbeat(void)
 	sem_wait(&closed);
 }
 
-static void unmount_during_the_read_cancels_the_write(void **state)
+static void unmount_during_block_read_cancels_heartbeat_write(void **state)
 {
 	write_one_heartbeat();
 	assert_int_equal(nr_writes, 1);
@@ -152,7 +152,7 @@ static void heartbeat_and_marker_work_with_4k_sectors(void **state)
 	assert_memory_equal(image, expected, sizeof(image));
 }
 
-static void foreign_data_is_not_overwritten(void **state)
+static void heartbeat_does_not_overwrite_foreign_data(void **state)
 {
 	image[HEARTBEATS + SECTOR - 1] = 1;
 	start_heartbeats();
@@ -198,9 +198,9 @@ static int setup(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(unmount_during_the_read_cancels_the_write, setup),
+		cmocka_unit_test_setup(unmount_during_block_read_cancels_heartbeat_write, setup),
 		cmocka_unit_test_setup(heartbeat_and_marker_work_with_4k_sectors, setup),
-		cmocka_unit_test_setup(foreign_data_is_not_overwritten, setup),
+		cmocka_unit_test_setup(heartbeat_does_not_overwrite_foreign_data, setup),
 		cmocka_unit_test_setup(spectator_writes_no_heartbeat, setup),
 	};
 

@@ -29,7 +29,7 @@ static void start_recovery(uint64_t incarnation, uint64_t joined_seq)
 	journal_map_set_members(&map, &change);
 }
 
-static void assert_shown(const char *expected)
+static void assert_journal_map_output(const char *expected)
 {
 	char text[128] = "";
 	FILE *out = fmemopen(text, sizeof(text), "w");
@@ -39,24 +39,24 @@ static void assert_shown(const char *expected)
 	assert_string_equal(text, expected);
 }
 
-static void test_journal_is_forgotten_with_its_mount(void **state)
+static void test_journal_id_is_forgotten_when_member_remounts(void **state)
 {
 	start_recovery(0xa, 1);
 	assert_true(journal_map_send_jid(&map, NULL, 2));
 	start_recovery(0xa, 1);
 	assert_false(map.announce_pending);
-	assert_shown("journal data 000000000000000a 2\n");
+	assert_journal_map_output("journal data 000000000000000a 2\n");
 
 	start_recovery(0xa, 5);
 	assert_true(map.announce_pending);
-	assert_shown("");
+	assert_journal_map_output("");
 	assert_true(journal_map_send_jid(&map, NULL, JID_NONE));
-	assert_shown("journal data 000000000000000a -1\n");
+	assert_journal_map_output("journal data 000000000000000a -1\n");
 	start_recovery(0xb, 5);
-	assert_shown("");
+	assert_journal_map_output("");
 }
 
-static void test_failed_announcement_stays_pending(void **state)
+static void test_journal_id_message_stays_pending_if_send_fails(void **state)
 {
 	start_recovery(0xc, 9);
 	send_error = -EAGAIN;
@@ -68,8 +68,8 @@ static void test_failed_announcement_stays_pending(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_journal_is_forgotten_with_its_mount),
-		cmocka_unit_test(test_failed_announcement_stays_pending),
+		cmocka_unit_test(test_journal_id_is_forgotten_when_member_remounts),
+		cmocka_unit_test(test_journal_id_message_stays_pending_if_send_fails),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -32,10 +32,10 @@
 static uint8_t disk_data[BLOCKS][SIZE], before[BLOCKS][SIZE], model[BLOCKS][SIZE];
 static unsigned int nr_writes, fails_after;
 static bool unreadable;
-static unsigned int nr_requests, failing_request;	/* counted from 1 */
+static unsigned int nr_requests, failing_request;	/* disk requests are numbered from 1 */
 static bool cached;		/* there are unflushed writes */
 
-static bool disk_read(struct disk *disk, uint64_t at, void *data, size_t len)
+static bool fake_disk_read(struct disk *disk, uint64_t at, void *data, size_t len)
 {
 	assert_false(at % 512 || len % 512 || (uintptr_t)data % 512);
 	if (++nr_requests == failing_request || unreadable || at + len > sizeof(disk_data))
@@ -44,8 +44,8 @@ static bool disk_read(struct disk *disk, uint64_t at, void *data, size_t len)
 	return true;
 }
 
-static bool disk_write(struct disk *disk, const struct disk_write *writes,
-		       unsigned int nr, size_t len)
+static bool fake_disk_write(struct disk *disk, const struct disk_write *writes,
+			    unsigned int nr, size_t len)
 {
 	if (++nr_requests == failing_request)
 		return false;
@@ -61,7 +61,7 @@ static bool disk_write(struct disk *disk, const struct disk_write *writes,
 	return true;
 }
 
-static bool disk_sync(struct disk *disk)
+static bool fake_disk_sync(struct disk *disk)
 {
 	if (++nr_requests == failing_request)
 		return false;
@@ -71,8 +71,8 @@ static bool disk_sync(struct disk *disk)
 
 static const char *run_replay(uint64_t used)
 {
-	struct disk disk = { .size = sizeof(disk_data), .read = disk_read,
-			     .write = disk_write, .sync = disk_sync };
+	struct disk disk = { .size = sizeof(disk_data), .read = fake_disk_read,
+			     .write = fake_disk_write, .sync = fake_disk_sync };
 	struct replay_stats replayed;
 	const char *error;
 
@@ -84,9 +84,9 @@ static const char *run_replay(uint64_t used)
 	return error;
 }
 
-/* The filesystem */
+/* Helpers that build the GFS2 filesystem in memory */
 
-static void *make_meta(void *block, uint32_t type, uint32_t format)
+static void *init_metadata_block(void *block, uint32_t type, uint32_t format)
 {
 	struct gfs2_meta_header *header = block;
 
@@ -99,15 +99,16 @@ static void *make_meta(void *block, uint32_t type, uint32_t format)
 
 static struct gfs2_dinode *make_inode(unsigned int at, uint32_t mode)
 {
-	struct gfs2_dinode *inode = make_meta(disk_data[at], GFS2_METATYPE_DI, GFS2_FORMAT_DI);
+	struct gfs2_dinode *inode = init_metadata_block(disk_data[at], GFS2_METATYPE_DI,
+							GFS2_FORMAT_DI);
 
 	inode->di_mode = htobe32(mode);
 	return inode;
 }
 
 /* The last entry of a directory takes all the remaining space. */
-static void add_entry(unsigned int dir, size_t *offset, const char *name,
-		      unsigned int at, bool last)
+static void add_dir_entry(unsigned int dir, size_t *offset, const char *name,
+			  unsigned int at, bool last)
 {
 	struct gfs2_dirent *entry = (void *)(disk_data[dir] + *offset);
 	size_t len = last ? SIZE - *offset : GFS2_DIRENT_SIZE(strlen(name));
@@ -123,7 +124,7 @@ static void add_entry(unsigned int dir, size_t *offset, const char *name,
  * Maps a journal block to a disk block. In the second half of each journal, adjacent blocks are
  * swapped, in order to test journals that are not contiguous on disk.
  */
-static unsigned int disk_block(unsigned int journal, unsigned int number)
+static unsigned int journal_to_disk_block(unsigned int journal, unsigned int number)
 {
 	return LOGS + journal * LENGTH + (number < LENGTH / 2 ? number : number ^ 1);
 }
@@ -140,11 +141,11 @@ static void make_journal(unsigned int journal)
 		if (!(i % IN_BLOCK)) {
 			block = POINTERS + journal * 10 + i / IN_BLOCK;
 			((__be64 *)(inode + 1))[i / IN_BLOCK] = htobe64(block);
-			make_meta(disk_data[block], GFS2_METATYPE_IN, GFS2_FORMAT_IN);
+			init_metadata_block(disk_data[block], GFS2_METATYPE_IN, GFS2_FORMAT_IN);
 			pointers = (void *)(disk_data[block] +
 					    sizeof(struct gfs2_meta_header));
 		}
-		pointers[i % IN_BLOCK] = htobe64(disk_block(journal, i));
+		pointers[i % IN_BLOCK] = htobe64(journal_to_disk_block(journal, i));
 	}
 }
 
@@ -162,7 +163,7 @@ static void *log_alloc_block(struct log *log)
 	unsigned int at = log->at;
 
 	log->at = (at + 1) % LENGTH;
-	return disk_data[disk_block(log->journal, at)];
+	return disk_data[journal_to_disk_block(log->journal, at)];
 }
 
 static uint32_t crc32c(const uint8_t *data, const uint8_t *end)
@@ -176,11 +177,11 @@ static uint32_t crc32c(const uint8_t *data, const uint8_t *end)
 	return crc;
 }
 
-static struct gfs2_log_header *write_header(struct log *log, uint32_t flags)
+static struct gfs2_log_header *write_log_header(struct log *log, uint32_t flags)
 {
 	unsigned int at = log->at;
-	struct gfs2_log_header *header = make_meta(log_alloc_block(log), GFS2_METATYPE_LH,
-						   GFS2_FORMAT_LH);
+	struct gfs2_log_header *header = init_metadata_block(log_alloc_block(log), GFS2_METATYPE_LH,
+							     GFS2_FORMAT_LH);
 
 	header->lh_sequence = htobe64(log->sequence++);
 	header->lh_flags = htobe32(flags);
@@ -194,12 +195,12 @@ static struct gfs2_log_header *write_header(struct log *log, uint32_t flags)
 	return header;
 }
 
-static struct gfs2_log_descriptor *add_descriptor(struct log *log, uint32_t type,
-						  uint32_t length, uint32_t count)
+static struct gfs2_log_descriptor *add_log_descriptor(struct log *log, uint32_t type,
+						      uint32_t length, uint32_t count)
 {
-	struct gfs2_log_descriptor *descriptor = make_meta(log_alloc_block(log),
-							   GFS2_METATYPE_LD,
-							   GFS2_FORMAT_LD);
+	struct gfs2_log_descriptor *descriptor = init_metadata_block(log_alloc_block(log),
+								     GFS2_METATYPE_LD,
+								     GFS2_FORMAT_LD);
 
 	descriptor->ld_type = htobe32(type);
 	descriptor->ld_length = htobe32(length);
@@ -208,17 +209,17 @@ static struct gfs2_log_descriptor *add_descriptor(struct log *log, uint32_t type
 }
 
 /* Each journal has its own files, just as each node holds its own locks. */
-static unsigned int random_file(const struct log *log)
+static unsigned int pick_random_file_block(const struct log *log)
 {
 	return FILES + log->journal * FILES_NR / JOURNALS +
 	       random() % (FILES_NR / JOURNALS);
 }
 
-static void fill_block(uint8_t *block, bool is_meta)
+static void fill_block_randomly(uint8_t *block, bool is_meta)
 {
 	unsigned int i;
 
-	make_meta(block, GFS2_METATYPE_DI, GFS2_FORMAT_DI);
+	init_metadata_block(block, GFS2_METATYPE_DI, GFS2_FORMAT_DI);
 	for (i = sizeof(struct gfs2_meta_header); i < SIZE; i += 200)
 		block[i] = random();
 	if (!is_meta && random() % 2)
@@ -229,19 +230,19 @@ static void fill_block(uint8_t *block, bool is_meta)
  * Writes @count blocks to the log, and records their contents in the model as the expected result.
  * A later revoke overrides that result.
  */
-static void write_blocks(struct log *log, bool is_meta, unsigned int count)
+static void write_blocks_to_log(struct log *log, bool is_meta, unsigned int count)
 {
-	__be64 *number = (void *)(add_descriptor(log, is_meta ? GFS2_LOG_DESC_METADATA :
+	__be64 *number = (void *)(add_log_descriptor(log, is_meta ? GFS2_LOG_DESC_METADATA :
 								GFS2_LOG_DESC_JDATA,
-						 count + 1, count) + 1);
+						     count + 1, count) + 1);
 	unsigned int i, file;
 	uint8_t *block;
 	bool escaped;
 
 	for (i = 0; i < count; i++) {
-		file = random_file(log);
+		file = pick_random_file_block(log);
 		block = log_alloc_block(log);
-		fill_block(model[file], is_meta);
+		fill_block_randomly(model[file], is_meta);
 		memcpy(block, model[file], SIZE);
 		*number++ = htobe64(file);
 		if (is_meta)
@@ -253,18 +254,19 @@ static void write_blocks(struct log *log, bool is_meta, unsigned int count)
 	}
 }
 
-/* A revoked block has since been written in place, and may have been reused. */
+/* Logs @count revokes. A revoked block has been written in place, and may have been reused. */
 static void write_revokes(struct log *log, unsigned int count)
 {
 	size_t first = (SIZE - sizeof(struct gfs2_log_descriptor)) / 8;
 	unsigned int length = 1 + (count > first ? (count - first - 1) / IN_BLOCK + 1 : 0);
-	uint8_t *block = (void *)add_descriptor(log, GFS2_LOG_DESC_REVOKE, length, count);
+	uint8_t *block = (void *)add_log_descriptor(log, GFS2_LOG_DESC_REVOKE, length, count);
 	size_t offset = sizeof(struct gfs2_log_descriptor);
 	unsigned int file;
 
 	for (; count; count--, offset += 8) {
 		if (offset + 8 > SIZE) {
-			block = make_meta(log_alloc_block(log), GFS2_METATYPE_LB, GFS2_FORMAT_LB);
+			block = init_metadata_block(log_alloc_block(log), GFS2_METATYPE_LB,
+						    GFS2_FORMAT_LB);
 			offset = sizeof(struct gfs2_meta_header);
 		}
 		/* Most revokes are for blocks that are no longer in the log. */
@@ -272,15 +274,15 @@ static void write_revokes(struct log *log, unsigned int count)
 			*(__be64 *)(block + offset) = htobe64(random() % FILES);
 			continue;
 		}
-		file = random_file(log);
+		file = pick_random_file_block(log);
 		*(__be64 *)(block + offset) = htobe64(file);
-		fill_block(disk_data[file], false);
+		fill_block_randomly(disk_data[file], false);
 		memcpy(model[file], disk_data[file], SIZE);
 	}
 }
 
 /* Writes all logged blocks in place, and advances the tail of the log. */
-static void write_back(struct log *log)
+static void write_back_logged_blocks(struct log *log)
 {
 	unsigned int first = FILES + log->journal * FILES_NR / JOURNALS;
 
@@ -296,23 +298,23 @@ static unsigned int log_blocks_used(const struct log *log)
 static void write_transaction(struct log *log)
 {
 	if (random() % 3)
-		write_blocks(log, true, 1 + random() % 20);
+		write_blocks_to_log(log, true, 1 + random() % 20);
 	if (random() % 2)
-		write_blocks(log, false, 1 + random() % 20);
+		write_blocks_to_log(log, false, 1 + random() % 20);
 	if (random() % 2)
 		write_revokes(log, 1 + random() % (random() % 8 ? 10 : 1100));
-	write_header(log, GFS2_LOG_HEAD_FLUSH_NORMAL);
+	write_log_header(log, GFS2_LOG_HEAD_FLUSH_NORMAL);
 }
 
-/* As after mkfs.gfs2: each block has a header, and the newest one is at a random position. */
-static void make_log(struct log *log, unsigned int journal)
+/* As after mkfs.gfs2, every block has a log header. The newest header is at a random position. */
+static void make_clean_log(struct log *log, unsigned int journal)
 {
 	unsigned int i, first = random() % LENGTH;
 
 	*log = (struct log){ .journal = journal };
 	for (i = 0; i < LENGTH; i++) {
 		log->sequence = (first + i) % LENGTH;
-		write_header(log, GFS2_LOG_HEAD_UNMOUNT);
+		write_log_header(log, GFS2_LOG_HEAD_UNMOUNT);
 	}
 	log->at = (LENGTH - first) % LENGTH;
 	log->tail = log->at;
@@ -321,7 +323,7 @@ static void make_log(struct log *log, unsigned int journal)
 
 static void make_filesystem(void)
 {
-	struct gfs2_sb *sb = make_meta(disk_data[16], GFS2_METATYPE_SB, GFS2_FORMAT_SB);
+	struct gfs2_sb *sb = init_metadata_block(disk_data[16], GFS2_METATYPE_SB, GFS2_FORMAT_SB);
 	size_t offset = sizeof(struct gfs2_dinode);
 	unsigned int i;
 	char name[16];
@@ -331,15 +333,15 @@ static void make_filesystem(void)
 	sb->sb_bsize = htobe32(SIZE);
 	sb->sb_master_dir.no_addr = htobe64(MASTER);
 	make_inode(MASTER, S_IFDIR | 0700);
-	add_entry(MASTER, &offset, ".", MASTER, false);
-	add_entry(MASTER, &offset, "jindex", INDEX, true);
+	add_dir_entry(MASTER, &offset, ".", MASTER, false);
+	add_dir_entry(MASTER, &offset, "jindex", INDEX, true);
 	offset = sizeof(struct gfs2_dinode);
 	make_inode(INDEX, S_IFDIR | 0700);
 	for (i = 0; i < JOURNALS; i++) {
 		snprintf(name, sizeof(name), "journal%u", i);
-		add_entry(INDEX, &offset, name, INODES + i, i == JOURNALS - 1);
+		add_dir_entry(INDEX, &offset, name, INODES + i, i == JOURNALS - 1);
 		make_journal(i);
-		make_log(&log_of[i], i);
+		make_clean_log(&log_of[i], i);
 	}
 	memcpy(model, disk_data, sizeof(model));
 }
@@ -360,19 +362,19 @@ static struct gfs2_dinode *make_hashed_index(void)
 	for (i = 0; i < JOURNALS; i++) {
 		size_t offset = sizeof(struct gfs2_leaf);
 
-		make_meta(disk_data[LEAVES + i], GFS2_METATYPE_LF, GFS2_FORMAT_LF);
+		init_metadata_block(disk_data[LEAVES + i], GFS2_METATYPE_LF, GFS2_FORMAT_LF);
 		/* A leaf split leaves an unused entry behind. */
-		add_entry(LEAVES + i, &offset, "moved", 0, false);
+		add_dir_entry(LEAVES + i, &offset, "moved", 0, false);
 		snprintf(name, sizeof(name), "journal%u", i);
-		add_entry(LEAVES + i, &offset, name, INODES + i, true);
+		add_dir_entry(LEAVES + i, &offset, name, INODES + i, true);
 	}
 	return inode;
 }
 
-/* After a power failure, only part of the header is on the disk. */
+/* Writes a log header that a power failure has left only partly on the disk. */
 static void write_torn_header(struct log *log)
 {
-	struct gfs2_log_header *header = write_header(log, GFS2_LOG_HEAD_FLUSH_NORMAL);
+	struct gfs2_log_header *header = write_log_header(log, GFS2_LOG_HEAD_FLUSH_NORMAL);
 
 	log->sequence--;
 	if (header->lh_crc)
@@ -382,7 +384,7 @@ static void write_torn_header(struct log *log)
 }
 
 /* The node writes some transactions, and crashes in the middle of the last one. */
-static void write_and_crash(struct log *log)
+static void write_log_and_crash(struct log *log)
 {
 	static uint8_t safe[FILES_NR][SIZE];
 	unsigned int i, at;
@@ -390,13 +392,13 @@ static void write_and_crash(struct log *log)
 	log->tail = log->at;
 	for (i = random() % 30; i; i--) {
 		if (log_blocks_used(log) > LENGTH / 2 || !(random() % 8))
-			write_back(log);
+			write_back_logged_blocks(log);
 		write_transaction(log);
 	}
 	write_transaction(log);
 	at = log->at;
 	memcpy(safe, model[FILES], sizeof(safe));
-	write_blocks(log, random() % 2, random() % 20);
+	write_blocks_to_log(log, random() % 2, random() % 20);
 	write_torn_header(log);
 	memcpy(model[FILES], safe, sizeof(safe));
 	log->at = at;
@@ -416,7 +418,7 @@ static void skip_clean_header(struct log *log)
 	log->sequence++;
 }
 
-static void test_journals_are_replayed(void **state)
+static void test_replay_of_random_journals_matches_the_model(void **state)
 {
 	unsigned int pass, i;
 
@@ -425,7 +427,7 @@ static void test_journals_are_replayed(void **state)
 	assert_int_equal(nr_writes, 0);
 	for (pass = 0; pass < 100; pass++) {
 		for (i = 0; i < JOURNALS; i++)
-			write_and_crash(&log_of[i]);
+			write_log_and_crash(&log_of[i]);
 		assert_null(run_replay(0));
 		for (i = 0; i < JOURNALS; i++) {
 			assert_replayed(&log_of[i]);
@@ -437,11 +439,11 @@ static void test_journals_are_replayed(void **state)
 }
 
 /* The journal and the files of a live node are not touched. */
-static void test_used_journal_is_not_touched(void **state)
+static void test_journal_in_use_is_not_replayed(void **state)
 {
 	make_filesystem();
-	write_and_crash(&log_of[0]);
-	write_and_crash(&log_of[1]);
+	write_log_and_crash(&log_of[0]);
+	write_log_and_crash(&log_of[1]);
 	memcpy(before, disk_data, sizeof(before));
 	assert_null(run_replay(1 << 1));
 	assert_replayed(&log_of[0]);
@@ -452,10 +454,10 @@ static void test_used_journal_is_not_touched(void **state)
 	assert_replayed(&log_of[1]);
 }
 
-static void test_hashed_index_is_read(void **state)
+static void test_hashed_journal_index_is_parsed_and_validated(void **state)
 {
 	make_filesystem();
-	write_and_crash(&log_of[1]);
+	write_log_and_crash(&log_of[1]);
 	make_hashed_index()->di_entries = htobe32(JOURNALS + 1);
 	assert_string_equal(run_replay(0), "the journal index is incomplete");
 	make_hashed_index()->di_size = htobe64(2 * SIZE);
@@ -493,7 +495,7 @@ static void test_interrupted_replay_can_be_repeated(void **state)
 
 	make_filesystem();
 	for (pass = 0; pass < 100; pass++) {
-		write_and_crash(&log_of[0]);
+		write_log_and_crash(&log_of[0]);
 		fails_after = random() % 100;
 		if (run_replay(1 << 1)) {
 			fails_after = UINT32_MAX;
@@ -504,9 +506,9 @@ static void test_interrupted_replay_can_be_repeated(void **state)
 	}
 }
 
-static void test_read_error_differs_from_bad_format(void **state)
+static void test_read_error_is_distinguished_from_bad_format(void **state)
 {
-	struct disk disk = { .size = sizeof(disk_data), .read = disk_read };
+	struct disk disk = { .size = sizeof(disk_data), .read = fake_disk_read };
 	struct layout layout;
 
 	memset(disk_data, 0, sizeof(disk_data));
@@ -526,12 +528,12 @@ static void test_damage_is_detected_before_any_write(void **state)
 	make_filesystem();
 	make_hashed_index();
 	for (i = 0; i < 5; i++)
-		write_and_crash(&log_of[0]);
+		write_log_and_crash(&log_of[0]);
 	memcpy(before, disk_data, sizeof(before));
 	for (pass = 0; pass < 2000; pass++) {
 		for (i = 0; i < ARRAY_SIZE(at); i++) {
 			at[i] = log_of[0].tail + random() % (log_blocks_used(&log_of[0]) + 1);
-			at[i] = random() % 4 ? disk_block(0, at[i] % LENGTH) :
+			at[i] = random() % 4 ? journal_to_disk_block(0, at[i] % LENGTH) :
 					       where[random() % ARRAY_SIZE(where)];
 			disk_data[at[i]][random() % (random() % 2 ? 80 : SIZE)] = random();
 		}
@@ -548,10 +550,10 @@ static void test_damage_is_detected_before_any_write(void **state)
 }
 
 /* Each read, write and flush fails in turn. The replay must either fail or be complete. */
-static void test_no_io_error_is_ignored(void **state)
+static void test_io_error_never_yields_a_partial_replay_success(void **state)
 {
 	make_filesystem();
-	write_and_crash(&log_of[0]);
+	write_log_and_crash(&log_of[0]);
 	memcpy(before, disk_data, sizeof(before));
 	do {
 		memcpy(disk_data, before, sizeof(before));
@@ -565,14 +567,14 @@ static void test_no_io_error_is_ignored(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_journals_are_replayed),
-		cmocka_unit_test(test_used_journal_is_not_touched),
-		cmocka_unit_test(test_hashed_index_is_read),
+		cmocka_unit_test(test_replay_of_random_journals_matches_the_model),
+		cmocka_unit_test(test_journal_in_use_is_not_replayed),
+		cmocka_unit_test(test_hashed_journal_index_is_parsed_and_validated),
 		cmocka_unit_test(test_journal_names_fit_the_smallest_hash_table),
 		cmocka_unit_test(test_interrupted_replay_can_be_repeated),
-		cmocka_unit_test(test_read_error_differs_from_bad_format),
+		cmocka_unit_test(test_read_error_is_distinguished_from_bad_format),
 		cmocka_unit_test(test_damage_is_detected_before_any_write),
-		cmocka_unit_test(test_no_io_error_is_ignored),
+		cmocka_unit_test(test_io_error_never_yields_a_partial_replay_success),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

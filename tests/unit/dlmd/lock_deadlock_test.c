@@ -10,7 +10,7 @@
 #define OTHER(seq)	"6," #seq ",950,-;dlm: gfs: dlm_recover_grant 2 locks on 2 resources\n"
 
 static const char overrun[] = "";
-/* The unread records, up to a NULL. */
+/* The unread kernel log records, terminated by NULL. */
 static const char *const *records;
 static bool flooded;
 
@@ -38,7 +38,7 @@ static int setup(void **state)
 	return 0;
 }
 
-static void deadlock_is_reported_until_the_reset(void **state)
+static void logged_deadlock_is_reported_until_reset(void **state)
 {
 	records = (const char *const[]){ OTHER(1), DEADLOCK(2), OTHER(3), NULL };
 	assert_true(lock_deadlock_was_logged());
@@ -48,7 +48,7 @@ static void deadlock_is_reported_until_the_reset(void **state)
 	assert_false(lock_deadlock_was_logged());
 }
 
-static void log_that_is_read_again_reports_only_new_records(void **state)
+static void already_seen_kernel_log_records_are_ignored(void **state)
 {
 	records = (const char *const[]){ DEADLOCK(2), OTHER(3), DEADLOCK(4), NULL };
 	assert_false(lock_deadlock_was_logged());
@@ -56,13 +56,13 @@ static void log_that_is_read_again_reports_only_new_records(void **state)
 	assert_true(lock_deadlock_was_logged());
 }
 
-static void deadlock_is_found_after_an_overrun(void **state)
+static void deadlock_is_found_after_kernel_log_overrun(void **state)
 {
 	records = (const char *const[]){ overrun, DEADLOCK(100), NULL };
 	assert_true(lock_deadlock_was_logged());
 }
 
-static void copy_of_the_message_is_ignored(void **state)
+static void deadlock_message_forged_by_user_space_is_ignored(void **state)
 {
 	records = (const char *const[]){
 		"11,101,1,-;dlm: WARN: pending deadlock 8e node 3\n",
@@ -72,7 +72,7 @@ static void copy_of_the_message_is_ignored(void **state)
 	assert_false(lock_deadlock_was_logged());
 }
 
-static void flood_does_not_block(void **state)
+static void kernel_log_flood_does_not_block_the_daemon(void **state)
 {
 	flooded = true;
 	assert_false(lock_deadlock_was_logged());
@@ -82,11 +82,11 @@ static void flood_does_not_block(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(deadlock_is_reported_until_the_reset, setup),
-		cmocka_unit_test_setup(log_that_is_read_again_reports_only_new_records, setup),
-		cmocka_unit_test_setup(deadlock_is_found_after_an_overrun, setup),
-		cmocka_unit_test_setup(copy_of_the_message_is_ignored, setup),
-		cmocka_unit_test_setup(flood_does_not_block, setup),
+		cmocka_unit_test_setup(logged_deadlock_is_reported_until_reset, setup),
+		cmocka_unit_test_setup(already_seen_kernel_log_records_are_ignored, setup),
+		cmocka_unit_test_setup(deadlock_is_found_after_kernel_log_overrun, setup),
+		cmocka_unit_test_setup(deadlock_message_forged_by_user_space_is_ignored, setup),
+		cmocka_unit_test_setup(kernel_log_flood_does_not_block_the_daemon, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * Tests decisions of a lockspace thread in states that the vcs-dlmd model rarely or never reaches.
- */
+/* Tests the lockspace thread in states that tests/model/dlmd rarely or never reaches. */
 #include "vcs-dlmd/lockspace.c"
 #include "vcs-dlmd/lockspace_thread.c"
 #include "vcs-dlmd/recovery.c"
@@ -83,7 +81,7 @@ bool __wrap_dlm_ls_exists(const char *ls)
 }
 
 /* Runs one pass of the thread's loop. */
-static void run_once(struct lockspace *ls)
+static void run_thread_loop_once(struct lockspace *ls)
 {
 	nr_passes = 0;
 	replayed_orphans = false;
@@ -122,13 +120,13 @@ dev_t __wrap_gfs2_get_device(const char *name, const char *ls)
 	return 1;
 }
 
-bool __wrap_disks_are_listed(const char *name, dev_t device, char *reason)
+bool __wrap_device_disks_are_listed(const char *name, dev_t device, char *reason)
 {
 	strcpy(reason, "unlisted disk");
 	return disks_listed;
 }
 
-int __wrap_nodelist_check_and_record(const char *name, const char *ls)
+int __wrap_nodelist_check_bootstrap_record(const char *name, const char *ls)
 {
 	return 0;
 }
@@ -141,7 +139,7 @@ bool __wrap_dlm_fix_is_loaded(void)
 	return has_dlm_fix;
 }
 
-int __wrap_dlm_fix_check_not_needed(const char *name, const char *ls)
+int __wrap_refuse_mount_if_dlm_fix_needed(const char *name, const char *ls)
 {
 	return dlm_fix_error;
 }
@@ -182,7 +180,7 @@ void __wrap_log_kmsg_error(const char *fmt, ...)
 	va_end(args);
 }
 
-static int save_state(void (*transfer)(struct handover *h))
+static int save_handover_state(void (*transfer)(struct handover *h))
 {
 	struct handover h;
 
@@ -192,13 +190,13 @@ static int save_state(void (*transfer)(struct handover *h))
 	return fileno(h.file);
 }
 
-static void load_state(void (*transfer)(struct handover *h), int fd)
+static void load_handover_state(void (*transfer)(struct handover *h), int fd)
 {
 	struct handover h;
 
 	handover_open_load(&h, fd);
 	transfer(&h);
-	assert_true(handover_is_complete(&h));
+	assert_true(handover_is_fully_read(&h));
 }
 
 #define FIELD(name) { #name, offsetof(struct lockspace, name), sizeof(lockspaces->name) }
@@ -228,7 +226,8 @@ static void test_handover_preserves_each_field(void **state)
 
 		memset((char *)old + field->offset, 1, field->size);
 		lockspaces = old;
-		load_state(lockspaces_save_or_restore, save_state(lockspaces_save_or_restore));
+		load_handover_state(lockspaces_save_or_restore,
+				    save_handover_state(lockspaces_save_or_restore));
 		assert_ptr_not_equal(lockspaces, old);
 		if (memcmp((char *)lockspaces + field->offset, (char *)old + field->offset,
 			   field->size))
@@ -240,12 +239,13 @@ static void test_handover_preserves_each_field(void **state)
  * D1: the new daemon resumes LS_WAIT_JOURNALS. Every other state from LS_WAIT_START to LS_RUNNING
  * restarts at LS_WAIT_START.
  */
-static void test_handover_preserves_the_wait_for_journals(void **state)
+static void test_handover_preserves_the_wait_journals_state(void **state)
 {
 	for (enum ls_state old = LS_WAIT_START; old <= LS_RUNNING; old++) {
 		lockspaces = ls_alloc();
 		lockspaces->state = old;
-		load_state(lockspaces_save_or_restore, save_state(lockspaces_save_or_restore));
+		load_handover_state(lockspaces_save_or_restore,
+				    save_handover_state(lockspaces_save_or_restore));
 		assert_int_equal(lockspaces->state, old == LS_WAIT_JOURNALS ? old : LS_WAIT_START);
 	}
 }
@@ -272,8 +272,11 @@ static void test_recovery_waits_for_dlm_and_all_messages(void **state)
 	}
 }
 
-/* S8: vcs-dlmd replays the journal itself if and only if the DLM cannot identify it. */
-static void test_unknown_journal_is_not_left_to_gfs2(void **state)
+/*
+ * S8: vcs-dlmd replays a failed node's journal if and only if the DLM cannot tell GFS2 which
+ * journal that node used.
+ */
+static void test_daemon_replays_journal_that_dlm_cannot_identify(void **state)
 {
 	const struct vcs_group_member member = { .incarnation = 9, .withdrawn = true };
 	const struct vcs_change change = {
@@ -300,19 +303,20 @@ static void test_unknown_journal_is_not_left_to_gfs2(void **state)
 }
 
 /* S8: vcs-dlmd must not replay a journal while GFS2 on another member is replaying it. */
-static void test_mount_leaves_replay_to_a_ready_member(void **state)
+static void test_mounting_node_does_not_replay_if_a_peer_gfs2_can(void **state)
 {
 	struct lockspace ls = { .unblock = UNBLOCK_UNDECIDED, .orphans.ready = true };
 
-	assert_true(ls_replay_orphans(&ls));
+	assert_true(ls_replay_orphan_journals(&ls));
 	assert_false(replayed_orphans);
-	assert_true(ls_replay_orphans(&(struct lockspace){ .unblock = UNBLOCK_UNDECIDED }));
+	assert_true(ls_replay_orphan_journals(&(struct lockspace){ .unblock = UNBLOCK_UNDECIDED }));
 	assert_true(replayed_orphans);
 }
 
 /*
- * GFS2 can forget that a journal needs replay only if another survivor has an outdated copy of the
- * control lock. A sole survivor is therefore safe, even if a peer has remounted since the failure.
+ * GFS2 records the journals that need replay in its control lock. That record can be lost only if a
+ * second survivor has an outdated copy of the lock. A sole survivor therefore need not wait for a
+ * peer's replay. A peer that has remounted since the failure is not a survivor.
  */
 static void test_sole_survivor_needs_no_replay_by_a_peer(void **state)
 {
@@ -334,10 +338,10 @@ static void test_sole_survivor_needs_no_replay_by_a_peer(void **state)
 }
 
 /*
- * S8: even a sole survivor must wait for the daemon's replay if that replay is required or the
- * local mount is still blocked. In both cases, no GFS2 would replay the last failed node's journal.
+ * S8: if the state is REPLAY_REQUIRED or the local mount is still blocked, GFS2 will not replay the
+ * failed node's journal. Even a sole survivor must then wait for a replay by vcs-dlmd.
  */
-static void test_required_replay_is_awaited_even_by_a_sole_survivor(void **state)
+static void test_sole_survivor_still_waits_for_a_required_replay(void **state)
 {
 	for (int mount_is_blocked = 0; mount_is_blocked <= 1; mount_is_blocked++) {
 		struct lockspace ls = {
@@ -380,7 +384,7 @@ static const struct vcs_group_member failed_member = { .nodeid = 2, .incarnation
  * Returns a lockspace that has begun to recover from a node failure. It cannot remove the failed
  * node's DLM address, because another lockspace, @lockspaces, still holds that address.
  */
-static struct lockspace *recover_with_held_addr(void)
+static struct lockspace *recover_with_addr_in_use(void)
 {
 	static const struct vcs_group_member local = { .nodeid = 1, .incarnation = 8 };
 	static const struct vcs_change change = {
@@ -395,23 +399,23 @@ static struct lockspace *recover_with_held_addr(void)
 	lockspaces->member_list =
 		(struct member_list){ .members = { failed_member }, .nr_members = 1 };
 	on_start(NULL, &change, ls);
-	/* Without members, comms_ensure_members() would let the DLM start. */
+	/* Remove the members, so that comms_ensure_members() does not prevent the DLM's start. */
 	ls->saved.change.nr_members = 0;
 	ls->orphans.nr_unreported = 0;
 	return ls;
 }
 
 /* S8: OCFS2 and md-cluster learn of a failure only when the node's DLM address is removed. */
-static void test_only_lvm_may_ignore_a_held_address(void **state)
+static void test_only_lvm_recovers_while_failed_address_is_in_use(void **state)
 {
-	struct lockspace *ls = recover_with_held_addr();
+	struct lockspace *ls = recover_with_addr_in_use();
 
 	has_gfs2 = false;
 	strcpy(ls->name, "lvm_pool");
 	ls->started_ms = now_ms();
-	assert_false(ls_prepare_failed_members(ls));
+	assert_false(ls_prepare_journal_recovery(ls));
 	ls->started_ms = now_ms() - ADDR_WAIT_MS;
-	assert_true(ls_prepare_failed_members(ls));
+	assert_true(ls_prepare_journal_recovery(ls));
 	assert_int_equal(ls->orphans.need, REPLAY_NOT_NEEDED);
 	strcpy(ls->name, "0123456789ABCDEF0123456789ABCDEF");
 	ls_try_start_dlm(ls);
@@ -420,17 +424,17 @@ static void test_only_lvm_may_ignore_a_held_address(void **state)
 }
 
 /*
- * S8: REPLAY_REQUIRED stays set while another lockspace holds the failed node's DLM address. The
- * journal whose ID was lost needs the daemon's replay even if that address is then released.
+ * S8: REPLAY_REQUIRED must stay set while another lockspace holds the failed node's DLM address.
+ * Releasing that address does not help GFS2 to identify the journal, so vcs-dlmd must replay it.
  */
-static void test_held_address_keeps_a_required_replay(void **state)
+static void test_replay_stays_required_while_failed_address_is_in_use(void **state)
 {
-	struct lockspace *ls = recover_with_held_addr();
+	struct lockspace *ls = recover_with_addr_in_use();
 
 	has_gfs2 = true;
 	ls->started_ms = now_ms() - ADDR_WAIT_MS;
 	ls->orphans.need = REPLAY_REQUIRED;
-	assert_true(ls_prepare_failed_members(ls));
+	assert_true(ls_prepare_journal_recovery(ls));
 	assert_int_equal(ls->orphans.need, REPLAY_REQUIRED);
 	lockspaces = NULL;
 	has_gfs2 = false;
@@ -440,14 +444,15 @@ static void test_held_address_keeps_a_required_replay(void **state)
  * S8: a member that has asked its peers to replay must wait for their results, even if the failed
  * node's DLM address is released. A peer may still be replaying after it has started its DLM.
  */
-static void test_released_address_does_not_end_a_requested_replay(void **state)
+static void test_wait_for_peer_replay_continues_after_address_release(void **state)
 {
-	struct lockspace *ls = recover_with_held_addr();
+	struct lockspace *ls = recover_with_addr_in_use();
 
 	has_gfs2 = true;
 	ls->started_ms = now_ms() - ADDR_WAIT_MS;
 	replayed_orphans = false;
-	assert_true(ls_prepare_failed_members(ls) && ls_replay_orphans(ls) && replayed_orphans);
+	assert_true(ls_prepare_journal_recovery(ls) && ls_replay_orphan_journals(ls) &&
+		    replayed_orphans);
 	ls->orphans.result = REPLAY_FAILED;
 	replayed_orphans = false;
 	ls_try_start_dlm(ls);
@@ -456,7 +461,7 @@ static void test_released_address_does_not_end_a_requested_replay(void **state)
 	assert_true(ls_waits_for_peer_replay(ls));
 
 	lockspaces = NULL;
-	assert_true(ls_prepare_failed_members(ls));
+	assert_true(ls_prepare_journal_recovery(ls));
 	assert_false(ls_waits_for_peer_replay(ls));
 	ls->orphans.nr_missing_results = 1;
 	assert_true(ls_waits_for_peer_replay(ls));
@@ -464,10 +469,10 @@ static void test_released_address_does_not_end_a_requested_replay(void **state)
 }
 
 /*
- * S8: a new member must not report that its GFS2 has resumed. It was never blocked for an earlier
- * failure, so its state does not show whether that node's journal has been replayed.
+ * S8: a new member must not report that its GFS2 has resumed. Its GFS2 was not blocked by earlier
+ * node failures, so it can be running although a failed node's journal is still dirty.
  */
-static void test_new_member_has_not_resumed(void **state)
+static void test_new_member_does_not_report_gfs2_as_resumed(void **state)
 {
 	const struct vcs_group_member m = { .nodeid = 1 };
 	const struct vcs_change change = {
@@ -482,7 +487,7 @@ static void test_new_member_has_not_resumed(void **state)
 	assert_true(ls->orphans.has_resumed);
 }
 
-static void test_started_member_replays_for_a_peer(void **state)
+static void test_member_replays_on_peer_request_after_dlm_start(void **state)
 {
 	struct lockspace *ls = ls_alloc();
 
@@ -490,7 +495,7 @@ static void test_started_member_replays_for_a_peer(void **state)
 	ls->orphans.results_requested = true;
 	ls->orphans.jid_sent = true;
 	progress = DLM_RECOVERING;
-	run_once(ls);
+	run_thread_loop_once(ls);
 	assert_true(replayed_orphans);
 }
 
@@ -498,7 +503,7 @@ static void test_started_member_replays_for_a_peer(void **state)
  * S9: a withdrawn or incomplete mount is unblocked even if journals are still dirty, so it must not
  * report that they have been replayed.
  */
-static void test_only_a_recovered_mount_reports_the_replay(void **state)
+static void test_only_recovered_mount_reports_journals_as_replayed(void **state)
 {
 	enum gfs2_lock_state locks;
 
@@ -552,7 +557,7 @@ static void reply_with_view(void)
 	fake_push_done();
 }
 
-static void test_last_unmount_resets_only_stopped_peers(void **state)
+static void test_last_unmount_resets_only_disconnected_former_members(void **state)
 {
 	enum { STOPPED, CONNECTED, MEMBER, NOT_LAST, NEVER_STARTED } variant;
 	static struct lockspace ls, other;
@@ -573,8 +578,11 @@ static void test_last_unmount_resets_only_stopped_peers(void **state)
 	}
 }
 
-/* S8: a connection reset must keep a DLM address that is in use, or GFS2 writes out of bounds. */
-static void test_reset_keeps_a_held_address(void **state)
+/*
+ * S8: a connection reset must not remove a DLM address that a lockspace still uses. The removal
+ * would make GFS2 write out of bounds.
+ */
+static void test_connection_reset_keeps_a_dlm_address_that_is_in_use(void **state)
 {
 	static struct lockspace ls = {
 		.member_list = { .members[0].incarnation = 9, .nr_members = 1 },
@@ -586,33 +594,36 @@ static void test_reset_keeps_a_held_address(void **state)
 	assert_true(comms_sync());
 	lockspaces = &ls;
 	nr_deleted_comms = 0;
-	assert_false(comms_reset_node(0, 10, lockspaces_have_member));
+	assert_false(comms_reset_node(0, 10, node_is_in_any_dlm_member_list));
 	ls.member_list.jids_known = true;
-	assert_false(comms_reset_node(0, 9, lockspaces_have_member));
+	assert_false(comms_reset_node(0, 9, node_is_in_any_dlm_member_list));
 	assert_int_equal(nr_deleted_comms, 0);
-	assert_true(comms_reset_node(0, 10, lockspaces_have_member));
+	assert_true(comms_reset_node(0, 10, node_is_in_any_dlm_member_list));
 	assert_int_equal(nr_deleted_comms, 1);
 	lockspaces = NULL;
 }
 
-/* S8: a fenced node gets no comms entry, or the DLM would assume a clean leave and not replay. */
-static void test_fenced_node_is_not_added_again(void **state)
+/*
+ * S8: a fenced node must not be added to the DLM's comms directory again. The DLM would then assume
+ * that the node left cleanly, and its journal would not be replayed.
+ */
+static void test_fenced_node_is_not_added_to_dlm_comms_again(void **state)
 {
 	int before_fence, after_fence;
 
 	fake_reset();
 	fake_set_responder(reply_with_view);
 	assert_true(comms_init(cluster, lockspaces_need_node_addr));
-	before_fence = save_state(comms_save_or_restore);
+	before_fence = save_handover_state(comms_save_or_restore);
 	assert_true(comms_remove_fenced(2, 9));
-	after_fence = save_state(comms_save_or_restore);
-	load_state(comms_save_or_restore, before_fence);
+	after_fence = save_handover_state(comms_save_or_restore);
+	load_handover_state(comms_save_or_restore, before_fence);
 	assert_true(comms_sync());
-	load_state(comms_save_or_restore, after_fence);
+	load_handover_state(comms_save_or_restore, after_fence);
 	assert_false(comms_sync());
 }
 
-static void transfer_joined(struct handover *h)
+static void save_admitted_flag(struct handover *h)
 {
 	SAVE_OR_RESTORE(h, (bool){ true });
 }
@@ -621,7 +632,7 @@ static void transfer_joined(struct handover *h)
  * D5: direct I/O can be granted to a host after the mount's first check, but before this node has
  * joined the lockspace's group. So the check is repeated before the first start of the DLM.
  */
-static void test_first_start_notices_a_new_claim(void **state)
+static void test_direct_io_check_is_repeated_before_first_dlm_start(void **state)
 {
 	struct lockspace ls = { .state = LS_WAIT_START };
 
@@ -630,8 +641,8 @@ static void test_first_start_notices_a_new_claim(void **state)
 	ls.state = LS_PREPARING;
 	assert_int_equal(ls_recheck_dlm_fix(&ls), -EPERM);
 	/*
-	 * Once the DLM has started, the check is skipped: a host that requests direct I/O now sees
-	 * this node and withdraws its request.
+	 * Once the DLM has started, the check is skipped. A host that requests direct I/O later
+	 * finds this node in the lockspace's group, and cancels its own request.
 	 */
 	ls.member_list.nr_members = 1;
 	assert_int_equal(ls_recheck_dlm_fix(&ls), 0);
@@ -642,11 +653,11 @@ static void test_first_start_notices_a_new_claim(void **state)
  * A mount may join its group only if reservations fence its disks (R1), its disk is readable and
  * not a copy (D2, D4), and the DLM has the fix for direct I/O if a guest needs it (D5).
  */
-static void test_mount_preconditions(void **state)
+static void test_mount_is_refused_if_any_precondition_fails(void **state)
 {
 	struct lockspace *ls = ls_alloc();
 
-	load_state(health_group_save_or_restore, save_state(transfer_joined));
+	load_handover_state(health_group_save_or_restore, save_handover_state(save_admitted_flag));
 	assert_int_equal(health_group_admission_status(), 0);
 	disk_readable = true;
 	assert_int_equal(ls_join_group(ls), -EPERM);
@@ -656,7 +667,10 @@ static void test_mount_preconditions(void **state)
 	assert_int_equal(ls_join_group(ls), -EPERM);
 	has_dlm_fix = true;
 	assert_int_equal(ls_join_group(ls), 0);
-	/* A node that joined before a handover must first reopen the group, even to leave it. */
+	/*
+	 * If the node joined the group before a handover, the new daemon skips the check for the
+	 * DLM fix. It must register its listener again even to leave the group.
+	 */
 	has_dlm_fix = false;
 	ls->has_joined = true;
 	open_error = -EACCES;
@@ -665,17 +679,17 @@ static void test_mount_preconditions(void **state)
 	assert_int_equal(ls_join_group(ls), -EMEDIUMTYPE);
 	disk_readable = false;
 	assert_int_equal(ls_join_group(ls), -EIO);
-	/* After a handover the filesystem is already mounted. */
+	/* If the filesystem is already mounted, as after a handover, a failed check is fatal. */
 	ls->member_list.nr_members = 1;
 	ls->disk.admitted = true;
 	expect_assert_failure(ls_join_group(ls));
 }
 
-static void test_level_mismatch_names_the_kernel_consumer(void **state)
+static void test_group_level_mismatch_error_names_vcs_dlm(void **state)
 {
 	struct lockspace *ls = ls_alloc();
 
-	load_state(health_group_save_or_restore, save_state(transfer_joined));
+	load_handover_state(health_group_save_or_restore, save_handover_state(save_admitted_flag));
 	disk_readable = true;
 	disks_listed = true;
 	has_dlm_fix = true;
@@ -693,7 +707,7 @@ static void test_level_mismatch_names_the_kernel_consumer(void **state)
  * S8: a withdrawal is complete only if ended() reports no error. Only then have the other nodes
  * replayed the journal.
  */
-static void test_ended_callback_with_each_error(void **state)
+static void test_withdrawal_completes_only_if_listener_ends_cleanly(void **state)
 {
 	struct lockspace ls = { .withdraw = WITHDRAW_STARTED };
 
@@ -713,8 +727,8 @@ static void test_ended_callback_with_each_error(void **state)
 	expect_assert_failure(on_ended(NULL, -ENOSPC, &ls));
 }
 
-/* D2: the vcs-dlmd model mocks these functions, so their error reporting is tested here. */
-static void test_file_errors_are_reported(void **state)
+/* D2: tests/model/dlmd mocks these functions, so their error reporting is tested here. */
+static void test_sysfs_and_configfs_errors_are_reported(void **state)
 {
 	assert_false(sysfs_write_int(0, "/dev", "full"));
 	assert_false(sysfs_write_int(0, "/dev/null", "control"));
@@ -727,28 +741,28 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_handover_preserves_each_field),
-		cmocka_unit_test(test_handover_preserves_the_wait_for_journals),
+		cmocka_unit_test(test_handover_preserves_the_wait_journals_state),
 		cmocka_unit_test(test_recovery_waits_for_dlm_and_all_messages),
-		cmocka_unit_test(test_unknown_journal_is_not_left_to_gfs2),
-		cmocka_unit_test(test_mount_leaves_replay_to_a_ready_member),
+		cmocka_unit_test(test_daemon_replays_journal_that_dlm_cannot_identify),
+		cmocka_unit_test(test_mounting_node_does_not_replay_if_a_peer_gfs2_can),
 		cmocka_unit_test(test_sole_survivor_needs_no_replay_by_a_peer),
-		cmocka_unit_test(test_required_replay_is_awaited_even_by_a_sole_survivor),
+		cmocka_unit_test(test_sole_survivor_still_waits_for_a_required_replay),
 		cmocka_unit_test(test_replay_is_no_longer_required_after_it_has_succeeded),
-		cmocka_unit_test(test_only_lvm_may_ignore_a_held_address),
-		cmocka_unit_test(test_held_address_keeps_a_required_replay),
-		cmocka_unit_test(test_released_address_does_not_end_a_requested_replay),
-		cmocka_unit_test(test_new_member_has_not_resumed),
-		cmocka_unit_test(test_started_member_replays_for_a_peer),
-		cmocka_unit_test(test_only_a_recovered_mount_reports_the_replay),
+		cmocka_unit_test(test_only_lvm_recovers_while_failed_address_is_in_use),
+		cmocka_unit_test(test_replay_stays_required_while_failed_address_is_in_use),
+		cmocka_unit_test(test_wait_for_peer_replay_continues_after_address_release),
+		cmocka_unit_test(test_new_member_does_not_report_gfs2_as_resumed),
+		cmocka_unit_test(test_member_replays_on_peer_request_after_dlm_start),
+		cmocka_unit_test(test_only_recovered_mount_reports_journals_as_replayed),
 		cmocka_unit_test(test_read_only_mount_delays_its_replay),
-		cmocka_unit_test(test_last_unmount_resets_only_stopped_peers),
-		cmocka_unit_test(test_reset_keeps_a_held_address),
-		cmocka_unit_test(test_fenced_node_is_not_added_again),
-		cmocka_unit_test(test_first_start_notices_a_new_claim),
-		cmocka_unit_test(test_mount_preconditions),
-		cmocka_unit_test(test_level_mismatch_names_the_kernel_consumer),
-		cmocka_unit_test(test_ended_callback_with_each_error),
-		cmocka_unit_test(test_file_errors_are_reported),
+		cmocka_unit_test(test_last_unmount_resets_only_disconnected_former_members),
+		cmocka_unit_test(test_connection_reset_keeps_a_dlm_address_that_is_in_use),
+		cmocka_unit_test(test_fenced_node_is_not_added_to_dlm_comms_again),
+		cmocka_unit_test(test_direct_io_check_is_repeated_before_first_dlm_start),
+		cmocka_unit_test(test_mount_is_refused_if_any_precondition_fails),
+		cmocka_unit_test(test_group_level_mismatch_error_names_vcs_dlm),
+		cmocka_unit_test(test_withdrawal_completes_only_if_listener_ends_cleanly),
+		cmocka_unit_test(test_sysfs_and_configfs_errors_are_reported),
 	};
 
 	lockspaces_init("lockspace-test");

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests that a mount does not proceed if the kernel's nodelist cannot be read and compared. */
+/*
+ * Tests that a mount is refused unless the kernel's nodelist can be read and matches the bootstrap
+ * record, which lists the cluster's previous members.
+ */
 #include <errno.h>
 #include <libvcs.h>
 #include <stdarg.h>
@@ -41,7 +44,7 @@ enum bootstrap_result __wrap_bootstrap_record_check(const char *cluster,
 	return check_result;
 }
 
-static void put_node(struct nl_msg *msg, uint8_t nodeid, enum vcs_nodelist_state state)
+static void put_node_attrs(struct nl_msg *msg, uint8_t nodeid, enum vcs_nodelist_state state)
 {
 	struct nlattr *nest = nla_nest_start(msg, VCS_A_NODE);
 	const uint8_t address[] = { 192, 0, 2, nodeid };
@@ -56,7 +59,7 @@ static void put_node(struct nl_msg *msg, uint8_t nodeid, enum vcs_nodelist_state
  * Node 1 is the only member. If config_version is nonzero, the nodelist also has a tombstone for
  * node 3.
  */
-static void respond(void)
+static void reply_with_nodelist(void)
 {
 	struct nl_msg *msg;
 
@@ -67,29 +70,29 @@ static void respond(void)
 	msg = fake_msg(fake_sent_cmd(), true);
 	nla_put_u32(msg, VCS_A_NR_MEMBERS, 1);
 	nla_put_u64(msg, VCS_A_CONFIG_VERSION, config_version);
-	put_node(msg, 1, VCS_NODELIST_ACTIVE);
+	put_node_attrs(msg, 1, VCS_NODELIST_ACTIVE);
 	if (config_version)
-		put_node(msg, 3, VCS_NODELIST_TOMBSTONE);
+		put_node_attrs(msg, 3, VCS_NODELIST_TOMBSTONE);
 	fake_push(msg);
 	fake_push_error(0, NULL, 0);
 }
 
-static int check_with_failure(int cmd, int err)
+static int check_nodelist_with_error(int cmd, int err)
 {
 	fake_reset();
-	fake_set_responder(respond);
+	fake_set_responder(reply_with_nodelist);
 	failing_cmd = cmd;
 	failure = err;
 	*logged = '\0';
-	return nodelist_check_and_record("alpha", "data");
+	return nodelist_check_bootstrap_record("alpha", "data");
 }
 
-static void failed_query_refuses_the_mount(void **state)
+static void failed_nodelist_query_refuses_the_mount(void **state)
 {
 	static const int cmds[] = { VCS_CMD_GET_NODELIST, VCS_CMD_GET_CLUSTER };
 
 	for (size_t i = 0; i < ARRAY_SIZE(cmds); i++) {
-		assert_int_equal(check_with_failure(cmds[i], -ENOENT), -ENOENT);
+		assert_int_equal(check_nodelist_with_error(cmds[i], -ENOENT), -ENOENT);
 		assert_non_null(strstr(logged, "data: cannot mount: cannot read the nodelist"));
 	}
 }
@@ -97,33 +100,33 @@ static void failed_query_refuses_the_mount(void **state)
 /*
  * -ENOMEM is not logged: the caller retries, so the message would repeat until memory is available.
  */
-static void transient_error_is_returned_without_a_message(void **state)
+static void enomem_is_returned_without_a_log_message(void **state)
 {
-	assert_int_equal(check_with_failure(VCS_CMD_GET_NODELIST, -ENOMEM), -ENOMEM);
+	assert_int_equal(check_nodelist_with_error(VCS_CMD_GET_NODELIST, -ENOMEM), -ENOMEM);
 	assert_string_equal(logged, "");
 }
 
-static void provider_without_a_nodelist_may_mount(void **state)
+static void mount_is_allowed_if_provider_has_no_nodelist(void **state)
 {
-	assert_int_equal(check_with_failure(VCS_CMD_GET_NODELIST, -EOPNOTSUPP), 0);
+	assert_int_equal(check_nodelist_with_error(VCS_CMD_GET_NODELIST, -EOPNOTSUPP), 0);
 	assert_string_equal(logged, "");
 }
 
-static void changed_nodelist_may_not_omit_a_node(void **state)
+static void mount_is_refused_if_nodelist_omits_a_former_member(void **state)
 {
 	config_version = 2;
-	assert_int_equal(check_with_failure(VCS_CMD_GET_NODELIST, 0), -EPERM);
+	assert_int_equal(check_nodelist_with_error(VCS_CMD_GET_NODELIST, 0), -EPERM);
 	config_version = 0;
 }
 
-static void only_an_agreed_nodelist_may_move_or_remove_a_node(void **state)
+static void only_online_nodelist_change_may_readdress_or_remove_a_node(void **state)
 {
 	check_result = BOOTSTRAP_OK;
-	assert_int_equal(check_with_failure(VCS_CMD_GET_NODELIST, 0), 0);
+	assert_int_equal(check_nodelist_with_error(VCS_CMD_GET_NODELIST, 0), 0);
 	assert_string_equal(checked.nodes[0].address, "192.0.2.1");
 	recorded.nr = 0;
 	config_version = 2;
-	assert_int_equal(check_with_failure(VCS_CMD_GET_NODELIST, 0), 0);
+	assert_int_equal(check_nodelist_with_error(VCS_CMD_GET_NODELIST, 0), 0);
 	assert_string_equal(checked.nodes[0].address, "");
 	assert_int_equal(checked.nodes[1].nodeid, 3);
 	assert_int_equal(recorded.nr, 1);
@@ -132,10 +135,10 @@ static void only_an_agreed_nodelist_may_move_or_remove_a_node(void **state)
 	check_result = BOOTSTRAP_NODE_OMITTED;
 }
 
-static void damaged_record_refuses_the_mount(void **state)
+static void damaged_bootstrap_record_refuses_the_mount(void **state)
 {
 	check_result = BOOTSTRAP_RECORD_DAMAGED;
-	assert_int_equal(check_with_failure(VCS_CMD_GET_NODELIST, 0), -EPERM);
+	assert_int_equal(check_nodelist_with_error(VCS_CMD_GET_NODELIST, 0), -EPERM);
 	assert_non_null(strstr(logged, "/var/lib/vcs/alpha.bootstrapped is damaged"));
 	check_result = BOOTSTRAP_NODE_OMITTED;
 }
@@ -143,12 +146,12 @@ static void damaged_record_refuses_the_mount(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(failed_query_refuses_the_mount),
-		cmocka_unit_test(transient_error_is_returned_without_a_message),
-		cmocka_unit_test(provider_without_a_nodelist_may_mount),
-		cmocka_unit_test(changed_nodelist_may_not_omit_a_node),
-		cmocka_unit_test(only_an_agreed_nodelist_may_move_or_remove_a_node),
-		cmocka_unit_test(damaged_record_refuses_the_mount),
+		cmocka_unit_test(failed_nodelist_query_refuses_the_mount),
+		cmocka_unit_test(enomem_is_returned_without_a_log_message),
+		cmocka_unit_test(mount_is_allowed_if_provider_has_no_nodelist),
+		cmocka_unit_test(mount_is_refused_if_nodelist_omits_a_former_member),
+		cmocka_unit_test(only_online_nodelist_change_may_readdress_or_remove_a_node),
+		cmocka_unit_test(damaged_bootstrap_record_refuses_the_mount),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

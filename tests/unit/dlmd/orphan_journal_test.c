@@ -102,7 +102,7 @@ int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, 
 /*
  * Delivers one member's report that it uses journal @number. See orphans_receive() for @replaying.
  */
-static void report_jid(int number, uint64_t replaying)
+static void deliver_jid_report(int number, uint64_t replaying)
 {
 	journal = number;
 	orphans.jid_sent = false;
@@ -121,14 +121,14 @@ static int setup(void **state)
 	return 0;
 }
 
-static void test_replay_waits_for_all_reports(void **state)
+static void test_replay_waits_for_journal_ids_of_all_members(void **state)
 {
 	assert_false(orphans_request_and_poll_jids(&orphans));
-	report_jid(0, 0);
+	deliver_jid_report(0, 0);
 	assert_false(orphans_request_and_poll_jids(&orphans));
 	assert_false(orphans.ready);
 	is_ready = true;
-	report_jid(3, 0);
+	deliver_jid_report(3, 0);
 	assert_true(orphans_request_and_poll_jids(&orphans));
 	assert_true(orphans.ready);
 	orphans_replay(&orphans);
@@ -138,17 +138,17 @@ static void test_replay_waits_for_all_reports(void **state)
 	assert_false(orphans.used || orphans.ready || orphans_request_and_poll_jids(&orphans));
 }
 
-static void test_one_ready_member_is_enough(void **state)
+static void test_gfs2_can_replay_if_any_member_reports_ready(void **state)
 {
 	is_ready = true;
-	report_jid(0, 0);
+	deliver_jid_report(0, 0);
 	is_ready = false;
-	report_jid(JID_NONE, 0);
+	deliver_jid_report(JID_NONE, 0);
 	assert_true(orphans.ready);
 }
 
 /* Delivers the pending message of @from to both members. */
-static void deliver(struct orphans *from, struct orphans *other)
+static void deliver_pending_message(struct orphans *from, struct orphans *other)
 {
 	sent_len = 0;
 	assert_true(orphans_send_pending(from));
@@ -171,13 +171,13 @@ static void test_failed_replay_is_repeated_by_a_peer(void **state)
 		disk_fails = true;
 		orphans_replay(&orphans);
 		orphans_request_peer_replay(&orphans);
-		deliver(&orphans, &peer);
+		deliver_pending_message(&orphans, &peer);
 		assert_true(orphans_need_peer_replay(&orphans));
 		assert_true(orphans_should_replay(&peer));
 
 		disk_fails = peer_fails;
 		orphans_replay(&peer);
-		deliver(&peer, &orphans);
+		deliver_pending_message(&peer, &orphans);
 		assert_int_equal(orphans_need_peer_replay(&orphans), peer_fails);
 	}
 }
@@ -194,21 +194,21 @@ static void test_failed_replay_waits_for_all_results(void **state)
 	peer = orphans;
 	orphans.result = REPLAY_FAILED;
 	orphans_request_peer_replay(&orphans);
-	deliver(&orphans, &peer);
+	deliver_pending_message(&orphans, &peer);
 	orphans_replay(&peer);
-	deliver(&peer, &orphans);
+	deliver_pending_message(&peer, &orphans);
 	assert_true(orphans.any_succeeded);
 	assert_true(orphans_need_peer_replay(&orphans));
 }
 
 /* S8: a successful replay is valid only for its own recovery, not for later failures. */
-static void test_success_counts_only_in_its_recovery(void **state)
+static void test_next_recovery_discards_replay_success(void **state)
 {
 	struct orphans peer = orphans;
 
 	orphans_replay(&orphans);
 	orphans_request_peer_replay(&orphans);
-	deliver(&orphans, &peer);
+	deliver_pending_message(&orphans, &peer);
 	assert_true(orphans.any_succeeded);
 	setup(state);
 	assert_false(orphans.any_succeeded);
@@ -221,7 +221,7 @@ static void test_success_counts_only_in_its_recovery(void **state)
  * arrived, because a peer may still be replaying. The next recovery discards the report, because a
  * later failure may have left a journal dirty.
  */
-static void test_resumed_member_counts_with_all_results_of_its_recovery(void **state)
+static void test_resumed_report_needs_all_replay_results(void **state)
 {
 	struct orphans peer = orphans;
 
@@ -229,10 +229,10 @@ static void test_resumed_member_counts_with_all_results_of_its_recovery(void **s
 	peer.result = REPLAY_FAILED;
 	orphans.result = REPLAY_FAILED;
 	orphans_request_peer_replay(&peer);
-	deliver(&peer, &orphans);
-	assert_false(orphans_any_gfs2_resumed(&orphans));
-	deliver(&orphans, &peer);
-	assert_true(orphans_any_gfs2_resumed(&orphans));
+	deliver_pending_message(&peer, &orphans);
+	assert_false(orphans_gfs2_resumed_on_any_node(&orphans));
+	deliver_pending_message(&orphans, &peer);
+	assert_true(orphans_gfs2_resumed_on_any_node(&orphans));
 	assert_true(orphans_need_peer_replay(&orphans));
 	setup(state);
 	assert_false(orphans.any_resumed);
@@ -252,8 +252,8 @@ static void test_failed_replay_is_retried(void **state)
 	 * DLM while the peer may still be replaying.
 	 */
 	assert_false(orphans_should_retry_replay(&orphans));
-	deliver(&orphans, &peer);
-	deliver(&peer, &orphans);
+	deliver_pending_message(&orphans, &peer);
+	deliver_pending_message(&peer, &orphans);
 	assert_true(orphans_should_retry_replay(&orphans));
 	orphans_replay(&orphans);
 	assert_false(orphans_should_retry_replay(&orphans));
@@ -262,7 +262,7 @@ static void test_failed_replay_is_retried(void **state)
 	orphans_replay(&orphans);
 	assert_false(orphans_need_peer_replay(&orphans));
 	assert_true(orphans_need_peer_replay(&peer));
-	deliver(&orphans, &peer);
+	deliver_pending_message(&orphans, &peer);
 	assert_false(orphans_need_peer_replay(&peer));
 }
 
@@ -280,32 +280,32 @@ static void test_retry_logs_only_a_different_error(void **state)
 	disk_missing = false;
 }
 
-static void test_unknown_journal_is_fatal(void **state)
+static void test_unknown_local_journal_id_is_fatal(void **state)
 {
 	if (setjmp(fatal_jump))
 		return;
-	report_jid(JID_UNKNOWN, 0);
+	deliver_jid_report(JID_UNKNOWN, 0);
 	fail();
 }
 
 /*
- * The local GFS2 is replaying a journal that no member uses. The node must reboot, or that replay
- * could continue after other nodes have begun to write.
+ * The local GFS2 is replaying a journal that no member uses. The node must reboot: otherwise, the
+ * replay could still be writing after the other nodes have resumed their own writes.
  */
-static void test_replay_in_progress_is_fatal(void **state)
+static void test_gfs2_replay_of_an_orphaned_journal_is_fatal(void **state)
 {
-	report_jid(0, 1 << 2 | 1 << 1);
+	deliver_jid_report(0, 1 << 2 | 1 << 1);
 	if (setjmp(fatal_jump))
 		return;
-	report_jid(1, 1 << 2 | 1 << 1);
+	deliver_jid_report(1, 1 << 2 | 1 << 1);
 	fail();
 }
 
 /* GFS2 may replay the journal of a withdrawn member, which is alive and still holds its locks. */
-static void test_replay_for_a_member_is_allowed(void **state)
+static void test_gfs2_may_replay_journal_of_a_withdrawn_member(void **state)
 {
-	report_jid(0, 1 << 1);
-	report_jid(1, 1 << 1);
+	deliver_jid_report(0, 1 << 1);
+	deliver_jid_report(1, 1 << 1);
 	assert_true(orphans_request_and_poll_jids(&orphans));
 }
 
@@ -313,7 +313,7 @@ static void test_replay_for_a_member_is_allowed(void **state)
  * The daemon is replaced while GFS2 replays a journal, and then the node that uses that journal
  * dies.
  */
-static void test_replay_outlives_the_daemon(void **state)
+static void test_handover_preserves_journals_being_replayed(void **state)
 {
 	struct journal before = { .replaying = JOURNAL_BIT(2) }, after = { 0 };
 	struct handover h;
@@ -323,11 +323,11 @@ static void test_replay_outlives_the_daemon(void **state)
 	fflush(h.file);
 	handover_open_load(&h, fileno(h.file));
 	journal_save_or_restore(&after, &h);
-	assert_true(handover_is_complete(&h));
-	report_jid(0, after.replaying);
+	assert_true(handover_is_fully_read(&h));
+	deliver_jid_report(0, after.replaying);
 	if (setjmp(fatal_jump))
 		return;
-	report_jid(1, after.replaying);
+	deliver_jid_report(1, after.replaying);
 	fail();
 }
 
@@ -336,7 +336,7 @@ static void test_remote_withdraw_is_fatal(void **state)
 	withdrawn_elsewhere = true;
 	if (setjmp(fatal_jump))
 		return;
-	report_jid(0, 0);
+	deliver_jid_report(0, 0);
 	fail();
 }
 
@@ -356,7 +356,7 @@ static bool message_unblocks_receiver(struct journal *from, uint64_t recovery_se
 	return to.all_replayed;
 }
 
-static void test_only_current_report_unblocks(void **state)
+static void test_only_report_from_current_recovery_unblocks_gfs2(void **state)
 {
 	struct journal earlier = { .recovery_seq = 1, .recovered = true };
 	struct journal current = { .recovery_seq = 2, .has_waiters = true, .recovered = true };
@@ -377,7 +377,7 @@ static void test_only_current_report_unblocks(void **state)
  * Simulates a withdrawn node with journal 1 that has requested a replay many times. Returns true if
  * its request times out.
  */
-static bool request_times_out(void)
+static bool replay_request_times_out(void)
 {
 	struct journal withdrawn = { 0 }, other = { 0 };
 
@@ -398,11 +398,11 @@ static bool request_times_out(void)
  * The request must not time out while a peer is able to replay. The withdrawn node would then leave
  * as failed, which would make the replaying peer reboot.
  */
-static void test_slow_replay_is_awaited(void **state)
+static void test_replay_request_does_not_expire_while_peer_can_replay(void **state)
 {
-	assert_true(request_times_out());
+	assert_true(replay_request_times_out());
 	is_ready = true;
-	assert_false(request_times_out());
+	assert_false(replay_request_times_out());
 }
 
 /* Returns true if a recovery with @nr_members reports more members than journals. */
@@ -418,10 +418,10 @@ static bool reports_excess_members(size_t nr_members)
 }
 
 /*
- * A lockspace that once had more members than journals still reports that after members have left,
- * because the member with the highest slot may still be present.
+ * Once a lockspace has had more members than journals, it keeps reporting that condition after
+ * members leave. A remaining member can still have a slot number beyond the number of journals.
  */
-static void test_more_members_than_journals(void **state)
+static void test_more_members_than_journals_is_reported_permanently(void **state)
 {
 	assert_false(reports_excess_members(MEMBERS + 1));
 	disk_fails = true;
@@ -433,7 +433,7 @@ static void test_more_members_than_journals(void **state)
 	assert_true(reports_excess_members(MEMBERS));
 }
 
-static void test_journals_cannot_be_counted(void **state)
+static void test_journal_count_needs_the_disk_but_not_a_known_layout(void **state)
 {
 	orphans = (struct orphans){ .ls_name = "data" };
 	disk_missing = true;
@@ -446,7 +446,7 @@ static void test_journals_cannot_be_counted(void **state)
 	unknown_layout = false;
 }
 
-static void test_required_replay_outlives_a_failure(void **state)
+static void test_failed_replay_stays_required(void **state)
 {
 	bool *fault = *state;
 
@@ -481,7 +481,7 @@ static bool report_releases_locks(uint64_t replayed, uint64_t skipped, int own_j
 	return journal_request_and_poll_replay(&withdrawn, MEMBERS);
 }
 
-static void test_withdrawal_waits_for_own_journal(void **state)
+static void test_withdrawn_node_keeps_locks_until_journal_is_replayed(void **state)
 {
 	struct journal next_recovery = { .requesters = 3, .all_replayed = true };
 
@@ -497,27 +497,27 @@ static void test_withdrawal_waits_for_own_journal(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(test_replay_waits_for_all_reports, setup),
-		cmocka_unit_test_setup(test_one_ready_member_is_enough, setup),
+		cmocka_unit_test_setup(test_replay_waits_for_journal_ids_of_all_members, setup),
+		cmocka_unit_test_setup(test_gfs2_can_replay_if_any_member_reports_ready, setup),
 		cmocka_unit_test_setup(test_failed_replay_is_repeated_by_a_peer, setup),
 		cmocka_unit_test_setup(test_failed_replay_waits_for_all_results, setup),
-		cmocka_unit_test_setup(test_success_counts_only_in_its_recovery, setup),
-		cmocka_unit_test_setup(test_resumed_member_counts_with_all_results_of_its_recovery,
-				       setup),
+		cmocka_unit_test_setup(test_next_recovery_discards_replay_success, setup),
+		cmocka_unit_test_setup(test_resumed_report_needs_all_replay_results, setup),
 		cmocka_unit_test_setup(test_failed_replay_is_retried, setup),
 		cmocka_unit_test_setup(test_retry_logs_only_a_different_error, setup),
-		cmocka_unit_test_setup(test_unknown_journal_is_fatal, setup),
-		cmocka_unit_test_setup(test_replay_in_progress_is_fatal, setup),
-		cmocka_unit_test_setup(test_replay_for_a_member_is_allowed, setup),
-		cmocka_unit_test_setup(test_replay_outlives_the_daemon, setup),
+		cmocka_unit_test_setup(test_unknown_local_journal_id_is_fatal, setup),
+		cmocka_unit_test_setup(test_gfs2_replay_of_an_orphaned_journal_is_fatal, setup),
+		cmocka_unit_test_setup(test_gfs2_may_replay_journal_of_a_withdrawn_member, setup),
+		cmocka_unit_test_setup(test_handover_preserves_journals_being_replayed, setup),
 		cmocka_unit_test_setup(test_remote_withdraw_is_fatal, setup),
-		cmocka_unit_test(test_only_current_report_unblocks),
-		cmocka_unit_test_setup(test_slow_replay_is_awaited, setup),
-		cmocka_unit_test(test_more_members_than_journals),
-		cmocka_unit_test(test_journals_cannot_be_counted),
-		cmocka_unit_test_prestate(test_required_replay_outlives_a_failure, &disk_missing),
-		cmocka_unit_test_prestate(test_required_replay_outlives_a_failure, &disk_fails),
-		cmocka_unit_test(test_withdrawal_waits_for_own_journal),
+		cmocka_unit_test(test_only_report_from_current_recovery_unblocks_gfs2),
+		cmocka_unit_test_setup(test_replay_request_does_not_expire_while_peer_can_replay,
+				       setup),
+		cmocka_unit_test(test_more_members_than_journals_is_reported_permanently),
+		cmocka_unit_test(test_journal_count_needs_the_disk_but_not_a_known_layout),
+		cmocka_unit_test_prestate(test_failed_replay_stays_required, &disk_missing),
+		cmocka_unit_test_prestate(test_failed_replay_stays_required, &disk_fails),
+		cmocka_unit_test(test_withdrawn_node_keeps_locks_until_journal_is_replayed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -25,7 +25,7 @@ static void test_full_connectivity_evicts_none(void **state)
 }
 
 /* It does not matter which of the two nodes reports the broken link. */
-static void test_highest_index_is_evicted(void **state)
+static void test_broken_link_evicts_the_node_with_higher_index(void **state)
 {
 	broken[1] = BIT(3);
 	assert_int_equal(partition_choose_victims(broken, broken, 5, ALL, 0), BIT(3));
@@ -47,7 +47,7 @@ static void test_fewest_nodes_are_evicted(void **state)
 /*
  * Links that broke later, and whose timeout has not expired yet, also affect which node is evicted.
  */
-static void test_unexpired_links_count(void **state)
+static void test_unexpired_link_faults_affect_the_choice_of_victim(void **state)
 {
 	uint64_t expired[GROUP_NODES_MAX] = { [1] = BIT(0) };
 
@@ -57,7 +57,7 @@ static void test_unexpired_links_count(void **state)
 	assert_int_equal(partition_choose_victims(broken, expired, 5, ALL, 0), BIT(0));
 }
 
-static void test_suspect_breaks_a_tie(void **state)
+static void test_suspected_node_is_evicted_in_a_tie(void **state)
 {
 	broken[1] = BIT(0);
 	assert_int_equal(partition_choose_victims(broken, broken, 3, ALL, BIT(0)), BIT(0));
@@ -81,7 +81,7 @@ static void test_only_candidates_are_evicted(void **state)
 }
 
 /* For any set of broken links, no surviving candidate is left with a broken link. */
-static void test_survivors_are_connected(void **state)
+static void test_no_broken_link_remains_between_survivors(void **state)
 {
 	uint64_t candidates, victims;
 	size_t i, j, nr;
@@ -107,12 +107,13 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_full_connectivity_evicts_none, setup),
-		cmocka_unit_test_setup(test_highest_index_is_evicted, setup),
+		cmocka_unit_test_setup(test_broken_link_evicts_the_node_with_higher_index, setup),
 		cmocka_unit_test_setup(test_fewest_nodes_are_evicted, setup),
-		cmocka_unit_test_setup(test_unexpired_links_count, setup),
-		cmocka_unit_test_setup(test_suspect_breaks_a_tie, setup),
+		cmocka_unit_test_setup(test_unexpired_link_faults_affect_the_choice_of_victim,
+				       setup),
+		cmocka_unit_test_setup(test_suspected_node_is_evicted_in_a_tie, setup),
 		cmocka_unit_test_setup(test_only_candidates_are_evicted, setup),
-		cmocka_unit_test_setup(test_survivors_are_connected, setup),
+		cmocka_unit_test_setup(test_no_broken_link_remains_between_survivors, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

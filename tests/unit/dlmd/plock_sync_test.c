@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests POSIX lock replication between three nodes, driven by a model of their kernels.
- * Multithreaded processes lock, wait, unlock, close the file and are killed, while messages are in
- * flight, recoveries start and daemons are replaced. Conflicting locks must never be granted, every
- * waiter must have a blocker, and dead processes must leave nothing behind.
+ * Tests POSIX lock replication between three nodes with simulated kernels. Multithreaded processes
+ * lock, wait, unlock, close the file and are killed. Meanwhile, messages are in flight, recoveries
+ * start and daemons are replaced. Conflicting locks must never be granted, a request may wait only
+ * for a conflicting lock, and a dead process must leave no locks behind.
  */
 #include <errno.h>
 #include <limits.h>
@@ -30,7 +30,7 @@
 #define STEPS		1500
 
 struct thread {
-	bool waiting;			/* for the reply to @request */
+	bool waiting;			/* waiting for the reply to @request */
 	bool replied;
 	int result;
 	bool cancelling;		/* also waits for the reply to a cancellation */
@@ -43,7 +43,7 @@ struct process {
 	int pid;			/* also its lock owner ID */
 	unsigned char held[BYTES];	/* in the VFS: 0 no lock, 1 shared, 2 exclusive */
 	bool uncertain[BYTES];		/* a lock and an unlock have raced */
-	bool raced;			/* after such a race, the VFS may hold extra locks */
+	bool raced;			/* has ever raced: the VFS may hold extra locks */
 	struct thread threads[THREADS];
 };
 
@@ -90,7 +90,7 @@ _Noreturn void fatal_error(const char *ls_name, const char *reason)
 	abort();
 }
 
-static struct node *node_of(const struct vcs_listener *listener)
+static struct node *node_of_listener(const struct vcs_listener *listener)
 {
 	return (struct node *)listener;
 }
@@ -98,7 +98,7 @@ static struct node *node_of(const struct vcs_listener *listener)
 int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, const void *data,
 		      size_t len)
 {
-	struct node *node = node_of(listener);
+	struct node *node = node_of_listener(listener);
 	struct message *message = &messages[nr_messages];
 	static unsigned int calls;
 	uint64_t seq = id.seq;
@@ -130,11 +130,12 @@ static struct process *find_process(int pid)
 }
 
 /*
- * Returns the mode in which /proc/locks shows @process as holding @byte. This is normally the VFS's
- * mode. But if the threads of @process have raced, and the last request came from another process,
- * it is the mode in the daemon's table. See kernel-bugs.rst.
+ * Returns the lock mode that /proc/locks shows for @process on @byte, which is normally the mode in
+ * the VFS. After a lock and an unlock of @process have raced, the VFS can hold extra locks (see
+ * kernel-bugs.rst). In that case, the mode in the daemon's table is returned instead, unless the
+ * last request came from @process.
  */
-static int listed_mode(const struct node *node, const struct process *process, uint64_t byte)
+static int proc_locks_mode(const struct node *node, const struct process *process, uint64_t byte)
 {
 	struct dlm_plock_info range = { .owner = process->pid, .start = byte, .end = byte };
 	const struct dlm_plock_info *held = plock_table_find_owned(&node->sync.own, &range);
@@ -147,15 +148,15 @@ static int listed_mode(const struct node *node, const struct process *process, u
 }
 
 /* Adjacent bytes that a process holds in the same mode form one lock. */
-static void list_locks(const struct node *node, const struct process *process,
-		       void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
+static void list_process_locks(const struct node *node, const struct process *process,
+			       void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg)
 {
 	struct dlm_plock_info lock = { 0 };
 	int mode;
 
 	for (; lock.end < BYTES; lock.end++) {
-		mode = listed_mode(node, process, lock.end);
-		if (mode == listed_mode(node, process, lock.end + 1))
+		mode = proc_locks_mode(node, process, lock.end);
+		if (mode == proc_locks_mode(node, process, lock.end + 1))
 			continue;
 		lock.ex = mode == 2;
 		if (mode)
@@ -173,7 +174,7 @@ bool proc_walk_locks(dev_t device, uint64_t until_ms,
 
 	assert_in_range(device, 1, NODES);
 	for (i = 0; i < (misreads ? 0 : repeats ? 2 : 1) * PROCESSES; i++)
-		list_locks(node, &node->processes[i % PROCESSES], fn, arg);
+		list_process_locks(node, &node->processes[i % PROCESSES], fn, arg);
 	misreads -= !!misreads;
 	repeats -= !!repeats;
 	return complete;
@@ -189,16 +190,16 @@ uid_t proc_get_uid(unsigned int pid)
 	return pid / per_user;
 }
 
-static struct plock_sync *find_sync(uint32_t id)
+static struct plock_sync *find_plock_sync(uint32_t id)
 {
 	return &nodes[id].sync;
 }
 
-/* The kernel's side */
+/* The simulated kernel */
 
-/* The daemon reads the request immediately. */
-static void send_request(struct node *node, struct thread *thread,
-			 const struct dlm_plock_info *info)
+/* Writes a request to the simulated /dev/dlm_plock, and makes the daemon read it immediately. */
+static void send_plock_op(struct node *node, struct thread *thread,
+			  const struct dlm_plock_info *info)
 {
 	struct dlm_plock_info request = *info;
 
@@ -210,17 +211,17 @@ static void send_request(struct node *node, struct thread *thread,
 		node->ops[node->nr_ops++] = (struct op){ thread, request };
 	}
 	assert_int_equal(write(kernel, &request, sizeof(request)), sizeof(request));
-	plock_sync_read_device(find_sync);
+	plock_sync_read_device(find_plock_sync);
 }
 
-static void forget_op(struct node *node, struct op *op)
+static void remove_pending_op(struct node *node, struct op *op)
 {
 	node->nr_ops--;
 	memmove(op, op + 1, (char *)&node->ops[node->nr_ops] - (char *)op);
 }
 
 /* Matches a reply to a request as dev_write() in fs/dlm/plock.c does. */
-static struct op *find_op(struct node *node, const struct dlm_plock_info *reply)
+static struct op *find_op_for_reply(struct node *node, const struct dlm_plock_info *reply)
 {
 	struct op *op;
 
@@ -258,7 +259,7 @@ static bool is_downgrading(const struct process *process, uint64_t byte)
 }
 
 /* Returns the lock mode that other processes must respect. */
-static int held_mode(const struct process *process, uint64_t byte)
+static int effective_lock_mode(const struct process *process, uint64_t byte)
 {
 	if (drained)
 		return process->held[byte];
@@ -277,32 +278,32 @@ static bool has_conflict(const struct process *process, uint64_t byte, int mode)
 		const struct process *other =
 			&nodes[i / PROCESSES].processes[i % PROCESSES];
 
-		if (other != process && held_mode(other, byte) &&
-		    held_mode(other, byte) + mode > 2)
+		if (other != process && effective_lock_mode(other, byte) &&
+		    effective_lock_mode(other, byte) + mode > 2)
 			return true;
 	}
 	return false;
 }
 
-static struct process *owner_of(const struct dlm_plock_info *info)
+static struct process *find_owner_process(const struct dlm_plock_info *info)
 {
 	return find_process(info->owner);
 }
 
-static void on_granted(const struct thread *thread, const struct dlm_plock_info *info)
+static void record_granted_lock(const struct thread *thread, const struct dlm_plock_info *info)
 {
-	struct process *process = owner_of(info);
+	struct process *process = find_owner_process(info);
 	uint64_t byte;
 
 	for (byte = info->start; byte <= info->end; byte++) {
 		process->held[byte] = 1 + info->ex;
 		process->uncertain[byte] = thread->uncertain[byte];
 		process->raced |= thread->uncertain[byte];
-		assert_false(has_conflict(process, byte, held_mode(process, byte)));
+		assert_false(has_conflict(process, byte, effective_lock_mode(process, byte)));
 	}
 }
 
-static void on_cancelled(struct node *node, struct thread *thread, int rv)
+static void complete_cancellation(struct node *node, struct thread *thread, int rv)
 {
 	struct op *op = node->ops;
 
@@ -319,7 +320,7 @@ static void on_cancelled(struct node *node, struct thread *thread, int rv)
 	assert_false(thread->replied);
 	while (op->thread != thread)
 		op++;
-	forget_op(node, op);
+	remove_pending_op(node, op);
 }
 
 static void read_replies(void)
@@ -328,24 +329,24 @@ static void read_replies(void)
 
 	while (read(kernel, &reply, sizeof(reply)) == sizeof(reply)) {
 		struct node *node = &nodes[reply.fsid];
-		struct op *op = find_op(node, &reply);
+		struct op *op = find_op_for_reply(node, &reply);
 		struct thread *thread;
 
 		if (!op)
 			continue;
 		thread = op->thread;
-		forget_op(node, op);
+		remove_pending_op(node, op);
 		if (reply.optype == PLOCK_CANCEL) {
-			on_cancelled(node, thread, reply.rv);
+			complete_cancellation(node, thread, reply.rv);
 			continue;
 		}
 		/* A waiter gets its lock even if another thread closes the file. */
-		if (reply.wait && !owner_of(&reply)->killed &&
-		    !owner_of(&reply)->raced)
+		if (reply.wait && !find_owner_process(&reply)->killed &&
+		    !find_owner_process(&reply)->raced)
 			assert_int_equal(reply.rv, 0);
 		if (reply.optype == DLM_PLOCK_OP_LOCK && !reply.rv &&
 		    !reply.number)
-			on_granted(thread, &reply);
+			record_granted_lock(thread, &reply);
 		thread->replied = true;
 		thread->result = reply.rv;
 		thread->waiting = thread->cancelling;
@@ -380,7 +381,7 @@ static void close_file(struct node *node, struct process *process)
 	struct dlm_plock_info info = make_close_request(process);
 
 	if (release_range(process, 0, BYTES - 1, true))
-		send_request(node, NULL, &info);
+		send_plock_op(node, NULL, &info);
 }
 
 static void send_random_request(struct node *node, struct process *process, struct thread *thread)
@@ -400,7 +401,7 @@ static void send_random_request(struct node *node, struct process *process, stru
 	    !release_range(process, info.start, info.end, false))
 		return;
 	*thread = (struct thread){ .waiting = true, .request = info };
-	send_request(node, thread, &info);
+	send_plock_op(node, thread, &info);
 }
 
 /* Delivers a signal to a thread that waits for a lock. */
@@ -415,19 +416,19 @@ static void signal_thread(struct node *node, struct process *process, struct thr
 		thread->cancelling = true;
 		info.optype = PLOCK_CANCEL;
 		info.wait = 0;
-		return send_request(node, thread, &info);
+		return send_plock_op(node, thread, &info);
 	}
 	if (!process->killed)
 		return;
 	while (op->thread != thread)
 		op++;
-	forget_op(node, op);
+	remove_pending_op(node, op);
 	thread->waiting = false;
 	info = make_close_request(process);
-	send_request(node, NULL, &info);
+	send_plock_op(node, NULL, &info);
 }
 
-static void run_process(struct node *node, struct process *process)
+static void step_process(struct node *node, struct process *process)
 {
 	struct thread *thread = &process->threads[random() % THREADS];
 	int i;
@@ -447,9 +448,9 @@ static void run_process(struct node *node, struct process *process)
 	}
 }
 
-/* The group */
+/* The simulated group: message delivery and recovery */
 
-static void deliver_next(struct node *node)
+static void deliver_next_message(struct node *node)
 {
 	const struct message *message = &messages[node->delivered];
 
@@ -472,10 +473,10 @@ static bool all_messages_delivered(void)
 	return true;
 }
 
-static void run_daemon(struct node *node)
+static void step_daemon(struct node *node)
 {
 	plock_sync_send_pending(&node->sync);
-	deliver_next(node);
+	deliver_next_message(node);
 	read_replies();
 }
 
@@ -493,7 +494,7 @@ static void run_recovery(void)
 			delivered = nodes[i].delivered;
 	for (i = 0; i < NODES; i++)
 		while (nodes[i].delivered < delivered)
-			deliver_next(&nodes[i]);
+			deliver_next_message(&nodes[i]);
 	read_replies();
 	change.id.seq = ++current_seq;
 	in_recovery = true;
@@ -503,10 +504,10 @@ static void run_recovery(void)
 	}
 	for (i = 0; i < NODES; i++)
 		while (!plock_sync_snapshot_is_sent(&nodes[i].sync))
-			run_daemon(&nodes[i]);
+			step_daemon(&nodes[i]);
 	for (i = 0; i < NODES; i++)
 		while (nodes[i].delivered < nr_messages)
-			deliver_next(&nodes[i]);
+			deliver_next_message(&nodes[i]);
 	for (i = 0; i < NODES; i++)
 		plock_sync_finish_recovery(&nodes[i].sync);
 	in_recovery = false;
@@ -529,12 +530,12 @@ static void replace_daemon(struct node *node)
 	node->sync.listener = (struct vcs_listener *)node;
 	handover_open_load(&h, fileno(h.file));
 	plock_sync_save_or_restore(&node->sync, &h);
-	assert_true(handover_is_complete(&h));
+	assert_true(handover_is_fully_read(&h));
 	fclose(h.file);
 	run_recovery();
 }
 
-static void start_world(int seed)
+static void start_simulation(int seed)
 {
 	size_t i, j;
 
@@ -552,13 +553,13 @@ static void start_world(int seed)
 	run_recovery();
 }
 
-static void drain_group(void)
+static void deliver_all_messages(void)
 {
 	size_t i;
 
 	do {
 		for (i = 0; i < NODES; i++)
-			run_daemon(&nodes[i]);
+			step_daemon(&nodes[i]);
 	} while (!all_messages_delivered());
 	nr_messages = 0;
 	for (i = 0; i < NODES; i++)
@@ -577,8 +578,8 @@ static void reap_processes(bool all)
 
 		process->killed |= all;
 		while (process->killed && process->pid == pid) {
-			run_process(node, process);
-			drain_group();
+			step_process(node, process);
+			deliver_all_messages();
 		}
 	}
 }
@@ -606,11 +607,11 @@ static void assert_waiters_are_blocked(void)
 	}
 }
 
-static void end_world(void)
+static void finish_and_check_simulation(void)
 {
 	size_t i;
 
-	drain_group();
+	deliver_all_messages();
 	reap_processes(false);
 	drained = true;
 	assert_waiters_are_blocked();
@@ -626,26 +627,26 @@ static void end_world(void)
 	}
 }
 
-static void random_workload_is_consistent(void **state)
+static void random_workload_never_grants_conflicting_locks(void **state)
 {
 	int seed, step;
 
 	for (seed = 0; seed < WORLDS; seed++) {
-		start_world(seed);
+		start_simulation(seed);
 		for (step = 0; step < STEPS; step++) {
 			struct node *node = &nodes[random() % NODES];
 			int dice = random() % 1000;
 
 			if (dice < 300)
-				run_process(node, &node->processes[random() % PROCESSES]);
+				step_process(node, &node->processes[random() % PROCESSES]);
 			else if (dice < 997)
-				run_daemon(node);
+				step_daemon(node);
 			else if (dice < 999)
 				run_recovery();
 			else
 				replace_daemon(node);
 		}
-		end_world();
+		finish_and_check_simulation();
 	}
 }
 
@@ -671,29 +672,29 @@ static void kill_waiting_thread(bool early)
 		.pid = holder->pid, .owner = holder->pid,
 	};
 
-	send_request(&nodes[1], holder->threads, &info);
-	drain_group();
+	send_plock_op(&nodes[1], holder->threads, &info);
+	deliver_all_messages();
 	info.pid = owner->pid;
 	info.owner = owner->pid;
-	send_request(&nodes[0], owner->threads, &info);
-	send_request(&nodes[0], owner->threads + 2, &info);
+	send_plock_op(&nodes[0], owner->threads, &info);
+	send_plock_op(&nodes[0], owner->threads + 2, &info);
 	info.start = 0;
 	info.end = 0;
-	send_request(&nodes[0], owner->threads + 1, &info);
-	drain_group();
+	send_plock_op(&nodes[0], owner->threads + 1, &info);
+	deliver_all_messages();
 	if (early) {
 		close_file(&nodes[1], holder);
 		plock_sync_send_pending(&nodes[1].sync);
 	}
-	forget_op(&nodes[0], nodes[0].ops);
-	forget_op(&nodes[0], nodes[0].ops);
+	remove_pending_op(&nodes[0], nodes[0].ops);
+	remove_pending_op(&nodes[0], nodes[0].ops);
 	info = make_close_request(owner);
 	/* The kernel sends one close request for each of the two killed threads. */
-	send_request(&nodes[0], NULL, &info);
-	send_request(&nodes[0], NULL, &info);
-	drain_group();
+	send_plock_op(&nodes[0], NULL, &info);
+	send_plock_op(&nodes[0], NULL, &info);
+	deliver_all_messages();
 	close_file(&nodes[1], holder);
-	drain_group();
+	deliver_all_messages();
 
 	info.nodeid = 1;
 	info.end = 0;
@@ -704,7 +705,7 @@ static void kill_waiting_thread(bool early)
 	assert_int_equal(nodes[0].sync.own.nr_held, 1);
 	assert_int_equal(nodes[0].sync.ops.nr, 0);
 
-	/* The next request is a real close, which does not require reading /proc/locks. */
+	/* No request is waiting, so the daemon recognizes a real close without /proc/locks. */
 	unreadable = true;
 	close_file(&nodes[0], owner);
 	unreadable = false;
@@ -718,18 +719,18 @@ static void race_setlk_with_kill(size_t threads)
 	struct dlm_plock_info info = { .optype = DLM_PLOCK_OP_LOCK, .ex = 1, .wait = 1, .end = 1 };
 	size_t i;
 
-	start_world(0);
+	start_simulation(0);
 	info.pid = owner->pid;
 	info.owner = owner->pid;
 	for (i = 0; i < threads; i++)
-		send_request(&nodes[0], NULL, &info);
+		send_plock_op(&nodes[0], NULL, &info);
 	info.pid++;
 	info.wait = 0;
-	send_request(&nodes[0], owner->threads, &info);
+	send_plock_op(&nodes[0], owner->threads, &info);
 	info = make_close_request(owner);
 	for (i = 0; i < threads; i++)
-		send_request(&nodes[0], NULL, &info);
-	drain_group();
+		send_plock_op(&nodes[0], NULL, &info);
+	deliver_all_messages();
 	assert_true(owner->held[0]);
 	assert_int_equal(nodes[1].sync.all.nr_held, 1);
 }
@@ -744,21 +745,21 @@ static void grant_setlk_before_kill_report(bool reloaded)
 	struct dlm_plock_info info = { .optype = DLM_PLOCK_OP_LOCK, .ex = 1, .wait = 1, .end = 1 };
 	struct dlm_plock_info killed;
 
-	start_world(0);
+	start_simulation(0);
 	info.pid = owner->pid;
 	info.owner = owner->pid;
 	killed = make_close_request(owner);
-	send_request(&nodes[0], NULL, &info);
-	send_request(&nodes[0], NULL, &info);
-	send_request(&nodes[0], NULL, &killed);
+	send_plock_op(&nodes[0], NULL, &info);
+	send_plock_op(&nodes[0], NULL, &info);
+	send_plock_op(&nodes[0], NULL, &killed);
 	info.pid++;
 	info.wait = 0;
-	send_request(&nodes[0], owner->threads, &info);
-	drain_group();
+	send_plock_op(&nodes[0], owner->threads, &info);
+	deliver_all_messages();
 	if (reloaded)
 		replace_daemon(&nodes[0]);
-	send_request(&nodes[0], NULL, &killed);
-	drain_group();
+	send_plock_op(&nodes[0], NULL, &killed);
+	deliver_all_messages();
 	assert_true(owner->held[0]);
 	assert_int_equal(nodes[1].sync.all.nr_held, 1);
 }
@@ -771,15 +772,16 @@ static void take_lock(struct node *node, struct process *process, struct thread 
 		.pid = process->pid, .owner = process->pid,
 	};
 
-	send_request(node, thread, &info);
-	drain_group();
+	send_plock_op(node, thread, &info);
+	deliver_all_messages();
 }
 
 /*
- * Three waiting threads of one owner are killed. The kernel reports two of them late, after close
- * requests for another owner and another file. The owner must keep the lock that it holds.
+ * Three waiting threads of one lock owner are killed, and the kernel sends a close request for
+ * each. Two of these requests arrive late, after close requests for another owner and another file.
+ * The owner must keep the lock that it holds.
  */
-static void late_kill_reports_keep_locks(void **state)
+static void late_close_requests_of_killed_waiters_release_no_lock(void **state)
 {
 	struct process *owner = nodes[0].processes;
 	struct dlm_plock_info info = {
@@ -788,28 +790,28 @@ static void late_kill_reports_keep_locks(void **state)
 	struct dlm_plock_info killed;
 	int i;
 
-	start_world(0);
+	start_simulation(0);
 	take_lock(&nodes[1], nodes[1].processes, nodes[1].processes->threads, true, 7);
 	take_lock(&nodes[0], owner, owner->threads, true, 0);
 	for (i = 0; i < 6; i++) {
 		info.pid = owner[i % 2].pid;
 		info.owner = info.pid;
-		send_request(&nodes[0], NULL, &info);
+		send_plock_op(&nodes[0], NULL, &info);
 	}
 	killed = make_close_request(owner);
-	send_request(&nodes[0], NULL, &killed);
+	send_plock_op(&nodes[0], NULL, &killed);
 	info = make_close_request(owner + 1);
-	send_request(&nodes[0], NULL, &info);
+	send_plock_op(&nodes[0], NULL, &info);
 	info = killed;
 	info.number++;
-	send_request(&nodes[0], NULL, &info);
-	send_request(&nodes[0], NULL, &killed);
-	send_request(&nodes[0], NULL, &killed);
-	drain_group();
+	send_plock_op(&nodes[0], NULL, &info);
+	send_plock_op(&nodes[0], NULL, &killed);
+	send_plock_op(&nodes[0], NULL, &killed);
+	deliver_all_messages();
 	assert_int_equal(nodes[0].sync.own.nr_held, 1);
 }
 
-static void kill_keeps_locks_of_sharing_process(void **state)
+static void killed_waiter_releases_no_lock_of_process_sharing_its_file(void **state)
 {
 	race_setlk_with_kill(1);
 	race_setlk_with_kill(2);
@@ -817,17 +819,18 @@ static void kill_keeps_locks_of_sharing_process(void **state)
 	grant_setlk_before_kill_report(true);
 }
 
-static void kill_keeps_locks_of_surviving_owner(void **state)
+static void killed_waiter_releases_no_lock_if_its_owner_survives(void **state)
 {
-	start_world(0);
+	start_simulation(0);
 	kill_waiting_thread(false);
-	start_world(0);
+	start_simulation(0);
 	kill_waiting_thread(true);
 }
 
 /*
- * Two owners hold read locks on bytes 0 and 1. A thread of the first waits for byte 7, and then is
- * killed or its owner closes the file. Returns the number of locks that the node has left.
+ * Two owners hold read locks on bytes 0 and 1, and a thread of the first owner waits for byte 7.
+ * Then the thread is killed if @is_killed is set; otherwise its owner closes the file. Returns the
+ * number of locks that the node still holds.
  */
 static size_t end_waiter_and_count_locks(bool is_killed)
 {
@@ -835,7 +838,7 @@ static size_t end_waiter_and_count_locks(bool is_killed)
 	struct dlm_plock_info info;
 	uint64_t byte;
 
-	start_world(0);
+	start_simulation(0);
 	take_lock(&nodes[1], nodes[1].processes, nodes[1].processes->threads, true, 7);
 	for (byte = 0; byte < 2; byte++) {
 		take_lock(&nodes[0], owner, owner->threads, false, byte);
@@ -845,12 +848,12 @@ static size_t end_waiter_and_count_locks(bool is_killed)
 	info = make_close_request(owner);
 	if (!is_killed)
 		release_range(owner, 0, BYTES - 1, true);
-	send_request(&nodes[0], NULL, &info);
-	drain_group();
+	send_plock_op(&nodes[0], NULL, &info);
+	deliver_all_messages();
 	return nodes[2].sync.all.nr_held - 1;
 }
 
-static void kill_differs_from_close_beside_a_reader(void **state)
+static void kill_is_distinguished_from_close_despite_shared_read_lock(void **state)
 {
 	assert_int_equal(end_waiter_and_count_locks(true), 2);
 	assert_int_equal(end_waiter_and_count_locks(false), 1);
@@ -864,31 +867,31 @@ static void kill_differs_from_close_beside_a_reader(void **state)
  * A second process with the same lock owner is killed while it waits for a lock, before the daemon
  * has read its request.
  */
-static void kill_before_read_keeps_locks(void **state)
+static void waiter_killed_before_its_request_is_read_releases_no_lock(void **state)
 {
 	struct process *owner = nodes[0].processes;
 	struct dlm_plock_info info;
 
-	start_world(0);
+	start_simulation(0);
 	take_lock(&nodes[0], owner, owner->threads, true, 0);
 	info = make_close_request(owner);
 	info.pid++;
-	send_request(&nodes[0], NULL, &info);
-	drain_group();
+	send_plock_op(&nodes[0], NULL, &info);
+	deliver_all_messages();
 	assert_int_equal(nodes[1].sync.all.nr_held, 1);
 
 	/* Two reads of /proc/locks miss the lock. The third read shows it, but is incomplete. */
 	misreads = 2;
 	unreadable = true;
-	send_request(&nodes[0], NULL, &info);
+	send_plock_op(&nodes[0], NULL, &info);
 	assert_int_equal(nodes[0].sync.own.nr_held, 1);
 
 	release_range(owner, 0, BYTES - 1, true);
-	send_request(&nodes[0], NULL, &info);
+	send_plock_op(&nodes[0], NULL, &info);
 	unreadable = false;
 	assert_int_equal(nodes[0].sync.own.nr_held, 1);
-	send_request(&nodes[0], NULL, &info);
-	drain_group();
+	send_plock_op(&nodes[0], NULL, &info);
+	deliver_all_messages();
 	assert_int_equal(nodes[1].sync.all.nr_held, 0);
 }
 
@@ -900,20 +903,20 @@ static int run_request(struct process *process, int optype, uint64_t start, uint
 		.owner = process->pid, .start = start, .end = end,
 	};
 
-	send_request(&nodes[0], process->threads, &info);
-	drain_group();
+	send_plock_op(&nodes[0], process->threads, &info);
+	deliver_all_messages();
 	return process->threads[0].result;
 }
 
 /* Lock requests that exceed a user's limit on the number of locks are refused locally. */
-static void user_limit_is_enforced(void **state)
+static void per_user_lock_limit_is_enforced(void **state)
 {
 	struct process *one = &nodes[0].processes[0], *other = one + 1;
 	const struct plock_sync *sync = &nodes[0].sync;
 	uint64_t byte = 0;
 
 	per_user = UINT_MAX;
-	start_world(0);
+	start_simulation(0);
 	while (!run_request(one, DLM_PLOCK_OP_LOCK, byte, byte))
 		byte += 2;
 	assert_in_range(byte, 10000, 1000000);
@@ -942,14 +945,14 @@ static void user_limit_is_enforced(void **state)
  * Each user has a separate limit on locks, even after a handover, within the limit for the whole
  * node.
  */
-static void users_have_separate_limits(void **state)
+static void each_user_has_a_separate_lock_limit(void **state)
 {
 	struct process *process = nodes[0].processes;
 	uint64_t byte = 0;
 	int user;
 
 	per_user = 1;
-	start_world(0);
+	start_simulation(0);
 	for (user = 1; user <= 3; user++, process++) {
 		while (!run_request(process, DLM_PLOCK_OP_LOCK, byte, byte))
 			byte += 2;
@@ -966,7 +969,7 @@ static void users_have_separate_limits(void **state)
 }
 
 /* The limit for the whole node applies across users, because one person may control many UIDs. */
-static void node_limit_covers_many_users(void **state)
+static void per_node_lock_limit_applies_across_users(void **state)
 {
 	struct process *process = nodes[0].processes;
 	uint64_t byte;
@@ -974,7 +977,7 @@ static void node_limit_covers_many_users(void **state)
 
 	per_user = 1;
 	killed = 0;
-	start_world(0);
+	start_simulation(0);
 	for (process->pid = first; process->pid < first + 5; process->pid++) {
 		byte = process->pid * 100000ULL;
 		assert_int_equal(run_request(process, DLM_PLOCK_OP_LOCK, byte, byte + 99999), 0);
@@ -989,21 +992,21 @@ static void node_limit_covers_many_users(void **state)
 	assert_int_equal(killed, first + 3);
 }
 
-static struct plock_sync *find_no_sync(uint32_t id)
+static struct plock_sync *find_no_lockspace(uint32_t id)
 {
 	return NULL;
 }
 
-static void no_grant_without_lockspace(void **state)
+static void lock_request_without_lockspace_fails_with_enolck(void **state)
 {
 	struct dlm_plock_info info = { .optype = DLM_PLOCK_OP_LOCK, .ex = 1 };
 	int i;
 
-	start_world(0);
-	send_request(&nodes[0], NULL, &info);
+	start_simulation(0);
+	send_plock_op(&nodes[0], NULL, &info);
 	plock_sync_destroy(&nodes[0].sync);
 	assert_int_equal(write(kernel, &info, sizeof(info)), sizeof(info));
-	plock_sync_read_device(find_no_sync);
+	plock_sync_read_device(find_no_lockspace);
 	for (i = 0; i < 2; i++) {
 		assert_int_equal(read(kernel, &info, sizeof(info)), sizeof(info));
 		assert_int_equal(info.rv, -ENOLCK);
@@ -1026,14 +1029,14 @@ static const char *show_failed_locks(void)
 	static char text[256];
 	FILE *out = fmemopen(memset(text, 0, sizeof(text)), sizeof(text), "w");
 
-	plock_sync_show_failed(&nodes[0].sync, out);
+	plock_sync_show_failed_nodes(&nodes[0].sync, out);
 	fclose(out);
 	return text;
 }
 
-static void locks_of_failed_nodes_are_listed(void **state)
+static void posix_locks_of_failed_nodes_are_listed(void **state)
 {
-	start_world(0);
+	start_simulation(0);
 	for (int i = 0; i < NODES; i++)
 		take_lock(&nodes[i], nodes[i].processes, nodes[i].processes->threads, true, i);
 	start_recovery_after_failures(1);
@@ -1057,17 +1060,17 @@ static void locks_of_failed_nodes_are_listed(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(random_workload_is_consistent),
-		cmocka_unit_test(kill_keeps_locks_of_surviving_owner),
-		cmocka_unit_test(kill_keeps_locks_of_sharing_process),
-		cmocka_unit_test(late_kill_reports_keep_locks),
-		cmocka_unit_test(kill_differs_from_close_beside_a_reader),
-		cmocka_unit_test(kill_before_read_keeps_locks),
-		cmocka_unit_test(user_limit_is_enforced),
-		cmocka_unit_test(users_have_separate_limits),
-		cmocka_unit_test(node_limit_covers_many_users),
-		cmocka_unit_test(no_grant_without_lockspace),
-		cmocka_unit_test(locks_of_failed_nodes_are_listed),
+		cmocka_unit_test(random_workload_never_grants_conflicting_locks),
+		cmocka_unit_test(killed_waiter_releases_no_lock_if_its_owner_survives),
+		cmocka_unit_test(killed_waiter_releases_no_lock_of_process_sharing_its_file),
+		cmocka_unit_test(late_close_requests_of_killed_waiters_release_no_lock),
+		cmocka_unit_test(kill_is_distinguished_from_close_despite_shared_read_lock),
+		cmocka_unit_test(waiter_killed_before_its_request_is_read_releases_no_lock),
+		cmocka_unit_test(per_user_lock_limit_is_enforced),
+		cmocka_unit_test(each_user_has_a_separate_lock_limit),
+		cmocka_unit_test(per_node_lock_limit_applies_across_users),
+		cmocka_unit_test(lock_request_without_lockspace_fails_with_enolck),
+		cmocka_unit_test(posix_locks_of_failed_nodes_are_listed),
 	};
 	int ends[2];
 

@@ -29,8 +29,8 @@ static uint64_t owner_index(const struct dlm_plock_info *info)
 	return 2 * info->owner + info->nodeid - 1;
 }
 
-static void on_complete(const struct dlm_plock_info *info, int rv,
-			const struct dlm_plock_info *other, void *arg)
+static void record_completion(const struct dlm_plock_info *info, int rv,
+			      const struct dlm_plock_info *other, void *arg)
 {
 	uint64_t byte;
 
@@ -48,7 +48,7 @@ static void on_complete(const struct dlm_plock_info *info, int rv,
 						 0 : 1 + info->ex;
 }
 
-static bool is_grantable(const struct dlm_plock_info *request)
+static bool model_allows_lock(const struct dlm_plock_info *request)
 {
 	uint64_t byte, owner;
 
@@ -92,10 +92,10 @@ static void make_blocking_or_cancel(struct dlm_plock_info *request)
 	}
 }
 
-/* A lock is granted if and only if none of its bytes conflicts, and as soon as that is so. */
+/* A lock is granted as soon as none of its bytes conflicts with another lock, and never before. */
 static void grants_match_the_model(void **state)
 {
-	struct plock_table plocks = { .complete = on_complete };
+	struct plock_table plocks = { .complete = record_completion };
 	int i, j;
 
 	srandom(1);
@@ -105,11 +105,11 @@ static void grants_match_the_model(void **state)
 
 		if (!(random() % 4))
 			make_blocking_or_cancel(&request);
-		free = is_grantable(&request);
+		free = model_allows_lock(&request);
 		completions = 0;
 		assert_true(plock_table_apply(&plocks, &request));
 		for (j = 0; j < WAITING; j++)
-			assert_false(waiting[j].optype && is_grantable(&waiting[j]));
+			assert_false(waiting[j].optype && model_allows_lock(&waiting[j]));
 		if (completions != 1)
 			continue;
 		if (request.optype == DLM_PLOCK_OP_LOCK)
@@ -129,7 +129,8 @@ static void on_complete_expect_success(const struct dlm_plock_info *info, int rv
 	assert_int_equal(rv, 0);
 }
 
-static void apply_many(struct plock_table *plocks, int optype, bool one_owner, bool one_file)
+static void apply_many_requests(struct plock_table *plocks, int optype, bool one_owner,
+				bool one_file)
 {
 	uint64_t i;
 
@@ -152,9 +153,9 @@ static void table_scales_to_many_locks(void **state)
 	int i;
 
 	for (i = 0; i < 4; i++) {
-		apply_many(&plocks, DLM_PLOCK_OP_LOCK, i & 1, i & 2);
-		apply_many(&plocks, DLM_PLOCK_OP_GET, i & 1, i & 2);
-		apply_many(&plocks, DLM_PLOCK_OP_UNLOCK, i & 1, i & 2);
+		apply_many_requests(&plocks, DLM_PLOCK_OP_LOCK, i & 1, i & 2);
+		apply_many_requests(&plocks, DLM_PLOCK_OP_GET, i & 1, i & 2);
+		apply_many_requests(&plocks, DLM_PLOCK_OP_UNLOCK, i & 1, i & 2);
 		assert_null(plocks.files);
 	}
 	assert_true((clock() - start) / CLOCKS_PER_SEC < 30);
@@ -171,9 +172,9 @@ static void apply_request(struct plock_table *plocks, int optype, int ex, int no
 	assert_true(plock_table_apply(plocks, &request));
 }
 
-static void waiters_are_cancelled_or_granted(void **state)
+static void waiting_request_is_cancelled_or_granted_on_unlock(void **state)
 {
-	struct plock_table plocks = { .complete = on_complete };
+	struct plock_table plocks = { .complete = record_completion };
 
 	apply_request(&plocks, DLM_PLOCK_OP_LOCK, 1, 1, 0, 9);
 	completions = 0;
@@ -204,8 +205,8 @@ static void count_lock(const struct dlm_plock_info *request, void *arg)
 
 static void copied_table_has_the_same_locks(void **state)
 {
-	struct plock_table plocks = { .complete = on_complete };
-	struct plock_table other = { .complete = on_complete };
+	struct plock_table plocks = { .complete = record_completion };
+	struct plock_table other = { .complete = record_completion };
 	int before = 0, after = 0, i;
 
 	for (i = 0; i < 1000; i++) {
@@ -228,7 +229,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(grants_match_the_model),
 		cmocka_unit_test(table_scales_to_many_locks),
-		cmocka_unit_test(waiters_are_cancelled_or_granted),
+		cmocka_unit_test(waiting_request_is_cancelled_or_granted_on_unlock),
 		cmocka_unit_test(copied_table_has_the_same_locks),
 	};
 

@@ -9,7 +9,7 @@
 #include "vcs-dlmd/procfs.h"
 #include "test.h"
 
-static struct dlm_plock_info found[2];	/* indexed by exclusiveness */
+static struct dlm_plock_info found[2];	/* [0]: shared lock, [1]: exclusive lock */
 static size_t nr_found;
 
 static void record_lock(const struct dlm_plock_info *lock, void *file)
@@ -20,7 +20,7 @@ static void record_lock(const struct dlm_plock_info *lock, void *file)
 	nr_found++;
 }
 
-static void test_locks_of_a_device(void **state)
+static void test_walk_lists_only_posix_locks_on_the_given_device(void **state)
 {
 	struct flock shared = { .l_type = F_RDLCK, .l_start = 3, .l_len = 2 };
 	struct flock exclusive = { .l_type = F_WRLCK, .l_start = 9 };
@@ -46,7 +46,7 @@ static void test_locks_of_a_device(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_locks_of_a_device),
+		cmocka_unit_test(test_walk_lists_only_posix_locks_on_the_given_device),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -90,7 +90,7 @@ int __wrap_poll(struct pollfd *fds, nfds_t nr_fds, int timeout)
 	return 0;
 }
 
-static void replay_lasts_from_the_lock_to_the_unlock(void **state)
+static void replay_is_detected_only_between_glock_wait_and_unlock(void **state)
 {
 	assert_false(IN_PROGRESS(TASK(WORKER, LOCKING)));
 	assert_true(IN_PROGRESS(TASK(WORKER, READING)));
@@ -101,7 +101,7 @@ static void replay_lasts_from_the_lock_to_the_unlock(void **state)
 				TASK(WORKER, LOCKING)));
 }
 
-static void lock_wait_is_found_in_a_deep_or_split_function(void **state)
+static void glock_wait_is_found_in_deep_stack_or_cold_function(void **state)
 {
 	char stack[2048] = "";
 
@@ -113,7 +113,7 @@ static void lock_wait_is_found_in_a_deep_or_split_function(void **state)
 				      FRAME("gfs2_glock_dq") FRAME("gfs2_recover_func.cold"))));
 }
 
-static void scan_closes_its_files(void **state)
+static void proc_scan_leaks_no_file_descriptor(void **state)
 {
 	int lowest_free = dup(STDERR_FILENO);
 
@@ -122,7 +122,7 @@ static void scan_closes_its_files(void **state)
 	assert_int_equal(fcntl(lowest_free, F_GETFD), -1);
 }
 
-static void only_a_busy_recovery_worker_counts(void **state)
+static void idle_or_unrelated_kworker_is_ignored(void **state)
 {
 	assert_true(IN_PROGRESS(TASK("kworker/R-gfs2_recovery+gfs2_recovery\n", "")));
 	assert_false(IN_PROGRESS(TASK("kworker/0:1-gfs_recovery\n", "")));
@@ -134,7 +134,7 @@ static void only_a_busy_recovery_worker_counts(void **state)
  * A process that only imitates a worker's name is ignored. Its stack is never read, so the injected
  * read error has no effect.
  */
-static void process_cannot_pose_as_a_worker(void **state)
+static void user_process_with_worker_name_is_ignored(void **state)
 {
 	assert_false(IN_PROGRESS(UNREADABLE("xx+gfs_recovery\n", EIO)));
 	assert_false(IN_PROGRESS(UNREADABLE("x+gfs2_recovery\n", EIO)));
@@ -144,7 +144,7 @@ static void process_cannot_pose_as_a_worker(void **state)
  * S8: after a read error, assume that a replay is in progress. Starting the DLM during a replay can
  * lose data, whereas waiting is always safe.
  */
-static void error_counts_as_a_replay(void **state)
+static void replay_is_assumed_after_a_proc_read_error(void **state)
 {
 	assert_true(IN_PROGRESS(UNREADABLE(WORKER, ENOMEM)));
 	assert_true(IN_PROGRESS(UNREADABLE(NULL, EMFILE)));
@@ -155,7 +155,7 @@ static void error_counts_as_a_replay(void **state)
 	scan_fails = false;
 }
 
-static void known_worker_is_checked_first(void **state)
+static void previously_found_worker_is_checked_first(void **state)
 {
 	pid_t worker = 0;
 
@@ -171,7 +171,7 @@ static void known_worker_is_checked_first(void **state)
 	assert_false(replay_is_in_progress(&worker));
 }
 
-static void only_a_direct_call_counts_as_a_wait_for_a_lock(void **state)
+static void lock_wait_is_reported_only_directly_in_gfs2_recover_func(void **state)
 {
 	SET_TASKS(TASK(WORKER, CALLS("")),
 		  TASK(WORKER, CALLS(FRAME("schedule") FRAME("mutex_lock_nested"))),
@@ -182,7 +182,7 @@ static void only_a_direct_call_counts_as_a_wait_for_a_lock(void **state)
 		assert_int_equal(replay_waits_for_lock(pid), pid == 1 || pid == 2);
 }
 
-static void monitor_needs_the_stacks_of_kernel_threads(void **state)
+static void monitor_is_unusable_without_kernel_thread_stacks(void **state)
 {
 	SET_TASKS(INIT, TASK("kthreadd\n", FRAME("kthreadd")));
 	assert_true(replay_monitor_is_usable());
@@ -195,15 +195,15 @@ static void monitor_needs_the_stacks_of_kernel_threads(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(replay_lasts_from_the_lock_to_the_unlock),
-		cmocka_unit_test(lock_wait_is_found_in_a_deep_or_split_function),
-		cmocka_unit_test(scan_closes_its_files),
-		cmocka_unit_test(only_a_busy_recovery_worker_counts),
-		cmocka_unit_test(process_cannot_pose_as_a_worker),
-		cmocka_unit_test(error_counts_as_a_replay),
-		cmocka_unit_test(known_worker_is_checked_first),
-		cmocka_unit_test(only_a_direct_call_counts_as_a_wait_for_a_lock),
-		cmocka_unit_test(monitor_needs_the_stacks_of_kernel_threads),
+		cmocka_unit_test(replay_is_detected_only_between_glock_wait_and_unlock),
+		cmocka_unit_test(glock_wait_is_found_in_deep_stack_or_cold_function),
+		cmocka_unit_test(proc_scan_leaks_no_file_descriptor),
+		cmocka_unit_test(idle_or_unrelated_kworker_is_ignored),
+		cmocka_unit_test(user_process_with_worker_name_is_ignored),
+		cmocka_unit_test(replay_is_assumed_after_a_proc_read_error),
+		cmocka_unit_test(previously_found_worker_is_checked_first),
+		cmocka_unit_test(lock_wait_is_reported_only_directly_in_gfs2_recover_func),
+		cmocka_unit_test(monitor_is_unusable_without_kernel_thread_stacks),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

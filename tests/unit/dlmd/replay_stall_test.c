@@ -20,27 +20,27 @@ static int setup(void **state)
 	return 0;
 }
 
-static bool occurs_at(unsigned int tick, unsigned int period)
+static bool occurs_at_tick(unsigned int tick, unsigned int period)
 {
 	return period && tick % period == 0;
 }
 
 /* Feeds @pattern to the monitor for @seconds. Returns the most severe stall that it reported. */
-static enum stall run_for(unsigned int seconds, struct pattern pattern)
+static enum stall feed_samples(unsigned int seconds, struct pattern pattern)
 {
 	enum stall worst = STALL_NONE;
 
 	for (unsigned int tick = 0; tick < seconds * TICKS_PER_S; tick++) {
-		if (occurs_at(tick, pattern.uevent))
+		if (occurs_at_tick(tick, pattern.uevent))
 			stall_reset_on_uevent(&monitor, false);
 		sample.now_ms += TICK_MS;
-		sample.in_flight = occurs_at(tick, pattern.in_flight);
-		sample.freezing = occurs_at(tick, pattern.freezing);
-		sample.replaying = occurs_at(tick, pattern.replaying);
-		sample.replay_waits = occurs_at(tick, pattern.replay_waits);
+		sample.in_flight = occurs_at_tick(tick, pattern.in_flight);
+		sample.freezing = occurs_at_tick(tick, pattern.freezing);
+		sample.replaying = occurs_at_tick(tick, pattern.replaying);
+		sample.replay_waits = occurs_at_tick(tick, pattern.replay_waits);
 		/* Unlock the two logs in different ticks, unless the period is 1. */
-		sample.locked_logs = (occurs_at(tick, pattern.log_unlocked) ? 0 : 1) |
-				     (occurs_at(tick + 1, pattern.log_unlocked) ? 0 : 2);
+		sample.locked_logs = (occurs_at_tick(tick, pattern.log_unlocked) ? 0 : 1) |
+				     (occurs_at_tick(tick + 1, pattern.log_unlocked) ? 0 : 2);
 		stall_add_sample(&monitor, &sample);
 		if (monitor.stall > worst)
 			worst = monitor.stall;
@@ -48,60 +48,63 @@ static enum stall run_for(unsigned int seconds, struct pattern pattern)
 	return worst;
 }
 
-static void test_slow_or_hung_disk_is_no_deadlock(void **state)
+static void test_slow_disk_is_not_reported_as_deadlock(void **state)
 {
 	const struct pattern slow = { .in_flight = 1, .freezing = 1 };
 
-	assert_int_equal(run_for(600, slow), STALL_NONE);
+	assert_int_equal(feed_samples(600, slow), STALL_NONE);
 }
 
-static void test_frozen_node_that_waits_for_another_is_no_stall(void **state)
+static void test_frozen_node_with_regular_uevents_is_not_stalled(void **state)
 {
 	const struct pattern retrying = { .freezing = 1, .uevent = TICKS_PER_S };
 
-	assert_int_equal(run_for(600, retrying), STALL_NONE);
+	assert_int_equal(feed_samples(600, retrying), STALL_NONE);
 	assert_false(stall_is_suspected(&monitor, sample.now_ms));
 }
 
-static void test_idle_disk_without_a_freeze_is_no_deadlock(void **state)
+static void test_idle_unfrozen_filesystem_is_not_deadlocked(void **state)
 {
-	assert_int_equal(run_for(600, (struct pattern){ 0 }), STALL_NONE);
+	assert_int_equal(feed_samples(600, (struct pattern){ 0 }), STALL_NONE);
 }
 
-static void test_deadlock_lasts_until_gfs2_reports_a_result(void **state)
+static void test_deadlock_is_reported_until_next_gfs2_uevent(void **state)
 {
-	assert_int_equal(run_for(2, (struct pattern){ .freezing = 1 }), STALL_NONE);
-	assert_int_equal(run_for(2, (struct pattern){ .freezing = 1 }), STALL_DEADLOCK);
+	assert_int_equal(feed_samples(2, (struct pattern){ .freezing = 1 }), STALL_NONE);
+	assert_int_equal(feed_samples(2, (struct pattern){ .freezing = 1 }), STALL_DEADLOCK);
 	stall_reset_on_uevent(&monitor, false);
 	assert_int_equal(monitor.stall, STALL_NONE);
 }
 
-static void test_freeze_that_retries_every_second_is_a_deadlock(void **state)
+static void test_endlessly_retried_freeze_is_reported_as_deadlock(void **state)
 {
 	const struct pattern retrying = { .in_flight = TICKS_PER_S, .freezing = TICKS_PER_S };
 
-	assert_int_equal(run_for(4, retrying), STALL_DEADLOCK);
-}
-
-/* The replay may belong to another filesystem, or multipath may have queued its I/O. */
-static void test_replay_that_waits_for_io_is_no_deadlock(void **state)
-{
-	const struct pattern reading = { .freezing = 1, .replaying = 1, .log_unlocked = 1 };
-
-	assert_int_equal(run_for(600, reading), STALL_NONE);
+	assert_int_equal(feed_samples(4, retrying), STALL_DEADLOCK);
 }
 
 /*
- * A held sd_log_flush_lock can explain the wait without a deadlock: a slow log flush holds that
- * lock, and so does the replay of a second journal.
+ * The disk can look idle during a healthy replay: the replay may be for another filesystem, or
+ * multipath may have queued its I/O.
  */
-static void test_replay_that_waits_while_a_log_is_locked_is_no_deadlock(void **state)
+static void test_replay_waiting_for_io_is_not_deadlocked(void **state)
+{
+	const struct pattern reading = { .freezing = 1, .replaying = 1, .log_unlocked = 1 };
+
+	assert_int_equal(feed_samples(600, reading), STALL_NONE);
+}
+
+/*
+ * While sd_log_flush_lock is held, a waiting replay is not necessarily deadlocked. The holder can
+ * be a slow log flush or the replay of a second journal.
+ */
+static void test_replay_waiting_for_log_flush_is_not_deadlocked(void **state)
 {
 	const struct pattern waiting = { .freezing = 1, .replaying = 1, .replay_waits = 1 };
 
 	/* In one sample, the second replay has taken the freeze mutex, but not yet the log lock. */
 	stall_add_sample(&monitor, &(struct stall_sample){ .replay_waits = true });
-	assert_int_equal(run_for(600, waiting), STALL_NONE);
+	assert_int_equal(feed_samples(600, waiting), STALL_NONE);
 }
 
 static const struct pattern frozen_replay = {
@@ -110,19 +113,19 @@ static const struct pattern frozen_replay = {
 
 static void test_frequent_log_flushes_do_not_hide_a_deadlock(void **state)
 {
-	run_for(7, frozen_replay);
+	feed_samples(7, frozen_replay);
 	assert_int_equal(monitor.stall, STALL_DEADLOCK);
-	run_for(7, (struct pattern){ .freezing = 1, .replaying = 1 });
-	run_for(7, (struct pattern){ .freezing = 1, .replaying = 1, .replay_waits = 1 });
+	feed_samples(7, (struct pattern){ .freezing = 1, .replaying = 1 });
+	feed_samples(7, (struct pattern){ .freezing = 1, .replaying = 1, .replay_waits = 1 });
 	assert_int_equal(monitor.stall, STALL_NONE);
 }
 
-static void test_retries_of_another_journal_do_not_hide_a_deadlock(void **state)
+static void test_retries_on_another_journal_do_not_hide_deadlock(void **state)
 {
 	struct pattern retrying = frozen_replay;
 
 	retrying.uevent = TICKS_PER_S;
-	run_for(7, retrying);
+	feed_samples(7, retrying);
 	assert_int_equal(monitor.stall, STALL_DEADLOCK);
 	stall_reset_on_uevent(&monitor, true);
 	assert_int_equal(monitor.stall, STALL_NONE);
@@ -131,17 +134,16 @@ static void test_retries_of_another_journal_do_not_hide_a_deadlock(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(test_slow_or_hung_disk_is_no_deadlock, setup),
-		cmocka_unit_test_setup(test_frozen_node_that_waits_for_another_is_no_stall, setup),
-		cmocka_unit_test_setup(test_idle_disk_without_a_freeze_is_no_deadlock, setup),
-		cmocka_unit_test_setup(test_deadlock_lasts_until_gfs2_reports_a_result, setup),
-		cmocka_unit_test_setup(test_freeze_that_retries_every_second_is_a_deadlock, setup),
-		cmocka_unit_test_setup(test_replay_that_waits_for_io_is_no_deadlock, setup),
-		cmocka_unit_test_setup(test_replay_that_waits_while_a_log_is_locked_is_no_deadlock,
+		cmocka_unit_test_setup(test_slow_disk_is_not_reported_as_deadlock, setup),
+		cmocka_unit_test_setup(test_frozen_node_with_regular_uevents_is_not_stalled, setup),
+		cmocka_unit_test_setup(test_idle_unfrozen_filesystem_is_not_deadlocked, setup),
+		cmocka_unit_test_setup(test_deadlock_is_reported_until_next_gfs2_uevent, setup),
+		cmocka_unit_test_setup(test_endlessly_retried_freeze_is_reported_as_deadlock,
 				       setup),
+		cmocka_unit_test_setup(test_replay_waiting_for_io_is_not_deadlocked, setup),
+		cmocka_unit_test_setup(test_replay_waiting_for_log_flush_is_not_deadlocked, setup),
 		cmocka_unit_test_setup(test_frequent_log_flushes_do_not_hide_a_deadlock, setup),
-		cmocka_unit_test_setup(test_retries_of_another_journal_do_not_hide_a_deadlock,
-				       setup),
+		cmocka_unit_test_setup(test_retries_on_another_journal_do_not_hide_deadlock, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

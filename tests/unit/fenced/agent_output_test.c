@@ -31,7 +31,7 @@ static const char *summarize_output(const char *raw)
 	return line;
 }
 
-static void summary_keeps_the_error(void **state)
+static void summary_keeps_error_lines_and_drops_warnings(void **state)
 {
 	char long_output[400];
 
@@ -52,7 +52,7 @@ static void summary_keeps_the_error(void **state)
 	assert_non_null(strstr(summarize_output(long_output), " | last"));
 }
 
-static void long_output_is_truncated_by_lines(void **state)
+static void long_output_is_truncated_at_line_boundaries(void **state)
 {
 	char line[64];
 	int i;
@@ -69,7 +69,9 @@ static void long_output_is_truncated_by_lines(void **state)
 		snprintf(line, sizeof(line), "%s", output.text + i);
 	assert_string_equal(line, "line 99999");
 
-	/* Truncating this line would leave part of a secret visible. */
+	/*
+	 * An overlong line is dropped, because truncating it could leave part of a secret visible.
+	 */
 	output = (struct agent_output){ 0 };
 	for (i = 0; i < 10000; i++)
 		agent_output_append(&output, "hunter22", 8);
@@ -80,7 +82,7 @@ static void long_output_is_truncated_by_lines(void **state)
 #define GENERIC_ERROR	"Failed: Unable to obtain correct plug status or plug is not available\n"
 
 /* The verbose output of fence_ipmilan 4.12.1 for an unknown host name. */
-static void specific_error_is_preferred(void **state)
+static void summary_prefers_specific_error_to_generic_one(void **state)
 {
 	static const char raw[] =
 		"2026-12-22 02:45:58,355 INFO: Executing: /usr/bin/ipmitool -H x.invalid -p 6230 -P [set] chassis power status\n"
@@ -132,9 +134,9 @@ static void secrets_are_redacted(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(summary_keeps_the_error),
-		cmocka_unit_test(long_output_is_truncated_by_lines),
-		cmocka_unit_test(specific_error_is_preferred),
+		cmocka_unit_test(summary_keeps_error_lines_and_drops_warnings),
+		cmocka_unit_test(long_output_is_truncated_at_line_boundaries),
+		cmocka_unit_test(summary_prefers_specific_error_to_generic_one),
 		cmocka_unit_test(secrets_are_redacted),
 	};
 

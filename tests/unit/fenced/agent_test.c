@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests the execution of misbehaving fence agents, and the fence job that runs the agents: which
- * outcomes count as a successful fence, and that no other outcome does.
+ * Tests how vcs-fenced runs misbehaving fence agents, and which agent results a fence job reports
+ * as a successful fence.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -35,7 +35,7 @@ static void write_agent(const char *script)
 	chmod(path, 0700);
 }
 
-static int read_number(const char *name)
+static int read_number_from_file(const char *name)
 {
 	FILE *file = fopen(name, "re");
 	int number;
@@ -53,7 +53,7 @@ static struct device device = {
 	},
 };
 
-static void on_agent(void *arg, const struct agent_result *result)
+static void save_result_and_stop_loop(void *arg, const struct agent_result *result)
 {
 	*(struct agent_result *)arg = *result;
 	loop_stop(loop);
@@ -64,12 +64,12 @@ static struct agent_result run_agent(const char *script, uint64_t limit_ms)
 	struct agent_result result = { 0 };
 
 	write_agent(script);
-	agent_start(loop, &device, "off", limit_ms, on_agent, &result);
+	agent_start(loop, &device, "off", limit_ms, save_result_and_stop_loop, &result);
 	loop_run(loop);
 	return result;
 }
 
-static void priority_is_normal_after_a_failure(void **state)
+static void agent_runs_at_normal_priority_after_a_failure(void **state)
 {
 	/* Only root may raise the priority. */
 	if (geteuid())
@@ -80,7 +80,7 @@ static void priority_is_normal_after_a_failure(void **state)
 	assert_string_equal(run_agent("nice", 5000).summary, "-20");
 }
 
-static void input_is_key_value(void **state)
+static void agent_receives_key_value_lines_on_stdin(void **state)
 {
 	struct agent_result r = run_agent("cat >in; md5sum <in >/dev/null; exit 0",
 					  5000);
@@ -106,13 +106,13 @@ static void exit_code_and_output_are_reported(void **state)
 	assert_string_equal(r.summary, "one | two? three");
 }
 
-static void crash_has_unknown_result(void **state)
+static void agent_crash_yields_unknown_fence_result(void **state)
 {
 	struct agent_result r = run_agent("kill -SEGV $$", 5000);
 
 	assert_int_equal(r.end, AGENT_KILLED);
 	assert_int_equal(r.code, SIGSEGV);
-	assert_int_equal(result_of_action(&r), VCS_FENCE_UNKNOWN);
+	assert_int_equal(fence_result_from_action(&r), VCS_FENCE_UNKNOWN);
 }
 
 static void garbage_output_is_truncated(void **state)
@@ -123,24 +123,24 @@ static void garbage_output_is_truncated(void **state)
 	assert_int_equal(r.end, AGENT_EXITED);
 	assert_int_equal(r.code, 1);
 	assert_true(strlen(r.summary) <= AGENT_TEXT_MAX);
-	assert_int_equal(result_of_action(&r), VCS_FENCE_FAILED);
+	assert_int_equal(fence_result_from_action(&r), VCS_FENCE_FAILED);
 }
 
-static void endless_output_is_killed(void **state)
+static void agent_with_endless_output_is_killed_on_timeout(void **state)
 {
 	struct agent_result r = run_agent("yes", 300);
 
 	assert_int_equal(r.end, AGENT_TIMEOUT);
 }
 
-static void hang_is_terminated(void **state)
+static void hung_agent_is_terminated_on_timeout(void **state)
 {
 	uint64_t start = now_ms();
 	struct agent_result r = run_agent("exec sleep 1000", 200);
 
 	assert_int_equal(r.end, AGENT_TIMEOUT);
 	assert_true(now_ms() - start < 1900);
-	assert_int_equal(result_of_action(&r), VCS_FENCE_UNKNOWN);
+	assert_int_equal(fence_result_from_action(&r), VCS_FENCE_UNKNOWN);
 }
 
 static void agent_ignoring_sigterm_is_killed(void **state)
@@ -157,17 +157,17 @@ static void success_after_timeout_is_ignored(void **state)
 					  200);
 
 	assert_int_equal(r.end, AGENT_TIMEOUT);
-	assert_int_equal(result_of_action(&r), VCS_FENCE_UNKNOWN);
+	assert_int_equal(fence_result_from_action(&r), VCS_FENCE_UNKNOWN);
 }
 
-static void children_die_with_the_agent(void **state)
+static void child_processes_are_killed_when_agent_exits(void **state)
 {
 	struct agent_result r = run_agent("sleep 1000 & echo $! >child; exit 0",
 					  5000);
 	int pid, polls;
 
 	assert_int_equal(r.end, AGENT_EXITED);
-	pid = read_number("child");
+	pid = read_number_from_file("child");
 	/* SIGKILL has been sent; wait until the process has disappeared. */
 	for (polls = 0; polls < 500 && !kill(pid, 0); polls++)
 		usleep(10000);
@@ -175,7 +175,7 @@ static void children_die_with_the_agent(void **state)
 }
 
 /* The grandchild survives in its own session, and keeps the agent's output open. */
-static void open_output_does_not_delay_result(void **state)
+static void descendant_holding_stdout_does_not_delay_result(void **state)
 {
 	uint64_t start = now_ms();
 	struct agent_result r = run_agent("setsid sleep 20 & echo $! >child; echo done; exit 3",
@@ -186,7 +186,7 @@ static void open_output_does_not_delay_result(void **state)
 	assert_int_equal(r.end, AGENT_EXITED);
 	assert_int_equal(r.code, 3);
 	assert_string_equal(r.summary, "done");
-	pid = read_number("child");
+	pid = read_number_from_file("child");
 	kill(pid, SIGKILL);
 }
 
@@ -208,7 +208,7 @@ static int fifo_teardown(void **state)
 }
 
 /* Each process writes one newline when it starts. */
-static void expect_processes(int count)
+static void wait_for_processes_to_start(int count)
 {
 	char text[64];
 	ssize_t len;
@@ -221,7 +221,7 @@ static void expect_processes(int count)
 	}
 }
 
-static void expect_all_exited(void)
+static void assert_descendants_exited(void)
 {
 	char text[64];
 
@@ -235,7 +235,7 @@ static void run_daemon(void)
 	struct agent_result r;
 
 	loop = loop_new();
-	agent_start(loop, &device, "off", 60000, on_agent, &r);
+	agent_start(loop, &device, "off", 60000, save_result_and_stop_loop, &r);
 	loop_run(loop);
 }
 
@@ -243,7 +243,7 @@ static void run_daemon(void)
  * Covers the agent, a child that ignores signals, and an orphan in its own session. All of them
  * must die when the daemon is killed.
  */
-static void nothing_outlives_the_daemon(void **state)
+static void agent_descendants_die_with_the_daemon(void **state)
 {
 	pid_t daemon;
 
@@ -256,23 +256,26 @@ static void nothing_outlives_the_daemon(void **state)
 		run_daemon();
 		_exit(0);
 	}
-	expect_processes(3);
+	wait_for_processes_to_start(3);
 	kill(daemon, SIGKILL);
 	waitpid(daemon, NULL, 0);
-	expect_all_exited();
+	assert_descendants_exited();
 }
 
 /* A descendant in its own session must be killed too. */
-static void nothing_outlives_the_timeout(void **state)
+static void agent_descendants_are_killed_on_timeout(void **state)
 {
 	struct agent_result r = run_agent("exec >family\n"
 					  "(setsid sleep 30 &); exec sleep 30", 500);
 
 	assert_int_equal(r.end, AGENT_TIMEOUT);
-	expect_all_exited();
+	assert_descendants_exited();
 }
 
-/* The subreaper runs the daemon's executable, so it may be killed together with the daemon. */
+/*
+ * The subreaper is the agent's parent process. It has the daemon's executable, so killing the
+ * daemon by name can kill the subreaper too.
+ */
 static void agent_dies_with_the_subreaper(void **state)
 {
 	struct agent_result r = run_agent("exec >family; sleep 30 &\n"
@@ -280,12 +283,12 @@ static void agent_dies_with_the_subreaper(void **state)
 
 	assert_int_equal(r.end, AGENT_KILLED);
 	assert_int_equal(r.code, SIGKILL);
-	expect_processes(1);
-	expect_all_exited();
+	wait_for_processes_to_start(1);
+	assert_descendants_exited();
 }
 
 /* The agent must not run with truncated input, which might name a different node. */
-static void truncated_input_prevents_start(void **state)
+static void agent_is_not_started_with_truncated_input(void **state)
 {
 	struct rlimit old, none;
 	struct agent_result r = { 0 };
@@ -295,11 +298,11 @@ static void truncated_input_prevents_start(void **state)
 	none = (struct rlimit){ 20, old.rlim_max };
 	signal(SIGXFSZ, SIG_IGN);
 	setrlimit(RLIMIT_FSIZE, &none);
-	agent_start(loop, &device, "off", 5000, on_agent, &r);
+	agent_start(loop, &device, "off", 5000, save_result_and_stop_loop, &r);
 	setrlimit(RLIMIT_FSIZE, &old);
 	loop_run(loop);
 	assert_int_equal(r.end, AGENT_NO_START);
-	assert_int_equal(result_of_action(&r), VCS_FENCE_UNKNOWN);
+	assert_int_equal(fence_result_from_action(&r), VCS_FENCE_UNKNOWN);
 }
 
 static void missing_agent_is_reported(void **state)
@@ -307,44 +310,44 @@ static void missing_agent_is_reported(void **state)
 	struct agent_result r = { 0 };
 
 	snprintf(path, sizeof(path), "%s/nothing", dir);
-	agent_start(loop, &device, "off", 5000, on_agent, &r);
+	agent_start(loop, &device, "off", 5000, save_result_and_stop_loop, &r);
 	loop_run(loop);
 	assert_int_equal(r.end, AGENT_NO_START);
 	assert_non_null(strstr(r.summary, "No such file"));
-	assert_int_equal(result_of_action(&r), VCS_FENCE_UNKNOWN);
+	assert_int_equal(fence_result_from_action(&r), VCS_FENCE_UNKNOWN);
 }
 
-static void expect_refused_with_mode(const char *name, mode_t bad, mode_t good)
+static void assert_file_mode_prevents_start(const char *name, mode_t bad, mode_t good)
 {
 	struct agent_result r = { 0 };
 
 	chmod(name, bad);
-	agent_start(loop, &device, "off", 5000, on_agent, &r);
+	agent_start(loop, &device, "off", 5000, save_result_and_stop_loop, &r);
 	loop_run(loop);
 	assert_int_equal(r.end, AGENT_NO_START);
 	assert_non_null(strstr(r.summary, name));
 	assert_non_null(strstr(r.summary, "writable by other users; chmod go-w it"));
 	chmod(name, good);
-	agent_start(loop, &device, "off", 5000, on_agent, &r);
+	agent_start(loop, &device, "off", 5000, save_result_and_stop_loop, &r);
 	loop_run(loop);
 	assert_int_equal(r.end, AGENT_EXITED);
 }
 
 /* The agent runs as root, so other users must not be able to modify it. */
-static void writable_agent_is_refused(void **state)
+static void agent_writable_by_other_users_is_refused(void **state)
 {
 	char link[64], script[64], value[80];
 
 	write_agent("exit 0");
-	expect_refused_with_mode(path, 0777, 0700);
-	expect_refused_with_mode(path, 0720, 0700);
-	expect_refused_with_mode(dir, 0777, 0700);
+	assert_file_mode_prevents_start(path, 0777, 0700);
+	assert_file_mode_prevents_start(path, 0720, 0700);
+	assert_file_mode_prevents_start(dir, 0777, 0700);
 
 	/* The target of a symbolic link is checked. */
 	snprintf(link, sizeof(link), "%s/link", dir);
 	assert_int_equal(symlink("agent", link), 0);
 	device.agent = link;
-	expect_refused_with_mode(path, 0777, 0700);
+	assert_file_mode_prevents_start(path, 0777, 0700);
 	device.agent = path;
 	unlink(link);
 
@@ -355,11 +358,11 @@ static void writable_agent_is_refused(void **state)
 	device.options[device.nr_options++] = (struct option_pair){
 		.name = (char *)"passwd_script", .value = value,
 	};
-	expect_refused_with_mode(script, 0666, 0600);
+	assert_file_mode_prevents_start(script, 0666, 0600);
 	device.nr_options--;
 }
 
-static void status_exit_codes_are_mapped(void **state)
+static void status_action_exit_codes_map_to_fence_results(void **state)
 {
 	static const struct {
 		struct agent_result result;
@@ -375,7 +378,7 @@ static void status_exit_codes_are_mapped(void **state)
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(cases); i++)
-		assert_int_equal(result_of_status(&cases[i].result),
+		assert_int_equal(fence_result_from_status(&cases[i].result),
 				 cases[i].expected);
 }
 
@@ -396,7 +399,7 @@ struct outcome {
 	char attempts[1024];	/* the results of all attempts but the last */
 };
 
-static bool is_pending(void *arg, const struct vcs_fence_request *request)
+static bool request_is_pending(void *arg, const struct vcs_fence_request *request)
 {
 	return true;
 }
@@ -408,8 +411,8 @@ static void on_attempt_failed(void *arg, const char *text)
 	strcat(strcat(outcome->attempts, text), "\n");
 }
 
-static void on_report(void *arg, enum vcs_fence_result result,
-		      const char *text)
+static void record_fence_result(void *arg, enum vcs_fence_result result,
+				const char *text)
 {
 	struct outcome *outcome = arg;
 
@@ -419,19 +422,20 @@ static void on_report(void *arg, enum vcs_fence_result result,
 	trace_append("result");
 }
 
-static void on_destroyed(void *arg)
+static void on_job_destroyed(void *arg)
 {
 	loop_stop(loop);
 }
 
-static bool must_stay_off(void *arg, const struct vcs_fence_request *req)
+static bool node_must_stay_off(void *arg, const struct vcs_fence_request *req)
 {
 	return false;
 }
 
 static const struct job_ops ops = {
-	.is_pending = is_pending, .attempt_failed = on_attempt_failed, .report = on_report,
-	.must_stay_off = must_stay_off, .destroyed = on_destroyed,
+	.is_pending = request_is_pending, .attempt_failed = on_attempt_failed,
+	.report = record_fence_result,
+	.must_stay_off = node_must_stay_off, .destroyed = on_job_destroyed,
 };
 
 /* The fence delay, which lets the other node win a fence race. */
@@ -482,7 +486,7 @@ static struct outcome fence_node(const char *script, const char *settings)
 #define COUNT "n=$(cat runs 2>/dev/null || echo 0); n=$((n + 1)); echo $n >runs\n"
 #define ACTION "while IFS== read -r k v; do [ $k = action ] && a=$v; done\n"
 
-static void retry_until_success(void **state)
+static void failed_agent_is_retried_until_it_succeeds(void **state)
 {
 	struct outcome o;
 
@@ -525,13 +529,13 @@ static void hung_agent_is_not_retried(void **state)
 	o = fence_node(COUNT "trap '' TERM; echo $$ >child; while :; do sleep 0.1; done",
 		       "timeout=1\nretries=5\n");
 	assert_int_equal(o.result, VCS_FENCE_UNKNOWN);
-	assert_int_equal(read_number("runs"), 1);
-	pid = read_number("child");
+	assert_int_equal(read_number_from_file("runs"), 1);
+	pid = read_number_from_file("child");
 	assert_int_equal(kill(pid, 0), -1);
 }
 
 /* The timeout that is sent to the kernel must cover all attempts. */
-static void timeout_covers_all_attempts(void **state)
+static void fence_timeout_includes_all_retries(void **state)
 {
 	struct device slow = { .timeout = 300, .verify = 1, .level = 1 };
 	struct target target = { .nr_devices = 1, .devices = &slow };
@@ -567,7 +571,7 @@ static void trace_read(char *text, size_t size)
 #define TRACE_ACTION "while IFS== read -r k v; do eval $k=$v; done; echo $port $action >>trace\n"
 
 /* @works is a shell pattern of the PLUG-ACTION pairs for which the agent succeeds. */
-static struct outcome fence_by_levels(const char *works)
+static struct outcome fence_with_three_levels(const char *works)
 {
 	char file[1024], script[256];
 
@@ -578,9 +582,9 @@ static struct outcome fence_by_levels(const char *works)
 	return fence_with_conf(file, script);
 }
 
-static void levels_run_in_order(void **state)
+static void fencing_levels_are_tried_in_order(void **state)
 {
-	struct outcome o = fence_by_levels("board-*");
+	struct outcome o = fence_with_three_levels("board-*");
 	char trace[256];
 
 	assert_int_equal(o.result, VCS_FENCE_SUCCESS);
@@ -606,14 +610,14 @@ static void distrusted_device_fails_its_level(void **state)
 	char trace[256];
 
 	fclose(fopen("distrusted.right", "we"));
-	o = fence_by_levels("left-*|right-*");
+	o = fence_with_three_levels("left-*|right-*");
 	unlink("distrusted.right");
 	assert_int_equal(o.result, VCS_FENCE_FAILED);
 	trace_read(trace, sizeof(trace));
 	assert_string_equal(trace, "dump off\nboard off\nleft off\nresult\n");
 }
 
-static void distrust_during_the_action_fails_it(void **state)
+static void fence_fails_if_device_becomes_distrusted_meanwhile(void **state)
 {
 	struct outcome o = fence_node(": >distrusted.x", "plug=x\nretries=0\n");
 
@@ -625,9 +629,9 @@ static void distrust_during_the_action_fails_it(void **state)
 /*
  * Both power supplies must be off before either is turned on, or the node would never lose power.
  */
-static void both_are_off_before_one_is_on(void **state)
+static void both_power_supplies_are_off_before_either_is_turned_on(void **state)
 {
-	struct outcome o = fence_by_levels("left-*|right-off");
+	struct outcome o = fence_with_three_levels("left-*|right-off");
 	char trace[256];
 
 	assert_int_equal(o.result, VCS_FENCE_SUCCESS);
@@ -639,15 +643,18 @@ static void both_are_off_before_one_is_on(void **state)
 	 * A failed "on" does not fail the fence. No further "on" is run, because it could race with
 	 * the "off" of a later fence.
 	 */
-	o = fence_by_levels("left-off|right-*");
+	o = fence_with_three_levels("left-off|right-*");
 	assert_int_equal(o.result, VCS_FENCE_SUCCESS);
 	trace_read(trace, sizeof(trace));
 	assert_non_null(strstr(trace, "result\nleft on\n"));
 	assert_null(strstr(trace, "right on"));
 }
 
-/* A storage device gets no "on": fence_scsi would register the dead node's key on this node. */
-static void storage_device_gets_no_on_action(void **state)
+/*
+ * A storage fence device is never sent the action "on". With that action, fence_scsi would register
+ * the fenced node's key through this node.
+ */
+static void storage_fence_device_is_never_sent_action_on(void **state)
 {
 	char file[512], trace[256];
 
@@ -663,8 +670,8 @@ static void storage_device_gets_no_on_action(void **state)
 }
 
 /*
- * The fence delay also precedes each retry, because the fence devices may become reachable for both
- * nodes at the same moment.
+ * The fence delay also precedes each retry. Otherwise, both nodes could fence each other when an
+ * unreachable fence device becomes reachable again.
  */
 static void fence_delay_precedes_each_attempt(void **state)
 {
@@ -684,16 +691,16 @@ static void fence_delay_precedes_each_attempt(void **state)
 }
 
 /* S3: every device of a level must succeed. */
-static void partial_level_fails(void **state)
+static void fencing_level_fails_if_any_device_fails(void **state)
 {
-	struct outcome o = fence_by_levels("left-off");
+	struct outcome o = fence_with_three_levels("left-off");
 	char trace[256];
 
 	assert_int_equal(o.result, VCS_FENCE_FAILED);
 	trace_read(trace, sizeof(trace));
 	assert_string_equal(trace, "dump off\nboard off\nleft off\nright off\n"
 			    "result\n");
-	assert_int_equal(fence_by_levels("right-off").result, VCS_FENCE_FAILED);
+	assert_int_equal(fence_with_three_levels("right-off").result, VCS_FENCE_FAILED);
 }
 
 /* Simulates a process in uninterruptible sleep. */
@@ -719,14 +726,14 @@ static void stop_when_reaped(struct watch *watch)
 	loop_stop(loop);
 }
 
-static void abort_does_not_block(void **state)
+static void abort_of_unkillable_agent_does_not_block(void **state)
 {
 	struct agent_result r = { .code = 77 };
 	uint64_t start = now_ms();
 	struct agent *agent;
 
 	write_agent("sleep 3");
-	agent = agent_start(loop, &device, "off", 5000, on_agent, &r);
+	agent = agent_start(loop, &device, "off", 5000, save_result_and_stop_loop, &r);
 	kill_is_ignored = true;
 	agent_abort(agent);
 	kill_is_ignored = false;
@@ -736,7 +743,7 @@ static void abort_does_not_block(void **state)
 	loop_run(loop);
 	assert_int_equal(r.code, 77);
 
-	agent = agent_start(loop, &device, "off", 5000, on_agent, &r);
+	agent = agent_start(loop, &device, "off", 5000, save_result_and_stop_loop, &r);
 	start = now_ms();
 	agent_abort(agent);
 	assert_true(now_ms() - start < 900);
@@ -744,7 +751,7 @@ static void abort_does_not_block(void **state)
 }
 
 /* The storage agent hangs, but the BMC works. */
-static void hung_level_falls_back_to_next(void **state)
+static void next_fencing_level_is_tried_if_agent_hangs(void **state)
 {
 	struct outcome o;
 	char file[512];
@@ -763,7 +770,7 @@ static void hung_level_falls_back_to_next(void **state)
 }
 
 /* S4: a storage-fenced node may still be running. */
-static void storage_fence_is_not_power_off(void **state)
+static void storage_fence_fails_if_power_off_is_required(void **state)
 {
 	assert_int_equal(fence_node("exit 0", "type=storage\n").result, VCS_FENCE_STORAGE);
 	need_power_off = true;
@@ -785,7 +792,7 @@ static void cancel_when_agent_runs(struct watch *watch)
 }
 
 /* The request is cancelled just as the first agent exits with @code. No other agent may run. */
-static enum vcs_fence_result cancel_first_agent(const char *levels, int code)
+static enum vcs_fence_result cancel_during_first_agent(const char *levels, int code)
 {
 	char file[512], script[256], trace[256];
 	struct outcome outcome;
@@ -806,12 +813,13 @@ static enum vcs_fence_result cancel_first_agent(const char *levels, int code)
 
 static void cancelled_fence_never_succeeds(void **state)
 {
-	assert_int_equal(cancel_first_agent("level=a b\n", 0), VCS_FENCE_UNKNOWN);
-	assert_int_equal(cancel_first_agent("verify=1\nlevel=a\nlevel=b\n", 0), VCS_FENCE_UNKNOWN);
-	assert_int_equal(cancel_first_agent("level=a\nlevel=b\n", 1), VCS_FENCE_FAILED);
+	assert_int_equal(cancel_during_first_agent("level=a b\n", 0), VCS_FENCE_UNKNOWN);
+	assert_int_equal(cancel_during_first_agent("verify=1\nlevel=a\nlevel=b\n", 0),
+			 VCS_FENCE_UNKNOWN);
+	assert_int_equal(cancel_during_first_agent("level=a\nlevel=b\n", 1), VCS_FENCE_FAILED);
 	/* The status query during the fence delay returns "off". */
 	fence_delay_ms = 5000;
-	assert_int_equal(cancel_first_agent("level=a b\n", 2), VCS_FENCE_UNKNOWN);
+	assert_int_equal(cancel_during_first_agent("level=a b\n", 2), VCS_FENCE_UNKNOWN);
 	fence_delay_ms = 0;
 	cancel_immediately = true;
 	assert_int_equal(fence_node("exit 0", "").result, VCS_FENCE_UNKNOWN);
@@ -820,14 +828,14 @@ static void cancelled_fence_never_succeeds(void **state)
 
 #define VERIFY "retries=0\nverify=1\n"
 
-static void verified_off_succeeds(void **state)
+static void fence_succeeds_if_status_confirms_power_off(void **state)
 {
 	struct outcome o = fence_node(ACTION "[ $a = off ] || exit 2", VERIFY);
 
 	assert_int_equal(o.result, VCS_FENCE_SUCCESS);
 }
 
-static void verify_detects_false_success(void **state)
+static void fence_fails_if_status_still_reports_power_on(void **state)
 {
 	struct outcome o = fence_node("exit 0", VERIFY);
 
@@ -835,7 +843,7 @@ static void verify_detects_false_success(void **state)
 }
 
 /* Both devices accept "off" and then report "on". Only the second device is verified. */
-static void each_device_has_its_own_verify(void **state)
+static void verify_setting_applies_per_device(void **state)
 {
 	char file[512];
 
@@ -845,15 +853,18 @@ static void each_device_has_its_own_verify(void **state)
 	assert_int_not_equal(fence_with_conf(file, "exit 0").result, VCS_FENCE_SUCCESS);
 }
 
-static void unverified_is_unknown(void **state)
+static void fence_result_is_unknown_if_status_query_fails(void **state)
 {
 	struct outcome o = fence_node(ACTION "[ $a = off ]", VERIFY);
 
 	assert_int_equal(o.result, VCS_FENCE_UNKNOWN);
 }
 
-/* S3, S4. a and b are power devices, s is a storage device. Unlisted actions exit with 1. */
-static void result_of_each_configuration(void **state)
+/*
+ * S3, S4: a and b are power fence devices, and s is a storage fence device. The agent exits with 1
+ * for any action that @exits does not list.
+ */
+static void fence_result_depends_on_levels_and_device_types(void **state)
 {
 	static const struct {
 		const char *node, *exits;
@@ -925,48 +936,48 @@ static int teardown(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(input_is_key_value),
+		cmocka_unit_test(agent_receives_key_value_lines_on_stdin),
 		cmocka_unit_test(exit_code_and_output_are_reported),
-		cmocka_unit_test(crash_has_unknown_result),
+		cmocka_unit_test(agent_crash_yields_unknown_fence_result),
 		cmocka_unit_test(garbage_output_is_truncated),
-		cmocka_unit_test(endless_output_is_killed),
-		cmocka_unit_test(hang_is_terminated),
+		cmocka_unit_test(agent_with_endless_output_is_killed_on_timeout),
+		cmocka_unit_test(hung_agent_is_terminated_on_timeout),
 		cmocka_unit_test(agent_ignoring_sigterm_is_killed),
 		cmocka_unit_test(success_after_timeout_is_ignored),
-		cmocka_unit_test(children_die_with_the_agent),
-		cmocka_unit_test(open_output_does_not_delay_result),
-		cmocka_unit_test_setup_teardown(nothing_outlives_the_daemon,
-						fifo_setup, fifo_teardown),
-		cmocka_unit_test_setup_teardown(nothing_outlives_the_timeout,
-						fifo_setup, fifo_teardown),
+		cmocka_unit_test(child_processes_are_killed_when_agent_exits),
+		cmocka_unit_test(descendant_holding_stdout_does_not_delay_result),
+		cmocka_unit_test_setup_teardown(agent_descendants_die_with_the_daemon, fifo_setup,
+						fifo_teardown),
+		cmocka_unit_test_setup_teardown(agent_descendants_are_killed_on_timeout, fifo_setup,
+						fifo_teardown),
 		cmocka_unit_test_setup_teardown(agent_dies_with_the_subreaper,
 						fifo_setup, fifo_teardown),
-		cmocka_unit_test(truncated_input_prevents_start),
+		cmocka_unit_test(agent_is_not_started_with_truncated_input),
 		cmocka_unit_test(missing_agent_is_reported),
-		cmocka_unit_test(writable_agent_is_refused),
-		cmocka_unit_test(status_exit_codes_are_mapped),
-		cmocka_unit_test(retry_until_success),
+		cmocka_unit_test(agent_writable_by_other_users_is_refused),
+		cmocka_unit_test(status_action_exit_codes_map_to_fence_results),
+		cmocka_unit_test(failed_agent_is_retried_until_it_succeeds),
 		cmocka_unit_test(retries_are_limited),
 		cmocka_unit_test(each_failed_attempt_is_reported),
-		cmocka_unit_test(priority_is_normal_after_a_failure),
+		cmocka_unit_test(agent_runs_at_normal_priority_after_a_failure),
 		cmocka_unit_test(hung_agent_is_not_retried),
-		cmocka_unit_test(timeout_covers_all_attempts),
-		cmocka_unit_test(levels_run_in_order),
+		cmocka_unit_test(fence_timeout_includes_all_retries),
+		cmocka_unit_test(fencing_levels_are_tried_in_order),
 		cmocka_unit_test(distrusted_device_fails_its_level),
-		cmocka_unit_test(distrust_during_the_action_fails_it),
-		cmocka_unit_test(both_are_off_before_one_is_on),
-		cmocka_unit_test(storage_device_gets_no_on_action),
+		cmocka_unit_test(fence_fails_if_device_becomes_distrusted_meanwhile),
+		cmocka_unit_test(both_power_supplies_are_off_before_either_is_turned_on),
+		cmocka_unit_test(storage_fence_device_is_never_sent_action_on),
 		cmocka_unit_test(fence_delay_precedes_each_attempt),
-		cmocka_unit_test(partial_level_fails),
-		cmocka_unit_test(abort_does_not_block),
-		cmocka_unit_test(hung_level_falls_back_to_next),
-		cmocka_unit_test(storage_fence_is_not_power_off),
+		cmocka_unit_test(fencing_level_fails_if_any_device_fails),
+		cmocka_unit_test(abort_of_unkillable_agent_does_not_block),
+		cmocka_unit_test(next_fencing_level_is_tried_if_agent_hangs),
+		cmocka_unit_test(storage_fence_fails_if_power_off_is_required),
 		cmocka_unit_test(cancelled_fence_never_succeeds),
-		cmocka_unit_test(verified_off_succeeds),
-		cmocka_unit_test(verify_detects_false_success),
-		cmocka_unit_test(each_device_has_its_own_verify),
-		cmocka_unit_test(unverified_is_unknown),
-		cmocka_unit_test(result_of_each_configuration),
+		cmocka_unit_test(fence_succeeds_if_status_confirms_power_off),
+		cmocka_unit_test(fence_fails_if_status_still_reports_power_on),
+		cmocka_unit_test(verify_setting_applies_per_device),
+		cmocka_unit_test(fence_result_is_unknown_if_status_query_fails),
+		cmocka_unit_test(fence_result_depends_on_levels_and_device_types),
 		cmocka_unit_test(configured_secrets_are_redacted),
 	};
 

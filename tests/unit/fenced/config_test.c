@@ -8,7 +8,7 @@
 #include "lib/fence_conf.h"
 #include "test.h"
 
-static struct config *parse_text(const char *text, char *error)
+static struct config *parse_conf_text(const char *text, char *error)
 {
 	FILE *file = fmemopen((void *)text, strlen(text), "r");
 	struct config *config;
@@ -20,10 +20,10 @@ static struct config *parse_text(const char *text, char *error)
 	return config;
 }
 
-static struct config *parse_valid(const char *text)
+static struct config *parse_or_fail(const char *text)
 {
 	char error[CONFIG_ERROR_MAX];
-	struct config *config = parse_text(text, error);
+	struct config *config = parse_conf_text(text, error);
 
 	if (!config)
 		fail_msg("a valid fence.conf was refused: %s", error);
@@ -32,8 +32,8 @@ static struct config *parse_valid(const char *text)
 
 static void witness_does_not_inherit_the_default_device(void **state)
 {
-	struct config *config = parse_valid("[default]\nagent = /bin/a\n[node 3]\nwitness = 1\n"
-					    "[node 4]\nwitness = 0\n");
+	struct config *config = parse_or_fail("[default]\nagent = /bin/a\n[node 3]\nwitness = 1\n"
+					      "[node 4]\nwitness = 0\n");
 	struct target *target = config_build_target(config, "x", 4);
 
 	assert_true(config_is_witness(config, "x", 3));
@@ -44,9 +44,9 @@ static void witness_does_not_inherit_the_default_device(void **state)
 	config_free(config);
 }
 
-static void node_inherits_default(void **state)
+static void node_section_inherits_default_section(void **state)
 {
-	struct config *config = parse_valid("# comment\n"
+	struct config *config = parse_or_fail("# comment\n"
 		"[default]\n"
 		"agent = /bin/a\n"
 		"timeout = 9\n"
@@ -76,9 +76,9 @@ static void node_inherits_default(void **state)
 	config_free(config);
 }
 
-static void unlisted_node_uses_default(void **state)
+static void unlisted_node_uses_default_section(void **state)
 {
-	struct config *config = parse_valid("[default]\nagent=/bin/a\n[node 1]\nagent=/bin/b\n");
+	struct config *config = parse_or_fail("[default]\nagent=/bin/a\n[node 1]\nagent=/bin/b\n");
 	struct target *t = config_build_target(config, "x", 4000000000u);
 
 	assert_string_equal(t->devices->agent, "/bin/a");
@@ -87,18 +87,18 @@ static void unlisted_node_uses_default(void **state)
 	config_free(config);
 }
 
-static void node_without_agent_is_unknown(void **state)
+static void node_without_agent_has_no_fence_target(void **state)
 {
-	struct config *config = parse_valid("[node 1]\nagent=/bin/b\n");
+	struct config *config = parse_or_fail("[node 1]\nagent=/bin/b\n");
 
 	assert_null(config_build_target(config, "x", 2));
 	config_free(config);
 }
 
-static void cluster_specific_section_wins(void **state)
+static void cluster_specific_section_overrides_generic_one(void **state)
 {
-	struct config *config = parse_valid("[node 2]\nagent=/bin/a\n"
-					    "[node beta/2]\nagent=/bin/b\n");
+	struct config *config = parse_or_fail("[node 2]\nagent=/bin/a\n"
+					      "[node beta/2]\nagent=/bin/b\n");
 	struct target *alpha = config_build_target(config, "alpha", 2);
 	struct target *beta = config_build_target(config, "beta", 2);
 
@@ -118,8 +118,8 @@ static void cluster_specific_section_wins(void **state)
 /* method=cycle is unsafe, but it is ignored rather than rejected so that old files keep working. */
 static void method_cycle_is_ignored(void **state)
 {
-	struct config *config = parse_valid("[node 3]\nagent=/bin/a\n"
-					    "option.method=cycle\noption.ip=x\n");
+	struct config *config = parse_or_fail("[node 3]\nagent=/bin/a\n"
+					      "option.method=cycle\noption.ip=x\n");
 	struct target *t = config_build_target(config, "x", 3);
 
 	assert_true(config->cycle_ignored);
@@ -128,9 +128,9 @@ static void method_cycle_is_ignored(void **state)
 	config_free(config);
 }
 
-static void levels_of_named_devices(void **state)
+static void fencing_levels_resolve_to_named_devices(void **state)
 {
-	struct config *config = parse_valid(DEVICES
+	struct config *config = parse_or_fail(DEVICES
 		"[default]\nlevel = bmc\nlevel = left right\naction=reboot\ntimeout=9\n"
 		"[node 3]\nbmc.option.ip=192.0.2.3\nright.plug=A 7\nright.action=off\n"
 		"[node 4]\nagent=/bin/c\n"
@@ -143,10 +143,10 @@ static void levels_of_named_devices(void **state)
 	assert_int_equal(t->devices[0].nr_options, 2);
 	assert_int_equal(t->devices[0].timeout, 7);
 	assert_string_equal(t->devices[0].plug, "3");
-	assert_string_equal(target_action(t, 0), "off");
+	assert_string_equal(target_fence_action(t, 0), "off");
 	assert_int_equal(t->devices[1].level, 2);
 	assert_string_equal(t->devices[1].action, "reboot");
-	assert_string_equal(target_action(t, 1), "off");
+	assert_string_equal(target_fence_action(t, 1), "off");
 	assert_int_equal(t->devices[1].timeout, 9);
 	assert_int_equal(t->devices[2].level, 2);
 	assert_string_equal(t->devices[2].plug, "A 7");
@@ -165,11 +165,11 @@ static void levels_of_named_devices(void **state)
 	config_free(config);
 }
 
-static void clusters_are_filtered(void **state)
+static void clusters_key_limits_the_served_clusters(void **state)
 {
-	struct config *all = parse_valid("[default]\nagent=/bin/a\n");
-	struct config *some = parse_valid("[daemon]\nclusters = one  two\nparallel=3\n"
-					  "[default]\nagent=/bin/a\n");
+	struct config *all = parse_or_fail("[default]\nagent=/bin/a\n");
+	struct config *some = parse_or_fail("[daemon]\nclusters = one  two\nparallel=3\n"
+					    "[default]\nagent=/bin/a\n");
 
 	assert_true(config_serves_cluster(all, "x"));
 	assert_true(config_serves_cluster(some, "one"));
@@ -260,13 +260,13 @@ static const struct {
 	{ "[daemon]\nparallel=0\n", "f:2: parallel: expected a number" },
 };
 
-static void errors_name_line_and_cause(void **state)
+static void parse_errors_report_line_number_and_cause(void **state)
 {
 	char error[CONFIG_ERROR_MAX];
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(invalid_files); i++) {
-		if (parse_text(invalid_files[i].text, error))
+		if (parse_conf_text(invalid_files[i].text, error))
 			fail_msg("an invalid fence.conf was accepted: %s", invalid_files[i].text);
 		if (!strstr(error, invalid_files[i].error))
 			fail_msg("%s: got \"%s\", expected \"%s\"", invalid_files[i].text,
@@ -281,7 +281,7 @@ static void long_line_is_refused(void **state)
 	memset(text, 'x', sizeof(text));
 	memcpy(text, NODE "option.a=", sizeof(NODE "option.a=") - 1);
 	text[sizeof(text) - 1] = '\0';
-	assert_null(parse_text(text, error));
+	assert_null(parse_conf_text(text, error));
 	assert_non_null(strstr(error, "f:3: the line is longer than"));
 }
 
@@ -296,9 +296,9 @@ static void too_many_options_are_refused(void **state)
 	for (i = 0; i < CONFIG_OPTIONS_MAX; i++)
 		at += sprintf(text + at, "option.d%d=x\n", i);
 	sprintf(text + at, "[node 3]\noption.d0=y\n");
-	config_free(parse_valid(text));
+	config_free(parse_or_fail(text));
 	sprintf(text + at, "[node 3]\noption.e=y\n");
-	assert_null(parse_text(text, error));
+	assert_null(parse_conf_text(text, error));
 	assert_non_null(strstr(error, "f:67: more than 64 options, including those in [default]"));
 }
 
@@ -318,7 +318,7 @@ static void errors_reveal_no_secret(void **state)
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(texts); i++) {
-		assert_null(parse_text(texts[i], error));
+		assert_null(parse_conf_text(texts[i], error));
 		if (strstr(error, "hunter2"))
 			fail_msg("the error message reveals a secret: %s", error);
 	}
@@ -335,7 +335,7 @@ int __wrap_lstat(const char *path, struct stat *st)
 	return err;
 }
 
-static void writable_file_is_refused(void **state)
+static void insecure_or_non_regular_file_is_refused(void **state)
 {
 	char path[] = "/tmp/fence.conf.XXXXXX", error[CONFIG_ERROR_MAX];
 	int fd = mkstemp(path);
@@ -374,7 +374,7 @@ static void writable_file_is_refused(void **state)
 }
 
 /* The daemon changes its working directory after it has resolved the path. */
-static void relative_path_survives_chdir(void **state)
+static void relative_config_path_still_works_after_chdir(void **state)
 {
 	char name[] = "/tmp/fence.conf.XXXXXX", error[CONFIG_ERROR_MAX];
 	int fd = mkstemp(name);
@@ -399,14 +399,17 @@ static void relative_path_survives_chdir(void **state)
 static void defaults_apply_to_named_devices(void **state)
 {
 	struct config *config =
-		parse_valid("[device a]\nagent=/sbin/fence_sbd\naction=reboot\nverify=0\n"
-			    "[device b]\nagent=/b\n"
-			    "[default]\nlevel=a b\nverify=1\ntype=storage\ntimeout=9\n");
+		parse_or_fail("[device a]\nagent=/sbin/fence_sbd\naction=reboot\nverify=0\n"
+			      "[device b]\nagent=/b\n"
+			      "[default]\nlevel=a b\nverify=1\ntype=storage\ntimeout=9\n");
 	struct target *t = config_build_target(config, "x", 3);
 
 	assert_true(t->devices[1].verify && t->devices[1].storage);
-	/* With action "off", fence_sbd reports success before the node has read the message. */
-	assert_string_equal(target_action(t, 0), "reboot");
+	/*
+	 * The action stays "reboot": with "off", fence_sbd would report success before the node has
+	 * read its SBD message.
+	 */
+	assert_string_equal(target_fence_action(t, 0), "reboot");
 	assert_string_equal(t->devices[0].options[0].value, "9");
 	target_free(t);
 	config_free(config);
@@ -415,20 +418,20 @@ static void defaults_apply_to_named_devices(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(node_inherits_default),
+		cmocka_unit_test(node_section_inherits_default_section),
 		cmocka_unit_test(witness_does_not_inherit_the_default_device),
 		cmocka_unit_test(method_cycle_is_ignored),
-		cmocka_unit_test(unlisted_node_uses_default),
-		cmocka_unit_test(node_without_agent_is_unknown),
-		cmocka_unit_test(cluster_specific_section_wins),
-		cmocka_unit_test(levels_of_named_devices),
-		cmocka_unit_test(clusters_are_filtered),
-		cmocka_unit_test(errors_name_line_and_cause),
+		cmocka_unit_test(unlisted_node_uses_default_section),
+		cmocka_unit_test(node_without_agent_has_no_fence_target),
+		cmocka_unit_test(cluster_specific_section_overrides_generic_one),
+		cmocka_unit_test(fencing_levels_resolve_to_named_devices),
+		cmocka_unit_test(clusters_key_limits_the_served_clusters),
+		cmocka_unit_test(parse_errors_report_line_number_and_cause),
 		cmocka_unit_test(long_line_is_refused),
 		cmocka_unit_test(too_many_options_are_refused),
 		cmocka_unit_test(errors_reveal_no_secret),
-		cmocka_unit_test(writable_file_is_refused),
-		cmocka_unit_test(relative_path_survives_chdir),
+		cmocka_unit_test(insecure_or_non_regular_file_is_refused),
+		cmocka_unit_test(relative_config_path_still_works_after_chdir),
 		cmocka_unit_test(defaults_apply_to_named_devices),
 	};
 

@@ -31,7 +31,7 @@ bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
 	return snprintf(line, size, "%s", strstr(format, "local_node") ? "1" : incarnation);
 }
 
-static void every_power_device_is_queried(void **state)
+static void every_power_fence_device_is_queried(void **state)
 {
 	const struct agent_result on = { .end = AGENT_EXITED, .code = 0 };
 	struct device devices[3] = { [1].storage = 1 };
@@ -49,7 +49,7 @@ static void every_power_device_is_queried(void **state)
 }
 
 /* A rejoined node's devices are checked again, because it may have been recabled. */
-static void rejoined_node_counts_as_unchecked(void **state)
+static void devices_of_a_rejoined_node_are_checked_again(void **state)
 {
 	struct member old = { "alpha", .nodeid = 3, .incarnation = "a1", .checked_ms = 1000 };
 	struct member member;
@@ -57,18 +57,18 @@ static void rejoined_node_counts_as_unchecked(void **state)
 	monitor.members = &old;
 	monitor.nr_members = 1;
 	incarnation = "a1";
-	assert_true(read_member("/sys/cluster/alpha/nodes/3", &member));
+	assert_true(read_member_from_sysfs("/sys/cluster/alpha/nodes/3", &member));
 	assert_int_equal(member.checked_ms, 1000);
 	incarnation = "a2";
-	assert_true(read_member("/sys/cluster/alpha/nodes/3", &member));
+	assert_true(read_member_from_sysfs("/sys/cluster/alpha/nodes/3", &member));
 	assert_int_equal(member.checked_ms, 0);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(every_power_device_is_queried),
-		cmocka_unit_test(rejoined_node_counts_as_unchecked),
+		cmocka_unit_test(every_power_fence_device_is_queried),
+		cmocka_unit_test(devices_of_a_rejoined_node_are_checked_again),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests that vcs-fenced copes with being rejected by the group in which the nodes share their
- * distrusted fence devices.
+ * The nodes share their distrusted fence devices through a group. Tests what vcs-fenced does if it
+ * cannot join that group.
  */
 #include "vcs-fenced/distrust_share.c"
 #include "fake_kernel.h"
@@ -19,14 +19,14 @@ static void reply_that_group_is_full(void)
 	assert_true(fake_reply_with_rejection(-ENOSPC));
 }
 
-static void rejection_is_logged_once_and_retried(void **state)
+static void rejected_group_join_is_logged_once_and_retried(void **state)
 {
 	struct loop *loop = loop_new();
 
 	for (int attempt = 0; attempt < 2; attempt++) {
 		fake_reset();
 		fake_set_responder(reply_that_group_is_full);
-		start_or_extend_announcement(loop, "alpha", "record");
+		publish_or_renew_distrust(loop, "alpha", "record");
 		assert_true(fake_nr_sent());
 		assert_null(announcements->listener);
 		assert_int_equal(nr_errors, 1);
@@ -38,7 +38,7 @@ static void rejection_is_logged_once_and_retried(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(rejection_is_logged_once_and_retried),
+		cmocka_unit_test(rejected_group_join_is_logged_once_and_retried),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -18,7 +18,7 @@ bool __wrap_file_sync(const char *path)
 	return true;
 }
 
-static void distrust_survives_a_reboot(void **state)
+static void device_stays_distrusted_after_a_reboot(void **state)
 {
 	distrust_add("alpha", 3, &device, "a1");
 	assert_true(record_is_synced);
@@ -26,35 +26,35 @@ static void distrust_survives_a_reboot(void **state)
 	assert_non_null(distrust_lookup("alpha", 3, &device));
 }
 
-static void clearance_covers_only_its_own_record(void **state)
+static void clearing_an_old_distrust_record_keeps_a_newer_one(void **state)
 {
 	distrust_add("alpha", 3, &device, "a2");
-	distrust_grant_clearance("alpha", 3, &device, "a1");
+	distrust_mark_cleared("alpha", 3, &device, "a1");
 	assert_non_null(distrust_lookup("alpha", 3, &device));
 	assert_false(distrust_is_cleared("alpha", 3, &device, "a2"));
-	distrust_grant_clearance("alpha", 3, &device, "a2");
+	distrust_mark_cleared("alpha", 3, &device, "a2");
 	assert_null(distrust_lookup("alpha", 3, &device));
 	assert_true(distrust_is_cleared("alpha", 3, &device, "a2"));
 }
 
-static int enter_directory(void **state)
+static int enter_temp_dir(void **state)
 {
 	strcpy(directory, "/tmp/distrust_test.XXXXXX");
 	return !mkdtemp(directory) || chdir(directory);
 }
 
-static int remove_directory(void **state)
+static int remove_temp_dir(void **state)
 {
 	return system("rm -rf run var") || rmdir(directory);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, enter_directory, remove_directory)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, enter_temp_dir, remove_temp_dir)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(distrust_survives_a_reboot),
-		TEST(clearance_covers_only_its_own_record),
+		TEST(device_stays_distrusted_after_a_reboot),
+		TEST(clearing_an_old_distrust_record_keeps_a_newer_one),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

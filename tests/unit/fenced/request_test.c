@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests how vcs-fenced accepts fence requests from a fake kernel: all requests, one at a time per
- * node, with retries after transient errors, and using the latest configuration.
+ * Tests how vcs-fenced processes the fence requests of a fake kernel. The daemon must accept every
+ * request, run only one fence per node at a time, retry after transient errors, and use the latest
+ * configuration.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -46,7 +47,7 @@ static char dir[32], conf[64], agent[64], fifo[64];
 static int fifo_fd;
 
 /* The cluster tests cover the sharing of distrusted devices. */
-void __wrap_distrust_exchange(struct fenced *f, const char *cluster)
+void __wrap_distrust_sync_with_peers(struct fenced *f, const char *cluster)
 {
 }
 
@@ -138,13 +139,13 @@ static void request_complete(struct request *request, enum vcs_fence_result resu
 		loop_stop(fenced.loop);
 }
 
-static struct request *request_from_sent(void)
+static struct request *request_of_last_cmd(void)
 {
 	return &requests[nla_get_u64(fake_sent_attr(VCS_A_REQUEST)) - 1];
 }
 
 /* Queues the kernel's reply to the request that the daemon has just sent. */
-static void on_sent(void)
+static void reply_to_request(void)
 {
 	switch (fake_sent_cmd()) {
 	case VCS_CMD_GET_CLUSTER:
@@ -163,7 +164,7 @@ static void on_sent(void)
 	case VCS_CMD_FENCE_ACCEPT:
 		if (inject_error(&accepts_to_fail, ENOMEM))
 			return;
-		request_accept(request_from_sent());
+		request_accept(request_of_last_cmd());
 		if (acks_are_lost)
 			return;
 		break;
@@ -173,8 +174,8 @@ static void on_sent(void)
 			break;
 		if (inject_error(&results_to_fail, ENOBUFS))
 			return;
-		request_complete(request_from_sent(), nla_get_u32(fake_sent_attr(VCS_A_RESULT)));
-		if (request_from_sent()->cancelled) {
+		request_complete(request_of_last_cmd(), nla_get_u32(fake_sent_attr(VCS_A_RESULT)));
+		if (request_of_last_cmd()->cancelled) {
 			fake_push_error(-ESTALE, "request cancelled", 0);
 			return;
 		}
@@ -202,7 +203,7 @@ static void write_file(const char *name, mode_t mode, const char *text)
 }
 
 /* Writes fence.conf with the settings @daemon in [daemon] and an agent for @node, and reloads. */
-static void load_config(const char *daemon, int node)
+static void write_and_reload_config(const char *daemon, int node)
 {
 	char text[256];
 
@@ -212,14 +213,14 @@ static void load_config(const char *daemon, int node)
 	fenced_reload(&fenced);
 }
 
-static void await_results(int count)
+static void await_fence_results(int count)
 {
 	results_awaited = count;
 	loop_run(fenced.loop);
 }
 
-/* The agent blocks until release_agent(), then exits with @code. */
-static void write_agent(int code)
+/* The agent blocks until unblock_agent(), then exits with @code. */
+static void write_blocking_agent(int code)
 {
 	char text[128];
 
@@ -228,7 +229,7 @@ static void write_agent(int code)
 	write_file(agent, 0700, text);
 }
 
-static void release_agent(void)
+static void unblock_agent(void)
 {
 	assert_int_equal(write(fifo_fd, "\n", 1), 1);
 }
@@ -245,13 +246,13 @@ static void stop_when_idle(struct watch *watch)
 	loop_stop(fenced.loop);
 }
 
-static void all_requests_are_accepted(void **state)
+static void many_requests_of_many_clusters_are_all_completed(void **state)
 {
 	char name[16];
 	size_t i;
 
 	/* These nodes have no agent, so their requests fail immediately. */
-	load_config("", 1);
+	write_and_reload_config("", 1);
 	for (i = 0; i < 70; i++) {
 		snprintf(name, sizeof(name), "c%zu", i);
 		request_add(name, 1000);
@@ -263,13 +264,16 @@ static void all_requests_are_accepted(void **state)
 		assert_true(requests[i].done);
 }
 
-/* The fence fails, because a nodelist that is not stored yet may change node 3's plug. */
-static void stale_fence_conf_is_not_used(void **state)
+/*
+ * The fence must fail while this node has not stored the latest nodelist on disk. That nodelist can
+ * carry a new plug for node 3, which the local fence.conf does not have yet.
+ */
+static void fence_fails_if_fence_conf_may_be_outdated(void **state)
 {
 	struct request *request = request_add("alpha", 3);
 
 	stored_version = 0;
-	load_config("", 3);
+	write_and_reload_config("", 3);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
@@ -295,7 +299,10 @@ static void stale_fence_conf_is_not_used(void **state)
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
-	/* The unstored version changes no section. disk_digest is not read as a version. */
+	/*
+	 * The unstored nodelist version changes no section of fence.conf. The number in disk_digest
+	 * must not be mistaken for a version.
+	 */
 	user_data = "{\"dropped\":1,\"disk_digest\":1234}";
 	nodelists_to_fail = 1;
 	request = request_add("alpha", 3);
@@ -306,8 +313,8 @@ static void stale_fence_conf_is_not_used(void **state)
 	request = request_add("alpha", 3);
 	netlink_scan_requests(&fenced);
 	assert_false(request->done);
-	release_agent();
-	await_results(1);
+	unblock_agent();
+	await_fence_results(1);
 	assert_int_equal(request->result, VCS_FENCE_SUCCESS);
 	stored_version = 2;
 }
@@ -330,7 +337,7 @@ static void fence_conf_is_reread_per_request(void **state)
 	size_t i;
 
 	for (i = 0; i < sizeof(files) / sizeof(*files); i++) {
-		load_config("", 3);
+		write_and_reload_config("", 3);
 		write_file(conf, 0600, files[i]);
 		request = request_add("alpha", 3);
 		netlink_scan_requests(&fenced);
@@ -340,25 +347,25 @@ static void fence_conf_is_reread_per_request(void **state)
 }
 
 /* [node 4] has the same address as node 3, but is overridden in this cluster. */
-static void overridden_section_is_no_duplicate(void **state)
+static void duplicate_check_ignores_overridden_section(void **state)
 {
 	struct request *request;
 
-	load_config("", 3);
+	write_and_reload_config("", 3);
 	write_file(conf, 0600,
 		   "[default]\nagent=/bin/true\n[node 3]\noption.ip=a\n[node 4]\noption.ip=a\n"
 		   "[node alpha/4]\noption.ip=b\n");
 	request = request_add("alpha", 3);
 	netlink_scan_requests(&fenced);
 	assert_false(request->done);
-	await_results(1);
+	await_fence_results(1);
 }
 
-static void one_fence_per_node_at_a_time(void **state)
+static void second_fence_of_a_node_waits_for_the_first(void **state)
 {
 	struct request *first, *other, *next;
 
-	load_config("", 3);
+	write_and_reload_config("", 3);
 	first = request_add("alpha", 3);
 	netlink_scan_requests(&fenced);
 	assert_true(first->accepted);
@@ -371,25 +378,25 @@ static void one_fence_per_node_at_a_time(void **state)
 	assert_false(next->accepted);
 	assert_true(other->done);
 
-	release_agent();
-	await_results(1);
+	unblock_agent();
+	await_fence_results(1);
 	assert_true(first->done);
 	assert_true(next->accepted);
-	release_agent();
-	await_results(1);
+	unblock_agent();
+	await_fence_results(1);
 	assert_true(next->done);
 	assert_int_equal(next->result, VCS_FENCE_SUCCESS);
 }
 
 /*
- * The daemon must send its timeout with the accept, or the kernel would abort a slow agent on every
- * attempt.
+ * The daemon must send its timeout in VCS_CMD_FENCE_ACCEPT. Otherwise the kernel would apply its
+ * own timeout, and abort every attempt of a slow agent.
  */
-static void accept_carries_the_timeout(void **state)
+static void accept_command_includes_the_fence_timeout(void **state)
 {
 	struct request *request, *other;
 
-	load_config("", 3);
+	write_and_reload_config("", 3);
 	request = request_add("alpha", 3);
 	other = request_add("alpha", 4);
 	netlink_scan_requests(&fenced);
@@ -397,23 +404,23 @@ static void accept_carries_the_timeout(void **state)
 	assert_true(request->timeout_ms > 180000);
 	assert_true(request->timeout_ms < 200000);
 	assert_int_equal(other->timeout_ms, 0);
-	release_agent();
-	await_results(1);
+	unblock_agent();
+	await_fence_results(1);
 }
 
 /*
  * A [node 3] section without a cluster name applies to only one cluster, because node 3 of another
  * cluster may be a different host.
  */
-static void plain_sections_serve_one_cluster(void **state)
+static void unqualified_node_section_applies_to_one_cluster(void **state)
 {
 	struct request *first, *other, *next;
 
-	load_config("", 3);
+	write_and_reload_config("", 3);
 	first = request_add("alpha", 3);
 	netlink_scan_requests(&fenced);
-	release_agent();
-	await_results(1);
+	unblock_agent();
+	await_fence_results(1);
 	assert_int_equal(first->result, VCS_FENCE_SUCCESS);
 	other = request_add("beta", 3);
 	netlink_scan_requests(&fenced);
@@ -433,72 +440,72 @@ static void parallel_limit_defers_requests(void **state)
 {
 	struct request *first, *next;
 
-	load_config("parallel=1", 3);
+	write_and_reload_config("parallel=1", 3);
 	first = request_add("alpha", 3);
 	next = request_add("alpha", 4);
 	netlink_scan_requests(&fenced);
 	assert_true(first->accepted);
 	assert_false(next->accepted);
-	release_agent();
-	await_results(2);
+	unblock_agent();
+	await_fence_results(2);
 	assert_true(next->done);
 }
 
-static void failed_accept_is_retried(void **state)
+static void failed_accept_command_is_retried(void **state)
 {
 	struct request *request;
 
-	load_config("", 1);
+	write_and_reload_config("", 1);
 	request = request_add("alpha", 3);
 	accepts_to_fail = 1;
 	netlink_scan_requests(&fenced);
 	assert_false(request->accepted);
-	await_results(1);
+	await_fence_results(1);
 	assert_true(request->done);
 }
 
-static void failed_dump_is_retried(void **state)
+static void failed_cluster_dump_is_retried(void **state)
 {
 	struct request *request;
 
-	load_config("", 1);
+	write_and_reload_config("", 1);
 	request = request_add("alpha", 3);
 	dumps_to_fail = 1;
 	netlink_scan_requests(&fenced);
-	await_results(1);
+	await_fence_results(1);
 	assert_true(request->done);
 }
 
 /* Covers both an agent's result and the failure that is reported for a node without an agent. */
-static void failed_result_is_resent(void **state)
+static void fence_result_is_resent_after_send_error(void **state)
 {
 	struct request *first, *other;
 
-	load_config("", 3);
+	write_and_reload_config("", 3);
 	first = request_add("alpha", 3);
 	other = request_add("alpha", 4);
 	results_to_fail = 1;
 	netlink_scan_requests(&fenced);
 	assert_true(other->accepted);
 	assert_false(other->done);
-	await_results(1);
+	await_fence_results(1);
 	assert_true(other->done);
 	assert_int_equal(other->result, VCS_FENCE_FAILED);
 	results_to_fail = 2;
-	release_agent();
-	await_results(1);
+	unblock_agent();
+	await_fence_results(1);
 	assert_int_equal(results_to_fail, 0);
 	assert_true(first->done);
 	assert_int_equal(first->result, VCS_FENCE_SUCCESS);
 	assert_int_equal(fenced.nr_fence_ops, 0);
 }
 
-/* The daemon may give up, because by its last retry the request has timed out in the kernel. */
+/* The daemon stops resending a result, because the request has timed out in the kernel by then. */
 static void result_resends_are_limited(void **state)
 {
 	struct request *request;
 
-	load_config("", 1);
+	write_and_reload_config("", 1);
 	request = request_add("alpha", 3);
 	request_add("alpha", 4);
 	results_to_fail = 2 * 21;
@@ -510,23 +517,23 @@ static void result_resends_are_limited(void **state)
 	assert_false(request->done);
 }
 
-static void accept_survives_lost_ack(void **state)
+static void request_completes_if_ack_of_accept_is_lost(void **state)
 {
 	struct request *request;
 
-	load_config("", 1);
+	write_and_reload_config("", 1);
 	request = request_add("alpha", 3);
 	acks_are_lost = true;
 	netlink_scan_requests(&fenced);
 	assert_true(request->done);
 }
 
-static void reload_rescans_requests(void **state)
+static void config_reload_rescans_pending_requests(void **state)
 {
 	struct request *alpha, *beta;
 	struct config *before;
 
-	load_config("clusters=alpha", 3);
+	write_and_reload_config("clusters=alpha", 3);
 	alpha = request_add("alpha", 3);
 	beta = request_add("beta", 9);
 	netlink_scan_requests(&fenced);
@@ -541,12 +548,12 @@ static void reload_rescans_requests(void **state)
 	assert_false(beta->accepted);
 
 	/* A fence in progress continues with its original agent. */
-	load_config("clusters=beta", 9);
+	write_and_reload_config("clusters=beta", 9);
 	assert_true(beta->accepted);
 	assert_false(alpha->done);
-	release_agent();
-	release_agent();
-	await_results(2);
+	unblock_agent();
+	unblock_agent();
+	await_fence_results(2);
 	assert_int_equal(beta->result, VCS_FENCE_SUCCESS);
 	assert_int_equal(alpha->result, VCS_FENCE_SUCCESS);
 }
@@ -573,13 +580,13 @@ static void subscribe_events(void)
 					      VCS_GENL_GROUP_EVENTS), 0);
 }
 
-/* The agent is never released, so it exits only if it is killed. */
+/* The test never unblocks the agent, so the agent exits only if it is killed. */
 static void cancellation_kills_the_agent(void **state)
 {
 	uint64_t start = now_ms();
 	struct request *request, *other;
 
-	load_config("", 3);
+	write_and_reload_config("", 3);
 	request = request_add("alpha", 3);
 	netlink_scan_requests(&fenced);
 	assert_true(request->accepted);
@@ -593,7 +600,7 @@ static void cancellation_kills_the_agent(void **state)
 
 	request_cancel(request, true);
 	netlink_dispatch(&fenced);
-	await_results(1);
+	await_fence_results(1);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_UNKNOWN);
 	assert_int_equal(fenced.nr_fence_ops, 0);
@@ -601,12 +608,12 @@ static void cancellation_kills_the_agent(void **state)
 	assert_true(now_ms() - start < 10000);
 }
 
-static void lost_cancellation_is_detected(void **state)
+static void cancellation_is_detected_after_event_overrun(void **state)
 {
 	uint64_t start = now_ms();
 	struct request *request, *unaffected;
 
-	load_config("clusters=alpha beta", 3);
+	write_and_reload_config("clusters=alpha beta", 3);
 	request = request_add("alpha", 3);
 	unaffected = request_add("beta", 3);
 	netlink_scan_requests(&fenced);
@@ -614,7 +621,7 @@ static void lost_cancellation_is_detected(void **state)
 	request_cancel(request, false);
 	fake_push_errno(ENOBUFS);
 	netlink_dispatch(&fenced);
-	await_results(1);
+	await_fence_results(1);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_UNKNOWN);
 	assert_true(unaffected->accepted);
@@ -627,24 +634,24 @@ static void cancelled_request_is_not_retried(void **state)
 {
 	struct request *request;
 
-	write_agent(1);
-	load_config("", 3);
+	write_blocking_agent(1);
+	write_and_reload_config("", 3);
 	request = request_add("alpha", 3);
 	netlink_scan_requests(&fenced);
 	request_cancel(request, false);
-	release_agent();
-	await_results(1);
+	unblock_agent();
+	await_fence_results(1);
 	assert_true(request->done);
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 	assert_int_equal(fenced.nr_fence_ops, 0);
-	write_agent(0);
+	write_blocking_agent(0);
 }
 
 /*
  * The daemon must detect that stderr is the systemd journal, or every message would be logged there
  * twice.
  */
-static void journal_stream_is_detected(void **state)
+static void stderr_connected_to_journald_is_detected(void **state)
 {
 	FILE *file = tmpfile(), *other = tmpfile();
 	char name[64];
@@ -673,7 +680,7 @@ static int case_setup(void **state)
 	results_awaited = 0;
 	*fenced.cluster = '\0';
 	fake_reset();
-	fake_set_responder(on_sent);
+	fake_set_responder(reply_to_request);
 	return vcs_client_open(&fenced.client, NULL) != 0;
 }
 
@@ -693,7 +700,7 @@ static int setup(void **state)
 	snprintf(conf, sizeof(conf), "%s/fence.conf", dir);
 	snprintf(agent, sizeof(agent), "%s/agent", dir);
 	snprintf(fifo, sizeof(fifo), "%s/gate", dir);
-	write_agent(0);
+	write_blocking_agent(0);
 	fenced.path = conf;
 	fenced.loop = loop_new();
 	if (mkfifo(fifo, 0600))
@@ -716,38 +723,41 @@ static int teardown(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(all_requests_are_accepted, case_setup,
-						case_teardown),
-		cmocka_unit_test_setup_teardown(stale_fence_conf_is_not_used, case_setup,
-						case_teardown),
+		cmocka_unit_test_setup_teardown(many_requests_of_many_clusters_are_all_completed,
+						case_setup, case_teardown),
+		cmocka_unit_test_setup_teardown(fence_fails_if_fence_conf_may_be_outdated,
+						case_setup, case_teardown),
 		cmocka_unit_test_setup_teardown(fence_conf_is_reread_per_request, case_setup,
 						case_teardown),
-		cmocka_unit_test_setup_teardown(overridden_section_is_no_duplicate, case_setup,
-						case_teardown),
-		cmocka_unit_test_setup_teardown(one_fence_per_node_at_a_time, case_setup,
-						case_teardown),
-		cmocka_unit_test_setup_teardown(accept_carries_the_timeout, case_setup,
-						case_teardown),
-		cmocka_unit_test_setup_teardown(plain_sections_serve_one_cluster, case_setup,
-						case_teardown),
+		cmocka_unit_test_setup_teardown(duplicate_check_ignores_overridden_section,
+						case_setup, case_teardown),
+		cmocka_unit_test_setup_teardown(second_fence_of_a_node_waits_for_the_first,
+						case_setup, case_teardown),
+		cmocka_unit_test_setup_teardown(accept_command_includes_the_fence_timeout,
+						case_setup, case_teardown),
+		cmocka_unit_test_setup_teardown(unqualified_node_section_applies_to_one_cluster,
+						case_setup, case_teardown),
 		cmocka_unit_test_setup_teardown(parallel_limit_defers_requests, case_setup,
 						case_teardown),
-		cmocka_unit_test_setup_teardown(failed_accept_is_retried, case_setup,
+		cmocka_unit_test_setup_teardown(failed_accept_command_is_retried, case_setup,
 						case_teardown),
-		cmocka_unit_test_setup_teardown(failed_dump_is_retried, case_setup, case_teardown),
-		cmocka_unit_test_setup_teardown(failed_result_is_resent, case_setup, case_teardown),
+		cmocka_unit_test_setup_teardown(failed_cluster_dump_is_retried, case_setup,
+						case_teardown),
+		cmocka_unit_test_setup_teardown(fence_result_is_resent_after_send_error, case_setup,
+						case_teardown),
 		cmocka_unit_test_setup_teardown(result_resends_are_limited, case_setup,
 						case_teardown),
-		cmocka_unit_test_setup_teardown(accept_survives_lost_ack, case_setup,
+		cmocka_unit_test_setup_teardown(request_completes_if_ack_of_accept_is_lost,
+						case_setup, case_teardown),
+		cmocka_unit_test_setup_teardown(config_reload_rescans_pending_requests, case_setup,
 						case_teardown),
-		cmocka_unit_test_setup_teardown(reload_rescans_requests, case_setup, case_teardown),
 		cmocka_unit_test_setup_teardown(cancellation_kills_the_agent, case_setup,
 						case_teardown),
-		cmocka_unit_test_setup_teardown(lost_cancellation_is_detected, case_setup,
-						case_teardown),
+		cmocka_unit_test_setup_teardown(cancellation_is_detected_after_event_overrun,
+						case_setup, case_teardown),
 		cmocka_unit_test_setup_teardown(cancelled_request_is_not_retried, case_setup,
 						case_teardown),
-		cmocka_unit_test(journal_stream_is_detected),
+		cmocka_unit_test(stderr_connected_to_journald_is_detected),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

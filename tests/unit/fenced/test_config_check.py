@@ -12,18 +12,18 @@ FAILING = 'echo the wire is cut; exit 1'
 @pytest.fixture
 def configure(write):
     """Write fence.conf and an agent, whose script finds the action in $action."""
-    def write_files(script, fence_conf='[node 3]\nagent={agent}\n'):
+    def write_agent_and_conf(script, fence_conf='[node 3]\nagent={agent}\n'):
         agent = write('agent', f'#!/bin/sh\naction=$(sed -n s/^action=//p)\n{script}\n')
         write('fence.conf', fence_conf.format(agent=agent))
         return agent
-    return write_files
+    return write_agent_and_conf
 
 
-def test_missing_file(shell):
+def test_missing_fence_conf_is_reported(shell):
     assert 'No such file or directory; see vcs-fence.conf(5)' in shell(CHECK, status=1)
 
 
-def test_unknown_key(shell, configure, tmp_path):
+def test_unknown_key_is_reported_with_its_line(shell, configure, tmp_path):
     configure('exit 0', '[node 3]\nagent={agent}\nverify=0\nshape=round\n')
     assert f'{tmp_path}/fence.conf:4: unknown key "shape"' in shell(CHECK, status=1)
 
@@ -36,12 +36,12 @@ def test_unknown_key(shell, configure, tmp_path):
     ('[ $action = monitor ]', 0, 'cannot report the power status'),
     (FAILING, 1, 'exit 1: the wire is cut'),
 ])
-def test_agent_result(shell, configure, script, status, message):
+def test_agent_exit_status_determines_the_result(shell, configure, script, status, message):
     configure(script)
     assert message in shell(CHECK, status)
 
 
-def test_agent_result_with_sigchld_ignored(shell, configure):
+def test_agent_exit_status_is_read_with_sigchld_ignored(shell, configure):
     configure('[ $action != status ] || exit 2')
     assert 'the node is OFF' in shell(f'env --ignore-signal=CHLD {CHECK}')
 
@@ -66,7 +66,7 @@ def test_syntax_error_in_a_cluster_file_is_reported(shell, configure, write):
     assert 'alpha.conf:2: missing ]' in shell(CHECK, status=1)
 
 
-def test_nodes_without_a_plug_are_not_fenced(shell, configure):
+def test_nodes_without_a_plug_are_reported_as_unfenceable(shell, configure):
     configure('exit 0', '[default]\nagent={agent}\n[node 3]\nplug=7\n')
     shell('vcsctl cluster create $PWD/alpha.conf '
           'a=198.51.100.1 $(uname -n)=198.51.100.2 2001:db8::3')

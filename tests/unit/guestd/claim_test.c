@@ -47,7 +47,7 @@ void marker_group_dispatch(struct marker_group *marker)
 }
 
 /* Runs the daemon's main loop once. Returns true if node 1 is then in the group, or joining it. */
-static bool update_and_test_claim(void)
+static bool update_and_check_in_group(void)
 {
 	direct_io_group_update(&node, "alpha");
 	return direct_io_group_fd() >= 0;
@@ -55,81 +55,83 @@ static bool update_and_test_claim(void)
 
 static void complete_group_join(void)
 {
-	assert_true(update_and_test_claim());
+	assert_true(update_and_check_in_group());
 	assert_false(node.self.direct_io_granted);
 	claim->is_member = true;
 }
 
-static void assert_denied(const char *reason)
+static void assert_direct_io_denied(const char *reason)
 {
 	if (node.self.direct_io_granted)
 		fail_msg("direct I/O was granted although it is unsafe");
 	assert_non_null(strstr(node.direct_io_error, reason));
 }
 
-static void claim_is_granted_only_after_the_join(void **state)
+static void direct_io_is_granted_only_after_group_join(void **state)
 {
-	assert_true(update_and_test_claim());
+	assert_true(update_and_check_in_group());
 	complete_group_join();
-	assert_true(update_and_test_claim());
+	assert_true(update_and_check_in_group());
 	assert_true(node.self.direct_io_granted);
 }
 
-static void mount_that_came_first_wins(void **state)
+static void earlier_mount_without_dlm_fix_denies_direct_io(void **state)
 {
 	complete_group_join();
 	direct_io_add_member(&groups, DLM_HEALTH_GROUP, 3);
 	direct_io_group_update(&node, "alpha");
-	assert_denied("{node 3} lacks the DLM fix: install vcs-dlm-dkms");
-	/* Node 1 leaves the group, so that a guest that waits to start blocks no mounts. */
-	assert_false(update_and_test_claim());
+	assert_direct_io_denied("{node 3} lacks the DLM fix: install vcs-dlm-dkms");
+	/*
+	 * Node 1 leaves the group. Otherwise its waiting guest would block mounts on other nodes.
+	 */
+	assert_false(update_and_check_in_group());
 }
 
-static void later_mount_does_not_disturb_a_granted_claim(void **state)
+static void later_mount_attempt_does_not_revoke_direct_io(void **state)
 {
 	complete_group_join();
-	assert_true(update_and_test_claim());
+	assert_true(update_and_check_in_group());
 	direct_io_add_member(&groups, DLM_HEALTH_GROUP, 3);
-	assert_true(update_and_test_claim());
+	assert_true(update_and_check_in_group());
 	assert_true(node.self.direct_io_granted);
 	assert_string_equal(node.direct_io_error, "");
 }
 
 /*
- * During a reload, vcs-dlmd is only in the groups of its lockspaces, so other nodes cannot tell
- * whether that node's DLM has the fix.
+ * While vcs-dlmd reloads, its node is in the lockspace groups but not in DLM_FIX_GROUP. Other nodes
+ * then cannot tell whether that node's DLM has the fix.
  */
-static void unknown_is_unsafe(void **state)
+static void direct_io_is_denied_if_dlm_fix_status_is_unknown(void **state)
 {
 	complete_group_join();
 	query_error = -ENOMEM;
 	direct_io_group_update(&node, "alpha");
-	assert_denied("cannot determine");
+	assert_direct_io_denied("cannot determine");
 	query_error = 0;
 	direct_io_add_member(&groups, DLM_GROUP_PREFIX "other", 4);
-	assert_false(update_and_test_claim());
-	assert_denied("{node 4}");
+	assert_false(update_and_check_in_group());
+	assert_direct_io_denied("{node 4}");
 }
 
-static void hot_plugged_disk_is_reported_and_blocks_further_mounts(void **state)
+static void hot_plugged_direct_io_disk_makes_host_join_the_group(void **state)
 {
 	const struct local_status status = { .info = { DOMAIN_RUNNING, .direct_io = true } };
 
 	*web = (struct guest){ .name = "web", .host = 1, .state = GUEST_RUNNING };
-	assert_false(update_and_test_claim());
+	assert_false(update_and_check_in_group());
 	assert_int_equal(reconcile_guest(&node.list, web, &status, &node.self).msg, GMSG_UPDATE);
 	web->direct_io = guest_uses_direct_io(web, &status);
 	direct_io_add_member(&groups, DLM_GROUP_PREFIX "gfs", 3);
 	complete_group_join();
-	assert_true(update_and_test_claim());
-	assert_denied("{node 3}");
+	assert_true(update_and_check_in_group());
+	assert_direct_io_denied("{node 3}");
 }
 
 /*
  * Updates the guest list entry of "web" from the domain state @info, advances the clock by half of
  * DIRECT_IO_WAIT_MS, and returns the job that the daemon would run next.
  */
-static enum job_kind reconcile_web(struct domain_info info)
+static enum job_kind reconcile_web_guest(struct domain_info info)
 {
 	struct local_status status = { .info = info, .done = ~0U };
 
@@ -145,14 +147,14 @@ static const struct domain_info direct = { .direct_io = true };
 static const struct domain_info paused = { .direct_io = true, .paused = true,
 					   .has_pause_mark = true };
 
-static void safe_hot_plug_takes_the_claim_without_a_pause(void **state)
+static void safe_hot_plug_gets_direct_io_without_pausing_guest(void **state)
 {
 	web->state = GUEST_RUNNING;
-	assert_int_equal(reconcile_web((struct domain_info){ 0 }), JOB_NONE);
-	assert_false(update_and_test_claim());
-	assert_int_equal(reconcile_web(direct), JOB_NONE);
+	assert_int_equal(reconcile_web_guest((struct domain_info){ 0 }), JOB_NONE);
+	assert_false(update_and_check_in_group());
+	assert_int_equal(reconcile_web_guest(direct), JOB_NONE);
 	complete_group_join();
-	assert_int_equal(reconcile_web(direct), JOB_NONE);
+	assert_int_equal(reconcile_web_guest(direct), JOB_NONE);
 	assert_true(node.self.direct_io_granted);
 }
 
@@ -167,38 +169,39 @@ static void guest_is_paused_while_direct_io_is_unsafe(void **state)
 	 * The guest is paused only after DIRECT_IO_WAIT_MS, because a reload of vcs-dlmd also makes
 	 * direct I/O look unsafe briefly.
 	 */
-	assert_int_equal(reconcile_web(direct), JOB_NONE);
-	assert_int_equal(reconcile_web(direct), JOB_NONE);
-	assert_int_equal(reconcile_web(direct), JOB_PAUSE);
-	assert_int_equal(reconcile_web(paused), JOB_NONE);
-	assert_int_equal(reconcile_web(resumed), JOB_PAUSE);
+	assert_int_equal(reconcile_web_guest(direct), JOB_NONE);
+	assert_int_equal(reconcile_web_guest(direct), JOB_NONE);
+	assert_int_equal(reconcile_web_guest(direct), JOB_PAUSE);
+	assert_int_equal(reconcile_web_guest(paused), JOB_NONE);
+	assert_int_equal(reconcile_web_guest(resumed), JOB_PAUSE);
 	direct_io_add_member(&groups, DLM_FIX_GROUP, 3);
-	assert_int_equal(reconcile_web(paused), JOB_NONE);
+	assert_int_equal(reconcile_web_guest(paused), JOB_NONE);
 	complete_group_join();
-	assert_int_equal(reconcile_web(paused), JOB_RESUME);
+	assert_int_equal(reconcile_web_guest(paused), JOB_RESUME);
 }
 
-static void guest_resumes_once_the_disk_is_detached(void **state)
+static void guest_resumes_once_direct_io_disk_is_detached(void **state)
 {
 	struct domain_info paused_without_direct_io = { .paused = true, .has_pause_mark = true };
 
 	web->state = GUEST_RUNNING;
 	direct_io_add_member(&groups, DLM_GROUP_PREFIX "gfs", 3);
-	assert_int_equal(reconcile_web(paused_without_direct_io), JOB_RESUME);
+	assert_int_equal(reconcile_web_guest(paused_without_direct_io), JOB_RESUME);
 }
 
-static void guest_stays_paused_for_an_administrator_or_a_migration(void **state)
+static void guest_paused_by_admin_or_migrating_is_not_resumed(void **state)
 {
 	web->state = GUEST_RUNNING;
 	complete_group_join();
-	assert_int_equal(reconcile_web((struct domain_info){ .direct_io = true, .paused = true }),
+	assert_int_equal(reconcile_web_guest((struct domain_info){ .direct_io = true,
+								   .paused = true }),
 			 JOB_NONE);
 	web->state = GUEST_MIGRATING;
 	web->peer = 2;
-	assert_int_equal(reconcile_web(paused), JOB_NONE);
+	assert_int_equal(reconcile_web_guest(paused), JOB_NONE);
 }
 
-static void claim_outlasts_the_host_but_not_the_guest(void **state)
+static void host_stays_in_group_during_failover_until_guest_stops(void **state)
 {
 	*web = (struct guest){
 		.name = "web", .host = 2, .state = GUEST_RUNNING, .want_running = true,
@@ -206,18 +209,18 @@ static void claim_outlasts_the_host_but_not_the_guest(void **state)
 	};
 	complete_group_join();
 	guest_list_remove_host(&node.list, 2, MOVE_HOST_FAILED, 0);
-	assert_true(update_and_test_claim());
+	assert_true(update_and_check_in_group());
 	/* The guest is assigned to node 1, which has not defined it in libvirt yet. */
 	web->host = 1;
 	web->state = GUEST_ASSIGNED;
 	assert_true(guest_uses_direct_io(web, &(struct local_status){ 0 }));
 	web->state = GUEST_STOPPED;
 	web->want_running = false;
-	assert_false(update_and_test_claim());
+	assert_false(update_and_check_in_group());
 	assert_false(node.self.direct_io_granted);
 }
 
-static void guest_waits_for_the_claim(void **state)
+static void guest_starts_only_after_direct_io_is_granted(void **state)
 {
 	const struct local_status status = { .info = { DOMAIN_SHUT_DOWN, .direct_io = true } };
 
@@ -227,27 +230,30 @@ static void guest_waits_for_the_claim(void **state)
 	assert_int_equal(reconcile_guest(&node.list, web, &status, &node.self).job, JOB_START);
 }
 
-static void restarted_daemon_keeps_the_claim_until_it_knows_its_guests(void **state)
+static void restarted_daemon_stays_in_group_until_guests_are_known(void **state)
 {
 	*web = (struct guest){ 0 };
 	node.knows_all_guests = false;
 	assert_true(direct_io_group_rejoin("alpha"));
-	assert_false(update_and_test_claim());
+	assert_false(update_and_check_in_group());
 	direct_io_add_member(&groups, DIRECT_IO_GROUP, 1);
 	assert_true(direct_io_group_rejoin("alpha"));
-	if (!update_and_test_claim())
+	if (!update_and_check_in_group())
 		fail_msg("the claim was released while a guest may be using direct I/O");
 	node.knows_all_guests = true;
 	node.tag++;
-	assert_true(update_and_test_claim());
+	assert_true(update_and_check_in_group());
 	node.delivered_tag++;
 	*web = (struct guest){ .name = "web", .unchecked = host_bit(&node.list, 1) };
-	assert_true(update_and_test_claim());
+	assert_true(update_and_check_in_group());
 	web->unchecked = 0;
-	assert_false(update_and_test_claim());
+	assert_false(update_and_check_in_group());
 }
 
-/* Nodes 1 and 2 have the fix and a lockspace. The guest "web" is about to start with direct I/O. */
+/*
+ * Nodes 1 and 2 have the DLM fix and a lockspace. The guest "web" is about to start with direct
+ * I/O.
+ */
 static int set_up(void **state)
 {
 	node = (struct node){ .self.nodeid = 1, .knows_all_guests = true, .list.nr_guests = 1 };
@@ -272,18 +278,18 @@ static int set_up(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(claim_is_granted_only_after_the_join),
-		TEST(mount_that_came_first_wins),
-		TEST(later_mount_does_not_disturb_a_granted_claim),
-		TEST(unknown_is_unsafe),
-		TEST(hot_plugged_disk_is_reported_and_blocks_further_mounts),
-		TEST(safe_hot_plug_takes_the_claim_without_a_pause),
+		TEST(direct_io_is_granted_only_after_group_join),
+		TEST(earlier_mount_without_dlm_fix_denies_direct_io),
+		TEST(later_mount_attempt_does_not_revoke_direct_io),
+		TEST(direct_io_is_denied_if_dlm_fix_status_is_unknown),
+		TEST(hot_plugged_direct_io_disk_makes_host_join_the_group),
+		TEST(safe_hot_plug_gets_direct_io_without_pausing_guest),
 		TEST(guest_is_paused_while_direct_io_is_unsafe),
-		TEST(guest_resumes_once_the_disk_is_detached),
-		TEST(guest_stays_paused_for_an_administrator_or_a_migration),
-		TEST(claim_outlasts_the_host_but_not_the_guest),
-		TEST(guest_waits_for_the_claim),
-		TEST(restarted_daemon_keeps_the_claim_until_it_knows_its_guests),
+		TEST(guest_resumes_once_direct_io_disk_is_detached),
+		TEST(guest_paused_by_admin_or_migrating_is_not_resumed),
+		TEST(host_stays_in_group_during_failover_until_guest_stops),
+		TEST(guest_starts_only_after_direct_io_is_granted),
+		TEST(restarted_daemon_stays_in_group_until_guests_are_known),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

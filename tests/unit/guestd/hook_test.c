@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests that the libvirt hook lets a listed guest start only if the guest list allows it. Requests
+ * Tests that the libvirt hook lets a managed guest start only if the guest list allows it. Requests
  * pass through the real hook.c, server.c and node.c of node 1. Time is virtual, and a directory
  * replaces GFS2.
  */
@@ -76,7 +76,8 @@ static bool queue_job(struct node *node, const struct job *job)
 	return false;
 }
 
-static void ignore_change(struct node *node, const struct guest *before, const struct guest *now)
+static void ignore_guest_change(struct node *node, const struct guest *before,
+				const struct guest *now)
 {
 }
 
@@ -84,7 +85,7 @@ static const struct node_ops ops = {
 	.send_msg = send_msg,
 	.queue_job = queue_job,
 	.reply = server_reply,
-	.guest_changed = ignore_change,
+	.guest_changed = ignore_guest_change,
 };
 
 bool workers_queue_job(const struct job_context *ctx)
@@ -107,7 +108,7 @@ json_t *__wrap_guestd_hook_request(const char *verb, const char *guest, bool dir
 		verb, guest, direct_io ? "true" : "false");
 	server_dispatch(&node, &(struct job_context){ .cluster = "alpha" });
 	while ((len = read(connection[0], reply, sizeof(reply))) < 0) {
-		clock_ms += node_run(&node, clock_ms, 0);
+		clock_ms += node_run_pending_work(&node, clock_ms, 0);
 		if (sent.magic && before_delivery)
 			before_delivery();
 		if (sent.magic && !group_is_stopped)
@@ -119,7 +120,7 @@ json_t *__wrap_guestd_hook_request(const char *verb, const char *guest, bool dir
 }
 
 /* Provides the domain XML on standard input, as libvirt does. */
-static void set_definition(const char *image_directory, const char *cache)
+static void set_domain_xml_on_stdin(const char *image_directory, const char *cache)
 {
 	FILE *file = fopen("input", "w");
 
@@ -130,9 +131,9 @@ static void set_definition(const char *image_directory, const char *cache)
 	assert_non_null(freopen("input", "r", stdin));
 }
 
-static void unsafe_disks_may_migrate_but_not_boot(void **state)
+static void guest_with_unsafe_disks_may_migrate_but_not_boot(void **state)
 {
-	set_definition("/proc", "default");
+	set_domain_xml_on_stdin("/proc", "default");
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 	assert_int_equal(web->state, GUEST_STOPPED);
 	web->host = 2;
@@ -142,11 +143,11 @@ static void unsafe_disks_may_migrate_but_not_boot(void **state)
 }
 
 /* D5: a guest with direct I/O may start only after its host has been granted direct I/O. */
-static void direct_io_needs_a_granted_claim(void **state)
+static void guest_start_is_refused_until_direct_io_is_granted(void **state)
 {
 	uint64_t start_ms;
 
-	set_definition(directory, "none");
+	set_domain_xml_on_stdin(directory, "none");
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 	strcpy(node.direct_io_error, "unsafe");
 	start_ms = clock_ms;
@@ -158,14 +159,14 @@ static void direct_io_needs_a_granted_claim(void **state)
 	assert_int_equal(node_direct_io_need(&node), DIRECT_IO_IN_USE);
 }
 
-/* The definition on the target can differ from that on the source. */
-static void migration_to_direct_io_needs_a_granted_claim(void **state)
+/* The guest can use direct I/O on the migration target, although it did not on the source. */
+static void incoming_migration_is_refused_until_direct_io_is_granted(void **state)
 {
 	const struct local_status source = { .info.state = DOMAIN_RUNNING };
 
 	web->host = 2;
 	web->state = GUEST_RUNNING;
-	set_definition(directory, "directsync");
+	set_domain_xml_on_stdin(directory, "directsync");
 	assert_int_equal(hook_run("web", "migrate"), ALLOWED);
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 	node.self.direct_io_granted = true;
@@ -180,7 +181,7 @@ static void errors_show_node_names(void **state)
 	char error[128];
 	int status;
 
-	set_definition(directory, "none");
+	set_domain_xml_on_stdin(directory, "none");
 	strcpy(node.direct_io_error, "{node 2} and {node 3} lack {it}");
 	stderr = fmemopen(error, sizeof(error), "w");
 	status = hook_run("web", "prepare");
@@ -190,21 +191,21 @@ static void errors_show_node_names(void **state)
 	assert_string_equal(error, "vcs-guestd: bee and node 3 lack {it}\n");
 }
 
-static void a_restart_of_the_daemon_skips_no_check(void **state)
+static void disk_check_is_not_skipped_if_daemon_restarts(void **state)
 {
-	set_definition("/proc", "default");
+	set_domain_xml_on_stdin("/proc", "default");
 	next_request_fails = true;
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 }
 
-static void a_guest_starts_on_its_host(void **state)
+static void guest_may_start_on_its_assigned_host(void **state)
 {
 	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
 	assert_int_equal(web->state, GUEST_RUNNING);
 }
 
 /* Makes a guest start fail after the hook has allowed it. Returns the daemon's report. */
-static const struct guest_msg *fail_start(bool terminated)
+static const struct guest_msg *simulate_failed_guest_start(bool terminated)
 {
 	struct job start = { .kind = JOB_START, .error = "QEMU has closed the monitor" };
 	struct job query = { .kind = JOB_QUERY, .info.state = DOMAIN_CRASHED };
@@ -215,10 +216,10 @@ static const struct guest_msg *fail_start(bool terminated)
 	web->state = GUEST_STOPPED;
 	assert_int_equal(hook_run("web", "prepare"), ALLOWED);
 	if (terminated)
-		node_set_terminated(&node, "web", true);
+		node_set_qemu_terminated(&node, "web", true);
 	node.nr_jobs += 2;
-	node_handle_job_done(&node, &start);
-	node_handle_job_done(&node, &query);
+	node_apply_job_result(&node, &start);
+	node_apply_job_result(&node, &query);
 	status->done |= JOB_BIT(JOB_SAVE);
 	step = reconcile_guest(&node.list, web, status, &node.self);
 	report = (struct guest_msg){ .kind = step.msg, .number = step.number };
@@ -226,24 +227,24 @@ static const struct guest_msg *fail_start(bool terminated)
 	return &report;
 }
 
-static void a_destroyed_start_is_not_a_failure(void **state)
+static void guest_destroyed_during_start_is_not_reported_as_failed(void **state)
 {
-	const struct guest_msg *report = fail_start(true);
+	const struct guest_msg *report = simulate_failed_guest_start(true);
 
 	assert_int_equal(report->kind, GMSG_EXITED);
 	assert_int_equal(report->number, DOMAIN_SHUT_DOWN);
 	assert_string_equal(report->guest.error, "");
-	/* The next failed start is reported as a failure, although the last QEMU was terminated. */
-	assert_int_equal(fail_start(false)->kind, GMSG_FAILED);
+	/* The earlier termination must not hide the failure of the next start. */
+	assert_int_equal(simulate_failed_guest_start(false)->kind, GMSG_FAILED);
 }
 
-static void a_guest_of_another_host_is_refused(void **state)
+static void start_is_refused_if_guest_belongs_to_another_host(void **state)
 {
 	web->host = 2;
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 }
 
-static void a_start_without_agreement_is_refused(void **state)
+static void start_is_refused_while_group_is_stopped(void **state)
 {
 	group_is_stopped = true;
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
@@ -253,7 +254,7 @@ static void a_start_without_agreement_is_refused(void **state)
  * While the start request is in flight, messages from node 2 and from the previous daemon arrive,
  * and the guest moves to node 2.
  */
-static void overtake_request(void)
+static void move_guest_during_request(void)
 {
 	struct guest_msg other = sent;
 
@@ -264,14 +265,14 @@ static void overtake_request(void)
 	web->host = 2;
 }
 
-static void an_overtaken_start_is_refused(void **state)
+static void start_is_refused_if_guest_moves_during_request(void **state)
 {
-	before_delivery = overtake_request;
+	before_delivery = move_guest_during_request;
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 }
 
 /* Covers every guest state, with and without completed jobs, failed jobs and a drain. */
-static void a_host_with_a_qemu_never_releases_the_guest(void **state)
+static void host_never_releases_guest_while_its_qemu_runs(void **state)
 {
 	struct local_status *local = &node.locals[0].status;
 	struct step step;
@@ -290,12 +291,12 @@ static void a_host_with_a_qemu_never_releases_the_guest(void **state)
 		assert_false(step.msg == GMSG_RELEASE || step.msg == GMSG_EXITED ||
 			     step.msg == GMSG_DEFINED || step.msg == GMSG_FAILED);
 		assert_false(step.job == JOB_START || step.job == JOB_UNDEFINE);
-		assert_string_equal(node_drain_waits_for(&node), "web");
+		assert_string_equal(node_find_guest_blocking_drain(&node), "web");
 	}
 }
 
 /* The libvirt hook may have allowed a QEMU to start that the daemon has not seen yet. */
-static void a_possibly_running_guest_stays_and_blocks_a_drain(void **state)
+static void possibly_running_guest_is_not_reassigned_and_blocks_drain(void **state)
 {
 	static const struct guest guests[] = {
 		{ .name = "web", .host = 1, .state = GUEST_INCOMING },
@@ -311,24 +312,24 @@ static void a_possibly_running_guest_stays_and_blocks_a_drain(void **state)
 		web->want_running = true;
 		schedule_guests(&node.list, 0);
 		assert_int_equal(web->host, guests[i].host);
-		assert_string_equal(node_drain_waits_for(&node), "web");
+		assert_string_equal(node_find_guest_blocking_drain(&node), "web");
 	}
 }
 
-static void a_listed_guest_is_refused_without_the_daemon(void **state)
+static void managed_guest_is_refused_if_daemon_is_down(void **state)
 {
 	daemon_starts_ms = NEVER;
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 	assert_int_equal(hook_run("web", "migrate"), REFUSED);
 }
 
-static void a_listed_guest_is_refused_without_a_guest_list(void **state)
+static void managed_guest_is_refused_until_daemon_has_guest_list(void **state)
 {
 	node.has_list = false;
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 }
 
-static void a_guest_with_an_unreadable_file_is_refused(void **state)
+static void guest_with_unreadable_definition_is_refused(void **state)
 {
 	daemon_starts_ms = NEVER;
 	assert_false(unlink("vcs-guests/web.xml"));
@@ -343,14 +344,14 @@ static void the_hook_waits_for_a_restarting_daemon(void **state)
 	assert_int_equal(web->state, GUEST_RUNNING);
 }
 
-static void an_unlisted_guest_always_starts(void **state)
+static void unmanaged_guest_may_always_start(void **state)
 {
 	assert_int_equal(hook_run("other", "prepare"), ALLOWED);
 	daemon_starts_ms = NEVER;
 	assert_int_equal(hook_run("other", "prepare"), ALLOWED);
 }
 
-static void only_a_running_guest_migrates_here(void **state)
+static void incoming_migration_is_allowed_only_for_running_guest(void **state)
 {
 	web->host = 2;
 	assert_int_equal(hook_run("web", "migrate"), REFUSED);
@@ -362,7 +363,7 @@ static void only_a_running_guest_migrates_here(void **state)
 	assert_int_equal(hook_run("web", "prepare"), REFUSED);
 }
 
-/* The guest "web" is listed, and stopped on node 1. */
+/* The managed guest "web" is assigned to node 1, and is stopped. */
 static int set_up(void **state)
 {
 	node = (struct node){
@@ -377,7 +378,7 @@ static int set_up(void **state)
 	before_delivery = NULL;
 	if (!mkdtemp(strcpy(directory, "/tmp/vcs-hook.XXXXXX")) || chdir(directory))
 		return -1;
-	set_definition(directory, "default");
+	set_domain_xml_on_stdin(directory, "default");
 	return mkdir("vcs-guests", 0700) || mknod("vcs-guests/web.xml", S_IFREG | 0600, 0);
 }
 
@@ -392,24 +393,24 @@ static int tear_down(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(a_guest_starts_on_its_host),
-		TEST(unsafe_disks_may_migrate_but_not_boot),
-		TEST(direct_io_needs_a_granted_claim),
-		TEST(migration_to_direct_io_needs_a_granted_claim),
+		TEST(guest_may_start_on_its_assigned_host),
+		TEST(guest_with_unsafe_disks_may_migrate_but_not_boot),
+		TEST(guest_start_is_refused_until_direct_io_is_granted),
+		TEST(incoming_migration_is_refused_until_direct_io_is_granted),
 		TEST(errors_show_node_names),
-		TEST(a_restart_of_the_daemon_skips_no_check),
-		TEST(a_destroyed_start_is_not_a_failure),
-		TEST(a_guest_of_another_host_is_refused),
-		TEST(a_start_without_agreement_is_refused),
-		TEST(an_overtaken_start_is_refused),
-		TEST(a_host_with_a_qemu_never_releases_the_guest),
-		TEST(a_possibly_running_guest_stays_and_blocks_a_drain),
-		TEST(a_listed_guest_is_refused_without_the_daemon),
-		TEST(a_listed_guest_is_refused_without_a_guest_list),
-		TEST(a_guest_with_an_unreadable_file_is_refused),
+		TEST(disk_check_is_not_skipped_if_daemon_restarts),
+		TEST(guest_destroyed_during_start_is_not_reported_as_failed),
+		TEST(start_is_refused_if_guest_belongs_to_another_host),
+		TEST(start_is_refused_while_group_is_stopped),
+		TEST(start_is_refused_if_guest_moves_during_request),
+		TEST(host_never_releases_guest_while_its_qemu_runs),
+		TEST(possibly_running_guest_is_not_reassigned_and_blocks_drain),
+		TEST(managed_guest_is_refused_if_daemon_is_down),
+		TEST(managed_guest_is_refused_until_daemon_has_guest_list),
+		TEST(guest_with_unreadable_definition_is_refused),
 		TEST(the_hook_waits_for_a_restarting_daemon),
-		TEST(an_unlisted_guest_always_starts),
-		TEST(only_a_running_guest_migrates_here),
+		TEST(unmanaged_guest_may_always_start),
+		TEST(incoming_migration_is_allowed_only_for_running_guest),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

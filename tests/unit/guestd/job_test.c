@@ -188,7 +188,7 @@ static void define_domain(const char *disks)
 	assert_non_null(domain);
 }
 
-static bool is_defined_with(const char *text)
+static bool domain_xml_contains(const char *text)
 {
 	char *xml = virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE);
 	bool has = strstr(xml, text);
@@ -209,7 +209,7 @@ static const struct job *run_job(enum job_kind kind)
  * Node 1 saves the definition of a guest with one disk. Needs root: the daemon reads only root's
  * files.
  */
-static void save_guest(void)
+static void define_and_save_guest(void)
 {
 	if (getuid())
 		skip();
@@ -219,7 +219,7 @@ static void save_guest(void)
 }
 
 /* Defines the guest with @disks, makes the save fail, and records the failure in the guest list. */
-static void fail_to_save(const char *disks)
+static void simulate_failed_save(const char *disks)
 {
 	define_domain(disks);
 	failing_sync = S_IFREG;
@@ -229,18 +229,18 @@ static void fail_to_save(const char *disks)
 	failing_sync = 0;
 }
 
-static void only_stale_disks_are_refused(void **state)
+static void failed_save_blocks_failover_only_if_disks_changed(void **state)
 {
 	const char *const others[] = { OVERLAY, BASE MORE };
 	size_t i;
 
-	save_guest();
-	fail_to_save(BASE);
+	define_and_save_guest();
+	simulate_failed_save(BASE);
 	guest.host = 2;
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	for (i = 0; i < 2; i++) {
 		guest.host = 1;
-		fail_to_save(others[i]);
+		simulate_failed_save(others[i]);
 		guest.host = 2;
 		/*
 		 * Even if this host happens to have the same disks, the rest of its definition may
@@ -254,14 +254,17 @@ static void only_stale_disks_are_refused(void **state)
 	assert_false(run_job(JOB_SAVE)->guest.unsaved);
 }
 
-/* All daemons have restarted, so the guest list has lost the fingerprint and the last host. */
-static void a_failed_save_outlives_the_guest_list(void **state)
+/*
+ * All daemons have restarted, so the guest list no longer records the failed save or the guest's
+ * last host.
+ */
+static void failed_save_blocks_failover_after_all_daemons_restart(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	assert_false(virDomainCreate(domain));
 	/* The guest has migrated to node 2, where a disk was added. */
 	guest.host = 2;
-	fail_to_save(BASE MORE);
+	simulate_failed_save(BASE MORE);
 	assert_false(virDomainDestroy(domain));
 	guest.unsaved = 0;
 	for (guest.host = 1; guest.host <= 3; guest.host += 2)
@@ -271,13 +274,13 @@ static void a_failed_save_outlives_the_guest_list(void **state)
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	guest.host = 3;
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
-	assert_true(is_defined_with("more"));
+	assert_true(domain_xml_contains("more"));
 }
 
 /* Node 1 has lost its storage, and could record its failed save only in the guest list. */
-static void the_next_host_records_a_failed_save(void **state)
+static void next_host_records_failed_save_of_previous_host(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	guest.host = 2;
 	guest.last_host = 1;
 	guest.unsaved = 1;
@@ -289,12 +292,12 @@ static void the_next_host_records_a_failed_save(void **state)
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 }
 
-static void a_save_deletes_no_inode(void **state)
+static void saving_a_definition_keeps_the_old_inode_linked(void **state)
 {
 	struct stat status;
 	int old;
 
-	save_guest();
+	define_and_save_guest();
 	old = open("vcs-guests/web.xml", O_RDONLY);
 	guest.host = 2;
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
@@ -303,91 +306,91 @@ static void a_save_deletes_no_inode(void **state)
 	close(old);
 }
 
-static void an_unsafe_file_is_reported_by_the_scan(void **state)
+static void scan_reports_world_writable_definition(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	assert_false(chmod("vcs-guests/web.xml", 0666));
 	assert_non_null(strstr(run_job(JOB_SCAN)->scan.load_error, "web.xml"));
 }
 
-static void a_duplicate_file_is_neither_written_nor_used(void **state)
+static void definition_on_two_filesystems_is_neither_saved_nor_used(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	nr_filesystems = 2;
 	assert_true(run_job(JOB_SAVE)->guest.unsaved);
-	assert_non_null(strstr(run_job(JOB_DEFINE)->error, "delete the wrong copies"));
+	assert_non_null(strstr(run_job(JOB_DEFINE)->error, "keep only the correct copy"));
 }
 
-static void a_removed_guest_leaves_its_definition(void **state)
+static void removing_a_guest_keeps_a_backup_of_its_definition(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	assert_string_equal(run_job(JOB_ERASE)->error, "");
 	assert_int_equal(run_job(JOB_SCAN)->scan.nr_files, 0);
 	assert_false(unlink("vcs-guests/web.xml.removed"));
 }
 
-static void a_running_guest_keeps_its_new_disk(void **state)
+static void define_keeps_disk_added_to_running_guest(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	define_domain(BASE MORE);
 	assert_false(virDomainCreate(domain));
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
-	assert_true(is_defined_with("more"));
+	assert_true(domain_xml_contains("more"));
 	/*
 	 * The guest migrated away, gained the disk "more" and migrated back, and its definition was
 	 * never saved.
 	 */
-	fail_to_save(BASE MORE);
+	simulate_failed_save(BASE MORE);
 	guest.last_host = 2;
 	define_domain(BASE);
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
-	assert_true(is_defined_with("more"));
-	/* The running QEMU is authoritative, even if the file seems to be current. */
+	assert_true(domain_xml_contains("more"));
+	/* The running guest's disks take precedence, even if no failed save is recorded. */
 	assert_false(virDomainDestroy(domain));
 	define_domain(OVERLAY);
 	assert_false(virDomainCreate(domain));
 	guest.unsaved = 0;
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
-	assert_true(is_defined_with("overlay"));
+	assert_true(domain_xml_contains("overlay"));
 }
 
-static void a_migration_carries_the_unsaved_definition(void **state)
+static void migration_target_keeps_the_unsaved_definition(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	assert_false(virDomainCreate(domain));
-	fail_to_save(BASE MORE);
+	simulate_failed_save(BASE MORE);
 	guest.host = 2;
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
-	assert_true(is_defined_with("more"));
+	assert_true(domain_xml_contains("more"));
 }
 
 static void the_last_host_keeps_its_unsaved_definition(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	guest.host = 2;
 	guest.last_host = 2;
-	fail_to_save(BASE MORE);
+	simulate_failed_save(BASE MORE);
 	/* The guest list has no record of this second change to the definition. */
 	define_domain(OVERLAY);
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
-	assert_true(is_defined_with("overlay"));
+	assert_true(domain_xml_contains("overlay"));
 }
 
-static void post_copy_does_not_count_as_running(void **state)
+static void guest_in_post_copy_migration_is_not_reported_as_running(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	domain_status = (struct state){ VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_USER };
 	assert_int_equal(run_job(JOB_QUERY)->info.state, DOMAIN_RUNNING);
 	domain_status.reason = VIR_DOMAIN_PAUSED_POSTCOPY_FAILED;
 	assert_int_equal(run_job(JOB_QUERY)->info.state, DOMAIN_TRANSITION);
-	/* The source host may already be powered off. */
+	/* During post-copy, the guest still needs its source host, which could be off already. */
 	domain_status = (struct state){ VIR_DOMAIN_RUNNING, VIR_DOMAIN_RUNNING_POSTCOPY };
 	assert_int_equal(run_job(JOB_QUERY)->info.state, DOMAIN_TRANSITION);
 }
 
 static void only_disks_on_gfs2_are_accepted(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	assert_false(unlink("vcs-guests/web.xml"));
 	define_domain(BASE LOCAL);
 	assert_non_null(strstr(run_job(JOB_ADD)->error, "not on a GFS2"));
@@ -400,7 +403,7 @@ static void only_disks_on_gfs2_are_accepted(void **state)
 	assert_int_equal(run_job(JOB_SCAN)->scan.nr_files, 0);
 }
 
-static void direct_io_is_reported_and_added_only_if_safe(void **state)
+static void guest_with_direct_io_is_detected_and_added_only_if_safe(void **state)
 {
 	static const char *const disks[] = {
 		BASE UNCACHED("none"), BASE UNCACHED("directsync"),
@@ -408,7 +411,7 @@ static void direct_io_is_reported_and_added_only_if_safe(void **state)
 		BASE MARKED("more", "<shareable/><driver cache='default'/>"),
 	};
 
-	save_guest();
+	define_and_save_guest();
 	assert_false(run_job(JOB_QUERY)->info.direct_io);
 	define_domain(BASE UNCACHED_BLOCK);
 	assert_false(run_job(JOB_QUERY)->info.direct_io);
@@ -425,7 +428,7 @@ static void direct_io_is_reported_and_added_only_if_safe(void **state)
 	}
 }
 
-static void only_a_whole_gfs2_of_the_cluster_is_shared(void **state)
+static void only_root_mount_of_cluster_gfs2_is_shared_storage(void **state)
 {
 	static const struct mount mounts[] = {
 		{ "alpha", "2 1 8:1 / /mnt rw - gfs2 /dev/sda1 rw\n", "lock_dlm\n" },
@@ -443,7 +446,7 @@ static void only_a_whole_gfs2_of_the_cluster_is_shared(void **state)
 	}
 }
 
-static void local_locks_are_detected(void **state)
+static void localflocks_mount_option_is_detected(void **state)
 {
 	static const struct mount mounts[] = {
 		{ "alpha", "2 1 8:1 / /mnt rw - gfs2 /dev/sda1 rw,localflocks\n", "lock_dlm\n" },
@@ -462,38 +465,38 @@ static void adding_a_guest_disables_its_autostart(void **state)
 {
 	int autostart;
 
-	save_guest();
+	define_and_save_guest();
 	assert_false(unlink("vcs-guests/web.xml"));
 	assert_false(virDomainSetAutostart(domain, 1));
 	assert_string_equal(run_job(JOB_ADD)->error, "");
 	assert_false(virDomainGetAutostart(domain, &autostart) || autostart);
 }
 
-static void saved_memory_is_discarded_after_another_host(void **state)
+static void managed_save_is_discarded_if_guest_ran_on_another_host(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	assert_false(virDomainCreate(domain) || virDomainManagedSave(domain, 0));
 	guest.last_host = 2;
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
 	assert_false(virDomainHasManagedSaveImage(domain, 0));
 }
 
-/* If the guest list has no last host, the last host is read from the file. */
-static void an_earlier_host_takes_the_definition_from_the_file(void **state)
+/* If the guest list does not name the guest's last host, the saved definition does. */
+static void former_host_replaces_local_definition_with_saved_one(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	guest.want_running = false;
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	for (guest.host = 2; guest.host; guest.host--) {
 		define_domain(OVERLAY);
 		assert_string_equal(run_job(JOB_DEFINE)->error, "");
-		assert_true(is_defined_with("base"));
+		assert_true(domain_xml_contains("base"));
 	}
 }
 
-static void only_a_shut_off_domain_has_no_qemu(void **state)
+static void qemu_is_assumed_running_unless_domain_is_shut_off(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	for (domain_status.state = 0; domain_status.state <= VIR_DOMAIN_PMSUSPENDED;
 	     domain_status.state++)
 		assert_int_equal(run_job(JOB_QUERY)->info.state >= DOMAIN_TRANSITION,
@@ -502,7 +505,7 @@ static void only_a_shut_off_domain_has_no_qemu(void **state)
 	assert_string_not_equal(run_job(JOB_QUERY)->error, "");
 }
 
-static void only_a_deliberate_stop_is_a_shutdown(void **state)
+static void shutoff_reason_distinguishes_shutdown_from_crash(void **state)
 {
 	static const enum domain_state expected[] = {
 		[VIR_DOMAIN_SHUTOFF_UNKNOWN] = DOMAIN_CRASHED,
@@ -514,12 +517,12 @@ static void only_a_deliberate_stop_is_a_shutdown(void **state)
 		[VIR_DOMAIN_SHUTOFF_FAILED] = DOMAIN_CRASHED,
 	};
 
-	save_guest();
+	define_and_save_guest();
 	for (size_t reason = 0; reason < ARRAY_SIZE(expected); reason++) {
 		domain_status = (struct state){ VIR_DOMAIN_SHUTOFF, reason };
 		assert_int_equal(run_job(JOB_QUERY)->info.state, expected[reason]);
 	}
-	/* A guest with the same name and another UUID is not the listed one. */
+	/* A domain with the same name but another UUID is not the managed guest. */
 	*guest.uuid = '2';
 	assert_int_equal(run_job(JOB_QUERY)->info.state, DOMAIN_ABSENT);
 }
@@ -532,7 +535,7 @@ static void write_file(const char *path, const char *text)
 	close(fd);
 }
 
-static bool file_has(const char *path, const char *text)
+static bool file_contains(const char *path, const char *text)
 {
 	int fd = open(path, O_RDONLY);
 	char contents[4096] = "";
@@ -545,7 +548,7 @@ static bool file_has(const char *path, const char *text)
 }
 
 /* Creates a qcow2 image that has only a header, with the given backing file and mtime. */
-static void write_image(const char *path, const char *backing, time_t mtime)
+static void write_qcow2_image(const char *path, const char *backing, time_t mtime)
 {
 	const struct {
 		char magic[8];
@@ -563,51 +566,51 @@ static void write_image(const char *path, const char *backing, time_t mtime)
 	close(fd);
 }
 
-static void an_older_definition_is_corrected(void **state)
+static void save_updates_definition_from_live_disks(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	live_disks = QCOW2("overlay", ON_BASE);
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
-	assert_true(file_has("vcs-guests/web.xml", "overlay"));
-	assert_true(is_defined_with("overlay") && is_defined_with("qcow2"));
+	assert_true(file_contains("vcs-guests/web.xml", "overlay"));
+	assert_true(domain_xml_contains("overlay") && domain_xml_contains("qcow2"));
 	/* After a block pull the old chain is wrong, although the top image is the same. */
 	live_disks = QCOW2("overlay", "<backingStore/>");
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
-	assert_false(is_defined_with("cwd/base"));
+	assert_false(domain_xml_contains("cwd/base"));
 	/* Other changes that are pending for the next start are preserved. */
 	define_domain(QCOW2("overlay", "") MORE);
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
-	assert_true(is_defined_with("more") && file_has("vcs-guests/web.xml", "more"));
+	assert_true(domain_xml_contains("more") && file_contains("vcs-guests/web.xml", "more"));
 }
 
-static void a_hot_plugged_disk_fails_over(void **state)
+static void hot_plugged_disk_is_kept_after_failover(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	live_disks = BASE MORE;
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
-	assert_false(is_defined_with("more"));
+	assert_false(domain_xml_contains("more"));
 	live_disks = NULL;
 	guest.host = 2;
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
-	assert_true(is_defined_with("more"));
+	assert_true(domain_xml_contains("more"));
 }
 
-static void a_disk_is_recognised_on_another_bus(void **state)
+static void disk_moved_to_another_bus_is_not_duplicated(void **state)
 {
 	static const char *const live[] = { BASE, QCOW2("overlay", ON_BASE) };
 
-	save_guest();
+	define_and_save_guest();
 	for (size_t i = 0; i < ARRAY_SIZE(live); i++) {
 		live_disks = live[i];
 		define_domain(DISK("base", "sda"));
 		assert_string_equal(run_job(JOB_SAVE)->error, "");
-		assert_true(file_has("vcs-guests/web.xml", "sda"));
-		assert_false(file_has("vcs-guests/web.xml", "vda"));
+		assert_true(file_contains("vcs-guests/web.xml", "sda"));
+		assert_false(file_contains("vcs-guests/web.xml", "vda"));
 	}
-	assert_true(is_defined_with("overlay"));
+	assert_true(domain_xml_contains("overlay"));
 }
 
-static void live_devices_are_checked(void **state)
+static void unsafe_devices_of_running_guest_are_refused(void **state)
 {
 	static const struct {
 		const char *disks, *error;
@@ -620,7 +623,7 @@ static void live_devices_are_checked(void **state)
 		{ BASE "<tpm><backend type='passthrough'/></tpm>", "cannot move to another host" },
 	};
 
-	save_guest();
+	define_and_save_guest();
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		live_disks = cases[i].disks;
 		assert_non_null(strstr(run_job(JOB_SAVE)->error, cases[i].error));
@@ -629,88 +632,90 @@ static void live_devices_are_checked(void **state)
 	}
 	live_disks = OVERLAY;
 	assert_non_null(strstr(run_job(JOB_ADD)->error, "disks differ from its persistent"));
-	assert_true(is_defined_with("base") && access("vcs-guests/web.xml", F_OK));
+	assert_true(domain_xml_contains("base") && access("vcs-guests/web.xml", F_OK));
 }
 
-static void a_stopped_guest_is_checked_before_it_starts(void **state)
+static void unsafe_disks_of_stopped_guest_block_the_start(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	define_domain(BASE BLOCK);
 	assert_non_null(strstr(run_job(JOB_SAVE)->error, "is not a file"));
 	assert_non_null(strstr(run_job(JOB_START)->error, "is not a file"));
-	write_image("overlay", "middle", 2);
-	write_image("middle", "/proc/version", 1);
+	write_qcow2_image("overlay", "middle", 2);
+	write_qcow2_image("middle", "/proc/version", 1);
 	define_domain(QCOW2("overlay", ""));
 	assert_non_null(strstr(run_job(JOB_START)->error, "/proc/version is not on a GFS2"));
-	/* The guest itself may have written the header of a raw image. */
+	/* The header of a raw image is ignored, because the guest itself could have written it. */
 	define_domain(OVERLAY);
 	assert_string_equal(run_job(JOB_START)->error, "");
 }
 
 static void an_unrecorded_snapshot_blocks_the_start(void **state)
 {
-	save_guest();
-	write_image("base", "", 2);
-	write_image("overlay", "base", 3);
+	define_and_save_guest();
+	write_qcow2_image("base", "", 2);
+	write_qcow2_image("overlay", "base", 3);
 	assert_non_null(strstr(run_job(JOB_START)->error, "overlay is a newer overlay"));
-	/* The guest has written to its disk since, so the overlay is obsolete. */
-	write_image("base", "", 4);
+	/*
+	 * The guest has written to the base image after the snapshot, so the overlay is obsolete.
+	 */
+	write_qcow2_image("base", "", 4);
 	assert_string_equal(run_job(JOB_START)->error, "");
 }
 
 static void an_overlay_is_found_in_any_directory(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	assert_false(mkdir("backup", 0700) || mkdir("backup/web", 0700));
 	assert_false(symlink("..", "backup/loop"));
-	write_image("base", "", 2);
-	write_image("backup/web/overlay", "../../base", 3);
+	write_qcow2_image("base", "", 2);
+	write_qcow2_image("backup/web/overlay", "../../base", 3);
 	assert_non_null(strstr(run_job(JOB_START)->error, "backup/web/overlay is a newer overlay"));
-	write_image("base", "", 4);
+	write_qcow2_image("base", "", 4);
 	assert_string_equal(run_job(JOB_START)->error, "");
 }
 
-static void a_large_tree_does_not_hide_the_directories_above_it(void **state)
+static void overlay_search_visits_shallow_directories_first(void **state)
 {
 	char path[32];
 
-	save_guest();
-	write_image("base", "", 2);
+	define_and_save_guest();
+	write_qcow2_image("base", "", 2);
 	assert_false(mkdir("a", 0700) || mkdir("a/large", 0700) || mkdir("a/large/end", 0700));
 	assert_false(mkdir("b", 0700) || mkdir("c", 0700));
 	for (int i = 0; i < IMAGES_SEARCH_MAX; i++) {
 		snprintf(path, sizeof(path), "a/large/%d", i);
 		assert_false(link("base", path));
 	}
-	write_image("b/overlay", "../base", 3);
+	write_qcow2_image("b/overlay", "../base", 3);
 	assert_non_null(strstr(run_job(JOB_START)->error, "b/overlay is a newer overlay"));
 	/* The search for overlay images is bounded. */
 	assert_false(unlink("b/overlay"));
-	write_image("a/large/end/overlay", "../../../base", 3);
+	write_qcow2_image("a/large/end/overlay", "../../../base", 3);
 	assert_string_equal(run_job(JOB_START)->error, "");
 }
 
-static void an_unrecorded_commit_blocks_the_start(void **state)
+static void unrecorded_block_commit_blocks_the_start(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	define_domain(QCOW2("overlay", ""));
-	write_image("overlay", "base", 2);
-	write_image("base", "", 3);
+	write_qcow2_image("overlay", "base", 2);
+	write_qcow2_image("base", "", 3);
 	assert_non_null(strstr(run_job(JOB_START)->error, "older than its backing file"));
 }
 
-static void images_of_an_idle_guest_are_not_stale(void **state)
+static void recorded_snapshot_or_commit_does_not_block_the_start(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	/* The base image can be newer than the overlay, because a snapshot flushes it last. */
-	write_image("overlay", "base", 2);
-	write_image("base", "", 3);
+	write_qcow2_image("overlay", "base", 2);
+	write_qcow2_image("base", "", 3);
 	live_disks = QCOW2("overlay", ON_BASE);
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	assert_string_equal(run_job(JOB_START)->error, "");
 	assert_false(virDomainDestroy(domain));
 	/* A block commit leaves the unused overlay file behind. */
-	write_image("overlay", "base", 4);
+	write_qcow2_image("overlay", "base", 4);
 	live_disks = BASE;
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	assert_string_equal(run_job(JOB_START)->error, "");
@@ -718,7 +723,7 @@ static void images_of_an_idle_guest_are_not_stale(void **state)
 
 static void an_unfinished_block_job_blocks_the_failover(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	live_disks = QCOW2("base", MIRROR);
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	live_disks = NULL;
@@ -738,8 +743,8 @@ static void fail_host_with_lock(const char *disks, const char *image, unsigned l
 {
 	struct stat status;
 
-	write_image("base", "", 2);
-	write_image("more", "", 2);
+	write_qcow2_image("base", "", 2);
+	write_qcow2_image("more", "", 2);
 	guest.host = 1;
 	live_disks = disks;
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
@@ -760,9 +765,9 @@ static bool failover_is_refused(void)
 	return *ctx.job.error;
 }
 
-static void an_unlocked_image_blocks_the_failover(void **state)
+static void image_not_write_locked_by_failed_host_blocks_failover(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	/* After a snapshot, QEMU only reads the image. */
 	fail_host_with_lock(BASE, "base", 100);
 	assert_true(failover_is_refused());
@@ -800,11 +805,11 @@ static void fail_host_with_unrelated_lock(dev_t dev, unsigned int nodeid)
 		 (uintmax_t)status.st_dev, 1);
 }
 
-static void an_unrelated_lock_does_not_allow_the_failover(void **state)
+static void lock_of_other_node_or_device_does_not_allow_failover(void **state)
 {
 	struct stat status;
 
-	save_guest();
+	define_and_save_guest();
 	assert_false(stat(".", &status));
 	fail_host_with_unrelated_lock(status.st_dev, 3);
 	assert_true(failover_is_refused());
@@ -812,9 +817,9 @@ static void an_unrelated_lock_does_not_allow_the_failover(void **state)
 	assert_true(failover_is_refused());
 }
 
-static void locks_cause_no_false_alarm(void **state)
+static void harmless_image_locks_do_not_block_failover(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	/* The second disk is attached only at the next start. */
 	define_domain(BASE MORE);
 	fail_host_with_lock(BASE, "base", 101);
@@ -826,7 +831,7 @@ static void locks_cause_no_false_alarm(void **state)
 	fail_host_with_lock(BASE, "base", 100);
 	guest.interrupted = false;
 	assert_false(failover_is_refused());
-	/* The list of locks is incomplete. */
+	/* vcs-dlmd's list of the failed node's locks is truncated, so the list is not used. */
 	fail_host_with_lock(BASE, "base", 100);
 	dlmd_reply[strlen(dlmd_reply) - 1] = '\0';
 	assert_false(failover_is_refused());
@@ -836,7 +841,7 @@ static void locks_cause_no_false_alarm(void **state)
 }
 
 /* Returns the offset of the byte that the daemon has locked in @image, or 0. */
-static unsigned long long locked_byte(const char *image)
+static unsigned long long find_locked_byte(const char *image)
 {
 	struct flock lock = { .l_type = F_WRLCK };
 	int fd = open(image, O_RDWR);
@@ -853,28 +858,28 @@ static void save_paused_guest(const char *disks)
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
 }
 
-static void images_are_locked_only_during_a_pause(void **state)
+static void daemon_locks_images_only_while_guest_is_paused(void **state)
 {
-	save_guest();
-	write_image("base", "", 2);
-	write_image("more", "", 2);
+	define_and_save_guest();
+	write_qcow2_image("base", "", 2);
+	write_qcow2_image("more", "", 2);
 	save_paused_guest(BASE MORE);
 	run_job(JOB_QUERY);
-	assert_true(locked_byte("base") && locked_byte("more"));
+	assert_true(find_locked_byte("base") && find_locked_byte("more"));
 	save_paused_guest(BASE);
-	assert_true(locked_byte("base") && !locked_byte("more"));
+	assert_true(find_locked_byte("base") && !find_locked_byte("more"));
 	domain_status.state = VIR_DOMAIN_RUNNING;
 	run_job(JOB_QUERY);
 	run_job(JOB_SAVE);
-	assert_false(locked_byte("base"));
+	assert_false(find_locked_byte("base"));
 	/* The image is also unlocked if the domain's state is unknown. */
 	save_paused_guest(BASE);
 	domain_status.state = -1;
 	run_job(JOB_QUERY);
-	assert_false(locked_byte("base"));
+	assert_false(find_locked_byte("base"));
 	save_paused_guest(BASE);
 	run_job(JOB_ERASE);
-	assert_false(locked_byte("base"));
+	assert_false(find_locked_byte("base"));
 }
 
 /* Adds a lock on one byte of the image "base" to the locks of the failed node 1. */
@@ -892,44 +897,44 @@ static void add_lock_of_failed_node(unsigned long long byte)
 
 static void a_paused_guest_fails_over_unless_it_has_an_overlay(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	domain_status.state = VIR_DOMAIN_PAUSED;
 	fail_host_with_lock(BASE, "base", 100);
-	add_lock_of_failed_node(locked_byte("base"));
+	add_lock_of_failed_node(find_locked_byte("base"));
 	assert_false(failover_is_refused());
 	/* The guest has resumed after a snapshot, and the daemon has not noticed yet. */
 	add_lock_of_failed_node(201);
 	assert_true(failover_is_refused());
 }
 
-static void an_unlocked_image_does_not_hide_the_new_image(void **state)
+static void error_names_new_image_if_old_image_is_unlocked(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	fail_host_with_lock(QCOW2("base", MIRROR), "more", 101);
 	assert_non_null(strstr(run_job(JOB_DEFINE)->error, "switched the guest to"));
 	fail_host_with_lock(BASE, "base", 100);
-	write_image("overlay", "base", time(NULL) + 60);
+	write_qcow2_image("overlay", "base", time(NULL) + 60);
 	assert_false(failover_is_refused());
 	assert_non_null(strstr(run_job(JOB_START)->error, "overlay is a newer overlay"));
 }
 
-static void the_last_host_recovers_an_unrenamed_definition(void **state)
+static void last_host_recovers_definition_from_libvirt_temp_file(void **state)
 {
 	char xml[1024];
 
-	save_guest();
+	define_and_save_guest();
 	snprintf(xml, sizeof(xml), DOMAIN, "", OVERLAY);
 	write_file("web.xml.new", xml);
 	assert_false(truncate("web.xml.new", strlen(xml) - 2));
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
-	assert_true(is_defined_with("base"));
+	assert_true(domain_xml_contains("base"));
 	write_file("web.xml.new", xml);
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
-	assert_true(is_defined_with("overlay"));
+	assert_true(domain_xml_contains("overlay"));
 	/* web.xml.new is obsolete if the guest has run on another host since. */
 	guest.last_host = 2;
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
-	assert_true(is_defined_with("base"));
+	assert_true(domain_xml_contains("base"));
 }
 
 /* Saves the definition of a UEFI guest, and returns the path of its local variable store. */
@@ -941,11 +946,11 @@ static const char *save_uefi_guest(void)
 	snprintf(firmware, sizeof(firmware),
 		 "<loader readonly='yes' type='pflash'>/code</loader><nvram>%s</nvram>", nvram);
 	write_file(nvram, "first");
-	save_guest();
+	define_and_save_guest();
 	return nvram;
 }
 
-static void uefi_variables_fail_over(void **state)
+static void uefi_variables_are_restored_on_failover(void **state)
 {
 	const char *nvram = save_uefi_guest();
 
@@ -954,17 +959,17 @@ static void uefi_variables_fail_over(void **state)
 	/* On the guest's last host, the local NVRAM file may be newer than the saved copy. */
 	write_file(nvram, "third");
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
-	assert_true(file_has(nvram, "third"));
+	assert_true(file_contains(nvram, "third"));
 	write_file(nvram, "");
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
-	assert_true(file_has(nvram, "second"));
+	assert_true(file_contains(nvram, "second"));
 	guest.host = 2;
 	write_file(nvram, "from an earlier stay");
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
-	assert_true(file_has(nvram, "second") && !file_has(nvram, "stay"));
+	assert_true(file_contains(nvram, "second") && !file_contains(nvram, "stay"));
 }
 
-static void tpm_state_fails_over(void **state)
+static void tpm_state_is_restored_on_failover(void **state)
 {
 	char path[64], devices[256];
 
@@ -972,20 +977,20 @@ static void tpm_state_fails_over(void **state)
 	snprintf(devices, sizeof(devices), BASE TPM_IN_FILE("%s"), path);
 	live_disks = devices;
 	write_file(path, "first");
-	save_guest();
+	define_and_save_guest();
 	/* On the guest's last host, the local TPM state may be newer than the saved copy. */
 	write_file(path, "second");
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
-	assert_true(file_has(path, "second"));
+	assert_true(file_contains(path, "second"));
 	guest.host = 2;
 	write_file(path, "from an earlier stay");
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
-	assert_true(file_has(path, "first") && !file_has(path, "stay"));
+	assert_true(file_contains(path, "first") && !file_contains(path, "stay"));
 }
 
 static void firmware_state_on_gfs2_is_refused(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	live_disks = BASE TPM_IN_FILE("/proc/self/cwd/tpm");
 	assert_non_null(strstr(run_job(JOB_SAVE)->error, "cwd/tpm is on GFS2"));
 	live_disks = NULL;
@@ -996,7 +1001,7 @@ static void firmware_state_on_gfs2_is_refused(void **state)
 	assert_non_null(strstr(run_job(JOB_ADD)->error, "cwd/vars is on GFS2"));
 }
 
-static void uefi_variables_migrate_with_a_paused_guest(void **state)
+static void uefi_variables_are_restored_when_paused_guest_migrates(void **state)
 {
 	const char *nvram = save_uefi_guest();
 
@@ -1005,11 +1010,11 @@ static void uefi_variables_migrate_with_a_paused_guest(void **state)
 	write_file(nvram, "from QEMU");
 	domain_status.state = VIR_DOMAIN_RUNNING;
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
-	assert_true(file_has(nvram, "from QEMU"));
+	assert_true(file_contains(nvram, "from QEMU"));
 	write_file(nvram, "template");
 	domain_status.state = VIR_DOMAIN_PAUSED;
 	assert_string_equal(run_job(JOB_DEFINE)->error, "");
-	assert_true(file_has(nvram, "first"));
+	assert_true(file_contains(nvram, "first"));
 }
 
 static void unsaved_firmware_state_blocks_the_failover(void **state)
@@ -1060,9 +1065,9 @@ static void firmware_state_is_found_where_libvirt_keeps_it(void **state)
 	}
 }
 
-static void a_withdrawal_loses_only_the_disks_on_that_filesystem(void **state)
+static void gfs2_withdrawal_affects_only_guests_with_disks_on_it(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	write_file("base", "");
 	assert_false(run_job(JOB_SCAN)->scan.storage_failed);
 	withdrawn = true;
@@ -1079,7 +1084,7 @@ static void a_withdrawal_loses_only_the_disks_on_that_filesystem(void **state)
 
 static void the_dry_run_detects_an_unmigratable_guest(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	assert_false(virDomainCreate(domain));
 	migration_error = VIR_ERR_OPERATION_INVALID;
 	assert_non_null(strstr(run_job(JOB_CHECK_MIGRATION)->error, "cannot migrate"));
@@ -1097,7 +1102,7 @@ static void add_other_guest(const char *disks)
 	assert_false(rename("vcs-guests/web.xml", "vcs-guests/other.xml"));
 }
 
-static bool is_refused_as_shared(const char *disks)
+static bool add_reports_disk_conflict(const char *disks)
 {
 	define_domain(disks);
 	if (strstr(run_job(JOB_ADD)->error, "also uses the writable disk"))
@@ -1106,28 +1111,28 @@ static bool is_refused_as_shared(const char *disks)
 	return false;
 }
 
-static void two_guests_do_not_write_to_one_image(void **state)
+static void guest_sharing_a_writable_image_is_refused(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	close(creat("base", 0600));
 	assert_false(symlink("base", "link"));
 	add_other_guest(BASE MARKED("more", "<shareable/>"));
-	assert_true(is_refused_as_shared(BASE));
-	assert_true(is_refused_as_shared(DISK("link", "vda")));
-	assert_true(is_refused_as_shared(QCOW2("overlay", ON_BASE)));
-	assert_true(is_refused_as_shared(OVERLAY MORE));
-	assert_true(is_refused_as_shared(OVERLAY MARKED("base", "<shareable/>")));
-	assert_false(is_refused_as_shared(OVERLAY MARKED("more", "<shareable/>")));
+	assert_true(add_reports_disk_conflict(BASE));
+	assert_true(add_reports_disk_conflict(DISK("link", "vda")));
+	assert_true(add_reports_disk_conflict(QCOW2("overlay", ON_BASE)));
+	assert_true(add_reports_disk_conflict(OVERLAY MORE));
+	assert_true(add_reports_disk_conflict(OVERLAY MARKED("base", "<shareable/>")));
+	assert_false(add_reports_disk_conflict(OVERLAY MARKED("more", "<shareable/>")));
 
 	add_other_guest(OVERLAY MARKED("base", "<readonly/>"));
-	assert_true(is_refused_as_shared(BASE));
-	assert_false(is_refused_as_shared(DISK("more", "vda") MARKED("base", "<readonly/>")));
+	assert_true(add_reports_disk_conflict(BASE));
+	assert_false(add_reports_disk_conflict(DISK("more", "vda") MARKED("base", "<readonly/>")));
 }
 
 /* The test driver also runs a domain "test", which has no disk on GFS2. */
-static void an_unlisted_guest_on_gfs2_is_reported(void **state)
+static void unmanaged_guest_on_gfs2_is_reported(void **state)
 {
-	save_guest();
+	define_and_save_guest();
 	assert_false(virDomainCreate(domain));
 	assert_string_equal(run_job(JOB_SCAN)->scan.unlisted, "");
 	assert_string_equal(run_job(JOB_ERASE)->error, "");
@@ -1173,54 +1178,54 @@ static int tear_down(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(only_stale_disks_are_refused),
-		TEST(a_failed_save_outlives_the_guest_list),
-		TEST(the_next_host_records_a_failed_save),
-		TEST(a_save_deletes_no_inode),
-		TEST(an_unsafe_file_is_reported_by_the_scan),
-		TEST(a_duplicate_file_is_neither_written_nor_used),
-		TEST(a_removed_guest_leaves_its_definition),
-		TEST(a_running_guest_keeps_its_new_disk),
-		TEST(a_migration_carries_the_unsaved_definition),
+		TEST(failed_save_blocks_failover_only_if_disks_changed),
+		TEST(failed_save_blocks_failover_after_all_daemons_restart),
+		TEST(next_host_records_failed_save_of_previous_host),
+		TEST(saving_a_definition_keeps_the_old_inode_linked),
+		TEST(scan_reports_world_writable_definition),
+		TEST(definition_on_two_filesystems_is_neither_saved_nor_used),
+		TEST(removing_a_guest_keeps_a_backup_of_its_definition),
+		TEST(define_keeps_disk_added_to_running_guest),
+		TEST(migration_target_keeps_the_unsaved_definition),
 		TEST(the_last_host_keeps_its_unsaved_definition),
-		TEST(post_copy_does_not_count_as_running),
+		TEST(guest_in_post_copy_migration_is_not_reported_as_running),
 		TEST(only_disks_on_gfs2_are_accepted),
-		TEST(direct_io_is_reported_and_added_only_if_safe),
-		TEST(only_a_whole_gfs2_of_the_cluster_is_shared),
-		TEST(local_locks_are_detected),
+		TEST(guest_with_direct_io_is_detected_and_added_only_if_safe),
+		TEST(only_root_mount_of_cluster_gfs2_is_shared_storage),
+		TEST(localflocks_mount_option_is_detected),
 		TEST(adding_a_guest_disables_its_autostart),
-		TEST(saved_memory_is_discarded_after_another_host),
-		TEST(an_earlier_host_takes_the_definition_from_the_file),
-		TEST(only_a_shut_off_domain_has_no_qemu),
-		TEST(only_a_deliberate_stop_is_a_shutdown),
-		TEST(an_older_definition_is_corrected),
-		TEST(a_hot_plugged_disk_fails_over),
-		TEST(a_disk_is_recognised_on_another_bus),
-		TEST(live_devices_are_checked),
-		TEST(a_stopped_guest_is_checked_before_it_starts),
+		TEST(managed_save_is_discarded_if_guest_ran_on_another_host),
+		TEST(former_host_replaces_local_definition_with_saved_one),
+		TEST(qemu_is_assumed_running_unless_domain_is_shut_off),
+		TEST(shutoff_reason_distinguishes_shutdown_from_crash),
+		TEST(save_updates_definition_from_live_disks),
+		TEST(hot_plugged_disk_is_kept_after_failover),
+		TEST(disk_moved_to_another_bus_is_not_duplicated),
+		TEST(unsafe_devices_of_running_guest_are_refused),
+		TEST(unsafe_disks_of_stopped_guest_block_the_start),
 		TEST(an_unrecorded_snapshot_blocks_the_start),
 		TEST(an_overlay_is_found_in_any_directory),
-		TEST(a_large_tree_does_not_hide_the_directories_above_it),
-		TEST(an_unrecorded_commit_blocks_the_start),
-		TEST(images_of_an_idle_guest_are_not_stale),
+		TEST(overlay_search_visits_shallow_directories_first),
+		TEST(unrecorded_block_commit_blocks_the_start),
+		TEST(recorded_snapshot_or_commit_does_not_block_the_start),
 		TEST(an_unfinished_block_job_blocks_the_failover),
-		TEST(an_unlocked_image_blocks_the_failover),
-		TEST(an_unrelated_lock_does_not_allow_the_failover),
-		TEST(locks_cause_no_false_alarm),
-		TEST(images_are_locked_only_during_a_pause),
+		TEST(image_not_write_locked_by_failed_host_blocks_failover),
+		TEST(lock_of_other_node_or_device_does_not_allow_failover),
+		TEST(harmless_image_locks_do_not_block_failover),
+		TEST(daemon_locks_images_only_while_guest_is_paused),
 		TEST(a_paused_guest_fails_over_unless_it_has_an_overlay),
-		TEST(an_unlocked_image_does_not_hide_the_new_image),
-		TEST(the_last_host_recovers_an_unrenamed_definition),
-		TEST(uefi_variables_fail_over),
-		TEST(tpm_state_fails_over),
+		TEST(error_names_new_image_if_old_image_is_unlocked),
+		TEST(last_host_recovers_definition_from_libvirt_temp_file),
+		TEST(uefi_variables_are_restored_on_failover),
+		TEST(tpm_state_is_restored_on_failover),
 		TEST(firmware_state_on_gfs2_is_refused),
-		TEST(uefi_variables_migrate_with_a_paused_guest),
+		TEST(uefi_variables_are_restored_when_paused_guest_migrates),
 		TEST(unsaved_firmware_state_blocks_the_failover),
 		TEST(firmware_state_is_found_where_libvirt_keeps_it),
-		TEST(a_withdrawal_loses_only_the_disks_on_that_filesystem),
+		TEST(gfs2_withdrawal_affects_only_guests_with_disks_on_it),
 		TEST(the_dry_run_detects_an_unmigratable_guest),
-		TEST(two_guests_do_not_write_to_one_image),
-		TEST(an_unlisted_guest_on_gfs2_is_reported),
+		TEST(guest_sharing_a_writable_image_is_refused),
+		TEST(unmanaged_guest_on_gfs2_is_reported),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -97,7 +97,7 @@ static void advance_clock(unsigned int ms)
 }
 
 /* Replaces @path by a rename, as libvirt does when it saves a definition. */
-static void replace_and_expect_report(const char *path, int kind)
+static void replace_file_and_expect_event(const char *path, int kind)
 {
 	char temporary[PATH_MAX];
 
@@ -113,16 +113,16 @@ static void replace_and_expect_report(const char *path, int kind)
 
 static void a_new_persistent_definition_is_reported(void **state)
 {
-	replace_and_expect_report("etc/web.example.xml", EVENT_LIFECYCLE);
+	replace_file_and_expect_event("etc/web.example.xml", EVENT_LIFECYCLE);
 }
 
-/* The live definition is the only sign that a block job has started. */
+/* libvirt has no event for the start of a block job; only the live definition changes. */
 static void a_new_live_definition_is_reported(void **state)
 {
-	replace_and_expect_report("run/web.example.xml", EVENT_LIVE_CHANGE);
+	replace_file_and_expect_event("run/web.example.xml", EVENT_LIVE_CHANGE);
 }
 
-static void write_variables(void)
+static void touch_nvram_file(void)
 {
 	static struct timespec times[2];
 
@@ -130,7 +130,7 @@ static void write_variables(void)
 	assert_false(utimensat(AT_FDCWD, "vars", times, 0));
 }
 
-static int watch_idle_firmware(void **state)
+static int setup_firmware_watch(void **state)
 {
 	events_watch_firmware(NULL, 0, "web", "");
 	advance_clock(60000);
@@ -141,7 +141,7 @@ static int watch_idle_firmware(void **state)
 static void each_firmware_change_is_reported_promptly(void **state)
 {
 	for (unsigned int i = 1; i <= 5; i++) {
-		write_variables();
+		touch_nvram_file();
 		advance_clock(100);
 		assert_int_equal(nr_reports, i);
 	}
@@ -151,15 +151,15 @@ static void each_firmware_change_is_reported_promptly(void **state)
 	assert_int_equal(nr_reports, 5);
 }
 
-static void constant_firmware_changes_are_rate_limited(void **state)
+static void frequent_firmware_change_events_are_rate_limited(void **state)
 {
 	for (int i = 0; i < 600; i++) {
-		write_variables();
+		touch_nvram_file();
 		advance_clock(100);
 	}
 	assert_in_range(nr_reports, 60, 75);
 	/* The rate limit delays the last change, but does not drop it. */
-	write_variables();
+	touch_nvram_file();
 	nr_reports = 0;
 	advance_clock(1000);
 	assert_int_equal(nr_reports, 1);
@@ -177,7 +177,7 @@ static int tear_down(void **state)
 	return unlink("vars") || rmdir("etc") || rmdir("run") || rmdir(directory);
 }
 
-#define FIRMWARE_TEST(name)	cmocka_unit_test_setup(name, watch_idle_firmware)
+#define FIRMWARE_TEST(name)	cmocka_unit_test_setup(name, setup_firmware_watch)
 
 int main(void)
 {
@@ -185,7 +185,7 @@ int main(void)
 		cmocka_unit_test(a_new_persistent_definition_is_reported),
 		cmocka_unit_test(a_new_live_definition_is_reported),
 		FIRMWARE_TEST(each_firmware_change_is_reported_promptly),
-		FIRMWARE_TEST(constant_firmware_changes_are_rate_limited),
+		FIRMWARE_TEST(frequent_firmware_change_events_are_rate_limited),
 	};
 
 	return cmocka_run_group_tests(tests, set_up, tear_down);

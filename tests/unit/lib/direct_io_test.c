@@ -34,17 +34,17 @@ static void assert_members_are_counted(bool expected)
 	fake_set_responder(reply_with_members);
 	assert_int_equal(direct_io_query("alpha", &state), 0);
 	assert_int_equal(state.claimant, expected ? CLAIMANT : 0);
-	assert_int_equal(direct_io_next_unfixed_node(&state, IN_HEALTH_GROUP, 0),
+	assert_int_equal(direct_io_next_node_without_fix(&state, IN_HEALTH_GROUP, 0),
 			 expected ? UNFIXED_NODE : 0);
 }
 
-static void members_count_while_their_group_recovers(void **state)
+static void query_includes_members_of_a_recovering_group(void **state)
 {
 	for (phase = VCS_GROUP_JOINING; phase <= VCS_GROUP_RUNNING; phase++)
 		assert_members_are_counted(true);
 }
 
-static void departed_members_do_not_count(void **state)
+static void query_ignores_departed_members(void **state)
 {
 	for (phase = VCS_GROUP_LEFT; phase <= VCS_GROUP_WITHDRAWN; phase++)
 		assert_members_are_counted(false);
@@ -53,8 +53,8 @@ static void departed_members_do_not_count(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(members_count_while_their_group_recovers),
-		cmocka_unit_test(departed_members_do_not_count),
+		cmocka_unit_test(query_includes_members_of_a_recovering_group),
+		cmocka_unit_test(query_ignores_departed_members),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -21,7 +21,7 @@ static bool heartbeat_is_seen(uint32_t nodeid)
 	return false;
 }
 
-static void later_heartbeats_do_not_hide_an_earlier_one(void **state)
+static void heartbeat_is_not_overwritten_by_other_nodes(void **state)
 {
 	assert_true(heartbeat_block_update(&after, UINT32_MAX, 1));
 	for (unsigned int beat = 0; beat < 1000; beat++)
@@ -31,14 +31,14 @@ static void later_heartbeats_do_not_hide_an_earlier_one(void **state)
 	assert_false(heartbeat_is_seen(UINT32_MAX));
 }
 
-static void full_block_accepts_a_new_node(void **state)
+static void new_node_gets_a_slot_in_a_full_block(void **state)
 {
 	for (uint32_t nodeid = 1; nodeid <= HEARTBEAT_SLOTS + 1; nodeid++)
 		assert_true(heartbeat_block_update(&after, nodeid, 7));
 	assert_true(heartbeat_is_seen(HEARTBEAT_SLOTS + 1));
 }
 
-static void other_data_is_not_overwritten(void **state)
+static void block_with_foreign_data_is_not_updated(void **state)
 {
 	assert_true(heartbeat_block_update(&after, 1, 1));
 	after.slots[HEARTBEAT_SLOTS - 1].random = 1;
@@ -50,9 +50,9 @@ static void other_data_is_not_overwritten(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(later_heartbeats_do_not_hide_an_earlier_one, clear_blocks),
-		cmocka_unit_test_setup(full_block_accepts_a_new_node, clear_blocks),
-		cmocka_unit_test_setup(other_data_is_not_overwritten, clear_blocks),
+		cmocka_unit_test_setup(heartbeat_is_not_overwritten_by_other_nodes, clear_blocks),
+		cmocka_unit_test_setup(new_node_gets_a_slot_in_a_full_block, clear_blocks),
+		cmocka_unit_test_setup(block_with_foreign_data_is_not_updated, clear_blocks),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,7 +14,7 @@ static char dir[32];
 static char path[64];
 static int reader = -1;
 
-static void start_reader(void)
+static void open_fake_syslog_socket(void)
 {
 	struct sockaddr_un at = { .sun_family = AF_UNIX };
 
@@ -24,7 +24,7 @@ static void start_reader(void)
 	assert_int_equal(bind(reader, (struct sockaddr *)&at, sizeof(at)), 0);
 }
 
-static const char *read_line(void)
+static const char *read_syslog_line(void)
 {
 	static char text[1024];
 	ssize_t len = recv(reader, text, sizeof(text) - 1, 0);
@@ -36,7 +36,7 @@ static const char *read_line(void)
 static int setup(void **state)
 {
 	snprintf(path, sizeof(path), "%s/log", dir);
-	start_reader();
+	open_fake_syslog_socket();
 	log_open("vcs-tested", path, false);
 	return 0;
 }
@@ -53,39 +53,39 @@ static void message_has_syslog_format(void **state)
 	const char *text;
 
 	log_text(LOG_NOTICE, "view %u", 7U);
-	text = read_line();
+	text = read_syslog_line();
 	assert_memory_equal(text, "<29>", 4);
 	assert_non_null(strstr(text, " vcs-tested["));
 	assert_non_null(strstr(text, "]: view 7"));
-	assert_string_equal(read_line(), "");
+	assert_string_equal(read_syslog_line(), "");
 }
 
 /* A blocking send would hang in this test. */
-static void full_socket_drops_messages(void **state)
+static void messages_are_dropped_and_counted_if_socket_is_full(void **state)
 {
 	char lost[64];
 	unsigned int i, nr = 0;
 
 	for (i = 0; i < 5000; i++)
 		log_text(LOG_NOTICE, "line %u", i);
-	while (*read_line())
+	while (*read_syslog_line())
 		nr++;
 	assert_in_range(nr, 1, 4999);
 	log_text(LOG_NOTICE, "the next");
 	snprintf(lost, sizeof(lost), "]: %u log messages were dropped", 5000 - nr);
-	assert_non_null(strstr(read_line(), lost));
-	assert_non_null(strstr(read_line(), "]: the next"));
+	assert_non_null(strstr(read_syslog_line(), lost));
+	assert_non_null(strstr(read_syslog_line(), "]: the next"));
 }
 
-static void reconnects_after_syslog_restart(void **state)
+static void logging_reconnects_after_syslog_restart(void **state)
 {
 	close(reader);
 	unlink(path);
 	log_text(LOG_NOTICE, "to nobody");
-	start_reader();
+	open_fake_syslog_socket();
 	log_text(LOG_NOTICE, "to the next");
-	assert_non_null(strstr(read_line(), "]: 1 log messages were dropped"));
-	assert_non_null(strstr(read_line(), "]: to the next"));
+	assert_non_null(strstr(read_syslog_line(), "]: 1 log messages were dropped"));
+	assert_non_null(strstr(read_syslog_line(), "]: to the next"));
 }
 
 static void long_message_is_delivered(void **state)
@@ -95,15 +95,17 @@ static void long_message_is_delivered(void **state)
 	memset(text, 'x', sizeof(text) - 1);
 	text[sizeof(text) - 1] = '\0';
 	log_text(LOG_NOTICE, "%s", text);
-	assert_non_null(strstr(read_line(), "]: xxx"));
+	assert_non_null(strstr(read_syslog_line(), "]: xxx"));
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(message_has_syslog_format, setup, teardown),
-		cmocka_unit_test_setup_teardown(full_socket_drops_messages, setup, teardown),
-		cmocka_unit_test_setup_teardown(reconnects_after_syslog_restart, setup, teardown),
+		cmocka_unit_test_setup_teardown(messages_are_dropped_and_counted_if_socket_is_full,
+						setup, teardown),
+		cmocka_unit_test_setup_teardown(logging_reconnects_after_syslog_restart, setup,
+						teardown),
 		cmocka_unit_test_setup_teardown(long_message_is_delivered, setup, teardown),
 	};
 	int failed;

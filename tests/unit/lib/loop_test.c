@@ -19,7 +19,7 @@ static void stop_loop(struct watch *watch)
 	loop_stop(loop);
 }
 
-static void start_delay(void)
+static void start_delay_timer(void)
 {
 	started_ms = now_ms();
 	loop_start_timer(loop, &timer, DELAY_MS, stop_loop);
@@ -28,20 +28,20 @@ static void start_delay(void)
 static void start_delay_after_slow_work(struct watch *watch)
 {
 	usleep(DELAY_MS * 1000);
-	start_delay();
+	start_delay_timer();
 }
 
-static void timer_counts_from_its_start(void **state)
+static void timer_delay_is_measured_from_the_start_call(void **state)
 {
 	loop_start_timer(loop, &timer, 0, start_delay_after_slow_work);
 	loop_run(loop);
 	assert_true(now_ms() - started_ms >= DELAY_MS);
 }
 
-static void restart_cancels_the_earlier_deadline(void **state)
+static void restarting_a_timer_cancels_its_earlier_deadline(void **state)
 {
 	loop_start_timer(loop, &timer, 0, stop_loop);
-	start_delay();
+	start_delay_timer();
 	loop_run(loop);
 	assert_true(now_ms() - started_ms >= DELAY_MS);
 }
@@ -49,8 +49,8 @@ static void restart_cancels_the_earlier_deadline(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(timer_counts_from_its_start),
-		cmocka_unit_test(restart_cancels_the_earlier_deadline),
+		cmocka_unit_test(timer_delay_is_measured_from_the_start_call),
+		cmocka_unit_test(restarting_a_timer_cancels_its_earlier_deadline),
 	};
 
 	loop = loop_new();

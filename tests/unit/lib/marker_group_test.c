@@ -10,7 +10,7 @@ static void reply_that_group_is_full(void)
 	assert_true(fake_reply_with_rejection(-ENOSPC));
 }
 
-static void rejection_is_reported_and_retried_later(void **state)
+static void rejected_join_returns_error_and_is_retried_later(void **state)
 {
 	struct marker_group marker = { .name = "marker", .options.size = sizeof(marker.options) };
 	unsigned int nr_sent;
@@ -33,7 +33,7 @@ static void rejection_is_reported_and_retried_later(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(rejection_is_reported_and_retried_later),
+		cmocka_unit_test(rejected_join_returns_error_and_is_retried_later),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -28,7 +28,7 @@ static void control_characters_are_replaced(void **state)
 
 	for (i = 0; i < ARRAY_SIZE(cases); i++) {
 		strcpy(text, cases[i].raw);
-		text_clean(text);
+		text_sanitize(text);
 		assert_string_equal(text, cases[i].clean);
 	}
 }

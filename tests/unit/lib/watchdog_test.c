@@ -10,17 +10,17 @@
 #include "test.h"
 
 #define INTERVAL_MS	1000
-/* More than a socket's queue holds. */
+/* More messages than fit in a socket's receive queue. */
 #define MANY_MESSAGES	10000
 
 static struct sockaddr_un address = { .sun_family = AF_UNIX };
 static uint64_t clock_ms;
 static int systemd;
 
-static void advance_and_notify(uint64_t ms)
+static void advance_clock_and_send_keepalive(uint64_t ms)
 {
 	clock_ms += ms;
-	notify_watchdog(clock_ms);
+	notify_systemd_watchdog(clock_ms);
 }
 
 static int receive_keepalives(void)
@@ -33,12 +33,12 @@ static int receive_keepalives(void)
 	return nr;
 }
 
-static void messages_are_rate_limited(void **state)
+static void keepalives_are_rate_limited(void **state)
 {
-	advance_and_notify(INTERVAL_MS);
-	advance_and_notify(INTERVAL_MS - 1);
+	advance_clock_and_send_keepalive(INTERVAL_MS);
+	advance_clock_and_send_keepalive(INTERVAL_MS - 1);
 	assert_int_equal(receive_keepalives(), 1);
-	advance_and_notify(1);
+	advance_clock_and_send_keepalive(1);
 	assert_int_equal(receive_keepalives(), 1);
 }
 
@@ -46,18 +46,18 @@ static void stalled_systemd_does_not_block_the_daemon(void **state)
 {
 	alarm(30);
 	for (int i = 0; i < MANY_MESSAGES; i++)
-		advance_and_notify(INTERVAL_MS);
+		advance_clock_and_send_keepalive(INTERVAL_MS);
 	alarm(0);
 	assert_in_range(receive_keepalives(), 1, MANY_MESSAGES - 1);
-	advance_and_notify(INTERVAL_MS);
+	advance_clock_and_send_keepalive(INTERVAL_MS);
 	assert_int_equal(receive_keepalives(), 1);
 }
 
-static void messages_continue_after_socket_is_unlinked(void **state)
+static void keepalives_continue_after_socket_is_unlinked(void **state)
 {
-	advance_and_notify(INTERVAL_MS);
+	advance_clock_and_send_keepalive(INTERVAL_MS);
 	assert_int_equal(unlink(address.sun_path), 0);
-	advance_and_notify(INTERVAL_MS);
+	advance_clock_and_send_keepalive(INTERVAL_MS);
 	assert_int_equal(receive_keepalives(), 2);
 }
 
@@ -75,9 +75,9 @@ static int setup(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(messages_are_rate_limited),
+		cmocka_unit_test(keepalives_are_rate_limited),
 		cmocka_unit_test(stalled_systemd_does_not_block_the_daemon),
-		cmocka_unit_test(messages_continue_after_socket_is_unlinked),
+		cmocka_unit_test(keepalives_continue_after_socket_is_unlinked),
 	};
 
 	return cmocka_run_group_tests(tests, setup, NULL);

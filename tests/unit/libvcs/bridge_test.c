@@ -35,7 +35,7 @@ void *realloc(void *old, size_t size)
 	return __libc_realloc(old, size);
 }
 
-static __attribute__((format(printf, 1, 2))) void log_call(const char *fmt, ...)
+static __attribute__((format(printf, 1, 2))) void record_callback(const char *fmt, ...)
 {
 	size_t used = strlen(calls_seen);
 	va_list ap;
@@ -50,28 +50,29 @@ static void on_join(struct vcs_bridge *bridge, uint64_t seq,
 {
 	if (nested_dispatch)
 		assert_int_equal(vcs_bridge_dispatch(bridge), -EDEADLK);
-	log_call("%s join %d %llx %s;", (char *)arg, (int)seq,
-		 (unsigned long long)incarnation, options);
+	record_callback("%s join %d %llx %s;", (char *)arg, (int)seq,
+			(unsigned long long)incarnation, options);
 }
 
 static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how how, void *arg)
 {
-	log_call("leave %d %d;", (int)seq, how);
+	record_callback("leave %d %d;", (int)seq, how);
 }
 
 static void on_submit(struct vcs_bridge *bridge, uint64_t seq,
 		      uint64_t generation, const void *data, size_t len,
 		      void *arg)
 {
-	log_call("submit %d %d %.*s;", (int)seq, (int)generation, (int)len, (const char *)data);
+	record_callback("submit %d %d %.*s;", (int)seq, (int)generation, (int)len,
+			(const char *)data);
 }
 
 static void on_fenced(struct vcs_bridge *bridge, uint64_t seq,
 		      const struct vcs_bridge_fenced *fenced, void *arg)
 {
-	log_call("fenced %d %d %llx %d %d;", (int)seq, (int)fenced->nodeid,
-		 (unsigned long long)fenced->incarnation,
-		 (int)fenced->fence_cookie, fenced->result);
+	record_callback("fenced %d %d %llx %d %d;", (int)seq, (int)fenced->nodeid,
+			(unsigned long long)fenced->incarnation,
+			(int)fenced->fence_cookie, fenced->result);
 }
 
 static const struct vcs_bridge_ops ops = {
@@ -104,7 +105,7 @@ static struct nl_msg *new_claim_reply(uint64_t cookie)
 	return msg;
 }
 
-/* Returns a handle that has claimed the cluster. */
+/* Returns a bridge handle that owns the cluster, after a successful CLAIM command. */
 static struct vcs_bridge *open_and_claim(void)
 {
 	struct vcs_bridge *bridge = open_bridge();
@@ -125,7 +126,7 @@ static struct nl_msg *new_request(int cmd, uint64_t seq)
 	return msg;
 }
 
-static void push_join_with(uint64_t seq, const char *options)
+static void push_join_with_options(uint64_t seq, const char *options)
 {
 	struct nl_msg *msg = new_request(VCS_UB_CMD_JOIN, seq);
 
@@ -136,7 +137,7 @@ static void push_join_with(uint64_t seq, const char *options)
 
 static void push_join(uint64_t seq)
 {
-	push_join_with(seq, "nodeid=1,color=red");
+	push_join_with_options(seq, "nodeid=1,color=red");
 }
 
 static void push_leave(uint64_t seq)
@@ -167,14 +168,14 @@ static void push_fenced(uint64_t seq)
 	fake_push(msg);
 }
 
-static bool is_readable(struct vcs_bridge *bridge)
+static bool bridge_fd_is_readable(struct vcs_bridge *bridge)
 {
 	struct pollfd fd = { .fd = vcs_bridge_fd(bridge), .events = POLLIN };
 
 	return poll(&fd, 1, 0) == 1;
 }
 
-static void assert_dispatch(struct vcs_bridge *bridge, const char *expected)
+static void assert_dispatched_calls(struct vcs_bridge *bridge, const char *expected)
 {
 	calls_seen[0] = '\0';
 	assert_int_equal(vcs_bridge_dispatch(bridge), 0);
@@ -290,14 +291,14 @@ static void invalid_snapshot_is_refused(void **state)
 }
 
 /* The daemon must see all options in order to reject unknown ones. */
-static void longest_options_are_delivered(void **state)
+static void option_string_of_maximum_length_is_delivered(void **state)
 {
 	struct vcs_bridge *bridge = open_and_claim();
 	char options[VCS_OPTIONS_MAX + 1];
 
 	memset(options, 'a', VCS_OPTIONS_MAX);
 	options[VCS_OPTIONS_MAX] = '\0';
-	push_join_with(1, options);
+	push_join_with_options(1, options);
 	assert_int_equal(vcs_bridge_dispatch(bridge), 0);
 	assert_int_equal(strncmp(calls_seen, "my join 1 abc aaaa", 18), 0);
 	vcs_bridge_close(bridge);
@@ -312,32 +313,32 @@ static void requests_are_dispatched_in_order(void **state)
 	push_submit(2, 1, "first");
 	push_fenced(3);
 	push_leave(4);
-	assert_dispatch(bridge,
-			"my join 1 abc nodeid=1,color=red;"
-			"submit 2 1 first;fenced 3 3 def 99 1;leave 4 1;");
+	assert_dispatched_calls(bridge,
+				"my join 1 abc nodeid=1,color=red;"
+				"submit 2 1 first;fenced 3 3 def 99 1;leave 4 1;");
 	push_fenced(5);
-	assert_dispatch(bridge, "fenced 5 3 def 99 2;");
-	assert_dispatch(bridge, "");
+	assert_dispatched_calls(bridge, "fenced 5 3 def 99 2;");
+	assert_dispatched_calls(bridge, "");
 	vcs_bridge_close(bridge);
 }
 
 /* The callback must not run inside another call, and poll() must report the request. */
-static void request_before_reply_is_queued(void **state)
+static void request_received_during_a_call_is_queued_for_dispatch(void **state)
 {
 	struct vcs_bridge *bridge = open_and_claim();
 
-	assert_false(is_readable(bridge));
+	assert_false(bridge_fd_is_readable(bridge));
 	push_submit(1, 1, "early");
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_ping(bridge), 0);
 	assert_string_equal(calls_seen, "");
-	assert_true(is_readable(bridge));
+	assert_true(bridge_fd_is_readable(bridge));
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_ping(bridge), 0);
-	assert_true(is_readable(bridge));
+	assert_true(bridge_fd_is_readable(bridge));
 	push_submit(2, 1, "late");
-	assert_dispatch(bridge, "submit 1 1 early;submit 2 1 late;");
-	assert_false(is_readable(bridge));
+	assert_dispatched_calls(bridge, "submit 1 1 early;submit 2 1 late;");
+	assert_false(bridge_fd_is_readable(bridge));
 	vcs_bridge_close(bridge);
 }
 
@@ -353,12 +354,12 @@ static void new_view_discards_earlier_submits(void **state)
 	push_submit(2, 2, "new");
 	fake_push_error(-EPROTO, "no", 0);
 	assert_int_equal(vcs_bridge_publish_view(bridge, &view), -EPROTO);
-	assert_dispatch(bridge, "submit 1 1 void;submit 2 2 new;");
+	assert_dispatched_calls(bridge, "submit 1 1 void;submit 2 2 new;");
 	push_submit(1, 1, "void");
 	push_submit(2, 2, "new");
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_publish_view(bridge, &view), 0);
-	assert_dispatch(bridge, "submit 2 2 new;");
+	assert_dispatched_calls(bridge, "submit 2 2 new;");
 	vcs_bridge_close(bridge);
 }
 
@@ -370,11 +371,11 @@ static void foreign_and_stale_requests_are_dropped(void **state)
 	nla_put_u64(msg, VCS_UB_A_COOKIE, FAKE_COOKIE + 1);
 	nla_put_u64(msg, VCS_UB_A_SEQ, 1);
 	fake_push(msg);
-	/* A process that impersonates the kernel. */
+	/* A request from a user-space process that impersonates the kernel. */
 	fake_push_from(new_request(VCS_UB_CMD_LEAVE, 2), 4711);
 	/* An unknown command. */
 	fake_push(new_request(200, 3));
-	assert_dispatch(bridge, "");
+	assert_dispatched_calls(bridge, "");
 
 	/* Requests that were queued before a new CLAIM are dropped. */
 	push_leave(4);
@@ -383,16 +384,16 @@ static void foreign_and_stale_requests_are_dropped(void **state)
 	fake_push(new_claim_reply(FAKE_COOKIE + 7));
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_claim(bridge, 3000, NULL), 0);
-	assert_dispatch(bridge, "");
+	assert_dispatched_calls(bridge, "");
 	vcs_bridge_close(bridge);
 }
 
-static int offset_of(const void *attr)
+static int attr_offset(const void *attr)
 {
 	return (const char *)attr - (const char *)fake_sent();
 }
 
-static void error_has_text_and_attribute(void **state)
+static void error_reports_extack_text_and_attribute_name(void **state)
 {
 	struct vcs_bridge_member self = { .nodeid = 1, .votes = 1 };
 	struct vcs_bridge_view view = {
@@ -410,15 +411,15 @@ static void error_has_text_and_attribute(void **state)
 	/*
 	 * Repeating the request puts its attributes at the same offsets, so @member can be reused.
 	 */
-	fake_push_error(-EINVAL, "MEMBER: attribute missing", offset_of(member));
+	fake_push_error(-EINVAL, "MEMBER: attribute missing", attr_offset(member));
 	assert_int_equal(vcs_bridge_publish_view(bridge, &view), -EINVAL);
 	assert_int_equal(e->err, EINVAL);
 	assert_string_equal(e->attr, "MEMBER");
 	assert_string_equal(e->text, "MEMBER: attribute missing");
 
 	fake_push_error(-ERANGE, "integer out of range  ",
-			offset_of(nla_find(nla_data(member), nla_len(member),
-					   VCS_UB_NODE_A_VOTES)));
+			attr_offset(nla_find(nla_data(member), nla_len(member),
+					     VCS_UB_NODE_A_VOTES)));
 	assert_int_equal(vcs_bridge_publish_view(bridge, &view), -ERANGE);
 	assert_string_equal(e->attr, "MEMBER.VOTES");
 	assert_string_equal(e->text, "MEMBER.VOTES: integer out of range");
@@ -437,7 +438,7 @@ static void error_has_text_and_attribute(void **state)
 	vcs_bridge_close(bridge);
 }
 
-static void missing_cluster_differs_from_missing_module(void **state)
+static void missing_cluster_and_missing_module_have_different_errors(void **state)
 {
 	struct vcs_bridge *bridge = open_and_claim();
 
@@ -483,7 +484,7 @@ static void socket_overrun_loses_no_request(void **state)
 	push_submit(2, 1, "b");
 	fake_push_errno(EAGAIN);
 	fake_push_error(0, NULL, 0);
-	assert_dispatch(bridge, "submit 1 1 a;submit 2 1 b;");
+	assert_dispatched_calls(bridge, "submit 1 1 a;submit 2 1 b;");
 	assert_int_equal(fake_nr_sent(), before + 1);
 	assert_int_equal(fake_sent_cmd(), VCS_UB_CMD_PING);
 
@@ -506,13 +507,13 @@ static void queue_overflow_is_reported(void **state)
 		push_submit(i + 1, 1, "x");
 	fake_push_error(0, NULL, 0);
 	assert_int_equal(vcs_bridge_ping(bridge), 0);
-	assert_true(is_readable(bridge));
+	assert_true(bridge_fd_is_readable(bridge));
 	assert_int_equal(vcs_bridge_dispatch(bridge), -EOVERFLOW);
 	vcs_bridge_close(bridge);
 }
 
 /* A continuous stream of requests must not keep the daemon in vcs_bridge_dispatch(). */
-static void dispatch_is_bounded(void **state)
+static void dispatch_processes_a_limited_number_of_requests(void **state)
 {
 	struct vcs_bridge *bridge = open_and_claim();
 	unsigned int i, calls = 0;
@@ -528,7 +529,7 @@ static void dispatch_is_bounded(void **state)
 	vcs_bridge_close(bridge);
 }
 
-static void largest_view_fits(void **state)
+static void view_with_maximum_node_count_fits_in_one_message(void **state)
 {
 	static struct vcs_bridge_member members[VCS_BRIDGE_NODES_MAX * 2];
 	static struct vcs_bridge_departed departed[VCS_BRIDGE_NODES_MAX];
@@ -613,7 +614,7 @@ static void each_call_sends_its_command(void **state)
 }
 
 /* Only the last message requests an acknowledgment; the others get a reply only on error. */
-static void deliveries_are_batched(void **state)
+static void deliver_all_sends_messages_in_one_batch(void **state)
 {
 	struct vcs_bridge_msg msgs[3];
 	struct vcs_bridge *bridge = open_and_claim();
@@ -689,7 +690,7 @@ static void info_returns_the_bridge_state(void **state)
  * A daemon that uses mlockall() relies on libvcs not allocating memory after vcs_bridge_open(), in
  * order to keep running under memory pressure.
  */
-static void nothing_allocates_after_open(void **state)
+static void no_memory_is_allocated_after_open(void **state)
 {
 	struct vcs_bridge_member self = { .nodeid = 1, .votes = 1 };
 	struct vcs_bridge_view view = {
@@ -723,18 +724,21 @@ static void nothing_allocates_after_open(void **state)
 	vcs_bridge_close(bridge);
 }
 
-static struct nlattr *sent_nested(int nest, int type)
+static struct nlattr *sent_nested_attr(int nest, int type)
 {
 	return nla_find(nla_data(fake_sent_attr(nest)), nla_len(fake_sent_attr(nest)), type);
 }
 
-static void acknowledge(void)
+static void reply_with_ack(void)
 {
 	fake_push_error(0, NULL, 0);
 }
 
-/* S2, S3, G2: flags and failures must pass unaltered, or recovery could skip a fence or quorum. */
-static void flags_and_failures_are_not_altered(void **state)
+/*
+ * S2, S3, G2: libvcs must pass the fence flags, the quorum and the leave reasons to the kernel
+ * unchanged. Otherwise, a recovery could start without a fence or without quorum.
+ */
+static void fence_and_quorum_fields_reach_the_kernel_unchanged(void **state)
 {
 	struct vcs_bridge_member member = { .nodeid = 1 };
 	struct vcs_bridge_departed departed = { .incarnation = 9, .reason = VCS_LEAVE_FAILED };
@@ -744,11 +748,11 @@ static void flags_and_failures_are_not_altered(void **state)
 	};
 	struct vcs_bridge *bridge = open_and_claim();
 
-	fake_set_responder(acknowledge);
+	fake_set_responder(reply_with_ack);
 	assert_int_equal(vcs_bridge_publish_view(bridge, &view), 0);
 	assert_int_equal(nla_get_u32(fake_sent_attr(VCS_UB_A_QUORUM)), 3);
-	assert_null(sent_nested(VCS_UB_A_MEMBER, VCS_UB_NODE_A_PREV_FENCED));
-	assert_int_equal(nla_get_u32(sent_nested(VCS_UB_A_DEPARTED, VCS_UB_NODE_A_REASON)),
+	assert_null(sent_nested_attr(VCS_UB_A_MEMBER, VCS_UB_NODE_A_PREV_FENCED));
+	assert_int_equal(nla_get_u32(sent_nested_attr(VCS_UB_A_DEPARTED, VCS_UB_NODE_A_REASON)),
 			 VCS_LEAVE_FAILED);
 	assert_int_equal(vcs_bridge_may_join(bridge, 3, false), 0);
 	assert_null(fake_sent_attr(VCS_UB_A_PREV_FENCED));
@@ -767,21 +771,21 @@ int main(void)
 		cmocka_unit_test(claim_returns_the_kernel_snapshot),
 		cmocka_unit_test(invalid_snapshot_is_refused),
 		cmocka_unit_test(requests_are_dispatched_in_order),
-		cmocka_unit_test(longest_options_are_delivered),
-		cmocka_unit_test(request_before_reply_is_queued),
+		cmocka_unit_test(option_string_of_maximum_length_is_delivered),
+		cmocka_unit_test(request_received_during_a_call_is_queued_for_dispatch),
 		cmocka_unit_test(new_view_discards_earlier_submits),
 		cmocka_unit_test(foreign_and_stale_requests_are_dropped),
-		cmocka_unit_test(error_has_text_and_attribute),
-		cmocka_unit_test(missing_cluster_differs_from_missing_module),
+		cmocka_unit_test(error_reports_extack_text_and_attribute_name),
+		cmocka_unit_test(missing_cluster_and_missing_module_have_different_errors),
 		cmocka_unit_test(socket_overrun_loses_no_request),
 		cmocka_unit_test(queue_overflow_is_reported),
-		cmocka_unit_test(dispatch_is_bounded),
-		cmocka_unit_test(largest_view_fits),
+		cmocka_unit_test(dispatch_processes_a_limited_number_of_requests),
+		cmocka_unit_test(view_with_maximum_node_count_fits_in_one_message),
 		cmocka_unit_test(each_call_sends_its_command),
-		cmocka_unit_test(deliveries_are_batched),
+		cmocka_unit_test(deliver_all_sends_messages_in_one_batch),
 		cmocka_unit_test(info_returns_the_bridge_state),
-		cmocka_unit_test(nothing_allocates_after_open),
-		cmocka_unit_test(flags_and_failures_are_not_altered),
+		cmocka_unit_test(no_memory_is_allocated_after_open),
+		cmocka_unit_test(fence_and_quorum_fields_reach_the_kernel_unchanged),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -23,7 +23,7 @@ static struct vcs_client *open_client(void)
 	return client;
 }
 
-static void log_message(const struct vcs_message *message, void *arg)
+static void record_message(const struct vcs_message *message, void *arg)
 {
 	size_t used = strlen(received);
 
@@ -55,7 +55,7 @@ static void open_fails_without_the_module(void **state)
 	vcs_client_close(NULL);
 }
 
-static void check_values(const struct vcs_message *m, void *arg)
+static void assert_reply_attributes(const struct vcs_message *m, void *arg)
 {
 	const void *data;
 	size_t len;
@@ -98,7 +98,7 @@ static void reply_attributes_are_readable(void **state)
 	fake_push_error(0, NULL, 0);
 	vcs_client_begin(client, VCS_CMD_GET_CLUSTER);
 	vcs_client_put_string(client, VCS_A_CLUSTER, "alpha");
-	assert_int_equal(vcs_client_call(client, check_values, &calls), 0);
+	assert_int_equal(vcs_client_call(client, assert_reply_attributes, &calls), 0);
 	assert_int_equal(calls, 1);
 	assert_int_equal(fake_sent()->nlmsg_flags & NLM_F_DUMP, 0);
 	vcs_client_close(client);
@@ -121,7 +121,7 @@ static void interrupted_dump_is_reported(void **state)
 		}
 		fake_push_done();
 		vcs_client_begin(client, VCS_CMD_GET_CLUSTER);
-		assert_int_equal(vcs_client_dump(client, log_message, ""),
+		assert_int_equal(vcs_client_dump(client, record_message, ""),
 				 interrupted ? -EINTR : 0);
 		assert_int_equal(fake_sent()->nlmsg_flags & NLM_F_DUMP, NLM_F_DUMP);
 		assert_string_equal(received, "4  1;4  2;");
@@ -129,7 +129,7 @@ static void interrupted_dump_is_reported(void **state)
 	vcs_client_close(client);
 }
 
-static void error_names_the_attribute(void **state)
+static void error_names_the_rejected_attribute(void **state)
 {
 	struct vcs_client *client = open_client();
 
@@ -152,11 +152,11 @@ struct nested {
 	int dispatch, ping;
 };
 
-static void call_from_callback(const struct vcs_message *message, void *arg)
+static void make_nested_calls(const struct vcs_message *message, void *arg)
 {
 	struct nested *nested = arg;
 
-	nested->dispatch = vcs_client_dispatch(nested->client, log_message, "");
+	nested->dispatch = vcs_client_dispatch(nested->client, record_message, "");
 	fake_push_error(0, NULL, 0);
 	vcs_client_begin(nested->client, VCS_CMD_FENCE);
 	nested->ping = vcs_client_call(nested->client, NULL, NULL);
@@ -168,7 +168,7 @@ static void events_and_overruns_are_reported(void **state)
 	struct nested nested = { .client = client };
 
 	assert_int_equal(vcs_client_fd(client), -1);
-	assert_int_equal(vcs_client_dispatch(client, log_message, ""), -ENOTCONN);
+	assert_int_equal(vcs_client_dispatch(client, record_message, ""), -ENOTCONN);
 	assert_int_equal(vcs_client_subscribe(client, "nonsense"), -ENOENT);
 	assert_non_null(strstr(vcs_client_error(client)->text, "nonsense"));
 	assert_int_equal(vcs_client_subscribe(client, VCS_GENL_GROUP_EVENTS), 0);
@@ -176,20 +176,20 @@ static void events_and_overruns_are_reported(void **state)
 
 	push_event(1);
 	push_event(2);
-	assert_int_equal(vcs_client_dispatch(client, log_message, ""), 0);
+	assert_int_equal(vcs_client_dispatch(client, record_message, ""), 0);
 	assert_string_equal(received, "14 alpha 1;14 alpha 2;");
-	assert_int_equal(vcs_client_dispatch(client, log_message, ""), 0);
+	assert_int_equal(vcs_client_dispatch(client, record_message, ""), 0);
 
 	received[0] = '\0';
 	push_event(3);
 	fake_push_errno(ENOBUFS);
 	push_event(9);
-	assert_int_equal(vcs_client_dispatch(client, log_message, "-"), -ENOBUFS);
+	assert_int_equal(vcs_client_dispatch(client, record_message, "-"), -ENOBUFS);
 	assert_string_equal(received, "-14 alpha 3;-14 alpha 9;");
-	assert_int_equal(vcs_client_dispatch(client, log_message, ""), 0);
+	assert_int_equal(vcs_client_dispatch(client, record_message, ""), 0);
 
 	push_event(10);
-	assert_int_equal(vcs_client_dispatch(client, call_from_callback, &nested), 0);
+	assert_int_equal(vcs_client_dispatch(client, make_nested_calls, &nested), 0);
 	assert_int_equal(nested.dispatch, -EDEADLK);
 	assert_int_equal(nested.ping, 0);
 	vcs_client_close(client);
@@ -243,7 +243,7 @@ static void fence_request_is_accepted_and_completed(void **state)
 	vcs_client_close(client);
 }
 
-static void push_notification(int cmd, const char *name)
+static void push_family_notification(int cmd, const char *name)
 {
 	struct nl_msg *msg = nlmsg_alloc();
 
@@ -252,7 +252,7 @@ static void push_notification(int cmd, const char *name)
 	fake_push(msg);
 }
 
-static void watch_reports_load_and_unload(void **state)
+static void watch_reports_module_load_and_unload(void **state)
 {
 	struct vcs_watch *watch;
 
@@ -263,22 +263,22 @@ static void watch_reports_load_and_unload(void **state)
 	assert_int_equal(vcs_watch_dispatch(watch), 0);
 
 	/* An unrelated family. */
-	push_notification(CTRL_CMD_DELFAMILY, VCS_UB_GENL_NAME);
+	push_family_notification(CTRL_CMD_DELFAMILY, VCS_UB_GENL_NAME);
 	assert_int_equal(vcs_watch_dispatch(watch), 0);
 	/* The module is unloaded. */
 	fake_set_family(0);
-	push_notification(CTRL_CMD_DELFAMILY, VCS_GENL_NAME);
+	push_family_notification(CTRL_CMD_DELFAMILY, VCS_GENL_NAME);
 	assert_int_equal(vcs_watch_dispatch(watch), 1);
 	assert_false(vcs_watch_present(watch));
 	assert_int_equal(vcs_watch_dispatch(watch), 0);
 	/* The module is loaded again. */
 	fake_set_family(FAKE_FAMILY + 1);
-	push_notification(CTRL_CMD_NEWFAMILY, VCS_GENL_NAME);
+	push_family_notification(CTRL_CMD_NEWFAMILY, VCS_GENL_NAME);
 	assert_int_equal(vcs_watch_dispatch(watch), 1);
 	assert_true(vcs_watch_present(watch));
 	/* The module is reloaded and gets the same family ID. */
-	push_notification(CTRL_CMD_DELFAMILY, VCS_GENL_NAME);
-	push_notification(CTRL_CMD_NEWFAMILY, VCS_GENL_NAME);
+	push_family_notification(CTRL_CMD_DELFAMILY, VCS_GENL_NAME);
+	push_family_notification(CTRL_CMD_NEWFAMILY, VCS_GENL_NAME);
 	assert_int_equal(vcs_watch_dispatch(watch), 1);
 	assert_true(vcs_watch_present(watch));
 	/* An overrun, during which nothing changed. */
@@ -315,10 +315,10 @@ int main(void)
 		cmocka_unit_test(open_fails_without_the_module),
 		cmocka_unit_test(reply_attributes_are_readable),
 		cmocka_unit_test(interrupted_dump_is_reported),
-		cmocka_unit_test(error_names_the_attribute),
+		cmocka_unit_test(error_names_the_rejected_attribute),
 		cmocka_unit_test(events_and_overruns_are_reported),
 		cmocka_unit_test(fence_request_is_accepted_and_completed),
-		cmocka_unit_test(watch_reports_load_and_unload),
+		cmocka_unit_test(watch_reports_module_load_and_unload),
 		cmocka_unit_test(each_attribute_has_a_name),
 	};
 

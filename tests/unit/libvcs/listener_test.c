@@ -12,7 +12,7 @@
 
 static char trace[1024];
 static const enum vcs_listener_cb *pending;	/* terminated by VCS_LISTENER_CB_NONE */
-static uint64_t callback_seq;			/* of the last callback */
+static uint64_t callback_seq;			/* sequence number of the last callback */
 static int op_error;				/* the result of each operation */
 static int listen_error;
 static int ended_error;				/* 1: the kernel omits the attribute */
@@ -200,7 +200,7 @@ static void each_callback_is_acknowledged(void **state)
 	vcs_listener_close(listener);
 }
 
-static void last_change_outlasts_the_first_stop(void **state)
+static void last_change_is_still_available_after_stop_callback(void **state)
 {
 	static const enum vcs_listener_cb calls[] = { VCS_LISTENER_CB_STOP, VCS_LISTENER_CB_NONE };
 	struct vcs_listener *listener = register_listener(calls);
@@ -211,7 +211,7 @@ static void last_change_outlasts_the_first_stop(void **state)
 	vcs_listener_close(listener);
 }
 
-static void callbacks_may_complete_later(void **state)
+static void stop_and_start_may_complete_after_callback_returns(void **state)
 {
 	static const enum vcs_listener_cb calls[] = {
 		VCS_LISTENER_CB_STOP, VCS_LISTENER_CB_START, VCS_LISTENER_CB_NONE,
@@ -233,7 +233,7 @@ static void callbacks_may_complete_later(void **state)
 	vcs_listener_close(listener);
 }
 
-static void failed_start_reaches_the_kernel(void **state)
+static void start_error_is_sent_to_the_kernel(void **state)
 {
 	struct vcs_listener *listener = register_listener(NULL);
 
@@ -242,8 +242,11 @@ static void failed_start_reaches_the_kernel(void **state)
 	vcs_listener_close(listener);
 }
 
-/* The client completes a recovery that a newer one has superseded. That is not an error. */
-static void stale_completion_is_not_an_error(void **state)
+/*
+ * The client completes a recovery that a newer one has superseded. The kernel returns -ESTALE, but
+ * vcs_listener_dispatch() must not fail.
+ */
+static void completing_a_superseded_recovery_does_not_fail_dispatch(void **state)
 {
 	static const enum vcs_listener_cb calls[] = {
 		VCS_LISTENER_CB_START, VCS_LISTENER_CB_FINISH, VCS_LISTENER_CB_NONE,
@@ -261,7 +264,7 @@ static void stale_completion_is_not_an_error(void **state)
  * The callbacks ignore the result of vcs_listener_stopped() and vcs_listener_done(). Unless libvcs
  * retries a failed call, the group waits for this member forever.
  */
-static void failed_completion_is_reported_and_repeated(void **state)
+static void failed_stopped_or_done_call_is_reported_and_retried(void **state)
 {
 	static const struct {
 		enum vcs_listener_cb calls[2];
@@ -286,7 +289,7 @@ static void failed_completion_is_reported_and_repeated(void **state)
 	}
 }
 
-static void errors_match_the_kernel_api(void **state)
+static void error_codes_match_the_in_kernel_api(void **state)
 {
 	struct vcs_listener *listener = register_listener(NULL);
 	struct vcs_error e;
@@ -304,7 +307,7 @@ static void errors_match_the_kernel_api(void **state)
 	assert_int_equal(e.err, EEXIST);
 }
 
-static void start_requires_the_local_member(void **state)
+static void start_callback_without_local_member_is_a_protocol_error(void **state)
 {
 	static const enum vcs_listener_cb calls[] = { VCS_LISTENER_CB_START, VCS_LISTENER_CB_NONE };
 	struct vcs_listener *listener = register_listener(calls);
@@ -314,7 +317,7 @@ static void start_requires_the_local_member(void **state)
 	vcs_listener_close(listener);
 }
 
-static void ended_is_last_and_has_a_reason(void **state)
+static void ended_callback_comes_last_and_reports_the_error(void **state)
 {
 	static const enum vcs_listener_cb calls[] = {
 		VCS_LISTENER_CB_START, VCS_LISTENER_CB_ENDED, VCS_LISTENER_CB_STOP,
@@ -347,7 +350,7 @@ static void ended_is_last_and_has_a_reason(void **state)
 	}
 }
 
-static void cluster_changes_are_requested_only_with_a_callback(void **state)
+static void change_notifications_are_requested_only_if_callback_is_set(void **state)
 {
 	static const enum vcs_listener_cb calls[] = {
 		VCS_LISTENER_CB_CLUSTER_CHANGED, VCS_LISTENER_CB_CLUSTER_CHANGED,
@@ -367,7 +370,7 @@ static void cluster_changes_are_requested_only_with_a_callback(void **state)
 	vcs_listener_close(listener);
 }
 
-static void wait_cause_reaches_the_kernel(void **state)
+static void waiting_for_text_is_sent_to_the_kernel(void **state)
 {
 	struct vcs_listener *listener = register_listener(NULL);
 
@@ -378,7 +381,7 @@ static void wait_cause_reaches_the_kernel(void **state)
 }
 
 /* S4, S7, G6: these flags determine how the node is fenced and whether it reboots itself. */
-static void options_reach_the_kernel(void **state)
+static void listener_options_are_sent_to_the_kernel(void **state)
 {
 	for (unsigned int set = 0; set < 8; set++) {
 		const struct vcs_listener_options given = {
@@ -474,7 +477,7 @@ static void reply_to_query(void)
 		fake_push_error(0, NULL, 0);
 }
 
-static struct vcs_listener *register_for_queries(void)
+static struct vcs_listener *register_view_listener(void)
 {
 	struct vcs_listener *listener = register_listener(NULL);
 
@@ -505,7 +508,7 @@ static void assert_view_equal(const struct vcs_view *view, const struct fake_vie
 
 static void view_has_all_members_and_outlives_the_listener(void **state)
 {
-	struct vcs_listener *listener = register_for_queries();
+	struct vcs_listener *listener = register_view_listener();
 	const struct vcs_view *view = vcs_view_get(listener);
 
 	vcs_listener_close(listener);
@@ -522,14 +525,14 @@ static void view_has_all_members_and_outlives_the_listener(void **state)
 	vcs_view_put(NULL);
 }
 
-static void view_is_read_again_after_a_change(void **state)
+static void get_view_retries_if_view_changes_during_query(void **state)
 {
 	static const struct fake_view changes[] = {
 		{ 1, 8, 3 }, { 1, 8, 2 }, { 1, 8, 40 }, { 2, 7, 3 },
 	};
 
 	for (size_t i = 0; i < 2 * ARRAY_SIZE(changes); i++) {
-		struct vcs_listener *listener = register_for_queries();
+		struct vcs_listener *listener = register_view_listener();
 		const struct vcs_view *view;
 
 		next_view = changes[i / 2];
@@ -542,39 +545,39 @@ static void view_is_read_again_after_a_change(void **state)
 	}
 }
 
-static void assert_no_view(struct vcs_listener *listener, int err)
+static void assert_get_view_fails(struct vcs_listener *listener, int err)
 {
 	assert_null(vcs_view_get(listener));
 	assert_int_equal(vcs_listener_error(listener)->err, err);
 	vcs_listener_close(listener);
 }
 
-static void missing_view_has_a_reason(void **state)
+static void get_view_failure_reports_errno(void **state)
 {
-	struct vcs_listener *listener = register_for_queries();
+	struct vcs_listener *listener = register_view_listener();
 
 	current_view.nr_members = 0;
-	assert_no_view(listener, ENOTCONN);
+	assert_get_view_fails(listener, ENOTCONN);
 
-	listener = register_for_queries();
+	listener = register_view_listener();
 	view_keeps_changing = true;
-	assert_no_view(listener, EAGAIN);
+	assert_get_view_fails(listener, EAGAIN);
 
-	listener = register_for_queries();
+	listener = register_view_listener();
 	next_view = (struct fake_view){ 1, 7, 2 };
 	switch_at = 2;
-	assert_no_view(listener, EPROTO);
+	assert_get_view_fails(listener, EPROTO);
 
 	for (unsigned int query = 1; query <= 3; query++) {
-		listener = register_for_queries();
+		listener = register_view_listener();
 		fail_at = query;
-		assert_no_view(listener, ENOTCONN);
+		assert_get_view_fails(listener, ENOTCONN);
 	}
 }
 
-static void quorum_is_false_after_an_error(void **state)
+static void is_quorate_returns_false_if_query_fails(void **state)
 {
-	struct vcs_listener *listener = register_for_queries();
+	struct vcs_listener *listener = register_view_listener();
 
 	fail_at = 2;
 	assert_true(vcs_is_quorate(listener));
@@ -586,7 +589,7 @@ static void quorum_is_false_after_an_error(void **state)
 	vcs_listener_close(listener);
 }
 
-static void fence_request_has_a_valid_reason(void **state)
+static void fence_reason_is_defaulted_sanitized_and_truncated(void **state)
 {
 	struct vcs_listener *listener = register_listener(NULL);
 	char reason[2 * VCS_REASON_MAX] = "";
@@ -612,13 +615,13 @@ static void fence_request_has_a_valid_reason(void **state)
 
 static enum vcs_attr rejected_attr;
 
-static void reject_fence(void)
+static void reply_with_fence_error(void)
 {
 	fake_push_error(op_error, "rejected",
 			(char *)fake_sent_attr(rejected_attr) - (const char *)fake_sent());
 }
 
-static void fence_errors_match_the_kernel_api(void **state)
+static void fence_error_codes_match_the_in_kernel_api(void **state)
 {
 	static const struct {
 		enum vcs_attr attr;
@@ -632,7 +635,7 @@ static void fence_errors_match_the_kernel_api(void **state)
 	};
 	struct vcs_listener *listener = register_listener(NULL);
 
-	fake_set_responder(reject_fence);
+	fake_set_responder(reply_with_fence_error);
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		rejected_attr = cases[i].attr;
 		op_error = cases[i].sent;
@@ -646,23 +649,23 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_callback_is_acknowledged),
-		cmocka_unit_test(last_change_outlasts_the_first_stop),
-		cmocka_unit_test(callbacks_may_complete_later),
-		cmocka_unit_test(failed_start_reaches_the_kernel),
-		cmocka_unit_test(stale_completion_is_not_an_error),
-		cmocka_unit_test(failed_completion_is_reported_and_repeated),
-		cmocka_unit_test(errors_match_the_kernel_api),
-		cmocka_unit_test(start_requires_the_local_member),
-		cmocka_unit_test(ended_is_last_and_has_a_reason),
-		cmocka_unit_test(cluster_changes_are_requested_only_with_a_callback),
-		cmocka_unit_test(wait_cause_reaches_the_kernel),
-		cmocka_unit_test(options_reach_the_kernel),
+		cmocka_unit_test(last_change_is_still_available_after_stop_callback),
+		cmocka_unit_test(stop_and_start_may_complete_after_callback_returns),
+		cmocka_unit_test(start_error_is_sent_to_the_kernel),
+		cmocka_unit_test(completing_a_superseded_recovery_does_not_fail_dispatch),
+		cmocka_unit_test(failed_stopped_or_done_call_is_reported_and_retried),
+		cmocka_unit_test(error_codes_match_the_in_kernel_api),
+		cmocka_unit_test(start_callback_without_local_member_is_a_protocol_error),
+		cmocka_unit_test(ended_callback_comes_last_and_reports_the_error),
+		cmocka_unit_test(change_notifications_are_requested_only_if_callback_is_set),
+		cmocka_unit_test(waiting_for_text_is_sent_to_the_kernel),
+		cmocka_unit_test(listener_options_are_sent_to_the_kernel),
 		cmocka_unit_test(view_has_all_members_and_outlives_the_listener),
-		cmocka_unit_test(view_is_read_again_after_a_change),
-		cmocka_unit_test(missing_view_has_a_reason),
-		cmocka_unit_test(quorum_is_false_after_an_error),
-		cmocka_unit_test(fence_request_has_a_valid_reason),
-		cmocka_unit_test(fence_errors_match_the_kernel_api),
+		cmocka_unit_test(get_view_retries_if_view_changes_during_query),
+		cmocka_unit_test(get_view_failure_reports_errno),
+		cmocka_unit_test(is_quorate_returns_false_if_query_fails),
+		cmocka_unit_test(fence_reason_is_defaulted_sanitized_and_truncated),
+		cmocka_unit_test(fence_error_codes_match_the_in_kernel_api),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -35,7 +35,7 @@ int __wrap_vcs_client_call(struct vcs_client *client, vcs_message_fn fn, void *a
 	return nodelist_error;
 }
 
-static void r7_only_a_provider_without_a_nodelist_skips_the_check(void **state)
+static void r7_key_check_is_skipped_only_if_provider_has_no_nodelist(void **state)
 {
 	static struct node_set set;
 
@@ -51,7 +51,7 @@ static void r7_only_a_provider_without_a_nodelist_skips_the_check(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(r7_only_a_provider_without_a_nodelist_skips_the_check),
+		cmocka_unit_test(r7_key_check_is_skipped_only_if_provider_has_no_nodelist),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

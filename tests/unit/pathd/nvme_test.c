@@ -25,7 +25,7 @@ static struct {
 } controller;
 
 /* The local host is the second registrant. The first has the key 0. */
-static int controller_report(const struct nvme_passthru_cmd *command, uint8_t *reply)
+static int fake_reservation_report(const struct nvme_passthru_cmd *command, uint8_t *reply)
 {
 	uint64_t key = htole64(controller.key);
 
@@ -46,7 +46,7 @@ int __wrap_ioctl(int fd, unsigned long request, const struct nvme_passthru_cmd *
 		return 1;
 	data = (uint64_t *)(uintptr_t)command->addr;
 	if (command->opcode == REPORT)
-		return controller_report(command, (uint8_t *)data);
+		return fake_reservation_report(command, (uint8_t *)data);
 	if (command->opcode != REGISTER)
 		return CONFLICT | DO_NOT_RETRY;
 	if (command->cdw10 >> 30 == 3)
@@ -63,7 +63,7 @@ static int setup(void **state)
 	return 0;
 }
 
-static void keys_are_read_in_the_short_format(void **state)
+static void keys_are_read_from_controller_with_64_bit_host_id(void **state)
 {
 	struct key_list list;
 
@@ -74,14 +74,14 @@ static void keys_are_read_in_the_short_format(void **state)
 	assert_int_equal(nvme_transport.read_keys(0, &list), -E2BIG);
 }
 
-static void key_is_registered_although_it_cannot_persist(void **state)
+static void key_is_registered_if_controller_cannot_persist_it(void **state)
 {
 	controller.key = 0;
 	assert_int_equal(nvme_transport.register_key(0, 0, KEY), 0);
 	assert_int_equal(controller.key, KEY);
 }
 
-static void existing_reservation_counts_only_with_the_right_type_and_key(void **state)
+static void existing_reservation_needs_the_right_type_and_key(void **state)
 {
 	assert_int_equal(nvme_transport.reserve(0, KEY), 0);
 	assert_int_equal(nvme_transport.reserve(0, KEY + 1), -EBADE);
@@ -92,10 +92,9 @@ static void existing_reservation_counts_only_with_the_right_type_and_key(void **
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(keys_are_read_in_the_short_format, setup),
-		cmocka_unit_test_setup(key_is_registered_although_it_cannot_persist, setup),
-		cmocka_unit_test_setup(existing_reservation_counts_only_with_the_right_type_and_key,
-				       setup),
+		cmocka_unit_test_setup(keys_are_read_from_controller_with_64_bit_host_id, setup),
+		cmocka_unit_test_setup(key_is_registered_if_controller_cannot_persist_it, setup),
+		cmocka_unit_test_setup(existing_reservation_needs_the_right_type_and_key, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Tests how vcs-pathd unfences a disk; R1 to R7 are rules in Documentation/internals/reserve.rst.
- * The real code runs down to SG_IO. This file replaces the disk array, the module and the core.
+ * The daemon's real code runs as far as the SG_IO ioctl. This file simulates the disk array,
+ * vcs_reserve and the core.
  */
 #include <endian.h>
 #include <errno.h>
@@ -41,11 +42,11 @@ static struct {
 	uint64_t racing_key;		/* another key that registers along with the local key */
 	unsigned int nr_new_keys;	/* registrations of a path that had no key */
 	bool reserved, persists;
-	bool locks_out, locked_out;	/* like a stock LIO, after it removes a stale key */
+	bool locks_out, locked_out;	/* like LIO: conflicts after a stale key's removal */
 	bool has_too_many_keys, has_name_string;
 	bool cannot_abort, cannot_persist, keeps_keys, truncates;
 	bool broken[NR_SLOTS], remapped[NR_SLOTS];
-	uint8_t rejection;		/* all commands are illegal requests with this ASC */
+	uint8_t rejection;		/* ASC with which every command fails as ILLEGAL REQUEST */
 	unsigned int lost_replies;	/* bit mask of actions on sda that take effect, but fail */
 } array;
 
@@ -57,8 +58,8 @@ static struct {
 	uint64_t confirmation_ms;	/* time until a majority confirms the membership */
 	uint64_t now_ms, replied_ms;	/* virtual time, and when the disk last replied */
 	bool begun[NR_SLOTS];
-	int unfenced_through;		/* a slot, or -1 */
-	uint64_t peer_generation;	/* the local node has joined in generation 5 */
+	int unfenced_through;		/* slot of the path that unfenced the disk, or -1 */
+	uint64_t peer_generation;	/* when node 2 joined; the local node joined in 5 */
 	bool uses_corosync;
 	int nr_open, query_error;
 	char problem[VCS_RESERVE_TEXT_SIZE];
@@ -158,7 +159,7 @@ static int array_reserve_out(int slot, const uint8_t *cdb, const uint64_t *data)
 	return cdb[1] == PREEMPT_AND_ABORT ? array_preempt(other) : GOOD;
 }
 
-static int array_execute(int slot, struct sg_io_hdr *io)
+static int array_execute_scsi_command(int slot, struct sg_io_hdr *io)
 {
 	bool writes = io->cmdp[0] == 0x5f;
 
@@ -202,7 +203,7 @@ int __wrap_ioctl(int fd, unsigned long command, void *arg)
 	const struct vcs_reserve_path *path = arg;
 
 	if (fd != DEVICE_FD)
-		return array_execute(fd, arg);
+		return array_execute_scsi_command(fd, arg);
 	assert_true(path->age_ms < host.now_ms - host.replied_ms);
 	errno = command == VCS_RESERVE_BEGIN_UNFENCE ? host.begin_errno : host.end_errno;
 	if (!errno && path->age_ms <= host.confirmation_ms)
@@ -229,7 +230,7 @@ static int setup(void **state)
 	return 0;
 }
 
-static enum unfence_result unfence(void)
+static enum unfence_result run_unfence(void)
 {
 	const struct path_list paths = { local_paths, ARRAY_SIZE(local_paths) };
 	enum unfence_result result;
@@ -240,105 +241,105 @@ static enum unfence_result unfence(void)
 	return result;
 }
 
-static void expect_unfenced_through(int slot)
+static void assert_unfenced_via_path(int slot)
 {
-	assert_int_equal(unfence(), UNFENCE_DONE);
+	assert_int_equal(run_unfence(), UNFENCE_DONE);
 	assert_int_equal(host.unfenced_through, slot);
 	assert_true(array.keys[slot] == OWN_KEY && array.reserved);
 }
 
-static void expect_refused(enum unfence_result result, const char *reason)
+static void assert_not_unfenced(enum unfence_result result, const char *reason)
 {
-	assert_int_equal(unfence(), result);
+	assert_int_equal(run_unfence(), result);
 	if (!strstr(host.problem, reason))
 		fail_msg("\"%s\" does not contain \"%s\"", host.problem, reason);
 	assert_int_equal(host.unfenced_through, -1);
 	assert_true(array.keys[SDA] != OWN_KEY && array.keys[SDB] != OWN_KEY);
 }
 
-static void r1_key_persists_if_the_disk_can_keep_it(void **state)
+static void r1_key_is_registered_with_aptpl_if_supported(void **state)
 {
-	expect_unfenced_through(SDA);
+	assert_unfenced_via_path(SDA);
 	assert_true(array.persists && array.keys[PEER] == PEER_KEY && !array.keys[SDB]);
 	setup(state);
 	array.cannot_persist = true;
-	expect_unfenced_through(SDA);
+	assert_unfenced_via_path(SDA);
 }
 
 static void r1_any_working_path_unfences_the_disk(void **state)
 {
 	array.broken[SDA] = true;
 	array.broken[SDB] = true;
-	expect_refused(UNFENCE_WAITING, "sdb does not respond");
+	assert_not_unfenced(UNFENCE_WAITING, "sdb does not respond");
 	array.broken[SDB] = false;
-	expect_unfenced_through(SDB);
+	assert_unfenced_via_path(SDB);
 }
 
-static void only_a_rejected_command_counts_as_unsupported(void **state)
+static void only_invalid_opcode_is_reported_as_unsupported(void **state)
 {
 	array.rejection = 0x20;		/* INVALID COMMAND OPERATION CODE */
-	expect_refused(UNFENCE_WAITING, "persistent reservations are not supported");
+	assert_not_unfenced(UNFENCE_WAITING, "persistent reservations are not supported");
 	array.rejection = 0x25;		/* LOGICAL UNIT NOT SUPPORTED */
-	expect_refused(UNFENCE_WAITING, "retrying");
+	assert_not_unfenced(UNFENCE_WAITING, "retrying");
 	array.rejection = 0x55;		/* INSUFFICIENT REGISTRATION RESOURCES */
-	expect_refused(UNFENCE_WAITING, "no room for another registration");
+	assert_not_unfenced(UNFENCE_WAITING, "no room for another registration");
 }
 
 static void r3_path_that_leads_to_another_disk_is_not_used(void **state)
 {
 	array.remapped[SDA] = true;
-	expect_unfenced_through(SDB);
+	assert_unfenced_via_path(SDB);
 	assert_false(host.begun[SDA]);
 	setup(state);
 	array.has_name_string = true;
-	expect_unfenced_through(SDA);
+	assert_unfenced_via_path(SDA);
 }
 
-static void r1_lost_reply_does_not_unfence(void **state)
+static void r1_next_path_is_used_if_a_reply_is_lost(void **state)
 {
 	const int actions[] = { REGISTER, RESERVE, PREEMPT_AND_ABORT };
 
 	for (size_t i = 0; i < ARRAY_SIZE(actions); i++) {
 		setup(state);
 		array.lost_replies = 1 << actions[i];
-		expect_unfenced_through(SDB);
+		assert_unfenced_via_path(SDB);
 		assert_int_equal(array.keys[SDA], 0);
 	}
 }
 
-static void restarted_daemon_accepts_the_key_that_it_finds(void **state)
+static void restarted_daemon_reuses_its_registered_key(void **state)
 {
 	array.keys[SDA] = OWN_KEY;
 	array.broken[SDA] = true;
-	assert_int_equal(unfence(), UNFENCE_FAILED);
-	assert_non_null(strstr(host.problem, "left the key on another path"));
+	assert_int_equal(run_unfence(), UNFENCE_FAILED);
+	assert_non_null(strstr(host.problem, "reservation key on another path"));
 	assert_int_equal(array.nr_new_keys, 0);
 	setup(state);
 	array.keys[SDB] = OWN_KEY;
-	expect_unfenced_through(SDB);
+	assert_unfenced_via_path(SDB);
 	assert_int_equal(array.nr_new_keys, 0);
 }
 
 /*
- * A session that no longer exists registered the key before the disk was removed, and that
- * registration is still in place.
+ * The disk was removed from the cluster and is added again. This node's key is still registered on
+ * the disk, through a session that no longer exists.
  */
-static void disk_can_be_added_again(void **state)
+static void disk_with_leftover_own_key_can_be_added_again(void **state)
 {
 	array.keys[OTHER] = OWN_KEY;
 	host.disk.state = VCS_DISK_STATE_REGISTERING;
-	expect_unfenced_through(SDA);
+	assert_unfenced_via_path(SDA);
 }
 
 static void r5_register_does_not_restore_a_preempted_key(void **state)
 {
 	array.keys[SDA] = OWN_KEY;
 	host.is_fenced_after_begin = true;
-	expect_refused(UNFENCE_FAILED, "waiting for a majority");
+	assert_not_unfenced(UNFENCE_FAILED, "waiting for a majority");
 	assert_int_equal(array.nr_new_keys, 0);
 }
 
-static void r5_register_is_conditional_on_each_covered_disk(void **state)
+static void r5_preempted_key_is_not_restored_during_disk_change(void **state)
 {
 	const int states[] = { VCS_DISK_STATE_ACTIVATING, VCS_DISK_STATE_REMOVING };
 
@@ -353,77 +354,79 @@ static void r5_register_is_conditional_on_each_covered_disk(void **state)
  * Before this node registers its new key, another node fences it by preempting its stale key. No
  * majority then confirms this node's membership, so the new key must be unregistered.
  */
-static void r5_unconfirmed_key_is_unregistered(void **state)
+static void r5_key_is_unregistered_if_membership_is_not_confirmed(void **state)
 {
 	array.keys[SDB] = STALE_KEY;
 	host.is_fenced_after_begin = true;
-	expect_refused(UNFENCE_FAILED, "waiting for a majority");
+	assert_not_unfenced(UNFENCE_FAILED, "waiting for a majority");
 }
 
-static void slow_majority_is_awaited(void **state)
+static void unfence_waits_for_slow_membership_confirmation(void **state)
 {
 	host.confirmation_ms = 2000;
-	expect_unfenced_through(SDA);
+	assert_unfenced_via_path(SDA);
 }
 
 static void key_is_unregistered_if_the_node_has_left(void **state)
 {
 	host.end_errno = ENOENT;
-	expect_refused(UNFENCE_FAILED, "vcs_reserve cannot use sdb");
+	assert_not_unfenced(UNFENCE_FAILED, "vcs_reserve cannot use sdb");
 }
 
-static void r2_disk_that_cannot_abort_is_refused(void **state)
+static void r2_disk_without_preempt_and_abort_is_refused(void **state)
 {
 	array.cannot_abort = true;
-	expect_refused(UNFENCE_FAILED, "does not support PREEMPT AND ABORT");
+	assert_not_unfenced(UNFENCE_FAILED, "does not support PREEMPT AND ABORT");
 	assert_false(array.reserved);
 }
 
-static void r3_handwritten_lists_must_have_the_same_length(void **state)
+static void r3_manual_disk_lists_must_have_the_same_length(void **state)
 {
 	array.keys[PEER] += 1 << 24;
-	expect_refused(UNFENCE_WAITING, "{node 2} lists 3 disks, but this node lists 2");
+	assert_not_unfenced(UNFENCE_WAITING, "{node 2} lists 3 disks, but this node lists 2");
 	host.disk.flags = VCS_RESERVE_DISK_LIST_AGREED;
-	expect_unfenced_through(SDA);
+	assert_unfenced_via_path(SDA);
 }
 
-static void r5_no_key_without_quorum(void **state)
+static void r5_no_key_is_registered_without_quorum(void **state)
 {
 	host.begin_errno = ENOLINK;
-	expect_refused(UNFENCE_WAITING, "waiting for quorum");
+	assert_not_unfenced(UNFENCE_WAITING, "waiting for quorum");
 }
 
 static void r7_disks_with_foreign_keys_are_refused(void **state)
 {
 	array.keys[OTHER] = FOREIGN_KEY;
-	expect_refused(UNFENCE_WAITING, "another cluster has registered key 0xcfdf000282def003");
+	assert_not_unfenced(UNFENCE_WAITING,
+			    "another cluster has registered key 0xcfdf000282def003");
 	array.truncates = true;
-	expect_refused(UNFENCE_WAITING, "a reservation command failed");
+	assert_not_unfenced(UNFENCE_WAITING, "a reservation command failed");
 	array.truncates = false;
 	array.keys[OTHER] = OWN_KEY ^ VCS_RESERVE_KEY_MACHINE;
-	expect_refused(UNFENCE_WAITING, "another host is also {node 1} of alpha");
+	assert_not_unfenced(UNFENCE_WAITING, "another host is also {node 1} of alpha");
 	array.keys[OTHER] = PEER_KEY + (2ULL << 32);
-	expect_refused(UNFENCE_WAITING, "node ID 4 of another cluster named alpha");
+	assert_not_unfenced(UNFENCE_WAITING,
+			    "node ID 4 of another cluster that is also named alpha");
 	/* Node 3 is offline, but in the nodelist. */
 	array.keys[OTHER] = PEER_KEY + (1ULL << 32);
-	expect_unfenced_through(SDA);
+	assert_unfenced_via_path(SDA);
 	host.uses_corosync = true;
-	expect_unfenced_through(SDA);
+	assert_unfenced_via_path(SDA);
 }
 
 static void r7_disk_is_refused_if_its_keys_cannot_be_checked(void **state)
 {
 	array.has_too_many_keys = true;
-	expect_refused(UNFENCE_WAITING, "more than 511 keys");
+	assert_not_unfenced(UNFENCE_WAITING, "more than 511 registered keys");
 	array.has_too_many_keys = false;
 	host.query_error = -ENOBUFS;
-	expect_refused(UNFENCE_WAITING, "cannot list the nodes");
+	assert_not_unfenced(UNFENCE_WAITING, "cannot list the nodes");
 }
 
-static void r7_two_clusters_that_register_at_once_do_not_reserve(void **state)
+static void r7_disk_is_not_reserved_if_another_cluster_registers_too(void **state)
 {
 	array.racing_key = FOREIGN_KEY;
-	expect_refused(UNFENCE_FAILED, "another cluster has registered");
+	assert_not_unfenced(UNFENCE_FAILED, "another cluster has registered");
 	assert_false(array.reserved);
 }
 
@@ -431,7 +434,7 @@ static void r7_key_of_a_cloned_initiator_is_not_replaced(void **state)
 {
 	array.keys[SDA] = PEER_KEY;
 	array.keys[SDB] = PEER_KEY;
-	expect_refused(UNFENCE_FAILED, "this host's iSCSI initiator name");
+	assert_not_unfenced(UNFENCE_FAILED, "this host's iSCSI initiator name");
 	assert_true(array.keys[SDA] == PEER_KEY && array.keys[SDB] == PEER_KEY);
 }
 
@@ -440,45 +443,46 @@ static void keys_of_earlier_incarnations_are_removed(void **state)
 	array.keys[SDA] = STALE_KEY;
 	array.keys[SDB] = STALE_KEY;
 	array.keys[OTHER] = STALE_KEY - 1;
-	expect_unfenced_through(SDA);
+	assert_unfenced_via_path(SDA);
 	assert_true(!array.keys[SDB] && !array.keys[OTHER] && array.keys[PEER]);
 	setup(state);
 	array.keys[OTHER] = STALE_KEY;
 	array.keeps_keys = true;
-	assert_int_equal(unfence(), UNFENCE_FAILED);
+	assert_int_equal(run_unfence(), UNFENCE_FAILED);
 	assert_non_null(strstr(host.problem, "did not remove stale key"));
 }
 
 /*
- * After a failed attempt, a key that has replaced an earlier key stays registered. Removing the
- * last key would end the reservation, and a fenced node could write again.
+ * If unfencing fails after this node's new key has replaced its stale key, the new key stays
+ * registered. It could be the disk's last key: removing it would release the reservation, and a
+ * fenced node could write again.
  */
-static void r5_failed_attempt_keeps_the_place_of_an_earlier_key(void **state)
+static void r5_failed_unfence_keeps_key_that_replaced_a_stale_key(void **state)
 {
 	array.keys[SDA] = STALE_KEY;
 	host.end_errno = ENOENT;
-	assert_int_equal(unfence(), UNFENCE_FAILED);
+	assert_int_equal(run_unfence(), UNFENCE_FAILED);
 	assert_int_equal(array.keys[SDA], OWN_KEY);
 	setup(state);
 	array.keys[OTHER] = STALE_KEY;
 	array.locks_out = true;
-	assert_int_equal(unfence(), UNFENCE_FAILED);
+	assert_int_equal(run_unfence(), UNFENCE_FAILED);
 	assert_true(array.keys[SDA] == OWN_KEY && !array.keys[OTHER] && array.nr_new_keys == 1);
 }
 
-static void disk_is_not_reserved_against_an_older_member(void **state)
+static void disk_is_not_reserved_if_an_older_member_has_no_key(void **state)
 {
 	array.keys[PEER] = 0;
-	expect_refused(UNFENCE_WAITING, "{node 2} has no reservation key");
+	assert_not_unfenced(UNFENCE_WAITING, "{node 2} has no reservation key");
 	/*
-	 * Older members are checked only on the first disk, because any other disk may be new and
-	 * have no keys yet.
+	 * Only the first disk must already have the keys of the members that joined earlier. Any
+	 * other disk could be new and have no keys yet.
 	 */
 	host.is_first_disk = false;
-	expect_unfenced_through(SDA);
+	assert_unfenced_via_path(SDA);
 	host.is_first_disk = true;
 	host.peer_generation = 5;
-	expect_unfenced_through(SDA);
+	assert_unfenced_via_path(SDA);
 }
 
 /*
@@ -488,50 +492,54 @@ static void disk_is_not_reserved_against_an_older_member(void **state)
 static void key_of_a_peer_with_the_same_machine_hash_is_kept(void **state)
 {
 	array.keys[PEER] = OWN_KEY + (1ULL << 32);
-	expect_unfenced_through(SDA);
+	assert_unfenced_via_path(SDA);
 	assert_int_equal(array.keys[PEER], OWN_KEY + (1ULL << 32));
 }
 
 static void r7_key_of_this_host_in_another_cluster_is_foreign(void **state)
 {
 	array.keys[SDA] = OWN_KEY ^ VCS_RESERVE_KEY_CLUSTER;
-	expect_refused(UNFENCE_WAITING, "another cluster has registered");
+	assert_not_unfenced(UNFENCE_WAITING, "another cluster has registered");
 }
 
-static void r3_node_with_the_longer_list_is_refused_too(void **state)
+static void r3_node_with_longer_disk_list_than_its_peer_is_refused(void **state)
 {
 	array.keys[PEER] -= 1 << 24;
-	expect_refused(UNFENCE_WAITING, "{node 2} lists 1 disks, but this node lists 2");
+	assert_not_unfenced(UNFENCE_WAITING, "{node 2} lists 1 disks, but this node lists 2");
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(r1_key_persists_if_the_disk_can_keep_it, setup),
+		cmocka_unit_test_setup(r1_key_is_registered_with_aptpl_if_supported, setup),
 		cmocka_unit_test_setup(r1_any_working_path_unfences_the_disk, setup),
-		cmocka_unit_test_setup(only_a_rejected_command_counts_as_unsupported, setup),
+		cmocka_unit_test_setup(only_invalid_opcode_is_reported_as_unsupported, setup),
 		cmocka_unit_test_setup(r3_path_that_leads_to_another_disk_is_not_used, setup),
-		cmocka_unit_test_setup(r1_lost_reply_does_not_unfence, setup),
-		cmocka_unit_test_setup(restarted_daemon_accepts_the_key_that_it_finds, setup),
-		cmocka_unit_test_setup(disk_can_be_added_again, setup),
+		cmocka_unit_test_setup(r1_next_path_is_used_if_a_reply_is_lost, setup),
+		cmocka_unit_test_setup(restarted_daemon_reuses_its_registered_key, setup),
+		cmocka_unit_test_setup(disk_with_leftover_own_key_can_be_added_again, setup),
 		cmocka_unit_test_setup(r5_register_does_not_restore_a_preempted_key, setup),
-		cmocka_unit_test_setup(r5_register_is_conditional_on_each_covered_disk, setup),
-		cmocka_unit_test_setup(r5_unconfirmed_key_is_unregistered, setup),
-		cmocka_unit_test_setup(slow_majority_is_awaited, setup),
+		cmocka_unit_test_setup(r5_preempted_key_is_not_restored_during_disk_change, setup),
+		cmocka_unit_test_setup(r5_key_is_unregistered_if_membership_is_not_confirmed,
+				       setup),
+		cmocka_unit_test_setup(unfence_waits_for_slow_membership_confirmation, setup),
 		cmocka_unit_test_setup(key_is_unregistered_if_the_node_has_left, setup),
-		cmocka_unit_test_setup(r2_disk_that_cannot_abort_is_refused, setup),
-		cmocka_unit_test_setup(r3_handwritten_lists_must_have_the_same_length, setup),
-		cmocka_unit_test_setup(r5_no_key_without_quorum, setup),
+		cmocka_unit_test_setup(r2_disk_without_preempt_and_abort_is_refused, setup),
+		cmocka_unit_test_setup(r3_manual_disk_lists_must_have_the_same_length, setup),
+		cmocka_unit_test_setup(r5_no_key_is_registered_without_quorum, setup),
 		cmocka_unit_test_setup(r7_disks_with_foreign_keys_are_refused, setup),
 		cmocka_unit_test_setup(r7_disk_is_refused_if_its_keys_cannot_be_checked, setup),
-		cmocka_unit_test_setup(r7_two_clusters_that_register_at_once_do_not_reserve, setup),
+		cmocka_unit_test_setup(r7_disk_is_not_reserved_if_another_cluster_registers_too,
+				       setup),
 		cmocka_unit_test_setup(r7_key_of_a_cloned_initiator_is_not_replaced, setup),
 		cmocka_unit_test_setup(keys_of_earlier_incarnations_are_removed, setup),
-		cmocka_unit_test_setup(r5_failed_attempt_keeps_the_place_of_an_earlier_key, setup),
-		cmocka_unit_test_setup(disk_is_not_reserved_against_an_older_member, setup),
+		cmocka_unit_test_setup(r5_failed_unfence_keeps_key_that_replaced_a_stale_key,
+				       setup),
+		cmocka_unit_test_setup(disk_is_not_reserved_if_an_older_member_has_no_key, setup),
 		cmocka_unit_test_setup(key_of_a_peer_with_the_same_machine_hash_is_kept, setup),
 		cmocka_unit_test_setup(r7_key_of_this_host_in_another_cluster_is_foreign, setup),
-		cmocka_unit_test_setup(r3_node_with_the_longer_list_is_refused_too, setup),
+		cmocka_unit_test_setup(r3_node_with_longer_disk_list_than_its_peer_is_refused,
+				       setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

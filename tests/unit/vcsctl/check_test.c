@@ -12,7 +12,7 @@
 static const char mtu_error[] =
 	"FAIL  node 2    127.0.0.2 is reachable, but not with packets of the local MTU, 65535";
 
-static void check_probes_other_nodes(void **state)
+static void check_reports_ping_mtu_and_clock_of_other_nodes(void **state)
 {
 	(void)state;
 	write_conf("[node 2]\naddress = 127.0.0.2\n");
@@ -38,8 +38,8 @@ static void check_probes_other_nodes(void **state)
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
 	assert_output("no heartbeats received; run \"systemctl start vcs@alpha\" on that node\n");
 	/*
-	 * A refused join in the cluster log is reported in the past tense, because nothing listens
-	 * on the node's port any longer.
+	 * The cluster log shows a refused join of node 2. That node no longer listens on its
+	 * cluster port, so the refusal is reported as a past event.
 	 */
 	world.refused_node = 2;
 	vcsctl(&cmd_check, conf_path, "");
@@ -51,7 +51,7 @@ static void check_probes_other_nodes(void **state)
 	remove_conf();
 }
 
-static void check_severity_follows_unfence_state(void **state)
+static void check_severity_depends_on_unfence_state(void **state)
 {
 	static const char *const lines[] = {
 		[VCS_UNFENCE_PENDING] = "FAIL  fencing   reserve: not unfenced: any text",
@@ -74,7 +74,7 @@ static void check_severity_follows_unfence_state(void **state)
 	remove_conf();
 }
 
-static void check_detects_running_fenced_node(void **state)
+static void check_detects_fenced_node_that_is_still_running(void **state)
 {
 	(void)state;
 	write_conf("[node 3]\naddress = 127.0.0.2\n");
@@ -99,7 +99,7 @@ static void check_detects_running_fenced_node(void **state)
 	remove_conf();
 }
 
-static void storage_fence_does_not_block_recovery(void **state)
+static void storage_fenced_node_is_not_reported_as_blocking_recovery(void **state)
 {
 	(void)state;
 	write_conf("");
@@ -206,11 +206,14 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(check_reports_cluster_state, world_setup),
-		cmocka_unit_test_setup(check_probes_other_nodes, world_setup),
-		cmocka_unit_test_setup(check_severity_follows_unfence_state, world_setup),
-		cmocka_unit_test_setup(check_detects_running_fenced_node, world_setup),
+		cmocka_unit_test_setup(check_reports_ping_mtu_and_clock_of_other_nodes,
+				       world_setup),
+		cmocka_unit_test_setup(check_severity_depends_on_unfence_state, world_setup),
+		cmocka_unit_test_setup(check_detects_fenced_node_that_is_still_running,
+				       world_setup),
 		cmocka_unit_test_setup(check_detects_pending_dlmd_restart, world_setup),
-		cmocka_unit_test_setup(storage_fence_does_not_block_recovery, world_setup),
+		cmocka_unit_test_setup(storage_fenced_node_is_not_reported_as_blocking_recovery,
+				       world_setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,7 +12,7 @@
 	"[node 2]\nname = b.example.org\naddress = 192.0.2.2\nvotes = 2\n" \
 	"[node 30]\nname = c\naddress = 2001:db8::3\nport = 99\n"
 
-static int parse_text(struct conf *conf, const char *text, char *error, size_t len)
+static int parse_conf(struct conf *conf, const char *text, char *error, size_t len)
 {
 	FILE *file = fmemopen((void *)text, strlen(text), "r");
 	int ret;
@@ -30,12 +30,12 @@ static void valid_file_is_parsed(void **state)
 	char error[512];
 
 	(void)state;
-	assert_int_equal(parse_text(&conf, THREE_NODES, error, sizeof(error)), 0);
+	assert_int_equal(parse_conf(&conf, THREE_NODES, error, sizeof(error)), 0);
 	assert_string_equal(conf.provider, "cman");
 	assert_int_equal(conf.nr_options, 1);
 	assert_string_equal(conf.options[0].text, "wait_for_all=1");
-	assert_int_equal(conf_error_line(&conf, "\"wait_for_all=1\": no"), 2);
-	assert_int_equal(conf_error_line(&conf, "\"x_wait_for_all=1\""), 0);
+	assert_int_equal(conf_find_line_for_error(&conf, "\"wait_for_all=1\": no"), 2);
+	assert_int_equal(conf_find_line_for_error(&conf, "\"x_wait_for_all=1\""), 0);
 	assert_int_equal(conf.nr_nodes, 3);
 	assert_int_equal(conf.nodes[0].votes, 1);
 	assert_int_equal(conf.nodes[1].votes, 2);
@@ -43,7 +43,7 @@ static void valid_file_is_parsed(void **state)
 	assert_int_equal(conf.nodes[2].port, 99);
 	assert_int_equal(conf.nodes[2].family, AF_INET6);
 	conf_free(&conf);
-	assert_int_equal(parse_text(&conf, "[cluster]\nprovider=userbridge\n", error,
+	assert_int_equal(parse_conf(&conf, "[cluster]\nprovider=userbridge\n", error,
 				    sizeof(error)), 0);
 	assert_true(conf.no_key);
 	conf_free(&conf);
@@ -94,7 +94,7 @@ static void invalid_file_is_rejected(void **state)
 
 	(void)state;
 	for (i = 0; i < sizeof(invalid_files) / sizeof(*invalid_files); i++) {
-		assert_int_equal(parse_text(&conf, invalid_files[i].text, error,
+		assert_int_equal(parse_conf(&conf, invalid_files[i].text, error,
 					    sizeof(error)), -1);
 		if (strncmp(error, invalid_files[i].error, strlen(invalid_files[i].error)))
 			fail_msg("got \"%s\", expected \"%s\"", error, invalid_files[i].error);
@@ -120,7 +120,7 @@ static const struct {
 	{ "c", { "192.0.2.1", "192.0.2.2" }, 0 },
 };
 
-static void host_is_matched_to_node(void **state)
+static void host_is_matched_to_node_by_address_or_name(void **state)
 {
 	struct conf_host host;
 	const struct conf_node *node;
@@ -130,7 +130,7 @@ static void host_is_matched_to_node(void **state)
 	size_t i, j;
 
 	(void)state;
-	assert_int_equal(parse_text(&conf, THREE_NODES, error, sizeof(error)), 0);
+	assert_int_equal(parse_conf(&conf, THREE_NODES, error, sizeof(error)), 0);
 	for (i = 0; i < sizeof(hosts) / sizeof(*hosts); i++) {
 		memset(&host, 0, sizeof(host));
 		host.name = hosts[i].name;
@@ -141,7 +141,7 @@ static void host_is_matched_to_node(void **state)
 			inet_pton(addr->family, hosts[i].addrs[j], &addr->addr);
 		}
 		*error = '\0';
-		node = conf_match_host(&conf, &host, error, sizeof(error));
+		node = conf_find_node_for_host(&conf, &host, error, sizeof(error));
 		if ((node ? node->nodeid : 0) != hosts[i].nodeid)
 			fail_msg("hosts[%zu] matched node ID %u, expected node ID %u: %s",
 				 i, node ? node->nodeid : 0, hosts[i].nodeid, error);
@@ -151,16 +151,16 @@ static void host_is_matched_to_node(void **state)
 	conf_free(&conf);
 }
 
-static void host_name_of_another_node_is_refused(void **state)
+static void host_whose_name_and_address_match_different_nodes_is_refused(void **state)
 {
 	struct conf_host host = { .name = "b", .nr_addrs = 1, .addrs[0].family = AF_INET };
 	struct conf conf;
 	char error[1024];
 
 	(void)state;
-	assert_int_equal(parse_text(&conf, THREE_NODES, error, sizeof(error)), 0);
+	assert_int_equal(parse_conf(&conf, THREE_NODES, error, sizeof(error)), 0);
 	inet_pton(AF_INET, "192.0.2.1", &host.addrs[0].addr);
-	assert_null(conf_match_host(&conf, &host, error, sizeof(error)));
+	assert_null(conf_find_node_for_host(&conf, &host, error, sizeof(error)));
 	assert_non_null(strstr(error, "name of [node 2] (b.example.org) but the address"));
 	assert_non_null(strstr(error, "192.0.2.1 of [node 1] (a)"));
 	conf_free(&conf);
@@ -171,8 +171,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(valid_file_is_parsed),
 		cmocka_unit_test(invalid_file_is_rejected),
-		cmocka_unit_test(host_is_matched_to_node),
-		cmocka_unit_test(host_name_of_another_node_is_refused),
+		cmocka_unit_test(host_is_matched_to_node_by_address_or_name),
+		cmocka_unit_test(host_whose_name_and_address_match_different_nodes_is_refused),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -24,7 +24,8 @@ static void write_file(const char *path, const char *text)
 }
 
 /* Returns the digests of three files. NULL stands for a missing file. */
-static struct config_digest digest_of(const char *conf_text, const char *key, const char *fence)
+static struct config_digest compute_digest(const char *conf_text, const char *key,
+					   const char *fence)
 {
 	char directory[] = "/tmp/digest_test.XXXXXX", path[64], error[INI_FILE_ERROR_MAX];
 	struct config_digest digest;
@@ -47,7 +48,7 @@ static struct config_digest digest_of(const char *conf_text, const char *key, co
 	return digest;
 }
 
-static unsigned int different_items(struct config_digest a, struct config_digest b)
+static unsigned int diff_digests(struct config_digest a, struct config_digest b)
 {
 	unsigned int items = 0, i;
 
@@ -65,7 +66,7 @@ static void siphash_matches_the_test_vectors(void **state)
 	assert_int_equal(siphash(bytes, bytes, 15), 0xa129ca6149be45e5);
 }
 
-static void cluster_file_edit_changes_its_item(void **state)
+static void cluster_file_edit_changes_only_the_affected_digest(void **state)
 {
 	static const struct {
 		const char *text;
@@ -82,12 +83,12 @@ static void cluster_file_edit_changes_its_item(void **state)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(edits); i++)
-		assert_int_equal(different_items(digest_of(CONF, KEY, FENCE),
-						 digest_of(edits[i].text, KEY, FENCE)),
+		assert_int_equal(diff_digests(compute_digest(CONF, KEY, FENCE),
+					      compute_digest(edits[i].text, KEY, FENCE)),
 				 edits[i].items);
 }
 
-static void fence_conf_edit_changes_its_item(void **state)
+static void fence_conf_edit_changes_only_the_affected_digest(void **state)
 {
 	static const struct {
 		const char *text;
@@ -110,8 +111,8 @@ static void fence_conf_edit_changes_its_item(void **state)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(edits); i++)
-		assert_int_equal(different_items(digest_of(CONF, KEY, FENCE),
-						 digest_of(CONF, KEY, edits[i].text)),
+		assert_int_equal(diff_digests(compute_digest(CONF, KEY, FENCE),
+					      compute_digest(CONF, KEY, edits[i].text)),
 				 edits[i].items);
 }
 
@@ -122,23 +123,24 @@ static void passwords_are_hashed_only_with_the_cluster_key(void **state)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(other_keys); i++)
-		assert_int_equal(different_items(digest_of(CONF, KEY, FENCE),
-						 digest_of(CONF, other_keys[i], FENCE)),
+		assert_int_equal(diff_digests(compute_digest(CONF, KEY, FENCE),
+					      compute_digest(CONF, other_keys[i], FENCE)),
 				 ITEM(KEY) | ITEM(DEVICES) | ITEM(PASSWORDS));
-	assert_int_equal(different_items(digest_of(CONF, NULL, FENCE),
-					 digest_of(CONF, NULL, DEFAULT DEVICES)), 0);
+	assert_int_equal(diff_digests(compute_digest(CONF, NULL, FENCE),
+				      compute_digest(CONF, NULL, DEFAULT DEVICES)), 0);
 }
 
-/* Set @item of each node to one digit of @values. */
-static void set_item(struct config_digest *digests, enum config_item item, const char *values)
+/* Sets the digest @item of the Nth node to the Nth digit of @values. */
+static void set_digest_item(struct config_digest *digests, enum config_item item,
+			    const char *values)
 {
 	for (size_t i = 0; values[i]; i++)
 		digests[i].items[item] = values[i] - '0';
 }
 
 /* @expected has a character for each node: skipped (-), same (=), different (D) or missing (M). */
-static struct digest_comparison assert_matches(const struct config_digest *digests,
-					       enum config_item item, const char *expected)
+static struct digest_comparison assert_comparison(const struct config_digest *digests,
+						  enum config_item item, const char *expected)
 {
 	struct digest_comparison result;
 	char matches[8] = "";
@@ -150,7 +152,7 @@ static struct digest_comparison assert_matches(const struct config_digest *diges
 	return result;
 }
 
-static void most_common_valid_digest_is_the_reference(void **state)
+static void nodes_are_compared_with_the_most_common_valid_digest(void **state)
 {
 	static const struct {
 		const char *values, *matches;
@@ -169,36 +171,36 @@ static void most_common_valid_digest_is_the_reference(void **state)
 	struct config_digest digests[4];
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		set_item(digests, CONFIG_ITEM_OPTIONS, cases[i].values);
-		result = assert_matches(digests, CONFIG_ITEM_OPTIONS, cases[i].matches);
+		set_digest_item(digests, CONFIG_ITEM_OPTIONS, cases[i].values);
+		result = assert_comparison(digests, CONFIG_ITEM_OPTIONS, cases[i].matches);
 		assert_int_equal(result.reference, cases[i].reference);
 		assert_int_equal(result.tie, cases[i].tie);
 	}
 }
 
-static void each_difference_is_reported_once(void **state)
+static void dependent_digests_of_a_differing_node_are_skipped(void **state)
 {
 	struct config_digest digests[5];
 
-	set_item(digests, CONFIG_ITEM_NODELIST, "01112");
-	set_item(digests, CONFIG_ITEM_KEY, "21111");
-	set_item(digests, CONFIG_ITEM_DEVICES, "32111");
-	set_item(digests, CONFIG_ITEM_PASSWORDS, "43211");
-	assert_matches(digests, CONFIG_ITEM_NODELIST, "-===D");
-	assert_matches(digests, CONFIG_ITEM_KEY, "D====");
-	assert_matches(digests, CONFIG_ITEM_DEVICES, "-D===");
-	assert_matches(digests, CONFIG_ITEM_PASSWORDS, "--D==");
+	set_digest_item(digests, CONFIG_ITEM_NODELIST, "01112");
+	set_digest_item(digests, CONFIG_ITEM_KEY, "21111");
+	set_digest_item(digests, CONFIG_ITEM_DEVICES, "32111");
+	set_digest_item(digests, CONFIG_ITEM_PASSWORDS, "43211");
+	assert_comparison(digests, CONFIG_ITEM_NODELIST, "-===D");
+	assert_comparison(digests, CONFIG_ITEM_KEY, "D====");
+	assert_comparison(digests, CONFIG_ITEM_DEVICES, "-D===");
+	assert_comparison(digests, CONFIG_ITEM_PASSWORDS, "--D==");
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(siphash_matches_the_test_vectors),
-		cmocka_unit_test(cluster_file_edit_changes_its_item),
-		cmocka_unit_test(fence_conf_edit_changes_its_item),
+		cmocka_unit_test(cluster_file_edit_changes_only_the_affected_digest),
+		cmocka_unit_test(fence_conf_edit_changes_only_the_affected_digest),
 		cmocka_unit_test(passwords_are_hashed_only_with_the_cluster_key),
-		cmocka_unit_test(most_common_valid_digest_is_the_reference),
-		cmocka_unit_test(each_difference_is_reported_once),
+		cmocka_unit_test(nodes_are_compared_with_the_most_common_valid_digest),
+		cmocka_unit_test(dependent_digests_of_a_differing_node_are_skipped),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -48,7 +48,7 @@ static struct digest_exchange exchange;
 static const struct packet *packets;
 static size_t nr_packets;
 
-static struct sockaddr_storage address(const char *text)
+static struct sockaddr_storage parse_address(const char *text)
 {
 	struct sockaddr_storage addr = { .ss_family = strchr(text, ':') ? AF_INET6 : AF_INET };
 
@@ -67,14 +67,14 @@ void __wrap_tagged_ping_send(const struct sockaddr_storage *from, const struct s
 {
 	__real_tagged_ping_send(from, to, tag, payload, len);
 	for (size_t i = 0; tag == QUERY_TAG && i < nr_packets; i++) {
-		struct sockaddr_storage sender = address(packets[i].from);
+		struct sockaddr_storage sender = parse_address(packets[i].from);
 
 		__real_tagged_ping_send(&sender, from, packets[i].tag, &packets[i].reply,
 					packets[i].len);
 	}
 }
 
-static struct packet valid_packet(uint64_t digest)
+static struct packet make_valid_reply(uint64_t digest)
 {
 	return (struct packet){
 		.from = network->peer, .tag = REPLY_TAG, .len = sizeof(struct reply),
@@ -85,7 +85,7 @@ static struct packet valid_packet(uint64_t digest)
 	};
 }
 
-/* Returns the entry of node 2. */
+/* Sends a digest query, to which @replies are the replies. Returns the result for node 2. */
 static const struct digest_peer *query_peer(const struct packet *replies, size_t nr)
 {
 	packets = replies;
@@ -99,18 +99,20 @@ static const struct digest_peer *query_peer(const struct packet *replies, size_t
  * Sends @bad, followed by a valid reply. Only the first acceptable reply is used, so the resulting
  * digest shows whether @bad was ignored.
  */
-static void assert_ignored(const struct packet *bad)
+static void assert_reply_is_ignored(const struct packet *bad)
 {
-	const struct packet replies[] = { *bad, valid_packet(GOOD_DIGEST) };
+	const struct packet replies[] = { *bad, make_valid_reply(GOOD_DIGEST) };
 	const struct digest_peer *peer = query_peer(replies, ARRAY_SIZE(replies));
 
 	assert_true(peer->replied);
 	assert_int_equal(peer->digest.items[CONFIG_ITEM_KEY], GOOD_DIGEST);
 }
 
-static void first_reply_counts(void **state)
+static void only_first_reply_is_used(void **state)
 {
-	const struct packet replies[] = { valid_packet(GOOD_DIGEST), valid_packet(BAD_DIGEST) };
+	const struct packet replies[] = {
+		make_valid_reply(GOOD_DIGEST), make_valid_reply(BAD_DIGEST),
+	};
 	const struct digest_peer *peer = query_peer(replies, ARRAY_SIZE(replies));
 
 	assert_int_equal(peer->digest.items[CONFIG_ITEM_KEY], GOOD_DIGEST);
@@ -119,43 +121,43 @@ static void first_reply_counts(void **state)
 
 static void truncated_reply_is_ignored(void **state)
 {
-	struct packet bad = valid_packet(BAD_DIGEST);
+	struct packet bad = make_valid_reply(BAD_DIGEST);
 
 	for (bad.len = 0; bad.len < sizeof(bad.reply); bad.len += 3)
-		assert_ignored(&bad);
+		assert_reply_is_ignored(&bad);
 }
 
-static void foreign_reply_is_ignored(void **state)
+static void reply_with_wrong_sender_tag_or_cluster_is_ignored(void **state)
 {
-	struct packet bad = valid_packet(BAD_DIGEST);
+	struct packet bad = make_valid_reply(BAD_DIGEST);
 
 	bad.from = network->unknown;
-	assert_ignored(&bad);
+	assert_reply_is_ignored(&bad);
 	bad.from = network->local;
-	assert_ignored(&bad);
+	assert_reply_is_ignored(&bad);
 	assert_false(exchange.peers[0].replied);
 
-	bad = valid_packet(BAD_DIGEST);
+	bad = make_valid_reply(BAD_DIGEST);
 	bad.tag = QUERY_TAG;
-	assert_ignored(&bad);
+	assert_reply_is_ignored(&bad);
 
-	bad = valid_packet(BAD_DIGEST);
+	bad = make_valid_reply(BAD_DIGEST);
 	strcpy(bad.reply.cluster, "alpha2");
-	assert_ignored(&bad);
+	assert_reply_is_ignored(&bad);
 	memset(bad.reply.cluster, 'a', sizeof(bad.reply.cluster));
-	assert_ignored(&bad);
+	assert_reply_is_ignored(&bad);
 }
 
-static void malformed_version_is_safe_to_print(void **state)
+static void control_characters_in_peer_version_are_replaced(void **state)
 {
-	struct packet packet = valid_packet(GOOD_DIGEST);
+	struct packet packet = make_valid_reply(GOOD_DIGEST);
 
 	memset(packet.reply.version, '\033', sizeof(packet.reply.version));
 	assert_string_equal(query_peer(&packet, 1)->digest.version,
 			    "???????????????????????????????");
 }
 
-/* A responder cannot be stopped, so this must be the last test. */
+/* The digest responder runs until the process exits, so this must be the last test. */
 static void responder_sends_its_digest(void **state)
 {
 	const struct digest_peer *peer;
@@ -213,13 +215,13 @@ static int remove_conf(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST_WITH(first_reply_counts, ipv4),
-		TEST_WITH(first_reply_counts, ipv6),
+		TEST_WITH(only_first_reply_is_used, ipv4),
+		TEST_WITH(only_first_reply_is_used, ipv6),
 		TEST_WITH(truncated_reply_is_ignored, ipv4),
 		TEST_WITH(truncated_reply_is_ignored, ipv6),
-		TEST_WITH(foreign_reply_is_ignored, ipv4),
-		TEST_WITH(foreign_reply_is_ignored, ipv6),
-		TEST_WITH(malformed_version_is_safe_to_print, ipv4),
+		TEST_WITH(reply_with_wrong_sender_tag_or_cluster_is_ignored, ipv4),
+		TEST_WITH(reply_with_wrong_sender_tag_or_cluster_is_ignored, ipv6),
+		TEST_WITH(control_characters_in_peer_version_are_replaced, ipv4),
 		TEST_WITH(responder_sends_its_digest, ipv6),
 	};
 

@@ -22,7 +22,7 @@ static void confirm_shows_the_pending_fence(void **state)
 	assert_output("alpha: node 3 is confirmed as fenced");
 }
 
-static void confirm_warning_matches_the_fence_state(void **state)
+static void confirm_warning_differs_for_storage_fenced_node(void **state)
 {
 	(void)state;
 	world.pending[3] = 0xabc;
@@ -35,7 +35,7 @@ static void confirm_warning_matches_the_fence_state(void **state)
 	assert_output("been rebooted or powered off; vcsctl does not check this");
 }
 
-static void confirm_without_quorum_has_no_effect_yet(void **state)
+static void confirm_without_quorum_reports_delayed_effect(void **state)
 {
 	(void)state;
 	world.pending[3] = 0xabc;
@@ -59,7 +59,7 @@ static void confirm_requires_a_pending_fence(void **state)
 	assert_int_equal(confirmed, 0);
 }
 
-static void confirm_lets_a_cluster_form(void **state)
+static void confirm_while_joining_marks_node_as_powered_off(void **state)
 {
 	(void)state;
 	world.joining = true;
@@ -94,7 +94,7 @@ static void complete_fence_of_node_3(void)
 	world.pending[3] = 0;
 }
 
-static void stale_prompt_confirms_nothing(void **state)
+static void confirm_fails_if_fence_changes_during_prompt(void **state)
 {
 	(void)state;
 	world.pending[3] = 0xabc;
@@ -125,7 +125,7 @@ static void fence_prompts_for_node_id(void **state)
 	assert_null(strstr(output, "Type the node ID"));
 }
 
-static void fence_lists_pending_fences(void **state)
+static void fence_list_shows_pending_fences(void **state)
 {
 	(void)state;
 	world.pending[3] = 0xabc;
@@ -146,7 +146,7 @@ static void rejoin_node_2(void)
 	world.member[2] = 0x22;
 }
 
-static void fence_spares_another_incarnation(void **state)
+static void fence_is_cancelled_if_node_rejoins_during_prompt(void **state)
 {
 	(void)state;
 	on_second_dump = rejoin_node_2;
@@ -158,7 +158,7 @@ static void fence_spares_another_incarnation(void **state)
 /*
  * The node rejoins after vcsctl has last checked its incarnation, so the kernel refuses the fence.
  */
-static void fence_of_another_incarnation_is_refused(void **state)
+static void kernel_refusal_of_stale_incarnation_is_reported(void **state)
 {
 	const char *error =
 		"vcsctl: node 2: another incarnation of this node is the member; vcsctl node list";
@@ -171,7 +171,7 @@ static void fence_of_another_incarnation_is_refused(void **state)
 	assert_output(error);
 }
 
-static void fence_refuses_invalid_targets(void **state)
+static void fence_refuses_non_member_and_local_node(void **state)
 {
 	(void)state;
 	world.pending[3] = 0xabc;
@@ -209,7 +209,7 @@ static void confirm_is_refused_for_a_running_node(void **state)
 	"[node 4]\nname = web.example.com\naddress = 192.0.2.4\n" \
 	"[node 5]\nname = 6\naddress = 192.0.2.4\nport = 5441\n"
 
-static void node_is_a_name_or_address_or_id(void **state)
+static void node_can_be_given_by_name_address_or_id(void **state)
 {
 	static const char *const args[] = {
 		"alpha 2", "alpha db", "alpha DB.example.org", "alpha 192.0.2.2",
@@ -263,20 +263,24 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(confirm_shows_the_pending_fence, world_setup),
-		cmocka_unit_test_setup(confirm_warning_matches_the_fence_state, world_setup),
-		cmocka_unit_test_setup(confirm_without_quorum_has_no_effect_yet, world_setup),
+		cmocka_unit_test_setup(confirm_warning_differs_for_storage_fenced_node,
+				       world_setup),
+		cmocka_unit_test_setup(confirm_without_quorum_reports_delayed_effect, world_setup),
 		cmocka_unit_test_setup(confirm_requires_a_pending_fence, world_setup),
-		cmocka_unit_test_setup(confirm_lets_a_cluster_form, world_setup),
+		cmocka_unit_test_setup(confirm_while_joining_marks_node_as_powered_off,
+				       world_setup),
 		cmocka_unit_test_setup(confirm_rejects_wrong_input, world_setup),
-		cmocka_unit_test_setup(stale_prompt_confirms_nothing, world_setup),
+		cmocka_unit_test_setup(confirm_fails_if_fence_changes_during_prompt, world_setup),
 		cmocka_unit_test_setup(fence_prompts_for_node_id, world_setup),
-		cmocka_unit_test_setup(node_is_a_name_or_address_or_id, world_setup),
+		cmocka_unit_test_setup(node_can_be_given_by_name_address_or_id, world_setup),
 		cmocka_unit_test_setup(unknown_or_ambiguous_node_is_not_fenced, world_setup),
-		cmocka_unit_test_setup(fence_lists_pending_fences, world_setup),
+		cmocka_unit_test_setup(fence_list_shows_pending_fences, world_setup),
 		cmocka_unit_test_setup(fence_warns_of_quorum_loss, world_setup),
-		cmocka_unit_test_setup(fence_spares_another_incarnation, world_setup),
-		cmocka_unit_test_setup(fence_of_another_incarnation_is_refused, world_setup),
-		cmocka_unit_test_setup(fence_refuses_invalid_targets, world_setup),
+		cmocka_unit_test_setup(fence_is_cancelled_if_node_rejoins_during_prompt,
+				       world_setup),
+		cmocka_unit_test_setup(kernel_refusal_of_stale_incarnation_is_reported,
+				       world_setup),
+		cmocka_unit_test_setup(fence_refuses_non_member_and_local_node, world_setup),
 		cmocka_unit_test_setup(confirm_is_refused_for_a_running_node, world_setup),
 	};
 

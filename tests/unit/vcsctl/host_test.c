@@ -29,7 +29,7 @@ int __wrap_file_replace(const char *path, const void *data, size_t len)
 	return 0;
 }
 
-static void host_keeps_its_node_id_while_that_node_is_configured(void **state)
+static void host_cannot_change_node_id_while_old_id_is_configured(void **state)
 {
 	struct conf_node nodes[] = { { .nodeid = 2 }, { .nodeid = 3 } };
 	const struct conf conf = { .cluster = "alpha", .nodes = nodes, .nr_nodes = 2 };
@@ -46,7 +46,7 @@ static void host_keeps_its_node_id_while_that_node_is_configured(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(host_keeps_its_node_id_while_that_node_is_configured),
+		cmocka_unit_test(host_cannot_change_node_id_while_old_id_is_configured),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

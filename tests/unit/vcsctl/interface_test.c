@@ -47,7 +47,7 @@ void __wrap_globfree(glob_t *found)
 {
 }
 
-static void slow_bond_gets_advice(void **state)
+static void slow_bond_failover_is_reported_with_a_remedy(void **state)
 {
 	static const struct {
 		const char *settings;
@@ -74,7 +74,7 @@ static void slow_bond_gets_advice(void **state)
 	}
 }
 
-static void shared_port_is_found(void **state)
+static void interfaces_sharing_a_physical_port_are_detected(void **state)
 {
 	char common[IF_NAMESIZE];
 
@@ -86,8 +86,8 @@ static void shared_port_is_found(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(slow_bond_gets_advice),
-		cmocka_unit_test(shared_port_is_found),
+		cmocka_unit_test(slow_bond_failover_is_reported_with_a_remedy),
+		cmocka_unit_test(interfaces_sharing_a_physical_port_are_detected),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

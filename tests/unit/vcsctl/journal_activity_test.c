@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests which block devices and journals are examined before an override, and which findings block
- * the override. A directory stands in for sysfs, and the minor number of a device selects its
- * behaviour.
+ * Before an administrator confirms a fence or forces quorum, vcsctl checks that no missing node
+ * writes to GFS2. Tests which block devices and journals it examines, and what it reports. A
+ * directory stands in for sysfs, and the minor number of a device selects its behaviour.
  */
 #include <endian.h>
 #include <errno.h>
@@ -168,7 +168,7 @@ static void drive_without_medium_is_ignored(void **state)
 	assert_true(!strcmp(scan_devices("alpha").unreadable, "sda"));
 }
 
-static void partition_of_failed_path_is_ignored(void **state)
+static void partition_on_failed_multipath_path_is_ignored(void **state)
 {
 	add_device("dm-0", EMPTY, false);
 	add_device("sda", READ_FAILS, true);
@@ -179,7 +179,7 @@ static void partition_of_failed_path_is_ignored(void **state)
 	assert_true(!strcmp(scan_devices("alpha").unreadable, "sdb1"));
 }
 
-static void failure_after_superblock_is_reported(void **state)
+static void read_error_after_superblock_is_reported(void **state)
 {
 	add_device("sda", ONLY_SUPERBLOCK, false);
 	assert_true(!strcmp(scan_devices("alpha").unreadable, "sda"));
@@ -208,7 +208,7 @@ static bool fstab_entry_is_reported(dev_t device)
 	return !strcmp(activity.unavailable, "LABEL=data");
 }
 
-static void fstab_entry_needs_gfs2_on_its_own_device(void **state)
+static void fstab_entry_is_reported_unless_its_device_has_gfs2(void **state)
 {
 	add_device("sda", INTACT, false);
 	add_device("sdb", EMPTY, false);
@@ -218,7 +218,7 @@ static void fstab_entry_needs_gfs2_on_its_own_device(void **state)
 }
 
 /* Node 1 is local and has a quorum, node 2 is live, and node 3 is missing. */
-static void start_cluster(void)
+static void setup_cluster_snapshot(void)
 {
 	add_device("sda", INTACT, false);
 	snapshot = (struct cluster_snapshot){
@@ -240,13 +240,13 @@ static void add_mount(const char *group, int nodeid, const char *phase)
 					"group_phase", phase));
 }
 
-static void announce_journal(const char *mount, int journal)
+static void set_journal_id_of_mount(const char *mount, int journal)
 {
 	json_object_set_new(snapshot.journal_ids, mount, json_integer(journal));
 }
 
 /* @journals: bitmap of the journals that are being written */
-static struct journal_activity watch_writers(unsigned int journals)
+static struct journal_activity watch_journals(unsigned int journals)
 {
 	const struct journal_watch watch = {
 		.cluster = "alpha", .seconds = JOURNAL_WATCH_LONG_S, .snapshot = &snapshot,
@@ -259,64 +259,64 @@ static struct journal_activity watch_writers(unsigned int journals)
 	return activity;
 }
 
-static void idle_peer_does_not_hide_a_writer(void **state)
+static void missing_node_writes_are_detected_despite_idle_peer(void **state)
 {
-	start_cluster();
+	setup_cluster_snapshot();
 	add_mount("dlm:data", 2, "stopped");
 	add_mount("dlm:data", 3, "failed");
-	announce_journal("data i2", 1);
-	announce_journal("data i3", 2);
-	assert_string_equal(watch_writers(1 << 1).active, "");
-	assert_string_equal(watch_writers(1 << 2).active, "alpha:data");
-	assert_int_equal(watch_writers(1 << 1 | 1 << 2).journal, 2);
-	assert_int_equal(watch_writers(1 << 2).possible_owner, 0);
+	set_journal_id_of_mount("data i2", 1);
+	set_journal_id_of_mount("data i3", 2);
+	assert_string_equal(watch_journals(1 << 1).active, "");
+	assert_string_equal(watch_journals(1 << 2).active, "alpha:data");
+	assert_int_equal(watch_journals(1 << 1 | 1 << 2).journal, 2);
+	assert_int_equal(watch_journals(1 << 2).possible_owner, 0);
 }
 
-static void peer_with_unknown_journal_explains_no_writes(void **state)
+static void writes_are_reported_if_journal_of_live_peer_is_unknown(void **state)
 {
-	start_cluster();
+	setup_cluster_snapshot();
 	add_mount("dlm:data", 2, "stopped");
 	add_mount("dlm:data", 3, "failed");
-	assert_string_equal(watch_writers(0).active, "");
-	assert_string_equal(watch_writers(1 << 0).active, "alpha:data");
-	assert_int_equal(watch_writers(1 << 0).possible_owner, 2);
+	assert_string_equal(watch_journals(0).active, "");
+	assert_string_equal(watch_journals(1 << 0).active, "alpha:data");
+	assert_int_equal(watch_journals(1 << 0).possible_owner, 2);
 }
 
-static void journals_are_counted_only_if_no_missing_node_can_have_one(void **state)
+static void one_active_journal_per_live_mount_is_allowed_only_with_quorum(void **state)
 {
-	start_cluster();
+	setup_cluster_snapshot();
 	add_mount("dlm:data", 2, "running");
-	assert_string_equal(watch_writers(1 << 0).active, "");
-	assert_string_equal(watch_writers(1 << 0 | 1 << 1).active, "alpha:data");
+	assert_string_equal(watch_journals(1 << 0).active, "");
+	assert_string_equal(watch_journals(1 << 0 | 1 << 1).active, "alpha:data");
 	json_object_set_new(snapshot.cluster, "quorate", json_false());
-	assert_string_equal(watch_writers(1 << 0).active, "alpha:data");
+	assert_string_equal(watch_journals(1 << 0).active, "alpha:data");
 }
 
-static void peer_on_another_filesystem_explains_no_writes(void **state)
+static void writes_are_not_attributed_to_peer_on_another_filesystem(void **state)
 {
-	start_cluster();
+	setup_cluster_snapshot();
 	add_mount("dlm:other", 2, "running");
-	announce_journal("other i2", 0);
-	assert_string_equal(watch_writers(1 << 0).active, "alpha:data");
+	set_journal_id_of_mount("other i2", 0);
+	assert_string_equal(watch_journals(1 << 0).active, "alpha:data");
 }
 
-static void clean_journal_is_watched_until_a_commit(void **state)
+static void late_commit_to_a_clean_journal_is_detected(void **state)
 {
-	start_cluster();
+	setup_cluster_snapshot();
 	add_mount("dlm:data", 3, "failed");
 	commit_interval = 30;
-	assert_string_equal(watch_writers(1 << 2).active, "alpha:data");
+	assert_string_equal(watch_journals(1 << 2).active, "alpha:data");
 }
 
 static void single_unclean_journal_is_reported(void **state)
 {
-	start_cluster();
-	assert_string_equal(watch_writers(0).unclean, "");
+	setup_cluster_snapshot();
+	assert_string_equal(watch_journals(0).unclean, "");
 	unclean = 1 << 2;
-	assert_string_equal(watch_writers(0).unclean, "alpha:data");
+	assert_string_equal(watch_journals(0).unclean, "alpha:data");
 }
 
-static void set_local_status(int no_journal_id, int live)
+static void write_local_gfs2_status(int no_journal_id, int live)
 {
 	char command[128];
 
@@ -327,46 +327,46 @@ static void set_local_status(int no_journal_id, int live)
 }
 
 /* sysfs also shows a journal ID for a mount that has no journal yet or has withdrawn. */
-static void only_a_live_local_journal_explains_writes(void **state)
+static void writes_are_attributed_to_local_mount_only_if_journal_is_live(void **state)
 {
-	start_cluster();
+	setup_cluster_snapshot();
 	add_mount("dlm:data", 3, "failed");
 	assert_int_equal(system("mkdir -p alpha:data/lock_module"), 0);
 	assert_int_equal(system("echo 0 >alpha:data/lock_module/jid"), 0);
-	set_local_status(1, 0);
-	assert_string_equal(watch_writers(1 << 0).active, "alpha:data");
-	set_local_status(0, 1);
-	assert_string_equal(watch_writers(1 << 0).active, "");
-	set_local_status(0, 0);
-	assert_string_equal(watch_writers(1 << 0).active, "alpha:data");
+	write_local_gfs2_status(1, 0);
+	assert_string_equal(watch_journals(1 << 0).active, "alpha:data");
+	write_local_gfs2_status(0, 1);
+	assert_string_equal(watch_journals(1 << 0).active, "");
+	write_local_gfs2_status(0, 0);
+	assert_string_equal(watch_journals(1 << 0).active, "alpha:data");
 }
 
-static void withdrawn_peer_explains_no_writes(void **state)
+static void writes_are_not_attributed_to_withdrawn_peer(void **state)
 {
-	start_cluster();
+	setup_cluster_snapshot();
 	add_mount("dlm:data", 2, "withdrawn");
-	assert_string_equal(watch_writers(1 << 1).active, "alpha:data");
-	announce_journal("data i2", 1);
-	assert_string_equal(watch_writers(1 << 1).active, "alpha:data");
+	assert_string_equal(watch_journals(1 << 1).active, "alpha:data");
+	set_journal_id_of_mount("data i2", 1);
+	assert_string_equal(watch_journals(1 << 1).active, "alpha:data");
 }
 
 static void only_heartbeats_of_missing_nodes_are_reported(void **state)
 {
-	start_cluster();
+	setup_cluster_snapshot();
 	beating = 1 << 1 | 1 << 2;
-	assert_string_equal(watch_writers(0).active, "");
+	assert_string_equal(watch_journals(0).active, "");
 	beating |= 1 << 3;
-	assert_string_equal(watch_writers(0).active, "alpha:data");
-	assert_int_equal(watch_writers(0).heartbeat_node, 3);
+	assert_string_equal(watch_journals(0).active, "alpha:data");
+	assert_int_equal(watch_journals(0).heartbeat_node, 3);
 }
 
-static int enter_directory(void **state)
+static int enter_temp_dir(void **state)
 {
 	strcpy(directory, "/tmp/journal_activity_test.XXXXXX");
 	return !mkdtemp(directory) || chdir(directory);
 }
 
-static int remove_directory(void **state)
+static int remove_temp_dir(void **state)
 {
 	char command[128];
 
@@ -374,25 +374,25 @@ static int remove_directory(void **state)
 	return chdir("/") || system(command);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, enter_directory, remove_directory)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, enter_temp_dir, remove_temp_dir)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(drive_without_medium_is_ignored),
-		TEST(partition_of_failed_path_is_ignored),
-		TEST(failure_after_superblock_is_reported),
+		TEST(partition_on_failed_multipath_path_is_ignored),
+		TEST(read_error_after_superblock_is_reported),
 		TEST(damaged_filesystem_is_reported),
-		TEST(fstab_entry_needs_gfs2_on_its_own_device),
-		TEST(idle_peer_does_not_hide_a_writer),
-		TEST(peer_with_unknown_journal_explains_no_writes),
-		TEST(journals_are_counted_only_if_no_missing_node_can_have_one),
-		TEST(peer_on_another_filesystem_explains_no_writes),
-		TEST(clean_journal_is_watched_until_a_commit),
+		TEST(fstab_entry_is_reported_unless_its_device_has_gfs2),
+		TEST(missing_node_writes_are_detected_despite_idle_peer),
+		TEST(writes_are_reported_if_journal_of_live_peer_is_unknown),
+		TEST(one_active_journal_per_live_mount_is_allowed_only_with_quorum),
+		TEST(writes_are_not_attributed_to_peer_on_another_filesystem),
+		TEST(late_commit_to_a_clean_journal_is_detected),
 		TEST(single_unclean_journal_is_reported),
 		TEST(only_heartbeats_of_missing_nodes_are_reported),
-		TEST(only_a_live_local_journal_explains_writes),
-		TEST(withdrawn_peer_explains_no_writes),
+		TEST(writes_are_attributed_to_local_mount_only_if_journal_is_live),
+		TEST(writes_are_not_attributed_to_withdrawn_peer),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

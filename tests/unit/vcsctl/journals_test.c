@@ -26,7 +26,7 @@
 
 enum { SUPER = 16, MASTER, INDEX, JOURNAL, BLOCKS };
 
-/* Adds as many journals as fit, and always exits with status 0. */
+/* The fake gfs2_jadd. It adds journal N unless the file "fullN" exists, and always exits with 0. */
 static const char jadd[] = "#!/bin/sh\n"
 	"echo chatter; printf '%s\\n' \"$*\" >>calls; cd \"$5\"\n"
 	"for i in $(seq $2); do\n"
@@ -158,7 +158,7 @@ bool __wrap_disk_open(struct disk *disk, dev_t device, bool writes)
 	return true;
 }
 
-static void *make_meta(unsigned int block, uint32_t type)
+static void *init_meta_header(unsigned int block, uint32_t type)
 {
 	struct gfs2_meta_header *header = (void *)image[block];
 
@@ -170,7 +170,7 @@ static void *make_meta(unsigned int block, uint32_t type)
 /* Creates a directory whose only entry refers to the next block. */
 static void make_directory(unsigned int block, const char *name)
 {
-	struct gfs2_dinode *inode = make_meta(block, GFS2_METATYPE_DI);
+	struct gfs2_dinode *inode = init_meta_header(block, GFS2_METATYPE_DI);
 	struct gfs2_dirent *entry = (void *)(inode + 1);
 
 	inode->di_mode = htobe32(S_IFDIR);
@@ -182,8 +182,8 @@ static void make_directory(unsigned int block, const char *name)
 
 static void make_disk(uint64_t journal_size)
 {
-	struct gfs2_dinode *inode = make_meta(JOURNAL, GFS2_METATYPE_DI);
-	struct gfs2_sb *sb = make_meta(SUPER, GFS2_METATYPE_SB);
+	struct gfs2_dinode *inode = init_meta_header(JOURNAL, GFS2_METATYPE_DI);
+	struct gfs2_sb *sb = init_meta_header(SUPER, GFS2_METATYPE_SB);
 
 	sb->sb_multihost_format = htobe32(GFS2_FORMAT_MULTI);
 	sb->sb_bsize = htobe32(SIZE);
@@ -195,7 +195,7 @@ static void make_disk(uint64_t journal_size)
 	inode->di_size = htobe64(journal_size);
 }
 
-/* The tests */
+/* Test helpers and test cases */
 
 /* @path is escaped as in mountinfo. */
 static void add_mountinfo(int minor, const char *path, const char *options)
@@ -207,7 +207,7 @@ static void add_mountinfo(int minor, const char *path, const char *options)
 }
 
 /* Creates a filesystem that is mounted on the directory @locktable. */
-static void make_gfs2(const char *locktable, int minor, int journals, const char *options)
+static void make_gfs2_mount(const char *locktable, int minor, int journals, const char *options)
 {
 	run_shell("d=sys/fs/gfs2/%s; mkdir -p $d; echo 8:%d >$d/id", locktable, minor);
 	run_shell("mkdir %s; cd %s; echo %d >minor; : >%.2s", locktable, locktable, minor, options);
@@ -234,7 +234,7 @@ static void restore_fd(int fd, int old)
 }
 
 /* @calls: the expected arguments of gfs2_jadd, one line per invocation */
-static void assert_journals_ensure(unsigned int nr, int expected, const char *calls)
+static void assert_jadd_calls(unsigned int nr, int expected, const char *calls)
 {
 	int out = redirect_fd(STDOUT_FILENO, "out"), err = redirect_fd(STDERR_FILENO, "err"), code;
 
@@ -269,62 +269,62 @@ static int setup(void **state)
 	return chmod("gfs2_jadd", 0700) || setenv("PATH", ".:/usr/bin:/bin", 1);
 }
 
-static void other_clusters_are_ignored(void **state)
+static void filesystems_of_other_clusters_are_ignored(void **state)
 {
 	(void)state;
-	assert_journals_ensure(4, VCSCTL_OK, "");
-	make_gfs2("alpha2:a", 1, 2, "rw");
-	assert_journals_ensure(4, VCSCTL_OK, "");
+	assert_jadd_calls(4, VCSCTL_OK, "");
+	make_gfs2_mount("alpha2:a", 1, 2, "rw");
+	assert_jadd_calls(4, VCSCTL_OK, "");
 	assert_string_equal(errors, "");
 }
 
 static void missing_journals_are_added_once(void **state)
 {
 	(void)state;
-	make_gfs2("alpha:a", 1, 2, "rw");
+	make_gfs2_mount("alpha:a", 1, 2, "rw");
 	add_mountinfo(1, "alpha:a/.", "rw");
-	make_gfs2("alpha:b", 2, 5, "rw");
-	make_gfs2("alpha:c", 3, 3, "rw,acl");
-	assert_journals_ensure(4, VCSCTL_OK, "-j 2 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
+	make_gfs2_mount("alpha:b", 2, 5, "rw");
+	make_gfs2_mount("alpha:c", 3, 3, "rw,acl");
+	assert_jadd_calls(4, VCSCTL_OK, "-j 2 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
 	assert_stderr("alpha:a: growing from 2 to 4 journals, 64 MiB per new journal\nalpha:c: ");
 	assert_stderr("per new journal\n" ADVICE);
-	assert_journals_ensure(4, VCSCTL_OK, "");
+	assert_jadd_calls(4, VCSCTL_OK, "");
 	assert_string_equal(errors, "");
 }
 
-static void size_follows_existing_journals(void **state)
+static void new_journal_size_is_derived_from_existing_journal(void **state)
 {
 	(void)state;
-	make_gfs2("alpha:a", 1, 1, "rw");
+	make_gfs2_mount("alpha:a", 1, 1, "rw");
 	make_disk(8 * MB);
-	assert_journals_ensure(2, VCSCTL_OK, "-j 1 -J 32 alpha:a\n");
+	assert_jadd_calls(2, VCSCTL_OK, "-j 1 -J 32 alpha:a\n");
 	make_disk(40 * MB + SIZE);
-	assert_journals_ensure(3, VCSCTL_OK, "-j 1 -J 41 alpha:a\n");
+	assert_jadd_calls(3, VCSCTL_OK, "-j 1 -J 41 alpha:a\n");
 	make_disk(0);
-	assert_journals_ensure(4, VCSCTL_ERROR, "");
+	assert_jadd_calls(4, VCSCTL_ERROR, "");
 	assert_stderr("the journal size cannot be read");
 }
 
-static void hidden_and_escaped_mount_points(void **state)
+static void hidden_mount_is_skipped_and_escaped_path_is_decoded(void **state)
 {
 	(void)state;
-	make_gfs2("alpha:a", 1, 3, "rw");
+	make_gfs2_mount("alpha:a", 1, 3, "rw");
 	run_shell("cp -r alpha:a \"it's \\\\040\"; echo 9 >alpha:a/minor");
-	assert_journals_ensure(4, VCSCTL_ERROR, "");
+	assert_jadd_calls(4, VCSCTL_ERROR, "");
 	assert_stderr("covers its mount point");
 	add_mountinfo(1, "it's\\040\\134040", "rw");
 	run_shell("cd it*; : >full4");
-	assert_journals_ensure(5, VCSCTL_ERROR, "-j 2 -J 64 it's \\040\n");
+	assert_jadd_calls(5, VCSCTL_ERROR, "-j 2 -J 64 it's \\040\n");
 	assert_stderr("\"gfs2_jadd -j 1 -J 64 'it'\\''s \\040'\"");
 	assert_stderr(ADVICE);
 }
 
-static void read_only_mount_is_not_extended(void **state)
+static void no_journals_are_added_through_a_read_only_mount(void **state)
 {
 	(void)state;
-	make_gfs2("alpha:a", 1, 3, "ro,spectator");
-	assert_journals_ensure(3, VCSCTL_OK, "");
-	assert_journals_ensure(4, VCSCTL_ERROR, "");
+	make_gfs2_mount("alpha:a", 1, 3, "ro,spectator");
+	assert_jadd_calls(3, VCSCTL_OK, "");
+	assert_jadd_calls(4, VCSCTL_ERROR, "");
 	assert_stderr("On a node with a writable mount, run \"gfs2_jadd -j 1 -J 64 'alpha:a'\"");
 	assert_null(strstr(errors, ADVICE));
 }
@@ -332,11 +332,11 @@ static void read_only_mount_is_not_extended(void **state)
 static void failure_does_not_skip_other_filesystems(void **state)
 {
 	(void)state;
-	make_gfs2("alpha:a", 1, 3, "rw");
-	make_gfs2("alpha:b", 2, 3, "rw");
-	make_gfs2("alpha:c", 3, 3, "rw");
+	make_gfs2_mount("alpha:a", 1, 3, "rw");
+	make_gfs2_mount("alpha:b", 2, 3, "rw");
+	make_gfs2_mount("alpha:c", 3, 3, "rw");
 	run_shell(": >alpha:a/full3; rm -r alpha:b/jindex");
-	assert_journals_ensure(4, VCSCTL_ERROR, "-j 1 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
+	assert_jadd_calls(4, VCSCTL_ERROR, "-j 1 -J 64 alpha:a\n-j 1 -J 64 alpha:c\n");
 	assert_stderr("alpha:a: cannot add journals: gfs2_jadd failed. The filesystem has 3 ");
 	assert_stderr("alpha:b: cannot count the journals: No such file");
 }
@@ -344,10 +344,10 @@ static void failure_does_not_skip_other_filesystems(void **state)
 static void missing_gfs2_jadd_is_reported(void **state)
 {
 	(void)state;
-	make_gfs2("alpha:a", 1, 3, "rw");
+	make_gfs2_mount("alpha:a", 1, 3, "rw");
 	unlink("gfs2_jadd");
 	setenv("PATH", ".", 1);
-	assert_journals_ensure(4, VCSCTL_ERROR, "");
+	assert_jadd_calls(4, VCSCTL_ERROR, "");
 	setenv("PATH", "/usr/bin:/bin", 1);
 	assert_stderr("Install gfs2-utils");
 }
@@ -355,11 +355,11 @@ static void missing_gfs2_jadd_is_reported(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(other_clusters_are_ignored, setup),
+		cmocka_unit_test_setup(filesystems_of_other_clusters_are_ignored, setup),
 		cmocka_unit_test_setup(missing_journals_are_added_once, setup),
-		cmocka_unit_test_setup(size_follows_existing_journals, setup),
-		cmocka_unit_test_setup(hidden_and_escaped_mount_points, setup),
-		cmocka_unit_test_setup(read_only_mount_is_not_extended, setup),
+		cmocka_unit_test_setup(new_journal_size_is_derived_from_existing_journal, setup),
+		cmocka_unit_test_setup(hidden_mount_is_skipped_and_escaped_path_is_decoded, setup),
+		cmocka_unit_test_setup(no_journals_are_added_through_a_read_only_mount, setup),
 		cmocka_unit_test_setup(failure_does_not_skip_other_filesystems, setup),
 		cmocka_unit_test_setup(missing_gfs2_jadd_is_reported, setup),
 	};

@@ -14,7 +14,7 @@
 static char output[1024];
 static struct vcsctl ctl;
 
-static void since_accepts_ages_and_local_times(void **state)
+static void since_option_accepts_relative_and_local_times(void **state)
 {
 	static const struct {
 		const char *text;
@@ -38,8 +38,11 @@ static void since_accepts_ages_and_local_times(void **state)
 		assert_false(log_parse_since(invalid[i], NOON, &since));
 }
 
-/* Read a dump whose sequence numbers are the digits in @seqs. Entry N is logged at @start + N. */
-static const char *read_dump(struct log_reader *reader, const char *seqs, time_t start)
+/*
+ * Prints a log dump and returns the output. Each digit N in @seqs is an entry with sequence number
+ * N, logged at @start + N.
+ */
+static const char *print_log_dump(struct log_reader *reader, const char *seqs, time_t start)
 {
 	json_t *log = json_array();
 
@@ -60,33 +63,34 @@ static void date_is_shown_unless_all_entries_are_from_today(void **state)
 {
 	struct log_reader today = { .ctl = &ctl, .today = NOON }, earlier = today;
 
-	assert_string_equal(read_dump(&today, "1", NOON),
+	assert_string_equal(print_log_dump(&today, "1", NOON),
 			    "TIME          NODE  EVENT           MESSAGE\n"
 			    "12:00:01.000  -     view            1\n");
-	assert_non_null(strstr(read_dump(&earlier, "19", 10 * DAY - 5), "\n1970-01-10 23:59:56."));
+	assert_non_null(strstr(print_log_dump(&earlier, "19", 10 * DAY - 5),
+			       "\n1970-01-10 23:59:56."));
 	assert_non_null(strstr(output, "\n1970-01-11 00:00:04."));
 }
 
-static void follower_prints_each_entry_once_and_reports_losses(void **state)
+static void follow_prints_each_entry_once_and_reports_lost_entries(void **state)
 {
 	struct log_reader reader = { .ctl = &ctl, .today = NOON };
 
-	/* Entries that were overwritten before the command started are not a loss. */
-	assert_null(strstr(read_dump(&reader, "13", NOON), "lost"));
-	assert_string_equal(read_dump(&reader, "13", NOON), "");
-	assert_string_equal(read_dump(&reader, "134", NOON),
+	/* Entries that were overwritten before the command started are not reported as lost. */
+	assert_null(strstr(print_log_dump(&reader, "13", NOON), "lost"));
+	assert_string_equal(print_log_dump(&reader, "13", NOON), "");
+	assert_string_equal(print_log_dump(&reader, "134", NOON),
 			    "12:00:04.000  -     view            4\n");
-	assert_string_equal(read_dump(&reader, "17", NOON),
+	assert_string_equal(print_log_dump(&reader, "17", NOON),
 			    "-- log entries lost: 2\n12:00:07.000  -     view            7\n");
 }
 
-static void follower_starts_again_with_a_new_log(void **state)
+static void follow_prints_all_entries_after_log_is_recreated(void **state)
 {
 	struct log_reader reader = { .ctl = &ctl, .today = NOON };
 
-	read_dump(&reader, "123", NOON);
-	assert_non_null(strstr(read_dump(&reader, "12", NOON + 10), "12:00:11"));
-	assert_non_null(strstr(read_dump(&reader, "123", NOON + 20), "12:00:21"));
+	print_log_dump(&reader, "123", NOON);
+	assert_non_null(strstr(print_log_dump(&reader, "12", NOON + 10), "12:00:11"));
+	assert_non_null(strstr(print_log_dump(&reader, "123", NOON + 20), "12:00:21"));
 }
 
 void __wrap_vcsctl_subscribe(struct vcsctl *ctl)
@@ -137,7 +141,7 @@ int __wrap_vcsctl_fail_error(const struct vcs_error *e)
 }
 
 /* Queue the results for one iteration of "log -f": the errnos of the dump and the dispatch. */
-static void queue_round(int dump_err, int event_err)
+static void queue_follow_results(int dump_err, int event_err)
 {
 	will_return(__wrap_vcsctl_try_dump, dump_err);
 	will_return(__wrap_vcs_client_dispatch, event_err);
@@ -161,31 +165,31 @@ static int follow_log(const char *path)
 	return code;
 }
 
-static void follower_survives_transient_errors_until_the_module_is_unloaded(void **state)
+static void follow_ignores_transient_errors_and_exits_on_module_unload(void **state)
 {
-	queue_round(0, ENOBUFS);
-	queue_round(ENOENT, 0);
-	queue_round(EINTR, 0);
+	queue_follow_results(0, ENOBUFS);
+	queue_follow_results(ENOENT, 0);
+	queue_follow_results(EINTR, 0);
 	will_return(__wrap_vcsctl_try_dump, ENOPROTOOPT);
 	assert_int_equal(follow_log("/dev/null"), VCSCTL_ERROR);
 	assert_string_equal(output, "module vcs was unloaded");
 }
 
-static void follower_reports_a_failed_dump(void **state)
+static void follow_reports_a_failed_log_dump(void **state)
 {
 	will_return(__wrap_vcsctl_try_dump, EPERM);
 	assert_int_equal(follow_log("/dev/null"), VCSCTL_DENIED);
 	assert_string_equal(output, strerror(EPERM));
 }
 
-static void follower_reports_a_broken_event_socket(void **state)
+static void follow_reports_a_broken_event_socket(void **state)
 {
-	queue_round(0, EBADF);
+	queue_follow_results(0, EBADF);
 	assert_int_equal(follow_log("/dev/null"), VCSCTL_ERROR);
 	assert_string_equal(output, "cannot receive events from the kernel");
 }
 
-static void follower_ends_when_its_output_is_lost(void **state)
+static void follow_exits_if_writing_to_stdout_fails(void **state)
 {
 	will_return(__wrap_vcsctl_try_dump, 0);
 	assert_int_equal(follow_log("/dev/full"), VCSCTL_ERROR);
@@ -194,14 +198,14 @@ static void follower_ends_when_its_output_is_lost(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(since_accepts_ages_and_local_times),
+		cmocka_unit_test(since_option_accepts_relative_and_local_times),
 		cmocka_unit_test(date_is_shown_unless_all_entries_are_from_today),
-		cmocka_unit_test(follower_prints_each_entry_once_and_reports_losses),
-		cmocka_unit_test(follower_starts_again_with_a_new_log),
-		cmocka_unit_test(follower_survives_transient_errors_until_the_module_is_unloaded),
-		cmocka_unit_test(follower_reports_a_failed_dump),
-		cmocka_unit_test(follower_reports_a_broken_event_socket),
-		cmocka_unit_test(follower_ends_when_its_output_is_lost),
+		cmocka_unit_test(follow_prints_each_entry_once_and_reports_lost_entries),
+		cmocka_unit_test(follow_prints_all_entries_after_log_is_recreated),
+		cmocka_unit_test(follow_ignores_transient_errors_and_exits_on_module_unload),
+		cmocka_unit_test(follow_reports_a_failed_log_dump),
+		cmocka_unit_test(follow_reports_a_broken_event_socket),
+		cmocka_unit_test(follow_exits_if_writing_to_stdout_fails),
 	};
 
 	setenv("TZ", "UTC", 1);

@@ -16,7 +16,7 @@ enum bootstrap_result __wrap_bootstrap_record_check(const char *cluster,
 	return record_result;
 }
 
-static void leave_prompts_on_quorum_loss(void **state)
+static void leave_prompts_if_quorum_would_be_lost(void **state)
 {
 	(void)state;
 	assert_int_equal(vcsctl(&cmd_cluster_leave, "alpha --no-wait", "no\n"), VCSCTL_ERROR);
@@ -34,7 +34,7 @@ static void leave_prompts_on_quorum_loss(void **state)
 	assert_output("QUORUM WILL BE LOST");
 }
 
-static void leave_does_not_prompt_otherwise(void **state)
+static void leave_does_not_prompt_if_no_node_loses_quorum(void **state)
 {
 	(void)state;
 	world.member[3] = 0x13;
@@ -48,7 +48,7 @@ static void leave_does_not_prompt_otherwise(void **state)
 	assert_null(strstr(output, "QUORUM"));
 }
 
-static void leave_reports_already_left(void **state)
+static void leave_reports_that_node_has_already_left(void **state)
 {
 	(void)state;
 	world.stale_joins = 1;
@@ -58,7 +58,7 @@ static void leave_reports_already_left(void **state)
 	assert_int_equal(left, 0);
 }
 
-static int stop_unit(struct vcsctl *ctl, int argc, char **argv)
+static int leave_as_systemd_unit(struct vcsctl *ctl, int argc, char **argv)
 {
 	(void)argc;
 	(void)argv;
@@ -66,8 +66,8 @@ static int stop_unit(struct vcsctl *ctl, int argc, char **argv)
 }
 
 /*
- * Simulates an unmount on node 2 at the fourth dump of the nodes. The leave itself makes one dump,
- * so only a command that waits gets that far.
+ * Simulates an unmount on node 2 when vcsctl dumps the nodes for the fourth time. A leave that does
+ * not wait for the unmount dumps them only once.
  */
 static void unmount_node_2_at_fourth_dump(void)
 {
@@ -84,9 +84,9 @@ static void unmount_node_2_at_fourth_dump(void)
  * Stopping the unit waits until node 2 has unmounted. Without this node's vote, node 2 would lose
  * quorum and could not unmount.
  */
-static void unit_stop_waits_for_other_nodes(void **state)
+static void systemd_unit_stop_waits_until_other_nodes_unmount(void **state)
 {
-	const struct vcsctl_cmd cmd = { .name = "stop", .run = stop_unit };
+	const struct vcsctl_cmd cmd = { .name = "stop", .run = leave_as_systemd_unit };
 
 	(void)state;
 	terminal = false;
@@ -124,7 +124,7 @@ static void leave_all_leaves_every_cluster(void **state)
 }
 
 /* vcs@.service uses the exit status to decide whether to retry. */
-static void up_distinguishes_configuration_errors(void **state)
+static void cluster_up_has_distinct_exit_code_for_config_errors(void **state)
 {
 	char args[64];
 
@@ -157,7 +157,7 @@ static void damaged_bootstrap_record_refuses_the_join(void **state)
 	assert_int_not_equal(vcsctl(&cmd_cluster_up, args, ""), VCSCTL_OK);
 	assert_int_equal(joins, 0);
 	assert_output("refused: /var/lib/vcs/alpha.bootstrapped is damaged or unreadable");
-	assert_output("alpha.conf lists all previous members. Replace the damaged file");
+	assert_output("alpha.conf lists all previous members. Copy the file");
 	assert_int_not_equal(vcsctl(&cmd_cluster_join, "alpha -o peers=1@192.0.2.1", ""),
 			     VCSCTL_OK);
 	assert_int_equal(joins, 0);
@@ -204,7 +204,7 @@ static void join_waits_for_quorum(void **state)
 }
 
 /* The cluster lost quorum while it admitted this node, which is a transient condition. */
-static void stale_join_is_retried(void **state)
+static void join_is_retried_after_estale(void **state)
 {
 	(void)state;
 	world.stale_joins = 1;
@@ -216,7 +216,7 @@ static void stale_join_is_retried(void **state)
 	assert_output("in each of 3 attempts, the other nodes continued without this node");
 }
 
-static void errors_name_the_argument(void **state)
+static void kernel_errors_name_the_cluster_or_node_argument(void **state)
 {
 	(void)state;
 	world.fence_err = -ENOTCONN;
@@ -240,18 +240,21 @@ static void drain_prompts_if_next_kernel_lacks_modules(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(leave_prompts_on_quorum_loss, world_setup),
-		cmocka_unit_test_setup(leave_does_not_prompt_otherwise, world_setup),
-		cmocka_unit_test_setup(leave_reports_already_left, world_setup),
-		cmocka_unit_test_setup(unit_stop_waits_for_other_nodes, world_setup),
+		cmocka_unit_test_setup(leave_prompts_if_quorum_would_be_lost, world_setup),
+		cmocka_unit_test_setup(leave_does_not_prompt_if_no_node_loses_quorum, world_setup),
+		cmocka_unit_test_setup(leave_reports_that_node_has_already_left, world_setup),
+		cmocka_unit_test_setup(systemd_unit_stop_waits_until_other_nodes_unmount,
+				       world_setup),
 		cmocka_unit_test_setup(leave_all_leaves_every_cluster, world_setup),
-		cmocka_unit_test_setup(up_distinguishes_configuration_errors, world_setup),
+		cmocka_unit_test_setup(cluster_up_has_distinct_exit_code_for_config_errors,
+				       world_setup),
 		cmocka_unit_test_setup(damaged_bootstrap_record_refuses_the_join, world_setup),
 		cmocka_unit_test_setup(join_timeout_lists_likely_causes, world_setup),
 		cmocka_unit_test_setup(refusal_of_an_earlier_join_is_ignored, world_setup),
 		cmocka_unit_test_setup(join_waits_for_quorum, world_setup),
-		cmocka_unit_test_setup(stale_join_is_retried, world_setup),
-		cmocka_unit_test_setup(errors_name_the_argument, world_setup),
+		cmocka_unit_test_setup(join_is_retried_after_estale, world_setup),
+		cmocka_unit_test_setup(kernel_errors_name_the_cluster_or_node_argument,
+				       world_setup),
 		cmocka_unit_test_setup(drain_prompts_if_next_kernel_lacks_modules, world_setup),
 	};
 

@@ -69,7 +69,7 @@ static void rebuilt_module_is_reported(void **state)
 	assert_string_equal(findings, VCS_VERSION);
 	installed_cman = "BBBB";
 	check_host(NULL);
-	assert_non_null(strstr(findings, "vcs_cman and the installed module are different builds"));
+	assert_non_null(strstr(findings, "vcs_cman and the installed one are different builds"));
 }
 
 int main(void)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests that "vcsctl monitor" reports and resynchronizes when events are lost or the module is
- * reloaded. A script supplies the result of each receive, except for the first, which is always
- * empty.
+ * Tests that "vcsctl monitor" reports lost events and module reloads, and then prints the current
+ * state again. The array @script supplies the result of each receive call except the first, which
+ * always returns no events.
  */
 #include <errno.h>
 #include <getopt.h>
@@ -145,7 +145,7 @@ int __wrap_vcs_client_dispatch(struct vcs_client *handle, vcs_message_fn fn, voi
 	return ret;
 }
 
-static json_t *dump_log(void)
+static json_t *make_log_dump(void)
 {
 	json_t *log = json_array();
 	char text[] = "line 1";
@@ -168,7 +168,7 @@ json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
 	if (cmd == VCS_CMD_GET_LOG)
 		assert_string_equal(cluster, "alpha");
 	if (cmd == VCS_CMD_GET_LOG && log_lines)
-		return dump_log();
+		return make_log_dump();
 	if ((failing_dumps && dumps) || cmd == VCS_CMD_GET_LOG) {
 		failing_dumps -= cmd != VCS_CMD_GET_LOG;
 		notification = UNLOADED;
@@ -224,7 +224,7 @@ static char *run_monitor(char *cluster, const int *steps, const char *option)
 	return text;
 }
 
-static char *monitor_alpha(const int *steps, const char *option)
+static char *run_monitor_on_alpha(const int *steps, const char *option)
 {
 	char cluster[] = "alpha";
 	char *text = run_monitor(cluster, steps, option);
@@ -242,7 +242,7 @@ static int setup(void **state)
 	return 0;
 }
 
-static void unknown_cluster_is_waited_for(void **state)
+static void monitor_waits_for_cluster_that_is_not_joined(void **state)
 {
 	char cluster[] = "nope", *text;
 
@@ -255,7 +255,7 @@ static void unknown_cluster_is_waited_for(void **state)
 
 static void consecutive_events_need_no_resync(void **state)
 {
-	char *text = monitor_alpha((int[]) { 7, 8, -EAGAIN, 9, -EAGAIN, -EIO }, NULL);
+	char *text = run_monitor_on_alpha((int[]) { 7, 8, -EAGAIN, 9, -EAGAIN, -EIO }, NULL);
 
 	(void)state;
 	assert_int_equal(dumps, 0);
@@ -263,9 +263,9 @@ static void consecutive_events_need_no_resync(void **state)
 	free(text);
 }
 
-static void overrun_causes_resync(void **state)
+static void socket_overrun_causes_resync(void **state)
 {
-	char *text = monitor_alpha((int[]) { 7, -ENOBUFS, -EAGAIN, 8, -EAGAIN, -EIO }, NULL);
+	char *text = run_monitor_on_alpha((int[]) { 7, -ENOBUFS, -EAGAIN, 8, -EAGAIN, -EIO }, NULL);
 	char *lost = strstr(text, "events were lost"), *alpha;
 
 	(void)state;
@@ -280,7 +280,7 @@ static void overrun_causes_resync(void **state)
 
 static void sequence_gap_causes_resync(void **state)
 {
-	char *text = monitor_alpha((int[]) { 7, 9, -EAGAIN, -EIO }, NULL);
+	char *text = run_monitor_on_alpha((int[]) { 7, 9, -EAGAIN, -EIO }, NULL);
 
 	(void)state;
 	assert_int_equal(dumps, 1);
@@ -313,7 +313,7 @@ static void lost_log_entries_are_recovered(void **state)
 	(void)state;
 	log_lines = 8;
 	old_lines = 0;
-	text = monitor_alpha(steps, NULL);
+	text = run_monitor_on_alpha(steps, NULL);
 	assert_int_equal(count_log_line(text, 3), 0);
 	assert_int_equal(count_log_line(text, 5), 1);
 	assert_int_equal(count_log_line(text, 6), 1);
@@ -324,7 +324,10 @@ static void lost_log_entries_are_recovered(void **state)
 	free(text);
 }
 
-/* Old entries stay hidden even if no log event has arrived yet or the log numbering restarted. */
+/*
+ * Log entries from before the monitor's start are never printed, even if no log event has arrived
+ * yet or the log's sequence numbers have restarted.
+ */
 static void old_log_entries_are_not_printed(void **state)
 {
 	char *text;
@@ -332,19 +335,19 @@ static void old_log_entries_are_not_printed(void **state)
 	(void)state;
 	log_lines = 4;
 	old_lines = 2;
-	text = monitor_alpha((int[]) { 1, 3, -EAGAIN, -EIO }, NULL);
+	text = run_monitor_on_alpha((int[]) { 1, 3, -EAGAIN, -EIO }, NULL);
 	assert_int_equal(count_log_line(text, 2), 0);
 	assert_int_equal(count_log_line(text, 3), 1);
 	assert_int_equal(count_log_line(text, 4), 1);
 	free(text);
-	text = monitor_alpha((int[]) { LINE(1, 9), 3, -EAGAIN, -EIO }, NULL);
+	text = run_monitor_on_alpha((int[]) { LINE(1, 9), 3, -EAGAIN, -EIO }, NULL);
 	assert_int_equal(count_log_line(text, 2), 0);
 	assert_int_equal(count_log_line(text, 3), 1);
 	free(text);
 }
 
 /* The module is unloaded during the dump of the cluster log. The cluster state is still printed. */
-static void unload_during_log_dump_is_survived(void **state)
+static void monitor_continues_if_module_unloads_during_log_dump(void **state)
 {
 	static const int steps[] = {
 		1, 3, -EAGAIN, -EAGAIN, -EAGAIN, LOADED, -EIO,
@@ -353,7 +356,7 @@ static void unload_during_log_dump_is_survived(void **state)
 
 	(void)state;
 	log_lines = 0;
-	text = monitor_alpha(steps, NULL);
+	text = run_monitor_on_alpha(steps, NULL);
 	assert_non_null(strstr(text, "was unloaded"));
 	assert_non_null(strstr(text, "was reloaded"));
 	assert_int_equal(dumps, 2);
@@ -362,7 +365,7 @@ static void unload_during_log_dump_is_survived(void **state)
 
 static void overrun_is_reported_in_json(void **state)
 {
-	char *text = monitor_alpha((int[]) { -ENOBUFS, -EAGAIN, -EIO }, "-j");
+	char *text = run_monitor_on_alpha((int[]) { -ENOBUFS, -EAGAIN, -EIO }, "-j");
 	json_t *line = json_loads(text, JSON_DISABLE_EOF_CHECK, NULL);
 
 	(void)state;
@@ -373,12 +376,12 @@ static void overrun_is_reported_in_json(void **state)
 	free(text);
 }
 
-static void reload_causes_resync(void **state)
+static void module_reload_causes_resync(void **state)
 {
 	static const int steps[] = {
 		7, -EAGAIN, UNLOADED, -EAGAIN, 8, -EAGAIN, LOADED, 1, -EAGAIN, -EIO,
 	};
-	char *text = monitor_alpha(steps, NULL);
+	char *text = run_monitor_on_alpha(steps, NULL);
 	char *unloaded = strstr(text, "was unloaded"), *reloaded, *alpha;
 
 	(void)state;
@@ -388,7 +391,7 @@ static void reload_causes_resync(void **state)
 	alpha = strstr(reloaded, "alpha: member");
 	assert_non_null(alpha);
 	assert_non_null(strstr(alpha, "quorate"));
-	/* Sequence numbers restart with the module, which is not a loss of events. */
+	/* Sequence numbers restart after a module reload. That is not reported as lost events. */
 	assert_null(strstr(text, "lost"));
 	assert_int_equal(subscriptions, 1);
 	assert_int_equal(dumps, 1);
@@ -396,7 +399,7 @@ static void reload_causes_resync(void **state)
 }
 
 /* The module is unloaded again before its state can be dumped; the monitor continues. */
-static void unload_during_resync_is_survived(void **state)
+static void monitor_continues_if_module_unloads_during_resync(void **state)
 {
 	static const int steps[] = {
 		-EAGAIN, UNLOADED, -EAGAIN, -EAGAIN, LOADED, -EAGAIN, LOADED, -EAGAIN,
@@ -406,18 +409,18 @@ static void unload_during_resync_is_survived(void **state)
 
 	(void)state;
 	failing_dumps = 1;
-	text = monitor_alpha(steps, NULL);
+	text = run_monitor_on_alpha(steps, NULL);
 	assert_int_equal(subscriptions, 2);
 	assert_int_equal(dumps, 1);
 	free(text);
 }
 
-static void reload_is_reported_in_json(void **state)
+static void module_reload_is_reported_in_json(void **state)
 {
 	static const int steps[] = {
 		UNLOADED, -EAGAIN, -EAGAIN, LOADED, -EAGAIN, -EIO,
 	};
-	char *text = monitor_alpha(steps, "-j");
+	char *text = run_monitor_on_alpha(steps, "-j");
 	json_t *line = json_loads(text, JSON_DISABLE_EOF_CHECK, NULL);
 
 	(void)state;
@@ -433,17 +436,17 @@ static void reload_is_reported_in_json(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(unknown_cluster_is_waited_for, setup),
+		cmocka_unit_test_setup(monitor_waits_for_cluster_that_is_not_joined, setup),
 		cmocka_unit_test_setup(consecutive_events_need_no_resync, setup),
-		cmocka_unit_test_setup(overrun_causes_resync, setup),
+		cmocka_unit_test_setup(socket_overrun_causes_resync, setup),
 		cmocka_unit_test_setup(sequence_gap_causes_resync, setup),
 		cmocka_unit_test_setup(lost_log_entries_are_recovered, setup),
 		cmocka_unit_test_setup(old_log_entries_are_not_printed, setup),
-		cmocka_unit_test_setup(unload_during_log_dump_is_survived, setup),
+		cmocka_unit_test_setup(monitor_continues_if_module_unloads_during_log_dump, setup),
 		cmocka_unit_test_setup(overrun_is_reported_in_json, setup),
-		cmocka_unit_test_setup(reload_causes_resync, setup),
-		cmocka_unit_test_setup(unload_during_resync_is_survived, setup),
-		cmocka_unit_test_setup(reload_is_reported_in_json, setup),
+		cmocka_unit_test_setup(module_reload_causes_resync, setup),
+		cmocka_unit_test_setup(monitor_continues_if_module_unloads_during_resync, setup),
+		cmocka_unit_test_setup(module_reload_is_reported_in_json, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -46,14 +46,14 @@ json_t *__wrap_vcsctl_get_cluster_raw(struct vcsctl *unused, const char *cluster
 	return json_pack("{s:s}", "provider", provider);
 }
 
-static int reset(void **state)
+static int reset_name_cache(void **state)
 {
 	provider = "userbridge";
 	node_name_cache_clear(&ctl);
 	return 0;
 }
 
-static void names_come_from_complete_node_sections(void **state)
+static void names_are_read_only_from_sections_with_name_and_id(void **state)
 {
 	assert_string_equal(node_name(&ctl, "alpha", 1), "ant");
 	assert_string_equal(node_name(&ctl, "alpha", 12), "bee");
@@ -69,7 +69,7 @@ static void corosync_conf_is_ignored_with_another_provider(void **state)
 	assert_null(node_name(&ctl, "alpha", 1));
 }
 
-static void references_become_names_or_plain_ids(void **state)
+static void node_placeholders_expand_to_names_or_plain_ids(void **state)
 {
 	static const struct {
 		const char *text, *expanded, *stripped;
@@ -87,10 +87,10 @@ static void references_become_names_or_plain_ids(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		json_t *message = json_pack("{s:s}", "text", cases[i].text);
 
-		node_expand_all_references(&ctl, "alpha", message);
+		node_expand_names_in_message(&ctl, "alpha", message);
 		assert_string_equal(vcs_json_str(message, "text"), cases[i].expanded);
 		json_decref(message);
-		text_strip_node_braces(strcpy(stripped, cases[i].text));
+		text_unwrap_node_references(strcpy(stripped, cases[i].text));
 		assert_string_equal(stripped, cases[i].stripped);
 	}
 }
@@ -98,9 +98,12 @@ static void references_become_names_or_plain_ids(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(names_come_from_complete_node_sections, reset),
-		cmocka_unit_test_setup(corosync_conf_is_ignored_with_another_provider, reset),
-		cmocka_unit_test_setup(references_become_names_or_plain_ids, reset),
+		cmocka_unit_test_setup(names_are_read_only_from_sections_with_name_and_id,
+				       reset_name_cache),
+		cmocka_unit_test_setup(corosync_conf_is_ignored_with_another_provider,
+				       reset_name_cache),
+		cmocka_unit_test_setup(node_placeholders_expand_to_names_or_plain_ids,
+				       reset_name_cache),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

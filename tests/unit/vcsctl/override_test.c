@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests how an override uses the fence devices to verify that a node is off. If they cannot verify
- * that, the journals must be watched for JOURNAL_WATCH_LONG_S. The plug name of a simulated device
- * begins with the device's state: "off", "on", "killed" or "broken".
+ * Tests how an override (a manual fence confirmation or forced quorum) uses the fence devices to
+ * verify that a node is off. If the devices cannot verify that, vcsctl must watch the GFS2 journals
+ * for JOURNAL_WATCH_LONG_S. The plug name of a simulated device begins with the device's state:
+ * "off", "on", "killed" or "broken".
  */
 #include <fcntl.h>
 #include <poll.h>
@@ -27,7 +28,7 @@ static bool is_quorate;
 /* The ID of the node that replies to pings, and of the node that sends packets; 0 for none. */
 static uint32_t pinged_node, sending_node;
 static int sending_fd;
-/* The address family of the link on which that node replies. */
+/* The address family of the link on which @pinged_node replies. */
 static int pinged_family;
 
 json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluster,
@@ -123,7 +124,7 @@ struct agent_result __wrap_agent_run(const struct device *device, const char *ac
 }
 
 /* Runs an override for node 3, which has two power supplies with the plugs @left and @right. */
-static void verify_node(const char *left, const char *right, const char *distrusted)
+static void verify_node_is_off(const char *left, const char *right, const char *distrusted)
 {
 	FILE *file = fopen("fence.conf", "we");
 	struct vcsctl ctl = { 0 };
@@ -136,29 +137,29 @@ static void verify_node(const char *left, const char *right, const char *distrus
 	distrusted_device = distrusted;
 	agent_runs[0] = '\0';
 	declared_off = 0;
-	assert_int_equal(override_verify_off(&ctl, "./alpha.conf", &nodeid, 1), VCSCTL_OK);
+	assert_int_equal(override_verify_nodes_off(&ctl, "./alpha.conf", &nodeid, 1), VCSCTL_OK);
 }
 
-static void only_a_whole_level_verifies(void **state)
+static void power_off_is_verified_only_if_all_devices_report_off(void **state)
 {
-	verify_node("off", "off", "");
+	verify_node_is_off("off", "off", "");
 	assert_int_equal(watched_seconds, JOURNAL_WATCH_SHORT_S);
-	verify_node("off", "broken", "");
+	verify_node_is_off("off", "broken", "");
 	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
-	verify_node("broken", "off", "");
+	verify_node_is_off("broken", "off", "");
 	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
 }
 
 /* S10: a distrusted device cannot verify that a node is off. */
 static void distrusted_device_is_not_used(void **state)
 {
-	verify_node("off", "off", "right");
+	verify_node_is_off("off", "off", "right");
 	assert_string_equal(agent_runs, "left off;left status;");
 	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
 }
 
 /* Returns the result of an override if the missing node 3 and node @other use @group. */
-static int verify_with_group(const char *group, int other)
+static int verify_off_with_group(const char *group, int other)
 {
 	struct vcsctl ctl = { 0 };
 	uint32_t nodeid = 3;
@@ -166,21 +167,22 @@ static int verify_with_group(const char *group, int other)
 
 	groups = json_pack("[{s:s, s:i}, {s:s, s:i}]", "listener", group, "nodeid", 3,
 			   "listener", group, "nodeid", other);
-	ret = override_verify_off(&ctl, "./alpha.conf", &nodeid, 1);
+	ret = override_verify_nodes_off(&ctl, "./alpha.conf", &nodeid, 1);
 	json_decref(groups);
 	groups = NULL;
 	return ret;
 }
 
-static void only_a_possible_gfs2_needs_its_disk(void **state)
+static void disk_access_is_required_only_for_gfs2_lockspaces(void **state)
 {
 	/* The disk is needed only if the fence devices cannot verify that the node is off. */
-	verify_node("off", "broken", "");
-	assert_int_equal(verify_with_group("dlm:data", 2), VCSCTL_ERROR);
-	assert_int_equal(verify_with_group("dlm:data", 1), VCSCTL_OK);
-	assert_int_equal(verify_with_group("dlm:lvm_pool", 2), VCSCTL_OK);
-	assert_int_equal(verify_with_group("dlm:0123456789ABCDEF0123456789ABCDEF", 2), VCSCTL_OK);
-	assert_int_equal(verify_with_group("guests", 2), VCSCTL_OK);
+	verify_node_is_off("off", "broken", "");
+	assert_int_equal(verify_off_with_group("dlm:data", 2), VCSCTL_ERROR);
+	assert_int_equal(verify_off_with_group("dlm:data", 1), VCSCTL_OK);
+	assert_int_equal(verify_off_with_group("dlm:lvm_pool", 2), VCSCTL_OK);
+	assert_int_equal(verify_off_with_group("dlm:0123456789ABCDEF0123456789ABCDEF", 2),
+			 VCSCTL_OK);
+	assert_int_equal(verify_off_with_group("guests", 2), VCSCTL_OK);
 }
 
 /* Returns true if an override warns of missing heartbeats for a lockspace at @level. */
@@ -194,7 +196,7 @@ static bool warns_of_missing_heartbeats(const char *level, const char *plug)
 	groups = json_pack("[{s:s, s:s, s:i}]", "listener", "dlm:visible", "level", level,
 			   "nodeid", 3);
 	stderr = open_memstream(&text, &size);
-	verify_node("off", plug, "");
+	verify_node_is_off("off", plug, "");
 	fclose(stderr);
 	stderr = terminal;
 	warns = strstr(text, "vcs_dlm writes no disk heartbeats");
@@ -211,8 +213,11 @@ static void unverified_override_warns_with_vcs_dlm(void **state)
 	assert_false(warns_of_missing_heartbeats("lock", "broken"));
 }
 
-/* Returns the result of an override for node 2, with these plugs, and node 3, which is off. */
-static int verify_two_nodes(const char *left, const char *right)
+/*
+ * Returns the result of an override for nodes 2 and 3. Node 2 has the plugs @left and @right, and
+ * node 3 is off.
+ */
+static int verify_two_nodes_off(const char *left, const char *right)
 {
 	static const uint32_t nodeids[] = { 2, 3 };
 	FILE *file = fopen("fence.conf", "we");
@@ -230,14 +235,14 @@ static int verify_two_nodes(const char *left, const char *right)
 			.addr.s6_addr = { nodeids[i] }, .links.addr[1].family = AF_INET6,
 		};
 	agent_runs[0] = '\0';
-	return override_verify_off(&ctl, "./alpha.conf", nodeids, ARRAY_SIZE(nodeids));
+	return override_verify_nodes_off(&ctl, "./alpha.conf", nodeids, ARRAY_SIZE(nodeids));
 }
 
-static void every_node_must_be_verified(void **state)
+static void journal_watch_is_short_only_if_all_nodes_are_verified_off(void **state)
 {
-	assert_int_equal(verify_two_nodes("off", "off"), VCSCTL_OK);
+	assert_int_equal(verify_two_nodes_off("off", "off"), VCSCTL_OK);
 	assert_int_equal(watched_seconds, JOURNAL_WATCH_SHORT_S);
-	assert_int_equal(verify_two_nodes("broken", "broken"), VCSCTL_OK);
+	assert_int_equal(verify_two_nodes_off("broken", "broken"), VCSCTL_OK);
 	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
 }
 
@@ -245,47 +250,47 @@ static void every_node_must_be_verified(void **state)
  * An agent that is killed by signal 2, SIGINT, must not be mistaken for one that exits with status
  * 2, which means "off".
  */
-static void killed_agent_verifies_nothing(void **state)
+static void killed_agent_does_not_verify_power_off(void **state)
 {
-	verify_node("off", "killed", "");
+	verify_node_is_off("off", "killed", "");
 	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
 }
 
-static void any_device_that_stays_on_refuses(void **state)
+static void override_is_refused_if_any_device_stays_on(void **state)
 {
-	assert_int_equal(verify_two_nodes("on", "off"), VCSCTL_ERROR);
-	assert_int_equal(verify_two_nodes("off", "on"), VCSCTL_ERROR);
+	assert_int_equal(verify_two_nodes_off("on", "off"), VCSCTL_ERROR);
+	assert_int_equal(verify_two_nodes_off("off", "on"), VCSCTL_ERROR);
 }
 
 /*
  * If node 2 is still running on one power supply, the missing nodes may have quorum. The inquorate
  * local node must then not power anything off.
  */
-static void possible_majority_on_one_power_supply_is_not_fenced(void **state)
+static void inquorate_node_does_not_power_off_a_possible_majority(void **state)
 {
 	is_quorate = false;
-	assert_int_equal(verify_two_nodes("on", "off"), VCSCTL_ERROR);
+	assert_int_equal(verify_two_nodes_off("on", "off"), VCSCTL_ERROR);
 	assert_null(strstr(agent_runs, " off;"));
-	assert_int_equal(verify_two_nodes("off", "on"), VCSCTL_ERROR);
+	assert_int_equal(verify_two_nodes_off("off", "on"), VCSCTL_ERROR);
 	assert_null(strstr(agent_runs, " off;"));
 }
 
-static void ping_reply_of_any_node_refuses(void **state)
+static void override_is_refused_if_any_node_answers_ping(void **state)
 {
 	for (pinged_node = 2; pinged_node <= 3; pinged_node++) {
-		assert_int_equal(verify_two_nodes("off", "off"), VCSCTL_ERROR);
+		assert_int_equal(verify_two_nodes_off("off", "off"), VCSCTL_ERROR);
 		assert_string_equal(agent_runs, "");
 	}
 }
 
-static void ping_reply_on_link_1_refuses(void **state)
+static void override_is_refused_if_node_answers_ping_on_link_1(void **state)
 {
 	pinged_node = 3;
 	pinged_family = AF_INET6;
-	assert_int_equal(verify_two_nodes("off", "off"), VCSCTL_ERROR);
+	assert_int_equal(verify_two_nodes_off("off", "off"), VCSCTL_ERROR);
 }
 
-static void witness_refuses(void **state)
+static void override_is_refused_on_a_witness(void **state)
 {
 	FILE *file = fopen("fence.conf", "we");
 	struct vcsctl ctl = { 0 };
@@ -294,13 +299,13 @@ static void witness_refuses(void **state)
 	assert_non_null(file);
 	fputs("[node 1]\nwitness=1\n", file);
 	fclose(file);
-	assert_int_equal(override_verify_off(&ctl, "./alpha.conf", &nodeid, 1), VCSCTL_ERROR);
+	assert_int_equal(override_verify_nodes_off(&ctl, "./alpha.conf", &nodeid, 1), VCSCTL_ERROR);
 }
 
-static void packet_of_any_node_refuses(void **state)
+static void override_is_refused_if_any_node_sends_packets(void **state)
 {
 	for (sending_node = 2; sending_node <= 3; sending_node++) {
-		assert_int_equal(verify_two_nodes("off", "off"), VCSCTL_ERROR);
+		assert_int_equal(verify_two_nodes_off("off", "off"), VCSCTL_ERROR);
 		assert_string_equal(agent_runs, "");
 	}
 }
@@ -309,17 +314,20 @@ static void outdated_fence_conf_is_not_used(void **state)
 {
 	kernel_nodelist.user_data = json_pack("{s:{si}, si}", "2", "at", 1, "disk_digest", 1234);
 	kernel_nodelist.config_version = 2;
-	assert_int_equal(verify_two_nodes("off", "off"), VCSCTL_OK);
+	assert_int_equal(verify_two_nodes_off("off", "off"), VCSCTL_OK);
 	assert_string_equal(agent_runs, "");
 	/* Version 2 does not change fence.conf. */
 	kernel_nodelist.stored_version = 1;
-	assert_int_equal(verify_two_nodes("off", "off"), VCSCTL_OK);
+	assert_int_equal(verify_two_nodes_off("off", "off"), VCSCTL_OK);
 	assert_non_null(strstr(agent_runs, " off;"));
 	json_decref(kernel_nodelist.user_data);
 }
 
-/* Returns the result of an override for node 3, if node 1 is in @group and has this fence type. */
-static int verify_with_own_fence_type(const char *type, const char *group)
+/*
+ * Returns the result of an override for node 3. The local node is in @group, and its own fence
+ * device has the given @type.
+ */
+static int verify_off_with_local_fence(const char *type, const char *group)
 {
 	FILE *file = fopen("fence.conf", "we");
 	struct vcsctl ctl = { 0 };
@@ -332,20 +340,20 @@ static int verify_with_own_fence_type(const char *type, const char *group)
 	fclose(file);
 	groups = json_pack("[{s:s, s:i}]", "listener", group, "nodeid", 1);
 	agent_runs[0] = '\0';
-	ret = override_verify_off(&ctl, "./alpha.conf", &nodeid, 1);
+	ret = override_verify_nodes_off(&ctl, "./alpha.conf", &nodeid, 1);
 	json_decref(groups);
 	groups = NULL;
 	return ret;
 }
 
-static void lock_holder_that_may_be_storage_fenced_refuses(void **state)
+static void override_is_refused_if_local_gfs2_may_be_storage_fenced(void **state)
 {
-	assert_int_equal(verify_with_own_fence_type("storage", "dlm:visible"), VCSCTL_OK);
+	assert_int_equal(verify_off_with_local_fence("storage", "dlm:visible"), VCSCTL_OK);
 	is_quorate = false;
-	assert_int_equal(verify_with_own_fence_type("storage", "dlm:visible"), VCSCTL_ERROR);
+	assert_int_equal(verify_off_with_local_fence("storage", "dlm:visible"), VCSCTL_ERROR);
 	assert_string_equal(agent_runs, "");
-	assert_int_equal(verify_with_own_fence_type("storage", "guests"), VCSCTL_OK);
-	assert_int_equal(verify_with_own_fence_type("power", "dlm:visible"), VCSCTL_OK);
+	assert_int_equal(verify_off_with_local_fence("storage", "guests"), VCSCTL_OK);
+	assert_int_equal(verify_off_with_local_fence("power", "dlm:visible"), VCSCTL_OK);
 }
 
 static int reset_cluster(void **state)
@@ -375,20 +383,20 @@ static int teardown(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(only_a_whole_level_verifies),
+		TEST(power_off_is_verified_only_if_all_devices_report_off),
 		TEST(distrusted_device_is_not_used),
-		TEST(only_a_possible_gfs2_needs_its_disk),
+		TEST(disk_access_is_required_only_for_gfs2_lockspaces),
 		TEST(unverified_override_warns_with_vcs_dlm),
-		TEST(every_node_must_be_verified),
-		TEST(killed_agent_verifies_nothing),
-		TEST(any_device_that_stays_on_refuses),
-		TEST(possible_majority_on_one_power_supply_is_not_fenced),
-		TEST(ping_reply_of_any_node_refuses),
-		TEST(ping_reply_on_link_1_refuses),
-		TEST(witness_refuses),
-		TEST(packet_of_any_node_refuses),
+		TEST(journal_watch_is_short_only_if_all_nodes_are_verified_off),
+		TEST(killed_agent_does_not_verify_power_off),
+		TEST(override_is_refused_if_any_device_stays_on),
+		TEST(inquorate_node_does_not_power_off_a_possible_majority),
+		TEST(override_is_refused_if_any_node_answers_ping),
+		TEST(override_is_refused_if_node_answers_ping_on_link_1),
+		TEST(override_is_refused_on_a_witness),
+		TEST(override_is_refused_if_any_node_sends_packets),
 		TEST(outdated_fence_conf_is_not_used),
-		TEST(lock_holder_that_may_be_storage_fenced_refuses),
+		TEST(override_is_refused_if_local_gfs2_may_be_storage_fenced),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

@@ -43,7 +43,7 @@ bool module_build_differs(const char *name)
 	return false;
 }
 
-const char *dlm_build_error(const char *release)
+const char *dlm_build_error_text(const char *release)
 {
 	return "REMEDY";
 }
@@ -90,7 +90,7 @@ void check_report(struct check *check, enum check_status status, const char *sub
 	strcat(findings, "\n");
 }
 
-static void run_check(bool package, const char *loaded, const char *without_module)
+static void run_dlm_check(bool package, const char *loaded, const char *without_module)
 {
 	package_installed = package;
 	loaded_version = loaded;
@@ -105,34 +105,34 @@ static void assert_finding(const char *text)
 		fail_msg("\"%s\" is not in:\n%s", text, findings);
 }
 
-static void nothing_is_reported_without_the_package(void **state)
+static void nothing_is_reported_without_the_dlm_dkms_package(void **state)
 {
-	run_check(false, "", RUNNING);
+	run_dlm_check(false, "", RUNNING);
 	assert_string_equal(findings, "");
 }
 
 static void loaded_module_is_compared_with_the_installed_one(void **state)
 {
-	run_check(true, "vcs2", "");
+	run_dlm_check(true, "vcs2", "");
 	assert_string_equal(findings, "OK patched module vcs2 is loaded\n");
-	run_check(true, NULL, "");
+	run_dlm_check(true, NULL, "");
 	assert_string_equal(findings, "OK patched module vcs2 is loaded\n");
-	run_check(true, "", "");
+	run_dlm_check(true, "", "");
 	assert_finding("WARN patched module vcs2 is installed, but the stock module is still");
-	run_check(true, "vcs0", "");
+	run_dlm_check(true, "vcs0", "");
 	assert_finding("WARN patched module vcs2 is installed, but vcs0 is still loaded");
 }
 
 static void check_fails_if_the_kernel_rejects_the_module(void **state)
 {
 	load_error = "CAUSE";
-	run_check(true, NULL, "");
+	run_dlm_check(true, NULL, "");
 	assert_finding("FAIL patched module vcs2 does not load");
 	assert_finding(": CAUSE\n");
 
 	/* Only root can try to load the DLM module. */
 	user = 1000;
-	run_check(true, NULL, "");
+	run_dlm_check(true, NULL, "");
 	assert_string_equal(findings, "OK patched module vcs2 is installed\n");
 	user = 0;
 	load_error = NULL;
@@ -142,31 +142,31 @@ static void check_fails_if_the_kernel_rejects_the_module(void **state)
 
 static void missing_module_is_reported_with_its_remedy(void **state)
 {
-	run_check(true, "", RUNNING);
+	run_dlm_check(true, "", RUNNING);
 	assert_string_equal(findings,
 			    "WARN" MISSING RUNNING ", so the stock module is used: REMEDY\n");
-	run_check(true, "", NEWER);
+	run_dlm_check(true, "", NEWER);
 	assert_finding("WARN" MISSING NEWER);
 }
 
-static void check_fails_if_a_reboot_would_lose_the_fix(void **state)
+static void check_fails_if_next_boot_would_load_the_stock_dlm(void **state)
 {
-	run_check(true, "vcs2", RUNNING);
+	run_dlm_check(true, "vcs2", RUNNING);
 	assert_finding("FAIL" MISSING RUNNING);
-	run_check(true, "vcs2", NEWER);
+	run_dlm_check(true, "vcs2", NEWER);
 	assert_finding("FAIL" MISSING NEWER);
-	run_check(true, "vcs2", OLDER);
+	run_dlm_check(true, "vcs2", OLDER);
 	assert_finding("WARN" MISSING OLDER);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(nothing_is_reported_without_the_package),
+		cmocka_unit_test(nothing_is_reported_without_the_dlm_dkms_package),
 		cmocka_unit_test(loaded_module_is_compared_with_the_installed_one),
 		cmocka_unit_test(check_fails_if_the_kernel_rejects_the_module),
 		cmocka_unit_test(missing_module_is_reported_with_its_remedy),
-		cmocka_unit_test(check_fails_if_a_reboot_would_lose_the_fix),
+		cmocka_unit_test(check_fails_if_next_boot_would_load_the_stock_dlm),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

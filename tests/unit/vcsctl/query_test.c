@@ -20,8 +20,8 @@ static void status_shows_wait_cause_and_duration(void **state)
 	assert_output("next step    wait. If all remaining nodes have GFS2");
 }
 
-/* The kernel still reports the last view that included this node. */
-static void nodes_shows_no_view_after_eviction(void **state)
+/* After an eviction, the kernel still reports the node's last view. vcsctl must not show it. */
+static void node_list_shows_no_view_after_eviction(void **state)
 {
 	(void)state;
 	assert_int_equal(vcsctl(&cmd_node_list, "alpha", ""), VCSCTL_OK);
@@ -58,7 +58,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(log_filters_by_node, world_setup),
 		cmocka_unit_test_setup(status_shows_wait_cause_and_duration, world_setup),
-		cmocka_unit_test_setup(nodes_shows_no_view_after_eviction, world_setup),
+		cmocka_unit_test_setup(node_list_shows_no_view_after_eviction, world_setup),
 		cmocka_unit_test_setup(status_shows_remaining_grace_period, world_setup),
 	};
 

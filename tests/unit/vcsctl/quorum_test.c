@@ -12,7 +12,7 @@ static struct change cluster;
 static bool was_applied;
 static size_t nr_verified, nr_confirmed, nr_incarnations;
 
-void __wrap_change_open(struct change *change, struct vcsctl *ctl, char **argv)
+void __wrap_change_begin(struct change *change, struct vcsctl *ctl, char **argv)
 {
 	*change = cluster;
 	change->ctl = ctl;
@@ -29,7 +29,7 @@ int __wrap_change_apply(struct change *change, change_edit_fn edit, void *arg)
 	return edit(change, &change->nodelist, arg);
 }
 
-int __wrap_change_close(struct change *change, int ret)
+int __wrap_change_end(struct change *change, int ret)
 {
 	return ret;
 }
@@ -44,8 +44,8 @@ const char *__wrap_node_name(struct vcsctl *ctl, const char *cluster, uint32_t n
 	return NULL;
 }
 
-int __wrap_override_verify_off(struct vcsctl *ctl, const char *cluster, const uint32_t *nodeids,
-			       size_t nr)
+int __wrap_override_verify_nodes_off(struct vcsctl *ctl, const char *cluster,
+				     const uint32_t *nodeids, size_t nr)
 {
 	assert_false(was_applied);
 	nr_verified = nr;
@@ -108,28 +108,31 @@ static int force_quorum(bool both)
 	return cmd_quorum_force.run(&ctl, both ? 4 : 3, argv);
 }
 
-static void every_named_node_is_verified(void **state)
+static void every_named_node_is_verified_to_be_off(void **state)
 {
 	assert_int_equal(force_quorum(true), VCSCTL_OK);
 	assert_int_equal(nr_verified, 2);
 }
 
-/* A node may boot again after the checks, and must then be fenced like any other. */
-static void only_verified_incarnations_are_confirmed(void **state)
+/*
+ * A node can boot again after it was verified to be off. The confirmation must not apply to that
+ * new incarnation.
+ */
+static void fence_confirmations_name_the_verified_incarnations(void **state)
 {
 	assert_int_equal(force_quorum(true), VCSCTL_OK);
 	assert_int_equal(nr_confirmed, 2);
 	assert_int_equal(nr_incarnations, 2);
 }
 
-static void silent_node_without_a_vote_must_be_named(void **state)
+static void force_is_refused_if_missing_voteless_node_is_not_named(void **state)
 {
 	cluster.nodelist.nodes[2].votes = 0;
 	assert_int_equal(force_quorum(false), VCSCTL_ERROR);
 	assert_false(was_applied);
 }
 
-static void cluster_with_reservations_is_refused(void **state)
+static void force_is_refused_with_reservation_fencing(void **state)
 {
 	cluster.conf.disks = (char[]){ "wwn-0x1" };
 	assert_int_equal(force_quorum(true), VCSCTL_ERROR);
@@ -155,10 +158,10 @@ static int reset_cluster(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(every_named_node_is_verified),
-		TEST(only_verified_incarnations_are_confirmed),
-		TEST(silent_node_without_a_vote_must_be_named),
-		TEST(cluster_with_reservations_is_refused),
+		TEST(every_named_node_is_verified_to_be_off),
+		TEST(fence_confirmations_name_the_verified_incarnations),
+		TEST(force_is_refused_if_missing_voteless_node_is_not_named),
+		TEST(force_is_refused_with_reservation_fencing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

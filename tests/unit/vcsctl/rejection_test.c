@@ -7,23 +7,23 @@
 #include "vcsctl/cluster_lock.h"
 #include "world.h"
 
-static int take_lock(struct vcsctl *ctl, int argc, char **argv)
+static int try_cluster_lock(struct vcsctl *ctl, int argc, char **argv)
 {
 	struct cluster_lock lock;
 
 	return cluster_lock_try(ctl, &lock, "alpha", "lock");
 }
 
-static void cluster_lock_fails(void **state)
+static void cluster_lock_fails_if_group_is_full(void **state)
 {
-	static const struct vcsctl_cmd cmd = { .name = "fence test", .run = take_lock };
+	static const struct vcsctl_cmd cmd = { .name = "fence test", .run = try_cluster_lock };
 
 	world.rejection = -ENOSPC;
 	assert_int_equal(vcsctl(&cmd, "", ""), VCSCTL_ERROR);
 	assert_output("cluster-wide lock for \"vcsctl fence test\": the group is full");
 }
 
-static void run_command_fails(void **state)
+static void run_command_fails_if_group_has_another_level(void **state)
 {
 	world.rejection = -EINVAL;
 	assert_int_equal(vcsctl(&cmd_run, "--group web alpha -- true", ""), VCSCTL_ERROR);
@@ -33,8 +33,8 @@ static void run_command_fails(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(cluster_lock_fails, world_setup),
-		cmocka_unit_test_setup(run_command_fails, world_setup),
+		cmocka_unit_test_setup(cluster_lock_fails_if_group_is_full, world_setup),
+		cmocka_unit_test_setup(run_command_fails_if_group_has_another_level, world_setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

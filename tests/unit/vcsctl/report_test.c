@@ -38,7 +38,7 @@ static void harmless_lines_are_shown(void **state)
 }
 
 /* Each line has a secret in a place where an administrator might put it. */
-static void other_lines_are_redacted(void **state)
+static void lines_that_may_contain_secrets_are_redacted(void **state)
 {
 	static const char *const lines[] = {
 		"password = SeCrEt", "option.password SeCrEt", "option.password = SeCrEt",
@@ -69,7 +69,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(harmless_lines_are_shown),
-		cmocka_unit_test(other_lines_are_redacted),
+		cmocka_unit_test(lines_that_may_contain_secrets_are_redacted),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -40,7 +40,7 @@ static bool file_contains(const char *path, const char *needle)
 	return found;
 }
 
-static void add_node(uint32_t nodeid)
+static void add_nodelist_node(uint32_t nodeid)
 {
 	struct nodelist_entry *node = &nodelist.nodes[nodelist.nr++];
 
@@ -73,9 +73,9 @@ static int setup(void **state)
 	assert_int_equal(conf_load(&conf), 0);
 	nodelist =
 		(struct nodelist){ .config_version = 2, .self = 1, .blob = "image", .blob_len = 5 };
-	add_node(1);
-	add_node(2);
-	add_node(3);
+	add_nodelist_node(1);
+	add_nodelist_node(2);
+	add_nodelist_node(3);
 	set_user_data(NODE_3);
 	return 0;
 }
@@ -91,7 +91,7 @@ static int teardown(void **state)
 	return system(command);
 }
 
-static void files_are_updated(void **state)
+static void store_updates_cluster_fence_and_key_files(void **state)
 {
 	struct stat st;
 
@@ -119,7 +119,7 @@ static void files_are_updated(void **state)
 }
 
 /* T3: in a joint configuration, the node being removed may still have to be fenced. */
-static void joint_nodelist_keeps_fence_section(void **state)
+static void joint_nodelist_keeps_section_of_removed_node(void **state)
 {
 	(void)state;
 	nodelist.config_version = 3;
@@ -129,7 +129,7 @@ static void joint_nodelist_keeps_fence_section(void **state)
 	assert_true(file_contains(conf.fence_path, "[node 2]\nplug = 2\n"));
 }
 
-static void old_user_data_does_not_undo_edits(void **state)
+static void stored_user_data_does_not_undo_local_edits(void **state)
 {
 	(void)state;
 	write_text(conf.fence_path, FENCE "[node 3]\nplug = 33\n");
@@ -142,7 +142,7 @@ static void old_user_data_does_not_undo_edits(void **state)
  * The nodelist must not be stored while fence.conf is invalid. Otherwise, the fence.conf sections
  * in the nodelist's user data would never be applied.
  */
-static void invalid_fence_conf_blocks_store(void **state)
+static void invalid_fence_conf_prevents_storing_nodelist(void **state)
 {
 	(void)state;
 	write_text(conf.fence_path, FENCE "nonsense\n");
@@ -156,7 +156,7 @@ static void invalid_fence_conf_blocks_store(void **state)
  * All nodes had stored the fence.conf section for node 3; then this node's files were restored from
  * a backup.
  */
-static void restored_backup_is_not_trusted(void **state)
+static void store_fails_if_files_come_from_old_backup(void **state)
 {
 	json_t *pruned;
 	int i;
@@ -181,8 +181,9 @@ static void restored_backup_is_not_trusted(void **state)
 	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 
 	/*
-	 * T3: even with outdated files, a node must store a nodelist in which it is a tombstone. It
-	 * refuses one in which it is only "removed", because it may still be a member.
+	 * T3: even if its files are outdated, a node must store a nodelist that marks it as
+	 * VCS_NODELIST_TOMBSTONE. With VCS_NODELIST_REMOVED, the node can still be a member, so the
+	 * store must fail.
 	 */
 	write_text(conf.nodelist_path, "older");
 	nodelist.stored_version = 0;
@@ -192,7 +193,7 @@ static void restored_backup_is_not_trusted(void **state)
 	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 }
 
-static void devices_are_propagated(void **state)
+static void device_sections_of_new_node_are_copied(void **state)
 {
 	json_t *sections;
 
@@ -209,10 +210,10 @@ static void devices_are_propagated(void **state)
 }
 
 /*
- * The PDU has a new address. Another PDU, which powers other hosts, may now respond at the old
- * address, so the change must reach every node.
+ * The PDU has a new address, and the change must reach every node. A node that used the old address
+ * could reach a different PDU there, and power off the wrong host.
  */
-static void changed_devices_are_propagated(void **state)
+static void changed_device_section_replaces_local_one(void **state)
 {
 	static const char old[] =
 		"[default]\nlevel = pdu\nretries = 7\n[node 1]\npdu.plug = 1\n"
@@ -239,7 +240,7 @@ static void changed_devices_are_propagated(void **state)
 	assert_true(file_contains(conf.fence_path, "option.ip = old"));
 }
 
-static void newest_section_wins(void **state)
+static void newest_default_section_is_applied(void **state)
 {
 	(void)state;
 	nodelist.config_version = 4;
@@ -255,7 +256,7 @@ static void newest_section_wins(void **state)
 	assert_true(file_contains(conf.fence_path, "plug=3"));
 }
 
-static void no_plug_is_guessed(void **state)
+static void export_fails_for_node_without_a_known_plug(void **state)
 {
 	json_t *sections;
 
@@ -269,7 +270,7 @@ static void no_plug_is_guessed(void **state)
 }
 
 /* This host uses node IDs as plugs, but the host that made the change uses [node] sections. */
-static void no_node_loses_its_fence_device(void **state)
+static void store_fails_if_node_would_lose_fence_device(void **state)
 {
 	(void)state;
 	write_text(conf.fence_path, "[default]\nagent = /bin/true\n");
@@ -278,7 +279,7 @@ static void no_node_loses_its_fence_device(void **state)
 	assert_false(file_contains(conf.fence_path, "plug"));
 }
 
-static void passwords_stay_private(void **state)
+static void rewritten_fence_conf_has_mode_0600(void **state)
 {
 	struct stat st;
 
@@ -289,7 +290,7 @@ static void passwords_stay_private(void **state)
 	assert_int_equal(st.st_mode & 0777, 0600);
 }
 
-static void other_cluster_keeps_its_node(void **state)
+static void node_section_of_other_cluster_is_preserved(void **state)
 {
 	char path[64];
 
@@ -311,7 +312,7 @@ static void store_with_disk_lines(const char *lines)
 	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 }
 
-static void disk_changes_apply_only_to_the_list_of_the_cluster(void **state)
+static void disk_changes_apply_only_to_matching_disk_list(void **state)
 {
 	static const char old_lines[] = "disk=naa.10\ndisk = naa.1\n";
 	json_t *pruned;
@@ -334,7 +335,7 @@ static void disk_changes_apply_only_to_the_list_of_the_cluster(void **state)
 	json_decref(pruned);
 }
 
-static void disk_list_has_limits(void **state)
+static void too_long_disk_name_or_list_is_invalid(void **state)
 {
 	char list[8 * (VCS_DISKS_MAX + 1)] = "";
 
@@ -351,7 +352,7 @@ static void disk_list_has_limits(void **state)
 	assert_false(vcs_disk_list_is_valid(list));
 }
 
-static void user_data_is_not_trusted(void **state)
+static void user_data_cannot_inject_config_sections(void **state)
 {
 	(void)state;
 	conf.no_key = true;
@@ -368,23 +369,34 @@ static void user_data_is_not_trusted(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(files_are_updated, setup, teardown),
-		cmocka_unit_test_setup_teardown(joint_nodelist_keeps_fence_section, setup,
+		cmocka_unit_test_setup_teardown(store_updates_cluster_fence_and_key_files, setup,
 						teardown),
-		cmocka_unit_test_setup_teardown(old_user_data_does_not_undo_edits, setup, teardown),
-		cmocka_unit_test_setup_teardown(invalid_fence_conf_blocks_store, setup, teardown),
-		cmocka_unit_test_setup_teardown(restored_backup_is_not_trusted, setup, teardown),
-		cmocka_unit_test_setup_teardown(devices_are_propagated, setup, teardown),
-		cmocka_unit_test_setup_teardown(changed_devices_are_propagated, setup, teardown),
-		cmocka_unit_test_setup_teardown(newest_section_wins, setup, teardown),
-		cmocka_unit_test_setup_teardown(no_plug_is_guessed, setup, teardown),
-		cmocka_unit_test_setup_teardown(no_node_loses_its_fence_device, setup, teardown),
-		cmocka_unit_test_setup_teardown(passwords_stay_private, setup, teardown),
-		cmocka_unit_test_setup_teardown(other_cluster_keeps_its_node, setup, teardown),
-		cmocka_unit_test_setup_teardown(disk_changes_apply_only_to_the_list_of_the_cluster,
+		cmocka_unit_test_setup_teardown(joint_nodelist_keeps_section_of_removed_node, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(stored_user_data_does_not_undo_local_edits, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(invalid_fence_conf_prevents_storing_nodelist, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(store_fails_if_files_come_from_old_backup, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(device_sections_of_new_node_are_copied, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(changed_device_section_replaces_local_one, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(newest_default_section_is_applied, setup, teardown),
+		cmocka_unit_test_setup_teardown(export_fails_for_node_without_a_known_plug, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(store_fails_if_node_would_lose_fence_device, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(rewritten_fence_conf_has_mode_0600, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(node_section_of_other_cluster_is_preserved, setup,
+						teardown),
+		cmocka_unit_test_setup_teardown(disk_changes_apply_only_to_matching_disk_list,
 						setup, teardown),
-		cmocka_unit_test(disk_list_has_limits),
-		cmocka_unit_test_setup_teardown(user_data_is_not_trusted, setup, teardown),
+		cmocka_unit_test(too_long_disk_name_or_list_is_invalid),
+		cmocka_unit_test_setup_teardown(user_data_cannot_inject_config_sections, setup,
+						teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -27,7 +27,7 @@ const char *__wrap_node_name(struct vcsctl *ctl, const char *cluster, uint32_t n
 	return __wrap_node_label(ctl, cluster, nodeid);
 }
 
-static json_t *parse(const char *literal)
+static json_t *parse_json(const char *literal)
 {
 	char *text = strdup(literal), *quote;
 	json_t *value;
@@ -43,19 +43,19 @@ static json_t *parse(const char *literal)
 static void print_summary(const char *cluster)
 {
 	json_decref(summary.cluster);
-	summary.cluster = parse(cluster);
+	summary.cluster = parse_json(cluster);
 	summary.out = fmemopen(output, sizeof(output), "w");
 	summary_print(&summary);
 	fclose(summary.out);
 }
 
-static void assert_shown(const char *text)
+static void assert_output_has(const char *text)
 {
 	if (!strstr(output, text))
 		fail_msg("\"%s\" is missing from:\n%s", text, output);
 }
 
-static int reset(void **state)
+static int reset_summary(void **state)
 {
 	json_decref(summary.cluster);
 	json_decref(summary.nodes);
@@ -67,58 +67,59 @@ static int reset(void **state)
 	return 0;
 }
 
-static void outage_counts_only_reachable_votes(void **state)
+static void inquorate_status_counts_only_reachable_votes(void **state)
 {
 	print_summary("{" MEMBER
 		      "'total_votes': 4, 'present_votes': 2, 'expected_votes': 4, 'quorum': 3}");
-	assert_shown("alpha: member, NOT quorate\n");
-	assert_shown("2 of 4 votes present, 3 needed\n");
-	assert_shown("next step    bring the missing nodes back");
+	assert_output_has("alpha: member, NOT quorate\n");
+	assert_output_has("2 of 4 votes present, 3 needed\n");
+	assert_output_has("next step    bring the missing nodes back");
 }
 
-static void user_is_told_that_the_links_are_not_checked(void **state)
+static void non_root_user_is_told_that_links_are_not_checked(void **state)
 {
 	summary.unprivileged = true;
 	print_summary("{" MEMBER "'total_votes': 3, 'expected_votes': 3, 'quorum': 2}");
-	assert_shown("links        not checked; run this command as root");
+	assert_output_has("links        not checked; run this command as root");
 }
 
 static void quorum_advice_depends_on_the_provider(void **state)
 {
 	print_summary("{'state': 'member', 'provider': 'userbridge', 'quorum': 2}");
-	assert_shown("corosync-quorumtool");
+	assert_output_has("corosync-quorumtool");
 	print_summary("{'state': 'member', 'provider': 'mine', 'quorum': 2}");
-	assert_shown("bring the missing nodes back\n");
+	assert_output_has("bring the missing nodes back\n");
 }
 
 /* The provider may report the loss of quorum before it marks any node as suspect. */
-static void votes_that_contradict_the_state_are_not_shown(void **state)
+static void vote_count_is_hidden_if_it_contradicts_quorum_loss(void **state)
 {
 	print_summary("{" MEMBER
 		      "'present_votes': 4, 'expected_votes': 4, 'quorum': 3, 'quorum_reason': 'syncing'}");
-	assert_shown("not reached: syncing\n");
+	assert_output_has("not reached: syncing\n");
 	assert_null(strstr(output, "present"));
 }
 
 static void two_node_cluster_is_advised_to_complete_the_fence(void **state)
 {
-	summary.fences = parse("[{'nodeid': 2, 'fence_state': 'claimed'}]");
+	summary.fences = parse_json("[{'nodeid': 2, 'fence_state': 'claimed'}]");
 	print_summary("{" MEMBER "'present_votes': 1, 'expected_votes': 2, 'quorum': 1}");
-	assert_shown("\"vcsctl fence confirm node2\"");
-	assert_shown("repair");
+	assert_output_has("\"vcsctl fence confirm node2\"");
+	assert_output_has("repair");
 	print_summary("{" MEMBER "'present_votes': 1, 'expected_votes': 3, 'quorum': 2}");
 	assert_null(strstr(output, "confirm"));
 }
 
 static void confirmed_fence_needs_no_second_confirmation(void **state)
 {
-	summary.fences = parse("[{'nodeid': 2, 'fence_state': 'pending', 'method': 'confirmed'}]");
+	summary.fences =
+		parse_json("[{'nodeid': 2, 'fence_state': 'pending', 'method': 'confirmed'}]");
 	print_summary("{" MEMBER "'present_votes': 1, 'expected_votes': 2, 'quorum': 1}");
-	assert_shown("about to take effect");
+	assert_output_has("about to take effect");
 	assert_null(strstr(output, "fence confirm"));
 }
 
-static void set_peer(const char *fields)
+static void set_peer_fields(const char *fields)
 {
 	char nodes[256];
 
@@ -126,12 +127,12 @@ static void set_peer(const char *fields)
 		 "[{'nodeid': 1, 'votes': 1, 'local': true}, {'nodeid': 2, 'votes': 1, %s}]",
 		 fields);
 	json_decref(summary.nodes);
-	summary.nodes = parse(nodes);
+	summary.nodes = parse_json(nodes);
 }
 
 #define JOINING	"{'cluster': 'alpha', 'state': 'joining', 'waiting_for': 'view'}"
 
-static void running_node_is_never_declared_off(void **state)
+static void fence_confirm_is_not_advised_if_node_answers_ping(void **state)
 {
 	static const char *const clusters[] = {
 		JOINING,
@@ -141,14 +142,14 @@ static void running_node_is_never_declared_off(void **state)
 		"{" MEMBER "'quorate': true}",
 	};
 
-	summary.fences = parse("[{'nodeid': 2, 'fence_state': 'claimed'}]");
+	summary.fences = parse_json("[{'nodeid': 2, 'fence_state': 'claimed'}]");
 	for (size_t i = 0; i < ARRAY_SIZE(clusters); i++) {
-		set_peer("'responds_to_ping': false");
+		set_peer_fields("'responds_to_ping': false");
 		print_summary(clusters[i]);
 		assert_true(strstr(output, "fence confirm") || strstr(output, "quorum force"));
-		set_peer("'responds_to_ping': true");
+		set_peer_fields("'responds_to_ping': true");
 		print_summary(clusters[i]);
-		assert_shown("run \"vcsctl check\"");
+		assert_output_has("run \"vcsctl check\"");
 		assert_false(strstr(output, "fence confirm") || strstr(output, "quorum force"));
 	}
 }
@@ -156,85 +157,88 @@ static void running_node_is_never_declared_off(void **state)
 #define PINGED(nodeid, responds) \
 	"{'nodeid': " #nodeid ", 'votes': 1, 'responds_to_ping': " #responds "}"
 
-static void joining_half_is_advised_to_force_quorum(void **state)
+static void force_quorum_is_advised_if_half_the_nodes_are_down(void **state)
 {
-	summary.nodes = parse("[" PINGED(1, false) "," PINGED(2, false) "," PINGED(3, true) "]");
-	json_array_append_new(summary.nodes, parse("{'nodeid': 4, 'votes': 1, 'local': true}"));
+	summary.nodes = parse_json("[" PINGED(1, false) "," PINGED(2, false) ","
+				   PINGED(3, true) "]");
+	json_array_append_new(summary.nodes,
+			      parse_json("{'nodeid': 4, 'votes': 1, 'local': true}"));
 	print_summary(JOINING);
-	assert_shown("quorum force");
+	assert_output_has("quorum force");
 	json_object_set_new(json_array_get(summary.nodes, 1), "responds_to_ping", json_true());
 	print_summary(JOINING);
-	assert_shown("fence confirm");
+	assert_output_has("fence confirm");
 	assert_null(strstr(output, "quorum force"));
 }
 
-static void cluster_packets_also_show_that_a_node_runs(void **state)
+static void fence_confirm_is_not_advised_if_node_sends_packets(void **state)
 {
-	set_peer("'node_state': 'member'");
+	set_peer_fields("'node_state': 'member'");
 	print_summary("{" MEMBER "'quorate': true, 'waiting_for': 'fence:2'}");
-	assert_shown("node2 is still running");
-	set_peer("'responds_to_ping': false, 'reason': 'its nodelist differs'");
+	assert_output_has("node2 is still running");
+	set_peer_fields("'responds_to_ping': false, 'reason': 'its nodelist differs'");
 	print_summary(JOINING);
 	assert_null(strstr(output, "fence confirm"));
 }
 
-static void refusal_is_shown_as_history(void **state)
+static void refused_join_is_shown_with_its_age(void **state)
 {
 	char peer[128];
 
 	snprintf(peer, sizeof(peer), "'log_code': 'refused', 'reason': 'X', 'time_ns': %lld",
 		 (time(NULL) - 7200) * 1000000000LL);
-	set_peer(peer);
+	set_peer_fields(peer);
 	print_summary(JOINING);
-	assert_shown(": was refused 2 h 0 min ago; cause at that time: X\n");
+	assert_output_has(": was refused 2 h 0 min ago; cause at that time: X\n");
 }
 
 #define ONE_OF_THREE	"'nr_members': 2, 'present_votes': 1, 'expected_votes': 3, 'quorum': 2"
 
-static void fence_error_outlasts_the_quorum(void **state)
+static void last_fence_error_is_still_shown_without_quorum(void **state)
 {
-	summary.fences = parse("[{'nodeid': 2, 'fence_state': 'pending'}, " FENCE("claimed") "]");
-	summary.log = parse("[{'nodeid': 3, 'log_code': 'fence-failure', 'text': 'no login'},"
-			    LOGGED("fence-attempt") "]");
+	summary.fences =
+		parse_json("[{'nodeid': 2, 'fence_state': 'pending'}, " FENCE("claimed") "]");
+	summary.log = parse_json("[{'nodeid': 3, 'log_code': 'fence-failure', 'text': 'no login'},"
+				 LOGGED("fence-attempt") "]");
 	print_summary("{" MEMBER ONE_OF_THREE "}");
-	assert_shown("last attempt: no login\n");
+	assert_output_has("last attempt: no login\n");
 }
 
-static void reservations_alone_need_no_fence_daemon(void **state)
+static void fence_conf_is_not_requested_with_reservation_fencing(void **state)
 {
 	summary.fence_daemon = FENCE_DAEMON_UNCONFIGURED;
-	summary.fence_methods = parse("[{'method': 'upcall'}]");
+	summary.fence_methods = parse_json("[{'method': 'upcall'}]");
 	print_summary("{" MEMBER "'quorate': true, 'nr_members': 3}");
-	assert_shown("next step    create /etc/vcs/fence.conf");
+	assert_output_has("next step    create /etc/vcs/fence.conf");
 
 	json_array_append_new(summary.fence_methods,
-			      parse("{'method': 'reserve', 'registered': true}"));
+			      parse_json("{'method': 'reserve', 'registered': true}"));
 	print_summary("{" MEMBER "'quorate': true, 'nr_members': 3}");
-	assert_shown("(upcall): not configured\n");
+	assert_output_has("(upcall): not configured\n");
 	assert_null(strstr(output, "next step"));
 
 	summary.fence_daemon = FENCE_DAEMON_STOPPED;
 	print_summary("{" MEMBER "'quorate': true, 'nr_members': 3}");
-	assert_shown("next step    run \"systemctl start vcs-fenced\"");
+	assert_output_has("next step    run \"systemctl start vcs-fenced\"");
 }
 
-static void fence_is_either_running_or_blocked(void **state)
+static void fence_is_shown_as_either_running_or_blocked(void **state)
 {
-	summary.fences = parse("[{'nodeid': 3, 'fence_state': 'claimed', 'actor': 1}]");
+	summary.fences = parse_json("[{'nodeid': 3, 'fence_state': 'claimed', 'actor': 1}]");
 	print_summary("{" MEMBER ONE_OF_THREE ", 'waiting_for': 'quorum'}");
-	assert_shown("; fencing is blocked until there is quorum\n");
+	assert_output_has("; fencing is blocked until there is quorum\n");
 	assert_null(strstr(output, "is fencing it"));
 	assert_null(strstr(output, "fence confirm"));
 
 	/*
-	 * A pre-quorum fence runs without quorum, and has no fence request pending between
-	 * attempts.
+	 * A pre-quorum fence is shown as running even without quorum. Between its attempts, the
+	 * kernel has no pending fence request.
 	 */
 	json_object_set_new(json_array_get(summary.fences, 0), "prequorum", json_true());
 	print_summary("{" MEMBER ONE_OF_THREE ", 'waiting_for': 'quorum'}");
-	assert_shown("; node1 is fencing it\n");
-	assert_shown("; recovery is blocked until");
-	assert_shown("vcsctl fence confirm");
+	assert_output_has("; node1 is fencing it\n");
+	assert_output_has("; recovery is blocked until");
+	assert_output_has("vcsctl fence confirm");
 	assert_null(strstr(output, "fencing is blocked"));
 }
 
@@ -259,28 +263,28 @@ static void large_cluster_fits_on_one_screen(void **state)
 									"fence_state", "pending"));
 	}
 	print_summary(cluster);
-	assert_shown("40 online: node1, node2, node3, node4, node5, node6 and 34 more");
-	assert_shown("direct I/O   unsafe; needs vcs-dlm-dkms on node1, node2, ");
-	assert_shown("24 failed: node41, ");
-	assert_shown("and 21 more; see \"vcsctl fence list\"");
-	assert_shown("\"vcsctl fence confirm node41\"");
+	assert_output_has("40 online: node1, node2, node3, node4, node5, node6 and 34 more");
+	assert_output_has("direct I/O   unsafe; needs vcs-dlm-dkms on node1, node2, ");
+	assert_output_has("24 failed: node41, ");
+	assert_output_has("and 21 more; see \"vcsctl fence list\"");
+	assert_output_has("\"vcsctl fence confirm node41\"");
 	for (char *line = strtok(output, "\n"); line; line = strtok(NULL, "\n"), lines++)
 		assert_in_range(strlen(line), 1, 80);
 	assert_in_range(lines, 1, 23);
 	summary.verbose = true;
 	print_summary(cluster);
-	assert_shown("node64 (failed)");
+	assert_output_has("node64 (failed)");
 	assert_null(strstr(output, " more"));
 }
 
 #define ACTIVE "{'state': 'active'}, "
 
-static void blocked_filesystem_is_never_cut_off(void **state)
+static void truncated_list_still_shows_blocked_filesystem(void **state)
 {
 	print_summary("{" MEMBER "'quorate': true, 'filesystems': [" ACTIVE ACTIVE ACTIVE
 		      "{'name': 'vm', 'mount_point': '/srv', 'state': 'blocked', 'members': [1]}]}");
-	assert_shown("filesystems  /srv (vm): blocked; mounted on node1\n");
-	assert_shown("and 1 more");
+	assert_output_has("filesystems  /srv (vm): blocked; mounted on node1\n");
+	assert_output_has("and 1 more");
 }
 
 #define RUNNING "{'state': 'running'}"
@@ -290,43 +294,43 @@ static void guests_are_counted_by_state(void **state)
 {
 	summary.guest_errno = EAGAIN;
 	print_summary("{" MEMBER "'quorate': true}");
-	assert_shown("guests       vcs-guestd does not respond\n");
+	assert_output_has("guests       vcs-guestd does not respond\n");
 	summary.guest_errno = EACCES;
 	print_summary("{" MEMBER "'quorate': true}");
-	assert_shown("run as root");
+	assert_output_has("run as root");
 	summary.guest_errno = 0;
-	summary.guest_list = parse("{'guests': [" RUNNING ", " WAITING ", " RUNNING "]}");
+	summary.guest_list = parse_json("{'guests': [" RUNNING ", " WAITING ", " RUNNING "]}");
 	print_summary("{" MEMBER "'quorate': true}");
-	assert_shown("guests       2 running, 1 waiting\n               db: no memory\n");
+	assert_output_has("guests       2 running, 1 waiting\n               db: no memory\n");
 }
 
 static void evicted_node_is_told_how_to_rejoin(void **state)
 {
 	summary.configured = true;
 	print_summary("{'cluster': 'alpha', 'state': 'evicted', 'reason': 'it failed'}");
-	assert_shown("reason       it failed\n");
-	assert_shown("\"systemctl restart vcs@alpha\"");
+	assert_output_has("reason       it failed\n");
+	assert_output_has("\"systemctl restart vcs@alpha\"");
 	assert_null(strstr(output, "online"));
 }
 
-static void missing_module_comes_before_the_join(void **state)
+static void installing_missing_module_is_advised_before_joining(void **state)
 {
 	summary.module_missing = true;
 	print_summary("{'cluster': 'alpha', 'state': 'not joined'}");
-	assert_shown("next step    first install the kernel modules");
+	assert_output_has("next step    first install the kernel modules");
 	summary.module_missing = false;
 }
 
 /* GFS2 also blocks briefly after a clean leave, so the message must not assume a failure. */
-static void journal_wait_does_not_claim_a_failure(void **state)
+static void journal_wait_message_does_not_assume_a_node_failure(void **state)
 {
 	print_summary("{" MEMBER "'quorate': true, 'waiting_for': 'journals'}");
-	assert_shown("after a node joined, left or failed");
+	assert_output_has("after a node joined, left or failed");
 }
 
 static void assert_node_state(const char *log_text, const char *fences_text, const char *expected)
 {
-	json_t *log = parse(log_text), *fences = parse(fences_text);
+	json_t *log = parse_json(log_text), *fences = parse_json(fences_text);
 
 	assert_string_equal(absent_node_state(log, fences, 3), expected);
 	json_decref(log);
@@ -347,41 +351,56 @@ static void earlier_fence_does_not_hide_a_new_failure(void **state)
 }
 
 /*
- * The core and vcs-dlmd choose their waiting_for keywords independently, and vcsctl explains the
- * first match. So the recovery of a lower-level group and DLM recovery need different keywords.
+ * Both the core and vcs-dlmd set waiting_for keywords, and vcsctl prints one explanation per
+ * keyword. The core's wait for a lower-level group and vcs-dlmd's wait for DLM recovery must
+ * therefore use different keywords.
  */
-static void recoveries_of_a_lower_level_and_of_a_lockspace_differ(void **state)
+static void lower_level_and_dlm_recovery_have_distinct_messages(void **state)
 {
 	print_summary("{" MEMBER "'waiting_for': 'recovery:dlm'}");
-	assert_shown("depends on another service");
+	assert_output_has("depends on another service");
 	print_summary("{" MEMBER "'waiting_for': 'departure:2'}");
-	assert_shown("until node2 has finished DLM recovery");
+	assert_output_has("until node2 has finished the DLM recovery");
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_teardown(outage_counts_only_reachable_votes, reset),
-		cmocka_unit_test_teardown(quorum_advice_depends_on_the_provider, reset),
-		cmocka_unit_test_teardown(refusal_is_shown_as_history, reset),
-		cmocka_unit_test_teardown(votes_that_contradict_the_state_are_not_shown, reset),
-		cmocka_unit_test_teardown(two_node_cluster_is_advised_to_complete_the_fence, reset),
-		cmocka_unit_test_teardown(confirmed_fence_needs_no_second_confirmation, reset),
-		cmocka_unit_test_teardown(running_node_is_never_declared_off, reset),
-		cmocka_unit_test_teardown(joining_half_is_advised_to_force_quorum, reset),
-		cmocka_unit_test_teardown(cluster_packets_also_show_that_a_node_runs, reset),
-		cmocka_unit_test_teardown(fence_error_outlasts_the_quorum, reset),
-		cmocka_unit_test_teardown(reservations_alone_need_no_fence_daemon, reset),
-		cmocka_unit_test_teardown(fence_is_either_running_or_blocked, reset),
-		cmocka_unit_test_teardown(large_cluster_fits_on_one_screen, reset),
-		cmocka_unit_test_teardown(blocked_filesystem_is_never_cut_off, reset),
-		cmocka_unit_test_teardown(guests_are_counted_by_state, reset),
-		cmocka_unit_test_teardown(evicted_node_is_told_how_to_rejoin, reset),
-		cmocka_unit_test_teardown(user_is_told_that_the_links_are_not_checked, reset),
-		cmocka_unit_test_teardown(missing_module_comes_before_the_join, reset),
-		cmocka_unit_test_teardown(journal_wait_does_not_claim_a_failure, reset),
-		cmocka_unit_test_teardown(recoveries_of_a_lower_level_and_of_a_lockspace_differ,
-					  reset),
+		cmocka_unit_test_teardown(inquorate_status_counts_only_reachable_votes,
+					  reset_summary),
+		cmocka_unit_test_teardown(quorum_advice_depends_on_the_provider, reset_summary),
+		cmocka_unit_test_teardown(refused_join_is_shown_with_its_age, reset_summary),
+		cmocka_unit_test_teardown(vote_count_is_hidden_if_it_contradicts_quorum_loss,
+					  reset_summary),
+		cmocka_unit_test_teardown(two_node_cluster_is_advised_to_complete_the_fence,
+					  reset_summary),
+		cmocka_unit_test_teardown(confirmed_fence_needs_no_second_confirmation,
+					  reset_summary),
+		cmocka_unit_test_teardown(fence_confirm_is_not_advised_if_node_answers_ping,
+					  reset_summary),
+		cmocka_unit_test_teardown(force_quorum_is_advised_if_half_the_nodes_are_down,
+					  reset_summary),
+		cmocka_unit_test_teardown(fence_confirm_is_not_advised_if_node_sends_packets,
+					  reset_summary),
+		cmocka_unit_test_teardown(last_fence_error_is_still_shown_without_quorum,
+					  reset_summary),
+		cmocka_unit_test_teardown(fence_conf_is_not_requested_with_reservation_fencing,
+					  reset_summary),
+		cmocka_unit_test_teardown(fence_is_shown_as_either_running_or_blocked,
+					  reset_summary),
+		cmocka_unit_test_teardown(large_cluster_fits_on_one_screen, reset_summary),
+		cmocka_unit_test_teardown(truncated_list_still_shows_blocked_filesystem,
+					  reset_summary),
+		cmocka_unit_test_teardown(guests_are_counted_by_state, reset_summary),
+		cmocka_unit_test_teardown(evicted_node_is_told_how_to_rejoin, reset_summary),
+		cmocka_unit_test_teardown(non_root_user_is_told_that_links_are_not_checked,
+					  reset_summary),
+		cmocka_unit_test_teardown(installing_missing_module_is_advised_before_joining,
+					  reset_summary),
+		cmocka_unit_test_teardown(journal_wait_message_does_not_assume_a_node_failure,
+					  reset_summary),
+		cmocka_unit_test_teardown(lower_level_and_dlm_recovery_have_distinct_messages,
+					  reset_summary),
 		cmocka_unit_test(earlier_fence_does_not_hide_a_new_failure),
 	};
 

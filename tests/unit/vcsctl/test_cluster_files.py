@@ -28,7 +28,7 @@ def check(shell, write):
     return run_vcsctl_check
 
 
-def test_create_writes_a_cluster_file_once(shell):
+def test_create_writes_a_cluster_file_and_refuses_to_overwrite_it(shell):
     assert 'systemctl enable --now vcs@alpha vcs-dlmd@alpha' in shell(
         'vcsctl cluster create $PWD/alpha.conf '
         'here=198.51.100.1 $(uname -n)=198.51.100.2 2001:db8::3')
@@ -109,7 +109,7 @@ def test_check_reads_fence_conf_with_the_userbridge_provider(check, write, tmp_p
     assert f'OK    fencing   {tmp_path}/fence.conf is valid' in check(NODE_2)
 
 
-def test_check_reports_an_exposed_or_missing_key(check, tmp_path):
+def test_check_reports_a_world_readable_or_missing_key(check, tmp_path):
     key = tmp_path / 'alpha.key'
     key.chmod(0o644)
     assert f'FAIL  key       key file {key}: accessible by other users' in check()

@@ -31,7 +31,7 @@ def commands(shell):
     return {name: shell(f'vcsctl help {name}') for name in names}
 
 
-def nouns(commands):
+def command_groups(commands):
     return {name.split()[0] for name in commands if ' ' in name}
 
 
@@ -40,14 +40,14 @@ def test_every_command_has_help(shell, commands):
         assert text.startswith(f'usage: vcsctl {name}')
         assert shell(f'vcsctl {name} -h') == text
         assert f'usage: vcsctl {name}' in shell(f'vcsctl {name} --frob', status=2)
-    for noun in nouns(commands):
+    for noun in command_groups(commands):
         assert shell(f'vcsctl {noun} --help') == shell(f'vcsctl help {noun}')
     assert max(map(len, shell('vcsctl help').splitlines())) <= 80
 
 
-def test_bare_noun_changes_nothing(shell, commands):
+def test_command_group_without_a_verb_lists_or_prints_help(shell, commands):
     """A noun without a verb runs its "list" command, or prints its help if it has none."""
-    for noun in nouns(commands):
+    for noun in command_groups(commands):
         if f'{noun} list' in commands:
             assert f'usage: vcsctl {noun} list' in shell(f'vcsctl {noun} --frob', status=2)
             assert shell(f'vcsctl {noun}', None) == shell(f'vcsctl {noun} list', None)
@@ -77,10 +77,10 @@ def test_unknown_command_gets_a_suggestion(shell, arguments, hint):
     assert shell(f'vcsctl {arguments}', status=2).endswith(f'{hint}\n')
 
 
-def is_valid(mention, commands):
+def mention_is_valid(mention, commands):
     first, second = mention['first'], mention['second']
     name = first
-    if first in nouns(commands):
+    if first in command_groups(commands):
         name = f'{first} {second or "list"}'
         if not second and name not in commands:
             return True
@@ -89,15 +89,15 @@ def is_valid(mention, commands):
         return all(re.search(rf' {option}\b', commands[name]) for option in options)
     # An unknown word may be prose, as in "vcsctl reads the file".
     words = {word for name in commands for word in name.split()}
-    return not (first in words or first.removesuffix('s') in nouns(commands) or
+    return not (first in words or first.removesuffix('s') in command_groups(commands) or
                 mention['code'] or mention['helper'] or
                 mention['rest'].startswith(' -') or (mention['quote'] and not second))
 
 
-def invalid_mentions(text, commands):
+def find_invalid_mentions(text, commands):
     text = text.replace('\\-', '-')
     return [(text.count('\n', 0, mention.start()) + 1, mention[0])
-            for mention in MENTION.finditer(text) if not is_valid(mention, commands)]
+            for mention in MENTION.finditer(text) if not mention_is_valid(mention, commands)]
 
 
 @pytest.mark.parametrize('text', [
@@ -105,13 +105,13 @@ def invalid_mentions(text, commands):
     'vcsctl fence 3', 'vcsctl fence \\-l', 'vcsctl fence node lab 3 --test', 'vcsctl key lab',
     'see \\"vcsctl frob x\\"', "nodes.vcsctl(1, 'up lab')",
 ])
-def test_invalid_mention_is_detected(commands, text):
-    assert invalid_mentions(text, commands)
+def test_mention_of_a_nonexistent_command_is_detected(commands, text):
+    assert find_invalid_mentions(text, commands)
 
 
-def test_mentioned_commands_exist(commands):
+def test_commands_mentioned_in_the_tree_exist(commands):
     names = support.run('git', 'grep', '-lIE', 'vcsctl|query|wait_reported', cwd=support.TOP)
     findings = [f'{name}:{line}: {text}'
                 for name in names.splitlines() if name not in INVALID_ON_PURPOSE
-                for line, text in invalid_mentions((support.TOP / name).read_text(), commands)]
+                for line, text in find_invalid_mentions((support.TOP / name).read_text(), commands)]
     assert not findings, '\n'.join(findings)

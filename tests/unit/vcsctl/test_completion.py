@@ -49,7 +49,7 @@ printf '      "guest": "%s",\\n' web mail
     ('guest set web --prefer t', 'three two'),
     ('guest add ', ''),
 ])
-def test_completion(shell, write, tools, tmp_path, name, line, completions):
+def test_completion_offers_expected_words(shell, write, tools, tmp_path, name, line, completions):
     for directory in 'etc', 'sys/alpha', 'sys/joined', 'sys/providers':
         (tmp_path / directory).mkdir(parents=True)
     write('etc/alpha.conf', '[node 1]\nname = one\n[node 2]\nname=two\n')

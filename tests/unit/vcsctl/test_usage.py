@@ -47,13 +47,13 @@ JSON_COMMANDS = ['check', 'status', 'monitor', 'log', 'report', 'cluster up', 'c
     ('guest set web', 'specify --prefer NODE'),
     ('guest remove web --prefer 1', 'unrecognized option'),
 ])
-def test_usage_error(shell, arguments, message):
+def test_invalid_arguments_give_a_usage_error(shell, arguments, message):
     assert message in shell(f'vcsctl {arguments}', status=2)
 
 
 @pytest.mark.parametrize('arguments', ['log a -n 4294967296', 'fence node a x -y',
                                        'fence test a 0 -y', 'fence confirm a "" -y'])
-def test_unknown_node(shell, arguments):
+def test_unknown_node_exits_with_status_3(shell, arguments):
     assert 'a has no node "' in shell(f'vcsctl {arguments}', status=3)
 
 
@@ -63,21 +63,21 @@ def test_option_before_command_gets_a_hint_without_usage(shell):
     assert 'usage:' not in output
 
 
-def test_help(shell):
+def test_help_shows_usage_and_examples(shell):
     assert 'usage: vcsctl COMMAND' in shell('vcsctl -h')
     assert 'Join a cluster using' in shell('vcsctl cluster join -h')
     assert 'peers=1@192.0.2.1' in shell('vcsctl cluster join -h')
 
 
 @pytest.mark.parametrize('command', JSON_COMMANDS)
-def test_usage_error_is_json_with_j(shell, command):
+def test_usage_error_is_printed_as_json_with_json_option(shell, command):
     for arguments in '--frob', 'a b c d':
         output = shell(f'vcsctl {command} -j {arguments} 2>/dev/null', status=2)
         assert re.fullmatch(r'{"error":{"code":2,"message":".+"}}\n', output)
         assert json.loads(output)['error']['message']
 
 
-def test_version(shell):
+def test_version_option_prints_the_version(shell):
     header = (support.TOP / 'include/vcs_version.h').read_text()
     version = re.search(r'VCS_VERSION "(.*)"', header)[1]
     assert f'vcsctl {version}' in shell('vcsctl --version')
@@ -87,7 +87,7 @@ def test_down_without_a_cluster_succeeds(shell):
     assert 'this node is not in any cluster' in shell('vcsctl cluster down')
 
 
-def test_write_error_is_reported(shell):
+def test_stdout_write_error_is_reported(shell):
     assert 'cannot write' in shell('vcsctl -h >/dev/full', status=1)
 
 

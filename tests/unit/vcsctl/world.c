@@ -24,8 +24,8 @@ bool terminal;
 bool node_is_running;
 
 /* Verifying that a node is off needs real hosts; tests/cluster/test_overrides.py tests that. */
-int __wrap_override_verify_off(struct vcsctl *ctl, const char *cluster,
-			       const uint32_t *nodeids, size_t nr)
+int __wrap_override_verify_nodes_off(struct vcsctl *ctl, const char *cluster,
+				     const uint32_t *nodeids, size_t nr)
 {
 	(void)ctl;
 	(void)cluster;
@@ -34,7 +34,7 @@ int __wrap_override_verify_off(struct vcsctl *ctl, const char *cluster,
 	return node_is_running ? VCSCTL_ERROR : VCSCTL_OK;
 }
 
-int __wrap_override_verify_single_node(struct vcsctl *ctl, const char *cluster, uint32_t self)
+int __wrap_override_verify_single_node_join(struct vcsctl *ctl, const char *cluster, uint32_t self)
 {
 	(void)cluster;
 	(void)self;
@@ -61,7 +61,7 @@ static struct nl_msg *new_reply(int cmd)
 	return msg;
 }
 
-static void push_cluster(const char *name)
+static void push_cluster_reply(const char *name)
 {
 	struct nl_msg *msg = fake_msg(VCS_CMD_GET_CLUSTER, true);
 	uint32_t votes = 0, i;
@@ -100,23 +100,23 @@ static void push_cluster(const char *name)
 }
 
 /* Replies with the requested cluster, or with all clusters. */
-static void push_clusters(void)
+static void push_cluster_replies(void)
 {
 	struct nlattr *name = fake_sent_attr(VCS_A_CLUSTER);
 	size_t i;
 
 	if (name) {
-		push_cluster(nla_get_string(name));
+		push_cluster_reply(nla_get_string(name));
 		return;
 	}
 	if (!world.member[1])
 		return;
-	push_cluster("alpha");
+	push_cluster_reply("alpha");
 	for (i = 0; i < ARRAY_SIZE(world.other_clusters) && world.other_clusters[i]; i++)
-		push_cluster(world.other_clusters[i]);
+		push_cluster_reply(world.other_clusters[i]);
 }
 
-static void push_nodes(void)
+static void push_node_replies(void)
 {
 	struct nl_msg *msg;
 	uint32_t i;
@@ -134,7 +134,7 @@ static void push_nodes(void)
 	}
 }
 
-static void push_fences(void)
+static void push_fence_replies(void)
 {
 	struct nl_msg *msg;
 	uint32_t i;
@@ -155,7 +155,7 @@ static void push_fences(void)
 	}
 }
 
-static void push_fence_method(void)
+static void push_fence_method_reply(void)
 {
 	struct nl_msg *msg = new_reply(VCS_CMD_GET_FENCE_METHOD);
 
@@ -166,7 +166,7 @@ static void push_fence_method(void)
 	fake_push(msg);
 }
 
-static void push_listener(void)
+static void push_listener_reply(void)
 {
 	struct nl_msg *msg = new_reply(VCS_CMD_GET_LISTENER);
 
@@ -176,7 +176,7 @@ static void push_listener(void)
 	fake_push(msg);
 }
 
-static void push_group(void)
+static void push_group_reply(void)
 {
 	struct nl_msg *msg;
 
@@ -202,7 +202,7 @@ static void push_log_entry(uint32_t nodeid, uint32_t code, const char *text)
 	fake_push(msg);
 }
 
-static void push_log(void)
+static void push_log_replies(void)
 {
 	if (world.joined_s)
 		push_log_entry(0, VCS_LOG_JOIN, "join through cman");
@@ -227,7 +227,7 @@ static uint64_t sent_incarnation(void)
 	return attr ? nla_get_u64(attr) : 0;
 }
 
-static int handle_leave(void)
+static int record_leave_request(void)
 {
 	const char *name = nla_get_string(fake_sent_attr(VCS_A_CLUSTER));
 
@@ -239,7 +239,7 @@ static int handle_leave(void)
 }
 
 /* Queues the kernel's reply to the request that was just sent. */
-static void on_sent(void)
+static void reply_to_request(void)
 {
 	int err = 0;
 
@@ -247,25 +247,25 @@ static void on_sent(void)
 		return;
 	switch (fake_sent_cmd()) {
 	case VCS_CMD_GET_CLUSTER:
-		push_clusters();
+		push_cluster_replies();
 		break;
 	case VCS_CMD_GET_NODE:
-		push_nodes();
+		push_node_replies();
 		break;
 	case VCS_CMD_GET_FENCE:
-		push_fences();
+		push_fence_replies();
 		break;
 	case VCS_CMD_GET_FENCE_METHOD:
-		push_fence_method();
+		push_fence_method_reply();
 		break;
 	case VCS_CMD_GET_LISTENER:
-		push_listener();
+		push_listener_reply();
 		break;
 	case VCS_CMD_GET_GROUP:
-		push_group();
+		push_group_reply();
 		break;
 	case VCS_CMD_GET_LOG:
-		push_log();
+		push_log_replies();
 		break;
 	case VCS_CMD_GET_NODELIST:
 		err = -EOPNOTSUPP;
@@ -287,7 +287,7 @@ static void on_sent(void)
 		err = world.join_err;
 		break;
 	case VCS_CMD_LEAVE:
-		err = handle_leave();
+		err = record_leave_request();
 		break;
 	default:
 		fail();
@@ -346,7 +346,7 @@ int world_setup(void **state)
 	terminal = true;
 	node_is_running = false;
 	fake_reset();
-	fake_set_responder(on_sent);
+	fake_set_responder(reply_to_request);
 	return 0;
 }
 

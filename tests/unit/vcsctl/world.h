@@ -24,7 +24,7 @@ struct world {
 	const char *listener;	/* NULL: minigfs */
 	bool fence_succeeded;
 	bool storage_fenced;	/* the fences in @pending are storage fences that succeeded */
-	bool rejoined;		/* the log ends with a new join */
+	bool rejoined;		/* the cluster log ends with a new join of node 1 */
 	const char *unfence_text;	/* NULL: no method needs unfencing */
 	enum vcs_unfence_state unfence_state;
 	bool agent_unfence_pending;
@@ -32,7 +32,7 @@ struct world {
 	int64_t joined_s;		/* time of the join; 0: no longer in the log */
 	uint32_t refused_node;		/* a node refused for its different nodelist, or 0 */
 	bool refused_node_joined;	/* @refused_node was admitted later */
-	uint32_t group_node;		/* a node that is in a group, or 0 */
+	uint32_t group_node;		/* ID of a listener group's only member, or 0 */
 	int rejection;			/* the error with which a group rejects this node */
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests vcs-watchdogd with simulated drivers: selecting a watchdog, handling its failure, and
- * testing it.
+ * Tests vcs-watchdogd with simulated drivers: the selection of a watchdog, the reaction to a
+ * watchdog failure, and the watchdog test that SIGUSR1 starts.
  */
 #define main watchdogd_main
 #include "vcs-watchdogd/main.c"
@@ -200,7 +200,7 @@ static int setup(void **state)
 }
 
 /* A rejected watchdog must be stopped, or it would reset the node. */
-static void assert_refused(const char *reason)
+static void assert_watchdog_is_refused(const char *reason)
 {
 	assert_non_null(strstr(ensure_watchdog_running(), reason));
 	assert_false(watchdog_is_running());
@@ -208,7 +208,7 @@ static void assert_refused(const char *reason)
 		assert_false(drivers[i].running);
 }
 
-static void assert_selected(int fd)
+static void assert_watchdog_is_selected(int fd)
 {
 	assert_string_equal(ensure_watchdog_running(), "");
 	assert_int_equal(watchdog, fd);
@@ -218,74 +218,74 @@ static void assert_selected(int fd)
 static void softdog_is_skipped(void **state)
 {
 	drivers[FIRST].identity = "Software Watchdog";
-	assert_refused("softdog");
+	assert_watchdog_is_refused("softdog");
 	drivers[SECOND] = suitable;
-	assert_selected(SECOND);
+	assert_watchdog_is_selected(SECOND);
 }
 
 static void nowayout_is_refused_without_opening(void **state)
 {
 	drivers[FIRST].nowayout = "1";
-	assert_refused("nowayout");
+	assert_watchdog_is_refused("nowayout");
 	assert_false(drivers[FIRST].was_opened);
 }
 
-static void magic_close_is_required(void **state)
+static void watchdog_without_magic_close_is_refused(void **state)
 {
 	drivers[FIRST].options = 0;
-	assert_refused("were killed");
+	assert_watchdog_is_refused("were killed");
 }
 
-static void wrong_timeout_is_refused(void **state)
+static void watchdog_that_cannot_set_the_timeout_is_refused(void **state)
 {
 	drivers[FIRST].min_timeout = 30;
-	assert_refused("timeout cannot be set");
+	assert_watchdog_is_refused("timeout cannot be set");
 }
 
 static void busy_device_is_reported(void **state)
 {
 	drivers[FIRST].busy = true;
-	assert_refused("RuntimeWatchdogSec");
+	assert_watchdog_is_refused("RuntimeWatchdogSec");
 }
 
-static void ipmi_watchdog_needs_an_action(void **state)
+static void ipmi_watchdog_without_reset_action_is_refused(void **state)
 {
 	drivers[FIRST].identity = NULL;
 	drivers[IPMI].identity = "IPMI";
-	assert_refused("no device found");
+	assert_watchdog_is_refused("no device found");
 	host.ipmi_action = "none";
-	assert_refused("action=none");
+	assert_watchdog_is_refused("action=none");
 	host.ipmi_action = "reset";
 	drivers[IPMI].nowayout = "Y";
-	assert_refused("nowayout");
+	assert_watchdog_is_refused("nowayout");
 	drivers[IPMI].nowayout = "N";
-	assert_selected(IPMI);
+	assert_watchdog_is_selected(IPMI);
 }
 
 /* ipmi_watchdog may be loaded while /dev/watchdog belongs to another driver. */
-static void refused_watchdog_is_not_taken_for_ipmi(void **state)
+static void refused_watchdog_is_not_mistaken_for_ipmi_watchdog(void **state)
 {
 	drivers[FIRST].options = 0;
 	drivers[IPMI] = drivers[FIRST];
 	host.ipmi_action = "reset";
-	assert_refused("were killed");
+	assert_watchdog_is_refused("were killed");
 }
 
 static void watchdog_that_only_alarms_is_refused(void **state)
 {
 	drivers[FIRST].options |= WDIOF_ALARMONLY;
-	assert_refused("only raises an alarm");
+	assert_watchdog_is_refused("only raises an alarm");
 }
 
-static void restarted_daemon_keeps_its_device(void **state)
+static void restarted_daemon_reopens_the_same_watchdog(void **state)
 {
 	drivers[SECOND] = suitable;
 	strcpy(host.link, paths[SECOND]);
-	assert_selected(SECOND);
+	assert_watchdog_is_selected(SECOND);
 	assert_false(drivers[FIRST].was_opened);
 }
 
-static void failed_ping_reboots(void **state)
+static void failed_watchdog_ping_reboots_the_node(void **state)
 {
 	run_daemon(VCS_RESERVE_LEASE_FRESH, 3);
 	assert_int_equal(drivers[FIRST].pings, 3);
@@ -295,7 +295,7 @@ static void failed_ping_reboots(void **state)
 	assert_true(host.rebooted);
 }
 
-static void lease_without_a_watchdog_reboots(void **state)
+static void node_with_lease_but_no_watchdog_is_rebooted(void **state)
 {
 	drivers[FIRST].identity = NULL;
 	run_daemon(VCS_RESERVE_LEASE_FRESH, 1);
@@ -312,10 +312,10 @@ static void watchdog_that_fails_its_test_is_distrusted(void **state)
 
 	setup(state);
 	host.distrusted = true;
-	assert_refused("failed a fence test");
+	assert_watchdog_is_refused("failed a fence test");
 }
 
-static void test_request_without_a_lease_is_dropped(void **state)
+static void watchdog_test_request_is_ignored_without_a_lease(void **state)
 {
 	on_test_signal(SIGUSR1);
 	run_daemon(VCS_RESERVE_LEASE_NONE, 1);
@@ -328,17 +328,17 @@ int main(void)
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(softdog_is_skipped, setup),
 		cmocka_unit_test_setup(nowayout_is_refused_without_opening, setup),
-		cmocka_unit_test_setup(magic_close_is_required, setup),
-		cmocka_unit_test_setup(wrong_timeout_is_refused, setup),
+		cmocka_unit_test_setup(watchdog_without_magic_close_is_refused, setup),
+		cmocka_unit_test_setup(watchdog_that_cannot_set_the_timeout_is_refused, setup),
 		cmocka_unit_test_setup(busy_device_is_reported, setup),
-		cmocka_unit_test_setup(ipmi_watchdog_needs_an_action, setup),
-		cmocka_unit_test_setup(refused_watchdog_is_not_taken_for_ipmi, setup),
+		cmocka_unit_test_setup(ipmi_watchdog_without_reset_action_is_refused, setup),
+		cmocka_unit_test_setup(refused_watchdog_is_not_mistaken_for_ipmi_watchdog, setup),
 		cmocka_unit_test_setup(watchdog_that_only_alarms_is_refused, setup),
-		cmocka_unit_test_setup(restarted_daemon_keeps_its_device, setup),
-		cmocka_unit_test_setup(failed_ping_reboots, setup),
-		cmocka_unit_test_setup(lease_without_a_watchdog_reboots, setup),
+		cmocka_unit_test_setup(restarted_daemon_reopens_the_same_watchdog, setup),
+		cmocka_unit_test_setup(failed_watchdog_ping_reboots_the_node, setup),
+		cmocka_unit_test_setup(node_with_lease_but_no_watchdog_is_rebooted, setup),
 		cmocka_unit_test_setup(watchdog_that_fails_its_test_is_distrusted, setup),
-		cmocka_unit_test_setup(test_request_without_a_lease_is_dropped, setup),
+		cmocka_unit_test_setup(watchdog_test_request_is_ignored_without_a_lease, setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,7 +15,7 @@ static int check_run_all(struct vcsctl *ctl, const struct conf *conf)
 			return VCSCTL_ERROR;
 	}
 	check.results = json_array();
-	check_state(&check);
+	check_cluster_state(&check);
 	check_unfencing(&check);
 	check_fence(&check);
 	check_network(&check);
@@ -24,7 +24,7 @@ static int check_run_all(struct vcsctl *ctl, const struct conf *conf)
 	check_guests(&check);
 	check_host(&check);
 	check_patched_dlm(&check);
-	check_files(&check);
+	check_config_files(&check);
 	check_config_consistency(&check);
 	if (ctl->json)
 		vcsctl_print_json(check.results);

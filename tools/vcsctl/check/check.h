@@ -28,15 +28,15 @@ void check_report(struct check *check, enum check_status status, const char *sub
 /* Returns the node's name, or a string such as "node 3" if it has none. */
 const char *check_get_node_label(struct check *check, uint32_t nodeid);
 /* Returns the node's name or ID, for use in a suggested command. Valid until the next call. */
-const char *check_get_node_arg(struct check *check, uint32_t nodeid);
+const char *check_node_name_or_id(struct check *check, uint32_t nodeid);
 
 #define NODE_NAMES_SIZE	300
 
 /* Append a node's label to the comma-separated list @names. */
 void append_node_label(struct check *check, char names[NODE_NAMES_SIZE], uint32_t nodeid);
 
-/* check_state() sets @check->cluster and @check->nodes, so it must run before the other checks. */
-void check_state(struct check *check);
+/* check_cluster_state() must run first, because it sets @check->cluster and @check->nodes. */
+void check_cluster_state(struct check *check);
 void check_unfencing(struct check *check);
 void check_fence(struct check *check);
 void check_network(struct check *check);
@@ -45,7 +45,7 @@ void check_dlm(struct check *check);
 void check_guests(struct check *check);
 void check_host(struct check *check);
 void check_patched_dlm(struct check *check);
-void check_files(struct check *check);
+void check_config_files(struct check *check);
 void check_config_consistency(struct check *check);
 
 #endif

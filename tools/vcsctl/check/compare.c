@@ -22,7 +22,7 @@ static const char *const item_descriptions[NR_CONFIG_ITEMS] = {
 	[CONFIG_ITEM_PASSWORDS] = "different passwords",
 };
 
-static const char *config_item_path(const struct conf *conf, enum config_item item)
+static const char *config_item_file_path(const struct conf *conf, enum config_item item)
 {
 	if (item == CONFIG_ITEM_KEY)
 		return conf->key_path;
@@ -31,15 +31,15 @@ static const char *config_item_path(const struct conf *conf, enum config_item it
 }
 
 /* Report that @item differs between the node with index @i and the nodes named in @others. */
-static void report_difference(struct check *check, const struct compared_nodes *nodes,
-			      enum config_item item, const struct digest_comparison *result,
-			      size_t i, const char *others)
+static void report_config_difference(struct check *check, const struct compared_nodes *nodes,
+				     enum config_item item, const struct digest_comparison *result,
+				     size_t i, const char *others)
 {
 	/* Different passwords are only a warning, since hosts may use separate device accounts. */
 	enum check_status status = item == CONFIG_ITEM_PASSWORDS ? CHECK_WARN : CHECK_FAIL;
 	const char *source = check_get_node_label(check, nodes->nodeids[result->reference]);
 	const char *name = check_get_node_label(check, nodes->nodeids[i]);
-	const char *path = config_item_path(check->conf, item);
+	const char *path = config_item_file_path(check->conf, item);
 	const char *next = item == CONFIG_ITEM_KEY ?
 			   "; fence.conf cannot be compared until the cluster keys match" : "";
 
@@ -78,7 +78,7 @@ static bool compare_config_item(struct check *check, const struct compared_nodes
 	for (i = 0; i < nodes->nr; i++) {
 		if (result.matches[i] == DIGEST_SAME || result.matches[i] == DIGEST_SKIPPED)
 			continue;
-		report_difference(check, nodes, item, &result, i, others);
+		report_config_difference(check, nodes, item, &result, i, others);
 		same = false;
 	}
 	return same;
@@ -113,7 +113,7 @@ void check_config_consistency(struct check *check)
 
 	if (!check->cluster && !check->self) {
 		check_report(check, CHECK_WARN, "config",
-			     "not compared with the other nodes, which are unknown until this node has joined; run this command again after joining");
+			     "not compared with the other nodes, because they are unknown until this node has joined; run this command again after joining");
 		return;
 	}
 	digest_exchange_init(&exchange, check->cluster ? check->ctl->client : NULL, check->conf,

@@ -75,7 +75,7 @@ static void digest_add_conf(struct digest_builder *builder, const struct conf *c
 }
 
 /* Derive the key for all subsequent hashes from the cluster key in the file @path. */
-static void digest_set_key(struct digest_builder *builder, const char *path)
+static void digest_derive_hash_key(struct digest_builder *builder, const char *path)
 {
 	unsigned char key[VCS_KEY_LEN + 1];	/* the cluster key, then a counter byte */
 	uint64_t word;
@@ -155,7 +155,7 @@ void config_digest_compute(struct config_digest *digest, const struct conf *conf
 	if (conf_valid)
 		digest_add_conf(&builder, conf);
 	if (!conf->no_key)
-		digest_set_key(&builder, conf->key_path);
+		digest_derive_hash_key(&builder, conf->key_path);
 	digest_add_fence_conf(&builder, conf);
 	explicit_bzero(&builder, sizeof(builder));
 }

@@ -77,7 +77,7 @@ void check_dlm(struct check *check)
 
 	if (!check->cluster)
 		return;
-	if (dlmd_is_missing(check->cluster))
+	if (dlmd_is_needed_but_stopped(check->cluster))
 		check_report(check, CHECK_FAIL, "GFS2", DLMD_MISSING_TEXT "; " DLMD_MISSING_REMEDY,
 			     check->conf->cluster);
 	check_dlmd_unit(check);
@@ -86,11 +86,11 @@ void check_dlm(struct check *check)
 		return;
 	if (!dlm_probe_init(&probe, check->ctl->client, check->conf->cluster))
 		return;
-	err = reach_probe(&probe.local_addr, probe.nodes, probe.nr, DLM_PROBE_MS);
+	err = tcp_probe_reachability(&probe.local_addr, probe.nodes, probe.nr, DLM_PROBE_MS);
 	if (err == -EADDRNOTAVAIL) {
 		check_report(check, CHECK_FAIL, "GFS2",
 			     "filesystems cannot be mounted, because this node's address in \"vcsctl node list\" is not configured on this host. Add the address to an interface, or run \"vcsctl node set %s %s address=ADDRESS\" and rejoin",
-			     check->conf->cluster, check_get_node_arg(check, probe.local));
+			     check->conf->cluster, check_node_name_or_id(check, probe.local));
 		return;
 	}
 	if (err) {

@@ -112,7 +112,7 @@ static void exchange_receive_reply(struct digest_exchange *exchange, int fd)
 	    strncmp(reply.cluster, exchange->cluster, sizeof(reply.cluster)))
 		return;
 	reply.version[sizeof(reply.version) - 1] = '\0';
-	text_clean(reply.version);
+	text_sanitize(reply.version);
 	for (peer = exchange->peers; peer < exchange->peers + exchange->nr; peer++) {
 		if (!peer_is_pending(exchange, peer) || !ip_address_equal(&peer->addr, &from))
 			continue;

@@ -30,8 +30,8 @@ static void check_filesystem_disks(struct check *check, const char *path)
 	char reason[DISK_REASON_MAX];
 	dev_t device;
 
-	if (file_read_device(&device, path) &&
-	    !disks_are_listed(check->conf->cluster, device, reason))
+	if (file_read_devno(&device, path) &&
+	    !device_disks_are_listed(check->conf->cluster, device, reason))
 		check_report(check, CHECK_FAIL, "fencing",
 			     "fencing may not cover all disks of a mounted filesystem, so a fenced node might still write to it: %s",
 			     reason);
@@ -46,8 +46,8 @@ void check_unfencing(struct check *check)
 	if (!check->cluster)
 		return;
 	if (strcmp(vcs_json_str(check->cluster, "state"), "left"))
-		unfence_walk_methods(check->ctl, check->cluster, report_unfence_state,
-				     check)
+		walk_unfence_states(check->ctl, check->cluster, report_unfence_state,
+				    check)
 			;
 	snprintf(pattern, sizeof(pattern), "/sys/fs/gfs2/%s:*/id", check->conf->cluster);
 	if (glob(pattern, 0, NULL, &ids))
@@ -84,7 +84,7 @@ static void check_fence_daemon(struct check *check)
 }
 
 /* Warn if there are several clusters and fence.conf does not say which cluster it applies to. */
-static void check_fence_cluster_scope(struct check *check, const struct config *config)
+static void check_fence_conf_names_cluster(struct check *check, const struct config *config)
 {
 	const struct section *node;
 
@@ -103,7 +103,7 @@ static enum check_status evaluate_fence_device(struct check *check,
 					       size_t len)
 {
 	uint32_t nodeid = result->target->nodeid;
-	time_t when = fence_test_last_passed(check->conf->cluster, nodeid, result->device);
+	time_t when = fence_test_last_pass_time(check->conf->cluster, nodeid, result->device);
 
 	*advice = '\0';
 	/* For a distrusted device, result->text already includes the remedy. */
@@ -115,7 +115,7 @@ static enum check_status evaluate_fence_device(struct check *check,
 	}
 	if (!when) {
 		snprintf(advice, len, "; never tested from this node, run \"vcsctl fence test %s\"",
-			 check_get_node_arg(check, nodeid));
+			 check_node_name_or_id(check, nodeid));
 		return CHECK_WARN;
 	}
 	strftime(advice, len, "; last tested on %F", localtime(&when));
@@ -151,15 +151,15 @@ static void check_witness(struct check *check, uint32_t nodeid)
 			     CONFIG_MSG_WITNESS, check->conf->fence_path);
 	else if (check->conf->nr_nodes == 2 && conf_node(check->conf, nodeid)->votes)
 		check_report(check, CHECK_FAIL, label,
-			     "is a witness for only one other node, so the cluster loses quorum if the witness fails; run \"vcsctl node set %s votes=0\", or add a node",
-			     check_get_node_arg(check, nodeid));
+			     "is a voting witness in a two-node cluster, so the cluster loses quorum if the witness fails; run \"vcsctl node set %s votes=0\", or add a node",
+			     check_node_name_or_id(check, nodeid));
 	else if (*group)
 		check_report(check, CHECK_FAIL, label,
 			     "is a witness, but takes part in the group %s. If it fails, recovery will wait for a fence that cannot succeed. Stop and disable vcs-dlmd and all other cluster services on it, except vcs@%s",
 			     group, check->conf->cluster);
 	else if (err)
 		check_report(check, CHECK_WARN, label,
-			     "is a witness, but the members of the groups cannot be listed: %s; run \"vcsctl check\" again",
+			     "is a witness, but vcsctl cannot check whether it runs cluster services: %s; run \"vcsctl check\" again",
 			     strerror(-err));
 	else
 		check_report(check, CHECK_OK, label, "is a witness, and needs no fence device");
@@ -223,7 +223,7 @@ static void check_reservations_tested(struct check *check)
 	for (node = conf->nodes; node < conf->nodes + conf->nr_nodes; node++) {
 		if (node == check->self)
 			continue;
-		when = reserve_test_last_passed(conf->cluster, node->nodeid);
+		when = reserve_test_last_pass_time(conf->cluster, node->nodeid);
 		strftime(date, sizeof(date), "%F", localtime(&when));
 		if (when)
 			check_report(check, CHECK_OK, check_get_node_label(check, node->nodeid),
@@ -231,7 +231,7 @@ static void check_reservations_tested(struct check *check)
 		else
 			check_report(check, CHECK_WARN, check_get_node_label(check, node->nodeid),
 				     "reservations: no fence test has passed from this node; run \"vcsctl fence test %s -d %s\"",
-				     check_get_node_arg(check, node->nodeid), RESERVE_METHOD);
+				     check_node_name_or_id(check, node->nodeid), RESERVE_METHOD);
 	}
 }
 
@@ -262,7 +262,7 @@ void check_fence(struct check *check)
 		check_report(check, CHECK_WARN, "fencing", "%s: %s; delete that option", path,
 			     CONFIG_MSG_CYCLE);
 	check_fence_daemon(check);
-	check_fence_cluster_scope(check, config);
+	check_fence_conf_names_cluster(check, config);
 	if (config_serves_cluster(config, check->conf->cluster))
 		check_fence_devices(check, config);
 	else

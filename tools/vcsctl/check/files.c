@@ -45,7 +45,7 @@ static void check_files_unmodified(struct check *check)
 				     paths[i]);
 }
 
-void check_files(struct check *check)
+void check_config_files(struct check *check)
 {
 	const struct conf *conf = check->conf;
 	unsigned char key[VCS_KEY_LEN];

@@ -38,7 +38,7 @@ const char *check_get_node_label(struct check *check, uint32_t nodeid)
 	return node_label(check->ctl, check->conf->path, nodeid);
 }
 
-const char *check_get_node_arg(struct check *check, uint32_t nodeid)
+const char *check_node_name_or_id(struct check *check, uint32_t nodeid)
 {
 	static char digits[16];
 

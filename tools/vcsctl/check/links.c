@@ -99,7 +99,7 @@ static bool link_replies_to_ping(const json_t *link, int size)
 	struct link_addr addr;
 
 	return link_addr_parse(&addr, vcs_json_str(link, "address")) &&
-	       icmp_address_replies(&addr, size);
+	       address_responds_to_ping(&addr, size);
 }
 
 /*
@@ -117,8 +117,8 @@ static bool link_drops_dlm_port(const struct check *check, const json_t *link, i
 	    !link_addr_parse(&addr, vcs_json_str(link, "address")))
 		return false;
 	node.addr = link_addr_to_socket(&addr);
-	return !reach_probe(&from, &node, 1, DLM_PORT_PROBE_MS) && node.reach == REACH_NONE &&
-	       !node.refused;
+	return !tcp_probe_reachability(&from, &node, 1, DLM_PORT_PROBE_MS) &&
+	       node.reach == REACH_NONE && !node.refused;
 }
 
 /* Returns the MTU of the local interface of link 0, or 0 if it is unknown. */
@@ -154,7 +154,7 @@ static void check_links_from_node(struct check *check, const json_t *node)
 
 		if (link_is_faulty(link))
 			check_report(check, CHECK_WARN, name,
-				     "link %d (%s) is %s%s; check its cables and switches, and that UDP port %d is open on it",
+				     "link %d (%s) is %s%s; check its cables and switches, and that UDP port %d is open on that link",
 				     number, vcs_json_str(link, "address"),
 				     vcs_json_str(link, "link_state"),
 				     nr_up == 1 ? ", and only one link is left" : "",

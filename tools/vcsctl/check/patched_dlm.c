@@ -25,7 +25,7 @@ static void report_missing_module(struct check *check, const char *release, cons
 
 	check_report(check, loses_fix ? CHECK_FAIL : CHECK_WARN, "DLM",
 		     "the patched module is not installed for kernel %s, so the stock module is used%s: %s",
-		     release, loses_fix ? " after a reboot" : "", dlm_build_error(release));
+		     release, loses_fix ? " after a reboot" : "", dlm_build_error_text(release));
 }
 
 static void check_loaded_module(struct check *check, const char *installed, const char *load_error)

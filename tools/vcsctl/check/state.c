@@ -23,7 +23,7 @@ static void report_not_joined(struct check *check, const json_t *cluster)
 	else if (cluster)
 		check_report(check, CHECK_FAIL, "state",
 			     "this node has left the cluster; to rejoin, %s",
-			     rejoin_remedy(name, remedy));
+			     format_rejoin_advice(name, remedy));
 	else
 		check_report(check, CHECK_WARN, "state",
 			     "this node is not in the cluster; run \"systemctl enable --now vcs@%s\"",
@@ -31,7 +31,7 @@ static void report_not_joined(struct check *check, const json_t *cluster)
 }
 
 /* Returns true if two nodes have the same options, nodelist and key, which a join requires. */
-static bool digests_allow_join(const struct config_digest *a, const struct config_digest *b)
+static bool config_digests_allow_join(const struct config_digest *a, const struct config_digest *b)
 {
 	return a->items[CONFIG_ITEM_OPTIONS] == b->items[CONFIG_ITEM_OPTIONS] &&
 	       a->items[CONFIG_ITEM_NODELIST] == b->items[CONFIG_ITEM_NODELIST] &&
@@ -57,7 +57,7 @@ static bool report_firewalled_nodes(struct check *check, const char *reason)
 	if (digest_exchange_query(&exchange))
 		return false;
 	for (peer = exchange.peers; peer < exchange.peers + exchange.nr; peer++)
-		if (peer->replied && digests_allow_join(&local, &peer->digest))
+		if (peer->replied && config_digests_allow_join(&local, &peer->digest))
 			append_node_label(check, running, peer->nodeid);
 	if (!*running)
 		return false;
@@ -78,14 +78,14 @@ static void report_inquorate(struct check *check, const json_t *nodes)
 		if (node_is_running(node) && !node_is_online(node))
 			append_node_label(check, running, vcs_json_int(node, "nodeid"));
 	check_report(check, CHECK_FAIL, "state", "NOT quorate, filesystems are blocked: %s; %s%s",
-		     cluster_reason(check->cluster),
+		     cluster_state_reason(check->cluster),
 		     *running ? "correct the problems reported below for " : QUORUM_REMEDY,
 		     running);
 }
 
 static void check_membership(struct check *check, const json_t *cluster, const json_t *nodes)
 {
-	const char *reason = cluster_reason(cluster);
+	const char *reason = cluster_state_reason(cluster);
 	int nr = vcs_json_int(cluster, "nr_members");
 	int votes = vcs_json_int(cluster, "total_votes");
 
@@ -124,7 +124,7 @@ static void check_nonvoting_members(struct check *check, const json_t *cluster)
 	size_t i;
 
 	json_array_foreach(members, i, member)
-		if (vcsctl_votes_if_quorum_lost(check->ctl, cluster, member) >= 0)
+		if (vcsctl_votes_left_if_quorum_lost(check->ctl, cluster, member) >= 0)
 			critical = vcs_json_int(member, "nodeid");
 	json_array_foreach(members, i, member) {
 		if (!critical || vcs_json_int(member, "votes"))
@@ -134,7 +134,7 @@ static void check_nonvoting_members(struct check *check, const json_t *cluster)
 			     check_get_node_label(check, nodeid),
 			     "has no vote, and the cluster loses quorum if %s fails; run \"vcsctl node set %s %s votes=1\", unless you are removing %s",
 			     check_get_node_label(check, critical), name,
-			     check_get_node_arg(check, nodeid),
+			     check_node_name_or_id(check, nodeid),
 			     check_get_node_label(check, nodeid));
 	}
 	json_decref(members);
@@ -157,7 +157,7 @@ static void report_pending_fence(struct check *check, const json_t *fence, const
 	else
 		snprintf(remedy, sizeof(remedy),
 			 "make sure that the node is powered off, then run \"vcsctl fence confirm %s %s\" (this command can take a minute or more)",
-			 check->conf->cluster, check_get_node_arg(check, nodeid));
+			 check->conf->cluster, check_node_name_or_id(check, nodeid));
 	check_report(check, CHECK_FAIL, label,
 		     "recovery is blocked by a fence that has been pending for %s%s%s; %s",
 		     age_text(vcs_json_int(fence, "since_ms"), age, sizeof(age)),
@@ -186,7 +186,7 @@ static void check_pending_fences(struct check *check, const json_t *fences, cons
 }
 
 /* Returns true if another check already reports the "waiting_for" value @cause in more detail. */
-static bool cause_is_reported_elsewhere(const char *cause)
+static bool wait_cause_has_own_check(const char *cause)
 {
 	return !strcmp(cause, "quorum") || !strncmp(cause, "unfence:", 8) ||
 	       (!strncmp(cause, "fence:", 6) && strcmp(cause, "fence:0"));
@@ -210,7 +210,7 @@ static bool check_stalled_listeners(struct check *check)
 		 * Report a fault such as "tcp:2" regardless of its age, because vcs-dlmd has
 		 * already filtered out brief faults.
 		 */
-		if (!*cause || cause_is_reported_elsewhere(cause) ||
+		if (!*cause || wait_cause_has_own_check(cause) ||
 		    (age_ms < LISTENER_STALL_MS && !stall_cause_is_fault(cause)))
 			continue;
 		check_report(check, CHECK_FAIL, vcs_json_str(listener, "listener"),
@@ -242,7 +242,7 @@ static void check_stall(struct check *check)
 	char text[STALL_TEXT_MAX];
 	json_t *cluster;
 
-	if (!cluster_in_state(check->cluster, "member") || cause_is_reported_elsewhere(cause))
+	if (!cluster_in_state(check->cluster, "member") || wait_cause_has_own_check(cause))
 		return;
 	cluster = get_status_with_wait_cause(check);
 	cause = vcs_json_str(cluster, "waiting_for");
@@ -270,21 +270,21 @@ static void check_nodelist(struct check *check)
 		if (node->state == VCS_NODELIST_REMOVED)
 			check_report(check, CHECK_FAIL, check_get_node_label(check, node->nodeid),
 				     "its removal is incomplete: the node has no vote and cannot rejoin. To complete the removal, run \"vcsctl node remove %s %s\"",
-				     name, check_get_node_arg(check, node->nodeid));
+				     name, check_node_name_or_id(check, node->nodeid));
 		if (node->outdated && !vcsctl_is_member(check->ctl, name, node->nodeid))
 			check_report(check, CHECK_WARN, check_get_node_label(check, node->nodeid),
-				     "has been missing since quorum was forced. Start it only when it can reach this node; otherwise it may fence the current members");
+				     "has been missing since quorum was forced. Start it only when it can reach this node; otherwise it might fence the current members");
 		if (!nodelist.config_version || node->has_stored)
 			continue;
 		if (vcsctl_is_member(check->ctl, name, node->nodeid))
 			check_report(check, CHECK_FAIL, check_get_node_label(check, node->nodeid),
-				     "has not stored the nodelist on its disk. Changes to fence.conf are distributed with the nodelist, so that node may have outdated fence settings and refuse to fence other nodes; see \"systemctl status vcs@%s\" on that node",
+				     "has not stored the nodelist on its disk, so its fence.conf might be outdated and it might refuse to fence other nodes; see \"systemctl status vcs@%s\" on that node",
 				     name);
 	}
 	nodelist_free(&nodelist);
 }
 
-void check_state(struct check *check)
+void check_cluster_state(struct check *check)
 {
 	json_t *cluster, *fences, *log, *nodes;
 	struct vcs_error e;

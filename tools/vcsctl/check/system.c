@@ -18,7 +18,7 @@
 	"leave the cluster, stop vcs-pathd and vcs-watchdogd if they run, run \"modprobe -r vcs_cman vcs_userbridge vcs_reserve vcs\", and join again"
 
 /* Returns the name of a loaded module that differs from its installed file, or NULL. */
-static const char *find_replaced_module(void)
+static const char *find_outdated_loaded_module(void)
 {
 	static const char *const names[] = { "vcs", "vcs_cman", "vcs_userbridge", "vcs_reserve" };
 
@@ -40,7 +40,7 @@ static void check_module_version(struct check *check, const char *running)
 	}
 	vcs_client_close(client);
 	loaded = module_loaded_version();
-	replaced = find_replaced_module();
+	replaced = find_outdated_loaded_module();
 	if (!*installed)
 		check_report(check, CHECK_WARN, "module",
 			     "version %s is loaded, but will not be available after a reboot: %s",
@@ -51,7 +51,7 @@ static void check_module_version(struct check *check, const char *running)
 			     loaded, installed);
 	else if (replaced)
 		check_report(check, CHECK_WARN, "module",
-			     "the loaded %s and the installed module are different builds of version %s; "
+			     "the loaded module %s and the installed one are different builds of version %s; "
 			     RELOAD_MODULES, replaced, loaded);
 	else if (strcmp(loaded, VCS_VERSION))
 		check_report(check, CHECK_WARN, "module",
@@ -135,7 +135,7 @@ static void check_daemon_builds(struct check *check)
  * them. The result is FAIL for a kernel newer than the running one, since it boots by default, and
  * WARN for an older kernel.
  */
-static void check_other_kernels(struct check *check, const char *running)
+static void check_other_kernels_have_modules(struct check *check, const char *running)
 {
 	const char *release;
 	glob_t kernels;
@@ -203,7 +203,7 @@ void check_host(struct check *check)
 
 	uname(&running);
 	check_module_version(check, running.release);
-	check_other_kernels(check, running.release);
+	check_other_kernels_have_modules(check, running.release);
 	check_daemon_builds(check);
 	check_free_space(check);
 	check_clock_sync(check);

@@ -435,7 +435,7 @@ const struct conf_node *conf_node(const struct conf *conf, uint32_t nodeid)
 	return NULL;
 }
 
-int conf_error_line(const struct conf *conf, const char *text)
+int conf_find_line_for_error(const struct conf *conf, const char *text)
 {
 	const char *at;
 	size_t i;
@@ -538,7 +538,7 @@ void conf_locate(struct conf *conf, const char *name)
 
 static _Thread_local char key_error[400];
 
-static int key_set_error(const char *path, const char *reason)
+static int set_key_file_error(const char *path, const char *reason)
 {
 	snprintf(key_error, sizeof(key_error), "key file %.200s: %s", path, reason);
 	return -1;
@@ -584,14 +584,14 @@ static int key_check_permissions(int fd, const char *path)
 	struct stat st;
 
 	if (fstat(fd, &st))
-		return key_set_error(path, strerror(errno));
+		return set_key_file_error(path, strerror(errno));
 	if (!S_ISREG(st.st_mode))
-		return key_set_error(path, "not a regular file");
+		return set_key_file_error(path, "not a regular file");
 	if (st.st_mode & 077)
-		return key_set_error(path,
-				     "accessible by other users; chmod it to 600, and change the key if it may have leaked");
+		return set_key_file_error(path,
+					  "accessible by other users; chmod it to 600, and change the key if it may have leaked");
 	if (st.st_uid && st.st_uid != geteuid())
-		return key_set_error(path, "owned by another user; chown it to root");
+		return set_key_file_error(path, "owned by another user; chown it to root");
 	return 0;
 }
 
@@ -605,20 +605,21 @@ const char *vcsctl_try_read_key(const char *path, unsigned char *key)
 	/* O_NONBLOCK, so that opening a FIFO does not hang. */
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	if (fd < 0) {
-		key_set_error(path, errno != ENOENT ? strerror(errno) :
-			      "No such file; copy it from another node, or create one with \"vcsctl cluster create\"");
+		set_key_file_error(path, errno != ENOENT ? strerror(errno) :
+				   "No such file; copy it from another node, or create one with \"vcsctl cluster create\"");
 		return key_error;
 	}
 	ret = key_check_permissions(fd, path);
 	if (!ret) {
 		len = read(fd, buf, sizeof(buf));
 		if (len < 0)
-			ret = key_set_error(path, strerror(errno));
+			ret = set_key_file_error(path, strerror(errno));
 		else if (key_decode(buf, len, key))
-			ret = key_set_error(path,
-					    "must contain 32 bytes or 64 hexadecimal digits; copy it from another node");
+			ret = set_key_file_error(path,
+						 "must contain 32 bytes or 64 hexadecimal digits; copy it from another node");
 		else if (!memcmp(key, zeros, VCS_KEY_LEN))
-			ret = key_set_error(path, "contains only zeros; copy it from another node");
+			ret = set_key_file_error(path,
+						 "contains only zeros; copy it from another node");
 		explicit_bzero(buf, sizeof(buf));
 	}
 	close(fd);

@@ -77,7 +77,7 @@ const struct conf_node *conf_node(const struct conf *conf, uint32_t nodeid);
 struct section_label conf_section_label(const struct conf *conf, uint32_t nodeid);
 const char *conf_format_address(int family, const void *addr, char *text, size_t len);
 /* If the kernel error @text quotes an option, returns its line number in NAME.conf; else 0. */
-int conf_error_line(const struct conf *conf, const char *text);
+int conf_find_line_for_error(const struct conf *conf, const char *text);
 
 /* Identify the local node. Prints an error and returns NULL on failure. */
 const struct conf_node *conf_local_node(const struct conf *conf);
@@ -93,9 +93,9 @@ struct conf_host {
 };
 
 /* Like conf_local_node(), but for the given host. Returns NULL and fills in @error on failure. */
-const struct conf_node *conf_match_host(const struct conf *conf,
-					const struct conf_host *host,
-					char *error, size_t len);
+const struct conf_node *conf_find_node_for_host(const struct conf *conf,
+						const struct conf_host *host,
+						char *error, size_t len);
 
 /*
  * Save the node ID of @self on disk. Fails if this host last joined as another node of @conf: it

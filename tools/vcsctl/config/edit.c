@@ -206,14 +206,15 @@ static uint32_t find_unfenceable_node(const struct conf *conf, const struct conf
  * the plug number defaults to the node ID. That default is unsafe for a node that is added after
  * another node was removed, because the node IDs then have a gap.
  */
-static bool node_needs_section(const struct conf *conf, const struct config *config,
-			       uint32_t nodeid)
+static bool node_needs_fence_section(const struct conf *conf, const struct config *config,
+				     uint32_t nodeid)
 {
 	return config->nr_nodes || (!conf_node(conf, nodeid) && nodeid != conf->nr_nodes + 1);
 }
 
 /* Returns a node's fence.conf sections as JSON, or NULL on invalid UTF-8. @target may be NULL. */
-static json_t *fence_sections_pack(const struct target *target, const char *text, const char *body)
+static json_t *fence_sections_to_json(const struct target *target, const char *text,
+				      const char *body)
 {
 	char title[64], *lines = edit_get_section(text, "default");
 	json_t *sections = json_pack("{ss ss}", "node", body, "default", lines ?: "");
@@ -249,7 +250,7 @@ int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sec
 	if (config && body) {
 		struct target *target = config_build_target(config, conf->cluster, nodeid);
 
-		*sections = fence_sections_pack(target, text, body);
+		*sections = fence_sections_to_json(target, text, body);
 		duplicate = target ? target->duplicate_nodeid : 0;
 		target_free(target);
 	}
@@ -268,7 +269,7 @@ int fence_sections_export(const struct conf *conf, uint32_t nodeid, json_t **sec
 		ret = vcsctl_fail(VCSCTL_USAGE,
 				  "%s has no section %s; on every host, add a section for each node, then verify with \"vcs-fenced -t\"",
 				  conf->fence_path, conf_section_label(conf, unfenceable).text);
-	else if (!body && node_needs_section(conf, config, nodeid))
+	else if (!body && node_needs_fence_section(conf, config, nodeid))
 		ret = vcsctl_fail(VCSCTL_USAGE,
 				  "no fence device is configured for the node; add a section [%s] to %s on this host. vcsctl then copies that section to the other nodes",
 				  node_section_title(conf, text, nodeid), conf->fence_path);
@@ -285,13 +286,13 @@ static int fence_conf_set_io_error(const struct conf *conf, char *error)
 }
 
 /* Returns true if inserting the untrusted @body cannot add or damage a section header. */
-static bool section_body_is_safe(const char *body)
+static bool section_body_is_safe_to_insert(const char *body)
 {
 	return body && *body != '[' && !strstr(body, "\n[") &&
 	       (!*body || strchr(body, '\0')[-1] == '\n');
 }
 
-static bool section_is_distributable(const char *title)
+static bool is_shared_fence_section(const char *title)
 {
 	return !strcmp(title, "default") ||
 	       (!strncmp(title, "device ", strlen("device ")) && !strpbrk(title, "]\n") &&
@@ -300,12 +301,13 @@ static bool section_is_distributable(const char *title)
 
 /*
  * Replace a section, or delete it if @body is NULL. Ignores a @body that fails
- * section_body_is_safe(). Returns true if @text has changed.
+ * section_body_is_safe_to_insert(). Returns true if @text has changed.
  */
 static bool section_replace(char **text, const char *title, const char *body)
 {
 	char *old = edit_get_section(*text, title);
-	bool changed = body ? section_body_is_safe(body) && (!old || strcmp(old, body)) : !!old;
+	bool changed = body ? section_body_is_safe_to_insert(body) && (!old || strcmp(old, body)) :
+			      !!old;
 
 	free(old);
 	if (changed)
@@ -325,7 +327,7 @@ static int fence_sections_apply(const struct conf *conf, char **text, uint32_t n
 	char *old;
 
 	json_object_foreach(sections, title, lines) {
-		if (!section_is_distributable(title) || !json_is_string(lines))
+		if (!is_shared_fence_section(title) || !json_is_string(lines))
 			continue;
 		old = edit_get_section(*text, title);
 		existed = old || !strcmp(title, "default");
@@ -337,7 +339,7 @@ static int fence_sections_apply(const struct conf *conf, char **text, uint32_t n
 		if (!existed || !conf_has_other_clusters(conf))
 			continue;
 		snprintf(error, CONFIG_ERROR_MAX,
-			 "%.200s: [%s] may be shared with another cluster, so it was not updated; edit that section to match fence.conf on the host where \"vcsctl node add\" or \"vcsctl node set\" was run",
+			 "%.200s: [%s] was not updated, because another cluster might use that section. Edit it to match fence.conf on the host where \"vcsctl node add\" or \"vcsctl node set\" was run",
 			 conf->fence_path, title);
 		return -1;
 	}
@@ -349,8 +351,8 @@ static int fence_sections_apply(const struct conf *conf, char **text, uint32_t n
  *
  * @was_complete: every node had a fence device in the old file, so require the same of @text.
  */
-static int fence_conf_write_checked(const struct conf *conf, char *text, bool was_complete,
-				    char *error)
+static int fence_conf_validate_and_write(const struct conf *conf, char *text, bool was_complete,
+					 char *error)
 {
 	char reason[CONFIG_ERROR_MAX];
 	struct config *config = fence_conf_parse_text(conf, text, reason);
@@ -390,7 +392,7 @@ int fence_sections_import(const struct conf *conf, uint32_t nodeid, json_t *sect
 	config_free(before);
 	ret = fence_sections_apply(conf, &text, nodeid, sections, error);
 	if (ret > 0)
-		ret = fence_conf_write_checked(conf, text, was_complete, error);
+		ret = fence_conf_validate_and_write(conf, text, was_complete, error);
 	free(text);
 	return ret;
 }

@@ -121,9 +121,9 @@ static const struct conf_node *check_host_name_conflict(const struct conf *conf,
 	return node;
 }
 
-const struct conf_node *conf_match_host(const struct conf *conf,
-					const struct conf_host *host,
-					char *error, size_t len)
+const struct conf_node *conf_find_node_for_host(const struct conf *conf,
+						const struct conf_host *host,
+						char *error, size_t len)
 {
 	const struct conf_node *end = conf->nodes + conf->nr_nodes;
 	const struct conf_node *node, *by_address = NULL, *by_name = NULL;
@@ -200,7 +200,7 @@ const struct conf_node *conf_local_node(const struct conf *conf)
 		if (ifa->ifa_addr)
 			host_add_address(&host, ifa->ifa_addr);
 	freeifaddrs(list);
-	node = conf_match_host(conf, &host, error, sizeof(error));
+	node = conf_find_node_for_host(conf, &host, error, sizeof(error));
 	if (!node)
 		vcsctl_fail(VCSCTL_ERROR, "%s", error);
 	else if (node->family && !host_has_node_address(&host, node))

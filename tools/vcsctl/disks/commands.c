@@ -55,7 +55,7 @@ static int retry_for_lagging_member(struct change *change, uint32_t nodeid, cons
 			 node, wwid);
 	else if (state == VCS_DISK_STATE_REMOVING)
 		snprintf(reason, size,
-			 "%s still uses %s, or is not unfenced; unmount the disk and deactivate its logical volumes on that node",
+			 "%s still uses %s, or has not been unfenced yet; unmount the disk and deactivate its logical volumes on that node",
 			 node, wwid);
 	else
 		snprintf(reason, size,
@@ -140,7 +140,8 @@ static int disk_next_state(int state, bool add)
 /*
  * Fail if adding @disk would overflow the disk list, or if removing it would leave no active disk.
  */
-static int check_list_limits(const struct conf *conf, const struct disk_change *disk, int state)
+static int check_disk_list_limits(const struct conf *conf, const struct disk_change *disk,
+				  int state)
 {
 	size_t len = ADDED_OPTIONS_LEN + strlen(conf->disks) + strlen(disk->wwid);
 	unsigned int nr = 0, nr_active = 0;
@@ -166,7 +167,7 @@ static int check_list_limits(const struct conf *conf, const struct disk_change *
  * Reload NAME.conf. Returns CHANGE_RETRY until this node has stored the current nodelist, because
  * the file may have an outdated disk list until then.
  */
-static int reload_conf_if_current(struct change *change)
+static int reload_conf_if_nodelist_stored(struct change *change)
 {
 	if (change->nodelist.stored_version < (int64_t)change->nodelist.config_version) {
 		snprintf(change->wait_reason, sizeof(change->wait_reason),
@@ -187,7 +188,7 @@ static int disk_edit_nodelist(struct change *change, struct nodelist *nodelist, 
 {
 	const struct conf *conf = &change->conf;
 	const struct disk_change *disk = arg;
-	int state, next, ret = reload_conf_if_current(change);
+	int state, next, ret = reload_conf_if_nodelist_stored(change);
 	bool matches;
 
 	if (ret)
@@ -198,7 +199,7 @@ static int disk_edit_nodelist(struct change *change, struct nodelist *nodelist, 
 	if (matches && disk_change_is_unfinished(state, !disk->add))
 		ret = VCSCTL_OK;
 	else
-		ret = check_list_limits(conf, disk, state) ?:
+		ret = check_disk_list_limits(conf, disk, state) ?:
 		      check_members_applied_disks(change, disk->wwid);
 	/*
 	 * Write the disk's next state to the nodelist. Do so even for an unchanged state if the
@@ -226,7 +227,7 @@ static bool device_find_wwid(const char *name, char *wwid)
 		return false;
 	for_each_path(path, &all)
 		if (path->device == st.st_rdev ||
-		    (path_find_map(path, map) && !strcmp(map, basename(directory))))
+		    (path_find_multipath_map(path, map) && !strcmp(map, basename(directory))))
 			strcpy(wwid, path->wwid);
 	free(all.paths);
 	return *wwid;
@@ -240,7 +241,7 @@ static json_t *paths_to_json(const char *wwid)
 	const struct path *path;
 
 	path_list_read(&all);
-	paths = path_list_select(&all, wwid);
+	paths = path_list_select_wwid(&all, wwid);
 	for_each_path(path, &paths)
 		json_array_append_new(names, json_string(path->name));
 	free(all.paths);
@@ -310,12 +311,12 @@ static int disk_change_main(struct vcsctl *ctl, int argc, char **argv, bool add)
 				   "\"%s\" is neither a WWID nor a whole SCSI, NVMe or multipath disk",
 				   name);
 	argv[argc - 1] = NULL;
-	change_open(&change, ctl, argv);
+	change_begin(&change, ctl, argv);
 	if (argv[optind])
-		return change_close(&change, vcsctl_fail(VCSCTL_UNKNOWN,
-							 "cluster \"%s\" not found in %s",
-							 argv[optind], CONF_DIR));
-	return change_close(&change, disk_change_apply(&change, &disk));
+		return change_end(&change, vcsctl_fail(VCSCTL_UNKNOWN,
+						       "cluster \"%s\" not found in %s",
+						       argv[optind], CONF_DIR));
+	return change_end(&change, disk_change_apply(&change, &disk));
 }
 
 static int disk_add_main(struct vcsctl *ctl, int argc, char **argv)

@@ -57,7 +57,7 @@ static bool path_is_mounted(const struct path *path)
 	/* GFS2 may also be mounted in another namespace, or have been unmounted lazily. */
 	glob("/sys/fs/gfs2/*/id", 0, NULL, &ids);
 	for (size_t i = 0; !mounted && i < ids.gl_pathc; i++)
-		mounted = file_read_device(&device, ids.gl_pathv[i]) &&
+		mounted = file_read_devno(&device, ids.gl_pathv[i]) &&
 			  device_is_on_disk(device, path->name);
 	globfree(&ids);
 	return mounted;
@@ -114,17 +114,17 @@ bool disk_is_in_use(const char *wwid)
 	if ((find_map_by_uuid(wwid, map) && device_is_held_exclusively(map)) ||
 	    !path_list_read(&all))
 		return true;
-	paths = path_list_select(&all, wwid);
+	paths = path_list_select_wwid(&all, wwid);
 	for_each_path(path, &paths)
-		in_use |= path_find_map(path, map) ? device_is_held_exclusively(map) :
-						     path_is_in_use(path);
+		in_use |= path_find_multipath_map(path, map) ? device_is_held_exclusively(map) :
+							       path_is_in_use(path);
 	free(all.paths);
 	return in_use;
 }
 
 /* Query vcs_reserve for disk @wwid. Returns false if the module does not know the disk. */
-static bool reserve_get_disk(const struct conf *conf, const char *wwid,
-			     struct vcs_reserve_disk *info)
+static bool query_reserve_module_disk(const struct conf *conf, const char *wwid,
+				      struct vcs_reserve_disk *info)
 {
 	int fd = open(RESERVE_DEVICE_PATH, O_RDWR | O_CLOEXEC);
 	bool found = false;
@@ -144,7 +144,7 @@ static bool disk_state_is_applied(const struct conf *conf, const struct vcs_disk
 {
 	struct vcs_reserve_disk info;
 
-	if (!reserve_get_disk(conf, disk->name, &info) || info.state != disk->state)
+	if (!query_reserve_module_disk(conf, disk->name, &info) || info.state != disk->state)
 		return false;
 	if (disk->state == VCS_DISK_STATE_REMOVING)
 		return !disk_is_in_use(disk->name);
@@ -152,7 +152,8 @@ static bool disk_state_is_applied(const struct conf *conf, const struct vcs_disk
 	       info.flags & VCS_RESERVE_DISK_REGISTERED;
 }
 
-static bool read_active_disk(const struct conf *conf, unsigned int index, struct vcs_disk *disk)
+static bool read_active_disk_name(const struct conf *conf, unsigned int index,
+				  struct vcs_disk *disk)
 {
 	return file_read_line(disk->name, sizeof(disk->name), "/sys/cluster/%s/disks/%u",
 			      conf->cluster, index);
@@ -163,7 +164,7 @@ bool disk_list_is_applied(const struct conf *conf)
 	struct vcs_disk disk, listed;
 	unsigned int nr_active;
 
-	for (nr_active = 0; read_active_disk(conf, nr_active, &disk); nr_active++)
+	for (nr_active = 0; read_active_disk_name(conf, nr_active, &disk); nr_active++)
 		if (!vcs_disk_list_find(conf->disks, disk.name, &listed) ||
 		    listed.state != VCS_DISK_STATE_ACTIVE)
 			return false;

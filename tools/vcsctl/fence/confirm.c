@@ -123,7 +123,7 @@ static int prompt_to_confirm_fences(struct vcsctl *ctl, const char *cluster, uin
 	int ret;
 
 	print_confirm_warning(ctl, cluster, nodeid, shown);
-	ret = node_prompt_confirm(ctl, cluster, nodeid, "confirm", "confirmed as fenced");
+	ret = prompt_to_confirm_node_name(ctl, cluster, nodeid, "confirm", "confirmed as fenced");
 	now = vcsctl_pending_fences(ctl, cluster, nodeid);
 	if (!ret && !json_array_size(now))
 		ret = vcsctl_fail(VCSCTL_UNKNOWN,
@@ -145,7 +145,7 @@ static int send_fence_confirmation(struct vcsctl *ctl, const char *cluster, uint
 
 	vcsctl_begin_request(ctl, VCS_CMD_FENCE_CONFIRM);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
-	vcsctl_put_node(ctl, nodeid, label);
+	vcsctl_put_nodeid(ctl, nodeid, label);
 	if (fence)
 		vcsctl_put_incarnation(ctl, fence);
 	return vcsctl_send_request(ctl);
@@ -160,7 +160,7 @@ static int confirm_fences(struct vcsctl *ctl, const char *cluster, uint32_t node
 	size_t i;
 
 	if (!all_fences_are_storage_fenced(shown))
-		ret = override_verify_off(ctl, cluster, &nodeid, 1);
+		ret = override_verify_nodes_off(ctl, cluster, &nodeid, 1);
 	json_array_foreach(shown, i, fence)
 		if (!ret)
 			ret = send_fence_confirmation(ctl, cluster, nodeid, fence);
@@ -211,9 +211,10 @@ static int confirm_while_joining(struct vcsctl *ctl, const json_t *waiting, uint
 				"copy /etc/vcs from the node that was shut down last.\n",
 			cluster, vcs_json_str(waiting, "reason"),
 			node_label_with_id(ctl, cluster, nodeid), label, label);
-		ret = node_prompt_confirm(ctl, cluster, nodeid, "confirm", "marked as powered off");
+		ret = prompt_to_confirm_node_name(ctl, cluster, nodeid, "confirm",
+						  "marked as powered off");
 	}
-	ret = ret ?: override_verify_off(ctl, cluster, &nodeid, 1) ?:
+	ret = ret ?: override_verify_nodes_off(ctl, cluster, &nodeid, 1) ?:
 	      send_fence_confirmation(ctl, cluster, nodeid, NULL);
 	if (ret)
 		return ret;

@@ -123,7 +123,7 @@ static void print_fence_warning(struct vcsctl *ctl, const json_t *cluster, const
 {
 	const char *name = vcs_json_str(cluster, "cluster");
 	uint32_t nodeid = vcs_json_int(node, "nodeid");
-	int64_t left = vcsctl_votes_if_quorum_lost(ctl, cluster, node);
+	int64_t left = vcsctl_votes_left_if_quorum_lost(ctl, cluster, node);
 
 	fprintf(stderr, "%s: %s is a member, incarnation %s, state %s\n"
 			"It will be fenced without a clean shutdown, normally by cutting its power.\n",
@@ -150,7 +150,7 @@ static int prompt_to_fence(struct vcsctl *ctl, const char *name, uint32_t nodeid
 		ret = fail_target_not_member(ctl, name, nodeid);
 	} else {
 		print_fence_warning(ctl, cluster, node);
-		ret = node_prompt_confirm(ctl, name, nodeid, "fence it", "fenced");
+		ret = prompt_to_confirm_node_name(ctl, name, nodeid, "fence it", "fenced");
 		now = vcsctl_get_member(ctl, name, nodeid);
 	}
 	if (!ret && !now)
@@ -188,7 +188,7 @@ int send_fence_request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 
 	vcsctl_begin_request(ctl, VCS_CMD_FENCE);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
-	vcsctl_put_node(ctl, nodeid, label);
+	vcsctl_put_nodeid(ctl, nodeid, label);
 	if (node)
 		vcsctl_put_incarnation(ctl, node);
 	if (reason)

@@ -56,7 +56,7 @@ struct liveness {
 	"conv=notrunc,fsync 2>/dev/null && n=$((n + 1)); done; exit $n"
 
 /* Append the lower-cased UUID from sysfs file @path to @script. Returns false if @path is gone. */
-static bool script_add_uuid(FILE *script, const char *path)
+static bool append_uuid_to_script(FILE *script, const char *path)
 {
 	FILE *file = fopen(path, "re");
 	int c;
@@ -87,7 +87,7 @@ static int liveness_init(struct liveness *liveness, bool disks)
 	glob(pattern, 0, NULL, &paths);
 	fputs("n=0; for u in", script);
 	for (i = 0; i < paths.gl_pathc; i++)
-		liveness->healthy_score += script_add_uuid(script, paths.gl_pathv[i]);
+		liveness->healthy_score += append_uuid_to_script(script, paths.gl_pathv[i]);
 	fputs(WRITE_SCRIPT_TAIL, script);
 	globfree(&paths);
 	if (fclose(script))
@@ -148,9 +148,9 @@ static bool liveness_is_restored(const struct liveness *liveness, const struct c
 	return icmp_find_reachable(node, 1) > 0;
 }
 
-time_t fence_test_last_passed(const char *cluster, uint32_t nodeid, const struct device *device)
+time_t fence_test_last_pass_time(const char *cluster, uint32_t nodeid, const struct device *device)
 {
-	return passed_test_get_time(cluster, nodeid, device_digest(device));
+	return test_record_get_time(cluster, nodeid, device_digest(device));
 }
 
 #define FENCE_CONF		CONF_DIR "/fence.conf"
@@ -172,7 +172,7 @@ struct fence_test {
 	const char *label;		/* name of @node in messages */
 	struct config *config;
 	struct target *target;
-	const struct device *device;	/* selected device; see next_tested_device() */
+	const struct device *device;	/* selected device; see next_device_under_test() */
 	uint64_t took_ms;		/* how long the agents took to fence the node */
 	/* Tags the distrust marks that this test has set, so that it removes no others. */
 	char record_id[DISTRUST_INCARNATION_SIZE];
@@ -186,8 +186,8 @@ struct fence_test {
  * test->device, or NULL. Power and storage devices are tested separately, because the write access
  * of a powered-off node cannot be checked.
  */
-static const struct device *next_tested_device(const struct fence_test *test,
-					       const struct device *device)
+static const struct device *next_device_under_test(const struct fence_test *test,
+						   const struct device *device)
 {
 	for (; device < test->target->devices + test->target->nr_devices; device++)
 		if (device->level == test->device->level &&
@@ -197,8 +197,8 @@ static const struct device *next_tested_device(const struct fence_test *test,
 }
 
 #define for_each_tested_device(device, test) \
-	for (device = next_tested_device(test, (test)->target->devices); device; \
-	     device = next_tested_device(test, (device) + 1))
+	for (device = next_device_under_test(test, (test)->target->devices); device; \
+	     device = next_device_under_test(test, (device) + 1))
 
 static int target_liveness_score(const struct fence_test *test, const int *scores)
 {
@@ -377,7 +377,7 @@ static void clear_distrust(const struct fence_test *test, const struct device *d
 	if (!known)
 		return;
 	snprintf(incarnation, sizeof(incarnation), "%s", known);
-	distrust_grant_clearance(test->cluster, test->node->nodeid, device, incarnation);
+	distrust_mark_cleared(test->cluster, test->node->nodeid, device, incarnation);
 	printf("fence device %s, plug %s, is trusted again and will be used for fencing\n",
 	       device->name ?: device->agent, device->plug);
 }
@@ -387,7 +387,7 @@ static void clear_distrust(const struct fence_test *test, const struct device *d
  * device that controls the wrong host must not be used again (safety.rst, S10). Marking it
  * afterwards could be too late, because it may power off the local host.
  */
-static void distrust_until_verified(struct fence_test *test)
+static void add_provisional_distrust(struct fence_test *test)
 {
 	const struct device *device;
 
@@ -410,8 +410,8 @@ static void remove_provisional_distrust(const struct fence_test *test)
 }
 
 /*
- * Check which hosts lost power. If the check passes, undo distrust_until_verified(). @agents_ret is
- * the result of running the agents. Returns the result of the test.
+ * Check which hosts lost power. If the check passes, undo add_provisional_distrust(). @agents_ret
+ * is the result of running the agents. Returns the result of the test.
  */
 static int verify_power_devices(struct fence_test *test, int agents_ret)
 {
@@ -440,7 +440,7 @@ static void set_termination_signal_handler(sighandler_t handler)
  * Fence the target with all tested devices, verify the effect, then switch the power devices back
  * on. Also switch on a device whose agent failed, because it may have cut the power anyway.
  */
-static int fence_verify_and_restore(struct fence_test *test)
+static int fence_verify_and_power_on(struct fence_test *test)
 {
 	const struct device *device, *last = NULL;
 	int ret = VCSCTL_OK, restore_ret = VCSCTL_OK;
@@ -448,12 +448,12 @@ static int fence_verify_and_restore(struct fence_test *test)
 
 	/* Ignore signals, because an interruption would leave the node powered off. */
 	set_termination_signal_handler(SIG_IGN);
-	distrust_until_verified(test);
+	add_provisional_distrust(test);
 	begin = now_ms();
 	for_each_tested_device(device, test) {
 		last = device;
 		ret = run_agent(test, device,
-				target_action(test->target, device - test->target->devices));
+				target_fence_action(test->target, device - test->target->devices));
 		if (ret)
 			break;
 	}
@@ -471,7 +471,7 @@ static int fence_verify_and_restore(struct fence_test *test)
 		return ret;
 	for_each_tested_device(device, test) {
 		clear_distrust(test, device);
-		ret = ret ?: passed_test_save(test->cluster, test->node->nodeid,
+		ret = ret ?: test_record_save(test->cluster, test->node->nodeid,
 					      device_digest(device));
 	}
 	return ret;
@@ -487,7 +487,7 @@ static int choose_device(struct fence_test *test, const char *name)
 	time_t when, oldest = 0;
 
 	for (; device < test->target->devices + test->target->nr_devices; device++) {
-		when = fence_test_last_passed(test->cluster, test->node->nodeid, device);
+		when = fence_test_last_pass_time(test->cluster, test->node->nodeid, device);
 		if (distrust_lookup(test->cluster, test->node->nodeid, device))
 			when = -1;
 		if ((name && strcmp(name, device->name ?: "")) || (test->device && when >= oldest))
@@ -524,7 +524,7 @@ static int make_target_leave_cluster(const struct fence_test *test)
 		printf("running on %s, using ssh: %s\n", test->label, command);
 		if (remote_run(test->node, false, command))
 			fprintf(stderr,
-				"The node could not be made to leave over ssh. Run \"vcsctl node drain\" on %s, which also migrates its guests. The test continues once the node has left; press Ctrl-C to abort.\n",
+				"Cannot make the node leave over ssh. Run \"vcsctl node drain\" on %s, which also migrates its guests. The test continues once the node has left; press Ctrl-C to abort.\n",
 				test->label);
 	}
 	while (vcsctl_is_member(test->ctl, test->cluster, nodeid))
@@ -558,12 +558,12 @@ static int prompt_for_fence_test(const struct fence_test *test)
 			"Move critical workloads elsewhere before you continue.\n",
 		node_label_with_id(test->ctl, test->cluster, test->node->nodeid),
 		storage ? "disk access" : "power", storage ? "DISK ACCESS" : "POWER");
-	return node_prompt_confirm(test->ctl, test->cluster, test->node->nodeid, "test it",
-				   "tested");
+	return prompt_to_confirm_node_name(test->ctl, test->cluster, test->node->nodeid, "test it",
+					   "tested");
 }
 
 /* Record the liveness scores before the fence. Fails if the target is not fully healthy. */
-static int measure_baseline(struct fence_test *test)
+static int measure_baseline_liveness(struct fence_test *test)
 {
 	const struct conf *conf = &test->conf;
 	int selected[CONF_NODES_MAX] = { 0 };
@@ -595,7 +595,7 @@ static int target_prepare_for_fence(struct fence_test *test)
 	return check_quorum_without_target(test->ctl, test->cluster, nodeid) ?:
 	       make_target_leave_cluster(test) ?:
 	       check_quorum_without_target(test->ctl, test->cluster, nodeid) ?:
-	       measure_baseline(test);
+	       measure_baseline_liveness(test);
 }
 
 static int find_local_and_target(struct fence_test *test, uint32_t nodeid)
@@ -642,8 +642,8 @@ static int device_test_run(struct fence_test *test, const char *device, bool yes
 
 	if (!ret && !yes)
 		ret = prompt_for_fence_test(test);
-	ret = ret ?: fence_test_acquire_lock() ?: measure_baseline(test) ?:
-	      target_prepare_for_fence(test) ?: fence_verify_and_restore(test);
+	ret = ret ?: fence_test_acquire_lock() ?: measure_baseline_liveness(test) ?:
+	      target_prepare_for_fence(test) ?: fence_verify_and_power_on(test);
 	if (ret)
 		return ret;
 	printf("%s: %s %s again; the fence test passed and was recorded%s\n", test->cluster,

@@ -11,6 +11,6 @@
  * Returns the time at which @device, with its current settings, last passed a test that was run
  * from this node, or 0 if never. Real fencing uses a device whether or not it was tested.
  */
-time_t fence_test_last_passed(const char *cluster, uint32_t nodeid, const struct device *device);
+time_t fence_test_last_pass_time(const char *cluster, uint32_t nodeid, const struct device *device);
 
 #endif

@@ -62,7 +62,7 @@ static bool node_is_local(const struct cluster_snapshot *snapshot, int64_t nodei
 	return nodeid == vcs_json_int(snapshot->cluster, "local_node");
 }
 
-bool snapshot_has_live_peer(const struct cluster_snapshot *snapshot, int64_t nodeid)
+bool snapshot_node_is_live_peer(const struct cluster_snapshot *snapshot, int64_t nodeid)
 {
 	const json_t *member;
 	size_t i;
@@ -78,10 +78,10 @@ const char *member_lockspace_name(const json_t *member)
 {
 	const char *group = vcs_json_str(member, "listener");
 
-	return dlm_group_lockspace(group);
+	return dlm_group_lockspace_name(group);
 }
 
-static bool member_is_in_phase(const json_t *member, const char *phase)
+static bool member_is_in_group_phase(const json_t *member, const char *phase)
 {
 	return !strcmp(vcs_json_str(member, "group_phase"), phase);
 }
@@ -120,13 +120,13 @@ static struct journal_peers find_peer_journals(const struct cluster_snapshot *sn
 		int64_t nodeid = vcs_json_int(member, "nodeid");
 
 		if (!lockspace || strcmp(lockspace, filesystem) ||
-		    node_is_local(snapshot, nodeid) || member_is_in_phase(member, "left"))
+		    node_is_local(snapshot, nodeid) || member_is_in_group_phase(member, "left"))
 			continue;
-		if (member_is_in_phase(member, "failed") ||
-		    !snapshot_has_live_peer(snapshot, nodeid)) {
+		if (member_is_in_group_phase(member, "failed") ||
+		    !snapshot_node_is_live_peer(snapshot, nodeid)) {
 			used_by_missing_node = true;
-		} else if (!member_is_in_phase(member, "joining") &&
-			   !member_is_in_phase(member, "withdrawn") &&
+		} else if (!member_is_in_group_phase(member, "joining") &&
+			   !member_is_in_group_phase(member, "withdrawn") &&
 			   !peers_add_journal(&peers, snapshot->journal_ids, member)) {
 			peers.unidentified_node = peers.unidentified_node ?: nodeid;
 			unidentified++;
@@ -258,8 +258,9 @@ static int local_journal_id(const char *lock_table)
 }
 
 /* Returns a node outside this partition that has written a heartbeat since @before, or 0. */
-static uint32_t find_foreign_heartbeat(struct disk *disk, const struct heartbeat_block *before,
-				       const struct cluster_snapshot *snapshot)
+static uint32_t find_heartbeat_outside_partition(struct disk *disk,
+						 const struct heartbeat_block *before,
+						 const struct cluster_snapshot *snapshot)
 {
 	struct heartbeat_block after;
 	uint32_t nodeid;
@@ -268,15 +269,16 @@ static uint32_t find_foreign_heartbeat(struct disk *disk, const struct heartbeat
 	for (size_t i = 0; i < HEARTBEAT_SLOTS; i++) {
 		nodeid = heartbeat_slot_writer(before, &after, i);
 		if (nodeid && !(snapshot && (node_is_local(snapshot, nodeid) ||
-					     snapshot_has_live_peer(snapshot, nodeid))))
+					     snapshot_node_is_live_peer(snapshot, nodeid))))
 			return nodeid;
 	}
 	return 0;
 }
 
 /* Reads need no error checks here, because a failed read exits; see disk_read_or_exit(). */
-static void watch_journals(struct layout *layout, const char *lock_table,
-			   const struct journal_watch *watch, struct journal_activity *activity)
+static void watch_journals_for_writes(struct layout *layout, const char *lock_table,
+				      const struct journal_watch *watch,
+				      struct journal_activity *activity)
 {
 	unsigned int unclean = 0, elapsed = 0, nr_foreign = 0, advanced, i;
 	struct log_header before[LAYOUT_JOURNALS_MAX];
@@ -308,7 +310,8 @@ static void watch_journals(struct layout *layout, const char *lock_table,
 			activity->journal = foreign[i];
 			advanced++;
 		}
-		running = find_foreign_heartbeat(layout->disk, &heartbeats, watch->snapshot);
+		running = find_heartbeat_outside_partition(layout->disk, &heartbeats,
+							   watch->snapshot);
 	} while (advanced <= peers.tolerated && !running && elapsed < watch->seconds);
 	if (advanced > peers.tolerated) {
 		strcpy(activity->active, lock_table);
@@ -334,7 +337,7 @@ static void watch_journals_on_disk(struct disk *disk, dev_t device,
 	strcpy(report->lock_table, lock_table);
 	report->journals_located = !layout_read(&layout, disk);
 	if (report->journals_located)
-		watch_journals(&layout, lock_table, watch, &report->activity);
+		watch_journals_for_writes(&layout, lock_table, watch, &report->activity);
 }
 
 static bool disk_read_or_exit(struct disk *disk, uint64_t offset, void *data, size_t len)

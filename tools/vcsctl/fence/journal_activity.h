@@ -32,7 +32,7 @@ struct journal_peers {
 json_t *journal_ids_query(void);
 
 /* Returns true if @nodeid is a remote member that is not suspect. */
-bool snapshot_has_live_peer(const struct cluster_snapshot *snapshot, int64_t nodeid);
+bool snapshot_node_is_live_peer(const struct cluster_snapshot *snapshot, int64_t nodeid);
 /* Returns the DLM lockspace name of @member's group, or NULL if the group is not a lockspace. */
 const char *member_lockspace_name(const json_t *member);
 

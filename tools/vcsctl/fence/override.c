@@ -33,7 +33,7 @@
 #include "override.h"
 
 #define ACTIVE_WRITER_REMEDY \
-	"Repair the network, or power off the missing nodes. Do not repeat this command until the nodes are off: a hung node can pass the checks and resume writing later"
+	"Repair the network, or power off the missing nodes. Do not retry until those nodes are off, because a hung node can pass the checks and resume writing later"
 /*
  * The suggested lvchange command bypasses LVM's locking. A shared logical volume cannot be
  * activated normally, because the DLM is blocked until the override is complete.
@@ -71,8 +71,8 @@ static const char *override_node_label(const struct override *override, uint32_t
 	return node_label(override->ctl, override->conf.path, nodeid);
 }
 
-static int refuse_node_is_running(const struct override *override, const struct conf_node *node,
-				  const char *evidence, const char *remedy)
+static int fail_node_still_running(const struct override *override, const struct conf_node *node,
+				   const char *evidence, const char *remedy)
 {
 	return vcsctl_fail(VCSCTL_ERROR, "refused: %s is still running: %s. %s",
 			   override_node_label(override, node->nodeid), evidence, remedy);
@@ -153,18 +153,18 @@ static bool member_is_live(const json_t *member)
 	return !strcmp(vcs_json_str(member, "node_state"), "member");
 }
 
-static int check_not_live_members(const struct override *override)
+static int check_nodes_are_not_live_members(const struct override *override)
 {
 	const struct conf_node *node;
 
 	for (node = override->nodes; node < override->nodes + override->nr_nodes; node++) {
 		if (node->nodeid == override->self)
-			return refuse_node_is_running(override, node, "it is the local host",
-						      "Specify only nodes that are powered off; see \"vcsctl status\"");
-		if (snapshot_has_live_peer(&override->snapshot, node->nodeid))
-			return refuse_node_is_running(override, node,
-						      "it is a member and sends heartbeats",
-						      "Specify only nodes that are powered off; see \"vcsctl node list\"");
+			return fail_node_still_running(override, node, "it is the local host",
+						       "Specify only nodes that are powered off; see \"vcsctl status\"");
+		if (snapshot_node_is_live_peer(&override->snapshot, node->nodeid))
+			return fail_node_still_running(override, node,
+						       "it is a member and sends heartbeats",
+						       "Specify only nodes that are powered off; see \"vcsctl node list\"");
 	}
 	return VCSCTL_OK;
 }
@@ -240,8 +240,8 @@ static int check_no_quorate_partition(const struct override *override)
 	if (!powered ||
 	    !votes_reach_quorum(override->snapshot.cluster, MAX(votes, 0), tie_breaker))
 		return VCSCTL_OK;
-	return refuse_node_is_running(override, powered, "its fence device reports \"on\"",
-				      "Nothing was powered off, because this node is not quorate and the missing nodes may have quorum without it. Run \"vcsctl status\" on the missing nodes. If they are hung, power them off manually");
+	return fail_node_still_running(override, powered, "its fence device reports \"on\"",
+				       "Nothing was powered off, because this node is not quorate and the missing nodes might have quorum without it. Run \"vcsctl status\" on the missing nodes. If they are hung, power them off manually");
 }
 
 /* Run the "off" action of a device, never "reboot" or "on". Returns the resulting power state. */
@@ -293,8 +293,8 @@ static int fence_node(struct override *override, size_t index)
 		return VCSCTL_OK;
 	snprintf(evidence, sizeof(evidence), "its fence device (%s, plug %s) reports \"on\"",
 		 still_on->agent, still_on->plug);
-	return refuse_node_is_running(override, &override->nodes[index], evidence,
-				      "Power it off, or correct fence.conf if that device controls another host");
+	return fail_node_still_running(override, &override->nodes[index], evidence,
+				       "Power it off, or correct fence.conf if that device controls another host");
 }
 
 #define DUPLICATE_DEVICE_REASON \
@@ -308,8 +308,9 @@ static int fence_node(struct override *override, size_t index)
  * Returns a reason why the devices of @target might control the wrong host, or NULL if they are
  * safe to use. vcs-fenced applies the same rules.
  */
-static const char *target_unsafe_reason(const struct override *override,
-					const struct config *config, const struct target *target)
+static const char *fence_devices_unsafe_reason(const struct override *override,
+					       const struct config *config,
+					       const struct target *target)
 {
 	if (target->duplicate_nodeid)
 		return DUPLICATE_DEVICE_REASON;
@@ -338,7 +339,7 @@ static int load_fence_devices(struct override *override)
 				   error);
 	for (i = 0; i < override->nr_nodes && config_serves_cluster(config, conf->cluster); i++) {
 		target = config_build_target(config, conf->cluster, override->nodes[i].nodeid);
-		ambiguity = target ? target_unsafe_reason(override, config, target) : NULL;
+		ambiguity = target ? fence_devices_unsafe_reason(override, config, target) : NULL;
 		if (ambiguity) {
 			fprintf(stderr, "%s: its fence device is NOT used: %s\n",
 				override_node_label(override, target->nodeid), ambiguity);
@@ -381,7 +382,7 @@ static int fence_nodes(struct override *override)
 	return ret;
 }
 
-static int refuse_address_is_active(const struct override *override, const struct conf_node *node,
+static int fail_node_address_active(const struct override *override, const struct conf_node *node,
 				    const char *activity)
 {
 	char address[INET6_ADDRSTRLEN], evidence[256];
@@ -389,12 +390,12 @@ static int refuse_address_is_active(const struct override *override, const struc
 	snprintf(evidence, sizeof(evidence), "its address %s %s",
 		 conf_format_address(node->family, &node->addr, address, sizeof(address)),
 		 activity);
-	return refuse_node_is_running(override, node, evidence,
-				      "Power the node off. If another host now uses this address, remove the address from that host");
+	return fail_node_still_running(override, node, evidence,
+				       "Power the node off. If another host now uses this address, remove the address from that host");
 }
 
-static int check_no_packets(const struct override *override, const struct conf_node *targets,
-			    size_t nr_targets)
+static int check_no_packets_from_nodes(const struct override *override,
+				       const struct conf_node *targets, size_t nr_targets)
 {
 	char sender[PACKET_SENDER_MAX], activity[PACKET_SENDER_MAX + 64];
 	struct pollfd fds[VCS_NODELIST_MAX_NODES * VCS_LINKS_MAX];
@@ -419,7 +420,7 @@ static int check_no_packets(const struct override *override, const struct conf_n
 		if (!ret && fds[i].revents) {
 			snprintf(activity, sizeof(activity), "is sending packets to this host (%s)",
 				 packet_describe_sender(fds[i].fd, sender));
-			ret = refuse_address_is_active(override, &targets[i], activity);
+			ret = fail_node_address_active(override, &targets[i], activity);
 		}
 		if (fds[i].fd >= 0)
 			close(fds[i].fd);
@@ -451,16 +452,16 @@ static int check_no_network_activity(const struct override *override)
 	if (found < 0)
 		ret = vcsctl_fail(VCSCTL_ERROR, "cannot ping the nodes: %s", strerror(-found));
 	else if (found)
-		ret = refuse_address_is_active(override, &targets[found - 1], "replies to ping");
+		ret = fail_node_address_active(override, &targets[found - 1], "replies to ping");
 	else
-		ret = check_no_packets(override, targets, nr);
+		ret = check_no_packets_from_nodes(override, targets, nr);
 	free(targets);
 	return ret;
 }
 
-static int check_no_unknown_writer(const struct override *override,
-				   const struct journal_watch *watch,
-				   struct journal_activity *activity, const char *remedy)
+static int check_no_unknown_gfs2_writer(const struct override *override,
+					const struct journal_watch *watch,
+					struct journal_activity *activity, const char *remedy)
 {
 	int err = journal_activity_find(watch, activity);
 
@@ -476,7 +477,7 @@ static int check_no_unknown_writer(const struct override *override,
 				   activity->active, remedy);
 	if (activity->possible_owner)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "refused: journal %u of GFS2 filesystem %s is being written, and this node does not know whether the writer is a live member. Run this command on %s, which has the filesystem mounted, or stop all writers on the live members",
+				   "refused: journal %u of GFS2 filesystem %s is being written, and vcsctl cannot tell whether the writer is a live member. Run this command on %s, which has the filesystem mounted, or stop all writers on the live members",
 				   activity->journal, activity->active,
 				   override_node_label(override, activity->possible_owner));
 	return vcsctl_fail(VCSCTL_ERROR,
@@ -495,8 +496,8 @@ static int check_no_unknown_writer(const struct override *override,
  * Otherwise returns NULL. If this node also uses the lockspace but has no GFS2 disk for it, the
  * lockspace belongs to another DLM application.
  */
-static const char *lockspace_without_disk(const struct cluster_snapshot *snapshot,
-					  const json_t *member, const json_t *found)
+static const char *get_lockspace_if_disk_missing(const struct cluster_snapshot *snapshot,
+						 const json_t *member, const json_t *found)
 {
 	int64_t local = vcs_json_int(snapshot->cluster, "local_node");
 	const char *name = member_lockspace_name(member);
@@ -523,9 +524,9 @@ static int check_mounts_of_missing_nodes(const struct override *override, const 
 	size_t i;
 
 	json_array_foreach(snapshot->groups, i, member) {
-		name = lockspace_without_disk(snapshot, member, found);
+		name = get_lockspace_if_disk_missing(snapshot, member, found);
 		nodeid = vcs_json_int(member, "nodeid");
-		if (name && !snapshot_has_live_peer(snapshot, nodeid) &&
+		if (name && !snapshot_node_is_live_peer(snapshot, nodeid) &&
 		    strcmp(vcs_json_str(member, "group_phase"), "left"))
 			return vcsctl_fail(VCSCTL_ERROR,
 					   "refused: %s has mounted GFS2 filesystem %s:%s, whose disk is not active on this host, so vcsctl cannot check whether that node still writes to it. "
@@ -544,7 +545,7 @@ static void report_unchecked_filesystems(const struct override *override, json_t
 	size_t i;
 
 	json_array_foreach(override->snapshot.groups, i, member) {
-		name = lockspace_without_disk(&override->snapshot, member, found);
+		name = get_lockspace_if_disk_missing(&override->snapshot, member, found);
 		if (name)
 			json_object_set_new(found, name, json_null());
 	}
@@ -572,20 +573,21 @@ static int check_no_journal_activity(const struct override *override, unsigned i
 	};
 	struct journal_activity activity;
 
-	if (check_no_unknown_writer(override, &watch, &activity, ACTIVE_WRITER_REMEDY))
+	if (check_no_unknown_gfs2_writer(override, &watch, &activity, ACTIVE_WRITER_REMEDY))
 		return VCSCTL_ERROR;
 	/* Refuse if a disk is unreadable, because a running node's writes would go unnoticed. */
 	if (activity.unreadable[0])
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "refused: cannot read the block device %s, so vcsctl cannot check whether other nodes are writing to it. Restore access to the device. If the cluster does not use the device, remove it from this host",
 				   activity.unreadable);
-	if (activity.unavailable[0])
-		return vcsctl_fail(VCSCTL_ERROR,
-				   "refused: /etc/fstab lists a GFS2 filesystem on %s, which this host cannot find, so vcsctl cannot check whether other nodes are writing to it. "
-				   UNAVAILABLE_DISK_REMEDY
-				   ". If the filesystem no longer exists or belongs to another cluster, comment out its entry",
-				   activity.unavailable);
-	return VCSCTL_OK;
+	if (!activity.unavailable[0])
+		return VCSCTL_OK;
+	vcsctl_fail(VCSCTL_ERROR,
+		    "refused: /etc/fstab lists a GFS2 filesystem on %s, but this host cannot find that disk to check it for writes by other nodes. "
+		    UNAVAILABLE_DISK_REMEDY, activity.unavailable);
+	fputs("If the fstab entry is obsolete or belongs to another cluster, comment it out.\n",
+	      stderr);
+	return VCSCTL_ERROR;
 }
 
 /*
@@ -608,13 +610,13 @@ static bool cluster_uses_vcs_dlm(const struct cluster_snapshot *snapshot)
  * journal stays clean until its first commit, and overwriting a file with fdatasync() does not
  * force a commit.
  */
-static int check_no_journal_activity_long(const struct override *override)
+static int check_journals_for_commit_interval(const struct override *override)
 {
 	if (cluster_uses_vcs_dlm(&override->snapshot))
 		fprintf(stderr,
 			"warning: cannot check whether an idle node still has GFS2 mounted, because vcs_dlm writes no disk heartbeats; interrupt this command unless you know that the nodes are off\n");
 	fprintf(stderr,
-		"no fence device reports \"off\": watching the GFS2 journals for %d s for writes ...\n",
+		"no fence device reports \"off\": watching the GFS2 journals for %d s to detect writes ...\n",
 		JOURNAL_WATCH_LONG_S);
 	return check_no_journal_activity(override, JOURNAL_WATCH_LONG_S, NULL);
 }
@@ -625,7 +627,7 @@ static int check_no_journal_activity_long(const struct override *override)
  * mount check is conditional because a lockspace without a local disk may not be GFS2 at all, and
  * the administrator would then have no disk to attach.
  */
-static int check_filesystems_and_fence(struct override *override)
+static int verify_journals_idle_then_fence(struct override *override)
 {
 	json_t *found = json_object();
 	int ret = check_no_journal_activity(override, JOURNAL_WATCH_SHORT_S, found) ?:
@@ -637,12 +639,12 @@ static int check_filesystems_and_fence(struct override *override)
 	if (!ret)
 		report_unchecked_filesystems(override, found);
 	if (!ret && override->unverified && sees_gfs2)
-		ret = check_no_journal_activity_long(override);
+		ret = check_journals_for_commit_interval(override);
 	json_decref(found);
 	return ret;
 }
 
-static int check_not_on_witness(const struct override *override)
+static int refuse_if_run_on_witness(const struct override *override)
 {
 	if (!conf_is_witness(&override->conf, override->self))
 		return VCSCTL_OK;
@@ -685,7 +687,7 @@ static int refuse_if_maybe_storage_fenced(const struct override *override)
 	json_array_foreach(snapshot->groups, i, member) {
 		nodeid = vcs_json_int(member, "nodeid");
 		if (!found && member_lockspace_name(member) &&
-		    (nodeid == override->self || snapshot_has_live_peer(snapshot, nodeid)) &&
+		    (nodeid == override->self || snapshot_node_is_live_peer(snapshot, nodeid)) &&
 		    has_storage_fence_level(config, override->conf.cluster, nodeid))
 			found = nodeid;
 	}
@@ -693,29 +695,30 @@ static int refuse_if_maybe_storage_fenced(const struct override *override)
 	if (!found)
 		return VCSCTL_OK;
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "refused: %s holds DLM locks, but the missing nodes may have storage-fenced it and recovered those locks. Reboot that node before you restore its disk access, then repeat this command",
+			   "refused: %s holds DLM locks, but the missing nodes might have storage-fenced it and recovered those locks. Reboot that node before you restore its disk access, then repeat this command",
 			   override_node_label(override, found));
 }
 
-static int check_inactive_and_fence(struct override *override)
+static int verify_inactive_then_fence(struct override *override)
 {
 	mark_nodes_declared_off(override);
 	fputs("checking the network and the shared disks for activity ...\n", stderr);
-	if (check_no_network_activity(override) || check_filesystems_and_fence(override))
+	if (check_no_network_activity(override) || verify_journals_idle_then_fence(override))
 		return VCSCTL_ERROR;
 	return VCSCTL_OK;
 }
 
-int override_verify_off(struct vcsctl *ctl, const char *cluster, const uint32_t *nodeids, size_t nr)
+int override_verify_nodes_off(struct vcsctl *ctl, const char *cluster, const uint32_t *nodeids,
+			      size_t nr)
 {
 	struct override override = { .ctl = ctl, .nr_nodes = nr };
 	int ret;
 
 	conf_locate(&override.conf, cluster);
-	ret = load_cluster_state(&override, nodeids) ?: check_not_on_witness(&override) ?:
-	      check_not_live_members(&override) ?:
+	ret = load_cluster_state(&override, nodeids) ?: refuse_if_run_on_witness(&override) ?:
+	      check_nodes_are_not_live_members(&override) ?:
 	      refuse_if_maybe_storage_fenced(&override) ?:
-	      check_inactive_and_fence(&override);
+	      verify_inactive_then_fence(&override);
 	while (nr--) {
 		if (ret && override.recorded[nr])
 			declared_off_remove(override.conf.cluster, nodeids[nr]);
@@ -747,7 +750,7 @@ static uint32_t find_powered_on_node(struct override *override, uint32_t self)
 	     i++) {
 		target = config_build_target(config, conf->cluster, config->nodes[i].nodeid);
 		if (target && target->nodeid != self &&
-		    !target_unsafe_reason(override, config, target) &&
+		    !fence_devices_unsafe_reason(override, config, target) &&
 		    query_node_power(override, target) == POWER_ON)
 			powered = target->nodeid;
 		target_free(target);
@@ -765,7 +768,7 @@ static uint32_t find_powered_on_node(struct override *override, uint32_t self)
  * Treat a filesystem that cannot be examined like one with an unclean journal. Refusing outright
  * would be wrong, because a shared logical volume is never active before the join.
  */
-int override_verify_single_node(struct vcsctl *ctl, const char *cluster, uint32_t self)
+int override_verify_single_node_join(struct vcsctl *ctl, const char *cluster, uint32_t self)
 {
 	struct journal_watch watch = { .seconds = JOURNAL_WATCH_SHORT_S };
 	struct journal_activity activity;
@@ -776,8 +779,8 @@ int override_verify_single_node(struct vcsctl *ctl, const char *cluster, uint32_
 
 	conf_locate(&override.conf, cluster);
 	watch.cluster = override.conf.cluster;
-	ret = check_no_unknown_writer(&override, &watch, &activity,
-				      "The local nodelist has only this node, so it is probably incomplete: copy /etc/vcs from a member");
+	ret = check_no_unknown_gfs2_writer(&override, &watch, &activity,
+					   "The local nodelist has only this node, so it is probably incomplete: copy /etc/vcs from a member");
 	if (activity.unclean[0])
 		snprintf(evidence, sizeof(evidence),
 			 "a journal of GFS2 filesystem %s is in use or was not unmounted cleanly",
@@ -791,8 +794,13 @@ int override_verify_single_node(struct vcsctl *ctl, const char *cluster, uint32_
 	powered = find_powered_on_node(&override, self);
 	if (!powered)
 		return VCSCTL_OK;
-	return vcsctl_fail(VCSCTL_ERROR,
-			   "refused: the nodelist has only this node, but another node may be running: the host listed as %s in %s is powered on, and %s. Restore the full nodelist first. If you want to continue without the other nodes, power them off and then run \"vcsctl node remove --powered-off\". If the powered-on host has never been a member, delete its section from fence.conf",
-			   section_label(powered, node_name(ctl, cluster, powered)).text,
-			   override.conf.fence_path, evidence);
+	vcsctl_fail(VCSCTL_ERROR,
+		    "refused: the nodelist has only this node, but another node might be running. The host listed as %s in %s is powered on, and %s. Restore the full nodelist",
+		    section_label(powered, node_name(ctl, cluster, powered)).text,
+		    override.conf.fence_path, evidence);
+	fputs("To continue without the other nodes, first restore the nodelist. Then power\n"
+	      "those nodes off and run \"vcsctl node remove --powered-off\".\n"
+	      "If that host was never a member, delete its section from fence.conf instead.\n",
+	      stderr);
+	return VCSCTL_ERROR;
 }

@@ -14,8 +14,8 @@
  * Returns VCSCTL_OK if there is no such evidence. Otherwise the reason has been printed, and the
  * override must not proceed.
  */
-int override_verify_off(struct vcsctl *ctl, const char *cluster,
-			const uint32_t *nodeids, size_t nr);
+int override_verify_nodes_off(struct vcsctl *ctl, const char *cluster,
+			      const uint32_t *nodeids, size_t nr);
 
 /*
  * Check that it is safe to join with a nodelist that contains only @self. A single node is always
@@ -24,6 +24,6 @@ int override_verify_off(struct vcsctl *ctl, const char *cluster,
  * unavailable and another node in fence.conf is powered on. @cluster is a cluster name or the path
  * of its configuration file. Returns an exit code.
  */
-int override_verify_single_node(struct vcsctl *ctl, const char *cluster, uint32_t self);
+int override_verify_single_node_join(struct vcsctl *ctl, const char *cluster, uint32_t self);
 
 #endif

@@ -33,7 +33,7 @@
  * within this time.
  */
 #define SETTLE_S		6
-/* Reservations have no device settings to hash, so passed_test_save() gets this digest. */
+/* Reservations have no device settings to hash, so test_record_save() gets this digest. */
 #define RESERVE_DIGEST		0
 
 struct reserve_test {
@@ -61,12 +61,12 @@ bool cluster_uses_reservations(struct vcsctl *ctl, const char *cluster)
 	return found;
 }
 
-time_t reserve_test_last_passed(const char *cluster, uint32_t nodeid)
+time_t reserve_test_last_pass_time(const char *cluster, uint32_t nodeid)
 {
-	return passed_test_get_time(cluster, nodeid, RESERVE_DIGEST);
+	return test_record_get_time(cluster, nodeid, RESERVE_DIGEST);
 }
 
-static bool same_incarnation(const json_t *a, const json_t *b)
+static bool is_same_incarnation(const json_t *a, const json_t *b)
 {
 	return vcs_json_int(a, "nodeid") == vcs_json_int(b, "nodeid") &&
 	       !strcmp(vcs_json_str(a, "incarnation"), vcs_json_str(b, "incarnation"));
@@ -87,8 +87,8 @@ static int reserve_test_prompt(const struct reserve_test *test)
 			"%s will unmount GFS2, lose its disk access, and be RESET without a shutdown.\n"
 			"Move critical workloads elsewhere before you continue.\n",
 		node_label_with_id(test->ctl, test->cluster, test->node->nodeid));
-	return node_prompt_confirm(test->ctl, test->cluster, test->node->nodeid, "test it",
-				   "tested");
+	return prompt_to_confirm_node_name(test->ctl, test->cluster, test->node->nodeid, "test it",
+					   "tested");
 }
 
 /*
@@ -205,7 +205,7 @@ static json_t *target_wait_fenced(const struct reserve_test *test, bool storage_
 		fences = vcsctl_dump(test->ctl, VCS_CMD_GET_FENCE, test->cluster);
 		json_array_foreach(fences, i, fence) {
 			state = vcs_json_str(fence, "fence_state");
-			if (!found && same_incarnation(fence, test->member) &&
+			if (!found && is_same_incarnation(fence, test->member) &&
 			    (!strcmp(state, "fenced") ||
 			     (storage_suffices && !strcmp(state, "storage-fenced"))))
 				found = json_incref(fence);
@@ -234,7 +234,7 @@ static bool fence_used_reservations(const json_t *fence)
  * A successful fence proves that the target's key was preempted, because the reserve method reports
  * success only after it has verified that the key is gone from all disks (reserve.rst, R2 and R3).
  */
-static int verify_preempt(const struct reserve_test *test)
+static int verify_key_was_preempted(const struct reserve_test *test)
 {
 	json_t *fence = target_wait_fenced(test, true);
 	int ret = VCSCTL_OK;
@@ -277,7 +277,7 @@ static int verify_other_members_survived(const struct reserve_test *test)
 	json_array_foreach(test->members, i, before) {
 		nodeid = vcs_json_int(before, "nodeid");
 		now = vcsctl_get_member(test->ctl, test->cluster, nodeid);
-		survived = same_incarnation(before, now);
+		survived = is_same_incarnation(before, now);
 		json_decref(now);
 		if (!survived && nodeid != test->node->nodeid)
 			return vcsctl_fail(VCSCTL_ERROR,
@@ -305,7 +305,7 @@ static int target_wait_for_boot(const struct reserve_test *test)
  * Check that vcs-watchdogd on the target has not marked the watchdog as too slow. The measurement
  * from this node is not sufficient, because a lost ICMP reply can make a slow watchdog look fast.
  */
-static int verify_watchdog_is_trusted(const struct reserve_test *test)
+static int verify_watchdog_not_marked_slow(const struct reserve_test *test)
 {
 	uint64_t end = now_ms() + RETURN_TIMEOUT_S * 1000;
 	int status;
@@ -315,7 +315,7 @@ static int verify_watchdog_is_trusted(const struct reserve_test *test)
 		sleep(SSH_RETRY_S);
 	if (status == 1)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "FAILED: %s has measured its watchdog as too slow, and will rejoin without a watchdog; see vcs-watchdogd(8)",
+				   "FAILED: %s found that its watchdog is too slow, and will rejoin without a watchdog; see vcs-watchdogd(8)",
 				   test->label);
 	return status ? vcsctl_fail(VCSCTL_TIMEOUT, "cannot reach %s by ssh after its reset",
 				    test->label) : VCSCTL_OK;
@@ -329,10 +329,10 @@ static int test_with_watchdog(struct reserve_test *test)
 		return ret;
 	/* Verify the fence even if the watchdog has failed the test, because the node is down. */
 	watchdog_ret = watchdog_check_reset_time(test);
-	ret = verify_preempt(test) ?: verify_lease_expiry(test) ?:
+	ret = verify_key_was_preempted(test) ?: verify_lease_expiry(test) ?:
 	      verify_other_members_survived(test) ?: watchdog_ret ?: target_wait_for_boot(test) ?:
-	      verify_watchdog_is_trusted(test) ?:
-	      passed_test_save(test->cluster, test->node->nodeid, RESERVE_DIGEST);
+	      verify_watchdog_not_marked_slow(test) ?:
+	      test_record_save(test->cluster, test->node->nodeid, RESERVE_DIGEST);
 	if (!ret)
 		printf("%s: %s is up again; the fence test passed and was recorded\n",
 		       test->cluster, test->label);
@@ -346,8 +346,8 @@ static int test_without_watchdog(struct reserve_test *test)
 	printf("%s has no watchdog, so only the storage fence is tested\n", test->label);
 	ret = send_fence_request(test->ctl, test->cluster, test->node->nodeid, test->member,
 				 "fence test") ?:
-	      verify_preempt(test) ?: verify_other_members_survived(test) ?:
-	      passed_test_save(test->cluster, test->node->nodeid, RESERVE_DIGEST);
+	      verify_key_was_preempted(test) ?: verify_other_members_survived(test) ?:
+	      test_record_save(test->cluster, test->node->nodeid, RESERVE_DIGEST);
 	if (!ret)
 		printf("%s: %s is storage-fenced; the fence test passed and was recorded\n"
 		       "When the node has rebooted, run \"vcsctl fence confirm\" to let it rejoin.\n",
@@ -370,7 +370,7 @@ int reserve_test_run(struct vcsctl *ctl, const char *cluster, const struct conf_
 	      target_unmount(ctl, cluster, node) ?:
 	      check_quorum_without_target(ctl, cluster, node->nodeid);
 	if (!ret) {
-		passed_test_delete(cluster, node->nodeid, RESERVE_DIGEST);
+		test_record_delete(cluster, node->nodeid, RESERVE_DIGEST);
 		ret = test.has_watchdog ? test_with_watchdog(&test) : test_without_watchdog(&test);
 	}
 	json_decref(test.member);

@@ -12,7 +12,7 @@
 /* Returns true if this node has joined @cluster with reservations. */
 bool cluster_uses_reservations(struct vcsctl *ctl, const char *cluster);
 /* Returns the time at which @nodeid last passed a test run from this node, or 0 if never. */
-time_t reserve_test_last_passed(const char *cluster, uint32_t nodeid);
+time_t reserve_test_last_pass_time(const char *cluster, uint32_t nodeid);
 /* Test @node, after a prompt unless @yes is set. Returns an exit code. */
 int reserve_test_run(struct vcsctl *ctl, const char *cluster, const struct conf_node *node,
 		     bool yes);

@@ -63,8 +63,8 @@ static const char *get_fence_conf_path(const struct join_request *join)
 	return join->conf ? join->conf->fence_path : CONF_DIR "/fence.conf";
 }
 
-static bool node_has_storage_device(const struct config *config, const char *cluster,
-				    uint32_t nodeid)
+static bool node_has_storage_fence_device(const struct config *config, const char *cluster,
+					  uint32_t nodeid)
 {
 	struct target *target = config_build_target(config, cluster, nodeid);
 	bool found = false;
@@ -77,7 +77,7 @@ static bool node_has_storage_device(const struct config *config, const char *clu
 }
 
 /* Returns true if any node has a storage fence device; the local node ID may not be known yet. */
-static bool any_node_has_storage_device(const struct join_request *join)
+static bool any_node_has_storage_fence_device(const struct join_request *join)
 {
 	char error[CONFIG_ERROR_MAX];
 	struct config *config = config_load(get_fence_conf_path(join), error);
@@ -85,10 +85,10 @@ static bool any_node_has_storage_device(const struct join_request *join)
 	size_t i;
 
 	if (config && config_serves_cluster(config, join->cluster)) {
-		found = node_has_storage_device(config, join->cluster, 1);
+		found = node_has_storage_fence_device(config, join->cluster, 1);
 		for (i = 0; i < config->nr_nodes; i++)
-			found |= node_has_storage_device(config, join->cluster,
-							 config->nodes[i].nodeid);
+			found |= node_has_storage_fence_device(config, join->cluster,
+							       config->nodes[i].nodeid);
 	}
 	config_free(config);
 	return found;
@@ -98,11 +98,11 @@ static void add_fence_options(const struct vcsctl *ctl, struct join_request *joi
 {
 	if (join_has_option(join, "disks") && !join_has_option(join, "fence"))
 		join_add_options(ctl, join, "fence=reserve+upcall+manual");
-	if (!join_has_option(join, "unfence_agent") && any_node_has_storage_device(join))
+	if (!join_has_option(join, "unfence_agent") && any_node_has_storage_fence_device(join))
 		join_add_options(ctl, join, "unfence_agent=1");
 }
 
-static int unfence_device(const struct device *device)
+static int unfence_with_device(const struct device *device)
 {
 	char failure[CONFIG_ERROR_MAX];
 	struct agent_result result;
@@ -118,7 +118,7 @@ static int unfence_device(const struct device *device)
 			   device->agent, failure);
 }
 
-static int unfence_all_devices(const struct join_request *join, uint32_t nodeid)
+static int unfence_with_all_devices(const struct join_request *join, uint32_t nodeid)
 {
 	char error[CONFIG_ERROR_MAX];
 	struct config *config = config_load(get_fence_conf_path(join), error);
@@ -131,7 +131,7 @@ static int unfence_all_devices(const struct join_request *join, uint32_t nodeid)
 	target = config_build_target(config, join->cluster, nodeid);
 	for (i = 0; !ret && target && i < target->nr_devices; i++)
 		if (target->devices[i].storage > 0)
-			ret = unfence_device(&target->devices[i]);
+			ret = unfence_with_device(&target->devices[i]);
 	target_free(target);
 	config_free(config);
 	return ret;
@@ -154,7 +154,7 @@ static int unfence_run_agents(struct vcsctl *ctl, const struct join_request *joi
 				  "%s: cannot unfence: this node is no longer a member; join again",
 				  join->cluster);
 	else
-		ret = unfence_all_devices(join, vcs_json_int(cluster, "local_node"));
+		ret = unfence_with_all_devices(join, vcs_json_int(cluster, "local_node"));
 	if (!ret) {
 		vcsctl_begin_request(ctl, VCS_CMD_UNFENCE_DONE);
 		vcsctl_put(ctl, VCS_A_CLUSTER, join->cluster);
@@ -306,7 +306,7 @@ static bool is_config_error(const struct join_request *join, int err)
 /* Returns the prefix "FILE:LINE: " for a kernel error @text that quotes an option, or "". */
 static const char *config_error_location(const struct join_request *join, const char *text)
 {
-	int line = join->conf ? conf_error_line(join->conf, text) : 0;
+	int line = join->conf ? conf_find_line_for_error(join->conf, text) : 0;
 	static char where[256];
 
 	if (!line)
@@ -331,8 +331,8 @@ static int check_join_result(const json_t *update, const void *arg)
 	if (error == -ENOENT)
 		return vcsctl_fail(code,
 				   "join failed: %s: %s; see \"vcsctl provider list\", or load it with \"modprobe vcs-provider-%s\"",
-				   reason, vcsctl_attr_text(VCS_A_PROVIDER),
-				   vcsctl_attr_text(VCS_A_PROVIDER));
+				   reason, vcsctl_saved_attr_text(VCS_A_PROVIDER),
+				   vcsctl_saved_attr_text(VCS_A_PROVIDER));
 	if (error == -ESTALE)
 		return JOIN_AGAIN;
 	if (*reason && error)
@@ -373,7 +373,7 @@ static int report_join_error(const struct join_request *join, const struct vcs_e
 	}
 	if (e->err == EEXIST && join->conf)
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s is already joined with settings that differ from %s or its key file. To keep the running settings, restore the previous files. To apply the new settings instead, run \"vcsctl cluster down %s\" on every node and then \"vcsctl cluster up %s\" on every node",
+				   "%s is already joined with settings that differ from %s or its key file. To keep the running settings, restore the previous files. To apply the new ones, stop all nodes with \"vcsctl cluster down %s\", then start them with \"vcsctl cluster up %s\"",
 				   join->cluster, join->conf->path,
 				   join->cluster, join->cluster);
 	if (is_config_error(join, e->err))
@@ -404,7 +404,7 @@ static int send_join(struct vcsctl *ctl, const struct join_request *join, bool *
 	for (i = 0; conf && i < conf->nr_nodes; i++)
 		put_node_attr(ctl->client, &conf->nodes[i]);
 	if (conf && conf->nr_nodes)
-		ret = store_put_nodelist_attr(ctl, conf, join->on_wakeup);
+		ret = put_stored_nodelist_attr(ctl, conf, join->on_wakeup);
 	if (ret)
 		return ret;
 	if (!vcs_client_call(ctl->client, NULL, NULL))
@@ -487,8 +487,8 @@ static struct bootstrap_nodes parse_peers_option(const struct join_request *join
 	return list;
 }
 
-int check_omitted_nodes(const char *cluster, const char *source,
-			const struct bootstrap_nodes *list)
+int check_no_member_is_omitted(const char *cluster, const char *source,
+			       const struct bootstrap_nodes *list)
 {
 	struct bootstrap_node omitted;
 	enum bootstrap_result result = bootstrap_record_check(cluster, list, &omitted);
@@ -498,12 +498,18 @@ int check_omitted_nodes(const char *cluster, const char *source,
 	if (result == BOOTSTRAP_RECORD_DAMAGED)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "refused: " BOOTSTRAP_RECORD_PATH
-				   " is damaged or unreadable, so vcsctl cannot check that %s lists all previous members. Replace the damaged file with a copy from another node. Alternatively, verify that the nodelist is the same on all nodes, and then delete the damaged file",
+				   " is damaged or unreadable, so vcsctl cannot check that %s lists all previous members. Copy the file from another node, or delete it after verifying that all nodes have the same nodelist",
 				   cluster, source);
-	return vcsctl_fail(VCSCTL_USAGE,
-			   "refused: %s omits the node with ID %u (%s), which was a member of this cluster and may still be running. First restore the full nodelist, for example by copying /etc/vcs from a member. You can then remove that node with \"vcsctl node remove\" (add --powered-off if there is no quorum), or change its address with \"vcsctl node set\". To start a new cluster instead, make sure that every old node has left or is powered off, and delete "
-			   BOOTSTRAP_RECORD_PATH,
-			   source, omitted.nodeid, omitted.address, cluster);
+	vcsctl_fail(VCSCTL_USAGE,
+		    "refused: %s omits the node with ID %u (%s), which was a member of this cluster and may still be running. Restore the full nodelist, for example by copying /etc/vcs from a member",
+		    source, omitted.nodeid, omitted.address);
+	fputs("After restoring the nodelist, you can:\n"
+	      "  - remove that node with \"vcsctl node remove\" (add --powered-off without quorum)\n"
+	      "  - change its address with \"vcsctl node set\"\n", stderr);
+	fprintf(stderr,
+		"To start a new cluster instead, make sure that every old node has left or is\n"
+		"powered off, and then delete " BOOTSTRAP_RECORD_PATH ".\n", cluster);
+	return VCSCTL_USAGE;
 }
 
 /* Refuse a nodelist that omits a possibly running node, because that could cause a split brain. */
@@ -515,17 +521,17 @@ static int verify_initial_nodelist(struct vcsctl *ctl, const struct join_request
 	size_t nr_peers = peers.nr;
 
 	if (conf && conf->nr_nodes == 1)
-		return override_verify_single_node(ctl, conf->path, conf->nodes->nodeid);
+		return override_verify_single_node_join(ctl, conf->path, conf->nodes->nodeid);
 	if (!nr_peers)
 		return VCSCTL_OK;
 	/* The local node is in the nodelist even if peers= omits it. */
 	if (self)
 		bootstrap_nodes_add(&peers, strtoul(self + strlen("nodeid="), NULL, 10), "");
-	if (check_omitted_nodes(join->cluster, "peers=", &peers))
+	if (check_no_member_is_omitted(join->cluster, "peers=", &peers))
 		return VCSCTL_USAGE;
 	if (nr_peers > 1)
 		return VCSCTL_OK;
-	return override_verify_single_node(ctl, join->cluster, peers.nodes->nodeid);
+	return override_verify_single_node_join(ctl, join->cluster, peers.nodes->nodeid);
 }
 
 int join_run(struct vcsctl *ctl, struct join_request *join)

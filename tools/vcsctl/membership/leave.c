@@ -32,7 +32,7 @@ static int check_forced_leave_complete(const json_t *update, const void *arg)
 		check_leave_complete(update, arg) : VCSCTL_OK;
 }
 
-static bool fence_daemon_is_in_distrust_group(struct vcsctl *ctl, const char *cluster)
+static bool fence_daemon_is_sharing_distrust(struct vcsctl *ctl, const char *cluster)
 {
 	struct vcs_error e;
 	json_t *listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER, cluster, &e), *listener;
@@ -67,7 +67,7 @@ static int send_leave_with_retry(struct vcsctl *ctl, const char *cluster, bool f
 	int ret = send_leave(ctl, cluster, force);
 
 	while ((ret == -EBUSY || ret == -EAGAIN) && retries--) {
-		if (fence_daemon_is_in_distrust_group(ctl, cluster))
+		if (fence_daemon_is_sharing_distrust(ctl, cluster))
 			sleep(1);
 		else
 			retries = 0;
@@ -111,7 +111,7 @@ static int check_quorum_before_leave(struct vcsctl *ctl, const char *name)
 	if (cluster)
 		node = vcsctl_get_member(ctl, name, vcs_json_int(cluster, "local_node"));
 	if (node)
-		remaining = vcsctl_votes_if_quorum_lost(ctl, cluster, node);
+		remaining = vcsctl_votes_left_if_quorum_lost(ctl, cluster, node);
 	if (remaining >= 0)
 		ret = prompt_on_quorum_loss(name, remaining, vcs_json_int(cluster, "quorum"));
 	json_decref(node);
@@ -211,7 +211,7 @@ static bool quorum_needs_local_vote(struct vcsctl *ctl, const char *name)
 	bool needed = false;
 	size_t i;
 
-	if (node && vcsctl_votes_if_quorum_lost(ctl, cluster, node) >= 0)
+	if (node && vcsctl_votes_left_if_quorum_lost(ctl, cluster, node) >= 0)
 		members = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, name, &e);
 	json_array_foreach(members, i, member)
 		needed |= vcs_json_int(member, "nodeid") != local;

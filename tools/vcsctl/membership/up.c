@@ -30,7 +30,7 @@ static bool bootstrapped_in_earlier_boot(const struct conf *conf)
 	return bootstrap_record_predates_boot(conf->cluster, &list);
 }
 
-static void save_bootstrap_if_all_joined(const struct conf *conf, const json_t *cluster)
+static void record_members_if_all_joined(const struct conf *conf, const json_t *cluster)
 {
 	struct bootstrap_nodes list = conf_to_bootstrap_nodes(conf);
 
@@ -46,13 +46,13 @@ static void save_bootstrap_if_all_joined(const struct conf *conf, const json_t *
  * Fail if @conf omits a former member. Skip this check if NAME.nodelist exists, as it does after
  * "vcsctl node remove", because that file overrides @conf.
  */
-static int bootstrap_check_omitted_nodes(const struct conf *conf)
+static int check_conf_lists_former_members(const struct conf *conf)
 {
 	struct bootstrap_nodes list = conf_to_bootstrap_nodes(conf);
 
 	if (!access(conf->nodelist_path, F_OK))
 		return VCSCTL_OK;
-	return check_omitted_nodes(conf->cluster, conf->path, &list);
+	return check_no_member_is_omitted(conf->cluster, conf->path, &list);
 }
 
 /*
@@ -88,7 +88,7 @@ static void service_on_log(const json_t *event)
 static int service_check_membership(const json_t *update, const void *arg)
 {
 	const char *state = vcs_json_str(update, "state");
-	const char *reason = cluster_reason(update);
+	const char *reason = cluster_state_reason(update);
 	int64_t error = vcs_json_int(update, "error");
 	const struct join_request *join = arg;
 	const char *cluster = join->cluster;
@@ -107,7 +107,7 @@ static int service_check_membership(const json_t *update, const void *arg)
 		return vcsctl_fail(VCSCTL_ERROR, "%s: this node is no longer a member: %s",
 				   cluster, reason);
 	if (join->conf && join->conf->nr_nodes)
-		save_bootstrap_if_all_joined(join->conf, update);
+		record_members_if_all_joined(join->conf, update);
 	if (*state && strcmp(state, "member"))
 		service_set_status(state, reason);
 	else if (json_object_get(update, "quorate"))
@@ -223,7 +223,7 @@ static int up_load_conf_and_join(struct vcsctl *ctl, struct join_request *join, 
 	if (!ret && conf.nr_nodes) {
 		self = conf_local_node(&conf);
 		ret = !self ? VCSCTL_ERROR :
-		      bootstrap_check_omitted_nodes(&conf) ?: check_and_save_nodeid(&conf, self);
+		      check_conf_lists_former_members(&conf) ?: check_and_save_nodeid(&conf, self);
 	}
 	if (!ret) {
 		join_request_init_from_conf(ctl, join, &conf, self);

@@ -66,7 +66,7 @@ static uint32_t nodelist_total_votes(const struct nodelist *nodelist)
 }
 
 /* Returns the number of nodes, other than @nodeid, that may mount a filesystem. */
-static unsigned int count_other_storage_nodes(const struct change *change, uint32_t nodeid)
+static unsigned int count_other_non_witnesses(const struct change *change, uint32_t nodeid)
 {
 	const struct nodelist_entry *node;
 	unsigned int nr = 0;
@@ -192,7 +192,7 @@ static int add_node(struct change *change, struct add_args *args)
 	ret = ret ?: change_apply(change, add_node_to_nodelist, args);
 	if (!ret && !args->is_witness)
 		ret = journals_ensure_count(change->conf.cluster,
-					    count_other_storage_nodes(change, args->nodeid) + 1);
+					    count_other_non_witnesses(change, args->nodeid) + 1);
 	if (!ret)
 		print_new_node_instructions(change, args);
 	json_decref(args->fence);
@@ -212,12 +212,12 @@ static int node_add_main(struct vcsctl *ctl, int argc, char **argv)
 	if (ret)
 		return ret;
 	argv[argc - 1] = NULL;
-	change_open(&change, ctl, argv);
+	change_begin(&change, ctl, argv);
 	if (argv[optind])
-		return change_close(&change, vcsctl_fail(VCSCTL_UNKNOWN,
-							 "cluster \"%s\" not found in %s",
-							 argv[optind], CONF_DIR));
-	return change_close(&change, add_node(&change, &args));
+		return change_end(&change, vcsctl_fail(VCSCTL_UNKNOWN,
+						       "cluster \"%s\" not found in %s",
+						       argv[optind], CONF_DIR));
+	return change_end(&change, add_node(&change, &args));
 }
 
 const struct vcsctl_cmd cmd_node_add = {
@@ -362,7 +362,7 @@ static int prompt_for_forced_removal(struct change *change, const struct remove_
 {
 	vcsctl_require_terminal(change->ctl);
 	print_forced_removal_warning(change, args);
-	return confirm_missing_nodes_are_off();
+	return prompt_to_confirm_nodes_off();
 }
 
 static int verify_removed_nodes_off(struct change *change, const struct remove_args *args)
@@ -374,13 +374,13 @@ static int verify_removed_nodes_off(struct change *change, const struct remove_a
 	nodelist_for_each(node, &change->nodelist)
 		if (is_declared_off(args, node))
 			nodeids[nr++] = node->nodeid;
-	return override_verify_off(change->ctl, change->conf.path, nodeids, nr);
+	return override_verify_nodes_off(change->ctl, change->conf.path, nodeids, nr);
 }
 
 static const char *describe_node_state(struct change *change, uint32_t nodeid)
 {
 	if (!node_is_in_view(change, nodeid))
-		return "is not a member now, but may only be rebooting";
+		return "is not a member now, but might just be rebooting";
 	return vcsctl_is_suspect(change->ctl, change->conf.cluster, nodeid) ?
 	       "is not responding" : "is an active member";
 }
@@ -400,8 +400,8 @@ static int prompt_for_removal(struct change *change, const struct remove_args *a
 			node_label_with_id(change->ctl, change->conf.path, nodeid),
 			describe_node_state(change, nodeid));
 		vcsctl_require_terminal(change->ctl);
-		ret = node_prompt_confirm(change->ctl, change->conf.path, nodeid, "remove it",
-					  "removed");
+		ret = prompt_to_confirm_node_name(change->ctl, change->conf.path, nodeid,
+						  "remove it", "removed");
 	}
 	return ret;
 }
@@ -501,7 +501,7 @@ static int node_remove_main(struct vcsctl *ctl, int argc, char **argv)
 		*(c == OPT_OFF ? &args.powered_off : &yes) = true;
 	if (optind == argc || argc - optind > VCS_NODELIST_MAX_NODES)
 		vcsctl_usage(ctl, "specify the nodes to remove");
-	change_open(&change, ctl, argv);
+	change_begin(&change, ctl, argv);
 	for (; optind < argc; optind++) {
 		nodeid = change_find_node(&change, argv[optind]);
 		args.to_confirm[args.nr] = may_confirm_fence(&change.nodelist, nodeid);
@@ -511,7 +511,7 @@ static int node_remove_main(struct vcsctl *ctl, int argc, char **argv)
 	}
 	if (!args.nr)
 		vcsctl_usage(ctl, "specify the nodes to remove");
-	return change_close(&change, remove_nodes(&change, &args, yes));
+	return change_end(&change, remove_nodes(&change, &args, yes));
 }
 
 const struct vcsctl_cmd cmd_node_remove = {
@@ -596,7 +596,7 @@ static void parse_node_setting(const struct vcsctl *ctl, struct set_args *args, 
 	}
 }
 
-static bool node_is_in_a_group(const struct change *change, uint32_t nodeid)
+static bool node_is_in_listener_group(const struct change *change, uint32_t nodeid)
 {
 	char group[VCS_LISTENER_NAME_MAX + 1];
 
@@ -615,9 +615,10 @@ static int load_fence_sections(const struct change *change, struct set_args *arg
 		return vcsctl_fail(VCSCTL_USAGE,
 				   "%s has no node sections, so there is nothing to distribute",
 				   conf->fence_path);
-	if (!ret && conf_is_witness(conf, args->nodeid) && node_is_in_a_group(change, args->nodeid))
+	if (!ret && conf_is_witness(conf, args->nodeid) &&
+	    node_is_in_listener_group(change, args->nodeid))
 		return vcsctl_fail(VCSCTL_ERROR,
-				   "%s cannot become a witness, because it uses the cluster and so needs a fence device; stop vcs-dlmd and vcs-guestd on it first",
+				   "%s cannot become a witness, because it runs cluster services, which require a fence device; stop vcs-dlmd and vcs-guestd on it first",
 				   get_node_label(change, args->nodeid));
 	return ret;
 }
@@ -682,7 +683,7 @@ static int node_set_main(struct vcsctl *ctl, int argc, char **argv)
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	if (argc - optind < 2)
 		vcsctl_usage(ctl, usage);
-	change_open(&change, ctl, argv);
+	change_begin(&change, ctl, argv);
 	if (argc - optind < 2)
 		vcsctl_usage(ctl, usage);
 	args.nodeid = change_find_node(&change, argv[optind]);
@@ -694,7 +695,7 @@ static int node_set_main(struct vcsctl *ctl, int argc, char **argv)
 	if (!ret)
 		print_updated_node(&change, &args);
 	json_decref(args.fence);
-	return change_close(&change, ret);
+	return change_end(&change, ret);
 }
 
 const struct vcsctl_cmd cmd_node_set = {
@@ -740,7 +741,7 @@ static int nodelist_edit_drop_key(struct change *change, struct nodelist *nodeli
 			return CHANGE_RETRY;
 		if (!*force)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "%s is offline, so the old key is still accepted to let that node rejoin. Run this command again after that node has rejoined or been removed. To revoke the old key now, use --force",
+					   "%s is offline, so the cluster still accepts the old key, which that node needs to rejoin. Run this command again after the node has rejoined or been removed. To revoke the old key now, use --force",
 					   get_node_label(change, node->nodeid));
 	}
 	nodelist->nr_keys = 1;
@@ -760,11 +761,11 @@ static int key_rotate_main(struct vcsctl *ctl, int argc, char **argv)
 
 	while (vcsctl_getopt(ctl, argc, argv, "f", options) != -1)
 		force = true;
-	change_open(&change, ctl, argv);
+	change_begin(&change, ctl, argv);
 	if (optind < argc)
-		return change_close(&change, vcsctl_fail(VCSCTL_UNKNOWN,
-							 "cluster \"%s\" not found in %s",
-							 argv[optind], CONF_DIR));
+		return change_end(&change, vcsctl_fail(VCSCTL_UNKNOWN,
+						       "cluster \"%s\" not found in %s",
+						       argv[optind], CONF_DIR));
 	/*
 	 * Complete any interrupted key rotation, then start a new one. The key of the interrupted
 	 * rotation cannot be kept, because a node that has since been removed may know it.
@@ -780,7 +781,7 @@ static int key_rotate_main(struct vcsctl *ctl, int argc, char **argv)
 			change_printf(&change,
 				      "%s cannot rejoin until it has a current copy of %s.\n",
 				      get_node_label(&change, node->nodeid), CONF_DIR);
-	return change_close(&change, ret);
+	return change_end(&change, ret);
 }
 
 const struct vcsctl_cmd cmd_key_rotate = {

@@ -58,7 +58,7 @@ __attribute__((format(printf, 3, 4))) static void journals_report_error(struct j
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	text_clean(text);
+	text_sanitize(text);
 	if (job->code)
 		fprintf(stderr, "vcsctl: %s: %s\n", fs->lock_table, text);
 	else
@@ -80,7 +80,7 @@ static const char *shell_quote(const char *path)
 static bool filesystem_identify(struct filesystem *fs, const char *id)
 {
 	return sscanf(id, SYSFS "%255[^/]", fs->lock_table) == 1 &&
-	       file_read_device(&fs->device, id);
+	       file_read_devno(&fs->device, id);
 }
 
 /* If @mount belongs to the filesystem @arg, record its mount point. */

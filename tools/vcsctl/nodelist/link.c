@@ -113,7 +113,7 @@ static int link_add_main(struct vcsctl *ctl, int argc, char **argv)
 	vcsctl_getopt(ctl, argc, argv, "", NULL);
 	if (optind == argc || argc - optind > VCS_NODELIST_MAX_NODES + 1)
 		vcsctl_usage(ctl, usage);
-	change_open(&change, ctl, argv);
+	change_begin(&change, ctl, argv);
 	if (optind == argc || argc - optind > VCS_NODELIST_MAX_NODES)
 		vcsctl_usage(ctl, usage);
 	while (optind < argc)
@@ -121,7 +121,7 @@ static int link_add_main(struct vcsctl *ctl, int argc, char **argv)
 	ret = change_apply(&change, add_link_to_nodelist, &args);
 	if (!ret)
 		print_added_link(&change, args.link);
-	return change_close(&change, ret);
+	return change_end(&change, ret);
 }
 
 const struct vcsctl_cmd cmd_link_add = {
@@ -138,18 +138,18 @@ const struct vcsctl_cmd cmd_link_add = {
 };
 
 /* Returns a bitmap of the links that reply to a ping, and so work in both directions. */
-static unsigned int ping_links(const struct nodelist_entry *node)
+static unsigned int ping_node_on_all_links(const struct nodelist_entry *node)
 {
 	unsigned int replied = 0;
 
 	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
 		if (node->links.state[link] != VCS_LINK_UNKNOWN &&
-		    icmp_address_replies(&node->links.addr[link], ICMP_PING_BYTES))
+		    address_responds_to_ping(&node->links.addr[link], ICMP_PING_BYTES))
 			replied |= 1U << link;
 	return replied;
 }
 
-static bool link_is_last_working(const struct nodelist_entry *node, unsigned int link)
+static bool is_only_working_link(const struct nodelist_entry *node, unsigned int link)
 {
 	enum vcs_link_state state = node->links.state[link];
 
@@ -159,10 +159,10 @@ static bool link_is_last_working(const struct nodelist_entry *node, unsigned int
 	return state == VCS_LINK_UP || state == VCS_LINK_UNSTABLE;
 }
 
-static int refuse_last_link(struct change *change, uint32_t nodeid, unsigned int link)
+static int refuse_to_remove_last_link(struct change *change, uint32_t nodeid, unsigned int link)
 {
 	return vcsctl_fail(VCSCTL_ERROR,
-			   "refused: link %u is the only working link to %s, so removing it would get a node fenced; see \"vcsctl link list\" on both nodes",
+			   "refused: link %u is the only working link to %s, so removing it would cause a node to be fenced; see \"vcsctl link list\" on both nodes",
 			   link, get_node_label(change, nodeid));
 }
 
@@ -176,8 +176,8 @@ static int check_other_link_replies(struct change *change, unsigned int link)
 	const struct nodelist_entry *node;
 
 	nodelist_for_each(node, &change->nodelist)
-		if (ping_links(node) == 1U << link)
-			return refuse_last_link(change, node->nodeid, link);
+		if (ping_node_on_all_links(node) == 1U << link)
+			return refuse_to_remove_last_link(change, node->nodeid, link);
 	return VCSCTL_OK;
 }
 
@@ -187,8 +187,8 @@ static int remove_link_from_nodelist(struct change *change, struct nodelist *nod
 	struct nodelist_entry *node;
 
 	nodelist_for_each(node, nodelist) {
-		if (link_is_last_working(node, *link))
-			return refuse_last_link(change, node->nodeid, *link);
+		if (is_only_working_link(node, *link))
+			return refuse_to_remove_last_link(change, node->nodeid, *link);
 		node->links.addr[*link] = (struct link_addr){ 0 };
 	}
 	return VCSCTL_OK;
@@ -210,7 +210,7 @@ static int link_remove_main(struct vcsctl *ctl, int argc, char **argv)
 		vcsctl_usage(ctl,
 			     "link 0 identifies the nodes and cannot be removed; to change it, see \"vcsctl node set -h\"");
 	argv[argc - 1] = NULL;
-	change_open(&change, ctl, argv);
+	change_begin(&change, ctl, argv);
 	nodelist_for_each(node, &change.nodelist)
 		exists |= node->links.addr[link].family;
 	if (argv[optind])
@@ -226,7 +226,7 @@ static int link_remove_main(struct vcsctl *ctl, int argc, char **argv)
 		change_printf(&change, "Removed link %u from %s.\n", link, change.conf.cluster);
 		change_print_offline_nodes(&change, 0);
 	}
-	return change_close(&change, ret);
+	return change_end(&change, ret);
 }
 
 const struct vcsctl_cmd cmd_link_remove = {
@@ -279,13 +279,13 @@ static int cluster_set_main(struct vcsctl *ctl, int argc, char **argv)
 		timeout_ms = vcsctl_parse_number(ctl, "number of milliseconds", value, 1,
 						 VCS_FAILURE_TIMEOUT_MAX_MS);
 	argv[argc - 1] = NULL;
-	change_open(&change, ctl, argv);
+	change_begin(&change, ctl, argv);
 	if (argv[optind])
 		ret = vcsctl_fail(VCSCTL_UNKNOWN, "cluster \"%s\" not found in %s", argv[optind],
 				  CONF_DIR);
 	else if (change.conf.disks && timeout_may_outlast_lease(&change.conf, timeout_ms))
 		ret = vcsctl_fail(VCSCTL_USAGE,
-				  "%s fences with reservations, whose lease limits the failure timeout; specify at most %d ms",
+				  "%s fences with reservations, and the watchdog lease limits the failure timeout; specify at most %d ms",
 				  change.conf.cluster, VCS_RESERVE_DETECTION_MAX_MS);
 	else
 		ret = change_apply(&change, set_timeout_in_nodelist, &timeout_ms);
@@ -298,7 +298,7 @@ static int cluster_set_main(struct vcsctl *ctl, int argc, char **argv)
 			      change.conf.path);
 	if (!ret)
 		change_print_offline_nodes(&change, 0);
-	return change_close(&change, ret);
+	return change_end(&change, ret);
 }
 
 const struct vcsctl_cmd cmd_cluster_set = {

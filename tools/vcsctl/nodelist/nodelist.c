@@ -121,7 +121,7 @@ static int nodelist_set(struct vcsctl *ctl, const char *cluster, const struct no
 
 	if (len > sizeof(user_data))
 		exit(vcsctl_fail(VCSCTL_ERROR,
-				 "the node names, disks and fence.conf sections awaiting distribution need %zu bytes, but the limit is %zu. Start the offline nodes so that they receive the pending sections, or shorten the new fence.conf sections",
+				 "the nodelist is too large: its node names, disks and undelivered fence.conf sections need %zu bytes, but the limit is %zu. Start the offline nodes so that the sections can be delivered, or shorten the new sections",
 				 len, sizeof(user_data)));
 	vcsctl_begin_request(ctl, VCS_CMD_SET_NODELIST);
 	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
@@ -178,14 +178,14 @@ void nodelist_user_data_set(struct nodelist *nodelist, uint32_t nodeid, const ch
 	json_object_set_new(json_object_get(nodelist->user_data, id), key, value);
 }
 
-static json_int_t nodelist_pruned_version(const struct nodelist *nodelist)
+static json_int_t nodelist_last_pruned_version(const struct nodelist *nodelist)
 {
 	return json_integer_value(json_object_get(nodelist->user_data, "dropped"));
 }
 
 json_t *nodelist_make_pruned_user_data(const struct nodelist *nodelist)
 {
-	json_int_t last = nodelist_pruned_version(nodelist), at;
+	json_int_t last = nodelist_last_pruned_version(nodelist), at;
 	const struct nodelist_entry *node;
 	json_t *pruned;
 
@@ -201,7 +201,7 @@ json_t *nodelist_make_pruned_user_data(const struct nodelist *nodelist)
 
 bool nodelist_missed_fence_conf_update(const struct nodelist *nodelist)
 {
-	return nodelist_pruned_version(nodelist) >
+	return nodelist_last_pruned_version(nodelist) >
 	       (nodelist->stored_version > 0 ? nodelist->stored_version : 0);
 }
 
@@ -245,11 +245,11 @@ static int change_check_initial_nodelist(const struct change *change)
 		bootstrap_nodes_add(&list, node->nodeid,
 				    inet_ntop(node->family, &node->addr, address,
 					      sizeof(address)) ?: "");
-	return check_omitted_nodes(change->conf.cluster, "the running cluster's nodelist",
-				   &list);
+	return check_no_member_is_omitted(change->conf.cluster, "the running cluster's nodelist",
+					  &list);
 }
 
-void change_open(struct change *change, struct vcsctl *ctl, char **argv)
+void change_begin(struct change *change, struct vcsctl *ctl, char **argv)
 {
 	const char *cluster = argv[optind] && arg_is_cluster(argv[optind]) ? argv[optind++] : NULL;
 	int ret;
@@ -266,7 +266,7 @@ void change_open(struct change *change, struct vcsctl *ctl, char **argv)
 				  "this node cannot store a new nodelist, because its cluster service is not running; run \"systemctl start vcs@%s\" on every node",
 				  change->conf.cluster);
 	if (ret)
-		exit(change_close(change, ret));
+		exit(change_end(change, ret));
 }
 
 const char *get_node_label(const struct change *change, uint32_t nodeid)
@@ -281,13 +281,13 @@ uint32_t change_find_node(struct change *change, const char *name)
 	int ret = node_resolve(change->ctl, change->conf.path, name, &nodeid);
 
 	if (ret)
-		exit(change_close(change, ret));
+		exit(change_end(change, ret));
 	node = nodelist_find(&change->nodelist, nodeid);
 	if (!node || node->state == VCS_NODELIST_TOMBSTONE)
-		exit(change_close(change,
-				  vcsctl_fail(VCSCTL_UNKNOWN,
-					      "%s has no node \"%s\"; it was already removed, or was never added",
-					      change->conf.cluster, name)));
+		exit(change_end(change,
+				vcsctl_fail(VCSCTL_UNKNOWN,
+					    "%s has no node \"%s\"; it was already removed, or was never added",
+					    change->conf.cluster, name)));
 	return nodeid;
 }
 
@@ -372,7 +372,7 @@ int change_set_link(struct change *change, struct nodelist *nodelist, struct nod
 	return change_check_address_is_unique(change, nodelist, node, link);
 }
 
-int confirm_missing_nodes_are_off(void)
+int prompt_to_confirm_nodes_off(void)
 {
 	char line[64];
 	const char *input = vcsctl_prompt("\nType \"all others are off\" to continue: ", line,
@@ -452,7 +452,7 @@ static int check_members_stored_nodelist(struct change *change)
 	return VCSCTL_OK;
 }
 
-static int change_submit(struct change *change, struct nodelist *next)
+static int change_submit_nodelist(struct change *change, struct nodelist *next)
 {
 	const struct vcs_error *e = vcs_client_error(change->ctl->client);
 	const struct nodelist *cur = &change->nodelist;
@@ -494,7 +494,7 @@ static int change_submit(struct change *change, struct nodelist *next)
 	case ENOLINK:
 		if (change->force)
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "too few of the remaining nodes are online; start the offline nodes. If they are also lost, name all lost nodes in one \"vcsctl %s\" command",
+					   "too few of the remaining nodes are online; start the offline nodes. If those are lost too, name all lost nodes in a single \"vcsctl %s\" command",
 					   change->ctl->cmd->name);
 		if (!cur->two_node)
 			return vcsctl_fail_error(e);
@@ -545,7 +545,7 @@ static int change_try_apply(struct change *change, change_edit_fn edit, void *ar
 			next.user_data = nodelist_make_pruned_user_data(cur);
 			ret = edit(change, &next, arg);
 		}
-		ret = ret ?: change_submit(change, &next);
+		ret = ret ?: change_submit_nodelist(change, &next);
 	}
 	nodelist_free(&next);
 	return ret;
@@ -608,7 +608,7 @@ void change_print_offline_nodes(const struct change *change, uint32_t except)
 				      get_node_label(change, node->nodeid));
 }
 
-int change_close(struct change *change, int ret)
+int change_end(struct change *change, int ret)
 {
 	if (!ret && change->ctl->json)
 		change_print_json(change);

@@ -101,11 +101,11 @@ typedef int (*change_edit_fn)(struct change *change, struct nodelist *nodelist, 
  * Start a change. If argv[optind] names a cluster, use that cluster and advance optind. Exits
  * unless this node has joined the cluster and can store nodelists.
  */
-void change_open(struct change *change, struct vcsctl *ctl, char **argv);
+void change_begin(struct change *change, struct vcsctl *ctl, char **argv);
 /* Apply @edit until the change is committed and stored by every member. Returns an exit code. */
 int change_apply(struct change *change, change_edit_fn edit, void *arg);
 /* Free @change and return @ret. With --json, first print the nodelist if @ret is 0. */
-int change_close(struct change *change, int ret);
+int change_end(struct change *change, int ret);
 
 /* Returns the ID of the node with the given name, address or ID. Exits if there is no such node. */
 uint32_t change_find_node(struct change *change, const char *name);
@@ -124,7 +124,7 @@ int change_set_address(struct change *change, struct nodelist *nodelist,
 int change_set_link(struct change *change, struct nodelist *nodelist, struct nodelist_entry *node,
 		    unsigned int link, const struct link_addr *addr);
 /* Ask the administrator to assert that all missing nodes are off. Returns an exit code. */
-int confirm_missing_nodes_are_off(void);
+int prompt_to_confirm_nodes_off(void);
 /* Like printf(), but silent with --json. */
 void change_printf(const struct change *change, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));

@@ -58,7 +58,7 @@ static int check_all_missing_nodes_listed(struct change *change,
 		    node->nodeid != change->nodelist.self &&
 		    !is_declared_off(missing, node->nodeid))
 			return vcsctl_fail(VCSCTL_ERROR,
-					   "%s sends no heartbeats either, but is not on the command line. Start that node, or power it off and add it to the command",
+					   "%s is also missing, but is not named on the command line. Start that node, or power it off and add it to the command",
 					   get_node_label(change, node->nodeid));
 	return VCSCTL_OK;
 }
@@ -80,7 +80,7 @@ static int prompt_to_force_quorum(struct change *change, const struct missing_no
 		"\nIf one of the missing nodes keeps running, data will be LOST OR CORRUPTED.\n"
 		"If nodes were added to the cluster while this host was down, they are missing\n"
 		"from the list above. They must also be off.\n");
-	return confirm_missing_nodes_are_off();
+	return prompt_to_confirm_nodes_off();
 }
 
 static int revoke_missing_node_votes(struct change *change, struct nodelist *nodelist,
@@ -131,7 +131,8 @@ static bool view_has_incarnation(struct change *change, const json_t *entry)
 	return found;
 }
 
-static bool is_quorate_without_nodes(struct change *change, const struct missing_nodes *missing)
+static bool is_quorate_without_missing_nodes(struct change *change,
+					     const struct missing_nodes *missing)
 {
 	const json_t *entry;
 	size_t i;
@@ -156,7 +157,7 @@ static int confirm_missing_node_fences(struct change *change, const struct missi
 	/* If there is no view yet, confirm each fence now, so that the cluster can form. */
 	for (i = 0; i < missing->nr && !json_array_size(missing->incarnations); i++)
 		confirm_fence(change, missing->nodeids[i], NULL);
-	while (!is_quorate_without_nodes(change, missing)) {
+	while (!is_quorate_without_missing_nodes(change, missing)) {
 		if (now_ms() > deadline_ms)
 			return vcsctl_fail(VCSCTL_TIMEOUT,
 					   "the missing nodes have lost their votes, but %s has not formed a quorate membership without them yet; see \"vcsctl status\"",
@@ -220,7 +221,8 @@ static int force_quorum(struct change *change, struct missing_nodes *missing, bo
 	json_array_extend(missing->incarnations, fences);
 	json_decref(fences);
 	change->force = true;
-	ret = override_verify_off(change->ctl, change->conf.path, missing->nodeids, missing->nr) ?:
+	ret = override_verify_nodes_off(change->ctl, change->conf.path, missing->nodeids,
+					missing->nr) ?:
 	      change_apply(change, revoke_missing_node_votes, missing) ?:
 	      confirm_missing_node_fences(change, missing);
 	if (!ret)
@@ -245,7 +247,7 @@ static int quorum_force_main(struct vcsctl *ctl, int argc, char **argv)
 		yes = true;
 	if (optind == argc)
 		vcsctl_usage(ctl, usage);
-	change_open(&change, ctl, argv);
+	change_begin(&change, ctl, argv);
 	if (optind == argc)
 		vcsctl_usage(ctl, usage);
 	while (optind < argc) {
@@ -259,7 +261,7 @@ static int quorum_force_main(struct vcsctl *ctl, int argc, char **argv)
 		missing.votes[missing.nr] = nodelist_find(&change.nodelist, nodeid)->votes;
 		missing.nodeids[missing.nr++] = nodeid;
 	}
-	return change_close(&change, force_quorum(&change, &missing, yes));
+	return change_end(&change, force_quorum(&change, &missing, yes));
 }
 
 const struct vcsctl_cmd cmd_quorum_force = {

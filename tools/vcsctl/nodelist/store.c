@@ -28,7 +28,7 @@ static int store_set_io_error(const char *path)
 	return -1;
 }
 
-int store_put_nodelist_attr(struct vcsctl *ctl, const struct conf *conf, bool will_store)
+int put_stored_nodelist_attr(struct vcsctl *ctl, const struct conf *conf, bool will_store)
 {
 	size_t len = 0;
 	char *blob = edit_read_file(conf->nodelist_path, &len);
@@ -130,7 +130,7 @@ static int store_fence_sections(const struct conf *conf, const struct nodelist *
 	return 0;
 }
 
-static int store_key(const struct conf *conf, const struct nodelist *nodelist)
+static int store_cluster_key(const struct conf *conf, const struct nodelist *nodelist)
 {
 	char text[2 * VCS_KEY_LEN + 2];
 	int i, ret;
@@ -236,7 +236,7 @@ static void edit_disk_lines(char **text, struct conf *conf, const struct nodelis
 	*text = edited;
 }
 
-static int store_conf(struct conf *conf, struct nodelist *nodelist)
+static int store_conf_file(struct conf *conf, struct nodelist *nodelist)
 {
 	char *text = edit_read_file(conf->path, NULL), *full_text = NULL;
 	int ret = text ? conf_reload_from_text(conf, text) : store_set_io_error(conf->path);
@@ -285,7 +285,7 @@ int store_nodelist_files(struct conf *conf, struct nodelist *nodelist)
 	if (local_files_are_stale(conf, nodelist) || store_fence_sections(conf, nodelist))
 		return -1;
 	if (file_write_if_changed(conf->nodelist_path, nodelist->blob, nodelist->blob_len) ||
-	    (nodelist->has_key && store_key(conf, nodelist)))
+	    (nodelist->has_key && store_cluster_key(conf, nodelist)))
 		return -1;
 	/*
 	 * Do not rewrite NAME.conf while a nodelist change is in progress (odd config_version), or
@@ -293,15 +293,15 @@ int store_nodelist_files(struct conf *conf, struct nodelist *nodelist)
 	 */
 	return nodelist->config_version % 2 || local_node_is_removed(nodelist) ?
 		       0 :
-		       store_conf(conf, nodelist);
+		       store_conf_file(conf, nodelist);
 }
 
 /*
  * Pass the disk list to the kernel, but only if it matches the nodelist. Without this attribute, a
  * joining node is not unfenced, and a member keeps its old list.
  */
-static void store_put_disk_list_attr(struct vcsctl *ctl, const struct conf *conf,
-				     const struct nodelist *nodelist)
+static void put_stored_disk_list_attr(struct vcsctl *ctl, const struct conf *conf,
+				      const struct nodelist *nodelist)
 {
 	if (!conf->disks || nodelist->config_version % 2)
 		return;
@@ -314,8 +314,8 @@ static void store_put_disk_list_attr(struct vcsctl *ctl, const struct conf *conf
 			conf->cluster, conf->path, conf->cluster);
 }
 
-static enum store_result store_and_acknowledge(struct vcsctl *ctl, struct conf *conf,
-					       struct nodelist *nodelist)
+static enum store_result store_nodelist_and_notify_kernel(struct vcsctl *ctl, struct conf *conf,
+							  struct nodelist *nodelist)
 {
 	static char logged_error[sizeof(last_error)];
 	int err;
@@ -331,7 +331,7 @@ static enum store_result store_and_acknowledge(struct vcsctl *ctl, struct conf *
 	vcsctl_begin_request(ctl, VCS_CMD_NODELIST_STORED);
 	vcsctl_put(ctl, VCS_A_CLUSTER, conf->cluster);
 	vcs_client_put_u64(ctl->client, VCS_A_CONFIG_VERSION, nodelist->config_version);
-	store_put_disk_list_attr(ctl, conf, nodelist);
+	put_stored_disk_list_attr(ctl, conf, nodelist);
 	/*
 	 * Ignore the errors that mean that the nodelist has changed again, or that this node has
 	 * left.
@@ -354,7 +354,7 @@ enum store_result store_nodelist_if_new(struct vcsctl *ctl, struct conf *conf)
 	if (!nodelist_get(ctl, conf->cluster, &nodelist) &&
 	    (nodelist.blob_len || !nodelist.config_version)) {
 		if (!stored_once || nodelist.stored_version < (int64_t)nodelist.config_version)
-			result = store_and_acknowledge(ctl, conf, &nodelist);
+			result = store_nodelist_and_notify_kernel(ctl, conf, &nodelist);
 		stored_once |= result == STORE_DONE;
 		if (result == STORE_DONE && local_node_is_removed(&nodelist))
 			member = vcsctl_get_member(ctl, conf->cluster, nodelist.self);

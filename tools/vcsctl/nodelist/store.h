@@ -28,7 +28,7 @@ enum store_result {
  *
  * @will_store: the caller will store future nodelists with store_nodelist_if_new().
  */
-int store_put_nodelist_attr(struct vcsctl *ctl, const struct conf *conf, bool will_store);
+int put_stored_nodelist_attr(struct vcsctl *ctl, const struct conf *conf, bool will_store);
 /* Store the kernel's nodelist if it is new, and update @conf to match. */
 enum store_result store_nodelist_if_new(struct vcsctl *ctl, struct conf *conf);
 /* Write @nodelist and the files derived from it. Returns 0, or -1; see get_last_store_error(). */

@@ -27,7 +27,7 @@ static bool mount_save_path_if_match(const struct gfs2_mount *mount, void *arg)
 	if (mount->dev != search->dev || mount->subtree)
 		return false;
 	snprintf(search->path, sizeof(search->path), "%s", mount->path);
-	text_clean(search->path);
+	text_sanitize(search->path);
 	return true;
 }
 
@@ -96,7 +96,7 @@ void cluster_add_direct_io_status(struct vcsctl *ctl, json_t *cluster)
 	 * because its mount may still be refused.
 	 */
 	unfixed = json_array();
-	while ((nodeid = direct_io_next_unfixed_node(&state, IN_LOCKSPACE, nodeid)))
+	while ((nodeid = direct_io_next_node_without_fix(&state, IN_LOCKSPACE, nodeid)))
 		json_array_append_new(unfixed, json_integer(nodeid));
 	json_object_set_new(cluster, "direct_io",
 			    json_pack("{s:b, s:b, s:o}", "safe", !json_array_size(unfixed),
@@ -130,7 +130,7 @@ static void filesystems_add_gfs2(json_t *filesystems, const char *dir)
 	if (file_read_line(flag, sizeof(flag), "%s/withdraw", dir) && *flag == '1')
 		json_object_set_new(fs, "state", json_string("withdrawn"));
 	snprintf(path, sizeof(path), "%s/id", dir);
-	if (file_read_device(&search.dev, path) &&
+	if (file_read_devno(&search.dev, path) &&
 	    gfs2_mounts_find(mount_save_path_if_match, &search))
 		json_object_set_new(fs, "mount_point", json_string(search.path));
 }
@@ -148,7 +148,7 @@ static bool fstab_has_clustered_gfs2(void)
 	return gfs2_fstab_find(match_any_fstab_entry, NULL);
 }
 
-const char *rejoin_remedy(const char *cluster, char text[STALL_TEXT_MAX])
+const char *format_rejoin_advice(const char *cluster, char text[STALL_TEXT_MAX])
 {
 	if (fstab_has_clustered_gfs2())
 		snprintf(text, STALL_TEXT_MAX,
@@ -177,7 +177,7 @@ static bool dlmd_is_stopped(void)
 	return stopped;
 }
 
-bool dlmd_is_missing(const json_t *cluster)
+bool dlmd_is_needed_but_stopped(const json_t *cluster)
 {
 	return cluster_in_state(cluster, "member") && fstab_has_clustered_gfs2() &&
 	       !vcs_dlm_is_loaded() && dlmd_is_stopped();
@@ -196,7 +196,7 @@ json_t *filesystems_collect(struct vcsctl *ctl, const json_t *cluster, const jso
 	vcsctl_sort_by_nodeid(groups);
 	json_array_foreach(listeners, i, listener) {
 		group = vcs_json_str(listener, "listener");
-		lockspace = dlm_group_lockspace(group);
+		lockspace = dlm_group_lockspace_name(group);
 		if (!lockspace && strcmp(vcs_json_str(listener, "level"), "fs"))
 			continue;
 		json_array_append_new(filesystems,

@@ -388,7 +388,7 @@ static void flock_find_holders(const json_t *lock, const struct locks *locks)
 
 	snprintf(line, sizeof(line), "/sys/fs/gfs2/%s:%s/id", locks->cluster,
 		 vcs_json_str(lock, "filesystem"));
-	if (!file_read_device(&dev, line))
+	if (!file_read_devno(&dev, line))
 		return;
 	snprintf(device, sizeof(device), " %02x:%02x:%" PRId64 " ", major(dev), minor(dev),
 		 vcs_json_int(lock, "inode"));
@@ -443,7 +443,7 @@ static void lock_resolve_path(json_t *lock, int pid)
 	if (len < 0)
 		return;
 	name[len] = '\0';
-	text_clean(name);
+	text_sanitize(name);
 	json_object_set_new(lock, "path", json_string(name));
 }
 
@@ -459,7 +459,7 @@ static void lock_add_command_names(json_t *lock, const char *which, int64_t loca
 		if (!pid || vcs_json_int(process, "nodeid") != local)
 			continue;
 		file_read_line(command, sizeof(command), "/proc/%d/comm", pid);
-		text_clean(command);
+		text_sanitize(command);
 		json_object_set_new(process, "command", json_string(command));
 		if (json_object_get(lock, "inode") && !json_object_get(lock, "path"))
 			lock_resolve_path(lock, pid);
@@ -611,7 +611,8 @@ static json_t *filter_lockspace_listeners(json_t *listeners)
 	size_t i;
 
 	for (i = json_array_size(listeners); i--; )
-		if (!dlm_group_lockspace(vcs_json_str(json_array_get(listeners, i), "listener")))
+		if (!dlm_group_lockspace_name(vcs_json_str(json_array_get(listeners, i),
+							   "listener")))
 			json_array_remove(listeners, i);
 	return listeners;
 }

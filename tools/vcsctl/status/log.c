@@ -71,7 +71,7 @@ static const char *log_entry_node_label(const struct log_reader *reader, const j
 	return nodeid ? node_label(reader->ctl, reader->cluster, nodeid) : "-";
 }
 
-static json_t *log_filter_unread(const struct log_reader *reader, const json_t *log)
+static json_t *log_select_new_entries(const struct log_reader *reader, const json_t *log)
 {
 	json_t *matches = json_array(), *entry;
 	size_t i;
@@ -120,7 +120,7 @@ static void log_print_table(struct log_reader *reader, const json_t *entries)
 }
 
 /* Whether the kernel has started a new log since the last read, restarting log_seq at 1. */
-static bool log_was_replaced(const struct log_reader *reader, const json_t *log)
+static bool log_was_restarted(const struct log_reader *reader, const json_t *log)
 {
 	int64_t seq = 0;
 	const json_t *entry;
@@ -156,11 +156,11 @@ void log_print_new(struct log_reader *reader, const json_t *log)
 
 	if (!newest)
 		return;
-	if (log_was_replaced(reader, log))
+	if (log_was_restarted(reader, log))
 		reader->last_seq = 0;
 	if (reader->last_seq)
 		log_print_lost_count(reader, log, vcs_json_int(newest, "log_seq"));
-	entries = log_filter_unread(reader, log);
+	entries = log_select_new_entries(reader, log);
 	if (reader->ctl->json) {
 		json_array_foreach(entries, i, entry) {
 			json_dumpf(entry, reader->out, JSON_COMPACT);
@@ -220,7 +220,7 @@ static bool node_is_known(struct vcsctl *ctl, const json_t *cluster, const json_
 
 static void log_show(struct log_reader *reader, const json_t *cluster, const json_t *log)
 {
-	json_t *entries = log_filter_unread(reader, log);
+	json_t *entries = log_select_new_entries(reader, log);
 
 	if (reader->ctl->json)
 		vcsctl_print_json(entries);
@@ -262,7 +262,7 @@ static int log_main(struct vcsctl *ctl, int argc, char **argv)
 				     "\"%s\" is not a valid time; expected an age such as 10m, 2h or 1d, or [YYYY-MM-DD] [HH:MM[:SS]]",
 				     optarg);
 	}
-	reader.cluster = vcsctl_cluster_arg_or_ended(ctl, argc, argv);
+	reader.cluster = vcsctl_cluster_arg_allow_left(ctl, argc, argv);
 	if (node)
 		ret = node_resolve(ctl, reader.cluster, node, &reader.nodeid);
 	if (ret)

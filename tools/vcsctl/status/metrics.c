@@ -30,39 +30,39 @@ static double metric_is_member(const json_t *cluster)
 }
 
 /* Returns @value if this node is a member of @cluster, or -1 to omit the sample. */
-static double value_if_member(const json_t *cluster, double value)
+static double metric_value_if_member(const json_t *cluster, double value)
 {
 	return metric_is_member(cluster) ? value : -1;
 }
 
 static double metric_quorate(const json_t *cluster)
 {
-	return value_if_member(cluster, vcs_json_true(cluster, "quorate"));
+	return metric_value_if_member(cluster, vcs_json_true(cluster, "quorate"));
 }
 
 static double metric_members(const json_t *cluster)
 {
-	return value_if_member(cluster, vcs_json_int(cluster, "nr_members"));
+	return metric_value_if_member(cluster, vcs_json_int(cluster, "nr_members"));
 }
 
 static double metric_generation(const json_t *cluster)
 {
-	return value_if_member(cluster, vcs_json_int(cluster, "generation"));
+	return metric_value_if_member(cluster, vcs_json_int(cluster, "generation"));
 }
 
 static double metric_votes(const json_t *cluster)
 {
-	return value_if_member(cluster, vcs_json_int(cluster, "total_votes"));
+	return metric_value_if_member(cluster, vcs_json_int(cluster, "total_votes"));
 }
 
 static double metric_votes_expected(const json_t *cluster)
 {
-	return value_if_member(cluster, vcs_json_int(cluster, "expected_votes"));
+	return metric_value_if_member(cluster, vcs_json_int(cluster, "expected_votes"));
 }
 
 static double metric_votes_needed(const json_t *cluster)
 {
-	return value_if_member(cluster, vcs_json_int(cluster, "quorum"));
+	return metric_value_if_member(cluster, vcs_json_int(cluster, "quorum"));
 }
 
 static double metric_direct_io_safe(const json_t *cluster)
@@ -115,7 +115,7 @@ static const struct metric metrics[] = {
 	  VCS_CMD_GET_CLUSTER, metric_direct_io_safe, { NULL } },
 	{ "vcs_node_suspect", "Whether this member has stopped sending heartbeats.",
 	  VCS_CMD_GET_NODE, metric_node_suspect, { "nodeid" } },
-	{ "vcs_link_up", "Whether this link delivers the packets of a node without losses.",
+	{ "vcs_link_up", "Whether packets from the node arrive on this link without loss.",
 	  VCS_CMD_GET_NODELIST, metric_link_up, { "nodeid", "link_number" } },
 	{ "vcs_waiting_seconds", "Time that a service (listener) has been blocked.",
 	  VCS_CMD_GET_LISTENER, metric_waiting_seconds, { "listener", "waiting_for" } },

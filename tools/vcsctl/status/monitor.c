@@ -90,8 +90,8 @@ static void print_event(const struct monitor *m, json_t *event)
 	if (!strcmp(vcs_json_str(event, "event"), "node-joined") &&
 	    !node_name(m->ctl, cluster, nodeid))
 		node_name_cache_clear(m->ctl);
-	node_expand_all_references(m->ctl, cluster, event);
-	reason = cluster_reason(event);
+	node_expand_names_in_message(m->ctl, cluster, event);
+	reason = cluster_state_reason(event);
 	text = vcs_json_str(event, "text");
 	if (m->ctl->json) {
 		node_set_json_name(m->ctl, cluster, event, "nodeid", "name");
@@ -109,7 +109,7 @@ static void print_event(const struct monitor *m, json_t *event)
 	putchar('\n');
 }
 
-static bool monitor_covers_cluster(const struct monitor *m, const char *cluster)
+static bool monitor_watches_cluster(const struct monitor *m, const char *cluster)
 {
 	return !m->cluster || !strcmp(m->cluster, cluster);
 }
@@ -150,7 +150,7 @@ static void monitor_on_event(const struct vcs_message *message, void *arg)
 	if (m->seq && seq != m->seq + 1)
 		m->resync_reason = RESYNC_LOST;
 	m->seq = seq;
-	if (monitor_covers_cluster(m, vcs_json_str(event, "cluster")) &&
+	if (monitor_watches_cluster(m, vcs_json_str(event, "cluster")) &&
 	    monitor_filter_event(m, event))
 		print_event(m, event);
 	json_decref(event);
@@ -195,7 +195,7 @@ static void monitor_replay_logs(struct monitor *m, const json_t *clusters)
 	if (!m->ctl->json)
 		puts("-- events were lost; replaying the cluster log:");
 	json_object_foreach(names, name, last)
-		if (monitor_covers_cluster(m, name))
+		if (monitor_watches_cluster(m, name))
 			monitor_replay_log(m, name);
 	json_decref(names);
 }
@@ -230,7 +230,7 @@ static void monitor_print_snapshot(const struct monitor *m, const json_t *cluste
 	size_t i;
 
 	json_array_foreach(clusters, i, c) {
-		if (monitor_covers_cluster(m, vcs_json_str(c, "cluster")))
+		if (monitor_watches_cluster(m, vcs_json_str(c, "cluster")))
 			json_array_append(shown, c);
 	}
 	if (m->ctl->json)

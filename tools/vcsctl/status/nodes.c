@@ -111,14 +111,15 @@ static bool nodes_add_from_file(const char *cluster, json_t *nodes)
 	return found;
 }
 
-static bool log_entry_is(const json_t *entry, const char *code)
+static bool log_entry_has_code(const json_t *entry, const char *code)
 {
 	return !strcmp(vcs_json_str(entry, "log_code"), code);
 }
 
 static bool log_entry_is_departure(const json_t *entry)
 {
-	return log_entry_is(entry, "member-failed") || log_entry_is(entry, "member-left");
+	return log_entry_has_code(entry, "member-failed") ||
+	       log_entry_has_code(entry, "member-left");
 }
 
 /* If there is no nodelist (with corosync, for example), only the log shows former members. */
@@ -138,7 +139,7 @@ static void nodes_add_from_log(const json_t *log, json_t *nodes)
  */
 static bool log_entry_starts_join(const json_t *entry)
 {
-	return log_entry_is(entry, "join") &&
+	return log_entry_has_code(entry, "join") &&
 	       strtoull(vcs_json_str(entry, "incarnation"), NULL, 16);
 }
 
@@ -153,13 +154,13 @@ static const json_t *log_find_absence_reason(const json_t *log, uint32_t nodeid)
 	size_t i;
 
 	json_array_foreach(log, i, entry) {
-		if (log_entry_starts_join(entry) && log_entry_is(last, "refused"))
+		if (log_entry_starts_join(entry) && log_entry_has_code(last, "refused"))
 			last = NULL;
 		if (vcs_json_int(entry, "nodeid") != nodeid)
 			continue;
-		if (log_entry_is(entry, "member-joined"))
+		if (log_entry_has_code(entry, "member-joined"))
 			last = NULL;
-		else if (log_entry_is_departure(entry) || log_entry_is(entry, "refused"))
+		else if (log_entry_is_departure(entry) || log_entry_has_code(entry, "refused"))
 			last = entry;
 	}
 	return last;
@@ -212,11 +213,12 @@ const char *absent_node_state(const json_t *log, const json_t *fences, uint32_t 
 	json_array_foreach(log, i, entry) {
 		if (vcs_json_int(entry, "nodeid") != nodeid)
 			continue;
-		if (log_entry_is(entry, "member-left") || log_entry_is(entry, "member-joined"))
+		if (log_entry_has_code(entry, "member-left") ||
+		    log_entry_has_code(entry, "member-joined"))
 			state = "offline";
-		else if (log_entry_is(entry, "member-failed"))
+		else if (log_entry_has_code(entry, "member-failed"))
 			state = incarnation_is_fenced(fences, entry) ? "fenced" : "failed";
-		else if (log_entry_is(entry, "fence-complete") && !strcmp(state, "failed"))
+		else if (log_entry_has_code(entry, "fence-complete") && !strcmp(state, "failed"))
 			state = "fenced";
 	}
 	return state;
@@ -235,7 +237,7 @@ static void node_set_absent_state(json_t *node, const json_t *cluster, const jso
 		state = "offline";
 	json_object_set_new(node, "node_state", json_string(state));
 	/* Without a view, a logged leave or failure may be stale, so show only refused joins. */
-	if (!entry || (!cluster_has_view(cluster) && !log_entry_is(entry, "refused")))
+	if (!entry || (!cluster_has_view(cluster) && !log_entry_has_code(entry, "refused")))
 		return;
 	json_object_set(node, "reason", json_object_get(entry, "text"));
 	json_object_set(node, "log_code", json_object_get(entry, "log_code"));
@@ -375,7 +377,7 @@ void nodes_walk_absent(struct vcsctl *ctl, const json_t *cluster,
 			report(arg, node, NULL, NULL);
 			continue;
 		}
-		if (log_entry_is(entry, "refused"))
+		if (log_entry_has_code(entry, "refused"))
 			format_join_refusal(vcs_json_str(entry, "text"),
 					    vcs_json_int(entry, "time_ns"), reason, sizeof(reason));
 		else
@@ -445,7 +447,7 @@ static int node_list_main(struct vcsctl *ctl, int argc, char **argv)
 
 	while (vcsctl_getopt(ctl, argc, argv, "v", options) != -1)
 		verbose = true;
-	name = vcsctl_cluster_arg_or_ended(ctl, argc, argv);
+	name = vcsctl_cluster_arg_allow_left(ctl, argc, argv);
 	cluster = vcsctl_get_cluster(ctl, name, &e);
 	if (!cluster)
 		return vcsctl_fail_error(&e);

@@ -49,7 +49,7 @@ static const char *const safe_patterns[] = {
 
 #define NR_SAFE_PATTERNS (sizeof(safe_patterns) / sizeof(*safe_patterns))
 
-static void compile_safe_patterns(regex_t *patterns)
+static void compile_allowlist_patterns(regex_t *patterns)
 {
 	char anchored[512];
 	size_t i;
@@ -61,7 +61,7 @@ static void compile_safe_patterns(regex_t *patterns)
 	}
 }
 
-static bool line_is_safe(const regex_t *patterns, const char *line)
+static bool line_is_safe_to_disclose(const regex_t *patterns, const char *line)
 {
 	size_t i;
 
@@ -78,12 +78,12 @@ void copy_redacted_file(FILE *from, FILE *to)
 	char *line = NULL;
 	ssize_t len;
 
-	compile_safe_patterns(patterns);
+	compile_allowlist_patterns(patterns);
 	while ((len = getline(&line, &size, from)) > 0) {
 		if (line[len - 1] == '\n')
 			line[--len] = '\0';
 		fprintf(to, "%s\n", strlen(line) == (size_t)len &&
-			line_is_safe(patterns, line) ? line : "***");
+			line_is_safe_to_disclose(patterns, line) ? line : "***");
 	}
 	for (i = 0; i < NR_SAFE_PATTERNS; i++)
 		regfree(&patterns[i]);
@@ -218,11 +218,11 @@ static void sanitize_lines(char *text)
 	for (; *text; text = end + 1) {
 		end = strchrnul(text, '\n');
 		if (!*end) {
-			text_clean(text);
+			text_sanitize(text);
 			return;
 		}
 		*end = '\0';
-		text_clean(text);
+		text_sanitize(text);
 		*end = '\n';
 	}
 }

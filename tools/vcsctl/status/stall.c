@@ -62,18 +62,18 @@ static const struct explanation {
 	  "wait: {node} will be fenced automatically. If the cluster needs that node for quorum, the fence is postponed until you start the offline nodes",
 	  true },
 	{ "dlm-deadlock:",
-	  "the DLM on {node} has deadlocked the lock of a file, so every access to that file hangs",
+	  "the DLM on {node} has a deadlock on a file's lock, so every access to that file hangs",
 	  "run \"vcsctl fence node {arg}\" on another node; to prevent this, install "
 	  DLM_FIX_PACKAGE " on all nodes",
 	  true },
 	{ "replay:", "recovery cannot continue until {node} has replayed a failed node's journal",
 	  "wait; if this persists, check the storage paths of {node}", true },
 	{ "no-replay:",
-	  "GFS2 could skip a failed node's journal, and vcs-dlmd on {node} cannot replay it",
-	  "correct the error in the log of vcs-dlmd on {node}; the daemon keeps retrying. If the error cannot be corrected, keep one node that has the filesystem mounted read-write, and run \"vcsctl fence node\" for all others that have it mounted. If the wait persists, fence the remaining node too: only a new mount can then replay the journal",
+	  "vcs-dlmd on {node} cannot replay a failed node's journal, and leaving the replay to GFS2 could skip that journal",
+	  "fix the error that vcs-dlmd logs on {node}; the daemon keeps retrying. If you cannot fix it, run \"vcsctl fence node\" for every node that has the filesystem mounted, except one with a read-write mount. If recovery still waits, fence that node too, so that the next mount replays the journal",
 	  true },
 	{ "departure:",
-	  "mounts on this node must wait until {node} has finished DLM recovery for this node's earlier failure or unmount",
+	  "this node cannot mount until {node} has finished the DLM recovery that followed this node's last failure or unmount",
 	  ASK_NODE, false },
 	{ "unmount:",
 	  "the DLM on {node} is closing its connections after the last unmount; that unmount and any new mount wait for the other nodes to respond",
@@ -112,7 +112,7 @@ static const struct explanation {
 	  false },
 };
 
-static const struct explanation *find_explanation(const char *cause)
+static const struct explanation *find_stall_explanation(const char *cause)
 {
 	const struct explanation *e;
 	size_t len;
@@ -127,7 +127,7 @@ static const struct explanation *find_explanation(const char *cause)
 
 bool stall_cause_is_fault(const char *cause)
 {
-	const struct explanation *explanation = find_explanation(cause);
+	const struct explanation *explanation = find_stall_explanation(cause);
 
 	return explanation && explanation->is_fault;
 }
@@ -318,8 +318,8 @@ int64_t stall_age_ms(struct vcsctl *ctl, const json_t *cluster)
 }
 
 /* Append @template to @text, replacing the placeholders; see struct explanation. */
-static void append_template(struct vcsctl *ctl, const char *cluster, const char *cause,
-			    const char *template, char text[STALL_TEXT_MAX])
+static void append_expanded_template(struct vcsctl *ctl, const char *cluster, const char *cause,
+				     const char *template, char text[STALL_TEXT_MAX])
 {
 	const char *id = strchr(cause, ':') ? strchr(cause, ':') + 1 : "", *value;
 	uint32_t nodeid = strtoul(id, NULL, 10);
@@ -341,47 +341,47 @@ static void append_template(struct vcsctl *ctl, const char *cluster, const char 
 const char *stall_cause_label(struct vcsctl *ctl, const char *cluster, const char *cause,
 			      char text[STALL_TEXT_MAX])
 {
-	const struct explanation *e = find_explanation(cause);
+	const struct explanation *e = find_stall_explanation(cause);
 	bool names_node = e && strstr(e->meaning, "{node}");
 
 	snprintf(text, STALL_TEXT_MAX, "%s", names_node ? e->cause : cause);
-	append_template(ctl, cluster, cause, names_node ? "{arg}" : "", text);
+	append_expanded_template(ctl, cluster, cause, names_node ? "{arg}" : "", text);
 	return text;
 }
 
 const char *stall_explain(struct vcsctl *ctl, const char *cluster, const char *cause,
 			  int64_t age_ms, char text[STALL_TEXT_MAX])
 {
-	const struct explanation *e = find_explanation(cause);
+	const struct explanation *e = find_stall_explanation(cause);
 	size_t used = strlen(stall_cause_label(ctl, cluster, *cause ? cause : "nothing", text));
 	char age[32];
 
 	snprintf(text + used, STALL_TEXT_MAX - used, "%s%s%s",
 		 age_ms < 0 ? "" : ", for ", age_ms < 0 ? "" : age_text(age_ms, age, sizeof(age)),
 		 e ? "; " : "");
-	append_template(ctl, cluster, cause, e ? e->meaning : "", text);
+	append_expanded_template(ctl, cluster, cause, e ? e->meaning : "", text);
 	return text;
 }
 
 const char *stall_remedy(struct vcsctl *ctl, const char *cluster, const char *cause,
 			 char text[STALL_TEXT_MAX])
 {
-	const struct explanation *e = find_explanation(cause);
+	const struct explanation *e = find_stall_explanation(cause);
 
 	*text = '\0';
-	append_template(ctl, cluster, cause, e ? e->remedy : "", text);
+	append_expanded_template(ctl, cluster, cause, e ? e->remedy : "", text);
 	return text;
 }
 
 const char *stall_describe(struct vcsctl *ctl, const char *cluster, const char *cause,
 			   int64_t age_ms, char text[STALL_TEXT_MAX])
 {
-	const struct explanation *e = find_explanation(cause);
+	const struct explanation *e = find_stall_explanation(cause);
 
 	stall_explain(ctl, cluster, cause, age_ms, text);
 	if (e && *e->remedy) {
-		append_template(ctl, cluster, cause, "; ", text);
-		append_template(ctl, cluster, cause, e->remedy, text);
+		append_expanded_template(ctl, cluster, cause, "; ", text);
+		append_expanded_template(ctl, cluster, cause, e->remedy, text);
 	}
 	return text;
 }

@@ -21,8 +21,8 @@
 
 #define GUESTD_TIMEOUT_S	2
 
-void unfence_walk_methods(struct vcsctl *ctl, const json_t *cluster, unfence_method_fn report,
-			  void *arg)
+void walk_unfence_states(struct vcsctl *ctl, const json_t *cluster, unfence_method_fn report,
+			 void *arg)
 {
 	struct vcs_error e;
 	json_t *methods = vcsctl_try_dump(ctl, VCS_CMD_GET_FENCE_METHOD,
@@ -138,7 +138,7 @@ static void summary_collect_guests(struct summary *s, const json_t *listeners)
  * Whether a fence is pending, or this node is joining or inquorate. The cluster may then be waiting
  * for a missing node, which the administrator could declare powered off.
  */
-static bool cluster_waits_for_node(const struct summary *s)
+static bool cluster_may_wait_for_missing_node(const struct summary *s)
 {
 	const json_t *fence;
 	size_t i;
@@ -176,9 +176,9 @@ static void status_collect_and_print(struct vcsctl *ctl, json_t *cluster, bool v
 	if (!ctl->json) {
 		s.waited_ms = stall_age_ms(ctl, cluster);
 		s.fence_daemon = fence_daemon_state();
-		s.dlmd_missing = dlmd_is_missing(cluster);
+		s.dlmd_missing = dlmd_is_needed_but_stopped(cluster);
 		summary_collect_guests(&s, listeners);
-		if (cluster_waits_for_node(&s))
+		if (cluster_may_wait_for_missing_node(&s))
 			nodes_ping_missing(s.nodes);
 		summary_print(&s);
 	}

@@ -103,7 +103,7 @@ bool fence_daemon_is_running(void);
  * Whether vcs-dlmd is needed but not running: this node is a member of @cluster, /etc/fstab lists
  * clustered GFS2, and vcs_dlm is not loaded.
  */
-bool dlmd_is_missing(const json_t *cluster);
+bool dlmd_is_needed_but_stopped(const json_t *cluster);
 
 /*
  * Format a refused join as "was refused AGE ago". The past tense is deliberate, because the log
@@ -122,8 +122,8 @@ void nodes_walk_absent(struct vcsctl *ctl, const json_t *cluster,
 /* @state is the name of an enum vcs_unfence_state value; @line is a human-readable summary. */
 typedef void (*unfence_method_fn)(void *arg, const char *state, const char *line);
 /* Call @report with the unfence state of each fence method of @cluster that uses unfencing. */
-void unfence_walk_methods(struct vcsctl *ctl, const json_t *cluster, unfence_method_fn report,
-			  void *arg);
+void walk_unfence_states(struct vcsctl *ctl, const json_t *cluster, unfence_method_fn report,
+			 void *arg);
 
 #define STALL_TEXT_MAX	600
 
@@ -149,7 +149,7 @@ const char *stall_explain(struct vcsctl *ctl, const char *cluster, const char *c
 const char *stall_remedy(struct vcsctl *ctl, const char *cluster, const char *cause,
 			 char text[STALL_TEXT_MAX]);
 /* Write the commands for rejoining after a leave to @text. Returns @text. */
-const char *rejoin_remedy(const char *cluster, char text[STALL_TEXT_MAX]);
+const char *format_rejoin_advice(const char *cluster, char text[STALL_TEXT_MAX]);
 /* Like stall_explain(), but also appends the remedy. */
 const char *stall_describe(struct vcsctl *ctl, const char *cluster, const char *cause,
 			   int64_t age_ms, char text[STALL_TEXT_MAX]);

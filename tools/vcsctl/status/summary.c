@@ -105,7 +105,7 @@ static bool lacks_votes_for_quorum(const json_t *c)
 }
 
 /* Whether the node was asked to leave. Any other end of its membership sets an error code. */
-static bool left_on_request(const json_t *cluster)
+static bool node_left_voluntarily(const json_t *cluster)
 {
 	return (cluster_in_state(cluster, "leaving") || cluster_in_state(cluster, "left")) &&
 	       !vcs_json_int(cluster, "error");
@@ -126,9 +126,9 @@ static void print_headline(const struct summary *s)
 		print_field(s, "this node", "%s%s %s %s", text, vcs_json_str(c, "state"),
 			    cluster_in_state(c, "left") ? "at" : "since",
 			    format_event_time(c, since));
-	if (*cluster_reason(c) && !cluster_in_state(c, "member") && !left_on_request(c))
-		print_field(s, "reason", "%s", cluster_reason(c));
-	if (vcs_json_int(c, "error") && (s->verbose || !*cluster_reason(c)))
+	if (*cluster_state_reason(c) && !cluster_in_state(c, "member") && !node_left_voluntarily(c))
+		print_field(s, "reason", "%s", cluster_state_reason(c));
+	if (vcs_json_int(c, "error") && (s->verbose || !*cluster_state_reason(c)))
 		print_field(s, "last error", "%s", strerror(-vcs_json_int(c, "error")));
 }
 
@@ -173,10 +173,10 @@ static void print_quorum(const struct summary *s)
 			    "%" PRId64 " of %" PRId64 " votes present, %" PRId64 " needed%s",
 			    vcs_json_int(c, present), expected, needed, tie);
 	else
-		print_field(s, "quorum", "not reached: %s", cluster_reason(c));
+		print_field(s, "quorum", "not reached: %s", cluster_state_reason(c));
 }
 
-static bool node_missed_forced_quorum(const json_t *node)
+static bool node_is_outdated_and_absent(const json_t *node)
 {
 	return vcs_json_true(node, "outdated") && !vcs_json_true(node, "in_view");
 }
@@ -187,8 +187,8 @@ static bool node_is_member_without_vote(const json_t *node)
 }
 
 /* Continue the quorum field with @text and the nodes that satisfy @match, if there are any. */
-static void print_quorum_nodes(const struct summary *s, const char *text,
-			       bool (*match)(const json_t *node))
+static void print_nodes_in_quorum_field(const struct summary *s, const char *text,
+					bool (*match)(const json_t *node))
 {
 	json_t *ids = json_array(), *node;
 	char names[FIELD_MAX] = "";
@@ -209,7 +209,7 @@ static bool node_in_state(const json_t *node, const char *state)
 }
 
 /* Returns the IDs of the nodes in @state. */
-static json_t *nodes_in_state(const struct summary *s, const char *state)
+static json_t *node_ids_in_state(const struct summary *s, const char *state)
 {
 	json_t *ids = json_array(), *node;
 	size_t i;
@@ -254,7 +254,7 @@ static void print_nodes(const struct summary *s)
 	static const char *const states[] = {
 		"suspect", "failed", "storage-fenced", "fenced", "offline", NULL
 	};
-	json_t *ids = nodes_in_state(s, "member"), *id, *node;
+	json_t *ids = node_ids_in_state(s, "member"), *id, *node;
 	const char *label = "nodes", *const *state;
 	size_t i;
 
@@ -271,7 +271,7 @@ static void print_nodes(const struct summary *s)
 	print_node_names(s, label, "online", ids);
 	json_decref(ids);
 	for (state = states; *state; state++) {
-		ids = nodes_in_state(s, *state);
+		ids = node_ids_in_state(s, *state);
 		if (json_array_size(ids) > LINES_MAX && !s->verbose)
 			print_node_names(s, "", *state, ids);
 		else
@@ -517,7 +517,7 @@ static void print_direct_io(const struct summary *s)
 			    names);
 	else if (vcs_json_true(direct_io, "claimed"))
 		print_field(s, "direct I/O",
-			    "safe; used by guests, so a node cannot mount GFS2 unless its DLM has the fix for direct I/O");
+			    "safe; guests use direct I/O, so nodes without the DLM fix cannot mount GFS2");
 	else
 		print_field(s, "direct I/O", "safe");
 }
@@ -562,7 +562,7 @@ static void print_guests(const struct summary *s)
 		print_field(s, "", "and %zu more; see \"vcsctl guest list\"", nr - LINES_MAX);
 }
 
-static void print_waiting_for(const struct summary *s)
+static void print_wait_cause(const struct summary *s)
 {
 	const char *cause = vcs_json_str(s->cluster, "waiting_for");
 	int64_t grace_ms = vcs_json_int(s->cluster, "grace_left_ms");
@@ -601,7 +601,7 @@ static bool advise_rejoin(const struct summary *s, char *text)
 	else if (failed)
 		text_append(text, "run \"systemctl restart vcs@%s\"", cluster_name(s));
 	else
-		text_append(text, "%s", rejoin_remedy(cluster_name(s), remedy));
+		text_append(text, "%s", format_rejoin_advice(cluster_name(s), remedy));
 	return true;
 }
 
@@ -777,7 +777,7 @@ static void advise_on_absent_node(const struct summary *s, char *text)
 				    object_node_label(s, node));
 		else if (vcs_json_true(node, "outdated"))
 			text_append(text,
-				    "boot %s only when it can reach this node; otherwise it may fence the members",
+				    "boot %s only when it can reach this node; otherwise it might fence the members",
 				    object_node_label(s, node));
 		else
 			text_append(text,
@@ -811,7 +811,7 @@ void summary_print_brief(const struct summary *s)
 {
 	print_headline(s);
 	print_quorum(s);
-	print_waiting_for(s);
+	print_wait_cause(s);
 }
 
 void summary_print(const struct summary *s)
@@ -822,15 +822,15 @@ void summary_print(const struct summary *s)
 	if (s->verbose)
 		print_verbose_fields(s);
 	print_quorum(s);
-	print_quorum_nodes(s, "quorum was forced without", node_missed_forced_quorum);
-	print_quorum_nodes(s, "members without a vote:", node_is_member_without_vote);
+	print_nodes_in_quorum_field(s, "quorum was forced without", node_is_outdated_and_absent);
+	print_nodes_in_quorum_field(s, "members without a vote:", node_is_member_without_vote);
 	print_nodes(s);
 	print_links(s);
 	print_fencing(s);
 	print_filesystems(s);
 	print_direct_io(s);
 	print_guests(s);
-	print_waiting_for(s);
+	print_wait_cause(s);
 	advise_next_step(s, next_step);
 	if (*next_step)
 		print_field(s, "next step", "%s", next_step);

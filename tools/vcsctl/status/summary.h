@@ -23,7 +23,7 @@ struct summary {
 	json_t *guest_list;	/* vcs-guestd's reply to a "list" request */
 	int guest_errno;	/* errno of the request to vcs-guestd, or 0 */
 	enum fence_daemon_state fence_daemon;
-	bool dlmd_missing;	/* see dlmd_is_missing() */
+	bool dlmd_missing;	/* see dlmd_is_needed_but_stopped() */
 	int64_t waited_ms;	/* age of the current wait; -1 if unknown */
 	bool configured;	/* this host has a configuration file for the cluster */
 	bool module_missing;	/* vcs.ko is not installed for the running kernel */

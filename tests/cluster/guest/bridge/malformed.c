@@ -94,7 +94,7 @@ static void build_bad_member(struct sim_daemon *sim, const struct step *step)
 		nest->nla_len = 0x7000;
 }
 
-/* Uses a larger message buffer than the library's. */
+/* Sends a VIEW with "many=N" members, using a larger message buffer than the library's. */
 static int send_many_members(struct sim_daemon *sim, const struct step *step)
 {
 	struct vcsi_socket *s = &sim->bridge->socket;

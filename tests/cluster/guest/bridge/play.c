@@ -44,7 +44,7 @@ static int step_fail(const struct step *step, const char *what)
 	return -1;
 }
 
-static int do_await(struct sim_daemon *sim, const struct step *step)
+static int step_await_request(struct sim_daemon *sim, const struct step *step)
 {
 	int cmd = parse_request_name(step->args[0]);
 	const struct kernel_request *request = &sim->request[cmd];
@@ -60,13 +60,13 @@ static int do_await(struct sim_daemon *sim, const struct step *step)
 	return 0;
 }
 
-static int do_no_request(struct sim_daemon *sim, const struct step *step)
+static int step_expect_no_request(struct sim_daemon *sim, const struct step *step)
 {
 	return sim_daemon_await(sim, parse_request_name(step->args[0]), 0) ?
 	       step_fail(step, "unexpected request") : 0;
 }
 
-static int do_deliver_all(struct sim_daemon *sim, const struct step *step)
+static int step_deliver_all(struct sim_daemon *sim, const struct step *step)
 {
 	const struct step plain = { .line = step->line };
 	struct vcs_bridge_info info;
@@ -81,7 +81,7 @@ static int do_deliver_all(struct sim_daemon *sim, const struct step *step)
 	return ret ? step_fail(step, vcs_bridge_error(sim->bridge)->text) : 0;
 }
 
-static int do_info(struct sim_daemon *sim, const struct step *step)
+static int step_check_bridge_info(struct sim_daemon *sim, const struct step *step)
 {
 	const char *owner = step_arg(step, "owner");
 	struct vcs_bridge_info info;
@@ -103,7 +103,7 @@ static int do_info(struct sim_daemon *sim, const struct step *step)
 	return 0;
 }
 
-static int do_close(struct sim_daemon *sim, const struct step *step)
+static int step_close_socket(struct sim_daemon *sim, const struct step *step)
 {
 	(void)step;
 	sim->dead_port = sim->port;
@@ -111,8 +111,8 @@ static int do_close(struct sim_daemon *sim, const struct step *step)
 	return 0;
 }
 
-/* Many attempts are needed, because libnl picks one of about a thousand port IDs at random. */
-static int do_same_port(struct sim_daemon *sim, const struct step *step)
+/* Reopens the socket until it gets its old port ID. libnl picks one of about 1000 at random. */
+static int step_reuse_port_id(struct sim_daemon *sim, const struct step *step)
 {
 	int attempts;
 
@@ -125,7 +125,7 @@ static int do_same_port(struct sim_daemon *sim, const struct step *step)
 	return step_fail(step, "the port ID was not reused");
 }
 
-static int do_join(struct sim_daemon *sim, const struct step *step)
+static int step_join_cluster(struct sim_daemon *sim, const struct step *step)
 {
 	struct vcs_bridge_info info;
 	char command[256];
@@ -180,25 +180,25 @@ static int await_sysfs(const struct step *step, const char *file, const char *wa
 	return step_fail(step, value);
 }
 
-static int do_state(struct sim_daemon *sim, const struct step *step)
+static int step_await_state(struct sim_daemon *sim, const struct step *step)
 {
 	(void)sim;
 	return await_sysfs(step, "state", step->args[0]);
 }
 
-static int do_quorum(struct sim_daemon *sim, const struct step *step)
+static int step_await_quorum(struct sim_daemon *sim, const struct step *step)
 {
 	(void)sim;
 	return await_sysfs(step, "quorate", step->args[0]);
 }
 
-static int do_shows(struct sim_daemon *sim, const struct step *step)
+static int step_await_sysfs_value(struct sim_daemon *sim, const struct step *step)
 {
 	(void)sim;
 	return await_sysfs(step, step->args[0], step->args[1]);
 }
 
-static const char *get_command(const struct step *step)
+static const char *build_shell_command(const struct step *step)
 {
 	static char command[1024];
 	int i;
@@ -212,18 +212,18 @@ static const char *get_command(const struct step *step)
 	return command;
 }
 
-static int do_sh(struct sim_daemon *sim, const struct step *step)
+static int step_run_shell(struct sim_daemon *sim, const struct step *step)
 {
-	const char *command = get_command(step);
+	const char *command = build_shell_command(step);
 
 	(void)sim;
 	return system(command) ? step_fail(step, command) : 0;
 }
 
-static int do_serving(struct sim_daemon *sim, const struct step *step)
+static int step_run_shell_and_deliver(struct sim_daemon *sim, const struct step *step)
 {
 	const struct step plain = { .line = step->line };
-	const char *command = get_command(step);
+	const char *command = build_shell_command(step);
 	pid_t child = fork();
 	int status = 0;
 
@@ -238,14 +238,14 @@ static int do_serving(struct sim_daemon *sim, const struct step *step)
 	return child < 0 || status ? step_fail(step, command) : 0;
 }
 
-static int do_snapshot(struct sim_daemon *sim, const struct step *step)
+static int step_take_snapshot(struct sim_daemon *sim, const struct step *step)
 {
 	(void)step;
 	snapshot_take(&saved, sim, cluster);
 	return 0;
 }
 
-static int do_unchanged(struct sim_daemon *sim, const struct step *step)
+static int step_compare_snapshot(struct sim_daemon *sim, const struct step *step)
 {
 	static struct snapshot now;
 
@@ -271,8 +271,8 @@ static const char *check_reply(const struct step *step, int ret, const struct vc
 	       !strstr(e->text, step->message) ? text : NULL;
 }
 
-static int do_send(struct sim_daemon *sim, const struct step *step, verb_fn fn,
-		   unsigned int times)
+static int send_and_check_reply(struct sim_daemon *sim, const struct step *step, verb_fn fn,
+				unsigned int times)
 {
 	static const struct sim_daemon *after_sim;
 	static struct snapshot before, after;
@@ -298,7 +298,7 @@ static int do_send(struct sim_daemon *sim, const struct step *step, verb_fn fn,
 	       step_fail(step, "the refused request has changed the state");
 }
 
-static int do_flood(struct sim_daemon *sim, struct step *step)
+static int step_flood(struct sim_daemon *sim, struct step *step)
 {
 	unsigned int times;
 	int i;
@@ -310,7 +310,7 @@ static int do_flood(struct sim_daemon *sim, struct step *step)
 	for (i = 0; step->args[i + 2]; i++)
 		step->args[i] = step->args[i + 2];
 	step->args[i] = NULL;
-	return do_send(sim, step, verb_find(step->verb), times);
+	return send_and_check_reply(sim, step, verb_find(step->verb), times);
 }
 
 static int play_step(struct step *step)
@@ -319,13 +319,20 @@ static int play_step(struct step *step)
 		const char *name;
 		verb_fn act;
 	} verbs[] = {
-		{ "join", do_join }, { "await", do_await }, { "no_request", do_no_request },
-		{ "deliver_all", do_deliver_all },
-		{ "info", do_info }, { "close", do_close },
-		{ "same_port", do_same_port }, { "state", do_state },
-		{ "quorum", do_quorum }, { "shows", do_shows },
-		{ "snapshot", do_snapshot }, { "unchanged", do_unchanged }, { "sh", do_sh },
-		{ "serving", do_serving },
+		{ "join", step_join_cluster },
+		{ "await", step_await_request },
+		{ "no_request", step_expect_no_request },
+		{ "deliver_all", step_deliver_all },
+		{ "info", step_check_bridge_info },
+		{ "close", step_close_socket },
+		{ "same_port", step_reuse_port_id },
+		{ "state", step_await_state },
+		{ "quorum", step_await_quorum },
+		{ "shows", step_await_sysfs_value },
+		{ "snapshot", step_take_snapshot },
+		{ "unchanged", step_compare_snapshot },
+		{ "sh", step_run_shell },
+		{ "serving", step_run_shell_and_deliver },
 	};
 	verb_fn fn = verb_find(step->verb);
 	struct sim_daemon *sim;
@@ -334,9 +341,9 @@ static int play_step(struct step *step)
 	usleep(step->wait_ms * 1000);
 	sim = sim_daemon_get(step->daemon_name, cluster);
 	if (fn)
-		return do_send(sim, step, fn, 1);
+		return send_and_check_reply(sim, step, fn, 1);
 	if (!strcmp(step->verb, "flood"))
-		return do_flood(sim, step);
+		return step_flood(sim, step);
 	for (i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
 		if (!strcmp(verbs[i].name, step->verb))
 			return verbs[i].act(sim, step);

@@ -12,10 +12,10 @@
 /* A request from the kernel. */
 struct kernel_request {
 	uint64_t seq;
-	uint64_t generation;	/* SUBMIT */
-	uint64_t fence_cookie;	/* FENCED */
+	uint64_t generation;	/* for SUBMIT */
+	uint64_t fence_cookie;	/* for FENCED */
 	uint32_t value;		/* FENCED: the result. LEAVE: enum vcs_ub_how */
-	size_t len;		/* SUBMIT */
+	size_t len;		/* for SUBMIT: length of data */
 	unsigned char data[VCS_USERBRIDGE_DATA_MAX];
 };
 
@@ -28,7 +28,7 @@ struct sim_daemon {
 	uint8_t uuid[VCS_UUID_LEN];
 	uint64_t generation;		/* of the last view that the kernel accepted */
 	uint64_t position;
-	struct kernel_request request[VCS_UB_CMD_MAX + 1];	/* last awaited, by type */
+	struct kernel_request request[VCS_UB_CMD_MAX + 1];	/* last dequeued, by type */
 
 	/* Requests that were received but not yet awaited, oldest first. */
 	struct {
@@ -46,7 +46,7 @@ void sim_daemon_close(struct sim_daemon *sim);
 /* Waits up to @ms for the next request @cmd, and stores it in request[@cmd]. False on timeout. */
 bool sim_daemon_await(struct sim_daemon *sim, int cmd, int ms);
 
-/* verbs.c: the verbs that call libvcs. Each returns 0 or a negative errno. */
+/* verbs.c: the timeline verbs that call libvcs. Each returns 0 or a negative errno. */
 typedef int (*verb_fn)(struct sim_daemon *sim, const struct step *step);
 verb_fn verb_find(const char *verb);
 

@@ -30,7 +30,7 @@ static int find_errno(const struct step *step, const char *name)
 }
 
 /* Parses and removes the expected error, which follows "=>" or "~>". */
-static void parse_expected(struct step *step)
+static void parse_expected_error(struct step *step)
 {
 	char *arrow = strstr(step->text, "=>") ?: strstr(step->text, "~>");
 	char *name, *end;
@@ -96,7 +96,7 @@ int timeline_next(FILE *file, struct step *step)
 	while (fgets(step->text, sizeof(step->text), file)) {
 		step->line++;
 		step->text[strcspn(step->text, "#\n")] = '\0';
-		parse_expected(step);
+		parse_expected_error(step);
 		if (!parse_verb(step, &save))
 			continue;
 		parse_args(step, &save);

@@ -39,8 +39,8 @@ static void get_uuid(uint8_t *uuid, const struct sim_daemon *sim, const struct s
 static int verb_claim(struct sim_daemon *sim, const struct step *step)
 {
 	/*
-	 * Default to the longest deadline: malformed messages do not reset it, and a series of them
-	 * may take minutes on a slow host.
+	 * Default to the longest deadline. Malformed messages do not restart the deadline timer,
+	 * and a series of them may take minutes on a slow host.
 	 */
 	uint32_t deadline_ms = step_number(step, "deadline", VCS_USERBRIDGE_DEADLINE_MAX_MS);
 	struct vcs_bridge_snapshot snapshot;

@@ -100,7 +100,7 @@ static struct vcs_bridge *open_bridge(void)
 }
 
 /* Waits until *@what is nonzero. Pings meanwhile, so that the kernel's deadline does not expire. */
-static void wait_for(struct vcs_bridge *bridge, const uint64_t *what)
+static void wait_for_request(struct vcs_bridge *bridge, const uint64_t *what)
 {
 	struct pollfd fd = { .fd = vcs_bridge_fd(bridge), .events = POLLIN };
 	unsigned int attempts;
@@ -248,7 +248,7 @@ static void test_missed_deadline(void)
 		  vcs_bridge_resume(bridge, b.view.uuid, 1, true, NULL), 0, e);
 
 	check("leave", !system("vcsctl cluster leave alpha --no-wait"));
-	wait_for(bridge, &left);
+	wait_for_request(bridge, &left);
 	run_command("until ! vcsctl status alpha 2>/dev/null; do usleep 20000; done");
 	check_ret("ping after the leave", vcs_bridge_ping(bridge), -ENOENT, e);
 	vcs_bridge_close(bridge);
@@ -293,7 +293,7 @@ int main(void)
 	run_command("vcsctl cluster join alpha --no-wait -p userbridge -o grace=60,color=red");
 	run_command("until [ $(cat /sys/cluster/alpha/state) = joining ]; do usleep 20000; done");
 	check_ret("claim", vcs_bridge_claim(bridge, 10000, NULL), 0, vcs_bridge_error(bridge));
-	wait_for(bridge, &joined);
+	wait_for_request(bridge, &joined);
 	test_views(bridge);
 	/* A fence request makes the kernel submit an agreed message. */
 	run_command("vcsctl fence node alpha 2 --yes");

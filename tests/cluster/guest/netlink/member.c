@@ -61,8 +61,8 @@ static void on_stop(struct vcs_listener *listener, void *arg)
 		vcs_listener_stopped(listener);
 }
 
-/* The oldest existing member sends the message count to the joining members. */
-static void send_count(struct vcs_listener *listener, const struct vcs_change *change)
+/* The longest-standing member sends the group's message count to the joining members. */
+static void send_message_count(struct vcs_listener *listener, const struct vcs_change *change)
 {
 	const struct vcs_group_member *m, *oldest = NULL;
 	char text[32];
@@ -102,7 +102,7 @@ static void on_start(struct vcs_listener *listener, const struct vcs_change *cha
 	print_addresses(change);
 	puts("");
 	recovery = change->id;
-	send_count(listener, change);
+	send_message_count(listener, change);
 	/* A joining member completes the recovery when it receives the message count. */
 	if (!manual_ack && count_known)
 		vcs_listener_done(listener, recovery, 0);
@@ -148,7 +148,7 @@ static void on_ended(struct vcs_listener *listener, int error, void *arg)
 	exit(0);
 }
 
-static void send_more(struct vcs_listener *listener)
+static void send_flood_messages(struct vcs_listener *listener)
 {
 	char text[32];
 
@@ -160,7 +160,7 @@ static void send_more(struct vcs_listener *listener)
 	}
 }
 
-static int send_largest(struct vcs_listener *listener)
+static int send_largest_message(struct vcs_listener *listener)
 {
 	char text[VCS_GROUP_MESSAGE_MAX];
 
@@ -210,7 +210,7 @@ static void run_command(struct vcs_listener *listener, const char *line)
 	else if (!strncmp(line, "flood ", 6))
 		to_send = strtoul(line + 6, NULL, 10);
 	else if (!strcmp(line, "largest"))
-		ret = send_largest(listener);
+		ret = send_largest_message(listener);
 	else if (!strcmp(line, "view"))
 		ret = print_view(listener);
 	else if (!strncmp(line, "fence ", 6))
@@ -257,7 +257,7 @@ int main(int argc, char **argv)
 	for (;;) {
 		if (vcs_listener_dispatch(listener))
 			errx(1, "%s", vcs_listener_error(listener)->text);
-		send_more(listener);
+		send_flood_messages(listener);
 		if (poll(fds, 2, to_send ? 20 : -1) < 0)
 			err(1, "poll");
 		if (!fds[0].revents)

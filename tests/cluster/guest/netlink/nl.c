@@ -27,7 +27,7 @@ int vcsnl_fail(struct vcsnl_error *e, int err, const char *fmt, ...)
 	return -err;
 }
 
-static void set_option(struct nl_sock *sock, int option)
+static void enable_netlink_option(struct nl_sock *sock, int option)
 {
 	int one = 1;
 
@@ -52,8 +52,8 @@ int vcsnl_open(struct vcsnl *nl, struct vcsnl_error *e)
 		vcsnl_fail(e, ENOPROTOOPT, "the vcs module is not loaded: run modprobe vcs");
 		goto fail;
 	}
-	set_option(nl->sock, NETLINK_EXT_ACK);
-	set_option(nl->sock, NETLINK_CAP_ACK);
+	enable_netlink_option(nl->sock, NETLINK_EXT_ACK);
+	enable_netlink_option(nl->sock, NETLINK_CAP_ACK);
 	return 0;
 
 fail:
@@ -147,7 +147,7 @@ static int on_valid(struct nl_msg *msg, void *arg)
 }
 
 /* Returns the name of the attribute at @offset of the request, or NULL. */
-static const char *attr_at(const struct nlmsghdr *request, uint32_t offset)
+static const char *attr_name_at(const struct nlmsghdr *request, uint32_t offset)
 {
 	const struct vcs_attr_info *info;
 	const struct nlattr *attr;
@@ -169,7 +169,7 @@ static void format_error(struct call *call, int err, struct nlattr **tlv)
 	if (tlv[NLMSGERR_ATTR_MSG])
 		text = nla_get_string(tlv[NLMSGERR_ATTR_MSG]);
 	if (tlv[NLMSGERR_ATTR_OFFS])
-		attr = attr_at(call->request, nla_get_u32(tlv[NLMSGERR_ATTR_OFFS]));
+		attr = attr_name_at(call->request, nla_get_u32(tlv[NLMSGERR_ATTR_OFFS]));
 
 	if (!text && err == EPERM)
 		text = "requires CAP_SYS_ADMIN and CAP_NET_ADMIN in the initial user namespace";

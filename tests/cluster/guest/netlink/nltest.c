@@ -70,7 +70,7 @@ static struct nl_msg *build_request(const struct test *test)
 	return msg;
 }
 
-static void send_test(const struct test *test)
+static void run_test_case(const struct test *test)
 {
 	struct vcsnl_error e = { 0 };
 
@@ -274,10 +274,10 @@ static const struct test harmless[] = {
 	do {								\
 		size_t i_;						\
 		for (i_ = 0; i_ < sizeof(tests) / sizeof(*(tests)); i_++) \
-			send_test(&(tests)[i_]);			\
+			run_test_case(&(tests)[i_]);			\
 	} while (0)
 
-static void reopen(void)
+static void reopen_socket(void)
 {
 	struct vcsnl_error e;
 
@@ -289,7 +289,7 @@ static void reopen(void)
 	exit(1);
 }
 
-static void subscribe(const char *name, const char *group, int err)
+static void check_subscribe(const char *name, const char *group, int err)
 {
 	struct vcsnl_error e = { 0 };
 	struct vcsnl other;
@@ -363,8 +363,10 @@ static void test_corrupt_messages(void)
 
 #define SECRET "a secret of thirty-two bytes...."
 
-/* Checks the raw reply to @msg. Without NETLINK_CAP_ACK, an error echoes the request. */
-static void expect_no_secret(const char *name, struct nl_msg *msg)
+/*
+ * Checks that the raw reply to @msg omits the key. Without NETLINK_CAP_ACK, errors echo requests.
+ */
+static void check_key_not_in_reply(const char *name, struct nl_msg *msg)
 {
 	struct nl_sock *sock = nl_socket_alloc();
 	unsigned char *reply = NULL;
@@ -382,7 +384,7 @@ static void expect_no_secret(const char *name, struct nl_msg *msg)
 	nlmsg_free(msg);
 }
 
-static struct nl_msg *build_secret_join(void)
+static struct nl_msg *build_join_with_key(void)
 {
 	struct nl_msg *msg = vcsnl_request(&nl, VCS_CMD_JOIN, 0);
 
@@ -395,27 +397,27 @@ static void test_key_is_not_echoed(void)
 {
 	struct nl_msg *msg;
 
-	expect_no_secret("key: no cluster", build_secret_join());
+	check_key_not_in_reply("key: no cluster", build_join_with_key());
 
-	msg = build_secret_join();
+	msg = build_join_with_key();
 	vcsnl_put_string(msg, VCS_A_CLUSTER, "*");
-	expect_no_secret("key: bad cluster", msg);
+	check_key_not_in_reply("key: bad cluster", msg);
 
-	msg = build_secret_join();
+	msg = build_join_with_key();
 	vcsnl_put_u32(msg, VCS_A_NODEID, 3);
-	expect_no_secret("key: foreign attribute", msg);
+	check_key_not_in_reply("key: foreign attribute", msg);
 
-	msg = build_secret_join();
+	msg = build_join_with_key();
 	vcsnl_put_data(msg, VCS_A_KEY, SECRET, VCS_KEY_LEN);
-	expect_no_secret("key: twice", msg);
+	check_key_not_in_reply("key: twice", msg);
 
-	msg = build_secret_join();
+	msg = build_join_with_key();
 	vcsnl_put_data(msg, VCS_A_KEY, SECRET, VCS_KEY_LEN - 1);
-	expect_no_secret("key: twice, the second too short", msg);
+	check_key_not_in_reply("key: twice, the second too short", msg);
 
-	msg = build_secret_join();
+	msg = build_join_with_key();
 	nlmsg_append(msg, SECRET, 3, 0);
-	expect_no_secret("key: bytes after it", msg);
+	check_key_not_in_reply("key: bytes after it", msg);
 }
 
 #define LISTED(cmd, tests) is_listed(cmd, tests, sizeof(tests) / sizeof(*(tests)))
@@ -429,8 +431,8 @@ static bool is_listed(int cmd, const struct test *tests, size_t nr)
 }
 
 /*
- * Every command must be refused, except those listed as harmless and the notifications, which only
- * the kernel sends. A new command fails this test until it is added to one of the lists above.
+ * An unprivileged caller must get an error for every command that is not in harmless[]. A new
+ * command fails this test until it is added to harmless[] or mutating[].
  */
 static void try_every_command(int flags)
 {
@@ -455,12 +457,12 @@ static void try_every_command(int flags)
 
 static void test_unprivileged(void)
 {
-	reopen();
+	reopen_socket();
 	try_every_command(0);
 	try_every_command(NLM_F_DUMP);
 	SEND_ALL(mutating);
 	SEND_ALL(harmless);
-	subscribe("unprivileged event subscription", VCS_GENL_GROUP_EVENTS, 0);
+	check_subscribe("unprivileged event subscription", VCS_GENL_GROUP_EVENTS, 0);
 }
 
 static void test_as_nobody(void)
@@ -469,7 +471,7 @@ static void test_as_nobody(void)
 	    setresuid(NOBODY, NOBODY, NOBODY))
 		exit(2);
 	test_unprivileged();
-	subscribe("fence requests as nobody", VCS_GENL_GROUP_FENCE, EPERM);
+	check_subscribe("fence requests as nobody", VCS_GENL_GROUP_FENCE, EPERM);
 }
 
 static void test_as_root_of_userns(void)
@@ -477,7 +479,7 @@ static void test_as_root_of_userns(void)
 	if (unshare(CLONE_NEWUSER))
 		exit(2);
 	test_unprivileged();
-	subscribe("fence requests of another namespace", VCS_GENL_GROUP_FENCE, EPERM);
+	check_subscribe("fence requests of another namespace", VCS_GENL_GROUP_FENCE, EPERM);
 }
 
 /* Root in its own user and network namespace may query that namespace, but change nothing. */
@@ -486,13 +488,13 @@ static void test_as_root_of_netns(void)
 	if (unshare(CLONE_NEWUSER | CLONE_NEWNET))
 		exit(2);
 	test_unprivileged();
-	subscribe("fence requests of its own namespace", VCS_GENL_GROUP_FENCE, 0);
+	check_subscribe("fence requests of its own namespace", VCS_GENL_GROUP_FENCE, 0);
 }
 
 /* An unprivileged process must gain no privileges from a socket that root has opened. */
 static void test_with_inherited_socket(void)
 {
-	reopen();
+	reopen_socket();
 	if (setresuid(NOBODY, NOBODY, NOBODY))
 		exit(2);
 	SEND_ALL(mutating);
@@ -512,7 +514,7 @@ static void test_with_net_admin_alone(void)
 	if (syscall(SYS_capset, &header, caps))
 		exit(2);
 	test_unprivileged();
-	subscribe("fence requests with CAP_NET_ADMIN", VCS_GENL_GROUP_FENCE, EPERM);
+	check_subscribe("fence requests with CAP_NET_ADMIN", VCS_GENL_GROUP_FENCE, EPERM);
 }
 
 /* Runs a test in a child process, because dropped privileges cannot be regained. */
@@ -548,14 +550,14 @@ static void run_in_child(const char *name, void (*run)(void))
 
 int main(void)
 {
-	reopen();
+	reopen_socket();
 	SEND_ALL(malformed);
 	test_corrupt_messages();
 	test_key_is_not_echoed();
 	test_policy_dump();
-	reopen();
-	send_test(&not_accepting_daemon);
-	subscribe("fence requests as root", VCS_GENL_GROUP_FENCE, 0);
+	reopen_socket();
+	run_test_case(&not_accepting_daemon);
+	check_subscribe("fence requests as root", VCS_GENL_GROUP_FENCE, 0);
 	run_in_child("nobody", test_as_nobody);
 	run_in_child("root of a user namespace", test_as_root_of_userns);
 	run_in_child("root of a network namespace", test_as_root_of_netns);

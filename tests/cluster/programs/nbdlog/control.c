@@ -119,7 +119,7 @@ static void *serve_connection(void *arg)
 	return NULL;
 }
 
-static void *accept_all(void *arg)
+static void *accept_connections(void *arg)
 {
 	int listening = (intptr_t)arg;
 	pthread_t thread;
@@ -140,7 +140,7 @@ static void *accept_all(void *arg)
 int control_start(int listening)
 {
 	pthread_t thread;
-	int err = pthread_create(&thread, NULL, accept_all,
+	int err = pthread_create(&thread, NULL, accept_connections,
 				 (void *)(intptr_t)listening);
 
 	if (!err)

@@ -20,9 +20,9 @@
 
 struct guest {
 	uint32_t conns;
-	uint32_t waiting;	/* writes that are held */
+	uint32_t waiting;	/* number of delayed writes */
 	bool held;		/* writes are delayed, as in a switch's queue */
-	uint64_t held_from;	/* the range to hold; all if held_length is 0 */
+	uint64_t held_from;	/* start of the delayed range; all if held_length is 0 */
 	uint64_t held_length;
 	bool blocked;		/* writes fail */
 };
@@ -43,8 +43,8 @@ static uint64_t now_ns(void)
 }
 
 /*
- * Appends one record, with the lock held. A partially written record is truncated, because a torn
- * record in the middle would make the log unreadable.
+ * Appends one record; the caller holds the lock. Removes a partially written record, because the
+ * records after it could not be read.
  */
 static uint64_t log_append(enum nbdlog_type type, unsigned int flags,
 			   const struct request *req, const void *payload,
@@ -100,7 +100,7 @@ static int apply_request(const struct request *req)
 	case NBDLOG_TRIM:
 		return punch_hole(req->offset, req->length);
 	default:
-		return 0;	/* a flush: the backing file survives a guest's power loss */
+		return 0;	/* flush: a guest's power loss cannot affect the backing file */
 	}
 	if (n < 0)
 		return errno;
@@ -169,7 +169,7 @@ void store_close(uint32_t guest, uint32_t conn)
 }
 
 /* Never delay a flush, because the writes that it covers may already be on the disk. */
-static bool is_held(const struct guest *guest, const struct request *req)
+static bool request_is_delayed(const struct guest *guest, const struct request *req)
 {
 	if (!guest->held || req->type == NBDLOG_READ ||
 	    req->type == NBDLOG_FLUSH)
@@ -189,7 +189,7 @@ int store_request(const struct request *req)
 
 	pthread_mutex_lock(&lock);
 	guest->waiting++;
-	while (is_held(guest, req))
+	while (request_is_delayed(guest, req))
 		pthread_cond_wait(&changed, &lock);
 	guest->waiting--;
 	if (guest->blocked && !read) {
@@ -279,7 +279,7 @@ uint32_t store_waiting(uint32_t guest)
 	return waiting;
 }
 
-static void set_hold(uint32_t guest, bool on, uint64_t offset, uint64_t length)
+static void set_write_delay(uint32_t guest, bool on, uint64_t offset, uint64_t length)
 {
 	pthread_mutex_lock(&lock);
 	guests[guest].held = on;
@@ -291,17 +291,17 @@ static void set_hold(uint32_t guest, bool on, uint64_t offset, uint64_t length)
 
 void store_hold(uint32_t guest, uint64_t offset, uint64_t length)
 {
-	set_hold(guest, true, offset, length);
+	set_write_delay(guest, true, offset, length);
 }
 
 void store_hold_all(uint32_t guest)
 {
-	set_hold(guest, true, 0, 0);
+	set_write_delay(guest, true, 0, 0);
 }
 
 void store_release(uint32_t guest)
 {
-	set_hold(guest, false, 0, 0);
+	set_write_delay(guest, false, 0, 0);
 }
 
 void store_block(uint32_t guest, bool on)
