@@ -17,7 +17,7 @@
  */
 #define READ_KEYS_TIMEOUT_MS	2000
 /*
- * Upper limit of the fence delay. When two nodes fence each other, a short head start is enough for
+ * Upper limit of the fence delay. When two nodes fence each other, a short delay is enough for
  * one node's preempt to reach the disk first.
  */
 #define FENCE_DELAY_MAX_MS	300

@@ -14,9 +14,9 @@
  * disk through another path that is already usable. A preempt removes a key from all paths
  * atomically. So if that other path is still registered, no fence has happened yet, and a later
  * fence will remove both registrations. If no usable path responds, a lease renewal by the majority
- * gives the same guarantee, provided that the view has not changed since the REGISTER. A renewal in
- * a later view gives no such guarantee, because a fenced node can become quorate by powering off
- * the other nodes.
+ * gives the same guarantee, provided that the view has not changed since a disk last confirmed the
+ * key. A renewal in a later view gives no such guarantee, because a fenced node can become quorate
+ * by powering off the other nodes.
  *
  * Deleting a device ends the exclusive open, but the path stays registered on the disk. The node
  * therefore reboots if a device is deleted before its key has been verified.
@@ -153,10 +153,11 @@ static int register_and_verify_relock(struct reserve_worker *worker)
 		 */
 		err = !path->transport->test_identity ? 0 :
 		      reserve_command_relock(path, test_identity, path->disk->name, worker->keys);
+		if (err == RESERVE_UNMAPPED)
+			return path_set_unusable(path,
+						 "the LUN is unmapped or now maps to a different disk");
 		if (err)
-			return path_set_unusable(path, err == RESERVE_UNMAPPED ?
-						 "the LUN is unmapped or now maps to a different disk" :
-						 "the disk does not respond on this path");
+			return path_set_unusable(path, "the disk does not respond on this path");
 		/*
 		 * Treat any error as "not registered": the Linux SCSI target (LIO) does not always
 		 * report a reservation conflict.

@@ -70,7 +70,8 @@ static bool ctx_unfence_is_pending_locked(const struct reserve_ctx *ctx, char *t
 		    disk_prevents_unfence_locked(disk, text, size))
 			return true;
 	return !ctx->unfenced && reserve_now_ms() - ctx->disk_renewed_ms > RESERVE_FRESH_MS &&
-	       scnprintf(text, size, "waiting for an active disk to confirm that this node's key is registered");
+	       scnprintf(text, size,
+			 "waiting for an active disk to confirm that this node's key is registered");
 }
 
 /* Describe the most serious problem of an unfenced node in @text, and return the state. */

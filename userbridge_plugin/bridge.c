@@ -91,8 +91,8 @@ void ub_schedule_tick_locked(struct ub_bridge *bridge)
 		next = min(next, now + RESEND_MS);
 	/*
 	 * A timer that expires no later than @next can stay, because the tick work reschedules
-	 * itself. The exception is a timer that is already overdue, which happens after a system
-	 * suspend because jiffies stop: rearm that timer.
+	 * itself. The exception is a timer whose deadline has passed, which happens after a
+	 * system suspend because jiffies stop: rearm that timer.
 	 */
 	if (next == U64_MAX || (bridge->next_tick_ms > now && next >= bridge->next_tick_ms))
 		return;

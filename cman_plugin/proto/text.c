@@ -333,7 +333,8 @@ static const char * const log_lines[] = {
 		"evicting $n because it has lost its link to some members (the local node cannot reach: $A)",
 	[CMAN_LOG_PREQUORUM_FENCE] =
 		"requesting a pre-quorum fence of $n",
-	[CMAN_LOG_SUPERSEDED] = "$n has restarted; its previous incarnation needs no further fencing",
+	[CMAN_LOG_SUPERSEDED] =
+		"$n has restarted; its previous incarnation needs no further fencing",
 	[CMAN_LOG_JOIN_BLOCKED] =
 		"$n cannot join yet: it might have to be fenced first",
 	[CMAN_LOG_JOIN_PARTITIONED] =

@@ -11,8 +11,8 @@ import warnings
 import pytest
 
 import support
-from style.files import (expect_none, is_userspace, kernel_source, read, run_checkers, scripts,
-                         tracked)
+from style.files import (expect_none, find_scripts, is_userspace, kernel_source, read,
+                         run_checkers, tracked)
 from style.test_layers import without_comments_and_strings
 from support import TOP
 

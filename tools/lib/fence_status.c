@@ -13,6 +13,9 @@
 #define PARALLEL_MAX	8	/* maximum number of concurrent agents, to limit memory use */
 #define POWER_LOSS_DETECT_MS	5000	/* time for the cluster to notice a power loss */
 
+#define WRONG_KEY_MISSING \
+	"WRONG: reports OFF, but the node is reachable: its reservation key is missing"
+
 enum query_state {
 	QUERY_QUEUED,
 	QUERY_RUNNING,
@@ -96,7 +99,7 @@ static const char *query_find_misconfig(const struct query *q)
 		return distrust_lookup(target->cluster, target->nodeid, q->device) ?
 		       "WRONG: not used, because it " DISTRUST_REASON "; " DISTRUST_REMEDY : NULL;
 	if (q->device->storage)
-		return "WRONG: reports OFF, but the node is reachable: its reservation key is missing";
+		return WRONG_KEY_MISSING;
 	return "WRONG: reports OFF, but the node is reachable: the device controls another host";
 }
 

@@ -126,7 +126,8 @@ static int view_fetch_members(struct vcs_listener *listener, struct vcs_view *vi
 	if (status.generation != view->generation || memcmp(status.uuid, view->uuid, VCS_UUID_LEN))
 		return vcsi_fail(s, EAGAIN, "the view changed while it was being read");
 	if (dump.nr_received != view->nr_members)
-		return vcsi_fail(s, EPROTO, "the kernel listed a different number of members than the view has");
+		return vcsi_fail(s, EPROTO,
+				 "the kernel listed a different number of members than the view has");
 	return 0;
 }
 

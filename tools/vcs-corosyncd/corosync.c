@@ -5,6 +5,9 @@
 #include "corosync.h"
 #include "frame.h"
 
+#define LOG_NOT_DELIVERING \
+	"corosync is not delivering messages; treating all other nodes as unreachable"
+
 /* Configuration (cmap) */
 
 /* Corosync's default for totem.token. */
@@ -530,7 +533,7 @@ static void detect_corosync_stall(struct corosync *corosync)
 	if (!corosync->joined || !node_is_active(corosync->node) ||
 	    !loopback_tick(&corosync->loopback))
 		return;
-	corosync->log("corosync is not delivering messages; treating all other nodes as unreachable");
+	corosync->log(LOG_NOT_DELIVERING);
 	report_all_peers_lost(corosync);
 }
 

@@ -18,6 +18,9 @@
 /* How long a joining node waits for a usable nodelist before the join fails. */
 #define REFUSE_MS	(HEARTBEAT_MS * DEAD_THRESHOLD)
 
+#define WAIT_FOR_SAME_CONF \
+	"to load the same corosync.conf; if it already has, check its free disk space"
+
 /* Log a nodelist status message, unless it is identical to the previous status message. */
 __attribute__((format(printf, 2, 3)))
 static void node_log_status(struct node *node, const char *fmt, ...)
@@ -460,7 +463,7 @@ static bool nodelist_needs_change(struct node *node)
 
 static void try_nodelist_change(struct node *node)
 {
-	const char *conf_wait = "to load the same corosync.conf; if it already has, check its free disk space";
+	const char *conf_wait = WAIT_FOR_SAME_CONF;
 	const struct cman_sm *sm = &node->sm;
 
 	if (!sm->quorate.is_quorate)

@@ -9,6 +9,11 @@
 #include "errors.h"
 #include "sysfs.h"
 
+#define ERROR_CANNOT_CHECK \
+	"%s: cannot mount: cannot check whether guests use direct I/O: %s"
+#define ERROR_FIX_MISSING \
+	"%s: cannot mount: guests use direct I/O, but this node lacks the DLM fix; %s"
+
 bool dlm_fix_is_loaded(void)
 {
 	char version[32];
@@ -24,13 +29,12 @@ int refuse_mount_if_dlm_fix_needed(const char *cluster, const char *ls_name)
 
 	if (err) {
 		if (!is_transient_error(err))
-			log_kmsg_error("%s: cannot mount: cannot check whether guests use direct I/O: %s",
-				       ls_name, strerror(-err));
+			log_kmsg_error(ERROR_CANNOT_CHECK, ls_name, strerror(-err));
 		return err;
 	}
 	if (!state.claimant) /* safety.rst, D5 */
 		return 0;
-	log_kmsg_error("%s: cannot mount: guests use direct I/O, but this node lacks the DLM fix; %s",
+	log_kmsg_error(ERROR_FIX_MISSING,
 		       ls_name, "install " DLM_FIX_PACKAGE " and reboot, or stop those guests");
 	return -EPERM;
 }

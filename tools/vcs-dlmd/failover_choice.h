@@ -21,7 +21,8 @@
 /* Zero-initialized for a new peer, which starts on link 0. */
 struct failover_choice {
 	unsigned int link;
-	unsigned int rejected;	/* bitmap of the other links that did not carry TCP when last used */
+	/* Bitmap of the other links that did not carry TCP when last used. */
+	unsigned int rejected;
 	/* For each link, how many rounds are left until its last loss is forgotten. */
 	uint16_t penalty[VCS_LINKS_MAX];
 };

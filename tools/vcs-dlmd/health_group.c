@@ -46,6 +46,9 @@
 #include "sysfs.h"
 #include "thread.h"
 
+#define ERROR_UNMOUNT_WAITING \
+	"unmount is waiting for the other nodes on TCP port %d (up to 3 minutes per node)"
+
 #define CHECK_MS		1000
 #define RETRY_MS		50
 #define LEAVE_POLL_MS		5
@@ -817,8 +820,7 @@ static void warn_if_dlm_shutdown_is_slow(void)
 
 	nr_checks = dlm_is_shutting_down() ? nr_checks + 1 : 0;
 	if (nr_checks == SHUTDOWN_WARN_CHECKS)
-		log_kmsg_error("unmount is waiting for the other nodes on TCP port %d (up to 3 minutes per node)",
-			       REACH_PORT);
+		log_kmsg_error(ERROR_UNMOUNT_WAITING, REACH_PORT);
 }
 
 static int poll_timeout_ms(void)

@@ -185,7 +185,8 @@ static void warn_if_default_cannot_fence(const struct config *config)
 	struct target *other = config_build_target(config, NULL, UINT32_MAX);
 
 	if (target && !other)
-		printf("other nodes: cannot be fenced until they have a [node N] section that sets plug\n");
+		printf("other nodes: %s\n",
+		       "cannot be fenced until they have a [node N] section that sets plug");
 	target_free(target);
 	target_free(other);
 }

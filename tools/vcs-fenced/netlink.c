@@ -20,6 +20,11 @@
 #define RESEND_MS	200
 #define RESENDS		20
 
+#define REASON_SAME_DEVICE \
+	"fence.conf gives the target and another node the same device: see vcs-fenced -t"
+#define REASON_NO_NODELIST \
+	"cannot read the nodelist; if the node is still in the cluster, power it on manually"
+
 static struct fence_op *fence_op_find(struct fenced *f, uint64_t request)
 {
 	struct fence_op *op;
@@ -347,7 +352,7 @@ static const char *reason_cannot_fence(struct fenced *f, const char *cluster, ui
 	if (!target)
 		return "no agent is configured for the target in fence.conf";
 	if (target->duplicate_nodeid)
-		return "fence.conf gives the target and another node the same device: see vcs-fenced -t";
+		return REASON_SAME_DEVICE;
 	if (!target_try_bind_to_cluster(f, target, cluster))
 		return "fence.conf does not name the cluster: use [node CLUSTER/N] or clusters=";
 	return NULL;
@@ -383,7 +388,7 @@ static const char *reason_to_keep_node_off(struct fenced *f, const struct vcs_fe
 	vcs_client_put_string(f->client, VCS_A_CLUSTER, req->cluster);
 	if (is_transient_error(vcs_client_call(f->client, search_nodelist_for_removed_node,
 					       &search)))
-		return "cannot read the nodelist; if the node is still in the cluster, power it on manually";
+		return REASON_NO_NODELIST;
 	return search.removed ? "it was removed from the cluster" : NULL;
 }
 

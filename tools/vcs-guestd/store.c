@@ -46,8 +46,9 @@ int store_find_guest_file(const struct shared_mounts *shared, const char *name, 
 static bool guest_file_is_duplicate(int found, const char *path, char *error)
 {
 	return found > 1 &&
-	       !set_error(error, "guest file %s exists on %d filesystems: keep only the correct copy", path,
-			  found);
+	       !set_error(error,
+			  "guest file %s exists on %d filesystems: keep only the correct copy",
+			  path, found);
 }
 
 char *store_read_file(const char *path, struct stat *status)

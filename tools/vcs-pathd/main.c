@@ -36,6 +36,9 @@
 #define UDEV_WAIT_MS	3000
 #define UDEV_RETRY_MS	250
 
+#define PROBLEM_OFFLINE_PATH \
+	"multipathd did not remove an offline path; is multipathd running?"
+
 enum { EXIT_USAGE = 2 };
 
 static const char usage_text[] = "usage: vcs-pathd [-f] [--trust-lio]\n"
@@ -124,7 +127,7 @@ static const char *update_paths(const struct vcs_reserve_disk *disk, const struc
 			multipath_exclude_path(path);
 		/* vcs_reserve cannot open an offline path, so it cannot register the key there. */
 		else if (state < 0 && state != -ENOENT && !multipath_exclude_path(path))
-			problem = "multipathd did not remove an offline path; is multipathd running?";
+			problem = PROBLEM_OFFLINE_PATH;
 	}
 	return problem;
 }

@@ -27,10 +27,16 @@
 
 #define PROBLEM_IOPOLICY \
 	"one failed path could stop lease renewal; set the iopolicy of its NVMe subsystem to round-robin"
-#define PROBLEM_UDEV \
-	"multipath could use a new path before it has a reservation key; install or unmask udev's " UDEV_RULES
+#define PROBLEM_UDEV_PREFIX \
+	"multipath could use a new path before it has a reservation key; install or unmask udev's "
 #define PROBLEM_VOLATILE \
 	"the disk loses its reservation on power loss (no APTPL), so this node, which has no watchdog, could write after being fenced"
+#define PROBLEM_NO_MULTIPATH \
+	"the disk has several paths but no multipath device; see multipath -ll"
+#define PROBLEM_KEYS_VOLATILE \
+	"the disk loses its keys on power loss (no APTPL), which would reboot all nodes"
+#define PROBLEM_SINGLE_PATH \
+	"with two nodes and one path, a slow PREEMPT lets the survivor's lease expire, so both nodes reboot; add a path"
 
 /*
  * Returns 1 if the keys on the disk behind @path survive a power loss, 0 if they do not, or a
@@ -109,9 +115,8 @@ static const char *find_multipathing_problem(const struct path_list *paths)
 	for_each_path(path, paths)
 		if (path_find_multipath_map(path, map))
 			return udev_rules_are_enabled() ? multipath_check_settings(map) :
-							  PROBLEM_UDEV;
-	return paths->nr > 1 ? "the disk has several paths but no multipath device; see multipath -ll" :
-			       NULL;
+							  PROBLEM_UDEV_PREFIX UDEV_RULES;
+	return paths->nr > 1 ? PROBLEM_NO_MULTIPATH : NULL;
 }
 
 const char *setup_find_error(const struct vcs_reserve_disk *disk, const struct path_list *paths,
@@ -157,7 +162,7 @@ const char *setup_find_warning(const struct vcs_reserve_disk *disk, const struct
 	char votes[16];
 
 	if (!disk_query_key_persistence(disk->id, paths))
-		return "the disk loses its keys on power loss (no APTPL), which would reboot all nodes";
+		return PROBLEM_KEYS_VOLATILE;
 	/*
 	 * With two nodes and one SCSI path, the lease is not renewed during a fence. The
 	 * outstanding PREEMPT keeps vcs_reserve from probing the only path, and the surviving node
@@ -166,6 +171,6 @@ const char *setup_find_warning(const struct vcs_reserve_disk *disk, const struct
 	file_read_line(votes, sizeof(votes), "/sys/cluster/%s/expected_votes", disk->cluster);
 	if (!strcmp(votes, "2") && disk->key & VCS_RESERVE_KEY_LEASE && paths->nr == 1 &&
 	    !paths->paths->is_nvme)
-		return "with two nodes and one path, a slow PREEMPT lets the survivor's lease expire, so both nodes reboot; add a path";
+		return PROBLEM_SINGLE_PATH;
 	return NULL;
 }

@@ -75,7 +75,8 @@ static bool check_command_result(struct attempt *attempt, int err)
 		return attempt_fail(attempt,
 				    "the array has no room for another registration; use fewer paths");
 	case -E2BIG:
-		return attempt_fail(attempt, "the disk has more than %d registered keys; remove some paths",
+		return attempt_fail(attempt,
+				    "the disk has more than %d registered keys; remove some paths",
 				    VCS_RESERVE_KEYS_MAX);
 	default:
 		return attempt_fail(attempt, "a reservation command failed on %s; retrying",
@@ -207,7 +208,8 @@ static bool wait_for_majority_confirmation(struct attempt *attempt, int device,
 	if (errno == ENOLINK)
 		return attempt_fail(attempt, "waiting for quorum");
 	if (errno == EBUSY)
-		return attempt_fail(attempt, "waiting for outstanding commands on a removed disk path to time out");
+		return attempt_fail(attempt,
+				    "waiting for outstanding commands on a removed disk path to time out");
 	return attempt_fail(attempt, "vcs_reserve cannot use %s: %m; retrying",
 			    attempt->path->name);
 }

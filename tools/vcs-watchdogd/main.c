@@ -30,6 +30,9 @@
  */
 #define DISTRUST_MS	(WATCHDOG_LIMIT_MS - 400)
 
+#define PROBLEM_VIRTUAL \
+	"this host is a virtual machine, and pausing it would also pause its watchdog"
+
 enum { EXIT_USAGE = 2 };
 
 static const char usage_text[] = "usage: vcs-watchdogd [-f]\n"
@@ -46,7 +49,7 @@ static atomic_bool test_requested;
 /* Returns "" if the watchdog is running, otherwise the reason why it is not. */
 static const char *ensure_watchdog_running(void)
 {
-	const char *problem = "this host is a virtual machine, and pausing it would also pause its watchdog";
+	const char *problem = PROBLEM_VIRTUAL;
 
 	if (watchdog < 0 && !is_virtual)
 		watchdog = watchdog_start(&problem);

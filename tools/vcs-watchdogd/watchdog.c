@@ -26,6 +26,9 @@
  */
 #define IPMI_PARAMETERS	"/sys/module/ipmi_watchdog/parameters"
 
+#define PROBLEM_BUSY \
+	"the device is busy; if systemd uses it, set RuntimeWatchdogSec=off"
+
 bool watchdog_is_running(void)
 {
 	return !access(WATCHDOG_RUNNING_LINK, F_OK);
@@ -86,7 +89,7 @@ static int watchdog_try_open(const char *path, const char *settings, const char 
 	fd = open(path, O_WRONLY | O_CLOEXEC);
 	if (fd < 0) {
 		if (errno == EBUSY)
-			*problem = "the device is busy; if systemd uses it, set RuntimeWatchdogSec=off";
+			*problem = PROBLEM_BUSY;
 		else if (errno != ENOENT)
 			*problem = "the device cannot be opened";
 		return -1;

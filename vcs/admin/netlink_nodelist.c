@@ -33,7 +33,8 @@ static const struct {
 	  "another nodelist change is in progress, or the cluster has just formed; try again" },
 	{ -EAGAIN, "cannot remove a node while its fence is pending; see GET_FENCE" },
 	{ -EINVAL,
-	  "invalid nodelist change; check that the addresses are unique and that a node has a vote" },
+	  "invalid nodelist change; check that the addresses are unique and that a node has a vote"
+	},
 	{ -E2BIG, "the nodelist is too large; start the nodes that are down and try again" },
 	{ -EAFNOSUPPORT,
 	  "ADDRESS: must be unicast and, on link 0, in the same family as the other nodes" },

@@ -3,9 +3,9 @@
  * The cluster object and its locking rules.
  *
  * Lock order, outermost first:
- * 	waiting_lock	the listeners that wait for a cluster (listener/attach.c)
- * 	vcs_net.lock	the cluster lists of a network namespace
- * 	cluster.lock	all fields of struct vcs_cluster, unless noted otherwise
+ *	waiting_lock	the listeners that wait for a cluster (listener/attach.c)
+ *	vcs_net.lock	the cluster lists of a network namespace
+ *	cluster.lock	all fields of struct vcs_cluster, unless noted otherwise
  * notify.lock, log.lock and the locks that are private to a file are innermost.
  *
  * No lock is held across a provider's join(), leave() or submit(), a fence method or a listener

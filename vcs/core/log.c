@@ -52,3 +52,9 @@ int vcs_log_rejected_call(struct vcs_cluster *cluster, const char *upcall,
 	vcs_log(cluster, VCS_LOG_REFUSED, 0, 0, "%s: %s (%d)", upcall, reason, err);
 	return err;
 }
+
+void vcs_log_rejected_func(struct vcs_cluster *cluster, const char *func,
+			   const char *reason, int err)
+{
+	vcs_log(cluster, VCS_LOG_REFUSED, 0, 0, "%s(): %s (%d)", func, reason, err);
+}

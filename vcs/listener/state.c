@@ -15,6 +15,11 @@
 /* Status shows "read:N" once node N's unread messages have blocked sending for this long. */
 #define BLOCKED_MS	1000
 
+#define REASON_CANNOT_REBOOT \
+	"self_fence is set, but this node joined with on_eviction=stop or without permission to reboot"
+#define REASON_JOINED_BY_PARAM \
+	"self_fence is not allowed after a join by module parameter; join with vcsctl"
+
 bool vcs_listener_name_is_valid(const char *name)
 {
 	static const char allowed[] =
@@ -227,9 +232,9 @@ static const char *rejection_reason(int error)
 	case -ENOSPC:
 		return "there are too many groups, or its group is full";
 	case -EPERM:
-		return "self_fence is set, but this node joined with on_eviction=stop or without permission to reboot";
+		return REASON_CANNOT_REBOOT;
 	case -EACCES:
-		return "self_fence is not allowed after a join by module parameter; join with vcsctl";
+		return REASON_JOINED_BY_PARAM;
 	case -EOPNOTSUPP:
 		return "the provider supports only observers";
 	default:

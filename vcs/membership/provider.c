@@ -293,7 +293,7 @@ void vcs_submit_ready(struct vcs_cluster *cluster)
 		if (vcs_supports_agreed_msgs(cluster))
 			vcs_outbox_kick(cluster);
 		else
-			vcs_log_rejected_call(cluster, "vcs_submit_ready()",
+			vcs_log_rejected_func(cluster, __func__,
 					      "provider lacks agreed messages", -EOPNOTSUPP);
 	}
 	mutex_unlock(&cluster->lock);
@@ -377,7 +377,7 @@ void vcs_join_failed(struct vcs_cluster *cluster, int error, const char *reason)
 	if (cluster->state == VCS_CLUSTER_JOINING)
 		vcs_cluster_begin_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, error, reason);
 	else
-		vcs_log_rejected_call(cluster, "vcs_join_failed()", "no join in progress", error);
+		vcs_log_rejected_func(cluster, __func__, "no join in progress", error);
 unlock:
 	mutex_unlock(&cluster->lock);
 }
@@ -396,14 +396,13 @@ void vcs_report_evicted(struct vcs_cluster *cluster,
 }
 EXPORT_SYMBOL_GPL(vcs_report_evicted);
 
-static void record_unacked_leave_locked(struct vcs_cluster *cluster)
+static void record_unacked_leave_locked(struct vcs_cluster *cluster, const char *func)
 {
 	const struct vcs_view *view = vcs_current_view_locked(cluster);
 
 	if (cluster->state != VCS_CLUSTER_LEAVING ||
 	    cluster->leave_how != VCS_LEAVE_HOW_CLEAN) {
-		vcs_log_rejected_call(cluster, "vcs_report_unacked_leave()",
-				      "no clean leave in progress", -EINVAL);
+		vcs_log_rejected_func(cluster, func, "no clean leave in progress", -EINVAL);
 		return;
 	}
 	if (!view || view->nr_members < 2)
@@ -417,7 +416,7 @@ static void record_unacked_leave_locked(struct vcs_cluster *cluster)
 void vcs_report_unacked_leave(struct vcs_cluster *cluster)
 {
 	mutex_lock(&cluster->lock);
-	record_unacked_leave_locked(cluster);
+	record_unacked_leave_locked(cluster, __func__);
 	mutex_unlock(&cluster->lock);
 }
 EXPORT_SYMBOL_GPL(vcs_report_unacked_leave);

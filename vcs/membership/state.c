@@ -127,12 +127,12 @@ u64 vcs_provider_grace_left_ms_locked(const struct vcs_cluster *cluster)
 }
 
 static void cluster_suspend_locked(struct vcs_cluster *cluster, u64 grace_ms,
-				   const char *reason)
+				   const char *reason, const char *func)
 {
 	if (cluster->upcalls_closed)
 		return;
 	if (cluster->state != VCS_CLUSTER_MEMBER) {
-		vcs_log_rejected_call(cluster, "vcs_provider_lost()",
+		vcs_log_rejected_func(cluster, func,
 				      cluster->state == VCS_CLUSTER_SUSPENDED ?
 				      "the cluster is already suspended" : "not a member", -EINVAL);
 		return;
@@ -146,18 +146,17 @@ static void cluster_suspend_locked(struct vcs_cluster *cluster, u64 grace_ms,
 void vcs_provider_lost(struct vcs_cluster *cluster, u64 grace_ms, const char *reason)
 {
 	mutex_lock(&cluster->lock);
-	cluster_suspend_locked(cluster, grace_ms, reason);
+	cluster_suspend_locked(cluster, grace_ms, reason, __func__);
 	mutex_unlock(&cluster->lock);
 }
 EXPORT_SYMBOL_GPL(vcs_provider_lost);
 
-static void cluster_resume_locked(struct vcs_cluster *cluster)
+static void cluster_resume_locked(struct vcs_cluster *cluster, const char *func)
 {
 	if (cluster->upcalls_closed)
 		return;
 	if (cluster->state != VCS_CLUSTER_SUSPENDED) {
-		vcs_log_rejected_call(cluster, "vcs_provider_recovered()",
-				      "the cluster is not suspended", -EINVAL);
+		vcs_log_rejected_func(cluster, func, "the cluster is not suspended", -EINVAL);
 		return;
 	}
 	vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_MEMBER, 0, NULL);
@@ -167,7 +166,7 @@ static void cluster_resume_locked(struct vcs_cluster *cluster)
 void vcs_provider_recovered(struct vcs_cluster *cluster)
 {
 	mutex_lock(&cluster->lock);
-	cluster_resume_locked(cluster);
+	cluster_resume_locked(cluster, __func__);
 	mutex_unlock(&cluster->lock);
 }
 EXPORT_SYMBOL_GPL(vcs_provider_recovered);

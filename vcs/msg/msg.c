@@ -27,6 +27,9 @@
 #include "order.h"
 #include "sync_rule.h"
 
+#define REASON_STATE_LOST \
+	"the list of pending fences was lost on all members; the cluster must form again"
+
 #define OUTBOX_MAX	256
 /* Limit group messages to part of the outbox, so that space remains for the recovery protocol. */
 #define OUTBOX_GROUP_MESSAGES_MAX	128
@@ -500,8 +503,7 @@ int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 		sync_complete_transfer_locked(cluster, msg);
 		break;
 	case VCS_SYNC_STATE_LOST:
-		cluster->self_evict_reason =
-			"the list of pending fences was lost on all members; the cluster must form again";
+		cluster->self_evict_reason = REASON_STATE_LOST;
 		vcs_subsys_notify_change_locked(cluster);
 		break;
 	}

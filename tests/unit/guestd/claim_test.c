@@ -191,11 +191,11 @@ static void guest_resumes_once_direct_io_disk_is_detached(void **state)
 
 static void guest_paused_by_admin_or_migrating_is_not_resumed(void **state)
 {
+	struct domain_info paused_by_admin = { .direct_io = true, .paused = true };
+
 	web->state = GUEST_RUNNING;
 	complete_group_join();
-	assert_int_equal(reconcile_web_guest((struct domain_info){ .direct_io = true,
-								   .paused = true }),
-			 JOB_NONE);
+	assert_int_equal(reconcile_web_guest(paused_by_admin), JOB_NONE);
 	web->state = GUEST_MIGRATING;
 	web->peer = 2;
 	assert_int_equal(reconcile_web_guest(paused), JOB_NONE);
