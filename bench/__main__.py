@@ -10,7 +10,7 @@ import sys
 
 import support
 from lab.errors import CheckFailed, LabError
-from stack.filesystems import recommended_journal
+from stack.filesystems import recommended_journal_size
 
 from . import comparison, interfaces, results, scaling
 
@@ -26,7 +26,7 @@ def parse_arguments():
     parser.add_argument('--rounds', type=int, help='repetitions; the default depends on the part')
     parser.add_argument('--nodes', type=int, nargs='+', help='for scale, patched and native')
     parser.add_argument('--filesystems', type=int, nargs='+', help='for scale, patched and native')
-    parser.add_argument('--journal', type=int, default=recommended_journal(), metavar='MIB',
+    parser.add_argument('--journal', type=int, default=recommended_journal_size(), metavar='MIB',
                         help='journal size; default: as in the tutorial')
     parser.add_argument('--append', action='store_true',
                         help='add rounds or sizes to the previous results')

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """VCS compared with corosync and dlm_controld, in QEMU with Debian's kernel.
 
-The stacks alternate in each round, so a busy build machine affects both alike.
+The stacks alternate in each round, so load on the build machine affects both equally.
 Results are in seconds unless their name says otherwise.
 """
 
@@ -64,7 +64,7 @@ class Corosync(CorosyncNode):
 class RealtimeCorosync(Corosync):
     """corosync with its default real-time priority.
 
-    Real-time corosync can starve its clients on a single CPU, so use it only without clients.
+    Real-time corosync can starve its clients on one CPU, so use this class only without clients.
     """
 
     def corosync_conf(self):
@@ -104,7 +104,7 @@ def copy_disk(source, target):
 
 
 def make_filesystems(cluster, count, journal, image=None):
-    """Create the filesystems and save them in the file image, or restore them if it exists.
+    """Restore the filesystems from the file image, or create them and save that file.
 
     All stacks use the same image because mkfs.gfs2 puts each journal head at a random position.
     Recovery must search for the head, and the varying search time would distort the comparison.
@@ -152,7 +152,7 @@ def measure_node_failure(cluster, count, journal, image):
             lab.hosts[nodeid].spawn(f'exec lines /mnt/{number}/file node{nodeid} {20 * count}',
                                     f'lines {number}')
 
-    def wait_lines(nodeid, number, lines=1):
+    def wait_for_synced(nodeid, number, lines=1):
         return lab.wait_for('^synced', nodeid, f'lines {number}', timeout=180, count=lines).time
 
     def time_of_last_log(message):
@@ -160,12 +160,13 @@ def measure_node_failure(cluster, count, journal, image):
 
     start_writers(VICTIM)
     for number in mounts.numbers:
-        wait_lines(VICTIM, number, 10)
+        wait_for_synced(VICTIM, number, 10)
     since, failure = lab.cursor(), lab.now()
     lab.hosts[VICTIM].kill()
     for nodeid in SURVIVORS:
         start_writers(nodeid)
-    writes = [[wait_lines(nodeid, number) for nodeid in SURVIVORS] for number in mounts.numbers]
+    writes = [[wait_for_synced(nodeid, number) for nodeid in SURVIVORS]
+              for number in mounts.numbers]
     # The survivors append without a lock and may overwrite each other's lines.
     for number in mounts.numbers:
         found = lab.hosts[SURVIVORS[0]].run(f'cat /mnt/{number}/file').splitlines()
@@ -283,7 +284,7 @@ def measure_realtime_load(options):
 
 
 def measure_on_new_cluster(stack, needs, function, *arguments):
-    """Run function(cluster, *arguments) on new hosts. Return its result and the test setup."""
+    """Run function(cluster, *arguments) on new hosts. Return the result and the test setup."""
     with Lab(dataclasses.replace(needs, patched=('dlm',) if stack.dlm == 'patched' else ())) as lab:
         lab.boot()
         for host in lab.running_hosts():
@@ -296,7 +297,7 @@ def measure_on_new_cluster(stack, needs, function, *arguments):
                 'host_load': os.getloadavg()[0], **function(cluster, *arguments)}
 
 
-def make_runner(function, stacks, rounds, cases=((),), nodes=3, count=None):
+def make_measure_func(function, stacks, rounds, cases=((),), nodes=3, count=None):
     """Return a Part.measure that calls function(cluster, *case) for each stack in turn.
 
     If count is given, call function(cluster, count, journal, image, *case) instead. The extra
@@ -304,7 +305,7 @@ def make_runner(function, stacks, rounds, cases=((),), nodes=3, count=None):
     """
     def measure(options):
         needs = Needs(hosts=nodes, mode='qemu', memory=512, dlm=True, software=SOFTWARE,
-                      disk_size=(count or 1) * filesystems.size_for(journal=options.journal))
+                      disk_size=(count or 1) * filesystems.partition_size(journal=options.journal))
         for number in range(options.rounds or rounds):
             with tempfile.TemporaryDirectory() as directory:
                 image = pathlib.Path(directory, 'disk.img')
@@ -389,11 +390,11 @@ def format_starvation_table(rows):
 
 
 def format_realtime_table(rows):
-    def count(load, outcome):
+    def format_outcome_count(load, outcome):
         outcomes = [row['outcome'] for row in rows if row['load'] == load]
         return f'{outcomes.count(outcome)} of {len(outcomes)}'
     return results.rst_table(['real-time tasks on all CPUs', *realtime.OUTCOMES], [
-        [load, *(count(load, outcome) for outcome in realtime.OUTCOMES)]
+        [load, *(format_outcome_count(load, outcome) for outcome in realtime.OUTCOMES)]
         for load in realtime.LOADS])
 
 
@@ -436,29 +437,29 @@ MEMBERSHIP_ONLY = Stack(Vcs, 'default'), Stack(RealtimeCorosync, 'default')
 
 PARTS = dict((
     make_benchmark('deaths', 'One of three nodes fails, with one GFS2 filesystem',
-                   make_runner(measure_node_failure, (*BOTH_DLMS, *LONG_TIMEOUTS),
-                               rounds=5, count=1),
+                   make_measure_func(measure_node_failure, (*BOTH_DLMS, *LONG_TIMEOUTS),
+                                     rounds=5, count=1),
                    format_failure_tables, draw_recovery_chart),
     make_benchmark('ten',
                    'One of three nodes fails, with ten GFS2 filesystems (slowest filesystem shown)',
-                   make_runner(measure_node_failure, BOTH_DLMS, rounds=3, count=10),
+                   make_measure_func(measure_node_failure, BOTH_DLMS, rounds=3, count=10),
                    format_failure_tables, draw_recovery_chart),
     # VCS only: the corosync stack had not recovered all fifty filesystems after three minutes.
     make_benchmark('fifty', 'One of three nodes fails, with fifty GFS2 filesystems (VCS only)',
-                   make_runner(measure_node_failure, EQUAL_TIMEOUTS[:1], rounds=1, count=50),
+                   make_measure_func(measure_node_failure, EQUAL_TIMEOUTS[:1], rounds=1, count=50),
                    format_failure_tables),
     make_benchmark('use', 'Normal use of one GFS2 filesystem, without a failure',
-                   make_runner(measure_normal_use, EQUAL_TIMEOUTS, rounds=3),
+                   make_measure_func(measure_normal_use, EQUAL_TIMEOUTS, rounds=3),
                    median_table_formatter(USE_ROWS)),
     make_benchmark('locks', "POSIX locks on GFS2, with Samba's ping_pong on three nodes",
-                   make_runner(measure_posix_locks, EQUAL_TIMEOUTS, rounds=3),
+                   make_measure_func(measure_posix_locks, EQUAL_TIMEOUTS, rounds=3),
                    format_lock_rate_table),
     make_benchmark('starved',
                    f'Runs in which {LOAD_SECONDS} seconds of load got a healthy node evicted',
-                   make_runner(measure_starvation, MEMBERSHIP_ONLY, rounds=1, nodes=4,
-                               cases=[(load,) for load in LOADS]), format_starvation_table),
+                   make_measure_func(measure_starvation, MEMBERSHIP_ONLY, rounds=1, nodes=4,
+                                     cases=[(load,) for load in LOADS]), format_starvation_table),
     make_benchmark('idle', 'Network traffic and CPU use of an idle node in a cluster of three',
-                   make_runner(measure_idle_overhead, MEMBERSHIP_ONLY, rounds=3),
+                   make_measure_func(measure_idle_overhead, MEMBERSHIP_ONLY, rounds=3),
                    median_table_formatter(IDLE_ROWS)),
 ))
 # These benchmarks run only on request, because they build an image of an installed Debian.

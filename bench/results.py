@@ -40,7 +40,7 @@ def rst_table(headings, rows):
 
 
 def update_document(part, text):
-    """Replace the generated section of a part, if the document has one."""
+    """Replace the generated section for a benchmark, if the document has such a section."""
     begin, end = f'.. generated from build/bench/{part}.json\n', '.. end of generated text\n'
     DOCUMENT.write_text(re.sub(f'{re.escape(begin)}.*?{re.escape(end)}',
                                lambda _: f'{begin}\n{text}\n{end}',

@@ -37,7 +37,7 @@ def measure_recovery(mode, default_nodes, default_rounds, options, patched=()):
         with Lab(needs, provider=CmanNode) as lab:
             result = recovery_timeline.measure(lab, count, options.journal)
             lab.check_kernel_logs()
-        print(*recovery_timeline.timeline(result), sep='\n')
+        print(*recovery_timeline.format_timeline(result), sep='\n')
         yield result
 
 
@@ -64,7 +64,7 @@ def draw_timeline():
         f'One of {largest["nodes"]} nodes with {largest["filesystems"]} filesystems fails: '
         'seconds since then, in virtual time',
         [(f'{name} ({cause})', step['first'], step['last'])
-         for name, cause, step in recovery_timeline.steps(largest)]))
+         for name, cause, step in recovery_timeline.list_steps(largest)]))
 
 
 def add_gnu_split(archive):
@@ -99,7 +99,7 @@ def time_journal_workloads(lab, journal, room):
 
 def measure_journal_sizes(_):
     for journal in JOURNAL_SIZES:
-        room = JOURNAL_DISK_SIZE - filesystems.size_for(3, journal, 0)
+        room = JOURNAL_DISK_SIZE - filesystems.partition_size(3, journal, 0)
         needs = Needs(memory=700, software=(add_gnu_split,),
                       **filesystems.needs(1, 3, journal, room))
         with Lab(needs, provider=CmanNode) as lab:

@@ -41,7 +41,7 @@ static inline void cman_addr_to_wire(struct cman_endpoint *endpoint, const union
 	endpoint->port = ntohs(addr->in.sin_port);
 }
 
-/* Set the addresses of all links of the zeroed @node. */
+/* Convert the link addresses @addrs to the wire format. The caller must have zeroed @node. */
 static inline void cman_addrs_to_wire(struct cman_node *node, const union cman_addr *addrs)
 {
 	u32 link;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The module parameter "join", which joins clusters in the initial network namespace without any
- * user-space tool. The parameter is validated while the module loads. The joins run in a work item
- * after the provider has been registered, because the core looks up the provider and takes a
- * reference on this module.
+ * The module parameter "join", which makes this host join clusters without any user-space tool. The
+ * joins use the initial network namespace. The parameter is validated while the module loads. The
+ * joins run in a work item after the provider has been registered, because the core looks up the
+ * provider and takes a reference on this module.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 

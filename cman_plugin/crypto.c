@@ -7,8 +7,8 @@
  *
  * Reusing a nonce would allow forgeries. A random nonce is long enough not to repeat, but two
  * machines that are resumed from the same snapshot generate the same random numbers. The nonce is
- * therefore a keyed hash of a random number and the entire packet. It repeats only if the whole
- * packet repeats, which reveals nothing.
+ * therefore a keyed hash of a random number and the entire packet. A nonce thus repeats only if the
+ * whole packet repeats, and an identical packet reveals nothing new.
  */
 #include <crypto/blake2s.h>
 #include <crypto/chacha20poly1305.h>
@@ -222,9 +222,9 @@ bool cman_verify_removal_notice(struct cman_keys *keys, u64 cluster, u32 nodeid,
 static DEFINE_MUTEX(key_lock);
 
 /*
- * Erase the firmware loader's copy of the key before its pages are freed. The pages may be mapped
- * read-only, as for a compressed file, so write through a separate mapping. Built-in firmware is
- * left alone.
+ * Erase the firmware loader's copy of the key before the loader frees the pages. The pages may be
+ * mapped read-only, as for a compressed file, so write through a separate mapping. Built-in
+ * firmware is left alone.
  */
 static void wipe_key_file_buffer(const struct firmware *file)
 {
@@ -232,7 +232,7 @@ static void wipe_key_file_buffer(const struct firmware *file)
 	size_t len;
 	void *page;
 
-	/* Skip built-in firmware. It can be at a vmalloc address too, but its ->priv is NULL. */
+	/* Skip built-in firmware, which has no ->priv but can also be at a vmalloc address. */
 	if (!file->priv || !is_vmalloc_addr(data))
 		return;
 	for (; data < end; data += len) {

@@ -34,8 +34,8 @@ bool cman_key_is_usable(const struct cman_key *key);
 u64 cman_cluster_name_digest(const char *name);
 
 /*
- * Encrypt the @len bytes at @packet + CMAN_OUTER_LEN, write the header in front of them and append
- * the tag. The buffer must have CMAN_TAG_LEN spare bytes for the tag. Sets @outer->nonce.
+ * Encrypt the message of @len bytes at @packet + CMAN_OUTER_LEN, prepend the header and append the
+ * tag. The buffer must have CMAN_TAG_LEN spare bytes for the tag. Sets @outer->nonce.
  */
 void cman_encrypt_packet(const struct cman_key *key, struct cman_outer *outer,
 			 u8 *packet, size_t len);
@@ -55,9 +55,8 @@ u64 cman_removal_notice_mac(const struct cman_key *key, u64 cluster, u32 nodeid,
  * 1. The new key is added. Both keys are accepted, and the old key is used for sending.
  * 2. The old key is removed. Only the new key is accepted.
  *
- * The nodes that have applied step 2 must be able to decrypt the packets of a node that has not.
- * A node that is still at step 1 therefore starts sending with the new key as soon as it receives a
- * packet sealed with that key.
+ * A node at step 2 must be able to decrypt the packets of a node that is still at step 1. A node at
+ * step 1 therefore starts sending with the new key once it receives a packet sealed with that key.
  *
  * Except for cman_keys_init(), all functions are called with BHs disabled. Writers also hold
  * engine->lock, so a holder of engine->lock may read the keys without @lock.

@@ -9,8 +9,8 @@
  * unlocking. The lock order is send_lock, engine->lock, then the locks of the skb queues.
  *
  * Progress does not depend on memory allocation. A packet for which no buffer is available is
- * dropped. The action queue is preallocated. If it lacks space for the actions of another event,
- * that event is flagged as busy and the state machine defers work.
+ * dropped. The action queue is preallocated. While that queue lacks space for the actions of one
+ * more event, each event is flagged as busy, and the state machine defers work.
  */
 #include <linux/random.h>
 
@@ -23,7 +23,7 @@
 
 static_assert(CMAN_QUEUE_SIZE >= 2 * CMAN_ACTIONS_SPACE);
 
-/* Set *@data to the payload that must be queued along with @action, and return its length. */
+/* Set *@data to the payload that must be queued along with @action, and return the length. */
 static size_t action_get_payload(const struct cman_action *action, const void **data)
 {
 	switch (action->type) {
@@ -39,7 +39,7 @@ static size_t action_get_payload(const struct cman_action *action, const void **
 	}
 }
 
-/* Stop the engine after an action queue overflow, rather than continue with an action lost. */
+/* Stop the engine after an action queue overflow, because an action has been lost. */
 static void engine_stop_on_queue_overflow_locked(struct cman_engine *engine)
 {
 	engine->running = false;
@@ -60,7 +60,7 @@ static void queue_action_locked(struct cman_engine *engine,
 	kfifo_in(&engine->queue, (const u8 *)data, len);
 }
 
-/* Queue a log entry, or drop it if it would use the space reserved for other actions. */
+/* Queue a log entry, unless doing so would use the space reserved for other actions. */
 static void queue_log_locked(struct cman_engine *engine,
 			     const struct cman_action *action)
 {
@@ -145,7 +145,6 @@ void cman_engine_handle_fence_result(struct cman_engine *engine, u64 cookie, boo
 	engine_handle_event(engine, &event, NULL);
 }
 
-/* Pass the core's reply to the admission query @cookie to the state machine. */
 void cman_engine_handle_join_permission(struct cman_engine *engine, u64 cookie, bool allowed)
 {
 	struct cman_event event = {
@@ -290,8 +289,8 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 	     packet->index != remote_index_by_nodeid(engine, packet->outer.nodeid)))
 		return CMAN_DROP_STATE;
 	/*
-	 * If the peer uses the new key, switch to that key before sending a probe, because the peer
-	 * no longer accepts the old key. Even a replayed packet proves that the new key is in use.
+	 * A peer that sends with the new key no longer accepts the old key, so switch to the new
+	 * key before sending a probe. Even a replayed packet proves that the new key is in use.
 	 */
 	if (packet->next_key && !packet->foreign)
 		cman_keys_switch_tx_key(&engine->keys);
@@ -310,7 +309,7 @@ static enum cman_drop receive_packet_locked(struct cman_engine *engine,
 		    !cman_replay_packet_is_recent(&remote->replay, &packet->outer, cman_now_ms(),
 						  cman_max_packet_delay_ms(engine)))
 			return CMAN_DROP_REPLAY;
-		/* Credit only known addresses, or a replay could make link 0 look healthy. */
+		/* Ignore unknown source addresses: a replay must not make link 0 look healthy. */
 		if (cman_remote_source_is_known_locked(engine, packet))
 			cman_links_mark_rx_locked(remote, packet->from);
 		cman_check_dup_packet_source_locked(engine, packet);
@@ -372,10 +371,10 @@ static enum cman_drop receive_from_peer(struct cman_engine *engine,
 }
 
 /*
- * Handle a notice that this node was removed (safety.rst, T3), and reply with a heartbeat. If the
- * sender of the notice can still decrypt the heartbeat, it responds with the current nodelist,
- * which this node then stores. The replies are not rate limited, because replayed notices could
- * exhaust the limit and suppress the reply to a genuine notice.
+ * Handle a notice that this node was removed (safety.rst, T3), and reply with a heartbeat. A sender
+ * that can still decrypt our heartbeat responds with the current nodelist, which this node then
+ * stores. Our replies are not rate limited, because replayed notices could exhaust the limit and
+ * suppress the reply to a genuine notice.
  */
 static enum cman_drop receive_removal_notice(struct cman_engine *engine,
 					     const struct cman_packet *packet,

@@ -35,8 +35,8 @@ void cman_links_apply_nodelist_locked(struct cman_engine *engine, u32 index)
 }
 
 /*
- * Record that an authenticated packet arrived from @from. A source address that is not in the
- * nodelist is attributed to link 0, the only link whose address can change.
+ * Record that an authenticated packet arrived from @from. If @from is not in the nodelist,
+ * attribute the packet to link 0, the only link whose address can change.
  */
 void cman_links_mark_rx_locked(struct cman_remote *remote, const union cman_addr *from)
 {

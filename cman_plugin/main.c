@@ -40,7 +40,7 @@ static void engine_maintenance_workfn(struct work_struct *work)
 	}
 }
 
-/* Hash the node IDs and votes. Changing this hash requires a new CMAN_VERSION. */
+/* Hash the node IDs and votes. Any change to the algorithm requires a new CMAN_VERSION. */
 static u64 initial_nodelist_digest(const struct cman_nodelist *nodes)
 {
 	static const siphash_key_t digest_key;
@@ -71,8 +71,8 @@ static const char *engine_fill_config(struct cman_config *config, const struct c
 	config->stall_ms = opts->stall_ms;
 	config->fence_delay_ms = opts->fence_delay_ms;
 	/*
-	 * Wait long enough for any existing cluster to detect a failure and recover, before forming
-	 * a new cluster.
+	 * Before forming a new cluster, wait long enough for any existing cluster to detect a
+	 * failure and recover.
 	 */
 	config->formation_wait_ms = opts->heartbeat_ms * (opts->dead_threshold + 5);
 	config->join_wait_ms = opts->join_wait * MSEC_PER_SEC;
@@ -419,7 +419,7 @@ static int join_start_engine(struct vcs_cluster *cluster,
 				 reason ?: "out of memory");
 	/*
 	 * Reject an initial nodelist that is too large to fit into a view. The cluster would form,
-	 * but its nodelist could never be changed.
+	 * but the nodelist could never be changed.
 	 */
 	if (!engine->config.nodes.version &&
 	    !cman_nodelist_is_within_size_limit(engine->sm, &engine->config.nodes)) {

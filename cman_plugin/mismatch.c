@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Logging of configuration mismatches between nodes, each with its remedy.
+ * Logging of configuration mismatches between nodes. Each log message includes a remedy.
  *
- * A misconfigured node usually detects the mismatch itself, from the heartbeats that it receives. A
- * node that is not in the nodelist receives no heartbeats, so it is sent a MISMATCH message. To
- * prevent traffic amplification, these messages are sent at most once per second, are no larger
- * than the packet that triggered them, and are never sent in response to another MISMATCH.
+ * A misconfigured node usually detects the mismatch itself, from the heartbeats that it receives.
+ * This node sends no heartbeats to a node outside the nodelist, and sends it a MISMATCH message
+ * instead. To prevent traffic amplification, these messages are sent at most once per second, are
+ * no larger than the packet that triggered them, and never answer another MISMATCH.
  *
  * Locking: mismatches.lock protects the list, and is dropped before engine->lock is taken.
  */
@@ -158,7 +158,7 @@ static bool mismatch_is_more_relevant(const struct cman_mismatch_entry *a,
 	return a->seen_ms > b->seen_ms;
 }
 
-/* Copy the most relevant recent mismatch with @nodeid (0: any) to @best. Return false if none. */
+/* Set @best to the most relevant recent mismatch of @nodeid (0: any). Return false if none. */
 static bool mismatch_find_recent(struct cman_engine *engine, u32 nodeid,
 				 struct cman_mismatch_entry *best)
 {

@@ -53,9 +53,9 @@ void cman_mismatch_report(struct cman_engine *engine, enum cman_mismatch type,
 enum cman_drop cman_mismatch_recv_report(struct cman_engine *engine,
 					 const struct cman_packet *packet);
 /*
- * Describe a recently seen mismatch with @nodeid, or with any node if @nodeid is 0. Returns false
- * if there is none. The text is for display only, because forged packets can cause a mismatch.
- * Process context.
+ * Describe a recent mismatch between this node and @nodeid (any node if @nodeid is 0). Returns
+ * false if there is no such mismatch. The text is for display only, because forged packets can
+ * cause a mismatch. Process context.
  */
 bool cman_mismatch_format_recent(struct cman_engine *engine, u32 nodeid, char *text, size_t len);
 

@@ -6,7 +6,7 @@
  *
  * 1. The state machine requests that the nodelist be stored.
  * 2. The accompanying view or log entry wakes up "vcsctl cluster up --foreground".
- * 3. vcsctl fetches the serialized nodelist, writes it to disk and confirms this.
+ * 3. vcsctl fetches the serialized nodelist, writes it to disk and confirms the write.
  * 4. Heartbeats report the confirmation to the coordinator, which continues the change.
  *
  * The serialized form (blob) consists of a format number, the nodelist in wire format, and a
@@ -29,8 +29,8 @@ static_assert((int)CMAN_NODE_REMOVED == VCS_NODELIST_REMOVED);
 static_assert((int)CMAN_NODE_TOMBSTONE == VCS_NODELIST_TOMBSTONE);
 
 /*
- * Reassign @remote to node @nodeid. An entry that is in use can be reassigned only while the local
- * node is not a member yet.
+ * Reassign @remote to node @nodeid. If @remote is already in use, the reassignment happens only
+ * before the local node has become a member.
  */
 static void remote_reassign_nodeid(struct cman_remote *remote, u32 nodeid)
 {
@@ -111,8 +111,8 @@ bool cman_nodelist_blob_decode(struct cman_nodelist *nodes, const u8 *blob, size
 	       cman_get_u64(&r) == nodelist_blob_checksum(blob, len - sizeof(u64));
 }
 
-static void export_nodes_locked(const struct cman_engine *engine,
-				struct vcs_nodelist *nodelist)
+static void export_nodelist_entries_locked(const struct cman_engine *engine,
+					   struct vcs_nodelist *nodelist)
 {
 	const struct cman_sm *sm = engine->sm;
 	const struct cman_nodelist *nodes = &sm->config.nodes;
@@ -149,7 +149,7 @@ void cman_engine_get_nodelist(struct cman_engine *engine, struct vcs_nodelist *n
 	nodelist->nr_keys = max_t(u32, nodes->nr_keys, 1);
 	nodelist->user_data_len = nodes->user_data_len;
 	memcpy(nodelist->user_data, nodes->user_data, nodes->user_data_len);
-	export_nodes_locked(engine, nodelist);
+	export_nodelist_entries_locked(engine, nodelist);
 	nodelist->local.nodeid = config->nodeid;
 	nodelist->local.stored = engine->sm->reconfig.stored;
 	nodelist->local.has_key = nodes->nr_keys;
@@ -175,7 +175,7 @@ static bool link0_uses_addr_family(const struct cman_engine *engine, sa_family_t
 
 /*
  * Return true if this node can use a node's addresses @addrs:
- * - link 0 has a port, and an address family that link 0 already had when this node joined;
+ * - the link 0 address has a port, and its family was in use on link 0 when this node joined;
  * - this node has a socket for the family of each address;
  * - with bind=, only link 0 has an address.
  * @is_local: the addresses are this node's own. Otherwise, only link 0 is checked, because a remote
@@ -214,7 +214,7 @@ static int proposed_nodelist_set_nodes(struct cman_engine *engine,
 		node->nodeid = nodelist->nodes[i].nodeid;
 		node->votes = nodelist->nodes[i].votes;
 		node->state = nodelist->nodes[i].state;
-		/* A tombstone keeps only link 0, to which its removal notices are sent. */
+		/* A tombstone keeps only its link 0 address, for sending removal notices. */
 		if (node->state == CMAN_NODE_TOMBSTONE)
 			cman_addr_to_wire(&node->addr[0], &addrs[0]);
 		else if (is_unicast &&
@@ -228,8 +228,8 @@ static int proposed_nodelist_set_nodes(struct cman_engine *engine,
 
 /*
  * Put @nr cluster keys into the proposed nodelist: going from one key to two adds a random new key,
- * and going from two to one drops the old key. If the current nodelist changes after its keys were
- * copied, the state machine rejects the proposal as stale.
+ * and going from two to one drops the old key. If the current nodelist changes after this function
+ * has copied the keys, the state machine rejects the proposal as stale.
  */
 static int proposed_nodelist_set_keys_locked(struct cman_engine *engine, u32 nr)
 {

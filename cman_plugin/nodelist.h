@@ -14,7 +14,7 @@ void cman_engine_get_nodelist(struct cman_engine *engine, struct vcs_nodelist *n
 /* Convert @nodelist into engine->proposed. Errors are as for vcs_nodelist_ops.set. */
 int cman_engine_build_proposed_nodelist(struct cman_engine *engine,
 					const struct vcs_nodelist *nodelist);
-/* Decode a blob from cman_engine_get_nodelist(). Returns false if it is corrupt. */
+/* Decode a blob from cman_engine_get_nodelist(). Returns false if the blob is corrupt. */
 bool cman_nodelist_blob_decode(struct cman_nodelist *nodes, const u8 *blob, size_t len);
 
 #endif /* _CMAN_NODELIST_H */

@@ -307,7 +307,7 @@ static int parse_option(struct cman_parser *p, char *text)
 	if (p->seen & BIT(opt))
 		return set_parse_error(p, "\"%s\": option is specified twice", text);
 	p->seen |= BIT(opt);
-	value = args[0].from;	/* already NUL-terminated, as it ends @text */
+	value = args[0].from;	/* NUL-terminated: the value is the end of @text */
 	if (opt < NR_NUMERIC_OPTS)
 		return parse_number(p, opt, text, value);
 	return parse_string_option(p, opt, text, value);
@@ -347,7 +347,7 @@ static int check_duplicate_peers(struct cman_parser *p)
 	return 0;
 }
 
-/* bind= opens only one socket, so reject links 1 to 3 and peers of another address family. */
+/* With bind=, there is only one socket, so reject links 1 to 3 and other address families. */
 static int check_bind_option(struct cman_parser *p)
 {
 	const struct cman_join_opts *opts = p->opts;
@@ -368,8 +368,8 @@ static int check_bind_option(struct cman_parser *p)
 }
 
 /*
- * If the local node is not in peers=, add it without an address. Otherwise, listen on the port in
- * the local node's entry, because the other nodes send to that port.
+ * If peers= omits the local node, add an entry that has no address. If peers= lists the local node,
+ * listen on the listed port, because the other nodes send to that port.
  */
 static int find_or_add_local_node(struct cman_parser *p)
 {

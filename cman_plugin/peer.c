@@ -6,14 +6,14 @@
  * accepted, and an address is used for sending, only after the node has replied to a recent probe
  * sent to that address.
  *
- * A probe includes its destination address. A node that receives the probe on a different address
- * does not reply. Otherwise, an attacker who forwards the probe would attract all traffic for that
- * node. A probe to a nodelist address does not include its destination, because that address is
- * trusted and NAT may rewrite it. No state is kept for an outstanding probe, since the reply echoes
- * the probe and its MAC.
+ * A probe includes its destination address, and a node that receives the probe on a different
+ * address does not reply. Without this check, an attacker who forwards the probe would attract all
+ * traffic for that node. A probe to a nodelist address omits the destination, because a nodelist
+ * address is trusted and might be rewritten by NAT. No state is kept for an outstanding probe,
+ * since the reply echoes the probe and its MAC.
  *
- * If a packet comes from a nodelist address, any probe or reply that it triggers is sent on all
- * links, because the link on which the packet arrived may work in one direction only.
+ * If a packet comes from a nodelist address, the resulting probe or reply is sent on all links,
+ * because the link on which the packet arrived might work in one direction only.
  *
  * All functions are called with engine->lock held.
  */
@@ -39,9 +39,9 @@ static u64 compute_probe_auth_tag(const struct cman_engine *engine, const struct
 }
 
 /*
- * Return true if a message with @hash was sent within the last RATELIMIT_MS. Otherwise, record that
- * it is being sent now. Replayed packets can arrive at line rate, and replying to each one would
- * starve all other work.
+ * Return true if a message with @hash was sent within the last RATELIMIT_MS. Otherwise, record the
+ * current time as the message's send time. Replayed packets can arrive at line rate, and replying
+ * to each one would starve all other work.
  */
 static bool ratelimit_test_and_set(struct cman_ratelimit *limit, u64 hash)
 {
@@ -62,7 +62,7 @@ static bool is_from_nodelist_addr(const struct cman_engine *engine,
 
 /*
  * Send @ctl in response to @packet. If @packet came from one of the sender's nodelist addresses,
- * send @ctl on all links to that node. Otherwise, send it to @addr.
+ * send @ctl on all links to that node. Otherwise, send @ctl to @addr.
  */
 static void send_control_reply(struct cman_engine *engine, const struct cman_packet *packet,
 			       const union cman_addr *addr, const struct cman_ctl *ctl)
@@ -142,9 +142,9 @@ void cman_remote_check_source_locked(struct cman_engine *engine,
 }
 
 /*
- * Record the arrival of a duplicate of a packet that has already arrived on another link. An
- * attacker can resend a packet from another of the sender's addresses. An unknown source address is
- * therefore probed, and so may become the address of link 0, only while link 0 is down.
+ * Check the source address of a packet that has already arrived on another link. Probe an unknown
+ * source address only while link 0 is down. A successful probe makes that address the new address
+ * of link 0, and an attacker could resend a packet from another of the sender's addresses.
  */
 void cman_check_dup_packet_source_locked(struct cman_engine *engine,
 					 const struct cman_packet *packet)
@@ -176,9 +176,9 @@ void cman_remote_set_addr_locked(struct cman_engine *engine, struct cman_remote 
 }
 
 /*
- * Return the address and cman port of a member, which must be in the nodelist. For the local node
- * this is the source address of its packets. The family is 0 if the address is unknown. The pointer
- * is valid while engine->lock is held.
+ * Return the address and cman port of a member, which must be in the nodelist. For the local node,
+ * return the source address of outgoing packets. The family is 0 if the address is unknown. The
+ * pointer is valid while engine->lock is held.
  */
 const union cman_addr *cman_member_addr_locked(struct cman_engine *engine,
 					       u32 nodeid, u64 incarnation)
@@ -199,7 +199,8 @@ const union cman_addr *cman_member_addr_locked(struct cman_engine *engine,
  * Reply to a probe, unless the probe names another incarnation or another destination address.
  *
  * Also ignore a probe whose destination is our address on link 1, 2 or 3. Such a probe comes from a
- * peer whose nodelist lacks that link, and a reply would make the peer use the address for link 0.
+ * peer whose nodelist lacks that link, and a reply would make the peer treat that address as our
+ * link 0 address.
  */
 static enum cman_drop probe_recv(struct cman_engine *engine,
 				 const struct cman_packet *packet,
@@ -247,8 +248,8 @@ static enum cman_drop probe_recv_reply(struct cman_engine *engine,
 	verified = &remote->verified[i];
 	cman_addr_from_wire(&addr, &ctl->addr);
 	/*
-	 * A probe to the nodelist addresses is sent on all links. Unless the reply came from the
-	 * nodelist address of link 0, that address may still be unreachable, so keep sending to the
+	 * A probe to the nodelist addresses is sent on all links. A reply from any other address
+	 * does not prove that the nodelist address of link 0 is reachable, so keep sending to the
 	 * previously verified address.
 	 */
 	if (had_addr && !addr.sa.sa_family && cman_remote_nr_links(remote) > 1 &&

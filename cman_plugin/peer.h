@@ -22,7 +22,7 @@ struct cman_verified_addr {
 	struct cman_path path;		/* route to @addr; under engine->send_lock */
 };
 
-/* When each probe or probe reply was last sent, indexed by a hash of its contents. */
+/* When each probe or probe reply was last sent, indexed by a hash of the message. */
 struct cman_ratelimit {
 	u32 at_ms[256];
 };

@@ -2,10 +2,10 @@
 /*
  * The transmit queue between the state machine and the sockets.
  *
- * Packets are queued under engine->lock and sent without it. On a virtual link, the receiver can
- * process a packet and deliver its reply while the sender is still inside the transmit call. The
- * send path therefore never waits for send_lock. If the lock is busy, the packets are left to its
- * holder, which checks the queue again after unlocking.
+ * Packets are queued under engine->lock and sent after that lock is dropped. On a virtual link, the
+ * receiver can process a packet and deliver its reply while the sender is still inside the transmit
+ * call. The send path therefore never waits for send_lock. If send_lock is busy, the CPU that holds
+ * it sends the packets, because that CPU checks the queue again after unlocking.
  */
 #include "engine.h"
 #include "send.h"
@@ -65,7 +65,7 @@ static struct sk_buff *copy_packet(struct cman_engine *engine,
 	return copy;
 }
 
-/* Remove one destination from @to and return its path, or NULL if there are none left. */
+/* Remove one destination from @to and return its path. Return NULL if @to is empty. */
 static struct cman_path *pop_next_destination_path(struct cman_engine *engine,
 						   struct cman_targets *to)
 {
@@ -213,7 +213,7 @@ void cman_tx_flush(struct cman_engine *engine)
 }
 
 /*
- * Allocate a packet and assign its sequence number. The caller appends the message.
+ * Allocate a packet and give it the next sequence number. The caller appends the message.
  * @heartbeat: the packet may use the memory reserves and the whole transmit queue, not just half
  */
 static struct sk_buff *new_packet_locked(struct cman_engine *engine,
@@ -242,8 +242,8 @@ static struct sk_buff *new_packet_locked(struct cman_engine *engine,
 
 /*
  * Choose the destination addresses for @nodes. Normally, use the verified address of each live
- * incarnation. For a silent node, use its nodelist address, in case it has restarted, and also its
- * last verified addresses, in case it is still running behind a network outage.
+ * incarnation. A silent node has either restarted or been cut off by a network outage, so use both
+ * its nodelist address and its last verified addresses.
  */
 static struct cman_targets resolve_targets_locked(const struct cman_engine *engine, cman_set nodes)
 {
@@ -256,8 +256,8 @@ static struct cman_targets resolve_targets_locked(const struct cman_engine *engi
 		u64 verified_mask = 0, live_mask = 0;
 
 		/*
-		 * Skip our own node ID. If another host also uses that ID, this node sends it only
-		 * probes.
+		 * Skip our own node ID. Another host that uses the same ID gets only probes from
+		 * this node.
 		 */
 		if (remote->nodeid == engine->config.nodeid)
 			continue;
@@ -337,9 +337,9 @@ void cman_tx_hello_reply_locked(struct cman_engine *engine,
 }
 
 /*
- * Resend the last heartbeat to @nodes, which dropped it because they had not probed this node yet.
- * Each heartbeat is resent to a node at most once, because the resent heartbeat may trigger another
- * probe.
+ * Resend the last heartbeat to @nodes, which dropped the first copy because they had not probed
+ * this node yet. Each heartbeat is resent to a node at most once, because the resent heartbeat may
+ * trigger another probe.
  */
 void cman_tx_resend_hello_locked(struct cman_engine *engine, cman_set nodes)
 {
@@ -393,7 +393,7 @@ void cman_tx_control_to_node_locked(struct cman_engine *engine, u32 index,
 /*
  * Send removal notices to the last known addresses of removed nodes (safety.rst, T3). The notices
  * are repeated indefinitely, because a host may return from repair much later. The interval is
- * short enough for a starting node to receive several notices before it would form a cluster.
+ * short enough for a starting node to receive several notices before forming a cluster.
  */
 void cman_tx_removal_notices_locked(struct cman_engine *engine)
 {

@@ -3,11 +3,12 @@
  * The heartbeat timer, which is shared by all clusters and keeps packet reception running under
  * real-time load. This file also checks that the kernel still schedules processes.
  *
- * Once ksoftirqd is awake, it handles all softirqs, including NET_RX, and a real-time task can
- * starve ksoftirqd. However, if a high-priority tasklet is pending on a CPU, all softirqs of that
- * CPU run on return from the interrupt. Any CPU may handle network interrupts, so every CPU has a
- * pinned timer that fires in hard interrupt context and schedules a high-priority tasklet. A ticker
- * (a periodic callback) is run by the first tasklet that finds it expired.
+ * Once ksoftirqd is awake, it handles all softirqs, including NET_RX. A real-time task that starves
+ * ksoftirqd therefore blocks packet reception. However, if a high-priority tasklet is pending on a
+ * CPU, all softirqs of that CPU run on return from the interrupt. Any CPU may handle network
+ * interrupts, so every CPU has a pinned timer that fires in hard interrupt context and schedules a
+ * high-priority tasklet. When a ticker (a periodic callback) expires, the first tasklet to notice
+ * runs the callback.
  *
  * While a real-time task blocks reception, the receive queue is drained only when the timer fires.
  * NIC queues are short, so the affected CPU temporarily fires its timer every millisecond.
@@ -34,7 +35,7 @@
 #include "compat.h"
 #include "timer.h"
 
-/* Maximum timer period, and so the longest delay before a new ticker's period takes effect. */
+/* Maximum timer period. A new ticker's period takes effect within this time. */
 #define TIMER_SLOW_NS		(100 * NSEC_PER_MSEC)
 #define TIMER_FAST_NS		NSEC_PER_MSEC
 #define TIMER_FAST_DURATION_NS	(250 * NSEC_PER_MSEC)
@@ -86,11 +87,12 @@ static enum hrtimer_restart cman_timer_fire(struct hrtimer *timer)
 }
 
 /*
- * Detect threaded interrupts, which unavoidably defer all softirqs to ksoftirqd. A module cannot
- * read the threadirqs setting, but it can observe the effect: normally a tasklet runs in the task
- * that the timer interrupted, unless that task had softirqs disabled.
+ * Detect the threadirqs boot option, which a module cannot read directly. With threadirqs, the
+ * tasklet runs in ksoftirqd. Without threadirqs, the tasklet runs in the context of the task that
+ * the timer interrupted. ct->interrupted is NULL, and the test is skipped, if the interrupted task
+ * had softirqs disabled.
  */
-static void detect_deferred_softirq(struct cman_cpu_timer *ct)
+static void detect_threadirqs(struct cman_cpu_timer *ct)
 {
 	if (ct->interrupted && ct->interrupted != current &&
 	    ++ct->deferred == TIMER_DEFERRED_MAX)
@@ -98,8 +100,8 @@ static void detect_deferred_softirq(struct cman_cpu_timer *ct)
 }
 
 /*
- * Record the time of this tick and return how late it is, in ms. If another CPU has meanwhile run a
- * later tick, return 0, because that tick has already reported the delay.
+ * Record the time of this tick and return the tick's delay, in ms. If another CPU has meanwhile run
+ * a later tick, return 0, because that tick has already reported the delay.
  */
 static u32 ticker_record_tick(struct cman_ticker *ticker, u64 now)
 {
@@ -131,7 +133,7 @@ static void cman_timer_tasklet(struct tasklet_struct *tasklet)
 	struct cman_ticker *ticker;
 	u64 now = ktime_get_ns();
 
-	detect_deferred_softirq(ct);
+	detect_threadirqs(ct);
 	rcu_read_lock();
 	list_for_each_entry_rcu(ticker, &tickers, node)
 		cman_ticker_run_if_due(ticker, now);
@@ -161,7 +163,7 @@ static int cman_timer_cpu_offline(unsigned int cpu)
 	return 0;
 }
 
-static void update_period_locked(void)
+static void update_timer_period_locked(void)
 {
 	struct cman_ticker *ticker;
 	u64 period = TIMER_SLOW_NS;
@@ -188,7 +190,7 @@ int cman_ticker_add(struct cman_ticker *ticker)
 	atomic64_set(&ticker->last_ns, now);
 	atomic64_set(&ticker->due_ns, now + ticker->period_ns);
 	list_add_rcu(&ticker->node, &tickers);
-	update_period_locked();
+	update_timer_period_locked();
 	if (first) {
 		err = cpuhp_setup_state(CPUHP_AP_ONLINE_DYN, "cluster/cman:timer",
 					cman_timer_cpu_online, cman_timer_cpu_offline);
@@ -211,7 +213,7 @@ void cman_ticker_del(struct cman_ticker *ticker)
 	if (list_empty(&tickers))
 		cpuhp_remove_state(timer_cpuhp_state);
 	else
-		update_period_locked();
+		update_timer_period_locked();
 	mutex_unlock(&tickers_lock);
 	synchronize_rcu();
 }
@@ -226,9 +228,9 @@ const char *cman_feature_delaying_heartbeats(void)
 }
 
 /*
- * When progress_work last ran. Heartbeats are sent from interrupt context, so they do not prove
- * that the node can run processes. Each tick therefore queues progress_work, on the same kind of
- * workqueue as recovery uses. Every heartbeat includes the age of this timestamp.
+ * Time of progress_work's last run. Heartbeats are sent from interrupt context, so they do not
+ * prove that the node can run processes. Each tick therefore queues progress_work, on the same kind
+ * of workqueue that recovery uses. Every heartbeat includes this timestamp's age.
  */
 static atomic64_t progress_ns;
 

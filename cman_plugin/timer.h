@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A periodic timer that keeps running under heavy CPU load, and the scheduler progress check. Both
- * are shared by all clusters.
+ * A periodic timer that keeps running under heavy CPU load, and a stall detector, which checks that
+ * processes are still being scheduled. Both are shared by all clusters.
  */
 #ifndef _CMAN_TIMER_H
 #define _CMAN_TIMER_H
@@ -29,8 +29,8 @@ struct cman_ticker {
 };
 
 /*
- * Both functions may sleep. Set @tick and @period_ns before adding a ticker; adding can fail with a
- * CPU hotplug error. No callback runs after cman_ticker_del() has returned.
+ * Both functions may sleep. Set @tick and @period_ns before calling cman_ticker_add(), which can
+ * fail with a CPU hotplug error. No callback runs after cman_ticker_del() has returned.
  */
 int cman_ticker_add(struct cman_ticker *ticker);
 void cman_ticker_del(struct cman_ticker *ticker);
@@ -41,7 +41,7 @@ const char *cman_feature_delaying_heartbeats(void);
 void cman_stall_detector_touch(void);	/* record that processes are still being scheduled */
 void cman_stall_detector_stop(void);
 
-/* Requeue the work item that checks process scheduling, and return the time since it last ran. */
+/* Requeue the stall detector's work item, and return the time since that work item last ran. */
 u32 cman_stall_detector_poll_ms(void);
 
 /* Workqueue for unordered background work that must make progress when memory is low. */

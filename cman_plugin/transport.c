@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The UDP transport. It uses kernel sockets without depending on any process: packets are received
- * in the encapsulation hook and are transmitted directly to the IP layer.
+ * The UDP transport. It uses kernel sockets and needs no process context: packets are received in
+ * the encapsulation hook and are transmitted directly to the IP layer.
  *
  * The sockets are bound to the wildcard address unless bind= is given. Routes are cached per peer
  * and invalidated by the routing code, so interfaces and addresses may change at any time. Packets
@@ -10,11 +10,11 @@
  * 1 to 3 send only from their nodelist addresses, because the receiver would treat any other source
  * as a new address of link 0.
  *
- * Received skbs may be shared, cloned or nonlinear, and their contents are untrusted. Each is
+ * Received skbs may be shared, cloned or nonlinear, and their contents are untrusted. Each skb is
  * copied once into a per-CPU buffer, and only the copy is parsed.
  *
  * Locking: the caller serializes sending and the path functions, with BHs disabled. Reception runs
- * in softirq context on any CPU. The buffer pool has its own lock, so it can be refilled
+ * in softirq context on any CPU. The buffer pool has its own lock, so the pool can be refilled
  * concurrently.
  */
 #include <kunit/visibility.h>
@@ -158,7 +158,7 @@ static void close_socket(struct socket *sock)
 	cman_release_tunnel(sock);
 }
 
-static bool uses_address_family(const struct cman_join_opts *opts, sa_family_t family)
+static bool link0_or_bind_uses_family(const struct cman_join_opts *opts, sa_family_t family)
 {
 	u32 i;
 
@@ -202,10 +202,11 @@ int cman_transport_open(struct cman_transport *transport, struct net *net,
 	 * later. A failure is fatal only for a family that link 0 uses.
 	 */
 	err = open_socket(transport, AF_INET, &transport->sock4);
-	if (err && (uses_address_family(opts, AF_INET) || !uses_address_family(opts, AF_INET6)))
+	if (err && (link0_or_bind_uses_family(opts, AF_INET) ||
+		    !link0_or_bind_uses_family(opts, AF_INET6)))
 		return err;
 	err = open_socket(transport, AF_INET6, &transport->sock6);
-	return uses_address_family(opts, AF_INET6) ? err : 0;
+	return link0_or_bind_uses_family(opts, AF_INET6) ? err : 0;
 }
 
 /* Close the sockets and wait for receive callbacks. Sending must have stopped. May sleep. */
@@ -370,7 +371,7 @@ int cman_transport_send(struct cman_transport *transport,
 	int err = -EAFNOSUPPORT;
 
 	skb->priority = TC_PRIO_CONTROL;
-	/* If a packet has arrived on this path since the last send, confirm its ARP or ND entry. */
+	/* Confirm the neighbour (ARP or ND) entry if a packet has arrived since the last send. */
 	skb_set_dst_pending_confirm(skb, READ_ONCE(path->rx_seen));
 	WRITE_ONCE(path->rx_seen, false);
 	if (v6 && transport->sock6)

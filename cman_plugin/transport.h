@@ -27,7 +27,7 @@ struct cman_transport {
 	__be16 port;
 	union cman_addr bind;
 	union cman_addr conf_addr[VCS_LINKS_MAX];	/* our addresses; under engine->send_lock */
-	struct sk_buff_head pool;	/* emergency buffers for when memory is low */
+	struct sk_buff_head pool;	/* emergency buffers, used when memory is low */
 	/* total number of links of all nodes; determines the size of @pool; read locklessly */
 	u32 nr_paths;
 	/*

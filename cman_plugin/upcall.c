@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The work item that delivers the state machine's actions to the core, in order. It dequeues one
- * action at a time under engine->lock and processes a copy without any lock, so the core may sleep.
+ * The work item that delivers the state machine's actions to the core, in order. The work item
+ * copies one action at a time from the queue under engine->lock. It then calls the core without
+ * holding any lock, so the core may sleep.
  */
 #include <linux/ktime.h>
 #include <linux/log2.h>
@@ -29,9 +30,10 @@ static bool dequeue_action(struct cman_engine *engine)
 }
 
 /*
- * Stop the engine because the core and the state machine are inconsistent. The other nodes will see
- * the heartbeats stop and treat this node as failed. If this node is a member, tell the core that
- * quorum is lost and that the provider has failed. If this node is still joining, fail the join.
+ * Stop the engine because the core's state no longer matches the state machine's. The other nodes
+ * will see the heartbeats stop and treat this node as failed. If this node is a member, tell the
+ * core that quorum is lost and that the provider has failed. If this node is still joining, fail
+ * the join.
  */
 static void engine_stop_on_fatal_error(struct cman_engine *engine, const char *reason, int err)
 {
@@ -170,7 +172,7 @@ static void report_join_refused(struct cman_engine *engine)
 }
 
 /* Format the configuration mismatch that blocks the join. Returns false if there is none. */
-static bool format_mismatch(struct cman_engine *engine, char *text, size_t len)
+static bool format_join_blocking_mismatch(struct cman_engine *engine, char *text, size_t len)
 {
 	const struct cman_action *action = &engine->action;
 	u32 unknown_nodeid = action->wait.unknown_nodeid;
@@ -194,7 +196,7 @@ static void report_join_wait_reason(struct cman_engine *engine)
 	char reason[VCS_REASON_MAX + 1];
 
 	if (action->wait.reason == CMAN_FORM_REMOVED ||
-	    !format_mismatch(engine, reason, sizeof(reason))) {
+	    !format_join_blocking_mismatch(engine, reason, sizeof(reason))) {
 		spin_lock_bh(&engine->lock);
 		cman_format_wait_status(&engine->sm->config, &action->wait, reason, sizeof(reason));
 		spin_unlock_bh(&engine->lock);
@@ -202,8 +204,8 @@ static void report_join_wait_reason(struct cman_engine *engine)
 	vcs_report_waiting(engine->cluster, reason);
 }
 
-/* Write a log action to the cluster log, but only its 1st, 2nd, 4th, 8th, ... occurrence. */
-static void write_log(struct cman_engine *engine)
+/* Write an entry to the cluster log. Log only the 1st, 2nd, 4th, 8th, ... of identical entries. */
+static void write_cluster_log_entry(struct cman_engine *engine)
 {
 	const struct cman_action *action = &engine->action;
 	char text[VCS_TEXT_MAX + 1];
@@ -267,7 +269,7 @@ static void perform_action(struct cman_engine *engine)
 		report_join_wait_reason(engine);
 		break;
 	case CMAN_ACT_LOG:
-		write_log(engine);
+		write_cluster_log_entry(engine);
 		break;
 	case CMAN_ACT_SEND:
 	case CMAN_ACT_STORE_NODELIST:

@@ -19,8 +19,8 @@ static inline int vcs_address_check(const struct nlattr *attr,
 }
 
 /* Fills the zeroed @addr from @attr and @port. @attr must have passed vcs_address_check(). */
-static inline void vcs_address_get(struct sockaddr_storage *addr,
-				   const struct nlattr *attr, u16 port)
+static inline void vcs_address_from_attr(struct sockaddr_storage *addr,
+					 const struct nlattr *attr, u16 port)
 {
 	struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)addr;
 	struct sockaddr_in *in = (struct sockaddr_in *)addr;
@@ -37,8 +37,8 @@ static inline void vcs_address_get(struct sockaddr_storage *addr,
 }
 
 /* Adds @addr as an attribute of @type. Adds nothing if the address is unknown. */
-static inline int vcs_address_put(struct sk_buff *skb, int type,
-				  const struct sockaddr_storage *addr)
+static inline int vcs_address_put_attr(struct sk_buff *skb, int type,
+				       const struct sockaddr_storage *addr)
 {
 	switch (addr->ss_family) {
 	case AF_INET:

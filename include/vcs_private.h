@@ -99,7 +99,7 @@ struct vcs_nodelist_ops {
  * @key: the secret cluster key (VCS_KEY_LEN bytes), or NULL; the key is copied
  *
  * vcs_cman uses this to join a cluster when the module is loaded, without any user-space tool.
- * The join is asynchronous. Its outcome is reported by an event and by the cluster state.
+ * The join is asynchronous. The outcome is reported by an event and by the cluster state.
  *
  * Context: Process context. May sleep.
  * Return:

@@ -3,9 +3,9 @@
  * Creation and teardown of reservation contexts.
  *
  * A context is created when the local node becomes a member, and is destroyed after a clean leave.
- * If the membership ends in a failure, the other nodes may still fence this node and rely on its
- * lease. The context then remains and keeps enforcing the lease until the node reboots or rejoins.
- * Each context holds a module reference.
+ * If the membership ends in a failure, the other nodes may still fence this node and rely on this
+ * node's lease. The context then remains and keeps enforcing the lease until the node reboots or
+ * rejoins. Each context holds a module reference.
  */
 #include <linux/bitfield.h>
 #include <linux/module.h>
@@ -49,8 +49,9 @@ static void disk_remove_locked(struct reserve_disk *disk, bool unregister)
 }
 
 /*
- * Find the disk @name, or add it. Returns NULL if ctx->disks is full. The slot of a removed disk is
- * reused only after all removed paths have been freed, because they still point to their disks.
+ * Find the disk @name, or add it. Returns NULL if ctx->disks is full. A removed path still points
+ * to its disk until the path is freed, so reuse the slot of a removed disk only after all removed
+ * paths have been freed.
  */
 static struct reserve_disk *ctx_find_or_add_disk_locked(struct reserve_ctx *ctx, const char *name)
 {
@@ -78,8 +79,8 @@ static void ctx_update_disks_locked(struct reserve_ctx *ctx)
 
 	ctx->disks_are_agreed = ctx->unfence->disks_are_agreed;
 	/*
-	 * Reset the lease, because the disk whose probe started it may not be in the new list. This
-	 * is safe only before unfencing, when the node cannot have joined any group yet.
+	 * Reset the lease, because the new list might lack the disk whose probe started the lease.
+	 * A reset is safe only before unfencing, while the node cannot have joined any group.
 	 */
 	if (!ctx->unfenced)
 		ctx->disk_renewed_ms = 0;
@@ -162,8 +163,9 @@ void reserve_unfence(struct vcs_unfence *unfence)
 	ctx->unfence = unfence;
 	ctx->key = make_reservation_key(unfence);
 	/*
-	 * Without the provider's failure detection time, the lease might be too short and reboot
-	 * healthy nodes. In that case, use no lease: finalize the key without the lease flag.
+	 * If the provider reports no failure detection time, the lease might be too short for that
+	 * provider, and healthy nodes would reboot. In that case, use no lease: finalize the key
+	 * without the lease flag.
 	 */
 	ctx->key_is_final = !unfence->detection_ms;
 	strscpy(ctx->no_watchdog, "the provider does not report its failure detection time",

@@ -27,7 +27,7 @@ union ioctl_arg {
  * Accept only NUL-terminated printable ASCII, because the text appears in the cluster log and in
  * sysfs.
  */
-static bool text_is_valid(const char *text)
+static bool text_is_printable_ascii(const char *text)
 {
 	for (u32 i = 0; i < VCS_RESERVE_TEXT_SIZE; i++)
 		if (text[i] < ' ' || text[i] > '~')
@@ -39,7 +39,7 @@ static bool text_is_valid(const char *text)
  * Return the disk with the lowest ID that is at least @id, or NULL. Disks are hidden from user
  * space until the local reservation key is final.
  */
-static struct reserve_disk *disk_find_from_id_locked(u64 id)
+static struct reserve_disk *disk_find_id_or_next_locked(u64 id)
 {
 	struct reserve_disk *disk, *lowest = NULL;
 	struct reserve_ctx *ctx;
@@ -54,7 +54,7 @@ static struct reserve_disk *disk_find_from_id_locked(u64 id)
 
 static struct reserve_disk *disk_find_locked(u64 id)
 {
-	struct reserve_disk *disk = disk_find_from_id_locked(id);
+	struct reserve_disk *disk = disk_find_id_or_next_locked(id);
 
 	return disk && disk->id == id ? disk : NULL;
 }
@@ -63,7 +63,7 @@ static int set_watchdog_status_locked(const struct vcs_reserve_watchdog *arg)
 {
 	struct reserve_ctx *ctx;
 
-	if (!text_is_valid(arg->problem))
+	if (!text_is_printable_ascii(arg->problem))
 		return -EINVAL;
 	list_for_each_entry(ctx, &reserve_contexts, node) {
 		if (ctx->key_is_final)
@@ -79,7 +79,7 @@ static int set_watchdog_status_locked(const struct vcs_reserve_watchdog *arg)
 static int ioctl_get_next_disk_locked(struct vcs_reserve_disk *arg)
 {
 	const struct reserve_disk *disk =
-		arg->id + 1 ? disk_find_from_id_locked(arg->id + 1) : NULL;
+		arg->id + 1 ? disk_find_id_or_next_locked(arg->id + 1) : NULL;
 
 	if (!disk)
 		return -ENOENT;
@@ -107,7 +107,7 @@ static struct reserve_path *path_find_locked(struct reserve_disk *disk, dev_t de
 	return NULL;
 }
 
-static int path_set_flags_locked(struct reserve_path *path, u32 flags)
+static int path_apply_ioctl_flags_locked(struct reserve_path *path, u32 flags)
 {
 	if (flags & VCS_RESERVE_PATH_IN_SERVICE && reserve_path_is_usable(path))
 		path->problem = NULL;
@@ -149,7 +149,7 @@ static int path_ioctl_relock(unsigned int command, const struct vcs_reserve_path
 		return -ENOENT;
 	path = path_find_locked(disk, dev);
 	if (command == VCS_RESERVE_ADD_PATH)
-		return path ? path_set_flags_locked(path, arg->flags) :
+		return path ? path_apply_ioctl_flags_locked(path, arg->flags) :
 			      add_path_relock(disk->id, dev);
 	if (!path)
 		return -ENOENT;
@@ -173,7 +173,7 @@ static int set_disk_error_text_locked(const struct vcs_reserve_problem *arg)
 {
 	struct reserve_disk *disk = disk_find_locked(arg->disk_id);
 
-	if (!text_is_valid(arg->text))
+	if (!text_is_printable_ascii(arg->text))
 		return -EINVAL;
 	if (!disk)
 		return -ENOENT;

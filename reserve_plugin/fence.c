@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Fencing of other nodes. Each fence request from the core drives a preempt state machine (see
- * preempt.h), on which the workers of all paths operate concurrently. A worker sends READ KEYS on
- * its path before it preempts, so the preempt is sent on a path that has just responded.
+ * Fencing of other nodes. Each fence request from the core has a preempt state machine (see
+ * preempt.h), which the workers of all paths advance concurrently. A worker sends READ KEYS before
+ * each preempt, so the preempt always uses a path that has just responded.
  *
  * A single work item completes the requests once the preempt has succeeded or failed. If a request
  * needs the victim to be powered off, the work item first waits for the victim's lease to expire.
@@ -76,8 +76,8 @@ int reserve_try_preempt_relock(struct reserve_worker *worker)
 						      ctx->key, fence->nodeid,
 						      fence->incarnation);
 		/*
-		 * The lock was dropped during READ KEYS. Discard the result if the request has
-		 * ended or another worker has sent a preempt in the meantime.
+		 * The lock was dropped during READ KEYS. Discard the keys if, in the meantime, the
+		 * request has ended or another worker has sent a preempt.
 		 */
 		if (!err && fence_matches_request_id(fence, request) &&
 		    nr_preempts == fence->preempt.disks[disk].nr_preempts &&
@@ -122,8 +122,8 @@ static void fence_report_failure_locked(struct reserve_ctx *ctx, struct reserve_
 /*
  * Complete a fence request whose preempt has succeeded. If the request needs the victim powered
  * off, first wait for the victim's lease to expire (reserve.rst, R6). Each new request waits the
- * full time again, because the victim may have renewed its lease through a majority of the nodes
- * since the previous request.
+ * full time again, because a majority of the nodes might have renewed the victim's lease since the
+ * previous request.
  */
 static void fence_complete_after_preempt_locked(struct reserve_fence *fence, u64 now)
 {
@@ -187,8 +187,8 @@ DECLARE_DELAYED_WORK(reserve_fence_work, fence_poll_workfn);
 
 /*
  * Return the struct reserve_fence of an earlier request for the same incarnation, or else recycle
- * the one that has been idle longest. Returns NULL if that incarnation already has a pending
- * request, or if all of ctx->fences are in use.
+ * the entry of ctx->fences that has been idle longest. Returns NULL if the incarnation already has
+ * a pending request, or if all of ctx->fences are in use.
  */
 static struct reserve_fence *fence_find_or_alloc_locked(struct reserve_ctx *ctx,
 							const struct vcs_fence_request *request)
@@ -197,8 +197,8 @@ static struct reserve_fence *fence_find_or_alloc_locked(struct reserve_ctx *ctx,
 
 	reserve_for_each_fence(fence, ctx) {
 		/*
-		 * Do not reuse earlier results for incarnation 0 ("any"), because the victim may
-		 * have rejoined and registered again.
+		 * If the request is for incarnation 0 ("any"), do not reuse earlier results,
+		 * because the victim may have rejoined and registered again.
 		 */
 		if (request->incarnation && fence->incarnation == request->incarnation &&
 		    fence->nodeid == request->nodeid)
@@ -216,8 +216,8 @@ static struct reserve_fence *fence_find_or_alloc_locked(struct reserve_ctx *ctx,
 }
 
 /*
- * Select the disks on which this fence attempt must preempt the victim's key. The disk with the
- * lowest name is preempted first, so that two nodes that fence each other race on the same disk
+ * Select the disks on which this fence attempt must preempt the victim's key. The disk whose name
+ * sorts first is preempted first, so that two nodes that fence each other race on the same disk
  * (reserve.rst, R4).
  */
 static void fence_select_disks_locked(const struct reserve_ctx *ctx, struct reserve_preempt *op)

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The lease (reserve.rst, R6). A node with a watchdog sets a bit in its key, promising to stop
- * within RESERVE_OFF_MS after the key is preempted. The lease is renewed whenever a probe to a disk
- * or to a majority of the nodes succeeds. The timeline starts at the last successful probe:
+ * The lease (reserve.rst, R6). A node with a watchdog sets a flag in its reservation key, and
+ * thereby promises to stop within RESERVE_OFF_MS after the key is preempted. The lease is renewed
+ * whenever a probe succeeds, that is, a disk confirms the node's key or a majority confirms its
+ * membership. The timeline starts at the last successful probe:
  *
  *	0	the probe is sent; it succeeds, so the node had not been fenced yet
  *	1.5 s	vcs-watchdogd pings the watchdog for the last time

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The fence method "reserve". Surviving nodes revoke a failed node's access to the shared disks
- * with persistent reservations, and a watchdog-backed lease determines when the failed node has
- * stopped. See reserve.h for an overview of the data structures.
+ * The fence method "reserve". Surviving nodes revoke a failed node's access to the shared disks by
+ * preempting its persistent reservation key. A watchdog-backed lease determines when the failed
+ * node has stopped. See reserve.h for an overview of the data structures.
  */
 #include <linux/module.h>
 #include <scsi/scsi_driver.h>

@@ -129,9 +129,9 @@ int reserve_read_keys_reboot_if_fenced_relock(struct reserve_worker *worker)
 		return -ENOKEY;
 	}
 	/*
-	 * No usable path shows the local key, so another node has preempted it. Reboot only if the
-	 * disk's state makes it part of every fence. On other disks, a missing key does not imply a
-	 * fence: the node that removed the key may then have lost the fence race.
+	 * No usable path shows the local key, so another node has preempted the key. Reboot only if
+	 * this disk is used for fencing. On any other disk, a missing key does not prove that this
+	 * node was fenced, because the preempting node might have lost the fence race afterwards.
 	 */
 	if (reserve_disk_is_used_for_fencing(disk))
 		reserve_reboot(disk->ctx, "this node was fenced: its key was removed from ",

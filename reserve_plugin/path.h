@@ -30,10 +30,7 @@ void reserve_notify_userspace_locked(void);
 void reserve_reboot(const struct reserve_ctx *ctx, const char *reason, const char *disk);
 /* Return the generation of the current view, or 0 if this node is no longer a member. */
 u64 reserve_view_generation_locked(const struct reserve_ctx *ctx);
-/*
- * Return the disk whose probe has been unanswered longest, or NULL if no probe has been unanswered
- * for at least @ms.
- */
+/* Return the disk with the oldest probe that has been pending for at least @ms, or NULL. */
 const struct reserve_disk *reserve_find_unresponsive_disk_locked(const struct reserve_ctx *ctx,
 								 u64 ms);
 
@@ -48,7 +45,7 @@ bool reserve_disk_has_usable_path_locked(const struct reserve_disk *disk);
 bool reserve_target_port_is_shared_locked(const struct reserve_path *path);
 /*
  * Send READ KEYS, and store the result in @worker->keys. Reboots if this node has been fenced, that
- * is, if no usable path shows the local key and reserve_disk_is_used_for_fencing() is true.
+ * is, if the disk is used for fencing and no usable path shows the local key.
  */
 int reserve_read_keys_reboot_if_fenced_relock(struct reserve_worker *worker);
 

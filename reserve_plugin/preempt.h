@@ -8,13 +8,13 @@
  *	   +-----READ KEYS------+--> NO_KEY
  *
  * R2. Only a successful PREEMPT AND ABORT of a registered key guarantees that the victim's writes
- * have ended. A missing key does not: another node may be preempting the key while the victim's
- * writes are still in flight.
+ * have ended. A missing key is no such guarantee: another node may be preempting the key while the
+ * victim's writes are still in flight.
  *
  * R3. No disk is preempted until the same key has been found on all disks that are part of the
  * fence. A node that cannot reach all disks thus leaves the keys in place, and another node can
- * still fence the victim. If the victim has two different keys, the fence fails, because either may
- * be in use.
+ * still fence the victim. If the victim has two different keys, the fence fails, because either key
+ * might be in use.
  *
  * R4. The first disk in name order is preempted before all other disks. Two nodes that fence each
  * other therefore race on the same disk, and only one of them wins.
@@ -48,14 +48,14 @@ struct reserve_preempt {
 };
 
 /*
- * Search @keys for the key of node @nodeid, in the cluster of the local key @own. Return that key,
- * RESERVE_KEY_MULTIPLE if the node has several different keys, or 0 if it has no key for
- * @incarnation. Incarnation 0 matches any key.
+ * Search @keys for the key of node @nodeid. Ignore keys whose cluster ID differs from that in our
+ * key @own. Return the node's key, RESERVE_KEY_MULTIPLE if the node has several different keys, or
+ * 0 if the node has no key for @incarnation. Incarnation 0 matches any key.
  */
 u64 reserve_find_node_key(const u64 *keys, u32 nr, u64 own, u32 nodeid, u64 incarnation);
 /*
- * Call this for each disk at the start of a fence attempt. The disk's keys will be read again, but
- * a preempt that succeeded in an earlier attempt need not be repeated.
+ * Call for each disk at the start of a fence attempt. The disk's keys will be read again, but a
+ * preempt that succeeded in an earlier attempt need not be repeated.
  */
 void reserve_preempt_reset_disk(struct reserve_preempt *op, u32 disk, bool covered);
 /* Return the victim's key if it was found on every disk that is part of the fence, otherwise 0. */
@@ -63,8 +63,8 @@ u64 reserve_preempt_get_victim_key(const struct reserve_preempt *op);
 /* Return true if READ KEYS should be sent to this disk now. */
 bool reserve_preempt_needs_read_keys(const struct reserve_preempt *op, u32 disk);
 /*
- * Record the result of READ KEYS. @key is the victim's key, or 0 if it has none. If this returns
- * true, the caller must preempt the key and then call reserve_preempt_cmd_done().
+ * Record the result of READ KEYS. @key is the victim's key, or 0 if the disk lists none. If the
+ * function returns true, the caller must preempt the key and then call reserve_preempt_cmd_done().
  */
 bool reserve_preempt_record_key(struct reserve_preempt *op, u32 disk, u64 key);
 void reserve_preempt_cmd_done(struct reserve_preempt *op, u32 disk, bool aborted);

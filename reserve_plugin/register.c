@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Registration of the local key. vcs-pathd unfences a disk through one path: it checks the existing
- * keys, registers the local key, and takes the reservation. This file registers all other paths.
+ * Registration of the local key. vcs-pathd unfences a disk through one path: the daemon checks the
+ * existing keys, registers the local key, and takes the reservation. This file registers all other
+ * paths.
  *
  * Any initiator may register, so a node that has just been fenced could regain access through a
- * late REGISTER on another path (reserve.rst, R5). Once the node may write to the disk, a path is
- * therefore opened exclusively (path->claim) before it is registered. The open fails if multipath
- * is using the path, and otherwise keeps multipath from adding the path. During the join, paths are
- * registered even if the exclusive open fails.
+ * late REGISTER on another path (reserve.rst, R5). So once the node is allowed to write to the
+ * disk, each path is opened exclusively (path->claim) before the key is registered on that path.
+ * The open fails if multipath is using the path, and otherwise keeps multipath from adding the
+ * path. During the join, paths are registered even if the exclusive open fails.
  *
  * The path stays open exclusively until the key is verified, that is, until the new registration is
  * known to precede any fence of this node. Once the new path is registered, the module probes the
@@ -25,7 +26,7 @@
 #include "register.h"
 
 /*
- * Retry interval after refusing to register a path that shares its target port with another path.
+ * Retry interval for a path that was not registered because another path has the same target port.
  * The interval is long because each attempt loads the array and adds messages to the kernel log.
  */
 #define RETRY_REFUSED_MS	5000
@@ -46,7 +47,7 @@ int reserve_begin_unfence_locked(struct reserve_path *path)
 {
 	/*
 	 * If the disk was just removed and added again, its old paths may still be about to
-	 * unregister the key, which would undo the new registration.
+	 * unregister the key, and would thereby undo the new registration.
 	 */
 	if (path->disk->ctx->unfenced && atomic_read(&path->disk->ctx->nr_removed_paths))
 		return -EBUSY;
@@ -66,9 +67,9 @@ int reserve_end_unfence_locked(struct reserve_path *path)
 }
 
 /*
- * Return true if @path was certainly registered before any fence of this node. That requires a
- * successful probe or a lease renewal by the majority after the key was seen on @path, unless no
- * REGISTER is outstanding on the disk.
+ * Return true if @path was certainly registered before any fence of this node. That is the case if
+ * the disk has no unverified REGISTER. It is also the case if, after the key was seen on @path, a
+ * probe has succeeded or the majority has renewed the lease.
  */
 static bool key_is_verified_locked(const struct reserve_path *path)
 {
@@ -88,8 +89,8 @@ static int path_set_unusable(struct reserve_path *path, const char *problem)
 }
 
 /*
- * Try to open the path exclusively, so that multipath cannot use it. Only -EBUSY means that the
- * path is in use. Other errors come from an offline path, which carries no I/O.
+ * Try to open the path exclusively, so that multipath cannot use the path. Only -EBUSY means that
+ * the path is in use. Other errors come from an offline path, which carries no I/O.
  */
 static void path_try_open_exclusive_relock(struct reserve_path *path)
 {
@@ -119,8 +120,8 @@ static int register_path_relock(struct reserve_worker *worker)
 	if (generation != reserve_view_generation_locked(ctx))
 		return -EAGAIN;
 	/*
-	 * The next two checks keep a delayed REGISTER from undoing a fence. They are needed only
-	 * once this node may write to the disk.
+	 * The next two checks keep a delayed REGISTER from undoing a fence. The checks are needed
+	 * only once this node is allowed to write to the disk.
 	 */
 	if (reserve_disk_may_be_written(path->disk) && reserve_target_port_is_shared_locked(path)) {
 		path->retry_at_ms = reserve_now_ms() + RETRY_REFUSED_MS;
@@ -132,7 +133,7 @@ static int register_path_relock(struct reserve_worker *worker)
 	was_sent = path->register_sent;
 	path_set_register_sent_locked(path, true);
 	err = reserve_command_relock(path, register_key, 0, ctx->key);
-	/* After any other error, the REGISTER may still have taken effect. */
+	/* Only these errors prove that the REGISTER had no effect. */
 	if (err == RESERVE_CONFLICT || err == RESERVE_UNMAPPED || err == -EOPNOTSUPP)
 		path_set_register_sent_locked(path, was_sent);
 	err = err ?: reserve_command_relock(path, test_key, ctx->key, worker->keys);
@@ -148,8 +149,8 @@ static int register_and_verify_relock(struct reserve_worker *worker)
 	path_try_open_exclusive_relock(path);
 	if (!path->key_seen_ns) {
 		/*
-		 * Check that the path still leads to the right disk. Finding the local key would
-		 * not prove that, because the key is the same on all disks.
+		 * Check that the path still leads to the right disk. Finding the local key would be
+		 * no proof, because the key is the same on all disks.
 		 */
 		err = !path->transport->test_identity ? 0 :
 		      reserve_command_relock(path, test_identity, path->disk->name, worker->keys);
@@ -194,8 +195,8 @@ int reserve_try_register_relock(struct reserve_worker *worker)
 	struct reserve_path *path = worker->path;
 
 	/*
-	 * Register the key only while the path's other workers are idle. A preempt that one of them
-	 * still has in flight could otherwise succeed because of the new, unverified registration.
+	 * Register the key only while the path's other workers are idle. If another worker still
+	 * had a preempt in flight, the new, unverified registration could let that preempt succeed.
 	 */
 	if (hweight_long(path->active_workers) > 1 || !path->disk->unfenced)
 		return -ENODATA;
@@ -211,8 +212,8 @@ static bool sdev_is_path_with_unverified_key(const struct reserve_path *path,
 
 /*
  * Reboot if a path is deleted while its key is unverified. The deletion ends the exclusive open,
- * but the path stays registered. If the device were discovered again, multipath could write through
- * it before this module opens it, even though this node may have been fenced.
+ * but the path stays registered. If the device were discovered again, multipath could start writing
+ * before this module reopens the device, even though this node might have been fenced.
  */
 static void reboot_if_unverified_path_deleted(RESERVE_CLASS_INTERFACE_ARGS)
 {

@@ -9,8 +9,8 @@
 extern struct class_interface reserve_scsi_interface;
 
 /*
- * Handle the ioctls VCS_RESERVE_BEGIN_UNFENCE and VCS_RESERVE_END_UNFENCE. The path's disk must not
- * be unfenced yet.
+ * Handle the ioctls VCS_RESERVE_BEGIN_UNFENCE and VCS_RESERVE_END_UNFENCE. Call only while the
+ * path's disk is not yet unfenced.
  */
 int reserve_begin_unfence_locked(struct reserve_path *path);
 int reserve_end_unfence_locked(struct reserve_path *path);

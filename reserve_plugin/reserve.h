@@ -8,8 +8,8 @@
  *	      worker	sends one command at a time, so a dead path does not delay other paths
  *
  * Locking: reserve_lock protects all of these structures, except for fields that are constant,
- * atomic or private to a worker. It is never held across a disk command, and is taken before any
- * lock of the core. Functions named *_relock are called with the lock held and drop it temporarily.
+ * atomic or private to a worker. The lock is never held across a disk command, and is taken before
+ * any lock of the core. Functions named *_relock require the lock and drop it temporarily.
  */
 #ifndef RESERVE_H
 #define RESERVE_H
@@ -72,14 +72,14 @@ struct reserve_disk {
 	 * by the majority verifies the REGISTER only in that view; see register.c.
 	 */
 	u64 register_generation;
-	/* start of the oldest probe that no I/O-carrying path has answered yet, or 0 */
+	/* start time of the oldest probe not yet answered on a path that can carry I/O, or 0 */
 	u64 probe_pending_ms;
 	u64 confirmed_ns;		/* send time of the last successful probe */
 };
 
 /*
- * The state of fencing one other node. The structure is kept after the request ends, to remember
- * which preempts have succeeded: a preempt cannot be repeated once the key has been removed.
+ * The state of a fence against another node. The structure outlives the request, to remember which
+ * preempts have succeeded: a preempt cannot be repeated once the key has been removed.
  */
 struct reserve_fence {
 	struct vcs_fence_request *request;	/* NULL if no request is pending */

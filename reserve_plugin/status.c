@@ -13,8 +13,8 @@
 #define path_name(path)	((path)->handle.bdev->bd_disk->disk_name)
 
 /*
- * Return true if @path keeps the node from being unfenced, for one of two reasons. Multipath is
- * using the path before it is registered, so I/O on the path would fail. Or the path has an
+ * Return true if @path keeps the node from being unfenced. Either multipath is using the path
+ * although the key is not registered there, so I/O on the path would fail, or the path has an
  * unverified REGISTER that could restore this node's access after a fence (reserve.rst, R5).
  */
 static bool path_prevents_unfence_locked(const struct reserve_path *path)
@@ -74,7 +74,7 @@ static bool ctx_unfence_is_pending_locked(const struct reserve_ctx *ctx, char *t
 			 "waiting for an active disk to confirm that this node's key is registered");
 }
 
-/* Describe the most serious problem of an unfenced node in @text, and return the state. */
+/* Describe the most serious problem of an unfenced node in @text, and return the unfence state. */
 static enum vcs_unfence_state ctx_format_worst_error_locked(const struct reserve_ctx *ctx,
 							    char *text, size_t size)
 {

@@ -11,8 +11,8 @@
  */
 bool reserve_disk_is_registered_locked(const struct reserve_disk *disk);
 /*
- * Report the unfence state to the core, including any problem. Once the local key is registered and
- * confirmed on the disks, this marks the node as unfenced.
+ * Report the unfence state to the core, including any problem. Mark the node as unfenced once the
+ * local key is registered and confirmed on the disks.
  */
 void reserve_update_unfence_state_locked(struct reserve_ctx *ctx);
 

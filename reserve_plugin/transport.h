@@ -12,7 +12,7 @@
 /* the path's LUN is unmapped, or belongs to another disk */
 #define RESERVE_UNMAPPED	(-ENXIO)
 
-/* The keys registered on a disk. A key is listed once for each path that has registered it. */
+/* The keys registered on a disk. A key appears once for each path on which it is registered. */
 struct reserve_keys {
 	u32 nr;
 	u64 keys[VCS_RESERVE_KEYS_MAX] __aligned(8);
@@ -32,14 +32,14 @@ static inline bool reserve_keys_contain(const struct reserve_keys *keys, u64 key
  * @target_port: identify the target port; paths to the same port may share a registration. NULL if
  *               the transport registers hosts rather than paths.
  * @read_keys: READ KEYS into @keys, which is from kmalloc(); -E2BIG if there are too many
- * @register_key: REGISTER; replace the key @old with @new, one of which is 0
+ * @register_key: REGISTER; replace the key @old with @new; either @old or @new is 0
  * @test_identity: optional; fail unless the path still leads to the WWID @id. Overwrites @keys.
  * @test_key: succeed only if the path is registered with @key. May overwrite @keys.
  * @test_ready: optional; succeed only if the path can carry reads and writes now
  * @preempt: PREEMPT AND ABORT; returns once no command of @victim is in flight
  *
- * Commands sleep. They return 0, RESERVE_CONFLICT, RESERVE_UNMAPPED, -EOPNOTSUPP if the disk does
- * not implement them, or another errno if the outcome is unknown.
+ * Commands sleep. Each returns 0, RESERVE_CONFLICT, RESERVE_UNMAPPED, -EOPNOTSUPP if the disk does
+ * not implement the command, or another errno if the outcome is unknown.
  */
 struct reserve_transport {
 	u32 nr_workers;

@@ -18,7 +18,7 @@
 #define PR_TYPE		PR_WRITE_EXCLUSIVE_ALL_REGS
 /*
  * Number of keys to request in the first attempt to read the keys. The NVMe driver allocates 64
- * bytes per key plus a header, so this is the most that fits into one page.
+ * bytes per key plus a header, so no more keys fit into one page.
  */
 #define USUAL_KEYS_MAX	63
 
@@ -27,7 +27,7 @@ static const struct pr_ops *pr_ops_of(struct block_device *bdev)
 	return bdev->bd_disk->fops->pr_ops;
 }
 
-static int pr_errno(int status)
+static int pr_status_to_errno(int status)
 {
 	if (status == PR_STS_RESERVATION_CONFLICT)
 		return RESERVE_CONFLICT;
@@ -46,7 +46,7 @@ static int nvme_path_read_keys(struct block_device *bdev, struct reserve_keys *k
 	do {
 		capacity = nr;
 		list->num_keys = capacity;
-		err = pr_errno(pr_ops_of(bdev)->pr_read_keys(bdev, list));
+		err = pr_status_to_errno(pr_ops_of(bdev)->pr_read_keys(bdev, list));
 		nr = list->num_keys;
 		if (err || nr > VCS_RESERVE_KEYS_MAX)
 			return err ?: -E2BIG;
@@ -62,8 +62,9 @@ static int nvme_path_register(struct block_device *bdev, u64 old, u64 new)
 	 * leaves the host registered and able to write.
 	 */
 	if (!new)
-		return pr_errno(pr_ops_of(bdev)->pr_preempt(bdev, old, old, PR_TYPE, false));
-	return pr_errno(pr_ops_of(bdev)->pr_register(bdev, old, new, 0));
+		return pr_status_to_errno(pr_ops_of(bdev)->pr_preempt(bdev, old, old, PR_TYPE,
+								      false));
+	return pr_status_to_errno(pr_ops_of(bdev)->pr_register(bdev, old, new, 0));
 }
 
 /*
@@ -78,16 +79,16 @@ static int nvme_path_test_registration(struct block_device *bdev, u64 key,
 }
 
 /*
- * Take the reservation first: if it has been released, removing the victim's key would not stop the
- * victim's writes. Unlike SCSI probes, NVMe probes do not restore the reservation.
+ * Take the reservation first, in case it was released. Without a reservation, removing the victim's
+ * key would not stop the victim's writes. NVMe probes do not restore the reservation.
  */
 static int nvme_path_preempt(struct block_device *bdev, u64 key, u64 victim)
 {
-	int err = pr_errno(pr_ops_of(bdev)->pr_reserve(bdev, key, PR_TYPE, 0));
+	int err = pr_status_to_errno(pr_ops_of(bdev)->pr_reserve(bdev, key, PR_TYPE, 0));
 
 	if (err && err != RESERVE_CONFLICT)
 		return err;
-	return pr_errno(pr_ops_of(bdev)->pr_preempt(bdev, key, victim, PR_TYPE, true));
+	return pr_status_to_errno(pr_ops_of(bdev)->pr_preempt(bdev, key, victim, PR_TYPE, true));
 }
 
 static const struct reserve_transport nvme_transport = {

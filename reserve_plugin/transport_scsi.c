@@ -3,8 +3,8 @@
  * The SCSI transport, which sends commands directly to the SCSI device of each path.
  *
  * The block layer's pr_ops are not suitable. Device mapper ignores the abort flag of a preempt. The
- * pr_ops of a single path cannot read keys before Linux 6.5, and do not tell an unmapped LUN from
- * other errors.
+ * pr_ops of a single path cannot read keys before Linux 6.5, and do not distinguish an unmapped LUN
+ * from other errors.
  */
 #include <linux/sizes.h>
 #include <scsi/scsi.h>
@@ -69,7 +69,8 @@ static int scsi_path_execute(struct block_device *bdev, const u8 *cdb, bool writ
 	return sense.asc == ASC_LU_NOT_SUPPORTED ? RESERVE_UNMAPPED : -EOPNOTSUPP;
 }
 
-static int pr_out(struct block_device *bdev, u8 action, u8 type, u64 key, u64 sa_key, u8 flags)
+static int scsi_send_pr_out(struct block_device *bdev, u8 action, u8 type, u64 key, u64 sa_key,
+			    u8 flags)
 {
 	struct pr_out_params data = { cpu_to_be64(key), cpu_to_be64(sa_key), .flags = flags };
 	const u8 cdb[10] = { PERSISTENT_RESERVE_OUT, action, type, [8] = sizeof(data) };
@@ -103,13 +104,13 @@ static int scsi_path_read_keys(struct block_device *bdev, struct reserve_keys *k
 
 /*
  * Request that the registration persist through a power loss (APTPL). If the disk does not support
- * that, register without APTPL; vcs-pathd warns about such a disk.
+ * APTPL, register without it; vcs-pathd warns about such a disk.
  */
 static int scsi_path_register(struct block_device *bdev, u64 old, u64 new)
 {
-	int err = pr_out(bdev, REGISTER, 0, old, new, APTPL);
+	int err = scsi_send_pr_out(bdev, REGISTER, 0, old, new, APTPL);
 
-	return err == -EOPNOTSUPP ? pr_out(bdev, REGISTER, 0, old, new, 0) : err;
+	return err == -EOPNOTSUPP ? scsi_send_pr_out(bdev, REGISTER, 0, old, new, 0) : err;
 }
 
 /*
@@ -144,7 +145,7 @@ static int scsi_path_verify_wwid(struct block_device *bdev, const char *id,
 static int scsi_path_test_registration(struct block_device *bdev, u64 key,
 				       struct reserve_keys *keys)
 {
-	return pr_out(bdev, RESERVE_ACTION, WRITE_EXCLUSIVE_ALL, key, 0, 0);
+	return scsi_send_pr_out(bdev, RESERVE_ACTION, WRITE_EXCLUSIVE_ALL, key, 0, 0);
 }
 
 /*
@@ -166,10 +167,10 @@ static int scsi_path_test_unit_ready(struct block_device *bdev)
 static int scsi_path_preempt(struct block_device *bdev, u64 key, u64 victim)
 {
 	return scsi_path_test_registration(bdev, key, NULL) ?:
-	       pr_out(bdev, PREEMPT_AND_ABORT, WRITE_EXCLUSIVE_ALL, key, victim, 0);
+	       scsi_send_pr_out(bdev, PREEMPT_AND_ABORT, WRITE_EXCLUSIVE_ALL, key, victim, 0);
 }
 
-/* Return the relative target port. If the disk does not report one, all its paths return -1. */
+/* Return the relative target port. Return -1 if the disk does not report a port. */
 static int scsi_path_target_port(struct block_device *bdev)
 {
 	int relative_port = -1;

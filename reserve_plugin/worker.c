@@ -2,9 +2,9 @@
 /*
  * The lifetime of paths, and their workers.
  *
- * A worker sends commands on its path until it has nothing left to do. It registers the local key
- * (register.c), probes the disk to renew the lease, and preempts the keys of other nodes (fence.c).
- * A failed operation is retried when lease.c or fence.c next wakes the path.
+ * A worker sends commands on its path until it has nothing left to do. The worker registers the
+ * local key (register.c), probes the disk to renew the lease, and preempts the keys of other nodes
+ * (fence.c). A failed operation is retried when lease.c or fence.c next wakes the path.
  *
  * Memory reclaim on a surviving node may be waiting for the fence to complete. Buffers are
  * therefore allocated together with the path, and the block layer may use the emergency reserves.
@@ -43,7 +43,7 @@ static void renew_lease_locked(const struct reserve_disk *disk, u64 sent_ms)
 	struct reserve_ctx *ctx = disk->ctx;
 
 	/*
-	 * Do not start the lease with a slow probe, or the lease would expire before its first
+	 * Do not start the lease if the probe was slow: the lease would expire before its first
 	 * renewal.
 	 */
 	if (!ctx->disk_renewed_ms && reserve_now_ms() - sent_ms > RESERVE_FRESH_MS)
@@ -52,7 +52,7 @@ static void renew_lease_locked(const struct reserve_disk *disk, u64 sent_ms)
 		ctx->disk_renewed_ms = max(ctx->disk_renewed_ms, sent_ms);
 }
 
-/* Probe the disk. Success renews the lease from the time the probe was sent (reserve.rst, R6). */
+/* Probe the disk. On success, renew the lease as of the probe's send time (reserve.rst, R6). */
 static void probe_disk_relock(struct reserve_worker *worker)
 {
 	struct reserve_path *other, *path = worker->path;
@@ -73,7 +73,7 @@ static void probe_disk_relock(struct reserve_worker *worker)
 		return;
 	/*
 	 * The path is not registered: either this node was fenced, or only this path has lost its
-	 * registration. Mark the path as pending, so that register.c finds out.
+	 * registration. Mark the path as pending, so that register.c determines which case applies.
 	 */
 	if (err == RESERVE_CONFLICT || err == RESERVE_UNMAPPED || err == -EOPNOTSUPP) {
 		reserve_path_set_state_locked(path, VCS_RESERVE_PATH_PENDING);
@@ -98,7 +98,7 @@ static void probe_disk_relock(struct reserve_worker *worker)
 		return;
 	was_lost = reserve_find_unresponsive_disk_locked(disk->ctx, RESERVE_FRESH_MS);
 	disk->probe_pending_ms = 0;
-	/* Report at once that the disk responds again, because a fence may be waiting for it. */
+	/* Report at once that the disk responds again, as a fence may be waiting for the disk. */
 	if (was_lost)
 		reserve_update_unfence_state_locked(disk->ctx);
 }

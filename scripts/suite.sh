@@ -64,8 +64,8 @@ find_dependency()
 	package_field "$1" Depends | tr ',' '\n' | grep -oE -m 1 "^ *$2" | tr -d ' '
 }
 
-# download PACKAGE... DIRECTORY
-download()
+# download_from_suite PACKAGE... DIRECTORY
+download_from_suite()
 {
 	(cd "${*: -1}" && suite_apt apt-get download "${@:1:$#-1}") ||
 		exit_unavailable "cannot fetch ${*:1:$#-1}: $(tail -n 1 "$apt/log")"

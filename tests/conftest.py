@@ -59,7 +59,7 @@ def tier_of(item):
                key=TIERS.index, default='check')
 
 
-def distinct_name(item):
+def name_without_variants(item):
     """Return a name that is the same for all variants of a test."""
     params = item.callspec.params if hasattr(item, 'callspec') else {}
     values = [repr(value) for key, value in params.items() if key not in VARIANTS]
@@ -77,7 +77,7 @@ def pytest_collection_modifyitems(config, items):
     items.sort(key=lambda item: (not item.get_closest_marker('xdist_group'),
                                  'lab' in item.fixturenames))
     for item in items:
-        item.user_properties.append(('name', distinct_name(item)))
+        item.user_properties.append(('name', name_without_variants(item)))
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -103,18 +103,18 @@ def fresh_seed(request):
 
 @pytest.fixture(params=['fixed', 'fresh'])
 def seed(request, fresh_seed):
-    """Run a random test twice: with a fixed seed, and with the fresh one."""
+    """Run a randomized test twice: once with a fixed seed and once with the fresh seed."""
     return FIXED_SEED if request.param == 'fixed' else fresh_seed
 
 
 class Tally:
-    """Lets a pytest test that wraps a test program report what it ran."""
+    """Lets a pytest test report the cases and seeds that its test program ran."""
 
     def __init__(self, item):
         self._properties = item.user_properties
 
     def cases(self, results):
-        """Count these cases in place of the wrapping test.
+        """Count the given cases as tests, instead of the pytest test that ran them.
 
         results maps a case name to 'passed', 'failed' or 'skipped'. Each name is counted once, even
         if several tests report it.

@@ -18,7 +18,7 @@ TOP = pathlib.Path(__file__).resolve().parent.parent
 BUILD = TOP / 'build'
 SCRIPTS = TOP / 'scripts'
 
-# The same in all pytest workers of one run.
+# An ID that all pytest workers of one test run share.
 RUN_ID = os.environ.get('PYTEST_XDIST_TESTRUNUID') or uuid.uuid4().hex
 
 # Exit status of a script that needs a package which the mirror does not offer.

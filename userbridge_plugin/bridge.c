@@ -3,11 +3,11 @@
  * The life cycle of a bridge, the sending of requests to its daemon, and the handling of a lost
  * daemon. Locking is described in bridge.h.
  *
- * The netlink release notifier only records that the daemon is lost, because it runs in the exit
- * path of a process. The next command or the tick work, whichever runs first, reports the loss to
- * the core. The tick work is a delayed work item that runs at the next deadline. Its workqueue has
- * WQ_MEM_RECLAIM, because reclaim may be waiting for a filesystem that is blocked until the cluster
- * resumes.
+ * The netlink release notifier only records that the daemon is lost, because the notifier runs in
+ * the exit path of a process. The next command or the tick work, whichever runs first, reports the
+ * loss to the core. The tick work is a delayed work item that runs at the next deadline. The work's
+ * queue has WQ_MEM_RECLAIM, because reclaim may be waiting for a filesystem that is blocked until
+ * the cluster resumes.
  */
 #include <linux/ktime.h>
 #include <linux/mm.h>
@@ -90,9 +90,9 @@ void ub_schedule_tick_locked(struct ub_bridge *bridge)
 	if (bridge->resend_needed)
 		next = min(next, now + RESEND_MS);
 	/*
-	 * A timer that expires no later than @next can stay, because the tick work reschedules
-	 * itself. The exception is a timer whose deadline has passed, which happens after a
-	 * system suspend because jiffies stop: rearm that timer.
+	 * Keep a pending timer that expires by @next, because the tick work reschedules itself. But
+	 * rearm the timer if its deadline has already passed. A timer can be late after a system
+	 * suspend, during which jiffies stop.
 	 */
 	if (next == U64_MAX || (bridge->next_tick_ms > now && next >= bridge->next_tick_ms))
 		return;
@@ -171,10 +171,10 @@ static int send_request(struct ub_bridge *bridge, const struct ub_request *reque
  * Send pending requests to the daemon without blocking. If the socket's buffer is full, sending
  * resumes after the daemon's next command. If memory is short, the tick work retries.
  *
- * Nothing is sent to a closed socket, because another process may reuse its netlink port ID. Until
- * SOCK_DEAD is set on the closing socket, a request can still reach the wrong process. That is
- * harmless: the cookie is valid only on the daemon's socket, and the request is sent again to the
- * next daemon.
+ * Nothing is sent to a closed socket, because another process may reuse the socket's netlink port
+ * ID. Until SOCK_DEAD is set on the closing socket, a request can still reach the wrong process.
+ * That is harmless: the cookie is valid only on the daemon's socket, and the request is sent again
+ * to the next daemon.
  */
 void ub_send_requests_locked(struct ub_bridge *bridge)
 {
@@ -368,7 +368,7 @@ static struct ub_bridge *bridge_new(struct vcs_cluster *cluster)
 	return bridge;
 }
 
-/* Set the local node ID to 0 (unknown), because the daemon supplies it only with the first view. */
+/* Set the local node ID to 0 (unknown), because the daemon supplies the ID with the first view. */
 static int bridge_set_local_nodeid_unknown(struct vcs_cluster *cluster)
 {
 	int err = vcs_set_local_node(cluster, 0);
@@ -407,7 +407,7 @@ int ub_bridge_start(struct vcs_cluster *cluster, const char *options)
 	return 0;
 }
 
-/* Send LEAVE to the daemon. For a clean leave, wait briefly for its acknowledgment. */
+/* Send LEAVE to the daemon. For a clean leave, wait briefly for the daemon's reply. */
 static void bridge_request_leave(struct ub_bridge *bridge, enum vcs_leave_how how)
 {
 	bool wait, acked;

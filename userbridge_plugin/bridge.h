@@ -3,8 +3,8 @@
  * A bridge connects one cluster in the core to a user-space daemon. Locks, outermost first:
  *
  *	bridges_lock	 protects the list of bridges (bridge.c)
- *	bridge.cmd_lock	 serializes the daemon's commands and the handling of its loss. It is
- *			 held across upcalls into the core, so provider ops must not take it.
+ *	bridge.cmd_lock	 serializes the daemon's commands and the handling of a lost daemon.
+ *			 Held across upcalls into the core, so provider ops must not take it.
  *			 The exception is leave(), during which the core rejects all upcalls.
  *	bridge.lock	 protects the state; held briefly and never across an upcall
  *

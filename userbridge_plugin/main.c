@@ -4,8 +4,8 @@
  * daemon is leave(), which waits for less than two seconds.
  *
  * The netlink family is registered before the provider, so that the family is available as soon as
- * a cluster can exist. Registering it cannot deadlock on the generic netlink locks, because the
- * core loads this module from a work item, never from a netlink handler.
+ * a cluster can exist. Registering the family cannot deadlock on the generic netlink locks, because
+ * the core loads this module from a work item, never from a netlink handler.
  */
 #include <linux/module.h>
 #include <linux/netlink.h>

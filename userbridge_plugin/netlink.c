@@ -141,7 +141,7 @@ static u64 ub_owner_id(const struct sock *sk)
 }
 
 /* Send pending requests and schedule the tick work for the next deadline. */
-static void ub_flush_after_command(struct ub_bridge *bridge)
+static void ub_send_requests_and_schedule_tick(struct ub_bridge *bridge)
 {
 	bool unblocked;
 
@@ -168,7 +168,7 @@ static int fill_member_attr(struct sk_buff *skb, const struct vcs_member *m)
 	    nla_put_u32(skb, VCS_UB_NODE_A_VOTES, m->votes) ||
 	    (m->flags & VCS_MEMBER_PREV_FENCED &&
 	     nla_put_flag(skb, VCS_UB_NODE_A_PREV_FENCED)) ||
-	    vcs_address_put(skb, VCS_UB_NODE_A_ADDRESS, &m->addr))
+	    vcs_address_put_attr(skb, VCS_UB_NODE_A_ADDRESS, &m->addr))
 		return -EMSGSIZE;
 	nla_nest_end(skb, nest);
 	return 0;
@@ -410,9 +410,9 @@ put_view:
 }
 
 /*
- * If the sender of a CLAIM is already the owner, disconnect it first, which suspends the cluster.
- * The daemon is resynchronizing, so its old cookie must become invalid, and pending requests must
- * be sent again.
+ * If the daemon that sent CLAIM is already the owner, disconnect the daemon first, which suspends
+ * the cluster. Such a daemon is resynchronizing, so its old cookie must become invalid, and pending
+ * requests must be sent again.
  */
 static void disconnect_sender_if_owner(struct ub_bridge *bridge, struct sk_buff *skb)
 {
@@ -464,7 +464,7 @@ int vcs_userbridge_nl_claim_doit(struct sk_buff *skb, struct genl_info *info)
 	disconnect_sender_if_owner(bridge, skb);
 	ub_bridge_process_timeouts(bridge);
 	err = bridge_set_owner_and_reply(bridge, skb, info);
-	ub_flush_after_command(bridge);
+	ub_send_requests_and_schedule_tick(bridge);
 	bridge_unlock_and_put(bridge);
 	return err;
 }
@@ -519,7 +519,7 @@ static int parse_member(struct vcs_member *m, const struct nlattr *attr,
 	m->flags = nla_get_flag(tb[VCS_UB_NODE_A_PREV_FENCED]) ?
 		   VCS_MEMBER_PREV_FENCED : 0;
 	if (tb[VCS_UB_NODE_A_ADDRESS])
-		vcs_address_get(&m->addr, tb[VCS_UB_NODE_A_ADDRESS], 0);
+		vcs_address_from_attr(&m->addr, tb[VCS_UB_NODE_A_ADDRESS], 0);
 	return 0;
 }
 
@@ -637,7 +637,7 @@ static int ub_cmd_resume(struct ub_bridge *bridge, struct genl_info *info)
 	mutex_unlock(&bridge->lock);
 	if (err)
 		return ub_report_state_error(info, err, &error);
-	/* Set the quorum state first, or the core would resume with the previous daemon's value. */
+	/* Set the quorum state first, or the core would resume with the stale quorum state. */
 	err = vcs_set_quorate(bridge->cluster, ub_attr_uuid(info),
 			      ub_attr_u64(info, VCS_UB_A_GENERATION),
 			      nla_get_u8(info->attrs[VCS_UB_A_QUORATE]),
@@ -645,8 +645,8 @@ static int ub_cmd_resume(struct ub_bridge *bridge, struct genl_info *info)
 	if (err)
 		return ub_report_core_error(info, VCS_UB_A_GENERATION, err);
 	/*
-	 * Mark the bridge as resumed before notifying the core, so that losing the daemon between
-	 * the two steps suspends the cluster again.
+	 * Mark the bridge as resumed before notifying the core. If the daemon is lost between the
+	 * two steps, the cluster is then suspended again.
 	 */
 	mutex_lock(&bridge->lock);
 	ub_clear_suspended(&bridge->state);
@@ -792,7 +792,7 @@ static int ub_cmd_deliver_msg(struct ub_bridge *bridge, struct genl_info *info)
 			      ub_attr_u64(info, VCS_UB_A_GENERATION),
 			      ub_attr_u32(info, VCS_UB_A_FROM), nla_data(data),
 			      nla_len(data));
-	/* Treat an unparsable message (-EPROTO) as delivered, since all nodes ignore it. */
+	/* Treat an unparsable message (-EPROTO) as delivered, as all nodes ignore the message. */
 	if (err && err != -EPROTO)
 		return ub_report_core_error(info, VCS_UB_A_GENERATION, err);
 	mutex_lock(&bridge->lock);
@@ -887,8 +887,8 @@ static int ub_cmd_ping(struct ub_bridge *bridge, struct genl_info *info)
 	return 0;
 }
 
-static int check_owner(struct ub_bridge *bridge, struct sk_buff *skb,
-		       struct genl_info *info, bool before_resume)
+static int check_sender_is_owner(struct ub_bridge *bridge, struct sk_buff *skb,
+				 struct genl_info *info, bool before_resume)
 {
 	struct ub_error error = { 0 };
 	int err;
@@ -922,10 +922,10 @@ static int owner_cmd_doit(struct sk_buff *skb, struct genl_info *info, u64 requi
 	if (IS_ERR(bridge))
 		return PTR_ERR(bridge);
 	ub_bridge_process_timeouts(bridge);
-	err = check_owner(bridge, skb, info, before_resume);
+	err = check_sender_is_owner(bridge, skb, info, before_resume);
 	if (!err) {
 		err = run(bridge, info);
-		ub_flush_after_command(bridge);
+		ub_send_requests_and_schedule_tick(bridge);
 	}
 	bridge_unlock_and_put(bridge);
 	return err;

@@ -11,8 +11,8 @@
  * always have a free request slot. The slot for a FENCED request is reserved when the fence starts.
  *
  * A message that is submitted while a new view is being published is assigned to the new view, so
- * that it is not discarded together with the old view's messages. If the core rejects the new view,
- * the message is reassigned to the old view.
+ * that the message is not discarded together with the old view's messages. If the core rejects the
+ * new view, the message is reassigned to the old view.
  */
 #include <linux/errno.h>
 #include <linux/limits.h>
@@ -260,8 +260,8 @@ bool ub_try_unblock_submit(struct ub_state *state)
 	return true;
 }
 
-static struct ub_request *request_find_fence(const struct ub_state *state,
-					     u64 fence_cookie)
+static struct ub_request *find_fence_result_request(const struct ub_state *state,
+						    u64 fence_cookie)
 {
 	const struct ub_request *request;
 	u32 i;
@@ -280,7 +280,7 @@ int ub_prealloc_fence_result(struct ub_state *state, u32 nodeid, u64 incarnation
 {
 	struct ub_request *request;
 
-	if (request_find_fence(state, fence_cookie))
+	if (find_fence_result_request(state, fence_cookie))
 		return ub_set_error(error, VCS_UB_A_FENCE_COOKIE, -EALREADY,
 				    "FENCE_COOKIE: already in use; wait for FENCED and acknowledge it");
 	if (count_requests_of_type(state, VCS_UB_CMD_FENCED) == UB_FENCES_MAX)
@@ -297,7 +297,7 @@ int ub_prealloc_fence_result(struct ub_state *state, u32 nodeid, u64 incarnation
 
 void ub_free_fence_result(struct ub_state *state, u64 fence_cookie)
 {
-	struct ub_request *request = request_find_fence(state, fence_cookie);
+	struct ub_request *request = find_fence_result_request(state, fence_cookie);
 
 	if (request)
 		request->seq = 0;
@@ -305,7 +305,7 @@ void ub_free_fence_result(struct ub_state *state, u64 fence_cookie)
 
 bool ub_fence_set_result(struct ub_state *state, u64 fence_cookie, u32 result)
 {
-	struct ub_request *request = request_find_fence(state, fence_cookie);
+	struct ub_request *request = find_fence_result_request(state, fence_cookie);
 
 	if (!request || request->ready)
 		return false;
@@ -366,7 +366,7 @@ void ub_view_publish_begin(struct ub_state *state, u64 generation)
 	state->proposed = generation;
 }
 
-static void update_submits_after_publish(struct ub_state *state, bool accepted)
+static void drop_or_reassign_submit_requests(struct ub_state *state, bool accepted)
 {
 	struct ub_request *request;
 	u32 i;
@@ -385,7 +385,7 @@ static void update_submits_after_publish(struct ub_state *state, bool accepted)
 void ub_view_publish_end(struct ub_state *state, const struct vcs_uuid *uuid,
 			 bool accepted)
 {
-	update_submits_after_publish(state, accepted);
+	drop_or_reassign_submit_requests(state, accepted);
 	if (accepted) {
 		state->uuid = *uuid;
 		state->generation = state->proposed;

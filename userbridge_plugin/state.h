@@ -70,7 +70,7 @@ struct ub_state {
 void ub_state_init(struct ub_state *state, u32 grace_ms);
 int ub_claim_ownership(struct ub_state *state, u64 owner, u64 cookie, u32 deadline_ms,
 		       u64 now, struct ub_error *error);
-/* Check that a command comes from the owner. If it does, reset the owner's deadline. */
+/* Check that a command comes from the owning daemon and, if so, reset that daemon's timeout. */
 int ub_check_owner(struct ub_state *state, u64 owner, u64 cookie, u64 now,
 		   struct ub_error *error);
 int ub_check_not_leaving_or_suspended(const struct ub_state *state, struct ub_error *error);

@@ -8,8 +8,8 @@
  * members have sent LS_MSG_READY, the DLM is started. When the DLM has recovered, the listener
  * calls vcs_listener_done().
  *
- * Operations that fail with -ENOMEM are retried, because the core reboots an existing member of the
- * lockspace if it fails a start().
+ * Operations that fail with -ENOMEM are retried, because the core reboots any existing member of
+ * the lockspace whose start() fails.
  *
  * Lock order: lockspaces_lock, lockspace.lock, plocks.lock. dlm_manager_stop() is called with
  * lockspaces_lock and lockspace.lock held, and waits for lockspace_on_recovered(), which must
@@ -30,8 +30,8 @@
 
 /*
  * vcs-dlmd uses the same group names, but a different listener level. The core therefore refuses to
- * mix vcs-dlmd and vcs_dlm in one lockspace, where their POSIX locks would not exclude each other
- * (internals/kernel-dlm.rst, K1).
+ * mix vcs-dlmd and vcs_dlm in one lockspace, where the POSIX locks of the two implementations would
+ * not exclude each other (internals/kernel-dlm.rst, K1).
  */
 #define GROUP_PREFIX		"dlm:"
 #define GROUP_LEVEL		VCS_LEVEL_FS
@@ -172,8 +172,8 @@ static void lockspace_fail_start_locked(struct lockspace *ls, int error)
 }
 
 /*
- * Fail the start() only if this node is still joining the lockspace, because an existing member
- * would be rebooted for it. If members are incompatible, the joining members fail their start(),
+ * Fail the start() only if this node is still joining the lockspace, because a failed start()
+ * reboots an existing member. If members are incompatible, the joining members fail their start(),
  * which is enough to abort the recovery.
  */
 static void lockspace_fail_if_joining_locked(struct lockspace *ls, int error)
@@ -209,7 +209,7 @@ static void lockspace_send_recovery_msgs_locked(struct lockspace *ls)
 	WRITE_ONCE(ls->may_be_queried, true);
 }
 
-static void copy_member(struct dlm_manager_member *to, const struct vcs_group_member *from)
+static void copy_to_dlm_member(struct dlm_manager_member *to, const struct vcs_group_member *from)
 {
 	to->nodeid = from->nodeid;
 	to->instance = from->joined_seq;
@@ -231,19 +231,19 @@ static void lockspace_save_membership_locked(struct lockspace *ls, const struct 
 		.nr_left = min_t(u32, change->nr_left, ARRAY_SIZE(ls->left)),
 	};
 	for (i = 0; i < ls->change.nr_members; i++) {
-		copy_member(&ls->members[i], &change->members[i]);
+		copy_to_dlm_member(&ls->members[i], &change->members[i]);
 		ls->incarnations[i] = change->members[i].incarnation;
 	}
 	for (i = 0; i < ls->change.nr_left; i++)
-		copy_member(&ls->left[i], &change->left[i]);
+		copy_to_dlm_member(&ls->left[i], &change->left[i]);
 	ls->local_incarnation = change->local->incarnation;
 	ls->nr_ready = 0;
 }
 
 /*
  * Make the joining members fail their join, because the local DLM cannot use the address of one of
- * them. A joining member may not detect the problem itself, because it may have a different address
- * for this node.
+ * them. A joining member does not necessarily detect the problem itself, because the address that
+ * it knows for this node can differ.
  */
 static void lockspace_refuse_new_members_locked(struct lockspace *ls)
 {
@@ -519,7 +519,7 @@ void lockspace_release(void *data)
 	kvfree(ls);
 }
 
-static int lockspace_register(struct lockspace *ls, const char *cluster)
+static int lockspace_register_listener(struct lockspace *ls, const char *cluster)
 {
 	char group[sizeof(GROUP_PREFIX) + DLM_LOCKSPACE_LEN];
 	const struct vcs_view *view;
@@ -581,7 +581,7 @@ int lockspace_join(dlm_lockspace_t *dlm, const char *name, const char *cluster, 
 	list_add(&ls->node, &lockspaces);
 	mutex_unlock(&lockspaces_lock);
 
-	err = lockspace_register(ls, cluster);
+	err = lockspace_register_listener(ls, cluster);
 	if (err) {
 		lockspace_leave(ls, false);
 		lockspace_release(ls);

@@ -3,8 +3,8 @@
  * vcs_dlm: a cluster manager for the kernel's DLM, implemented as a VCS consumer.
  *
  * The first lockspace that is joined determines which cluster the DLM uses. For as long as the DLM
- * is in use, an observer tracks that cluster's view. The listeners of the lockspaces are not enough
- * for this: the DLM shuts down its connections after the last lockspace has left, and must not wait
+ * is in use, an observer tracks that cluster's view. The lockspaces' listeners cannot replace the
+ * observer: the DLM shuts down its connections after the last lockspace has left, and must not wait
  * for a node that fails during the shutdown.
  *
  * Locking: the DLM serializes the operations open, close and join.

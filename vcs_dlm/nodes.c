@@ -4,8 +4,9 @@
  *
  * A node is added when it first shares a lockspace with the local node, so the DLM accepts
  * connections only from such nodes. The node stays registered after it has left the lockspace,
- * because it still has to shut down its connection. It is removed when its incarnation leaves the
- * cluster, so that the next incarnation begins with a new connection and new sequence numbers.
+ * because the node still has to shut down its connection. The node is removed when its incarnation
+ * leaves the cluster, so that the next incarnation begins with a new connection and new sequence
+ * numbers.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 

@@ -14,16 +14,16 @@ static inline bool view_has_incarnation(const struct vcs_view *view, u32 nodeid,
 }
 
 /*
- * Register the address of @member with the DLM, unless the node is already registered. Any earlier
- * incarnation of the node must have been removed. Returns -EAFNOSUPPORT if the DLM cannot use the
- * address. Waits for memory if necessary.
+ * Register the address of @member with the DLM, unless the node is already registered. Call only
+ * after any earlier incarnation of the node has been removed. Returns -EAFNOSUPPORT if the DLM
+ * cannot use the address. Waits for memory if necessary.
  */
 int nodes_register_with_dlm(const struct vcs_group_member *member);
 /* Stop the DLM from waiting for nodes outside @view to close their connections. Does not block. */
 void nodes_cancel_shutdown_waits(const struct vcs_view *view);
 /*
- * Remove the nodes that are not in @view from the DLM. The lockspaces that contain those nodes must
- * already be stopped.
+ * Remove the nodes that are not in @view from the DLM. Call only after stopping the lockspaces that
+ * contain those nodes.
  */
 void nodes_remove_departed(const struct vcs_view *view);
 

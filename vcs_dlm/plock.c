@@ -2,15 +2,15 @@
 /*
  * POSIX locks over group messages.
  *
- * Each request is sent to the group, and all members apply it to their lock tables in the agreed
- * order. When the group stops for a recovery, all members drop the waiting requests from their
- * tables, and each member resends its own requests after the recovery. A new member builds its
- * table from snapshots, in which each of the other members sends the locks that it holds.
+ * Each request is sent to the group, and all members apply the request to their lock tables in the
+ * agreed order. When the group stops for a recovery, all members drop the waiting requests from
+ * their tables, and each member resends its own requests after the recovery. A new member builds
+ * its table from snapshots, in which each of the other members sends the locks that it holds.
  *
- * The local node's locks are also recorded in the VFS, which needs them to unlock a file when it is
- * closed. An unlock is applied to the VFS before it is sent to the group, whereas a lock is applied
- * only once it is granted. The VFS thus never has a lock that the table lacks, and never refuses a
- * lock that the table has granted.
+ * The local node's locks are also recorded in the VFS, which needs that record in order to unlock a
+ * file on close. An unlock is applied to the VFS before it is sent to the group, whereas a lock is
+ * applied only once it is granted. The VFS thus never has a lock that the table lacks, and never
+ * refuses a lock that the table has granted.
  *
  * Locking: plocks.lock is taken before the locks of the core and the VFS. Recovery needs
  * plocks.lock, so allocations under it must not recurse into filesystem reclaim.
@@ -37,8 +37,8 @@ enum request_state {
 };
 
 /*
- * A request of the local node. The task that waits for the request frees it. If no task is waiting,
- * @fl is NULL and the request is freed on completion.
+ * A request of the local node. The request is freed by the task that waits for it. If no task is
+ * waiting, @fl is NULL and the request is freed on completion.
  */
 struct plock_request {
 	struct list_head node;
@@ -177,7 +177,8 @@ static void complete_granted_request_locked(struct plock_table *table, const str
 					  lock->exclusive ? F_WRLCK : F_RDLCK));
 		/*
 		 * The owner's pending unlocks were applied to the VFS when they were submitted, but
-		 * in the agreed order they follow this grant. Apply them to the VFS again.
+		 * in the agreed order the unlocks follow this grant. So apply the unlocks to the
+		 * VFS again.
 		 */
 		list_for_each_entry(later, &plocks->requests, node)
 			if (later->type == LS_MSG_UNLOCK &&
@@ -398,8 +399,8 @@ static int request_wait(struct plocks *plocks, struct plock_request *request)
 }
 
 /*
- * Return true if this node has reached its limit of locks. Each pending request counts twice: it
- * can add its own lock, and can split an existing lock in two.
+ * Return true if this node has reached its limit of locks. Each pending request counts as two
+ * locks, because a request can add its own lock and also split an existing lock in two.
  */
 static bool plock_limit_reached_locked(const struct plocks *plocks)
 {
@@ -463,8 +464,8 @@ int plocks_fcntl(struct plocks *plocks, u64 number, struct file *file, int cmd,
 	lock.id = ++plocks->last_id;
 	request = request_submit_locked(plocks, type, &lock);
 	/*
-	 * If close() caused this unlock, do not wait for its delivery: the task may be exiting, and
-	 * an exiting task cannot be killed while it waits.
+	 * If close() caused this unlock, do not wait until the unlock is delivered: the task may be
+	 * exiting, and an exiting task cannot be killed while it waits.
 	 */
 	if (FL_FIELD(fl, flags) & FL_CLOSE) {
 		mutex_unlock(&plocks->lock);

@@ -48,7 +48,7 @@ void plocks_begin_recovery(struct plocks *plocks, const struct vcs_change *chang
  */
 int plocks_send_snapshot(struct plocks *plocks, struct vcs_recovery_id id);
 void plocks_finish_recovery(struct plocks *plocks);
-/* Validate a group message, and apply its locks to the table. Returns its type, or -EPROTO. */
+/* Validate a group message and apply it to the table. Returns the message type, or -EPROTO. */
 int plocks_receive_msg(struct plocks *plocks, u32 nodeid, const void *data, size_t len);
 
 #endif

@@ -17,7 +17,7 @@ struct plock_entry {
 	struct plock lock;
 };
 
-static struct plock_bucket *bucket_of(struct plock_table *table, const struct plock *lock)
+static struct plock_bucket *lock_to_hash_bucket(struct plock_table *table, const struct plock *lock)
 {
 	return &table->buckets[(u32)lock->number % PLOCK_BUCKETS];
 }
@@ -48,7 +48,7 @@ static void entry_free(struct plock_entry *entry)
 
 void plock_table_insert(struct plock_table *table, const struct plock *lock)
 {
-	entry_add(&bucket_of(table, lock)->locks, lock);
+	entry_add(&lock_to_hash_bucket(table, lock)->locks, lock);
 	table->nr_local += lock->nodeid == table->local_nodeid;
 }
 
@@ -63,7 +63,7 @@ const struct plock *plock_table_find_conflict(struct plock_table *table,
 {
 	struct plock_entry *entry;
 
-	list_for_each_entry(entry, &bucket_of(table, request)->locks, node) {
+	list_for_each_entry(entry, &lock_to_hash_bucket(table, request)->locks, node) {
 		const struct plock *lock = &entry->lock;
 
 		if (lock->number == request->number && ranges_overlap(lock, request) &&
@@ -79,7 +79,7 @@ const struct plock *plock_table_find_owner_lock(struct plock_table *table,
 {
 	struct plock_entry *entry;
 
-	list_for_each_entry(entry, &bucket_of(table, range)->locks, node)
+	list_for_each_entry(entry, &lock_to_hash_bucket(table, range)->locks, node)
 		if (plock_same_file_and_owner(&entry->lock, range) &&
 		    ranges_overlap(&entry->lock, range))
 			return &entry->lock;
@@ -88,7 +88,7 @@ const struct plock *plock_table_find_owner_lock(struct plock_table *table,
 
 const struct plock *plock_table_next_local_lock(struct plock_table *table, const struct plock *prev)
 {
-	struct plock_bucket *bucket = prev ? bucket_of(table, prev) : table->buckets;
+	struct plock_bucket *bucket = prev ? lock_to_hash_bucket(table, prev) : table->buckets;
 	const struct list_head *pos = &bucket->locks;
 	const struct plock *lock;
 
@@ -113,7 +113,7 @@ static void unlock_owner_range(struct plock_table *table, const struct plock *ra
 {
 	struct plock_entry *entry, *next;
 
-	list_for_each_entry_safe(entry, next, &bucket_of(table, range)->locks, node) {
+	list_for_each_entry_safe(entry, next, &lock_to_hash_bucket(table, range)->locks, node) {
 		struct plock *lock = &entry->lock;
 
 		if (!plock_same_file_and_owner(lock, range) || !ranges_overlap(lock, range))
@@ -138,7 +138,7 @@ static void grant_request(struct plock_table *table, const struct plock *request
 	struct plock merged = *request;
 	struct plock_entry *entry;
 
-	list_for_each_entry(entry, &bucket_of(table, request)->locks, node) {
+	list_for_each_entry(entry, &lock_to_hash_bucket(table, request)->locks, node) {
 		const struct plock *lock = &entry->lock;
 
 		if (plock_same_file_and_owner(lock, request) &&
@@ -158,7 +158,7 @@ static struct plock_entry *find_grantable_waiter(struct plock_table *table,
 {
 	struct plock_entry *waiter;
 
-	list_for_each_entry(waiter, &bucket_of(table, file)->waiters, node)
+	list_for_each_entry(waiter, &lock_to_hash_bucket(table, file)->waiters, node)
 		if (waiter->lock.number == file->number &&
 		    !plock_table_find_conflict(table, &waiter->lock))
 			return waiter;
@@ -184,7 +184,7 @@ int plock_table_lock(struct plock_table *table, const struct plock *request, boo
 	if (plock_table_find_conflict(table, request)) {
 		if (!wait)
 			return -EAGAIN;
-		entry_add(&bucket_of(table, request)->waiters, request);
+		entry_add(&lock_to_hash_bucket(table, request)->waiters, request);
 		return -EINPROGRESS;
 	}
 	grant_request(table, request);
@@ -203,7 +203,7 @@ bool plock_table_cancel(struct plock_table *table, const struct plock *request)
 {
 	struct plock_entry *waiter;
 
-	list_for_each_entry(waiter, &bucket_of(table, request)->waiters, node) {
+	list_for_each_entry(waiter, &lock_to_hash_bucket(table, request)->waiters, node) {
 		if (waiter->lock.nodeid == request->nodeid && waiter->lock.id == request->id) {
 			entry_free(waiter);
 			return true;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * An observer that timestamps each view change. Reading its debugfs file blocks until the next
- * view, and returns a struct bench_change. The callback never waits for the reader.
+ * An observer that timestamps each view change. Reading the module's debugfs file blocks until the
+ * next view, and returns a struct bench_change. The callback never waits for the reader.
  *
  * Locking: @lock protects @change and @fresh, so that the reader gets a consistent copy.
  */

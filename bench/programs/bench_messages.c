@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Measures the throughput of agreed messages. Like the core, it submits them to the provider from a
- * work item. It counts deliveries with the vcs_msg tracepoint. Load the module on all nodes, then
- * read its debugfs file on each. The read submits this node's messages, waits until all nodes'
- * messages are delivered, and returns the start and end times in nanoseconds of CLOCK_MONOTONIC.
- * Timing starts when one message from each node has been delivered, which is the same point in the
- * message order on all nodes.
+ * Measures the throughput of agreed messages. Like the core, this module submits the messages to
+ * the provider from a work item. The module counts deliveries with the vcs_msg tracepoint. Load the
+ * module on all nodes, then read its debugfs file on each node. The read submits this node's
+ * messages, waits until all nodes' messages are delivered, and returns the start and end times in
+ * nanoseconds of CLOCK_MONOTONIC. Timing starts when one message from each node has been delivered,
+ * which is the same point in the message order on all nodes.
  *
  * Each message is a fence request that is stamped with an earlier view, so the core decodes and
  * ignores it.
  *
  * Locking: @lock protects the counters and timestamps, which the tracepoint probe updates and other
- * threads read. The probe runs under cluster.lock, so @lock nests inside it.
+ * threads read. The probe runs under cluster.lock, so @lock nests inside cluster.lock.
  */
 #include <linux/debugfs.h>
 #include <linux/ktime.h>
@@ -169,8 +169,8 @@ static int find_tracepoint(struct notifier_block *nb, unsigned long action,
 }
 
 /*
- * Registering this notifier calls it for every loaded module. The vcs_msg tracepoint stays valid
- * afterwards, because this module keeps vcs.ko loaded.
+ * On registration, this notifier is called once for every loaded module. The vcs_msg tracepoint
+ * stays valid afterwards, because this module keeps vcs.ko loaded.
  */
 static struct notifier_block finder = {
 	.notifier_call = find_tracepoint,

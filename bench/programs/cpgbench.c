@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * cpgbench NODES COUNT SIZE WINDOW: the equivalent of bench_messages on plain libcpg. One process
- * on each of NODES nodes multicasts COUNT messages of SIZE bytes, with at most WINDOW in flight. It
- * prints two CLOCK_MONOTONIC times in nanoseconds: when one message from each node had been
- * delivered, and when all messages had been delivered.
+ * on each of NODES nodes multicasts COUNT messages of SIZE bytes, with at most WINDOW in flight.
+ * Each process prints two CLOCK_MONOTONIC times in nanoseconds: when one message from each node had
+ * been delivered, and when all messages had been delivered.
  */
 #include <corosync/cpg.h>
 #include <err.h>

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * viewbench CLUSTER COUNT [MEMBERS]: a membership daemon that simulates a second node joining and
- * leaving COUNT times. For each join it measures the time from building VIEW to cluster_changed()
- * in bench_listener, which it loads. As a baseline, it first times CTRL_GETFAMILY, one of the
- * cheapest netlink requests. After a join, the view has MEMBERS members (default: 2).
+ * leaving COUNT times. viewbench loads the module bench_listener, and measures for each join the
+ * time from building VIEW to the module's cluster_changed(). As a baseline, viewbench first times
+ * CTRL_GETFAMILY, one of the cheapest netlink requests. After a join, the view has MEMBERS members
+ * (default: 2).
  *
  * A join takes four messages: VIEW, QUORATE, SUBMIT (the kernel submits the agreed message that
  * ends the state transfer to the new node) and DELIVER.
@@ -136,7 +137,7 @@ static void on_leave(struct vcs_bridge *b, uint64_t seq, enum vcs_ub_how how,
 
 /*
  * Handles requests until a view exists and, if the second node has just joined, until the agreed
- * message that ends its state transfer has been delivered.
+ * message that ends the state transfer to that node has been delivered.
  */
 static void dispatch_until_synced(void)
 {

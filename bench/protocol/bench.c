@@ -51,8 +51,8 @@ static void node_start(u32 n)
 	node->up = true;
 	cman_sm_init(&node->sm, &config, node->incarnation, &join_info, &uuid,
 		     bench->sim.now);
-	sim_post(&bench->sim, SIM_TICK, bench->sim.now +
-		 sim_below(&bench->sim, config.heartbeat_ms))->node = n;
+	sim_schedule_event(&bench->sim, SIM_TICK, bench->sim.now +
+			   sim_random_below(&bench->sim, config.heartbeat_ms))->node = n;
 }
 
 static bool link_is_down(const struct node *node)
@@ -72,9 +72,9 @@ static void transmit_packet(u32 from, const struct cman_action *action)
 		if (link_is_down(&bench->nodes[from]) || link_is_down(&bench->nodes[to]) ||
 		    sim_chance(sim, bench->loss))
 			continue;
-		event = sim_post(sim, SIM_PACKET, sim->now + bench->delay_min +
-				 sim_below(sim, 1 + bench->delay_max -
-						bench->delay_min));
+		event = sim_schedule_event(sim, SIM_PACKET, sim->now + bench->delay_min +
+					   sim_random_below(sim, 1 + bench->delay_max -
+								 bench->delay_min));
 		event->node = to;
 		event->from = from;
 		event->incarnation = bench->nodes[from].incarnation;
@@ -118,14 +118,14 @@ static void node_feed_event(u32 n, struct cman_event *in)
 			node_install_view(node, action->view);
 			break;
 		case CMAN_ACT_QUERY_ADMIT:
-			event = sim_post(&bench->sim, SIM_ADMIT,
-					 bench->sim.now + 1);
+			event = sim_schedule_event(&bench->sim, SIM_ADMIT,
+						   bench->sim.now + 1);
 			event->node = n;
 			event->a = action->query_admit.cookie;
 			break;
 		case CMAN_ACT_SUBMIT_READY:
-			sim_post(&bench->sim, SIM_SUBMIT,
-				 bench->sim.now + 1)->node = n;
+			sim_schedule_event(&bench->sim, SIM_SUBMIT,
+					   bench->sim.now + 1)->node = n;
 			break;
 		case CMAN_ACT_FENCE:
 			bench->removed++;
@@ -163,7 +163,7 @@ static void node_tick(u32 n)
 	if (node->last_tick && now > node->last_tick + beat)
 		in.tick.late_ms = (u32)(now - node->last_tick - beat);
 	node->last_tick = now;
-	sim_post(&bench->sim, SIM_TICK, bench->sim.now + beat)->node = n;
+	sim_schedule_event(&bench->sim, SIM_TICK, bench->sim.now + beat)->node = n;
 	node_feed_event(n, &in);
 	if (bench->load && node->nr_members)
 		node_submit_until_full(n);
@@ -206,8 +206,8 @@ static void run_until(u64 until)
 
 		sim->now = event.at;
 		if (stopped > event.at) {
-			struct sim_event *later = sim_post(sim, event.type,
-							   stopped);
+			struct sim_event *later = sim_schedule_event(sim, event.type,
+								     stopped);
 			u64 order = later->order;
 
 			*later = event;
@@ -262,7 +262,7 @@ static u64 form_cluster(u64 seed, u32 nr, u32 heartbeat_ms, u32 dead_threshold)
 	while (!cluster_is_formed())
 		run_until(bench->sim.now + 10);
 	ms = bench->sim.now;
-	run_until(bench->sim.now + 1000 + sim_below(&bench->sim, 1000));
+	run_until(bench->sim.now + 1000 + sim_random_below(&bench->sim, 1000));
 	return ms;
 }
 
@@ -282,7 +282,7 @@ static void measure_decision_rate(u32 nr, u32 delay_min, u32 delay_max)
 	       (bench->nodes[0].sm.paxos.slot - slot) / 10);
 }
 
-/* Stops node @n for @ms. Simulates CPU starvation if @clock_runs, otherwise a paused VM. */
+/* Stops node @n for @ms. With @clock_runs, this simulates CPU starvation; without, a paused VM. */
 static void node_pause(u32 n, u32 ms, bool clock_runs)
 {
 	bench->nodes[n].paused_until = bench->sim.now + ms;
@@ -292,12 +292,12 @@ static void node_pause(u32 n, u32 ms, bool clock_runs)
 
 static void pause_one_node(void)
 {
-	node_pause(sim_below(&bench->sim, NODES), 2000, false);
+	node_pause(sim_random_below(&bench->sim, NODES), 2000, false);
 }
 
 static void pause_all_nodes(void)
 {
-	u32 first = sim_below(&bench->sim, NODES), i;
+	u32 first = sim_random_below(&bench->sim, NODES), i;
 
 	for (i = 0; i < NODES; i++)
 		node_pause((first + i) % NODES, 3000 + 1500 * i, false);
@@ -308,20 +308,20 @@ static void starve_cpus(void)
 	u32 i;
 
 	for (i = 0; i < 20; i++) {
-		node_pause(sim_below(&bench->sim, NODES),
-			   sim_below(&bench->sim, 800), true);
+		node_pause(sim_random_below(&bench->sim, NODES),
+			   sim_random_below(&bench->sim, 800), true);
 		run_until(bench->sim.now + 500);
 	}
 }
 
-/* Takes all links down. They come back up to 1 s apart, like neighbour discovery retries. */
+/* Takes all links down. The links return at times up to 1 s apart, as after neighbour discovery. */
 static void take_links_down(void)
 {
 	u32 i;
 
 	for (i = 0; i < NODES; i++)
 		bench->nodes[i].link_down_until = bench->sim.now + 1600 +
-						  sim_below(&bench->sim, 1000);
+						  sim_random_below(&bench->sim, 1000);
 }
 
 static void lose_packets(void)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Admission of joining nodes, on the coordinator. The coordinator challenges each node that sends a
- * JOIN, determines whether its previous incarnations still need fencing, and queries the core for
- * permission to admit it. view.c then adds the admitted nodes to the next view.
+ * JOIN, determines whether that node's previous incarnations still need fencing, and queries the
+ * core for permission to admit the node. view.c then adds the admitted nodes to the next view.
  */
 #include "admit.h"
 #include "emit.h"
@@ -70,8 +70,8 @@ bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return true if a reachable member has the joiner's machine ID but is a different running kernel.
- * This happens with cloned disk images.
+ * Return true if a reachable member has the joiner's machine ID but runs on a different kernel
+ * instance. This happens with cloned disk images.
  */
 static bool machine_id_is_shared(const struct cman_sm *sm, u32 index)
 {
@@ -109,8 +109,8 @@ static bool join_info_lists_prev_incarnation(const struct vcs_join_info *join_in
 /*
  * Return true if @incarnation, a previous incarnation of joiner @index, can no longer do I/O. Both
  * load IDs must be known, and one of these cases must apply:
- * - The joiner runs on the same kernel instance as @incarnation and lists it as a previous
- *   incarnation, and no stateful listener, such as a mounted filesystem, remains there.
+ * - The joiner runs on the same kernel instance as @incarnation and lists @incarnation as a
+ *   previous one, and no stateful listener, such as a mounted filesystem, remains on that host.
  * - reboot_fences is set and the host has rebooted: the joiner has a new load ID but the same
  *   machine ID, which is known and is not shared with another member.
  */
@@ -176,9 +176,10 @@ bool cman_prev_incarnation_is_fenced(const struct cman_sm *sm, u32 index)
 static void request_join_permission(struct cman_sm *sm, u32 index);
 
 /*
- * Return true if this node may send challenges to joiners. It must be an active member and the
- * coordinator. Normally it must also be the Paxos leader, so that a joiner responds to a single
- * node. The exception is a coordinator that cannot become leader without the joiners' votes.
+ * Return true if this node may send challenges to joiners. That is the case if this node is an
+ * active member and the coordinator. Normally it must also be the Paxos leader, so that a joiner
+ * responds to a single node. The exception is a coordinator that cannot become leader without the
+ * joiners' votes.
  */
 static bool may_challenge_joiners(const struct cman_sm *sm)
 {
@@ -334,7 +335,6 @@ static void admit_detect_competing_coordinator(struct cman_sm *sm, const struct 
 	sm->admit.unbound = cman_bit(from->index);
 }
 
-/* Record the joiner's response to the latest challenge. */
 static void admit_accept_challenge_response(struct cman_sm *sm, u32 index,
 					    const struct vcs_join_info *join_info)
 {
@@ -343,8 +343,8 @@ static void admit_accept_challenge_response(struct cman_sm *sm, u32 index,
 	if (!joiner->answered) {
 		cman_log(sm, CMAN_LOG_JOIN_READY, index, 0, 0);
 		/*
-		 * This incarnation is new, so the node has not been continuously present. Tell the
-		 * caller to remove the node from recover.base.
+		 * The joiner's incarnation is new, so the joiner has not been continuously present.
+		 * Tell the caller to remove the joiner from recover.base.
 		 */
 		sm->admit.unbound = cman_bit(index);
 	}
@@ -424,10 +424,10 @@ enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 
 /*
  * Return the members that lack a working link to or from joiner @index. Admitting such a joiner
- * would get one end of the broken link fenced, and the cycle would repeat after every reboot.
+ * would get the node at one end of the broken link fenced, again after every reboot.
  *
- * Return the empty set if there is no quorum, because the cluster then needs the joiner's vote.
- * Also return the empty set while a previous incarnation of the joiner is in the view, because the
+ * Return the empty set if the cluster has no quorum, because it then needs the joiner's vote. Also
+ * return the empty set while a previous incarnation of the joiner is in the view, because the
  * members' reachability reports refer to that incarnation.
  */
 static cman_set members_without_link_to_joiner(const struct cman_sm *sm, u32 index)
@@ -468,7 +468,7 @@ static bool joiner_check_broken_links(struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return true if the core may now be asked to admit joiner @index. Unless the joiner's previous
+ * Return true if the core may now be queried about joiner @index. Unless the joiner's previous
  * incarnations are already considered fenced, the query is postponed in two cases:
  *  - a previous incarnation is still in the view, and is not known to be fenced or restarted;
  *  - the JOIN shows that the previous incarnations can do no I/O, so they will need no fence once

@@ -21,18 +21,18 @@ cman_set cman_joiners_awaiting_fence(const struct cman_sm *sm);
 const struct cman_former_member *cman_find_former_member(const struct cman_sm *sm, u32 nodeid);
 /* True if the core has permitted the joiner to join, and that permission is still valid. */
 bool cman_joiner_is_admitted(const struct cman_sm *sm, u32 index);
-/* True if the joiner's JOIN shows that its previous incarnations can no longer do I/O. */
+/* True if the JOIN shows that the joiner's previous incarnations can no longer do I/O. */
 bool cman_prev_incarnation_cannot_do_io(const struct cman_sm *sm, u32 index);
 /*
  * True if the joiner's previous incarnations need no further fencing (safety.rst, S5). Either a
- * pre-quorum fence has succeeded, or their heartbeats have stopped and the JOIN shows that they can
- * no longer do I/O.
+ * pre-quorum fence has succeeded, or those incarnations have stopped sending heartbeats and the
+ * JOIN shows that they can no longer do I/O.
  */
 bool cman_prev_incarnation_is_fenced(const struct cman_sm *sm, u32 index);
 
 /*
  * Handle a JOIN. On return, sm->admit.unbound contains the sender if another coordinator may have
- * admitted the sender since its previous JOIN.
+ * admitted the sender since the previous JOIN.
  */
 enum cman_drop cman_admit_recv_join(struct cman_sm *sm,
 				    const struct cman_from *from,

@@ -38,8 +38,8 @@ static u32 agreed_build_local_batch(struct cman_sm *sm, u8 *buf)
 }
 
 /*
- * Send the pending local messages to the coordinator. If this node is the coordinator, queue them
- * for the next batch directly.
+ * Send the pending local messages to the coordinator. If this node is the coordinator, queue the
+ * messages for the next batch directly.
  */
 static void agreed_send_pending(struct cman_sm *sm)
 {
@@ -167,8 +167,8 @@ static void agreed_free_delivered_msgs(struct cman_sm *sm, u64 seq)
 		own->nr_submits--;
 	}
 	/*
-	 * After a daemon restart, next_seq may lag behind @seq. Advance it so that no sequence
-	 * number is used twice.
+	 * After a daemon restart, next_seq may lag behind @seq. Advance next_seq so that no
+	 * sequence number is used twice.
 	 */
 	own->next_seq = max_t(u64, own->next_seq, seq + 1);
 }

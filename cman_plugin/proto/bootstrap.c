@@ -3,9 +3,9 @@
  * Bootstrap: non-members run Paxos to agree on the first view of a new cluster.
  *
  * The members of the first view, called founders, are the nodes that promised the proposer's
- * ballot. The view is decided once founders with a majority of the configured votes have accepted
- * it. A view that was accepted under an earlier ballot is proposed again if enough of its founders
- * are still present.
+ * ballot. The view is decided once the founders that have accepted it hold a majority of the
+ * configured votes. A view that was accepted under an earlier ballot is proposed again if enough of
+ * that view's founders are still present.
  *
  * A node that reboots forgets what it accepted, so two clusters may be formed in succession. The
  * first view therefore lists every configured node that is not a founder as needing a fence. See
@@ -27,7 +27,7 @@ static int bootstrap_ballot_cmp(const struct cman_form_ballot *a, const struct c
 	return 0;
 }
 
-static bool bootstrap_promise(struct cman_sm *sm, const struct cman_form_ballot *ballot)
+static bool bootstrap_try_promise(struct cman_sm *sm, const struct cman_form_ballot *ballot)
 {
 	if (bootstrap_ballot_cmp(ballot, &sm->bootstrap.promised) < 0)
 		return false;
@@ -37,10 +37,10 @@ static bool bootstrap_promise(struct cman_sm *sm, const struct cman_form_ballot 
 	return true;
 }
 
-static bool bootstrap_accept(struct cman_sm *sm, const struct cman_form_ballot *ballot,
-			     const u8 *value, u32 len)
+static bool bootstrap_try_accept(struct cman_sm *sm, const struct cman_form_ballot *ballot,
+				 const u8 *value, u32 len)
 {
-	if (!bootstrap_promise(sm, ballot))
+	if (!bootstrap_try_promise(sm, ballot))
 		return false;
 	sm->bootstrap.accepted = *ballot;
 	sm->bootstrap.len = len;
@@ -65,8 +65,8 @@ static bool node_is_discovering(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return the nodes that are looking for a cluster and could be members of its first view. A node is
- * excluded while any peer receives heartbeats from a second incarnation of it (safety.rst, S5).
+ * Return the nodes that are looking for a cluster and could be members of the first view. A node is
+ * excluded while any peer receives heartbeats from two incarnations of that node (safety.rst, S5).
  */
 static cman_set first_view_candidates(const struct cman_sm *sm)
 {
@@ -117,8 +117,8 @@ static bool may_form_without_waiting(const struct cman_sm *sm, cman_set set)
 }
 
 /*
- * True if this node and a live peer have different joint nodelists of this cluster with the same
- * version, left by two interrupted nodelist changes.
+ * True if this node and a live peer have joint nodelists that share their initial nodelist and
+ * version number, but differ in content. Two interrupted nodelist changes can cause this conflict.
  */
 static bool has_joint_nodelist_conflict(const struct cman_sm *sm)
 {
@@ -137,10 +137,10 @@ static bool has_joint_nodelist_conflict(const struct cman_sm *sm)
 }
 
 /*
- * Return true if a cluster may form only with all nodes present. This applies with wait_for_all or
+ * Return true if all nodes must be present to form a cluster. That is the case with wait_for_all or
  * two_node, and also after quorum was forced: the nodes that were missing at that time (outdated
- * nodes) may still have a majority under their old nodelist. If each side formed a cluster without
- * the other, the two clusters would keep fencing each other (safety.rst, T5).
+ * nodes) might still have a majority under their old nodelist. If those nodes and the rest each
+ * formed a cluster, the two clusters would keep fencing each other (safety.rst, T5).
  */
 static bool must_wait_for_all_nodes(const struct cman_sm *sm)
 {
@@ -178,9 +178,9 @@ static bool wait_reason_has_timeout(const struct cman_sm *sm, enum cman_form_wai
 /*
  * Return true if the nodes in @set may form a cluster now. Absent nodes will be fenced, so a
  * majority first waits up to join_wait for nodes that boot late, or indefinitely if
- * must_wait_for_all_nodes() applies. This node must be eligible for membership. No cluster may form
- * while a node that is not in our nodelist sends heartbeats, because the first view could not list
- * that node for fencing (safety.rst, P9).
+ * must_wait_for_all_nodes() applies. Return false if this node is not eligible for membership. Also
+ * return false while a node that is not in our nodelist sends heartbeats, because the first view
+ * could not list that node for fencing (safety.rst, P9).
  */
 static bool bootstrap_may_form_cluster(const struct cman_sm *sm, cman_set set)
 {
@@ -206,8 +206,8 @@ static void bootstrap_send_request(struct cman_sm *sm, cman_set dst, u8 type)
 }
 
 /*
- * Check that the sender can be a member of the first view. The options in its HELLO must match
- * ours, and no other incarnation of the sender may be alive.
+ * Check that the sender can be a member of the first view: the options in the sender's HELLO match
+ * ours, and no other incarnation of the sender is alive.
  */
 static enum cman_drop bootstrap_check_sender(const struct cman_sm *sm, const struct cman_from *from)
 {
@@ -236,7 +236,7 @@ static void bootstrap_start_prepare_phase(struct cman_sm *sm)
 	form->ballot_nr++;
 	form->ballot = (u64)form->ballot_nr << 32 | sm->config.nodeid;
 	ballot = own_ballot(sm);
-	if (!bootstrap_promise(sm, &ballot))
+	if (!bootstrap_try_promise(sm, &ballot))
 		return;
 	cman_log(sm, CMAN_LOG_FORM_PROPOSE, sm->self,
 		 cman_set_to_u64(first_view_candidates(sm)), form->ballot);
@@ -265,8 +265,8 @@ static void first_view_add_member(struct cman_sm *sm, u32 index)
 }
 
 /*
- * Build the first view. Its members are the nodes that promised our ballot. Every other configured
- * node is listed as departed, to be fenced (safety.rst, P8).
+ * Build the first view from the nodes that promised our ballot. Every other configured node is
+ * listed as departed, to be fenced (safety.rst, P8).
  */
 static void bootstrap_build_view(struct cman_sm *sm)
 {
@@ -327,9 +327,9 @@ static cman_set first_view_members_that_promised(const struct cman_sm *sm)
 }
 
 /*
- * Return true if a first view that was accepted under an earlier ballot can still be decided. The
- * view must be valid and have our nodelist, and a majority must have promised our ballot, counting
- * only the view's members. The view is decoded into sm->next.
+ * Return true if a first view that was accepted under an earlier ballot can still be decided. That
+ * is the case if the view is valid and has our nodelist, and those of the view's members that
+ * promised our ballot form a majority. The view is decoded into sm->next.
  */
 static bool bootstrap_can_repropose(struct cman_sm *sm)
 {
@@ -353,7 +353,7 @@ static void bootstrap_propose(struct cman_sm *sm)
 	form->peer_is_off = form->powered_off;
 	form->answered = 0;
 	if (self_is_in_first_view(sm)) {
-		if (!bootstrap_accept(sm, &ballot, form->proposal, form->proposal_len))
+		if (!bootstrap_try_accept(sm, &ballot, form->proposal, form->proposal_len))
 			return;
 		form->answered = cman_self_bit(sm);
 	}
@@ -444,7 +444,7 @@ static struct cman_wait_status bootstrap_wait_status(const struct cman_sm *sm, c
 }
 
 /* Report why no cluster has formed yet. Repeat the report periodically and on every change. */
-static void bootstrap_report_wait(struct cman_sm *sm, cman_set found)
+static void bootstrap_report_wait_reason(struct cman_sm *sm, cman_set found)
 {
 	struct cman_wait_status wait = bootstrap_wait_status(sm, found),
 				*reported = &sm->bootstrap.reported;
@@ -475,8 +475,8 @@ static void update_condition_start_time(u64 *since_ms, bool cond, u64 now)
 
 /*
  * Return how long to look for an existing cluster before forming a new one. If all configured nodes
- * are in @found, no cluster can exist yet, so one failure detection time is enough. Even then, this
- * wait is needed to detect duplicate node IDs (safety.rst, S5).
+ * are in @found, no cluster can exist yet, so one failure detection time is enough. That shorter
+ * wait is still needed to detect duplicate node IDs (safety.rst, S5).
  */
 static u64 discovery_time_ms(const struct cman_sm *sm, cman_set found)
 {
@@ -575,7 +575,7 @@ void cman_bootstrap_tick(struct cman_sm *sm)
 	if (bootstrap_may_form_cluster(sm, found) && bootstrap_may_propose(sm, found))
 		bootstrap_start_prepare_phase(sm);
 	else
-		bootstrap_report_wait(sm, found);
+		bootstrap_report_wait_reason(sm, found);
 }
 
 static void bootstrap_send_reply(struct cman_sm *sm, const struct cman_from *from, u8 type,
@@ -614,14 +614,14 @@ static enum cman_drop bootstrap_recv_request(struct cman_sm *sm, const struct cm
 		return CMAN_DROP_STATE;
 	sm->bootstrap.ballot_nr = max_t(u32, sm->bootstrap.ballot_nr, msg->ballot >> 32);
 	if (is_prepare) {
-		ok = bootstrap_promise(sm, ballot);
+		ok = bootstrap_try_promise(sm, ballot);
 	} else {
 		drop = cman_value_decode_and_validate(sm, 0, msg->value, msg->value_len);
 		if (drop || msg->value[0] != CMAN_VALUE_VIEW)
 			return drop ? drop : CMAN_DROP_RANGE;
 		if (!self_is_in_first_view(sm) || !cman_next_view_has_our_nodelist(sm))
 			return CMAN_DROP_STATE;
-		ok = bootstrap_accept(sm, ballot, msg->value, (u32)msg->value_len);
+		ok = bootstrap_try_accept(sm, ballot, msg->value, (u32)msg->value_len);
 	}
 	if (!ok)
 		bootstrap_send_reply(sm, from, CMAN_MSG_FORM_NACK, &sm->bootstrap.promised);

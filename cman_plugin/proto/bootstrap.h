@@ -19,7 +19,7 @@ enum cman_drop cman_bootstrap_recv(struct cman_sm *sm,
 void cman_bootstrap_abort(struct cman_sm *sm);
 /* Record that the administrator confirmed @nodeid as powered off. Return 0 or a negative errno. */
 int cman_bootstrap_confirm_powered_off(struct cman_sm *sm, u32 nodeid);
-/* Restart the bootstrap after a nodelist change. @off: the nodes confirmed as powered off. */
+/* Restart the bootstrap after a nodelist change, with the nodes in @off confirmed powered off. */
 void cman_bootstrap_reset(struct cman_sm *sm, cman_set off);
 /* Node @index has sent a heartbeat, so cancel any confirmation that it is powered off. */
 void cman_bootstrap_clear_powered_off(struct cman_sm *sm, u32 index);

@@ -37,7 +37,7 @@ static bool bootstrap_ballot_equal(const struct cman_form_ballot *a,
 
 bool cman_checkpoint_is_needed(const struct cman_sm *sm, const struct cman_checkpoint_mark *mark)
 {
-	/* No checkpoint is needed after a leave or eviction, as it would never be restored. */
+	/* Skip the checkpoint after a leave or eviction, because nothing would ever restore it. */
 	if (sm->role == CMAN_ROLE_ENDED || sm->leave.lingering)
 		return false;
 	return mark->role != sm->role || mark->slot != sm->paxos.slot ||
@@ -63,7 +63,7 @@ const u8 *cman_checkpoint_last_decision(const struct cman_sm *sm, u32 *len)
 
 void cman_checkpoint_get_view(const struct cman_sm *sm, struct cman_view *view)
 {
-	cman_view_fill(sm, view);
+	cman_get_current_view(sm, view);
 }
 
 bool cman_checkpoint_node_is_quorate(const struct cman_sm *sm)
@@ -212,7 +212,7 @@ static const u8 *decode_value(struct cman_reader *r, u32 *len)
 }
 
 /*
- * Read the value that was accepted under @ballot. Return false if it is malformed. The value is not
+ * Read the value that was accepted under @ballot. Return false if the value is malformed. It is not
  * validated against the nodelist here, because a different nodelist may have been forced since the
  * value was accepted. The value is validated when it is decided.
  */
@@ -299,8 +299,8 @@ static enum cman_drop restore_decisions(struct cman_sm *sm, struct cman_reader *
 }
 
 /*
- * Install the nodelist that was decoded into sm->next, if it is newer than the current one. Return
- * false if the resulting nodelist does not contain this node.
+ * Install sm->next.nodes if that nodelist is newer than the current one. Return false if the
+ * resulting nodelist does not contain this node.
  */
 static bool restore_nodelist(struct cman_sm *sm)
 {
@@ -345,8 +345,8 @@ static enum cman_drop restore_member_state(struct cman_sm *sm, struct cman_reade
 		return CMAN_DROP_RANGE;
 	sm->consensus.ended = cman_set_from_u64(cman_get_u64(r)) & sm->members & ~cman_self_bit(sm);
 	/*
-	 * Never reuse the promised ballot: the checkpoint does not record what this node may have
-	 * proposed under it.
+	 * Never reuse the promised ballot: the checkpoint does not record what this node proposed
+	 * under that ballot.
 	 */
 	sm->paxos.leader.ballot_nr = acceptor->promised >> 32;
 	sm->agreed.next_seq = cman_member_entry(sm, sm->self)->msg_seq + 1;

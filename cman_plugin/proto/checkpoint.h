@@ -3,11 +3,11 @@
  * Checkpoints of the protocol state, for a user-space daemon that may restart while its node
  * remains a member. The kernel module does not use checkpoints.
  *
- * The caller saves a checkpoint after each event that changed the state, before performing any of
- * the event's actions (see config.single_decision). Every promise and vote is thus saved before it
- * is sent, and the restarted daemon can continue as the same Paxos acceptor. Reachability,
- * joiners, pending fences and the leader are not saved, but rediscovered. The caller resubmits
- * undelivered local messages.
+ * The caller saves a checkpoint after each event that changed the state, and does so before
+ * performing any of the event's actions (see config.single_decision). Every promise and vote is
+ * thus saved before it is sent, and the restarted daemon can continue as the same Paxos acceptor.
+ * Reachability, joiners, pending fences and the leader are not saved; the restarted daemon
+ * rediscovers them. The caller resubmits undelivered local messages.
  */
 #ifndef _CMAN_PROTO_CHECKPOINT_H
 #define _CMAN_PROTO_CHECKPOINT_H
@@ -44,8 +44,8 @@ size_t cman_checkpoint_save(struct cman_sm *sm, u8 *buf, size_t max);
 /**
  * cman_checkpoint_restore() - resume from the checkpoint of a previous process
  * @sm: initialized by cman_sm_init() with the same incarnation. If the previous process had set
- *      @sm->reconfig.stored, the caller must set it too, to 1 if the value is unknown.
- * @buf: the last checkpoint; includes the nodelist unless that is version 0
+ *      @sm->reconfig.stored, the caller must restore that field (to 1 if the value is unknown).
+ * @buf: the last checkpoint; includes the nodelist, except for nodelist version 0
  * @len: length of @buf
  * @now_ms: current time, on the clock used for events
  * @random: initial cookie, so that cookies of the previous process are not reused

@@ -72,7 +72,6 @@ bool cman_consensus_can_propose(const struct cman_sm *sm)
 	       !sm->paxos.leader.proposing && cman_coordinator(sm) == sm->self;
 }
 
-/* Limit the batch size so that paxos.ring retains every decision that the slowest member needs. */
 size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
 {
 	u64 slot = sm->paxos.slot;
@@ -90,11 +89,11 @@ size_t cman_consensus_max_batch_len(const struct cman_sm *sm)
 }
 
 /*
- * Return true if @value may be delivered without waiting for a DECIDE. This requires that
- * early_delivery is set, that @value is a batch, and that this node and node @index together are a
- * majority. One of the two nodes is the proposer, which has already accepted the batch, so the
- * batch is decided as soon as the second node accepts it. Early delivery is disabled once an
- * acceptor was fenced or restarted, because only the proposer can then evaluate the quorum.
+ * Return true if @value may be delivered without waiting for a DECIDE. That is the case if
+ * early_delivery is set, @value is a batch, and this node and node @index together are a majority.
+ * One of the two nodes is the proposer, which has already accepted the batch, so the batch is
+ * decided as soon as the second node accepts it. Early delivery is disabled once an acceptor was
+ * fenced or restarted, because only the proposer can then evaluate the quorum.
  */
 static bool can_skip_decide_msg_for_node(const struct cman_sm *sm, u32 index, const u8 *value)
 {
@@ -113,7 +112,7 @@ static cman_set nodes_needing_decide_msg(const struct cman_sm *sm)
 	cman_set recipients = 0;
 	u32 i;
 
-	/* Send a decided view to all configured nodes, so that it also reaches the joiners. */
+	/* Send a decided view to all configured nodes, so that the joiners get it too. */
 	if (value[0] == CMAN_VALUE_VIEW)
 		return sm->all;
 	cman_for_each(i, sm->members)
@@ -317,8 +316,9 @@ enum cman_drop cman_consensus_recv(struct cman_sm *sm,
 }
 
 /*
- * An ACCEPT may overtake the DECIDE for the previous slot. Each ACCEPT therefore includes the last
- * slot decided under its ballot, and the receiver applies the same checks to it as to a DECIDE.
+ * An ACCEPT may overtake the DECIDE for the previous slot. Each ACCEPT therefore names the last
+ * slot decided under the same ballot. Before the receiver treats that slot as decided, it checks
+ * the ACCEPT as it would check a DECIDE.
  */
 bool cman_accept_implies_prev_decision(const struct cman_sm *sm,
 				       const struct cman_from *from,
@@ -336,9 +336,8 @@ bool cman_accept_implies_prev_decision(const struct cman_sm *sm,
 
 /*
  * A node that accepts a value for a slot must have learned all earlier slots. An ACCEPTED therefore
- * proves the sender's progress even if it arrives after its slot was decided. Late replies must be
- * used, because the slowest member always replies after the decision and would otherwise appear
- * stuck.
+ * proves the sender's progress even if the slot has already been decided. Do not ignore such late
+ * replies: the slowest member always replies after the decision, and would appear stuck.
  */
 bool cman_msg_implies_sender_learned_slot(const struct cman_sm *sm,
 					  const struct cman_from *from,
@@ -378,8 +377,8 @@ void cman_consensus_view_changed(struct cman_sm *sm)
 /*
  * Return true if the two nodes of a two_node cluster have storage-fenced each other and both are
  * still running, in which case neither may continue. Each node has then decided a view without the
- * other, so the peer is not in our view but has our generation number. A delayed packet also proves
- * this.
+ * other, so the peer is not in our view but has our generation number. Even a delayed packet proves
+ * the mutual fence.
  */
 static bool is_mutually_fenced(const struct cman_sm *sm, const struct cman_from *from,
 			       const struct cman_msg *msg)
@@ -388,7 +387,7 @@ static bool is_mutually_fenced(const struct cman_sm *sm, const struct cman_from 
 	       msg->generation == sm->state.generation;
 }
 
-/* If the sender is in the view but has not learned of its admission, resend the view to it. */
+/* Resend the view to a sender that was admitted but does not yet know that it is a member. */
 static void resend_view_to_joiner(struct cman_sm *sm, const struct cman_from *from)
 {
 	u32 coordinator = cman_coordinator(sm);
@@ -411,8 +410,8 @@ bool cman_consensus_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid) ||
 	    (!sm->config.two_node && !from->member && in_generation)) {
 		/*
-		 * The peer is in another cluster, or has a different view with the same generation
-		 * number as ours. Evict the peer if this node is quorate and the peer is not.
+		 * The peer is in another cluster, or its view differs from ours but has the same
+		 * generation number. Evict the peer if this node is quorate and the peer is not.
 		 * EVICTED names the incarnation, so a replayed packet cannot evict a later
 		 * incarnation.
 		 */
@@ -459,12 +458,13 @@ static bool incarnation_is_member(struct cman_sm *sm, u32 nodeid, u64 incarnatio
 }
 
 /*
- * Return true if the decision in @msg is consistent with the local view. A batch must come from a
- * member. A new view (in sm->next) must list every current member as remaining or departed.
+ * Return true if the decision in @msg is consistent with the local view. A batch is consistent if
+ * it comes from a member. A new view (in sm->next) is consistent if it lists every current member
+ * as remaining or departed.
  *
  * If all nodes that learned a view are fenced or restarted, the survivors decide another view with
- * the same generation. Decisions made in the first view are then invalid. This check rejects them
- * if they still arrive, in a replayed packet or from a storage-fenced node.
+ * the same generation. Decisions made in the abandoned view are then invalid. This function rejects
+ * such decisions if they still arrive, in a replayed packet or from a storage-fenced node.
  */
 static bool decision_is_valid_for_view(struct cman_sm *sm, const struct cman_from *from,
 				       const struct cman_msg *msg)

@@ -10,8 +10,8 @@ void cman_consensus_try_become_leader(struct cman_sm *sm);
 /* True if this node is both the coordinator and the leader, and has no proposal in progress. */
 bool cman_consensus_can_propose(const struct cman_sm *sm);
 /*
- * Return the maximum size of the next batch. The size is limited so that the decisions that lagging
- * members still need stay in paxos.ring.
+ * Return the maximum size of the next batch. The limit keeps the batch from pushing decisions out
+ * of paxos.ring that lagging members still need.
  */
 size_t cman_consensus_max_batch_len(const struct cman_sm *sm);
 /* Propose paxos.leader.value for the next slot. */
@@ -19,8 +19,8 @@ void cman_consensus_propose(struct cman_sm *sm);
 /* If a quorum has accepted our value, send DECIDE and return true. The caller applies the value. */
 bool cman_consensus_try_decide(struct cman_sm *sm);
 /*
- * Send the last decision to the members that were sent no DECIDE because they can deliver early. Do
- * nothing if a new proposal is in progress, because its ACCEPT tells them of that decision.
+ * Send the deferred DECIDE to the members that can deliver early and were therefore skipped. Do
+ * nothing if a new proposal is in progress, because the new ACCEPT already reports the decision.
  */
 void cman_consensus_flush_decide_msg(struct cman_sm *sm);
 void cman_consensus_tick(struct cman_sm *sm);
@@ -37,7 +37,7 @@ enum cman_drop cman_consensus_recv(struct cman_sm *sm,
 bool cman_accept_implies_prev_decision(const struct cman_sm *sm,
 				       const struct cman_from *from,
 				       const struct cman_msg *msg);
-/* True if @msg proves that the sender has learned all slots before msg->slot. */
+/* True if @msg proves that the sender has learned the decisions of all slots below msg->slot. */
 bool cman_msg_implies_sender_learned_slot(const struct cman_sm *sm,
 					  const struct cman_from *from,
 					  const struct cman_msg *msg);
@@ -56,7 +56,7 @@ void cman_consensus_exclude_acceptors(struct cman_sm *sm, cman_set members);
 
 /*
  * Compare a peer's HELLO with the local state, and request missed decisions or send EVICTED as
- * needed. Return true if, with two_node, both nodes have fenced each other.
+ * needed. Return true if the two nodes of a two_node cluster have fenced each other.
  */
 bool cman_consensus_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 			       const struct cman_msg *msg);
@@ -64,7 +64,7 @@ bool cman_consensus_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 enum cman_drop cman_consensus_recv_learn(struct cman_sm *sm,
 					 const struct cman_from *from,
 					 const struct cman_msg *msg);
-/* Validate a DECIDE for the next slot. If its value is a view, decode the view into sm->next. */
+/* Validate a DECIDE for the next slot. If the decided value is a view, decode it into sm->next. */
 enum cman_drop cman_consensus_check_decision(struct cman_sm *sm,
 					     const struct cman_from *from,
 					     const struct cman_msg *msg);

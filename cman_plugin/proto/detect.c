@@ -3,7 +3,7 @@
  * Failure detection. Each node tracks the heartbeats of all peers, and reports in its own
  * heartbeats which peers it cannot reach. From these reachability reports, each node computes which
  * members are dead and which must be evicted because of broken links. The computation is
- * deterministic, so nodes with the same reports reach the same result.
+ * deterministic, so nodes that have received the same reports reach the same result.
  *
  * The incarnation in the view is tracked separately from any other incarnation of the same node, so
  * that the heartbeats of a rebooted node never keep the old member alive. Every node monitors every
@@ -35,7 +35,7 @@ cman_set cman_find_dead_members(const struct cman_evidence *evidence)
 	return dead;
 }
 
-/* Set @links[i] to the nodes whose link with node i is broken in either direction. */
+/* Set @links[i] to the nodes whose link to node i is broken in at least one direction. */
 static void collect_broken_links(const struct cman_evidence *evidence, cman_set nodes,
 				 cman_set *links)
 {
@@ -52,7 +52,7 @@ static void collect_broken_links(const struct cman_evidence *evidence, cman_set 
 	}
 }
 
-/* Find a broken link between two of @nodes, and return its ends in @a and @b. */
+/* Find a broken link between two of @nodes, and return those two nodes in @a and @b. */
 static bool find_broken_link(const cman_set *links, cman_set nodes, u32 *a, u32 *b)
 {
 	u32 i;
@@ -67,7 +67,7 @@ static bool find_broken_link(const cman_set *links, cman_set nodes, u32 *a, u32 
 	return false;
 }
 
-/* Compare two eviction sets. Prefer fewer nodes, then fewer votes, then higher indexes. */
+/* Compare eviction sets @a and @b. Prefer fewer nodes, then fewer votes, then higher indexes. */
 static bool is_cheaper_to_evict(const struct cman_nodelist *nodelist, cman_set a, cman_set b)
 {
 	u32 na = cman_set_weight(a), nb = cman_set_weight(b);
@@ -274,7 +274,7 @@ void cman_detect_recv_hello(struct cman_sm *sm, const struct cman_from *from,
 	update_peer_from_hello(sm, from->index, from->member ? &peer->member : &peer->other,
 			       from->incarnation, msg);
 	update_unknown_node_status(sm, from->index, msg);
-	/* Mark a member as reconnected only if the HELLO is from its incarnation in the view. */
+	/* A member has reconnected only if the HELLO is from the incarnation in the view. */
 	if (from->member || !(sm->members & cman_bit(from->index)))
 		sm->detect.lost &= ~cman_bit(from->index);
 }
@@ -296,7 +296,7 @@ void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered)
 	cman_for_each(i, cman_indexes_below(sm->config.nodes.nr)) {
 		struct cman_track *other = &sm->detect.peers[i].other;
 
-		/* Assume that the peer's nodelist differs until its next HELLO shows otherwise. */
+		/* Assume that the peer's nodelist differs until the peer sends a new HELLO. */
 		if (other->nodelist_digest != sm->options.nodelist_digest)
 			other->mismatch = CMAN_OPT_NODELIST;
 		/* A node in the nodelist is no longer unknown: we can fence it (safety.rst, P8). */
@@ -363,7 +363,7 @@ void cman_detect_mark_disconnected(struct cman_sm *sm, cman_set nodes)
 /*
  * This node was paused for @late_ms, so extend all heartbeat deadlines by that time. Also restart
  * the removal timers, so that new heartbeats can arrive before a member is removed. In a series of
- * pauses, only the first restarts the removal timers. Otherwise, an overloaded node could never
+ * pauses, restart the removal timers only for the first pause, so that an overloaded node can still
  * remove dead members.
  */
 void cman_detect_extend_timeouts(struct cman_sm *sm, u32 late_ms)
@@ -418,7 +418,7 @@ static cman_set find_duplicate_nodeids(const struct cman_sm *sm)
 	return duplicates;
 }
 
-static void report_suspects(struct cman_sm *sm)
+static void report_suspect_changes(struct cman_sm *sm)
 {
 	u32 i;
 
@@ -444,7 +444,7 @@ static void report_suspects(struct cman_sm *sm)
 	}
 }
 
-/* Collect the sets of unreachable nodes reported by the reachable members that share our view. */
+/* For each reachable member that has our view, record which members it cannot reach. */
 static void collect_reachability_reports(const struct cman_sm *sm, struct cman_evidence *evidence)
 {
 	u32 i;
@@ -470,8 +470,8 @@ static bool majority_is_reachable(const struct cman_sm *sm)
 }
 
 /*
- * Return true if quorum was regained, or a missing member returned, within the last @ms or the
- * failure detection time, whichever is longer.
+ * Return true if quorum was recently regained or a missing member recently returned. "Recently"
+ * means within @ms or within the failure detection time, whichever is longer.
  */
 static bool quorum_regained_within(const struct cman_sm *sm, u64 ms)
 {
@@ -508,13 +508,13 @@ static cman_set members_in_grace_period(const struct cman_sm *sm)
 	       ~cman_nodes_with_outdated_nodelist(&sm->config.nodes);
 }
 
-/* Start the grace period when quorum is regained. Restart it whenever a missing member returns. */
+/* Start the grace period when quorum is regained, and again whenever a missing member returns. */
 static void update_grace_period(struct cman_sm *sm)
 {
 	struct cman_detect *detect = &sm->detect;
 	bool majority = majority_is_reachable(sm);
 
-	/* If quorum is lost again during the grace period, continue the previous outage. */
+	/* If quorum is lost again during the grace period, treat both outages as one. */
 	if (!majority && !quorum_regained_within(sm, detect->grace_ms))
 		detect->outage_start_ms = sm->now;
 	if (!majority)
@@ -536,7 +536,7 @@ static void update_grace_period(struct cman_sm *sm)
 
 /*
  * Return the members that are in a grace period according to this node or any reachable member. The
- * local state alone is not enough, because this node may have missed the outage.
+ * local state alone is not enough, because this node may not have noticed the outage.
  */
 static cman_set members_in_grace_on_any_node(const struct cman_sm *sm)
 {
@@ -629,7 +629,7 @@ void cman_detect_tick(struct cman_sm *sm)
 	sm->detect.duplicates = find_duplicate_nodeids(sm);
 	if (sm->role != CMAN_ROLE_MEMBER)
 		return;
-	report_suspects(sm);
+	report_suspect_changes(sm);
 	update_failed_members(sm);
 }
 
@@ -648,9 +648,9 @@ static bool any_failure_is_older_than(const struct cman_sm *sm, cman_set set, u6
 
 /*
  * Return the failed members to remove now. All dead members are removed together, one heartbeat
- * interval after the first of them was declared dead. Evictions wait longer, because a broken link
- * may recover or turn out to be a node failure. The delay after regaining quorum
- * (QUORUM_HOLDOFF_MS) applies only while a majority is reachable. A minority waits in any case
+ * interval after the first one was declared dead. Evictions wait longer, because a broken link may
+ * recover or turn out to be a node failure. The delay after regaining quorum (QUORUM_HOLDOFF_MS)
+ * applies only while a majority is reachable. A minority needs no such delay, because it waits
  * until each silent member is fenced or returns.
  */
 cman_set cman_detect_members_to_remove(const struct cman_sm *sm)

@@ -42,14 +42,14 @@ void cman_detect_recv_deleted_node_hello(struct cman_sm *sm, u32 nodeid, enum cm
 int cman_detect_confirm_powered_off(struct cman_sm *sm, u32 nodeid);
 /* Record that member @index has learned all decisions up to @slot. */
 void cman_detect_set_learned_slot(struct cman_sm *sm, u32 index, u64 slot);
-/* Mark @nodes as disconnected by the transport, and discard their earlier heartbeats. */
+/* Record that the transport lost its connection to @nodes, and forget their last heartbeats. */
 void cman_detect_mark_disconnected(struct cman_sm *sm, cman_set nodes);
 /* Extend the peers' timeouts after this node was paused for @late_ms. */
 void cman_detect_extend_timeouts(struct cman_sm *sm, u32 late_ms);
 void cman_detect_tick(struct cman_sm *sm);
-/* Give every member of the new view a full timeout for its next heartbeat. */
+/* Restart the heartbeat timeout of every member of the new view. */
 void cman_detect_view_changed(struct cman_sm *sm);
-/* Update the peer state for a new nodelist. @renumbered: indexes that now name another node. */
+/* Update the peer state for a new nodelist. @renumbered: indexes whose node has changed. */
 void cman_detect_nodelist_changed(struct cman_sm *sm, cman_set renumbered);
 cman_set cman_detect_members_to_remove(const struct cman_sm *sm);
 

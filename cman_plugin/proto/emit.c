@@ -58,8 +58,8 @@ void cman_send(struct cman_sm *sm, cman_set dst, const struct cman_msg *msg)
 	if (msg->type != CMAN_MSG_NODELIST && msg->type != CMAN_MSG_EVICTED)
 		dst &= sm->all & ~cman_self_bit(sm);
 	/*
-	 * Emit a HELLO even if @dst is empty, because the caller keeps the last HELLO to reply to
-	 * nodes that are not in the nodelist.
+	 * Emit a HELLO even if @dst is empty, because the caller saves the last HELLO and sends it
+	 * as a reply to nodes that are not in the nodelist.
 	 */
 	if (!dst && msg->type != CMAN_MSG_HELLO)
 		return;

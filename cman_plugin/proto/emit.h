@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* Emitting actions and messages. */
+/* Helpers that append actions and messages to the output of the current event. */
 #ifndef _CMAN_PROTO_EMIT_H
 #define _CMAN_PROTO_EMIT_H
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Consistency checks for the node sets that allow a decision without a majority (see struct
- * cman_vote_count and safety.rst, P7). Only tests link this file.
+ * Consistency checks for the node sets from which a minority derives its right to decide (see
+ * struct cman_vote_count and safety.rst, P7). Only tests link this file.
  */
 #include "admit.h"
 #include "invariants.h"

@@ -23,8 +23,9 @@ static void join_start(struct cman_sm *sm, u32 index)
 
 /*
  * The nodes that were missing when quorum was forced (outdated nodes) may have formed a second
- * cluster, which fences our cluster's nodes one at a time. If each fenced node rejoined after its
- * reboot, our cluster would survive, and both clusters would write (safety.rst, T5).
+ * cluster, which fences our cluster's nodes one at a time. Keep the fenced nodes from rejoining
+ * after they reboot. If they rejoined, our cluster would survive, and both clusters would write to
+ * the shared storage (safety.rst, T5).
  */
 cman_set cman_nodes_blocking_join(const struct cman_sm *sm)
 {
@@ -119,9 +120,9 @@ void cman_join_tick(struct cman_sm *sm)
 }
 
 /*
- * Respond to a challenge, but only if it echoes the count of answered challenges (nr_responses)
- * from our latest JOIN. This ensures that we never respond to an outdated challenge, and that the
- * challenger knows how many responses we have sent.
+ * Respond to a challenge only if its nr_responses (the count of answered challenges) matches the
+ * value in our latest JOIN. We thus never respond to an outdated challenge, and the challenger
+ * knows how many responses we have sent.
  */
 static enum cman_drop join_recv_challenge(struct cman_sm *sm,
 					  const struct cman_from *from,
@@ -176,7 +177,7 @@ static const struct cman_entry *find_own_member_entry(const struct cman_sm *sm,
 }
 
 /*
- * Accept the view that admits this node only if it carries the nonce of the last challenge that we
+ * Accept our first view only if our entry in that view has the nonce of the last challenge that we
  * responded to. By responding, this node promised to join only through the coordinator that sent
  * the challenge (safety.rst, P5). Also reject the view if its nodelist is older than ours
  * (safety.rst, T2).

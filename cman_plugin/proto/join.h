@@ -6,8 +6,8 @@
 #include "state.h"
 
 /*
- * Return the nodes that keep this node from joining, or the empty set if it may join. These nodes
- * were missing when quorum was forced, and could be running a second cluster.
+ * Return the nodes that keep this node from joining, or the empty set if there are none. The
+ * blocking nodes were missing when quorum was forced, and could be running a second cluster.
  */
 cman_set cman_nodes_blocking_join(const struct cman_sm *sm);
 /* Return true if this node has recently received a HELLO from a member of a cluster. */

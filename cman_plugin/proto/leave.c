@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Leaving the cluster. A voluntary leave is an ordinary view change. The departed node then
- * lingers: it resends the new view until the remaining members have learned it. A node also leaves
- * when it receives EVICTED, or when it finds a conflicting cluster that takes precedence.
+ * lingers: it resends the new view until the remaining members have learned that view. A node also
+ * leaves when it receives EVICTED, or when it finds a conflicting cluster that takes precedence.
  */
 #include "emit.h"
 #include "leave.h"
@@ -72,15 +72,15 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 	if (!cman_uuid_equal(&msg->uuid, &sm->state.uuid))
 		return leave_unless_recently_quorate(sm);
 	if (!from->member && msg->generation == sm->state.generation) {
-		/* The peer has a conflicting view: each side has fenced the other. */
+		/* The peer's view conflicts with ours: each partition has fenced the other. */
 		if (!sm->config.two_node)
 			return leave_unless_recently_quorate(sm);
 		sm->leave.mutually_fenced = true;
 		return CMAN_DROP_NONE;
 	}
 	/*
-	 * Accept EVICTED even if its generation equals ours, because the target of a pre-quorum
-	 * fence is evicted before the view changes.
+	 * Drop an EVICTED only if its generation is older than ours. The same generation is valid,
+	 * because the target of a pre-quorum fence is evicted before the view changes.
 	 */
 	if (msg->generation < sm->state.generation)
 		return CMAN_DROP_STALE;
@@ -92,8 +92,8 @@ enum cman_drop cman_leave_recv_evicted(struct cman_sm *sm, const struct cman_fro
 }
 
 /*
- * Return true if the sender's cluster takes precedence over ours. A quorate cluster wins. Ties go
- * to the cluster with more votes, and then to the cluster with the lower UUID.
+ * Return true if the sender's cluster takes precedence over ours. A quorate cluster beats an
+ * inquorate one. Otherwise, more votes win. If the votes are equal too, the lower UUID wins.
  */
 static bool other_cluster_has_precedence(const struct cman_sm *sm, const struct cman_msg *msg)
 {

@@ -16,8 +16,8 @@ void cman_leave_check_cluster_conflict(struct cman_sm *sm, const struct cman_msg
 /* Handle a decided view that no longer contains this node. */
 void cman_leave_after_removal_from_view(struct cman_sm *sm);
 /*
- * Resend the new view after a clean leave until all remaining members have learned that view.
- * Called on each tick.
+ * Called on each tick after this node's clean leave. Resend the view that omits this node, until
+ * all remaining members have learned that view.
  */
 void cman_leave_resend_final_view(struct cman_sm *sm);
 void cman_leave_view_changed(struct cman_sm *sm);

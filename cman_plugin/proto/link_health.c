@@ -4,9 +4,9 @@
 
 #define DOWN_MASK	0x7	/* a link is down after three consecutive missed rounds */
 /*
- * A link is unstable if no packet arrived on it in this many of the last 64 rounds (heartbeat
- * intervals; see link_health.h). A single miss is normal, because the copies of one heartbeat can
- * arrive in different rounds.
+ * A link is unstable if it delivered no packet in UNSTABLE_MISSES of the last 64 rounds (heartbeat
+ * intervals; see link_health.h). A single missed round is normal, because the copies of one
+ * heartbeat can arrive in different rounds.
  */
 #define UNSTABLE_MISSES	4
 

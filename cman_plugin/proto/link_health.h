@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The health of one link from a peer. The state is only reported to the administrator: every packet
- * is sent on every link, whatever the link's state.
+ * The health of one link from a peer. The state is informational only: every packet is sent on
+ * every link, whatever the link's state.
  *
  * Health is measured in rounds. A round is a heartbeat interval in which a packet from the peer has
- * arrived on at least one link. A peer that fails or pauses completes no rounds, so its links are
- * not reported as faulty.
+ * arrived on at least one link. A peer that fails or pauses completes no rounds, so the links from
+ * that peer are not reported as faulty.
  */
 #ifndef _CMAN_PROTO_LINK_HEALTH_H
 #define _CMAN_PROTO_LINK_HEALTH_H

@@ -6,8 +6,8 @@
 #include "liveness.h"
 
 /*
- * Return true if the peer is a member of another cluster. This can be true even for a peer in our
- * view, if the peer never learned of its admission and formed a cluster with other nodes.
+ * Return true if the peer is a member of another cluster. Even a peer in our view can be in another
+ * cluster, if it never learned of its admission and formed a cluster together with other nodes.
  */
 bool cman_is_in_other_cluster(const struct cman_sm *sm, const struct cman_track *track)
 {
@@ -51,9 +51,9 @@ bool cman_prev_incarnation_is_alive(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * The previous incarnation must have been silent for the failure detection time, as seen by this
- * node and by every reachable node. The appearance of a new incarnation is not enough, because a
- * second host may be using the same node ID.
+ * Return true only if neither this node nor any reachable node has received a heartbeat from the
+ * previous incarnation within the failure detection time. The appearance of a new incarnation is
+ * not enough, because a second host may be using the same node ID.
  */
 bool cman_prev_incarnation_is_silent(const struct cman_sm *sm, u32 index)
 {
@@ -78,16 +78,16 @@ bool cman_prev_incarnation_is_silent(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * If an unknown node was a member of some cluster, keep returning its ID even after its heartbeats
- * have stopped, because it may still be doing I/O.
+ * If an unknown node was a member of some cluster, keep returning the node's ID even after its
+ * heartbeats have stopped, because the node may still be doing I/O.
  */
 u32 cman_find_unknown_node_seen_locally(const struct cman_sm *sm)
 {
 	const struct cman_unknown_nodes *unknown = &sm->detect.unknown;
 
 	/*
-	 * If this node has received a removal notice, report its own ID as an unknown node. This
-	 * keeps this node, and any peer that still has the old nodelist, from forming a cluster.
+	 * If this node has received a removal notice, report the local node ID as unknown. Neither
+	 * this node nor any peer that still has the old nodelist can then form a cluster.
 	 */
 	if (cman_has_removal_notice(sm) && !cman_self_is_removed(sm))
 		return sm->config.nodeid;
@@ -141,8 +141,8 @@ u64 cman_member_learned_slot(const struct cman_sm *sm, u32 index)
 
 /*
  * Return the members that have been silent for the failure detection time, and so must not be the
- * coordinator. This matters only if config.hold_ms delays declaring them dead. Otherwise, return
- * the empty set, because normal failure detection excludes them in time.
+ * coordinator. Return the empty set unless config.hold_ms extends the heartbeat timeout. Without
+ * that extension, normal failure detection already excludes silent members.
  */
 static cman_set silent_members(const struct cman_sm *sm)
 {

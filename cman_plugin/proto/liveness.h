@@ -12,8 +12,8 @@ static inline u64 cman_failure_timeout_ms(const struct cman_sm *sm)
 }
 
 /*
- * Return how long to look for an existing cluster. config.formation_wait_ms includes the failure
- * detection time of the join options, so substitute the detection time that is now in effect.
+ * Return how long to look for an existing cluster. config.formation_wait_ms is based on the failure
+ * detection time given at join. Adjust the wait if the nodelist has changed that time.
  */
 static inline u64 cman_formation_wait_ms(const struct cman_sm *sm)
 {
@@ -87,7 +87,8 @@ u64 cman_member_learned_slot(const struct cman_sm *sm, u32 index);
 
 /*
  * Return the index of the coordinator, or CMAN_NO_INDEX. The coordinator is the lowest-indexed
- * member that is not dead, silent, stalled or about to be evicted, even if it has asked to leave.
+ * member that is not dead, silent, stalled or about to be evicted. A member that has asked to leave
+ * can still be the coordinator.
  */
 u32 cman_coordinator(const struct cman_sm *sm);
 

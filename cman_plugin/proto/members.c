@@ -57,7 +57,7 @@ void cman_members_install_view(struct cman_sm *sm)
 	}
 }
 
-void cman_view_fill(const struct cman_sm *sm, struct cman_view *view)
+void cman_get_current_view(const struct cman_sm *sm, struct cman_view *view)
 {
 	const struct cman_state *state = &sm->state;
 	u32 i, k;

@@ -35,10 +35,10 @@ static inline bool cman_self_is_removed(const struct cman_sm *sm)
 }
 
 /*
- * Return true if this node has been notified of its removal from the cluster, and its own nodelist
- * entry does not record that removal yet (safety.rst, T3). The notice's version is compared with
- * the removal version in that entry. The nodelist's own version is unsuitable, because forcing a
- * nodelist raises it by a large step.
+ * Return true if this node has been notified of its removal from the cluster, and our entry in the
+ * local nodelist does not record that removal yet (safety.rst, T3). Compare the notice's version
+ * with the removal version in that entry, not with the version of the nodelist, which jumps ahead
+ * when a nodelist is forced.
  */
 static inline bool cman_has_removal_notice(const struct cman_sm *sm)
 {
@@ -64,17 +64,15 @@ static inline bool cman_has_enough_votes(const struct cman_sm *sm, cman_set set)
 	return cman_config_has_enough_votes(&sm->config, set);
 }
 
-/*
- * Return the quorum: the number of votes that is enough to run the cluster without a tie-breaker.
- */
+/* Return the number of votes needed for quorum, ignoring the tie-breaker. */
 static inline u32 cman_votes_needed(const struct cman_sm *sm)
 {
 	return sm->config.two_node ? 1 : cman_sum_votes(&sm->config.nodes, sm->all) / 2 + 1;
 }
 
 /*
- * Return the members that were fenced or have restarted. Either this node found that out as
- * coordinator (recover.c), or a proposal that it accepted listed those members.
+ * Return the members that were fenced or have restarted. This node knows of them either from its
+ * own work as coordinator (recover.c), or from a proposal that it has accepted.
  */
 static inline cman_set cman_fenced_or_restarted_members(const struct cman_sm *sm)
 {
@@ -102,8 +100,8 @@ enum cman_drop cman_value_decode(struct cman_sm *sm, u64 generation, const u8 *v
 enum cman_drop cman_value_decode_and_validate(struct cman_sm *sm, u64 generation, const u8 *value,
 					      size_t len);
 /*
- * Return true if all members and fenced nodes of @view are in @nodes, and no member is listed as
- * fenced or was deleted from @nodes.
+ * Return true if all members and fenced nodes of @view are in @nodes, no member is also listed as
+ * fenced, and no member was deleted from @nodes.
  */
 bool cman_view_matches_nodelist(const struct cman_state *view, const struct cman_nodelist *nodes);
 /* Install @nodes, which must contain this node, as the current nodelist. */
@@ -112,6 +110,6 @@ bool cman_next_view_has_our_nodelist(const struct cman_sm *sm);
 /* Install sm->next as the current view. */
 void cman_members_install_view(struct cman_sm *sm);
 /* Fill @view with the current view, in the format of CMAN_ACT_VIEW. */
-void cman_view_fill(const struct cman_sm *sm, struct cman_view *view);
+void cman_get_current_view(const struct cman_sm *sm, struct cman_view *view);
 
 #endif /* _CMAN_PROTO_MEMBERS_H */

@@ -3,7 +3,7 @@
 #include "../../include/vcs_fnv.h"
 #include "nodelist.h"
 
-/* One byte of an encoded node holds both its state and the flags for its optional fields. */
+/* In an encoded node, one byte holds both the node's state and the flags for optional fields. */
 #define STATE_MASK		0x07
 #define IS_OUTDATED		0x08
 #define HAS_LINK(link)		(0x08 << (link))	/* for links 1 to 3 */
@@ -24,7 +24,7 @@ bool cman_nodelist_add(struct cman_nodelist *nodes, u32 nodeid, u32 votes)
 	return true;
 }
 
-static const char *check_votes(u32 votes, u8 state)
+static const char *validate_votes_and_state(u32 votes, u8 state)
 {
 	if (votes > CMAN_VOTES_MAX)
 		return "votes: at most 1000 per node";
@@ -33,7 +33,7 @@ static const char *check_votes(u32 votes, u8 state)
 	return NULL;
 }
 
-static const char *check_node(const struct cman_nodelist *nodes, u32 i)
+static const char *validate_nodelist_entry(const struct cman_nodelist *nodes, u32 i)
 {
 	const struct cman_node *node = &nodes->node[i];
 
@@ -44,13 +44,13 @@ static const char *check_node(const struct cman_nodelist *nodes, u32 i)
 		return "nodes: duplicate or unsorted node IDs";
 	if (!cman_is_joint_config(nodes) && (node->old_votes || node->old_state))
 		return "nodes: previous votes and states may be set only in a joint configuration";
-	return check_votes(node->votes, node->state) ?:
-	       check_votes(node->old_votes, node->old_state);
+	return validate_votes_and_state(node->votes, node->state) ?:
+	       validate_votes_and_state(node->old_votes, node->old_state);
 }
 
 /*
- * Return NULL if @nodes allows two_node, or an error message. The old votes of a joint nodelist are
- * ignored.
+ * Return NULL if @nodes is valid for two_node, otherwise an error message. The old votes of a joint
+ * nodelist are ignored.
  */
 const char *cman_validate_two_node(const struct cman_nodelist *nodes)
 {
@@ -72,7 +72,7 @@ const char *cman_nodelist_check(const struct cman_nodelist *nodes)
 	if (!nodes->nr || nodes->nr > CMAN_NODES_MAX)
 		return "nodes: 1 to 64 nodes are required";
 	cman_for_each(i, cman_indexes_below(nodes->nr)) {
-		err = check_node(nodes, i);
+		err = validate_nodelist_entry(nodes, i);
 		if (err)
 			return err;
 	}
@@ -152,7 +152,7 @@ u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed)
 
 	for (node = nodes->node; node < nodes->node + nodes->nr; node++) {
 		digest = digest_add_u64(digest_add_u64(digest, node->nodeid), node->votes);
-		/* Skip addresses in the initial nodelist, as they may differ between nodes. */
+		/* Skip addresses in version 0, where each node may list different ones. */
 		if (nodes->version)
 			digest = digest_add_addresses(digest, node);
 	}
@@ -169,7 +169,7 @@ u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed)
  * Encode the addresses of links 1 to 3. IPv4 addresses take four bytes, so that the nodelist of a
  * large cluster fits into a view.
  */
-static void links_encode(struct cman_writer *w, const struct cman_node *node)
+static void encode_secondary_link_addrs(struct cman_writer *w, const struct cman_node *node)
 {
 	u32 link, skip;
 
@@ -185,7 +185,7 @@ static void links_encode(struct cman_writer *w, const struct cman_node *node)
 	}
 }
 
-static void links_decode(struct cman_reader *r, struct cman_node *node, u8 flags)
+static void decode_secondary_link_addrs(struct cman_reader *r, struct cman_node *node, u8 flags)
 {
 	u32 link, skip;
 
@@ -202,7 +202,7 @@ static void links_decode(struct cman_reader *r, struct cman_node *node, u8 flags
 	}
 }
 
-static u8 node_flags(const struct cman_node *node)
+static u8 node_encoding_flags(const struct cman_node *node)
 {
 	u8 flags = node->notice.version ? HAS_REMOVAL_NOTICE : 0;
 	u32 link;
@@ -248,12 +248,12 @@ static void decode_votes_before_forced_quorum(struct cman_reader *r, struct cman
 		nodes->node[i].base_votes = cman_get_varint(r, CMAN_VOTES_MAX);
 }
 
-u32 cman_nodelist_format(const struct cman_nodelist *nodes)
+u32 cman_nodelist_min_format(const struct cman_nodelist *nodes)
 {
 	u32 i;
 
 	for (i = 0; i < nodes->nr; i++)
-		if (node_flags(&nodes->node[i]) & ~HAS_REMOVAL_NOTICE)
+		if (node_encoding_flags(&nodes->node[i]) & ~HAS_REMOVAL_NOTICE)
 			return CMAN_NODELIST_FORMAT_LINKS;
 	return nodes->failure_timeout_ms ? CMAN_NODELIST_FORMAT_LINKS : 0;
 }
@@ -271,11 +271,11 @@ void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nod
 		cman_put_varint(w, node->nodeid);
 		cman_put_varint(w, node->votes);
 		cman_put_varint(w, node->old_votes);
-		cman_put_u8(w, node->state | node_flags(node));
+		cman_put_u8(w, node->state | node_encoding_flags(node));
 		cman_put_u8(w, node->old_state);
 		cman_put_bytes(w, node->addr[0].ip, sizeof(node->addr[0].ip));
 		cman_put_u16(w, node->addr[0].port);
-		links_encode(w, node);
+		encode_secondary_link_addrs(w, node);
 		if (!node->notice.version)
 			continue;
 		cman_put_varint(w, node->notice.version);
@@ -315,7 +315,7 @@ bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes)
 		node->old_state = cman_get_u8(r);
 		cman_get_bytes(r, node->addr[0].ip, sizeof(node->addr[0].ip));
 		node->addr[0].port = cman_get_u16(r);
-		links_decode(r, node, flags);
+		decode_secondary_link_addrs(r, node, flags);
 		if (!(flags & HAS_REMOVAL_NOTICE))
 			continue;
 		node->notice.version = cman_get_varint(r, nodes->version);
@@ -427,7 +427,7 @@ static cman_set find_tie_breaker(const struct cman_nodelist *nodes, enum vote_ki
 		if (node_votes(nodes, i, kind))
 			voters |= cman_bit(i);
 	}
-	/* With two votes, a tie-breaker would make one of two equal nodes indispensable. */
+	/* With only two votes, the tie-breaker node would be a single point of failure. */
 	return total > 2 && total % 2 == 0 ?
 	       cman_bit(cman_index_of_lowest_nodeid(nodes, voters)) : 0;
 }
@@ -463,9 +463,9 @@ bool cman_has_majority(const struct cman_nodelist *nodes, cman_set set, bool tie
 }
 
 /*
- * Always apply the tie-breaker, because the nodes in @set may have it enabled even if this node
- * does not. If the base nodelist is joint, those nodes may use either its old or its new votes, so
- * assume that they have a majority.
+ * Always apply the tie-breaker rule, because the nodes in @set might have enabled it even if this
+ * node has not. If the nodelist from before quorum was forced is joint, those nodes might be using
+ * either the old or the new votes, so assume that @set has a majority.
  */
 bool cman_had_majority_before_forced_quorum(const struct cman_nodelist *nodes, cman_set set)
 {

@@ -2,8 +2,8 @@
 /*
  * The nodelist: the nodes of a cluster and their votes.
  *
- * A node's index in the nodelist is its bit in every cman_set and its index in every per-node
- * array. The index never changes; a deleted node leaves a tombstone in its place (safety.rst, T4).
+ * A node's index in the nodelist also identifies the node in every cman_set and per-node array. The
+ * index never changes; a deleted node leaves a tombstone in its place (safety.rst, T4).
  *
  * The administrator writes version 0. Each reconfiguration takes two steps (see reconfig.c):
  *
@@ -35,9 +35,9 @@ enum cman_node_state {
 };
 
 /*
- * A removal notice tells a deleted node that it was removed (safety.rst, T3). @proof is the MAC
- * that authenticates the notice. The cluster key may change before the deleted node runs again, so
- * the MAC is computed at deletion and kept in the nodelist.
+ * A removal notice informs a node of its deletion from the nodelist (safety.rst, T3). @proof is the
+ * MAC that authenticates the notice. The cluster key may change before the deleted node runs again,
+ * so the MAC is computed at deletion and kept in the nodelist.
  */
 struct cman_removal_notice {
 	u64 version;		/* nodelist version that removed the node, or 0 */
@@ -68,15 +68,15 @@ struct cman_node {
  * @base_version: while any node is outdated, the version of the base nodelist, which is the last
  *	one without outdated nodes; otherwise 0
  * @two_node: a node may continue alone after fencing its peer. Version 0 uses the join option.
- * @forced: the administrator installed this nodelist without a majority
+ * @forced: the administrator installed this nodelist without a majority's agreement
  * @nr_keys: 0: use the key given at join; 1: use @keys[0]; 2: also accept @keys[1]
  * @user_data_len: length of @user_data
  * @fence_delay_ms: with @two_node, the fence delay measured by a fence test; 0 to use the option
- * @failure_timeout_ms: overrides the failure detection time of the join options, unless it is 0
+ * @failure_timeout_ms: if nonzero, overrides the failure detection time of the join options
  * @nr: number of entries in @node, including tombstones
  * @node: the entries, sorted by node ID in version 0; nodes added later are appended
  * @keys: cluster keys; opaque to the protocol
- * @user_data: opaque data for user space, which clears it once all nodes have stored the data
+ * @user_data: opaque to the protocol; user space clears it once all nodes have stored the data
  */
 struct cman_nodelist {
 	u64 version;
@@ -104,7 +104,7 @@ bool cman_nodelist_add(struct cman_nodelist *nodes, u32 nodeid, u32 votes);
 /* Return NULL if the nodelist is valid, otherwise an error in the form "option: problem". */
 const char *cman_nodelist_check(const struct cman_nodelist *nodes);
 const char *cman_validate_two_node(const struct cman_nodelist *nodes);
-/* Return true if two links of nodes that are not tombstones have the same address and port. */
+/* Return true if any two links have the same address and port. Tombstones are ignored. */
 bool cman_nodelist_has_duplicate_addr(const struct cman_nodelist *nodes);
 /*
  * Return a digest of @nodes and @seed. For nodelist version 0, the kernel module uses
@@ -116,7 +116,7 @@ u64 cman_nodelist_digest(const struct cman_nodelist *nodes, u64 seed);
 #define CMAN_NODELIST_FORMAT_LINKS	1
 
 /* Return the oldest version of the encoding that can express @nodes. */
-u32 cman_nodelist_format(const struct cman_nodelist *nodes);
+u32 cman_nodelist_min_format(const struct cman_nodelist *nodes);
 /* Encode or decode a nodelist whose version is not 0. Decoding returns false on invalid input. */
 void cman_nodelist_encode(struct cman_writer *w, const struct cman_nodelist *nodes);
 bool cman_nodelist_decode(struct cman_reader *r, struct cman_nodelist *nodes);
@@ -135,11 +135,11 @@ bool cman_nodelist_preserves_indexes(const struct cman_nodelist *next,
 u32 cman_index_of_lowest_nodeid(const struct cman_nodelist *nodes, cman_set set);
 
 cman_set cman_nodes_with_outdated_nodelist(const struct cman_nodelist *nodes);
-/* Return the version of the last nodelist without outdated nodes, which may be @nodes itself. */
+/* Return the version of the last nodelist (possibly @nodes itself) that had no outdated nodes. */
 u64 cman_version_before_forced_quorum(const struct cman_nodelist *nodes);
 /*
- * Return true if @set could form a cluster with the nodelist from before quorum was forced. @nodes
- * must have an outdated node.
+ * Return true if @set might have a majority when the votes from before quorum was forced are
+ * counted. Call only if @nodes contains an outdated node.
  */
 bool cman_had_majority_before_forced_quorum(const struct cman_nodelist *nodes, cman_set set);
 u32 cman_sum_votes(const struct cman_nodelist *nodes, cman_set set);
@@ -149,8 +149,8 @@ u32 cman_sum_votes(const struct cman_nodelist *nodes, cman_set set);
  */
 u32 cman_tie_breaker(const struct cman_nodelist *nodes);
 /*
- * Return true if @set has more than half of the votes. In a joint nodelist, @set must also have a
- * majority of the old votes, which have their own tie-breaker node (safety.rst, T1).
+ * Return true if @set has more than half of the votes. In a joint nodelist, @set needs a majority
+ * of both the old and the new votes, and each count has its own tie-breaker node (safety.rst, T1).
  * @tie_breaker: exactly half of the votes is enough if @set includes the tie-breaker node
  *
  * Any two majorities intersect, even if only one was counted with @tie_breaker (safety.rst, P2).

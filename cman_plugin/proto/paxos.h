@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Multi-Paxos. Each slot gets exactly one value, regardless of lost, delayed or duplicated messages
- * and of competing proposers. Values are opaque here.
+ * Multi-Paxos. Exactly one value is decided for each slot, regardless of lost, delayed or
+ * duplicated messages and of competing proposers. Values are opaque here.
  *
- * The caller transports the messages, passes in only those that come from an acceptor and concern
- * the next undecided slot, and determines when a quorum has replied.
+ * The caller transports the messages, and determines when a quorum has replied. It passes in only
+ * messages that come from an acceptor and concern the next undecided slot.
  *
  *   leader                           acceptor
  *   prepare()          -- ballot ->  promise()
@@ -16,8 +16,8 @@
  *   decide_proposal()  after a quorum has accepted
  *                      -- value -->  decide()
  *
- * The leader proposes for consecutive slots under one ballot. A single promise covers them all,
- * because the acceptor has accepted nothing for later slots and rejects lower ballots from then on.
+ * The leader proposes for consecutive slots under one ballot. A single promise covers all those
+ * slots, because the acceptor has accepted nothing for later slots and now rejects lower ballots.
  */
 #ifndef _CMAN_PROTO_PAXOS_H
 #define _CMAN_PROTO_PAXOS_H
@@ -94,7 +94,7 @@ const struct cman_decision *cman_paxos_decide_proposal(struct cman_paxos *paxos,
 const struct cman_decision *cman_paxos_decide(struct cman_paxos *paxos,
 					      u64 generation, const u8 *value,
 					      u32 len);
-/* Return the decision for @slot, or NULL if it is no longer in the ring. */
+/* Return the decision for @slot, or NULL if the ring no longer holds that decision. */
 const struct cman_decision *cman_paxos_get_decision(const struct cman_paxos *paxos, u64 slot);
 /* Record the decision for @slot, which becomes the last decided slot. Slots may be skipped. */
 const struct cman_decision *cman_paxos_learn(struct cman_paxos *paxos, u64 slot,

@@ -45,7 +45,7 @@
 typedef uint8_t u8;
 typedef uint16_t u16;
 typedef uint32_t u32;
-/* u64 is not uint64_t, so that it can be printed with %llu as in the kernel. */
+/* Define u64 as unsigned long long, not uint64_t, so that %llu works as in the kernel. */
 typedef unsigned long long u64;
 typedef int32_t s32;
 typedef long long s64;

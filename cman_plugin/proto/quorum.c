@@ -7,18 +7,18 @@
 
 /*
  * Return true if the acceptors that replied may decide a value. Acceptors with a majority of all
- * configured votes always may, because any two majorities intersect (safety.rst, P2).
+ * configured votes may always decide, because any two majorities intersect (safety.rst, P2).
  *
  * A minority may decide if no other node knows, or can learn, what the missing acceptors decided
- * (safety.rst, P7). recover.c establishes the three conditions for this:
+ * (safety.rst, P7). recover.c establishes the three conditions that guarantee this:
  *
  *  - Every acceptor that did not reply has ended, that is, it was fenced or has restarted.
- *  - No node that the ended acceptors may have admitted is still a member. Every node that did not
- *    reply has either proved, after those acceptors ended, that it is not a member, or had all its
- *    incarnations fenced. This includes later incarnations of the ended acceptors.
+ *  - No node that the ended acceptors may have admitted is still a member. After those acceptors
+ *    ended, every node that did not reply either proved that it is not a member, or had all its
+ *    incarnations fenced. The same applies to later incarnations of the ended acceptors.
  *  - The nodes that are present hold a majority of the votes, so no other partition can decide.
- *    These nodes have been present since before those fences were requested. Otherwise, another
- *    partition could have admitted a node after that node was fenced.
+ *    They have been present since before the fences were requested, so no other partition can have
+ *    readmitted a fenced node.
  *
  * With two_node there is no third node, and one vote is enough. For the proof, see
  * Documentation/internals/protocol.rst.
@@ -60,9 +60,9 @@ bool cman_paxos_quorum_reached(const struct cman_sm *sm, cman_set answered)
 
 /*
  * Once this node has accepted a proposal that lists some acceptors as fenced or restarted, it must
- * not learn any value that those acceptors decided, so reject their messages. They may also have
- * admitted nodes that are not in our view. Therefore reject messages from non-members too, unless
- * the message carries the value that this node accepted.
+ * not learn any value that those acceptors decided, so ignore their messages. Those acceptors might
+ * also have admitted nodes that are not in our view. Therefore ignore messages from non-members
+ * too, unless the message carries the value that this node accepted.
  */
 bool cman_must_ignore_paxos_msg(const struct cman_sm *sm, const struct cman_from *from,
 				const struct cman_msg *msg)

@@ -11,9 +11,9 @@
  * @acceptors: members of the current view
  * @answered: acceptors that replied to this ballot
  * @ended: silent acceptors that were fenced, or replaced by a new incarnation
- * @present: non-members that have responded to a challenge since the last addition to @ended
- * @fenced_all: nodes whose previous incarnations are all fenced. The fence must have been
- *              requested after the last addition to @ended, while the nodes in @base were present.
+ * @present: non-members that have answered a join challenge since a node was last added to @ended
+ * @fenced_all: nodes whose previous incarnations are all fenced. The fence must have been requested
+ *              after @ended last grew, and while the nodes in @base were present.
  * @base: acceptors and non-members that have been continuously present. While these nodes hold a
  *        majority, no other partition can admit a node.
  */
@@ -38,7 +38,7 @@ bool cman_must_ignore_paxos_msg(const struct cman_sm *sm, const struct cman_from
 
 /*
  * Emit CMAN_ACT_QUORATE if the quorum state has changed. The reported state may already be out of
- * date, so it does not guarantee that this node still has quorum.
+ * date, so the core cannot assume that this node still has quorum.
  */
 void cman_update_quorum_state(struct cman_sm *sm);
 /*

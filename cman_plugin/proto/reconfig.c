@@ -12,7 +12,7 @@
  * While the nodelist is joint, decisions need a majority of both the old and the new votes, and
  * added nodes cannot join yet (safety.rst, T1). A new version is created only after a majority has
  * stored the previous version (safety.rst, T2). A non-member adopts any newer nodelist, and joins
- * or bootstraps only with nodes that have the same nodelist.
+ * or forms a cluster only if the other nodes have the same nodelist.
  */
 #include "emit.h"
 #include "liveness.h"
@@ -47,12 +47,12 @@ static bool members_can_decode_nodelist(const struct cman_sm *sm, cman_set membe
 	u32 i;
 
 	cman_for_each(i, members & cman_monitored_nodes(sm))
-		if (sm->detect.peers[i].member.nodelist_format < cman_nodelist_format(nodes))
+		if (sm->detect.peers[i].member.nodelist_format < cman_nodelist_min_format(nodes))
 			return false;
 	return true;
 }
 
-/* Return true if all members can decode and store @nodes. An older release may lack support. */
+/* Return true if all members can decode and store @nodes. Older releases might be unable to. */
 static bool all_members_can_store_nodelist(const struct cman_sm *sm,
 					   const struct cman_nodelist *nodes)
 {
@@ -81,8 +81,8 @@ static bool joint_nodelist_has_quorum(const struct cman_sm *sm, const struct cma
 }
 
 /*
- * Return true if @next may replace the current nodelist. Every node must keep its index, and only
- * removed nodes that are no longer members may become tombstones (safety.rst, T3 and T4).
+ * Return true if @next may replace the current nodelist: every node keeps its index, and each new
+ * tombstone is a node that was already removed and is no longer a member (safety.rst, T3 and T4).
  */
 static bool is_valid_next_nodelist(const struct cman_sm *sm, const struct cman_nodelist *next)
 {
@@ -162,7 +162,9 @@ static void carry_over_outdated_flags(const struct cman_sm *sm, struct cman_node
 					 next->node[i].state == CMAN_NODE_ACTIVE;
 }
 
-/* If @next has outdated nodes, save in it the version and votes from before quorum was forced. */
+/*
+ * If @next has outdated nodes, copy the version and votes from before quorum was forced into @next.
+ */
 static void save_votes_before_forced_quorum(const struct cman_sm *sm, struct cman_nodelist *next)
 {
 	const struct cman_nodelist *own = &sm->config.nodes;
@@ -203,8 +205,8 @@ static int reconfig_start(struct cman_sm *sm, struct cman_nodelist *next)
 	    coordinator == CMAN_NO_INDEX)
 		return -EBUSY;
 	/*
-	 * Add no node while any node is outdated. If the outdated nodes formed a cluster with their
-	 * old nodelist, they would not fence the added node (safety.rst, T5).
+	 * Refuse to add a node while any node is outdated. The outdated nodes could form their own
+	 * cluster, and would not fence a node that their old nodelist lacks (safety.rst, T5).
 	 */
 	if (cman_nodes_with_outdated_nodelist(next) && added_nodes(sm, next))
 		return -EHOSTDOWN;
@@ -228,7 +230,7 @@ static bool discovery_time_has_elapsed(const struct cman_sm *sm)
 	return sm->now - since_ms >= cman_formation_wait_ms(sm);
 }
 
-/* Return the nodes that must be running: those that forcing @next does not declare powered off. */
+/* Return the nodes that must be running when @next is forced. The rest are assumed to be off. */
 static cman_set nodes_required_to_be_running(const struct cman_sm *sm,
 					     const struct cman_nodelist *next, cman_set live)
 {
@@ -252,8 +254,8 @@ static cman_set nodes_required_to_be_running(const struct cman_sm *sm,
 
 /*
  * Prepare @next as a forced nodelist, which either removes nodes or takes their votes away. The
- * administrator asserts that those nodes are powered off. Every other node must be alive, and must
- * not have a later decision or nodelist than this node, so that no decision is lost.
+ * administrator asserts that those nodes are powered off. So that no decision is lost, fail if any
+ * other node is down, or has a later decision or nodelist than this node.
  */
 static int reconfig_prepare_forced_nodelist(struct cman_sm *sm, struct cman_nodelist *next)
 {
@@ -290,9 +292,9 @@ static int reconfig_prepare_forced_nodelist(struct cman_sm *sm, struct cman_node
 	if (!cman_nodelist_is_within_size_limit(sm, next))
 		return -E2BIG;
 	/*
-	 * As in reconfig_start(), add no node while any node is outdated. This includes completing
-	 * an interrupted change that adds a node, because the outdated nodes may not have stored
-	 * that change (safety.rst, T5).
+	 * As in reconfig_start(), refuse to add a node while any node is outdated. Also refuse to
+	 * complete an interrupted change that adds a node, because the outdated nodes might not
+	 * have stored that change (safety.rst, T5).
 	 */
 	if (cman_nodes_with_outdated_nodelist(next) &&
 	    (cman_nodes_eligible_to_join(next) & ~sm->eligible))
@@ -346,9 +348,9 @@ const struct cman_nodelist *cman_reconfig_handle_request(struct cman_sm *sm,
 }
 
 /*
- * Rate limit the nodelists that are sent in reply to HELLOs. Return true if one may be sent to node
- * @index now. The limit applies only to deleted nodes, because an attacker can trigger their HELLOs
- * at any rate.
+ * Rate limit the nodelists that are sent in reply to HELLOs. Return true if a nodelist may be sent
+ * to node @index now. The limit applies only to deleted nodes, because an attacker can make a
+ * deleted node send HELLOs arbitrarily often.
  */
 static bool reply_ratelimit_try_acquire(struct cman_sm *sm, u32 index)
 {
@@ -378,7 +380,7 @@ void cman_reconfig_recv_hello(struct cman_sm *sm, u32 index, const struct cman_m
 		return;
 	/*
 	 * Members receive normal nodelist changes in views. Only a forced nodelist has to be sent
-	 * to them separately.
+	 * to members separately.
 	 */
 	if (sm->role == CMAN_ROLE_MEMBER && msg->role == CMAN_ROLE_MEMBER && !own->forced)
 		return;
@@ -412,10 +414,10 @@ static bool nodelist_is_adding_node(const struct cman_nodelist *nodes)
 }
 
 /*
- * Return true if @next was forced on a nodelist that lacks a change which our nodelist contains.
- * Equal versions do not rule this out, because two different joint nodelists can have the same
- * version. Quorum is never forced while a node is being added, so if our joint nodelist adds a
- * node, @next cannot derive from it.
+ * Return true if the forced nodelist @next derives from a nodelist that lacks one of our changes.
+ * Comparing versions is not enough, because two different joint nodelists can have the same
+ * version. Quorum is never forced while a node is being added, so @next cannot derive from our
+ * nodelist if ours is a joint nodelist that adds a node.
  */
 static bool forced_nodelist_has_older_base(const struct cman_sm *sm,
 					   const struct cman_nodelist *next)
@@ -457,8 +459,8 @@ enum cman_drop cman_reconfig_recv_nodelist(struct cman_sm *sm, const struct cman
 		return CMAN_DROP_STATE;
 	}
 	/*
-	 * Reject a forced nodelist that lacks one of our changes. That change may have added a
-	 * node, which would then never be fenced, or moved a node to another fence device
+	 * Reject a forced nodelist that lacks one of our changes. The missing change might have
+	 * moved a node to another fence device, or added a node that would now never be fenced
 	 * (safety.rst, T5).
 	 */
 	if (forced_nodelist_has_older_base(sm, next)) {
@@ -498,8 +500,8 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm)
 bool cman_nodelist_mismatch_blocks_quorum(const struct cman_sm *sm)
 {
 	/*
-	 * If any members are unreachable, they are the nodes needed for quorum, so check only their
-	 * nodelists. Otherwise, check the nodelists of all peers.
+	 * Quorum depends on the unreachable members, so check only their nodelists. If all members
+	 * are reachable, check the nodelists of all peers.
 	 */
 	cman_set silent = sm->members & sm->detect.unreachable;
 	u32 i;

@@ -6,8 +6,8 @@
 #include "state.h"
 
 /*
- * Start a nodelist change and set sm->out->result. Returns the new nodelist if the change was
- * forced and succeeded, otherwise NULL.
+ * Start a nodelist change and set sm->out->result. If a forced change succeeds, return the new
+ * nodelist. Otherwise, return NULL.
  */
 const struct cman_nodelist *cman_reconfig_handle_request(struct cman_sm *sm,
 							 const struct cman_nodelist *requested,
@@ -23,8 +23,9 @@ const struct cman_nodelist *cman_reconfig_next_nodelist(struct cman_sm *sm);
 cman_set cman_members_with_stored_version(const struct cman_sm *sm, u64 version);
 /*
  * True if a nodelist mismatch keeps this member from regaining quorum. That is the case if quorum
- * has been lost for two heartbeat timeouts, and a needed node is running as a non-member with a
- * different nodelist of this cluster, whose version is not lower than ours.
+ * has been lost for two heartbeat timeouts, and a node that is needed for quorum runs as a
+ * non-member with a different nodelist. Only a nodelist of this cluster whose version is at least
+ * ours counts.
  */
 bool cman_nodelist_mismatch_blocks_quorum(const struct cman_sm *sm);
 

@@ -17,10 +17,10 @@ static bool member_is_replaced_by_restart(struct cman_sm *sm, u32 index)
 }
 
 /*
- * Forget which nodes had all their incarnations fenced, since those nodes may have rebooted and
+ * Forget which nodes had all their incarnations fenced, because those nodes may have rebooted and
  * joined another partition.
  */
-static void forget_all_incarnation_fences(struct cman_sm *sm)
+static void forget_fences_of_all_incarnations(struct cman_sm *sm)
 {
 	u32 i;
 
@@ -41,7 +41,7 @@ static void reset_prequorum_fences(struct cman_sm *sm)
 			fence->retry_ms = sm->now + 2 * cman_failure_timeout_ms(sm);
 		fence->cookie = 0;
 	}
-	forget_all_incarnation_fences(sm);
+	forget_fences_of_all_incarnations(sm);
 	/* Remember which unreachable members were fenced, because the next view must list them. */
 	sm->recover.fenced &= sm->recover.ended;
 	sm->recover.base = 0;
@@ -59,10 +59,10 @@ static bool fence_all_incarnations_was_requested(const struct cman_sm *sm)
 
 /*
  * Update recover.base, the nodes that have stayed with this coordinator during pre-quorum fencing.
- * While they hold a majority, no other partition can admit a fenced node that reboots. If they lose
- * the majority, clear recover.fenced_all, so that its nodes are fenced again. recover.ended and
- * recover.fenced remain valid, because they refer to known incarnations. With two_node, no third
- * node could admit the peer, so recover.base is not needed.
+ * While those nodes hold a majority, no other partition can admit a fenced node that reboots. If
+ * recover.base loses the majority, clear recover.fenced_all, so that the nodes in that set are
+ * fenced again. recover.ended and recover.fenced remain valid, because they refer to specific
+ * incarnations. With two_node, no third node could admit the peer, so recover.base is not needed.
  */
 static void update_continuously_present_nodes(struct cman_sm *sm, cman_set silent)
 {
@@ -75,7 +75,7 @@ static void update_continuously_present_nodes(struct cman_sm *sm, cman_set silen
 	}
 	recover->base &= present;
 	if (!cman_has_enough_votes(sm, recover->base))
-		forget_all_incarnation_fences(sm);
+		forget_fences_of_all_incarnations(sm);
 	/*
 	 * Add nodes to recover.base only if no fence of all incarnations is pending or complete.
 	 * Such a fence relies on the nodes that were present when it was requested.
@@ -113,14 +113,14 @@ static cman_set update_excluded_acceptors(struct cman_sm *sm, cman_set silent)
 	/* Restart a proposal in progress, because its list of ended acceptors is outdated. */
 	if (sm->paxos.leader.proposing)
 		cman_paxos_step_down(&sm->paxos);
-	forget_all_incarnation_fences(sm);
+	forget_fences_of_all_incarnations(sm);
 	return sm->all;
 }
 
 /*
  * Return this node's fence delay. With two_node, the node with the higher ID waits so that its peer
  * wins the fence race. The delay applies to every attempt, because the fence devices of both nodes
- * may recover from a fault at the same time.
+ * might recover from a fault at the same time.
  */
 static u32 fence_race_delay_ms(const struct cman_sm *sm)
 {
@@ -154,16 +154,16 @@ static void request_prequorum_fence(struct cman_sm *sm, u32 index, u64 incarnati
 
 /*
  * Return true if pre-quorum fencing may start. With two_node, it starts immediately, because the
- * peer may be racing to fence this node. Other clusters first give rebooting nodes time to return
- * without being fenced.
+ * peer may be racing to fence this node. Without two_node, wait first, so that rebooting nodes can
+ * return without being fenced.
  */
-static bool may_start_fencing(const struct cman_sm *sm)
+static bool may_start_prequorum_fencing(const struct cman_sm *sm)
 {
 	return sm->config.two_node ||
 	       sm->now - sm->recover.lost_since_ms >= 2 * cman_failure_timeout_ms(sm);
 }
 
-static void fence_members(struct cman_sm *sm, cman_set set)
+static void fence_member_incarnations(struct cman_sm *sm, cman_set set)
 {
 	u32 i;
 
@@ -209,10 +209,11 @@ static void request_needed_fences(struct cman_sm *sm, cman_set silent)
 	cman_set set = silent & ~sm->recover.ended;
 	cman_set blocked;
 
-	if (sm->link_unstable || !may_start_fencing(sm) || !cman_has_enough_votes(sm, present))
+	if (sm->link_unstable || !may_start_prequorum_fencing(sm) ||
+	    !cman_has_enough_votes(sm, present))
 		return;
 	if (set) {
-		fence_members(sm, set & ~answered ? set & ~answered : set);
+		fence_member_incarnations(sm, set & ~answered ? set & ~answered : set);
 		return;
 	}
 	blocked = blocked_joiners_needed_for_quorum(sm, present);
@@ -281,8 +282,8 @@ cman_set cman_recover_handle_fence_result(struct cman_sm *sm, u64 cookie, bool s
 		if (!fence->covers_all)
 			continue;
 		/*
-		 * Send all joiners a new challenge. Their responses prove that a majority did not
-		 * switch to another coordinator during the fence.
+		 * Send all joiners a new challenge. Their responses prove that no majority followed
+		 * another coordinator during the fence.
 		 */
 		rechallenge = sm->all;
 		sm->recover.fenced_all |= cman_bit(i);
@@ -313,7 +314,7 @@ void cman_recover_extend_timeouts(struct cman_sm *sm, u32 late_ms)
 /*
  * A member that still sends messages is no longer considered fenced. The administrator may have
  * confirmed the fence by mistake, or a storage-fenced node may be about to register its reservation
- * key again. The exception is a member that is already excluded from voting
+ * key again. However, keep the flag if the member is already excluded from voting
  * (cman_fenced_or_restarted_members()).
  */
 void cman_recover_clear_fenced_flag(struct cman_sm *sm, u32 index)

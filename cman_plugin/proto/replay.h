@@ -3,11 +3,11 @@
  * Replay protection. An attacker can record a valid packet and resend it to any node at any time.
  * Therefore:
  *
- *  - an incarnation's packets are accepted only after it has replied to a recent probe, and
- *    only if they were sent after that reply;
+ *  - a packet is accepted only if the sending incarnation has replied to a recent probe, and has
+ *    sent the packet after that reply;
  *  - each packet is accepted once;
  *  - a time-sensitive packet is accepted only if it is the newest and was not delayed. JOINs are
- *    ordered separately from the other types; a probe reply supersedes all of them.
+ *    ordered separately from the other types; a probe reply supersedes both groups.
  *
  * The caller keeps one zero-initialized struct cman_replay per node, provides the locking, and
  * passes in only authenticated packets.
@@ -34,7 +34,7 @@ struct cman_sender {
 
 #define CMAN_SENDERS 2
 
-/* A node's two replay windows: for its incarnation in the view, and for a new incarnation. */
+/* A node's two replay windows: one for the incarnation in the view, one for a new incarnation. */
 struct cman_replay {
 	struct cman_sender senders[CMAN_SENDERS];
 	u32 next;		/* index of the entry in @senders to reuse next */
@@ -68,8 +68,8 @@ bool cman_replay_packet_is_recent(struct cman_replay *replay, const struct cman_
 /**
  * cman_replay_add_sender() - record a valid probe reply
  * @replay: state of the sending node
- * @member: the node's incarnation in the view, whose entry is never reused; 0 if none
- * @outer: header of the reply; packets that were sent earlier are rejected
+ * @member: the node's incarnation in the view, or 0; its replay window is never recycled
+ * @outer: header of the reply; packets sent before the reply are rejected from now on
  * @now_ms: monotonic time
  *
  * Return: the index of the incarnation in @replay->senders.

@@ -15,7 +15,7 @@
  *	join, admit	joining, on the joiner and on the coordinator
  *	leave		leaving and eviction
  *
- * They share the helpers in nodelist.c, members.c, liveness.c and emit.c.
+ * The subsystems share the helpers in nodelist.c, members.c, liveness.c and emit.c.
  */
 #include "admit.h"
 #include "agreed.h"
@@ -32,7 +32,7 @@
 #include "sm.h"
 #include "view.h"
 
-/* Limit on the decisions made for one event, which bounds the length of the action list. */
+/* Maximum number of decisions per event. This limit bounds the length of the action list. */
 #define MAX_DECISIONS_PER_EVENT 4
 
 void cman_sm_init(struct cman_sm *sm, const struct cman_config *config,
@@ -67,7 +67,7 @@ static void sm_publish_view(struct cman_sm *sm)
 	}
 	view = &sm->out->views[sm->out->nr_views++];
 	action->view = view;
-	cman_view_fill(sm, view);
+	cman_get_current_view(sm, view);
 }
 
 /* Return the indexes at which @nodes adds, drops or replaces a node of the current nodelist. */
@@ -127,8 +127,8 @@ static cman_set sm_adopt_nodelist(struct cman_sm *sm, const struct cman_nodelist
 	cman_consensus_exclude_acceptors(sm, ended);
 	/*
 	 * Determine whether this incarnation was running when quorum was forced. Adopting the
-	 * nodelist does not prove that, because a rebooted node adopts it too. This node must also
-	 * have seen a non-outdated peer that did not have the forced nodelist yet.
+	 * forced nodelist is no proof, because a rebooted node adopts it too. So also require that
+	 * this node has seen a non-outdated peer before that peer had the forced nodelist.
 	 */
 	if (nodes->forced)
 		sm->join.survivor = !nodes->node[sm->self].outdated &&
@@ -243,8 +243,8 @@ static enum cman_drop sm_recv_from_unknown_node(struct cman_sm *sm, u32 nodeid,
 
 /*
  * Handle a message from a node that was deleted from the nodelist. Deleted nodes are never fenced.
- * Unless the sender can adopt our nodelist, it is therefore recorded as an unknown node, which
- * keeps this node from forming a cluster (safety.rst, P9).
+ * So if the sender cannot adopt our nodelist, record the sender as an unknown node. This node then
+ * cannot form a cluster (safety.rst, P9).
  */
 static enum cman_drop sm_recv_from_deleted_node(struct cman_sm *sm, const struct cman_from *from,
 						const struct cman_msg *msg)
@@ -402,7 +402,7 @@ static enum cman_drop sm_handle_packet(struct cman_sm *sm, const struct cman_eve
 	return sm_dispatch_msg(sm, &from, &msg);
 }
 
-/* Extend all timeouts by the time for which this node was paused. */
+/* This node was paused for @late_ms, so extend all timeouts by that amount. */
 static void sm_extend_timeouts_after_pause(struct cman_sm *sm, u32 late_ms)
 {
 	if (late_ms <= 2 * sm->config.heartbeat_ms)

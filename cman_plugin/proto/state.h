@@ -23,7 +23,7 @@ struct cman_from {
 	bool member;		/* the sender's incarnation is in the local view */
 };
 
-/* One incarnation of a peer. Most fields are copied from its last HELLO; see struct cman_msg. */
+/* One incarnation of a peer. Most fields come from the peer's last HELLO (struct cman_msg). */
 struct cman_track {
 	u64 incarnation;	/* 0 if unused */
 	u64 last_rx_ms;		/* time of the last HELLO */
@@ -52,7 +52,7 @@ struct cman_track {
 struct cman_peer {
 	struct cman_track member;	/* the peer's incarnation that is in the view */
 	struct cman_track other;	/* the peer's latest incarnation outside the view */
-	/* time of the last HELLO from the incarnation that @other tracked before its current one */
+	/* time of the last HELLO from the incarnation that previously occupied @other */
 	u64 prev_other_rx_ms;
 	u64 failed_since_ms;	/* when the member was declared dead or chosen for eviction */
 	bool failure_logged;
@@ -128,7 +128,7 @@ struct cman_admit {
 	cman_set unbound;
 };
 
-/* A fence requested without quorum. It must succeed before a view may omit the target node. */
+/* A fence requested without quorum. No view may omit the target until the fence has succeeded. */
 struct cman_prequorum_fence {
 	u64 incarnation;	/* incarnation to fence; 0 means all previous incarnations */
 	u64 cookie;		/* cookie of the pending request; 0 if none */
@@ -153,7 +153,7 @@ struct cman_consensus {
 	u64 started_ms;		/* when the current ballot or proposal started */
 	/* members listed as fenced or restarted in proposals that we accepted */
 	cman_set ended;
-	cman_set unnotified;	/* members to send a deferred DECIDE to when this event ends */
+	cman_set unnotified;	/* members that get a deferred DECIDE when this event ends */
 };
 
 struct cman_submit {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Human-readable text for the protocol's codes, and counting of repeated log entries. These
- * functions take no locks and may be called in any context. The texts refer to nodes as
- * "{node 1}" or "{node 1,3}", which vcsctl replaces with their names; see vcs_log().
+ * functions take no locks and may be called in any context. The texts contain references such as
+ * "{node 1}" or "{node 1,3}", which vcsctl replaces with node names; see vcs_log().
  */
 #include "profile.h"
 #include "text.h"
@@ -78,9 +78,8 @@ void cman_format_node_refs(const struct cman_config *config, cman_set set, char 
 			   size_t len)
 {
 	/*
-	 * @ids is at least as large as any caller's buffer. If the list of IDs is truncated, the
-	 * closing brace is therefore cut off too, and vcsctl does not mistake the list for a
-	 * complete one.
+	 * @ids is at least as large as any caller's buffer. So whenever the list of IDs is
+	 * truncated, the closing brace is cut off too, which marks the list as incomplete.
 	 */
 	char ids[192];
 
@@ -425,7 +424,7 @@ void cman_format_log_entry(const struct cman_config *config,
 	text[used] = '\0';
 }
 
-/* True if log.b is a ballot for @code. The ballot is ignored when counting repeated entries. */
+/* True if entries of type @code have a ballot in log.b. Repeat counting ignores the ballot. */
 static bool log_code_has_ballot(enum cman_log_code code)
 {
 	return code == CMAN_LOG_PREPARE || code == CMAN_LOG_RECOVERED ||
@@ -463,8 +462,8 @@ static struct cman_repeat *find_repeat_counter(struct cman_repeats *repeats,
  * @line: a CMAN_ACT_LOG action
  * @now_ms: monotonic time
  *
- * The protocol logs a lasting condition repeatedly. The count lets the caller keep such entries
- * from flooding the cluster log.
+ * The protocol repeats a log entry for as long as the logged condition lasts. The count lets the
+ * caller keep such entries from flooding the cluster log.
  *
  * Return: the number of occurrences including this one, so 1 for a new entry.
  */

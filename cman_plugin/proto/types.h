@@ -4,7 +4,7 @@
  * the configuration, the input events and the output actions.
  *
  * The protocol does not allocate memory, take locks, read a clock, generate random numbers or do
- * I/O. Its only timer is the CMAN_EV_TICK that the caller sends every heartbeat_ms. The caller
+ * I/O. The only timer is the CMAN_EV_TICK that the caller sends every heartbeat_ms. The caller
  * passes in one event at a time, under its own lock, and performs the resulting actions:
  *
  *  - SEND: immediately after unlocking, in any order. Packets may be lost.
@@ -29,7 +29,7 @@
 #define CMAN_SUBMIT_MAX 16		/* limit on submitted but undelivered messages */
 
 /**
- * struct cman_config - join parameters; only the nodelist and values derived from it change later
+ * struct cman_config - join parameters; constant except for the nodelist and derived values
  * @nodeid: ID of the local node, which must be in @nodes
  * @nodes: the nodelist
  * @nodelist_digest: digest of @nodes, computed in the same way on every node
@@ -37,10 +37,10 @@
  * @dead_threshold: number of missed heartbeats after which a node is suspect
  * @stall_ms: a node whose processes make no progress for longer than this has failed
  * @fence_delay_ms: with @two_node, how long the node with the higher ID waits before fencing
- * @formation_wait_ms: how long to look for an existing cluster unless all nodes are present; at
+ * @formation_wait_ms: how long to look for an existing cluster while some nodes are absent; at
  *                     least @heartbeat_ms * @dead_threshold
  * @join_wait_ms: how long a majority waits for absent nodes before it forms a cluster
- * @two_node: two nodes with one vote each; the quorum is 1, and removal requires a fence
+ * @two_node: two nodes with one vote each; a node is quorate alone once it has fenced its peer
  * @tie_breaker: half of the votes is a majority if it includes the tie-breaker node's vote
  * @wait_for_all: form a cluster only when all configured nodes are present
  * @reboot_fences: the storage discards the queued I/O of a host that has rebooted
@@ -48,9 +48,9 @@
  *           transport that reports failures itself with CMAN_EV_LOST.
  * @single_decision: make at most one decision per event, so that each can be checkpointed
  * @discard_on_view_change: a new view discards undelivered messages; the caller resubmits them
- * @early_delivery: an acceptor that forms a majority with the proposer delivers without a DECIDE
- * @always_send_decide: also notify acceptors that can deliver early of each decision, in the next
- *                     ACCEPT or in a DECIDE. Intended for lossy transports.
+ * @early_delivery: an acceptor delivers without a DECIDE if it and the proposer are a majority
+ * @always_send_decide: send each decision even to acceptors that can deliver early, in the next
+ *                      ACCEPT or in a DECIDE. Intended for lossy transports.
  * @large_batches: allow batches of three times the normal size while no member lags. Intended for
  *                 transports without a message size limit.
  */
@@ -81,7 +81,7 @@ struct cman_config {
 
 static inline u32 cman_config_failure_timeout_ms(const struct cman_config *config)
 {
-	/* The nodelist may have been stored while the cluster had a shorter heartbeat interval. */
+	/* Clamp the stored timeout, which may have been set for a shorter heartbeat interval. */
 	if (config->nodes.failure_timeout_ms)
 		return max_t(u32, config->nodes.failure_timeout_ms,
 			     CMAN_DEAD_THRESHOLD_MIN * config->heartbeat_ms);
@@ -139,8 +139,8 @@ enum cman_event_type {
  * @powered_off: the administrator confirms that @nodeid stays off until a cluster has formed
  * @reconfig: replace the nodelist that has version @nodes->version with @nodes. With @force, no
  *            majority is needed, and the removed nodes are assumed to be powered off.
- * @stored: nodelist @version is on disk. The nodelist cannot change until this event has occurred.
- * @notice: a removal notice for this node, verified by the caller. It may be a replay.
+ * @stored: nodelist @version is on disk. Nodelist changes must wait for this event.
+ * @notice: a removal notice for this node, authenticated by the caller but possibly replayed
  * @lost: nodes to treat as disconnected until their next heartbeat. May be empty.
  */
 struct cman_event {
@@ -230,8 +230,8 @@ enum cman_suspect_reason {
 };
 
 /*
- * Codes of cluster log entries; text.c has their text. The comment on each code lists the fields of
- * action.log (nodeid, a, b) that the entry uses.
+ * Codes of cluster log entries; the message texts are in text.c. The comment on each code lists the
+ * fields of action.log (nodeid, a, b) that the entry uses.
  */
 enum cman_log_code {
 	CMAN_LOG_CLUSTER_FOUND,		/* nodeid: a member of the discovered cluster */
@@ -308,8 +308,8 @@ struct cman_view {
  *         means all previous incarnations.
  * @query_admit: call vcs_may_join() and reply with CMAN_EV_ADMIT
  * @suspect: call vcs_report_suspect()
- * @evicted: call vcs_report_evicted(). Like CMAN_ACT_LEFT, this ends the incarnation.
- * @refused: call vcs_join_failed(). This also ends the incarnation.
+ * @evicted: call vcs_report_evicted(). Like CMAN_ACT_LEFT, this action ends the incarnation.
+ * @refused: call vcs_join_failed(). This action also ends the incarnation.
  * @wait: call vcs_report_waiting()
  * @log: add an entry to the cluster log
  * @nodelist: store the nodelist and reply with CMAN_EV_STORED
@@ -376,7 +376,7 @@ struct cman_action {
 	};
 };
 
-/* Limits on the output of one event. The simulator fails if they are exceeded. */
+/* Limits on the output of one event. The simulator fails if a limit is exceeded. */
 #define CMAN_ACTIONS_MAX 384
 #define CMAN_ARENA_SIZE (6 * CMAN_MSG_MAX + 16384)
 #define CMAN_VIEWS_PER_EVENT 2

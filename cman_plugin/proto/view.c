@@ -16,10 +16,10 @@ static u32 departure_reason(const struct cman_sm *sm, u32 index)
 }
 
 /*
- * Return the joiners that have the core's permission to join and have sent a JOIN since it was
- * granted. The new JOIN shows that the joiner was not powered off by the fence that it was waiting
- * for. If a delayed JOIN gets a powered-off node admitted, that node is removed like any failed
- * member.
+ * Return the joiners that have sent a JOIN since the core permitted them to join. A joiner may have
+ * been waiting for a fence of its own node, and the new JOIN shows that this fence did not power
+ * the joiner off. If a delayed JOIN gets a powered-off node admitted, that node is removed like any
+ * failed member.
  */
 static cman_set admitted_joiners(const struct cman_sm *sm)
 {
@@ -69,10 +69,10 @@ static cman_set members_replaced_by_restart(const struct cman_sm *sm)
 
 /*
  * Return the failed members that have restarted and whose old incarnation may soon turn out to need
- * no fence. Removing them now would fence a running node, so delay their removal by one failure
- * detection time.
+ * no fence. Removing such a member now would get a running node fenced, so the removal is delayed
+ * by one failure detection time.
  */
-static cman_set restarted_failed_members(const struct cman_sm *sm)
+static cman_set members_with_removal_delayed(const struct cman_sm *sm)
 {
 	cman_set set, back = 0;
 	u32 i;
@@ -200,9 +200,9 @@ static void build_next_view(struct cman_sm *sm, cman_set kept, cman_set join,
 }
 
 /*
- * Return true if a view may drop @remove and add @join. This is always allowed if every node in
- * @remove has requested to leave. Otherwise, the reachable members must be able to decide the view,
- * and its members must have enough votes for quorum.
+ * Return true if a view may drop @remove and add @join. Such a view is always allowed if every node
+ * in @remove has requested to leave. Otherwise, it is allowed only if the reachable members can
+ * decide it, and the members of the new view have enough votes for quorum.
  */
 static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_set join)
 {
@@ -216,12 +216,12 @@ static bool removal_is_allowed(const struct cman_sm *sm, cman_set remove, cman_s
 }
 
 /*
- * Return the members to remove in the next view. If the @failed members may not be removed yet and
- * a majority is reachable, they stay in the view, so that joins and leaves can still proceed.
+ * Return the members to remove in the next view. If a majority is reachable but the @failed members
+ * may not be removed yet, keep @failed in the view, so that joins and leaves can still proceed.
  */
 static cman_set choose_members_to_remove(const struct cman_sm *sm, cman_set failed, cman_set join)
 {
-	cman_set remove = removal_candidates(sm, failed & ~restarted_failed_members(sm));
+	cman_set remove = removal_candidates(sm, failed & ~members_with_removal_delayed(sm));
 	cman_set reachable = sm->members & ~sm->detect.unreachable;
 
 	if (removal_is_allowed(sm, remove, join) || !cman_is_majority(sm, reachable))

@@ -6,10 +6,10 @@
 #include "state.h"
 
 /*
- * Build the next view in paxos.leader.value, and return true if it is ready to be proposed. The
- * view omits the @failed members if their removal is allowed, and carries @nodelist if not NULL.
- * *@pending is set if a view change is needed. The caller must then stop proposing batches, so that
- * the remaining members can learn all earlier decisions; the view cannot be proposed before that.
+ * Build the next view in paxos.leader.value, and return true if the view is ready to be proposed.
+ * The view omits the @failed members if their removal is allowed, and carries @nodelist if not
+ * NULL. *@pending is set if a view change is needed. The caller must then stop proposing batches,
+ * because the view must wait until the remaining members have learned all earlier decisions.
  */
 bool cman_view_build_next(struct cman_sm *sm, cman_set failed, const struct cman_nodelist *nodelist,
 			  bool *pending);

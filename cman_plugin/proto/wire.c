@@ -6,7 +6,7 @@
 #include "cursor.h"
 #include "wire.h"
 
-/* The fields that can follow the type byte. msg_fields[] lists them for each message type. */
+/* The fields that can follow the type byte. msg_fields[] lists each message type's fields. */
 enum msg_field {
 	F_UUID		= 1 << 0,
 	F_GENERATION	= 1 << 1,

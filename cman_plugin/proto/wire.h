@@ -4,8 +4,8 @@
  *
  * A packet consists of the outer header (cleartext, the associated data of the AEAD), one encrypted
  * message, and the authentication tag. Most integers in a message are varints; random values take
- * eight bytes. Decoders validate every length, count and ID, and their output must not be used
- * after a failure.
+ * eight bytes. Decoders validate every length, count and ID, and the caller must discard the output
+ * of a decoder that fails.
  */
 #ifndef _CMAN_PROTO_WIRE_H
 #define _CMAN_PROTO_WIRE_H
@@ -54,8 +54,8 @@ struct cman_outer {
 /* Write the header (CMAN_OUTER_LEN bytes) to @buf. The version is always CMAN_VERSION. */
 void cman_packet_header_encode(const struct cman_outer *outer, u8 *buf);
 /*
- * Decode the header and check it against @cluster. After CMAN_DROP_VERSION or CMAN_DROP_CLUSTER,
- * @outer still identifies the unauthenticated sender.
+ * Decode the header and check that its cluster name digest is @cluster. Even if the result is
+ * CMAN_DROP_VERSION or CMAN_DROP_CLUSTER, @outer identifies the unauthenticated sender.
  */
 enum cman_drop cman_packet_header_decode(struct cman_outer *outer, u64 cluster, const u8 *buf,
 					 size_t len);
@@ -117,7 +117,7 @@ enum cman_role {
 
 #define CMAN_HELLO_QUORATE	(1U << 0)
 
-/* The options that must match on all nodes. Every HELLO carries them. */
+/* The options that must match on all nodes. Every HELLO includes these options. */
 struct cman_options {
 	u64 nodelist_digest;
 	u32 heartbeat_ms;
@@ -150,7 +150,7 @@ enum cman_option cman_options_find_mismatch(const struct cman_options *a,
  * @nonce: CHALLENGE: the challenge; JOIN: the echoed challenge, or 0
  * @nr_responses: JOIN: number of challenges answered or abandoned; CHALLENGE: copied from the JOIN
  * @unreachable: HELLO: nodes that the sender cannot reach
- * @duplicates: HELLO: nodes of which the sender sees two live incarnations
+ * @duplicates: HELLO: nodes that have two live incarnations, as seen by the sender
  * @min_slot: HELLO: highest slot that all members reachable by the sender have learned
  * @ended: ACCEPT: acceptors that were fenced or have restarted
  * @decided: ACCEPT: last slot decided under this ballot, or 0
@@ -213,9 +213,9 @@ enum cman_drop cman_msg_decode(struct cman_msg *msg, const u8 *buf, size_t len);
 
 /*
  * A removal notice is a complete, unencrypted packet. It has its own magic number, so that a host
- * that has since taken over the removed node's address does not mistake it for cluster traffic.
+ * that now has the removed node's address does not mistake the notice for cluster traffic.
  */
-/* Padded to be larger than the HELLO sent in reply, to prevent traffic amplification. */
+/* To prevent traffic amplification, a removal notice is longer than the HELLO sent in reply. */
 #define CMAN_REMOVAL_NOTICE_LEN		320
 #define CMAN_REMOVAL_NOTICE_MAGIC	0x656e6f67U	/* ASCII "gone" */
 
@@ -267,7 +267,7 @@ struct cman_frag_buf {
 	u8 data[CMAN_MSG_MAX];
 };
 
-/* Reassembly state of one peer. It has two buffers because consecutive messages may interleave. */
+/* Reassembly state of one peer. Two buffers allow for interleaved fragments of two messages. */
 struct cman_reassembly {
 	struct cman_frag_buf bufs[2];
 	u32 next;		/* index of the entry in @bufs to reuse next */
@@ -275,7 +275,7 @@ struct cman_reassembly {
 
 /* Return the number of packets for a message of @len bytes; 1 means no fragmentation. */
 u32 cman_frag_count(size_t len);
-/* Build fragment @nr of a message in @frag, and return its length. */
+/* Write fragment @nr of the message @data to @frag, and return the fragment's length. */
 size_t cman_frag_build(const u8 *data, size_t len, u32 nr, u8 *frag);
 
 /**
@@ -286,7 +286,7 @@ size_t cman_frag_build(const u8 *data, size_t len, u32 nr, u8 *frag);
  * @frag_len: length of @frag
  * @len: set to the length of the message once it is complete
  *
- * Return: the complete message, valid until the next call, or NULL if the message is incomplete or
+ * Return: the complete message (valid until the next call), or NULL if the message is incomplete or
  * the fragment is malformed.
  */
 const u8 *cman_frag_reassemble(struct cman_reassembly *reasm,

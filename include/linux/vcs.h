@@ -2,10 +2,10 @@
 /*
  * Virtual Cluster Switch: the API for kernel consumers of cluster membership.
  *
- * A consumer registers a listener, which is its only handle. Listeners with the same name on
- * different nodes form a group. Each change of a group's membership triggers a recovery, in which
- * all its members go through stop(), start() and finish(). The API does not depend on which
- * provider decides membership.
+ * A consumer registers a listener, which is the consumer's only handle on the cluster. Listeners
+ * with the same name on different nodes form a group. Each change of a group's membership triggers
+ * a recovery, in which all members of the group go through stop(), start() and finish(). The API
+ * does not depend on which provider decides membership.
  */
 #ifndef _LINUX_VCS_H
 #define _LINUX_VCS_H
@@ -56,8 +56,8 @@ struct vcs_member {
  * @generation: increases by one with each view under the same @uuid
  * @expected_votes: total votes of all configured nodes
  * @quorum: votes required for quorum
- * @tie_breaker: ID of the node that decides an even split, or 0 if there is none. Members that
- *               include this node are quorate with exactly half of @expected_votes.
+ * @tie_breaker: ID of the node that decides an even split, or 0 if there is none. A view that
+ *        includes the tie-breaker is quorate with exactly half of @expected_votes.
  * @local_nodeid: ID of the local node, which is always in @members
  * @nr_members: number of entries in @members
  * @members: sorted by node ID, without duplicates; except for addresses, the same on every node
@@ -83,7 +83,8 @@ struct vcs_view {
  * struct vcs_recovery_id - identifies one recovery of a group
  * @seq: the same on all members; nonzero, and strictly increasing under one cluster UUID
  *
- * This is a structure so that the compiler rejects other numbers, such as a view's generation.
+ * The ID is wrapped in a structure so that the compiler rejects other numbers, such as a view's
+ * generation.
  */
 struct vcs_recovery_id {
 	u64 seq;
@@ -98,9 +99,9 @@ struct vcs_recovery_id {
  * @joined_seq: sequence number of the recovery that added this member, even if that recovery was
  *              aborted. The member with the lowest value is the oldest.
  * @nodeid: node ID
- * @slot: a number that is unique in the group, for example to select a journal. It does not change
- *        while the member is in the group, and it is reused only after a recovery that reported the
- *        member's departure has finished. A new member gets the lowest unused number, from 0.
+ * @slot: a number that is unique in the group, for example to select a journal. The slot does not
+ *        change while the member is in the group, and is reused only after a recovery that reported
+ *        the member's departure has finished. A new member gets the lowest unused number, from 0.
  * @joined: the member is new since the last finished recovery, and has no group state yet
  * @withdrawn: the member has departed with vcs_listener_withdraw(); its node may still be running
  * @hostname: the node's host name without the domain, for log messages; empty if the local node has
@@ -121,7 +122,7 @@ struct vcs_group_member {
 /**
  * struct vcs_change - the membership change passed to start()
  * @id: identifies this recovery to vcs_listener_done() and vcs_listener_send()
- * @uuid: cluster UUID. Together with @id, it can tag packets that the consumer sends by itself.
+ * @uuid: cluster UUID. A consumer that sends its own packets can tag them with @uuid and @id.
  * @first: no recovery has finished since the group was created. The previous users of the shared
  *         resource are unknown, so recover everything, as after a power failure of all nodes. No
  *         node outside @members can still write to the resource. (A group is destroyed with its
@@ -140,7 +141,7 @@ struct vcs_group_member {
  * recovery are reported again. Except for @local, the host names and the addresses, the contents
  * are identical on all members, including new ones.
  *
- * The core owns this structure. It is valid until the consumer calls vcs_listener_done(),
+ * The core owns this structure, which is valid until the consumer calls vcs_listener_done(),
  * vcs_listener_stopped() or vcs_unregister_listener().
  */
 struct vcs_change {
@@ -185,7 +186,7 @@ struct vcs_change {
  *
  * Callbacks run in process context on a WQ_MEM_RECLAIM workqueue, in a memalloc_noio scope, with no
  * core lock held and with the owner module pinned. The callbacks of one listener never run
- * concurrently. A callback may sleep, but it must not wait for another node, because that would
+ * concurrently. A callback may sleep, but it must not wait for another node, because waiting would
  * delay the listener's next stop().
  */
 struct vcs_listener_ops {
@@ -240,7 +241,7 @@ struct vcs_listener {
  * @listener: initialized and owned by the caller
  *
  * The cluster need not exist yet: the listener waits until this node is a member. If this node is
- * already a member, vcs_view_get() returns its view as soon as this function has returned.
+ * already a member, vcs_view_get() returns the cluster's view once this function has returned.
  *
  * A new listener is considered stopped. It gets either start() or, if it is rejected, ended(). The
  * first start() waits for quorum, for any recovery that is in progress, and for the pending fences
@@ -267,7 +268,7 @@ int __must_check vcs_register_listener(struct vcs_listener *listener);
  * members see a clean leave. If there is state to recover, call vcs_listener_withdraw() first.
  *
  * This function does not wait for other nodes. When it returns, no further callback begins, and
- * @listener may be freed. It waits for a running callback, unless that callback is the caller.
+ * @listener may be freed. A running callback is waited for, unless that callback is the caller.
  *
  * Context: Process context. May sleep. Do not hold a lock that a callback takes, and do not call
  * from another listener's callback. While this function runs, only the listener's own callbacks may
@@ -319,10 +320,10 @@ int vcs_listener_done(struct vcs_listener *listener, struct vcs_recovery_id id, 
  * With VCS_NO_RECOVERY, the message is delivered outside of a recovery, and between the same two
  * recoveries on all members. The message can be lost only if the sender departs; local delivery
  * does not prove that the other members have received it. With a recovery ID, the message is
- * delivered during recovery @id, after start() and before finish(); if that recovery is aborted, it
- * may reach only some members.
+ * delivered during recovery @id, after start() and before finish(); if that recovery is aborted,
+ * the message may reach only some members.
  *
- * No message from a member is delivered after the start() that reports its departure.
+ * No message from a member is delivered after the start() that reports that member's departure.
  *
  * Context: Process context. May sleep; allocates with GFP_NOIO. Allowed in a callback, and while
  * holding a lock that callbacks take.
@@ -339,7 +340,7 @@ int __must_check vcs_listener_send(struct vcs_listener *listener, struct vcs_rec
 				   const void *data, size_t len);
 
 /**
- * vcs_listener_withdraw() - leave the group and let the other members recover its state
+ * vcs_listener_withdraw() - leave the group, with state for the other members to recover
  * @listener: a registered listener, not an observer
  *
  * For a consumer that cannot continue, or must unregister with work unfinished. The other members
@@ -353,8 +354,8 @@ int __must_check vcs_listener_send(struct vcs_listener *listener, struct vcs_rec
  * still waiting for this node to join the cluster.
  *
  * Withdraw only if no write from this node can still reach the storage. A write that has returned
- * an error may still be in flight. If that is possible, call vcs_fence_node() for the local node
- * instead.
+ * an error may still be in flight. If such a write may exist, call vcs_fence_node() for the local
+ * node instead.
  *
  * Context: Process context. May sleep. Allowed in a callback. When called from elsewhere, this
  * function waits for any running callback, so do not hold a lock that a callback takes.
@@ -414,7 +415,7 @@ bool vcs_is_quorate(const struct vcs_listener *listener);
  *
  * Context: Any context. Takes no lock.
  * Return: The view, to be released with vcs_view_put(), or NULL until this node is a member. After
- * this node has left, it is the last view that the node had.
+ * this node has left, the result is the last view that the node had.
  */
 const struct vcs_view *vcs_view_get(const struct vcs_listener *listener);
 

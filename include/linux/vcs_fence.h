@@ -3,7 +3,8 @@
  * Virtual Cluster Switch: the API for fence methods.
  *
  * A fence method makes sure that a node can no longer write to shared storage. The core decides
- * which node to fence and which member does it, and works with any membership provider.
+ * which node to fence, and which member runs the method. Fence methods work with any membership
+ * provider.
  */
 #ifndef _LINUX_VCS_FENCE_H
 #define _LINUX_VCS_FENCE_H
@@ -17,7 +18,7 @@
  * @nodeid: node ID of the target
  * @incarnation: the target's incarnation; 0 means all past incarnations of the node
  * @id: request ID, unique since vcs.ko was loaded
- * @timeout_ms: time after which the core records VCS_FENCE_UNKNOWN; begin() may shorten it
+ * @timeout_ms: time after which the core records VCS_FENCE_UNKNOWN; begin() may reduce this value
  * @need_power_off: storage fencing is not sufficient; the target must be powered off
  * @delay_ms: how long the method must wait before fencing, so that the target wins a fence race
  *            with this node. Do not wait if the target is already off. Always 0 for methods without
@@ -47,15 +48,15 @@ struct vcs_fence_request {
  *         '+'. Each entry is the name of a disk. Unless the disk is active, the name is followed by
  *         an at sign and the disk's &enum vcs_disk_state in lower case. Valid only during unfence()
  *         and update_disks().
- * @disks_are_agreed: @disks comes from the nodelist, so it is the same on all nodes. Otherwise it
- *                    comes from the join option disks=, which is configured by hand on each node.
+ * @disks_are_agreed: @disks comes from the nodelist, and so is the same on all nodes. If false,
+ *            @disks comes from the join option disks=, which is configured by hand on each node.
  * @detection_ms: how long the provider takes to detect a node failure, or 0 if that is unknown.
  *                After a node fails, vcs_fence_renew_lease() may be unable to renew the lease for
  *                this long.
  * @may_reboot: the cluster was joined with permission to reboot this node on eviction
  * @data: private to the method
  *
- * The core owns this structure. It is valid from unfence() until unfence_end() returns.
+ * The core owns this structure, which is valid from unfence() until unfence_end() returns.
  */
 struct vcs_unfence {
 	struct vcs_cluster *cluster;

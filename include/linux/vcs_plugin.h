@@ -63,7 +63,8 @@ const char *vcs_cluster_name(const struct vcs_cluster *cluster);
  * @cluster: passed in by the core
  *
  * Context: Any context.
- * Return: The namespace. No reference is taken; it is valid until the provider's leave() returns.
+ * Return: The namespace. No reference is taken; the pointer is valid until the provider's leave()
+ * returns.
  */
 struct net *vcs_cluster_net(const struct vcs_cluster *cluster);
 

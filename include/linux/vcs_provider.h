@@ -23,7 +23,7 @@ struct vcs_nodelist_ops;
  * struct vcs_nodelist_entry - one node in a nodelist
  * @addr: the node's address on each link: AF_INET, AF_INET6, or AF_UNSPEC for an unused link.
  *        Link 0 is always present. All links have the same port, which is 0 if none was given. A
- *        provider without redundant links should reject a nodelist that has them.
+ *        provider that supports only one link should reject a nodelist with more links.
  * @nodeid: node ID; nonzero
  * @votes: quorum votes
  * @state: private to vcs_cman; all nodes of a join request are treated as active
@@ -84,15 +84,15 @@ struct vcs_departed {
  *              in the first view that a node publishes
  * @expected_votes: total votes of all configured nodes
  * @quorum: votes required for quorum
- * @tie_breaker: ID of the node that decides an even split, or 0 if there is none. Members that
- *               include this node are quorate with exactly half of @expected_votes. The node need
- *               not be in @members.
+ * @tie_breaker: ID of the node that decides an even split, or 0 if there is none. A view that
+ *        includes the tie-breaker is quorate with exactly half of @expected_votes. The tie-breaker
+ *        need not be in @members.
  * @members: sorted by node ID; must include the local incarnation
  * @departed: every member of the previous view whose incarnation is not in this view, with the
- *            agreed reason. This includes a member whose node has rejoined with a new incarnation.
- *            When the cluster forms, @departed lists every absent configured node, with incarnation
- *            0. The reason is then VCS_LEAVE_ABSENT, or VCS_LEAVE_POWERED_OFF if the node needs no
- *            fence.
+ *            agreed reason. If a node has rejoined with a new incarnation, list the old
+ *            incarnation. When the cluster forms, @departed lists every absent configured node,
+ *            with incarnation 0. The reason is then VCS_LEAVE_ABSENT, or VCS_LEAVE_POWERED_OFF if
+ *            the node needs no fence.
  * @fenced: IDs of the non-members that vcs_provider_fence() fenced before this view was decided, in
  *          ascending order. No departed incarnation of these nodes can do I/O. The list must be
  *          identical on every node.
@@ -147,7 +147,7 @@ enum vcs_leave_how {
  *               (the node is reachable). Called only between @join and the first view.
  * @show: Optional. Print "key: value" lines for the debugfs file vcs/CLUSTER@NAMESPACE. Called
  *        after a successful @join and before @leave, possibly concurrently, with no core lock held.
- *        May sleep, but only briefly, because it delays @leave.
+ *        May sleep, but only briefly, because @leave has to wait for this op.
  *
  * All ops are called in process context. @confirm_off is called with a core lock held, and must not
  * make upcalls.
@@ -338,7 +338,7 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
  *
  * A message that was submitted in an earlier view may be delivered or discarded; the core ignores
  * it. If a message reveals a duplicate, a gap or a reordering, the core evicts this node. If the
- * members have delivered different sequences, the core evicts all members.
+ * members have delivered different sequences of messages, the core evicts all members.
  *
  * Context: Process context. May sleep.
  * Return:
@@ -383,9 +383,9 @@ void vcs_submit_ready(struct vcs_cluster *cluster);
  * the node in &vcs_view_update.fenced.
  *
  * A successful fence does not apply to an incarnation that starts after this call. To admit a new
- * incarnation, send it a challenge (a fresh nonce) after the fence has succeeded. If the
- * incarnation replies and was not seen before, all earlier incarnations of that node have ended.
- * The provider may then set VCS_MEMBER_PREV_FENCED.
+ * incarnation, send that incarnation a challenge (a fresh nonce) after the fence has succeeded. If
+ * the incarnation replies and was not seen before, all earlier incarnations of that node have
+ * ended. The provider may then set VCS_MEMBER_PREV_FENCED.
  *
  * Context: Process context. May sleep. In the fenced op, call this only after dropping the locks
  * that the op takes.
@@ -415,8 +415,9 @@ int vcs_provider_fence(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation,
  * Context: Process context. May sleep.
  * Return: 0 if the node may join, -ESHUTDOWN if this node is leaving, or -EAGAIN to delay the join
  * and retry. -EAGAIN is returned if the local node has not yet received the fence list. With
- * @prev_fenced, it is also returned if an agent may be fencing the joining node right now. Without
- * @prev_fenced, it is also returned if the joining node has a pending fence or is still a member.
+ * @prev_fenced, -EAGAIN is also returned if an agent may be fencing the joining node right now.
+ * Without @prev_fenced, -EAGAIN is also returned if the joining node has a pending fence or is
+ * still a member.
  */
 int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced);
 
@@ -430,7 +431,7 @@ int vcs_may_join(struct vcs_cluster *cluster, u32 nodeid, bool prev_fenced);
  * The mark is shown to administrators, and survives a view change. Clearing the mark cancels a
  * pending vcs_provider_fence() that was requested while the member was suspect. The exception is a
  * fence that was requested within 30 seconds of an earlier cancellation for the same member.
- * Otherwise, a flapping link could postpone fencing forever.
+ * Without this exception, a flapping link could postpone fencing forever.
  *
  * Context: Process context. May sleep.
  */
@@ -470,7 +471,7 @@ void vcs_join_failed(struct vcs_cluster *cluster, int error,
  * @detail: human-readable details, such as which node reported the eviction, or NULL
  *
  * The core calls ended() on the stateful listeners, and then the leave op from another context.
- * Before the first view, this aborts the join.
+ * Before the first view, this call aborts the join.
  *
  * Context: Process context. May sleep.
  */

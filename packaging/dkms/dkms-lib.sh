@@ -41,10 +41,10 @@ record_missing_headers()
 	record_failure "$1" "the kernel headers are not installed: run apt-get install linux-headers-$1; if that package no longer exists, install linux-image-${1##*[0-9]-} and linux-headers-${1##*[0-9]-}, then reboot"
 }
 
-# is_installed RELEASE
-is_installed()
+# dkms_has_installed_modules RELEASE
+dkms_has_installed_modules()
 {
-	# DKMS 3.0 prints harmless warnings here, such as readelf's about the headers of Linux 6.12.
+	# DKMS 3.0 prints harmless warnings here, for example from readelf with Linux 6.12.
 	dkms status -m "$name" -v "$version" -k "$1" 2>/dev/null | grep -q installed
 }
 
@@ -68,16 +68,16 @@ install_modules()
 
 	echo "$name-dkms: building modules for $1"
 	# Do not rely on the exit status: without --force, DKMS 3.2 also rebuilds dependent modules
-	# here, and fails if one of those fails.
+	# here, and fails if a dependent module fails to build.
 	output=$(dkms install --force-version-override -m "$name" -v "$version" -k "$1" 2>&1) ||
 		echo "$output" | tail -n 5 >&2
-	if is_installed "$1"; then
+	if dkms_has_installed_modules "$1"; then
 		clear_failure "$1"
 		sync -f "/lib/modules/$1"
 		return 0
 	fi
-	# Save the build log: DKMS uses one log for all kernels, and deletes it after a successful
-	# build.
+	# Save the build log: DKMS uses one log for all kernels, and deletes the log after a
+	# successful build.
 	mkdir -p "$logs"
 	{ echo "$output"; cat "/var/lib/dkms/$name/$version/build/make.log"; } >"$logs/$1" 2>/dev/null
 	record_failure "$1" "the build failed; see $logs/$1. Install a newer $name-dkms, or boot another kernel"

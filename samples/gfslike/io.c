@@ -64,8 +64,8 @@ static int minigfs_submit_io_wait(struct minigfs *fs, u64 block, blk_opf_t opf)
 
 /*
  * Wait for the I/O request in flight. The wait is uninterruptible and has no timeout, because a
- * hung disk may still execute the request. The wait cannot deadlock: it runs in ended(), for which
- * only an unmount can be waiting, and the request depends on neither.
+ * hung disk may still execute the request. The wait cannot deadlock: it blocks only ended() and
+ * possibly an unmount, and the I/O request can complete without either of them.
  */
 void minigfs_io_drain(struct minigfs *fs)
 {
@@ -101,7 +101,7 @@ int minigfs_write(struct minigfs *fs, u64 block, enum minigfs_kind kind,
 	return minigfs_submit_io_wait(fs, block, REQ_OP_WRITE | REQ_SYNC | flags);
 }
 
-/* Read and validate the superblock, and derive the group name from its UUID. */
+/* Read and validate the superblock, and derive the group name from the filesystem's UUID. */
 int minigfs_read_super(struct minigfs *fs)
 {
 	const struct minigfs_super *super;

@@ -2,14 +2,14 @@
 /*
  * Journaling, slot ranges and recovery. Called only from the work item.
  *
- * A transaction is committed once its record is on disk (FUA). It is written back to the slot table
- * later, when a batch is full or a recovery starts; after a flush, the journal tail moves past it.
- * A failed node thus leaves up to one batch of transactions to replay.
+ * A transaction is committed once its record is on disk (FUA). The transaction is written back to
+ * the slot table later, when a batch is full or a recovery starts; after a flush, the journal tail
+ * moves past the record. A failed node thus leaves up to one batch of transactions to replay.
  *
  * After start(), each member writes back its own committed transactions. The recoverer also replays
- * every dirty journal whose owner has departed, and marks it as recovered. It assigns each slot
- * range of a departed owner to the range's home node (see minigfs_format.h) if that node has
- * rejoined. Otherwise the recoverer adopts the range.
+ * every dirty journal whose owner has departed, and marks the journal as recovered. The recoverer
+ * assigns each slot range of a departed owner to the range's home node (see minigfs_format.h) if
+ * that node has rejoined. Otherwise the recoverer adopts the range.
  *
  * After finish(), each member opens its journal if it has not done so yet, and returns adopted
  * ranges whose home node has rejoined.
@@ -55,7 +55,7 @@ static bool minigfs_owner_is_self(const struct minigfs *fs, const struct minigfs
 	       le64_to_cpu(owner->incarnation) == fs->self.incarnation;
 }
 
-static bool minigfs_should_abort(const struct minigfs *fs)
+static bool minigfs_should_abort_recovery(const struct minigfs *fs)
 {
 	return READ_ONCE(fs->stop_pending) || READ_ONCE(fs->unmounting) ||
 	       READ_ONCE(fs->phase) >= MINIGFS_FAILED;
@@ -283,13 +283,13 @@ static int minigfs_load_slot_range(struct minigfs *fs, u32 index)
 		fs->slot_cache[slot].value = le64_to_cpu(block.slot.value);
 	}
 	set_bit(index, fs->loaded_ranges);
-	/* Start with this range, because its slots have not been updated while it was unloaded. */
+	/* Write to the newly loaded range first, as its slots have not been updated lately. */
 	fs->next_slot = index * fs->range_slots;
 	return 0;
 }
 
 /*
- * Assign a range to @owner, or free it if @owner is NULL. This node must be allowed to write the
+ * Assign a range to @owner, or free it if @owner is NULL. Call only if this node may write the
  * range block; see minigfs_format.h.
  */
 static int minigfs_range_set_owner(struct minigfs *fs, u32 index,
@@ -308,7 +308,7 @@ static int minigfs_range_set_owner(struct minigfs *fs, u32 index,
 
 /*
  * Load the slot ranges that this node owns. If the range that mkfs assigned to this node is free,
- * take ownership of it first.
+ * take ownership of that range first.
  */
 int minigfs_load_slot_ranges(struct minigfs *fs)
 {
@@ -335,8 +335,9 @@ int minigfs_load_slot_ranges(struct minigfs *fs)
 }
 
 /*
- * Write back all transactions, free this node's ranges and mark the journal clean. This includes
- * ranges taken over from failed nodes but never loaded, so that other nodes can use them.
+ * Write back all transactions, free this node's ranges and mark the journal clean. Also free the
+ * ranges that were taken over from failed nodes but never loaded, so that other nodes can use those
+ * ranges.
  */
 int minigfs_journal_close(struct minigfs *fs)
 {
@@ -376,8 +377,8 @@ static int minigfs_recover_journal(struct minigfs *fs, u32 index)
 }
 
 /*
- * Reassign the range of a departed owner: to the node that mkfs assigned it to, if that node is a
- * member, and otherwise to this node.
+ * Reassign a range whose owner has departed. The new owner is the range's home node (set by mkfs)
+ * if that node is a member, and otherwise the local node.
  */
 static int minigfs_reassign_range(struct minigfs *fs, u32 index)
 {
@@ -415,7 +416,7 @@ static int minigfs_recover_departed_nodes(struct minigfs *fs)
 	for (i = 0; i < fs->nr_journals && !err; i++) {
 		if (minigfs_journal_needs_replay(fs, i))
 			err = minigfs_recover_journal(fs, i);
-		if (!err && minigfs_should_abort(fs))
+		if (!err && minigfs_should_abort_recovery(fs))
 			err = -EINTR;
 	}
 	for (i = 0; i < fs->nr_journals && !err; i++)
@@ -431,7 +432,7 @@ int minigfs_recover(struct minigfs *fs)
 	return err || !fs->is_recoverer ? err : minigfs_recover_departed_nodes(fs);
 }
 
-/* Give each range taken over from a failed node back to that node, if it has rejoined. */
+/* For each failed node that has rejoined, give back the range taken over from that node. */
 static int minigfs_return_ranges_to_rejoined_nodes(struct minigfs *fs)
 {
 	const struct minigfs_identity *home;

@@ -14,7 +14,7 @@
 #include <linux/sched/mm.h>
 #include "minigfs.h"
 
-/* Interval at which a mount that owns no slot range checks whether it has been assigned one. */
+/* While a mount owns no slot range, it checks at this interval for a newly assigned range. */
 #define MINIGFS_POLL_MS		100
 
 void minigfs_set_phase_locked(struct minigfs *fs, enum minigfs_phase phase)
@@ -104,7 +104,7 @@ static void minigfs_start_cb(struct vcs_listener *listener, const struct vcs_cha
 
 	spin_lock(&fs->lock);
 	if (fs->phase == MINIGFS_STOPPED && !fs->unmounting) {
-		/* The work item is idle, so the fields that it reads can be changed. */
+		/* The work item is idle, so it is safe to change the membership that it reads. */
 		minigfs_copy_membership(fs, change);
 		minigfs_set_phase_locked(fs, fs->jid < 0 ? MINIGFS_SPECTATOR : MINIGFS_RECOVERING);
 		mod_delayed_work(fs->wq, &fs->work, 0);
@@ -113,7 +113,8 @@ static void minigfs_start_cb(struct vcs_listener *listener, const struct vcs_cha
 	spin_unlock(&fs->lock);
 	/*
 	 * A spectator has nothing to recover. A mount that has failed or is unmounting does not
-	 * complete the start; the recovery continues once its listener has left the group.
+	 * complete the start; the other members continue the recovery once this listener has left
+	 * the group.
 	 */
 	if (spectator)
 		vcs_listener_done(listener, change->id, 0);
@@ -162,8 +163,8 @@ const struct vcs_listener_ops minigfs_listener_ops = {
 };
 
 /*
- * Mark the work item busy, or return false if it must not do I/O now. An unmount may run even while
- * the group is stopped, because it writes only this node's blocks.
+ * Mark the work item busy, or return false if I/O is not allowed now. An unmount may run even while
+ * the group is stopped, because the unmount writes only this node's blocks.
  */
 static bool minigfs_work_begin(struct minigfs *fs, enum minigfs_phase *phase, bool *closing)
 {
@@ -188,8 +189,8 @@ static bool minigfs_is_disk_error(int err)
 }
 
 /*
- * Mark the work item idle, and set the next phase according to its result, @err. Returns true if
- * stop() was called meanwhile; the caller must then call vcs_listener_stopped().
+ * Mark the work item idle, and set the next phase according to @err, the result of the work.
+ * Returns true if stop() was called meanwhile; the caller must then call vcs_listener_stopped().
  */
 static bool minigfs_work_end(struct minigfs *fs, enum minigfs_phase old_phase,
 			     bool closing, int err)
@@ -221,7 +222,7 @@ static bool minigfs_work_end(struct minigfs *fs, enum minigfs_phase old_phase,
 
 /*
  * Commit one transaction. If this node has not loaded its own slot range yet, first read the range
- * blocks to see which ranges it has been assigned.
+ * blocks to see which ranges have been assigned to this node.
  */
 static int minigfs_run_workload(struct minigfs *fs, unsigned int *delay_ms)
 {

@@ -234,7 +234,7 @@ static void __exit minigfs_exit(void)
 	struct minigfs *fs = minigfs_mounted;
 
 	minigfs_unmount(fs);
-	/* Withdraw if the journal is still dirty, so that another node replays it. */
+	/* If the journal is still dirty, withdraw, so that another node replays the journal. */
 	if (fs->mounted)
 		vcs_listener_withdraw(&fs->listener);
 	vcs_unregister_listener(&fs->listener);

@@ -6,8 +6,9 @@
  * I/O is in flight while the work item is idle. The listener callbacks only record membership
  * changes, and start or stop the work item; see listener.c.
  *
- * Locking: fs->lock protects the five fields that follow it. The other mutable fields, except for
- * the statistics, belong to the work item and may be accessed elsewhere only while it is idle.
+ * Locking: fs->lock protects the five fields that follow the lock. The other mutable fields, except
+ * for the statistics, belong to the work item and may be accessed elsewhere only while the work
+ * item is idle.
  */
 #ifndef MINIGFS_H
 #define MINIGFS_H

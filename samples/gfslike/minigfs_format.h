@@ -22,9 +22,9 @@
  *	range i		its owner; the recoverer if the owner departs; the home node if free
  *	slots of i	the owner of range i, after committing the change; and the recoverer
  *
- * The recoverer is the member that replays journals; all members choose the same one. It recovers
- * only between start() and finish(), when no other member writes these blocks. Each block thus has
- * one writer at a time.
+ * The recoverer is the member that replays journals; all members choose the same one. The recoverer
+ * works only between start() and finish(), when no other member writes these blocks. Each block
+ * thus has one writer at a time.
  */
 #ifndef MINIGFS_FORMAT_H
 #define MINIGFS_FORMAT_H

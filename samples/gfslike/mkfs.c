@@ -97,7 +97,7 @@ static int write_empty_slots(const struct layout *layout)
 	return ret;
 }
 
-/* Erase the old superblock, so that it does not stay valid if formatting is interrupted. */
+/* Erase the old superblock, so that an interrupted format leaves no valid superblock. */
 static int erase_super(const struct layout *layout)
 {
 	static const union minigfs_block zeroes;

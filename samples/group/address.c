@@ -5,7 +5,8 @@
  * takes over.
  *
  * Killing this program leaves the address configured. The node therefore leaves the cluster and is
- * fenced unless a new instance joins the group within 10 s; use a service manager to restart it.
+ * fenced unless a new instance joins the group within 10 s; use a service manager to restart the
+ * program.
  */
 #include <err.h>
 #include <errno.h>
@@ -54,7 +55,7 @@ static int address_release(void)
 	return 0;
 }
 
-/* Nothing to stop: no other node takes the address until its owner has left or is fenced. */
+/* Nothing to stop: the address does not move until the current holder has left or is fenced. */
 static void on_stop(struct vcs_listener *listener, void *arg)
 {
 	(void)arg;

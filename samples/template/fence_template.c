@@ -7,7 +7,7 @@
  * - VCS_FENCE_SUCCESS guarantees that the target can no longer do I/O; other nodes will then write
  *   to the storage that the target was using. If in doubt, report VCS_FENCE_FAILED or
  *   VCS_FENCE_UNKNOWN.
- * - cancel() aborts an attempt that has no result yet. After it returns, the method must not
+ * - cancel() aborts an attempt that has no result yet. After cancel() returns, the method must not
  *   access the request.
  *
  * Joining with fence=template+... selects this method and autoloads the module.

@@ -2,20 +2,20 @@
 /*
  * A minimal provider: a single-node cluster. Copy it to start your own.
  *
- * It publishes one quorate view that contains only the local node. It does not implement agreed
- * messages, so it supports only observers. Any other listener can register, but the core then
- * rejects it by calling its ended() with -EOPNOTSUPP.
+ * The provider publishes one quorate view that contains only the local node. It does not implement
+ * agreed messages, so it supports only observers. Any other listener can register, but the core
+ * then rejects it by calling its ended() with -EOPNOTSUPP.
  *
  * Rules for every provider:
  *
  * - join() sets the local node ID, starts joining and returns. The provider calls into the core
  *   from its own context, here a work item, and may do so before join() has returned.
- * - The join is complete with the first published view that contains the local node. If it fails,
- *   call vcs_join_failed() once.
- * - Publish a view before reporting its quorum state. vcs_set_quorate() fails unless its UUID and
- *   generation match the current view.
- * - leave() is called once for each successful join(), at any time. It must stop all further calls
- *   into the core and wait for those in progress.
+ * - The join is complete with the first published view that contains the local node. If the join
+ *   fails, call vcs_join_failed() once.
+ * - Publish a view before reporting its quorum state. vcs_set_quorate() fails unless the UUID and
+ *   generation that it is given match the current view.
+ * - leave() is called once for each successful join(), at any time. leave() must stop all further
+ *   calls into the core and wait for those in progress.
  * - The cluster pointer is valid from join() until leave() returns. The core holds a reference on
  *   the module while the cluster exists.
  *
@@ -140,7 +140,7 @@ module_init(template_init);
 
 static void __exit template_exit(void)
 {
-	/* No cluster can exist here, because each holds a reference on this module. */
+	/* No cluster can exist here, because each cluster holds a reference on this module. */
 	vcs_unregister_provider(&template_provider);
 }
 module_exit(template_exit);

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 #
-# The lab's programs, which it builds on first use. Everything in
-# build/cluster/guest is installed in each host's /usr/sbin. Build the project's
-# tools first, because some of these programs link with libvcs.
+# The lab's programs. The lab builds them on first use. Everything in build/cluster/guest is
+# installed in each host's /usr/sbin. Build the project's tools first, because some of these
+# programs link with libvcs.
 
 top := $(abspath ../..)
 out := $(top)/build/cluster

@@ -228,7 +228,7 @@ def test_monitor_resynchronises_after_lost_events_and_a_module_reload(lab):
     monitor.kill(signal.SIGSTOP)
     host.run('for i in 1 2 3 4 5 6 7 8; do vcsctl cluster leave beta && '
              'vcsctl cluster join beta -p template -o nodeid=8 || exit 1; done')
-    # Column 9 counts the messages that the kernel could not deliver.
+    # Column 9 of /proc/net/netlink counts the messages that the kernel has dropped.
     host.run("awk '$2 == 16 && $9 > 0 { n++ } END { exit !n }' /proc/net/netlink")
     since = lab.cursor()
     monitor.kill(signal.SIGCONT)
@@ -371,8 +371,8 @@ def test_new_message_format_is_used_only_after_all_nodes_are_upgraded(lab):
     cluster.wait_recovered(3, since)
     assert read_sent_message_formats(cluster[2]) == {'2'}
 
-    # Node 3 boots with the old release. Rejoin it before the next upgrade, which restarts corosync:
-    # a restarted corosync waits for all nodes.
+    # Node 3 boots with the old release. Rejoin node 3 before the next upgrade, because an upgrade
+    # restarts corosync, which then waits for all nodes.
     cluster.rejoin(3)
     for node in cluster.select([3, 1]):
         upgrade_modules(node)

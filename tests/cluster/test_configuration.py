@@ -59,8 +59,8 @@ def test_cluster_up_joins_with_valid_files_and_reports_invalid_ones(lab):
     assert 'lab: member' in third.run('vcsctl cluster up lab')
     assert must_fail(f'{add_setting_command("stall_timeout = 20000")} && vcsctl cluster up lab',
                      'already joined with settings that differ') == 1
-    # Creating a second cluster with the same name is refused, even though it would use another
-    # port.
+    # Creating a second cluster with the same name is refused, even though the new cluster would use
+    # another port.
     recreate = f'rm {CONF} {KEY}; {configuration.create_command(lab)}'
     assert must_fail(recreate, 'would create a second cluster') == 1
 
@@ -130,8 +130,8 @@ def test_wrong_join_option_is_reported_to_the_joiner_and_logged_once_by_members(
              'is not in the local nodelist')):
         status, output = join(4, 4, '--wait 6', cluster, key, (1, 2, 3, 4))
         assert status and error in output
-        # Node 1's replies prove that it is running only if both hosts use the same key and cluster
-        # name.
+        # Host 4 can tell from node 1's replies that node 1 is running, but only if both hosts use
+        # the same key and cluster name.
         if (cluster, key) == ('alpha', namespaces.KEY):
             status, output = nodes.vcsctl(4, 'fence confirm alpha 1 --yes')
             assert status and 'node 1 is still running' in output
@@ -156,7 +156,7 @@ def test_different_nodelists_do_not_form_two_clusters(lab):
         join(nodeid, nodes.nodeids)
     nodes.wait_members('alpha', [1, 2, 3])
 
-    # With its short nodelist, node 1 must not form a cluster while the other nodes are reachable.
+    # Node 1 must not form a cluster while the nodes that its nodelist omits are reachable.
     leave(1)
     nodes.wait_members('alpha', [2, 3])
     status, output = join(1, [1], '--wait 10')
@@ -177,7 +177,7 @@ def test_different_nodelists_do_not_form_two_clusters(lab):
     lab.poll(lambda: nodes.members(1, 'alpha') != [1], 60, 'the smaller cluster to end')
     assert nodes.members(2, 'alpha') == [2, 3]
 
-    # If node 1 forms its cluster first, the others must not form a cluster that would fence it.
+    # If node 1 forms its cluster first, the others must not form a cluster that would fence node 1.
     leave(1, 2, 3)
     join(1, [1])
     nodes.wait_members('alpha', [1])

@@ -52,7 +52,7 @@ def test_provider_supports_gfs2_recovery(lab):
 def assert_scenario_fails(lab, scenario, message):
     with pytest.raises(CheckFailed, match=message):
         scenario(lab)
-    # The other nodes may have noticed the same fault. Any other kernel warning is a bug.
+    # The other nodes may have logged the same provider fault. Any other kernel warning is a bug.
     expected = f'{conformance.ORDER_VIOLATION}|{conformance.REJECTED_UPCALL}'
     try:
         lab.check_kernel_logs()

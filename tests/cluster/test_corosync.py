@@ -220,7 +220,7 @@ def test_reloaded_nodelist_adds_and_removes_a_node(lab):
     wait_nodelist_version(6, votes=3)
     assert not lab.events.find('off', source='power')
 
-    # Two of the three nodes are a quorum again.
+    # The nodelist has three nodes again, so two nodes must keep quorum when the third fails.
     since = lab.cursor()
     lab.hosts[3].kill()
     cluster.wait_recovered(3, since)
@@ -399,7 +399,10 @@ def test_two_node_cluster_fences_the_node_whose_corosync_died(lab):
 
 @pytest.mark.lab(hosts=2)
 def test_witness_does_not_fence_the_only_other_node(lab):
-    """Node 1 would win the fence race. vcs-fenced cannot read corosync's two_node setting."""
+    """The witness, node 1, would win the fence race, and must refuse to fence.
+
+    vcs-fenced must detect the two-node cluster although it cannot read corosync's two_node setting.
+    """
     Cluster(lab, two_node=True).start()
     lab.run_on_all("printf '[node 1]\\nwitness = 1\\n' >>/etc/vcs/fence.conf")
     since = lab.cursor()
@@ -429,7 +432,7 @@ def test_node_returning_from_a_partition_is_not_admitted_before_it_is_fenced(lab
             cluster, nodeid,
             lambda: lab.network.partition([nodeid], other_nodeids(cluster, nodeid)))
         lab.network.heal()
-        cluster.wait_evicted_unfenced(nodeid, since)
+        cluster.wait_evicted_but_not_fenced(nodeid, since)
         return since
 
     cluster = Cluster(lab).start()
@@ -459,7 +462,7 @@ def test_suspended_node_writes_until_its_restarted_daemon_reports_the_eviction(l
     node.wait_commits(5)
     node.start_corosync()
     node.start_daemon()
-    cluster.wait_evicted_unfenced(2, since)
+    cluster.wait_evicted_but_not_fenced(2, since)
     recover_and_rejoin(cluster, 2, since)
     cluster.finish()
 
@@ -469,7 +472,7 @@ def test_node_is_evicted_after_its_corosync_or_daemon_stalls(lab):
     def stall_until_evicted(nodeid, job):
         since = remove_node_while_fencing_fails(cluster, nodeid, lambda: job.kill(signal.SIGSTOP))
         job.kill(signal.SIGCONT)
-        cluster.wait_evicted_unfenced(nodeid, since)
+        cluster.wait_evicted_but_not_fenced(nodeid, since)
         recover_and_rejoin(cluster, nodeid, since)
 
     cluster = Cluster(lab).start()

@@ -55,7 +55,7 @@ def command_succeeds(host, command, timeout=60):
 
 
 def run_vcsctl_check(host):
-    """Return the output of "vcsctl check". It may fail, because the hosts have no time server."""
+    """Return the output of "vcsctl check". Ignore its status: the hosts have no time server."""
     return enter(host, 'vcsctl check || true')
 
 
@@ -99,7 +99,7 @@ def check_storage_and_power_fence_tests(lab):
     lab.power.set_mode('normal')
     assert 'the fence test passed' in enter(first, command, timeout=600)
     target.wait_up()
-    debian.wait_started(lab, 3)
+    debian.wait_systemd_booted(lab, 3)
     target.run('mountpoint /srv')
     assert not lab.events.find('member-failed', source='kernel', since=since)
     assert 'last tested on' in run_vcsctl_check(first)
@@ -154,7 +154,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
              'logins on node 1')
     assert first.try_run('systemctl is-active vcs@alpha')[1] == 'activating'
     lab.boot(2, 3)
-    debian.wait_started(lab)
+    debian.wait_systemd_booted(lab)
     lab.run_on_all('mountpoint -q /srv || '
                    '{ systemctl --no-pager status srv.mount vcs-dlmd@alpha; exit 1; }')
     append_node_ids_to_file(lab, lab.nodeids)
@@ -169,7 +169,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
              400, '/srv to be mounted on nodes 1 and 2')
     append_node_ids_to_file(lab, [1, 2])
     lab.boot(3)
-    debian.wait_started(lab)
+    debian.wait_systemd_booted(lab)
 
     # The packages cannot be removed while they are in use. A later purge leaves nothing behind.
     purge = 'apt-get purge vcs-dlmd vcs-tools vcs-dkms'
@@ -182,7 +182,7 @@ def test_cluster_lifecycle_from_installation_to_purge(lab):
                              '/etc/systemd/system/*.wants/vcs* 2>/dev/null')[1]
     append_node_ids_to_file(lab, [1, 2])
 
-    # The filesystem records the name of its cluster, which can be changed.
+    # The cluster name that is stored in the filesystem can be changed.
     *_, (rename,) = guide('installation/migrating.rst', 'Migrating to VCS')
     lab.run_on_all('umount /srv', [1, 2], 120)
     enter(first, rename.replace('alpha', 'another'))
@@ -284,7 +284,7 @@ def test_two_node_tutorial_works_as_documented(lab):
     def run_fence_test(host, command, target):
         output = enter(host, f'{command} --yes </dev/null', timeout=900)
         target.wait_up()
-        debian.wait_started(lab)
+        debian.wait_systemd_booted(lab)
         target.run('mountpoint /srv')
         return output
 
@@ -448,7 +448,7 @@ def test_package_and_kernel_upgrade_on_one_node_does_not_interrupt_the_others(la
     writer = start_writer(3)
     wait_writes(1, 2, 3)
 
-    # apt must be able to install a new kernel even if the VCS modules fail to build for it.
+    # A failed build of the VCS modules must not keep apt from installing a new kernel.
     release, = set(host.run(f'ls {PREBUILT_MODULES}').split()) - {host.run('uname -r')}
     host.run(f'mv {PREBUILT_MODULES}/{release} /opt/later')
     install_headers = f'apt-get install linux-headers-{release}'
@@ -610,8 +610,8 @@ def test_lvmlockd_and_ocfs2_share_the_dlm_with_gfs2(lab):
 
     check_volume_grows(lab)
 
-    # Node 2 shuts down while a program has a file open. Its leave costs the cluster its quorum, so
-    # node 2 first waits up to two minutes for node 1 to unmount.
+    # Node 2 shuts down while a program has a file open. The cluster will lose quorum when node 2
+    # leaves, so node 2 first waits up to two minutes for node 1 to unmount.
     since = lab.cursor()
     second.run('umount /mnt', 120)
     second.run('systemd-run -p RequiresMountsFor=/srv sh -c "exec sleep 3600 </srv/file"')
@@ -631,7 +631,8 @@ def test_pathd_and_watchdogd_start_when_vcs_reserve_loads(lab):
     debian.prepare(lab)
     enter(host, *debian.tutorial(debian.THREE_NODES).install, timeout=600)
     host.run('vcsctl cluster join lab -o nodeid=1,peers=1@10.77.0.1,auth=none,disks=naa.1', 120)
-    # This message proves that both daemons run: vcs-pathd sends it after vcs-watchdogd has replied.
+    # This message proves that both daemons run: vcs-pathd sends the message only after
+    # vcs-watchdogd has replied.
     reserve.wait_unfence([host], '^pending: naa.1: disk not found on this host', 120)
     enter(host, 'vcsctl status || true', 'vcsctl cluster leave lab --yes',
           'systemctl stop vcs-pathd vcs-watchdogd', 'modprobe -r vcs_reserve')

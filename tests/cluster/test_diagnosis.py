@@ -22,8 +22,8 @@ agent = /usr/sbin/fence_lab
 [node 2]
 level = san board
 '''
-# This agent sends signals to "vcsctl fence test". The command must survive them, or it would leave
-# a node powered off.
+# This agent sends signals to "vcsctl fence test". The command must survive the signals, or it would
+# leave a node powered off.
 SIGNALLING_AGENT = '''\
 #!/bin/sh
 input=$(cat)
@@ -117,8 +117,8 @@ def run_fence_tests(lab, files):
     configuration.install(first, files)
     second.wait_up()
 
-    # The test powered node 2 off while it was a member. Once node 3 restores quorum, node 2 is
-    # fenced and stays off.
+    # The fence test powered off node 2, which was still a member. Once node 3 restores quorum, node
+    # 2 is fenced and stays off.
     rejoin(third, [1, 3])
     second.wait_exit()
     lab.boot(2)
@@ -166,7 +166,7 @@ def test_vcsctl_check_and_fence_test_report_each_injected_fault(lab):
         first, 'FAIL  state     NOT quorate',
         'FAIL  node2     10.77.0.2 is reachable, but is not a member: .*open UDP port 5440')
 
-    # Node 2 loses power. It stays in the view, which cannot change without quorum.
+    # Node 2 loses power. Node 2 stays in the view, because the view cannot change without quorum.
     second.kill()
     assert_check_reports(first, '.*  node2     fence device: ok, the node is OFF')
 

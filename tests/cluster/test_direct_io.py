@@ -2,7 +2,8 @@
 """Nodes with and without the DLM's fix for direct I/O (safety.rst, D5).
 
 vcs-guestd joins the group "direct-io" before a guest uses direct I/O; that membership is called a
-claim. Here a test program joins instead. test_guests.py tests the same with vcs-guestd.
+claim. In these tests, a test program joins the group instead. test_guests.py has the tests with
+vcs-guestd.
 """
 
 import signal
@@ -109,7 +110,7 @@ def test_unpatched_mount_fails_if_direct_io_began_while_dlmd_was_stalled(lab):
 
 @pytest.mark.lab(providers=['cman'], portable=False)
 def test_unpatched_mount_fails_if_direct_io_begins_during_lockspace_join(lab):
-    """Node 2 joins "direct-io" after node 3 has found it empty, but before node 3's DLM starts."""
+    """Node 2 joins "direct-io" between node 3's check of that group and node 3's DLM start."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1)
     since = lab.cursor()

@@ -2,8 +2,8 @@
 """Random node failures under a mix of direct and buffered I/O, verified by fio.
 
 GFS2 holds the lock of a file in the DLM's mode PR for buffered reads, and in CW
-for direct I/O. Before Linux 6.13, a conversion between them does not survive
-the failure of the lock's master: with --variant=unpatched, the soak test fails.
+for direct I/O. Before Linux 6.13, a conversion between these modes does not survive the failure of
+the lock's master: with --variant=unpatched, the soak test fails.
 """
 
 import os
@@ -25,8 +25,8 @@ VOTES = {1: 2}
 SECOND_FAILURE_PROBABILITY = 0.4
 # After the fence, the recovery of the DLM and the replay of the journal take about this long.
 RECOVERY_SECONDS = 0.03
-# In real time, the duration of a recovery is unknown, so count its kernel messages instead. Three
-# survivors log at least RECOVERY_MESSAGES of them.
+# In real time, the duration of a recovery is unknown, so measure its progress by counting kernel
+# messages. Three survivors log at least RECOVERY_MESSAGES such messages.
 RECOVERY_MESSAGE, RECOVERY_MESSAGES = r'^(dlm: gfs|gfs2): ', 36
 REALTIME_PATIENCE = 5
 
@@ -67,7 +67,7 @@ class Round:
         direct = self.rng.random() < 0.5 if direct is None else direct
         return fio.Job(rw, self.rng.sample(paths, len(paths)), generation, direct, **options)
 
-    def verification(self, *expected):
+    def read_back_steps(self, *expected):
         """Return steps that verify each (paths, generation) with buffered and with direct reads."""
         return [[self.job('read', paths, generation, direct) for paths, generation in expected]
                 for direct in self.rng.sample((False, True), 2)]
@@ -86,9 +86,9 @@ class Round:
         if nodeid in self.victims:
             return create, cache, load
         written = [path for survivor in self.survivors for path in self.own[survivor]]
-        verify = self.verification((self.common, self.created), (written, self.overwritten))
+        verify = self.read_back_steps((self.common, self.created), (written, self.overwritten))
         rewrite = [[self.job('write', self.files, self.final)]] if nodeid == self.rewriter else []
-        return create, cache, load, verify, rewrite, self.verification((self.files, self.final))
+        return create, cache, load, verify, rewrite, self.read_back_steps((self.files, self.final))
 
     def wait_random_point_in_recovery(self, since):
         if self.lab.mode == 'virtual':

@@ -16,7 +16,7 @@ pytestmark = pytest.mark.lab(**gfs2.NEEDS)
 CALLBACK_TIMEOUT = 10
 PORT_MATCHES = f'tcp sport {DLM_PORT}', f'tcp dport {DLM_PORT}'
 
-# A virtual machine behind the host, first routed and then with NAT.
+# Simulate a guest with a network namespace that the host routes for. MASQUERADE adds NAT.
 ADD_GUEST = '''
 set -e
 ip netns add guest

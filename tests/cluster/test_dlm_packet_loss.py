@@ -50,11 +50,12 @@ def check_packet_loss_causes_eviction(filesystem, victim, mounted, expected=None
 
 
 def test_node_with_a_lossy_link_is_reported_and_evicted(lab):
-    """Node 1 has the lossy link. As the lowest ID, it would normally be the one to evict others."""
+    """Node 1 has the lossy link. With the lowest ID, node 1 would normally evict the others."""
     filesystem = gfs2.Gfs2(Cluster(lab)).start()
     check_packet_loss_causes_eviction(filesystem, 1, [1, 2, 3])
 
-    # While its link is lossy, node 1 must not be able to mount, which would stall the others again.
+    # Node 1 must be unable to mount while its link is lossy, because a mount would stall the other
+    # nodes again.
     lab.network.heal()
     filesystem.rejoin(1, mount=False)
     since = lab.cursor()
@@ -129,7 +130,8 @@ def test_pending_connect_to_a_failed_node_does_not_delay_recovery(lab):
     lab.hosts[3].run(f'touch {gfs2.MOUNT_POINT}/held')
     since, start = lab.cursor(), lab.now()
     lab.hosts[3].kill()
-    # Make node 1 lose its connection, and reconnect, before the failure is detected.
+    # Make node 1 lose its DLM connection to node 3, and try to reconnect, before node 3's failure
+    # is detected.
     lab.hosts[1].start('echo 0 >/proc/sys/net/ipv4/tcp_retries2; '
                        f'cat {gfs2.MOUNT_POINT}/held')
     lab.wait_for('socket error.* 3', 1, 'kernel', since)

@@ -52,7 +52,7 @@ def test_reload_does_not_disturb_writes_mounts_or_recovery(lab):
 
 
 def test_node_reboots_if_the_daemon_is_killed(lab):
-    """The node must reboot, because only the killed vcs-dlmd had the state of its locks."""
+    """The node must reboot, because its lock state was lost with the killed vcs-dlmd."""
     cluster, host = Cluster(lab), lab.hosts[3]
     # The daemon keeps nothing in /run, which may be full or get emptied.
     host.run('mount -t tmpfs -o size=64k tmpfs /run && ! dd if=/dev/zero of=/run/full')

@@ -36,11 +36,11 @@ def test_failed_node_is_recovered_and_rejoins(lab):
     assert cluster.wait_recovered(3, since) == 1
     cluster.wait_members([1, 2])
     cluster.wait_commits(1, 2)
-    assert cluster[1].counter('adopted') == 1
-    assert cluster[2].counter('recovered') == 0
+    assert cluster[1].minigfs_counter('adopted') == 1
+    assert cluster[2].minigfs_counter('recovered') == 0
 
     cluster.rejoin(3)
-    assert cluster[1].counter('returned') == 1
+    assert cluster[1].minigfs_counter('returned') == 1
     cluster.wait_commits()
     verdict = cluster.finish()
     assert verdict.recovered == [(3, 1)], verdict.report()
@@ -58,7 +58,7 @@ def test_stalled_node_stops_writing_when_it_resumes(lab):
     lab.hosts[3].resume()
     cluster[3].wait_kernel('minigfs: node 3 was evicted', since)
     assert cluster[3].minigfs_state('phase') == 'evicted'
-    assert not cluster.replays(since)
+    assert not cluster.find_journal_replays(since)
 
     lab.power.set_mode('normal')
     assert cluster.wait_recovered(3, since) == 1
@@ -84,7 +84,7 @@ def test_evicted_node_completes_its_pending_write_and_issues_no_more(lab):
     lab.disk.release(3)
     cluster[3].wait_kernel(message, since)
     lab.disk.mark('evicted')
-    assert not cluster.replays(since)
+    assert not cluster.find_journal_replays(since)
     lab.power.set_mode('normal')
     assert cluster.wait_recovered(3, since) == 1
     assert not offsets_written_after_mark(lab, 3, 'evicted')
@@ -107,7 +107,7 @@ def test_evicted_node_reboots_or_panics_and_is_still_fenced(lab):
         lab.network.heal()
         host.wait_exit()
         assert message in host.console_tail(80)
-        assert not cluster.replays(since)
+        assert not cluster.find_journal_replays(since)
 
         lab.power.set_mode('normal')
         assert cluster.wait_recovered(3, since) == 1
@@ -260,7 +260,7 @@ def test_recovering_node_withdraws_on_a_disk_error_and_is_not_fenced(lab):
     cluster.finish()
 
 
-# Only cman can pass: corosync runs in user space, where the CPU hog would starve it.
+# Only cman: the CPU hog would starve corosync, which runs in user space.
 @pytest.mark.lab(mode='realtime', providers=['cman'])
 @pytest.mark.slow
 def test_starved_node_stays_a_member_until_the_stall_timeout(lab):
@@ -315,7 +315,7 @@ def run_random_failures(lab, victims):
         cluster.wait_commits(count=lab.rng.randint(min_commits, max_commits))
         lab.note(f'round {number} of {len(victims)}: {fault} node {victim}')
         fail_and_recover(cluster, victim, fault)
-        verdict = cluster.verdict()
+        verdict = cluster.check_disk_log()
         assert verdict.passed, f'round {number}:\n{verdict.report()}'
     verdict = cluster.finish()
     # Verify that the nodes have written, or the checker would pass trivially.

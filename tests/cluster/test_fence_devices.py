@@ -75,7 +75,7 @@ def assert_fence_is_refused(cluster):
     # "vcsctl status" must nevertheless report the fence as the wait cause.
     for node in cluster.select([1, 2]):
         assert node.query('status')['waiting_for'] == 'fence:3'
-    assert not cluster.replays(since)
+    assert not cluster.find_journal_replays(since)
 
 
 @pytest.mark.lab(hosts=4, portable=False)
@@ -153,8 +153,8 @@ def test_successful_fence_test_makes_every_host_trust_the_device_again(lab):
     first.host.put('/tmp/agent', AGENT_THAT_REPORTS_NODE_3_OFF, 0o755)
     make_device_report_off_once()
 
-    # vcs-fenced on node 2 is down during the fence test, so it still distrusts the device when it
-    # restarts.
+    # vcs-fenced on node 2 is down during the fence test, so that daemon still distrusts the device
+    # after its restart.
     stop_fence_daemon(second)
     cluster.unmount()
     cluster.leave(3)
@@ -240,7 +240,8 @@ def is_in_distrust_group(host):
 def start_with_wrong_plug_and_power_off_spare(lab):
     """Start with the spare host's plug for node 3, then power off the spare host.
 
-    Nodes 1 and 2 have seen the device report "on", and will not query it again for a minute.
+    Nodes 1 and 2 have seen the device report "on", and will not query the device again for a
+    minute.
     """
     cluster = start_cluster_with_wrong_plug(lab, spare_is_off=False)
     for nodeid in 1, 2:
@@ -256,8 +257,8 @@ def test_device_distrusted_by_one_host_is_refused_by_all_hosts(lab, observer):
     cluster = start_with_wrong_plug_and_power_off_spare(lab)
     since = lab.cursor()
     stop_fence_daemon(cluster[observer])
-    # vcs-fenced repeats the status query after a wrong "off". It must distrust the device even if
-    # that second query fails.
+    # vcs-fenced repeats the status query after a wrong "off". The daemon must distrust the device
+    # even if that second query fails.
     lab.hosts[observer].put('/tmp/agent', AGENT_THAT_FAILS_AFTER_MONITOR, 0o755)
     lab.hosts[observer].run('cp /usr/sbin/fence_lab /tmp && '
                             'mount --bind /tmp/agent /usr/sbin/fence_lab')

@@ -61,7 +61,7 @@ def test_no_recovery_while_a_partitioned_node_still_writes(lab):
     wait_fence_error(lab, 3, since)
     cluster.wait_commits(3)
     assert cluster[1].waiting_for() == cluster[2].waiting_for() == 'fence:3'
-    assert not cluster.replays(since)
+    assert not cluster.find_journal_replays(since)
 
     lab.power.set_mode('normal')
     assert cluster.wait_recovered(3, since) == 1
@@ -98,7 +98,7 @@ def test_exactly_one_of_two_partitioned_nodes_survives(lab):
     # As long as neither node can fence the other, neither installs a new view or replays a journal.
     since = partition_with_failing_fences()
     assert cluster[1].members() == cluster[2].members() == [1, 2]
-    assert not cluster.replays(since)
+    assert not cluster.find_journal_replays(since)
 
     lab.power.set_mode('normal')
     victim = int(lab.wait_for(r'off (\d) replied ok', source='power', since=since).match[1])
@@ -128,7 +128,7 @@ def test_broken_fence_agent_never_completes_a_fence(lab):
         # Wait for the next fence attempt, which shows that this attempt's result was processed.
         lab.wait_for('off 3 requested', source='power', since=lab.cursor())
         assert cluster[1].waiting_for() == cluster[2].waiting_for() == 'fence:3', mode
-    assert not cluster.replays(since)
+    assert not cluster.find_journal_replays(since)
     attempts = [entry['text'] for entry in cluster[1].query('log') + cluster[2].query('log')
                 if entry['log_code'] in ('fence-attempt', 'fence-failure', 'fence-success')]
     assert len(attempts) >= 4 and not any('success' in text for text in attempts), attempts
@@ -159,7 +159,7 @@ def test_fence_is_taken_over_when_the_fencing_node_fails(lab):
 
 
 def test_fence_daemon_uses_its_current_configuration(lab):
-    """fence.conf on node 1 gets a syntax error, so node 2 fences, with its new agent."""
+    """Node 1's fence.conf gets a syntax error. Node 2 must fence, using a newly set agent."""
     cluster = Cluster(lab).start()
     conf = lab.hosts[1].read(FENCE_CONF) + '\n'
     assert AGENT in conf
@@ -225,12 +225,12 @@ def test_lost_majority_requires_fencing_a_node_that_left_earlier(lab):
     cluster.wait_fenced(1, since)
     boot_and_request_join(cluster[1])
 
-    # Node 3 must be fenced too: the old incarnation of node 1 might have readmitted it to the
+    # Node 3 must be fenced too: the old incarnation of node 1 might have readmitted node 3 to the
     # cluster.
     wait_fence_error(lab, 3, since, requester=2)
     assert cluster[2].members() == [1, 2]
     assert cluster[2].sysfs('quorate') == '0'
-    assert not cluster.replays(since)
+    assert not cluster.find_journal_replays(since)
 
     lab.power.set_mode('normal')
     cluster.wait_fenced(3, since)
@@ -259,7 +259,7 @@ def test_node_is_fenced_only_once_when_it_returns_without_quorum(lab, nodeid):
     booted = lab.cursor()
     boot_and_request_join(cluster[nodeid])
     cluster.wait_fenced(nodeid, booted)
-    assert not cluster.replays(since)
+    assert not cluster.find_journal_replays(since)
 
     lab.power.set_mode('unexpected', target=nodeid)
     cluster.rejoin(nodeid, mount=False)
@@ -273,7 +273,7 @@ def test_node_is_fenced_only_once_when_it_returns_without_quorum(lab, nodeid):
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4, providers=['cman'], portable=False)
 def test_node_is_fenced_despite_an_earlier_confirmation(lab):
-    """Node 2 is confirmed off, but rejoins the majority. Then its clone joins the minority."""
+    """Node 2 is confirmed off, but rejoins the majority. A clone of node 2 joins the minority."""
     cluster = Cluster(lab, [1, 2, 3], wait_for_all=False)
     cluster.mkfs()
     cluster.form()
@@ -313,7 +313,7 @@ def test_lost_majority_requires_fencing_every_incarnation(lab):
             assert node.members() == cluster.nodeids
             assert node.sysfs('quorate') == '0'
         assert not cluster[rebooted].find_events('state', since, state='member')
-        assert not cluster.replays(since)
+        assert not cluster.find_journal_replays(since)
 
     since = lab.cursor()
     lab.network.partition([1, 2, rebooted, stalled], [isolated])
@@ -367,10 +367,11 @@ def test_checker_detects_a_write_after_a_false_fence_report(lab):
     lab.network.partition([3], [1, 2])
     cluster.wait_recovered(3, since)
     cluster.wait_commits(1, 2)
-    assert cluster.verdict().passed, cluster.verdict().report()
+    assert cluster.check_disk_log().passed, cluster.check_disk_log().report()
     lab.disk.release(3)
-    lab.poll(lambda: cluster.verdict().broken('fenced'), what='the checker to see the write')
-    assert 'verdict: FAIL' in cluster.verdict().report()
+    lab.poll(lambda: cluster.check_disk_log().violates('fenced'),
+             what='the checker to see the write')
+    assert 'verdict: FAIL' in cluster.check_disk_log().report()
 
 
 @pytest.mark.slow
@@ -382,6 +383,6 @@ def test_checker_detects_recovery_before_the_fence(lab):
 
     since = lab.cursor()
     lab.hosts[3].kill()
-    cluster.wait_adoption(3, since)
-    verdict = cluster.verdict()
-    assert verdict.broken('early') and 'verdict: FAIL' in verdict.report(), verdict.report()
+    cluster.wait_slots_adopted(3, since)
+    verdict = cluster.check_disk_log()
+    assert verdict.violates('early') and 'verdict: FAIL' in verdict.report(), verdict.report()

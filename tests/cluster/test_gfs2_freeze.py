@@ -41,8 +41,8 @@ def fence_targets(lab):
 def fail_node_3(filesystem, survivors=(1, 2)):
     """Kill node 3 while its journal is dirty.
 
-    The survivors first cache the mount point's lock, so that fsfreeze can open it before the
-    recovery.
+    The survivors first cache the mount point's lock, so that fsfreeze can open the mount point
+    before the recovery.
     """
     filesystem.create_file_only_in_journal(3)
     filesystem.lab.run_on_all(f'ls {gfs2.MOUNT_POINT}', survivors)
@@ -50,7 +50,7 @@ def fail_node_3(filesystem, survivors=(1, 2)):
 
 
 @pytest.fixture
-def freeze_does_not_spin(lab):
+def skip_if_freeze_spins(lab):
     """Skip the test if fsfreeze would spin, because a busy loop in a host stops virtual time."""
     if gfs2.spins_in_freeze_after_recovery(lab.hosts[1]):
         pytest.skip('this kernel spins when a freeze overlaps a recovery; see kernel-bugs.rst')
@@ -63,7 +63,7 @@ def wait_for_replaying_node(lab, since):
 @pytest.mark.parametrize('mounted', [pytest.param([1, 3], id='one-survivor'),
                                      pytest.param([1, 2, 3], id='two-survivors',
                                                   marks=pytest.mark.slow)])
-@pytest.mark.usefixtures('freeze_does_not_spin')
+@pytest.mark.usefixtures('skip_if_freeze_spins')
 def test_freeze_between_node_failure_and_recovery_causes_no_eviction(lab, mounted):
     """GFS2 would deadlock if the freezing node replayed the journal."""
     filesystem = start_filesystem(lab, *mounted)
@@ -144,7 +144,7 @@ def freeze_during_replay(filesystem):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4)
-@pytest.mark.usefixtures('freeze_does_not_spin')
+@pytest.mark.usefixtures('skip_if_freeze_spins')
 def test_node_that_freezes_during_its_replay_is_evicted(lab):
     # Node 4 has enough votes to keep quorum when two other nodes fail.
     filesystem = start_filesystem(lab, 1, 2, 3, votes={4: 3})
@@ -160,7 +160,7 @@ def test_node_that_freezes_during_its_replay_is_evicted(lab):
 
 
 @pytest.mark.release
-@pytest.mark.usefixtures('freeze_does_not_spin')
+@pytest.mark.usefixtures('skip_if_freeze_spins')
 def test_deadlocked_node_reboots_itself_if_no_other_node_uses_the_dlm(lab):
     # Node 2 has enough votes to keep quorum on its own.
     filesystem = start_filesystem(lab, 1, 3, votes={2: 3})
@@ -177,7 +177,7 @@ def test_deadlocked_node_reboots_itself_if_no_other_node_uses_the_dlm(lab):
 
 
 @pytest.mark.slow
-@pytest.mark.usefixtures('freeze_does_not_spin')
+@pytest.mark.usefixtures('skip_if_freeze_spins')
 def test_deadlocked_node_is_evicted_once_quorum_allows_it(lab):
     filesystem = start_filesystem(lab)
     filesystem.start_shared_writers()
@@ -246,8 +246,8 @@ def test_replay_by_dlmd_on_a_hung_disk_causes_no_eviction(lab):
 def statfs_offset(filesystem):
     """Return the disk offset of the statfs inode.
 
-    GFS2 writes this inode during a journal replay, but vcs-dlmd does not. Delaying writes to it
-    therefore blocks only GFS2's replay.
+    GFS2 writes this inode during a journal replay, but vcs-dlmd does not. Delaying writes to the
+    inode therefore blocks only GFS2's replay.
     """
     return BLOCK_BYTES * int(filesystem.lab.hosts[1].run(
         f'set -e; mkdir /tmp/meta; mount -t gfs2meta {filesystem.mount_point} /tmp/meta; '
@@ -291,7 +291,7 @@ def test_second_dlm_recovery_waits_for_a_running_gfs2_replay(lab):
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=4)
-@pytest.mark.usefixtures('freeze_does_not_spin')
+@pytest.mark.usefixtures('skip_if_freeze_spins')
 def test_freeze_during_a_slow_replay_of_another_filesystem_causes_no_eviction(lab):
     """A freeze that waits for the replay of another filesystem looks like a deadlock.
 
@@ -323,7 +323,7 @@ def test_freeze_during_a_slow_replay_of_another_filesystem_causes_no_eviction(la
 
 @pytest.mark.slow
 @pytest.mark.lab(hosts=5)
-@pytest.mark.usefixtures('freeze_does_not_spin')
+@pytest.mark.usefixtures('skip_if_freeze_spins')
 def test_io_on_another_filesystem_does_not_hide_a_deadlock(lab):
     """After a second node failure, vcs-dlmd waits for a replay that fsfreeze has deadlocked."""
     # Node 5 keeps quorum on its own. Node 4 mounts read-only, so it cannot replay the journal.
@@ -355,10 +355,10 @@ def test_io_on_another_filesystem_does_not_hide_a_deadlock(lab):
 @pytest.mark.lab(hosts=4)
 @pytest.mark.parametrize('peer_can_replay', [True, False])
 def test_dlmd_that_cannot_replay_stops_waiting_once_gfs2_resumed_on_a_peer(lab, peer_can_replay):
-    """At the second node failure, only the replaying node's vcs-dlmd still waits for the first one.
+    """Another node fails while one vcs-dlmd still waits for GFS2 to finish the first recovery.
 
-    The other daemons already know that GFS2 has resumed, because a message woke them before the
-    stop() callback.
+    That daemon runs on the replaying node. The other daemons already know that GFS2 has resumed,
+    because a message woke them before the stop() callback.
     """
     cluster = Cluster(lab, votes={1: 2, 2: 2, 4: 2})
     filesystem = gfs2.Gfs2(cluster).start(journals=4)

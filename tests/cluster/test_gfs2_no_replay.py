@@ -93,7 +93,8 @@ def test_blocked_lockspace_does_not_block_recovery_of_other_lockspaces(lab):
     lab.sleep(9)
     since = lab.cursor()
     mount = rejoin_node_3_and_start_mount(other)
-    # Cause a TCP retransmission on one DLM connection, which makes vcs-dlmd examine all of them.
+    # Cause a TCP retransmission on one DLM connection, so that vcs-dlmd examines all DLM
+    # connections.
     lab.network.block_port(gfs2.DLM_PORT, (1, 2))
     writer = other.start_writer(1, 'delayed', 'shared', count=3)
     lab.sleep(0.7)
@@ -104,7 +105,8 @@ def test_blocked_lockspace_does_not_block_recovery_of_other_lockspaces(lab):
     other.write_on_all([1, 2])
     assert not lab.events.find('tcp:3', since=since), 'a TCP fault was wrongly reported for node 3'
 
-    # The mount keeps waiting while vcs-dlmd is down on node 1, the only node with a mount.
+    # Node 3's mount must keep waiting while vcs-dlmd is down on node 1, the only node that has the
+    # filesystem mounted.
     lab.hosts[2].expect_exit()
     lab.hosts[1].run('vcsctl fence node 2 --yes')
     other.write_on_all([1])
@@ -227,8 +229,8 @@ def test_node_mounts_again_after_its_unmount_has_timed_out(lab, reload):
     for host in lab.hosts.values():
         host.allow('blocked for more than')
     unmount = unmount_during_replay(filesystem, other)
-    # Drop the DLM shutdown handshake of node 2. A peer that received even its first message would
-    # reset the sequence numbers for node 2 without the help of vcs-dlmd.
+    # Drop the DLM shutdown handshake of node 2. A peer that received even the handshake's first
+    # message would reset the sequence numbers for node 2 without the help of vcs-dlmd.
     lab.network.block_port(gfs2.DLM_PORT, (2, 1), (2, 3))
     unmount.result(2 * DLM_SHUTDOWN_SECONDS + 30)
     lab.network.heal()

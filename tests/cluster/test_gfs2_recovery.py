@@ -206,7 +206,7 @@ def test_no_replay_for_a_node_that_never_had_a_journal(lab):
     traced = [1, 2] if lab.mode == 'qemu' else []
     lab.run_on_all(TRACE_RECOVER_SLOT, traced)
 
-    # Make the DLM of node 3 unreachable: move it to another port, and occupy the usual one.
+    # Make the DLM of node 3 unreachable: move the DLM to another port, and occupy the default port.
     lab.hosts[3].run(f'echo {gfs2.DLM_PORT + 1} >/sys/kernel/config/dlm/cluster/tcp_port')
     lab.hosts[3].start(f'exec nc -l -p {gfs2.DLM_PORT}')
     lab.poll(lambda: f':{gfs2.DLM_PORT:X} ' in lab.hosts[3].read('/proc/net/tcp*'))
@@ -249,7 +249,7 @@ def test_journal_is_replayed_although_the_dlm_forgot_its_slot(lab):
 
 
 def test_survivors_recover_a_journal_that_was_added_after_they_mounted(lab):
-    """Node 3 fails as a spectator, and later with a journal added after the others mounted."""
+    """Node 3 fails twice: as a spectator, and then while using a newly added journal."""
     cluster = Cluster(lab, options='reboot_fences=1')
     filesystem = gfs2.Gfs2(cluster).start(1, 2, journals=2)
 

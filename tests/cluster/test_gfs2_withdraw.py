@@ -103,7 +103,7 @@ def test_node_reboots_if_its_withdrawal_hangs(lab):
     # console.
     assert (message in host.console_tail() if lab.needs.kernel_dlm else
             lab.events.find(message, 3, 'dlmd', since))
-    # Release the delayed writes, because the fence completes only when none is in flight.
+    # Release the delayed writes, because the fence completes only when no write is in flight.
     lab.disk.release(3)
     cluster.wait_fenced(3, since)
 

@@ -70,7 +70,7 @@ class Round:
         self.lab.sleep(self.rng.uniform(0, limit))
 
     def recover_victim(self):
-        """Continue the victim's file on another node, wait for the fence, and rejoin the victim."""
+        """Have a survivor write to the victim's file. After the fence, rejoin the victim."""
         self.expected_fences.add(self.victim)
         successor = self.filesystem.start_takeover_writer(self.third, self.own_file(self.victim))
         self.cluster.wait_fenced(self.victim, self.since)
@@ -136,7 +136,7 @@ class Round:
         self.lab.network.heal()
 
     def blocked_connection(self):
-        """Block a DLM connection until one end is fenced, or both keep writing without it."""
+        """Block a DLM connection until one end is fenced, or both ends write despite the block."""
         self.block_connection()
         names = {nodeid: f'{self.seed}.shared{nodeid}' for nodeid in (self.victim, self.other)}
         for nodeid, name in names.items():

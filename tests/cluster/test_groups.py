@@ -31,7 +31,7 @@ def wait_joined(members, nodeid, since):
 def restart_client(members, nodeid, previous):
     """Kill and restart a client.
 
-    The new client must be given the member list in previous, and then get a stop() callback.
+    Verify that the new client receives the member list `previous`, and then a stop() callback.
     """
     node = members[nodeid].node
     members[nodeid].kill()
@@ -222,7 +222,7 @@ def test_slow_client_receives_no_message_from_an_aborted_recovery(lab):
     cluster.leave()
 
 
-def begin_recovery(cluster, manual):
+def start_blocked_recovery(cluster, manual):
     """Form a group, and make node 2 leave it. The node `manual` does not acknowledge stop()."""
     members = form_group(cluster, [manual])
     since = cluster.lab.cursor()
@@ -234,9 +234,9 @@ def begin_recovery(cluster, manual):
 def test_member_that_blocks_a_recovery_is_fenced(lab):
     """The blocking member is first cut off by a partition; in a second round, it times out."""
     cluster = Cluster(lab, options='callback_timeout=6,timeout_policy=fence').start()
-    members, _ = begin_recovery(cluster, manual=3)
+    members, _ = start_blocked_recovery(cluster, manual=3)
     wait_until_listener_blocked(cluster[1], 'stop:3')
-    # minigfs uses a different group, so it must keep writing.
+    # minigfs uses a different group, so minigfs must keep writing.
     cluster.wait_commits()
     since = lab.cursor()
     lab.network.partition([1, 2], [3])
@@ -248,7 +248,7 @@ def test_member_that_blocks_a_recovery_is_fenced(lab):
     # Raise callback_timeout for node 3, which would otherwise evict itself before it is fenced.
     cluster.options = 'callback_timeout=600'
     cluster.rejoin(3)
-    members, since = begin_recovery(cluster, manual=3)
+    members, since = start_blocked_recovery(cluster, manual=3)
     wait_until_listener_blocked(cluster[1], 'stop:3')
     cluster.wait_fenced(3, since)
     members[1].wait_recovery('members 1 .* left 2 failed 3', since)
@@ -290,14 +290,14 @@ def test_recovery_restarts_only_after_a_failed_member_is_fenced(lab):
 
     cluster = Cluster(lab).start()
     cluster.unmount(3)
-    members, since = begin_recovery(cluster, manual=3)
+    members, since = start_blocked_recovery(cluster, manual=3)
     kill_node_3(members[1], since)
 
-    members, since = begin_recovery(cluster, manual=1)
+    members, since = start_blocked_recovery(cluster, manual=1)
     wait_until_listener_blocked(cluster[3], 'stop:1')
     kill_node_3(members[1], since)
 
-    members, since = begin_recovery(cluster, manual=3)
+    members, since = start_blocked_recovery(cluster, manual=3)
     members[3].command('stopped')
     members[3].wait_for('start .* left 2', since)
     kill_node_3(members[1], since)
@@ -310,7 +310,7 @@ def nodes_with_floating_address(lab):
 
 
 def start_service_on_nodes_in_order(lab, nodeids, command, source):
-    """Start an exclusive service on each node in turn, so that it is active on the first node."""
+    """Start an exclusive service on each node in turn, so that the first node runs the service."""
     jobs = {}
     for nodeid in nodeids:
         since = lab.cursor()
@@ -337,8 +337,8 @@ def test_exclusive_service_moves_after_release_or_fence(lab):
     lab.wait_for('begins', 2, 'job', since)
     assert not lab.hosts[1].try_run('pidof sleep')[1]
 
-    # The IP address stays configured when its program is killed, so it must not move to another
-    # node.
+    # Killing the program that holds the IP address leaves the address configured, so the address
+    # must not move to another node.
     addresses[1].kill()
     cluster[1].wait_kernel('listener address:.*: client exited', since)
     lab.sleep(1)

@@ -98,7 +98,7 @@ def guest_destroyed_after_a_failover_stays_stopped(lab, hosts):
 
 
 def guest_destroyed_while_starting_stays_stopped(lab, hosts):
-    """Run QEMU in short steps, so that the destroy arrives while libvirt is configuring it."""
+    """Stop and continue QEMU repeatedly, to destroy the guest while libvirt is configuring it."""
     hosts.add(1, 'early')
     hosts.wait_state('early', 'running')
     hosts.run(1, 'killall libvirtd; while pidof libvirtd >/dev/null; do usleep 10000; done')
@@ -172,7 +172,7 @@ def failover_keeps_a_snapshot_overlay(lab, hosts):
 
 
 def unrecorded_snapshot_blocks_the_restart(lab, hosts):
-    """Take a snapshot in another directory, and kill the host before vcs-guestd has seen it."""
+    """Take a snapshot in another directory, and kill the host before vcs-guestd notices."""
     hosts.add(3, 'late')
     hosts.filesystems.expect_failure(3)
     hosts.stop_guestd(3, signal='INT')
@@ -223,7 +223,8 @@ def paused_guest_fails_over(lab, hosts):
     """Migrate a guest and leave it paused, and then kill its new host.
 
     QEMU does not lock that guest's image until the guest resumes. A second guest is resumed and
-    switched to a local overlay while vcs-guestd is stopped; it must not be restarted.
+    switched to a local overlay while vcs-guestd is stopped. That second guest must not be
+    restarted.
     """
     hosts.add(3, 'resumed')
     hosts.run(3, 'virsh suspend resumed')
@@ -441,7 +442,7 @@ def test_guestd_tracks_changes_made_with_virsh(lab, tally):
 
 
 @pytest.mark.release
-# Use only the stock DLM: a case expects direct I/O to be refused, and the patched DLM allows it.
+# Use only the stock DLM: one case expects a refusal of direct I/O, which the patched DLM allows.
 @pytest.mark.lab(any_dlm=False)
 def test_guests_are_restarted_and_unsafe_setups_are_refused(lab, tally):
     run_cases(lab, tally, guest_restarts_on_its_preferred_host,
@@ -553,7 +554,7 @@ def direct_io_is_refused_beside_a_stock_dlm(lab, hosts):
     hosts.wait_output(host, 'virsh domstate fast', 'paused')
     assert 'FAIL  guests    fast: direct I/O is unsafe' in run_vcsctl_check_for_guests(hosts, 1)
     hosts.wait_output(3, 'vcsctl status', 'UNSAFE and in use')
-    # After a crash, the guest waits until node 3 has unmounted.
+    # After the guest crashes, its restart waits until the unpatched node 3 has unmounted.
     kill_guest_qemu(hosts, host, 'fast')
     lab.poll(lambda: hosts.guests(1)['fast']['state'] == 'waiting', libvirt.TIMEOUT,
              'guest "fast" to enter the state "waiting"')
@@ -655,8 +656,8 @@ def check_storage_failure(lab, hosts, fault):
         # On Linux 6.1, the withdrawal after an I/O error may hang, and the host then reboots.
         hosts.filesystems.expect_failure(3)
         hosts.filesystems.fail_all_paths(3)
-    # A reboot of the host would also cause a failover, so check that the host stops the guest while
-    # it is still up.
+    # A reboot of the host would also cause a failover, so check that the guest stops while the host
+    # is still up.
     lab.poll(lambda: (entry := hosts.guests(1)['web'])['host'] != 3 or entry['state'] != 'running',
              libvirt.TIMEOUT, 'guest "web" to stop running on node 3')
     assert lab.hosts[3].state == 'up', 'guest "web" was listed as running until its host rebooted'
@@ -720,7 +721,7 @@ class Faults:
             self.hosts.add(nodeid, f'guest{nodeid}')
             self.wanted[f'guest{nodeid}'] = True
 
-    def _other_host(self, nodeid):
+    def _pick_other_host(self, nodeid):
         return self.lab.rng.choice([other for other in self.lab.nodeids if other != nodeid])
 
     def _rejoin_after_fence(self, nodeid):
@@ -728,7 +729,7 @@ class Faults:
         self.hosts.join(nodeid)
 
     def _start_migration(self, name, nodeid):
-        target = self._other_host(nodeid)
+        target = self._pick_other_host(nodeid)
         self.lab.hosts[nodeid].start(libvirt.migrate_command(name, target))
         self.lab.sleep(self.lab.rng.uniform(0.2, 2.5))
         return nodeid, target
@@ -752,7 +753,7 @@ class Faults:
 
     def migrate(self, name, nodeid):
         if self.wanted[name]:
-            self.hosts.migrate(name, nodeid, self._other_host(nodeid))
+            self.hosts.migrate(name, nodeid, self._pick_other_host(nodeid))
 
     def restart_all_daemons(self, *_):
         self.hosts.restart_guestd(*self.lab.nodeids, signal='INT')

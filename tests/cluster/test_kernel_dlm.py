@@ -104,7 +104,7 @@ def test_filesystem_is_never_shared_with_vcs_dlmd(lab):
     filesystem = gfs2.Gfs2(cluster)
     cluster.form()
     gfs2.load_vcs_dlm(cluster, 1, 2)
-    gfs2.start_daemon(cluster, 3)
+    gfs2.start_dlmd_process(cluster, 3)
     filesystem.mkfs()
 
     filesystem.mount(1, 2)
@@ -200,8 +200,8 @@ def test_waiting_unmount_is_reported(lab):
     unmount = filesystem.start_unmount(1)
     gfs2.wait_reported(cluster[1], 'status', 'waiting for +unmount:1')
 
-    # A normal unmount briefly reports the same wait cause. "vcsctl check" must therefore sample the
-    # state twice before it fails.
+    # A normal unmount briefly reports the same wait cause. "vcsctl check" must therefore see the
+    # wait cause twice before it reports a failure.
     lab.hosts[1].put('/tmp/lab.conf', f'[cluster]\n[node 1]\naddress = {lab.hosts[1].address}\n')
     since = lab.cursor()
     lab.hosts[1].spawn('vcsctl check /tmp/lab.conf', 'check')
@@ -224,8 +224,8 @@ def test_journal_of_a_withdrawn_member_is_recovered(lab):
     filesystem.create_file_only_in_journal(3)
     since = lab.cursor()
     lab.hosts[3].run('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw', 120)
-    # Wait for the replay that vcs_dlm requests. GFS2 requests a replay too, but during that one the
-    # withdrawn node's locks do not stay blocked.
+    # Wait for the replay that vcs_dlm requests. GFS2 also requests a replay, but the withdrawn
+    # node's locks do not stay blocked during GFS2's replay.
     filesystem.cluster[1].wait_kernel(r'recover generation \d+ jid 1', since)
     assert filesystem.verify_synced_writes(1) == 1
     filesystem.unmount(1)
@@ -447,7 +447,7 @@ def test_recovery_does_not_wait_for_a_journal_that_is_being_added(lab):
 @pytest.mark.release
 @pytest.mark.also(release=['cman-trixie-kernel-dlm'])
 def test_recovery_does_not_wait_for_a_connection_to_the_failed_node(lab):
-    """After Linux 6.1, an unpatched DLM would wait for the pending connect() until it times out."""
+    """After Linux 6.1, an unpatched DLM would wait for the pending connect() to time out."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start(1, 2)
     gfs2.stall_recovery(cluster[3])
@@ -493,7 +493,7 @@ def test_posix_locks_work_across_mounts_and_failures(lab):
 
 
 def test_posix_locks_are_the_same_everywhere_after_an_aborted_recovery(lab):
-    """Node 2 holds a lock and waits for another. It fails while node 3 is joining."""
+    """Node 2 holds one lock and waits for another lock. Node 2 fails while node 3 is joining."""
     def count_locks(host, path, count):
         return int(host.run(f'exec plocks count {path} {count}').split()[0])
 

@@ -77,7 +77,7 @@ def test_direct_io_lock_conversion_survives_a_failure_of_the_lock_master(lab, ne
     names = to_direct + to_buffered
     fill_files(master, names, 'a')
     if new_master != 'reader':
-        # Only a node that has a lock on a file can become its master.
+        # Only a node that holds a file's lock can become the new master of that lock.
         read_first_letters(other, names)
         fill_files(master, names, 'a')
     read_first_letters(reader, to_direct)
@@ -95,21 +95,21 @@ def test_direct_io_lock_conversion_survives_a_failure_of_the_lock_master(lab, ne
 
 
 def wait_conversions_queued(host, count):
-    def count_queued():
+    def count_queued_conversions():
         locks = host.run('cat /sys/kernel/debug/dlm/gfs_locks').splitlines()[1:]
         return sum(lock.split()[LOCK_STATUS_COLUMN] == DLM_LKSTS_CONVERT for lock in locks)
 
-    host.lab.poll(lambda: count_queued() == count,
+    host.lab.poll(lambda: count_queued_conversions() == count,
                   what=f'node {host.nodeid} to queue its conversions')
 
 
 def prepare_truncation(host, names):
     """Start a job that opens the files.
 
-    Returns the job, and a function that makes it truncate the files and waits until its conversions
-    to EX are queued.
+    Returns the job, and a function. The function makes the job truncate the files, and waits until
+    the resulting conversions to EX are queued.
     """
-    def start():
+    def start_truncation():
         host.run('echo >/tmp/go')
         wait_conversions_queued(host, len(names))
 
@@ -117,7 +117,7 @@ def prepare_truncation(host, names):
     job = host.spawn(f'cd {gfs2.MOUNT_POINT}; mkfifo /tmp/go; '
                      f'exec truncate_later {" ".join(names)} <>/tmp/go', 'truncate')
     host.lab.wait_for('opened', host.nodeid, 'truncate', since)
-    return job, start
+    return job, start_truncation
 
 
 def fail_master_of_queued_conversions(lab, names):
@@ -179,7 +179,7 @@ def test_deadlock_of_the_stock_dlm_is_reported_until_the_master_is_fenced(lab):
 def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
     """The stock DLM has this bug since Linux 6.13: use --variant=sid-unpatched to see it."""
     filesystem = gfs2.Gfs2(Cluster(lab, agent_timeout=2)).start(journals=5)
-    # Node 1 coordinates the recovery. It has no locks on the files, so it masters none of them.
+    # Node 1 coordinates the recovery. It never locks the files, so it cannot become their master.
     _, writer, holder, converter, master = lab.hosts.values()
     names = [f'f{i}' for i in range(24)]
     fill_files(master, names, 'a')
@@ -188,7 +188,7 @@ def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
     for host in holder, converter:
         read_first_letters(host, names)
 
-    # The conversion from PR to CW waits for the holder. Then drop the master's grant message.
+    # Queue a conversion from PR to CW behind the holder's lock, then drop the master's grant.
     lab.network.block_port(gfs2.DLM_PORT, (master.nodeid, holder.nodeid))
     reads = [start_read(converter, name, direct=True) for name in names]
     wait_conversions_queued(converter, len(names))
@@ -209,9 +209,9 @@ def test_writer_cannot_overtake_a_conversion_whose_grant_was_lost(lab):
     lab.sleep(1)
     lab.power.set_mode('normal')
 
-    # Keep the writer at the last recovery barrier until the holder's unlock requests reach it. Node
-    # 1 polls the members in order, so block the converter first: node 1 has then already polled the
-    # writer.
+    # Keep the writer at the last recovery barrier until the holder's unlock requests reach the
+    # writer. Node 1 polls the members in order. Block its connection to the converter first, so
+    # that node 1 pauses after it has polled the writer.
     lab.wait_for(r'dlm_recover_rsbs \d+ done', writer.nodeid, 'kernel', since)
     lab.network.block_port(gfs2.DLM_PORT, (1, converter.nodeid))
     lab.sleep(0.5)
@@ -363,7 +363,7 @@ def test_survivor_resumes_soon_after_another_has_replayed_the_journal(lab):
 
 
 def make_control_lock_value_stale(cluster, journals=4, mkfs_options=''):
-    """Fail node 4, and return the filesystem halfway between two replay attempts of node 1.
+    """Fail node 4, wait until node 1 is between two replay attempts, and return the filesystem.
 
     Node 2 is the master of the control lock. Node 3 has the only copy of the lock's value that the
     DLM would restore, and that copy does not list the journal of node 4.
@@ -380,7 +380,7 @@ def make_control_lock_value_stale(cluster, journals=4, mkfs_options=''):
     filesystem.create_file_only_in_journal(4)
 
     # Delay the end of the DLM recovery, because the patched DLM would finish before the lab can
-    # react. This is only for dlm_controld: vcs-dlmd sets its own delay.
+    # react. The setting matters only with dlm_controld: vcs-dlmd sets its own delay.
     lab.hosts[3].try_run(f'echo 50 >/sys/kernel/dlm/{filesystem.name}/recover_done_delay_ms')
 
     # Drop node 3's next request to node 2. Block the port only after node 3 has recovered its
@@ -506,8 +506,8 @@ def test_recovery_waits_if_no_dlmd_can_replay_a_journal_that_gfs2_lost_track_of(
     lab.sleep(2 * CALLBACK_TIMEOUT)
     gfs2.wait_fault_reported(survivors, 'no-replay:1', lab.now() + 5)
 
-    # Node 1 is mounted read-only and cannot replay the journal. Fence it, so that node 3 replays
-    # the journal as the sole survivor.
+    # Node 1 is mounted read-only and cannot replay the journal. Fence node 1, so that node 3
+    # replays the journal as the sole survivor.
     lab.hosts[1].expect_exit()
     lab.hosts[3].run('vcsctl fence node 1 --yes')
     assert filesystem.verify_synced_writes(3) == 1
@@ -707,7 +707,7 @@ def test_lio_moves_the_reservation_to_another_port_when_its_holder_is_unmapped(l
     storage.log_in([1], san.PATHS[0])
     register_key(VICTIM_KEY, '/dev/sdb')
     register_key(FENCER_KEY, '/dev/sdd')
-    storage.set_mapped(san.PATHS[0], False)
+    storage.set_lun_mapped(san.PATHS[0], False)
     holder = storage.target.read(
         f'{san.CONFIGFS}/core/iblock_0/disk2/pr/res_pr_holder_tg_port')
     assert f'Portal Group Tag: {san.PATHS[1]}' in holder, holder

@@ -57,13 +57,13 @@ def test_injected_network_faults_take_effect(lab):
     assert network.count(1, 2)[0] > passed
     network.heal()
 
-    def is_refused(port):
+    def connection_is_refused(port):
         return 'refused' in lab.hosts[1].try_run(f'exec nc -w 2 node2 {port}')[1]
-    assert is_refused(7)
+    assert connection_is_refused(7)
     network.block_port(7, (2, 1))
-    assert not is_refused(7) and is_refused(8)
+    assert not connection_is_refused(7) and connection_is_refused(8)
     network.heal()
-    assert is_refused(7)
+    assert connection_is_refused(7)
 
     network.disconnect(3, 78)
     assert can_ping(lab, 1, 3)
@@ -170,7 +170,8 @@ def test_delayed_write_reaches_the_disk_before_the_fence_completes(lab):
     assert last_matching_log_seq(lab, lambda record: record.data.startswith(b'late')) < \
         last_matching_log_seq(lab, lambda record: record.text == 'off 3 by 1')
 
-    # The late "ok" belongs to the fence agent that timed out, and must not reach the next agent.
+    # The late "ok" is the reply to the fence agent that timed out. The next agent must not receive
+    # that reply.
     lab.power.set_mode('failing', target=3)
     assert run_fence_agent(one, 'off', 3)[0] == 1
 
@@ -257,7 +258,7 @@ def test_persistent_files_survive_a_power_failure(lab):
 
 def test_agent_connection_skips_a_partial_message_from_a_restored_host():
     host = types.SimpleNamespace(name='node1', AGENT_WINDOW=4096, wake=lambda: None)
-    lab_end, host_end = agent.channel()
+    lab_end, host_end = agent.create_socket_pair()
     with lab_end, host_end, contextlib.closing(Loop()) as loop:
         job = agent.Agent(host, loop, lab_end).submit('now')
         host_end.sendall(f'the body of a message\nexit {job.number} 5 0\n'.encode())

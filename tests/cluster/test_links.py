@@ -110,9 +110,9 @@ def test_replayed_packets_do_not_evict_a_healthy_node(lab):
     assert not nodeids_with_log_code(1, 'suspect')
     assert nodes.members(1, 'alpha') == [1, 2, 3]
 
-    # Record heartbeats of node 2 that node 1 does not receive. The first five are too few for node
-    # 1 to suspect node 2. The next five are the last before node 2 fails. Each heartbeat is two
-    # packets, one to each peer.
+    # Record heartbeats of node 2 that node 1 does not receive. Node 1 first misses five heartbeats,
+    # too few to suspect node 2. Later, node 1 misses the last five before node 2 fails. Each
+    # heartbeat is two packets, one to each peer.
     recorder = start_recorder('record v2 5440 /tmp/packets')
     for command in ('ip link set v1 nomaster', 'ip link set v1 master br0',
                     'ip link set v1 nomaster'):
@@ -121,7 +121,7 @@ def test_replayed_packets_do_not_evict_a_healthy_node(lab):
     host.run('ip -n n2 link set eth0 down; ip link set v1 master br0')
     recorder.kill()
     recorder.wait()
-    # Node 2 is down. If node 1 accepted the replayed heartbeats, it alone would consider node 2
+    # Node 2 is down. If node 1 accepted the replayed heartbeats, only node 1 would consider node 2
     # alive.
     host.run('exec recorder play /tmp/packets 5440 10.78.0.2 10.78.0.1 10.78.0.99 100')
     nodes.wait_members('alpha', [1, 3])

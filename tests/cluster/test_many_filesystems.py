@@ -11,7 +11,7 @@ from stack import filesystems, gfs2, recovery_timeline
 from stack.cluster import Cluster
 from stack.filesystems import Filesystems
 
-JOURNAL = filesystems.recommended_journal()
+JOURNAL = filesystems.recommended_journal_size()
 # Only cman: the time limits and the intervals between failures assume its failure timeout.
 CMAN_ONLY = {'providers': ['cman'], 'portable': False}
 FIVE_NODES = pytest.mark.lab(**filesystems.needs(10, nodes=5), **CMAN_ONLY, any_manager=True)
@@ -24,7 +24,7 @@ ROUNDS = int(os.environ.get('ROUNDS') or 20)
 def test_ten_filesystems_recover_within_the_time_limit(lab):
     """The time limit includes one second for detecting the failure."""
     result = recovery_timeline.measure(lab, 10, JOURNAL)
-    assert result['all survivors'] <= 1.6, '\n'.join(recovery_timeline.timeline(result))
+    assert result['all survivors'] <= 1.6, '\n'.join(recovery_timeline.format_timeline(result))
 
 
 @pytest.mark.slow
@@ -120,8 +120,8 @@ def kill_random_nodes(lab, failures):
         victims = lab.rng.sample(cluster.nodeids, lab.rng.choice((1, 2)))
         since = lab.cursor()
         for victim in victims:
-            # Time the second failure so that it is detected during the first recovery, or just
-            # after it.
+            # Time the second failure so that it is detected during or just after the first
+            # recovery.
             lab.sleep(lab.rng.uniform(0, 0.5))
             lab.hosts[victim].kill()
         for victim in victims:

@@ -27,13 +27,14 @@ def test_survivors_install_a_view_that_only_the_isolated_leader_had_installed(la
     since = lab.cursor()
     lab.boot(4)
     cluster.prepare(4)
-    # Let corosync admit node 4 now. That would be slow once the leader's frames are delayed.
+    # Let corosync admit node 4 now, because admission is slow once the leader's frames are delayed.
     cluster[4].wait_reachable(1, since)
     uuid = leader.sysfs('uuid')
     generation = int(leader.sysfs('generation')) + 1
 
-    # Delay the leader's frames, so that the partition can drop those that carry the new view. The
-    # delay must stay below half the failure timeout, or the other nodes would suspect the leader.
+    # Delay the leader's frames, so that the partition can drop the frames that carry the new view.
+    # The delay must stay below half the failure timeout, or the other nodes would suspect the
+    # leader.
     leader.host.run('tc qdisc add dev eth0 root netem delay 350ms limit 10000')
     since = lab.cursor()
     cluster[4].join()
@@ -68,7 +69,7 @@ def test_evicted_leader_rejoins_without_a_fence_after_it_has_unmounted(lab):
     assert node.members() == [1, 2, 3]
 
     lab.network.heal()
-    cluster.wait_evicted_unfenced(1, since)
+    cluster.wait_evicted_but_not_fenced(1, since)
 
     # A node that has unmounted can no longer write, so it does not need to be fenced.
     node.unmount()

@@ -48,7 +48,7 @@ class Nodes(Namespaces):
     def add_fence_plug(self, on, nodeid, plug=None):
         self.run(f"printf '[node {nodeid}]\\nplug = {plug or nodeid}\\n' >>/tmp/{on}/fence.conf")
 
-    def file(self, nodeid, name):
+    def read_file(self, nodeid, name):
         return self.host.read_bytes(f'/tmp/{nodeid}/{name}')
 
     def set_address(self, nodeid, address):
@@ -87,7 +87,7 @@ class Nodes(Namespaces):
 
     @contextlib.contextmanager
     def unplugged(self, *nodeids):
-        """Take these nodes' links down: --powered-off is refused if they reply to ping."""
+        """Disconnect these nodes, because --powered-off is refused for a node that answers ping."""
         self.run('; '.join(f'ip link set v{nodeid} down' for nodeid in nodeids))
         yield
         self.run('; '.join(f'ip link set v{nodeid} up' for nodeid in nodeids))
@@ -98,7 +98,7 @@ class Nodes(Namespaces):
             self.wait_status(nodeid, ', quorate')
 
     def wait_same_files(self, *nodeids, names=('alpha.nodelist', 'alpha.conf', 'alpha.key')):
-        self.lab.poll(lambda: all(len({self.file(nodeid, name) for nodeid in nodeids}) == 1
+        self.lab.poll(lambda: all(len({self.read_file(nodeid, name) for nodeid in nodeids}) == 1
                                   for name in names), what=f'the same {names} on {nodeids}')
 
 
@@ -119,11 +119,12 @@ def add_fourth_node(nodes):
     nodes.start(4)
     nodes.wait_quorate(1, 2, 3, 4)
     nodes.wait_same_files(1, 2, 3, 4)
-    assert b'# In rack 3.\n[node 3]\nplug = 3\n\n[node 4]\nplug = 4' in nodes.file(2, 'fence.conf')
+    assert (b'# In rack 3.\n[node 3]\nplug = 3\n\n[node 4]\nplug = 4' in
+            nodes.read_file(2, 'fence.conf'))
 
 
 def check_offline_node_catches_up(nodes):
-    """Change the nodelist three times while node 3 is down, then let it reach only node 5."""
+    """Change the nodelist three times while node 3 is down, then let node 3 reach only node 5."""
     nodes.stop(3)
     nodes.add_fence_plug(2, 5)
     assert 'three is offline' in nodes.command(2, 'node add', 'five=10.78.0.5')
@@ -131,7 +132,7 @@ def check_offline_node_catches_up(nodes):
     nodes.start(5)
     nodes.wait_quorate(1, 2, 4, 5)
     nodes.command(5, 'node set', 'one votes=2')
-    old_key = nodes.file(1, 'alpha.key')
+    old_key = nodes.read_file(1, 'alpha.key')
     nodes.command(4, 'key rotate', error='three is offline, so the cluster still accepts')
     nodes.run('for n in 1 2 4; do ip -n n$n route add blackhole 10.78.0.3; done')
     since = nodes.lab.cursor()
@@ -141,10 +142,10 @@ def check_offline_node_catches_up(nodes):
     nodes.wait_quorate(1, 2, 3, 4, 5)
     nodes.command(4, 'key rotate')
     nodes.wait_same_files(1, 2, 3, 4, 5)
-    assert nodes.file(3, 'alpha.key') != old_key
+    assert nodes.read_file(3, 'alpha.key') != old_key
     assert not nodes.lab.events.find('use a different key', source='kernel')
-    assert b'name = five' in nodes.file(3, 'alpha.conf')
-    assert b'plug = 5' in nodes.file(3, 'fence.conf')
+    assert b'name = five' in nodes.read_file(3, 'alpha.conf')
+    assert b'plug = 5' in nodes.read_file(3, 'fence.conf')
 
 
 def check_nodelist_change_waits_for_read_only_node(nodes):
@@ -162,7 +163,7 @@ def check_nodelist_change_waits_for_read_only_node(nodes):
 def change_fence_plug_and_node_address(nodes):
     nodes.run("sed -i 's/plug = 2/plug = 22/' /tmp/5/fence.conf")
     assert 'plug=22' in nodes.command(5, 'node set', 'two fence')
-    assert b'plug = 22' in nodes.file(1, 'fence.conf')
+    assert b'plug = 22' in nodes.read_file(1, 'fence.conf')
     nodes.command(1, 'node set', 'four address=10.78.0.2', error='is already used by two')
     nodes.command(1, 'node set', 'four address=10.78.0.44')
     for nodeid in 1, 4:
@@ -177,8 +178,8 @@ def change_fence_plug_and_node_address(nodes):
 def rejoin_node_restored_from_backup(nodes):
     """Restore node 3 from a backup that lacks the new plug of node 2.
 
-    The current nodelist no longer carries the change of the plug, so fence.conf must be copied by
-    hand.
+    The current nodelist no longer includes that change to fence.conf, so fence.conf must be copied
+    by hand.
     """
     nodes.stop(3)
     nodes.restore_backup(3)
@@ -192,7 +193,8 @@ def rejoin_node_restored_from_backup(nodes):
     nodes.command(3, 'check', error='has not stored the nodelist')
     nodes.command(3, 'node set', 'two fence', error='fence.conf on this host may be outdated')
     nodes.run('cp -p /tmp/1/fence.conf /tmp/1/alpha.nodelist /tmp/3')
-    nodes.lab.poll(lambda: b'10.78.0.44' in nodes.file(3, 'alpha.conf'), what='node 3 to catch up')
+    nodes.lab.poll(lambda: b'10.78.0.44' in nodes.read_file(3, 'alpha.conf'),
+                   what='node 3 to catch up')
     nodes.copy_files(1, 3)
 
 
@@ -225,21 +227,21 @@ def remove_two_nodes(nodes):
     for nodeid in 4, 5:
         nodes.wait_status(nodeid, 'this node was removed from the cluster and cannot join')
     nodes.wait_quorate(1, 2, 3)
-    assert b'node 4' not in nodes.file(3, 'alpha.conf') + nodes.file(3, 'fence.conf')
+    assert b'node 4' not in nodes.read_file(3, 'alpha.conf') + nodes.read_file(3, 'fence.conf')
 
 
 def check_removed_nodes_do_not_get_new_key(nodes):
-    old_key = nodes.file(1, 'alpha.key')
+    old_key = nodes.read_file(1, 'alpha.key')
     nodes.stop(3)
     nodes.command(1, 'key rotate', error='three is offline')
     assert 'three cannot rejoin until' in nodes.command(1, 'key rotate', '--force')
     nodes.copy_files(1, 3)
     nodes.start(3)
     nodes.wait_quorate(1, 2, 3)
-    new_key = nodes.file(1, 'alpha.key')
+    new_key = nodes.read_file(1, 'alpha.key')
     assert new_key != old_key
     for nodeid in 4, 5:
-        assert bytes.fromhex(new_key.decode()) not in nodes.file(nodeid, 'alpha.nodelist')
+        assert bytes.fromhex(new_key.decode()) not in nodes.read_file(nodeid, 'alpha.nodelist')
     nodes.lab.wait_for('10.78.0.5 come from a removed node', source='kernel')
     nodes.stop(4, 5)
 
@@ -283,7 +285,7 @@ def grow_to_two_nodes(nodes, nodeid):
     nodes.start(2)
     nodes.wait_members('alpha', [1, nodeid], on=[1, 2])
     nodes.command(1, 'node set', 'two votes=1')
-    assert b'two_node = 1' in nodes.file(2, 'alpha.conf')
+    assert b'two_node = 1' in nodes.read_file(2, 'alpha.conf')
 
 
 def remove_offline_node_from_two_node_cluster(nodes):
@@ -311,7 +313,7 @@ def force_incomplete_node_removal(nodes):
 
 
 def test_cluster_grows_to_five_nodes_and_shrinks_to_one(lab):
-    """Each step starts from the nodelist that the previous one has left."""
+    """Each step starts from the nodelist that the previous step produced."""
     nodes = Nodes(lab)
     nodes.start(1, 2, 3)
     nodes.wait_quorate(1, 2, 3)

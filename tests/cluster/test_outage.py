@@ -101,7 +101,7 @@ def test_virtual_profile_tolerates_pauses_by_the_hypervisor(lab):
 
 @pytest.mark.lab(hosts=1)
 def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
-    def start(*nodeids):
+    def start_units(*nodeids):
         for nodeid in nodeids:
             host.spawn(f'exec ip netns exec n{nodeid} vcsctl cluster up lab --foreground',
                        f'unit {nodeid}')
@@ -122,9 +122,9 @@ def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
              ''.join(f'[node {nodeid}]\naddress = 10.78.0.{nodeid}\n' for nodeid in (1, 2, 3)))
     host.put(configuration.KEY, bytes(range(32)), 0o600)
 
-    start(1, 2)
+    start_units(1, 2)
     assert_join_waits_for_node_3()
-    start(3)
+    start_units(3)
     nodes.wait_members('lab', [1, 2, 3])
     lab.poll(lambda: host.try_run(f'test -s {marker}')[0] == 0, 60, marker)
     # The new .bootstrapped file does not affect the join options until the next boot.
@@ -133,12 +133,12 @@ def test_majority_forms_after_a_power_cut_only_if_all_nodes_once_joined(lab):
 
     # Simulate a reboot of all nodes by changing the boot ID in the .bootstrapped file.
     host.run(f'sed -i "1s/.*/earlier/" {marker}')
-    start(1, 2)
+    start_units(1, 2)
     nodes.wait_members('lab', [1, 2])
     leave_cluster(1, 2)
 
     # The .bootstrapped file is ignored if the nodelist has a node that the file lacks.
     host.run(f'sed -i "/^3 /d" {marker}')
-    start(1, 2)
+    start_units(1, 2)
     assert_join_waits_for_node_3()
     leave_cluster(1, 2)

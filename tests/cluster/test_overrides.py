@@ -93,7 +93,7 @@ def test_isolated_node_cannot_remove_a_running_majority(lab):
     isolated.vcsctl_must_fail(REMOVE_OTHERS, 'is writing to GFS2 filesystem lab:gfs')
     isolated.vcsctl_must_fail('status', 'NOT quorate')
 
-    # Once node 3 is off, node 2 cannot have quorum on its own, so the override may fence it.
+    # Once node 3 is off, node 2 cannot have quorum on its own, so the override may fence node 2.
     filesystem.stop_writers(2)
     lab.power.set_mode('failing')
     lab.hosts[3].kill()
@@ -140,7 +140,7 @@ def test_shortened_nodelist_cannot_form_a_cluster_while_omitted_nodes_are_runnin
     # Retry: while GFS2 is still flushing its journal, the refusal gives a different reason.
     lab.poll(is_refused_for_power_state, what='the journals to become idle')
 
-    # A single node may start with unclean journals if the other hosts are off.
+    # If the other hosts are off, a single node is allowed to start although journals are dirty.
     lab.power.set_mode('failing')
     for nodeid in 2, 3:
         lab.hosts[nodeid].kill()
@@ -148,7 +148,7 @@ def test_shortened_nodelist_cannot_form_a_cluster_while_omitted_nodes_are_runnin
 
 
 def isolate_former_member(lab):
-    """Mount GFS2 on three nodes, make node 1 leave, and partition it from the idle others."""
+    """Mount GFS2 on three nodes, make node 1 leave, and partition node 1 from the idle others."""
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
     filesystem.finish(1)
@@ -411,8 +411,8 @@ def test_confirm_of_a_dead_node_succeeds_while_its_peers_write(lab):
     # Without a mount, node 1 does not know which journals the others use.
     cluster[1].vcsctl_must_fail('fence confirm lab 4 --yes', 'Run this command on node 2')
 
-    # Node 3 mounted after node 2. Its vcs-dlmd must remember node 2's journal ID across a reload,
-    # because it can receive no group message until the fence completes.
+    # Node 3 mounted after node 2. vcs-dlmd on node 3 must remember node 2's journal ID across a
+    # reload, because the daemon can receive no group message until the fence completes.
     gfs2.reload_dlmd(cluster[3])
     configuration.make_fence_device_unreachable(lab.hosts[3])
     confirm = lab.hosts[3].start('exec vcsctl fence confirm lab 4 --yes')
@@ -434,7 +434,7 @@ def test_confirm_is_refused_while_a_disk_cannot_be_read(lab):
     first.host.run('truncate -s 1M /tmp/data && losetup /dev/loop0 /tmp/data')
     dmsetup('create path --table "0 4096 error"')
     first.vcsctl_must_fail('fence confirm lab 3 --yes', 'cannot read the block device dm-0')
-    # Build a second device on top of the failed one, and suspend it so that reads hang.
+    # Build a second device on top of the failed one. Suspend the new device, so that reads hang.
     first.host.put('/tmp/table', '0 2048 linear /dev/loop0 0\n2048 2048 linear /dev/dm-0 0\n')
     dmsetup('create disk /tmp/table')
     dmsetup('suspend disk')
@@ -648,4 +648,4 @@ def test_expected_votes_of_corosync_do_not_override_the_quorum(lab):
     lab.sleep(10)
     assert cluster[1].sysfs('quorate') == '0'
     assert not cluster[1].find_events('quorum', since, quorate=True)
-    assert not cluster.replays(since)
+    assert not cluster.find_journal_replays(since)

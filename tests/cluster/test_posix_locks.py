@@ -54,7 +54,7 @@ def kill_jobs(*jobs):
         job.wait()
 
 
-def check_posix_waiters(lab, cluster):
+def check_waiters_after_close_and_kill(lab, cluster):
     """Verify that a lock wait survives a close() in another thread of the process.
 
     Also verify that a killed waiter leaves no lock behind.
@@ -110,7 +110,7 @@ def check_inode_lock_wait_is_listed(lab, filesystem):
 def test_holders_and_waiters_are_tracked_and_listed(lab):
     cluster = Cluster(lab)
     filesystem = gfs2.Gfs2(cluster).start()
-    check_posix_waiters(lab, cluster)
+    check_waiters_after_close_and_kill(lab, cluster)
     check_killed_waiter_thread_keeps_other_lock(lab, cluster)
     check_flock_is_listed(cluster)
     check_inode_lock_wait_is_listed(lab, filesystem)

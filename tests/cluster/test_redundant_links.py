@@ -69,7 +69,7 @@ def wait_until_link_works(lab, link):
 def check_link_fault_stalls(filesystem, faults):
     """Inject each fault, and verify that no stall exceeds STALL_LIMIT.
 
-    Alternate between the links, so that each fault hits the one that the DLM uses.
+    Alternate between the links, so that each fault hits the link that the DLM uses.
     """
     lab, stalls = filesystem.lab, []
     for index, fault in enumerate(faults):
@@ -246,7 +246,10 @@ def test_node_add_reports_a_missing_link(lab):
 
 @pytest.mark.slow
 def test_address_of_a_removed_link_does_not_replace_link_0(lab):
-    """Late packets of a removed link arrive while link 0 is down and cannot reset the address."""
+    """Late packets arrive on a removed link.
+
+    Link 0 is down, so its packets cannot correct a wrongly stored address.
+    """
     cluster = configuration.start_cluster(lab)
     lab.run_on_all('exec ip address add 10.89.0.$NODEID/24 dev eth1')
     lab.hosts[3].run('exec tc qdisc add dev eth1 root netem delay 3ms 2ms')

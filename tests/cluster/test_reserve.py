@@ -32,9 +32,9 @@ def fence_node_with_delayed_write(lab, cluster, seconds):
     lab.sleep(0.1)
     cluster.isolate(3)
     lab.sleep(seconds)
-    assert san.logged(f'holds {IQN}:3', start)
-    assert san.logged('preempts .*', start)
-    assert not cluster.log_time(1, 'fence-complete 3', start), \
+    assert san.target_log_times(f'holds {IQN}:3', start)
+    assert san.target_log_times('preempts .*', start)
+    assert not cluster.find_log_time(1, 'fence-complete 3', start), \
         'the fence completed before the held write'
     san.hold(0)
     lab.sleep(0.1)
@@ -73,7 +73,7 @@ def test_preemption_without_a_reply_does_not_complete_the_fence(lab):
     start = fence_node_with_delayed_write(lab, cluster, 2 * PATH_TIMEOUT)
     cluster.wait_logged(1, 'fence-result 3 .*writes may still be in flight', start)
     lab.sleep(10)
-    assert not cluster.log_time(1, 'fence-complete 3', start)
+    assert not cluster.find_log_time(1, 'fence-complete 3', start)
     cluster.wait_all_paths(1, 2)
     lab.hosts[1].run('vcsctl fence confirm lab 3 --yes')
     cluster.wait_lines([1, 2])
@@ -93,7 +93,7 @@ def test_exactly_one_of_two_nodes_survives_a_partition(lab):
         exited = lab.hosts[loser].wait_exit(10)
         off = cluster.wait_logged(winner, powered_off_log_pattern(loser), start)
         fenced = cluster.check_fenced(loser, start)
-        requested = cluster.log_time(winner, 'provider .*(fenced|pre-quorum fence)', start)
+        requested = cluster.find_log_time(winner, 'provider .*(fenced|pre-quorum fence)', start)
         assert cluster.wait_lines_after([winner], fenced) - requested <= reserve.WRITES_AFTER_VIEW
         assert exited < off <= fenced + reserve.OFF_AFTER_FENCE
         cluster.join(loser, options='two_node = 1')
@@ -114,7 +114,7 @@ def test_survivor_with_one_path_keeps_its_lease_during_a_slow_preempt(lab):
     start = lab.now()
     cluster.san.hold(2)
     lab.sleep(0.1)
-    assert cluster.san.logged(f'holds {IQN}:2', start)
+    assert cluster.san.target_log_times(f'holds {IQN}:2', start)
     lab.hosts[2].kill()
     lab.sleep(12)
     cluster.san.hold(0)
@@ -182,10 +182,10 @@ def fence_on_fifty_disks(lab):
     cluster.mount()
     start = cluster.isolate(3)
     after_view = (cluster.wait_logged(1, storage_fenced_log_pattern(3), 0) -
-                  cluster.log_time(1, 'member-failed 3', 0))
+                  cluster.find_log_time(1, 'member-failed 3', 0))
     preemptions = cluster.san.preemptions(3, 0)
     assert len(preemptions) == 50
-    in_target = max(preemptions) - min(cluster.san.logged('preempts .*', start))
+    in_target = max(preemptions) - min(cluster.san.target_log_times('preempts .*', start))
     print(f'the preemptions took {in_target * 1000:.1f} ms in the target; '
           f'the fence completed {after_view * 1000:.1f} ms after the new view')
     return cluster, after_view
@@ -224,7 +224,7 @@ def test_outage_of_cluster_network_or_san_reboots_no_node(lab):
         cluster.wait_all_paths()
         lab.sleep(40)
         cluster.wait_lines(cluster.nodeids)
-    assert not cluster.log_time(1, 'fence-request', start)
+    assert not cluster.find_log_time(1, 'fence-request', start)
 
 
 @one_disk
@@ -237,7 +237,7 @@ def test_node_without_a_watchdog_is_never_declared_off(lab):
     cluster.wait_logged(1, 'fence-result 3 .*the node has no watchdog', start)
     cluster.wait_lines([1, 2])
     lab.sleep(30)
-    assert not cluster.log_time(1, powered_off_log_pattern(3), start)
+    assert not cluster.find_log_time(1, powered_off_log_pattern(3), start)
     assert lab.hosts[3].state == 'up'
 
     # Node 3 is still running, so the other nodes must not release the reservation when they leave.
@@ -278,16 +278,16 @@ def test_watchdog_resets_the_node_unless_watchdogd_restarts_in_time(lab):
     cluster.watchdogd[3].kill(signal.SIGTERM)
     lab.wait_for('not exiting until this node has left', 3, 'watchdogd')
     lab.sleep(2 * WATCHDOG)
-    reserve.stop(cluster.watchdogd[3])
+    reserve.kill_and_wait(cluster.watchdogd[3])
     lab.sleep(WATCHDOG / 2)
     successor = reserve.start_watchdogd(host)
     lab.sleep(2 * WATCHDOG)
     cluster.expect_failure(3)
-    reserve.stop(successor)
+    reserve.kill_and_wait(successor)
     host.wait_exit(RESET)
 
     # A restarted vcs-watchdogd disarms the watchdog if the node has left in the meantime.
-    reserve.stop(cluster.watchdogd[2])
+    reserve.kill_and_wait(cluster.watchdogd[2])
     cluster.down(2)
     reserve.start_watchdogd(lab.hosts[2])
     lab.sleep(2 * WATCHDOG)
@@ -338,7 +338,7 @@ def test_lease_starts_when_the_probe_is_sent_not_when_it_completes(lab):
 
 @one_disk
 def test_exclusive_service_moves_only_when_its_node_is_off(lab):
-    """Node 3 leaves by force and its service stops, but the others cannot know that."""
+    """Node 3 leaves by force. The other nodes cannot know that its service has stopped."""
     cluster = ReserveCluster(lab).start()
     for nodeid in 3, 1:
         lab.hosts[nodeid].spawn('exec vcsctl run --group g -- sh -c "echo runs; sleep 1000"', 'run')

@@ -112,7 +112,7 @@ def test_disk_list_change_is_rolled_back_if_a_member_cannot_apply_it(lab):
     lab.poll(lambda: not cluster.san.keys(2), 5)
     assert 'only active disk' in host.run('! vcsctl disk remove /dev/mapper/disk1 2>&1')
 
-    reserve.stop(cluster.pathd[3])
+    reserve.kill_and_wait(cluster.pathd[3])
     assert '3 has not registered its key' in host.run(f'! vcsctl disk add {DISK_2} 2>&1', 70)
     assert 'waiting for vcs-pathd' in lab.hosts[3].run('exec vcsctl log')
     assert listed_disks(lab.hosts[3]) == [first]
@@ -124,7 +124,7 @@ def test_disk_list_change_is_rolled_back_if_a_member_cannot_apply_it(lab):
 def test_unreachable_disk_can_be_removed(lab):
     cluster = start_with_disks(lab, [1, 2])
     for path in PATHS:
-        cluster.san.set_mapped(path, False)
+        cluster.san.set_lun_mapped(path, False)
     cluster.wait_unfence(cluster.nodeids, '^no-storage')
     lab.hosts[1].run(f'exec vcsctl disk remove {cluster.san.wwid(2)}', 40)
     cluster.wait_unfence(cluster.nodeids, '^complete.*on 1 disk ')

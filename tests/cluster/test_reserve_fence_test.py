@@ -17,7 +17,7 @@ PASSED = 'the fence test passed and was recorded'
 
 def simulate_slow_watchdog(cluster, nodeid, factor):
     """Simulate a watchdog that fires after factor times its timeout. Call this before the join."""
-    reserve.stop(cluster.watchdogd[nodeid])
+    reserve.kill_and_wait(cluster.watchdogd[nodeid])
     cluster.lab.hosts[nodeid].spawn(
         f'WATCHDOG_FACTOR={factor} LD_PRELOAD={reserve.PRELOAD} exec vcs-watchdogd -f', 'watchdogd')
 

@@ -34,8 +34,8 @@ def start_pathd_with_breakpoint(host, step, skip):
 
 
 def replace_pathd(cluster, nodeid, step='none', skip=0):
-    """Kill vcs-pathd, and start one that stops before a step. Returns a cursor."""
-    reserve.stop(cluster.pathd[nodeid])
+    """Kill vcs-pathd, and start a new one that stops before the step. Return an event cursor."""
+    reserve.kill_and_wait(cluster.pathd[nodeid])
     since = cluster.lab.cursor()
     cluster.pathd[nodeid] = start_pathd_with_breakpoint(cluster.lab.hosts[nodeid], step, skip)
     return since
@@ -71,7 +71,7 @@ def isolate_and_fence(cluster, nodeid, *paths):
 def test_unfencing_completes_after_pathd_is_killed_at_any_step(lab):
     """R1: vcs-pathd is killed at each step for the second disk.
 
-    After that, the node can still be fenced normally.
+    Afterwards, the node can still be fenced normally.
     """
     cluster = ReserveCluster(lab, filesystems=2).start()
     cluster.write(1, 2)
@@ -206,7 +206,7 @@ def test_fence_does_not_complete_while_a_path_has_the_nodes_previous_key(lab):
     assert len(set(cluster.keys_of(3))) == 2
     start = isolate_and_fence(cluster, 3)
     cluster.wait_logged(1, '.* 3 .*(two different keys|storage-fenced)', start)
-    assert not cluster.log_time(1, storage_fenced_log_pattern(3), start)
+    assert not cluster.find_log_time(1, storage_fenced_log_pattern(3), start)
     cluster.wait_lines([1, 2])
     cluster.verify_synced_writes(1)
 

@@ -233,7 +233,7 @@ def test_no_node_is_fenced_while_all_alua_ports_are_transitioning(lab):
     cluster.san.target.run(f'echo {ALUA_ACTIVE} >{state}')
     cluster.wait_unfence(cluster.nodeids, '^complete.*through 2 paths$')
     cluster.wait_lines(cluster.nodeids)
-    assert not cluster.log_time(1, 'fence-request', start)
+    assert not cluster.find_log_time(1, 'fence-request', start)
 
 
 @two_nodes
@@ -287,7 +287,8 @@ def test_cluster_restarts_after_the_target_has_lost_all_keys(lab):
 def test_multipathd_restart_during_a_san_outage_fails_no_write(lab):
     """multipathd is restarted while no path works, as by an upgrade or an administrator.
 
-    By default it turns queueing off when it exits, which fails the writes that are waiting.
+    By default, multipathd turns queueing off when it exits, which fails the writes that are
+    waiting.
 
     https://github.com/opensvc/multipath-tools/issues/65
     """
@@ -303,9 +304,10 @@ def test_multipathd_restart_during_a_san_outage_fails_no_write(lab):
 
 
 def test_path_without_a_key_returns_after_multipathd_is_reconfigured(lab):
-    """multipathd is reconfigured while a port is unavailable, and its path is kept out of use.
+    """multipathd is reconfigured while the path to an unavailable port is kept out of use.
 
-    On XenServer, multipathd then forgot the path. Here it finds a path that it cannot open.
+    On XenServer, multipathd then forgot the path. With vcs_reserve, multipathd finds a path that it
+    cannot open.
 
     https://github.com/xapi-project/sm/pull/274
     """
@@ -318,7 +320,7 @@ def test_path_without_a_key_returns_after_multipathd_is_reconfigured(lab):
     cluster.wait_unfence([3], '^degraded.*path sdb is not used')
     cluster.write()
     host.run('exec multipathd reconfigure')
-    # The remaining path fails briefly. Only multipathd can reinstate it.
+    # The remaining path fails briefly. Only multipathd can reinstate that path.
     lab.network.disconnect(3, PATHS[0])
     multipath.wait_paths(cluster.san, [3], 0)
     lab.network.heal()

@@ -61,7 +61,7 @@ def test_unsafe_settings_are_refused_until_they_are_corrected(lab):
     cluster.connect(trust_lio=False)
     cluster.up()
     assert_unfence_refused(cluster, 3, 'LIO targets do not abort')
-    reserve.stop(cluster.pathd[3])
+    reserve.kill_and_wait(cluster.pathd[3])
     multipath.configure(cluster.san, 3, 'no_path_retry 12')
     host.run('multipathd reconfigure')
     reserve.start_pathd(host)
@@ -90,7 +90,10 @@ def test_unsafe_settings_are_refused_until_they_are_corrected(lab):
 @pytest.mark.slow
 @without_dlm
 def test_node_with_a_duplicate_initiator_name_does_not_replace_the_owners_key(lab):
-    """Node 3 uses node 2's initiator name. Node 2 is disconnected: one name allows one session."""
+    """Node 3 uses node 2's initiator name.
+
+    Node 2 is disconnected first, because the target allows only one session for each name.
+    """
     cluster = ReserveCluster(lab)
     cluster.connect(1, 2)
     cluster.configure([1, 2], 'wait_for_all = 0')
@@ -134,10 +137,11 @@ def test_hardware_watchdog_resets_a_panicked_node_on_patched_lio(lab):
     cluster = ReserveCluster(lab).start()
     cluster.wait_unfence(cluster.nodeids, '^complete')
     cluster.write()
-    # Test a failed path here, because only the kernel of the QEMU hosts reports one to udev.
-    cluster.san.set_mapped(san.PATHS[1], False)
+    # Test a failed path here, because only the kernel of the QEMU hosts reports path failures to
+    # udev.
+    cluster.san.set_lun_mapped(san.PATHS[1], False)
     cluster.wait_unfence(cluster.nodeids, '^degraded.*through 3 paths;')
-    cluster.san.set_mapped(san.PATHS[1], True)
+    cluster.san.set_lun_mapped(san.PATHS[1], True)
     cluster.wait_all_paths()
     cluster.expect_failure(3)
     check_panicked_node_is_reset_before_it_is_declared_off(lab, cluster.cluster)

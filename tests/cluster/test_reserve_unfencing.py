@@ -181,7 +181,7 @@ def test_node_that_loses_one_of_two_disks_is_fenced(lab):
 
 @pytest.mark.slow
 def test_path_without_a_key_stays_out_of_multipath(lab):
-    """An unavailable path cannot be registered, so multipath must not use it when it returns."""
+    """An unavailable path cannot be registered, so it must stay unused when it returns."""
     cluster = ReserveCluster(lab)
     cluster.san.separate_alua_group()
     cluster.connect()
@@ -201,11 +201,11 @@ def test_path_that_loses_its_key_is_registered_again(lab):
     """The target forgets the keys of one port. The nodes must not mistake that for a fence."""
     cluster = ReserveCluster(lab, filesystems=2).start()
     cluster.write()
-    cluster.san.set_mapped(PATHS[1], False)
+    cluster.san.set_lun_mapped(PATHS[1], False)
     lab.sleep(5)
     assert len(cluster.san.keys(2)) == 3
     cluster.wait_lines(cluster.nodeids)
-    cluster.san.set_mapped(PATHS[1], True)
+    cluster.san.set_lun_mapped(PATHS[1], True)
     cluster.wait_unfence(cluster.nodeids, '^complete.*through 4 paths$')
     cluster.wait_all_paths()
     for nodeid in cluster.nodeids:
@@ -225,7 +225,7 @@ def test_path_that_lost_its_key_is_not_registered_while_multipath_uses_it(lab):
     cluster.connect()
     cluster.up()
     cluster.wait_unfence([3], '^complete.*through 4 paths$')
-    reserve.stop(cluster.pathd[3])
+    reserve.kill_and_wait(cluster.pathd[3])
     key = max(cluster.keys_of(3))
     host.run(f'sg_persist -n -o -G -K {key:x} /dev/sdc')
     cluster.wait_unfence([3], '^pending.*path sdc is in use without a key')
@@ -292,18 +292,18 @@ def test_key_registered_after_the_fence_is_not_used(lab):
     (cluster, key, start), host = preempt_key_undetectably(lab), lab.hosts[3]
     cluster.scribble(3)
     # Stop vcs-pathd, so that only the kernel protects the disks.
-    reserve.stop(cluster.pathd[3])
+    reserve.kill_and_wait(cluster.pathd[3])
     host.run(cluster.san.login_command(PATHS[1]))
     lab.sleep(PATH_TIMEOUT)
     assert cluster.san.keys().count(key) == 2, 'the new path has not registered'
     host.try_run('multipathd add path sdc')
-    # The old path returns. Its key was preempted, so node 3 cannot use it to verify the
-    # registration on the new path.
+    # The old path returns. The key on that path was preempted, so node 3 cannot use the old path to
+    # verify the registration on the new path.
     lab.network.disconnect(3, CLUSTER_NETWORK)
     cluster.wait_unfence([3], '^pending.*path sd[ab] is in use without a key', 60)
     lab.sleep(5)
     assert not cluster.san.writes(3, start)
-    # Rescan the new path, which now has the key, while udev is not running to report it.
+    # Rescan the new path, which now has the key, while udev is stopped and cannot report the path.
     host.start('''killall systemd-udevd
         for path in /sys/class/scsi_disk/1:*; do echo 1 >$path/device/delete; done
         echo - - - >/sys/class/scsi_host/host1/scan

@@ -32,7 +32,7 @@ def install_baseline_version(node):
     host_kernel = node.host.kernel
     built = support.run(baseline.tree() / 'scripts/module-build', host_kernel.flavour,
                         host_kernel.tree)
-    node.host.install_modules(kernel.stripped_modules(pathlib.Path(built)))
+    node.host.install_modules(kernel.read_stripped_modules(pathlib.Path(built)))
     install_tools(node, baseline.tree())
 
 

@@ -34,7 +34,7 @@ def test_clone_of_a_running_member_cannot_join(lab):
                                    f'{cluster[3].join_arguments()}')
     assert status, output
     cluster.wait_commits(1, 2)
-    verdict = cluster.verdict()
+    verdict = cluster.check_disk_log()
     assert verdict.passed, verdict.report()
 
 
@@ -106,5 +106,5 @@ def test_clone_from_a_pre_join_snapshot_cannot_join_until_the_original_is_fenced
     lab.wait_for('node 3 cannot join yet', source='kernel', since=since)
     assert not lab.events.find('replays the journal', source='kernel', since=since)
     lab.disk.release(3)
-    verdict = cluster.verdict()
+    verdict = cluster.check_disk_log()
     assert verdict.passed, verdict.report()

@@ -57,13 +57,13 @@ class Site:
         for node in self.cluster:
             node.host.expect_exit()
             node.host.allow('I/O error')
-            self._configure(node)
+            self._install_config_files(node)
             self.start_writer(node.nodeid, f'own{node.nodeid}')
             self.start_writer(node.nodeid, 'shared', '-s')
         for source in self.writers:
             lab.wait_for('^synced ', source=source, count=2)
 
-    def _configure(self, node):
+    def _install_config_files(self, node):
         """Install lab.conf and lab.key, without which "vcsctl check" would always fail."""
         text = '[cluster]\nprovider = userbridge\n'
         if node.PROVIDER == 'cman':

@@ -11,8 +11,7 @@ from stack import configuration, gfs2
 from stack.cluster import Cluster
 from stack.debian import guide
 
-# After this long, the reported age of a wait has two digits, which distinguishes it from a new
-# wait.
+# After this long, the reported age of a wait has two digits, unlike the age of a new wait.
 OLD_WAIT_SECONDS = 10
 
 

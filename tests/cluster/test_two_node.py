@@ -172,7 +172,7 @@ def test_fence_test_shortens_the_fence_delay(lab):
     second.wait_up()
     prepare_host(second)
     # Join node 2 without vcs@lab, so that it is a member but cannot store a nodelist yet. The fence
-    # test must wait until it can.
+    # test must wait until node 2 can store the nodelist.
     second.run('exec vcsctl cluster up lab', 90)
     lab.wait_for('^waiting up to .* cannot save this nodelist', 1, 'fence-test')
     unit = configuration.start_unit(second)

@@ -11,7 +11,7 @@ from stack.cluster import Cluster
 from stack.node import Node
 
 TIMELINES = process.SOURCE / 'guest/bridge/timelines'
-# These timelines have tests of their own.
+# Each of these timelines is run by a dedicated test.
 SPECIAL_TIMELINES = ('other_netns', 'suspend', 'unprivileged', 'wrong')
 SLOW_TIMELINES = ('floods', 'malformed_messages', 'same_port')
 IN_NAMESPACE = 'ip netns exec other '

@@ -65,7 +65,7 @@ def test_cluster_survives_a_failure_of_the_witness_or_of_a_storage_node(lab):
     lab.hosts[WITNESS].kill()
     cluster.wait_members(STORAGE_NODES)
     filesystem.write_on_all(STORAGE_NODES)
-    # Mount again to verify that no fence is pending, since a new group would wait for it.
+    # Mount again to verify that no fence is pending: a pending fence would block the mount.
     filesystem.unmount(*STORAGE_NODES)
     filesystem.mount(*STORAGE_NODES)
     boot_and_start_unit(cluster, WITNESS)
@@ -96,7 +96,7 @@ def test_witness_that_distrusts_a_fence_device_needs_no_fence(lab):
 
     witness.host.kill()
     cluster.wait_members(STORAGE_NODES)
-    # Mount again to verify that no fence is pending, since a new group would wait for it.
+    # Mount again to verify that no fence is pending: a pending fence would block the mount.
     filesystem.unmount(*STORAGE_NODES)
     filesystem.mount(*STORAGE_NODES)
 
@@ -184,7 +184,7 @@ def test_cluster_recovers_after_the_witness_and_a_storage_node_fail_together(lab
 
 @pytest.mark.slow
 def test_witness_refuses_quorum_and_fencing_overrides(lab):
-    """Verify that each refusal is due to the witness role, not to the disk that the lab adds."""
+    """Each refusal must cite the witness role, not the shared disk, which every lab host has."""
     cluster, filesystem = start_with_witness(lab)
     lab.hosts[WITNESS].kill()
     lab.network.partition(STORAGE_NODES, [WITNESS])

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests the membership change passed to a listener's start(), and the group state it is computed
- * from.
+ * Tests the membership change passed to a listener's start(), and the underlying group state.
  */
 #include <linux/mm.h>
 #include <linux/slab.h>
@@ -123,8 +122,8 @@ static void user_space_cannot_use_up_all_groups_test(struct kunit *test)
 }
 
 /*
- * S1: a member may report "stopped" or "done" only in that order, from its current incarnation, and
- * for the current recovery.
+ * S1: a member must report "stopped" before "done". Reports are accepted only from the member's
+ * current incarnation, and only for the current recovery.
  */
 static void stale_recovery_progress_is_rejected_test(struct kunit *test)
 {

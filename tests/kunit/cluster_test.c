@@ -191,8 +191,8 @@ static void membership_events_reach_kernel_log_test(struct kunit *test)
 }
 
 /*
- * While one incarnation of a node is a member, a new incarnation may join only if the old one was
- * fenced.
+ * While one incarnation of a node is a member, a new incarnation of that node may join only if the
+ * old incarnation was fenced.
  */
 static void rejoin_waits_until_old_incarnation_is_fenced_test(struct kunit *test)
 {
@@ -383,7 +383,7 @@ struct full_view {
 };
 
 /* Publishes a view of VCS_MEMBERS_MAX members if @others, else of the local node alone. */
-static int publish_full_view(struct full_view *full, bool others)
+static int publish_full_or_single_node_view(struct full_view *full, bool others)
 {
 	struct vcs_view_update update = {
 		.uuid = fake.uuid,
@@ -420,8 +420,8 @@ static void mass_departure_records_every_incarnation_test(struct kunit *test)
 			.reason = VCS_LEAVE_CLEAN,
 		};
 	}
-	KUNIT_EXPECT_EQ(test, 0, publish_full_view(full, true));
-	KUNIT_EXPECT_EQ(test, 0, publish_full_view(full, false));
+	KUNIT_EXPECT_EQ(test, 0, publish_full_or_single_node_view(full, true));
+	KUNIT_EXPECT_EQ(test, 0, publish_full_or_single_node_view(full, false));
 	fake.last_incarnation = 1000;
 	fake_add_node(2);
 	KUNIT_EXPECT_EQ(test, -EPROTO, fake_publish_view());

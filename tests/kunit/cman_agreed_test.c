@@ -29,7 +29,7 @@ static void all_nodes_deliver_in_same_order_test(struct kunit *test)
 }
 
 /*
- * If a DECIDE is lost, the acceptors infer the decision from the next proposal. They deliver the
+ * If a DECIDE is lost, the acceptors infer the decision from the next proposal, and deliver the
  * message without waiting for a tick.
  */
 static void next_proposal_replaces_lost_decide_test(struct kunit *test)
@@ -68,8 +68,8 @@ static void full_submit_queue_returns_eagain_test(struct kunit *test)
 }
 
 /*
- * If a message submitted before a daemon restart is decided after the restart, the next message
- * must not reuse its sequence number.
+ * A message is submitted before a daemon restart and decided after the restart. The next message
+ * must get a different sequence number.
  */
 static void sequence_number_is_not_reused_after_restart_test(struct kunit *test)
 {

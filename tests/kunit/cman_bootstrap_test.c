@@ -120,8 +120,8 @@ static void waiting_node_reports_missing_nodes_test(struct kunit *test)
 }
 
 /*
- * Formation waits while the link between two nodes is down. Otherwise, one of the two would be
- * evicted and fenced right after formation.
+ * Formation waits while the link between two nodes is down. Otherwise, one of the two nodes would
+ * be evicted and fenced right after formation.
  */
 static void broken_link_delays_formation_test(struct kunit *test)
 {
@@ -146,10 +146,10 @@ static void broken_link_delays_formation_test(struct kunit *test)
 }
 
 /*
- * A node that is absent from the first view is due to be fenced. If it joins before that fence has
- * run, it is admitted without being fenced.
+ * A node that is absent from the first view is scheduled for fencing. If the node joins before that
+ * fence has run, it is admitted without being fenced.
  */
-static void late_node_needs_no_fence_test(struct kunit *test)
+static void node_joining_before_fence_is_not_fenced_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
 	const struct sm_seen *query;
@@ -175,7 +175,7 @@ static void confirm_powered_off(struct sm_world *w, u32 n, u32 nodeid)
  * One of two nodes has failed permanently. The other node forms a cluster once the administrator
  * confirms that the failed node is powered off.
  */
-static void two_node_forms_alone_if_peer_confirmed_off_test(struct kunit *test)
+static void confirm_off_lets_lone_node_form_cluster_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 2, true);
 	const struct sm_seen *view;
@@ -288,7 +288,7 @@ static void unknown_cluster_blocks_formation_test(struct kunit *test)
 }
 
 /*
- * Node 1 has seen two members of another cluster that are not in its nodelist. Node 2 becomes
+ * Node 1 has seen another cluster's members 2 and 3, which its nodelist lacks. Node 2 becomes
  * unreachable; node 3 restarts and is then powered off. Node 1 must keep waiting for node 2.
  */
 static void silent_unknown_member_still_blocks_formation_test(struct kunit *test)
@@ -311,7 +311,7 @@ static void silent_unknown_member_still_blocks_formation_test(struct kunit *test
 	expect_formation_blocked_by_node(w, 0, 2);
 }
 
-/* Node 1 detects the other cluster even if its links come up only after discovery has begun. */
+/* Node 1 detects the other cluster even if the links come up only after discovery has begun. */
 static void cluster_discovered_late_blocks_formation_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -340,7 +340,7 @@ static void running_unknown_node_blocks_formation_test(struct kunit *test)
 	sm_start_nodes(w, 2, 1);
 	set_nodelist_size(w, 3);
 	sm_start_node(w, 2, 3);
-	/* Only node 2 receives packets from node 3. It reports the unknown node to node 1. */
+	/* Only node 2 hears the unknown node 3, and reports that node to node 1. */
 	w->cut[2] = BIT_ULL(0);
 	sm_run_ticks(w, 60);
 	expect_formation_blocked_by_node(w, 1, 3);
@@ -349,7 +349,7 @@ static void running_unknown_node_blocks_formation_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
 
-/* Node 3 has an older nodelist with an additional node, so nodes 1 and 2 form no cluster. */
+/* Node 3's older nodelist contains an additional node, so nodes 1 and 2 form no cluster. */
 static void nodelist_mismatch_blocks_formation_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 4, false);
@@ -378,7 +378,7 @@ static void minority_does_not_form_cluster_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[2], CMAN_LOG_FORM_WAITING));
 }
 
-/* Node 1 can send but not receive. The other nodes form a cluster without it. */
+/* Node 1 can send but not receive. The other nodes form a cluster without node 1. */
 static void cluster_forms_without_send_only_node_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -476,7 +476,7 @@ static struct sm_world *create_discovering_world(struct kunit *test)
 	return w;
 }
 
-/* Returns a first view of the first @nr nodes. @tag is the first byte of its UUID. */
+/* Returns a first view of nodes 1 to @nr. @tag is the first byte of the view's UUID. */
 static struct cman_state *make_first_view(struct sm_world *w, u32 nr, u8 tag)
 {
 	struct cman_state *view = test_alloc(w->test, sizeof(*view));
@@ -520,8 +520,8 @@ static enum cman_drop send_form_request(struct sm_world *w, u32 to, u64 number,
 }
 
 /*
- * Send node 1 a FORM_PROMISE for its ballot @number. The promise reports that the sender has
- * accepted a view under ballot number @tag, which is also the first byte of the view's UUID.
+ * Send node 1 a FORM_PROMISE for ballot @number. The promise reports that the sender has accepted a
+ * view under ballot number @tag. @tag is also the first byte of the view's UUID.
  */
 static enum cman_drop send_form_promise(struct sm_world *w, u32 from, u64 number, u8 tag)
 {
@@ -575,7 +575,7 @@ static void proposer_adopts_accepted_view_test(struct kunit *test)
 	}
 }
 
-/* P1: during formation, an acceptor rejects ballots that are lower than the one it has promised. */
+/* P1: during formation, an acceptor rejects any ballot below the ballot that it has promised. */
 static void formation_rejects_ballot_below_promise_test(struct kunit *test)
 {
 	struct sm_world *w = create_discovering_world(test);
@@ -646,8 +646,8 @@ static struct kunit_case cman_bootstrap_cases[] = {
 	KUNIT_CASE(pause_extends_join_wait_test),
 	KUNIT_CASE(waiting_node_reports_missing_nodes_test),
 	KUNIT_CASE(broken_link_delays_formation_test),
-	KUNIT_CASE(late_node_needs_no_fence_test),
-	KUNIT_CASE(two_node_forms_alone_if_peer_confirmed_off_test),
+	KUNIT_CASE(node_joining_before_fence_is_not_fenced_test),
+	KUNIT_CASE(confirm_off_lets_lone_node_form_cluster_test),
 	KUNIT_CASE(confirm_off_adds_no_votes_test),
 	KUNIT_CASE(confirm_off_refuses_live_or_invalid_node_test),
 	KUNIT_CASE(unknown_cluster_blocks_formation_test),

@@ -60,8 +60,8 @@ static void restart_from_checkpoint_keeps_membership_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(node).generation, 1);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(node).quorate);
 	/*
-	 * The restarted daemon reports for both peers whether they are suspect, to replace any
-	 * outdated report from before the restart.
+	 * The restarted daemon reports the suspect state of both peers, because a report from
+	 * before the restart may be outdated.
 	 */
 	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(node, CMAN_ACT_SUSPECT, 1));
 	KUNIT_ASSERT_NOT_NULL(test, sm_find_action(node, CMAN_ACT_DELIVER, 0));

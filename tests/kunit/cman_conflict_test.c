@@ -16,7 +16,7 @@ static void inject_from_other_cluster(struct sm_world *w, u32 n, const struct cm
 	sm_inject_as(w, 2, OTHER_INCARNATION, n, msg);
 }
 
-/* Send node 1 a HELLO from a member of cluster @uuid that has the options in @config. */
+/* Send node 1 a HELLO from a member of cluster @uuid. The sender's options are in @config. */
 static void inject_hello(struct sm_world *w, const struct vcs_uuid *uuid,
 			 const struct cman_config *config, bool quorate)
 {
@@ -50,7 +50,7 @@ static void inject_evicted(struct sm_world *w, const struct vcs_uuid *uuid, u64 
 	inject_from_other_cluster(w, 0, &evicted);
 }
 
-/* Deliver all queued packets. Returns true if one was an EVICTED for OTHER_INCARNATION. */
+/* Deliver all queued packets. Returns true if they include an EVICTED for OTHER_INCARNATION. */
 static bool flush_and_check_evicted_sent(struct sm_world *w)
 {
 	struct cman_msg msg;
@@ -100,7 +100,7 @@ static void other_cluster_evicts_inquorate_node_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_ENDED);
 }
 
-/* A replayed EVICTED message is ignored, because it names an earlier incarnation of this node. */
+/* A replayed EVICTED message is ignored, because it names the receiver's earlier incarnation. */
 static void stale_eviction_is_ignored_test(struct kunit *test)
 {
 	struct sm_world *w = create_inquorate_world(test);
@@ -244,8 +244,8 @@ static void decision_from_diverged_view_is_dropped_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 }
 
-/* Send node 1 @ticks heartbeats from a member of another quorate cluster with @votes votes. */
-static void inject_heartbeats(struct sm_world *w, u32 votes, u8 uuid, u32 ticks)
+/* Send node 1 @ticks heartbeats from another cluster, which is quorate and has @votes votes. */
+static void inject_other_cluster_heartbeats(struct sm_world *w, u32 votes, u8 uuid, u32 ticks)
 {
 	struct cman_msg hello = {
 		.type = CMAN_MSG_HELLO,
@@ -272,30 +272,30 @@ static void cluster_with_fewer_votes_shuts_down_test(struct kunit *test)
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u8 own = w->nodes[0].sm->state.uuid.id[0];
 
-	inject_heartbeats(w, 2, 0, 40);
-	inject_heartbeats(w, 3, 0xff, 40);
+	inject_other_cluster_heartbeats(w, 2, 0, 40);
+	inject_other_cluster_heartbeats(w, 3, 0xff, 40);
 	expect_still_member(w);
 	/*
 	 * A few heartbeats from the larger cluster do not evict node 1. Their sender may just have
 	 * resumed from a pause, and still report an outdated quorum state.
 	 */
-	inject_heartbeats(w, 4, 0xff, 19);
+	inject_other_cluster_heartbeats(w, 4, 0xff, 19);
 	expect_still_member(w);
 	sm_run_ticks(w, 15);
-	inject_heartbeats(w, 4, 0xff, 19);
+	inject_other_cluster_heartbeats(w, 4, 0xff, 19);
 	expect_still_member(w);
-	inject_heartbeats(w, 4, 0xff, 3);
+	inject_other_cluster_heartbeats(w, 4, 0xff, 3);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_EVICTED, 0));
 
 	w = sm_world_create_formed(test, 3, false);
 	KUNIT_ASSERT_GT(test, own, 0);
-	inject_heartbeats(w, 3, 0, 22);
+	inject_other_cluster_heartbeats(w, 3, 0, 22);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[0], CMAN_ACT_EVICTED, 0));
 }
 
 /*
  * Some members of the first view restarted and formed a second cluster. Neither cluster can become
- * quorate. Once they can communicate, exactly one of them must shut down.
+ * quorate. Once the two clusters can communicate, exactly one of them must shut down.
  */
 static void one_of_two_inquorate_clusters_shuts_down_test(struct kunit *test)
 {
@@ -350,7 +350,7 @@ static void stalled_members_do_not_count_for_quorum_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[0]).quorate);
 }
 
-/* P10: the smaller cluster shuts down even if its nodelist lacks the larger one's members. */
+/* P10: the smaller cluster shuts down even if its nodelist lacks the larger cluster's nodes. */
 static void larger_cluster_of_unknown_nodes_evicts_node_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests packet encryption and key file parsing. Only an unmodified packet from a node with the
+ * Tests packet encryption and key file parsing. Only an unmodified packet from a node that has the
  * cluster key is accepted.
  */
 #include <linux/string.h>

@@ -23,7 +23,7 @@ static void start_nodes_with_corosyncd_options(struct sm_world *w)
 	}
 }
 
-static struct sm_world *create_daemon_world(struct kunit *test, u32 nr)
+static struct sm_world *create_corosyncd_world(struct kunit *test, u32 nr)
 {
 	struct sm_world *w = sm_world_create(test, nr, false);
 
@@ -44,7 +44,7 @@ static void report_nodes_lost(struct sm_world *w, u32 n, u64 nodes)
 
 static void hold_ms_extends_failure_timeout_test(struct kunit *test)
 {
-	struct sm_world *w = create_daemon_world(test, 3);
+	struct sm_world *w = create_corosyncd_world(test, 3);
 
 	/* The node's daemon is down but its corosync is up, so the peers wait. */
 	w->nodes[2].off = true;
@@ -60,7 +60,7 @@ static void hold_ms_extends_failure_timeout_test(struct kunit *test)
 
 static void node_returning_within_hold_ms_stays_member_test(struct kunit *test)
 {
-	struct sm_world *w = create_daemon_world(test, 3);
+	struct sm_world *w = create_corosyncd_world(test, 3);
 
 	w->nodes[2].off = true;
 	sm_run_ticks(w, HOLD_TICKS - 5);
@@ -72,9 +72,9 @@ static void node_returning_within_hold_ms_stays_member_test(struct kunit *test)
 
 static void silent_coordinator_is_replaced_test(struct kunit *test)
 {
-	struct sm_world *w = create_daemon_world(test, 3);
+	struct sm_world *w = create_corosyncd_world(test, 3);
 
-	/* The coordinator stays a member, but another node takes over as coordinator. */
+	/* Node 1 goes silent. It stays a member, but node 2 takes over as coordinator. */
 	w->nodes[0].off = true;
 	sm_run_ticks(w, w->config.dead_threshold + 5);
 	sm_submit(w, 1, 'x', 0);
@@ -87,7 +87,7 @@ static void silent_coordinator_is_replaced_test(struct kunit *test)
 
 static void lost_node_is_removed_test(struct kunit *test)
 {
-	struct sm_world *w = create_daemon_world(test, 3);
+	struct sm_world *w = create_corosyncd_world(test, 3);
 
 	w->nodes[2].off = true;
 	report_nodes_lost(w, 0, BIT_ULL(2));
@@ -102,7 +102,7 @@ static void lost_node_is_removed_test(struct kunit *test)
 
 static void isolated_node_loses_quorum_test(struct kunit *test)
 {
-	struct sm_world *w = create_daemon_world(test, 3);
+	struct sm_world *w = create_corosyncd_world(test, 3);
 
 	/* The minority loses its quorum immediately. */
 	w->cut[0] = ~0ULL;
@@ -116,7 +116,7 @@ static void isolated_node_loses_quorum_test(struct kunit *test)
 
 static void heartbeat_overrides_lost_event_test(struct kunit *test)
 {
-	struct sm_world *w = create_daemon_world(test, 3);
+	struct sm_world *w = create_corosyncd_world(test, 3);
 
 	report_nodes_lost(w, 0, BIT_ULL(2));
 	sm_run_ticks(w, 10);
@@ -127,7 +127,7 @@ static void heartbeat_overrides_lost_event_test(struct kunit *test)
 
 static void view_change_discards_undecided_message_test(struct kunit *test)
 {
-	struct sm_world *w = create_daemon_world(test, 3);
+	struct sm_world *w = create_corosyncd_world(test, 3);
 
 	/* The view changes before this message is decided. */
 	w->drop_type = CMAN_MSG_SUBMIT;
@@ -169,7 +169,7 @@ static void single_decision_decides_one_slot_per_event_test(struct kunit *test)
 }
 
 /* Node 1 proposes a message, but receives no ACCEPTED reply. */
-static struct sm_world *create_undecided_world(struct kunit *test, u32 nr)
+static struct sm_world *create_world_with_undecided_msg(struct kunit *test, u32 nr)
 {
 	struct sm_world *w = sm_world_create(test, nr, false);
 
@@ -184,7 +184,7 @@ static struct sm_world *create_undecided_world(struct kunit *test, u32 nr)
 
 static void early_delivery_does_not_wait_for_decide_test(struct kunit *test)
 {
-	struct sm_world *w = create_undecided_world(test, 3);
+	struct sm_world *w = create_world_with_undecided_msg(test, 3);
 	u32 n;
 
 	/* The proposer and one acceptor are a majority, so the message is decided. */
@@ -206,7 +206,7 @@ static void early_delivery_does_not_wait_for_decide_test(struct kunit *test)
 
 static void early_delivery_needs_majority_test(struct kunit *test)
 {
-	struct sm_world *w = create_undecided_world(test, 5);
+	struct sm_world *w = create_world_with_undecided_msg(test, 5);
 	u32 n;
 
 	/* Each acceptor knows of only two of the five votes: its own and the proposer's. */
@@ -219,12 +219,12 @@ static void early_delivery_needs_majority_test(struct kunit *test)
 }
 
 /*
- * Only the proposer can decide a view. An acceptor cannot, even if its vote and the proposer's are
- * a majority.
+ * Only the proposer can decide a view. An acceptor cannot, even if the acceptor and the proposer
+ * together have a majority.
  */
 static void only_proposer_decides_view_test(struct kunit *test)
 {
-	struct sm_world *w = create_undecided_world(test, 3);
+	struct sm_world *w = create_world_with_undecided_msg(test, 3);
 	struct cman_event leave = { .type = CMAN_EV_LEAVE };
 
 	w->drop_type = 0;

@@ -73,16 +73,14 @@ static void paused_node_does_not_suspect_peers_test(struct kunit *test)
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	u32 n;
 
-	/*
-	 * Node 3 is paused for about two seconds. When it resumes, it must not suspect its peers.
-	 */
+	/* Node 3 is paused for about two seconds. On resuming, it must not suspect its peers. */
 	sm_crash_node(w, 2, 9);
 	w->nodes[2].off = false;
 	w->now += 900;
 	w->nodes[0].late_ms = 900;
 	w->nodes[1].late_ms = 900;
 	w->nodes[2].late_ms = 1800;
-	/* User space on node 3 was paused too. That must not be treated as a stall. */
+	/* User space on node 3 was paused too. That pause must not be treated as a stall. */
 	w->nodes[2].progress_age_ms = 1800;
 	sm_run_ticks(w, 1);
 	w->nodes[0].late_ms = 0;
@@ -132,7 +130,7 @@ static void cut_link(struct sm_world *w, u32 a, u32 b)
 	w->cut[b] |= BIT_ULL(a);
 }
 
-static u32 count_delivered(const struct sm_node *node)
+static u32 count_delivered_msgs(const struct sm_node *node)
 {
 	u32 nr = 0;
 
@@ -144,7 +142,7 @@ static u32 count_delivered(const struct sm_node *node)
 /*
  * Resolving two broken links would take two evictions and leave no majority, so no node is evicted.
  * Message delivery must continue on all four nodes, for more slots than the decision ring holds.
- * The coordinator cannot reach one node, so it learns that node's progress from the other members.
+ * The coordinator learns the progress of an unreachable node from the other members.
  */
 static void no_eviction_if_quorum_would_be_lost_test(struct kunit *test)
 {
@@ -162,7 +160,7 @@ static void no_eviction_if_quorum_would_be_lost_test(struct kunit *test)
 		sm_run_ticks(w, 2);
 	}
 	for (n = 0; n < 4; n++)
-		KUNIT_EXPECT_EQ_MSG(test, count_delivered(&w->nodes[n]),
+		KUNIT_EXPECT_EQ_MSG(test, count_delivered_msgs(&w->nodes[n]),
 				    3 * CMAN_RING, "node %u", n + 1);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).generation, 1);
 }
@@ -283,7 +281,7 @@ static void staggered_link_recovery_evicts_no_node_test(struct kunit *test)
 	w->cut[0] = 0;
 	w->cut[2] = BIT_ULL(1);
 	sm_run_ticks(w, w->config.dead_threshold / 2);
-	/* The link between nodes 2 and 3 is still down, but neither is evicted. */
+	/* The link between nodes 2 and 3 is still down, but neither node is evicted. */
 	KUNIT_EXPECT_FALSE(test, sm_has_logged(&w->nodes[0], CMAN_LOG_EVICT));
 	w->cut[1] = 0;
 	w->cut[2] = 0;
@@ -328,7 +326,7 @@ static void expect_grace_period(struct kunit *test, struct sm_world *w, u32 tick
 			    "expected a grace period of %u ticks", ticks);
 }
 
-/* The grace period grows with the outage, not counting the 10 ticks needed to detect it. */
+/* The grace period grows with the length of the outage, minus the 10 ticks of detection time. */
 static void grace_period_grows_with_outage_test(struct kunit *test)
 {
 	expect_grace_period(test, create_world_after_outage(test, 20), 30);
@@ -338,8 +336,8 @@ static void grace_period_grows_with_outage_test(struct kunit *test)
 }
 
 /*
- * A short recovery during an outage does not shorten the grace period. A network switch may forward
- * packets briefly while it boots.
+ * A brief reconnection during an outage does not shorten the grace period. For example, a network
+ * switch may forward packets for a moment while it boots.
  */
 static void brief_reconnect_keeps_grace_period_test(struct kunit *test)
 {

@@ -4,8 +4,8 @@
 #include "suite.h"
 
 /*
- * A forced change confirms as powered off only the nodes that it removes. Node 4 was removed by an
- * earlier change, so it is not confirmed and must be fenced.
+ * Only the nodes that a forced change removes are considered powered off. Node 4 was removed by an
+ * earlier change, so node 4 must still be fenced.
  */
 static void force_confirms_off_only_nodes_it_removes_test(struct kunit *test)
 {
@@ -15,10 +15,11 @@ static void force_confirms_off_only_nodes_it_removes_test(struct kunit *test)
 	commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
 	partition_nodes(w, BIT(0));
 	reboot_node(w, 0);
-	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), -EBUSY);
-	run_ticks(w, WAIT);
-	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), 0);
-	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true),
+			-EBUSY);
+	run_ticks(w, WAIT_TICKS);
+	KUNIT_ASSERT_EQ(test, set_node_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), 0);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_ASSERT_EQ(test, state->nr_departed, 3);
 	KUNIT_EXPECT_EQ(test, state->departed[1].reason, VCS_LEAVE_POWERED_OFF);
 	KUNIT_EXPECT_EQ(test, state->departed[2].reason, VCS_LEAVE_ABSENT);
@@ -31,14 +32,14 @@ static void two_node_stays_quorate_during_forced_removal_test(struct kunit *test
 	struct cman_event leave = { .type = CMAN_EV_LEAVE };
 	const struct cman_sm *sm = w->nodes[0].sm;
 
-	run_ticks(w, WAIT);
-	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(1), CMAN_NODE_REMOVED, true), -EISCONN);
+	run_ticks(w, WAIT_TICKS);
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 0, BIT(1), CMAN_NODE_REMOVED, true), -EISCONN);
 	sm_send_event(w, 1, &leave);
 	run_ticks(w, 2);
 	w->nodes[1].off = true;
-	run_ticks(w, WAIT);
-	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(1), CMAN_NODE_REMOVED, false), -ENOLINK);
-	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(1), CMAN_NODE_REMOVED, true), 0);
+	run_ticks(w, WAIT_TICKS);
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 0, BIT(1), CMAN_NODE_REMOVED, false), -ENOLINK);
+	KUNIT_ASSERT_EQ(test, set_node_state(w, 0, BIT(1), CMAN_NODE_REMOVED, true), 0);
 	KUNIT_EXPECT_TRUE(test, sm->quorate.is_quorate);
 	run_ticks(w, 2);
 	KUNIT_EXPECT_EQ(test, sm->state.nodes.version, nodelist_version(w, 0));
@@ -51,8 +52,8 @@ static void quorate_cluster_ignores_forced_nodelist_test(struct kunit *test)
 
 	partition_nodes(w, BIT(0));
 	reboot_node(w, 0);
-	run_ticks(w, WAIT);
-	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), 0);
+	run_ticks(w, WAIT_TICKS);
+	KUNIT_ASSERT_EQ(test, set_node_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), 0);
 	partition_nodes(w, 0);
 	run_ticks(w, 5);
 	KUNIT_EXPECT_EQ(test, nodelist_version(w, 1), 0);
@@ -78,10 +79,10 @@ static void fail_peers_and_force_quorum(struct sm_world *w)
 
 	w->nodes[1].off = true;
 	w->nodes[2].off = true;
-	run_ticks(w, 2 * WAIT);
+	run_ticks(w, 2 * WAIT_TICKS);
 	KUNIT_ASSERT_EQ(test, set_votes(w, BIT(1), 0, true), -ENOLINK);
 	KUNIT_ASSERT_EQ(test, set_votes(w, BIT(1) | BIT(2), 0, true), 0);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_ASSERT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 	/* Nodes 2 and 3 are removed without a grace period, although the outage was long. */
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, BIT(0));
@@ -96,8 +97,8 @@ static struct sm_world *create_forced_quorum_world(struct kunit *test)
 }
 
 /*
- * T5: node 4 cannot be added until nodes 2 and 3 have stored the forced nodelist. With their old
- * nodelist, they could form a cluster without fencing node 4.
+ * T5: node 4 cannot be added until nodes 2 and 3 have stored the forced nodelist. Otherwise, nodes
+ * 2 and 3 could use their old nodelist to form a cluster, and would not fence node 4.
  */
 static void outdated_nodes_block_adding_a_node_test(struct kunit *test)
 {
@@ -107,12 +108,12 @@ static void outdated_nodes_block_adding_a_node_test(struct kunit *test)
 	nodes->node[3].votes = 0;
 	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), -EHOSTDOWN);
 	reboot_node(w, 1);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), -EHOSTDOWN);
 	reboot_node(w, 2);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, cman_nodes_with_outdated_nodelist(&w->nodes[0].sm->config.nodes), 0);
 }
 
@@ -129,7 +130,7 @@ static void node_is_outdated_until_nodelist_is_stored_test(struct kunit *test)
 		reboot_node(w, n);
 		sm_send_event(w, n, &stored);
 	}
-	sm_run_ticks(w, WAIT);
+	sm_run_ticks(w, WAIT_TICKS);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[0]).members, 7);
 	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), -EHOSTDOWN);
 }
@@ -142,21 +143,21 @@ static void forced_quorum_is_refused_while_adding_node_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 3);
 
-	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
-	sm_run_ticks(w, WAIT);
+	KUNIT_ASSERT_EQ(test, set_node_state(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
+	sm_run_ticks(w, WAIT_TICKS);
 	KUNIT_ASSERT_EQ(test, nodelist_version(w, 0), 1);
 	w->nodes[1].off = true;
 	w->nodes[2].off = true;
-	run_ticks(w, 2 * WAIT);
+	run_ticks(w, 2 * WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, set_votes(w, 0xe, 0, true), -EHOSTDOWN);
-	KUNIT_EXPECT_EQ(test, set_state(w, 0, 0xe, CMAN_NODE_REMOVED, true), 0);
-	run_ticks(w, WAIT);
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 0, 0xe, CMAN_NODE_REMOVED, true), 0);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 }
 
 /*
- * Node 1 forces quorum and then reboots. It must wait for all nodes before it forms a cluster,
- * because the other nodes may have formed their own cluster and caused the reboot by fencing it.
+ * Node 1 forces quorum and then reboots. It must wait for all nodes before it forms a cluster: the
+ * other nodes may have formed their own cluster and caused the reboot by fencing node 1.
  */
 static void formation_after_forced_quorum_waits_for_all_test(struct kunit *test)
 {
@@ -165,7 +166,7 @@ static void formation_after_forced_quorum_waits_for_all_test(struct kunit *test)
 	/* An unrelated nodelist change does not end the wait for all nodes. */
 	commit_node_state(w, BIT(0), CMAN_NODE_ACTIVE);
 	reboot_node(w, 0);
-	run_ticks(w, 3 * WAIT);
+	run_ticks(w, 3 * WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_DISCOVERING);
 	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->bootstrap.reported.reason, CMAN_FORM_ALL);
 }
@@ -175,41 +176,41 @@ static void forced_removal_of_live_node_is_refused_test(struct kunit *test)
 	struct sm_world *w = create_reconfig_world(test, 5);
 
 	partition_nodes(w, BIT(0) | BIT(1));
-	run_ticks(w, 2 * WAIT);
-	KUNIT_EXPECT_EQ(test, set_state(w, 0, 0x1e, CMAN_NODE_REMOVED, true), -EADDRINUSE);
+	run_ticks(w, 2 * WAIT_TICKS);
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 0, 0x1e, CMAN_NODE_REMOVED, true), -EADDRINUSE);
 	KUNIT_EXPECT_EQ(test, nodelist_version(w, 0), 0);
 }
 
 /*
- * Node 4 was added while node 1 was isolated, so node 1 does not know it. Node 1 refuses a forced
- * change while it receives heartbeats from node 4.
+ * Node 4 was added while node 1 was isolated, so node 4 is missing from node 1's nodelist. Node 1
+ * refuses a forced change while it receives heartbeats from node 4.
  */
-static void expect_unknown_node_blocks_force(struct kunit *test, enum cman_role role)
+static void expect_unknown_node_blocks_forced_change(struct kunit *test, enum cman_role role)
 {
 	struct sm_world *w = create_reconfig_world(test, 3);
 	struct cman_msg msg = { .type = CMAN_MSG_HELLO, .role = role, .version = 2 };
 
 	partition_nodes(w, BIT(0));
 	reboot_node(w, 0);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	msg.options = w->nodes[0].sm->options;
 	sm_inject(w, 3, 0, &msg);
-	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true),
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true),
 			-EADDRINUSE);
 	/* The administrator has powered off node 4. */
-	run_ticks(w, WAIT);
-	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), 0);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 0, BIT(1) | BIT(2), CMAN_NODE_REMOVED, true), 0);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 }
 
 static void live_unknown_node_blocks_forced_change_test(struct kunit *test)
 {
-	expect_unknown_node_blocks_force(test, CMAN_ROLE_DISCOVERING);
-	expect_unknown_node_blocks_force(test, CMAN_ROLE_MEMBER);
+	expect_unknown_node_blocks_forced_change(test, CMAN_ROLE_DISCOVERING);
+	expect_unknown_node_blocks_forced_change(test, CMAN_ROLE_MEMBER);
 }
 
-/* P9: a member from outside the nodelist blocks formation even after it has gone silent. */
+/* P9: another cluster's member that is not in the nodelist blocks formation even when silent. */
 static void silent_unknown_member_blocks_formation_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 3);
@@ -219,12 +220,12 @@ static void silent_unknown_member_blocks_formation_test(struct kunit *test)
 	reboot_node(w, 2);
 	msg.options = w->nodes[2].sm->options;
 	sm_inject(w, 3, 2, &msg);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	commit_node_state(w, BIT(2), CMAN_NODE_ACTIVE);
 	reboot_node(w, 0);
 	reboot_node(w, 1);
 	partition_nodes(w, 0);
-	run_ticks(w, 2 * WAIT);
+	run_ticks(w, 2 * WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, nodelist_version(w, 2), 2);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_DISCOVERING);
 	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->bootstrap.reported.reason, CMAN_FORM_UNKNOWN_NODE);
@@ -236,12 +237,12 @@ static void forced_change_needs_latest_decision_test(struct kunit *test)
 	struct sm_world *w = create_reconfig_world(test, 5);
 
 	partition_nodes(w, 3);
-	run_ticks(w, 2 * WAIT);
+	run_ticks(w, 2 * WAIT_TICKS);
 	w->nodes[1].sm->detect.peers[0].member.slot++;
-	KUNIT_EXPECT_EQ(test, set_state(w, 1, 0x1c, CMAN_NODE_REMOVED, true), -EBUSY);
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 1, 0x1c, CMAN_NODE_REMOVED, true), -EBUSY);
 }
 
-/* A decision by the powered-off nodes that arrives after the forced change is dropped. */
+/* A decision of the powered-off nodes is dropped if it arrives after the forced change. */
 static void decision_after_forced_removal_is_dropped_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 5);
@@ -262,11 +263,11 @@ static void decision_after_forced_removal_is_dropped_test(struct kunit *test)
 
 	cman_batch_add(value, &msg.value_len, sizeof(value), &agreed);
 	partition_nodes(w, 3);
-	run_ticks(w, 2 * WAIT);
-	KUNIT_ASSERT_EQ(test, set_state(w, 1, 0x1c, CMAN_NODE_REMOVED, true), 0);
+	run_ticks(w, 2 * WAIT_TICKS);
+	KUNIT_ASSERT_EQ(test, set_node_state(w, 1, 0x1c, CMAN_NODE_REMOVED, true), 0);
 	sm_inject(w, 2, 1, &msg);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_STALE);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).members, 3);
 }
@@ -284,7 +285,7 @@ static struct sm_world *accept_view_then_force_nodelist(struct kunit *test, bool
 	struct cman_nodelist *nodes;
 
 	w->nodes[3].off = true;
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
 	partition_nodes(w, BIT(1));
 	sm->next = sm->state;
@@ -303,11 +304,11 @@ static struct sm_world *accept_view_then_force_nodelist(struct kunit *test, bool
 	msg.value_len = cman_view_encode(&sm->next, value, CMAN_VALUE_MAX);
 	sm_inject(w, 0, 1, &msg);
 	KUNIT_ASSERT_EQ(test, w->actions.drop, CMAN_DROP_NONE);
-	run_ticks(w, 2 * WAIT);
+	run_ticks(w, 2 * WAIT_TICKS);
 	nodes = edit_nodelist(w, 1, BIT(0) | BIT(2), CMAN_NODE_REMOVED);
 	nodes->node[3].state = CMAN_NODE_TOMBSTONE;
 	KUNIT_ASSERT_EQ(test, set_nodelist(w, 1, nodes, true), 0);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	return w;
 }
 
@@ -325,7 +326,7 @@ static void accepted_view_may_list_deleted_node_as_fenced_test(struct kunit *tes
 	struct sm_world *w = accept_view_then_force_nodelist(test, false);
 	struct sm_node *node = &w->nodes[1];
 
-	run_ticks(w, 3 * WAIT);
+	run_ticks(w, 3 * WAIT_TICKS);
 	KUNIT_EXPECT_NULL(test, sm_find_action(node, CMAN_ACT_EVICTED, 0));
 	KUNIT_EXPECT_TRUE(test, sm_status_of(node).quorate);
 	KUNIT_EXPECT_EQ(test, sm_status_of(node).members, BIT(1));
@@ -348,20 +349,20 @@ static void conflicting_joint_nodelists_block_formation_test(struct kunit *test)
 		nodes->node[2].addr[0].port = n;
 		sm_start_node(w, n, 0);
 	}
-	run_ticks(w, 3 * WAIT);
+	run_ticks(w, 3 * WAIT_TICKS);
 	for (n = 0; n < 2; n++) {
 		KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[n]).role, CMAN_ROLE_DISCOVERING);
 		KUNIT_EXPECT_EQ(test, w->nodes[n].sm->bootstrap.reported.reason, CMAN_FORM_TIE);
 	}
-	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(2), CMAN_NODE_REMOVED, true), 0);
-	run_ticks(w, 2 * WAIT);
+	KUNIT_ASSERT_EQ(test, set_node_state(w, 0, BIT(2), CMAN_NODE_REMOVED, true), 0);
+	run_ticks(w, 2 * WAIT_TICKS);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[1]).quorate);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, 3);
 }
 
 /*
  * Nodes 1 and 2 each forced a nodelist while the other was unreachable. The two nodelists have the
- * same version, and neither node may form a cluster once it sees the other.
+ * same version, and neither node may form a cluster once it sees the other node.
  */
 static void conflicting_forced_nodelists_block_formation_test(struct kunit *test)
 {
@@ -371,14 +372,15 @@ static void conflicting_forced_nodelists_block_formation_test(struct kunit *test
 	partition_nodes(w, BIT(0));
 	for (n = 0; n < 2; n++)
 		sm_start_node(w, n, 0);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	for (n = 0; n < 2; n++)
-		KUNIT_ASSERT_EQ(test, set_state(w, n, 7 & ~BIT(n), CMAN_NODE_REMOVED, true), 0);
+		KUNIT_ASSERT_EQ(test,
+				set_node_state(w, n, 7 & ~BIT(n), CMAN_NODE_REMOVED, true), 0);
 	sm_flush_packets(w);
 	partition_nodes(w, 0);
 	for (n = 0; n < 2; n++)
 		reboot_node(w, n);
-	run_ticks(w, 3 * WAIT);
+	run_ticks(w, 3 * WAIT_TICKS);
 	for (n = 0; n < 2; n++)
 		KUNIT_EXPECT_EQ(test, w->nodes[n].sm->bootstrap.reported.reason,
 				CMAN_FORM_UNKNOWN_NODE);
@@ -400,23 +402,23 @@ static void decision_after_forced_quorum_is_dropped_test(struct kunit *test)
 	cman_batch_add(value, &msg.value_len, sizeof(value), &agreed);
 	for (i = 2; i < 5; i++)
 		w->nodes[i].off = true;
-	run_ticks(w, 2 * WAIT);
+	run_ticks(w, 2 * WAIT_TICKS);
 	KUNIT_ASSERT_EQ(test, set_votes(w, BIT(2) | BIT(3) | BIT(4), 0, true), 0);
-	/* Node 1 decides a view for the same slot, but node 2 does not learn of that yet. */
+	/* Node 1 decides a view for the same slot, but node 2 does not learn the decision yet. */
 	w->drop_type = CMAN_MSG_DECIDE;
-	for (i = 0; i < 3 * WAIT && w->nodes[0].sm->paxos.slot < msg.slot; i++)
+	for (i = 0; i < 3 * WAIT_TICKS && w->nodes[0].sm->paxos.slot < msg.slot; i++)
 		run_ticks(w, 1);
 	KUNIT_ASSERT_EQ(test, w->nodes[0].sm->paxos.slot, msg.slot);
 	KUNIT_EXPECT_EQ(test, sm_inject(w, 2, 1, &msg), CMAN_DROP_STALE);
 	w->drop_type = 0;
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, BIT(0) | BIT(1));
 }
 
 /*
- * T5: while node 1 is down, nodes 2 and 3 form a cluster with their outdated nodelist and add node
- * 4. They must then refuse node 1's forced nodelist, which lacks node 4. Otherwise, they would form
- * the next cluster without fencing node 4.
+ * T5: while node 1 is down, nodes 2 and 3 use their outdated nodelist to form a cluster, and add
+ * node 4. They must then refuse node 1's forced nodelist, which lacks node 4. Otherwise, they would
+ * form the next cluster without fencing node 4.
  */
 static void add_node_and_expect_force_refused(struct sm_world *w)
 {
@@ -427,21 +429,21 @@ static void add_node_and_expect_force_refused(struct sm_world *w)
 	w->nodes[0].off = true;
 	reboot_node(w, 1);
 	reboot_node(w, 2);
-	run_ticks(w, 3 * WAIT);
+	run_ticks(w, 3 * WAIT_TICKS);
 	nodes = edit_nodelist(w, 1, BIT(3), CMAN_NODE_ACTIVE);
 	nodes->node[3].votes = 0;
 	nodes->node[3].notice = w->nodes[1].sm->config.nodes.node[3].notice;
 	KUNIT_ASSERT_EQ(test, set_nodelist(w, 1, nodes, false), 0);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	w->config.nodes = w->nodes[1].sm->config.nodes;
 	sm_start_node(w, 3, 0);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[3]).members, BIT(1) | BIT(2) | BIT(3));
 
 	partition_nodes(w, BIT(3));
 	for (i = 0; i < 3; i++)
 		reboot_node(w, i);
-	run_ticks(w, 3 * WAIT);
+	run_ticks(w, 3 * WAIT_TICKS);
 	KUNIT_EXPECT_FALSE(test, sm_status_of(&w->nodes[0]).quorate);
 	KUNIT_EXPECT_TRUE(test, w->nodes[1].sm->all & BIT(3));
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[1], CMAN_LOG_FORCE_INCOMPLETE));
@@ -461,17 +463,17 @@ static void delete_node(struct sm_world *w, u32 n)
 	nodes = edit_nodelist(w, 0, BIT(n), CMAN_NODE_TOMBSTONE);
 	nodes->node[n].notice.version = nodes->version;
 	KUNIT_ASSERT_EQ(w->test, set_nodelist(w, 0, nodes, false), 0);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_ASSERT_FALSE(w->test, w->nodes[0].sm->all & BIT(n));
 }
 
-/* Node 4 is deleted and added again, while the forced nodelist still has its tombstone. */
+/* Node 4 is deleted and added again, but the forced nodelist still lists it as a tombstone. */
 static void forced_nodelist_without_readded_node_is_refused_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 4);
 
 	w->nodes[3].off = true;
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	delete_node(w, 3);
 	fail_peers_and_force_quorum(w);
 	add_node_and_expect_force_refused(w);
@@ -484,18 +486,18 @@ static void outdated_node_rejoins_after_a_deletion_test(struct kunit *test)
 
 	delete_node(w, 2);
 	reboot_node(w, 1);
-	run_ticks(w, 3 * WAIT);
+	run_ticks(w, 3 * WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, BIT(0) | BIT(1));
 }
 
-/* Node 2 failed halfway through a node deletion, with the joint nodelist stored. It can rejoin. */
+/* Node 2 can rejoin although it failed during a deletion, after storing the joint nodelist. */
 static void outdated_node_with_joint_nodelist_rejoins_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 4);
 	u32 i;
 
 	w->nodes[3].off = true;
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	delete_node(w, 3);
 	fail_peers_and_force_quorum(w);
 	w->config.nodes = w->nodes[1].sm->config.nodes;
@@ -504,7 +506,7 @@ static void outdated_node_with_joint_nodelist_rejoins_test(struct kunit *test)
 		w->config.nodes.node[i].old_votes = 1;
 	w->config.nodes.node[3].old_state = CMAN_NODE_REMOVED;
 	sm_start_node(w, 1, 0);
-	run_ticks(w, 3 * WAIT);
+	run_ticks(w, 3 * WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[1]).members, BIT(0) | BIT(1));
 }
 
@@ -515,19 +517,19 @@ static void forced_nodelist_missing_a_change_is_refused_test(struct kunit *test)
 	struct cman_nodelist *nodes;
 
 	w->nodes[0].off = true;
-	run_ticks(w, 2 * WAIT);
+	run_ticks(w, 2 * WAIT_TICKS);
 	nodes = edit_nodelist(w, 1, 0, CMAN_NODE_ACTIVE);
 	nodes->user_data_len = 1;
 	KUNIT_ASSERT_EQ(test, set_nodelist(w, 1, nodes, false), 0);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_ASSERT_EQ(test, nodelist_version(w, 1), 2);
 	reboot_node(w, 0);
 	w->nodes[1].off = true;
 	w->nodes[2].off = true;
-	run_ticks(w, 2 * WAIT);
+	run_ticks(w, 2 * WAIT_TICKS);
 	KUNIT_ASSERT_EQ(test, set_votes(w, BIT(1) | BIT(2), 0, true), 0);
 	reboot_node(w, 1);
-	run_ticks(w, 3 * WAIT);
+	run_ticks(w, 3 * WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, nodelist_version(w, 1), 2);
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[1], CMAN_LOG_FORCE_INCOMPLETE));
 }
@@ -549,14 +551,14 @@ static struct sm_world *force_quorum_with_two_survivors(struct kunit *test, bool
 	}
 	if (reboot)
 		reboot_node(w, 4);
-	run_ticks(w, 2 * WAIT);
+	run_ticks(w, 2 * WAIT_TICKS);
 	KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, true), 0);
-	run_ticks(w, 3 * WAIT);
+	run_ticks(w, 3 * WAIT_TICKS);
 	KUNIT_ASSERT_TRUE(test, sm_status_of(&w->nodes[4]).quorate);
 	return w;
 }
 
-/* T5: node 5 waits after a reboot, because a cluster of the missing nodes may have fenced it. */
+/* T5: node 5 waits after a reboot, because the missing nodes' own cluster may have fenced it. */
 static void rebooted_node_waits_for_missing_majority_test(struct kunit *test)
 {
 	struct sm_world *w = force_quorum_with_two_survivors(test, false);
@@ -565,7 +567,7 @@ static void rebooted_node_waits_for_missing_majority_test(struct kunit *test)
 	/* A later change must still record the votes from before quorum was forced. */
 	commit_node_state(w, BIT(4), CMAN_NODE_ACTIVE);
 	reboot_node(w, 4);
-	run_ticks(w, 3 * WAIT);
+	run_ticks(w, 3 * WAIT_TICKS);
 	wait = &w->nodes[4].sm->bootstrap.reported;
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).role, CMAN_ROLE_DISCOVERING);
 	KUNIT_EXPECT_EQ(test, wait->reason, CMAN_FORM_OUTDATED);
@@ -573,18 +575,18 @@ static void rebooted_node_waits_for_missing_majority_test(struct kunit *test)
 
 	/* Node 2 returns. The two nodes that are still missing have no majority. */
 	reboot_node(w, 1);
-	run_ticks(w, 3 * WAIT);
+	run_ticks(w, 3 * WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).members, BIT(0) | BIT(1) | BIT(4));
 }
 
-/* Node 5 restarts with the old nodelist. It adopts the forced one again, and waits to join. */
+/* Node 5 restarts with the old nodelist. It adopts the forced nodelist again and waits to join. */
 static void rebooted_node_with_the_old_nodelist_waits_test(struct kunit *test)
 {
 	struct sm_world *w = force_quorum_with_two_survivors(test, false);
 
 	w->config.nodes = w->nodes[1].sm->config.nodes;
 	sm_start_node(w, 4, 0);
-	run_ticks(w, 3 * WAIT);
+	run_ticks(w, 3 * WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, nodelist_version(w, 4), nodelist_version(w, 0));
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).role, CMAN_ROLE_DISCOVERING);
 }
@@ -593,7 +595,7 @@ static void rebooted_node_with_the_old_nodelist_waits_test(struct kunit *test)
  * If quorum was forced during a nodelist change, even a single outdated node is assumed to have a
  * majority under its old nodelist.
  */
-static void force_during_change_assumes_outdated_majority_test(struct kunit *test)
+static void force_mid_change_assumes_old_majority_test(struct kunit *test)
 {
 	struct sm_world *w = force_quorum_with_two_survivors(test, false);
 	struct cman_nodelist *nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
@@ -615,15 +617,15 @@ static void inquorate_member_refuses_stale_forced_nodelist_test(struct kunit *te
 	w->nodes[0].off = true;
 	reboot_node(w, 1);
 	reboot_node(w, 2);
-	run_ticks(w, 3 * WAIT);
+	run_ticks(w, 3 * WAIT_TICKS);
 	nodes = edit_nodelist(w, 1, 0, CMAN_NODE_ACTIVE);
 	nodes->user_data_len = 1;
 	KUNIT_ASSERT_EQ(test, set_nodelist(w, 1, nodes, false), 0);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	w->nodes[2].off = true;
-	run_ticks(w, 2 * WAIT);
+	run_ticks(w, 2 * WAIT_TICKS);
 	reboot_node(w, 0);
-	run_ticks(w, 3 * WAIT);
+	run_ticks(w, 3 * WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, nodelist_version(w, 1), 2);
 }
 
@@ -633,9 +635,9 @@ static void confirm_off_lets_rebooted_node_join_test(struct kunit *test)
 	struct sm_world *w = force_quorum_with_two_survivors(test, false);
 
 	reboot_node(w, 4);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	sm_send_event(w, 4, &off);
-	run_ticks(w, 3 * WAIT);
+	run_ticks(w, 3 * WAIT_TICKS);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[4]).quorate);
 }
 
@@ -670,7 +672,7 @@ static struct kunit_case cman_force_cases[] = {
 	KUNIT_CASE(forced_nodelist_missing_a_change_is_refused_test),
 	KUNIT_CASE(rebooted_node_waits_for_missing_majority_test),
 	KUNIT_CASE(rebooted_node_with_the_old_nodelist_waits_test),
-	KUNIT_CASE(force_during_change_assumes_outdated_majority_test),
+	KUNIT_CASE(force_mid_change_assumes_old_majority_test),
 	KUNIT_CASE(inquorate_member_refuses_stale_forced_nodelist_test),
 	KUNIT_CASE(confirm_off_lets_rebooted_node_join_test),
 	KUNIT_CASE(node_rebooted_before_forced_quorum_joins_test),

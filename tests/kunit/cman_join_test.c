@@ -77,8 +77,8 @@ static u32 count_admit_queries(const struct sm_node *node)
 }
 
 /*
- * An agreed message may start a fence of the joining node, so its delivery invalidates an earlier
- * admission. The coordinator must ask the core again.
+ * Delivering an agreed message invalidates an earlier admission, because the message may start a
+ * fence of the joining node. The coordinator must ask the core again.
  */
 static void agreed_message_invalidates_admission_test(struct kunit *test)
 {
@@ -110,8 +110,8 @@ static void agreed_message_invalidates_admission_test(struct kunit *test)
 }
 
 /*
- * An admission that the core granted without quorum becomes invalid as soon as quorum returns. It
- * must not be used even while the event that restores quorum is being handled.
+ * An admission that the core granted without quorum becomes invalid as soon as quorum returns. The
+ * admission must not be used even while the event that restores quorum is being handled.
  */
 static void regained_quorum_invalidates_admission_test(struct kunit *test)
 {
@@ -176,9 +176,9 @@ static void clone_of_live_member_cannot_join_test(struct kunit *test)
 }
 
 /*
- * S5: a clone restored from a memory snapshot taken before the node joined has the same load ID and
- * nothing mounted. The original may still be writing, so it must be fenced even though the clone
- * asks to join.
+ * S5: a clone is restored from a memory snapshot that was taken before the node joined. The clone
+ * has the original's load ID and nothing mounted, and asks to join. The original must be fenced
+ * nevertheless, because it may still be writing.
  */
 static void snapshot_clone_does_not_replace_fence_test(struct kunit *test)
 {
@@ -210,7 +210,7 @@ static void quick_restart_needs_no_fence_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, view->first_reason, VCS_LEAVE_FAILED);
 }
 
-/* If several hosts share a machine ID, a reboot of one of them is no substitute for a fence. */
+/* If several hosts share a machine ID, a reboot of one of these hosts does not replace a fence. */
 static void reboot_with_shared_machine_id_needs_fence_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create(test, 3, false);
@@ -309,9 +309,9 @@ static void outdated_challenge_is_dropped_test(struct kunit *test)
 }
 
 /*
- * The joining node cannot reach one member. If it were admitted, one of the two would be evicted
- * and fenced. The joining node's vote is not needed for quorum, so the join waits until the link is
- * repaired.
+ * The joining node cannot reach one member. If the joining node were admitted, one of the two nodes
+ * would be evicted and fenced. The joining node's vote is not needed for quorum, so the join waits
+ * until the link is repaired.
  */
 static void broken_link_blocks_join_test(struct kunit *test)
 {
@@ -355,7 +355,7 @@ static void join_that_restores_quorum_ignores_broken_link_test(struct kunit *tes
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[4]).role, CMAN_ROLE_MEMBER);
 }
 
-/* A node whose JOIN messages are lost logs that it got no reply, and joins once the link is up. */
+/* If its JOIN messages are lost, a node logs the missing reply and joins once the link is up. */
 static void unanswered_join_is_logged_and_retried_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
@@ -373,8 +373,8 @@ static void unanswered_join_is_logged_and_retried_test(struct kunit *test)
 }
 
 /*
- * S5: the conditions under which a joining node's earlier incarnations are known to do no more I/O.
- * The earlier incarnation of node 3 has load ID 102 and machine ID 3.
+ * S5: checks when a joining node's earlier incarnations are known to have stopped their I/O. The
+ * earlier incarnation of node 3 has load ID 102 and machine ID 3.
  */
 static void skipping_fence_needs_drain_or_reboot_test(struct kunit *test)
 {

@@ -82,7 +82,7 @@ static void single_node_forms_cluster_and_leaves_test(struct kunit *test)
 }
 
 /* Leave while the node is still looking for its peer. */
-static void leave_while_joining_test(struct kunit *test)
+static void leave_while_joining_succeeds_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
 		join_cluster(test, "two", OPTIONS "+2@127.0.0.2");
@@ -190,8 +190,8 @@ static const u8 key_a[VCS_KEY_LEN] = { 1 }, key_b[VCS_KEY_LEN] = { 2 };
 static struct vcs_cluster *pair[2];
 
 /*
- * Start two nodes of one cluster. A network namespace cannot have two clusters with the same name,
- * so the second node joins under another name and is then given the first node's name digest.
+ * Start two nodes of one cluster. Cluster names must be unique within a network namespace, so the
+ * second node joins under another name and is then given the first node's name digest.
  */
 static void start_two_nodes(struct kunit *test, struct cman_engine **node, const u8 *second_key)
 {
@@ -220,7 +220,7 @@ static void stop_two_nodes(struct kunit *test)
 	leave_cluster(test, pair[0]);
 }
 
-static long drop_count(struct cman_engine *engine, enum cman_drop reason)
+static long dropped_packet_count(struct cman_engine *engine, enum cman_drop reason)
 {
 	return atomic_long_read(&engine->stats.dropped[reason]);
 }
@@ -230,7 +230,7 @@ static void packet_with_wrong_key_is_dropped_test(struct kunit *test)
 	struct cman_engine *node[2];
 
 	start_two_nodes(test, node, key_b);
-	EXPECT_EVENTUALLY(test, drop_count(node[0], CMAN_DROP_AUTH) > 20);
+	EXPECT_EVENTUALLY(test, dropped_packet_count(node[0], CMAN_DROP_AUTH) > 20);
 	KUNIT_EXPECT_EQ(test, atomic_long_read(&node[0]->stats.received), 0);
 	stop_two_nodes(test);
 }
@@ -240,8 +240,8 @@ static typeof(cman_engine_receive) *engine_receive;
 static u8 recorded[CMAN_PACKET_MAX];
 static size_t recorded_len;
 
-static void receive_twice(struct cman_transport *transport, const union cman_addr *from,
-			  const union cman_addr *to, u8 *data, size_t len)
+static void receive_and_replay_packet(struct cman_transport *transport, const union cman_addr *from,
+				      const union cman_addr *to, u8 *data, size_t len)
 {
 	u8 *copy = kmemdup(data, len, GFP_ATOMIC);
 
@@ -260,8 +260,8 @@ static void replayed_packet_is_dropped_test(struct kunit *test)
 
 	start_two_nodes(test, node, key_a);
 	engine_receive = node[0]->transport.receive;
-	WRITE_ONCE(node[0]->transport.receive, receive_twice);
-	EXPECT_EVENTUALLY(test, drop_count(node[0], CMAN_DROP_REPLAY) > 20);
+	WRITE_ONCE(node[0]->transport.receive, receive_and_replay_packet);
+	EXPECT_EVENTUALLY(test, dropped_packet_count(node[0], CMAN_DROP_REPLAY) > 20);
 	WRITE_ONCE(node[0]->transport.receive, engine_receive);
 	stop_two_nodes(test);
 
@@ -334,8 +334,8 @@ static void key_rotation_replaces_key_on_both_nodes_test(struct kunit *test)
 }
 
 /*
- * G6, S3: an evicted node does not leave cleanly. Its peer removes it from the view only after a
- * fence has returned VCS_FENCE_SUCCESS.
+ * G6, S3: an evicted node does not leave cleanly. The peer removes that node from the view only
+ * after a fence has returned VCS_FENCE_SUCCESS.
  */
 static void evicted_peer_needs_fence_test(struct kunit *test)
 {
@@ -362,7 +362,7 @@ static void evicted_peer_needs_fence_test(struct kunit *test)
 
 static struct kunit_case cman_module_cases[] = {
 	KUNIT_CASE(single_node_forms_cluster_and_leaves_test),
-	KUNIT_CASE(leave_while_joining_test),
+	KUNIT_CASE(leave_while_joining_succeeds_test),
 	KUNIT_CASE(netns_exit_leaves_cluster_and_frees_port_test),
 	KUNIT_CASE(port_in_use_fails_join_test),
 	KUNIT_CASE(forged_packet_does_not_block_confirm_off_test),

@@ -162,8 +162,8 @@ static void misdirected_probe_is_dropped_test(struct kunit *test)
 }
 
 /*
- * A probe that names this node's address on link 1 must be dropped. It comes from a peer whose
- * nodelist lacks that link, and a reply would make the peer use the address for link 0.
+ * A probe that names this node's address on link 1 must be dropped. The sender's nodelist lacks
+ * link 1, so after a reply the sender would use that address for link 0.
  */
 static void probe_for_link1_address_is_dropped_test(struct kunit *test)
 {
@@ -218,7 +218,7 @@ static void reply_over_link1_keeps_link0_address_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, cman_addr_equal(&remote->verified[0].addr, &old));
 }
 
-static void known_source_needs_listed_or_verified_address_test(struct kunit *test)
+static void only_listed_or_verified_source_is_known_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 	union cman_addr from = ipv4_addr(PEER_IP);
@@ -234,7 +234,7 @@ static void known_source_needs_listed_or_verified_address_test(struct kunit *tes
 	KUNIT_EXPECT_FALSE(test, cman_remote_source_is_known_locked(engine, &packet));
 }
 
-static void duplicate_packet_probes_only_if_link_is_down_test(struct kunit *test)
+static void duplicate_triggers_probe_if_link_down_test(struct kunit *test)
 {
 	struct cman_engine *engine = test->priv;
 	union cman_addr from = ipv4_addr(OTHER_IP);
@@ -274,8 +274,8 @@ static struct kunit_case cman_peer_cases[] = {
 	KUNIT_CASE(probe_for_link1_address_is_dropped_test),
 	KUNIT_CASE(probes_use_all_links_test),
 	KUNIT_CASE(reply_over_link1_keeps_link0_address_test),
-	KUNIT_CASE(known_source_needs_listed_or_verified_address_test),
-	KUNIT_CASE(duplicate_packet_probes_only_if_link_is_down_test),
+	KUNIT_CASE(only_listed_or_verified_source_is_known_test),
+	KUNIT_CASE(duplicate_triggers_probe_if_link_down_test),
 	KUNIT_CASE(replayed_probe_reply_is_dropped_test),
 	{ }
 };

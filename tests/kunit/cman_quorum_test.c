@@ -4,7 +4,7 @@
 #include "../../cman_plugin/proto/quorum.h"
 #include "suite.h"
 
-/* Returns a configuration with one node for each digit in @votes. The digit is its votes. */
+/* Returns a configuration with one node per digit in @votes. Each digit is that node's votes. */
 static struct cman_config *make_config(struct kunit *test, const char *votes)
 {
 	struct cman_config *config;
@@ -168,7 +168,7 @@ static void decision_needs_majority_or_fenced_nodes_test(struct kunit *test)
 
 /*
  * P7: the base (the nodes that have been continuously present) must be a majority. If two nodes
- * restarted while this node was isolated, another partition may have admitted them.
+ * restarted while this node was isolated, they may have joined another partition.
  */
 static void continuously_present_nodes_need_majority_test(struct kunit *test)
 {
@@ -221,7 +221,7 @@ static const struct evict_case evict_cases[] = {
 	  { 0x1c, 0x1c }, 0x1c, 0 },
 };
 
-static void dead_and_evicted_nodes_match_reports_test(struct kunit *test)
+static void reachability_determines_evictions_test(struct kunit *test)
 {
 	const struct evict_case *c = evict_cases;
 
@@ -276,7 +276,7 @@ static struct kunit_case cman_quorum_cases[] = {
 	KUNIT_CASE(nodelist_digest_covers_ids_and_votes_test),
 	KUNIT_CASE(decision_needs_majority_or_fenced_nodes_test),
 	KUNIT_CASE(continuously_present_nodes_need_majority_test),
-	KUNIT_CASE(dead_and_evicted_nodes_match_reports_test),
+	KUNIT_CASE(reachability_determines_evictions_test),
 	KUNIT_CASE(evictions_resolve_many_broken_links_test),
 	{}
 };

@@ -8,19 +8,20 @@ static void invalid_nodelist_change_is_refused_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 
-	KUNIT_EXPECT_EQ(test, set_state(w, 1, BIT(3), CMAN_NODE_ACTIVE, false), -EPROTONOSUPPORT);
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 1, BIT(3), CMAN_NODE_ACTIVE, false),
+			-EPROTONOSUPPORT);
 	run_ticks(w, 2);
-	KUNIT_EXPECT_EQ(test, set_state(w, 1, BIT(2), CMAN_NODE_TOMBSTONE, false), -EINVAL);
-	KUNIT_EXPECT_EQ(test, set_state(w, 1, 7, CMAN_NODE_REMOVED, false), -EINVAL);
-	KUNIT_EXPECT_EQ(test, set_state(w, 1, BIT(2), CMAN_NODE_REMOVED, true), -EISCONN);
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 1, BIT(2), CMAN_NODE_TOMBSTONE, false), -EINVAL);
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 1, 7, CMAN_NODE_REMOVED, false), -EINVAL);
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 1, BIT(2), CMAN_NODE_REMOVED, true), -EISCONN);
 	/* Two of four nodes would have no quorum. */
 	w->nodes[2].off = true;
-	run_ticks(w, WAIT);
-	KUNIT_EXPECT_EQ(test, set_state(w, 1, BIT(3), CMAN_NODE_ACTIVE, false), -ENOLINK);
+	run_ticks(w, WAIT_TICKS);
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 1, BIT(3), CMAN_NODE_ACTIVE, false), -ENOLINK);
 	w->nodes[0].off = true;
-	run_ticks(w, WAIT);
-	KUNIT_EXPECT_EQ(test, set_state(w, 1, BIT(3), CMAN_NODE_ACTIVE, false), -ENOTCONN);
-	KUNIT_EXPECT_EQ(test, set_state(w, 1, BIT(2), CMAN_NODE_REMOVED, true), -ENOLINK);
+	run_ticks(w, WAIT_TICKS);
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 1, BIT(3), CMAN_NODE_ACTIVE, false), -ENOTCONN);
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 1, BIT(2), CMAN_NODE_REMOVED, true), -ENOLINK);
 	KUNIT_EXPECT_EQ(test, nodelist_version(w, 1), 0);
 }
 
@@ -32,19 +33,19 @@ static void concurrent_nodelist_change_is_refused_test(struct kunit *test)
 
 	commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
 	KUNIT_EXPECT_EQ(test, set_nodelist(w, 1, second, false), -ESTALE);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, nodelist_version(w, 1), 2);
 }
 
 /*
- * A node must not adopt a new nodelist if the program that runs its state machine does not store
- * nodelists. Such a program has sized its arrays for the nodelist that the node joined with.
+ * If the program that runs the state machine does not store nodelists, the node must not adopt a
+ * new nodelist. The program's arrays are sized for the nodelist that was in use at join time.
  */
 static void node_that_cannot_store_nodelist_keeps_old_one_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 3);
 
-	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
+	KUNIT_ASSERT_EQ(test, set_node_state(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
 	w->nodes[2].sm->reconfig.stored = 0;
 	sm_run_ticks(w, 3);
 	KUNIT_EXPECT_EQ(test, nodelist_version(w, 1), 1);
@@ -61,7 +62,7 @@ static void old_format_member_blocks_new_nodelist_fields_test(struct kunit *test
 	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), -EPROTONOSUPPORT);
 	run_ticks(w, 2);
 	KUNIT_EXPECT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->config.nodes.failure_timeout_ms, 2000);
 }
 
@@ -73,12 +74,12 @@ static void longer_failure_timeout_extends_discovery_test(struct kunit *test)
 
 	nodes->failure_timeout_ms = VCS_FAILURE_TIMEOUT_MAX_MS;
 	KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_GT(test, cman_formation_wait_ms(w->nodes[2].sm), VCS_FAILURE_TIMEOUT_MAX_MS);
 }
 
 /* T1: a joint nodelist is dropped if its old votes differ from the receiver's current votes. */
-static void joint_old_votes_must_match_test(struct kunit *test)
+static void joint_nodelist_needs_matching_old_votes_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 3);
 	struct cman_nodelist *joint = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
@@ -93,7 +94,7 @@ static void joint_old_votes_must_match_test(struct kunit *test)
 	msg.value_len = put.len;
 	sm_inject(w, 1, 0, &msg);
 	KUNIT_EXPECT_EQ(test, w->actions.drop, CMAN_DROP_STATE);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, nodelist_version(w, 0), 0);
 }
 
@@ -107,33 +108,33 @@ static void member_leaves_if_peer_has_newer_nodelist_test(struct kunit *test)
 	struct cman_nodelist *nodes = &w->config.nodes;
 
 	w->nodes[4].off = true;
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	partition_nodes(w, BIT(0) | BIT(4));
 	nodes->version = 2;
 	nodes->origin = w->config.nodelist_digest;
 	sm_start_node(w, 4, 0);
-	run_ticks(w, 2 * WAIT);
+	run_ticks(w, 2 * WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_MEMBER);
-	/* Node 1 does leave when one of the silent members returns with the newer nodelist. */
+	/* Node 1 does leave when a silent member returns and has the newer nodelist. */
 	partition_nodes(w, BIT(0) | BIT(1) | BIT(4));
 	sm_start_node(w, 1, 0);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_TRUE(test, sm_has_logged(&w->nodes[0], CMAN_LOG_OUTDATED));
 }
 
-static void tombstoned_node_is_notified_test(struct kunit *test)
+static void deleted_node_gets_removal_notice_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 4);
 
 	partition_nodes(w, BIT(3));
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
 	commit_node_state(w, BIT(3), CMAN_NODE_TOMBSTONE);
 	partition_nodes(w, 0);
 	run_ticks(w, 3);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[3], CMAN_ACT_EVICTED, 0));
 	reboot_node(w, 3);
-	run_ticks(w, 2 * WAIT);
+	run_ticks(w, 2 * WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, w->nodes[3].sm->bootstrap.reported.reason, CMAN_FORM_REMOVED);
 	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[3], CMAN_ACT_STORE_NODELIST, 0));
 }
@@ -145,7 +146,7 @@ static void replies_to_deleted_node_are_rate_limited_test(struct kunit *test)
 	u32 i;
 
 	w->nodes[3].off = true;
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
 	commit_node_state(w, BIT(3), CMAN_NODE_TOMBSTONE);
 	hello.options.nodelist_digest = w->config.nodelist_digest;
@@ -159,8 +160,8 @@ static void replies_to_deleted_node_are_rate_limited_test(struct kunit *test)
 }
 
 /*
- * P9: nodes 2 and 3 were removed while powered off, and have since formed a cluster with nodelist
- * version 0. Node 1 must not form a second cluster.
+ * P9: nodes 2 and 3 were removed while powered off, and have since used nodelist version 0 to form
+ * a cluster. Node 1 must not form a second cluster.
  */
 static void cluster_of_deleted_nodes_blocks_formation_test(struct kunit *test)
 {
@@ -171,7 +172,7 @@ static void cluster_of_deleted_nodes_blocks_formation_test(struct kunit *test)
 	w->config.nodes.version = 4;
 	w->config.nodes.origin = w->config.nodelist_digest;
 	sm_start_node(w, 0, 0);
-	run_ticks(w, 2 * WAIT);
+	run_ticks(w, 2 * WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_DISCOVERING);
 	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->bootstrap.reported.reason, CMAN_FORM_UNKNOWN_NODE);
 	sm_send_event(w, 0, &off);
@@ -179,7 +180,7 @@ static void cluster_of_deleted_nodes_blocks_formation_test(struct kunit *test)
 	/* Node 2 restarts as a non-member. Node 3 becomes silent, and may still write. */
 	w->nodes[2].off = true;
 	reboot_node(w, 1);
-	run_ticks(w, 2 * WAIT);
+	run_ticks(w, 2 * WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, w->nodes[0].sm->bootstrap.reported.unknown_nodeid, 3);
 	/* Restarting node 2 with a newer nodelist does not end the wait for node 3. */
 	w->config.nodes = w->nodes[0].sm->config.nodes;
@@ -189,11 +190,11 @@ static void cluster_of_deleted_nodes_blocks_formation_test(struct kunit *test)
 		.type = CMAN_MSG_HELLO, .options = w->nodes[0].sm->options,
 		.stored = 5, .version = 4, .origin = w->config.nodes.origin,
 	});
-	run_ticks(w, 2 * WAIT);
+	run_ticks(w, 2 * WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, nodelist_version(w, 0), 6);
 	KUNIT_EXPECT_EQ(test, sm_status_of(&w->nodes[0]).role, CMAN_ROLE_DISCOVERING);
 	sm_send_event(w, 0, &off);
-	run_ticks(w, 2 * WAIT);
+	run_ticks(w, 2 * WAIT_TICKS);
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[0]).quorate);
 }
 
@@ -207,7 +208,7 @@ static enum cman_drop send_removal_notice(struct sm_world *w, u32 n, u64 removed
 
 /*
  * Node 3 was removed in version 2 and added again, so it ignores a removal notice for version 2. A
- * notice for version 4 evicts it.
+ * notice for version 4 evicts node 3.
  */
 static void removal_notice_evicts_member_test(struct kunit *test)
 {
@@ -220,7 +221,7 @@ static void removal_notice_evicts_member_test(struct kunit *test)
 	nodes = edit_nodelist(w, 0, 0, CMAN_NODE_ACTIVE);
 	nodes->node[2].notice = old;
 	KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->config.nodes.node[2].notice.proof, old.proof);
 	KUNIT_EXPECT_EQ(test, send_removal_notice(w, 2, 2), CMAN_DROP_STALE);
 	KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[2], CMAN_ACT_EVICTED, 0));
@@ -228,7 +229,7 @@ static void removal_notice_evicts_member_test(struct kunit *test)
 	KUNIT_EXPECT_NOT_NULL(test, sm_find_action(&w->nodes[2], CMAN_ACT_EVICTED, 0));
 	reboot_node(w, 2);
 	send_removal_notice(w, 2, 4);
-	run_ticks(w, 2 * WAIT);
+	run_ticks(w, 2 * WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, w->nodes[2].sm->bootstrap.reported.reason, CMAN_FORM_REMOVED);
 }
 
@@ -238,14 +239,14 @@ static void removal_notice_aborts_join_test(struct kunit *test)
 	struct sm_world *w = create_reconfig_world(test, 3);
 
 	w->nodes[2].off = true;
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	reboot_node(w, 2);
 	w->drop_type = CMAN_MSG_CHALLENGE;
 	run_ticks(w, 3);
 	KUNIT_ASSERT_EQ(test, sm_status_of(&w->nodes[2]).role, CMAN_ROLE_JOINING);
 	send_removal_notice(w, 2, 2);
 	w->drop_type = 0;
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_NULL(test, sm_find_action(&w->nodes[2], CMAN_ACT_VIEW, 0));
 }
 
@@ -261,19 +262,20 @@ static void removal_notice_blocks_formation_test(struct kunit *test)
 	for (n = 0; n < 3; n++)
 		reboot_node(w, n);
 	send_removal_notice(w, 2, 2);
-	run_ticks(w, 4 * WAIT);
+	run_ticks(w, 4 * WAIT_TICKS);
 	for (n = 0; n < 2; n++) {
 		KUNIT_EXPECT_EQ(test, w->nodes[n].sm->bootstrap.reported.reason,
 				CMAN_FORM_UNKNOWN_NODE);
 		w->nodes[n].off = true;
 	}
-	run_ticks(w, WAIT);
-	KUNIT_EXPECT_EQ(test, set_state(w, 2, BIT(0) | BIT(1), CMAN_NODE_REMOVED, true), -EIDRM);
+	run_ticks(w, WAIT_TICKS);
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 2, BIT(0) | BIT(1), CMAN_NODE_REMOVED, true),
+			-EIDRM);
 }
 
 /*
- * Check that the largest accepted nodelist can be encoded, both alone and in a view. It has 64
- * nodes, of which the last @tombstones are tombstones.
+ * Check that the largest accepted nodelist can be encoded, both alone and in a view. The nodelist
+ * has 64 nodes, of which the last @tombstones are tombstones.
  */
 static void expect_largest_nodelist_fits(struct kunit *test, u32 tombstones)
 {
@@ -290,8 +292,8 @@ static void expect_largest_nodelist_fits(struct kunit *test, u32 tombstones)
 									   CMAN_NODE_TOMBSTONE,
 		};
 	/*
-	 * Find the largest accepted size of the user data on node 2, which only forwards the
-	 * request to the coordinator.
+	 * Find the largest accepted size of the user data. Submit the requests on node 2, which
+	 * only forwards them to the coordinator.
 	 */
 	nodes->user_data_len = VCS_USER_DATA_MAX;
 	while (set_nodelist(w, 1, nodes, false) == -E2BIG)
@@ -314,8 +316,8 @@ static void largest_nodelist_can_be_encoded_test(struct kunit *test)
 }
 
 /*
- * Nodes 3 and 4 start with nodelist version 0 during a key rotation. Only node 3 is sent the new
- * nodelist with the keys, because node 4 has been removed.
+ * Nodes 3 and 4 start with nodelist version 0 during a key rotation. Node 4 has been removed, so
+ * only node 3 is sent the new nodelist, which contains the keys.
  */
 static void removed_node_gets_no_key_test(struct kunit *test)
 {
@@ -327,13 +329,13 @@ static void removed_node_gets_no_key_test(struct kunit *test)
 		struct cman_nodelist *nodes;
 
 		w->nodes[3].off = true;
-		run_ticks(w, WAIT);
+		run_ticks(w, WAIT_TICKS);
 		commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
 		nodes = edit_nodelist(w, 0, BIT(3), state);
 		nodes->nr_keys = 2;
 		memset(nodes->keys, 1, sizeof(nodes->keys));
 		KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
-		run_ticks(w, WAIT);
+		run_ticks(w, WAIT_TICKS);
 		hello.options.nodelist_digest = w->config.nodelist_digest;
 		sm_inject(w, 3, 0, &hello);
 		KUNIT_EXPECT_EQ(test, w->nr_wire, 0);
@@ -352,13 +354,13 @@ static void change_waits_until_nodelist_is_stored_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 3);
 
-	KUNIT_ASSERT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
-	sm_run_ticks(w, WAIT);
+	KUNIT_ASSERT_EQ(test, set_node_state(w, 0, BIT(3), CMAN_NODE_ACTIVE, false), 0);
+	sm_run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, nodelist_version(w, 0), 1);
 	run_ticks(w, 1);
-	sm_run_ticks(w, WAIT);
+	sm_run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, nodelist_version(w, 0), 2);
-	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_REMOVED, false), -EBUSY);
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 0, BIT(3), CMAN_NODE_REMOVED, false), -EBUSY);
 }
 
 /* T3: a node becomes a tombstone only after it was removed and has left the view. */
@@ -367,10 +369,10 @@ static void node_must_be_removed_before_tombstone_test(struct kunit *test)
 	struct sm_world *w = create_reconfig_world(test, 5);
 
 	w->nodes[4].off = true;
-	run_ticks(w, WAIT);
-	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(4), CMAN_NODE_TOMBSTONE, false), -EINVAL);
+	run_ticks(w, WAIT_TICKS);
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 0, BIT(4), CMAN_NODE_TOMBSTONE, false), -EINVAL);
 	commit_node_state(w, BIT(3), CMAN_NODE_REMOVED);
-	KUNIT_EXPECT_EQ(test, set_state(w, 0, BIT(3), CMAN_NODE_TOMBSTONE, false), -EINVAL);
+	KUNIT_EXPECT_EQ(test, set_node_state(w, 0, BIT(3), CMAN_NODE_TOMBSTONE, false), -EINVAL);
 }
 
 /* T1: a single vote gives no quorum until the change to two_node is complete. */
@@ -381,13 +383,13 @@ static void two_node_applies_only_after_commit_test(struct kunit *test)
 
 	nodes->two_node = true;
 	KUNIT_ASSERT_EQ(test, set_nodelist(w, 0, nodes, false), 0);
-	sm_run_ticks(w, WAIT);
+	sm_run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, cman_votes_needed(w->nodes[0].sm), 2);
-	run_ticks(w, WAIT);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_EXPECT_EQ(test, cman_votes_needed(w->nodes[0].sm), 1);
 }
 
-/* T2: a node refuses the nodelist of another cluster, and a view with an older nodelist. */
+/* T2: a node refuses another cluster's nodelist, and a view that contains an older nodelist. */
 static void foreign_or_older_nodelist_is_dropped_test(struct kunit *test)
 {
 	struct sm_world *w = create_reconfig_world(test, 3);
@@ -420,9 +422,9 @@ static struct kunit_case cman_reconfig_cases[] = {
 	KUNIT_CASE(node_that_cannot_store_nodelist_keeps_old_one_test),
 	KUNIT_CASE(old_format_member_blocks_new_nodelist_fields_test),
 	KUNIT_CASE(longer_failure_timeout_extends_discovery_test),
-	KUNIT_CASE(joint_old_votes_must_match_test),
+	KUNIT_CASE(joint_nodelist_needs_matching_old_votes_test),
 	KUNIT_CASE(member_leaves_if_peer_has_newer_nodelist_test),
-	KUNIT_CASE(tombstoned_node_is_notified_test),
+	KUNIT_CASE(deleted_node_gets_removal_notice_test),
 	KUNIT_CASE(replies_to_deleted_node_are_rate_limited_test),
 	KUNIT_CASE(cluster_of_deleted_nodes_blocks_formation_test),
 	KUNIT_CASE(removal_notice_evicts_member_test),

@@ -53,8 +53,8 @@ static void complete_storage_fence(struct sm_world *w, u32 n)
 }
 
 /*
- * Node 2 has been storage-fenced, but a message from it is still delivered. Such a message can let
- * node 2 register its reservation key again, so its next failure needs a second fence.
+ * Node 2 has been storage-fenced, but one of its messages is still delivered. The delivery allows
+ * node 2 to register its reservation key again, so node 2 must be fenced again when it next fails.
  */
 static void peer_that_sends_after_fence_is_fenced_again_test(struct kunit *test)
 {
@@ -133,7 +133,7 @@ static void cluster_recovers_after_majority_restarts_test(struct kunit *test)
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
 	const struct sm_seen *view;
 
-	/* Two of three nodes rejoin from the same kernels, without their protocol state. */
+	/* Two of three nodes lose their protocol state and rejoin without a reboot. */
 	sm_start_nodes(w, 2, 100);
 	sm_run_ticks(w, 60);
 	view = sm_require_action(test, &w->nodes[2], CMAN_ACT_VIEW, 0);
@@ -161,9 +161,9 @@ static void inject_late_decision(struct sm_world *w, const struct cman_decision 
 }
 
 /*
- * Three of five nodes decide a message, restart and forget it. The other two never received the
- * message, and continue with the new incarnations. If the old decision then reaches one of those
- * two, it must not be delivered.
+ * Three of five nodes decide a message, then restart and forget the decision. The other two nodes
+ * never received the message, and admit the new incarnations. If the old decision reaches one of
+ * those two nodes later, the message must not be delivered.
  */
 static void decision_from_before_restart_is_ignored_test(struct kunit *test)
 {
@@ -257,7 +257,7 @@ static void blocked_joiner_is_fenced_test(struct kunit *test)
 	complete_requested_fences(w, 0);
 	w->nodes[0].nr_seen = 0;
 	sm_run_ticks(w, 20);
-	/* The joiner is still blocked by its previous incarnation, so it is fenced. */
+	/* The joiner's previous incarnation still blocks the join, so the node is fenced. */
 	complete_requested_fences(w, 0);
 	KUNIT_ASSERT_TRUE(test, w->nodes[2].off);
 	w->nodes[0].nr_seen = 0;
@@ -405,10 +405,10 @@ static void fences_are_repeated_after_isolation_test(struct kunit *test)
 }
 
 /*
- * Node 3 is fencing nodes 1 and 4. Its base (recover.base, the nodes that have been continuously
- * present) includes the restarted nodes 2 and 5.
+ * Node 3 is fencing nodes 1 and 4. Node 3's base (recover.base, the nodes that have been
+ * continuously present) includes the restarted nodes 2 and 5.
  */
-static struct sm_world *create_recovering_world(struct kunit *test)
+static struct sm_world *create_world_with_pending_fences(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 5, false);
 	struct sm_node *node = &w->nodes[2];
@@ -438,12 +438,12 @@ static void expect_fence_results_discarded(struct sm_world *w)
 }
 
 /*
- * Node 3 relies on a majority of continuously present nodes (the base). It loses that majority if
- * one of them responds to another coordinator, which may have admitted other nodes.
+ * Node 3 needs a majority of continuously present nodes (the base). It loses that majority when a
+ * base node responds to a second coordinator, which may have admitted other nodes.
  */
 static void reply_to_other_coordinator_invalidates_fences_test(struct kunit *test)
 {
-	struct sm_world *w = create_recovering_world(test);
+	struct sm_world *w = create_world_with_pending_fences(test);
 
 	w->nodes[1].sm->join.bound ^= 1;
 	w->nodes[1].sm->join.nr_responses++;
@@ -451,12 +451,12 @@ static void reply_to_other_coordinator_invalidates_fences_test(struct kunit *tes
 }
 
 /*
- * Node 2 abandons its join just before node 3 sends it a new challenge, so it may have formed
+ * Node 2 abandons its join just before node 3 sends a new challenge, so node 2 may have formed
  * another cluster. Node 3 then no longer has a majority of continuously present nodes.
  */
 static void abandoned_join_invalidates_fences_test(struct kunit *test)
 {
-	struct sm_world *w = create_recovering_world(test);
+	struct sm_world *w = create_world_with_pending_fences(test);
 
 	report_fence_result(w, 2,
 			    sm_find_action(&w->nodes[2], CMAN_ACT_FENCE, 0)->action.fence.cookie,
@@ -470,7 +470,7 @@ static void abandoned_join_invalidates_fences_test(struct kunit *test)
 /* A node is still continuously present if its response arrives after the next challenge. */
 static void late_challenge_response_keeps_fences_valid_test(struct kunit *test)
 {
-	struct sm_world *w = create_recovering_world(test);
+	struct sm_world *w = create_world_with_pending_fences(test);
 	struct cman_msg msg = { .type = CMAN_MSG_JOIN };
 	struct sm_node *node = &w->nodes[2];
 	u64 second;
@@ -525,7 +525,7 @@ static void rebooted_majority_is_fenced_only_once_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, sm_status_of(&w->nodes[3]).quorate);
 }
 
-/* A storage-fenced leader keeps running. The acceptors ignore it, and it is evicted. */
+/* A storage-fenced leader keeps running. The acceptors ignore the leader, and it is evicted. */
 static void storage_fenced_leader_is_evicted_test(struct kunit *test)
 {
 	struct sm_world *w = sm_world_create_formed(test, 3, false);
@@ -545,7 +545,7 @@ static void storage_fenced_leader_is_evicted_test(struct kunit *test)
  */
 static void joiner_of_other_coordinator_is_rechallenged_test(struct kunit *test)
 {
-	struct sm_world *w = create_recovering_world(test);
+	struct sm_world *w = create_world_with_pending_fences(test);
 	struct cman_sm *sm = w->nodes[1].sm;
 	u64 other_nonce = sm->join.bound ^ 1;
 	u32 ticks;
@@ -646,8 +646,8 @@ static void view_records_fence_done_without_majority_test(struct kunit *test)
 }
 
 /*
- * An acceptor that is marked as ended no longer votes, but may still write. The view must therefore
- * not list it as fenced.
+ * An acceptor in recover.ended no longer votes, but may still write to storage. The view must
+ * therefore not list that node as fenced.
  */
 static void ended_acceptor_is_not_listed_as_fenced_test(struct kunit *test)
 {

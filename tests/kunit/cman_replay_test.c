@@ -10,7 +10,7 @@
 #define HELLO	CMAN_MSG_HELLO
 
 /* Run the replay check on a packet. The sender's clock lags the local one by a fixed offset. */
-static enum cman_replay_verdict check_packet(struct cman_replay *r, u64 incarnation, u64 seq,
+static enum cman_replay_verdict check_replay(struct cman_replay *r, u64 incarnation, u64 seq,
 					     u8 type, u64 sent_ms, u64 now_ms)
 {
 	struct cman_outer outer = {
@@ -22,7 +22,7 @@ static enum cman_replay_verdict check_packet(struct cman_replay *r, u64 incarnat
 	return cman_replay_check(r, &outer, type, now_ms, LATE);
 }
 
-static void mark_verified(struct cman_replay *r, u64 member, u64 incarnation, u64 seq, u64 now_ms)
+static void verify_sender(struct cman_replay *r, u64 member, u64 incarnation, u64 seq, u64 now_ms)
 {
 	struct cman_outer outer = {
 		.incarnation = incarnation,
@@ -35,7 +35,7 @@ static void mark_verified(struct cman_replay *r, u64 member, u64 incarnation, u6
 
 static enum cman_replay_verdict check_seq(struct cman_replay *r, u64 incarnation, u64 seq)
 {
-	return check_packet(r, incarnation, seq, CMAN_MSG_ACCEPT, 0, 0);
+	return check_replay(r, incarnation, seq, CMAN_MSG_ACCEPT, 0, 0);
 }
 
 /* A recorded packet that is replayed later must not make a dead link look healthy. */
@@ -44,8 +44,8 @@ static void old_duplicate_packet_is_not_recent_test(struct kunit *test)
 	struct cman_outer outer = { .incarnation = INCARNATION, .seq = 2, .sent_ms = BEAT - 12345 };
 	struct cman_replay r = { };
 
-	mark_verified(&r, 0, INCARNATION, 1, BEAT);
-	KUNIT_ASSERT_EQ(test, check_packet(&r, INCARNATION, 2, HELLO, BEAT, BEAT + 2),
+	verify_sender(&r, 0, INCARNATION, 1, BEAT);
+	KUNIT_ASSERT_EQ(test, check_replay(&r, INCARNATION, 2, HELLO, BEAT, BEAT + 2),
 			CMAN_REPLAY_ACCEPT);
 	KUNIT_EXPECT_TRUE(test, cman_replay_packet_is_recent(&r, &outer, BEAT + LATE, LATE));
 	KUNIT_EXPECT_FALSE(test, cman_replay_packet_is_recent(&r, &outer, BEAT + 2 * LATE, LATE));
@@ -63,7 +63,7 @@ static void replay_window_accepts_each_seq_once_test(struct kunit *test)
 	u64 seq;
 
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE, check_seq(&r, INCARNATION, 1));
-	mark_verified(&r, 0, INCARNATION, 1, BEAT);
+	verify_sender(&r, 0, INCARNATION, 1, BEAT);
 	for (seq = 2; seq < 1000; seq += 3) {
 		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, check_seq(&r, INCARNATION, seq));
 		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, check_seq(&r, INCARNATION, seq));
@@ -84,17 +84,17 @@ static void heartbeat_older_than_latest_is_dropped_test(struct kunit *test)
 	struct cman_replay r = { };
 	u64 now = 10000;
 
-	mark_verified(&r, INCARNATION, INCARNATION, 1, now);
+	verify_sender(&r, INCARNATION, INCARNATION, 1, now);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			check_packet(&r, INCARNATION, 2, HELLO, now, now + 2));
+			check_replay(&r, INCARNATION, 2, HELLO, now, now + 2));
 	/* Packets 3 to 6 are delayed. */
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			check_packet(&r, INCARNATION, 7, HELLO, now + 500, now + 502));
+			check_replay(&r, INCARNATION, 7, HELLO, now + 500, now + 502));
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
-			check_packet(&r, INCARNATION, 4, HELLO, now + 200, now + 503));
+			check_replay(&r, INCARNATION, 4, HELLO, now + 200, now + 503));
 	/* A delayed ACCEPT is still valid. */
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			check_packet(&r, INCARNATION, 5, CMAN_MSG_ACCEPT, now + 300, now + 504));
+			check_replay(&r, INCARNATION, 5, CMAN_MSG_ACCEPT, now + 300, now + 504));
 }
 
 /* A JOIN is accepted even if a newer heartbeat has overtaken it, and vice versa. */
@@ -103,20 +103,20 @@ static void reordered_join_and_heartbeat_are_accepted_test(struct kunit *test)
 	struct cman_replay r = { };
 	u64 now = 10000;
 
-	mark_verified(&r, 0, INCARNATION, 1, now);
+	verify_sender(&r, 0, INCARNATION, 1, now);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			check_packet(&r, INCARNATION, 4, HELLO, now, now + 2));
+			check_replay(&r, INCARNATION, 4, HELLO, now, now + 2));
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			check_packet(&r, INCARNATION, 3, CMAN_MSG_JOIN, now, now + 3));
+			check_replay(&r, INCARNATION, 3, CMAN_MSG_JOIN, now, now + 3));
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			check_packet(&r, INCARNATION, 6, CMAN_MSG_JOIN, now, now + 4));
+			check_replay(&r, INCARNATION, 6, CMAN_MSG_JOIN, now, now + 4));
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			check_packet(&r, INCARNATION, 5, HELLO, now, now + 5));
-	/* A JOIN is still rejected if a newer JOIN has arrived, or if it was delayed. */
+			check_replay(&r, INCARNATION, 5, HELLO, now, now + 5));
+	/* A JOIN is still rejected if it is delayed, or if a newer JOIN has arrived. */
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
-			check_packet(&r, INCARNATION, 2, CMAN_MSG_JOIN, now, now + 6));
+			check_replay(&r, INCARNATION, 2, CMAN_MSG_JOIN, now, now + 6));
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE,
-			check_packet(&r, INCARNATION, 7, CMAN_MSG_JOIN, now, now + LATE + 10));
+			check_replay(&r, INCARNATION, 7, CMAN_MSG_JOIN, now, now + LATE + 10));
 }
 
 /* A probe reply that arrives after a newer JOIN must not make an older JOIN acceptable again. */
@@ -125,32 +125,32 @@ static void late_probe_reply_does_not_allow_older_join_test(struct kunit *test)
 	struct cman_replay r = { };
 	u64 now = 10000;
 
-	mark_verified(&r, 0, INCARNATION, 1, now);
+	verify_sender(&r, 0, INCARNATION, 1, now);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			check_packet(&r, INCARNATION, 4, CMAN_MSG_JOIN, now, now + 2));
-	mark_verified(&r, 0, INCARNATION, 2, now);
+			check_replay(&r, INCARNATION, 4, CMAN_MSG_JOIN, now, now + 2));
+	verify_sender(&r, 0, INCARNATION, 2, now);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
-			check_packet(&r, INCARNATION, 3, CMAN_MSG_JOIN, now, now + 3));
+			check_replay(&r, INCARNATION, 3, CMAN_MSG_JOIN, now, now + 3));
 }
 
-/* A delayed REFUSED is dropped: it would abort a join that has since been admitted. */
+/* A delayed REFUSED is dropped. Otherwise, it would abort a join that has since been admitted. */
 static void delayed_refusal_is_dropped_test(struct kunit *test)
 {
 	struct cman_replay r = { };
 	u64 now = 10000;
 
-	mark_verified(&r, 0, INCARNATION, 1, now);
+	verify_sender(&r, 0, INCARNATION, 1, now);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			check_packet(&r, INCARNATION, 4, HELLO, now + BEAT, now + BEAT + 2));
+			check_replay(&r, INCARNATION, 4, HELLO, now + BEAT, now + BEAT + 2));
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
-			check_packet(&r, INCARNATION, 2, CMAN_MSG_REFUSED, now, now + BEAT + 3));
+			check_replay(&r, INCARNATION, 2, CMAN_MSG_REFUSED, now, now + BEAT + 3));
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
-			check_packet(&r, INCARNATION, 3, CMAN_MSG_EVICTED, now, now + BEAT + 3));
+			check_replay(&r, INCARNATION, 3, CMAN_MSG_EVICTED, now, now + BEAT + 3));
 }
 
 /*
- * An attacker holds back a packet while its sender is paused with a stopped clock. The next probe
- * reply resets the clock offset, so only the sequence number still shows that the packet is old.
+ * An attacker withholds a packet while the sender and its clock are paused. The next probe reply
+ * resets the clock offset, so only the sequence number still shows that the packet is old.
  */
 static void packet_withheld_during_pause_is_dropped_test(struct kunit *test)
 {
@@ -161,10 +161,10 @@ static void packet_withheld_during_pause_is_dropped_test(struct kunit *test)
 	for (i = 0; i < ARRAY_SIZE(types); i++) {
 		struct cman_replay r = { };
 
-		mark_verified(&r, 0, INCARNATION, 1, now);
-		mark_verified(&r, 0, INCARNATION, 3, resumed);
+		verify_sender(&r, 0, INCARNATION, 1, now);
+		verify_sender(&r, 0, INCARNATION, 3, resumed);
 		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP,
-				check_packet(&r, INCARNATION, 2, types[i], resumed, resumed + 2));
+				check_replay(&r, INCARNATION, 2, types[i], resumed, resumed + 2));
 	}
 }
 
@@ -174,22 +174,22 @@ static void late_heartbeat_triggers_probe_test(struct kunit *test)
 	struct cman_replay r = { };
 	u64 now = 10000, seq;
 
-	mark_verified(&r, INCARNATION, INCARNATION, 1, now);
+	verify_sender(&r, INCARNATION, INCARNATION, 1, now);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			check_packet(&r, INCARNATION, 2, HELLO, now, now + 2));
+			check_replay(&r, INCARNATION, 2, HELLO, now, now + 2));
 	for (seq = 3; seq < 8; seq++)
 		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE,
-				check_packet(&r, INCARNATION, seq, HELLO, now + seq * BEAT,
+				check_replay(&r, INCARNATION, seq, HELLO, now + seq * BEAT,
 					     now + seq * BEAT + LATE + 10));
 	/* If the node was only paused, it replies to the probe and is accepted again. */
 	now += 5000;
-	mark_verified(&r, INCARNATION, INCARNATION, 10, now + 1000);
+	verify_sender(&r, INCARNATION, INCARNATION, 10, now + 1000);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT,
-			check_packet(&r, INCARNATION, 11, HELLO, now + 1098, now + 1100));
+			check_replay(&r, INCARNATION, 11, HELLO, now + 1098, now + 1100));
 	/* Replaying that reply has no effect. */
-	mark_verified(&r, INCARNATION, INCARNATION, 10, now + 3000);
+	verify_sender(&r, INCARNATION, INCARNATION, 10, now + 3000);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_PROBE,
-			check_packet(&r, INCARNATION, 12, HELLO, now + 1198, now + 3000));
+			check_replay(&r, INCARNATION, 12, HELLO, now + 1198, now + 3000));
 }
 
 /* A clock drift of 0.1% does not cause a probe. */
@@ -198,10 +198,10 @@ static void small_clock_drift_is_tolerated_test(struct kunit *test)
 	struct cman_replay r = { };
 	u64 now = 10000, beat;
 
-	mark_verified(&r, INCARNATION, INCARNATION, 1, now);
+	verify_sender(&r, INCARNATION, INCARNATION, 1, now);
 	for (beat = 1; beat < 36000; beat++)
 		KUNIT_ASSERT_EQ(test, CMAN_REPLAY_ACCEPT,
-				check_packet(&r, INCARNATION, 1 + beat, HELLO, now + beat * BEAT,
+				check_replay(&r, INCARNATION, 1 + beat, HELLO, now + beat * BEAT,
 					     now + beat * BEAT + 2 + beat / 10));
 }
 
@@ -210,13 +210,13 @@ static void other_incarnations_do_not_reset_member_window_test(struct kunit *tes
 	struct cman_replay r = { };
 	u64 other;
 
-	mark_verified(&r, 0, INCARNATION, 5, 1000);
+	verify_sender(&r, 0, INCARNATION, 5, 1000);
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, check_seq(&r, INCARNATION, 6));
 	/* A packet from before the probe reply may be a replay. */
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, check_seq(&r, INCARNATION, 4));
 	/* Packets from other incarnations never displace the member's replay window. */
 	for (other = 100; other < 110; other++) {
-		mark_verified(&r, INCARNATION, other, 1, 1000);
+		verify_sender(&r, INCARNATION, other, 1, 1000);
 		KUNIT_EXPECT_EQ(test, CMAN_REPLAY_ACCEPT, check_seq(&r, other, 2));
 	}
 	KUNIT_EXPECT_EQ(test, CMAN_REPLAY_DROP, check_seq(&r, INCARNATION, 6));
@@ -230,13 +230,13 @@ static void two_live_incarnations_mean_duplicate_nodeid_test(struct kunit *test)
 	u64 now = 10000;
 
 	/* A restarted node is not reported as a duplicate node ID. */
-	mark_verified(&r, 0, 1, 1, now);
-	check_packet(&r, 1, 2, HELLO, now + 3000, now + 3000);
-	mark_verified(&r, 0, 2, 1, now + 9000);
-	check_packet(&r, 2, 2, HELLO, now + 12000, now + 12000);
+	verify_sender(&r, 0, 1, 1, now);
+	check_replay(&r, 1, 2, HELLO, now + 3000, now + 3000);
+	verify_sender(&r, 0, 2, 1, now + 9000);
+	check_replay(&r, 2, 2, HELLO, now + 12000, now + 12000);
 	KUNIT_EXPECT_FALSE(test, cman_replay_is_duplicate_nodeid(&r, now + 12000, 1000));
 	/* A duplicate is reported for as long as the first incarnation keeps sending. */
-	mark_verified(&r, 0, 1, 3, now + 12000);
+	verify_sender(&r, 0, 1, 3, now + 12000);
 	KUNIT_EXPECT_TRUE(test, cman_replay_is_duplicate_nodeid(&r, now + 12500, 1000));
 	KUNIT_EXPECT_FALSE(test, cman_replay_is_duplicate_nodeid(&r, now + 13000, 1000));
 }
@@ -266,7 +266,7 @@ static struct frag_test *frag_test_create(struct kunit *test)
 	return w;
 }
 
-/* Messages of all lengths, with their fragments in reverse order. */
+/* Messages of all lengths are reassembled from fragments that arrive in reverse order. */
 static void reversed_fragments_are_reassembled_test(struct kunit *test)
 {
 	struct frag_test *w = frag_test_create(test);

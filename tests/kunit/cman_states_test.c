@@ -170,7 +170,7 @@ static enum state get_node_state(const struct test_node *s)
 #define STALE CMAN_DROP_STALE
 #define UNCHANGED NR_STATES
 
-/* The drop reason and the next state for each message from node 1, which is a member. */
+/* The expected drop reason and next state for each message type. The sender is member 1. */
 static const struct {
 	u8 type;
 	struct {

@@ -89,7 +89,7 @@ static void out_of_order_tick_is_not_reported_late_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, clock.late_ms, 0);
 }
 
-/* An existing ticker with a long period does not delay a new one with a short period. */
+/* An existing ticker with a long period does not delay a new ticker with a short period. */
 static void slow_ticker_does_not_delay_fast_ticker_test(struct kunit *test)
 {
 	struct test_clock slow, fast;

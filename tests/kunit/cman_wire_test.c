@@ -129,7 +129,7 @@ static u32 check_u32_fields(struct kunit *test, u8 *buf, size_t len)
 	return found;
 }
 
-/* Every message type with the largest numbers and the longest value. */
+/* Encodes and decodes every message type with maximal numeric fields and the longest value. */
 static void longest_message_round_trip_test(struct kunit *test)
 {
 	struct longest *l = test_alloc(test, sizeof(*l));
@@ -155,8 +155,8 @@ static void longest_message_round_trip_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, len, cman_msg_encode(&out, l->again, sizeof(l->again)));
 		KUNIT_EXPECT_EQ(test, 0, memcmp(l->buf, l->again, len));
 		/*
-		 * A HELLO is never fragmented. A node may send one in reply to a removal notice, so
-		 * a HELLO must not be larger than a notice, or forged notices could amplify
+		 * A HELLO is never fragmented. It must also be no larger than a removal notice: a
+		 * node may answer a notice with a HELLO, so forged notices could otherwise amplify
 		 * traffic.
 		 */
 		if (type == CMAN_MSG_HELLO)
@@ -164,7 +164,7 @@ static void longest_message_round_trip_test(struct kunit *test)
 					CMAN_REMOVAL_NOTICE_LEN);
 		found += check_u32_fields(test, l->buf, len);
 	}
-	/* Nine fields of HELLO, and the response counts of JOIN and CHALLENGE. */
+	/* The 32-bit fields: nine in HELLO, and the response counts of JOIN and CHALLENGE. */
 	KUNIT_EXPECT_EQ(test, found, 11);
 }
 
@@ -224,7 +224,7 @@ static void unknown_message_type_is_rejected_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, cman_msg_encode(&msg, buf, sizeof(buf)));
 }
 
-static enum cman_drop encode_decode(const struct cman_msg *in)
+static enum cman_drop msg_encode_decode(const struct cman_msg *in)
 {
 	struct cman_msg out;
 	u8 buf[256];
@@ -239,25 +239,25 @@ static void out_of_range_field_is_rejected_test(struct kunit *test)
 
 	fill_msg(&msg, CMAN_MSG_HELLO);
 	msg.role = CMAN_ROLE_ENDED;
-	KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_RANGE);
+	KUNIT_EXPECT_EQ(test, msg_encode_decode(&msg), CMAN_DROP_RANGE);
 	fill_msg(&msg, CMAN_MSG_HELLO);
 	msg.flags = 2;
-	KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_RANGE);
+	KUNIT_EXPECT_EQ(test, msg_encode_decode(&msg), CMAN_DROP_RANGE);
 	fill_msg(&msg, CMAN_MSG_JOIN);
 	msg.join_info.drained = 2;
-	KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_RANGE);
+	KUNIT_EXPECT_EQ(test, msg_encode_decode(&msg), CMAN_DROP_RANGE);
 	for (type = CMAN_MSG_PREPARE; type < CMAN_MSG_END; type++) {
 		fill_msg(&msg, type);
 		if (msg_value_is_optional(type)) {
 			msg.accepted = 0;
-			KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_RANGE);
+			KUNIT_EXPECT_EQ(test, msg_encode_decode(&msg), CMAN_DROP_RANGE);
 			msg.value_len = 0;
-			KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_NONE);
+			KUNIT_EXPECT_EQ(test, msg_encode_decode(&msg), CMAN_DROP_NONE);
 			msg.accepted = 1;
-			KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_RANGE);
+			KUNIT_EXPECT_EQ(test, msg_encode_decode(&msg), CMAN_DROP_RANGE);
 		} else if (type == CMAN_MSG_ACCEPT || type == CMAN_MSG_DECIDE) {
 			msg.value_len = 0;
-			KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_RANGE);
+			KUNIT_EXPECT_EQ(test, msg_encode_decode(&msg), CMAN_DROP_RANGE);
 		}
 	}
 }
@@ -281,7 +281,7 @@ static void slot_zero_is_valid_only_in_hello_test(struct kunit *test)
 	for (type = CMAN_MSG_HELLO; type < CMAN_MSG_END; type++) {
 		fill_msg(&msg, type);
 		msg.slot = 0;
-		KUNIT_EXPECT_EQ_MSG(test, encode_decode(&msg),
+		KUNIT_EXPECT_EQ_MSG(test, msg_encode_decode(&msg),
 				    msg_type_has_slot(type) && type != CMAN_MSG_HELLO ?
 				    CMAN_DROP_RANGE : CMAN_DROP_NONE,
 				    "type %u", type);
@@ -301,7 +301,7 @@ static void invalid_ballot_is_rejected_test(struct kunit *test)
 		for (i = 0; i < ARRAY_SIZE(bad); i++) {
 			fill_msg(&msg, type);
 			msg.ballot = bad[i];
-			KUNIT_EXPECT_EQ_MSG(test, encode_decode(&msg),
+			KUNIT_EXPECT_EQ_MSG(test, msg_encode_decode(&msg),
 					    msg_type_has_ballot(type) ? CMAN_DROP_RANGE :
 					    CMAN_DROP_NONE, "type %u, ballot %#llx",
 					    type, bad[i]);
@@ -309,14 +309,14 @@ static void invalid_ballot_is_rejected_test(struct kunit *test)
 				continue;
 			fill_msg(&msg, type);
 			msg.accepted = bad[i];
-			KUNIT_EXPECT_EQ_MSG(test, encode_decode(&msg), CMAN_DROP_RANGE,
+			KUNIT_EXPECT_EQ_MSG(test, msg_encode_decode(&msg), CMAN_DROP_RANGE,
 					    "type %u, accepted ballot %#llx", type, bad[i]);
 		}
 		fill_msg(&msg, type);
 		msg.ballot = 0x7fffffff00000001ULL;
-		KUNIT_EXPECT_EQ(test, encode_decode(&msg), CMAN_DROP_NONE);
+		KUNIT_EXPECT_EQ(test, msg_encode_decode(&msg), CMAN_DROP_NONE);
 		msg.ballot = 0;
-		KUNIT_EXPECT_EQ_MSG(test, encode_decode(&msg),
+		KUNIT_EXPECT_EQ_MSG(test, msg_encode_decode(&msg),
 				    msg_type_has_ballot(type) && type != CMAN_MSG_HELLO ?
 				    CMAN_DROP_RANGE : CMAN_DROP_NONE,
 				    "type %u", type);
@@ -408,7 +408,7 @@ struct states {
 };
 
 /* Fill in @nr members, and as many departed and former members as possible. */
-static void fill_state(struct cman_state *state, u32 nr)
+static void fill_view_state(struct cman_state *state, u32 nr)
 {
 	u32 i;
 
@@ -437,7 +437,7 @@ static void view_state_round_trip_test(struct kunit *test)
 	u32 nr;
 
 	for (nr = 1; nr <= CMAN_NODES_MAX; nr += 21) {
-		fill_state(&s->a, nr);
+		fill_view_state(&s->a, nr);
 		len = cman_view_encode(&s->a, s->buf, sizeof(s->buf));
 		KUNIT_ASSERT_GT_MSG(test, len, 0, "%u members", nr);
 		KUNIT_EXPECT_EQ(test, cman_view_decode(&s->b, s->buf, len), CMAN_DROP_NONE);
@@ -460,30 +460,30 @@ static void invalid_view_state_is_rejected_test(struct kunit *test)
 {
 	struct states *s = test_alloc(test, sizeof(*s));
 
-	fill_state(&s->a, 4);
+	fill_view_state(&s->a, 4);
 	KUNIT_EXPECT_EQ(test, state_encode_decode(s), CMAN_DROP_NONE);
 	s->a.members[1].nodeid = s->a.members[0].nodeid;
 	KUNIT_EXPECT_EQ(test, state_encode_decode(s), CMAN_DROP_RANGE);
-	fill_state(&s->a, 4);
+	fill_view_state(&s->a, 4);
 	s->a.members[3].incarnation = 0;
 	KUNIT_EXPECT_EQ(test, state_encode_decode(s), CMAN_DROP_RANGE);
-	fill_state(&s->a, 4);
+	fill_view_state(&s->a, 4);
 	s->a.members[0].flags = 2;
 	KUNIT_EXPECT_EQ(test, state_encode_decode(s), CMAN_DROP_RANGE);
-	fill_state(&s->a, 4);
+	fill_view_state(&s->a, 4);
 	s->a.departed[2].reason = VCS_LEAVE_POWERED_OFF + 1;
 	KUNIT_EXPECT_EQ(test, state_encode_decode(s), CMAN_DROP_RANGE);
-	fill_state(&s->a, 4);
+	fill_view_state(&s->a, 4);
 	s->a.former[2].nodeid = 1;
 	KUNIT_EXPECT_EQ(test, state_encode_decode(s), CMAN_DROP_RANGE);
-	fill_state(&s->a, 4);
+	fill_view_state(&s->a, 4);
 	s->a.generation = 0;
 	KUNIT_EXPECT_EQ(test, state_encode_decode(s), CMAN_DROP_RANGE);
-	fill_state(&s->a, 4);
+	fill_view_state(&s->a, 4);
 	s->a.nr_members = 0;
 	KUNIT_EXPECT_EQ(test, state_encode_decode(s), CMAN_DROP_RANGE);
 	/* A member count that does not match the data. */
-	fill_state(&s->a, 4);
+	fill_view_state(&s->a, 4);
 	state_encode_decode(s);
 	s->buf[33] = 5;
 	KUNIT_EXPECT_NE(test, CMAN_DROP_NONE, cman_view_decode(&s->b, s->buf, sizeof(s->buf)));

@@ -19,7 +19,7 @@
 #include "suite.h"
 
 #define MAX_WAIT_MS		5000
-/* With these options, a listener that is stuck for longer than TIMEOUT_MS evicts the node. */
+/* With these options, the node is evicted if a listener is stuck for longer than TIMEOUT_MS. */
 #define EVICT_ON_TIMEOUT	"callback_timeout=2,timeout_policy=evict"
 #define TIMEOUT_MS		2000
 
@@ -70,7 +70,7 @@ static void form_cluster(struct kunit *test, const char *options)
 	fake_add_and_publish(test, 4);
 }
 
-/* Nodes 2 to 4 report @step for group "a". The core ignores those that are not in the group. */
+/* Nodes 2 to 4 report @step for group "a". The core ignores nodes that are not in the group. */
 static void peers_report_step(enum vcs_slot_step step)
 {
 	u32 nodeid;
@@ -97,7 +97,7 @@ static void form_group(struct kunit *test, const char *options)
 	spy_expect(test, a, "finish 2.2;");
 }
 
-/* Start group "a" on node 2, and then let the local listener join it in recovery 2.2. */
+/* Start group "a" on node 2, and then let the local listener join the group in recovery 2.2. */
 static void join_running_group(struct kunit *test)
 {
 	form_cluster(test, NULL);
@@ -124,7 +124,7 @@ static void expect_node_failed(struct kunit *test, const char *reason)
 
 /* Failed and incomplete callbacks */
 
-static void failed_first_start_withdraws_test(struct kunit *test)
+static void failed_first_start_withdraws_listener_test(struct kunit *test)
 {
 	a->start_error = -ENOMEM;
 	join_running_group(test);
@@ -144,7 +144,7 @@ static void first_start_error_is_not_reported_as_eviction_test(struct kunit *tes
 }
 
 /*
- * G8: a listener whose start fails after an earlier successful one may still be using shared
+ * G8: a listener whose start fails after an earlier successful start may still be using shared
  * resources, so the other members must fence this node.
  */
 static void failed_later_start_evicts_node_test(struct kunit *test)
@@ -205,7 +205,7 @@ static void failed_later_start_never_leaves_cleanly_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_FAIL);
 }
 
-/* G1: if a stop exceeds the callback timeout, the core logs that and keeps waiting for it. */
+/* G1: if a stop exceeds the callback timeout, the core logs the timeout and keeps waiting. */
 static void stop_timeout_is_logged_and_recovery_waits_test(struct kunit *test)
 {
 	form_group(test, "callback_timeout=2,timeout_policy=report");
@@ -226,7 +226,7 @@ static void waiting_for_text_appears_in_listener_info_test(struct kunit *test)
 	join_running_group(test);
 	vcs_listener_set_waiting_for(&a->listener, "journal:2");
 	fake_expect_waiting(test, "a", VCS_PHASE_STARTING, "journal:2");
-	/* The group's waiting_for text takes precedence over the one that the consumer has set. */
+	/* The group's waiting_for text takes precedence over the consumer's text. */
 	KUNIT_EXPECT_EQ(test, 0, spy_complete_start(a, a->seq));
 	spy_expect(test, a, "");
 	fake_expect_waiting(test, "a", VCS_PHASE_DONE, "start:2");
@@ -409,12 +409,10 @@ static void quorum_changes_reach_user_space_client_test(struct kunit *test)
 			sock_create_kern(&init_net, PF_NETLINK, SOCK_RAW, NETLINK_GENERIC, &sock));
 	/* Port 1 is unused, so notifications are dropped. */
 	KUNIT_EXPECT_EQ(test, 0,
-			vcs_user_listen(cluster, "a", &options, sock->sk, 1, &cookie, last_start));
+			vcs_user_attach_to_listener(cluster, "a", &options, sock->sk, 1, &cookie,
+						    last_start));
 	expect_client_quorum(test, cookie, &call, true);
-	/*
-	 * The client acknowledges the first quorum report only after the second one has been
-	 * queued.
-	 */
+	/* The client acknowledges the first quorum report only after the second is queued. */
 	register_spy(test, b);
 	spy_expect(test, b, "view 1;");
 	KUNIT_EXPECT_EQ(test, 0, fake_set_quorate(false));
@@ -428,7 +426,7 @@ static void quorum_changes_reach_user_space_client_test(struct kunit *test)
 
 /* Fence requests */
 
-static void fence_result_arrives_in_start_test(struct kunit *test)
+static void fenced_node_is_reported_in_start_test(struct kunit *test)
 {
 	struct vcs_fence_request *request;
 
@@ -458,7 +456,7 @@ static void fence_request_is_asynchronous_test(struct kunit *test)
 	fake_await_fenced(test, cluster, 2, 1);
 }
 
-static void fencing_local_node_evicts_test(struct kunit *test)
+static void fencing_local_node_evicts_it_test(struct kunit *test)
 {
 	form_group(test, NULL);
 	KUNIT_EXPECT_EQ(test, -ESTALE,
@@ -626,7 +624,7 @@ static void withdrawal_calls_ended_exactly_once_test(struct kunit *test)
 
 /*
  * A listener sends no join request while an earlier listener of the same name is still leaving the
- * group. The group would ignore the request, and the core would repeat it forever.
+ * group. Otherwise, the group would ignore the request, and the core would retry forever.
  */
 static void group_join_waits_for_old_listener_to_leave_test(struct kunit *test)
 {
@@ -715,7 +713,7 @@ static void slots_are_stable_and_lowest_free_is_used_test(struct kunit *test)
 	expect_start(test, "stop;start 2.5 +4;", "1:0 3:2 4:1");
 }
 
-static void joiner_moves_down_to_freed_slot_test(struct kunit *test)
+static void joiner_takes_freed_group_slot_test(struct kunit *test)
 {
 	vacate_middle_slot(test);
 	fake_peer_join(4, "a", VCS_LEVEL_FS);
@@ -771,7 +769,7 @@ static void members_have_host_names_test(struct kunit *test)
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(failed_first_start_withdraws_test),
+	KUNIT_CASE(failed_first_start_withdraws_listener_test),
 	KUNIT_CASE(first_start_error_is_not_reported_as_eviction_test),
 	KUNIT_CASE(failed_later_start_evicts_node_test),
 	KUNIT_CASE(failed_start_after_stale_success_evicts_test),
@@ -786,9 +784,9 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(quorum_changes_reach_group_member_test),
 	KUNIT_CASE(quorum_changes_reach_observer_test),
 	KUNIT_CASE(quorum_changes_reach_user_space_client_test),
-	KUNIT_CASE(fence_result_arrives_in_start_test),
+	KUNIT_CASE(fenced_node_is_reported_in_start_test),
 	KUNIT_CASE(fence_request_is_asynchronous_test),
-	KUNIT_CASE(fencing_local_node_evicts_test),
+	KUNIT_CASE(fencing_local_node_evicts_it_test),
 	KUNIT_CASE(generation_or_stale_recovery_id_is_refused_test),
 	KUNIT_CASE(listener_can_register_before_cluster_exists_test),
 	KUNIT_CASE(view_is_available_right_after_registration_test),
@@ -801,7 +799,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(group_join_waits_for_old_listener_to_leave_test),
 	KUNIT_CASE(no_join_request_while_local_fence_is_pending_test),
 	KUNIT_CASE(slots_are_stable_and_lowest_free_is_used_test),
-	KUNIT_CASE(joiner_moves_down_to_freed_slot_test),
+	KUNIT_CASE(joiner_takes_freed_group_slot_test),
 	KUNIT_CASE(slot_is_not_reused_before_recovery_finishes_test),
 	KUNIT_CASE(slots_survive_state_transfer_test),
 	KUNIT_CASE(members_have_host_names_test),

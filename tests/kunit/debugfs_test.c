@@ -41,8 +41,8 @@ static void read_calls_show_until_cluster_ends_test(struct kunit *test)
 
 	KUNIT_ASSERT_FALSE(test, IS_ERR(file));
 	/*
-	 * The file must bypass the debugfs proxy, which would make a leave wait for a reader that
-	 * is blocked in a page fault.
+	 * The file must bypass the debugfs proxy. With the proxy, a leave would wait for a reader
+	 * that is blocked in a page fault.
 	 */
 	KUNIT_EXPECT_PTR_EQ(test, file->f_op->read, &seq_read);
 	KUNIT_EXPECT_GT(test, read_debugfs_file(file, text, sizeof(text)), 0);

@@ -143,7 +143,7 @@ void dlm_manager_join_done(dlm_lockspace_t *lockspace, int error)
 
 /* Helpers that drive a recovery */
 
-/* Prepare a change with the nodes 1 to @nr_members, of which the last one is new. */
+/* Prepare a membership change in which nodes 1 to @nr_members are members and the last is new. */
 static const struct vcs_change *prepare_change(u32 nr_members)
 {
 	u32 i;
@@ -240,7 +240,7 @@ static void start_retries_after_enomem_test(struct kunit *test)
 	expect_calls(test, "start;");
 }
 
-static void refuse_message_is_resent_after_enomem_test(struct kunit *test)
+static void refusal_is_resent_after_enomem_test(struct kunit *test)
 {
 	join_lockspace_and_stop(test);
 	world->short_of_memory = true;
@@ -258,8 +258,8 @@ static void incompatible_new_member_fails_its_start_test(struct kunit *test)
 }
 
 /*
- * An existing member ignores the -EPROTO that an incompatible new member causes, because a failed
- * start would reboot its node. Any other error must fail the start, or the group would hang.
+ * A failed start would reboot an existing member, so it ignores -EPROTO from an incompatible new
+ * member. Any other error must fail the start, or the group would hang.
  */
 static void established_member_ignores_incompatible_member_test(struct kunit *test)
 {
@@ -319,7 +319,7 @@ static void plock_snapshot_after_join_is_ignored_test(struct kunit *test)
 
 static struct kunit_case cases[] = {
 	KUNIT_CASE(start_retries_after_enomem_test),
-	KUNIT_CASE(refuse_message_is_resent_after_enomem_test),
+	KUNIT_CASE(refusal_is_resent_after_enomem_test),
 	KUNIT_CASE(incompatible_new_member_fails_its_start_test),
 	KUNIT_CASE(established_member_ignores_incompatible_member_test),
 	KUNIT_CASE(pending_leave_does_not_block_recovery_test),

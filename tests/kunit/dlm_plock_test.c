@@ -144,8 +144,8 @@ static void waiters_are_granted_in_fifo_order_test(struct kunit *test)
 }
 
 /*
- * Granting a later waiter downgrades the lock that blocks an earlier waiter, which must then be
- * granted too.
+ * Granting a later waiter's request downgrades the lock that blocks an earlier waiter. The earlier
+ * waiter's request must then be granted too.
  */
 static void downgrade_grants_waiters_test(struct kunit *test)
 {

@@ -42,7 +42,7 @@ static void check_common_attrs(struct kunit *test)
 	KUNIT_EXPECT_LE(test, get_u64(VCS_A_TIME_NS), ktime_get_real_ns());
 }
 
-/* Skips to the next event of this kind. */
+/* Skips to the next event of type @kind. */
 static void await_event(struct kunit *test, enum vcs_event_kind kind)
 {
 	int ms, cmd;
@@ -302,7 +302,7 @@ static void log_overrun_leaves_seq_gap_test(struct kunit *test)
 	fake_await_events(cluster);
 	while (nl_recv_multicast(&nl) >= 0)
 		check_common_attrs(test);
-	/* The notify work runs after a delay, so this loop overruns the log before it is read. */
+	/* The notify work runs after a delay, so this loop overruns the unread log. */
 	mutex_lock(&cluster->lock);
 	for (i = 0; i < VCS_LOG_ENTRIES + 9; i++)
 		vcs_log(cluster, VCS_LOG_REFUSED, 0, 0, "%d", i);

@@ -410,7 +410,7 @@ void fake_end_cluster(struct kunit *test, struct vcs_cluster *cluster)
 {
 	vcs_cluster_leave(cluster, true);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
-	/* Events are sent with a delay, and the next case must not receive them. */
+	/* Flush the delayed events, so that the next test case does not receive them. */
 	fake_await_events(cluster);
 	vcs_cluster_put(cluster);
 }
@@ -478,7 +478,7 @@ void fake_expect_log(struct kunit *test, struct vcs_cluster *cluster,
 	KUNIT_EXPECT_STREQ(test, entry->text, text);
 }
 
-/* Some events are sent synchronously. Flush the work item that sends the others. */
+/* Flushes the work item that sends the deferred events. All other events are synchronous. */
 void fake_await_events(struct vcs_cluster *cluster)
 {
 	flush_delayed_work(&cluster->notify.work);
@@ -669,7 +669,7 @@ void fake_expect_waiting(struct kunit *test, const char *name, enum vcs_phase ph
 	u32 i;
 
 	mutex_lock(&fake.cluster->lock);
-	for (i = 0; !vcs_listener_info_locked(fake.cluster, i, &info); i++)
+	for (i = 0; !vcs_listener_get_info_locked(fake.cluster, i, &info); i++)
 		if (!strcmp(info.name, name))
 			break;
 	mutex_unlock(&fake.cluster->lock);

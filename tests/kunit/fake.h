@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Test doubles for the suites of the core: a provider without a network, listeners that record
- * their callbacks, and a fence method. They support one cluster at a time.
+ * their callbacks, and a fence method. These doubles support one cluster at a time.
  */
 #ifndef _VCS_TEST_FAKE_H
 #define _VCS_TEST_FAKE_H
@@ -29,7 +29,7 @@ struct kunit;
 struct fake {
 	struct vcs_cluster *cluster;	/* set from join() until leave() */
 	struct vcs_uuid uuid;
-	u64 generation;			/* of the last view published */
+	u64 generation;			/* of the last published view */
 	struct vcs_member members[FAKE_MEMBERS];
 	u32 nr_members;
 	struct vcs_departed departed[FAKE_MEMBERS];
@@ -55,8 +55,8 @@ struct fake {
 	unsigned int cancels;		/* calls of fake_method.cancel() */
 	enum vcs_fence_result fence_result;	/* result of the last vcs_provider_fence() */
 	/*
-	 * A completion for the hold_* fields to point to. Unlike a completion on the stack, it
-	 * stays valid after a failed assertion has ended the test case.
+	 * A completion for the hold_* fields to point to. Unlike a completion on the stack, this
+	 * field stays valid after a failed assertion has ended the test case.
 	 */
 	struct completion unblock;
 
@@ -105,9 +105,9 @@ struct vcs_cluster *fake_begin_join(struct kunit *test, const char *options);
 /* Forces a leave, waits until the cluster has ended, and drops the reference. */
 void fake_end_cluster(struct kunit *test, struct vcs_cluster *cluster);
 /*
- * Simulates receiving a state transfer. @cluster must have no listeners, and its own state transfer
- * must still be queued in fake.msgs. Ends @cluster, joins the same view as a new member, and
- * delivers the queued messages as if node 2 had sent them. Returns the new cluster.
+ * Simulates receiving a state transfer. Call only if @cluster has no listeners and its outgoing
+ * state transfer is still queued in fake.msgs. Ends @cluster, joins the same view as a new member,
+ * and delivers the queued messages as if node 2 had sent them. Returns the new cluster.
  */
 struct vcs_cluster *fake_rejoin_with_state(struct kunit *test, struct vcs_cluster *cluster,
 					   const char *options);
@@ -122,7 +122,7 @@ void fake_await_state(struct kunit *test, struct vcs_cluster *cluster,
  */
 void fake_set_failslab(struct kunit *test, unsigned int percent);
 
-/* Waits until the newest entry of the cluster log has this code and text. */
+/* Waits until the newest entry of the cluster log has the given code and text. */
 void fake_expect_log(struct kunit *test, struct vcs_cluster *cluster,
 		     enum vcs_log_code code, const char *text);
 
@@ -179,8 +179,8 @@ void fake_expect_waiting(struct kunit *test, const char *name, enum vcs_phase ph
 			 const char *what);
 
 /*
- * Inject the messages of a listener on another node. They are delivered immediately. The host name
- * of node N is "nodeN".
+ * Inject the messages of a listener on another node. The messages are delivered immediately. The
+ * host name of node N is "nodeN".
  */
 void fake_peer_join(u32 nodeid, const char *name, enum vcs_level level);
 void fake_peer_leave(u32 nodeid, const char *name);
@@ -197,12 +197,9 @@ extern struct vcs_fence_method fake_method;
 struct vcs_fence_request *fake_method_await_request(struct kunit *test);
 /* Waits until the fence state lists this node as able to fence. */
 void fake_method_await_capable(struct kunit *test, struct vcs_cluster *cluster);
-/*
- * True if the fence list has an entry for this incarnation, and the entry does not show it as
- * powered off yet.
- */
+/* True if the fence list has an entry for @incarnation that is not yet marked as powered off. */
 bool fake_fence_is_pending(struct vcs_cluster *cluster, u32 nodeid, u64 incarnation);
-/* Waits until the fence list shows that this incarnation is powered off. */
+/* Waits until the fence list shows that the given incarnation is powered off. */
 void fake_await_fenced(struct kunit *test, struct vcs_cluster *cluster, u32 nodeid,
 		       u64 incarnation);
 

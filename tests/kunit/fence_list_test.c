@@ -42,7 +42,7 @@ static void add_pending_fence(struct vcs_fence_list *list, u32 nodeid, u64 incar
 }
 
 /* Nodes 1, 2 and 4 are members, and 1 and 2 can fence. */
-static void set_members(struct kunit *test, struct vcs_fence_list *list)
+static void install_initial_members(struct kunit *test, struct vcs_fence_list *list)
 {
 	static const struct vcs_member members[] = {
 		{ .nodeid = ACTOR, .incarnation = ACTOR_INCARNATION },
@@ -102,7 +102,7 @@ static const struct transition transitions[] = {
 
 static void set_up_entry_state(struct kunit *test, struct vcs_fence_list *list, enum state state)
 {
-	set_members(test, list);
+	install_initial_members(test, list);
 	if (state == ABSENT)
 		return;
 	add_pending_fence(list, TARGET, INCARNATION, GENERATION);
@@ -228,7 +228,7 @@ static void actor_rotates_after_failed_attempt_test(struct kunit *test)
 	struct vcs_fence_entry *entry;
 	u32 i;
 
-	set_members(test, list);
+	install_initial_members(test, list);
 	vcs_fence_list_set_can_fence(list, ACTOR, false);
 	vcs_fence_list_set_can_fence(list, 4, true);
 	add_pending_fence(list, TARGET, INCARNATION, GENERATION);
@@ -270,7 +270,7 @@ static void first_capable_member_becomes_actor_test(struct kunit *test)
 	struct vcs_fence_list *list = make_list(test, 4);
 	struct vcs_fence_entry *entry;
 
-	set_members(test, list);
+	install_initial_members(test, list);
 	vcs_fence_list_set_can_fence(list, 2, false);
 	add_pending_fence(list, ACTOR, ACTOR_INCARNATION, GENERATION);
 	entry = vcs_fence_list_find(list, ACTOR, ACTOR_INCARNATION);
@@ -292,7 +292,7 @@ static void fence_completes_only_earlier_incarnations_test(struct kunit *test)
 
 	for (fenced = 1; fenced <= 4; fenced++) {
 		list = make_list(test, 8);
-		set_members(test, list);
+		install_initial_members(test, list);
 		/* Add the entries out of order. */
 		add_pending_fence(list, TARGET, 3, 30);
 		add_pending_fence(list, TARGET, 1, 10);
@@ -314,17 +314,17 @@ static void fence_completes_only_earlier_incarnations_test(struct kunit *test)
 	}
 }
 
-/* A fence is not complete while an earlier incarnation of the node is still pending. */
+/* A fence is not complete while the fence of an earlier incarnation is still pending. */
 static void pending_earlier_incarnation_blocks_completion_test(struct kunit *test)
 {
 	struct vcs_fence_list *list = make_list(test, 8);
 
-	set_members(test, list);
+	install_initial_members(test, list);
 	add_pending_fence(list, TARGET, 1, 10);
 	add_pending_fence(list, TARGET, 2, 20);
 	vcs_fence_list_find(list, TARGET, 2)->state = VCS_FENCE_FENCED;
 	KUNIT_EXPECT_FALSE(test, vcs_fence_list_node_is_fenced(list, TARGET, 2, false));
-	/* An unlisted incarnation may be newer than the pending one, so it is not fenced. */
+	/* An unlisted incarnation is not reported as fenced: it may postdate the pending one. */
 	KUNIT_EXPECT_FALSE(test, vcs_fence_list_node_is_fenced(list, TARGET, 99, false));
 	vcs_fence_list_mark_fenced(list, TARGET, 1, "test");
 	KUNIT_EXPECT_TRUE(test, vcs_fence_list_node_is_fenced(list, TARGET, 2, false));
@@ -336,10 +336,10 @@ static void request_sorts_after_departure_in_same_view_test(struct kunit *test)
 {
 	struct vcs_fence_list *list = make_list(test, 8);
 
-	set_members(test, list);
+	install_initial_members(test, list);
 	vcs_fence_list_add(list, TARGET, 2, vcs_fence_sort_key(10, true), "x");
 	vcs_fence_list_add(list, TARGET, 1, vcs_fence_sort_key(10, false), "x");
-	KUNIT_EXPECT_EQ(test, vcs_fence_list_last_pending(list, TARGET)->incarnation, 2);
+	KUNIT_EXPECT_EQ(test, vcs_fence_list_find_last_pending(list, TARGET)->incarnation, 2);
 	vcs_fence_list_mark_fenced(list, TARGET, 1, "test");
 	KUNIT_EXPECT_FALSE(test, vcs_fence_list_node_is_fenced(list, TARGET, 2, false));
 }
@@ -349,11 +349,11 @@ static void overflowed_list_reports_no_node_as_fenced_test(struct kunit *test)
 	struct vcs_fence_list *list = make_list(test, 4);
 	u64 incarnation;
 
-	set_members(test, list);
+	install_initial_members(test, list);
 	for (incarnation = 1; incarnation <= 4; incarnation++)
 		add_pending_fence(list, incarnation, incarnation, incarnation);
 	vcs_fence_list_mark_fenced(list, 2, 2, "test");
-	/* The new entry replaces the completed one. */
+	/* The new entry replaces the entry of the completed fence. */
 	add_pending_fence(list, 5, 5, 5);
 	KUNIT_EXPECT_FALSE(test, list->overflow);
 	KUNIT_EXPECT_NULL(test, vcs_fence_list_find(list, 2, 2));
@@ -376,7 +376,7 @@ static void history_trim_keeps_pending_fences_test(struct kunit *test)
 	u32 i, nr = VCS_FENCE_HISTORY + 10;
 	struct vcs_fence_list *list = make_list(test, nr);
 
-	set_members(test, list);
+	install_initial_members(test, list);
 	for (i = 1; i <= nr; i++) {
 		add_pending_fence(list, i, i, i);
 		if (i == 3)
@@ -404,7 +404,7 @@ static void import_replaces_entry_but_keeps_local_fields_test(struct kunit *test
 		.state = VCS_FENCE_CLAIMED, .actor = 2, .attempt = 3,
 	};
 
-	set_members(test, list);
+	install_initial_members(test, list);
 	add_pending_fence(list, 9, 9, GENERATION);
 	add_pending_fence(list, TARGET, INCARNATION, GENERATION + 5);
 	vcs_fence_list_find(list, TARGET, INCARNATION)->local.attempts = 7;
@@ -425,7 +425,7 @@ static void pop_changed_returns_each_change_once_test(struct kunit *test)
 	struct vcs_fence_list *list = make_list(test, 4);
 	struct vcs_fence_entry *entry;
 
-	set_members(test, list);
+	install_initial_members(test, list);
 	add_pending_fence(list, TARGET, INCARNATION, GENERATION);
 	entry = vcs_fence_list_pop_changed_entry(list);
 	KUNIT_ASSERT_NOT_NULL(test, entry);
@@ -462,7 +462,7 @@ static void storage_fence_is_not_power_off_test(struct kunit *test)
 	struct vcs_fence_list *list = make_list(test, 4);
 	struct vcs_fence_entry *entry;
 
-	set_members(test, list);
+	install_initial_members(test, list);
 	add_pending_fence(list, TARGET, INCARNATION, GENERATION);
 	add_pending_fence(list, TARGET, NEXT_INCARNATION, GENERATION + 1);
 	add_pending_fence(list, TARGET + 1, INCARNATION, GENERATION - 1);

@@ -63,7 +63,7 @@ static void unregister_waits_for_timeout_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-static void leave_cancels_attempt_test(struct kunit *test)
+static void leave_cancels_fence_attempt_test(struct kunit *test)
 {
 	fake_end_cluster(test, cluster);
 	wait_for_completion(&unregistered);
@@ -73,7 +73,7 @@ static void leave_cancels_attempt_test(struct kunit *test)
 static struct kunit_case cases[] = {
 	KUNIT_CASE(unregister_waits_for_result_test),
 	KUNIT_CASE(unregister_waits_for_timeout_test),
-	KUNIT_CASE(leave_cancels_attempt_test),
+	KUNIT_CASE(leave_cancels_fence_attempt_test),
 	{}
 };
 

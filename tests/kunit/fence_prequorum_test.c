@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests pre-quorum fencing: vcs_provider_fence(), which a node runs without the other members. */
+/*
+ * Tests pre-quorum fencing: vcs_provider_fence(), by which a node fences on its own.
+ */
 #include <linux/delay.h>
 
 #include "fencing_world.h"
@@ -23,7 +25,7 @@ static int fence_old_incarnations(struct world *world, u64 cookie)
 	return vcs_provider_fence(&world_node(world, 1)->cluster, 3, 0, cookie, 0);
 }
 
-static int confirm_fence_on(struct world_node *node, u32 nodeid, u64 incarnation)
+static int confirm_fence_on_node(struct world_node *node, u32 nodeid, u64 incarnation)
 {
 	return confirm_fence(&node->cluster, nodeid, &incarnation);
 }
@@ -67,7 +69,7 @@ static void member_is_fenced_only_once_per_view_test(struct kunit *test)
 }
 
 /* The agent reported success, but the member is still alive, so it must be fenced again. */
-static void live_member_fenced_again_test(struct kunit *test)
+static void live_member_is_fenced_again_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
@@ -133,7 +135,7 @@ static void storage_fence_suffices_only_for_two_nodes_test(struct kunit *test)
 		world_complete_attempt(node, VCS_FENCE_STORAGE);
 		expect_fence_result(world, i + 1, i, table[i].success);
 	}
-	/* No new incarnation may join until the fenced one has been removed from the view. */
+	/* No new incarnation may join while the fenced incarnation is still in the view. */
 	KUNIT_EXPECT_TRUE(test,
 			  join_is_blocked(world, 1, 2, true) &&
 			  join_is_blocked(world, 1, 2, false));
@@ -192,8 +194,8 @@ static void confirmed_membership_fails_running_fence_test(struct kunit *test)
 }
 
 /*
- * If the local node's disks do not respond, it may itself have been fenced. It therefore does not
- * fall back to the next fence method.
+ * If its disks do not respond, the local node may itself have been fenced. The node therefore does
+ * not fall back to the next fence method.
  */
 static void unresponsive_disk_prevents_fallback_method_test(struct kunit *test)
 {
@@ -329,7 +331,7 @@ static void reachable_target_cancels_fence_test(struct kunit *test)
 	expect_fence_result(world, 2, 2, true);
 }
 
-/* A new view fails a running fence, because it may contain a new incarnation of the target. */
+/* A running fence fails on a view change, because the target may have a new incarnation. */
 static void new_view_fails_fence_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -377,18 +379,18 @@ static void shutdown_cancels_fence_without_callback_test(struct kunit *test)
 }
 
 /* A manual confirmation completes the running request or, if there is none, the next request. */
-static void confirm_completes_request_test(struct kunit *test)
+static void manual_confirm_completes_fence_request_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
 
 	form_view(world, N1 | N2);
 	make_agent_hang(node);
-	KUNIT_EXPECT_EQ(test, -ENOENT, confirm_fence_on(node, 2, WORLD_INCARNATION(2)));
+	KUNIT_EXPECT_EQ(test, -ENOENT, confirm_fence_on_node(node, 2, WORLD_INCARNATION(2)));
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
 	EXPECT_UNTIL(world, READ_ONCE(node->attempt));
-	KUNIT_EXPECT_EQ(test, -ESTALE, confirm_fence_on(node, 2, 1));
-	KUNIT_EXPECT_EQ(test, 0, confirm_fence_on(node, 2, WORLD_INCARNATION(2)));
+	KUNIT_EXPECT_EQ(test, -ESTALE, confirm_fence_on_node(node, 2, 1));
+	KUNIT_EXPECT_EQ(test, 0, confirm_fence_on_node(node, 2, WORLD_INCARNATION(2)));
 	expect_fence_result(world, 1, 1, true);
 	KUNIT_EXPECT_EQ(test, node->cancelled, 1);
 
@@ -396,7 +398,7 @@ static void confirm_completes_request_test(struct kunit *test)
 	report_alive(node);
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 2));
 	expect_fence_result(world, 2, 2, false);
-	KUNIT_EXPECT_EQ(test, 0, confirm_fence_on(node, 2, WORLD_INCARNATION(2)));
+	KUNIT_EXPECT_EQ(test, 0, confirm_fence_on_node(node, 2, WORLD_INCARNATION(2)));
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 3));
 	expect_fence_result(world, 3, 3, true);
 	report_alive(node);
@@ -415,8 +417,8 @@ static void confirmation_applies_to_one_request_and_view_test(struct kunit *test
 	node->agent = AGENT_FAILS;
 	for (i = 1; i <= 4; i++) {
 		if (i % 2 == 0) {
-			KUNIT_EXPECT_EQ(test, -ENOENT, confirm_fence_on(node, 4, 0));
-			KUNIT_EXPECT_EQ(test, 0, confirm_fence_on(node, 3, 0));
+			KUNIT_EXPECT_EQ(test, -ENOENT, confirm_fence_on_node(node, 4, 0));
+			KUNIT_EXPECT_EQ(test, 0, confirm_fence_on_node(node, 3, 0));
 		}
 		if (i == 4)
 			form_view(world, N1 | N2);
@@ -434,7 +436,7 @@ static void confirmation_is_discarded_if_node_is_alive_test(struct kunit *test)
 	node->agent = AGENT_FAILS;
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
 	expect_fence_result(world, 1, 1, false);
-	KUNIT_EXPECT_EQ(test, 0, confirm_fence_on(node, 2, WORLD_INCARNATION(2)));
+	KUNIT_EXPECT_EQ(test, 0, confirm_fence_on_node(node, 2, WORLD_INCARNATION(2)));
 	report_alive(node);
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 2));
 	expect_fence_result(world, 2, 2, false);
@@ -442,7 +444,7 @@ static void confirmation_is_discarded_if_node_is_alive_test(struct kunit *test)
 						 "discarded: the node is reachable"));
 }
 
-/* Return the number of listed fences of this incarnation, and copy the last one to @to. */
+/* Return the number of listed fences of @incarnation, and copy the last of them to @to. */
 static u32 count_listed_fences(struct world_node *node, u32 nodeid, u64 incarnation,
 			       struct vcs_fence_info *to)
 {
@@ -460,7 +462,7 @@ static u32 count_listed_fences(struct world_node *node, u32 nodeid, u64 incarnat
 	return nr;
 }
 
-/* A node that was fenced before and must be fenced again is listed with the new fence's state. */
+/* If a fenced node must be fenced again, the fence list shows the state of the new fence. */
 static void repeated_fence_is_listed_with_new_state_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -518,17 +520,17 @@ static void failed_fence_expires_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, 0, fence_member(world, 1));
 	expect_fence_result(world, 1, 1, false);
 	KUNIT_EXPECT_EQ(test, 1, count_listed_fences(node, 2, WORLD_INCARNATION(2), &info));
-	KUNIT_EXPECT_EQ(test, 0, confirm_fence_on(node, 2, WORLD_INCARNATION(2)));
+	KUNIT_EXPECT_EQ(test, 0, confirm_fence_on_node(node, 2, WORLD_INCARNATION(2)));
 	msleep(10000);
 	EXPECT_UNTIL(world, world_count_log(&node->cluster,
 					    "discarded: the provider did not request"));
 	KUNIT_EXPECT_EQ(test, 0, count_listed_fences(node, 2, WORLD_INCARNATION(2), &info));
-	KUNIT_EXPECT_EQ(test, -ENOENT, confirm_fence_on(node, 2, WORLD_INCARNATION(2)));
+	KUNIT_EXPECT_EQ(test, -ENOENT, confirm_fence_on_node(node, 2, WORLD_INCARNATION(2)));
 }
 
 static struct kunit_case cases[] = {
 	KUNIT_CASE(member_is_fenced_only_once_per_view_test),
-	KUNIT_CASE(live_member_fenced_again_test),
+	KUNIT_CASE(live_member_is_fenced_again_test),
 	KUNIT_CASE(agent_failure_is_reported_to_provider_test),
 	KUNIT_CASE(storage_fence_suffices_only_for_two_nodes_test),
 	KUNIT_CASE(storage_fence_is_repeated_test),
@@ -542,7 +544,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(reachable_target_cancels_fence_test),
 	KUNIT_CASE(new_view_fails_fence_test),
 	KUNIT_CASE(shutdown_cancels_fence_without_callback_test),
-	KUNIT_CASE(confirm_completes_request_test),
+	KUNIT_CASE(manual_confirm_completes_fence_request_test),
 	KUNIT_CASE(confirmation_applies_to_one_request_and_view_test),
 	KUNIT_CASE(confirmation_is_discarded_if_node_is_alive_test),
 	KUNIT_CASE(repeated_fence_is_listed_with_new_state_test),

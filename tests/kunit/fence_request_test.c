@@ -18,7 +18,7 @@ static void repeated_request_fences_only_once_test(struct kunit *test)
 
 	KUNIT_EXPECT_EQ(test, 0, request_fence(cluster, 3, incarnation));
 	KUNIT_EXPECT_EQ(test, 0, request_fence(cluster, 3, incarnation));
-	/* The view change drops the request, so it must be resent. */
+	/* The view change drops the request, so the request must be resent. */
 	wait_event_timeout(world->changed, !list_empty(&world->in_flight), 5 * HZ);
 	world_install_view(world, N1 | N2 | N3 | N4, VCS_LEAVE_CLEAN);
 	EXPECT_UNTIL(world, world_nr_attempts(world) == 1);
@@ -51,8 +51,8 @@ static void confirm_completes_fence_test(struct kunit *test)
 }
 
 /*
- * A manual confirmation is logged when it is queued, and again if a fence agent makes it
- * unnecessary.
+ * A manual confirmation is logged when it is queued, and again if a fence agent completes the fence
+ * first.
  */
 static void queued_confirmation_is_logged_test(struct kunit *test)
 {
@@ -78,7 +78,7 @@ static void queued_confirmation_is_logged_test(struct kunit *test)
 	EXPECT_UNTIL(world, world_count_log(cluster, "already fenced by method agent"));
 }
 
-static void confirm_fails_when_evicted_test(struct kunit *test)
+static void fence_confirm_fails_on_evicted_node_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct vcs_cluster *cluster = &world_node(world, 2)->cluster;
@@ -118,7 +118,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(repeated_request_fences_only_once_test),
 	KUNIT_CASE(confirm_completes_fence_test),
 	KUNIT_CASE(queued_confirmation_is_logged_test),
-	KUNIT_CASE(confirm_fails_when_evicted_test),
+	KUNIT_CASE(fence_confirm_fails_on_evicted_node_test),
 	KUNIT_CASE(fence_request_needs_agreed_messages_test),
 	{}
 };

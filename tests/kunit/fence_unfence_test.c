@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests unfencing: when a method's unfence() is called, what waits for it, and the lease. */
+/* Tests unfencing: when a method's unfence() is called, what waits for unfencing, and the lease. */
 #include <linux/delay.h>
 
 #include "tests/kunit/fake.h"
@@ -57,7 +57,7 @@ static struct vcs_cluster *join_and_unfence(struct kunit *test)
 	return cluster;
 }
 
-/* R1: unfencing starts once the node is a quorate member, and listeners wait for it. */
+/* R1: unfencing starts once the node is a quorate member. Listeners start only after unfencing. */
 static void start_waits_for_unfence_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_begin_join(test, "disks=a+b,fence=manual+kunit");
@@ -94,12 +94,12 @@ static void expect_start_blocked(struct kunit *test, const char *options)
 	fake_end_cluster(test, cluster);
 }
 
-static void missing_method_blocks_start_test(struct kunit *test)
+static void missing_fence_method_blocks_start_test(struct kunit *test)
 {
 	expect_start_blocked(test, "disks=a,fence=missing");
 }
 
-static void unfence_agent_blocks_start_test(struct kunit *test)
+static void pending_agent_unfence_blocks_start_test(struct kunit *test)
 {
 	expect_start_blocked(test, "unfence_agent=1");
 }
@@ -112,7 +112,7 @@ static void clean_leave_gives_up_storage_access_test(struct kunit *test)
 
 /*
  * After an unacknowledged leave, the node keeps its storage access and its lease. The other members
- * will treat it as failed, and wait for that lease to expire.
+ * will treat the node as failed, and wait for that lease to expire.
  */
 static void unacked_leave_keeps_storage_access_test(struct kunit *test)
 {
@@ -213,8 +213,8 @@ static void renewed_lease_starts_at_request_time_test(struct kunit *test)
 }
 
 /*
- * R5: vcs_fence_confirm_membership() does not report a storage fault. Only a lease renewal that is
- * requested for an unresponsive disk does.
+ * R5: vcs_fence_confirm_membership() does not report a storage fault. The fault is reported only
+ * when a lease renewal is requested for an unresponsive disk.
  */
 static void membership_check_reports_no_disk_fault_test(struct kunit *test)
 {
@@ -274,7 +274,7 @@ static void storage_fence_without_lease_stays_pending_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-/* R6: a message from an earlier incarnation does not renew the lease of the current one. */
+/* R6: a message from an earlier incarnation does not renew the current incarnation's lease. */
 static void old_incarnation_cannot_renew_lease_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = join_and_unfence(test);
@@ -315,8 +315,8 @@ static void unprivileged_join_forbids_reboot_test(struct kunit *test)
 
 static struct kunit_case cases[] = {
 	KUNIT_CASE(start_waits_for_unfence_test),
-	KUNIT_CASE(missing_method_blocks_start_test),
-	KUNIT_CASE(unfence_agent_blocks_start_test),
+	KUNIT_CASE(missing_fence_method_blocks_start_test),
+	KUNIT_CASE(pending_agent_unfence_blocks_start_test),
 	KUNIT_CASE(clean_leave_gives_up_storage_access_test),
 	KUNIT_CASE(unacked_leave_keeps_storage_access_test),
 	KUNIT_CASE(leave_keeps_access_if_peer_is_storage_fenced_test),

@@ -91,18 +91,18 @@ static struct vcs_fence_request *begin_request(struct kunit *test, u64 id)
 	return request;
 }
 
-static int accept_request_as(u64 id, u32 owner, struct vcs_fence_ticket *ticket)
+static int accept_as_owner(u64 id, u32 owner, struct vcs_fence_ticket *ticket)
 {
 	return vcs_fence_upcall_accept(&init_net, "alpha", id, owner, 0, ticket);
 }
 
-static int complete_request_as(u64 id, u64 cookie, u32 owner)
+static int complete_as_owner(u64 id, u64 cookie, u32 owner)
 {
 	return vcs_fence_upcall_done(&init_net, "alpha", id, cookie, owner,
 				     VCS_FENCE_SUCCESS, "off");
 }
 
-static int get_target_as(u64 id, u64 cookie, u32 owner)
+static int get_fence_target_as_owner(u64 id, u64 cookie, u32 owner)
 {
 	u64 incarnation;
 	u32 nodeid;
@@ -133,7 +133,7 @@ static void begin_fails_without_daemon_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, seen.ready, 0);
 }
 
-/* When it accepts a request, the daemon can extend the timeout but not shorten it. */
+/* When accepting a request, the daemon can extend but not shorten the timeout. */
 static void accept_can_only_extend_timeout_test(struct kunit *test)
 {
 	struct vcs_fence_request *first = begin_request(test, 1);
@@ -150,7 +150,7 @@ static void accept_can_only_extend_timeout_test(struct kunit *test)
 						300000, &ticket));
 	KUNIT_EXPECT_GT(test, ticket.timeout_ms, 290000);
 	KUNIT_EXPECT_EQ(test, seen.extended_ms, 300000);
-	KUNIT_EXPECT_EQ(test, 0, complete_request_as(2, ticket.cookie, 7));
+	KUNIT_EXPECT_EQ(test, 0, complete_as_owner(2, ticket.cookie, 7));
 	vcs_fence_upcall.cancel(first);
 }
 
@@ -161,7 +161,7 @@ static void only_accepting_socket_can_complete_request_test(struct kunit *test)
 
 	KUNIT_EXPECT_EQ(test, seen.ready, 1);
 	KUNIT_EXPECT_EQ(test, seen.ready_id, 1);
-	KUNIT_EXPECT_EQ(test, 0, accept_request_as(1, 7, &ticket));
+	KUNIT_EXPECT_EQ(test, 0, accept_as_owner(1, 7, &ticket));
 	KUNIT_EXPECT_EQ(test, ticket.id, 1);
 	KUNIT_EXPECT_EQ(test, ticket.nodeid, NODE);
 	KUNIT_EXPECT_EQ(test, ticket.incarnation, INCARNATION);
@@ -170,19 +170,19 @@ static void only_accepting_socket_can_complete_request_test(struct kunit *test)
 	KUNIT_EXPECT_GT(test, ticket.timeout_ms, 1000);
 	KUNIT_EXPECT_STREQ(test, ticket.reason, "failed");
 
-	KUNIT_EXPECT_EQ(test, -EBUSY, accept_request_as(1, 8, &other));
-	KUNIT_EXPECT_EQ(test, -EBUSY, accept_request_as(1, 7, &other));
-	KUNIT_EXPECT_EQ(test, -EPERM, complete_request_as(1, ticket.cookie, 8));
-	KUNIT_EXPECT_EQ(test, -EPERM, complete_request_as(1, ticket.cookie + 1, 7));
-	KUNIT_EXPECT_EQ(test, -EPERM, get_target_as(1, ticket.cookie, 8));
-	KUNIT_EXPECT_EQ(test, 0, get_target_as(1, ticket.cookie, 7));
+	KUNIT_EXPECT_EQ(test, -EBUSY, accept_as_owner(1, 8, &other));
+	KUNIT_EXPECT_EQ(test, -EBUSY, accept_as_owner(1, 7, &other));
+	KUNIT_EXPECT_EQ(test, -EPERM, complete_as_owner(1, ticket.cookie, 8));
+	KUNIT_EXPECT_EQ(test, -EPERM, complete_as_owner(1, ticket.cookie + 1, 7));
+	KUNIT_EXPECT_EQ(test, -EPERM, get_fence_target_as_owner(1, ticket.cookie, 8));
+	KUNIT_EXPECT_EQ(test, 0, get_fence_target_as_owner(1, ticket.cookie, 7));
 	KUNIT_EXPECT_EQ(test, seen.done, 0);
-	KUNIT_EXPECT_EQ(test, 0, complete_request_as(1, ticket.cookie, 7));
+	KUNIT_EXPECT_EQ(test, 0, complete_as_owner(1, ticket.cookie, 7));
 	KUNIT_EXPECT_EQ(test, seen.done, 1);
 	KUNIT_EXPECT_EQ(test, seen.result, VCS_FENCE_SUCCESS);
 	KUNIT_EXPECT_PTR_EQ(test, seen.request, request);
-	KUNIT_EXPECT_EQ(test, -ESTALE, complete_request_as(1, ticket.cookie, 7));
-	KUNIT_EXPECT_EQ(test, -ENOENT, accept_request_as(1, 7, &other));
+	KUNIT_EXPECT_EQ(test, -ESTALE, complete_as_owner(1, ticket.cookie, 7));
+	KUNIT_EXPECT_EQ(test, -ENOENT, accept_as_owner(1, 7, &other));
 	KUNIT_EXPECT_EQ(test, seen.done, 1);
 }
 
@@ -191,8 +191,8 @@ static void unaccepted_request_cannot_be_completed_test(struct kunit *test)
 {
 	struct vcs_fence_request *request = begin_request(test, 1);
 
-	KUNIT_EXPECT_EQ(test, -EPERM, complete_request_as(1, 0, 0));
-	KUNIT_EXPECT_EQ(test, -EPERM, complete_request_as(1, 0, 7));
+	KUNIT_EXPECT_EQ(test, -EPERM, complete_as_owner(1, 0, 0));
+	KUNIT_EXPECT_EQ(test, -EPERM, complete_as_owner(1, 0, 7));
 	KUNIT_EXPECT_EQ(test, seen.done, 0);
 	vcs_fence_upcall.cancel(request);
 }
@@ -202,14 +202,14 @@ static void wrong_cluster_or_netns_is_rejected_test(struct kunit *test)
 	struct vcs_fence_request *request = begin_request(test, 1);
 	struct vcs_fence_ticket ticket;
 
-	KUNIT_EXPECT_EQ(test, -ENOENT, accept_request_as(2, 7, &ticket));
+	KUNIT_EXPECT_EQ(test, -ENOENT, accept_as_owner(2, 7, &ticket));
 	KUNIT_EXPECT_EQ(test, -ENOENT,
 			vcs_fence_upcall_accept(&init_net, "beta", 1, 7, 0,
 						&ticket));
 	KUNIT_EXPECT_EQ(test, -ENOENT,
 			vcs_fence_upcall_accept(OTHER_NET, "alpha", 1, 7, 0,
 						&ticket));
-	KUNIT_EXPECT_EQ(test, 0, accept_request_as(1, 7, &ticket));
+	KUNIT_EXPECT_EQ(test, 0, accept_as_owner(1, 7, &ticket));
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			vcs_fence_upcall_done(OTHER_NET, "alpha", 1,
 					      ticket.cookie, 7,
@@ -223,12 +223,12 @@ static void cancel_notifies_daemon_once_test(struct kunit *test)
 	struct vcs_fence_request *request = begin_request(test, 1);
 	struct vcs_fence_ticket ticket;
 
-	KUNIT_EXPECT_EQ(test, 0, accept_request_as(1, 7, &ticket));
+	KUNIT_EXPECT_EQ(test, 0, accept_as_owner(1, 7, &ticket));
 	KUNIT_EXPECT_EQ(test, seen.cancelled, 0);
 	vcs_fence_upcall.cancel(request);
 	KUNIT_EXPECT_EQ(test, seen.cancelled, 1);
 	KUNIT_EXPECT_EQ(test, seen.cancelled_id, 1);
-	KUNIT_EXPECT_EQ(test, -ESTALE, complete_request_as(1, ticket.cookie, 7));
+	KUNIT_EXPECT_EQ(test, -ESTALE, complete_as_owner(1, ticket.cookie, 7));
 	KUNIT_EXPECT_EQ(test, seen.done, 0);
 	/* A second cancel is harmless and sends no event. */
 	vcs_fence_upcall.cancel(request);
@@ -245,14 +245,14 @@ static bool pop_cancelled_request(u64 id, u64 cookie, u32 owner, struct net *net
 	       nodeid == NODE && incarnation == INCARNATION;
 }
 
-/* The daemon that accepted a cancelled request may still report one result. */
+/* If an accepted request is cancelled, the daemon may still report one result for it. */
 static void cancelled_request_accepts_one_late_result_test(struct kunit *test)
 {
 	struct vcs_fence_request *request = begin_request(test, 20);
 	struct vcs_fence_ticket ticket, other;
 	u64 id;
 
-	KUNIT_EXPECT_EQ(test, 0, accept_request_as(20, 7, &ticket));
+	KUNIT_EXPECT_EQ(test, 0, accept_as_owner(20, 7, &ticket));
 	KUNIT_EXPECT_FALSE(test, pop_cancelled_request(20, ticket.cookie, 7, &init_net));
 	vcs_fence_upcall.cancel(request);
 	KUNIT_EXPECT_FALSE(test, pop_cancelled_request(21, ticket.cookie, 7, &init_net));
@@ -264,8 +264,8 @@ static void cancelled_request_accepts_one_late_result_test(struct kunit *test)
 
 	/* A late result is refused if the request was already completed or never accepted. */
 	begin_request(test, 22);
-	KUNIT_EXPECT_EQ(test, 0, accept_request_as(22, 7, &ticket));
-	KUNIT_EXPECT_EQ(test, 0, complete_request_as(22, ticket.cookie, 7));
+	KUNIT_EXPECT_EQ(test, 0, accept_as_owner(22, 7, &ticket));
+	KUNIT_EXPECT_EQ(test, 0, complete_as_owner(22, ticket.cookie, 7));
 	KUNIT_EXPECT_FALSE(test, pop_cancelled_request(22, ticket.cookie, 7, &init_net));
 	vcs_fence_upcall.cancel(begin_request(test, 23));
 	KUNIT_EXPECT_FALSE(test, pop_cancelled_request(23, 0, 0, &init_net));
@@ -274,7 +274,7 @@ static void cancelled_request_accepts_one_late_result_test(struct kunit *test)
 	/* The oldest cancelled requests are forgotten first. */
 	for (id = 30; id < 60; id++) {
 		request = begin_request(test, id);
-		KUNIT_EXPECT_EQ(test, 0, accept_request_as(id, 7, &other));
+		KUNIT_EXPECT_EQ(test, 0, accept_as_owner(id, 7, &other));
 		if (id == 30)
 			ticket = other;
 		vcs_fence_upcall.cancel(request);
@@ -289,8 +289,8 @@ static void closing_socket_requeues_its_requests_test(struct kunit *test)
 	struct vcs_fence_request *second = begin_request(test, 2);
 	struct vcs_fence_ticket ticket, other;
 
-	KUNIT_EXPECT_EQ(test, 0, accept_request_as(1, 7, &ticket));
-	KUNIT_EXPECT_EQ(test, 0, accept_request_as(2, 8, &other));
+	KUNIT_EXPECT_EQ(test, 0, accept_as_owner(1, 7, &ticket));
+	KUNIT_EXPECT_EQ(test, 0, accept_as_owner(2, 8, &other));
 	seen.ready = 0;
 	vcs_fence_upcall_requeue_accepted(OTHER_NET, 7);
 	KUNIT_EXPECT_EQ(test, seen.ready, 0);
@@ -298,11 +298,11 @@ static void closing_socket_requeues_its_requests_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, seen.ready, 1);
 	KUNIT_EXPECT_EQ(test, seen.ready_id, 1);
 	/* Neither the old nor the new owner can use the old cookie. */
-	KUNIT_EXPECT_EQ(test, -EPERM, complete_request_as(1, ticket.cookie, 7));
-	KUNIT_EXPECT_EQ(test, 0, accept_request_as(1, 9, &other));
-	KUNIT_EXPECT_EQ(test, -EPERM, complete_request_as(1, ticket.cookie, 9));
+	KUNIT_EXPECT_EQ(test, -EPERM, complete_as_owner(1, ticket.cookie, 7));
+	KUNIT_EXPECT_EQ(test, 0, accept_as_owner(1, 9, &other));
+	KUNIT_EXPECT_EQ(test, -EPERM, complete_as_owner(1, ticket.cookie, 9));
 	KUNIT_EXPECT_EQ(test, seen.done, 0);
-	KUNIT_EXPECT_EQ(test, 0, complete_request_as(1, other.cookie, 9));
+	KUNIT_EXPECT_EQ(test, 0, complete_as_owner(1, other.cookie, 9));
 	KUNIT_EXPECT_PTR_EQ(test, seen.request, first);
 	vcs_fence_upcall.cancel(second);
 }
@@ -313,12 +313,12 @@ static void last_daemon_exit_gives_unknown_result_test(struct kunit *test)
 	struct vcs_fence_ticket ticket;
 
 	begin_request(test, 1);
-	KUNIT_EXPECT_EQ(test, 0, accept_request_as(1, 7, &ticket));
+	KUNIT_EXPECT_EQ(test, 0, accept_as_owner(1, 7, &ticket));
 	seen.has_daemon = false;
 	vcs_fence_upcall_requeue_accepted(&init_net, 7);
 	KUNIT_EXPECT_EQ(test, seen.done, 1);
 	KUNIT_EXPECT_EQ(test, seen.result, VCS_FENCE_UNKNOWN);
-	KUNIT_EXPECT_EQ(test, -ENOENT, accept_request_as(1, 8, &ticket));
+	KUNIT_EXPECT_EQ(test, -ENOENT, accept_as_owner(1, 8, &ticket));
 }
 
 /* The last daemon is killed while an attempt begins. */
@@ -349,7 +349,7 @@ static void unaccepted_requests_are_listed_in_id_order_test(struct kunit *test)
 	requests[0] = begin_request(test, 12);
 	requests[1] = begin_request(test, 10);
 	requests[2] = begin_request(test, 11);
-	KUNIT_EXPECT_EQ(test, 0, accept_request_as(11, 7, &ticket));
+	KUNIT_EXPECT_EQ(test, 0, accept_as_owner(11, 7, &ticket));
 	KUNIT_ASSERT_TRUE(test, vcs_fence_upcall_next_unaccepted(&init_net, 0, name, &id, &nodeid));
 	KUNIT_EXPECT_EQ(test, id, 10);
 	KUNIT_EXPECT_STREQ(test, name, "alpha");

@@ -156,8 +156,8 @@ static void timed_out_actor_is_replaced_test(struct kunit *test)
 }
 
 /*
- * If the actor's fence daemon exits, another member becomes the actor. It remains the actor when
- * that daemon returns.
+ * If the actor's fence daemon exits, another member becomes the actor. The new actor keeps that
+ * role when the daemon restarts.
  */
 static void actor_without_daemon_is_replaced_test(struct kunit *test)
 {
@@ -354,7 +354,7 @@ static bool is_self_evicting(struct world *world, u32 nodeid)
 	return self_evicts;
 }
 
-/* All members that have the fence list fail before they have transferred it. */
+/* Every member that has the fence list fails before the list has been transferred. */
 static void lost_fence_list_evicts_new_members_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -447,9 +447,9 @@ static void fenced_node_self_evicts_test(struct kunit *test)
 
 /*
  * While any member is fencing a node, that node cannot join. Otherwise, the running attempt would
- * hit its new incarnation.
+ * hit the node's new incarnation.
  */
-static void any_attempt_blocks_join_test(struct kunit *test)
+static void any_fence_attempt_blocks_join_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	u32 nodeid;
@@ -473,7 +473,7 @@ static void any_attempt_blocks_join_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, join_is_blocked(world, 5, 4, true));
 	KUNIT_EXPECT_EQ(test, world_node(world, 2)->cancelled, 0);
 
-	/* Loss of quorum cancels the attempt, although the other members cannot be told so. */
+	/* Loss of quorum cancels the attempt, although the actor cannot notify the others. */
 	world_set_quorate(world, false);
 	EXPECT_UNTIL(world, world_node(world, 2)->cancelled == 1);
 	KUNIT_EXPECT_FALSE(test, join_is_blocked(world, 1, 4, true));
@@ -488,7 +488,7 @@ static void any_attempt_blocks_join_test(struct kunit *test)
 }
 
 /* The actor blocks the join until the method has cancelled the attempt. */
-static void local_attempt_blocks_join_test(struct kunit *test)
+static void local_fence_attempt_blocks_join_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
@@ -548,7 +548,7 @@ static void prequorum_fence_blocks_join_test(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, join_is_blocked(world, 1, 4, true));
 }
 
-/* A FENCE_BEGIN that arrives after a view has completed the fence is ignored. */
+/* A FENCE_BEGIN is ignored if a view has already marked the target as fenced. */
 static void begin_message_for_completed_fence_is_ignored_test(struct kunit *test)
 {
 	struct vcs_msg begin = {
@@ -647,7 +647,7 @@ static void node_absent_at_formation_is_fenced_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 1);
 }
 
-/* A node is not fenced if the administrator confirmed before formation that it is powered off. */
+/* A node that the administrator confirmed as powered off before formation is not fenced. */
 static void node_confirmed_off_at_formation_is_not_fenced_test(struct kunit *test)
 {
 	struct world *world = test->priv;
@@ -659,8 +659,8 @@ static void node_confirmed_off_at_formation_is_not_fenced_test(struct kunit *tes
 	world_expect_same_fence_lists(world);
 }
 
-/* The node rejoins with VCS_MEMBER_PREV_FENCED, which cancels the attempt against it. */
-static void rejoin_cancels_attempt_test(struct kunit *test)
+/* A fence attempt is cancelled when its target rejoins with VCS_MEMBER_PREV_FENCED set. */
+static void rejoin_cancels_fence_attempt_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 3);
@@ -678,7 +678,7 @@ static void rejoin_cancels_attempt_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, world_nr_attempts(world), 1);
 }
 
-static void quorum_loss_cancels_attempt_test(struct kunit *test)
+static void quorum_loss_cancels_fence_attempt_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 
@@ -697,7 +697,7 @@ static void quorum_loss_cancels_attempt_test(struct kunit *test)
 }
 
 /* The fence timeout is suspended without quorum, because no member can fence then. */
-static void no_timeout_without_quorum_test(struct kunit *test)
+static void no_fence_timeout_without_quorum_test(struct kunit *test)
 {
 	struct world *world = test->priv;
 	struct world_node *node = world_node(world, 1);
@@ -741,8 +741,8 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(pending_fence_blocks_join_test),
 	KUNIT_CASE(overflowed_fence_list_evicts_new_member_test),
 	KUNIT_CASE(fenced_node_self_evicts_test),
-	KUNIT_CASE(any_attempt_blocks_join_test),
-	KUNIT_CASE(local_attempt_blocks_join_test),
+	KUNIT_CASE(any_fence_attempt_blocks_join_test),
+	KUNIT_CASE(local_fence_attempt_blocks_join_test),
 	KUNIT_CASE(agent_can_extend_fence_timeout_test),
 	KUNIT_CASE(prequorum_fence_blocks_join_test),
 	KUNIT_CASE(begin_message_for_completed_fence_is_ignored_test),
@@ -750,9 +750,9 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(new_member_gets_earlier_fence_results_test),
 	KUNIT_CASE(node_absent_at_formation_is_fenced_test),
 	KUNIT_CASE(node_confirmed_off_at_formation_is_not_fenced_test),
-	KUNIT_CASE(rejoin_cancels_attempt_test),
-	KUNIT_CASE(quorum_loss_cancels_attempt_test),
-	KUNIT_CASE(no_timeout_without_quorum_test),
+	KUNIT_CASE(rejoin_cancels_fence_attempt_test),
+	KUNIT_CASE(quorum_loss_cancels_fence_attempt_test),
+	KUNIT_CASE(no_fence_timeout_without_quorum_test),
 	{}
 };
 

@@ -205,7 +205,7 @@ static int world_submit(struct vcs_cluster *cluster, const void *data, size_t le
 	memcpy(message->data, data, len);
 	/*
 	 * Mark the history digest in the order stamp as unknown. Unlike a real node, a simulated
-	 * node keeps its outdated digest when it rejoins, which would look like a divergence.
+	 * node rejoins with an outdated digest, which would look like a divergence.
 	 */
 	((struct vcs_order_stamp *)(message->data + len) - 1)->history = 0;
 	spin_lock(&world->lock);
@@ -514,7 +514,7 @@ bool world_is_synced(struct world *world)
 	return done;
 }
 
-static bool capable_matches_agents(const struct world *world, const struct vcs_fence_list *list)
+static bool can_fence_matches_agents(const struct world *world, const struct vcs_fence_list *list)
 {
 	const struct vcs_member *m;
 	bool capable;
@@ -534,7 +534,7 @@ bool world_capable_nodes_agree(struct world *world)
 
 	for_each_member(n, world) {
 		mutex_lock(&n->cluster.lock);
-		synced &= capable_matches_agents(world, &n->cluster.fences->list);
+		synced &= can_fence_matches_agents(world, &n->cluster.fences->list);
 		mutex_unlock(&n->cluster.lock);
 	}
 	return synced;
@@ -606,7 +606,7 @@ u32 world_fence_actor(struct world *world, u32 target)
 
 	for_each_member(n, world) {
 		mutex_lock(&n->cluster.lock);
-		entry = vcs_fence_list_last_pending(&n->cluster.fences->list, target);
+		entry = vcs_fence_list_find_last_pending(&n->cluster.fences->list, target);
 		if (entry)
 			actor = entry->actor;
 		mutex_unlock(&n->cluster.lock);

@@ -78,7 +78,7 @@ struct world_node *world_node(struct world *world, u32 nodeid);
 
 /* Install a view of @members, a mask of BIT(nodeid). The other nodes depart with @reason. */
 void world_install_view(struct world *world, u32 members, enum vcs_leave_reason reason);
-/* Install a first view of @members, which lists the nodes in @absent as departed with @reason. */
+/* Install a first view of @members. The nodes in @absent are listed as departed with @reason. */
 void world_install_first_view(struct world *world, u32 members, u32 absent,
 			      enum vcs_leave_reason reason);
 

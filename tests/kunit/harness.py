@@ -85,7 +85,7 @@ class Report:
     """The results in a kernel log.
 
     cases maps a suite to the outcome of each case. problems maps a suite to
-    the reasons why it failed; those that belong to no suite are under None.
+    the reasons why it failed. Problems outside any suite have the key None.
     """
 
     def __init__(self, log, suites, debug):
@@ -94,8 +94,8 @@ class Report:
         log = re.sub(r'^\[ *[0-9.]+\] ', '', log, flags=re.MULTILINE)
         boot, mark, rest = log.partition('### suites\n')
         log = KNOWN_SPLAT.sub('', boot) + mark + rest
-        # The output of a suite ends at its result line. If that is missing, it ends at the next
-        # suite, the next ### line or the end of the log.
+        # The output of a suite ends at its result line. Without that line, the output ends at the
+        # next suite, the next ### line or the end of the log.
         parts = re.split(r'^    # Subtest: (.*)\n((?s:.*?))'
                          r'(?:^(ok|not ok) \d+ |(?=^    # Subtest: |^###)|\Z)',
                          log, flags=re.MULTILINE)

@@ -52,7 +52,8 @@ static void leave_waits_for_state_transfer_test(struct kunit *test)
 
 	/* While the leave is waiting, new listeners and new members are already refused. */
 	spy_init(spy, "late", VCS_LEVEL_FS);
-	KUNIT_EXPECT_EQ(test, -ESHUTDOWN, vcs_listener_register_with(cluster, &spy->listener));
+	KUNIT_EXPECT_EQ(test, -ESHUTDOWN,
+			vcs_listener_register_and_attach(cluster, &spy->listener));
 	spy_register(test, cluster, spy);
 	KUNIT_EXPECT_FALSE(test, vcs_has_stateful_listeners(cluster));
 	vcs_unregister_listener(&spy->listener);

@@ -22,12 +22,12 @@ static int listener_test_init(struct kunit *test)
 
 /*
  * Register a listener as the netlink interface does. If the core can reject the listener
- * immediately, it returns the error instead of passing it to ended().
+ * immediately, the error is returned and is not passed to ended().
  */
 static int try_register(struct vcs_cluster *cluster, const char *name, enum vcs_level level)
 {
 	spy_init(spy, name, level);
-	return vcs_listener_register_with(cluster, &spy->listener);
+	return vcs_listener_register_and_attach(cluster, &spy->listener);
 }
 
 static void expect_registration_invalid(struct kunit *test, const char *what)
@@ -278,8 +278,8 @@ static void evicted_node_is_drained_after_unregister_test(struct kunit *test)
 }
 
 /*
- * Two incarnations of one node run on the same host, as they can in two network namespaces. The
- * test simulates this by giving the second cluster the name of the first.
+ * Two incarnations of one node run on the same host, which is possible with two network namespaces.
+ * The test simulates that setup by giving the second cluster the name of the first.
  */
 static void only_one_incarnation_may_have_listeners_test(struct kunit *test)
 {
@@ -328,7 +328,7 @@ static void unregister_in_ended_completes_leave_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-/* The provider's join() fails after it has already published a view. */
+/* The provider publishes a view, and then its join() fails. */
 static void join_failure_after_first_view_evicts_listener_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster;
@@ -384,7 +384,7 @@ static struct vcs_cluster *join_with_listener(struct kunit *test, const char *op
 	return cluster;
 }
 
-static void finish_eviction(struct kunit *test, struct vcs_cluster *cluster)
+static void expect_eviction_and_clean_up(struct kunit *test, struct vcs_cluster *cluster)
 {
 	spy_expect(test, spy, "evicted;");
 	vcs_unregister_listener(&spy->listener);
@@ -415,7 +415,7 @@ static void eviction_follows_on_eviction_option_test(struct kunit *test)
 		KUNIT_EXPECT_EQ_MSG(test, self_fences, policies[i].self_fences, "policies[%u]", i);
 		if (self_fences)
 			KUNIT_EXPECT_EQ(test, last_policy, policies[i].policy);
-		finish_eviction(test, cluster);
+		expect_eviction_and_clean_up(test, cluster);
 	}
 }
 
@@ -435,7 +435,7 @@ static void self_fence_listener_reboots_evicted_node_test(struct kunit *test)
 	vcs_report_evicted(cluster, VCS_LEAVE_FAILED, NULL);
 	KUNIT_EXPECT_EQ(test, self_fences, 1);
 	KUNIT_EXPECT_EQ(test, last_policy, VCS_ON_EVICTION_REBOOT);
-	finish_eviction(test, cluster);
+	expect_eviction_and_clean_up(test, cluster);
 	mock_self_fence(test, false);
 }
 
@@ -453,7 +453,7 @@ static void no_self_fence_if_idle_or_leave_is_forced_test(struct kunit *test)
 	fake.generation = 0;
 	cluster = join_with_listener(test, "on_eviction=panic");
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, true));
-	finish_eviction(test, cluster);
+	expect_eviction_and_clean_up(test, cluster);
 	mock_self_fence(test, false);
 	KUNIT_EXPECT_EQ(test, self_fences, 0);
 }
@@ -465,9 +465,9 @@ static void self_fence_needs_cap_sys_boot_and_init_net_test(struct kunit *test)
 	const struct cred *old;
 	struct cred *unprivileged;
 
-	KUNIT_EXPECT_TRUE(test, vcs_may_reboot(&init_net, true));
-	KUNIT_EXPECT_FALSE(test, vcs_may_reboot(other_net, true));
-	KUNIT_EXPECT_FALSE(test, vcs_may_reboot(&init_net, false));
+	KUNIT_EXPECT_TRUE(test, vcs_caller_may_reboot_host(&init_net, true));
+	KUNIT_EXPECT_FALSE(test, vcs_caller_may_reboot_host(other_net, true));
+	KUNIT_EXPECT_FALSE(test, vcs_caller_may_reboot_host(&init_net, false));
 	unprivileged = prepare_creds();
 	KUNIT_ASSERT_NOT_NULL(test, unprivileged);
 	cap_lower(unprivileged->cap_effective, CAP_SYS_BOOT);
@@ -518,8 +518,8 @@ static void start_timeout_is_only_logged_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-/* Node 3 joins the group of nodes 1 and 2, and node 2 fails to stop. */
-static struct vcs_cluster *block_recovery(struct kunit *test)
+/* Node 3 joins the group of nodes 1 and 2, and node 2 never reports "stopped". */
+static struct vcs_cluster *begin_recovery_with_stuck_peer(struct kunit *test)
 {
 	struct vcs_cluster *cluster =
 		fake_join_as_member(test, "callback_timeout=2,timeout_policy=fence");
@@ -539,9 +539,9 @@ static struct vcs_cluster *block_recovery(struct kunit *test)
 }
 
 /* The timeout for the other members' stop() restarts with each recovery. */
-static void timeout_restarts_per_recovery_test(struct kunit *test)
+static void stop_timeout_restarts_per_recovery_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = block_recovery(test);
+	struct vcs_cluster *cluster = begin_recovery_with_stuck_peer(test);
 	ktime_t start;
 
 	msleep(1500);
@@ -557,7 +557,7 @@ static void timeout_restarts_per_recovery_test(struct kunit *test)
 /* The timeout is suspended without quorum, because members cannot report "stopped" then. */
 static void stop_timeout_is_suspended_without_quorum_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = block_recovery(test);
+	struct vcs_cluster *cluster = begin_recovery_with_stuck_peer(test);
 	ktime_t start;
 
 	KUNIT_ASSERT_EQ(test, 0, fake_set_quorate(false));
@@ -574,7 +574,7 @@ static void stop_timeout_is_suspended_without_quorum_test(struct kunit *test)
 /* Two members block the recovery one after the other, and both are fenced. */
 static void timeout_fences_each_blocking_member_test(struct kunit *test)
 {
-	struct vcs_cluster *cluster = block_recovery(test);
+	struct vcs_cluster *cluster = begin_recovery_with_stuck_peer(test);
 
 	fake_expect_log(test, cluster, VCS_LOG_FENCE_REQUEST,
 			"fence required: blocking the recovery of a");
@@ -605,7 +605,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(self_fence_needs_cap_sys_boot_and_init_net_test),
 	KUNIT_CASE(stop_timeout_evicts_node_test),
 	KUNIT_CASE(start_timeout_is_only_logged_test),
-	KUNIT_CASE(timeout_restarts_per_recovery_test),
+	KUNIT_CASE(stop_timeout_restarts_per_recovery_test),
 	KUNIT_CASE(stop_timeout_is_suspended_without_quorum_test),
 	KUNIT_CASE(timeout_fences_each_blocking_member_test),
 	{}

@@ -136,7 +136,7 @@ static u32 add_and_get_count(struct kunit *test, enum vcs_log_code code, const c
 	return entry.count;
 }
 
-/* Repetitions are counted so that the kernel log can omit most of them. */
+/* Repeated entries are counted, so that the kernel log can omit most repetitions. */
 static void repeated_entries_are_counted_test(struct kunit *test)
 {
 	const enum vcs_log_code fence = VCS_LOG_FENCE_ATTEMPT;

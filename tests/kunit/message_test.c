@@ -66,7 +66,7 @@ static void group_messages_are_delivered_in_order_test(struct kunit *test)
 	spy_expect(test, a, "");
 }
 
-/* During a recovery only that recovery's messages are delivered, all of them before finish(). */
+/* During a recovery, only that recovery's messages are delivered, and all before finish(). */
 static void recovery_defers_ordinary_messages_test(struct kunit *test)
 {
 	a->defer_start = true;
@@ -171,7 +171,7 @@ static void message_of_rejoined_sender_waits_for_start_test(struct kunit *test)
 }
 
 /* Messages that are lost in a view change are resent, and delivered exactly once. */
-static void lost_messages_resent_test(struct kunit *test)
+static void lost_messages_are_resent_test(struct kunit *test)
 {
 	int i;
 
@@ -188,8 +188,8 @@ static void lost_messages_resent_test(struct kunit *test)
 }
 
 /*
- * If the provider delivers a message in a later view than the one it was sent in, the core drops
- * the message, because the sender resends it in the new view.
+ * The core drops a message that was sent in one view and delivered in a later view, because the
+ * sender resends the message in the new view.
  */
 static void message_from_previous_view_is_dropped_test(struct kunit *test)
 {
@@ -207,8 +207,8 @@ static void expect_eviction(struct kunit *test, const char *reason)
 	KUNIT_EXPECT_STREQ(test, cluster->state_reason, reason);
 }
 
-/* Deliver a message of node 2 with this order stamp. A @capable above 1 makes it malformed. */
-static int deliver_stamped(struct vcs_order_stamp stamp, u8 capable)
+/* Deliver a message from node 2 that carries @stamp. The message is malformed if @capable > 1. */
+static int deliver_stamped_msg(struct vcs_order_stamp stamp, u8 capable)
 {
 	u8 data[4 + sizeof(stamp)] = {
 		VCS_MSG_FENCE_CAPABLE, VCS_FORMAT_FIRST, VCS_FORMAT_FIRST, capable,
@@ -232,7 +232,7 @@ static void duplicate_message_evicts_node_test(struct kunit *test)
 
 static void sequence_gap_evicts_node_test(struct kunit *test)
 {
-	deliver_stamped((struct vcs_order_stamp){ .seq = cpu_to_le32(1) }, 0);
+	deliver_stamped_msg((struct vcs_order_stamp){ .seq = cpu_to_le32(1) }, 0);
 	expect_eviction(test, "provider " FAKE_PROVIDER " lost or reordered a message");
 }
 
@@ -240,7 +240,7 @@ static void message_from_future_view_evicts_node_test(struct kunit *test)
 {
 	struct vcs_order_stamp stamp = { .generation = cpu_to_le32(fake.generation + 1) };
 
-	deliver_stamped(stamp, 0);
+	deliver_stamped_msg(stamp, 0);
 	expect_eviction(test, "provider " FAKE_PROVIDER " delivered a message from a future view");
 }
 
@@ -253,22 +253,22 @@ static void message_rejected_as_too_large_evicts_the_node_test(struct kunit *tes
 
 static void malformed_message_causes_no_gap_test(struct kunit *test)
 {
-	KUNIT_EXPECT_EQ(test, -EPROTO, deliver_stamped((struct vcs_order_stamp){}, 2));
+	KUNIT_EXPECT_EQ(test, -EPROTO, deliver_stamped_msg((struct vcs_order_stamp){}, 2));
 	KUNIT_EXPECT_EQ(test, 0,
-			deliver_stamped((struct vcs_order_stamp){ .seq = cpu_to_le32(1) }, 0));
+			deliver_stamped_msg((struct vcs_order_stamp){ .seq = cpu_to_le32(1) }, 0));
 	KUNIT_EXPECT_EQ(test, 0, send_text("alive"));
 	spy_expect(test, a, "1:alive;");
 }
 
 /*
  * A node that detects a different message order tries to report the divergence to the other members
- * before it evicts itself. In the meantime, it ignores all messages.
+ * before it evicts itself. In the meantime, the node ignores all messages.
  */
 static void different_delivery_order_evicts_node_test(struct kunit *test)
 {
 	fake.hold_msgs = true;
 	KUNIT_EXPECT_EQ(test, 0, send_text("ignored"));
-	deliver_stamped((struct vcs_order_stamp){ .digest = cpu_to_le32(1) }, 0);
+	deliver_stamped_msg((struct vcs_order_stamp){ .digest = cpu_to_le32(1) }, 0);
 	spy_expect(test, a, "");
 	fake_release_msgs();
 	spy_expect(test, a, "evicted;");
@@ -280,12 +280,12 @@ static void divergence_evicts_even_if_the_report_is_lost_test(struct kunit *test
 {
 	fake.hold_msgs = true;
 	KUNIT_EXPECT_EQ(test, 0, vcs_may_join(cluster, 3, false));
-	deliver_stamped((struct vcs_order_stamp){ .history = cpu_to_le32(1) }, 0);
+	deliver_stamped_msg((struct vcs_order_stamp){ .history = cpu_to_le32(1) }, 0);
 	KUNIT_EXPECT_EQ(test, -EAGAIN, vcs_may_join(cluster, 3, false));
 	spy_expect(test, a, "");
 	KUNIT_EXPECT_EQ(test, 1, fake_nr_queued_msgs());
 
-	/* The node repeats the report in a new view, and does not transfer its state. */
+	/* The node reports the divergence again in a new view, and does not transfer its state. */
 	fake_add_and_publish(test, 3);
 	spy_expect(test, a, "");
 	KUNIT_EXPECT_EQ(test, 2, fake_nr_queued_msgs());
@@ -321,7 +321,7 @@ static void resync_preserves_deferred_messages_test(struct kunit *test)
 	fake_peer_report_step(2, "a", VCS_STEP_STOPPED);
 	spy_expect(test, a, "2:before;stop;start 3.1 +3;");
 	fake_peer_send(2, "a", false, "held");
-	/* Delay the resync message, so that the other members are unaware of it. */
+	/* Delay the resync message, so that the other members do not know of the resync yet. */
 	fake.hold_msgs = true;
 	vcs_listener_resync(&a->listener);
 	fake_peer_send(3, "a", false, "held, too");
@@ -364,7 +364,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(messages_of_superseded_recovery_are_dropped_test),
 	KUNIT_CASE(deferred_message_of_departed_sender_is_dropped_test),
 	KUNIT_CASE(message_of_rejoined_sender_waits_for_start_test),
-	KUNIT_CASE(lost_messages_resent_test),
+	KUNIT_CASE(lost_messages_are_resent_test),
 	KUNIT_CASE(message_from_previous_view_is_dropped_test),
 	KUNIT_CASE(duplicate_message_evicts_node_test),
 	KUNIT_CASE(sequence_gap_evicts_node_test),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests the exit of a network namespace, simulated on init_net. Its clusters end without waiting
- * for their listeners, and references to them stay valid.
+ * Tests the exit of a network namespace, simulated on init_net. The namespace's clusters end
+ * without waiting for their listeners, and references to the clusters stay valid.
  */
 #include <linux/delay.h>
 #include <linux/kthread.h>
@@ -98,7 +98,7 @@ static void exit_evicts_stateful_node_test(struct kunit *test)
 }
 
 /* A fence attempt in progress is cancelled and does not delay the exit. */
-static void exit_cancels_fence_test(struct kunit *test)
+static void netns_exit_cancels_fence_test(struct kunit *test)
 {
 	struct vcs_net *vn = vcs_net(&init_net);
 	struct vcs_cluster *cluster;
@@ -162,7 +162,7 @@ static void exit_while_loading_provider_skips_join_test(struct kunit *test)
 static struct kunit_case cases[] = {
 	KUNIT_CASE(exit_does_not_wait_for_callback_test),
 	KUNIT_CASE(exit_evicts_stateful_node_test),
-	KUNIT_CASE(exit_cancels_fence_test),
+	KUNIT_CASE(netns_exit_cancels_fence_test),
 	KUNIT_CASE(exit_waits_for_provider_join_test),
 	KUNIT_CASE(exit_while_loading_provider_skips_join_test),
 	{}

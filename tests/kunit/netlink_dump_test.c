@@ -12,7 +12,7 @@
 #include "vcs/core/cluster.h"
 #include "suite.h"
 
-#define MANY		300
+#define NR_MANY_MEMBERS	300
 #define LOG_ENTRIES	200
 
 static struct nl nl;
@@ -42,7 +42,7 @@ static int send_get_request(int cmd, int flags, const char *name, nl_fn fn)
 	return nl_call(&nl, fn ?: count_reply, NULL);
 }
 
-static int dump_cluster(int cmd, nl_fn fn)
+static int send_dump_request(int cmd, nl_fn fn)
 {
 	return send_get_request(cmd, NLM_F_DUMP, FAKE_CLUSTER, fn);
 }
@@ -62,7 +62,7 @@ static const char *get_string_attr(enum vcs_attr attr)
 	return nl.attrs[attr] ? nla_data(nl.attrs[attr]) : "(none)";
 }
 
-static void check_provider(struct nl *nl, void *data)
+static void check_provider_reply(struct nl *nl, void *data)
 {
 	if (strcmp(get_string_attr(VCS_A_PROVIDER), FAKE_PROVIDER))
 		return;
@@ -75,11 +75,11 @@ static void check_provider(struct nl *nl, void *data)
 static void provider_dump_lists_fake_provider_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, send_get_request(VCS_CMD_GET_PROVIDER, NLM_F_DUMP, NULL,
-						  check_provider));
+						  check_provider_reply));
 	KUNIT_EXPECT_TRUE(test, seen.found);
 }
 
-static void check_cluster(struct nl *nl, void *data)
+static void check_cluster_reply(struct nl *nl, void *data)
 {
 	seen.messages++;
 	KUNIT_EXPECT_STREQ(seen.test, get_string_attr(VCS_A_CLUSTER), FAKE_CLUSTER);
@@ -92,18 +92,18 @@ static void check_cluster(struct nl *nl, void *data)
 static void get_cluster_works_by_name_and_as_dump_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, 0, send_get_request(VCS_CMD_GET_CLUSTER, 0, FAKE_CLUSTER,
-						  check_cluster));
+						  check_cluster_reply));
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
 	KUNIT_EXPECT_EQ(test, 0, send_get_request(VCS_CMD_GET_CLUSTER, NLM_F_DUMP, NULL,
-						  check_cluster));
+						  check_cluster_reply));
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
-	KUNIT_EXPECT_EQ(test, -EINVAL, dump_cluster(VCS_CMD_GET_CLUSTER, check_cluster));
+	KUNIT_EXPECT_EQ(test, -EINVAL, send_dump_request(VCS_CMD_GET_CLUSTER, check_cluster_reply));
 	KUNIT_EXPECT_STREQ(test, nl.extack,
 			   "CLUSTER: not valid in a dump; omit NLM_F_DUMP to query one cluster");
 	KUNIT_EXPECT_EQ(test, seen.messages, 0);
 }
 
-/* Publishes a view of MANY members if @others, else of the local node alone. */
+/* Publishes a view of NR_MANY_MEMBERS nodes if @others, else of the local node alone. */
 static void publish_large_view(struct kunit *test, bool others)
 {
 	struct vcs_view_update update = {
@@ -111,21 +111,21 @@ static void publish_large_view(struct kunit *test, bool others)
 		.generation = ++fake.generation,
 		.expected_votes = 1,
 		.quorum = 1,
-		.nr_members = others ? MANY : 1,
-		.nr_departed = others ? 0 : MANY - 1,
+		.nr_members = others ? NR_MANY_MEMBERS : 1,
+		.nr_departed = others ? 0 : NR_MANY_MEMBERS - 1,
 	};
 	struct vcs_departed *departed;
 	struct vcs_member *members;
 	u32 i;
 
-	members = kvcalloc(MANY, sizeof(*members), GFP_KERNEL);
-	departed = kvcalloc(MANY, sizeof(*departed), GFP_KERNEL);
+	members = kvcalloc(NR_MANY_MEMBERS, sizeof(*members), GFP_KERNEL);
+	departed = kvcalloc(NR_MANY_MEMBERS, sizeof(*departed), GFP_KERNEL);
 	KUNIT_EXPECT_NOT_NULL(test, members);
 	KUNIT_EXPECT_NOT_NULL(test, departed);
 	if (!members || !departed)
 		return;
 	members[0] = fake.members[0];
-	for (i = 1; i < MANY; i++) {
+	for (i = 1; i < NR_MANY_MEMBERS; i++) {
 		members[i] = (struct vcs_member) {
 			.incarnation = 1000 + i,
 			.joined_generation = 2,
@@ -171,14 +171,14 @@ static void node_dump_is_consistent_test(struct kunit *test)
 {
 	publish_large_view(test, true);
 	vcs_report_suspect(cluster, 200, true, "silent");
-	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_NODE, check_node_and_replace_view));
-	KUNIT_EXPECT_EQ(test, seen.messages, MANY);
+	KUNIT_EXPECT_EQ(test, 0, send_dump_request(VCS_CMD_GET_NODE, check_node_and_replace_view));
+	KUNIT_EXPECT_EQ(test, seen.messages, NR_MANY_MEMBERS);
 	KUNIT_EXPECT_FALSE(test, vcs_cluster_is_member(cluster, 2));
-	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_NODE, NULL));
+	KUNIT_EXPECT_EQ(test, 0, send_dump_request(VCS_CMD_GET_NODE, NULL));
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
 }
 
-static void check_listener(struct nl *nl, void *data)
+static void check_listener_reply(struct nl *nl, void *data)
 {
 	seen.messages++;
 	KUNIT_EXPECT_STREQ(seen.test, get_string_attr(VCS_A_LISTENER), "gfs");
@@ -193,11 +193,11 @@ static void listener_dump_shows_running_listener_test(struct kunit *test)
 {
 	struct spy *spy = test_alloc(test, sizeof(*spy));
 
-	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_LISTENER, NULL));
+	KUNIT_EXPECT_EQ(test, 0, send_dump_request(VCS_CMD_GET_LISTENER, NULL));
 	KUNIT_EXPECT_EQ(test, seen.messages, 0);
 	spy_join(test, cluster, spy, "gfs", VCS_LEVEL_FS);
 	spy_expect(test, spy, "start 1.1* +1;finish 1.1;");
-	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_LISTENER, check_listener));
+	KUNIT_EXPECT_EQ(test, 0, send_dump_request(VCS_CMD_GET_LISTENER, check_listener_reply));
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
 	vcs_unregister_listener(&spy->listener);
 }
@@ -228,7 +228,7 @@ static void listener_dump_shows_wait_for_cluster_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, seen.messages, 0);
 }
 
-static void check_fence(struct nl *nl, void *data)
+static void check_fence_reply(struct nl *nl, void *data)
 {
 	seen.messages++;
 	KUNIT_EXPECT_EQ(seen.test, get_u32_attr(VCS_A_NODEID), 2);
@@ -246,12 +246,12 @@ static void check_fence(struct nl *nl, void *data)
 /* The fence has no actor, because no daemon serves the method "upcall". */
 static void fence_dump_shows_pending_fence_test(struct kunit *test)
 {
-	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_FENCE, NULL));
+	KUNIT_EXPECT_EQ(test, 0, send_dump_request(VCS_CMD_GET_FENCE, NULL));
 	KUNIT_EXPECT_EQ(test, seen.messages, 0);
 	fake_add_and_publish(test, 2);
 	fake_fail_node(2);
 	KUNIT_EXPECT_EQ(test, 0, fake_publish_view());
-	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_FENCE, check_fence));
+	KUNIT_EXPECT_EQ(test, 0, send_dump_request(VCS_CMD_GET_FENCE, check_fence_reply));
 	KUNIT_EXPECT_EQ(test, seen.messages, 1);
 }
 
@@ -277,7 +277,7 @@ static void log_dump_omits_entries_added_meanwhile_test(struct kunit *test)
 	for (i = 0; i < LOG_ENTRIES; i++)
 		vcs_log(cluster, VCS_LOG_PROVIDER, 7, 77, "entry %d", i);
 	end = cluster->log->next;
-	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_LOG, check_log_and_append));
+	KUNIT_EXPECT_EQ(test, 0, send_dump_request(VCS_CMD_GET_LOG, check_log_and_append));
 	KUNIT_EXPECT_EQ(test, seen.last_seq, end - 1);
 	KUNIT_EXPECT_TRUE(test, seen.found);
 }
@@ -312,7 +312,7 @@ static void node_dump_is_empty_before_first_view_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 	memset(&fake.members, 0, sizeof(fake.members));
 	cluster = fake_begin_join(test, NULL);
-	KUNIT_EXPECT_EQ(test, 0, dump_cluster(VCS_CMD_GET_NODE, NULL));
+	KUNIT_EXPECT_EQ(test, 0, send_dump_request(VCS_CMD_GET_NODE, NULL));
 	KUNIT_EXPECT_EQ(test, seen.messages, 0);
 }
 

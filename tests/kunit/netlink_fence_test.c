@@ -119,8 +119,8 @@ struct call {
 	struct sk_buff *skb;
 };
 
-static void call_put_attr(struct call *call, struct nlattr *attr, enum vcs_attr type,
-			  const void *data, size_t len)
+static void add_request_attr(struct call *call, struct nlattr *attr, enum vcs_attr type,
+			     const void *data, size_t len)
 {
 	attr->nla_type = type;
 	attr->nla_len = NLA_HDRLEN + len;
@@ -128,7 +128,7 @@ static void call_put_attr(struct call *call, struct nlattr *attr, enum vcs_attr 
 	call->attrs[type] = attr;
 }
 
-static struct call *alloc_call(struct kunit *test)
+static struct call *alloc_handler_args(struct kunit *test)
 {
 	struct call *call = test_alloc(test, sizeof(*call));
 	static const char name[] = "alpha";
@@ -137,8 +137,8 @@ static struct call *alloc_call(struct kunit *test)
 	call->skb = alloc_skb(64, GFP_KERNEL);
 	KUNIT_ASSERT_NOT_NULL(test, call->skb);
 	NETLINK_CB(call->skb).sk = init_net.genl_sock;
-	call_put_attr(call, &call->cluster.attr, VCS_A_CLUSTER, &name, sizeof(name));
-	call_put_attr(call, &call->request.attr, VCS_A_REQUEST, &id, sizeof(id));
+	add_request_attr(call, &call->cluster.attr, VCS_A_CLUSTER, &name, sizeof(name));
+	add_request_attr(call, &call->request.attr, VCS_A_REQUEST, &id, sizeof(id));
 	call->info.attrs = call->attrs;
 	call->info.extack = &call->extack;
 	call->info.nlhdr = &call->nlh;
@@ -147,19 +147,19 @@ static struct call *alloc_call(struct kunit *test)
 	return call;
 }
 
-static void call_put_result(struct call *call)
+static void add_result_attr(struct call *call)
 {
 	u64 cookie = COOKIE;
 	u32 result = VCS_FENCE_SUCCESS;
 
-	call_put_attr(call, &call->cookie.attr, VCS_A_COOKIE, &cookie, sizeof(cookie));
-	call_put_attr(call, &call->result.attr, VCS_A_RESULT, &result, sizeof(result));
+	add_request_attr(call, &call->cookie.attr, VCS_A_COOKIE, &cookie, sizeof(cookie));
+	add_request_attr(call, &call->result.attr, VCS_A_RESULT, &result, sizeof(result));
 }
 
 /* If the reply to FENCE_ACCEPT is lost, the daemon runs no agent, so the attempt ends at once. */
 static void lost_accept_reply_ends_attempt_test(struct kunit *test)
 {
-	struct call *call = alloc_call(test);
+	struct call *call = alloc_handler_args(test);
 
 	KUNIT_EXPECT_LT(test, vcs_nl_fence_accept_doit(call->skb, &call->info), 0);
 	KUNIT_EXPECT_EQ(test, seen.accepts, 1);
@@ -174,7 +174,7 @@ static void lost_accept_reply_ends_attempt_test(struct kunit *test)
 static void refused_accept_sets_extack_test(struct kunit *test)
 {
 	static const int errors[] = { -ENOENT, -EBUSY };
-	struct call *call = alloc_call(test);
+	struct call *call = alloc_handler_args(test);
 	int i;
 
 	for (i = 0; i < ARRAY_SIZE(errors); i++) {
@@ -193,9 +193,9 @@ static void refused_accept_sets_extack_test(struct kunit *test)
 
 static void done_without_accept_is_rejected_test(struct kunit *test)
 {
-	struct call *call = alloc_call(test);
+	struct call *call = alloc_handler_args(test);
 
-	call_put_result(call);
+	add_result_attr(call);
 	KUNIT_EXPECT_EQ(test, -EPERM,
 			vcs_nl_fence_done_doit(call->skb, &call->info));
 	KUNIT_EXPECT_EQ(test, seen.dones, 0);
@@ -203,10 +203,10 @@ static void done_without_accept_is_rejected_test(struct kunit *test)
 	kfree_skb(call->skb);
 }
 
-/* A socket keeps its owner ID across FENCE_ACCEPT commands, so it can report the result. */
+/* A socket keeps its owner ID across FENCE_ACCEPT commands, and can thus report the result. */
 static void socket_keeps_owner_id_across_commands_test(struct kunit *test)
 {
-	struct call *call = alloc_call(test);
+	struct call *call = alloc_handler_args(test);
 	u32 owner;
 
 	seen.accept_ret = -EBUSY;
@@ -215,7 +215,7 @@ static void socket_keeps_owner_id_across_commands_test(struct kunit *test)
 	KUNIT_EXPECT_NE(test, owner, 0);
 	vcs_nl_fence_accept_doit(call->skb, &call->info);
 	KUNIT_EXPECT_EQ(test, seen.owner, owner);
-	call_put_result(call);
+	add_result_attr(call);
 	KUNIT_EXPECT_EQ(test, 0, vcs_nl_fence_done_doit(call->skb, &call->info));
 	KUNIT_EXPECT_EQ(test, seen.dones, 1);
 	KUNIT_EXPECT_EQ(test, seen.done_owner, owner);
@@ -226,11 +226,11 @@ static void socket_keeps_owner_id_across_commands_test(struct kunit *test)
 /* A late fence result is ignored, but it is logged to explain why the node was powered off. */
 static void late_result_is_logged_test(struct kunit *test)
 {
-	struct call *call = alloc_call(test);
+	struct call *call = alloc_handler_args(test);
 
 	seen.accept_ret = -EBUSY;
 	vcs_nl_fence_accept_doit(call->skb, &call->info);
-	call_put_result(call);
+	add_result_attr(call);
 	seen.done_ret = -ESTALE;
 	KUNIT_EXPECT_EQ(test, -ESTALE,
 			vcs_nl_fence_done_doit(call->skb, &call->info));
@@ -248,14 +248,14 @@ static void late_result_is_logged_test(struct kunit *test)
 /* TEXT without RESULT is logged immediately, and does not complete the request. */
 static void text_without_result_is_only_logged_test(struct kunit *test)
 {
-	struct call *call = alloc_call(test);
+	struct call *call = alloc_handler_args(test);
 
 	seen.accept_ret = -EBUSY;
 	vcs_nl_fence_accept_doit(call->skb, &call->info);
-	call_put_result(call);
+	add_result_attr(call);
 	call->attrs[VCS_A_RESULT] = NULL;
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_nl_fence_done_doit(call->skb, &call->info));
-	call_put_attr(call, &call->text.attr, VCS_A_TEXT, "no way", sizeof("no way"));
+	add_request_attr(call, &call->text.attr, VCS_A_TEXT, "no way", sizeof("no way"));
 	KUNIT_EXPECT_EQ(test, 0, vcs_nl_fence_done_doit(call->skb, &call->info));
 	KUNIT_EXPECT_EQ(test, seen.logged, 3);
 	KUNIT_EXPECT_STREQ(test, seen.log, "{node 0} failed to fence the node: no way");

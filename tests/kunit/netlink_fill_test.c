@@ -55,8 +55,8 @@ const char *vcs_unfence_pending_method_locked(struct vcs_cluster *cluster)
 	return NULL;
 }
 
-int vcs_listener_info_locked(struct vcs_cluster *cluster, u32 index,
-			     struct vcs_listener_info *info)
+int vcs_listener_get_info_locked(struct vcs_cluster *cluster, u32 index,
+				 struct vcs_listener_info *info)
 {
 	if (!core.listener_wait || index > 1)
 		return -ENOENT;

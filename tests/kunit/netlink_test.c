@@ -179,7 +179,7 @@ static void fence_commands_validate_target_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-/* A command with an INCARNATION applies only to that incarnation. */
+/* A command that has an INCARNATION attribute applies only to that incarnation. */
 static void fence_commands_reject_wrong_incarnation_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_begin_join(test, "fence=manual");
@@ -252,7 +252,7 @@ static void self_fence_is_refused_with_on_eviction_stop_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-/* R1: a fence agent that ran for an earlier incarnation does not unfence this one. */
+/* R1: an agent's result for an earlier incarnation does not unfence the current incarnation. */
 static void unfence_done_for_old_incarnation_is_refused_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_join_as_member(test, "unfence_agent=1");
@@ -263,7 +263,7 @@ static void unfence_done_for_old_incarnation_is_refused_test(struct kunit *test)
 	fake_end_cluster(test, cluster);
 }
 
-/* Sends @cmd without attributes. This suffices because capabilities are checked first. */
+/* Sends @cmd without attributes. None are needed, because capabilities are checked first. */
 static int send_bare_cmd(int cmd)
 {
 	nl_begin(&nl, cmd, 0, NULL);

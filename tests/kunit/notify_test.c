@@ -118,7 +118,7 @@ static void no_uevents_after_cluster_ends_test(struct kunit *test)
 	int ms;
 
 	KUNIT_EXPECT_EQ(test, 0, vcs_cluster_leave(cluster, false));
-	/* Two references remain: this test's, and that of the list of ended clusters. */
+	/* Two references remain: one held by this test, one by the list of ended clusters. */
 	for (ms = 0; ms < TIMEOUT_MS && kref_read(&cluster->ref) > 2; ms++)
 		usleep_range(900, 1100);
 	KUNIT_EXPECT_EQ(test, kref_read(&cluster->ref), 2);

@@ -47,7 +47,7 @@ static void valid_options_are_parsed_test(struct kunit *test)
 	kfree(rest);
 }
 
-/* Each of these must be rejected and reported as the offending option. */
+/* Each of these options must be rejected and reported as the offending option. */
 static const char * const bad_options[] = {
 	"on_eviction=explode",
 	"on_eviction=",

@@ -77,7 +77,7 @@ static void start_and_finish_wait_for_all_members_test(struct kunit *test)
 
 	fake_add_and_publish(test, 3);
 	fake_expect_waiting(test, "a", VCS_PHASE_RUNNING, "");
-	/* A joining member need not stop: it is treated as already stopped. */
+	/* A joining member is treated as already stopped. */
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "stop;start 3.1 +2;");
 	fake_expect_waiting(test, "a", VCS_PHASE_DONE, "start:2");
@@ -319,12 +319,12 @@ static void new_wait_reason_resets_since_ms_test(struct kunit *test)
 	spy_expect(test, a, "");
 	fake_expect_waiting(test, "a", VCS_PHASE_BLOCKED, "quorum");
 	mutex_lock(&env->cluster->lock);
-	KUNIT_EXPECT_EQ(test, 0, vcs_listener_info_locked(env->cluster, 0, &info));
+	KUNIT_EXPECT_EQ(test, 0, vcs_listener_get_info_locked(env->cluster, 0, &info));
 	mutex_unlock(&env->cluster->lock);
 	KUNIT_EXPECT_LT(test, info.since_ms, 2 * MSEC_PER_SEC);
 }
 
-/* S2, S5: if one view replaces an incarnation, the old one has failed and must be fenced. */
+/* S2, S5: if a view replaces a node's incarnation, the old incarnation must be fenced as failed. */
 static void replaced_incarnation_is_fenced_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);
@@ -342,8 +342,8 @@ static void replaced_incarnation_is_fenced_test(struct kunit *test)
 }
 
 /*
- * S3: a node that is removed while a fence request for it is in flight may still be running, so it
- * must still be fenced.
+ * S3: a node is removed from the view while a request to fence it is in flight. The node may still
+ * be running, so it must still be fenced.
  */
 static void node_removed_during_request_is_still_fenced_test(struct kunit *test)
 {
@@ -358,8 +358,8 @@ static void node_removed_during_request_is_still_fenced_test(struct kunit *test)
 }
 
 /*
- * S4: this group needs a power fence. A storage fence does not start its recovery, either before or
- * after the target is removed from the view.
+ * S4: this group needs a power fence. After a storage fence, the group does not start, either
+ * before or after the target is removed from the view.
  */
 static void storage_fence_does_not_replace_power_fence_test(struct kunit *test)
 {
@@ -453,7 +453,7 @@ static void withdrawal_is_ignored_during_shutdown_test(struct kunit *test)
 	system_state = SYSTEM_RUNNING;
 }
 
-/* A withdrawn listener's ended() is called once the other members have recovered its state. */
+/* A withdrawn listener's ended() is called once the others have recovered that listener's state. */
 static void withdrawn_listener_ends_after_recovery_test(struct kunit *test)
 {
 	struct spy *a = start_spy_with_peer(test);
@@ -483,7 +483,7 @@ static void rejoin_completes_fence_test(struct kunit *test)
 	fake_publish_quorate(test);
 	spy_expect(test, a, "start 3.1 !2;finish 3.1;");
 
-	/* S4: VCS_MEMBER_PREV_FENCED applies to earlier incarnations, not to the current one. */
+	/* S4: VCS_MEMBER_PREV_FENCED applies only to a node's earlier incarnations. */
 	KUNIT_EXPECT_EQ(test, 0, vcs_fence_node(&a->listener, 2, 2, "test"));
 	spy_expect(test, a, "");
 	fake_publish_quorate(test);
@@ -604,7 +604,7 @@ static void stopped_before_stop_callback_is_refused_test(struct kunit *test)
 	vcs_unregister_listener(&a->listener);
 }
 
-static void withdraw_and_wait(struct vcs_listener *listener)
+static void withdraw_and_block(struct vcs_listener *listener)
 {
 	vcs_listener_withdraw(listener);
 	wait_for_completion(stop_go);
@@ -612,14 +612,14 @@ static void withdraw_and_wait(struct vcs_listener *listener)
 
 /*
  * The other members are not told of a withdrawal while a callback runs. The callback may still
- * start I/O, so they must not recover yet.
+ * start I/O, so those members must not recover yet.
  */
 static void withdrawal_waits_for_running_callback_test(struct kunit *test)
 {
 	const struct vcs_slot *slot = env->cluster->groups->groups[0].slots;
 	struct spy *a = start_spy_alone(test);
 
-	a->ops.stop = withdraw_and_wait;
+	a->ops.stop = withdraw_and_block;
 	stop_go = &fake.unblock;
 	fake_peer_join(2, "a", VCS_LEVEL_LOCK);
 	spy_expect(test, a, "");
@@ -682,7 +682,7 @@ static void slow_start_does_not_evict_node_test(struct kunit *test)
 	spy_expect(test, a, "start 1.1* +1;");
 	msleep(31 * MSEC_PER_SEC);
 	mutex_lock(&env->cluster->lock);
-	KUNIT_EXPECT_EQ(test, 0, vcs_listener_info_locked(env->cluster, 0, &info));
+	KUNIT_EXPECT_EQ(test, 0, vcs_listener_get_info_locked(env->cluster, 0, &info));
 	mutex_unlock(&env->cluster->lock);
 	KUNIT_EXPECT_GT(test, info.since_ms, 30 * MSEC_PER_SEC);
 	KUNIT_EXPECT_EQ(test, env->cluster->state, VCS_CLUSTER_MEMBER);

@@ -47,7 +47,7 @@ static struct vcs_cluster *join_with_listener(struct kunit *test,
 	return cluster;
 }
 
-static void unregister_and_end(struct kunit *test, struct vcs_cluster *cluster)
+static void unregister_and_end_cluster(struct kunit *test, struct vcs_cluster *cluster)
 {
 	vcs_unregister_listener(&spy->listener);
 	fake_await_state(test, cluster, VCS_CLUSTER_LEFT);
@@ -111,15 +111,15 @@ static void vm_restore_self_fences_test(struct kunit *test)
 		KUNIT_EXPECT_EQ(test, self_fence.calls, cases[i].calls);
 		KUNIT_EXPECT_EQ(test, self_fence.how, cases[i].how);
 		spy_expect(test, spy, "evicted;");
-		unregister_and_end(test, cluster);
+		unregister_and_end_cluster(test, cluster);
 		/* The other members would attribute a clean leave to the original VM. */
 		KUNIT_EXPECT_EQ(test, fake.how, VCS_LEAVE_HOW_FAIL);
 	}
 }
 
 /*
- * S7: a restored node reboots even if it was evicted before the snapshot was taken, because it
- * still has its caches.
+ * S7: a node that is restored from a snapshot still has its old caches. It therefore reboots even
+ * if it was evicted before the snapshot was taken.
  */
 static void vm_restore_reboots_evicted_node_test(struct kunit *test)
 {
@@ -129,7 +129,7 @@ static void vm_restore_reboots_evicted_node_test(struct kunit *test)
 	spy_expect(test, spy, "evicted;");
 	call_notifier(&vcs_vmfork_notifier, 0);
 	KUNIT_EXPECT_EQ(test, self_fence.calls, 1);
-	unregister_and_end(test, cluster);
+	unregister_and_end_cluster(test, cluster);
 }
 
 /*
@@ -157,7 +157,7 @@ static void vm_restore_forgets_incarnations_test(struct kunit *test)
 	}
 }
 
-/* Without stateful listeners the node does not reboot. The next join has a new load ID. */
+/* Without stateful listeners the node does not reboot. The next join uses a new load ID. */
 static void vm_restore_does_not_reboot_stateless_node_test(struct kunit *test)
 {
 	struct vcs_cluster *cluster = fake_begin_join(test, NULL);

@@ -7,7 +7,7 @@
 #include "suite.h"
 
 /* Enough ticks for a nodelist change or for discovery to complete. */
-#define WAIT 30
+#define WAIT_TICKS 30
 
 /* Like sm_run_ticks(), but each node also stores its nodelist immediately. */
 static inline void run_ticks(struct sm_world *w, u32 nr)
@@ -67,8 +67,8 @@ static inline int set_nodelist(struct sm_world *w, u32 n, const struct cman_node
 	return w->actions.result;
 }
 
-static inline int set_state(struct sm_world *w, u32 n, u64 set, enum cman_node_state state,
-			    bool force)
+static inline int set_node_state(struct sm_world *w, u32 n, u64 set, enum cman_node_state state,
+				 bool force)
 {
 	return set_nodelist(w, n, edit_nodelist(w, n, set, state), force);
 }
@@ -77,8 +77,8 @@ static inline void commit_node_state(struct sm_world *w, u64 set, enum cman_node
 {
 	u64 before = nodelist_version(w, 0);
 
-	KUNIT_ASSERT_EQ(w->test, set_state(w, 0, set, state, false), 0);
-	run_ticks(w, WAIT);
+	KUNIT_ASSERT_EQ(w->test, set_node_state(w, 0, set, state, false), 0);
+	run_ticks(w, WAIT_TICKS);
 	KUNIT_ASSERT_EQ(w->test, nodelist_version(w, 0), before + 2);
 }
 
@@ -91,7 +91,7 @@ static inline void partition_nodes(struct sm_world *w, u64 side)
 		w->cut[n] = side & BIT(n) ? ~side : side;
 }
 
-/* Reboot node @n, which keeps its current nodelist. */
+/* Reboot node @n. The node keeps its current nodelist. */
 static inline void reboot_node(struct sm_world *w, u32 n)
 {
 	w->config.nodes = w->nodes[n].sm->config.nodes;

@@ -80,7 +80,7 @@ static void invalid_provider_is_rejected_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_register_provider(&provider));
 }
 
-static int record_users(const struct vcs_provider *p, u32 in_use, void *data)
+static int record_provider_use_count(const struct vcs_provider *p, u32 in_use, void *data)
 {
 	if (p == &provider)
 		*(u32 *)data = in_use + 1;
@@ -88,11 +88,11 @@ static int record_users(const struct vcs_provider *p, u32 in_use, void *data)
 }
 
 /* Returns the provider's number of users plus one, or 0 if it is not registered. */
-static u32 nr_users_plus_one(void)
+static u32 provider_use_count_plus_one(void)
 {
 	u32 users = 0;
 
-	vcs_provider_for_each(record_users, &users);
+	vcs_provider_for_each(record_provider_use_count, &users);
 	return users;
 }
 
@@ -107,11 +107,11 @@ static void provider_is_found_only_while_registered_test(struct kunit *test)
 	KUNIT_EXPECT_NULL(test, vcs_provider_get("kunit-b", false));
 	found = vcs_provider_get("kunit-a", false);
 	KUNIT_EXPECT_PTR_EQ(test, found, &provider);
-	KUNIT_EXPECT_EQ(test, nr_users_plus_one(), 2);
+	KUNIT_EXPECT_EQ(test, provider_use_count_plus_one(), 2);
 	vcs_provider_put(found);
-	KUNIT_EXPECT_EQ(test, nr_users_plus_one(), 1);
+	KUNIT_EXPECT_EQ(test, provider_use_count_plus_one(), 1);
 	vcs_unregister_provider(&provider);
-	KUNIT_EXPECT_EQ(test, nr_users_plus_one(), 0);
+	KUNIT_EXPECT_EQ(test, provider_use_count_plus_one(), 0);
 	KUNIT_EXPECT_NULL(test, vcs_provider_get("kunit-a", false));
 	/* The lookup also tries to load the provider's module, which does not exist. */
 	KUNIT_EXPECT_NULL(test, vcs_provider_get("kunit-a", true));

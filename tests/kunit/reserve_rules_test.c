@@ -23,7 +23,7 @@ static void find_node_key_matches_node_and_incarnation_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, reserve_find_node_key(keys, 3, own, 3, 0), keys[2]);
 	KUNIT_EXPECT_EQ(test, reserve_find_node_key(keys, 3, own, 4, 0), 0);
 	KUNIT_EXPECT_EQ(test, reserve_find_node_key(keys, 4, own, 3, 0), RESERVE_KEY_MULTIPLE);
-	/* R3: two keys match, because the target could still write with its earlier key. */
+	/* R3: the target's earlier key matches too, because it still allows the target to write. */
 	KUNIT_EXPECT_EQ(test, reserve_find_node_key(keys, 4, own, 3, 7), RESERVE_KEY_MULTIPLE);
 }
 
@@ -48,8 +48,8 @@ static void preempt_disk(struct kunit *test, struct reserve_preempt *op, u32 dis
 }
 
 /*
- * R3, R4: the fence skips disk 0. It must preempt the target's key on disk 2 (op->first) before it
- * preempts on disk 1.
+ * R3, R4: the fence skips disk 0. The target's key must be preempted on disk 2 (op->first) before
+ * disk 1.
  */
 static void first_disk_is_preempted_before_others_test(struct kunit *test)
 {
@@ -86,7 +86,7 @@ static void key_missing_from_one_disk_fails_fence_test(struct kunit *test)
 
 /*
  * The fence fails if the disks hold different keys of the target. Here, an earlier incarnation left
- * its key on the first disk, and the current one uses the second disk.
+ * its key on the first disk, and the current incarnation uses the second disk.
  */
 static void different_target_keys_fail_fence_test(struct kunit *test)
 {
@@ -112,7 +112,7 @@ static void lost_preempt_reply_fails_fence_test(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, reserve_preempt_has_failed(op));
 }
 
-static void surviving_key_preempted_again_test(struct kunit *test)
+static void surviving_key_is_preempted_again_test(struct kunit *test)
 {
 	struct reserve_preempt *op = alloc_preempt(test, 1);
 	u64 key = make_key(ALPHA, 3, 3, 7, 1);
@@ -145,7 +145,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(key_missing_from_one_disk_fails_fence_test),
 	KUNIT_CASE(different_target_keys_fail_fence_test),
 	KUNIT_CASE(lost_preempt_reply_fails_fence_test),
-	KUNIT_CASE(surviving_key_preempted_again_test),
+	KUNIT_CASE(surviving_key_is_preempted_again_test),
 	KUNIT_CASE(replacement_disk_needs_own_preempt_test),
 	{}
 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Checks vcs_reserve against rules R1 to R6 of Documentation/internals/reserve.rst, in virtual
- * time. The local node is node 1; it fences node 2.
+ * time. The local node, node 1, fences node 2.
  */
 #include "reserve_world.h"
 
@@ -20,7 +20,7 @@ static void r1_unfence_needs_all_disks(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, *path_b.key, 0x302000010206c007ULL);
 }
 
-static void r1_unfence_waits_for_good_status_on_path(struct kunit *test)
+static void r1_unfence_waits_for_scsi_good_status(struct kunit *test)
 {
 	new_path.present = true;
 	new_path.in_multipath = true;
@@ -77,7 +77,7 @@ static void r1_only_pathd_unfences_a_disk(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, call_path_ioctl(VCS_RESERVE_END_UNFENCE, disk.id, &path_b), -ENOENT);
 }
 
-static void problem_text_must_be_printable(struct kunit *test)
+static void set_problem_rejects_unprintable_text(struct kunit *test)
 {
 	union ioctl_arg arg = { .problem = { join_without_unfencing(test).id, "unfit" } };
 
@@ -98,9 +98,9 @@ static void r5_pathd_cannot_unfence_a_disk_twice(struct kunit *test)
 }
 
 /*
- * A REGISTER on one path timed out, so vcs-pathd unfenced the disk through another path. That
- * REGISTER may still take effect after this node has been fenced. The module must then keep the
- * path open exclusively (claimed), so that multipath cannot use it.
+ * A REGISTER on one path timed out, so vcs-pathd unfenced the disk through another path. The
+ * timed-out REGISTER may still take effect after this node has been fenced. The module must then
+ * keep the first path open exclusively (claimed), so that multipath cannot use that path.
  */
 static void r5_path_with_late_register_stays_claimed(struct kunit *test)
 {
@@ -197,8 +197,8 @@ static void r2_reregistered_key_is_preempted_again(struct kunit *test)
 }
 
 /*
- * A key list that was read before the preempt must not cause a second preempt. That preempt would
- * find no key, and the fence could then never succeed.
+ * A key list that was read before the preempt must not cause a second preempt. The second preempt
+ * would find no key, and the fence could then never succeed.
  */
 static void r2_stale_read_keys_reply_is_ignored(struct kunit *test)
 {
@@ -349,7 +349,7 @@ static void disk_that_is_added_again_keeps_its_new_key(struct kunit *test)
 	KUNIT_EXPECT_TRUE(test, *path_a.key && !world.rebooted_ms);
 }
 
-static void r3_unknown_incarnation_with_two_keys_fails(struct kunit *test)
+static void r3_fence_fails_if_target_key_is_ambiguous(struct kunit *test)
 {
 	world.b.keys[PEER] = make_key(2, INCARNATION + 1, 2);
 	join_cluster();
@@ -380,7 +380,7 @@ static void r4_first_disk_is_preempted_first(struct kunit *test)
 	KUNIT_EXPECT_GE(test, world.b.aborted_ms, world.a.aborted_ms);
 }
 
-static void r4_fence_race_loser_reboots_without_success(struct kunit *test)
+static void r4_loser_of_fence_race_reboots(struct kunit *test)
 {
 	join_cluster();
 	world.a.abort_ms = 400;
@@ -401,8 +401,8 @@ static void r5_no_key_is_registered_without_quorum(struct kunit *test)
 
 /*
  * BEGIN_UNFENCE and END_UNFENCE each need a fresh confirmation by a majority that the node is still
- * a member. Another node may have fenced it just before vcs-pathd read the keys, or just before
- * vcs-pathd registered its key.
+ * a member. Another node may have fenced this node just before vcs-pathd read the keys, or just
+ * before vcs-pathd registered this node's key.
  */
 static void r5_unfence_needs_confirmed_membership(struct kunit *test)
 {
@@ -433,8 +433,8 @@ static void r5_new_path_stays_claimed_until_an_old_path_replies(struct kunit *te
 }
 
 /*
- * No REGISTER is sent while another command is outstanding on the path. If that command were a
- * preempt from this already fenced node, the new registration would let it succeed.
+ * No REGISTER is sent while another command is outstanding on the path. If this node had been
+ * fenced and that command were a preempt, the new registration would let the preempt succeed.
  */
 static void r5_path_is_not_registered_during_another_command(struct kunit *test)
 {
@@ -572,8 +572,8 @@ static void r5_path_on_shared_port_registers_only_at_join(struct kunit *test)
 	leave_cluster(VCS_UNFENCE_END_LEFT);
 
 	/*
-	 * During a join, a path that shares its port with another path is registered. Unfencing
-	 * completes only once that REGISTER is known to have finished.
+	 * During a join, a path is registered even if it shares its port with another path.
+	 * Unfencing completes only once that REGISTER is known to have finished.
 	 */
 	new_path.reply_ms = 10;
 	new_path.loses_replies = BIT(REGISTER) | BIT(RESERVE_ACTION);
@@ -737,8 +737,8 @@ static void r6_lease_expires_without_disk_or_quorum(struct kunit *test)
 }
 
 /*
- * A disk that is being added or removed does not renew the lease, because another node may skip
- * that disk when it fences this node.
+ * A disk that is being added or removed does not renew the lease, because another node might skip
+ * that disk when fencing this node.
  */
 static void r6_disk_being_removed_does_not_renew_lease(struct kunit *test)
 {
@@ -780,7 +780,7 @@ static void disk_removal_before_unfence_does_not_reboot(struct kunit *test)
 	KUNIT_EXPECT_FALSE(test, world.unfenced || world.rebooted_ms);
 }
 
-static void lease_does_not_begin_with_a_slow_reply(struct kunit *test)
+static void slow_probe_reply_does_not_start_lease(struct kunit *test)
 {
 	world.has_watchdog = true;
 	world.unfence.disks = "a";
@@ -827,7 +827,7 @@ static void r6_lease_stays_active_after_unclean_leave(struct kunit *test)
 	expect_lease_expires(test, reserve_now_ms());
 }
 
-/* Two clusters share the watchdog. Joining or leaving one must not affect the other's lease. */
+/* Two clusters share the watchdog. A join or leave must not affect the other cluster's lease. */
 static void r6_lease_is_independent_of_another_cluster(struct kunit *test)
 {
 	struct vcs_unfence other = { .disks = "c", .detection_ms = 1000, .may_reboot = true };
@@ -881,7 +881,7 @@ static void r5_disk_being_removed_registers_only_claimed_path(struct kunit *test
 /*
  * A new path is released to multipath only if membership is confirmed in the view of the path's
  * first REGISTER. Repeating the REGISTER in a later view does not help: the first REGISTER may have
- * put a key on the disk after a fence, and that key would let the second one succeed.
+ * put a key on the disk after a fence, and that key would let the second REGISTER succeed.
  */
 static void r5_register_retry_in_new_view_keeps_path_claimed(struct kunit *test)
 {
@@ -898,8 +898,8 @@ static void r5_register_retry_in_new_view_keeps_path_claimed(struct kunit *test)
 }
 
 /*
- * A node is not unfenced before its lease has begun. Its key tells the other nodes that a watchdog
- * will reset it after a fence, and that is true only while the lease runs.
+ * A node is not unfenced before its lease has begun. The node's key tells the other nodes that a
+ * watchdog will reset the node after a fence, but the watchdog does so only while the lease runs.
  */
 static void r6_node_is_not_unfenced_before_its_lease_begins(struct kunit *test)
 {
@@ -913,10 +913,10 @@ static void r6_node_is_not_unfenced_before_its_lease_begins(struct kunit *test)
 
 static struct kunit_case cases[] = {
 	KUNIT_CASE(r1_unfence_needs_all_disks),
-	KUNIT_CASE(r1_unfence_waits_for_good_status_on_path),
+	KUNIT_CASE(r1_unfence_waits_for_scsi_good_status),
 	KUNIT_CASE(r1_unfence_needs_reboot_permission),
 	KUNIT_CASE(r1_only_pathd_unfences_a_disk),
-	KUNIT_CASE(problem_text_must_be_printable),
+	KUNIT_CASE(set_problem_rejects_unprintable_text),
 	KUNIT_CASE(r5_pathd_cannot_unfence_a_disk_twice),
 	KUNIT_CASE(r5_path_with_late_register_stays_claimed),
 	KUNIT_CASE(r1_unregistered_path_in_multipath_blocks_unfence),
@@ -935,10 +935,10 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(r3_fence_includes_new_disk_once_activating),
 	KUNIT_CASE(r3_fence_includes_disk_until_it_is_removed),
 	KUNIT_CASE(disk_that_is_added_again_keeps_its_new_key),
-	KUNIT_CASE(r3_unknown_incarnation_with_two_keys_fails),
+	KUNIT_CASE(r3_fence_fails_if_target_key_is_ambiguous),
 	KUNIT_CASE(r3_fence_success_applies_to_one_incarnation),
 	KUNIT_CASE(r4_first_disk_is_preempted_first),
-	KUNIT_CASE(r4_fence_race_loser_reboots_without_success),
+	KUNIT_CASE(r4_loser_of_fence_race_reboots),
 	KUNIT_CASE(r5_no_key_is_registered_without_quorum),
 	KUNIT_CASE(r5_unfence_needs_confirmed_membership),
 	KUNIT_CASE(r5_new_path_stays_claimed_until_an_old_path_replies),
@@ -966,7 +966,7 @@ static struct kunit_case cases[] = {
 	KUNIT_CASE(r6_disk_being_removed_does_not_renew_lease),
 	KUNIT_CASE(disk_replacement_before_unfence_does_not_reboot),
 	KUNIT_CASE(disk_removal_before_unfence_does_not_reboot),
-	KUNIT_CASE(lease_does_not_begin_with_a_slow_reply),
+	KUNIT_CASE(slow_probe_reply_does_not_start_lease),
 	KUNIT_CASE(r4_key_lost_on_registering_disk_causes_no_reboot),
 	KUNIT_CASE(r6_lease_runs_from_probe_send_time),
 	KUNIT_CASE(r6_lease_stays_active_after_unclean_leave),

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * The environment of vcs_reserve in the KUnit suite "reserve". The real code runs down to the SCSI
- * commands. This file replaces the disk array, the core, the daemons and emergency_restart(). It is
- * a header because it needs static functions of the module, whose source it includes.
+ * commands. This file replaces the disk array, the core, the daemons and emergency_restart(). The
+ * file is a header because it includes the module's source to reach the static functions.
  */
 #ifndef KUNIT_RESERVE_WORLD_H
 #define KUNIT_RESERVE_WORLD_H
@@ -18,20 +18,20 @@
  */
 static int array_execute(struct scsi_device *sdev, const u8 *cdb, bool writes, void *data,
 			 size_t len, struct scsi_sense_hdr *sense, int timeout, int *resid);
-static int fake_open(struct reserve_handle *handle, dev_t dev, void *holder);
-static void fake_close(struct reserve_handle *handle);
-static bool fake_is_live(struct gendisk *gendisk);
+static int fake_bdev_open(struct reserve_handle *handle, dev_t dev, void *holder);
+static void fake_bdev_close(struct reserve_handle *handle);
+static bool fake_disk_live(struct gendisk *gendisk);
 #define reserve_scsi_execute array_execute
-#define reserve_bdev_open fake_open
-#define reserve_bdev_close fake_close
-#define disk_live fake_is_live
+#define reserve_bdev_open fake_bdev_open
+#define reserve_bdev_close fake_bdev_close
+#define disk_live fake_disk_live
 #include "reserve_plugin/transport_scsi.c"
 #include "reserve_plugin/register.c"
 #include "reserve_plugin/worker.c"
 #include "reserve_plugin/lease.c"
 #include "reserve_plugin/device.c"
 
-/* The documented time limits. They are repeated here so that a change in lease.h is detected. */
+/* The documented time limits. They are repeated so that the tests detect a change in lease.h. */
 #define LAST_PING_MS	1500
 #define REBOOT_MS	7000
 #define OFF_MS		9500
@@ -69,9 +69,9 @@ struct fake_path {
 	u32 reply_ms;
 	int port;
 	bool in_multipath;	/* multipath holds the path open */
-	bool claimed;		/* the module holds it open exclusively */
+	bool claimed;		/* the module holds the path open exclusively */
 	bool registered_claimed;	/* @claimed at the last REGISTER */
-	bool released;		/* the module released it while it had a key */
+	bool released;		/* the module released the path with its key registered */
 	u32 nr_open;
 	struct block_device bdev;
 	struct gendisk gendisk;
@@ -181,7 +181,7 @@ static int array_execute(struct scsi_device *sdev, const u8 *cdb, bool writes, v
 	return writes && path->loses_replies & BIT(cdb[1]) ? DID_TIME_OUT << 16 : status;
 }
 
-static int fake_open(struct reserve_handle *handle, dev_t dev, void *holder)
+static int fake_bdev_open(struct reserve_handle *handle, dev_t dev, void *holder)
 {
 	struct fake_path *path = paths[dev];
 
@@ -193,7 +193,7 @@ static int fake_open(struct reserve_handle *handle, dev_t dev, void *holder)
 	return 0;
 }
 
-static void fake_close(struct reserve_handle *handle)
+static void fake_bdev_close(struct reserve_handle *handle)
 {
 	struct fake_path *path;
 
@@ -205,7 +205,7 @@ static void fake_close(struct reserve_handle *handle)
 	path->claimed &= !handle->cookie;
 }
 
-static bool fake_is_live(struct gendisk *gendisk)
+static bool fake_disk_live(struct gendisk *gendisk)
 {
 	return container_of(gendisk, struct fake_path, gendisk)->present;
 }

@@ -7,7 +7,7 @@
 
 static void sm_record_action(struct sm_node *node, const struct cman_action *action)
 {
-	struct sm_seen *seen = &node->seen[node->nr_seen++ % SM_SEEN];
+	struct sm_seen *seen = &node->seen[node->nr_seen++ % SM_ACTIONS_MAX];
 	u32 i;
 
 	memset(seen, 0, sizeof(*seen));
@@ -32,7 +32,7 @@ static void sm_queue_packet(struct sm_world *w, u32 from, const struct cman_acti
 {
 	struct sm_packet *packet = &w->wire[w->nr_wire++];
 
-	KUNIT_ASSERT_LE(w->test, w->nr_wire, SM_WIRE);
+	KUNIT_ASSERT_LE(w->test, w->nr_wire, SM_PACKETS_MAX);
 	packet->from = from;
 	packet->dst = action->send.dst & ~w->cut[from];
 	packet->len = action->send.len;
@@ -242,7 +242,7 @@ const struct sm_seen *sm_find_action(const struct sm_node *node, enum cman_actio
 {
 	u32 i;
 
-	for (i = 0; i < node->nr_seen && i < SM_SEEN; i++)
+	for (i = 0; i < node->nr_seen && i < SM_ACTIONS_MAX; i++)
 		if (node->seen[i].type == type && !nth--)
 			return &node->seen[i];
 	return NULL;
@@ -252,7 +252,7 @@ bool sm_has_logged(const struct sm_node *node, enum cman_log_code code)
 {
 	u32 i;
 
-	for (i = 0; i < node->nr_seen && i < SM_SEEN; i++)
+	for (i = 0; i < node->nr_seen && i < SM_ACTIONS_MAX; i++)
 		if (node->seen[i].type == CMAN_ACT_LOG && node->seen[i].action.log.code == code)
 			return true;
 	return false;

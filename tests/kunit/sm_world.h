@@ -13,8 +13,8 @@
 
 #define SM_NODES 5
 #define SM_CLONE SM_NODES	/* index of a second host with a duplicate node ID */
-#define SM_WIRE 256		/* maximum packets in flight */
-#define SM_SEEN 256		/* maximum recorded actions per node */
+#define SM_PACKETS_MAX 256	/* maximum packets in flight */
+#define SM_ACTIONS_MAX 256	/* maximum recorded actions per node */
 
 struct sm_packet {
 	u32 from;
@@ -45,7 +45,7 @@ struct sm_node {
 	u64 prev_incarnations[VCS_PREV_INCARNATIONS_MAX];	/* since the last reboot */
 	u32 late_ms;
 	u32 progress_age_ms;
-	struct sm_seen seen[SM_SEEN];
+	struct sm_seen seen[SM_ACTIONS_MAX];
 	u32 nr_seen;
 };
 
@@ -56,7 +56,7 @@ struct sm_world {
 	u32 cloned;		/* index of the original of nodes[SM_CLONE] */
 	u64 now;
 	u64 random;
-	struct sm_packet wire[SM_WIRE];
+	struct sm_packet wire[SM_PACKETS_MAX];
 	u32 nr_wire;
 	u64 cut[SM_NODES + 1];	/* per sender: the nodes that it cannot reach */
 	bool same_machine_id;	/* all hosts report the same machine ID */

@@ -162,7 +162,7 @@ static const struct leave_case leave_cases[] = {
 	{ "formation", { 10, 10, 10 }, 0, false, false, false },
 };
 
-static void transfer_delays_leave_test(struct kunit *test)
+static void state_transfer_delays_leave_test(struct kunit *test)
 {
 	struct vcs_view *view = alloc_view(test);
 	struct sender_case members = { .nr = 3 };
@@ -188,7 +188,7 @@ static void transfer_delays_leave_test(struct kunit *test)
 static struct kunit_case cases[] = {
 	KUNIT_CASE(oldest_member_sends_state_test),
 	KUNIT_CASE(only_current_senders_state_is_accepted_test),
-	KUNIT_CASE(transfer_delays_leave_test),
+	KUNIT_CASE(state_transfer_delays_leave_test),
 	{}
 };
 

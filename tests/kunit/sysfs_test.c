@@ -41,8 +41,8 @@ static void read_file(const char *root, const char *name, char *text,
 		text[len] = '\0';
 }
 
-static void expect_attr_in(struct kunit *test, const char *root, const char *name,
-			   const char *value)
+static void expect_attr_in_dir(struct kunit *test, const char *root, const char *name,
+			       const char *value)
 {
 	char text[80] = "";
 	int ms;
@@ -59,7 +59,7 @@ static void expect_attr_in(struct kunit *test, const char *root, const char *nam
 
 static void expect_attr(struct kunit *test, const char *name, const char *value)
 {
-	expect_attr_in(test, "/sys/cluster/" FAKE_CLUSTER, name, value);
+	expect_attr_in_dir(test, "/sys/cluster/" FAKE_CLUSTER, name, value);
 }
 
 static void cluster_attrs_follow_cluster_state_test(struct kunit *test)
@@ -212,18 +212,18 @@ static void provider_attrs_show_use_count_test(struct kunit *test)
 		"/sys/cluster/providers/" FAKE_PROVIDER;
 	struct vcs_cluster *cluster;
 
-	expect_attr_in(test, dir, "in_use", "0\n");
-	expect_attr_in(test, dir, "features", "0x1\n");
+	expect_attr_in_dir(test, dir, "in_use", "0\n");
+	expect_attr_in_dir(test, dir, "features", "0x1\n");
 	cluster = fake_join_as_member(test, NULL);
-	expect_attr_in(test, dir, "in_use", "1\n");
+	expect_attr_in_dir(test, dir, "in_use", "1\n");
 	fake_end_cluster(test, cluster);
-	expect_attr_in(test, dir, "in_use", "0\n");
+	expect_attr_in_dir(test, dir, "in_use", "0\n");
 }
 
 static void test_exit(struct kunit *test)
 {
 	fake_provider_unregister();
-	expect_attr_in(test, "/sys/cluster/providers/" FAKE_PROVIDER, "in_use", "");
+	expect_attr_in_dir(test, "/sys/cluster/providers/" FAKE_PROVIDER, "in_use", "");
 }
 
 static struct kunit_case cases[] = {

@@ -72,7 +72,7 @@ static void invalid_views_are_rejected_test(struct kunit *test)
 	daemon_put_member(2, NEXT_INCARNATION, 2);
 	daemon_put_member(2, NEXT_INCARNATION + 1, 2);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
-	daemon_begin(&one, VCS_UB_CMD_VIEW);
+	daemon_begin_cmd(&one, VCS_UB_CMD_VIEW);
 	nla_put(daemon_out, VCS_UB_A_UUID, VCS_UUID_LEN, "a different one.");
 	daemon_put_u64(VCS_UB_A_GENERATION, 2);
 	nla_put_u32(daemon_out, VCS_UB_A_EXPECTED_VOTES, 2);
@@ -106,7 +106,7 @@ static void invalid_views_are_rejected_test(struct kunit *test)
 	daemon_begin_view(&one, 2);
 	nla_put_u32(daemon_out, VCS_UB_A_MEMBER, 1);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
-	daemon_begin(&one, VCS_UB_CMD_PING);
+	daemon_begin_cmd(&one, VCS_UB_CMD_PING);
 	daemon_put_u64(VCS_UB_A_GENERATION, 1);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
 	KUNIT_EXPECT_EQ(test, daemon_send_cmd(&one, VCS_UB_CMD_QUORATE), -EINVAL);
@@ -135,10 +135,10 @@ static void invalid_deliveries_are_rejected_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, daemon_deliver(d, 2, 1), -EPROTO);
 	d->data[0] = first;
 	KUNIT_EXPECT_EQ(test, daemon_deliver(d, 2, 1), 0);
-	daemon_begin(d, VCS_UB_CMD_RESULT);
+	daemon_begin_cmd(d, VCS_UB_CMD_RESULT);
 	daemon_put_u64(VCS_UB_A_SEQ, d->seq);
 	KUNIT_EXPECT_EQ(test, daemon_send(d), -ESTALE);
-	daemon_begin(d, VCS_UB_CMD_RESULT);
+	daemon_begin_cmd(d, VCS_UB_CMD_RESULT);
 	daemon_put_u64(VCS_UB_A_SEQ, d->seq + 100);
 	KUNIT_EXPECT_EQ(test, daemon_send(d), -ENOENT);
 }
@@ -146,7 +146,7 @@ static void invalid_deliveries_are_rejected_test(struct kunit *test)
 static void join_failed_is_rejected_once_member_test(struct kunit *test)
 {
 	world_become_member(test, 60000);
-	daemon_begin(&one, VCS_UB_CMD_JOIN_FAILED);
+	daemon_begin_cmd(&one, VCS_UB_CMD_JOIN_FAILED);
 	nla_put_s32(daemon_out, VCS_UB_A_ERROR, -EHOSTUNREACH);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -EINVAL);
 	expect_view_unchanged(test, 1, 1);
@@ -155,7 +155,7 @@ static void join_failed_is_rejected_once_member_test(struct kunit *test)
 static void evicted_command_ends_cluster_test(struct kunit *test)
 {
 	world_become_member(test, 60000);
-	daemon_begin(&one, VCS_UB_CMD_EVICTED);
+	daemon_begin_cmd(&one, VCS_UB_CMD_EVICTED);
 	nla_put_u32(daemon_out, VCS_UB_A_LEAVE_REASON, VCS_LEAVE_REMOVED);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), 0);
 	fake_await_state(test, bridged, VCS_CLUSTER_LEFT);
@@ -164,7 +164,7 @@ static void evicted_command_ends_cluster_test(struct kunit *test)
 
 static int request_fence(u64 incarnation, u64 cookie)
 {
-	daemon_begin(&one, VCS_UB_CMD_FENCE);
+	daemon_begin_cmd(&one, VCS_UB_CMD_FENCE);
 	nla_put_u32(daemon_out, VCS_UB_A_NODEID, 2);
 	daemon_put_u64(VCS_UB_A_INCARNATION, incarnation);
 	daemon_put_u64(VCS_UB_A_FENCE_COOKIE, cookie);
@@ -193,7 +193,7 @@ static void fence_result_is_returned_to_daemon_test(struct kunit *test)
 
 static int send_may_join(u32 nodeid, bool prev_fenced)
 {
-	daemon_begin(&one, VCS_UB_CMD_MAY_JOIN);
+	daemon_begin_cmd(&one, VCS_UB_CMD_MAY_JOIN);
 	nla_put_u32(daemon_out, VCS_UB_A_NODEID, nodeid);
 	if (prev_fenced)
 		nla_put_flag(daemon_out, VCS_UB_A_PREV_FENCED);
@@ -262,8 +262,8 @@ static void view_reaches_core_unchanged_test(struct kunit *test)
 }
 
 /*
- * An unacknowledged leave is reported as an error. The other members will fence the node, so it
- * must keep its reservation keys.
+ * An unacknowledged leave is reported as an error. The other members will fence the node, so the
+ * node must keep its reservation keys.
  */
 static void unacked_leave_reports_timeout_test(struct kunit *test)
 {
@@ -286,7 +286,7 @@ static void leave_times_out_if_daemon_is_silent_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, vcs_cluster_leave(bridged, false), 0);
 	daemon_await_request(test, &one, VCS_UB_CMD_LEAVE);
 	KUNIT_EXPECT_EQ(test, daemon_send_quorate(&one, VCS_UB_CMD_QUORATE, 1, true), -ESHUTDOWN);
-	/* The error must not be -EALREADY or -ESTALE, because those indicate a daemon bug. */
+	/* The error must not be -EALREADY or -ESTALE, because both indicate a daemon bug. */
 	KUNIT_EXPECT_EQ(test, daemon_deliver(&one, 1, 2), -ESHUTDOWN);
 	fake_await_state(test, bridged, VCS_CLUSTER_LEFT);
 	KUNIT_EXPECT_LE(test, ktime_get_ns() - start, 2 * NSEC_PER_SEC);
@@ -301,7 +301,7 @@ static void acked_leave_completes_promptly_test(struct kunit *test)
 	start = ktime_get_ns();
 	KUNIT_EXPECT_EQ(test, vcs_cluster_leave(bridged, false), 0);
 	daemon_await_request(test, &one, VCS_UB_CMD_LEAVE);
-	daemon_begin(&one, VCS_UB_CMD_RESULT);
+	daemon_begin_cmd(&one, VCS_UB_CMD_RESULT);
 	daemon_put_u64(VCS_UB_A_SEQ, one.seq);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), 0);
 	fake_await_state(test, bridged, VCS_CLUSTER_LEFT);
@@ -320,7 +320,7 @@ static void leave_request_is_resent_after_claim_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, daemon_claim(&one, 60000), 0);
 	daemon_await_request(test, &one, VCS_UB_CMD_LEAVE);
 	KUNIT_EXPECT_EQ(test, READ_ONCE(bridged->state), VCS_CLUSTER_LEAVING);
-	daemon_begin(&one, VCS_UB_CMD_RESULT);
+	daemon_begin_cmd(&one, VCS_UB_CMD_RESULT);
 	daemon_put_u64(VCS_UB_A_SEQ, one.seq);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), 0);
 	fake_await_state(test, bridged, VCS_CLUSTER_LEFT);
@@ -351,12 +351,12 @@ static void dump_lists_all_bridged_clusters_test(struct kunit *test)
 static void suspect_command_marks_only_members_test(struct kunit *test)
 {
 	world_become_member(test, 60000);
-	daemon_begin(&one, VCS_UB_CMD_SUSPECT);
+	daemon_begin_cmd(&one, VCS_UB_CMD_SUSPECT);
 	nla_put_u32(daemon_out, VCS_UB_A_NODEID, 2);
 	nla_put_u8(daemon_out, VCS_UB_A_SUSPECT, 1);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -ENOENT);
 	KUNIT_EXPECT_EQ(test, daemon_send_view(&one, 2, 2), 0);
-	daemon_begin(&one, VCS_UB_CMD_SUSPECT);
+	daemon_begin_cmd(&one, VCS_UB_CMD_SUSPECT);
 	nla_put_u32(daemon_out, VCS_UB_A_NODEID, 2);
 	nla_put_u8(daemon_out, VCS_UB_A_SUSPECT, 1);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), 0);
@@ -366,10 +366,10 @@ static void suspect_command_marks_only_members_test(struct kunit *test)
 static void join_failed_command_sets_cluster_error_test(struct kunit *test)
 {
 	daemon_await_claim(test, &one, 60000);
-	daemon_begin(&one, VCS_UB_CMD_JOIN_FAILED);
+	daemon_begin_cmd(&one, VCS_UB_CMD_JOIN_FAILED);
 	nla_put_s32(daemon_out, VCS_UB_A_ERROR, 5);
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), -ERANGE);
-	daemon_begin(&one, VCS_UB_CMD_JOIN_FAILED);
+	daemon_begin_cmd(&one, VCS_UB_CMD_JOIN_FAILED);
 	nla_put_s32(daemon_out, VCS_UB_A_ERROR, -EHOSTUNREACH);
 	nla_put_string(daemon_out, VCS_UB_A_REASON, "no peer is reachable");
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), 0);

@@ -33,7 +33,7 @@ static void resume_within_grace_period_restores_quorum_test(struct kunit *test)
 	world_become_member(test, 60000);
 	spy_join(test, bridged, &spy, "fs", VCS_LEVEL_OBSERVER);
 	spy_expect(test, &spy, "view 1;");
-	daemon_begin(&one, VCS_UB_CMD_STORE);
+	daemon_begin_cmd(&one, VCS_UB_CMD_STORE);
 	nla_put(daemon_out, VCS_UB_A_STATE, 5, "state");
 	KUNIT_EXPECT_EQ(test, daemon_send(&one), 0);
 	daemon_close(&one);

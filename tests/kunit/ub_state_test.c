@@ -22,7 +22,7 @@ static int state_init(struct kunit *test)
 	return ub_queue_request(state, VCS_UB_CMD_JOIN, 0);
 }
 
-static int claim_as(u64 owner, u64 now)
+static int claim_ownership_at(u64 owner, u64 now)
 {
 	return ub_claim_ownership(state, owner, COOKIE, 1000, now, &error);
 }
@@ -50,21 +50,21 @@ static u32 mark_all_sent(u64 *seq)
 
 static void only_one_daemon_can_own_cluster_test(struct kunit *test)
 {
-	KUNIT_EXPECT_EQ(test, claim_as(OWNER, 0), 0);
-	KUNIT_EXPECT_EQ(test, claim_as(OTHER, 1), -EBUSY);
-	KUNIT_EXPECT_EQ(test, claim_as(OWNER, 1), -EBUSY);
+	KUNIT_EXPECT_EQ(test, claim_ownership_at(OWNER, 0), 0);
+	KUNIT_EXPECT_EQ(test, claim_ownership_at(OTHER, 1), -EBUSY);
+	KUNIT_EXPECT_EQ(test, claim_ownership_at(OWNER, 1), -EBUSY);
 	KUNIT_EXPECT_EQ(test, ub_check_owner(state, OTHER, COOKIE, 2, &error), -EPERM);
 	KUNIT_EXPECT_EQ(test, ub_check_owner(state, OWNER, 1, 2, &error), -EPERM);
 	KUNIT_EXPECT_EQ(test, ub_check_owner(state, OWNER, COOKIE, 2, &error), 0);
 	/* Before the first view, losing the owner does not suspend the cluster. */
 	KUNIT_EXPECT_FALSE(test, ub_drop_owner(state, 3));
 	KUNIT_EXPECT_EQ(test, ub_check_owner(state, OWNER, COOKIE, 4, &error), -EPERM);
-	KUNIT_EXPECT_EQ(test, claim_as(OTHER, 4), 0);
+	KUNIT_EXPECT_EQ(test, claim_ownership_at(OTHER, 4), 0);
 }
 
 static void only_owner_commands_extend_deadline_test(struct kunit *test)
 {
-	claim_as(OWNER, 100);
+	claim_ownership_at(OWNER, 100);
 	KUNIT_EXPECT_EQ(test, ub_next_deadline(state), 1100);
 	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 1099), 0);
 	/* Commands from a non-owner do not extend the deadline. */
@@ -78,13 +78,13 @@ static void only_owner_commands_extend_deadline_test(struct kunit *test)
 
 static void grace_period_expires_without_resume_test(struct kunit *test)
 {
-	claim_as(OWNER, 0);
+	claim_ownership_at(OWNER, 0);
 	publish_view(1, true);
 	KUNIT_EXPECT_TRUE(test, ub_drop_owner(state, 500));
 	KUNIT_EXPECT_EQ(test, ub_grace_left_ms(state, 500), GRACE);
 	KUNIT_EXPECT_EQ(test, ub_next_deadline(state), 500 + GRACE);
 	/* A daemon that sends CLAIM and exits without RESUME does not extend the grace period. */
-	claim_as(OTHER, 5000);
+	claim_ownership_at(OTHER, 5000);
 	KUNIT_EXPECT_EQ(test, ub_check_not_leaving_or_suspended(state, &error), -EAGAIN);
 	KUNIT_EXPECT_FALSE(test, ub_drop_owner(state, 5500));
 	KUNIT_EXPECT_EQ(test, ub_check_deadlines(state, 499 + GRACE), 0);
@@ -97,7 +97,7 @@ static void grace_period_expires_without_resume_test(struct kunit *test)
 /* The grace period starts at the missed deadline, even if the stall is noticed later. */
 static void grace_period_starts_at_missed_deadline_test(struct kunit *test)
 {
-	claim_as(OWNER, 0);
+	claim_ownership_at(OWNER, 0);
 	publish_view(1, true);
 	KUNIT_EXPECT_TRUE(test, ub_drop_owner(state, 5000));
 	KUNIT_EXPECT_EQ(test, ub_grace_left_ms(state, 5000), GRACE - 4000);
@@ -109,11 +109,11 @@ static void resume_needs_matching_uuid_and_generation_test(struct kunit *test)
 {
 	const struct vcs_uuid other = { .id = "another" };
 
-	claim_as(OWNER, 0);
+	claim_ownership_at(OWNER, 0);
 	publish_view(7, true);
 	KUNIT_EXPECT_EQ(test, ub_validate_resume_cmd(state, &uuid, 7, &error), -EINVAL);
 	ub_drop_owner(state, 1);
-	claim_as(OTHER, 2);
+	claim_ownership_at(OTHER, 2);
 	KUNIT_EXPECT_EQ(test, ub_validate_resume_cmd(state, &other, 7, &error), -ESTALE);
 	KUNIT_EXPECT_EQ(test, error.attr, VCS_UB_A_UUID);
 	KUNIT_EXPECT_EQ(test, ub_validate_resume_cmd(state, &uuid, 8, &error), -ESTALE);
@@ -132,16 +132,16 @@ static void requests_are_resent_to_new_owner_test(struct kunit *test)
 	u64 first = 0, again = 0;
 
 	KUNIT_EXPECT_EQ(test, mark_all_sent(NULL), 0);
-	claim_as(OWNER, 0);
+	claim_ownership_at(OWNER, 0);
 	KUNIT_EXPECT_EQ(test, mark_all_sent(&first), 1);
 	KUNIT_EXPECT_EQ(test, mark_all_sent(NULL), 0);
 	ub_drop_owner(state, 1);
-	claim_as(OTHER, 2);
+	claim_ownership_at(OTHER, 2);
 	KUNIT_EXPECT_EQ(test, mark_all_sent(&again), 1);
 	KUNIT_EXPECT_EQ(test, first, again);
 	publish_view(1, true);
 	ub_drop_owner(state, 3);
-	claim_as(OWNER, 4);
+	claim_ownership_at(OWNER, 4);
 	KUNIT_EXPECT_EQ(test, mark_all_sent(NULL), 0);
 }
 
@@ -151,7 +151,7 @@ static void submit_queue_is_bounded_test(struct kunit *test)
 	int i;
 
 	KUNIT_EXPECT_EQ(test, ub_queue_submit_request(state, "x", 1), -ENOTCONN);
-	claim_as(OWNER, 0);
+	claim_ownership_at(OWNER, 0);
 	publish_view(1, true);
 	KUNIT_EXPECT_EQ(test, ub_queue_submit_request(state, "x", 0), -EMSGSIZE);
 	KUNIT_EXPECT_EQ(test, ub_queue_submit_request(state, "x", VCS_USERBRIDGE_DATA_MAX + 1),
@@ -175,7 +175,7 @@ static void local_message_must_match_oldest_submit_test(struct kunit *test)
 {
 	u64 seq;
 
-	claim_as(OWNER, 0);
+	claim_ownership_at(OWNER, 0);
 	publish_view(1, true);
 	ub_queue_submit_request(state, "ab", 2);
 	ub_queue_submit_request(state, "cd", 2);
@@ -198,7 +198,7 @@ static void local_message_must_match_oldest_submit_test(struct kunit *test)
 static void delivery_positions_must_be_consecutive_test(struct kunit *test)
 {
 	KUNIT_EXPECT_EQ(test, ub_check_delivery_order(state, 0, 1, &error), -ESTALE);
-	claim_as(OWNER, 0);
+	claim_ownership_at(OWNER, 0);
 	publish_view(5, true);
 	KUNIT_EXPECT_EQ(test, ub_check_delivery_order(state, 4, 1, &error), -ESTALE);
 	KUNIT_EXPECT_EQ(test, ub_check_delivery_order(state, 6, 1, &error), -ESTALE);
@@ -216,7 +216,7 @@ static void submit_during_publish_belongs_to_new_view_test(struct kunit *test)
 {
 	u64 old, new;
 
-	claim_as(OWNER, 0);
+	claim_ownership_at(OWNER, 0);
 	publish_view(1, true);
 	ub_queue_submit_request(state, "old", 3);
 	old = state->last_seq;
@@ -246,13 +246,13 @@ static void fence_result_is_queued_until_acked_test(struct kunit *test)
 	u64 seq;
 	int i;
 
-	claim_as(OWNER, 0);
+	claim_ownership_at(OWNER, 0);
 	publish_view(1, true);
 	for (i = 1; i <= UB_FENCES_MAX; i++)
 		KUNIT_EXPECT_EQ(test, ub_prealloc_fence_result(state, 3, 0x3a, i, &error), 0);
 	KUNIT_EXPECT_EQ(test, ub_prealloc_fence_result(state, 3, 0x3a, 99, &error), -EAGAIN);
 	KUNIT_EXPECT_EQ(test, ub_prealloc_fence_result(state, 3, 0x3a, 1, &error), -EALREADY);
-	/* Nothing is sent before the fence has a result, and only its first result counts. */
+	/* Nothing is sent before the fence has a result, and only the first result is used. */
 	KUNIT_EXPECT_EQ(test, mark_all_sent(NULL), 0);
 	KUNIT_EXPECT_FALSE(test, ub_fence_set_result(state, 99, VCS_FENCE_SUCCESS));
 	KUNIT_EXPECT_TRUE(test, ub_fence_set_result(state, 5, VCS_FENCE_SUCCESS));
@@ -263,7 +263,7 @@ static void fence_result_is_queued_until_acked_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, ub_request_find(state, seq)->value, VCS_FENCE_SUCCESS);
 	/* The result is resent to the next owner. */
 	ub_drop_owner(state, 1);
-	claim_as(OTHER, 2);
+	claim_ownership_at(OTHER, 2);
 	KUNIT_EXPECT_EQ(test, mark_all_sent(&seq), 1);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), 0);
 	KUNIT_EXPECT_EQ(test, cmd, VCS_UB_CMD_FENCED);
@@ -277,7 +277,7 @@ static void result_for_wrong_request_is_rejected_test(struct kunit *test)
 	enum vcs_ub_cmd cmd;
 	u64 seq;
 
-	claim_as(OWNER, 0);
+	claim_ownership_at(OWNER, 0);
 	mark_all_sent(&seq);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, seq, &cmd, &error), -EINVAL);
 	KUNIT_EXPECT_EQ(test, ub_request_complete(state, 0, &cmd, &error), -ENOENT);

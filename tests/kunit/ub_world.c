@@ -81,7 +81,7 @@ void daemon_put_u64(int attr, u64 value)
 	nla_put(daemon_out, attr, sizeof(value), &value);
 }
 
-void daemon_begin(struct daemon *d, int cmd)
+void daemon_begin_cmd(struct daemon *d, int cmd)
 {
 	begin_msg(family, cmd);
 	nla_put_string(daemon_out, VCS_UB_A_CLUSTER, BRIDGED);
@@ -224,7 +224,7 @@ int daemon_claim(struct daemon *d, u32 deadline_ms)
 	d->nr_members = 0;
 	d->state_len = 0;
 	memset(d->attrs, 0, sizeof(d->attrs));
-	daemon_begin(d, VCS_UB_CMD_CLAIM);
+	daemon_begin_cmd(d, VCS_UB_CMD_CLAIM);
 	nla_put_u32(daemon_out, VCS_UB_A_DEADLINE_MS, deadline_ms);
 	return daemon_send(d);
 }
@@ -235,7 +235,7 @@ int daemon_send_get(struct daemon *d)
 	d->grace_left_ms = 0;
 	d->owner = 0;
 	d->pending = 0;
-	daemon_begin(d, VCS_UB_CMD_GET);
+	daemon_begin_cmd(d, VCS_UB_CMD_GET);
 	return daemon_send(d);
 }
 
@@ -275,7 +275,7 @@ void daemon_put_member(u32 nodeid, u64 incarnation, u64 joined)
 
 void daemon_begin_view(struct daemon *d, u64 generation)
 {
-	daemon_begin(d, VCS_UB_CMD_VIEW);
+	daemon_begin_cmd(d, VCS_UB_CMD_VIEW);
 	daemon_put_view_id(generation);
 	nla_put_u32(daemon_out, VCS_UB_A_EXPECTED_VOTES, 2);
 	nla_put_u32(daemon_out, VCS_UB_A_QUORUM, 1);
@@ -297,7 +297,7 @@ int daemon_send_view(struct daemon *d, u64 generation, u64 node2_joined)
 
 int daemon_send_quorate(struct daemon *d, int cmd, u64 generation, bool quorate)
 {
-	daemon_begin(d, cmd);
+	daemon_begin_cmd(d, cmd);
 	daemon_put_view_id(generation);
 	nla_put_u8(daemon_out, VCS_UB_A_QUORATE, quorate);
 	return daemon_send(d);
@@ -305,13 +305,13 @@ int daemon_send_quorate(struct daemon *d, int cmd, u64 generation, bool quorate)
 
 int daemon_send_cmd(struct daemon *d, int cmd)
 {
-	daemon_begin(d, cmd);
+	daemon_begin_cmd(d, cmd);
 	return daemon_send(d);
 }
 
 int daemon_deliver(struct daemon *d, u64 generation, u64 position)
 {
-	daemon_begin(d, VCS_UB_CMD_DELIVER);
+	daemon_begin_cmd(d, VCS_UB_CMD_DELIVER);
 	daemon_put_view_id(generation);
 	daemon_put_u64(VCS_UB_A_POSITION, position);
 	nla_put_u32(daemon_out, VCS_UB_A_FROM, 1);

@@ -59,7 +59,7 @@ void daemon_open_at_port(struct kunit *test, struct daemon *d, u32 portid);
 u32 daemon_port(struct kunit *test, struct daemon *d);
 void daemon_close(struct daemon *d);
 
-void daemon_begin(struct daemon *d, int cmd);
+void daemon_begin_cmd(struct daemon *d, int cmd);
 void daemon_put_u64(int attr, u64 value);
 void daemon_put_view_id(u64 generation);
 void daemon_put_member(u32 nodeid, u64 incarnation, u64 joined);

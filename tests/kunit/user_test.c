@@ -39,8 +39,8 @@ static int client_listen(struct client *c, const struct vcs_user_options *option
 {
 	c->trace[0] = '\0';
 	c->number = 0;
-	return vcs_user_listen(cluster, "a", options, c->sock->sk, PORT,
-			       &c->cookie, &c->last_start);
+	return vcs_user_attach_to_listener(cluster, "a", options, c->sock->sk, PORT,
+					   &c->cookie, &c->last_start);
 }
 
 static int client_join(struct kunit *test, struct client *c, bool dirty)
@@ -133,7 +133,7 @@ static void expect_waiting(struct kunit *test, const char *what)
 
 	for (ms = 0; ms < MAX_WAIT_MS; ms++) {
 		mutex_lock(&cluster->lock);
-		vcs_listener_info_locked(cluster, 0, &info);
+		vcs_listener_get_info_locked(cluster, 0, &info);
 		mutex_unlock(&cluster->lock);
 		if (!strcmp(info.waiting_for, what))
 			break;
@@ -199,7 +199,7 @@ static void user_test_exit(struct kunit *test)
 /*
  * A misbehaving client completes a recovery without fetching its start callback, and then fetches a
  * message of that recovery. The recovery is superseded before the client acknowledges the message.
- * That acknowledgment must not consume the next message.
+ * The late acknowledgment must not consume the next message.
  */
 static void ack_of_superseded_message_keeps_next_message_test(struct kunit *test)
 {
@@ -305,7 +305,7 @@ static void abandoned_listener_is_not_reported_as_drained_test(struct kunit *tes
 
 	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(cluster, 0));
 	client_close(client);
-	KUNIT_EXPECT_EQ(test, 1, vcs_users_release_orphans(cluster));
+	KUNIT_EXPECT_EQ(test, 1, vcs_unregister_clientless_listeners(cluster));
 	KUNIT_EXPECT_EQ(test, 0, vcs_set_local_node(cluster, 0));
 	vcs_cluster_join_info(cluster, &info);
 	KUNIT_EXPECT_EQ(test, info.prev_incarnations[0] | info.prev_incarnations[1], 0);
@@ -331,8 +331,9 @@ static void new_client_takes_over_listener_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, -EINVAL, client_listen(other, &another_fence));
 	KUNIT_EXPECT_EQ(test, -EINVAL, client_listen(other, &self_fence));
 	cluster->may_reboot = false;
-	KUNIT_EXPECT_EQ(test, -EPERM, vcs_user_listen(cluster, "b", &self_fence, other->sock->sk,
-						      PORT, &other->cookie, &other->last_start));
+	KUNIT_EXPECT_EQ(test, -EPERM,
+			vcs_user_attach_to_listener(cluster, "b", &self_fence, other->sock->sk,
+						    PORT, &other->cookie, &other->last_start));
 	KUNIT_EXPECT_EQ(test, 0, client_join(test, other, true));
 	KUNIT_EXPECT_EQ(test, FAKE_SEQ(2, 3), other->last_start.recovery_seq);
 	KUNIT_EXPECT_EQ(test, 3, other->last_start.nr);
@@ -347,8 +348,8 @@ static void new_client_takes_over_listener_test(struct kunit *test)
 
 /*
  * The core invokes callbacks without a lock, so a client can take over after a finish() has been
- * dequeued but before it runs. The new client took no part in that recovery, so it must not receive
- * that finish().
+ * dequeued but before it runs. The new client took no part in the finished recovery, and must not
+ * receive that finish().
  */
 static void new_client_gets_no_stale_finish_test(struct kunit *test)
 {
@@ -369,8 +370,8 @@ static void new_client_gets_no_stale_finish_test(struct kunit *test)
 }
 
 /*
- * Callbacks stay in order however late they are fetched. A client cannot complete a stop that it
- * has not fetched.
+ * Callbacks stay in order, no matter how late the client fetches them. A client cannot complete a
+ * stop that it has not fetched.
  */
 static void callbacks_fetched_late_stay_in_order_test(struct kunit *test)
 {
@@ -399,8 +400,8 @@ static void withdrawn_client_does_not_time_out_test(struct kunit *test)
 }
 
 /*
- * A client whose first start fails has no state to recover. It withdraws, and its exit evicts no
- * node.
+ * A client whose first start fails has no state to recover. The client withdraws, and its exit
+ * evicts no node.
  */
 static void failed_first_start_withdraws_client_test(struct kunit *test)
 {
@@ -441,8 +442,9 @@ static void rejected_listener_pins_core_module_test(struct kunit *test)
 
 	KUNIT_ASSERT_EQ(test, -EBUSY, client_join(test, other, true));
 	fake.hold_msgs = true;
-	KUNIT_EXPECT_EQ(test, 0, vcs_user_listen(cluster, "b", &options, other->sock->sk, PORT,
-						 &other->cookie, &other->last_start));
+	KUNIT_EXPECT_EQ(test, 0,
+			vcs_user_attach_to_listener(cluster, "b", &options, other->sock->sk, PORT,
+						    &other->cookie, &other->last_start));
 	fake_peer_join(2, "b", VCS_LEVEL_LOCK);
 	fake_release_msgs();
 	expect_trace(test, other, SPY_ENDED(EINVAL));
@@ -463,7 +465,7 @@ static void exit_of_unstarted_client_does_not_evict_test(struct kunit *test)
 	KUNIT_EXPECT_EQ(test, cluster->state, VCS_CLUSTER_MEMBER);
 }
 
-static void user_groups_are_limited_to_half_test(struct kunit *test)
+static void user_groups_get_half_of_group_limit_test(struct kunit *test)
 {
 	struct vcs_user_options options = { .level = VCS_LEVEL_USER, .timeout_ms = TIMEOUT_MS };
 	char name[16];
@@ -476,14 +478,14 @@ static void user_groups_are_limited_to_half_test(struct kunit *test)
 		scnprintf(name, sizeof(name), "n%u", i);
 		options.level = i > VCS_USER_GROUPS_MAX ? VCS_LEVEL_LOCK : VCS_LEVEL_USER;
 		KUNIT_EXPECT_EQ(test, i == VCS_USER_GROUPS_MAX || i > VCS_GROUPS_MAX ? -ENOSPC : 0,
-				vcs_user_listen(cluster, name, &options,
-						other->sock->sk, PORT, &cookie,
-						&other->last_start));
+				vcs_user_attach_to_listener(cluster, name, &options,
+							    other->sock->sk, PORT, &cookie,
+							    &other->last_start));
 	}
 }
 
 static struct kunit_case cases[] = {
-	KUNIT_CASE(user_groups_are_limited_to_half_test),
+	KUNIT_CASE(user_groups_get_half_of_group_limit_test),
 	KUNIT_CASE(exit_of_unstarted_client_does_not_evict_test),
 	KUNIT_CASE(callbacks_fetched_late_stay_in_order_test),
 	KUNIT_CASE(withdrawn_client_does_not_time_out_test),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests validation of a new view against the previous one: one valid view, and each way to break
- * it.
+ * Tests validation of a new view against the previous one: one valid view, and many invalid
+ * variants.
  */
 #include <linux/slab.h>
 
@@ -26,7 +26,7 @@ struct draft {
 
 static struct vcs_view *old;
 
-static void draft_init(struct draft *draft)
+static void init_valid_view_draft(struct draft *draft)
 {
 	*draft = (struct draft) {
 		.update = {
@@ -76,9 +76,9 @@ static void valid_view_is_accepted_test(struct kunit *test)
 	struct draft draft;
 	const char *reason;
 
-	draft_init(&draft);
-	KUNIT_EXPECT_EQ(test, 0, vcs_view_check(old, &draft.update, LOCAL,
-						&reason));
+	init_valid_view_draft(&draft);
+	KUNIT_EXPECT_EQ(test, 0, vcs_view_check_update(old, &draft.update, LOCAL,
+						       &reason));
 }
 
 /* A node's first view is not checked against a previous view. */
@@ -87,22 +87,22 @@ static void first_view_is_validated_on_its_own_test(struct kunit *test)
 	struct draft draft;
 	const char *reason;
 
-	draft_init(&draft);
-	KUNIT_EXPECT_EQ(test, 0, vcs_view_check(NULL, &draft.update, LOCAL,
-						&reason));
+	init_valid_view_draft(&draft);
+	KUNIT_EXPECT_EQ(test, 0, vcs_view_check_update(NULL, &draft.update, LOCAL,
+						       &reason));
 	draft.departed[0].incarnation = 0;
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_view_check(NULL, &draft.update,
-						      LOCAL, &reason));
+	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_view_check_update(NULL, &draft.update,
+							     LOCAL, &reason));
 	draft.departed[0].reason = VCS_LEAVE_ABSENT;
-	KUNIT_EXPECT_EQ(test, 0, vcs_view_check(NULL, &draft.update, LOCAL,
-						&reason));
+	KUNIT_EXPECT_EQ(test, 0, vcs_view_check_update(NULL, &draft.update, LOCAL,
+						       &reason));
 	draft.departed[0].nodeid = 3;
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_view_check(NULL, &draft.update,
-						      LOCAL, &reason));
-	draft_init(&draft);
+	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_view_check_update(NULL, &draft.update,
+							     LOCAL, &reason));
+	init_valid_view_draft(&draft);
 	draft.members[1].incarnation = LOCAL;
-	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_view_check(NULL, &draft.update,
-						      LOCAL, &reason));
+	KUNIT_EXPECT_EQ(test, -EINVAL, vcs_view_check_update(NULL, &draft.update,
+							     LOCAL, &reason));
 }
 
 static void remove_all_members(struct draft *d)
@@ -135,7 +135,7 @@ static void unsort_members(struct draft *d)
 	swap(d->members[1], d->members[2]);
 }
 
-static void duplicate_nodeid(struct draft *d)
+static void set_duplicate_nodeid(struct draft *d)
 {
 	d->members[2].nodeid = 3;
 }
@@ -150,7 +150,7 @@ static void set_incarnation_zero(struct draft *d)
 	d->members[1].incarnation = 0;
 }
 
-static void duplicate_incarnation(struct draft *d)
+static void set_duplicate_incarnation(struct draft *d)
 {
 	d->members[1].incarnation = 401;
 }
@@ -239,7 +239,7 @@ static void change_departed_incarnation(struct draft *d)
 	d->departed[0].incarnation = 201;
 }
 
-static void duplicate_departure(struct draft *d)
+static void list_departure_twice(struct draft *d)
 {
 	d->departed[1] = d->departed[0];
 }
@@ -254,7 +254,7 @@ static void set_too_many_departed(struct draft *d)
 	d->update.nr_departed = VCS_MEMBERS_MAX + 1;
 }
 
-static void list_absent_node(struct draft *d)
+static void list_absent_node_as_departed(struct draft *d)
 {
 	d->departed[2].nodeid = 9;
 	d->departed[2].reason = VCS_LEAVE_ABSENT;
@@ -271,10 +271,10 @@ static const struct {
 	{ set_generation_too_high, -EINVAL },
 	{ set_quorum_too_high, -EINVAL },
 	{ unsort_members, -EINVAL },
-	{ duplicate_nodeid, -EINVAL },
+	{ set_duplicate_nodeid, -EINVAL },
 	{ set_nodeid_zero, -EINVAL },
 	{ set_incarnation_zero, -EINVAL },
-	{ duplicate_incarnation, -EINVAL },
+	{ set_duplicate_incarnation, -EINVAL },
 	{ set_unknown_flag, -EINVAL },
 	{ set_unknown_family, -EINVAL },
 	{ set_joined_in_future, -EINVAL },
@@ -291,10 +291,10 @@ static const struct {
 	{ list_member_as_departed, -EPROTO },
 	{ list_non_member_as_departed, -EPROTO },
 	{ change_departed_incarnation, -EPROTO },
-	{ duplicate_departure, -EINVAL },
+	{ list_departure_twice, -EINVAL },
 	{ set_invalid_leave_reason, -EINVAL },
 	{ set_too_many_departed, -EINVAL },
-	{ list_absent_node, -EPROTO },
+	{ list_absent_node_as_departed, -EPROTO },
 };
 
 static void invalid_views_are_rejected_test(struct kunit *test)
@@ -304,12 +304,12 @@ static void invalid_views_are_rejected_test(struct kunit *test)
 	unsigned int i;
 
 	for (i = 0; i < ARRAY_SIZE(bad); i++) {
-		draft_init(&draft);
+		init_valid_view_draft(&draft);
 		bad[i].corrupt(&draft);
 		reason = NULL;
 		KUNIT_EXPECT_EQ_MSG(test, bad[i].err,
-				    vcs_view_check(old, &draft.update, LOCAL,
-						   &reason),
+				    vcs_view_check_update(old, &draft.update, LOCAL,
+							  &reason),
 				    "%ps: %s", bad[i].corrupt, reason);
 		KUNIT_EXPECT_NOT_NULL(test, reason);
 	}
@@ -325,8 +325,8 @@ static void repeated_generation_is_stale_test(struct kunit *test)
 	};
 	const char *reason;
 
-	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_view_check(old, &update, LOCAL,
-						      &reason));
+	KUNIT_EXPECT_EQ(test, -ESTALE, vcs_view_check_update(old, &update, LOCAL,
+							     &reason));
 }
 
 /* The node IDs have gaps before, between and after the members. */

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 #
 # Builds the programs that run the real core on the kernel shim in kernel/.
-# They share their objects.
+# The programs share their object files.
 #
 #   make listeners dlmd guestd   the models
 #   make kunit                   the KUnit suites that need no kernel
@@ -37,7 +37,7 @@ shim := $(call objects,tests/model/kernel/*.c tests/model/driver.c)
 all: listeners dlmd guestd kunit
 
 flags = $(kernel_flags) $(options)
-# Build the shim without instrumentation. It reports task switches and synchronization to the
+# Build the shim without instrumentation. The shim reports task switches and synchronization to the
 # sanitizers explicitly.
 $(shim): flags = $(kernel_flags) -O2
 $(out)/tests/model/driver.o $(out)/tests/model/kernel/task.o: flags = -Wextra -O2

@@ -89,7 +89,7 @@ void model_cover(const char *event, uint64_t count)
 	find_or_add_counter(event)->count += count;
 }
 
-void model_require(const char *event)
+void model_require_coverage(const char *event)
 {
 	find_or_add_counter(event)->required = true;
 }

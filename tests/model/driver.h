@@ -18,7 +18,7 @@ struct model_option {
 	uint32_t *number;
 };
 
-/* A scripted scenario, run by --cases. Its seed is the value of --from. */
+/* A scripted scenario, run by --cases. The scenario's seed is the value of --from. */
 struct model_case {
 	const char *name;
 	void (*run)(uint64_t seed);
@@ -54,9 +54,9 @@ _Noreturn void model_fail(const char *fmt, ...) __attribute__((format(printf, 1,
 /* Adds to a coverage counter. @event must be a string literal. */
 void model_cover(const char *event, uint64_t count);
 /*
- * With --require-coverage, the run fails if this counter is still zero after
- * the last seed. May be called from ->setup() or ->run().
+ * With --require-coverage, the run fails if the counter of @event is still zero after the last
+ * seed. May be called from ->setup() or ->run().
  */
-void model_require(const char *event);
+void model_require_coverage(const char *event);
 
 #endif /* _MODEL_DRIVER_H */

@@ -33,7 +33,7 @@ def run_seeds(request, build, seed, fresh_seed, variant):
     # Outside the release tier, run only a quarter as many.
     if fresh and not request.node.get_closest_marker('release'):
         count = math.ceil(count / 4)
-    # Require coverage only of 50 or more fixed seeds: other runs may miss a rare event.
+    # Require coverage only in runs of 50 or more fixed seeds: other runs may miss a rare event.
     return lambda name: build(name, kind).run_seeds(seed + offset, count,
                                                     coverage=count >= 50 and not fresh)
 
@@ -46,7 +46,7 @@ def test_listeners_survive_random_faults(run_seeds):
 
 @parametrize_tiers(('quick', 'asan', 2), ('check', 'fast', 70), ('slow', 'fast', 60),
                    ('release', 'fast', 2000), ('release', 'asan', 100))
-def test_dlmd(run_seeds):
+def test_dlmd_survives_random_faults(run_seeds):
     run_seeds('dlmd')
 
 
@@ -57,7 +57,7 @@ def test_dlmd_cases(build, seed):
 
 @parametrize_tiers(('quick', 'asan', 3), ('check', 'fast', 90), ('slow', 'fast', 80),
                    ('release', 'fast', 3000), ('release', 'asan', 200))
-def test_guestd(run_seeds):
+def test_guestd_survives_random_faults(run_seeds):
     run_seeds('guestd')
 
 

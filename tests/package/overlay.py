@@ -19,8 +19,9 @@ BOOKKEEPING = re.compile(
     r'(var/(cache|log|lib/(apt|dkms/mok.*|dpkg|systemd))|etc/(ld.so.cache|apt)|'
     r'usr/(lib/modules/[^/]*/modules\..*|share/(info|mime))|root)(/|$)')
 
-# This script runs in new namespaces, which last until its standard input is closed. The first
-# command may fail in a chroot, where / is not a mount point and the mounts are already private.
+# This script runs in new namespaces, which last until the script's standard input is closed. The
+# first command may fail in a chroot, where / is not a mount point and the mounts are already
+# private.
 MOUNT_OVERLAY = '''
     mount --make-rprivate / 2>/dev/null || true
     mount -t tmpfs -o size=4g,mode=755 tmpfs "$1"

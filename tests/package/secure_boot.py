@@ -39,7 +39,7 @@ done
 '''
 
 # Include the module indexes and the stock dlm.ko, so that modprobe chooses a module as it would on
-# a real node. xz is included for its library, which modinfo loads to read a compressed module.
+# a real node. xz is included because modinfo needs liblzma to read a compressed module.
 CREATE_BOOT_DISK = '''
     mkdir -p /tmp/boot/initramfs /tmp/boot/disk/EFI/BOOT /tmp/boot/disk/EFI/debian
     cd /tmp/boot
@@ -66,7 +66,7 @@ CREATE_BOOT_DISK = '''
 
 
 class Console:
-    """The serial console of QEMU. Everything that it shows also goes to standard output."""
+    """The serial console of QEMU. All console output is also copied to standard output."""
 
     def __init__(self, machine):
         self._machine = machine
@@ -117,7 +117,7 @@ class Console:
 @contextlib.contextmanager
 def boot(machine, release, directory):
     """Yield the Console of a node on which no machine owner key is enrolled yet."""
-    accelerator, clock = qemu.accelerator()
+    accelerator, clock = qemu.accelerator_arguments()
     arguments = ' '.join([*qemu.KERNEL_ARGUMENTS, *clock, 'loglevel=1', 'panic=0'])
     machine.write('tmp/init', INIT)
     machine.run(f'{APT} install busybox-static mokutil')

@@ -39,7 +39,7 @@ def test_packages_pass_lintian():
 
 
 def check_missing_headers_advice(machine):
-    """Verify that vcsctl advises installing the headers if the running kernel lacks them."""
+    """Verify that vcsctl advises installing the running kernel's headers if they are missing."""
     running = os.uname().release
     machine.run(f'mkdir -p /lib/modules/{running}/kernel; {HEADER_HOOKS} {running}')
     assert f'apt-get install linux-headers-{running}' in machine.run('! vcsctl status')
@@ -86,7 +86,8 @@ def test_install_upgrade_and_purge(machine):
     add_apt_repository(machine)
     # DKMS 3.2 runs depmod only for a kernel that already has a module index, so create one.
     machine.run(f'depmod {release}')
-    # Install the dependencies before recording the file list, because the purge keeps them.
+    # Install the dependencies before recording the file list, because the purge does not remove
+    # dependencies.
     machine.run(f'{APT} install corosync dkms nftables')
     before = machine.list_new_files()
 

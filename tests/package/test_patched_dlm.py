@@ -21,7 +21,7 @@ BUILDING = 'vcs-dlm-dkms: building'
 
 
 class Kernel:
-    """The kernel whose headers are installed. Its image and source packages start out removed."""
+    """The kernel whose headers are installed. The constructor removes its image and source."""
 
     def __init__(self, machine, dkms_suite=None):
         self.machine = machine
@@ -64,7 +64,7 @@ class Kernel:
     def build_stub_image(self, version, release=None):
         """Build a stub kernel image package.
 
-        Its only module is a dlm.ko that has the package's version as its description.
+        The only module in the package is a dlm.ko whose description is the package version.
         """
         release = release or self.release
         directory = f'lib/modules/{release}/kernel/fs/dlm'
@@ -122,7 +122,8 @@ def check_secure_boot(machine, release, directory):
             assert node.run('mokutil --sb-state') == 'SecureBoot enabled'
             assert '[integrity]' in node.run('cat /sys/kernel/security/lockdown')
 
-        # modprobe does not fall back to the stock DLM, although the kernel would accept it.
+        # modprobe does not fall back to the stock DLM, although the kernel would accept that
+        # module.
         assert_locked_down()
         for module in 'vcs', 'dlm', 'gfs2':
             assert 'Key was rejected by service' in node.run(f'! /sbin/modprobe {module}')
@@ -221,8 +222,9 @@ def test_build_failure_keeps_stock_dlm(machine):
     assert not machine.run('dpkg --audit')
     assert vcsctl_check_output(machine, 'module', kernel.release) == ''
 
-    # The build works even after the source package of an installed kernel has been purged. It also
-    # works if another DKMS module fails and thereby aborts the installation of the headers.
+    # The build works even after the source package of an installed kernel has been purged. The
+    # build also works if another DKMS module fails and thereby aborts the installation of the
+    # headers.
     machine.run(f'{APT} purge {kernel.source}; rm /usr/src/vcs-dlm-*/patches/linux/*/9999-*')
     add_dkms_module(machine, 'broken', {
         'Kbuild': '$(error broken)\n',

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Helpers for the style checks.
 
-Each check takes the tree to examine as an argument that defaults to the
-project, so that test_selftest.py can run it on a tree with a planted error.
+Each check takes the tree to examine as an argument, which defaults to the project.
+test_selftest.py passes a tree with a planted error instead.
 """
 
 import concurrent.futures
@@ -16,7 +16,7 @@ import pytest
 import support
 
 
-def tracked(tree, *patterns):
+def tracked_files(tree, *patterns):
     """Return the relative paths of the matching files that git tracks."""
     names = support.run('git', 'ls-files', '--', *patterns, cwd=tree).splitlines()
     return [name for name in names if (tree / name).is_file()]
@@ -27,7 +27,7 @@ def read(tree, name):
 
 
 def find_scripts(tree, interpreter):
-    return [name for name in tracked(tree)
+    return [name for name in tracked_files(tree)
             if re.match(rf'#!.*[/ ]{interpreter}\s', read(tree, name))]
 
 
@@ -59,6 +59,6 @@ def run_checkers(tree, *commands):
         return [line for lines in pool.map(run_checker, commands) for line in lines]
 
 
-def expect_none(findings):
+def assert_no_findings(findings):
     if text := '\n'.join(findings):
         pytest.fail(text, pytrace=False)

@@ -7,7 +7,7 @@ import pytest
 
 import baseline
 import support
-from style.files import expect_none, read, run_checkers, tracked
+from style.files import assert_no_findings, read, run_checkers, tracked_files
 from support import TOP
 
 pytestmark = pytest.mark.release
@@ -36,19 +36,19 @@ def uapi_constants(tree, header, directory):
 def test_uapi_constants_keep_their_values(tmp_path):
     old_tree = baseline.tree()
     headers = [str(path.relative_to(old_tree)) for path in old_tree.glob(UAPI)]
-    assert headers and set(headers) <= set(tracked(TOP, UAPI))
+    assert headers and set(headers) <= set(tracked_files(TOP, UAPI))
     for header in headers:
         old, new = (uapi_constants(tree, header, tmp_path) for tree in (old_tree, TOP))
         assert old, header
-        expect_none(f'{header}: {name} was {value}, and is now {new.get(name, "missing")}'
-                    for name, value in old.items() if new.get(name) != value)
+        assert_no_findings(f'{header}: {name} was {value}, and is now {new.get(name, "missing")}'
+                           for name, value in old.items() if new.get(name) != value)
 
 
 def test_libvcs_keeps_its_abi():
     """Types that libvcs.h does not define are opaque, and may change."""
     support.make('tools')
     old, new = (tree / 'build/tools' for tree in (baseline.tree(), TOP))
-    expect_none(run_checkers(TOP, [
+    assert_no_findings(run_checkers(TOP, [
         'sh', '-c', 'report=$(abidiff "$@") || { echo "$report"; false; }', 'sh',
         '--no-added-syms', '--fail-no-debug-info', '--drop-private-types',
         '--header-file1', old / 'include/libvcs.h', '--header-file2', new / 'include/libvcs.h',

@@ -9,7 +9,7 @@ import re
 import pytest
 
 import support
-from style.files import expect_none, is_userspace, kernel_source, run_checkers, tracked
+from style.files import assert_no_findings, is_userspace, kernel_source, run_checkers, tracked_files
 from support import TOP
 
 pytestmark = pytest.mark.slow
@@ -29,13 +29,13 @@ def build_with_checks(tree, *command):
     log = run_checkers(tree, [*command, '-k', 'W=1', 'C=2', 'CF=-D__CHECK_ENDIAN__',
                               'KCFLAGS=-Werror'])
     # Ignore the warning about a different compiler: Debian updates gcc after building a kernel.
-    expect_none(line for line in log if 'the compiler differs from' not in line and
-                re.search(r'(warning|error|WARNING|ERROR)[: ]|^[\w-]+-build: ', line))
+    assert_no_findings(line for line in log if 'the compiler differs from' not in line and
+                       re.search(r'(warning|error|WARNING|ERROR)[: ]|^[\w-]+-build: ', line))
     assert any(line.startswith('  CHECK ') for line in log), 'sparse did not run'
 
 
 def test_vcs_dlm_passes_gcc_and_sparse():
-    """vcs_dlm needs the patched headers. It is compiled, but not linked against the DLM."""
+    """Compile vcs_dlm against the patched headers, but do not link it against the DLM."""
     kdir = support.run(support.SCRIPTS / 'kernel-headers', '-d')
     build_with_checks(TOP, 'scripts/kernel-dlm-build', '-s', kernel_source(), 'style', kdir,
                       'vcs_dlm/')
@@ -44,7 +44,7 @@ def test_vcs_dlm_passes_gcc_and_sparse():
 def test_modules_pass_gcc_and_sparse(tree=TOP):
     kdir = support.run(support.SCRIPTS / 'kernel-headers')
     separate = [os.path.dirname(name) for name in
-                tracked(tree, 'tests/*Kbuild', 'bench/*Kbuild', ':!tests/kunit')]
+                tracked_files(tree, 'tests/*Kbuild', 'bench/*Kbuild', ':!tests/kunit')]
     for directory in '.', *separate:
         build_with_checks(tree, 'scripts/module-build', '-m', directory, 'style', kdir)
     modules = list((tree / 'build/style').rglob('*.ko'))
@@ -82,19 +82,19 @@ def test_userspace_has_no_clang_warnings(tree=TOP):
     for flags in special.values():
         if '-D__KERNEL__' in flags:
             flags += KERNEL_EXEMPTIONS
-    for name in tracked(tree, 'tests/model/sim/*.c', 'bench/protocol/*.c'):
+    for name in tracked_files(tree, 'tests/model/sim/*.c', 'bench/protocol/*.c'):
         special[name] = [*(f'-I{path}' for path in SIMULATOR_INCLUDES), '-D_GNU_SOURCE']
     # Use the same flags as tests/unit/Makefile.
-    for name in tracked(tree, 'tests/unit/*.c'):
+    for name in tracked_files(tree, 'tests/unit/*.c'):
         special[name] = ['-Itests/unit', '-Wno-unused-parameter', *default]
-    expect_none(run_checkers(tree, *(
+    assert_no_findings(run_checkers(tree, *(
         ['clang', '-std=gnu11', '-O1', '-Wall', '-Wextra', '-fsyntax-only', name,
          *special.get(name, [f'-I{os.path.dirname(name)}/..', *default])]
-        for name in tracked(tree, '*.c')
+        for name in tracked_files(tree, '*.c')
         if is_userspace(tree, name) or name.startswith('cman_plugin/proto/'))))
 
 
-def run_or_skip(script, *arguments):
+def run_script_or_skip(script, *arguments):
     try:
         return support.run(support.SCRIPTS / script, *arguments)
     except support.CommandFailed as error:
@@ -107,11 +107,11 @@ def run_or_skip(script, *arguments):
     suite for suite in ('bookworm', 'trixie', 'sid')
     if suite != platform.freedesktop_os_release().get('VERSION_CODENAME')])
 def test_modules_build_for_other_debian_kernels(suite):
-    run_or_skip('newer-modules', suite)
+    run_script_or_skip('newer-modules', suite)
 
 
 def test_modules_and_tools_build_for_arm64():
-    modules, tools = map(pathlib.Path, run_or_skip('arm64-build').split()[-2:])
+    modules, tools = map(pathlib.Path, run_script_or_skip('arm64-build').split()[-2:])
     for path in (modules / 'vcs/vcs.ko', modules / 'reserve_plugin/vcs_reserve.ko',
                  tools / 'vcsctl', tools / 'vcs-corosyncd', tools / 'vcs-guestd'):
         assert 'AArch64' in support.run('readelf', '-h', path)

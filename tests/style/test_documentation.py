@@ -6,7 +6,7 @@ import tempfile
 
 import pytest
 
-from style.files import expect_none, read, run_checkers, tracked
+from style.files import assert_no_findings, read, run_checkers, tracked_files
 from style.test_sources import grep
 from support import TOP
 
@@ -53,29 +53,30 @@ def markdown_prose_lines(text):
 
 def test_manual_builds_without_warnings(tree=TOP):
     with tempfile.TemporaryDirectory() as directory:
-        expect_none(run_checkers(tree, ['scripts/htmldocs', f'{directory}/html', '-W',
-                                        '--keep-going']))
+        assert_no_findings(run_checkers(tree, ['scripts/htmldocs', f'{directory}/html', '-W',
+                                               '--keep-going']))
 
 
 def test_prose_is_wrapped(tree=TOP):
     """A line that consists of one long word, such as a path, is exempt: it cannot be wrapped."""
-    expect_none(f'{name}:{number}: longer than {COLUMNS} columns'
-                for pattern, prose in (('*.rst', rst_prose_lines), ('*.md', markdown_prose_lines))
-                for name in tracked(tree, pattern)
-                for number, line in prose(read(tree, name))
-                if len(line) > COLUMNS and len(line.split()) > 1)
+    assert_no_findings(f'{name}:{number}: longer than {COLUMNS} columns'
+                       for pattern, prose in (('*.rst', rst_prose_lines),
+                                              ('*.md', markdown_prose_lines))
+                       for name in tracked_files(tree, pattern)
+                       for number, line in prose(read(tree, name))
+                       if len(line) > COLUMNS and len(line.split()) > 1)
 
 
 def test_documentation_paths_exist(tree=TOP):
     """A path may be a glob. If a path contains a variable, only its prefix is checked."""
-    expect_none(f'{place}: {match[0]} does not exist' for place, match in
-                grep(tree, r'\bDocumentation/[\w./*-]*[\w/*]', *FOREIGN_REFERENCES)
-                if not any(tree.glob(match[0].rstrip('/'))))
+    assert_no_findings(f'{place}: {match[0]} does not exist' for place, match in
+                       grep(tree, r'\bDocumentation/[\w./*-]*[\w/*]', *FOREIGN_REFERENCES)
+                       if not any(tree.glob(match[0].rstrip('/'))))
 
 
 def test_mentioned_pages_exist(tree=TOP):
     """A reference to a page may omit some or all of the leading directories."""
-    pages = [f'/{name}' for name in tracked(tree, '*.rst')]
-    expect_none(f'{place}: there is no page {match[0]}' for place, match in
-                grep(tree, r'(?<![\w*%$)}.-])\w[\w./-]*\.rst\b', *FOREIGN_REFERENCES)
-                if not any(page.endswith(f'/{match[0]}') for page in pages))
+    pages = [f'/{name}' for name in tracked_files(tree, '*.rst')]
+    assert_no_findings(f'{place}: there is no page {match[0]}' for place, match in
+                       grep(tree, r'(?<![\w*%$)}.-])\w[\w./-]*\.rst\b', *FOREIGN_REFERENCES)
+                       if not any(page.endswith(f'/{match[0]}') for page in pages))

@@ -2,7 +2,7 @@
 """The README agrees with the tutorial, and the tests find their commands in the manual.
 
 Most tests that run documented commands are in the release tier. These checks run in the quick tier,
-so they detect a changed heading or block of commands much earlier.
+and so detect a changed heading or block of commands much earlier.
 """
 
 import ast
@@ -10,7 +10,7 @@ import ast
 import pytest
 
 from stack import debian
-from style.files import expect_none, read, tracked
+from style.files import assert_no_findings, read, tracked_files
 from support import TOP
 
 pytestmark = pytest.mark.quick
@@ -28,8 +28,8 @@ def test_quick_start_commands_are_in_tutorial():
     tutorial = read(TOP, f'Documentation/{debian.THREE_NODES}').replace('192.0.2.', '10.77.0.')
     commands = [command for block in debian.readme('Quick start') for command in block]
     assert commands
-    expect_none(f'README.md: not in the tutorial: {command}'
-                for command in commands if f'\t{command}\n' not in tutorial)
+    assert_no_findings(f'README.md: not in the tutorial: {command}'
+                       for command in commands if f'\t{command}\n' not in tutorial)
 
 
 @pytest.mark.parametrize('page', TUTORIALS)
@@ -37,7 +37,7 @@ def test_tutorial_has_the_expected_steps(page):
     assert all(vars(debian.tutorial(page)).values())
 
 
-def called_doc_reader(node):
+def called_doc_reader_name(node):
     """Return "guide" or "readme" if the node calls that function with constant arguments."""
     if isinstance(node, ast.Call) and all(isinstance(arg, ast.Constant) for arg in node.args):
         name = ast.unparse(node.func).removeprefix('debian.')
@@ -57,19 +57,19 @@ def unpacking_statement(tree, call):
 
 def test_doc_sections_used_by_tests_exist():
     findings, calls = [], 0
-    for name in tracked(TOP, 'tests/*.py', 'bench/*.py'):
+    for name in tracked_files(TOP, 'tests/*.py', 'bench/*.py'):
         text = read(TOP, name)
         if not any(f'{reader}(' in text for reader in READERS):
             continue
         tree = ast.parse(text)
-        for call in filter(called_doc_reader, ast.walk(tree)):
+        for call in filter(called_doc_reader_name, ast.walk(tree)):
             calls += 1
             try:
-                blocks = READERS[called_doc_reader(call)](*(arg.value for arg in call.args))
+                blocks = READERS[called_doc_reader_name(call)](*(arg.value for arg in call.args))
                 if not blocks:
                     raise ValueError('the section has no commands')
                 exec(unpacking_statement(tree, call), {'blocks': blocks})
             except (OSError, LookupError, ValueError) as error:
                 findings.append(f'{name}:{call.lineno}: {ast.unparse(call)}: {error}')
     assert calls
-    expect_none(findings)
+    assert_no_findings(findings)

@@ -17,7 +17,7 @@ import re
 
 import pytest
 
-from style.files import expect_none, read, tracked
+from style.files import assert_no_findings, read, tracked_files
 from support import TOP
 
 pytestmark = pytest.mark.slow
@@ -50,7 +50,7 @@ def layer_violations(tree, module):
             yield f'{path}:{line}', match[1]
 
     code = {path: without_comments_and_strings(read(tree, path))
-            for path in tracked(tree, f'{module}/*.[ch]')}
+            for path in tracked_files(tree, f'{module}/*.[ch]')}
     defined_in = {name: path for path, text in code.items() if path.endswith('.c')
                   for name in re.findall(DEFINITION, text, re.MULTILINE)}
     for path, text in code.items():
@@ -73,13 +73,14 @@ def layer_violations(tree, module):
                     yield f'{place}: calls {name}() from a higher layer, {defined_in[name]}'
 
 def test_no_upward_dependencies(tree=TOP):
-    expect_none(text for module in LAYERS for text in layer_violations(tree, module))
+    assert_no_findings(text for module in LAYERS for text in layer_violations(tree, module))
 
 
 def find_call_cycle(tree, directory):
     """Describe one cycle of calls between the files of a directory, if there is one."""
     code = {os.path.basename(path): without_comments_and_strings(read(tree, path))
-            for path in tracked(tree, f'{directory}/*.c') if os.path.dirname(path) == directory}
+            for path in tracked_files(tree, f'{directory}/*.c')
+            if os.path.dirname(path) == directory}
     defined_in = {name: file for file, text in code.items()
                   for name in re.findall(DEFINITION, text, re.MULTILINE)}
     # Taking the address of a function counts as a call; a struct member or tag does not.
@@ -96,14 +97,15 @@ def find_call_cycle(tree, directory):
 
 
 def test_no_call_cycles(tree=TOP):
-    sources = tracked(tree, 'tools/*.c', *(f'{module}/*.c' for module in LAYERS))
+    sources = tracked_files(tree, 'tools/*.c', *(f'{module}/*.c' for module in LAYERS))
     directories = sorted(set(map(os.path.dirname, sources)))
-    expect_none(text for directory in directories for text in find_call_cycle(tree, directory))
+    assert_no_findings(text for directory in directories
+                       for text in find_call_cycle(tree, directory))
 
 
 def test_tools_do_not_include_each_other(tree=TOP):
     """Checking includes is enough: tools/Makefile links no program with another's objects."""
-    files = tracked(tree, 'tools/*.[ch]')
+    files = tracked_files(tree, 'tools/*.[ch]')
 
     def includes_of_other_tools(path):
         allowed = (path.split('/')[1], *TOOL_LIBRARIES)
@@ -113,4 +115,4 @@ def test_tools_do_not_include_each_other(tree=TOP):
                 if header in files and header.split('/')[1] not in allowed:
                     yield f'{path}: includes {header}: move shared code to tools/lib'
 
-    expect_none(text for path in files for text in includes_of_other_tools(path))
+    assert_no_findings(text for path in files for text in includes_of_other_tools(path))

@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 import support
-from style.files import expect_none, kernel_source, read, run_checkers, tracked
+from style.files import assert_no_findings, kernel_source, read, run_checkers, tracked_files
 from support import TOP
 
 pytestmark = pytest.mark.slow
@@ -38,15 +38,15 @@ def find_or_fetch_ynl():
 
 
 def test_only_get_commands_are_unprivileged(tree=TOP):
-    expect_none(f'{name}: {operation["name"]} is not a get, but lacks admin-perm'
-                for name in tracked(tree, SPECS)
-                for operation in yaml.safe_load(read(tree, name))['operations']['list']
-                if 'do' in operation and not operation['name'].startswith('get') and
-                'admin-perm' not in operation.get('flags', []))
+    assert_no_findings(f'{name}: {operation["name"]} is not a get, but lacks admin-perm'
+                       for name in tracked_files(tree, SPECS)
+                       for operation in yaml.safe_load(read(tree, name))['operations']['list']
+                       if 'do' in operation and not operation['name'].startswith('get') and
+                       'admin-perm' not in operation.get('flags', []))
 
 
 def test_generated_code_is_current(tree=TOP):
-    expect_none(run_checkers(
+    assert_no_findings(run_checkers(
         tree, [sys.executable, 'scripts/netlink-generate', '--check', find_or_fetch_ynl()]))
 
 
@@ -56,12 +56,12 @@ def test_generated_client_compiles(tmp_path, tree=TOP):
     # The generator looks for its schemas and MAINTAINERS in a specification's parent directories.
     (tmp_path / 'MAINTAINERS').touch()
     shutil.copytree(source / 'Documentation/netlink', tmp_path / 'Documentation/netlink')
-    for name in tracked(tree, SPECS):
+    for name in tracked_files(tree, SPECS):
         spec = shutil.copy(tree / name, tmp_path / name)
-        expect_none(run_checkers(tmp_path, *(
+        assert_no_findings(run_checkers(tmp_path, *(
             [sys.executable, source / 'tools/net/ynl/ynl-gen-c.py', '--spec', spec,
              '--mode', 'user', part, '-o', output]
             for part, output in [('--header', 'client.h'), ('--source', 'client.c')])))
-        expect_none(run_checkers(tmp_path, [
+        assert_no_findings(run_checkers(tmp_path, [
             'gcc', '-fsyntax-only', '-Wall', '-Werror', f'-I{tree}/include/uapi',
             f'-I{source}/tools/net/ynl/lib', 'client.c']))

@@ -8,7 +8,7 @@ import pytest
 
 import support
 from lab import patched
-from style.files import expect_none, kernel_source, run_checkers
+from style.files import assert_no_findings, kernel_source, run_checkers
 
 pytestmark = pytest.mark.slow
 
@@ -37,7 +37,7 @@ def apply_series(series, source, tree):
             patched.apply(patch, tree)
 
 
-def run_or_skip(script, *arguments):
+def run_script_or_skip(script, *arguments):
     try:
         return support.run(support.SCRIPTS / script, *arguments)
     except support.CommandFailed as error:
@@ -54,13 +54,13 @@ def test_every_patch_series_has_a_debian_suite():
 
 def test_patches_apply_to_the_installed_source(tmp_path):
     source = kernel_source()
-    apply_series(patched.series(source.name.removeprefix('linux-')), source, tmp_path)
+    apply_series(patched.series_directory(source.name.removeprefix('linux-')), source, tmp_path)
 
 
 @pytest.mark.release
 @pytest.mark.parametrize('name', SUITES)
 def test_patches_apply_to_each_debian_kernel(name, tmp_path):
-    source = pathlib.Path(run_or_skip('suite-source', SUITES[name]))
+    source = pathlib.Path(run_script_or_skip('suite-source', SUITES[name]))
     apply_series(patched.PATCHES / name, source, tmp_path)
 
 
@@ -68,7 +68,8 @@ def test_patches_apply_to_each_debian_kernel(name, tmp_path):
 @pytest.mark.parametrize('suite', ['trixie', 'sid'])
 def test_rfc_series_and_vcs_dlm_compile_for_another_debian_kernel(suite):
     """The installed kernel is not listed, because the cluster tests already build for it."""
-    source, kdir = run_or_skip('suite-source', suite), run_or_skip('newer-modules', suite)
+    source = run_script_or_skip('suite-source', suite)
+    kdir = run_script_or_skip('newer-modules', suite)
     support.run(support.SCRIPTS / 'kernel-dlm-build', '-s', source,
                 '-v', support.BUILD / f'debian-{suite}/Module.symvers', f'debian-{suite}', kdir,
                 'KCFLAGS=-Werror', 'modules')
@@ -82,7 +83,7 @@ def test_patches_pass_checkpatch(tmp_path):
     yet.
     """
     checkpatch = kernel_source() / 'scripts/checkpatch.pl'
-    expect_none(run_checkers(tmp_path, *(
+    assert_no_findings(run_checkers(tmp_path, *(
         ['perl', checkpatch, '--strict', '--no-tree', '--no-signoff', '--terse', '--no-summary',
          '--show-types', '--quiet', '--ignore=UNKNOWN_COMMIT_ID,FILE_PATH_CHANGES',
          *patches_in(parent / name)] for parent in (patched.PATCHES, RFC) for name in SUITES)))
@@ -90,7 +91,8 @@ def test_patches_pass_checkpatch(tmp_path):
 
 def test_rfc_series_passes_kernel_doc(tmp_path):
     source = kernel_source()
-    apply_series(patched.series(source.name.removeprefix('linux-')), source, tmp_path)
-    expect_none(run_checkers(tmp_path, ['perl', source / 'scripts/kernel-doc', '-none', '-Werror',
-                                        'include/linux/dlm.h', 'include/linux/dlm_manager.h',
-                                        'fs/dlm/manager.c', 'fs/dlm/lockspace.c']))
+    apply_series(patched.series_directory(source.name.removeprefix('linux-')), source, tmp_path)
+    assert_no_findings(run_checkers(tmp_path, [
+        'perl', source / 'scripts/kernel-doc', '-none', '-Werror',
+        'include/linux/dlm.h', 'include/linux/dlm_manager.h',
+        'fs/dlm/manager.c', 'fs/dlm/lockspace.c']))

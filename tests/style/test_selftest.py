@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""Verify that each style check fails when its error is planted in a copy of the project."""
+"""Verify that each style check fails when an error is planted in a copy of the project."""
 
 import shutil
 
@@ -20,10 +20,10 @@ def module_files(code):
 
 
 @pytest.fixture
-def plant(tmp_path):
+def plant_files(tmp_path):
     """Return a function that writes files into a copy of the project and returns that copy.
 
-    In the copy, git tracks only those files, so the checks examine nothing else.
+    In the copy, git tracks only the written files, so the checks examine nothing else.
     """
     tree = shutil.copytree(support.TOP, tmp_path / 'tree', symlinks=True,
                            ignore=shutil.ignore_patterns('.git', 'build'))
@@ -100,10 +100,10 @@ ERRORS = [
 
 
 @pytest.mark.parametrize('index', range(len(ERRORS)), ids=[row[2] for row in ERRORS])
-def test_planted_error_is_found(plant, index):
+def test_planted_error_is_found(plant_files, index):
     check, files, message = ERRORS[index]
     with pytest.raises(pytest.fail.Exception, match=message):
-        check(tree=plant(files))
+        check(tree=plant_files(files))
 
 
 def edited_spec(old, new):
@@ -118,12 +118,12 @@ def edited_spec(old, new):
     ('- cluster\n            - force', '- key', 'genl_policy.c: differs'),
     ('\nprotocol:', '\nunknown: 1\nprotocol:', "Failed validating 'additionalProperties'"),
 ])
-def test_netlink_spec_mismatch_is_detected(plant, old, new, message):
+def test_netlink_spec_mismatch_is_detected(plant_files, old, new, message):
     with pytest.raises(pytest.fail.Exception, match=message):
-        test_netlink.test_generated_code_is_current(plant(edited_spec(old, new)))
+        test_netlink.test_generated_code_is_current(plant_files(edited_spec(old, new)))
 
 
-def test_missing_admin_perm_is_detected(plant):
+def test_missing_admin_perm_is_detected(plant_files):
     with pytest.raises(pytest.fail.Exception, match='join is not a get, but lacks admin-perm'):
         test_netlink.test_only_get_commands_are_unprivileged(
-            plant(edited_spec('flags: [admin-perm]', 'flags: []')))
+            plant_files(edited_spec('flags: [admin-perm]', 'flags: []')))

@@ -11,8 +11,8 @@ import warnings
 import pytest
 
 import support
-from style.files import (expect_none, find_scripts, is_userspace, kernel_source, read,
-                         run_checkers, tracked)
+from style.files import (assert_no_findings, find_scripts, is_userspace, kernel_source, read,
+                         run_checkers, tracked_files)
 from style.test_layers import without_comments_and_strings
 from support import TOP
 
@@ -51,7 +51,7 @@ RETIRED_TERMS = {
 
 def grep(tree, regex, *patterns):
     """Yield "FILE:LINE" and the match for each match in the tracked files."""
-    for name in tracked(tree, *patterns):
+    for name in tracked_files(tree, *patterns):
         text = read(tree, name)
         for match in re.finditer(regex, text, re.MULTILINE) if '\0' not in text else ():
             line = text.count('\n', 0, match.start()) + 1
@@ -59,15 +59,15 @@ def grep(tree, regex, *patterns):
 
 
 def test_files_have_spdx_identifier(tree=TOP):
-    expect_none(f'{name}:1: no SPDX-License-Identifier in the first three lines'
-                for name in tracked(tree) if not WITHOUT_SPDX.match(name) and
-                not re.match(r'(.*\n){0,2}.*SPDX-License-Identifier: ', read(tree, name)))
+    assert_no_findings(f'{name}:1: no SPDX-License-Identifier in the first three lines'
+                       for name in tracked_files(tree) if not WITHOUT_SPDX.match(name) and
+                       not re.match(r'(.*\n){0,2}.*SPDX-License-Identifier: ', read(tree, name)))
 
 
 def test_no_todo_markers(tree=TOP):
     # The brackets keep the pattern from matching its own source text.
-    expect_none(f'{place}: {match[0]}' for place, match in
-                grep(tree, r'\b(TO[D]O|FIX[M]E|X[X]X|HA[C]K)\b', ':!LICENSES'))
+    assert_no_findings(f'{place}: {match[0]}' for place, match in
+                       grep(tree, r'\b(TO[D]O|FIX[M]E|X[X]X|HA[C]K)\b', ':!LICENSES'))
 
 
 def test_no_retired_terms(tree=TOP):
@@ -77,7 +77,8 @@ def test_no_retired_terms(tree=TOP):
         for index, term in enumerate(RETIRED_TERMS)), re.IGNORECASE)
     replacements = {f'term{index}': term for index, term in enumerate(RETIRED_TERMS.values())}
     findings = []
-    for name in tracked(tree, ':!LICENSES', ':!tests/kernels', ':!tests/style/test_sources.py'):
+    for name in tracked_files(tree, ':!LICENSES', ':!tests/kernels',
+                              ':!tests/style/test_sources.py'):
         # The file name counts as line 0.
         text = f'{name}\n{read(tree, name)}'
         if name.startswith('patches/linux/') and 'diff --git' in text:
@@ -88,22 +89,22 @@ def test_no_retired_terms(tree=TOP):
             line = text.count('\n', 0, match.start())
             findings.append(f'{name}:{line}: instead of {match[0]!r}, '
                             f'use: {replacements[match.lastgroup]}')
-    expect_none(findings)
+    assert_no_findings(findings)
 
 
 def test_maintainers_patterns_match_files(tree=TOP):
-    files = tracked(tree)
-    expect_none(f'{place}: no file matches {match[1]}'
-                for place, match in grep(tree, r'^F:\t(.*)', 'MAINTAINERS')
-                if not fnmatch.filter(files, re.sub('/$', '/*', match[1])))
+    files = tracked_files(tree)
+    assert_no_findings(f'{place}: no file matches {match[1]}'
+                       for place, match in grep(tree, r'^F:\t(.*)', 'MAINTAINERS')
+                       if not fnmatch.filter(files, re.sub('/$', '/*', match[1])))
 
 
 def test_exports_are_gpl_and_documented(tree=TOP):
     documented = {match[1] for _, match in grep(tree, r'^ \* (\w+)(\(\))? - .', '*.[ch]')}
     exports = list(grep(tree, r'^[ \t]*EXPORT_SYMBOL(?:_NS)?(_GPL)?\((\w+)', '*.[ch]'))
-    expect_none(f'{place}: {match[2]} is exported without kernel-doc' if match[1] else
-                f'{place}: use EXPORT_SYMBOL_GPL'
-                for place, match in exports if not match[1] or match[2] not in documented)
+    assert_no_findings(f'{place}: {match[2]} is exported without kernel-doc' if match[1] else
+                       f'{place}: use EXPORT_SYMBOL_GPL'
+                       for place, match in exports if not match[1] or match[2] not in documented)
 
 
 def test_consumer_api_is_small(tree=TOP):
@@ -112,37 +113,37 @@ def test_consumer_api_is_small(tree=TOP):
     code = without_comments_and_strings(read(tree, header))
     functions = re.findall(r'^\w[^(;\n]*\b(vcs_\w+)\(', code, re.MULTILINE)
     callbacks = re.findall(r'\(\*(\w+)\)\(', code)
-    expect_none(f'{header}: {len(names)} {kind}, expected 1 to {limit}: {", ".join(names)}'
-                for kind, names, limit in (('functions', functions, CONSUMER_FUNCTIONS_MAX),
-                                           ('callbacks', callbacks, CONSUMER_CALLBACKS_MAX))
-                if not 0 < len(names) <= limit)
+    assert_no_findings(f'{header}: {len(names)} {kind}, expected 1 to {limit}: {", ".join(names)}'
+                       for kind, names, limit in (('functions', functions, CONSUMER_FUNCTIONS_MAX),
+                                                  ('callbacks', callbacks, CONSUMER_CALLBACKS_MAX))
+                       if not 0 < len(names) <= limit)
 
 
 def test_kernel_doc_is_valid(tree=TOP):
-    files = [name for name in tracked(tree, '*.[ch]') if name.startswith('include/') or
+    files = [name for name in tracked_files(tree, '*.[ch]') if name.startswith('include/') or
              re.search(r'^/\*\*$|EXPORT_SYMBOL', read(tree, name), re.MULTILINE)]
     assert files
-    expect_none(run_checkers(
+    assert_no_findings(run_checkers(
         tree, ['perl', kernel_source() / 'scripts/kernel-doc', '-none', '-Werror', *files]))
 
 
 def test_shell_scripts_pass_shellcheck(tree=TOP):
-    bash, sh = find_scripts(tree, 'bash') + tracked(tree, '*.sh'), find_scripts(tree, 'sh')
+    bash, sh = find_scripts(tree, 'bash') + tracked_files(tree, '*.sh'), find_scripts(tree, 'sh')
     # SC3043: POSIX has no "local", but dash and busybox do.
-    expect_none(run_checkers(
+    assert_no_findings(run_checkers(
         tree, *(['bash', '-n', name] for name in bash), *(['sh', '-n', name] for name in sh),
         ['shellcheck', '-fgcc', '-Swarning', '-eSC3043', '-x', '-PSCRIPTDIR', *bash, *sh]))
 
 
 def test_python_has_no_warnings(tree=TOP):
-    files = sorted({*tracked(tree, '*.py'), *find_scripts(tree, 'python3')})
-    expect_none(run_checkers(tree, [sys.executable, '-m', 'pyflakes', *files]))
+    files = sorted({*tracked_files(tree, '*.py'), *find_scripts(tree, 'python3')})
+    assert_no_findings(run_checkers(tree, [sys.executable, '-m', 'pyflakes', *files]))
     # Also compile each file, because pyflakes does not report the compiler's warnings.
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter('always')
         for name in files:
             compile(read(tree, name), name, 'exec')
-    expect_none(f'{item.filename}:{item.lineno}: {item.message}' for item in caught)
+    assert_no_findings(f'{item.filename}:{item.lineno}: {item.message}' for item in caught)
 
 
 def checkpatch_exceptions(tree, name):
@@ -160,7 +161,7 @@ def test_sources_pass_checkpatch(tree=TOP):
     cache.touch()
     passed = set(cache.read_text().split())
     pending = collections.defaultdict(dict)
-    for name in tracked(tree, '*.[ch]'):
+    for name in tracked_files(tree, '*.[ch]'):
         ignored = checkpatch_exceptions(tree, name)
         digest = hashlib.sha256(f'{name} {ignored} {read(tree, name)}'.encode()).hexdigest()
         if digest not in passed:
@@ -175,4 +176,4 @@ def test_sources_pass_checkpatch(tree=TOP):
     if failed <= set(digests):
         with cache.open('a') as output:
             output.writelines(f'{digests[name]}\n' for name in set(digests) - failed)
-    expect_none(findings)
+    assert_no_findings(findings)

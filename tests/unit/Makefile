@@ -81,14 +81,14 @@ $(unit)/vcsctl/monitor_test: mocked += vcsctl_subscribe vcsctl_try_subscribe \
 $(unit)/vcsctl/membership_test: mocked += bootstrap_record_check
 $(unit)/vcsctl/node_name_test: mocked += fopen vcsctl_connect vcsctl_get_cluster_raw nodelist_get
 $(unit)/vcsctl/override_test: mocked += vcsctl_try_dump vcsctl_get_cluster nodelist_get \
-	icmp_find_reachable packet_listen poll journal_activity_find distrust_lookup agent_run \
-	declared_off_add declared_off_is_recorded declared_off_remove
+	icmp_find_reachable packet_open_sniffer_socket poll journal_activity_find distrust_lookup \
+	agent_run declared_off_add declared_off_is_recorded declared_off_remove
 $(command_tests): mocked += isatty icmp_probe_nodes conf_locate \
 	override_verify_nodes_off override_verify_single_node_join next_kernel_without_modules
 $(unit)/vcsctl/patched_dlm_test: mocked += geteuid glob uname
 $(unit)/vcsctl/quorum_test: mocked += change_begin change_find_node change_apply change_end \
 	get_node_label node_name override_verify_nodes_off vcsctl_is_quorate vcsctl_dump \
-	vcsctl_pending_fences vcsctl_get_member vcsctl_begin_request vcsctl_put \
+	vcsctl_pending_fences vcsctl_get_member vcsctl_begin_request vcsctl_put_string \
 	vcsctl_put_incarnation vcs_client_put_u32 vcs_client_call
 $(unit)/vcsctl/status_test: mocked += vcsctl_get_cluster vcsctl_try_dump vcsctl_print_json \
 	nodelist_get
@@ -112,7 +112,7 @@ $(unit)/dlmd/heartbeat_test: mocked += file_read_line gfs2_is_spectator gfs2_get
 	disk_open disk_close
 $(unit)/dlmd/lock_deadlock_test: mocked += read
 $(unit)/dlmd/lockspace_test: mocked += fatal_error dlm_ls_recovery_stage gfs2_get_device \
-	device_disks_are_listed \
+	device_uses_only_cluster_disks \
 	dlm_add_comm port_filter_attach orphans_read_journal_count orphans_replay comms_sync_if_needed \
 	vcs_listener_done vcs_listener_error vcs_register_listener log_kmsg_error \
 	disk_check_poll nodelist_check_bootstrap_record dlm_fix_is_loaded \

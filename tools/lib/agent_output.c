@@ -36,7 +36,7 @@ void agent_output_append(struct agent_output *output, const char *data, size_t l
 	}
 }
 
-/* Drops lines that truncation has cut, because redaction cannot recognize a partial secret. */
+/* Drops lines that were truncated, because redaction cannot recognize a partial secret. */
 static void drop_partial_lines(struct agent_output *output)
 {
 	char *head = output->text + AGENT_OUTPUT_HEAD, *rest = head;
@@ -343,8 +343,8 @@ static bool is_preceded_by_secret_name(const char *text, size_t at)
 }
 
 /*
- * Detects an assignment such as password=x or "password": "x", so that a secret is masked even if
- * it is not in fence.conf. @text is being rewritten in place: the name ends at write offset @to,
+ * Detects an assignment such as password=x or "password": "x", so that secrets that are not in
+ * fence.conf are masked too. @text is being rewritten in place: the name ends at write offset @to,
  * and the "=" or ":" is at read offset @from. Returns the distance from @from to the value, or 0 if
  * there is no such assignment.
  */

@@ -3,9 +3,10 @@
  * The bootstrap record, /var/lib/vcs/NAME.bootstrapped, lists the nodes of a cluster and this
  * host's boot ID. It is written the first time that all nodes are members at once.
  *
- * Its purpose is to detect a nodelist that was shortened or renumbered by hand. A node that is
- * missing from the nodelist is not fenced, so it could run a second cluster on the same disks.
- * Votes are not stored, because an absent node in the nodelist is fenced regardless of its votes.
+ * The record is used to detect a nodelist that was shortened or renumbered by hand. A node that is
+ * missing from the nodelist is not fenced, so that node could run a second cluster on the same
+ * disks. Votes are not stored, because an absent node in the nodelist is fenced regardless of its
+ * votes.
  */
 #ifndef LIB_BOOTSTRAP_RECORD_H
 #define LIB_BOOTSTRAP_RECORD_H

@@ -10,7 +10,7 @@
 
 #define COROSYNC_CONF_PATH "/etc/corosync/corosync.conf"
 
-/* A "node" section. Settings that it lacks are empty. */
+/* A "node" section. A setting that is absent is an empty string. */
 struct corosync_node {
 	uint32_t nodeid;
 	char name[256];

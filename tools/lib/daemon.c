@@ -25,7 +25,7 @@
 
 void daemon_init(const char *name, bool foreground)
 {
-	/* Do not log to stderr if it is the journal, because each message would appear twice. */
+	/* If stderr is connected to the journal, logging to it would duplicate each message. */
 	bool terminal = foreground && !fd_is_journal(STDERR_FILENO);
 
 	if (!foreground && daemon(0, 0))
@@ -119,8 +119,9 @@ static int systemd_notify_socket_open(void)
 
 /*
  * Sends the keep-alive message without sd_notify(), for two reasons. sd_notify() blocks if systemd
- * stalls and its queue fills up, which would halt locking and recovery. It also looks up the socket
- * path on each call, so it fails once /run has been emptied, and systemd would kill the daemon.
+ * stalls and the socket's queue fills up, which would halt locking and recovery. sd_notify() also
+ * looks up the socket path on each call, and so fails once /run has been emptied. systemd would
+ * then kill the daemon.
  */
 void notify_systemd_watchdog(uint64_t now_ms)
 {
@@ -134,7 +135,7 @@ void notify_systemd_watchdog(uint64_t now_ms)
 	next_ms = now_ms + limit_us / 6000;
 	if (fd < 0)
 		fd = systemd_notify_socket_open();
-	/* Errors are not logged, because systemd itself reports a missing message. */
+	/* Errors are not logged, because systemd itself reports a missed keep-alive. */
 	if (fd < 0 || send(fd, text, strlen(text), MSG_NOSIGNAL) >= 0 || errno == EAGAIN)
 		return;
 	close(fd);

@@ -9,7 +9,7 @@
 /* The stock DLM and patch level 1 lack part of the fix; see kernel-patches.rst. */
 #define FIXED_PATCH_LEVEL	2
 
-bool dlm_fix_is_in_version(const char *version)
+bool dlm_version_has_direct_io_fix(const char *version)
 {
 	unsigned int patch_level;
 
@@ -25,7 +25,7 @@ static unsigned int group_name_to_flag(const char *group)
 	return dlm_group_lockspace_name(group) ? IN_LOCKSPACE : 0;
 }
 
-void direct_io_add_member(struct direct_io_state *state, const char *group, uint32_t nodeid)
+void direct_io_add_group_member(struct direct_io_state *state, const char *group, uint32_t nodeid)
 {
 	unsigned int flag = group_name_to_flag(group);
 	size_t i = 0;
@@ -47,7 +47,7 @@ void direct_io_add_member(struct direct_io_state *state, const char *group, uint
 
 static void add_group_member(const struct group_member *member, void *state)
 {
-	direct_io_add_member(state, member->group, member->nodeid);
+	direct_io_add_group_member(state, member->group, member->nodeid);
 }
 
 int direct_io_query(const char *cluster, struct direct_io_state *state)

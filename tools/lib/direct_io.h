@@ -3,7 +3,8 @@
  * Whether direct I/O on GFS2 is safe, which requires a fix in the DLM of every node that has a
  * lockspace. The daemons determine this from the membership of these groups (safety.rst, D5):
  *
- * - vcs-dlmd joins DLM_FIX_GROUP if its DLM has the fix. Any other node is assumed to lack it.
+ * - vcs-dlmd joins DLM_FIX_GROUP if its DLM has the fix. All other nodes are assumed to lack the
+ *   fix.
  * - vcs-guestd joins DIRECT_IO_GROUP, and then verifies that no user of the DLM lacks the fix.
  * - Without the fix, vcs-dlmd joins a lockspace's group, and then verifies that DIRECT_IO_GROUP is
  *   empty before it starts the DLM.
@@ -38,9 +39,9 @@ struct direct_io_state {
 };
 
 /* Whether dlm.ko of @version has the fix for direct I/O. @version is "" for the stock module. */
-bool dlm_fix_is_in_version(const char *version);
-/* Adds to @state that node @nodeid is a current member of @group. */
-void direct_io_add_member(struct direct_io_state *state, const char *group, uint32_t nodeid);
+bool dlm_version_has_direct_io_fix(const char *version);
+/* Records in @state that node @nodeid is a current member of @group. */
+void direct_io_add_group_member(struct direct_io_state *state, const char *group, uint32_t nodeid);
 /* Fills in @state with the group memberships that vcs.ko reports. Returns 0 or a negative errno. */
 int direct_io_query(const char *cluster, struct direct_io_state *state);
 /*

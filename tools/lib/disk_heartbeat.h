@@ -4,12 +4,12 @@
  *
  * The heartbeats have a block of their own in the space before the superblock, which mkfs.gfs2
  * fills with zeros and GFS2 never uses. They cannot share the adjacent block, which holds the disk
- * marker, because rewriting that block for a heartbeat could overwrite a new marker, or be mistaken
- * for one.
+ * marker, because rewriting that block for a heartbeat could overwrite a new marker, or look like a
+ * change of the marker.
  *
  * A disk may have sectors of 4 KiB, so a node reads the whole block, changes its own slot, and
  * writes the block back. If two nodes do this at the same time, one heartbeat can be lost. That is
- * harmless, because the next heartbeat replaces it.
+ * harmless, because another heartbeat soon follows.
  */
 #ifndef LIB_DISK_HEARTBEAT_H
 #define LIB_DISK_HEARTBEAT_H

@@ -26,7 +26,7 @@
 #define EXIT_NO_EXEC	127
 /* How long agent_abort() waits for a killed agent, which may be in uninterruptible sleep. */
 #define ABORT_MS	1000
-/* Limits how many unkillable agents the daemon stops waiting for, as each one uses memory. */
+/* The daemon abandons at most this many unkillable agents, because each one uses memory. */
 #define ABANDONED_MAX	16
 
 struct agent {
@@ -102,7 +102,7 @@ static void agent_exec(const struct agent *agent, int in, int out, pid_t daemon)
 	if (dup2(in, 0) != 0 || dup2(out, 1) != 1 || dup2(out, 2) != 2 ||
 	    chdir("/") || subreaper_fork(daemon, &subreaper)) {
 		dprintf(2, "cannot run %s: %s\n", device->agent, strerror(errno));
-	} else if (!device_files_are_root_only(device, reason, sizeof(reason))) {
+	} else if (!device_files_writable_only_by_root(device, reason, sizeof(reason))) {
 		dprintf(2, "refusing to run: %s\n", reason);
 	} else {
 		/*

@@ -58,7 +58,7 @@ const struct device *device_with_verbose_options(const struct device *device, st
 
 struct agent;
 /*
- * Called once from the event loop, when the agent has exited or is stuck in the kernel after
+ * Called once from the event loop, when the agent has exited or is stuck in the kernel despite
  * SIGKILL. In both cases, the agent can no longer execute user-space code.
  */
 typedef void (*agent_done)(void *arg, const struct agent_result *result);

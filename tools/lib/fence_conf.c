@@ -118,7 +118,7 @@ uint64_t device_digest(const struct device *device)
 	uint64_t hash = hash_string(hash_string(FNV64_BASIS, device->agent), device->plug);
 	const struct option_pair *option = device->options;
 
-	/* Hash the type too, so that a test passed with type=storage is void for type=power. */
+	/* Hash the type too, so that changing the type invalidates a passed fence test. */
 	if (device->storage)
 		hash = hash_string(hash, "storage");
 	for (; option < device->options + device->nr_options; option++)
@@ -180,7 +180,7 @@ static bool is_later_version(const json_t *version, int64_t stored_version)
 	return version && json_integer_value(version) > stored_version;
 }
 
-bool config_has_changed_since(json_t *user_data, int64_t stored_version)
+bool fence_conf_changed_since_version(json_t *user_data, int64_t stored_version)
 {
 	const char *key;
 	json_t *entry;
@@ -228,7 +228,7 @@ static char *xstrdup(const char *text)
 }
 
 __attribute__((format(printf, 3, 4)))
-static bool build_fail(struct build_error *error, unsigned int line, const char *fmt, ...)
+static bool set_build_error(struct build_error *error, unsigned int line, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -365,8 +365,8 @@ static bool sbd_check_and_set_timeout(struct device *device, struct build_error 
 	char seconds[16];
 
 	if (strcmp(device->action, "reboot"))
-		return build_fail(error, device->line,
-				  "fence_sbd requires action = reboot: it reports success for \"off\" even if the node has not read the message");
+		return set_build_error(error, device->line,
+				       "fence_sbd requires action = reboot: it reports success for \"off\" even if the node has not read the message");
 	snprintf(seconds, sizeof(seconds), "%d", device->timeout);
 	if (!device_get_option(device, "power_timeout") && device->nr_options < CONFIG_OPTIONS_MAX)
 		device->options[device->nr_options++] = (struct option_pair){
@@ -387,17 +387,18 @@ static bool device_apply_defaults_and_check(struct device *device, const struct 
 	inherit_common_settings(device, &section->own);
 	inherit_common_settings(device, &config->defaults.own);
 	if (!device->agent)
-		return build_fail(error, device->line, "[device %s] has no agent", device->name);
+		return set_build_error(error, device->line, "[device %s] has no agent",
+				       device->name);
 	if (device->storage == CONFIG_UNSET && is_storage_agent(device))
-		return build_fail(error, device->line,
-				  "%s does not power off the node: set type = storage",
-				  agent_basename(device));
+		return set_build_error(error, device->line,
+				       "%s does not power off the node: set type = storage",
+				       agent_basename(device));
 	inherit_common_settings(device, &builtin);
 	/* Node ID 0 stands for the [default] section, which never has a plug. */
 	if (nodeid && plug_is_missing_for_node(device, section, config))
-		return build_fail(error, device->line,
-				  "[node %u] has no %s%splug, but other nodes do: set it, or the wrong machine may be powered off",
-				  nodeid, device->name ?: "", device->name ? "." : "");
+		return set_build_error(error, device->line,
+				       "[node %u] has no %s%splug, but other nodes do: set it, or the wrong machine may be powered off",
+				       nodeid, device->name ?: "", device->name ? "." : "");
 	snprintf(plug, sizeof(plug), "%u", nodeid);
 	inherit_string(&device->plug, plug);
 	return !device_is_reboot_only(device) || sbd_check_and_set_timeout(device, error);
@@ -412,15 +413,15 @@ static bool add_named_device(struct target *target, unsigned int level,
 	struct device *device;
 
 	if (!shared)
-		return build_fail(error, line,
-				  "level: a listed device has no [device NAME] section");
+		return set_build_error(error, line,
+				       "level: a listed device has no [device NAME] section");
 	device = add_device(target, level, line);
 	device->name = xstrdup(name);
 	if ((node_settings && !inherit_all_settings(device, node_settings)) ||
 	    !inherit_all_settings(device, shared))
-		return build_fail(error, line,
-				  "device %.31s has more than %d options, including those in its [device] section",
-				  name, CONFIG_OPTIONS_MAX);
+		return set_build_error(error, line,
+				       "device %.31s has more than %d options, including those in its [device] section",
+				       name, CONFIG_OPTIONS_MAX);
 	return device_apply_defaults_and_check(device, section, config, target->nodeid, error);
 }
 
@@ -432,9 +433,9 @@ static bool add_unnamed_device(struct target *target, const struct section *sect
 
 	if (!inherit_all_settings(device, &section->own) ||
 	    !inherit_all_settings(device, &config->defaults.own))
-		return build_fail(error, section->line,
-				  "more than %d options, including those in [default]",
-				  CONFIG_OPTIONS_MAX);
+		return set_build_error(error, section->line,
+				       "more than %d options, including those in [default]",
+				       CONFIG_OPTIONS_MAX);
 	return device_apply_defaults_and_check(device, section, config, target->nodeid, error);
 }
 
@@ -447,11 +448,11 @@ static bool check_no_unnamed_device(const struct section *section, struct build_
 	const struct device *own = &section->own;
 
 	if (own->agent)
-		return build_fail(error, own->line,
-				  "agent and level cannot be combined: give each device a [device NAME] section");
+		return set_build_error(error, own->line,
+				       "agent and level cannot be combined: give each device a [device NAME] section");
 	if (own->plug || own->nr_options)
-		return build_fail(error, own->line,
-				  "ambiguous setting: a node with levels must name the device, as in NAME.option.ip or NAME.plug");
+		return set_build_error(error, own->line,
+				       "ambiguous setting: a node with levels must name the device, as in NAME.option.ip or NAME.plug");
 	return true;
 }
 
@@ -513,20 +514,20 @@ static bool target_validate(const struct target *target, const struct section *s
 	for (i = 0; i < section->nr_devices; i++) {
 		device = &section->devices[i];
 		if (!target_uses_device(target, device->name))
-			return build_fail(error, device->line,
-					  "device %.31s is not used in any level of this node",
-					  device->name);
+			return set_build_error(error, device->line,
+					       "device %.31s is not used in any level of this node",
+					       device->name);
 	}
 
 	for (i = 0; i < target->nr_devices; i++) {
 		device = &target->devices[i];
 		if (device->verify && device_is_reboot_only(device))
-			return build_fail(error, device->line,
-					  "verify=1 cannot be used with fence_sbd, which reboots the node");
+			return set_build_error(error, device->line,
+					       "verify=1 cannot be used with fence_sbd, which reboots the node");
 	}
 	if (target_max_attempt_ms(target) > VCS_FENCE_TIMEOUT_MAX_MS)
-		return build_fail(error, target->devices->line,
-				  "the device timeouts add up to more than one hour");
+		return set_build_error(error, target->devices->line,
+				       "the device timeouts add up to more than one hour");
 	return true;
 }
 
@@ -674,7 +675,7 @@ static bool path_walk_append_component(struct walk *walk, const char *component)
 	return true;
 }
 
-bool path_is_root_only(const char *path, char *reason, size_t len)
+bool path_is_writable_only_by_root(const char *path, char *reason, size_t len)
 {
 	struct walk walk = { .done = "" };
 	char component[NAME_MAX + 1] = ".";
@@ -714,16 +715,16 @@ static bool option_value_get_file_path(const char *value, char *path)
 	return !stat(path, &st) && S_ISREG(st.st_mode);
 }
 
-bool device_files_are_root_only(const struct device *device, char *reason, size_t len)
+bool device_files_writable_only_by_root(const struct device *device, char *reason, size_t len)
 {
 	char path[PATH_MAX];
 	size_t i;
 
-	if (!path_is_root_only(device->agent, reason, len))
+	if (!path_is_writable_only_by_root(device->agent, reason, len))
 		return false;
 	for (i = 0; i < device->nr_options; i++)
 		if (option_value_get_file_path(device->options[i].value, path) &&
-		    !path_is_root_only(path, reason, len))
+		    !path_is_writable_only_by_root(path, reason, len))
 			return false;
 	return true;
 }

@@ -99,15 +99,15 @@ bool config_serves_cluster(const struct config *config, const char *cluster);
 const struct section *config_find_section(const struct config *config,
 					  const char *cluster, uint32_t nodeid);
 /*
- * Returns true if fence.conf declares the node a witness, for which a missing fence device is not
- * an error. A witness is never assumed to be fenced, so a wrong setting cannot cause a split brain.
+ * Returns true if fence.conf declares the node a witness. A witness needs no fence device. A
+ * witness is never assumed to be fenced, so a wrong setting cannot cause a split brain.
  */
 bool config_is_witness(const struct config *config, const char *cluster, uint32_t nodeid);
 /*
  * Returns true if the nodelist carries fence.conf changes that are newer than nodelist version
  * @stored_version. For the format of @user_data, see vcsctl/nodelist/nodelist.h.
  */
-bool config_has_changed_since(json_t *user_data, int64_t stored_version);
+bool fence_conf_changed_since_version(json_t *user_data, int64_t stored_version);
 /* Returns NULL if the node has no fence device. Free the result with target_free(). */
 struct target *config_build_target(const struct config *config, const char *cluster,
 				   uint32_t nodeid);
@@ -118,11 +118,11 @@ void target_free(struct target *target);
  * redundant power supplies are all off at once, and recovery does not wait for the power-on.
  */
 const char *target_fence_action(const struct target *target, size_t device);
-/* Returns true if @option is secret. "key" is exempt, because it is a SCSI reservation key. */
+/* Returns true if @option is a secret other than "key", which holds a SCSI reservation key. */
 bool option_is_password(const struct option_pair *option);
 /* Returns true if @a and @b have the same agent and options. Ignores plugs and passwords. */
 bool have_same_agent_and_options(const struct device *a, const struct device *b);
-/* Returns a hash that identifies a device and its plug, regardless of passwords. */
+/* Returns a hash that identifies a device and its plug. Passwords are not hashed. */
 uint64_t device_digest(const struct device *device);
 /* Like device_digest(), but hashes only the agent, the plug and the address options. */
 uint64_t device_address_digest(const struct device *device);
@@ -143,8 +143,8 @@ struct build_error {
 };
 
 /*
- * Resolves @section for a node. Returns NULL on error. Also returns NULL, with an empty
- * @error->text, if the node has no fence device.
+ * Builds a node's list of fence devices from @section. Returns NULL on error. Also returns NULL,
+ * with an empty @error->text, if the node has no fence device.
  */
 struct target *target_build(const struct config *config,
 			    const struct section *section, uint32_t nodeid,
@@ -156,8 +156,8 @@ void device_clear(struct device *device);
  * symlinks on the way. If not, fills in @reason. A path that cannot be resolved, such as a missing
  * file, passes the check.
  */
-bool path_is_root_only(const char *path, char *reason, size_t len);
-/* Applies path_is_root_only() to the agent and to each file that an option refers to. */
-bool device_files_are_root_only(const struct device *device, char *reason, size_t len);
+bool path_is_writable_only_by_root(const char *path, char *reason, size_t len);
+/* Applies path_is_writable_only_by_root() to the agent and to each file named in an option. */
+bool device_files_writable_only_by_root(const struct device *device, char *reason, size_t len);
 
 #endif

@@ -459,7 +459,7 @@ struct config *config_load(const char *path, char *error)
 		snprintf(error, CONFIG_ERROR_MAX, "%s: %s", path, strerror(errno));
 	else if (!S_ISREG(st.st_mode))
 		snprintf(error, CONFIG_ERROR_MAX, "%s: not a regular file", path);
-	else if (path_is_root_only(path, error, CONFIG_ERROR_MAX))
+	else if (path_is_writable_only_by_root(path, error, CONFIG_ERROR_MAX))
 		config = config_parse(file, path, error);
 	if (config)
 		config->readable_by_others = st.st_mode & 044;

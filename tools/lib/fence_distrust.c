@@ -51,7 +51,7 @@ static void format_clearance_path(char *path, const char *directory, const char 
 		 device_address_digest(device), incarnation);
 }
 
-/* Returns the link that points to the device's in-memory record, or to NULL if there is none. */
+/* Returns the list link to the device's in-memory record. The link is NULL if there is none. */
 static struct unsaved_record **find_in_memory_record(const char *cluster, uint32_t nodeid,
 						     const struct device *device)
 {

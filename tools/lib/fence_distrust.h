@@ -35,7 +35,7 @@ void distrust_add(const char *cluster, uint32_t nodeid, const struct device *dev
 void distrust_remove(const char *cluster, uint32_t nodeid, const struct device *device);
 /*
  * Deletes the distrust record for @incarnation after a passed fence test. Also creates a clearance
- * file, so that the record is not imported again from another host that still has it.
+ * file, so that the record is not imported again from a host that still has a copy.
  */
 void distrust_mark_cleared(const char *cluster, uint32_t nodeid, const struct device *device,
 			   const char *incarnation);

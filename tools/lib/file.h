@@ -10,7 +10,7 @@
 /* Read the first line of the file whose path is given by @format. On failure, @line is empty. */
 __attribute__((format(printf, 3, 4)))
 bool file_read_line(char *line, size_t size, const char *format, ...);
-/* Find the first line that begins with @key, and copy the rest of that line to @value. */
+/* Find the first line of file @path that begins with @key, and copy the rest to @value. */
 bool file_read_value(char *value, size_t size, const char *path, const char *key);
 /* Read a device number, "MAJOR:MINOR". */
 bool file_read_devno(dev_t *device, const char *path);

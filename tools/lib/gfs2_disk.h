@@ -32,7 +32,7 @@ struct disk {
 	void *arg;	/* for a caller that supplies its own operations */
 };
 
-/* Stores the path of @device in /dev. On failure, leaves @path unchanged. */
+/* Sets @path to the /dev path of @device. On failure, leaves @path unchanged. */
 bool disk_find_path(char path[DISK_PATH_MAX], dev_t device);
 bool disk_open(struct disk *disk, dev_t device, bool writes);
 void disk_close(struct disk *disk);

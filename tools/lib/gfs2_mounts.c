@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Lists GFS2 mounts with libmount. Never accesses the filesystems, because that could block. */
+/* Lists GFS2 mounts with libmount. Never accesses the filesystems, which could block. */
 #include <ctype.h>
 #include <libmount.h>
 #include <limits.h>
@@ -47,7 +47,7 @@ bool gfs2_mounts_find(bool (*fn)(const struct gfs2_mount *mount, void *arg), voi
 }
 
 /*
- * Resolve a tag such as UUID= through udev's symlinks in /dev/disk. Resolving it with libmount
+ * Resolve a tag such as UUID= through udev's symlinks in /dev/disk. Resolving the tag with libmount
  * would probe the disks, which could hang.
  */
 static dev_t fstab_entry_device(struct libmnt_fs *fs)

@@ -49,7 +49,7 @@ static void copy_group_if_node_matches(const struct group_member *member, void *
 		snprintf(search->group, VCS_LISTENER_NAME_MAX + 1, "%s", member->group);
 }
 
-int group_members_find_node(const char *cluster, uint32_t nodeid, char *group)
+int find_group_of_node(const char *cluster, uint32_t nodeid, char *group)
 {
 	struct group_search search = { nodeid, group };
 

@@ -14,14 +14,14 @@ struct group_member {
 typedef void (*group_member_fn)(const struct group_member *member, void *arg);
 
 /*
- * Calls @fn for each current member of each group. This includes a member whose daemon has exited
- * or is reloading, but not one that has left or failed. Returns 0 or a negative errno.
+ * Calls @fn for each current member of each group. A member whose daemon has exited or is reloading
+ * is included. A member that has left or failed is not. Returns 0 or a negative errno.
  */
 int group_members_walk(const char *cluster, group_member_fn fn, void *arg);
 /*
- * Finds any group that @nodeid is a member of, and stores its name in @group, or "" if there is
- * none. @group must hold VCS_LISTENER_NAME_MAX + 1 bytes. Returns 0 or a negative errno.
+ * Finds any group that @nodeid is a member of, and stores the group's name in @group, or "" if
+ * there is none. @group must hold VCS_LISTENER_NAME_MAX + 1 bytes. Returns 0 or a negative errno.
  */
-int group_members_find_node(const char *cluster, uint32_t nodeid, char *group);
+int find_group_of_node(const char *cluster, uint32_t nodeid, char *group);
 
 #endif

@@ -18,7 +18,7 @@ static size_t read_reply(void *buffer, size_t size, void *fd)
 }
 
 /* Sends and frees @request. */
-static json_t *request_with_timeout(json_t *request, unsigned int timeout_s)
+static json_t *send_request_with_timeout(json_t *request, unsigned int timeout_s)
 {
 	const struct timeval limit = { .tv_sec = timeout_s };
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), error;
@@ -44,17 +44,19 @@ static json_t *request_with_timeout(json_t *request, unsigned int timeout_s)
 
 json_t *guestd_request(const char *command, const char *guest, unsigned int prefer)
 {
-	return request_with_timeout(json_pack("{s:s, s:s, s:I}", "command", command, "guest", guest,
-					      "prefer", (json_int_t)prefer), REPLY_TIMEOUT_S);
+	return send_request_with_timeout(json_pack("{s:s, s:s, s:I}", "command", command,
+						   "guest", guest, "prefer", (json_int_t)prefer),
+					 REPLY_TIMEOUT_S);
 }
 
 json_t *guestd_hook_request(const char *command, const char *guest, bool direct_io)
 {
-	return request_with_timeout(json_pack("{s:s, s:s, s:b}", "command", command, "guest", guest,
-					      "direct_io", direct_io), REPLY_TIMEOUT_S);
+	return send_request_with_timeout(json_pack("{s:s, s:s, s:b}", "command", command,
+						   "guest", guest, "direct_io", direct_io),
+					 REPLY_TIMEOUT_S);
 }
 
-json_t *guestd_list(unsigned int timeout_s)
+json_t *guestd_request_guest_list(unsigned int timeout_s)
 {
-	return request_with_timeout(json_pack("{s:s}", "command", "list"), timeout_s);
+	return send_request_with_timeout(json_pack("{s:s}", "command", "list"), timeout_s);
 }

@@ -27,6 +27,6 @@ json_t *guestd_request(const char *command, const char *guest, unsigned int pref
 /* Like guestd_request(), for the hook. @direct_io is true if the guest will use O_DIRECT. */
 json_t *guestd_hook_request(const char *command, const char *guest, bool direct_io);
 /* Requests the guest list, and waits at most @timeout_s seconds for the reply. */
-json_t *guestd_list(unsigned int timeout_s);
+json_t *guestd_request_guest_list(unsigned int timeout_s);
 
 #endif

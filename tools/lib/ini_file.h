@@ -26,8 +26,8 @@ struct ini_file {
 /* Returns 0, or -1 with a message in @ini->error. */
 int ini_file_read(struct ini_file *ini);
 /*
- * Records an error for the current line and returns -1. The message is logged, so it must not quote
- * unrecognized text, which may be a misplaced password.
+ * Records an error for the current line and returns -1. Do not quote unrecognized text in the
+ * message: the message is logged, and the text could be a misplaced password.
  */
 int ini_file_fail(struct ini_file *ini, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The addresses of a cluster's links, and the local interfaces that have them. */
+/* The addresses of a cluster's links, and the local interfaces with those addresses. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <ifaddrs.h>
@@ -218,8 +218,8 @@ bool cluster_links_update(struct cluster_links *links, struct vcs_client *client
 	if (ret == -EOPNOTSUPP ? !update_from_corosync(links, client, cluster) : ret)
 		return false;
 	/*
-	 * Take each member's link 0 address from the view. A member keeps using the address with
-	 * which it joined, for example in the DLM, even if the nodelist has a new address.
+	 * Take each member's link 0 address from the view. Even if the nodelist has a new address,
+	 * the member and its DLM keep using the address that the member had when it joined.
 	 */
 	vcs_client_begin(client, VCS_CMD_GET_NODE);
 	vcs_client_put_string(client, VCS_A_CLUSTER, cluster);

@@ -31,7 +31,7 @@ struct cluster_links {
 
 /* Returns false unless @text is a numeric IPv4 or IPv6 address. */
 bool link_addr_parse(struct link_addr *addr, const char *text);
-/* Returns @text, which is empty for an unused link. */
+/* Formats @addr into @text and returns @text. An unused link gives an empty string. */
 const char *link_addr_text(const struct link_addr *addr, char text[INET6_ADDRSTRLEN]);
 struct sockaddr_storage link_addr_to_socket(const struct link_addr *addr);
 
@@ -44,7 +44,7 @@ bool link_addr_equal(const struct link_addr *a, const struct link_addr *b);
 
 /* Fill in the zeroed @links from a VCS_A_NODE attribute of a nodelist. */
 void node_links_parse(struct node_links *links, const struct vcs_message *node);
-/* Returns true if both nodes have link @link, in the same address family. */
+/* Returns true if both nodes have an address on @link, and the address families match. */
 bool nodes_share_link(const struct node_links *a, const struct node_links *b, unsigned int link);
 
 /*

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Logging for the daemons. syslog() blocks if the syslog daemon hangs, for example on a cluster
- * filesystem. These functions never block: they drop messages instead, and count them.
+ * Logging for the daemons. syslog() blocks if the syslog daemon hangs, for example while writing to
+ * a cluster filesystem. These functions never block: they drop messages instead, and count them.
  */
 #ifndef LIB_LOG_H
 #define LIB_LOG_H

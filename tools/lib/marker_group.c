@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Membership in a group that has nothing to stop or recover. */
+/* Joins and leaves a marker group: a group with no state, whose membership serves as a flag. */
 #include <errno.h>
 #include "clock.h"
 #include "marker_group.h"

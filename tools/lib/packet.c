@@ -59,13 +59,13 @@ static int attach_filter(int fd, int family, const void *address)
 	return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter));
 }
 
-int packet_listen(int family, const void *address)
+int packet_open_sniffer_socket(int family, const void *address)
 {
 	const struct sockaddr_ll all = {
 		.sll_family = AF_PACKET,
 		.sll_protocol = htons(ETH_P_ALL),
 	};
-	/* Protocol 0 keeps packets out until bind(), by which time the filter is attached. */
+	/* With protocol 0, no packet is received before bind(), so none bypasses the filter. */
 	int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0), error;
 
 	if (fd < 0 || (!attach_filter(fd, family, address) &&

@@ -10,13 +10,13 @@
  * Returns a socket that becomes readable when a packet from @address arrives on any interface, even
  * a packet that the firewall drops. On failure, returns -1 and sets errno.
  */
-int packet_listen(int family, const void *address);
+int packet_open_sniffer_socket(int family, const void *address);
 
 #define PACKET_SENDER_MAX	64
 
 /*
- * Read a packet from a socket of packet_listen(), and describe the MAC address that sent it and the
- * interface that received it. Returns @text.
+ * Read a packet from the sniffer socket @fd. Write the packet's source MAC address and the
+ * receiving interface to @text. Returns @text.
  */
 const char *packet_describe_sender(int fd, char text[PACKET_SENDER_MAX]);
 

@@ -42,7 +42,7 @@ static bool disk_is_reserved(const char *name)
 	return len > 0 && reply[REPLY_TYPE_OFFSET] == SCSI_PR_WRITE_EXCLUSIVE_ALL;
 }
 
-static bool disk_name_is_listed(const struct walk *walk, const char *name)
+static bool disk_name_is_in_disk_list(const struct walk *walk, const char *name)
 {
 	char listed[2 * WWID_SIZE];
 	unsigned int i;
@@ -53,7 +53,7 @@ static bool disk_name_is_listed(const struct walk *walk, const char *name)
 	return false;
 }
 
-static bool disk_is_listed_or_exempt(const struct walk *walk, const char *sysfs_dir)
+static bool disk_is_in_disk_list_or_exempt(const struct walk *walk, const char *sysfs_dir)
 {
 	const char *device = strrchr(sysfs_dir, '/') + 1;
 	bool is_nvme = !strncmp(device, "nvme", 4);
@@ -69,7 +69,7 @@ static bool disk_is_listed_or_exempt(const struct walk *walk, const char *sysfs_
 		return false;
 	}
 	snprintf(name, sizeof(name), "%s%s", is_nvme ? "nvme-" : "", wwid);
-	if (disk_name_is_listed(walk, name))
+	if (disk_name_is_in_disk_list(walk, name))
 		return true;
 	if (walk->has_disks)
 		snprintf(walk->reason, DISK_REASON_MAX,
@@ -82,7 +82,7 @@ static bool disk_is_listed_or_exempt(const struct walk *walk, const char *sysfs_
 	return false;
 }
 
-static bool underlying_disks_are_listed(const struct walk *walk, const char *path)
+static bool underlying_disks_are_cluster_disks(const struct walk *walk, const char *path)
 {
 	char sysfs_dir[PATH_MAX], pattern[PATH_MAX + 16], number[16];
 	glob_t slaves;
@@ -98,20 +98,20 @@ static bool underlying_disks_are_listed(const struct walk *walk, const char *pat
 	snprintf(pattern, sizeof(pattern), "%s/slaves/*", sysfs_dir);
 	ret = glob(pattern, 0, NULL, &slaves);
 	if (ret)
-		return ret == GLOB_NOMATCH && disk_is_listed_or_exempt(walk, sysfs_dir);
+		return ret == GLOB_NOMATCH && disk_is_in_disk_list_or_exempt(walk, sysfs_dir);
 	for (i = 0, all = true; all && i < slaves.gl_pathc; i++)
-		all = underlying_disks_are_listed(walk, slaves.gl_pathv[i]);
+		all = underlying_disks_are_cluster_disks(walk, slaves.gl_pathv[i]);
 	globfree(&slaves);
 	return all;
 }
 
-bool device_disks_are_listed(const char *cluster, dev_t device, char *reason)
+bool device_uses_only_cluster_disks(const char *cluster, dev_t device, char *reason)
 {
 	struct walk walk = { .cluster = cluster, .reason = reason };
 	char path[64], first[2];
 
 	snprintf(walk.dir, sizeof(walk.dir), "/sys/cluster/%s/disks", cluster);
-	/* The node has left the cluster, so nothing can be mounted. */
+	/* Without this directory, the node has left the cluster, so nothing can be mounted. */
 	if (access(walk.dir, F_OK) && errno == ENOENT)
 		return true;
 	errno = 0;
@@ -123,5 +123,5 @@ bool device_disks_are_listed(const char *cluster, dev_t device, char *reason)
 		return false;
 	}
 	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u", major(device), minor(device));
-	return underlying_disks_are_listed(&walk, path);
+	return underlying_disks_are_cluster_disks(&walk, path);
 }

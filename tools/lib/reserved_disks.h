@@ -2,7 +2,7 @@
 /*
  * Reservation fencing revokes access only to the disks in the cluster's disk list, so a filesystem
  * must not use any other disk (reserve.rst, R1). A node with an empty disk list may use any
- * unreserved disk. It has no reservation key, so it could not write to a reserved disk.
+ * unreserved disk. Such a node has no reservation key, so it could not write to a reserved disk.
  */
 #ifndef LIB_RESERVED_DISKS_H
 #define LIB_RESERVED_DISKS_H
@@ -17,6 +17,6 @@
  * that cannot be checked. If this node lists no disks, only a SCSI disk with a reservation is
  * rejected. Returns true if the node has left @cluster.
  */
-bool device_disks_are_listed(const char *cluster, dev_t device, char *reason);
+bool device_uses_only_cluster_disks(const char *cluster, dev_t device, char *reason);
 
 #endif

@@ -100,7 +100,7 @@ int scsi_pr_out(int fd, const struct scsi_pr_out *command)
 	return ret < 0 ? ret : 0;
 }
 
-int scsi_pr_identify(int fd, void *page, uint16_t len)
+int scsi_read_device_id_page(int fd, void *page, uint16_t len)
 {
 	uint8_t cdb[CDB_LEN] = { INQUIRY, 1, VPD_DEVICE_ID, len >> 8, len };
 

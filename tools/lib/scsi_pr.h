@@ -26,12 +26,12 @@ struct scsi_pr_out {
 int scsi_pr_open(const char *name);
 /*
  * The commands fail with -EBADE on a reservation conflict, with -EOPNOTSUPP if the disk rejects
- * them, with -ENOSPC if it has no room for another registration, and otherwise with -EIO.
+ * them, with -ENOSPC if the disk has no room for another registration, and otherwise with -EIO.
  * scsi_pr_in() returns the length of the reply, and scsi_pr_out() returns 0.
  */
 int scsi_pr_in(int fd, uint8_t action, void *reply, uint16_t len);
 int scsi_pr_out(int fd, const struct scsi_pr_out *command);
 /* Read the Device Identification VPD page. Returns the same as scsi_pr_in(). */
-int scsi_pr_identify(int fd, void *page, uint16_t len);
+int scsi_read_device_id_page(int fd, void *page, uint16_t len);
 
 #endif

@@ -37,7 +37,7 @@ static pid_t get_parent_pid(pid_t pid)
 	return end && sscanf(end, ") %*c %d", &parent) == 1 ? parent : 0;
 }
 
-static bool is_descendant(pid_t pid)
+static bool is_descendant_of_this_process(pid_t pid)
 {
 	pid_t self = getpid();
 
@@ -59,7 +59,7 @@ static void kill_descendants(void)
 		fd = pid > 0 ? pidfd_open(pid, 0) : -1;
 		if (fd < 0)
 			continue;
-		if (is_descendant(pid))
+		if (is_descendant_of_this_process(pid))
 			pidfd_send_signal(fd, SIGKILL, NULL, 0);
 		close(fd);
 	}
@@ -78,7 +78,7 @@ static void kill_command_tree(pid_t command)
 
 /*
  * Returns true if the command has exited. Reaps other children, but leaves the command a zombie, so
- * that its process group ID cannot be reused.
+ * that the command's process group ID cannot be reused.
  */
 static bool command_has_exited(pid_t command, siginfo_t *info)
 {
@@ -209,8 +209,8 @@ int subreaper_fork(pid_t parent_pid, const struct subreaper *subreaper)
 		close_range(1, ~0U, 0);
 	}
 	/*
-	 * Rename the subreaper, so that "killall" with the parent's name does not kill it. Lock its
-	 * memory, because swapping would delay killing the command.
+	 * Rename the subreaper, so that it survives a "killall" of the parent's name. Lock the
+	 * subreaper's memory, because swapping would delay killing the command.
 	 */
 	prctl(PR_SET_NAME, subreaper->name);
 	mlockall(MCL_CURRENT);

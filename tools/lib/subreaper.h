@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * A subreaper sits between a parent and a command, and kills the command with all its descendants
- * if the parent dies. This keeps an orphaned fence agent from powering off a node that has
- * rejoined, and keeps the command of "vcsctl run" from running on two nodes.
+ * if the parent dies. Without a subreaper, an orphaned fence agent could power off a node that has
+ * rejoined, and the command of "vcsctl run" could run on two nodes at once.
  */
 #ifndef LIB_SUBREAPER_H
 #define LIB_SUBREAPER_H
@@ -19,8 +19,8 @@
 struct subreaper {
 	const char *name;	/* process name of the subreaper; must differ from the parent's */
 	/*
-	 * Optional. Called after the command and all its descendants have exited. If it is set, the
-	 * subreaper keeps its inherited file descriptors open.
+	 * Optional. Called after the command and all its descendants have exited. If this callback
+	 * is set, the subreaper keeps its inherited file descriptors open.
 	 */
 	void (*ended)(void *arg);
 	void *arg;

@@ -442,8 +442,8 @@ static void await_loss_replies(struct prober *prober, uint64_t probes, bool incl
 }
 
 /*
- * Returns the percentage of probes lost. Losses before the first reply or after the last reply do
- * not count, because they indicate that the peer was paused or the link was down.
+ * Returns the percentage of probes lost. Probes lost before the first reply or after the last reply
+ * are ignored, because such losses indicate that the peer was paused or the link was down.
  */
 static int loss_percent(uint64_t replies)
 {

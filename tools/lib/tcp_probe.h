@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Tests whether the DLM port of another node is reachable. Only a SYN is sent, because the remote
- * DLM would treat a completed connection as coming from the local DLM. The remote kernel replies
- * with a SYN-ACK, the local kernel sends a reset, and neither DLM notices.
+ * DLM would mistake an established connection for a connection from this node's DLM. The remote
+ * kernel replies with a SYN-ACK, the local kernel sends a reset, and neither DLM notices.
  */
 #ifndef LIB_TCP_PROBE_H
 #define LIB_TCP_PROBE_H
@@ -34,8 +34,9 @@ struct reach_node {
 /* Compares two addresses, ignoring their ports. */
 bool ip_address_equal(const struct sockaddr_storage *a, const struct sockaddr_storage *b);
 /*
- * Probes @nodes for up to @ms from the local DLM address @from. A node with that address counts as
- * reachable. Returns 0 or a negative errno, such as -EADDRNOTAVAIL if @from is not local.
+ * Probes @nodes for up to @ms from the local DLM address @from. A node whose address equals @from
+ * is reported as reachable. Returns 0 or a negative errno, such as -EADDRNOTAVAIL if @from is not
+ * local.
  */
 int tcp_probe_reachability(const struct sockaddr_storage *from, struct reach_node *nodes,
 			   size_t nr, unsigned int ms);

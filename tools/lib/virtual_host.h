@@ -7,7 +7,7 @@
 
 /*
  * Returns true if systemd-detect-virt reports a virtual machine. Sets @type to the output of that
- * program, or to "" if it is missing.
+ * program, or to "" if the program is not installed.
  */
 bool host_is_virtual(char *type, int size);
 

@@ -21,8 +21,8 @@
 /* A symlink to the watchdog device in use, so that a restarted daemon opens the same device. */
 #define WATCHDOG_RUNNING_LINK	RUN_DIR "/watchdog"
 /*
- * Records that the watchdog was too slow to reset the node in a fence test. While this file exists,
- * the daemon uses no watchdog.
+ * Records that the watchdog took too long to reset the node in a fence test. While this file
+ * exists, the daemon uses no watchdog.
  */
 #define WATCHDOG_TOO_SLOW_FILE	STATE_DIR "/watchdog-too-slow"
 

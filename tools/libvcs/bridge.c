@@ -3,8 +3,8 @@
  * struct vcs_bridge: the provider daemon's interface to vcs_userbridge.
  *
  * A request from the kernel can arrive while the library is reading the reply to a call. The daemon
- * does not expect callbacks during a call, so the request is queued. Reading the request has
- * emptied the socket, so an eventfd signals the queued request to the daemon's poll().
+ * does not expect callbacks during a call, so the request is queued. The socket is then no longer
+ * readable, so an eventfd wakes the daemon's poll() instead.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -159,8 +159,8 @@ static int bridge_dispatch_batch(struct vcs_bridge *bridge)
 				 "request queue overflow; call vcs_bridge_claim() again");
 	}
 	/*
-	 * After a receive buffer overrun, the kernel sends no more requests until it receives a
-	 * message from the daemon, so send a ping.
+	 * After a receive buffer overrun, send a ping, because the kernel sends no more requests
+	 * until it receives a message from the daemon.
 	 */
 	if (bridge->socket.overrun)
 		return vcs_bridge_ping(bridge);

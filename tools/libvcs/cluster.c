@@ -106,7 +106,8 @@ static struct vcs_view *view_alloc(const struct cluster_status *status)
 
 /*
  * Fill in the members of @view from a VCS_CMD_GET_NODE dump. The dump does not include a
- * generation, so check afterwards that @view is still current. Returns -EAGAIN if it is not.
+ * generation, so check afterwards that @view is still current. Returns -EAGAIN if the view has
+ * changed.
  */
 static int view_fetch_members(struct vcs_listener *listener, struct vcs_view *view)
 {

@@ -12,8 +12,8 @@
  * struct vcs_client is for programs that query or control the core, monitor its events, or run
  * fence agents. The netlink specification vcs.yaml describes the messages.
  *
- * struct vcs_listener is for programs that share a resource between nodes, and must not take it
- * over while a failed node may still be using it. See samples/group/address.c.
+ * struct vcs_listener is for programs that share a resource between nodes, and must not take over
+ * the resource while a failed node could still be using it. See samples/group/address.c.
  *
  * struct vcs_watch is for daemons that need to know when the modules are loaded or unloaded.
  *
@@ -28,9 +28,9 @@
  * fails with -ENOBUFS or -ENOMEM and has no effect. If the receive buffer is full, the call fails
  * with -ENOBUFS and the text "the reply was lost", and may or may not have taken effect. Query the
  * current state, or repeat the call and treat -ESTALE for a view or -EALREADY for a delivery as
- * success. A bridge's buffer is large enough for all outstanding requests; if it overflows anyway,
- * the kernel resends them after the daemon's next message. Events that do not fit are lost, which
- * vcs_client_dispatch() reports.
+ * success. A bridge's buffer is large enough for all outstanding requests; if the buffer overflows
+ * anyway, the kernel resends the requests after the daemon's next message. Events that do not fit
+ * are lost, which vcs_client_dispatch() reports.
  *
  * Memory: only opening a handle, the first vcs_client_subscribe() and vcs_view_get() allocate. With
  * mlockall(), no other call causes a page fault. A call uses less than 8 KiB of stack.
@@ -240,7 +240,7 @@ struct vcs_bridge_info {
  *          all. Reply with vcs_bridge_deliver(). The library drops requests that a newer view has
  *          made stale. A leave also cancels the request: vcs_bridge_deliver() then returns -ESTALE,
  *          -ESHUTDOWN or -ENOENT, which the daemon should ignore.
- * @fenced: Receives the result of a vcs_bridge_fence() call, which a previous owner may have made.
+ * @fenced: Receives the result of a vcs_bridge_fence() call by this owner or a previous owner.
  *          Record the result, then reply with vcs_bridge_result(). May be NULL if
  *          vcs_bridge_fence() is never used.
  *
@@ -330,13 +330,13 @@ int vcs_bridge_dispatch(struct vcs_bridge *bridge);
  * @snapshot: returns the kernel's current state; may be NULL
  *
  * Call this function again on the same handle after any -EPERM, after the node has left and
- * rejoined, and after a module reload. If the handle is already the owner, the kernel first drops
- * its ownership, as if the daemon had restarted. The kernel resends all unanswered requests.
+ * rejoined, and after a module reload. If the handle is already the owner, the kernel first revokes
+ * that ownership, as if the daemon had restarted. The kernel resends all unanswered requests.
  *
- * Return: 0; -ENOENT if the cluster does not exist yet or uses another provider; -EBUSY if it has
- * another owner; -EINVAL if @deadline_ms is invalid; -EPERM without CAP_SYS_ADMIN and CAP_NET_ADMIN
- * in the initial user namespace; -EAGAIN if the reply did not fit (retry); -ENOPROTOOPT if the
- * module is not loaded.
+ * Return: 0; -ENOENT if the cluster does not exist yet or uses another provider; -EBUSY if the
+ * cluster has another owner; -EINVAL if @deadline_ms is invalid; -EPERM without CAP_SYS_ADMIN and
+ * CAP_NET_ADMIN in the initial user namespace; -EAGAIN if the reply did not fit (retry);
+ * -ENOPROTOOPT if the module is not loaded.
  */
 int vcs_bridge_claim(struct vcs_bridge *bridge, uint32_t deadline_ms,
 		     struct vcs_bridge_snapshot *snapshot);
@@ -368,7 +368,7 @@ int vcs_bridge_resume(struct vcs_bridge *bridge, const uint8_t *uuid,
  * @view: the complete view; copied. Each array holds at most VCS_BRIDGE_NODES_MAX entries.
  *
  * Return: 0; -ESTALE if the generation is old; -EPROTO if @view is not a valid successor of the
- * current view; -EINVAL if it is malformed; -ENOMEM (retry).
+ * current view; -EINVAL if @view is malformed; -ENOMEM (retry).
  */
 int vcs_bridge_publish_view(struct vcs_bridge *bridge, const struct vcs_bridge_view *view);
 
@@ -392,7 +392,7 @@ int vcs_bridge_set_quorate(struct vcs_bridge *bridge, const uint8_t *uuid,
  *
  * Return: 0; -EALREADY if this position was already delivered; -EPROTO if a position was skipped,
  * the sender is not a member, an earlier submission is still undelivered, or the data differs from
- * what was submitted; -ESTALE if @msg belongs to another view or its seq was already answered;
+ * what was submitted; -ESTALE if @msg belongs to another view or @msg->seq was already answered;
  * -ENOENT if seq is unknown; -EINVAL if seq does not belong to a submit() request, is missing for a
  * local message, or is set for a remote one.
  */
@@ -406,9 +406,9 @@ int vcs_bridge_deliver(struct vcs_bridge *bridge, const struct vcs_bridge_msg *m
  *
  * Delivery stops at the first error other than -EALREADY.
  *
- * Return: 0; -EALREADY if some were duplicates and the rest were delivered; -EMSGSIZE if the batch
- * is too large, in which case nothing was delivered; or the error that stopped delivery, as for
- * vcs_bridge_deliver().
+ * Return: 0; -EALREADY if some messages were duplicates and the rest were delivered; -EMSGSIZE if
+ * the batch is too large, in which case nothing was delivered; or the error that stopped delivery,
+ * as for vcs_bridge_deliver().
  */
 int vcs_bridge_deliver_all(struct vcs_bridge *bridge, const struct vcs_bridge_msg *msgs, size_t nr);
 
@@ -660,7 +660,8 @@ const char *vcs_enum_name(unsigned int attr, uint32_t value);
  * @e: returns error details; may be NULL
  *
  * The handle is bound to the calling thread's network namespace. Once the module is unloaded, every
- * call fails with -ENOPROTOOPT; open a new handle after it is reloaded (see struct vcs_watch).
+ * call fails with -ENOPROTOOPT; open a new handle after the module is reloaded (see struct
+ * vcs_watch).
  *
  * Context: Allocates memory, and may wait for modprobe.
  * Return: 0; -ENOPROTOOPT if the vcs module cannot be loaded; -ENOMEM; or an error from creating a
@@ -748,7 +749,7 @@ void vcs_client_nest_end(struct vcs_client *client);
 /**
  * vcs_client_call() - send the request and process the reply
  * @client: client handle
- * @fn: called with the reply, if there is one; may be NULL. It must not use @client.
+ * @fn: called with the reply, if there is one; may be NULL. @fn must not use @client.
  * @arg: passed to @fn
  *
  * The request buffer is zeroed afterwards, because it may contain a secret key.
@@ -776,8 +777,8 @@ int vcs_client_dump(struct vcs_client *client, vcs_message_fn fn, void *arg);
  * To avoid missing a change, subscribe first and then dump the current state.
  *
  * Context: The first call allocates memory.
- * Return: 0; -EPERM if the group requires CAP_SYS_ADMIN; -ENOENT if it does not exist; or an error
- * as for vcs_client_open().
+ * Return: 0; -EPERM if the group requires CAP_SYS_ADMIN; -ENOENT if the group does not exist; or an
+ * error as for vcs_client_open().
  */
 int vcs_client_subscribe(struct vcs_client *client, const char *group);
 
@@ -793,12 +794,13 @@ int vcs_client_fd(const struct vcs_client *client);
 /**
  * vcs_client_dispatch() - process all pending notifications
  * @client: client handle
- * @fn: called for each VCS_CMD_EVENT, VCS_CMD_FENCE_READY or VCS_CMD_FENCE_CANCELLED message. It
+ * @fn: called for each VCS_CMD_EVENT, VCS_CMD_FENCE_READY or VCS_CMD_FENCE_CANCELLED message. @fn
  *      may call any function on @client except vcs_client_dispatch() and vcs_client_close().
  * @arg: passed to @fn
  *
- * Return: 0; -ENOBUFS if notifications were lost, before or after those delivered (dump the state
- * to resync); -EDEADLK if called from a callback; -ENOTCONN if the client has not subscribed.
+ * Return: 0; -ENOBUFS if notifications were lost (dump the state to resync, because the gap can be
+ * before or after the delivered notifications); -EDEADLK if called from a callback; -ENOTCONN if
+ * the client has not subscribed.
  */
 int vcs_client_dispatch(struct vcs_client *client, vcs_message_fn fn, void *arg);
 
@@ -876,7 +878,7 @@ int vcs_client_fence_attempt_failed(struct vcs_client *client,
  *
  * Call this even for a cancelled request, so that the cluster log records what the agent did.
  *
- * Return: 0; -ESTALE if the request has ended; -EPERM if @client did not accept it.
+ * Return: 0; -ESTALE if the request has ended; -EPERM if @client did not accept the request.
  */
 int vcs_client_fence_done(struct vcs_client *client,
 			  const struct vcs_fence_request *accepted,
@@ -894,9 +896,10 @@ int vcs_client_fence_done(struct vcs_client *client,
  *
  * - The library allocates the listener. Callbacks run from vcs_listener_dispatch(), and receive an
  *   argument of the client's choice. Every call that reaches the kernel can fail.
- * - The cluster must exist when a listener registers. To wait for it without polling, subscribe to
- *   VCS_GENL_GROUP_EVENTS with a struct vcs_client before the first attempt. After -ENOENT, try
- *   again whenever vcs_client_dispatch() reports VCS_EVENT_CLUSTER_STATE or lost events.
+ * - The cluster must exist when a listener registers. To wait for the cluster without polling,
+ *   subscribe to VCS_GENL_GROUP_EVENTS with a struct vcs_client before the first attempt. After
+ *   -ENOENT, try again whenever vcs_client_dispatch() reports VCS_EVENT_CLUSTER_STATE or lost
+ *   events.
  * - If the local node already knows that the group will reject the listener,
  *   vcs_register_listener() fails and ended() is not called.
  * - A listener outlives its client, and the client is subject to a timeout; see
@@ -906,8 +909,8 @@ int vcs_client_fence_done(struct vcs_client *client,
  *   vcs_member has no flags.
  * - vcs_fence_node() accepts only a current member other than the local node.
  * - vcs_fence_node(), vcs_is_quorate() and vcs_view_get() find the cluster by its name. If this
- *   node joins again after the listener has ended, they refer to the new membership. Calling them
- *   does not reset the client timeout.
+ *   node joins again after the listener has ended, these functions refer to the new membership.
+ *   Calling them does not reset the client timeout.
  */
 
 struct vcs_listener;
@@ -1020,23 +1023,23 @@ struct vcs_change {
  * @size: ``sizeof(struct vcs_listener_ops)``
  * @stop: Required. Stop issuing new work that depends on the membership, then call
  *        vcs_listener_stopped(), from this callback or later. Do not wait for another node, which
- *        could deadlock. If a start is in progress, it is aborted, and the next start() reports the
+ *        could deadlock. A start that is in progress is aborted, and the next start() reports the
  *        same changes again.
  * @start: Required. All members have stopped, and the failed ones are fenced. Recover from @change,
  *         then call vcs_listener_done(), from this callback or later.
  * @finish: Optional. All members have completed the recovery of the last start().
  * @message: Optional. Member @nodeid, possibly the local node, sent @data with vcs_listener_send().
  *           @data is valid until the callback returns.
- * @cluster_changed: Optional. The view has changed, or this node has lost or regained quorum. It is
- *                   first called before any start(). Changes in quick succession may be merged.
+ * @cluster_changed: Optional. The view has changed, or this node has lost or regained quorum. The
+ *                   first call precedes any start(). Changes in quick succession may be merged.
  *                   While @quorate is false, the other nodes may be about to fence this node.
  * @ended: Required. The last callback: the listener is no longer in its group, and must unregister.
  *         If @error is -ECONNABORTED, this node is out of the cluster and the other members may
- *         take over its resources: release them first. After a withdrawal, the other members have
- *         recovered this listener's state; @error is then 0, or the error that was passed to
- *         vcs_listener_done(). Otherwise the group has rejected the listener, which has never
- *         started: -EINVAL if the level or storage_fence_ok differs, or -ENOSPC if there are too
- *         many groups or members. On entry, vcs_listener_error() describes @error.
+ *         take over its resources: release the resources before unregistering. After a withdrawal,
+ *         the other members have recovered this listener's state; @error is then 0, or the error
+ *         that was passed to vcs_listener_done(). Otherwise the group has rejected the listener,
+ *         which has never started: -EINVAL if the level or storage_fence_ok differs, or -ENOSPC if
+ *         there are too many groups or members. On entry, vcs_listener_error() describes @error.
  *
  * Called from vcs_listener_dispatch(). A callback may call any function except
  * vcs_listener_dispatch() and vcs_listener_close().
@@ -1059,8 +1062,8 @@ struct vcs_listener_ops {
  * @storage_fence_ok: members share only storage, so storage fencing is enough
  * @timeout_ms: client timeout, at least 1000; 0 for the default of 10 s
  * @start_clean: the member is clean until it calls vcs_listener_set_dirty()
- * @self_fence: reboot the node when it is evicted. This is needed if the client cannot stop its
- *              resource from writing back cached data, as with a mounted GFS2.
+ * @self_fence: reboot the node when it is evicted. Set this option if the client cannot keep the
+ *              resource, such as a mounted GFS2, from writing back cached data.
  *
  * @level and @storage_fence_ok must be the same on all nodes.
  */
@@ -1086,10 +1089,10 @@ struct vcs_listener_options {
  * A new listener begins in the stopped state. It receives start(), or ended() if it is rejected.
  *
  * A shared resource, such as a mount or an IP address, can outlive the client. If the client exits
- * without vcs_unregister_listener(), the kernel therefore keeps its listener. A new client must
- * register the same name within the client timeout, and its first callback is stop(). Otherwise
- * this node leaves the cluster as failed and is fenced, unless the member was clean or had never
- * been started.
+ * without vcs_unregister_listener(), the kernel therefore keeps the listener. A new client must
+ * register the same name within the client timeout; that client's first callback is stop(). If no
+ * client does, this node leaves the cluster as failed and is fenced, unless the member was clean or
+ * had never been started.
  *
  * A hung client blocks the whole group, so a client that has a callback pending and sends nothing
  * for the client timeout is treated as having exited. A callback must defer slow work, or show
@@ -1134,9 +1137,9 @@ void vcs_listener_close(struct vcs_listener *listener);
  * vcs_listener_last_change() - get the last change that was passed to the previous client
  * @listener: listener handle
  *
- * Return: a change that is valid until the first start(). It contains only the ID of the recovery,
- * and the node ID and incarnation of each member; its local member is NULL. The ID is 0 if there
- * was no previous client, or if that client was never started.
+ * Return: a change that is valid until the first start(). The change contains only the ID of the
+ * recovery, and the node ID and incarnation of each member; &vcs_change.local is NULL. The ID is 0
+ * if there was no previous client, or if that client was never started.
  */
 const struct vcs_change *vcs_listener_last_change(const struct vcs_listener *listener);
 
@@ -1165,7 +1168,7 @@ const struct vcs_error *vcs_listener_error(const struct vcs_listener *listener);
  *
  * If a callback calls vcs_listener_stopped() or vcs_listener_done(), and that call fails with one
  * of the common errors, this function retries the call. Until the call succeeds, each dispatch
- * returns its error and runs no further callback.
+ * returns the call's error and runs no further callback.
  *
  * Return: 0; -EDEADLK if called from a callback; -ESTALE if this client is no longer registered.
  */
@@ -1189,7 +1192,7 @@ int vcs_listener_stopped(struct vcs_listener *listener);
  * After an error, the other members continue without this member. A listener that has never
  * completed a start holds no resources yet, so it just withdraws. Any other listener may still be
  * using its resources, so **this node is evicted and fenced**. A client that can end all its I/O
- * avoids that by calling vcs_listener_withdraw() instead.
+ * avoids the eviction by calling vcs_listener_withdraw() instead.
  *
  * Return: 0, or -ESTALE if that start has already completed or was aborted. A callback may ignore
  * the result. Any other caller must retry after -ENOMEM or -ENOBUFS.
@@ -1221,8 +1224,8 @@ int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, 
  * @listener: listener handle
  * @dirty: set before acquiring the first resource; clear after releasing the last one
  *
- * A clean client may exit at any time: it needs no replacement, and its node is not fenced. Without
- * &vcs_listener_options.start_clean, a member is dirty from its first start().
+ * A clean client may exit at any time: no new client has to take over, and the node is not fenced.
+ * Without &vcs_listener_options.start_clean, a member is dirty from its first start().
  *
  * Return: 0 or one of the common errors.
  */
@@ -1234,7 +1237,7 @@ int vcs_listener_set_dirty(struct vcs_listener *listener, bool dirty);
  * @cause: up to VCS_NAME_MAX letters, digits and ``._:-``, such as "tcp:2"; NULL or "" clears it
  *
  * "vcsctl status" and "vcsctl listener list" show @cause, unless the group itself is waiting, for
- * example for a fence. It is cleared when the client exits.
+ * example for a fence. @cause is cleared when the client exits.
  *
  * Return: 0 or one of the common errors.
  */
@@ -1247,7 +1250,7 @@ int vcs_listener_set_waiting_for(struct vcs_listener *listener, const char *caus
  * The other members see this member as failed, but its node is not fenced, so withdraw only if no
  * write from this node can still reach the storage. No further stop(), start(), finish() or
  * message() is called. ended() is called once the other members have recovered this member's state.
- * The client may call vcs_unregister_listener() before or after that.
+ * The client may call vcs_unregister_listener() before or after ended().
  *
  * Return: 0 or one of the common errors.
  */
@@ -1260,9 +1263,9 @@ int vcs_listener_withdraw(struct vcs_listener *listener);
  * @incarnation: the target's incarnation
  * @reason: human-readable reason for the cluster log, truncated to VCS_REASON_MAX bytes; or NULL
  *
- * Returns immediately. Once the target is fenced, each of its groups gets a start() that reports it
- * as failed. A request may be repeated. A node that leaves cleanly before the request reaches the
- * other members is not fenced.
+ * Returns immediately. Once the target is fenced, each of its groups gets a start() that reports
+ * the target as failed. A request may be repeated. A node that leaves cleanly before the request
+ * reaches the other members is not fenced.
  *
  * To have the local node fenced, close the listener while it is dirty, without unregistering it,
  * and do not register it again; see vcs_register_listener().
@@ -1292,7 +1295,7 @@ bool vcs_is_quorate(struct vcs_listener *listener);
  * @listener: listener handle
  *
  * The copy describes exactly one generation, and may outlive @listener. After this node has left,
- * it is the last view that the node had, for as long as the kernel remembers the cluster.
+ * the function returns the node's last view, for as long as the kernel keeps the cluster's status.
  *
  * Context: Allocates memory. Allowed in a callback.
  * Return: the view, to be released with vcs_view_put(), or NULL. In vcs_listener_error(), err is

@@ -456,8 +456,8 @@ int vcs_listener_dispatch(struct vcs_listener *listener)
 	do {
 		/*
 		 * Resend a failed completion before fetching the next callback. The kernel stops
-		 * repeating its notification after a fetch, so nothing would wake the client for a
-		 * later retry.
+		 * repeating its notification after a fetch, so nothing would wake the client to
+		 * retry the completion later.
 		 */
 		ret = listener_retry_completion(listener);
 		if (!ret)

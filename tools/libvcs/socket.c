@@ -142,7 +142,7 @@ void vcsi_set_dump(struct vcsi_socket *s)
 	nlmsg_hdr(s->tx)->nlmsg_flags |= NLM_F_DUMP;
 }
 
-/* Append @s->tx to the batch. If it does not fit, mark the batch as too long, so sending fails. */
+/* Append @s->tx to the batch. On overflow, mark the batch as too long, so that sending fails. */
 static void batch_append(struct vcsi_socket *s)
 {
 	const struct nlmsghdr *nlh = nlmsg_hdr(s->tx);

@@ -62,8 +62,8 @@ int vcsi_join_group(struct vcsi_socket *s, const char *group, uint32_t group_id)
 /*
  * Look up the ID of the netlink family.
  *
- * @load: look it up by name, which autoloads its module. Otherwise, search a dump of all families,
- * so that a module that the administrator removed is not reloaded.
+ * @load: look the family up by name, which autoloads its module. Otherwise, search a dump of all
+ * families, so that a module that the administrator removed is not reloaded.
  *
  * The dump is retried if it is interrupted, which happens when any family is added or removed.
  */
@@ -86,7 +86,7 @@ struct nlattr *vcsi_nest_start(struct vcsi_socket *s, int type);
 void vcsi_nest_end(struct vcsi_socket *s, struct nlattr *nest);
 /* Turn the current message into a dump request. */
 void vcsi_set_dump(struct vcsi_socket *s);
-/* Queue the current message for the next vcsi_call(). The kernel ACKs it only if it fails. */
+/* Queue the current message for the next vcsi_call(). It is acknowledged only on failure. */
 void vcsi_batch_add(struct vcsi_socket *s);
 /* Send the message and pass each reply to @fn, which may be NULL. */
 int vcsi_call(struct vcsi_socket *s, vcsi_msg_fn fn, void *arg);

@@ -22,9 +22,7 @@ void node_schedule_bridge_reconnect(struct node *node, const char *what)
 
 	node_log(node, "%s: %s%s%s; reconnecting to the bridge", what, e->attr,
 		 *e->attr ? ": " : "", e->err ? e->text : "inconsistent state");
-	/*
-	 * Stay in the CPG group until the bridge is regained, but only if the protocol was running.
-	 */
+	/* Stay in the CPG group while reconnecting to the bridge, if the protocol was running. */
 	if (node->phase != NODE_UNCLAIMED)
 		node->reclaiming = node->phase == NODE_ACTIVE;
 	node->phase = NODE_UNCLAIMED;
@@ -157,7 +155,7 @@ void node_publish_view(struct node *node, const struct cman_view *from)
 	node_log(node, "view %llu: %u members", node->generation, from->nr_members);
 }
 
-/* If @from is this node, dequeue the oldest submit request and return its seq; else return 0. */
+/* Dequeue the oldest submit request and return its seq. Returns 0 if @from is another node. */
 static u64 dequeue_msg_if_local(struct node *node, u32 from)
 {
 	u64 seq = node_get_submit_request(node, 0)->seq;
@@ -361,7 +359,7 @@ static void report_suspect_node(struct node *node, const struct cman_action *act
 		node_schedule_bridge_reconnect(node, "SUSPECT");
 }
 
-/* Log the text of a CMAN_ACT_LOG action, unless it repeats the previous such action. */
+/* Log the text of a CMAN_ACT_LOG action, unless it repeats the previous CMAN_ACT_LOG. */
 static void log_protocol_event(struct node *node, const struct cman_action *action)
 {
 	const struct cman_action *last = &node->last_log;

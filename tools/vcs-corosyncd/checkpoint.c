@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The checkpoint, which the kernel keeps across daemon restarts. It holds the configuration, the
- * message position, and the protocol's durable state. A new daemon restores the checkpoint, resumes
- * the cluster, and delivers any part of the last decision that the kernel has not received.
+ * The checkpoint, which the kernel keeps across daemon restarts. The checkpoint holds the
+ * configuration, the message position, and the protocol's durable state. A new daemon restores the
+ * checkpoint, resumes the cluster, and delivers any part of the last decision that the kernel has
+ * not received.
  */
 #include "../../cman_plugin/proto/cursor.h"
 #include "../../cman_plugin/proto/sm.h"
@@ -155,8 +156,8 @@ static bool restore_checkpoint(struct node *node, const u8 *data, size_t len)
 		return false;
 	node_init_state_machine(node, &config);
 	/*
-	 * The checkpoint shows only whether a nodelist file exists. The stored version is set after
-	 * the file is next written.
+	 * The checkpoint shows only whether a nodelist file exists. The file's config_version stays
+	 * unknown until the file is next written.
 	 */
 	node->sm.reconfig.stored = has_stored;
 	return !cman_checkpoint_restore(&node->sm, r.p, r.len, now,
@@ -201,7 +202,7 @@ static void load_kernel_snapshot(struct node *node, const struct vcs_bridge_snap
 	node->grace_mismatch_logged = false;
 }
 
-/* Restore the checkpoint. If it is missing or invalid, the Paxos state is lost: evict this node. */
+/* Restore the checkpoint. Without a valid one, the Paxos state is lost, so evict this node. */
 static void restore_state_or_evict(struct node *node, const struct vcs_bridge_snapshot *snapshot)
 {
 	bool restored = snapshot->state && restore_checkpoint(node, snapshot->state,
@@ -218,7 +219,7 @@ static void restore_state_or_evict(struct node *node, const struct vcs_bridge_sn
 	node_log(node, "restored the checkpoint: continuing as node %u in view %llu",
 		 node->sm.config.nodeid, node->generation);
 	if (!node->suspended)
-		node_resume(node);
+		node_resume_cluster(node);
 }
 
 void node_take_bridge_ownership(struct node *node)
@@ -264,7 +265,7 @@ static void deliver_missing_msgs(struct node *node)
 }
 
 /* Resume the suspended cluster, and deliver any decided view or messages that the kernel lacks. */
-void node_resume(struct node *node)
+void node_resume_cluster(struct node *node)
 {
 	bool quorate = node->corosync_quorate && !node->missing_view &&
 		       cman_checkpoint_node_is_quorate(&node->sm);

@@ -32,7 +32,7 @@ void config_set_protocol_params(struct cman_config *config, u32 grace_ms)
 	config->discard_on_view_change = true;
 	config->early_delivery = true;
 	config->large_batches = true;
-	/* Include the grace period in the digest, because it must be equal on all nodes. */
+	/* Include the grace period in the digest, because all nodes must use the same grace=. */
 	config->nodelist_digest = cman_nodelist_digest(&config->nodes, grace_ms);
 }
 

@@ -67,7 +67,7 @@ bool nodelist_lacks_corosync_nodes(const struct cman_nodelist *nodes,
 				   const struct corosync_conf *conf);
 
 /**
- * nodelist_compute_next() - compute the next nodelist on the way to matching corosync.conf
+ * nodelist_compute_next() - compute the next step from the current nodelist to corosync's
  * @next: the resulting nodelist
  * @cur: the current nodelist
  * @conf: corosync's configuration
@@ -77,13 +77,13 @@ bool nodelist_lacks_corosync_nodes(const struct cman_nodelist *nodes,
  */
 bool nodelist_compute_next(struct cman_nodelist *next, const struct cman_nodelist *cur,
 			   const struct corosync_conf *conf, cman_set removable);
-/* Modify @next so that its only change from @cur is to add the new nodes, with zero votes. */
+/* Modify @next so that it differs from @cur only by the new nodes, which get zero votes. */
 void nodelist_keep_only_nonvoting_adds(struct cman_nodelist *next, const struct cman_nodelist *cur);
 bool nodelist_differs(const struct cman_nodelist *next, const struct cman_config *config);
 
 /* Serialize the nodelist of @config into at most NODELIST_FILE_MAX bytes; return the length. */
 size_t nodelist_encode(const struct cman_config *config, u8 *buf);
-/* Load the nodelist of @config from the file contents in @buf. Returns false if @buf is corrupt. */
+/* Parse the nodelist file contents in @buf into @config. Returns false if @buf is corrupt. */
 bool nodelist_decode(struct cman_config *config, const u8 *buf, size_t len, u32 grace_ms);
 
 /* Set the timeouts, protocol flags and nodelist digest, which must be identical on all nodes. */

@@ -24,7 +24,7 @@ static const struct {
 	{ "quorum.expected_votes_tracking", "expected_votes_tracking" },
 };
 
-/* Read a number from a cmap key of any integer or string type. Returns false if it is unset. */
+/* Read a number from a cmap key of integer or string type. Returns false if the key is unset. */
 static bool conf_get_number(cmap_handle_t cmap, const char *key, u32 *value)
 {
 	union {
@@ -66,7 +66,7 @@ static bool conf_get_number(cmap_handle_t cmap, const char *key, u32 *value)
 	}
 }
 
-static bool conf_is_set(cmap_handle_t cmap, const char *key)
+static bool conf_option_is_enabled(cmap_handle_t cmap, const char *key)
 {
 	u32 value;
 
@@ -113,13 +113,13 @@ static void conf_read_quorum(cmap_handle_t cmap, struct corosync_conf *conf)
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(unsupported_options); i++)
-		if (conf_is_set(cmap, unsupported_options[i].key))
+		if (conf_option_is_enabled(cmap, unsupported_options[i].key))
 			conf->unsupported_option = unsupported_options[i].name;
 	if (conf_has_key_with_prefix(cmap, "quorum.device."))
 		conf->unsupported_option = "quorum device";
 	conf_get_number(cmap, "quorum.expected_votes", &conf->expected_votes);
-	conf->two_node = conf_is_set(cmap, "quorum.two_node");
-	conf->wait_for_all = conf->two_node || conf_is_set(cmap, "quorum.wait_for_all");
+	conf->two_node = conf_option_is_enabled(cmap, "quorum.two_node");
+	conf->wait_for_all = conf->two_node || conf_option_is_enabled(cmap, "quorum.wait_for_all");
 }
 
 /* Return the time in ms that corosync may need to form a new ring: token plus consensus. */
@@ -228,13 +228,13 @@ bool corosync_get_cluster_name(char *name, size_t size)
  * because the node would otherwise be fenced. A forced shutdown ignores the veto.
  */
 
-/* Context for on_shutdown(), which has no context argument. */
+/* Context for on_shutdown_request(), which has no context argument. */
 static struct corosync *cfg_context;
 
-static void on_shutdown(corosync_cfg_handle_t handle, corosync_cfg_shutdown_flags_t flags)
+static void on_shutdown_request(corosync_cfg_handle_t handle, corosync_cfg_shutdown_flags_t flags)
 {
 	bool in_cluster = node_is_active(cfg_context->node) ||
-			  node_is_reconnecting(cfg_context->node);
+			  node_is_reconnecting_to_bridge(cfg_context->node);
 
 	(void)flags;
 	if (in_cluster)
@@ -247,7 +247,7 @@ static void on_shutdown(corosync_cfg_handle_t handle, corosync_cfg_shutdown_flag
 static bool cfg_connect(struct corosync *corosync)
 {
 	static const corosync_cfg_callbacks_t callbacks = {
-		.corosync_cfg_shutdown_callback = on_shutdown,
+		.corosync_cfg_shutdown_callback = on_shutdown_request,
 	};
 
 	cfg_context = corosync;
@@ -283,7 +283,7 @@ void corosync_init(struct corosync *corosync, struct node *node,
 	scnprintf(corosync->group, sizeof(corosync->group), "vcs/%s", cluster);
 }
 
-static void get_group_name(const struct corosync *corosync, struct cpg_name *name)
+static void get_cpg_group_name(const struct corosync *corosync, struct cpg_name *name)
 {
 	name->length = strlen(corosync->group);
 	memcpy(name->value, corosync->group, name->length);
@@ -480,7 +480,7 @@ static void corosync_disconnect(struct corosync *corosync)
 	report_all_peers_lost(corosync);
 }
 
-/* A CPG handle that has left the group cannot rejoin it, so replace such a handle. */
+/* Replace the CPG handle if it has left the group, because a handle cannot join twice. */
 static bool cpg_reopen_if_left(struct corosync *corosync)
 {
 	if (!corosync->has_left)
@@ -501,7 +501,8 @@ static void join_or_leave_cpg_group(struct corosync *corosync)
 	cs_error_t result;
 
 	/* Stay in the CPG group while the daemon is trying to regain ownership of the bridge. */
-	if (wanted == corosync->joined || (!wanted && node_is_reconnecting(corosync->node)))
+	if (wanted == corosync->joined ||
+	    (!wanted && node_is_reconnecting_to_bridge(corosync->node)))
 		return;
 	if (wanted && corosync->nodeid != corosync->node->sm.config.nodeid) {
 		log_error_once(corosync,
@@ -510,7 +511,7 @@ static void join_or_leave_cpg_group(struct corosync *corosync)
 	}
 	if (wanted && !cpg_reopen_if_left(corosync))
 		return;
-	get_group_name(corosync, &name);
+	get_cpg_group_name(corosync, &name);
 	result = wanted ? cpg_join(corosync->cpg, &name) : cpg_leave(corosync->cpg, &name);
 	if (result != CS_OK) {
 		if (result != CS_ERR_TRY_AGAIN)

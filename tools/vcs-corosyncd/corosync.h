@@ -44,7 +44,7 @@ void corosync_init(struct corosync *corosync, struct node *node,
 		   const char *cluster, void (*log)(const char *text));
 /* Connect to corosync and join or leave the CPG group as needed. Call on every heartbeat. */
 void corosync_tick(struct corosync *corosync);
-/* Call after vcs_bridge_claim(). Discards earlier CPG messages and reports lost nodes again. */
+/* Call after vcs_bridge_claim(). Discards earlier CPG messages and re-reports lost nodes. */
 void corosync_on_bridge_claimed(struct corosync *corosync);
 void corosync_dispatch_cpg(struct corosync *corosync);
 void corosync_dispatch_quorum(struct corosync *corosync);

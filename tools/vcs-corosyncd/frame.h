@@ -19,7 +19,7 @@
 /*
  * struct frame - one CPG message
  * @dst: the recipients, as a set of indexes into the sender's nodelist
- * @digest: the sender's frame_digest(), which shows whether those indexes are valid here
+ * @digest: the sender's frame_digest(), which shows whether the receiver uses the same indexes
  * @incarnation: the incarnation of the sender
  * @data: the packet; points into the decoded buffer
  */

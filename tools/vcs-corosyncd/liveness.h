@@ -2,8 +2,8 @@
 /*
  * Functions that determine which nodes are reachable through corosync. They do no I/O.
  *
- * A node whose daemon has died is not considered lost while it is in the totem ring, because its
- * kernel has suspended the cluster and a restarted daemon may resume the same incarnation.
+ * A node that is still in the totem ring is not considered lost, even if its daemon has died. The
+ * node's kernel has suspended the cluster, and a new daemon may resume the same incarnation.
  */
 #ifndef COROSYNCD_LIVENESS_H
 #define COROSYNCD_LIVENESS_H
@@ -33,8 +33,8 @@ cman_set nodes_lost_from_cpg(const struct cman_config *config, const u32 *member
 /*
  * Corosync delivers a node's own messages back to that node, in total order with all other
  * messages. This loopback shows whether corosync works. A looped-back message also serves as a
- * barrier against stale messages: messages that are delivered before it may have been queued for a
- * long time, and are dropped.
+ * barrier against stale messages: messages that are delivered before the barrier may have been
+ * queued for a long time, and are dropped.
  */
 struct loopback {
 	u64 sent;		/* local messages sent since the group was joined */

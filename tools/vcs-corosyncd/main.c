@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcs-corosyncd is a membership provider for the user bridge that runs on top of corosync. It must
- * keep working under memory pressure, so its memory is locked and prefaulted, and it is exempt from
- * the OOM killer.
+ * vcs-corosyncd runs on top of corosync and provides membership through the user bridge. The daemon
+ * must keep working under memory pressure, so its memory is locked and prefaulted, and it is exempt
+ * from the OOM killer.
  */
 #include <err.h>
 #include <getopt.h>
@@ -139,7 +139,7 @@ static void prefault_heap(void)
 	free(heap);
 }
 
-static int open_timer(void)
+static int open_heartbeat_timer(void)
 {
 	struct itimerspec spec = {
 		.it_interval = { .tv_nsec = HEARTBEAT_MS * 1000000 },
@@ -172,11 +172,11 @@ static void main_loop(void)
 	int wait_ms;
 
 	fds[FD_SIGNALS].fd = daemon_open_signalfd(false);
-	fds[FD_TIMER].fd = open_timer();
+	fds[FD_TIMER].fd = open_heartbeat_timer();
 	sd_notify(0, "READY=1");
 	while (!fds[FD_SIGNALS].revents) {
 		if (fds[FD_BRIDGE].revents)
-			node_dispatch(&node);
+			node_dispatch_kernel_requests(&node);
 		if (fds[FD_CPG].revents)
 			corosync_dispatch_cpg(&corosync);
 		if (fds[FD_QUORUM].revents)

@@ -17,7 +17,7 @@ bool node_is_active(const struct node *node)
 	return node->phase == NODE_ACTIVE;
 }
 
-bool node_is_reconnecting(const struct node *node)
+bool node_is_reconnecting_to_bridge(const struct node *node)
 {
 	return node->phase == NODE_UNCLAIMED && node->reclaiming;
 }
@@ -75,7 +75,7 @@ void node_set_corosync_quorate(struct node *node, bool quorate)
 		node_report_quorum_state(node);
 }
 
-void node_dispatch(struct node *node)
+void node_dispatch_kernel_requests(struct node *node)
 {
 	int ret = vcs_bridge_dispatch(node->bridge);
 
@@ -119,7 +119,7 @@ void node_tick(struct node *node, u32 late_ms)
 		 * that they can be matched to the undelivered messages.
 		 */
 		if (node->phase == NODE_ACTIVE)
-			node_dispatch(node);
+			node_dispatch_kernel_requests(node);
 	} else if (!node_check_bridge_result(node, vcs_bridge_ping(node->bridge), "PING")) {
 		/* Send nothing: the daemon has lost the bridge, for example by a timeout. */
 		return;
@@ -162,8 +162,8 @@ static void on_leave(struct vcs_bridge *bridge, uint64_t seq, enum vcs_ub_how ho
 		node_process_event(node, &event);
 		return;
 	}
-	/* Do not reply if the peers could not be notified, or the leave would look clean. */
-	if (node_is_reconnecting(node) ||
+	/* Do not reply if the peers could not be notified: a reply would report a clean leave. */
+	if (node_is_reconnecting_to_bridge(node) ||
 	    (node->phase == NODE_ENDED && node->generation &&
 	     how == VCS_UB_HOW_CLEAN))
 		return;

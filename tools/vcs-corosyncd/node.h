@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The local node of one cluster. It runs the cman protocol with the other nodes and passes the
- * decisions to the kernel. It has no file descriptors, clock, random source or allocations of its
- * own: the daemon feeds it events, and it calls only the bridge and struct node_env.
+ * The local node of one cluster. The node runs the cman protocol with its peers and passes the
+ * decisions to the kernel. The node has no file descriptors, clock, random source or allocations of
+ * its own: it gets events from the daemon, and calls only the bridge and struct node_env.
  *
  * Safety: when a protocol step changes durable state, a checkpoint is stored in the kernel before
  * any resulting action runs. If the kernel rejects the checkpoint, no action runs. The daemon then
@@ -83,7 +83,7 @@ struct nodelist_sync {
 		u64 until_ms;
 	} targets[CMAN_NODES_MAX];
 	cman_set quorate;	/* nodes whose last HELLO reported quorum */
-	/* when the join fails if the nodelist mismatch persists; 0 if there is no mismatch */
+	/* time at which a persistent nodelist mismatch fails the join; 0 if there is no mismatch */
 	u64 refuse_ms;
 };
 
@@ -171,7 +171,7 @@ void node_tick(struct node *node, u32 late_ms);
 /* Process a raw CPG message. */
 void node_receive_packet(struct node *node, u32 nodeid, const void *data, size_t len);
 /* Handle the kernel's requests. Call when the bridge's descriptor is readable. */
-void node_dispatch(struct node *node);
+void node_dispatch_kernel_requests(struct node *node);
 /* Notify the protocol that corosync cannot reach @nodes. */
 void node_report_peers_lost(struct node *node, cman_set nodes);
 /*
@@ -185,6 +185,6 @@ void node_on_conf_reload(struct node *node);
 void node_set_corosync_quorate(struct node *node, bool quorate);
 bool node_is_active(const struct node *node);
 /* Return true if the daemon has lost ownership of the bridge while this node is in the cluster. */
-bool node_is_reconnecting(const struct node *node);
+bool node_is_reconnecting_to_bridge(const struct node *node);
 
 #endif

@@ -35,7 +35,7 @@ void node_run_actions(struct node *node);
 void node_init_state_machine(struct node *node, const struct cman_config *config);
 bool node_store_checkpoint(struct node *node, u64 position);
 void node_take_bridge_ownership(struct node *node);
-void node_resume(struct node *node);
+void node_resume_cluster(struct node *node);
 
 /* step.c */
 void node_on_loopback(struct node *node);

@@ -3,10 +3,10 @@
  * The cluster's nodelist: storing it, adopting it from other nodes, and keeping it in sync with
  * corosync.conf.
  *
- * A node stores the nodelist when it installs its first view. From then on, it starts with the
- * stored nodelist and not with corosync.conf (safety.rst, T2). A "new" node has no stored nodelist.
- * Such a node starts with corosync's nodelist as config_version 0, and adopts a peer's nodelist if
- * that nodelist includes the new node.
+ * A node stores the nodelist when it installs its first view. From then on, the node reads the
+ * stored nodelist at startup, instead of corosync.conf (safety.rst, T2). A "new" node has no stored
+ * nodelist. Such a node starts with corosync's nodelist as config_version 0, and adopts a peer's
+ * nodelist if that nodelist includes the new node.
  */
 #include <stdarg.h>
 #include "../../cman_plugin/proto/members.h"
@@ -99,8 +99,8 @@ static void complete_nodelist_save(struct node *node, int err)
 }
 
 /*
- * Write the nodelist to its file if it has changed. A node does this only while it is a member, or
- * after it has been removed from the nodelist (safety.rst, T3).
+ * Write the nodelist to its file if the nodelist has changed. A node writes the file only while it
+ * is a member, or after it has been removed from the nodelist (safety.rst, T3).
  */
 void node_save_nodelist(struct node *node)
 {
@@ -143,7 +143,7 @@ static void set_peer_quorate(struct node *node, u32 nodeid, bool quorate)
 /*
  * Return true if this node may adopt the nodelist @nodes, received from node @nodeid. @nodes must
  * list this node. If the sender is inquorate, @nodes must also list every node in corosync.conf,
- * because a cluster formed with an outdated nodelist might never fence the missing nodes.
+ * because a cluster that is based on an outdated nodelist might never fence the missing nodes.
  */
 static bool may_adopt_nodelist(struct node *node, u32 nodeid, const struct cman_nodelist *nodes)
 {
@@ -199,8 +199,8 @@ static void send_nodelist(struct node *node)
 /*
  * Handle a packet from a node that has no stored nodelist and whose nodelist differs from ours.
  * Send that node the local nodelist if possible. Returns false if the packet must be dropped.
- * Ignoring a sender that is not in our nodelist is safe: the sender cannot form a cluster while it
- * receives our heartbeats (safety.rst, P9).
+ * Ignoring a sender that is not in our nodelist is safe, because our heartbeats keep the sender
+ * from forming a cluster of its own (safety.rst, P9).
  */
 static bool offer_nodelist_to_new_node(struct node *node, u32 nodeid)
 {
@@ -239,8 +239,8 @@ static void fail_join_if_mismatch_persists(struct node *node, u32 nodeid)
 
 /*
  * Log that a peer has a different grace= value. Always returns false, so that the caller drops the
- * packet. Otherwise, the protocol would consider the peer reachable, and Paxos ballots would wait
- * for it.
+ * packet. If the packet were accepted, the protocol would consider the peer reachable, and Paxos
+ * ballots would wait for that peer.
  */
 static bool reject_grace_period_mismatch(struct node *node, u32 nodeid)
 {

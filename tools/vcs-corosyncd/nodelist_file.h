@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The file that stores the nodelist. A separate thread writes it, because disk I/O may take longer
- * than BRIDGE_DEADLINE_MS. The file is replaced atomically, even if the power fails.
+ * The file that stores the nodelist. A separate thread writes the file, because disk I/O may take
+ * longer than BRIDGE_DEADLINE_MS. The file is replaced atomically, even if the power fails.
  */
 #ifndef COROSYNCD_NODELIST_FILE_H
 #define COROSYNCD_NODELIST_FILE_H
@@ -19,7 +19,7 @@ struct nodelist_file {
 	char path[NODELIST_PATH_MAX];
 	char tmp_path[NODELIST_PATH_MAX];
 	sem_t write_requested;
-	atomic_int result;	/* result of the last write; -EINPROGRESS while it is running */
+	atomic_int result;	/* result of the last write; -EINPROGRESS during a write */
 	u8 data[NODELIST_FILE_MAX];
 	size_t len;
 };

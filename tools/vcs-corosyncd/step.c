@@ -35,8 +35,8 @@ static bool node_may_be_isolated(const struct node *node, u64 now)
 }
 
 /*
- * Called when corosync delivers one of this node's own messages. If that ends a stall, delay
- * fencing by one heartbeat interval.
+ * Called when corosync delivers one of this node's own messages. If the delivery ends a stall,
+ * delay fencing by one heartbeat interval.
  */
 void node_on_loopback(struct node *node)
 {
@@ -80,10 +80,10 @@ static void resume_cluster_if_ready(struct node *node)
 	if ((node->corosync_quorate && cman_checkpoint_node_is_quorate(&node->sm)) ||
 	    cman_checkpoint_view_is_outdated(&node->sm) ||
 	    node->env.now_ms(node->env.arg) >= node->suspended_until_ms)
-		node_resume(node);
+		node_resume_cluster(node);
 }
 
-/* Process @event, then any deferred events. Pass @more if node_flush_messages() will follow. */
+/* Process @event, then any deferred events. Set @more if node_flush_messages() will follow. */
 static int run_event_then_deferred_events(struct node *node, struct cman_event *event, bool more)
 {
 	int result;

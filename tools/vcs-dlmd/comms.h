@@ -15,9 +15,9 @@ void comms_sync_if_needed(void);
 /* Add the addresses of all members of @change. Returns false if the caller must retry. */
 bool comms_ensure_members(const struct vcs_change *change);
 /*
- * Remove the address of a fenced incarnation, even if it is still in the view. The DLM treats a
- * departed member as failed only if the address has been removed. Returns false while a lockspace
- * still needs the address.
+ * Remove the address of a fenced incarnation, even if the incarnation is still in the view. The DLM
+ * treats a departed member as failed only if the address has been removed. Returns false while a
+ * lockspace still needs the address.
  */
 bool comms_remove_fenced(uint32_t nodeid, uint64_t incarnation);
 /* Return true if the DLM's address for the node still belongs to another incarnation. */
@@ -31,9 +31,9 @@ bool comms_reset_node(uint32_t nodeid, uint64_t incarnation,
 		      bool (*is_listed)(uint64_t incarnation));
 /*
  * Delete and re-add the address of every node that has no DLM connection to this node, unless
- * @is_listed returns true for that node. This resets the DLM's state for the node. Call this only
- * just before the local DLM shuts down. At any other time the reset is unsafe, because a peer that
- * has merely lost its connection still uses the old DLM sequence numbers.
+ * @is_listed returns true for that node. Re-adding the address resets the DLM's state for the node.
+ * Call only just before the local DLM shuts down. At any other time the reset is unsafe, because a
+ * peer that has merely lost its connection still uses the old DLM sequence numbers.
  */
 void comms_reset_disconnected_nodes(bool (*is_listed)(uint64_t incarnation));
 

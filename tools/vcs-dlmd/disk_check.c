@@ -3,9 +3,9 @@
  * The protocol by which a mounting node verifies that it has the same disk as the other nodes.
  *
  * The mounting node sends a request, and every member of the health group answers it. Requests are
- * totally ordered, and that order serializes simultaneous mounts: a node defers its answer to a
- * later request until its own check is over. The kernel creates one lockspace at a time, so each
- * node has at most one request.
+ * totally ordered, and that order serializes simultaneous mounts: a node whose own request came
+ * first answers later requests only after its own check is over. The kernel creates one lockspace
+ * at a time, so each node has at most one request.
  *
  * Each disk marker is written by a separate thread. If the health thread waited for a hung disk,
  * the core would regard the daemon as stalled.
@@ -58,7 +58,7 @@ struct check_msg {
 	char ls_name[DLM_NAME_MAX + 8];
 };
 
-/* The latest request of a member. It passes through these states in order, and may skip some. */
+/* A member's latest request, which passes through these states in order, and may skip some. */
 struct request {
 	enum {
 		REQUEST_NONE,
@@ -87,8 +87,8 @@ enum verdict {
 };
 
 /*
- * The local request passes through these states in order. It returns to CHECK_IDLE when it has a
- * result, or when a recovery starts.
+ * The local request passes through these states in order. The state returns to CHECK_IDLE when the
+ * request has a result, or when a recovery starts.
  */
 enum check_state {
 	CHECK_IDLE,
@@ -357,9 +357,9 @@ static void find_marker_writer_cb(const struct group_member *member, void *arg)
 }
 
 /*
- * Return true if every other member of the lockspace's group has answered that it cannot write the
- * marker. Returns false if the group cannot be read. A member does not answer at all if its daemon
- * has exited or is in a handover. Save the ID of such a member for disk_check_get_absent_node().
+ * Return true if every other member of the lockspace's group has answered MSG_CANNOT_WRITE. Returns
+ * false if the group cannot be read. A member does not answer at all if its daemon has exited or is
+ * in a handover. Save the ID of such a member for disk_check_get_absent_node().
  */
 static bool no_peer_can_write_marker(const char *ls_name, const struct answers *answers,
 				     uint32_t local_nodeid)
@@ -383,8 +383,9 @@ static int log_disk_read_error(const struct lockspace_disk *disk)
  * Return true if @marker was written for the local request or for a later request in the current
  * recovery. (A later marker may have overwritten the marker for the local request.)
  *
- * A marker for an earlier request is not accepted, because its write may have been delayed. In the
- * meantime, the writer may have unmounted, and the other nodes may have mounted a different disk.
+ * A marker for an earlier request is not accepted, because the write of that marker may have been
+ * delayed. In the meantime, the writer may have unmounted, and the other nodes may have mounted a
+ * different disk.
  */
 static bool marker_is_current(const struct disk_marker *marker)
 {
@@ -398,8 +399,8 @@ static bool marker_is_current(const struct disk_marker *marker)
 }
 
 /*
- * Returns 0 if the marker that node @nodeid has written is on @disk, -EAGAIN if that is unknown, or
- * an error that must fail the mount.
+ * Returns 0 if the marker that node @nodeid has written is on @disk, -EAGAIN if the check is
+ * inconclusive, or an error that must fail the mount.
  */
 static int verify_marker_is_on_disk(const struct lockspace_disk *disk, uint32_t nodeid)
 {

@@ -36,7 +36,7 @@ void disk_check_init(const char *cluster, void (*wake)(void));
  * is in progress, 0 once @disk is admitted, or an error (already logged) that must fail the mount.
  */
 int disk_check_poll(struct lockspace_disk *disk);
-/* Admit @disk without a check, because the previous daemon has admitted it. */
+/* Admit @disk without a check. Used for a disk that the previous daemon has admitted. */
 void disk_check_add_admitted_disk(struct lockspace_disk *disk);
 /* Forget @disk, which need not have been admitted. */
 void disk_check_remove_disk(struct lockspace_disk *disk);
@@ -51,7 +51,7 @@ void disk_check_receive(size_t member, const void *data, size_t len);
 bool disk_check_send_pending(struct vcs_listener *listener);
 /* Return true if marker writes for other nodes' mounts have made no progress for WRITE_HUNG_MS. */
 bool disk_check_write_is_hung(void);
-/* If a local mount is waiting for a node whose vcs-dlmd is missing, return its ID; else 0. */
+/* Return the ID of a node whose missing vcs-dlmd is delaying a local mount, or 0 if none. */
 uint32_t disk_check_get_absent_node(void);
 
 #endif

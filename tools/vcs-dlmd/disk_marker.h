@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * The disk marker is a value that one node writes to the disk of a GFS2 filesystem, so that another
- * node can check whether it sees the same disk. The marker is in the 4 KiB before the superblock,
+ * node can check whether both see the same disk. The marker is in the 4 KiB before the superblock,
  * which mkfs.gfs2 fills with zeros and GFS2 never uses. The functions below do synchronous I/O, so
  * they block indefinitely if the disk hangs.
  */

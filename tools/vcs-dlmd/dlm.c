@@ -277,8 +277,8 @@ enum dlm_progress dlm_ls_recovery_stage(const char *ls_name)
 void dlm_ls_write_event_done(const char *ls_name, int err)
 {
 	/*
-	 * A refused lockspace stays in sysfs for a while. Give it a nonzero ID, so that
-	 * dlm_ls_is_new() does not mistake it for a new lockspace.
+	 * A refused lockspace stays in sysfs for a while. Give the lockspace a nonzero ID, so that
+	 * dlm_ls_is_new() returns false for it.
 	 */
 	if (err)
 		ls_write_attr(ls_name, "id", 1);

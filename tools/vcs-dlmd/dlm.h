@@ -14,7 +14,7 @@ typedef void (*dlm_ls_fn)(const char *name, void *arg);
 
 /* Configure the DLM at startup. @cluster is the cluster name that was given to "mkfs.gfs2 -t". */
 bool dlm_init_cluster(const char *cluster);
-/* Remove the DLM's configfs entries, so that dlm.ko can be unloaded. No lockspace may exist. */
+/* Empty the DLM's configfs, so that dlm.ko can be unloaded. Call only if no lockspace exists. */
 void dlm_remove_cluster(void);
 bool dlm_cluster_name_is(const char *cluster);
 

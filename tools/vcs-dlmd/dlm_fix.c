@@ -19,7 +19,7 @@ bool dlm_fix_is_loaded(void)
 	char version[32];
 
 	sysfs_read(version, sizeof(version), "/sys/module/dlm", "version");
-	return dlm_fix_is_in_version(version);
+	return dlm_version_has_direct_io_fix(version);
 }
 
 int refuse_mount_if_dlm_fix_needed(const char *cluster, const char *ls_name)

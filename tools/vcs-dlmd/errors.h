@@ -11,7 +11,7 @@
  * node. A new daemon could not take over, because only this process knows the granted POSIX locks.
  */
 _Noreturn void fatal_error(const char *name, const char *reason);
-/* Log an error, and copy it to the kernel log, where administrators look if a mount fails. */
+/* Log an error, and copy it to the kernel log, which administrators check after a failed mount. */
 __attribute__((format(printf, 1, 2)))
 void log_kmsg_error(const char *fmt, ...);
 

@@ -146,7 +146,7 @@ static uint64_t choose_victims(struct view *view, const uint64_t *broken,
 		return 0;
 	/*
 	 * Evicting @victims would lose quorum, so evict the nodes at the other ends of their bad
-	 * links instead. That cannot work if a bad link connects two victims.
+	 * links instead. This fallback cannot work if a bad link connects two of @victims.
 	 */
 	for (i = 0; i < view->nr; i++)
 		if ((victims & BIT(i)) && (to_resolve[i] & victims))

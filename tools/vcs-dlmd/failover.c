@@ -111,12 +111,12 @@ static bool peer_tcp_probe_fails(const struct peer *peer)
 
 	if (tcp_probe_reachability(&from, &node, 1, TCP_TEST_MS) || node.reach == REACH_ALL)
 		return false;
-	/* A refusal is normal for a node without a lockspace, and shows that the link works. */
+	/* A node without a lockspace refuses the connection, which shows that the link works. */
 	return !node.refused || peer->is_stalled;
 }
 
 /*
- * Test that the chosen link carries TCP, and switch to another link if it does not. A firewall may
+ * Switch to another link if a test shows that the chosen link does not carry TCP. A firewall may
  * pass the pings on a link but drop the DLM's packets. The test runs after each link switch, and
  * whenever the DLM's connection to the peer is stalled.
  */
@@ -216,7 +216,7 @@ static void peer_set_links(struct peer *peer, const struct node_links *links)
 		*peer = (struct peer){ .links = *links, .rounds_on_link = TCP_TEST_ROUNDS };
 }
 
-/* The route of a peer that still has several links is updated at the end of the next round. */
+/* Clear the route to @addr, unless @addr belongs to a peer that still has several links. */
 static void clear_route_if_obsolete(const struct link_addr *addr)
 {
 	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++)
@@ -260,7 +260,7 @@ static void apply_config(void)
 	}
 	for (unsigned int link = 0; link < VCS_LINKS_MAX; link++)
 		set_local_link_address(link, &needed->addr[link]);
-	/* Ask the kernel what is obsolete, because a previous daemon may have left it behind. */
+	/* Walk the kernel's routes, because a previous daemon may have left obsolete ones. */
 	failover_route_for_each(clear_route_if_obsolete);
 	if (self && needed == &none)
 		failover_del_loopback_address(&self->addr[0]);
@@ -317,7 +317,7 @@ bool failover_start(const char *name)
 
 void failover_mark_peer_stalled(uint32_t nodeid)
 {
-	/* The failover thread may be blocked in the kernel. The caller repeats its report. */
+	/* Do not wait for the failover thread, which may be blocked. The caller will retry. */
 	if (pthread_mutex_trylock(&lock))
 		return;
 	for (size_t i = 0; i < VCS_NODELIST_MAX_NODES; i++)

@@ -6,8 +6,8 @@
  * link makes TCP double its retransmission timeout with each lost retransmission. So the traffic
  * leaves a link after a single lost probe, provided that another link has been at least as
  * reliable. The traffic returns to a link with a lower number only after that link has lost no
- * probe for FAILBACK_ROUNDS. It does not return to a link that has failed to carry TCP, because the
- * probes cannot show whether that fault has been repaired.
+ * probe for FAILBACK_ROUNDS. There is no failback to a link that has failed to carry TCP, because
+ * the probes cannot show whether that fault has been repaired.
  */
 #ifndef DLMD_FAILOVER_CHOICE_H
 #define DLMD_FAILOVER_CHOICE_H

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A raw socket receives every echo reply that any host sends to its address. Forged replies could
- * make a dead link appear to work. A burst of unrelated replies could fill the receive buffer, so
- * that a working link appears dead. Each ping therefore carries a random cookie, and a socket
- * filter drops the replies without that cookie before they are queued.
+ * A raw socket receives every echo reply that any host sends to the socket's address. Forged
+ * replies could make a dead link appear to work. A burst of unrelated replies could fill the
+ * receive buffer, so that a working link appears dead. Each ping therefore carries a random cookie,
+ * and a socket filter drops the replies without that cookie before they are queued.
  */
 #include <arpa/inet.h>
 #include <linux/filter.h>

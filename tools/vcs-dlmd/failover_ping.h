@@ -13,7 +13,7 @@ struct ping_socket {
 	uint32_t cookie;	/* random; a reply is accepted only if it contains this value */
 };
 
-/* Open @sock for pings from @local. Leaves it closed if no interface has that address. */
+/* Open @sock for pings from @local. @sock stays closed if no interface has that address. */
 void ping_socket_open(struct ping_socket *sock, const struct link_addr *local);
 void ping_socket_close(struct ping_socket *sock);
 /*

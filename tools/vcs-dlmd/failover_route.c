@@ -7,8 +7,8 @@
  *	ip rule add priority 21064 to PEER0 ipproto tcp lookup 21064
  *	ip address add SELF0 dev lo scope host label lo:vcs
  *
- * The rule selects only TCP, so that heartbeats and pings keep testing link 0. Adding it also makes
- * the kernel discard the routes that established connections have cached.
+ * The rule selects only TCP, so that heartbeats and pings keep testing link 0. Adding the rule also
+ * makes the kernel discard the routes that established connections have cached.
  */
 #include <errno.h>
 #include <linux/fib_rules.h>
@@ -27,7 +27,7 @@
 #include "failover_route.h"
 #include "sysfs.h"
 
-/* Use the DLM's port number for both, so that an administrator can recognize the entries. */
+/* The table ID and rule priority are the DLM's port number, to make them easy to recognize. */
 #define TABLE		REACH_PORT
 #define RULE_PRIORITY	REACH_PORT
 #define LOOPBACK_INDEX	1
@@ -148,7 +148,7 @@ void failover_route_clear(const struct link_addr *peer)
 	change_rule(RTM_DELRULE, 0, peer);
 }
 
-static int call_for_failover_rule(struct nl_msg *msg, void *arg)
+static int visit_failover_rule(struct nl_msg *msg, void *arg)
 {
 	void (**fn)(const struct link_addr *peer) = arg;
 	const struct fib_rule_hdr *rule = nlmsg_data(nlmsg_hdr(msg));
@@ -169,7 +169,7 @@ void failover_route_for_each(void (*fn)(const struct link_addr *peer))
 	struct nl_sock *socket = nl_socket_alloc();
 
 	if (socket && !nl_connect(socket, NETLINK_ROUTE) &&
-	    !nl_socket_modify_cb(socket, NL_CB_VALID, NL_CB_CUSTOM, call_for_failover_rule, &fn) &&
+	    !nl_socket_modify_cb(socket, NL_CB_VALID, NL_CB_CUSTOM, visit_failover_rule, &fn) &&
 	    nl_send_simple(socket, RTM_GETRULE, NLM_F_DUMP, &rule, sizeof(rule)) >= 0)
 		nl_recvmsgs_default(socket);
 	nl_socket_free(socket);
@@ -191,8 +191,7 @@ static int send_neighbour_request(int type, const char *interface, const struct 
 
 /*
  * After a loss of carrier, packets wait up to three seconds for the neighbour to be resolved again.
- * TCP does not retransmit a segment that is still queued on this host, even if its route has
- * changed.
+ * TCP does not retransmit a segment that is still queued on this host, even after a route change.
  */
 void failover_drop_queued_packets(const struct link_addr *local, const struct link_addr *peer)
 {
@@ -206,7 +205,7 @@ void failover_drop_queued_packets(const struct link_addr *local, const struct li
 /*
  * The administrator may have put the same address on the loopback interface, and the
  * administrator's copy must not be deleted. The daemon therefore identifies its own copy by a label
- * for IPv4. IPv6 addresses have no label, so it uses the prefix length 127 instead.
+ * for IPv4. IPv6 addresses have no label, so an IPv6 copy is marked by the prefix length 127.
  */
 static int change_loopback_address(int type, int flags, const struct link_addr *addr)
 {

@@ -114,7 +114,7 @@ static bool multipath_has_no_path(const struct disk_state *disk)
 	return true;
 }
 
-/* A SCSI path is "blocked" during a reconnect. Its queued requests do not count as in flight. */
+/* A SCSI path is "blocked" during a reconnect, and the in-flight counters omit its queued I/O. */
 static bool scsi_path_is_blocked(const struct disk_state *disk)
 {
 	char state[16];

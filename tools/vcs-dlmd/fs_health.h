@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Detection of local faults that make GFS2 hang while it holds locks. Other nodes see only that a
- * lock is not granted, so each node must report its own faults to them.
+ * lock is not granted, so each node must report its own faults to its peers.
  */
 #ifndef DLMD_FS_HEALTH_H
 #define DLMD_FS_HEALTH_H
@@ -10,7 +10,7 @@
 
 /*
  * Sample all local filesystems for STALL_WITHDRAW and STALL_DISK, and return the most severe.
- * Call it about once a second, from one thread. It never blocks.
+ * Call about once a second, from one thread. This function never blocks.
  */
 enum stall fs_health_sample(const char *cluster);
 

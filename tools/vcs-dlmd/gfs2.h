@@ -50,8 +50,8 @@ enum gfs2_lock_state {
 enum gfs2_lock_state gfs2_poll_and_unblock_if_withdrawn(const char *cluster, const char *ls_name);
 /*
  * Return true if a mount is stuck because the DLM stopped before the mount had acquired a journal.
- * GFS2 then blocks locking until the journals of failed nodes are replayed, but cannot replay them
- * without a journal of its own. The daemon must unblock GFS2 once the journals have been replayed.
+ * GFS2 then blocks locking until the journals of failed nodes are replayed, but needs its own
+ * journal to do that replay. The daemon must unblock GFS2 once the journals are replayed.
  */
 bool gfs2_mount_is_blocked(const char *cluster, const char *ls_name);
 /* Return true if GFS2 has a journal ID and is blocking locking until journals are replayed. */
@@ -59,15 +59,15 @@ bool gfs2_waits_for_replay(const char *cluster, const char *ls_name);
 bool gfs2_unblock(const char *cluster, const char *ls_name);
 /*
  * Thaw any glocks that are still frozen, unless GFS2 is blocked. GFS2 freezes a glock that is
- * granted while locking is blocked, and can fail to thaw it afterwards. Call this only from the
- * thread that stops the lockspace, because a call that races with a stop would unblock GFS2 again.
+ * granted while locking is blocked, and can fail to thaw the glock afterwards. Call only from the
+ * thread that stops the lockspace: a call that races with a stop would unblock GFS2 again.
  */
 void gfs2_thaw_glocks(const char *cluster, const char *ls_name);
 /* Make GFS2 block lock requests. Returns false on failure; GFS2 may then continue locking. */
 bool gfs2_block(const char *cluster, const char *ls_name);
 /* Return true if GFS2 has acquired its own journal and can replay the journals of other nodes. */
 bool gfs2_is_ready_to_replay(const char *cluster, const char *ls_name);
-/* Return true if the mount is complete and read-write, so that it can replay a dirty journal. */
+/* Return true if the mount is complete and read-write, so that GFS2 can replay a dirty journal. */
 bool gfs2_is_writable(const char *cluster, const char *ls_name);
 /* Return the filesystem's block device, or 0 if there is no GFS2 filesystem. */
 dev_t gfs2_get_device(const char *cluster, const char *ls_name);

@@ -87,14 +87,14 @@ static bool read_journal_window(struct replay_ctx *ctx, uint32_t blk, size_t max
 }
 
 /* Return the data of journal block @blk, valid until the next call, or NULL on an I/O error. */
-static void *get_block(struct replay_ctx *ctx, uint32_t blk, size_t max)
+static void *get_journal_block(struct replay_ctx *ctx, uint32_t blk, size_t max)
 {
 	if (blk - ctx->first >= ctx->nr && !read_journal_window(ctx, blk, max))
 		return NULL;
 	return ctx->window + (size_t)(blk - ctx->first) * ctx->layout.block_size;
 }
 
-static uint32_t next_block(const struct replay_ctx *ctx, uint32_t blk)
+static uint32_t next_journal_block(const struct replay_ctx *ctx, uint32_t blk)
 {
 	return blk + 1 == ctx->journal.blocks ? 0 : blk + 1;
 }
@@ -148,7 +148,7 @@ static bool find_next_log_header(struct replay_ctx *ctx, uint32_t blk, uint32_t 
 
 	*found = false;
 	for (; blk < end && !*found; blk++) {
-		header = get_block(ctx, blk, PROBE_SIZE);
+		header = get_journal_block(ctx, blk, PROBE_SIZE);
 		if (!header)
 			return false;
 		if (!is_valid_log_header(ctx, blk, header))
@@ -246,8 +246,8 @@ static const char *scan_blocks(struct replay_ctx *ctx, const struct scan_ops *op
 		uint64_t block = be64toh(*number++);
 
 		escaped = !is_meta && *number++;
-		blk = next_block(ctx, blk);
-		data = get_block(ctx, blk, WINDOW_SIZE);
+		blk = next_journal_block(ctx, blk);
+		data = get_journal_block(ctx, blk, WINDOW_SIZE);
 		if (!data)
 			return "cannot read the journal";
 		error = ops->block(ctx, block, blk, data, is_meta, escaped);
@@ -272,8 +272,8 @@ static const char *scan_revokes(struct replay_ctx *ctx, const struct scan_ops *o
 		}
 		if (!--length)
 			return "corrupt revoke descriptor";
-		blk = next_block(ctx, blk);
-		data = get_block(ctx, blk, WINDOW_SIZE);
+		blk = next_journal_block(ctx, blk);
+		data = get_journal_block(ctx, blk, WINDOW_SIZE);
 		if (!data)
 			return "cannot read the journal";
 		if (!layout_block_has_type(data, GFS2_METATYPE_LB))
@@ -312,11 +312,11 @@ static const char *scan_log(struct replay_ctx *ctx, const struct scan_ops *ops)
 	const void *data;
 
 	while (blk != ctx->head.at) {
-		data = get_block(ctx, blk, WINDOW_SIZE);
+		data = get_journal_block(ctx, blk, WINDOW_SIZE);
 		if (!data)
 			return "cannot read the journal";
 		if (is_valid_log_header(ctx, blk, data)) {
-			blk = next_block(ctx, blk);
+			blk = next_journal_block(ctx, blk);
 			continue;
 		}
 		memcpy(ctx->descriptor, data, ctx->layout.block_size);
@@ -389,7 +389,7 @@ static const struct scan_ops write_pass = { queue_block_write, skip_revoke };
 static const char *write_clean_log_header(struct replay_ctx *ctx, unsigned int jid)
 {
 	struct gfs2_log_header *header = (void *)ctx->window;
-	uint32_t blk = next_block(ctx, ctx->head.at);
+	uint32_t blk = next_journal_block(ctx, ctx->head.at);
 	uint64_t block = layout_map_block(&ctx->journal, blk);
 	struct disk *disk = ctx->layout.disk;
 	struct disk_write write = { block * ctx->layout.block_size, header };
@@ -425,7 +425,7 @@ static const char *replay_journal(struct replay_ctx *ctx, unsigned int jid)
 		error = find_log_head(ctx);
 	if (error || head->flags & GFS2_LOG_HEAD_UNMOUNT)
 		return error;
-	if (head->tail >= ctx->journal.blocks || head->tail == next_block(ctx, head->at))
+	if (head->tail >= ctx->journal.blocks || head->tail == next_journal_block(ctx, head->at))
 		return "corrupt log head";
 	if (!alloc_block_table(ctx, journal_distance(ctx, head->tail, head->at) + 1))
 		return "out of memory";

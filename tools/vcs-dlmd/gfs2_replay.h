@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * User-space replay of the journals of failed nodes. It is used when GFS2 would not replay a
- * journal until after the DLM has started granting locks again.
+ * User-space replay of the journals of failed nodes. The daemon replays a journal itself when GFS2
+ * would not do so until after the DLM has started granting locks again.
  *
  * No other node modifies the replayed blocks. A node releases a lock only after its journal has a
  * revoke on disk for every block under that lock. So the failed node held the locks of all blocks

@@ -32,7 +32,7 @@ static bool write_or_read_bytes(const struct handover *h, void *data, size_t len
 	return (h->saving ? fwrite(data, 1, len, h->file) : fread(data, 1, len, h->file)) == len;
 }
 
-/* Save or load one field. Its length is stored too, to detect a layout change between releases. */
+/* Save or load one field. The length is stored too, to detect a layout change between releases. */
 void handover_save_or_restore(struct handover *h, void *data, size_t len)
 {
 	size_t stored = len;
@@ -71,7 +71,7 @@ bool handover_is_fully_read(struct handover *h)
 	return !h->failed && fgetc(h->file) == EOF && feof(h->file);
 }
 
-/* Wait for the child, killing it after DRY_RUN_TIMEOUT_MS. Returns true if it exited with 0. */
+/* Wait for the child, killing it after DRY_RUN_TIMEOUT_MS. Returns true on exit status 0. */
 static bool wait_for_dry_run(pid_t pid)
 {
 	struct pollfd pfd = { .fd = pidfd_open(pid, 0), .events = POLLIN };
@@ -94,7 +94,7 @@ static bool dry_run_new_binary(char *state, const char *cluster)
 	return !errno && wait_for_dry_run(pid);
 }
 
-static void set_inheritable(const int *fds, size_t nr_fds, bool inherit)
+static void set_fds_inheritable(const int *fds, size_t nr_fds, bool inherit)
 {
 	size_t i;
 
@@ -110,9 +110,9 @@ void handover_exec(struct handover *h, const char *cluster, const int *fds, size
 	h->failed |= fflush(h->file);
 	snprintf(state, sizeof(state), "%d", fileno(h->file));
 	if (!h->failed && dry_run_new_binary(state, cluster)) {
-		set_inheritable(fds, nr_fds, true);
+		set_fds_inheritable(fds, nr_fds, true);
 		execv(exe_path, argv);
-		set_inheritable(fds, nr_fds, false);
+		set_fds_inheritable(fds, nr_fds, false);
 	}
 	log_text(LOG_ERR, "cannot hand over to %s, continuing with the running daemon: %s",
 		 exe_path,

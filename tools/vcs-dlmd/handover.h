@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * On reload, the daemon saves its entire state in one memory file and execs the installed binary,
- * which loads all of it or nothing. There is never a moment without a daemon, and no state file on
- * disk that could be missing, stale or truncated.
+ * which loads either the whole state or nothing. There is never a moment without a daemon, and no
+ * state file on disk that could be missing, stale or truncated.
  *
  * The same code saves and loads the state: both daemons call handover_save_or_restore() for each
  * field, in the same order.

@@ -8,9 +8,8 @@
  * Reports are totally ordered, so all nodes also agree on which nodes to evict.
  *
  * The DLM of a new node has restarted its sequence numbers, so every other DLM must reset its
- * connection to that node. The node is admitted once all members have reported that reset, and no
- * node with a lockspace is missing from the group. Until then, every recovery treats the node as
- * new.
+ * connection to that node. The node is admitted once every node with a lockspace is in the group
+ * and all members have reported that reset. Until then, every recovery treats the node as new.
  *
  * Locking: lock protects users, rejoin_needed, join_status and is_member. Only the health thread
  * accesses the other mutable state.
@@ -153,7 +152,7 @@ static void on_stop(struct vcs_listener *l, void *arg)
 	vcs_listener_stopped(l);
 }
 
-/* Initialize @link for member @m. If @m is in the array @old, copy its state from there. */
+/* Initialize @link for member @m. If @old has a link for @m, copy the state of that link. */
 static void link_init(struct link *link, const struct vcs_group_member *m, const struct link *old)
 {
 	size_t i;
@@ -270,7 +269,7 @@ static void reject_or_reconnect_new_nodes(void)
 		set_join_status(-EHOSTUNREACH);
 	}
 	for (i = 0; i < nr_links; i++) {
-		/* Ignore the broken links: each has an end that was just rejected. */
+		/* Ignore the broken links: each of them involves a node that was just rejected. */
 		reports[i].broken = 0;
 		reports[i].resets_pending &= new_nodes;
 	}
@@ -496,7 +495,8 @@ static uint64_t claimed_reset_tokens_mask(void)
 
 /*
  * Test the connections to all peers. If this node is not yet admitted, also measure packet loss.
- * This keeps a node that was evicted for packet loss from rejoining and stalling the cluster again.
+ * The measurement keeps a node that was evicted for packet loss from rejoining and stalling the
+ * cluster again.
  */
 static void probe_peers_in_recovery(void)
 {
@@ -587,9 +587,9 @@ static bool admission_is_pending(void)
 }
 
 /*
- * Admit this node once every other node has reset its DLM connection to it. A node whose vcs-dlmd
- * is reloading is missing from the health group although its DLM is running, so wait for that
- * daemon to rejoin and reset the connection. Returns false if the caller must poll, because no
+ * Admit the local node once every peer has reset its DLM connection to the local node. A node whose
+ * vcs-dlmd is reloading is missing from the health group although its DLM is running, so wait for
+ * that daemon to rejoin and reset the connection. Returns false if the caller must poll, because no
  * group message will trigger another attempt.
  */
 static bool try_admit_local_node(void)
@@ -715,7 +715,7 @@ static bool check_links(struct health_report *own)
 		return false;
 	for (i = 0; i < nr_links; i++)
 		loss_delays_dlm |= reports[i].delayed_by_loss;
-	links_update(links, nr_links, local, loss_delays_dlm);
+	links_update_fault_state(links, nr_links, local, loss_delays_dlm);
 
 	members = evict_find_cluster_members(links, nr_links);
 	timeout_ms = evict_get_timeout_ms();
@@ -745,8 +745,8 @@ static void check_filesystems(struct health_report *own)
 	uint64_t now = now_ms();
 
 	/*
-	 * Read the kernel log even during another kind of stall, so that the DLM's deadlock message
-	 * is seen before it is overwritten.
+	 * Read the kernel log even during another kind of stall. Otherwise, the DLM's deadlock
+	 * message could be overwritten before the daemon has seen it.
 	 */
 	if (lock_deadlock_was_logged() && health == STALL_NONE)
 		health = STALL_DLM_DEADLOCK;
@@ -893,7 +893,7 @@ static void *health_thread(void *arg)
 
 /* Interface for the other threads */
 
-static void wake_thread(void)
+static void health_group_wake_thread(void)
 {
 	static const uint64_t once = 1;
 
@@ -908,7 +908,7 @@ void health_group_get(bool admitted)
 	if (admitted)
 		join_status = 0;
 	pthread_mutex_unlock(&lock);
-	wake_thread();
+	health_group_wake_thread();
 }
 
 void health_group_put(void)
@@ -921,7 +921,7 @@ void health_group_put(void)
 		join_status = -EAGAIN;
 	}
 	pthread_mutex_unlock(&lock);
-	wake_thread();
+	health_group_wake_thread();
 	do {
 		poll(NULL, 0, LEAVE_POLL_MS);
 		pthread_mutex_lock(&lock);
@@ -941,8 +941,8 @@ int health_group_admission_status(void)
 }
 
 /*
- * Save or restore whether this node is admitted to the health group. Without this, peers would
- * treat it as a new node after a handover, and reset their DLM sequence numbers.
+ * Save or restore whether this node is admitted to the health group. If that state were lost in a
+ * handover, the peers would treat this node as new, and reset their DLM sequence numbers.
  */
 void health_group_save_or_restore(struct handover *h)
 {
@@ -976,7 +976,7 @@ bool health_group_init(const char *name, bool (*listed)(uint64_t incarnation),
 	is_in_group = in_group;
 	local_stall = stall;
 	has_dlm_fix = dlm_fix_is_loaded();
-	disk_check_init(name, wake_thread);
+	disk_check_init(name, health_group_wake_thread);
 	lock_deadlock_init();
 	enable_mtu_probing();
 	wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

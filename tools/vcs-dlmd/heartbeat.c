@@ -3,10 +3,10 @@
  * Decides when this node writes disk heartbeats, and writes them.
  *
  * Each disk has its own thread, so that a hung disk delays neither the daemon nor the other disks.
- * The thread exists, and has the device open, only while heartbeats are needed. It does not reopen
- * the device for each write, because udev would probe the device after each close.
+ * The thread exists, and has the device open, only while heartbeats are needed. The thread does not
+ * reopen the device for each write, because udev would probe the device after each close.
  *
- * Locking: lock protects disks and is_needed. It is never held during disk I/O.
+ * Locking: lock protects disks and is_needed. The lock is never held during disk I/O.
  */
 #include <pthread.h>
 #include <stdio.h>
@@ -33,8 +33,8 @@
  */
 #define INTERVAL_MS	400
 /*
- * Interval after a failed write. It is long to avoid flooding the kernel log: the kernel logs each
- * failed write, and all writes fail after a storage fence.
+ * Interval after a failed write. The interval is long to avoid flooding the kernel log: the kernel
+ * logs each failed write, and all writes fail after a storage fence.
  */
 #define RETRY_MS	10000
 /* Each filesystem needs its own cluster group, so this equals the core's limit on groups. */
@@ -106,7 +106,7 @@ static bool heartbeat_sleep(const struct heartbeat_disk *entry, unsigned int ms)
 	return proceed;
 }
 
-/* Open the disk of a filesystem, unless it has been unmounted and its device number reused. */
+/* Open a filesystem's disk. Fails after an unmount, as the device number may have been reused. */
 static bool open_mounted_disk(struct disk *disk, const char *ls_name)
 {
 	dev_t device = gfs2_get_device(cluster, ls_name);

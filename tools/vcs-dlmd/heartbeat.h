@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Disk heartbeats prove that this node is still running, even if its filesystems are idle. On the
- * other side of a partition, vcsctl looks for them before it accepts a manual override such as
- * "vcsctl fence confirm" (safety.rst, "Manual overrides"). The heartbeats are written only while
- * the node is inquorate or another node is missing. These functions never wait for a disk.
+ * other side of a partition, vcsctl looks for these heartbeats before accepting a manual override
+ * such as "vcsctl fence confirm" (safety.rst, "Manual overrides"). The heartbeats are written only
+ * while the node is inquorate or another node is missing. These functions never wait for a disk.
  */
 #ifndef DLMD_HEARTBEAT_H
 #define DLMD_HEARTBEAT_H

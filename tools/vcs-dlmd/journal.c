@@ -287,7 +287,7 @@ static void orphans_receive_result(struct orphans *orphans, const struct orphans
 {
 	orphans->results_requested = true;
 	/*
-	 * This counts each member only once: a member sends a second result (from a retry) only
+	 * Each member is counted only once: a member sends a second result (from a retry) only
 	 * after the first results of all members have been delivered.
 	 */
 	if (orphans->nr_missing_results)
@@ -366,7 +366,7 @@ bool orphans_send_pending(struct orphans *orphans)
 	return orphans->jid_sent;
 }
 
-/* The map of each member's journal ID. The caller must serialize access to it. */
+/* The map of each member's journal ID. The caller must serialize access to the map. */
 
 struct jid_msg {
 	uint64_t type;

@@ -8,8 +8,8 @@
  * first replay request that GFS2 makes for a filesystem, so the daemon sends the request itself.
  *
  * One node replays the journals of failed nodes. GFS2 on the other nodes finds the journals busy
- * and retries each second. To avoid that delay, the replaying node sends MSG_ALL_REPLAYED when it
- * has finished.
+ * and retries each second. To avoid that delay, the replaying node sends MSG_ALL_REPLAYED when the
+ * replay is complete.
  */
 #ifndef DLMD_JOURNAL_H
 #define DLMD_JOURNAL_H
@@ -46,9 +46,9 @@ struct journal {
 void journal_start_recovery(struct journal *journal, uint64_t recovery_seq);
 /*
  * Ask the other members to replay the local journal, without blocking. Returns true once a member
- * has replayed it. Further calls repeat the request periodically, because a node that is still
- * mounting cannot serve it. Also returns true if all members are withdrawing; the next node to
- * mount then replays all journals.
+ * has replayed the journal. Further calls repeat the request periodically, because a node that is
+ * still mounting cannot replay the journal. Also returns true if all members are withdrawing; the
+ * next node to mount then replays all journals.
  */
 bool journal_request_and_poll_replay(struct journal *journal, size_t nr_members);
 /*
@@ -84,26 +84,26 @@ enum replay_result {
 
 /*
  * An orphaned journal is a journal that no live node uses. During a recovery, the DLM does not know
- * which node has which journal. If a node fails at that time, GFS2 does not replay its journal. So
- * each member sends the ID of its own journal, and the daemon replays all other journals before it
- * starts the local DLM. Until then, no lock of a failed node is granted.
+ * which node has which journal. If a node fails at that time, GFS2 does not replay that node's
+ * journal. So each member sends the ID of its own journal, and the daemon replays all other
+ * journals before it starts the local DLM. Until then, no lock of a failed node is granted.
  *
  * GFS2 reads the journal index only at mount time. If a journal is missing from that index, for
- * example because it was added later, GFS2 waits forever for its replay; a spectator mount has the
- * same problem. The wait can happen only after a filesystem has had more members than journals,
- * because DLM slots are numbered from 1. A member that has seen more members than journals sends
- * MSG_EXCESS_MEMBERS in every recovery. All members then act as if the DLM did not know the journal
- * IDs.
+ * example because the journal was added later, GFS2 waits forever for that journal to be replayed.
+ * A spectator mount has the same problem. The wait can happen only after a filesystem has had more
+ * members than journals, because DLM slots are numbered from 1. A member that has seen more members
+ * than journals sends MSG_EXCESS_MEMBERS in every recovery. All members then act as if the DLM did
+ * not know the journal IDs.
  *
- * A member whose replay has failed can ask the others to replay, by sending its result. Every
- * member then tries once and sends its own result, even if it has already started its DLM. That is
- * safe because the requester keeps its DLM stopped until it has all results. If the replay has
- * failed on all members, those whose DLM is still stopped retry periodically, and send a new result
- * once a retry succeeds.
+ * A member whose replay has failed sends that result, which asks the other members to replay. Every
+ * member then tries once and sends its own result, even if it has already started its DLM.
+ * Replaying with a started DLM is safe because the requester keeps its DLM stopped until it has all
+ * results. If the replay has failed on all members, those whose DLM is still stopped retry
+ * periodically, and send a new result once a retry succeeds.
  *
  * Each result also states whether the sender's GFS2 has resumed locking since the last node failure
- * that the DLM reported to it. If so, GFS2's control lock lists no journal that still needs a
- * replay, and losing the lock's value block is harmless.
+ * that the DLM reported to GFS2. If locking has resumed, GFS2's control lock lists no journal that
+ * still needs a replay, and losing the lock's value block is harmless.
  */
 struct orphans {
 	const char *cluster;
@@ -140,7 +140,7 @@ void orphans_start_recovery(struct orphans *orphans, const struct vcs_change *ch
 bool orphans_request_and_poll_jids(struct orphans *orphans);
 /*
  * Return true if this node has not yet tried to replay the orphaned journals in this recovery, and
- * either needs the replay itself or was asked for it by another member.
+ * either this node or another member needs that replay.
  */
 bool orphans_should_replay(const struct orphans *orphans);
 /* Replay every journal that no member uses, and store the outcome in @orphans->result. */
@@ -159,10 +159,7 @@ bool orphans_gfs2_resumed_on_any_node(const struct orphans *orphans);
 void orphans_request_peer_replay(struct orphans *orphans);
 /* Return true if a replay by all members was requested, and some results are still missing. */
 bool orphans_results_are_pending(const struct orphans *orphans);
-/*
- * Return true if all members have tried to replay the journals, and it is time to repeat the failed
- * local replay.
- */
+/* Return true if all members have tried the replay, and the local retry interval has elapsed. */
 bool orphans_should_retry_replay(const struct orphans *orphans);
 /* Handle a group message. @replaying is the set of journals that GFS2 may be replaying locally. */
 void orphans_receive(struct orphans *orphans, uint64_t replaying, const void *data, size_t len);

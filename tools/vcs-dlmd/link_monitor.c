@@ -186,7 +186,7 @@ static bool link_has_network_fault(const struct link *link)
 	return link->reach != REACH_ALL || link->loss >= LOSS_SIGNIFICANT;
 }
 
-static void link_update_state(struct link *link, const char *reason)
+static void link_update_fault_state(struct link *link, const char *reason)
 {
 	bool network_ok = !link_has_network_fault(link);
 	uint64_t now = now_ms();
@@ -212,7 +212,7 @@ static void link_update_state(struct link *link, const char *reason)
 	else
 		log_text(LOG_NOTICE, "TCP port %d of node %u (%s) is reachable again",
 			 REACH_PORT, link->nodeid, link->host);
-	/* Restart the eviction timeout, unless the network fault from before is still present. */
+	/* Restart the eviction timeout, unless the link still has the earlier network fault. */
 	if (!link->fault || network_ok) {
 		link->since_ms = now;
 		link->token_used = false;
@@ -220,7 +220,7 @@ static void link_update_state(struct link *link, const char *reason)
 	link->fault = reason;
 }
 
-/* Return true if two consecutive checks found no connection. One such check can be normal. */
+/* Return true if two consecutive checks found no connection. A single miss can be normal. */
 static bool link_conn_is_missing(const struct link *link)
 {
 	return link->missed > 1;
@@ -240,7 +240,7 @@ static bool link_record_missing_conn(struct link *link)
 	return link_conn_is_missing(link) && !(link->missed & (link->missed - 1));
 }
 
-void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_dlm)
+void links_update_fault_state(struct link *links, size_t nr, size_t local, bool loss_delays_dlm)
 {
 	int nr_conns = dump_conns(links, nr);
 	struct link *link;
@@ -263,8 +263,8 @@ void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_
 		 * Packet loss stalls one connection after another, and the delays add up. So treat
 		 * every link with severe loss as broken while any such link delays the DLM.
 		 */
-		link_update_state(link, link->delayed_by_loss || (severe && loss_delays_dlm) ?
-					link_describe_probe_error(link) : reason);
+		link_update_fault_state(link, link->delayed_by_loss || (severe && loss_delays_dlm) ?
+					      link_describe_probe_error(link) : reason);
 		if (reason || !link_is_stalled_or_unconnected(link, nr_conns))
 			link->missed = 0;
 		else if (link_record_missing_conn(link))

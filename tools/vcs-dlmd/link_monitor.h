@@ -13,12 +13,13 @@
 #include "lib/tcp_probe.h"
 
 /*
- * Each link has a reset token, and only the node that holds it may reset the link's connections. If
- * both nodes reset at once, each DLM connects twice, and Linux 6.1 may lose messages and hang.
+ * Each link has a reset token, and only the node that holds the token may reset the link's
+ * connections. If both nodes reset at once, each DLM connects twice, and Linux 6.1 may lose
+ * messages and hang.
  *
- * A node requests the token by setting a bit in health_report.claims, and releases it by clearing
- * the bit. Both nodes receive the reports in the same order. The first requester gets the token,
- * and its peer waits.
+ * A node requests the token by setting a bit in health_report.claims, and releases the token by
+ * clearing the bit. Both nodes receive the reports in the same order. The first requester gets the
+ * token, and its peer waits.
  */
 #define TOKEN_HOLD_MS	2000	/* time for the DLMs to reconnect and retransmit */
 
@@ -41,7 +42,7 @@ static inline bool reset_token_is_claimed(const struct reset_token *token, uint6
 	return token->state != TOKEN_NONE;
 }
 
-/* Update the token after a health report. @own: this node requests it; @other: the peer does. */
+/* Update the token after a health report. @own and @other are the local and peer's requests. */
 static inline void reset_token_update(struct reset_token *token, bool own, bool other)
 {
 	if (token->state == TOKEN_REQUESTED && own && !other)
@@ -50,7 +51,7 @@ static inline void reset_token_update(struct reset_token *token, bool own, bool 
 		token->state = TOKEN_NONE;
 }
 
-/* When a recovery starts, give up the link's reset token, unless it has already been used. */
+/* Give up the link's reset token, unless it has been used. Call when a recovery starts. */
 static inline void reset_token_start_recovery(struct reset_token *token)
 {
 	if (token->state != TOKEN_USED)
@@ -118,10 +119,10 @@ uint64_t links_find_stalled(struct link *links, size_t nr);
  *
  * @loss_delays_dlm: severe packet loss is delaying the DLM on at least one node.
  */
-void links_update(struct link *links, size_t nr, size_t local, bool loss_delays_dlm);
-/* Return how long the link's fault has lasted, or 0 if the last check did not see it. */
+void links_update_fault_state(struct link *links, size_t nr, size_t local, bool loss_delays_dlm);
+/* Return how long the link's fault has lasted, or 0 if the last check found no fault. */
 uint64_t link_fault_duration_ms(const struct link *link);
-/* Return the peers to which the last probe found significant loss. */
+/* Return the peers whose link had significant packet loss in the last probe. */
 uint64_t links_find_lossy(const struct link *links, size_t nr, size_t local);
 /*
  * Return the nodes that probably cause the link faults, judging by the last probe. The result may

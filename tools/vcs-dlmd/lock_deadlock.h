@@ -14,7 +14,7 @@
 
 /* Open the kernel log. On failure, log a warning; deadlocks then go undetected. */
 void lock_deadlock_init(void);
-/* Ignore everything that has been logged so far. Call this while the node has no locks. */
+/* Ignore everything that has been logged so far. Call only while the node has no locks. */
 void lock_deadlock_reset(void);
 /*
  * Return true if the DLM has logged a deadlock since the last reset. The DLM logs nothing when a

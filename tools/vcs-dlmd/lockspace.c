@@ -29,7 +29,7 @@ static bool ls_is_adding_node_locked(const struct lockspace *ls, uint64_t incarn
 	       members_contain(ls->saved.members, ls->saved.change.nr_members, incarnation);
 }
 
-/* Return true if any lockspace is adding @incarnation, or its member list satisfies @has. */
+/* Return true if any lockspace is adding @incarnation or has a member list that satisfies @has. */
 static bool any_lockspace_has_node(bool (*has)(const struct member_list *, uint64_t),
 				   uint64_t incarnation)
 {
@@ -68,11 +68,11 @@ bool node_is_in_any_lockspace_group(uint64_t incarnation)
 
 /*
  * If @ls is the last lockspace, reset the DLM's state for all disconnected peers. At the last
- * unmount, the DLM performs a shutdown handshake with every node that has ever replied to it. That
- * includes a node whose mount was refused, and whose DLM may have stopped without a handshake.
+ * unmount, the DLM performs a shutdown handshake with every node that has ever sent a reply. One of
+ * those nodes may have had its mount refused, and may have stopped its DLM without a handshake.
  * Linux 6.1 would try to reconnect to that node for three minutes, in a busy loop.
  *
- * No new mount can race with the reset: the kernel creates no lockspace while it waits for the
+ * No new mount can race with the reset: the kernel creates no lockspace while waiting for the
  * daemon to complete the leave of @ls.
  */
 static void ls_reset_peers_on_last_unmount(const struct lockspace *ls)
@@ -102,7 +102,7 @@ static void *ls_thread(void *arg)
 			log_kmsg_error("%s: cannot mount: this node has been evicted", ls->name);
 		health_group_put();
 	} else {
-		err = ls_run(ls);
+		err = ls_run_event_loop(ls);
 		ls_reset_peers_on_last_unmount(ls);
 		comms_sync();
 	}
@@ -407,7 +407,7 @@ static void ls_save_or_restore(struct lockspace *ls, struct handover *h)
 	plock_sync_save_or_restore(&ls->plocks, h);
 }
 
-static void ls_load(struct handover *h)
+static void ls_restore_from_handover(struct handover *h)
 {
 	struct lockspace *ls = ls_alloc();
 
@@ -438,7 +438,7 @@ void lockspaces_save_or_restore(struct handover *h)
 			ls_save_or_restore(ls, h);
 	else
 		for (; nr && !h->failed; nr--)
-			ls_load(h);
+			ls_restore_from_handover(h);
 }
 
 /* Exit if the lockspace is in use: its POSIX locks were lost with the previous daemon. */
@@ -449,7 +449,7 @@ static void exit_if_lockspace_in_use(const char *name, void *arg)
 		fatal_error(name, "the previous vcs-dlmd exited with this lockspace in use");
 }
 
-/* Complete an unmount that the previous daemon left unfinished, and wait for its end. */
+/* Complete an unmount that the previous daemon left unfinished, and wait until it is done. */
 static void finish_unmount(const char *name, void *arg)
 {
 	(void)arg;

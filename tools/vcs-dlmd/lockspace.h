@@ -33,7 +33,7 @@ void lockspace_post_replay_result(const char *name, uint32_t jid, bool success);
 bool lockspaces_need_node_addr(uint64_t incarnation);
 /*
  * Return true if @incarnation is, or is about to become, a member of any local lockspace, whether
- * running or stopped. This includes a departed member that the DLM may still list.
+ * running or stopped. Also returns true for a departed member that the DLM may still list.
  */
 bool node_is_in_any_dlm_member_list(uint64_t incarnation);
 /* Like node_is_in_any_dlm_member_list(), but ignore departed members that a stopped DLM lists. */

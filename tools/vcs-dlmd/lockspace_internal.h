@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The state of a lockspace. It is shared by three files, each of which calls only the later ones:
- * lockspace.c, lockspace_thread.c and recovery.c.
+ * The state of a lockspace. Three files share this state, and each file calls only those listed
+ * after it: lockspace.c, lockspace_thread.c and recovery.c.
  *
- * Locking: lockspaces_lock protects the list and the marked fields of struct lockspace. It is also
- * held from the final write to event_done until the lockspace has been removed from the list. The
- * other fields belong to the lockspace's thread, except as described at ls_set_in_replay() and in
- * plock_sync.h.
+ * Locking: lockspaces_lock protects the list and the marked fields of struct lockspace. The lock is
+ * also held from the final write to event_done until the lockspace has been removed from the list.
+ * The other fields belong to the lockspace's thread, except as described at ls_set_in_replay() and
+ * in plock_sync.h.
  */
 #ifndef DLMD_LOCKSPACE_INTERNAL_H
 #define DLMD_LOCKSPACE_INTERNAL_H
@@ -58,7 +58,7 @@ enum unblock_state {
 	UNBLOCK_DONE,		/* the daemon has unblocked GFS2, so on_stop() must block it */
 };
 
-/* A withdrawal passes through these states in order, and ends with the lockspace. */
+/* A withdrawal passes through these states in order, and ends when the lockspace is removed. */
 enum withdraw_state {
 	WITHDRAW_NONE,
 	WITHDRAW_STARTED,	/* GFS2 has reported the withdrawal */
@@ -94,12 +94,12 @@ struct lockspace {
 	struct stall_monitor monitor;
 	struct saved_change saved;
 
-	/* GFS2 has not resumed locking since the DLM reported a node failure to it */
+	/* GFS2 has not resumed locking since the DLM last reported a node failure */
 	bool replay_pending;
 	/*
-	 * GFS2 has seen all journals replayed since the last failure. This is stricter than
-	 * !@replay_pending: it stays false if the mount is incomplete or has withdrawn, because
-	 * GFS2 can then be unblocked although a journal is still dirty.
+	 * GFS2 has seen all journals replayed since the last failure. This flag is stricter than
+	 * !@replay_pending: the flag stays false if the mount is incomplete or has withdrawn,
+	 * because GFS2 can then be unblocked although a journal is still dirty.
 	 */
 	bool has_resumed;
 	/* GFS2 may skip a journal replay in this recovery; see ls_check_control_lock_loss() */
@@ -135,7 +135,7 @@ int ls_join_group(struct lockspace *ls);
  * Run the lockspace's event loop until this node leaves the lockspace. Returns 0, or the error with
  * which the mount must fail.
  */
-int ls_run(struct lockspace *ls);
+int ls_run_event_loop(struct lockspace *ls);
 
 /* recovery.c */
 

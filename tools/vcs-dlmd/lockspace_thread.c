@@ -144,7 +144,7 @@ int ls_join_group(struct lockspace *ls)
 			return ret;
 		ls->plocks.device = gfs2_get_device(ls->cluster, ls->name);
 		if (ls->plocks.device &&
-		    !device_disks_are_listed(ls->cluster, ls->plocks.device, reason)) {
+		    !device_uses_only_cluster_disks(ls->cluster, ls->plocks.device, reason)) {
 			log_kmsg_error("%s: cannot mount: %s", ls->name, reason);
 			return -EPERM;
 		}
@@ -178,10 +178,10 @@ int ls_join_group(struct lockspace *ls)
 }
 
 /*
- * Repeat ls_check_dlm_fix() just before the lockspace is first started. This closes a race with
- * vcs-guestd: this node is in the lockspace's group by now, so a vcs-guestd that enables direct I/O
- * later will see that this node lacks the fix. Returns 0, or the error with which the mount must
- * fail.
+ * Repeat ls_check_dlm_fix() just before the lockspace is first started. The second check closes a
+ * race with vcs-guestd: this node is in the lockspace's group by now, so a vcs-guestd that enables
+ * direct I/O later will see that this node lacks the fix. Returns 0, or the error with which the
+ * mount must fail.
  */
 static int ls_recheck_dlm_fix(struct lockspace *ls)
 {
@@ -198,9 +198,10 @@ static void ls_leave_group(struct lockspace *ls)
 }
 
 /*
- * Return true if leaving as a failed member would make the peers replay the local journal. This is
- * always true if the DLM supports release_recover. Otherwise, it requires that the recovery has
- * finished, a member has sent MSG_EXCESS_MEMBERS, and the local replay requests have timed out.
+ * Return true if leaving as a failed member would make the peers replay the local journal. The
+ * peers always do so if the DLM supports release_recover. Without that support, they do so only if
+ * the recovery has finished, a member has sent MSG_EXCESS_MEMBERS, and the local replay requests
+ * have timed out.
  */
 static bool ls_can_leave_as_failed_member(const struct lockspace *ls)
 {
@@ -283,14 +284,14 @@ static int ls_recovery_poll_limit_ms(const struct lockspace *ls)
 }
 
 /*
- * Return the next poll timeout. It backs off exponentially, because many lockspaces may be polling
- * while recovery needs the CPU.
+ * Return the next poll timeout. Polling backs off exponentially, because many lockspaces may be
+ * polling while recovery needs the CPU.
  *
  * @idle: nothing is left to send and no leave is requested.
  */
 static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
 {
-	bool sampling = stall_is_suspected(&ls->monitor, now_ms());
+	bool sampling = stall_freeze_deadlock_is_suspected(&ls->monitor, now_ms());
 	bool urgent = sampling || ls->state == LS_PREPARING || ls->state == LS_RECOVERING ||
 		      (ls->state == LS_WAIT_JOURNALS && ls->journal.has_waiters);
 	int max_ms = sampling ? RETRY_MS : urgent ? ls_recovery_poll_limit_ms(ls) : POLL_MAX_MS;
@@ -306,15 +307,15 @@ static int ls_poll_timeout_ms(struct lockspace *ls, bool idle)
 
 /*
  * Return true if the kernel has removed the lockspace without a uevent, even if a new mount has
- * reused the name. This happens if the previous daemon rejected the lockspace, or if no process
- * held the DLM's monitor device open.
+ * reused the name. No uevent arrives if the previous daemon rejected the lockspace, or if no
+ * process held the DLM's monitor device open.
  */
 static bool ls_has_vanished(const struct lockspace *ls)
 {
 	return !dlm_ls_exists(ls->name) || (ls->member_list.nr_members && dlm_ls_is_new(ls->name));
 }
 
-int ls_run(struct lockspace *ls)
+int ls_run_event_loop(struct lockspace *ls)
 {
 	int ret, refusal = 0;
 	bool leaving;

@@ -302,7 +302,7 @@ static bool setup_dlm(void)
 }
 
 /* Load the previous daemon's state from @fd. Returns false if the state is incomplete. */
-static bool load_state(int fd)
+static bool load_state_after_handover(int fd)
 {
 	struct handover h;
 	bool complete;
@@ -339,7 +339,7 @@ static int run_daemon(bool foreground, int state)
 	/* Block the signals before creating threads, so that all threads inherit the mask. */
 	signals = daemon_open_signalfd(true);
 	handover_init();
-	if (state >= 0 && !load_state(state))
+	if (state >= 0 && !load_state_after_handover(state))
 		fatal_error(cluster, "the state handed over by the previous daemon is incomplete");
 	pid = take_instance_lock(state >= 0);
 	if (pid != getpid())
@@ -404,6 +404,6 @@ int main(int argc, char **argv)
 	cluster = argv[optind];
 	lockspaces_init(cluster);
 	if (dry_run)
-		return !load_state(state) || !replay_monitor_is_usable();
+		return !load_state_after_handover(state) || !replay_monitor_is_usable();
 	return run_daemon(foreground, state);
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * The member list that was last written to the DLM for a lockspace. The DLM discards the members'
- * GFS2 journal IDs when a recovery starts, and has them again when the recovery ends. This file
- * does no I/O.
+ * GFS2 journal IDs when a recovery starts, and learns the IDs again when the recovery ends. This
+ * file does no I/O.
  */
 #ifndef DLMD_MEMBER_LIST_H
 #define DLMD_MEMBER_LIST_H
@@ -26,7 +26,7 @@ bool members_contain(const struct vcs_group_member *members, size_t nr, uint64_t
 bool member_list_contains(const struct member_list *list, uint64_t incarnation);
 bool member_list_needs_addr(const struct member_list *list, uint64_t incarnation);
 bool member_list_jid_is_lost(const struct member_list *list, uint64_t incarnation);
-/* Count the members from the DLM's last start that neither leave nor rejoin in @change. */
+/* Count the members of @list that stay in @change, excluding any that have left and rejoined. */
 size_t member_list_count_survivors(const struct member_list *list, const struct vcs_change *change);
 /* Record that the DLM is started with the members of @change. Fails if @list->departed is full. */
 bool member_list_record_dlm_start(struct member_list *list, const struct vcs_change *change,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Compares the kernel's nodelist with the list of nodes that this host has saved on disk (the
- * bootstrap record), and updates that file. This is done in vcs-dlmd because every mount involves
- * this daemon. A node can join the cluster without any user-space program, through the module
- * parameter join=.
+ * bootstrap record), and updates that file. The check is in vcs-dlmd because every mount involves
+ * this daemon, whereas a node can join the cluster without any user-space program, through the
+ * module parameter join=.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -23,9 +23,9 @@ struct kernel_nodelist {
 };
 
 /*
- * An online change can give a node another address, but never drops its ID: a removed node leaves a
- * tombstone (safety.rst, T4). A missing ID therefore shows that a node was deleted from the initial
- * nodelist by hand.
+ * An online change can give a node another address, but never drops the node's ID: a removed node
+ * leaves a tombstone (safety.rst, T4). A missing ID therefore shows that a node was deleted from
+ * the initial nodelist by hand.
  */
 static void parse_nodelist_entry(const struct vcs_message *message, void *arg)
 {

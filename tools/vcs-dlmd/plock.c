@@ -46,7 +46,7 @@ static bool tree_has_only_owner(const struct held_lock *tree, const struct dlm_p
 	return !tree || (!tree->multiple_owners && plock_same_owner(&tree->info, owner));
 }
 
-/* Recompute @lock->max_end and @lock->multiple_owners after its children have changed. */
+/* Recompute @lock->max_end and @lock->multiple_owners after a child of @lock has changed. */
 static struct held_lock *tree_recompute_node(struct held_lock *lock)
 {
 	lock->max_end = lock->info.end;
@@ -206,7 +206,7 @@ static bool lock_set_unlock(struct lock_set *set, const struct dlm_plock_info *r
 	return true;
 }
 
-/* If @lock's owner holds a lock of the same mode at the adjacent @byte, merge it into @lock. */
+/* Merge into @lock the lock at the adjacent @byte, if both have the same owner and mode. */
 static void lock_set_coalesce(struct lock_set *set, struct dlm_plock_info *lock, uint64_t byte)
 {
 	struct dlm_plock_info next = *lock;
@@ -310,7 +310,7 @@ static struct plock_file *file_find_or_add(struct plock_table *table, uint64_t n
 }
 
 /* Update the table's lock count after a change, and free the file if it is unused. */
-static void file_update_count_and_release(struct plock_table *table, struct plock_file *file)
+static void file_recount_and_free_if_unused(struct plock_table *table, struct plock_file *file)
 {
 	table->nr_held += file->held.nr - file->counted;
 	file->counted = file->held.nr;
@@ -416,7 +416,7 @@ bool plock_table_insert(struct plock_table *table, const struct dlm_plock_info *
 	bool ok = file && lock_set_add(&file->held, request);
 
 	if (file)
-		file_update_count_and_release(table, file);
+		file_recount_and_free_if_unused(table, file);
 	return ok;
 }
 
@@ -426,7 +426,7 @@ bool plock_table_release(struct plock_table *table, const struct dlm_plock_info 
 	bool ok = !file || lock_set_unlock(&file->held, range);
 
 	if (file)
-		file_update_count_and_release(table, file);
+		file_recount_and_free_if_unused(table, file);
 	return ok;
 }
 
@@ -466,7 +466,7 @@ bool plock_table_apply(struct plock_table *table, const struct dlm_plock_info *r
 		file->held.freed = false;
 		ok = grant_waiters(table, file);
 	}
-	file_update_count_and_release(table, file);
+	file_recount_and_free_if_unused(table, file);
 	return ok;
 }
 

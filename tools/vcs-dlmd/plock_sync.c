@@ -22,19 +22,19 @@ enum {
 	MSG_PLOCK_STATE,	/* part of the list of locks that the sender holds */
 };
 
-#define PER_MESSAGE	((VCS_GROUP_MESSAGE_MAX - 16) / sizeof(struct dlm_plock_info))
+#define PLOCKS_PER_MSG	((VCS_GROUP_MESSAGE_MAX - 16) / sizeof(struct dlm_plock_info))
 
 struct plock_msg {
 	uint64_t type;
 	uint64_t recovery_seq;	/* recovery in which the operation was sent */
-	struct dlm_plock_info requests[PER_MESSAGE];
+	struct dlm_plock_info requests[PLOCKS_PER_MSG];
 };
 
 #define MSG_HEADER_LEN	offsetof(struct plock_msg, requests)
 
 /*
- * Limits on held and requested locks for each filesystem. They are needed because every node stores
- * the locks of all nodes, and each recovery has to resend all locks.
+ * Limits on held and requested locks for each filesystem. The limits are needed because every node
+ * stores the locks of all nodes, and each recovery has to resend all locks.
  */
 #define USER_LOCKS_MAX	10000
 #define NODE_LOCKS_MAX	30000
@@ -311,7 +311,7 @@ static void complete_op_locked(struct plock_sync *ps, struct plock_op *request,
 		info.start = other->start;
 		info.end = other->end;
 	}
-	/* Do not reply to a cancelled request, because the kernel completes it itself. */
+	/* Do not reply to a cancelled request, which the kernel completes on its own. */
 	if (!info.flags && rv != -ECANCELED && write(device, &info, sizeof(info)) < 0)
 		log_text(LOG_ERR, "cannot write to /dev/dlm_plock: %m");
 }
@@ -330,8 +330,8 @@ static void complete_or_resend_grant_locked(struct plock_sync *ps, struct plock_
 }
 
 /* Called with the result of each request that is applied to the cluster-wide table, ps->all. */
-static void on_result_locked(const struct dlm_plock_info *info, int rv,
-			     const struct dlm_plock_info *other, void *arg)
+static void on_plock_result_locked(const struct dlm_plock_info *info, int rv,
+				   const struct dlm_plock_info *other, void *arg)
 {
 	struct plock_op *request;
 	struct plock_sync *ps = arg;
@@ -354,20 +354,20 @@ void plock_sync_set_device(int fd)
 	device = fd;
 }
 
-static size_t nr_locks_locked(const struct plock_sync *ps)
+static size_t count_local_plocks_locked(const struct plock_sync *ps)
 {
 	return ps->own.nr_held + ps->ops.nr;
 }
 
 /*
- * Kill the calling process if its unlock has split a lock and its user is far over the lock limit.
- * The unlock cannot be refused instead, because the kernel has already applied it.
+ * Kill a process that has split a lock by a partial unlock, if the process's user is far over the
+ * lock limit. Refusing the unlock is not possible, because the kernel has already applied it.
  */
 static void kill_if_over_split_limit_locked(const struct plock_sync *ps,
 					    const struct dlm_plock_info *info)
 {
 	const struct account *user = accounts_find_owner(&ps->accounts, info)->user;
-	bool node_is_full = nr_locks_locked(ps) > 2 * NODE_LOCKS_MAX;
+	bool node_is_full = count_local_plocks_locked(ps) > 2 * NODE_LOCKS_MAX;
 
 	if (user->nr <= (node_is_full ? FEW_LOCKS : 2 * USER_LOCKS_MAX))
 		return;
@@ -393,7 +393,7 @@ static void refuse_if_over_limit_locked(struct plock_sync *ps, struct plock_op *
 {
 	const struct account *user = accounts_find_owner(&ps->accounts, &request->info)->user;
 
-	if (user->nr <= USER_LOCKS_MAX && nr_locks_locked(ps) <= NODE_LOCKS_MAX)
+	if (user->nr <= USER_LOCKS_MAX && count_local_plocks_locked(ps) <= NODE_LOCKS_MAX)
 		return;
 	request->refused = true;
 	if (!ps->limit_logged)
@@ -455,10 +455,10 @@ static void count_overlapping_lock(const struct dlm_plock_info *lock, void *arg)
 }
 
 /*
- * Return true if the kernel still holds locks for the owner of @close, or if that is uncertain.
- * /proc/locks does not show owners. So count the locks in /proc/locks that overlap the owner's
- * ranges. If there are more than the other owners are known to hold, the rest must belong to this
- * owner.
+ * Return true if the kernel still holds locks for the owner of @close, or if the check is
+ * inconclusive. /proc/locks does not show owners. So count the locks in /proc/locks that overlap
+ * the owner's ranges. If the count exceeds the number of such locks that other owners hold, the
+ * extra locks must belong to this owner.
  */
 static bool owner_has_plocks_locked(const struct plock_sync *ps, const struct dlm_plock_info *close)
 {
@@ -511,8 +511,8 @@ static bool consume_expected_close_locked(struct plock_sync *ps, const struct dl
 }
 
 /*
- * Release locks or cancel waiters for a close request. Returns true if /proc/locks was read, which
- * is slow.
+ * Release locks or cancel waiters for a close request. Returns true if the request needed a slow
+ * read of /proc/locks.
  *
  * Before Linux 6.6, the kernel also sends a close request when a thread is killed while waiting for
  * a lock. In that case, unlike in a real close, the owner keeps its other locks. Only /proc/locks
@@ -577,7 +577,7 @@ void plock_sync_init(struct plock_sync *ps, const char *ls_name)
 {
 	*ps = (struct plock_sync){
 		.ls_name = ls_name,
-		.all = { .complete = on_result_locked, .arg = ps },
+		.all = { .complete = on_plock_result_locked, .arg = ps },
 	};
 	op_queue_init(&ps->ops);
 }
@@ -661,7 +661,7 @@ static void save_previous_table_locked(struct plock_sync *ps, const struct vcs_c
 	if (ps->is_complete) {
 		plock_table_clear(&ps->previous);
 		ps->previous = ps->all;
-		ps->all = (struct plock_table){ .complete = on_result_locked, .arg = ps };
+		ps->all = (struct plock_table){ .complete = on_plock_result_locked, .arg = ps };
 		ps->has_previous = true;
 		ps->is_complete = false;
 	}
@@ -715,8 +715,8 @@ static bool send_snapshot(struct plock_sync *ps)
 	int ret;
 
 	while ((nr = ps->snapshot_len - ps->snapshot_pos)) {
-		if (nr > PER_MESSAGE)
-			nr = PER_MESSAGE;
+		if (nr > PLOCKS_PER_MSG)
+			nr = PLOCKS_PER_MSG;
 		ret = send_plocks(ps, MSG_PLOCK_STATE, ps->snapshot + ps->snapshot_pos, nr);
 		/* Ignore -ESTALE, because another recovery will follow and take a new snapshot. */
 		if (ret && ret != -ESTALE)

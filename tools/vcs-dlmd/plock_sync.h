@@ -5,8 +5,9 @@
  * requesting node replies to its kernel.
  *
  * Each member is authoritative for the locks granted to its own kernel. In every recovery, all
- * members send a snapshot of these locks and rebuild the table from the snapshots. This releases
- * the locks of departed nodes and informs new members. Pending requests are then sent again.
+ * members send a snapshot of these locks and rebuild the table from the snapshots. Rebuilding drops
+ * the locks of departed nodes and gives new members a complete table. Pending requests are then
+ * sent again.
  *
  * Unless noted otherwise, only the lockspace's thread calls these functions.
  */
@@ -97,7 +98,7 @@ struct plock_sync {
 };
 
 void plock_sync_init(struct plock_sync *ps, const char *ls_name);
-/* Save or restore the local locks and requests in a handover. No other thread may be running. */
+/* Save or restore the local locks and requests in a handover. All other threads must be paused. */
 void plock_sync_save_or_restore(struct plock_sync *ps, struct handover *h);
 void plock_sync_destroy(struct plock_sync *ps);
 
@@ -112,7 +113,7 @@ void plock_sync_receive(struct plock_sync *ps, const void *data, size_t len);
 /* Send the snapshot and pending requests. Returns false if the caller must retry later. */
 bool plock_sync_send_pending(struct plock_sync *ps);
 
-/* Set the descriptor of /dev/dlm_plock. Only the main thread calls this and the functions below. */
+/* Set the descriptor of /dev/dlm_plock. This and the functions below are for the main thread. */
 void plock_sync_set_device(int fd);
 /*
  * Read and queue the pending requests from /dev/dlm_plock. @find looks up a lockspace by its global

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * Restrict the DLM's TCP port to cluster nodes. The DLM itself rejects unknown peers. But if
- * several connect at once, it calls accept() only once, and the other connections fill up its
- * listen queue.
+ * several unknown peers connect at once, the DLM calls accept() only once, and the other
+ * connections fill up the listen queue.
  */
 #ifndef DLMD_PORT_FILTER_H
 #define DLMD_PORT_FILTER_H

@@ -10,8 +10,8 @@
 
 /*
  * Call @fn with the inode, range and mode of each POSIX lock on @device (on any device if 0). The
- * kernel does not report owners. This takes milliseconds, and is quadratic in the number of locks
- * in the system. Returns false if the list cannot be read completely by @until_ms.
+ * kernel does not report owners. The walk takes milliseconds, and its cost is quadratic in the
+ * number of locks in the system. Returns false if the list cannot be read completely by @until_ms.
  */
 bool proc_walk_locks(dev_t device, uint64_t until_ms,
 		     void (*fn)(const struct dlm_plock_info *lock, void *arg), void *arg);

@@ -32,7 +32,7 @@ static void ls_set_state(struct lockspace *ls, enum ls_state state)
 /*
  * Return true if the DLM must stay stopped until some member's daemon has replayed the journals. A
  * sole survivor need not wait merely because of @ls->may_forget_journal: GFS2 loses track of a
- * pending replay only if it uses another survivor's outdated copy of the control lock.
+ * pending replay only by using another survivor's outdated copy of the control lock.
  */
 static bool ls_waits_for_peer_replay(const struct lockspace *ls)
 {
@@ -65,9 +65,9 @@ void ls_stop(struct lockspace *ls)
 }
 
 /*
- * Stop the lockspace. If the daemon has unblocked GFS2, block it again explicitly (safety.rst, S9).
- * Stopping the DLM blocks GFS2 only if the DLM had resumed locking, and the DLM may not do so until
- * some time after the recovery has finished.
+ * Stop the lockspace. If the daemon has unblocked GFS2, block GFS2 again explicitly (safety.rst,
+ * S9). Stopping the DLM blocks GFS2 only if the DLM had resumed locking, and the DLM may not do so
+ * until some time after the recovery has finished.
  */
 static void on_stop(struct vcs_listener *listener, void *arg)
 {
@@ -107,8 +107,8 @@ static bool ls_remove_failed_node_addrs(const struct lockspace *ls)
  * The DLM reports a failure only after the node's address has been removed, and all lockspaces
  * share that address. If another lockspace has lost the node's journal ID, the address stays until
  * that lockspace has replayed its journals. @ls can proceed without the failure report if the
- * daemon replays its journals (safety.rst, S8), or if it belongs to lvmlockd. An lvmlockd lockspace
- * is recognized by its name, because the kernel does not show who uses a lockspace.
+ * daemon replays the journals of @ls (safety.rst, S8), or if @ls belongs to lvmlockd. An lvmlockd
+ * lockspace is recognized by its name, because the kernel does not show who uses a lockspace.
  */
 static bool ls_prepare_journal_recovery(struct lockspace *ls)
 {
@@ -149,7 +149,7 @@ static void ls_start_dlm(struct lockspace *ls)
 		fatal_error(ls->name, "cannot start the DLM");
 	/*
 	 * On the first start of the DLM, complete the kernel's request to join the lockspace now,
-	 * so that a later daemon cannot complete it a second time.
+	 * so that a later daemon cannot complete the request a second time.
 	 */
 	if (!before.nr)
 		dlm_ls_write_event_done(ls->name, 0);
@@ -230,7 +230,7 @@ static void ls_try_start_dlm(struct lockspace *ls)
 	ls_start_dlm(ls);
 }
 
-/* Replay the orphaned journals if a peer requests that after the local DLM has started. */
+/* Replay the orphaned journals if a peer asks for a replay after the local DLM has started. */
 static void ls_replay_for_peer(struct lockspace *ls)
 {
 	if (ls->state == LS_RECOVERING)
@@ -367,8 +367,8 @@ static void on_message(struct vcs_listener *listener, uint32_t nodeid, const voi
  * use.
  *
  * @level_differs: other nodes use the lockspace through vcs_dlm. That module registers the same
- * group name at a different listener level, so the core never lets it share a lockspace with
- * vcs-dlmd.
+ * group name at a different listener level, so the core never lets vcs_dlm and vcs-dlmd share a
+ * lockspace.
  */
 void ls_report_rejection(const struct lockspace *ls, bool level_differs, const char *reason)
 {
@@ -419,7 +419,7 @@ static void ls_try_complete_recovery(struct lockspace *ls)
 		ls_set_state(ls, LS_WAIT_FINISH);
 }
 
-/* Check whether GFS2 still waits for a journal replay, and unblock it if the replay is done. */
+/* Check whether GFS2 still waits for a journal replay, and unblock GFS2 if the replay is done. */
 static void ls_update_journal_wait(struct lockspace *ls)
 {
 	bool blocked = ls->state == LS_WAIT_JOURNALS;
@@ -461,7 +461,7 @@ static void ls_sample_replay_progress(struct lockspace *ls, const struct disk_ac
 	struct stall_sample sample = {
 		.now_ms = now_ms(),
 		.in_flight = disk->reads_in_flight || disk->writes_in_flight,
-		/* Ignore a freeze that has completed, because it left all journals clean. */
+		/* Ignore a completed freeze, which has left all journals clean. */
 		.freezing = gfs2_is_freezing(ls->cluster, ls->name) &&
 			    !gfs2_is_freeze_initiator(ls->cluster, ls->name),
 	};
@@ -470,7 +470,7 @@ static void ls_sample_replay_progress(struct lockspace *ls, const struct disk_ac
 	 * Search /proc for a replay only during a freeze, because the search would slow down an
 	 * ordinary recovery. Also skip the search once GFS2 is unblocked. Any replay found then
 	 * belongs to another filesystem, and is no sign of progress: a freeze that spins in the
-	 * kernel may be blocking it.
+	 * kernel may be blocking that replay.
 	 */
 	if ((sample.freezing || ls->monitor.freeze_seen) && !ls_gfs2_is_unblocked(ls)) {
 		sample.replaying = replay_is_in_progress(&ls->replay_worker);

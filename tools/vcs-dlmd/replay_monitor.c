@@ -71,9 +71,9 @@ static enum worker_state parse_worker_stack(char *stack)
 	if (!callee || strstr(callee, "mutex_lock") || strstr(callee, "down_read"))
 		return WORKER_WAITS_FOR_LOCK;
 	/*
-	 * gfs2_recover_func() calls the glock functions only before it reads the journal and after
-	 * its last write. Check only its direct callee, because memory reclaim can call glock
-	 * functions deeper in the stack.
+	 * gfs2_recover_func() calls the glock functions only before reading the journal and after
+	 * the last write. Check only the direct callee of gfs2_recover_func(), because memory
+	 * reclaim can call glock functions deeper in the stack.
 	 */
 	return strstr(callee, " gfs2_glock_") ? WORKER_NO_REPLAY : WORKER_REPLAYS;
 }
@@ -82,7 +82,7 @@ static enum worker_state parse_worker_stack(char *stack)
  * For an ordinary process, read only "comm". A read of most other files, including "stat", blocks
  * while the process is in exec(), and that exec() may be waiting for a GFS2 lock.
  */
-static enum worker_state get_task_state(pid_t pid)
+static enum worker_state get_task_replay_state(pid_t pid)
 {
 	char name[NAME_SIZE], stack[STACK_SIZE];
 	int ret = read_task_file(name, sizeof(name), pid, "comm");
@@ -117,7 +117,7 @@ bool replay_is_in_progress(pid_t *worker)
 	struct dirent **entries;
 	int nr_entries;
 
-	if (*worker && get_task_state(*worker) != WORKER_NO_REPLAY)
+	if (*worker && get_task_replay_state(*worker) != WORKER_NO_REPLAY)
 		return true;
 	*worker = 0;
 	nr_entries = scandir("/proc", &entries, NULL, NULL);
@@ -126,7 +126,7 @@ bool replay_is_in_progress(pid_t *worker)
 	for (int i = 0; i < nr_entries; i++) {
 		pid_t pid = atoi(entries[i]->d_name);
 
-		if (pid && !*worker && get_task_state(pid) != WORKER_NO_REPLAY)
+		if (pid && !*worker && get_task_replay_state(pid) != WORKER_NO_REPLAY)
 			*worker = pid;
 		free(entries[i]);
 	}
@@ -136,5 +136,5 @@ bool replay_is_in_progress(pid_t *worker)
 
 bool replay_waits_for_lock(pid_t worker)
 {
-	return worker && get_task_state(worker) == WORKER_WAITS_FOR_LOCK;
+	return worker && get_task_replay_state(worker) == WORKER_WAITS_FOR_LOCK;
 }

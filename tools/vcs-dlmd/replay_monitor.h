@@ -4,7 +4,7 @@
  *
  * sysfs and uevents do not distinguish a replay that has read its journal from one that waits for
  * the journal's lock, and thus for the DLM to be started. The kernel log shows the difference, but
- * it can lose messages. So the daemon inspects the kernel threads that run GFS2's recovery work.
+ * can lose messages. So the daemon inspects the kernel threads that run GFS2's recovery work.
  */
 #ifndef DLMD_REPLAY_MONITOR_H
 #define DLMD_REPLAY_MONITOR_H
@@ -16,8 +16,8 @@
 bool replay_monitor_is_usable(void);
 /*
  * Return true if GFS2 is recovering a journal of any filesystem and is not waiting for a glock, or
- * if that cannot be ruled out. *@worker is 0 or the thread that the last call has found; checking
- * that thread first avoids repeated scans of all processes during a slow replay.
+ * if such a recovery cannot be ruled out. *@worker is 0 or the thread that the last call has found;
+ * checking that thread first avoids repeated scans of all processes during a slow replay.
  */
 bool replay_is_in_progress(pid_t *worker);
 /*

@@ -3,10 +3,10 @@
  * The order in which the survivors of a failure try to replay a journal. This file does no I/O.
  *
  * GFS2 on every survivor tries to lock the journal as soon as the DLM reports the end of its
- * recovery, and the first to succeed replays it. The node with the lowest ID coordinates the DLM's
- * recovery barriers and is the first to pass the final barrier, so that node would replay the
- * journals of all filesystems. To spread the work, the lockspace ID selects one survivor, and all
- * others delay the DLM's notification of GFS2.
+ * recovery, and the first survivor to get the lock replays the journal. The node with the lowest ID
+ * coordinates the DLM's recovery barriers and is the first to pass the final barrier, so that node
+ * would replay the journals of all filesystems. To spread the work, the lockspace ID selects one
+ * survivor, and all others delay the DLM's notification of GFS2.
  *
  * The order affects only speed. Every survivor still tries, and the journal's lock ensures that
  * only one replays at a time.

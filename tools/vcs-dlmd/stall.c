@@ -7,11 +7,11 @@
 /*
  * Return true if a blocked replay is waiting for a freeze, and not for another replay.
  *
- * The replay waits for sd_log_flush_lock or sd_freeze_mutex; its stack does not show which. Another
- * replay that held the mutex would also hold sd_log_flush_lock nearly all the time. So if each
- * filesystem's sd_log_flush_lock was seen unlocked twice during the wait, a freeze must hold the
- * mutex. Each filesystem is tracked separately, because under load the locks are rarely all free at
- * once.
+ * The replay waits for sd_log_flush_lock or sd_freeze_mutex; the worker's stack does not show
+ * which. Another replay that held the mutex would also hold sd_log_flush_lock nearly all the time.
+ * So if each filesystem's sd_log_flush_lock was seen unlocked twice during the wait, a freeze must
+ * hold the mutex. Each filesystem is tracked separately, because under load the locks are rarely
+ * all free at once.
  */
 static bool replay_waits_for_freeze(const struct stall_monitor *monitor)
 {
@@ -65,7 +65,7 @@ void stall_add_sample(struct stall_monitor *monitor, const struct stall_sample *
 	}
 }
 
-bool stall_is_suspected(const struct stall_monitor *monitor, uint64_t now_ms)
+bool stall_freeze_deadlock_is_suspected(const struct stall_monitor *monitor, uint64_t now_ms)
 {
 	return monitor->freeze_seen && monitor->quiet_ms &&
 	       now_ms - monitor->quiet_ms >= RETRY_LATE_MS;

@@ -2,9 +2,10 @@
 /*
  * Rules that distinguish a stalled journal replay from a slow replay. This file does no I/O.
  *
- * While GFS2 blocks locking, one node replays the journal. Every other node tries to do so each
- * second, and emits a uevent with the result. So a node that emits no such uevents is the replaying
- * node, and its disk should be busy. A hung disk is treated as busy here; fs_health.c detects it.
+ * While GFS2 blocks locking, one node replays the journal. Every other node attempts the same
+ * replay each second, and emits a uevent with the result. So a node that emits no such uevents is
+ * the replaying node, and its disk should be busy. A hung disk is treated as busy here; fs_health.c
+ * detects hung disks.
  *
  * The disk's statistics are not sufficient. They omit requests that multipath has queued, and a
  * recovery may wait for the replay of another filesystem. So a sample is also treated as busy if
@@ -63,6 +64,6 @@ void stall_add_sample(struct stall_monitor *monitor, const struct stall_sample *
  * Return true if GFS2's once-a-second uevent is late during a freeze. The caller must then sample
  * the disk's activity more often.
  */
-bool stall_is_suspected(const struct stall_monitor *monitor, uint64_t now_ms);
+bool stall_freeze_deadlock_is_suspected(const struct stall_monitor *monitor, uint64_t now_ms);
 
 #endif

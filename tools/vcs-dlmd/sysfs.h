@@ -23,7 +23,7 @@ bool sysfs_may_exist(const char *path);
 /* Create or remove a directory. EEXIST from mkdir and ENOENT from rmdir count as success. */
 bool configfs_mkdir(const char *path);
 bool configfs_rmdir(const char *path);
-/* Call @fn for each subdirectory; @fn may remove it. Returns false if @path cannot be listed. */
+/* Call @fn for each subdirectory, which @fn may remove. Returns false if @path cannot be listed. */
 bool sysfs_walk_dirs(const char *path, void (*fn)(const char *name, void *arg), void *arg);
 
 #endif

@@ -33,8 +33,8 @@ struct tcp_conn {
 /*
  * Fill @conns with the DLM's connections to @peers. @peers must not be empty, and all its addresses
  * must be of one family. Returns the number of connections, -E2BIG if there are more than @max, or
- * -EIO if the dump fails. Progress is measured between calls, so call it regularly, and from one
- * thread only.
+ * -EIO if the dump fails. Progress is measured between calls, so call this function regularly, and
+ * from one thread only.
  */
 int tcp_conns_dump(const struct sockaddr_storage *peers, size_t nr_peers, struct tcp_conn *conns,
 		   size_t max);
@@ -42,13 +42,13 @@ int tcp_conns_dump(const struct sockaddr_storage *peers, size_t nr_peers, struct
 int tcp_conn_reset(const struct tcp_conn *conn);
 /* Abort every pending connection attempt to the DLM port of @peer. Any thread may call this. */
 void tcp_abort_connects(const struct sockaddr_storage *peer);
-/* Return true if the DLM is connected to @peer, or if that is unknown. Any thread may call this. */
+/* Return true if the DLM is connected to @peer, or if the query fails. Thread-safe. */
 bool tcp_may_be_connected(const struct sockaddr_storage *peer);
 /*
  * Make the DLMs of @peers connect to the local DLM at @from; takes one second. In Linux 6.1, a DLM
- * stops reconnecting after a brief loss of its route to a node. It retries only when a connection
- * from that node breaks, so this function opens a connection and resets it. Use it only for peers
- * that have no other connection with the local node.
+ * stops reconnecting after a brief loss of its route to a node. The DLM retries only when a
+ * connection from that node breaks, so this function opens a connection and resets it. Call only
+ * for peers that have no other connection with the local node.
  */
 void tcp_trigger_reconnect(const struct sockaddr_storage *from,
 			   const struct sockaddr_storage *peers, size_t nr);

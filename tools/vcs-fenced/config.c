@@ -21,7 +21,8 @@ static void log_section_problems(const struct fenced *f, const struct section *s
 		log_text(LOG_ERR, "node %u cannot be fenced: " CONFIG_MSG_DUPLICATE,
 			 target->nodeid, section_label(target->duplicate_nodeid, NULL).text);
 	for (i = 0; target && i < target->nr_devices; i++) {
-		if (device_files_are_root_only(&target->devices[i], reason, sizeof(reason)) ||
+		if (device_files_writable_only_by_root(&target->devices[i], reason,
+						       sizeof(reason)) ||
 		    !strcmp(reason, last))
 			continue;
 		log_text(LOG_ERR, "%s will not be run: %s", target->devices[i].agent, reason);

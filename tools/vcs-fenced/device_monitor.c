@@ -3,8 +3,9 @@
  * Detects power devices that report "off" while their node is running (safety.rst, S10).
  *
  * At fence time, "off" may mean that the node has lost power, or that the device is wired to
- * another machine. Miswiring can be detected only while the node is known to be running. A member's
- * devices are therefore queried when it joins. After that, one member is rechecked each minute.
+ * another machine. Miswiring can be detected only while the node is known to be running. A node's
+ * devices are therefore queried when the node joins. After that, one member is rechecked each
+ * minute.
  *
  * Membership does not prove that a node is running, because a node remains a member for a while
  * after a power loss. A device is therefore considered miswired only if a packet from the node
@@ -78,7 +79,7 @@ static uint64_t sum_view_generations(void)
 	return sum;
 }
 
-/* Counts the node directories in sysfs, which may be updated later than the view generation. */
+/* Counts the node directories in sysfs. The count can lag behind the view generation. */
 static size_t count_sysfs_nodes(void)
 {
 	glob_t paths = { 0 };
@@ -130,7 +131,7 @@ static void read_members(void)
 
 static void check_next_device(void);
 
-static void query_device(const char *action, agent_done done)
+static void start_agent_on_device(const char *action, agent_done done)
 {
 	monitor.agent = agent_start_background(monitor.fenced->loop, monitor.device, action, done);
 }
@@ -142,7 +143,7 @@ static void log_device_message(int priority, const char *text)
 		 monitor.device->plug, text);
 }
 
-static void status_recheck_done(void *arg, const struct agent_result *result)
+static void power_status_recheck_done(void *arg, const struct agent_result *result)
 {
 	(void)arg;
 	monitor.agent = NULL;
@@ -164,14 +165,14 @@ static void stop_packet_capture(void)
 	watch_stop(&monitor.timer);
 }
 
-/* The node is up although its device reported "off". Distrust the device before any fence. */
+/* The node is up although its device reported "off". Distrust the device immediately. */
 static void on_packet_from_member(struct watch *watch)
 {
 	(void)watch;
 	distrust_add(monitor.member.cluster, monitor.member.nodeid, monitor.device,
 		     monitor.member.incarnation);
 	stop_packet_capture();
-	query_device("status", status_recheck_done);
+	start_agent_on_device("status", power_status_recheck_done);
 }
 
 static void on_packet_capture_timeout(struct watch *watch)
@@ -190,7 +191,7 @@ static void start_packet_capture(struct watch *timer)
 	read_node_attribute(&monitor.member, "address", text, sizeof(text));
 	family = strchr(text, ':') ? AF_INET6 : AF_INET;
 	if (inet_pton(family, text, &address) == 1) {
-		fd = packet_listen(family, &address);
+		fd = packet_open_sniffer_socket(family, &address);
 		if (fd < 0)
 			log_text(LOG_ERR, "cannot listen for packets from %s: %m", text);
 	}
@@ -217,19 +218,19 @@ static void monitor_action_done(void *arg, const struct agent_result *result)
 /*
  * Returns true if @device should be queried. Storage devices are skipped, because they correctly
  * report "off" until the node is unfenced. Distrusted devices are skipped too: an "on" reply could
- * come from the wrong machine, so it would prove nothing.
+ * come from the wrong machine, and would prove nothing.
  */
 static bool device_needs_status_query(const struct member *member, const struct device *device)
 {
 	return !device->storage && !distrust_lookup(member->cluster, member->nodeid, device);
 }
 
-static void initial_status_query_done(void *arg, const struct agent_result *result)
+static void first_power_status_query_done(void *arg, const struct agent_result *result)
 {
 	(void)arg;
 	monitor.agent = NULL;
 	if (fence_result_from_status(result) == VCS_FENCE_SUCCESS)
-		query_device("monitor", monitor_action_done);
+		start_agent_on_device("monitor", monitor_action_done);
 	else
 		check_next_device();
 }
@@ -241,7 +242,7 @@ static void check_next_device(void)
 	monitor.device = monitor.device ? monitor.device + 1 : monitor.target->devices;
 	for (; monitor.device < end; monitor.device++) {
 		if (device_needs_status_query(&monitor.member, monitor.device)) {
-			query_device("status", initial_status_query_done);
+			start_agent_on_device("status", first_power_status_query_done);
 			return;
 		}
 	}
@@ -249,7 +250,7 @@ static void check_next_device(void)
 	monitor.target = NULL;
 }
 
-/* Clears the "declared off" flag of @member if it is alive, that is, not suspect. */
+/* Clears the "declared off" flag of @member, unless @member is suspected to have failed. */
 static void clear_declared_off_if_alive(const struct member *member)
 {
 	char state[16];

@@ -2,14 +2,14 @@
 /*
  * Propagates the records of distrusted fence devices to all nodes (safety.rst, S10).
  *
- * A node publishes a distrust record by joining a group whose name encodes the record. This
- * temporary membership is a struct announcement. The kernel replicates the list of groups to every
- * member, with any provider and even while a fence is pending. The other nodes read that list every
- * second and before each fence, and store a copy of the record.
+ * A node publishes a distrust record by joining a group whose name encodes the record. A struct
+ * announcement represents this temporary membership. The kernel replicates the list of groups to
+ * every member, with any provider and even while a fence is pending. The other nodes read that list
+ * every second and before each fence, and store a copy of the record.
  *
- * A node cannot leave the cluster while it is in a group. It therefore leaves the group after a few
- * seconds, unless the device's node is waiting to be fenced. The device monitor publishes the
- * records again periodically.
+ * A node cannot leave the cluster while it is in a group. The publishing node therefore leaves the
+ * group after a few seconds, unless the node that the device controls is waiting to be fenced. The
+ * device monitor publishes the records again periodically.
  *
  * When a device passes a fence test, the testing host marks the record as cleared. If another host
  * still publishes the record, the testing host joins a group with the same name plus
@@ -105,7 +105,7 @@ static void join_group(struct announcement *announcement)
 		.start = on_group_start,
 		.ended = on_group_ended,
 	};
-	/* The group protects no resource, so it must not cause any additional fencing. */
+	/* The group protects no resource, and so must not cause any additional fencing. */
 	static const struct vcs_listener_options options = {
 		.size = sizeof(options),
 		.level = VCS_LEVEL_USER,
@@ -171,7 +171,7 @@ static void publish_distrust_record(struct fenced *f, const char *cluster, uint3
 {
 	char name[VCS_LISTENER_NAME_MAX + 1];
 
-	/* A witness that failed while it was in the group would have to be fenced. */
+	/* A witness must not join the group: if a group member fails, it has to be fenced. */
 	if (local_node_is_witness(f, cluster))
 		return;
 	snprintf(name, sizeof(name), DISTRUST_GROUP_PREFIX "%u:%016" PRIx64 ":%s%s", nodeid,

@@ -8,7 +8,7 @@
 
 struct job;
 
-/* A job executes one accepted fence request. Its callbacks run from the event loop. */
+/* A job executes one accepted fence request. The callbacks run from the event loop. */
 struct job_ops {
 	/* Called before each retry. Returns false if the fence is no longer needed. */
 	bool (*is_pending)(void *arg, const struct vcs_fence_request *req);
@@ -101,7 +101,8 @@ bool local_node_is_witness(const struct fenced *f, const char *cluster);
 void distrust_publish_for_node(struct fenced *f, const char *cluster, uint32_t nodeid);
 /*
  * Publishes all stored distrust records, even for nodes that are not members, such as a node whose
- * fence test has failed. A fence test on another host can clear only the records that it has seen.
+ * fence test has failed. A fence test on another host can clear only the records which that host
+ * has received.
  */
 void distrust_publish_all_records(struct fenced *f);
 /* Imports distrust records from other nodes, and publishes the records of nodes being fenced. */

@@ -5,7 +5,7 @@
  * agent is killed only when its own timeout expires or the request is cancelled.
  *
  * In a fence race the kernel gives one of the two nodes a fence delay. That node first queries the
- * power status, and skips the delay if its peer is already off. It still runs the fence action,
+ * power status, and skips the delay if its peer is already off. The fence action is run even then,
  * because a failing agent may also exit with 2 ("off") (safety.rst, S3).
  */
 #include <err.h>
@@ -94,7 +94,7 @@ static void job_finish(struct job *job, enum vcs_fence_result result)
 	job_destroy(job);
 }
 
-/* Logs the agent's full output, unless the one-line summary already contains all of it. */
+/* Logs the agent's full output, unless the output is the same as the one-line summary. */
 static void job_log_agent_output(const struct job *job, const struct agent_result *run_result)
 {
 	const char *line = run_result->output->text;
@@ -107,7 +107,7 @@ static void job_log_agent_output(const struct job *job, const struct agent_resul
 }
 
 /* Appends @text to job->text, truncated so that each device gets an equal share of the buffer. */
-static void job_append_text(struct job *job, const char *text)
+static void job_append_result_text(struct job *job, const char *text)
 {
 	size_t share = AGENT_TEXT_MAX / job->target->nr_devices;
 	size_t at = strlen(job->text), len = strlen(text);
@@ -125,7 +125,7 @@ static void job_append_text(struct job *job, const char *text)
 	job->text[at + len] = '\0';
 }
 
-/* Logs the result of an agent, and adds it to the description of this attempt. */
+/* Logs an agent's result, and adds the result to the description of this attempt. */
 static void job_record_result(struct job *job, enum vcs_fence_result result,
 			      const char *what, const struct agent_result *run_result)
 {
@@ -137,7 +137,7 @@ static void job_record_result(struct job *job, enum vcs_fence_result result,
 		 job->cancelled ? "cancelled: " : "", device->name ?: "",
 		 device->name ? ": " : "", what,
 		 agent_describe_result(run_result, description, sizeof(description)));
-	job_append_text(job, buf);
+	job_append_result_text(job, buf);
 	log_text(result == VCS_FENCE_SUCCESS ? LOG_NOTICE : LOG_WARNING,
 		 "%s: node %u: attempt %d: %s", job->req.cluster,
 		 job->req.nodeid, job->attempts, buf);
@@ -254,8 +254,8 @@ static void power_on_done(void *arg, const struct agent_result *run_result)
 
 /*
  * Runs the "on" action for the next device of this level that has action=reboot. Frees the job if
- * no such device is left, or if the node must stay off. A failed "on" also ends the job: it is not
- * retried, because a late "on" could interfere with a new fence of the same node.
+ * no such device is left, or if the node must stay off. A failed "on" also ends the job. The "on"
+ * action is not retried, because a late "on" could interfere with a new fence of the same node.
  */
 static void job_power_on(struct job *job)
 {
@@ -306,7 +306,7 @@ static void job_append_distrust_reason(struct job *job)
 
 	snprintf(text, sizeof(text), "%s " DISTRUST_REASON ": " DISTRUST_REMEDY,
 		 job->target->devices[job->cur].name ?: "the fence device");
-	job_append_text(job, text);
+	job_append_result_text(job, text);
 }
 
 static void job_continue_after_device(struct job *job, enum vcs_fence_result result,
@@ -355,7 +355,7 @@ static void fence_action_done(void *arg, const struct agent_result *run_result)
 	/* An agent that reports failure is assumed to have changed nothing. */
 	job->maybe_off |= result != VCS_FENCE_FAILED;
 	if (result == VCS_FENCE_SUCCESS && verify) {
-		/* The result is unknown until the agent's "status" action confirms it. */
+		/* The result is unknown until the agent's "status" action reports "off". */
 		job_record_result(job, VCS_FENCE_UNKNOWN, "not verified yet:", run_result);
 		if (job->cancelled)
 			job_finish_cancelled(job, VCS_FENCE_UNKNOWN);
@@ -396,13 +396,13 @@ static void job_run_fence_attempt(struct watch *timer)
 		job_fence_with_current_device(job);
 		return;
 	}
-	job_append_text(job,
-			"the node must be powered off, but has only storage fence devices: power it off, then run \"vcsctl fence confirm\"");
+	job_append_result_text(job,
+			       "the node must be powered off, but has only storage fence devices: power it off, then run \"vcsctl fence confirm\"");
 	job_finish(job, VCS_FENCE_FAILED);
 }
 
 /* The target is not known to be off, so wait for the rest of the fence delay. */
-static void fence_delay_start_timer(struct job *job)
+static void job_wait_for_rest_of_fence_delay(struct job *job)
 {
 	uint64_t elapsed = now_ms() - job->start_ms, delay = job->req.delay_ms;
 
@@ -410,9 +410,9 @@ static void fence_delay_start_timer(struct job *job)
 			 job_run_fence_attempt);
 }
 
-static void fence_delay_query_status(struct watch *timer);
+static void job_query_power_during_delay(struct watch *timer);
 
-static void on_fence_delay_status(void *arg, const struct agent_result *run_result)
+static void power_query_during_delay_done(void *arg, const struct agent_result *run_result)
 {
 	struct job *job = arg;
 	enum vcs_fence_result result = fence_result_from_status(run_result);
@@ -421,25 +421,25 @@ static void on_fence_delay_status(void *arg, const struct agent_result *run_resu
 	if (job->cancelled) {
 		job_finish(job, VCS_FENCE_UNKNOWN);
 	} else if (result != VCS_FENCE_SUCCESS || current_device_is_distrusted(job)) {
-		fence_delay_start_timer(job);
+		job_wait_for_rest_of_fence_delay(job);
 	} else {
 		if (!job->reported_off)
 			job->text[0] = '\0';
 		job->reported_off = true;
 		job_record_result(job, result, "status is off:", run_result);
 		if (job_select_next_device(job, true))
-			fence_delay_query_status(&job->timer);
+			job_query_power_during_delay(&job->timer);
 		else
 			loop_start_timer(job->loop, &job->timer, 0, job_run_fence_attempt);
 	}
 }
 
 /* Queries the target's power status. The agent's timeout is capped at the fence delay. */
-static void fence_delay_query_status(struct watch *timer)
+static void job_query_power_during_delay(struct watch *timer)
 {
 	struct job *job = watch_owner(timer, struct job, timer);
 
-	job_run_agent_with_timeout(job, "status", job->req.delay_ms, on_fence_delay_status);
+	job_run_agent_with_timeout(job, "status", job->req.delay_ms, power_query_during_delay_done);
 }
 
 /*
@@ -458,7 +458,7 @@ static void job_begin_delayed_attempt(struct watch *timer)
 	job->cur = 0;
 	job->reported_off = false;
 	if (job->req.delay_ms && skip_storage_fence_levels(job, &job->cur))
-		fence_delay_query_status(timer);
+		job_query_power_during_delay(timer);
 	else
 		job_run_fence_attempt(timer);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * vcs-fenced: executes the kernel's fence requests by running fence agents. It must work on an
- * overloaded node, so it runs at high priority with locked memory, exempt from the OOM killer.
+ * vcs-fenced: executes the kernel's fence requests by running fence agents. The daemon must work on
+ * an overloaded node, so it runs at high priority with locked memory, exempt from the OOM killer.
  */
 #include <err.h>
 #include <fcntl.h>
@@ -43,8 +43,8 @@ static const char usage_text[] = "usage: vcs-fenced [-f] [-c FILE]\n"
 "  -h, --help            print this help\n";
 
 /*
- * vcs-fenced -t: queries each fence device and prints the result. It tests the nodes in fence.conf
- * and any other nodes that the cluster configuration files in the same directory list.
+ * vcs-fenced -t: queries each fence device and prints the result. The test covers the nodes in
+ * fence.conf, and any other nodes in the cluster configuration files of the same directory.
  */
 
 struct test_targets {
@@ -66,8 +66,8 @@ static void read_node_name(const struct test_targets *list, const char *cluster,
 }
 
 /*
- * Returns true if @list selects all nodes, or selects this one by ID or by name. As in vcsctl, a
- * name is not case-sensitive, and its domain may be omitted.
+ * Returns true if @list selects all nodes, or selects node @nodeid by ID or by name. As in vcsctl,
+ * a name is not case-sensitive, and may be given without the domain.
  */
 static bool node_is_selected(const struct test_targets *list, const char *cluster, uint32_t nodeid)
 {
@@ -214,7 +214,7 @@ static int test_devices(const char *path, const struct config *config, const cha
 	return list.failed || !list.nr || list.incomplete;
 }
 
-/* Opens /dev/null on any closed fd 0-2, so that no other file gets an fd that agents redirect. */
+/* Opens /dev/null on any closed fd 0-2, because starting an agent redirects those fds. */
 static void open_standard_fds(void)
 {
 	int fd;

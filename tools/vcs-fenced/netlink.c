@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Receives fence requests from the kernel and reports their results. Requests arrive on the
- * multicast group "fence". They are also read with a dump at startup and after a socket overrun. An
- * overrun can drop a cancellation, so each retry first checks that the request is still pending.
- * The daemon reconnects when vcs.ko is reloaded.
+ * multicast group "fence". Pending requests are also read with a dump at startup and after a socket
+ * overrun. An overrun can drop a cancellation, so each retry first checks that the request is still
+ * pending. The daemon reconnects when vcs.ko is reloaded.
  */
 #include <errno.h>
 #include <jansson.h>
@@ -18,7 +18,7 @@
 #define RESCAN_MS	1000
 #define RESCAN_MAX_MS	30000
 #define RESEND_MS	200
-#define RESENDS		20
+#define RESENDS_MAX	20
 
 #define REASON_SAME_DEVICE \
 	"fence.conf gives the target and another node the same device: see vcs-fenced -t"
@@ -100,7 +100,7 @@ static void fence_op_send_result(struct fence_op *op)
 	struct fenced *f = op->fenced;
 	int ret = send_result(f, &op->req, op->result, op->text);
 
-	if (is_transient_error(ret) && op->resends++ < RESENDS)
+	if (is_transient_error(ret) && op->resends++ < RESENDS_MAX)
 		loop_start_timer(f->loop, &op->resend, RESEND_MS, fence_op_resend_result);
 	else
 		op->reported = true;
@@ -178,7 +178,7 @@ static void on_job_destroyed(void *arg)
 		resume_deferred_requests(f);
 }
 
-/* Accepts a fence request. Returns -EBUSY if another client accepted it, -ENOENT if it ended. */
+/* Accepts a fence request. Returns -EBUSY if already accepted, or -ENOENT if no longer pending. */
 static int accept_fence_request(struct fenced *f, const char *cluster,
 				uint64_t request, const struct target *target,
 				struct vcs_fence_request *req)
@@ -246,7 +246,7 @@ static bool fence_request_is_pending(void *arg, const struct vcs_fence_request *
 
 static void fence_op_cancel(struct fence_op *op)
 {
-	/* If the result is known, the job is only restoring power; let it finish. */
+	/* Do not cancel a job that has a result, because the job is only restoring power. */
 	if (op->has_result)
 		return;
 	log_text(LOG_NOTICE, "%s: node %u: no longer needs to be fenced; killing its agent",
@@ -263,7 +263,7 @@ static void on_request_cancelled(struct fenced *f, const char *cluster, uint64_t
 }
 
 /* Cancels the fences that the kernel no longer lists, as an overrun may drop a cancellation. */
-static void cancel_stale_ops(struct fenced *f)
+static void cancel_stale_fence_ops(struct fenced *f)
 {
 	struct fence_op *op;
 
@@ -290,7 +290,8 @@ static bool target_try_bind_to_cluster(struct fenced *f, const struct target *ta
 
 /*
  * Returns true if the nodelist's user data carries fence.conf sections that vcsctl has not written
- * to the local file yet. If the nodelist is not stored yet, invalid user data also returns true.
+ * to the local file yet. Also returns true if the user data is invalid and the nodelist has not
+ * been stored yet.
  */
 static bool nodelist_has_unstored_fence_conf(const struct vcs_message *message)
 {
@@ -303,7 +304,8 @@ static bool nodelist_has_unstored_fence_conf(const struct vcs_message *message)
 	if (!len || (uint64_t)stored >= vcs_message_u64(message, VCS_A_CONFIG_VERSION))
 		return false;
 	user_data = json_loadb(text, len, 0, NULL);
-	outdated = !json_is_object(user_data) || config_has_changed_since(user_data, stored);
+	outdated = !json_is_object(user_data) ||
+		   fence_conf_changed_since_version(user_data, stored);
 	json_decref(user_data);
 	return outdated;
 }
@@ -326,7 +328,7 @@ static const char *load_config_for_cluster(struct fenced *f, const char *cluster
 	err = vcs_client_call(f->client, check_for_unstored_fence_conf, &unstored);
 	/*
 	 * Do not fence with an outdated fence.conf, which could power off the wrong host. Query the
-	 * nodelist before loading the file: vcsctl writes the file before it marks the nodelist as
+	 * nodelist before loading the file: vcsctl writes the file before marking the nodelist as
 	 * stored, so this order never loads an old file.
 	 */
 	if (is_transient_error(err) || unstored)
@@ -335,8 +337,8 @@ static const char *load_config_for_cluster(struct fenced *f, const char *cluster
 		return "fence.conf is invalid: see vcs-fenced -t";
 	/*
 	 * With two_node, one vote is enough for quorum, and the nodes race to fence each other. A
-	 * witness cannot be fenced, so it would always win and power off the only node with
-	 * storage.
+	 * witness cannot be fenced, so it would always win the race, and would power off the only
+	 * node that has storage.
 	 */
 	if (cluster_attr_read_u32(cluster, "quorum") == 1 && local_node_is_witness(f, cluster))
 		return "a witness must not fence in a two-node cluster: see vcsctl check";
@@ -510,7 +512,7 @@ static void on_message(const struct vcs_message *message, void *arg)
 				     vcs_message_u64(message, VCS_A_REQUEST));
 }
 
-/* A fence request found in a dump. It is accepted only after the dump has finished. */
+/* A fence request from a dump. The request is accepted only after the dump has finished. */
 struct request {
 	uint64_t id;
 	uint32_t nodeid;
@@ -615,7 +617,7 @@ void netlink_dispatch(struct fenced *f)
 
 	if (ret == -ENOBUFS) {
 		log_text(LOG_WARNING, "netlink overrun; rescanning fence requests");
-		cancel_stale_ops(f);
+		cancel_stale_fence_ops(f);
 		netlink_scan_requests(f);
 	}
 }
@@ -673,7 +675,7 @@ static int connect_to_kernel(struct fenced *f)
 		ret = open_client(f, &e);
 	} while (vcs_watch_dispatch(f->family) > 0);
 	if (ret) {
-		/* A missing vcs.ko is not an error: the daemon connects once it is loaded. */
+		/* It is not an error if vcs.ko is not loaded yet: the daemon connects later. */
 		log_text(ret == -ENOPROTOOPT ? LOG_INFO : LOG_ERR, "%s", e.text);
 		return ret == -ENOPROTOOPT ? 0 : -1;
 	}

@@ -50,8 +50,8 @@ bool check_all_nodes_have_dlm_fix(const char *cluster, char *error)
 		return set_error(error, "cannot determine whether direct I/O is safe: %s",
 				 strerror(-err));
 	/*
-	 * Check the nodes in the health group too. They may already have found DIRECT_IO_GROUP
-	 * empty, and be about to join a lockspace.
+	 * Check the nodes in the health group too. Those nodes may already have found
+	 * DIRECT_IO_GROUP empty, and be about to join a lockspace.
 	 */
 	nodeid = direct_io_next_node_without_fix(&state, IN_HEALTH_GROUP | IN_LOCKSPACE, 0);
 	return !nodeid ||
@@ -74,7 +74,8 @@ int direct_io_group_fd(void)
 
 /*
  * Joins DIRECT_IO_GROUP. Direct I/O is granted once the join has completed and every DLM node has
- * the fix. If a node lacks the fix, leaves the group instead, so that the node can still mount.
+ * the fix. If a node lacks the fix, leaves the group instead, so that the node without the fix can
+ * still mount.
  *
  * @keep: stay in the group regardless, because a guest may already be using direct I/O.
  */

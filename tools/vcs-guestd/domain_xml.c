@@ -224,7 +224,7 @@ static bool backing_chain_differs(xmlNode *disk, xmlNode *live_disk)
 	return false;
 }
 
-bool disks_differ(const char *xml, const char *live)
+bool disks_use_different_images(const char *xml, const char *live)
 {
 	xmlDoc *doc = xml_parse(xml), *live_doc = xml_parse(live);
 	bool differ = !doc || !live_doc;
@@ -247,7 +247,7 @@ static void remove_xml_nodes(xmlNode *parent, const char *xpath)
 	}
 }
 
-/* Replaces the nodes that @xpath selects in @to with copies of the nodes it selects in @from. */
+/* Replaces the nodes that @xpath selects in @to with copies of the matching nodes in @from. */
 static bool replace_xml_nodes(xmlNode *to, xmlNode *from, const char *xpath)
 {
 	xmlNode *node;

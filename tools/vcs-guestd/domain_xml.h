@@ -15,14 +15,14 @@ char *xml_serialize(xmlDoc *doc);
 
 /* Returns the @index-th match of @xpath under @node (an xmlNode or xmlDoc), or NULL. */
 xmlNode *xml_node(void *node, const char *xpath, int index);
-/* Returns the string value of @xpath, which the caller frees, or NULL if it is empty. */
+/* Returns the string value of @xpath, which the caller frees, or NULL for an empty value. */
 char *xml_string(void *node, const char *xpath);
 /* Like xml_string(), for XML that has not been parsed yet. */
 char *xml_parse_and_query(const char *text, const char *xpath);
 
 /*
  * Below, @live is the XML of the running domain, which describes the images that QEMU has open. The
- * persistent definition may differ from it.
+ * persistent definition may differ from @live.
  */
 
 /* Selects the writable disks, except transient ones, whose changes libvirt discards. */
@@ -45,7 +45,7 @@ bool disks_use_failed_fs(const struct shared_mounts *shared, const char *xml);
  * Returns true if a writable disk of @live has a different image or backing chain in @xml, or if
  * either XML is invalid.
  */
-bool disks_differ(const char *xml, const char *live);
+bool disks_use_different_images(const char *xml, const char *live);
 /*
  * Returns a copy of @xml whose disks use the images of @live, or NULL if out of memory.
  *

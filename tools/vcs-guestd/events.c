@@ -59,7 +59,7 @@ static int on_lifecycle(virConnectPtr libvirt, virDomainPtr domain, int event, i
 
 /*
  * Posts an event for each rewritten definition file. libvirt sends no event for a snapshot or the
- * start of a block job, but it rewrites the live definition file after every change.
+ * start of a block job, but does rewrite the live definition file after every change.
  */
 static void on_definition_file_changed(int watch_id, int fd, int events, void *arg)
 {
@@ -158,7 +158,7 @@ static bool verify_libvirt_calls_hook(virConnectPtr libvirt, char *error)
 }
 
 /* Monitors libvirt until the connection is lost, then sets @error. */
-static void monitor_connection(virConnectPtr libvirt, char *error)
+static void monitor_libvirt_connection(virConnectPtr libvirt, char *error)
 {
 	int id = virConnectDomainEventRegisterAny(libvirt, NULL, VIR_DOMAIN_EVENT_ID_LIFECYCLE,
 						  VIR_DOMAIN_EVENT_CALLBACK(on_lifecycle), NULL,
@@ -198,7 +198,7 @@ static void *event_thread_main(void *arg)
 	for (;; usleep(TICK_MS * 1000)) {
 		libvirt = virConnectOpen(VIRT_URI);
 		if (libvirt) {
-			monitor_connection(libvirt, error);
+			monitor_libvirt_connection(libvirt, error);
 			virConnectClose(libvirt);
 		} else {
 			set_virt_error(error);

@@ -51,7 +51,7 @@ static const char *device_mount_point(const struct shared_mounts *shared, dev_t 
 	return NULL;
 }
 
-static bool add_mount(const struct gfs2_mount *mount, void *arg)
+static bool add_mount_if_shared(const struct gfs2_mount *mount, void *arg)
 {
 	struct mount_scan *scan = arg;
 	struct shared_mounts *shared = scan->shared;
@@ -86,7 +86,7 @@ void shared_mounts_find(struct shared_mounts *shared, const char *cluster)
 	*shared = (struct shared_mounts){ 0 };
 	snprintf(pattern, sizeof(pattern), "/sys/fs/gfs2/%s:*", cluster);
 	glob(pattern, 0, NULL, &scan.dirs);
-	gfs2_mounts_find(add_mount, &scan);
+	gfs2_mounts_find(add_mount_if_shared, &scan);
 	globfree(&scan.dirs);
 }
 

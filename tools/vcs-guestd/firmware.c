@@ -19,7 +19,7 @@ static const char *const suffixes[FIRMWARE_KINDS] = {
 	[FIRMWARE_NVRAM] = "nvram", [FIRMWARE_TPM] = "tpm",
 };
 
-/* Falls back to the default path, because libvirt 9.0 omits it from the XML of a stopped guest. */
+/* Falls back to the default path, because libvirt 9.0 shows no NVRAM path for a stopped guest. */
 static char *nvram_path(xmlDoc *doc)
 {
 	return xml_string(doc, "/domain/os/nvram/source/@file") ?:

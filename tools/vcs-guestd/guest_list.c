@@ -79,7 +79,7 @@ bool node_may_run_or_receive_guest(const struct guest *guest, uint32_t nodeid)
 		return true;
 	/*
 	 * Refuse a guest that a drain is shutting down, because the target host would not restart
-	 * it after the shutdown.
+	 * the guest after the shutdown.
 	 */
 	return !guest->peer && guest->state != GUEST_STOPPING;
 }
@@ -146,7 +146,7 @@ static bool apply_guest_discovered(struct guest_list *list, const struct guest_m
 	};
 	strcpy(guest->name, msg->guest.name);
 	strcpy(guest->uuid, msg->guest.uuid);
-	/* The guest may already be running, so every host must report whether it runs it. */
+	/* The guest may already be running, so each host must report whether it runs the guest. */
 	for_each_host(host, list)
 		guest->unchecked |= 1ULL << (host - list->hosts);
 	return true;
@@ -223,12 +223,12 @@ static void apply_qemu_exit(struct guest *guest, enum domain_state exit_state, u
 	if (exit_state == DOMAIN_CRASHED && old_state != GUEST_STOPPING)
 		guest->crashes = time - guest->since < HEALTHY_S ? guest->crashes + 1 : 1;
 	/*
-	 * The guest migrated, but no member sent GMSG_CLAIM for it, so its new host is outside the
+	 * The guest migrated, but no member sent GMSG_CLAIM, so the guest's new host is outside the
 	 * cluster. Do not restart the guest.
 	 */
 	if (exit_state == DOMAIN_MIGRATED && old_state != GUEST_MIGRATING)
 		guest->want_running = false;
-	/* Outside a migration, a missing domain means that the administrator undefined it. */
+	/* Outside a migration, a missing domain was undefined by the administrator. */
 	if (exit_state == DOMAIN_ABSENT &&
 	    (old_state == GUEST_STOPPED || old_state == GUEST_RUNNING))
 		guest->removed = true;
@@ -364,7 +364,7 @@ void guest_list_add_host(struct guest_list *list, uint32_t nodeid)
 	*host = (struct host){ .nodeid = nodeid, .unavailable = "vcs-guestd is starting" };
 }
 
-/* Scheduling. Stopped guests also get a host, so that they can be edited and started there. */
+/* Scheduling. Stopped guests also get a host, on which they can be edited and started. */
 
 static void deduct_free_mib(const struct guest_list *list, int64_t *free_mib, uint32_t nodeid,
 			    uint32_t mib)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The guest list records which host runs each guest. It is a replicated state machine: every daemon
- * applies the same messages and recoveries in the same order. It performs no I/O.
+ * The guest list records which host runs each guest. The list is a replicated state machine: every
+ * daemon applies the same messages and recoveries in the same order. This code performs no I/O.
  *
  *              schedule          DEFINED         START             CLAIM by another host
  *   UNASSIGNED -------> ASSIGNED ------> STOPPED <-----> RUNNING <--------------> MIGRATING
@@ -123,7 +123,7 @@ enum guest_msg_kind {
 	GMSG_SYNC_END,		/* @number is guest_list.removals */
 
 	GMSG_HOST_STATUS,	/* @host is the sender's current status */
-	/* The sender found a guest file; @number is guest_list.removals when its scan began. */
+	/* The sender found a guest file; @number is guest_list.removals when the scan began. */
 	GMSG_DISCOVERED,
 	GMSG_PREFER,
 	GMSG_REMOVE,
@@ -142,7 +142,7 @@ enum guest_msg_kind {
 	GMSG_KINDS
 };
 
-/* Detects a protocol or byte order mismatch. Change it whenever the protocol changes. */
+/* Detects a protocol or byte order mismatch. Change the value whenever the protocol changes. */
 #define GMSG_MAGIC	0x7667753a
 
 struct guest_msg {
@@ -218,7 +218,7 @@ struct recovery {
 
 void recovery_start(struct recovery *rec, struct guest_list *list,
 		    const struct vcs_change *change);
-/* Builds the next GMSG_SYNC_* message. After sending it, call recovery_mark_sync_msg_sent(). */
+/* Builds the next GMSG_SYNC_* message. After the send, call recovery_mark_sync_msg_sent(). */
 void recovery_build_next_msg(struct recovery *rec, const struct guest_list *list,
 			     struct guest_msg *msg);
 void recovery_mark_sync_msg_sent(struct recovery *rec, const struct guest_msg *msg);

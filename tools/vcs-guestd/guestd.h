@@ -19,13 +19,13 @@ struct job_context {
 	int client;			/* socket of the client that requested the job */
 };
 
-/* Runs @ctx->job and stores the results in it. May block on libvirt or a filesystem. */
+/* Runs @ctx->job and stores the results in the job. May block on libvirt or a filesystem. */
 void job_run(struct job_context *ctx);
 
 /*
- * The main thread must never block, because group recovery and the libvirt hook depend on it.
- * Blocking work runs in other threads. They post events through a pipe, and never access struct
- * node.
+ * The main thread must never block, because group recovery and the libvirt hook depend on that
+ * thread. Blocking work runs in other threads, which post events through a pipe, and never access
+ * struct node.
  */
 
 struct event {
@@ -63,7 +63,7 @@ void events_watch_firmware(const struct shared_mounts *shared, uint32_t slot, co
 
 /* claim.c: membership in DIRECT_IO_GROUP, which permits direct I/O. Main thread only. */
 
-/* Rejoins DIRECT_IO_GROUP after a restart if it has members. Logs and returns false on error. */
+/* After a restart, rejoins DIRECT_IO_GROUP unless it is empty. Logs and returns false on error. */
 bool direct_io_group_rejoin(const char *cluster);
 /* Joins or leaves DIRECT_IO_GROUP, and updates the direct_io_* fields of @node and @node->self. */
 void direct_io_group_update(struct node *node, const char *cluster);

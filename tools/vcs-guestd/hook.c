@@ -93,7 +93,7 @@ static int hook_request_permission(const char *command, const char *name, const 
 		}
 		if (reply && !vcs_json_true(reply, "unknown"))
 			break;
-		/* A guest without a guest file is not managed, so it may always start. */
+		/* A guest without a guest file is not managed, and may always start. */
 		if (!guest_file_exists(name))
 			return 0;
 		if (now_ms() >= end_ms)

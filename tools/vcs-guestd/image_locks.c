@@ -14,7 +14,7 @@
 
 /*
  * The bytes of an image that QEMU locks. The offsets are stable, because different versions of QEMU
- * rely on them to exclude each other.
+ * rely on these offsets to exclude each other.
  */
 #define QEMU_WRITE_BYTE		101	/* QEMU may write to the image */
 /* No other process may write to the image. QEMU locks this byte in backing files too. */
@@ -123,9 +123,9 @@ enum image_lock image_lock_state_of_failed_host(const char *path, uint32_t host)
 		return IMAGE_LOCK_UNKNOWN;
 	/*
 	 * QEMU held no write lock, so the image was in use only if the guest was paused. The pause
-	 * lock alone does not show that, because the daemon releases it only after the guest has
-	 * resumed. If QEMU_DENY_WRITE_BYTE was locked too, the guest had already resumed on an
-	 * overlay, with this image as the backing file.
+	 * lock alone does not prove a pause, because the daemon releases that lock only after the
+	 * guest has resumed. If QEMU_DENY_WRITE_BYTE was locked too, the guest had already resumed
+	 * on an overlay, with this image as the backing file.
 	 */
 	return locks.pause && !locks.deny_write ? IMAGE_LOCKED : IMAGE_UNLOCKED;
 }

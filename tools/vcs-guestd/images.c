@@ -20,7 +20,7 @@
 #define DOMAIN_END	"</domain>"
 #define CHAIN_MAX	200	/* maximum length of a backing chain, as in libvirt */
 /*
- * XPath for the disks that QEMU had open. It omits disks with a <mirror>, because
+ * XPath for the disks that QEMU had open. The expression omits disks with a <mirror>, because
  * disks_check_no_block_job() already rejects those.
  */
 #define OPEN_DISKS	WRITABLE_DISKS "[@" OPEN_MARK " and not(mirror)]"
@@ -72,7 +72,7 @@ static bool qcow2_get_backing_path(char *path)
 	    pread(fd, name, be32toh(header.backing_size), be64toh(header.backing_offset)) < 0)
 		*name = '\0';
 	close(fd);
-	/* Resolve a relative name against the overlay's directory, unless it is a URL. */
+	/* Resolve a relative name against the overlay's directory. URLs are left unchanged. */
 	prefix = !slash || *name == '/' || name[strcspn(name, ":/")] == ':' ? 0 : slash + 1 - path;
 	if (!*name || prefix + strlen(name) >= PATH_MAX)
 		return false;
@@ -140,8 +140,8 @@ static bool is_same_file(const char *a, const char *b)
 }
 
 /*
- * Returns true if any disk of domain @user has @path in its backing chain. @written is the writable
- * disk of another domain whose image is @path. Sharing is allowed if both disks are <shareable/>.
+ * Returns true if any disk of domain @user has @path in its backing chain. @written is a writable
+ * disk of another domain, and has the image @path. Two <shareable/> disks may share an image.
  */
 static bool domain_uses_image(xmlDoc *user, xmlNode *written, const char *path)
 {
@@ -160,7 +160,7 @@ static bool domain_uses_image(xmlDoc *user, xmlNode *written, const char *path)
 	return false;
 }
 
-static bool check_write_conflicts(xmlDoc *writer, xmlDoc *user, const char *listed, char *error)
+static bool check_no_write_conflict(xmlDoc *writer, xmlDoc *user, const char *listed, char *error)
 {
 	struct chain top;
 	xmlNode *disk;
@@ -173,7 +173,7 @@ static bool check_write_conflicts(xmlDoc *writer, xmlDoc *user, const char *list
 	return true;
 }
 
-static bool check_image_conflicts(xmlDoc *doc, const char *text, size_t len, char *error)
+static bool check_no_image_conflict(xmlDoc *doc, const char *text, size_t len, char *error)
 {
 	char *xml = strndup(text, len), *name;
 	xmlDoc *listed;
@@ -183,8 +183,8 @@ static bool check_image_conflicts(xmlDoc *doc, const char *text, size_t len, cha
 		return set_error(error, "out of memory");
 	listed = xml_parse(xml);
 	name = xml_string(listed, "/domain/name");
-	exclusive = check_write_conflicts(doc, listed, name, error) &&
-		    check_write_conflicts(listed, doc, name, error);
+	exclusive = check_no_write_conflict(doc, listed, name, error) &&
+		    check_no_write_conflict(listed, doc, name, error);
 	free(name);
 	xmlFreeDoc(listed);
 	free(xml);
@@ -200,8 +200,8 @@ bool images_check_exclusive(const struct shared_mounts *shared, const char *name
 	xmlDoc *doc = xml_parse(xml);
 
 	while (exclusive && (start = strstr(end, "<domain")) && (end = strstr(start, DOMAIN_END)))
-		exclusive = check_image_conflicts(doc, start, end + strlen(DOMAIN_END) - start,
-						  error);
+		exclusive = check_no_image_conflict(doc, start, end + strlen(DOMAIN_END) - start,
+						    error);
 	xmlFreeDoc(doc);
 	free(others);
 	return exclusive;
@@ -255,7 +255,7 @@ static bool check_dirent_for_overlay(struct search *search, const char *path, ch
 {
 	struct stat status;
 
-	/* Skip the disks of other guests: stat() would revoke the GFS2 locks of their hosts. */
+	/* Skip the disks of other guests: stat() would take GFS2 locks from those guests' hosts. */
 	if (path_is_in_guest_definitions(search->others, path))
 		return true;
 	search->budget--;
@@ -292,7 +292,7 @@ static bool check_dir_for_overlays(struct search *search, const char *directory,
 	return current;
 }
 
-/* Searches @fs for a newer overlay. The search is bounded, so that it cannot stall a failover. */
+/* Searches @fs for a newer overlay. The search is bounded, to avoid stalling a failover. */
 static bool check_fs_for_overlays(struct search search, const struct filesystem *fs, char *error)
 {
 	char directory[PATH_MAX];
@@ -372,9 +372,9 @@ bool images_check_before_boot(const struct shared_mounts *shared, const char *na
 }
 
 /*
- * Returns true if the failed @host held no lock on the image of @disk, so the guest had switched to
- * another image. Returns false if the locks are unknown, or if disk_check_not_stale() will reject
- * the disk anyway.
+ * Returns true if the failed @host held no lock on the image of @disk, which means that the guest
+ * had switched to another image. Returns false if the locks are unknown, or if
+ * disk_check_not_stale() will reject the disk anyway.
  */
 static bool image_was_replaced(const struct shared_mounts *shared, const char *name, xmlNode *disk,
 			       uint32_t host)

@@ -95,7 +95,7 @@ static bool disks_are_on_failed_fs(struct worker *w, const char *xml)
 
 /*
  * Returns true if the domain is paused for any reason, or has crashed. libvirt's reason code is
- * ignored, because it remains VIR_DOMAIN_PAUSED_USER when a paused guest is migrated or dumped.
+ * ignored, as the code remains VIR_DOMAIN_PAUSED_USER when a paused guest is migrated or dumped.
  */
 static bool domain_is_paused(virDomainPtr domain)
 {
@@ -220,7 +220,7 @@ static bool check_direct_io_is_allowed(struct worker *w, const struct definition
 /* Copies the live image paths to the persistent XML, or a restart would undo a snapshot. */
 static bool update_persistent_disks(struct worker *w, const struct definitions *xml)
 {
-	if (!disks_differ(xml->persistent, xml->live))
+	if (!disks_use_different_images(xml->persistent, xml->live))
 		return true;
 	if (w->job->kind == JOB_ADD)
 		return set_error(w->error,
@@ -232,8 +232,8 @@ static bool update_persistent_disks(struct worker *w, const struct definitions *
 }
 
 /*
- * Returns a value for guest.unsaved that differs from the fingerprint of @xml. This marks the guest
- * file as stale even though it lists the same disks as @xml.
+ * Returns a value for guest.unsaved that differs from the fingerprint of @xml. The value marks the
+ * guest file as stale even though the file lists the same disks as @xml.
  */
 static uint32_t make_stale_fingerprint(const char *xml)
 {
@@ -261,7 +261,7 @@ static void write_guest_files(struct worker *w, const struct definitions *xml, c
 		/*
 		 * The firmware copy on GFS2 is stale, so block failover with a fingerprint that
 		 * matches no definition. EIO is an exception: the guest's disks have failed too, so
-		 * they are no newer than the copy.
+		 * the disks are no newer than the firmware copy.
 		 */
 		if (errno != EIO)
 			guest->unsaved = make_stale_fingerprint(next);
@@ -270,8 +270,8 @@ static void write_guest_files(struct worker *w, const struct definitions *xml, c
 	}
 	changed = !store_guest_file_is_current(directory, guest, next);
 	/*
-	 * Set the image mtimes first, so that the fsync in store_write_guest_file() commits them
-	 * too.
+	 * Set the image mtimes first, so that the fsync in store_write_guest_file() commits the
+	 * mtimes too.
 	 */
 	if (xml->running)
 		images_update_mtimes(xml->live, &xml->time, changed);
@@ -282,8 +282,8 @@ static void write_guest_files(struct worker *w, const struct definitions *xml, c
 }
 
 /*
- * Writes the guest's XML definition to its guest file. For a guest that is already managed, this is
- * done even if the safety checks fail, so that a failover does not use an outdated disk list.
+ * Writes the guest's XML definition to its guest file. For a guest that is already managed, the
+ * file is written even if the safety checks fail, so that a failover uses the current disk list.
  */
 static void save_definitions(struct worker *w, const struct definitions *xml)
 {
@@ -353,8 +353,8 @@ static bool restore_firmware(struct worker *w, enum firmware_kind kind, bool ove
 }
 
 /*
- * Restores the UEFI variables from GFS2 if the guest is paused. After a migration, QEMU writes them
- * to the local file only when the guest resumes.
+ * Restores the UEFI variables from GFS2 if the guest is paused. After a migration, QEMU writes the
+ * variables to the local file only when the guest resumes.
  */
 static bool restore_nvram_if_paused(struct worker *w)
 {
@@ -389,7 +389,7 @@ static bool reject_stale_guest_file(struct worker *w, const char *file, const st
 {
 	struct guest last = *w->guest;
 
-	/* The last host failed to mark the guest file as stale, so update its header now. */
+	/* The last host failed to mark the guest file as stale, so update the file's header now. */
 	last.host = last.last_host ?: header->host;
 	if (!matches_disk_fingerprint(&last, file))
 		store_update_header(&w->shared, &last);
@@ -405,7 +405,7 @@ static bool define_stopped_guest(struct worker *w, const char *xml, const char *
 	if (!xml)
 		return reject_stale_guest_file(w, file, header);
 	/* Fail if @file records a block job and @xml still has the images from before that job. */
-	if (!disks_differ(xml, file) && !disks_check_no_block_job(file, w->error))
+	if (!disks_use_different_images(xml, file) && !disks_check_no_block_job(file, w->error))
 		return false;
 	if ((!is_last && !define_domain(w, xml)) ||
 	    !restore_firmware(w, FIRMWARE_NVRAM, !is_last) ||
@@ -413,7 +413,7 @@ static bool define_stopped_guest(struct worker *w, const char *xml, const char *
 		return false;
 	if (is_last && !header->want_running)
 		return true;
-	/* Discard a managed save image from an earlier run: it no longer matches the disks. */
+	/* Discard a managed save image from an earlier run, which no longer matches the disks. */
 	if (virDomainHasManagedSaveImage(w->domain, 0)) {
 		log_text(LOG_WARNING, "%s: discarding its outdated managed save image",
 			 w->guest->name);
@@ -441,8 +441,8 @@ static bool xml_has_current_disks(const struct guest *guest, const struct guest 
 
 /*
  * Returns the XML to define on a new host: the guest file @file if it lists the current disks.
- * Otherwise, returns the local libvirt definition @own if that lists them and the guest is @running
- * on this host. Returns NULL if neither qualifies.
+ * Otherwise, returns the local libvirt definition @own if @own lists the current disks and the
+ * guest is @running on this host. Returns NULL if neither qualifies.
  */
 static const char *choose_definition(const struct guest *guest, const struct guest *header,
 				     const char *file, const char *own, bool running)
@@ -454,7 +454,7 @@ static const char *choose_definition(const struct guest *guest, const struct gue
 
 /*
  * Returns true if the guest's last host switched the guest to another image, and then failed before
- * it could update the guest file.
+ * updating the guest file.
  */
 static bool last_host_replaced_images(struct worker *w, const char *file,
 				      const struct guest *header)
@@ -468,8 +468,8 @@ static bool last_host_replaced_images(struct worker *w, const char *file,
 
 /*
  * libvirt writes a definition to NAME.xml.new and renames that file, but does not sync the rename.
- * After a host failure, the definition with the latest snapshot may thus be left in that file.
- * Defines the guest from the file if it is complete, and updates *@own.
+ * After a host failure, the definition with the latest snapshot may thus be left in NAME.xml.new.
+ * Defines the guest from that file if the file is complete, and updates *@own.
  */
 static bool recover_libvirt_temp_definition(struct worker *w, char **own)
 {
@@ -492,7 +492,7 @@ static bool recover_libvirt_temp_definition(struct worker *w, char **own)
 	return done;
 }
 
-/* Defines the guest in the local libvirt. Fails rather than define it with stale disks. */
+/* Defines the guest in the local libvirt. Fails if the only definition has stale disks. */
 static bool job_define_guest(struct worker *w)
 {
 	struct guest header = { 0 };
@@ -522,8 +522,8 @@ static bool job_define_guest(struct worker *w)
 }
 
 /*
- * Starts the guest. Runs the hook's checks first to get the full error message, which libvirt would
- * truncate if it came from the hook.
+ * Starts the guest. Runs the hook's checks first to get the full error message, because libvirt
+ * truncates a message that comes from the hook.
  */
 static bool job_start_guest(struct worker *w)
 {
@@ -537,9 +537,9 @@ static bool job_start_guest(struct worker *w)
 }
 
 /*
- * Sets or clears the metadata element which shows that the daemon paused the guest. Without it, the
- * daemon never resumes a guest, because an administrator may have paused it. libvirt's live
- * metadata survives a restart of the daemon, but disappears with the QEMU process.
+ * Sets or clears the metadata element which shows that the daemon paused the guest. The daemon
+ * never resumes a guest that lacks this element, because an administrator may have paused the
+ * guest. libvirt's live metadata survives a restart of the daemon, but is lost when QEMU exits.
  */
 static bool set_paused_by_daemon(struct worker *w, bool marked)
 {
@@ -554,8 +554,8 @@ static bool job_pause_guest(struct worker *w)
 	bool marked = set_paused_by_daemon(w, true);
 
 	/*
-	 * Pause the guest even if the mark could not be set. An administrator must then resume it
-	 * manually, which is better than letting it read stale data.
+	 * Pause the guest even if the mark could not be set. An administrator must then resume the
+	 * guest manually, which is better than letting the guest read stale data.
 	 */
 	return virDomainSuspend(w->domain) ? set_virt_error(w->error) : marked;
 }
@@ -728,9 +728,9 @@ static void job_scan_host(struct worker *w)
 
 	scan->nr_members = count_members(w->ctx->cluster);
 	scan->storage_failed = !shared_mounts_probe(&w->shared, w->error);
-	/* Do not scan for guest files if a filesystem has failed, because access to it may hang. */
+	/* Skip the scan for guest files if a filesystem has failed, because the scan may hang. */
 	if (!scan->storage_failed)
-		store_scan(&w->shared, scan, w->error);
+		store_scan_guest_files(&w->shared, scan, w->error);
 	/*
 	 * If libvirt does not reply, assume that a guest is running here, so that a drain does not
 	 * end too early.

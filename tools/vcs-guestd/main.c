@@ -100,7 +100,7 @@ static void on_message(struct vcs_listener *listener, uint32_t nodeid, const voi
 		return;
 	log_text(LOG_ERR, "invalid message from node %u: it may be running a newer vcs-guestd",
 		 nodeid);
-	/* Skipping a message would corrupt the guest list, so restart and fetch it again. */
+	/* Skipping a message would corrupt the guest list, so restart and fetch the list again. */
 	if (((struct node *)node)->has_list)
 		_exit(EXIT_RESTART);
 	snprintf(what, sizeof(what), "unreadable:%u", nodeid);

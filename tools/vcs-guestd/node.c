@@ -147,7 +147,7 @@ static void request_fail_if_direct_io_denied(struct node *node, struct request *
 		request_send_reply(node, req, REPLY_ERROR, node->direct_io_error);
 }
 
-static void request_submit_or_reject(struct node *node, struct request *req)
+static void request_broadcast_or_reject(struct node *node, struct request *req)
 {
 	const struct guest *guest = guest_lookup(&node->list, req->msg.guest.name);
 	enum guest_msg_kind kind = req->msg.kind;
@@ -183,7 +183,7 @@ static void process_all_requests(struct node *node)
 
 	for (req = node->requests; req < node->requests + REQUESTS_MAX; req++)
 		if (req->id)
-			request_submit_or_reject(node, req);
+			request_broadcast_or_reject(node, req);
 }
 
 static void request_reply_if_accepted(struct node *node, uint64_t tag, bool accepted)
@@ -310,7 +310,7 @@ bool node_receive(struct node *node, uint32_t nodeid, const void *data, size_t l
 
 /* Host status */
 
-static bool has_guests_to_retry(const struct node *node)
+static bool has_failed_starts_to_retry(const struct node *node)
 {
 	uint64_t bit = host_bit(&node->list, node->self.nodeid);
 	const struct guest *guest;
@@ -355,9 +355,9 @@ static void scan_start_if_needed(struct node *node)
 		return;
 	/*
 	 * Resending the host status clears guest.failed_on for this host, which retries failed
-	 * starts. Do that only on periodic scans, to avoid a busy loop.
+	 * starts. Resend only on periodic scans, to avoid a busy loop.
 	 */
-	if (node->next_scan_ms && has_guests_to_retry(node))
+	if (node->next_scan_ms && has_failed_starts_to_retry(node))
 		node->resend_status = true;
 	node->scan_running = true;
 	node->next_scan_ms = node->now_ms + RECHECK_MS;
@@ -683,8 +683,8 @@ static bool guest_delays_drain(const struct node *node, const struct guest *gues
 	if (guest->host == node->self.nodeid)
 		return guest->state != GUEST_STOPPED;
 	/*
-	 * The guest has moved to another host. Delay the drain until its stale definition is
-	 * removed from the local libvirt, so that nobody can use that definition.
+	 * The guest has moved to another host. Delay the drain until the guest's stale definition
+	 * is removed from the local libvirt, so that nobody can use that definition.
 	 */
 	return guest->host && local->status.info.state != DOMAIN_ABSENT && !local->status.failed &&
 	       node->now_ms - local->seq_ms < HANDOVER_MS;
@@ -698,8 +698,8 @@ const char *node_find_guest_blocking_drain(const struct node *node)
 		if (guest_delays_drain(node, guest))
 			return guest->name;
 	/*
-	 * Wait while a domain without a known guest file is running. It may be a managed guest
-	 * whose guest file could not be read.
+	 * Wait while a domain without a known guest file is running. The domain may be a managed
+	 * guest whose guest file could not be read.
 	 */
 	if (!node->knows_all_guests && node->scan.has_unknown_qemu)
 		return "";

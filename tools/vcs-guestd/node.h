@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * The control logic of vcs-guestd. It does no I/O and never blocks, so that tests/model can run
- * several nodes in one process. The node_*() functions record events. node_run_pending_work() then
- * acts on the events by calling the functions in struct node_ops.
+ * The control logic of vcs-guestd. This code does no I/O and never blocks, so that tests/model can
+ * run several nodes in one process. The node_*() functions record events. node_run_pending_work()
+ * then acts on the events by calling the functions in struct node_ops.
  */
 #ifndef GUESTD_NODE_H
 #define GUESTD_NODE_H
@@ -153,7 +153,7 @@ void node_rescan_now(struct node *node);
 void node_drain(struct node *node, bool forced);
 /*
  * Returns NULL if the drain is complete. Otherwise, returns the name of a guest that the drain is
- * waiting for, or "" if it is waiting for something else.
+ * waiting for, or "" if the drain is waiting for something else.
  */
 const char *node_find_guest_blocking_drain(const struct node *node);
 

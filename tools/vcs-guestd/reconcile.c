@@ -40,9 +40,9 @@ static struct step reconcile_remote_guest(const struct guest *guest,
 					  bool unchecked)
 {
 	/*
-	 * The guest is not assigned to this host. If it runs here nevertheless, send GMSG_CLAIM. A
-	 * start that the hook rejects also passes through DOMAIN_TRANSITION, so treat that state as
-	 * running only in the initial check after the guest was discovered (@unchecked).
+	 * The guest is not assigned to this host. If the guest runs here nevertheless, send
+	 * GMSG_CLAIM. A start that the hook rejects also passes through DOMAIN_TRANSITION, so treat
+	 * that state as running only in the first check of a newly discovered guest (@unchecked).
 	 */
 	if (status->info.state == DOMAIN_RUNNING || (has_qemu_process(status) && unchecked))
 		return node_may_run_or_receive_guest(guest, nodeid) ? SEND(GMSG_CLAIM) : NO_STEP;
@@ -59,7 +59,8 @@ static struct step reconcile_remote_guest(const struct guest *guest,
  * Returns true if the other host of a migration has been gone for STRANDED_MS. That host may have
  * written to the disks, so the local QEMU must not resume.
  */
-static bool migration_is_orphaned(const struct guest *guest, const struct local_status *status)
+static bool migration_has_lost_other_host(const struct guest *guest,
+					  const struct local_status *status)
 {
 	return (guest->state == GUEST_MIGRATING || guest->state == GUEST_INCOMING) &&
 	       !guest->peer && status->age_ms >= STRANDED_MS;
@@ -71,7 +72,7 @@ static struct step reconcile_arriving_guest(const struct guest *guest,
 	bool defined = job_is_done(status, JOB_DEFINE);
 
 	if (status->info.state == DOMAIN_TRANSITION)
-		return migration_is_orphaned(guest, status) ?
+		return migration_has_lost_other_host(guest, status) ?
 			       pick_job_if_needed(status, JOB_DESTROY) :
 			       NO_STEP;
 	/* libvirt's shutoff reason may be stale, so use it only if we just defined the domain. */
@@ -158,7 +159,7 @@ static struct step reconcile_running_guest(const struct guest_list *list, const 
 	if (state == DOMAIN_TRANSITION && guest->state == GUEST_STOPPING)
 		return pick_job_if_needed(status, JOB_DESTROY);
 	if (state == DOMAIN_TRANSITION)
-		return migration_is_orphaned(guest, status) ? SEND(GMSG_STOPPING) : NO_STEP;
+		return migration_has_lost_other_host(guest, status) ? SEND(GMSG_STOPPING) : NO_STEP;
 	/* The guest has finished starting, or has survived a failed migration. */
 	if (guest->starting || !guest->want_running ||
 	    (guest->state == GUEST_MIGRATING && !guest->peer))
@@ -213,8 +214,8 @@ static enum job_kind pick_pause_or_resume_job(const struct guest *guest,
 					      const struct self *self)
 {
 	/*
-	 * A migrating guest needs no pause: the target host has already checked its disks, and they
-	 * cannot change during the migration.
+	 * A migrating guest needs no pause: the target host has already checked the guest's disks,
+	 * and the disks cannot change during the migration.
 	 */
 	if (info->state != DOMAIN_RUNNING || guest->peer || guest->removed)
 		return JOB_NONE;
@@ -254,7 +255,7 @@ struct step reconcile_guest(const struct guest_list *list, const struct guest *g
 	    guest_is_paused_for_direct_io(status) != guest->paused)
 		return SEND(GMSG_UPDATE);
 	/*
-	 * Run the pause or resume job even if status->done shows that it has run before, because an
+	 * Run the pause or resume job even if status->done shows an earlier run, because an
 	 * administrator may resume the guest at any time.
 	 */
 	job = pick_pause_or_resume_job(guest, &status->info, self);

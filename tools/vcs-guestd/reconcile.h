@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Decides the next job or message for one guest, without I/O. This depends only on the guest list
- * and the current libvirt state, so a restarted daemon resumes where the previous one stopped.
+ * Decides the next job or message for one guest, without I/O. The decision depends only on the
+ * guest list and the current libvirt state, so a restarted daemon can resume the work.
  */
 #ifndef GUESTD_RECONCILE_H
 #define GUESTD_RECONCILE_H

@@ -21,7 +21,7 @@
 static int listener, poller;
 static const char *cluster;	/* sent with errors, so that the hook can look up node names */
 
-/* The state that administrators see. It is derived from enum guest_state and the flags. */
+/* The guest state that administrators see, derived from enum guest_state and the flags. */
 enum shown_state {
 	SHOWN_WAITING, SHOWN_DEFINING, SHOWN_STARTING, SHOWN_RUNNING, SHOWN_PAUSED, SHOWN_MIGRATING,
 	SHOWN_STOPPING, SHOWN_STOPPED, SHOWN_CRASHED, SHOWN_REMOVING,

@@ -49,7 +49,8 @@ bool path_is_on_failed_fs(const struct shared_mounts *shared, const char *path);
  */
 int store_find_guest_file(const struct shared_mounts *shared, const char *name, char *path);
 /* Fills in @scan->files and @scan->load_error. Returns false if a directory is unreadable. */
-bool store_scan(const struct shared_mounts *shared, struct host_scan *scan, char *error);
+bool store_scan_guest_files(const struct shared_mounts *shared, struct host_scan *scan,
+			    char *error);
 /* Reads a guest file. Fills in @header, and returns the XML (to be freed) or NULL on failure. */
 char *store_read_guest_file(const struct shared_mounts *shared, const char *name,
 			    struct guest *header, char *error);
@@ -75,8 +76,8 @@ void store_update_header(const struct shared_mounts *shared, const struct guest 
 /* Syncs libvirt's directory of persistent definitions, so that they survive a power failure. */
 void store_fsync_libvirt_dir(void);
 /*
- * Renames the guest file to NAME.xml.removed. It is not deleted, because it may be the guest's only
- * definition.
+ * Renames the guest file to NAME.xml.removed. The file is not deleted, because it may be the
+ * guest's only definition.
  */
 bool store_mark_guest_removed(const struct shared_mounts *shared, const char *name, char *error);
 
@@ -93,16 +94,16 @@ bool store_replace_file(const char *path, const char *data, size_t len, const st
  * local directories, and libvirt transfers them in a live migration. For a failover, the guest's
  * host keeps a copy of each file next to the guest file on GFS2.
  *
- * The originals must not be on GFS2. QEMU and swtpm never sync them, so a host failure would lose
- * recent changes. Also, libvirt with swtpm 0.7 refuses to migrate TPM state on shared storage, and
- * deletes that state when any host undefines the guest.
+ * The originals must not be on GFS2. QEMU and swtpm never sync these files, so a host failure would
+ * lose recent changes. Also, libvirt with swtpm 0.7 refuses to migrate TPM state on shared storage,
+ * and deletes that state when any host undefines the guest.
  */
 
 enum firmware_kind { FIRMWARE_NVRAM, FIRMWARE_TPM, FIRMWARE_KINDS };
 
 /*
  * Sets @path to the guest's firmware file of @kind, or to "" if there is none. Returns true only if
- * the guest has such a file and its path is not on GFS2.
+ * the guest has such a file and the file is not on GFS2.
  */
 bool firmware_find_local_file(const struct shared_mounts *shared, const char *xml,
 			      enum firmware_kind kind, char *path);
@@ -118,10 +119,10 @@ bool firmware_restore(const struct shared_mounts *shared, const char *directory,
 
 /*
  * Detection of stale disks. QEMU switches a disk to another image before libvirt or this daemon can
- * record the change, so any stored definition may be stale after a failure. The mtimes reveal this:
- * the image that a guest last wrote to is newer than its backing files and overlays. The POSIX
- * locks of a failed host also reveal a switch, regardless of where the new image is stored, because
- * QEMU unlocks the previous image.
+ * record the change, so any stored definition may be stale after a failure. The mtimes reveal a
+ * switch: the image that a guest last wrote to is newer than its backing files and overlays. The
+ * POSIX locks of a failed host also reveal a switch, regardless of where the new image is stored,
+ * because QEMU unlocks the previous image.
  */
 
 enum image_lock { IMAGE_LOCK_UNKNOWN, IMAGE_LOCKED, IMAGE_UNLOCKED };
@@ -131,7 +132,7 @@ enum image_lock image_lock_state_of_failed_host(const char *path, uint32_t host)
 /*
  * Pause locks: the daemon's own POSIX lock on each writable image of a paused guest. QEMU unlocks
  * all images after it has written the guest's memory to another host or to a file, and relocks them
- * only on resume. Without pause locks, that would look like a switch to another image.
+ * only on resume. Without pause locks, the unlocked images would appear to have been replaced.
  *
  * @slot is the guest's index in the guest list. Errors are ignored: at worst, a failover is
  * refused.
@@ -158,7 +159,7 @@ bool images_check_exclusive(const struct shared_mounts *shared, const char *name
 bool images_check_before_boot(const struct shared_mounts *shared, const char *name, const char *xml,
 			      char *error);
 /*
- * Returns true if the failed @host was no longer writing to an image that its guest file @xml marks
+ * Returns true if the failed @host was no longer writing to an image that the guest file @xml marks
  * as open. Ignores the disks that other checks reject, because the error messages of those checks
  * can name the new image.
  */
@@ -166,7 +167,7 @@ bool images_were_replaced(const struct shared_mounts *shared, const char *name, 
 			  uint32_t host);
 /*
  * Advances the mtime of images in @live to @time, so that they are not mistaken for stale disks. By
- * default, this affects only images that have a newer backing file.
+ * default, only images that have a newer backing file are updated.
  *
  * @changed: the definition has changed, so update all writable images. A block commit may have left
  * a newer overlay behind.

@@ -78,7 +78,7 @@ static bool file_is_root_only(const struct stat *status)
 	return !status->st_uid && !(status->st_mode & 0022);
 }
 
-/* Reads a file. Fails with EPERM if users other than root can write to it. */
+/* Reads a file. Fails with EPERM if the file is writable by users other than root. */
 static char *read_trusted_file(const char *path)
 {
 	struct stat status;
@@ -171,7 +171,7 @@ static bool scan_guest_files(const char *root, struct host_scan *scan, char *err
 	return !*error;
 }
 
-bool store_scan(const struct shared_mounts *shared, struct host_scan *scan, char *error)
+bool store_scan_guest_files(const struct shared_mounts *shared, struct host_scan *scan, char *error)
 {
 	size_t i;
 
@@ -279,7 +279,9 @@ bool store_get_directory(const struct shared_mounts *shared, const char *root, c
 	int found = store_find_guest_file(shared, name, directory);
 
 	if (found && is_new)
-		return set_error(error, "the guest is already listed in %s", directory);
+		return set_error(error,
+				 "the guest is already managed by the cluster; its definition is %s",
+				 directory);
 	if (guest_file_is_duplicate(found, directory, error))
 		return false;
 	if (found)
@@ -300,7 +302,7 @@ static void format_header(const struct guest *guest, char *header)
 	header[HEADER_SIZE - 1] = '\n';
 }
 
-/* Returns the text of @guest's guest file (to be freed) or NULL. Sets @path to its location. */
+/* Returns the text of @guest's guest file (to be freed) or NULL. Sets @path to the file's path. */
 static char *format_guest_file(const char *directory, const struct guest *guest, const char *xml,
 			       char *path)
 {

@@ -36,7 +36,7 @@ static void format_uri_address(char *text, uint32_t nodeid)
 
 /*
  * Chooses the target's address for the migration data stream. Falls back to link 0 if the
- * configured link is missing or down, so that a drain does not fail for that reason.
+ * configured link is missing or down, so that a link failure does not make a drain fail.
  */
 static void choose_migration_address(struct job_context *ctx)
 {
@@ -65,7 +65,7 @@ static void choose_migration_address(struct job_context *ctx)
 		link_addr_text(addr, bare));
 }
 
-static bool job_needs_address(const struct job_context *ctx)
+static bool job_needs_target_address(const struct job_context *ctx)
 {
 	return ctx->job.kind == JOB_MIGRATE || ctx->job.kind == JOB_CHECK_MIGRATION;
 }
@@ -74,7 +74,7 @@ static void *worker_main(void *ctx)
 {
 	/* Reset this thread's priority: libvirt may start ssh, which must not inherit nice -20. */
 	setpriority(PRIO_PROCESS, 0, 0);
-	if (job_needs_address(ctx))
+	if (job_needs_target_address(ctx))
 		choose_migration_address(ctx);
 	job_run(ctx);
 	threads_post_event(&(struct event){ .kind = EVENT_JOB_DONE, .ctx = ctx });
@@ -88,7 +88,7 @@ bool workers_queue_job(const struct job_context *ctx)
 	if (!copy)
 		return false;
 	*copy = *ctx;
-	if (job_needs_address(ctx))
+	if (job_needs_target_address(ctx))
 		format_uri_address(copy->address, ctx->job.target);
 	if (threads_spawn(worker_main, copy))
 		return true;

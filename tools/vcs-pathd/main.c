@@ -4,8 +4,9 @@
  * the disks, and keeps paths without a reservation key out of multipath.
  *
  * Each pass compares sysfs with the state of vcs_reserve, so the daemon need not track events. The
- * lease does not depend on this daemon. Fencing depends on it only after it has removed all paths
- * to a disk from multipath: the disk is then considered lost until the daemon restores a path.
+ * lease does not depend on this daemon. Fencing depends on the daemon only after the daemon has
+ * removed all paths to a disk from multipath: the disk is then considered lost until the daemon
+ * restores a path.
  */
 #include <err.h>
 #include <errno.h>
@@ -83,10 +84,11 @@ static bool disk_is_unfenced(const struct vcs_reserve_disk *disk)
 }
 
 /*
- * Adds @path to each disk that has its WWID, and returns the path's state like add_path().
+ * Adds @path to each disk that has the same WWID, and returns the path's state like add_path().
  *
- * If the disk is not unfenced yet, the path needs no key and is reported as usable. It is still
- * added, because the daemon may be unfencing the disk with a path list that predates this path.
+ * If the disk is not unfenced yet, the path needs no key and is reported as usable. The path is
+ * added even then, because the daemon may be unfencing the disk based on a path list that predates
+ * this path.
  */
 static int path_add_and_get_state(const struct path *path, uint32_t flags)
 {
@@ -103,7 +105,7 @@ static int path_add_and_get_state(const struct path *path, uint32_t flags)
 	return VCS_RESERVE_PATH_USABLE;
 }
 
-static bool path_add_and_test_unusable(const struct path *path)
+static bool add_path_and_check_if_unusable(const struct path *path)
 {
 	return path_add_and_get_state(path, 0) != VCS_RESERVE_PATH_USABLE;
 }
@@ -112,7 +114,8 @@ static bool path_add_and_test_unusable(const struct path *path)
  * Adds all @paths of @disk to vcs_reserve, and removes the unusable paths from multipath. Returns
  * NULL, or a description of a problem with a path that vcs_reserve could not add.
  */
-static const char *update_paths(const struct vcs_reserve_disk *disk, const struct path_list *paths)
+static const char *add_paths_and_exclude_unusable(const struct vcs_reserve_disk *disk,
+						  const struct path_list *paths)
 {
 	const char *problem = NULL;
 	const struct path *path;
@@ -125,7 +128,7 @@ static const char *update_paths(const struct vcs_reserve_disk *disk, const struc
 			problem = "NVMe reservations require Linux 6.5 or later";
 		else if (state == VCS_RESERVE_PATH_UNUSABLE)
 			multipath_exclude_path(path);
-		/* vcs_reserve cannot open an offline path, so it cannot register the key there. */
+		/* vcs_reserve cannot open an offline path, so no key can be registered there. */
 		else if (state < 0 && state != -ENOENT && !multipath_exclude_path(path))
 			problem = PROBLEM_OFFLINE_PATH;
 	}
@@ -169,7 +172,7 @@ static enum unfence_result try_to_unfence(const struct vcs_reserve_disk *disk,
 					  const struct path_list *paths)
 {
 	const char *refusal = setup_find_error(disk, paths, trust_lio) ?:
-			      update_paths(disk, paths);
+			      add_paths_and_exclude_unusable(disk, paths);
 	struct vcs_reserve_problem problem = { .disk_id = disk->id };
 	enum unfence_result result = UNFENCE_WAITING;
 
@@ -195,7 +198,7 @@ static int update_all_disks(void)
 	int wait_ms = RUNNING_MS;
 	const char *problem;
 
-	multipath_restore_paths(path_add_and_test_unusable);
+	multipath_restore_paths(add_path_and_check_if_unusable);
 	if (!path_list_read(&all)) {
 		log_text(LOG_ERR, "cannot list /sys/block: %m");
 		return JOINING_MS;
@@ -209,7 +212,7 @@ static int update_all_disks(void)
 				wait_ms = JOINING_MS;
 			continue;
 		}
-		problem = update_paths(&disk, &paths);
+		problem = add_paths_and_exclude_unusable(&disk, &paths);
 		if (recheck)
 			report_disk_warning(&disk, &paths,
 					    problem ?: setup_find_error(&disk, &paths, trust_lio));

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Commands to multipathd. They only prevent I/O errors. Safety does not depend on them, because
- * vcs_reserve registers a key only on a path that it has opened exclusively (reserve.rst, R5).
+ * Commands to multipathd. The commands only prevent I/O errors. Safety does not depend on these
+ * commands, because vcs_reserve opens a path exclusively before registering a key on it
+ * (reserve.rst, R5).
  *
- * A path that this daemon has removed from multipath is called "held", and has an empty file in
+ * A path that this daemon has removed from multipath is called "excluded", and has an empty file in
  * HELD_DIR. These files let a restarted daemon restore those paths, without also restoring a path
  * that an administrator has removed.
  */
@@ -25,7 +26,7 @@
 #define LINE_SIZE	128
 
 /*
- * Run "multipathd ARGUMENTS", and find the last line of its reply that starts with @prefix after
+ * Run "multipathd ARGUMENTS", and find the last line of the reply that starts with @prefix after
  * any indentation. If there is such a line, copy the word after @prefix to @rest and return true.
  */
 __attribute__((format(printf, 3, 4)))
@@ -63,7 +64,7 @@ const char *multipath_check_settings(const char *map)
 	snprintf(prefix, sizeof(prefix), "%s:", map);
 	if (!multipathd_query(prefix, value, "show maps raw format %%d:%%Q"))
 		return "multipathd is not monitoring this disk; start multipathd";
-	/* An array stall would otherwise fail I/O, and GFS2 would withdraw on all nodes. */
+	/* Without queueing, an array stall would fail I/O and make GFS2 withdraw on all nodes. */
 	if (strcmp(value, "on"))
 		return "set \"no_path_retry queue\" in /etc/multipath.conf";
 	/*
@@ -118,7 +119,7 @@ bool multipath_exclude_path(const struct path *path)
 {
 	char prefix[PATH_NAME_SIZE + 1], rest[LINE_SIZE], map[PATH_NAME_SIZE];
 
-	/* Remove the path even if it is in no map, or each map reload would try to add it. */
+	/* Remove even a path that is in no map. Otherwise, each map reload would try to add it. */
 	snprintf(prefix, sizeof(prefix), "%s:", path->name);
 	if (multipathd_query(prefix, rest, "show paths raw format %%d:")) {
 		multipath_mark_path_excluded(path);

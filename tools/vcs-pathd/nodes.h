@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
-/* The nodes of a cluster, for validating the reservation keys that are found on its disks. */
+/* The nodes of a cluster, for validating the reservation keys on the cluster's disks. */
 #ifndef PATHD_NODES_H
 #define PATHD_NODES_H
 

@@ -13,7 +13,7 @@
 #include "setup_check.h"
 #include "transport.h"
 
-/* Appliances change the vendor name of LIO, but many keep its IEEE company ID. */
+/* Appliances change the vendor name of LIO, but many keep LIO's IEEE company ID. */
 #define LIO_VENDOR	"LIO-ORG"
 #define LIO_WWID_PREFIX	"naa.6001405"
 
@@ -21,7 +21,7 @@
 
 /*
  * Size of the cache in disk_query_key_persistence(), which is indexed by disk ID. Collisions are
- * rare, because a cluster has fewer disks and their IDs are mostly consecutive.
+ * rare, because a cluster has fewer disks than cache entries, and disk IDs are mostly consecutive.
  */
 #define CACHE_SIZE	128
 
@@ -146,8 +146,8 @@ const char *setup_find_error(const struct vcs_reserve_disk *disk, const struct p
 		return "persistent reservations are not supported; use a power fence device";
 	case 0:
 		/*
-		 * Losing the reservation is safe with a watchdog, which resets a fenced node before
-		 * the array can restart.
+		 * If this node has a watchdog, losing the reservation is safe: the watchdog resets
+		 * a fenced node before the array can restart.
 		 */
 		return has_watchdog ? NULL : PROBLEM_VOLATILE;
 	case 1:

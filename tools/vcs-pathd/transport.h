@@ -22,8 +22,8 @@ struct key_list {
  * @preempt: sends PREEMPT AND ABORT.
  *
  * Commands fail with -EBADE on a reservation conflict, with -EOPNOTSUPP if the disk does not
- * implement them, with -E2BIG if it has too many keys to list, with -ENOSPC if it has no room for
- * another key, and with -EIO if their outcome is unknown.
+ * implement them, with -E2BIG if there are too many keys to list, with -ENOSPC if the disk has no
+ * room for another key, and with -EIO if the outcome is unknown.
  */
 struct transport {
 	int (*open)(const char *name);

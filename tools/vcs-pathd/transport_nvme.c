@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Reservation commands for an NVMe namespace, as in section 7 of the NVMe Base Specification 2.0.
- * They are sent as passthrough commands, because the IOC_PR ioctls of the supported kernels can
- * neither read the keys nor unregister.
+ * The commands are sent as passthrough commands, because the IOC_PR ioctls of the supported kernels
+ * can neither read the keys nor unregister.
  */
 #include <endian.h>
 #include <errno.h>
@@ -38,7 +38,7 @@
 #define STATUS_HOST_ID_FORMAT	0x18
 #define STATUS_CONFLICT		0x83
 
-/* The reply to Reservation Report. Its header and its entries have the same size. */
+/* The reply to Reservation Report. The header has the same size as an entry. */
 #define REPORT_COUNT_OFFSET	5
 #define REPORT_TYPE_OFFSET	4
 #define ENTRY_LEN		24

@@ -32,7 +32,7 @@ static bool scsi_path_matches_wwid(int fd, const char *wwid)
 
 	if (strncmp(wwid, "naa.", 4) && strncmp(wwid, "eui.", 4))
 		return true;
-	if (scsi_pr_identify(fd, page, sizeof(page)) <= 0)
+	if (scsi_read_device_id_page(fd, page, sizeof(page)) <= 0)
 		return false;
 	/* The WWID may be from a SCSI name string or from a binary designator. */
 	if (memmem(page, sizeof(page), wwid, strlen(wwid)))

@@ -7,8 +7,8 @@
  * The daemon may stall or be killed at any step, and a late REGISTER must not undo a fence. A fence
  * succeeds only by removing the key. If the key is already on the disk, the daemon therefore sends
  * a REGISTER that fails unless the key is still registered. If the key is not on the disk, a
- * majority of the nodes must first confirm that no fence has removed it. R5 has the details, and
- * lists the remaining cases.
+ * majority of the nodes must first confirm that no fence has removed the key. R5 has the details,
+ * and lists the remaining cases.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -39,7 +39,7 @@ struct attempt {
 	const struct vcs_reserve_disk *disk;
 	const struct path *path;
 	const struct transport *transport;
-	/* Descriptor of @path. While it is open, no other disk can get the path's device number. */
+	/* Descriptor of @path. An open descriptor keeps the device number from being reused. */
 	int fd;
 	struct key_list list;	/* the last result of READ KEYS */
 	struct node_set nodes;
@@ -96,8 +96,8 @@ static bool key_belongs_to_this_host(const struct attempt *attempt, uint64_t key
 }
 
 /*
- * Returns NULL if the node is unknown. A member's entry precedes its nodelist entry in @set, so it
- * is found first.
+ * Returns NULL if the node is unknown. If the node is a member, returns the entry from the view,
+ * which precedes the node's nodelist entry in @set.
  */
 static const struct node *find_node(const struct node_set *set, uint32_t nodeid)
 {
@@ -215,9 +215,9 @@ static bool wait_for_majority_confirmation(struct attempt *attempt, int device,
 }
 
 /*
- * Register this node's key. If the path already has a key, replace it only if it is this host's.
- * Any other key on this path belongs to a cloned host that has the same initiator name. Replacing
- * that key would cut off the other host's access (R7).
+ * Register this node's key. If the path already has a key, replace that key only if it belongs to
+ * this host. Any other key on this path belongs to a cloned host that has the same initiator name.
+ * Replacing that key would cut off the other host's access (R7).
  */
 static bool register_key(struct attempt *attempt)
 {
@@ -251,7 +251,7 @@ static bool own_key_can_be_preempted(const struct attempt *attempt)
 
 /*
  * Check that this node's key is registered on this path. An interrupted attempt to unfence may
- * continue only on the path on which it registered the key (R5).
+ * continue only on the path on which that attempt registered the key (R5).
  */
 static bool check_path_has_key(struct attempt *attempt)
 {
@@ -260,7 +260,7 @@ static bool check_path_has_key(struct attempt *attempt)
 
 	if (err != -EBADE)
 		return check_command_result(attempt, err);
-	/* If an earlier path has failed, keep its error: that path may be the one with the key. */
+	/* If an earlier path has failed, keep that error: the failed path may have the key. */
 	if (attempt->result == UNFENCE_FAILED)
 		return false;
 	return attempt_fail(attempt,
@@ -331,7 +331,7 @@ static bool take_reservation(struct attempt *attempt)
 		return false;
 	/*
 	 * Repeat RESERVE after preempting stale keys, to verify that this path still has access. An
-	 * unpatched LIO target revokes the access when it removes the key of an earlier session.
+	 * unpatched LIO target revokes the access when removing the key of an earlier session.
 	 */
 	return !find_stale_key(attempt) ||
 	       (preempt_stale_keys(attempt) && send_reserve_command(attempt));
@@ -354,8 +354,8 @@ static void unfence_through_path(struct attempt *attempt, int device, bool is_fi
 		return;
 	}
 	/*
-	 * Roll back only a new registration. If the key replaced an earlier key, keep it: it may be
-	 * the last key on the disk, and removing that would release the reservation.
+	 * Roll back only a new registration. If the key replaced an earlier key, keep the new key:
+	 * it may be the disk's last key, and its removal would release the reservation.
 	 */
 	if (attempt->key_is_new)
 		attempt->transport->register_key(attempt->fd, attempt->disk->key, 0);
@@ -396,7 +396,7 @@ enum unfence_result disk_unfence(int device, const struct vcs_reserve_disk *disk
 	const struct path *path;
 
 	attempt_fail(&attempt, "the disk does not respond");
-	/* Try all paths, because one may report the keys but reject the other commands. */
+	/* Try all paths, because a path may report the keys but reject the other commands. */
 	for_each_path(path, paths) {
 		if (!open_path_and_read_keys(&attempt, path))
 			continue;

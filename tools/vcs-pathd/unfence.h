@@ -12,7 +12,7 @@ enum unfence_result {
 };
 
 /*
- * Register the key and reserve @disk, through the first of its @paths that works. If the result is
+ * Register the key and reserve @disk, through the first working path in @paths. If the result is
  * not UNFENCE_DONE, @problem receives the reason.
  *
  * @device: /dev/vcs_reserve, to which the paths must have been added.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * vcs-watchdogd: pings the hardware watchdog as long as vcs_reserve renews the lease (reserve.rst,
- * R6). It does nothing else, because the node is reset if this process stalls.
+ * R6). The daemon does nothing else, because a stall of this process resets the node.
  */
 #include <err.h>
 #include <getopt.h>
@@ -46,7 +46,7 @@ static int watchdog = -1;
 static bool is_virtual;
 static atomic_bool test_requested;
 
-/* Returns "" if the watchdog is running, otherwise the reason why it is not. */
+/* Returns "" if the watchdog is running, or else why it cannot be started. */
 static const char *ensure_watchdog_running(void)
 {
 	const char *problem = PROBLEM_VIRTUAL;
@@ -95,11 +95,11 @@ static void sleep_ms(unsigned int ms)
 
 /*
  * Run a fence test: stop pinging, and let the watchdog expire. The kernel keeps renewing the lease,
- * so nothing else resets the node. If the watchdog is too slow, disable it for future joins (R6).
- * If it never fires, reboot, because the current key (VCS_RESERVE_KEY_LEASE) still tells the other
- * nodes that this node has a working watchdog.
+ * so nothing else resets the node. If the watchdog is too slow, disable the watchdog for future
+ * joins (R6). If the watchdog never fires, reboot, because the current key (VCS_RESERVE_KEY_LEASE)
+ * still tells the other nodes that this node has a working watchdog.
  */
-static void test_watchdog(void)
+static void run_watchdog_fence_test(void)
 {
 	log_text(LOG_WARNING, "fence test: waiting for the watchdog to reset this node");
 	sleep_ms(DISTRUST_MS);
@@ -122,7 +122,7 @@ static void run_watchdog_loop(int device, int signals)
 		if (lease == VCS_RESERVE_LEASE_FRESH) {
 			ping_watchdog_or_reboot();
 			if (testing)
-				test_watchdog();
+				run_watchdog_fence_test();
 		} else if (lease == VCS_RESERVE_LEASE_REQUESTED) {
 			answer_watchdog_request(device);
 		} else if (lease == VCS_RESERVE_LEASE_NONE) {

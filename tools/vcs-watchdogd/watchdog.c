@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Selects a watchdog that can enforce the lease. It must reset the host if the kernel hangs, keep
- * running if this daemon is killed, and stop when the node leaves the cluster.
+ * Selects a watchdog that can enforce the lease. The watchdog must reset the host if the kernel
+ * hangs, keep running if this daemon is killed, and stop when the node leaves the cluster.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -21,8 +21,8 @@
 
 #define WATCHDOGS_MAX	4
 /*
- * ipmi_watchdog does not use the watchdog core. It provides only /dev/watchdog, and reports no
- * WDIOF_* options.
+ * ipmi_watchdog does not use the watchdog core. That driver provides only /dev/watchdog, and
+ * reports no WDIOF_* options.
  */
 #define IPMI_PARAMETERS	"/sys/module/ipmi_watchdog/parameters"
 
@@ -122,8 +122,8 @@ int watchdog_start(const char **problem)
 		fd = watchdog_try_open(path, settings, problem);
 	}
 	/*
-	 * Fall back to ipmi_watchdog, unless watchdog0 exists. In that case, /dev/watchdog refers
-	 * to watchdog0, and ipmi_watchdog has no device node.
+	 * Fall back to ipmi_watchdog, unless watchdog0 exists. If watchdog0 exists, /dev/watchdog
+	 * refers to it, and ipmi_watchdog has no device node.
 	 */
 	if (fd >= 0 ||
 	    file_read_line(number, sizeof(number), "/sys/class/watchdog/watchdog0/dev") ||

@@ -35,7 +35,7 @@ static void print_error(int code, const char *where, const char *text)
 		return;
 	error = json_pack("{s:{s:i, s:s}}", "error", "code", code, "message",
 			  text);
-	/* json_pack() fails on invalid UTF-8. Omit the message then; it is already on stderr. */
+	/* json_pack() fails on invalid UTF-8. Omit such a message; it is already on stderr. */
 	if (!error)
 		error = json_pack("{s:{s:i}}", "error", "code", code);
 	json_dumpf(error, stdout, JSON_COMPACT);

@@ -27,7 +27,7 @@ uint32_t group_oldest_member(const struct vcs_change *change);
 /* Take the lock named @name, or fail if another node holds it. Returns an exit code. */
 int cluster_lock_try(struct vcsctl *ctl, struct cluster_lock *lock, const char *cluster,
 		     const char *name);
-/* Release the lock if it is held. It is also released when the process ends. */
+/* Release the lock if it is held. Exiting the process also releases the lock. */
 void cluster_lock_release(struct cluster_lock *lock);
 
 #endif

@@ -303,7 +303,7 @@ static int guest_resolve_host(struct vcsctl *ctl, const char *node, uint32_t *no
 	return ret;
 }
 
-/* Send request @verb and wait for its effect. @prefer names the preferred host, if any. */
+/* Send request @verb and wait until it is applied. @prefer names the preferred host, if any. */
 static int guest_request_change(struct vcsctl *ctl, const char *verb, const char *name,
 				const char *prefer)
 {
@@ -376,8 +376,8 @@ const struct vcsctl_cmd cmd_guest_remove = {
 
 #define DRAIN_LOCK	"drain"
 /*
- * Delay between taking the drain lock and counting the votes. The previous lock holder releases the
- * lock before it leaves the cluster, so its vote would otherwise still be counted.
+ * Delay between taking the drain lock and counting the votes. The previous holder releases the lock
+ * before leaving the cluster. Without the delay, that node's vote would still be counted.
  */
 #define DRAIN_SETTLE_S	2
 
@@ -425,7 +425,7 @@ static const char *local_host_unavailable_reason(const json_t *guest_list)
 			    "unavailable_reason");
 }
 
-/* Prompt before shutting down guests that cannot migrate. The caller has already listed them. */
+/* Prompt before shutting down guests that cannot migrate. The caller has printed their names. */
 static int confirm_guest_shutdown(const char *refusal)
 {
 	const char *input;

@@ -60,10 +60,10 @@ bool interfaces_overlap(const char *a, const char *b, char common[IF_NAMESIZE])
 }
 
 /*
- * Read a bonding setting from sysfs. Returns false if @name is not a bond. A symbolic value is
- * followed by its number, as in "802.3ad 4".
+ * Read a bonding setting from sysfs. Returns false if @name is not a bond. sysfs prints a symbolic
+ * value together with its number, as in "802.3ad 4".
  */
-static bool bond_read(char value[32], const char *name, const char *setting)
+static bool bond_read_setting(char value[32], const char *name, const char *setting)
 {
 	return file_read_line(value, 32, NET_DIR "/%s/bonding/%s", name, setting);
 }
@@ -72,7 +72,7 @@ static uint32_t bond_read_u32(const char *name, const char *setting)
 {
 	char value[32];
 
-	bond_read(value, name, setting);
+	bond_read_setting(value, name, setting);
 	return strtoul(value, NULL, 10);
 }
 
@@ -84,7 +84,7 @@ static uint32_t bond_failover_ms(const char *name, const char *mode, const char 
 	char rate[32];
 
 	if (!strncmp(mode, "802.3ad", strlen("802.3ad"))) {
-		bond_read(rate, name, "lacp_rate");
+		bond_read_setting(rate, name, "lacp_rate");
 		if (!strncmp(rate, "fast", strlen("fast"))) {
 			*remedy = LACP_REMEDY;
 			return LACP_FAST_MS;
@@ -100,7 +100,8 @@ static uint32_t bond_failover_ms(const char *name, const char *mode, const char 
 	return miimon ? miimon + bond_read_u32(name, "downdelay") : UINT32_MAX;
 }
 
-bool bond_is_too_slow(const char *interface, uint32_t timeout_ms, char advice[BOND_ADVICE_MAX])
+bool bond_failover_is_too_slow(const char *interface, uint32_t timeout_ms,
+			       char advice[BOND_ADVICE_MAX])
 {
 	char mode[32], needs[48] = "never fails over";
 	const char *remedy;
@@ -109,7 +110,7 @@ bool bond_is_too_slow(const char *interface, uint32_t timeout_ms, char advice[BO
 
 	interface_stack_read(&stack, interface);
 	for (size_t i = 0; i < stack.nr; i++) {
-		if (!bond_read(mode, stack.names[i], "mode"))
+		if (!bond_read_setting(mode, stack.names[i], "mode"))
 			continue;
 		ms = bond_failover_ms(stack.names[i], mode, &remedy);
 		if (ms < timeout_ms)

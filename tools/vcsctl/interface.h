@@ -13,7 +13,7 @@
 
 /*
  * Returns true if the interfaces @a and @b are the same or share an underlying interface, and
- * stores the name of that interface in @common.
+ * stores the name of the shared interface in @common.
  */
 bool interfaces_overlap(const char *a, const char *b, char common[IF_NAMESIZE]);
 
@@ -21,7 +21,8 @@ bool interfaces_overlap(const char *a, const char *b, char common[IF_NAMESIZE]);
  * Returns true if @interface is, or depends on, a bond that may need @timeout_ms or longer to fail
  * over. @advice then describes the problem, and says what to set.
  */
-bool bond_is_too_slow(const char *interface, uint32_t timeout_ms, char advice[BOND_ADVICE_MAX]);
+bool bond_failover_is_too_slow(const char *interface, uint32_t timeout_ms,
+			       char advice[BOND_ADVICE_MAX]);
 /* Returns the failure timeout of the profile that a join on this host selects by default. */
 uint32_t default_failure_timeout_ms(void);
 

@@ -6,7 +6,7 @@
 
 #define DUMP_ATTEMPTS 5
 
-void vcsctl_put(struct vcsctl *ctl, enum vcs_attr attr, const char *text)
+void vcsctl_put_string(struct vcsctl *ctl, enum vcs_attr attr, const char *text)
 {
 	vcsctl_save_attr_text(attr, text);
 	vcs_client_put_string(ctl->client, attr, text);
@@ -56,7 +56,7 @@ json_t *vcsctl_dump_raw(struct vcsctl *ctl, enum vcs_cmd cmd, const char *cluste
 		array = json_array();
 		vcs_client_begin(ctl->client, cmd);
 		if (cluster)
-			vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
+			vcsctl_put_string(ctl, VCS_A_CLUSTER, cluster);
 		if (ended)
 			vcs_client_put_data(ctl->client, VCS_A_ENDED, NULL, 0);
 		ret = vcs_client_dump(ctl->client, append_message_as_json, array);
@@ -76,7 +76,7 @@ json_t *vcsctl_get_cluster_raw(struct vcsctl *ctl, const char *cluster, struct v
 	json_t *object = NULL;
 
 	vcsctl_begin_request(ctl, VCS_CMD_GET_CLUSTER);
-	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
+	vcsctl_put_string(ctl, VCS_A_CLUSTER, cluster);
 	if (!vcs_client_call(ctl->client, append_message_as_json, array))
 		object = json_incref(json_array_get(array, 0));
 	*e = *vcs_client_error(ctl->client);

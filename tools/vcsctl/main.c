@@ -3,7 +3,7 @@
  * vcsctl, the administration tool of the Virtual Cluster Switch: command dispatch and help.
  *
  * A command name is one word, such as "status", or a noun and a subcommand, such as "fence list". A
- * noun without a subcommand runs "list", if it has that subcommand, and never modifies anything.
+ * noun on its own never modifies anything: it runs the noun's "list" subcommand, if there is one.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -99,8 +99,8 @@ static void print_subcommands(const char *noun, FILE *out)
 
 /*
  * Rank @cmd as a suggestion for the unknown command "@first @second". Lower is better, and INT_MAX
- * means unrelated. Commands are ranked by the edit distance from @first to their noun or, if that
- * is closer, to their subcommand. Among the commands of one noun, a subcommand that resembles
+ * means unrelated. The rank is based on the edit distance from @first to the command's noun or
+ * subcommand, whichever is closer. Among the commands of one noun, a subcommand that resembles
  * @second ranks best. If the noun was misspelled, "list" ranks next.
  */
 static int suggestion_rank(const struct vcsctl_cmd *cmd, const char *first, const char *second)
@@ -176,7 +176,7 @@ const struct vcsctl_cmd cmd_help = {
 	.run = help_main,
 };
 
-/* Run @cmd. @argv[0] is the last word of its name. */
+/* Run @cmd. @argv[0] is the last word of the command's name. */
 static int run_command(const struct vcsctl_cmd *cmd, int argc, char **argv)
 {
 	struct vcsctl ctl = { .cmd = cmd };

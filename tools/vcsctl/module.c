@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Version and load diagnostics for vcs.ko and the patched dlm.ko. Autoloading does not report why
- * it failed, so modprobe is run again here to obtain the error.
+ * Version and load diagnostics for vcs.ko and the patched dlm.ko. A failed autoload reports no
+ * reason, so modprobe is run again here to obtain the error.
  */
 #include <errno.h>
 #include <glob.h>
@@ -63,7 +63,7 @@ const char *module_installed_version(void)
 	return version;
 }
 
-bool module_build_differs(const char *name)
+bool module_differs_from_installed_file(const char *name)
 {
 	char command[100], loaded[64], installed[64];
 

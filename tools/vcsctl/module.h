@@ -8,15 +8,15 @@
 /* Whether all VCS kernel modules are installed for kernel @release. */
 bool modules_are_installed(const char *release);
 /*
- * If a kernel newer than the running one will boot next and lacks the modules, returns its release.
- * Otherwise, returns NULL.
+ * Returns the release of the kernel that boots next, if that kernel is newer than the running
+ * kernel and lacks the modules. Otherwise, returns NULL.
  */
 const char *next_kernel_without_modules(void);
 /* Return the version of the loaded or the installed module, or "" if there is none. */
 const char *module_loaded_version(void);
 const char *module_installed_version(void);
 /* Whether module @name is loaded, and its srcversion differs from that of the installed file. */
-bool module_build_differs(const char *name);
+bool module_differs_from_installed_file(const char *name);
 /* Load module @name. Returns NULL on success, or else the cause of the failure and its remedy. */
 const char *module_try_load(const char *name);
 /* Explain why the module is not loaded, and how to fix that. */

@@ -228,8 +228,8 @@ void node_set_json_names(struct vcsctl *ctl, const char *cluster, json_t *array,
 
 /*
  * Print the names of the nodes in the comma-separated list @ids, and return the text after the
- * closing brace. If the list is truncated, its last ID may have lost digits and denote the wrong
- * node, so print "..." instead.
+ * closing brace. If the list is truncated, print "..." in place of the last ID, which could have
+ * lost digits and so denote the wrong node.
  */
 static const char *print_names_for_node_ids(struct vcsctl *ctl, const char *cluster,
 					    const char *ids, FILE *out)

@@ -4,9 +4,8 @@
  *
  * @cluster is a cluster name or the path of its configuration file. The first call for a cluster
  * reads that file and the kernel's nodelist, either of which may be missing, and caches the result
- * in @ctl. That call sends a netlink request, so it must not be made while another request is being
- * built, and it overwrites vcs_client_error(). The returned strings are printable, and owned by
- * @ctl.
+ * in @ctl. The first call also sends a netlink request and overwrites vcs_client_error(), so do not
+ * make it while building another request. The returned strings are printable, and owned by @ctl.
  */
 #ifndef VCSCTL_NODE_NAME_H
 #define VCSCTL_NODE_NAME_H
@@ -19,7 +18,7 @@ const char *node_name(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 const char *node_label(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
 /* Returns a string such as "alpha (ID 3)", or "node 3" if the node has no name. */
 const char *node_label_with_id(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
-/* If the node whose ID is @object[@id_key] has a name, store it in @object[@name_key]. */
+/* Set @object[@name_key] to the name, if any, of the node whose ID is @object[@id_key]. */
 void node_set_json_name(struct vcsctl *ctl, const char *cluster, json_t *object,
 			const char *id_key, const char *name_key);
 /* Like node_set_json_name(), for each object in @array. */

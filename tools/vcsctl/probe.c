@@ -133,7 +133,7 @@ static uint16_t icmp_checksum(const void *data, size_t len)
 	return ~(sum + (sum >> 16));
 }
 
-/* Send an ICMP request to conf->nodes[@i]. Its sequence number is @i, to identify the reply. */
+/* Send an ICMP request to conf->nodes[@i]. The sequence number @i identifies the reply. */
 static void icmp_send(struct icmp_session *session, size_t i, uint8_t type, size_t len)
 {
 	const struct conf_node *node = &session->conf->nodes[i];
@@ -234,7 +234,7 @@ static int icmp_open_sockets(struct icmp_session *session)
 	if (session->fd4 < 0)
 		return -errno;
 	setsockopt(session->fd4, IPPROTO_IP, IP_MTU_DISCOVER, &no_fragment, sizeof(no_fragment));
-	/* This fails harmlessly on a kernel without IPv6. */
+	/* On a kernel without IPv6, this socket() call fails, which is harmless. */
 	session->fd6 = socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMPV6);
 	no_fragment = IPV6_PMTUDISC_DO;
 	setsockopt(session->fd6, IPPROTO_IPV6, IPV6_MTU_DISCOVER, &no_fragment,
@@ -325,7 +325,7 @@ static bool read_heartbeat_for_unbound_port(int fd, char *address, size_t len)
 			    NI_NUMERICHOST);
 }
 
-bool cluster_detect_heartbeat(char *address, size_t len)
+bool detect_incoming_cluster_heartbeat(char *address, size_t len)
 {
 	struct pollfd fds[] = {
 		{ .fd = heartbeat_socket_open(AF_INET), .events = POLLIN },
@@ -440,7 +440,7 @@ static void dlm_probe_update_inbound_state(struct dlm_probe *probe,
 			probe->inbound[i] = state;
 }
 
-/* Request a TCP SYN from each peer whose SYN has not arrived. Returns false if all have. */
+/* Request a TCP SYN from each peer whose SYN has not arrived. Returns false if none is missing. */
 static bool dlm_probe_send_requests(const struct dlm_probe *probe)
 {
 	bool any = false;

@@ -36,11 +36,12 @@ bool address_responds_to_ping(const struct link_addr *addr, int size);
  * this host as a node. Returns true if a heartbeat arrives, and stores the sender's address in
  * @address.
  */
-bool cluster_detect_heartbeat(char *address, size_t len);
+bool detect_incoming_cluster_heartbeat(char *address, size_t len);
 
 /*
- * A tagged ping is an ICMP echo request whose identifier and sequence number hold a 32-bit tag. It
- * carries a small message between nodes without needing a port to be opened in the firewall.
+ * A tagged ping is an ICMP echo request whose identifier and sequence number hold a 32-bit tag.
+ * Such a ping carries a small message between nodes without needing a port to be opened in the
+ * firewall.
  */
 
 #define TAGGED_PING_PAYLOAD_MAX	128

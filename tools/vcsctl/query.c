@@ -87,7 +87,7 @@ const json_t *vcsctl_last_fence_outcome(const json_t *log, const json_t *fence)
 	size_t i;
 
 	json_array_foreach(log, i, entry) {
-		/* Compare the incarnations, because the entry may belong to an earlier fence. */
+		/* Compare the incarnations: the log entry may belong to an earlier fence. */
 		if (vcs_json_int(entry, "nodeid") != vcs_json_int(fence, "nodeid") ||
 		    strcmp(vcs_json_str(entry, "incarnation"), vcs_json_str(fence, "incarnation")))
 			continue;

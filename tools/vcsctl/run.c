@@ -6,7 +6,7 @@
  * The command's process is forked at startup under a subreaper, and waits on a pipe before exec.
  * When the command exits or vcsctl is killed, the subreaper kills all descendants of the command
  * and leaves the group. If both vcsctl and the subreaper are killed while the command runs, this
- * node stays in the group until a new process reattaches to the listener.
+ * node stays in the group until a new process takes over the listener.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -76,7 +76,7 @@ static void on_group_ended(struct vcs_listener *listener, int error, void *arg)
 	kill(run->reaper, SUBREAPER_SIGKILL);
 }
 
-static void reaper_leave_group(void *arg)
+static void subreaper_leave_group(void *arg)
 {
 	vcs_unregister_listener(arg);
 }
@@ -96,7 +96,7 @@ static _Noreturn void command_exec(const struct run_state *run, int start_fd)
 static int command_spawn(struct run_state *run)
 {
 	const struct subreaper subreaper = {
-		.name = "vcs-subreaper", .ended = reaper_leave_group, .arg = run->listener,
+		.name = "vcs-subreaper", .ended = subreaper_leave_group, .arg = run->listener,
 	};
 	pid_t self = getpid();
 	int pipe_fds[2];

@@ -79,8 +79,8 @@ void vcsctl_translate_error(const char *text, char *buf, size_t len);
 int vcsctl_connect(struct vcsctl *ctl, struct vcs_error *e);
 /* Start a netlink request. Exits if the module is not available. */
 void vcsctl_begin_request(struct vcsctl *ctl, enum vcs_cmd cmd);
-/* Add an attribute to the request, and remember its value for error messages. */
-void vcsctl_put(struct vcsctl *ctl, enum vcs_attr attr, const char *text);
+/* Add a string attribute to the request, and remember @text for error messages. */
+void vcsctl_put_string(struct vcsctl *ctl, enum vcs_attr attr, const char *text);
 /*
  * Add a node ID to the request, and remember @label for error messages. Get @label from
  * node_label() before calling vcsctl_begin_request(), because the lookup may send its own request.
@@ -205,7 +205,7 @@ static inline bool cluster_in_state(const json_t *cluster, const char *state)
 	return !strcmp(vcs_json_str(cluster, "state"), state);
 }
 
-/* Returns the "reason" of a cluster status or event. A member prefers "quorum_reason", if set. */
+/* Returns "quorum_reason" from @update if it is set and this node is a member, else "reason". */
 static inline const char *cluster_state_reason(const json_t *update)
 {
 	const char *quorum_reason = vcs_json_str(update, "quorum_reason");

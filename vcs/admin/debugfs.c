@@ -3,10 +3,10 @@
  * /sys/kernel/debug/vcs/CLUSTER@NAMESPACE, which contains the output of the provider's show().
  * NAMESPACE is the inode number of the network namespace.
  *
- * Locking: none. The file exists from the end of join() to the start of leave(), and its removal
- * waits for show() to return. So show() runs only while the provider is active. Removal does not
- * wait for the copy to user space, because that copy may fault on a page of a filesystem that is
- * waiting for this cluster.
+ * Locking: none. The file exists from the end of join() to the start of leave(), and removing the
+ * file waits for show() to return. So show() runs only while the provider is active. Removal does
+ * not wait for the copy to user space, because that copy may fault on a page of a filesystem that
+ * is waiting for this cluster.
  */
 #include <linux/debugfs.h>
 #include <linux/err.h>

@@ -24,7 +24,7 @@
 	.format = VCS_FORMAT_##_format,					\
 	.offset = offsetof(struct _row, _member)
 
-/* No lock is held between counting and copying the rows, so retry if they no longer fit. */
+/* No lock is held between counting and copying the rows, so retry if the buffer is too small. */
 void *vcs_listing_snapshot(const struct vcs_listing *listing, struct vcs_cluster *cluster, u32 *nr)
 {
 	void *rows;
@@ -118,7 +118,7 @@ static u32 copy_nodes(struct vcs_cluster *cluster, void *rows, u32 capacity)
 	return nr;
 }
 
-/* A node's sysfs directory is named by node ID alone, so that a rejoin does not change its path. */
+/* Name a node's sysfs directory by node ID alone, so that the path stays the same on a rejoin. */
 static void format_node_row_name(const void *row, char *name)
 {
 	const struct node_info *info = row;
@@ -150,7 +150,7 @@ static u32 copy_listeners(struct vcs_cluster *cluster, void *rows, u32 capacity)
 	u32 i;
 
 	mutex_lock(&cluster->lock);
-	for (i = 0; !vcs_listener_info_locked(cluster, i, &info); i++)
+	for (i = 0; !vcs_listener_get_info_locked(cluster, i, &info); i++)
 		if (i < capacity)
 			to[i] = info;
 	mutex_unlock(&cluster->lock);

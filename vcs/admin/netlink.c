@@ -6,8 +6,9 @@
  * need CAP_NET_ADMIN and CAP_SYS_ADMIN in the initial user namespace (netlink_perm.h), so root in
  * another user namespace has read-only access.
  *
- * JOIN loads the provider module from a work item. Loading it in the handler could deadlock: the
- * module may register a netlink family, and that registration waits for all running handlers.
+ * JOIN loads the provider module from a work item. Loading the module in the handler could
+ * deadlock: the module may register a netlink family, and that registration waits for all running
+ * handlers.
  *
  * Locking: handlers run in parallel. The fence commands take cluster.lock.
  */
@@ -183,7 +184,7 @@ int vcs_nl_leave_doit(struct sk_buff *skb, struct genl_info *info)
 	if (IS_ERR(cluster))
 		return PTR_ERR(cluster);
 	err = vcs_cluster_leave(cluster, force);
-	if (force && vcs_users_release_orphans(cluster) && err == -EBUSY &&
+	if (force && vcs_unregister_clientless_listeners(cluster) && err == -EBUSY &&
 	    !vcs_has_stateful_listeners(cluster))
 		err = 0;
 	evicted = READ_ONCE(cluster->state) == VCS_CLUSTER_EVICTED;
@@ -220,7 +221,7 @@ static int report_fence_error(struct genl_info *info, int err)
 	}
 }
 
-/* Reads the INCARNATION attribute into *@incarnation and returns that pointer; NULL if absent. */
+/* Reads INCARNATION into *@incarnation. Returns @incarnation, or NULL without that attribute. */
 static const u64 *get_optional_incarnation(struct genl_info *info, u64 *incarnation)
 {
 	struct nlattr *attr = info->attrs[VCS_A_INCARNATION];

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The GET commands. A dump takes a snapshot (listing rows or cluster references) when it starts, so
- * it is consistent and never needs a restart. Only the log is read incrementally, up to the entry
+ * The GET commands. A dump begins by taking a snapshot (listing rows or cluster references), so the
+ * dump is consistent and never needs a restart. Only the log is read incrementally, up to the entry
  * that was newest at the start; an entry that is overwritten during the dump leaves a gap in
  * LOG_SEQ.
  *
@@ -58,7 +58,7 @@ int vcs_nl_dump_done(struct netlink_callback *cb)
 	return 0;
 }
 
-static enum vcs_cmd dump_genl_cmd(const struct netlink_callback *cb)
+static enum vcs_cmd dump_get_genl_cmd(const struct netlink_callback *cb)
 {
 	return ((const struct genlmsghdr *)nlmsg_data(cb->nlh))->cmd;
 }
@@ -97,8 +97,9 @@ static int dump_report_saved_error(struct netlink_callback *cb)
 }
 
 /*
- * Ends a dump's start(). Returns 0 if the snapshot was @allocated. Otherwise returns -ENOMEM and
- * frees the dump context, because netlink does not call done() after a failed start().
+ * Call at the end of a dump's start(). Returns 0 if @allocated is true, that is, if the snapshot
+ * was allocated. Otherwise returns -ENOMEM and frees the dump context, because netlink does not
+ * call done() after a failed start().
  */
 static int dump_free_if_alloc_failed(struct netlink_callback *cb, bool allocated)
 {
@@ -117,7 +118,7 @@ static int dump_put_message(struct sk_buff *skb, struct netlink_callback *cb, fi
 	int err;
 
 	hdr = genlmsg_put(skb, NETLINK_CB(cb->skb).portid, cb->nlh->nlmsg_seq,
-			  &vcs_genl_family, NLM_F_MULTI, dump_genl_cmd(cb));
+			  &vcs_genl_family, NLM_F_MULTI, dump_get_genl_cmd(cb));
 	if (!hdr)
 		return -EMSGSIZE;
 	err = fill(skb, dump_ctx(cb), index);
@@ -154,24 +155,24 @@ static const struct vcs_listing *const listings[] = {
 	[VCS_CMD_GET_FENCE_METHOD] = &vcs_fence_method_listing,
 };
 
-static bool dump_lists_unattached_listeners(struct netlink_callback *cb)
+static bool dump_is_for_unattached_listeners(struct netlink_callback *cb)
 {
 	struct nlattr **attrs = vcs_genl_dump_attrs(cb);
 
-	return dump_genl_cmd(cb) == VCS_CMD_GET_LISTENER && !(attrs && attrs[VCS_A_CLUSTER]);
+	return dump_get_genl_cmd(cb) == VCS_CMD_GET_LISTENER && !(attrs && attrs[VCS_A_CLUSTER]);
 }
 
 int vcs_nl_listing_dump_start(struct netlink_callback *cb)
 {
-	bool waiting = dump_lists_unattached_listeners(cb);
-	struct dump *dump = waiting || dump_genl_cmd(cb) == VCS_CMD_GET_PROVIDER ?
+	bool waiting = dump_is_for_unattached_listeners(cb);
+	struct dump *dump = waiting || dump_get_genl_cmd(cb) == VCS_CMD_GET_PROVIDER ?
 			    dump_ctx_alloc(cb) : dump_ctx_alloc_for_cluster(cb);
 
 	if (IS_ERR(dump))
 		return PTR_ERR(dump);
 	if (dump->err)
 		return 0;
-	dump->listing = listings[dump_genl_cmd(cb)];
+	dump->listing = listings[dump_get_genl_cmd(cb)];
 	if (waiting)
 		dump->rows = vcs_listeners_list_unattached(sock_net(cb->skb->sk), &dump->nr);
 	else
@@ -200,7 +201,7 @@ static int put_column(struct sk_buff *skb, const struct vcs_column *column, cons
 	case VCS_FORMAT_TEXT:
 		return nla_put_string(skb, column->attr, value);
 	default:
-		return vcs_address_put(skb, column->attr, value);
+		return vcs_address_put_attr(skb, column->attr, value);
 	}
 }
 

@@ -32,7 +32,7 @@ static DEFINE_MUTEX(fence_daemons_lock);
 static LIST_HEAD(fence_daemons);
 static u32 last_owner;
 
-static u32 fence_daemon_id_locked(const struct sock *sk)
+static u32 fence_daemon_find_id_locked(const struct sock *sk)
 {
 	struct fence_daemon *daemon;
 
@@ -43,12 +43,12 @@ static u32 fence_daemon_id_locked(const struct sock *sk)
 	return 0;
 }
 
-static u32 fence_daemon_id(const struct sock *sk)
+static u32 fence_daemon_find_id(const struct sock *sk)
 {
 	u32 owner;
 
 	mutex_lock(&fence_daemons_lock);
-	owner = fence_daemon_id_locked(sk);
+	owner = fence_daemon_find_id_locked(sk);
 	mutex_unlock(&fence_daemons_lock);
 	return owner;
 }
@@ -64,7 +64,7 @@ static bool daemon_id_is_in_use_locked(u32 owner)
 	return !owner;
 }
 
-/* Returns the owner ID of @sk, which is assigned on the first call. Returns 0 if out of memory. */
+/* Returns the owner ID of @sk, assigning an ID on the first call. Returns 0 if out of memory. */
 static u32 fence_daemon_get_or_assign_id(struct sock *sk)
 {
 	struct fence_daemon *new = kzalloc(sizeof(*new), GFP_KERNEL);
@@ -73,7 +73,7 @@ static u32 fence_daemon_get_or_assign_id(struct sock *sk)
 	if (!new)
 		return 0;
 	mutex_lock(&fence_daemons_lock);
-	owner = fence_daemon_id_locked(sk);
+	owner = fence_daemon_find_id_locked(sk);
 	if (!owner) {
 		do {
 			owner = ++last_owner;
@@ -122,9 +122,9 @@ static int report_accept_error(struct genl_info *info, int err)
 }
 
 /*
- * Ends an accepted fence request with an unknown result, after the FENCE_ACCEPT reply could not be
- * sent. The daemon cannot report a result without that reply, so the request would otherwise have
- * to time out.
+ * Ends an accepted fence request and records its result as unknown. Called when the FENCE_ACCEPT
+ * reply could not be sent. The daemon cannot report a result without that reply, so the request
+ * would otherwise have to time out.
  */
 static void abort_accepted_request(struct net *net, const char *cluster, u32 owner,
 				   const struct vcs_fence_ticket *ticket)
@@ -248,7 +248,7 @@ static void log_late_fence_result(struct genl_info *info, u32 owner, const char 
 
 /*
  * Handles a FENCE_DONE without RESULT, with which the daemon reports an intermediate failure. Logs
- * its TEXT, and leaves the request in progress.
+ * the TEXT attribute, and leaves the request in progress.
  */
 static int log_intermediate_failure(struct genl_info *info, u32 owner)
 {
@@ -277,7 +277,7 @@ int vcs_nl_fence_done_doit(struct sk_buff *skb, struct genl_info *info)
 		VCS_A_CLUSTER, VCS_A_REQUEST, VCS_A_COOKIE,
 	};
 	struct nlattr **attrs = info->attrs;
-	u32 owner = fence_daemon_id(NETLINK_CB(skb).sk);
+	u32 owner = fence_daemon_find_id(NETLINK_CB(skb).sk);
 	const char *text = "";
 	int i, err;
 

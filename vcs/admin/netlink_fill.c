@@ -19,7 +19,7 @@ static void get_listener_wait_reason(struct vcs_cluster *cluster, char *text)
 	struct vcs_listener_info info;
 	u32 i;
 
-	for (i = 0; !vcs_listener_info_locked(cluster, i, &info); i++) {
+	for (i = 0; !vcs_listener_get_info_locked(cluster, i, &info); i++) {
 		if (info.waiting_for[0]) {
 			strscpy(text, info.waiting_for, WAITING_LEN);
 			return;

@@ -3,8 +3,8 @@
  * Netlink commands for user-space listeners, which are implemented in listener/.
  *
  * User-space listeners are allowed only in the initial network namespace. Any other namespace is
- * destroyed when its last process exits. If that process were the client, the cluster would end
- * with the namespace instead of waiting for the client to be restarted.
+ * destroyed when its last process exits. If that process were the client, the cluster would be torn
+ * down along with the namespace instead of waiting for the client to be restarted.
  *
  * Locking: none here.
  */
@@ -18,7 +18,7 @@
 #include "vcs_address.h"
 
 #define DEFAULT_CLIENT_TIMEOUT_MS	10000	/* time for a client to respond or restart */
-/* Reply size large enough for a start callback with the most members and departed nodes. */
+/* Reply size that fits a start callback with the maximum of members and departed nodes. */
 #define REPLY_MAX	(32 * 1024)
 
 static int put_member(struct sk_buff *skb, const struct vcs_group_member *m,
@@ -32,7 +32,7 @@ static int put_member(struct sk_buff *skb, const struct vcs_group_member *m,
 	    vcs_nl_put_u64(skb, VCS_A_RECOVERY_SEQ, m->joined_seq) ||
 	    nla_put_u32(skb, VCS_A_SLOT, m->slot) ||
 	    (*m->hostname && nla_put_string(skb, VCS_A_HOSTNAME, m->hostname)) ||
-	    vcs_address_put(skb, VCS_A_ADDRESS, &m->addr))
+	    vcs_address_put_attr(skb, VCS_A_ADDRESS, &m->addr))
 		return -EMSGSIZE;
 	nla_nest_end(skb, nest);
 	return 0;
@@ -56,7 +56,7 @@ static int put_membership_change(struct sk_buff *skb, const struct vcs_change *c
 	return err;
 }
 
-static int put_last_recovery(struct sk_buff *skb, const struct vcs_user_last_start *last)
+static int put_members_of_last_start(struct sk_buff *skb, const struct vcs_user_last_start *last)
 {
 	int err = vcs_nl_put_u64(skb, VCS_A_RECOVERY_SEQ, last->recovery_seq);
 	struct nlattr *nest;
@@ -111,9 +111,9 @@ static u32 attr_get_u32_or_default(struct genl_info *info, enum vcs_attr type, u
 	return info->attrs[type] ? nla_get_u32(info->attrs[type]) : def;
 }
 
-static int listener_attach(struct vcs_cluster *cluster, struct sk_buff *skb,
-			   struct genl_info *info, struct sk_buff *reply, void *hdr,
-			   struct vcs_user_last_start *last)
+static int attach_client_and_fill_reply(struct vcs_cluster *cluster, struct sk_buff *skb,
+					struct genl_info *info, struct sk_buff *reply, void *hdr,
+					struct vcs_user_last_start *last)
 {
 	const struct vcs_user_options options = {
 		.level = attr_get_u32_or_default(info, VCS_A_LEVEL, VCS_LEVEL_USER),
@@ -127,15 +127,15 @@ static int listener_attach(struct vcs_cluster *cluster, struct sk_buff *skb,
 	u64 cookie;
 	int err;
 
-	err = vcs_user_listen(cluster, nla_data(info->attrs[VCS_A_LISTENER]),
-			      &options, NETLINK_CB(skb).sk, info->snd_portid,
-			      &cookie, last);
+	err = vcs_user_attach_to_listener(cluster, nla_data(info->attrs[VCS_A_LISTENER]),
+					  &options, NETLINK_CB(skb).sk, info->snd_portid,
+					  &cookie, last);
 	if (err)
 		return report_listen_error(info, err);
 	/* The reply buffer is large enough, so adding these attributes cannot fail. */
 	err = vcs_nl_put_u64(reply, VCS_A_COOKIE, cookie);
 	if (!err)
-		err = put_last_recovery(reply, last);
+		err = put_members_of_last_start(reply, last);
 	genlmsg_end(reply, hdr);
 	return err;
 }
@@ -162,7 +162,7 @@ int vcs_nl_listen_doit(struct sk_buff *skb, struct genl_info *info)
 	reply = genlmsg_new(NLMSG_GOODSIZE, GFP_KERNEL);
 	hdr = reply ? genlmsg_put_reply(reply, info, &vcs_genl_family, 0,
 					VCS_CMD_LISTEN) : NULL;
-	err = last && hdr ? listener_attach(cluster, skb, info, reply, hdr, last) :
+	err = last && hdr ? attach_client_and_fill_reply(cluster, skb, info, reply, hdr, last) :
 			    -ENOMEM;
 	if (err)
 		nlmsg_free(reply);

@@ -80,7 +80,7 @@ static int parse_link(const struct nlattr *nest, struct vcs_nodelist_entry *node
 	if (addr->ss_family)
 		return vcs_nl_error(extack, number, -EINVAL,
 				    "LINK_NUMBER: must be nonzero, and unique within a node");
-	vcs_address_get(addr, address, port);
+	vcs_address_from_attr(addr, address, port);
 	return 0;
 }
 
@@ -107,7 +107,7 @@ static int parse_node(const struct nlattr *nest, struct vcs_nodelist_entry *node
 	if (attrs[VCS_A_NODELIST_STATE])
 		node->state = nla_get_u32(attrs[VCS_A_NODELIST_STATE]);
 	port = attrs[VCS_A_PORT] ? nla_get_u16(attrs[VCS_A_PORT]) : 0;
-	vcs_address_get(&node->addr[0], attrs[VCS_A_ADDRESS], port);
+	vcs_address_from_attr(&node->addr[0], attrs[VCS_A_ADDRESS], port);
 	nla_for_each_nested(attr, nest, rem) {
 		err = nla_type(attr) == VCS_A_LINK ? parse_link(attr, node, port, extack) : 0;
 		if (err)
@@ -136,8 +136,9 @@ int vcs_nl_parse_nodes(struct genl_info *info, struct vcs_nodelist_entry *nodes,
 }
 
 /*
- * Looks up the cluster named in the request, takes a reference and locks it. Returns an ERR_PTR()
- * and sets the extack if the lookup fails, or if the provider is inactive or has no nodelist ops.
+ * Looks up the cluster named in the request, takes a reference and takes cluster.lock. Returns an
+ * ERR_PTR() and sets the extack if the lookup fails, or if the provider is inactive or has no
+ * nodelist ops.
  */
 static struct vcs_cluster *cluster_get_and_lock(struct genl_info *info)
 {
@@ -170,7 +171,7 @@ static bool put_link(struct sk_buff *skb, const struct vcs_nodelist_entry *node,
 	struct nlattr *nest = nla_nest_start(skb, VCS_A_LINK);
 
 	if (!nest || nla_put_u32(skb, VCS_A_LINK_NUMBER, link) ||
-	    vcs_address_put(skb, VCS_A_ADDRESS, &node->addr[link]) ||
+	    vcs_address_put_attr(skb, VCS_A_ADDRESS, &node->addr[link]) ||
 	    nla_put_u32(skb, VCS_A_LINK_STATE, node->link_state[link]))
 		return false;
 	nla_nest_end(skb, nest);
@@ -184,7 +185,7 @@ static bool put_node(struct sk_buff *skb, const struct vcs_nodelist_entry *node)
 	u32 link;
 
 	if (!nest || nla_put_u32(skb, VCS_A_NODEID, node->nodeid) ||
-	    vcs_address_put(skb, VCS_A_ADDRESS, &node->addr[0]) ||
+	    vcs_address_put_attr(skb, VCS_A_ADDRESS, &node->addr[0]) ||
 	    (port && nla_put_u16(skb, VCS_A_PORT, port)) ||
 	    nla_put_u32(skb, VCS_A_VOTES, node->votes) ||
 	    nla_put_u32(skb, VCS_A_NODELIST_STATE, node->state) ||
@@ -274,8 +275,8 @@ static int nodelist_parse_attrs(struct genl_info *info, struct vcs_nodelist *nod
 }
 
 /*
- * Returns true if @nodelist marks a node as a tombstone (permanently removed) while its fence is
- * pending. If the cluster then restarted, the node would never be fenced (safety.rst, T3).
+ * Returns true if @nodelist marks a node as a tombstone (permanently removed) while that node's
+ * fence is pending. If the cluster then restarted, the node would never be fenced (safety.rst, T3).
  */
 static bool removes_node_awaiting_fence_locked(struct vcs_cluster *cluster,
 					       const struct vcs_nodelist *nodelist)
@@ -336,7 +337,7 @@ int vcs_nl_set_nodelist_doit(struct sk_buff *skb, struct genl_info *info)
 	return call_with_temp_nodelist(info, nodelist_set);
 }
 
-/* Returns a copy of the disk list in the request, NULL if it has none, or an ERR_PTR(). */
+/* Returns a copy of the request's disk list, NULL if the request has none, or an ERR_PTR(). */
 static char *copy_disk_list(struct genl_info *info)
 {
 	const struct nlattr *attr = info->attrs[VCS_A_DISKS];

@@ -8,13 +8,13 @@
  * numbers, which makes subscribers dump the state again. Uevents and sysfs reflect the state at the
  * time the work runs, so several changes may be coalesced.
  *
- * The cluster log is copied to the kernel log. There, journald preserves it across a reboot without
- * a VCS logging daemon, and a console or netconsole captures why a node rebooted itself. Printing
- * is rate-limited per category, and backs off exponentially for repeated messages. Entries that are
- * not printed are still in the cluster log.
+ * The cluster log is copied to the kernel log. No VCS logging daemon is therefore needed: journald
+ * preserves the entries across a reboot, and a console or netconsole captures why a node rebooted
+ * itself. Printing is rate-limited per category, and backs off exponentially for repeated messages.
+ * Entries that are not printed are still in the cluster log.
  *
  * Locking: the work does not run after notify_cluster_del(), and the network namespace exists until
- * then. vcs_net.event_lock ensures that events are delivered in the order of their sequence
+ * that call. vcs_net.event_lock ensures that events are delivered in the order of their sequence
  * numbers.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt

@@ -2,16 +2,16 @@
 /*
  * /sys/cluster: one directory per cluster, plus providers/. All files are read-only and hold one
  * value. /sys/cluster is a kset, because clusters send uevents. The kset has its own kobj_type so
- * that its children are tagged by network namespace.
+ * that its child directories are tagged by network namespace.
  *
  * Directories such as nodes/ and providers/ mirror a listing, with one subdirectory per row. A
- * subdirectory stores no values. Its files look up the row when they are read, and fail with
- * -ENODEV if the row no longer exists.
+ * subdirectory stores no values. Each file in the subdirectory looks up the row when the file is
+ * read, and fails with -ENODEV if the row no longer exists.
  *
  * Locking: each mirrored directory is modified by a single work item, the cluster's notify work or
  * providers_work. show() takes cluster.lock or the registry lock, so neither may be held across
  * kobject_del(). nets_lock protects the list of namespaces and their providers/ directories. A
- * cluster's kobject holds a reference to the cluster until its release().
+ * cluster's kobject holds a reference to the cluster until the kobject is released.
  */
 #include <linux/mm.h>
 #include <linux/netdevice.h>
@@ -156,7 +156,7 @@ static void row_dir_ensure_present(struct listing_dir *dir, const void *row)
 	row_dir_add(dir, name);
 }
 
-static void listing_dir_apply_rows(struct listing_dir *dir, const void *row, u32 nr)
+static void listing_dir_sync_subdirs(struct listing_dir *dir, const void *row, u32 nr)
 {
 	struct row_dir *item, *next;
 
@@ -182,13 +182,13 @@ static void listing_dir_sync(struct listing_dir *dir)
 		return;
 	rows = vcs_listing_snapshot(dir->listing, dir->cluster, &nr);
 	if (rows)
-		listing_dir_apply_rows(dir, rows, nr);
+		listing_dir_sync_subdirs(dir, rows, nr);
 	kvfree(rows);
 }
 
 static void listing_dir_del(struct listing_dir *dir)
 {
-	listing_dir_apply_rows(dir, NULL, 0);
+	listing_dir_sync_subdirs(dir, NULL, 0);
 	kobject_del(dir->kobj);
 	kobject_put(dir->kobj);
 }
@@ -440,7 +440,7 @@ static bool get_nth_active_disk(struct vcs_cluster *cluster, u32 index, struct v
 	bool found = false;
 
 	mutex_lock(&cluster->lock);
-	vcs_for_each_disk(disk, vcs_disk_list_locked(cluster)) {
+	vcs_for_each_disk(disk, vcs_current_disk_list_locked(cluster)) {
 		found = disk->state == VCS_DISK_STATE_ACTIVE && !index--;
 		if (found)
 			break;
@@ -463,9 +463,9 @@ static ssize_t disk_attr_show(struct kobject *kobj, struct kobj_attribute *attr,
  * Creates or removes files in disks/, so that there is one file per active disk. User space
  * interprets an empty directory to mean that the cluster has no disk list, and then allows
  * filesystems on disks that no reservation protects (reserve.rst, R1). The directory must therefore
- * never be empty if there is a disk list. An error here fails the join. File 0 is never removed
- * afterwards, because a disk list always has an active disk. If creating a file fails after the
- * join, the next vcs_sysfs_sync() retries.
+ * never be empty if there is a disk list. During the join, an error in this function fails the
+ * join. File 0 is never removed afterwards, because a disk list always has an active disk. If
+ * creating a file fails after the join, the next vcs_sysfs_sync() retries.
  */
 static int disks_dir_sync(struct vcs_cluster *cluster, struct vcs_sysfs *sysfs)
 {

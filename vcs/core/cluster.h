@@ -13,10 +13,10 @@
  * from a work item, which sends and prints without holding these locks.
  *
  * Lifetime: a cluster is reference counted. Until it reaches VCS_CLUSTER_LEFT, it is on its
- * namespace's list and has a kobject. It then moves to the list of ended clusters, which only the
- * GET commands search. A cluster holds no reference to its namespace, because an exiting namespace
- * first ends all its clusters. An evicted cluster stays registered, and its name stays in use,
- * until its stateful listeners have unregistered. Every listener keeps the namespace alive.
+ * namespace's list and has a kobject. The cluster then moves to the list of ended clusters, which
+ * only the GET commands search. A cluster holds no reference to its namespace, because an exiting
+ * namespace first ends all its clusters. An evicted cluster stays registered, and its name stays in
+ * use, until its stateful listeners have unregistered. Every listener keeps the namespace alive.
  */
 #ifndef _VCS_CLUSTER_H
 #define _VCS_CLUSTER_H
@@ -164,7 +164,7 @@ struct vcs_net {
 extern unsigned int vcs_net_id;
 struct vcs_net *vcs_net(struct net *net);
 
-/* Allocates a cluster with one reference, without registering it. NULL if out of memory. */
+/* Returns a new, unregistered cluster with one reference, or NULL if out of memory. */
 struct vcs_cluster *vcs_cluster_alloc(struct net *net, const char *name,
 				      const char *provider);
 struct vcs_cluster *vcs_cluster_hold(struct vcs_cluster *cluster);

@@ -3,7 +3,7 @@
  * The queue of events for user space.
  *
  * Locking: notify.lock protects the ring and the pending bits, and is taken in any context. The
- * notify work holds a cluster reference while it is queued or running.
+ * notify work holds a cluster reference while the work is queued or running.
  */
 #include <linux/mm.h>
 #include <linux/slab.h>

@@ -20,7 +20,7 @@ static DEFINE_SPINLOCK(incarnations_lock);
 static LIST_HEAD(incarnations);
 static u64 load_id;	/* random ID of this vcs.ko instance; never 0 */
 
-/* Maximum number of nodes in the incarnation history; once full, the oldest entry is reused. */
+/* Maximum number of nodes in the incarnation history; beyond that, the oldest entry is reused. */
 #define HISTORY_MAX	128
 
 static struct node_history {
@@ -41,8 +41,8 @@ void vcs_incarnation_tracking_reset(void)
 	spin_lock(&incarnations_lock);
 	load_id = id;
 	/*
-	 * Clear the history. After a VM restore or clone, its incarnations may still be running in
-	 * the original VM, so they must not be reported as ended (safety.rst, S6).
+	 * Clear the history. After a VM restore or clone, the incarnations in the history may still
+	 * be running in the original VM, so they must not be reported as ended (safety.rst, S6).
 	 */
 	memset(history, 0, sizeof(history));
 	spin_unlock(&incarnations_lock);

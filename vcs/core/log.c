@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Writing to the cluster log, which records each decision with its cause and time. An entry goes to
- * the cluster's ring and the vcs_log_line tracepoint. The notify work later copies it to the
+ * the cluster's ring and the vcs_log_line tracepoint. The notify work later copies the entry to the
  * netlink group "events" and to the kernel log.
  *
  * Locking: none here. The ring has its own spinlock, and the generation is read under RCU.
@@ -46,15 +46,15 @@ void vcs_log(struct vcs_cluster *cluster, enum vcs_log_code code, u32 nodeid,
 }
 EXPORT_SYMBOL_GPL(vcs_log);
 
-int vcs_log_rejected_call(struct vcs_cluster *cluster, const char *upcall,
-			  const char *reason, int err)
+int vcs_log_rejected_upcall(struct vcs_cluster *cluster, const char *upcall,
+			    const char *reason, int err)
 {
 	vcs_log(cluster, VCS_LOG_REFUSED, 0, 0, "%s: %s (%d)", upcall, reason, err);
 	return err;
 }
 
-void vcs_log_rejected_func(struct vcs_cluster *cluster, const char *func,
-			   const char *reason, int err)
+void vcs_log_rejected_void_upcall(struct vcs_cluster *cluster, const char *func,
+				  const char *reason, int err)
 {
 	vcs_log(cluster, VCS_LOG_REFUSED, 0, 0, "%s(): %s (%d)", func, reason, err);
 }

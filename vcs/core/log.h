@@ -43,11 +43,11 @@ struct vcs_log_ring {
 };
 
 /* Logs that the core rejected the provider's call of @upcall, and returns @err. */
-int vcs_log_rejected_call(struct vcs_cluster *cluster, const char *upcall,
-			  const char *reason, int err);
-/* The same for an upcall that returns nothing. @func is its __func__. */
-void vcs_log_rejected_func(struct vcs_cluster *cluster, const char *func,
-			   const char *reason, int err);
+int vcs_log_rejected_upcall(struct vcs_cluster *cluster, const char *upcall,
+			    const char *reason, int err);
+/* Logs that the core rejected an upcall that returns void. @func is the upcall's __func__. */
+void vcs_log_rejected_void_upcall(struct vcs_cluster *cluster, const char *func,
+				  const char *reason, int err);
 
 /* log_ring.c */
 int vcs_log_setup(struct vcs_cluster *cluster);

@@ -96,7 +96,7 @@ static bool entry_is_repeat(const struct vcs_log_entry *prev,
 	       !strcmp(prev->text, entry->text);
 }
 
-/* Counts the recent duplicates of @entry; 0 unless it is a fence attempt or a rejection. */
+/* Counts the recent duplicates of @entry; 0 unless @entry logs a fence attempt or a rejection. */
 static u32 log_repeat_count_locked(struct vcs_log_ring *ring, enum vcs_log_category category,
 				   const struct vcs_log_entry *entry)
 {

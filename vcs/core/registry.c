@@ -6,8 +6,8 @@
  * then waits for the count to drop to zero. The user count is needed for built-in code and tests,
  * which have no module to pin.
  *
- * Locking: registry_lock, a leaf lock, protects both lists and all user counts. It is not held
- * while a module is loading.
+ * Locking: registry_lock, a leaf lock, protects both lists and all user counts. The lock is not
+ * held while a module is loading.
  */
 #include <kunit/visibility.h>
 #include <linux/errno.h>

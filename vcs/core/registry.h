@@ -19,8 +19,8 @@ static inline bool vcs_plugin_name_is_valid(const char *name)
 /*
  * The get functions look up a provider or fence method by name and pin its module. They return NULL
  * if the name is unknown.
- * @load: call request_module() if necessary. Set this only in a work item, because loading a module
- * from a netlink handler can deadlock.
+ * @load: call request_module() if necessary. Set @load only in a work item, because loading a
+ *	module from a netlink handler can deadlock.
  */
 struct vcs_provider *vcs_provider_get(const char *name, bool load);
 void vcs_provider_put(struct vcs_provider *provider);

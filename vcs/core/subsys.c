@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* The list of a cluster's subsystems. No locking: it is constant once the cluster is registered. */
+/* A cluster's subsystems. No locking: the list is constant once the cluster is registered. */
 #include <linux/bug.h>
 
 #include "cluster.h"

@@ -103,13 +103,13 @@ const struct vcs_member *vcs_view_find_incarnation(const struct vcs_view *view,
 	return NULL;
 }
 
-bool vcs_view_has(const struct vcs_view *view, u32 nodeid, u64 incarnation)
+bool vcs_view_has_incarnation(const struct vcs_view *view, u32 nodeid, u64 incarnation)
 {
 	const struct vcs_member *m = vcs_view_member(view, nodeid);
 
 	return m && m->incarnation == incarnation;
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_view_has);
+EXPORT_SYMBOL_IF_KUNIT(vcs_view_has_incarnation);
 
 bool vcs_cluster_is_member(struct vcs_cluster *cluster, u32 nodeid)
 {
@@ -248,7 +248,7 @@ static int check_departed_entry(const struct vcs_view *old,
 	if (member && member->incarnation == d->incarnation)
 		return view_reject(reason, "departed node is still a member", -EPROTO);
 	if (old) {
-		if (!vcs_view_has(old, d->nodeid, d->incarnation))
+		if (!vcs_view_has_incarnation(old, d->nodeid, d->incarnation))
 			return view_reject(reason,
 					   "departed node was not a member of the previous view",
 					   -EPROTO);
@@ -346,9 +346,9 @@ static int check_local_node_in_view(const struct vcs_view *old,
 	return 0;
 }
 
-int vcs_view_check(const struct vcs_view *old,
-		   const struct vcs_view_update *update, u64 incarnation,
-		   const char **reason)
+int vcs_view_check_update(const struct vcs_view *old,
+			  const struct vcs_view_update *update, u64 incarnation,
+			  const char **reason)
 {
 	int err;
 
@@ -365,7 +365,7 @@ int vcs_view_check(const struct vcs_view *old,
 		err = check_fenced_list(update, reason);
 	return err;
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_view_check);
+EXPORT_SYMBOL_IF_KUNIT(vcs_view_check_update);
 
 int vcs_view_prealloc_spare(struct vcs_cluster *cluster, u32 nr_members)
 {

@@ -13,17 +13,17 @@ struct vcs_view *vcs_view_alloc(u32 nr_members);
 
 /*
  * Checks that @update is a valid successor of @old, which is NULL before the first view. Returns 0,
- * -EINVAL if @update is malformed, -ESTALE if its generation is old, or -EPROTO if it contradicts
- * an earlier view. Sets *@reason on error.
+ * -EINVAL if @update is malformed, -ESTALE if the generation of @update is old, or -EPROTO if
+ * @update contradicts an earlier view. Sets *@reason on error.
  */
-int vcs_view_check(const struct vcs_view *old,
-		   const struct vcs_view_update *update, u64 incarnation,
-		   const char **reason);
+int vcs_view_check_update(const struct vcs_view *old,
+			  const struct vcs_view_update *update, u64 incarnation,
+			  const char **reason);
 
 const struct vcs_member *vcs_view_find_incarnation(const struct vcs_view *view,
 						   u64 incarnation);
 /* Returns true if @view has a member with both this @nodeid and this @incarnation. */
-bool vcs_view_has(const struct vcs_view *view, u32 nodeid, u64 incarnation);
+bool vcs_view_has_incarnation(const struct vcs_view *view, u32 nodeid, u64 incarnation);
 
 static inline u32 vcs_view_sum_votes(const struct vcs_view *view)
 {

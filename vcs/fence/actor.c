@@ -7,7 +7,7 @@
  * One work item runs after every state change and at every deadline. The work compares the fence
  * list with the local fence operations and advances each operation, so progress never depends on a
  * single event. If a view change drops a message, the work sees that the message has not taken
- * effect in the list, and resends it. Duplicate messages have no effect.
+ * effect in the list, and resends the message. Duplicate messages have no effect.
  *
  * Locking: the work holds cluster.lock. Fence methods run in jobs, without the lock.
  */
@@ -92,10 +92,10 @@ static bool actor_may_fence_locked(struct vcs_cluster *cluster)
 }
 
 /*
- * Return true if the fence attempt should continue: it is still the current attempt in the fence
- * list, and this node is a quorate member. The attempt continues after a view change, even before
- * the provider has reported quorum for the new view. The attempt is cancelled if quorum is lost,
- * because the quorate partition may fence and readmit the target in the meantime.
+ * Return true if the fence attempt should continue: the fence list still shows this attempt as
+ * current, and this node is a quorate member. The attempt continues after a view change, even
+ * before the provider has reported quorum for the new view. The attempt is cancelled if quorum is
+ * lost, because the quorate partition may fence and readmit the target in the meantime.
  */
 static bool fence_op_is_needed_locked(struct vcs_fence_job *job)
 {
@@ -120,7 +120,7 @@ static void fence_op_record_result_locked(struct vcs_fence_job *job)
 				    op->nodeid, op->incarnation);
 	if (entry)
 		entry->local.attempts += job->attempts;
-	/* Without quorum, do not report a failed attempt; it is repeated when quorum returns. */
+	/* Without quorum, do not report a failure; the attempt is repeated once quorate. */
 	if (job->result != VCS_FENCE_SUCCESS && !actor_may_fence_locked(job->cluster))
 		op->state = VCS_FENCE_OP_FREE;
 	else
@@ -138,7 +138,7 @@ static const struct vcs_fence_job_ops fence_op_job_ops = {
 	.done_locked = fence_op_record_result_locked,
 };
 
-/* Send the target's lease time to all members, so that any of them can report its expiry. */
+/* Send the target's lease time to all members, so that any member can report the expiry. */
 static int fence_op_send_lease_time_locked(struct vcs_fencing *fencing,
 					   const struct vcs_fence_op *op)
 {
@@ -176,7 +176,7 @@ static void fence_op_send_msg_locked(struct vcs_fencing *fencing,
 		op->sent_generation = generation;
 }
 
-/* If the fence methods need more time than FENCE_BEGIN specified, resend it with the new time. */
+/* Resend FENCE_BEGIN with a longer timeout if the fence methods need more time than expected. */
 static void fence_op_extend_timeout_locked(struct vcs_fencing *fencing,
 					   struct vcs_fence_op *op,
 					   const struct vcs_fence_entry *entry)
@@ -361,7 +361,8 @@ static void advertise_can_fence_locked(struct vcs_fencing *fencing, bool capable
 
 	/*
 	 * Find out what this node last advertised. Trust capable_sent only if FENCE_CAPABLE was
-	 * sent in this view, because a view change may drop it. Otherwise, check the fence list.
+	 * sent in this view, as a view change may drop the message. Otherwise, check the fence
+	 * list.
 	 */
 	self = vcs_view_member(list->view, cluster->local_nodeid);
 	advertised = fencing->capable_generation == generation ? fencing->capable_sent :

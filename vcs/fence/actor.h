@@ -9,7 +9,7 @@ void vcs_fence_actor_init(struct vcs_fencing *fencing);
 /* Return the local fence operation for an incarnation, or NULL. */
 struct vcs_fence_op *vcs_fence_op_find(struct vcs_fencing *fencing,
 				       u32 nodeid, u64 incarnation);
-/* True if a local fence operation against @nodeid is running, even one that has timed out. */
+/* True if a local fence operation against @nodeid is running, even if its attempt has timed out. */
 bool vcs_fence_op_is_running(struct vcs_fencing *fencing, u32 nodeid);
 
 #endif /* _VCS_FENCE_ACTOR_H */

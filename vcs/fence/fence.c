@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Maintains a cluster's fence list: applies views and agreed messages to the list, sends the list
- * to new members, and answers queries about it.
+ * to new members, and answers queries about fences.
  *
  * If the provider does not support agreed messages, the members cannot agree that a fence is
  * complete. The fence list then stays empty, and the only listeners allowed are observers.
@@ -111,7 +111,7 @@ bool vcs_fence_list_is_incomplete_locked(struct vcs_cluster *cluster)
 	return cluster->fences->list.overflow;
 }
 
-static void fence_add_pending_locked(struct vcs_cluster *cluster, u32 nodeid,
+static void add_pending_fence_locked(struct vcs_cluster *cluster, u32 nodeid,
 				     u64 incarnation, u64 order, const char *reason)
 {
 	struct vcs_fence_list *list = &cluster->fences->list;
@@ -120,9 +120,9 @@ static void fence_add_pending_locked(struct vcs_cluster *cluster, u32 nodeid,
 		fence_list_mark_incomplete_locked(cluster, "too many entries in the fence list");
 }
 
-static void fence_add_failed_members_locked(struct vcs_cluster *cluster,
-					    const struct vcs_view_update *update,
-					    const unsigned long *stateful)
+static void add_fences_for_failed_nodes_locked(struct vcs_cluster *cluster,
+					       const struct vcs_view_update *update,
+					       const unsigned long *stateful)
 {
 	struct vcs_fence_list *list = &cluster->fences->list;
 	u64 order = vcs_fence_sort_key(update->generation, false);
@@ -133,7 +133,7 @@ static void fence_add_failed_members_locked(struct vcs_cluster *cluster,
 		if (d->reason == VCS_LEAVE_CLEAN ||
 		    !test_bit(d - update->departed, stateful))
 			continue;
-		fence_add_pending_locked(cluster, d->nodeid, d->incarnation, order,
+		add_pending_fence_locked(cluster, d->nodeid, d->incarnation, order,
 					 vcs_leave_reason_str(d->reason));
 		if (d->reason == VCS_LEAVE_POWERED_OFF)
 			vcs_fence_list_mark_fenced(list, d->nodeid,
@@ -142,9 +142,9 @@ static void fence_add_failed_members_locked(struct vcs_cluster *cluster,
 }
 
 /*
- * Start a timer for the expiry of the target's lease. The target cannot renew its lease once it is
- * storage-fenced. The timer starts after that fence, so it cannot expire before the lease does
- * (reserve.rst, R6).
+ * Start a timer for the expiry of the target's lease. The target cannot renew its lease after a
+ * storage fence. The timer starts after that fence, so the timer cannot expire before the lease
+ * does (reserve.rst, R6).
  */
 static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 nodeid, u64 incarnation,
 					   u32 ms)
@@ -156,9 +156,10 @@ static void fence_start_lease_timer_locked(struct vcs_fencing *fencing, u32 node
 }
 
 /*
- * Record the pre-quorum fence of @nodeid in the fence list. Whether it was a storage fence or a
- * power fence is local knowledge. The fence list still stays identical on all members, because a
- * pre-quorum storage fence is accepted only in a two-node cluster, where no other member remains.
+ * Record the pre-quorum fence of @nodeid in the fence list. Only this node knows whether that fence
+ * was a storage fence or a power fence. The fence list still stays identical on all members,
+ * because a pre-quorum storage fence is accepted only in a two-node cluster, where no other member
+ * remains.
  */
 static void record_prequorum_fence_locked(struct vcs_fencing *fencing, u32 nodeid)
 {
@@ -188,7 +189,7 @@ void vcs_fence_apply_view_locked(struct vcs_cluster *cluster,
 		vcs_subsys_notify_change_locked(cluster);
 		return;
 	}
-	fence_add_failed_members_locked(cluster, update, stateful);
+	add_fences_for_failed_nodes_locked(cluster, update, stateful);
 	for (i = 0; i < update->nr_fenced; i++)
 		record_prequorum_fence_locked(cluster->fences, update->fenced[i]);
 	vcs_view_for_each(m, new)
@@ -223,7 +224,7 @@ static void receive_fence_request_locked(struct vcs_cluster *cluster, u32 from,
 	vcs_log(cluster, VCS_LOG_FENCE_REQUEST, msg->nodeid,
 		msg->incarnation, "fence requested by {node %u}: %s", from,
 		msg->reason);
-	fence_add_pending_locked(cluster, msg->nodeid, msg->incarnation, order, msg->reason);
+	add_pending_fence_locked(cluster, msg->nodeid, msg->incarnation, order, msg->reason);
 }
 
 /* Apply a FENCE_RESULT. Only an explicit success completes the fence (safety.rst, S3). */
@@ -308,14 +309,14 @@ static int fence_dispatch_msg_locked(struct vcs_cluster *cluster, u32 from,
 		return 0;
 	}
 	/*
-	 * Notify the subsystems even if the fence list is unchanged: if this node sent the message,
-	 * it must recheck its queued fence requests.
+	 * Notify the subsystems even if the fence list is unchanged: if the message came from this
+	 * node, the queued fence requests must be rechecked.
 	 */
 	fence_notify_changes_locked(cluster);
 	return 0;
 }
 
-static int sync_send_can_fence_locked(struct vcs_cluster *cluster, u64 generation, u32 index)
+static int send_sync_capable_msg_locked(struct vcs_cluster *cluster, u64 generation, u32 index)
 {
 	const struct vcs_fence_list *list = &cluster->fences->list;
 	struct vcs_msg msg = {
@@ -353,8 +354,8 @@ static int sync_send_fence_entry_locked(struct vcs_cluster *cluster, u64 generat
 }
 
 /*
- * Send the fence list to the new members. The SYNC_CAPABLE messages go first, because applying them
- * after the entries could assign a different actor to an entry on the receiver.
+ * Send the fence list to the new members. The SYNC_CAPABLE messages go first, because a receiver
+ * that applied them after the list entries could assign a different actor to an entry.
  */
 static int fence_send_state_locked(struct vcs_cluster *cluster, u64 generation, u32 *cursor)
 {
@@ -364,7 +365,7 @@ static int fence_send_state_locked(struct vcs_cluster *cluster, u64 generation, 
 
 	for (; *cursor < capable + list->nr; (*cursor)++) {
 		if (*cursor < capable)
-			err = sync_send_can_fence_locked(cluster, generation, *cursor);
+			err = send_sync_capable_msg_locked(cluster, generation, *cursor);
 		else
 			err = sync_send_fence_entry_locked(cluster, generation,
 							   list->entries + *cursor - capable);
@@ -489,8 +490,8 @@ static bool own_fence_op_blocks_join_locked(struct vcs_fencing *fencing, u32 nod
 
 /*
  * Block joins until the local node has the fence list, but do not wait for the state transfer to
- * the other members. That could deadlock: the transfer ends with SYNC_END, whose delivery may
- * require the joining node's vote.
+ * the other members. Waiting for that transfer could deadlock: the transfer ends with SYNC_END,
+ * whose delivery may require the joining node's vote.
  */
 bool vcs_fence_blocks_join_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
@@ -500,7 +501,7 @@ bool vcs_fence_blocks_join_locked(struct vcs_cluster *cluster, u32 nodeid)
 	if (vcs_current_view_locked(cluster) && !vcs_has_replicated_state_locked(cluster))
 		return true;
 	return fencing->list.overflow ||
-	       vcs_fence_list_last_pending(&fencing->list, nodeid) ||
+	       vcs_fence_list_find_last_pending(&fencing->list, nodeid) ||
 	       own_fence_op_blocks_join_locked(fencing, nodeid);
 }
 
@@ -513,8 +514,8 @@ static bool quorum_is_lost_locked(struct vcs_cluster *cluster)
 
 /*
  * Without quorum, ignore the fence attempts of other members. An actor stops fencing when it loses
- * quorum, but cannot update the fence list until quorum returns. Its stale attempt would otherwise
- * block the join of a node whose vote is needed for quorum.
+ * quorum, but cannot update the fence list until quorum returns. The actor's stale attempt would
+ * otherwise block the join of a node whose vote is needed for quorum.
  */
 bool vcs_node_is_being_fenced_locked(struct vcs_cluster *cluster, u32 nodeid)
 {
@@ -545,7 +546,7 @@ int vcs_fence_get_info_locked(struct vcs_cluster *cluster, u32 index,
 	info->state = fence_entry_public_state(entry);
 	info->actor = entry->actor;
 	info->attempts = entry->local.attempts;
-	/* For a pending fence, report the total time since it became pending. */
+	/* For a pending fence, report the total time since the fence became pending. */
 	info->since_ms = vcs_fence_now_ms() -
 			 (entry->state == VCS_FENCE_FENCED ?
 			  entry->local.since_ms : entry->local.pending_since_ms);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * The interface of fencing to the rest of the core. The fence list (list.h) records which
- * incarnations must be fenced and which member is to do it; actor.c runs the local fence attempts.
+ * incarnations must be fenced and which member fences each of them; actor.c runs the local fence
+ * attempts.
  */
 #ifndef _VCS_FENCE_H
 #define _VCS_FENCE_H
@@ -30,7 +31,7 @@ void vcs_fence_apply_view_locked(struct vcs_cluster *cluster,
 struct vcs_fence_list *vcs_cluster_fence_list_locked(struct vcs_cluster *cluster);
 /* Make the fence of a storage-fenced node pending again, so that the node is also powered off. */
 void vcs_fence_require_power_off_locked(struct vcs_cluster *cluster, struct vcs_fence_entry *entry);
-/* If this returns true, no listener gets a start() until a new cluster forms. */
+/* True if the fence list may lack entries. No listener then starts until a new cluster forms. */
 bool vcs_fence_list_is_incomplete_locked(struct vcs_cluster *cluster);
 /*
  * True if a join of @nodeid must wait because a fence of that node is pending, or because the local
@@ -47,7 +48,7 @@ bool vcs_node_is_being_fenced_locked(struct vcs_cluster *cluster, u32 nodeid);
 struct vcs_fence_info {
 	u64 incarnation;
 	u64 request;		/* request ID if a local fence method is running, else 0 */
-	/* time since the fence completed or, if it is incomplete, since it became pending */
+	/* time since the fence completed; for an incomplete fence, since it became pending */
 	u64 since_ms;
 	u32 left_ms;		/* time until the running local method times out, or 0 */
 	u32 nodeid;

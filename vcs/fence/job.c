@@ -5,7 +5,8 @@
  *
  * Each job is driven by one work item. The work runs at the method's deadline, when the method
  * replies, and when the job may have become obsolete. If a reply races with a timeout, job.lock
- * ensures that only one of them ends the call. After a timeout the result is VCS_FENCE_UNKNOWN.
+ * ensures that only one of the two ends the method call. After a timeout the result is
+ * VCS_FENCE_UNKNOWN.
  *
  * Locking: cluster.lock protects the fields that other files read, and job.lock protects the reply.
  * Neither is held while a method is called.
@@ -217,7 +218,7 @@ static bool job_begin_method(struct vcs_fence_job *job)
 	int err;
 
 	/*
-	 * Do not load the method's module here; that was done at join time. The filesystem that
+	 * Do not load the method's module here; it was loaded at join time. The filesystem that
 	 * holds the module may be blocked until this fence ends, and vcs_fence_job_stop() must not
 	 * have to wait for the load.
 	 */
@@ -406,7 +407,7 @@ void vcs_fence_done(struct vcs_fence_request *request,
 		if (result > VCS_FENCE_UNKNOWN && result <= VCS_FENCE_STORAGE)
 			job->reply = result;
 		strscpy(job->reply_text, text ?: "", sizeof(job->reply_text));
-		/* Queue the work under job->lock, so that vcs_fence_job_stop() cannot miss it. */
+		/* Queue under job->lock, so that vcs_fence_job_stop() cannot miss the work. */
 		mod_delayed_work(vcs_fence_wq, &job->work, 0);
 	}
 	spin_unlock_irqrestore(&job->lock, flags);

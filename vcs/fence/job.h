@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * A fence job runs the local fence methods once against one incarnation of a node. It is owned by a
- * fence operation (actor.c) or a pre-quorum fence (prequorum.c).
+ * A fence job runs the local fence methods once against one incarnation of a node. The job is owned
+ * by a fence operation (actor.c) or a pre-quorum fence (prequorum.c).
  */
 #ifndef _VCS_FENCE_JOB_H
 #define _VCS_FENCE_JOB_H

@@ -31,7 +31,7 @@ struct vcs_fence_entry *vcs_fence_list_find(struct vcs_fence_list *list,
 	return NULL;
 }
 
-struct vcs_fence_entry *vcs_fence_list_last_pending(struct vcs_fence_list *list, u32 nodeid)
+struct vcs_fence_entry *vcs_fence_list_find_last_pending(struct vcs_fence_list *list, u32 nodeid)
 {
 	struct vcs_fence_entry *entry, *latest = NULL;
 
@@ -54,9 +54,9 @@ bool vcs_fence_list_has_running_attempt(const struct vcs_fence_list *list, u32 n
 }
 
 /*
- * If @incarnation has no fence list entry, it never needed a fence or its entry has been dropped.
- * It is then unknown which of the node's other incarnations are earlier, so require all of the
- * node's fences to be complete.
+ * If @incarnation has no fence list entry, either that incarnation never needed a fence or its
+ * entry has been dropped. Without the entry, there is no way to tell which of the node's other
+ * incarnations are earlier. So require all of the node's fences to be complete.
  */
 bool vcs_fence_list_node_is_fenced(struct vcs_fence_list *list, u32 nodeid,
 				   u64 incarnation, bool storage_ok)

@@ -80,8 +80,8 @@ static inline bool vcs_fence_entry_is_storage_only(const struct vcs_fence_entry 
 struct vcs_fence_entry *vcs_fence_list_find(struct vcs_fence_list *list,
 					    u32 nodeid, u64 incarnation);
 /* Return the latest entry of @nodeid whose target is not known to be powered off, or NULL. */
-struct vcs_fence_entry *vcs_fence_list_last_pending(struct vcs_fence_list *list,
-						    u32 nodeid);
+struct vcs_fence_entry *vcs_fence_list_find_last_pending(struct vcs_fence_list *list,
+							 u32 nodeid);
 /* True if an actor has started to fence any incarnation of @nodeid. */
 bool vcs_fence_list_has_running_attempt(const struct vcs_fence_list *list, u32 nodeid);
 /*
@@ -101,7 +101,7 @@ struct vcs_fence_entry *vcs_fence_list_add(struct vcs_fence_list *list,
 void vcs_fence_list_set_can_fence(struct vcs_fence_list *list, u32 nodeid, bool capable);
 /*
  * Record that actor @from began or extended @attempt. Returns false if @from is not the entry's
- * actor or @attempt is not its current attempt.
+ * actor or @attempt is not the entry's current attempt.
  */
 bool vcs_fence_list_begin_attempt(struct vcs_fence_list *list, u32 nodeid,
 				  u64 incarnation, u32 attempt, u32 from, u32 time_ms);
@@ -120,8 +120,8 @@ u32 vcs_fence_list_mark_fenced(struct vcs_fence_list *list, u32 nodeid,
 			       u64 incarnation, const char *method);
 /*
  * Mark the entries of @incarnation and of earlier incarnations as storage-fenced. If @incarnation
- * is already storage-fenced, @attempt was meant to power it off, so record @attempt as failed.
- * Returns false if nothing changed.
+ * is already storage-fenced, @attempt was meant to power off the node, so record @attempt as
+ * failed. Returns false if nothing changed.
  */
 bool vcs_fence_list_set_storage_fenced(struct vcs_fence_list *list, u32 nodeid,
 				       u64 incarnation, u32 attempt, const char *method);

@@ -2,10 +2,10 @@
 /*
  * The fence method "manual".
  *
- * The manual method comes last in a cluster's method list. It logs instructions for the
+ * The manual method comes last in a cluster's method list. The method logs instructions for the
  * administrator and times out quickly, so that the fence is retried with the other methods and on
- * the other members. It never succeeds by itself: VCS_CMD_FENCE_CONFIRM completes the fence,
- * whether or not the method is running.
+ * the other members. The manual method never succeeds by itself: VCS_CMD_FENCE_CONFIRM completes
+ * the fence, whether or not the method is running.
  */
 #include <linux/module.h>
 

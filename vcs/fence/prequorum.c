@@ -13,8 +13,8 @@
  * member is not powered off twice. The next view reports the fence to all members.
  *
  * A storage-fenced node could still vote, so the target must be powered off. The exception is a
- * two-node cluster, where the target can regain quorum only by fencing this node. There, storage
- * fencing is sufficient if the method guarantees that only one node wins the fence race.
+ * two-node cluster, where the target can regain quorum only by fencing this node. In that cluster,
+ * storage fencing is sufficient if the method guarantees that only one node wins the fence race.
  *
  * If a suspect member becomes reachable again before the fence agent has powered it off, the fence
  * is cancelled. If the link fails again soon afterwards, the next fence is not cancelled, so that a
@@ -28,12 +28,12 @@
 #include "core/event.h"
 #include "prequorum.h"
 
-/* A pre-quorum fence expires unless the provider requests it again within this time. */
+/* A pre-quorum fence expires unless the provider repeats its request within this time. */
 #define PREQUORUM_EXPIRY_MS	30000ULL
 /* The method name that is recorded for a manual confirmation. */
 #define CONFIRMED	"confirmed"
 
-static u64 ms_until_expiry(u64 since_ms)
+static u64 ms_until_prequorum_expiry(u64 since_ms)
 {
 	u64 age = vcs_fence_now_ms() - since_ms;
 
@@ -97,7 +97,7 @@ static bool prequorum_is_needed_locked(struct vcs_fence_job *job)
 /*
  * Return true if the job may start another fence method; quorum is not required. In a fence race,
  * try only the first method if a local disk is unresponsive. This node may already have lost the
- * race on that disk, and a second method could then power off the winner.
+ * race, by being fenced from that disk, and a second method could then power off the winner.
  */
 static bool prequorum_may_begin_locked(struct vcs_fence_job *job)
 {
@@ -179,7 +179,7 @@ static bool prequorum_is_pending(const struct vcs_prequorum *pq)
 		return true;
 	return pq->nodeid && pq->reply != VCS_FENCE_SUCCESS &&
 	       prequorum_is_for_current_view(pq) && !target_is_reachable_again(pq) &&
-	       ms_until_expiry(pq->requested_ms);
+	       ms_until_prequorum_expiry(pq->requested_ms);
 }
 
 struct vcs_prequorum *
@@ -240,7 +240,8 @@ void vcs_prequorum_get_info_locked(struct vcs_prequorum *pq, struct vcs_fence_in
 	}
 	/*
 	 * A saved manual confirmation takes effect only with the provider's next request. Until
-	 * then, show it as the method, so that the administrator sees that it was accepted.
+	 * then, show "confirmed" as the method, so that the administrator sees that the
+	 * confirmation was accepted.
 	 */
 	strscpy(info->method, pq->confirmed_ms ? CONFIRMED : pq->fenced_by ?: job->method_name,
 		sizeof(info->method));
@@ -281,11 +282,11 @@ static void prequorum_expiry_work(struct work_struct *work)
 
 	mutex_lock(&fencing->cluster->lock);
 	vcs_prequorum_for_each(pq, fencing) {
-		if (pq->confirmed_ms && !ms_until_expiry(pq->confirmed_ms))
+		if (pq->confirmed_ms && !ms_until_prequorum_expiry(pq->confirmed_ms))
 			discard_manual_confirm_locked(pq,
 						      "the provider did not request the fence again");
-		next = min_not_zero(next, ms_until_expiry(pq->requested_ms));
-		next = min_not_zero(next, ms_until_expiry(pq->confirmed_ms));
+		next = min_not_zero(next, ms_until_prequorum_expiry(pq->requested_ms));
+		next = min_not_zero(next, ms_until_prequorum_expiry(pq->confirmed_ms));
 	}
 	if (next)
 		schedule_expiry_work_locked(fencing, next);
@@ -348,7 +349,7 @@ static struct vcs_prequorum *prequorum_find_or_recycle_slot(struct vcs_fencing *
 /* If the target is already known to be fenced, return the method name; otherwise NULL. */
 static const char *prequorum_already_fenced_by(const struct vcs_prequorum *pq)
 {
-	if (ms_until_expiry(pq->confirmed_ms))
+	if (ms_until_prequorum_expiry(pq->confirmed_ms))
 		return CONFIRMED;
 	/*
 	 * Reuse the result of an earlier power fence in this view; otherwise a rebooted node would
@@ -381,7 +382,7 @@ static int prequorum_start_locked(struct vcs_cluster *cluster, u32 nodeid, u64 i
 	pq->requested_ms = vcs_fence_now_ms();
 	pq->reply = VCS_FENCE_UNKNOWN;
 	pq->cancel_if_alive = incarnation && node_is_suspect(cluster, nodeid) &&
-			      !ms_until_expiry(pq->cancelled_ms);
+			      !ms_until_prequorum_expiry(pq->cancelled_ms);
 	schedule_expiry_work_locked(fencing, PREQUORUM_EXPIRY_MS);
 	pq->job.not_before_ms = vcs_fence_now_ms() + delay_ms;
 	pq->job.fence_race = fence_race_is_possible(cluster, incarnation);
@@ -402,17 +403,17 @@ static int prequorum_validate_request_locked(struct vcs_cluster *cluster, u32 no
 		return -ESHUTDOWN;
 	if (!cluster->provider ||
 	    !(cluster->provider->features & VCS_FEATURE_PREQUORUM_FENCE))
-		return vcs_log_rejected_call(cluster, "fence",
-					     "provider lacks the pre-quorum-fence feature",
-					     -EOPNOTSUPP);
+		return vcs_log_rejected_upcall(cluster, "fence",
+					       "provider lacks the pre-quorum-fence feature",
+					       -EOPNOTSUPP);
 	if (!vcs_current_view_locked(cluster))
-		return vcs_log_rejected_call(cluster, "fence", "no view has been published yet",
-					     -ENOENT);
+		return vcs_log_rejected_upcall(cluster, "fence", "no view has been published yet",
+					       -ENOENT);
 	if (!nodeid || nodeid == cluster->local_nodeid)
-		return vcs_log_rejected_call(cluster, "fence",
-					     "the target is the local node or has ID 0", -EINVAL);
+		return vcs_log_rejected_upcall(cluster, "fence",
+					       "the target is the local node or has ID 0", -EINVAL);
 	if (incarnation && (!m || m->incarnation != incarnation))
-		return vcs_log_rejected_call(cluster, "fence", "target is not a member", -ENOENT);
+		return vcs_log_rejected_upcall(cluster, "fence", "target is not a member", -ENOENT);
 	return 0;
 }
 

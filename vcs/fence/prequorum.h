@@ -26,14 +26,14 @@ const struct vcs_prequorum *vcs_prequorum_find_storage_fence(struct vcs_fencing 
 u32 vcs_prequorum_manual_confirm_locked(struct vcs_fencing *fencing, u32 nodeid,
 					const u64 *incarnation, bool *pending);
 /*
- * Record that a node is alive, and discard any manual confirmation that it is powered off. The
- * confirmation was either wrong or meant for an earlier incarnation. @incarnation is 0 for a
+ * Record that a node is alive, and discard any manual confirmation that the node is powered off.
+ * The confirmation was either wrong or meant for an earlier incarnation. @incarnation is 0 for a
  * joining node.
  */
 void vcs_prequorum_mark_node_alive_locked(struct vcs_cluster *cluster, u32 nodeid,
 					  u64 incarnation);
 /*
- * Cancel all pre-quorum fences of @nodeid, and forget their results. Call this when a FENCE_ALIVE
+ * Cancel all pre-quorum fences of @nodeid, and forget their results. Call when a FENCE_ALIVE
  * message from that node is delivered. After that delivery, the node may register its reservation
  * key again or renew its lease. Either action undoes an earlier fence (reserve.rst, R5).
  */

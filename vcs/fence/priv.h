@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * Per-cluster fencing state, private to this directory and protected by cluster.lock. All of it is
- * allocated together with the cluster, because memory reclaim may have to wait for a fence.
+ * Per-cluster fencing state, private to this directory and protected by cluster.lock. The state is
+ * allocated with the cluster, because memory reclaim may have to wait for a fence.
  */
 #ifndef _VCS_FENCE_PRIV_H
 #define _VCS_FENCE_PRIV_H
@@ -48,7 +48,7 @@ struct vcs_prequorum {
 	bool cancel_if_alive;	/* cancel the fence if the target becomes reachable again */
 	const char *fenced_by;	/* method that already fenced the target, or NULL */
 	enum vcs_fence_result reply;
-	/* the target is only storage-fenced; cleared once it is no longer a member */
+	/* the target is only storage-fenced; cleared once the target is no longer a member */
 	bool storage_only;
 	u32 lease_ms;		/* the target's lease time, if @storage_only */
 	u64 requested_ms;	/* time of the latest request */

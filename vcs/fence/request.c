@@ -89,8 +89,8 @@ static bool request_is_done_or_obsolete(struct vcs_fencing *fencing,
 
 /*
  * Send @req unless it has already been sent in the current view. A queued FENCE_RESULT always
- * reports an expired lease, so its result and method are fixed. The other message types ignore
- * those two fields.
+ * reports an expired lease, so the result and method fields of the message are constants. The other
+ * message types ignore those two fields.
  */
 static void request_send_locked(struct vcs_fencing *fencing, struct vcs_queued_request *req)
 {
@@ -284,7 +284,7 @@ int vcs_fence_confirm_locked(struct vcs_cluster *cluster, u32 nodeid,
 	if (cluster->state == VCS_CLUSTER_JOINING)
 		return confirm_powered_off_while_joining_locked(cluster, nodeid);
 	nr = vcs_prequorum_manual_confirm_locked(fencing, nodeid, incarnation, &pending);
-	entry = vcs_fence_list_last_pending(&fencing->list, nodeid);
+	entry = vcs_fence_list_find_last_pending(&fencing->list, nodeid);
 	if (entry)
 		pending = true;
 	if (entry && incarnation)

@@ -5,7 +5,7 @@
 
 #include "priv.h"
 
-/* Send the queued requests that have not taken effect yet. State transfer must be complete. */
+/* Send the queued requests that have not taken effect. Call only after the state transfer. */
 void vcs_fence_send_requests_locked(struct vcs_fencing *fencing);
 /*
  * If the lease of @entry's target has expired, tell all members that the target is powered off.
@@ -31,9 +31,9 @@ int vcs_request_member_fence_locked(struct vcs_cluster *cluster, u32 nodeid,
 /* True if the cluster would remain quorate after @nodeid is fenced. */
 bool vcs_is_quorate_without_node_locked(struct vcs_cluster *cluster, u32 nodeid);
 /*
- * Apply an administrator's confirmation that @nodeid can no longer do I/O. This completes the
- * node's pending fences or, if @incarnation is not NULL, its fences up to that incarnation. The
- * confirmation does not apply to later failures of the node. If the local node is still joining,
+ * Apply an administrator's confirmation that @nodeid can no longer do I/O. The confirmation
+ * completes the node's pending fences or, if @incarnation is not NULL, only the fences up to that
+ * incarnation. Later failures of the node need a new fence. If the local node is still joining,
  * tell the provider instead that @nodeid is powered off; that confirmation remains valid until the
  * cluster has formed.
  *

@@ -4,8 +4,8 @@
  *
  * Some fence methods need the target to be prepared in advance; for example, persistent
  * reservations need the node's key on the disk. Unfencing is this preparation. Unfencing runs only
- * after the node has become a member, because it also restores a fenced node's access to storage.
- * The node joins no group until it is unfenced (reserve.rst, R1).
+ * after the node has become a member, because unfencing also restores a fenced node's access to
+ * storage. The node joins no group until unfencing is complete (reserve.rst, R1).
  *
  * The disk list names the disks on which the node is unfenced. The join options give the initial
  * list, and user space supplies the list that belongs to each later nodelist.
@@ -27,8 +27,8 @@
 #include "unfence.h"
 
 /*
- * Fence a member whose disk has been unresponsive for this long. The limit is longer than a
- * controller failover of a storage array.
+ * Fence a member once one of its disks has been unresponsive for this long. The limit is longer
+ * than a controller failover of a storage array.
  */
 #define DISKS_LOST_MS	30000
 
@@ -54,7 +54,7 @@ static void unfence_set_state_locked(struct vcs_cluster *cluster, u32 index,
 	vcs_subsys_notify_change_locked(cluster);
 }
 
-const char *vcs_disk_list_locked(const struct vcs_cluster *cluster)
+const char *vcs_current_disk_list_locked(const struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
 	if (cluster->fences && cluster->fences->unfencing.disks)
@@ -136,7 +136,7 @@ static void unfence_start_method(struct vcs_cluster *cluster, u32 index)
 		um->method = method;
 		um->shared = (struct vcs_unfence){
 			.cluster = cluster,
-			.disks = vcs_disk_list_locked(cluster),
+			.disks = vcs_current_disk_list_locked(cluster),
 			.disks_are_agreed = cluster->fences->unfencing.disks,
 			.detection_ms = READ_ONCE(cluster->detection_ms),
 			.may_reboot = cluster->may_reboot &&
@@ -170,7 +170,7 @@ void vcs_unfence_start(struct vcs_cluster *cluster)
 	}
 }
 
-static enum vcs_unfence_end unfence_end_mode_locked(struct vcs_cluster *cluster)
+static enum vcs_unfence_end choose_unfence_end_mode_locked(struct vcs_cluster *cluster)
 {
 	const struct vcs_fence_list *list = &cluster->fences->list;
 	u32 i;
@@ -201,7 +201,7 @@ void vcs_unfence_stop(struct vcs_cluster *cluster)
 		mutex_lock(&cluster->lock);
 		method = um->method;
 		um->method = NULL;
-		mode = unfence_end_mode_locked(cluster);
+		mode = choose_unfence_end_mode_locked(cluster);
 		mutex_unlock(&cluster->lock);
 		if (!method)
 			continue;

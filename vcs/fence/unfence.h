@@ -39,7 +39,7 @@ struct vcs_fence_method_info {
 };
 
 /* Return the disk list that is in effect, or NULL. */
-const char *vcs_disk_list_locked(const struct vcs_cluster *cluster);
+const char *vcs_current_disk_list_locked(const struct vcs_cluster *cluster);
 /*
  * Record @disks as the disk list of nodelist @config_version. An empty string means that the list
  * from the join options still applies. Takes ownership of @disks.
@@ -66,12 +66,15 @@ void vcs_fence_method_get_info_locked(struct vcs_cluster *cluster, u32 index,
  * reported with VCS_CMD_UNFENCE_DONE that the agent has done so.
  */
 bool vcs_needs_agent_unfence_locked(const struct vcs_cluster *cluster);
-/* Record that an agent has unfenced this node. -ESTALE unless @incarnation is the local member. */
+/*
+ * Record that an agent has unfenced this node. Returns -ESTALE unless this node is a member and
+ * @incarnation is its current incarnation.
+ */
 int vcs_mark_unfenced_by_agent_locked(struct vcs_cluster *cluster, u64 incarnation);
 /*
  * Apply a FENCE_ALIVE message; ignore it if the sender has a pending or completed fence. This
- * node's own message renews the local lease. If another member reports that it has lost a disk,
- * this node may request that member's fence.
+ * node's own message renews the local lease. If another member reports an unresponsive disk, this
+ * node may request a fence of that member.
  */
 void vcs_fence_receive_alive_msg_locked(struct vcs_cluster *cluster, u32 from,
 					const struct vcs_msg *msg);

@@ -8,13 +8,13 @@
  * that FENCE_ACCEPT returned. If the socket is closed, FENCE_READY is sent again. If no daemon is
  * listening, the request ends with VCS_FENCE_UNKNOWN.
  *
- * The daemon is notified when a request is cancelled, so that its agent does not power off a node
- * that has since been fenced and may have rejoined. The daemon can still report one late result,
- * which is only logged.
+ * The daemon is notified when a request is cancelled, so that the daemon's agent does not power off
+ * a node that has since been fenced and may have rejoined. The daemon can still report one late
+ * result, which is only logged.
  *
- * Locking: upcalls_lock protects the list of upcalls and its entries. It is held while a request is
- * completed, to exclude cancellation. Notifications to the daemons use copied data and are sent
- * without the lock.
+ * Locking: upcalls_lock protects the list of upcalls and its entries. The lock is held while a
+ * request is completed, to exclude cancellation. Notifications to the daemons use copied data and
+ * are sent without the lock.
  */
 #include <linux/jiffies.h>
 #include <linux/mempool.h>
@@ -243,7 +243,7 @@ unlock:
 	return err;
 }
 
-/* Return the request if @owner has accepted it with @cookie, or an ERR_PTR(). */
+/* Return request @id if it belongs to daemon @owner and has @cookie, otherwise an ERR_PTR(). */
 static struct upcall *upcall_find_accepted_locked(struct net *net, const char *cluster,
 						  u64 id, u64 cookie, u32 owner)
 {

@@ -14,7 +14,8 @@ void vcs_fence_upcall_exit(void);
  * A fence request that a daemon has accepted. The daemon must send @cookie with its result.
  *
  * In the functions below, @owner is a nonzero ID for the daemon's socket. The netlink port ID is
- * not used, because a new socket can reuse it before the release of the old socket is reported.
+ * not used, because a new socket can reuse a port ID before the release of the old socket is
+ * reported.
  */
 struct vcs_fence_ticket {
 	u64 id;
@@ -35,7 +36,7 @@ struct vcs_fence_ticket {
 int vcs_fence_upcall_accept(struct net *net, const char *cluster, u64 id,
 			    u32 owner, u32 timeout_ms,
 			    struct vcs_fence_ticket *ticket);
-/* Complete a fence request. Returns -ESTALE if it has ended, -EPERM for a wrong owner or cookie. */
+/* Complete a fence request. Returns -ESTALE (already ended) or -EPERM (wrong owner or cookie). */
 int vcs_fence_upcall_done(struct net *net, const char *cluster, u64 id,
 			  u64 cookie, u32 owner, enum vcs_fence_result result,
 			  const char *text);
@@ -45,7 +46,7 @@ int vcs_fence_upcall_get_target(struct net *net, const char *cluster, u64 id,
 /* Return the target of a cancelled request of @owner, and forget the request. False if unknown. */
 bool vcs_fence_upcall_pop_cancelled(struct net *net, u64 id, u64 cookie, u32 owner,
 				    u32 *nodeid, u64 *incarnation);
-/* The socket of daemon @owner has closed: offer its accepted requests to the other daemons. */
+/* After daemon @owner has closed its socket, offer its accepted requests to the other daemons. */
 void vcs_fence_upcall_requeue_accepted(struct net *net, u32 owner);
 /* If no fence daemon is listening any more, fail all requests that have not been accepted. */
 void vcs_fence_upcall_fail_unaccepted(struct net *net);

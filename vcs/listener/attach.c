@@ -172,10 +172,10 @@ struct vcs_listener_info *vcs_listeners_list_unattached(const struct net *net, u
 
 /*
  * Attach a kernel listener. Reject a self_fence listener (a filesystem) if the cluster was joined
- * through a module parameter, because the nodelist has then not been checked. Normally, vcsctl
- * (before a join) and vcs-dlmd (before a mount) compare the nodelist with the one that this host
- * last recorded in /var/lib/vcs. Without that check, deleting nodes by hand could create a second
- * cluster on the same storage.
+ * through a module parameter, because such a join bypasses the nodelist check. In that check,
+ * vcsctl (before a join) and vcs-dlmd (before a mount) compare the nodelist with the nodelist that
+ * this host last recorded in /var/lib/vcs. Without the check, deleting nodes from the nodelist by
+ * hand could create a second cluster on the same storage.
  */
 static int attach_kernel_listener_locked(struct vcs_listener_state *st, struct vcs_cluster *cluster)
 {
@@ -222,8 +222,8 @@ int vcs_register_listener(struct vcs_listener *listener)
 	if (err)
 		return err;
 	/*
-	 * Once the listener is on the waiting list, one of its callbacks may unregister and free
-	 * it, so take references for the rest of this function.
+	 * Once the listener is on the waiting list, a callback may unregister and free the
+	 * listener, so take references for the rest of this function.
 	 */
 	st = listener->state;
 	kref_get(&st->ref);
@@ -237,7 +237,7 @@ int vcs_register_listener(struct vcs_listener *listener)
 	/* If this node is not a member yet, the recovery work attaches the listener later. */
 	cluster = vcs_cluster_get(net, st->cluster_name);
 	if (cluster) {
-		/* No reclaim I/O: it may wait for a recovery, which needs cluster.lock. */
+		/* Forbid reclaim I/O, which may wait for a recovery that needs cluster.lock. */
 		noio = memalloc_noio_save();
 		attach_waiting_listeners(cluster);
 		memalloc_noio_restore(noio);
@@ -253,7 +253,7 @@ int vcs_register_listener(struct vcs_listener *listener)
 }
 EXPORT_SYMBOL_GPL(vcs_register_listener);
 
-int vcs_listener_register_with(struct vcs_cluster *cluster, struct vcs_listener *listener)
+int vcs_listener_register_and_attach(struct vcs_cluster *cluster, struct vcs_listener *listener)
 {
 	unsigned int noio;
 	int err;
@@ -271,7 +271,7 @@ int vcs_listener_register_with(struct vcs_cluster *cluster, struct vcs_listener 
 		listener_free_private_state(listener);
 	return err;
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_listener_register_with);
+EXPORT_SYMBOL_IF_KUNIT(vcs_listener_register_and_attach);
 
 bool vcs_listener_unlink_if_unattached(struct vcs_listener_state *st)
 {

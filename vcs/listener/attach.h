@@ -14,13 +14,13 @@ struct vcs_listener_info *vcs_listeners_list_unattached(const struct net *net, u
  * Call with no lock held.
  */
 void vcs_listeners_attach_waiting(struct vcs_cluster *cluster);
-/* Take @st off the waiting list. Returns false if it was already attached or rejected. */
+/* Take @st off the waiting list. Returns false if @st was already attached or rejected. */
 bool vcs_listener_unlink_if_unattached(struct vcs_listener_state *st);
 /*
  * Like vcs_register_listener(), but attach @listener to @cluster at once, even while this node is
  * still joining. If the listener can be rejected at once, the error is returned instead of being
  * passed to ended(). Returns -ESHUTDOWN if this node is leaving.
  */
-int vcs_listener_register_with(struct vcs_cluster *cluster, struct vcs_listener *listener);
+int vcs_listener_register_and_attach(struct vcs_cluster *cluster, struct vcs_listener *listener);
 
 #endif /* _VCS_LISTENER_ATTACH_H */

@@ -117,8 +117,8 @@ static bool group_admit_joiners(struct vcs_group *group)
  * @restart: abort the current recovery and begin a new one
  *
  * If no member remains, admit the joining listeners, which then recover the state of the departed
- * members. If no listener is joining either, destroy the group. This forgets the failed members,
- * which is safe because a new group of the same name waits for all pending fences.
+ * members. If no listener is joining either, destroy the group. Destroying the group forgets its
+ * failed members, which is safe because a new group of the same name waits for all pending fences.
  */
 static void group_advance_recovery(struct vcs_groups *groups, struct vcs_group *group, bool restart)
 {
@@ -319,7 +319,7 @@ bool vcs_groups_need_power_off(const struct vcs_groups *groups, u32 nodeid, u64 
 	vcs_groups_for_each(group, groups) {
 		if (group->storage_fence_ok)
 			continue;
-		/* A new group does not know its earlier members, so assume the node was one. */
+		/* A new group does not know its earlier members, so assume @nodeid was a member. */
 		if (!group->finished_seq)
 			return true;
 		vcs_group_for_each(slot, group)
@@ -402,7 +402,7 @@ const struct vcs_slot *vcs_group_find_slow_reader(const struct vcs_group *group)
 	return NULL;
 }
 
-bool vcs_group_may_send(const struct vcs_group *group, u64 seq)
+bool vcs_group_may_send_msg(const struct vcs_group *group, u64 seq)
 {
 	/* Recovery messages may be sent only during a recovery, other messages only outside one. */
 	if (seq ? vcs_group_is_running(group) : !vcs_group_is_running(group))
@@ -461,8 +461,8 @@ static bool group_waits_for_fence(const struct vcs_group *group,
 /*
  * True if @group must wait for @lower, a lower-level group that is recovering from the same
  * departure. As an exception, a group that has already finished a recovery does not wait for a
- * newly created @lower. A new group waits for all pending fences, so unrelated fences would delay
- * @group.
+ * newly created @lower. The new @lower waits for all pending fences, so @group would otherwise be
+ * delayed by unrelated fences.
  */
 static bool group_waits_for_lower_level(const struct vcs_group *group,
 					const struct vcs_group *lower)

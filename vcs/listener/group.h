@@ -4,11 +4,11 @@
  *
  * A group consists of all listeners with the same name in the cluster, except observers. Each
  * membership change triggers a recovery: all members stop, then each starts and reports that it is
- * done, and then the recovery is finished. Only views and agreed messages change the state, so it
- * is identical on all members at the same point in the message order.
+ * done, and then the recovery is finished. Only views and agreed messages change the state, so the
+ * state is identical on all members at the same point in the message order.
  *
- * A failure, leave or withdrawal immediately begins a new recovery and aborts the current one. A
- * joining listener waits until the current recovery has finished.
+ * A failure, leave or withdrawal immediately begins a new recovery and aborts the recovery in
+ * progress. A joining listener waits until the current recovery has finished.
  */
 #ifndef _VCS_LISTENER_GROUP_H
 #define _VCS_LISTENER_GROUP_H
@@ -139,8 +139,8 @@ int vcs_groups_set_recovery_step(struct vcs_groups *groups, u64 seq, u32 nodeid,
 void vcs_group_resync_member(struct vcs_groups *groups, struct vcs_group *group,
 			     struct vcs_slot *slot);
 /*
- * Remove a fenced incarnation from its groups, even if it is still in the view.
- * @storage_only: remove it only from the groups for which storage fencing is sufficient
+ * Remove a fenced incarnation from its groups, even if the node is still in the view.
+ * @storage_only: change only the groups for which storage fencing is sufficient
  */
 void vcs_groups_remove_fenced_node(struct vcs_groups *groups, u32 nodeid, u64 incarnation,
 				   bool storage_only);
@@ -154,13 +154,14 @@ void vcs_groups_apply_view(struct vcs_groups *groups, u64 generation,
 
 /*
  * Group messages. A "recovery message" is sent as part of recovery @seq. An "ordinary message" has
- * @seq 0; if it arrives during a recovery, all members defer it until the recovery finishes.
+ * @seq 0; if such a message arrives during a recovery, all members defer its delivery until the
+ * recovery finishes.
  */
 
 /* Return a member that has VCS_GROUP_UNREAD_MAX or more unread messages, or NULL. */
 const struct vcs_slot *vcs_group_find_slow_reader(const struct vcs_group *group);
-bool vcs_group_may_send(const struct vcs_group *group, u64 seq);
-/* Count a delivered group message. Returns -ESTALE if its recovery @seq has ended. */
+bool vcs_group_may_send_msg(const struct vcs_group *group, u64 seq);
+/* Count a delivered group message. Returns -ESTALE if the message's recovery, @seq, has ended. */
 int vcs_group_count_message(struct vcs_group *group, u64 seq);
 /* Record that the member in @slot has read a total of @read group messages. */
 void vcs_group_set_nr_msgs_read(const struct vcs_group *group, struct vcs_slot *slot, u64 read);

@@ -99,8 +99,8 @@ static void groups_remove_fenced_nodes_locked(struct vcs_cluster *cluster)
 	for (i = 0; i < fences->nr; i++) {
 		entry = &fences->entries[i];
 		if (vcs_fence_entry_is_complete(entry, true) &&
-		    vcs_view_has(vcs_current_view_locked(cluster), entry->nodeid,
-				 entry->incarnation))
+		    vcs_view_has_incarnation(vcs_current_view_locked(cluster), entry->nodeid,
+					     entry->incarnation))
 			vcs_groups_remove_fenced_node(cluster->groups, entry->nodeid,
 						      entry->incarnation,
 						      entry->storage_fenced);
@@ -187,8 +187,8 @@ static void apply_join_locked(struct vcs_cluster *cluster,
 				      wire->storage_fence_ok, from->nodeid,
 				      from->incarnation, listener);
 	/*
-	 * Reject a local listener only after -EINVAL or -ENOSPC. After any other error, its join
-	 * request has already taken effect or will be sent again.
+	 * Reject a local listener only after -EINVAL or -ENOSPC. After any other error, the
+	 * listener's join request has already taken effect or will be sent again.
 	 */
 	if ((err != -EINVAL && err != -ENOSPC) || from->nodeid != cluster->local_nodeid)
 		return;
@@ -252,8 +252,8 @@ static void receive_progress_reports_locked(struct vcs_cluster *cluster,
 
 /*
  * A local listener's GROUP_RESYNC has been delivered, so drop the earlier group messages. The
- * listener's new client does not need them: it gets the current state from the other members in the
- * following recovery.
+ * listener's new client does not need those messages, because the client gets the current state
+ * from the other members in the following recovery.
  */
 static void complete_resync_locked(struct vcs_cluster *cluster, u32 listener)
 {
@@ -566,8 +566,8 @@ static noinline int batch_send_locked(struct vcs_cluster *cluster, enum vcs_msg_
 
 /*
  * Return false if this node has a pending fence, or if an earlier local listener with the same name
- * has not left @group yet. The members would then ignore a join request, and this node would resend
- * it endlessly.
+ * has not left @group yet. In both cases the members would ignore a join request, and this node
+ * would resend the request endlessly.
  */
 static bool may_request_join_locked(struct vcs_cluster *cluster, struct vcs_group *group)
 {
@@ -628,7 +628,7 @@ static void member_send_pending_msgs_locked(struct vcs_listener_state *st, u64 g
 
 /*
  * Send the pending messages of all local listeners. Join requests are held back until this node is
- * unfenced, so that the other members can fence this node once it is in a group (reserve.rst, R1).
+ * unfenced, so that the other members can fence every node that is in a group (reserve.rst, R1).
  */
 static void listeners_send_pending_msgs_locked(struct vcs_cluster *cluster, u64 generation)
 {
@@ -668,7 +668,7 @@ static bool listener_may_do_io_locked(struct vcs_cluster *cluster, u32 number)
 
 /*
  * True during system shutdown. Devices are removed early in the shutdown, so a listener may get an
- * I/O error and withdraw even though its I/O is still in flight.
+ * I/O error and withdraw even though some of the listener's I/O is still in flight.
  */
 static bool system_is_shutting_down(void)
 {

@@ -36,7 +36,7 @@ struct vcs_listener_info {
 };
 
 /* Fill in @info for the @index-th listener, in name order. Returns -ENOENT if there is none. */
-int vcs_listener_info_locked(struct vcs_cluster *cluster, u32 index,
-			     struct vcs_listener_info *info);
+int vcs_listener_get_info_locked(struct vcs_cluster *cluster, u32 index,
+				 struct vcs_listener_info *info);
 
 #endif /* _VCS_LISTENER_H */

@@ -7,13 +7,13 @@
 
 struct vcs_msg;
 
-/* Submit the messages in the outbox of @st, except those that vcs_group_may_send() forbids. */
+/* Submit the messages in the outbox of @st, except those that vcs_group_may_send_msg() forbids. */
 void vcs_messages_submit_locked(struct vcs_listener_state *st,
 				const struct vcs_group *group);
 /*
  * True if a recovery message that @st sent in the current recovery is still undelivered. The
  * listener must not report VCS_STEP_DONE yet: if a view change dropped the message, the recovery
- * could finish without it.
+ * could finish before the message is resent.
  */
 bool vcs_recovery_msg_in_flight_locked(const struct vcs_listener_state *st);
 /* Return the next message that @st may receive in its current phase, or NULL. */
@@ -38,7 +38,7 @@ void vcs_messages_drop_stale_locked(struct vcs_listener_state *st,
 				    const struct vcs_group *group);
 /*
  * Call from message() to keep the message valid after the callback has returned, so that a
- * user-space client can fetch it. Until the message is released, further messages and any
+ * user-space client can fetch the message. Until the message is released, further messages and any
  * subsequent finish() or stop() are held back.
  */
 void vcs_listener_hold_message(struct vcs_listener *listener);

@@ -7,8 +7,8 @@
  * item for callbacks, so that a blocked callback does not delay other listeners. The timeout work
  * detects recoveries that take too long.
  *
- * st->call is the pending callback. It can be replaced until it is invoked. For example, a pending
- * start() is dropped if a new recovery begins or the provider disconnects.
+ * st->call is the pending callback. A pending callback can be replaced until it is invoked. For
+ * example, a pending start() is dropped if a new recovery begins or the provider disconnects.
  *
  * Locking: cluster.lock, which is never held across a callback. A work item is not reentrant, so
  * the callbacks of one listener never run concurrently.
@@ -113,7 +113,7 @@ static bool listener_is_blocked_locked(const struct vcs_listener_state *st, char
  * itself if a local listener times out, or requests a fence of a member that fails to stop.
  *
  * The timeout work holds a cluster reference while queued, and requeues itself as long as any
- * listener can time out. It is never queued after the cluster has ended, so
+ * listener can time out. The work is never queued after the cluster has ended, so
  * vcs_listeners_shutdown() needs to cancel it only once.
  */
 
@@ -196,7 +196,7 @@ static void schedule_timeout_work_locked(struct vcs_cluster *cluster)
 		vcs_cluster_put(cluster);
 }
 
-/* Run the timeout work in @ms, even if it is already queued for a later time. */
+/* Run the timeout work after @ms, even if the work is already queued for a later time. */
 static void reschedule_timeout_work_locked(struct vcs_cluster *cluster, s64 ms)
 {
 	vcs_cluster_hold(cluster);
@@ -226,8 +226,9 @@ static bool listener_is_blocking_group(const struct vcs_listener_state *st)
 }
 
 /*
- * Log each listener that has timed out, or request a fence of the member that blocks it. Returns
- * the delay until the next check in ms, or 0 if no further check is needed.
+ * For each listener that has timed out, log the timeout or request a fence of the member that the
+ * listener is waiting for. Returns the delay until the next check in ms, or 0 if no further check
+ * is needed.
  */
 static s64 listeners_check_timeouts_locked(struct vcs_cluster *cluster, bool *blocks_group)
 {
@@ -514,9 +515,9 @@ static bool listener_is_unregistering(struct vcs_listener_state *st)
 
 /*
  * Run the listener's pending callbacks. This work can run once more after unregistration, when the
- * listener's module may be gone, so check for unregistration before touching the module. Otherwise
- * the module still exists, because unregistration waits for this work. Skip the callbacks if the
- * module is being unloaded.
+ * listener's module may be gone, so check for unregistration before touching the module. If the
+ * listener is not unregistering, the module still exists, because unregistration waits for this
+ * work. Skip the callbacks if the module is being unloaded.
  */
 void vcs_listener_callback_work(struct work_struct *work)
 {

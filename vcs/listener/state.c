@@ -2,8 +2,8 @@
 /*
  * Allocation, lookup, status reporting and ending of struct vcs_listener_state.
  *
- * The registration holds one reference to the object, and its queued work holds another. The
- * consumer's struct vcs_listener is not accessed after unregistration.
+ * The registration holds one reference to the object, and the listener's work item holds another
+ * while queued. The consumer's struct vcs_listener is not accessed after unregistration.
  */
 #include <linux/mm.h>
 #include <linux/slab.h>
@@ -13,7 +13,7 @@
 #include "state.h"
 
 /* Status shows "read:N" once node N's unread messages have blocked sending for this long. */
-#define BLOCKED_MS	1000
+#define SLOW_READER_MS	1000
 
 #define REASON_CANNOT_REBOOT \
 	"self_fence is set, but this node joined with on_eviction=stop or without permission to reboot"
@@ -148,7 +148,7 @@ static const char *listener_wait_reason(const struct vcs_listener_state *st)
 
 /*
  * Return the ID of the node whose unread messages have blocked the outbox of @st for at least
- * BLOCKED_MS, or 0. Sets *@since to the time at which the oldest message in the outbox was queued.
+ * SLOW_READER_MS, or 0. Sets *@since to when the oldest message in the outbox was queued.
  */
 static u32 find_slow_reader_locked(const struct vcs_listener_state *st, ktime_t *since)
 {
@@ -159,7 +159,7 @@ static u32 find_slow_reader_locked(const struct vcs_listener_state *st, ktime_t 
 	if (list_empty(&st->outbox))
 		return 0;
 	*since = list_first_entry(&st->outbox, struct vcs_group_message, node)->queued;
-	if (ktime_ms_delta(ktime_get(), *since) < BLOCKED_MS ||
+	if (ktime_ms_delta(ktime_get(), *since) < SLOW_READER_MS ||
 	    !vcs_find_local_slot_locked(st->cluster, st->name, st->number, &group))
 		return 0;
 	reader = vcs_group_find_slow_reader(group);

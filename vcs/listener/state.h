@@ -144,7 +144,7 @@ static inline struct vcs_cluster *vcs_listener_cluster(const struct vcs_listener
 bool vcs_listener_name_is_valid(const char *name);
 struct vcs_listener_state *vcs_listener_alloc(struct vcs_listener *listener, work_func_t fn);
 void vcs_listener_state_put(struct vcs_listener_state *st);
-/* Look up a listener by registration number. Returns NULL if it has unregistered. */
+/* Look up a listener by registration number. Returns NULL if the listener has unregistered. */
 struct vcs_listener_state *vcs_listener_find_locked(struct vcs_cluster *cluster,
 						    u32 number);
 struct vcs_groups *vcs_cluster_groups_locked(struct vcs_cluster *cluster);
@@ -154,11 +154,11 @@ struct vcs_slot *vcs_find_local_slot_locked(struct vcs_cluster *cluster,
 					    struct vcs_group **group);
 /* Queue the listener's work to invoke any pending callbacks. */
 void vcs_listener_queue_work_locked(struct vcs_listener_state *st);
-/* Remove the listener from its cluster's list. The consumer must not do any more I/O. */
+/* Remove the listener from its cluster's list. Call only when the consumer has ended its I/O. */
 void vcs_listener_detach_locked(struct vcs_listener_state *st);
 /* Queue ended() with @error, unless the listener has already ended. */
 void vcs_listener_queue_ended_cb_locked(struct vcs_listener_state *st, int error);
-/* Log why a listener that has never started cannot join its group, detach it, and end it. */
+/* Reject a listener that has never started: log the reason, detach it, and queue its ended(). */
 void vcs_listener_reject_locked(struct vcs_listener_state *st, int error);
 void vcs_listener_info_fill_locked(const struct vcs_listener_state *st,
 				   struct vcs_listener_info *info);

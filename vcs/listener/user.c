@@ -160,8 +160,8 @@ static void user_stop_cb(struct vcs_listener *listener)
 	user->change = NULL;
 	stopped = user->client_state == CLIENT_STOPPED || user->withdrawn;
 	/*
-	 * If the client is still stopped, it never fetched the start() of the aborted recovery. A
-	 * pending message belongs to that recovery, so drop it.
+	 * If the client is still stopped, it never fetched the start() of the aborted recovery.
+	 * Drop any pending message, which belongs to the aborted recovery.
 	 */
 	stale = stopped && __test_and_clear_bit(VCS_LISTENER_CB_MESSAGE, &user->pending);
 	if (stale && user->unacked == VCS_LISTENER_CB_MESSAGE)
@@ -189,8 +189,8 @@ static void user_start_cb(struct vcs_listener *listener, const struct vcs_change
 
 /*
  * Queue finish() only for a client that took part in the recovery. A client that has just taken
- * over the listener would otherwise get the finish() of its predecessor's recovery after its own
- * first stop() or start().
+ * over the listener would otherwise get a stray finish(), meant for the previous client, after its
+ * own first stop() or start().
  */
 static void user_finish_cb(struct vcs_listener *listener)
 {
@@ -208,7 +208,7 @@ static void user_message_cb(struct vcs_listener *listener, u32 nodeid,
 	struct vcs_user *user = to_user_listener(listener);
 	bool deliver;
 
-	/* Hold the message before queuing it, because the client may acknowledge it at once. */
+	/* Hold the message first, because the client may acknowledge the callback at once. */
 	vcs_listener_hold_message(listener);
 	mutex_lock(&user->lock);
 	deliver = user->sk && user->client_state != CLIENT_NEW && !user->withdrawn;
@@ -294,7 +294,7 @@ static void user_listener_unregister(struct vcs_user *user)
 	module_put(THIS_MODULE);
 }
 
-/* True if the client has state that needs recovery: it is dirty and has fetched a start(). */
+/* True if the client has state that needs recovery: @dirty is set and a start() was fetched. */
 static bool user_client_needs_recovery(struct vcs_user *user)
 {
 	bool started;
@@ -525,7 +525,7 @@ static int user_listener_register(struct vcs_cluster *cluster, const char *name,
 	if (!user)
 		return -ENOMEM;
 	user_attach_client(user, sk, port, CLIENT_STOPPED, cookie);
-	err = vcs_listener_register_with(cluster, &user->listener);
+	err = vcs_listener_register_and_attach(cluster, &user->listener);
 	if (err) {
 		user_listener_put(user);
 		return err;
@@ -541,9 +541,9 @@ static int user_listener_register(struct vcs_cluster *cluster, const char *name,
 	return 0;
 }
 
-int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
-		    const struct vcs_user_options *options, struct sock *sk,
-		    u32 port, u64 *cookie, struct vcs_user_last_start *last_start)
+int vcs_user_attach_to_listener(struct vcs_cluster *cluster, const char *name,
+				const struct vcs_user_options *options, struct sock *sk,
+				u32 port, u64 *cookie, struct vcs_user_last_start *last_start)
 {
 	const struct user_key key = { .cluster = cluster, .name = name };
 	struct vcs_user *user = user_listener_find_get(match_name_locked, &key);
@@ -569,9 +569,9 @@ int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 	user_listener_put(user);
 	return err;
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_user_listen);
+EXPORT_SYMBOL_IF_KUNIT(vcs_user_attach_to_listener);
 
-/* Find the listener for @cookie, take a reference and lock its client_lock. NULL if not found. */
+/* Return the listener for @cookie with a reference and client_lock held, or NULL if not found. */
 static struct vcs_user *client_get_and_lock(u64 cookie)
 {
 	struct vcs_user *found = user_listener_find_get(match_cookie_locked, &cookie);
@@ -861,7 +861,7 @@ void vcs_users_detach_closed_clients(void)
 }
 EXPORT_SYMBOL_IF_KUNIT(vcs_users_detach_closed_clients);
 
-u32 vcs_users_release_orphans(struct vcs_cluster *cluster)
+u32 vcs_unregister_clientless_listeners(struct vcs_cluster *cluster)
 {
 	struct vcs_user *user;
 	u32 nr = 0;
@@ -882,4 +882,4 @@ u32 vcs_users_release_orphans(struct vcs_cluster *cluster)
 	}
 	return nr;
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_users_release_orphans);
+EXPORT_SYMBOL_IF_KUNIT(vcs_unregister_clientless_listeners);

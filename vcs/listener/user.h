@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
- * User-space listeners. Within its group, a user-space listener behaves like a kernel listener. Its
- * callbacks are queued until the client (a process) fetches and completes them, one at a time.
+ * User-space listeners. Within its group, a user-space listener behaves like a kernel listener. The
+ * listener's callbacks are queued until the client (a process) fetches and completes them, one at a
+ * time.
  *
  * A listener outlives its client, because the client's state may persist in the kernel or on a
  * network interface. A client with persistent state is called dirty. If a dirty client exits and is
@@ -52,11 +53,11 @@ struct vcs_user_last_start {
  * existing listener that has no client. Sets *@last_start, and sets *@cookie, which identifies the
  * client in later calls. Returns -EBUSY if another client is attached, -EINVAL if the existing
  * listener has a different level, storage_fence_ok or self_fence, -ENOSPC if this node has too many
- * listeners, or an error from vcs_listener_register_with().
+ * listeners, or an error from vcs_listener_register_and_attach().
  */
-int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
-		    const struct vcs_user_options *options, struct sock *sk,
-		    u32 port, u64 *cookie, struct vcs_user_last_start *last_start);
+int vcs_user_attach_to_listener(struct vcs_cluster *cluster, const char *name,
+				const struct vcs_user_options *options, struct sock *sk,
+				u32 port, u64 *cookie, struct vcs_user_last_start *last_start);
 /*
  * Acknowledge callback number @received and pass the next callback to @fill, which runs under a
  * mutex. If @received shows that the client missed the previous callback, repeat that callback.
@@ -66,14 +67,14 @@ int vcs_user_listen(struct vcs_cluster *cluster, const char *name,
 int vcs_user_next_callback(u64 cookie, u64 received,
 			   int (*fill)(const struct vcs_user_call *call, void *arg),
 			   void *arg);
-/* Notify the client again, because the fetched callback could not be sent to it. */
+/* Notify the client again, because the fetched callback could not be sent. */
 void vcs_user_retry_notify(u64 cookie);
 int vcs_user_complete_stop(u64 cookie);
 int vcs_user_complete_start(u64 cookie, u64 seq, int error);
 int vcs_user_send(u64 cookie, u64 seq, const void *data, size_t len);
-/* Set whether the client has state that needs recovery. If it has none, it may exit at any time. */
+/* Set whether the client has state that needs recovery. If not, the client may exit freely. */
 int vcs_user_set_dirty(u64 cookie, bool dirty);
-/* Record what the client is waiting for, to be shown to administrators; "" clears it. */
+/* Record what the client is waiting for, for administrators. An empty @cause clears the text. */
 int vcs_user_set_waiting_for(u64 cookie, const char *cause);
 int vcs_user_withdraw(u64 cookie);
 int vcs_user_leave(u64 cookie);
@@ -83,6 +84,6 @@ void vcs_users_detach_closed_clients(void);
  * Unregister the listeners that have no client, and return their number. Call this only once the
  * other members are certain to treat this node as failed.
  */
-u32 vcs_users_release_orphans(struct vcs_cluster *cluster);
+u32 vcs_unregister_clientless_listeners(struct vcs_cluster *cluster);
 
 #endif /* _VCS_LISTENER_USER_H */

@@ -4,7 +4,7 @@
  *
  * Locking: vcs_net.lock keeps cluster names unique within a namespace. A cluster becomes
  * VCS_CLUSTER_LEFT and is unregistered in a single critical section of that lock. cluster.lock
- * protects everything else; join_work drops it to load a module or call the provider.
+ * protects everything else; join_work drops cluster.lock to load a module or call the provider.
  *
  * Teardown does not wait for join_work in the LOADING state. Waiting could deadlock: namespace exit
  * waits for the teardown, and the module being loaded may wait for namespace exit. Not waiting is
@@ -57,7 +57,7 @@ static void join_record_result(struct vcs_cluster *cluster, int err)
 	cluster->joining = false;
 	cluster->provider_joined = !err;
 	if (cluster->leaving)
-		vcs_cluster_queue_leave(cluster);
+		vcs_cluster_queue_leave_work(cluster);
 	else if (err)
 		vcs_cluster_begin_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, err,
 						  "the provider rejected the join");
@@ -90,7 +90,8 @@ static int call_provider_join(struct vcs_cluster *cluster, const struct vcs_join
 
 /*
  * Loads the modules of the configured fence methods. Logs each missing method, so that a misspelled
- * name is noticed early. A missing method does not fail the join, as it can be loaded later.
+ * name is noticed early. A missing method does not fail the join, as the module can be loaded
+ * later.
  */
 static void preload_fence_methods(struct vcs_cluster *cluster)
 {
@@ -189,7 +190,7 @@ static int check_eviction_reboot_permission(struct vcs_cluster *cluster, bool ca
 	enum vcs_on_eviction policy = cluster->options.on_eviction;
 
 	cluster->may_reboot =
-		vcs_may_reboot(read_pnet(&cluster->net), cap_sys_boot);
+		vcs_caller_may_reboot_host(read_pnet(&cluster->net), cap_sys_boot);
 	if (cluster->may_reboot || policy == VCS_ON_EVICTION_DEFAULT ||
 	    policy == VCS_ON_EVICTION_STOP)
 		return 0;
@@ -232,9 +233,9 @@ static int copy_join_nodelist(struct vcs_cluster *cluster, const struct vcs_join
 	return 0;
 }
 
-static int cluster_configure(struct vcs_cluster *cluster,
-			     const struct vcs_join_request *request, char *bad_opt,
-			     size_t bad_opt_len)
+static int cluster_apply_join_request(struct vcs_cluster *cluster,
+				      const struct vcs_join_request *request, char *bad_opt,
+				      size_t bad_opt_len)
 {
 	int err;
 
@@ -265,7 +266,7 @@ static int cluster_configure(struct vcs_cluster *cluster,
 	return cluster_setup_subsys(cluster);
 }
 
-/* Returns the errno with which joining @cluster fails because @other already has its name. */
+/* Returns the errno with which joining @cluster fails because @other has the same name. */
 static int name_conflict_errno(const struct vcs_cluster *cluster,
 			       const struct vcs_cluster *other)
 {
@@ -327,7 +328,7 @@ int __vcs_join_cluster(struct net *net, const struct vcs_join_request *request,
 	cluster = cluster_alloc(net, name, provider);
 	if (!cluster)
 		return -ENOMEM;
-	err = cluster_configure(cluster, request, bad_opt, bad_opt_len);
+	err = cluster_apply_join_request(cluster, request, bad_opt, bad_opt_len);
 	if (!err) {
 		/*
 		 * Allow no reclaim I/O under vn->lock: such I/O may wait for a fence, and

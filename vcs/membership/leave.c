@@ -2,7 +2,7 @@
 /*
  * Cluster teardown: clean leave, forced leave, failed join, eviction and namespace exit.
  *
- * All of these take the same path. vcs_cluster_begin_teardown_locked() blocks upcalls and new
+ * All these cases take the same path. vcs_cluster_begin_teardown_locked() blocks upcalls and new
  * listeners, atomically with the check for stateful listeners. leave_work then shuts down the
  * subsystems, calls the provider's leave() and releases the provider. Once no stateful listener
  * remains, the cluster becomes VCS_CLUSTER_LEFT and is removed from the namespace's list and from
@@ -13,10 +13,10 @@
  * progress, or while the GROUP_LEAVE of a withdrawn listener has not been delivered. Meanwhile this
  * node remains a member, but accepts neither new listeners nor joining nodes.
  *
- * An ended cluster is kept with its log, so that an administrator can investigate an eviction. It
- * is dropped when a cluster of that name is joined again, when newer ended clusters fill the list,
- * or when its namespace exits. An ended cluster is visible only to queries, and does not pin the
- * module.
+ * An ended cluster and its log are kept, so that an administrator can investigate an eviction. The
+ * ended cluster is dropped when a cluster of that name is joined again, when newer ended clusters
+ * fill the list, or when its namespace exits. An ended cluster is visible only to queries, and does
+ * not pin the module.
  *
  * Locking: cluster.lock protects the flags and the state. vcs_net.lock, taken first, protects the
  * lists, which hold a reference to each cluster. The provider is called with neither lock held.
@@ -129,7 +129,7 @@ void vcs_wait_for_reboot_blockers(unsigned int timeout_ms)
 				    msecs_to_jiffies(timeout_ms));
 }
 
-void vcs_cluster_queue_leave(struct vcs_cluster *cluster)
+void vcs_cluster_queue_leave_work(struct vcs_cluster *cluster)
 {
 	lockdep_assert_held(&cluster->lock);
 	vcs_cluster_hold(cluster);
@@ -172,18 +172,18 @@ void vcs_cluster_begin_teardown_locked(struct vcs_cluster *cluster,
 		vcs_listeners_evict_locked(cluster);
 	/* If the provider's join() is running, join_record_result() queues leave_work instead. */
 	if (!cluster->joining)
-		vcs_cluster_queue_leave(cluster);
+		vcs_cluster_queue_leave_work(cluster);
 }
 
 static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
 {
-	/* Deferring queues leave_work, which must not run until the provider's join() returns. */
+	/* A deferred leave queues leave_work, which must not run during the provider's join(). */
 	if (!force && !cluster->joining &&
 	    cluster->state == VCS_CLUSTER_MEMBER && leave_must_wait_locked(cluster)) {
 		vcs_log(cluster, VCS_LOG_LEAVE, 0, 0,
 			"leave requested; waiting for the state transfer to the other members");
 		cluster->leave_deferred = true;
-		vcs_cluster_queue_leave(cluster);
+		vcs_cluster_queue_leave_work(cluster);
 		return;
 	}
 	vcs_log(cluster, VCS_LOG_LEAVE, 0, 0, "leave requested");
@@ -197,13 +197,13 @@ static void leave_cleanly_locked(struct vcs_cluster *cluster, bool force)
 static void leave_kick_work_if_needed_locked(struct vcs_cluster *cluster)
 {
 	if (!cluster->leaving && cluster->self_evict_reason)
-		vcs_cluster_queue_leave(cluster);
+		vcs_cluster_queue_leave_work(cluster);
 	if (!cluster->leaving && cluster->leave_deferred &&
 	    (cluster->self_evict_reason || !leave_must_wait_locked(cluster)))
 		complete(&cluster->leave_ready);
 	if (cluster->state == VCS_CLUSTER_EVICTED && !cluster->joining &&
 	    !vcs_listeners_nr_stateful_locked(cluster))
-		vcs_cluster_queue_leave(cluster);
+		vcs_cluster_queue_leave_work(cluster);
 }
 
 static const struct vcs_subsys leave_subsys = {
@@ -266,11 +266,11 @@ static void self_fence(enum vcs_on_eviction policy, const char *cluster,
 VISIBLE_IF_KUNIT typeof(self_fence) *vcs_self_fence = self_fence;
 EXPORT_SYMBOL_IF_KUNIT(vcs_self_fence);
 
-bool vcs_may_reboot(const struct net *net, bool cap_sys_boot)
+bool vcs_caller_may_reboot_host(const struct net *net, bool cap_sys_boot)
 {
 	return net_eq(net, &init_net) && cap_sys_boot;
 }
-EXPORT_SYMBOL_IF_KUNIT(vcs_may_reboot);
+EXPORT_SYMBOL_IF_KUNIT(vcs_caller_may_reboot_host);
 
 static void evict_with_policy_locked(struct vcs_cluster *cluster, const char *reason,
 				     enum vcs_on_eviction policy)
@@ -303,7 +303,7 @@ void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *reason)
 /*
  * After a VM restore or clone, the default policy is to reboot if permitted (safety.rst, S7). The
  * consumers' caches are stale, because the original VM has since been fenced or is still running.
- * Stopping the consumers is not enough, as they could still write those caches back.
+ * Stopping the consumers is not enough, because the stale caches could still be written back.
  */
 void vcs_evict_after_vmfork_locked(struct vcs_cluster *cluster)
 {

@@ -12,7 +12,7 @@ void vcs_del_ended_cluster_locked(struct vcs_net *vn, struct vcs_cluster *cluste
 struct vcs_cluster *vcs_cluster_get_active_or_ended(struct net *net, const char *name);
 void vcs_ended_list_clear(struct vcs_net *vn);
 
-/* Makes vcs_wait_for_reboot_blockers() wait for @cluster to end. False if already added. */
+/* Makes vcs_wait_for_reboot_blockers() wait for @cluster to end. False on a repeated call. */
 bool vcs_reboot_blocker_add(struct vcs_cluster *cluster);
 /* Undoes vcs_reboot_blocker_add(). Called when @cluster has ended or its leave was refused. */
 void vcs_reboot_blocker_del(struct vcs_cluster *cluster);
@@ -40,13 +40,13 @@ void vcs_cluster_begin_teardown_locked(struct vcs_cluster *cluster,
 extern void (*vcs_self_fence)(enum vcs_on_eviction policy,
 			      const char *cluster, const char *reason);
 #endif
-bool vcs_may_reboot(const struct net *net, bool cap_sys_boot);
+bool vcs_caller_may_reboot_host(const struct net *net, bool cap_sys_boot);
 /* Begins teardown after this node's eviction, and applies the on_eviction policy. */
 void vcs_cluster_evict_locked(struct vcs_cluster *cluster, const char *reason);
 /* Evicts this node because the VM was restored from a snapshot or cloned. */
 void vcs_evict_after_vmfork_locked(struct vcs_cluster *cluster);
 bool vcs_has_stateful_listeners(struct vcs_cluster *cluster);
-void vcs_cluster_queue_leave(struct vcs_cluster *cluster);
+void vcs_cluster_queue_leave_work(struct vcs_cluster *cluster);
 void vcs_cluster_leave_work(struct work_struct *work);
 
 /* On namespace exit, _pre_exit() starts the teardown of all clusters, and _exit() completes it. */

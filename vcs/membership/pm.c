@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Notifiers for reboot, suspend, and VM restore or cloning. They apply to all clusters, regardless
- * of the provider.
+ * Notifiers for reboot, suspend, and VM restore or cloning. The notifiers apply to all clusters,
+ * regardless of the provider.
  *
- * Locking: net_rwsem protects the list of namespaces, and vcs_net.lock their clusters. Neither is
- * held while waiting for a leave.
+ * Locking: net_rwsem protects the list of namespaces, and vcs_net.lock protects each namespace's
+ * clusters. Neither lock is held while waiting for a leave.
  */
 #define pr_fmt(fmt) KBUILD_MODNAME ": " fmt
 
@@ -110,7 +110,7 @@ static void evict_after_vmfork(struct vcs_cluster *cluster, void *arg)
 /*
  * Called after this VM was restored from a snapshot or cloned. Evicts this node from all clusters,
  * because the original VM may still be running or may have been fenced (safety.rst, S6). Eviction
- * cannot stop writes that were already queued or issued; only a storage reservation blocks those.
+ * cannot stop writes that were already queued or issued; only a storage reservation blocks them.
  */
 static int vmfork_notify(struct notifier_block *nb, unsigned long action, void *data)
 {

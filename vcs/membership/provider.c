@@ -65,7 +65,7 @@ static void notify_members_joined_locked(struct vcs_cluster *cluster,
 	const struct vcs_member *m;
 
 	vcs_view_for_each(m, new) {
-		if (old && vcs_view_has(old, m->nodeid, m->incarnation))
+		if (old && vcs_view_has_incarnation(old, m->nodeid, m->incarnation))
 			continue;
 		vcs_log(cluster, VCS_LOG_MEMBER_JOINED, m->nodeid,
 			m->incarnation, "%s", m->flags & VCS_MEMBER_PREV_FENCED ?
@@ -107,16 +107,16 @@ static void record_departed_nodes_locked(struct vcs_cluster *cluster,
 				update->departed[i];
 }
 
-static bool view_readmits_departed_locked(struct vcs_cluster *cluster,
-					  const struct vcs_view *old,
-					  const struct vcs_view_update *update)
+static bool view_readmits_old_incarnation_locked(struct vcs_cluster *cluster,
+						 const struct vcs_view *old,
+						 const struct vcs_view_update *update)
 {
 	u32 i, j, nr = min_t(u32, cluster->nr_departed, VCS_DEPARTED_MAX);
 	const struct vcs_member *m;
 
 	for (i = 0; i < update->nr_members; i++) {
 		m = &update->members[i];
-		if (old && vcs_view_has(old, m->nodeid, m->incarnation))
+		if (old && vcs_view_has_incarnation(old, m->nodeid, m->incarnation))
 			continue;
 		for (j = 0; j < nr; j++)
 			if (cluster->departed[j].incarnation == m->incarnation)
@@ -171,8 +171,8 @@ static int view_validate_locked(struct vcs_cluster *cluster,
 		*reason = "the provider is disconnected";
 		return -EINVAL;
 	}
-	err = vcs_view_check(old, update, cluster->incarnation, reason);
-	if (!err && view_readmits_departed_locked(cluster, old, update)) {
+	err = vcs_view_check_update(old, update, cluster->incarnation, reason);
+	if (!err && view_readmits_old_incarnation_locked(cluster, old, update)) {
 		*reason = "departed incarnation cannot rejoin";
 		err = -EPROTO;
 	}
@@ -192,7 +192,7 @@ static int view_publish_locked(struct vcs_cluster *cluster,
 		return -ESHUTDOWN;
 	err = view_validate_locked(cluster, old, update, reason);
 	if (err)
-		return vcs_log_rejected_call(cluster, "view", *reason, err);
+		return vcs_log_rejected_upcall(cluster, "view", *reason, err);
 	new = vcs_view_build_locked(cluster, update, fresh);
 	if (!new)
 		return -ENOMEM;
@@ -246,23 +246,23 @@ static int msg_deliver_locked(struct vcs_cluster *cluster,
 	if (cluster->upcalls_closed)
 		return -ESHUTDOWN;
 	if (!vcs_supports_agreed_msgs(cluster))
-		return vcs_log_rejected_call(cluster, "message", "provider lacks agreed messages",
-					     -EOPNOTSUPP);
+		return vcs_log_rejected_upcall(cluster, "message", "provider lacks agreed messages",
+					       -EOPNOTSUPP);
 	if (cluster->state == VCS_CLUSTER_SUSPENDED)
-		return vcs_log_rejected_call(cluster, "message", "the provider is disconnected",
-					     -EINVAL);
+		return vcs_log_rejected_upcall(cluster, "message", "the provider is disconnected",
+					       -EINVAL);
 	if (!vcs_view_is_current_locked(cluster, uuid, generation))
-		return vcs_log_rejected_call(cluster, "message", "sent in a different view",
-					     -ESTALE);
+		return vcs_log_rejected_upcall(cluster, "message", "sent in a different view",
+					       -ESTALE);
 	if (!len || len > VCS_MSG_MAX)
-		return vcs_log_rejected_call(cluster, "message", "invalid message length",
-					     -EMSGSIZE);
+		return vcs_log_rejected_upcall(cluster, "message", "invalid message length",
+					       -EMSGSIZE);
 	if (!vcs_view_member(vcs_current_view_locked(cluster), from))
-		return vcs_log_rejected_call(cluster, "message", "sender is not a member",
-					     -EPROTO);
+		return vcs_log_rejected_upcall(cluster, "message", "sender is not a member",
+					       -EPROTO);
 	err = vcs_msg_deliver_locked(cluster, from, data, len);
 	if (err && err != -ENOMEM)
-		return vcs_log_rejected_call(cluster, "message", "malformed", err);
+		return vcs_log_rejected_upcall(cluster, "message", "malformed", err);
 	return err;
 }
 
@@ -293,8 +293,8 @@ void vcs_submit_ready(struct vcs_cluster *cluster)
 		if (vcs_supports_agreed_msgs(cluster))
 			vcs_outbox_kick(cluster);
 		else
-			vcs_log_rejected_func(cluster, __func__,
-					      "provider lacks agreed messages", -EOPNOTSUPP);
+			vcs_log_rejected_void_upcall(cluster, __func__,
+						     "provider lacks agreed messages", -EOPNOTSUPP);
 	}
 	mutex_unlock(&cluster->lock);
 }
@@ -377,7 +377,7 @@ void vcs_join_failed(struct vcs_cluster *cluster, int error, const char *reason)
 	if (cluster->state == VCS_CLUSTER_JOINING)
 		vcs_cluster_begin_teardown_locked(cluster, VCS_LEAVE_HOW_CLEAN, error, reason);
 	else
-		vcs_log_rejected_func(cluster, __func__, "no join in progress", error);
+		vcs_log_rejected_void_upcall(cluster, __func__, "no join in progress", error);
 unlock:
 	mutex_unlock(&cluster->lock);
 }
@@ -402,7 +402,7 @@ static void record_unacked_leave_locked(struct vcs_cluster *cluster, const char 
 
 	if (cluster->state != VCS_CLUSTER_LEAVING ||
 	    cluster->leave_how != VCS_LEAVE_HOW_CLEAN) {
-		vcs_log_rejected_func(cluster, func, "no clean leave in progress", -EINVAL);
+		vcs_log_rejected_void_upcall(cluster, func, "no clean leave in progress", -EINVAL);
 		return;
 	}
 	if (!view || view->nr_members < 2)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Cluster state transitions and quorum. The provider reports quorum for a specific view. While the
- * cluster is suspended because the provider is disconnected, it is treated as inquorate.
+ * cluster is suspended because the provider is disconnected, the cluster is treated as inquorate.
  *
  * Locking: cluster.lock.
  */
@@ -88,8 +88,8 @@ int vcs_set_quorate(struct vcs_cluster *cluster,
 	if (cluster->upcalls_closed) {
 		err = -ESHUTDOWN;
 	} else if (!vcs_view_is_current_locked(cluster, uuid, generation)) {
-		err = vcs_log_rejected_call(cluster, "quorum", "reported for a different view",
-					    -ESTALE);
+		err = vcs_log_rejected_upcall(cluster, "quorum", "reported for a different view",
+					      -ESTALE);
 	} else {
 		if (cluster->state == VCS_CLUSTER_SUSPENDED &&
 		    cluster->provider_quorate && !quorate)
@@ -132,9 +132,10 @@ static void cluster_suspend_locked(struct vcs_cluster *cluster, u64 grace_ms,
 	if (cluster->upcalls_closed)
 		return;
 	if (cluster->state != VCS_CLUSTER_MEMBER) {
-		vcs_log_rejected_func(cluster, func,
-				      cluster->state == VCS_CLUSTER_SUSPENDED ?
-				      "the cluster is already suspended" : "not a member", -EINVAL);
+		vcs_log_rejected_void_upcall(cluster, func,
+					     cluster->state == VCS_CLUSTER_SUSPENDED ?
+					     "the cluster is already suspended" : "not a member",
+					     -EINVAL);
 		return;
 	}
 	cluster->grace_ends_ms = grace_ms ? now_ms() + grace_ms : 0;
@@ -156,7 +157,8 @@ static void cluster_resume_locked(struct vcs_cluster *cluster, const char *func)
 	if (cluster->upcalls_closed)
 		return;
 	if (cluster->state != VCS_CLUSTER_SUSPENDED) {
-		vcs_log_rejected_func(cluster, func, "the cluster is not suspended", -EINVAL);
+		vcs_log_rejected_void_upcall(cluster, func, "the cluster is not suspended",
+					     -EINVAL);
 		return;
 	}
 	vcs_cluster_set_state_locked(cluster, VCS_CLUSTER_MEMBER, 0, NULL);

@@ -7,12 +7,13 @@
  * re-evaluate their state in each new view and resend whatever still applies.
  *
  * When a view contains members that lack the replicated state, the oldest member sends the state
- * (see sync_rule.c). Until the SYNC_END for that view, all members ignore non-SYNC messages, which
- * a new member could not process. The state therefore cannot change during the transfer, even if
- * the transfer pauses for lack of memory or outbox space. Ignored messages are resent.
+ * (see sync_rule.c). Until the SYNC_END for that view, all members ignore non-SYNC messages,
+ * because a new member could not process them. The state therefore cannot change during the
+ * transfer, even if the transfer pauses for lack of memory or outbox space. Ignored messages are
+ * resent.
  *
  * Locking: cluster.lock. Messages are submitted without that lock, but by a single work item, so
- * they stay in order. outbox.lock only prevents the work from being queued after shutdown.
+ * the messages stay in order. outbox.lock only prevents the work from being queued after shutdown.
  */
 #include <kunit/visibility.h>
 #include <linux/mempool.h>
@@ -155,7 +156,7 @@ static struct outbox_item *outbox_dequeue(struct vcs_outbox *outbox,
 	return item;
 }
 
-/* Put @item back at the head of the queue, or free it if the view has changed. */
+/* Put @item back at the head of the queue, or free @item if the view has changed. */
 static void outbox_requeue(struct vcs_outbox *outbox, struct outbox_item *item, u32 generation)
 {
 	mutex_lock(&outbox->cluster->lock);
@@ -520,8 +521,8 @@ static void self_evict_on_order_violation_locked(struct vcs_outbox *outbox,
 		return;
 	}
 	/*
-	 * Drop the queued messages, so that VCS_MSG_DIVERGED is sent first. This leaves a gap in
-	 * the sequence numbers, but receivers accept VCS_MSG_DIVERGED even after a gap.
+	 * Drop the queued messages, so that VCS_MSG_DIVERGED is sent first. Dropping them leaves a
+	 * gap in the sequence numbers, but receivers accept VCS_MSG_DIVERGED even after a gap.
 	 */
 	outbox_purge_locked(outbox);
 	outbox->diverged = true;
@@ -565,8 +566,8 @@ int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 		return 0;
 	}
 	/*
-	 * Ignore a message from an earlier view even if it failed to decode: it may use a format
-	 * that only the members of that view support.
+	 * Ignore a message from an earlier view even if decoding failed: the message may use a
+	 * format that only the members of that view support.
 	 */
 	if (*outbox->violation || verdict == VCS_ORDER_STALE)
 		return 0;

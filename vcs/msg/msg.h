@@ -25,8 +25,9 @@ void vcs_outbox_apply_view_locked(struct vcs_cluster *cluster);
 void vcs_outbox_kick(struct vcs_cluster *cluster);	/* resume submitting queued messages */
 
 /*
- * Decode and dispatch a message from the member @from. Returns 0, -EPROTO if it is malformed, or
- * -ENOMEM (retry). If the provider has violated the agreed order, this node evicts itself.
+ * Decode and dispatch a message from the member @from. Returns 0, -EPROTO if the message is
+ * malformed, or -ENOMEM (retry). If the provider has violated the agreed order, this node evicts
+ * itself.
  */
 int vcs_msg_deliver_locked(struct vcs_cluster *cluster, u32 from,
 			   const void *data, size_t len);
@@ -64,7 +65,7 @@ int vcs_state_sync_setup(struct vcs_cluster *cluster);
  * after the handlers have processed the view.
  */
 void vcs_sync_apply_view_locked(struct vcs_cluster *cluster, const struct vcs_view *new);
-/* Pass a decoded message to its handler unless it must be ignored. Returns 0 or -ENOMEM. */
+/* Call the handler for @msg, unless the message must be ignored. Returns 0 or -ENOMEM. */
 int vcs_msg_dispatch_locked(struct vcs_cluster *cluster, u32 from,
 			    const struct vcs_msg *msg);
 

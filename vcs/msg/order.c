@@ -6,19 +6,19 @@
  * repeated or reordered on one member can let two nodes write to the same data. The core therefore
  * does not trust the provider, and appends a trailer (struct vcs_order_stamp) to each message:
  *
- * - The sender's sequence number. It reveals a duplicate immediately. It reveals a lost or
+ * - The sender's sequence number. The number reveals a duplicate immediately, and reveals a lost or
  *   reordered message when the next message from that sender is delivered.
- * - A digest of the messages that the sender had delivered. It reveals that two members have
- *   delivered the messages of different senders in a different order, as soon as one of the two
- *   members sends another message. Every member of a group sends a message before a recovery
+ * - A digest of the messages that the sender had delivered. The digest reveals that two members
+ *   have delivered the messages of different senders in a different order, as soon as one of the
+ *   two members sends another message. Every member of a group sends a message before a recovery
  *   starts, and another before it finishes.
- * - The history, a digest of the messages of all earlier views. It reveals that members delivered
- *   different messages before a view change, such as the last messages of a failed node. A new
- *   member adopts the first nonzero history that it receives.
+ * - The history, a digest of the messages of all earlier views. The history reveals that members
+ *   delivered different messages before a view change, such as the last messages of a failed node.
+ *   A new member adopts the first nonzero history that it receives.
  *
  * Digests are cumulative. A message may be delayed for so long that the receiver has overwritten
- * the digest to compare it with. The check is then skipped, but a later message still reveals any
- * difference.
+ * its own digest for the comparison. The check is then skipped, but a later message still reveals
+ * any difference.
  *
  * No locking or allocation.
  */

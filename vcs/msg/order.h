@@ -8,7 +8,7 @@
 /* Number of digests that are kept. Must be a power of two, because positions wrap around. */
 #define VCS_ORDER_DIGESTS	256
 
-/* The trailer of every agreed message. It is the same in all wire formats. */
+/* The trailer of every agreed message. Its layout is the same in all wire formats. */
 struct vcs_order_stamp {
 	__le32 generation;	/* generation of the view in which the message was sent */
 	__le32 seq;		/* number of messages that the sender had sent in that view */
@@ -42,7 +42,7 @@ enum vcs_order_verdict {
 };
 
 void vcs_order_apply_view(struct vcs_order *order, const struct vcs_view *view);
-/* Return the trailer for the next message. Uses up a sequence number, so the caller must send. */
+/* Return the next trailer. Uses up a sequence number, so the caller must send the message. */
 struct vcs_order_stamp vcs_order_stamp_next_msg(struct vcs_order *order);
 /*
  * Check that a message with @stamp is the next one expected from @sender, which is an index into

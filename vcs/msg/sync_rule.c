@@ -7,9 +7,9 @@
  * transfer is needed. Otherwise the sender is the oldest member, which is the member with the
  * lowest (joined_generation, nodeid).
  *
- * All members reach the same decision from the views alone, because they have delivered the same
- * messages before each view. Any SYNC_END that one member received was also received by all older
- * members, so if any member has the state, the oldest member has it.
+ * All members reach the same decision from the views alone, because all members have delivered the
+ * same messages before each view. Any SYNC_END that one member received was also received by all
+ * older members, so if any member has the state, the oldest member has it.
  *
  * If the oldest member lacks the state, every node that had the state failed before it could send
  * the state. The required fences are then unknown, and the SYNC_END is flagged as incomplete. No
@@ -74,8 +74,8 @@ enum vcs_sync_verdict vcs_sync_rule_classify_msg(struct vcs_sync_rule *rule, u32
 }
 
 /*
- * A node that has the replicated state does not leave until the new members have received it. This
- * applies even if another node is the sender, because the sender may fail.
+ * A node that has the replicated state does not leave until the new members have received that
+ * state. The node waits even if another node is the sender, because the sender may fail.
  */
 bool vcs_sync_rule_blocks_leave(const struct vcs_sync_rule *rule,
 				const struct vcs_view *view)

@@ -25,7 +25,7 @@
 #define VCS_RESERVE_DETECTION_MAX_MS	4000
 
 /*
- * The fields of a reservation key. They hold everything that another node needs to fence the key's
+ * The fields of a reservation key, which hold everything that another node needs to fence the key's
  * owner:
  *
  *	0x 9d2e 0003 82 5a1 7c4
@@ -118,11 +118,11 @@ enum vcs_reserve_path_state {
 	VCS_RESERVE_PATH_UNUSABLE,
 };
 
-/* If the path is usable, check immediately whether this node's key is still registered on it. */
+/* If the path is usable, check immediately that it still has this node's key registered. */
 #define VCS_RESERVE_PATH_PROBE	0x1
 /*
- * The path is in service in its multipath device. Once user space has taken a path out of the
- * multipath device, the kernel reports the path as unavailable until user space passes this flag.
+ * The multipath device is using the path. After user space has taken a path out of the multipath
+ * device, the kernel reports the path as unavailable until user space passes this flag.
  */
 #define VCS_RESERVE_PATH_IN_SERVICE	0x2
 
@@ -130,7 +130,7 @@ enum vcs_reserve_path_state {
  * struct vcs_reserve_path - argument of VCS_RESERVE_ADD_PATH and of the two UNFENCE ioctls
  * @disk_id: from VCS_RESERVE_GET_DISK; the ioctl fails with ENOENT if the disk is gone
  * @major: major device number of a whole SCSI disk or NVMe namespace; ENOTBLK for other devices
- * @minor: its minor device number
+ * @minor: minor device number of the same device
  * @flags: a mask of VCS_RESERVE_PATH_PROBE and VCS_RESERVE_PATH_IN_SERVICE; must be 0 for the
  *         UNFENCE ioctls
  * @age_ms: time since the caller's last disk command completed, rounded down; must be 0 for
@@ -139,14 +139,15 @@ enum vcs_reserve_path_state {
  * VCS_RESERVE_ADD_PATH for a known path applies @flags and returns the state of the path. The
  * kernel drops a path when its device is deleted.
  *
- * A single process unfences a disk. It adds all paths, reads the keys through one of them, and
- * calls VCS_RESERVE_BEGIN_UNFENCE. Only if that ioctl succeeds may the process register the key, on
- * that path alone, and reserve the disk. The process then calls VCS_RESERVE_END_UNFENCE.
+ * Only one process unfences a disk. That process adds all paths, reads the keys through one of
+ * them, and calls VCS_RESERVE_BEGIN_UNFENCE. Only if that ioctl succeeds may the process register
+ * the key, on that path alone, and reserve the disk. The process then calls
+ * VCS_RESERVE_END_UNFENCE.
  *
  * Both UNFENCE ioctls ask a majority of the nodes to confirm that this node is not being fenced.
  * They fail with EAGAIN until the majority has confirmed a request that was sent within the last
- * @age_ms, that is, after the caller's last disk command. They fail with ENOLINK without quorum,
- * with ENOENT if the path is gone, and with EALREADY if the disk is already unfenced.
+ * @age_ms, that is, after the caller's last disk command. The ioctls fail with ENOLINK without
+ * quorum, with ENOENT if the path is gone, and with EALREADY if the disk is already unfenced.
  * VCS_RESERVE_BEGIN_UNFENCE also fails with EBUSY while a removed path still has commands in
  * flight.
  */

@@ -4,8 +4,7 @@
     python3 -m checker.answers LOG         exits with 1 if a read did not
     python3 -m checker.answers LOG BYTE    lists all requests for this byte
 
-If the reads are correct, a host that saw other data got it from its own kernel
-or from QEMU.
+If the reads are correct, a host that saw other data got that data from its own kernel or from QEMU.
 """
 
 import argparse
@@ -44,12 +43,13 @@ class Answers:
             # After a reset, the lab may write to the image without logging it.
             self._last.clear()
         elif record.type in (nbdlog.WRITE, nbdlog.ZERO, nbdlog.TRIM):
-            for sector, checksum in zip(record.sectors, checksums(record)):
+            for sector, checksum in zip(record.sectors, sector_checksums(record)):
                 self._last[sector] = checksum, record.seq, record.guest
 
     def _check_read(self, record):
-        for sector, checksum in zip(record.sectors, checksums(record)):
-            # If the log has no write to a sector, its first read sets the expected contents.
+        for sector, checksum in zip(record.sectors, sector_checksums(record)):
+            # If the log has no write to a sector, the first read of that sector sets the expected
+            # contents.
             last, seq, host = self._last.setdefault(
                 sector, (checksum, record.seq, record.guest))
             if checksum != last:
@@ -70,7 +70,7 @@ class Answers:
         return '\n'.join([f'{self.reads} reads of the disk: {wrong}', *self.faults[:10]])
 
 
-def checksums(record):
+def sector_checksums(record):
     """Return the checksum of each sector that was read or written."""
     if record.type == nbdlog.READ:
         return memoryview(record.data).cast('I')
@@ -87,7 +87,7 @@ def byte_history(records, byte):
         if record.type in (nbdlog.MARK, nbdlog.RESET):
             yield str(record)
         elif sector in record.sectors:
-            found = dict(zip(record.sectors, checksums(record)))
+            found = dict(zip(record.sectors, sector_checksums(record)))
             yield f'{record}: {found.get(sector, 0):08x}'
 
 

@@ -10,14 +10,14 @@ from .layout import (BLOCK, CLEAN, DIRTY, JOURNAL, NOBODY, RANGE, RECORD,
 JOURNALS, BLOCKS, SLOTS = 3, 40, 4
 
 
-def owner(node, incarnation=1):
+def make_owner(node, incarnation=1):
     return lay.Owner(node, node * 100 + incarnation)
 
 
 class Author:
     """Builds a disk log.
 
-    It tracks the state of the disk, so that each method adds valid records by default.
+    The class tracks the state of the disk, so that each method adds valid records by default.
     """
 
     def __init__(self):
@@ -31,7 +31,7 @@ class Author:
         self.slots = dict.fromkeys(range(JOURNALS * SLOTS), (0, 0))
         self.head = dict.fromkeys(range(JOURNALS), 0)
         self.pending = {i: [] for i in range(JOURNALS)}
-        self._format()
+        self._write_mkfs_records()
 
     def disk(self):
         """Return the image that results from the log."""
@@ -51,58 +51,58 @@ class Author:
     def mark(self, text):
         self.add(nbdlog.MARK, data=text.encode())
 
-    def put(self, host, kind, index, value, position=0, fua=True):
+    def write_block(self, host, kind, index, value, position=0, fua=True):
         block = self.layout.block_number(kind, index, position)
         self.add(nbdlog.WRITE, host, block * BLOCK,
                  lay.encode(kind, index, value), nbdlog.FUA if fua else 0)
 
-    def _format(self):
+    def _write_mkfs_records(self):
         self.mark('formatting')
         for node in range(1, JOURNALS + 1):
             self.mark(f'boot {node}')
         for i in range(JOURNALS):
-            self.put(1, JOURNAL, i, self.headers[i])
-            self.put(1, RANGE, i, self.ranges[i])
+            self.write_block(1, JOURNAL, i, self.headers[i])
+            self.write_block(1, RANGE, i, self.ranges[i])
             for position in range(BLOCKS):
-                self.put(1, RECORD, i, lay.Record(NOBODY, 0, 0, 0, 0, 0),
-                         position)
+                self.write_block(1, RECORD, i, lay.Record(NOBODY, 0, 0, 0, 0, 0),
+                                 position)
         for slot in range(JOURNALS * SLOTS):
-            self.put(1, SLOT, slot, lay.Slot(NOBODY, 0, 0, 0, 0))
-        self.put(1, SUPER, 0, lay.Super(1, JOURNALS, BLOCKS, SLOTS, bytes(16)))
+            self.write_block(1, SLOT, slot, lay.Slot(NOBODY, 0, 0, 0, 0))
+        self.write_block(1, SUPER, 0, lay.Super(1, JOURNALS, BLOCKS, SLOTS, bytes(16)))
         self.mark('formatted')
 
     # Actions of a node
 
-    def header(self, host, index, **changes):
+    def write_header(self, host, index, **changes):
         old = self.headers[index]
         new = old._replace(version=old.version + 1)._replace(**changes)
         self.headers[index] = new
-        self.put(host, JOURNAL, index, new)
+        self.write_block(host, JOURNAL, index, new)
 
-    def own(self, who, index, owner, host=None):
+    def write_range_owner(self, who, index, owner, host=None):
         old = self.ranges[index]
         self.ranges[index] = lay.Range(owner, who, old.version + 1)
-        self.put(host or who.nodeid, RANGE, index, self.ranges[index])
+        self.write_block(host or who.nodeid, RANGE, index, self.ranges[index])
 
     def mount(self, who):
         index = who.nodeid - 1
-        self.header(who.nodeid, index, state=DIRTY, owner=who)
+        self.write_header(who.nodeid, index, state=DIRTY, owner=who)
         if self.ranges[index].owner == NOBODY:
-            self.own(who, index, who)
+            self.write_range_owner(who, index, who)
 
     def commit(self, who, slot, old=None, fua=False, flush=True):
         """Write the journal record of one transaction."""
         index = who.nodeid - 1
         self.head[index] += 1
         seq = self.head[index]
-        count = self.count(slot) if old is None else old
+        count = self.slot_count(slot) if old is None else old
         record = lay.Record(who, seq, count, count + 1, seq * 7 + slot, slot)
-        self.put(who.nodeid, RECORD, index, record, seq % BLOCKS, fua)
+        self.write_block(who.nodeid, RECORD, index, record, seq % BLOCKS, fua)
         if flush:
             self.add(nbdlog.FLUSH, who.nodeid)
         self.pending[index].append(record)
 
-    def count(self, slot):
+    def slot_count(self, slot):
         """Return a slot's count, including committed transactions that are not yet applied."""
         counts = [self.slots[slot][0]]
         counts += [record.new for entries in self.pending.values()
@@ -116,7 +116,7 @@ class Author:
         """
         entries = self.pending[index]
         for record in entries[:number]:
-            self.put(writer.nodeid, SLOT, record.slot, lay.Slot(
+            self.write_block(writer.nodeid, SLOT, record.slot, lay.Slot(
                 writer, record.new, record.value, record.seq, index), fua=False)
             self.slots[record.slot] = (record.new, record.value)
         self.pending[index] = entries[len(entries[:number]):]
@@ -124,22 +124,22 @@ class Author:
     def writeback(self, who):
         index = who.nodeid - 1
         self.apply(who, index)
-        self.header(who.nodeid, index, tail=self.head[index])
+        self.write_header(who.nodeid, index, tail=self.head[index])
 
     def recover(self, who, dead):
         """Replay the journal, mark it as recovered, and adopt the slots."""
         index = dead.nodeid - 1
         self.apply(who, index)
-        self.header(who.nodeid, index, state=RECOVERED, recoverer=who,
-                    tail=self.head[index])
+        self.write_header(who.nodeid, index, state=RECOVERED, recoverer=who,
+                          tail=self.head[index])
         for i, entry in self.ranges.items():
             if entry.owner == dead:
-                self.own(who, i, who)
+                self.write_range_owner(who, i, who)
 
     def unmount(self, who):
         index = who.nodeid - 1
         self.writeback(who)
         for i, entry in self.ranges.items():
             if entry.owner == who:
-                self.own(who, i, NOBODY)
-        self.header(who.nodeid, index, state=CLEAN)
+                self.write_range_owner(who, i, NOBODY)
+        self.write_header(who.nodeid, index, state=CLEAN)

@@ -4,7 +4,7 @@
     python3 -m checker.check LOG [DISK]
 
 LOG is the disk server's log, and DISK the image. The rules apply from each mark
-"formatted" to the next mark "formatting". Exits with 1 if one was violated.
+"formatted" to the next mark "formatting". Exits with 1 if a rule was violated.
 """
 
 import argparse
@@ -37,7 +37,7 @@ class Verdict:
     def passed(self):
         return not self.violations
 
-    def broken(self, rule):
+    def violates(self, rule):
         return any(violation.rule == rule for violation in self.violations)
 
     def report(self):
@@ -69,7 +69,7 @@ class Verdict:
         return '\n'.join([*lines, f'verdict: {verdict}'])
 
 
-def replay(records):
+def build_history(records):
     """Process a list of disk log records, and return the resulting History."""
     history = History()
     for record in records:
@@ -98,7 +98,7 @@ def count_unapplied_transactions(history):
     """
     count = 0
     for (slot, number), entry in history.transactions.items():
-        if history.count(slot) >= number:
+        if history.slot_count(slot) >= number:
             continue
         header = history.blocks[lay.JOURNAL, entry.journal, 0]
         mounted = history.dirty_journal_owner(entry.journal)
@@ -120,7 +120,7 @@ def compare_image_with_log(history, disk):
             history.add_violation('format', f'block {block} of the image differs from the log')
 
 
-def judge(history, disk=None):
+def check_history(history, disk=None):
     """Check a history, and return the result as a Verdict.
 
     If disk is given, also compare that image with the log. The image must not be in use.
@@ -136,11 +136,11 @@ def judge(history, disk=None):
 
 def check_log_file(log_path, disk_path=None):
     """Check a log file, and the disk image if one is given. Return the result as a Verdict."""
-    history = replay(nbdlog.read(log_path))
+    history = build_history(nbdlog.read(log_path))
     if not disk_path:
-        return judge(history)
+        return check_history(history)
     with open(disk_path, 'rb') as disk:
-        return judge(history, disk)
+        return check_history(history, disk)
 
 
 def main():

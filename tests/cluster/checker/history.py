@@ -5,9 +5,8 @@ Only the disk server's log is trusted. It records which host wrote which bytes i
 contains the marks that the power switch and the test have added. A host's number is its node ID, so
 the checker can verify that a block was sent by the node that the block names as its writer.
 
-An incarnation is *settled* once the log proves that it has ended: its host was
-fenced ("off N by M") or has rebooted ("boot N"), or the test has seen it stop
-writing ("unmounted N").
+An incarnation has ended once the log shows that its host was fenced ("off N by M") or has rebooted
+("boot N"), or that the test has seen the incarnation stop writing ("unmounted N").
 """
 
 import collections
@@ -50,7 +49,7 @@ class HostState:
         self.released = 0  # seq of the last mark "unmounted"
 
 
-class Seen:
+class FirstSeen:
     """The host's boot count and the log position when an incarnation first wrote or got slots."""
 
     def __init__(self, boot, seq):
@@ -69,9 +68,9 @@ class History:
         self.seq = 0
         self.writes = 0
         self.fences = 0
-        self._start()
+        self._reset_tracking()
 
-    def _start(self):
+    def _reset_tracking(self):
         self.owners = {}
         self.latest = {}  # nodeid: its latest incarnation to write
         self.past = set()  # incarnations that a later one has replaced
@@ -94,7 +93,7 @@ class History:
             kind, index, position = self.layout.identify_block(block)
             self.blocks[kind, index, position] = lay.decode(
                 self.disk[block], kind, index)
-        self._start()
+        self._reset_tracking()
 
     def mark(self, seq, text):
         words = text.split()
@@ -121,7 +120,7 @@ class History:
         self.writes += 1
         self._check_not_fenced(host, f'writes at offset {offset}')
         if self.layout is None:
-            self._store(offset, data)
+            self._store_blocks(offset, data)
             return
         if offset % BLOCK or len(data) % BLOCK:
             self.add_violation('format', f'node {host} writes {len(data)} bytes at '
@@ -149,7 +148,7 @@ class History:
     def reset(self):
         self.disk.clear()
         self.layout = None
-        self._start()
+        self._reset_tracking()
 
     # Helpers
 
@@ -162,7 +161,7 @@ class History:
             self.add_violation('fenced', f'node {host} {action}, but it was reported '
                                f'fenced in log record {off}')
 
-    def _store(self, offset, data):
+    def _store_blocks(self, offset, data):
         if offset % BLOCK or len(data) % BLOCK:
             self.add_violation('format',
                                f'{len(data)} bytes written at offset {offset}: not whole blocks')
@@ -186,7 +185,7 @@ class History:
                                f'node {owner.nodeid}')
             return False
         boot = self.hosts[host].boot
-        seen = self.owners.setdefault(owner, Seen(boot, self.seq))
+        seen = self.owners.setdefault(owner, FirstSeen(boot, self.seq))
         if seen.boot != boot:
             self.add_violation('journal', f'{_owner_name(owner)} was ended by a boot, but still '
                                f'writes {what}')
@@ -201,7 +200,7 @@ class History:
             self.latest[host] = owner
         return True
 
-    def node(self, index):
+    def journal_nodeid(self, index):
         """Return the node that a journal and its range of slots belong to."""
         return self.blocks[lay.JOURNAL, index, 0].nodeid
 
@@ -210,7 +209,7 @@ class History:
         header = self.blocks[lay.JOURNAL, index, 0]
         return header.owner if header.state == DIRTY else None
 
-    def count(self, slot):
+    def slot_count(self, slot):
         return self.blocks[lay.SLOT, slot, 0].count
 
     # The rules for each kind of block
@@ -222,7 +221,7 @@ class History:
         except lay.BadBlock as error:
             self.add_violation('format', f'node {host} writes block {block}: {error}')
             return
-        check = {lay.JOURNAL: self._check_header, lay.RANGE: self._check_range,
+        check = {lay.JOURNAL: self._check_header, lay.RANGE: self._check_range_owner,
                  lay.RECORD: self._check_record, lay.SLOT: self._check_slot}.get(kind)
         if check is None:
             self.add_violation('format', f'node {host} writes the superblock')
@@ -248,10 +247,10 @@ class History:
             self._check_own_header(host, index, old, new, name)
         for entry in self.by_journal[index]:
             if old.tail < entry.seq <= new.tail and \
-                    self.count(entry.slot) < entry.count:
+                    self.slot_count(entry.slot) < entry.count:
                 self.add_violation('lost', f'{name} claims that record {entry.seq} is in the '
                                    f'slot table, but slot {entry.slot} has count '
-                                   f'{self.count(entry.slot)}, not {entry.count}')
+                                   f'{self.slot_count(entry.slot)}, not {entry.count}')
         # Transactions that have reached the slot table need no further checks.
         self.by_journal[index] = [entry for entry in self.by_journal[index]
                                   if entry.seq > new.tail]
@@ -261,9 +260,9 @@ class History:
             self.add_violation('journal', f'node {host} writes {name}')
         self._check_writer(host, new.owner, name)
         if new.state == DIRTY and old.state != DIRTY:
-            # A new mount begins. Restart the tracking of its owner, so that the "unmounted" mark of
-            # an earlier mount is not taken for the end of this one.
-            self.owners[new.owner] = Seen(self.hosts[host].boot, self.seq)
+            # A new mount begins. Record the journal's owner anew, so that the "unmounted" mark of
+            # an earlier mount is not mistaken for the end of the new mount.
+            self.owners[new.owner] = FirstSeen(self.hosts[host].boot, self.seq)
         if old.state == DIRTY and old.owner != new.owner:
             self.add_violation('lost', f'{_owner_name(new.owner)} takes {name} over before '
                                f'{_owner_name(old.owner)} was recovered')
@@ -292,8 +291,8 @@ class History:
         entries = self.by_journal[index]
         return entries[-1].seq if entries else tail
 
-    def _check_range(self, host, index, old, new, _how):
-        home = self.node(index)
+    def _check_range_owner(self, host, index, old, new, _how):
+        home = self.journal_nodeid(index)
         name = f'the slots of node {home}'
         self._check_writer(host, new.writer, f'the owner of {name}')
         if new.version != old.version + 1:
@@ -308,18 +307,18 @@ class History:
             self._check_adoption(host, index, old)
 
     def _check_handover(self, host, index, old, new):
-        if new.owner != NOBODY and new.owner.nodeid != self.node(index):
+        if new.owner != NOBODY and new.owner.nodeid != self.journal_nodeid(index):
             self.add_violation('owner', f'node {host} gives the slots of node '
-                               f'{self.node(index)} to {_owner_name(new.owner)}')
-        for slot in self._slots(index):
-            if self.count(slot) != self.committed[slot]:
+                               f'{self.journal_nodeid(index)} to {_owner_name(new.owner)}')
+        for slot in self._slot_range(index):
+            if self.slot_count(slot) != self.committed[slot]:
                 self.add_violation('lost', f'{_owner_name(old.owner)} gives slot {slot} away '
-                                   f'at count {self.count(slot)}, but has committed count '
+                                   f'at count {self.slot_count(slot)}, but has committed count '
                                    f'{self.committed[slot]}')
         if new.owner != NOBODY:
             # The new owner may write from now on.
             boot = self.hosts[new.owner.nodeid].boot
-            self.owners.setdefault(new.owner, Seen(boot, self.seq))
+            self.owners.setdefault(new.owner, FirstSeen(boot, self.seq))
             self.handed += 1
 
     def _check_adoption(self, host, index, old):
@@ -333,7 +332,7 @@ class History:
                                    f'{_owner_name(old.owner)} before its journal was replayed')
         self.adopted += 1
 
-    def _slots(self, index):
+    def _slot_range(self, index):
         return range(index * self.layout.slots,
                      (index + 1) * self.layout.slots)
 

@@ -9,17 +9,17 @@ from lab import nbdlog
 
 from . import check as checks
 from . import layout as lay
-from .author import BLOCKS, SLOTS, Author, owner
+from .author import BLOCKS, SLOTS, Author, make_owner
 from .layout import BLOCK, CLEAN, NOBODY, RECOVERED, SLOT
 
-ONE, TWO, THREE = owner(1), owner(2), owner(3)
+ONE, TWO, THREE = make_owner(1), make_owner(2), make_owner(3)
 
 pytestmark = pytest.mark.quick
 
 
-def judge(author, disk=False):
-    return checks.judge(checks.replay(author.records),
-                        io.BytesIO(author.disk()) if disk else None)
+def run_checker(author, disk=False):
+    return checks.check_history(checks.build_history(author.records),
+                                io.BytesIO(author.disk()) if disk else None)
 
 
 @pytest.fixture
@@ -35,14 +35,14 @@ def author():
 
 
 def assert_valid(author):
-    verdict = judge(author, disk=True)
+    verdict = run_checker(author, disk=True)
     assert verdict.passed, verdict.report()
     return verdict
 
 
 def assert_violates(author, rule, text=''):
     """Assert that the log violates a rule. text must occur in the message of the violation."""
-    verdict = judge(author)
+    verdict = run_checker(author)
     assert any(violation.rule == rule and text in violation.text
                for violation in verdict.violations), verdict.report()
     assert 'verdict: FAIL' in verdict.report()
@@ -97,9 +97,9 @@ class TestValidHistory:
         author.recover(ONE, THREE)
         author.commit(ONE, 2 * SLOTS)
         author.mark('boot 3')
-        back = owner(3, 2)
+        back = make_owner(3, 2)
         author.writeback(ONE)
-        author.own(ONE, 2, back)
+        author.write_range_owner(ONE, 2, back)
         author.mount(back)
         author.commit(back, 2 * SLOTS)
         author.writeback(back)
@@ -156,8 +156,8 @@ class TestFencedRule:
         author.mark('off 3 by 1')
         author.mark('formatting')
         author.add(nbdlog.WRITE, 3, 0, bytes(BLOCK))
-        history = checks.replay(author.records)
-        assert checks.Verdict(history, 0).broken('fenced')
+        history = checks.build_history(author.records)
+        assert checks.Verdict(history, 0).violates('fenced')
 
     def test_write_by_an_old_incarnation_after_a_reboot_is_detected(self, author):
         author.mark('off 3 by 1')
@@ -167,10 +167,10 @@ class TestFencedRule:
 
     def test_write_by_a_superseded_incarnation_is_detected(self, author):
         author.unmount(THREE)
-        back = owner(3, 2)
+        back = make_owner(3, 2)
         author.mount(back)
         author.commit(back, 2 * SLOTS)
-        author.header(3, 2, owner=THREE)
+        author.write_header(3, 2, owner=THREE)
         assert_violates(author, 'journal', 'has a later incarnation')
 
 
@@ -193,8 +193,8 @@ class TestEarlyRule:
         author.mark('off 3 by 1')
         author.recover(ONE, THREE)
         author.mark('boot 3')
-        author.own(ONE, 2, owner(3, 2))
-        author.own(ONE, 2, ONE)
+        author.write_range_owner(ONE, 2, make_owner(3, 2))
+        author.write_range_owner(ONE, 2, ONE)
         assert_violates(author, 'early', 'adopts')
 
     def test_mutual_recovery_without_a_fence_is_detected(self, author):
@@ -203,7 +203,7 @@ class TestEarlyRule:
         for who in (ONE, TWO):
             author.commit(who, (who.nodeid - 1) * SLOTS)
         verdict = assert_violates(author, 'early')
-        assert verdict.broken('owner'), verdict.report()
+        assert verdict.violates('owner'), verdict.report()
 
     def test_write_after_two_false_fence_reports_is_detected(self, author):
         author.mark('off 2 by 1')
@@ -214,19 +214,19 @@ class TestEarlyRule:
 
     def test_early_adoption_without_a_replay_is_detected(self, author):
         author.unmount(THREE)
-        author.own(THREE, 2, NOBODY)
+        author.write_range_owner(THREE, 2, NOBODY)
         author.mount(THREE)
-        author.header(3, 2, state=CLEAN)
-        author.own(ONE, 2, ONE)
+        author.write_header(3, 2, state=CLEAN)
+        author.write_range_owner(ONE, 2, ONE)
         assert_violates(author, 'early')
 
     def test_fence_of_an_earlier_incarnation_does_not_allow_recovery(self, author):
         author.mark('off 3 by 1')
         author.recover(ONE, THREE)
         author.mark('boot 3')
-        back = owner(3, 2)
+        back = make_owner(3, 2)
         author.mount(back)
-        author.commit(back, 2 * SLOTS, old=author.count(2 * SLOTS))
+        author.commit(back, 2 * SLOTS, old=author.slot_count(2 * SLOTS))
         author.recover(ONE, back)
         assert_violates(author, 'early')
 
@@ -235,23 +235,23 @@ class TestLostRule:
     def test_recovery_that_omits_the_last_transaction_is_detected(self, author):
         author.mark('off 3 by 1')
         author.apply(ONE, 2, 5)
-        author.header(1, 2, state=RECOVERED, recoverer=ONE, tail=5)
+        author.write_header(1, 2, state=RECOVERED, recoverer=ONE, tail=5)
         assert_violates(author, 'lost', 'but it continues to record 6')
         assert_violates(author, 'lost', 'neither in slot')
 
     def test_recovery_that_replays_nothing_is_detected(self, author):
         author.mark('off 3 by 1')
-        author.header(1, 2, state=RECOVERED, recoverer=ONE, tail=6)
+        author.write_header(1, 2, state=RECOVERED, recoverer=ONE, tail=6)
         assert_violates(author, 'lost')
 
     def test_journal_tail_advanced_past_unapplied_records_is_detected(self, author):
         author.apply(ONE, 0, 2)
-        author.header(1, 0, tail=6)
+        author.write_header(1, 0, tail=6)
         assert_violates(author, 'lost', 'claims that record 6 is in the slot table')
 
     def test_journal_tail_moving_backwards_is_detected(self, author):
         author.writeback(ONE)
-        author.header(1, 0, tail=2)
+        author.write_header(1, 0, tail=2)
         assert_violates(author, 'lost', 'goes back')
 
     def test_overwritten_unapplied_record_is_detected(self):
@@ -264,27 +264,27 @@ class TestLostRule:
     def test_mount_over_a_dirty_journal_is_detected(self, author):
         author.mark('off 3 by 1')
         author.mark('boot 3')
-        author.header(3, 2, owner=owner(3, 2))
+        author.write_header(3, 2, owner=make_owner(3, 2))
         assert_violates(author, 'lost', 'over before')
 
     def test_journal_marked_clean_with_unapplied_records_is_detected(self, author):
-        author.header(1, 0, state=CLEAN)
+        author.write_header(1, 0, state=CLEAN)
         assert_violates(author, 'lost', 'marked clean')
 
     def test_slot_adoption_before_the_replay_is_detected(self, author):
         author.mark('off 3 by 1')
-        author.own(ONE, 2, ONE)
+        author.write_range_owner(ONE, 2, ONE)
         assert_violates(author, 'lost')
 
     def test_slot_handover_before_writeback_is_detected(self, author):
-        author.own(ONE, 0, NOBODY)
+        author.write_range_owner(ONE, 0, NOBODY)
         assert_violates(author, 'lost')
 
     def test_skipped_slot_count_is_detected(self, author):
         author.commit(ONE, 0)
         record = author.pending[0][-1]
-        author.put(1, SLOT, 0, lay.Slot(ONE, record.new, record.value,
-                                        record.seq, 0))
+        author.write_block(1, SLOT, 0, lay.Slot(ONE, record.new, record.value,
+                                                record.seq, 0))
         assert_violates(author, 'lost')
 
 
@@ -292,7 +292,7 @@ class TestTwiceRule:
     def test_transaction_applied_twice_is_detected(self, author):
         record = author.pending[0][0]
         author.apply(ONE, 0, 1)
-        author.put(1, SLOT, record.slot, lay.Slot(
+        author.write_block(1, SLOT, record.slot, lay.Slot(
             ONE, record.new, record.value, record.seq, 0))
         assert_violates(author, 'twice')
 
@@ -300,22 +300,22 @@ class TestTwiceRule:
         record = author.pending[2][0]
         author.mark('off 3 by 1')
         author.recover(ONE, THREE)
-        author.put(2, SLOT, record.slot, lay.Slot(
+        author.write_block(2, SLOT, record.slot, lay.Slot(
             TWO, record.new, record.value, record.seq, 2))
         assert_violates(author, 'twice')
 
     def test_replay_of_an_already_recovered_journal_is_detected(self, author):
         record = author.pending[2][0]
         author.mark('off 3 by 1')
-        author.header(1, 2, state=RECOVERED, recoverer=ONE, tail=0)
-        author.put(1, SLOT, record.slot, lay.Slot(
+        author.write_header(1, 2, state=RECOVERED, recoverer=ONE, tail=0)
+        author.write_block(1, SLOT, record.slot, lay.Slot(
             ONE, record.new, record.value, record.seq, 2))
         assert_violates(author, 'twice', 'already recovered')
 
     def test_second_recovery_of_a_journal_is_detected(self, author):
         author.mark('off 3 by 1')
         author.recover(ONE, THREE)
-        author.header(2, 2, recoverer=TWO)
+        author.write_header(2, 2, recoverer=TWO)
         assert_violates(author, 'twice')
 
 
@@ -327,7 +327,7 @@ class TestOwnerRule:
     def test_commit_after_a_slot_handover_is_detected(self, author):
         author.mark('off 3 by 1')
         author.recover(ONE, THREE)
-        author.own(ONE, 2, owner(3, 2))
+        author.write_range_owner(ONE, 2, make_owner(3, 2))
         author.commit(ONE, 2 * SLOTS)
         assert_violates(author, 'owner')
 
@@ -337,25 +337,25 @@ class TestOwnerRule:
 
     def test_taking_another_nodes_free_slots_is_detected(self):
         author = Author()
-        author.own(ONE, 2, ONE)
+        author.write_range_owner(ONE, 2, ONE)
         assert_violates(author, 'owner')
 
     def test_slot_handover_to_the_wrong_node_is_detected(self, author):
         author.writeback(ONE)
-        author.own(ONE, 0, TWO)
+        author.write_range_owner(ONE, 0, TWO)
         assert_violates(author, 'owner')
 
     def test_journal_header_version_written_twice_is_detected(self, author):
         old = author.headers[0]
-        author.header(1, 0, tail=0)
-        author.put(1, lay.JOURNAL, 0, old._replace(version=old.version + 1))
+        author.write_header(1, 0, tail=0)
+        author.write_block(1, lay.JOURNAL, 0, old._replace(version=old.version + 1))
         assert_violates(author, 'owner', 'over version')
 
     def test_two_nodes_adopting_the_same_slots_are_detected(self, author):
         author.mark('off 3 by 1')
         author.recover(ONE, THREE)
         entry = author.ranges[2]
-        author.put(2, lay.RANGE, 2, lay.Range(TWO, TWO, entry.version))
+        author.write_block(2, lay.RANGE, 2, lay.Range(TWO, TWO, entry.version))
         assert_violates(author, 'owner')
 
 
@@ -379,7 +379,7 @@ class TestJournalRule:
 
     def test_commit_to_an_unmounted_journal_is_detected(self):
         author = Author()
-        author.own(ONE, 0, ONE)
+        author.write_range_owner(ONE, 0, ONE)
         author.commit(ONE, 0)
         assert_violates(author, 'journal')
 
@@ -389,15 +389,15 @@ class TestJournalRule:
         assert_violates(author, 'journal')
 
     def test_slot_write_without_a_committed_transaction_is_detected(self, author):
-        author.put(1, SLOT, 0, lay.Slot(ONE, 1, 12345, 1, 0))
+        author.write_block(1, SLOT, 0, lay.Slot(ONE, 1, 12345, 1, 0))
         assert_violates(author, 'journal')
 
     def test_write_in_the_name_of_another_node_is_detected(self, author):
-        author.own(ONE, 0, NOBODY, host=2)
+        author.write_range_owner(ONE, 0, NOBODY, host=2)
         assert_violates(author, 'journal')
 
     def test_write_to_another_nodes_journal_header_is_detected(self, author):
-        author.header(1, 2, tail=0, owner=ONE)
+        author.write_header(1, 2, tail=0, owner=ONE)
         assert_violates(author, 'journal', 'node 1 writes the journal header')
 
 
@@ -414,15 +414,15 @@ class TestFormatRule:
         author = Author()
         author.mark('formatting')
         author.add(nbdlog.WRITE, 1, 0, b'x' * (BLOCK // 2))
-        history = checks.replay(author.records)
-        assert checks.Verdict(history, 0).broken('format')
+        history = checks.build_history(author.records)
+        assert checks.Verdict(history, 0).violates('format')
 
     def test_superblock_overwrite_is_detected(self, author):
-        author.put(2, lay.SUPER, 0, lay.Super(1, 3, BLOCKS, SLOTS, bytes(16)))
+        author.write_block(2, lay.SUPER, 0, lay.Super(1, 3, BLOCKS, SLOTS, bytes(16)))
         assert_violates(author, 'format', 'superblock')
 
     def test_changed_node_id_in_a_journal_header_is_detected(self, author):
-        author.header(1, 0, nodeid=2)
+        author.write_header(1, 0, nodeid=2)
         assert_violates(author, 'format', 'renames')
 
     def test_commit_to_a_nonexistent_slot_is_detected(self, author):
@@ -444,12 +444,12 @@ class TestFormatRule:
         assert_violates(author, 'format')
 
     def test_image_that_differs_from_the_log_is_detected(self, author):
-        history = checks.replay(author.records)
+        history = checks.build_history(author.records)
         image = bytearray(author.disk())
         image[-1] ^= 1
         checks.compare_image_with_log(history, io.BytesIO(bytes(image)))
-        assert checks.Verdict(history, 0).broken('format')
+        assert checks.Verdict(history, 0).violates('format')
 
     def test_log_without_a_formatted_mark_is_rejected(self):
-        verdict = checks.judge(checks.replay([]))
-        assert verdict.broken('format'), verdict.report()
+        verdict = checks.check_history(checks.build_history([]))
+        assert verdict.violates('format'), verdict.report()

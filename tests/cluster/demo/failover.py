@@ -57,12 +57,12 @@ class FailoverDemo:
               f'{lab.kernel.release} and share a disk.\n'
               f'Membership is decided by {DECIDED_BY[provider]}.\n'
               'Times are seconds since the start.')
-        self.narrator.headline('three hosts boot')
+        self.narrator.print_headline('three hosts boot')
         lab.boot()
         # Use Debian's console log level, because each line on the serial console takes
         # milliseconds.
         lab.run_on_all('echo 4 >/proc/sys/kernel/printk')
-        self.narrator.headline('the cluster forms')
+        self.narrator.print_headline('the cluster forms')
         configuration.write_node_names_conf(lab)
         self.cluster.form()
         if self.run_and_require_same_output('ls /sys/cluster/providers') != provider or \
@@ -89,10 +89,10 @@ class FailoverDemo:
         since = self.lab.cursor()
         self.lab.hosts[VICTIM].kill()
         self.failure_time = self.lab.hosts[VICTIM].exit_time
-        self.narrator.headline(f'node{VICTIM} fails')
+        self.narrator.print_headline(f'node{VICTIM} fails')
         self.narrator.report(f'node{VICTIM}', 'loses power while it is writing',
                              self.failure_time)
-        self.on_failure()
+        self.after_victim_killed()
         self.steps += [
             ('suspect', self.cluster.wait_event('suspect', since, nodeid=VICTIM,
                                                   node_state='suspect').time),
@@ -101,7 +101,7 @@ class FailoverDemo:
             ('fenced', self.cluster.wait_fenced(VICTIM, since).time)]
         return since
 
-    def on_failure(self):
+    def after_victim_killed(self):
         """React to the victim's failure. This is called right after the victim is killed."""
 
     def _print_timeline(self, since):
@@ -117,7 +117,8 @@ class FailoverDemo:
         print(f'\nTime since node{VICTIM} failed:')
         for step, time in sorted(self.steps + corosync_steps, key=lambda step: step[1]):
             print(f'  {time - self.failure_time:6.2f} s  {step}')
-        print(f'From the new membership to the fence request: {self._fence_request_ms():.0f} ms')
+        print('From the new membership to the fence request: '
+              f'{self._view_to_fence_request_ms():.0f} ms')
         print('\nThe survivors show what happened:')
         self._run_and_print(f'vcsctl log --node node{VICTIM}')
         self._run_and_print('vcsctl status')
@@ -128,7 +129,7 @@ class FailoverDemo:
         output = host.run(f'COLUMNS=80 exec {command}')
         print(f'\n{host.name}# {command}\n{output}', flush=True)
 
-    def _fence_request_ms(self):
+    def _view_to_fence_request_ms(self):
         for node in self.cluster.select(SURVIVORS):
             log = node.query('log')
             for entry in log:
@@ -149,7 +150,7 @@ class Gfs2Demo(FailoverDemo):
         self.filesystem = gfs2.Gfs2(self.cluster, 'data')
 
     def start_writing(self):
-        self.narrator.headline('each node mounts GFS2 and writes')
+        self.narrator.print_headline('each node mounts GFS2 and writes')
         gfs2.start_dlmd(self.cluster)
         self.filesystem.mkfs()
         self.filesystem.mount()
@@ -160,7 +161,7 @@ class Gfs2Demo(FailoverDemo):
             count = len(self.filesystem.synced_writes(f'node{nodeid}'))
             self.narrator.report(f'node{nodeid}', f'has synced {count} writes')
 
-    def on_failure(self):
+    def after_victim_killed(self):
         self.filesystem.start_writer(SURVIVORS[0], 'successor', f'file{VICTIM}', count=20)
 
     def wait_recovery(self, since):
@@ -174,7 +175,7 @@ class Gfs2Demo(FailoverDemo):
             self.filesystem.wait_writes(f'node{nodeid}', 20)
 
     def verify_synced_writes(self, keep):
-        self.narrator.headline('verifying the synced writes')
+        self.narrator.print_headline('verifying the synced writes')
         count = self.filesystem.verify_synced_writes(SURVIVORS[1])
         print(f'verified {count} synced writes from {len(self.lab.nodeids)} nodes: none lost')
         picture = Picture(self.failure_time, -0.5, self.steps[-1][1] - self.failure_time + 0.5)
@@ -212,7 +213,7 @@ class MinigfsDemo(FailoverDemo):
     """The demo with minigfs, in which the checker verifies every write in the disk's log."""
 
     def start_writing(self):
-        self.narrator.headline('each node writes to the shared disk')
+        self.narrator.print_headline('each node writes to the shared disk')
         self.cluster.mkfs()
         self.cluster.mount(batch=32)
         self.narrator.report('all', 'the filesystem is minigfs.ko, SHA-256\n'
@@ -220,7 +221,7 @@ class MinigfsDemo(FailoverDemo):
         self.cluster.wait_commits(count=30)
         for node in self.cluster:
             self.narrator.report(f'node{node.nodeid}',
-                                 f'has committed {node.counter("committed")} transactions')
+                                 f'has committed {node.minigfs_counter("committed")} transactions')
         self.cluster[VICTIM].wait_unapplied_transactions(8)
 
     def wait_recovery(self, since):
@@ -228,17 +229,17 @@ class MinigfsDemo(FailoverDemo):
         if not transactions:
             raise CheckFailed('the failed node left no transaction to replay')
         self.steps += [('journal replayed', replay.time),
-                       ('slots adopted', self.cluster.wait_adoption(VICTIM, since).time)]
+                       ('slots adopted', self.cluster.wait_slots_adopted(VICTIM, since).time)]
         self.cluster.wait_commits(*SURVIVORS, count=50)
         self.steps.append((f'node{recoverer} writes to the adopted slots',
-                           self._first_adopted_write(recoverer)))
-        self.narrator.headline('the survivors continue')
+                           self._first_adopted_slot_write_time(recoverer)))
+        self.narrator.print_headline('the survivors continue')
         for node in self.cluster.select(SURVIVORS):
             self.narrator.report(f'node{node.nodeid}',
-                                 f'has committed {node.counter("committed")} transactions '
+                                 f'has committed {node.minigfs_counter("committed")} transactions '
                                  f'and writes {node.minigfs_state("slots")} slots')
 
-    def _first_adopted_write(self, recoverer):
+    def _first_adopted_slot_write_time(self, recoverer):
         slots = range((VICTIM - 1) * Cluster.SLOTS, VICTIM * Cluster.SLOTS)
         for record in self.lab.disk.records():
             if record.type != nbdlog.WRITE or record.time < self.failure_time:
@@ -251,10 +252,10 @@ class MinigfsDemo(FailoverDemo):
         raise CheckFailed('no survivor writes to the slots of the failed node')
 
     def verify_synced_writes(self, keep):
-        self.narrator.headline("the checker reads the disk's log")
+        self.narrator.print_headline("the checker reads the disk's log")
         if not keep:
             self.cluster.unmount(*SURVIVORS)
-        verdict = self.cluster.verdict(at_rest=not keep)
+        verdict = self.cluster.check_disk_log(at_rest=not keep)
         print(verdict.report())
         if not verdict.passed or [nodeid for nodeid, _ in verdict.recovered] != [VICTIM]:
             raise CheckFailed('the checker has found a violation')

@@ -4,8 +4,8 @@
 import json
 import re
 
-# Print events in sorted batches of this length, because those of different hosts arrive slightly
-# out of order.
+# Print events in sorted batches at this interval, because events from different hosts arrive
+# slightly out of order.
 REORDER_SECONDS = 0.1
 
 TOKEN_LOST = r'\[TOTEM \] A processor failed, .*: (.*)\.'
@@ -45,9 +45,9 @@ class Narrator:
         self.lab = lab
         self.start = lab.now()
         self._position = 0
-        lab.loop.spawn(self._follow)
+        lab.loop.spawn(self._flush_periodically)
 
-    def headline(self, text):
+    def print_headline(self, text):
         self.flush()
         print(f'\n-- {text} --', flush=True)
 
@@ -64,7 +64,7 @@ class Narrator:
     def _print(self, time, who, text):
         print(f'{time - self.start:7.2f} s  {who:8}{text}', flush=True)
 
-    def _follow(self):
+    def _flush_periodically(self):
         while True:
             self.lab.sleep(REORDER_SECONDS)
             self.flush()

@@ -37,18 +37,18 @@ class Picture:
             self._draw_step(svg, number, when, label)
         xml.ElementTree(svg).write(path, encoding='utf-8')
 
-    def _x(self, when):
+    def _time_to_x(self, when):
         share = (when - self.zero - self.begin) / (self.end - self.begin)
         return round(LEFT + share * (WIDTH - LEFT - RIGHT), 1)
 
     def _draw_lane(self, svg, top, name, writes, failure):
         middle = top + LANE / 2
-        last = self._x(failure) if failure else WIDTH - RIGHT
+        last = self._time_to_x(failure) if failure else WIDTH - RIGHT
         _draw_text(svg, 14, middle + 5, name)
         _draw_line(svg, LEFT, middle, last, middle, GREY)
         for when in writes:
             if self.begin <= when - self.zero <= self.end:
-                x = self._x(when)
+                x = self._time_to_x(when)
                 _draw_line(svg, x, middle - 9, x, middle + 9, GOOD, 2)
         if failure:
             for up in -8, 8:
@@ -56,9 +56,9 @@ class Picture:
 
     def _draw_step(self, svg, number, when, label):
         bottom = TOP + LANE * len(self.lanes) + ROW * (number + 1)
-        x = self._x(when)
+        x = self._time_to_x(when)
         _draw_line(svg, x, TOP - 8, x, bottom, GREY, dashed=True)
-        # Each label is one row lower than the last, so the lines of earlier steps do not cross it.
+        # Each label is one row below the previous label, so that no earlier step's line crosses it.
         _draw_text(svg, x - 6, bottom + 4, f'{when - self.zero:.2f} s  {label}',
                    anchor='end')
 

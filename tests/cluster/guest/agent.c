@@ -23,7 +23,7 @@
  *                  request FD NS LEN     from "agent -r"
  *
  * NS is CLOCK_MONOTONIC. Output may follow an exit, because processes that a
- * script leaves in the background keep its output pipe open.
+ * script leaves in the background keep the script's output pipe open.
  */
 #define _GNU_SOURCE
 #include <err.h>
@@ -62,7 +62,7 @@ struct job {
 
 enum { POLL_PORT, POLL_KMSG, POLL_CHILDREN, POLL_REQUESTS, POLL_JOBS };
 
-/* The socket for "agent -r". It is in /dev, which all namespaces share, unlike /run. */
+/* The socket for "agent -r". It is in /dev because all namespaces share /dev, but not /run. */
 static const struct sockaddr_un request_address = { AF_UNIX, "/dev/lab" };
 
 static struct job jobs[MAX_JOBS];
@@ -201,7 +201,7 @@ static bool put_file(const char *path, mode_t mode, const char *data, size_t len
 	return !close(fd) && ok;
 }
 
-static bool get_files(unsigned long id, const char *pattern)
+static bool send_file_contents(unsigned long id, const char *pattern)
 {
 	ssize_t len = 0;
 	glob_t found;
@@ -238,7 +238,7 @@ static bool reseed_random(const char *data, size_t len)
 	return ok;
 }
 
-static void handle_message(void)
+static void read_and_run_command(void)
 {
 	char line[512], path[400], byte;
 	unsigned long id;
@@ -258,7 +258,7 @@ static void handle_message(void)
 	} else if (sscanf(line, "put %lu %o %zu %399s", &id, &arg, &len, path) == 4) {
 		send_header("exit", id, !put_file(path, arg, read_body(len), len));
 	} else if (sscanf(line, "get %lu %399s", &id, path) == 2) {
-		send_header("exit", id, !get_files(id, path));
+		send_header("exit", id, !send_file_contents(id, path));
 	} else if (sscanf(line, "seed %lu %zu", &id, &len) == 2) {
 		send_header("exit", id, !reseed_random(read_body(len), len));
 	} else if (sscanf(line, "reply %u %zu", &arg, &len) == 2) {
@@ -351,7 +351,7 @@ static void poll_once(void)
 	if (fds[POLL_REQUESTS].revents)
 		forward_request();
 	if (fds[POLL_PORT].revents || buffered)
-		handle_message();
+		read_and_run_command();
 }
 
 static int send_request(const char *text)
@@ -366,7 +366,7 @@ static int send_request(const char *text)
 	return len < 0 || !write_all(STDOUT_FILENO, chunk, len);
 }
 
-static void open_channels(const char *path)
+static void open_descriptors(const char *path)
 {
 	struct termios mode;
 	sigset_t child;
@@ -397,7 +397,7 @@ int main(int argc, char **argv)
 		return send_request(argv[2]);
 	if (argc != 2)
 		errx(2, "usage: agent PORT | agent -r TEXT");
-	open_channels(argv[1]);
+	open_descriptors(argv[1]);
 	mlockall(MCL_CURRENT | MCL_FUTURE);
 	sched_setscheduler(0, SCHED_RR, &highest);
 	send_header("ready", 0, 0);

@@ -5,9 +5,9 @@
  * drop counter for each kind.
  *
  * Packets whose message is invalid are encrypted with the cluster key in the file
- * KEY. They claim to come from another incarnation of the sender, so that they do
- * not use up its sequence numbers. A new incarnation is ignored until it has
- * replied to a challenge, so this program does that first.
+ * KEY. These packets claim to come from another incarnation of the sender, so that they do not use
+ * up the real sender's sequence numbers. A new incarnation is ignored until it has replied to a
+ * challenge, so this program first replies to the challenge.
  */
 #include <arpa/inet.h>
 #include <err.h>
@@ -250,7 +250,7 @@ static void send_invalid_messages(const struct capture *c)
 
 	/*
 	 * Introduce the joining node with a valid HELLO. The receiver then drops the JOIN, because
-	 * the options in it are all 0 and so differ from the cluster's.
+	 * the JOIN's options are all 0 and so differ from the cluster's.
 	 */
 	encrypt_and_send(c, cman_msg_encode(&hello, buf + CMAN_OUTER_LEN,
 					    CMAN_MSG_MAX));

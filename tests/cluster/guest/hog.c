@@ -2,7 +2,7 @@
 /*
  * hog [-t] SECONDS: run a real-time task of the highest priority on every CPU,
  * with real-time throttling disabled. This starves all other tasks, including
- * ksoftirqd and the kworkers. Prints how many seconds it ran.
+ * ksoftirqd and the kworkers. Prints how many seconds the tasks ran.
  *
  * -t: leave throttling as it is. By default, normal tasks get 50 ms per second.
  */

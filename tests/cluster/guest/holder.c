@@ -4,11 +4,11 @@
  *
  * flock, posix: lock the file (posix: its first byte) in a second thread, print
  * "locked" and keep the lock. The main thread read-locks the second byte through
- * another descriptor. On SIGUSR1 it closes that descriptor and prints "closed".
- * On SIGUSR2 it calls execve(), which kills the waiting thread but keeps the
- * locks, and prints "replaced".
+ * another descriptor. On SIGUSR1 the program closes that descriptor and prints "closed". On SIGUSR2
+ * the program calls execve(), which kills the waiting thread but keeps the locks, and prints
+ * "replaced".
  *
- * second: try to lock the file's second byte; fail if another process has locked it.
+ * second: try to lock the file's second byte; fail if another process has locked that byte.
  */
 #include <err.h>
 #include <errno.h>

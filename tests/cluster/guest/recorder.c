@@ -72,7 +72,7 @@ static void capture_udp_packet(int fd, int port, struct packet *packet)
 	}
 }
 
-static struct sockaddr_in to_address(const char *text, int port)
+static struct sockaddr_in parse_sockaddr(const char *text, int port)
 {
 	struct sockaddr_in addr = {
 		.sin_family = AF_INET, .sin_port = htons(port),
@@ -84,9 +84,9 @@ static struct sockaddr_in to_address(const char *text, int port)
 }
 
 /* Return a UDP socket that is bound to @via and connected to @to. */
-static int connect_via(const char *via, const char *to, int port)
+static int connect_udp_socket(const char *via, const char *to, int port)
 {
-	struct sockaddr_in here = to_address(via, port), there = to_address(to, port);
+	struct sockaddr_in here = parse_sockaddr(via, port), there = parse_sockaddr(to, port);
 	int fd = socket(AF_INET, SOCK_DGRAM, 0), on = 1;
 
 	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
@@ -115,8 +115,8 @@ static void record_packets(char **args)
 /* Resend the saved packets. Ignore errors from send(), because the receiver may be down. */
 static void replay_packets(char **args)
 {
-	struct sockaddr_in from = to_address(args[2], 0);
-	int fd = connect_via(args[4], args[3], atoi(args[1])), sent = 0;
+	struct sockaddr_in from = parse_sockaddr(args[2], 0);
+	int fd = connect_udp_socket(args[4], args[3], atoi(args[1])), sent = 0;
 	FILE *file = fopen(args[0], "r");
 	struct packet packet;
 
@@ -134,8 +134,8 @@ static void replay_packets(char **args)
 
 static void relay_packets(char **args)
 {
-	struct sockaddr_in from = to_address(args[2], 0);
-	int out = connect_via(args[4], args[3], atoi(args[1]));
+	struct sockaddr_in from = parse_sockaddr(args[2], 0);
+	int out = connect_udp_socket(args[4], args[3], atoi(args[1]));
 	int in = open_packet_socket(args[0]);
 	struct packet packet;
 

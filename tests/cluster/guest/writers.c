@@ -6,9 +6,9 @@
  * for each. Print "ready", wait for SIGUSR1, and then print "synced FILESYSTEM
  * NUMBER" after each fsync(). A line is "NODEID FILESYSTEM NUMBER".
  *
- * Each line goes to a file that is named after its number, so that the new
- * directory entry is only in the journal. With "shared" it also goes to the
- * file "lines". Every line has its own offset, so no lock is needed.
+ * Each line goes to a file that is named after the line's number, so that the new directory entry
+ * is only in the journal. With "shared", each line also goes to the file "lines". Every line has
+ * its own offset, so no lock is needed.
  */
 #include <err.h>
 #include <fcntl.h>

@@ -9,7 +9,7 @@ import socket
 
 from .errors import CheckFailed, LabError
 
-# A script is one argument of sh, and the kernel limits its size.
+# A script is one argument of sh, and the kernel limits the size of an argument.
 MAX_SCRIPT = 100000
 MIN_CLOCK_SAMPLES, MAX_CLOCK_SAMPLES = 5, 200
 CLOCK_PRECISION = 0.0004
@@ -21,7 +21,7 @@ HEADER = re.compile(rb'(ready|out|exit|kmsg|request) (\d+) (\d+) (\d+)\n')
 _job_numbers = itertools.count(1)
 
 
-def channel():
+def create_socket_pair():
     """Return connected sockets: one for the lab, and one for the host."""
     pair = socket.socketpair()
     # Use large buffers: in virtual time, the reader does not run while the other side writes.
@@ -184,7 +184,7 @@ class Agent:
         elif kind == 'kmsg':
             self._handle_kernel_record(host_ns, body.decode(errors='replace'))
         elif kind == 'request':
-            self._host.request(body.decode(), lambda text: self._reply(number, text))
+            self._host.on_power_request(body.decode(), lambda text: self._reply(number, text))
         elif number not in self._jobs:
             return
         elif kind == 'out':
@@ -200,8 +200,8 @@ class Agent:
     def _handle_kernel_record(self, read_ns, record):
         """Pass a /dev/kmsg record to the host object, with its timestamp converted to lab time.
 
-        The kernel log has its own clock. The smallest difference seen so far between the time of
-        reading and a record's timestamp serves as that clock's offset from CLOCK_MONOTONIC.
+        The kernel log has its own clock, whose offset from CLOCK_MONOTONIC is unknown. Estimate the
+        offset as the smallest delay so far from a record's timestamp to the time it was read.
         """
         prefix, _, text = record.partition(';')
         written_ns = int(prefix.split(',')[2]) * 1000

@@ -2,7 +2,7 @@
 """The shared disk, which each host sees as /dev/shared.
 
 One server (programs/nbdlog) serves all hosts and logs their requests in the
-order in which they took effect, together with the lab's marks.
+order in which the requests took effect. The log also contains the lab's marks.
 """
 
 import socket
@@ -83,7 +83,7 @@ class Disk(UnloggedDisk):
         even if the host dies meanwhile. User-mode Linux sends only the first delayed write to the
         server. In real-time mode, that write also blocks all other I/O of the host.
         """
-        self.hold_file(nodeid).write_bytes(struct.pack('=QQ', offset, length))
+        self.hold_file_path(nodeid).write_bytes(struct.pack('=QQ', offset, length))
         self._command('hold', nodeid, *([offset, length] if length else []))
 
     def held_writes(self, nodeid):
@@ -92,7 +92,7 @@ class Disk(UnloggedDisk):
 
     def release(self, nodeid):
         self._command('release', nodeid)
-        self.hold_file(nodeid).unlink(missing_ok=True)
+        self.hold_file_path(nodeid).unlink(missing_ok=True)
         self._lab.loop.notify()
 
     def block(self, nodeid):
@@ -104,7 +104,7 @@ class Disk(UnloggedDisk):
 
     # Used by the lab, not by tests
 
-    def hold_file(self, nodeid):
+    def hold_file_path(self, nodeid):
         return self._lab.directory / f'node{nodeid}.hold'
 
     def connect(self, nodeid):
@@ -120,7 +120,7 @@ class Disk(UnloggedDisk):
 
     def mark_after_last_request(self, nodeid, text):
         """Wait until the last request of a killed host has taken effect, then add a mark."""
-        while self.hold_file(nodeid).exists() and int(self._command('connections', nodeid)):
+        while self.hold_file_path(nodeid).exists() and int(self._command('connections', nodeid)):
             self._lab.loop.sleep(0.01)
         self._command('drained', nodeid, text)
 

@@ -24,7 +24,7 @@ class Event(typing.NamedTuple):
 
 
 class EventLog:
-    """The lab's event log. A cursor is an index into its list events; see Lab.cursor()."""
+    """The lab's event log. A cursor is an index into self.events; see Lab.cursor()."""
 
     def __init__(self, loop, path):
         self.events = []
@@ -67,7 +67,7 @@ class EventLog:
         return found[count - 1]
 
     def tail(self, nodeid, lines=6, sources=8):
-        """Return the last lines of each recent event source, so that none crowds out the rest."""
+        """Return the last lines of each recent event source, so that each source is represented."""
         by_source = {}
         for event in reversed(self.find('', nodeid)):
             by_source.setdefault(event.source, []).append(event)

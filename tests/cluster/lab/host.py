@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-"""A host of the lab. uml.py and qemu.py provide the machine that runs it."""
+"""A host of the lab. uml.py and qemu.py implement the host's virtual machine."""
 
 import fcntl
 import os
@@ -20,8 +20,8 @@ class Host:
     """One host. Its state is off, booting, up, paused or dying.
 
     A dying host has been killed, but one of its writes may still reach the disk. exit_time is the
-    time at which its state last changed to off. patched lists the kernel modules that are rebuilt
-    with patches/linux for this host; a change of the list takes effect at the next boot.
+    time at which the host's state last changed to off. patched lists the kernel modules that are
+    rebuilt with patches/linux for this host; a change of the list takes effect at the next boot.
     """
 
     # Device names in the host.
@@ -154,8 +154,8 @@ class Host:
     def read(self, pattern):
         """Return the contents of the files that match a glob pattern.
 
-        This starts no process and is cheap enough for polling, but it must not
-        block: use run("cat ...") on a cluster filesystem.
+        This method starts no process and is cheap enough for polling. Call it only for files whose
+        reads cannot block; on a cluster filesystem, use run("cat ...") instead.
         """
         return self.agent.submit('get', pattern).result()
 
@@ -187,7 +187,7 @@ class Host:
     def use_kernel_patch(self, name, patch):
         """Replace a kernel module with one built with a patch from tests/cluster/patches/linux.
 
-        The module must not be loaded yet.
+        Call only before the module is loaded.
         """
         if self.lab.needs.kernel_dlm:
             module = patched.kernel_dlm_modules(self.kernel, patch)[f'{name}.ko']
@@ -201,11 +201,11 @@ class Host:
         """Allow kernel warnings that match the pattern. Any other warning fails the test."""
         self._allowed.append(re.compile(pattern))
 
-    def forbid(self, pattern):
+    def forbid_message(self, pattern):
         """Fail the test if a kernel message matches the pattern."""
         self._forbidden.append(re.compile(pattern))
 
-    def explain(self, pattern, explanation):
+    def explain_message(self, pattern, explanation):
         """Add this explanation to the error if a matching kernel message fails the test."""
         self._explanations[pattern] = explanation
 
@@ -247,13 +247,13 @@ class Host:
     def on_output_line(self, time, source, text):
         self.lab.events.add(self.nodeid, source, text, time)
 
-    def request(self, text, send_reply):
+    def on_power_request(self, text, send_reply):
         self.lab.loop.spawn(lambda: self.lab.power.serve(self.nodeid, text, send_reply))
 
     def wake(self):
         self.lab.network.wake(self.nodeid)
 
-    def exited(self):
+    def on_process_exit(self):
         """Handle an exit of the host's process that the lab did not cause."""
         if not self._process:
             return
@@ -302,7 +302,8 @@ class Host:
 
     def _launch(self, snapshot):
         loop = self.lab.loop
-        (connection, agent_end), (self.terminal, terminal_end) = agent.channel(), agent.channel()
+        connection, agent_end = agent.create_socket_pair()
+        self.terminal, terminal_end = agent.create_socket_pair()
         with agent_end, terminal_end:
             self._process = self._start_machine(agent_end.fileno(), terminal_end.fileno(),
                                                 snapshot)
@@ -312,7 +313,7 @@ class Host:
         self.agent = agent.Agent(self, loop, connection)
         self._pidfd = os.pidfd_open(self._process.pid)
         loop.watch(self._process.stdout, self._copy_console)
-        loop.watch(self._pidfd, self.exited)
+        loop.watch(self._pidfd, self.on_process_exit)
 
     def _copy_console(self):
         data = self._process.stdout.read()
@@ -322,7 +323,7 @@ class Host:
             console.write(data or b'')
 
     def _finish_boot(self, connection, snapshot):
-        def set_up():
+        def set_up_host():
             self._wait_for_agent(snapshot)
             if not snapshot:
                 connection.submit('seed', 32, os.urandom(32)).result(BOOT_TIMEOUT)
@@ -335,7 +336,7 @@ class Host:
             if connection.connected:
                 self.state = 'up'
                 self._log('up')
-        self._call_ignoring_host_down(connection, set_up)
+        self._call_ignoring_host_down(connection, set_up_host)
 
     def _install_patched_module(self, name):
         path, module = patched.installed_path(self.kernel, name), patched.build(self.kernel, name)

@@ -2,8 +2,8 @@
 """The kernels that hosts run, and the project's modules for them.
 
 A kernel is named by a file in tests/kernels, by a Debian suite such as "sid",
-or "stock": that of the Debian release on the build machine. Debian's kernels
-are unpacked in the cache, with only the modules listed in guest/modules.
+or by "stock", which is the kernel of the build machine's Debian release. Debian's kernels are
+unpacked in the cache, with only the modules listed in guest/modules.
 """
 
 import functools
@@ -38,7 +38,7 @@ def get(name):
     return DebianKernel(f'debian-{name}', _run_script('newer-headers', name), suite=name)
 
 
-def stripped_modules(built):
+def read_stripped_modules(built):
     modules = {}
     with tempfile.NamedTemporaryFile() as stripped:
         for path in sorted(built.rglob('*.ko')):
@@ -77,7 +77,7 @@ class Kernel:
         """Build the project's modules, and return {file name: stripped contents}."""
         if not self.tree:
             return {}
-        return stripped_modules(pathlib.Path(self._build_modules(patch)))
+        return read_stripped_modules(pathlib.Path(self._build_modules(patch)))
 
     @functools.cache
     def symbol_versions(self):
@@ -94,7 +94,7 @@ class Kernel:
                             ignore=shutil.ignore_patterns('*.o', '*.ko', '*.mod*', '.*'))
             support.run('make', '-C', self.tree, f'M={temp}', f'VCS_DIR={support.TOP}',
                         f'KBUILD_EXTRA_SYMBOLS={symbols}', *(['ARCH=um'] if uml else []))
-            return stripped_modules(pathlib.Path(temp))
+            return read_stripped_modules(pathlib.Path(temp))
 
     @functools.cache
     def debian_image(self, upgrades):
@@ -105,7 +105,7 @@ class Kernel:
 
 
 class SelfBuiltKernel(Kernel):
-    """A kernel from tests/kernels. All that hosts need is built in, except the DLM and GFS2."""
+    """A kernel from tests/kernels. Everything is built in, except the DLM and GFS2."""
 
     def __init__(self, name, tree):
         super().__init__(name, tree)
@@ -134,7 +134,7 @@ class SelfBuiltKernel(Kernel):
             shutil.copy(self.tree / name, directory)
 
     def debian_image(self, upgrades):
-        """Reuse the stock kernel's image. guest/init copies this kernel's modules into it."""
+        """Reuse the stock kernel's image. guest/init adds this kernel's modules at boot."""
         return get('stock').debian_image(upgrades)
 
 
@@ -155,7 +155,7 @@ class DebianKernel(Kernel):
         with support.locked(support.cache_dir() / 'image.lock'):
             if not self._directory.exists():
                 with tempfile.TemporaryDirectory(dir=support.cache_dir()) as temp:
-                    self._unpack(pathlib.Path(temp), wanted)
+                    self._download_and_unpack(pathlib.Path(temp), wanted)
 
     def module_directory(self):
         return self._directory / 'modules'
@@ -183,7 +183,7 @@ class DebianKernel(Kernel):
             return support.BUILD / self.flavour
         return super()._build_modules(patch)
 
-    def _download(self, directory):
+    def _download_packages(self, directory):
         package = f'linux-image-{self.release}'
         if self._suite:
             return _run_script('suite-package', self._suite, package).splitlines()
@@ -197,9 +197,9 @@ class DebianKernel(Kernel):
         raise LabError(f'cannot download {package}, the kernel of the installed headers: run '
                        f'"apt-get update" and upgrade linux-headers-amd64\n{errors}')
 
-    def _unpack(self, temp, wanted):
+    def _download_and_unpack(self, temp, wanted):
         root, result = temp / 'root', temp / 'result'
-        for package in self._download(temp):
+        for package in self._download_packages(temp):
             support.run('dpkg', '-x', package, root)
         if not (root / 'lib').exists():
             (root / 'lib').symlink_to('usr/lib')

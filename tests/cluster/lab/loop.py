@@ -3,7 +3,7 @@
 
 Everything runs in one thread. Concurrent activities are greenlets that yield
 only in wait_until(), so the lab needs no locks. Virtual time advances only
-while all of them wait.
+while all greenlets wait.
 """
 
 import math

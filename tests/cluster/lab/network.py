@@ -58,7 +58,7 @@ class Network:
         """
         self._lab.note(f'block port {port}: {pairs or "all"}')
         self.command('block', *(f'{sender}>{receiver}={port}'
-                                for sender, receiver in pairs or self._pairs()))
+                                for sender, receiver in pairs or self._all_host_pairs()))
 
     def disconnect(self, nodeid, *subnets):
         """Disconnect a host from these subnets, and reconnect it to all other subnets.
@@ -72,8 +72,8 @@ class Network:
     def heal(self):
         """End all network faults."""
         self._lab.note('heal the network')
-        self.set_loss(dict.fromkeys(self._pairs(), 0))
-        self.command('block', *(f'{a}>{b}=0' for a, b in self._pairs()))
+        self.set_loss(dict.fromkeys(self._all_host_pairs(), 0))
+        self.command('block', *(f'{a}>{b}=0' for a, b in self._all_host_pairs()))
         for nodeid in self._lab.nodeids:
             self.command('subnets', nodeid, 0)
 
@@ -81,7 +81,7 @@ class Network:
         """Return (passed, dropped): the numbers of frames from sender to receiver so far."""
         return tuple(self.command('count', f'{sender}>{receiver}'))
 
-    def _pairs(self):
+    def _all_host_pairs(self):
         return itertools.permutations(self._lab.nodeids, 2)
 
     # Used by the lab, not by tests
@@ -107,7 +107,7 @@ class Network:
         mask, self._wake_mask = self._wake_mask, 0
         self._now_ns, exited = self.command('run', math.ceil(deadline * 1e9) + 1, mask)
         if exited:
-            self._lab.hosts[exited].exited()
+            self._lab.hosts[exited].on_process_exit()
 
     def command(self, *words):
         try:

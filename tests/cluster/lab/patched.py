@@ -10,7 +10,7 @@ import shutil
 import support
 
 from .errors import LabError
-from .kernel import stripped_modules
+from .kernel import read_stripped_modules
 
 PATCHES = support.TOP / 'patches/linux'
 TEST_PATCHES = support.TOP / 'tests/cluster/patches/linux'
@@ -28,7 +28,7 @@ MODULES = {
 }
 
 
-def series(release):
+def series_directory(release):
     """Return the directory with the patches for a kernel release, as dlm-build chooses it."""
     major, minor, *_ = release.split('.')
     return PATCHES / ('mainline' if int(major) >= 7 else f'{major}.{minor}')
@@ -36,7 +36,7 @@ def series(release):
 
 def find_test_patch(kernel, name):
     """Return the path of NAME-SERIES.patch for this kernel if it exists, or else of NAME.patch."""
-    specific = TEST_PATCHES / f'{name}-{series(kernel.release).name}.patch'
+    specific = TEST_PATCHES / f'{name}-{series_directory(kernel.release).name}.patch'
     return specific if specific.exists() else TEST_PATCHES / f'{name}.patch'
 
 
@@ -57,7 +57,7 @@ def build(kernel, name, with_fixes=True, test_patch=None):
     """Build a patched kernel module and return its contents. test_patch is in TEST_PATCHES."""
     installed_path(kernel, name)
     source = kernel.source()
-    patches = sorted(series(kernel.release).glob(f'????-{MODULES[name][1]}-*.patch'))
+    patches = sorted(series_directory(kernel.release).glob(f'????-{MODULES[name][1]}-*.patch'))
     if not patches:
         raise LabError(f'{PATCHES} has no patch for {name} in Linux {kernel.release}')
     patches = [*(patches if with_fixes else []),
@@ -92,7 +92,7 @@ def kernel_dlm_modules(kernel, patch=None):
     options, flavour = [], kernel.flavour
     if patch:
         options, flavour = ['-p', find_test_patch(kernel, patch)], f'{flavour}+{patch}'
-    return stripped_modules(pathlib.Path(support.run(
+    return read_stripped_modules(pathlib.Path(support.run(
         support.SCRIPTS / 'kernel-dlm-build', *options, '-s', kernel.source(),
         '-v', kernel.symbol_versions(), flavour, kernel.tree)))
 

@@ -56,7 +56,7 @@ class PowerSwitch:
         host = self._lab.hosts[target]
         mark = f'off {target} by {requester}'
         if action != 'status':
-            return self._switch(host, action, mark)
+            return self._apply_power_action(host, action, mark)
         if host.state != 'off':
             return 'ok on'
         # The requesting node may treat the status "off" as a completed fence, so call kill() to add
@@ -69,7 +69,7 @@ class PowerSwitch:
     def _mode(self, host):
         return self._modes.get(host.nodeid, self._modes[None])
 
-    def _switch(self, host, action, mark):
+    def _apply_power_action(self, host, action, mark):
         mode = self._mode(host)
         if mode == 'failing':
             return 'error the power switch is broken'

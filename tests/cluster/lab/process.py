@@ -40,7 +40,7 @@ def which(program):
 
 
 def start(*args, **options):
-    """Start a process in its own process group, so that it does not receive the SIGINT of ^C."""
+    """Start a process in its own process group, so that ^C does not send it SIGINT."""
     options.setdefault('stdin', subprocess.DEVNULL)
     return subprocess.Popen([str(arg) for arg in args], process_group=0, **options)
 

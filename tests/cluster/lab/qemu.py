@@ -45,11 +45,11 @@ def has_kvm():
 
 
 @functools.cache
-def accelerator(slowdown=1):
+def accelerator_arguments(slowdown=1):
     """Return (QEMU's arguments, the kernel's arguments).
 
     Under emulation, slowdown multiplies the TSC frequency that is reported to the kernel. The
-    kernel derives all its clocks from the TSC, so they run slower by that factor.
+    kernel derives all its clocks from the TSC, so the clocks run slower by that factor.
     """
     if has_kvm():
         return ['-accel', 'kvm', '-cpu', 'host'], []
@@ -64,8 +64,8 @@ def accelerator(slowdown=1):
 def _tsc_khz():
     """Return the TSC frequency, which an emulated kernel cannot calibrate on a busy machine.
 
-    The value is cached until the build machine reboots. It is part of the kernel's command line, so
-    each new measurement would need a new template.
+    The value is cached until the build machine reboots. The frequency is part of the kernel's
+    command line, so each new measurement would need a new template snapshot.
     """
     boot_id = pathlib.Path('/proc/sys/kernel/random/boot_id').read_text().strip()
     path = process.BUILD / f'tsckhz-{boot_id}'
@@ -134,7 +134,7 @@ class QemuHost(Host):
     def _machine_arguments(self):
         """Return the QEMU arguments that must be the same when a template is saved and restored."""
         lab = self.lab
-        cpu, clock = accelerator(lab.loop.slowdown)
+        cpu, clock = accelerator_arguments(lab.loop.slowdown)
         # Use q35 for a VM generation ID, because microvm's ACPI tables have none.
         machine = (['q35', '-device', 'vmgenid,guid=auto'] if lab.needs.vmgenid else
                    ['microvm,rtc=on,acpi=on,pcie=on'])
@@ -166,7 +166,7 @@ class QemuHost(Host):
 
     def _start_machine(self, agent_fd, terminal_fd, snapshot):
         wires = self.lab.network.connect(self.nodeid, socket.SOCK_STREAM)
-        monitor, monitor_end = agent.channel()
+        monitor, monitor_end = agent.create_socket_pair()
         self._monitor = Monitor(monitor)
         state = snapshot or self._template
         args = [process.which('qemu-system-x86_64'),

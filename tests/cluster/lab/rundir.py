@@ -30,7 +30,7 @@ def create():
             yield pathlib.Path(name)
 
 
-def running():
+def running_labs():
     """Return the directories of all running labs, the newest last."""
     return sorted(filter(_is_locked, _directories()), key=lambda path: path.stat().st_mtime)
 

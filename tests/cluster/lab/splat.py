@@ -13,9 +13,9 @@ PATTERN = re.compile('|'.join((
     r'INFO: rcu_\w+ .*stall',
     r'rcu: INFO: ',
     r'INFO: possible ',
-    # Match the source location that follows "suspicious RCU usage", unless it is in the maple tree.
-    # User-mode Linux 6.1 triggers that warning itself, because it walks the mappings of a new
-    # process without holding their lock.
+    # Match the source location that follows "suspicious RCU usage". Exclude lib/maple_tree.c:
+    # User-mode Linux 6.1 triggers the warning there by walking the mappings of a new process
+    # without holding their lock.
     r'^(\[[ .\d]*\] *)?(?!lib/maple_tree)\S+\.[ch]:\d+ .*(RCU|rcu).*!$',
     r'INFO: trying to register non-static key',
     r'general protection fault',

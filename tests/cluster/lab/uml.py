@@ -39,7 +39,7 @@ class UmlHost(Host):
         if disk:
             environment |= {'LAB_NBD': str(disk.fileno()), 'LAB_DISK': str(lab.disk.path)}
         if disk and lab.mode == 'virtual':
-            environment['LAB_HOLD'] = str(lab.disk.hold_file(self.nodeid))
+            environment['LAB_HOLD'] = str(lab.disk.hold_file_path(self.nodeid))
 
         # Pin the host to one CPU: each of its system calls switches between processes of the build
         # machine, which is faster on a single CPU.

@@ -25,7 +25,7 @@
  *   plug N, unplug N        N was started, N was killed
  *   run UNTIL_NS WAKE_MASK  -> ok NOW_NS EXITED
  *
- * Virtual time advances only during "run", so the time that the test itself takes does not count.
+ * Virtual time advances only during "run", so it does not advance while the test's own code runs.
  * WAKE_MASK has a bit for each host that has input waiting. "run" returns early if WAKE_FD is
  * readable or if a host has exited. EXITED is that host's number, or 0.
  *
@@ -104,13 +104,13 @@ static int wake_fd;
 #define for_each_port(port) \
 	for ((port) = ports + 1; (port) <= ports + nr_ports; (port)++)
 
-/* Returns the second port of a host. If it has none, returns port 0, which is never connected. */
+/* Returns a host's second port. With only one link, returns port 0, which is never connected. */
 static struct port *second_port(const struct port *host)
 {
 	return nr_ports > nr_hosts ? &ports[host - ports + nr_hosts] : ports;
 }
 
-static unsigned int network_of(const struct port *port)
+static unsigned int port_link_number(const struct port *port)
 {
 	return (port - ports - 1) / nr_hosts;
 }
@@ -229,7 +229,7 @@ static void forward_frame(struct port *from, const uint8_t *frame, size_t len)
 	unicast = !memcmp(frame, mac_prefix, sizeof(mac_prefix)) && frame[5] &&
 		  frame[5] <= nr_ports;
 	for_each_port(to) {
-		if (to == from || network_of(to) != network_of(from) ||
+		if (to == from || port_link_number(to) != port_link_number(from) ||
 		    (unicast && to != &ports[frame[5]]))
 			continue;
 		path = &paths[from - ports][to - ports];
@@ -395,7 +395,7 @@ static void run_until(uint64_t until_ns, uint64_t wake_mask)
 	for_each_port(port)
 		port->input_waiting |= wake_mask >> (port - ports) & 1;
 	while (!(exited = finish_step()) && now_ns < until_ns && !poll(&wake, 1, 0)) {
-		/* Restart the timeout at each step, so that only a stalled step exceeds it. */
+		/* Restart the timeout at each step, so that it expires only if one step stalls. */
 		alarm(TIMEOUT_SECONDS);
 		start_step(until_ns);
 	}
@@ -407,7 +407,7 @@ static void run_until(uint64_t until_ns, uint64_t wake_mask)
 static void plug_port(struct port *port)
 {
 	port->wire = accept4(port->listener, NULL, NULL, SOCK_CLOEXEC);
-	if (!virtual_time || network_of(port))
+	if (!virtual_time || port_link_number(port))
 		return;
 	port->clock = accept4(port->clock_listener, NULL, NULL, SOCK_CLOEXEC);
 	port->origin_ns = now_ns;
@@ -446,7 +446,7 @@ static bool run_host_command(const char *name, unsigned int host, unsigned int v
 	return ok;
 }
 
-static bool is_port(unsigned int number)
+static bool is_valid_port(unsigned int number)
 {
 	return number >= 1 && number <= nr_ports;
 }
@@ -457,7 +457,7 @@ static bool set_path_faults(const char *list, bool loss)
 	int used;
 
 	for (; sscanf(list, "%u>%u=%u%n", &from, &to, &value, &used) == 3; list += used) {
-		if (!is_port(from) || !is_port(to))
+		if (!is_valid_port(from) || !is_valid_port(to))
 			return false;
 		*(loss ? &paths[from][to].loss_ppm : &paths[from][to].blocked_port) = value;
 	}
@@ -475,7 +475,8 @@ static void run_command(const char *line)
 		run_until(number, mask);
 		return;
 	}
-	if (sscanf(line, "count %u>%u", &from, &to) == 2 && is_port(from) && is_port(to)) {
+	if (sscanf(line, "count %u>%u", &from, &to) == 2 &&
+	    is_valid_port(from) && is_valid_port(to)) {
 		printf("ok %" PRIu64 " %" PRIu64 "\n", paths[from][to].passed,
 		       paths[from][to].dropped);
 		return;

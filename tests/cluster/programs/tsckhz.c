@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Print the frequency of the time stamp counter in kHz, measured against CLOCK_MONOTONIC. QEMU's
- * emulation passes the counter through, but an emulated kernel cannot calibrate it while the build
- * machine is busy. The lab therefore passes this value to the kernel as tsc_early_khz.
+ * emulation passes the counter through, but an emulated kernel cannot calibrate the counter while
+ * the build machine is busy. The lab therefore passes this value to the kernel as tsc_early_khz.
  */
 #include <stdio.h>
 #include <time.h>

@@ -52,7 +52,7 @@ static bool is_logged_disk(int fd)
 	       status.st_dev == disk.st_dev && status.st_ino == disk.st_ino;
 }
 
-static bool transfer_all(long call, const void *data, size_t len)
+static bool nbd_transfer_all(long call, const void *data, size_t len)
 {
 	long done;
 
@@ -76,8 +76,8 @@ static bool send_request(int type, bool held, const void *data, size_t len, off6
 	};
 
 	request.handle[0] = held;
-	return transfer_all(SYS_write, &request, sizeof(request)) &&
-	       (type != NBD_CMD_WRITE || transfer_all(SYS_write, data, len));
+	return nbd_transfer_all(SYS_write, &request, sizeof(request)) &&
+	       (type != NBD_CMD_WRITE || nbd_transfer_all(SYS_write, data, len));
 }
 
 static bool receive_reply(bool held)
@@ -85,7 +85,7 @@ static bool receive_reply(bool held)
 	struct nbd_reply reply;
 
 	do {
-		if (!transfer_all(SYS_read, &reply, sizeof(reply)))
+		if (!nbd_transfer_all(SYS_read, &reply, sizeof(reply)))
 			return false;
 		if (reply.handle[0])
 			held_state = reply.error ? HELD_FAILED : HELD_DONE;
@@ -102,7 +102,7 @@ static ssize_t fail_with_errno(int error)
 static ssize_t run_nbd_request(int type, const void *data, size_t len, off64_t offset)
 {
 	if (send_request(type, false, data, len, offset) && receive_reply(false) &&
-	    (type != NBD_CMD_READ || transfer_all(SYS_read, data, len)))
+	    (type != NBD_CMD_READ || nbd_transfer_all(SYS_read, data, len)))
 		return len;
 	return fail_with_errno(EIO);
 }
@@ -165,7 +165,7 @@ int fdatasync(int fd)
 
 /*
  * Keep the connections to the switch open. The network driver closes its descriptor on "ifdown",
- * but expects to reuse it on "ifup".
+ * but expects to reuse the descriptor on "ifup".
  */
 int close(int fd)
 {

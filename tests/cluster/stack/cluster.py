@@ -147,11 +147,11 @@ class Cluster:
             None, 'kernel', since, timeout)
         return event, int(event.match[1]), int(event.match[2])
 
-    def replays(self, since):
+    def find_journal_replays(self, since):
         """Return the events of all journal replays at or after the cursor `since`."""
         return self.lab.events.find('replays the journal', source='kernel', since=since)
 
-    def wait_adoption(self, nodeid, since, timeout=60):
+    def wait_slots_adopted(self, nodeid, since, timeout=60):
         return self.lab.wait_for(rf'minigfs: node (\d+) has adopted the slots of node {nodeid}\b',
                                  None, 'kernel', since, timeout)
 
@@ -166,18 +166,18 @@ class Cluster:
         if replay.time < fence.time - (0 if self.lab.mode == 'virtual' else CLOCK_SKEW):
             raise CheckFailed(f'the journal of node {nodeid} was replayed '
                               f'{fence.time - replay.time:.3f} s before its fence completed')
-        self.wait_adoption(nodeid, since, timeout)
+        self.wait_slots_adopted(nodeid, since, timeout)
         return recoverer
 
-    def wait_evicted_unfenced(self, nodeid, since, timeout=120):
+    def wait_evicted_but_not_fenced(self, nodeid, since, timeout=120):
         """Wait until a node is evicted.
 
-        Then verify that it has stopped writing, and that the survivors still wait for its fence.
+        Then verify that the node has stopped writing and the survivors still wait for its fence.
         """
         node = self[nodeid]
         self.lab.poll(lambda: node.minigfs_state('phase') == 'evicted', timeout,
                       f'the eviction of node {nodeid}')
-        committed = node.counter('committed')
+        committed = node.minigfs_counter('committed')
         self.lab.sleep(0.5)
         survivors = [other for other in self.nodeids if other != nodeid]
         for other in self.select(survivors):
@@ -186,7 +186,7 @@ class Cluster:
                 raise CheckFailed(f'node {other.nodeid} does not wait for the fence: {state}')
         if self.lab.events.find('replays the journal', source='kernel', since=since):
             raise CheckFailed(f'a journal was replayed before node {nodeid} was fenced')
-        if node.counter('committed') != committed:
+        if node.minigfs_counter('committed') != committed:
             raise CheckFailed(f'node {nodeid} has committed after its eviction')
 
     def wait_commits(self, *nodeids, count=20):
@@ -208,7 +208,7 @@ class Cluster:
                 raise CheckFailed(f'node {node.nodeid} cannot leave: {output}')
             node.wait_event('state', since, state='left')
 
-    def verdict(self, at_rest=False):
+    def check_disk_log(self, at_rest=False):
         """Return the checker's result for the disk log. With at_rest, also check the disk image."""
         return check.check_log_file(self.lab.disk.log_path, self.lab.disk.path if at_rest else None)
 
@@ -216,7 +216,7 @@ class Cluster:
         """Unmount and leave on all running nodes, and verify that the disk passes the checker."""
         nodeids = nodeids or [node.nodeid for node in self if node.host.state == 'up']
         self.unmount(*nodeids)
-        verdict = self.verdict(at_rest=True)
+        verdict = self.check_disk_log(at_rest=True)
         if not verdict.passed or verdict.leftovers:
             raise CheckFailed(verdict.report())
         self.lab.note(verdict.report())

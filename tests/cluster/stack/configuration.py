@@ -7,8 +7,8 @@ from .cluster import Cluster
 
 CONF, KEY, FENCE_CONF = '/etc/vcs/lab.conf', '/etc/vcs/lab.key', '/etc/vcs/fence.conf'
 
-# The hosts have no ssh. This substitute runs the remote command through nc, and returns its exit
-# status but not its output.
+# The hosts have no ssh. This substitute runs the remote command through nc, and returns the
+# command's exit status but not its output.
 SSH = '''#!/bin/sh
 shift $(($# - 2))
 exit $(echo "($2) </dev/null >/dev/null; echo \\$?; exit" | nc $1 22 || echo 255)

@@ -115,8 +115,8 @@ class CheckedCluster(Cluster):
 def forbid_provider_violations(lab):
     """Fail the test as soon as the core logs a message order violation or a rejected upcall."""
     for host in lab.hosts.values():
-        host.forbid(ORDER_VIOLATION)
-        host.forbid(REJECTED_UPCALL)
+        host.forbid_message(ORDER_VIOLATION)
+        host.forbid_message(REJECTED_UPCALL)
 
 
 def is_quorate(node):
@@ -284,9 +284,9 @@ def any_node_may_fail_while_messages_are_sent(lab):
         failed = members.pop(victim)
         with must('deliver every message to every member'):
             failed.wait_for('^message', since)
-        # Drop the victim's outgoing packets, so that it may deliver messages that the other nodes
-        # have not received. Make fencing fail until the next view: the provider need not deliver
-        # those messages on the other nodes if the victim is fenced before that view.
+        # Drop the victim's outgoing packets, so that the victim can deliver messages locally that
+        # the other nodes have not received. The provider need not deliver those messages on the
+        # other nodes if the victim is fenced before the next view, so make fencing fail until then.
         lab.power.set_mode('failing')
         lab.network.set_loss({(victim, receiver): 1 for receiver in members})
         lab.sleep(0.2)

@@ -30,8 +30,8 @@ class CorosyncNode(UserbridgeNode):
     def corosync_conf(self):
         """Return the text of corosync.conf.
 
-        For a 1000 ms token timeout, set token_coefficient to 0, so that corosync detects a failure
-        as fast as vcs_cman.
+        If the token timeout is 1000 ms, set token_coefficient to 0, so that corosync detects a
+        failure as fast as vcs_cman.
         """
         return super().corosync_conf().replace('token: 1000\n',
                                                'token: 1000\n    token_coefficient: 0\n')

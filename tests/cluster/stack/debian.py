@@ -37,7 +37,7 @@ table inet filter {{
 '''
 
 
-def wait_started(lab, *nodeids):
+def wait_systemd_booted(lab, *nodeids):
     """Wait until systemd has finished booting these hosts (default: all). Tolerate failed units."""
     lab.run_on_all('systemctl is-system-running --wait || systemctl --failed',
                    nodeids or lab.nodeids, timeout=300)
@@ -49,12 +49,12 @@ def prepare(lab):
         gfs2.expect_kernel_bugs(host)
         host.put('/usr/local/bin/editor', EDITOR, 0o755)
         host.put('/usr/local/bin/lines', (process.BUILD / 'guest/lines').read_bytes(), 0o755)
-    wait_started(lab)
+    wait_systemd_booted(lab)
 
 
 def boot(lab, *nodeids):
     lab.boot(*nodeids)
-    wait_started(lab, *nodeids)
+    wait_systemd_booted(lab, *nodeids)
 
 
 def start_poweroff(host):
@@ -93,7 +93,7 @@ def enter_on_all(lab, commands, nodeids=None, timeout=600):
 
 
 def create_cluster(lab, nodeids=None, page=THREE_NODES):
-    """Follow a tutorial until the cluster runs. Returns its mkfs command and its mount commands."""
+    """Follow a tutorial until the cluster runs. Return the tutorial's mkfs and mount commands."""
     steps = tutorial(page)
     enter_on_all(lab, steps.install)
     enter(lab.hosts[1], *steps.configure)

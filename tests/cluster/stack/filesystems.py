@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 """Several GFS2 filesystems, one for each partition, mounted on /mnt/1, /mnt/2 ...
 
-Sizes are in MiB. The test fails if a node withdraws, has a write error or is
-fenced while it is running, unless expect_failure() was called for it.
+Sizes are in MiB. The test fails if a running node withdraws, has a write error or is fenced, unless
+expect_failure() was called for that node.
 """
 
 import re
@@ -18,25 +18,26 @@ from . import debian, gfs2
 # The space for files in each filesystem, in MiB.
 ROOM = 64
 
-# Kernel messages that show that a node was fenced. Warnings after them are expected: GFS2 withdraws
-# when the disk rejects its writes, and User-mode Linux warns about a reboot from interrupt context.
+# Kernel messages that show that a node was fenced. Warnings after such a message are expected: GFS2
+# withdraws when the disk rejects its writes, and User-mode Linux warns about a reboot from
+# interrupt context.
 FENCED = 'reservation conflict|critical nexus error|softdog: Initiating'
 
 
-def recommended_journal():
+def recommended_journal_size():
     """Return the journal size that the tutorial recommends."""
     return int(re.search(r'mkfs\.gfs2 .*-J (\d+)', debian.tutorial(debian.THREE_NODES).mkfs)[1])
 
 
-def size_for(nodes=3, journal=8, room=ROOM):
+def partition_size(nodes=3, journal=8, room=ROOM):
     """Return the size of one partition. mkfs.gfs2 limits the journals to half of the device."""
     return room + 2 * nodes * journal
 
 
 def needs(count, nodes=3, journal=8, room=ROOM):
     """Return the lab.Needs fields for a Filesystems object that has the same arguments."""
-    return {'hosts': nodes, 'disk_size': count * size_for(nodes, journal, room), 'disk_log': False,
-            'dlm': True}
+    return {'hosts': nodes, 'disk_size': count * partition_size(nodes, journal, room),
+            'disk_log': False, 'dlm': True}
 
 
 def disk_device(lab):
@@ -55,15 +56,15 @@ class Filesystems:
         self.lab = cluster.lab
         self.numbers = range(1, count + 1)
         self.journal = journal
-        self.size = size_for(len(cluster.nodeids), journal, room)
+        self.size = partition_size(len(cluster.nodeids), journal, room)
         self.device = disk_device(self.lab)
         self._writers = {}
         self._shared = False
         self._rounds = 0
         self._failing = set()
-        self.lab.events.listeners.append(self._check_event)
+        self.lab.events.listeners.append(self._fail_on_writer_error)
         for node in cluster:
-            node.host.forbid('withdraw')
+            node.host.forbid_message('withdraw')
 
     def expect_failure(self, nodeid):
         """Allow the node to be fenced, get I/O errors and reboot, until its next boot."""
@@ -71,7 +72,7 @@ class Filesystems:
         self.lab.hosts[nodeid].expect_exit(ignore_after=FENCED)
         self.lab.power.set_mode('normal', nodeid)
 
-    def _check_event(self, event):
+    def _fail_on_writer_error(self, event):
         if (event.source, event.text) == ('lab', 'boot'):
             self._failing.discard(event.nodeid)
         elif (event.source == 'writers' and event.text.startswith('writers: ') and

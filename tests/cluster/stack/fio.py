@@ -18,8 +18,8 @@ BLOCK_BYTES = 4096
 BLOCKS_PER_FILE = 2
 PHASE_TIMEOUT = 120
 
-# Without invalidate=0, fio would drop the page cache, and any stale data with it.
-# Without create_serialize=0, it would access the files of all phases when it starts.
+# Without invalidate=0, fio would drop the page cache, and so hide stale data. Without
+# create_serialize=0, fio would access the files of all phases at startup.
 GLOBAL_OPTIONS = f'''\
 [global]
 thread=1

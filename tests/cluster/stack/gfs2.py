@@ -77,7 +77,7 @@ def check_loaded_dlm(host):
 
 def start_dlmd(cluster, *nodeids):
     """Start vcs-dlmd on these nodes (default: all). In a kernel_dlm lab, load vcs_dlm instead."""
-    (load_vcs_dlm if cluster.lab.needs.kernel_dlm else start_daemon)(cluster, *nodeids)
+    (load_vcs_dlm if cluster.lab.needs.kernel_dlm else start_dlmd_process)(cluster, *nodeids)
 
 
 def load_vcs_dlm(cluster, *nodeids):
@@ -88,15 +88,15 @@ def load_vcs_dlm(cluster, *nodeids):
     cluster.parallel(load_on_node, nodeids)
 
 
-def start_daemon(cluster, *nodeids):
+def start_dlmd_process(cluster, *nodeids):
     """Start vcs-dlmd, and store its job in node.dlmd."""
-    def start(node):
+    def start_on_node(node):
         since = cluster.lab.cursor()
         expect_kernel_bugs(node.host)
         load_modules(node.host)
         node.dlmd = node.host.spawn(f'exec vcs-dlmd -f {cluster.name}', 'dlmd')
         cluster.lab.wait_for('filesystems can be mounted', node.nodeid, 'dlmd', since)
-    cluster.parallel(start, nodeids)
+    cluster.parallel(start_on_node, nodeids)
 
 
 def reload_dlmd(node):
@@ -115,7 +115,7 @@ def start_slow_reload(node):
 
 
 def stall_recovery(node):
-    """Keep a node from completing its part of the next recovery. Returns a function to undo that.
+    """Stall a node in the next recovery. Return a function that resumes it.
 
     vcs-dlmd gets SIGSTOP, so that it does not stop its lockspace. vcs_dlm has no process to signal,
     so the node's DLM traffic is blocked instead.
@@ -187,7 +187,7 @@ def spins_in_freeze_after_recovery(host):
 def expect_kernel_bugs(host):
     host.allow(HARMLESS_WARNING)
     for pattern, explanation in KERNEL_BUGS.items():
-        host.explain(pattern, explanation)
+        host.explain_message(pattern, explanation)
 
 
 class Gfs2:
@@ -322,15 +322,15 @@ class Gfs2:
     def write_on_all(self, nodeids=None):
         """Write to the same file from each node.
 
-        This moves a lock between the nodes, and so detects a broken recovery. Writes to separate
-        files would not, because each node has cached its own locks.
+        The writes move a lock between the nodes, and so detect a broken recovery. Writes to
+        separate files would not detect it, because each node has cached its own locks.
         """
         for nodeid in nodeids or self.cluster.nodeids:
             self.start_writer(nodeid, f'probe{len(self.writers)}', 'shared', count=3).result()
 
     # Verification
 
-    def _withdrawals(self):
+    def _withdrawal_periods(self):
         """Return (node ID, start, end) for each period from a withdrawal to the node's next boot.
 
         During such a period, fsync() can succeed although GFS2 has discarded the write.
@@ -343,7 +343,7 @@ class Gfs2:
                     rf'fsid=\S+:{self.name}\.\d+: about to withdraw', source='kernel')]
 
     def _acknowledged_lines(self, since):
-        withdrawals = self._withdrawals()
+        withdrawals = self._withdrawal_periods()
         for event in self.lab.events.find(r'^synced (\d+)', since=since):
             name = event.source.removeprefix('write ')
             if name in self.writers and not any(nodeid == event.nodeid and start < event.time < end

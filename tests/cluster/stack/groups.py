@@ -3,7 +3,7 @@
 
 
 class Member:
-    """A running "member" program. previous lists the group's members from before it joined."""
+    """A running "member" program. previous lists the group's members before the program joined."""
 
     def __init__(self, node, group='g'):
         self.node = node

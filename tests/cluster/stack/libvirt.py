@@ -2,7 +2,7 @@
 """Three hosts with Debian's libvirt and QEMU, and with vcs-guestd, in real time.
 
 The guests run guest/libvirt/counter.S, whose output shows on which host a guest ran and whether two
-instances of it ever ran at once. libvirt runs without systemd, AppArmor and control groups.
+instances of the guest ever ran at once. libvirt runs without systemd, AppArmor and control groups.
 """
 
 import collections
@@ -233,7 +233,7 @@ class Hypervisors:
                 assert not line.twice and line.count > before.count and line.run >= before.run, \
                     f'{name} ran twice or lost a write: {before}, then {line}'
         # A conflict on QEMU's image lock means that a second instance of a guest was started, and
-        # that only this lock stopped it.
+        # that only the image lock stopped that instance.
         conflicts = self.lab.events.find('"write" lock', source='libvirtd')
         assert not conflicts, conflicts[0]
         return sum(map(len, self.counts.values()))

@@ -10,7 +10,8 @@ import support
 from lab import initramfs
 
 DEBIAN_RULES = ('55-dm', '56-dm-mpath', '60-multipath', '60-persistent-storage', '95-dm-notify')
-# The self-built kernels have only this path selector, and no hardware handler.
+# multipath.conf. The self-built kernels have only the round-robin path selector, and no hardware
+# handler.
 CONFIGURATION = '''\
 defaults {{
     find_multipaths no
@@ -105,7 +106,7 @@ def start(san, nodeids):
         san.lab.hosts[nodeid].spawn('exec multipathd -d -s', 'multipathd')
 
 
-def wait_added(san, nodeids, count):
+def wait_paths_added(san, nodeids, count):
     """Wait until multipathd has added count paths on each node. Polls sysfs, without a process."""
     def count_added_paths(host):
         job = host.agent.submit('get', '/sys/block/sd*/holders/*/dev')

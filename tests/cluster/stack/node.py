@@ -164,21 +164,17 @@ class Node:
     def minigfs_state(self, name):
         return self.host.read(f'{MINIGFS_STATE}/{name}').strip()
 
-    def counter(self, name):
+    def minigfs_counter(self, name):
         return int(self.minigfs_state(name))
 
     def waiting_for(self):
         """Return the wait cause of minigfs's recovery, such as "fence:3"."""
         return self.sysfs('listeners/minigfs:*/waiting_for')
 
-    def wait_own_slots(self, timeout=60):
-        first = self.cluster.nodeids.index(self.nodeid) * self.cluster.SLOTS
-        self.wait_kernel(f'node {self.nodeid} now owns slots {first} to', timeout=timeout)
-
     def wait_commits(self, count, timeout=60):
         """Wait until the node has committed count more transactions."""
-        goal = self.counter('committed') + count
-        self.lab.poll(lambda: self.counter('committed') >= goal, timeout,
+        goal = self.minigfs_counter('committed') + count
+        self.lab.poll(lambda: self.minigfs_counter('committed') >= goal, timeout,
                       f'{count} commits on {self.host.name}')
 
     def wait_unapplied_transactions(self, count, timeout=60):

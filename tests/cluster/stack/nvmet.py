@@ -72,7 +72,7 @@ def join(lab, cluster=None):
     return cluster
 
 
-def reset_command(path):
+def controller_reset_command(path):
     return (f'file=$(grep -l traddr=10.{path} /sys/class/nvme/*/address); '
             'echo 1 >${file%/*}/reset_controller')
 
@@ -104,7 +104,7 @@ class NvmeFilesystem(Filesystems):
         """Start a job that keeps writing to the disk's last block without taking any lock."""
         self.lab.hosts[nodeid].start(f'exec scribble {DEVICE}')
 
-    def set_exported(self, path, exported):
+    def set_port_exported(self, path, exported):
         link = f'{CONFIGFS}/ports/{path}/subsystems/lab'
         self.target.run(f'ln -s {CONFIGFS}/subsystems/lab {link}' if exported else f'rm {link}')
 

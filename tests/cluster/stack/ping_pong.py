@@ -35,7 +35,8 @@ def measure_lock_rate(cluster, read_write):
         wait(lambda: all(values[-1:] == [nodes] for values in parse_output_values(INCREMENT)),
              f'to report a data increment of {nodes}')
     increments = parse_output_values(INCREMENT)
-    # Skip the next rate as well: its one-second interval may have begun before all nodes took part.
+    # Skip the rates printed so far and the next rate, whose one-second interval may have begun
+    # before all nodes took part.
     skipped = max(map(len, parse_output_values(RATE))) + 1
     wait(lambda: min(map(len, parse_output_values(RATE))) >= skipped + SAMPLES,
          'to report its rate')

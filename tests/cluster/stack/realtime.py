@@ -19,7 +19,7 @@ def apply_load(lab, victim, peer, path, load, seconds):
     Both hosts take POSIX locks on the file, which keeps the victim's vcs-dlmd busy. Returns one of
     OUTCOMES.
     """
-    def daemons():
+    def read_daemon_pids():
         """Return the daemons' PIDs.
 
         Omit their children, because vcs-fenced may fork at any time to query a fence device.
@@ -36,7 +36,7 @@ def apply_load(lab, victim, peer, path, load, seconds):
     def victim_has_failed():
         return victim.state != 'up' or lab.events.find('member-failed', None, 'kernel', since)
 
-    since, before = lab.cursor(), daemons()
+    since, before = lab.cursor(), read_daemon_pids()
     assert before
     writers = {host: host.spawn(f'{WITH_PATH} lines -p {path} {host.name} {WRITE_PAUSE_MS}',
                                 'load writer') for host in (victim, peer)}
@@ -48,7 +48,7 @@ def apply_load(lab, victim, peer, path, load, seconds):
     if victim_has_failed():
         return 'evicted'
     assert float(hog.result()) >= seconds
-    if daemons() != before:
+    if read_daemon_pids() != before:
         return 'daemon killed'
     wait_writes(lab.cursor())
     for writer in writers.values():

@@ -100,18 +100,18 @@ def measure(lab, count, journal):
                      {SYNCED[0]: _first_median_last(synced.values())}}
 
 
-def steps(result):
+def list_steps(result):
     """Return (name, what the step waits for, times) for each step of a measure() result."""
     return [(name, cause, result['steps'][name]) for name, cause, *_ in (*STEPS, SYNCED)]
 
 
-def timeline(result):
+def format_timeline(result):
     """Yield the lines of a table that shows a result of measure()."""
     yield (f'{result["nodes"]} nodes, {result["filesystems"]} filesystems, journals of '
            f'{result["journal"]} MiB, in {"virtual" if result["virtual"] else "real"} time: '
            f'{result["processor"]:.2f} s of CPU time per survivor')
     yield f'  {"seconds since the failure":26}{"first":>7}{"median":>7}{"last":>7}  waits for'
-    for name, cause, step in steps(result):
+    for name, cause, step in list_steps(result):
         yield f'  {name:26}{step["first"]:7.3f}{step["median"]:7.3f}{step["last"]:7.3f}  {cause}'
     yield (f'  GFS2 searched for journal heads for {result["search"]:.2f} s, '
            f'up to {result["searched by one"]} times on one node')

@@ -56,7 +56,7 @@ def start_pathd(host, trust_lio=True):
     return host.spawn(f'exec vcs-pathd -f {"--trust-lio" if trust_lio else ""}', 'pathd')
 
 
-def stop(job):
+def kill_and_wait(job):
     job.kill()
     job.wait()
 
@@ -69,15 +69,16 @@ def wait_unfence(hosts, pattern, timeout=30):
         job.wait()
         return job.text().strip()
 
-    def status(host):
+    def read_unfence_status(host):
         return f'{read(host, f"{METHOD}/unfence_state")}: {read(host, UNFENCE_DETAIL)}'
 
     for host in hosts:
         try:
-            host.lab.poll(lambda host=host: re.search(pattern, status(host)), timeout,
+            host.lab.poll(lambda host=host: re.search(pattern, read_unfence_status(host)), timeout,
                           max_interval=0.1)
         except TimedOut as error:
-            raise CheckFailed(f'{host.name} reports "{status(host)}", not /{pattern}/') from error
+            raise CheckFailed(f'{host.name} reports "{read_unfence_status(host)}", '
+                              f'not /{pattern}/') from error
 
 
 def storage_fenced_log_pattern(nodeid):
@@ -113,7 +114,7 @@ class ReserveCluster(Filesystems):
         self.boot(*nodeids)
         self.san.connect(*nodeids, paths=paths, initiator=initiator)
         multipath.start(self.san, nodeids)
-        multipath.wait_added(self.san, nodeids, len(paths) * len(self.san.disks))
+        multipath.wait_paths_added(self.san, nodeids, len(paths) * len(self.san.disks))
         self.lab.run_on_all('exec modprobe -a vcs vcs_cman vcs_reserve', nodeids)
         for nodeid in nodeids:
             self.watchdogd[nodeid] = start_watchdogd(self.lab.hosts[nodeid], watchdog)
@@ -179,7 +180,7 @@ class ReserveCluster(Filesystems):
         self.lab.network.disconnect(nodeid, san.CLUSTER_NETWORK, *paths)
         return self.lab.now()
 
-    def log_time(self, nodeid, pattern, start):
+    def find_log_time(self, nodeid, pattern, start):
         """Return the time of the first matching entry in a node's cluster log, or None.
 
         pattern is matched against "CODE NODEID TEXT". Entries before start are ignored.
@@ -193,7 +194,7 @@ class ReserveCluster(Filesystems):
 
     def wait_logged(self, nodeid, pattern, start):
         for _ in range(30):
-            if time := self.log_time(nodeid, pattern, start):
+            if time := self.find_log_time(nodeid, pattern, start):
                 return time
             self.lab.sleep(1)
         raise CheckFailed(f'node {nodeid} has not logged "{pattern}" within 30 s')
@@ -201,15 +202,15 @@ class ReserveCluster(Filesystems):
     def check_fenced(self, victim, start):
         """Verify that the victim was declared storage-fenced only after its last preemption.
 
-        Also verify that none of its writes reached a disk after that preemption. Returns the time
-        at which the victim was declared storage-fenced.
+        Also verify that no write of the victim reached a disk after that preemption. Returns the
+        time at which the victim was declared storage-fenced.
         """
         preemptions = self.san.preemptions(victim, start)
         assert len(preemptions) == len(self.san.disks), \
             f'expected one preemption per disk, found them at the times {preemptions}'
         survivor = next(node.nodeid for node in self.cluster
                         if node.nodeid != victim and node.host.state == 'up')
-        fenced = self.log_time(survivor, storage_fenced_log_pattern(victim), start)
+        fenced = self.find_log_time(survivor, storage_fenced_log_pattern(victim), start)
         assert fenced and fenced >= max(preemptions), \
             f'declared fenced at time {fenced}, but preempted at the times {preemptions}'
         late = self.san.writes(victim, max(preemptions))

@@ -81,15 +81,15 @@ def path_logged_out(soak, plan):
 
 
 def path_deleted(soak, plan):
-    soak.run_on_node(plan.nodeid, soak.san.device_command(plan.path, 'delete', 1))
+    soak.run_on_node(plan.nodeid, soak.san.set_attribute_command(plan.path, 'delete', 1))
     yield
     soak.run_on_node(plan.nodeid, soak.san.rescan_command(plan.path))
 
 
 def path_offline(soak, plan):
-    soak.run_on_node(plan.nodeid, soak.san.device_command(plan.path, 'state', 'offline'))
+    soak.run_on_node(plan.nodeid, soak.san.set_attribute_command(plan.path, 'state', 'offline'))
     yield
-    soak.run_on_node(plan.nodeid, soak.san.device_command(plan.path, 'state', 'running'))
+    soak.run_on_node(plan.nodeid, soak.san.set_attribute_command(plan.path, 'state', 'running'))
 
 
 def portal_lost(soak, plan):
@@ -104,10 +104,10 @@ def lun_unmapped(soak, plan):
     healthy = [nodeid for nodeid in NODEIDS if nodeid != plan.victim]
     soak.cluster.signal_writers(signal.SIGSTOP, *healthy)
     soak.lab.sleep(0.1)
-    soak.san.set_mapped(plan.path, False)
+    soak.san.set_lun_mapped(plan.path, False)
     soak.cluster.signal_writers(signal.SIGCONT, *healthy)
     yield
-    soak.san.set_mapped(plan.path, True)
+    soak.san.set_lun_mapped(plan.path, True)
 
 
 def port_standby(soak, _):
@@ -123,14 +123,14 @@ def port_unavailable(soak, _):
 
 
 def controller_reset(soak, plan):
-    soak.run_on_node(plan.nodeid, nvmet.reset_command(plan.path))
+    soak.run_on_node(plan.nodeid, nvmet.controller_reset_command(plan.path))
     yield
 
 
 def port_disabled(soak, plan):
-    soak.cluster.set_exported(plan.path, False)
+    soak.cluster.set_port_exported(plan.path, False)
     yield
-    soak.cluster.set_exported(plan.path, True)
+    soak.cluster.set_port_exported(plan.path, True)
 
 
 def port_inaccessible(soak, plan):
@@ -233,8 +233,8 @@ def plan_batch(rng, faults):
 class StallObserver:
     """Checks in the background that "vcsctl status" names a cause for each stalled writer.
 
-    test_stalls.py checks the same. causes counts how often each cause was reported. unexplained
-    describes each stall for which no cause was reported.
+    causes counts how often each cause was reported. unexplained describes each stall for which no
+    cause was reported.
     """
 
     def __init__(self, lab):
@@ -274,10 +274,10 @@ class StallObserver:
             # the status output only if the same stall persists WRITES_AFTER_VIEW seconds later.
             self.lab.sleep(WRITES_AFTER_VIEW)
             if self._oldest_sync_time(nodeid) == last_line:
-                self._record_status(nodeid, answered, last_line, job.text())
+                self._record_wait_cause(nodeid, answered, last_line, job.text())
             self.lab.sleep(1)
 
-    def _record_status(self, nodeid, time, last_line, status):
+    def _record_wait_cause(self, nodeid, time, last_line, status):
         cause = re.search(r'^  waiting for +(\w+)', status, re.M)
         if cause and cause[1] != 'nothing':
             self.causes[cause[1]] += 1
@@ -426,7 +426,7 @@ class IscsiSoak(Soak):
         fenced, off = cluster.check_declared_off(survivors[0], victim, start)
         assert self.san.writes(victim, start - 1), 'the target logged no write of the victim'
         assert self.lab.hosts[victim].exit_time < off or plan.failure is long_pause
-        view = cluster.log_time(survivors[0], f'member-failed {victim}', start)
+        view = cluster.find_log_time(survivors[0], f'member-failed {victim}', start)
         written = cluster.wait_lines_after(survivors, max(view, fenced))
         print(f'    time since the new view: victim fenced {fenced - view:.2f} s, '
               f'survivors writing {written - view:.2f} s, victim declared off {off - view:.2f} s')
@@ -467,10 +467,10 @@ class NvmeSoak(Soak):
         cluster = nvmet.NvmeFilesystem(lab)
         self._since = None
         self._log_position = 0
-        lab.events.listeners.append(self._mark_fence)
+        lab.events.listeners.append(self._mark_fence_in_disk_log)
         super().__init__(lab, cluster, cluster.target)
 
-    def _mark_fence(self, event):
+    def _mark_fence_in_disk_log(self, event):
         if event.source == 'kernel' and (match := re.search(r'node (\d): storage-fenced',
                                                             event.text)):
             self.lab.disk.mark(f'fenced {match[1]}')

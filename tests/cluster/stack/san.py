@@ -70,15 +70,16 @@ LOG_IN = '''set -e
     iscsiadm $portal -o new
     iscsiadm $portal --login
     until count; [ $devices = $goal ]; do usleep 15000; done'''
-# Change to the sysfs directory of a path's iSCSI session. Look it up, since each login renumbers
-# it.
+# Change to the sysfs directory of a path's iSCSI session. Look up the session each time, because
+# every login gives it a new number.
 ENTER_SESSION = '''set -e
     file=$(grep -l '^10.{network}' /sys/class/iscsi_connection/*/persistent_address)
     cd -P ${{file%/*}}/device/..'''
 ALUA_GROUP = f'{FIRST_DISK}/alua/separate'
 ALUA_STATES = {'active': 0, 'standby': 2, 'unavailable': 3}
 # The portal group of each path. If one of a host's sessions in a portal group is registered, LIO
-# lets all of them write. By default, targetcli puts all portals into one group.
+# lets all of the host's sessions in that group write. By default, targetcli puts all portals into
+# one group.
 PORTAL_GROUPS = {
     'lio': {78: 78, 79: 79},
     'lio-one-group': {78: 78, 79: 78},
@@ -157,7 +158,7 @@ class San:
     def log_out(self, nodeid, path):
         self.lab.hosts[nodeid].run(self.logout_command(path))
 
-    def device_command(self, path, attribute, value):
+    def set_attribute_command(self, path, attribute, value):
         """Return a command that sets an attribute of each SCSI device on a path."""
         return (f'{ENTER_SESSION.format(network=path)}\n'
                 f'for device in target*/*:*; do echo {value} >$device/{attribute}; done')
@@ -184,7 +185,7 @@ class San:
         """Set the ALUA state of the second portal. state is a key of ALUA_STATES."""
         self.target.run(f'echo {ALUA_STATES[state]} >{ALUA_GROUP}/alua_access_state')
 
-    def set_mapped(self, path, mapped):
+    def set_lun_mapped(self, path, mapped):
         """Map or unmap the second disk on one portal. LIO forgets the keys of unmapped paths.
 
         The first disk cannot be used for this: if LUN 0 is unmapped, LIO presents a write-protected
@@ -199,7 +200,7 @@ class San:
         text = self.target.read(f'{CONFIGFS}/core/iblock_0/disk{disk}/pr/res_pr_registered_i_pts')
         return [int(key, 16) for key in re.findall(r'Key: 0x(\w+)', text)]
 
-    def logged(self, pattern, start):
+    def target_log_times(self, pattern, start):
         """Return the times, from start onward, of the target's log messages that match a pattern.
         """
         events = self.lab.events.find(rf'^lab (\d+): {pattern}$', self.target.nodeid, 'kernel')
@@ -208,8 +209,8 @@ class San:
 
     def writes(self, nodeid, start):
         """Return the times at which writes of a node reached a disk."""
-        return self.logged(f'lands {IQN}:{nodeid}', start)
+        return self.target_log_times(f'lands {IQN}:{nodeid}', start)
 
     def preemptions(self, nodeid, start):
         """Return the times at which a PREEMPT AND ABORT of a node's key completed."""
-        return self.logged(f'preempted ....{nodeid:04x}.*', start)
+        return self.target_log_times(f'preempted ....{nodeid:04x}.*', start)

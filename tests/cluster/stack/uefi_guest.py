@@ -89,7 +89,7 @@ kernel_args="console=ttyS0 quiet" \\
                 --serial pty,log.file=/run/serial/{name}.log,log.append=on
             umount -l /build''', BOOT_TIMEOUT)
 
-    def _reports(self):
+    def _read_counter_lines(self):
         logs = sorted(self.lab.directory.glob(f'serial*/{self.name}.log'),
                       key=lambda path: path.stat().st_mtime_ns)
         return [line for path in logs for line in re.findall(
@@ -101,7 +101,7 @@ kernel_args="console=ttyS0 quiet" \\
 
         This reads the hosts' logs in order, so the guest must not move back to an earlier host.
         """
-        line = self.lab.poll(lambda: self._reports()[self._lines_read:], BOOT_TIMEOUT,
+        line = self.lab.poll(lambda: self._read_counter_lines()[self._lines_read:], BOOT_TIMEOUT,
                              f'{self.name} to print its counters')[0]
         self._lines_read += 1
         return line

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * A suite that fails on purpose, to show that the harness detects the failure. The module's name
- * selects the kind of failure. A module parameter would not work: KUnit runs the suites of a module
- * before its parameters are set.
+ * selects the kind of failure. A module parameter would not work: KUnit runs a module's suites
+ * before the module's parameters are set.
  */
 #include <kunit/test.h>
 #include <linux/delay.h>

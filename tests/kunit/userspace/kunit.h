@@ -31,7 +31,7 @@ void kunit_add(const struct kunit_suite *suite);
 		kunit_add(&(suite));					\
 	}
 
-/* Reports a failed expectation. A @fatal one ends the case. */
+/* Reports a failed expectation. If @fatal is set, ends the test case. */
 __printf(5, 6)
 void kunit_fail(struct kunit *test, bool fatal, const char *file, int line,
 		const char *format, ...);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Runs the KUnit suites that are linked into this program as the scripted
- * cases of the seed driver. The seed decides the order in which tasks run.
+ * Runs the linked KUnit suites. Each test case becomes a scripted case of the seed driver. The seed
+ * decides the order in which tasks run.
  */
 #include <unistd.h>
 
@@ -40,7 +40,7 @@ static void run_case(uint64_t seed)
 	const struct kunit_suite *suite = origins[model_current_case - cases].suite;
 	struct kunit test = { .failures = 0 };
 
-	task_seed(seed);
+	task_seed_random(seed);
 	if (core_init)
 		core_init();
 	if (suite->init && suite->init(&test))

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The libvcs functions that the daemons use. They call the real core of their
- * node directly, in place of libvcs, netlink and vcs/admin.
+ * The libvcs functions that the daemons use. These replacements call the real core of the daemon's
+ * node directly, bypassing netlink and vcs/admin.
  */
-/* The core and libvcs each define these structures. Rename the core's; see libvcs_names.h. */
+/* Rename these structures of the core, because libvcs uses the same names (libvcs_names.h). */
 #define vcs_change core_change
 #define vcs_group_member core_member
 #include "vcs/core/view.h"
@@ -38,7 +38,7 @@ struct vcs_listener {
 	struct vcs_listener_ops ops;
 	void *arg;
 	bool dispatching, left;
-	int rejection;			/* if set, skip registration and pass this to ended() */
+	int rejection;			/* if set, skip registration; ended() gets this error */
 	struct group_state state;
 
 	/* The callback that was fetched last. */
@@ -60,13 +60,13 @@ static struct file *event_files[CLUSTER_NODES_MAX];
 #define in_kernel(call) \
 	({ int _ret; task_enter_kernel(); _ret = (call); task_leave_kernel(); _ret; })
 #define listener_call(listener, call) \
-	({ task_delay(); (listener)->last_call = task_now(); in_kernel(call); })
+	({ task_random_delay(); (listener)->last_call = task_now(); in_kernel(call); })
 
 /* Listeners */
 
 static void notify_listener(u32 port)
 {
-	file_notify(&listeners[port]->file);
+	file_make_readable(&listeners[port]->file);
 }
 
 static void detach_closed_clients(void *unused)
@@ -136,8 +136,8 @@ static int register_listener(struct vcs_listener *listener,
 	listener->timeout_ns = options.timeout_ms * MS;
 	listeners[nr_listeners++] = listener;
 	core_listener_ready = notify_listener;
-	err = vcs_user_listen(cluster, listener->name, &options, &listener->sock,
-			      nr_listeners - 1, &listener->cookie, &last_start);
+	err = vcs_user_attach_to_listener(cluster, listener->name, &options, &listener->sock,
+					  nr_listeners - 1, &listener->cookie, &last_start);
 	listener->sock.dead = err;
 	vcs_cluster_put(cluster);
 	return err;
@@ -160,7 +160,7 @@ int vcs_register_listener(struct vcs_listener **handle, const char *cluster, con
 	listener->fd = process_install_fd(&listener->file);
 	if (libvcs_rejection.prefix && str_has_prefix(name, libvcs_rejection.prefix)) {
 		listener->rejection = libvcs_rejection.error;
-		file_notify(&listener->file);
+		file_make_readable(&listener->file);
 		err = 0;
 	} else if (!random_chance(libvcs_failure_rate)) {
 		err = listener_call(listener, register_listener(listener, options));
@@ -218,7 +218,7 @@ static void copy_change(struct vcs_listener *listener, const struct core_change 
 	copy_members(listener->failed, change->failed, change->nr_failed);
 }
 
-static int copy_callback(const struct vcs_user_call *call, void *arg)
+static int save_fetched_callback(const struct vcs_user_call *call, void *arg)
 {
 	struct vcs_listener *listener = arg;
 
@@ -283,7 +283,7 @@ int vcs_listener_dispatch(struct vcs_listener *listener)
 		}
 		err = listener_call(listener,
 				    vcs_user_next_callback(listener->cookie, listener->call.number,
-							   copy_callback, listener));
+							   save_fetched_callback, listener));
 		if (err)
 			model_fail("node %u: the core dropped the stalled listener %s",
 				   listener->process->node->nodeid, listener->name);
@@ -379,7 +379,7 @@ int vcs_client_subscribe(struct vcs_client *client, const char *group)
 void libvcs_notify_view(const struct cluster_node *node)
 {
 	if (event_files[node->nodeid - 1])
-		file_notify(event_files[node->nodeid - 1]);
+		file_make_readable(event_files[node->nodeid - 1]);
 }
 
 int vcs_client_fd(const struct vcs_client *client)
@@ -485,7 +485,7 @@ int vcs_client_call(struct vcs_client *client, vcs_message_fn fn, void *arg)
 {
 	int ret, i;
 
-	task_delay();
+	task_random_delay();
 	ret = in_kernel(execute_request(client));
 	for (i = 0; i < ret; i++)
 		fn(&client->replies[i], arg);

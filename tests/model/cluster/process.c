@@ -125,7 +125,7 @@ void process_signal(struct process *process, int signo)
 {
 	const struct signalfd_siginfo info = { .ssi_signo = signo };
 
-	file_post(&process->signals, &info, sizeof(info));
+	file_queue_datagram(&process->signals, &info, sizeof(info));
 }
 
 /* Descriptors */
@@ -156,7 +156,7 @@ static bool fd_is_readable(const struct process *process, int fd)
 	return file && (file->readable ? file->readable(file) : !!file->queue);
 }
 
-void file_post(struct file *file, const void *data, size_t len)
+void file_queue_datagram(struct file *file, const void *data, size_t len)
 {
 	struct datagram **tail = &file->queue;
 
@@ -167,10 +167,10 @@ void file_post(struct file *file, const void *data, size_t len)
 	memcpy((*tail)->data, data, len);
 }
 
-void file_notify(struct file *file)
+void file_make_readable(struct file *file)
 {
 	if (!file->queue)
-		file_post(file, &(uint64_t){ 1 }, sizeof(uint64_t));
+		file_queue_datagram(file, &(uint64_t){ 1 }, sizeof(uint64_t));
 }
 
 ssize_t __wrap_read(int fd, void *data, size_t len)
@@ -178,7 +178,7 @@ ssize_t __wrap_read(int fd, void *data, size_t len)
 	struct file *file = fd_to_file(process_current(), fd);
 	struct datagram *datagram;
 
-	task_delay();
+	task_random_delay();
 	if (!fd_is_readable(process_current(), fd)) {
 		errno = EAGAIN;
 		return -1;
@@ -202,7 +202,7 @@ ssize_t __wrap_write(int fd, const void *data, size_t len)
 	if (file->write)
 		file->write(file, data);
 	else
-		file_notify(file);
+		file_make_readable(file);
 	return len;
 }
 

@@ -2,7 +2,7 @@
 /*
  * Simulated processes that run the real main() of a daemon. The daemon is the
  * shared object MODEL.so; each process loads a copy, to have its own globals.
- * The linker redirects its system calls to the __wrap_*() functions.
+ * The linker redirects the daemon's system calls to the __wrap_*() functions.
  */
 #ifndef _MODEL_PROCESS_H
 #define _MODEL_PROCESS_H
@@ -44,16 +44,16 @@ struct process *process_start(struct cluster_node *node, char *const *argv,
 			      void (*on_exit)(struct process *process));
 struct process *process_current(void);
 void process_signal(struct process *process, int signo);
-/* Closes the files of @process. Does not return if the caller is one of its tasks. */
+/* Closes the files of @process. Does not return if the caller is a task of @process. */
 void process_exit(struct process *process, int status);
 /* Returns a new descriptor of the current process for @file. */
 int process_install_fd(struct file *file);
 int __wrap_close(int fd);
 ssize_t __wrap_read(int fd, void *data, size_t len);
 
-void file_post(struct file *file, const void *data, size_t len);
+void file_queue_datagram(struct file *file, const void *data, size_t len);
 /* Makes @file readable by queuing an eventfd counter, unless data is already queued. */
-void file_notify(struct file *file);
+void file_make_readable(struct file *file);
 void *xcalloc(size_t nr, size_t size);
 
 /* libvcs.c */
@@ -66,8 +66,8 @@ extern uint32_t libvcs_nr_lost_requests;
 extern uint32_t libvcs_nr_failing_withdrawals;
 
 /*
- * If @prefix is set, a new listener whose name begins with it is rejected: its ended() callback is
- * called with @error.
+ * If @prefix is set, each new listener whose name begins with @prefix is rejected: the listener's
+ * ended() callback is called with @error.
  */
 extern struct libvcs_rejection {
 	const char *prefix;

@@ -3,9 +3,9 @@
  * The membership provider and the fence method of all models, and the power control of their nodes.
  *
  * A message passes through the outbox of its sender and is then copied into the inbox of every
- * member, which defines the total order. Views go into the same inboxes. Each queue has its own
- * delay, so nodes follow at their own pace. A message that is still in an outbox when the view
- * changes is lost.
+ * member. The order of copying is the total order of the messages. Views go into the same inboxes.
+ * Each queue has its own delay, so the nodes receive the same message at different times. A message
+ * that is still in an outbox when the view changes is lost.
  */
 #include "cluster.h"
 #include "tests/model/kernel/core_init.h"
@@ -170,7 +170,7 @@ static int provider_submit(struct vcs_cluster *cluster, const void *data, size_t
 
 static struct vcs_member node_to_member(const struct cluster_node *node)
 {
-	/* PREV_FENCED is always true: a node joins only after its old incarnation stopped. */
+	/* Always set PREV_FENCED: a node joins only after its old incarnation has stopped. */
 	struct vcs_member member = {
 		.nodeid = node->nodeid,
 		.incarnation = node->member,
@@ -354,7 +354,7 @@ static void discard_core_state(void *arg)
 	if (!cluster)
 		return;
 	vcs_cluster_leave(cluster, true);
-	vcs_users_release_orphans(cluster);
+	vcs_unregister_clientless_listeners(cluster);
 	vcs_cluster_put(cluster);
 }
 
@@ -475,7 +475,7 @@ void cluster_start(const struct cluster_config *cluster_config, uint64_t seed)
 	struct cluster_node *node;
 
 	config = cluster_config;
-	task_seed(seed);
+	task_seed_random(seed);
 	core_init();
 	vcs_self_fence = node_self_fence;
 	if (vcs_register_fence_method(&method) || vcs_register_provider(&provider))

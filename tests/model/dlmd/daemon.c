@@ -21,8 +21,8 @@ struct node *current_node(void)
 }
 
 /*
- * Restarts vcs-dlmd after one second. The new daemon exits with an error if it finds lockspaces of
- * its predecessor, so tolerate that exit.
+ * Restarts vcs-dlmd after one second. The new daemon exits with an error if the old daemon left
+ * lockspaces behind, so tolerate that exit.
  */
 static void restart_daemon(void *arg)
 {
@@ -43,8 +43,8 @@ static void handle_daemon_exit(struct process *process)
 	node_log(node, "vcs-dlmd exited with status %d", process->status);
 	node->daemon = NULL;
 	/*
-	 * Restart the daemon, unless it found a lockspace that its predecessor left in use. In that
-	 * case, the core is about to reboot the node.
+	 * Do not restart a daemon that exited because its predecessor had left a lockspace in use:
+	 * the core is about to reboot the node.
 	 */
 	if (!strstr(process->last_log, "exited with this lockspace in use"))
 		task_spawn(&node->host->tasks, restart_daemon, node);
@@ -100,8 +100,8 @@ void __wrap_handover_exec(struct handover *h, const char *cluster, const int *fd
 }
 
 /*
- * S9: a daemon that has cleared its listener's waiting_for text is free to report to its peers that
- * all journals are replayed. GFS2 must therefore be unblocked by the time the text is cleared.
+ * S9: once a daemon has cleared its listener's waiting_for text, it may tell its peers that all
+ * journals are replayed. GFS2 must therefore be unblocked by the time the text is cleared.
  */
 int __wrap_libvcs_listener_set_waiting_for(struct vcs_listener *listener, const char *what)
 {
@@ -147,7 +147,7 @@ static void release_dlm_monitor(struct file *file)
 
 int __wrap_open(const char *path, int flags, ...)
 {
-	task_delay();
+	task_random_delay();
 	if (!strcmp(path, "/dev/dlm_plock"))
 		return open_simulated_file((struct file){
 			.readable = plock_dev_readable, .read = plock_dev_read,
@@ -180,7 +180,7 @@ void post_uevent(struct node *node, const char *fmt, ...)
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
 	if (node->uevents)
-		file_post(node->uevents, text, sizeof(text));
+		file_queue_datagram(node->uevents, text, sizeof(text));
 }
 
 ssize_t __wrap_recvfrom(int fd, void *data, size_t len, int flags, struct sockaddr *from,
@@ -215,7 +215,7 @@ static void run_thread(void *arg)
 {
 	const struct thread *thread = arg;
 
-	task_delay();
+	task_random_delay();
 	thread->run(thread->arg);
 }
 
@@ -234,11 +234,11 @@ static bool mutex_is_unlocked(const void *locked)
 	return !*(const int *)locked;
 }
 
-/* Use the first int of the mutex as a flag. PTHREAD_MUTEX_INITIALIZER sets it to 0. */
+/* Use the first int of the mutex as the lock flag, which PTHREAD_MUTEX_INITIALIZER zeroes. */
 int __wrap_pthread_mutex_lock(int *locked)
 {
 	if (random_chance(100))
-		task_delay();
+		task_random_delay();
 	while (*locked)
 		task_await(mutex_is_unlocked, locked, FOREVER);
 	*locked = 1;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * A model of one node's DLM, as vcs-dlmd and GFS2 see it, including its quirks. It follows
- * fs/dlm/config.c, lockspace.c, member.c and recoverd.c of Linux 6.1.
+ * A model of one node's DLM, including the DLM's quirks, as seen by vcs-dlmd and GFS2. The model
+ * follows fs/dlm/config.c, lockspace.c, member.c and recoverd.c of Linux 6.1.
  *
  * In this model, every node tracks the locks of all members, and the master of a lock decides
- * whether to grant it. In the kernel, only the master tracks a lock. Both discard the locks of a
- * removed member at the same point of a recovery.
+ * whether to grant it. In the kernel, only the master tracks a lock. The model and the kernel
+ * discard the locks of a removed member at the same point of a recovery.
  */
 #include <errno.h>
 #include <signal.h>
@@ -42,7 +42,7 @@ static bool dlm_can_reach(const struct node *from, const struct node *to)
 
 /*
  * Returns true if the two DLMs can exchange lock messages. Opens a session if neither DLM has one.
- * A session stands for the sequence numbers of the lock messages: if only one DLM resets its
+ * A session models the sequence numbers of the lock messages: if only one DLM resets its sequence
  * numbers, the two DLMs ignore each other.
  */
 static bool try_establish_session(const struct node *from, const struct node *to)
@@ -83,8 +83,8 @@ static bool status_query_can_complete(const void *arg)
 }
 
 /*
- * Queries the recovery status of member @i, which is 0 if that node does not have the lockspace.
- * Returns false if this recovery was stopped.
+ * Stores the recovery status of member @i in @status, or 0 if that node does not have the
+ * lockspace. Returns false if recovery @seq was stopped.
  */
 static bool query_member_status(struct lockspace *ls, uint64_t seq, unsigned int i,
 				unsigned int *status)
@@ -103,7 +103,8 @@ static bool query_member_status(struct lockspace *ls, uint64_t seq, unsigned int
 	return ls->seq == seq;
 }
 
-static bool poll_member(struct lockspace *ls, uint64_t seq, unsigned int i, unsigned int wanted)
+static bool poll_member_status(struct lockspace *ls, uint64_t seq, unsigned int i,
+			       unsigned int wanted)
 {
 	unsigned int status, delay = 0;
 
@@ -126,12 +127,12 @@ static unsigned int lowest_member_index(const struct lockspace *ls)
 	return i;
 }
 
-static bool poll_all_members(struct lockspace *ls, uint64_t seq, unsigned int wanted)
+static bool poll_status_of_all_members(struct lockspace *ls, uint64_t seq, unsigned int wanted)
 {
 	unsigned int i;
 
 	for (i = 0; i < NODES; i++)
-		if (ls->members[i].present && !poll_member(ls, seq, i, wanted))
+		if (ls->members[i].present && !poll_member_status(ls, seq, i, wanted))
 			return false;
 	return true;
 }
@@ -141,8 +142,8 @@ static bool recovery_barrier(struct lockspace *ls, uint64_t seq, unsigned int st
 {
 	ls->status |= status;
 	if (lowest_member_index(ls) != node_index(ls->node))
-		return poll_member(ls, seq, lowest_member_index(ls), ALL(status));
-	if (!poll_all_members(ls, seq, status))
+		return poll_member_status(ls, seq, lowest_member_index(ls), ALL(status));
+	if (!poll_status_of_all_members(ls, seq, status))
 		return false;
 	ls->status |= ALL(status);
 	return true;
@@ -150,8 +151,8 @@ static bool recovery_barrier(struct lockspace *ls, uint64_t seq, unsigned int st
 
 /*
  * The slot of a member selects its journal. Each recovery resets the slots in the member list, and
- * the member with the lowest node ID then collects them from all members. A new member gets the
- * first free slot.
+ * the member with the lowest node ID then collects each member's previous slot. A new member gets
+ * the first free slot.
  */
 
 static void assign_slots(struct lockspace *ls)
@@ -196,12 +197,12 @@ static bool recover_slots(struct lockspace *ls, uint64_t seq)
 		m->slot = -1;
 	ls->status |= AT_NODES;
 	if (lowest_member_index(ls) == node_index(ls->node)) {
-		if (!poll_all_members(ls, seq, AT_NODES))
+		if (!poll_status_of_all_members(ls, seq, AT_NODES))
 			return false;
 		assign_slots(ls);
 		ls->status |= ALL(AT_NODES);
 	} else {
-		if (!poll_member(ls, seq, lowest_member_index(ls), ALL(AT_NODES)))
+		if (!poll_member_status(ls, seq, lowest_member_index(ls), ALL(AT_NODES)))
 			return false;
 		copy_slots(ls, peer_ls(ls, lowest_member_index(ls)));
 	}
@@ -338,8 +339,8 @@ void dlm_stop(struct lockspace *ls)
 }
 
 /*
- * S1, S2: before a node starts its lockspace, all other powered-on nodes must have stopped theirs,
- * or have started it in the same recovery.
+ * S1, S2: before a node starts its lockspace, all other powered-on nodes must have stopped that
+ * lockspace, or have started it in the same recovery.
  */
 static void check_dlm_start_is_safe(const struct lockspace *ls)
 {
@@ -360,7 +361,9 @@ static void check_dlm_start_is_safe(const struct lockspace *ls)
 	}
 }
 
-/* Handles a write of 1 to "control". As in the kernel, the writer gets no error if this fails. */
+/*
+ * Handles a write of 1 to "control". As in the kernel, the write succeeds even if the start fails.
+ */
 void dlm_start(struct lockspace *ls)
 {
 	struct config_space *config = &ls->node->dlm.config[ls->number];
@@ -472,8 +475,8 @@ static int create_lockspace(struct lockspace *ls)
 	err = post_uevent_and_wait(ls, "online");
 	if (err < 0) {
 		/*
-		 * A refused lockspace stays in sysfs briefly, and looks as if it still awaited the
-		 * daemon's reply. Sometimes reload the daemon during that time.
+		 * A refused lockspace stays in sysfs briefly, and appears to be still waiting for
+		 * the daemon's reply. Sometimes reload the daemon during that time.
 		 */
 		if (node->daemon && !reloads_over && random_chance(500))
 			process_signal(node->daemon, SIGHUP);
@@ -514,7 +517,7 @@ static bool can_close_connections(const void *arg)
 
 	for (i = 0; i < NODES; i++)
 		if (ls->node->dlm.sessions[i] && nodes[i].host->on &&
-		    port_is_stalled(ls->node, &nodes[i]))
+		    connection_is_stalled(ls->node, &nodes[i]))
 			return false;
 	return true;
 }
@@ -528,7 +531,7 @@ static void close_connections(struct lockspace *ls)
 	task_await(can_close_connections, ls, CLOSE_NS);
 	for_each_node(other) {
 		if (ls->node->dlm.sessions[node_index(other)] &&
-		    !port_is_stalled(ls->node, other) && !ls->node->dlm.loses_handshake)
+		    !connection_is_stalled(ls->node, other) && !ls->node->dlm.loses_handshake)
 			other->dlm.sessions[node_index(ls->node)] = 0;
 		ls->node->dlm.sessions[node_index(other)] = 0;
 	}
@@ -554,7 +557,7 @@ static bool modes_conflict(enum lock_mode a, enum lock_mode b)
 }
 
 /* Returns the lockspace on the node that masters @lock; NULL if recovering or unreachable. */
-static struct lockspace *lock_master(struct lockspace *ls, unsigned int lock)
+static struct lockspace *find_lock_master(struct lockspace *ls, unsigned int lock)
 {
 	struct lockspace *master;
 	unsigned int i, k = 0;
@@ -576,7 +579,7 @@ static struct lockspace *lock_master(struct lockspace *ls, unsigned int lock)
 /* Returns 0, -EAGAIN on a conflict, or -EBUSY if the master is unavailable. */
 static int lock_request_status(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 {
-	const struct lockspace *master = lock_master(ls, lock);
+	const struct lockspace *master = find_lock_master(ls, lock);
 	unsigned int i, own = node_index(ls->node);
 
 	if (!master)
@@ -588,7 +591,10 @@ static int lock_request_status(struct lockspace *ls, unsigned int lock, enum loc
 	return 0;
 }
 
-/* Fails the run if another node holds @lock in a conflicting mode, whatever the master records. */
+/*
+ * Fails the run if another node holds @lock in a conflicting mode, even if the master is unaware of
+ * that.
+ */
 static void check_lock_conflicts(const struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 {
 	const struct lockspace *other;
@@ -657,12 +663,14 @@ void dlm_lock(struct lockspace *ls, unsigned int lock, enum lock_mode mode)
 	set_lock_mode(ls, lock, mode);
 }
 
-/* Returns true if this node holds @lock, another node waits for it, and its master is reachable. */
+/*
+ * Returns true if another node waits for @lock, which this node holds, and the master is reachable.
+ */
 bool dlm_lock_has_waiter(struct lockspace *ls, unsigned int lock)
 {
 	unsigned int i;
 
-	if (!ls->held[lock] || !lock_master(ls, lock))
+	if (!ls->held[lock] || !find_lock_master(ls, lock))
 		return false;
 	for (i = 0; i < NODES; i++)
 		if (peer_ls(ls, i) != ls && peer_ls(ls, i)->exists &&

@@ -69,7 +69,7 @@ struct lockspace {
 	bool recovering;	/* the recovery thread is running a recovery */
 	bool recovered;		/* at least one recovery has completed */
 	uint64_t seq;		/* incremented by each stop and start */
-	uint64_t started;	/* VCS recovery in which it was started; 0: stopped */
+	uint64_t started;	/* VCS recovery of the last start; 0: stopped */
 	struct {
 		bool exists;	/* a start is queued for the recovery thread */
 		uint64_t seq;
@@ -186,18 +186,18 @@ extern bool delay_next_replay;	/* delay the next replay of the first filesystem 
  * Returns the node that masters LOCK_CONTROL, or NULL if the master has departed and no node has
  * requested the lock since.
  */
-struct node *gfs2_control_master(const struct gfs2 *fs);
+struct node *gfs2_control_lock_master(const struct gfs2 *fs);
 void gfs2_mount(struct gfs2 *fs, bool on_copy);
 void gfs2_unmount(struct gfs2 *fs);
 void gfs2_withdraw(struct gfs2 *fs);
 void gfs2_replay(struct gfs2 *fs, unsigned int journal);
-/* Gives the first filesystem two journals; a mount adds one if needed. */
+/* Gives the first filesystem only two journals. A mount that needs another journal adds it. */
 void gfs2_limit_to_two_journals(void);
 unsigned int gfs2_nr_journals(const struct gfs2 *fs);
 /* Called when the daemon writes to "lock_module/block". */
 void gfs2_set_blocked(struct gfs2 *fs, bool blocked);
 /* Simulates the daemon's replay of all journals that are not in the bitmap @used. */
-void gfs2_replay_unused(struct gfs2 *fs, uint64_t used);
+void gfs2_replay_journals_not_in_use(struct gfs2 *fs, uint64_t used);
 void gfs2_recover_prep(struct lockspace *ls);
 void gfs2_remove_member(struct lockspace *ls, const struct node *node);
 void gfs2_recover_slot(struct lockspace *ls, uint32_t nodeid, int slot);
@@ -207,14 +207,17 @@ void gfs2_recover_done(struct lockspace *ls);
 extern uint32_t replay_failure_rate;	/* failure rate of the daemons' replays, per mille */
 
 /* marker.c */
-/* Call the first when a mount begins, and the second once vcs-dlmd has accepted or refused it. */
+/*
+ * Call marker_record_copy_use() when a mount begins, and marker_check_mount_result() once vcs-dlmd
+ * has accepted or refused the mount.
+ */
 void marker_record_copy_use(const struct gfs2 *fs);
 void marker_check_mount_result(const struct gfs2 *fs);
 
 /* ports.c */
 /* Returns true if the DLMs of these two nodes can communicate. */
 bool port_is_usable(const struct node *a, const struct node *b);
-bool port_is_stalled(const struct node *a, const struct node *b);
+bool connection_is_stalled(const struct node *a, const struct node *b);
 void port_block(struct node *a, struct node *b);
 void stall_node_connections(const struct node *node);
 void ports_unblock_all(void);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * A model of GFS2's locking and journals. It follows fs/gfs2/lock_dlm.c, recovery.c and util.c of
- * Linux 6.1. Each block holds a counter. A node that acquires the lock of a block must read the
- * latest value from it. An older value means that a journal replay was skipped or came too late.
+ * Linux 6.1. Each block holds a counter. A node that acquires the lock of a block must find the
+ * latest value in the block. An older value means that a journal replay was skipped or came too
+ * late.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -26,12 +27,12 @@ static struct disk *disk_of(const struct gfs2 *fs)
 	return &disks[fs->number];
 }
 
-static struct lockspace *ls_of(const struct gfs2 *fs)
+static struct lockspace *gfs2_lockspace(const struct gfs2 *fs)
 {
 	return &fs->node->dlm.lockspaces[fs->number];
 }
 
-static struct gfs2 *fs_of(const struct lockspace *ls)
+static struct gfs2 *lockspace_gfs2(const struct lockspace *ls)
 {
 	return &ls->node->gfs2[ls->number];
 }
@@ -56,7 +57,7 @@ unsigned int gfs2_nr_journals(const struct gfs2 *fs)
 	return disk_of(fs)->nr_journals ?: JOURNALS;
 }
 
-/* Applies @journal to the blocks. A slow disk sometimes delays this by up to @slow_ns. */
+/* Applies @journal to the blocks. Sometimes simulates a slow disk by sleeping up to @slow_ns. */
 static void apply_journal_entries(struct gfs2 *fs, unsigned int journal, uint64_t slow_ns)
 {
 	struct disk *disk = disk_of(fs);
@@ -85,7 +86,7 @@ static void apply_journal_entries(struct gfs2 *fs, unsigned int journal, uint64_
 
 static void replay_journal(struct gfs2 *fs, unsigned int journal)
 {
-	struct lockspace *ls = ls_of(fs);
+	struct lockspace *ls = gfs2_lockspace(fs);
 
 	if ((int)journal == fs->journal || fs->state >= WITHDRAWING || fs->replaying[journal] ||
 	    journal >= fs->journals)
@@ -99,10 +100,10 @@ static void replay_journal(struct gfs2 *fs, unsigned int journal)
 		fs->work_pending = true;
 		return;
 	}
-	task_delay();
+	task_random_delay();
 	fs->nr_reading++;
 	apply_journal_entries(fs, journal, 10 * SECOND);
-	task_delay();
+	task_random_delay();
 	fs->nr_reading--;
 	dlm_lock(ls, LOCK_JOURNAL + journal, MODE_NONE);
 	fs->replaying[journal] = false;
@@ -125,12 +126,12 @@ static void check_journal_unused(const struct gfs2 *fs, unsigned int journal)
 	}
 }
 
-void gfs2_replay_unused(struct gfs2 *fs, uint64_t used)
+void gfs2_replay_journals_not_in_use(struct gfs2 *fs, uint64_t used)
 {
 	unsigned int i;
 
 	for (i = 0; i < JOURNALS; i++) {
-		task_delay();
+		task_random_delay();
 		if (used >> i & 1)
 			continue;
 		check_journal_unused(fs, i);
@@ -152,7 +153,7 @@ static void thaw_glocks(struct gfs2 *fs)
 void gfs2_set_blocked(struct gfs2 *fs, bool blocked)
 {
 	const struct disk *disk = disk_of(fs);
-	const struct lockspace *ls = ls_of(fs);
+	const struct lockspace *ls = gfs2_lockspace(fs);
 	unsigned int journal, i;
 
 	if (blocked) {
@@ -195,7 +196,7 @@ void gfs2_replay(struct gfs2 *fs, unsigned int journal)
 
 void gfs2_recover_prep(struct lockspace *ls)
 {
-	struct gfs2 *fs = fs_of(ls);
+	struct gfs2 *fs = lockspace_gfs2(ls);
 
 	if (fs->state >= WITHDRAWING)
 		return;
@@ -203,7 +204,7 @@ void gfs2_recover_prep(struct lockspace *ls)
 	fs->blocked |= fs->joined && !fs->first;
 }
 
-struct node *gfs2_control_master(const struct gfs2 *fs)
+struct node *gfs2_control_lock_master(const struct gfs2 *fs)
 {
 	return disk_of(fs)->control_master;
 }
@@ -214,7 +215,7 @@ struct node *gfs2_control_master(const struct gfs2 *fs)
  */
 void gfs2_remove_member(struct lockspace *ls, const struct node *node)
 {
-	struct disk *disk = disk_of(fs_of(ls));
+	struct disk *disk = disk_of(lockspace_gfs2(ls));
 
 	if (disk->control_master != node)
 		return;
@@ -226,7 +227,7 @@ void gfs2_remove_member(struct lockspace *ls, const struct node *node)
 
 void gfs2_recover_slot(struct lockspace *ls, uint32_t nodeid, int slot)
 {
-	struct gfs2 *fs = fs_of(ls);
+	struct gfs2 *fs = lockspace_gfs2(ls);
 
 	if (fs->state >= WITHDRAWING)
 		return;
@@ -240,7 +241,7 @@ void gfs2_recover_slot(struct lockspace *ls, uint32_t nodeid, int slot)
 
 void gfs2_recover_done(struct lockspace *ls)
 {
-	struct gfs2 *fs = fs_of(ls);
+	struct gfs2 *fs = lockspace_gfs2(ls);
 
 	if (fs->state >= WITHDRAWING)
 		return;
@@ -265,7 +266,7 @@ static void clear_replayed_journals(struct gfs2 *fs, struct disk *disk)
 	}
 }
 
-/* In each generation, the first node to get here adds the failed journals to the value block. */
+/* In each generation, the first node to call this adds the failed journals to the value block. */
 static void record_failed_journals(struct gfs2 *fs, struct disk *disk)
 {
 	unsigned int i;
@@ -286,8 +287,8 @@ static bool own_journal_is_replayed(const void *arg)
 }
 
 /*
- * Replays the journals of failed nodes, and unblocks GFS2's locks once all are clean. Waits until
- * the mount has replayed this node's own journal first.
+ * Replays the journals of failed nodes, and unblocks GFS2's locks once all journals are clean.
+ * Before replaying, waits until the mount has replayed this node's own journal.
  */
 static void recover_journals(struct gfs2 *fs)
 {
@@ -299,7 +300,7 @@ static void recover_journals(struct gfs2 *fs)
 
 	if (!fs->joined || fs->first || stop_gen == start_gen)
 		return;
-	dlm_lock(ls_of(fs), LOCK_CONTROL, MODE_EXCLUSIVE);
+	dlm_lock(gfs2_lockspace(fs), LOCK_CONTROL, MODE_EXCLUSIVE);
 	changed = stop_gen != fs->stop_gen || start_gen != fs->start_gen;
 	if (!changed && disk->generation <= start_gen) {
 		disk->control_master = disk->control_master ?: fs->node;
@@ -307,7 +308,7 @@ static void recover_journals(struct gfs2 *fs)
 		record_failed_journals(fs, disk);
 	}
 	to_replay = disk->to_replay;
-	dlm_lock(ls_of(fs), LOCK_CONTROL, MODE_NONE);
+	dlm_lock(gfs2_lockspace(fs), LOCK_CONTROL, MODE_NONE);
 	if (changed)
 		return;
 	if (to_replay)
@@ -349,7 +350,7 @@ static bool glocks_are_usable(const void *arg)
 /* A cached lock allows writes even while the DLM is stopped. */
 static void write_block(struct gfs2 *fs, unsigned int i)
 {
-	struct lockspace *ls = ls_of(fs);
+	struct lockspace *ls = gfs2_lockspace(fs);
 	struct disk *disk = disk_of(fs);
 
 	while (!fs->cached[i]) {
@@ -400,7 +401,7 @@ static bool block_lock_has_waiter(const void *arg)
 static void demote_thread(void *arg)
 {
 	struct gfs2 *fs = arg;
-	struct lockspace *ls = ls_of(fs);
+	struct lockspace *ls = gfs2_lockspace(fs);
 	unsigned int i;
 
 	for (;;) {
@@ -419,7 +420,7 @@ static void demote_thread(void *arg)
 /* Takes LOCK_MOUNTED, like control_mount() of GFS2. Returns true for the first mounter. */
 static bool take_mounted_lock(struct gfs2 *fs)
 {
-	struct lockspace *ls = ls_of(fs);
+	struct lockspace *ls = gfs2_lockspace(fs);
 	struct disk *disk = disk_of(fs);
 	bool up_to_date;
 
@@ -449,13 +450,13 @@ static bool dlm_has_started(const void *arg)
 
 static void replay_all_as_first_mounter(struct gfs2 *fs)
 {
-	struct lockspace *ls = ls_of(fs);
+	struct lockspace *ls = gfs2_lockspace(fs);
 	struct disk *disk = disk_of(fs);
 	unsigned int i;
 
 	for (i = 0; i < JOURNALS; i++) {
 		apply_journal_entries(fs, i, 10 * SECOND);
-		task_delay();
+		task_random_delay();
 	}
 	while (!dlm_has_started(fs))
 		task_await(dlm_has_started, fs, FOREVER);
@@ -473,7 +474,7 @@ static void replay_all_as_first_mounter(struct gfs2 *fs)
 static void mount_thread(void *arg)
 {
 	struct gfs2 *fs = arg;
-	struct lockspace *ls = ls_of(fs);
+	struct lockspace *ls = gfs2_lockspace(fs);
 
 	marker_record_copy_use(fs);
 	fs->error = dlm_new_lockspace(ls);
@@ -492,7 +493,7 @@ static void mount_thread(void *arg)
 	 * either of them has set fs->joined.
 	 */
 	marker_check_mount_result(fs);
-	/* GFS2 needs ordinary locks to look up its journal, so wait until they are usable. */
+	/* GFS2 takes glocks to look up its journal, so wait until glocks are usable. */
 	task_sleep(random_below(SECOND));
 	task_await(glocks_are_usable, fs, FOREVER);
 	if (fs->journal >= (int)gfs2_nr_journals(fs))
@@ -523,7 +524,7 @@ void gfs2_mount(struct gfs2 *fs, bool on_copy)
 
 static void release_lockspace(struct gfs2 *fs, enum mount_state new_state)
 {
-	struct lockspace *ls = ls_of(fs);
+	struct lockspace *ls = gfs2_lockspace(fs);
 
 	ls->is_unused = true;
 	dlm_release_lockspace(ls);
@@ -576,7 +577,7 @@ static void withdraw_thread(void *arg)
 	struct gfs2 *fs = arg;
 
 	stop_fs_tasks(fs);
-	dlm_lock(ls_of(fs), LOCK_JOURNAL + fs->journal, MODE_NONE);
+	dlm_lock(gfs2_lockspace(fs), LOCK_JOURNAL + fs->journal, MODE_NONE);
 	send_uevent(fs, "offline", fs->journal, "");
 	task_await(withdrawal_is_acknowledged, fs, FOREVER);
 	release_lockspace(fs, WITHDRAWN);

@@ -174,7 +174,7 @@ static bool request_has_reply(const void *arg)
 	return ((const struct request *)arg)->replied;
 }
 
-/* Closing a file releases all of the owner's locks on it. The kernel expects no reply. */
+/* Closing a file releases all of the owner's locks on that file. The kernel expects no reply. */
 static void close_file(struct program *program, const struct dlm_plock_info *lock)
 {
 	struct request *request = xcalloc(1, sizeof(*request));

@@ -75,9 +75,9 @@ static void power_off_after_leave(struct cluster_node *host)
 
 /*
  * Returns a random scheduling latency. Most latencies are short, because races show up when one
- * task is slow and the others are fast. The maximum is lower during the final unmounts. Otherwise,
- * several delays in a row could exceed the time that a leaving daemon waits for its peers to stop
- * their DLMs.
+ * task is slow and the others are fast. A leaving daemon waits only a limited time for its peers to
+ * stop their DLMs. The maximum is lower during the final unmounts, so that several delays in a row
+ * cannot exceed that time.
  */
 static uint64_t random_latency(void)
 {
@@ -146,8 +146,8 @@ static void inject_fault(struct node *node, struct gfs2 *fs)
 }
 
 /*
- * If exactly one node has finished mounting @fs, power it off. The nodes that are still mounting
- * are then left without a node that could replay its journal.
+ * If exactly one node has finished mounting @fs, power that node off. Its journal then needs replay
+ * while all remaining nodes are still mounting.
  */
 static void power_off_last_mounted_node(const struct gfs2 *fs)
 {
@@ -232,8 +232,8 @@ static void wait_for_all_fs(fs_test_fn test, const char *what)
 }
 
 /*
- * Returns true if @fs is mounted, and retries the mount if it was refused. Ignores a mount on a
- * node that is isolated or whose daemon was killed, because that node is about to reboot.
+ * Returns true if @fs is mounted, and retries a refused mount. Ignores a mount on a node that is
+ * isolated or whose daemon was killed, because that node is about to reboot.
  */
 static bool poll_mounted_and_retry(struct gfs2 *fs)
 {
@@ -436,8 +436,8 @@ static void mount_fails_if_health_group_is_full(uint64_t seed)
 }
 
 /*
- * An idle daemon fetches its callbacks only when it is notified. If its request to fetch them is
- * lost, the core must repeat the notification, or the mount would hang.
+ * An idle daemon fetches its callbacks only when it is notified. If the fetch request is lost, the
+ * core must repeat the notification, or the mount would hang.
  */
 static void core_renotifies_after_lost_callback_fetch(uint64_t seed)
 {
@@ -458,8 +458,8 @@ static bool is_not_withdrawing(struct gfs2 *fs)
 
 /*
  * The third node adds a journal that the other nodes cannot replay. When GFS2 withdraws on the
- * third node, its daemon must leave the group as a failed member. That request fails twice, and the
- * daemon must retry it.
+ * third node, its daemon must leave the group as a failed member. The request to leave fails twice,
+ * and the daemon must retry the request.
  */
 static void failed_withdraw_request_is_retried(uint64_t seed)
 {
@@ -503,7 +503,7 @@ static bool any_replay_is_running(const void *unused)
  */
 static void fail_control_master_during_replay(bool reload)
 {
-	struct node *master = gfs2_control_master(nth_fs(0)), *node;
+	struct node *master = gfs2_control_lock_master(nth_fs(0)), *node;
 	struct node *first = &nodes[(master - nodes + 1) % NODES];
 	uint64_t incarnations[NODES];
 
@@ -536,7 +536,7 @@ static void journal_is_replayed_after_control_lock_master_fails(uint64_t seed)
 
 /*
  * No surviving daemon can write to the disk, so none can replay the journal. The survivors must
- * neither resume nor reboot until the administrator has restored write access on one of them.
+ * neither resume nor reboot until the administrator has restored write access on one survivor.
  */
 static void gfs2_stays_blocked_until_journal_can_be_replayed(uint64_t seed)
 {
@@ -544,7 +544,7 @@ static void gfs2_stays_blocked_until_journal_can_be_replayed(uint64_t seed)
 
 	boot_cluster(seed);
 	wait_for_all_fs(poll_mounted_and_retry, "mounted");
-	master = gfs2_control_master(nth_fs(0));
+	master = gfs2_control_lock_master(nth_fs(0));
 	first = &nodes[(master - nodes + 1) % NODES];
 	repaired = &nodes[(master - nodes + 2) % NODES];
 	task_await(has_dirty_journal, first->gfs2, FOREVER);
@@ -586,7 +586,10 @@ static bool daemon_reports_wait_reason(const void *node)
 
 static void expect_delayed_mount(struct node *node, const char *fault)
 {
-	/* Clear the waiting_for text from before the unmount: its listener is gone. */
+	/*
+	 * Clear the waiting_for text from before the unmount: the listener that set the text is
+	 * gone.
+	 */
 	*node->fault = '\0';
 	gfs2_mount(node->gfs2, false);
 	task_await(daemon_reports_wait_reason, node, TIMEOUT_NS);
@@ -644,15 +647,15 @@ static const struct model_case cases[] = {
 
 static bool require_coverage(void)
 {
-	model_require("power fence");
-	model_require("eviction");
-	model_require("reboot by the core");
-	model_require("handover");
-	model_require("withdrawal");
-	model_require("refused copy");
-	model_require("journal recovery by the daemon");
-	model_require("failed journal recovery by the daemon");
-	model_require("delayed end of a DLM recovery");
+	model_require_coverage("power fence");
+	model_require_coverage("eviction");
+	model_require_coverage("reboot by the core");
+	model_require_coverage("handover");
+	model_require_coverage("withdrawal");
+	model_require_coverage("refused copy");
+	model_require_coverage("journal recovery by the daemon");
+	model_require_coverage("failed journal recovery by the daemon");
+	model_require_coverage("delayed end of a DLM recovery");
 	return true;
 }
 

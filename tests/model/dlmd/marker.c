@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Each filesystem has one copy, such as a snapshot, which a node may mount by mistake. vcs-dlmd
- * tells the two apart by a marker that it writes to the disk. Only that marker is simulated for the
- * copy; its blocks and journals are those of the original. Replaces disk_marker.c.
+ * distinguishes the copy from the original by a marker that it writes to the disk. In the model,
+ * the copy has its own marker but shares the original's blocks and journals. Replaces
+ * disk_marker.c.
  */
 #include <errno.h>
 #include <sys/sysmacros.h>
@@ -12,21 +13,21 @@
 static struct disk_marker markers[LOCKSPACES][2];	/* of the original and of the copy */
 static bool copy_was_used[LOCKSPACES];
 
-static struct disk_marker *marker_of(dev_t device)
+static struct disk_marker *marker_on_device(dev_t device)
 {
 	return &markers[minor(device)][current_node()->gfs2[minor(device)].on_copy];
 }
 
 static void wait_for_disk(void)
 {
-	task_delay();
+	task_random_delay();
 	if (random_chance(20))
 		task_sleep(random_below(2 * SECOND));
 }
 
 bool disk_marker_read(dev_t device, struct disk_marker *marker)
 {
-	const struct disk_marker *value = marker_of(device);
+	const struct disk_marker *value = marker_on_device(device);
 
 	wait_for_disk();
 	*marker = *value;
@@ -36,7 +37,7 @@ bool disk_marker_read(dev_t device, struct disk_marker *marker)
 
 const char *disk_marker_write(dev_t device, uint64_t recovery_seq, uint32_t position)
 {
-	struct disk_marker *value = marker_of(device);
+	struct disk_marker *value = marker_on_device(device);
 
 	wait_for_disk();
 	value->recovery_seq = recovery_seq;

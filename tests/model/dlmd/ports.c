@@ -43,7 +43,7 @@ bool port_is_usable(const struct node *a, const struct node *b)
 	       admitted[a - nodes][b - nodes] && admitted[b - nodes][a - nodes];
 }
 
-bool port_is_stalled(const struct node *a, const struct node *b)
+bool connection_is_stalled(const struct node *a, const struct node *b)
 {
 	return path_between(a, b)->stalled;
 }
@@ -122,7 +122,7 @@ int tcp_probe_reachability(const struct sockaddr_storage *from, struct reach_nod
 	size_t i, nr_reached;
 
 	do {
-		task_delay();
+		task_random_delay();
 		for (i = 0, nr_reached = 0; i < nr; i++) {
 			to[i].reach = node_by_addr(&to[i].addr) == node ||
 				      can_connect_to(node, node_by_addr(&to[i].addr)) ?
@@ -139,7 +139,7 @@ int tcp_probe_reachability(const struct sockaddr_storage *from, struct reach_nod
 void tcp_probe_packet_loss(const struct sockaddr_storage *from, struct reach_node *to,
 			   size_t nr, unsigned int late_ms)
 {
-	task_delay();
+	task_random_delay();
 	for (; nr; nr--, to++)
 		to->loss = path_between(current_node(), node_by_addr(&to->addr))->closed ?
 			   REACH_LOSS_UNKNOWN : 0;
@@ -171,7 +171,7 @@ int tcp_conns_dump(const struct sockaddr_storage *peers, size_t nr_peers, struct
 	struct node *node = current_node(), *other;
 	size_t nr = 0;
 
-	task_delay();
+	task_random_delay();
 	for_each_node(other) {
 		struct sockaddr_in *in = (struct sockaddr_in *)&conns[nr].peer;
 
@@ -200,7 +200,7 @@ bool tcp_may_be_connected(const struct sockaddr_storage *peer)
 	const struct node *node = current_node(), *other = node_by_addr(peer);
 	uint32_t session;
 
-	task_delay();
+	task_random_delay();
 	session = node->dlm.sessions[other - nodes];
 	return session && other->dlm.sessions[node - nodes] == session;
 }

@@ -28,7 +28,7 @@ void disk_close(struct disk *disk)
 
 const char *layout_read(struct layout *layout, struct disk *disk)
 {
-	task_delay();
+	task_random_delay();
 	layout->unreadable = random_chance(libvcs_failure_rate);
 	layout->nr_journals = gfs2_nr_journals(&current_node()->gfs2[disk->fd]);
 	return layout->unreadable ? "the superblock cannot be read" : NULL;
@@ -46,7 +46,7 @@ const char *gfs2_replay_unused_journals(struct disk *disk, uint64_t used,
 	if (random_chance(200))
 		task_sleep(15 * SECOND);
 	model_cover("journal recovery by the daemon", 1);
-	gfs2_replay_unused(&current_node()->gfs2[disk->fd], used);
+	gfs2_replay_journals_not_in_use(&current_node()->gfs2[disk->fd], used);
 	return NULL;
 }
 
@@ -64,7 +64,7 @@ bool replay_waits_for_lock(pid_t worker)
 /* Like the real function, this reports a replay on any filesystem of the node. */
 bool replay_is_in_progress(pid_t *worker)
 {
-	task_delay();
+	task_random_delay();
 	for (size_t i = 0; i < LOCKSPACES; i++)
 		if (current_node()->gfs2[i].nr_reading)
 			return true;

@@ -60,8 +60,8 @@ static struct target resolve_path(const char *path)
 }
 
 /*
- * D2: randomly returns true to fail an operation that vcs-dlmd cannot survive. The model then
- * tolerates the exit of the daemon.
+ * D2: randomly returns true to inject an error that is fatal to vcs-dlmd. The model then tolerates
+ * the exit of the daemon.
  */
 static bool maybe_inject_fatal_error(uint32_t weight)
 {
@@ -134,7 +134,7 @@ bool sysfs_write(const void *data, size_t len, const char *fmt, ...)
 	va_end(args);
 	if (len < sizeof(text))
 		memcpy(text, data, len);
-	task_delay();
+	task_random_delay();
 	target = resolve_path(path);
 	if (target.comm)
 		return write_comm_attr(node, target.comm, target.file, text);
@@ -186,7 +186,7 @@ void sysfs_read(char *text, size_t size, const char *dir, const char *file)
 
 	snprintf(path, sizeof(path), "%s/%s", dir, file);
 	*text = '\0';
-	task_delay();
+	task_random_delay();
 	target = resolve_path(path);
 	if (target.ls && target.ls->exists && !strcmp(target.file, "id"))
 		snprintf(text, size, "%" PRIu32 "\n", target.ls->id);
@@ -201,7 +201,7 @@ static bool path_exists(const char *path)
 {
 	struct target target = resolve_path(path);
 
-	task_delay();
+	task_random_delay();
 	if (target.ls)
 		return target.ls->exists &&
 		       (target.ls->node->dlm.patched || strcmp(target.file, DONE_DELAY));
@@ -228,7 +228,7 @@ bool configfs_mkdir(const char *path)
 	struct dlm *dlm = &current_node()->dlm;
 	struct target target;
 
-	task_delay();
+	task_random_delay();
 	if (maybe_inject_fatal_error(1))
 		return false;
 	target = resolve_path(path);
@@ -244,7 +244,7 @@ bool configfs_mkdir(const char *path)
 /*
  * Removing a comms/ entry resets the local DLM's message sequence numbers for that peer. If the
  * peer keeps its own numbers, the two DLMs ignore each other permanently. Fail the run if the
- * daemon removes the entry in that state.
+ * daemon removes the entry while the peer still has its numbers.
  */
 static void check_comm_removal(const struct node *node, const struct node *other)
 {
@@ -260,7 +260,7 @@ bool configfs_rmdir(const char *path)
 {
 	struct target target;
 
-	task_delay();
+	task_random_delay();
 	target = resolve_path(path);
 	if (target.comm) {
 		struct dlm *dlm = &current_node()->dlm;
@@ -283,7 +283,7 @@ bool sysfs_walk_dirs(const char *path, void (*fn)(const char *name, void *arg), 
 	char name[16];
 	unsigned int i;
 
-	task_delay();
+	task_random_delay();
 	for (i = 0; i < NODES; i++) {
 		snprintf(name, sizeof(name), "%u", i + 1);
 		if (target.config ? target.config->nodes[i].exists :
@@ -297,7 +297,7 @@ bool sysfs_walk_dirs(const char *path, void (*fn)(const char *name, void *arg), 
 	return true;
 }
 
-/* vcs-dlmd only displays the filesystems' health, so the model need not compute it. */
+/* vcs-dlmd only displays the filesystems' health, so the model always reports no stall. */
 enum stall fs_health_sample(const char *cluster)
 {
 	return STALL_NONE;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * seeds DIRECTORY: write the fuzzer's initial inputs. These are a batch, a view, and a well-formed
- * message of each type for each target. See wire_fuzz.c for the leading bytes. The UUID, the
- * generation and the slot match those of the cluster member that wire_fuzz.c simulates.
+ * message of each type for each target. wire_fuzz.c describes the header bytes of an input. The
+ * UUID, the generation and the slot match those of the cluster member that wire_fuzz.c simulates.
  */
 #include <err.h>
 #include <stdio.h>

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * A libFuzzer harness for network input. The first byte selects the target: one of the decoders, a
- * discovering node, or a member of a two-member cluster. For the last two, the input is a sequence
- * of framed packets. On exit, the harness prints how many inputs each target received and accepted.
+ * discovering node, or a member of a two-member cluster. For the two node targets, the input is a
+ * sequence of framed packets. On exit, the harness prints how many inputs each target received and
+ * accepted.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -24,13 +24,13 @@ static struct vm *setup_running_guest(uint64_t seed)
 	return vm;
 }
 
-static unsigned int guest_memory_mib_on(const struct sim_host *m)
+static unsigned int guest_memory_mib_on_host(const struct sim_host *m)
 {
 	const struct vm *vm;
 	unsigned int mib = 0;
 
 	for_each_vm(vm)
-		mib += running_host(vm) == m ? vm->memory_mib : 0;
+		mib += host_running_vm(vm) == m ? vm->memory_mib : 0;
 	return mib;
 }
 
@@ -45,10 +45,10 @@ static void fifty_guests_fail_over_within_five_seconds(uint64_t seed)
 	world_run(5000);
 	fenced_ms = world.now_ms;
 	power_off_host(NODE(3));
-	while (guest_memory_mib_on(NULL) && world.now_ms - fenced_ms <= 5000)
+	while (guest_memory_mib_on_host(NULL) && world.now_ms - fenced_ms <= 5000)
 		world_run(TICK_MS);
 	model_log("the last guest runs %lu ms after the fence", world.now_ms - fenced_ms);
-	expect(guest_memory_mib_on(NODE(1)) == 25 && guest_memory_mib_on(NODE(2)) == 25);
+	expect(guest_memory_mib_on_host(NODE(1)) == 25 && guest_memory_mib_on_host(NODE(2)) == 25);
 }
 
 static void failover_respects_free_memory_and_preferred_host(uint64_t seed)
@@ -63,18 +63,18 @@ static void failover_respects_free_memory_and_preferred_host(uint64_t seed)
 	world_run(5000);
 	power_off_host(NODE(3));
 	world_run(5000);
-	expect(running_host(preferring) == NODE(1) && running_host(small) == NODE(2) &&
-	       !running_host(large));
+	expect(host_running_vm(preferring) == NODE(1) && host_running_vm(small) == NODE(2) &&
+	       !host_running_vm(large));
 	NODE(3)->capacity_mib = 11;
 	NODE(3)->boot_ms = 1;
 	world_run(10000);
-	expect(running_host(large) == NODE(3));
+	expect(host_running_vm(large) == NODE(3));
 }
 
 static void crash_guest(struct vm *vm, uint64_t ms)
 {
-	expect(running_host(vm));
-	virt_qemu_exit(running_host(vm), vm, DOMAIN_CRASHED);
+	expect(host_running_vm(vm));
+	virt_qemu_exit(host_running_vm(vm), vm, DOMAIN_CRASHED);
 	world_run(ms);
 }
 
@@ -92,11 +92,11 @@ static void repeated_crashes_stop_automatic_restarts(uint64_t seed)
 		crash_guest(vm, 5000);
 	power_off_host(NODE(1));
 	world_run(60000);
-	expect(!running_host(vm));
-	virt_start(NODE(entry_of(vm)->host), vm, true);
+	expect(!host_running_vm(vm));
+	virt_start_domain(NODE(guest_list_entry(vm)->host), vm, true);
 	world_run(5000);
 	crash_guest(vm, 5000);
-	expect(running_host(vm));
+	expect(host_running_vm(vm));
 }
 
 static void failed_start_is_retried_and_not_counted_as_crash(uint64_t seed)
@@ -109,10 +109,11 @@ static void failed_start_is_retried_and_not_counted_as_crash(uint64_t seed)
 	world_run(5000);
 	power_off_host(NODE(1));
 	world_run(60000);
-	expect(!running_host(vm) && *entry_of(vm)->error && !entry_of(vm)->crashes);
+	expect(!host_running_vm(vm) && *guest_list_entry(vm)->error &&
+	       !guest_list_entry(vm)->crashes);
 	vm->cannot_start = 0;
 	world_run(20000);
-	expect(running_host(vm) && !*entry_of(vm)->error);
+	expect(host_running_vm(vm) && !*guest_list_entry(vm)->error);
 }
 
 static void rolling_host_reboots_do_not_restart_guests(uint64_t seed)
@@ -169,7 +170,7 @@ static void guests_return_to_their_hosts_after_power_outage(uint64_t seed)
 	}
 	world_run(25000);
 	for_each_sim_host(m)
-		expect(guest_memory_mib_on(m) == m->nodeid);
+		expect(guest_memory_mib_on_host(m) == m->nodeid);
 }
 
 static void removed_guest_keeps_running_and_is_not_readded(uint64_t seed)
@@ -177,13 +178,13 @@ static void removed_guest_keeps_running_and_is_not_readded(uint64_t seed)
 	struct guest_msg late = { .magic = GMSG_MAGIC, .kind = GMSG_DISCOVERED };
 	struct vm *vm = setup_running_guest(seed);
 
-	daemon_submit_request(NODE(2), VMS + 1, GMSG_REMOVE, vm, 0);
+	daemon_submit_request(NODE(2), VMS_MAX + 1, GMSG_REMOVE, vm, 0);
 	world_run(1000);
 	late.guest = vm->header;
 	expect(!NODE(3)->ops.send_msg(NODE(3)->node, 0, &late));
 	world_run(1000);
-	expect(!entry_of(vm) && !vm->has_file && running_host(vm) == NODE(1));
-	/* The restarted daemon must receive guest_list.removals, or the lists would differ. */
+	expect(!guest_list_entry(vm) && !vm->has_file && host_running_vm(vm) == NODE(1));
+	/* A restarted daemon must receive guest_list.removals, or its guest list would differ. */
 	daemon_kill(NODE(3), 100);
 	world_run(1000);
 }
@@ -210,14 +211,12 @@ static struct vm *setup_guest_with_stale_file(uint64_t seed)
 	vm = world_add_guest(NODE(1), 1, 1);
 	world_run(5000);
 	vm->is_full = true;
-	/*
-	 * Trigger a save that fails. Its retry delay must not postpone the save of the edit below.
-	 */
+	/* Trigger a failing save. The retry delay must not postpone saving the edit below. */
 	daemon_post_event(NODE(1), EVENT_LIFECYCLE, vm->name);
 	world_run(1000);
 	virt_edit_domain(NODE(1), vm);
 	world_run(1000);
-	expect(entry_of(vm)->unsaved == 2);
+	expect(guest_list_entry(vm)->unsaved == 2);
 	return vm;
 }
 
@@ -229,7 +228,7 @@ static void stale_guest_file_blocks_failover_during_migration(uint64_t seed)
 	world_run(500);
 	power_off_host(NODE(1));
 	world_run(90000);
-	expect(!running_host(vm));
+	expect(!host_running_vm(vm));
 }
 
 static void guest_with_stale_file_restarts_only_on_last_host(uint64_t seed)
@@ -242,11 +241,12 @@ static void guest_with_stale_file_restarts_only_on_last_host(uint64_t seed)
 	/* Other updates of the guest's list entry do not clear the "stale disks" error. */
 	vm->memory_mib++;
 	world_run(50000);
-	expect(!running_host(vm) && vm->header.host == 1 &&
-	       !strcmp(entry_of(vm)->error, "stale disks"));
+	expect(!host_running_vm(vm) && vm->header.host == 1 &&
+	       !strcmp(guest_list_entry(vm)->error, "stale disks"));
 	world_run(60000);
-	expect(running_host(vm) == NODE(1) && vm->version == 2 && !entry_of(vm)->unsaved);
-	expect(!entry_of(vm)->failed_on);
+	expect(host_running_vm(vm) == NODE(1) && vm->version == 2 &&
+	       !guest_list_entry(vm)->unsaved);
+	expect(!guest_list_entry(vm)->failed_on);
 }
 
 static void drain_keeps_unsaved_definition(uint64_t seed)
@@ -268,10 +268,10 @@ static void restarted_daemon_saves_unsaved_definition(uint64_t seed)
 	world_run(1000);
 	daemon_kill(NODE(1), 100);
 	world_run(5000);
-	expect(entry_of(vm)->unsaved == 2);
+	expect(guest_list_entry(vm)->unsaved == 2);
 	vm->is_full = false;
 	world_run(20000);
-	expect(vm->version == 2 && !vm->header.want_running && !entry_of(vm)->unsaved);
+	expect(vm->version == 2 && !vm->header.want_running && !guest_list_entry(vm)->unsaved);
 }
 
 static bool save_job_is_done(const struct sim_host *m)
@@ -296,7 +296,7 @@ static void definition_edit_during_save_is_detected(uint64_t seed)
 		worker->due_ms += 500;
 	virt_edit_domain(NODE(1), vm);
 	world_run(2000);
-	expect(entry_of(vm)->unsaved == 3);
+	expect(guest_list_entry(vm)->unsaved == 3);
 }
 
 static void old_host_undefines_guest_after_new_host_defines_it(uint64_t seed)
@@ -326,8 +326,8 @@ static void host_failure_during_migration_keeps_want_running(uint64_t seed)
 	struct guest *guest = list.guests;
 
 	/*
-	 * The target host has failed: the guest must be restarted, whether its QEMU on the source
-	 * host is paused or has exited.
+	 * The target host has failed: the guest must be restarted, whether QEMU on the source host
+	 * is paused or has exited.
 	 */
 	*guest = (struct guest){ .name = "vm0",
 				 .host = 1,
@@ -338,7 +338,7 @@ static void host_failure_during_migration_keeps_want_running(uint64_t seed)
 
 	/*
 	 * The source host has failed: the guest stays assigned to the target host, regardless of
-	 * how its last QEMU there exited.
+	 * how the guest's last QEMU on the target exited.
 	 */
 	guest->state = GUEST_INCOMING;
 	guest->memory_mib = 1;
@@ -350,7 +350,7 @@ static void host_failure_during_migration_keeps_want_running(uint64_t seed)
 
 /*
  * When a guest migrates back to its previous host, the libvirt hook can mistake the migration for a
- * start. If the migration fails, that host has no definition of the guest. The guest must
+ * start. If the migration fails, the previous host has no definition of the guest. The guest must
  * nevertheless stay in the guest list.
  */
 static void failed_migration_to_previous_host_keeps_guest_managed(uint64_t seed)
@@ -401,16 +401,17 @@ static void guest_update_from_wrong_host_is_ignored(uint64_t seed)
 	struct guest_msg msg = { .magic = GMSG_MAGIC, .number = DOMAIN_SHUT_DOWN };
 	struct vm *vm = setup_running_guest(seed);
 
-	msg.guest = *entry_of(vm);
+	msg.guest = *guest_list_entry(vm);
 	for (msg.kind = GMSG_START; msg.kind < GMSG_KINDS; msg.kind++)
 		if (msg.kind != GMSG_CLAIM)
 			guest_list_apply_msg(&NODE(1)->node->list, 2, &msg);
-	/* An update from the guest's own host is also ignored if its sequence number is stale. */
+	/* An update from the guest's own host is also ignored if the sequence number is stale. */
 	msg.kind = GMSG_EXITED;
 	msg.guest.seq--;
 	guest_list_apply_msg(&NODE(1)->node->list, 1, &msg);
 	msg.guest.seq++;
-	expect(entry_of(vm) && !memcmp(entry_of(vm), &msg.guest, sizeof(msg.guest)));
+	expect(guest_list_entry(vm) &&
+	       !memcmp(guest_list_entry(vm), &msg.guest, sizeof(msg.guest)));
 }
 
 static void abandoned_migration_does_not_allow_start_on_target(uint64_t seed)
@@ -420,12 +421,12 @@ static void abandoned_migration_does_not_allow_start_on_target(uint64_t seed)
 	expect(node_expect_migration(NODE(2)->node, vm->name) == REPLY_OK);
 	world_run(11000);
 	domain_of(NODE(2), vm)->version = 1;
-	virt_start(NODE(2), vm, true);
+	virt_start_domain(NODE(2), vm, true);
 	world_run(5000);
 	expect(node_expect_migration(NODE(2)->node, vm->name) == REPLY_OK);
 	daemon_post_event(NODE(2), EVENT_LIFECYCLE, vm->name);
 	domain_of(NODE(2), vm)->version = 1;
-	virt_start(NODE(2), vm, true);
+	virt_start_domain(NODE(2), vm, true);
 	world_run(5000);
 }
 
@@ -441,7 +442,7 @@ static void drain_repeats_ignored_shutdown_request(uint64_t seed)
 	world_run(5000);
 	vm->ignores_button = false;
 	world_run(20000);
-	expect(!running_host(vm) && entry_of(vm)->want_running);
+	expect(!host_running_vm(vm) && guest_list_entry(vm)->want_running);
 }
 
 /*
@@ -461,7 +462,7 @@ static void drain_shutdown_during_migration_keeps_want_running(uint64_t seed)
 	virt_migrate(NODE(1), NODE(2), vm, true);
 	vm->cannot_start = ~0;
 	world_run(20000);
-	expect(!running_host(vm) && entry_of(vm)->want_running);
+	expect(!host_running_vm(vm) && guest_list_entry(vm)->want_running);
 }
 
 static void invalid_messages_are_rejected(uint64_t seed)
@@ -500,9 +501,9 @@ static void failover_waits_for_power_fence_after_storage_fence(uint64_t seed)
 	world.eviction_ms = 600000;
 	isolate_host(NODE(1));
 	world_run(35000);
-	expect(running_host(vm) == NODE(1) && vm->boots == 1);
+	expect(host_running_vm(vm) == NODE(1) && vm->boots == 1);
 	world_run(15000);
-	expect(!NODE(1)->base->on && running_host(vm));
+	expect(!NODE(1)->base->on && host_running_vm(vm));
 }
 
 static void evicted_host_reboots(uint64_t seed)
@@ -543,12 +544,12 @@ static void host_without_daemon_reboots_after_30_seconds(uint64_t seed)
 	world.fence_ms = 50000;
 	daemon_kill(NODE(1), 0);
 	world_run(29000);
-	expect(running_host(vm) == NODE(1));
+	expect(host_running_vm(vm) == NODE(1));
 	NODE(1)->may_reboot = true;
 	world_run(6000);
 	expect(!NODE(1)->base->on);
 	world_run(55000);
-	expect(running_host(vm));
+	expect(host_running_vm(vm));
 }
 
 static void daemon_restart_keeps_guests_running(uint64_t seed)
@@ -557,7 +558,7 @@ static void daemon_restart_keeps_guests_running(uint64_t seed)
 
 	process_signal(NODE(1)->daemon, SIGINT);
 	world_run(60000);
-	expect(NODE(1)->node && running_host(vm) == NODE(1) && vm->boots == 1);
+	expect(NODE(1)->node && host_running_vm(vm) == NODE(1) && vm->boots == 1);
 }
 
 static void message_with_bad_magic_restarts_all_daemons(uint64_t seed)
@@ -569,7 +570,7 @@ static void message_with_bad_magic_restarts_all_daemons(uint64_t seed)
 	world_run(500);
 	expect(!NODE(1)->daemon && !NODE(2)->daemon && !NODE(3)->daemon);
 	world_run(60000);
-	expect(entry_of(vm)->host == 1 && vm->boots == 1);
+	expect(guest_list_entry(vm)->host == 1 && vm->boots == 1);
 }
 
 static void storage_failure_restarts_guest_once_on_other_host(uint64_t seed)
@@ -579,10 +580,10 @@ static void storage_failure_restarts_guest_once_on_other_host(uint64_t seed)
 	vm->ignores_button = true;
 	NODE(1)->storage_failed = true;
 	world_run(20000);
-	expect(running_host(vm) && running_host(vm) != NODE(1) && NODE(1)->base->on);
+	expect(host_running_vm(vm) && host_running_vm(vm) != NODE(1) && NODE(1)->base->on);
 	expect(host_lookup(&NODE(2)->node->list, 1)->storage_failed);
 	world_run(200000);
-	expect(vm->boots == 2 && !entry_of(vm)->crashes);
+	expect(vm->boots == 2 && !guest_list_entry(vm)->crashes);
 	check_final_state();
 }
 
@@ -601,7 +602,7 @@ static void drain_waits_while_guest_file_is_unreadable(uint64_t seed)
 	for_each_sim_host(m)
 		m->storage_failed = false;
 	world_run(60000);
-	expect(running_host(vm) && running_host(vm) != NODE(1) && vm->boots == 1);
+	expect(host_running_vm(vm) && host_running_vm(vm) != NODE(1) && vm->boots == 1);
 }
 
 static void drain_shuts_down_guest_only_if_allowed(uint64_t seed)
@@ -615,21 +616,21 @@ static void drain_shuts_down_guest_only_if_allowed(uint64_t seed)
 	world_run(5000);
 	node_drain(NODE(1)->node, false);
 	world_run(200000);
-	expect(running_host(allowed) == NODE(1) && running_host(other) == NODE(1));
+	expect(host_running_vm(allowed) == NODE(1) && host_running_vm(other) == NODE(1));
 	node_local_guest(NODE(1)->node, guest_lookup(&NODE(1)->node->list, allowed->name))
 		->status.may_shut_down = true;
 	world_run(10000);
-	expect(!running_host(allowed) && running_host(other) == NODE(1));
+	expect(!host_running_vm(allowed) && host_running_vm(other) == NODE(1));
 	/* A repeated drain tries the migration again. */
 	other->cannot_start = 0;
 	node_drain(NODE(1)->node, false);
 	world_run(4000);
-	expect(running_host(other) && running_host(other) != NODE(1) && other->boots == 1);
+	expect(host_running_vm(other) && host_running_vm(other) != NODE(1) && other->boots == 1);
 }
 
 /*
- * A guest writes to its TPM as it shuts down, and the next host starts it immediately. So the drain
- * must save the guest's state after the shutdown, before the guest is reassigned.
+ * A guest writes to its TPM as it shuts down, and the next host starts the guest immediately. So
+ * the drain must save the guest's state after the shutdown, before the guest is reassigned.
  */
 static void drain_saves_guest_file_after_shutdown(uint64_t seed)
 {
@@ -638,16 +639,16 @@ static void drain_saves_guest_file_after_shutdown(uint64_t seed)
 
 	vm->cannot_start = ~0;
 	process_signal(NODE(1)->daemon, SIGTERM);
-	while (running_host(vm)) {
+	while (host_running_vm(vm)) {
 		saves = vm->saves;
 		world_run(TICK_MS);
 	}
-	while (entry_of(vm)->host == 1)
+	while (guest_list_entry(vm)->host == 1)
 		world_run(TICK_MS);
 	expect(vm->saves > saves);
 }
 
-/* A migration can take many minutes, so changes to the TPM must be saved while it runs. */
+/* A migration can take many minutes, so changes to the TPM must be saved during the migration. */
 static void guest_file_is_saved_during_drain_migration(uint64_t seed)
 {
 	struct vm *vm = setup_running_guest(seed);
@@ -662,9 +663,9 @@ static void guest_file_is_saved_during_drain_migration(uint64_t seed)
 	saves = vm->saves;
 	daemon_post_event(NODE(1), EVENT_LIVE_CHANGE, vm->name);
 	world_run(100);
-	expect(running_host(vm) == NODE(1) && vm->saves > saves);
+	expect(host_running_vm(vm) == NODE(1) && vm->saves > saves);
 	world_run(150000);
-	expect(running_host(vm) != NODE(1) && vm->boots == 1);
+	expect(host_running_vm(vm) != NODE(1) && vm->boots == 1);
 	check_final_state();
 }
 
@@ -676,17 +677,17 @@ static void guest_with_unsaved_snapshot_restarts_only_on_last_host(uint64_t seed
 	virt_edit_domain(NODE(1), vm);
 	power_off_host(NODE(1));
 	world_run(60000);
-	expect(!running_host(vm));
+	expect(!host_running_vm(vm));
 	NODE(1)->boot_ms = 1;
 	world_run(60000);
-	expect(running_host(vm) == NODE(1) && vm->version == 2);
+	expect(host_running_vm(vm) == NODE(1) && vm->version == 2);
 	check_final_state();
 }
 
 /*
- * The source of a migration unlocks the disk images once it has sent all memory. Missing image
- * locks normally indicate an unsaved snapshot, which blocks failover. If the source fails at this
- * point, the guest must fail over anyway.
+ * Missing image locks normally indicate an unsaved snapshot, and block failover. But the source of
+ * a migration also unlocks the disk images, once it has sent all memory. If the source fails after
+ * unlocking, the guest must still fail over.
  */
 static void source_failure_at_end_of_migration_allows_failover(uint64_t seed)
 {
@@ -698,7 +699,7 @@ static void source_failure_at_end_of_migration_allows_failover(uint64_t seed)
 	virt_qemu_exit(NODE(2), vm, DOMAIN_CRASHED);
 	power_off_host(NODE(1));
 	world_run(60000);
-	expect(running_host(vm));
+	expect(host_running_vm(vm));
 }
 
 /*
@@ -710,15 +711,15 @@ static void guest_is_listed_as_starting_until_qemu_runs(uint64_t seed)
 	struct vm *vm = setup_running_guest(seed);
 
 	power_off_host(NODE(1));
-	while (entry_of(vm)->host == 1 || entry_of(vm)->state != GUEST_RUNNING)
+	while (guest_list_entry(vm)->host == 1 || guest_list_entry(vm)->state != GUEST_RUNNING)
 		world_run(TICK_MS);
-	expect(entry_of(vm)->starting && !running_host(vm));
+	expect(guest_list_entry(vm)->starting && !host_running_vm(vm));
 	world_run(5000);
-	expect(!entry_of(vm)->starting && running_host(vm) &&
-	       entry_of(vm)->reason == MOVE_HOST_FAILED);
-	virt_qemu_exit(running_host(vm), vm, DOMAIN_SHUT_DOWN);
+	expect(!guest_list_entry(vm)->starting && host_running_vm(vm) &&
+	       guest_list_entry(vm)->reason == MOVE_HOST_FAILED);
+	virt_qemu_exit(host_running_vm(vm), vm, DOMAIN_SHUT_DOWN);
 	world_run(5000);
-	expect(!running_host(vm) && entry_of(vm)->reason == MOVE_DISCOVERED);
+	expect(!host_running_vm(vm) && guest_list_entry(vm)->reason == MOVE_DISCOVERED);
 }
 
 #define CASE(name)	{ #name, name }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The vcs-guestd process. Its main.c is loaded separately for each process, and its decision logic
- * (node.c, guest_list.c and reconcile.c) is linked into the model. This file replaces the other
- * files of the daemon, and checks the guest lists after each group event.
+ * The simulated vcs-guestd process. Each process loads its own copy of the daemon's main.c. The
+ * decision logic (node.c, guest_list.c and reconcile.c) is linked into the model. This file
+ * replaces the other files of the daemon, and checks the guest lists after each group event.
  */
 #include <string.h>
 #include "vcs-guestd/guestd.h"
@@ -82,13 +82,13 @@ void daemon_post_event(struct sim_host *m, int kind, const char *text)
 	struct event event = { .kind = kind };
 
 	strcpy(event.text, text);
-	file_post(m->event_pipe, &event, sizeof(event));
+	file_queue_datagram(m->event_pipe, &event, sizeof(event));
 }
 
 /* Wakes up the main loop by posting a truncated event, which the daemon discards. */
 void daemon_wake(struct sim_host *m)
 {
-	file_notify(m->event_pipe);
+	file_make_readable(m->event_pipe);
 }
 
 void daemon_submit_request(struct sim_host *m, int id, enum guest_msg_kind kind, struct vm *vm,
@@ -121,7 +121,7 @@ void log_guest_change(struct node *node, const struct guest *before, const struc
 
 /* Wrappers for the calls from main.c to node.c */
 
-static bool is_same_position(struct position a, struct position b)
+static bool is_same_message_position(struct position a, struct position b)
 {
 	return a.recovery == b.recovery && a.messages == b.messages;
 }
@@ -129,7 +129,8 @@ static bool is_same_position(struct position a, struct position b)
 bool host_is_caught_up(const struct sim_host *m)
 {
 	return m->sent_tag == m->ordered_tag &&
-	       (!m->node || (!m->node->is_stopped && is_same_position(m->position, latest)));
+	       (!m->node ||
+		(!m->node->is_stopped && is_same_message_position(m->position, latest)));
 }
 
 static uint64_t list_checksum(const struct guest_list *list)
@@ -157,7 +158,7 @@ static void check_guest_list(struct sim_host *m)
 	unsigned int slot = (m->position.recovery * 64 + m->position.messages) % CHECKSUMS;
 	const struct guest *guest;
 
-	if (!is_same_position(checksums[slot].position, m->position)) {
+	if (!is_same_message_position(checksums[slot].position, m->position)) {
 		checksums[slot].position = m->position;
 		checksums[slot].sum = list_checksum(list);
 		latest = m->position;
@@ -165,7 +166,7 @@ static void check_guest_list(struct sim_host *m)
 		model_fail("the guest list of node %u differs from another node's", m->nodeid);
 	}
 	for_each_guest(guest, list) {
-		if (domain_of(m, vm_named(guest->name))->qemu > QEMU_IN_HOOK &&
+		if (domain_of(m, find_vm_by_name(guest->name))->qemu > QEMU_IN_HOOK &&
 		    guest->host != m->nodeid && guest->peer != m->nodeid &&
 		    !(guest->unchecked & host_bit(list, m->nodeid)))
 			model_fail("node %u has a QEMU of %s that the guest list does not allow",
@@ -199,12 +200,12 @@ void __wrap_node_recovery_start(struct node *node, const struct vcs_change *chan
 		return;
 	relax_expected_guest_states();
 	/*
-	 * All members have just joined, so the guest list was lost. Only the list recorded which
-	 * power buttons a drain had pressed. Accept either final state for a guest whose shutdown
-	 * is pending.
+	 * All members have just joined, so the guest list was lost. The list was the only record of
+	 * which guests a drain had asked to shut down. A guest whose shutdown is pending may
+	 * therefore end up either running or stopped.
 	 */
 	for_each_vm(vm)
-		if (running_host(vm) && domain_of(running_host(vm), vm)->off_ms)
+		if (host_running_vm(vm) && domain_of(host_running_vm(vm), vm)->off_ms)
 			vm->expected = EXPECT_ANY;
 }
 

@@ -12,7 +12,7 @@
 #include "vcs-guestd/guestd.h"
 
 #define SIM_HOSTS	CLUSTER_NODES_MAX
-#define VMS		60
+#define VMS_MAX		60
 #define TICK_MS		10
 
 enum qemu { QEMU_NONE, QEMU_IN_HOOK, QEMU_BOOTING, QEMU_RECEIVING, QEMU_HAS_SENT, QEMU_RUNNING };
@@ -26,7 +26,7 @@ struct domain {
 	uint64_t off_ms;	/* when the guest reacts to the power button, or 0 */
 	uint64_t hook_ms;	/* when the hook times out */
 	bool hook_pending;	/* the hook waits for the daemon */
-	bool is_manual;		/* started manually, or migrated without its definition */
+	bool is_manual;		/* started manually, or migrated in without a definition */
 	bool has_all_memory;
 	bool has_failed;	/* the last start or migration has failed */
 	struct sim_host *peer;	/* the other host of a migration */
@@ -58,13 +58,13 @@ struct sim_host {
 	struct node_ops ops;		/* copy of @daemon_ops that counts messages */
 	struct file *event_pipe;	/* the pipe of tools/vcs-guestd/threads.c */
 	struct worker workers[JOBS_MAX];
-	struct domain domains[VMS];
-	uint64_t event_ms[VMS];
-	int locked[VMS];		/* per guest: definition version running at power-off */
+	struct domain domains[VMS_MAX];
+	uint64_t event_ms[VMS_MAX];
+	int locked[VMS_MAX];		/* per guest: definition version running at power-off */
 
 	bool is_member;			/* a daemon has joined the group since boot */
 	bool is_new;			/* the daemon has not finished a recovery yet */
-	uint64_t sent_tag, ordered_tag;	/* of the host's last sent/delivered message */
+	uint64_t sent_tag, ordered_tag;	/* tag of the last message sent, delivered */
 	struct position position;
 };
 
@@ -93,7 +93,7 @@ struct world {
 	bool is_hostile;	/* migrations fail and hosts reboot at random */
 	uint64_t fence_ms, eviction_ms;	/* fixed durations; ignored if @is_hostile */
 	unsigned int nr_messages;
-	struct vm vms[VMS];
+	struct vm vms[VMS_MAX];
 	struct sim_host hosts[SIM_HOSTS];
 };
 
@@ -111,13 +111,13 @@ void world_run(uint64_t ms);
 void cut_host_power(struct sim_host *m);
 void isolate_host(struct sim_host *m);
 void expect_no_qemu(struct sim_host *m, const char *event);
-struct sim_host *running_host(const struct vm *vm);
-struct vm *vm_named(const char *name);
+struct sim_host *host_running_vm(const struct vm *vm);
+struct vm *find_vm_by_name(const char *name);
 /* Returns the entry of @vm in the guest list of any connected member. */
-const struct guest *entry_of(const struct vm *vm);
+const struct guest *guest_list_entry(const struct vm *vm);
 /*
- * Called on a fault, which can lose a user's last start or shutdown command. Sets EXPECT_ANY for
- * each guest whose last command has not reached the guest list yet.
+ * Called on each fault, because a fault can lose a user's last start or shutdown command. Sets
+ * EXPECT_ANY for each guest whose last command has not reached the guest list yet.
  */
 void relax_expected_guest_states(void);
 uint64_t random_deadline_ms(void);
@@ -127,12 +127,12 @@ uint64_t random_deadline_ms(void);
 
 /* daemon.c */
 void daemon_start(struct sim_host *m);
-/* Kills the daemon, and restarts it after @ms. If @ms is 0, it is not restarted. */
+/* Kills the daemon, and restarts it after @ms. If @ms is 0, the daemon stays down. */
 void daemon_kill(struct sim_host *m, uint64_t ms);
 void daemon_clear_state(struct sim_host *m);
 void daemon_post_event(struct sim_host *m, int kind, const char *text);
 void daemon_wake(struct sim_host *m);
-/* Submits a request from the hook or, if @id is above VMS, from an administrator. */
+/* The request comes from the libvirt hook if @id <= VMS_MAX, and otherwise from the user. */
 void daemon_submit_request(struct sim_host *m, int id, enum guest_msg_kind kind, struct vm *vm,
 			   uint32_t prefer);
 struct sim_host *node_to_sim_host(const struct node *node);
@@ -141,7 +141,7 @@ bool host_is_caught_up(const struct sim_host *m);
 
 /* libvirt.c */
 struct domain *domain_of(struct sim_host *m, const struct vm *vm);
-void virt_start(struct sim_host *m, struct vm *vm, bool is_manual);
+void virt_start_domain(struct sim_host *m, struct vm *vm, bool is_manual);
 void virt_migrate(struct sim_host *from, struct sim_host *to, struct vm *vm, bool persistent);
 void virt_qemu_exit(struct sim_host *m, struct vm *vm, enum domain_state end);
 void virt_edit_domain(struct sim_host *m, struct vm *vm);

@@ -34,7 +34,7 @@ static void run_scan_job(const struct sim_host *m, struct job *job)
 	const struct vm *vm;
 
 	scan->capacity_mib = m->capacity_mib;
-	scan->files = calloc(VMS, sizeof(*scan->files));
+	scan->files = calloc(VMS_MAX, sizeof(*scan->files));
 	for_each_sim_host(other)
 		scan->nr_members += other->base->on;
 	scan->storage_failed = m->storage_failed;
@@ -59,9 +59,9 @@ static struct domain_info query_domain(const struct domain *d, const struct vm *
 }
 
 /*
- * Returns true if the guest's last host failed while running a definition that differs from the
- * guest file, for example because a snapshot had switched QEMU to other disks. In this model, the
- * version of the definition stands for the disks that QEMU had locked.
+ * Returns true if, when its last host failed, the guest was running with a definition that differs
+ * from the guest file, for example because a snapshot had switched QEMU to other disks. In this
+ * model, the version of the definition stands for the disks that QEMU had locked.
  */
 static bool disks_were_replaced(const struct guest *guest, const struct vm *vm)
 {
@@ -118,7 +118,7 @@ static void execute_job(struct sim_host *m, struct job *job, struct vm *vm)
 		d->version = 0;
 		break;
 	case JOB_START:
-		virt_start(m, vm, false);
+		virt_start_domain(m, vm, false);
 		break;
 	case JOB_MIGRATE:
 		virt_migrate(m, &world.hosts[job->target - 1], vm, true);
@@ -146,7 +146,7 @@ static bool job_is_in_progress(const struct domain *d, enum job_kind kind)
 static void advance_job(struct sim_host *m, struct worker *worker)
 {
 	struct job *job = &worker->ctx->job;
-	struct vm *vm = vm_named(job->guest.name);
+	struct vm *vm = find_vm_by_name(job->guest.name);
 	struct domain *d = domain_of(m, vm);
 
 	if (worker->phase == WORKER_QUEUED) {
@@ -182,9 +182,9 @@ void jobs_tick(struct sim_host *m)
 			advance_job(m, worker);
 			continue;
 		}
-		file_post(m->event_pipe,
-			  &(struct event){ .kind = EVENT_JOB_DONE, .ctx = worker->ctx },
-			  sizeof(struct event));
+		file_queue_datagram(m->event_pipe,
+				    &(struct event){ .kind = EVENT_JOB_DONE, .ctx = worker->ctx },
+				    sizeof(struct event));
 		*worker = (struct worker){ 0 };
 	}
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* A simulated libvirt with its hook, its QEMU processes and their migrations. */
+/* A simulation of libvirt: the hook, the QEMU processes and migrations. */
 #include "guestd.h"
 
 #define BOOT_MS		1500	/* QEMU start time; longer than in the cluster tests */
@@ -41,7 +41,7 @@ static void begin_domain_start(struct sim_host *m, struct vm *vm, struct sim_hos
 	};
 }
 
-void virt_start(struct sim_host *m, struct vm *vm, bool is_manual)
+void virt_start_domain(struct sim_host *m, struct vm *vm, bool is_manual)
 {
 	struct domain *d = domain_of(m, vm);
 
@@ -82,7 +82,7 @@ void virt_edit_domain(struct sim_host *m, struct vm *vm)
 	queue_lifecycle_event(m, vm);
 }
 
-/* Restarts libvirtd, which forgets why each QEMU exited and kills QEMUs that are starting. */
+/* Restarts libvirtd. The restart loses the QEMU exit reasons and kills QEMUs that are starting. */
 void virt_restart_libvirtd(struct sim_host *m, uint64_t ms)
 {
 	struct vm *vm;
@@ -120,8 +120,8 @@ void server_reply(struct node *node, int id, enum reply_code code, const char *t
 	struct domain *d;
 	struct vm *vm;
 
-	/* An ID above VMS belongs to an administrator's request, whose reply the model ignores. */
-	if (id > VMS)
+	/* Ignore the reply to an administrator's request, which has an ID above VMS_MAX. */
+	if (id > VMS_MAX)
 		return;
 	vm = &world.vms[id - 1];
 	d = domain_of(m, vm);
@@ -157,7 +157,7 @@ static void set_domain_running(struct sim_host *m, struct vm *vm, bool boots)
 	queue_lifecycle_event(m, vm);
 }
 
-static void finish_boot(struct sim_host *m, struct vm *vm)
+static void finish_guest_boot(struct sim_host *m, struct vm *vm)
 {
 	struct domain *d = domain_of(m, vm);
 
@@ -243,7 +243,7 @@ static void domain_tick(struct sim_host *m, struct vm *vm)
 	if (d->qemu == QEMU_IN_HOOK)
 		call_libvirt_hook(m, vm);
 	else if (d->qemu == QEMU_BOOTING)
-		finish_boot(m, vm);
+		finish_guest_boot(m, vm);
 	else if (d->qemu == QEMU_RECEIVING)
 		advance_incoming_migration(m, vm);
 	else if (d->off_ms && d->off_ms <= world.now_ms && !d->peer && d->qemu == QEMU_RUNNING)

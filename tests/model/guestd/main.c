@@ -7,7 +7,10 @@
 
 #define EVENTS	60
 
-/* Returns true if @victim is a member, and more than half of the hosts stay up without it. */
+/*
+ * Returns true if @victim is a member, and more than half of all hosts would remain up without
+ * @victim.
+ */
 static bool majority_survives_loss_of(const struct sim_host *victim)
 {
 	const struct sim_host *m;
@@ -38,7 +41,8 @@ static void inject_isolation(struct sim_host *m, struct vm *vm)
 static void inject_storage_loss(struct sim_host *m, struct vm *vm)
 {
 	for_each_vm(vm)
-		if (running_host(vm) && domain_of(running_host(vm), vm)->version != vm->version)
+		if (host_running_vm(vm) &&
+		    domain_of(host_running_vm(vm), vm)->version != vm->version)
 			return;
 	if (!m->node)
 		return;
@@ -84,24 +88,28 @@ static void inject_drain(struct sim_host *m, struct vm *vm)
 /* Starts the guest manually, either on its own host or on another host. */
 static void inject_guest_start(struct sim_host *m, struct vm *vm)
 {
-	const struct guest *guest = entry_of(vm);
+	const struct guest *guest = guest_list_entry(vm);
 
 	if (guest && guest->host && random_below(3))
 		m = &world.hosts[guest->host - 1];
 	if (m->base->on && !m->libvirt_ms && !domain_of(m, vm)->qemu)
-		virt_start(m, vm, true);
-	/* A failed start hides the preceding shutdown from vcs-guestd, so accept either state. */
+		virt_start_domain(m, vm, true);
+	/*
+	 * A failed start hides the preceding shutdown from vcs-guestd, so the guest may end up
+	 * running or stopped.
+	 */
 	if (domain_of(m, vm)->qemu == QEMU_IN_HOOK && !vm->is_known)
 		vm->expected = EXPECT_ANY;
 }
 
 /*
  * Returns true if vcs-guestd is certain to record a shutdown or an edit of @vm now. "Shutdown and
- * drain" in guests.rst lists the situations in which it may miss a shutdown.
+ * drain" in guests.rst lists the situations in which the daemon may miss a shutdown.
  */
 static bool daemon_would_notice_change(struct sim_host *m, const struct vm *vm)
 {
-	const struct guest *guest = m->node ? guest_lookup(&m->node->list, vm->name) : entry_of(vm);
+	const struct guest *guest = m->node ? guest_lookup(&m->node->list, vm->name) :
+					      guest_list_entry(vm);
 
 	return guest && guest->host == m->nodeid && guest->state == GUEST_RUNNING && !guest->peer &&
 	       domain_of(m, vm)->version && !domain_of(m, vm)->off_ms && !m->libvirt_ms &&
@@ -111,7 +119,7 @@ static bool daemon_would_notice_change(struct sim_host *m, const struct vm *vm)
 
 static void inject_guest_shutdown(struct sim_host *m, struct vm *vm)
 {
-	m = running_host(vm);
+	m = host_running_vm(vm);
 	if (!m)
 		return;
 	model_log("host %u: an administrator shuts down guest %s", m->nodeid, vm->name);
@@ -122,7 +130,7 @@ static void inject_guest_shutdown(struct sim_host *m, struct vm *vm)
 
 static void inject_guest_crash(struct sim_host *m, struct vm *vm)
 {
-	m = running_host(vm);
+	m = host_running_vm(vm);
 	if (!m)
 		return;
 	vm->crashes++;
@@ -133,13 +141,13 @@ static void inject_guest_crash(struct sim_host *m, struct vm *vm)
 
 static void inject_migration(struct sim_host *m, struct vm *vm)
 {
-	if (running_host(vm) && !domain_of(running_host(vm), vm)->off_ms)
-		virt_migrate(running_host(vm), m, vm, random_below(2));
+	if (host_running_vm(vm) && !domain_of(host_running_vm(vm), vm)->off_ms)
+		virt_migrate(host_running_vm(vm), m, vm, random_below(2));
 }
 
 static void inject_definition_edit(struct sim_host *m, struct vm *vm)
 {
-	m = running_host(vm);
+	m = host_running_vm(vm);
 	if (m && daemon_would_notice_change(m, vm))
 		virt_edit_domain(m, vm);
 }
@@ -147,7 +155,7 @@ static void inject_definition_edit(struct sim_host *m, struct vm *vm)
 static void inject_preferred_host_change(struct sim_host *m, struct vm *vm)
 {
 	if (m->node)
-		daemon_submit_request(m, VMS + 1, GMSG_PREFER, vm,
+		daemon_submit_request(m, VMS_MAX + 1, GMSG_PREFER, vm,
 				      random_below(world.nr_hosts + 1));
 }
 
@@ -182,7 +190,7 @@ static bool guest_fits_on_any_host(const struct vm *vm)
 	for_each_sim_host(m) {
 		free_mib = m->capacity_mib;
 		for_each_vm(other)
-			free_mib -= running_host(other) == m ? other->memory_mib : 0;
+			free_mib -= host_running_vm(other) == m ? other->memory_mib : 0;
 		if (free_mib >= vm->memory_mib && !(vm->cannot_start >> m->nodeid & 1))
 			return true;
 	}
@@ -191,8 +199,8 @@ static bool guest_fits_on_any_host(const struct vm *vm)
 
 static void check_final_vm_state(const struct vm *vm)
 {
-	const struct guest *guest = entry_of(vm);
-	struct sim_host *m, *host = running_host(vm);
+	const struct guest *guest = guest_list_entry(vm);
+	struct sim_host *m, *host = host_running_vm(vm);
 
 	if (!guest || !guest->host || guest->peer)
 		model_fail("%s does not have exactly one host", vm->name);
@@ -218,7 +226,7 @@ void check_final_state(void)
 
 	for_each_vm(vm) {
 		check_final_vm_state(vm);
-		is_refused |= entry_of(vm)->failed_on;
+		is_refused |= guest_list_entry(vm)->failed_on;
 	}
 	world_run(20000);
 	if (world.nr_messages - nr_messages > (is_refused ? 20 * world.nr_vms : 0))
@@ -233,7 +241,7 @@ static void run_seed(uint64_t seed)
 	struct sim_host *m;
 	struct vm *vm;
 
-	task_seed(~seed);
+	task_seed_random(~seed);
 	nr_vms = 1 + random_below(10);
 	cluster_config.storage_fences = random_below(2) * 500;
 	world_boot(seed, 3 + random_below(SIM_HOSTS - 2), random_below(3) ? 100 : 6);
@@ -263,10 +271,10 @@ static void run_seed(uint64_t seed)
 
 static bool require_coverage(void)
 {
-	model_require("power fence");
-	model_require("storage fence");
-	model_require("eviction");
-	model_require("drain");
+	model_require_coverage("power fence");
+	model_require_coverage("storage fence");
+	model_require_coverage("eviction");
+	model_require_coverage("drain");
 	return true;
 }
 

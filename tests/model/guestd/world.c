@@ -16,7 +16,7 @@ uint64_t random_deadline_ms(void)
 	return world.now_ms + (random_below(8) ? 0 : random_below(world.lag_ms + 1));
 }
 
-struct sim_host *running_host(const struct vm *vm)
+struct sim_host *host_running_vm(const struct vm *vm)
 {
 	struct sim_host *m;
 
@@ -26,12 +26,12 @@ struct sim_host *running_host(const struct vm *vm)
 	return NULL;
 }
 
-struct vm *vm_named(const char *name)
+struct vm *find_vm_by_name(const char *name)
 {
 	return &world.vms[atoi(name + 2)];
 }
 
-const struct guest *entry_of(const struct vm *vm)
+const struct guest *guest_list_entry(const struct vm *vm)
 {
 	struct sim_host *m;
 
@@ -91,8 +91,8 @@ static void reset_host_after_power_off(struct cluster_node *base)
 }
 
 /*
- * Reboots a host that has left the cluster after a drain, and checks that it runs no QEMU. The
- * check also catches an evicted host with guests that the core has failed to reboot (S7).
+ * Reboots a host that has left the cluster after a drain, and checks that the host runs no QEMU.
+ * The check also fails if the core did not reboot an evicted host that had running guests (S7).
  */
 static void reboot_host_after_leave(struct cluster_node *base)
 {
@@ -125,32 +125,32 @@ void expect_no_qemu(struct sim_host *m, const char *event)
 			model_fail("node %u %s, but still runs %s", m->nodeid, event, vm->name);
 }
 
-static uint64_t network_ns(void)
+static uint64_t network_delay_ns(void)
 {
 	return (random_deadline_ms() - world.now_ms) * MS;
 }
 
-static uint64_t detection_ns(void)
+static uint64_t failure_detection_delay_ns(void)
 {
 	return world.is_hostile ? random_below(1000) * MS : 0;
 }
 
-static uint64_t fence_ns(void)
+static uint64_t fence_duration_ns(void)
 {
 	if (!world.is_hostile)
 		return world.fence_ms * MS;
 	return random_below(random_below(4) ? 1000 : 20000) * MS;
 }
 
-static uint64_t eviction_ns(void)
+static uint64_t eviction_delay_ns(void)
 {
 	return (world.is_hostile ? random_below(60000) : world.eviction_ms) * MS;
 }
 
 struct cluster_config cluster_config = {
 	.join_options = "fence=model",
-	.network_ns = network_ns, .detection_ns = detection_ns,
-	.fence_ns = fence_ns, .eviction_ns = eviction_ns,
+	.network_ns = network_delay_ns, .detection_ns = failure_detection_delay_ns,
+	.fence_ns = fence_duration_ns, .eviction_ns = eviction_delay_ns,
 	.left = reboot_host_after_leave, .powered_off = reset_host_after_power_off,
 };
 
@@ -159,8 +159,8 @@ static void host_tick(struct sim_host *m)
 	if (!m->base->on && !m->base->member && m->boot_ms && world.now_ms >= m->boot_ms) {
 		m->boot_ms = 0;
 		/*
-		 * G4: allow a reboot. A joining host reboots if all other members fail before they
-		 * have sent it the list of pending fences.
+		 * G4: allow a reboot. A joining host reboots if all other members fail before it
+		 * has received the list of pending fences.
 		 */
 		m->may_reboot = true;
 		m->daemon_ms = m->daemon_ms ?: world.now_ms + 1 + random_below(2000);

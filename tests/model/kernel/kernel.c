@@ -159,7 +159,7 @@ bool mutex_held_by_current(const struct mutex *mutex)
 void mutex_lock(struct mutex *mutex)
 {
 	BUG_ON(mutex_held_by_current(mutex));
-	task_preempt();
+	task_maybe_preempt();
 	while (READ_ONCE(mutex->owner))
 		task_wait(mutex, 0);
 	WRITE_ONCE(mutex->owner, task_current());
@@ -172,7 +172,7 @@ void mutex_unlock(struct mutex *mutex)
 	task_tsan_release(mutex);
 	WRITE_ONCE(mutex->owner, NULL);
 	task_wake(mutex);
-	task_preempt();
+	task_maybe_preempt();
 }
 
 /* Number of RCU read-side critical sections in progress, over all tasks. */
@@ -189,7 +189,7 @@ void rcu_read_unlock(void)
 	task_tsan_release(&readers);
 	if (!__atomic_sub_fetch(&readers, 1, __ATOMIC_RELAXED))
 		task_wake(&readers);
-	task_preempt();
+	task_maybe_preempt();
 }
 
 void synchronize_rcu(void)
@@ -217,7 +217,7 @@ void complete(struct completion *completion)
 	task_tsan_release(completion);
 	__atomic_add_fetch(&completion->done, 1, __ATOMIC_RELAXED);
 	task_wake(completion);
-	task_preempt();
+	task_maybe_preempt();
 }
 
 void complete_all(struct completion *completion)
@@ -225,7 +225,7 @@ void complete_all(struct completion *completion)
 	task_tsan_release(completion);
 	WRITE_ONCE(completion->done, INT_MAX);
 	task_wake(completion);
-	task_preempt();
+	task_maybe_preempt();
 }
 
 unsigned long wait_for_completion_timeout(struct completion *completion,

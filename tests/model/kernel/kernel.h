@@ -391,7 +391,7 @@ typedef s64 ktime_t;
 #define ktime_before(a, b)	((a) < (b))
 #define msleep(ms)		task_sleep((u64)(ms) * NSEC_PER_MSEC)
 #define usleep_range(us, max)	task_sleep((us) * 1000UL)
-#define cond_resched()		task_preempt()
+#define cond_resched()		task_maybe_preempt()
 
 /* Waiting */
 
@@ -454,11 +454,11 @@ enum { WQ_UNBOUND, WQ_MEM_RECLAIM, WQ_HIGHPRI };
 #define destroy_work_on_stack(w) ((void)(w))
 #define INIT_DELAYED_WORK(w, fn) INIT_WORK(&(w)->work, fn)
 #define to_delayed_work(w)	container_of(w, struct delayed_work, work)
-/* One pool of workers serves all queues, since the core does not rely on their order. */
+/* One pool of workers serves all queues: the core does not rely on the order of work items. */
 #define alloc_workqueue(...)	((struct workqueue_struct *)&dummy_workqueue)
 #define destroy_workqueue(q)	((void)(q))
 #define system_unbound_wq	alloc_workqueue()
-#define flush_workqueue(q)	((void)(q), work_flush())
+#define flush_workqueue(q)	((void)(q), work_flush_all())
 #define queue_work(q, w)	((void)(q), work_submit(w, 0, false))
 #define queue_delayed_work(q, w, j) ((void)(q), work_submit(&(w)->work, j, false))
 #define mod_delayed_work(q, w, j) ((void)(q), work_submit(&(w)->work, j, true))
@@ -473,7 +473,7 @@ bool flush_work(struct work_struct *work);
 bool flush_delayed_work(struct delayed_work *work);
 struct work_struct *current_work(void);
 /* Waits until no work item is running or ready to run. */
-void work_flush(void);
+void work_flush_all(void);
 
 /* Modules and system state */
 

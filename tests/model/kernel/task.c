@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The scheduler of the cooperative tasks, the virtual clock and the random
- * numbers. This file is compiled without sanitizers, and tells them about each
- * switch of stacks.
+ * numbers. This file is compiled without sanitizers, but notifies the sanitizers of each stack
+ * switch.
  */
 #include <errno.h>
 #include <sanitizer/asan_interface.h>
@@ -66,15 +66,15 @@ static uint64_t now, random_state = 1;
 
 /*
  * Disable three checks of AddressSanitizer. Leak detection is off because tasks do not free their
- * memory when a run ends. Use-after-return detection is off because its fake stacks are slow. ODR
- * checks are off because process.c loads each daemon many times.
+ * memory when a run ends. Use-after-return detection is off because the fake stacks that it needs
+ * are slow. ODR checks are off because process.c loads each daemon many times.
  */
 const char *__asan_default_options(void)
 {
 	return "detect_leaks=0:detect_stack_use_after_return=0:detect_odr_violation=0";
 }
 
-void task_seed(uint64_t seed)
+void task_seed_random(uint64_t seed)
 {
 	random_state = seed * 0x9e3779b97f4a7c15 + 1;
 }
@@ -112,7 +112,7 @@ struct task_group *task_current_group(void)
 	return current->group;
 }
 
-void **task_data(void)
+void **task_local_storage(void)
 {
 	return &current->data;
 }
@@ -279,7 +279,7 @@ void task_leave_kernel(void)
 	in_kernel = NULL;
 }
 
-void task_preempt(void)
+void task_maybe_preempt(void)
 {
 	if (nr_runnable > 1 && !random_below(PREEMPT_ONE_IN))
 		schedule();
@@ -290,7 +290,7 @@ void task_sleep(uint64_t ns)
 	block_current(ns ?: 1);
 }
 
-void task_delay(void)
+void task_random_delay(void)
 {
 	if (task_latency_ns)
 		block_current(task_latency_ns());
@@ -340,9 +340,7 @@ bool task_await(bool (*ready)(const void *arg), const void *arg, uint64_t timeou
 
 /* Creation and exit */
 
-/*
- * Frees @task. The current task cannot free its own stack, so finish_task_switch() frees it later.
- */
+/* Frees @task. A task cannot free its own stack, so finish_task_switch() frees the current task. */
 static void destroy_task(struct task *task)
 {
 	task_array_remove(tasks, &nr_tasks, task);

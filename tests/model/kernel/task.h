@@ -23,19 +23,19 @@ struct task_group {
 	struct task_group *parent;
 };
 
-/* Starts a kernel task, which is never killed. It ends when @run returns. */
+/* Starts a kernel task, which is never killed. The task ends when @run returns. */
 void task_spawn_kernel(const char *name, void (*run)(void *arg), void *arg);
 /* Starts a user task. The main task is also a user task. @group may be NULL. */
 void task_spawn(struct task_group *group, void (*run)(void *arg), void *arg);
 /*
- * Kills the tasks of @group and of its descendant groups. Does not return if the caller is among
- * them.
+ * Kills the tasks of @group and of its descendant groups. Does not return if the caller is one of
+ * the killed tasks.
  */
 void task_group_kill(struct task_group *group);
 struct task_group *task_current_group(void);
 struct task *task_current(void);
 /* Returns the address of a per-task pointer, for use as thread-local storage. */
-void **task_data(void);
+void **task_local_storage(void);
 
 /*
  * A user task calls these before and after each call into the core. No other user task runs in
@@ -45,7 +45,7 @@ void task_enter_kernel(void);
 void task_leave_kernel(void);
 
 /* May switch to another runnable task. */
-void task_preempt(void);
+void task_maybe_preempt(void);
 void task_sleep(uint64_t ns);
 /* Waits for task_wake(@channel), with a timeout of @ns. If @ns is 0, there is no timeout. */
 void task_wait(const void *channel, uint64_t ns);
@@ -58,14 +58,14 @@ bool task_wake_one(const void *channel);
  */
 bool task_await(bool (*ready)(const void *arg), const void *arg, uint64_t timeout_ns);
 /* Sleeps for one scheduling latency. */
-void task_delay(void);
-/* Returns a random scheduling latency. If NULL, there is no latency. */
+void task_random_delay(void);
+/* Optional hook that returns a random scheduling latency. Without it, there is no latency. */
 extern uint64_t (*task_latency_ns)(void);
 
 uint64_t task_now(void);
 
-/* The seeded random number generator. All randomness in a model must come from it. */
-void task_seed(uint64_t seed);
+/* The seeded random number generator. A model must use no other source of randomness. */
+void task_seed_random(uint64_t seed);
 uint64_t task_random(void);
 uint64_t random_below(uint64_t limit);
 bool random_chance(uint32_t per_mille);

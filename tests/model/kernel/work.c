@@ -42,7 +42,7 @@ static struct work_struct *dequeue_ready_work(void)
 	return NULL;
 }
 
-/* Returns the time until the next delay expires, or 0 if there is none. */
+/* Returns the time until the next delayed work item is due, or 0 if no item is delayed. */
 static u64 ns_until_next_expiry(void)
 {
 	const struct work_struct *work;
@@ -66,9 +66,9 @@ static void run_worker(void *unused)
 		if (!--nr_idle)
 			task_spawn_kernel("worker", run_worker, unused);
 		task_tsan_acquire(self.work);
-		*task_data() = self.work;
+		*task_local_storage() = self.work;
 		self.work->func(self.work);
-		*task_data() = NULL;
+		*task_local_storage() = NULL;
 		task_tsan_release(self.work);
 		nr_idle++;
 		list_del(&self.node);
@@ -114,7 +114,7 @@ bool work_submit(struct work_struct *work, unsigned long delay, bool modify)
 		enqueue_work(work, delay);
 	else
 		was_pending = true;
-	task_preempt();
+	task_maybe_preempt();
 	return modify ? was_pending : !was_pending;
 }
 
@@ -150,7 +150,7 @@ bool flush_delayed_work(struct delayed_work *work)
 	return flush_work(&work->work);
 }
 
-void work_flush(void)
+void work_flush_all(void)
 {
 	while (!list_empty(&workers) ||
 	       (!list_empty(&queue) &&
@@ -161,5 +161,5 @@ void work_flush(void)
 
 struct work_struct *current_work(void)
 {
-	return *task_data();
+	return *task_local_storage();
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The kernel consumers of the listeners model. Each node has two consumers, which compete for one
- * group name and register whether or not the cluster exists. They sometimes use the wrong level,
- * fail a start, withdraw, or unregister from a callback. Each registration has its own struct
- * vcs_listener, so that AddressSanitizer reports any use after unregistration.
+ * group name and register whether or not the cluster exists. The consumers sometimes use the wrong
+ * level, fail a start, withdraw, or unregister from a callback. Each registration has its own
+ * struct vcs_listener, so that AddressSanitizer reports any use after unregistration.
  */
 #include "vcs/core/cluster.h"
 #include "listeners.h"
@@ -61,8 +61,8 @@ static void consumer_unregister(struct vcs_listener *listener)
 	s->unregistered = true;
 }
 
-static struct consumer *callback_enter(struct vcs_listener *listener, const char *name,
-				       bool is_recovery)
+static struct consumer *log_and_check_callback(struct vcs_listener *listener, const char *name,
+					       bool is_recovery)
 {
 	struct consumer *c = to_registration(listener)->consumer;
 
@@ -74,14 +74,15 @@ static struct consumer *callback_enter(struct vcs_listener *listener, const char
 }
 
 /*
- * If the session has unregisters_itself set, unregisters the listener from within its callback at
- * random. If @may_be_last is set, no further callback is guaranteed, so it always unregisters.
+ * Randomly unregisters the listener from within a callback, if the session has unregisters_itself
+ * set. @may_be_last means that no further callback may come, so the listener is then always
+ * unregistered.
  */
 static void maybe_unregister_in_callback(struct vcs_listener *listener, bool may_be_last)
 {
 	const struct session *s = &to_registration(listener)->consumer->session;
 
-	if (!s->unregisters_itself || !(may_be_last || one_in(4)))
+	if (!s->unregisters_itself || !(may_be_last || random_one_in(4)))
 		return;
 	model_cover("unregistration from a callback", 1);
 	consumer_unregister(listener);
@@ -89,7 +90,7 @@ static void maybe_unregister_in_callback(struct vcs_listener *listener, bool may
 
 static void consumer_stop(struct vcs_listener *listener)
 {
-	struct consumer *c = callback_enter(listener, "stop", true);
+	struct consumer *c = log_and_check_callback(listener, "stop", true);
 
 	sleep_random_ms(5);
 	c->session.running = false;
@@ -115,8 +116,8 @@ static void check_others_have_stopped(const struct consumer *c)
 }
 
 /*
- * Reports a failed start. If it is the first start, the core withdraws the listener. Otherwise, the
- * consumer keeps running until its node is evicted.
+ * Reports a failed start. If the listener's first start fails, the core withdraws the listener.
+ * After a later start fails, the consumer keeps running until its node is evicted.
  */
 static void consumer_fail_start(struct vcs_listener *listener, struct session *s,
 				struct vcs_recovery_id id)
@@ -135,7 +136,7 @@ static void consumer_fail_start(struct vcs_listener *listener, struct session *s
 
 static void consumer_start(struct vcs_listener *listener, const struct vcs_change *change)
 {
-	struct consumer *c = callback_enter(listener, "start", true);
+	struct consumer *c = log_and_check_callback(listener, "start", true);
 	struct session *s = &c->session;
 
 	if (!s->knows_cluster)
@@ -154,7 +155,7 @@ static void consumer_start(struct vcs_listener *listener, const struct vcs_chang
 		check_others_have_stopped(c);
 	slots_check_start(change);
 	sleep_random_ms(5);
-	if (!faults_over && one_in(s->has_recovered ? 50 : 6)) {
+	if (!faults_over && random_one_in(s->has_recovered ? 50 : 6)) {
 		consumer_fail_start(listener, s, change->id);
 	} else {
 		slots_record_recovery_done(change);
@@ -166,7 +167,7 @@ static void consumer_start(struct vcs_listener *listener, const struct vcs_chang
 
 static void consumer_finish(struct vcs_listener *listener)
 {
-	struct session *s = &callback_enter(listener, "finish", true)->session;
+	struct session *s = &log_and_check_callback(listener, "finish", true)->session;
 
 	s->finished_seq = s->seq;
 	maybe_unregister_in_callback(listener, true);
@@ -174,7 +175,7 @@ static void consumer_finish(struct vcs_listener *listener)
 
 static void consumer_cluster_changed(struct vcs_listener *listener, bool quorate)
 {
-	callback_enter(listener, "cluster_changed", false)->session.knows_cluster = true;
+	log_and_check_callback(listener, "cluster_changed", false)->session.knows_cluster = true;
 	maybe_unregister_in_callback(listener, false);
 }
 
@@ -190,7 +191,7 @@ static bool ended_error_is_valid(const struct session *s, int error)
 
 static void consumer_ended(struct vcs_listener *listener, int error)
 {
-	struct consumer *c = callback_enter(listener, "ended", false);
+	struct consumer *c = log_and_check_callback(listener, "ended", false);
 
 	if (!ended_error_is_valid(&c->session, error))
 		model_fail("node %u: ended() was called with unexpected error %d", c->node->nodeid,
@@ -214,14 +215,14 @@ static struct vcs_listener *consumer_register(struct consumer *c)
 
 	c->session = (struct session){
 		.is_final = faults_over,
-		.unregisters_itself = !faults_over && one_in(3),
+		.unregisters_itself = !faults_over && random_one_in(3),
 		.was_early = !cluster,
 	};
 	vcs_cluster_put(cluster);
 	r->consumer = c;
 	r->listener = (struct vcs_listener){
 		.net = c->node->net, .cluster = CLUSTER, .name = "kernel", .ops = &ops,
-		.level = !faults_over && one_in(6) ? VCS_LEVEL_LOCK : VCS_LEVEL_FS,
+		.level = !faults_over && random_one_in(6) ? VCS_LEVEL_LOCK : VCS_LEVEL_FS,
 	};
 	if (vcs_register_listener(&r->listener))
 		model_fail("node %u: cannot register a listener", c->node->nodeid);
@@ -247,11 +248,11 @@ static void run_one_registration(struct consumer *c)
 		return;
 	}
 	wait_until_ended(s);
-	if (!s->is_final && one_in(2)) {
+	if (!s->is_final && random_one_in(2)) {
 		s->leaving = true;
 		vcs_listener_withdraw(listener);
 		s->withdrawn = true;
-		if (one_in(2))
+		if (random_one_in(2))
 			wait_until_ended(s);
 	}
 	consumer_unregister(listener);
@@ -271,14 +272,14 @@ void consumers_start(void)
 {
 	struct consumer *c;
 
-	model_require("start after an early registration");
-	model_require("failed first start");
-	model_require("failed later start");
-	model_require("rejected name");
-	model_require("rejected level");
-	model_require("completed withdrawal");
-	model_require("unregistration from a callback");
-	model_require("reused slot");
+	model_require_coverage("start after an early registration");
+	model_require_coverage("failed first start");
+	model_require_coverage("failed later start");
+	model_require_coverage("rejected name");
+	model_require_coverage("rejected level");
+	model_require_coverage("completed withdrawal");
+	model_require_coverage("unregistration from a callback");
+	model_require_coverage("reused slot");
 	for_each_consumer(c) {
 		c->node = &cluster_nodes[(c - consumers) % NODES];
 		c->is_primary = c < consumers + NODES;

@@ -2,8 +2,9 @@
 /*
  * A model of the listeners (vcs/listener) on three nodes that join and leave. This file has the
  * main loop and the user-space clients; consumers.c has the kernel consumers. Each node runs one
- * client for each group. Clients die, stall, leave and return; those of the group "rogue" also make
- * invalid calls. Unlike the daemon models, this one calls the core from concurrent tasks.
+ * client for each group. Clients die, stall, leave and return; the clients of the group "rogue"
+ * also make invalid calls. Unlike the daemon models, this model calls the core from concurrent
+ * tasks.
  */
 #include "vcs/membership/leave.h"
 #include "vcs/listener/user.h"
@@ -75,7 +76,7 @@ static int receive_callback(const struct vcs_user_call *call, void *arg)
 		c->took_over = false;
 	}
 	c->stop_pending |= call->call == VCS_LISTENER_CB_STOP;
-	if (one_in(4))
+	if (random_one_in(4))
 		c->old_number = c->number;
 	c->call = call->call;
 	c->number = call->number;
@@ -99,7 +100,7 @@ static void send_message(struct client *c)
 	if (message == MESSAGES)
 		return;
 	nr_sent++;
-	vcs_user_send(c->cookie, one_in(2) ? c->seq : 0, &message, sizeof(message));
+	vcs_user_send(c->cookie, random_one_in(2) ? c->seq : 0, &message, sizeof(message));
 }
 
 static void acknowledge_stop(struct client *c)
@@ -117,7 +118,7 @@ static void make_invalid_call(struct client *c)
 	switch (task_random() % 6) {
 	case 0:
 		vcs_user_complete_start(c->cookie, c->seq + task_random() % 2,
-					one_in(4) ? -EIO : 0);
+					random_one_in(4) ? -EIO : 0);
 		break;
 	case 1:
 		acknowledge_stop(c);
@@ -129,7 +130,7 @@ static void make_invalid_call(struct client *c)
 		c->withdrawn |= !vcs_user_withdraw(c->cookie);
 		break;
 	case 4:
-		vcs_user_set_dirty(c->cookie, one_in(2));
+		vcs_user_set_dirty(c->cookie, random_one_in(2));
 		break;
 	default:
 		vcs_user_set_waiting_for(c->cookie, "godot");
@@ -143,7 +144,7 @@ static bool serve_one_callback(struct client *c)
 	    (faults_over && c->withdrawn))
 		return false;
 	sleep_random_ms(c->call == VCS_LISTENER_CB_NONE ? 200 : 5);
-	if (!faults_over && c->group == ROGUE && one_in(4))
+	if (!faults_over && c->group == ROGUE && random_one_in(4))
 		make_invalid_call(c);
 	switch (c->call) {
 	case VCS_LISTENER_CB_STOP:
@@ -154,7 +155,7 @@ static bool serve_one_callback(struct client *c)
 		c->running = true;
 		if (c->group != ROGUE)
 			check_other_clients_stopped(c);
-		if (one_in(3))
+		if (random_one_in(3))
 			send_message(c);
 		vcs_user_complete_start(c->cookie, c->seq, 0);
 		break;
@@ -162,7 +163,7 @@ static bool serve_one_callback(struct client *c)
 		c->running = false;
 		return false;
 	default:
-		if (!faults_over && one_in(10))
+		if (!faults_over && random_one_in(10))
 			send_message(c);
 	}
 	return true;
@@ -179,7 +180,7 @@ static void run_client_session(struct client *c, struct vcs_cluster *cluster)
 {
 	const struct vcs_user_options options = {
 		.level = c->group ? VCS_LEVEL_USER : VCS_LEVEL_LOCK, .dirty = c->group == 1,
-		.timeout_ms = TIMEOUT_MS, .notify_changes = one_in(2),
+		.timeout_ms = TIMEOUT_MS, .notify_changes = random_one_in(2),
 	};
 	struct vcs_user_last_start prev;
 
@@ -188,18 +189,19 @@ static void run_client_session(struct client *c, struct vcs_cluster *cluster)
 	atomic_set(&c->sock->refs, 1);
 	c->number = 0;
 	c->stop_pending = false;
-	if (!vcs_user_listen(cluster, groups[c->group], &options, c->sock, 1, &c->cookie, &prev)) {
+	if (!vcs_user_attach_to_listener(cluster, groups[c->group], &options, c->sock, 1,
+					 &c->cookie, &prev)) {
 		c->took_over = prev.recovery_seq;
 		while (serve_one_callback(c)) {
-			if (faults_over || !one_in(100))
+			if (faults_over || !random_one_in(100))
 				continue;
-			if (one_in(2))
+			if (random_one_in(2))
 				break;
 			/* The group need not wait for a stalled client that is not dirty. */
 			c->running &= options.dirty;
 			sleep_random_ms(3 * TIMEOUT_MS);
 		}
-		if ((faults_over || one_in(2)) && !vcs_user_leave(c->cookie)) {
+		if ((faults_over || random_one_in(2)) && !vcs_user_leave(c->cookie)) {
 			c->running = false;
 			c->withdrawn = false;
 		}
@@ -283,8 +285,8 @@ static void check_message_order(void)
 }
 
 /*
- * Acts as the administrator of a node: joins the cluster, sometimes leaves it, and cleans up after
- * an eviction so that the node can join again.
+ * Acts as the administrator of a node: joins the cluster, sometimes leaves, and cleans up after an
+ * eviction so that the node can join again.
  */
 static void run_administrator(void *arg)
 {
@@ -299,9 +301,9 @@ static void run_administrator(void *arg)
 		}
 		if (READ_ONCE(cluster->state) == VCS_CLUSTER_EVICTED) {
 			vcs_cluster_leave(cluster, true);
-			vcs_users_release_orphans(cluster);
-		} else if (!faults_over && one_in(20)) {
-			vcs_cluster_leave(cluster, one_in(2));
+			vcs_unregister_clientless_listeners(cluster);
+		} else if (!faults_over && random_one_in(20)) {
+			vcs_cluster_leave(cluster, random_one_in(2));
 		}
 		vcs_cluster_put(cluster);
 	}
@@ -320,7 +322,7 @@ static bool all_nodes_are_members(void)
 /* Returns a delay that is usually zero, so that upcalls race with the clients. */
 static uint64_t random_short_delay(void)
 {
-	return one_in(4) ? random_below(5) * MS : 0;
+	return random_one_in(4) ? random_below(5) * MS : 0;
 }
 
 static void run_seed(uint64_t seed)
@@ -332,7 +334,7 @@ static void run_seed(uint64_t seed)
 	struct cluster_node *node;
 
 	cluster_start(&config, seed);
-	model_require("power fence");
+	model_require_coverage("power fence");
 	for_each_node(node)
 		task_spawn_kernel("administrator", run_administrator, node);
 	start_clients();

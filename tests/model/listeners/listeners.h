@@ -11,7 +11,7 @@
 
 #define for_each_node(node) for ((node) = cluster_nodes; (node) < cluster_nodes + NODES; (node)++)
 
-static inline bool one_in(u32 n)
+static inline bool random_one_in(u32 n)
 {
 	return !random_below(n);
 }

@@ -61,7 +61,7 @@ static void check_lowest_free_slots_used(const struct vcs_change *change,
 
 /*
  * A slot may be released only after all members have completed a recovery that reported the
- * departure of its owner, or when the whole group has ceased to exist.
+ * departure of the slot's owner, or when the whole group has ceased to exist.
  */
 static void check_slot_release(const struct history *history, u32 slot,
 			       const struct vcs_change *change, const struct slot_owner *owners)

@@ -4,10 +4,10 @@
  * is known to a single node for only a few milliseconds, and random link failures rarely hit that
  * window. The adversary
  *
- *  - isolates a node from some or all peers just as it sends a PREPARE, an ACCEPT or a DECIDE,
- *    and may reconnect the nodes that it isolated earlier;
- *  - reboots the nodes that decide a view, except for its joiners, and then connects them only to
- *    the nodes that missed the view;
+ *  - isolates a node from some or all peers just as that node sends a PREPARE, an ACCEPT or a
+ *    DECIDE, and may reconnect the nodes that were isolated earlier;
+ *  - reboots the nodes that decide a view, but not the view's joiners, and then connects the
+ *    rebooted nodes only to the nodes that missed the view;
  *  - duplicates a reply long after its ballot has ended.
  *
  * Failure detection is fast, so that many attacks fit into one seed.
@@ -35,19 +35,19 @@ static void schedule_attack(struct sim *sim)
 	u32 ms = 50;
 
 	sim->attack = sim_chance(sim, 50) ? ATTACK_VIEW :
-		      kinds[sim_below(sim, ARRAY_SIZE(kinds))];
+		      kinds[sim_random_below(sim, ARRAY_SIZE(kinds))];
 	if (sim_chance(sim, 600)) {
 		ms = 3 * failure_timeout_ms_of(sim);
-		sim_post(sim, SIM_RESTORE_LINKS, sim->now + sim_below(sim, ms));
+		sim_schedule_event(sim, SIM_RESTORE_LINKS, sim->now + sim_random_below(sim, ms));
 	}
-	sim->attack_at = sim->now + sim_below(sim, ms);
+	sim->attack_at = sim->now + sim_random_below(sim, ms);
 }
 
 void sim_adversary_setup(struct sim *sim)
 {
 	struct cman_config *config = &sim->config;
 
-	config->dead_threshold = 3 + sim_below(sim, 3);
+	config->dead_threshold = 3 + sim_random_below(sim, 3);
 	config->formation_wait_ms = failure_timeout_ms_of(sim) +
 				    5 * config->heartbeat_ms;
 	config->reboot_fences = true;
@@ -90,12 +90,12 @@ static u64 view_joiners(const struct sim *sim, const struct cman_msg *msg)
 }
 
 /*
- * The nodes that decided the view reboot as soon as it has been delivered. Afterwards they can
- * reach the nodes that missed the view, but not the nodes that joined in it.
+ * Schedules a reboot of the nodes that decided a view, just after the view is delivered. After the
+ * reboot, they can reach the nodes that missed the view, but not the view's joiners.
  */
 static void schedule_repartition(struct sim *sim, u32 from, u64 joined)
 {
-	struct sim_event *event = sim_post(sim, SIM_REPARTITION, sim->now + 50);
+	struct sim_event *event = sim_schedule_event(sim, SIM_REPARTITION, sim->now + 50);
 
 	event->a = joined;
 	event->b = joined | nodes_unable_to_reach(sim, from);
@@ -112,7 +112,7 @@ void sim_repartition(struct sim *sim, u64 joined, u64 stay)
 		if (stay & BIT_ULL(i))
 			continue;
 		sim_crash(sim, i);
-		sim_post(sim, SIM_START, sim->now + 100)->node = i;
+		sim_schedule_event(sim, SIM_START, sim->now + 100)->node = i;
 	}
 	sim_restore_links(sim);
 	partition_nodes(sim, joined, ~joined);
@@ -150,7 +150,7 @@ static bool try_attack(struct sim *sim, u32 from, const struct cman_msg *msg)
 	return true;
 }
 
-/* Called before a message is transmitted. */
+/* Called before each transmission. Carries out the planned attack if the message matches. */
 void sim_adversary_inspect_msg(struct sim *sim, u32 from, const u8 *data, size_t len)
 {
 	struct cman_msg msg;
@@ -175,5 +175,5 @@ u32 sim_duplicate_delay_ms(struct sim *sim, u8 type)
 	    (type != CMAN_MSG_PROMISE && type != CMAN_MSG_ACCEPTED) ||
 	    !sim_chance(sim, 300))
 		return 0;
-	return 1 + sim_below(sim, 2 * failure_timeout_ms_of(sim));
+	return 1 + sim_random_below(sim, 2 * failure_timeout_ms_of(sim));
 }

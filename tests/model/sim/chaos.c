@@ -10,15 +10,15 @@ static void choose_nodelist(struct sim *sim)
 	struct cman_config *config = &sim->config;
 	u32 i;
 
-	sim->n = 2 + sim_below(sim, 6);
+	sim->n = 2 + sim_random_below(sim, 6);
 	if (sim_chance(sim, 200))
 		sim->n = 2;
 	sim->adversary = sim->seed / 2 % 2 && !sim_is_scripted_seed(sim) &&
 			 !sim_is_cold_start_seed(sim) && !sim_is_lone_node_seed(sim) &&
 			 !sim_is_switch_restart_seed(sim) && !sim->reconfig;
-	/* Prefer five nodes, because in a smaller cluster all majorities are nearly the same. */
+	/* Prefer five nodes: in a smaller cluster, any two majorities share most of their nodes. */
 	if (sim->adversary)
-		sim->n = sim_chance(sim, 500) ? 5 : 3 + sim_below(sim, 5);
+		sim->n = sim_chance(sim, 500) ? 5 : 3 + sim_random_below(sim, 5);
 	if (sim->force_nodes)
 		sim->n = sim->force_nodes;
 	config->nodes.nr = sim->n;
@@ -28,8 +28,8 @@ static void choose_nodelist(struct sim *sim)
 	}
 	config->two_node = sim->n == 2 && sim_chance(sim, 850);
 	if (sim->n > 2 && sim_chance(sim, 150))
-		config->nodes.node[sim_below(sim, sim->n)].votes =
-			sim_below(sim, 3);
+		config->nodes.node[sim_random_below(sim, sim->n)].votes =
+			sim_random_below(sim, 3);
 	config->nodelist_digest = sim->n;
 }
 
@@ -57,17 +57,17 @@ static void choose_options(struct sim *sim)
 
 static void choose_fault_rates(struct sim *sim)
 {
-	sim->loss = sim_chance(sim, 500) ? sim_below(sim, 150) : 0;
-	sim->dup = sim_chance(sim, 500) ? sim_below(sim, 100) : 0;
-	sim->reorder = sim_chance(sim, 500) ? sim_below(sim, 100) : 0;
-	sim->delay_max = 1 + sim_below(sim, sim_chance(sim, 300) ? 150 : 10);
+	sim->loss = sim_chance(sim, 500) ? sim_random_below(sim, 150) : 0;
+	sim->dup = sim_chance(sim, 500) ? sim_random_below(sim, 100) : 0;
+	sim->reorder = sim_chance(sim, 500) ? sim_random_below(sim, 100) : 0;
+	sim->delay_max = 1 + sim_random_below(sim, sim_chance(sim, 300) ? 150 : 10);
 	sim->use_replay = sim_chance(sim, 500);
-	sim->fence_fail = sim_chance(sim, 400) ? sim_below(sim, 700) : 0;
+	sim->fence_fail = sim_chance(sim, 400) ? sim_random_below(sim, 700) : 0;
 	sim->fence_min = 50;
-	sim->fence_ms = 100 + sim_below(sim, 3000);
+	sim->fence_ms = 100 + sim_random_below(sim, 3000);
 	sim->rejoin_ms = 3000;
-	sim->slow_io = sim_below(sim, 80);
-	sim->chaos_ms = 500 + sim_below(sim, 5000);
+	sim->slow_io = sim_random_below(sim, 80);
+	sim->chaos_ms = 500 + sim_random_below(sim, 5000);
 	if (sim->storage_fence) {
 		/* Make it likely that two nodes fence each other at the same time. */
 		sim->fence_ms = 3000;
@@ -104,8 +104,8 @@ static void init_machines(struct sim *sim)
 		memcpy(sim->machines[i].machine_id, id, VCS_MACHINE_ID_LEN);
 		if (sim->fault_free)
 			continue;
-		sim_post(sim, SIM_START, sim_below(sim, sim_chance(sim, 850) ?
-						   2000 : 15000))->node = i;
+		sim_schedule_event(sim, SIM_START, sim_random_below(sim, sim_chance(sim, 850) ?
+								    2000 : 15000))->node = i;
 	}
 }
 
@@ -118,11 +118,11 @@ void sim_setup(struct sim *sim)
 	choose_fault_rates(sim);
 	choose_scenario(sim);
 	init_machines(sim);
-	heal_at = 15000 + sim_below(sim, 25000);
+	heal_at = 15000 + sim_random_below(sim, 25000);
 	if (!sim->heal_at)
 		sim->heal_at = heal_at;
-	sim_post(sim, SIM_CHAOS, sim_below(sim, 6000));
-	sim_post(sim, SIM_HEAL, sim->heal_at);
+	sim_schedule_event(sim, SIM_CHAOS, sim_random_below(sim, 6000));
+	sim_schedule_event(sim, SIM_HEAL, sim->heal_at);
 }
 
 void sim_cut_links(struct sim *sim, u64 from, u64 to)
@@ -151,11 +151,11 @@ static void partition_randomly(struct sim *sim)
 
 static void crash_node(struct sim *sim, u32 node)
 {
-	u64 off = sim_chance(sim, 400) ? 50 + sim_below(sim, 700) :
-					 1000 + sim_below(sim, 8000);
+	u64 off = sim_chance(sim, 400) ? 50 + sim_random_below(sim, 700) :
+					 1000 + sim_random_below(sim, 8000);
 
 	sim_crash(sim, node);
-	sim_post(sim, SIM_START, sim->now + off)->node = node;
+	sim_schedule_event(sim, SIM_START, sim->now + off)->node = node;
 }
 
 static void crash_random_nodes(struct sim *sim, u32 per_mille)
@@ -170,28 +170,28 @@ static void crash_random_nodes(struct sim *sim, u32 per_mille)
 /* Prefer the first node, which is usually the coordinator. */
 static u32 choose_victim(struct sim *sim)
 {
-	return sim_chance(sim, 300) ? 0 : sim_below(sim, sim->n);
+	return sim_chance(sim, 300) ? 0 : sim_random_below(sim, sim->n);
 }
 
 static void stall_pause_or_leave(struct sim *sim, struct sim_inc *inc)
 {
-	switch (sim_below(sim, 4)) {
+	switch (sim_random_below(sim, 4)) {
 	case 0:
-		inc->stalled_until = sim->now + 500 + sim_below(sim, 5000);
+		inc->stalled_until = sim->now + 500 + sim_random_below(sim, 5000);
 		model_cover("stalled node", 1);
 		break;
 	case 1:
-		sim_post(sim, SIM_LEAVE, sim->now)->inc = inc->id;
+		sim_schedule_event(sim, SIM_LEAVE, sim->now)->inc = inc->id;
 		break;
 	default:
-		inc->paused_until = sim->now + 100 + sim_below(sim, 4000);
+		inc->paused_until = sim->now + 100 + sim_random_below(sim, 4000);
 	}
 }
 
 void sim_inject_next_fault(struct sim *sim)
 {
-	u32 node = choose_victim(sim), other = sim_below(sim, sim->n);
-	struct sim_inc *inc = sim_inc_of(sim, node);
+	u32 node = choose_victim(sim), other = sim_random_below(sim, sim->n);
+	struct sim_inc *inc = sim_current_incarnation(sim, node);
 
 	if (sim->scripted) {
 		sim_script_try_next_step(sim);
@@ -199,10 +199,10 @@ void sim_inject_next_fault(struct sim *sim)
 	}
 	if (sim->healed || sim->fault_free)
 		return;
-	sim_post(sim, SIM_CHAOS, sim->now + 50 + sim_below(sim, sim->chaos_ms));
+	sim_schedule_event(sim, SIM_CHAOS, sim->now + 50 + sim_random_below(sim, sim->chaos_ms));
 	if (sim_chance(sim, 500))
 		sim_restore_links(sim);
-	switch (sim_below(sim, 14)) {
+	switch (sim_random_below(sim, 14)) {
 	case 0:
 	case 1:
 	case 2:
@@ -234,8 +234,8 @@ void sim_inject_next_fault(struct sim *sim)
 	case 10:
 		/* In half of the cases, delay the packets by about the failure timeout. */
 		sim->slow[node] = sim_chance(sim, 500) ?
-			900 + sim_below(sim, 400) :
-			100 + sim_below(sim, 1500);
+			900 + sim_random_below(sim, 400) :
+			100 + sim_random_below(sim, 1500);
 		break;
 	case 11:
 		if (sim->use_replay)
@@ -263,21 +263,21 @@ void sim_stop_faults(struct sim *sim)
 		sim_boot(sim, i);
 	if (sim->lone_node)
 		sim_lone_node_rejoin(sim);
-	sim_post(sim, SIM_CHECK_PROGRESS, sim->now + 500);
+	sim_schedule_event(sim, SIM_CHECK_PROGRESS, sim->now + 500);
 }
 
 static u64 expected_members(const struct sim *sim)
 {
-	return sim->reconfig ? sim_eligible_machines(sim) : BIT_ULL(sim->n) - 1;
+	return sim->reconfig ? sim_machines_eligible_to_join(sim) : BIT_ULL(sim->n) - 1;
 }
 
 static bool has_converged(struct sim *sim)
 {
-	struct sim_inc *first = sim_inc_of(sim, __ffs64(expected_members(sim)));
+	struct sim_inc *first = sim_current_incarnation(sim, __ffs64(expected_members(sim)));
 	u32 i;
 
 	cman_for_each(i, expected_members(sim)) {
-		struct sim_inc *inc = sim_inc_of(sim, i);
+		struct sim_inc *inc = sim_current_incarnation(sim, i);
 
 		if (!inc || !first || !inc->core->joined || !inc->core->writing ||
 		    inc->core->view.nr_members != hweight64(expected_members(sim)) ||
@@ -295,7 +295,7 @@ static void record_msgs_to_await(struct sim *sim)
 	u32 i;
 
 	cman_for_each(i, expected_members(sim))
-		sim->goal[i] = sim_inc_of(sim, i)->app_seq + 1;
+		sim->goal[i] = sim_current_incarnation(sim, i)->app_seq + 1;
 }
 
 static bool all_msgs_delivered(struct sim *sim)
@@ -304,7 +304,7 @@ static bool all_msgs_delivered(struct sim *sim)
 
 	cman_for_each(i, expected_members(sim))
 		cman_for_each(k, expected_members(sim))
-			if (sim_inc_of(sim, i)->core->last_from[k] < sim->goal[k])
+			if (sim_current_incarnation(sim, i)->core->last_from[k] < sim->goal[k])
 				return false;
 	return true;
 }
@@ -331,7 +331,7 @@ static void trace_cluster_state(struct sim *sim)
 	u32 i;
 
 	for (i = 0; i < sim->n; i++) {
-		struct sim_inc *inc = sim_inc_of(sim, i);
+		struct sim_inc *inc = sim_current_incarnation(sim, i);
 		const struct cman_leader *leader;
 		struct cman_status status;
 
@@ -381,6 +381,6 @@ bool sim_poll_convergence(struct sim *sim)
 		model_fail(sim->converged ? "messages were not delivered in time" :
 			   "the cluster did not converge in time");
 	}
-	sim_post(sim, SIM_CHECK_PROGRESS, sim->now + 500);
+	sim_schedule_event(sim, SIM_CHECK_PROGRESS, sim->now + 500);
 	return false;
 }

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The safety checks, which run after each event that could violate them. None of these may happen:
+ * The safety checks, which run after each relevant event. A seed fails if any of these happens:
  *
  *  - a write reaches the disk after the members of a later view, which excludes the writer,
  *    have started to write;
  *  - two different views have the same generation, unless all incarnations that saw the first
  *    view have ended;
- *  - two nodes deliver the messages of a generation in different orders, with the same exception;
+ *  - two nodes deliver the messages of a generation in different orders, unless the node that
+ *    delivered them first has ended;
  *  - members that move together from one view to the next have delivered different messages;
  *  - a departed incarnation becomes a member again;
  *  - a view lacks a majority, unless all departed members left cleanly;
@@ -120,7 +121,7 @@ static struct sim_view *find_view(struct sim *sim, u32 uuid, u64 generation)
  * Checks that the earlier incarnations of a node that joined with VCS_MEMBER_PREV_FENCED have no
  * writes in flight. Incarnations of clusters other than @uuid are ignored.
  */
-static void check_prev_fenced(struct sim *sim, const struct sim_inc *inc, u32 uuid)
+static void check_prev_incarnations_fenced(struct sim *sim, const struct sim_inc *inc, u32 uuid)
 {
 	u32 i;
 
@@ -137,7 +138,7 @@ static void check_prev_fenced(struct sim *sim, const struct sim_inc *inc, u32 uu
 /*
  * Checks that a removed incarnation does not become a member again. There is one exception: an
  * incarnation that was removed before it received its first view has never acted as a member, so it
- * is allowed in a different cluster.
+ * may join a different cluster.
  */
 static void check_view_member(struct sim *sim, const struct sim_view *now,
 			      const struct vcs_member *member)
@@ -156,7 +157,7 @@ static void check_view_member(struct sim *sim, const struct sim_view *now,
 		model_fail("incarnation %u is a member again", inc->id);
 	if ((member->flags & VCS_MEMBER_PREV_FENCED) &&
 	    member->joined_generation == now->generation)
-		check_prev_fenced(sim, inc, now->uuid);
+		check_prev_incarnations_fenced(sim, inc, now->uuid);
 }
 
 /* With two_node, a node is removed only if it was fenced, or restarted with no I/O in flight. */
@@ -257,7 +258,7 @@ static struct sim_view *add_view(struct sim *sim, const struct sim_inc *inc, u32
 	return now;
 }
 
-/* Treats @view as if it had never existed, because all incarnations that saw it have ended. */
+/* Treats @view as if it had never existed. Call only if all incarnations that saw it have ended. */
 static void discard_view(struct sim *sim, const struct sim_view *view)
 {
 	u32 i;
@@ -297,7 +298,7 @@ static struct sim_view *find_discarded_view(struct sim_view *newest, const struc
 	return newest;
 }
 
-/* All members that come from the previous view must have delivered the same messages in it. */
+/* Members that enter a view together must have delivered the same messages in the old view. */
 static void check_virtual_synchrony(struct sim_inc *inc, struct sim_view *now)
 {
 	struct sim_core *core = inc->core;
@@ -408,8 +409,8 @@ void sim_check_msg_order(struct sim *sim, struct sim_inc *inc, u64 digest)
 }
 
 /*
- * Returns true if the writes that @inc issued in @generation must no longer reach the disk once the
- * members of @view have started to write.
+ * Returns true if, once the members of @view have started to write, it is an error for a write that
+ * @inc issued in @generation to reach the disk.
  */
 static bool view_forbids_writes(const struct sim *sim, const struct sim_view *view,
 				const struct sim_inc *inc, u64 generation)
@@ -418,7 +419,7 @@ static bool view_forbids_writes(const struct sim *sim, const struct sim_view *vi
 		return false;
 	if (view->uuid == inc->uuid)
 		return view->generation > generation;
-	/* A node in sim->founders declared on joining that its old incarnations no longer write. */
+	/* Exempt sim->founders: they declared on joining that their old I/O had ended. */
 	return view->uuid > inc->uuid &&
 	       !(sim->founders[view->uuid] & BIT_ULL(inc->node));
 }
@@ -437,7 +438,7 @@ void sim_check_fs_start(struct sim *sim, struct sim_inc *inc)
 	u32 i;
 
 	for (i = 0; i < sim->n; i++) {
-		const struct sim_inc *other = sim_inc_of(sim, i);
+		const struct sim_inc *other = sim_current_incarnation(sim, i);
 
 		if (other && !other->fenced && other->core->writing &&
 		    (is_in_other_cluster(view, other) ||
@@ -464,11 +465,12 @@ static bool view_has_node(const struct sim_view *view, u32 node)
 
 /*
  * Returns true if a write that @inc issued at time @begun cannot conflict with the writers of
- * @view. All members of the view must have ended. In addition, either @inc was created after those
- * members last started to write, or the write was issued after they had ended.
+ * @view. That requires all members of @view to have ended. In addition, either @inc was created
+ * after those members last started to write, or the write was issued after they had ended.
  *
  * This case arises when a removed node keeps running and all other nodes restart. The removed node
- * may then readmit them, reusing generations that only their old incarnations had seen.
+ * may then readmit the restarted nodes, and reuse generation numbers that only their old
+ * incarnations had seen.
  */
 static bool write_postdates_view(const struct sim *sim, const struct sim_view *view,
 				 const struct sim_inc *inc, u64 begun)
@@ -486,7 +488,7 @@ static bool write_postdates_view(const struct sim *sim, const struct sim_view *v
 /*
  * Called when a write reaches the disk. @inc issued the write at time @begun, in the view of
  * @generation. Fail if the members of a view that excludes @inc have already started to write,
- * because they rely on @inc having been fenced.
+ * because those members assume that @inc has been fenced.
  */
 void sim_check_write(struct sim *sim, struct sim_inc *inc, u64 generation, u64 begun)
 {

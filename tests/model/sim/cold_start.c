@@ -8,7 +8,7 @@
 #define EVERY 40
 #define SPREAD_MS 5000
 
-/* Uses the seed number, not a random draw, to keep the random sequence of other seeds intact. */
+/* Select by seed number: drawing a random number here would change the runs of all other seeds. */
 bool sim_is_cold_start_seed(const struct sim *sim)
 {
 	return !sim->force_nodes && !sim->reconfig && sim->seed % EVERY == EVERY - 2;
@@ -26,12 +26,12 @@ void sim_cold_start_setup(struct sim *sim)
 	for (i = 0; i < sim->n; i++) {
 		config->nodes.node[i].nodeid = 1 + i;
 		config->nodes.node[i].votes = 1;
-		sim_post(sim, SIM_START, sim_below(sim, SPREAD_MS))->node = i;
+		sim_schedule_event(sim, SIM_START, sim_random_below(sim, SPREAD_MS))->node = i;
 	}
 	config->two_node = false;
 	config->wait_for_all = false;
 	config->join_wait_ms = 60000;
 	config->nodelist_digest = sim->n;
-	sim->loss = sim_below(sim, 50);
+	sim->loss = sim_random_below(sim, 50);
 	sim->slow_io = 0;
 }

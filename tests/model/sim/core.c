@@ -32,8 +32,8 @@ static void add_fence_entry(struct sim_core *core, u32 nodeid, u64 incarnation)
 
 /*
  * Marks a fence as complete, but keeps it in the list. A joiner can receive the fence result first,
- * and then a state transfer that still lists the fence as pending. The kept entry prevents a second
- * fence.
+ * and then a state transfer that still lists the fence as pending. Keeping the entry stops the
+ * joiner from fencing the node again.
  */
 static void mark_fenced(struct sim_core *core, u32 nodeid, u64 incarnation)
 {
@@ -113,7 +113,7 @@ static void mark_node_fenced(struct sim_core *core, u32 nodeid)
 void sim_core_install_view(struct sim *sim, struct sim_inc *inc, const struct cman_view *view)
 {
 	struct sim_core *core = inc->core;
-	u64 holders = sim_departed_in_groups(core, view);
+	u64 holders = sim_departed_group_members(core, view);
 	u32 i;
 
 	sim_check_view(sim, inc, view);
@@ -156,7 +156,7 @@ void sim_core_install_view(struct sim *sim, struct sim_inc *inc, const struct cm
 	}
 	if (is_oldest_member(inc))
 		queue_state_transfer(inc);
-	sim_core_submit(sim, inc);
+	sim_core_submit_queued_msgs(sim, inc);
 	if (inc->up)
 		sim_listeners_advance(sim, inc);
 }
@@ -194,7 +194,7 @@ static void leave_on_lost_fence_list(struct sim *sim, struct sim_inc *inc)
 		model_fail("incarnation %u has the fence list, but the oldest member does not",
 			   inc->id);
 	model_cover("fence state lost", 1);
-	event = sim_post(sim, SIM_LEAVE, sim->now);
+	event = sim_schedule_event(sim, SIM_LEAVE, sim->now);
 	event->inc = inc->id;
 	event->a = true;
 }
@@ -265,7 +265,7 @@ void sim_core_deliver(struct sim *sim, struct sim_inc *inc, u32 from,
 }
 
 /* Submit queued messages until the provider's queue is full. */
-void sim_core_submit(struct sim *sim, struct sim_inc *inc)
+void sim_core_submit_queued_msgs(struct sim *sim, struct sim_inc *inc)
 {
 	struct sim_core *core = inc->core;
 	u32 done = 0;
@@ -313,7 +313,7 @@ bool sim_core_may_join(struct sim *sim, struct sim_inc *inc, u32 nodeid, bool pr
 
 /*
  * A local fence agent succeeded, which completes all pending fences of @nodeid. Queue the result
- * for the other members. It is resent after each view change until it has been delivered.
+ * for the other members. The result is resent after each view change until it has been delivered.
  */
 void sim_core_report_fence_success(struct sim_inc *inc, u32 nodeid)
 {
@@ -347,7 +347,7 @@ void sim_core_poll(struct sim *sim, struct sim_inc *inc)
 	struct sim_core *core = inc->core;
 	u32 i;
 
-	sim_core_submit(sim, inc);
+	sim_core_submit_queued_msgs(sim, inc);
 	if (!inc->up)
 		return;
 	sim_listeners_advance(sim, inc);

@@ -2,7 +2,7 @@
 /*
  * With --daemon, the protocol runs in a process that may die while its incarnation continues in the
  * kernel. A checkpoint is saved after each event, before any resulting action is performed, and the
- * next process restores it. The kernel resubmits undelivered messages.
+ * next process restores the checkpoint. The kernel resubmits undelivered messages.
  */
 #include "sim.h"
 

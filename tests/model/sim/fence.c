@@ -19,15 +19,15 @@ void sim_agent_start(struct sim *sim, struct sim_inc *inc, u32 nodeid,
 	/* The fence delay applies only if the target has power. */
 	if (!sim->machines[node].powered)
 		delay_ms = 0;
-	event = sim_post(sim, SIM_AGENT, sim->now + delay_ms + sim->fence_min +
-			 sim_below(sim, sim->fence_ms));
+	event = sim_schedule_event(sim, SIM_AGENT, sim->now + delay_ms + sim->fence_min +
+				   sim_random_below(sim, sim->fence_ms));
 	event->inc = inc->id;
 	event->node = node;
 	event->incarnation = incarnation;
 	event->a = cookie;
 }
 
-/* A power fence reboots the machine. A storage fence leaves it running. */
+/* A power fence reboots the machine. A storage fence leaves the machine running. */
 static void fence_machine(struct sim *sim, u32 node)
 {
 	bool was_on = sim->machines[node].powered;
@@ -41,13 +41,13 @@ static void fence_machine(struct sim *sim, u32 node)
 		return;
 	sim_crash(sim, node);
 	if (was_on)
-		sim_post(sim, SIM_START, sim->now + 300 +
-			 sim_below(sim, sim->rejoin_ms))->node = node;
+		sim_schedule_event(sim, SIM_START, sim->now + 300 +
+				   sim_random_below(sim, sim->rejoin_ms))->node = node;
 }
 
 static void defer_agent_completion(struct sim *sim, const struct sim_event *event, u64 at)
 {
-	struct sim_event *later = sim_post(sim, SIM_AGENT, at);
+	struct sim_event *later = sim_schedule_event(sim, SIM_AGENT, at);
 
 	later->inc = event->inc;
 	later->node = event->node;
@@ -91,25 +91,25 @@ void sim_agent_complete(struct sim *sim, const struct sim_event *event)
 }
 
 /* Issue a write if the filesystem is running. Some writes are delayed. */
-void sim_write(struct sim *sim, struct sim_inc *inc)
+void sim_issue_disk_write(struct sim *sim, struct sim_inc *inc)
 {
 	struct sim_event *event;
-	u64 at = sim->now + sim_below(sim, 5);
+	u64 at = sim->now + sim_random_below(sim, 5);
 
 	if (inc->core->writing && inc->paused_until <= sim->now) {
 		if (sim_chance(sim, sim->slow_io))
-			at += sim_below(sim, 2000);
+			at += sim_random_below(sim, 2000);
 		inc->inflight++;
-		event = sim_post(sim, SIM_WRITE_DONE, at);
+		event = sim_schedule_event(sim, SIM_WRITE_DONE, at);
 		event->inc = inc->id;
 		event->a = inc->core->write_generation;
 		event->b = sim->now;
 		event->incarnation = inc->core->listeners[SIM_FS].recovery_seq;
 	}
-	sim_post(sim, SIM_WRITE, sim->now + 40)->inc = inc->id;
+	sim_schedule_event(sim, SIM_WRITE, sim->now + 40)->inc = inc->id;
 }
 
-void sim_write_complete(struct sim *sim, const struct sim_event *event)
+void sim_complete_disk_write(struct sim *sim, const struct sim_event *event)
 {
 	struct sim_inc *inc = sim->incs[event->inc];
 

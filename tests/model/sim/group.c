@@ -80,7 +80,7 @@ static void check_listener_start(struct sim *sim, const struct sim_inc *inc, u32
 	if (inc->fenced)	/* a storage-fenced node runs, but cannot do I/O */
 		return;
 	for (i = 0; i < sim->n; i++) {
-		const struct sim_inc *other = sim_inc_of(sim, i);
+		const struct sim_inc *other = sim_current_incarnation(sim, i);
 		const struct sim_listener *peer;
 
 		if (!other || other == inc || other->fenced ||
@@ -100,7 +100,7 @@ void sim_groups_check_write(struct sim *sim, const struct sim_inc *inc, u64 seq)
 	u32 i;
 
 	for (i = 0; i < sim->n; i++) {
-		const struct sim_inc *other = sim_inc_of(sim, i);
+		const struct sim_inc *other = sim_current_incarnation(sim, i);
 
 		if (other && other != inc && !other->fenced &&
 		    other->core->joined && other->uuid == inc->uuid &&
@@ -119,9 +119,9 @@ static bool queue_group_msg(struct sim_inc *inc, enum group_op op, u32 g, u64 se
 	return sim_core_queue_msg(inc, data, sizeof(data));
 }
 
-/* As in the core, send each join, leave or progress report once per view, until it takes effect. */
-static void report_progress(struct sim_inc *inc, u32 g, const struct vcs_group *group,
-			    const struct vcs_slot *slot)
+/* Like the core, resend a join, leave or recovery step message in each view until it is applied. */
+static void send_pending_group_msg(struct sim_inc *inc, u32 g, const struct vcs_group *group,
+				   const struct vcs_slot *slot)
 {
 	struct sim_listener *l = &inc->core->listeners[g];
 	u64 generation = inc->core->view.generation;
@@ -152,7 +152,7 @@ static void listener_start(struct sim *sim, struct sim_inc *inc, u32 g, u64 seq)
 
 	l->phase = VCS_PHASE_STARTING;
 	l->recovery_seq = seq;
-	l->until = sim->now + sim_below(sim, 50);
+	l->until = sim->now + sim_random_below(sim, 50);
 	check_listener_start(sim, inc, g);
 	if (g != SIM_FS)
 		return;
@@ -162,7 +162,7 @@ static void listener_start(struct sim *sim, struct sim_inc *inc, u32 g, u64 seq)
 }
 
 /* A callback returns when its simulated duration has passed and no I/O is in flight. */
-static void listener_complete_cb(const struct sim *sim, const struct sim_inc *inc, u32 g)
+static void complete_listener_callback(const struct sim *sim, const struct sim_inc *inc, u32 g)
 {
 	struct sim_listener *l = &inc->core->listeners[g];
 
@@ -183,7 +183,7 @@ static void listener_advance(struct sim *sim, struct sim_inc *inc, u32 g)
 		vcs_group_find_slot(group, sim->config.nodes.node[inc->node].nodeid,
 				    inc->incarnation);
 
-	listener_complete_cb(sim, inc, g);
+	complete_listener_callback(sim, inc, g);
 	l->registered = listener_is_registered(inc, g);
 	if (!l->registered)
 		l->phase = VCS_PHASE_BLOCKED;
@@ -193,7 +193,7 @@ static void listener_advance(struct sim *sim, struct sim_inc *inc, u32 g)
 			break;
 		case VCS_NEXT_STOP:
 			l->phase = VCS_PHASE_STOPPING;
-			l->until = sim->now + sim_below(sim, 20);
+			l->until = sim->now + sim_random_below(sim, 20);
 			break;
 		case VCS_NEXT_START:
 			if (group_may_start(core, group))
@@ -205,7 +205,7 @@ static void listener_advance(struct sim *sim, struct sim_inc *inc, u32 g)
 			break;
 		}
 	if (core->synced)
-		report_progress(inc, g, group, slot);
+		send_pending_group_msg(inc, g, group, slot);
 }
 
 void sim_listeners_advance(struct sim *sim, struct sim_inc *inc)
@@ -219,7 +219,7 @@ void sim_listeners_advance(struct sim *sim, struct sim_inc *inc)
 	inc->core->writing = may_write(inc);
 }
 
-u64 sim_departed_in_groups(const struct sim_core *core, const struct cman_view *view)
+u64 sim_departed_group_members(const struct sim_core *core, const struct cman_view *view)
 {
 	u64 holders = 0;
 	u32 i;

@@ -16,8 +16,8 @@ static void event_swap(struct sim_event *a, struct sim_event *b)
 	*b = t;
 }
 
-/* The caller fills in the other fields. The pointer is valid until the queue changes. */
-struct sim_event *sim_post(struct sim *sim, enum sim_type type, u64 at)
+/* Returns the new event for the caller to fill in. The pointer is valid until the queue changes. */
+struct sim_event *sim_schedule_event(struct sim *sim, enum sim_type type, u64 at)
 {
 	struct sim_heap *heap = &sim->heap;
 	u32 i;

@@ -16,7 +16,7 @@ void sim_rejoin(struct sim *sim, u32 node)
 	for (i = 0; i < sim->nr_incs; i++)
 		if (sim->incs[i]->node == node && sim->incs[i]->inflight &&
 		    sim->incs[i]->load_id == machine->load_id) {
-			sim_post(sim, SIM_REJOIN, sim->now + 50)->node = node;
+			sim_schedule_event(sim, SIM_REJOIN, sim->now + 50)->node = node;
 			return;
 		}
 	sim_incarnation_start(sim, node);
@@ -34,10 +34,10 @@ void sim_leave(struct sim *sim, const struct sim_event *event)
 	if (event->a) {
 		sim_trace(sim, inc, "leaves without confirmation");
 		sim_incarnation_end(sim, inc);
-		sim_post(sim, SIM_REJOIN, sim->now + 500)->node = inc->node;
+		sim_schedule_event(sim, SIM_REJOIN, sim->now + 500)->node = inc->node;
 		return;
 	}
-	again = sim_post(sim, SIM_LEAVE, sim->now + (inc->inflight ? 50 : 2000));
+	again = sim_schedule_event(sim, SIM_LEAVE, sim->now + (inc->inflight ? 50 : 2000));
 	again->inc = inc->id;
 	again->a = !inc->inflight;
 	if (!inc->inflight)
@@ -50,14 +50,14 @@ void sim_submit_consumer_msg(struct sim *sim, struct sim_inc *inc)
 	u8 data[VCS_MSG_MAX] = { 1 };
 	struct cman_event in = { .type = CMAN_EV_SUBMIT };
 
-	sim_post(sim, SIM_SUBMIT, sim->now + 20 + sim_below(sim, 800))->inc =
+	sim_schedule_event(sim, SIM_SUBMIT, sim->now + 20 + sim_random_below(sim, 800))->inc =
 		inc->id;
 	if (!inc->core->joined || inc->paused_until > sim->now || inc->stalled_until > sim->now)
 		return;
 	put_unaligned_le64(inc->app_seq + 1, data + 1);
 	in.submit.data = data;
 	in.submit.len = sim_chance(sim, 100) ? VCS_MSG_MAX :
-					       9 + sim_below(sim, 100);
+					       9 + sim_random_below(sim, 100);
 	sim_feed_event(sim, inc, &in);
 	if (inc->up && !sim->actions.result)
 		inc->app_seq++;
@@ -97,10 +97,10 @@ static void dispatch_event(struct sim *sim, struct sim_event *event)
 		sim_agent_complete(sim, event);
 		break;
 	case SIM_WRITE:
-		sim_write(sim, inc);
+		sim_issue_disk_write(sim, inc);
 		break;
 	case SIM_WRITE_DONE:
-		sim_write_complete(sim, event);
+		sim_complete_disk_write(sim, event);
 		break;
 	case SIM_START:
 		sim_boot(sim, event->node);
@@ -173,55 +173,55 @@ static void run_seed(uint64_t seed)
 /* Lists the events that must occur in at least one seed when --require-coverage is given. */
 static void require_coverage(const struct sim *sim)
 {
-	model_require("write");
-	model_require("message delivered");
-	model_require("group recovery completed");
-	model_require("view");
-	model_require("fence");
-	model_require("takeover with a recovered value");
-	model_require("restart while still a member");
-	model_require("restart of all nodes");
-	model_require("formation race");
-	model_require("eviction");
-	model_require("decision without a majority");
-	model_require("rejoin counts as fenced");
-	model_require("join blocked by a fence");
-	model_require("join blocked by a fence agent");
-	model_require("starved node");
-	model_require("stalled node");
-	model_require("packet replayed");
+	model_require_coverage("write");
+	model_require_coverage("message delivered");
+	model_require_coverage("group recovery completed");
+	model_require_coverage("view");
+	model_require_coverage("fence");
+	model_require_coverage("takeover with a recovered value");
+	model_require_coverage("restart while still a member");
+	model_require_coverage("restart of all nodes");
+	model_require_coverage("formation race");
+	model_require_coverage("eviction");
+	model_require_coverage("decision without a majority");
+	model_require_coverage("rejoin counts as fenced");
+	model_require_coverage("join blocked by a fence");
+	model_require_coverage("join blocked by a fence agent");
+	model_require_coverage("starved node");
+	model_require_coverage("stalled node");
+	model_require_coverage("packet replayed");
 	if (sim->daemon)
-		model_require("daemon restart");
+		model_require_coverage("daemon restart");
 	if (sim->even_splits)
-		model_require("quorate with half of the votes");
+		model_require_coverage("quorate with half of the votes");
 	if (sim->links)
-		model_require("link change");
+		model_require_coverage("link change");
 	if (sim->timeouts)
-		model_require("failure timeout change");
+		model_require_coverage("failure timeout change");
 	if (sim->reconfig && sim->even_splits)
-		model_require("forced quorum");
+		model_require_coverage("forced quorum");
 	if (sim->reconfig) {
-		model_require("nodelist change");
-		model_require("forced nodelist");
-		model_require("newer nodelist adopted");
-		model_require("formation with a joint nodelist");
-		model_require("removal learned late");
-		model_require("removal notice");
+		model_require_coverage("nodelist change");
+		model_require_coverage("forced nodelist");
+		model_require_coverage("newer nodelist adopted");
+		model_require_coverage("formation with a joint nodelist");
+		model_require_coverage("removal learned late");
+		model_require_coverage("removal notice");
 		if (!sim->daemon)
-			model_require("late start with an outdated nodelist");
+			model_require_coverage("late start with an outdated nodelist");
 		return;
 	}
-	model_require("two_node fence race");
-	model_require("mutual storage fence");
+	model_require_coverage("two_node fence race");
+	model_require_coverage("mutual storage fence");
 	if (sim->force_nodes)
 		return;
-	model_require("cold start without a fence");
-	model_require("heartbeat from an unknown node");
+	model_require_coverage("cold start without a fence");
+	model_require_coverage("heartbeat from an unknown node");
 	if (sim->daemon)
 		return;
-	model_require("switch restart without a fence");
-	model_require("script: stale pre-quorum fences");
-	model_require("script: better informed non-member");
+	model_require_coverage("switch restart without a fence");
+	model_require_coverage("script: stale pre-quorum fences");
+	model_require_coverage("script: better informed non-member");
 }
 
 static bool check_options(void)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The network: loss, duplication, delay, reordering, links cut in one or both directions, and an
- * attacker who replays captured packets much later. Half of the seeds enable the module's replay
- * check on each node, and only those seeds have the attacker.
+ * attacker who replays captured packets much later. Half of the seeds enable the replay protection
+ * of vcs_cman, and only those seeds have the attacker.
  */
 #include <stdlib.h>
 #include "sim.h"
@@ -17,9 +17,9 @@ static u8 *copy_data(const u8 *data, size_t len)
 	return p;
 }
 
-static void post_packet(struct sim *sim, const struct sim_packet *packet, u64 at)
+static void schedule_packet(struct sim *sim, const struct sim_packet *packet, u64 at)
 {
-	struct sim_event *event = sim_post(sim, SIM_PACKET, at);
+	struct sim_event *event = sim_schedule_event(sim, SIM_PACKET, at);
 
 	event->node = packet->to;
 	event->from = packet->from;
@@ -32,10 +32,10 @@ static void post_packet(struct sim *sim, const struct sim_packet *packet, u64 at
 
 static u64 random_packet_delay(struct sim *sim, u32 from)
 {
-	u64 ms = sim->slow[from] + sim_below(sim, sim->delay_max + 1);
+	u64 ms = sim->slow[from] + sim_random_below(sim, sim->delay_max + 1);
 
 	if (sim_chance(sim, sim->reorder))
-		ms += sim_below(sim, 300);
+		ms += sim_random_below(sim, 300);
 	return ms;
 }
 
@@ -72,12 +72,13 @@ void sim_transmit(struct sim *sim, struct sim_inc *from, u64 dst, const u8 *data
 			capture_packet(sim, &packet);
 			continue;
 		}
-		post_packet(sim, &packet, sim->now + random_packet_delay(sim, from->node));
+		schedule_packet(sim, &packet, sim->now + random_packet_delay(sim, from->node));
 		if (sim_chance(sim, sim->dup))
-			post_packet(sim, &packet, sim->now + random_packet_delay(sim, from->node));
+			schedule_packet(sim, &packet,
+					sim->now + random_packet_delay(sim, from->node));
 		dup_ms = sim_duplicate_delay_ms(sim, data[0]);
 		if (dup_ms)
-			post_packet(sim, &packet, sim->now + dup_ms);
+			schedule_packet(sim, &packet, sim->now + dup_ms);
 		capture_packet(sim, &packet);
 	}
 }
@@ -115,7 +116,7 @@ static bool passes_replay_check(const struct sim *sim, struct sim_inc *inc,
 
 void sim_receive(struct sim *sim, const struct sim_event *event)
 {
-	struct sim_inc *inc = sim_inc_of(sim, event->node);
+	struct sim_inc *inc = sim_current_incarnation(sim, event->node);
 	struct cman_event in = { .type = CMAN_EV_PACKET };
 
 	if (!inc)
@@ -133,7 +134,7 @@ void sim_receive(struct sim *sim, const struct sim_event *event)
 				.data = event->data,
 			};
 
-			post_packet(sim, &packet, inc->paused_until);
+			schedule_packet(sim, &packet, inc->paused_until);
 		}
 		return;
 	}
@@ -156,10 +157,10 @@ void sim_replay_captured(struct sim *sim)
 	struct sim_packet packet;
 
 	for (i = 0; i < 8 && max; i++) {
-		packet = sim->past[sim_below(sim, max)];
+		packet = sim->past[sim_random_below(sim, max)];
 		if (sim_chance(sim, 500))
-			packet.to = sim_below(sim, sim->n);
-		post_packet(sim, &packet, sim->now + sim_below(sim, 50));
+			packet.to = sim_random_below(sim, sim->n);
+		schedule_packet(sim, &packet, sim->now + sim_random_below(sim, 50));
 	}
 	model_cover("packet replayed", i);
 }

@@ -18,7 +18,7 @@ static void *zalloc(size_t size)
 	return p;
 }
 
-struct sim_inc *sim_inc_of(struct sim *sim, u32 node)
+struct sim_inc *sim_current_incarnation(struct sim *sim, u32 node)
 {
 	u32 id = sim->machines[node].inc;
 
@@ -78,10 +78,10 @@ void sim_incarnation_start(struct sim *sim, u32 node)
 	inc->join_info = info;
 	inc->last_tick = sim->now;
 	sim_trace(sim, inc, "starts, load_id %04x", (unsigned int)inc->load_id & 0xffff);
-	sim_post(sim, SIM_TICK, sim->now + sim_below(sim, 100))->inc =
+	sim_schedule_event(sim, SIM_TICK, sim->now + sim_random_below(sim, 100))->inc =
 		inc->id;
-	sim_post(sim, SIM_WRITE, sim->now + 1)->inc = inc->id;
-	sim_post(sim, SIM_SUBMIT, sim->now + 500)->inc = inc->id;
+	sim_schedule_event(sim, SIM_WRITE, sim->now + 1)->inc = inc->id;
+	sim_schedule_event(sim, SIM_SUBMIT, sim->now + 500)->inc = inc->id;
 	if (sim->reconfig)
 		sim_nodelist_report_stored(sim, inc);
 }
@@ -116,7 +116,7 @@ void sim_incarnation_end(struct sim *sim, struct sim_inc *inc)
 void sim_crash(struct sim *sim, u32 node)
 {
 	struct sim_machine *machine = &sim->machines[node];
-	struct sim_inc *inc = sim_inc_of(sim, node);
+	struct sim_inc *inc = sim_current_incarnation(sim, node);
 	u32 i;
 
 	if (!machine->powered)
@@ -132,13 +132,13 @@ void sim_crash(struct sim *sim, u32 node)
 	sim->all_down = true;
 }
 
-/* Returns true if the incarnation is in the current view of any other node. */
+/* Returns true if incarnation @departed is in the current view of any other node. */
 static bool is_still_member(struct sim *sim, const struct sim_inc *departed)
 {
 	u32 nodeid = sim->config.nodes.node[departed->node].nodeid, i;
 
 	for (i = 0; i < sim->n; i++) {
-		struct sim_inc *inc = sim_inc_of(sim, i);
+		struct sim_inc *inc = sim_current_incarnation(sim, i);
 
 		if (inc && inc->core->joined && i != departed->node &&
 		    cman_member_incarnation(inc->sm, nodeid) ==
@@ -204,7 +204,7 @@ static void count_log_coverage(struct sim *sim, const struct cman_action *action
 	}
 }
 
-static u64 view_to_machines(const struct sim *sim, const struct cman_view *view)
+static u64 view_machine_mask(const struct sim *sim, const struct cman_view *view)
 {
 	u64 machines = 0;
 	u32 i;
@@ -219,11 +219,11 @@ static void queue_action(struct sim *sim, struct sim_inc *inc, const struct cman
 	struct sim_work *work = zalloc(sizeof(*work));
 
 	work->action = *action;
-	work->due = sim->now + sim_below(sim, 8);
+	work->due = sim->now + sim_random_below(sim, 8);
 	if (action->type == CMAN_ACT_VIEW) {
 		work->view = *action->view;
 		work->is_majority = sim_is_majority(sim, &inc->nodelist,
-						    view_to_machines(sim, action->view));
+						    view_machine_mask(sim, action->view));
 	}
 	if (action->type == CMAN_ACT_DELIVER) {
 		work->data = zalloc(action->agreed.len);
@@ -232,7 +232,7 @@ static void queue_action(struct sim *sim, struct sim_inc *inc, const struct cman
 	*inc->work_tail = work;
 	inc->work_tail = &work->next;
 	inc->nr_work++;
-	sim_post(sim, SIM_WORK, work->due)->inc = inc->id;
+	sim_schedule_event(sim, SIM_WORK, work->due)->inc = inc->id;
 }
 
 void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *event)
@@ -273,7 +273,8 @@ void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *eve
 		switch (action->type) {
 		case CMAN_ACT_SEND:
 			sim_transmit(sim, inc,
-				     sim_to_machines(sim, &inc->sm->config.nodes, action->send.dst),
+				     sim_indexes_to_machines(sim, &inc->sm->config.nodes,
+							     action->send.dst),
 				     action->send.data, action->send.len);
 			if (action->send.data[0] == CMAN_MSG_ACCEPT)
 				proposes = true;
@@ -293,8 +294,9 @@ void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *eve
 				  (unsigned long long)action->log.b);
 			break;
 		case CMAN_ACT_STORE_NODELIST:
-			sim_post(sim, SIM_STORE, sim->now + 1 +
-				 sim_below(sim, sim_chance(sim, 150) ? 3000 : 30))->inc = inc->id;
+			sim_schedule_event(sim, SIM_STORE, sim->now + 1 +
+					   sim_random_below(sim, sim_chance(sim, 150) ? 3000 : 30))
+				->inc = inc->id;
 			break;
 		default:
 			queue_action(sim, inc, action);
@@ -305,7 +307,8 @@ void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *eve
 		u32 node = inc->node;
 
 		sim_crash(sim, node);
-		sim_post(sim, SIM_START, sim->now + 100 + sim_below(sim, 6000))->node = node;
+		sim_schedule_event(sim, SIM_START,
+				   sim->now + 100 + sim_random_below(sim, 6000))->node = node;
 	}
 }
 
@@ -317,7 +320,7 @@ void sim_tick(struct sim *sim, const struct sim_event *event)
 	u64 next;
 
 	if (inc->paused_until > sim->now) {
-		sim_post(sim, SIM_TICK, inc->paused_until)->inc = inc->id;
+		sim_schedule_event(sim, SIM_TICK, inc->paused_until)->inc = inc->id;
 		return;
 	}
 	if (inc->stalled_until <= sim->now)
@@ -329,7 +332,7 @@ void sim_tick(struct sim *sim, const struct sim_event *event)
 		next += beat;
 	inc->last_tick = next - beat;
 	in.tick.progress_age_ms = (u32)(sim->now - inc->progress_ms);
-	sim_post(sim, SIM_TICK, next + sim_below(sim, 3))->inc = inc->id;
+	sim_schedule_event(sim, SIM_TICK, next + sim_random_below(sim, 3))->inc = inc->id;
 	sim_send_removal_notices(sim, inc);
 	sim_feed_event(sim, inc, &in);
 	if (inc->up && inc->stalled_until <= sim->now)
@@ -337,12 +340,12 @@ void sim_tick(struct sim *sim, const struct sim_event *event)
 }
 
 /* End the incarnation. The node rejoins without a reboot once its writes have drained. */
-static void end_inc_and_rejoin(struct sim *sim, struct sim_inc *inc, u32 ms)
+static void end_incarnation_and_rejoin(struct sim *sim, struct sim_inc *inc, u32 ms)
 {
 	u32 node = inc->node;
 
 	sim_incarnation_end(sim, inc);
-	sim_post(sim, SIM_REJOIN, sim->now + ms)->node = node;
+	sim_schedule_event(sim, SIM_REJOIN, sim->now + ms)->node = node;
 }
 
 static void perform_action(struct sim *sim, struct sim_inc *inc, struct sim_work *work)
@@ -372,7 +375,7 @@ static void perform_action(struct sim *sim, struct sim_inc *inc, struct sim_work
 				action->fence.cookie, action->fence.delay_ms);
 		break;
 	case CMAN_ACT_QUERY_ADMIT:
-		event = sim_post(sim, SIM_ADMIT, sim->now + sim_below(sim, 10));
+		event = sim_schedule_event(sim, SIM_ADMIT, sim->now + sim_random_below(sim, 10));
 		event->inc = inc->id;
 		event->a = action->query_admit.cookie;
 		event->b = sim_core_may_join(sim, inc,
@@ -385,20 +388,20 @@ static void perform_action(struct sim *sim, struct sim_inc *inc, struct sim_work
 			model_fail("incarnation %u is evicted in a fault-free run", inc->id);
 		model_cover("mutual storage fence", inc->fenced && inc->sm->leave.mutually_fenced);
 		sim_trace(sim, inc, "is evicted, reason %u", action->evicted.reason);
-		end_inc_and_rejoin(sim, inc, 50 + sim_below(sim, sim->rejoin_ms));
+		end_incarnation_and_rejoin(sim, inc, 50 + sim_random_below(sim, sim->rejoin_ms));
 		break;
 	case CMAN_ACT_LEFT:
 		sim_trace(sim, inc, "has left");
-		end_inc_and_rejoin(sim, inc, 200 + sim_below(sim, 5000));
+		end_incarnation_and_rejoin(sim, inc, 200 + sim_random_below(sim, 5000));
 		break;
 	case CMAN_ACT_JOIN_REFUSED:
 		sim_trace(sim, inc, "join is refused because of option %u", action->refused.option);
 		if (action->refused.option < CMAN_OPT_NODEID_IN_USE)
 			model_fail("a join is refused although the options match");
-		end_inc_and_rejoin(sim, inc, 50 + sim_below(sim, 500));
+		end_incarnation_and_rejoin(sim, inc, 50 + sim_random_below(sim, 500));
 		break;
 	case CMAN_ACT_SUBMIT_READY:
-		sim_core_submit(sim, inc);
+		sim_core_submit_queued_msgs(sim, inc);
 		break;
 	default:
 		break;
@@ -411,7 +414,7 @@ void sim_run_queued_actions(struct sim *sim, struct sim_inc *inc)
 		      inc->paused_until : inc->stalled_until;
 
 	if (blocked > sim->now) {
-		sim_post(sim, SIM_WORK, blocked)->inc = inc->id;
+		sim_schedule_event(sim, SIM_WORK, blocked)->inc = inc->id;
 		return;
 	}
 	while (inc->up && inc->work && inc->work->due <= sim->now) {

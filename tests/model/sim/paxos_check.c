@@ -3,12 +3,12 @@
  * Checks of the Paxos messages that the nodes send, independent of each node's own accounting:
  *
  *  - A decision is announced only after enough acceptors have accepted it under one ballot.
- *  - No later ballot proposes a different value for that slot, or claims the decision.
+ *  - No later ballot proposes a different value for that slot, or reports that it decided the slot.
  *  - A view is proposed only after each remaining member has learned all earlier decisions, and
- *    after the core has admitted its joiners since the last decision.
- *  - A joiner accepts its first view only for the challenge that it responded to last.
+ *    after the core has admitted the view's joiners since the last decision.
+ *  - A joiner accepts its first view only if the view has the nonce of the latest challenge.
  *
- * These checks catch a bug in the step where it occurs, even in runs where it never affects a
+ * These checks catch a bug in the step where it occurs, even in runs where the bug never affects a
  * consumer.
  */
 #include <stdlib.h>
@@ -16,7 +16,7 @@
 
 /* A proposal, and the nodes that have accepted it. */
 struct sim_ballot {
-	u64 view;		/* digest of the view in which it was proposed */
+	u64 view;		/* digest of the proposer's view */
 	u64 slot;
 	u64 ballot;
 	u64 value;		/* digest of the value */
@@ -72,8 +72,8 @@ static void check_implied_decision(struct sim *sim, const struct sim_inc *inc,
 	model_fail("incarnation %u claims a decision that its ballot has not made", inc->id);
 }
 
-static void check_later_ballot(struct sim *sim, const struct sim_ballot *first,
-			       const struct sim_ballot *later)
+static void check_later_ballot_keeps_value(struct sim *sim, const struct sim_ballot *first,
+					   const struct sim_ballot *later)
 {
 	if (first->view != later->view || first->slot != later->slot ||
 	    first->ballot >= later->ballot || later->ended ||
@@ -92,7 +92,7 @@ static void check_members_caught_up(struct sim *sim, const struct cman_state *ne
 	for (i = 0; i < next->nr_members; i++) {
 		const struct cman_entry *entry = &next->members[i];
 		const struct sim_inc *inc =
-			sim_inc_of(sim, sim_node_index(sim, entry->nodeid));
+			sim_current_incarnation(sim, sim_node_index(sim, entry->nodeid));
 
 		if (inc && inc->incarnation == entry->incarnation &&
 		    entry->joined_generation < next->generation &&
@@ -146,9 +146,9 @@ static void record_proposal(struct sim *sim, struct sim_inc *inc, const struct c
 	ballot->acceptors = inc->acceptors;
 	ballot->accepted = BIT_ULL(inc->node);
 	ballot->nodelist = inc->nodelist;
-	ballot->ended = sim_to_machines(sim, &inc->nodelist, msg->ended);
+	ballot->ended = sim_indexes_to_machines(sim, &inc->nodelist, msg->ended);
 	for (other = *slot; other; other = other->next)
-		check_later_ballot(sim, other, ballot);
+		check_later_ballot_keeps_value(sim, other, ballot);
 	ballot->next = *slot;
 	*slot = ballot;
 	/* The remaining checks do not apply to a value recovered from another proposer. */
@@ -171,7 +171,7 @@ static void record_accepted(struct sim *sim, const struct sim_inc *inc, const st
 		return;
 	ballot->accepted |= BIT_ULL(inc->node);
 	for (other = *ballot_bucket(sim, msg->slot); other; other = other->next)
-		check_later_ballot(sim, ballot, other);
+		check_later_ballot_keeps_value(sim, ballot, other);
 }
 
 /*
@@ -247,7 +247,7 @@ static void check_sent_msg(struct sim *sim, struct sim_inc *inc, const struct cm
 	}
 }
 
-/* After a nodelist is forced, count the votes of all undecided proposals by that nodelist. */
+/* After a nodelist is forced, use its votes to count the acceptors of all undecided proposals. */
 static void update_ballot_nodelists(struct sim *sim, const struct sim_inc *inc,
 				    const struct cman_nodelist *nodelist)
 {

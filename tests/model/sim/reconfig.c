@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * With --reconfig, an administrator changes the nodelist continually while faults are injected.
- * Each machine starts with the nodelist on its disk, which may be written late or never.
+ * Each machine boots from the nodelist on its disk. A new nodelist may reach the disk late or
+ * never.
  *
  * Some seeds are fault-free instead: one of 15 nodes is powered off during a change, and then
  * starts 100 times with the old nodelist.
@@ -26,7 +27,7 @@ static u32 nodeid_of(const struct sim *sim, u32 machine)
 }
 
 /* Converts a bitmap of indexes into @list to a bitmap of machine indexes. */
-u64 sim_to_machines(const struct sim *sim, const struct cman_nodelist *list, u64 indexes)
+u64 sim_indexes_to_machines(const struct sim *sim, const struct cman_nodelist *list, u64 indexes)
 {
 	u64 machines = 0;
 	u32 i;
@@ -36,36 +37,37 @@ u64 sim_to_machines(const struct sim *sim, const struct cman_nodelist *list, u64
 	return machines;
 }
 
-u64 sim_eligible_machines(const struct sim *sim)
+u64 sim_machines_eligible_to_join(const struct sim *sim)
 {
-	return sim_to_machines(sim, &sim->newest, cman_nodes_eligible_to_join(&sim->newest));
+	return sim_indexes_to_machines(sim, &sim->newest,
+				       cman_nodes_eligible_to_join(&sim->newest));
 }
 
 void sim_reconfig_setup(struct sim *sim)
 {
 	struct cman_config *config = &sim->config;
 	struct cman_nodelist *first = &sim->newest;
-	u32 nr = is_fault_free_seed(sim) ? MANY : 2 + sim_below(sim, 4), i;
+	u32 nr = is_fault_free_seed(sim) ? MANY : 2 + sim_random_below(sim, 4), i;
 
 	sim->n = is_fault_free_seed(sim) ? MANY + 1 : MACHINES;
 	memset(&config->nodes, 0, sizeof(config->nodes));
 	for (i = 0; i < sim->n; i++)
 		cman_nodelist_add(&config->nodes, 1 + i, 1);
 	while (first->nr < nr) {
-		i = 1 + sim_below(sim, is_fault_free_seed(sim) ? MANY : MACHINES);
+		i = 1 + sim_random_below(sim, is_fault_free_seed(sim) ? MANY : MACHINES);
 		if (cman_node_index(first, i) == CMAN_NO_INDEX)
 			cman_nodelist_add(first, i, 1);
 	}
-	cman_for_each(i, sim_eligible_machines(sim))
+	cman_for_each(i, sim_machines_eligible_to_join(sim))
 		sim->machines[i].disk = *first;
-	sim_update_majority_version(sim);
+	sim_update_majority_stored_version(sim);
 	config->two_node = false;
 	config->wait_for_all = false;
 	sim->storage_fence = !is_fault_free_seed(sim) && sim->seed % 5 == 3;
 	sim->forced_from = ~0ULL;
 	sim->heal_at = 60000;
-	sim->chaos_ms = 1000 + sim_below(sim, 12000);
-	sim_post(sim, SIM_ADMIN, 3000);
+	sim->chaos_ms = 1000 + sim_random_below(sim, 12000);
+	sim_schedule_event(sim, SIM_ADMIN, 3000);
 	if (!is_fault_free_seed(sim))
 		return;
 	sim->fault_free = true;
@@ -75,7 +77,7 @@ void sim_reconfig_setup(struct sim *sim)
 	sim->reorder = 0;
 	sim->slow_io = 0;
 	for (i = 0; i < sim->n; i++)
-		sim_post(sim, SIM_START, 0)->node = i;
+		sim_schedule_event(sim, SIM_START, 0)->node = i;
 }
 
 static bool node_is_removed(const struct cman_nodelist *list, u32 nodeid)
@@ -115,7 +117,7 @@ void sim_send_removal_notices(struct sim *sim, struct sim_inc *inc)
 		return;
 	cman_for_each(i, cman_indexes_below(list->nr) & ~inc->sm->all) {
 		cman_removal_notice_encode(&list->node[i].notice, packet);
-		sim_transmit(sim, inc, sim_to_machines(sim, list, cman_bit(i)), packet,
+		sim_transmit(sim, inc, sim_indexes_to_machines(sim, list, cman_bit(i)), packet,
 			     sizeof(packet));
 	}
 }
@@ -157,8 +159,8 @@ static void record_newest_nodelist(struct sim *sim, const struct sim_inc *inc)
 
 /*
  * Called when a forced nodelist has been stored. If the forced nodelist was based on an outdated
- * version, the lost machines can hold a conflicting nodelist. In that case, wipe their disks and
- * boot them.
+ * version, the lost machines can hold a conflicting nodelist. In that case, wipe the disks of the
+ * lost machines and boot those machines.
  */
 static void finish_forced_nodelist(struct sim *sim)
 {
@@ -174,9 +176,7 @@ static void finish_forced_nodelist(struct sim *sim)
 		sim_boot(sim, i);
 	}
 	sim->newest.version = 0;
-	/*
-	 * A survivor can still adopt an older version, although the disks that held it are wiped.
-	 */
+	/* A survivor can still adopt an older nodelist, even one whose stored copies were wiped. */
 	sim->majority_stored = min_t(u64, sim->majority_stored, sim->forced);
 	sim->disaster_ms = 0;
 	sim->forced = 0;
@@ -187,12 +187,13 @@ void sim_nodelist_store(struct sim *sim, struct sim_inc *inc)
 	if (sim->forced && inc->nodelist.forced && inc->nodelist.version >= sim->forced)
 		finish_forced_nodelist(sim);
 	sim->machines[inc->node].disk = inc->nodelist;
-	sim_update_majority_version(sim);
+	sim_update_majority_stored_version(sim);
 	record_newest_nodelist(sim, inc);
 	if (node_is_removed(&inc->nodelist, nodeid_of(sim, inc->node))) {
 		model_cover("removal learned late", !inc->view);
 		if (inc->view && !inc->leaving)
-			sim_post(sim, SIM_LEAVE, sim->now + sim_below(sim, 3000))->inc = inc->id;
+			sim_schedule_event(sim, SIM_LEAVE,
+					   sim->now + sim_random_below(sim, 3000))->inc = inc->id;
 	}
 	sim_nodelist_report_stored(sim, inc);
 }
@@ -234,7 +235,8 @@ static bool node_may_get_tombstone(struct sim *sim, struct sim_inc *inc, u32 nod
 
 static void edit_nodelist_randomly(struct sim *sim, struct sim_inc *inc, struct cman_nodelist *list)
 {
-	u32 nodeid = nodeid_of(sim, sim_below(sim, sim->n)), i = cman_node_index(list, nodeid);
+	u32 nodeid = nodeid_of(sim, sim_random_below(sim, sim->n));
+	u32 i = cman_node_index(list, nodeid);
 	struct cman_node *node = &list->node[i % CMAN_NODES_MAX];
 
 	if (i == CMAN_NO_INDEX || node->state == CMAN_NODE_TOMBSTONE) {
@@ -249,7 +251,7 @@ static void edit_nodelist_randomly(struct sim *sim, struct sim_inc *inc, struct 
 		node->state = CMAN_NODE_REMOVED;
 		node->votes = 0;
 	} else if (sim_chance(sim, 500)) {
-		node->votes = sim_below(sim, 4);
+		node->votes = sim_random_below(sim, 4);
 	} else {
 		u16 port = node->addr[0].port + 1;
 
@@ -260,12 +262,12 @@ static void edit_nodelist_randomly(struct sim *sim, struct sim_inc *inc, struct 
 }
 
 /*
- * Add a link to all nodes, or remove it from them. The simulated network ignores links, so this
- * does not affect which packets arrive.
+ * Add a link to all nodes, or remove a link from all nodes. The simulated network ignores links, so
+ * the change does not affect which packets arrive.
  */
 static void toggle_link(struct sim *sim, struct cman_nodelist *list)
 {
-	u32 link = 1 + sim_below(sim, VCS_LINKS_MAX - 1), i;
+	u32 link = 1 + sim_random_below(sim, VCS_LINKS_MAX - 1), i;
 	bool exists = list->node[0].addr[link].port;
 
 	for (i = 0; i < list->nr; i++) {
@@ -282,7 +284,7 @@ static void toggle_link(struct sim *sim, struct cman_nodelist *list)
 /* Returns 0, which selects the timing of the join options, or 3 to 40 heartbeat intervals. */
 static u32 random_failure_timeout_ms(struct sim *sim)
 {
-	u32 heartbeats = CMAN_DEAD_THRESHOLD_MIN + sim_below(sim, 38);
+	u32 heartbeats = CMAN_DEAD_THRESHOLD_MIN + sim_random_below(sim, 38);
 
 	return sim_chance(sim, 200) ? 0 : heartbeats * sim->config.heartbeat_ms;
 }
@@ -315,11 +317,11 @@ static void provision_new_hosts(struct sim *sim)
 
 	if (cman_is_joint_config(&sim->newest) || sim->disaster_ms)
 		return;
-	cman_for_each(i, sim_eligible_machines(sim)) {
+	cman_for_each(i, sim_machines_eligible_to_join(sim)) {
 		if (sim->machines[i].disk.nr)
 			continue;
 		sim->machines[i].disk = sim->newest;
-		sim_update_majority_version(sim);
+		sim_update_majority_stored_version(sim);
 		sim_rejoin(sim, i);
 	}
 }
@@ -361,12 +363,12 @@ static bool force_nodelist(struct sim *sim, struct sim_inc *inc, u64 stay)
 	struct cman_nodelist list = inc->sm->config.nodes;
 	u32 i;
 
-	if (stay & ~sim_to_machines(sim, &list, inc->sm->all))
+	if (stay & ~sim_indexes_to_machines(sim, &list, inc->sm->all))
 		return false;
 	cman_for_each(i, inc->sm->all) {
 		struct cman_node *node = &list.node[i];
 
-		if (stay & sim_to_machines(sim, &list, cman_bit(i)))
+		if (stay & sim_indexes_to_machines(sim, &list, cman_bit(i)))
 			node->state = CMAN_NODE_ACTIVE;
 		else if (node->state == CMAN_NODE_ACTIVE)
 			node->state = CMAN_NODE_REMOVED;
@@ -382,7 +384,7 @@ static bool force_quorum(struct sim *sim, struct sim_inc *inc, u64 stay)
 	u32 i;
 
 	cman_for_each(i, inc->sm->eligible)
-		list.node[i].votes = !!(stay & sim_to_machines(sim, &list, cman_bit(i)));
+		list.node[i].votes = !!(stay & sim_indexes_to_machines(sim, &list, cman_bit(i)));
 	if (request_nodelist_change(sim, inc, &list, true))
 		return false;
 	model_cover("forced quorum", 1);
@@ -391,15 +393,15 @@ static bool force_quorum(struct sim *sim, struct sim_inc *inc, u64 stay)
 }
 
 /*
- * Returns true if forcing quorum is enough for the survivors to continue. It is not enough if a
- * survivor was removed from the nodelist, because only a forced nodelist can reactivate a node.
+ * Returns true if the survivors can continue after forcing quorum. They cannot if a survivor was
+ * removed from the nodelist, because only a forced nodelist can reactivate a node.
  */
 static bool forcing_quorum_suffices(const struct sim *sim, const struct sim_inc *inc)
 {
 	const struct cman_nodelist *list = &inc->sm->config.nodes;
 
 	return sim->even_splits && !cman_is_joint_config(list) &&
-	       !(machines_in_service(sim) & ~sim_to_machines(sim, list, inc->sm->eligible));
+	       !(machines_in_service(sim) & ~sim_indexes_to_machines(sim, list, inc->sm->eligible));
 }
 
 /*
@@ -426,13 +428,14 @@ static void resolve_nodelist_tie(struct sim *sim, struct sim_inc *inc)
 {
 	const struct cman_nodelist *list = &inc->sm->config.nodes;
 
-	if (force_nodelist(sim, inc, sim_to_machines(sim, list, cman_nodes_eligible_to_join(list))))
+	if (force_nodelist(sim, inc,
+			   sim_indexes_to_machines(sim, list, cman_nodes_eligible_to_join(list))))
 		model_cover("tie of joint nodelists", 1);
 }
 
 /*
  * Returns true if the only active node waits for a fence of its own previous incarnation. A node
- * cannot fence itself, so an administrator must reboot it.
+ * cannot fence itself, so an administrator must reboot the node.
  */
 static bool last_node_awaits_own_fence(const struct sim *sim, const struct sim_inc *inc)
 {
@@ -446,21 +449,22 @@ static bool last_node_awaits_own_fence(const struct sim *sim, const struct sim_i
 }
 
 /*
- * Returns true if @inc holds a removal notice, but its removal has since been reverted by forcing a
- * nodelist or by undoing a forced quorum. Until the node restarts, it does not join, and it
- * prevents the other nodes from forming a cluster.
+ * Returns true if @inc holds a removal notice although the node is back in the nodelist, because a
+ * nodelist was forced or a forced quorum was undone. Until it restarts, such a node does not join,
+ * and prevents the other nodes from forming a cluster.
  */
 static bool has_obsolete_removal_notice(const struct sim *sim, const struct sim_inc *inc)
 {
 	const struct cman_nodelist *list = &sim->newest;
 
 	return cman_has_removal_notice(inc->sm) && (list->forced || sim->forced_quorum_undone) &&
-	       (sim_to_machines(sim, list, cman_configured_nodes(list)) & BIT_ULL(inc->node));
+	       (sim_indexes_to_machines(sim, list, cman_configured_nodes(list)) &
+		BIT_ULL(inc->node));
 }
 
 /*
- * Returns true if @inc waits for a removed node that is no longer running. The last heartbeat of
- * that node showed it as a cluster member, so @inc needs "vcsctl fence confirm" to continue.
+ * Returns true if @inc waits for a removed node that is no longer running. The removed node was a
+ * cluster member according to its last heartbeat, so @inc needs "vcsctl fence confirm" to continue.
  */
 static bool waits_for_stopped_removed_node(struct sim *sim, const struct sim_inc *inc)
 {
@@ -468,7 +472,7 @@ static bool waits_for_stopped_removed_node(struct sim *sim, const struct sim_inc
 
 	return inc->sm->role == CMAN_ROLE_DISCOVERING &&
 	       cman_nodeid_is_deleted(&inc->sm->config.nodes, nodeid) &&
-	       !sim_inc_of(sim, sim_node_index(sim, nodeid));
+	       !sim_current_incarnation(sim, sim_node_index(sim, nodeid));
 }
 
 static void confirm_removed_node_off(struct sim *sim, struct sim_inc *inc)
@@ -483,8 +487,9 @@ static void confirm_removed_node_off(struct sim *sim, struct sim_inc *inc)
 }
 
 /*
- * @inc has refused the nodelist that was installed by forcing quorum. Follow the manual: stop the
- * machines that have adopted that nodelist, and give them the nodelist of @inc.
+ * Called when @inc has refused a nodelist that was installed by forcing quorum. As the manual
+ * advises, stop the machines that have adopted the forced nodelist, and give them the nodelist of
+ * @inc.
  */
 static void undo_forced_quorum(struct sim *sim, struct sim_inc *inc)
 {
@@ -499,7 +504,7 @@ static void undo_forced_quorum(struct sim *sim, struct sim_inc *inc)
 	sim->newest = *list;
 	for (i = 0; i < sim->n; i++) {
 		struct cman_nodelist *disk = &sim->machines[i].disk;
-		struct sim_inc *other = sim_inc_of(sim, i);
+		struct sim_inc *other = sim_current_incarnation(sim, i);
 
 		if ((other ? other->sm->config.nodes.version : disk->version) >= inc->refused) {
 			adopters |= BIT_ULL(i);
@@ -514,7 +519,7 @@ static void undo_forced_quorum(struct sim *sim, struct sim_inc *inc)
 	for (i = 0; i < sim->nr_incs; i++)
 		sim->incs[i]->refused = 0;
 	sim->majority_stored = sim->newest.version;
-	sim_update_majority_version(sim);
+	sim_update_majority_stored_version(sim);
 	cman_for_each(i, adopters)
 		sim_boot(sim, i);
 }
@@ -522,8 +527,8 @@ static void undo_forced_quorum(struct sim *sim, struct sim_inc *inc)
 /*
  * Resolve the situations that need an administrator: a tie between joint nodelists during
  * bootstrap, a node that would have to fence itself, a reactivated node that still obeys its
- * removal notice, a removed node that was last seen as a member, and a forced quorum whose nodelist
- * lacks a change.
+ * removal notice, a removed node that was last seen as a member, and a quorum that was forced from
+ * an outdated nodelist.
  */
 static void intervene_manually(struct sim *sim, struct sim_inc *inc)
 {
@@ -571,7 +576,8 @@ static void boot_lost_machines(struct sim *sim)
 	u32 i;
 
 	cman_for_each(i, machines_in_service(sim))
-		if (!sim_inc_of(sim, i) || sim_inc_of(sim, i)->paused_until > sim->now)
+		if (!sim_current_incarnation(sim, i) ||
+		    sim_current_incarnation(sim, i)->paused_until > sim->now)
 			return;
 	sim->disaster_ms = 0;
 	sim->forced = 0;
@@ -587,12 +593,13 @@ static bool is_writing(const struct sim_inc *inc)
 }
 
 /* Makes node 15 leave, powers it off, and then adds node 16 to the nodelist. */
-static void add_node_while_last_is_off(struct sim *sim, struct sim_inc *first, struct sim_inc *last)
+static void add_node_while_node_15_is_off(struct sim *sim, struct sim_inc *first,
+					  struct sim_inc *last)
 {
 	struct cman_nodelist list = first->sm->config.nodes;
 
 	if (is_writing(last))
-		sim_post(sim, SIM_LEAVE, sim->now)->inc = last->id;
+		sim_schedule_event(sim, SIM_LEAVE, sim->now)->inc = last->id;
 	if (last)
 		return;
 	sim_crash(sim, MANY - 1);
@@ -621,7 +628,7 @@ static void rejoin_with_old_nodelist(struct sim *sim, struct sim_inc *last)
 		return;
 	model_cover("late start with an outdated nodelist", 1);
 	if (++sim->step < STARTS) {
-		sim_post(sim, SIM_LEAVE, sim->now)->inc = last->id;
+		sim_schedule_event(sim, SIM_LEAVE, sim->now)->inc = last->id;
 		return;
 	}
 	sim->heal_at = sim->now;
@@ -630,24 +637,25 @@ static void rejoin_with_old_nodelist(struct sim *sim, struct sim_inc *last)
 
 static void run_old_nodelist_scenario(struct sim *sim)
 {
-	struct sim_inc *first = sim_inc_of(sim, 0), *last = sim_inc_of(sim, MANY - 1);
+	struct sim_inc *first = sim_current_incarnation(sim, 0);
+	struct sim_inc *last = sim_current_incarnation(sim, MANY - 1);
 	u64 version = first->sm->config.nodes.version;
 	u32 i;
 
 	for (i = 0; i < MANY - 1 && version; i++)
-		if (sim_inc_of(sim, i)->sm->quorate.reason == CMAN_Q_VOTES)
+		if (sim_current_incarnation(sim, i)->sm->quorate.reason == CMAN_Q_VOTES)
 			model_fail("node %u has lost its quorum", nodeid_of(sim, i));
 	if (!version)
-		add_node_while_last_is_off(sim, first, last);
+		add_node_while_node_15_is_off(sim, first, last);
 	else if (version == 2 && !sim->healed)
 		rejoin_with_old_nodelist(sim, last);
 }
 
 void sim_reconfig_admin_step(struct sim *sim)
 {
-	struct sim_inc *inc = sim_inc_of(sim, sim_below(sim, sim->n));
+	struct sim_inc *inc = sim_current_incarnation(sim, sim_random_below(sim, sim->n));
 
-	sim_post(sim, SIM_ADMIN, sim->now + 10 + sim_below(sim, 100));
+	sim_schedule_event(sim, SIM_ADMIN, sim->now + 10 + sim_random_below(sim, 100));
 	provision_new_hosts(sim);
 	if (sim->fault_free) {
 		run_old_nodelist_scenario(sim);

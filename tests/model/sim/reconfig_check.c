@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Checks the rules for nodelist changes (T1 to T4 in safety.rst) against the stored nodelists and
- * the views. The checks count the votes themselves, and do not use the protocol's code for that.
+ * the views. The checks count votes independently of the protocol's code.
  */
 #include "sim.h"
 
@@ -36,7 +36,7 @@ bool sim_is_majority(const struct sim *sim, const struct cman_nodelist *list, u6
 }
 
 /* Updates sim->majority_stored. Called after each write of a nodelist to a disk. */
-void sim_update_majority_version(struct sim *sim)
+void sim_update_majority_stored_version(struct sim *sim)
 {
 	u32 i, k;
 

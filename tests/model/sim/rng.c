@@ -16,12 +16,12 @@ u64 sim_random(struct sim *sim)
 	return sim_hash64(sim->rng);
 }
 
-u32 sim_below(struct sim *sim, u32 n)
+u32 sim_random_below(struct sim *sim, u32 n)
 {
 	return n ? (u32)((sim_random(sim) >> 33) % n) : 0;
 }
 
 bool sim_chance(struct sim *sim, u32 per_mille)
 {
-	return sim_below(sim, 1000) < per_mille;
+	return sim_random_below(sim, 1000) < per_mille;
 }

@@ -17,7 +17,7 @@
  * In the second, a non-member has seen a view that the other nodes lost when they rebooted:
  *
  *  - Node 5 fails and is removed. Then node 4 is isolated, and the others readmit node 5.
- *  - Nodes 1 to 3 reboot and reach 4, but not 5. Node 4 must not decide a view with them while
+ *  - Nodes 1 to 3 reboot and reach 4, but not 5. Node 4 must not admit them to a view while
  *    the state of node 5 is unknown.
  */
 #include "sim.h"
@@ -27,7 +27,7 @@
 #define EVERY 40
 #define POLL_MS 5
 
-/* Uses the seed number, not a random draw, to keep the random sequence of other seeds intact. */
+/* Select by seed number: drawing a random number here would change the runs of all other seeds. */
 bool sim_is_scripted_seed(const struct sim *sim)
 {
 	return !sim->daemon && !sim->reconfig && !sim->force_nodes &&
@@ -55,10 +55,10 @@ void sim_script_setup(struct sim *sim)
 	sim->loss = 0;
 	sim->dup = 0;
 	sim->reorder = 0;
-	sim->delay_max = 1 + sim_below(sim, 5);
+	sim->delay_max = 1 + sim_random_below(sim, 5);
 	sim->fence_fail = 0;
 	sim->fence_min = 1500;
-	sim->fence_ms = 1 + sim_below(sim, 500);
+	sim->fence_ms = 1 + sim_random_below(sim, 500);
 }
 
 /* Splits the network into the partitions @a and @b. Nodes in neither set are isolated. */
@@ -77,20 +77,20 @@ static void set_partitions(struct sim *sim, u64 a, u64 b)
 static void reboot_node(struct sim *sim, u32 n)
 {
 	sim_crash(sim, n - 1);
-	sim_post(sim, SIM_START, sim->now + 100)->node = n - 1;
+	sim_schedule_event(sim, SIM_START, sim->now + 100)->node = n - 1;
 }
 
 /* Returns true if node @n is in a view with at least @nr_members. */
-static bool is_in_view(struct sim *sim, u32 n, u32 nr_members)
+static bool has_view_of_size(struct sim *sim, u32 n, u32 nr_members)
 {
-	struct sim_inc *inc = sim_inc_of(sim, n - 1);
+	struct sim_inc *inc = sim_current_incarnation(sim, n - 1);
 
 	return inc && inc->core->joined &&
 	       inc->core->view.nr_members >= nr_members;
 }
 
 /* Returns true if @inc is fencing all previous incarnations of node @n. */
-static bool is_fencing_all_incs(const struct sim_inc *inc, u32 n)
+static bool is_fencing_all_incarnations(const struct sim_inc *inc, u32 n)
 {
 	const struct cman_prequorum_fence *fence =
 		&inc->sm->recover.fences[n - 1];
@@ -104,7 +104,7 @@ static bool reboot_nodes_2_and_5(struct sim *sim)
 	u32 n;
 
 	for (n = 1; n <= sim->n; n++)
-		if (!is_in_view(sim, n, 5))
+		if (!has_view_of_size(sim, n, 5))
 			return false;
 	reboot_node(sim, 2);
 	reboot_node(sim, 5);
@@ -114,9 +114,9 @@ static bool reboot_nodes_2_and_5(struct sim *sim)
 
 static bool isolate_all_nodes(struct sim *sim)
 {
-	struct sim_inc *inc = sim_inc_of(sim, 2);
+	struct sim_inc *inc = sim_current_incarnation(sim, 2);
 
-	if (!inc || !is_fencing_all_incs(inc, 1) || !is_fencing_all_incs(inc, 4))
+	if (!inc || !is_fencing_all_incarnations(inc, 1) || !is_fencing_all_incarnations(inc, 4))
 		return false;
 	set_partitions(sim, 0, 0);
 	return true;
@@ -124,7 +124,7 @@ static bool isolate_all_nodes(struct sim *sim)
 
 static bool form_cluster_without_node_3(struct sim *sim)
 {
-	struct sim_inc *inc = sim_inc_of(sim, 2);
+	struct sim_inc *inc = sim_current_incarnation(sim, 2);
 
 	if (!inc || inc->core->agents[0] || inc->core->agents[3])
 		return false;
@@ -135,8 +135,8 @@ static bool form_cluster_without_node_3(struct sim *sim)
 
 static bool reboot_node_2_crash_node_5(struct sim *sim)
 {
-	if (!is_in_view(sim, 1, 4) || !is_in_view(sim, 2, 4) || !is_in_view(sim, 4, 4) ||
-	    !is_in_view(sim, 5, 4))
+	if (!has_view_of_size(sim, 1, 4) || !has_view_of_size(sim, 2, 4) ||
+	    !has_view_of_size(sim, 4, 4) || !has_view_of_size(sim, 5, 4))
 		return false;
 	set_partitions(sim, N(1) | N(2) | N(4), 0);
 	reboot_node(sim, 2);
@@ -146,7 +146,7 @@ static bool reboot_node_2_crash_node_5(struct sim *sim)
 
 static bool connect_nodes_2_and_5_to_3(struct sim *sim)
 {
-	struct sim_inc *inc = sim_inc_of(sim, 0);
+	struct sim_inc *inc = sim_current_incarnation(sim, 0);
 
 	if (!inc || inc->sm->recover.ended != (N(2) | N(5)) ||
 	    !(inc->sm->recover.fenced_all & N(5)))
@@ -162,8 +162,8 @@ static bool connect_nodes_2_and_5_to_3(struct sim *sim)
 
 static bool move_node_2_to_first_partition(struct sim *sim)
 {
-	struct sim_inc *one = sim_inc_of(sim, 0);
-	struct sim_inc *five = sim_inc_of(sim, 4);
+	struct sim_inc *one = sim_current_incarnation(sim, 0);
+	struct sim_inc *five = sim_current_incarnation(sim, 4);
 
 	/* Wait until node 1 would retry the fence of node 3 as soon as node 2 appears. */
 	if (!one || one->sm->recover.fences[2].retry_ms > sim->now || !five || !five->core->writing)
@@ -179,7 +179,7 @@ static bool crash_node_5(struct sim *sim)
 	u32 n;
 
 	for (n = 1; n <= sim->n; n++)
-		if (!is_in_view(sim, n, 5))
+		if (!has_view_of_size(sim, n, 5))
 			return false;
 	sim_crash(sim, 4);
 	return true;
@@ -187,19 +187,19 @@ static bool crash_node_5(struct sim *sim)
 
 static bool isolate_node_4_boot_node_5(struct sim *sim)
 {
-	struct sim_inc *one = sim_inc_of(sim, 0);
+	struct sim_inc *one = sim_current_incarnation(sim, 0);
 
 	if (!one || one->core->view.nr_members != 4 || !one->core->writing)
 		return false;
 	sim->unfenceable = N(4);
 	set_partitions(sim, N(1) | N(2) | N(3) | N(5), 0);
-	sim_post(sim, SIM_START, sim->now)->node = 4;
+	sim_schedule_event(sim, SIM_START, sim->now)->node = 4;
 	return true;
 }
 
 static bool reboot_nodes_1_to_3(struct sim *sim)
 {
-	if (!is_in_view(sim, 5, 4))
+	if (!has_view_of_size(sim, 5, 4))
 		return false;
 	sim->unfenceable = 0;
 	set_partitions(sim, N(1) | N(2) | N(3) | N(4), 0);
@@ -209,10 +209,10 @@ static bool reboot_nodes_1_to_3(struct sim *sim)
 	return true;
 }
 
-/* Causes a view change, which reuses a generation that node 5 has seen with other members. */
+/* Causes a view change. The new view reuses the generation of a different view that node 5 saw. */
 static bool reboot_node_3(struct sim *sim)
 {
-	if (!is_in_view(sim, 1, 4))
+	if (!has_view_of_size(sim, 1, 4))
 		return false;
 	reboot_node(sim, 3);
 	model_cover("script: better informed non-member", 1);
@@ -233,5 +233,5 @@ void sim_script_try_next_step(struct sim *sim)
 		return;
 	if (steps[sim->step](sim))
 		sim_trace(sim, NULL, "--- step %u of the script", ++sim->step);
-	sim_post(sim, SIM_CHAOS, sim->now + POLL_MS);
+	sim_schedule_event(sim, SIM_CHAOS, sim->now + POLL_MS);
 }

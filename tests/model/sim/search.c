@@ -5,9 +5,10 @@
  * may arrive at any later time, repeatedly or never, which covers all reordering, loss and
  * duplication.
  *
- * NACK is omitted: it only makes a node abandon its ballot, and a node may start a new one at any
- * time anyway. A restarted node keeps its acceptor state, as with checkpoint.c. A node that loses
- * this state is no longer an acceptor, which is equivalent to losing all its messages.
+ * NACK is omitted: a NACK only makes a node abandon its ballot, and a node may start a new ballot
+ * at any time anyway. A restarted node keeps its acceptor state, as with checkpoint.c. Loss of that
+ * state is not modelled: the node would stop being an acceptor, which is the same as losing all its
+ * messages.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
 /*
  * A deterministic, single-threaded simulation of a whole cluster on a virtual clock. The same seed
- * and sources give an identical run. An "inc" is one incarnation of a node; a machine runs one at a
- * time.
+ * and sources give an identical run. "inc" is short for an incarnation of a node. A machine runs
+ * one incarnation at a time.
  */
 #ifndef _SIM_H
 #define _SIM_H
@@ -102,7 +102,7 @@ struct sim_fence {
 	u32 nodeid;
 	u64 incarnation;
 	bool fenced;		/* the result was delivered to all members */
-	bool by_this_node;	/* this node's agent succeeded; it must send the result */
+	bool by_this_node;	/* this node fenced the target and must send the result */
 };
 
 /* A listener of one incarnation; see group.c. */
@@ -243,7 +243,7 @@ struct sim {
 	struct sim_view *views;
 	struct sim_ballot *ballots[SIM_BALLOTS];	/* hashed by slot */
 	struct vcs_uuid uuids[256];
-	u64 founders[256];	/* per UUID: nodes whose old I/O is known to have ended */
+	u64 founders[256];	/* per UUID: nodes whose earlier I/O had ended at join */
 	u32 nr_uuids;
 	struct cman_actions actions;
 
@@ -287,11 +287,11 @@ struct sim {
 /* rng.c */
 u64 sim_hash64(u64 v);
 u64 sim_random(struct sim *sim);
-u32 sim_below(struct sim *sim, u32 n);
+u32 sim_random_below(struct sim *sim, u32 n);
 bool sim_chance(struct sim *sim, u32 per_mille);
 
 /* heap.c */
-struct sim_event *sim_post(struct sim *sim, enum sim_type type, u64 at);
+struct sim_event *sim_schedule_event(struct sim *sim, enum sim_type type, u64 at);
 bool sim_pop_event(struct sim *sim, struct sim_event *event);
 void sim_heap_free(struct sim *sim);
 
@@ -308,7 +308,7 @@ void sim_crash(struct sim *sim, u32 node);
 void sim_rejoin(struct sim *sim, u32 node);
 void sim_leave(struct sim *sim, const struct sim_event *event);
 void sim_submit_consumer_msg(struct sim *sim, struct sim_inc *inc);
-struct sim_inc *sim_inc_of(struct sim *sim, u32 node);
+struct sim_inc *sim_current_incarnation(struct sim *sim, u32 node);
 void sim_feed_event(struct sim *sim, struct sim_inc *inc, struct cman_event *event);
 void sim_tick(struct sim *sim, const struct sim_event *event);
 void sim_run_queued_actions(struct sim *sim, struct sim_inc *inc);
@@ -322,7 +322,7 @@ void sim_core_install_view(struct sim *sim, struct sim_inc *inc, const struct cm
 void sim_core_set_quorate(struct sim *sim, struct sim_inc *inc, bool quorate);
 void sim_core_deliver(struct sim *sim, struct sim_inc *inc, u32 from,
 		      u64 generation, const u8 *data, size_t len);
-void sim_core_submit(struct sim *sim, struct sim_inc *inc);
+void sim_core_submit_queued_msgs(struct sim *sim, struct sim_inc *inc);
 bool sim_core_may_join(struct sim *sim, struct sim_inc *inc, u32 nodeid, bool prev_fenced);
 void sim_core_poll(struct sim *sim, struct sim_inc *inc);
 bool sim_core_queue_msg(struct sim_inc *inc, const u8 *data, size_t len);
@@ -335,7 +335,7 @@ struct cman_reader;
  * Returns the departed members that may have been in a group, as a bitmap of indexes into
  * view->departed.
  */
-u64 sim_departed_in_groups(const struct sim_core *core, const struct cman_view *view);
+u64 sim_departed_group_members(const struct sim_core *core, const struct cman_view *view);
 void sim_groups_install_view(struct sim_inc *inc, const struct cman_view *view);
 void sim_groups_deliver(struct sim_inc *inc, u32 from, const u8 *data);
 void sim_listeners_advance(struct sim *sim, struct sim_inc *inc);
@@ -347,8 +347,8 @@ void sim_groups_check_write(struct sim *sim, const struct sim_inc *inc, u64 seq)
 void sim_agent_start(struct sim *sim, struct sim_inc *inc, u32 node,
 		     u64 incarnation, u64 cookie, u32 delay_ms);
 void sim_agent_complete(struct sim *sim, const struct sim_event *event);
-void sim_write(struct sim *sim, struct sim_inc *inc);
-void sim_write_complete(struct sim *sim, const struct sim_event *event);
+void sim_issue_disk_write(struct sim *sim, struct sim_inc *inc);
+void sim_complete_disk_write(struct sim *sim, const struct sim_event *event);
 
 /* check.c */
 __attribute__((format(printf, 3, 4)))
@@ -408,14 +408,14 @@ bool sim_recv_removal_notice(struct sim *sim, struct sim_inc *inc, const struct 
 void sim_reconfig_admin_step(struct sim *sim);
 void sim_nodelist_store(struct sim *sim, struct sim_inc *inc);
 void sim_nodelist_report_stored(struct sim *sim, struct sim_inc *inc);
-u64 sim_eligible_machines(const struct sim *sim);
-u64 sim_to_machines(const struct sim *sim, const struct cman_nodelist *nodelist, u64 indexes);
+u64 sim_machines_eligible_to_join(const struct sim *sim);
+u64 sim_indexes_to_machines(const struct sim *sim, const struct cman_nodelist *list, u64 indexes);
 
 /* reconfig_check.c */
 bool sim_is_majority(const struct sim *sim, const struct cman_nodelist *nodelist, u64 machines);
 void sim_check_nodelist(struct sim *sim, const struct sim_inc *inc,
 			const struct cman_nodelist *nodelist);
-void sim_update_majority_version(struct sim *sim);
+void sim_update_majority_stored_version(struct sim *sim);
 void sim_check_view_vs_nodelist(const struct sim_inc *inc, const struct cman_view *view);
 
 #endif /* _SIM_H */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * The network switch restarts and brings its ports up one after the other. Each port comes up
- * within the grace period for which the nodes delay fencing a missing node, so no node may be
- * fenced or evicted.
+ * The network switch restarts and brings its ports up one after the other. The nodes wait for a
+ * grace period before they fence a missing node. Each port comes up within that period, so no node
+ * may be fenced or evicted.
  */
 #include "sim.h"
 
@@ -13,7 +13,7 @@
 #define NOTICED_MS 3000	/* time for all nodes to lose quorum after the restart */
 
 /*
- * Uses the seed number, not a random draw, to keep the random sequence of other seeds intact. The
+ * Select by seed number: drawing a random number here would change the runs of all other seeds. The
  * scenario does not run with --daemon, because checkpoints omit the grace periods.
  */
 bool sim_is_switch_restart_seed(const struct sim *sim)
@@ -28,19 +28,19 @@ void sim_switch_restart_setup(struct sim *sim)
 	u32 i;
 
 	sim->fault_free = true;
-	sim->n = 3 + sim_below(sim, 5);
+	sim->n = 3 + sim_random_below(sim, 5);
 	config->nodes.nr = sim->n;
 	for (i = 0; i < sim->n; i++) {
 		config->nodes.node[i].nodeid = 1 + i;
 		config->nodes.node[i].votes = 1;
-		sim_post(sim, SIM_START, sim_below(sim, 500))->node = i;
+		sim_schedule_event(sim, SIM_START, sim_random_below(sim, 500))->node = i;
 	}
 	config->two_node = false;
 	config->join_wait_ms = LATE_MS;
 	config->nodelist_digest = sim->n;
-	sim->loss = sim_below(sim, 50);
+	sim->loss = sim_random_below(sim, 50);
 	sim->slow_io = 0;
-	sim_post(sim, SIM_PORTS, FORMED_MS);
+	sim_schedule_event(sim, SIM_PORTS, FORMED_MS);
 	sim->heal_at = FORMED_MS + 10000 + sim->n * LATE_MS;
 }
 
@@ -70,9 +70,9 @@ void sim_switch_set_ports(struct sim *sim, u64 ports)
 		return;
 	}
 	do
-		next = BIT_ULL(sim_below(sim, sim->n));
+		next = BIT_ULL(sim_random_below(sim, sim->n));
 	while (next & ports);
-	delay_ms = ports ? sim_below(sim, max_port_delay_ms(sim)) :
-			   NOTICED_MS + sim_below(sim, LATE_MS - 1000);
-	sim_post(sim, SIM_PORTS, sim->now + delay_ms)->a = ports | next;
+	delay_ms = ports ? sim_random_below(sim, max_port_delay_ms(sim)) :
+			   NOTICED_MS + sim_random_below(sim, LATE_MS - 1000);
+	sim_schedule_event(sim, SIM_PORTS, sim->now + delay_ms)->a = ports | next;
 }

@@ -46,8 +46,8 @@ static void valid_configuration_is_accepted(void **state)
 	assert_true(config.wait_for_all);
 	assert_false(config.reboot_fences);
 	/*
-	 * The other nodes wait hold_ms before they treat this node as failed. That must exceed the
-	 * time that this node takes to stop after its daemon has died.
+	 * The other nodes wait hold_ms before they treat this node as failed. hold_ms must exceed
+	 * the time that this node takes to stop after its daemon has died.
 	 */
 	assert_true(config.hold_ms > BRIDGE_DEADLINE_MS + GRACE_MS);
 	assert_true(config.single_decision);
@@ -204,7 +204,7 @@ static void missing_loopback_messages_are_detected_as_stall(void **state)
 	assert_false(loopback_is_past_barrier(&loopback));
 	assert_int_equal(run_heartbeats_until_stall(&loopback, 100, 5), 100);
 	assert_true(loopback_is_past_barrier(&loopback));
-	/* corosync stalls. Messages from before the stall are ignored when they finally arrive. */
+	/* corosync stalls. Messages sent before the stall are ignored when they finally arrive. */
 	for (n = 1; n < 10; n++)
 		assert_int_equal(loopback_tick(&loopback), n == 9);
 	assert_true(loopback_is_stalled(&loopback));

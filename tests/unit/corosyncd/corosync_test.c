@@ -77,7 +77,7 @@ static void options_that_lower_quorum_are_refused(void **state)
 
 /*
  * Delivers a message, and returns true if it reaches the state machine. Each step of the state
- * machine draws a random number, so a change of world.random shows that it has run.
+ * machine draws a random number, so a change of world.random shows that the state machine has run.
  */
 static bool message_reaches_state_machine(u32 sender, cman_set dst, u32 grace)
 {

@@ -18,10 +18,10 @@ static void clean_leave_is_acknowledged(void **state)
 	sim_kernel(1)->no_cluster = true;
 	world_run_heartbeats(1);
 	assert_int_equal(world.nodes[1]->phase, NODE_UNCLAIMED);
-	assert_false(node_is_reconnecting(world.nodes[1]));
+	assert_false(node_is_reconnecting_to_bridge(world.nodes[1]));
 }
 
-/* The view changes after the kernel has begun to leave, but before it sends LEAVE. */
+/* The view changes after the kernel has begun to leave, but before the kernel sends LEAVE. */
 static void clean_leave_completes_despite_concurrent_view_change(void **state)
 {
 	u32 own;
@@ -29,7 +29,7 @@ static void clean_leave_completes_despite_concurrent_view_change(void **state)
 	for (own = 0; own < 2; own++) {
 		world_form_cluster(3, false);
 		/*
-		 * In the second pass, node 2 submits a message. Its kernel begins to leave and
+		 * In the second pass, node 2 submits a message. Node 2's kernel begins to leave and
 		 * drops the request before the message is delivered.
 		 */
 		if (own)
@@ -45,7 +45,8 @@ static void clean_leave_completes_despite_concurrent_view_change(void **state)
 		world_deliver_packets();
 		assert_int_equal(sim_kernel(0)->nr_msgs, own + 1);
 		/*
-		 * The daemon must not claim the bridge again: that would abort the pending LEAVE.
+		 * The daemon must not claim the bridge again: a new CLAIM would abort the pending
+		 * LEAVE.
 		 */
 		assert_int_equal(sim_kernel(1)->nr_resumes, 0);
 		world_request_leave(1, VCS_UB_HOW_CLEAN);
@@ -63,7 +64,7 @@ static void leave_is_not_acknowledged_unless_peers_received_it(void **state)
 	world_form_cluster(3, false);
 	sim_kernel(1)->fail_at = "PING";
 	node_tick(world.nodes[1], 0);
-	assert_true(node_is_reconnecting(world.nodes[1]));
+	assert_true(node_is_reconnecting_to_bridge(world.nodes[1]));
 	world_request_leave(1, VCS_UB_HOW_CLEAN);
 	assert_int_equal(sim_kernel(1)->nr_results, 0);
 
@@ -102,7 +103,7 @@ static void rejoin_after_forced_leave_makes_daemon_release_bridge(void **state)
 	world_request_rejoin(1, 201);
 	world_run_heartbeats(1);
 	assert_int_equal(world.nodes[1]->phase, NODE_UNCLAIMED);
-	assert_false(node_is_reconnecting(world.nodes[1]));
+	assert_false(node_is_reconnecting_to_bridge(world.nodes[1]));
 }
 
 static void node_rejoins_after_clean_leave(void **state)
@@ -125,7 +126,7 @@ static void node_rejoins_after_clean_leave(void **state)
 	assert_int_equal(sim_kernel(1)->nr_msgs, 1);
 }
 
-/* Node 1's kernel has begun to leave and fails MAY_JOIN, but has not sent LEAVE yet. */
+/* Node 1's kernel has begun to leave and rejects MAY_JOIN, but has not sent LEAVE yet. */
 static void leaving_member_does_not_admit_a_joining_node(void **state)
 {
 	world_form_cluster(3, false);

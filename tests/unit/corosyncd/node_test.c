@@ -292,7 +292,7 @@ static void node_stays_member_after_enoent_from_bridge_command(void **state)
 		world_isolate_node(2);
 		world_run_heartbeats(1);
 		assert_true(node_is_active(world.nodes[1]) ||
-			    node_is_reconnecting(world.nodes[1]));
+			    node_is_reconnecting_to_bridge(world.nodes[1]));
 		world_run_heartbeats(8);
 		assert_null(sim_kernel(1)->fail_at);
 		assert_int_equal(sim_kernel(1)->view.generation, 2);
@@ -301,7 +301,7 @@ static void node_stays_member_after_enoent_from_bridge_command(void **state)
 	sim_kernel(1)->fail_at = "PING";
 	sim_kernel(1)->fail_with = -ENOPROTOOPT;
 	world_run_heartbeats(1);
-	assert_false(node_is_reconnecting(world.nodes[1]));
+	assert_false(node_is_reconnecting_to_bridge(world.nodes[1]));
 }
 
 /* The daemon of the sender, or of another node, dies while it is delivering a batch. */
@@ -361,8 +361,8 @@ static void node_joins_despite_daemon_crash_during_first_view(void **state)
 }
 
 /*
- * While the cluster is forming, a slow daemon loses ownership of the bridge before it has made a
- * Paxos promise. The daemon claims the bridge again, and the cluster must still form.
+ * While the cluster is forming, a slow daemon loses ownership of the bridge before making a Paxos
+ * promise. The daemon claims the bridge again, and the cluster must still form.
  */
 static void cluster_forms_despite_loss_of_bridge_ownership(void **state)
 {
@@ -380,7 +380,7 @@ static void cluster_forms_despite_loss_of_bridge_ownership(void **state)
 	}
 }
 
-/* A node sends no protocol state to its peers that it has failed to store in the kernel. */
+/* If a node fails to store protocol state in the kernel, it must not send that state to peers. */
 static void protocol_state_is_not_sent_if_store_command_fails(void **state)
 {
 	u32 sent;
@@ -426,7 +426,8 @@ static void lost_checkpoint_causes_eviction(void **state)
 }
 
 /*
- * The checkpoint is corrupted after the node has made a Paxos promise, but before its first view.
+ * The checkpoint is corrupted after the node has made a Paxos promise, but before the node's first
+ * view.
  */
 static void lost_checkpoint_while_forming_causes_eviction(void **state)
 {
@@ -568,7 +569,7 @@ static void two_node_view_change_waits_until_peer_is_fenced(void **state)
  * Whether a node may join depends on whether the kernel can fence, which depends on quorum. So when
  * corosync's quorum changes, the state machine must check the joining nodes again.
  */
-static void node_is_quorate_only_while_corosync_is(void **state)
+static void node_quorum_requires_corosync_quorum(void **state)
 {
 	u64 seq;
 
@@ -584,8 +585,8 @@ static void node_is_quorate_only_while_corosync_is(void **state)
 }
 
 /*
- * In a two-node cluster, node 1 has no fence delay and would normally win the fence race. Here its
- * corosync has failed, so it must not fence the healthy node 2.
+ * In a two-node cluster, node 1 has no fence delay and would normally win the fence race. Here node
+ * 1's corosync has failed, so node 1 must not fence the healthy node 2.
  */
 static void node_with_failed_corosync_loses_the_fence_race(void **state)
 {
@@ -635,8 +636,8 @@ static void temporary_isolation_of_all_nodes_evicts_none(void **state)
 }
 
 /*
- * The daemon dies while it delivers message 'a'. Its successor accepts message 'b' before it has
- * delivered 'a', and then dies too. Neither message may be lost.
+ * The daemon dies while it delivers message 'a'. The next daemon accepts message 'b' before
+ * delivering 'a', and then dies too. Neither message may be lost.
  */
 static void second_daemon_crash_before_resume_loses_no_message(void **state)
 {
@@ -668,7 +669,7 @@ static void quorum_loss_reason_names_corosync_or_unreachable_nodes(void **state)
 	assert_non_null(strstr(sim_kernel(0)->quorum_reason, "unreachable: {node 2,3}"));
 }
 
-static void join_waits_for_corosync(void **state)
+static void join_waits_until_corosync_is_running(void **state)
 {
 	world_create_nodes(3, false);
 	world.no_corosync = true;
@@ -685,10 +686,10 @@ static void daemon_claims_bridge_again_after_netlink_overrun(void **state)
 {
 	world_form_cluster(3, false);
 	sim_kernel(1)->die_at = "dispatch";
-	node_dispatch(world.nodes[1]);
+	node_dispatch_kernel_requests(world.nodes[1]);
 	sim_kernel(1)->die_at = NULL;
 	assert_int_equal(world.nodes[1]->phase, NODE_UNCLAIMED);
-	assert_true(node_is_reconnecting(world.nodes[1]));
+	assert_true(node_is_reconnecting_to_bridge(world.nodes[1]));
 	world_run_heartbeats(5);
 	assert_int_equal(sim_kernel(1)->nr_resumes, 1);
 	assert_no_view_or_quorum_change(1);
@@ -765,7 +766,7 @@ static void join_of_a_clone_does_not_mark_failed_node_as_fenced(void **state)
 }
 
 /*
- * The daemon ignores a JOIN request for an incarnation that is older than the one in its CLAIM
+ * The daemon ignores a JOIN request whose incarnation is older than the incarnation in the CLAIM
  * reply.
  */
 static void join_request_of_an_old_incarnation_is_ignored(void **state)
@@ -842,7 +843,7 @@ int main(void)
 		cmocka_unit_test(accepted_paxos_value_survives_coordinator_failure),
 		cmocka_unit_test(messages_submitted_in_an_old_view_are_discarded),
 		cmocka_unit_test(two_node_view_change_waits_until_peer_is_fenced),
-		cmocka_unit_test(node_is_quorate_only_while_corosync_is),
+		cmocka_unit_test(node_quorum_requires_corosync_quorum),
 		cmocka_unit_test(node_with_failed_corosync_loses_the_fence_race),
 		cmocka_unit_test(node_with_stalled_corosync_does_not_fence),
 		cmocka_unit_test(peer_is_not_removed_if_fence_command_fails),
@@ -853,7 +854,7 @@ int main(void)
 		cmocka_unit_test(temporary_isolation_of_all_nodes_evicts_none),
 		cmocka_unit_test(second_daemon_crash_before_resume_loses_no_message),
 		cmocka_unit_test(quorum_loss_reason_names_corosync_or_unreachable_nodes),
-		cmocka_unit_test(join_waits_for_corosync),
+		cmocka_unit_test(join_waits_until_corosync_is_running),
 		cmocka_unit_test(daemon_claims_bridge_again_after_netlink_overrun),
 		cmocka_unit_test(two_node_option_is_refused_with_one_node),
 	};

@@ -9,7 +9,7 @@
 #include "test.h"
 
 /* Enough heartbeats for any nodelist change to complete. */
-#define ENOUGH	40
+#define CHANGE_HEARTBEATS	40
 
 static struct world_host *sim_host(u32 n)
 {
@@ -93,9 +93,9 @@ static void form_cluster_and_add_fourth_node(void)
 {
 	world_form_cluster(3, false);
 	reload_corosync_conf(0xf, 0xf);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	power_on_node(3);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_quorate(0xf, 4);
 }
 
@@ -106,7 +106,7 @@ static void node_is_added_and_removed(void **state)
 	assert_logged(0, "nodelist version 2 matches corosync.conf");
 	leave_and_power_off(3);
 	reload_corosync_conf(0x7, 0x7);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_quorate(0x7, 3);
 	assert_int_equal(world.nodes[0]->sm.all, 0x7);
 	assert_int_equal(stored_nodelist_version(0), 6);
@@ -116,12 +116,12 @@ static void node_is_added_and_removed(void **state)
 	 * again.
 	 */
 	power_on_node(3);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_quorate(0x7, 3);
 	assert_logged(3, "this node was removed");
 	assert_int_equal(stored_nodelist_version(3), 6);
 	reload_corosync_conf(0x7, 0xf);
-	world_run_heartbeats(2 * ENOUGH);
+	world_run_heartbeats(2 * CHANGE_HEARTBEATS);
 	assert_quorate(0xf, 4);
 }
 
@@ -130,18 +130,18 @@ static void nodelist_change_waits_until_all_members_reload(void **state)
 {
 	world_form_cluster(3, false);
 	reload_corosync_conf(0xb, 0xf);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_logged(0, "waiting for node 3 to load the same corosync.conf");
 	reload_corosync_conf(0x4, 0x17);
 	power_on_node(3);
-	world_run_heartbeats(5 * ENOUGH);
+	world_run_heartbeats(5 * CHANGE_HEARTBEATS);
 	assert_int_equal(sim_kernel(0)->nr_views, 0);
 	assert_logged(3, "waiting to be added");
 	reload_corosync_conf(0x4, 0xf);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_quorate(0xf, 4);
 	reload_corosync_conf(0x1, 0x7);
-	world_run_heartbeats(5 * ENOUGH);
+	world_run_heartbeats(5 * CHANGE_HEARTBEATS);
 	assert_int_equal(active_nodelist_version(0), 2);
 }
 
@@ -150,11 +150,11 @@ static void reverted_corosync_conf_cancels_nodelist_change(void **state)
 {
 	world_form_cluster(3, false);
 	reload_corosync_conf(0x4, 0xf);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	reload_corosync_conf(0x4, 0x7);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	reload_corosync_conf(0x3, 0xf);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_int_equal(active_nodelist_version(0), 0);
 }
 
@@ -163,7 +163,7 @@ static void join_of_node_missing_from_nodelist_is_refused(void **state)
 	world_form_cluster(3, false);
 	reload_corosync_conf(0x8, 0xf);
 	power_on_node(3);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_non_null(strstr(sim_kernel(3)->join_text, "nodelist or grace= differs"));
 }
 
@@ -174,19 +174,19 @@ static void removal_of_failed_node_waits_until_it_is_fenced(void **state)
 
 	form_cluster_and_add_fourth_node();
 	reload_corosync_conf(0xf, 0x7);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_quorate(0xf, 3);
 	assert_logged(0, "waiting for node 4 to leave");
 	for (n = 0; n < 3; n++)
 		sim_kernel(n)->block_join = true;
 	power_off_node(3);
 	world_isolate_node(3);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_logged(0, "waiting for node 4 to be fenced");
 	assert_false(sim_kernel(0)->join_prev_fenced);
 	assert_int_equal(world.nodes[0]->sm.all, 0xf);
 	sim_kernel(1)->block_join = false;
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_int_equal(world.nodes[0]->sm.all, 0x7);
 }
 
@@ -198,16 +198,16 @@ static void reload_applies_changed_votes_and_two_node_option(void **state)
 	for (n = 0; n < 3; n++)
 		sim_host(n)->extra_votes[2] = 2;
 	reload_corosync_conf(0x7, 0x7);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_quorate(0x7, 5);
 	sim_host(0)->two_node = true;
 	sim_host(1)->two_node = true;
 	sim_host(2)->two_node = true;
 	reload_corosync_conf(0x7, 0x3);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_int_equal(sim_kernel(0)->view.quorum, 2);
 	leave_and_power_off(2);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_quorate(0x3, 2);
 	assert_int_equal(sim_kernel(0)->view.quorum, 1);
 }
@@ -221,10 +221,10 @@ static void two_node_quorum_does_not_apply_to_joint_nodelist(void **state)
 	for (n = 0; n < 3; n++)
 		sim_host(n)->two_node = true;
 	reload_corosync_conf(0x7, 0x3);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	sim_host(1)->disk_err = -EINPROGRESS;
 	leave_and_power_off(2);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_int_equal(active_nodelist_version(0), 3);
 	assert_int_equal(sim_kernel(0)->view.quorum, 2);
 }
@@ -235,36 +235,36 @@ static void nodelist_change_waits_until_two_node_option_matches(void **state)
 	leave_and_power_off(2);
 	sim_host(0)->two_node = true;
 	reload_corosync_conf(0x3, 0x3);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_int_equal(active_nodelist_version(0), 0);
 	assert_logged(0, "waiting for node 2 to load the same corosync.conf");
 }
 
-/* The new nodelist needs the added node's vote, so the change completes after its join. */
+/* The new nodelist needs the added node's vote, so the change completes after that node joins. */
 static void one_node_cluster_can_add_a_second_node(void **state)
 {
 	world_form_cluster(1, false);
 	sim_host(0)->two_node = true;
 	sim_host(1)->two_node = true;
 	reload_corosync_conf(0x3, 0x3);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_quorate(0x1, 1);
 	assert_logged(0, "waiting for more nodes to join");
 	power_on_node(1);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_quorate(0x3, 2);
 	assert_int_equal(sim_kernel(0)->view.quorum, 1);
 }
 
-/* T2: a change does not proceed until a majority has stored the current nodelist on disk. */
-static void nodelist_change_waits_until_majority_has_stored_it(void **state)
+/* T2: a nodelist change waits until a majority has stored the current nodelist on disk. */
+static void change_waits_until_majority_stores_nodelist(void **state)
 {
 	world_form_cluster(3, false);
 	reload_corosync_conf(0x7, 0xf);
 	world_run_heartbeats(3);
 	sim_host(1)->disk_err = -ENOSPC;
 	sim_host(2)->disk_err = -EINPROGRESS;
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_int_equal(active_nodelist_version(0), 1);
 	assert_logged(0, "waiting for node 2,3 to store the nodelist");
 	assert_logged(1, "the file: No space left");
@@ -273,7 +273,7 @@ static void nodelist_change_waits_until_majority_has_stored_it(void **state)
 	assert_int_equal(sim_kernel(2)->nr_msgs, 1);
 	sim_host(1)->disk_err = 0;
 	sim_host(2)->disk_err = 0;
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_int_equal(stored_nodelist_version(1), 2);
 }
 
@@ -290,7 +290,7 @@ static void nodelist_is_saved_again_if_changed_during_write(void **state)
 	reload_corosync_conf(0x7, 0x7);
 	world_run_heartbeats(3);
 	sim_host(2)->disk_err = -EINPROGRESS;
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_int_equal(active_nodelist_version(2), 2);
 	sim_host(2)->disk_err = 0;
 	world_run_heartbeats(1);
@@ -301,8 +301,8 @@ static void nodelist_is_saved_again_if_changed_during_write(void **state)
 }
 
 /*
- * A node that was offline during a change adopts the new nodelist. This must work with or without
- * its old nodelist file, and with too few or too many nodes in its corosync.conf.
+ * A node that was offline during a change adopts the new nodelist. The test covers a present and a
+ * missing nodelist file, and a corosync.conf with too few or too many nodes.
  */
 static void node_adopts_nodelist_changed_while_it_was_offline(void **state)
 {
@@ -315,18 +315,18 @@ static void node_adopts_nodelist_changed_while_it_was_offline(void **state)
 		for (n = 0; n < 4; n++)
 			sim_host(n)->extra_votes[0] = 1;
 		reload_corosync_conf(0xb, 0xf);
-		world_run_heartbeats(ENOUGH);
+		world_run_heartbeats(CHANGE_HEARTBEATS);
 		reload_corosync_conf(0x4, kind & 2 ? 0x1f : 0x7);
 		power_on_node(2);
-		world_run_heartbeats(ENOUGH);
+		world_run_heartbeats(CHANGE_HEARTBEATS);
 		assert_quorate(0xf, 5);
 		assert_int_equal(stored_nodelist_version(2), 4);
 	}
 }
 
 /*
- * T2: two of four nodes start with a corosync.conf that lists only three nodes. They must not form
- * a cluster, because the stored nodelist has four.
+ * T2: two of four nodes start with a corosync.conf that lists only three nodes. These two nodes
+ * must not form a cluster, because the stored nodelist has four.
  */
 static void stored_nodelist_overrides_corosync_conf(void **state)
 {
@@ -343,7 +343,7 @@ static void stored_nodelist_overrides_corosync_conf(void **state)
 }
 
 /*
- * A node without a nodelist file has node 5 in its corosync.conf. It must not help to form a
+ * Node 3 has no nodelist file, and its corosync.conf lists node 5. Node 3 must not help to form a
  * cluster whose nodelist omits node 5, because that nodelist may be outdated.
  */
 static void node_without_nodelist_file_rejects_outdated_nodelist(void **state)
@@ -363,9 +363,9 @@ static void node_without_nodelist_file_rejects_outdated_nodelist(void **state)
 }
 
 /*
- * P5: once a node has responded to a join challenge, it must not adopt another nodelist. That would
- * reset the node's state machine, and the node would forget a response that a cluster may already
- * have used to admit it.
+ * P5: once a node has responded to a join challenge, it must not adopt another nodelist. Adopting a
+ * nodelist resets the state machine, so the node would forget its response. A cluster may already
+ * have used that response to admit the node.
  */
 static void node_keeps_nodelist_after_answering_join_challenge(void **state)
 {
@@ -374,9 +374,9 @@ static void node_keeps_nodelist_after_answering_join_challenge(void **state)
 	sim_host(3)->len = 0;
 	power_on_node(3);
 	node_tick(world.nodes[3], 0);
-	node_dispatch(world.nodes[3]);
+	node_dispatch_kernel_requests(world.nodes[3]);
 	world.nodes[3]->sm.join.nr_responses = 1;
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_int_equal(active_nodelist_version(3), 0);
 }
 
@@ -401,13 +401,13 @@ static void node_without_nodelist_file_ignores_outdated_member(void **state)
 	for (n = 0; n < WORLD_NODES; n++)
 		sim_host(n)->extra_votes[1] = 1;
 	reload_corosync_conf(0x7, 0x7);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	world_isolate_node(0);
 	reload_corosync_conf(0x1e, 0x1f);
 	power_on_node(3);
 	power_on_node(4);
 	partition_nodes(0x1);
-	world_run_heartbeats(5 * ENOUGH);
+	world_run_heartbeats(5 * CHANGE_HEARTBEATS);
 	assert_quorate(0x1e, 6);
 	sim_host(1)->len = 0;
 	power_on_node(1);
@@ -416,7 +416,7 @@ static void node_without_nodelist_file_ignores_outdated_member(void **state)
 	 */
 	world.nodes[1]->sync.quorate = cman_bit(0);
 	partition_nodes(0x3);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_int_not_equal(active_nodelist_version(1), active_nodelist_version(0));
 }
 
@@ -430,10 +430,10 @@ static void failure_of_node_with_full_disk_does_not_lose_quorum(void **state)
 	sim_host(2)->disk_err = -ENOSPC;
 	reload_corosync_conf(0xf, 0xf);
 	power_on_node(3);
-	world_run_heartbeats(5 * ENOUGH);
+	world_run_heartbeats(5 * CHANGE_HEARTBEATS);
 	power_off_node(2);
 	world_isolate_node(2);
-	world_run_heartbeats(5 * ENOUGH);
+	world_run_heartbeats(5 * CHANGE_HEARTBEATS);
 	assert_true(sim_kernel(0)->quorate);
 }
 
@@ -443,13 +443,13 @@ static void sole_survivor_logs_why_nodelist_change_waits(void **state)
 	world_form_cluster(2, true);
 	power_off_node(1);
 	world_isolate_node(1);
-	world_run_heartbeats(3 * ENOUGH);
+	world_run_heartbeats(3 * CHANGE_HEARTBEATS);
 	world_deliver_fence_result(0, VCS_FENCE_SUCCESS);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_quorate(0x1, 2);
 	sim_host(0)->two_node = true;
 	reload_corosync_conf(0x1, 0x5);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_logged(0, "waiting for the second node");
 }
 
@@ -458,12 +458,12 @@ static void node_without_nodelist_file_logs_nodelist_mismatch(void **state)
 	u32 n;
 
 	world_form_cluster(3, false);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	reload_corosync_conf(0x7, 0xf);
 	sim_host(2)->len = 0;
 	for (n = 0; n < 3; n++)
 		power_on_node(n);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_logged(2, "differs from corosync.conf: run \"vcsctl cluster leave\"");
 }
 
@@ -475,7 +475,7 @@ static void cold_start_excludes_node_with_different_grace_period(void **state)
 	for (n = 0; n < 4; n++)
 		power_on_node(n);
 	sim_kernel(3)->grace_ms = 20000;
-	world_run_heartbeats(20 * ENOUGH);
+	world_run_heartbeats(20 * CHANGE_HEARTBEATS);
 	assert_logged(0, "node 4 has a different grace=");
 	assert_int_equal(sim_kernel(0)->view.nr_members, 3);
 }
@@ -488,7 +488,7 @@ static void nodelist_edited_while_cluster_is_down_is_applied(void **state)
 	reload_corosync_conf(0xf, 0xf);
 	for (n = 0; n < 4; n++)
 		power_on_node(n);
-	world_run_heartbeats(2 * ENOUGH);
+	world_run_heartbeats(2 * CHANGE_HEARTBEATS);
 	assert_quorate(0xf, 4);
 	assert_int_equal(active_nodelist_version(3), 2);
 }
@@ -501,7 +501,7 @@ static void deleted_nodelist_file_is_recreated_on_rejoin(void **state)
 	world_run_heartbeats(10);
 	sim_host(3)->len = 0;
 	world_request_rejoin(3, world.now);
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_quorate(0xf, 4);
 	assert_int_equal(stored_nodelist_version(3), 2);
 }
@@ -539,7 +539,7 @@ static void rejoin_with_different_grace_period_is_refused(void **state)
 	leave_and_power_off(3);
 	power_on_node(3);
 	sim_kernel(3)->grace_ms = 2 * WORLD_GRACE_MS;
-	world_run_heartbeats(ENOUGH);
+	world_run_heartbeats(CHANGE_HEARTBEATS);
 	assert_non_null(strstr(sim_kernel(3)->join_text, "grace= differs"));
 }
 
@@ -557,7 +557,7 @@ static void nodelist_change_completes_despite_daemon_crash(void **state)
 			power_on_node(3);
 			sim_kernel(n)->die_at = cmds[cmd];
 			sim_kernel(n)->die_after = step / 4;
-			for (beat = 0; beat < 2 * ENOUGH; beat++) {
+			for (beat = 0; beat < 2 * CHANGE_HEARTBEATS; beat++) {
 				world_run_heartbeats(1);
 				if (cmd ? sim_kernel(n)->die_at && world.claimed[n] > 1 :
 					  beat == step / 4)
@@ -597,8 +597,8 @@ static void nodelist_file_is_replaced_atomically(void **state)
 	assert_int_equal(nodelist_file_load(&disk, data, sizeof(data)), -ENOENT);
 	assert_int_equal(save_nodelist_file_and_wait(&disk, "old"), 0);
 	/*
-	 * A failed write leaves the file intact, and its temporary file does not block the next
-	 * write.
+	 * A failed write leaves the file intact, and the leftover temporary file does not block the
+	 * next write.
 	 */
 	assert_int_equal(mkdir(disk.tmp_path, 0700), 0);
 	assert_int_equal(save_nodelist_file_and_wait(&disk, "newer"), -EEXIST);
@@ -633,7 +633,7 @@ int main(void)
 		cmocka_unit_test(two_node_quorum_does_not_apply_to_joint_nodelist),
 		cmocka_unit_test(nodelist_change_waits_until_two_node_option_matches),
 		cmocka_unit_test(one_node_cluster_can_add_a_second_node),
-		cmocka_unit_test(nodelist_change_waits_until_majority_has_stored_it),
+		cmocka_unit_test(change_waits_until_majority_stores_nodelist),
 		cmocka_unit_test(nodelist_is_saved_again_if_changed_during_write),
 		cmocka_unit_test(node_adopts_nodelist_changed_while_it_was_offline),
 		cmocka_unit_test(stored_nodelist_overrides_corosync_conf),

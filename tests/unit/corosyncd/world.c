@@ -451,10 +451,7 @@ static void deliver_packet_to_nodes(const struct packet *packet)
 					    packet->len);
 }
 
-/*
- * Delivers packets until none is left. Each node receives all queued packets before it sends its
- * own.
- */
+/* Delivers packets until none is left. Each node receives all queued packets before sending any. */
 void world_deliver_packets(void)
 {
 	static struct packet batch[WORLD_WIRE];
@@ -523,7 +520,7 @@ void world_run_heartbeats(u32 nr)
 			node_tick(world.nodes[n], 0);
 			if (world.kernels[n].must_resend &&
 			    world.nodes[n]->phase != NODE_UNCLAIMED)
-				node_dispatch(world.nodes[n]);
+				node_dispatch_kernel_requests(world.nodes[n]);
 			world_deliver_packets();
 		}
 	}
@@ -586,7 +583,7 @@ void world_submit_msg(u32 n, u8 byte)
 	world_queue_msg(n, byte);
 	if (!world.kernels[n].owned)
 		return;
-	node_dispatch(world.nodes[n]);
+	node_dispatch_kernel_requests(world.nodes[n]);
 	node_flush_messages(world.nodes[n]);
 }
 

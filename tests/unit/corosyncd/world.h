@@ -118,7 +118,7 @@ void world_form_cluster(u32 nr, bool two_node);
 void world_run_heartbeats(u32 nr);
 /* Starts or restarts the daemon. */
 void world_start_daemon(u32 n);
-/* Kills the daemon, which suspends the cluster in its kernel. */
+/* Kills the daemon, which makes the node's kernel suspend the cluster. */
 void world_kill_daemon(u32 n);
 void world_submit_msg(u32 n, u8 byte);
 /* Like world_submit_msg(), but does not dispatch or flush, so the message is not sent yet. */

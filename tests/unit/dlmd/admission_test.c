@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests when a new node is admitted to the health group of vcs-dlmd, which it must join before it
- * mounts. The test acts as the other member of the group.
+ * Tests when a new node is admitted to the health group of vcs-dlmd. A node must join that group
+ * before mounting. The test acts as the other member of the group.
  */
 #include "vcs-dlmd/health_group.c"
 #include "test.h"
@@ -66,7 +66,7 @@ void __wrap_links_probe(struct link *all, size_t nr, size_t own,
 	all[PEER].reach = REACH_ALL;
 }
 
-static void receive_peer_report(struct health_report report, size_t len)
+static void receive_peer_health_report(struct health_report report, size_t len)
 {
 	report.recovery_seq = recovery.seq;
 	on_message(NULL, PEER_NODE, &report, len, NULL);
@@ -86,7 +86,7 @@ static void run_recovery(struct health_report report, size_t len)
 	on_start(NULL, &change, NULL);
 	advance_recovery();
 	on_message(NULL, LOCAL_NODE, &sent, sizeof(sent), NULL);
-	receive_peer_report(report, len);
+	receive_peer_health_report(report, len);
 	advance_recovery();
 	on_finish(NULL, NULL);
 }
@@ -95,10 +95,10 @@ static void recover_and_finish_peer_reset(void)
 {
 	run_recovery((struct health_report){ .admitted = true, .resets_pending = BIT(LOCAL) },
 		     sizeof(sent));
-	receive_peer_report((struct health_report){ .admitted = true }, sizeof(sent));
+	receive_peer_health_report((struct health_report){ .admitted = true }, sizeof(sent));
 }
 
-static void postpone_connection_reset(void)
+static void recover_with_peer_reset_pending(void)
 {
 	join_status = 0;
 	peer_is_listed = true;
@@ -131,7 +131,7 @@ static void test_new_node_waits_for_dlm_connection_reset(void **state)
 		     sizeof(sent));
 	assert_true(try_admit_local_node());
 	assert_admission_waits_for("departure:2");
-	receive_peer_report((struct health_report){ .admitted = true }, sizeof(sent));
+	receive_peer_health_report((struct health_report){ .admitted = true }, sizeof(sent));
 	assert_true(try_admit_local_node());
 	assert_int_equal(health_group_admission_status(), 0);
 	assert_int_equal(nr_resets, 0);
@@ -192,7 +192,7 @@ static void test_group_query_error_fails_mount_unless_eintr(void **state)
 
 static void test_postponed_connection_reset_runs_exactly_once(void **state)
 {
-	postpone_connection_reset();
+	recover_with_peer_reset_pending();
 	assert_false(continue_conn_resets());
 	assert_true(sent.resets_pending & BIT(PEER));
 
@@ -207,8 +207,8 @@ static void test_postponed_connection_reset_runs_exactly_once(void **state)
 }
 
 /*
- * If the new node runs an older vcs-dlmd, it mounts as soon as the recovery has finished. The
- * members must therefore reset their DLM connections to that node during the recovery.
+ * A new node with an older vcs-dlmd mounts as soon as the recovery has finished. The members must
+ * therefore reset their DLM connections to that node during the recovery.
  */
 static void test_connection_is_reset_before_recovery_finishes(void **state)
 {
@@ -231,7 +231,7 @@ static void test_health_check_keeps_reporting_a_pending_reset(void **state)
 {
 	is_listed = peer_is_in_a_lockspace;
 	local_stall = report_no_stall;
-	postpone_connection_reset();
+	recover_with_peer_reset_pending();
 	run_health_check();
 	assert_true(sent.resets_pending & BIT(PEER));
 }
@@ -242,7 +242,7 @@ static void test_health_check_keeps_reporting_a_pending_reset(void **state)
  */
 static void test_next_recovery_cancels_pending_connection_reset(void **state)
 {
-	postpone_connection_reset();
+	recover_with_peer_reset_pending();
 	peer_is_listed = false;
 	run_recovery((struct health_report){ .admitted = true }, sizeof(sent));
 	assert_true(continue_conn_resets());

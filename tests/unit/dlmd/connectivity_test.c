@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests the probing of a peer's DLM port and the monitoring of its connections, between two network
+ * Tests the probing of a peer's DLM port and the monitoring of DLM connections, between two network
  * namespaces.
  */
 #include <arpa/inet.h>
@@ -57,7 +57,7 @@ static void run_in_ns(int namespace, const char *commands)
 	assert_int_equal(setns(local_ns, CLONE_NEWNET), 0);
 }
 
-static void wait_in_ns(int namespace, const char *condition)
+static void wait_for_condition_in_ns(int namespace, const char *condition)
 {
 	char command[128];
 
@@ -101,7 +101,7 @@ static void test_probe_reaches_open_dlm_port(void **state)
 	listen_on_peer(PEER);
 	assert_int_equal(probe_port(LOCAL, PEER), REACH_ALL);
 	/* The probe leaves no connection behind on the peer. */
-	wait_in_ns(peer_ns, "! ss -Htan | grep -qv LISTEN");
+	wait_for_condition_in_ns(peer_ns, "! ss -Htan | grep -qv LISTEN");
 	assert_int_equal(accept(dlm, NULL, NULL), -1);
 	assert_int_equal(errno, EAGAIN);
 }
@@ -229,7 +229,7 @@ static int await_stall(struct tcp_conn *conn)
 	return i;
 }
 
-/* A firewall has lost the state of this connection, but would pass a new one. */
+/* A firewall has lost its state for the connection, but would allow a new connection. */
 static void test_stalled_connection_is_reset(void **state)
 {
 	struct sockaddr_storage to = make_addr(PEER, 0);
@@ -404,7 +404,7 @@ static int connect_and_drop_acks(void)
 /* Updates the link states, grants the reset token to this node, and resets faulty connections. */
 static void update_links_and_reconnect(struct link links[2])
 {
-	links_update(links, 2, 0, false);
+	links_update_fault_state(links, 2, 0, false);
 	reset_token_update(&links[1].token, true, false);
 	links_reconnect(links, 2, 0);
 }
@@ -427,7 +427,7 @@ static void test_connection_with_full_send_buffer_is_not_reset(void **state)
 	assert_true(conn.sndbuf_full);
 	/*
 	 * The connection must not be reset: since Linux 6.3, the DLM does not notice a reset while
-	 * it waits for buffer space.
+	 * waiting for buffer space.
 	 */
 	update_links_and_reconnect(links);
 	assert_non_null(links[1].fault);
@@ -437,8 +437,8 @@ static void test_connection_with_full_send_buffer_is_not_reset(void **state)
 }
 
 /*
- * The peer does not read from its socket. This must be detected as a stall, although TCP counts no
- * retransmissions, because the peer acknowledges every zero-window probe.
+ * The peer does not read from its socket. It acknowledges every zero-window probe, so TCP counts no
+ * retransmissions. The stall must still be detected.
  */
 static void test_peer_that_stops_reading_is_detected_as_stall(void **state)
 {
@@ -454,7 +454,7 @@ static void test_peer_that_stops_reading_is_detected_as_stall(void **state)
 	fd = connect_to_peer();
 	while (send(fd, data, sizeof(data), MSG_DONTWAIT) > 0)
 		;
-	wait_in_ns(local_ns, "ss -Hto | grep -q persist");
+	wait_for_condition_in_ns(local_ns, "ss -Hto | grep -q persist");
 	assert_in_range(await_stall(&conn), 0, 49);
 	update_links_and_reconnect(links);
 	assert_non_null(links[1].fault);
@@ -464,7 +464,7 @@ static void test_peer_that_stops_reading_is_detected_as_stall(void **state)
 	close(fd);
 }
 
-static int measure_loss(const char *from, const char *to)
+static int measure_packet_loss(const char *from, const char *to)
 {
 	struct reach_node node = { .addr = make_addr(to, 1234) };
 	struct sockaddr_storage local = make_addr(from, 1234);
@@ -476,18 +476,18 @@ static int measure_loss(const char *from, const char *to)
 /* Each probe has its own source port, from 960 to 1023. */
 static void test_packet_loss_is_measured(void **state)
 {
-	assert_int_equal(measure_loss(LOCAL, PEER), 0);
+	assert_int_equal(measure_packet_loss(LOCAL, PEER), 0);
 	listen_on_peer(PEER6);
-	assert_int_equal(measure_loss(LOCAL6, PEER6), 0);
+	assert_int_equal(measure_packet_loss(LOCAL6, PEER6), 0);
 	assert_int_equal(accept(dlm, NULL, NULL), -1);
 
 	run_in_ns(peer_ns, "ip rule add pref 5 ipproto tcp dport 980-995 blackhole");
-	assert_int_equal(measure_loss(LOCAL, PEER), 25);
+	assert_int_equal(measure_packet_loss(LOCAL, PEER), 25);
 	/* An outage that begins during the measurement is not reported as packet loss. */
 	run_in_ns(peer_ns, "ip rule add pref 5 ipproto tcp dport 996-1023 blackhole");
-	assert_int_equal(measure_loss(LOCAL, PEER), 0);
+	assert_int_equal(measure_packet_loss(LOCAL, PEER), 0);
 	run_in_ns(peer_ns, "ip rule add pref 5 ipproto tcp dport 960-979 blackhole");
-	assert_int_equal(measure_loss(LOCAL, PEER), REACH_LOSS_UNKNOWN);
+	assert_int_equal(measure_packet_loss(LOCAL, PEER), REACH_LOSS_UNKNOWN);
 	run_in_ns(peer_ns, "for i in 1 2 3; do ip rule del pref 5; done");
 }
 
@@ -570,7 +570,7 @@ static void test_wait_for_reset_token_is_not_counted_as_fault_time(void **state)
 	fd = connect_and_drop_acks();
 	assert_int_equal(send(fd, "", 1, 0), 1);
 	assert_in_range(await_stall(&conn), 5, 30);
-	links_update(links, 2, 0, false);
+	links_update_fault_state(links, 2, 0, false);
 	links[1].since_ms = 0;
 	update_links_and_reconnect(links);
 	run_in_ns(peer_ns, "ip rule del pref 5");
@@ -580,23 +580,23 @@ static void test_wait_for_reset_token_is_not_counted_as_fault_time(void **state)
 }
 
 /* A repaired link is still reported as broken for a while, but must not cause an eviction. */
-static void test_repaired_link_does_not_time_out(void **state)
+static void test_repaired_link_causes_no_eviction(void **state)
 {
 	struct link links[] = {
 		{ .addr = make_addr(LOCAL, 0) },
 		{ .addr = make_addr(PEER, 0), .reach = REACH_NONE },
 	};
 
-	links_update(links, 2, 0, false);
+	links_update_fault_state(links, 2, 0, false);
 	links[1].since_ms--;
 	assert_int_equal(link_fault_duration_ms(&links[1]), 1);
 	links[1].reach = REACH_ALL;
-	links_update(links, 2, 0, false);
+	links_update_fault_state(links, 2, 0, false);
 	assert_non_null(links[1].fault);
 	assert_int_equal(link_fault_duration_ms(&links[1]), 0);
 }
 
-/* The BPF filter stays attached until its process exits, so a child process attaches it. */
+/* The BPF filter stays attached until the attaching process exits, so use a child process. */
 static void test_dlm_port_filter_admits_only_cluster_nodes(void **state)
 {
 	struct sockaddr_storage node = make_addr(LOCAL, 0);
@@ -620,7 +620,7 @@ static void test_dlm_port_filter_admits_only_cluster_nodes(void **state)
 
 /*
  * The peer repeatedly sends @text to UDP port 5441 of @to. Returns true if
- * cluster_detect_heartbeat() takes these packets for the heartbeats of a running cluster.
+ * detect_incoming_cluster_heartbeat() takes these packets for the heartbeats of a running cluster.
  */
 static bool packets_look_like_cluster(const char *to, const char *text, char *from)
 {
@@ -636,7 +636,7 @@ static bool packets_look_like_cluster(const char *to, const char *text, char *fr
 		for (;; usleep(10000))
 			sendto(fd, text, strlen(text), 0, (struct sockaddr *)&addr, sizeof(addr));
 	}
-	detected = cluster_detect_heartbeat(from, INET6_ADDRSTRLEN);
+	detected = detect_incoming_cluster_heartbeat(from, INET6_ADDRSTRLEN);
 	kill(pid, SIGKILL);
 	waitpid(pid, NULL, 0);
 	return detected;
@@ -653,7 +653,7 @@ static void test_running_cluster_is_detected(void **state)
 	assert_true(packets_look_like_cluster(LOCAL6, "cman and more", from));
 	assert_string_equal(from, PEER6);
 	assert_false(packets_look_like_cluster(LOCAL, "something else", from));
-	/* If the port is bound locally, this host is in that cluster, so nothing is reported. */
+	/* A host that has bound the port is itself in the cluster, so nothing is reported. */
 	assert_int_equal(bind(fd, (struct sockaddr *)&own, sizeof(own)), 0);
 	assert_false(packets_look_like_cluster(LOCAL, "cman and more", from));
 	close(fd);
@@ -715,8 +715,8 @@ static int setup(void **state)
 	run_in_ns(peer_ns, "ip address add " PEER "/24 dev vb");
 	run_in_ns(peer_ns, "ip address add " PEER6 "/64 dev vb nodad");
 	/* A new veth device drops packets until the kernel has processed its carrier change. */
-	wait_in_ns(local_ns, "ip -o link show va | grep -q state.UP");
-	wait_in_ns(peer_ns, "ip -o link show vb | grep -q state.UP");
+	wait_for_condition_in_ns(local_ns, "ip -o link show va | grep -q state.UP");
+	wait_for_condition_in_ns(peer_ns, "ip -o link show vb | grep -q state.UP");
 	return 0;
 }
 
@@ -756,7 +756,7 @@ int main(void)
 					  stop_listening),
 		cmocka_unit_test(test_running_cluster_is_detected),
 		cmocka_unit_test(test_hung_connect_is_detected_as_stall),
-		cmocka_unit_test(test_repaired_link_does_not_time_out),
+		cmocka_unit_test(test_repaired_link_causes_no_eviction),
 	};
 
 	return cmocka_run_group_tests(tests, setup, NULL);

@@ -208,7 +208,7 @@ static void test_marker_written_for_later_request_allows_the_mount(void **state)
 
 /*
  * A marker that was written for an earlier request does not show that the disk is shared. The local
- * disk could be a copy, on which a member wrote that marker before it unmounted.
+ * disk could be a copy, on which a member wrote that marker before unmounting.
  */
 static void test_marker_written_for_earlier_request_is_not_accepted(void **state)
 {
@@ -257,8 +257,8 @@ static void test_mount_is_allowed_if_no_member_writes_a_marker(void **state)
 }
 
 /*
- * An answer from before the recovery is ignored. Its marker may have been written before the new
- * request first read the disk, so the marker would wrongly appear unchanged.
+ * An answer from before the recovery is ignored. The answering member may have written its marker
+ * before the restarted check first read the disk, so the marker would wrongly appear unchanged.
  */
 static void test_answer_from_before_a_recovery_is_ignored(void **state)
 {
@@ -366,8 +366,8 @@ static void test_later_peer_request_is_answered_after_local_check(void **state)
 }
 
 /*
- * If another member's request precedes the local node's, the local node answers it immediately.
- * Otherwise two nodes that mount at the same time would wait for each other.
+ * If another member's request precedes the local node's, the local node answers that member
+ * immediately. Otherwise two nodes that mount at the same time would wait for each other.
  */
 static void test_earlier_peer_request_is_answered_immediately(void **state)
 {

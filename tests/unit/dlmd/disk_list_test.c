@@ -79,16 +79,16 @@ static void test_mount_requires_all_its_disks_in_the_reservation_list(void **sta
 			 "for disk in %s; do echo $disk >disks/$i; i=$((i + 1)); done", c->disks);
 		assert_int_equal(system(text), 0);
 		reserved = c->reserved;
-		if (device_disks_are_listed("c", c->device, text) != c->allowed)
+		if (device_uses_only_cluster_disks("c", c->device, text) != c->allowed)
 			fail_msg("wrong result for device minor %d with the disk list \"%s\"",
 				 (int)c->device, c->disks);
 	}
 	/* An unreadable disk list must fail the mount, and not be treated as an empty list. */
 	reserved = false;
 	assert_int_equal(system("ln -s 0 sys/cluster/c/disks/0"), 0);
-	assert_false(device_disks_are_listed("c", 1, text));
+	assert_false(device_uses_only_cluster_disks("c", 1, text));
 	assert_int_equal(system("cd sys/cluster/c && rm -r disks && ln -s disks ."), 0);
-	assert_false(device_disks_are_listed("c", 1, text));
+	assert_false(device_uses_only_cluster_disks("c", 1, text));
 	snprintf(text, sizeof(text), "rm -r %s", dir);
 	assert_int_equal(system(text), 0);
 }

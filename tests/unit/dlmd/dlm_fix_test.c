@@ -5,20 +5,20 @@
 
 static void dlm_version_vcs2_or_later_has_direct_io_fix(void **state)
 {
-	assert_true(dlm_fix_is_in_version("vcs2\n"));
-	assert_true(dlm_fix_is_in_version("vcs10\n"));
+	assert_true(dlm_version_has_direct_io_fix("vcs2\n"));
+	assert_true(dlm_version_has_direct_io_fix("vcs10\n"));
 }
 
 static void dlm_version_vcs1_lacks_direct_io_fix(void **state)
 {
-	assert_false(dlm_fix_is_in_version("vcs1\n"));
+	assert_false(dlm_version_has_direct_io_fix("vcs1\n"));
 }
 
 static void stock_or_unknown_dlm_lacks_direct_io_fix(void **state)
 {
-	assert_false(dlm_fix_is_in_version(""));
-	assert_false(dlm_fix_is_in_version("vcs\n"));
-	assert_false(dlm_fix_is_in_version("7.0\n"));
+	assert_false(dlm_version_has_direct_io_fix(""));
+	assert_false(dlm_version_has_direct_io_fix("vcs\n"));
+	assert_false(dlm_version_has_direct_io_fix("7.0\n"));
 }
 
 int main(void)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests when disk heartbeats are written, and what they change. The simulated disk has logical
- * sectors of 4 KiB, and like O_DIRECT, it rejects a request whose offset, length or buffer is not
- * aligned.
+ * Tests when disk heartbeats are written, and which data they change on disk. The simulated disk
+ * has logical sectors of 4 KiB, and like O_DIRECT, it rejects a request whose offset, length or
+ * buffer is not aligned.
  */
 #include <endian.h>
 #include <poll.h>
@@ -43,7 +43,7 @@ bool __wrap_file_read_line(char *line, size_t size, const char *format, ...)
 	return true;
 }
 
-/* The heartbeat thread calls this at the start of each round, even if it then writes nothing. */
+/* The heartbeat thread calls this at the start of each round, even a round without writes. */
 bool __wrap_gfs2_is_spectator(const char *cluster, const char *ls_name)
 {
 	sem_post(&round_started);
@@ -107,8 +107,11 @@ static void start_heartbeats(void)
 	}
 }
 
-/* Let one heartbeat be written. Then unmount while the thread reads the block for the next one. */
-static void write_one_heartbeat(void)
+/*
+ * Let one heartbeat be written. Then unmount while the thread reads the block for the second
+ * heartbeat.
+ */
+static void write_one_heartbeat_and_unmount(void)
 {
 	start_heartbeats();
 	sem_post(&read_may_finish);
@@ -126,7 +129,7 @@ static void write_one_heartbeat(void)
 
 static void unmount_during_block_read_cancels_heartbeat_write(void **state)
 {
-	write_one_heartbeat();
+	write_one_heartbeat_and_unmount();
 	assert_int_equal(nr_writes, 1);
 }
 
@@ -139,7 +142,7 @@ static void heartbeat_and_marker_work_with_4k_sectors(void **state)
 	assert_null(disk_marker_write(1, 7, 2));
 	sem_wait(&closed);
 	memcpy(expected, image, sizeof(image));
-	write_one_heartbeat();
+	write_one_heartbeat_and_unmount();
 	memcpy(&after, image + HEARTBEATS, sizeof(after));
 	assert_int_equal(heartbeat_slot_writer(&before, &after, 0), 1);
 	memcpy(expected + HEARTBEATS, &after, sizeof(struct heartbeat_slot));

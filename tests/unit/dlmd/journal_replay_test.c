@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests replay of GFS2 journals that are written to an in-memory disk as the kernel writes them.
- * The expected result comes from a model that works block by block, like fs/gfs2/recovery.c.
+ * Tests replay of GFS2 journals. The test writes the journals to an in-memory disk in the kernel's
+ * format. The expected result comes from a model that works block by block, like
+ * fs/gfs2/recovery.c.
  */
 #include <endian.h>
 #include <linux/gfs2_ondisk.h>
@@ -16,7 +17,7 @@
 
 #define SIZE		4096u
 #define JOURNALS	2
-#define LENGTH		2048u		/* of a journal, in blocks */
+#define LOG_BLOCKS	2048u		/* blocks per journal */
 #define IN_INODE	((SIZE - sizeof(struct gfs2_dinode)) / 8)
 #define IN_BLOCK	((SIZE - sizeof(struct gfs2_meta_header)) / 8)
 #define MASTER		20
@@ -25,7 +26,7 @@
 #define LEAVES		26		/* first leaf block of a hashed journal index */
 #define POINTERS	30
 #define LOGS		100
-#define FILES		(LOGS + JOURNALS * LENGTH)
+#define FILES		(LOGS + JOURNALS * LOG_BLOCKS)
 #define FILES_NR	64
 #define BLOCKS		(FILES + FILES_NR)
 
@@ -126,7 +127,7 @@ static void add_dir_entry(unsigned int dir, size_t *offset, const char *name,
  */
 static unsigned int journal_to_disk_block(unsigned int journal, unsigned int number)
 {
-	return LOGS + journal * LENGTH + (number < LENGTH / 2 ? number : number ^ 1);
+	return LOGS + journal * LOG_BLOCKS + (number < LOG_BLOCKS / 2 ? number : number ^ 1);
 }
 
 static void make_journal(unsigned int journal)
@@ -135,9 +136,9 @@ static void make_journal(unsigned int journal)
 	unsigned int i, block;
 	__be64 *pointers = NULL;
 
-	inode->di_size = htobe64(LENGTH * SIZE);
+	inode->di_size = htobe64(LOG_BLOCKS * SIZE);
 	inode->di_height = htobe16(2);
-	for (i = 0; i < LENGTH; i++) {
+	for (i = 0; i < LOG_BLOCKS; i++) {
 		if (!(i % IN_BLOCK)) {
 			block = POINTERS + journal * 10 + i / IN_BLOCK;
 			((__be64 *)(inode + 1))[i / IN_BLOCK] = htobe64(block);
@@ -162,7 +163,7 @@ static void *log_alloc_block(struct log *log)
 {
 	unsigned int at = log->at;
 
-	log->at = (at + 1) % LENGTH;
+	log->at = (at + 1) % LOG_BLOCKS;
 	return disk_data[journal_to_disk_block(log->journal, at)];
 }
 
@@ -292,7 +293,7 @@ static void write_back_logged_blocks(struct log *log)
 
 static unsigned int log_blocks_used(const struct log *log)
 {
-	return (log->at + LENGTH - log->tail) % LENGTH;
+	return (log->at + LOG_BLOCKS - log->tail) % LOG_BLOCKS;
 }
 
 static void write_transaction(struct log *log)
@@ -309,16 +310,16 @@ static void write_transaction(struct log *log)
 /* As after mkfs.gfs2, every block has a log header. The newest header is at a random position. */
 static void make_clean_log(struct log *log, unsigned int journal)
 {
-	unsigned int i, first = random() % LENGTH;
+	unsigned int i, first = random() % LOG_BLOCKS;
 
 	*log = (struct log){ .journal = journal };
-	for (i = 0; i < LENGTH; i++) {
-		log->sequence = (first + i) % LENGTH;
+	for (i = 0; i < LOG_BLOCKS; i++) {
+		log->sequence = (first + i) % LOG_BLOCKS;
 		write_log_header(log, GFS2_LOG_HEAD_UNMOUNT);
 	}
-	log->at = (LENGTH - first) % LENGTH;
+	log->at = (LOG_BLOCKS - first) % LOG_BLOCKS;
 	log->tail = log->at;
-	log->sequence = LENGTH;
+	log->sequence = LOG_BLOCKS;
 }
 
 static void make_filesystem(void)
@@ -391,7 +392,7 @@ static void write_log_and_crash(struct log *log)
 
 	log->tail = log->at;
 	for (i = random() % 30; i; i--) {
-		if (log_blocks_used(log) > LENGTH / 2 || !(random() % 8))
+		if (log_blocks_used(log) > LOG_BLOCKS / 2 || !(random() % 8))
 			write_back_logged_blocks(log);
 		write_transaction(log);
 	}
@@ -412,9 +413,9 @@ static void assert_replayed(const struct log *log)
 }
 
 /* The replay has added one header, which marks the journal clean. */
-static void skip_clean_header(struct log *log)
+static void advance_log_past_clean_header(struct log *log)
 {
-	log->at = (log->at + 1) % LENGTH;
+	log->at = (log->at + 1) % LOG_BLOCKS;
 	log->sequence++;
 }
 
@@ -431,7 +432,7 @@ static void test_replay_of_random_journals_matches_the_model(void **state)
 		assert_null(run_replay(0));
 		for (i = 0; i < JOURNALS; i++) {
 			assert_replayed(&log_of[i]);
-			skip_clean_header(&log_of[i]);
+			advance_log_past_clean_header(&log_of[i]);
 		}
 		assert_null(run_replay(0));
 		assert_int_equal(nr_writes, 0);
@@ -447,7 +448,8 @@ static void test_journal_in_use_is_not_replayed(void **state)
 	memcpy(before, disk_data, sizeof(before));
 	assert_null(run_replay(1 << 1));
 	assert_replayed(&log_of[0]);
-	assert_memory_equal(disk_data[LOGS + LENGTH], before[LOGS + LENGTH], SIZE * LENGTH);
+	assert_memory_equal(disk_data[LOGS + LOG_BLOCKS], before[LOGS + LOG_BLOCKS],
+			    SIZE * LOG_BLOCKS);
 	assert_memory_equal(disk_data[FILES + FILES_NR / 2], before[FILES + FILES_NR / 2],
 			    SIZE * FILES_NR / 2);
 	assert_null(run_replay(1 << 0));
@@ -502,7 +504,7 @@ static void test_interrupted_replay_can_be_repeated(void **state)
 			assert_null(run_replay(1 << 1));
 		}
 		assert_replayed(&log_of[0]);
-		skip_clean_header(&log_of[0]);
+		advance_log_past_clean_header(&log_of[0]);
 	}
 }
 
@@ -533,7 +535,7 @@ static void test_damage_is_detected_before_any_write(void **state)
 	for (pass = 0; pass < 2000; pass++) {
 		for (i = 0; i < ARRAY_SIZE(at); i++) {
 			at[i] = log_of[0].tail + random() % (log_blocks_used(&log_of[0]) + 1);
-			at[i] = random() % 4 ? journal_to_disk_block(0, at[i] % LENGTH) :
+			at[i] = random() % 4 ? journal_to_disk_block(0, at[i] % LOG_BLOCKS) :
 					       where[random() % ARRAY_SIZE(where)];
 			disk_data[at[i]][random() % (random() % 2 ? 80 : SIZE)] = random();
 		}

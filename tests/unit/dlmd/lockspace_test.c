@@ -86,7 +86,7 @@ static void run_thread_loop_once(struct lockspace *ls)
 	nr_passes = 0;
 	replayed_orphans = false;
 	if (!setjmp(end_of_pass))
-		ls_run(ls);
+		ls_run_event_loop(ls);
 }
 
 void __wrap_dlm_ls_set_done_delay(const char *ls, unsigned int ms)
@@ -120,7 +120,7 @@ dev_t __wrap_gfs2_get_device(const char *name, const char *ls)
 	return 1;
 }
 
-bool __wrap_device_disks_are_listed(const char *name, dev_t device, char *reason)
+bool __wrap_device_uses_only_cluster_disks(const char *name, dev_t device, char *reason)
 {
 	strcpy(reason, "unlisted disk");
 	return disks_listed;
@@ -202,8 +202,8 @@ static void load_handover_state(void (*transfer)(struct handover *h), int fd)
 #define FIELD(name) { #name, offsetof(struct lockspace, name), sizeof(lockspaces->name) }
 
 /*
- * D1: the lockspace state exists only in memory, so the handover to a new daemon must keep all of
- * it.
+ * D1: the lockspace state exists only in memory, so the handover to a new daemon must preserve
+ * every field.
  */
 static void test_handover_preserves_each_field(void **state)
 {
@@ -314,8 +314,8 @@ static void test_mounting_node_does_not_replay_if_a_peer_gfs2_can(void **state)
 }
 
 /*
- * GFS2 records the journals that need replay in its control lock. That record can be lost only if a
- * second survivor has an outdated copy of the lock. A sole survivor therefore need not wait for a
+ * GFS2 uses its control lock to record which journals need replay. That record can be lost only if
+ * a second survivor has an outdated copy of the lock. A sole survivor therefore need not wait for a
  * peer's replay. A peer that has remounted since the failure is not a survivor.
  */
 static void test_sole_survivor_needs_no_replay_by_a_peer(void **state)
@@ -381,8 +381,8 @@ static void test_replay_is_no_longer_required_after_it_has_succeeded(void **stat
 static const struct vcs_group_member failed_member = { .nodeid = 2, .incarnation = 7 };
 
 /*
- * Returns a lockspace that has begun to recover from a node failure. It cannot remove the failed
- * node's DLM address, because another lockspace, @lockspaces, still holds that address.
+ * Returns a lockspace that has begun to recover from a node failure. The lockspace cannot remove
+ * the failed node's DLM address, because another lockspace, @lockspaces, still holds that address.
  */
 static struct lockspace *recover_with_addr_in_use(void)
 {
@@ -425,7 +425,8 @@ static void test_only_lvm_recovers_while_failed_address_is_in_use(void **state)
 
 /*
  * S8: REPLAY_REQUIRED must stay set while another lockspace holds the failed node's DLM address.
- * Releasing that address does not help GFS2 to identify the journal, so vcs-dlmd must replay it.
+ * Releasing that address does not help GFS2 to identify the journal, so vcs-dlmd must replay the
+ * journal.
  */
 static void test_replay_stays_required_while_failed_address_is_in_use(void **state)
 {
@@ -442,7 +443,7 @@ static void test_replay_stays_required_while_failed_address_is_in_use(void **sta
 
 /*
  * S8: a member that has asked its peers to replay must wait for their results, even if the failed
- * node's DLM address is released. A peer may still be replaying after it has started its DLM.
+ * node's DLM address is released. A peer that has started its DLM may still be replaying.
  */
 static void test_wait_for_peer_replay_continues_after_address_release(void **state)
 {
@@ -469,8 +470,9 @@ static void test_wait_for_peer_replay_continues_after_address_release(void **sta
 }
 
 /*
- * S8: a new member must not report that its GFS2 has resumed. Its GFS2 was not blocked by earlier
- * node failures, so it can be running although a failed node's journal is still dirty.
+ * S8: a new member must not report that its GFS2 has resumed. Failures from before the join did not
+ * block this GFS2 mount, so the mount can be running although a failed node's journal is still
+ * dirty.
  */
 static void test_new_member_does_not_report_gfs2_as_resumed(void **state)
 {
@@ -500,8 +502,8 @@ static void test_member_replays_on_peer_request_after_dlm_start(void **state)
 }
 
 /*
- * S9: a withdrawn or incomplete mount is unblocked even if journals are still dirty, so it must not
- * report that they have been replayed.
+ * S9: a withdrawn or incomplete mount is unblocked even if journals are still dirty, so such a
+ * mount must not report the journals as replayed.
  */
 static void test_only_recovered_mount_reports_journals_as_replayed(void **state)
 {
@@ -522,8 +524,8 @@ static void test_only_recovered_mount_reports_journals_as_replayed(void **state)
 }
 
 /*
- * The local node is the only survivor of a failure, so it is first in the replay order. It must
- * delay its replay nevertheless if its mount is read-only.
+ * The local node is the only survivor of a failure, so it is first in the replay order. With a
+ * read-only mount, the node must still delay its replay.
  */
 static void test_read_only_mount_delays_its_replay(void **state)
 {
@@ -605,7 +607,7 @@ static void test_connection_reset_keeps_a_dlm_address_that_is_in_use(void **stat
 
 /*
  * S8: a fenced node must not be added to the DLM's comms directory again. The DLM would then assume
- * that the node left cleanly, and its journal would not be replayed.
+ * that the node left cleanly, and the node's journal would not be replayed.
  */
 static void test_fenced_node_is_not_added_to_dlm_comms_again(void **state)
 {
@@ -650,8 +652,9 @@ static void test_direct_io_check_is_repeated_before_first_dlm_start(void **state
 }
 
 /*
- * A mount may join its group only if reservations fence its disks (R1), its disk is readable and
- * not a copy (D2, D4), and the DLM has the fix for direct I/O if a guest needs it (D5).
+ * A mount may join its group only if reservations fence all disks of the filesystem (R1), the
+ * device is readable and not a copy (D2, D4), and the DLM has the fix for direct I/O if a guest
+ * needs it (D5).
  */
 static void test_mount_is_refused_if_any_precondition_fails(void **state)
 {
@@ -669,7 +672,8 @@ static void test_mount_is_refused_if_any_precondition_fails(void **state)
 	assert_int_equal(ls_join_group(ls), 0);
 	/*
 	 * If the node joined the group before a handover, the new daemon skips the check for the
-	 * DLM fix. It must register its listener again even to leave the group.
+	 * DLM fix. Otherwise the daemon could not register its listener again, which it needs even
+	 * to leave the group.
 	 */
 	has_dlm_fix = false;
 	ls->has_joined = true;

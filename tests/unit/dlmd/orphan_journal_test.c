@@ -100,7 +100,8 @@ int vcs_listener_send(struct vcs_listener *listener, struct vcs_recovery_id id, 
 }
 
 /*
- * Delivers one member's report that it uses journal @number. See orphans_receive() for @replaying.
+ * Delivers a message in which a member reports @number as its journal ID. See orphans_receive() for
+ * @replaying.
  */
 static void deliver_jid_report(int number, uint64_t replaying)
 {
@@ -158,8 +159,8 @@ static void deliver_pending_message(struct orphans *from, struct orphans *other)
 }
 
 /*
- * S8: if the local replay fails, this node asks a peer to replay. The peer does so although it
- * needs no replay itself.
+ * S8: if the local replay fails, this node asks a peer to replay. The peer replays although its own
+ * recovery needs no replay.
  */
 static void test_failed_replay_is_repeated_by_a_peer(void **state)
 {
@@ -201,7 +202,9 @@ static void test_failed_replay_waits_for_all_results(void **state)
 	assert_true(orphans_need_peer_replay(&orphans));
 }
 
-/* S8: a successful replay is valid only for its own recovery, not for later failures. */
+/*
+ * S8: a successful replay is valid only for the recovery in which it ran, not for later failures.
+ */
 static void test_next_recovery_discards_replay_success(void **state)
 {
 	struct orphans peer = orphans;
@@ -289,8 +292,8 @@ static void test_unknown_local_journal_id_is_fatal(void **state)
 }
 
 /*
- * The local GFS2 is replaying a journal that no member uses. The node must reboot: otherwise, the
- * replay could still be writing after the other nodes have resumed their own writes.
+ * The local GFS2 is replaying a journal that no member uses. The local node must reboot: otherwise,
+ * the replay could still be writing after the other nodes have resumed their own writes.
  */
 static void test_gfs2_replay_of_an_orphaned_journal_is_fatal(void **state)
 {
@@ -374,8 +377,8 @@ static void test_only_report_from_current_recovery_unblocks_gfs2(void **state)
 }
 
 /*
- * Simulates a withdrawn node with journal 1 that has requested a replay many times. Returns true if
- * its request times out.
+ * Simulates a withdrawn node that has requested the replay of its journal 1 many times. Returns
+ * true if the request times out.
  */
 static bool replay_request_times_out(void)
 {
@@ -446,7 +449,7 @@ static void test_journal_count_needs_the_disk_but_not_a_known_layout(void **stat
 	unknown_layout = false;
 }
 
-static void test_failed_replay_stays_required(void **state)
+static void test_replay_is_still_required_after_failure(void **state)
 {
 	bool *fault = *state;
 
@@ -462,9 +465,10 @@ static void test_failed_replay_stays_required(void **state)
 
 /*
  * The node with journal 1 has withdrawn, and a peer reports the journals in @replayed and @skipped.
- * Returns true if the withdrawn node, whose journal is then @own_journal, may release its locks.
+ * Returns true if the withdrawn node, which then reads @own_journal as its journal ID, may release
+ * its locks.
  */
-static bool report_releases_locks(uint64_t replayed, uint64_t skipped, int own_journal)
+static bool replay_report_allows_lock_release(uint64_t replayed, uint64_t skipped, int own_journal)
 {
 	struct journal withdrawn = { 0 }, other = { 0 };
 
@@ -485,10 +489,10 @@ static void test_withdrawn_node_keeps_locks_until_journal_is_replayed(void **sta
 {
 	struct journal next_recovery = { .requesters = 3, .all_replayed = true };
 
-	assert_true(report_releases_locks(JOURNAL_BIT(1), 0, 1));
-	assert_false(report_releases_locks(JOURNAL_BIT(1), 0, 2));
-	assert_false(report_releases_locks(JOURNAL_BIT(2), 0, 1));
-	assert_false(report_releases_locks(0, JOURNAL_BIT(1), 1));
+	assert_true(replay_report_allows_lock_release(JOURNAL_BIT(1), 0, 1));
+	assert_false(replay_report_allows_lock_release(JOURNAL_BIT(1), 0, 2));
+	assert_false(replay_report_allows_lock_release(JOURNAL_BIT(2), 0, 1));
+	assert_false(replay_report_allows_lock_release(0, JOURNAL_BIT(1), 1));
 	journal_start_recovery(&next_recovery, 2);
 	assert_false(journal_request_and_poll_replay(&next_recovery, MEMBERS) ||
 		     next_recovery.all_replayed);
@@ -515,8 +519,9 @@ int main(void)
 				       setup),
 		cmocka_unit_test(test_more_members_than_journals_is_reported_permanently),
 		cmocka_unit_test(test_journal_count_needs_the_disk_but_not_a_known_layout),
-		cmocka_unit_test_prestate(test_failed_replay_stays_required, &disk_missing),
-		cmocka_unit_test_prestate(test_failed_replay_stays_required, &disk_fails),
+		cmocka_unit_test_prestate(test_replay_is_still_required_after_failure,
+					  &disk_missing),
+		cmocka_unit_test_prestate(test_replay_is_still_required_after_failure, &disk_fails),
 		cmocka_unit_test(test_withdrawn_node_keeps_locks_until_journal_is_replayed),
 	};
 

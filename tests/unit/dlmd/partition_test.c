@@ -44,9 +44,7 @@ static void test_fewest_nodes_are_evicted(void **state)
 	assert_int_equal(partition_choose_victims(broken, broken, 5, ALL, 0), BIT(0));
 }
 
-/*
- * Links that broke later, and whose timeout has not expired yet, also affect which node is evicted.
- */
+/* A broken link affects which node is evicted even before the link's own timeout has expired. */
 static void test_unexpired_link_faults_affect_the_choice_of_victim(void **state)
 {
 	uint64_t expired[GROUP_NODES_MAX] = { [1] = BIT(0) };

@@ -26,7 +26,7 @@
 #define MESSAGES	4096
 #define IN_FLIGHT	8
 
-#define WORLDS		300
+#define NR_SIMULATIONS	300
 #define STEPS		1500
 
 struct thread {
@@ -631,7 +631,7 @@ static void random_workload_never_grants_conflicting_locks(void **state)
 {
 	int seed, step;
 
-	for (seed = 0; seed < WORLDS; seed++) {
+	for (seed = 0; seed < NR_SIMULATIONS; seed++) {
 		start_simulation(seed);
 		for (step = 0; step < STEPS; step++) {
 			struct node *node = &nodes[random() % NODES];
@@ -661,8 +661,7 @@ int __wrap_kill(pid_t pid, int signal)
 
 /*
  * A waiting thread is killed, but its lock owner survives: another thread has called execve(), or
- * the lock is an OFD lock. With @early, the other nodes grant the lock before they learn of the
- * kill.
+ * the lock is an OFD lock. With @early, the other nodes grant the lock before learning of the kill.
  */
 static void kill_waiting_thread(bool early)
 {
@@ -864,8 +863,8 @@ static void kill_is_distinguished_from_close_despite_shared_read_lock(void **sta
 }
 
 /*
- * A second process with the same lock owner is killed while it waits for a lock, before the daemon
- * has read its request.
+ * Two processes share a lock owner. The second is killed while it waits for a lock, before the
+ * daemon has read the lock request.
  */
 static void waiter_killed_before_its_request_is_read_releases_no_lock(void **state)
 {
@@ -880,7 +879,9 @@ static void waiter_killed_before_its_request_is_read_releases_no_lock(void **sta
 	deliver_all_messages();
 	assert_int_equal(nodes[1].sync.all.nr_held, 1);
 
-	/* Two reads of /proc/locks miss the lock. The third read shows it, but is incomplete. */
+	/*
+	 * Two reads of /proc/locks miss the lock. The third read shows the lock, but is incomplete.
+	 */
 	misreads = 2;
 	unreadable = true;
 	send_plock_op(&nodes[0], NULL, &info);
@@ -928,8 +929,8 @@ static void per_user_lock_limit_is_enforced(void **state)
 	assert_int_equal(nodes[1].sync.all.nr_held, 1);
 
 	/*
-	 * An unlock cannot fail, but may split a lock. The daemon kills the process only if its
-	 * user is above the limit.
+	 * An unlock cannot fail, but can split one lock into two. The daemon kills the unlocking
+	 * process only if the process's user is then above the lock limit.
 	 */
 	per_user = 1;
 	assert_int_equal(run_request(other, DLM_PLOCK_OP_LOCK, 0, 9), 0);
@@ -942,8 +943,8 @@ static void per_user_lock_limit_is_enforced(void **state)
 }
 
 /*
- * Each user has a separate limit on locks, even after a handover, within the limit for the whole
- * node.
+ * Each user has a separate limit on locks, even after a handover. The limit for the whole node
+ * applies in addition.
  */
 static void each_user_has_a_separate_lock_limit(void **state)
 {
@@ -1024,7 +1025,7 @@ static void start_recovery_after_failures(size_t nr)
 	});
 }
 
-static const char *show_failed_locks(void)
+static const char *format_locks_of_failed_nodes(void)
 {
 	static char text[256];
 	FILE *out = fmemopen(memset(text, 0, sizeof(text)), sizeof(text), "w");
@@ -1040,21 +1041,22 @@ static void posix_locks_of_failed_nodes_are_listed(void **state)
 	for (int i = 0; i < NODES; i++)
 		take_lock(&nodes[i], nodes[i].processes, nodes[i].processes->threads, true, i);
 	start_recovery_after_failures(1);
-	assert_string_equal(show_failed_locks(), "failed-lock 1 3 0 2 2\nfailed-end 1 3\n");
+	assert_string_equal(format_locks_of_failed_nodes(),
+			    "failed-lock 1 3 0 2 2\nfailed-end 1 3\n");
 	/* Node 2 fails before it has sent its snapshot. */
 	start_recovery_after_failures(2);
 	plock_sync_finish_recovery(&nodes[0].sync);
-	assert_string_equal(show_failed_locks(),
+	assert_string_equal(format_locks_of_failed_nodes(),
 			    "failed-lock 1 3 0 2 2\nfailed-end 1 3\nfailed-lock 1 2 0 1 1\nfailed-end 1 2\n");
 	start_recovery_after_failures(0);
-	assert_string_equal(show_failed_locks(), "");
+	assert_string_equal(format_locks_of_failed_nodes(), "");
 
 	/* A new member has not received the other nodes' locks yet. */
 	plock_sync_destroy(&nodes[0].sync);
 	plock_sync_init(&nodes[0].sync, "test");
 	start_recovery_after_failures(0);
 	start_recovery_after_failures(1);
-	assert_string_equal(show_failed_locks(), "");
+	assert_string_equal(format_locks_of_failed_nodes(), "");
 }
 
 int main(void)

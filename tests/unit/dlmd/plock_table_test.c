@@ -7,18 +7,18 @@
 #include "vcs-dlmd/plock.h"
 #include "test.h"
 
-#define OWNERS	4
-#define BYTES	12
-#define STEPS	200000
-#define WAITING	6
-#define MANY	200000
+#define OWNERS		4
+#define BYTES		12
+#define STEPS		200000
+#define MAX_WAITERS	6
+#define MANY		200000
 
 /* For each owner and byte: 0 no lock, 1 shared, 2 exclusive. */
 static unsigned char model[OWNERS][BYTES];
 static struct dlm_plock_info last;
 static int completions;
 /* Requests that have not completed; optype 0 marks a free entry. */
-static struct dlm_plock_info waiting[WAITING];
+static struct dlm_plock_info waiting[MAX_WAITERS];
 
 /*
  * Owner IDs are kernel addresses, so they can coincide between nodes. In this test, both nodes use
@@ -75,10 +75,10 @@ static struct dlm_plock_info random_request(void)
 	return request;
 }
 
-/* Makes a lock request blocking, or replaces it with the cancellation of a waiting request. */
+/* Turns a lock request into a blocking request, or into the cancellation of a waiting request. */
 static void make_blocking_or_cancel(struct dlm_plock_info *request)
 {
-	int i = random() % WAITING;
+	int i = random() % MAX_WAITERS;
 
 	if (waiting[i].optype) {
 		*request = waiting[i];
@@ -93,7 +93,7 @@ static void make_blocking_or_cancel(struct dlm_plock_info *request)
 }
 
 /* A lock is granted as soon as none of its bytes conflicts with another lock, and never before. */
-static void grants_match_the_model(void **state)
+static void granted_locks_match_the_model(void **state)
 {
 	struct plock_table plocks = { .complete = record_completion };
 	int i, j;
@@ -108,7 +108,7 @@ static void grants_match_the_model(void **state)
 		free = model_allows_lock(&request);
 		completions = 0;
 		assert_true(plock_table_apply(&plocks, &request));
-		for (j = 0; j < WAITING; j++)
+		for (j = 0; j < MAX_WAITERS; j++)
 			assert_false(waiting[j].optype && model_allows_lock(&waiting[j]));
 		if (completions != 1)
 			continue;
@@ -145,7 +145,7 @@ static void apply_many_requests(struct plock_table *plocks, int optype, bool one
 	}
 }
 
-/* With a linear search for each request, this would take minutes. */
+/* With a linear search for each request, this test would take minutes. */
 static void table_scales_to_many_locks(void **state)
 {
 	struct plock_table plocks = { .complete = on_complete_expect_success };
@@ -227,7 +227,7 @@ static void copied_table_has_the_same_locks(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(grants_match_the_model),
+		cmocka_unit_test(granted_locks_match_the_model),
 		cmocka_unit_test(table_scales_to_many_locks),
 		cmocka_unit_test(waiting_request_is_cancelled_or_granted_on_unlock),
 		cmocka_unit_test(copied_table_has_the_same_locks),

@@ -131,8 +131,8 @@ static void idle_or_unrelated_kworker_is_ignored(void **state)
 }
 
 /*
- * A process that only imitates a worker's name is ignored. Its stack is never read, so the injected
- * read error has no effect.
+ * A process that only imitates a worker's name is ignored. The process's stack is never read, so
+ * the injected read error has no effect.
  */
 static void user_process_with_worker_name_is_ignored(void **state)
 {

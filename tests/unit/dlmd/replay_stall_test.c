@@ -25,8 +25,8 @@ static bool occurs_at_tick(unsigned int tick, unsigned int period)
 	return period && tick % period == 0;
 }
 
-/* Feeds @pattern to the monitor for @seconds. Returns the most severe stall that it reported. */
-static enum stall feed_samples(unsigned int seconds, struct pattern pattern)
+/* Feeds @pattern to the monitor for @seconds. Returns the most severe stall reported. */
+static enum stall feed_stall_monitor(unsigned int seconds, struct pattern pattern)
 {
 	enum stall worst = STALL_NONE;
 
@@ -52,26 +52,26 @@ static void test_slow_disk_is_not_reported_as_deadlock(void **state)
 {
 	const struct pattern slow = { .in_flight = 1, .freezing = 1 };
 
-	assert_int_equal(feed_samples(600, slow), STALL_NONE);
+	assert_int_equal(feed_stall_monitor(600, slow), STALL_NONE);
 }
 
 static void test_frozen_node_with_regular_uevents_is_not_stalled(void **state)
 {
 	const struct pattern retrying = { .freezing = 1, .uevent = TICKS_PER_S };
 
-	assert_int_equal(feed_samples(600, retrying), STALL_NONE);
-	assert_false(stall_is_suspected(&monitor, sample.now_ms));
+	assert_int_equal(feed_stall_monitor(600, retrying), STALL_NONE);
+	assert_false(stall_freeze_deadlock_is_suspected(&monitor, sample.now_ms));
 }
 
 static void test_idle_unfrozen_filesystem_is_not_deadlocked(void **state)
 {
-	assert_int_equal(feed_samples(600, (struct pattern){ 0 }), STALL_NONE);
+	assert_int_equal(feed_stall_monitor(600, (struct pattern){ 0 }), STALL_NONE);
 }
 
 static void test_deadlock_is_reported_until_next_gfs2_uevent(void **state)
 {
-	assert_int_equal(feed_samples(2, (struct pattern){ .freezing = 1 }), STALL_NONE);
-	assert_int_equal(feed_samples(2, (struct pattern){ .freezing = 1 }), STALL_DEADLOCK);
+	assert_int_equal(feed_stall_monitor(2, (struct pattern){ .freezing = 1 }), STALL_NONE);
+	assert_int_equal(feed_stall_monitor(2, (struct pattern){ .freezing = 1 }), STALL_DEADLOCK);
 	stall_reset_on_uevent(&monitor, false);
 	assert_int_equal(monitor.stall, STALL_NONE);
 }
@@ -80,18 +80,18 @@ static void test_endlessly_retried_freeze_is_reported_as_deadlock(void **state)
 {
 	const struct pattern retrying = { .in_flight = TICKS_PER_S, .freezing = TICKS_PER_S };
 
-	assert_int_equal(feed_samples(4, retrying), STALL_DEADLOCK);
+	assert_int_equal(feed_stall_monitor(4, retrying), STALL_DEADLOCK);
 }
 
 /*
  * The disk can look idle during a healthy replay: the replay may be for another filesystem, or
- * multipath may have queued its I/O.
+ * multipath may have queued the replay's I/O.
  */
 static void test_replay_waiting_for_io_is_not_deadlocked(void **state)
 {
 	const struct pattern reading = { .freezing = 1, .replaying = 1, .log_unlocked = 1 };
 
-	assert_int_equal(feed_samples(600, reading), STALL_NONE);
+	assert_int_equal(feed_stall_monitor(600, reading), STALL_NONE);
 }
 
 /*
@@ -104,7 +104,7 @@ static void test_replay_waiting_for_log_flush_is_not_deadlocked(void **state)
 
 	/* In one sample, the second replay has taken the freeze mutex, but not yet the log lock. */
 	stall_add_sample(&monitor, &(struct stall_sample){ .replay_waits = true });
-	assert_int_equal(feed_samples(600, waiting), STALL_NONE);
+	assert_int_equal(feed_stall_monitor(600, waiting), STALL_NONE);
 }
 
 static const struct pattern frozen_replay = {
@@ -113,10 +113,10 @@ static const struct pattern frozen_replay = {
 
 static void test_frequent_log_flushes_do_not_hide_a_deadlock(void **state)
 {
-	feed_samples(7, frozen_replay);
+	feed_stall_monitor(7, frozen_replay);
 	assert_int_equal(monitor.stall, STALL_DEADLOCK);
-	feed_samples(7, (struct pattern){ .freezing = 1, .replaying = 1 });
-	feed_samples(7, (struct pattern){ .freezing = 1, .replaying = 1, .replay_waits = 1 });
+	feed_stall_monitor(7, (struct pattern){ .freezing = 1, .replaying = 1 });
+	feed_stall_monitor(7, (struct pattern){ .freezing = 1, .replaying = 1, .replay_waits = 1 });
 	assert_int_equal(monitor.stall, STALL_NONE);
 }
 
@@ -125,7 +125,7 @@ static void test_retries_on_another_journal_do_not_hide_deadlock(void **state)
 	struct pattern retrying = frozen_replay;
 
 	retrying.uevent = TICKS_PER_S;
-	feed_samples(7, retrying);
+	feed_stall_monitor(7, retrying);
 	assert_int_equal(monitor.stall, STALL_DEADLOCK);
 	stall_reset_on_uevent(&monitor, true);
 	assert_int_equal(monitor.stall, STALL_NONE);

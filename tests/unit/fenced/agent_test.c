@@ -115,7 +115,7 @@ static void agent_crash_yields_unknown_fence_result(void **state)
 	assert_int_equal(fence_result_from_action(&r), VCS_FENCE_UNKNOWN);
 }
 
-static void garbage_output_is_truncated(void **state)
+static void garbage_agent_output_is_truncated(void **state)
 {
 	struct agent_result r = run_agent("head -c 3000000 /dev/urandom; exit 1",
 					  10000);
@@ -262,7 +262,7 @@ static void agent_descendants_die_with_the_daemon(void **state)
 	assert_descendants_exited();
 }
 
-/* A descendant in its own session must be killed too. */
+/* The timeout must also kill a descendant that has started its own session. */
 static void agent_descendants_are_killed_on_timeout(void **state)
 {
 	struct agent_result r = run_agent("exec >family\n"
@@ -273,8 +273,8 @@ static void agent_descendants_are_killed_on_timeout(void **state)
 }
 
 /*
- * The subreaper is the agent's parent process. It has the daemon's executable, so killing the
- * daemon by name can kill the subreaper too.
+ * The subreaper is the agent's parent process. The subreaper runs the daemon's executable, so
+ * killing the daemon by name can kill the subreaper too.
  */
 static void agent_dies_with_the_subreaper(void **state)
 {
@@ -333,7 +333,7 @@ static void assert_file_mode_prevents_start(const char *name, mode_t bad, mode_t
 	assert_int_equal(r.end, AGENT_EXITED);
 }
 
-/* The agent runs as root, so other users must not be able to modify it. */
+/* The agent runs as root, so other users must not be able to modify the agent's file. */
 static void agent_writable_by_other_users_is_refused(void **state)
 {
 	char link[64], script[64], value[80];
@@ -640,8 +640,8 @@ static void both_power_supplies_are_off_before_either_is_turned_on(void **state)
 			    "result\nleft on\nright on\n");
 
 	/*
-	 * A failed "on" does not fail the fence. No further "on" is run, because it could race with
-	 * the "off" of a later fence.
+	 * A failed "on" does not fail the fence. No further "on" is run, because that action could
+	 * race with the "off" of a later fence.
 	 */
 	o = fence_with_three_levels("left-off|right-*");
 	assert_int_equal(o.result, VCS_FENCE_SUCCESS);
@@ -703,7 +703,7 @@ static void fencing_level_fails_if_any_device_fails(void **state)
 	assert_int_equal(fence_with_three_levels("right-off").result, VCS_FENCE_FAILED);
 }
 
-/* Simulates a process in uninterruptible sleep. */
+/* If set, kill() has no effect, as on a process in uninterruptible sleep. */
 static bool kill_is_ignored;
 
 int __wrap_kill(pid_t pid, int sig)
@@ -713,12 +713,12 @@ int __wrap_kill(pid_t pid, int sig)
 
 static struct watch poll_timer;
 
-static void stop_when_reaped(struct watch *watch)
+static void stop_loop_when_reaped(struct watch *watch)
 {
 	siginfo_t info;
 
 	if (!waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT)) {
-		loop_start_timer(loop, watch, 20, stop_when_reaped);
+		loop_start_timer(loop, watch, 20, stop_loop_when_reaped);
 		return;
 	}
 	assert_int_equal(errno, ECHILD);
@@ -739,7 +739,7 @@ static void abort_of_unkillable_agent_does_not_block(void **state)
 	kill_is_ignored = false;
 	assert_true(now_ms() - start < 2500);
 	/* When the agent finally exits, it is reaped without a callback. */
-	loop_start_timer(loop, &poll_timer, 1, stop_when_reaped);
+	loop_start_timer(loop, &poll_timer, 1, stop_loop_when_reaped);
 	loop_run(loop);
 	assert_int_equal(r.code, 77);
 
@@ -765,7 +765,7 @@ static void next_fencing_level_is_tried_if_agent_hangs(void **state)
 	o = fence_with_conf(file, TRACE_ACTION "[ $port = board ] || sleep 7");
 	kill_is_ignored = false;
 	assert_int_equal(o.result, VCS_FENCE_SUCCESS);
-	loop_start_timer(loop, &poll_timer, 1, stop_when_reaped);
+	loop_start_timer(loop, &poll_timer, 1, stop_loop_when_reaped);
 	loop_run(loop);
 }
 
@@ -842,7 +842,10 @@ static void fence_fails_if_status_still_reports_power_on(void **state)
 	assert_int_equal(o.result, VCS_FENCE_FAILED);
 }
 
-/* Both devices accept "off" and then report "on". Only the second device is verified. */
+/*
+ * Both devices accept "off" and then report "on". Only the second device has status verification
+ * enabled.
+ */
 static void verify_setting_applies_per_device(void **state)
 {
 	char file[512];
@@ -939,7 +942,7 @@ int main(void)
 		cmocka_unit_test(agent_receives_key_value_lines_on_stdin),
 		cmocka_unit_test(exit_code_and_output_are_reported),
 		cmocka_unit_test(agent_crash_yields_unknown_fence_result),
-		cmocka_unit_test(garbage_output_is_truncated),
+		cmocka_unit_test(garbage_agent_output_is_truncated),
 		cmocka_unit_test(agent_with_endless_output_is_killed_on_timeout),
 		cmocka_unit_test(hung_agent_is_terminated_on_timeout),
 		cmocka_unit_test(agent_ignoring_sigterm_is_killed),

@@ -302,7 +302,7 @@ static void too_many_options_are_refused(void **state)
 	assert_non_null(strstr(error, "f:67: more than 64 options, including those in [default]"));
 }
 
-static void errors_reveal_no_secret(void **state)
+static void error_messages_reveal_no_secret(void **state)
 {
 	static const char *const texts[] = {
 		NODE "option.password=hunter2\noption.password=hunter2\n",
@@ -429,7 +429,7 @@ int main(void)
 		cmocka_unit_test(parse_errors_report_line_number_and_cause),
 		cmocka_unit_test(long_line_is_refused),
 		cmocka_unit_test(too_many_options_are_refused),
-		cmocka_unit_test(errors_reveal_no_secret),
+		cmocka_unit_test(error_messages_reveal_no_secret),
 		cmocka_unit_test(insecure_or_non_regular_file_is_refused),
 		cmocka_unit_test(relative_config_path_still_works_after_chdir),
 		cmocka_unit_test(defaults_apply_to_named_devices),

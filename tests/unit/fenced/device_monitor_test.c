@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests which fence devices are queried while their node is running, and when (rule S10). */
+/* Tests which fence devices of a running node are queried, and when (rule S10). */
 #include "vcs-fenced/device_monitor.c"
 #include "test.h"
 
@@ -48,7 +48,7 @@ static void every_power_fence_device_is_queried(void **state)
 	assert_null(monitor.target);
 }
 
-/* A rejoined node's devices are checked again, because it may have been recabled. */
+/* A rejoined node may have been recabled, so its fence devices are checked again. */
 static void devices_of_a_rejoined_node_are_checked_again(void **state)
 {
 	struct member old = { "alpha", .nodeid = 3, .incarnation = "a1", .checked_ms = 1000 };

@@ -32,7 +32,7 @@ struct request {
 static struct request requests[REQUESTS];
 static size_t nr_requests;
 static int accepts_to_fail, dumps_to_fail, results_to_fail;
-/* The kernel processes VCS_CMD_FENCE_ACCEPT, but its acknowledgment is lost. */
+/* The kernel processes VCS_CMD_FENCE_ACCEPT, but the acknowledgment is lost. */
 static bool acks_are_lost;
 /* The event loop stops after this many fence results; 0: never. */
 static int results_awaited;
@@ -236,10 +236,10 @@ static void unblock_agent(void)
 
 static struct watch poll_timer;
 
-static void stop_when_idle(struct watch *watch)
+static void stop_loop_when_idle(struct watch *watch)
 {
 	if (fenced.nr_fence_ops) {
-		loop_start_timer(fenced.loop, watch, 50, stop_when_idle);
+		loop_start_timer(fenced.loop, watch, 50, stop_loop_when_idle);
 		return;
 	}
 	watch_stop(watch);
@@ -289,8 +289,8 @@ static void fence_fails_if_fence_conf_may_be_outdated(void **state)
 	assert_int_equal(request->result, VCS_FENCE_FAILED);
 
 	/*
-	 * Even a single unstored nodelist version fails the fence, if it changes a section of
-	 * fence.conf.
+	 * The fence fails even if only one nodelist version is unstored, if that version changes a
+	 * section of fence.conf.
 	 */
 	stored_version = 1;
 	user_data = "{\"dropped\":2}";
@@ -346,7 +346,7 @@ static void fence_conf_is_reread_per_request(void **state)
 	}
 }
 
-/* [node 4] has the same address as node 3, but is overridden in this cluster. */
+/* [node 4] has the same device address as [node 3], but [node alpha/4] overrides [node 4]. */
 static void duplicate_check_ignores_overridden_section(void **state)
 {
 	struct request *request;
@@ -370,7 +370,7 @@ static void second_fence_of_a_node_waits_for_the_first(void **state)
 	netlink_scan_requests(&fenced);
 	assert_true(first->accepted);
 
-	/* The kernel has cancelled the first request, but its agent is still running. */
+	/* The first request is cancelled, but the agent for that request is still running. */
 	first->cancelled = true;
 	next = request_add("alpha", 3);
 	other = request_add("alpha", 4);
@@ -436,7 +436,7 @@ static void unqualified_node_section_applies_to_one_cluster(void **state)
 	assert_int_equal(other->result, VCS_FENCE_FAILED);
 }
 
-static void parallel_limit_defers_requests(void **state)
+static void excess_parallel_requests_are_deferred(void **state)
 {
 	struct request *first, *next;
 
@@ -500,7 +500,7 @@ static void fence_result_is_resent_after_send_error(void **state)
 	assert_int_equal(fenced.nr_fence_ops, 0);
 }
 
-/* The daemon stops resending a result, because the request has timed out in the kernel by then. */
+/* The daemon eventually stops resending a result: by then, the kernel's request has timed out. */
 static void result_resends_are_limited(void **state)
 {
 	struct request *request;
@@ -511,7 +511,7 @@ static void result_resends_are_limited(void **state)
 	results_to_fail = 2 * 21;
 	netlink_scan_requests(&fenced);
 	assert_int_equal(fenced.nr_fence_ops, 2);
-	loop_start_timer(fenced.loop, &poll_timer, 1, stop_when_idle);
+	loop_start_timer(fenced.loop, &poll_timer, 1, stop_loop_when_idle);
 	loop_run(fenced.loop);
 	assert_int_equal(results_to_fail, 0);
 	assert_false(request->done);
@@ -737,7 +737,7 @@ int main(void)
 						case_setup, case_teardown),
 		cmocka_unit_test_setup_teardown(unqualified_node_section_applies_to_one_cluster,
 						case_setup, case_teardown),
-		cmocka_unit_test_setup_teardown(parallel_limit_defers_requests, case_setup,
+		cmocka_unit_test_setup_teardown(excess_parallel_requests_are_deferred, case_setup,
 						case_teardown),
 		cmocka_unit_test_setup_teardown(failed_accept_command_is_retried, case_setup,
 						case_teardown),

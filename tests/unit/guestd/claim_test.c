@@ -78,11 +78,12 @@ static void direct_io_is_granted_only_after_group_join(void **state)
 static void earlier_mount_without_dlm_fix_denies_direct_io(void **state)
 {
 	complete_group_join();
-	direct_io_add_member(&groups, DLM_HEALTH_GROUP, 3);
+	direct_io_add_group_member(&groups, DLM_HEALTH_GROUP, 3);
 	direct_io_group_update(&node, "alpha");
 	assert_direct_io_denied("{node 3} lacks the DLM fix: install vcs-dlm-dkms");
 	/*
-	 * Node 1 leaves the group. Otherwise its waiting guest would block mounts on other nodes.
+	 * Node 1 leaves the group. Otherwise its request for direct I/O would block mounts on other
+	 * nodes.
 	 */
 	assert_false(update_and_check_in_group());
 }
@@ -91,7 +92,7 @@ static void later_mount_attempt_does_not_revoke_direct_io(void **state)
 {
 	complete_group_join();
 	assert_true(update_and_check_in_group());
-	direct_io_add_member(&groups, DLM_HEALTH_GROUP, 3);
+	direct_io_add_group_member(&groups, DLM_HEALTH_GROUP, 3);
 	assert_true(update_and_check_in_group());
 	assert_true(node.self.direct_io_granted);
 	assert_string_equal(node.direct_io_error, "");
@@ -108,7 +109,7 @@ static void direct_io_is_denied_if_dlm_fix_status_is_unknown(void **state)
 	direct_io_group_update(&node, "alpha");
 	assert_direct_io_denied("cannot determine");
 	query_error = 0;
-	direct_io_add_member(&groups, DLM_GROUP_PREFIX "other", 4);
+	direct_io_add_group_member(&groups, DLM_GROUP_PREFIX "other", 4);
 	assert_false(update_and_check_in_group());
 	assert_direct_io_denied("{node 4}");
 }
@@ -121,7 +122,7 @@ static void hot_plugged_direct_io_disk_makes_host_join_the_group(void **state)
 	assert_false(update_and_check_in_group());
 	assert_int_equal(reconcile_guest(&node.list, web, &status, &node.self).msg, GMSG_UPDATE);
 	web->direct_io = guest_uses_direct_io(web, &status);
-	direct_io_add_member(&groups, DLM_GROUP_PREFIX "gfs", 3);
+	direct_io_add_group_member(&groups, DLM_GROUP_PREFIX "gfs", 3);
 	complete_group_join();
 	assert_true(update_and_check_in_group());
 	assert_direct_io_denied("{node 3}");
@@ -164,7 +165,7 @@ static void guest_is_paused_while_direct_io_is_unsafe(void **state)
 	const struct domain_info resumed = { .direct_io = true, .has_pause_mark = true };
 
 	web->state = GUEST_RUNNING;
-	direct_io_add_member(&groups, DLM_GROUP_PREFIX "gfs", 3);
+	direct_io_add_group_member(&groups, DLM_GROUP_PREFIX "gfs", 3);
 	/*
 	 * The guest is paused only after DIRECT_IO_WAIT_MS, because a reload of vcs-dlmd also makes
 	 * direct I/O look unsafe briefly.
@@ -174,7 +175,7 @@ static void guest_is_paused_while_direct_io_is_unsafe(void **state)
 	assert_int_equal(reconcile_web_guest(direct), JOB_PAUSE);
 	assert_int_equal(reconcile_web_guest(paused), JOB_NONE);
 	assert_int_equal(reconcile_web_guest(resumed), JOB_PAUSE);
-	direct_io_add_member(&groups, DLM_FIX_GROUP, 3);
+	direct_io_add_group_member(&groups, DLM_FIX_GROUP, 3);
 	assert_int_equal(reconcile_web_guest(paused), JOB_NONE);
 	complete_group_join();
 	assert_int_equal(reconcile_web_guest(paused), JOB_RESUME);
@@ -185,7 +186,7 @@ static void guest_resumes_once_direct_io_disk_is_detached(void **state)
 	struct domain_info paused_without_direct_io = { .paused = true, .has_pause_mark = true };
 
 	web->state = GUEST_RUNNING;
-	direct_io_add_member(&groups, DLM_GROUP_PREFIX "gfs", 3);
+	direct_io_add_group_member(&groups, DLM_GROUP_PREFIX "gfs", 3);
 	assert_int_equal(reconcile_web_guest(paused_without_direct_io), JOB_RESUME);
 }
 
@@ -210,7 +211,7 @@ static void host_stays_in_group_during_failover_until_guest_stops(void **state)
 	complete_group_join();
 	guest_list_remove_host(&node.list, 2, MOVE_HOST_FAILED, 0);
 	assert_true(update_and_check_in_group());
-	/* The guest is assigned to node 1, which has not defined it in libvirt yet. */
+	/* The guest is assigned to node 1, but is not defined in libvirt there yet. */
 	web->host = 1;
 	web->state = GUEST_ASSIGNED;
 	assert_true(guest_uses_direct_io(web, &(struct local_status){ 0 }));
@@ -236,7 +237,7 @@ static void restarted_daemon_stays_in_group_until_guests_are_known(void **state)
 	node.knows_all_guests = false;
 	assert_true(direct_io_group_rejoin("alpha"));
 	assert_false(update_and_check_in_group());
-	direct_io_add_member(&groups, DIRECT_IO_GROUP, 1);
+	direct_io_add_group_member(&groups, DIRECT_IO_GROUP, 1);
 	assert_true(direct_io_group_rejoin("alpha"));
 	if (!update_and_check_in_group())
 		fail_msg("the claim was released while a guest may be using direct I/O");
@@ -264,11 +265,11 @@ static int set_up(void **state)
 	groups = (struct direct_io_state){ 0 };
 	for (uint32_t nodeid = 1; nodeid <= 2; nodeid++) {
 		guest_list_add_host(&node.list, nodeid);
-		direct_io_add_member(&groups, DLM_GROUP_PREFIX "gfs", nodeid);
-		direct_io_add_member(&groups, DLM_FIX_GROUP, nodeid);
+		direct_io_add_group_member(&groups, DLM_GROUP_PREFIX "gfs", nodeid);
+		direct_io_add_group_member(&groups, DLM_FIX_GROUP, nodeid);
 	}
 	/* Node 5 does not use the DLM. */
-	direct_io_add_member(&groups, "other", 5);
+	direct_io_add_group_member(&groups, "other", 5);
 	query_error = 0;
 	return !direct_io_group_leave();
 }

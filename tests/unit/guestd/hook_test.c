@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests that the libvirt hook lets a managed guest start only if the guest list allows it. Requests
- * pass through the real hook.c, server.c and node.c of node 1. Time is virtual, and a directory
- * replaces GFS2.
+ * Tests that the libvirt hook lets a managed guest start only if the guest list allows the start.
+ * Requests pass through the real hook.c, server.c and node.c of node 1. Time is virtual, and a
+ * directory replaces GFS2.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -159,7 +159,7 @@ static void guest_start_is_refused_until_direct_io_is_granted(void **state)
 	assert_int_equal(node_direct_io_need(&node), DIRECT_IO_IN_USE);
 }
 
-/* The guest can use direct I/O on the migration target, although it did not on the source. */
+/* A guest without direct I/O on the migration source might use direct I/O on the target. */
 static void incoming_migration_is_refused_until_direct_io_is_granted(void **state)
 {
 	const struct local_status source = { .info.state = DOMAIN_RUNNING };
@@ -204,7 +204,10 @@ static void guest_may_start_on_its_assigned_host(void **state)
 	assert_int_equal(web->state, GUEST_RUNNING);
 }
 
-/* Makes a guest start fail after the hook has allowed it. Returns the daemon's report. */
+/*
+ * Simulates a guest start that the hook allows, but that then fails. Returns the group message that
+ * the daemon would send.
+ */
 static const struct guest_msg *simulate_failed_guest_start(bool terminated)
 {
 	struct job start = { .kind = JOB_START, .error = "QEMU has closed the monitor" };
@@ -295,7 +298,9 @@ static void host_never_releases_guest_while_its_qemu_runs(void **state)
 	}
 }
 
-/* The libvirt hook may have allowed a QEMU to start that the daemon has not seen yet. */
+/*
+ * The libvirt hook may have allowed QEMU to start without the daemon having seen the process yet.
+ */
 static void possibly_running_guest_is_not_reassigned_and_blocks_drain(void **state)
 {
 	static const struct guest guests[] = {

@@ -134,7 +134,7 @@ FILE *__wrap_dlmd_socket_open(void)
 	return *dlmd_reply ? fmemopen(dlmd_reply, strlen(dlmd_reply), "r") : NULL;
 }
 
-/* The current directory also replaces libvirt's directory of definitions. */
+/* Redirects reads from libvirt's directory of domain definitions to the current directory. */
 char *__wrap_store_read_file(const char *path, struct stat *status)
 {
 	if (!strncmp(path, VIRT_CONFIG_DIR "/", sizeof(VIRT_CONFIG_DIR)))
@@ -243,8 +243,8 @@ static void failed_save_blocks_failover_only_if_disks_changed(void **state)
 		simulate_failed_save(others[i]);
 		guest.host = 2;
 		/*
-		 * Even if this host happens to have the same disks, the rest of its definition may
-		 * be stale.
+		 * Even if the guest's definition on this host happens to list the same disks, the
+		 * rest of that definition may be stale.
 		 */
 		assert_non_null(strstr(run_job(JOB_DEFINE)->error, "Stale disks"));
 	}
@@ -277,7 +277,7 @@ static void failed_save_blocks_failover_after_all_daemons_restart(void **state)
 	assert_true(domain_xml_contains("more"));
 }
 
-/* Node 1 has lost its storage, and could record its failed save only in the guest list. */
+/* Node 1 has lost access to GFS2, so only the guest list records that its save failed. */
 static void next_host_records_failed_save_of_previous_host(void **state)
 {
 	define_and_save_guest();
@@ -573,7 +573,7 @@ static void save_updates_definition_from_live_disks(void **state)
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	assert_true(file_contains("vcs-guests/web.xml", "overlay"));
 	assert_true(domain_xml_contains("overlay") && domain_xml_contains("qcow2"));
-	/* After a block pull the old chain is wrong, although the top image is the same. */
+	/* A block pull changes the backing chain, although the top image stays the same. */
 	live_disks = QCOW2("overlay", "<backingStore/>");
 	assert_string_equal(run_job(JOB_SAVE)->error, "");
 	assert_false(domain_xml_contains("cwd/base"));
@@ -645,7 +645,10 @@ static void unsafe_disks_of_stopped_guest_block_the_start(void **state)
 	write_qcow2_image("middle", "/proc/version", 1);
 	define_domain(QCOW2("overlay", ""));
 	assert_non_null(strstr(run_job(JOB_START)->error, "/proc/version is not on a GFS2"));
-	/* The header of a raw image is ignored, because the guest itself could have written it. */
+	/*
+	 * The header of a raw image is ignored, because the guest itself could have written that
+	 * header.
+	 */
 	define_domain(OVERLAY);
 	assert_string_equal(run_job(JOB_START)->error, "");
 }
@@ -707,7 +710,7 @@ static void unrecorded_block_commit_blocks_the_start(void **state)
 static void recorded_snapshot_or_commit_does_not_block_the_start(void **state)
 {
 	define_and_save_guest();
-	/* The base image can be newer than the overlay, because a snapshot flushes it last. */
+	/* A snapshot flushes the base image last, so the base can be newer than the overlay. */
 	write_qcow2_image("overlay", "base", 2);
 	write_qcow2_image("base", "", 3);
 	live_disks = QCOW2("overlay", ON_BASE);
@@ -736,10 +739,10 @@ static void an_unfinished_block_job_blocks_the_failover(void **state)
 }
 
 /*
- * Node 1 saves the guest's definition while QEMU has @disks open, and then fails while it holds a
+ * Node 1 saves the guest's definition while QEMU has @disks open, and then fails while holding a
  * POSIX lock on bytes 100 to @end of @image. QEMU locks byte 101 only if it may write to the image.
  */
-static void fail_host_with_lock(const char *disks, const char *image, unsigned long long end)
+static void fail_host_holding_lock(const char *disks, const char *image, unsigned long long end)
 {
 	struct stat status;
 
@@ -769,14 +772,14 @@ static void image_not_write_locked_by_failed_host_blocks_failover(void **state)
 {
 	define_and_save_guest();
 	/* After a snapshot, QEMU only reads the image. */
-	fail_host_with_lock(BASE, "base", 100);
+	fail_host_holding_lock(BASE, "base", 100);
 	assert_true(failover_is_refused());
 	/* After a block copy, QEMU has closed the original image. */
-	fail_host_with_lock(BASE, "more", 101);
+	fail_host_holding_lock(BASE, "more", 101);
 	assert_true(failover_is_refused());
-	fail_host_with_lock(BASE MORE, "base", 101);
+	fail_host_holding_lock(BASE MORE, "base", 101);
 	assert_true(failover_is_refused());
-	fail_host_with_lock(BASE MORE, "more", 101);
+	fail_host_holding_lock(BASE MORE, "more", 101);
 	assert_true(failover_is_refused());
 	/*
 	 * The failover is still refused after the failed node's locks and the guest list have been
@@ -794,11 +797,11 @@ static void image_not_write_locked_by_failed_host_blocks_failover(void **state)
  * Node 1 fails, and the only recorded lock is unrelated: it has the image's inode number, but
  * belongs to node @nodeid and device @dev.
  */
-static void fail_host_with_unrelated_lock(dev_t dev, unsigned int nodeid)
+static void fail_host_and_record_unrelated_lock(dev_t dev, unsigned int nodeid)
 {
 	struct stat status;
 
-	fail_host_with_lock(BASE, "base", 101);
+	fail_host_holding_lock(BASE, "base", 101);
 	assert_false(stat("base", &status));
 	snprintf(dlmd_reply, sizeof(dlmd_reply), DLMD_FAILED_LOCK "\n" DLMD_FAILED_END "\n",
 		 (uintmax_t)dev, nodeid, (unsigned long long)status.st_ino, 100ULL, 101ULL,
@@ -811,9 +814,9 @@ static void lock_of_other_node_or_device_does_not_allow_failover(void **state)
 
 	define_and_save_guest();
 	assert_false(stat(".", &status));
-	fail_host_with_unrelated_lock(status.st_dev, 3);
+	fail_host_and_record_unrelated_lock(status.st_dev, 3);
 	assert_true(failover_is_refused());
-	fail_host_with_unrelated_lock(status.st_dev + 1, 1);
+	fail_host_and_record_unrelated_lock(status.st_dev + 1, 1);
 	assert_true(failover_is_refused());
 }
 
@@ -822,20 +825,20 @@ static void harmless_image_locks_do_not_block_failover(void **state)
 	define_and_save_guest();
 	/* The second disk is attached only at the next start. */
 	define_domain(BASE MORE);
-	fail_host_with_lock(BASE, "base", 101);
+	fail_host_holding_lock(BASE, "base", 101);
 	assert_false(failover_is_refused());
 	/* The guest had not started yet. */
-	fail_host_with_lock(NULL, "base", 100);
+	fail_host_holding_lock(NULL, "base", 100);
 	assert_false(failover_is_refused());
 	/* The guest was migrating when its host failed. */
-	fail_host_with_lock(BASE, "base", 100);
+	fail_host_holding_lock(BASE, "base", 100);
 	guest.interrupted = false;
 	assert_false(failover_is_refused());
 	/* vcs-dlmd's list of the failed node's locks is truncated, so the list is not used. */
-	fail_host_with_lock(BASE, "base", 100);
+	fail_host_holding_lock(BASE, "base", 100);
 	dlmd_reply[strlen(dlmd_reply) - 1] = '\0';
 	assert_false(failover_is_refused());
-	fail_host_with_lock(BASE, "base", 100);
+	fail_host_holding_lock(BASE, "base", 100);
 	local_locks = true;
 	assert_false(failover_is_refused());
 }
@@ -899,7 +902,7 @@ static void a_paused_guest_fails_over_unless_it_has_an_overlay(void **state)
 {
 	define_and_save_guest();
 	domain_status.state = VIR_DOMAIN_PAUSED;
-	fail_host_with_lock(BASE, "base", 100);
+	fail_host_holding_lock(BASE, "base", 100);
 	add_lock_of_failed_node(find_locked_byte("base"));
 	assert_false(failover_is_refused());
 	/* The guest has resumed after a snapshot, and the daemon has not noticed yet. */
@@ -910,9 +913,9 @@ static void a_paused_guest_fails_over_unless_it_has_an_overlay(void **state)
 static void error_names_new_image_if_old_image_is_unlocked(void **state)
 {
 	define_and_save_guest();
-	fail_host_with_lock(QCOW2("base", MIRROR), "more", 101);
+	fail_host_holding_lock(QCOW2("base", MIRROR), "more", 101);
 	assert_non_null(strstr(run_job(JOB_DEFINE)->error, "switched the guest to"));
-	fail_host_with_lock(BASE, "base", 100);
+	fail_host_holding_lock(BASE, "base", 100);
 	write_qcow2_image("overlay", "base", time(NULL) + 60);
 	assert_false(failover_is_refused());
 	assert_non_null(strstr(run_job(JOB_START)->error, "overlay is a newer overlay"));
@@ -1082,7 +1085,7 @@ static void gfs2_withdrawal_affects_only_guests_with_disks_on_it(void **state)
 	}
 }
 
-static void the_dry_run_detects_an_unmigratable_guest(void **state)
+static void migration_check_detects_unmigratable_guest(void **state)
 {
 	define_and_save_guest();
 	assert_false(virDomainCreate(domain));
@@ -1223,7 +1226,7 @@ int main(void)
 		TEST(unsaved_firmware_state_blocks_the_failover),
 		TEST(firmware_state_is_found_where_libvirt_keeps_it),
 		TEST(gfs2_withdrawal_affects_only_guests_with_disks_on_it),
-		TEST(the_dry_run_detects_an_unmigratable_guest),
+		TEST(migration_check_detects_unmigratable_guest),
 		TEST(guest_sharing_a_writable_image_is_refused),
 		TEST(unmanaged_guest_on_gfs2_is_reported),
 	};

@@ -182,7 +182,7 @@ static void assert_dispatched_calls(struct vcs_bridge *bridge, const char *expec
 	assert_string_equal(calls_seen, expected);
 }
 
-static void open_requires_ops_name_and_module(void **state)
+static void open_fails_on_bad_arguments_or_no_module(void **state)
 {
 	struct vcs_bridge_ops partial = ops;
 	struct vcs_bridge *bridge;
@@ -275,7 +275,7 @@ static void claim_returns_the_kernel_snapshot(void **state)
 	vcs_bridge_close(bridge);
 }
 
-static void invalid_snapshot_is_refused(void **state)
+static void invalid_claim_snapshot_is_refused(void **state)
 {
 	struct vcs_bridge *bridge = open_bridge();
 	struct nl_msg *msg = new_claim_reply(FAKE_COOKIE);
@@ -322,7 +322,7 @@ static void requests_are_dispatched_in_order(void **state)
 	vcs_bridge_close(bridge);
 }
 
-/* The callback must not run inside another call, and poll() must report the request. */
+/* The callback must not run inside another libvcs call, and poll() must report the request. */
 static void request_received_during_a_call_is_queued_for_dispatch(void **state)
 {
 	struct vcs_bridge *bridge = open_and_claim();
@@ -342,7 +342,7 @@ static void request_received_during_a_call_is_queued_for_dispatch(void **state)
 	vcs_bridge_close(bridge);
 }
 
-static void new_view_discards_earlier_submits(void **state)
+static void new_view_discards_earlier_submit_requests(void **state)
 {
 	struct vcs_bridge_member self = { .nodeid = 1, .votes = 1 };
 	struct vcs_bridge_view view = {
@@ -408,9 +408,7 @@ static void error_reports_extack_text_and_attribute_name(void **state)
 	assert_string_equal(e->attr, "");
 	member = fake_sent_attr(VCS_UB_A_MEMBER);
 
-	/*
-	 * Repeating the request puts its attributes at the same offsets, so @member can be reused.
-	 */
+	/* A repeated request has the same attribute offsets, so @member can be reused. */
 	fake_push_error(-EINVAL, "MEMBER: attribute missing", attr_offset(member));
 	assert_int_equal(vcs_bridge_publish_view(bridge, &view), -EINVAL);
 	assert_int_equal(e->err, EINVAL);
@@ -767,13 +765,13 @@ static void fence_and_quorum_fields_reach_the_kernel_unchanged(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(open_requires_ops_name_and_module),
+		cmocka_unit_test(open_fails_on_bad_arguments_or_no_module),
 		cmocka_unit_test(claim_returns_the_kernel_snapshot),
-		cmocka_unit_test(invalid_snapshot_is_refused),
+		cmocka_unit_test(invalid_claim_snapshot_is_refused),
 		cmocka_unit_test(requests_are_dispatched_in_order),
 		cmocka_unit_test(option_string_of_maximum_length_is_delivered),
 		cmocka_unit_test(request_received_during_a_call_is_queued_for_dispatch),
-		cmocka_unit_test(new_view_discards_earlier_submits),
+		cmocka_unit_test(new_view_discards_earlier_submit_requests),
 		cmocka_unit_test(foreign_and_stale_requests_are_dropped),
 		cmocka_unit_test(error_reports_extack_text_and_attribute_name),
 		cmocka_unit_test(missing_cluster_and_missing_module_have_different_errors),

@@ -243,8 +243,8 @@ static void start_error_is_sent_to_the_kernel(void **state)
 }
 
 /*
- * The client completes a recovery that a newer one has superseded. The kernel returns -ESTALE, but
- * vcs_listener_dispatch() must not fail.
+ * The client completes a recovery that a newer recovery has superseded. The kernel returns -ESTALE,
+ * but vcs_listener_dispatch() must not fail.
  */
 static void completing_a_superseded_recovery_does_not_fail_dispatch(void **state)
 {
@@ -261,8 +261,8 @@ static void completing_a_superseded_recovery_does_not_fail_dispatch(void **state
 }
 
 /*
- * The callbacks ignore the result of vcs_listener_stopped() and vcs_listener_done(). Unless libvcs
- * retries a failed call, the group waits for this member forever.
+ * The client's callbacks ignore the result of vcs_listener_stopped() and vcs_listener_done().
+ * Unless libvcs retries a failed call, the group waits for this member forever.
  */
 static void failed_stopped_or_done_call_is_reported_and_retried(void **state)
 {

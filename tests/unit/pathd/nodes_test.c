@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Tests whether vcs-pathd has a nodelist against which it can check the keys (reserve.rst, R7). */
+/*
+ * Tests whether vcs-pathd has a nodelist against which to check reservation keys (reserve.rst, R7).
+ */
 #include <errno.h>
 #include <libvcs.h>
 #include "vcs-pathd/nodes.h"

@@ -351,8 +351,8 @@ static void r5_preempted_key_is_not_restored_during_disk_change(void **state)
 }
 
 /*
- * Before this node registers its new key, another node fences it by preempting its stale key. No
- * majority then confirms this node's membership, so the new key must be unregistered.
+ * Before this node registers its new key, another node fences this node by preempting the stale
+ * key. No majority then confirms this node's membership, so the new key must be unregistered.
  */
 static void r5_key_is_unregistered_if_membership_is_not_confirmed(void **state)
 {
@@ -454,8 +454,8 @@ static void keys_of_earlier_incarnations_are_removed(void **state)
 
 /*
  * If unfencing fails after this node's new key has replaced its stale key, the new key stays
- * registered. It could be the disk's last key: removing it would release the reservation, and a
- * fenced node could write again.
+ * registered. The new key could be the disk's last key. Removing the last key would release the
+ * reservation, and a fenced node could write again.
  */
 static void r5_failed_unfence_keeps_key_that_replaced_a_stale_key(void **state)
 {

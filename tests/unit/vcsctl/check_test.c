@@ -111,7 +111,7 @@ static void storage_fenced_node_is_not_reported_as_blocking_recovery(void **stat
 	remove_conf();
 }
 
-static bool mtime_triggers_warning(time_t changed_s)
+static bool conf_mtime_triggers_warning(time_t changed_s)
 {
 	const struct timespec times[2] = { { changed_s, 0 }, { changed_s, 0 } };
 
@@ -142,9 +142,9 @@ static void check_reports_cluster_state(void **state)
 	 * The mtime of alpha.conf is ignored if the system clock is far behind now, or was far
 	 * behind at the time of the join.
 	 */
-	assert_false(mtime_triggers_warning(time(NULL) + 3600));
+	assert_false(conf_mtime_triggers_warning(time(NULL) + 3600));
 	world.joined_s = 1000;
-	assert_false(mtime_triggers_warning(2000));
+	assert_false(conf_mtime_triggers_warning(2000));
 	world.joined_s = 0;
 	world.pending[3] = 0xabc;
 	assert_int_equal(vcsctl(&cmd_check, conf_path, ""), VCSCTL_ERROR);
@@ -174,8 +174,8 @@ static void check_reports_cluster_state(void **state)
 }
 
 /*
- * While a restart of its unit is pending, the old vcs-dlmd keeps running, but systemd shows the
- * unit only as "activating".
+ * While a restart of the vcs-dlmd unit is pending, the old daemon keeps running, but systemd shows
+ * the unit only as "activating".
  */
 static void check_detects_pending_dlmd_restart(void **state)
 {

@@ -23,7 +23,7 @@ static void write_file(const char *path, const char *text)
 		assert_true(file_write_new(path, 0600, text, strlen(text)));
 }
 
-/* Returns the digests of three files. NULL stands for a missing file. */
+/* Returns the digests of a cluster file, key file and fence.conf. NULL means a missing file. */
 static struct config_digest compute_digest(const char *conf_text, const char *key,
 					   const char *fence)
 {

@@ -85,7 +85,7 @@ static struct packet make_valid_reply(uint64_t digest)
 	};
 }
 
-/* Sends a digest query, to which @replies are the replies. Returns the result for node 2. */
+/* Sends a digest query and answers it with @replies. Returns the result for node 2. */
 static const struct digest_peer *query_peer(const struct packet *replies, size_t nr)
 {
 	packets = replies;

@@ -73,7 +73,7 @@ static void confirm_while_joining_marks_node_as_powered_off(void **state)
 	assert_output("alpha: node 3 is marked as powered off");
 }
 
-static void confirm_rejects_wrong_input(void **state)
+static void confirm_rejects_wrong_answer_to_prompt(void **state)
 {
 	(void)state;
 	world.pending[3] = 0xabc;
@@ -156,7 +156,7 @@ static void fence_is_cancelled_if_node_rejoins_during_prompt(void **state)
 }
 
 /*
- * The node rejoins after vcsctl has last checked its incarnation, so the kernel refuses the fence.
+ * The node rejoins after vcsctl's last check of the incarnation, so the kernel refuses the fence.
  */
 static void kernel_refusal_of_stale_incarnation_is_reported(void **state)
 {
@@ -269,7 +269,7 @@ int main(void)
 		cmocka_unit_test_setup(confirm_requires_a_pending_fence, world_setup),
 		cmocka_unit_test_setup(confirm_while_joining_marks_node_as_powered_off,
 				       world_setup),
-		cmocka_unit_test_setup(confirm_rejects_wrong_input, world_setup),
+		cmocka_unit_test_setup(confirm_rejects_wrong_answer_to_prompt, world_setup),
 		cmocka_unit_test_setup(confirm_fails_if_fence_changes_during_prompt, world_setup),
 		cmocka_unit_test_setup(fence_prompts_for_node_id, world_setup),
 		cmocka_unit_test_setup(node_can_be_given_by_name_address_or_id, world_setup),

@@ -67,10 +67,10 @@ static void slow_bond_failover_is_reported_with_a_remedy(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		settings = cases[i].settings;
-		assert_int_equal(bond_is_too_slow("br0", cases[i].timeout_ms, advice),
+		assert_int_equal(bond_failover_is_too_slow("br0", cases[i].timeout_ms, advice),
 				 !!cases[i].advice);
 		assert_true(!cases[i].advice || strstr(advice, cases[i].advice));
-		assert_false(bond_is_too_slow("eth2", cases[i].timeout_ms, advice));
+		assert_false(bond_failover_is_too_slow("eth2", cases[i].timeout_ms, advice));
 	}
 }
 

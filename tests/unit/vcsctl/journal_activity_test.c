@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Before an administrator confirms a fence or forces quorum, vcsctl checks that no missing node
- * writes to GFS2. Tests which block devices and journals it examines, and what it reports. A
- * directory stands in for sysfs, and the minor number of a device selects its behaviour.
+ * writes to GFS2. Tests which block devices and journals vcsctl examines, and what vcsctl reports.
+ * A directory stands in for sysfs, and the minor number of a device selects its behaviour.
  */
 #include <endian.h>
 #include <errno.h>
@@ -32,7 +32,7 @@ static unsigned int unclean, written;
  * Seconds that the code under test has slept, and the interval between a writer's journal commits.
  */
 static unsigned int now, commit_interval;
-/* Bitmap of the nodes that write disk heartbeats. The others wrote their last one long ago. */
+/* Bitmap of the nodes that write disk heartbeats. The other nodes stopped long ago. */
 static unsigned int beating;
 static struct cluster_snapshot snapshot;
 /* The only GFS2 entry in /etc/fstab, if @fstab_source is set. */
@@ -197,7 +197,7 @@ static void damaged_filesystem_is_reported(void **state)
 	assert_true(json_is_false(json_object_get(watch.found, "data")));
 }
 
-static bool fstab_entry_is_reported(dev_t device)
+static bool fstab_entry_is_reported_unavailable(dev_t device)
 {
 	struct journal_activity activity;
 
@@ -212,9 +212,9 @@ static void fstab_entry_is_reported_unless_its_device_has_gfs2(void **state)
 {
 	add_device("sda", INTACT, false);
 	add_device("sdb", EMPTY, false);
-	assert_false(fstab_entry_is_reported(makedev(8, INTACT)));
-	assert_true(fstab_entry_is_reported(makedev(8, EMPTY)));
-	assert_true(fstab_entry_is_reported(0));
+	assert_false(fstab_entry_is_reported_unavailable(makedev(8, INTACT)));
+	assert_true(fstab_entry_is_reported_unavailable(makedev(8, EMPTY)));
+	assert_true(fstab_entry_is_reported_unavailable(0));
 }
 
 /* Node 1 is local and has a quorum, node 2 is live, and node 3 is missing. */

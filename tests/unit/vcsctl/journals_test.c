@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Tests the addition of GFS2 journals for new nodes. Directories stand in for sysfs and for each
- * mount, and a script for gfs2_jadd. The disk image is stale: it always lists one journal.
+ * mount, and a script for gfs2_jadd. The disk image is stale: it always lists only one journal.
  */
 #include <endian.h>
 #include <errno.h>

@@ -67,7 +67,7 @@ static int leave_as_systemd_unit(struct vcsctl *ctl, int argc, char **argv)
 
 /*
  * Simulates an unmount on node 2 when vcsctl dumps the nodes for the fourth time. A leave that does
- * not wait for the unmount dumps them only once.
+ * not wait for the unmount dumps the nodes only once.
  */
 static void unmount_node_2_at_fourth_dump(void)
 {
@@ -203,7 +203,7 @@ static void join_waits_for_quorum(void **state)
 	assert_output("waiting for quorum");
 }
 
-/* The cluster lost quorum while it admitted this node, which is a transient condition. */
+/* -ESTALE is a transient error: the cluster lost quorum while admitting this node. */
 static void join_is_retried_after_estale(void **state)
 {
 	(void)state;

@@ -180,7 +180,7 @@ json_t *__wrap_vcsctl_try_dump(struct vcsctl *ctl, enum vcs_cmd cmd,
 	return json_pack("[{s:s, s:s}]", "cluster", "alpha", "state", "member");
 }
 
-/* Checks the initial state at the start of @text, and removes it. */
+/* Checks that @text begins with the initial cluster state, and removes that part of @text. */
 static void strip_initial_state(char *text, bool json)
 {
 	char *end = strstr(text, json ? "\n" : "--\n");
@@ -193,7 +193,7 @@ static void strip_initial_state(char *text, bool json)
 	dumps--;
 }
 
-/* Runs the command on the script @steps, which ends with -EIO. Returns the output. */
+/* Runs "vcsctl monitor" on the script @steps, which must end with -EIO. Returns the output. */
 static char *run_monitor(char *cluster, const int *steps, const char *option)
 {
 	char name[] = "monitor";
@@ -289,7 +289,7 @@ static void sequence_gap_causes_resync(void **state)
 }
 
 /* Returns how often log entry @line occurs in @text. */
-static int count_log_line(const char *text, int line)
+static int count_log_entry_occurrences(const char *text, int line)
 {
 	char needle[] = { 'l', 'i', 'n', 'e', ' ', '0' + line, 0 };
 	int nr = 0;
@@ -314,11 +314,11 @@ static void lost_log_entries_are_recovered(void **state)
 	log_lines = 8;
 	old_lines = 0;
 	text = run_monitor_on_alpha(steps, NULL);
-	assert_int_equal(count_log_line(text, 3), 0);
-	assert_int_equal(count_log_line(text, 5), 1);
-	assert_int_equal(count_log_line(text, 6), 1);
-	assert_int_equal(count_log_line(text, 7), 1);
-	assert_int_equal(count_log_line(text, 8), 1);
+	assert_int_equal(count_log_entry_occurrences(text, 3), 0);
+	assert_int_equal(count_log_entry_occurrences(text, 5), 1);
+	assert_int_equal(count_log_entry_occurrences(text, 6), 1);
+	assert_int_equal(count_log_entry_occurrences(text, 7), 1);
+	assert_int_equal(count_log_entry_occurrences(text, 8), 1);
 	assert_true(strstr(text, "line 8") < strstr(text, "current state"));
 	assert_non_null(strstr(strstr(text, "current state"), "log: "));
 	free(text);
@@ -336,13 +336,13 @@ static void old_log_entries_are_not_printed(void **state)
 	log_lines = 4;
 	old_lines = 2;
 	text = run_monitor_on_alpha((int[]) { 1, 3, -EAGAIN, -EIO }, NULL);
-	assert_int_equal(count_log_line(text, 2), 0);
-	assert_int_equal(count_log_line(text, 3), 1);
-	assert_int_equal(count_log_line(text, 4), 1);
+	assert_int_equal(count_log_entry_occurrences(text, 2), 0);
+	assert_int_equal(count_log_entry_occurrences(text, 3), 1);
+	assert_int_equal(count_log_entry_occurrences(text, 4), 1);
 	free(text);
 	text = run_monitor_on_alpha((int[]) { LINE(1, 9), 3, -EAGAIN, -EIO }, NULL);
-	assert_int_equal(count_log_line(text, 2), 0);
-	assert_int_equal(count_log_line(text, 3), 1);
+	assert_int_equal(count_log_entry_occurrences(text, 2), 0);
+	assert_int_equal(count_log_entry_occurrences(text, 3), 1);
 	free(text);
 }
 
@@ -398,7 +398,7 @@ static void module_reload_causes_resync(void **state)
 	free(text);
 }
 
-/* The module is unloaded again before its state can be dumped; the monitor continues. */
+/* The module is unloaded again before the cluster state can be dumped; the monitor continues. */
 static void monitor_continues_if_module_unloads_during_resync(void **state)
 {
 	static const int steps[] = {

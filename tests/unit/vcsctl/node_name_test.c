@@ -62,7 +62,7 @@ static void names_are_read_only_from_sections_with_name_and_id(void **state)
 	assert_null(node_name(&ctl, "alpha", 9));
 }
 
-/* A host that was migrated from corosync still has the file, perhaps with other node IDs. */
+/* A host that was migrated from corosync still has corosync.conf, perhaps with other node IDs. */
 static void corosync_conf_is_ignored_with_another_provider(void **state)
 {
 	provider = "cman";

@@ -59,7 +59,7 @@ int __wrap_icmp_find_reachable(const struct conf_node *nodes, size_t nr)
 }
 
 /* The first byte of an address is the node ID. */
-int __wrap_packet_listen(int family, const void *address)
+int __wrap_packet_open_sniffer_socket(int family, const void *address)
 {
 	int fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 
@@ -158,8 +158,8 @@ static void distrusted_device_is_not_used(void **state)
 	assert_int_equal(watched_seconds, JOURNAL_WATCH_LONG_S);
 }
 
-/* Returns the result of an override if the missing node 3 and node @other use @group. */
-static int verify_off_with_group(const char *group, int other)
+/* Returns the result of an override if the missing node 3 and node @other are in @group. */
+static int run_override_with_group(const char *group, int other)
 {
 	struct vcsctl ctl = { 0 };
 	uint32_t nodeid = 3;
@@ -177,12 +177,12 @@ static void disk_access_is_required_only_for_gfs2_lockspaces(void **state)
 {
 	/* The disk is needed only if the fence devices cannot verify that the node is off. */
 	verify_node_is_off("off", "broken", "");
-	assert_int_equal(verify_off_with_group("dlm:data", 2), VCSCTL_ERROR);
-	assert_int_equal(verify_off_with_group("dlm:data", 1), VCSCTL_OK);
-	assert_int_equal(verify_off_with_group("dlm:lvm_pool", 2), VCSCTL_OK);
-	assert_int_equal(verify_off_with_group("dlm:0123456789ABCDEF0123456789ABCDEF", 2),
+	assert_int_equal(run_override_with_group("dlm:data", 2), VCSCTL_ERROR);
+	assert_int_equal(run_override_with_group("dlm:data", 1), VCSCTL_OK);
+	assert_int_equal(run_override_with_group("dlm:lvm_pool", 2), VCSCTL_OK);
+	assert_int_equal(run_override_with_group("dlm:0123456789ABCDEF0123456789ABCDEF", 2),
 			 VCSCTL_OK);
-	assert_int_equal(verify_off_with_group("guests", 2), VCSCTL_OK);
+	assert_int_equal(run_override_with_group("guests", 2), VCSCTL_OK);
 }
 
 /* Returns true if an override warns of missing heartbeats for a lockspace at @level. */
@@ -206,7 +206,7 @@ static bool warns_of_missing_heartbeats(const char *level, const char *plug)
 	return warns;
 }
 
-static void unverified_override_warns_with_vcs_dlm(void **state)
+static void override_warns_vcs_dlm_lacks_disk_heartbeats(void **state)
 {
 	assert_true(warns_of_missing_heartbeats("fs", "broken"));
 	assert_false(warns_of_missing_heartbeats("fs", "off"));
@@ -316,7 +316,7 @@ static void outdated_fence_conf_is_not_used(void **state)
 	kernel_nodelist.config_version = 2;
 	assert_int_equal(verify_two_nodes_off("off", "off"), VCSCTL_OK);
 	assert_string_equal(agent_runs, "");
-	/* Version 2 does not change fence.conf. */
+	/* Nodelist version 2 does not change fence.conf. */
 	kernel_nodelist.stored_version = 1;
 	assert_int_equal(verify_two_nodes_off("off", "off"), VCSCTL_OK);
 	assert_non_null(strstr(agent_runs, " off;"));
@@ -327,7 +327,7 @@ static void outdated_fence_conf_is_not_used(void **state)
  * Returns the result of an override for node 3. The local node is in @group, and its own fence
  * device has the given @type.
  */
-static int verify_off_with_local_fence(const char *type, const char *group)
+static int override_with_local_device(const char *type, const char *group)
 {
 	FILE *file = fopen("fence.conf", "we");
 	struct vcsctl ctl = { 0 };
@@ -348,12 +348,12 @@ static int verify_off_with_local_fence(const char *type, const char *group)
 
 static void override_is_refused_if_local_gfs2_may_be_storage_fenced(void **state)
 {
-	assert_int_equal(verify_off_with_local_fence("storage", "dlm:visible"), VCSCTL_OK);
+	assert_int_equal(override_with_local_device("storage", "dlm:visible"), VCSCTL_OK);
 	is_quorate = false;
-	assert_int_equal(verify_off_with_local_fence("storage", "dlm:visible"), VCSCTL_ERROR);
+	assert_int_equal(override_with_local_device("storage", "dlm:visible"), VCSCTL_ERROR);
 	assert_string_equal(agent_runs, "");
-	assert_int_equal(verify_off_with_local_fence("storage", "guests"), VCSCTL_OK);
-	assert_int_equal(verify_off_with_local_fence("power", "dlm:visible"), VCSCTL_OK);
+	assert_int_equal(override_with_local_device("storage", "guests"), VCSCTL_OK);
+	assert_int_equal(override_with_local_device("power", "dlm:visible"), VCSCTL_OK);
 }
 
 static int reset_cluster(void **state)
@@ -386,7 +386,7 @@ int main(void)
 		TEST(power_off_is_verified_only_if_all_devices_report_off),
 		TEST(distrusted_device_is_not_used),
 		TEST(disk_access_is_required_only_for_gfs2_lockspaces),
-		TEST(unverified_override_warns_with_vcs_dlm),
+		TEST(override_warns_vcs_dlm_lacks_disk_heartbeats),
 		TEST(journal_watch_is_short_only_if_all_nodes_are_verified_off),
 		TEST(killed_agent_does_not_verify_power_off),
 		TEST(override_is_refused_if_any_device_stays_on),

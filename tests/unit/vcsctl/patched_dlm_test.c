@@ -38,7 +38,7 @@ const char *dlm_installed_version(const char *release)
 	return strcmp(release, release_without_module) ? "vcs2" : "";
 }
 
-bool module_build_differs(const char *name)
+bool module_differs_from_installed_file(const char *name)
 {
 	return false;
 }

@@ -78,7 +78,7 @@ void __wrap_vcsctl_begin_request(struct vcsctl *ctl, enum vcs_cmd cmd)
 	assert_int_equal(cmd, VCS_CMD_FENCE_CONFIRM);
 }
 
-void __wrap_vcsctl_put(struct vcsctl *ctl, int attr, const char *value)
+void __wrap_vcsctl_put_string(struct vcsctl *ctl, int attr, const char *value)
 {
 }
 

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/*
- * Tests that a command that joins a group fails and reports the reason if the group rejects this
- * node.
- */
+/* Tests that a command fails and reports the reason if a listener group rejects the local node. */
 #include <errno.h>
 #include "vcsctl/cluster_lock.h"
 #include "world.h"

@@ -20,7 +20,7 @@ static char *redact_text(const void *text, size_t len)
 	return report;
 }
 
-static void harmless_lines_are_shown(void **state)
+static void lines_without_secrets_are_not_redacted(void **state)
 {
 	static const char text[] =
 		"[cluster]\nwait_for_all = 1\nprofile=virtual\nfence = upcall+manual\n\n"
@@ -68,7 +68,7 @@ static void lines_that_may_contain_secrets_are_redacted(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(harmless_lines_are_shown),
+		cmocka_unit_test(lines_without_secrets_are_not_redacted),
 		cmocka_unit_test(lines_that_may_contain_secrets_are_redacted),
 	};
 

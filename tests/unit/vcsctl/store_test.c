@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests how a nodelist is stored on disk, and how the configuration files are updated to match it.
+ * Tests how a nodelist is stored on disk, and how the configuration files are updated to match the
+ * nodelist.
  */
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -181,9 +182,9 @@ static void store_fails_if_files_come_from_old_backup(void **state)
 	assert_int_equal(store_nodelist_files(&conf, &nodelist), 0);
 
 	/*
-	 * T3: even if its files are outdated, a node must store a nodelist that marks it as
-	 * VCS_NODELIST_TOMBSTONE. With VCS_NODELIST_REMOVED, the node can still be a member, so the
-	 * store must fail.
+	 * T3: even if its files are outdated, a node must store a nodelist in which its own state
+	 * is VCS_NODELIST_TOMBSTONE. With VCS_NODELIST_REMOVED, the node can still be a member, so
+	 * the store must fail.
 	 */
 	write_text(conf.nodelist_path, "older");
 	nodelist.stored_version = 0;
@@ -256,7 +257,7 @@ static void newest_default_section_is_applied(void **state)
 	assert_true(file_contains(conf.fence_path, "plug=3"));
 }
 
-static void export_fails_for_node_without_a_known_plug(void **state)
+static void fence_conf_export_fails_if_plug_is_unknown(void **state)
 {
 	json_t *sections;
 
@@ -384,7 +385,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(changed_device_section_replaces_local_one, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(newest_default_section_is_applied, setup, teardown),
-		cmocka_unit_test_setup_teardown(export_fails_for_node_without_a_known_plug, setup,
+		cmocka_unit_test_setup_teardown(fence_conf_export_fails_if_plug_is_unknown, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(store_fails_if_node_would_lose_fence_device, setup,
 						teardown),

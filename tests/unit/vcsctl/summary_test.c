@@ -231,7 +231,7 @@ static void fence_is_shown_as_either_running_or_blocked(void **state)
 	assert_null(strstr(output, "fence confirm"));
 
 	/*
-	 * A pre-quorum fence is shown as running even without quorum. Between its attempts, the
+	 * A pre-quorum fence is shown as running even without quorum. Between fence attempts, the
 	 * kernel has no pending fence request.
 	 */
 	json_object_set_new(json_array_get(summary.fences, 0), "prequorum", json_true());

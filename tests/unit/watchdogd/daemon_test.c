@@ -223,7 +223,7 @@ static void softdog_is_skipped(void **state)
 	assert_watchdog_is_selected(SECOND);
 }
 
-static void nowayout_is_refused_without_opening(void **state)
+static void nowayout_watchdog_is_refused_without_opening(void **state)
 {
 	drivers[FIRST].nowayout = "1";
 	assert_watchdog_is_refused("nowayout");
@@ -242,7 +242,7 @@ static void watchdog_that_cannot_set_the_timeout_is_refused(void **state)
 	assert_watchdog_is_refused("timeout cannot be set");
 }
 
-static void busy_device_is_reported(void **state)
+static void watchdog_in_use_is_refused(void **state)
 {
 	drivers[FIRST].busy = true;
 	assert_watchdog_is_refused("RuntimeWatchdogSec");
@@ -327,10 +327,10 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(softdog_is_skipped, setup),
-		cmocka_unit_test_setup(nowayout_is_refused_without_opening, setup),
+		cmocka_unit_test_setup(nowayout_watchdog_is_refused_without_opening, setup),
 		cmocka_unit_test_setup(watchdog_without_magic_close_is_refused, setup),
 		cmocka_unit_test_setup(watchdog_that_cannot_set_the_timeout_is_refused, setup),
-		cmocka_unit_test_setup(busy_device_is_reported, setup),
+		cmocka_unit_test_setup(watchdog_in_use_is_refused, setup),
 		cmocka_unit_test_setup(ipmi_watchdog_without_reset_action_is_refused, setup),
 		cmocka_unit_test_setup(refused_watchdog_is_not_mistaken_for_ipmi_watchdog, setup),
 		cmocka_unit_test_setup(watchdog_that_only_alarms_is_refused, setup),

@@ -17,7 +17,7 @@ static int check_run_all(struct vcsctl *ctl, const struct conf *conf)
 	check.results = json_array();
 	check_cluster_state(&check);
 	check_unfencing(&check);
-	check_fence(&check);
+	check_fencing_setup(&check);
 	check_network(&check);
 	check_links(&check);
 	check_dlm(&check);

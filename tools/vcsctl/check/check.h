@@ -38,7 +38,7 @@ void append_node_label(struct check *check, char names[NODE_NAMES_SIZE], uint32_
 /* check_cluster_state() must run first, because it sets @check->cluster and @check->nodes. */
 void check_cluster_state(struct check *check);
 void check_unfencing(struct check *check);
-void check_fence(struct check *check);
+void check_fencing_setup(struct check *check);
 void check_network(struct check *check);
 void check_links(struct check *check);
 void check_dlm(struct check *check);

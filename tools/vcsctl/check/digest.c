@@ -4,8 +4,8 @@
  *
  * A digest is the sum of the hashes of the parsed settings, so comments, layout and order do not
  * affect it. Digests cross the network unencrypted. The digests of NAME.key and fence.conf are
- * therefore keyed with the cluster key, so that an eavesdropper cannot guess a password from its
- * digest. Without a cluster key, passwords are left out.
+ * therefore keyed with the cluster key, so that an eavesdropper cannot guess a password from a
+ * digest. Without a cluster key, passwords are not hashed.
  */
 #include <endian.h>
 #include <stdarg.h>
@@ -54,8 +54,9 @@ static void digest_add_conf(struct digest_builder *builder, const struct conf *c
 		digest_add(builder, CONFIG_ITEM_OPTIONS, "disk=%s%s", disk.name,
 			   vcs_disk_state_suffix(disk.state));
 	/*
-	 * Alter the digest until this node has applied the disk list. This is how "vcsctl disk add"
-	 * and "vcsctl disk remove" detect a lagging member: they wait until all digests match.
+	 * Report a different digest as long as this node has not applied the disk list. "vcsctl
+	 * disk add" and "vcsctl disk remove" wait until all digests match, and so wait for this
+	 * node.
 	 */
 	builder->digest->disks_are_applied = disk_list_is_applied(conf);
 	if (!builder->digest->disks_are_applied)
@@ -160,7 +161,7 @@ void config_digest_compute(struct config_digest *digest, const struct conf *conf
 	explicit_bzero(&builder, sizeof(builder));
 }
 
-/* Mark each node DIGEST_SAME if @item can be compared on it, and DIGEST_SKIPPED otherwise. */
+/* Mark the nodes whose @item is comparable as DIGEST_SAME, and the rest as DIGEST_SKIPPED. */
 static void mark_comparable_nodes(const struct config_digest *digests, size_t nr,
 				  enum config_item item, struct digest_comparison *result)
 {

@@ -23,7 +23,7 @@ enum config_item {
 struct config_digest {
 	uint64_t items[NR_CONFIG_ITEMS];	/* 0 if the item's file is missing or invalid */
 	char version[DIGEST_VERSION_SIZE];	/* CONFIG_ITEM_VERSION as text */
-	bool disks_are_applied;			/* sent as part of CONFIG_ITEM_OPTIONS */
+	bool disks_are_applied;			/* hashed into CONFIG_ITEM_OPTIONS */
 };
 
 /* Compute the digests of @conf, and of the key file and fence.conf that belong to it. */

@@ -50,8 +50,8 @@ static void report_dlm_ports(struct check *check, const struct dlm_probe *probe)
 			     "TCP port %d is open to and from every member", REACH_PORT);
 }
 
-/* Warn if the vcs-dlmd unit was stopped, but the daemon keeps running because of a mount. */
-static void check_dlmd_unit(struct check *check)
+/* Warn if the vcs-dlmd unit was stopped, but the daemon keeps running because GFS2 is mounted. */
+static void check_dlmd_stop_is_not_pending(struct check *check)
 {
 	const char *name = check->conf->cluster;
 	char command[100], state[32] = "";
@@ -80,7 +80,7 @@ void check_dlm(struct check *check)
 	if (dlmd_is_needed_but_stopped(check->cluster))
 		check_report(check, CHECK_FAIL, "GFS2", DLMD_MISSING_TEXT "; " DLMD_MISSING_REMEDY,
 			     check->conf->cluster);
-	check_dlmd_unit(check);
+	check_dlmd_stop_is_not_pending(check);
 	/* Skip the port test unless the DLM is loaded or built in. */
 	if (access("/sys/kernel/dlm", F_OK))
 		return;

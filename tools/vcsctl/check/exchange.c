@@ -230,7 +230,7 @@ void digest_start_responder(const struct conf *conf, uint32_t local)
 	static struct responder responder;
 	pthread_t thread;
 
-	/* Do not share the allocated parts of @conf, because the main thread reloads it. */
+	/* The thread must not share @conf's allocated members, which the main thread reloads. */
 	responder.conf = *conf;
 	responder.conf.options = NULL;
 	responder.conf.disks = NULL;

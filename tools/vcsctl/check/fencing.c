@@ -31,7 +31,7 @@ static void check_filesystem_disks(struct check *check, const char *path)
 	dev_t device;
 
 	if (file_read_devno(&device, path) &&
-	    !device_disks_are_listed(check->conf->cluster, device, reason))
+	    !device_uses_only_cluster_disks(check->conf->cluster, device, reason))
 		check_report(check, CHECK_FAIL, "fencing",
 			     "fencing may not cover all disks of a mounted filesystem, so a fenced node might still write to it: %s",
 			     reason);
@@ -71,7 +71,7 @@ static void target_check_agents(const struct target *target, const char *path, c
 				 "cannot execute fence agent %.100s; install fence-agents, or correct %.200s",
 				 device->agent, path);
 		else
-			device_files_are_root_only(device, reason, len);
+			device_files_writable_only_by_root(device, reason, len);
 	}
 }
 
@@ -134,8 +134,8 @@ static void report_fence_device(void *arg, const struct device_status *result)
 }
 
 /*
- * A witness cannot be fenced, so it must not be in any group: the core requires a fence for every
- * failed node that was in a group.
+ * A witness cannot be fenced, so it must not be in any group: if a group member fails, recovery
+ * waits until that node is fenced.
  */
 static void check_witness(struct check *check, uint32_t nodeid)
 {
@@ -144,7 +144,7 @@ static void check_witness(struct check *check, uint32_t nodeid)
 	int err = 0;
 
 	if (check->cluster)
-		err = group_members_find_node(check->conf->cluster, nodeid, group);
+		err = find_group_of_node(check->conf->cluster, nodeid, group);
 	if (check->conf->disks)
 		check_report(check, CHECK_FAIL, label,
 			     "%s; give the node access to the disks, and delete \"witness\" from %s",
@@ -235,7 +235,7 @@ static void check_reservations_tested(struct check *check)
 	}
 }
 
-void check_fence(struct check *check)
+void check_fencing_setup(struct check *check)
 {
 	const char *path = check->conf->fence_path;
 	char error[CONFIG_ERROR_MAX];

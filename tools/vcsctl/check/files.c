@@ -6,7 +6,7 @@
 #include "vcsctl/node_name.h"
 #include "check.h"
 
-/* Maximum delay between the writes of NAME.nodelist and of NAME.conf and NAME.key. */
+/* A nodelist change rewrites NAME.conf and NAME.key at most this long after NAME.nodelist. */
 #define STORE_SLACK_S 10
 
 /*
@@ -23,7 +23,7 @@ static bool is_modified_since_join(time_t changed_s, int64_t joined_s)
 }
 
 /* Warn about files that were modified since the join, unless a nodelist change rewrote them. */
-static void check_files_unmodified(struct check *check)
+static void check_files_unmodified_since_join(struct check *check)
 {
 	const char *const paths[] = { check->conf->path, check->conf->key_path };
 	json_t *log = vcsctl_dump(check->ctl, VCS_CMD_GET_LOG, check->conf->cluster);
@@ -61,7 +61,7 @@ void check_config_files(struct check *check)
 	else
 		check_report(check, CHECK_OK, "files", "%s", conf->path);
 	if (check->cluster)
-		check_files_unmodified(check);
+		check_files_unmodified_since_join(check);
 	if (reason)
 		check_report(check, CHECK_FAIL, "key", "%s", reason);
 }

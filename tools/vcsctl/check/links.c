@@ -36,7 +36,8 @@ static void check_bond_failover_time(struct check *check)
 	char advice[BOND_ADVICE_MAX];
 
 	if (link_interface_find(&interface, &check->self->links[0]) &&
-	    bond_is_too_slow(interface.name, timeout_ms ?: default_failure_timeout_ms(), advice))
+	    bond_failover_is_too_slow(interface.name, timeout_ms ?: default_failure_timeout_ms(),
+				      advice))
 		check_report(check, CHECK_WARN, "links", "%s", advice);
 }
 
@@ -134,7 +135,7 @@ static int link0_mtu(const struct check *check)
 
 /*
  * Report the state of the links from @node to this node. If all link states are unknown, @node is
- * down. Print nothing then, because other checks report a node that is down.
+ * down. Print nothing in that case, because other checks report nodes that are down.
  */
 static void check_links_from_node(struct check *check, const json_t *node)
 {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * vcsctl check: the network. Each peer gets a small ping and a ping of the full route MTU. A
- * one-byte UDP packet is also sent to its heartbeat port; an ICMP error shows that the port is
- * closed. Clock offsets are also checked, although they matter only for comparing logs.
+ * one-byte UDP packet is also sent to the peer's heartbeat port; an ICMP error shows that the port
+ * is closed. Clock offsets are also checked, although they matter only for comparing logs.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -106,7 +106,7 @@ static void report_absent_node(struct check *check, const struct peer_link *link
 	bool port_is_closed = peer_port_is_closed(link);
 	char start[100] = "", port[100] = "";
 
-	/* Suggest starting the service, unless a refused join shows that it is still running. */
+	/* Suggest starting the service, unless a refused join shows that the service is running. */
 	if (!link->refused || port_is_closed)
 		snprintf(start, sizeof(start), "; run \"systemctl start vcs@%s\" on that node",
 			 check->conf->cluster);
@@ -149,8 +149,8 @@ static void check_clock_offset(struct check *check, const char *name, int32_t of
 
 /*
  * Returns advice on how to form a two-node cluster without a peer that does not respond to ping, or
- * "". Give no such advice if the peer has sent cluster packets, because it may be running behind a
- * firewall that drops ping.
+ * "". Give no such advice if the peer has sent cluster packets, because the peer may then be
+ * running behind a firewall that drops ping.
  */
 static const char *unreachable_node_advice(const struct check *check, const struct peer_link *link)
 {

@@ -20,7 +20,7 @@
 static void report_missing_module(struct check *check, const char *release, const char *running)
 {
 	const char *loaded = dlm_loaded_version();
-	bool loses_fix = loaded && dlm_fix_is_in_version(loaded) &&
+	bool loses_fix = loaded && dlm_version_has_direct_io_fix(loaded) &&
 			 strverscmp(release, running) >= 0;
 
 	check_report(check, loses_fix ? CHECK_FAIL : CHECK_WARN, "DLM",
@@ -36,7 +36,7 @@ static void check_loaded_module(struct check *check, const char *installed, cons
 		check_report(check, CHECK_FAIL, "DLM",
 			     "patched module %s does not load, so this node cannot mount GFS2: %s",
 			     installed, load_error);
-	else if (loaded && !strcmp(loaded, installed) && module_build_differs("dlm"))
+	else if (loaded && !strcmp(loaded, installed) && module_differs_from_installed_file("dlm"))
 		check_report(check, CHECK_WARN, "DLM",
 			     "the loaded and the installed module are different builds of %s; run \"vcsctl node drain\" and reboot",
 			     installed);
@@ -60,8 +60,8 @@ void check_patched_dlm(struct check *check)
 		return;
 	uname(&running);
 	/*
-	 * Test that the patched module loads. If the kernel rejects it, modprobe does not fall back
-	 * to the stock module, so this node would have no DLM.
+	 * Test that the patched module loads. If the kernel rejects the module, modprobe does not
+	 * fall back to the stock module, so this node would have no DLM.
 	 */
 	if (!dlm_loaded_version() && !geteuid() && *dlm_installed_version(running.release))
 		load_error = module_try_load("dlm");

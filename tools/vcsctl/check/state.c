@@ -10,7 +10,7 @@
 #define LISTENER_STALL_MS	10000
 #define RESAMPLE_SECONDS	1
 
-/* Report that this node is not a member: WARN if it may never have joined, otherwise FAIL. */
+/* Report that this node is not a member: WARN if it has possibly never joined, otherwise FAIL. */
 static void report_not_joined(struct check *check, const json_t *cluster)
 {
 	const char *name = check->conf->cluster;
@@ -40,8 +40,8 @@ static bool config_digests_allow_join(const struct config_digest *a, const struc
 
 /*
  * Diagnose a stuck join. If a peer runs the cluster service with the same configuration, a firewall
- * is probably blocking its heartbeats. Returns true if such a peer was found and reported along
- * with @reason.
+ * is probably blocking that peer's heartbeats. Reports such peers together with @reason, and
+ * returns true if there are any.
  */
 static bool report_firewalled_nodes(struct check *check, const char *reason)
 {
@@ -115,7 +115,7 @@ static void check_membership(struct check *check, const json_t *cluster, const j
 			     nr, nr == 1 ? "" : "s");
 }
 
-/* If a single node failure would lose quorum, report each member that has no vote. */
+/* If one node failure would cost the cluster its quorum, report each member that has no vote. */
 static void check_nonvoting_members(struct check *check, const json_t *cluster)
 {
 	const char *name = check->conf->cluster;
@@ -186,7 +186,7 @@ static void check_pending_fences(struct check *check, const json_t *fences, cons
 }
 
 /* Returns true if another check already reports the "waiting_for" value @cause in more detail. */
-static bool wait_cause_has_own_check(const char *cause)
+static bool wait_cause_is_reported_elsewhere(const char *cause)
 {
 	return !strcmp(cause, "quorum") || !strncmp(cause, "unfence:", 8) ||
 	       (!strncmp(cause, "fence:", 6) && strcmp(cause, "fence:0"));
@@ -207,15 +207,16 @@ static bool check_stalled_listeners(struct check *check)
 		cause = vcs_json_str(listener, "waiting_for");
 		age_ms = vcs_json_int(listener, "since_ms");
 		/*
-		 * Report a fault such as "tcp:2" regardless of its age, because vcs-dlmd has
-		 * already filtered out brief faults.
+		 * Report a fault such as "tcp:2" however recent it is, because vcs-dlmd has already
+		 * filtered out brief faults.
 		 */
-		if (!*cause || wait_cause_has_own_check(cause) ||
+		if (!*cause || wait_cause_is_reported_elsewhere(cause) ||
 		    (age_ms < LISTENER_STALL_MS && !stall_cause_is_fault(cause)))
 			continue;
 		check_report(check, CHECK_FAIL, vcs_json_str(listener, "listener"),
 			     "waiting for %s",
-			     stall_describe(check->ctl, check->conf->cluster, cause, age_ms, text));
+			     stall_explain_with_remedy(check->ctl, check->conf->cluster, cause,
+						       age_ms, text));
 		reported = true;
 	}
 	json_decref(listeners);
@@ -233,8 +234,8 @@ static json_t *get_status_with_wait_cause(struct check *check)
 
 /*
  * Report a stall of this node. Sample the state twice, to ignore the brief waits of a join, a mount
- * or an unmount. The age of "waiting_for" is no substitute, because that value may keep changing
- * during a stall.
+ * or an unmount. Checking the age of "waiting_for" would not work, because the cause may keep
+ * changing during a stall.
  */
 static void check_stall(struct check *check)
 {
@@ -242,7 +243,7 @@ static void check_stall(struct check *check)
 	char text[STALL_TEXT_MAX];
 	json_t *cluster;
 
-	if (!cluster_in_state(check->cluster, "member") || wait_cause_has_own_check(cause))
+	if (!cluster_in_state(check->cluster, "member") || wait_cause_is_reported_elsewhere(cause))
 		return;
 	cluster = get_status_with_wait_cause(check);
 	cause = vcs_json_str(cluster, "waiting_for");
@@ -254,8 +255,8 @@ static void check_stall(struct check *check)
 	}
 	if (*cause)
 		check_report(check, CHECK_FAIL, "stall", "this node is waiting for %s",
-			     stall_describe(check->ctl, check->conf->cluster, cause,
-					    stall_age_ms(check->ctl, cluster), text));
+			     stall_explain_with_remedy(check->ctl, check->conf->cluster, cause,
+						       stall_age_ms(check->ctl, cluster), text));
 	json_decref(cluster);
 }
 

@@ -23,7 +23,7 @@ static const char *find_outdated_loaded_module(void)
 	static const char *const names[] = { "vcs", "vcs_cman", "vcs_userbridge", "vcs_reserve" };
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
-		if (module_build_differs(names[i]))
+		if (module_differs_from_installed_file(names[i]))
 			return names[i];
 	return NULL;
 }
@@ -89,7 +89,7 @@ static bool executable_was_replaced(const char *exe, const char *name)
 	struct stat process;
 
 	snprintf(suffix, sizeof(suffix), "/%s (deleted)", name);
-	/* Skip other users' processes: their owner could substitute a FIFO to block the read. */
+	/* Skip other users' processes: the user could replace the file with a blocking FIFO. */
 	if (readlink(exe, target, sizeof(target) - 1) < 0 ||
 	    strcmp(strrchr(target, '/') ?: "", suffix) ||
 	    lstat(exe, &process) || process.st_uid != geteuid())
@@ -99,7 +99,7 @@ static bool executable_was_replaced(const char *exe, const char *name)
 	return files_differ(exe, path);
 }
 
-static void check_daemon_builds(struct check *check)
+static void check_running_daemons_are_current(struct check *check)
 {
 	static const struct {
 		const char *name, *remedy;
@@ -132,8 +132,8 @@ static void check_daemon_builds(struct check *check)
 
 /*
  * Report installed kernels that lack the modules, because this node could not rejoin after booting
- * them. The result is FAIL for a kernel newer than the running one, since it boots by default, and
- * WARN for an older kernel.
+ * such a kernel. A kernel newer than the running one boots by default, and gives FAIL. An older
+ * kernel gives WARN.
  */
 static void check_other_kernels_have_modules(struct check *check, const char *running)
 {
@@ -154,8 +154,8 @@ static void check_other_kernels_have_modules(struct check *check, const char *ru
 }
 
 /*
- * Check for free space on the local filesystems that logging, daemon startup and updates need. GFS2
- * is not checked, because statfs() can block on a cluster lock.
+ * Check the free space of the local filesystems that are needed for logging, daemon startup and
+ * updates. GFS2 is not checked, because statfs() can block on a cluster lock.
  */
 static void check_free_space(struct check *check)
 {
@@ -204,7 +204,7 @@ void check_host(struct check *check)
 	uname(&running);
 	check_module_version(check, running.release);
 	check_other_kernels_have_modules(check, running.release);
-	check_daemon_builds(check);
+	check_running_daemons_are_current(check);
 	check_free_space(check);
 	check_clock_sync(check);
 }

@@ -54,9 +54,9 @@ struct conf {
  * a configuration file, or NULL for the only configured cluster.
  */
 void conf_locate(struct conf *conf, const char *name);
-/* Returns true for "fence", which cannot name a cluster because fence.conf has another use. */
+/* Returns true for "fence", which cannot name a cluster because fence.conf is for vcs-fenced. */
 bool conf_name_is_reserved(const char *name);
-/* Returns true if @name has the form of a disk's WWID, and is safe in NAME.conf. */
+/* Returns true if @name has the form of a disk's WWID, and is safe to write to NAME.conf. */
 bool conf_is_wwid(const char *name);
 /* Load and validate the file at @conf->path. Returns an exit code. */
 int conf_load(struct conf *conf);
@@ -76,7 +76,7 @@ const struct conf_node *conf_node(const struct conf *conf, uint32_t nodeid);
 /* Returns the section header of @nodeid, followed by the node's name if it has one. */
 struct section_label conf_section_label(const struct conf *conf, uint32_t nodeid);
 const char *conf_format_address(int family, const void *addr, char *text, size_t len);
-/* If the kernel error @text quotes an option, returns its line number in NAME.conf; else 0. */
+/* If the kernel error @text quotes an option, returns that option's line in NAME.conf, or 0. */
 int conf_find_line_for_error(const struct conf *conf, const char *text);
 
 /* Identify the local node. Prints an error and returns NULL on failure. */
@@ -98,9 +98,9 @@ const struct conf_node *conf_find_node_for_host(const struct conf *conf,
 						char *error, size_t len);
 
 /*
- * Save the node ID of @self on disk. Fails if this host last joined as another node of @conf: it
- * may have been given the wrong address, and the wrong host would then be fenced. Does nothing if
- * the host name matches the name of @self. Returns an exit code.
+ * Save the node ID of @self on disk. Fails if this host last joined as another node of @conf. The
+ * host may then have the wrong address, which would cause the wrong host to be fenced. Does nothing
+ * if the host name matches the name of @self. Returns an exit code.
  */
 int check_and_save_nodeid(const struct conf *conf, const struct conf_node *self);
 

@@ -96,7 +96,7 @@ static int refuse_if_cluster_exists(const char *cluster)
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "this host is already in cluster %s, so %s. If the configuration or the key is missing on this host, copy /etc/vcs from another node. To change the key, run \"vcsctl key rotate\"",
 				   cluster, danger);
-	if (cluster_detect_heartbeat(address, sizeof(address)))
+	if (detect_incoming_cluster_heartbeat(address, sizeof(address)))
 		return vcsctl_fail(VCSCTL_ERROR,
 				   "%s is in a running cluster that lists this host as a node, so %s. To join the running cluster, copy /etc/vcs from one of its members. To create a new cluster, first make all members leave",
 				   address, danger);
@@ -127,7 +127,7 @@ static int create_cluster_files(const struct conf *conf, const struct host *host
 }
 
 /* Warn if the only link of this host is a bond that fails over too slowly. */
-static void warn_if_bond_is_slow(const struct host *hosts, int nr)
+static void warn_if_bond_failover_is_slow(const struct host *hosts, int nr)
 {
 	struct link_interface interface;
 	char advice[BOND_ADVICE_MAX];
@@ -135,7 +135,7 @@ static void warn_if_bond_is_slow(const struct host *hosts, int nr)
 	for (int i = 0; i < nr; i++)
 		if (!hosts[i].links[1].family &&
 		    link_interface_find(&interface, &hosts[i].links[0]) &&
-		    bond_is_too_slow(interface.name, default_failure_timeout_ms(), advice))
+		    bond_failover_is_too_slow(interface.name, default_failure_timeout_ms(), advice))
 			fprintf(stderr, "vcsctl: warning: %s\n", advice);
 }
 
@@ -175,7 +175,7 @@ static int create_main(struct vcsctl *ctl, int argc, char **argv)
 	if (!ret)
 		ret = create_cluster_files(&conf, hosts, nr);
 	if (!ret)
-		warn_if_bond_is_slow(hosts, nr);
+		warn_if_bond_failover_is_slow(hosts, nr);
 	free(hosts);
 	if (!ret && ctl->json)
 		printf("{}\n");

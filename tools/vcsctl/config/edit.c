@@ -369,7 +369,7 @@ static int fence_conf_validate_and_write(const struct conf *conf, char *text, bo
 			 reason);
 		return -1;
 	}
-	/* Make the file private before writing, because the new sections may contain a password. */
+	/* Set mode 0600 before writing, because the new sections may contain a password. */
 	if (chmod(conf->fence_path, 0600) || file_replace(conf->fence_path, text, strlen(text)))
 		return fence_conf_set_io_error(conf, error);
 	return 0;
@@ -387,7 +387,7 @@ int fence_sections_import(const struct conf *conf, uint32_t nodeid, json_t *sect
 	if (!text)
 		return errno == ENOENT ? 0 : fence_conf_set_io_error(conf, error);
 	before = fence_conf_parse_text(conf, text, error);
-	/* An empty @sections removes the node, so do not require a fence device for every node. */
+	/* An empty @sections means a node removal, after which that node has no fence device. */
 	was_complete = before && json_object_size(sections) && !find_unfenceable_node(conf, before);
 	config_free(before);
 	ret = fence_sections_apply(conf, &text, nodeid, sections, error);

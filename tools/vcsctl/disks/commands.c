@@ -4,7 +4,7 @@
  *
  * A node may write to a disk only while every other node would include that disk in a fence
  * (reserve.rst, R3). A disk therefore passes through several states, with one nodelist change for
- * each transition. It advances only after all members have applied its current state:
+ * each transition. The disk advances only after all members have applied its current state:
  *
  *	add:	unlisted --> registering --> activating --> active
  *	remove:	active --> removing --> unregistering --> unlisted
@@ -37,8 +37,8 @@ static const char *disk_state_name(enum vcs_disk_state state)
 	return state == VCS_DISK_STATE_ACTIVE ? "active" : vcs_disk_state_suffix(state) + 1;
 }
 
-static int retry_for_lagging_member(struct change *change, uint32_t nodeid, const char *wwid,
-				    bool replied)
+static int set_lagging_member_wait_reason(struct change *change, uint32_t nodeid, const char *wwid,
+					  bool replied)
 {
 	const char *node = get_node_label(change, nodeid);
 	int state = conf_disk_state(&change->conf, wwid);
@@ -65,8 +65,8 @@ static int retry_for_lagging_member(struct change *change, uint32_t nodeid, cons
 }
 
 /*
- * Returns CHANGE_RETRY while any fence is pending. A failed node may not have applied the disk
- * list, and it may keep running until it is fenced.
+ * Returns CHANGE_RETRY while any fence is pending. Until a failed node is fenced, it could still be
+ * running with an old disk list.
  */
 static int check_no_fence_is_pending(struct change *change)
 {
@@ -93,7 +93,7 @@ static int check_members_applied_disks(struct change *change, const char *wwid)
 
 	config_digest_compute(&own, &change->conf, true);
 	if (!own.disks_are_applied)
-		return retry_for_lagging_member(change, change->nodelist.self, wwid, true);
+		return set_lagging_member_wait_reason(change, change->nodelist.self, wwid, true);
 	digest_exchange_init(&exchange, change->ctl->client, &change->conf, change->nodelist.self);
 	for (size_t i = 0; i < exchange.nr; i++)
 		if (exchange.peers[i].nodeid != exchange.local &&
@@ -102,7 +102,7 @@ static int check_members_applied_disks(struct change *change, const char *wwid)
 	exchange.nr = nr;
 	/*
 	 * Check for fences only after listing the peers. A member that fails after this check is
-	 * then still in the list, so its missing reply causes a retry.
+	 * then still in the peer list, so its missing reply causes a retry.
 	 */
 	if (check_no_fence_is_pending(change))
 		return CHANGE_RETRY;
@@ -112,7 +112,8 @@ static int check_members_applied_disks(struct change *change, const char *wwid)
 	for (peer = exchange.peers; peer < exchange.peers + exchange.nr; peer++)
 		if (!peer->replied ||
 		    peer->digest.items[CONFIG_ITEM_OPTIONS] != own.items[CONFIG_ITEM_OPTIONS])
-			return retry_for_lagging_member(change, peer->nodeid, wwid, peer->replied);
+			return set_lagging_member_wait_reason(change, peer->nodeid, wwid,
+							      peer->replied);
 	return VCSCTL_OK;
 }
 
@@ -184,7 +185,8 @@ static int reload_conf_if_nodelist_stored(struct change *change)
 			   change->conf.cluster);
 }
 
-static int disk_edit_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
+static int advance_disk_state_in_nodelist(struct change *change, struct nodelist *nodelist,
+					  void *arg)
 {
 	const struct conf *conf = &change->conf;
 	const struct disk_change *disk = arg;
@@ -203,8 +205,8 @@ static int disk_edit_nodelist(struct change *change, struct nodelist *nodelist, 
 		      check_members_applied_disks(change, disk->wwid);
 	/*
 	 * Write the disk's next state to the nodelist. Do so even for an unchanged state if the
-	 * digest in the nodelist does not match NAME.conf. That happens when all members were
-	 * restarted with hand-edited "disk =" lines.
+	 * digest in the nodelist does not match NAME.conf. Such a mismatch occurs if all members
+	 * were restarted with hand-edited "disk =" lines.
 	 */
 	if (!ret && (next != state || !matches))
 		user_data_set_disk_state(nodelist->user_data, conf, disk->wwid, next);
@@ -274,7 +276,7 @@ static int check_local_disk(const struct conf *conf, const struct disk_change *d
 static int disk_change_apply(struct change *change, struct disk_change *disk)
 {
 	int ret = check_local_disk(&change->conf, disk) ?:
-		  change_apply(change, disk_edit_nodelist, disk);
+		  change_apply(change, advance_disk_state_in_nodelist, disk);
 	int state;
 
 	if (!ret) {
@@ -288,7 +290,7 @@ static int disk_change_apply(struct change *change, struct disk_change *disk)
 	    state == VCS_DISK_STATE_UNREGISTERING)
 		return ret;
 	disk->add = !disk->add;
-	if (!change_apply(change, disk_edit_nodelist, disk))
+	if (!change_apply(change, advance_disk_state_in_nodelist, disk))
 		change_printf(change, "The disk list is unchanged.\n");
 	return ret;
 }

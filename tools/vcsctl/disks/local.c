@@ -84,7 +84,7 @@ static bool path_is_in_use(const struct path *path)
  * Find a disk's multipath device, which can exist even after all of its paths are gone. The
  * device's UUID ends with the part of the WWID that follows the last dot.
  */
-static bool find_map_by_uuid(const char *wwid, char map[PATH_NAME_SIZE])
+static bool find_multipath_map_by_wwid(const char *wwid, char map[PATH_NAME_SIZE])
 {
 	const char *number = strrchr(wwid, '.') + 1;
 	bool found = false;
@@ -111,7 +111,7 @@ bool disk_is_in_use(const char *wwid)
 	const struct path *path;
 	bool in_use = false;
 
-	if ((find_map_by_uuid(wwid, map) && device_is_held_exclusively(map)) ||
+	if ((find_multipath_map_by_wwid(wwid, map) && device_is_held_exclusively(map)) ||
 	    !path_list_read(&all))
 		return true;
 	paths = path_list_select_wwid(&all, wwid);
@@ -137,8 +137,8 @@ static bool query_reserve_module_disk(const struct conf *conf, const char *wwid,
 }
 
 /*
- * Returns true if the kernel has @disk in its new state. A disk in state REMOVING must also be
- * unused, and a disk that is being added must have this node's key.
+ * Returns true if the kernel has applied the state in @disk. A disk in state REMOVING must also be
+ * unused, and this node's key must be registered on a disk that is being added.
  */
 static bool disk_state_is_applied(const struct conf *conf, const struct vcs_disk *disk)
 {
@@ -152,8 +152,8 @@ static bool disk_state_is_applied(const struct conf *conf, const struct vcs_disk
 	       info.flags & VCS_RESERVE_DISK_REGISTERED;
 }
 
-static bool read_active_disk_name(const struct conf *conf, unsigned int index,
-				  struct vcs_disk *disk)
+static bool read_kernel_disk_list_entry(const struct conf *conf, unsigned int index,
+					struct vcs_disk *disk)
 {
 	return file_read_line(disk->name, sizeof(disk->name), "/sys/cluster/%s/disks/%u",
 			      conf->cluster, index);
@@ -164,7 +164,7 @@ bool disk_list_is_applied(const struct conf *conf)
 	struct vcs_disk disk, listed;
 	unsigned int nr_active;
 
-	for (nr_active = 0; read_active_disk_name(conf, nr_active, &disk); nr_active++)
+	for (nr_active = 0; read_kernel_disk_list_entry(conf, nr_active, &disk); nr_active++)
 		if (!vcs_disk_list_find(conf->disks, disk.name, &listed) ||
 		    listed.state != VCS_DISK_STATE_ACTIVE)
 			return false;

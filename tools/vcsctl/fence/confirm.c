@@ -76,7 +76,7 @@ static int check_node_is_not_local(struct vcsctl *ctl, const char *name, uint32_
 	uint32_t local = vcs_json_int(cluster, "local_node");
 	struct nodelist nodelist;
 
-	/* Before the first view, only the nodelist identifies the local node. */
+	/* Before the first view, the local node ID is available only from the nodelist. */
 	if (cluster && !local) {
 		nodelist_get(ctl, name, &nodelist);
 		local = nodelist.self;
@@ -144,7 +144,7 @@ static int send_fence_confirmation(struct vcsctl *ctl, const char *cluster, uint
 	const char *label = node_label(ctl, cluster, nodeid);
 
 	vcsctl_begin_request(ctl, VCS_CMD_FENCE_CONFIRM);
-	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
+	vcsctl_put_string(ctl, VCS_A_CLUSTER, cluster);
 	vcsctl_put_nodeid(ctl, nodeid, label);
 	if (fence)
 		vcsctl_put_incarnation(ctl, fence);

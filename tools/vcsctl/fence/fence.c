@@ -187,12 +187,12 @@ int send_fence_request(struct vcsctl *ctl, const char *cluster, uint32_t nodeid,
 	const char *label = node_label(ctl, cluster, nodeid);
 
 	vcsctl_begin_request(ctl, VCS_CMD_FENCE);
-	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
+	vcsctl_put_string(ctl, VCS_A_CLUSTER, cluster);
 	vcsctl_put_nodeid(ctl, nodeid, label);
 	if (node)
 		vcsctl_put_incarnation(ctl, node);
 	if (reason)
-		vcsctl_put(ctl, VCS_A_REASON, reason);
+		vcsctl_put_string(ctl, VCS_A_REASON, reason);
 	if (vcs_client_call(ctl->client, NULL, NULL))
 		return report_fence_error(ctl, cluster, nodeid);
 	if (ctl->json)

@@ -48,7 +48,8 @@ struct liveness {
 
 /*
  * A node that is fenced by a SCSI reservation can still read, so the test must write. The script
- * rewrites the last block of the first 64 KiB, which GFS2 never uses, with its own contents.
+ * reads the last block of the first 64 KiB, which GFS2 never uses, and writes the block back
+ * unchanged.
  */
 #define WRITE_SCRIPT_TAIL \
 	"; do d=/dev/disk/by-uuid/$u; [ -b $d ] && " \
@@ -174,7 +175,7 @@ struct fence_test {
 	struct target *target;
 	const struct device *device;	/* selected device; see next_device_under_test() */
 	uint64_t took_ms;		/* how long the agents took to fence the node */
-	/* Tags the distrust marks that this test has set, so that it removes no others. */
+	/* Identifies the distrust records of this test, so that the test removes only those. */
 	char record_id[DISTRUST_INCARNATION_SIZE];
 	struct liveness liveness;
 	/* Liveness scores before and after the fence, indexed like conf.nodes. */
@@ -274,7 +275,7 @@ static int run_agent(struct fence_test *test, const struct device *device, const
 			   agent_describe_result(&result, output, sizeof(output)));
 }
 
-static int fence_delay_edit_nodelist(struct change *change, struct nodelist *nodelist, void *ms)
+static int set_fence_delay_in_nodelist(struct change *change, struct nodelist *nodelist, void *ms)
 {
 	(void)change;
 	if (nodelist->two_node)
@@ -291,7 +292,7 @@ static int fence_delay_set_after_rejoin(struct change *change, uint32_t nodeid, 
 	       get_node_label(change, nodeid), change->conf.cluster);
 	while (!node_is_in_view(change, nodeid) && now_ms() < end)
 		sleep(1);
-	return change_apply(change, fence_delay_edit_nodelist, &ms);
+	return change_apply(change, set_fence_delay_in_nodelist, &ms);
 }
 
 /* Returns true if the tested fence level is the first level and has only power devices. */
@@ -383,9 +384,9 @@ static void clear_distrust(const struct fence_test *test, const struct device *d
 }
 
 /*
- * Mark the power devices as distrusted before the test, and let a correct result remove the mark. A
- * device that controls the wrong host must not be used again (safety.rst, S10). Marking it
- * afterwards could be too late, because it may power off the local host.
+ * Mark the power devices as distrusted before the test. The mark is removed if the test passes. A
+ * device that controls the wrong host must not be used again (safety.rst, S10). Marking the device
+ * afterwards could be too late, because the device may power off the local host.
  */
 static void add_provisional_distrust(struct fence_test *test)
 {
@@ -438,7 +439,7 @@ static void set_termination_signal_handler(sighandler_t handler)
 
 /*
  * Fence the target with all tested devices, verify the effect, then switch the power devices back
- * on. Also switch on a device whose agent failed, because it may have cut the power anyway.
+ * on. Also switch on a device whose agent failed, because the device may have cut the power anyway.
  */
 static int fence_verify_and_power_on(struct fence_test *test)
 {
@@ -537,7 +538,7 @@ static int make_target_leave_cluster(const struct fence_test *test)
 				    test->label) : VCSCTL_OK;
 }
 
-/* Print the device's IP address too: for a BMC, the address identifies the host, not the plug. */
+/* Print the device's IP address too: a BMC is identified by its address, not by a plug. */
 static void print_device(const struct device *device)
 {
 	const char *address = device_get_option(device, "ip");
@@ -590,8 +591,8 @@ static int target_prepare_for_fence(struct fence_test *test)
 	uint32_t nodeid = test->node->nodeid;
 
 	if (test->device->storage)
-		return target_unmount(test->ctl, test->cluster, test->node);
-	/* Recheck quorum after the target has left, because that can take a long time. */
+		return target_unmount_gfs2(test->ctl, test->cluster, test->node);
+	/* Recheck quorum, because the target may have taken a long time to leave. */
 	return check_quorum_without_target(test->ctl, test->cluster, nodeid) ?:
 	       make_target_leave_cluster(test) ?:
 	       check_quorum_without_target(test->ctl, test->cluster, nodeid) ?:
@@ -636,7 +637,7 @@ static int load_target_devices(struct fence_test *test, bool optional)
 			    test->label);
 }
 
-static int device_test_run(struct fence_test *test, const char *device, bool yes)
+static int run_fence_device_test(struct fence_test *test, const char *device, bool yes)
 {
 	int ret = choose_device(test, device);
 
@@ -667,7 +668,7 @@ static int fence_test_run(struct vcsctl *ctl, const char *cluster, uint32_t node
 	if (!ret && !(reservations && device && !strcmp(device, RESERVE_METHOD)))
 		ret = load_target_devices(&test, reservations && !device);
 	if (!ret)
-		ret = test.target ? device_test_run(&test, device, yes) :
+		ret = test.target ? run_fence_device_test(&test, device, yes) :
 				    reserve_test_run(ctl, cluster, test.node, yes);
 	free(test.liveness.write_script);
 	target_free(test.target);

@@ -3,8 +3,9 @@
  * Detecting writers on a cluster's GFS2 filesystems from their on-disk journals.
  *
  * Each commit appends a log header with a higher sequence number, so a journal whose highest number
- * changes has a running owner. The last header also shows whether the journal is clean, as it is
- * after an unmount or a replay. An idle node commits nothing, so its disk heartbeat is watched too.
+ * changes has a running owner. The last header also shows whether the journal is clean, which is
+ * the case after an unmount or a replay. An idle node commits nothing, so its disk heartbeat is
+ * watched too.
  */
 #include <endian.h>
 #include <errno.h>
@@ -134,7 +135,8 @@ static struct journal_peers find_peer_journals(const struct cluster_snapshot *sn
 	}
 	/*
 	 * Tolerate one active journal for each peer whose journal ID is unknown. If a missing node
-	 * has the filesystem mounted, tolerate none, because that node could be the writer.
+	 * has the filesystem mounted, tolerate no such journal, because that node could be the
+	 * writer.
 	 */
 	peers.tolerated = used_by_missing_node ? 0 : unidentified;
 	return peers;
@@ -361,7 +363,7 @@ static int examine_device_in_child(const char *sysfs, size_t index,
 	struct disk device, disk;
 	char text[32];
 
-	/* Close stdout and stderr, so that a hung child cannot block a reader waiting for EOF. */
+	/* Close stdout and stderr, or a hung child would keep vcsctl's output pipe open. */
 	close(STDOUT_FILENO);
 	close(STDERR_FILENO);
 	if (!file_read_line(text, sizeof(text), "%s/dev", sysfs) ||
@@ -391,9 +393,10 @@ static bool sysfs_has_file(const char *sysfs, const char *pattern)
 }
 
 /*
- * Returns true if the block device has a device number and at least MIN_DEVICE_SECTORS, and neither
- * it nor its parent has holders. If there are holders, the device stacked on top is examined
- * instead. This matters for multipath, where one path may fail while the disk is still readable.
+ * Returns true if the block device has a device number and at least MIN_DEVICE_SECTORS sectors, and
+ * neither the device nor its parent has holders. If there are holders, the device stacked on top is
+ * examined instead. With multipath, for example, one path may fail while the disk is still
+ * readable.
  */
 static bool device_should_be_examined(const char *sysfs)
 {
@@ -459,8 +462,8 @@ static int examine_devices(struct device_scan *scan, const struct journal_watch 
 
 /*
  * Set activity->unavailable if the scan found no GFS2 superblock on the device of an /etc/fstab
- * entry. Checking that the device exists is not enough: it may have no medium, or its name may now
- * belong to another disk.
+ * entry. Checking that the device exists is not enough: the device may have no medium, or its name
+ * may now belong to another disk.
  */
 static bool flag_unavailable_fstab_entry(const char *source, dev_t device, void *arg)
 {

@@ -7,7 +7,7 @@
  *
  * 1. Refuse the override if the network or the shared disks show that the node is running, or if
  *    this host cannot read one of its disks, lacks the disk of a GFS2 entry in /etc/fstab, or is a
- *    witness, which has no disks. Also refuse it if a remaining node may have been storage-fenced.
+ *    witness, which has no disks. Also refuse if a remaining node may have been storage-fenced.
  * 2. Try the node's fence devices. Step 1 keeps a mistyped name from powering off a healthy host.
  * 3. If the devices fail, refuse if a missing node has mounted a disk that this host lacks. Then
  *    watch the journals long enough to detect a writer that never syncs.
@@ -53,7 +53,7 @@ struct override {
 	struct target *targets[VCS_NODELIST_MAX_NODES];
 	size_t nr_nodes;
 	struct cluster_snapshot snapshot;
-	/* The ID of this node. Until it has joined, only the nodelist has that ID. */
+	/* The ID of this node. Before the join completes, the ID is taken from the nodelist. */
 	uint32_t self;
 	/* The node whose half of the votes wins an even split; 0 if there is none. */
 	uint32_t tie_breaker;
@@ -124,7 +124,7 @@ static int load_cluster_state(struct override *override, const uint32_t *nodeids
 				find_tie_breaker(&nodelist);
 	override->fence_conf_outdated =
 		nodelist.stored_version < (int64_t)nodelist.config_version &&
-		config_has_changed_since(nodelist.user_data, nodelist.stored_version);
+		fence_conf_changed_since_version(nodelist.user_data, nodelist.stored_version);
 	for (i = 0; i < override->nr_nodes; i++) {
 		struct conf_node *node = &override->nodes[i];
 
@@ -204,11 +204,11 @@ static enum power_state query_node_power(const struct override *override,
 
 /*
  * Refuse the override if this node is inquorate and the missing nodes could form a quorum, because
- * they might be a healthy majority that must not be powered off. Nodes whose fence devices report
- * "off" are not counted. While this node is joining, the kernel reports a quorum of 0, so any
- * powered-on node causes a refusal.
+ * those nodes might be a healthy majority that must not be powered off. Nodes whose fence devices
+ * report "off" are not counted. While this node is joining, the kernel reports a quorum of 0, so
+ * any powered-on node causes a refusal.
  */
-static int check_no_quorate_partition(const struct override *override)
+static int check_missing_nodes_lack_quorum(const struct override *override)
 {
 	int64_t votes = vcs_json_int(override->snapshot.cluster, "expected_votes");
 	/* The tie-breaker's ID; set to 0 once that node is known to be a live member or off. */
@@ -374,7 +374,7 @@ static void mark_nodes_declared_off(struct override *override)
 
 static int fence_nodes(struct override *override)
 {
-	int ret = load_fence_devices(override) ?: check_no_quorate_partition(override);
+	int ret = load_fence_devices(override) ?: check_missing_nodes_lack_quorum(override);
 	size_t i;
 
 	for (i = 0; i < override->nr_nodes && !ret; i++)
@@ -406,7 +406,8 @@ static int check_no_packets_from_nodes(const struct override *override,
 	for (nr = 0; nr < nr_targets && !ret; nr++) {
 		node = &targets[nr];
 		fds[nr] = (struct pollfd){
-			.fd = node->family ? packet_listen(node->family, &node->addr) : -1,
+			.fd = node->family ?
+			      packet_open_sniffer_socket(node->family, &node->addr) : -1,
 			.events = POLLIN,
 		};
 		if (node->family && fds[nr].fd < 0)
@@ -492,9 +493,9 @@ static int check_no_unknown_gfs2_writer(const struct override *override,
 #define GFS2_NAME_MAX	30
 
 /*
- * Returns the lockspace of @member if it may be a GFS2 filesystem whose disk is not in @found.
- * Otherwise returns NULL. If this node also uses the lockspace but has no GFS2 disk for it, the
- * lockspace belongs to another DLM application.
+ * Returns the name of @member's lockspace if the lockspace could be a GFS2 filesystem whose disk is
+ * not in @found. Otherwise returns NULL. If this node also uses the lockspace but has no GFS2 disk
+ * for it, the lockspace belongs to another DLM application.
  */
 static const char *get_lockspace_if_disk_missing(const struct cluster_snapshot *snapshot,
 						 const json_t *member, const json_t *found)
@@ -515,7 +516,8 @@ static const char *get_lockspace_if_disk_missing(const struct cluster_snapshot *
 }
 
 /* Refuse if a missing node has mounted a filesystem whose disk this host does not have. */
-static int check_mounts_of_missing_nodes(const struct override *override, const json_t *found)
+static int check_missing_nodes_use_visible_disks(const struct override *override,
+						 const json_t *found)
 {
 	const struct cluster_snapshot *snapshot = &override->snapshot;
 	const json_t *member;
@@ -624,8 +626,8 @@ static int check_journals_for_commit_interval(const struct override *override)
 /*
  * Check the journals for writers, then power off the nodes. If the fence devices do not confirm the
  * power-off, also check the mounts of the missing nodes, and watch the journals for longer. The
- * mount check is conditional because a lockspace without a local disk may not be GFS2 at all, and
- * the administrator would then have no disk to attach.
+ * mount check is skipped otherwise, because it can be impossible to pass: a lockspace that has no
+ * local disk may not belong to GFS2, so there would be no disk to attach.
  */
 static int verify_journals_idle_then_fence(struct override *override)
 {
@@ -635,7 +637,7 @@ static int verify_journals_idle_then_fence(struct override *override)
 	bool sees_gfs2 = json_object_size(found);
 
 	if (!ret && override->unverified)
-		ret = check_mounts_of_missing_nodes(override, found);
+		ret = check_missing_nodes_use_visible_disks(override, found);
 	if (!ret)
 		report_unchecked_filesystems(override, found);
 	if (!ret && override->unverified && sees_gfs2)
@@ -665,8 +667,8 @@ static bool has_storage_fence_level(const struct config *config, const char *clu
 }
 
 /*
- * Refuse the override if a member of this inquorate partition may have been storage-fenced. Before
- * they failed, the missing nodes may have fenced that member and recovered its locks. A
+ * Refuse the override if a member of this inquorate partition may have been storage-fenced. The
+ * missing nodes could have fenced that member and recovered its locks before they went missing. A
  * storage-fenced node keeps running, and must not resume with its old locks and caches.
  */
 static int refuse_if_maybe_storage_fenced(const struct override *override)
@@ -680,7 +682,7 @@ static int refuse_if_maybe_storage_fenced(const struct override *override)
 
 	if (vcs_json_true(snapshot->cluster, "quorate"))
 		return VCSCTL_OK;
-	/* load_fence_devices() reports an unusable file. */
+	/* Ignore an unusable fence.conf here, because load_fence_devices() reports it. */
 	config = config_load(override->conf.fence_path, error);
 	if (!config)
 		return VCSCTL_OK;
@@ -760,10 +762,10 @@ static uint32_t find_powered_on_node(struct override *override, uint32_t self)
 }
 
 /*
- * Refuse the join for an unclean journal only if another node is also powered on. Neither fact is
- * sufficient by itself: this node may have crashed, and fence.conf may list nodes that were never
- * added. Skip this test if NAME.nodelist exists, because that file cannot be edited by hand and so
- * lists every node.
+ * An unclean journal causes the join to be refused only if another node is also powered on. The
+ * journal alone could result from a crash of this node, and a powered-on node in fence.conf may
+ * never have been added to the cluster. Skip this test if NAME.nodelist exists, because that file
+ * cannot be edited by hand and so lists every node.
  *
  * Treat a filesystem that cannot be examined like one with an unclean journal. Refusing outright
  * would be wrong, because a shared logical volume is never active before the join.

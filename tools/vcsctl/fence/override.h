@@ -6,9 +6,9 @@
 #include "vcsctl/vcsctl.h"
 
 /*
- * Look for evidence that any of @nodeids is still running, and then try to power them off. This
- * takes about five seconds, plus the run time of the fence agents. It takes 35 seconds longer if
- * the devices do not confirm the power-off and this host has a GFS2 filesystem of the cluster.
+ * Look for evidence that any of @nodeids is still running, and then try to power them off. The call
+ * takes about five seconds, plus the run time of the fence agents. The call takes 35 seconds longer
+ * if the devices do not confirm the power-off and this host has a GFS2 filesystem of the cluster.
  * @cluster is a cluster name or the path of its configuration file.
  *
  * Returns VCSCTL_OK if there is no such evidence. Otherwise the reason has been printed, and the

@@ -2,7 +2,7 @@
 /*
  * vcsctl fence test for reservations: time the target's watchdog, and verify the resulting fence.
  *
- * An ordinary fence does not test the watchdog, because the fenced node's kernel reboots it before
+ * An ordinary fence does not test the watchdog, because the kernel reboots the fenced node before
  * the watchdog expires. The test therefore makes vcs-watchdogd stop pinging the watchdog while the
  * target is still a healthy member, and lets the cluster fence the target after the reset. A target
  * without a watchdog is fenced by an explicit fence request.
@@ -20,8 +20,8 @@
 #include "test_common.h"
 
 /*
- * A reset before this time fails the test. Either the watchdog did not cause the reset, or it
- * expires so early that it could also reset a node that still holds its lease.
+ * A reset before this time fails the test. Either the watchdog did not cause the reset, or the
+ * watchdog expires so early that it could also reset a node that still holds its lease.
  */
 #define RESET_MIN_MS		((VCS_RESERVE_WATCHDOG_S - 2) * 1000)
 #define RESET_TIMEOUT_S		60	/* WATCHDOG_DEAD_MS plus time for a reboot */
@@ -93,7 +93,7 @@ static int reserve_test_prompt(const struct reserve_test *test)
 
 /*
  * Record the members, and whether the target has a watchdog. Fails if the target has no reservation
- * key to preempt, or if it cannot be reached by ssh and ping.
+ * key to preempt, or does not respond to both ssh and ping.
  */
 static int check_target_prerequisites(struct reserve_test *test)
 {
@@ -190,11 +190,12 @@ static int watchdog_check_reset_time(const struct reserve_test *test)
 }
 
 /*
- * Wait until the target is fenced. Returns its entry in the fence list, or NULL on timeout.
+ * Wait until the target is fenced. Returns the target's entry in the fence list, or NULL on
+ * timeout.
  *
  * @storage_suffices: also stop waiting once the target is storage-fenced.
  */
-static json_t *target_wait_fenced(const struct reserve_test *test, bool storage_suffices)
+static json_t *wait_until_target_is_fenced(const struct reserve_test *test, bool storage_suffices)
 {
 	uint64_t end = now_ms() + FENCE_TIMEOUT_S * 1000;
 	json_t *fences, *fence, *found = NULL;
@@ -216,10 +217,10 @@ static json_t *target_wait_fenced(const struct reserve_test *test, bool storage_
 }
 
 /*
- * Returns true if @fence was carried out with reservations. The method is not always shown as
- * "reserve". It can be "lease", because a lease expires only after a preempt. It can also be
- * "before-removal" with the state "storage-fenced": only reservations can storage-fence a node that
- * is still in the view of a two-node cluster.
+ * Returns true if @fence was carried out with reservations. Besides the method "reserve", this is
+ * true of the method "lease", because a lease expires only after a preempt. The method
+ * "before-removal" with the state "storage-fenced" also qualifies: only reservations can
+ * storage-fence a node that is still in the view of a two-node cluster.
  */
 static bool fence_used_reservations(const json_t *fence)
 {
@@ -236,7 +237,7 @@ static bool fence_used_reservations(const json_t *fence)
  */
 static int verify_key_was_preempted(const struct reserve_test *test)
 {
-	json_t *fence = target_wait_fenced(test, true);
+	json_t *fence = wait_until_target_is_fenced(test, true);
 	int ret = VCSCTL_OK;
 
 	if (!fence)
@@ -255,7 +256,7 @@ static int verify_key_was_preempted(const struct reserve_test *test)
 
 static int verify_lease_expiry(const struct reserve_test *test)
 {
-	json_t *fence = target_wait_fenced(test, false);
+	json_t *fence = wait_until_target_is_fenced(test, false);
 
 	if (!fence)
 		return vcsctl_fail(VCSCTL_ERROR,
@@ -367,7 +368,7 @@ int reserve_test_run(struct vcsctl *ctl, const char *cluster, const struct conf_
 	/* Recheck quorum after the unmount, which can take minutes. */
 	ret = ret ?: fence_test_acquire_lock() ?: check_target_prerequisites(&test) ?:
 	      check_quorum_without_target(ctl, cluster, node->nodeid) ?:
-	      target_unmount(ctl, cluster, node) ?:
+	      target_unmount_gfs2(ctl, cluster, node) ?:
 	      check_quorum_without_target(ctl, cluster, node->nodeid);
 	if (!ret) {
 		test_record_delete(cluster, node->nodeid, RESERVE_DIGEST);

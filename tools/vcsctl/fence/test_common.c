@@ -85,7 +85,7 @@ int check_quorum_without_target(struct vcsctl *ctl, const char *cluster, uint32_
 			    cluster, node_label(ctl, cluster, nodeid));
 }
 
-int target_unmount(struct vcsctl *ctl, const char *cluster, const struct conf_node *node)
+int target_unmount_gfs2(struct vcsctl *ctl, const char *cluster, const struct conf_node *node)
 {
 	const char *label = node_label(ctl, cluster, node->nodeid);
 
@@ -110,9 +110,9 @@ int fence_test_acquire_lock(void)
 }
 
 /*
- * The time of the last passed test is stored as the mtime of an empty file, so it cannot be
- * partially written. The file name includes a digest of the device settings, so a device is
- * considered untested again after its settings change.
+ * The time of the last passed test is stored as the mtime of an empty file, so a partial write is
+ * impossible. The file name includes a digest of the device settings, so a device is considered
+ * untested again after its settings change.
  */
 
 #define STAMP_DIR STATE_DIR "/fence-tests"

@@ -10,7 +10,7 @@
 #define UNMOUNT			"umount -a -t gfs2 && sync"
 #define RETURN_TIMEOUT_S	900	/* time allowed for the target to boot */
 
-/* Run a shell command on @node, by ssh unless @is_local. Returns its status or REMOTE_UNKNOWN. */
+/* Run @command on @node, by ssh unless @is_local. Returns the exit status or REMOTE_UNKNOWN. */
 int remote_run(const struct conf_node *node, bool is_local, const char *command);
 
 /*
@@ -25,8 +25,8 @@ void test_record_delete(const char *cluster, uint32_t nodeid, uint64_t digest);
 int test_record_save(const char *cluster, uint32_t nodeid, uint64_t digest);
 /* Fail unless the cluster is quorate, and will remain so without the target. */
 int check_quorum_without_target(struct vcsctl *ctl, const char *cluster, uint32_t nodeid);
-/* Unmount GFS2 on the target, but keep it a member: leaving would deactivate its shared LVs. */
-int target_unmount(struct vcsctl *ctl, const char *cluster, const struct conf_node *node);
+/* Unmount GFS2 on the target. The node stays a member, so that its shared LVs remain active. */
+int target_unmount_gfs2(struct vcsctl *ctl, const char *cluster, const struct conf_node *node);
 /* Lock out other fence tests until this process exits; they would distort the results. */
 int fence_test_acquire_lock(void);
 

@@ -76,7 +76,7 @@ static bool node_has_storage_fence_device(const struct config *config, const cha
 	return found;
 }
 
-/* Returns true if any node has a storage fence device; the local node ID may not be known yet. */
+/* Checks the storage fence devices of all nodes, because the local node ID may still be unknown. */
 static bool any_node_has_storage_fence_device(const struct join_request *join)
 {
 	char error[CONFIG_ERROR_MAX];
@@ -107,7 +107,7 @@ static int unfence_with_device(const struct device *device)
 	char failure[CONFIG_ERROR_MAX];
 	struct agent_result result;
 
-	if (device_files_are_root_only(device, failure, sizeof(failure))) {
+	if (device_files_writable_only_by_root(device, failure, sizeof(failure))) {
 		result = agent_run(device, "on");
 		if (result.end == AGENT_EXITED && !result.code)
 			return VCSCTL_OK;
@@ -157,7 +157,7 @@ static int unfence_run_agents(struct vcsctl *ctl, const struct join_request *joi
 		ret = unfence_with_all_devices(join, vcs_json_int(cluster, "local_node"));
 	if (!ret) {
 		vcsctl_begin_request(ctl, VCS_CMD_UNFENCE_DONE);
-		vcsctl_put(ctl, VCS_A_CLUSTER, join->cluster);
+		vcsctl_put_string(ctl, VCS_A_CLUSTER, join->cluster);
 		vcsctl_put_incarnation(ctl, cluster);
 		ret = vcsctl_send_request(ctl);
 	}
@@ -394,8 +394,8 @@ static int send_join(struct vcsctl *ctl, const struct join_request *join, bool *
 	if (ret)
 		return ret;
 	vcsctl_begin_request(ctl, VCS_CMD_JOIN);
-	vcsctl_put(ctl, VCS_A_CLUSTER, join->cluster);
-	vcsctl_put(ctl, VCS_A_PROVIDER, join->provider);
+	vcsctl_put_string(ctl, VCS_A_CLUSTER, join->cluster);
+	vcsctl_put_string(ctl, VCS_A_PROVIDER, join->provider);
 	if (join->options[0])
 		vcs_client_put_string(ctl->client, VCS_A_OPTIONS, join->options);
 	if (join->key_file)
@@ -469,7 +469,7 @@ struct bootstrap_nodes conf_to_bootstrap_nodes(const struct conf *conf)
 	return list;
 }
 
-/* Returns the nodes of the option peers=. The kernel validates its syntax. */
+/* Returns the nodes that the option peers= lists. Syntax checks are left to the kernel. */
 static struct bootstrap_nodes parse_peers_option(const struct join_request *join)
 {
 	const char *peer = strstr(join->options, "peers=");
@@ -487,8 +487,8 @@ static struct bootstrap_nodes parse_peers_option(const struct join_request *join
 	return list;
 }
 
-int check_no_member_is_omitted(const char *cluster, const char *source,
-			       const struct bootstrap_nodes *list)
+int check_no_former_member_is_omitted(const char *cluster, const char *source,
+				      const struct bootstrap_nodes *list)
 {
 	struct bootstrap_node omitted;
 	enum bootstrap_result result = bootstrap_record_check(cluster, list, &omitted);
@@ -527,7 +527,7 @@ static int verify_initial_nodelist(struct vcsctl *ctl, const struct join_request
 	/* The local node is in the nodelist even if peers= omits it. */
 	if (self)
 		bootstrap_nodes_add(&peers, strtoul(self + strlen("nodeid="), NULL, 10), "");
-	if (check_no_member_is_omitted(join->cluster, "peers=", &peers))
+	if (check_no_former_member_is_omitted(join->cluster, "peers=", &peers))
 		return VCSCTL_USAGE;
 	if (nr_peers > 1)
 		return VCSCTL_OK;

@@ -32,7 +32,7 @@ static int check_forced_leave_complete(const json_t *update, const void *arg)
 		check_leave_complete(update, arg) : VCSCTL_OK;
 }
 
-static bool fence_daemon_is_sharing_distrust(struct vcsctl *ctl, const char *cluster)
+static bool fence_daemon_is_in_distrust_group(struct vcsctl *ctl, const char *cluster)
 {
 	struct vcs_error e;
 	json_t *listeners = vcsctl_try_dump(ctl, VCS_CMD_GET_LISTENER, cluster, &e), *listener;
@@ -49,7 +49,7 @@ static bool fence_daemon_is_sharing_distrust(struct vcsctl *ctl, const char *clu
 static int send_leave(struct vcsctl *ctl, const char *cluster, bool force)
 {
 	vcsctl_begin_request(ctl, VCS_CMD_LEAVE);
-	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
+	vcsctl_put_string(ctl, VCS_A_CLUSTER, cluster);
 	if (force)
 		vcs_client_put_data(ctl->client, VCS_A_FORCE, NULL, 0);
 	return vcs_client_call(ctl->client, NULL, NULL);
@@ -57,9 +57,9 @@ static int send_leave(struct vcsctl *ctl, const char *cluster, bool force)
 
 /*
  * Send the leave request. A leave fails while any local listener is in a group, and vcs-fenced
- * briefly joins a group to tell the other nodes about a distrusted fence device. Retry until it has
- * left that group. Always retry at least once, because it may have left just after the request
- * failed.
+ * briefly joins a group to tell the other nodes about a distrusted fence device. Retry until
+ * vcs-fenced has left that group. Always retry at least once, because the daemon may have left just
+ * after the request failed.
  */
 static int send_leave_with_retry(struct vcsctl *ctl, const char *cluster, bool force)
 {
@@ -67,7 +67,7 @@ static int send_leave_with_retry(struct vcsctl *ctl, const char *cluster, bool f
 	int ret = send_leave(ctl, cluster, force);
 
 	while ((ret == -EBUSY || ret == -EAGAIN) && retries--) {
-		if (fence_daemon_is_sharing_distrust(ctl, cluster))
+		if (fence_daemon_is_in_distrust_group(ctl, cluster))
 			sleep(1);
 		else
 			retries = 0;
@@ -180,7 +180,7 @@ static bool has_no_joined_cluster(struct vcsctl *ctl)
 	return none;
 }
 
-/* Leave the cluster, or succeed if this node has not joined it or has already left. */
+/* Leave the cluster, or succeed if this node has not joined or has already left. */
 static int leave_if_joined(struct vcsctl *ctl, const struct leave_args *args, const char *name)
 {
 	struct vcs_error e = { .err = ENOENT };
@@ -199,7 +199,7 @@ static int leave_if_joined(struct vcsctl *ctl, const struct leave_args *args, co
 	return VCSCTL_OK;
 }
 
-/* Returns true if leaving would cost the cluster its quorum while other nodes still use it. */
+/* Returns true if leaving would cost the cluster its quorum while other nodes use the cluster. */
 static bool quorum_needs_local_vote(struct vcsctl *ctl, const char *name)
 {
 	struct vcs_error e;

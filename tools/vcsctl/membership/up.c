@@ -15,22 +15,22 @@
 
 /*
  * Bootstrap tracking. A new cluster waits for all nodes before it forms, so that a node that is
- * still being installed is not fenced. Once all nodes have been members at the same time, they are
- * saved in a file, the bootstrap record. From this host's next boot on, a majority is then enough
- * to form the cluster.
+ * still being installed is not fenced. Once all nodes have been members at the same time, the list
+ * of nodes is saved in a file, the bootstrap record. From this host's next boot on, a majority is
+ * then enough to form the cluster.
  *
  * If the bootstrap record is missing or lacks a node, the join waits for all nodes. Safety does not
  * depend on this wait: absent nodes are always fenced before any I/O starts.
  */
 
-static bool bootstrapped_in_earlier_boot(const struct conf *conf)
+static bool all_nodes_joined_in_earlier_boot(const struct conf *conf)
 {
 	struct bootstrap_nodes list = conf_to_bootstrap_nodes(conf);
 
 	return bootstrap_record_predates_boot(conf->cluster, &list);
 }
 
-static void record_members_if_all_joined(const struct conf *conf, const json_t *cluster)
+static void save_bootstrap_record_if_all_joined(const struct conf *conf, const json_t *cluster)
 {
 	struct bootstrap_nodes list = conf_to_bootstrap_nodes(conf);
 
@@ -43,8 +43,8 @@ static void record_members_if_all_joined(const struct conf *conf, const json_t *
 }
 
 /*
- * Fail if @conf omits a former member. Skip this check if NAME.nodelist exists, as it does after
- * "vcsctl node remove", because that file overrides @conf.
+ * Fail if @conf omits a former member. Skip this check if NAME.nodelist exists, because that file
+ * overrides @conf. "vcsctl node remove", for example, creates the file.
  */
 static int check_conf_lists_former_members(const struct conf *conf)
 {
@@ -52,14 +52,15 @@ static int check_conf_lists_former_members(const struct conf *conf)
 
 	if (!access(conf->nodelist_path, F_OK))
 		return VCSCTL_OK;
-	return check_no_member_is_omitted(conf->cluster, conf->path, &list);
+	return check_no_former_member_is_omitted(conf->cluster, conf->path, &list);
 }
 
 /*
  * With --foreground, which vcs@.service uses, the process runs until this node leaves or is
- * evicted; systemd can then restart it to rejoin. During the join, it prints each cluster log entry
- * and shows it as the unit status. The process also stores each new nodelist, and responds to the
- * configuration queries and DLM port probes that "vcsctl check" sends from other nodes.
+ * evicted; systemd can then restart the service to rejoin. During the join, each cluster log entry
+ * is printed and also shown as the unit status. The process also stores each new nodelist, and
+ * responds to the configuration queries and DLM port probes that "vcsctl check" sends from other
+ * nodes.
  */
 
 /* Interval for polling the cluster state, which is only a fallback for lost events. */
@@ -107,7 +108,7 @@ static int service_check_membership(const json_t *update, const void *arg)
 		return vcsctl_fail(VCSCTL_ERROR, "%s: this node is no longer a member: %s",
 				   cluster, reason);
 	if (join->conf && join->conf->nr_nodes)
-		record_members_if_all_joined(join->conf, update);
+		save_bootstrap_record_if_all_joined(join->conf, update);
 	if (*state && strcmp(state, "member"))
 		service_set_status(state, reason);
 	else if (json_object_get(update, "quorate"))
@@ -132,7 +133,7 @@ static void service_leave_after_removal(struct vcsctl *ctl, const char *cluster)
 	service_set_status("removed",
 			   "unmount the cluster filesystems so that this node can leave");
 	vcsctl_begin_request(ctl, VCS_CMD_LEAVE);
-	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
+	vcsctl_put_string(ctl, VCS_A_CLUSTER, cluster);
 	vcs_client_call(ctl->client, NULL, NULL);
 }
 
@@ -207,7 +208,7 @@ static void join_request_init_from_conf(const struct vcsctl *ctl, struct join_re
 		join_add_options(ctl, join, option);
 	}
 	if (conf->nr_nodes > 2 && !join_has_option(join, "wait_for_all") &&
-	    !bootstrapped_in_earlier_boot(conf))
+	    !all_nodes_joined_in_earlier_boot(conf))
 		join_add_options(ctl, join, "wait_for_all=1");
 }
 

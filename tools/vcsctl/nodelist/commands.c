@@ -184,8 +184,8 @@ static int add_node(struct change *change, struct add_args *args)
 		  change_get_fence_sections(change, args->nodeid, &args->fence);
 
 	/*
-	 * When adding to a one-node cluster, give the new node no vote yet. Otherwise the existing
-	 * node would be inquorate until the new node joins.
+	 * When adding a node to a one-node cluster, give the new node no vote yet. Otherwise the
+	 * existing node would be inquorate until the new node joins.
 	 */
 	args->votes = nodelist_total_votes(&change->nodelist) > 1;
 	args->is_witness = conf_is_witness(&change->conf, args->nodeid);
@@ -238,9 +238,9 @@ const struct vcsctl_cmd cmd_node_add = {
 
 /*
  * vcsctl node remove takes two steps (safety.rst, T3). First the node loses its vote and is told to
- * leave. Once it has left, its nodelist entry becomes a tombstone, and the cluster never fences it
- * again. With --powered-off, the administrator asserts that the node is off, and the first step
- * needs no quorum.
+ * leave. Once the node has left, its nodelist entry becomes a tombstone, and the node is never
+ * fenced again. With --powered-off, the administrator asserts that the node is off, and the first
+ * step needs no quorum.
  */
 
 enum { OPT_OFF = 256 };
@@ -286,7 +286,7 @@ static bool confirm_removed_node_fence(struct change *change, uint32_t nodeid)
 	if (!nr)
 		return false;
 	vcsctl_begin_request(change->ctl, VCS_CMD_FENCE_CONFIRM);
-	vcsctl_put(change->ctl, VCS_A_CLUSTER, change->conf.cluster);
+	vcsctl_put_string(change->ctl, VCS_A_CLUSTER, change->conf.cluster);
 	vcs_client_put_u32(change->ctl->client, VCS_A_NODEID, nodeid);
 	return !vcs_client_call(change->ctl->client, NULL, NULL);
 }
@@ -331,7 +331,7 @@ static bool args_include_node(const struct remove_args *args, uint32_t nodeid)
 	return false;
 }
 
-/* Returns true if --powered-off covers @node: it is an argument, or is already being removed. */
+/* --powered-off applies to the nodes on the command line, and to nodes already being removed. */
 static bool is_declared_off(const struct remove_args *args, const struct nodelist_entry *node)
 {
 	return node->state == VCS_NODELIST_REMOVED || args_include_node(args, node->nodeid);
@@ -542,8 +542,9 @@ struct set_args {
 /*
  * Refuse to change any fence device while a node that was missing when quorum was forced has not
  * rejoined. If such outdated nodes formed their own cluster, they would still use the previous
- * device, which may control another host by then (safety.rst, T5). This also applies to the device
- * of an outdated node, because it can share fence.conf sections with the devices of other nodes.
+ * device, which may control another host by then (safety.rst, T5). Even an outdated node's own
+ * device must not change, because that device can share fence.conf sections with the devices of
+ * other nodes.
  */
 static int check_no_node_is_outdated(struct change *change, const struct nodelist *nodelist)
 {
@@ -600,7 +601,7 @@ static bool node_is_in_listener_group(const struct change *change, uint32_t node
 {
 	char group[VCS_LISTENER_NAME_MAX + 1];
 
-	return !group_members_find_node(change->conf.cluster, nodeid, group) && *group;
+	return !find_group_of_node(change->conf.cluster, nodeid, group) && *group;
 }
 
 static int load_fence_sections(const struct change *change, struct set_args *args)
@@ -712,7 +713,7 @@ const struct vcsctl_cmd cmd_node_set = {
 
 /* vcsctl key rotate: both the old and the new key are accepted until every node has the new one. */
 
-static int nodelist_edit_add_key(struct change *change, struct nodelist *nodelist, void *unused)
+static int add_new_key_to_nodelist(struct change *change, struct nodelist *nodelist, void *unused)
 {
 	const struct nodelist_entry *node;
 
@@ -728,7 +729,7 @@ static int nodelist_edit_add_key(struct change *change, struct nodelist *nodelis
 	return VCSCTL_OK;
 }
 
-static int nodelist_edit_drop_key(struct change *change, struct nodelist *nodelist, void *arg)
+static int drop_old_key_from_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
 {
 	const bool *force = arg;
 	const struct nodelist_entry *node;
@@ -768,11 +769,11 @@ static int key_rotate_main(struct vcsctl *ctl, int argc, char **argv)
 						       argv[optind], CONF_DIR));
 	/*
 	 * Complete any interrupted key rotation, then start a new one. The key of the interrupted
-	 * rotation cannot be kept, because a node that has since been removed may know it.
+	 * rotation cannot be kept, because a node that has since been removed may know that key.
 	 */
-	ret = change_apply(&change, nodelist_edit_drop_key, &force) ?:
-	      change_apply(&change, nodelist_edit_add_key, NULL) ?:
-	      change_apply(&change, nodelist_edit_drop_key, &force);
+	ret = change_apply(&change, drop_old_key_from_nodelist, &force) ?:
+	      change_apply(&change, add_new_key_to_nodelist, NULL) ?:
+	      change_apply(&change, drop_old_key_from_nodelist, &force);
 	if (!ret)
 		change_printf(&change, "%s has a new key, and no longer accepts the old one.\n",
 			      change.conf.cluster);

@@ -18,7 +18,7 @@ int conf_disk_state(const struct conf *conf, const char *name)
 
 /*
  * Returns the digest of one "disk =" line. The digest of a list is the XOR of the digests of its
- * lines, so their order does not matter.
+ * lines, so the order of the lines does not matter.
  */
 static json_int_t disk_line_digest(const char *name, int state)
 {

@@ -77,13 +77,13 @@ static const char *shell_quote(const char *path)
 }
 
 /* Fill in @fs from its sysfs "id" file. Returns false if the filesystem was just unmounted. */
-static bool filesystem_identify(struct filesystem *fs, const char *id)
+static bool filesystem_init_from_sysfs(struct filesystem *fs, const char *id)
 {
 	return sscanf(id, SYSFS "%255[^/]", fs->lock_table) == 1 &&
 	       file_read_devno(&fs->device, id);
 }
 
-/* If @mount belongs to the filesystem @arg, record its mount point. */
+/* If @mount belongs to the filesystem @arg, record the mount point in @arg. */
 static bool record_mount_point_if_match(const struct gfs2_mount *mount, void *arg)
 {
 	struct filesystem *fs = arg;
@@ -137,8 +137,8 @@ static int journals_count(const struct filesystem *fs)
 
 /*
  * Set *@mb to the size for new journals, based on journal 0. Returns NULL or an error message. The
- * size is read from the disk, because stat() would keep the journal inode cached, which blocks a
- * GFS2 withdraw.
+ * size is read from the disk, because stat() would leave the journal inode in the cache, and a
+ * cached journal inode blocks a GFS2 withdraw.
  */
 static const char *journals_get_size(const struct filesystem *fs, unsigned int *mb)
 {
@@ -159,7 +159,7 @@ static const char *journals_get_size(const struct filesystem *fs, unsigned int *
 	return NULL;
 }
 
-/* Run gfs2_jadd, which prints its own errors. Returns 0, or an errno if it could not start. */
+/* Run gfs2_jadd, which prints its own errors. Returns 0, or an errno if it cannot be run. */
 static int run_gfs2_jadd(struct filesystem *fs, unsigned int missing, unsigned int mb)
 {
 	char number[16], size[16];
@@ -240,7 +240,7 @@ static void journals_try_add(struct journal_job *job, struct filesystem *fs, uns
 	}
 }
 
-static void journals_ensure_on_fs(struct journal_job *job, struct filesystem *fs)
+static void journals_add_missing_to_fs(struct journal_job *job, struct filesystem *fs)
 {
 	int present;
 
@@ -268,8 +268,8 @@ int journals_ensure_count(const char *cluster, unsigned int nr)
 	snprintf(pattern, sizeof(pattern), SYSFS "%s:*/id", cluster);
 	glob(pattern, 0, NULL, &ids);
 	for (i = 0; i < ids.gl_pathc; i++)
-		if (filesystem_identify(&fs, ids.gl_pathv[i]))
-			journals_ensure_on_fs(&job, &fs);
+		if (filesystem_init_from_sysfs(&fs, ids.gl_pathv[i]))
+			journals_add_missing_to_fs(&job, &fs);
 	globfree(&ids);
 	if (job.changed)
 		fprintf(stderr,

@@ -37,7 +37,7 @@ static int count_matching_addresses(struct nodelist *nodelist, const struct link
 
 /*
  * Assign the addresses to the lowest link number that none of the named nodes uses. If an
- * interrupted run of this command has already assigned them to a link, reuse that link.
+ * interrupted run of this command has already assigned the addresses to a link, reuse that link.
  */
 static int add_link_to_nodelist(struct change *change, struct nodelist *nodelist, void *arg)
 {
@@ -168,8 +168,8 @@ static int refuse_to_remove_last_link(struct change *change, uint32_t nodeid, un
 
 /*
  * Fail if @link is the only link on which a node replies to ping. The link states alone are not
- * enough, because they cover only inbound packets. Pinging can take seconds, so it is done once,
- * outside the retry loop of change_apply().
+ * enough, because they cover only inbound packets. The pings can take seconds, so they are sent
+ * only once, outside the retry loop of change_apply().
  */
 static int check_other_link_replies(struct change *change, unsigned int link)
 {
@@ -250,8 +250,8 @@ static int set_timeout_in_nodelist(struct change *change, struct nodelist *nodel
 
 /*
  * Returns true if the failure timeout may be too long for the reservation lease. A @timeout_ms of 0
- * selects the timing in NAME.conf. Every profile is fast enough, but explicit heartbeat and
- * dead_threshold options may not be.
+ * selects the timing in NAME.conf. The timeout of every timing profile is short enough, but
+ * explicit heartbeat and dead_threshold options can make the timeout too long.
  */
 static bool timeout_may_outlast_lease(const struct conf *conf, uint32_t timeout_ms)
 {

@@ -76,7 +76,7 @@ int nodelist_get(struct vcsctl *ctl, const char *cluster, struct nodelist *nodel
 	memset(nodelist, 0, sizeof(*nodelist));
 	nodelist->stored_version = -1;
 	vcsctl_begin_request(ctl, VCS_CMD_GET_NODELIST);
-	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
+	vcsctl_put_string(ctl, VCS_A_CLUSTER, cluster);
 	ret = vcs_client_call(ctl->client, nodelist_parse, nodelist);
 	if (!json_is_object(nodelist->user_data)) {
 		json_decref(nodelist->user_data);
@@ -111,8 +111,8 @@ static void nodelist_put_entry(struct vcs_client *client, const struct nodelist_
 	vcs_client_nest_end(client);
 }
 
-static int nodelist_set(struct vcsctl *ctl, const char *cluster, const struct nodelist *nodelist,
-			bool force)
+static int nodelist_send_to_kernel(struct vcsctl *ctl, const char *cluster,
+				   const struct nodelist *nodelist, bool force)
 {
 	const struct nodelist_entry *node;
 	char user_data[VCS_USER_DATA_MAX];
@@ -124,7 +124,7 @@ static int nodelist_set(struct vcsctl *ctl, const char *cluster, const struct no
 				 "the nodelist is too large: its node names, disks and undelivered fence.conf sections need %zu bytes, but the limit is %zu. Start the offline nodes so that the sections can be delivered, or shorten the new sections",
 				 len, sizeof(user_data)));
 	vcsctl_begin_request(ctl, VCS_CMD_SET_NODELIST);
-	vcsctl_put(ctl, VCS_A_CLUSTER, cluster);
+	vcsctl_put_string(ctl, VCS_A_CLUSTER, cluster);
 	vcs_client_put_u64(ctl->client, VCS_A_CONFIG_VERSION, nodelist->config_version);
 	vcs_client_put_u32(ctl->client, VCS_A_NR_KEYS, nodelist->nr_keys);
 	if (nodelist->two_node) {
@@ -205,7 +205,7 @@ bool nodelist_missed_fence_conf_update(const struct nodelist *nodelist)
 	       (nodelist->stored_version > 0 ? nodelist->stored_version : 0);
 }
 
-/* The kernel sends no event when a member has stored the nodelist, so poll for it. */
+/* Polling is needed, because the kernel sends no event when a member has stored the nodelist. */
 #define CHANGE_POLL_MS		100
 #define CHANGE_BACKOFF_MS	500
 #define CHANGE_PROGRESS_MS	3000
@@ -219,7 +219,7 @@ static int change_reload_nodelist(struct change *change)
 	return VCSCTL_OK;
 }
 
-static bool arg_is_cluster(const char *arg)
+static bool arg_is_cluster_name_or_path(const char *arg)
 {
 	char path[sizeof(CONF_DIR) + VCS_NAME_MAX + 8];
 
@@ -229,9 +229,10 @@ static bool arg_is_cluster(const char *arg)
 }
 
 /*
- * Check that the initial nodelist omits no former member, because a join through the module
- * parameter join= skips this check. The check must precede the first nodelist change: afterwards, a
- * hand-edited address cannot be distinguished from an address that the cluster has agreed on.
+ * Check that the initial nodelist omits no former member, because a join that uses the module
+ * parameter join= has not been checked. The check must precede the first nodelist change:
+ * afterwards, a hand-edited address cannot be distinguished from an address that the cluster has
+ * agreed on.
  */
 static int change_check_initial_nodelist(const struct change *change)
 {
@@ -245,13 +246,14 @@ static int change_check_initial_nodelist(const struct change *change)
 		bootstrap_nodes_add(&list, node->nodeid,
 				    inet_ntop(node->family, &node->addr, address,
 					      sizeof(address)) ?: "");
-	return check_no_member_is_omitted(change->conf.cluster, "the running cluster's nodelist",
-					  &list);
+	return check_no_former_member_is_omitted(change->conf.cluster,
+						 "the running cluster's nodelist", &list);
 }
 
 void change_begin(struct change *change, struct vcsctl *ctl, char **argv)
 {
-	const char *cluster = argv[optind] && arg_is_cluster(argv[optind]) ? argv[optind++] : NULL;
+	const char *cluster = argv[optind] && arg_is_cluster_name_or_path(argv[optind]) ?
+			      argv[optind++] : NULL;
 	int ret;
 
 	memset(change, 0, sizeof(*change));
@@ -317,9 +319,9 @@ void change_attach_fence_sections(const struct change *change, struct nodelist *
 		return;
 	nodelist_user_data_set(nodelist, nodeid, "fence", json_incref(sections));
 	/*
-	 * Tag the sections with the config_version at which this change will be complete, which is
-	 * even. The odd, in-progress version is unsuitable, because a different change may reuse it
-	 * after a power failure.
+	 * Tag the sections with the even config_version that marks this change as complete. The
+	 * odd, in-progress version is unsuitable, because a different change may reuse it after a
+	 * power failure.
 	 */
 	nodelist_user_data_set(nodelist, nodeid, "at", json_integer(nodelist->config_version + 2));
 }
@@ -459,12 +461,12 @@ static int change_submit_nodelist(struct change *change, struct nodelist *next)
 
 	/*
 	 * Set two_node if there will be two voters, unless the cluster already has two voters and
-	 * does not use two_node. Never set it if one node is a witness: a witness cannot be fenced,
-	 * so it would win every fence race against the other node.
+	 * does not use two_node. Never set two_node if one node is a witness: a witness cannot be
+	 * fenced, so the witness would win every fence race against the other node.
 	 */
 	next->two_node = nodelist_has_two_voters(next) && !nodelist_has_witness(change, next) &&
 			 (cur->two_node || !nodelist_has_two_voters(cur));
-	switch (-nodelist_set(change->ctl, change->conf.cluster, next, change->force)) {
+	switch (-nodelist_send_to_kernel(change->ctl, change->conf.cluster, next, change->force)) {
 	case 0:
 		change->was_forced |= change->force;
 		change->expected_version = cur->config_version + 2;
@@ -531,14 +533,14 @@ static int change_try_apply(struct change *change, change_edit_fn edit, void *ar
 	} else if (!ret && change->expected_version &&
 		   cur->config_version > change->expected_version) {
 		/*
-		 * A concurrent command may have undone this change. Give it time to see its own
-		 * result and exit, or the two commands would keep undoing each other.
+		 * A concurrent command may have undone this change. Give that command time to see
+		 * its own result and exit, or the two commands would keep undoing each other.
 		 */
 		change->expected_version = 0;
 		poll(NULL, 0, CHANGE_BACKOFF_MS);
 		ret = CHANGE_RETRY;
 	} else if (!ret) {
-		/* If all nodes have stored the old user data, drop it and redo the edit. */
+		/* If all nodes have stored the old user data, prune that data and redo the edit. */
 		if (nodelist_is_stored_by_all(cur)) {
 			nodelist_free(&next);
 			next = *cur;

@@ -2,10 +2,11 @@
 /*
  * vcsctl quorum force: continue without a majority, after the missing nodes have been powered off.
  *
- * The command forces a nodelist in which the missing nodes have no votes. Unlike removed nodes,
- * they can rejoin. If the missing nodes come back as a separate partition, their old nodelist still
- * lists the surviving nodes, so they fence the survivors before they write. A fenced survivor does
- * not rejoin while the missing nodes could be running a cluster (safety.rst, T5).
+ * The command forces a nodelist in which the missing nodes have no votes. Unlike removed nodes, the
+ * missing nodes can rejoin. If they come back as a separate partition, their old nodelist still
+ * lists the surviving nodes, so that partition fences the survivors before writing to the storage.
+ * A fenced survivor does not rejoin while the missing nodes could be running a cluster (safety.rst,
+ * T5).
  */
 #include <poll.h>
 #include <string.h>
@@ -107,13 +108,13 @@ static int revoke_missing_node_votes(struct change *change, struct nodelist *nod
 }
 
 /*
- * Confirm the fence of @nodeid. Errors are ignored: either the fence has completed, or
- * "vcsctl status" shows it as pending.
+ * Confirm the fence of @nodeid. Errors are ignored, because the fence has then either completed
+ * already or remains pending, which "vcsctl status" shows.
  */
 static void confirm_fence(struct change *change, uint32_t nodeid, const json_t *incarnation)
 {
 	vcsctl_begin_request(change->ctl, VCS_CMD_FENCE_CONFIRM);
-	vcsctl_put(change->ctl, VCS_A_CLUSTER, change->conf.cluster);
+	vcsctl_put_string(change->ctl, VCS_A_CLUSTER, change->conf.cluster);
 	vcs_client_put_u32(change->ctl->client, VCS_A_NODEID, nodeid);
 	if (incarnation)
 		vcsctl_put_incarnation(change->ctl, incarnation);

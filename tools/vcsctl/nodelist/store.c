@@ -66,8 +66,8 @@ static bool file_has_contents(const char *path, const void *data, size_t len)
 }
 
 /*
- * Write and sync a file. If its contents are unchanged, only sync it, which succeeds even on a full
- * disk.
+ * Write and sync a file. If the contents are unchanged, skip the write, so that the call succeeds
+ * even on a full disk.
  */
 static int file_write_if_changed(const char *path, const void *data, size_t len)
 {
@@ -118,7 +118,7 @@ static int store_fence_sections_of_version(const struct conf *conf, const struct
 	return 0;
 }
 
-/* Apply the new fence.conf updates in version order, since several may change the same device. */
+/* Apply the new fence.conf updates in version order, since several can affect one device. */
 static int store_fence_sections(const struct conf *conf, const struct nodelist *nodelist)
 {
 	int64_t version = nodelist->stored_version > 0 ? nodelist->stored_version : 0;
@@ -262,13 +262,13 @@ static bool local_node_is_removed(struct nodelist *nodelist)
 }
 
 /*
- * Returns true if this node has missed a fence.conf update, as after a restore from backup. Its
- * fence.conf could then power off the wrong host. The caller therefore does not store the nodelist,
- * which keeps vcs-fenced from fencing. Returns false if the nodelist file is already current. Also
- * returns false if this node's removal is complete: it never fences again, and must be able to
- * store that removal (safety.rst, T3).
+ * Returns true if this node has missed a fence.conf update, as after a restore from backup. The
+ * outdated fence.conf could cause the wrong host to be powered off. The caller therefore does not
+ * store the nodelist, and vcs-fenced then refuses to fence. Returns false if the nodelist file is
+ * already current. Also returns false if this node's removal is complete: a removed node never
+ * fences again, and must be able to store that removal (safety.rst, T3).
  */
-static bool local_files_are_stale(const struct conf *conf, struct nodelist *nodelist)
+static bool local_fence_conf_is_stale(const struct conf *conf, struct nodelist *nodelist)
 {
 	if (!nodelist_missed_fence_conf_update(nodelist) ||
 	    nodelist_find(nodelist, nodelist->self)->state == VCS_NODELIST_TOMBSTONE ||
@@ -282,7 +282,7 @@ static bool local_files_are_stale(const struct conf *conf, struct nodelist *node
 
 int store_nodelist_files(struct conf *conf, struct nodelist *nodelist)
 {
-	if (local_files_are_stale(conf, nodelist) || store_fence_sections(conf, nodelist))
+	if (local_fence_conf_is_stale(conf, nodelist) || store_fence_sections(conf, nodelist))
 		return -1;
 	if (file_write_if_changed(conf->nodelist_path, nodelist->blob, nodelist->blob_len) ||
 	    (nodelist->has_key && store_cluster_key(conf, nodelist)))
@@ -297,8 +297,8 @@ int store_nodelist_files(struct conf *conf, struct nodelist *nodelist)
 }
 
 /*
- * Pass the disk list to the kernel, but only if it matches the nodelist. Without this attribute, a
- * joining node is not unfenced, and a member keeps its old list.
+ * Pass the disk list to the kernel, but only if the list matches the digest in the nodelist.
+ * Without this attribute, a joining node is not unfenced, and a member keeps its old list.
  */
 static void put_stored_disk_list_attr(struct vcsctl *ctl, const struct conf *conf,
 				      const struct nodelist *nodelist)
@@ -306,8 +306,9 @@ static void put_stored_disk_list_attr(struct vcsctl *ctl, const struct conf *con
 	if (!conf->disks || nodelist->config_version % 2)
 		return;
 	if (disk_digest_matches(nodelist->user_data, conf))
-		vcsctl_put(ctl, VCS_A_DISKS,
-			   user_data_has_disk_digest(nodelist->user_data) ? conf->disks : "");
+		vcsctl_put_string(ctl, VCS_A_DISKS,
+				  user_data_has_disk_digest(nodelist->user_data) ?
+				  conf->disks : "");
 	else
 		fprintf(stderr,
 			"%s: the disk lines in %s differ from the cluster's disk list; copy them from another node, and restart vcs@%s\n",
@@ -329,7 +330,7 @@ static enum store_result store_nodelist_and_notify_kernel(struct vcsctl *ctl, st
 	}
 	*logged_error = '\0';
 	vcsctl_begin_request(ctl, VCS_CMD_NODELIST_STORED);
-	vcsctl_put(ctl, VCS_A_CLUSTER, conf->cluster);
+	vcsctl_put_string(ctl, VCS_A_CLUSTER, conf->cluster);
 	vcs_client_put_u64(ctl->client, VCS_A_CONFIG_VERSION, nodelist->config_version);
 	put_stored_disk_list_attr(ctl, conf, nodelist);
 	/*

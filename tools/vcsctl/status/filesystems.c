@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The cluster filesystems of this node, for "vcsctl status". A filesystem may be stalled, so this
- * code never accesses one. It reads only the listeners, sysfs and the mount table.
+ * code never accesses the filesystems. It reads only the listeners, sysfs and the mount table.
  */
 #include <errno.h>
 #include <glob.h>
@@ -77,15 +77,15 @@ void cluster_add_direct_io_status(struct vcsctl *ctl, json_t *cluster)
 	/*
 	 * Report nothing if vcs_dlm is loaded, because that module always has a DLM with the direct
 	 * I/O fix. Only vcs-dlmd advertises the fix by joining DLM_FIX_GROUP, so vcs_dlm nodes
-	 * would appear to lack it.
+	 * would appear to lack the fix.
 	 */
 	if (!cluster_in_state(cluster, "member") || vcs_dlm_is_loaded())
 		return;
 	groups = vcsctl_try_dump(ctl, VCS_CMD_GET_GROUP, vcs_json_str(cluster, "cluster"), &e);
 	json_array_foreach(groups, i, member)
 		if (!group_member_has_departed(member))
-			direct_io_add_member(&state, vcs_json_str(member, "listener"),
-					     vcs_json_int(member, "nodeid"));
+			direct_io_add_group_member(&state, vcs_json_str(member, "listener"),
+						   vcs_json_int(member, "nodeid"));
 	json_decref(groups);
 	for (i = 0; i < state.nr_nodes; i++)
 		has_lockspace |= state.nodes[i].groups & IN_LOCKSPACE;
@@ -93,7 +93,7 @@ void cluster_add_direct_io_status(struct vcsctl *ctl, json_t *cluster)
 		return;
 	/*
 	 * List the nodes that lack the fix. Skip a node that has not joined a lockspace yet,
-	 * because its mount may still be refused.
+	 * because that node's mount may still be refused.
 	 */
 	unfixed = json_array();
 	while ((nodeid = direct_io_next_node_without_fix(&state, IN_LOCKSPACE, nodeid)))

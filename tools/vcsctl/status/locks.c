@@ -53,8 +53,8 @@ static const char *lockspace_name(const json_t *lockspace)
 
 /*
  * GFS2 locks (glocks), which include flock(), come from /sys/kernel/debug/gfs2/CLUSTER:NAME/glocks.
- * It has a "G:" line for each glock, followed by an "H:" line for each holder or waiter. The file
- * is read twice, to ignore waits that end within a second.
+ * That file has a "G:" line for each glock, followed by an "H:" line for each holder or waiter. The
+ * file is read twice, to ignore waits that end within a second.
  */
 
 enum { GLOCK_INODE = 2, GLOCK_IOPEN = 5, GLOCK_FLOCK = 6 };
@@ -157,8 +157,8 @@ static bool lock_field_equal(const json_t *lock, const json_t *other, const char
 	return json_equal(json_object_get(lock, key), json_object_get(other, key));
 }
 
-/* Returns true if a waiter of @lock was also waiting for it in the earlier sample @before. */
-static bool lock_has_same_waiter(const json_t *before, const json_t *lock)
+/* Returns true if a waiter of @lock was already waiting in the earlier sample @before. */
+static bool lock_has_waiter_from_earlier_sample(const json_t *before, const json_t *lock)
 {
 	const json_t *other, *process, *earlier;
 	size_t i, k, l;
@@ -184,14 +184,14 @@ static void locks_collect_glocks(struct locks *locks)
 		sleep(1);
 	locks->all = glocks_read_contended(locks);
 	for (i = json_array_size(locks->all); i--; )
-		if (!lock_has_same_waiter(before, json_array_get(locks->all, i)))
+		if (!lock_has_waiter_from_earlier_sample(before, json_array_get(locks->all, i)))
 			json_array_remove(locks->all, i);
 	json_decref(before);
 }
 
 /*
- * Remote holders and waiters come from /sys/kernel/debug/dlm/NAME_all. It has an "rsb" line for
- * each resource, followed by an "lkb" line for each lock, granted locks first. The master of a
+ * Remote holders and waiters come from /sys/kernel/debug/dlm/NAME_all. That file has an "rsb" line
+ * for each resource, followed by an "lkb" line for each lock, granted locks first. The master of a
  * resource knows the locks of all nodes; other nodes know only their own.
  */
 
@@ -365,7 +365,7 @@ static bool fdinfo_has_inode(const char *path, uint64_t inode)
 	return strtoull(number, NULL, 10) == inode;
 }
 
-/* GFS2 records no PIDs for flock(), so assign @pid to the first local process that lacks one. */
+/* GFS2 records no PIDs for flock(), so assign @pid to the first local process without a PID. */
 static void flock_assign_pid(const json_t *processes, int64_t local, int pid)
 {
 	json_t *process;

@@ -86,7 +86,7 @@ static void print_event(const struct monitor *m, json_t *event)
 	const char *reason, *text;
 	char when[48];
 
-	/* Reload the node names if an unnamed node joins, because it may be new in the nodelist. */
+	/* If a node with no known name joins, reload the names: the node may be newly added. */
 	if (!strcmp(vcs_json_str(event, "event"), "node-joined") &&
 	    !node_name(m->ctl, cluster, nodeid))
 		node_name_cache_clear(m->ctl);
@@ -121,10 +121,10 @@ static int64_t monitor_last_log_seq(const struct monitor *m, const char *cluster
 
 /*
  * Returns true if @event should be printed, and then records its log_seq. Log events are skipped if
- * monitor_replay_log() has printed them or is about to. A log_seq of 1 is never a duplicate,
+ * monitor_replay_log() has printed them or will print them. A log_seq of 1 is never a duplicate,
  * because numbering restarts when the kernel discards a cluster's log.
  */
-static bool monitor_filter_event(struct monitor *m, const json_t *event)
+static bool monitor_accept_event(struct monitor *m, const json_t *event)
 {
 	const char *cluster = vcs_json_str(event, "cluster");
 	int64_t seq = vcs_json_int(event, "log_seq");
@@ -151,7 +151,7 @@ static void monitor_on_event(const struct vcs_message *message, void *arg)
 		m->resync_reason = RESYNC_LOST;
 	m->seq = seq;
 	if (monitor_watches_cluster(m, vcs_json_str(event, "cluster")) &&
-	    monitor_filter_event(m, event))
+	    monitor_accept_event(m, event))
 		print_event(m, event);
 	json_decref(event);
 }
@@ -271,7 +271,7 @@ static void monitor_on_module_unload(struct monitor *m)
 }
 
 /* Forget the sequence numbers, which restart when the module is reloaded. */
-static void monitor_reset(struct monitor *m)
+static void monitor_reset_sequence_numbers(struct monitor *m)
 {
 	struct timespec now;
 
@@ -286,7 +286,7 @@ static void monitor_on_module_load(struct monitor *m)
 {
 	struct vcs_error e;
 
-	monitor_reset(m);
+	monitor_reset_sequence_numbers(m);
 	if (!vcsctl_try_subscribe(m->ctl, &e))
 		m->resync_reason = RESYNC_RELOAD;
 	else if (e.err != ENOPROTOOPT && e.err != ENOENT)
@@ -359,7 +359,7 @@ static int monitor_main(struct vcsctl *ctl, int argc, char **argv)
 	vcsctl_check_max_args(ctl, argc, argv, 1);
 	m.cluster = argv[optind];
 	setvbuf(stdout, NULL, _IOLBF, 0);
-	monitor_reset(&m);
+	monitor_reset_sequence_numbers(&m);
 	if (vcs_watch_open(&m.watch, VCS_GENL_NAME, &e))
 		return vcsctl_fail_error(&e);
 	/* Subscribing may autoload the module, so resubscribe until the watch reports no change. */

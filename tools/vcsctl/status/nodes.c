@@ -47,7 +47,7 @@ static void nodes_add_configured(json_t *nodes, uint32_t nodeid, uint32_t votes,
 	json_t *node = nodes_find_or_add(nodes, nodeid);
 	char address[INET6_ADDRSTRLEN];
 
-	/* Keep a member's address from the view, because a new one applies only after a rejoin. */
+	/* Keep a member's address from the view: a changed address applies only after a rejoin. */
 	if (json_object_get(node, "votes"))
 		return;
 	json_object_set_new(node, "votes", json_integer(votes));
@@ -94,7 +94,7 @@ static bool nodes_add_from_nodelist(struct vcsctl *ctl, const char *cluster, jso
 }
 
 /* Returns false if the configuration file is unreadable or lists no nodes. */
-static bool nodes_add_from_file(const char *cluster, json_t *nodes)
+static bool nodes_add_from_conf_file(const char *cluster, json_t *nodes)
 {
 	const struct conf_node *node;
 	struct conf conf = { 0 };
@@ -146,7 +146,7 @@ static bool log_entry_starts_join(const json_t *entry)
 /*
  * Return the last log entry that says why @nodeid is not a member, or NULL. A refusal that predates
  * this node's latest join is ignored, because the configuration may have been corrected since.
- * Entries from before @nodeid last joined are ignored too.
+ * Entries that predate the last join of @nodeid are ignored too.
  */
 static const json_t *log_find_absence_reason(const json_t *log, uint32_t nodeid)
 {
@@ -258,7 +258,7 @@ json_t *nodes_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *l
 	if (cluster_has_view(cluster))
 		nodes = vcsctl_try_dump(ctl, VCS_CMD_GET_NODE, name, &e);
 	nodes = nodes ?: json_array();
-	if (!nodes_add_from_nodelist(ctl, name, nodes) && !nodes_add_from_file(name, nodes) &&
+	if (!nodes_add_from_nodelist(ctl, name, nodes) && !nodes_add_from_conf_file(name, nodes) &&
 	    cluster_has_view(cluster) &&
 	    vcs_json_int(cluster, "total_votes") < vcs_json_int(cluster, "expected_votes"))
 		nodes_add_from_log(log, nodes);
@@ -278,7 +278,7 @@ json_t *nodes_collect(struct vcsctl *ctl, const json_t *cluster, const json_t *l
 	return nodes;
 }
 
-static bool host_has_address(const struct conf_node *node)
+static bool node_address_is_local(const struct conf_node *node)
 {
 	struct ifaddrs *all, *entry;
 	bool found = false;
@@ -301,16 +301,17 @@ static bool host_has_address(const struct conf_node *node)
 }
 
 /*
- * Set the address of @target to that of @node. Returns false if @node has none, or is this host.
- * This host is recognized by its address, because the kernel does not report the local node ID
- * before the first view.
+ * Set the address of @target to that of @node. Returns false if @node has no address, or is this
+ * host. This host is recognized by its address, because the kernel does not report the local node
+ * ID before the first view.
  */
 static bool ping_target_init(struct conf_node *target, const json_t *node)
 {
 	const char *address = vcs_json_str(node, "address");
 
 	target->family = strchr(address, ':') ? AF_INET6 : AF_INET;
-	return inet_pton(target->family, address, &target->addr) == 1 && !host_has_address(target);
+	return inet_pton(target->family, address, &target->addr) == 1 &&
+	       !node_address_is_local(target);
 }
 
 void nodes_ping_missing(json_t *nodes)

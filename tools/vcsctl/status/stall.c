@@ -149,9 +149,9 @@ static bool has_withdrawn_filesystem(const char *cluster)
 }
 
 /*
- * Returns true if the DLM is still releasing a lockspace: the lockspace has an ID in sysfs, but its
- * members have been removed from configfs. vcs-dlmd has left all groups by then, so it cannot
- * report this wait itself.
+ * Returns true if the DLM is still releasing a lockspace: the lockspace has an ID in sysfs, but the
+ * lockspace's members have been removed from configfs. vcs-dlmd has left all groups by then, so the
+ * daemon cannot report this wait itself.
  */
 static bool dlm_has_memberless_lockspace(const char *cluster)
 {
@@ -247,7 +247,7 @@ static void set_cause_from_local_fault(struct vcsctl *ctl, json_t *cluster)
 /*
  * If @cluster is waiting for a recovery and any listener reports a fault or a pending fence, copy
  * that listener's "waiting_for" to @cluster. The kernel reports only the first waiting listener,
- * whose wait may be just a symptom.
+ * and that listener's wait may be just a symptom.
  */
 static void set_cause_from_listener_fault(struct vcsctl *ctl, json_t *cluster)
 {
@@ -275,7 +275,7 @@ void stall_find_cause(struct vcsctl *ctl, json_t *cluster)
 	set_cause_from_local_fault(ctl, cluster);
 }
 
-/* Returns the time since the node became suspect, or -1 if the cluster log no longer shows it. */
+/* Returns the time since the node became suspect, or -1 if the cluster log has no such entry. */
 static int64_t node_suspect_time_ms(struct vcsctl *ctl, const char *cluster, uint32_t nodeid)
 {
 	struct vcs_error e;
@@ -373,8 +373,8 @@ const char *stall_remedy(struct vcsctl *ctl, const char *cluster, const char *ca
 	return text;
 }
 
-const char *stall_describe(struct vcsctl *ctl, const char *cluster, const char *cause,
-			   int64_t age_ms, char text[STALL_TEXT_MAX])
+const char *stall_explain_with_remedy(struct vcsctl *ctl, const char *cluster, const char *cause,
+				      int64_t age_ms, char text[STALL_TEXT_MAX])
 {
 	const struct explanation *e = find_stall_explanation(cause);
 

@@ -128,7 +128,7 @@ static void summary_collect_guests(struct summary *s, const json_t *listeners)
 	json_array_foreach(listeners, i, listener) {
 		if (strcmp(vcs_json_str(listener, "listener"), GUESTD_GROUP))
 			continue;
-		s->guest_list = guestd_list(GUESTD_TIMEOUT_S);
+		s->guest_list = guestd_request_guest_list(GUESTD_TIMEOUT_S);
 		s->guest_errno = s->guest_list ? 0 : errno;
 		guest_list_add_host_names(s->ctl, s->guest_list);
 	}
@@ -149,7 +149,7 @@ static bool cluster_may_wait_for_missing_node(const struct summary *s)
 	return cluster_in_state(s->cluster, "joining") || is_inquorate_member(s->cluster);
 }
 
-/* Add derived fields, such as "filesystems", to @cluster. Print it unless --json was given. */
+/* Add derived fields, such as "filesystems", to @cluster. Print the status unless --json is set. */
 static void status_collect_and_print(struct vcsctl *ctl, json_t *cluster, bool verbose)
 {
 	const char *name = vcs_json_str(cluster, "cluster");

@@ -8,7 +8,7 @@
 #define QUORUM_REMEDY \
 	"bring the missing nodes back or, if they are powered off, see \"vcsctl quorum force -h\""
 
-/* The remedy for a pending fence of a running node. Its argument is the name of the node. */
+/* The remedy for a pending fence of a running node. The format takes the node's name. */
 #define RUNNING_NODE_REMEDY \
 	"if fencing keeps failing, power off %s by hand, then run \"vcsctl status\" again"
 
@@ -111,7 +111,7 @@ bool dlmd_is_needed_but_stopped(const json_t *cluster);
  */
 void format_join_refusal(const char *cause, int64_t time_ns, char *text, size_t len);
 
-/* @reason says why @node is absent, and @code is its cluster log code. Both are NULL if unknown. */
+/* @reason and the cluster log code @code say why @node is absent. Both are NULL if unknown. */
 typedef void (*absent_node_fn)(void *arg, const struct conf_node *node,
 			       const char *code, const char *reason);
 
@@ -151,7 +151,7 @@ const char *stall_remedy(struct vcsctl *ctl, const char *cluster, const char *ca
 /* Write the commands for rejoining after a leave to @text. Returns @text. */
 const char *format_rejoin_advice(const char *cluster, char text[STALL_TEXT_MAX]);
 /* Like stall_explain(), but also appends the remedy. */
-const char *stall_describe(struct vcsctl *ctl, const char *cluster, const char *cause,
-			   int64_t age_ms, char text[STALL_TEXT_MAX]);
+const char *stall_explain_with_remedy(struct vcsctl *ctl, const char *cluster, const char *cause,
+				      int64_t age_ms, char text[STALL_TEXT_MAX]);
 
 #endif

@@ -104,7 +104,7 @@ static bool lacks_votes_for_quorum(const json_t *c)
 	       vcs_json_int(c, "present_votes") < vcs_json_int(c, "quorum");
 }
 
-/* Whether the node was asked to leave. Any other end of its membership sets an error code. */
+/* Whether this node left on request. If membership ends for any other reason, "error" is set. */
 static bool node_left_voluntarily(const json_t *cluster)
 {
 	return (cluster_in_state(cluster, "leaving") || cluster_in_state(cluster, "left")) &&
@@ -311,8 +311,8 @@ static unsigned int count_working_links(const json_t *node)
 	return nr;
 }
 
-/* Print the number of working links, and name the nodes to which there are fewer. */
-static void print_link_count(const struct summary *s)
+/* Print the number of working links, and name the nodes that have fewer working links. */
+static void print_working_link_count(const struct summary *s)
 {
 	json_t *ids = json_array(), *node;
 	char names[FIELD_MAX] = "";
@@ -344,7 +344,7 @@ static void print_links(const struct summary *s)
 			label = "";
 	}
 	if (*label)
-		print_link_count(s);
+		print_working_link_count(s);
 	if (s->unprivileged)
 		print_field(s, label, "not checked; run this command as root");
 	json_decref(links);
@@ -399,7 +399,7 @@ static const char *fence_method_status_text(const struct summary *s, const json_
 	return strcmp(state, "degraded") ? "ready" : "degraded";
 }
 
-/* Append who is fencing the node. Without quorum, only a pre-quorum fence is in progress. */
+/* Append who is fencing the node. Without quorum, only a pre-quorum fence can be running. */
 static void append_fence_activity(const struct summary *s, char *text, const json_t *fence)
 {
 	uint32_t actor = vcs_json_int(fence, "actor");
@@ -682,7 +682,7 @@ static bool advise_on_running_nodes(const struct summary *s, char *text)
 /*
  * Returns the vcsctl command that lets the cluster form without the nodes in @silent, which do not
  * respond to ping. Returns NULL if any of them may be running: a node whose join was refused has
- * sent packets, so it may be behind a firewall that drops ping.
+ * sent packets, so that node may be running behind a firewall that drops ping.
  */
 static const char *suggest_override_command(const struct summary *s, const json_t *silent)
 {

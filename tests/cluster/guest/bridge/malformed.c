@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * The verb "malformed" sends messages that libvcs would not send. They are built with the library's
- * internals because they must come from the owner's socket. Its argument is one of:
+ * internals because they must come from the owner's socket. The verb's argument is one of:
  *
  *	cookie		a PING with a wrong cookie
  *	no_cookie	a PING without a cookie

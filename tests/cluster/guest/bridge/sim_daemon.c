@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Opens and closes simulated daemons, and queues the kernel's requests to them. */
+/* Opens and closes simulated daemons, and queues the kernel requests that each one receives. */
 #include <err.h>
 #include <poll.h>
 #include <stdlib.h>

@@ -5,8 +5,8 @@
  * in hexadecimal on its serial port. The power button shuts it down.
  *
  * HOST is the first byte of the firmware file opt/host, which each QEMU reads
- * from its own host. RUN counts boots, and TICKS the increments since the last
- * one. TWICE is set permanently if the sector differs from what this run wrote.
+ * from its own host. RUN counts boots, and TICKS the increments since the last boot. TWICE is set
+ * permanently if the sector differs from what this run wrote.
  */
 #define RECORD		0x8000
 #define HOST		(RECORD + 0)
@@ -60,7 +60,7 @@ tick:	call	host
 	/*
 	 * Without KVM, a live migration by QEMU 7.2 misses writes to pages that are already in the
 	 * TLB, so the guest could resume with a stale stack or RECORD. Toggling CR0.WP empties the
-	 * TLB. This must be the last step before the wait, or a stack access would refill it.
+	 * TLB. Toggle it as the last step before the wait, or a stack access would refill the TLB.
 	 */
 1:	mov	%cr0, %eax
 	xor	$CR0_WP, %eax

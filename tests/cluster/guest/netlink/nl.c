@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Requests to the netlink family "vcs" on plain libnl, so that tests can build messages that libvcs
- * would not send. Extended acks are decoded into their message and the name of the offending
- * attribute.
+ * Sends requests to the netlink family "vcs" with plain libnl, so that tests can build messages
+ * that libvcs would not send. Extended acks are decoded into their message and the name of the
+ * offending attribute.
  */
 #include <errno.h>
 #include <libvcs.h>
@@ -265,7 +265,7 @@ int vcsnl_call(struct vcsnl *nl, struct nl_msg *msg, vcsnl_fn fn, void *arg, str
 	while (ret >= 0 && !call.done)
 		ret = nl_recvmsgs(nl->sock, cb);
 	nl_cb_put(cb);
-	/* A request may carry the cluster key, so wipe it before freeing it. */
+	/* A request may carry the cluster key, so wipe the message before freeing it. */
 	explicit_bzero(nlmsg_data(nlmsg_hdr(msg)), nlmsg_datalen(nlmsg_hdr(msg)));
 	nlmsg_free(msg);
 

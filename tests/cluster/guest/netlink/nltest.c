@@ -420,9 +420,9 @@ static void test_key_is_not_echoed(void)
 	check_key_not_in_reply("key: bytes after it", msg);
 }
 
-#define LISTED(cmd, tests) is_listed(cmd, tests, sizeof(tests) / sizeof(*(tests)))
+#define LISTED(cmd, tests) command_is_listed(cmd, tests, sizeof(tests) / sizeof(*(tests)))
 
-static bool is_listed(int cmd, const struct test *tests, size_t nr)
+static bool command_is_listed(int cmd, const struct test *tests, size_t nr)
 {
 	while (nr--)
 		if (tests[nr].cmd == cmd)
@@ -434,7 +434,7 @@ static bool is_listed(int cmd, const struct test *tests, size_t nr)
  * An unprivileged caller must get an error for every command that is not in harmless[]. A new
  * command fails this test until it is added to harmless[] or mutating[].
  */
-static void try_every_command(int flags)
+static void check_commands_are_refused(int flags)
 {
 	char name[64];
 	int cmd;
@@ -458,8 +458,8 @@ static void try_every_command(int flags)
 static void test_unprivileged(void)
 {
 	reopen_socket();
-	try_every_command(0);
-	try_every_command(NLM_F_DUMP);
+	check_commands_are_refused(0);
+	check_commands_are_refused(NLM_F_DUMP);
 	SEND_ALL(mutating);
 	SEND_ALL(harmless);
 	check_subscribe("unprivileged event subscription", VCS_GENL_GROUP_EVENTS, 0);

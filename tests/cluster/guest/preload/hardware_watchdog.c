@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Preloaded into vcs-watchdogd to make softdog report a different identity. The daemon refuses
- * softdog, but User-mode Linux has no other watchdog. A test that hangs a host must reset that host
- * itself, as a hardware watchdog would.
+ * softdog, but User-mode Linux has no other watchdog. softdog hangs with its host, so a test that
+ * hangs a host must also reset the host, as a hardware watchdog would.
  *
  * With WATCHDOG_FACTOR=N in the environment, the watchdog takes N times as long
  * as the timeout that it reports.

@@ -2,7 +2,7 @@
 /*
  * Preloaded into fio, which calibrates its clock at startup by reading it in a
  * busy loop. In virtual time, that loop would take millions of system calls.
- * Here each reading lets a millisecond pass.
+ * This library therefore sleeps for a millisecond in each clock_gettime() call.
  */
 #include <sys/syscall.h>
 #include <time.h>

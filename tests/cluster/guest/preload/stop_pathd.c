@@ -16,7 +16,7 @@
 #include <unistd.h>
 #include "../../../../include/uapi/linux/vcs_reserve.h"
 
-static const char *step_name(unsigned long request, const struct sg_io_hdr *io)
+static const char *unfence_step_name(unsigned long request, const struct sg_io_hdr *io)
 {
 	if (request == VCS_RESERVE_BEGIN_UNFENCE)
 		return "begin";
@@ -37,7 +37,7 @@ int ioctl(int fd, unsigned long request, ...)
 	va_start(arguments, request);
 	argument = va_arg(arguments, void *);
 	va_end(arguments);
-	if (step && !strcmp(step, step_name(request, argument)) &&
+	if (step && !strcmp(step, unfence_step_name(request, argument)) &&
 	    passed++ == atoi(getenv("STOP_SKIP") ?: "0")) {
 		fprintf(stderr, "stopped before %s\n", step);
 		raise(SIGSTOP);

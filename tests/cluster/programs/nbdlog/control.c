@@ -54,11 +54,11 @@ static bool run_guest_command(FILE *out, const char *command, uint32_t guest,
 		return true;
 	}
 	if (!strcmp(command, "connections")) {
-		fprintf(out, "ok %u\n", store_connections(guest));
+		fprintf(out, "ok %u\n", store_count_connections(guest));
 		return true;
 	}
 	if (!strcmp(command, "waiting")) {
-		fprintf(out, "ok %u\n", store_waiting(guest));
+		fprintf(out, "ok %u\n", store_count_delayed_writes(guest));
 		return true;
 	}
 	if (!strcmp(command, "hold"))
@@ -66,7 +66,7 @@ static bool run_guest_command(FILE *out, const char *command, uint32_t guest,
 	else if (!strcmp(command, "release"))
 		store_release(guest);
 	else if (!strcmp(command, "block") || !strcmp(command, "allow"))
-		store_block(guest, *command == 'b');
+		store_block_writes(guest, *command == 'b');
 	else
 		return false;
 	fputs("ok\n", out);

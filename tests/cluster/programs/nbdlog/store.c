@@ -43,8 +43,8 @@ static uint64_t now_ns(void)
 }
 
 /*
- * Appends one record; the caller holds the lock. Removes a partially written record, because the
- * records after it could not be read.
+ * Appends one record; the caller holds the lock. If the record is only partially written, removes
+ * it again, because a torn record would make all later records unreadable.
  */
 static uint64_t log_append(enum nbdlog_type type, unsigned int flags,
 			   const struct request *req, const void *payload,
@@ -255,7 +255,7 @@ uint64_t store_reset(void)
 	return seq;
 }
 
-uint32_t store_connections(uint32_t guest)
+uint32_t store_count_connections(uint32_t guest)
 {
 	uint32_t conns;
 
@@ -266,10 +266,10 @@ uint32_t store_connections(uint32_t guest)
 }
 
 /*
- * Returns the number of delayed writes. Every request increments @waiting, but only a delayed
- * request drops the lock before decrementing it, so the other requests are never seen here.
+ * Returns the number of delayed writes. Every request increments @waiting and later decrements it.
+ * Only a delayed request drops the lock in between, so other requests are never counted here.
  */
-uint32_t store_waiting(uint32_t guest)
+uint32_t store_count_delayed_writes(uint32_t guest)
 {
 	uint32_t waiting;
 
@@ -304,7 +304,7 @@ void store_release(uint32_t guest)
 	set_write_delay(guest, false, 0, 0);
 }
 
-void store_block(uint32_t guest, bool on)
+void store_block_writes(uint32_t guest, bool on)
 {
 	pthread_mutex_lock(&lock);
 	guests[guest].blocked = on;

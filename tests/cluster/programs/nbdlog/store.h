@@ -36,12 +36,12 @@ int store_request(const struct request *req);
 uint64_t store_mark(const char *text);
 uint64_t store_mark_drained(uint32_t guest, const char *text);
 uint64_t store_reset(void);
-uint32_t store_connections(uint32_t guest);
-uint32_t store_waiting(uint32_t guest);
+uint32_t store_count_connections(uint32_t guest);
+uint32_t store_count_delayed_writes(uint32_t guest);
 /* Delay the guest's writes to a range, or all of its writes. */
 void store_hold(uint32_t guest, uint64_t offset, uint64_t length);
 void store_hold_all(uint32_t guest);
 void store_release(uint32_t guest);
-void store_block(uint32_t guest, bool on);
+void store_block_writes(uint32_t guest, bool on);
 
 #endif
