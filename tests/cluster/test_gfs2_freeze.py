@@ -30,7 +30,7 @@ def start_cluster(lab, votes):
     return cluster
 
 
-def start_filesystem(lab, *nodeids, votes=None):
+def start_and_mount_gfs2(lab, *nodeids, votes=None):
     return gfs2.Gfs2(create_cluster(lab, votes)).start(*nodeids)
 
 
@@ -66,7 +66,7 @@ def wait_for_replaying_node(lab, since):
 @pytest.mark.usefixtures('skip_if_freeze_spins')
 def test_freeze_between_node_failure_and_recovery_causes_no_eviction(lab, mounted):
     """GFS2 would deadlock if the freezing node replayed the journal."""
-    filesystem = start_filesystem(lab, *mounted)
+    filesystem = start_and_mount_gfs2(lab, *mounted)
     filesystem.start_shared_writers(*mounted)
     fail_node_3(filesystem, mounted[:-1])
     lab.sleep(0.5)
@@ -88,7 +88,7 @@ def test_node_whose_freeze_spins_after_recovery_is_reported_and_evicted(lab):
     if not gfs2.spins_in_freeze_after_recovery(lab.hosts[1]):
         pytest.skip('this kernel completes the freeze')
     # Node 2 has enough votes to keep quorum on its own.
-    filesystem = start_filesystem(lab, votes={2: 3})
+    filesystem = start_and_mount_gfs2(lab, votes={2: 3})
     filesystem.start_shared_writers()
     lab.hosts[1].expect_exit(ignore_after='original: gfs2_do_thaw')
     lab.hosts[1].run('dmesg -n 1')
@@ -106,7 +106,7 @@ def test_node_whose_freeze_spins_after_recovery_is_reported_and_evicted(lab):
 
 @pytest.mark.slow
 def test_filesystem_frozen_before_a_failure_is_reported_and_stays_frozen(lab):
-    filesystem = start_filesystem(lab)
+    filesystem = start_and_mount_gfs2(lab)
     cluster = filesystem.cluster
     filesystem.start_shared_writers()
     lab.hosts[1].run(FREEZE)
@@ -147,7 +147,7 @@ def freeze_during_replay(filesystem):
 @pytest.mark.usefixtures('skip_if_freeze_spins')
 def test_node_that_freezes_during_its_replay_is_evicted(lab):
     # Node 4 has enough votes to keep quorum when two other nodes fail.
-    filesystem = start_filesystem(lab, 1, 2, 3, votes={4: 3})
+    filesystem = start_and_mount_gfs2(lab, 1, 2, 3, votes={4: 3})
     since = lab.cursor()
     replayer, survivor = freeze_during_replay(filesystem)
     began = lab.events.find('Looking at journal', source='kernel', since=since)[0].time
@@ -163,7 +163,7 @@ def test_node_that_freezes_during_its_replay_is_evicted(lab):
 @pytest.mark.usefixtures('skip_if_freeze_spins')
 def test_deadlocked_node_reboots_itself_if_no_other_node_uses_the_dlm(lab):
     # Node 2 has enough votes to keep quorum on its own.
-    filesystem = start_filesystem(lab, 1, 3, votes={2: 3})
+    filesystem = start_and_mount_gfs2(lab, 1, 3, votes={2: 3})
     since = lab.cursor()
     fail_node_3(filesystem, [1])
     wait_for_replaying_node(lab, since)
@@ -179,7 +179,7 @@ def test_deadlocked_node_reboots_itself_if_no_other_node_uses_the_dlm(lab):
 @pytest.mark.slow
 @pytest.mark.usefixtures('skip_if_freeze_spins')
 def test_deadlocked_node_is_evicted_once_quorum_allows_it(lab):
-    filesystem = start_filesystem(lab)
+    filesystem = start_and_mount_gfs2(lab)
     filesystem.start_shared_writers()
     since = lab.cursor()
     replayer, survivor = freeze_during_replay(filesystem)
@@ -196,7 +196,7 @@ def test_deadlocked_node_is_evicted_once_quorum_allows_it(lab):
 @pytest.mark.lab(hosts=4)
 def test_replay_on_a_hung_disk_is_reported_and_causes_no_eviction(lab):
     """The disk might be hung for all nodes, so evicting the replaying node might not help."""
-    filesystem = start_filesystem(lab, 1, 2, 3, votes={4: 3})
+    filesystem = start_and_mount_gfs2(lab, 1, 2, 3, votes={4: 3})
     since = lab.cursor()
     fail_node_3(filesystem)
     for nodeid in 1, 2:

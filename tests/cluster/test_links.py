@@ -110,8 +110,8 @@ def test_replayed_packets_do_not_evict_a_healthy_node(lab):
     assert not nodeids_with_log_code(1, 'suspect')
     assert nodes.members(1, 'alpha') == [1, 2, 3]
 
-    # Record heartbeats of node 2 that node 1 does not receive. Node 1 first misses five heartbeats,
-    # too few to suspect node 2. Later, node 1 misses the last five before node 2 fails. Each
+    # Record heartbeats from node 2 for a later replay. Disconnect node 1 for five heartbeats (too
+    # few to suspect node 2), reconnect it, and disconnect it again for node 2's last five. Each
     # heartbeat is two packets, one to each peer.
     recorder = start_recorder('record v2 5440 /tmp/packets')
     for command in ('ip link set v1 nomaster', 'ip link set v1 master br0',

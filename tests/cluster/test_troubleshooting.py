@@ -69,7 +69,7 @@ def create_filesystem(cluster, journals):
     return filesystem
 
 
-def start_filesystem(lab):
+def start_and_mount_gfs2(lab):
     cluster, _ = start_cluster(lab)
     gfs2.start_dlmd(cluster)
     filesystem = create_filesystem(cluster, 3)
@@ -164,7 +164,7 @@ def test_documented_command_diagnoses_a_hung_filesystem(lab):
             if host.state == 'up':
                 configuration.wait_output(host, 'status', 'waiting for  nothing')
 
-    filesystem = start_filesystem(lab)
+    filesystem = start_and_mount_gfs2(lab)
     first, second, third = lab.hosts.values()
     holder = second.spawn(f'exec holder posix {MOUNT_POINT}/db', 'holder')
     lab.wait_for('locked', 2, 'holder')
@@ -206,7 +206,7 @@ def test_documented_command_diagnoses_a_gfs2_withdrawal(lab):
     third = lab.hosts[3]
     if gfs2.crashes_after_withdrawal(third):
         pytest.skip('this kernel crashes after a withdrawal')
-    start_filesystem(lab)
+    start_and_mount_gfs2(lab)
     third.start('echo 1 >/sys/fs/gfs2/lab:gfs/withdraw')
     lab.wait_for('File system withdrawn', 3, 'kernel', timeout=60)
     wait_diagnosis(third, 'GFS2 has withdrawn', 'node3 has withdrawn from a GFS2 filesystem')

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Tests the guarantees of <linux/vcs.h>: each way in which a consumer can fail, be rejected or lose
- * quorum is either impossible or reported. Also tests slots and host names.
+ * Tests how <linux/vcs.h> prevents or reports the failure of a consumer, its rejection, and the
+ * loss of quorum. Also tests slots and host names.
  */
 #include <linux/delay.h>
 #include <linux/net.h>

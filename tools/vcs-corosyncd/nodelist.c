@@ -72,8 +72,8 @@ bool node_load_nodelist(struct node *node, struct cman_config *config)
 		return fail_join_on_file_error(node, -EINVAL, "the local node ID is not listed");
 	node_init_state_machine(node, config);
 	/*
-	 * Mark the nodelist as stored, but do not trust the file's version: the last write may not
-	 * have reached the disk.
+	 * Report only version 0 as stored (@stored is the version plus 1), because the last write
+	 * of the file may not have reached the disk.
 	 */
 	node->sm.reconfig.stored = 1;
 	node_log(node, "starting with nodelist version %llu from %s", config->nodes.version,

@@ -331,7 +331,7 @@ uint32_t disk_check_get_absent_node(void)
 	return nodeid;
 }
 
-/* Checking a local disk */
+/* Checking the disk that this node is mounting */
 
 struct member_query {
 	const char *ls_name;

@@ -154,7 +154,7 @@ static bool verify_libvirt_calls_hook(virConnectPtr libvirt, char *error)
 	virDomainDestroy(domain);
 	virDomainFree(domain);
 	return set_error(error,
-			 "libvirt does not call /etc/libvirt/hooks/qemu.d/vcs: systemctl restart libvirtd");
+			 "libvirt does not call the hook qemu.d/vcs; run \"systemctl restart libvirtd\"");
 }
 
 /* Monitors libvirt until the connection is lost, then sets @error. */

@@ -96,8 +96,8 @@ static void sleep_ms(unsigned int ms)
 /*
  * Run a fence test: stop pinging, and let the watchdog expire. The kernel keeps renewing the lease,
  * so nothing else resets the node. If the watchdog is too slow, disable the watchdog for future
- * joins (R6). If the watchdog never fires, reboot, because the current key (VCS_RESERVE_KEY_LEASE)
- * still tells the other nodes that this node has a working watchdog.
+ * joins (reserve.rst, R6). If the watchdog never fires, reboot, because this node's reservation key
+ * still advertises a working watchdog to the other nodes (VCS_RESERVE_KEY_LEASE).
  */
 static void run_watchdog_fence_test(void)
 {

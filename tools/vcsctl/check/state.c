@@ -62,7 +62,7 @@ static bool report_firewalled_nodes(struct check *check, const char *reason)
 	if (!*running)
 		return false;
 	check_report(check, CHECK_FAIL, "state",
-		     "joining: %s; vcs@%s is running on %s. If any of those nodes is listed as missing, a firewall may be blocking its heartbeats: open UDP port %d on every node",
+		     "joining: %s; vcs@%s is running on %s. If this node is waiting for any of them, a firewall may be blocking heartbeats: open UDP port %d on every node",
 		     reason, check->conf->cluster, running,
 		     check->self->port ?: conf_port(check->conf));
 	return true;

@@ -554,8 +554,8 @@ static int prompt_for_fence_test(const struct fence_test *test)
 
 	for_each_tested_device(device, test)
 		print_device(device);
-	fprintf(stderr, "%s will unmount GFS2 and lose its %s.\n"
-			"If fence.conf is wrong, ANOTHER HOST MAY LOSE ITS %s, even this one.\n"
+	fprintf(stderr, "%s will unmount GFS2 and lose %s.\n"
+			"If fence.conf is wrong, ANOTHER HOST MAY LOSE %s, even this one.\n"
 			"Move critical workloads elsewhere before you continue.\n",
 		node_label_with_id(test->ctl, test->cluster, test->node->nodeid),
 		storage ? "disk access" : "power", storage ? "DISK ACCESS" : "POWER");
